@@ -131,8 +131,7 @@ func (b *batch) rememberAnswers(leaving *nftables.Chain, f family, services []Se
 		&expr.Payload{DestRegister: ports, Base: expr.PayloadBaseTransportHeader, Offset: 0, Len: 2},
 		&expr.Payload{DestRegister: ports + 1, Base: expr.PayloadBaseTransportHeader, Offset: 2, Len: 2},
 	}
-	passing := b.filter("answers_"+f.name, nftables.ChainHookForward)
-	b.conn.AddRule(&nftables.Rule{Table: b.table, Chain: passing, Exprs: slices.Concat(f.is(), isStray(), hasFlags(tcpSYN|tcpACK, tcpSYN|tcpACK), ends, []expr.Any{
+	b.conn.AddRule(&nftables.Rule{Table: b.table, Chain: b.forwardedStrays(), Exprs: slices.Concat(f.is(), hasFlags(tcpSYN|tcpACK, tcpSYN|tcpACK), ends, []expr.Any{
 		&expr.Dynset{SrcRegKey: registers, SetName: set.Name, SetID: set.ID, Operation: unix.NFT_DYNSET_OP_UPDATE, Timeout: answeredFor},
 	})})
 	b.conn.AddRule(&nftables.Rule{Table: b.table, Chain: leaving, Exprs: slices.Concat(f.is(), []expr.Any{

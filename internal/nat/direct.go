@@ -27,14 +27,6 @@ var quotes = []quote{
 	{unix.IPPROTO_ICMPV6, 1, 2, 8 + 6, 8 + 8, 8 + 24, 8 + 40},
 }
 
-// table is one of this version of IP alone. The family inet cannot send copies.
-func (f family) table(name string) *nftables.Table {
-	if f.protocol == unix.NFPROTO_IPV4 {
-		return &nftables.Table{Name: name, Family: nftables.TableFamilyIPv4}
-	}
-	return &nftables.Table{Name: name, Family: nftables.TableFamilyIPv6}
-}
-
 // directLead leads datagrams from the addresses of services to their chains.
 type directLead struct {
 	elements []nftables.SetElement
@@ -47,69 +39,69 @@ type rangeLead struct {
 }
 
 // sendDirectly sends datagrams for the services with Direct to their servers without a change. It copies each, because that needs no route for the
-// address, which is this machine's own, and drops the original. Errors about answers go to the server that has sent them.
-func (b *batch) sendDirectly(services []Service) error {
-	for i, f := range families {
-		d, some := &batch{b.conn, f.table(b.table.Name), b.marks, nil}, false
-		b.conn.AddTable(d.table) // so that there is one to delete
-		b.conn.DelTable(d.table)
-		var arriving, failing directLead
-		for _, s := range services {
-			targets := sorted(slices.DeleteFunc(slices.Clone(s.Targets), func(t Target) bool { return !f.has(t.Addr.Addr()) }))
-			if !s.Direct || len(targets) == 0 || len(s.Addrs) == 0 {
-				continue
-			}
-			if !some {
-				some = true
-				b.conn.AddTable(d.table)
-			}
-			slots, n, err := d.directSlots(s, f, targets)
-			if err != nil {
-				return err
-			}
-			single, long := rangesOf(s.Addrs)
-			lead := func(to *directLead, name string, load []expr.Any) {
-				chain := b.conn.AddChain(&nftables.Chain{Name: name + encode(s.Name), Table: d.table})
-				b.conn.AddRule(&nftables.Rule{Table: d.table, Chain: chain, Exprs: slices.Concat([]expr.Any{&expr.Counter{}}, load, []expr.Any{
-					&expr.Lookup{SourceRegister: registers, DestRegister: registers, IsDestRegSet: true, SetName: slots.Name, SetID: slots.ID},
-					&expr.Dup{RegAddr: registers},
-					&expr.Verdict{Kind: expr.VerdictDrop},
-				})})
-				verdict := &expr.Verdict{Kind: expr.VerdictGoto, Chain: chain.Name}
-				for _, addr := range single {
-					if _, key := f.keyOf(s.Network, addr); f.has(addr.Addr()) && key != nil {
-						to.elements = append(to.elements, nftables.SetElement{Key: key, VerdictData: verdict})
-					}
-				}
-				for _, r := range long {
-					if f.has(r.addr) {
-						to.ranges = append(to.ranges, rangeLead{r, verdict})
-					}
-				}
-			}
-			lead(&arriving, "to_", chooseBy(s.directHash(), f, n, expr.PayloadBaseNetworkHeader, f.source, 0))
-			lead(&failing, "about_", chooseBy(s.directHash(), f, n, expr.PayloadBaseTransportHeader, quotes[i].dest, quotes[i].port+2))
-		}
-		if !some {
+// address, which is this machine's own, and drops the original. Errors about answers go to the server that has sent them. The table must be that
+// of the family: inet cannot send copies.
+func (b *batch) sendDirectly(f family, q quote, services []Service) error {
+	var arriving, failing directLead
+	some := false
+	for _, s := range services {
+		targets := sorted(slices.DeleteFunc(slices.Clone(s.Targets), func(t Target) bool { return !f.has(t.Addr.Addr()) }))
+		if !s.Direct || len(targets) == 0 || len(s.Addrs) == 0 {
 			continue
 		}
-		policy := nftables.ChainPolicyAccept
-		hook := b.conn.AddChain(&nftables.Chain{
-			Name: "arriving", Table: d.table, Type: nftables.ChainTypeFilter, Hooknum: nftables.ChainHookPrerouting,
-			Priority: nftables.ChainPriorityRef(beforeTracking), Policy: &policy,
-		})
-		load := []expr.Any{&expr.Payload{DestRegister: registers, Base: expr.PayloadBaseNetworkHeader, Offset: f.target, Len: f.addrBytes}}
-		if err := d.lead(hook, load, f.words(), "services", f.addr, arriving.elements); err != nil {
+		if !some {
+			some = true
+			b.conn.AddTable(b.table)
+		}
+		slots, n, err := b.directSlots(s, f, targets)
+		if err != nil {
 			return err
 		}
-		for _, r := range arriving.ranges {
-			d.leadRanges(hook, f.at(r.addr), [][]expr.Any{append(r.matches("udp", 2), r.to)})
-		}
-		if err := d.leadErrors(hook, f, quotes[i], failing); err != nil {
-			return err
+		arriving.add(f, s, b.copyTo("to_"+encode(s.Name), slots, chooseBy(s.directHash(), f, n, expr.PayloadBaseNetworkHeader, f.source, 0)))
+		failing.add(f, s, b.copyTo("about_"+encode(s.Name), slots, chooseBy(s.directHash(), f, n, expr.PayloadBaseTransportHeader, q.dest, q.port+2)))
+	}
+	if !some {
+		return nil
+	}
+	policy := nftables.ChainPolicyAccept
+	hook := b.conn.AddChain(&nftables.Chain{
+		Name: "arriving", Table: b.table, Type: nftables.ChainTypeFilter, Hooknum: nftables.ChainHookPrerouting,
+		Priority: nftables.ChainPriorityRef(beforeTracking), Policy: &policy,
+	})
+	load := []expr.Any{&expr.Payload{DestRegister: registers, Base: expr.PayloadBaseNetworkHeader, Offset: f.target, Len: f.addrBytes}}
+	if err := b.lead(hook, load, f.words(), "services", f.addr, arriving.elements); err != nil {
+		return err
+	}
+	for _, r := range arriving.ranges {
+		b.leadRanges(hook, f.at(r.addr), [][]expr.Any{append(r.matches("udp", 2), r.to)})
+	}
+	return b.leadErrors(hook, f, q, failing)
+}
+
+// copyTo adds a chain that sends a packet to the server of the slot that load chooses, and returns the way there.
+func (b *batch) copyTo(name string, slots *nftables.Set, load []expr.Any) *expr.Verdict {
+	chain := b.conn.AddChain(&nftables.Chain{Name: name, Table: b.table})
+	b.conn.AddRule(&nftables.Rule{Table: b.table, Chain: chain, Exprs: slices.Concat([]expr.Any{&expr.Counter{}}, load, []expr.Any{
+		&expr.Lookup{SourceRegister: registers, DestRegister: registers, IsDestRegSet: true, SetName: slots.Name, SetID: slots.ID},
+		&expr.Dup{RegAddr: registers},
+		&expr.Verdict{Kind: expr.VerdictDrop},
+	})})
+	return &expr.Verdict{Kind: expr.VerdictGoto, Chain: chain.Name}
+}
+
+// add leads from the addresses of a service to a chain.
+func (l *directLead) add(f family, s Service, to *expr.Verdict) {
+	single, long := rangesOf(s.Addrs)
+	for _, addr := range single {
+		if _, key := f.keyOf(s.Network, addr); f.has(addr.Addr()) && key != nil {
+			l.elements = append(l.elements, nftables.SetElement{Key: key, VerdictData: to})
 		}
 	}
-	return nil
+	for _, r := range long {
+		if f.has(r.addr) {
+			l.ranges = append(l.ranges, rangeLead{r, to})
+		}
+	}
 }
 
 // directSlots adds a map from slots to servers.

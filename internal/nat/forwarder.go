@@ -300,7 +300,7 @@ func (f *Forwarder) replace(want []Service, now, trial time.Time) {
 	if len(f.failed) > 0 {
 		f.log.Info("the kernel forwards connections again")
 	}
-	f.failed = nil
+	f.failed, f.refusals.seen = nil, nil // the new table counts from 0
 	if err := takeUnanswered(f.loaded, want); err != nil {
 		f.report(fmt.Errorf("cannot take over flows of UDP: %w", err))
 	}

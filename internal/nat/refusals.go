@@ -26,82 +26,87 @@ const refusalsSet = "refusals"
 const fragmentationNeeded = 4
 
 // countRefusals counts the ICMP errors with which servers of UDP refuse datagrams. Errors from clients, who have closed their ports, do not count.
-func (b *batch) countRefusals(services []Service) error {
-	if !takeDatagrams(services) {
+// Every forwarded packet passes the rule, so it is in the table of the family, and begins with what the kernel compares without a call.
+func (b *batch) countRefusals(f family, q quote, services []Service) error {
+	if !f.countsRefusals(services) {
 		return nil
 	}
+	b.conn.AddTable(b.table)
 	set := &nftables.Set{Table: b.table, Name: refusalsSet, KeyType: nftables.TypeMark, KeyByteOrder: binaryutil.NativeEndian, Dynamic: true}
 	if err := b.add(set, nil); err != nil {
 		return err
 	}
-	passing := b.filter("refusals", nftables.ChainHookForward)
-	for i, f := range families {
-		is := func(load expr.Any, want ...byte) []expr.Any {
-			return []expr.Any{load, &expr.Cmp{Op: expr.CmpOpEq, Register: registers, Data: want}}
-		}
-		quoted := func(offset uint32) expr.Any {
-			return &expr.Payload{DestRegister: registers, Base: expr.PayloadBaseTransportHeader, Offset: offset, Len: 1}
-		}
-		var code []expr.Any
-		if quotes[i].tooBig == quotes[i].unreachable { // a code tells them apart
-			code = []expr.Any{quoted(1), &expr.Cmp{Op: expr.CmpOpNeq, Register: registers, Data: []byte{fragmentationNeeded}}}
-		}
-		b.conn.AddRule(&nftables.Rule{Table: b.table, Chain: passing, Exprs: slices.Concat(
-			is(&expr.Meta{Key: expr.MetaKeyL4PROTO, Register: registers}, quotes[i].icmp),
-			f.is(),
-			is(quoted(0), quotes[i].unreachable),
-			code,
-			is(quoted(quotes[i].protocol), unix.IPPROTO_UDP),
-			is(&expr.Ct{Key: expr.CtKeyDIRECTION, Register: registers}, 1), // from the server
-			[]expr.Any{
-				&expr.Ct{Key: expr.CtKeyMARK, Register: registers},
-				&expr.Dynset{SrcRegKey: registers, SetName: set.Name, SetID: set.ID, Operation: unix.NFT_DYNSET_OP_ADD, Exprs: []expr.Any{&expr.Counter{}}},
-			})})
+	is := func(load expr.Any, want ...byte) []expr.Any {
+		return []expr.Any{load, &expr.Cmp{Op: expr.CmpOpEq, Register: registers, Data: want}}
 	}
+	quoted := func(offset uint32) expr.Any {
+		return &expr.Payload{DestRegister: registers, Base: expr.PayloadBaseTransportHeader, Offset: offset, Len: 1}
+	}
+	var code []expr.Any
+	if q.tooBig == q.unreachable { // a code tells them apart
+		code = []expr.Any{quoted(1), &expr.Cmp{Op: expr.CmpOpNeq, Register: registers, Data: []byte{fragmentationNeeded}}}
+	}
+	b.conn.AddRule(&nftables.Rule{Table: b.table, Chain: b.filter("refusals", nftables.ChainHookForward), Exprs: slices.Concat(
+		is(&expr.Payload{DestRegister: registers, Base: expr.PayloadBaseNetworkHeader, Offset: f.next, Len: 1}, q.icmp),
+		is(quoted(0), q.unreachable),
+		code,
+		is(quoted(q.protocol), unix.IPPROTO_UDP),
+		is(&expr.Ct{Key: expr.CtKeyDIRECTION, Register: registers}, 1), // from the server
+		[]expr.Any{
+			&expr.Ct{Key: expr.CtKeyMARK, Register: registers},
+			&expr.Dynset{SrcRegKey: registers, SetName: set.Name, SetID: set.ID, Operation: unix.NFT_DYNSET_OP_ADD, Exprs: []expr.Any{&expr.Counter{}}},
+		})})
 	return nil
 }
 
-func takeDatagrams(services []Service) bool {
-	return slices.ContainsFunc(services, func(s Service) bool { return s.Network == "udp" && !s.Direct })
+// countsRefusals reports whether some server of the family gets datagrams whose refusals count.
+func (f family) countsRefusals(services []Service) bool {
+	return slices.ContainsFunc(services, func(s Service) bool {
+		return s.Network == "udp" && !s.Direct && slices.ContainsFunc(s.Targets, func(t Target) bool { return f.has(t.Addr.Addr()) })
+	})
 }
 
 // readRefusals tells the accounts of servers what these have refused since the last time, and returns when to call it again.
 func (f *Forwarder) readRefusals(now time.Time) (pause time.Duration) {
-	if !takeDatagrams(f.loaded) {
+	counted := slices.DeleteFunc(slices.Clone(families), func(each family) bool { return !each.countsRefusals(f.loaded) })
+	if len(counted) == 0 {
 		return checkEvery
 	}
 	if now.Before(f.refusals.next) {
 		return f.refusals.next.Sub(now)
 	}
 	f.refusals.next = now.Add(refusalsEvery)
-	conn, err := connect()
-	if err != nil {
-		return refusalsEvery
+	seen := make(map[uint32]uint64)
+	for _, each := range counted {
+		if readCounters(each.table(f.table), seen) != nil { // somebody has removed the table
+			return refusalsEvery
+		}
 	}
-	elements, err := conn.GetSetElements(&nftables.Set{Table: tableOf(f.table), Name: refusalsSet})
-	if err != nil { // somebody has removed the table
-		return refusalsEvery
-	}
-	seen := make(map[uint32]uint64, len(elements))
-	for _, e := range elements {
-		if len(e.Key) != 4 || e.Counter == nil {
-			continue
-		}
-		mark := binaryutil.NativeEndian.Uint32(e.Key)
-		if mark&ownerMask != markOwner {
-			continue
-		}
-		n, before := mark&numberMask, f.refusals.seen[mark&numberMask]
-		seen[n] = e.Counter.Packets
-		if before > e.Counter.Packets { // the table is another one
-			before = 0
-		}
-		if before < e.Counter.Packets {
-			f.books.refused(n, int(e.Counter.Packets-before))
+	for n, refused := range seen {
+		if before := f.refusals.seen[n]; before < refused {
+			f.books.refused(n, int(refused-before))
 		}
 	}
 	f.refusals.seen = seen
 	return refusalsEvery
+}
+
+// readCounters adds the refusals that a table has counted to those of others, by the number of the server.
+func readCounters(table *nftables.Table, to map[uint32]uint64) error {
+	conn, err := connect()
+	if err != nil {
+		return err
+	}
+	elements, err := conn.GetSetElements(&nftables.Set{Table: table, Name: refusalsSet})
+	for _, e := range elements {
+		if len(e.Key) != 4 || e.Counter == nil {
+			continue
+		}
+		if mark := binaryutil.NativeEndian.Uint32(e.Key); mark&ownerMask == markOwner {
+			to[mark&numberMask] += e.Counter.Packets
+		}
+	}
+	return err
 }
 
 // refused tells a server's account of datagrams that it has refused.

@@ -41,8 +41,20 @@ func (b *batch) dropStrays(services []Service) error {
 			&expr.Lookup{SourceRegister: registers, SetName: set.Name, SetID: set.ID},
 			&expr.Verdict{Kind: expr.VerdictDrop}})})
 	}
-	passing := b.filter("passing_strays", nftables.ChainHookForward)
-	return errors.Join(b.dropPassing(passing, families[0], services), b.dropPassing(passing, families[1], services))
+	return errors.Join(b.dropPassing(families[0], services), b.dropPassing(families[1], services))
+}
+
+// forwardedStrays returns the chain for strays that this machine forwards. Even an empty chain in the way of all packets costs a tenth of what
+// their translation does, so there is one at most, with one rule, and none before it is needed.
+func (b *batch) forwardedStrays() *nftables.Chain {
+	if b.strays == nil {
+		b.strays = b.conn.AddChain(&nftables.Chain{Name: "passing_strays", Table: b.table})
+		b.conn.AddRule(&nftables.Rule{
+			Table: b.table, Chain: b.filter("passing", nftables.ChainHookForward),
+			Exprs: append(isStray(), &expr.Verdict{Kind: expr.VerdictGoto, Chain: b.strays.Name}),
+		})
+	}
+	return b.strays
 }
 
 func (b *batch) filter(name string, at *nftables.ChainHook) *nftables.Chain {
@@ -68,7 +80,7 @@ func isStray() []expr.Any {
 
 // dropPassing drops strays from servers that see the addresses of clients. Only they send to clients. It lets the second packet of a handshake
 // pass: with clients that connect to a server past this machine, it may be the first one to come here.
-func (b *batch) dropPassing(passing *nftables.Chain, f family, services []Service) error {
+func (b *batch) dropPassing(f family, services []Service) error {
 	addrs := addrsOf(f, services, func(s Service) bool { return s.KeepClient && s.Network == "tcp" })
 	if len(addrs) == 0 {
 		return nil
@@ -82,7 +94,7 @@ func (b *batch) dropPassing(passing *nftables.Chain, f family, services []Servic
 		return err
 	}
 	ports := &nftables.Set{Table: b.table, Name: "server_ports"}
-	b.conn.AddRule(&nftables.Rule{Table: b.table, Chain: passing, Exprs: slices.Concat(f.is(), isStray(), []expr.Any{
+	b.conn.AddRule(&nftables.Rule{Table: b.table, Chain: b.forwardedStrays(), Exprs: slices.Concat(f.is(), []expr.Any{
 		&expr.Payload{DestRegister: registers, Base: expr.PayloadBaseNetworkHeader, Offset: f.source, Len: f.addrBytes},
 		&expr.Lookup{SourceRegister: registers, SetName: set.Name, SetID: set.ID},
 		&expr.Payload{DestRegister: registers, Base: expr.PayloadBaseTransportHeader, Offset: 0, Len: 2},

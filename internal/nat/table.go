@@ -41,12 +41,13 @@ type family struct {
 	addrBytes uint32
 	source    uint32 // where the source address is in the header
 	target    uint32
+	next      uint32 // the protocol after the header
 	addr      nftables.SetDatatype
 }
 
 var families = []family{
-	{"ip4", unix.NFPROTO_IPV4, 4, 12, 16, nftables.TypeIPAddr},
-	{"ip6", unix.NFPROTO_IPV6, 16, 8, 24, nftables.TypeIP6Addr},
+	{"ip4", unix.NFPROTO_IPV4, 4, 12, 16, 9, nftables.TypeIPAddr},
+	{"ip6", unix.NFPROTO_IPV6, 16, 8, 24, 6, nftables.TypeIP6Addr},
 }
 
 func (f family) has(a netip.Addr) bool { return a.IsValid() && a.Is4() == (f.addrBytes == 4) }
@@ -61,6 +62,7 @@ type batch struct {
 	marks *marks
 
 	sources sources
+	strays  *nftables.Chain // see forwardedStrays; nil = not needed so far
 }
 
 func connect() (*nftables.Conn, error) {
@@ -71,6 +73,14 @@ func connect() (*nftables.Conn, error) {
 
 func tableOf(name string) *nftables.Table {
 	return &nftables.Table{Name: name, Family: nftables.TableFamilyINet}
+}
+
+// table is one of this version of IP alone. It exists only if it has rules.
+func (f family) table(name string) *nftables.Table {
+	if f.protocol == unix.NFPROTO_IPV4 {
+		return &nftables.Table{Name: name, Family: nftables.TableFamilyIPv4}
+	}
+	return &nftables.Table{Name: name, Family: nftables.TableFamilyIPv6}
 }
 
 // numbering guards the numbers of new sets, which the library counts without a lock for all connections together.
@@ -84,12 +94,20 @@ func replace(name string, services []Service, m *marks, from sources) error {
 	}
 	numbering.Lock()
 	defer numbering.Unlock()
-	b := &batch{conn, tableOf(name), m, from}
+	b := &batch{conn: conn, table: tableOf(name), marks: m, sources: from}
 	conn.AddTable(b.table) // so that there is one to delete
 	conn.DelTable(b.table)
 	conn.AddTable(b.table)
-	if err := errors.Join(b.fill(services), b.sendDirectly(services)); err != nil {
+	if err := b.fill(services); err != nil {
 		return err
+	}
+	for i, f := range families {
+		one := &batch{conn: conn, table: f.table(name), marks: m}
+		conn.AddTable(one.table)
+		conn.DelTable(one.table)
+		if err := errors.Join(one.sendDirectly(f, quotes[i], services), one.countRefusals(f, quotes[i], services)); err != nil {
+			return err
+		}
 	}
 	return conn.Flush()
 }
@@ -154,7 +172,7 @@ func (b *batch) fill(services []Service) error {
 	if err := errors.Join(b.restoreMarks(leaving, services), b.hideClients(leaving, services)); err != nil {
 		return err
 	}
-	return errors.Join(b.hideServers(leaving, services), b.continueFlows(leaving, services), b.remember(services), b.dropStrays(services), b.countRefusals(services))
+	return errors.Join(b.hideServers(leaving, services), b.continueFlows(leaving, services), b.remember(services), b.dropStrays(services))
 }
 
 // skipLinkLocal leaves clients with link-local addresses to the process: no kernel forwards from them to another network.
