@@ -26,7 +26,8 @@ const refusalsSet = "refusals"
 const fragmentationNeeded = 4
 
 // countRefusals counts the ICMP errors with which servers of UDP refuse datagrams. Errors from clients, who have closed their ports, do not count.
-// Every forwarded packet passes the rule, so it is in the table of the family, and begins with what the kernel compares without a call.
+// Every packet passes the rule. So it is in the table of the family, at a hook that translation uses anyway, and begins with what the kernel compares
+// without a call.
 func (b *batch) countRefusals(f family, q quote, services []Service) error {
 	if !f.countsRefusals(services) {
 		return nil
@@ -46,7 +47,7 @@ func (b *batch) countRefusals(f family, q quote, services []Service) error {
 	if q.tooBig == q.unreachable { // a code tells them apart
 		code = []expr.Any{quoted(1), &expr.Cmp{Op: expr.CmpOpNeq, Register: registers, Data: []byte{fragmentationNeeded}}}
 	}
-	b.conn.AddRule(&nftables.Rule{Table: b.table, Chain: b.filter("refusals", nftables.ChainHookForward), Exprs: slices.Concat(
+	b.conn.AddRule(&nftables.Rule{Table: b.table, Chain: b.filter("refusals", nftables.ChainHookPostrouting), Exprs: slices.Concat(
 		is(&expr.Payload{DestRegister: registers, Base: expr.PayloadBaseNetworkHeader, Offset: f.next, Len: 1}, q.icmp),
 		is(quoted(0), q.unreachable),
 		code,
