@@ -61,7 +61,7 @@ var mayImport = map[string][]string{
 	"internal/gateway":           {"internal/kubernetes", "internal/provider", "internal/rule"},
 	"internal/kubernetes":        {},
 	"internal/longpoll":          {},
-	"internal/nat":               {},
+	"internal/nat":               {"internal/freelist"},
 	"internal/nomad":             {"internal/longpoll", "internal/provider"},
 	"internal/expression":        {},
 	"internal/provider":          {},

@@ -49,6 +49,7 @@ busybox-static	busybox
 netcat-openbsd	/bin/nc.openbsd
 iproute2	ip
 nftables	nft
+conntrack	conntrack
 strace	strace
 procps	ps
 prometheus	promtool

@@ -130,6 +130,7 @@ func (s *Server) tellKernel(now kernelState) {
 	k.forwarder.Count(s.kernelAccounts(), s.kernel.nearsLimit())
 	k.forwarder.Trial(s.trialEnd)
 	k.forwarder.Set(services)
+	k.countUnseen()
 }
 
 // knowsKernelServers reports whether this process serves, and has found and checked the servers to which the kernel forwards.
@@ -278,6 +279,14 @@ func (s *Server) kernelConnections() int64 {
 		return 0
 	}
 	return int64(s.kernel.forwarder.Flows())
+}
+
+// allConnections adds those of the kernel to openConnections, for the log. It lists them, which takes time.
+func (s *Server) allConnections() int64 {
+	if s.kernel.forwarder == nil || !s.serves() {
+		return s.openConnections()
+	}
+	return s.openConnections() + int64(s.kernel.forwarder.Established())
 }
 
 // endKernelForwarding removes the rules at the end of a process that no other one replaces.

@@ -20,6 +20,7 @@ type kernelAccount struct {
 	record accesslog.Record
 	ended  atomic.Uint32 // the accesslog.Reason of flows that weir has ended
 	full   func()        // called when the backend is close to its maxConnections
+	out    bool          // the backend is drained or held; only Run's goroutine uses it
 }
 
 // kernelRoute is the way of a flow. A reload that changes it opens another account.
@@ -70,6 +71,18 @@ func (s *Server) kernelAccounts() map[nat.Server]nat.Account {
 	}
 	k.accounts = accounts
 	return all
+}
+
+// countUnseen counts one more connection for each backend that has just been drained, removed or held, until the real ones are known. The kernel
+// sends it some until it has new rules, and tells of them later. Whoever waits for an idle backend would stop too early.
+func (k *kernelForwarding) countUnseen() {
+	for r, a := range k.accounts {
+		was := a.out
+		if a.out = r.backend.Status().Draining || r.pool.Held(); a.out && !was {
+			r.pool.Occupy(r.backend)
+			k.forwarder.AfterCount(func() { r.pool.Release(r.backend) })
+		}
+	}
 }
 
 // Begin implements nat.Account.

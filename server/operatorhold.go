@@ -81,6 +81,7 @@ func (s *Server) adoptHold(h cluster.Hold, now time.Time) {
 	s.events.info(admin.Event{Kind: "order", Text: text, By: h.By, Service: service, Protocol: protocol})
 	p.options.HeldUntil = p.ordered.until
 	p.update(now)
+	s.forwardInKernel() // before the count, see countUnseen
 	s.countOpen(p, now)
 	for _, r := range s.replacedProcesses { // clients may wait there
 		_ = r.link.Send(messageHold, h) // fails only if it is ending

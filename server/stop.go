@@ -60,7 +60,7 @@ func (s *Server) beginStop(cause string) {
 	s.notifyStopping()
 	s.publish()
 	s.events.info(admin.Event{Kind: "stop", Text: "stopping: " + cause})
-	s.log.Info("stopping", "cause", cause, "connections", s.openConnections())
+	s.log.Info("stopping", "cause", cause, "connections", s.allConnections())
 	s.continueStop(now)
 }
 
@@ -87,7 +87,7 @@ func (s *Server) continueStop(now time.Time) {
 	if closed && !s.stop.released {
 		s.stop.released = true
 		s.admin.Release() // frees the address for the next process, as the entrypoints did
-		if n := s.openConnections(); n > 0 {
+		if n := s.allConnections(); n > 0 {
 			s.log.Info("listeners closed; waiting for open connections", "connections", n)
 		}
 	}
@@ -139,7 +139,7 @@ func (s *Server) endEvenly(g *entrypointStop, now time.Time) {
 
 // stopNow closes all connections and ends the stop.
 func (s *Server) stopNow(cause string) {
-	s.log.Warn("stopping now; closing open connections", "cause", cause, "connections", s.openConnections())
+	s.log.Warn("stopping now; closing open connections", "cause", cause, "connections", s.allConnections())
 	for _, g := range s.stop.stages {
 		g.entrypoint.close()
 	}

@@ -47,26 +47,60 @@ func (f *Forwarder) endReading() {
 	}
 }
 
+// AfterCount has a function called once the rules of the last Set are loaded, and accounts know of all flows that began before.
+func (f *Forwarder) AfterCount(do func()) {
+	f.mu.Lock()
+	f.waiting = append(f.waiting, do)
+	f.mu.Unlock()
+	f.signal()
+}
+
+func (f *Forwarder) counted() {
+	for _, do := range f.uncounted {
+		do()
+	}
+	f.uncounted = nil
+}
+
 // compareBooks compares the books with the kernel if that is due, and returns when it is next.
 func (f *Forwarder) compareBooks(now time.Time) (pause time.Duration) {
 	if f.loaded == nil {
+		f.counted() // without rules there is nothing to wait for
 		return checkEvery
+	}
+	if len(f.uncounted) > 0 {
+		f.compare = earlier(f.compare, f.listNext)
 	}
 	if f.lost.Swap(false) {
 		f.compare = earlier(f.compare, now.Add(time.Second))
+		f.warnOfLoss(now)
 	}
 	if now.Before(f.compare) {
 		return f.compare.Sub(now)
 	}
 	f.books.compare()
-	ports := make(portCount)
+	began, ports := time.Now(), make(portCount)
 	if err := eachFlow(func(each *flow) { f.books.seen(each, now); ports.add(each) }); err == nil {
 		f.books.done(now)
 		f.warnOfPorts(ports)
 	}
-	pause = max(compareEvery, time.Duration(float64(time.Since(now))/compareShare))
+	took := time.Since(began)
+	if len(f.uncounted) > 0 {
+		f.counted()
+		f.listNext = now.Add(listingShare * took)
+	}
+	pause = max(compareEvery, time.Duration(float64(took)/compareShare))
 	f.compare = now.Add(pause)
 	return pause
+}
+
+// warnOfLoss logs once a minute that events are lost.
+func (f *Forwarder) warnOfLoss(now time.Time) {
+	if now.Sub(f.warned) >= time.Minute {
+		f.warned = now
+		f.log.Warn("the kernel reports connections faster than weir reads; all are forwarded, but the access log and the metrics lack some",
+			"mend", "more CPU time for weir, or conntrackEvents: false at the entrypoint")
+	}
 }
 
 func earlier(a, b time.Time) time.Time {
@@ -84,6 +118,7 @@ func (f *Forwarder) Close(flows []Flow) (closed int, err error) {
 	}
 	defer conn.Close()
 	var errs []error
+	var resets []reset
 	for _, each := range flows {
 		protocol := byte(unix.IPPROTO_TCP)
 		if each.UDP {
@@ -97,10 +132,18 @@ func (f *Forwarder) Close(flows []Flow) (closed int, err error) {
 		switch {
 		case err == nil:
 			closed++
+			for _, r := range each.resets {
+				r.forget = r.forget && !each.keeps // the entry is that of refuse
+				resets = append(resets, r)
+			}
 		case !errors.Is(err, unix.ENOENT):
 			errs = append(errs, err)
 		}
 	}
+	f.mu.Lock()
+	f.closed = append(f.closed, resets...)
+	f.mu.Unlock()
+	f.signal()
 	return closed, errors.Join(errs...)
 }
 

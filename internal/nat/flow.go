@@ -19,8 +19,9 @@ type flow struct {
 	id, mark, status      uint32
 	protocol, state       byte // state is that of TCP
 	client, local, server netip.AddrPort
-	in, out               Traffic // with the headers of IP, TCP and UDP
-	start, at             int64   // its start and that of an event, in nanoseconds since the Unix epoch; 0 = the kernel has not noted it
+	source                netip.AddrPort // the client as the server sees it
+	in, out               Traffic        // with the headers of IP, TCP and UDP
+	start, at             int64          // its start and that of an event, in nanoseconds since the Unix epoch; 0 = the kernel has not noted it
 }
 
 // Bits of a flow's status, from linux/netfilter/nf_conntrack_common.h.
@@ -67,7 +68,7 @@ func (f *flow) parse(b []byte) {
 		case attrOriginal:
 			f.client, f.local, f.protocol = tuple(value)
 		case attrReply:
-			f.server, _, _ = tuple(value)
+			f.server, f.source, _ = tuple(value)
 		case attrStatus:
 			f.status = uint32(number(value))
 		case attrProtocolInfo:

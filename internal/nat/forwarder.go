@@ -42,6 +42,8 @@ type Forwarder struct {
 	want      []Service
 	ends      []server // whose flows are to end
 	schedules []schedule
+	closed    []reset                  // by Close
+	waiting   []func()                 // see AfterCount
 	trial     time.Time                // see Trial
 	arrived   map[netip.Addr]time.Time // addresses that this machine has got, and when
 	resting   bool
@@ -65,7 +67,11 @@ type Forwarder struct {
 	came         map[netip.Addr]time.Time // when this machine last got an address
 	forget       time.Time                // when to forget flows to addresses that have left; zero = none has
 	compare      time.Time                // when to compare the books with the kernel
+	warned       time.Time                // of lost events
+	uncounted    []func()                 // wait for the next comparison
 	refusals     refusals
+	resets       []reset          // to send
+	sent         []sentResets     // whose entries are still to be deleted
 	unread       func()           // ends the reading of events
 	crowded      map[portKey]bool // servers that warnOfPorts has named
 
@@ -184,7 +190,9 @@ func (f *Forwarder) Run(ctx context.Context) {
 func (f *Forwarder) step(now time.Time) (pause time.Duration) {
 	f.mu.Lock()
 	want, ends, schedules, trial, counting, resting, foreign := f.want, f.ends, f.schedules, f.trial, f.counting, f.resting, f.foreign
-	f.ends, f.schedules, f.foreign = nil, nil, false
+	f.uncounted = append(f.uncounted, f.waiting...)
+	f.resets, f.closed = append(f.resets, f.closed...), nil
+	f.ends, f.schedules, f.waiting, f.foreign = nil, nil, nil, false
 	arrived := f.arrived
 	f.arrived = make(map[netip.Addr]time.Time)
 	f.mu.Unlock()
@@ -194,6 +202,7 @@ func (f *Forwarder) step(now time.Time) (pause time.Duration) {
 	}
 	if resting {
 		f.books.handOver()
+		f.counted()
 		return pause
 	}
 	pause = min(pause, f.forgetDue(now, arrived)) // first, because clients wait for it
@@ -231,11 +240,10 @@ func (f *Forwarder) step(now time.Time) (pause time.Duration) {
 	if err := f.end(ends); err != nil {
 		f.report(fmt.Errorf("cannot end flows to servers that are down or removed: %w", err))
 	}
-	pause = min(pause, f.compareBooks(now), f.endSome(now), f.endUnanswered(now), f.readRefusals(now))
+	pause = min(pause, f.endSome(now), f.compareBooks(now), f.endUnanswered(now), f.readRefusals(now), f.sendResets(resetsAtOnce))
 	if counting {
 		pause = min(pause, time.Second)
-		n, _ := f.count() // who may not count has no flows either
-		f.flows.Store(int64(n))
+		f.flows.Store(int64(countEstablished(f.marks.servers)))
 	}
 	return pause
 }
@@ -360,8 +368,7 @@ func (f *Forwarder) report(err error) {
 	}
 }
 
-// end deletes the flows of some servers from the kernel's table of connections: TCP clients get a reset with their next packet, UDP clients get
-// another server.
+// end deletes the flows of some servers from the kernel's table of connections: TCP connections are reset, UDP clients get another server.
 func (f *Forwarder) end(servers []server) error {
 	if len(servers) == 0 {
 		return nil
@@ -371,7 +378,7 @@ func (f *Forwarder) end(servers []server) error {
 		return err
 	}
 	defer conn.Close()
-	var errs []error
+	errs := []error{f.noteResets(servers)}
 	for _, s := range servers {
 		if n, ok := f.marks.numbers[s]; ok {
 			f.books.expect(n, time.Now())
@@ -386,22 +393,24 @@ func (f *Forwarder) end(servers []server) error {
 	return errors.Join(errs...)
 }
 
-// count returns how many TCP connections to known servers have not ended. Those through an address that has moved to another host do not count:
-// this one no longer gets what their clients send.
-func (f *Forwarder) count() (n int, err error) {
-	conn, err := conntrack.Dial(nil)
-	if err != nil {
-		return 0, err
-	}
-	defer conn.Close()
-	flows, err := conn.DumpFilter(conntrack.NewFilter().Mark(markOwner).MarkMask(ownerMask), nil)
+// Established is like Flows, but lists the connections now.
+func (f *Forwarder) Established() int {
+	f.books.mu.Lock()
+	known := f.books.servers // replaced, never changed
+	f.books.mu.Unlock()
+	return countEstablished(known)
+}
+
+// countEstablished returns how many TCP connections to some servers have not ended. Those through an address that has moved to another host do not
+// count: this one no longer gets what their clients send.
+func countEstablished(known map[uint32]server) (n int) {
 	here, failed := localAddrs()
-	for _, flow := range flows {
-		if tcp := flow.ProtoInfo.TCP; tcp != nil && tcp.State == established && f.marks.has(flow.Mark) && (failed != nil || here[flow.TupleOrig.IP.DestinationAddress]) {
+	_ = eachFlow(func(each *flow) { // who may not list flows has none either
+		if _, ours := known[each.mark&numberMask]; ours && each.state == established && (failed != nil || here[each.local.Addr()]) {
 			n++
 		}
-	}
-	return n, err
+	})
+	return n
 }
 
 // Remove stops Run, deletes the table and ends the flows that are still open: while others translate addresses, such as Docker, these would
@@ -414,6 +423,7 @@ func (f *Forwarder) Remove() error {
 	}
 	f.adopt()
 	err := errors.Join(remove(f.table), f.end(slices.Collect(maps.Keys(f.marks.numbers))))
+	f.sendResets(lastResets)
 	for end := time.Now().Add(time.Second); f.books.open() && time.Now().Before(end); { // their records are on the way
 		time.Sleep(10 * time.Millisecond)
 	}

@@ -13,7 +13,7 @@ type gradual struct {
 	last   time.Time // when some have ended; before that, when the first ones may
 	until  time.Time
 	listed bool
-	open   []endpoints // if listed; some may have ended by themselves. There are no new ones.
+	open   []flow // if listed; some may have ended by themselves. There are no new ones.
 }
 
 // schedule is a call of EndOver.
@@ -62,7 +62,9 @@ func (f *Forwarder) endSome(now time.Time) (pause time.Duration) {
 			share := float64(now.Sub(g.last)) / float64(g.until.Sub(g.last))
 			if n := int(math.Round(share * float64(len(g.open)))); n > 0 {
 				f.books.expect(f.marks.numbers[s], time.Now())
-				ended = append(ended, g.open[:n]...)
+				for _, each := range g.open[:n] {
+					ended, f.resets = append(ended, each.endpoints()), each.resets(f.resets)
+				}
 				g.last, g.open = now, g.open[n:]
 				f.gradual[s] = g
 			}
@@ -77,7 +79,7 @@ func (f *Forwarder) endSome(now time.Time) (pause time.Duration) {
 
 // listEnding lists the connections to servers where the first ones are due.
 func (f *Forwarder) listEnding(now time.Time) error {
-	due := make(map[uint32][]endpoints) // by the number of the server
+	due := make(map[uint32][]flow) // by the number of the server
 	for s, g := range f.gradual {
 		if !g.listed && now.After(g.last) && now.Before(g.until) {
 			due[f.marks.numbers[s]] = nil
@@ -90,7 +92,7 @@ func (f *Forwarder) listEnding(now time.Time) error {
 	err := eachFlow(func(each *flow) {
 		n := each.mark & numberMask
 		if open, is := due[n]; is && each.protocol == unix.IPPROTO_TCP && each.state == established {
-			due[n] = append(open, each.endpoints())
+			due[n] = append(open, *each)
 		}
 	})
 	f.listNext = now.Add(listingShare * time.Since(began))

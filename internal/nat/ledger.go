@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/weirlb/weir/internal/freelist"
 )
 
 // Account is told of the flows to one server of a service. No two methods of any accounts run at the same time.
@@ -63,12 +65,15 @@ type ledger struct {
 	flows    map[flowKey]*entry
 	deleted  map[uint32]time.Time // when flows to a server were last deleted
 	paused   bool                 // another process counts
+	adopting bool                 // this is the first comparison since then
+	free     []*entry             // for reuse
 	pass     int                  // number of the last comparison
 	urgent   func() bool          // see Forwarder.Count
 	record   Record               // the one that an account gets
 }
 
-// flowKey identifies a flow. The kernel's id alone is too short for many thousand flows.
+// flowKey identifies a flow. The kernel's id alone is too short for many thousand flows. A client that uses its port again may get
+// the same key, so an entry that has ended is replaced if its last event was lost.
 type flowKey struct {
 	id   uint32
 	port uint16
@@ -129,7 +134,7 @@ func (l *ledger) handle(c change, f *flow, now time.Time) {
 	}
 	key := flowKey{f.id, f.client.Port()}
 	e := l.flows[key]
-	if e == nil {
+	if e == nil || c == begun && e.end != 0 {
 		if e = l.begin(key, f, now, false); e == nil {
 			return
 		}
@@ -145,6 +150,7 @@ func (l *ledger) handle(c change, f *flow, now time.Time) {
 	l.record = Record{Client: f.client, Local: f.local, Start: time.Unix(0, e.start), End: time.Unix(0, e.end), Why: e.why}
 	l.record.In, l.record.Out = f.payload()
 	e.account.Record(&l.record)
+	freelist.Push(&l.free, e)
 }
 
 // begin opens an entry, unless nobody wants to know.
@@ -153,7 +159,8 @@ func (l *ledger) begin(key flowKey, f *flow, now time.Time, adopted bool) *entry
 	if a == nil {
 		return nil
 	}
-	e := &entry{account: a, start: f.start, pass: l.pass}
+	e := freelist.Pop(&l.free)
+	*e = entry{account: a, start: f.start, pass: l.pass}
 	if e.start == 0 {
 		e.start = now.UnixNano()
 	}
@@ -231,7 +238,7 @@ func (l *ledger) compare() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.pass++
-	l.paused = false
+	l.adopting, l.paused = l.paused, false
 }
 
 func (l *ledger) seen(f *flow, now time.Time) {
@@ -239,11 +246,11 @@ func (l *ledger) seen(f *flow, now time.Time) {
 	defer l.mu.Unlock()
 	key := flowKey{f.id, f.client.Port()}
 	e, over := l.flows[key], f.protocol == unix.IPPROTO_TCP && f.state >= timeWait
-	if e == nil {
+	if e == nil || !over && e.end != 0 && e.end < now.UnixNano() {
 		if over {
 			return // its event opens and closes it
 		}
-		if e = l.begin(key, f, now, true); e == nil {
+		if e = l.begin(key, f, now, l.adopting); e == nil {
 			return
 		}
 	}
@@ -307,7 +314,7 @@ func (l *ledger) describe(f *flow) (out Flow, ok bool) {
 	out = Flow{
 		ID: uint64(f.id)<<16 | uint64(f.client.Port()), Account: e.account, Client: f.client, Local: f.local, Start: time.Unix(0, e.start),
 		UDP: f.protocol == unix.IPPROTO_UDP, Connected: f.state != synSent && f.state != synReceived, number: f.mark & numberMask,
-		keeps: f.mark&keepsFlag != 0,
+		keeps: f.mark&keepsFlag != 0, resets: f.resets(nil),
 	}
 	out.In, out.Out = f.payload()
 	return out, true
@@ -325,4 +332,5 @@ type Flow struct {
 
 	number uint32 // of the server
 	keeps  bool   // the server sees the client's address
+	resets []reset
 }

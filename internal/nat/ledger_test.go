@@ -82,6 +82,19 @@ func TestLedger(t *testing.T) {
 			l.seen(with(3, answered|assured, 1000, 2000), at)
 			l.seen(with(3, answered|assured, 1000, 2500), at)
 		}, []string{"begin true", "pass 1000 2000", "pass 0 500"}},
+		{"whose event comes after a comparison", func(l *ledger) {
+			l.compare()
+			l.seen(with(3, answered|assured, 0, 0), at)
+			l.handle(begun, with(synSent, 0, 0, 0), at)
+		}, []string{"begin false"}},
+		{"from the port of one whose record is lost", func(l *ledger) {
+			for range 2 {
+				l.handle(begun, with(synSent, 0, 0, 0), at)
+				l.handle(changed, with(timeWait, assured, 0, 0), at)
+			}
+			l.seen(with(3, answered|assured, 0, 0), at) // listed before its end
+			l.seen(with(3, answered|assured, 0, 0), at.Add(time.Second))
+		}, []string{"begin false", "end 0", "begin false", "end 0", "begin true"}},
 		{"whose end is lost", func(l *ledger) {
 			l.handle(begun, with(synSent, 0, 0, 0), at)
 			for range 3 {
