@@ -31,19 +31,7 @@ func (c *checker) directEntrypoint(name string, e *EntryPoint) {
 }
 
 func (c *checker) directService(at string, b *UDPLoadBalancer, entrypoint string, l Listen) {
-	unseen := func(key string) {
-		c.fail(at+key, fmt.Sprintf("cannot be used at entryPoints.%s: with directServerReturn, weir sees neither answers nor the end of a flow", entrypoint), "remove it, or directServerReturn")
-	}
-	if b.Strategy == "leastconn" || b.Strategy == "p2c" {
-		unseen(".strategy")
-	}
-	if c.written(at + ".passiveHealthCheck") {
-		unseen(".passiveHealthCheck")
-	}
 	for i, s := range b.Servers {
-		if s.MaxConnections > 0 {
-			unseen(fmt.Sprintf(".servers[%d].maxConnections", i))
-		}
 		addr, err := netip.ParseAddrPort(s.Address)
 		if err == nil && !b.KeepPort && (addr.Port() != l.First || l.First != l.Last) {
 			c.fail(fmt.Sprintf("%s.servers[%d].address", at, i), fmt.Sprintf("has another port than entryPoints.%s, and directServerReturn cannot change ports", entrypoint),

@@ -26,13 +26,20 @@ func (c *checker) kernelForwarding() {
 				c.clientAddress(name)
 			}
 			if e.DirectServerReturn {
-				c.fail("entryPoints."+name+".directServerReturn", "needs a kernel that forwards", "write forwarding: kernel at the entrypoint")
+				c.needsKernel(name, "directServerReturn")
+			}
+			if !e.HasConntrackEvents() {
+				c.needsKernel(name, "conntrackEvents")
 			}
 			continue
 		}
 		c.kernelEntrypoint(name, e)
 		c.kernelCancels(name, c.warn)
 	}
+}
+
+func (c *checker) needsKernel(entrypoint, key string) {
+	c.fail("entryPoints."+entrypoint+"."+key, "needs a kernel that forwards", "write forwarding: kernel at the entrypoint")
 }
 
 // kernelCancels reports services of PostgreSQL whose clients cannot cancel queries. They do so on a new connection, which a relay sends to all
@@ -134,6 +141,7 @@ func (c *checker) kernelTCPService(name, entrypoint, router string) {
 		c.relayOnly(at+".loadBalancer.rebalance", entrypoint)
 	}
 	c.kernelServers(at+".loadBalancer", l.Servers, l.HashKey, entrypoint)
+	c.kernelCounts(at+".loadBalancer", l.Strategy, l.Servers, entrypoint)
 }
 
 func (c *checker) kernelUDP(entrypoint string) {
@@ -170,6 +178,7 @@ func (c *checker) kernelUDP(entrypoint string) {
 			c.relayOnly(at+".serversTransport", entrypoint)
 		}
 		c.kernelServers(at, l.Servers, l.HashKey, entrypoint)
+		c.kernelCounts(at, l.Strategy, l.Servers, entrypoint)
 	}
 }
 
@@ -185,6 +194,33 @@ func (c *checker) kernelServers(at string, servers []Server, hashKey, entrypoint
 	for i, s := range servers {
 		if s.Socket() != "" {
 			c.relayOnly(fmt.Sprintf("%s.servers[%d].address", at, i), entrypoint)
+		}
+	}
+}
+
+// kernelCounts reports what needs to know when connections begin and end, at entrypoints where weir does not.
+func (c *checker) kernelCounts(at, strategy string, servers []Server, entrypoint string) {
+	var setting, lacks string
+	switch e := c.cfg.EntryPoints[entrypoint]; {
+	case e.DirectServerReturn:
+		setting, lacks = "directServerReturn", "neither answers nor the end of a flow"
+	case !e.HasConntrackEvents():
+		setting, lacks = "conntrackEvents: false", "neither the start nor the end of a connection"
+	default:
+		return
+	}
+	unseen := func(key string) {
+		c.fail(at+key, fmt.Sprintf("cannot be used at entryPoints.%s: with %s, weir sees %s", entrypoint, setting, lacks), "remove it, or "+setting)
+	}
+	if strategy == "leastconn" || strategy == "p2c" {
+		unseen(".strategy")
+	}
+	if c.written(at + ".passiveHealthCheck") {
+		unseen(".passiveHealthCheck")
+	}
+	for i, s := range servers {
+		if s.MaxConnections > 0 {
+			unseen(fmt.Sprintf(".servers[%d].maxConnections", i))
 		}
 	}
 }

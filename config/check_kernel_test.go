@@ -144,3 +144,27 @@ tcp:
 		}
 	}
 }
+
+// TestWithoutConntrackEvents checks that what needs them is refused.
+func TestWithoutConntrackEvents(t *testing.T) {
+	for _, network := range []struct{ suffix, section, rule string }{{"", "tcp", "rule: \"HostSNI(`*`)\", "}, {"/udp", "udp", ""}} {
+		for _, tt := range []struct{ entrypoint, server, service, want string }{
+			{"forwarding: kernel, conntrackEvents: false", "", ", strategy: maglev", ""},
+			{"forwarding: kernel, conntrackEvents: true", "", ", strategy: leastconn", ""},
+			{"conntrackEvents: false", "", "", "entryPoints.in.conntrackEvents: needs a kernel"},
+			{"forwarding: kernel, conntrackEvents: false", "", ", strategy: p2c", "loadBalancer.strategy: cannot be used at entryPoints.in: with conntrackEvents: false"},
+			{"forwarding: kernel, conntrackEvents: false", "", ", passiveHealthCheck: {}", "loadBalancer.passiveHealthCheck"},
+			{"forwarding: kernel, conntrackEvents: false", ", maxConnections: 9", "", "servers[0].maxConnections"},
+		} {
+			_, err := Parse("weir.yaml", fmt.Appendf(nil, `
+entryPoints: { in: { address: ":7000%s", %s } }
+%s:
+  routers: { in: { %sservice: in } }
+  services: { in: { loadBalancer: { servers: [ { address: "10.0.0.1:7000" %s } ] %s } } }
+`, network.suffix, tt.entrypoint, network.section, network.rule, tt.server, tt.service))
+			if got := fmt.Sprint(err); (err == nil) != (tt.want == "") || !strings.Contains(got, tt.want) {
+				t.Errorf("%s, %+v: %s", network.section, tt, got)
+			}
+		}
+	}
+}

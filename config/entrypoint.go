@@ -25,6 +25,8 @@ type EntryPoint struct {
 	KeepClientAddress bool   `yaml:"keepClientAddress" doc:"TCP and UDP servers see the addresses of clients. Their answers must come back through this machine; a relay needs routes and rights for that."`
 
 	DirectServerReturn bool `yaml:"directServerReturn" doc:"Only for /udp with forwarding: kernel. Servers have the entrypoint's address, too, and answer clients themselves, past this machine."`
+
+	ConntrackEvents *bool `yaml:"conntrackEvents" default:"true" doc:"Only with forwarding: kernel. With false, the kernel does not report when connections begin and end. They cost no more than plain NAT then; the access log lacks them, and metrics lack short ones."`
 }
 
 // EntryPointHTTP3 has the settings of HTTP/3. All others are those of HTTPS.
@@ -35,6 +37,9 @@ type EntryPointHTTP3 struct {
 
 // ForwardsInKernel reports whether the kernel forwards what arrives at the entrypoint.
 func (e *EntryPoint) ForwardsInKernel() bool { return e.Forwarding == "kernel" }
+
+// HasConntrackEvents reports whether the kernel reports the connections that it forwards.
+func (e *EntryPoint) HasConntrackEvents() bool { return e.ConntrackEvents == nil || *e.ConntrackEvents }
 
 // AlertsTLSClients reports whether TLS clients that are refused, or for whom there is no server, get an alert that says so. With
 // Traefik's defaults, their connections are closed.

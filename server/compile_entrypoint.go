@@ -44,13 +44,16 @@ func (c *compiler) entrypoint(name string) entrypointPlan {
 
 // kernelPlan plans what the kernel does at an entrypoint, nil if that has no router. config allows one at most.
 func (c *compiler) kernelPlan(p entrypointPlan, e *config.EntryPoint) *kernelPlan {
+	k := &kernelPlan{keepClient: e.KeepClientAddress, direct: e.DirectServerReturn, noEvents: !e.HasConntrackEvents()}
 	switch {
 	case p.udp != nil && len(p.udp.routers) > 0:
-		return &kernelPlan{p.udp.routers[0], udpKey(c.udp.Routers[p.udp.routers[0]].Service), e.KeepClientAddress, e.DirectServerReturn, false}
+		k.router, k.service = p.udp.routers[0], udpKey(c.udp.Routers[p.udp.routers[0]].Service)
 	case len(p.routers) > 0:
-		return &kernelPlan{p.routers[0], tcpKey(c.cfg.TCP.Routers[p.routers[0]].Service), e.KeepClientAddress, false, false}
+		k.router, k.service = p.routers[0], tcpKey(c.cfg.TCP.Routers[p.routers[0]].Service)
+	default:
+		return nil
 	}
-	return nil
+	return k
 }
 
 // addressesOf returns the addresses of a port range.

@@ -22,6 +22,7 @@ type kernelPlan struct {
 	service    string // its key
 	keepClient bool
 	direct     bool // servers answer clients themselves
+	noEvents   bool // the kernel does not report connections
 	former     bool // the process relays new connections, and open ones go on
 }
 
@@ -167,7 +168,7 @@ func (s *Server) kernelServices(now time.Time) (all []nat.Service) {
 			continue
 		}
 		pool := s.pools[p.kernel.service]
-		service := nat.Service{Name: name, Network: p.network(), Grace: p.grace, Hash: kernelHash(pool.options), KeepClient: p.kernel.keepClient, KeepPort: pool.options.KeepPort, Direct: p.kernel.direct, Continued: s.continues(p)}
+		service := nat.Service{Name: name, Network: p.network(), Grace: p.grace, Hash: kernelHash(pool.options), KeepClient: p.kernel.keepClient, KeepPort: pool.options.KeepPort, Direct: p.kernel.direct, NoEvents: p.kernel.noEvents, Continued: s.continues(p)}
 		if !p.kernel.former {
 			service.Targets = s.kernel.shares.targets(pool, now)
 			changes = changes || adjusts(pool)

@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/google/nftables/expr"
 	"golang.org/x/sys/unix"
 )
 
@@ -85,6 +86,20 @@ func (e *events) wait(until time.Time) {
 		timeout = max(0, int(time.Until(until)/time.Millisecond)) + 1
 	}
 	_, _ = unix.Poll([]unix.PollFd{{Fd: int32(e.fd), Events: unix.POLLIN}, {Fd: int32(e.stop), Events: unix.POLLIN}}, timeout) // fails when a signal comes
+}
+
+// askForEvents says which events a new flow has. Without that it would have none if it began while no process read any, or where
+// net.netfilter.nf_conntrack_events is 0.
+func askForEvents(s Service) []expr.Any {
+	const isNew, destroyed, stateOfTCP = 1 << 0, 1 << 2, 1 << 5 // from linux/netfilter/nf_conntrack_common.h
+	wanted := uint32(isNew | destroyed | stateOfTCP)
+	if s.NoEvents {
+		wanted = 0
+	}
+	return []expr.Any{
+		&expr.Immediate{Register: registers, Data: binary.NativeEndian.AppendUint32(nil, wanted)},
+		&expr.Ct{Key: expr.CtKeyEVENTMASK, Register: registers, SourceRegister: true},
+	}
 }
 
 // eventFilter drops in the kernel what the ledger would ignore: events of other flows, and changes other than the end of a TCP connection.

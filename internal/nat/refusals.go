@@ -63,7 +63,7 @@ func (b *batch) countRefusals(f family, q quote, services []Service) error {
 // countsRefusals reports whether some server of the family gets datagrams whose refusals count.
 func (f family) countsRefusals(services []Service) bool {
 	return slices.ContainsFunc(services, func(s Service) bool {
-		return s.Network == "udp" && !s.Direct && slices.ContainsFunc(s.Targets, func(t Target) bool { return f.has(t.Addr.Addr()) })
+		return s.Network == "udp" && !s.Direct && !s.NoEvents && slices.ContainsFunc(s.Targets, func(t Target) bool { return f.has(t.Addr.Addr()) })
 	})
 }
 

@@ -28,6 +28,9 @@ type Service struct {
 	// Continued says that Addrs may come from another machine, whose flows go on here. That takes KeepClient.
 	Continued bool
 
+	// NoEvents saves the kernel's events of new flows. Accounts hear only of those that a comparison finds open, and get no records.
+	NoEvents bool
+
 	came time.Time // when the address last came, with UDP and Continued
 
 	// Direct sends datagrams to servers as they are, for the service's address, which servers have, too. They answer clients themselves, and the

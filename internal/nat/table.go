@@ -296,6 +296,7 @@ func (b *batch) distribute(chain *nftables.Chain, s Service, f family) error {
 		rule = append(rule, isSYN()...)
 	}
 	rule = append(rule, &expr.Counter{})
+	rule = append(rule, askForEvents(s)...)
 	rule = append(rule, choose(s.Hash, f, uint32(len(chosen)))...)
 	translate := &expr.NAT{Type: expr.NATTypeDestNAT, Family: uint32(f.protocol), RegAddrMin: registers}
 	if !s.KeepPort {
