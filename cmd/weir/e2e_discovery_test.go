@@ -14,7 +14,7 @@ import (
 	"github.com/weirlb/weir/internal/weirtest"
 )
 
-// srvRecord returns an SRV record for a server on loopback, in the syntax of nsupdate and zone files. Each server has its
+// srvRecord returns an SRV record for a server, in the syntax of nsupdate and zone files. Each server has its
 // own target.
 func srvRecord(name, addr string) string {
 	port := netip.MustParseAddrPort(addr).Port()
@@ -25,7 +25,8 @@ func srvRecord(name, addr string) string {
 func targets(addrs ...string) string {
 	var b strings.Builder
 	for _, addr := range addrs {
-		fmt.Fprintf(&b, "h%d A 127.0.0.1\n", netip.MustParseAddrPort(addr).Port())
+		a := netip.MustParseAddrPort(addr)
+		fmt.Fprintf(&b, "h%d A %s\n", a.Port(), a.Addr())
 	}
 	return b.String()
 }
@@ -44,12 +45,14 @@ func zoneOf(services map[string][]string) weirtest.DNSZone {
 
 // TestDiscoveryFollowsUpdates adds a server to DNS, removes one, and stops the name server, after which the known backends
 // stay in use.
-func TestDiscoveryFollowsUpdates(t *testing.T) {
-	one, two := weirtest.Serve(t, weirtest.WhoWhenAsked("one")), weirtest.Serve(t, weirtest.WhoWhenAsked("two"))
+func TestDiscoveryFollowsUpdates(t *testing.T) { onBothPaths(t, testDiscoveryFollowsUpdates) }
+
+func testDiscoveryFollowsUpdates(t *testing.T, s *path) {
+	one, two := s.serve(t, weirtest.WhoWhenAsked("one")), s.serve(t, weirtest.WhoWhenAsked("two"))
 	z := zoneOf(map[string][]string{"_app._tcp": {one.Addr}})
 	z.Records += targets(two.Addr)
-	ns := weirtest.BIND(t, z)
-	w := weirtest.Weir(t, fmt.Sprintf(`
+	ns := weirtest.BIND(s.balancer.T(t), z)
+	w := s.start(t, fmt.Sprintf(`
 entryPoints: { app: { address: "127.0.0.1:0" } }
 tcp:
   routers: { app: { rule: "HostSNI(%[1]s*%[1]s)", service: app } }
@@ -57,26 +60,23 @@ tcp:
 resolvers: { ours: { nameservers: [ %[2]q ], holdObsolete: 0s } }
 `, "`", ns.Addr))
 	addr := addressOf(t, w, "app")
-	who := func() string {
-		conn := dial(t, addr)
-		defer conn.Close()
-		return ask(t, conn, "who")
-	}
+	who := func() string { return s.who(t, addr) }
 	if got := who(); got != "one" {
 		t.Fatalf("the first connection goes to %q", got)
 	}
 
 	began := time.Now()
-	weirtest.NSUpdate(t, ns.Addr, "update add "+srvRecord("_app._tcp.weir.test.", two.Addr))
+	weirtest.NSUpdate(s.balancer.T(t), ns.Addr, "update add "+srvRecord("_app._tcp.weir.test.", two.Addr))
 	weirtest.Eventually(t, soon, func() bool { return who() == "two" }, "the new server gets a connection")
 	t.Logf("%v from the update to the first connection, with a TTL of 1 s", time.Since(began).Round(time.Millisecond))
 
-	weirtest.NSUpdate(t, ns.Addr, "update delete "+strings.Replace(srvRecord("_app._tcp.weir.test.", one.Addr), " 1 SRV", " SRV", 1))
+	weirtest.NSUpdate(s.balancer.T(t), ns.Addr, "update delete "+strings.Replace(srvRecord("_app._tcp.weir.test.", one.Addr), " 1 SRV", " SRV", 1))
 	weirtest.Eventually(t, soon, func() bool {
 		var list []backend
 		w.JSON("/api/v1/backends", &list)
 		return !slices.ContainsFunc(list, func(b backend) bool { return b.Address == one.Addr && !b.Draining })
 	}, "the old server is taken out")
+	s.left(t, s.by, "app", one.Addr)
 	for range 4 {
 		if got := who(); got != "two" {
 			t.Errorf("a connection goes to %q, which was removed", got)
@@ -91,7 +91,7 @@ resolvers: { ours: { nameservers: [ %[2]q ], holdObsolete: 0s } }
 			t.Errorf("without DNS a connection goes to %q", got)
 		}
 	}
-	if out := weir(t, "sources", "--admin", w.Admin); !strings.Contains(out.stdout, "_app._tcp.weir.test") || !strings.Contains(out.stdout, "failed") {
+	if out := s.command(t, "sources", "--admin", w.Admin); !strings.Contains(out.stdout, "_app._tcp.weir.test") || !strings.Contains(out.stdout, "failed") {
 		t.Errorf("weir sources says:\n%s", out.stdout)
 	}
 	ns.Start()

@@ -149,7 +149,14 @@ func awaitLog(t *testing.T, path string, n int) []record {
 // dial connects to addr, with a deadline for the whole connection.
 func dial(t *testing.T, addr string) *net.TCPConn {
 	t.Helper()
-	conn, err := net.DialTimeout("tcp", addr, soon)
+	return dialBy(t, connect, addr)
+}
+
+func connect(addr string) (net.Conn, error) { return net.DialTimeout("tcp", addr, soon) }
+
+func dialBy(t *testing.T, connect func(addr string) (net.Conn, error), addr string) *net.TCPConn {
+	t.Helper()
+	conn, err := connect(addr)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -228,13 +235,17 @@ type result struct {
 // weir runs the binary with a command line and returns the result.
 func weir(t *testing.T, args ...string) result {
 	t.Helper()
+	return resultOf(t, exec.Command(weirtest.Binary(t), args...))
+}
+
+func resultOf(t *testing.T, cmd *exec.Cmd) result {
+	t.Helper()
 	var stdout, stderr bytes.Buffer
-	cmd := exec.Command(weirtest.Binary(t), args...)
 	cmd.Stdout, cmd.Stderr = &stdout, &stderr
 	err := cmd.Run()
 	var exit *exec.ExitError
 	if err != nil && !errors.As(err, &exit) {
-		t.Fatalf("weir %s: %v", strings.Join(args, " "), err)
+		t.Fatalf("%s: %v", cmd, err)
 	}
 	return result{stdout.String(), stderr.String(), cmd.ProcessState.ExitCode()}
 }

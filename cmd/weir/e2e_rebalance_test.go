@@ -68,7 +68,7 @@ func TestRebalance(t *testing.T) {
 			one, two, next := serve(), serve(), serve()
 			w := weirtest.Weir(t, rebalanced(tt.protocol, over, one, two))
 			in := addressOf(t, w, "in")
-			h := startHerd(t, tt.clients, func() string { return in }, use)
+			h := startHerd(t, connect, tt.clients, func() string { return in }, use)
 			begun := time.Now()
 			w.Reload(rebalanced(tt.protocol, over, one, two, next))
 			weirtest.Eventually(t, soon, func() bool { return strings.Contains(w.Log(), "moved connections to new servers") }, "weir has moved connections")
@@ -92,7 +92,7 @@ func TestRebalanceEndsWithTheServer(t *testing.T) {
 	}
 	w := weirtest.Weir(t, config(one.Addr))
 	in := addressOf(t, w, "in")
-	h := startHerd(t, clients, func() string { return in }, oneByte)
+	h := startHerd(t, connect, clients, func() string { return in }, oneByte)
 	w.Reload(config(one.Addr, next.Addr))
 	weirtest.Eventually(t, soon, func() bool { return backendAt(t, w, next.Addr).Active > 0 }, "the new server has connections")
 	next.Refuse()

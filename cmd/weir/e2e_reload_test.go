@@ -27,40 +27,39 @@ func tcpSites(list ...tcpSite) string {
 
 func TestReloadAddsAndRemovesEntrypoints(t *testing.T) {
 	t.Parallel()
-	one, two := weirtest.Serve(t, weirtest.WhoWhenAsked("one")), weirtest.Serve(t, weirtest.WhoWhenAsked("two"))
-	first := tcpSite{"first", "127.0.0.1:0", one.Addr}
-	second := tcpSite{"second", weirtest.FreeAddr(t), two.Addr}
-	w := weirtest.Weir(t, tcpSites(first))
-	addr := addressOf(t, w, "first")
-	old := dial(t, addr)
-	ask(t, old, "who")
-	if !refused(second.address) {
-		t.Fatal("the address of the second entrypoint is in use")
-	}
-
-	w.Reload(tcpSites(first, second))
-	if got := ask(t, dial(t, second.address), "who"); got != "two" {
-		t.Errorf("the new entrypoint reaches %q", got)
-	}
-	if got := addressOf(t, w, "first"); got != addr {
-		t.Errorf("the first entrypoint moved from %s to %s", addr, got)
-	}
-	staying := dial(t, second.address)
-	ask(t, staying, "who")
-
-	w.Reload(tcpSites(first))
-	if !refused(second.address) {
-		t.Error("the removed entrypoint still listens")
-	}
-	for name, conn := range map[string]net.Conn{"one": old, "two": staying} {
-		if got := ask(t, conn, "who"); got != name {
-			t.Errorf("the connection to %s answers %q", name, got)
+	onBothPaths(t, func(t *testing.T, s *path) {
+		one, two := s.serve(t, weirtest.WhoWhenAsked("one")), s.serve(t, weirtest.WhoWhenAsked("two"))
+		first := tcpSite{"first", "127.0.0.1:0", one.Addr}
+		second := tcpSite{"second", s.balancer.Addr.String() + ":7000", two.Addr}
+		w := s.start(t, tcpSites(first))
+		addr := addressOf(t, w, "first")
+		old := s.dial(t, addr)
+		ask(t, old, "who")
+		if !s.refuses(t, second.address) {
+			t.Fatal("the address of the second entrypoint is in use")
 		}
-	}
-	m := metrics(t, w)
-	if got := m[`weir_entrypoint_connections_total{entrypoint="first"}`]; got != 1 {
-		t.Errorf("the first entrypoint counts %v connections, want the 1 from before the reloads", got)
-	}
+
+		s.reload(t, w, tcpSites(first, second))
+		if got := ask(t, s.dial(t, second.address), "who"); got != "two" {
+			t.Errorf("the new entrypoint reaches %q", got)
+		}
+		if got := addressOf(t, w, "first"); got != addr {
+			t.Errorf("the first entrypoint moved from %s to %s", addr, got)
+		}
+		staying := s.dial(t, second.address)
+		ask(t, staying, "who")
+
+		s.reload(t, w, tcpSites(first))
+		if !s.refuses(t, second.address) {
+			t.Error("the removed entrypoint still listens")
+		}
+		for name, conn := range map[string]net.Conn{"one": old, "two": staying} {
+			if got := ask(t, conn, "who"); got != name {
+				t.Errorf("the connection to %s answers %q", name, got)
+			}
+		}
+		awaitMetric(t, w, `weir_entrypoint_connections_total{entrypoint="first"}`, 1) // from before the reloads
+	})
 }
 
 // TestReloadIsAllOrNothing reloads with a port that is in use. Nothing of the configuration may take effect, neither before

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -346,4 +347,45 @@ udp:
 	if got["0"] != messages/2 || got["1"] != messages/2 {
 		t.Errorf("the collectors got %v, want %d each", got, messages/2)
 	}
+}
+
+// A flow stays with its server while that is in use, and gets another one when it is drained.
+func TestFlowsLeaveADrainedServer(t *testing.T) {
+	t.Parallel()
+	onBothPaths(t, func(t *testing.T, s *path) {
+		var servers [2]string
+		for i := range servers {
+			servers[i] = weirtest.ServeUDP(s.servers[0].T(t), func(netip.AddrPort, []byte) [][]byte { return [][]byte{{byte(i)}} }).Addr
+		}
+		w := s.start(t, fmt.Sprintf(`
+entryPoints: { in: { address: "127.0.0.1:0/udp", transport: { lifeCycle: { graceTimeOut: 10ms } } } }
+udp:
+  routers: { in: { service: in } }
+  services: { in: { loadBalancer: { servers: [ { address: %q }, { address: %q } ] } } }
+`, servers[0], servers[1]))
+		conn, err := s.client.Dial(t.Context(), "udp", strings.TrimSuffix(addressOf(t, w, "in"), "/udp"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer conn.Close()
+		who := func(wait time.Duration) int {
+			send(t, conn, "who")
+			_ = conn.SetReadDeadline(time.Now().Add(wait))
+			var answer [1]byte
+			if _, err := conn.Read(answer[:]); err != nil {
+				return -1
+			}
+			return int(answer[0])
+		}
+		first := who(soon)
+		for range 20 {
+			if got := who(soon); got != first || got < 0 {
+				t.Fatalf("server %d answers after server %d", got, first)
+			}
+		}
+		if r := s.command(t, "drain", servers[first], "--admin", w.Admin); r.code != 0 {
+			t.Fatal(r.stderr)
+		}
+		weirtest.Eventually(t, soon, func() bool { return who(time.Second) == 1-first }, "the other server answers")
+	})
 }

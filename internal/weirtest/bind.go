@@ -33,7 +33,7 @@ controls { };
 zone %[3]q {
 	type primary;
 	file %[4]q;
-	allow-update { 127.0.0.0/8; };
+	allow-update { 127.0.0.0/8; %[5]s; };
 };
 `, dir, port, z.origin(), z.write(t, dir, who), ownIP(t)))
 	return startDNS(t, addr, z, spec{
