@@ -45,7 +45,7 @@ COMPARE_PACKAGES ?=
 STATICCHECK := go tool -modfile=tools/go.mod staticcheck
 
 .DEFAULT_GOAL := build
-.PHONY: build dist dist-test containers-test mysql-test conformance demo dashboard deps test race race-compiled test-unraced test-left-out test-shortened soak lint fuzz bench bench-quick docs-performance bench-cluster bench-switchover microbench bench-compare clean help
+.PHONY: build dist dist-test containers-test mysql-test conformance demo dashboard deps test race race-compiled test-unraced test-left-out test-shortened soak lint fuzz bench bench-forwarding bench-quick docs-performance bench-cluster bench-switchover microbench bench-compare clean help
 
 build: ## write bin/weir
 	go build -ldflags '$(LDFLAGS)' -o bin/weir ./cmd/weir
@@ -131,6 +131,10 @@ fuzz: ## run every fuzz target for FUZZTIME
 
 bench: build deps ## measure weir beside other balancers: prints ratios, writes JSON and HTML; BENCH_CADDY=1 adds Caddy
 	go run ./bench $(BENCHFLAGS)
+	@if [ "$$(id -u)" != 0 ]; then echo 'forwarding is left out: it needs root'; else $(if $(BENCHFLAGS),true,go run ./bench forwarding); fi
+
+bench-forwarding: build deps ## only the family forwarding: the kernel beside rules by hand and relays; needs root and four minutes
+	go run ./bench forwarding
 
 bench-quick: build deps ## the same for a few scenarios of each family, within five minutes
 	go run ./bench -quick $(BENCHFLAGS)

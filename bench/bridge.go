@@ -5,22 +5,15 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-
-	"github.com/weirlb/weir/bench/proc"
 )
 
 // addToBridge adds a host to the bridge br0 of this namespace: a network namespace with an address, which lasts as long as holder. via is the command
 // that enters it. After an error, holder may still have to be stopped.
 func addToBridge(ctx context.Context, dir, port, addr string) (holder *tool, via []string, err error) {
-	enter, err := findProgram("nsenter")
-	if err != nil {
-		return nil, nil, err
-	}
-	if holder, err = startTool(job{name: holdTool}, place{dir: dir, cpu: proc.Anywhere, own: true}); err != nil {
+	if holder, via, err = newNamespace(dir); err != nil {
 		return nil, nil, err
 	}
 	pid := strconv.Itoa(holder.p.PID)
-	via = []string{enter, "--net=/proc/" + pid + "/ns/net"}
 	for _, line := range [][]string{
 		strings.Fields("ip link add " + port + " type veth peer name eth0 netns " + pid),
 		strings.Fields("ip link set " + port + " master br0 up"),

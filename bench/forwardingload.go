@@ -1,89 +1,136 @@
 package main
 
 import (
+	"errors"
+	"fmt"
 	"io"
-	"net"
-	"os"
-	"runtime"
-	"strings"
 	"time"
 
 	"golang.org/x/sys/unix"
-
-	"github.com/weirlb/weir/bench/proc"
 )
 
-// inNamespace runs f in the network namespace that a command enters, see testNetwork. Sockets that f opens stay there.
-func inNamespace(via []string, f func() error) error {
-	done := make(chan error, 1)
-	go func() {
-		runtime.LockOSThread() // for good: the thread ends with the goroutine
-		ns, err := os.Open(strings.TrimPrefix(via[1], "--net="))
-		if err != nil {
-			done <- err
-			return
-		}
-		defer ns.Close()
-		if err = unix.Setns(int(ns.Fd()), unix.CLONE_NEWNET); err == nil {
-			err = f()
-		}
-		done <- err
-	}()
-	return <-done
+// Ports of the balancers and of the server.
+const (
+	forwardingPort = 5400
+	serverPort     = 5401
+)
+
+var balancerIP, serverIP = [4]byte{198, 18, 0, 1}, [4]byte{198, 18, 1, 2}
+
+// forwardWork is a kind of work with its column.
+type forwardWork struct {
+	title     string
+	step      func(*forwardLoad) error
+	udp       bool
+	turn      time.Duration
+	aftermath time.Duration // how long it causes work after a turn: events are read, and the kernel frees sockets
 }
 
-// serveEchoes sends back what TCP and UDP clients send, as long as the process runs.
-func serveEchoes(addr string) error {
-	tcp, err := net.Listen("tcp", addr)
+var forwardWorks = []forwardWork{
+	{title: "UDP round trip", step: func(l *forwardLoad) error { return l.roundTrip(l.udp) }, udp: true, turn: 4 * time.Millisecond},
+	{title: "TCP round trip", step: func(l *forwardLoad) error { return l.roundTrip(l.tcp) }, turn: 4 * time.Millisecond},
+	{title: "TCP connection with one request", step: (*forwardLoad).connection, turn: 25 * time.Millisecond, aftermath: 45 * time.Millisecond},
+}
+
+// forwardLoad is client and server in one thread. It wakes nobody but the balancer: to wake a thread costs many times what the kernel takes to
+// forward a packet.
+type forwardLoad struct {
+	direct   bool // the client uses the server's address
+	listener socket
+	udp, tcp socketPair // they last
+	message  [64]byte
+}
+
+// socketPair has the two ends of a connection or a flow.
+type socketPair struct{ client, server socket }
+
+// listen opens the sockets of the server.
+func (l *forwardLoad) listen() (err error) {
+	if l.udp.server, err = newSocket(unix.SOCK_DGRAM); err != nil {
+		return err
+	}
+	if l.listener, err = newSocket(unix.SOCK_STREAM); err != nil {
+		return err
+	}
+	at := &unix.SockaddrInet4{Addr: serverIP, Port: serverPort}
+	return errors.Join(unix.Bind(int(l.udp.server), at), unix.Bind(int(l.listener), at), unix.Listen(int(l.listener), 128))
+}
+
+// connect opens the sockets of the client that last.
+func (l *forwardLoad) connect(tcpOnly bool) (err error) {
+	if l.tcp, err = l.firstRequest(); err != nil || tcpOnly {
+		return err
+	}
+	if l.udp.client, err = l.dial(unix.SOCK_DGRAM); err != nil {
+		return err
+	}
+	if err := l.udp.server.connectToSender(); err != nil {
+		return err
+	}
+	return l.answer(l.udp)
+}
+
+func (l *forwardLoad) close() {
+	for _, s := range []socket{l.listener, l.udp.client, l.udp.server, l.tcp.client, l.tcp.server} {
+		s.close()
+	}
+}
+
+func (l *forwardLoad) roundTrip(p socketPair) error {
+	if err := p.client.send(l.message[:]); err != nil {
+		return err
+	}
+	return l.answer(p)
+}
+
+func (l *forwardLoad) connection() error {
+	p, err := l.firstRequest()
+	defer p.server.close()
+	p.client.close()
 	if err != nil {
 		return err
 	}
-	udp, err := net.ListenPacket("udp", addr)
-	if err != nil {
-		return err
+	if err := p.server.receive(l.message[:]); err != io.EOF {
+		return fmt.Errorf("the server gets %v instead of the end of a connection", err)
 	}
-	go echoConnections(tcp)
-	go echoDatagrams(udp)
 	return nil
 }
 
-// costOf returns the CPU time of the machine for each step of some work, which goes on for a time. There is at least one step.
-func costOf(work forwardWork, target string, d time.Duration) (time.Duration, error) {
-	message := make([]byte, 64)
-	step := func(conn net.Conn) error {
-		if err := conn.SetDeadline(time.Now().Add(5 * time.Second)); err != nil {
-			return err
-		}
-		if _, err := conn.Write(message); err != nil {
-			return err
-		}
-		_, err := io.ReadFull(conn, message)
+// firstRequest returns a new connection. Its ends may be open after an error, too.
+func (l *forwardLoad) firstRequest() (p socketPair, err error) {
+	if p.client, err = l.dial(unix.SOCK_STREAM); err != nil {
+		return p, err
+	}
+	if p.server, err = l.listener.accept(); err != nil {
+		return p, err
+	}
+	return p, l.answer(p)
+}
+
+// dial connects and sends a request.
+func (l *forwardLoad) dial(kind int) (socket, error) {
+	s, err := newSocket(kind)
+	if err != nil {
+		return s, err
+	}
+	if l.direct {
+		err = s.connect(serverIP, serverPort)
+	} else {
+		err = s.connect(balancerIP, forwardingPort)
+	}
+	if err != nil {
+		return s, err
+	}
+	return s, s.send(l.message[:])
+}
+
+// answer sends a request back to the client.
+func (l *forwardLoad) answer(p socketPair) error {
+	if err := p.server.receive(l.message[:]); err != nil {
 		return err
 	}
-	conn, err := net.Dial(work.network, target)
-	if err != nil {
-		return 0, err
+	if err := p.server.send(l.message[:]); err != nil {
+		return err
 	}
-	defer func() { conn.Close() }()
-	if err := step(conn); err != nil { // the first one also sets up the flow
-		return 0, err
-	}
-	before, err := proc.Busy()
-	if err != nil {
-		return 0, err
-	}
-	steps := time.Duration(0)
-	for end := time.Now().Add(d); steps == 0 || time.Now().Before(end); steps++ {
-		if work.once {
-			conn.Close()
-			if conn, err = net.Dial(work.network, target); err != nil {
-				return 0, err
-			}
-		}
-		if err := step(conn); err != nil {
-			return 0, err
-		}
-	}
-	after, err := proc.Busy()
-	return (after - before) / steps, err
+	return p.client.receive(l.message[:])
 }

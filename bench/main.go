@@ -28,11 +28,10 @@ const (
 	flowsTool    = "load-flows"
 	holdTool     = "hold-namespace"
 
-	forwardingTool = "measure-forwarding"
-	addressesTool  = "measure-addresses"
-	askTool        = "ask-address"
-	failoverTool   = "measure-failover"
-	crowdTool      = "measure-failover-load"
+	addressesTool = "measure-addresses"
+	askTool       = "ask-address"
+	failoverTool  = "measure-failover"
+	crowdTool     = "measure-failover-load"
 
 	holdConnectionsTool = "hold-connections"
 )
@@ -85,8 +84,6 @@ func run(args []string, in io.Reader, out, errOut io.Writer) error {
 			return load.EchoTool(args[1], in, out)
 		case flowsTool:
 			return load.FlowsTool(args[1], in, out)
-		case forwardingTool:
-			return measureForwarding(args[1], out)
 		case addressesTool:
 			return measureAddresses(args[1], out, errOut)
 		case askTool:

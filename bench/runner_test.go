@@ -37,7 +37,7 @@ const (
 func TestMain(m *testing.M) {
 	if len(os.Args) > 1 {
 		switch os.Args[1] {
-		case serverTool, clientTool, streamsTool, requestsTool, externalTool, iperf3Tool, echoTool, flowsTool, holdTool, forwardingTool, addressesTool, askTool, failoverTool:
+		case serverTool, clientTool, streamsTool, requestsTool, externalTool, iperf3Tool, echoTool, flowsTool, holdTool, addressesTool, askTool, failoverTool:
 			if err := run(os.Args[1:], os.Stdin, os.Stdout, os.Stderr); err != nil {
 				fmt.Fprintln(os.Stderr, err)
 				os.Exit(1)

@@ -11,8 +11,6 @@ import (
 	"strconv"
 	"strings"
 	"time"
-
-	"github.com/weirlb/weir/bench/proc"
 )
 
 // testNetwork has the network addresses of a round.
@@ -74,17 +72,12 @@ func (g *testNetwork) addLink(ctx context.Context, l link, dir string) (via []st
 	if err != nil {
 		return nil, err
 	}
-	enter, err := findProgram("nsenter")
-	if err != nil {
-		return nil, err
-	}
-	holder, err := startTool(job{name: holdTool}, place{dir: dir, cpu: proc.Anywhere, own: true})
+	holder, via, err := newNamespace(dir)
 	if err != nil {
 		return nil, err
 	}
 	g.holders = append(g.holders, holder)
 	pid := strconv.Itoa(holder.p.PID)
-	via = []string{enter, "--net=/proc/" + pid + "/ns/net"}
 	inside := func(args ...string) []string { return slices.Concat(via, []string{ip}, args) }
 	g.deleteLinks = append(g.deleteLinks, []string{ip, "link", "delete", l.name})
 	for _, line := range [][]string{
