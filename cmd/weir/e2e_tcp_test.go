@@ -1,15 +1,16 @@
 package main_test
 
 import (
+	"encoding/json"
 	"fmt"
 	"io"
 	"net"
-	"net/http"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/internal/weirtest"
 )
 
@@ -73,7 +74,9 @@ func TestYoungConnectionsCount(t *testing.T) {
 		w := s.start(t, service("", "servers: [ { address: %q } ]", server.Addr))
 		conn := s.dial(t, addressOf(t, w, "in"))
 		ask(t, conn, "before")
-		if status, answer := w.Post("/api/v1/hold", `{ "service": "echo", "for": "10m" }`); status != http.StatusOK || strings.Contains(answer, `"open":0`) {
+		var held admin.Held
+		status, answer := w.Post("/api/v1/hold", `{ "service": "echo", "for": "10m" }`)
+		if json.Unmarshal([]byte(answer), &held) != nil || len(held.Nodes) != 1 || held.Nodes[0].Open == 0 {
 			t.Errorf("a hold finds nothing under way: status %d: %s", status, answer)
 		}
 		w.Reload(s.moved(service("", "servers: [ { address: %q } ]", next.Addr)))
@@ -171,4 +174,22 @@ func TestKernelReportsConnectionsFromBeforeTheStart(t *testing.T) {
 	ask(t, conn, "without weir")
 	w.Start()
 	s.closeForGood(t, w, conn, log)
+}
+
+// conntrackEvents: false is for one entrypoint. Events come in order, so those of its connections would come before that of a later one.
+func TestKernelWithoutEvents(t *testing.T) {
+	t.Parallel()
+	s := &path{lan: newLAN(t, 1), by: "kernel"}
+	server := s.serve(t, weirtest.WhoWhenAsked("one")).Addr
+	config := s.moved(tcpSites(tcpSite{"quiet", "127.0.0.1:7000", server}, tcpSite{"counted", "127.0.0.1:7001", server}))
+	w := s.weir(t, strings.Replace(config, "forwarding: kernel", "forwarding: kernel, conntrackEvents: false", 1))
+	const short = 20
+	for range short {
+		s.who(t, addressOf(t, w, "quiet"))
+	}
+	ask(t, s.dial(t, addressOf(t, w, "counted")), "who")
+	awaitMetric(t, w, `weir_entrypoint_connections_total{entrypoint="counted"}`, 1)
+	if n := metrics(t, w)[`weir_entrypoint_connections_total{entrypoint="quiet"}`]; n > short/2 { // a listing may find one or two
+		t.Errorf("%v of %d short connections are counted", n, short)
+	}
 }
