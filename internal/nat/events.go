@@ -187,6 +187,11 @@ func (l *ledger) follow(e *events, lost, settle func()) {
 			e.wait(settleAt)
 		}
 	}
+	now = time.Now()
+	_, _ = e.read(enter) // those of flows that a stop has just ended
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	settle()
 }
 
 // patience returns how long events may gather now.
