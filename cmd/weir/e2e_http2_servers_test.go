@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -176,7 +177,19 @@ func TestHTTP2ServerLeaves(t *testing.T) {
 	answer := func(w http.ResponseWriter, r *http.Request) {
 		_, _ = io.Copy(w, r.Body)
 	}
-	servers := []*httptest.Server{serve2(t, answer), serve2(t, answer), serve2(t, answer)}
+	// A response that has begun cannot be repeated, so the server is killed when all clients wait for it.
+	var hangs atomic.Bool
+	var hanging atomic.Int32
+	killed := func(w http.ResponseWriter, r *http.Request) {
+		if !hangs.Load() {
+			answer(w, r)
+			return
+		}
+		hanging.Add(1)
+		<-r.Context().Done()
+	}
+	const clients = 8
+	servers := []*httptest.Server{serve2(t, answer), serve2(t, answer), serve2(t, killed)}
 	config := func(n int) string {
 		var list []string
 		for _, s := range servers[:n] {
@@ -188,7 +201,7 @@ func TestHTTP2ServerLeaves(t *testing.T) {
 	url := "http://" + addressOf(t, w, "web") + "/"
 	stop := make(chan struct{})
 	var load sync.WaitGroup
-	for i := range 8 {
+	for i := range clients {
 		c := browser(t)
 		if i%2 == 0 {
 			c = plain2(t)
@@ -224,6 +237,9 @@ func TestHTTP2ServerLeaves(t *testing.T) {
 		t.Error(err)
 	}
 	served(answered(t, w, "app", "2xx") + 100)
+	hangs.Store(true)
+	weirtest.Eventually(t, time.Minute, func() bool { return hanging.Load() == clients }, "all clients wait for one server")
+	hangs.Store(false)
 	servers[2].CloseClientConnections() // without GOAWAY
 	served(answered(t, w, "app", "2xx") + 100)
 	w.Reload(config(1))
