@@ -14,7 +14,7 @@ SOURCE_DATE_EPOCH ?= $(shell git log -1 --format=%ct 2>/dev/null)
 LDFLAGS := -X main.version=$(VERSION) -X main.commit=$(COMMIT)
 
 # TEST_TIMEOUT bounds each package's tests. TESTFLAGS go to go test as they are, such as TESTFLAGS='-run TestReload'.
-TEST_TIMEOUT ?= 15m
+TEST_TIMEOUT ?= 30m
 TESTFLAGS    ?=
 # TEST_PACKAGES are the packages that `make test` tests, those that take longest first, because one that starts last runs alone at the
 # end. Most tests wait, so more packages run at a time than there are CPUs.

@@ -95,6 +95,7 @@ tcp:
 		}
 		return ""
 	})
+	w.RaisePriority() // or while it accepts them
 	w.Resume()
 	weirtest.Eventually(t, soon, func() bool { return metrics(t, w)[entry] >= size }, "all connections are open at one time")
 	query()

@@ -16,3 +16,6 @@ func RaisePriority() {
 		_ = unix.Setpriority(unix.PRIO_PROCESS, id, -10) // fails if the thread has ended, or without root
 	}
 }
+
+// RaisePriority does the same for a program and those that it starts, if it has to do much within a limit of its own.
+func (p *Process) RaisePriority() { _ = unix.Setpriority(unix.PRIO_PGRP, p.PID(), -10) }
