@@ -69,7 +69,7 @@ func (f *Forwarder) compareBooks(now time.Time) (pause time.Duration) {
 		return checkEvery
 	}
 	if len(f.uncounted) > 0 {
-		f.compare = earlier(f.compare, f.listNext)
+		f.compare = earlier(f.compare, f.countNext)
 	}
 	if f.lost.Swap(false) {
 		f.compare = earlier(f.compare, now.Add(time.Second))
@@ -87,7 +87,7 @@ func (f *Forwarder) compareBooks(now time.Time) (pause time.Duration) {
 	took := time.Since(began)
 	if len(f.uncounted) > 0 {
 		f.counted()
-		f.listNext = now.Add(listingShare * took)
+		f.countNext = now.Add(listingShare * took)
 	}
 	pause = max(compareEvery, time.Duration(float64(took)/compareShare))
 	f.compare = now.Add(pause)
