@@ -82,7 +82,7 @@ func (l *loop) run() {
 		case <-l.inbox.ready:
 			l.receive(time.Now())
 		case <-l.members.changed:
-			l.applyMemberChanges(time.Now())
+			l.receive(time.Now())
 		case err := <-l.saver.result:
 			l.saveDone(err, time.Now())
 		case <-tick.C:
@@ -112,30 +112,34 @@ func (l *loop) flush(now time.Time) {
 	l.saveIfDue(now)
 }
 
-// applyMemberChanges applies what memberlist reported about members since the last call.
-func (l *loop) applyMemberChanges(now time.Time) {
+// receive applies what has arrived since the last call. Records of nodes that are not members are dropped, so joins come
+// before messages, and departures after them: the last message of a node says whether it left or failed.
+func (l *loop) receive(now time.Time) {
 	changes := l.members.changes()
 	for _, c := range changes {
 		if c.alive {
 			l.savedPeers = slices.DeleteFunc(l.savedPeers, func(p Peer) bool { return p.Name == c.name })
 			l.send(l.replica.Join(c.name, c.boot), now)
+		}
+	}
+	update := l.applyMessages(now)
+	for _, c := range changes {
+		if c.alive {
 			continue
 		}
-		if _, ok := l.replica.Store().Get(c.name, Key(KindLeave)); ok {
-			l.members.markLeft(c.name)
+		if record, ok := l.replica.Store().Get(c.name, Key(KindLeave)); ok {
+			l.members.markLeft(c.name, record.Boot)
 		}
 		l.replica.Leave(c.name, now)
 	}
-	if len(changes) > 0 {
-		l.saver.peers = true
-		l.watcher.notify(Update{Members: true})
-	}
+	update.Members = update.Members || len(changes) > 0
+	l.saver.peers = l.saver.peers || update.Members
+	l.watcher.notify(update)
+	l.saveIfDue(now)
 }
 
-// receive handles the messages in the inbox.
-func (l *loop) receive(now time.Time) {
-	// Records of unknown members are dropped, so apply new members first.
-	l.applyMemberChanges(now)
+// applyMessages handles the messages in the inbox, and returns what they have changed.
+func (l *loop) applyMessages(now time.Time) Update {
 	var update Update
 	for _, b := range l.inbox.take(now) {
 		m, err := Decode(b)
@@ -155,13 +159,18 @@ func (l *loop) receive(now time.Time) {
 		if len(m.Signal) > 0 && l.options.Receive != nil {
 			l.options.Receive(m.From, m.Signal)
 		}
+		for _, c := range m.Cells {
+			// The announcement of a node may arrive after its departure.
+			if c.Key == Key(KindLeave) && l.members.markLeft(c.Observer, c.Boot) {
+				update.Members = true
+			}
+		}
 		records, out := l.replica.Receive(m, now)
 		l.send(out, now)
 		update.Cells = append(update.Cells, records...)
 	}
 	update.Commands = l.absorbOrders(update.Cells, now)
-	l.watcher.notify(update)
-	l.saveIfDue(now)
+	return update
 }
 
 // publishReports publishes the result of a health evaluation.
@@ -248,7 +257,7 @@ func (l *loop) dropRetiring(now time.Time) {
 
 // tick runs everything that is due, every TickInterval.
 func (l *loop) tick(now time.Time) {
-	l.applyMemberChanges(now)
+	l.receive(now)
 	l.score = l.list.GetHealthScore()
 	l.members.applyAcks(l.sentHeartbeats.sent)
 	l.checkSettled(now)

@@ -147,13 +147,17 @@ func (r *memberList) markGone(name string, now time.Time) {
 	r.markChanged(name)
 }
 
-// markLeft records that a node that is gone left on purpose. It is not looked for any more.
-func (r *memberList) markLeft(name string) {
+// markLeft records that a node that is gone left on purpose, unless it has restarted since boot. It is not looked for
+// any more. The result is whether that is news.
+func (r *memberList) markLeft(name string, boot uint64) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if p := r.peers[name]; p != nil && p.state == MemberFailed {
-		p.state = MemberLeft
+	p := r.peers[name]
+	if p == nil || p.state != MemberFailed || boot < p.meta.boot {
+		return false
 	}
+	p.state = MemberLeft
+	return true
 }
 
 // markChanged marks an entry as changed. The lock is held.

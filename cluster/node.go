@@ -198,7 +198,7 @@ func (n *Node) start(l *loop, known []Peer) {
 	n.running.Go(func() {
 		s.run(n.ctx, n.timing.rejoin, func() {
 			_ = n.do(func(l *loop, now time.Time) {
-				l.applyMemberChanges(now)
+				l.receive(now)
 				l.joined = now
 			})
 		})

@@ -337,6 +337,47 @@ func TestNodeLeavesAndFails(t *testing.T) {
 	})
 }
 
+// A node that is busy while another leaves finds the announcement and the departure both waiting.
+func TestBusyNodeSeesLeave(t *testing.T) {
+	bubble(t, 2, func(t *testing.T, c *testCluster) {
+		c.startNodes(2)
+		c.eventually(5*time.Second, c.complete)
+		busy := c.nodes["lb-00"]
+		go func() { _ = busy.Read(func(*Store, Members, *OperatorOrders) { time.Sleep(2 * DefaultLeave) }) }()
+		synctest.Wait()
+		c.leave("lb-01")
+		time.Sleep(3 * DefaultLeave)
+		if s := c.view("lb-00", "lb-01").State; s != MemberLeft {
+			t.Errorf("lb-01 has %s, want left", s)
+		}
+	})
+}
+
+// The announcement that a node leaves may arrive after its departure. That of an earlier run says nothing about a crash.
+func TestLateLeaveRecord(t *testing.T) {
+	bubble(t, 2, func(t *testing.T, c *testCluster) {
+		c.startNodes(2)
+		c.eventually(5*time.Second, c.complete)
+		var boot uint64
+		if err := c.nodes["lb-01"].Read(func(s *Store, _ Members, _ *OperatorOrders) { boot = s.Boot() }); err != nil {
+			t.Fatal(err)
+		}
+		c.crash("lb-01")
+		c.eventually(5*time.Second, c.complete)
+		for _, tt := range []struct {
+			boot uint64
+			want MemberState
+		}{{boot - 1, MemberFailed}, {boot, MemberLeft}} {
+			record := Record{Key: Key(KindLeave), Observer: "lb-01", Version: Version{Boot: tt.boot, Seq: 9}}
+			c.nodes["lb-00"].delegate.NotifyMsg(Encode(Message{From: "lb-01", Cells: []Record{record}}))
+			synctest.Wait()
+			if s := c.view("lb-00", "lb-01").State; s != tt.want {
+				t.Errorf("boot %d of %d: lb-01 has %s, want %s", tt.boot, boot, s, tt.want)
+			}
+		}
+	})
+}
+
 // Records of a failed node have no effect five seconds after its last heartbeat, and a restart replaces them.
 func TestDeadNodeHasNoEffect(t *testing.T) {
 	bubble(t, 3, func(t *testing.T, c *testCluster) {

@@ -85,7 +85,7 @@ func TestRemembered(t *testing.T) {
 	}
 	r.markGone("failed", start)
 	r.markGone("left", start)
-	r.markLeft("left")
+	r.markLeft("left", 1)
 	s := &rejoiner{members: r, savedPeers: []netip.AddrPort{netip.MustParseAddrPort("10.0.0.3:7"), netip.MustParseAddrPort("10.0.0.9:7")}}
 	var got []string
 	for _, addr := range s.remembered() {

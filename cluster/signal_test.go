@@ -16,7 +16,7 @@ func TestSignalledNodes(t *testing.T) {
 	}
 	r.markGone("failed long ago", now)
 	r.markGone("left", now)
-	r.markLeft("left")
+	r.markLeft("left", 1)
 	now = now.Add(2 * recentlyFailed)
 	r.markGone("failed", now)
 	if got := len(r.signalled(now, false)); got != 2 {

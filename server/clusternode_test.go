@@ -274,15 +274,21 @@ func TestClusterShowsDrift(t *testing.T) {
 // The last node decides alone.
 func TestLastNodeDecidesAlone(t *testing.T) {
 	a, b := weirtest.Serve(t, weirtest.WhoWhenAsked("a")), weirtest.Serve(t, weirtest.WhoWhenAsked("b"))
-	c := startCluster(t, 2, clusterConfig("", a.Addr, b.Addr))
+	c := &testCluster{t: t, dir: t.TempDir(), binds: []string{weirtest.FreeAddr(t), weirtest.FreeAddr(t)}}
+	for i := range c.binds {
+		// With the profile lan, a node that stands still for a second has failed before it can leave.
+		text := strings.Replace(c.text(i, clusterConfig("", a.Addr, b.Addr)), "cluster: {", "cluster: { profile: wan,", 1)
+		c.nodes = append(c.nodes, launch(t, text))
+	}
+	c.settle()
 	c.stop(0)
 	last := c.nodes[1]
-	last.eventually(func() bool { return last.alive() == 1 }, "the other has left")
+	last.eventually(func() bool {
+		other := last.State().Cluster.Members[0]
+		return other.Name == "lb-0" && other.State == "left"
+	}, "the other has left")
 	b.Refuse()
 	last.eventually(func() bool { return last.backend(b.Addr).Health == "down" }, "b is down")
-	if s := last.State().Cluster.Members[0]; s.Name != "lb-0" || s.State != "left" {
-		t.Errorf("the other is %+v", s)
-	}
 }
 
 // Nodes that cannot write or read their state file serve traffic and handle orders, and all nodes show the problem.
