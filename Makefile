@@ -21,10 +21,11 @@ TESTFLAGS    ?=
 TEST_PACKAGES ?= ./cmd/... ./bench ./packaging ./server ./internal/clustertest ./cluster ./l4 ./l7/exchange ./internal/weirtest ./health ./...
 # `make lint` has all of go vet.
 GOTEST := go test -vet=off -p 5 -count=1 -timeout $(TEST_TIMEOUT) -ldflags=-w
-# UNRACED_PACKAGES are those that `make race` leaves out: they mostly start programs, or start no goroutine. RACE_PACKAGES are the others.
+# UNRACED_PACKAGES are those that `make race` leaves out: they mostly start programs, or start no goroutine. RACE_PACKAGES are the others,
+# but for RACE_EXCEPT.
 # Tests that start weir build it with -race. They need the CPUs more than `make test`, so fewer run at a time.
 UNRACED_PACKAGES  = ./bench ./packaging/... . ./internal/weirtest $(shell ./scripts/serial-packages.sh)
-RACE_PACKAGES    ?= $(filter-out $(shell go list $(UNRACED_PACKAGES)),$(shell go list $(TEST_PACKAGES)))
+RACE_PACKAGES    ?= $(filter-out $(shell go list $(UNRACED_PACKAGES) $(RACE_EXCEPT)),$(shell go list $(TEST_PACKAGES)))
 # RACE_ENV is the environment of raced programs. By default each waits for a second when it exits, and there are hundreds.
 RACE_ENV := CGO_ENABLED=0 GORACE=atexit_sleep_ms=0
 # FUZZTIME is the time of each fuzz target. Targets behind sockets hardly cover the same twice, so little is tried to make inputs small.
@@ -99,7 +100,7 @@ test-left-out: deps
 	$(GOTEST) $(TESTFLAGS) $(UNRACED_PACKAGES)
 
 test-shortened: deps
-	$(GOTEST) -p 3 $$(go run ./scripts/differing-tests)
+	$(GOTEST) -p 3 $$(go run ./scripts/differing-tests $$(go list -f '{{.Dir}}' $(RACE_PACKAGES)))
 
 soak: deps ## run the long form of the tests that have one: all seeds, sizes and combinations
 	WEIR_SOAK=1 $(GOTEST) $(TESTFLAGS) ./internal/clustertest ./bench ./cluster

@@ -1,5 +1,6 @@
 // Command differing-tests prints the arguments of go test that run the tests which do more without the race detector, or only
 // there: those in files that one of both builds lacks, and those that use, directly or not, what such a file declares.
+// Its arguments are the directories of the packages to look at.
 package main
 
 import (
@@ -8,7 +9,6 @@ import (
 	"go/build/constraint"
 	"go/parser"
 	"go/token"
-	"io/fs"
 	"maps"
 	"os"
 	"path/filepath"
@@ -18,22 +18,15 @@ import (
 
 func main() {
 	tests, packages := map[string]bool{}, map[string]bool{}
-	err := filepath.WalkDir(".", func(path string, e fs.DirEntry, err error) error {
-		switch {
-		case err != nil || !e.IsDir():
-			return err
-		case path != "." && strings.HasPrefix(e.Name(), "."), e.Name() == "node_modules", e.Name() == "testdata":
-			return filepath.SkipDir
+	for _, dir := range os.Args[1:] {
+		found, err := differing(dir)
+		if err != nil {
+			fmt.Fprintln(os.Stderr, "differing-tests:", err)
+			os.Exit(1)
 		}
-		found, err := differing(path)
 		for _, name := range found {
-			tests[name], packages["./"+path] = true, true
+			tests[name], packages[dir] = true, true
 		}
-		return err
-	})
-	if err != nil {
-		fmt.Fprintln(os.Stderr, "differing-tests:", err)
-		os.Exit(1)
 	}
 	fmt.Printf("-run ^(%s)$ %s\n", strings.Join(slices.Sorted(maps.Keys(tests)), "|"), strings.Join(slices.Sorted(maps.Keys(packages)), " "))
 }
