@@ -33,6 +33,13 @@ func TestResets(t *testing.T) {
 	ends := map[string]func(*Forwarder, Service){
 		"at once":   func(f *Forwarder, s Service) { f.End(s.Name, s.Targets[0].Addr) },
 		"gradually": func(f *Forwarder, s Service) { f.EndOver(s.Name, s.Targets[0].Addr, time.Now().Add(time.Hour)) },
+		"gradually, sooner than another count may follow one": func(f *Forwarder, s Service) {
+			now := time.Now()
+			f.AfterCount(func() {})
+			f.EndOver(s.Name, s.Targets[0].Addr, now.Add(4*time.Nanosecond))
+			f.step(now)
+			f.step(now.Add(3 * time.Nanosecond))
+		},
 		"by hand": func(f *Forwarder, _ Service) {
 			var all []Flow
 			err := f.Each(func(each Flow) { all = append(all, each) })
