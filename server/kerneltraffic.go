@@ -26,7 +26,7 @@ type kernelAccount struct {
 // kernelRoute is the way of a flow. A reload that changes it opens another account.
 type kernelRoute struct {
 	entrypoint, router, service string
-	udp                         bool
+	udp, noEvents               bool
 	tallies                     [2]l4.Tally // of entrypoint and service
 	pool                        *upstream.Pool
 	backend                     *upstream.Backend
@@ -44,7 +44,7 @@ func (s *Server) kernelAccounts() map[nat.Server]nat.Account {
 		if p.kernel == nil || s.pools[p.kernel.service] == nil {
 			continue
 		}
-		r := kernelRoute{entrypoint: name, router: p.kernel.router, udp: e.udp != nil, pool: s.pools[p.kernel.service].live}
+		r := kernelRoute{entrypoint: name, router: p.kernel.router, udp: e.udp != nil, noEvents: p.kernel.noEvents, pool: s.pools[p.kernel.service].live}
 		if r.udp {
 			service := s.udpServices[p.kernel.service]
 			r.service, r.tallies = service.Name(), [2]l4.Tally{e.udp.Tally(), service.Tally()}
@@ -171,7 +171,7 @@ func (a *kernelAccount) reason(why nat.End) (accesslog.Side, accesslog.Reason) {
 // Record implements nat.Account.
 func (a *kernelAccount) Record(r *nat.Record) {
 	by, reason := a.reason(r.Why)
-	if !a.log.Needs(reason, 0) {
+	if a.noEvents || !a.log.Needs(reason, 0) { // without events, it would have only the connections that a listing has found
 		return
 	}
 	a.record = accesslog.Record{

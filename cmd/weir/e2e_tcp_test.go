@@ -176,6 +176,27 @@ func TestKernelReportsConnectionsFromBeforeTheStart(t *testing.T) {
 	s.closeForGood(t, w, conn, log)
 }
 
+// A connection has no events if no process of the machine read any when it began. Other tests do, so here a former weir turns them off.
+func TestKernelRecordsConnectionsWithoutEvents(t *testing.T) {
+	t.Parallel()
+	s := &path{lan: newLAN(t, 1), by: "kernel"}
+	log := filepath.Join(t.TempDir(), "access.log")
+	config := service("accessLog: { path: "+log+" }", "servers: [ { address: %q } ]", s.serve(t, weirtest.Echo).Addr)
+	config = s.moved(strings.Replace(config, ":0", ":7000", 1))
+	w := s.weir(t, strings.Replace(config, "forwarding: kernel", "forwarding: kernel, conntrackEvents: false", 1))
+	conn := s.dial(t, addressOf(t, w, "in"))
+	ask(t, conn, "before")
+	w.Kill()
+	w.Write(config)
+	w.Start()
+	awaitMetric(t, w, `weir_entrypoint_active_connections{entrypoint="in"}`, 1)
+	conn.Close()
+	w.Stop()
+	if all := readLog(t, log); len(all) != 1 || all[0].ClientAddr != conn.LocalAddr().String() || all[0].BytesOut == 0 {
+		t.Errorf("the access log has %+v", all)
+	}
+}
+
 // conntrackEvents: false is for one entrypoint. Events come in order, so those of its connections would come before that of a later one.
 func TestKernelWithoutEvents(t *testing.T) {
 	t.Parallel()

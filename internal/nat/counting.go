@@ -82,6 +82,7 @@ func (f *Forwarder) compareBooks(now time.Time) (pause time.Duration) {
 	began, ports := time.Now(), make(portCount)
 	if err := eachFlow(func(each *flow) { f.books.seen(each, now); ports.add(each) }); err == nil {
 		f.books.done(now)
+		f.settle()
 		f.warnOfPorts(ports)
 	}
 	took := time.Since(began)
@@ -92,6 +93,13 @@ func (f *Forwarder) compareBooks(now time.Time) (pause time.Duration) {
 	pause = max(compareEvery, time.Duration(float64(took)/compareShare))
 	f.compare = now.Add(pause)
 	return pause
+}
+
+// settle passes on records that no event has caused.
+func (f *Forwarder) settle() {
+	f.books.mu.Lock()
+	defer f.books.mu.Unlock()
+	f.settled()
 }
 
 // warnOfLoss logs once a minute that events are lost.

@@ -88,8 +88,8 @@ func (e *events) wait(until time.Time) {
 	_, _ = unix.Poll([]unix.PollFd{{Fd: int32(e.fd), Events: unix.POLLIN}, {Fd: int32(e.stop), Events: unix.POLLIN}}, timeout) // fails when a signal comes
 }
 
-// askForEvents says which events a new flow has. Without that it would have none if it began while no process read any, or where
-// net.netfilter.nf_conntrack_events is 0.
+// askForEvents says which events a new flow has. Without that it would have none where net.netfilter.nf_conntrack_events is 0. Where
+// that is 2, the default, it has none all the same while no process of the machine reads events.
 func askForEvents(s Service) []expr.Any {
 	const isNew, destroyed, stateOfTCP = 1 << 0, 1 << 2, 1 << 5 // from linux/netfilter/nf_conntrack_common.h
 	wanted := uint32(isNew | destroyed | stateOfTCP)

@@ -429,6 +429,8 @@ func (f *Forwarder) Remove() error {
 		time.Sleep(10 * time.Millisecond)
 	}
 	f.unread()
+	f.books.finish(time.Now())
+	f.settle()
 	return err
 }
 

@@ -81,13 +81,14 @@ type flowKey struct {
 
 // entry is a flow that the kernel knows.
 type entry struct {
-	account Account
-	start   int64 // nanoseconds since the Unix epoch; end too
-	end     int64 // 0 = it is open
-	in, out Traffic
-	why     End
-	pass    int  // the last comparison that found it
-	silent  bool // Unanswered has been called
+	account       Account
+	client, local netip.AddrPort
+	start         int64 // nanoseconds since the Unix epoch; end too
+	end           int64 // 0 = it is open
+	in, out       Traffic
+	why           End
+	pass          int  // the last comparison that found it
+	silent        bool // Unanswered has been called
 }
 
 func newLedger() *ledger {
@@ -142,13 +143,16 @@ func (l *ledger) handle(c change, f *flow, now time.Time) {
 	if c == forgotten || f.protocol == unix.IPPROTO_TCP && f.state >= timeWait {
 		l.end(e, f, now)
 	}
-	if c != forgotten {
-		return
+	if c == forgotten {
+		e.count(f)
+		l.forget(key, e)
 	}
+}
+
+// forget writes the record of a flow that has ended, and drops its entry.
+func (l *ledger) forget(key flowKey, e *entry) {
 	delete(l.flows, key)
-	e.count(f)
-	l.record = Record{Client: f.client, Local: f.local, Start: time.Unix(0, e.start), End: time.Unix(0, e.end), Why: e.why}
-	l.record.In, l.record.Out = f.payload()
+	l.record = Record{Client: e.client, Local: e.local, Start: time.Unix(0, e.start), End: time.Unix(0, e.end), In: e.in, Out: e.out, Why: e.why}
 	e.account.Record(&l.record)
 	freelist.Push(&l.free, e)
 }
@@ -160,7 +164,7 @@ func (l *ledger) begin(key flowKey, f *flow, now time.Time, adopted bool) *entry
 		return nil
 	}
 	e := freelist.Pop(&l.free)
-	*e = entry{account: a, start: f.start, pass: l.pass}
+	*e = entry{account: a, client: f.client, local: f.local, start: f.start, pass: l.pass}
 	if e.start == 0 {
 		e.start = now.UnixNano()
 	}
@@ -247,7 +251,7 @@ func (l *ledger) seen(f *flow, now time.Time) {
 	key := flowKey{f.id, f.client.Port()}
 	e, over := l.flows[key], f.protocol == unix.IPPROTO_TCP && f.state >= timeWait
 	if e == nil || !over && e.end != 0 && e.end < now.UnixNano() {
-		if over {
+		if over && !l.adopting {
 			return // its event opens and closes it
 		}
 		if e = l.begin(key, f, now, l.adopting); e == nil {
@@ -264,19 +268,34 @@ func (l *ledger) seen(f *flow, now time.Time) {
 	}
 }
 
+// done ends the flows that have gone without an event, with the counters that were last seen. The event was lost, or the flow has none because it
+// began while no process of the machine read any.
 func (l *ledger) done(now time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for key, e := range l.flows {
 		if e.pass < l.pass-1 { // twice, because its event may be on the way
 			l.end(e, &flow{protocol: unix.IPPROTO_TCP, state: timeWait}, now)
-			delete(l.flows, key)
+			l.forget(key, e)
 		}
 	}
 	for number, at := range l.deleted {
 		if now.Sub(at) > time.Minute {
 			delete(l.deleted, number)
 		}
+	}
+}
+
+// finish writes the records of the flows that are left when a stop has deleted all: they have no events.
+func (l *ledger) finish(now time.Time) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for key, e := range l.flows {
+		if e.end == 0 {
+			e.end, e.why = now.UnixNano(), Deleted
+			e.account.End(e.why)
+		}
+		l.forget(key, e)
 	}
 }
 

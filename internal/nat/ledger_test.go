@@ -101,7 +101,24 @@ func TestLedger(t *testing.T) {
 				l.compare()
 				l.done(at)
 			}
-		}, []string{"begin false", "end 0"}},
+		}, []string{"begin false", "end 0", record + " 0s 0 0"}},
+		{"without events, because it began while nobody read them", func(l *ledger) {
+			l.seen(with(3, answered|assured, 100, 200), at)
+			l.compare()
+			l.seen(with(timeWait, answered|assured, 300, 500), at.Add(time.Second))
+			for range 3 {
+				l.compare()
+				l.done(at.Add(time.Minute))
+			}
+		}, []string{"begin true", "pass 100 200", "pass 200 300", "end 0", record + " 1s 300 500"}},
+		{"without events, at a stop", func(l *ledger) {
+			l.seen(with(3, answered|assured, 100, 200), at)
+			l.finish(at.Add(time.Second))
+		}, []string{"begin true", "pass 100 200", "end 6", record + " 1s 100 200"}},
+		{"that ended before this process", func(l *ledger) {
+			l.seen(with(timeWait, answered|assured, 300, 500), at)
+			l.handle(forgotten, with(timeWait, answered|assured, 300, 500), at.Add(time.Minute))
+		}, []string{"begin true", "pass 300 500", "end 0", record + " 0s 300 500"}},
 		{"another process takes over", func(l *ledger) {
 			l.handle(begun, with(synSent, 0, 0, 0), at)
 			l.handOver()
