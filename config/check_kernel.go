@@ -80,7 +80,13 @@ func (c *checker) kernelEntrypoint(name string, e *EntryPoint) {
 
 // relayOnly reports a setting that the kernel does not have.
 func (c *checker) relayOnly(at, entrypoint string) {
-	c.fail(at, fmt.Sprintf("cannot be used at entryPoints.%s, where the kernel forwards", entrypoint), "remove it, or write forwarding: relay at the entrypoint")
+	c.needsRelay(at, "this setting", entrypoint, "remove it")
+}
+
+// needsRelay words the problem so that it also explains the choice of forwarding: auto.
+func (c *checker) needsRelay(at, what, entrypoint, mend string) {
+	c.fail(at, fmt.Sprintf("%s needs the relay, so the kernel cannot forward at entryPoints.%s", what, entrypoint),
+		mend+", or write forwarding: relay at the entrypoint")
 }
 
 func (c *checker) kernelTCP(entrypoint string) {
@@ -94,8 +100,7 @@ func (c *checker) kernelTCP(entrypoint string) {
 			r.EntryPoints = slices.DeleteFunc(r.EntryPoints, func(e string) bool { return e == entrypoint })
 		}
 		if slices.Contains(r.EntryPoints, entrypoint) {
-			c.fail(at, fmt.Sprintf("at entryPoints.%s the kernel forwards, which knows no HTTP", entrypoint),
-				"name other entrypoints, or write forwarding: relay there")
+			c.needsRelay(at, "HTTP", entrypoint, "name other entrypoints")
 		}
 	}
 	first := ""
@@ -111,7 +116,7 @@ func (c *checker) kernelTCP(entrypoint string) {
 		}
 		first = name
 		if expr, err := rule.Parse(r.Rule); err == nil && rule.Priority(r.Rule, expr) >= 0 {
-			c.relayOnly(at+".rule", entrypoint)
+			c.needsRelay(at+".rule", "a rule other than HostSNI(`*`)", entrypoint, "write that rule")
 		}
 		if r.TLS != nil {
 			c.relayOnly(at+".tls", entrypoint)
@@ -183,8 +188,7 @@ func (c *checker) kernelUDP(entrypoint string) {
 }
 
 func (c *checker) needsServers(router, entrypoint string) {
-	c.fail(router+".service", fmt.Sprintf("at entryPoints.%s the kernel forwards, which needs a service with a loadBalancer", entrypoint),
-		"name one, or write forwarding: relay at the entrypoint")
+	c.needsRelay(router+".service", "a service without a loadBalancer", entrypoint, "name another service")
 }
 
 func (c *checker) kernelServers(at string, servers []Server, hashKey, entrypoint string) {

@@ -33,6 +33,7 @@ http:
 		{"DB", ", proxyProtocol: { insecure: true }", "entryPoints.db.proxyProtocol"},
 		{"DNS", ", udp: { maxSessions: 5 }", "entryPoints.dns.udp"},
 		{"ROUTER", ", tls: {}", "tcp.routers.db.tls"},
+		{"HostSNI(BT*BT)", "ClientIP(BT10.0.0.0/8BT)", "tcp.routers.db.rule: a rule other than HostSNI(`*`) needs the relay"},
 		{"ROUTER", ", middlewares: few", "tcp.routers.db.middlewares"},
 		{"MORE", ", other: { entryPoints: db, rule: \"HostSNI(`a`)\", tls: { passthrough: true }, service: db }", "tcp.routers.other.entryPoints"},
 		{"LB", ", rebalance: 1m", "loadBalancer.rebalance"},
