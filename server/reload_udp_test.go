@@ -154,6 +154,7 @@ func TestStopWaitsForFlows(t *testing.T) {
 	old.ask()
 	r.signals <- syscall.SIGTERM
 	r.eventually(func() bool { return len(r.State().NotReady) > 0 }, "readiness goes red")
+	r.waitForRun() // the listeners close after that
 	if _, err := late.Write([]byte("x")); err != nil {
 		t.Fatal(err)
 	}
