@@ -283,12 +283,12 @@ func TestLastNodeDecidesAlone(t *testing.T) {
 	c.settle()
 	c.stop(0)
 	last := c.nodes[1]
-	last.eventually(func() bool {
-		other := last.State().Cluster.Members[0]
-		return other.Name == "lb-0" && other.State == "left"
-	}, "the other has left")
+	last.eventually(func() bool { return last.alive() == 1 }, "the other has left")
 	b.Refuse()
 	last.eventually(func() bool { return last.backend(b.Addr).Health == "down" }, "b is down")
+	if s := last.State().Cluster.Members[0]; s.Name != "lb-0" || s.State != "left" {
+		t.Errorf("the other is %+v", s)
+	}
 }
 
 // Nodes that cannot write or read their state file serve traffic and handle orders, and all nodes show the problem.

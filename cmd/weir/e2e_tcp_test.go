@@ -197,6 +197,25 @@ func TestKernelRecordsConnectionsWithoutEvents(t *testing.T) {
 	}
 }
 
+// With conntrackEvents: false the access log has no connections, not even those that a listing has found.
+func TestKernelWithoutEventsWritesNoRecords(t *testing.T) {
+	t.Parallel()
+	s := &path{newLAN(t, 1), "kernel", ", conntrackEvents: false"}
+	log := filepath.Join(t.TempDir(), "access.log")
+	config := service("accessLog: { path: "+log+" }", "servers: [ { address: %q } ]", s.serve(t, weirtest.Echo).Addr)
+	w := s.start(t, strings.Replace(config, ":0", ":7000", 1))
+	conn := s.dial(t, addressOf(t, w, "in"))
+	ask(t, conn, "before")
+	w.Kill()
+	w.Start() // lists connections at once
+	awaitMetric(t, w, `weir_entrypoint_active_connections{entrypoint="in"}`, 1)
+	conn.Close()
+	w.Stop()
+	if all := readLog(t, log); len(all) > 0 {
+		t.Errorf("the access log has %+v", all)
+	}
+}
+
 // conntrackEvents: false is for one entrypoint. Events come in order, so those of its connections would come before that of a later one.
 func TestKernelWithoutEvents(t *testing.T) {
 	t.Parallel()
