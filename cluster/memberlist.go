@@ -147,8 +147,8 @@ func (r *memberList) markGone(name string, now time.Time) {
 	r.markChanged(name)
 }
 
-// markLeft records that a node that is gone left on purpose, unless it has restarted since boot. It is not looked for
-// any more. The result is whether that is news.
+// markLeft records that a node that is gone left on purpose, so it is not looked for any more. boot is that of its
+// leave record; a record from before its last restart is ignored. It reports whether the state has changed.
 func (r *memberList) markLeft(name string, boot uint64) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()

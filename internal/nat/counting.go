@@ -95,7 +95,7 @@ func (f *Forwarder) compareBooks(now time.Time) (pause time.Duration) {
 	return pause
 }
 
-// settle passes on records that no event has caused.
+// settle flushes the records that a listing or a stop has produced. The event reader flushes its own.
 func (f *Forwarder) settle() {
 	f.books.mu.Lock()
 	defer f.books.mu.Unlock()

@@ -69,7 +69,7 @@ type Forwarder struct {
 	compare      time.Time                // when to compare the books with the kernel
 	warned       time.Time                // of lost events
 	uncounted    []func()                 // wait for the next comparison
-	countNext    time.Time                // when they may have one
+	countNext    time.Time                // earliest time of a comparison for uncounted
 	refusals     refusals
 	resets       []reset          // to send
 	sent         []sentResets     // whose entries are still to be deleted

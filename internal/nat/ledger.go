@@ -286,7 +286,7 @@ func (l *ledger) done(now time.Time) {
 	}
 }
 
-// finish writes the records of the flows that are left when a stop has deleted all: they have no events.
+// finish ends and records the flows for which no event came after a stop has deleted them.
 func (l *ledger) finish(now time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -33,7 +33,7 @@ func TestResets(t *testing.T) {
 	ends := map[string]func(*Forwarder, Service){
 		"at once":   func(f *Forwarder, s Service) { f.End(s.Name, s.Targets[0].Addr) },
 		"gradually": func(f *Forwarder, s Service) { f.EndOver(s.Name, s.Targets[0].Addr, time.Now().Add(time.Hour)) },
-		"gradually, sooner than another count may follow one": func(f *Forwarder, s Service) {
+		"gradually, right after a count": func(f *Forwarder, s Service) {
 			now := time.Now()
 			f.AfterCount(func() {})
 			f.EndOver(s.Name, s.Targets[0].Addr, now.Add(4*time.Nanosecond))
