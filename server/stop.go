@@ -167,13 +167,13 @@ func (s *Server) shutdown() {
 	s.engine.CloseAll(accesslog.Shutdown)
 	s.http.server.Flush(accessLogFlushTime)
 	s.engine.Close()
+	s.endKernelForwarding() // before the deadline starts: with many flows it takes seconds
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()
 	if e := s.tracer.exporter; e != nil {
 		e.Finish()
 		e.Wait(ctx)
 	}
-	s.endKernelForwarding()
 	if err := s.accessLog.Close(ctx); err != nil {
 		s.log.Error("cannot close access log", "error", err)
 	}
