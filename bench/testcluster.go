@@ -269,7 +269,7 @@ func (c *testCluster) awaitLines(ctx context.Context, mark int, t expectedLines)
 				select {
 				case <-p.Done():
 					<-heard
-					end(fmt.Errorf("%s has ended (%v)", n.name, p.Err()))
+					end(&endedError{n.name, p.Err()})
 				case <-ctx.Done():
 				}
 			}()
@@ -279,10 +279,22 @@ func (c *testCluster) awaitLines(ctx context.Context, mark int, t expectedLines)
 	var late *missingError
 	if errors.As(err, &late) {
 		m := late.lines[0]
-		err = fmt.Errorf("%w; %s\nend of its log:\n%s", err, c.backendJSON(m), indent(c.log.last(m.node, 10)))
+		node := m.node
+		if ended := new(endedError); errors.As(err, &ended) {
+			node = ended.node
+		}
+		err = fmt.Errorf("%w; %s\nend of the log of %s:\n%s", err, c.backendJSON(m), node, indent(c.log.last(node, 10)))
 	}
 	return heard, err
 }
+
+// endedError says that the process of a node has ended.
+type endedError struct {
+	node string
+	exit error
+}
+
+func (e *endedError) Error() string { return fmt.Sprintf("%s has ended (%v)", e.node, e.exit) }
 
 // backendJSON returns the state of a backend on a node in JSON.
 func (c *testCluster) backendJSON(m missing) string {
