@@ -5,6 +5,7 @@ import (
 	"crypto/x509"
 	"fmt"
 	"runtime"
+	"sync"
 
 	"github.com/weirlb/weir/config"
 )
@@ -20,6 +21,10 @@ type clientTLSPlan struct {
 	peers        peerNames
 }
 
+// readSystemCAs fills the cache of crypto/x509. Otherwise the first handshakes wait for hundreds of files, within their connect timeout.
+// They also report the error, if there is one.
+var readSystemCAs = sync.OnceFunc(func() { _, _ = x509.SystemCertPool() })
+
 func newClientTLS(p *clientTLSPlan) *tls.Config {
 	c := &tls.Config{
 		ServerName:         p.serverName,
@@ -33,6 +38,8 @@ func newClientTLS(p *clientTLSPlan) *tls.Config {
 	if len(p.rootCAs) > 0 {
 		c.RootCAs = x509.NewCertPool()
 		c.RootCAs.AppendCertsFromPEM(p.rootCAs)
+	} else if !p.insecure || p.peers.given() {
+		readSystemCAs()
 	}
 	for _, own := range p.certificates {
 		if cert, err := own.load(); err == nil { // compile has loaded it before

@@ -26,11 +26,13 @@ func peerNamesOf(uri string, names []config.CertificateName) (p peerNames) {
 	return p
 }
 
+func (p peerNames) given() bool { return len(p.dns)+len(p.uris) > 0 }
+
 var errPeerName = errors.New("the certificate of the server has none of the names in peerCertURI and peerCertSANs")
 
 // verify sets the check of a certificate. Without it, insecureSkipVerify would accept the names of a certificate that anybody can make.
 func (p peerNames) verify(c *tls.Config) {
-	if len(p.dns)+len(p.uris) == 0 {
+	if !p.given() {
 		return
 	}
 	unverified := c.InsecureSkipVerify

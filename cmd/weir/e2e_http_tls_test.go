@@ -6,6 +6,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -183,6 +184,31 @@ func TestHTTPSBackends(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+// TestSystemCAsAreReadAtStart removes the system's CA file before the first request. To read it then would take from the connect timeout.
+func TestSystemCAsAreReadAtStart(t *testing.T) {
+	ca := weirtest.CA(t)
+	t.Setenv("SSL_CERT_FILE", ca.File)
+	t.Setenv("SSL_CERT_DIR", t.TempDir())
+	s := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusTeapot) }))
+	s.TLS = &tls.Config{Certificates: []tls.Certificate{ca.Server("127.0.0.1").TLS}}
+	s.Config.ErrorLog = quiet()
+	s.StartTLS()
+	t.Cleanup(s.Close)
+	w := weirtest.Weir(t, fmt.Sprintf(`
+entryPoints: { web: { address: "127.0.0.1:0" } }
+http:
+  routers: { app: { rule: "Host(%[1]sapp%[1]s)", service: app } }
+  services: { app: { loadBalancer: { servers: [ { url: %[2]q } ] } } }
+`, "`", s.URL))
+	if err := os.Remove(ca.File); err != nil {
+		t.Fatal(err)
+	}
+	resp, body := do(t, browser(t), request(t, "GET", addressOf(t, w, "web"), "app", "/", nil))
+	if resp.StatusCode != http.StatusTeapot {
+		t.Errorf("status %d, %q, want the server's 418", resp.StatusCode, body)
 	}
 }
 
