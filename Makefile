@@ -18,14 +18,15 @@ TEST_TIMEOUT ?= 30m
 TESTFLAGS    ?=
 # TEST_PACKAGES are the packages that `make test` tests, those that take longest first, because one that starts last runs alone at the
 # end. Most tests wait, so more packages run at a time than there are CPUs.
-TEST_PACKAGES ?= ./cmd/... ./bench ./packaging ./server ./internal/clustertest ./cluster ./l4 ./l7/exchange ./internal/weirtest ./health ./...
+TEST_PACKAGES ?= ./cmd/... ./bench ./packaging ./server ./internal/clustertest ./cluster ./l4 ./l7/exchange ./internal/weirtest ./health \
+	./internal/eventloop ./l7/middleware ./discovery ./internal/acme ./...
 # `make lint` has all of go vet.
 GOTEST := go test -vet=off -p 5 -count=1 -timeout $(TEST_TIMEOUT) -ldflags=-w
-# UNRACED_PACKAGES are those that `make race` leaves out: they mostly start programs, or start no goroutine. RACE_PACKAGES are the others,
-# but for RACE_EXCEPT.
+# UNRACED_PACKAGES are those that `make race` leaves out: they mostly start programs, or start no goroutine. RACE_PACKAGES are the others.
+# The targets that run either list skip the packages in EXCEPT.
 # Tests that start weir build it with -race. They need the CPUs more than `make test`, so fewer run at a time.
 UNRACED_PACKAGES  = ./bench ./packaging/... . ./internal/weirtest $(shell ./scripts/serial-packages.sh)
-RACE_PACKAGES    ?= $(filter-out $(shell go list $(UNRACED_PACKAGES) $(RACE_EXCEPT)),$(shell go list $(TEST_PACKAGES)))
+RACE_PACKAGES    ?= $(filter-out $(shell go list $(UNRACED_PACKAGES) $(EXCEPT)),$(shell go list $(TEST_PACKAGES)))
 # RACE_ENV is the environment of raced programs. By default each waits for a second when it exits, and there are hundreds.
 RACE_ENV := CGO_ENABLED=0 GORACE=atexit_sleep_ms=0
 # FUZZTIME is the time of each fuzz target. Targets behind sockets hardly cover the same twice, so little is tried to make inputs small.
@@ -97,7 +98,7 @@ race-compiled: # compiles what race tests, without running it
 test-unraced: test-left-out test-shortened ## run only those tests that `make race` leaves out, or that do more than there
 
 test-left-out: deps
-	$(GOTEST) $(TESTFLAGS) $(UNRACED_PACKAGES)
+	$(GOTEST) $(TESTFLAGS) $(filter-out $(EXCEPT),$(UNRACED_PACKAGES))
 
 test-shortened: deps
 	$(GOTEST) -p 3 $$(go run ./scripts/differing-tests $$(go list -f '{{.Dir}}' $(RACE_PACKAGES)))
