@@ -7,6 +7,7 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -140,6 +141,10 @@ func sameFields(t failer, h *head.Head, theirs http.Header, trailer string, thei
 	for _, name := range apart {
 		ours.Del(name)
 		theirs.Del(name)
+	}
+	// A Content-Length that the codec writes anew has no leading zeros.
+	if n, err := strconv.ParseUint(theirs.Get("Content-Length"), 10, 63); err == nil && ours.Get("Content-Length") == strconv.FormatUint(n, 10) {
+		theirs["Content-Length"][0] = ours.Get("Content-Length")
 	}
 	if diff := cmp.Diff(ours, theirs, cmpopts.EquateEmpty()); diff != "" {
 		t.Fatalf("fields (-here +there):\n%s%q", diff, in)
@@ -296,6 +301,16 @@ func TestDifferentialResponses(t *testing.T) {
 	})
 	if accepted < 100 {
 		t.Errorf("only %d messages were accepted: the test proves nothing", accepted)
+	}
+}
+
+// TestDifferentialRewrittenLength has a Content-Length that the codec writes anew, which the generators seldom draw.
+func TestDifferentialRewrittenLength(t *testing.T) {
+	if !likeNetHTTP(t, []byte("POST / HTTP/1.1\r\nHost: a\r\nContent-Length:  04\r\n\r\nbody")) {
+		t.Error("the request is rejected")
+	}
+	if !likeNetHTTPResponse(t, "GET", []byte("HTTP/1.1 200 OK\r\nContent-Length:  04\r\n\r\nbody")) {
+		t.Error("the response is rejected")
 	}
 }
 
