@@ -37,17 +37,18 @@ func TestEarlyResponse(t *testing.T) {
 		name       string
 		serve      func(net.Conn, *bufio.Reader)
 		by, reason string
+		read       int // bytes of the body that the server reads
 	}{
-		{"and closes", func(c net.Conn, _ *bufio.Reader) { _, _ = io.WriteString(c, refusal) }, "weir", "done"},
+		{"and closes", func(c net.Conn, _ *bufio.Reader) { _, _ = io.WriteString(c, refusal) }, "weir", "done", 0},
 		{"and waits", func(c net.Conn, r *bufio.Reader) {
 			_, _ = io.WriteString(c, refusal)
 			waitClosed(c)
-		}, "client", "client-abort"},
+		}, "client", "client-abort", 0},
 		{"after bulk", func(c net.Conn, r *bufio.Reader) {
 			_, _ = io.CopyN(io.Discard, r, 2<<20)
 			_, _ = io.WriteString(c, refusal)
 			waitClosed(c)
-		}, "client", "client-abort"},
+		}, "client", "client-abort", 2 << 20},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			before := pipes(t)
@@ -58,10 +59,18 @@ func TestEarlyResponse(t *testing.T) {
 			})
 			b := NewTestServer(t, Setup{Backends: []netip.AddrPort{o.AddrPort()}})
 			for i := range 4 {
-				c := b.Dial()
+				// A FIN never arrives behind more data than the buffers hold, so a client that leaves sends little or resets.
+				c, sent := b.Dial(), size/2
+				switch {
+				case tt.by != "client":
+				case i%2 == 0:
+					sent = tt.read + 32<<10
+				default:
+					_ = c.(*net.TCPConn).SetLinger(0)
+				}
 				go func() {
 					_, _ = fmt.Fprintf(c, "POST / HTTP/1.1\r\nHost: a\r\nContent-Length: %d\r\n\r\n", size)
-					_, _ = c.Write(Pattern(size / 2))
+					_, _ = c.Write(Pattern(sent))
 				}()
 				resp, err := http.ReadResponse(bufio.NewReader(c), nil)
 				if err != nil {
