@@ -48,16 +48,19 @@ func TestEarlyResponses(t *testing.T) {
 			return
 		}
 		defer conn.Close()
-		parts := []string{"Content-Length: 2\r\n\r\no", "k"}
-		if r.URL.Path == "/trailers" {
-			parts = []string{"Trailer: X-Sum\r\nX-Sum: 0\r\nTransfer-Encoding: chunked\r\n\r\n1\r\no\r\n", "1\r\nk\r\n0\r\nX-Sum: 7\r\n\r\n"}
+		// The connection stays open: weir reuses it, and does not repeat a POST that meets a close.
+		for ; err == nil; r, err = http.ReadRequest(rw.Reader) {
+			parts := []string{"Content-Length: 2\r\n\r\no", "k"}
+			if r.URL.Path == "/trailers" {
+				parts = []string{"Trailer: X-Sum\r\nX-Sum: 0\r\nTransfer-Encoding: chunked\r\n\r\n1\r\no\r\n", "1\r\nk\r\n0\r\nX-Sum: 7\r\n\r\n"}
+			}
+			_, _ = io.WriteString(conn, "HTTP/1.1 200 OK\r\n"+parts[0])
+			<-next
+			_, _ = io.WriteString(conn, parts[1])
+			<-next
+			n, _ := io.CopyN(io.Discard, rw, r.ContentLength)
+			got <- n
 		}
-		_, _ = io.WriteString(conn, "HTTP/1.1 200 OK\r\n"+parts[0])
-		<-next
-		_, _ = io.WriteString(conn, parts[1])
-		<-next
-		n, _ := io.CopyN(io.Discard, rw, r.ContentLength)
-		got <- n
 	}))
 	t.Cleanup(backend.Close)
 	second, third := clientsOfBoth(t, backend.URL)
@@ -67,6 +70,9 @@ func TestEarlyResponses(t *testing.T) {
 			res, err := c.Post("https://a.example"+path, "text/plain", strings.NewReader(large))
 			if err != nil {
 				t.Fatal(err)
+			}
+			if res.StatusCode != http.StatusOK {
+				t.Fatalf("%s %s: %s", res.Proto, path, res.Status)
 			}
 			text := make([]byte, 1, 10)
 			_, _ = io.ReadFull(res.Body, text)
