@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"os"
 	"os/signal"
 	"path/filepath"
@@ -349,7 +348,7 @@ func (d *demo) serve(b *demoBackends, authority *demoAuthority, apart bool) erro
 
 // choosePorts sets the addresses of the nodes.
 func (d *demo) choosePorts() error {
-	const each = 6
+	const each = 7
 	free, err := freeAddresses(each * len(d.Nodes))
 	if err != nil {
 		return err
@@ -360,12 +359,7 @@ func (d *demo) choosePorts() error {
 		n.EchoHost, n.EchoPort, _ = strings.Cut(n.Echo, ":")
 		_, n.GreetPort, _ = strings.Cut(n.Greeter, ":")
 		_, n.SecurePort, _ = strings.Cut(n.Secure, ":")
-		conn, err := net.ListenPacket("udp", "127.0.0.1:0")
-		if err != nil {
-			return err
-		}
-		defer conn.Close()
-		n.Datagrams = conn.LocalAddr().String()
+		n.Datagrams = own[6]
 		n.DatagramHost, n.DatagramPort, _ = strings.Cut(n.Datagrams, ":")
 	}
 	return nil
@@ -377,18 +371,4 @@ func render(w io.Writer, text string, n *demoNode) error {
 		return err
 	}
 	return t.Execute(w, n)
-}
-
-// freeAddresses returns n different free loopback addresses. All are bound at the same time, so that none repeats.
-func freeAddresses(n int) ([]string, error) {
-	var addrs []string
-	for range n {
-		ln, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			return nil, err
-		}
-		defer ln.Close()
-		addrs = append(addrs, ln.Addr().String())
-	}
-	return addrs, nil
 }

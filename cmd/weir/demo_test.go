@@ -290,7 +290,8 @@ func TestDemoNodes(t *testing.T) {
 	}
 	defer file.Close()
 	cmd := exec.Command(weirtest.Binary(t), "demo", "--nodes", "3")
-	cmd.Stdout, cmd.Stderr = file, io.Discard
+	var log strings.Builder
+	cmd.Stdout, cmd.Stderr = file, &log
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
@@ -300,7 +301,11 @@ func TestDemoNodes(t *testing.T) {
 		_ = cmd.Process.Signal(os.Interrupt) // it may have ended
 		return <-ended
 	})
-	t.Cleanup(func() { _ = stop() })
+	t.Cleanup(func() {
+		if err := stop(); t.Failed() {
+			t.Logf("the demo ended with %v, and logged:\n%s", err, &log)
+		}
+	})
 	var text string
 	weirtest.Eventually(t, time.Minute, func() bool {
 		b, err := os.ReadFile(out)
