@@ -260,10 +260,13 @@ func TestOtherServers(t *testing.T) {
 
 func TestServersCoolDown(t *testing.T) {
 	dead, live := serve(t, mute), serve(t, zone(good, "a.example.test. 60 IN A 10.0.0.1"))
-	r := resolver(t, func(o *ResolverOptions) { o.Timeout, o.Hedge = time.Hour, 100*time.Millisecond }, dead.Addr, live.Addr)
+	// Servers are ranked by response time, so the first hedge has to be longer than a stall of the machine.
+	r := resolver(t, func(o *ResolverOptions) { o.Timeout, o.Hedge = time.Hour, 3*time.Second }, dead.Addr, live.Addr)
+	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
+	defer cancel()
 	asked := 0
 	for range 5 {
-		if _, err := r.LookupSRV(t.Context(), testName); err != nil {
+		if _, err := r.LookupSRV(ctx, testName); err != nil {
 			t.Fatal(err)
 		}
 		if asked == 0 {
