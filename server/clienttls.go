@@ -21,8 +21,8 @@ type clientTLSPlan struct {
 	peers        peerNames
 }
 
-// readSystemCAs fills the cache of crypto/x509. Otherwise the first handshakes wait for hundreds of files, within their connect timeout.
-// They also report the error, if there is one.
+// readSystemCAs loads the system's CAs, so that the first handshake does not do it within its connect timeout. crypto/x509 caches the
+// result, and a handshake reports the error.
 var readSystemCAs = sync.OnceFunc(func() { _, _ = x509.SystemCertPool() })
 
 func newClientTLS(p *clientTLSPlan) *tls.Config {

@@ -187,7 +187,7 @@ func TestHTTPSBackends(t *testing.T) {
 	}
 }
 
-// TestSystemCAsAreReadAtStart removes the system's CA file before the first request. To read it then would take from the connect timeout.
+// TestSystemCAsAreReadAtStart removes the system's CA file after the start. The first request must still verify its server.
 func TestSystemCAsAreReadAtStart(t *testing.T) {
 	ca := weirtest.CA(t)
 	t.Setenv("SSL_CERT_FILE", ca.File)
