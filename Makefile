@@ -18,14 +18,14 @@ TEST_TIMEOUT ?= 30m
 TESTFLAGS    ?=
 # TEST_PACKAGES are the packages that `make test` tests, those that take longest first, because one that starts last runs alone at the
 # end. Most tests wait, so more packages run at a time than there are CPUs.
-TEST_PACKAGES ?= ./cmd/... ./bench ./packaging ./server ./internal/clustertest ./cluster ./l4 ./l7/exchange ./internal/weirtest ./health \
+TEST_PACKAGES ?= ./cmd/... ./bench ./packaging ./server ./internal/test/clustertest ./cluster ./l4 ./l7/exchange ./internal/test/weirtest ./health \
 	./internal/eventloop ./l7/middleware ./discovery ./internal/acme ./...
 # `make lint` has all of go vet.
 GOTEST := go test -vet=off -p 5 -count=1 -timeout $(TEST_TIMEOUT) -ldflags=-w
 # UNRACED_PACKAGES are those that `make race` leaves out: they mostly start programs, or start no goroutine. RACE_PACKAGES are the others.
 # The targets that run either list skip the packages in EXCEPT.
 # Tests that start weir build it with -race. They need the CPUs more than `make test`, so fewer run at a time.
-UNRACED_PACKAGES  = ./bench ./packaging/... . ./internal/weirtest $(shell ./scripts/serial-packages.sh)
+UNRACED_PACKAGES  = ./bench ./packaging/... . ./internal/test/weirtest $(shell ./scripts/serial-packages.sh)
 RACE_PACKAGES    ?= $(filter-out $(shell go list $(UNRACED_PACKAGES) $(EXCEPT)),$(shell go list $(TEST_PACKAGES)))
 # RACE_ENV is the environment of raced programs. By default each waits for a second when it exits, and there are hundreds.
 RACE_ENV := CGO_ENABLED=0 GORACE=atexit_sleep_ms=0
@@ -104,7 +104,7 @@ test-shortened: deps
 	$(GOTEST) -p 3 $$(go run ./scripts/differing-tests $$(go list -f '{{.Dir}}' $(RACE_PACKAGES)))
 
 soak: deps ## run the long form of the tests that have one: all seeds, sizes and combinations
-	WEIR_SOAK=1 $(GOTEST) $(TESTFLAGS) ./internal/clustertest ./bench ./cluster
+	WEIR_SOAK=1 $(GOTEST) $(TESTFLAGS) ./internal/test/clustertest ./bench ./cluster
 	WEIR_SOAK=1 $(GOTEST) $(TESTFLAGS) -run Spread ./cmd/weir
 
 # The linters need a quarter less CPU time if they collect garbage seldom.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/weirlb/weir/bench/load"
 	"github.com/weirlb/weir/bench/proc"
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 // running starts a balancer with two backends, for a shape with changes.

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/bench/proc"
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 // shortPlan has a little of each measurement, with frequent probes.

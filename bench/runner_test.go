@@ -20,7 +20,7 @@ import (
 
 	"github.com/weirlb/weir/bench/load"
 	"github.com/weirlb/weir/bench/proc"
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 // The test binary also acts as the load tools, and as several balancers: one that relays TCP, with TLS if it has a

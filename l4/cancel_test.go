@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/internal/accesslog"
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 	"github.com/weirlb/weir/l4/peek"
 	"github.com/weirlb/weir/upstream"
 )

@@ -9,7 +9,7 @@ import (
 	"time"
 	"unsafe"
 
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 // affordable returns for how many connections, at most want, this process has enough descriptors for both ends.

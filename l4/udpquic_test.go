@@ -20,7 +20,7 @@ import (
 
 	ids "github.com/weirlb/weir/internal/quic"
 	"github.com/weirlb/weir/internal/rule"
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 	"github.com/weirlb/weir/l4/flow"
 	"github.com/weirlb/weir/upstream"
 )

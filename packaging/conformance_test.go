@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirlb/weir/internal/containertest"
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/containertest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 // Each gateway of the tests gets an address of its own.

@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirlb/weir/internal/containertest"
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/containertest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 // TestExampleDockerHosts runs weir on two machines with a Docker each. Each serves the containers of both.

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirlb/weir/internal/containertest"
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/containertest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 // TestKubernetesScale measures weir in a cluster with many services, and checks that no request fails during a rolling update, nor while the API server

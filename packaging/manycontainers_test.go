@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirlb/weir/internal/containertest"
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/containertest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 // TestManyContainers starts, restarts and removes hundreds of containers, while requests to another one go on. A bridge of Linux takes no

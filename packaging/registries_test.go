@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirlb/weir/internal/containertest"
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/containertest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 const registriesConfig = `

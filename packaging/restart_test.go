@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 // installUnit installs weir and its unit on the machine without the package, and starts it. The pairs of edits change lines of the unit.

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 // TestUpgradeUnderSystemd replaces a running weir twice, in a unit without the supervisor, as users have written them. systemd must follow the new process, and neither end the service with the old

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 // Clients that require their protocol in the ALPN answer get it, HTTP/1.0 clients are served, and weir agrees on nothing that it

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 // A router with HostSNI(`*`) and without tls takes all connections, TLS or not. Other routers at its entrypoint take only what they

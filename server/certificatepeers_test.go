@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"github.com/weirlb/weir/internal/acme"
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 // spread accepts connections of the CA and passes each to the next node.

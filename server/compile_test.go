@@ -12,7 +12,7 @@ import (
 
 	"github.com/weirlb/weir/config"
 	"github.com/weirlb/weir/internal/rule"
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 var update = flag.Bool("update", false, "write the golden files anew")

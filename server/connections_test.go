@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/weirlb/weir/admin"
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 func TestConnectionsAreListedAndClosed(t *testing.T) {

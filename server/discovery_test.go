@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/discovery"
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 	"github.com/weirlb/weir/upstream"
 )
 

@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 // clientsOfBoth starts a weir before a server, and returns clients of it that speak HTTP/2 and HTTP/3.

@@ -11,7 +11,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 // TestHTTP3Ngtcp2 loads 200 objects with a client of another library, from weir and through it to a server that speaks QUIC itself. In the

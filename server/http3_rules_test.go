@@ -21,7 +21,7 @@ import (
 	"github.com/quic-go/quic-go"
 
 	"github.com/weirlb/weir/admin"
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 // http3Site has a host for everybody and one for clients with a certificate. Both have a middleware, tight limits, a log and traces.

@@ -19,7 +19,7 @@ import (
 	"github.com/quic-go/quic-go"
 	"github.com/quic-go/quic-go/http3"
 
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 // http3Config has one host over HTTPS and HTTP/3, with the certificate of own. A port that the kernel picks for TCP may be taken for UDP.

@@ -13,7 +13,7 @@ import (
 	"testing"
 
 	"github.com/weirlb/weir/config"
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 // withMiddleware is httpConfig with one middleware, m.

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 // TestMySQL logs in at MySQL 9, whose accounts use caching_sha2_password: weir's check, and a client whose TLS is passed through.

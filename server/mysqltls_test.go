@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 // TestTLSToMySQL logs in at a MariaDB that wants a certificate of its clients, which weir has. The clients have no TLS, TLS that ends in weir, or

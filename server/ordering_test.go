@@ -19,7 +19,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 // Wildcards need DNS-01, here by dynamic updates. A name and its wildcard have two records at the same place.

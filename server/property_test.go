@@ -14,7 +14,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/weirlb/weir/internal/accesslog"
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 	"github.com/weirlb/weir/l4"
 	"github.com/weirlb/weir/l7/exchange"
 	"github.com/weirlb/weir/l7/route"

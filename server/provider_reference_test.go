@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"github.com/weirlb/weir/config"
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 // get returns the status and the body of a response.

@@ -3,7 +3,7 @@ package server
 import (
 	"testing"
 
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 // Each node of a cluster ends its own surplus, and the new server gets as many connections for it.

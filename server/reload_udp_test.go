@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/admin"
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 // serveUDPNamed starts a UDP server that prefixes each datagram with its name.

@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"github.com/weirlb/weir/config"
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 // requestAs sends a request over TLS. It returns the names in the server's certificate and the status. An empty name sends no SNI.

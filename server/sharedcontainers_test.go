@@ -14,7 +14,7 @@ import (
 	"github.com/weirlb/weir/cluster"
 	"github.com/weirlb/weir/internal/inventory"
 	"github.com/weirlb/weir/internal/provider"
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 // dockerCluster is a cluster whose nodes have a Docker each. All machines have the address 127.0.0.1.

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 // A renewed certificate takes the place of the former one, and a removed one disappears.

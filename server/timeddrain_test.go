@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/admin"
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 // All nodes end their connections to a server that one of them is told to drain over a time.

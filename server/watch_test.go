@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/config"
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 func TestWatchedFilesReload(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/weirlb/weir/admin"
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 // Services that many others use are looked at once, not once for each way that leads to them.

@@ -20,7 +20,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 // demoOutput collects the output of the demo. all is closed when it is complete.

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 // The rate of reconnects stays flat while a server is emptied, and while it gets clients again. `make soak` takes as many connections as fit

@@ -13,7 +13,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 // seen makes one connection: TLS passthrough by server name, 6 bytes of payload, regular end. It returns weir, its access

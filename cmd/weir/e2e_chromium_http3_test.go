@@ -13,7 +13,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 // translator is a NAT for datagrams between loopback addresses. Each call of move gives its clients another address.

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 // socketPage opens a WebSocket to its origin, has a text and many bytes echoed, and reports the result. Browsers open a

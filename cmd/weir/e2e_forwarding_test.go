@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 // lan is a network where weir stands between clients and servers. Each has a host of its own, because no kernel forwards to loopback addresses.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 // galeraNode starts a node of a MariaDB Galera Cluster. members has the addresses of the others' group communication; the first node

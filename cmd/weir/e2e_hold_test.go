@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/admin"
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 // holdCluster runs a cluster of three nodes with one HTTP service, and returns their admin and web addresses.

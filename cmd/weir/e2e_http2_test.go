@@ -17,7 +17,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 // h2transport returns a net/http client for HTTP/2 to shop.test at addr.

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 // TestStreamsLeaveDescriptors: an HTTP/2 client causes more connections to a slow server than weir has descriptors for.

@@ -19,7 +19,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 // site returns a configuration with an entrypoint, web, and an HTTP service, app. front has further keys of the entrypoint,

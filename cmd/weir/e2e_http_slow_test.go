@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 // TestSlowHTTP holds hundreds of slow connections open with slowhttptest, in each of its modes, while other clients are

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 // secureSite returns a configuration with HTTPS for shop.test on the entrypoint secure. options and server are inserted into

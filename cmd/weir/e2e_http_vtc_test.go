@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 // TestVarnishtest runs the cases in testdata/vtc: varnishtest is client and server, weir is in between. Clients connect to

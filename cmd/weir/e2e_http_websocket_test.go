@@ -15,7 +15,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 // Frame types of RFC 6455 section 5.2 that the tests use. None is fragmented.

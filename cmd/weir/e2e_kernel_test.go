@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/admin"
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 // kernelScene has a client, two servers and balancers whose kernels forward, each on a host of its own.

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 // TestNightShift has four faults at one time: a slow backend, a client that holds 2,000 connections, a certificate about to expire and

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 // TestPostgresCancel sends SIGINT to psql during a query. psql then sends a cancel request on a new connection, without TLS.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 // TestSourceWithoutServers empties the file of a service whose server works. It is in use until an operator confirms, after an upgrade,

@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"github.com/weirlb/weir/admin"
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 // service returns a configuration with the entrypoint "in" and the service "echo". keys are those of its loadBalancer.

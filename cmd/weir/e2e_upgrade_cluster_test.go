@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 // TestUpgradeOfAClusterNode upgrades one of three nodes, once in vain and twice with success. The others do not miss it.

@@ -13,7 +13,7 @@ import (
 	"time"
 	"unsafe"
 
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 // manyFlows sends from many loopback addresses over one socket.

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 // TestUpgradeKeepsHolds upgrades a weir that holds a service: clients wait at the old and at the new process, and one release lets both in.

@@ -16,7 +16,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 // TestUpgradeKeepsState checks what the new process knows without asking: health, orders, counters, cookies, TLS sessions.

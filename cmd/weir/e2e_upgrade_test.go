@@ -18,7 +18,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 // upgradeSite has an entrypoint of each kind. %s are further sections and the addresses of three backends.

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 // TestMigratingFromTraefik sends the same requests through Traefik, through weir with Traefik's own files, and through weir with the example of

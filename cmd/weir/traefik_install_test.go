@@ -15,7 +15,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 // TestTraefikInstallation starts Traefik and weir with the same files, and sends both the same requests. Traefik does not always demand the

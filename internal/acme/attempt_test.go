@@ -10,7 +10,7 @@ import (
 
 	lego "github.com/go-acme/lego/v5/acme"
 
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 func TestNextStep(t *testing.T) {

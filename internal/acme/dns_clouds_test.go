@@ -30,7 +30,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 // cloud plays the servers of a DNS provider, which has the zone example.test with TXT records. Wrong credentials get 403.

@@ -11,7 +11,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 // A provider of lego's finds the zone at the configured DNS server, and adds and removes the record. Cloudflare's API is played by the test.

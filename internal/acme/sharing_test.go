@@ -15,7 +15,7 @@ import (
 
 	lego "github.com/go-acme/lego/v5/acme"
 
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 // simCluster is nodes in the test's process, and a CA that asks any of them.

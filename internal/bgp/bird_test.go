@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 // speakerEnv has the options of the speaker that this program is, in place of the tests: in a namespace all threads have to be there.

@@ -14,7 +14,7 @@ import (
 
 	"github.com/weirlb/weir/internal/longpoll"
 	"github.com/weirlb/weir/internal/provider"
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 type answer struct {

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 const leasePath = "/apis/coordination.k8s.io/v1/namespaces/default/leases/weir-gateway"

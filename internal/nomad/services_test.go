@@ -11,7 +11,7 @@ import (
 
 	"github.com/weirlb/weir/internal/longpoll"
 	"github.com/weirlb/weir/internal/provider"
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 // follow calls Follow, whose answers it describes: the names and addresses of the objects, or the error. Only changes cause another answer.

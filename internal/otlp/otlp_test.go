@@ -27,8 +27,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/weirlb/weir/internal/span"
+	"github.com/weirlb/weir/internal/test/weirtest"
 	"github.com/weirlb/weir/internal/trace"
-	"github.com/weirlb/weir/internal/weirtest"
 )
 
 const testTimeout = time.Minute

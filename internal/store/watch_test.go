@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/internal/provider"
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 // memory is a system whose state a test sets.

@@ -10,7 +10,7 @@ import (
 
 	xhttp2 "golang.org/x/net/http2"
 
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 	. "github.com/weirlb/weir/l7/internal/l7test"
 )
 

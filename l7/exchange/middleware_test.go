@@ -16,7 +16,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 	. "github.com/weirlb/weir/l7/exchange"
 	"github.com/weirlb/weir/l7/http1"
 	. "github.com/weirlb/weir/l7/internal/l7test"

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 	. "github.com/weirlb/weir/l7/internal/l7test"
 	"github.com/weirlb/weir/upstream"
 )

@@ -13,7 +13,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 	. "github.com/weirlb/weir/l7/internal/l7test"
 )
 

@@ -20,7 +20,7 @@ import (
 	"golang.org/x/net/http2/hpack"
 	"pgregory.net/rapid"
 
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 	"github.com/weirlb/weir/l7/http2"
 	"github.com/weirlb/weir/l7/internal/downstreamconn"
 	"github.com/weirlb/weir/l7/internal/h2io"

@@ -15,7 +15,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 	"github.com/weirlb/weir/l7/head"
 	"github.com/weirlb/weir/l7/http1"
 	. "github.com/weirlb/weir/l7/internal/l7test"

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/internal/accesslog"
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 	"github.com/weirlb/weir/l7/internal/downstreamconn"
 	. "github.com/weirlb/weir/l7/internal/l7test"
 	"github.com/weirlb/weir/l7/internal/upstreamconn"

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 	. "github.com/weirlb/weir/l7/exchange"
 	. "github.com/weirlb/weir/l7/internal/l7test"
 	"github.com/weirlb/weir/l7/middleware"

@@ -13,7 +13,7 @@ import (
 	"github.com/weirlb/weir/internal/eventloop"
 	"github.com/weirlb/weir/internal/rule"
 	"github.com/weirlb/weir/internal/span"
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 	"github.com/weirlb/weir/l7/exchange"
 	"github.com/weirlb/weir/l7/internal/l7test"
 	"github.com/weirlb/weir/l7/route"

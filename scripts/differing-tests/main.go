@@ -37,7 +37,7 @@ func differing(dir string) (tests []string, err error) {
 	if err != nil {
 		return nil, err
 	}
-	differs := map[string]bool{"Raced": true} // of internal/weirtest
+	differs := map[string]bool{"Raced": true} // of internal/test/weirtest
 	uses := map[string][]string{}             // by function, method, constant and variable
 	for _, path := range files {
 		file, err := parser.ParseFile(token.NewFileSet(), path, nil, parser.ParseComments|parser.SkipObjectResolution)

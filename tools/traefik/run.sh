@@ -69,7 +69,7 @@ run() {
 	"program_$1" >"$dir/dist/linux/amd64/traefik"
 	chmod +x "$dir/dist/linux/amd64/traefik"
 	unshare --net --mount --pid --fork --kill-child --mount-proc sh -eu -s "$dir" "$group" "$cache/tests" "$2" "$others" <<-'END' >"$logs/$1.log" 2>&1 || true
-		sh internal/containertest/docker.sh "$1" "$2" >"$1/dockerd.log" 2>&1 &
+		sh internal/test/containertest/docker.sh "$1" "$2" >"$1/dockerd.log" 2>&1 &
 		export TESTCONTAINERS_RYUK_DISABLED=true CI=true
 		until ln -sf "$1/socket" /run/docker.sock && docker info >/dev/null 2>&1; do sleep 0.1; done
 		echo nameserver 127.0.0.1 >/etc/resolv.conf

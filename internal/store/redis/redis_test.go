@@ -14,7 +14,7 @@ import (
 
 	"github.com/weirlb/weir/internal/store"
 	"github.com/weirlb/weir/internal/store/storetest"
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 const notify = "K$gxe" // what weir needs

@@ -12,7 +12,7 @@ import (
 
 	"github.com/weirlb/weir/internal/store"
 	"github.com/weirlb/weir/internal/store/storetest"
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 func open(t *testing.T, endpoint string, o Options) store.System {

@@ -5,7 +5,7 @@ import (
 	"os"
 	"strings"
 
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 // Entry is a line of the access log, as far as tests look at it.

@@ -14,7 +14,7 @@ import (
 	xhttp2 "golang.org/x/net/http2"
 
 	"github.com/weirlb/weir/internal/span"
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 // Patience limits the wait for what happens soon.

@@ -12,8 +12,8 @@ import (
 	otlp "go.opentelemetry.io/proto/otlp/trace/v1"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/weirlb/weir/internal/test/weirtest"
 	"github.com/weirlb/weir/internal/trace"
-	"github.com/weirlb/weir/internal/weirtest"
 )
 
 // ClientTrace and ClientSpan are a trace context that clients send.

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/cluster"
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 // lieVariable makes the test binary act as a liar: a cluster member with the right key that reports every backend as down

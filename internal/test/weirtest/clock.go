@@ -84,7 +84,7 @@ func buildSkewed(ahead int64) (string, error) {
 	}
 	return build(fmt.Sprintf("clock%+d", ahead), buildOptions{
 		env:   append(env, "WEIRTEST_TIME="+strings.TrimSpace(string(archive))),
-		flags: []string{"-trimpath", "-toolexec", fmt.Sprintf("sh %q", filepath.Join(root, "internal/weirtest/testdata/link.sh"))},
+		flags: []string{"-trimpath", "-toolexec", fmt.Sprintf("sh %q", filepath.Join(root, "internal/test/weirtest/testdata/link.sh"))},
 	})
 }
 

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 // clustersAtOnce is how many clusters run in parallel. They mostly wait: a node of an idle cluster uses about 1 % of a CPU.

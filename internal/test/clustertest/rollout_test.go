@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 // trialTime is longer than nodes need to notice that others cannot be reached.

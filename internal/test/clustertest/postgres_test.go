@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirlb/weir/internal/weirtest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 // relayPostgres makes a server on loopback reachable at port 5432 of a host.
@@ -57,7 +57,7 @@ func relayPostgres(t *testing.T, h *weirtest.Host, server string) {
 // TestPostgresPage carries out docs/postgres-ha.md with a real PostgreSQL, and kills the weir with the address.
 func TestPostgresPage(t *testing.T) {
 	t.Parallel()
-	page, err := os.ReadFile("../../docs/postgres-ha.md")
+	page, err := os.ReadFile("../../../docs/postgres-ha.md")
 	if err != nil {
 		t.Fatal(err)
 	}
