@@ -16,18 +16,11 @@ LDFLAGS := -X main.version=$(VERSION) -X main.commit=$(COMMIT)
 # TEST_TIMEOUT bounds each package's tests. TESTFLAGS go to go test as they are, such as TESTFLAGS='-run TestReload'.
 TEST_TIMEOUT ?= 30m
 TESTFLAGS    ?=
-# TEST_PACKAGES are the packages that `make test` tests, those that take longest first, because one that starts last runs alone at the
-# end. Most tests wait, so more packages run at a time than there are CPUs.
-TEST_PACKAGES ?= ./cmd/... ./bench ./packaging ./server ./internal/test/clustertest ./cluster ./l4 ./l7/exchange ./internal/test/weirtest ./health \
-	./internal/eventloop ./l7/middleware ./discovery ./internal/acme ./...
-# `make lint` has all of go vet.
-GOTEST := go test -vet=off -p 5 -count=1 -timeout $(TEST_TIMEOUT) -ldflags=-w
-# UNRACED_PACKAGES are those that `make race` leaves out: they mostly start programs, or start no goroutine. RACE_PACKAGES are the others.
-# The targets that run either list skip the packages in EXCEPT.
-# Tests that start weir build it with -race. They need the CPUs more than `make test`, so fewer run at a time.
-UNRACED_PACKAGES  = ./bench ./packaging/... . ./internal/test/weirtest $(shell ./scripts/serial-packages.sh)
-RACE_PACKAGES    ?= $(filter-out $(shell go list $(UNRACED_PACKAGES) $(EXCEPT)),$(shell go list $(TEST_PACKAGES)))
-# RACE_ENV is the environment of raced programs. By default each waits for a second when it exits, and there are hundreds.
+# PACKAGES limits test, race and test-system to some packages, such as PACKAGES='./l4 ./server'.
+PACKAGES ?= ./...
+# go test runs as many packages at once as there are cores. `make lint` runs go vet.
+GOTEST := go test -vet=off -count=1 -timeout $(TEST_TIMEOUT) -ldflags=-w
+# RACE_ENV is the environment of tests under the race detector. By default every process waits for a second when it exits.
 RACE_ENV := CGO_ENABLED=0 GORACE=atexit_sleep_ms=0
 # FUZZTIME is the time of each fuzz target. Targets behind sockets hardly cover the same twice, so little is tried to make inputs small.
 FUZZTIME ?= 10s
@@ -44,10 +37,13 @@ MICROFLAGS ?= -benchtime 300ms
 BASE ?=
 COMPARE_PACKAGES ?=
 
+# TEST_TAGS are the build tags of all tests, so that the linters see every file.
+TEST_TAGS   := system,dist,scale,mysql,switchover
 STATICCHECK := go tool -modfile=tools/go.mod staticcheck
 
 .DEFAULT_GOAL := build
-.PHONY: build dist dist-test containers-test mysql-test conformance demo dashboard deps test race race-compiled test-unraced test-left-out test-shortened soak lint fuzz bench bench-forwarding bench-quick docs-performance bench-cluster bench-switchover microbench bench-compare clean help
+.PHONY: build dist demo dashboard deps test race test-system soak dist-test mysql-test conformance lint fuzz clean help
+.PHONY: bench bench-forwarding bench-quick docs-performance bench-cluster bench-switchover microbench bench-compare
 
 build: ## write bin/weir
 	go build -ldflags '$(LDFLAGS)' -o bin/weir ./cmd/weir
@@ -55,22 +51,6 @@ build: ## write bin/weir
 dist: ## write packages, archives, images and checksums to dist/, for amd64 and arm64
 	rm -rf dist
 	go run ./packaging/dist -version '$(VERSION)' -commit '$(COMMIT)' -time '$(SOURCE_DATE_EPOCH)'
-
-dist-test: deps ## test what `make test` leaves out: all formats, many containers, a minimal Debian, the same bytes twice
-	./scripts/container-deps.sh
-	go test -count=1 -timeout $(TEST_TIMEOUT) -tags dist $(TESTFLAGS) ./packaging
-
-containers-test: deps ## run the examples for Docker Compose and Kubernetes; the programs come from conda-forge, by micromamba
-	./scripts/container-deps.sh
-	go test -count=1 -timeout $(TEST_TIMEOUT) -tags containers -run '^TestExample' $(TESTFLAGS) ./packaging
-
-mysql-test: deps ## test with MySQL 9 what `make test` does with MariaDB; it comes from conda-forge, by micromamba
-	./scripts/container-deps.sh mysql
-	go test -count=1 -timeout $(TEST_TIMEOUT) -tags mysql -run '^TestMySQL$$' $(TESTFLAGS) ./server
-
-conformance: ## run the conformance tests of the Kubernetes Gateway API and write their report; CONFORMANCE has further flags
-	./scripts/container-deps.sh
-	$(if $(CONFORMANCE),,CONFORMANCE_REPORT=../tools/conformance/report.yaml) go test -count=1 -timeout 1h -tags conformance -run '^TestConformance$$' $(TESTFLAGS) ./packaging
 
 demo: build ## build weir and run its demonstration; needs nothing installed
 	bin/weir demo
@@ -83,40 +63,43 @@ dashboard: admin/dashboard/node_modules ## build the admin endpoint's web page, 
 admin/dashboard/node_modules: admin/dashboard/package-lock.json
 	cd admin/dashboard && npm ci --silent && touch node_modules
 
-deps: ## install the programs the tests start (as root on Debian; otherwise say what is missing)
+deps: ## install Debian's servers and clients for system tests and benchmarks; without root, list what is missing
 	./scripts/test-deps.sh
 
-test: deps ## run all tests
-	$(GOTEST) $(TESTFLAGS) $(TEST_PACKAGES)
+test: ## run the unit, property, in-process and loopback tests; needs only Go
+	$(GOTEST) $(TESTFLAGS) $(PACKAGES)
 
-race: deps ## run the tests under the race detector, the weir they start included
-	CGO_ENABLED=1 $(GOTEST) -p 4 -race -exec 'env $(RACE_ENV)' $(TESTFLAGS) $(RACE_PACKAGES)
+race: ## run the same tests, and the weir processes that they start, under the race detector; needs a C compiler
+	CGO_ENABLED=1 $(GOTEST) -race -exec 'env $(RACE_ENV)' $(TESTFLAGS) $(PACKAGES)
 
-race-compiled: # compiles what race tests, without running it
-	CGO_ENABLED=1 GOGC=400 go list -race -test -export $(RACE_PACKAGES) >/dev/null
+test-system: deps ## test with real databases, proxies, namespaces, containers and a browser; needs root, installs them
+	./scripts/container-deps.sh
+	$(GOTEST) -tags system $$(./scripts/system-tests.sh $(PACKAGES:/...=)) $(TESTFLAGS)
 
-test-unraced: test-left-out test-shortened ## run only those tests that `make race` leaves out, or that do more than there
+soak: deps ## run test and test-system in their long form, with a new seed or with WEIR_SEED
+	seed=$${WEIR_SEED:-$$(od -An -N4 -tu4 /dev/urandom | tr -d ' ')} && echo "WEIR_SEED=$$seed" && \
+	WEIR_SEED=$$seed WEIR_SOAK=1 $(MAKE) --keep-going test test-system TEST_TIMEOUT=3h
 
-test-left-out: deps
-	$(GOTEST) $(TESTFLAGS) $(filter-out $(EXCEPT),$(UNRACED_PACKAGES))
+dist-test: deps ## test the release further: rpm, many containers, a minimal Debian, reproducible builds
+	./scripts/container-deps.sh
+	$(GOTEST) -tags system,dist $(TESTFLAGS) ./internal/test/packaging
 
-test-shortened: deps
-	$(GOTEST) -p 3 $$(go run ./scripts/differing-tests $$(go list -f '{{.Dir}}' $(RACE_PACKAGES)))
+mysql-test: deps ## test with MySQL 9 what test-system tests with MariaDB
+	./scripts/container-deps.sh mysql
+	$(GOTEST) -tags system,mysql -run '^TestMySQL$$' $(TESTFLAGS) ./server
 
-soak: deps ## run the long form of the tests that have one: all seeds, sizes and combinations
-	WEIR_SOAK=1 $(GOTEST) $(TESTFLAGS) ./internal/test/clustertest ./bench ./cluster
-	WEIR_SOAK=1 $(GOTEST) $(TESTFLAGS) -run Spread ./cmd/weir
+conformance: deps ## run only the conformance tests of the Gateway API and write their report; CONFORMANCE has further flags
+	./scripts/container-deps.sh
+	$(if $(CONFORMANCE),,CONFORMANCE_REPORT=$(CURDIR)/tools/conformance/report.yaml) \
+	$(GOTEST) -timeout 1h -tags system -run '^TestConformance$$' $(TESTFLAGS) ./internal/test/packaging
 
 # The linters need a quarter less CPU time if they collect garbage seldom.
 lint: export GOGC := 400
 lint: ## formatting, go vet (the released Go API too, see internal/released), staticcheck, a tidy and unaltered module graph
 	@unformatted=$$(gofmt -l $$(git ls-files '*.go')) || exit 1; \
 	if [ -n "$$unformatted" ]; then echo "gofmt: run gofmt -w on:"; echo "$$unformatted"; exit 1; fi
-	go vet ./...
-	go vet -tags dist,containers,conformance,scale ./packaging
-	go vet -tags containers,mysql,switchover ./cmd/weir ./server
-	$(STATICCHECK) -version
-	$(STATICCHECK) ./...
+	go vet -tags $(TEST_TAGS) ./...
+	$(STATICCHECK) -tags $(TEST_TAGS) ./...
 	go mod tidy -diff
 	go -C tools mod tidy -diff
 	go -C tools/nfpm mod tidy -diff
@@ -149,7 +132,7 @@ bench-cluster: build ## measure how soon the nodes of a cluster know what has di
 	go run ./bench cluster $(CLUSTERFLAGS)
 
 bench-switchover: deps ## measure a planned switchover of databases behind weir and HAProxy; takes ten minutes
-	go test -count=1 -timeout 30m -tags switchover -run '^TestSwitchover$$' -v ./cmd/weir
+	go test -count=1 -timeout 30m -tags system,switchover -run '^TestSwitchover$$' -v ./internal/test/e2e
 
 microbench: ## run the benchmarks that stand beside the code
 	go test -run '^$$' -bench . -benchmem $(MICROFLAGS) ./...

@@ -1,2 +1,2 @@
-// Package packaging has the files of weir's packages, which packaging/dist puts together, and tests of the results.
+// Package packaging has the files of weir's packages, which packaging/dist puts together.
 package packaging

@@ -1,6 +1,6 @@
 #!/bin/sh
-# Installs what CI needs beside Debian's packages, from conda-forge: for `make containers-test` Docker Compose, a Kubernetes node, Helm, Consul and
-# Nomad, Caddy, which the tests of the bench otherwise build, and Traefik, whose answers are compared with weir's.
+# Installs the programs that `make test-system` takes from conda-forge: Docker Compose, a Kubernetes node, Helm, Consul,
+# Nomad, Caddy, and Traefik, whose responses are compared with those of weir.
 set -eu
 
 # install DIRECTORY PACKAGES... makes an environment with exactly these packages.

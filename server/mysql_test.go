@@ -1,4 +1,4 @@
-//go:build mysql
+//go:build system && mysql
 
 package server
 

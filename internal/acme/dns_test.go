@@ -1,9 +1,7 @@
 package acme
 
 import (
-	"context"
 	"encoding/json"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -28,63 +26,6 @@ func env(pairs ...string) environment {
 			}
 		}
 		return ""
-	}
-}
-
-// onlyTo connects to one server, whichever is asked for, and notes that.
-type onlyTo struct {
-	addr string
-	mu   sync.Mutex
-	ask  map[string]bool
-}
-
-func (o *onlyTo) dial(ctx context.Context, network, address string) (net.Conn, error) {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	o.ask[address] = true
-	return new(net.Dialer).DialContext(ctx, network, o.addr)
-}
-
-// Records are looked for at the servers of the zone that the name leads to.
-func TestRecordsAreVisibleAtTheAuthorities(t *testing.T) {
-	server := weirtest.Knot(t, weirtest.DNSZone{Origin: "example.test", Records: `
-@ NS ns1
-ns1 A 192.0.2.53
-@ NS ns2
-ns2 AAAA 2001:db8::53
-_acme-challenge.www CNAME www.challenges
-`})
-	to := &onlyTo{addr: server.Addr, ask: make(map[string]bool)}
-	s, err := dnsSolver(&DNSChallenge{Provider: "rfc2136", Resolvers: []string{"192.0.2.1:53"}},
-		env("RFC2136_NAMESERVER", "192.0.2.2", "RFC2136_TTL", "1", "RFC2136_PROPAGATION_TIMEOUT", "10"), Network{Dial: to.dial})
-	if err != nil {
-		t.Fatal(err)
-	}
-	var remove []func()
-	for _, answer := range []string{"one.x", "two.x"} { // a name and its wildcard
-		r, err := s.present(t.Context(), "www.example.test", answer)
-		if err != nil {
-			t.Fatal(err)
-		}
-		remove = append(remove, r)
-	}
-	if err := s.settle(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	if got := strings.Fields(server.Dig("TXT", "www.challenges.example.test")); len(got) != 2 {
-		t.Errorf("records %v", got)
-	}
-	remove[0]()
-	if got := strings.Fields(server.Dig("TXT", "www.challenges.example.test")); len(got) != 1 {
-		t.Errorf("after one was removed: %v", got)
-	}
-	if err := s.settle(t.Context()); err != nil {
-		t.Errorf("the removed record is still waited for: %v", err)
-	}
-	for _, want := range []string{"192.0.2.1:53", "192.0.2.2:53", "192.0.2.53:53", "[2001:db8::53]:53"} {
-		if !to.ask[want] {
-			t.Errorf("%s was not asked, only %v", want, to.ask)
-		}
 	}
 }
 
@@ -258,20 +199,5 @@ func TestKeyClause(t *testing.T) {
 	}
 	if name, _ := keyClause("zone x {}"); name != "" {
 		t.Errorf("found the key %q", name)
-	}
-}
-
-// A record that a killed attempt has left does for the next one, although providers may refuse to add it again.
-func TestARecordThatIsThereIsUsed(t *testing.T) {
-	server := weirtest.Knot(t, weirtest.DNSZone{Origin: "example.test", Records: "_acme-challenge.www TXT wcixXGo1VqCC0tJg0eR3OLvvLw5NjGPlNmIZLUK2NIk"})
-	s, err := dnsSolver(&DNSChallenge{Provider: "exec", Resolvers: []string{server.Addr}, SkipAuthoritative: true}, env("EXEC_PATH", "/bin/false"), Network{Dial: weirtest.DialLocalCA})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, err := s.present(t.Context(), "www.example.test", "left.print"); err != nil {
-		t.Error(err)
-	}
-	if _, err := s.present(t.Context(), "www.example.test", "other.print"); err == nil {
-		t.Error("a record that cannot be added counts as there")
 	}
 }

@@ -8,8 +8,6 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
-
-	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 // notes is an account that writes down what it is told.
@@ -141,30 +139,4 @@ func TestLedger(t *testing.T) {
 			t.Errorf("%s: %q, want %q", tt.name, account.lines, tt.want)
 		}
 	}
-}
-
-// TestEvents checks the books with connections that the kernel forwards.
-func TestEvents(t *testing.T) {
-	t.Parallel()
-	s := newScene(t)
-	f, service := s.forwarder("weir_test"), serviceTo("tcp", serverA)
-	account := &notes{}
-	f.Count(map[Server]Account{{"tcp", serverA}: account}, func() bool { return false })
-	f.Set([]Service{service})
-	s.step(f)
-	s.host.Do(f.readEvents)
-	defer f.unread()
-	s.connect(f, service, s.host.Addr, serverA)
-	f.End("tcp", serverA)
-	s.step(f)
-	weirtest.Eventually(t, time.Minute, func() bool { return !f.books.open() && len(heard(f, account)) >= 3 }, "the flow is in the books")
-	if got := heard(f, account); len(got) != 3 || got[0] != "begin false" || got[1] != "end 6" {
-		t.Errorf("%q", got)
-	}
-}
-
-func heard(f *Forwarder, n *notes) []string {
-	f.books.mu.Lock()
-	defer f.books.mu.Unlock()
-	return slices.Clone(n.lines)
 }

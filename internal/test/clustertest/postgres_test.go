@@ -1,4 +1,4 @@
-//go:build !race
+//go:build system && !race
 
 // The race detector sees the same program in the other tests.
 

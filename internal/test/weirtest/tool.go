@@ -32,10 +32,21 @@ func aptPackage(program string) string {
 	return program
 }
 
+// alwaysInstalled reports whether tests without the build tag "system" may start a program: go, git, sh, or a binary that
+// was built into bin/.
+func alwaysInstalled(program string) bool {
+	root, err := moduleRoot()
+	built := err == nil && strings.HasPrefix(program, filepath.Join(root, "bin")+"/")
+	return built || slices.Contains([]string{"go", "git", "sh"}, program)
+}
+
 // Tool returns the path of a program in PATH, the sbin directories or Debian's versioned PostgreSQL directories. If it is
 // missing, the test fails with the name of the package to install.
 func Tool(t testing.TB, program string) string {
 	t.Helper()
+	if !systemTests && !alwaysInstalled(program) {
+		t.Fatalf("this test starts %s, but `make test` needs only Go: move it to a file with the build tag \"system\"", program)
+	}
 	if path, err := exec.LookPath(program); err == nil {
 		return path
 	}

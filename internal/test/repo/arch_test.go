@@ -1,0 +1,369 @@
+package repo_test
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os/exec"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+)
+
+const module = "github.com/weirlb/weir"
+
+// mayImport lists, for each package of weir, the other packages of weir that it may import. A name that ends in "/..."
+// covers a whole tree, whose packages may import each other. A package that is not listed fails the test.
+var mayImport = map[string][]string{
+	".":                           {},
+	"cmd/weir":                    {"config", "server", "admin", "internal/gateway", "internal/kubernetes", "internal/reference"},
+	"config":                      {"internal/expression", "internal/provider", "internal/rule", "internal/symlink"},
+	"server":                      {"config", "l4", "l4/flow", "l4/peek", "l7/exchange", "l7/middleware", "l7/http1", "l7/route", "discovery", "health", "cluster", "upstream", "sni", "admin", "internal/accesslog", "internal/acme", "internal/bgp", "internal/connlist", "internal/consul", "internal/docker", "internal/eventloop", "internal/fetch", "internal/gateway", "internal/handover", "internal/http3", "internal/inventory", "internal/kubernetes", "internal/limit", "internal/longpoll", "internal/nat", "internal/nomad", "internal/otlp", "internal/provider", "internal/quic", "internal/rule", "internal/span", "internal/store", "internal/store/consul", "internal/store/document", "internal/store/etcd", "internal/store/redis", "internal/store/zookeeper", "internal/transparent", "internal/vip"},
+	"l4":                          {"internal/attempt", "internal/eventloop", "internal/accesslog", "internal/connlist", "internal/limit", "internal/quic", "internal/rule", "l4/flow", "l4/peek", "upstream", "sni"},
+	"l4/flow":                     {"upstream"},
+	"l4/peek":                     {"sni"},
+	"l7":                          {"internal/accesslog", "l7/exchange", "l7/middleware", "l7/route"},
+	"l7/exchange":                 {"internal/accesslog", "internal/connlist", "internal/attempt", "internal/eventloop", "internal/freelist", "internal/limit", "internal/span", "internal/trace", "l7/head", "l7/http1", "l7/http2", "l7/internal/downstreamconn", "l7/internal/h2io", "l7/internal/upstreamconn", "l7/route", "sni", "upstream"},
+	"l7/internal/downstreamconn":  {"internal/accesslog", "internal/eventloop", "internal/freelist", "l7/head", "l7/http1", "l7/http2", "l7/internal/h2io", "l7/internal/upstreamconn"},
+	"l7/internal/h2io":            {"internal/eventloop", "l7/http2"},
+	"l7/internal/l7test":          {"internal/span", "internal/trace", "internal/test/weirtest", "l7/http2", "upstream"},
+	"l7/internal/upstreamconn":    {"internal/eventloop", "internal/freelist", "l7/head", "l7/http1", "l7/http2", "l7/internal/h2io", "upstream"},
+	"l7/middleware":               {"internal/accesslog", "internal/expression", "internal/limit", "l7/exchange", "l7/grpcweb", "l7/head", "l7/route"},
+	"l7/grpcweb":                  {"l7/head"},
+	"l7/head":                     {},
+	"l7/http1":                    {"l7/head"},
+	"l7/http2":                    {"l7/head", "l7/http1"},
+	"l7/route":                    {"internal/rule"},
+	"sni":                         {},
+	"upstream":                    {},
+	"health":                      {"upstream"},
+	"discovery":                   {"upstream", "internal/fetch", "internal/symlink"},
+	"cluster":                     {},
+	"admin":                       {"upstream"},
+	"bench/...":                   {},
+	"internal/accesslog":          {},
+	"internal/acme":               {},
+	"internal/bgp":                {},
+	"internal/connlist":           {},
+	"internal/attempt":            {"internal/accesslog", "internal/eventloop", "upstream"},
+	"internal/consul":             {"internal/longpoll", "internal/provider"},
+	"internal/docker":             {"internal/provider"},
+	"internal/eventloop":          {},
+	"internal/fetch":              {},
+	"internal/freelist":           {},
+	"internal/http3":              {"internal/accesslog", "internal/connlist", "l7/exchange", "l7/head"},
+	"internal/handover":           {},
+	"internal/inventory":          {"internal/provider"},
+	"internal/limit":              {},
+	"internal/gateway":            {"internal/kubernetes", "internal/provider", "internal/rule"},
+	"internal/kubernetes":         {},
+	"internal/longpoll":           {},
+	"internal/nat":                {"internal/freelist"},
+	"internal/nomad":              {"internal/longpoll", "internal/provider"},
+	"internal/expression":         {},
+	"internal/provider":           {},
+	"internal/quic":               {"sni"},
+	"internal/reference":          {},
+	"internal/rule":               {},
+	"internal/otlp":               {"internal/span"},
+	"internal/span":               {"internal/trace"},
+	"internal/store":              {"internal/provider"},
+	"internal/store/consul":       {"internal/longpoll", "internal/store"},
+	"internal/store/etcd":         {"internal/provider", "internal/store"},
+	"internal/store/redis":        {"internal/store"},
+	"internal/store/zookeeper":    {"internal/store"},
+	"internal/store/document":     {"internal/fetch", "internal/provider", "internal/store"},
+	"internal/store/storetest":    {"internal/store"},
+	"internal/trace":              {},
+	"internal/symlink":            {},
+	"internal/transparent":        {},
+	"internal/vip":                {},
+	"internal/test/weirtest":      {},
+	"internal/test/clustertest":   {},
+	"internal/test/containertest": {"internal/test/weirtest"},
+	"packaging":                   {},
+	"packaging/dist":              {},
+	"internal/test/e2e":           {},
+	"internal/test/packaging":     {},
+	"internal/test/repo":          {},
+	// Uses everything that other programs may import.
+	"internal/released":          {"admin", "bench/load", "bench/proc", "cluster", "config", "discovery", "health", "l4", "l4/flow", "l4/peek", "l7", "l7/grpcweb", "l7/head", "l7/http1", "l7/http2", "l7/route", "server", "sni", "upstream"},
+	"internal/released/generate": {},
+}
+
+// testsMayImport lists further packages that tests may import: those of all packages ("*") and of some.
+var testsMayImport = map[string][]string{
+	"*":                       {"internal/test/weirtest"},
+	"internal/test/repo":      {"config", "internal/reference"},
+	"internal/test/e2e":       {"admin", "config"},
+	"internal/test/packaging": {"internal/test/containertest"},
+	"internal/otlp":           {"internal/trace"},
+	// Tests of requests use real connections.
+	"l7/exchange":              {"internal/rule", "l7/internal/l7test", "l7/middleware"},
+	"l7/middleware":            {"internal/eventloop", "internal/rule", "internal/span", "l7/http1", "l7/internal/l7test", "sni", "upstream"},
+	"internal/store/consul":    {"internal/store/storetest"},
+	"internal/store/etcd":      {"internal/store/storetest"},
+	"internal/store/redis":     {"internal/store/storetest"},
+	"internal/store/zookeeper": {"internal/store/storetest"},
+	// Routes are tested with the routing that serves them.
+	"internal/gateway": {"l7/route"},
+	// Cluster tests add a member that reports wrong health.
+	"internal/test/clustertest": {"cluster"},
+}
+
+// owners lists the packages that may import a third-party library, tests included. All others must not depend on it. A name
+// that ends in "/..." covers everything below.
+var owners = map[string][]string{
+	"github.com/spf13/viper":            {"config"},
+	"github.com/spf13/viper/...":        {"config"},
+	"github.com/Masterminds/sprig/v3":   {"config"},
+	"github.com/panjf2000/gnet/v2/...":  {"internal/eventloop"},
+	"github.com/panjf2000/gnet/v2":      {"internal/eventloop"},
+	"golang.org/x/sys/...":              {"internal/eventloop", "internal/nat", "internal/transparent", "internal/test/weirtest", "bench/..."},
+	"github.com/vishvananda/netlink":    {"internal/nat", "internal/transparent", "internal/vip"},
+	"github.com/mdlayher/...":           {"internal/vip"},
+	"github.com/miekg/dns":              {"discovery", "internal/acme"},
+	"github.com/google/nftables/...":    {"internal/nat", "internal/vip"},
+	"github.com/google/nftables":        {"internal/nat", "internal/vip"},
+	"github.com/ti-mo/conntrack":        {"internal/nat"},
+	"github.com/mdlayher/netlink":       {"internal/nat", "internal/transparent"},
+	"github.com/go-acme/lego/v5/...":    {"internal/acme"},
+	"github.com/hashicorp/memberlist":   {"cluster", "internal/released"},
+	"github.com/spf13/cobra":            {"cmd/weir"},
+	"github.com/prometheus/...":         {"admin"},
+	"github.com/quic-go/quic-go":        {"internal/http3", "bench/load", "l4", "server", "internal/test/e2e"}, // the last three in tests
+	"github.com/quic-go/quic-go/...":    {"internal/http3", "bench/load", "server", "internal/test/e2e"},
+	"github.com/klauspost/compress/...": {"l7/middleware", "l7/internal/l7test"},
+	"github.com/andybalholm/brotli":     {"l7/middleware", "l7/internal/l7test"},
+	"google.golang.org/grpc/...":        {"internal/otlp", "l7/exchange", "l7/internal/l7test", "l7/middleware", "internal/test/e2e"}, // in tests
+	"go.opentelemetry.io/...":           {"internal/otlp", "internal/span", "l7/exchange", "l7/internal/l7test", "internal/test/e2e"}, // in tests
+}
+
+// listed is a package in the output of go list.
+type listed struct {
+	ImportPath   string
+	Name         string
+	Doc          string
+	Imports      []string
+	TestImports  []string // of tests in the package itself
+	XTestImports []string // of tests in the package NAME_test
+}
+
+// path returns the directory of the package, as used in the tables above.
+func (p listed) path() string {
+	if p.ImportPath == module {
+		return "."
+	}
+	return strings.TrimPrefix(p.ImportPath, module+"/")
+}
+
+// forbidden returns the imports in pkgs that the tables do not allow, sorted.
+func forbidden(pkgs []listed) []string {
+	var found []string
+	for _, p := range pkgs {
+		from := p.path()
+		allowed, known := lookup(mayImport, from)
+		if !known {
+			found = append(found, fmt.Sprintf("%s: missing in mayImport of arch_test.go", from))
+			continue
+		}
+		found = append(found, forbiddenImports(from, "", p.Imports, allowed)...)
+		inTests := slices.Concat(allowed, testsMayImport["*"], testsMayImport[from])
+		found = append(found, forbiddenImports(from, " (test)", p.TestImports, inTests)...)
+		// Tests in the package NAME_test import the package itself.
+		found = append(found, forbiddenImports(from, " (test)", p.XTestImports, append(inTests, from))...)
+	}
+	slices.Sort(found)
+	return slices.Compact(found)
+}
+
+func forbiddenImports(from, where string, imports, allowed []string) []string {
+	var found []string
+	for _, path := range imports {
+		if to, own := ownPackage(path); own {
+			if !slices.Contains(allowed, to) && !sameTree(from, to) {
+				found = append(found, fmt.Sprintf("%s%s imports %s", from, where, to))
+			}
+			continue
+		}
+		if users, owned := lookup(owners, path); owned && !anyMatches(users, from) {
+			found = append(found, fmt.Sprintf("%s%s imports %s, which only these may import: %s", from, where, path, strings.Join(users, ", ")))
+		}
+	}
+	return found
+}
+
+// ownPackage returns the path of a package of weir without the module.
+func ownPackage(path string) (string, bool) {
+	if path == module {
+		return ".", true
+	}
+	return strings.CutPrefix(path, module+"/")
+}
+
+// lookup returns the entry for path: with that key, or with a key that ends in "/..." and covers it.
+func lookup(table map[string][]string, path string) ([]string, bool) {
+	if v, ok := table[path]; ok {
+		return v, true
+	}
+	for key, v := range table {
+		if matches(key, path) {
+			return v, true
+		}
+	}
+	return nil, false
+}
+
+func matches(pattern, path string) bool {
+	tree, isTree := strings.CutSuffix(pattern, "/...")
+	return pattern == path || isTree && (path == tree || strings.HasPrefix(path, tree+"/"))
+}
+
+func anyMatches(patterns []string, path string) bool {
+	return slices.ContainsFunc(patterns, func(p string) bool { return matches(p, path) })
+}
+
+// sameTree reports whether a and b are covered by the same "/..." entry of mayImport.
+func sameTree(a, b string) bool {
+	for key := range mayImport {
+		if strings.HasSuffix(key, "/...") && matches(key, a) && matches(key, b) {
+			return true
+		}
+	}
+	return false
+}
+
+// undocumented returns errors in the package comments.
+func undocumented(pkgs []listed) []string {
+	var found []string
+	for _, p := range pkgs {
+		start := "Package " + p.Name + " "
+		if p.Name == "main" {
+			start = "Command " + p.path()[strings.LastIndex(p.path(), "/")+1:] + " "
+		}
+		if p.Name != "" && !strings.HasPrefix(p.Doc, start) {
+			found = append(found, fmt.Sprintf("%s: the package comment must begin with %q, not %q", p.path(), start, p.Doc))
+		}
+	}
+	return found
+}
+
+// packages returns all packages of the module from go list.
+func packages(t *testing.T) []listed {
+	t.Helper()
+	// -e: a package that does not compile fails elsewhere; its imports are checked anyway.
+	cmd := exec.Command("go", "list", "-e", "-tags=system", "-json=ImportPath,Name,Doc,Imports,TestImports,XTestImports", "./...")
+	out, err := cmd.Output()
+	if err != nil {
+		var exit *exec.ExitError
+		if errors.As(err, &exit) {
+			t.Fatalf("go list: %v\n%s", err, exit.Stderr)
+		}
+		t.Fatalf("go list: %v", err)
+	}
+	var pkgs []listed
+	for dec := json.NewDecoder(strings.NewReader(string(out))); ; {
+		var p listed
+		if err := dec.Decode(&p); errors.Is(err, io.EOF) {
+			break
+		} else if err != nil {
+			t.Fatal(err)
+		}
+		pkgs = append(pkgs, p)
+	}
+	return pkgs
+}
+
+func TestImports(t *testing.T) {
+	pkgs := packages(t)
+	if !slices.ContainsFunc(pkgs, func(p listed) bool { return p.path() == "internal/accesslog" }) {
+		t.Fatalf("go list does not return internal/accesslog, only %d packages", len(pkgs))
+	}
+	for _, v := range forbidden(pkgs) {
+		t.Error(v)
+	}
+}
+
+func TestPackageComments(t *testing.T) {
+	for _, v := range undocumented(packages(t)) {
+		t.Error(v)
+	}
+}
+
+// TestForbidden checks that forbidden imports are found.
+func TestForbidden(t *testing.T) {
+	in := func(paths ...string) []string {
+		for i, p := range paths {
+			if !strings.Contains(p, ".") {
+				paths[i] = module + "/" + p
+			}
+		}
+		return paths
+	}
+	tests := []struct {
+		name string
+		p    listed
+		want []string
+	}{
+		{"nothing", listed{ImportPath: module + "/sni"}, nil},
+		{"an allowed import", listed{ImportPath: module + "/l4", Imports: in("sni", "internal/eventloop")}, nil},
+		{"l4 and l7 are independent", listed{ImportPath: module + "/l4", Imports: in("l7")}, []string{"l4 imports l7"}},
+		{"only server and cmd/weir import config", listed{ImportPath: module + "/health", Imports: in("config")}, []string{"health imports config"}},
+		{"sni imports nothing", listed{ImportPath: module + "/sni", Imports: in("upstream")}, []string{"sni imports upstream"}},
+		{"peek imports only sni", listed{ImportPath: module + "/l4/peek", Imports: in("sni", "upstream")}, []string{"l4/peek imports upstream"}},
+		{"test helpers outside tests", listed{ImportPath: module + "/l4", Imports: in("internal/test/weirtest")}, []string{"l4 imports internal/test/weirtest"}},
+		{"test helpers in a test", listed{ImportPath: module + "/l4", TestImports: in("internal/test/weirtest")}, nil},
+		{"a forbidden import in a test", listed{ImportPath: module + "/l4", TestImports: in("config")}, []string{"l4 (test) imports config"}},
+		{"an external test of its package", listed{ImportPath: module + "/sni", XTestImports: in("sni")}, nil},
+		{"an external test of another package", listed{ImportPath: module + "/sni", XTestImports: in("l4")}, []string{"sni (test) imports l4"}},
+		{"viper outside config", listed{ImportPath: module + "/server", Imports: in("github.com/spf13/viper")},
+			[]string{"server imports github.com/spf13/viper, which only these may import: config"}},
+		{"gnet outside the engine", listed{ImportPath: module + "/l4", Imports: in("github.com/panjf2000/gnet/v2/pkg/netpoll")},
+			[]string{"l4 imports github.com/panjf2000/gnet/v2/pkg/netpoll, which only these may import: internal/eventloop"}},
+		{"raw sockets outside the engine", listed{ImportPath: module + "/health", TestImports: in("golang.org/x/sys/unix")},
+			[]string{"health (test) imports golang.org/x/sys/unix, which only these may import: internal/eventloop, internal/nat, internal/transparent, internal/test/weirtest, bench/..."}},
+		{"dns outside discovery", listed{ImportPath: module + "/health", Imports: in("github.com/miekg/dns")},
+			[]string{"health imports github.com/miekg/dns, which only these may import: discovery, internal/acme"}},
+		{"memberlist outside cluster", listed{ImportPath: module + "/server", Imports: in("github.com/hashicorp/memberlist")},
+			[]string{"server imports github.com/hashicorp/memberlist, which only these may import: cluster, internal/released"}},
+		{"memberlist in cluster", listed{ImportPath: module + "/cluster", Imports: in("github.com/hashicorp/memberlist", "net/http.x")}, nil},
+		{"within bench", listed{ImportPath: module + "/bench", Imports: in("bench/proc", "golang.org/x/sys/unix")}, nil},
+		{"bench imports nothing of weir", listed{ImportPath: module + "/bench/proc", Imports: in("config")}, []string{"bench/proc imports config"}},
+		{"no package imports bench", listed{ImportPath: module + "/server", Imports: in("bench/proc")}, []string{"server imports bench/proc"}},
+		{"a package that is not listed", listed{ImportPath: module + "/util"}, []string{"util: missing in mayImport of arch_test.go"}},
+		{"an import that only tests may have", listed{ImportPath: module + "/internal/test/repo", XTestImports: in("config"), Imports: in("config")},
+			[]string{"internal/test/repo imports config"}},
+	}
+	for _, tt := range tests {
+		t.Run(tt.name, func(t *testing.T) {
+			if diff := cmp.Diff(tt.want, forbidden([]listed{tt.p})); diff != "" {
+				t.Errorf("forbidden (-want +got):\n%s", diff)
+			}
+		})
+	}
+}
+
+func TestUndocumented(t *testing.T) {
+	tests := []struct {
+		name string
+		p    listed
+		bad  bool
+	}{
+		{"documented", listed{ImportPath: module + "/sni", Name: "sni", Doc: "Package sni reads the ClientHello."}, false},
+		{"none", listed{ImportPath: module + "/sni", Name: "sni"}, true},
+		{"of another package", listed{ImportPath: module + "/sni", Name: "sni", Doc: "Package sniff reads."}, true},
+		{"command", listed{ImportPath: module + "/cmd/weir", Name: "main", Doc: "Command weir balances load."}, false},
+		{"command without", listed{ImportPath: module + "/cmd/weir", Name: "main"}, true},
+		{"only tests", listed{ImportPath: module + "/e2e"}, false},
+	}
+	for _, tt := range tests {
+		t.Run(tt.name, func(t *testing.T) {
+			if got := undocumented([]listed{tt.p}); (len(got) > 0) != tt.bad {
+				t.Errorf("got %q", got)
+			}
+		})
+	}
+}

@@ -1,0 +1,118 @@
+//go:build system
+
+package vip
+
+import (
+	"io"
+	"log/slog"
+	"net"
+	"net/netip"
+	"testing"
+	"time"
+
+	"github.com/weirlb/weir/internal/test/weirtest"
+)
+
+// TestStrays moves an address while a connection is open, in a network that at first drops packets with the addresses of others.
+func TestStrays(t *testing.T) {
+	t.Parallel()
+	network := weirtest.NewNetwork(t)
+	former, next, client := network.Host(), network.Host(), network.Host()
+	for _, address := range []Address{{IP: netip.MustParseAddr("10.99.0.200")}, {IP: netip.MustParseAddr("2001:db8:99::200")}} {
+		hosts := map[*weirtest.Host]*interfaces{}
+		for i, h := range []*weirtest.Host{former, next, client} {
+			if address.IP.Is6() {
+				out, err := h.Command("ip", "address", "add", netip.AddrFrom16([16]byte{0x20, 1, 0x0d, 0xb8, 0, 0x99, 15: byte(i + 1)}).String()+"/64", "dev", "eth0", "nodad").CombinedOutput()
+				if err != nil {
+					t.Fatalf("%v: %s", err, out)
+				}
+			}
+			hosts[h] = newInterfaces(slog.New(slog.DiscardHandler)).(*interfaces)
+		}
+		on := func(h *weirtest.Host, do func(n *interfaces) error) {
+			t.Helper()
+			var err error
+			h.Do(func() { err = do(hosts[h]) })
+			if err != nil {
+				t.Fatal(err)
+			}
+		}
+		hold := func(n *interfaces) error { return n.hold(address, replacementLease) }
+		at := map[*weirtest.Host]hardware{}
+		for _, h := range []*weirtest.Host{former, next} {
+			on(h, func(n *interfaces) error {
+				n.look(nil)
+				err := n.prepare(address)
+				at[h] = n.hardware(address)
+				return err
+			})
+		}
+		var ln net.Listener
+		on(former, hold)
+		on(former, func(*interfaces) (err error) {
+			ln, err = net.Listen("tcp", netip.AddrPortFrom(address.IP, 80).String())
+			return err
+		})
+		go func() {
+			if conn, err := ln.Accept(); err == nil {
+				_, _ = io.Copy(conn, conn)
+				_ = conn.Close()
+			}
+		}()
+		conn, err := client.Dial(t.Context(), "tcp", ln.Addr().String())
+		if err != nil {
+			t.Fatal(err)
+		}
+		echo := func() error {
+			if _, err := conn.Write([]byte("x")); err != nil {
+				return err
+			}
+			_, err := io.ReadFull(conn, make([]byte, 1))
+			return err
+		}
+		if err := echo(); err != nil {
+			t.Fatal(err)
+		}
+
+		network.Filter("ether saddr " + net.HardwareAddr(ptr(at[next])[:]).String() + " tcp dport 80 drop")
+		on(next, func(n *interfaces) error { return n.take(address, at[former]) })
+		on(next, hold)
+		weirtest.Eventually(t, time.Minute, func() (sent bool) { // for IPv6, the kernel first checks the address that it comes from
+			next.Do(func() { sent = hosts[next].announce(address) == nil })
+			return sent
+		}, "the next node announces the address")
+		on(former, func(n *interfaces) error { return n.retire(address) })
+		on(former, hold)
+		seen := func(h, other *weirtest.Host) (yes bool) {
+			on(h, func(n *interfaces) (err error) {
+				yes, err = n.hasSeenStrays(address, at[other])
+				return err
+			})
+			return yes
+		}
+		answered := make(chan error, 1)
+		go func() { answered <- echo() }()
+		weirtest.Eventually(t, time.Minute, func() bool { return seen(next, former) }, "the next node has sent a packet on")
+		if seen(former, next) {
+			t.Errorf("%s: a packet has arrived that the network drops", address.IP)
+		}
+		network.Filter("")
+		if err := <-answered; err != nil {
+			t.Errorf("%s: an open connection after the move: %v", address.IP, err)
+		}
+		if !seen(former, next) {
+			t.Errorf("%s: the former node has not noted where packets come from", address.IP)
+		}
+		for _, h := range []*weirtest.Host{former, next} {
+			on(h, func(n *interfaces) error { return n.release(address) })
+			if out, err := h.Command("nft", "list", "ruleset").Output(); err != nil || len(out) > 0 {
+				t.Errorf("%s: rules are left: %v %s", address.IP, err, out)
+			}
+			hosts[h].close()
+		}
+		_ = conn.Close()
+		_ = ln.Close()
+	}
+}
+
+func ptr(h hardware) *hardware { return &h }

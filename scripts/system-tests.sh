@@ -1,0 +1,10 @@
+#!/bin/sh
+# Prints the arguments of go test that select the system tests: the tests in files with the build tag "system".
+# Many packages also have other tests, which `make test` runs. The arguments limit the search to those directories.
+set -eu
+files=$(git grep --untracked -l '^//go:build system' -- "$@" | grep '_test\.go$')
+# Unquoted: a list of paths without spaces.
+# shellcheck disable=SC2086
+tests=$(sed -n 's/^func \(Test[A-Za-z0-9_]*\)(t .*/\1/p' $files | sort -u | paste -s -d '|')
+packages=$(printf '%s\n' "$files" | sed 's|^|./|; s|/[^/]*$||' | uniq)
+echo "-run ^($tests)\$" $packages
