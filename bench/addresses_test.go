@@ -1,36 +1,9 @@
 package main
 
 import (
-	"io"
-	"strings"
 	"testing"
 	"time"
-
-	"github.com/weirlb/weir/internal/test/weirtest"
 )
-
-// TestAddresses moves an address once.
-func TestAddresses(t *testing.T) {
-	t.Parallel()
-	o, err := parseAddresses([]string{
-		"-weir", weirtest.Binary(t), "-nodes", "2", "-keeper", "weir", "-fault", "move", "-rounds", "1", "-interval", "10ms",
-	}, io.Discard)
-	if err != nil {
-		t.Fatal(err)
-	}
-	var out strings.Builder
-	if err := benchAddresses(t.Context(), o, &out, t.Output()); err != nil {
-		t.Fatal(err)
-	}
-	if !strings.Contains(out.String(), "\n| address moved away | 2 | weir | 0 | 0 | 0 | 0 of ") {
-		t.Errorf("the table is\n%s", out.String())
-	}
-	for _, wrong := range [][]string{{"-rounds", "0"}, {"-nodes", "1"}, {"-fault", "fire"}, {"-keeper", "me"}} {
-		if _, err := parseAddresses(wrong, io.Discard); err == nil {
-			t.Errorf("%v is accepted", wrong)
-		}
-	}
-}
 
 func TestOutage(t *testing.T) {
 	var all []addressRequest

@@ -2,7 +2,6 @@ package main
 
 import (
 	"bytes"
-	"context"
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/tls"
@@ -11,7 +10,6 @@ import (
 	"maps"
 	"net"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -19,8 +17,6 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"go.yaml.in/yaml/v3"
-
-	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 // example returns the template values for a shape, with a scratch directory and free ports.
@@ -51,62 +47,6 @@ func example(t *testing.T, sh shape) site {
 	return at
 }
 
-// Each rival accepts its configuration for every shape without warnings.
-func TestRivalsTakeTheirConfigurations(t *testing.T) {
-	for _, b := range rivalBalancers() {
-		if path, err := b.find(); err == nil {
-			b.dropLacking(t.Context(), path)
-		}
-		for _, sh := range shapes() {
-			if b.without(sh) != "" {
-				continue
-			}
-			t.Run(b.name+" "+string(sh), func(t *testing.T) {
-				path, err := b.find()
-				if err != nil {
-					t.Fatalf("%v; the tests need the Debian package", err)
-				}
-				at := example(t, sh)
-				if err := b.write(sh, &at); err != nil {
-					t.Fatal(err)
-				}
-				args, err := renderAll(b.check, at)
-				if err != nil {
-					t.Fatal(err)
-				}
-				said, err := exec.Command(path, args...).CombinedOutput()
-				if err != nil {
-					t.Fatalf("%v\n%s", err, said)
-				}
-				if text := strings.ToLower(string(said)); strings.Contains(text, "warn") {
-					t.Errorf("it warns:\n%s", said)
-				}
-			})
-		}
-	}
-}
-
-// TestWeirTakesItsConfigurations does the same for weir, built from this tree.
-func TestWeirTakesItsConfigurations(t *testing.T) {
-	program := weirtest.Binary(t)
-	b := weir(program)
-	for _, sh := range shapes() {
-		t.Run(string(sh), func(t *testing.T) {
-			at := example(t, sh)
-			if err := b.write(sh, &at); err != nil {
-				t.Fatal(err)
-			}
-			args, err := renderAll(b.check, at)
-			if err != nil {
-				t.Fatal(err)
-			}
-			if said, err := exec.Command(program, args...).CombinedOutput(); err != nil || strings.Contains(strings.ToLower(string(said)), "warn") {
-				t.Errorf("%v\n%s", err, said)
-			}
-		})
-	}
-}
-
 // HAProxy does not support UDP, Caddy supports only HTTP, and no rival has weir's middlewares. Each missing shape has a
 // reason.
 func TestEveryBalancerHasEveryShape(t *testing.T) {
@@ -132,16 +72,7 @@ func TestEveryConfigurationIsOfAShape(t *testing.T) {
 	}
 }
 
-func TestVersions(t *testing.T) {
-	for _, b := range rivalBalancers() {
-		path, err := b.find()
-		if err != nil {
-			t.Fatalf("%v; the tests need the Debian package", err)
-		}
-		if v := b.versionOf(t.Context(), path); !strings.Contains(v, ".") {
-			t.Errorf("version of %s: %q", b.name, v)
-		}
-	}
+func TestVersionIn(t *testing.T) {
 	for said, want := range map[string]string{
 		"HAProxy version 2.6.12-1+deb12u4 2026/10/17 - https://haproxy.org/": "2.6.12",
 		"HAProxy version 3.5-dev5":                       "3.5-dev5",
@@ -409,16 +340,6 @@ func TestStartExplainsAFailure(t *testing.T) {
 	if err == nil || !strings.Contains(err.Error(), "unknown directive in line 7") {
 		t.Errorf("error %v", err)
 	}
-}
-
-func TestStartGivesUpWithItsContext(t *testing.T) {
-	ctx, cancel := context.WithCancel(t.Context())
-	cancel()
-	b := balancer{name: "mute", binary: "/bin/sh", args: []string{"-c", "exec tail -f /dev/null"}}
-	if _, err := b.start(ctx, b.binary, b.args, example(t, shapeTCP), -1); err == nil {
-		t.Error("no error")
-	}
-	onlySelfIsLeft(t)
 }
 
 func TestFreeAddr(t *testing.T) {

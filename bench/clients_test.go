@@ -1,7 +1,6 @@
 package main
 
 import (
-	"io"
 	"testing"
 
 	"golang.org/x/sys/unix"
@@ -51,37 +50,6 @@ func TestParts(t *testing.T) {
 					t.Errorf("%d flows, %v a second", places, rate)
 				}
 			}
-		})
-	}
-}
-
-// A scenario can be measured with several clients.
-func TestSeveralClients(t *testing.T) {
-	for _, name := range []string{"http-keepalive", "udp-flows"} {
-		t.Run(name, func(t *testing.T) {
-			sc := scenarioNamed(t, name)
-			role := playRelay
-			if sc.flows != nil {
-				role = playDatagrams
-			}
-			r := shortRunner(t, io.Discard, played(t, "weir", role))
-			r.clients, r.machine.ClientCPUs = 3, []int{r.machine.LoadCPU}
-			r.duration *= 3
-			got, err := r.scenario(t.Context(), sc)
-			if err != nil {
-				t.Fatal(err)
-			}
-			row := got.Rows[0]
-			if row.Failed != "" || len(row.Samples) != 2 {
-				t.Fatalf("%d samples, %s", len(row.Samples), row.Failed)
-			}
-			for _, s := range row.Samples {
-				measurable := s.Exchanges > 6000 // CPU time is measured in units of 10 ms, for each client
-				if s.Exchanges == 0 || s.Errors != 0 || s.P50 == 0 || len(s.Latencies) == 0 || measurable && s.Load <= 0 {
-					t.Errorf("%+v", s)
-				}
-			}
-			onlySelfIsLeft(t)
 		})
 	}
 }

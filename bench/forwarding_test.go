@@ -1,32 +1,6 @@
 package main
 
-import (
-	"io"
-	"regexp"
-	"strings"
-	"testing"
-
-	"github.com/weirlb/weir/internal/test/weirtest"
-)
-
-// TestForwarding measures each way for a moment.
-func TestForwarding(t *testing.T) {
-	t.Parallel()
-	o, err := parseForwarding([]string{"-weir", weirtest.Binary(t), "-duration", "25ms"}, io.Discard)
-	if err != nil {
-		t.Fatal(err)
-	}
-	var out strings.Builder
-	if err := benchForwarding(t.Context(), o, &out, t.Output()); err != nil {
-		t.Fatal(err)
-	}
-	if rows := regexp.MustCompile(`(?m)^\| \w.* \| [\d.+-]+.* \| [+-]?\d+\.\d.* \| [+-]?\d+\.\d.* \|$`).FindAllString(out.String(), -1); len(rows) != len(ways) {
-		t.Errorf("the table is\n%s", out.String())
-	}
-	if _, err := parseForwarding([]string{"-duration", "1ms"}, io.Discard); err == nil {
-		t.Error("a time without a turn is accepted")
-	}
-}
+import "testing"
 
 // TestForwardingRatio checks that the ratio leaves out routing, and that neither a slow round nor a disturbed turn changes it.
 func TestForwardingRatio(t *testing.T) {

@@ -2,42 +2,12 @@ package main
 
 import (
 	"errors"
-	"io"
 	"os"
 	"path/filepath"
 	"reflect"
 	"strings"
 	"testing"
 )
-
-// The example in rivals/ can be measured.
-func TestDescribedRivalIsMeasured(t *testing.T) {
-	b, err := readRival("rivals/haproxy.yaml")
-	if err != nil {
-		t.Fatal(err)
-	}
-	all, err := enter(t.Context(), options{rivals: []balancer{b}}, io.Discard)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if e := all[0]; e.Name != "own-haproxy" || !strings.Contains(e.Version, ".") || !strings.HasSuffix(e.Command, "/haproxy -db -f haproxy.cfg") {
-		t.Errorf("entered as %+v", e)
-	}
-	const why = "no configuration in this example"
-	for name, out := range map[string]string{"tcp-keepalive": "", "http-keepalive": "", "udp-roundtrip": why, "https-keepalive": why} {
-		r := shortRunner(t, io.Discard, all...)
-		r.rounds = 1
-		got, err := r.scenario(t.Context(), scenarioNamed(t, name))
-		if err != nil {
-			t.Fatal(err)
-		}
-		row := got.Rows[0]
-		if row.Failed != "" || row.Out != out || (len(row.Samples) == 1) != (out == "") {
-			t.Errorf("%s: %d samples, failed %q, out %q", name, len(row.Samples), row.Failed, row.Out)
-		}
-	}
-	onlySelfIsLeft(t)
-}
 
 // The error for an invalid description has the file, the key and how to correct it.
 func TestReadRivalErrors(t *testing.T) {

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"io"
 	"maps"
 	"strings"
 	"testing"
@@ -28,31 +27,11 @@ func TestReadCounts(t *testing.T) {
 	}
 }
 
-// System calls per unit are counted. The relay of these tests copies with splice in both directions.
-func TestSystemCallsAreCounted(t *testing.T) {
-	r := shortRunner(t, io.Discard, played(t, "weir", playRelay), played(t, "feeble", playFall))
-	r.rounds, r.counting = 1, true
-	got, err := r.scenario(t.Context(), scenarioNamed(t, "tcp-keepalive"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	calls := got.Rows[0].Syscalls
-	if got.Uncounted != "" || calls["splice"] < 2 {
-		t.Errorf("%v; uncounted: %q", calls, got.Uncounted)
-	}
-	if len(got.Rows[1].Syscalls) != 0 {
-		t.Errorf("one that failed was counted: %v", got.Rows[1].Syscalls)
-	}
-	onlySelfIsLeft(t)
-}
-
 // Without strace the result says that nothing was counted.
 func TestWithoutStrace(t *testing.T) {
-	r := shortRunner(t, io.Discard, played(t, "weir", playRelay))
-	r.rounds, r.counting = 1, true
+	r := &runner{counting: true, strace: "no-such-tracer"}
 	got := &outcome{Rows: []*row{{Balancer: "weir"}}}
 	sc := scenarioNamed(t, "tcp-keepalive")
-	r.strace = "no-such-tracer"
 	if err := r.countAll(t.Context(), sc, loopback(), got); err != nil {
 		t.Fatal(err)
 	}

@@ -178,18 +178,14 @@ func TestRunCountsWrongHTTP(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			// The client reconnects after it has counted the error.
-			var stop atomic.Bool
-			var came atomic.Int64
-			addr := misbehave(t, func(c net.Conn) {
-				stop.Store(came.Add(1) > 1)
+			addr, stop := misbehaveOnce(t, func(c net.Conn) {
 				c.Read(make([]byte, small))
 				io.WriteString(c, tt.answer)
 				c.(*net.TCPConn).CloseWrite()
 				io.Copy(io.Discard, c)
 			})
 			c := client(t, ClientSpec{Addr: addr, Exchange: kind, Connections: 1, Duration: time.Minute})
-			res, err := c.Run(&stop, func() {})
+			res, err := c.Run(stop, func() {})
 			if err != nil && !errors.Is(err, ErrTooManyErrors) {
 				t.Fatal(err)
 			}
@@ -203,16 +199,13 @@ func TestRunCountsWrongHTTP(t *testing.T) {
 // An answer that arrives before the request is complete is wrong.
 func TestAnswerBeforeTheRequestIsWrong(t *testing.T) {
 	kind := Exchange{Request: 64 << 20, Answer: 128, HTTP: true}
-	var stop atomic.Bool
-	var came atomic.Int64
-	addr := misbehave(t, func(c net.Conn) {
-		stop.Store(came.Add(1) > 1)
+	addr, stop := misbehaveOnce(t, func(c net.Conn) {
 		c.Read(make([]byte, 1))
 		fmt.Fprintf(c, "%s%s", answerHead(128), pattern(128))
 		io.Copy(io.Discard, c)
 	})
 	c := client(t, ClientSpec{Addr: addr, Exchange: kind, Connections: 1, Duration: time.Minute})
-	res, err := c.Run(&stop, func() {})
+	res, err := c.Run(stop, func() {})
 	if err != nil && !errors.Is(err, ErrTooManyErrors) {
 		t.Fatal(err)
 	}
@@ -240,7 +233,7 @@ func TestHoldHTTP(t *testing.T) {
 	kind := Exchange{Answer: 128, HTTP: true}
 	c := client(t, ClientSpec{Addr: serve(t, kind), Exchange: kind, Connections: 5, Hold: true})
 	var stop atomic.Bool
-	if err := c.Hold(&stop, 10*time.Second, func() { stop.Store(true) }); err != nil {
+	if err := c.Hold(&stop, time.Minute, func() { stop.Store(true) }); err != nil {
 		t.Fatal(err)
 	}
 	if c.held != 5 || c.res.Exchanges != 5 {

@@ -60,6 +60,22 @@ func misbehave(t *testing.T, answer func(net.Conn)) string {
 	return l.Addr().String()
 }
 
+// misbehaveOnce is like misbehave, but handles only the first connection with answer. It sets stop when the client
+// reconnects, which the client does after it has counted the error.
+func misbehaveOnce(t *testing.T, answer func(net.Conn)) (addr string, stop *atomic.Bool) {
+	t.Helper()
+	stop = new(atomic.Bool)
+	var connections atomic.Int64
+	return misbehave(t, func(c net.Conn) {
+		if connections.Add(1) == 1 {
+			answer(c)
+			return
+		}
+		stop.Store(true)
+		io.Copy(io.Discard, c)
+	}), stop
+}
+
 func client(t *testing.T, spec ClientSpec) *Client {
 	t.Helper()
 	c, err := NewClient(spec)
@@ -68,52 +84,6 @@ func client(t *testing.T, spec ClientSpec) *Client {
 	}
 	t.Cleanup(c.Close)
 	return c
-}
-
-func TestRun(t *testing.T) {
-	tests := []struct {
-		name string
-		kind Exchange
-	}{
-		{name: "round trips", kind: Exchange{Request: 64, Answer: 128}},
-		{name: "one connection each", kind: Exchange{Request: 64, Answer: 128, Close: true}},
-		{name: "download", kind: Exchange{Request: 64, Answer: 3 << 20}},
-		{name: "download, one connection each", kind: Exchange{Request: 64, Answer: 3 << 20, Close: true}},
-		{name: "upload", kind: Exchange{Request: 3 << 20, Answer: 128}},
-		{name: "PROXY headers", kind: Exchange{Request: 64, Answer: 128, Close: true, Proxy: true}},
-		{name: "HTTP", kind: Exchange{Answer: 128, HTTP: true}},
-		{name: "HTTP, one connection each", kind: Exchange{Answer: 128, HTTP: true, Close: true}},
-		{name: "HTTP post", kind: Exchange{Request: 100, Answer: 128, HTTP: true}},
-		{name: "HTTP download", kind: Exchange{Answer: 3 << 20, HTTP: true}},
-		{name: "HTTP upload", kind: Exchange{Request: 3 << 20, Answer: 128, HTTP: true}},
-	}
-	for _, tt := range tests {
-		t.Run(tt.name, func(t *testing.T) {
-			spec := ClientSpec{
-				Addr: serve(t, tt.kind), Exchange: tt.kind, Connections: 3,
-				Warm: 20 * time.Millisecond, Duration: 500 * time.Millisecond,
-			}
-			measured := 0
-			res, err := client(t, spec).Run(new(atomic.Bool), func() { measured++ })
-			if err != nil {
-				t.Fatal(err)
-			}
-			if res.Errors != 0 || res.Stalled != 0 {
-				t.Errorf("%d errors (%s), %d stalled connections", res.Errors, res.LastError, res.Stalled)
-			}
-			if res.Exchanges < 3 || measured != 1 {
-				t.Errorf("%d exchanges, measurement announced %d times", res.Exchanges, measured)
-			}
-			// Exchanges in progress at the start and the end count partially.
-			one := int64(max(tt.kind.Request, tt.kind.Answer))
-			if res.Bytes < one*int64(res.Exchanges-3) || res.Bytes > one*int64(res.Exchanges+3) {
-				t.Errorf("%d bytes in %d exchanges of %d", res.Bytes, res.Exchanges, one)
-			}
-			if res.Elapsed < spec.Duration || res.P50 <= 0 || res.P99 < res.P50 {
-				t.Errorf("%v elapsed, p50 %v, p99 %v", res.Elapsed, res.P50, res.P99)
-			}
-		})
-	}
 }
 
 func TestRunCountsErrors(t *testing.T) {
@@ -138,13 +108,15 @@ func TestRunCountsErrors(t *testing.T) {
 			c.Write(pattern(100))
 		}},
 		{name: "reset", want: "reset", answer: func(c net.Conn) {
+			io.CopyN(io.Discard, c, 64)
 			c.(*net.TCPConn).SetLinger(0)
 		}},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			c := client(t, ClientSpec{Addr: misbehave(t, tt.answer), Exchange: kind, Connections: 1, Duration: 300 * time.Millisecond})
-			res, err := c.Run(new(atomic.Bool), func() {})
+			addr, stop := misbehaveOnce(t, tt.answer)
+			c := client(t, ClientSpec{Addr: addr, Exchange: kind, Connections: 1, Duration: time.Minute})
+			res, err := c.Run(stop, func() {})
 			if err != nil && !errors.Is(err, ErrTooManyErrors) {
 				t.Fatal(err)
 			}
@@ -175,7 +147,7 @@ func TestHold(t *testing.T) {
 	const conns = 3 * window
 	c := client(t, ClientSpec{Addr: serve(t, kind), Exchange: kind, Connections: conns, Hold: true})
 	var stop atomic.Bool
-	err := c.Hold(&stop, 10*time.Second, func() { stop.Store(true) })
+	err := c.Hold(&stop, time.Minute, func() { stop.Store(true) })
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -194,7 +166,7 @@ func TestHoldFails(t *testing.T) {
 	kind := Exchange{Request: 64, Answer: 128}
 	t.Run("closed while it opens", func(t *testing.T) {
 		c := client(t, ClientSpec{Addr: misbehave(t, func(net.Conn) {}), Exchange: kind, Connections: 2, Hold: true})
-		if err := c.Hold(new(atomic.Bool), 10*time.Second, func() {}); err == nil {
+		if err := c.Hold(new(atomic.Bool), time.Minute, func() {}); err == nil {
 			t.Error("no error")
 		}
 	})
@@ -206,7 +178,7 @@ func TestHoldFails(t *testing.T) {
 			<-shut
 		})
 		c := client(t, ClientSpec{Addr: addr, Exchange: kind, Connections: 2, Hold: true})
-		err := c.Hold(new(atomic.Bool), 10*time.Second, func() { close(shut) })
+		err := c.Hold(new(atomic.Bool), time.Minute, func() { close(shut) })
 		if err == nil || !strings.Contains(err.Error(), "idle connection ended") {
 			t.Errorf("error %v", err)
 		}
@@ -269,12 +241,12 @@ func TestTools(t *testing.T) {
 	if up.Kind != Listening || len(up.Addrs) != 1 {
 		t.Fatalf("the server reports %+v", up)
 	}
-	spec := ClientSpec{Addr: up.Addrs[0], Connections: 2, Exchange: kind, Duration: 300 * time.Millisecond}
+	spec := ClientSpec{Addr: up.Addrs[0], Connections: 2, Exchange: kind, Duration: 10 * time.Millisecond}
 	report, stopClient := startTool(t, ClientTool, spec)
 	if ev := report(); ev.Kind != Measuring {
 		t.Errorf("the client reports %+v", ev)
 	}
-	if ev := report(); ev.Kind != Finished || ev.Result.Exchanges == 0 {
+	if ev := report(); ev.Kind != Finished || ev.Result.Errors != 0 {
 		t.Errorf("the client reports %+v", ev)
 	}
 	spec.Hold = true

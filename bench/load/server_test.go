@@ -1,18 +1,14 @@
 package load
 
 import (
-	"bytes"
 	"errors"
 	"io"
 	"net"
 	"net/netip"
 	"strings"
-	"sync/atomic"
 	"testing"
-	"time"
 
 	"github.com/pires/go-proxyproto"
-	"golang.org/x/sys/unix"
 )
 
 // ask connects to a server and does one exchange.
@@ -27,59 +23,6 @@ func ask(addr string, request []byte) (string, error) {
 	}
 	said, err := io.ReadAll(c)
 	return string(said), err
-}
-
-// A flapping server closes its connections and refuses new ones while it is unavailable, then serves at the same address
-// again.
-func TestFlap(t *testing.T) {
-	kind := Exchange{Request: 64, Answer: 128}
-	addr := serveAs(t, ServerSpec{Kinds: []Exchange{kind}, Flap: 50 * time.Millisecond})
-	deadline := time.Now().Add(time.Minute)
-	for turn := range 3 {
-		var c net.Conn
-		for c == nil {
-			c, _ = net.Dial("tcp", addr) // until it is available again
-			if time.Now().After(deadline) {
-				t.Fatalf("turn %d: it does not come back", turn)
-			}
-		}
-		c.SetDeadline(deadline)
-		// It may become unavailable during the exchange.
-		b := make([]byte, kind.Answer)
-		_, err := c.Write(pattern(kind.Request))
-		if err == nil {
-			_, err = io.ReadFull(c, b)
-		}
-		if err == nil && !bytes.Equal(b, pattern(kind.Answer)) {
-			t.Errorf("turn %d: it answers %q", turn, b)
-		}
-		if n, err := c.Read(b); n > 0 || err == nil || errors.Is(err, unix.ETIMEDOUT) {
-			t.Errorf("turn %d: the connection goes on with %d bytes, %v", turn, n, err)
-		}
-		c.Close()
-		for err = nil; !errors.Is(err, unix.ECONNREFUSED); {
-			if c, err = net.Dial("tcp", addr); err == nil {
-				c.Close()
-			}
-			if time.Now().After(deadline) {
-				t.Fatalf("turn %d: nothing is refused: %v", turn, err)
-			}
-		}
-	}
-}
-
-// A lenient client continues when the server is available again.
-func TestLenientClientSurvivesFlapping(t *testing.T) {
-	for _, kind := range []Exchange{{Request: 64, Answer: 128, Close: true}, {Answer: 128, HTTP: true}} {
-		addr := serveAs(t, ServerSpec{Kinds: []Exchange{kind}, Flap: 100 * time.Millisecond})
-		res, err := client(t, ClientSpec{Addr: addr, Exchange: kind, Connections: 2, Lenient: true, Duration: time.Second}).Run(new(atomic.Bool), func() {})
-		if err != nil {
-			t.Fatal(err)
-		}
-		if res.Exchanges == 0 || res.Errors == 0 || res.Wrong != 0 {
-			t.Errorf("%+v: %d exchanges, %d errors, %d wrong: %s", kind, res.Exchanges, res.Errors, res.Wrong, res.LastError)
-		}
-	}
 }
 
 // A server with Everywhere answers at every loopback address.

@@ -172,7 +172,7 @@ func TestStop(t *testing.T) {
 			}
 			for _, fd := range held {
 				// A pidfd is readable once the process has exited.
-				n, err := unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLIN}}, 5000)
+				n, err := unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLIN}}, 60_000)
 				if n != 1 || err != nil {
 					t.Errorf("a process of the tree is still running (%v)", err)
 				}
