@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/weirlb/weir/internal/test/random"
 	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
@@ -46,10 +47,10 @@ func TestBalancersChaos(t *testing.T) {
 		if len(clusterSizes(tt.n)) == 0 || tt.n > 10 && !weirtest.Soak() { // 20 take as long as all others together
 			continue
 		}
-		for seed := range seeds(t, tt.seeds) {
+		for seed := range random.Seeds(t, seeds(t, tt.seeds)) {
 			asked += time.Duration(tt.n) * tt.lasts
 			t.Run(fmt.Sprintf("%d balancers, seed %d", tt.n, seed), func(t *testing.T) {
-				total += runBalancers(t, uint64(1000*tt.n+seed), 8, func(t *testing.T, s *balancerCluster) { s.chaos(tt.n, tt.lasts) })
+				total += runBalancers(t, uint64(1000*tt.n)+seed, 8, func(t *testing.T, s *balancerCluster) { s.chaos(tt.n, tt.lasts) })
 			})
 		}
 	}

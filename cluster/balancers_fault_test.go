@@ -5,6 +5,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/weirlb/weir/internal/test/random"
 )
 
 // expectNoneDown waits for d and checks that no backend went down on these balancers, or on any that does not falsify
@@ -196,7 +198,7 @@ func TestBackendUnreachableFromOne(t *testing.T) {
 // Reports by another probe definition do not count. All balancers detect failures, even if the assigned probers use
 // another definition.
 func TestConfigDrifts(t *testing.T) {
-	for seed := range uint64(3) {
+	for seed := range random.Seeds(t, 3) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			runBalancers(t, seed, 8, func(t *testing.T, s *balancerCluster) {
 				for i := range 5 {

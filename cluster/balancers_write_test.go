@@ -5,6 +5,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/weirlb/weir/internal/test/random"
 )
 
 // onlyUsed checks that all balancers use exactly these backends.
@@ -27,9 +29,9 @@ func (s *balancerCluster) onlyUsed(serving ...*backend) func() error {
 // them, and even if no server is left. When the primary changes, no balancer uses the former one for longer than an
 // extra probe takes. A new primary that was down a moment ago is used at once, as no other can replace it.
 func TestOnlyPrimaryServes(t *testing.T) {
-	for seed := range seeds(t, 5) {
+	for seed := range random.Seeds(t, seeds(t, 5)) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
-			runBalancers(t, uint64(seed), 5, func(t *testing.T, s *balancerCluster) {
+			runBalancers(t, seed, 5, func(t *testing.T, s *balancerCluster) {
 				s.deepProbes, s.clientInterval = true, 20*time.Millisecond
 				for _, k := range s.backends[1:] {
 					s.setCondition(k, replies)
@@ -84,7 +86,7 @@ func TestBalancerWithoutBackends(t *testing.T) {
 // A short outage of the network to all backends leaves no balancer without backends: one failed probe each is no proof,
 // even if all balancers report the same.
 func TestShortNetworkOutage(t *testing.T) {
-	for seed := range uint64(5) {
+	for seed := range random.Seeds(t, 5) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			runBalancers(t, seed, 12, func(t *testing.T, s *balancerCluster) {
 				s.startBalancers(5)

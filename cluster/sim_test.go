@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/weirlb/weir/internal/test/random"
 )
 
 // sim simulates a cluster in virtual time: replicas, a network that loses, delays, duplicates and reorders datagrams,
@@ -325,9 +327,9 @@ func TestConvergence(t *testing.T) {
 		if raced { // a simulation has one goroutine, so one shows all
 			tt.seeds = min(1, 3/tt.nodes)
 		}
-		for seed := range tt.seeds {
+		for seed := range random.Seeds(t, tt.seeds) {
 			t.Run(fmt.Sprintf("%d nodes, seed %d", tt.nodes, seed), func(t *testing.T) {
-				s := newSim(t, tt.nodes, uint64(seed))
+				s := newSim(t, tt.nodes, seed)
 				s.chaos(tt.chaos)
 				s.settle()
 				s.run(2 * HeartbeatInterval)
@@ -438,7 +440,7 @@ func (s *sim) issueDrain(n *simNode, service string, on bool) OperatorOrder {
 // A drain that all nodes have acknowledged survives the loss of any node with its disk, and a restart of all nodes with
 // clocks up to an hour apart.
 func TestDrainSurvives(t *testing.T) {
-	for seed := range uint64(10) {
+	for seed := range random.Seeds(t, 10) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			s := newSim(t, 3, seed)
 			s.settle()

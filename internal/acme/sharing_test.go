@@ -15,14 +15,16 @@ import (
 
 	lego "github.com/go-acme/lego/v5/acme"
 
+	"github.com/weirlb/weir/internal/test/random"
 	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 // simCluster is nodes in the test's process, and a CA that asks any of them.
 type simCluster struct {
-	t    *testing.T
-	ca   *fakeCA
-	caMu sync.Mutex
+	t      *testing.T
+	chance *rand.Rand
+	ca     *fakeCA
+	caMu   sync.Mutex
 
 	mu      sync.Mutex
 	nodes   map[string]*simNode
@@ -57,7 +59,10 @@ func (l *lockedLog) Write(b []byte) (int, error) {
 }
 
 func newSimCluster(t *testing.T) *simCluster {
-	return &simCluster{t: t, ca: newFakeCA(t), nodes: make(map[string]*simNode), part: make(map[string]int), looked: make(map[string]int)}
+	return &simCluster{
+		t: t, chance: random.New(t), ca: newFakeCA(t),
+		nodes: make(map[string]*simNode), part: make(map[string]int), looked: make(map[string]int),
+	}
 }
 
 var simResolver = Resolver{Name: "le", CA: "https://ca.example/dir", KeyType: "EC256", HTTP: &Challenge{}}
@@ -207,7 +212,7 @@ func (i *simIssuer) validate(ctx context.Context, url string) error {
 			asked = append(asked, c.nodes[other])
 		}
 	}
-	node := asked[rand.IntN(len(asked))]
+	node := asked[c.chance.IntN(len(asked))]
 	c.looked[node.name]++
 	c.mu.Unlock()
 	token := "token-of-" + strings.ReplaceAll(name, ".", "-") + "-0123456789"

@@ -17,11 +17,11 @@ type held struct {
 // limit only if others were admitted elsewhere within half a second, or takes the place of one that was, and there are never more than
 // the amount for each node.
 func TestClusterInFlightBound(t *testing.T) {
-	for seed := range seeds(10, 3000) {
-		r := rand.New(rand.NewPCG(uint64(seed), 3))
+	for seed := range seeds(t, 10, 3000) {
+		r := rand.New(rand.NewPCG(seed, 3))
 		nodes, amount := 2+r.IntN(4), 1+r.IntN(50)
 		lasting := time.Duration(1 + r.Int64N(int64(4*time.Second)))
-		f := newFleet(uint64(seed), nodes)
+		f := newFleet(seed, nodes)
 		var limits []*InFlight
 		for _, n := range f.nodes {
 			limits = append(limits, n.InFlight("few", amount))

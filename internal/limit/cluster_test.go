@@ -2,6 +2,7 @@ package limit
 
 import (
 	"fmt"
+	"iter"
 	"math/rand/v2"
 	"net/netip"
 	"runtime"
@@ -9,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/weirlb/weir/internal/test/random"
 	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
@@ -103,11 +105,11 @@ func (f *fleet) post(from *simulated, datagrams [][]byte) {
 	}
 }
 
-func seeds(few, many int) int {
+func seeds(t *testing.T, few, many int) iter.Seq[uint64] {
 	if weirtest.Soak() {
-		return many
+		return random.Seeds(t, many)
 	}
-	return few
+	return random.Seeds(t, few)
 }
 
 // bucket counts what has passed beyond a rate, in events.
@@ -125,10 +127,10 @@ func (b *bucket) add(now time.Time, average float64) float64 {
 // TestClusterRateBound holds what the manual promises: clients that ask for more than their limit, at whatever nodes, get the average,
 // and at most, for each node, the burst and half a second more. One node joins later.
 func TestClusterRateBound(t *testing.T) {
-	for seed := range seeds(10, 3000) {
-		r := rand.New(rand.NewPCG(uint64(seed), 1))
+	for seed := range seeds(t, 10, 3000) {
+		r := rand.New(rand.NewPCG(seed, 1))
 		nodes, average, burst := 2+r.IntN(4), 1+r.IntN(500), 1+r.IntN(100)
-		f := newFleet(uint64(seed), nodes)
+		f := newFleet(seed, nodes)
 		var limits []*Rate
 		for _, n := range f.nodes {
 			limits = append(limits, n.Rate("calm", average, burst, time.Second, f.start))
@@ -192,10 +194,10 @@ func TestClusterRateIsExactInTheLongRun(t *testing.T) {
 
 // TestClusterRateRefusesNobodyWithinTheLimit has a client that keeps to its limit and changes nodes at will.
 func TestClusterRateRefusesNobodyWithinTheLimit(t *testing.T) {
-	for seed := range seeds(10, 3000) {
-		r := rand.New(rand.NewPCG(uint64(seed), 2))
+	for seed := range seeds(t, 10, 3000) {
+		r := rand.New(rand.NewPCG(seed, 2))
 		nodes, average, burst := 2+r.IntN(4), 1+r.IntN(500), 1+r.IntN(50)
-		f := newFleet(uint64(seed), nodes)
+		f := newFleet(seed, nodes)
 		var limits []*Rate
 		for _, n := range f.nodes {
 			limits = append(limits, n.Rate("calm", average, burst, time.Second, f.start))

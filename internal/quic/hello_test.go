@@ -5,12 +5,12 @@ import (
 	"encoding/binary"
 	"encoding/hex"
 	"errors"
-	"math/rand/v2"
 	"os"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/weirlb/weir/internal/test/random"
 	"github.com/weirlb/weir/sni"
 )
 
@@ -112,29 +112,27 @@ func message(name string, filler int) []byte {
 // TestPieces cuts a ClientHello into pieces that overlap, mixes them, and sends them in several datagrams. The name is known with the datagram that
 // closes the last gap, and not before.
 func TestPieces(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
-	random := rand.New(rand.NewPCG(seed, 0))
+	chance := random.New(t)
 	id := []byte("8 bytes!")
 	var h Hello
 	var plain []byte
 	for round := range 300 {
 		h.Reset()
 		version := []uint32{version1, version2}[round%2]
-		text := message("shop.example.com", random.IntN(4000))
+		text := message("shop.example.com", chance.IntN(4000))
 		var frames [][]byte
 		var spans []piece
 		for at := 0; at < len(text); {
-			end := min(at+1+random.IntN(900), len(text))
-			start := max(at-random.IntN(20), 0)
+			end := min(at+1+chance.IntN(900), len(text))
+			start := max(at-chance.IntN(20), 0)
 			frames, spans = append(frames, cryptoFrame(start, text[start:end])), append(spans, piece{start, end})
 			at = end
 		}
-		order := random.Perm(len(frames))
+		order := chance.Perm(len(frames))
 		covered := make([]bool, len(text))
 		for number := 0; len(order) > 0; number++ {
 			payload := []byte{framePing, framePadding}
-			for n := 1 + random.IntN(3); n > 0 && len(order) > 0; n-- {
+			for n := 1 + chance.IntN(3); n > 0 && len(order) > 0; n-- {
 				payload = append(payload, frames[order[0]]...)
 				for i := spans[order[0]].start; i < spans[order[0]].end; i++ {
 					covered[i] = true

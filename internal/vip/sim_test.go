@@ -2,6 +2,7 @@ package vip
 
 import (
 	"fmt"
+	"iter"
 	"math/rand/v2"
 	"net/netip"
 	"slices"
@@ -9,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/weirlb/weir/internal/test/random"
 	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
@@ -220,12 +222,12 @@ func (s *sim) split(left ...string) {
 	}
 }
 
-// seeds returns how many random runs a test makes.
-func seeds(n uint64) uint64 {
+// seeds returns the seeds of n random runs, and of more in the long form.
+func seeds(t *testing.T, n int) iter.Seq[uint64] {
 	if weirtest.Soak() {
-		return 50 * n
+		n *= 50
 	}
-	return n
+	return random.Seeds(t, n)
 }
 
 var (
@@ -242,7 +244,7 @@ func between(t *testing.T, what string, got, low, high time.Duration) {
 }
 
 func TestAddressesAreSpread(t *testing.T) {
-	for seed := range seeds(4) {
+	for seed := range seeds(t, 4) {
 		s := newSim(t, seed, 3, Address{IP: ip1}, Address{IP: ip2}, Address{IP: ip6})
 		s.run(3*time.Second, nil)
 		owners := s.settled()
@@ -284,7 +286,7 @@ func TestUnplanned(t *testing.T) {
 		{"process is paused", func(_ *sim, n *simNode) { n.paused = true }, 400 * time.Millisecond},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			for seed := range seeds(6) {
+			for seed := range seeds(t, 6) {
 				s := newSim(t, seed, 2+int(seed%3), Address{IP: ip1})
 				s.run(3*time.Second+time.Duration(seed)*simStep, nil)
 				old := s.node(s.settled()[0])
@@ -308,7 +310,7 @@ func TestUnplanned(t *testing.T) {
 }
 
 func TestPlannedMoveHasNoGap(t *testing.T) {
-	for seed := range seeds(5) {
+	for seed := range seeds(t, 5) {
 		s := newSim(t, seed, 3, Address{IP: ip1})
 		s.run(3*time.Second, nil)
 		old := s.node(s.settled()[0])
@@ -412,7 +414,7 @@ func TestAddressesTogether(t *testing.T) {
 }
 
 func TestPartitionHeals(t *testing.T) {
-	for seed := range seeds(6) {
+	for seed := range seeds(t, 6) {
 		nodes := 2 + int(seed%4)
 		s := newSim(t, seed, nodes, Address{IP: ip1}, Address{IP: ip6})
 		s.run(3*time.Second, nil)
@@ -432,7 +434,7 @@ func TestPartitionHeals(t *testing.T) {
 
 // TestWitness splits two nodes. Only the one that still reaches the witness has the address.
 func TestWitness(t *testing.T) {
-	for seed := range seeds(6) {
+	for seed := range seeds(t, 6) {
 		s := newSim(t, seed, 2, Address{IP: ip1})
 		s.run(3*time.Second, nil)
 		alone, other := s.nodes[seed%2], s.nodes[1-seed%2]
@@ -451,7 +453,7 @@ func TestWitness(t *testing.T) {
 }
 
 func TestOneWayLoss(t *testing.T) {
-	for seed := range seeds(5) {
+	for seed := range seeds(t, 5) {
 		s := newSim(t, seed, 2+int(seed%2), Address{IP: ip1})
 		s.run(3*time.Second, nil)
 		owner := s.settled()[0]
@@ -490,7 +492,7 @@ func TestLostBackends(t *testing.T) {
 
 // TestAnyFaults disturbs clusters at random. Whatever happens, each address has one owner soon after the last fault.
 func TestAnyFaults(t *testing.T) {
-	for seed := range seeds(8) {
+	for seed := range seeds(t, 8) {
 		s := newSim(t, seed, 2+int(seed%4), Address{IP: ip1, Preempt: seed%2 == 0}, Address{IP: ip2, Prefer: []string{"lb-2"}, Preempt: true}, Address{IP: ip6})
 		for range 12 {
 			n := s.nodes[s.rng.IntN(len(s.nodes))]

@@ -6,7 +6,6 @@ import (
 	"encoding/binary"
 	"errors"
 	"hash/crc32"
-	"math/rand/v2"
 	"net"
 	"net/netip"
 	"slices"
@@ -384,7 +383,7 @@ func FuzzParseProxy(f *testing.F) {
 		if len(b) == 0 {
 			return
 		}
-		cut := rand.IntN(len(b))
+		cut := int(crc32.ChecksumIEEE(b) % uint32(len(b))) // depends only on the input, so that a failure repeats
 		early, earlyN, earlyErr := ParseProxy(b[:cut])
 		if earlyErr == ErrShort {
 			return

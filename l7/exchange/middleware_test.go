@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"fmt"
 	"io"
-	"math/rand/v2"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -16,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/weirlb/weir/internal/test/random"
 	"github.com/weirlb/weir/internal/test/weirtest"
 	. "github.com/weirlb/weir/l7/exchange"
 	"github.com/weirlb/weir/l7/http1"
@@ -97,8 +97,9 @@ func TestBufferingIsBounded(t *testing.T) {
 // Little is buffered for a client that does not read, and the encoder is released when it closes.
 func TestCompressWithBackpressure(t *testing.T) {
 	noise := make([]byte, 1<<20)
+	chance := random.New(t)
 	for i := range noise {
-		noise[i] = byte(rand.Uint32())
+		noise[i] = byte(chance.Uint32())
 	}
 	sent := make(chan int64, 1)
 	b := NewTestServer(t, Setup{SendBuffer: 64 << 10, Backends: []netip.AddrPort{Serve(t, func(c net.Conn) {

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/weirlb/weir/internal/test/random"
 	"github.com/weirlb/weir/internal/test/weirtest"
 	. "github.com/weirlb/weir/l7/internal/l7test"
 	"github.com/weirlb/weir/l7/internal/upstreamconn"
@@ -21,10 +22,10 @@ import (
 
 // moody answers some requests of a connection and then closes it at a moment of its own: right behind an answer, a little
 // later, or when the next request has come, unread.
-func moody(served *sync.Map) func(net.Conn) {
+func moody(chance *rand.Rand, served *sync.Map) func(net.Conn) {
 	return func(c net.Conn) {
 		r := bufio.NewReader(c)
-		for range 1 + rand.IntN(4) {
+		for range 1 + chance.IntN(4) {
 			req, err := http.ReadRequest(r)
 			if err != nil {
 				return
@@ -34,9 +35,9 @@ func moody(served *sync.Map) func(net.Conn) {
 			n.(*atomic.Int64).Add(1)
 			_, _ = io.WriteString(c, OKResponse)
 		}
-		if rand.IntN(2) == 0 {
+		if chance.IntN(2) == 0 {
 			_, _ = r.Peek(1) // a request has come, and meets a closed door
-			if rand.IntN(2) == 0 {
+			if chance.IntN(2) == 0 {
 				weirtest.Reset(c)
 			}
 		}
@@ -47,7 +48,7 @@ func moody(served *sync.Map) func(net.Conn) {
 // sent twice.
 func TestServersThatCloseIdleConnections(t *testing.T) {
 	var served sync.Map
-	o := weirtest.Serve(t, moody(&served))
+	o := weirtest.Serve(t, moody(random.New(t), &served))
 	b := NewTestServer(t, Setup{loops: 2, Backends: []netip.AddrPort{o.AddrPort()}})
 	var clients sync.WaitGroup
 	var posts, failed atomic.Int64

@@ -157,8 +157,9 @@ func compress(b *testServer, o middleware.CompressOptions) *Middleware {
 // Bodies of any size and framing arrive unchanged, and the connection to the backend is used again.
 func TestCompressBodies(t *testing.T) {
 	random := make([]byte, 600<<10)
+	chance := rand.New(rand.NewPCG(1, 2))
 	for i := range random {
-		random[i] = byte(rand.IntN(40)) // so that something is to be gained, but not all
+		random[i] = byte(chance.IntN(40)) // so that something is to be gained, but not all
 	}
 	for _, framing := range []string{"length", "chunked", "close"} {
 		for _, coding := range Codings {

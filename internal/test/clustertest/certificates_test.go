@@ -6,7 +6,6 @@ import (
 	"crypto/tls"
 	"fmt"
 	"io"
-	"math/rand/v2"
 	"net"
 	"path/filepath"
 	"slices"
@@ -14,6 +13,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/weirlb/weir/internal/test/random"
 	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
@@ -40,11 +40,12 @@ func ordersCertificates(c *testCluster) {
 	var mu sync.Mutex
 	able, asked, goOn := slices.Clone(c.nodes), make(chan struct{}), make(chan struct{})
 	var first sync.Once
+	chance := random.New(c.t)
 	weirtest.ServeAt(c.t, fmt.Sprintf("127.0.0.1:%d", ca.HTTPPort), func(conn net.Conn) {
 		first.Do(func() { close(asked) })
 		<-goOn
 		mu.Lock()
-		b := able[rand.IntN(len(able))]
+		b := able[chance.IntN(len(able))]
 		mu.Unlock()
 		relay(conn, func() (net.Conn, error) {
 			return c.client.Dial(c.t.Context(), "tcp", fmt.Sprintf("%s:%d", b.host.Addr, webPort))

@@ -4,6 +4,7 @@ package e2e_test
 
 import (
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"net/http"
 	"net/netip"
@@ -13,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/weirlb/weir/internal/test/random"
 	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
@@ -149,8 +151,9 @@ resolvers: { default: { nameservers: [ %[2]q ], holdObsolete: 0s, minTTL: 100ms 
 			}
 		}
 	})
+	chance := random.New(t)
 	for range 100 {
-		rewrite(t, ns.Addr, services)
+		rewrite(t, chance, ns.Addr, services)
 	}
 	close(stop)
 	asking.Wait()
@@ -167,13 +170,14 @@ resolvers: { default: { nameservers: [ %[2]q ], holdObsolete: 0s, minTTL: 100ms 
 }
 
 // rewrite assigns each service a random selection of its servers, in one update.
-func rewrite(t *testing.T, ns string, services map[string][]string) {
+func rewrite(t *testing.T, chance *rand.Rand, ns string, services map[string][]string) {
 	t.Helper()
 	var b strings.Builder
-	for name, addrs := range services {
+	for _, name := range slices.Sorted(maps.Keys(services)) {
+		addrs := services[name]
 		fmt.Fprintf(&b, "update delete %s.weir.test. SRV\n", name)
-		keep := 1 + rand.IntN(len(addrs))
-		for _, i := range rand.Perm(len(addrs))[:keep] {
+		keep := 1 + chance.IntN(len(addrs))
+		for _, i := range chance.Perm(len(addrs))[:keep] {
 			// TTL 0, so that weir asks again as soon as minTTL allows.
 			fmt.Fprintf(&b, "update add %s\n", strings.Replace(srvRecord(name+".weir.test.", addrs[i]), " 1 SRV", " 0 SRV", 1))
 		}

@@ -88,6 +88,7 @@ var mayImport = map[string][]string{
 	"packaging/dist":              {},
 	"internal/test/e2e":           {},
 	"internal/test/packaging":     {},
+	"internal/test/random":        {},
 	"internal/test/repo":          {},
 	// Uses everything that other programs may import.
 	"internal/released":          {"admin", "bench/load", "bench/proc", "cluster", "config", "discovery", "health", "l4", "l4/flow", "l4/peek", "l7", "l7/grpcweb", "l7/head", "l7/http1", "l7/http2", "l7/route", "server", "sni", "upstream"},
@@ -96,7 +97,7 @@ var mayImport = map[string][]string{
 
 // testsMayImport lists further packages that tests may import: those of all packages ("*") and of some.
 var testsMayImport = map[string][]string{
-	"*":                       {"internal/test/weirtest"},
+	"*":                       {"internal/test/random", "internal/test/weirtest"},
 	"internal/test/repo":      {"config", "internal/reference"},
 	"internal/test/e2e":       {"admin", "config"},
 	"internal/test/packaging": {"internal/test/containertest"},
@@ -284,6 +285,17 @@ func TestImports(t *testing.T) {
 	}
 	for _, v := range forbidden(pkgs) {
 		t.Error(v)
+	}
+}
+
+// Without the package random, rapid draws a new seed in every run.
+func TestPropertyTestsAreSeeded(t *testing.T) {
+	const random = module + "/internal/test/random"
+	for _, p := range packages(t) {
+		imports := slices.Concat(p.TestImports, p.XTestImports, []string{p.ImportPath})
+		if slices.Contains(imports, "pgregory.net/rapid") && !slices.Contains(imports, random) {
+			t.Errorf("%s has property tests without a fixed seed: import _ %q in a test file", p.path(), random)
+		}
 	}
 }
 
