@@ -1,3 +1,0 @@
-module github.com/weirlb/weir/tools/traefik
-
-go 1.26.0
