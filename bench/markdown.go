@@ -33,6 +33,13 @@ const pageIntroduction = `CPU time that weir and other load balancers need for t
 for each unit of work. This figure depends least on what else a machine does, and says how many machines a given traffic needs. Idle connections are measured by
 their memory, latency by what the balancer adds to the 99.9th percentile. [bench/README.md](../bench/README.md) describes the scenarios.
 
+Three known losses are not in the table:
+
+- **Bulk transfers.** HAProxy runs without splicing, which is its default, while weir splices. This favours weir in the rows tcp-download, tcp-upload,
+  http-download and http-upload. A current HAProxy with splicing enabled and a large pipe size needs less CPU time than weir.
+- **TLS handshakes.** The rows use a P-256 certificate and X25519. With an RSA certificate, weir needs more CPU time than HAProxy and nginx.
+- **HTTP/3.** A request needs more CPU time than in HAProxy and nginx; see [HTTP/3](http3.md#what-it-costs).
+
 **Compare figures of one run only**: they depend on the machine, its kernel and its neighbours. To measure on your own machine:
 
 ` + "```" + `console

@@ -95,7 +95,7 @@ func suitesOf(names []string) []uint16 {
 }
 
 // newTLSConfig creates the settings for terminated connections. They look up certificates in store at each handshake. New
-// certificates therefore need no new tls.Config, and the session ticket keys, which crypto/tls creates and rotates, stay valid.
+// certificates therefore need no new tls.Config, and session tickets stay valid.
 func newTLSConfig(p tlsPlan, store *atomic.Pointer[certificates]) *tls.Config {
 	c := &tls.Config{
 		MinVersion:       p.min,

@@ -20,7 +20,8 @@ func newImport() *cobra.Command {
 		Long: `Convert what Traefik starts with to a configuration file of weir, and print it: the file traefik.yml or traefik.toml,
 or its flags, or the environment variables that begin with TRAEFIK_. Comments at the top say what has another meaning.
 
-weir also runs Traefik's files as they are. Routers, services and middlewares need no conversion.
+weir can also read Traefik's files directly, including those with routers, services and middlewares. It does not support
+all of Traefik's settings: "weir check" lists those that need a change.
 
 Exit codes: 0 converted, 1 parts are not valid, 2 wrong command line.`,
 		Example: `  weir import -- --entryPoints.web.address=:80 --providers.docker > weir.yaml
