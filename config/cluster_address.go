@@ -17,7 +17,7 @@ type ClusterAddress struct {
 	With      []string `yaml:"with" doc:"Further addresses that are always on the same node, such as the gateway of the servers."`
 	Interface string   `yaml:"interface" doc:"Network interface for the address. Default: the one whose network contains it."`
 	Prefer    []string `yaml:"prefer" doc:"Names of nodes that should have the address, the first choice first. Default: the node with the fewest addresses."`
-	Preempt   bool     `yaml:"preempt" doc:"The address returns to a preferred node, or to one with fewer addresses, ten seconds after that is ready. By default, it stays where it is, because each move closes the connections through it."`
+	Preempt   bool     `yaml:"preempt" doc:"The address returns to a preferred node, or to one with fewer addresses, ten seconds after that is ready. By default, it stays where it is, because the former node serves open connections for at most a minute after a move."`
 }
 
 // virtualAddresses checks the virtual addresses.

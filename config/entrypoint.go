@@ -17,7 +17,7 @@ type EntryPoint struct {
 	MaxConnections   int              `yaml:"maxConnections" min:"0" doc:"Maximum number of client connections of this entrypoint; 0 means no limit."`
 	HTTP2            EntryPointHTTP2  `yaml:"http2" doc:"Settings of HTTP/2, which clients negotiate over TLS (alpnProtocols) or use directly over plaintext."`
 	HTTP3            *EntryPointHTTP3 `yaml:"http3" doc:"Serve HTTP/3 as well, at the UDP port with the same number. {} for the defaults."`
-	UDP              *UDPSessions     `yaml:"udp" doc:"Limits of a /udp entrypoint. Of the other keys, only forwarding and transport.lifeCycle apply to it."`
+	UDP              *UDPSessions     `yaml:"udp" doc:"Limits of a /udp entrypoint. Of the other keys, only forwarding, keepClientAddress, directServerReturn, conntrackEvents and transport.lifeCycle apply to it."`
 
 	AllowACMEByPass bool `yaml:"allowACMEByPass" doc:"http.redirections leave out paths below /.well-known/acme-challenge/, so that a router can lead them to a server that gets certificates."`
 
@@ -84,7 +84,7 @@ func (t *Transport) setDefaults() {
 // RespondingTimeouts has the timeouts of HTTP requests on the client side.
 type RespondingTimeouts struct {
 	ReadTimeout  Duration `yaml:"readTimeout" min:"0s" doc:"Maximum time from the first byte of a request to the end of its headers, and maximum pause while its body is received; 0 means no limit."`
-	WriteTimeout Duration `yaml:"writeTimeout" min:"0s" doc:"Maximum time from the end of the request headers to the end of the response; 0 means no limit."`
+	WriteTimeout Duration `yaml:"writeTimeout" min:"0s" doc:"Maximum time from the first byte of the request to the end of the response; 0 means no limit."`
 	IdleTimeout  Duration `yaml:"idleTimeout" min:"0s" doc:"An idle HTTP connection of a client is closed after this time; 0 means never."`
 
 	StreamIdleTimeout Duration `yaml:"streamIdleTimeout" min:"0s" doc:"A request that waits for its server, or a WebSocket, ends after this time without data in either direction; 0 means never. Default: transport.idleTimeout if that is set."`

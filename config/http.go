@@ -17,7 +17,7 @@ type HTTP struct {
 type HTTPRouter struct {
 	EntryPoints []string       `yaml:"entryPoints" doc:"Entrypoints of the router; default: see entryPoints.*.asDefault."`
 	Rule        string         `yaml:"rule" need:"true" doc:"Matchers Host, HostRegexp, Path, PathPrefix, PathRegexp, Method, Header, HeaderRegexp, Query, QueryRegexp, ClientIP and Random, joined by && || ! ( )."`
-	RuleSyntax  string         `yaml:"ruleSyntax" enum:"v3" doc:"Version of the rule syntax."`
+	RuleSyntax  string         `yaml:"ruleSyntax" enum:"v3" doc:"Version of the rule syntax. v2 is also accepted, and its rules are converted to v3."`
 	Priority    int            `yaml:"priority" doc:"Routers with a higher priority are tried first; 0 means the length of the rule."`
 	Middlewares []string       `yaml:"middlewares" doc:"HTTP middlewares, in the order in which they process a request."`
 	Service     string         `yaml:"service" doc:"HTTP service for the matching requests. Required, except where other routers name this one in parentRefs."`

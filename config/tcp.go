@@ -18,7 +18,7 @@ type TCP struct {
 type TCPRouter struct {
 	EntryPoints []string   `yaml:"entryPoints" doc:"Entrypoints of the router; default: see entryPoints.*.asDefault."`
 	Rule        string     `yaml:"rule" need:"true" doc:"Matchers HostSNI, HostSNIRegexp, ClientIP and ALPN, combined by && || ! ( )."`
-	RuleSyntax  string     `yaml:"ruleSyntax" enum:"v3" doc:"Version of the rule syntax."`
+	RuleSyntax  string     `yaml:"ruleSyntax" enum:"v3" doc:"Version of the rule syntax. v2 is also accepted, and its rules are converted to v3."`
 	Priority    int        `yaml:"priority" doc:"Routers with a higher priority are tried first; 0 means the length of the rule."`
 	Middlewares []string   `yaml:"middlewares" doc:"TCP middlewares, in the order in which they run."`
 	Service     string     `yaml:"service" need:"true" doc:"TCP service for the matching connections."`

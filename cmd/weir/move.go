@@ -14,8 +14,8 @@ func newMove() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "move ADDRESS NODE",
 		Short: "Move a virtual address to another node",
-		Long: `Move a virtual address of the cluster to another node, and wait until that has it. No new connection is refused meanwhile; open ones
-are reset. "weir members" shows which node has which address.`,
+		Long: `Move a virtual address of the cluster to another node, and wait until that has it. No new connection is refused meanwhile. The former
+node serves open connections for up to a minute, and then resets them. "weir members" shows which node has which address.`,
 		Example: `  weir move 192.0.2.10 lb-2`,
 		Args:    argCount(2, 2),
 	}

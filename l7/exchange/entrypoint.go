@@ -27,7 +27,7 @@ type EntrypointOptions struct {
 
 	HandshakeTimeout  time.Duration // for the TLS handshake, in all
 	ReadTimeout       time.Duration // for a request head, in all; and without progress of a body
-	WriteTimeout      time.Duration // from the request's head to the end of the response, in all; 0 = no limit
+	WriteTimeout      time.Duration // from the request's first byte to the end of the response, in all; 0 = no limit
 	KeepAliveTimeout  time.Duration // between requests
 	IdleTimeout       time.Duration // without a byte either way while the backend is waited for; 0 = never
 	AnswerTimeout     time.Duration // for the response's head, where the Transport has no timeout; 0 = IdleTimeout alone. Not for gRPC
