@@ -55,10 +55,10 @@ async function call<T>(path: string, body?: unknown): Promise<Answer<T>> {
   const date = Date.parse(response.headers.get('Date') ?? '');
   if (date && Math.abs(date - now()) > 2000) ahead = date - Date.now();
   if (!response.ok) {
-    const { error } = await response.json().catch(() => ({}));
+    const { error } = (await response.json().catch(() => ({}))) as { error?: string };
     throw new Refused(response.status, error ?? `weir answered with status ${response.status}`);
   }
-  const answer = await response.json().catch(lost);
+  const answer = (await response.json().catch(lost)) as T;
   const total = response.headers.get('X-Total-Count');
   return { data: answer, total: total ? Number(total) : Array.isArray(answer) ? answer.length : 0 };
 }

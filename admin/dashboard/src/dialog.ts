@@ -1,6 +1,6 @@
 // Questions before something changes, and what came of it.
 
-import { h, patch, type Child } from './dom';
+import { formValues, h, patch, type Child } from './dom';
 import { plain } from './format';
 
 export interface Question {
@@ -16,7 +16,7 @@ export interface Question {
 }
 
 /** Asks, and does it if the answer is yes. done is called afterwards. */
-export function ask(q: Question, done: () => void): void {
+export function ask(q: Question, done: () => Promise<void>): void {
   const dialog = document.getElementById('dialog') as HTMLDialogElement;
   const asked = document.activeElement as HTMLElement | null;
   let problem = '';
@@ -29,11 +29,11 @@ export function ask(q: Question, done: () => void): void {
     problem = '';
     draw();
     try {
-      const values = Object.fromEntries([...new FormData(event.target as HTMLFormElement)].map(([k, v]) => [k, String(v).trim()]));
+      const values = formValues(event.target as HTMLFormElement);
       const result = await q.run(values);
       dialog.close();
       say(result);
-      done();
+      void done();
     } catch (e) {
       problem = reason(e);
     }

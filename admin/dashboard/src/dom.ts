@@ -46,7 +46,8 @@ export function patch(parent: Element, ...children: Child[]): void {
 function patchChildren(parent: Element, items: (Item | string)[]): void {
   const wanted = new Set(items.map((item) => (typeof item === 'string' ? undefined : item.props.key)));
   const keyed = new Map<string, Element>();
-  for (const element of [...parent.children]) {
+  // Iterate over a copy: children is a live collection, and the loop removes elements.
+  for (const element of Array.from(parent.children)) {
     const key = shown.get(element)?.props.key;
     if (key === undefined) continue;
     if (wanted.has(key)) keyed.set(key, element);
@@ -99,6 +100,14 @@ function update(element: HTMLElement, item: Item): void {
 function set(element: HTMLElement, name: string, value: unknown): void {
   if (name === 'key' || name === 'own' || name === 'value') return;
   if (name.startsWith('on')) Object.assign(element, { [name]: value ?? null });
-  else if (value === undefined || value === null || value === false) element.removeAttribute(name);
-  else element.setAttribute(name, value === true ? '' : String(value));
+  else if (value === true) element.setAttribute(name, '');
+  else if (typeof value === 'string' || typeof value === 'number') element.setAttribute(name, String(value));
+  else element.removeAttribute(name);
+}
+
+/** Returns the text fields of a form by name, without surrounding white space. */
+export function formValues(form: HTMLFormElement): Record<string, string> {
+  const values: Record<string, string> = {};
+  for (const [name, value] of new FormData(form)) if (typeof value === 'string') values[name] = value.trim();
+  return values;
 }

@@ -2,7 +2,7 @@
 
 import { get, maybe, now, Refused, setToken, token, type Person, type Status } from './api';
 import { reason } from './dialog';
-import { h, patch, type Child } from './dom';
+import { formValues, h, patch, type Child } from './dom';
 import { clock, count, duration, plain } from './format';
 import { here, link, type Place } from './place';
 
@@ -43,14 +43,14 @@ export function generation(): number | undefined {
 
 export function start(views: Record<string, Entry>): void {
   entries = views;
-  addEventListener('hashchange', () => refresh());
-  document.addEventListener('visibilitychange', () => (document.hidden ? pause() : refresh()));
+  addEventListener('hashchange', () => void refresh());
+  document.addEventListener('visibilitychange', () => (document.hidden ? pause() : void refresh()));
   addEventListener('keydown', findField);
   document.getElementById('skip')!.onclick = (event) => {
     event.preventDefault();
     document.getElementById('content')!.focus();
   };
-  refresh();
+  void refresh();
 }
 
 /** "/" leads to the field that filters the view. */
@@ -155,8 +155,8 @@ function failure(): Child {
 function login(): Child {
   const submit = (event: Event) => {
     event.preventDefault();
-    setToken(String(new FormData(event.target as HTMLFormElement).get('token')).trim());
-    refresh();
+    setToken(formValues(event.target as HTMLFormElement).token ?? '');
+    void refresh();
   };
   return h(
     'form',
