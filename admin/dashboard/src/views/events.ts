@@ -4,7 +4,7 @@ import { clock, text } from '../format';
 import { backendLink, choice, heading, mark, nothing, pager, pageSize, serviceLink, table, type Column } from '../parts';
 import type { View } from '../shell';
 
-const kinds = ['start', 'stop', 'backend-up', 'backend-down', 'ejected', 'panic-mode', 'reload', 'reload-failed', 'upgrade', 'upgrade-failed', 'order', 'cluster'];
+const kinds = ['start', 'stop', 'backend-up', 'backend-down', 'ejected', 'panic-mode', 'reload', 'reload-failed', 'upgrade', 'upgrade-failed', 'order', 'cluster', 'certificate', 'certificate-failed'];
 
 /** A table of events; with the objects they are about, unless all are about the same. */
 export function eventTable(events: Event[], objects = true): Item {
