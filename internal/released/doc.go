@@ -4,4 +4,6 @@
 // Each release adds a file, written in a checkout of that release:
 //
 //	go run internal/released/generate/main.go VERSION > internal/released/VERSION.go
+//
+// The directory testdata holds the files that released versions store, for tests in the packages that read them.
 package released
