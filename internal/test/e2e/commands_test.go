@@ -120,9 +120,11 @@ func TestRunRefusesToStart(t *testing.T) {
 	taken := weirtest.Serve(t, weirtest.Echo)
 	admin := fmt.Sprintf("admin: { address: %q }\n", weirtest.FreeAddr(t))
 	bad := writeConfig(t, broken)
+	inUse := writeConfig(t, admin+tcpSites(tcpSite{"db", taken.Addr, "127.0.0.1:1"}))
 	for _, tt := range []struct{ name, file, want string }{
 		{"a broken configuration", bad, bad + ":" + positionOf(t, broken, "wieght") + ": "},
-		{"an entrypoint's port is taken", writeConfig(t, admin+tcpSites(tcpSite{"db", taken.Addr, "127.0.0.1:1"})), taken.Addr},
+		{"an entrypoint's port is taken", inUse, taken.Addr},
+		{"the error names the entrypoint", inUse, "entrypoint db"},
 		{"the admin endpoint's port is taken", writeConfig(t, fmt.Sprintf("admin: { address: %q }\n", taken.Addr)+tcpSites(tcpSite{"db", "127.0.0.1:0", "127.0.0.1:1"})), taken.Addr},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

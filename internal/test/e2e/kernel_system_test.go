@@ -1,6 +1,6 @@
 //go:build system
 
-package main
+package e2e_test
 
 import (
 	"bufio"
@@ -18,7 +18,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
@@ -360,7 +359,7 @@ func TestConnectionsOutliveTheirBalancer(t *testing.T) {
 	}
 	awaitAddresses(s.balancers[0])
 	s.start(1) // only now, or it could have them first
-	awaitMembers(t, 2, func() (all []admin.Member) { s.weirs[1].JSON("/api/v1/members", &all); return all })
+	awaitMembers(t, s.weirs[1], 2)
 	var open []*kernelClient
 	for range 5 {
 		c, err := s.connect("tcp", service+":5432")

@@ -1,16 +1,14 @@
-package main
+package e2e_test
 
 import (
-	"bytes"
-	"context"
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
-	"path/filepath"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -23,46 +21,27 @@ import (
 // holdCluster runs a cluster of three nodes with one HTTP service, and returns their admin and web addresses.
 func holdCluster(t *testing.T, server string) (admins, webs []string) {
 	t.Helper()
-	free, err := freeAddresses(9)
-	if err != nil {
-		t.Fatal(err)
+	gossip := []string{weirtest.FreeAddr(t), weirtest.FreeAddr(t), weirtest.FreeAddr(t)}
+	var nodes []*weirtest.WeirProcess
+	for i, own := range gossip {
+		w := weirtest.Weir(t, site("", "", server)+fmt.Sprintf(`engine: { loops: 1 }
+cluster: { name: hold, node: lb-%d, bind: %q, join: [ %q ] }`, i+1, own, gossip[0]))
+		nodes, admins, webs = append(nodes, w), append(admins, w.Admin), append(webs, addressOf(t, w, "web"))
 	}
-	dir := t.TempDir()
-	var files []string
-	for i := range 3 {
-		own := free[3*i:]
-		admins, webs = append(admins, own[0]), append(webs, own[1])
-		text := fmt.Sprintf(`admin: { address: "%s" }
-engine: { loops: 1 }
-cluster: { name: hold, node: lb-%d, bind: "%s", join: [ "%s", "%s", "%s" ] }
-entryPoints: { web: { address: "%s" } }
-http:
-  routers: { web: { rule: "PathPrefix(`+"`/`"+`)", service: shop } }
-  services: { shop: { loadBalancer: { servers: [ { url: "http://%s" } ] } } }
-`, own[0], i+1, own[2], free[2], free[5], free[8], own[1], server)
-		file := filepath.Join(dir, fmt.Sprintf("lb-%d.yaml", i+1))
-		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		files = append(files, file)
-	}
-	startNodes(t, files...)
-	for _, addr := range admins {
-		client, err := admin.NewClient(addr)
-		if err != nil {
-			t.Fatal(err)
-		}
-		awaitMembers(t, 3, func() []admin.Member { all, _ := client.Members(t.Context()); return all })
+	for _, w := range nodes {
+		awaitMembers(t, w, len(nodes))
 	}
 	return admins, webs
 }
 
 // awaitMembers waits until a node of a cluster knows that n members are alive, itself included.
-func awaitMembers(t *testing.T, n int, members func() []admin.Member) {
+func awaitMembers(t *testing.T, w *weirtest.WeirProcess, n int) {
 	t.Helper()
 	weirtest.Eventually(t, time.Minute, func() bool {
+		var members []admin.Member
+		w.JSON("/api/v1/members", &members)
 		alive := 0
-		for _, m := range members() {
+		for _, m := range members {
 			if m.State == "alive" {
 				alive++
 			}
@@ -71,51 +50,44 @@ func awaitMembers(t *testing.T, n int, members func() []admin.Member) {
 	}, fmt.Sprintf("a node knows of %d members that are alive", n))
 }
 
-// startNodes runs a weir for each configuration file until the test ends.
-func startNodes(t *testing.T, files ...string) {
+// command runs a command against a running weir. It must succeed.
+func command(t *testing.T, w *weirtest.WeirProcess, args ...string) {
 	t.Helper()
-	ctx, cancel := context.WithCancel(context.Background())
-	up, done := make(chan struct{}), make(chan error, 1)
-	go func() {
-		done <- runNodes(ctx, files, t.Output(), func(ctx context.Context) error {
-			close(up)
-			<-ctx.Done()
-			return nil
-		})
-	}()
-	t.Cleanup(func() {
-		cancel()
-		if err := <-done; err != nil {
-			t.Error(err)
-		}
-	})
-	select {
-	case <-up:
-	case err := <-done:
-		done <- nil
-		t.Fatalf("weir does not start: %v", err)
+	if r := weir(t, append(args, "--admin", w.Admin)...); r.code != 0 {
+		t.Fatalf("weir %s: %+v", strings.Join(args, " "), r)
 	}
 }
 
-// holdServer runs an HTTP server and returns its address.
-func holdServer(t *testing.T, h http.Handler) string {
-	t.Helper()
-	s := httptest.NewServer(h)
-	t.Cleanup(s.Close)
-	return s.Listener.Addr().String()
+// webClient returns a client that requests a page and expects 200. Each request has its own connection, so that no retry
+// of the HTTP client hides an error.
+func webClient(addr string) func() error {
+	client := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}, Timeout: 2 * soon}
+	return func() error {
+		resp, err := client.Get("http://" + addr + "/")
+		if err != nil {
+			return err
+		}
+		defer resp.Body.Close()
+		if resp.StatusCode != http.StatusOK {
+			return errors.New(resp.Status)
+		}
+		_, err = io.Copy(io.Discard, resp.Body)
+		return err
+	}
 }
 
 // TestHoldCluster holds a service through one node while another one has a request under way: the command returns when that has ended,
 // requests to a third node wait, and a release through that lets them in.
 func TestHoldCluster(t *testing.T) {
+	t.Parallel()
 	arrived, finish := make(chan string, 10), make(chan struct{})
-	server := holdServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	server := serveHTTP(t, func(w http.ResponseWriter, r *http.Request) {
 		arrived <- r.URL.Path
 		if r.URL.Path == "/slow" {
 			<-finish
 		}
 		_, _ = io.WriteString(w, "ok")
-	}))
+	})
 	admins, webs := holdCluster(t, server)
 	status := make(chan string, 2)
 	request := func(url string) {
@@ -129,15 +101,8 @@ func TestHoldCluster(t *testing.T) {
 	}
 	go request("http://" + webs[1] + "/slow")
 	<-arrived
-	type result struct {
-		code        int
-		out, failed string
-	}
 	held := make(chan result, 1)
-	go func() {
-		code, out, failed := weir("hold", "shop", "--admin", admins[0])
-		held <- result{code, out, failed}
-	}()
+	go func() { held <- weir(t, "hold", "app", "--admin", admins[0]) }()
 	third, err := admin.NewClient(admins[2])
 	if err != nil {
 		t.Fatal(err)
@@ -145,7 +110,14 @@ func TestHoldCluster(t *testing.T) {
 	waiting := func(n int64) func() bool {
 		return func() bool {
 			all, err := third.Holds(t.Context())
-			return err == nil && len(all) == 1 && len(all[0].Nodes) == 3 && all[0].Waiting == n && openAt(&all[0]) == "1 at lb-2"
+			if err != nil || len(all) != 1 || all[0].Waiting != n {
+				return false
+			}
+			open := map[string]int{}
+			for _, node := range all[0].Nodes {
+				open[node.Name] = node.Open
+			}
+			return maps.Equal(open, map[string]int{"lb-1": 0, "lb-2": 1, "lb-3": 0})
 		}
 	}
 	weirtest.Eventually(t, time.Minute, waiting(0), "the third node holds the service and knows of the request at the second")
@@ -159,14 +131,14 @@ func TestHoldCluster(t *testing.T) {
 	default:
 	}
 	close(finish)
-	if r := <-held; r.code != exitOK || !strings.Contains(r.out, "acked 3/3") || !strings.Contains(r.out, "nothing is under way") {
+	if r := <-held; r.code != 0 || !strings.Contains(r.stdout, "acked 3/3") || !strings.Contains(r.stdout, "nothing is under way") {
 		t.Errorf("weir hold: %+v", r)
 	}
 	if got := <-status; got != "200 OK" {
 		t.Errorf("the request under way got %s", got)
 	}
-	if code, out, failed := weir("release", "shop", "--admin", admins[2]); code != exitOK || !strings.Contains(out, "released shop (acked 3/3)") {
-		t.Errorf("weir release: %d %s%s", code, out, failed)
+	if r := weir(t, "release", "app", "--admin", admins[2]); r.code != 0 || !strings.Contains(r.stdout, "released app (acked 3/3)") {
+		t.Errorf("weir release: %+v", r)
 	}
 	if got := <-status; got != "200 OK" {
 		t.Errorf("the held request got %s", got)
@@ -175,20 +147,21 @@ func TestHoldCluster(t *testing.T) {
 
 // TestHoldEndsByItself holds a service with a request that outlasts it: the command fails, and new requests are served.
 func TestHoldEndsByItself(t *testing.T) {
+	t.Parallel()
 	arrived, finish := make(chan struct{}, 10), make(chan struct{})
-	server := holdServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	server := serveHTTP(t, func(w http.ResponseWriter, r *http.Request) {
 		arrived <- struct{}{}
 		if r.URL.Path == "/slow" {
 			<-finish
 		}
-	}))
+	})
 	defer close(finish)
 	admins, webs := holdCluster(t, server)
-	go func() { _, _ = http.Get("http://" + webs[0] + "/slow") }() //nolint:bodyclose // there is none
+	go func() { _, _ = http.Get("http://" + webs[0] + "/slow") }() // the response has no body
 	<-arrived
-	code, _, failed := weir("hold", "shop", "--for", "300ms", "--admin", admins[0])
-	if code != exitFailure || !strings.Contains(failed, "still under way: 1 at lb-1") {
-		t.Errorf("weir hold: %d %s", code, failed)
+	r := weir(t, "hold", "app", "--for", "300ms", "--admin", admins[0])
+	if r.code != 1 || !strings.Contains(r.stderr, "still under way: 1 at lb-1") {
+		t.Errorf("weir hold: %+v", r)
 	}
 	for _, web := range webs {
 		resp, err := http.Get("http://" + web + "/")
@@ -204,29 +177,31 @@ func TestHoldEndsByItself(t *testing.T) {
 
 // TestOnDemandStartsTheServer connects twenty clients to a service whose server sleeps. One request starts it, and all are served.
 func TestOnDemandStartsTheServer(t *testing.T) {
-	free, err := freeAddresses(2)
-	if err != nil {
-		t.Fatal(err)
-	}
+	t.Parallel()
+	server := weirtest.FreeAddr(t)
 	var asked atomic.Int32
-	hook := holdServer(t, http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
+	hook := serveHTTP(t, func(http.ResponseWriter, *http.Request) {
 		asked.Add(1)
-		weirtest.ServeAt(t, free[1], weirtest.WhoWhenAsked("awake"))
-	}))
-	file := filepath.Join(t.TempDir(), "weir.yaml")
-	text := fmt.Sprintf(`
-entryPoints: { game: { address: "%s" } }
+		weirtest.ServeAt(t, server, weirtest.WhoWhenAsked("awake"))
+	})
+	w := weirtest.Weir(t, fmt.Sprintf(`
+entryPoints: { game: { address: "127.0.0.1:0" } }
 tcp:
   routers: { game: { rule: "HostSNI(`+"`*`"+`)", service: game } }
-  services: { game: { loadBalancer: { servers: [ { address: "%s" } ], holdFor: 30s, onDemand: { url: "http://%s" } } } }
-`, free[0], free[1], hook)
-	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	startNodes(t, file)
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
-	if err := together(20, func() error { return lineClient(free[0])(ctx) }); err != nil || asked.Load() != 1 {
+  services: { game: { loadBalancer: { servers: [ { address: "%s" } ], holdFor: 1m, onDemand: { url: "http://%s" } } } }
+`, server, hook))
+	game := addressOf(t, w, "game")
+	err := together(20, func() error {
+		conn, err := connect(game)
+		if err != nil {
+			return err
+		}
+		defer conn.Close()
+		_ = conn.SetDeadline(time.Now().Add(2 * soon)) // fails only if conn is closed
+		_, err = tryAsk(conn, "hello")
+		return err
+	})
+	if err != nil || asked.Load() != 1 {
 		t.Errorf("%v; the hook was asked %d times", err, asked.Load())
 	}
 }
@@ -244,26 +219,11 @@ func together(n int, client func() error) error {
 	return failed
 }
 
-// webNode runs a weir with one HTTP service, whose load balancer has further keys, and returns its web and admin addresses and its
-// configuration file.
-func webNode(t *testing.T, server, keys string) (web, control, file string) {
+// webNode runs a weir with one HTTP service, whose load balancer has further keys, and returns its web address.
+func webNode(t *testing.T, server, keys string) (w *weirtest.WeirProcess, web string) {
 	t.Helper()
-	free, err := freeAddresses(2)
-	if err != nil {
-		t.Fatal(err)
-	}
-	file = filepath.Join(t.TempDir(), "weir.yaml")
-	text := fmt.Sprintf(`admin: { address: "%s" }
-entryPoints: { web: { address: "%s" } }
-http:
-  routers: { web: { rule: "PathPrefix(`+"`/`"+`)", service: shop } }
-  services: { shop: { loadBalancer: { servers: [ { url: "http://%s" } ], %s } } }
-`, free[1], free[0], server, keys)
-	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	startNodes(t, file)
-	return free[0], free[1], file
+	w = weirtest.Weir(t, site("", ", "+keys, server))
+	return w, addressOf(t, w, "web")
 }
 
 // serveAt runs an HTTP server at an address until the test ends.
@@ -281,63 +241,54 @@ func serveAt(t *testing.T, addr string, h http.HandlerFunc) {
 }
 
 // waitForHeld waits until n requests or connections wait at a node.
-func waitForHeld(t *testing.T, control string, n int64) {
+func waitForHeld(t *testing.T, w *weirtest.WeirProcess, n int64) {
 	t.Helper()
-	client, err := admin.NewClient(control)
-	if err != nil {
-		t.Fatal(err)
-	}
-	weirtest.Eventually(t, time.Minute, func() bool {
-		services, err := client.Services(t.Context())
-		return err == nil && len(services) == 1 && services[0].Waiting == n
+	weirtest.Eventually(t, soon, func() bool {
+		var services []admin.Service
+		w.JSON("/api/v1/services", &services)
+		return len(services) == 1 && services[0].Waiting == n
 	}, fmt.Sprintf("%d clients wait", n))
 }
 
 // replaceWhileHeld lets ten clients wait, and replaces the server by a reload. result gets their errors.
-func replaceWhileHeld(t *testing.T, client loadClient, control, file, before, after string) (result chan error) {
+func replaceWhileHeld(t *testing.T, client func() error, w *weirtest.WeirProcess, before, after string) (result chan error) {
 	t.Helper()
 	result = make(chan error, 1)
-	go func() { result <- together(10, func() error { return client(t.Context()) }) }()
-	waitForHeld(t, control, 10)
-	text, err := os.ReadFile(file)
-	if err == nil {
-		err = os.WriteFile(file, bytes.ReplaceAll(text, []byte(before), []byte(after)), 0o600)
-	}
+	go func() { result <- together(10, client) }()
+	waitForHeld(t, w, 10)
+	text, err := os.ReadFile(w.File)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if code, out, failed := weir("reload", "--admin", control); code != exitOK {
-		t.Fatalf("weir reload: %d %s%s", code, out, failed)
-	}
+	w.Write(strings.ReplaceAll(string(text), before, after))
+	command(t, w, "reload")
 	return result
 }
 
 // TestHeldClientsGetTheNewServer replaces the only server of a held service by a reload, as in a move of a database: all that wait, and
 // those that come later, get the new one.
 func TestHeldClientsGetTheNewServer(t *testing.T) {
-	before := holdServer(t, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusGone) }))
-	after := holdServer(t, http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
-	web, control, file := webNode(t, before, "")
-	if code, out, failed := weir("hold", "shop", "--admin", control); code != exitOK {
-		t.Fatalf("weir hold: %d %s%s", code, out, failed)
-	}
-	client := webClient("http://" + web + "/")
-	result := replaceWhileHeld(t, client, control, file, before, after)
-	waitForHeld(t, control, 10)
-	if code, out, failed := weir("release", "shop", "--admin", control); code != exitOK {
-		t.Fatalf("weir release: %d %s%s", code, out, failed)
-	}
-	if err := errors.Join(<-result, client(t.Context())); err != nil {
+	t.Parallel()
+	before := serveHTTP(t, func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusGone) })
+	after := serveHTTP(t, func(http.ResponseWriter, *http.Request) {})
+	w, web := webNode(t, before, "")
+	command(t, w, "hold", "app")
+	client := webClient(web)
+	result := replaceWhileHeld(t, client, w, before, after)
+	waitForHeld(t, w, 10)
+	command(t, w, "release", "app")
+	if err := errors.Join(<-result, client()); err != nil {
 		t.Error(err)
 	}
 }
 
 // TestWaitingClientsGetTheNewServer replaces a server that is down by a reload, while clients wait for it.
 func TestWaitingClientsGetTheNewServer(t *testing.T) {
-	before, after := weirtest.Refused(t), holdServer(t, http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
-	web, control, file := webNode(t, before, "holdFor: 1m")
-	client := webClient("http://" + web + "/")
-	result := replaceWhileHeld(t, client, control, file, before, after)
+	t.Parallel()
+	before, after := weirtest.Refused(t), serveHTTP(t, func(http.ResponseWriter, *http.Request) {})
+	w, web := webNode(t, before, "holdFor: 1m")
+	client := webClient(web)
+	result := replaceWhileHeld(t, client, w, before, after)
 	if err := <-result; err != nil {
 		t.Error(err)
 	}
@@ -346,23 +297,21 @@ func TestWaitingClientsGetTheNewServer(t *testing.T) {
 // TestHeldClientsWaitForTheHealthCheck starts a server that accepts connections before it is ready. Requests that wait must not reach it
 // until it passes its health check, and then all of them are served.
 func TestHeldClientsWaitForTheHealthCheck(t *testing.T) {
-	free, err := freeAddresses(1)
-	if err != nil {
-		t.Fatal(err)
-	}
-	web, control, _ := webNode(t, free[0], "holdFor: 1m, healthCheck: { path: /health, interval: 1s }")
-	client, result := webClient("http://"+web+"/"), make(chan error, 1)
-	go func() { result <- together(300, func() error { return client(t.Context()) }) }()
-	waitForHeld(t, control, 300)
+	t.Parallel()
+	server := weirtest.FreeAddr(t)
+	w, web := webNode(t, server, "holdFor: 1m, healthCheck: { path: /health, interval: 1s }")
+	client, result := webClient(web), make(chan error, 1)
+	go func() { result <- together(300, client) }()
+	waitForHeld(t, w, 300)
 	var ready atomic.Bool
 	var checks atomic.Int32
-	serveAt(t, free[0], func(w http.ResponseWriter, r *http.Request) {
+	serveAt(t, server, func(w http.ResponseWriter, r *http.Request) {
 		if checks.Add(1); !ready.Load() {
 			w.WriteHeader(http.StatusServiceUnavailable)
 		}
 	})
 	weirtest.Eventually(t, time.Minute, func() bool { return checks.Load() > 5 }, "the server is checked while it starts")
-	waitForHeld(t, control, 300)
+	waitForHeld(t, w, 300)
 	ready.Store(true)
 	if err := <-result; err != nil {
 		t.Error(err)
@@ -371,11 +320,9 @@ func TestHeldClientsWaitForTheHealthCheck(t *testing.T) {
 
 // TestHeldPostArrivesOnce sends requests with a body to a server that is not there yet.
 func TestHeldPostArrivesOnce(t *testing.T) {
-	free, err := freeAddresses(1)
-	if err != nil {
-		t.Fatal(err)
-	}
-	web, control, _ := webNode(t, free[0], "holdFor: 1m")
+	t.Parallel()
+	server := weirtest.FreeAddr(t)
+	w, web := webNode(t, server, "holdFor: 1m")
 	body := strings.Repeat("x", 1<<20)
 	result := make(chan error, 1)
 	go func() {
@@ -391,9 +338,9 @@ func TestHeldPostArrivesOnce(t *testing.T) {
 			return nil
 		})
 	}()
-	waitForHeld(t, control, 5)
+	waitForHeld(t, w, 5)
 	var whole atomic.Int32
-	serveAt(t, free[0], func(_ http.ResponseWriter, r *http.Request) {
+	serveAt(t, server, func(_ http.ResponseWriter, r *http.Request) {
 		if got, err := io.ReadAll(r.Body); err == nil && string(got) == body {
 			whole.Add(1)
 		}
@@ -405,8 +352,9 @@ func TestHeldPostArrivesOnce(t *testing.T) {
 
 // TestHeldWebSocket switches protocols after a wait.
 func TestHeldWebSocket(t *testing.T) {
+	t.Parallel()
 	addr := weirtest.FreeAddr(t)
-	web, control, _ := webNode(t, addr, "holdFor: 1m")
+	w, web := webNode(t, addr, "holdFor: 1m")
 	conn, err := net.Dial("tcp", web)
 	if err != nil {
 		t.Fatal(err)
@@ -414,7 +362,7 @@ func TestHeldWebSocket(t *testing.T) {
 	defer conn.Close()
 	_ = conn.SetDeadline(time.Now().Add(time.Minute))
 	fmt.Fprint(conn, "GET /live HTTP/1.1\r\nHost: shop\r\nConnection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n\r\n")
-	waitForHeld(t, control, 1)
+	waitForHeld(t, w, 1)
 	weirtest.ServeAt(t, addr, weirtest.Answer("HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Accept: s3pPLMBiTxaQ9kYGzzhZRbK+xOo=\r\n\r\nhello"))
 	got, err := io.ReadAll(conn)
 	if err != nil || !strings.HasPrefix(string(got), "HTTP/1.1 101 ") || !strings.HasSuffix(string(got), "hello") {
@@ -425,22 +373,15 @@ func TestHeldWebSocket(t *testing.T) {
 // TestHeldFlows holds a UDP service: a new client gets no answer until the service is released and it asks again, and another one whose
 // flow has begun goes on.
 func TestHeldFlows(t *testing.T) {
+	t.Parallel()
 	server := weirtest.EchoUDP(t)
-	free, err := freeAddresses(2)
-	if err != nil {
-		t.Fatal(err)
-	}
-	file := filepath.Join(t.TempDir(), "weir.yaml")
-	text := fmt.Sprintf(`admin: { address: "%s" }
-entryPoints: { dns: { address: "%s/udp", transport: { lifeCycle: { graceTimeOut: 10ms } } } }
+	w := weirtest.Weir(t, fmt.Sprintf(`
+entryPoints: { dns: { address: "127.0.0.1:0/udp", transport: { lifeCycle: { graceTimeOut: 10ms } } } }
 udp:
   routers: { dns: { service: dns } }
   services: { dns: { loadBalancer: { servers: [ { address: "%s" } ] } } }
-`, free[0], free[1], server.Addr)
-	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	startNodes(t, file)
+`, server.Addr))
+	dns := strings.TrimSuffix(addressOf(t, w, "dns"), "/udp")
 	ask := func(conn net.Conn, wait time.Duration) bool {
 		if _, err := io.WriteString(conn, "hello"); err != nil {
 			t.Fatal(err)
@@ -450,7 +391,7 @@ udp:
 		return err == nil && n == 5
 	}
 	open := func() net.Conn {
-		conn, err := net.Dial("udp", free[1])
+		conn, err := net.Dial("udp", dns)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -461,7 +402,7 @@ udp:
 	if !ask(begun, time.Minute) {
 		t.Fatal("no answer before the hold")
 	}
-	client, err := admin.NewClient(free[0])
+	client, err := admin.NewClient(w.Admin)
 	if err != nil {
 		t.Fatal(err)
 	}
