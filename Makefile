@@ -95,7 +95,7 @@ conformance: deps ## run only the conformance tests of the Gateway API and write
 
 # The linters need a quarter less CPU time if they collect garbage seldom.
 lint: export GOGC := 400
-lint: ## formatting, go vet (the released Go API too, see internal/released), staticcheck, a tidy and unaltered module graph
+lint: dashboard ## gofmt, go vet, staticcheck, module checks, and the types, linter and built files of the dashboard; needs Node.js
 	@unformatted=$$(gofmt -l $$(git ls-files '*.go')) || exit 1; \
 	if [ -n "$$unformatted" ]; then echo "gofmt: run gofmt -w on:"; echo "$$unformatted"; exit 1; fi
 	go vet -tags $(TEST_TAGS) ./...
@@ -105,6 +105,9 @@ lint: ## formatting, go vet (the released Go API too, see internal/released), st
 	go -C tools/nfpm mod tidy -diff
 	go -C tools/gatewayapi mod tidy -diff
 	go mod verify
+	cd admin/dashboard && npm run --silent lint
+	@if [ -n "$$(git status --porcelain -- admin/dashboard/dist admin/dashboard/built.sha256)" ]; then \
+		echo "lint: the dashboard's built files differ from the committed ones: commit the result of make dashboard"; exit 1; fi
 
 fuzz: ## run every fuzz target for FUZZTIME
 	@set -e; for dir in $$(git ls-files '*_test.go' | xargs grep -l '^func Fuzz' | xargs -n1 dirname | sort -u); do \

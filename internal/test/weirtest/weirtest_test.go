@@ -322,7 +322,7 @@ func TestModuleRoot(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := os.Stat(filepath.Join(root, "internal", "weirtest", "weir.go")); err != nil {
+	if _, err := os.Stat(filepath.Join(root, "internal", "test", "weirtest", "weir.go")); err != nil {
 		t.Errorf("%s is not the module's root: %v", root, err)
 	}
 }
