@@ -92,9 +92,12 @@ func launchAs(t testing.TB, text string, own map[string]MiddlewareFactory) *runn
 	}()
 	t.Cleanup(func() {
 		cancel()
-		select {
-		case r.signals <- os.Interrupt: // closes connections that the test left open
-		case <-r.done:
+		// The second signal closes connections that the test left open. The first may arrive before Run sees the context end.
+		for range 2 {
+			select {
+			case r.signals <- os.Interrupt:
+			case <-r.done:
+			}
 		}
 		<-r.done
 		if t.Failed() {
