@@ -91,7 +91,7 @@ var mayImport = map[string][]string{
 	"internal/test/random":        {},
 	"internal/test/repo":          {},
 	// Uses everything that other programs may import.
-	"internal/released":          {"admin", "bench/load", "bench/proc", "cluster", "config", "discovery", "health", "l4", "l4/flow", "l4/peek", "l7", "l7/grpcweb", "l7/head", "l7/http1", "l7/http2", "l7/route", "server", "sni", "upstream"},
+	"internal/released":          {"admin", "bench/load", "bench/proc", "cluster", "config", "discovery", "health", "l4", "l4/flow", "l4/peek", "l7", "l7/exchange", "l7/grpcweb", "l7/head", "l7/http1", "l7/http2", "l7/middleware", "l7/route", "server", "sni", "upstream"},
 	"internal/released/generate": {},
 }
 
