@@ -2,40 +2,46 @@ package docker
 
 import (
 	"context"
-	"crypto/tls"
-	"encoding/json"
-	"errors"
+	"encoding/base64"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"net/url"
-	"slices"
-	"strconv"
+	"os"
+	"regexp"
 	"strings"
-	"time"
+
+	"github.com/docker/go-connections/sockets"
+	moby "github.com/moby/moby/client"
+	"github.com/moby/moby/client/pkg/versions"
 )
 
-// Options say where the daemon is.
-type Options struct {
-	Endpoint           string // unix:///PATH, tcp://HOST:PORT, http://HOST:PORT or https://HOST:PORT
-	Username, Password string
-	Timeout            time.Duration               // of a request; 0 = defaultTimeout
-	TLS                func() (*tls.Config, error) // called for each new connection to the daemon; nil = none, unless the endpoint is https
-	Once               bool                        // do not follow changes
+// client is a connection to a daemon. Every reconnect creates a new client, which negotiates the API version again.
+// It is not safe for concurrent use.
+type client struct {
+	options   Options
+	identity  *identity
+	transport *http.Transport
+	settings  []moby.Opt // all options of api except the version
+	api       api
+
+	pinned      bool // DOCKER_API_VERSION sets the version
+	unversioned bool // paths are sent without the version
+	accepted    bool // a request has succeeded, so the form of the paths is right
+	podman      bool
 }
 
-const (
-	defaultTimeout = 30 * time.Second
-	maxAnswer      = 256 << 20 // bytes; 10,000 containers with many labels have 50 MB
-)
-
-// client speaks the HTTP API of a daemon. Requests name no version, so that each daemon uses its own: the few fields that are read have been
-// there since version 1.24.
-type client struct {
-	http    *http.Client
-	base    string
-	options Options
+// connect creates a client and negotiates the API version. The caller must close the client.
+func connect(ctx context.Context, o Options) (*client, error) {
+	c, err := newClient(o)
+	if err != nil {
+		return nil, err
+	}
+	if err := c.negotiate(ctx); err != nil {
+		c.close()
+		return nil, err
+	}
+	return c, nil
 }
 
 func newClient(o Options) (*client, error) {
@@ -43,162 +49,135 @@ func newClient(o Options) (*client, error) {
 	if err != nil {
 		return nil, err
 	}
-	transport := &http.Transport{}
-	c := &client{http: &http.Client{Transport: transport}, options: o, base: "http://" + u.Host}
-	switch {
-	case u.Scheme == "unix":
-		c.base = "http://docker"
-		transport.DialContext = func(ctx context.Context, _, _ string) (net.Conn, error) {
-			return new(net.Dialer).DialContext(ctx, "unix", u.Path)
-		}
-	case o.TLS != nil || u.Scheme == "https":
-		c.base = "https://" + u.Host
-		if o.TLS != nil {
-			if transport.TLSClientConfig, err = o.TLS(); err != nil {
-				return nil, err
-			}
-		}
+	c := &client{options: o, identity: o.identity, transport: new(http.Transport)}
+	if c.identity == nil {
+		c.identity = processIdentity()
+	}
+	if c.transport.TLSClientConfig, err = o.tlsConfig(u); err != nil {
+		return nil, err
+	}
+	network, address, scheme := "tcp", u.Host, "http"
+	if u.Scheme == "unix" {
+		network, address = "unix", u.Path
+	}
+	if c.transport.TLSClientConfig != nil {
+		scheme = "https"
+	}
+	if err := sockets.ConfigureTransport(c.transport, network, address); err != nil {
+		return nil, err
+	}
+	c.transport.Proxy = nil // Docker passes HTTP_PROXY to containers, but that proxy cannot reach a socket proxy next to weir
+	c.settings = []moby.Opt{
+		moby.WithHost(network + "://" + address), // accepts only an http.Transport, so it must precede WithHTTPClient
+		moby.WithHTTPClient(&http.Client{Transport: interceptor{c.transport}}),
+		moby.WithScheme(scheme),
+	}
+	if o.Username != "" {
+		credentials := base64.StdEncoding.EncodeToString([]byte(o.Username + ":" + o.Password))
+		c.settings = append(c.settings, moby.WithHTTPHeaders(map[string]string{"Authorization": "Basic " + credentials}))
+	}
+	version := strings.TrimSpace(os.Getenv(moby.EnvOverrideAPIVersion))
+	c.pinned = version != ""
+	if err := c.use(version); err != nil {
+		return nil, fmt.Errorf("cannot use DOCKER_API_VERSION: %w; set it to a version such as 1.44, or unset it", err)
 	}
 	return c, nil
 }
 
-func (c *client) close() { c.http.CloseIdleConnections() }
+func (c *client) close() { c.transport.CloseIdleConnections() }
 
-// errNotFound is the answer to a path that the daemon does not have.
-var errNotFound = errors.New("the daemon does not have what weir asks for: is the endpoint a Docker API?")
-
-// get sends a request. The caller closes the answer.
-func (c *client) get(ctx context.Context, path string, query url.Values) (io.ReadCloser, error) {
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, c.base+path+"?"+query.Encode(), nil)
-	if err != nil {
-		return nil, err
+// use sets the API version of later requests. An empty version is left to negotiate.
+func (c *client) use(version string) error {
+	library, err := moby.New(append(c.settings, moby.WithAPIVersion(version))...)
+	if err == nil {
+		c.api = apiOf(library)
 	}
-	if c.options.Username != "" {
-		req.SetBasicAuth(c.options.Username, c.options.Password)
-	}
-	resp, err := c.http.Do(req)
-	if err != nil {
-		var wrapped *url.Error
-		if errors.As(err, &wrapped) {
-			err = wrapped.Err // without the made-up URL of a Unix socket
-		}
-		return nil, err
-	}
-	if resp.StatusCode != http.StatusOK {
-		defer resp.Body.Close()
-		if resp.StatusCode == http.StatusNotFound {
-			return nil, errNotFound
-		}
-		text, _ := io.ReadAll(io.LimitReader(resp.Body, 200))
-		return nil, fmt.Errorf("the daemon answers %s to %s: %s", resp.Status, path, strings.TrimSpace(string(text)))
-	}
-	return resp.Body, nil
+	return err
 }
 
-// list returns the containers that count, or those of them with the given IDs.
-func (c *client) list(ctx context.Context, ids ...string) ([]container, error) {
-	timeout := c.options.Timeout
-	if timeout == 0 {
-		timeout = defaultTimeout
-	}
-	ctx, cancel := context.WithTimeout(ctx, timeout)
-	defer cancel()
-	query := url.Values{"all": {"1"}} // also those that do not run
-	if len(ids) > 0 {
-		filters, err := json.Marshal(map[string][]string{"id": ids})
-		if err != nil {
-			return nil, err
-		}
-		query.Set("filters", string(filters))
-	}
-	body, err := c.get(ctx, "/containers/json", query)
-	if err != nil {
-		return nil, err
-	}
-	defer body.Close()
-	var all []container
-	if err := json.NewDecoder(io.LimitReader(body, maxAnswer)).Decode(&all); err != nil {
-		return nil, fmt.Errorf("the daemon's list of containers is not valid: %w", err)
-	}
-	if all == nil { // null is not a list
-		return nil, errors.New("the daemon's answer is not a list of containers")
-	}
-	all = slices.DeleteFunc(all, func(c container) bool { return !c.counts() })
-	for i := range all {
-		if all[i].HostConfig.NetworkMode == "" {
-			if err := c.inspect(ctx, &all[i]); err != nil {
-				return nil, err
-			}
-		}
-	}
-	return all, nil
-}
-
-// inspect adds what Podman tells only about a single container: its health, its kind of network, and the ports that it exposes. A container that has
-// ended in the meantime stays as it is: an event follows.
-func (c *client) inspect(ctx context.Context, of *container) error {
-	body, err := c.get(ctx, "/containers/"+url.PathEscape(of.ID)+"/json", nil)
-	if errors.Is(err, errNotFound) {
+// negotiate asks /_ping for the API version. Socket proxies may refuse that path; send then finds the version.
+func (c *client) negotiate(ctx context.Context) error {
+	if c.pinned {
 		return nil
 	}
+	ctx, cancel := context.WithTimeout(ctx, c.options.timeout())
+	defer cancel()
+	x := new(exchange)
+	ping, err := c.api.Ping(x.attach(ctx), moby.PingOptions{NegotiateAPIVersion: true})
+	switch {
+	case err == nil:
+		c.unversioned = ping.APIVersion == "" // a server that names no version may not accept one
+		return nil
+	case ctx.Err() != nil:
+		return c.failure(x, ctx.Err())
+	case x.status == http.StatusOK && c.use(ping.APIVersion) == nil:
+		return nil // older than the library supports, but the fields that weir reads exist since API 1.24
+	}
+	return c.use(moby.MaxAPIVersion)
+}
+
+// send performs a request by calling call, and returns the exchange that succeeded. It repeats the request with another API version if
+// the daemon asks for one. Socket proxies allow paths either with or without a version, so it tries both forms until one is accepted.
+func (c *client) send(ctx context.Context, call func(context.Context, *exchange) error) (*exchange, error) {
+	var refusal error
+	for renegotiated := false; ; {
+		x := &exchange{unversioned: c.unversioned}
+		err := call(x.attach(ctx), x)
+		if x.status == http.StatusOK {
+			c.accepted, c.podman = true, c.podman || x.header.Get("Libpod-Api-Version") != ""
+			return x, nil
+		}
+		failure := c.failure(x, err)
+		if version := c.wantedVersion(x, err); version != "" && !c.pinned && !renegotiated && c.use(version) == nil {
+			renegotiated = true
+			continue
+		}
+		switch {
+		case !refused(failure) || c.accepted:
+			return nil, failure
+		case refusal != nil:
+			c.unversioned = !c.unversioned
+			return nil, refusal
+		}
+		refusal, c.unversioned = failure, !c.unversioned
+	}
+}
+
+var supportedVersion = regexp.MustCompile(`(?:Minimum|Maximum) supported API version is (\d+\.\d+)`)
+
+// wantedVersion returns a version that the daemon supports if it has rejected the version of the request, and "" otherwise.
+func (c *client) wantedVersion(x *exchange, err error) string {
+	if x.status != http.StatusBadRequest || err == nil {
+		return ""
+	}
+	if match := supportedVersion.FindStringSubmatch(err.Error()); match != nil {
+		return match[1]
+	}
+	if newest := x.header.Get("Api-Version"); newest != "" && versions.LessThan(newest, c.api.ClientVersion()) {
+		return newest
+	}
+	return ""
+}
+
+// read performs a request by calling call, and passes the response body to decode instead of the library.
+func (c *client) read(ctx context.Context, call func(context.Context) error, decode func(io.Reader) error) error {
+	ctx, cancel := context.WithTimeout(ctx, c.options.timeout())
+	defer cancel()
+	x, err := c.send(ctx, func(ctx context.Context, x *exchange) error {
+		x.keepBody = true
+		return call(ctx)
+	})
 	if err != nil {
 		return err
 	}
-	defer body.Close()
-	var full struct {
-		HostConfig struct{ NetworkMode string }
-		State      struct{ Health struct{ Status string } }
-		Config     struct{ ExposedPorts map[string]struct{} }
+	defer x.body.Close()
+	err = decode(x.body)
+	switch {
+	case err == nil:
+		_, _ = io.CopyN(io.Discard, x.body, 512) // the connection is reused only after the end of the body
+		return nil
+	case ctx.Err() != nil:
+		return c.failure(x, ctx.Err())
 	}
-	if err := json.NewDecoder(io.LimitReader(body, maxAnswer)).Decode(&full); err != nil {
-		return fmt.Errorf("the daemon's answer about container %s is not valid: %w", of.name(), err)
-	}
-	of.HostConfig, of.Health = full.HostConfig, full.State.Health.Status
-	for text := range full.Config.ExposedPorts {
-		number, protocol, _ := strings.Cut(text, "/")
-		if n, err := strconv.ParseUint(number, 10, 16); err == nil {
-			of.expose(uint16(n), protocol)
-		}
-	}
-	return nil
-}
-
-// relevant selects the events after which the list of containers may be another one. Health is matched by its beginning.
-const relevant = `{"type":["container","network"],"event":["start","die","destroy","pause","unpause","rename","update","health_status","connect","disconnect"]}`
-
-// events subscribes to events. It returns when the daemon has accepted that; happened then gets a value after each event, and is closed when the
-// stream ends. Before that, note is called with the container and what has happened to it; the ID is empty if the event names none.
-func (c *client) events(ctx context.Context, note func(id, action string)) (happened <-chan struct{}, err error) {
-	body, err := c.get(ctx, "/events", url.Values{"filters": {relevant}})
-	if err != nil {
-		return nil, err
-	}
-	out := make(chan struct{}, 1)
-	go func() {
-		defer close(out)
-		defer body.Close()
-		for dec := json.NewDecoder(body); ; {
-			var event struct {
-				Type   string
-				Action string
-				Actor  struct {
-					ID         string
-					Attributes struct{ Container string } // of an event of a network
-				}
-			}
-			if dec.Decode(&event) != nil {
-				return
-			}
-			id := event.Actor.ID
-			if event.Type == "network" {
-				id = event.Actor.Attributes.Container
-			}
-			note(id, event.Action)
-			select {
-			case out <- struct{}{}:
-			default: // the next list shows this event, too
-			}
-		}
-	}()
-	return out, nil
+	return &decodeError{path: x.path, err: err}
 }

@@ -2,9 +2,9 @@ package docker
 
 import (
 	"cmp"
+	"encoding/json"
 	"maps"
 	"net/netip"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -13,20 +13,49 @@ import (
 	"github.com/weirlb/weir/internal/provider"
 )
 
-// container is what the list of containers says about one.
+// container holds the fields of a container list entry that weir uses.
 type container struct {
-	ID              string `json:"Id"`
+	entry
 	Names           []string
 	Labels          map[string]string
-	State           string // such as running
-	Status          string // for people, such as "Up 5 seconds (healthy)"; the only place in a list that has the health
-	Health          string // the same from Podman: see client.inspect
+	State           string // such as "running"
+	Status          string // such as "Up 5 seconds (healthy)"; before API 1.52, lists have the health only here
+	Health          health
 	Created         int64
 	HostConfig      struct{ NetworkMode string }
 	Ports           []port
-	NetworkSettings struct {
-		Networks map[string]struct{ IPAddress, GlobalIPv6Address, Gateway string }
+	NetworkSettings struct{ Networks map[string]attachment }
+
+	hostname string // known only if the container has been inspected
+}
+
+// health is the status of a container's health check. It is empty or "none" if there is no check.
+type health string
+
+// UnmarshalJSON accepts the status either as a string or as the field Status of an object.
+func (h *health) UnmarshalJSON(data []byte) error {
+	if data[0] == '"' {
+		return json.Unmarshal(data, (*string)(h))
 	}
+	var object struct{ Status string }
+	err := json.Unmarshal(data, &object)
+	*h = health(object.Status)
+	return err
+}
+
+// attachment is a container's connection to a network.
+type attachment struct{ IPAddress, GlobalIPv6Address, Gateway string }
+
+// addr returns the container's address, preferably IPv4. It is invalid if there is none.
+func (a attachment) addr() netip.Addr {
+	return cmp.Or(parseAddr(a.IPAddress), parseAddr(a.GlobalIPv6Address))
+}
+
+// parseAddr parses an IP address, which some daemons send with a prefix length. The result is invalid if text is no address.
+func parseAddr(text string) netip.Addr {
+	text, _, _ = strings.Cut(text, "/")
+	addr, _ := netip.ParseAddr(text)
+	return addr
 }
 
 type port struct {
@@ -72,7 +101,7 @@ func (c *container) waiting() string {
 		return "it is " + c.State
 	case c.Health == "starting" || strings.HasSuffix(c.Status, "(health: starting)"):
 		return "its health check has not passed yet"
-	case c.Health != "" && c.Health != "healthy" || strings.HasSuffix(c.Status, "(unhealthy)"):
+	case c.Health != "" && c.Health != "none" && c.Health != "healthy" || strings.HasSuffix(c.Status, "(unhealthy)"):
 		return "its health check fails"
 	}
 	return ""
@@ -84,48 +113,43 @@ type place struct {
 	host     netip.Addr      // at which it reaches what the machine itself listens on
 }
 
-// placeOf returns where a process runs that is in a container, or in none if that is nil.
-func placeOf(self *container) place {
-	p := place{networks: self.networkNames(), host: netip.AddrFrom4([4]byte{127, 0, 0, 1})}
+var localhost = netip.AddrFrom4([4]byte{127, 0, 0, 1})
+
+// placeOf returns the place of a process that uses the network of the container self, which is nil outside a container.
+// machine is the address of host.docker.internal, if known.
+func placeOf(self *container, machine netip.Addr) place {
+	p := place{networks: self.networkNames(), host: localhost}
 	if self == nil || self.HostConfig.NetworkMode == "host" {
 		return p
 	}
 	for _, name := range slices.Sorted(maps.Keys(self.NetworkSettings.Networks)) {
-		gateway, err := netip.ParseAddr(self.NetworkSettings.Networks[name].Gateway)
-		if err == nil && p.host.IsLoopback() {
-			p.host = gateway
-		}
+		machine = cmp.Or(machine, parseAddr(self.NetworkSettings.Networks[name].Gateway))
 	}
+	p.host = cmp.Or(machine, localhost)
 	return p
 }
 
 // objects converts a list of containers.
-func objects(list []container) []provider.Object {
+func objects(list []container, id *identity) []provider.Object {
+	byID := indexByID(list)
+	self := id.find(list)
+	here := placeOf(self.networkSource(byID), id.machine)
+	var all []provider.Object
+	for i := range list {
+		o := list[i].object(byID, here)
+		o.Self = &list[i] == self
+		all = append(all, o)
+	}
+	slices.SortStableFunc(all, func(a, b provider.Object) int { return cmp.Compare(a.Name, b.Name) })
+	return all
+}
+
+func indexByID(list []container) map[string]*container {
 	byID := make(map[string]*container, len(list))
 	for i := range list {
 		byID[list[i].ID] = &list[i]
 	}
-	self := selfOf(list)
-	here := placeOf(self)
-	var all []provider.Object
-	for i := range list {
-		if len(list[i].Names) > 0 {
-			o := list[i].object(byID, here)
-			o.Self = &list[i] == self
-			all = append(all, o)
-		}
-	}
-	slices.SortFunc(all, func(a, b provider.Object) int { return cmp.Compare(a.Name, b.Name) })
-	return all
-}
-
-// selfOf returns the container that this process runs in, or nil. Docker names the host of a container after its ID.
-func selfOf(list []container) *container {
-	host, err := os.Hostname()
-	if i := slices.IndexFunc(list, func(c container) bool { return strings.HasPrefix(c.ID, host) }); err == nil && len(host) >= 12 && i >= 0 {
-		return &list[i]
-	}
-	return nil
+	return byID
 }
 
 // networkNames returns the networks that a container is in; c may be nil.
@@ -141,6 +165,9 @@ func (c *container) networkNames() map[string]bool {
 
 func (c *container) object(byID map[string]*container, here place) provider.Object {
 	name := c.name()
+	if c.fault != "" {
+		return c.report("container", name)
+	}
 	o := provider.Object{
 		Name: "container " + name, Base: provider.Normalized(name), Labels: c.Labels, Created: time.Unix(c.Created, 0),
 		Waiting: c.waiting(),
@@ -149,10 +176,7 @@ func (c *container) object(byID map[string]*container, here place) provider.Obje
 	if service, project := c.Labels["com.docker.compose.service"], c.Labels["com.docker.compose.project"]; service != "" && project != "" {
 		o.Base = provider.Normalized(service + "_" + project)
 	}
-	of := c
-	if other := c.networkOwner(byID); other != nil {
-		of = other
-	}
+	of := c.networkSource(byID)
 	o.Ports = of.ports()
 	for i := range o.Ports {
 		o.Ports[i].Shared = of != c
@@ -161,18 +185,22 @@ func (c *container) object(byID map[string]*container, here place) provider.Obje
 	return o
 }
 
-// networkOwner returns the container whose network this one uses, or nil. Docker allows no longer chains.
-func (c *container) networkOwner(byID map[string]*container) *container {
-	if mode, other, _ := strings.Cut(c.HostConfig.NetworkMode, ":"); mode == "container" && byID[other] != c {
+// networkSource returns the container whose network c uses, which is usually c itself. c may be nil. Docker allows no longer chains.
+func (c *container) networkSource(byID map[string]*container) *container {
+	if c == nil {
+		return nil
+	}
+	if other, ok := strings.CutPrefix(c.HostConfig.NetworkMode, "container:"); ok && byID[other] != nil {
 		return byID[other]
 	}
-	return nil
+	return c
 }
 
 func (c *container) ports() (all []provider.Port) {
 	for _, p := range c.Ports {
 		port := provider.Port{Number: p.PrivatePort, UDP: p.Type == "udp"}
-		if ip, err := netip.ParseAddr(p.IP); err == nil && p.PublicPort != 0 {
+		// Podman gives no address for a port that is published on all interfaces.
+		if ip, err := netip.ParseAddr(cmp.Or(p.IP, "0.0.0.0")); err == nil && p.PublicPort != 0 {
 			port.Host = netip.AddrPortFrom(ip, p.PublicPort)
 		}
 		all = append(all, port)
@@ -183,6 +211,9 @@ func (c *container) ports() (all []provider.Port) {
 
 // name returns the name of the container without the slash; further names are links from others.
 func (c *container) name() string {
+	if len(c.Names) == 0 {
+		return c.shortID()
+	}
 	shortest := slices.MinFunc(c.Names, func(a, b string) int {
 		return cmp.Or(strings.Count(a, "/")-strings.Count(b, "/"), cmp.Compare(a, b))
 	})
@@ -195,11 +226,8 @@ func (c *container) networks(here place) (all []provider.Network) {
 		return []provider.Network{{Name: "host", Addr: here.host}}
 	}
 	for name, n := range c.NetworkSettings.Networks {
-		for _, text := range []string{n.IPAddress, n.GlobalIPv6Address} {
-			if ip, err := netip.ParseAddr(text); err == nil {
-				all = append(all, provider.Network{Name: name, Addr: ip})
-				break
-			}
+		if ip := n.addr(); ip.IsValid() {
+			all = append(all, provider.Network{Name: name, Addr: ip})
 		}
 	}
 	sortNetworks(all, here.networks)

@@ -20,6 +20,7 @@ func TestNetworksOfContainers(t *testing.T) {
 			{"Id": "app", "HostConfig": {"NetworkMode": "container:vpn"}, "Ports": []}]`, "bridge 172.17.0.2; 80 at 0.0.0.0:8000 shared"},
 		{"with the network of one that is gone", `[{"HostConfig": {"NetworkMode": "container:vpn"}}]`, ""},
 		{"with its own network", `[{"Id": "a", "HostConfig": {"NetworkMode": "container:a"}}]`, ""},
+		{"published by Podman", `[{"Ports": [{"IP": "", "PrivatePort": 80, "PublicPort": 8000, "Type": "tcp"}]}]`, "80 at 0.0.0.0:8000"},
 		{"IPv6 only", `[{"NetworkSettings": {"Networks": {"six": {"IPAddress": "", "GlobalIPv6Address": "fd00::2"}}}}]`, "six fd00::2"},
 		{"with the network of the machine", `[{"HostConfig": {"NetworkMode": "host"}, "NetworkSettings": {"Networks": {"host": {"IPAddress": ""}}}}]`, "host 127.0.0.1"},
 	} {
@@ -32,7 +33,7 @@ func TestNetworksOfContainers(t *testing.T) {
 			list[i].Names = []string{"/name"}
 			byID[list[i].ID] = &list[i]
 		}
-		o := list[len(list)-1].object(byID, placeOf(nil))
+		o := list[len(list)-1].object(byID, placeOf(nil, netip.Addr{}))
 		var parts []string
 		for _, n := range o.Networks {
 			parts = append(parts, fmt.Sprint(n.Name, " ", n.Addr))
@@ -59,11 +60,11 @@ func TestPlaceOf(t *testing.T) {
 	if err := json.Unmarshal([]byte(`{"NetworkSettings": {"Networks": {"a": {"Gateway": ""}, "b": {"Gateway": "172.18.0.1"}}}}`), &self); err != nil {
 		t.Fatal(err)
 	}
-	if p := placeOf(&self); p.host != netip.MustParseAddr("172.18.0.1") || !p.networks["a"] || !p.networks["b"] {
+	if p := placeOf(&self, netip.Addr{}); p.host != netip.MustParseAddr("172.18.0.1") || !p.networks["a"] || !p.networks["b"] {
 		t.Errorf("got %+v", p)
 	}
 	self.HostConfig.NetworkMode = "host"
-	if p := placeOf(&self); !p.host.IsLoopback() {
+	if p := placeOf(&self, netip.Addr{}); !p.host.IsLoopback() {
 		t.Errorf("in the network of the machine: %+v", p)
 	}
 }

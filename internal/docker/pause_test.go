@@ -2,7 +2,6 @@ package docker
 
 import (
 	"context"
-	"path/filepath"
 	"testing"
 	"time"
 
@@ -35,12 +34,13 @@ func TestAwaitReturn(t *testing.T) {
 
 func TestAccepts(t *testing.T) {
 	t.Parallel()
-	socket := filepath.Join(t.TempDir(), "socket")
-	o := Options{Endpoint: "unix://" + socket}
+	d := startDaemon(t)
+	d.Stop()
+	o := Options{Endpoint: d.Endpoint}
 	if o.accepts(t.Context()) {
 		t.Error("a daemon that has not started is there")
 	}
-	startDaemon(t, socket)
+	d.Start()
 	if !o.accepts(t.Context()) {
 		t.Error("the daemon is not noticed")
 	}

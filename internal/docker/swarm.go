@@ -2,15 +2,12 @@ package docker
 
 import (
 	"context"
-	"encoding/json"
-	"errors"
-	"fmt"
-	"io"
-	"net/url"
 	"slices"
-	"strings"
 	"sync/atomic"
 	"time"
+
+	"github.com/moby/moby/api/types/events"
+	moby "github.com/moby/moby/client"
 
 	"github.com/weirlb/weir/internal/provider"
 )
@@ -27,13 +24,20 @@ func FollowSwarm(ctx context.Context, o Options, every time.Duration, emit func(
 	if o.Once {
 		every = 0
 	}
+	var healthy bool // the last result was a list
 	provider.Follow(ctx, provider.Schedule{Every: every, Pause: o.pause}, func() (provider.System, error) {
-		c, err := newClient(o)
+		c, err := connect(ctx, o)
 		if err != nil {
 			return nil, err
 		}
 		return &swarm{client: c}, nil
-	}, emit)
+	}, func(all []provider.Object, err error) {
+		// Socket proxies close idle streams. That is a failure only if reconnecting fails too.
+		if err != errEnded || !healthy {
+			emit(all, err)
+		}
+		healthy = err == nil
+	})
 }
 
 // swarm is a connection to the daemon of a manager.
@@ -45,48 +49,33 @@ type swarm struct {
 func (s *swarm) Close() { s.close() }
 
 // swarmEvents selects events after which tasks may change. Those of containers come from this node only.
-const swarmEvents = `{"type":["service","node","container"],"event":["create","update","remove","start","kill","die","health_status"]}`
+var swarmEvents = moby.Filters{}.Add("type", "service", "node", "container").
+	Add("event", "create", "update", "remove", "start", "kill", "die", "health_status")
 
 // Watch tells of each event, and then for some time regularly.
 func (s *swarm) Watch(ctx context.Context) (<-chan error, error) {
 	if s.options.Once {
 		return nil, nil
 	}
-	body, err := s.get(ctx, "/events", url.Values{"filters": {swarmEvents}})
+	stream, err := s.subscribe(ctx, swarmEvents, func(events.Message) {})
 	if err != nil {
 		return nil, err
 	}
-	events := make(chan struct{})
-	go func() {
-		defer close(events)
-		defer body.Close()
-		for dec := json.NewDecoder(body); ; {
-			var event struct{}
-			if dec.Decode(&event) != nil {
-				return
-			}
-			select {
-			case events <- struct{}{}:
-			case <-ctx.Done():
-				return
-			}
-		}
-	}()
 	changed := make(chan error, 1)
-	go s.hint(ctx, events, changed)
+	go s.hint(ctx, stream, changed)
 	return changed, nil
 }
 
-func (s *swarm) hint(ctx context.Context, events <-chan struct{}, changed chan<- error) {
+func (s *swarm) hint(ctx context.Context, stream *subscription, changed chan<- error) {
 	often := time.NewTicker(oftenEvery)
 	defer often.Stop()
 	last := time.Now() // event; what was before the first list may still go on
 	for {
 		select {
-		case _, more := <-events:
+		case _, more := <-stream.happened:
 			if !more {
 				select {
-				case changed <- errEnded:
+				case changed <- stream.err:
 				case <-ctx.Done():
 				}
 				return
@@ -106,51 +95,39 @@ func (s *swarm) hint(ctx context.Context, events <-chan struct{}, changed chan<-
 	}
 }
 
-// read decodes the JSON at a path into a pointer to a list.
-func read[T any](ctx context.Context, c *client, path string, query url.Values) ([]T, error) {
-	timeout := c.options.Timeout
-	if timeout == 0 {
-		timeout = defaultTimeout
-	}
-	ctx, cancel := context.WithTimeout(ctx, timeout)
-	defer cancel()
-	body, err := c.get(ctx, path, query)
-	if err != nil {
-		if strings.Contains(err.Error(), "not a swarm manager") {
-			return nil, errors.New("the node is not a manager of a Swarm, and others do not know its services: name the daemon of a manager as endpoint")
-		}
-		return nil, err
-	}
-	defer body.Close()
-	var all []T
-	if err := json.NewDecoder(io.LimitReader(body, maxAnswer)).Decode(&all); err != nil {
-		return nil, fmt.Errorf("the daemon's answer to %s is not valid: %w", path, err)
-	}
-	if all == nil { // null is not a list
-		return nil, fmt.Errorf("the daemon's answer to %s is not a list", path)
-	}
-	return all, nil
-}
-
 // List reads services, tasks, nodes and networks.
 func (s *swarm) List(ctx context.Context) ([]provider.Object, error) {
-	services, err := read[service](ctx, s.client, "/services", nil)
-	if err != nil {
+	var c cluster
+	var err error
+	if c.services, err = readList[service](ctx, s.client, func(ctx context.Context) error {
+		_, err := s.api.ServiceList(ctx, moby.ServiceListOptions{})
+		return err
+	}); err != nil {
 		return nil, err
 	}
-	tasks, err := read[task](ctx, s.client, "/tasks", url.Values{"filters": {`{"desired-state":["running"]}`}})
-	if err != nil {
+	if c.tasks, err = readList[task](ctx, s.client, func(ctx context.Context) error {
+		_, err := s.api.TaskList(ctx, moby.TaskListOptions{Filters: moby.Filters{}.Add("desired-state", "running")})
+		return err
+	}); err != nil {
 		return nil, err
 	}
-	nodes, err := read[node](ctx, s.client, "/nodes", nil)
-	if err != nil {
+	if c.nodes, err = readList[node](ctx, s.client, func(ctx context.Context) error {
+		_, err := s.api.NodeList(ctx, moby.NodeListOptions{})
+		return err
+	}); err != nil {
 		return nil, err
 	}
-	networks, err := read[network](ctx, s.client, "/networks", nil)
-	if err != nil {
+	if c.networks, err = readList[network](ctx, s.client, func(ctx context.Context) error {
+		_, err := s.api.NetworkList(ctx, moby.NetworkListOptions{})
+		return err
+	}); err != nil {
 		return nil, err
 	}
-	containers, _ := s.list(ctx) // they only show which networks weir is in; some daemons are guarded and do not list them
-	s.moving.Store(slices.ContainsFunc(services, service.updating) || slices.ContainsFunc(tasks, task.starting))
-	return cluster{services, tasks, nodes, networks, selfOf(containers).networkNames()}.objects(), nil
+	// Containers only show which networks weir is in, so a socket proxy need not allow the list.
+	if c.containers, err = s.list(ctx); err != nil && !refused(err) {
+		return nil, err
+	}
+	c.own = c.networksOf(s.identity)
+	s.moving.Store(slices.ContainsFunc(c.services, service.updating) || slices.ContainsFunc(c.tasks, task.starting))
+	return append(c.objects(), c.faults()...), nil
 }

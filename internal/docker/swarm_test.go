@@ -1,210 +1,112 @@
 package docker
 
 import (
-	"context"
-	"encoding/json"
-	"fmt"
-	"net"
 	"net/http"
-	"path/filepath"
-	"slices"
-	"strings"
-	"sync"
+	"net/netip"
 	"testing"
-	"time"
 
-	"github.com/weirlb/weir/internal/provider"
+	"github.com/moby/moby/api/types/events"
+	mobynetwork "github.com/moby/moby/api/types/network"
+	mobyswarm "github.com/moby/moby/api/types/swarm"
+
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
-// manager answers as the daemon of a Swarm's manager does, with texts by path.
-type manager struct {
-	mu       sync.Mutex
-	answers  map[string]string
-	happened chan string // events
-}
+const runningTask = `service web \(task t1\)`
 
-func (m *manager) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	if r.URL.Path == "/events" {
-		_ = http.NewResponseController(w).Flush()
-		for {
-			select {
-			case event := <-m.happened:
-				fmt.Fprintln(w, event)
-				_ = http.NewResponseController(w).Flush()
-			case <-r.Context().Done():
-				return
-			}
-		}
+// newTask returns a task in the given networks. Its container is named after its service.
+func newTask(id, service string, state mobyswarm.TaskState, networks ...string) mobyswarm.Task {
+	task := mobyswarm.Task{ID: id, ServiceID: service, NodeID: "n1", DesiredState: mobyswarm.TaskStateRunning}
+	task.Status = mobyswarm.TaskStatus{State: state, ContainerStatus: &mobyswarm.ContainerStatus{ContainerID: idOf(service)}}
+	for i, name := range networks {
+		a := mobyswarm.NetworkAttachment{Addresses: []netip.Prefix{netip.PrefixFrom(netip.AddrFrom4([4]byte{10, 0, byte(i), 2}), 24)}}
+		a.Network.Spec.Name = name
+		task.NetworksAttachments = append(task.NetworksAttachments, a)
 	}
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	text, ok := m.answers[r.URL.Path]
-	if !ok {
-		http.Error(w, `{"message":"This node is not a swarm manager. Use \"docker swarm init\""}`, http.StatusServiceUnavailable)
-		return
-	}
-	fmt.Fprint(w, text)
+	return task
 }
 
-func (m *manager) set(path, text string) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.answers[path] = text
+// startManager starts a manager with the service web, whose only task is in the networks backend and proxy.
+func startManager(t *testing.T, taskState mobyswarm.TaskState) *weirtest.DockerAPI {
+	d := startDaemon(t)
+	d.Update(func(s *state) {
+		s.Manager = true
+		s.Services = []mobyswarm.Service{{ID: "web", Spec: mobyswarm.ServiceSpec{Annotations: mobyswarm.Annotations{Name: "web"}}}}
+		s.Tasks = []mobyswarm.Task{newTask("t1", "web", taskState, "backend", "proxy")}
+		s.Nodes = []mobyswarm.Node{{ID: "n1", Status: mobyswarm.NodeStatus{Addr: "192.0.2.1"}}}
+		s.Networks = []mobynetwork.Summary{{Network: mobynetwork.Network{ID: "p", Name: "proxy"}}}
+	})
+	return d
 }
 
-func startManager(t *testing.T) (*manager, string) {
-	m := &manager{happened: make(chan string), answers: map[string]string{"/containers/json": "[]"}}
-	socket := filepath.Join(t.TempDir(), "socket")
-	ln, err := net.Listen("unix", socket)
-	if err != nil {
-		t.Fatal(err)
-	}
-	server := &http.Server{Handler: m}
-	go func() { _ = server.Serve(ln) }()
-	t.Cleanup(func() { _ = server.Close() })
-	return m, socket
-}
-
-const (
-	swarmNetworks = `[{"Id":"n1","Name":"stack_default"},{"Id":"n2","Name":"proxy"},{"Id":"n3","Name":"ingress","Ingress":true}]`
-	swarmNodes    = `[{"ID":"m1","Status":{"Addr":"0.0.0.0"},"ManagerStatus":{"Addr":"192.0.2.1:2377"}},{"ID":"m2","Status":{"Addr":"192.0.2.2"}}]`
-)
-
-// swarmTask returns a task of the service web in its states, with the last byte of its addresses.
-func swarmTask(id int, desired, state string) string {
-	return fmt.Sprintf(`{"ID":"t%d","ServiceID":"web","NodeID":"m%d","DesiredState":%q,"Status":{"State":%q},"NetworksAttachments":[
-		{"Network":{"ID":"n3","Spec":{"Name":"ingress","Ingress":true}},"Addresses":["10.0.0.%[1]d/24"]},
-		{"Network":{"ID":"n1","Spec":{"Name":"stack_default"}},"Addresses":["10.0.1.%[1]d/24"]},
-		{"Network":{"ID":"n2","Spec":{"Name":"proxy"}},"Addresses":["10.0.2.%[1]d/24"]}]}`, id, (id+1)%2+1, desired, state)
-}
-
-// onHost puts a task into the network of its node, where it has no address of its own.
-func onHost(task string) string {
-	before, _, _ := strings.Cut(task, `"NetworksAttachments"`)
-	return before + `"NetworksAttachments":[{"Network":{"ID":"other","Spec":{"Name":"host"}},"Addresses":null}]}`
-}
-
-func swarmService(labels map[string]string, virtual string) string {
-	text, _ := json.Marshal(labels)
-	return fmt.Sprintf(`[{"ID":"web","UpdatedAt":"2026-01-02T03:04:05.678Z","Spec":{"Name":"stack_web","Labels":%s},"Endpoint":{
-		"Ports":[{"Protocol":"tcp","TargetPort":80,"PublishedPort":8080,"PublishMode":"ingress"}],"VirtualIPs":[%s]}}]`, text, virtual)
-}
-
-func TestSwarmObjects(t *testing.T) {
-	const virtual = `{"NetworkID":"n3","Addr":"10.0.0.9/24"},{"NetworkID":"n2","Addr":"10.0.2.9/24"}`
-	running := "[" + swarmTask(1, "running", "running") + "," + swarmTask(2, "running", "running") + "]"
-	for _, tt := range []struct {
-		name, services, tasks string
-		own                   string // network of weir
-		want                  string
-	}{
-		{"tasks", swarmService(nil, virtual), running, "", "proxy 10.0.2.1, proxy 10.0.2.2"},
-		{"a network of weir", swarmService(nil, virtual), running, "stack_default", "stack_default 10.0.1.1, stack_default 10.0.1.2"},
-		{"tasks that start, stop or wait", swarmService(nil, ""), "[" + swarmTask(1, "running", "starting") + "," + swarmTask(2, "shutdown", "running") + "]", "", "none"},
-		{"no tasks", swarmService(nil, virtual), "[]", "", "none"},
-		{"the node's network", swarmService(nil, ""), "[" + onHost(swarmTask(1, "running", "running")) + "," + onHost(swarmTask(2, "running", "running")) + "]", "", "host 192.0.2.1, host 192.0.2.2"},
-		{"virtual address", swarmService(map[string]string{"traefik.swarm.lbswarm": "true"}, virtual), running, "", "proxy 10.0.2.9"},
-		{"virtual address without tasks", swarmService(map[string]string{"traefik.swarm.lbswarm": "true"}, virtual), "[]", "", "none"},
-		{"dnsrr has no virtual address", swarmService(map[string]string{"traefik.swarm.lbswarm": "true"}, ""), running, "", "proxy 10.0.2.1, proxy 10.0.2.2"},
-	} {
-		t.Run(tt.name, func(t *testing.T) {
-			c := cluster{own: map[string]bool{tt.own: true}}
-			for text, into := range map[string]any{tt.services: &c.services, tt.tasks: &c.tasks, swarmNodes: &c.nodes, swarmNetworks: &c.networks} {
-				if err := json.Unmarshal([]byte(text), into); err != nil {
-					t.Fatal(err)
-				}
-			}
-			var got []string
-			for _, o := range c.objects() {
-				if !strings.HasPrefix(o.Name, "service stack_web") || o.Base != "stack-web" || o.Created.IsZero() {
-					t.Errorf("%+v", o)
-				}
-				if o.Ready {
-					got = append(got, fmt.Sprint(o.Networks[0].Name, " ", o.Networks[0].Addr))
-				} else {
-					got = append(got, "none")
-				}
-			}
-			if got := strings.Join(got, ", "); got != tt.want {
-				t.Errorf("got %s, want %s", got, tt.want)
-			}
-		})
-	}
-}
-
-func TestSwarmLabelsAndPorts(t *testing.T) {
-	c := cluster{}
-	labels := map[string]string{"traefik.swarm.network": "stack_default", "traefik.http.services.web.loadbalancer.server.port": "80"}
-	for text, into := range map[string]any{swarmService(labels, ""): &c.services, "[" + swarmTask(1, "running", "running") + "]": &c.tasks, swarmNodes: &c.nodes, swarmNetworks: &c.networks} {
-		if err := json.Unmarshal([]byte(text), into); err != nil {
-			t.Fatal(err)
-		}
-	}
-	for published, want := range map[bool]string{false: "http://10.0.1.1:80", true: "http://192.0.2.1:8080"} {
-		items, refused := provider.Join(c.objects(), provider.Options{
-			Provider: "swarm", HostPorts: published, Network: "proxy", DefaultRule: func(provider.Object) (string, error) { return "Host(`a`)", nil },
-		})
-		if text := fmt.Sprint(items); len(refused) > 0 || !strings.Contains(text, want) {
-			t.Errorf("got %s without %s, refused %v", text, want, refused)
-		}
-	}
-}
-
-// followSwarm calls FollowSwarm. Only changes cause another answer, and what may be one.
-func followSwarm(t *testing.T, socket string) <-chan answer {
-	ctx, cancel := context.WithCancel(t.Context())
-	answers, ended := make(chan answer), make(chan struct{})
-	go func() {
-		defer close(ended)
-		FollowSwarm(ctx, Options{Endpoint: "unix://" + socket}, time.Hour, func(o []provider.Object, err error) {
-			select {
-			case answers <- answer{o, err}:
-			case <-ctx.Done():
-			}
-		})
-	}()
-	t.Cleanup(func() { cancel(); <-ended })
-	return answers
-}
-
-// ready accepts an answer with a number of running tasks.
-func ready(n int) func(answer) bool {
-	return func(a answer) bool {
-		return a.err == nil && len(a.objects) == max(n, 1) && !slices.ContainsFunc(a.objects, func(o provider.Object) bool { return o.Ready != (n > 0) })
-	}
-}
-
-// A task that is about to run when weir starts has no event any more: the daemon tells of its container before its manager knows.
+// A task that is starting when weir starts causes no further event: the event of its container precedes the change of the task.
 func TestSwarmTaskThatIsStarting(t *testing.T) {
-	m, socket := startManager(t)
-	m.set("/nodes", swarmNodes)
-	m.set("/networks", swarmNetworks)
-	m.set("/services", swarmService(nil, ""))
-	m.set("/tasks", "["+swarmTask(1, "running", "starting")+"]")
-	answers := followSwarm(t, socket)
-	next(t, answers, ready(0))
-	m.set("/tasks", "["+swarmTask(1, "running", "running")+"]")
-	next(t, answers, ready(1))
+	t.Parallel()
+	d := startManager(t, mobyswarm.TaskStateStarting)
+	r := followSwarm(t, Options{Endpoint: d.Endpoint})
+	r.expect(t, `service web \(\)`)
+	d.Update(func(s *state) { s.Tasks[0].Status.State = mobyswarm.TaskStateRunning })
+	r.await(t, "service web (task t1)")
 }
 
 func TestFollowSwarm(t *testing.T) {
-	m, socket := startManager(t)
-	answers := followSwarm(t, socket)
-	next(t, answers, func(a answer) bool { return a.err != nil && strings.Contains(a.err.Error(), "not a manager") })
-	m.set("/nodes", swarmNodes)
-	m.set("/networks", swarmNetworks)
-	m.set("/tasks", "[]")
-	m.set("/services", swarmService(nil, ""))
-	next(t, answers, ready(0))
+	t.Parallel()
+	d := startManager(t, mobyswarm.TaskStatePending)
+	d.Update(func(s *state) { s.Manager = false })
+	r := followSwarm(t, Options{Endpoint: d.Endpoint})
+	r.expect(t, "error: the node is not a manager.*")
+	d.Update(func(s *state) { s.Manager = true })
+	r.await(t, "service web ()")
 
 	// The task starts some time after the event.
-	m.happened <- `{"Type":"service","Action":"update"}`
-	next(t, answers, ready(0))
-	m.set("/tasks", "["+swarmTask(1, "running", "running")+"]")
-	next(t, answers, ready(1))
+	d.Send(events.Message{Type: events.ServiceEventType, Action: events.ActionUpdate})
+	r.expect(t, `service web \(\)`)
+	d.Update(func(s *state) { s.Tasks[0].Status.State = mobyswarm.TaskStateRunning })
+	r.await(t, "service web (task t1)")
 
-	m.set("/services", "null")
-	next(t, answers, func(a answer) bool { return a.err != nil })
-	m.set("/services", swarmService(nil, ""))
-	next(t, answers, ready(1))
+	override(d, "/services", respond(http.StatusOK, "null"))
+	d.Send(events.Message{Type: events.ServiceEventType, Action: events.ActionUpdate})
+	r.until(t, func(r result) bool { return r.err != nil })
+	endOverride(d)
+	r.await(t, "service web (task t1)")
+}
+
+func TestSwarmPrefersOwnNetwork(t *testing.T) {
+	t.Parallel()
+	for name, setup := range map[string]func(*weirtest.DockerAPI){
+		"container": func(d *weirtest.DockerAPI) {
+			c := weirtest.DockerContainer("weir", "10.0.1.9", nil)
+			c.NetworkSettings.Networks["proxy"] = c.NetworkSettings.Networks["bridge"]
+			d.Run(c)
+		},
+		"task, and containers are not listed": func(d *weirtest.DockerAPI) {
+			d.Update(func(s *state) { s.Tasks = append(s.Tasks, newTask("t2", "weir", mobyswarm.TaskStateRunning, "proxy")) })
+			allowOnly(d, `/v1\.\d+/(events|services|tasks|nodes|networks)`)
+		},
+	} {
+		d := startManager(t, mobyswarm.TaskStateRunning)
+		setup(d)
+		r := followSwarm(t, Options{Endpoint: d.Endpoint, identity: &identity{ids: []string{idOf("weir")}}})
+		if got := r.expect(t, runningTask).objects[0].Networks[0]; got.Name != "proxy" || got.Addr.String() != "10.0.1.2" {
+			t.Errorf("%s: got %+v, want 10.0.1.2 on proxy", name, got)
+		}
+	}
+}
+
+func TestSwarmDecoding(t *testing.T) {
+	t.Parallel()
+	for _, tt := range []struct{ path, body, want string }{
+		{"/containers/json", `{}`, "error: cannot decode .*/containers/json.*"},
+		{"/containers/json", `[{"Id": "1", "Names": ["/bad"], "Ports": 1}]`, runningTask + `, container bad \(fault\)`},
+		{"/services", `[{"ID": "web", "Spec": {"Name": "web", "Labels": 1}}]`, `service web \(fault\)`},
+		{"/tasks", `[{"ID": "t1", "Status": 1}]`, `service web \(\), task t1 \(fault\)`},
+		{"/nodes", `[{"ID": "n1", "Status": 1}]`, runningTask + `, node n1 \(fault\)`},
+		{"/networks", `[{"Id": "p", "Name": "proxy", "Ingress": 1}]`, runningTask + `, network proxy \(fault\)`},
+		// Docker 26 sends this gateway, which Docker's current types reject.
+		{"/networks", `[{"Id": "p", "Name": "proxy", "IPAM": {"Config": [{"Gateway": "fd00::1/64"}]}}]`, runningTask},
+	} {
+		d := startManager(t, mobyswarm.TaskStateRunning)
+		override(d, tt.path, respond(http.StatusOK, tt.body))
+		followSwarm(t, Options{Endpoint: d.Endpoint}).expect(t, tt.want)
+	}
 }

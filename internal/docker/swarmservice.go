@@ -14,15 +14,16 @@ import (
 
 // cluster is what a manager says about a Swarm.
 type cluster struct {
-	services []service
-	tasks    []task // those that are to run
-	nodes    []node
-	networks []network
-	own      map[string]bool // names of the networks that this process is in
+	services   []service
+	tasks      []task // those that are to run
+	nodes      []node
+	networks   []network
+	containers []container     // on the manager's node
+	own        map[string]bool // names of the networks that this process is in
 }
 
 type service struct {
-	ID        string
+	entry
 	UpdatedAt time.Time
 	Spec      struct {
 		Name   string
@@ -42,11 +43,13 @@ type publishedPort struct {
 }
 
 type task struct {
-	ID, ServiceID, NodeID string
-	DesiredState          string
-	Status                struct {
-		State      string
-		PortStatus struct{ Ports []publishedPort }
+	entry
+	ServiceID, NodeID string
+	DesiredState      string
+	Status            struct {
+		State           string
+		ContainerStatus struct{ ContainerID string }
+		PortStatus      struct{ Ports []publishedPort }
 	}
 	NetworksAttachments []struct {
 		Network struct {
@@ -60,27 +63,68 @@ type task struct {
 }
 
 type node struct {
-	ID            string
+	entry
 	Status        struct{ Addr string }
 	ManagerStatus struct{ Addr string } // with a port
 }
 
 type network struct {
-	ID      string `json:"Id"`
+	entry
 	Name    string
 	Ingress bool
+}
+
+// networksOf returns the names of the networks that a process is in. It may run in a container on the manager's node, or as a task on any node.
+func (c cluster) networksOf(id *identity) map[string]bool {
+	names := id.find(c.containers).networkSource(indexByID(c.containers)).networkNames()
+	for _, t := range c.tasks {
+		if id.is(t.Status.ContainerStatus.ContainerID) {
+			for _, a := range t.NetworksAttachments {
+				names[a.Network.Spec.Name] = true
+			}
+		}
+	}
+	return names
+}
+
+// faults returns an object for each entry that could not be decoded.
+func (c cluster) faults() (all []provider.Object) {
+	add := func(e entry, kind, name string) {
+		if e.fault != "" {
+			all = append(all, e.report(kind, name))
+		}
+	}
+	for _, s := range c.services {
+		add(s.entry, "service", s.Spec.Name)
+	}
+	for _, t := range c.tasks {
+		add(t.entry, "task", "")
+	}
+	for _, n := range c.nodes {
+		add(n.entry, "node", "")
+	}
+	for _, n := range c.networks {
+		add(n.entry, "network", n.Name)
+	}
+	for _, k := range c.containers {
+		add(k.entry, "container", k.name())
+	}
+	return all
 }
 
 // objects returns the running tasks as objects. A service without one is there, too, but gets no requests.
 func (c cluster) objects() (all []provider.Object) {
 	running := make(map[string][]*task) // by service
 	for i := range c.tasks {
-		if t := &c.tasks[i]; t.DesiredState == "running" && t.Status.State == "running" {
+		if t := &c.tasks[i]; t.fault == "" && t.DesiredState == "running" && t.Status.State == "running" {
 			running[t.ServiceID] = append(running[t.ServiceID], t)
 		}
 	}
 	for i := range c.services {
 		s := &c.services[i]
+		if s.fault != "" {
+			continue
+		}
 		tasks := running[s.ID]
 		if virtual := c.virtual(s); len(virtual) > 0 {
 			o := s.object()

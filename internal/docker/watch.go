@@ -3,10 +3,12 @@ package docker
 
 import (
 	"context"
-	"errors"
 	"reflect"
 	"slices"
 	"time"
+
+	"github.com/moby/moby/api/types/events"
+	moby "github.com/moby/moby/client"
 
 	"github.com/weirlb/weir/internal/provider"
 )
@@ -20,8 +22,18 @@ const (
 	maxRetry     = 15 * time.Second
 )
 
-// errEnded is the error of a stream of events that the daemon has ended.
-var errEnded = errors.New("the daemon has closed the connection")
+// containerEvents selects the events that may change the list of containers. Podman sends remove where Docker sends destroy.
+// health_status matches by prefix.
+var containerEvents = moby.Filters{}.Add("type", "container", "network").
+	Add("event", "start", "die", "destroy", "remove", "pause", "unpause", "rename", "update", "health_status", "connect", "disconnect")
+
+// containerOf returns the ID of the container that an event is about, or "" if it names none.
+func containerOf(event events.Message) string {
+	if event.Type == events.NetworkEventType {
+		return event.Actor.Attributes["container"]
+	}
+	return event.Actor.ID
+}
 
 // Watch calls emit with all running containers, first at once, then whenever something has changed, and at least every minute, until ctx ends. If the
 // daemon cannot be reached, it calls emit with an error each time, and goes on trying.
@@ -51,18 +63,18 @@ func Watch(ctx context.Context, o Options, emit func([]provider.Object, error)) 
 func follow(ctx context.Context, o Options, emit func([]provider.Object)) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	c, err := newClient(o)
+	c, err := connect(ctx, o)
 	if err != nil {
 		return err
 	}
 	defer c.close()
-	var happened <-chan struct{}
+	stream := new(subscription)
 	var stopped stopped
 	var changed changed
 	if !o.Once {
-		if happened, err = c.events(ctx, func(id, action string) {
-			stopped.note(id, action)
-			changed.note(id)
+		if stream, err = c.subscribe(ctx, containerEvents, func(event events.Message) {
+			stopped.note(containerOf(event), string(event.Action))
+			changed.note(containerOf(event))
 		}); err != nil {
 			return err
 		}
@@ -80,7 +92,7 @@ func follow(ctx context.Context, o Options, emit func([]provider.Object)) error 
 			return err
 		}
 		all = replace(all, ids, list)
-		if now := objects(stopped.without(slices.Clone(all))); due || !reflect.DeepEqual(now, last) {
+		if now := objects(stopped.without(slices.Clone(all)), c.identity); due || !reflect.DeepEqual(now, last) {
 			last = now
 			emit(now)
 		}
@@ -91,9 +103,9 @@ func follow(ctx context.Context, o Options, emit func([]provider.Object)) error 
 		// Of many containers that restart all the time, a tenth of the time at most goes into lists.
 		sleep(ctx, min(max(10*time.Since(began), minPause), maxPause))
 		select {
-		case _, more := <-happened:
+		case _, more := <-stream.happened:
 			if !more {
-				return errEnded
+				return stream.err
 			}
 			ids = changed.recent(false)
 			settled = time.After(settleTime)

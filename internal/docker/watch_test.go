@@ -1,262 +1,204 @@
 package docker
 
 import (
-	"context"
-	"encoding/json"
-	"errors"
-	"fmt"
-	"net"
 	"net/http"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
 	"testing"
-	"time"
+
+	mobycontainer "github.com/moby/moby/api/types/container"
+	"github.com/moby/moby/api/types/events"
+	mobynetwork "github.com/moby/moby/api/types/network"
 
 	"github.com/weirlb/weir/internal/provider"
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
-// daemon answers as Docker does.
-type daemon struct {
-	t      *testing.T
-	socket string
-
-	mu         sync.Mutex
-	containers []map[string]any
-	broken     int // answers to lists that fail
-	subscribed func()
-	happened   chan string    // events
-	lists      []string       // filters of the lists so far; empty = all
-	podman     map[string]any // answers about single containers
-	server     *http.Server
-}
-
-func startDaemon(t *testing.T, socket string) *daemon {
-	d := &daemon{t: t, socket: socket, happened: make(chan string, 10), containers: []map[string]any{}}
-	t.Cleanup(func() { d.stop() })
-	d.start()
-	return d
-}
-
-func (d *daemon) start() {
-	ln, err := net.Listen("unix", d.socket)
-	if err != nil {
-		d.t.Fatal(err)
-	}
-	d.server = &http.Server{Handler: d}
-	go func() { _ = d.server.Serve(ln) }()
-}
-
-func (d *daemon) stop() { _ = d.server.Close() }
-
-func (d *daemon) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	if r.URL.Path == "/events" {
-		_ = http.NewResponseController(w).Flush()
-		if d.subscribed != nil {
-			d.subscribed()
-		}
-		for {
-			select {
-			case event := <-d.happened:
-				fmt.Fprintln(w, event)
-				_ = http.NewResponseController(w).Flush()
-			case <-r.Context().Done():
-				return
-			}
-		}
-	}
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	if d.broken > 0 {
-		d.broken--
-		http.Error(w, "not now", http.StatusInternalServerError)
-		return
-	}
-	if id, ok := strings.CutPrefix(r.URL.Path, "/containers/"); ok && id != "json" {
-		_ = json.NewEncoder(w).Encode(d.podman[strings.TrimSuffix(id, "/json")])
-		return
-	}
-	filters := r.URL.Query().Get("filters")
-	d.lists = append(d.lists, filters)
-	listed := d.containers
-	if filters != "" {
-		listed = slices.DeleteFunc(slices.Clone(listed), func(c map[string]any) bool { return !strings.Contains(filters, `"`+c["Id"].(string)+`"`) })
-	}
-	_ = json.NewEncoder(w).Encode(listed)
-}
-
 // add adds a container without an event.
-func (d *daemon) add(name string) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	d.containers = append(d.containers, map[string]any{"Id": name, "Names": []string{"/" + name}, "State": "running", "HostConfig": map[string]string{"NetworkMode": "default"}})
-}
-
-type answer struct {
-	objects []provider.Object
-	err     error
-}
-
-func watch(t *testing.T, socket string) <-chan answer {
-	ctx, cancel := context.WithCancel(t.Context())
-	answers, ended := make(chan answer), make(chan struct{})
-	go func() {
-		defer close(ended)
-		Watch(ctx, Options{Endpoint: "unix://" + socket}, func(o []provider.Object, err error) {
-			select {
-			case answers <- answer{o, err}:
-			case <-ctx.Done():
-			}
-		})
-	}()
-	t.Cleanup(func() { cancel(); <-ended })
-	return answers
-}
-
-// next returns the next answer that fits.
-func next(t *testing.T, answers <-chan answer, fits func(answer) bool) answer {
-	t.Helper()
-	for late := time.After(time.Minute); ; {
-		select {
-		case a := <-answers:
-			if fits(a) {
-				return a
-			}
-		case <-late:
-			t.Fatal("no such answer")
-		}
-	}
-}
-
-func has(n int) func(answer) bool {
-	return func(a answer) bool { return a.err == nil && len(a.objects) == n }
+func add(d *weirtest.DockerAPI, name string) {
+	d.Update(func(s *state) { s.Containers = append(s.Containers, weirtest.DockerContainer(name, "172.17.0.9", nil)) })
 }
 
 func TestWatch(t *testing.T) {
-	socket := filepath.Join(t.TempDir(), "socket")
-	answers := watch(t, socket)
-	if a := next(t, answers, func(answer) bool { return true }); a.err == nil {
-		t.Fatal("no error without a daemon")
-	}
-	d := startDaemon(t, socket)
-	next(t, answers, has(0))
+	t.Parallel()
+	d := startDaemon(t)
+	d.Stop()
+	r := watch(t, Options{Endpoint: d.Endpoint})
+	r.expect(t, "error: cannot reach the daemon: .*no such file or directory; check that it is running.*")
+	d.Start()
+	r.await(t, "")
 
-	d.add("a")
-	d.happened <- `{"Action":"start","Actor":{"ID":"a"}}`
-	next(t, answers, has(1))
+	add(d, "a")
+	d.Send(containerEvent(events.ActionStart, "a"))
+	r.expect(t, "container a")
 
-	// A container that has stopped is gone, although the list still has it.
-	d.happened <- `{"Action":"die","Actor":{"ID":"a"}}`
-	next(t, answers, has(0))
-	d.happened <- `{"Action":"start","Actor":{"ID":"a"}}`
-	next(t, answers, has(1))
+	// A stopped container is removed although the list still has it.
+	d.Send(containerEvent(events.ActionDie, "a"))
+	r.expect(t, "")
+	d.Send(containerEvent(events.ActionStart, "a"))
+	r.await(t, "container a")
 
-	// A list that fails is asked for again without a further event.
-	d.mu.Lock()
-	d.broken = 1
-	d.mu.Unlock()
-	d.add("b")
-	d.happened <- `{"Action":"start","Actor":{"ID":"b"}}`
-	if a := next(t, answers, func(answer) bool { return true }); a.err == nil {
-		t.Errorf("no error, but %d objects", len(a.objects))
-	}
-	next(t, answers, has(2))
+	// A failed list is retried without another event.
+	override(d, "/containers/json", respond(http.StatusInternalServerError, "not now"))
+	add(d, "b")
+	d.Send(containerEvent(events.ActionStart, "b"))
+	r.until(t, func(r result) bool { return strings.HasSuffix(r.String(), "500 Internal Server Error: not now") })
+	endOverride(d)
+	r.await(t, "container a, container b")
 
-	// A daemon that starts anew has a new socket.
-	d.stop()
-	d.add("c")
-	d.start()
-	next(t, answers, has(3))
+	d.Stop()
+	add(d, "c")
+	d.Start()
+	r.await(t, "container a, container b, container c")
 }
 
-// TestContainersThatDoNotRun checks that they have no part in the routing, unless a label says that their routers stay.
 func TestContainersThatDoNotRun(t *testing.T) {
-	socket := filepath.Join(t.TempDir(), "socket")
-	d := startDaemon(t, socket)
-	for name, labels := range map[string]map[string]string{"ended": nil, "kept": {"traefik.docker.AllowNonRunning": "true"}, "not-kept": {"traefik.docker.allownonrunning": "false"}} {
-		d.add(name)
-		c := d.containers[len(d.containers)-1]
-		c["Labels"] = labels
-		if name == "ended" {
-			c["State"] = "exited"
-		}
+	t.Parallel()
+	for _, removal := range []events.Action{events.ActionDestroy, events.ActionRemove} { // Docker, Podman
+		t.Run(string(removal), func(t *testing.T) {
+			t.Parallel()
+			d := startDaemon(t, "ended", "kept", "not-kept")
+			d.Update(func(s *state) {
+				s.Containers[0].State = mobycontainer.StateExited
+				s.Containers[1].Labels = map[string]string{"traefik.docker.AllowNonRunning": "true"}
+				s.Containers[2].Labels = map[string]string{"traefik.docker.allownonrunning": "false"}
+			})
+			r := watch(t, Options{Endpoint: d.Endpoint})
+			r.expect(t, "container kept, container not-kept")
+			d.Update(func(s *state) { s.Containers[2].State = mobycontainer.StateExited })
+			d.Send(containerEvent(events.ActionDie, "not-kept"))
+			r.expect(t, "container kept")
+			d.Update(func(s *state) { s.Containers[1].State = mobycontainer.StateExited })
+			d.Send(containerEvent(events.ActionDie, "kept"))
+			r.expect(t, `container kept \(it is exited\)`)
+
+			// A new watcher has no pending list that could notice the removal without the event.
+			r = watch(t, Options{Endpoint: d.Endpoint})
+			r.expect(t, `container kept \(it is exited\)`)
+			d.Update(func(s *state) { s.Containers = nil })
+			d.Send(containerEvent(removal, "kept"))
+			r.expect(t, "")
+		})
 	}
-	answers := watch(t, socket)
-	next(t, answers, has(2))
-	d.happened <- `{"Action":"die","Actor":{"ID":"not-kept"}}`
-	next(t, answers, has(1))
-	d.happened <- `{"Action":"die","Actor":{"ID":"kept"}}`
-	if o := next(t, answers, has(1)).objects[0]; o.Ready || o.Name != "container kept" || o.Waiting != "it is exited" {
-		t.Errorf("got %+v", o)
-	}
-	d.mu.Lock()
-	d.containers = d.containers[:0]
-	d.mu.Unlock()
-	d.happened <- `{"Action":"destroy","Actor":{"ID":"kept"}}`
-	next(t, answers, has(0))
 }
 
-// After an event, only the container that it names is listed: a list of thousands takes the daemon long.
+// A list of thousands of containers is slow, so an event causes a list of only the container that it names.
 func TestListsWhatHasChanged(t *testing.T) {
-	socket := filepath.Join(t.TempDir(), "socket")
-	d := startDaemon(t, socket)
-	d.add("a")
-	d.add("b")
-	answers := watch(t, socket)
-	next(t, answers, has(2))
-	d.add("c")
-	d.happened <- `{"Type":"container","Action":"start","Actor":{"ID":"c"}}`
-	next(t, answers, has(3))
-	d.mu.Lock()
-	d.containers = d.containers[1:]
-	if want := []string{"", `{"id":["c"]}`}; !slices.Equal(d.lists[:2], want) {
-		t.Errorf("lists %q, want %q", d.lists, want)
+	t.Parallel()
+	d := startDaemon(t, "a")
+	r := watch(t, Options{Endpoint: d.Endpoint})
+	r.expect(t, "container a")
+	before := len(d.Requests())
+	add(d, "b")
+	d.Send(containerEvent(events.ActionStart, "b"))
+	r.expect(t, "container a, container b")
+	if got, want := d.Requests()[before], `/containers/json {"id":{"`+idOf("b")+`":true}}`; !strings.HasSuffix(got, want) {
+		t.Errorf("got request %s, want %s", got, want)
 	}
-	d.mu.Unlock()
-	d.happened <- `{"Type":"container","Action":"die","Actor":{"ID":"a"}}`
-	next(t, answers, has(2))
-	d.add("d")
-	d.happened <- `{"Type":"network","Action":"connect","Actor":{"ID":"n","Attributes":{"container":"d"}}}`
-	next(t, answers, has(3))
-	d.add("e")
-	d.happened <- `{"Type":"container"}`
-	next(t, answers, has(4))
+	add(d, "c")
+	d.Send(events.Message{Type: events.NetworkEventType, Action: events.ActionConnect, Actor: events.Actor{ID: "n", Attributes: map[string]string{"container": idOf("c")}}})
+	r.expect(t, "container a, container b, container c")
+	add(d, "d")
+	d.Send(events.Message{Type: events.ContainerEventType, Action: events.ActionStart})
+	r.expect(t, "container a, container b, container c, container d")
 }
 
-// TestSubscribesFirst starts a container between subscription and list.
+// A container that starts between the list and the subscription would be missed.
 func TestSubscribesFirst(t *testing.T) {
-	socket := filepath.Join(t.TempDir(), "socket")
-	d := startDaemon(t, socket)
-	d.subscribed = func() { d.add("early") }
-	next(t, watch(t, socket), has(1))
-}
-
-func TestRefusal(t *testing.T) {
-	socket := filepath.Join(t.TempDir(), "socket")
-	d := startDaemon(t, socket)
-	d.containers = nil // the answer is null
-	a := next(t, watch(t, socket), func(answer) bool { return true })
-	if a.err == nil || errors.Is(a.err, errEnded) {
-		t.Errorf("null counts as a list: %v", a)
+	t.Parallel()
+	d := startDaemon(t)
+	watch(t, Options{Endpoint: d.Endpoint}).expect(t, "")
+	if got := d.Requests(); len(got) != 3 || !strings.Contains(got[1], "/events") || !strings.Contains(got[2], "/containers/json") {
+		t.Errorf("got requests %q, want ping, events and list", got)
 	}
 }
 
-// Podman's lists lack what Docker's have: the health, the kind of network, and ports that are not published.
+func TestHealth(t *testing.T) {
+	t.Parallel()
+	for _, version := range []string{"1.44", "1.52"} {
+		d := startDaemon(t, "healthy", "none", "starting", "unhealthy")
+		d.Update(func(s *state) {
+			s.MaxVersion = version
+			for i, suffix := range []string{" (healthy)", "", " (health: starting)", " (unhealthy)"} {
+				c := &s.Containers[i]
+				c.Health.Status = mobycontainer.HealthStatus(c.Names[0][1:])
+				if version == "1.44" { // otherwise the field must suffice
+					c.Status += suffix
+				}
+			}
+		})
+		watch(t, Options{Endpoint: d.Endpoint}).expect(t,
+			`container healthy, container none, container starting \(.*not passed yet\), container unhealthy \(its health check fails\)`)
+	}
+}
+
+// Podman's lists lack the health, the network mode and the ports that are not published.
 func TestPodman(t *testing.T) {
-	socket := filepath.Join(t.TempDir(), "socket")
-	d := startDaemon(t, socket)
-	for _, name := range []string{"host", "sick", "well"} {
-		d.containers = append(d.containers, map[string]any{"Id": name, "Names": []string{"/" + name}, "State": "running", "Status": "Up 2 hours", "Ports": []any{}})
-	}
-	d.podman = map[string]any{
-		"host": map[string]any{"HostConfig": map[string]string{"NetworkMode": "host"}, "State": map[string]any{"Health": map[string]string{"Status": ""}}},
-		"sick": map[string]any{"HostConfig": map[string]string{"NetworkMode": "bridge"}, "State": map[string]any{"Health": map[string]string{"Status": "unhealthy"}}},
-		"well": map[string]any{"HostConfig": map[string]string{"NetworkMode": "bridge"}, "Config": map[string]any{"ExposedPorts": map[string]any{"8080/tcp": nil, "53/udp": nil}}},
-	}
-	all := next(t, watch(t, socket), has(3)).objects
-	if host, sick, well := all[0], all[1], all[2]; !host.Ready || len(host.Networks) != 1 || sick.Ready || !well.Ready ||
-		!slices.Equal(well.Ports, []provider.Port{{Number: 53, UDP: true}, {Number: 8080}}) {
+	t.Parallel()
+	d := startDaemon(t, "host", "sick", "well")
+	d.Update(func(s *state) {
+		for i := range s.Containers {
+			s.Containers[i].HostConfig.NetworkMode, s.Containers[i].Health = "", nil
+		}
+		ports := mobynetwork.PortSet{mobynetwork.MustParsePort("8080/tcp"): {}, mobynetwork.MustParsePort("53/udp"): {}}
+		s.Details = map[string]mobycontainer.InspectResponse{
+			idOf("host"): {HostConfig: &mobycontainer.HostConfig{NetworkMode: "host"}, State: &mobycontainer.State{Health: &mobycontainer.Health{}}},
+			idOf("sick"): {State: &mobycontainer.State{Health: &mobycontainer.Health{Status: mobycontainer.Unhealthy}}},
+			idOf("well"): {Config: &mobycontainer.Config{ExposedPorts: ports}},
+		}
+	})
+	all := watch(t, Options{Endpoint: d.Endpoint}).expect(t, `container host, container sick \(its health check fails\), container well`).objects
+	if all[0].Networks[0].Addr != localhost || !slices.Equal(all[2].Ports, []provider.Port{{Number: 53, UDP: true}, {Number: 8080}}) {
 		t.Errorf("got %+v", all)
+	}
+
+	// Later versions list the network mode, but still not the health.
+	d.Update(func(s *state) {
+		s.Containers[1].HostConfig.NetworkMode = "bridge"
+		s.Intercept = func(w http.ResponseWriter, _ *http.Request) bool {
+			w.Header().Set("Libpod-Api-Version", "6.0.0")
+			return false
+		}
+	})
+	watch(t, Options{Endpoint: d.Endpoint}).expect(t, `container host, container sick \(its health check fails\), container well`)
+
+	d.Update(func(s *state) { s.Containers[1].HostConfig.NetworkMode = "" })
+	override(d, idOf("sick")+"/json", respond(http.StatusOK, `{"State": 7}`))
+	watch(t, Options{Endpoint: d.Endpoint}).expect(t, `container host, container sick \(fault\), container well`)
+}
+
+// Socket proxies close streams that have been idle for some minutes.
+func TestClosedStreamIsNoFailure(t *testing.T) {
+	t.Parallel()
+	for name, follow := range map[string]func(*testing.T, Options) results{"docker": watch, "swarm": followSwarm} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			d := startDaemon(t)
+			d.Update(func(s *state) { s.Manager = true })
+			resubscribed := make(chan struct{})
+			var first sync.Once
+			d.Update(func(s *state) {
+				s.Intercept = func(_ http.ResponseWriter, r *http.Request) (closed bool) {
+					if strings.HasSuffix(r.URL.Path, "/events") {
+						if first.Do(func() { closed = true }); !closed {
+							close(resubscribed)
+						}
+					}
+					return closed
+				}
+			})
+			follow(t, Options{Endpoint: d.Endpoint}).until(t, func(r result) bool {
+				if r.err != nil {
+					t.Fatal(r)
+				}
+				select {
+				case <-resubscribed:
+					return true
+				default:
+					return false
+				}
+			})
+		})
 	}
 }

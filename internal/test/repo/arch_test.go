@@ -101,6 +101,7 @@ var testsMayImport = map[string][]string{
 	"internal/test/repo":      {"config", "internal/reference"},
 	"internal/test/e2e":       {"admin", "config"},
 	"internal/test/packaging": {"internal/test/containertest"},
+	"internal/docker":         {"internal/test/containertest"},
 	"internal/otlp":           {"internal/trace"},
 	// Tests of requests use real connections.
 	"l7/exchange":              {"internal/rule", "l7/internal/l7test", "l7/middleware"},
@@ -133,6 +134,8 @@ var owners = map[string][]string{
 	"github.com/mdlayher/netlink":       {"internal/nat", "internal/transparent"},
 	"github.com/go-acme/lego/v5/...":    {"internal/acme"},
 	"github.com/hashicorp/memberlist":   {"cluster", "internal/released"},
+	"github.com/moby/moby/...":          {"internal/docker", "internal/test/weirtest"},
+	"github.com/docker/...":             {"internal/docker"},
 	"github.com/spf13/cobra":            {"cmd/weir"},
 	"github.com/prometheus/...":         {"admin"},
 	"github.com/quic-go/quic-go":        {"internal/http3", "bench/load", "l4", "server", "internal/test/e2e"}, // the last three in tests
