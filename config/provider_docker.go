@@ -3,12 +3,13 @@ package config
 import (
 	"net/url"
 	"os"
+	"slices"
 	"strings"
 )
 
 // DockerProvider finds containers and reads their labels. The keys are those of Traefik.
 type DockerProvider struct {
-	Endpoint           string       `yaml:"endpoint" need:"true" doc:"Address of the daemon: unix:///PATH, tcp://HOST:PORT or http://HOST:PORT. Without this key, DOCKER_HOST in the environment of weir counts."`
+	Endpoint           string       `yaml:"endpoint" need:"true" doc:"Address of the daemon: unix:///PATH, tcp://HOST:PORT, http://HOST:PORT or https://HOST:PORT. If this key is absent, DOCKER_HOST overrides the default."`
 	Username           string       `yaml:"username" doc:"User for basic authentication."`
 	Password           string       `yaml:"password" secret:"all" doc:"Password for basic authentication."`
 	HTTPClientTimeout  Duration     `yaml:"httpClientTimeout" doc:"Deadline of one request; 0 means 30 seconds."`
@@ -19,7 +20,7 @@ type DockerProvider struct {
 	Network            string       `yaml:"network" doc:"Network on which containers are reached, unless the label traefik.docker.network names one."`
 	UseBindPortIP      bool         `yaml:"useBindPortIP" doc:"Reach containers by the address that their port is published at."`
 	AllowEmptyServices bool         `yaml:"allowEmptyServices" doc:"No effect: a service whose containers are all unhealthy stays and answers 503."`
-	TLS                *ProviderTLS `yaml:"tls" doc:"TLS settings for the daemon."`
+	TLS                *ProviderTLS `yaml:"tls" doc:"TLS settings for the daemon. If this key is absent, DOCKER_CERT_PATH and DOCKER_TLS_VERIFY apply."`
 	Share              bool         `yaml:"share" doc:"In a cluster, serve the containers of all nodes."`
 	SharedNetworks     []string     `yaml:"sharedNetworks" doc:"Networks on which all nodes of a cluster reach containers, such as overlay and macvlan networks; host is that of containers without one."`
 }
@@ -34,20 +35,28 @@ func (p *DockerProvider) RuleOf(name, container string, labels map[string]string
 }
 
 func (c *checker) docker(at string, p *DockerProvider) {
-	if host := os.Getenv("DOCKER_HOST"); host != "" && !strings.HasPrefix(host, "ssh:") && !c.cfg.Written(at+".endpoint") {
-		p.Endpoint = host
-	}
-	c.daemon(at, p.Endpoint)
+	c.daemon(at, &p.Endpoint)
 	c.providerTLS(at, p.TLS)
 	c.labels(at, p.Constraints, p.DefaultRule)
 }
 
-// daemon checks the address of a Docker daemon.
-func (c *checker) daemon(at, endpoint string) {
-	u, err := url.Parse(endpoint)
-	if err != nil || u.Scheme == "unix" && u.Path == "" || u.Scheme != "unix" && u.Host == "" || !strings.Contains(" unix tcp http https ", " "+u.Scheme+" ") {
-		c.fail(at+".endpoint", "not the address of a daemon", "write it like unix:///var/run/docker.sock or tcp://10.0.0.1:2376")
-	} else if u.User != nil {
-		c.fail(at+".endpoint", "has a user, which would not be sent but shown", "write username and password beside it")
+// daemon checks the endpoint of a Docker daemon. If the configuration has none, it takes the endpoint from DOCKER_HOST.
+func (c *checker) daemon(at string, endpoint *string) {
+	at += ".endpoint"
+	var source string
+	if host := os.Getenv("DOCKER_HOST"); host != "" && !c.cfg.Written(at) {
+		*endpoint, source = host, "from DOCKER_HOST: "
+	}
+	u, err := url.Parse(*endpoint)
+	switch {
+	case strings.HasPrefix(*endpoint, "ssh:"):
+		c.fail(at, source+"not the address of a daemon that weir can reach: ssh:// is not supported",
+			"forward the socket with `ssh -N -L /run/remote-docker.sock:/var/run/docker.sock HOST` and set endpoint to unix:///run/remote-docker.sock, or use tcp:// with TLS")
+	case err != nil || u.Scheme == "unix" && u.Path == "" || u.Scheme != "unix" && u.Host == "" || !slices.Contains([]string{"unix", "tcp", "http", "https"}, u.Scheme):
+		c.fail(at, source+"not the address of a daemon", "write it like unix:///var/run/docker.sock or tcp://10.0.0.1:2376")
+	case u.User != nil:
+		c.fail(at, source+"has a user, which would appear in logs but not be sent", "use the keys username and password")
+	case u.Scheme != "unix" && strings.Trim(u.Path, "/") != "":
+		c.warn(at, source+"has a path, which weir ignores", "remove the path")
 	}
 }

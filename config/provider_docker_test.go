@@ -1,18 +1,36 @@
 package config
 
-import "testing"
+import (
+	"strings"
+	"testing"
+)
 
 func TestDockerHost(t *testing.T) {
-	for _, tt := range []struct{ host, written, want string }{
-		{"tcp://10.0.0.1:2375", "", "tcp://10.0.0.1:2375"},
-		{"tcp://10.0.0.1:2375", "endpoint: unix:///x", "unix:///x"},
-		{"ssh://a@b", "", "unix:///var/run/docker.sock"},
-		{"", "", "unix:///var/run/docker.sock"},
+	for _, tt := range []struct{ host, written, want, wantErr string }{
+		{host: "tcp://10.0.0.1:2375", want: "tcp://10.0.0.1:2375"},
+		{host: "tcp://10.0.0.1:2375", written: "endpoint: unix:///x", want: "unix:///x"},
+		{host: "ssh://a@b", written: "endpoint: unix:///x", want: "unix:///x"},
+		{want: "unix:///var/run/docker.sock"},
+		{host: "ssh://a@b", wantErr: "from DOCKER_HOST: not the address of a daemon that weir can reach: ssh:// is not supported"},
+		{written: "endpoint: 'ssh://a@b'", wantErr: "ssh:// is not supported"},
+		{host: "fd://", wantErr: "from DOCKER_HOST: not the address of a daemon"},
 	} {
 		t.Setenv("DOCKER_HOST", tt.host)
-		cfg, err := Load(write(t, t.TempDir(), "x.yaml", "providers: { docker: { "+tt.written+" } }\n"))
-		if err != nil || cfg.Providers.Docker.Endpoint != tt.want {
-			t.Errorf("%+v: %v", tt, err)
+		for name, endpoint := range map[string]func(*Providers) string{
+			"docker": func(p *Providers) string { return p.Docker.Endpoint },
+			"swarm":  func(p *Providers) string { return p.Swarm.Endpoint },
+		} {
+			cfg, err := Load(write(t, t.TempDir(), "x.yaml", "providers: { "+name+": { "+tt.written+" } }\n"))
+			switch {
+			case tt.wantErr != "":
+				if err == nil || !strings.Contains(err.Error(), tt.wantErr) {
+					t.Errorf("%s, %+v: got error %v", name, tt, err)
+				}
+			case err != nil:
+				t.Errorf("%s, %+v: %v", name, tt, err)
+			case endpoint(cfg.Providers) != tt.want:
+				t.Errorf("%s, %+v: got %s", name, tt, endpoint(cfg.Providers))
+			}
 		}
 	}
 }

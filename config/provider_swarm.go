@@ -4,7 +4,7 @@ import "time"
 
 // SwarmProvider finds the services of a Docker Swarm and reads their labels. The keys are those of Traefik.
 type SwarmProvider struct {
-	Endpoint           string       `yaml:"endpoint" need:"true" doc:"Address of the daemon of a manager: unix:///PATH, tcp://HOST:PORT or http://HOST:PORT."`
+	Endpoint           string       `yaml:"endpoint" need:"true" doc:"Address of the daemon of a manager: unix:///PATH, tcp://HOST:PORT, http://HOST:PORT or https://HOST:PORT. If this key is absent, DOCKER_HOST overrides the default."`
 	Username           string       `yaml:"username" doc:"User for basic authentication."`
 	Password           string       `yaml:"password" secret:"all" doc:"Password for basic authentication."`
 	HTTPClientTimeout  Duration     `yaml:"httpClientTimeout" doc:"Deadline of one request; 0 means 30 seconds."`
@@ -16,7 +16,7 @@ type SwarmProvider struct {
 	Network            string       `yaml:"network" doc:"Network on which tasks are reached, unless the label traefik.swarm.network names one."`
 	UseBindPortIP      bool         `yaml:"useBindPortIP" doc:"Reach tasks by the ports that their nodes publish."`
 	AllowEmptyServices bool         `yaml:"allowEmptyServices" doc:"No effect: a service without running tasks stays and answers 503."`
-	TLS                *ProviderTLS `yaml:"tls" doc:"TLS settings for the daemon."`
+	TLS                *ProviderTLS `yaml:"tls" doc:"TLS settings for the daemon. If this key is absent, DOCKER_CERT_PATH and DOCKER_TLS_VERIFY apply."`
 }
 
 func (p *SwarmProvider) setDefaults() {
@@ -29,7 +29,7 @@ func (p *SwarmProvider) RuleOf(name string, labels map[string]string) (string, e
 }
 
 func (c *checker) swarm(at string, p *SwarmProvider) {
-	c.daemon(at, p.Endpoint)
+	c.daemon(at, &p.Endpoint)
 	c.providerTLS(at, p.TLS)
 	c.labels(at, p.Constraints, p.DefaultRule)
 }
