@@ -28,7 +28,8 @@ func (m *module) readLicences() error {
 		return fmt.Errorf("%s: %w", m.path, err)
 	}
 	for _, e := range entries {
-		if e.IsDir() || !licenceFile.MatchString(e.Name()) {
+		// LICENSE.docs covers a module's documentation, which is not part of weir.
+		if e.IsDir() || !licenceFile.MatchString(e.Name()) || filepath.Ext(e.Name()) == ".docs" {
 			continue
 		}
 		text, err := os.ReadFile(filepath.Join(m.dir, e.Name()))
