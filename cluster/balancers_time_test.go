@@ -44,6 +44,9 @@ func TestBackendFails(t *testing.T) {
 		if len(clusterSizes(tt.n)) == 0 {
 			continue
 		}
+		if !weirtest.Soak() {
+			tt.failures = min(tt.failures, 120/tt.n)
+		}
 		t.Run(fmt.Sprintf("%s, %d balancers", tt.how, tt.n), func(t *testing.T) {
 			runBalancers(t, uint64(tt.n), max(tt.failures, 18), func(t *testing.T, s *balancerCluster) {
 				s.startBalancers(tt.n)

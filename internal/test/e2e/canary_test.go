@@ -59,6 +59,7 @@ http:
 
 // A canary that is fine gets all of the traffic step by step.
 func TestCanarySucceeds(t *testing.T) {
+	t.Parallel()
 	old, _ := countingServer(t, fine)
 	next, requests := countingServer(t, fine)
 	w := weirtest.Weir(t, fmt.Sprintf(canaryConfig, old, next))
@@ -79,6 +80,7 @@ func TestCanarySucceeds(t *testing.T) {
 
 // A canary that fails gets its former weight again, and the command says why.
 func TestCanaryIsTakenBack(t *testing.T) {
+	t.Parallel()
 	old, others := countingServer(t, fine)
 	next, requests := countingServer(t, func(n int64) int {
 		if n > 10 && n%2 == 0 {
@@ -105,6 +107,7 @@ func TestCanaryIsTakenBack(t *testing.T) {
 
 // A new release can be a service of its own, with several servers.
 func TestCanaryOfAService(t *testing.T) {
+	t.Parallel()
 	old, others := countingServer(t, fine)
 	next, _ := countingServer(t, fine)
 	broken, requests := countingServer(t, func(int64) int { return http.StatusInternalServerError })
@@ -144,6 +147,7 @@ http:
 
 // An operator's order ends the steps of a canary.
 func TestCanaryYieldsToOrders(t *testing.T) {
+	t.Parallel()
 	old, _ := countingServer(t, fine)
 	next, _ := countingServer(t, fine)
 	w := weirtest.Weir(t, fmt.Sprintf(canaryConfig, old, next))
@@ -167,6 +171,7 @@ func TestCanaryYieldsToOrders(t *testing.T) {
 }
 
 func TestWeightRefusals(t *testing.T) {
+	t.Parallel()
 	old, _ := countingServer(t, fine)
 	w := weirtest.Weir(t, fmt.Sprintf(canaryConfig, old, "127.0.0.1:1"))
 	for line, want := range map[string]string{

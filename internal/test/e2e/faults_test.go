@@ -43,6 +43,8 @@ tcp:
 	}
 	good()
 	const sslRequest = "\x00\x00\x00\x08\x04\xd2\x16\x2f"
+	var cases weirtest.Subtests
+	rejected := map[string]float64{} // by series
 	for _, tt := range []struct {
 		name, entrypoint string
 		send             []string // one segment each, with a pause in between
@@ -62,9 +64,8 @@ tcp:
 		{"a PROXY header without an end", "proxy", []string{"PROXY TCP4 " + strings.Repeat("1", 200)}, "malformed-proxy"},
 		{"half a PROXY header", "proxy-hasty", []string{"\r\n\r\n\x00\r\nQUIT\n\x21\x11\x00\x0c"}, "sniff-timeout"},
 	} {
-		t.Run(tt.name, func(t *testing.T) {
-			series := fmt.Sprintf(`weir_entrypoint_rejected_total{entrypoint=%q,reason=%q}`, tt.entrypoint, strings.ReplaceAll(tt.reason, "-", "_"))
-			before := metrics(t, w)[series]
+		rejected[fmt.Sprintf(`weir_entrypoint_rejected_total{entrypoint=%q,reason=%q}`, tt.entrypoint, strings.ReplaceAll(tt.reason, "-", "_"))]++
+		cases.Run(t, tt.name, func(t *testing.T) {
 			addr, start := addressOf(t, w, tt.entrypoint), time.Now()
 			conn := dial(t, addr)
 			drip(conn, tt.send)
@@ -74,7 +75,6 @@ tcp:
 			if d := time.Since(start); tt.reason == "sniff-timeout" && d < 1900*time.Millisecond {
 				t.Errorf("closed after %v, before its deadline", d)
 			}
-			awaitMetric(t, w, series, before+1)
 			var found *record
 			weirtest.Eventually(t, soon, func() bool {
 				for _, r := range readLog(t, log) {
@@ -88,6 +88,10 @@ tcp:
 				t.Errorf("the log says %+v, want reason %s", *found, tt.reason)
 			}
 		})
+	}
+	cases.Wait()
+	for series, want := range rejected {
+		awaitMetric(t, w, series, want)
 	}
 	good()
 }
@@ -153,27 +157,29 @@ func TestBadBackends(t *testing.T) {
 		}
 	}
 	w := weirtest.Weir(t, "accessLog: { path: "+log+" }\nentryPoints:\n"+entrypoints.String()+"tcp:\n  routers:\n"+routers.String()+"  services:\n"+services.String())
-	logged := func(entrypoint string, n int) (found []record) {
+	logged := func(t *testing.T, entrypoint string, n int) (found []record) {
 		weirtest.Eventually(t, soon, func() bool {
 			found = slices.DeleteFunc(readLog(t, log), func(r record) bool { return r.Entrypoint != entrypoint })
 			return len(found) == n
 		}, fmt.Sprintf("%d connections of %s are in the access log", n, entrypoint))
 		return found
 	}
+	var cases weirtest.Subtests
+	defer cases.Wait()
 	for _, b := range bad {
-		t.Run(b.name, func(t *testing.T) {
+		cases.Run(t, b.name, func(t *testing.T) {
 			got, err := exchange(addressOf(t, w, b.name), "who\n")
 			if got != b.got || isTimeout(err) || errors.Is(err, syscall.ECONNRESET) != b.reset {
 				t.Errorf("the client gets %q, %v; want %q", got, err, b.got)
 			}
-			if r := logged(b.name, 1)[0]; r.Reason != b.reason || r.ServiceAddr != b.addr {
+			if r := logged(t, b.name, 1)[0]; r.Reason != b.reason || r.ServiceAddr != b.addr {
 				t.Errorf("the log says %+v, want reason %s", r, b.reason)
 			}
 		})
 		if !b.beside {
 			continue
 		}
-		t.Run(b.name+" with a working one", func(t *testing.T) {
+		cases.Run(t, b.name+" with a working one", func(t *testing.T) {
 			const clients = 4
 			for range clients {
 				conn := dial(t, addressOf(t, w, b.name+"-beside"))
@@ -183,7 +189,7 @@ func TestBadBackends(t *testing.T) {
 				conn.Close()
 			}
 			retried := 0
-			for _, r := range logged(b.name+"-beside", clients) {
+			for _, r := range logged(t, b.name+"-beside", clients) {
 				retried += r.RetryAttempts
 				if r.ServiceAddr != answers || r.Reason != "done" {
 					t.Errorf("the log says %+v", r)

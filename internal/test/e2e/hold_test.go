@@ -83,8 +83,11 @@ func TestHoldCluster(t *testing.T) {
 	arrived, finish := make(chan string, 10), make(chan struct{})
 	server := serveHTTP(t, func(w http.ResponseWriter, r *http.Request) {
 		arrived <- r.URL.Path
-		if r.URL.Path == "/slow" {
+		switch r.URL.Path {
+		case "/slow":
 			<-finish
+		case "/endless":
+			<-t.Context().Done()
 		}
 		_, _ = io.WriteString(w, "ok")
 	})
@@ -143,34 +146,18 @@ func TestHoldCluster(t *testing.T) {
 	if got := <-status; got != "200 OK" {
 		t.Errorf("the held request got %s", got)
 	}
-}
-
-// TestHoldEndsByItself holds a service with a request that outlasts it: the command fails, and new requests are served.
-func TestHoldEndsByItself(t *testing.T) {
-	t.Parallel()
-	arrived, finish := make(chan struct{}, 10), make(chan struct{})
-	server := serveHTTP(t, func(w http.ResponseWriter, r *http.Request) {
-		arrived <- struct{}{}
-		if r.URL.Path == "/slow" {
-			<-finish
-		}
-	})
-	defer close(finish)
-	admins, webs := holdCluster(t, server)
-	go func() { _, _ = http.Get("http://" + webs[0] + "/slow") }() // the response has no body
 	<-arrived
-	r := weir(t, "hold", "app", "--for", "300ms", "--admin", admins[0])
+
+	// A hold that a request outlasts fails, and ends by itself.
+	go request("http://" + webs[0] + "/endless")
+	<-arrived
+	r := weir(t, "hold", "app", "--for", "1s", "--admin", admins[0])
 	if r.code != 1 || !strings.Contains(r.stderr, "still under way: 1 at lb-1") {
 		t.Errorf("weir hold: %+v", r)
 	}
 	for _, web := range webs {
-		resp, err := http.Get("http://" + web + "/")
-		if err != nil {
-			t.Fatal(err)
-		}
-		resp.Body.Close()
-		if resp.StatusCode != 200 {
-			t.Errorf("after the hold: %s", resp.Status)
+		if err := webClient(web)(); err != nil {
+			t.Errorf("after the hold: %v", err)
 		}
 	}
 }

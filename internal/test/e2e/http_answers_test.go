@@ -48,6 +48,8 @@ func TestOwnAnswers(t *testing.T) {
 	log := filepath.Join(t.TempDir(), "access.log")
 	w := weirtest.Weir(t, answering(t, log, app, gone))
 	addr, hasty := addressOf(t, w, "web"), addressOf(t, w, "hasty")
+	var cases weirtest.Subtests
+	defer cases.Wait()
 	for _, tt := range []struct {
 		target, send   string // send replaces a GET of the target, if set
 		status         int
@@ -68,7 +70,7 @@ func TestOwnAnswers(t *testing.T) {
 		{"/said%00", "GET /said%00 HTTP/1.1\r\nHost: a\r\n\r\n", 400, "bad-request", "bad-path", true},
 		{"/silent?late", "POST /silent?late HTTP/1.1\r\nHost: a\r\nContent-Length: 5\r\n\r\nlat", 408, "request-timeout", "", true},
 	} {
-		t.Run(strings.TrimPrefix(tt.target, "/"), func(t *testing.T) {
+		cases.Run(t, strings.TrimPrefix(tt.target, "/"), func(t *testing.T) {
 			entrypoint, at := "web", addr
 			if tt.status == http.StatusRequestTimeout {
 				entrypoint, at = "hasty", hasty
@@ -110,6 +112,7 @@ func TestOwnAnswers(t *testing.T) {
 	if text := rawHTTP(t, addr, "nonsense\r\n\r\n"); !strings.HasPrefix(text, "HTTP/1.1 400 ") {
 		t.Errorf("nonsense is answered %q", text)
 	}
+	cases.Wait()
 	checkAnswerMetrics(t, w, gone)
 }
 

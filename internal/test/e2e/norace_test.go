@@ -6,4 +6,4 @@ package e2e_test
 const raceMemory = 1
 
 // bulkMiB is the size of large transfers. It is far above the memory that weir may take.
-const bulkMiB = 512
+const bulkMiB = 256

@@ -53,13 +53,16 @@ func openSocket(c net.Conn) error {
 
 // A server that joins gets its share of the connections that last: one after the other, and no more than that are ended.
 func TestRebalance(t *testing.T) {
+	t.Parallel()
+	var cases weirtest.Subtests
+	defer cases.Wait()
 	for _, tt := range []struct {
 		protocol string
 		clients  int
 	}{
 		{"tcp", 3}, {"tcp", 30}, {"tcp", 600}, {"http", 60},
 	} {
-		t.Run(fmt.Sprint(tt.protocol, tt.clients), func(t *testing.T) {
+		cases.Run(t, fmt.Sprint(tt.protocol, tt.clients), func(t *testing.T) {
 			const over = 3 * time.Second
 			serve, use := func() string { return weirtest.Serve(t, weirtest.Echo).Addr }, oneByte
 			if tt.protocol == "http" {
@@ -85,6 +88,7 @@ func TestRebalance(t *testing.T) {
 
 // No connection ends for a server that has failed meanwhile.
 func TestRebalanceEndsWithTheServer(t *testing.T) {
+	t.Parallel()
 	const clients, over = 300, time.Minute // the server fails long before the end
 	one, next := weirtest.Serve(t, weirtest.Echo), weirtest.Serve(t, weirtest.Echo)
 	config := func(servers ...string) string {

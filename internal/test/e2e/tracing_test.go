@@ -165,24 +165,28 @@ func TestTracingIsFlushedAtStop(t *testing.T) {
 // TestTracingWithoutCollector starts the collector late. Requests are not affected.
 func TestTracingWithoutCollector(t *testing.T) {
 	t.Parallel()
+	var cases weirtest.Subtests
+	defer cases.Wait()
 	for _, kind := range []string{"http", "grpc"} {
-		addr := weirtest.FreeAddr(t)
-		w := weirtest.Weir(t, section(kind, addr, "")+site("", "", serveHTTP(t, func(http.ResponseWriter, *http.Request) {})))
-		url, client := "http://"+addressOf(t, w, "web")+"/", browser(t)
-		for range 3 {
-			if status, _ := fetch(t, client, url); status != 200 {
-				t.Errorf("status %d", status)
+		cases.Run(t, kind, func(t *testing.T) {
+			addr := weirtest.FreeAddr(t)
+			w := weirtest.Weir(t, section(kind, addr, "")+site("", "", serveHTTP(t, func(http.ResponseWriter, *http.Request) {})))
+			url, client := "http://"+addressOf(t, w, "web")+"/", browser(t)
+			for range 3 {
+				if status, _ := fetch(t, client, url); status != 200 {
+					t.Errorf("status %d", status)
+				}
 			}
-		}
-		awaitMetric(t, w, "weir_spans_failed_total", 6)
-		weirtest.Eventually(t, soon, func() bool { return strings.Contains(w.Log(), "trace export failed") }, "the log says so, too")
-		if n := strings.Count(w.Log(), "trace export failed"); n != 1 {
-			t.Errorf("%s: %d warnings about lost spans:\n%s", kind, n, w.Log())
-		}
-		r := receive(t, kind, addr)
-		fetch(t, client, url)
-		r.await(t, 2)
-		awaitMetric(t, w, "weir_spans_exported_total", 2)
+			awaitMetric(t, w, "weir_spans_failed_total", 6)
+			weirtest.Eventually(t, soon, func() bool { return strings.Contains(w.Log(), "trace export failed") }, "the log says so, too")
+			if n := strings.Count(w.Log(), "trace export failed"); n != 1 {
+				t.Errorf("%s: %d warnings about lost spans:\n%s", kind, n, w.Log())
+			}
+			r := receive(t, kind, addr)
+			fetch(t, client, url)
+			r.await(t, 2)
+			awaitMetric(t, w, "weir_spans_exported_total", 2)
+		})
 	}
 }
 
@@ -191,17 +195,21 @@ func TestTracingWithoutCollector(t *testing.T) {
 func TestTracingWithHangingCollector(t *testing.T) {
 	t.Parallel()
 	hang := weirtest.Serve(t, func(c net.Conn) { defer c.Close(); _, _ = io.Copy(io.Discard, c) })
+	var cases weirtest.Subtests
+	defer cases.Wait()
 	for _, kind := range []string{"http", "grpc"} {
-		w := weirtest.Weir(t, section(kind, hang.Addr, "")+site("", "", serveHTTP(t, func(http.ResponseWriter, *http.Request) {})))
-		url, client := "http://"+addressOf(t, w, "web")+"/", browser(t)
-		for range 100 {
-			if status, _ := fetch(t, client, url); status != 200 {
-				t.Fatalf("status %d", status)
+		cases.Run(t, kind, func(t *testing.T) {
+			w := weirtest.Weir(t, section(kind, hang.Addr, "")+site("", "", serveHTTP(t, func(http.ResponseWriter, *http.Request) {})))
+			url, client := "http://"+addressOf(t, w, "web")+"/", browser(t)
+			for range 100 {
+				if status, _ := fetch(t, client, url); status != 200 {
+					t.Fatalf("status %d", status)
+				}
 			}
-		}
-		w.Signal(syscall.SIGTERM)
-		if code := w.ExitCode(soon); code != 0 {
-			t.Errorf("%s: exit code %d", kind, code)
-		}
+			w.Signal(syscall.SIGTERM)
+			if code := w.ExitCode(soon); code != 0 {
+				t.Errorf("%s: exit code %d", kind, code)
+			}
+		})
 	}
 }

@@ -133,7 +133,6 @@ udp:
 `, backends[0], backends[1], backends[2]))
 	m := newManyFlows(t, addressOf(t, w.WeirProcess, "udp"))
 	before := m.ask(t, flows)
-	w.RaisePriority() // the new process may be silent for five seconds, and gets all flows in one message
 	start := time.Now()
 	upgradeWeir(t, w)
 	t.Logf("%d flows: upgraded in %v", flows, time.Since(start))

@@ -1,6 +1,4 @@
-//go:build !race
-
-// The race detector finds nothing in a build, which it makes slower.
+//go:build system
 
 package e2e_test
 
@@ -13,7 +11,7 @@ import (
 )
 
 // TestBuildWithoutTracing checks that weir built with the tag refuses the section with a clear error. Neither build links
-// OpenTelemetry's SDK or grpc-go. The protobuf runtime is always linked, because of Prometheus.
+// OpenTelemetry's SDK or grpc-go. Prometheus always links the protobuf runtime, and Docker's client OpenTelemetry's API.
 func TestBuildWithoutTracing(t *testing.T) {
 	t.Parallel()
 	for _, tags := range []string{"", "notracing"} {
@@ -25,7 +23,10 @@ func TestBuildWithoutTracing(t *testing.T) {
 		if !strings.Contains(deps, "github.com/weirlb/weir/internal/otlp\n") {
 			t.Errorf("tags %q: go list shows nothing of tracing, and so the test nothing:\n%s", tags, deps)
 		}
-		for _, module := range []string{"go.opentelemetry.io/", "google.golang.org/grpc", "google.golang.org/genproto", "github.com/grpc-ecosystem/"} {
+		for _, module := range []string{
+			"go.opentelemetry.io/otel/sdk", "go.opentelemetry.io/otel/exporters", "go.opentelemetry.io/proto",
+			"google.golang.org/grpc", "google.golang.org/genproto", "github.com/grpc-ecosystem/",
+		} {
 			if strings.Contains(deps, module) {
 				t.Errorf("tags %q: %s is linked", tags, module)
 			}
