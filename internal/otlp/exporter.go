@@ -3,6 +3,7 @@
 package otlp
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
@@ -37,6 +38,8 @@ type Exporter struct {
 	quit     chan struct{} // closed by Retire and Finish
 	done     chan struct{} // closed when the goroutine has ended
 
+	batchWait, firstPause time.Duration
+
 	// Everything below is used by the goroutine only.
 	failing bool      // the last batch was lost
 	lost    int       // spans lost since the last warning
@@ -61,6 +64,7 @@ func (r sendError) Unwrap() error { return r.error }
 func Start(o Options, q *span.Queue, log *slog.Logger) *Exporter {
 	e := &Exporter{
 		queue: q, log: log.With("collector", o.URL), envelope: newEnvelope(o), quit: make(chan struct{}), done: make(chan struct{}),
+		batchWait: cmp.Or(o.batchWait, batchWait), firstPause: cmp.Or(o.firstPause, firstPause),
 	}
 	e.sender = newHTTPSender(o)
 	if o.GRPC {
@@ -130,7 +134,7 @@ type batch struct {
 // collect combines the first chunk and those that follow within batchWait to a batch.
 func (e *Exporter) collect(first span.Chunk) batch {
 	chunks := []span.Chunk{first}
-	timer := time.NewTimer(batchWait)
+	timer := time.NewTimer(e.batchWait)
 	defer timer.Stop()
 	for more := true; more && len(chunks) < batchChunks; {
 		select {
@@ -152,7 +156,7 @@ func (e *Exporter) collect(first span.Chunk) batch {
 
 // deliver sends a batch and retries if that can help. Once the exporter is to end, it makes one more attempt.
 func (e *Exporter) deliver(b batch) {
-	pause, last := firstPause, false
+	pause, last := e.firstPause, false
 	for attempt := 1; ; attempt++ {
 		ctx, cancel := context.WithTimeout(e.ctx, sendTimeout)
 		rejected, err := e.sender.send(ctx, b.body)

@@ -1,6 +1,9 @@
 package otlp
 
-import "crypto/tls"
+import (
+	"crypto/tls"
+	"time"
+)
 
 // Options says where spans are sent. Do not change it after Start.
 type Options struct {
@@ -10,4 +13,6 @@ type Options struct {
 	TLS      *tls.Config       // for https; nil = Go's defaults
 	Resource map[string]string // resource attributes
 	Version  string            // version of weir
+
+	batchWait, firstPause time.Duration // for tests; 0 = the constant of that name
 }

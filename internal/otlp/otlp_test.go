@@ -11,6 +11,7 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -167,7 +168,8 @@ func start(t *testing.T, kind, url string, config *tls.Config, q *span.Queue, l 
 	t.Helper()
 	return Start(Options{
 		URL: url, GRPC: kind == "grpc", TLS: config, Headers: map[string]string{"Authorization": "Bearer x"}, Version: "1.2.3",
-		Resource: map[string]string{"service.name": "weir", "a": "b"},
+		Resource:  map[string]string{"service.name": "weir", "a": "b"},
+		batchWait: time.Millisecond, firstPause: time.Millisecond,
 	}, q, slog.New(slog.NewTextHandler(l, nil)))
 }
 
@@ -311,13 +313,15 @@ func TestCollectorThatHangs(t *testing.T) {
 			})
 			q, l := span.NewQueue(), new(log)
 			e := start(t, kind, "http://"+backend.AddrPort().String(), nil, q, l)
+			fill(q, 1)
+			weirtest.Eventually(t, testTimeout, func() bool { return backend.Accepted() > 0 }, "the exporter connects")
 			const spans = 200_000
-			fill(q, spans)
+			fill(q, spans-1)
 			dropped := q.Stats().Dropped
 			if dropped == 0 {
 				t.Error("nothing is dropped")
 			}
-			finish(expire(t, 200*time.Millisecond), e)
+			finish(expire(t, 0), e)
 			if s := q.Stats(); s.Exported != 0 || s.Failed == 0 || s.Failed+s.Dropped > spans || s.Failed+s.Dropped < spans-5000 { // without those still in the buffer of fill
 				t.Errorf("%+v of %d", s, spans)
 			}
@@ -373,6 +377,33 @@ func FuzzRejected(f *testing.F) {
 		}
 		if n < 0 {
 			t.Errorf("%x: %d", b, n)
+		}
+	})
+}
+
+// senderFunc is a sender without a network.
+type senderFunc func() error
+
+func (f senderFunc) send(context.Context, []byte) (int, error) { return 0, f() }
+
+// TestDefaultDelays checks in virtual time that chunks are combined for batchWait, and that the pause between attempts doubles.
+func TestDefaultDelays(t *testing.T) {
+	weirtest.Bubble(t, func(t *testing.T) {
+		q, began := span.NewQueue(), time.Now()
+		e := Start(Options{URL: "http://collector.test"}, q, slog.New(slog.DiscardHandler))
+		var attempts []time.Duration
+		e.sender = senderFunc(func() error {
+			attempts = append(attempts, time.Since(began))
+			return io.ErrUnexpectedEOF
+		})
+		fill(q, 1)
+		time.Sleep(batchWait / 2)
+		fill(q, 1)
+		time.Sleep(time.Minute)
+		finish(t.Context(), e)
+		want := []time.Duration{batchWait, batchWait + firstPause, batchWait + 3*firstPause, batchWait + 7*firstPause}
+		if !slices.Equal(attempts, want) || q.Stats().Failed != 2 {
+			t.Errorf("attempts after %v, want %v; %+v", attempts, want, q.Stats())
 		}
 	})
 }
