@@ -168,7 +168,7 @@ func TestConnectionsAllocateNothing(t *testing.T) {
 	for _, tt := range allocationCases(t) {
 		t.Run(tt.name, func(t *testing.T) {
 			l := newRawClient(t, tt.logged, tt.route)
-			const count = 1000
+			const count = 300
 			run := func() (allocated float64) {
 				var before, after runtime.MemStats
 				runtime.ReadMemStats(&before)

@@ -20,6 +20,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/weirlb/weir/internal/accesslog"
+	"github.com/weirlb/weir/internal/test/weirtest"
 	"github.com/weirlb/weir/l4/flow"
 	"github.com/weirlb/weir/upstream"
 )
@@ -36,6 +37,7 @@ func TestMain(m *testing.M) {
 		}
 		return
 	}
+	weirtest.AddSpareProcessors()
 	goleak.VerifyTestMain(m)
 }
 

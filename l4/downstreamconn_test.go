@@ -130,6 +130,7 @@ func (b *testServer) checkCounters() {
 
 // lines reads the access log.
 func (b *testServer) lines() (lines []map[string]any) {
+	b.flushLogs()
 	content, _ := os.ReadFile(b.logPath)
 	for text := range strings.Lines(string(content)) {
 		var line map[string]any

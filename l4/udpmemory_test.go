@@ -32,12 +32,12 @@ func descriptors(t testing.TB) int {
 	return len(entries)
 }
 
-// TestUDPMemoryComesBack opens 100,000 flows and lets them expire, in batches because each uses one of the host's
-// 28,000 ports. After each batch only the free lists remain.
+// TestUDPMemoryComesBack opens flows (100,000 in a soak run) and lets them expire, in batches because each uses one
+// of the host's 28,000 ports. After each batch only the free lists remain.
 func TestUDPMemoryComesBack(t *testing.T) {
-	waves, size := 10, 10_000
-	if raceEnabled {
-		waves, size = 3, 2_000
+	waves, size := 3, 2_000
+	if weirtest.Soak() && !raceEnabled {
+		waves, size = 10, 10_000
 	}
 	b := newUDPTestServer(t, Options{})
 	b.unlogged = true
@@ -79,7 +79,7 @@ func TestUDPMemoryComesBack(t *testing.T) {
 	if each := (during - before) / int64(size); each > 1024 {
 		t.Errorf("a flow costs %d bytes of heap", each)
 	}
-	if left := after - before; left > 1<<20 { // less than 10 bytes for each flow
+	if left := after - before; left > int64(10*waves*size) { // 10 bytes for each flow
 		t.Errorf("%d bytes of heap are left of flows that are over", left)
 	}
 	if n := descriptors(t); n != open {

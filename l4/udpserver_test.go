@@ -109,6 +109,7 @@ func (b *udpTestServer) checkLocalSockets() {
 }
 
 func (b *udpTestServer) lines() (lines []map[string]any) {
+	b.flushLogs()
 	content, _ := os.ReadFile(b.logPath)
 	for text := range strings.Lines(string(content)) {
 		var line map[string]any

@@ -15,9 +15,14 @@ import (
 
 	"go.uber.org/goleak"
 	"golang.org/x/sys/unix"
+
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	weirtest.AddSpareProcessors()
+	goleak.VerifyTestMain(m)
+}
 
 // testTimeout limits every wait. Only a failing test reaches it.
 const testTimeout = time.Minute

@@ -810,7 +810,7 @@ func TestNoAllocationPerRoundTrip(t *testing.T) {
 		}
 	}
 	round()
-	if n := testing.AllocsPerRun(500, round); n >= 1 {
+	if n := weirtest.AllocsPerRun(500, round); n >= 1 {
 		t.Errorf("%v allocations per relayed round trip", n)
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/weirlb/weir/internal/eventloop"
 	"github.com/weirlb/weir/internal/rule"
 	"github.com/weirlb/weir/internal/span"
+	"github.com/weirlb/weir/internal/test/weirtest"
 	"github.com/weirlb/weir/l7/internal/downstreamconn"
 	. "github.com/weirlb/weir/l7/internal/l7test"
 	"github.com/weirlb/weir/l7/internal/upstreamconn"
@@ -21,7 +22,10 @@ import (
 	"github.com/weirlb/weir/upstream"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	weirtest.AddSpareProcessors()
+	goleak.VerifyTestMain(m)
+}
 
 // TestServer is a Server on event loops of its own, with one router and one service.
 type TestServer struct {

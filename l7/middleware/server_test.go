@@ -21,7 +21,10 @@ import (
 	"github.com/weirlb/weir/upstream"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	weirtest.AddSpareProcessors()
+	goleak.VerifyTestMain(m)
+}
 
 // testServer is a weir with one router and one service. It is built by the exported API alone.
 type testServer struct {
