@@ -14,6 +14,7 @@ import (
 
 // TestClusterLimits uses up limits at one node, and finds them used up at the others, and free when they are free again.
 func TestClusterLimits(t *testing.T) {
+	t.Parallel()
 	app := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "app") }))
 	t.Cleanup(app.Close)
 	line := weirtest.Serve(t, weirtest.WhoWhenAsked("line"))

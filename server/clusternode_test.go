@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -108,6 +109,7 @@ func clusterConfig(keys string, servers ...string) string {
 
 // A backend that fails is down on every node, and up on every node when it is back.
 func TestClusterSharesHealth(t *testing.T) {
+	t.Parallel()
 	a, b := weirtest.Serve(t, weirtest.WhoWhenAsked("a")), weirtest.Serve(t, weirtest.WhoWhenAsked("b"))
 	c := startCluster(t, 3, clusterConfig("", a.Addr, b.Addr))
 	health := func(addr, want string) func(*running) bool {
@@ -141,6 +143,7 @@ func TestClusterSharesHealth(t *testing.T) {
 
 // After a refused connection on one node, all nodes check the backend at once.
 func TestClusterSharesFailedConnections(t *testing.T) {
+	t.Parallel()
 	a, b := weirtest.Serve(t, weirtest.WhoWhenAsked("a")), weirtest.Serve(t, weirtest.WhoWhenAsked("b"))
 	slow := strings.Replace(clusterConfig("", a.Addr, b.Addr), "interval: 300ms", "interval: 1h", 1)
 	c := startCluster(t, 3, slow)
@@ -156,6 +159,7 @@ func TestClusterSharesFailedConnections(t *testing.T) {
 
 // All nodes apply an order that one of them receives, and still do after a restart of all.
 func TestClusterAppliesOrders(t *testing.T) {
+	t.Parallel()
 	a, b := weirtest.Serve(t, weirtest.WhoWhenAsked("a")), weirtest.Serve(t, weirtest.WhoWhenAsked("b"))
 	text := clusterConfig("", a.Addr, b.Addr)
 	c := startCluster(t, 3, text)
@@ -252,6 +256,7 @@ func TestOrdersWithoutCluster(t *testing.T) {
 
 // The admin API shows whether configurations and hash tables differ between the nodes.
 func TestClusterShowsDrift(t *testing.T) {
+	t.Parallel()
 	a, b := weirtest.Serve(t, weirtest.WhoWhenAsked("a")), weirtest.Serve(t, weirtest.WhoWhenAsked("b"))
 	text := clusterConfig("strategy: maglev, ", a.Addr, b.Addr)
 	c := startCluster(t, 2, text)
@@ -272,6 +277,7 @@ func TestClusterShowsDrift(t *testing.T) {
 
 // The last node decides alone.
 func TestLastNodeDecidesAlone(t *testing.T) {
+	t.Parallel()
 	a, b := weirtest.Serve(t, weirtest.WhoWhenAsked("a")), weirtest.Serve(t, weirtest.WhoWhenAsked("b"))
 	c := &testCluster{t: t, dir: t.TempDir(), binds: []string{weirtest.FreeAddr(t), weirtest.FreeAddr(t)}}
 	for i := range c.binds {
@@ -292,6 +298,7 @@ func TestLastNodeDecidesAlone(t *testing.T) {
 
 // Nodes that cannot write or read their state file serve traffic and handle orders, and all nodes show the problem.
 func TestClusterWithoutDisk(t *testing.T) {
+	t.Parallel()
 	a, b := weirtest.Serve(t, weirtest.WhoWhenAsked("a")), weirtest.Serve(t, weirtest.WhoWhenAsked("b"))
 	c := &testCluster{t: t, dir: t.TempDir(), binds: []string{weirtest.FreeAddr(t), weirtest.FreeAddr(t), weirtest.FreeAddr(t)}}
 	for _, name := range []string{"file", "lb-1.json"} {
@@ -303,11 +310,15 @@ func TestClusterWithoutDisk(t *testing.T) {
 		c.nodes = append(c.nodes, launch(t, strings.Replace(c.text(i, clusterConfig("", a.Addr, b.Addr)), "/lb-0.json", "/file/lb-0.json", 1)))
 	}
 	c.settle()
+	var orders sync.WaitGroup // each order waits ackWait for lb-0, so they overlap
+	defer orders.Wait()
 	for i, r := range c.nodes {
 		on := i%2 == 0
-		if _, err := r.order(t.Context(), admin.Order{Service: "app", Backend: b.Addr, Drain: &on}); err != nil {
-			t.Errorf("an order at lb-%d: %v", i, err)
-		}
+		orders.Go(func() {
+			if _, err := r.order(t.Context(), admin.Order{Service: "app", Backend: b.Addr, Drain: &on}); err != nil {
+				t.Errorf("an order at lb-%d: %v", i, err)
+			}
+		})
 		c.eventually(fmt.Sprintf("drained: %t", on), func(r *running) bool { return r.backend(b.Addr).Draining == on })
 		c.acknowledged(r, "lb-0")
 	}

@@ -64,6 +64,7 @@ func (r *running) waitForBackends(addrs ...string) {
 }
 
 func TestServersComeAndGo(t *testing.T) {
+	t.Parallel()
 	a, b := weirtest.Serve(t, weirtest.WhoWhenAsked("a")), weirtest.Serve(t, weirtest.WhoWhenAsked("b"))
 	path := filepath.Join(t.TempDir(), "servers.json")
 	r := start(t, discoveryConfig(fileDiscovery(path)))
@@ -207,6 +208,7 @@ func TestReadyWithoutASourceThatWasTakenAway(t *testing.T) {
 
 // A backend that was down and is removed and added again is still down.
 func TestHealthIsRetained(t *testing.T) {
+	t.Parallel()
 	well := weirtest.Serve(t, weirtest.WhoWhenAsked("a"))
 	down := weirtest.Refused(t)
 	path := filepath.Join(t.TempDir(), "servers.json")

@@ -60,6 +60,7 @@ func (a *checkedServer) setHealth(health string) {
 // Requests leave a backend whose health check times out. If the check fails or is refused, the backend may be shutting down and
 // finishes its requests, unless onUnhealthy is close.
 func TestRequestsOfServersThatGoDown(t *testing.T) {
+	t.Parallel()
 	const post = "POST / HTTP/1.1\r\nHost: a.example\r\nContent-Length: 0\r\n\r\n"
 	for _, tt := range []struct {
 		name, keys string

@@ -241,6 +241,7 @@ func notUsedWhileEjected(t *testing.T, r *running, addr string) bool {
 }
 
 func TestPassiveEjectionEndToEnd(t *testing.T) {
+	t.Parallel()
 	a := weirtest.Serve(t, weirtest.WhoWhenAsked("a"))
 	refused := weirtest.Refused(t)
 	text := strings.Replace(tcpConfig("127.0.0.1:0", a.Addr, refused), "slowStart: 0s",

@@ -27,6 +27,7 @@ func (r *receivedTokens) Put(key string, token *quic.ClientToken) {
 // TestHTTP3EarlyData: requests that come before the end of the handshake are served if they change nothing, and if the client has a token of its
 // address. The client of this test hears nothing until the server has its request, so that the handshake cannot have ended.
 func TestHTTP3EarlyData(t *testing.T) {
+	t.Parallel()
 	asked := make(chan string, 10)
 	site := newHTTP3Site(t, http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		asked <- r.Method + r.URL.Path + " " + r.Header.Get("Early-Data")

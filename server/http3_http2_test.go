@@ -40,6 +40,7 @@ func clientsOf(t *testing.T, ca *weirtest.Authority, addr string) (second, third
 // TestEarlyResponses: a server that answers before it has read the request still gets all of it, and the client has the whole response before,
 // which may come in parts and have trailers.
 func TestEarlyResponses(t *testing.T) {
+	t.Parallel()
 	next, got := make(chan struct{}), make(chan int64)
 	backend := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		conn, rw, err := http.NewResponseController(w).Hijack()
@@ -119,6 +120,7 @@ func TestHostsOfTCPRouters(t *testing.T) {
 
 // TestHTTP3IsLikeHTTP2: what a server gets and what it answers does not depend on the version of HTTP that the client speaks.
 func TestHTTP3IsLikeHTTP2(t *testing.T) {
+	t.Parallel()
 	hinted := make(chan struct{}, 1)
 	backend := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("X-Seen", fmt.Sprintf("%s %s %s, length %d, %v, %q", r.Method, r.Host, r.RequestURI, r.ContentLength, r.TransferEncoding, r.Header["Cookie"]))

@@ -134,6 +134,7 @@ func (h *http3App) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 // TestHTTP3IsLikeHTTPS: middlewares, limits, client certificates, the access log, metrics and traces hold for requests over HTTP/3.
 func TestHTTP3IsLikeHTTPS(t *testing.T) {
+	t.Parallel()
 	app := &http3App{asked: make(chan struct{}, 20), release: make(chan struct{})}
 	site := newHTTP3Site(t, app)
 	r := start(t, site.text)

@@ -154,6 +154,7 @@ func TestHTTP3(t *testing.T) {
 // TestHTTP3SurvivesReload: connections go on while nothing about them changes, and TLS sessions are resumed. If the certificate changes, or
 // HTTP/3 is switched off, connections end after their requests.
 func TestHTTP3SurvivesReload(t *testing.T) {
+	t.Parallel()
 	ca := weirtest.CA(t)
 	own, renewed := ca.Server("a.example"), ca.Server("a.example")
 	release, asked := make(chan struct{}), make(chan struct{}, 1)

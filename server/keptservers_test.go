@@ -44,6 +44,7 @@ func TestKeptServers(t *testing.T) {
 
 // TestHealthyServersOutliveTheirSource empties a source while its servers work.
 func TestHealthyServersOutliveTheirSource(t *testing.T) {
+	t.Parallel()
 	a, b := weirtest.Serve(t, weirtest.WhoWhenAsked("a")), weirtest.Serve(t, weirtest.WhoWhenAsked("b"))
 	path := filepath.Join(t.TempDir(), "servers.json")
 	writeEndpoints(t, path, a.Addr)

@@ -4,7 +4,12 @@ import (
 	"testing"
 
 	"go.uber.org/goleak"
+
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 // A stopped server leaves no goroutines.
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	weirtest.AddSpareProcessors()
+	goleak.VerifyTestMain(m)
+}

@@ -45,6 +45,7 @@ func TestOnDemandRunsOnce(t *testing.T) {
 }
 
 func TestOnDemandCommand(t *testing.T) {
+	t.Parallel()
 	file := filepath.Join(t.TempDir(), "$(echo x) *")
 	p := onDemandPlan{command: []string{"touch", file}, timeout: time.Minute}
 	if err := p.execute(t.Context(), "shop"); err != nil {

@@ -367,6 +367,7 @@ func refuseQueries(conn net.PacketConn) {
 
 // A reload gives the same topology as a restart, and a failed one changes nothing.
 func TestReloadEqualsRestart(t *testing.T) {
+	t.Parallel()
 	const foreign = "192.0.2.1:80" // for an address that is taken, weir looks for the process that has it, which takes longer than all the rest
 	accessLog := accesslog.New(nil)
 	defer accessLog.Close(t.Context())

@@ -21,6 +21,7 @@ func instanceOf(t *testing.T, id, addr, tags string) weirtest.ConsulInstance {
 }
 
 func TestConsulCatalogProvider(t *testing.T) {
+	t.Parallel()
 	file, a, b := serveHTTP(t, "file"), serveHTTP(t, "a"), serveHTTP(t, "b")
 	consul := weirtest.StartConsul(t)
 	consul.Set(instanceOf(t, "a", a.addr, "traefik.http.routers.a.rule=PathPrefix(`/a`)"))

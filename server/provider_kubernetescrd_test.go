@@ -40,7 +40,7 @@ func TestKubernetesCRD(t *testing.T) {
 	for _, path := range []string{"/admin", "/team/"} {
 		req, _ := http.NewRequest("GET", "http://"+r.addr("web")+path, nil)
 		req.SetBasicAuth("test", "test")
-		resp, err := http.DefaultClient.Do(req)
+		resp, err := httpClient.Do(req)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -46,6 +46,7 @@ func httpRouteManifest(rules string) string {
 }
 
 func TestKubernetesGateway(t *testing.T) {
+	t.Parallel()
 	a, b := serveHTTP(t, "a"), serveHTTP(t, "b")
 	api, address := weirtest.StartKubernetes(t), weirtest.FreeAddr(t)
 	_, port, _ := net.SplitHostPort(address)

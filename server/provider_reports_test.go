@@ -19,6 +19,7 @@ func (r *running) answers() uint64 { return r.status("docker")[0].Attempts["ok"]
 
 // A container that ends soon after each start must not cost a reload each time, nor disturb others.
 func TestContainerThatRestartsAllTheTime(t *testing.T) {
+	t.Parallel()
 	a, b, docker := serveHTTP(t, "a"), serveHTTP(t, "b"), startDocker(t)
 	docker.set(a.addr + " rule=PathPrefix(`/a`)")
 	looping := map[string]any{"Id": "looping", "Names": []string{"/looping"}, "State": "running", "HostConfig": map[string]string{"NetworkMode": "host"}, "Labels": map[string]string{

@@ -53,6 +53,7 @@ func TestContainersComeAndGoWithoutReload(t *testing.T) {
 }
 
 func TestThrottle(t *testing.T) {
+	t.Parallel()
 	a, b, docker := serveHTTP(t, "a"), serveHTTP(t, "b"), startDocker(t)
 	docker.set(a.addr + " rule=PathPrefix(`/0`)")
 	r := start(t, strings.Replace(docker.config(), ": 0s", ": 1h", 1)+"entryPoints: { web: { address: \"127.0.0.1:0\" } }\n")

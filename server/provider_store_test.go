@@ -72,6 +72,7 @@ func (k keyStore) follow(t *testing.T) {
 }
 
 func TestHTTPProvider(t *testing.T) {
+	t.Parallel()
 	document := make(map[string]any)
 	var text atomic.Value
 	site := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, text.Load().(string)) }))
@@ -101,6 +102,7 @@ func TestHTTPProvider(t *testing.T) {
 }
 
 func TestConsulProvider(t *testing.T) {
+	t.Parallel()
 	agent := weirtest.Consul(t, "secret")
 	keyStore{
 		name: "consul", section: `consul: { endpoints: [ "` + agent.URL + `" ], token: secret }`, stop: agent.Stop,
@@ -130,7 +132,7 @@ func TestKeysOfTheManual(t *testing.T) {
 		t.Fatal(err)
 	}
 	req.Host = "shop.example.com"
-	resp, err := http.DefaultClient.Do(req)
+	resp, err := httpClient.Do(req)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -142,6 +144,7 @@ func TestKeysOfTheManual(t *testing.T) {
 
 // TestCertificateOfAStore checks that a store's certificate is served, and a renewed one after it.
 func TestCertificateOfAStore(t *testing.T) {
+	t.Parallel()
 	agent, app, ca := weirtest.Consul(t, ""), serveHTTP(t, "shop"), weirtest.CA(t)
 	put := func(cert *weirtest.Certificate) {
 		agent.Set("traefik/tls/certificates/0/certFile", string(read(t, cert.CertFile)))

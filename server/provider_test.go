@@ -93,7 +93,7 @@ func (d *dockerDaemon) config() string {
 
 // get returns the answer to a request, or its status if that is an error.
 func (r *running) get(path string) string {
-	resp, err := http.Get("http://" + r.addr("web") + path)
+	resp, err := httpClient.Get("http://" + r.addr("web") + path)
 	if err != nil {
 		r.t.Error(err)
 		return ""
@@ -117,6 +117,7 @@ func (r *running) status(source string) (all []admin.Source) {
 }
 
 func TestDockerProvider(t *testing.T) {
+	t.Parallel()
 	file, a, b := serveHTTP(t, "file"), serveHTTP(t, "a"), serveHTTP(t, "b")
 	docker := startDocker(t)
 	docker.set(a.addr + " rule=PathPrefix(`/a`)")

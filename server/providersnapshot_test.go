@@ -119,6 +119,7 @@ func TestProvidersFormats(t *testing.T) {
 }
 
 func TestProvidersFileIsBounded(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	r := &running{log: new(safeBuffer)}
 	r.Server = New(Options{Log: NewLog(r.log), historyFile: filepath.Join(dir, "config-history.json.gz")})

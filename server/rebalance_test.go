@@ -8,6 +8,7 @@ import (
 
 // Each node of a cluster ends its own surplus, and the new server gets as many connections for it.
 func TestNodesMoveTheirOwnConnections(t *testing.T) {
+	t.Parallel()
 	a, b := weirtest.Serve(t, weirtest.WhoWhenAsked("a")), weirtest.Serve(t, weirtest.WhoWhenAsked("b"))
 	c := startCluster(t, 2, clusterConfig("rebalance: 500ms, ", a.Addr))
 	const each = 6

@@ -69,6 +69,7 @@ func TestFileIsReadWhileItIsWritten(t *testing.T) {
 
 // Traefik: one file of a directory has an error, or is missing, and all routers of the others are gone.
 func TestOneBadFileOfADirectory(t *testing.T) {
+	t.Parallel()
 	a := weirtest.Serve(t, weirtest.WhoWhenAsked("a"))
 	dir := t.TempDir()
 	write(t, dir+"/head.yaml", configHead)
@@ -130,6 +131,7 @@ func TestAdminEndpointSurvivesAChangeOfItsAddress(t *testing.T) {
 
 // consul-template: a service has no instances at the moment, and its section is rendered without servers, or with a port that is closed.
 func TestTemplateWithoutInstances(t *testing.T) {
+	t.Parallel()
 	a := serveHTTP(t, "a")
 	r := start(t, httpConfig("", "", a.addr))
 	if err := r.tryReload(httpConfig("", "")); err == nil || !strings.Contains(err.Error(), "1 of 1 servers") {
@@ -139,7 +141,7 @@ func TestTemplateWithoutInstances(t *testing.T) {
 	if err == nil || !strings.Contains(err.Error(), "no usable server is left for app") {
 		t.Errorf("a closed port, without any request: %v", err)
 	}
-	resp, err := http.Get("http://" + r.addr("web") + "/")
+	resp, err := httpClient.Get("http://" + r.addr("web") + "/")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -25,8 +25,8 @@ import (
 // If this node dies during the trial, the others keep what they have.
 
 const (
-	// baseline is how long outcomes are counted before the trial, at most half as long as the trial.
-	baseline = 3 * time.Second
+	// defaultBaseline is how long outcomes are counted before the trial, at most half as long as the trial.
+	defaultBaseline = 3 * time.Second
 	// trialCheck is how often they are compared during the trial.
 	trialCheck = 100 * time.Millisecond
 )
@@ -260,7 +260,7 @@ func (s *Server) try(ctx context.Context, l *loadResult, trial time.Duration) er
 	}
 	old := s.view.Load()
 	start, usable := s.countOutcomes(old, nil), old.usable()
-	if pause(ctx, min(baseline, trial/2)) != nil {
+	if pause(ctx, min(cmp.Or(s.options.baseline, defaultBaseline), trial/2)) != nil {
 		return context.Cause(ctx)
 	}
 	usual := s.countOutcomes(s.view.Load(), nil).since(start)

@@ -28,7 +28,7 @@ func (c *testCluster) partnersKnown() {
 func (c *testCluster) answers() (all []string) {
 	c.t.Helper()
 	for _, r := range c.nodes {
-		resp, err := http.Get("http://" + r.addr("web") + "/")
+		resp, err := httpClient.Get("http://" + r.addr("web") + "/")
 		if err != nil {
 			c.t.Fatal(err)
 		}
@@ -49,9 +49,9 @@ func httpLoad(url string) (stop func() int64) {
 			select {
 			case <-quit:
 				return
-			default:
+			case <-time.After(2 * time.Millisecond):
 			}
-			resp, err := http.Get(url)
+			resp, err := httpClient.Get(url)
 			if err != nil || resp.StatusCode != http.StatusOK {
 				failed.Add(1)
 			}
@@ -66,6 +66,7 @@ func httpLoad(url string) (stop func() int64) {
 
 // All servers of a service are written with a wrong port: one node errs for seconds, the others never.
 func TestWrongPortReachesOneNodeOnly(t *testing.T) {
+	t.Parallel()
 	a, b, closed := serveHTTP(t, "a"), serveHTTP(t, "b"), weirtest.FreeAddr(t)
 	c := startCluster(t, 3, httpConfig("", "", a.addr))
 	c.partnersKnown()
@@ -108,6 +109,7 @@ func TestWrongPortReachesOneNodeOnly(t *testing.T) {
 
 // The node that tries a configuration dies: the others keep theirs, and take the next one.
 func TestNodeDiesDuringItsTrial(t *testing.T) {
+	t.Parallel()
 	a, b := serveHTTP(t, "a"), serveHTTP(t, "b")
 	c := startCluster(t, 3, httpConfig("", "", a.addr))
 	c.partnersKnown()
@@ -143,6 +145,7 @@ func TestNodeDiesDuringItsTrial(t *testing.T) {
 
 // Two people apply at once: all nodes end with one configuration, and whoever did not succeed is told so.
 func TestTwoRolloutsAtOnce(t *testing.T) {
+	t.Parallel()
 	a, b, d := serveHTTP(t, "a"), serveHTTP(t, "b"), serveHTTP(t, "d")
 	c := startCluster(t, 3, httpConfig("", "", a.addr))
 	c.partnersKnown()
@@ -170,6 +173,7 @@ func TestTwoRolloutsAtOnce(t *testing.T) {
 
 // A node that cannot run the configuration, or does not know rollouts, is named before anything changes or after.
 func TestNodesThatDoNotTakePart(t *testing.T) {
+	t.Parallel()
 	a, b := serveHTTP(t, "a"), serveHTTP(t, "b")
 	c := startCluster(t, 3, httpConfig("", "", a.addr))
 	c.partnersKnown()
@@ -198,6 +202,7 @@ func TestNodesThatDoNotTakePart(t *testing.T) {
 
 // Files change on all nodes at once, as by a script. One node tries them, and the others follow.
 func TestFilesAreTriedByOneNode(t *testing.T) {
+	t.Parallel()
 	a, b, closed := serveHTTP(t, "a"), serveHTTP(t, "b"), weirtest.FreeAddr(t)
 	text := func(addr, trial string) string {
 		return httpConfig("", "", addr) + "rollout: { trial: " + trial + " }\n"

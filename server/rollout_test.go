@@ -171,46 +171,25 @@ func TestHistoryIsBounded(t *testing.T) {
 }
 
 func TestApplyTakesBackWhatFails(t *testing.T) {
+	t.Parallel()
 	good, closed := serveHTTP(t, "good"), weirtest.FreeAddr(t)
 	r := start(t, httpConfig("", "", good.addr))
 	web := "http://" + r.addr("web") + "/"
-	stop, errs := make(chan struct{}), make(chan int)
-	go func() {
-		failed := 0
-		for {
-			select {
-			case <-stop:
-				errs <- failed
-				return
-			default:
-			}
-			resp, err := http.Get(web)
-			if err != nil || resp.StatusCode != 200 {
-				failed++
-			}
-			if err == nil {
-				resp.Body.Close()
-			}
-		}
-	}()
-	began := time.Now()
-	_, err := r.apply(httpConfig("", "", closed), 120)
+	stop := httpLoad(web)
+	// The trial is longer than the test may take, so the errors must end it.
+	_, err := r.apply(httpConfig("", "", closed), (24 * time.Hour).Seconds())
 	if err == nil || !strings.Contains(err.Error(), "taken back") {
 		t.Errorf("apply with a closed port: %v", err)
 	}
-	if took := time.Since(began); took > time.Minute {
-		t.Errorf("it took %s to notice", took)
-	}
 	r.eventually(func() bool {
-		resp, err := http.Get(web)
+		resp, err := httpClient.Get(web)
 		if err != nil {
 			return false
 		}
 		resp.Body.Close()
 		return resp.StatusCode == 200
 	}, "the old configuration is in force")
-	close(stop)
-	t.Logf("%d requests failed: %v", <-errs, err)
+	t.Logf("%d requests failed: %v", stop(), err)
 	if list := r.history.list(); len(list) != 1 || r.State().Reloads.Last.OK {
 		t.Errorf("history %+v, last reload %+v", list, r.State().Reloads.Last)
 	}
@@ -222,6 +201,7 @@ func TestApplyTakesBackWhatFails(t *testing.T) {
 
 // Connections to a server that a configuration takes away go on during its trial, and after it if that fails.
 func TestTrialSparesConnections(t *testing.T) {
+	t.Parallel()
 	const grace = 300 * time.Millisecond
 	a, b := weirtest.Serve(t, weirtest.WhoWhenAsked("a")), weirtest.Serve(t, weirtest.WhoWhenAsked("b"))
 	text := func(addr string) string {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"io"
 	"net"
+	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
@@ -13,6 +14,7 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/admin"
+	"github.com/weirlb/weir/cluster"
 	"github.com/weirlb/weir/config"
 	"github.com/weirlb/weir/internal/test/weirtest"
 )
@@ -52,6 +54,10 @@ func (s *safeBuffer) String() string {
 // configHead is the beginning of every test configuration.
 const configHead = "admin: { address: \"127.0.0.1:0\" }\nengine: { loops: 2 }\n"
 
+// httpClient is the client of parallel tests. They cannot use http.DefaultClient: closing any httptest.Server closes its
+// idle connections, which can fail a request that is about to use one.
+var httpClient = &http.Client{Transport: new(http.Transport)}
+
 // start runs a server until the end of the test and returns when it is ready.
 func start(t testing.TB, text string) *running {
 	t.Helper()
@@ -80,17 +86,24 @@ func launchWith(t testing.TB, text string, own map[string]MiddlewareFactory) *ru
 func launchAs(t testing.TB, text string, own map[string]MiddlewareFactory) *running {
 	t.Helper()
 	r := &running{t: t, text: strings.TrimPrefix(text, configHead), log: new(safeBuffer), done: make(chan struct{}), signals: make(chan os.Signal, 4)}
-	ctx, cancel := context.WithCancel(t.Context())
+	cfg, ctx := parse(t, text), t.Context()
+	if cfg.Cluster != nil {
+		ctx = context.WithoutCancel(ctx) // the cleanup closes the node first
+	}
+	ctx, cancel := context.WithCancel(ctx)
 	r.cancel = cancel
 	r.Server = New(Options{
-		Config: parse(t, text), Load: r.load, Signals: r.signals, Log: NewLog(r.log), Build: Build{"test", "none"}, Middlewares: own,
-		dialCA: weirtest.DialLocalCA,
+		Config: cfg, Load: r.load, Signals: r.signals, Log: NewLog(r.log), Build: Build{"test", "none"}, Middlewares: own,
+		dialCA: weirtest.DialLocalCA, baseline: 200 * time.Millisecond,
 	})
 	go func() {
 		defer close(r.done)
 		r.err = r.Run(ctx)
 	}()
 	t.Cleanup(func() {
+		if cfg.Cluster != nil {
+			r.closeNode(ctx)
+		}
 		cancel()
 		// The second signal closes connections that the test left open. The first may arrive before Run sees the context end.
 		for range 2 {
@@ -105,6 +118,19 @@ func launchAs(t testing.TB, text string, own map[string]MiddlewareFactory) *runn
 		}
 	})
 	return r
+}
+
+// closeNode stops the cluster node, if it still runs, without announcing that it leaves. The announcement takes up to a second.
+func (r *running) closeNode(ctx context.Context) {
+	var node *cluster.Node
+	r.do(ctx, func() {
+		if r.cluster != nil {
+			node = r.cluster.node
+		}
+	})
+	if node != nil {
+		_ = node.Close()
+	}
 }
 
 func (r *running) load() (*config.Config, error) {

@@ -38,6 +38,7 @@ type Options struct {
 	supervisor  *supervisor                                                          // the main process of the service; nil = this one is it
 	historyFile string                                                               // keeps the last configurations; empty = only in memory
 	paths       []string                                                             // configuration files and directories, as in the command line
+	baseline    time.Duration                                                        // how long outcomes are counted before a trial; 0 = defaultBaseline
 }
 
 // Build is the version that the admin API shows.

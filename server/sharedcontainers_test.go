@@ -104,6 +104,7 @@ func (c *dockerCluster) answering(what, path, want string) {
 
 // What runs on one machine is served by all, without any configuration, and ends on all.
 func TestContainersOfAllNodes(t *testing.T) {
+	t.Parallel()
 	a, b := page(t, "a"), page(t, "b")
 	c := startDockerCluster(t, 3, "")
 	began := time.Now()
@@ -140,6 +141,7 @@ func TestContainersOfAllNodes(t *testing.T) {
 
 // Containers of one service are its servers, whatever their machines. Their private addresses are the same, but an order for one concerns one.
 func TestOneServiceOnTwoNodes(t *testing.T) {
+	t.Parallel()
 	a, b := page(t, "a"), page(t, "b")
 	c := startDockerCluster(t, 2, "")
 	labels := "app.rule=PathPrefix(`/`) traefik.http.services.app.loadbalancer.server.port=80 " +
@@ -181,6 +183,7 @@ func TestOneServiceOnTwoNodes(t *testing.T) {
 
 // Labels of two machines contradict each other: all nodes decide alike, and name both.
 func TestNodesThatDefineOneRouterDifferently(t *testing.T) {
+	t.Parallel()
 	a, b := page(t, "a"), page(t, "b")
 	c := startDockerCluster(t, 3, "")
 	c.dockers[0].run(publishing("x", a.addr, "r.rule=PathPrefix(`/a`)"))
@@ -204,6 +207,7 @@ func TestNodesThatDefineOneRouterDifferently(t *testing.T) {
 
 // A restart of weir, a Docker that is away and a node that fails do not end the containers of that machine. The end of the machine does.
 func TestContainersOutliveTheirNode(t *testing.T) {
+	t.Parallel()
 	a, b := page(t, "a"), page(t, "b")
 	c := startDockerCluster(t, 3, "")
 	c.dockers[0].run(publishing("a", a.addr, "a.rule=PathPrefix(`/a`)"), publishing("b", b.addr, "b.rule=PathPrefix(`/b`)"))
@@ -242,6 +246,7 @@ func TestContainersOutliveTheirNode(t *testing.T) {
 
 // After a restart, the containers of a node that is away are still there, also when this node's Docker has answered.
 func TestContainersOutliveARestart(t *testing.T) {
+	t.Parallel()
 	a, b, dir := page(t, "a"), page(t, "b"), t.TempDir()
 	c := startDockerCluster(t, 2, "")
 	c.stop(1)
@@ -265,6 +270,7 @@ func TestContainersOutliveARestart(t *testing.T) {
 
 // A faulty node harms nobody, and a node that shares nothing says so.
 func TestFaultyNode(t *testing.T) {
+	t.Parallel()
 	a := page(t, "a")
 	c := startDockerCluster(t, 2, "")
 	c.dockers[0].run(publishing("a", a.addr, "a.rule=PathPrefix(`/a`)"))
@@ -293,6 +299,7 @@ func TestFaultyNode(t *testing.T) {
 
 // Two Compose projects that have one service by mistake are named, once.
 func TestJoinedProjectsAreLogged(t *testing.T) {
+	t.Parallel()
 	a, b := page(t, "a"), page(t, "b")
 	c := startDockerCluster(t, 2, "")
 	labels := "web.rule=PathPrefix(`/`) traefik.http.services.web.loadbalancer.server.port=80 com.docker.compose.project="

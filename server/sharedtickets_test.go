@@ -43,6 +43,7 @@ func TestTicketKeysOfOtherNodes(t *testing.T) {
 
 // A client resumes its session at another node.
 func TestSessionsResumeAtAnotherNode(t *testing.T) {
+	t.Parallel()
 	own := weirtest.CA(t).Server("a.example")
 	var addrs []string
 	for range 2 {

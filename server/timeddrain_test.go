@@ -10,6 +10,7 @@ import (
 
 // All nodes end their connections to a server that one of them is told to drain over a time.
 func TestClusterDrainsOverATime(t *testing.T) {
+	t.Parallel()
 	b := weirtest.Serve(t, weirtest.WhoWhenAsked("b"))
 	c := startCluster(t, 2, clusterConfig("", b.Addr))
 	var clients []*lineClient

@@ -10,6 +10,7 @@ import (
 )
 
 func TestWatchedFilesReload(t *testing.T) {
+	t.Parallel()
 	a := weirtest.Serve(t, weirtest.WhoWhenAsked("a"))
 	b := weirtest.Serve(t, weirtest.WhoWhenAsked("b"))
 	file := t.TempDir() + "/weir.yaml"
