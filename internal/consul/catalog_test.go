@@ -25,7 +25,7 @@ type answer struct {
 // follow calls Follow. Only changes cause another answer.
 func follow(t *testing.T, c *weirtest.ConsulCatalog, change func(*Options)) <-chan answer {
 	o := Options{
-		API: longpoll.Options{Address: "http://" + c.Address}, Tags: provider.Tags{Provider: "consulcatalog", Prefix: "traefik"},
+		API: longpoll.Options{Address: "http://" + c.Address, Pace: 10 * time.Millisecond}, Tags: provider.Tags{Provider: "consulcatalog", Prefix: "traefik"},
 		Healthy: []string{"passing", "warning"}, Every: time.Hour, Watch: true,
 	}
 	if change != nil {

@@ -51,6 +51,7 @@ func codeOf(err error) int {
 type Client struct {
 	config            *Config
 	longestPause      time.Duration // after failures
+	watchInterval     time.Duration // shortest time between the beginnings of two watches
 	releaseTimeout    time.Duration // of a lease at the end
 	maxPage, maxEvent int
 
@@ -60,7 +61,7 @@ type Client struct {
 
 // New returns a client. It does not connect yet.
 func New(c *Config) *Client {
-	return &Client{config: c, longestPause: longestPause, releaseTimeout: releaseTimeout, maxPage: maxPage, maxEvent: maxEvent}
+	return &Client{config: c, longestPause: longestPause, watchInterval: watchInterval, releaseTimeout: releaseTimeout, maxPage: maxPage, maxEvent: maxEvent}
 }
 
 // client returns the HTTP client. HTTP/1.1 gives each watch a connection of its own, whose end the kernel notices.

@@ -15,11 +15,12 @@ import (
 
 // Pauses after failures, and others that bound the load on both sides.
 const (
-	firstPause   = 250 * time.Millisecond
-	longestPause = 15 * time.Second      // also between two looks for a kind that the cluster does not have
-	settle       = 50 * time.Millisecond // changes within this time are reported together
-	share        = 4                     // a fifth of the time is spent on reports at most,
-	longestWait  = time.Second / 2       // unless they take long: endpoints that have ended would stay in use for as long as this and a report
+	firstPause    = 250 * time.Millisecond
+	longestPause  = 15 * time.Second      // also between two looks for a kind that the cluster does not have
+	watchInterval = time.Second           // shortest time between the beginnings of two watches
+	settle        = 50 * time.Millisecond // changes within this time are reported together
+	share         = 4                     // a fifth of the time is spent on reports at most,
+	longestWait   = time.Second / 2       // unless they take long: endpoints that have ended would stay in use for as long as this and a report
 )
 
 // Snapshot is what is known of a cluster.
@@ -159,7 +160,7 @@ func (w *watcher) follow(ctx context.Context, f *follower) {
 		switch {
 		case err == nil || errors.Is(err, errEnded):
 			pause = firstPause
-			wait = max(0, time.Second-time.Since(began)) // the server may end each watch at once
+			wait = max(0, w.client.watchInterval-time.Since(began)) // the server may end each watch at once
 		default:
 			w.failed(f, err)
 			pause = min(2*pause, w.client.longestPause)

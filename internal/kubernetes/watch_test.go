@@ -32,7 +32,7 @@ func manifest(name, colour string) string {
 // follow watches kinds and returns a function that waits until a snapshot fulfils a condition.
 func follow(t *testing.T, c *Client, kinds ...*Kind) func(what string, holds func(*Snapshot) bool) {
 	t.Helper()
-	c.longestPause = 50 * time.Millisecond
+	c.longestPause, c.watchInterval = 50*time.Millisecond, 10*time.Millisecond
 	snapshots, ended := make(chan *Snapshot, 1000), make(chan struct{})
 	go func() {
 		defer close(ended)
@@ -73,6 +73,7 @@ func server(t *testing.T) (*weirtest.Kubernetes, *Client) {
 }
 
 func TestChanges(t *testing.T) {
+	t.Parallel()
 	k, c := server(t)
 	kind := widgets(false)
 	k.Apply(manifest("one", "red"))
@@ -96,6 +97,7 @@ func TestChanges(t *testing.T) {
 
 // TestWatchContinues checks that a watch goes on from the last bookmark, without a list.
 func TestWatchContinues(t *testing.T) {
+	t.Parallel()
 	k, c := server(t)
 	kind := widgets(false)
 	k.Apply(manifest("one", "red"))
@@ -119,6 +121,7 @@ func TestWatchContinues(t *testing.T) {
 
 // TestTokenIsReadAnew checks that the last state stays while the token is not accepted.
 func TestTokenIsReadAnew(t *testing.T) {
+	t.Parallel()
 	k, _ := server(t)
 	file := filepath.Join(t.TempDir(), "token")
 	write := func(token string) {
@@ -142,6 +145,7 @@ func TestTokenIsReadAnew(t *testing.T) {
 }
 
 func TestMissingKind(t *testing.T) {
+	t.Parallel()
 	k, c := server(t)
 	kind, other := widgets(true), &Kind{Versions: []string{"v1"}, Resource: "gadgets", New: func() Object { return new(widget) }}
 	k.Refuse("widgets", http.StatusNotFound)

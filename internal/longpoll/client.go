@@ -23,6 +23,7 @@ type Options struct {
 	Username, Password string                      // for basic authentication; empty = none
 	TLS                func() (*tls.Config, error) // called for each new client; nil = the defaults
 	Wait               time.Duration               // longest time that a Query waits for a change; 0 = a minute
+	Pace               time.Duration               // shortest average time between the requests of a Query; 0 = a second
 }
 
 const (
@@ -78,7 +79,7 @@ func New(o Options) (*Client, error) {
 			return new(net.Dialer).DialContext(ctx, "unix", u.Path)
 		}
 	}
-	c.options.Wait = cmp.Or(o.Wait, defaultWait)
+	c.options.Wait, c.options.Pace = cmp.Or(o.Wait, defaultWait), cmp.Or(o.Pace, defaultPace)
 	// A redirect could lead the token to another server.
 	c.http = &http.Client{Transport: transport, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
 	return c, nil

@@ -14,8 +14,8 @@ import (
 
 // Answers may come quickly one after the other, but not for long.
 const (
-	burst = 3
-	pace  = time.Second
+	burst       = 3
+	defaultPace = time.Second
 )
 
 // recheck is how long the first request after a change waits for the next one. If the servers have restarted between the two without their data, they
@@ -85,7 +85,7 @@ func (q *Query) Next(ctx context.Context, into any) error {
 
 // delay waits if there have been many answers of late.
 func (q *Query) delay(ctx context.Context) error {
-	now := time.Now()
+	now, pace := time.Now(), q.client.options.Pace
 	if earliest := now.Add(-burst * pace); q.free.Before(earliest) {
 		q.free = earliest
 	}

@@ -89,7 +89,11 @@ func (f roundTrip) RoundTrip(r *http.Request) (*http.Response, error) {
 
 func TestRateIsLimited(t *testing.T) {
 	weirtest.Bubble(t, func(t *testing.T) {
-		q, began := new(Query), time.Now()
+		c, err := New(Options{Address: "http://127.0.0.1:1"})
+		if err != nil {
+			t.Fatal(err)
+		}
+		q, began := c.Query("/", nil), time.Now()
 		for range burst {
 			if err := q.delay(t.Context()); err != nil || time.Since(began) > 0 {
 				t.Fatalf("the first answers are delayed: %s, %v", time.Since(began), err)
@@ -98,7 +102,7 @@ func TestRateIsLimited(t *testing.T) {
 		for range 10 {
 			_ = q.delay(t.Context())
 		}
-		if took := time.Since(began); took < 9*pace {
+		if took := time.Since(began); took < 9*defaultPace {
 			t.Errorf("%d requests in %s", burst+10, took)
 		}
 		ctx, cancel := context.WithCancel(t.Context())
@@ -158,10 +162,9 @@ func TestConnectionsAreUsedAgain(t *testing.T) {
 }
 
 func TestSilentServer(t *testing.T) {
-	ended := make(chan struct{})
-	c := client(t, func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done(); close(ended) })
+	// If the request arrives before its timeout, the cleanup waits until it is cancelled.
+	c := client(t, func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })
 	if _, err := c.get(t.Context(), "/v1/x", nil, 20*time.Millisecond, nil); err == nil || !strings.Contains(err.Error(), "no complete answer to /v1/x within 20ms") {
 		t.Errorf("got %v", err)
 	}
-	<-ended
 }

@@ -1,6 +1,7 @@
 package nomad
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"maps"
@@ -66,7 +67,7 @@ func (s *services) subscribe(ctx context.Context) <-chan error {
 		case <-ctx.Done():
 		}
 	}()
-	late := time.NewTimer(subscribed)
+	late := time.NewTimer(cmp.Or(s.subscribeTimeout, subscribed))
 	defer late.Stop()
 	select {
 	case ok := <-began:

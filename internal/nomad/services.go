@@ -26,6 +26,8 @@ type Options struct {
 	Every time.Duration // time between two requests for everything
 	Gap   time.Duration // shortest time between them
 	Watch bool          // follow changes in the meantime
+
+	subscribeTimeout time.Duration // 0 = subscribed
 }
 
 // Follow calls emit with the instances of all services, first at once and then after each change, until ctx ends. It calls emit with an error

@@ -16,7 +16,10 @@ import (
 
 // follow calls Follow, whose answers it describes: the names and addresses of the objects, or the error. Only changes cause another answer.
 func follow(t *testing.T, n *weirtest.Nomad, change func(*Options)) <-chan string {
-	o := Options{API: longpoll.Options{Address: "http://" + n.Address}, Tags: provider.Tags{Provider: "nomad", Prefix: "traefik"}, Every: time.Hour, Watch: true}
+	o := Options{
+		API: longpoll.Options{Address: "http://" + n.Address, Pace: 10 * time.Millisecond}, Tags: provider.Tags{Provider: "nomad", Prefix: "traefik"},
+		Every: time.Hour, Watch: true, subscribeTimeout: time.Minute,
+	}
 	if change != nil {
 		change(&o)
 	}
