@@ -20,13 +20,14 @@ const (
 // dnsClient asks DNS servers.
 type dnsClient struct {
 	net     Network
-	servers []string // recursive ones, as ip:port; asked in turn until one answers
+	servers []string      // recursive ones, as ip:port; asked in turn until one answers
+	poll    time.Duration // between two requests for the state of a change; 0 = the provider's default
 }
 
 // newDNSClient returns a client for some recursive servers; none means those of the system.
 func newDNSClient(servers []string, network Network) (*dnsClient, error) {
 	if len(servers) > 0 {
-		return &dnsClient{network, servers}, nil
+		return &dnsClient{net: network, servers: servers}, nil
 	}
 	system, err := dns.ClientConfigFromFile("/etc/resolv.conf")
 	if err != nil {
@@ -35,7 +36,7 @@ func newDNSClient(servers []string, network Network) (*dnsClient, error) {
 	for _, ip := range system.Servers {
 		servers = append(servers, net.JoinHostPort(ip, system.Port))
 	}
-	return &dnsClient{network, servers}, nil
+	return &dnsClient{net: network, servers: servers}, nil
 }
 
 // exchange sends a message to a server, again by TCP if the answer does not fit into a datagram.

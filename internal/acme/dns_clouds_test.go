@@ -92,6 +92,7 @@ func newCloud(t *testing.T) *cloud {
 // use adds and removes the records of a name and its wildcard.
 func (c *cloud) use(open func(environment, *dnsClient) (txtProvider, error), env environment, client *dnsClient) {
 	c.t.Helper()
+	client.poll = time.Millisecond
 	p, err := open(env, client)
 	if err != nil {
 		c.t.Fatal(err)

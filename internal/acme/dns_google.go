@@ -1,6 +1,7 @@
 package acme
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"net/http"
@@ -19,11 +20,12 @@ type google struct {
 	zone    string // ID; empty = it is looked for by name
 	private bool   // private zones, too
 	ttl     int
-	changes []string // URLs of those under way
+	changes []string      // URLs of those under way
+	poll    time.Duration // between two requests for the state of a change
 }
 
 func openGoogle(env environment, c *dnsClient) (txtProvider, error) {
-	p := &google{net: c.net, zone: env("GCE_ZONE_ID"), ttl: int(env.seconds("GCE_TTL", 2*time.Minute) / time.Second)}
+	p := &google{net: c.net, poll: cmp.Or(c.poll, 3*time.Second), zone: env("GCE_ZONE_ID"), ttl: int(env.seconds("GCE_TTL", 2*time.Minute) / time.Second)}
 	p.private, _ = strconv.ParseBool(env("GCE_ALLOW_PRIVATE_ZONE"))
 	account, err := googleAccountOf(env)
 	if err != nil {
@@ -117,7 +119,7 @@ func (p *google) findZone(ctx context.Context, zones, name string) (string, erro
 
 func (p *google) settled(ctx context.Context) error {
 	for ; len(p.changes) > 0; p.changes = p.changes[1:] {
-		err := until(ctx, 3*time.Second, func() (bool, error) {
+		err := until(ctx, p.poll, func() (bool, error) {
 			var now struct {
 				Status string `json:"status"`
 			}

@@ -23,10 +23,11 @@ type route53 struct {
 	zones            map[string]string // IDs by name, "" if there is none
 	wait             bool              // for changes to be everywhere
 	changes          []string          // under way
+	poll             time.Duration     // between two requests for the state of a change
 }
 
 func openRoute53(env environment, c *dnsClient) (txtProvider, error) {
-	p := &route53{aws: aws{env: env, net: c.net}, zones: make(map[string]string), ttl: int(env.seconds("AWS_TTL", 10*time.Second) / time.Second)}
+	p := &route53{aws: aws{env: env, net: c.net}, poll: cmp.Or(c.poll, 4*time.Second), zones: make(map[string]string), ttl: int(env.seconds("AWS_TTL", 10*time.Second) / time.Second)}
 	partition := partitionOf(p.aws.region())
 	p.region = partition.region
 	p.endpoint = cmp.Or(env("AWS_ENDPOINT_URL_ROUTE_53"), env("AWS_ENDPOINT_URL"), "https://"+partition.route53+partition.suffix) + "/2013-04-01"
@@ -141,7 +142,7 @@ func (p *route53) change(ctx context.Context, path, action string, set awsRecord
 
 func (p *route53) settled(ctx context.Context) error {
 	for ; p.wait && len(p.changes) > 0; p.changes = p.changes[1:] {
-		err := until(ctx, 4*time.Second, func() (bool, error) {
+		err := until(ctx, p.poll, func() (bool, error) {
 			var now awsChange
 			err := p.call(ctx, http.MethodGet, p.changes[0], nil, &now)
 			return now.Status == "INSYNC", err

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"syscall"
 	"testing"
 	"time"
 
@@ -59,13 +60,21 @@ func TestExecProvider(t *testing.T) {
 
 // A process that the program leaves behind does not hold up the order.
 func TestExecProviderLeavesAProcess(t *testing.T) {
+	// The process keeps the program's output open and reads a FIFO, until the test closes it after add has returned.
 	program := filepath.Join(t.TempDir(), "change")
-	if err := os.WriteFile(program, []byte("#!/bin/sh\nsleep 90 &\n"), 0o700); err != nil {
+	if err := syscall.Mkfifo(program+".fifo", 0o600); err != nil {
 		t.Fatal(err)
 	}
-	began := time.Now()
-	if err := (execProvider{program: program}).add(t.Context(), txtRecord{name: "a."}); err != nil || time.Since(began) > time.Minute {
-		t.Errorf("%v after %s", err, time.Since(began))
+	fifo, err := os.OpenFile(program+".fifo", os.O_RDWR, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer fifo.Close()
+	if err := os.WriteFile(program, []byte("#!/bin/sh\nexec 3<\"$0.fifo\"\nread line <&3 &\n"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	if err := (execProvider{program: program}).add(t.Context(), txtRecord{name: "a."}); err != nil {
+		t.Error(err)
 	}
 }
 
