@@ -81,6 +81,7 @@ func TestEveryObjectRefusesUnknownKeys(t *testing.T) {
 }
 
 func TestEveryKeyRefusesWrongTypes(t *testing.T) {
+	t.Parallel()
 	for _, p := range places() {
 		for _, f := range keysOf(p.typ) {
 			t.Run(joined(p.shape, f.key), func(t *testing.T) {

@@ -77,6 +77,7 @@ func TestTemplateProblems(t *testing.T) {
 
 // Which of the two limits comes first depends on the machine.
 func TestTemplateWithoutEnd(t *testing.T) {
+	t.Parallel()
 	_, err := Parse("x.yaml", []byte("a:\n{{ range 1000000000 }}{{ end }}"))
 	got := problemsOf(t, err)[0].Error()
 	reason, ok := strings.CutPrefix(got, "x.yaml:2:23: the template cannot be rendered: ")

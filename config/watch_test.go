@@ -25,6 +25,9 @@ func delivery(cfg *Config, err error) string {
 	return fmt.Sprint(cfg.EntryPoints["web"].MaxConnections)
 }
 
+// testDebounce replaces watchDebounce.
+const testDebounce = 100 * time.Millisecond
+
 // newWatcher returns a watcher of paths and what it delivers.
 func newWatcher(t *testing.T, paths ...string) (w *watcher, delivered *[]string) {
 	t.Helper()
@@ -38,7 +41,7 @@ func newWatcher(t *testing.T, paths ...string) (w *watcher, delivered *[]string)
 		last: current, seen: current.digest, load: load,
 		out:       func(cfg *Config, err error) { *delivered = append(*delivered, delivery(cfg, err)) },
 		subscribe: fsnotify.NewWatcher, onPolling: func(err error) { t.Errorf("polled: %v", err) },
-		debounce: watchDebounce, maxDelay: watchMaxDelay, poll: watchPoll,
+		debounce: testDebounce, maxDelay: watchMaxDelay, poll: watchPoll,
 		quiet: time.NewTimer(time.Hour),
 	}, delivered
 }
@@ -316,7 +319,7 @@ func expectFirst(t *testing.T, delivered <-chan string, change func(), want stri
 	t.Helper()
 	begin := time.Now()
 	change()
-	stalled := time.Since(begin) >= watchDebounce
+	stalled := time.Since(begin) >= testDebounce
 	for got := ""; got != want; {
 		if got = next(t, delivered); got != want && !stalled {
 			t.Fatalf("delivered %s, want %s", got, want)

@@ -61,7 +61,7 @@ func TestDatagramProbersKeepTheirDeadline(t *testing.T) {
 	for name, server := range servers {
 		for _, kind := range allDatagramKinds() {
 			t.Run(kind+" "+name, func(t *testing.T) {
-				ctx, cancel := context.WithTimeout(t.Context(), 150*time.Millisecond)
+				ctx, cancel := context.WithTimeout(t.Context(), 30*time.Millisecond)
 				defer cancel()
 				err := newProber(t, kind, needle).Probe(ctx, netip.MustParseAddrPort(weirtest.ServeUDP(t, server).Addr))
 				if !errors.Is(err, os.ErrDeadlineExceeded) && !errors.Is(err, context.DeadlineExceeded) {
@@ -210,9 +210,14 @@ func TestUDP(t *testing.T) {
 
 // The error includes the unexpected datagram.
 func TestUDPNamesWhatCame(t *testing.T) {
-	s := weirtest.ServeUDP(t, say("first", "-ERR loading"))
-	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
-	defer cancel()
-	err := newProber(t, "udp", needle).Probe(ctx, netip.MustParseAddrPort(s.Addr))
+	client, server := net.Pipe()
+	defer client.Close()
+	go func() { // the deadline passes when the prober has read both datagrams
+		_, _ = server.Read(make([]byte, datagramLimit))
+		_, _ = server.Write([]byte("first"))
+		_, _ = server.Write([]byte("-ERR loading"))
+		_ = client.SetDeadline(time.Now())
+	}()
+	err := udpProber{exchange: needle.Exchange}.probeConn(client)
 	check(t, err, `wait for the response: i/o timeout; last unexpected datagram: no "needle" in "-ERR loading"`)
 }

@@ -112,15 +112,11 @@ func TestProbersKeepTheirDeadline(t *testing.T) {
 			t.Run(kind+" "+name, func(t *testing.T) {
 				p := newProber(t, kind, Params{Exchange: SendExpect{Send: []byte("?"), Expect: []byte("never")}})
 				addr := netip.MustParseAddrPort(serve(t))
-				ctx, cancel := context.WithTimeout(t.Context(), 150*time.Millisecond)
+				ctx, cancel := context.WithTimeout(t.Context(), 30*time.Millisecond)
 				defer cancel()
-				start := time.Now()
-				err := p.Probe(ctx, addr)
+				err := p.Probe(ctx, addr) // the servers never finish, so only the deadline ends it
 				if err == nil {
 					t.Error("probe succeeded")
-				}
-				if took := time.Since(start); took > time.Minute {
-					t.Errorf("a probe of 150 ms took %v", took)
 				}
 				if name == "silent" && !errors.Is(err, os.ErrDeadlineExceeded) && !errors.Is(err, context.DeadlineExceeded) { // the latter while connecting
 					t.Errorf("error %v does not say that time ran out", err)

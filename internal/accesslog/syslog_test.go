@@ -84,6 +84,7 @@ func serveSyslog(t *testing.T, address string) *syslogServer {
 
 // A restart of the server loses nothing, not even the first message after it.
 func TestSyslogServerRestarts(t *testing.T) {
+	t.Parallel()
 	server := serveSyslog(t, "127.0.0.1:0")
 	address := server.ln.Addr().String()
 	failed := make(chan error, 10)
@@ -136,6 +137,7 @@ func TestSyslogServerRestarts(t *testing.T) {
 
 // The local server removes its socket when it restarts. What is logged meanwhile arrives afterwards.
 func TestLocalSyslogRestarts(t *testing.T) {
+	t.Parallel()
 	path := filepath.Join(t.TempDir(), "log")
 	serve := func() net.PacketConn {
 		t.Helper()
