@@ -10,8 +10,8 @@ import (
 	"github.com/weirlb/weir/admin"
 )
 
-// completionTimeout is how long the shell of somebody who presses Tab waits for a running weir.
-const completionTimeout = 500 * time.Millisecond
+// completionTimeout is how long the shell of somebody who presses Tab waits for a running weir. Tests change it.
+var completionTimeout = 500 * time.Millisecond
 
 // addServiceCompletion completes the values of --service and --protocol.
 func addServiceCompletion(cmd *cobra.Command) {

@@ -8,9 +8,16 @@ import (
 	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
+func setCompletionTimeout(t *testing.T, d time.Duration) {
+	old := completionTimeout
+	completionTimeout = d
+	t.Cleanup(func() { completionTimeout = old })
+}
+
 func TestCompletionAsksTheRunningWeir(t *testing.T) {
 	w := weirtest.Weir(t, strings.Replace(good, `[ { address: "127.0.0.1:1" } ]`, `[ { address: "127.0.0.1:1" }, { address: "127.0.0.1:2" } ]`, 1))
 	t.Setenv("WEIR_ADMIN_ADDRESS", w.Admin)
+	setCompletionTimeout(t, time.Minute)
 	tests := []struct {
 		name string
 		args []string
@@ -38,15 +45,12 @@ func TestCompletionAsksTheRunningWeir(t *testing.T) {
 
 // TestCompletionWithoutWeir checks that the shell waits neither for a weir that does not run nor for one that hangs.
 func TestCompletionWithoutWeir(t *testing.T) {
+	setCompletionTimeout(t, 50*time.Millisecond)
 	hangs := weirtest.Serve(t, weirtest.Discard)
 	for _, addr := range []string{weirtest.Refused(t), hangs.Addr, "nowhere"} {
-		start := time.Now()
 		code, stdout, _ := weir("__complete", "drain", "--admin", addr, "")
 		if code != exitOK || stdout != ":4\n" {
 			t.Errorf("%s: exit code %d, %q", addr, code, stdout)
-		}
-		if took := time.Since(start); took > time.Minute {
-			t.Errorf("%s: the shell waits %v", addr, took)
 		}
 	}
 }

@@ -283,6 +283,7 @@ func fetch(t *testing.T, client *http.Client, url string, header http.Header, he
 
 // TestDemoNodes runs a cluster of three, tries the printed commands, and kills a backend, which must be down on all nodes.
 func TestDemoNodes(t *testing.T) {
+	t.Parallel()
 	out := filepath.Join(t.TempDir(), "shown")
 	file, err := os.Create(out)
 	if err != nil {

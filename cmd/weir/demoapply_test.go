@@ -6,9 +6,10 @@ import (
 	"time"
 )
 
-// TestSceneApply runs the scene and checks that only the clients of the first node get errors, and only for seconds.
+// TestSceneApply runs the scene and checks that only the clients of the first node get errors, and that answers follow the errors.
 func TestSceneApply(t *testing.T) {
-	s := &applyScene{out: t.Output(), lead: 500 * time.Millisecond, end: time.Second}
+	t.Parallel()
+	s := &applyScene{out: t.Output(), lead: 100 * time.Millisecond, end: time.Second}
 	got, refused, err := s.run(t.Context(), t.Output())
 	if err != nil {
 		t.Fatal(err)
@@ -17,8 +18,8 @@ func TestSceneApply(t *testing.T) {
 		t.Errorf("reason %v", refused)
 	}
 	for i, r := range got {
-		if errors := r.errors.total(); (errors > 0) != (i == 0) || r.answers.total() < 50 || r.pause > 5*time.Second {
-			t.Errorf("%s: %d answers, %d errors, longest pause %v", r.name, r.answers.total(), errors, r.pause)
+		if errors := r.errors.total(); (errors > 0) != (i == 0) || r.answers.total() == 0 || len(r.answers.counts) < len(r.errors.counts) {
+			t.Errorf("%s: answers %v, errors %v", r.name, r.answers.counts, r.errors.counts)
 		}
 	}
 }

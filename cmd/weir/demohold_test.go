@@ -5,15 +5,17 @@ import (
 	"time"
 )
 
-// TestSceneHold runs the scene and checks that no client gets an error.
+// TestSceneHold runs the scene and checks that no client gets an error, and that answers resume after the restart.
 func TestSceneHold(t *testing.T) {
-	s := &holdScene{out: t.Output(), lead: 500 * time.Millisecond, down: time.Second, end: time.Second}
+	t.Parallel()
+	s := &holdScene{out: t.Output(), lead: 200 * time.Millisecond, down: time.Second, end: 200 * time.Millisecond}
 	web, db, err := s.run(t.Context(), t.Output())
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, r := range []loadResult{web, db} {
-		if r.errors.total() != 0 || r.answers.total() < 100 || r.pause < s.down/2 {
+		lastAnswer := time.Duration(len(r.answers.counts)) * r.answers.every // rounded up
+		if r.errors.total() != 0 || lastAnswer < s.lead+s.down || r.pause < s.down/2 {
 			t.Errorf("%s: %d answers, %d errors, longest pause %v", r.name, r.answers.total(), r.errors.total(), r.pause)
 		}
 	}

@@ -91,6 +91,10 @@ func (s *spreadScene) empty(ctx context.Context, server string, over time.Durati
 		return curve{}, err
 	}
 	defer clients.stop()
+	had, err := s.active(ctx, server)
+	if err != nil {
+		return curve{}, err
+	}
 	begun := time.Now()
 	if err := s.drain(ctx, server, true, over); err != nil {
 		return curve{}, err
@@ -103,7 +107,7 @@ func (s *spreadScene) empty(ctx context.Context, server string, over time.Durati
 	} else {
 		fmt.Fprintf(s.out, "weir drain %s --over %v --wait:\n\n", server, over)
 	}
-	reconnects, err := s.watch(ctx, clients, begun, server, func(active int64) bool { return active == 0 })
+	reconnects, err := s.watch(ctx, clients, begun, server, func(active int64) bool { return active == 0 && clients.ended() >= had })
 	if err != nil {
 		return curve{}, err
 	}
@@ -139,11 +143,11 @@ func (s *spreadScene) watch(ctx context.Context, clients *lastingClients, begun 
 		if err := sleep(ctx, emptyPoll); err != nil {
 			return curve{}, err
 		}
-		backends, err := s.admin.Backends(ctx, "chat", "tcp")
+		active, err := s.active(ctx, server)
 		if err != nil {
 			return curve{}, err
 		}
-		done = right(backends[slices.IndexFunc(backends, func(b admin.Backend) bool { return b.Address == server })].Active)
+		done = right(active)
 	}
 	if err := sleep(ctx, emptyPoll); err != nil { // for the last clients
 		return curve{}, err
@@ -154,6 +158,15 @@ func (s *spreadScene) watch(ctx context.Context, clients *lastingClients, begun 
 	}
 	fmt.Fprintf(s.out, "%s\nMost reconnects in %v: %d of %d. ", reconnects.draw("reconnects"), s.every, slices.Max(append(reconnects.counts, 0)), reconnects.total())
 	return reconnects, nil
+}
+
+// active returns the number of connections to a server.
+func (s *spreadScene) active(ctx context.Context, server string) (int64, error) {
+	backends, err := s.admin.Backends(ctx, "chat", "tcp")
+	if err != nil {
+		return 0, err
+	}
+	return backends[slices.IndexFunc(backends, func(b admin.Backend) bool { return b.Address == server })].Active, nil
 }
 
 func (s *spreadScene) drain(ctx context.Context, server string, on bool, over time.Duration) error {
@@ -221,6 +234,13 @@ func (c *lastingClients) connect(ctx context.Context, addr string) (net.Conn, er
 		return nil, err
 	}
 	return conn, nil
+}
+
+// ended returns how often a client has seen its connection end.
+func (c *lastingClients) ended() int64 {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return int64(len(c.reconnects))
 }
 
 // stop disconnects the clients and returns when each has connected anew.

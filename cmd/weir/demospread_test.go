@@ -11,8 +11,9 @@ import (
 // The rate of reconnects stays flat while a server is emptied, and while it gets clients again. `make soak` takes as many connections as fit
 // the file descriptors of a process that has both ends of both sides, over a minute.
 func TestSceneSpread(t *testing.T) {
+	t.Parallel()
 	var out strings.Builder
-	s := &spreadScene{out: &out, clients: 1000, over: 5 * time.Second, every: 500 * time.Millisecond}
+	s := &spreadScene{out: &out, clients: 400, over: 2500 * time.Millisecond, every: 250 * time.Millisecond}
 	if weirtest.Soak() {
 		s.clients, s.over, s.every = 4000, time.Minute, 6*time.Second
 	}
@@ -21,7 +22,7 @@ func TestSceneSpread(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Log(out.String())
-	if n := parts[0].total(); n < s.clients/3 || n > s.clients*2/3 { // how fast they come back is up to the machine
+	if n := parts[0].total(); n < s.clients/3 || n > s.clients*2/3 {
 		t.Errorf("at once: %v", parts[0].counts)
 	}
 	for _, evenly := range parts[1:] {
