@@ -16,7 +16,7 @@ import (
 // TestKubernetesScale measures weir in a cluster with many services, and checks that no request fails during a rolling update, nor while the API server
 // is away, restarts and is slow. It is away for 15 seconds, or as long as WEIR_API_AWAY says; WEIR_SERVICES is the number of services, and WEIR_STEPS an
 // expression for the steps to take. To run it:
-// go test -tags scale -run TestKubernetesScale -timeout 1h -v ./packaging. See clusterload_test.go.
+// go test -tags system,scale -run TestKubernetesScale -timeout 1h -v ./internal/test/packaging. See clusterload_test.go.
 func TestKubernetesScale(t *testing.T) {
 	dir := t.TempDir()
 	config, out := filepath.Join(dir, "weir.yaml"), filepath.Join(dir, "out")
