@@ -87,7 +87,7 @@ tls:
 		return resp.StatusCode == 200
 	})
 	ours, ownPlain, ownSecure, ownMoved := install()
-	weirtest.Weir(t, ours)
+	weirtest.Weir(t, ours+"defaults: traefik\n") // the admin section that Weir adds would select weir's defaults
 	for _, request := range []string{"a/alive", "old.example/x?y=1", "a/till/x%2Fy?z=1", "a/till", "a/till/broken", "a/closed", "a/login", "a/empty", "a/none", "till.example/"} {
 		want, got := fullAnswer(t, client, "http", plain, request), fullAnswer(t, client, "http", ownPlain, request)
 		if got != want {
