@@ -18,7 +18,7 @@ import (
 // installUnit installs weir and its unit on the machine without the package, and starts it. The pairs of edits change lines of the unit.
 func (m *machine) installUnit(config string, edits ...string) {
 	m.t.Helper()
-	unit, err := os.ReadFile("weir.service")
+	unit, err := os.ReadFile("../../../packaging/weir.service")
 	if err != nil {
 		m.t.Fatal(err)
 	}
