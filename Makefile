@@ -20,8 +20,11 @@ TESTFLAGS    ?=
 PACKAGES ?= ./...
 # go test runs as many packages at once as there are cores. `make lint` runs go vet.
 GOTEST := go test -vet=off -count=1 -timeout $(TEST_TIMEOUT) -ldflags=-w
-# RACE_ENV is the environment of tests under the race detector. By default every process waits for a second when it exits.
-RACE_ENV := CGO_ENABLED=0 GORACE=atexit_sleep_ms=0
+# RACETEST is GOTEST with the race detector, which by default makes every process wait for a second when it exits.
+RACETEST := CGO_ENABLED=1 $(GOTEST) -race -exec 'env CGO_ENABLED=0 GORACE=atexit_sleep_ms=0'
+# RACED_SYSTEM_TESTS reach concurrent code that no other test reaches, so they run a second time with the race detector.
+RACED_SYSTEM_TESTS := internal/bgp internal/docker internal/nat internal/store internal/vip server \
+	internal/test/clustertest internal/test/e2e/kernel_system_test.go
 # FUZZTIME is the time of each fuzz target. Targets behind sockets hardly cover the same twice, so little is tried to make inputs small.
 FUZZTIME ?= 10s
 FUZZMINIMIZE ?= 20x
@@ -70,11 +73,14 @@ test: ## run the unit, property, in-process and loopback tests; needs only Go
 	$(GOTEST) $(TESTFLAGS) $(PACKAGES)
 
 race: ## run the same tests, and the weir processes that they start, under the race detector; needs a C compiler
-	CGO_ENABLED=1 $(GOTEST) -race -exec 'env $(RACE_ENV)' $(TESTFLAGS) $(PACKAGES)
+	$(RACETEST) $(TESTFLAGS) $(PACKAGES)
 
 test-system: deps ## test with real databases, proxies, namespaces, containers and a browser; needs root, installs them
 	./scripts/container-deps.sh
 	$(GOTEST) -tags system $$(./scripts/system-tests.sh $(PACKAGES:/...=)) $(TESTFLAGS)
+ifeq ($(PACKAGES),./...)
+	$(RACETEST) -tags system $$(./scripts/system-tests.sh $(RACED_SYSTEM_TESTS)) $(TESTFLAGS)
+endif
 
 soak: deps ## run test and test-system in their long form, with a new seed or with WEIR_SEED
 	seed=$${WEIR_SEED:-$$(od -An -N4 -tu4 /dev/urandom | tr -d ' ')} && echo "WEIR_SEED=$$seed" && \

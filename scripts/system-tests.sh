@@ -1,6 +1,6 @@
 #!/bin/sh
 # Prints the arguments of go test that select the system tests: the tests in files with the build tag "system".
-# Many packages also have other tests, which `make test` runs. The arguments limit the search to those directories.
+# Many packages also have other tests, which `make test` runs. The arguments are the files and directories to search.
 set -eu
 files=$(git grep --untracked -l '^//go:build system' -- "$@" | grep '_test\.go$')
 # Unquoted: a list of paths without spaces.
