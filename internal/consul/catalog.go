@@ -28,13 +28,15 @@ type Options struct {
 	Healthy []string      // states of an instance that gets requests, such as passing
 	Every   time.Duration // time between two requests for everything
 	Watch   bool          // follow changes in the meantime
+
+	pause func(context.Context, time.Duration) bool // as in provider.Schedule
 }
 
 // Follow calls emit with the instances of all services, first at once and then after each change, until ctx ends. It calls emit with an error
 // whenever Consul cannot be read, and goes on trying.
 func Follow(ctx context.Context, o Options, emit func([]provider.Object, error)) {
 	var parts provider.Parts
-	provider.Follow(ctx, provider.Schedule{Every: o.Every, Forgetful: true}, func() (provider.System, error) { return o.connect(&parts) }, func(all []provider.Object, err error) {
+	provider.Follow(ctx, provider.Schedule{Every: o.Every, Forgetful: true, Pause: o.pause}, func() (provider.System, error) { return o.connect(&parts) }, func(all []provider.Object, err error) {
 		emit(all, explained(err))
 	})
 }

@@ -27,14 +27,15 @@ type Options struct {
 	Gap   time.Duration // shortest time between them
 	Watch bool          // follow changes in the meantime
 
-	subscribeTimeout time.Duration // 0 = subscribed
+	subscribeTimeout time.Duration                             // 0 = subscribed
+	pause            func(context.Context, time.Duration) bool // as in provider.Schedule
 }
 
 // Follow calls emit with the instances of all services, first at once and then after each change, until ctx ends. It calls emit with an error
 // whenever Nomad cannot be read, and goes on trying.
 func Follow(ctx context.Context, o Options, emit func([]provider.Object, error)) {
 	var parts provider.Parts
-	provider.Follow(ctx, provider.Schedule{Every: o.Every, Gap: o.Gap, Forgetful: true}, func() (provider.System, error) { return o.connect(&parts) }, func(all []provider.Object, err error) {
+	provider.Follow(ctx, provider.Schedule{Every: o.Every, Gap: o.Gap, Forgetful: true, Pause: o.pause}, func() (provider.System, error) { return o.connect(&parts) }, func(all []provider.Object, err error) {
 		emit(all, o.explained(err))
 	})
 }
