@@ -11,6 +11,7 @@ import (
 // Clients that require their protocol in the ALPN answer get it, HTTP/1.0 clients are served, and weir agrees on nothing that it
 // cannot know the server to support.
 func TestALPN(t *testing.T) {
+	t.Parallel()
 	a := weirtest.Serve(t, weirtest.WhoWhenAsked("a"))
 	ca := weirtest.CA(t)
 	own := ca.Server("a.example", "web.example")

@@ -104,7 +104,7 @@ func (c *testCluster) stop(i int) {
 // clusterConfig returns a configuration that checks its backends every 300 ms.
 func clusterConfig(keys string, servers ...string) string {
 	return strings.Replace(tcpConfig("127.0.0.1:0", servers...), "slowStart: 0s",
-		"slowStart: 0s, "+keys+"healthCheck: { interval: 300ms, timeout: 5s, fall: 3, rise: 2 }", 1)
+		"slowStart: 0s, "+keys+"healthCheck: { interval: 300ms, timeout: 1m, fall: 3, rise: 2 }", 1)
 }
 
 // A backend that fails is down on every node, and up on every node when it is back.

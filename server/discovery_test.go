@@ -111,6 +111,7 @@ func TestServersComeAndGo(t *testing.T) {
 
 // A listed server overrides a discovered one and stays when discovery no longer has it.
 func TestListedAndFound(t *testing.T) {
+	t.Parallel()
 	a, b := weirtest.Serve(t, weirtest.WhoWhenAsked("a")), weirtest.Serve(t, weirtest.WhoWhenAsked("b"))
 	path := filepath.Join(t.TempDir(), "servers.json")
 	writeEndpoints(t, path, a.Addr, b.Addr)
@@ -129,6 +130,7 @@ func TestListedAndFound(t *testing.T) {
 
 // A reload keeps sources that have not changed. A new source keeps the backends of the one that it replaces until it has an answer.
 func TestReloadKeepsWhatWasFound(t *testing.T) {
+	t.Parallel()
 	a, b := weirtest.Serve(t, weirtest.WhoWhenAsked("a")), weirtest.Serve(t, weirtest.WhoWhenAsked("b"))
 	dir := t.TempDir()
 	one, two := filepath.Join(dir, "one.json"), filepath.Join(dir, "two.json")
@@ -213,7 +215,7 @@ func TestHealthIsRetained(t *testing.T) {
 	down := weirtest.Refused(t)
 	path := filepath.Join(t.TempDir(), "servers.json")
 	writeEndpoints(t, path, well.Addr, down)
-	r := start(t, discoveryConfig("healthCheck: { interval: 1h, fastInterval: 10ms, fall: 2, rise: 1 }, "+fileDiscovery(path)))
+	r := start(t, discoveryConfig("healthCheck: { interval: 1h, timeout: 1m, fastInterval: 10ms, fall: 2, rise: 1 }, "+fileDiscovery(path)))
 	r.waitForBackends(well.Addr, down)
 	r.eventually(func() bool { return r.backend(down).Health == "down" }, "it is down")
 	checks := r.backend(down).Checks

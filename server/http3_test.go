@@ -75,6 +75,7 @@ func answerTo(t testing.TB, c *http.Client, method, url string, body io.Reader) 
 
 // TestHTTP3 sends requests of all kinds over HTTP/3. They are routed, checked and logged like others.
 func TestHTTP3(t *testing.T) {
+	t.Parallel()
 	ca := weirtest.CA(t)
 	large := strings.Repeat("0123456789abcdef", 100_000)
 	gone := make(chan struct{})
@@ -235,8 +236,11 @@ func TestHTTP3SurvivesReload(t *testing.T) {
 		t.Errorf("the request in progress ends with %s", got)
 	}
 
-	r.mustReload(strings.Replace(text, "http3: {}", "http3: {}, transport: { respondingTimeouts: { idleTimeout: 200ms } }", 1))
+	r.mustReload(strings.Replace(text, "http3: {}", "http3: {}, transport: { respondingTimeouts: { idleTimeout: 1s } }", 1))
 	r.eventually(func() bool { return conn().Context().Err() != nil }, "the old connection ends")
+	// QUIC has the same idle timeout and would end the connection silently if its timer fired first.
+	c, conn = newHTTP3ClientWith(t, addr, &tls.Config{RootCAs: ca.Pool()})
+	c.Transport.(*http3.Transport).QUICConfig = &quic.Config{KeepAlivePeriod: 50 * time.Millisecond}
 	answerTo(t, c, "GET", "https://a.example/", nil)
 	waitClosed(t, conn())
 }

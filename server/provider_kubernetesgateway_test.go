@@ -121,6 +121,7 @@ func TestGatewaysWithAddresses(t *testing.T) {
 
 // TestKubernetesIngress checks that ingresses of a class are served, and that the address of weir is in their status.
 func TestKubernetesIngress(t *testing.T) {
+	t.Parallel()
 	a, api := serveHTTP(t, "a"), weirtest.StartKubernetes(t)
 	api.Apply(podManifest(a.addr) + "{ apiVersion: v1, kind: Service, metadata: { name: web, namespace: shop }, spec: { ports: [ { port: 80 } ] } }\n---\n" + `
 apiVersion: networking.k8s.io/v1

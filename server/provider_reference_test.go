@@ -30,6 +30,7 @@ func get(t *testing.T, client *http.Client, url string) (int, string) {
 }
 
 func TestFileNamesWhatDockerDefines(t *testing.T) {
+	t.Parallel()
 	own, a := serveHTTP(t, "own"), serveHTTP(t, "a")
 	docker := startDocker(t)
 	r := start(t, fmt.Sprintf(`

@@ -140,6 +140,7 @@ func TestManyContainersAtOnce(t *testing.T) {
 
 // Before the first container starts and after the last one has ended, clients get an answer.
 func TestNoRouterYet(t *testing.T) {
+	t.Parallel()
 	a, docker := serveHTTP(t, "a"), startDocker(t)
 	r := start(t, docker.config()+webOnly)
 	for range 2 {

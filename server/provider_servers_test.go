@@ -16,6 +16,7 @@ import (
 )
 
 func TestContainersComeAndGoWithoutReload(t *testing.T) {
+	t.Parallel()
 	a, b, docker := serveHTTP(t, "a"), serveHTTP(t, "b"), startDocker(t)
 	const rule = " rule=PathPrefix(`/`)"
 	docker.set(a.addr + rule)

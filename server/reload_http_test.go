@@ -122,7 +122,7 @@ func (r *running) router(name, protocol string) admin.Router {
 
 func TestReloadKeepsWhatHTTPDoesNotConcern(t *testing.T) {
 	a := serveHTTP(t, "a")
-	text := httpConfig("", ", healthCheck: { path: /, interval: 1h }", a.addr)
+	text := httpConfig("", ", healthCheck: { path: /, interval: 1h, timeout: 1m }", a.addr)
 	r := start(t, text)
 	r.eventually(func() bool { return r.backend(a.addr).Health == "up" }, "the backend is checked")
 	web := r.addr("web")

@@ -44,6 +44,7 @@ func watched(t *testing.T, path string) *running {
 
 // Traefik: a program rewrites the file in place, and it is read while it is empty or half written.
 func TestFileIsReadWhileItIsWritten(t *testing.T) {
+	t.Parallel()
 	a, b := weirtest.Serve(t, weirtest.WhoWhenAsked("a")), weirtest.Serve(t, weirtest.WhoWhenAsked("b"))
 	file := filepath.Join(t.TempDir(), "weir.yaml")
 	text := configHead + tcpConfig("127.0.0.1:0", a.Addr)

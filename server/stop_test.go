@@ -70,6 +70,7 @@ func TestNextProcessStartsDuringStop(t *testing.T) {
 }
 
 func TestGracefulStopEndsAfterGraceTime(t *testing.T) {
+	t.Parallel()
 	a := weirtest.Serve(t, weirtest.WhoWhenAsked("a"))
 	r := start(t, withLifeCycle(tcpConfig("127.0.0.1:0", a.Addr), "graceTimeOut: 200ms"))
 	c := dial(t, r.addr("web"))
