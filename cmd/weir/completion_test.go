@@ -15,8 +15,8 @@ func setCompletionTimeout(t *testing.T, d time.Duration) {
 }
 
 func TestCompletionAsksTheRunningWeir(t *testing.T) {
-	w := weirtest.Weir(t, strings.Replace(good, `[ { address: "127.0.0.1:1" } ]`, `[ { address: "127.0.0.1:1" }, { address: "127.0.0.1:2" } ]`, 1))
-	t.Setenv("WEIR_ADMIN_ADDRESS", w.Admin)
+	address := serve(t, strings.Replace(good, `[ { address: "127.0.0.1:1" } ]`, `[ { address: "127.0.0.1:1" }, { address: "127.0.0.1:2" } ]`, 1))
+	t.Setenv("WEIR_ADMIN_ADDRESS", address)
 	setCompletionTimeout(t, time.Minute)
 	tests := []struct {
 		name string

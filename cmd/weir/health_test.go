@@ -8,11 +8,11 @@ import (
 )
 
 func TestHealth(t *testing.T) {
-	w := weirtest.Weir(t, good)
-	if code, stdout, stderr := weir("health", "--admin", w.Admin); code != exitOK || stdout != "ready\n" {
+	address := serve(t, good)
+	if code, stdout, stderr := weir("health", "--admin", address); code != exitOK || stdout != "ready\n" {
 		t.Errorf("ready: exit code %d, %s%s", code, stdout, stderr)
 	}
-	t.Setenv("WEIR_ADMIN_ADDRESS", w.Admin)
+	t.Setenv("WEIR_ADMIN_ADDRESS", address)
 	if code, stdout, stderr := weir("health"); code != exitOK || stdout != "ready\n" {
 		t.Errorf("address from the environment: exit code %d, %s%s", code, stdout, stderr)
 	}

@@ -19,7 +19,33 @@ import (
 	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/config"
 	"github.com/weirlb/weir/internal/test/weirtest"
+	"github.com/weirlb/weir/server"
 )
+
+// serve runs a server in the test's process until the test ends, and returns its admin address when it is ready.
+func serve(t *testing.T, text string) (adminAddress string) {
+	t.Helper()
+	adminAddress = weirtest.FreeAddr(t)
+	cfg, err := config.Parse("weir.yaml", []byte(text+`admin: { address: "`+adminAddress+`" }`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := server.New(server.Options{Config: cfg, Log: server.NewLog(t.Output())})
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		if err := s.Run(t.Context()); err != nil {
+			t.Error(err)
+		}
+	}()
+	t.Cleanup(func() { <-done })
+	select {
+	case <-s.Ready():
+	case <-done:
+		t.FailNow()
+	}
+	return adminAddress
+}
 
 // weir runs a command line and returns its exit code and output.
 func weir(args ...string) (code int, stdout, stderr string) {
