@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 // place is an object type and a path at which it can occur.
@@ -82,10 +84,18 @@ func TestEveryObjectRefusesUnknownKeys(t *testing.T) {
 
 func TestEveryKeyRefusesWrongTypes(t *testing.T) {
 	t.Parallel()
+	// A type can occur at many places. At all but the first, each key gets one of its wrong values, except in a soak run.
+	seen := make(map[reflect.Type]int)
 	for _, p := range places() {
+		n := seen[p.typ]
+		seen[p.typ]++
 		for _, f := range keysOf(p.typ) {
 			t.Run(joined(p.shape, f.key), func(t *testing.T) {
-				for _, wrong := range wrongFor(p.shape, f) {
+				values := wrongFor(p.shape, f)
+				if n > 0 && !weirtest.Soak() {
+					values = []any{values[n%len(values)]}
+				}
+				for _, wrong := range values {
 					document, at := documentWith(t, joined(p.shape, f.key), wrong)
 					_, err := Parse("x.json", document)
 					want := at + ": expected "

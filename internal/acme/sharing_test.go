@@ -454,10 +454,13 @@ func TestSmallerPart(t *testing.T) {
 	}
 }
 
-// A thousand certificates go to a new node in bounded pieces.
+// Many certificates go to a new node in bounded pieces.
 func TestManyCertificatesGoInPieces(t *testing.T) {
 	weirtest.Bubble(t, func(t *testing.T) {
-		const count = 1000
+		count := 400
+		if weirtest.Soak() {
+			count = 1000
+		}
 		c := newSimCluster(t)
 		first := c.start("a", t.TempDir())
 		c.wait(time.Second)
@@ -480,7 +483,7 @@ func TestManyCertificatesGoInPieces(t *testing.T) {
 			t.Errorf("%d certificates after %s\n%s", second.have(), time.Since(began), second.log.String())
 		}
 		c.wait(0)
-		if c.largest > pieceBytes+(16<<10) || c.asked > 100 {
+		if c.largest < pieceBytes || c.largest > pieceBytes+(16<<10) || c.asked > 100 {
 			t.Errorf("%d messages of up to %d bytes", c.asked, c.largest)
 		}
 		c.end()
