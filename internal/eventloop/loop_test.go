@@ -337,6 +337,46 @@ func TestTimersOnALoop(t *testing.T) {
 	})
 }
 
+func TestAdvanceTimers(t *testing.T) {
+	l := startLoop(t, nil)
+	var hourly, later Timer
+	hours, fired := 0, make(chan struct{})
+	on(t, l, func() {
+		l.Arm(&hourly, time.Hour, expiredFunc(func(timer *Timer) { hours++; l.Arm(timer, time.Hour, timer.expirer) }))
+		l.Arm(&later, 4*time.Hour+30*time.Minute+50*time.Millisecond, expiredFunc(func(*Timer) { close(fired) }))
+	})
+	for _, step := range []struct {
+		by    time.Duration
+		hours int
+	}{{30 * time.Minute, 0}, {time.Hour, 1}, {3 * time.Hour, 4}} {
+		if err := l.AdvanceTimers(step.by); err != nil {
+			t.Fatal(err)
+		}
+		if got := ask(t, l, func() int { return hours }); got != step.hours {
+			t.Errorf("the hourly timer has fired %d times, want %d", got, step.hours)
+		}
+	}
+	await(t, fired, "the timer whose remaining time passes in real time")
+}
+
+func TestPauseTimers(t *testing.T) {
+	l := startLoop(t, nil)
+	resume := l.PauseTimers()
+	var timer Timer
+	fired := make(chan struct{})
+	on(t, l, func() {
+		l.Arm(&timer, 0, expiredFunc(func(*Timer) { close(fired) }))
+		awaitReadable(t, l.timers.fd)
+	})
+	for range 3 { // iterations of the loop
+		if !ask(t, l, timer.Armed) {
+			t.Fatal("a timer has fired during the pause")
+		}
+	}
+	resume()
+	await(t, fired, "the timer")
+}
+
 // After a pause of the process, bytes that have arrived before a timeout are read before it fires, though another timer woke the loop first.
 func TestEventsBeforeTimers(t *testing.T) {
 	l := startLoop(t, nil)

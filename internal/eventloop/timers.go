@@ -23,6 +23,7 @@ type timers struct {
 	epoch  time.Time
 	wakeAt int64 // tick for which the timerfd is set; 0 = not set
 	first  int64 // tick at which the timerfd was reported among so many events that there may be older ones; 0 = it was not
+	paused bool  // by PauseTimers
 }
 
 func (t *timers) open(l *Loop) error {
@@ -64,6 +65,9 @@ func (t *timers) due(events []unix.EpollEvent) int64 {
 func (t *timers) fire(now int64) {
 	readCounter(t.fd) // EAGAIN after a race with settime is harmless: the clock decides which timers are due
 	t.wakeAt = 0
+	if t.paused {
+		return
+	}
 	t.wheel.advance(now, func(timer *Timer) { t.loop.expire(timer) })
 	t.schedule()
 }
@@ -106,3 +110,34 @@ func (l *Loop) Arm(t *Timer, d time.Duration, e Expirer) {
 
 // Disarm stops t. It does nothing if t is not armed.
 func (l *Loop) Disarm(t *Timer) { l.timers.wheel.remove(t) }
+
+// AdvanceTimers moves the clock of the loop's timers forward by d and fires those that become due, in order, including those that
+// they arm. It does not affect time.Now. Tests use it to expire a long timeout once a connection has reached a certain state. It
+// waits for the loop, so it must not be called on it, and fails only if the loop has ended.
+func (l *Loop) AdvanceTimers(d time.Duration) error {
+	return l.Call(func() {
+		t := &l.timers
+		skipTo := func(at time.Duration) { t.epoch = t.epoch.Add(-max(at-time.Since(t.epoch), 0)) }
+		end := time.Since(t.epoch) + d
+		for due, ok := t.wheel.due(); ok && due <= int64(end)>>tickShift; due, ok = t.wheel.due() {
+			skipTo(time.Duration(due << tickShift))
+			t.wheel.advance(due, l.expire)
+		}
+		skipTo(end)
+		t.wakeAt = 0
+		t.schedule()
+	})
+}
+
+// PauseTimers keeps timers from firing, other than in AdvanceTimers, until resume is called. Tests use it for steps that must precede
+// a short timeout. Both wait for the loop, so they must not be called on it.
+func (l *Loop) PauseTimers() (resume func()) {
+	set := func(paused bool) {
+		_ = l.Call(func() { // fails only if the loop has ended
+			l.timers.paused = paused
+			l.timers.schedule()
+		})
+	}
+	set(true)
+	return func() { set(false) }
+}
