@@ -250,7 +250,7 @@ func TestOutBufferIsOrderedAndBounded(t *testing.T) {
 	s := &Conn{loop: &Loop{}}
 	var want, got []byte
 	most := 0
-	for step := range 20_000 {
+	for step := range bulk(20_000) {
 		p := pattern(rng.IntN(3000), byte(step))
 		s.buffer(p)
 		want = append(want, p...)

@@ -239,6 +239,14 @@ func (r *reader) Ready(s *Conn) {
 	}
 }
 
+// bulk returns the size of a large transfer: n in a soak run, otherwise an eighth of it.
+func bulk(n int) int {
+	if weirtest.Soak() {
+		return n
+	}
+	return n / 8
+}
+
 // pattern returns n pseudo-random bytes, so that a misplaced part is noticed.
 func pattern(n int, seed byte) []byte {
 	b := make([]byte, n)

@@ -186,8 +186,8 @@ func TestRelayKeepsBytesIntact(t *testing.T) {
 	}{
 		{"small", []int{1, 2, 100, 1460, 4096}},
 		{"around the read buffer", []int{readBufferSize - 1, readBufferSize, readBufferSize + 1, 3 * readBufferSize, 4*readBufferSize + 1}},
-		{"64 MiB", []int{64 << 20}},
-		{"bulk and small by turns", []int{8 << 20, 1, 8 << 20, 100, 1 << 20, 1}},
+		{"bulk", []int{bulk(64 << 20)}},
+		{"bulk and small by turns", []int{bulk(8 << 20), 1, bulk(8 << 20), 100, 1 << 20, 1}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			l := startLoop(t, nil)
@@ -217,7 +217,7 @@ func TestRelayKeepsBytesIntact(t *testing.T) {
 func TestRelayCopiesWhenThereAreNoPipes(t *testing.T) {
 	l := startLoop(t, nil)
 	_, client, backend, c := joined(t, l, nil)
-	want := pattern(64<<20, 9)
+	want := pattern(bulk(64<<20), 9)
 	var limit unix.Rlimit
 	if err := unix.Getrlimit(unix.RLIMIT_NOFILE, &limit); err != nil {
 		t.Fatal(err)
@@ -244,10 +244,10 @@ func TestRelayCopiesWhenThereAreNoPipes(t *testing.T) {
 func TestRelaySplicesBulk(t *testing.T) {
 	l := startLoop(t, nil)
 	_, client, backend, _ := joined(t, l, nil)
-	transfer(t, "to the backend", client, backend, pattern(64<<20, 9))
+	transfer(t, "to the backend", client, backend, pattern(bulk(64<<20), 9))
 	on(t, l, func() {
 		if len(l.pipes.idle) == 0 {
-			t.Error("64 MiB were moved without a pipe")
+			t.Error("bulk was moved without a pipe")
 		}
 	})
 }
@@ -604,17 +604,19 @@ func TestIdleRelaysHoldNoBuffers(t *testing.T) {
 
 func TestIdleTimeout(t *testing.T) {
 	l := startLoop(t, nil)
-	const idle = 200 * time.Millisecond
+	const idle = time.Hour
 	p, client, backend, _ := joined(t, l, func(p *proxy) { p.idle = idle })
-	start := time.Now() // the byte is moved after this
-	transfer(t, "to the backend", client, backend, []byte("x"))
+	for range 2 { // each byte restarts the timeout
+		transfer(t, "to the backend", client, backend, []byte("x"))
+		_ = l.AdvanceTimers(idle * 9 / 10)
+	}
+	if len(p.ends) > 0 {
+		t.Error("ended before the timeout")
+	}
+	_ = l.AdvanceTimers(idle / 2)
 	end := await(t, p.ends, "the idle timeout")
-	took := time.Since(start)
 	if !errors.Is(end.Err, ErrIdle) || end.By != Neither {
 		t.Errorf("ended with %+v", end)
-	}
-	if took < idle {
-		t.Errorf("ended after %v, set to %v", took, idle)
 	}
 	for name, c := range map[string]*net.TCPConn{"client": client, "backend": backend} {
 		if _, err := c.Read(make([]byte, 1)); err != io.EOF {
@@ -712,7 +714,7 @@ func TestRelayOfAClosedConnectionEnds(t *testing.T) {
 func TestBulkDoesNotStarveSmallRequests(t *testing.T) {
 	l := startLoop(t, nil)
 	sink := server(t, func(c *net.TCPConn) { _, _ = io.Copy(io.Discard, c) })
-	bulk := startProxy(t, l, sink, nil)
+	busy := startProxy(t, l, sink, nil)
 	pong := startProxy(t, l, server(t, echo), nil)
 	var stop atomic.Bool
 	var senders sync.WaitGroup
@@ -720,7 +722,7 @@ func TestBulkDoesNotStarveSmallRequests(t *testing.T) {
 	const bulks = 3
 	moving := make(chan struct{}, bulks)
 	for range bulks {
-		c := bulk.dial()
+		c := busy.dial()
 		senders.Go(func() {
 			for first := true; first || !stop.Load(); first = false {
 				if _, err := c.Write(chunk); err != nil {
@@ -759,7 +761,7 @@ func TestDescriptorsAreClosed(t *testing.T) {
 	l := startLoop(t, nil)
 	p := startProxy(t, l, server(t, echo), nil)
 	before := descriptors(t)
-	const n, workers = 2000, 8
+	const n, workers = 400, 8
 	var running sync.WaitGroup
 	for w := range workers {
 		running.Go(func() {

@@ -260,8 +260,8 @@ func TestTLSBigTransfers(t *testing.T) {
 					backend = tls.Server(backend, config)
 				}
 				var both sync.WaitGroup
-				both.Go(func() { transfer(t, "to the client", backend, client, pattern(10<<20, 2)) })
-				transfer(t, "to the backend", client, backend, pattern(10<<20, 1))
+				both.Go(func() { transfer(t, "to the client", backend, client, pattern(bulk(16<<20), 2)) })
+				transfer(t, "to the backend", client, backend, pattern(bulk(16<<20), 1))
 				both.Wait()
 				// One direction at a time, and nothing else on the connection: no event other than the relay's own lets it
 				// continue.
