@@ -67,7 +67,14 @@ type childReport struct {
 	Flows                int64
 }
 
-// serveChild runs a server until its standard input is closed, and prints a report for every line it reads.
+// Commands for a child.
+const (
+	expireConns = "expire connections" // let timeouts of longTimeout expire
+	expireFlows = "expire flows"       // let all UDP flows expire
+)
+
+// serveChild runs a server until its standard input is closed, and prints a report for every line it reads. It
+// first executes the line if that is a command.
 func serveChild(orders string) error {
 	var o childConfig
 	if err := json.Unmarshal([]byte(orders), &o); err != nil {
@@ -110,6 +117,14 @@ func serveChild(orders string) error {
 	}
 	lines := bufio.NewScanner(os.Stdin)
 	for lines.Scan() {
+		switch lines.Text() {
+		case expireConns:
+			if err := s.workers[0].loop.AdvanceTimers(2 * longTimeout); err != nil {
+				return err
+			}
+		case expireFlows:
+			udp.expire()
+		}
 		r := reportOf(e, sockets.Addrs()[0].String())
 		if udp != nil {
 			udp.report(&r)
@@ -146,6 +161,16 @@ func openChildUDP(s *Server, o childConfig) (*childUDP, error) {
 	u.entry, err = s.OpenUDP("udp", sockets, UDPOptions{IdleTimeout: o.IdleTimeout, MaxFlows: 1 << 16},
 		&UDPRoute{Name: "udp", Service: u.service, Shared: o.Shared})
 	return u, err
+}
+
+// expire shortens the idle timeout until all flows have ended.
+func (u *childUDP) expire() {
+	o, route := u.entry.settings.UDPOptions, u.entry.settings.route
+	u.entry.Set(UDPOptions{IdleTimeout: time.Millisecond, MaxFlows: o.MaxFlows}, route)
+	for deadline := time.Now().Add(patience); u.entry.Flows() > 0 && time.Now().Before(deadline); {
+		time.Sleep(time.Millisecond)
+	}
+	u.entry.Set(o, route)
 }
 
 func (u *childUDP) report(r *childReport) {
@@ -247,9 +272,15 @@ func startChildBy(t testing.TB, command func(exe string) *exec.Cmd, o childConfi
 	return c
 }
 
-func (c *child) report() (r childReport) {
+func (c *child) report() childReport {
 	c.t.Helper()
-	if _, err := io.WriteString(c.in, "\n"); err != nil {
+	return c.do("")
+}
+
+// do executes a command and returns the state after it.
+func (c *child) do(command string) (r childReport) {
+	c.t.Helper()
+	if _, err := io.WriteString(c.in, command+"\n"); err != nil {
 		c.t.Fatal(err)
 	}
 	if err := c.out.Decode(&r); err != nil {

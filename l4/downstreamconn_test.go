@@ -30,8 +30,8 @@ import (
 
 const patience = time.Minute
 
-// longTimeout is for timeouts that must expire in a test, but only after other steps, also on a slow machine.
-const longTimeout = time.Second
+// longTimeout is for timeouts that must expire in a test, but only after other steps. It expires only by elapse.
+const longTimeout = time.Hour
 
 // testServer is a running server with an access log and helpers for tests.
 type testServer struct {
@@ -139,6 +139,41 @@ func (b *testServer) lines() (lines []map[string]any) {
 		}
 	}
 	return lines
+}
+
+// elapse advances the timers of all loops by d.
+func (b *testServer) elapse(d time.Duration) {
+	b.t.Helper()
+	for _, w := range b.workers {
+		if err := w.loop.AdvanceTimers(d); err != nil {
+			b.t.Fatal(err)
+		}
+	}
+}
+
+// pauseTimers keeps the timers of all loops from firing until resume is called.
+func (b *testServer) pauseTimers() (resume func()) {
+	var all []func()
+	for _, w := range b.workers {
+		all = append(all, w.loop.PauseTimers())
+	}
+	return func() {
+		for _, resume := range all {
+			resume()
+		}
+	}
+}
+
+// expire waits until one connection is in a phase and lets its longTimeout expire. It checks that the connection does not leave
+// the phase earlier.
+func (b *testServer) expire(p phase) {
+	b.t.Helper()
+	b.awaitPhase(p, 1)
+	b.elapse(longTimeout * 9 / 10)
+	if b.phases()[p] != 1 {
+		b.t.Errorf("the connection left phase %d before its timeout", p)
+	}
+	b.elapse(longTimeout/10 + time.Second) // no further, or the timeout of the next phase would expire too
 }
 
 // phases counts the open connections by phase.
@@ -614,6 +649,8 @@ func TestIdleTimeout(t *testing.T) {
 	conn := dial(t, addr)
 	send(t, conn, "ping")
 	expect(t, conn, "ping")
+	b.expire(relaying)
+	b.elapse(longTimeout / 2) // it is checked at intervals
 	expectGone(t, conn)
 	b.wantReason(accesslog.IdleTimeout)
 	b.eachConn(func(*downstreamConn) {}) // the loops have written their log messages
@@ -857,7 +894,7 @@ func TestSilentCrowd(t *testing.T) {
 	b := newTestServer(t, 0)
 	ca := weirtest.CA(t)
 	v, _ := b.pool(upstream.Options{}, weirtest.ServeTLS(t, ca.Server("one.test"), weirtest.Echo).Addr)
-	e, addr := b.open(EntrypointOptions{SniffTimeout: 2 * time.Second}, mustTable(t, b.passthrough("one.test", v)))
+	e, addr := b.open(EntrypointOptions{SniffTimeout: longTimeout}, mustTable(t, b.passthrough("one.test", v)))
 	const crowd = 1000
 	for range crowd {
 		dial(t, addr)
@@ -865,6 +902,8 @@ func TestSilentCrowd(t *testing.T) {
 	conn := tls.Client(dial(t, addr), &tls.Config{ServerName: "one.test", RootCAs: ca.Pool()})
 	send(t, conn, "ping")
 	expect(t, conn, "ping")
+	b.awaitPhase(sniffing, crowd)
+	b.elapse(2 * longTimeout)
 	weirtest.Eventually(t, patience, func() bool { return e.Stats().Ended[accesslog.SniffTimeout] == crowd }, "silent connections stay")
 	send(t, conn, "pong")
 	expect(t, conn, "pong")

@@ -111,12 +111,12 @@ func TestOpenThatFailsLeavesNothing(t *testing.T) {
 // TestTimersOfARecord: the connect time includes all attempts, the queue time all waits, and a phase that was not
 // reached has no time.
 func TestTimersOfARecord(t *testing.T) {
-	const timeout = longTimeout
+	const timeout = 100 * time.Millisecond // real time that the first attempt takes at least
 	b := newTestServer(t, 0)
 	o := upstream.Options{
 		Strategy: upstream.LeastConn,
-		Connect:  upstream.ConnectOptions{Timeout: timeout, Retries: 1},
-		Queue:    upstream.QueueOptions{Limit: 1, Timeout: patience},
+		Connect:  upstream.ConnectOptions{Timeout: longTimeout, Retries: 1},
+		Queue:    upstream.QueueOptions{Limit: 1, Timeout: longTimeout},
 	}
 	v, pool := b.service(o,
 		upstream.Endpoint{Addr: netip.MustParseAddrPort(weirtest.Unanswered(t)), Weight: upstream.MaxWeight, MaxConnections: 1},
@@ -125,9 +125,17 @@ func TestTimersOfARecord(t *testing.T) {
 	backends := pool.Backends()
 
 	holder := dial(t, addr) // tries the black hole first, because of its weight
+	b.awaitPhase(connecting, 1)
+	time.Sleep(timeout)
+	retried := time.Now()
+	b.expire(connecting)
 	send(t, holder, "ping")
 	expect(t, holder, "ping")
+	if last, most := backends[1].Stats().LastConnect, time.Since(retried); last > most {
+		t.Errorf("the good backend is charged %v for connecting, but its attempt began %v ago", last, most)
+	}
 	waiter := dial(t, addr)
+	b.expire(connecting)
 	weirtest.Eventually(t, patience, func() bool { return pool.Stats().Waiting == 1 }, "nobody waits after the black hole")
 	if backends[1].Active() != 1 {
 		t.Fatal("the good backend is not in use")
@@ -143,9 +151,6 @@ func TestTimersOfARecord(t *testing.T) {
 	line = b.wantReason(accesslog.Done)
 	if took := time.Duration(line["QueueDuration"].(float64)); took <= 0 || line["RetryAttempts"] != 1.0 {
 		t.Errorf("waiting took %v by the record: %v", took, line)
-	}
-	if last := backends[1].Stats().LastConnect; last >= timeout {
-		t.Errorf("the good backend is charged %v for connecting", last)
 	}
 
 	// If the handshake did not finish, there is no routing time.

@@ -95,7 +95,7 @@ func TestIdleConnectionsAreCheap(t *testing.T) {
 // timeout, and release it.
 func TestSilentCrowdHoldsNoBuffers(t *testing.T) {
 	count, bound := affordable(t, 4000), int64(2<<10)
-	c := startChild(t, childConfig{Backend: weirtest.Serve(t, weirtest.Echo).AddrPort(), TLS: true, SniffTimeout: 2 * time.Second})
+	c := startChild(t, childConfig{Backend: weirtest.Serve(t, weirtest.Echo).AddrPort(), TLS: true, SniffTimeout: longTimeout})
 	before := c.report()
 	for range count {
 		conn, err := net.Dial("tcp", c.addr)
@@ -106,11 +106,10 @@ func TestSilentCrowdHoldsNoBuffers(t *testing.T) {
 	}
 	var during childReport
 	weirtest.Eventually(t, patience, func() bool { during = c.report(); return during.Opened == int64(count) }, "not all are accepted")
-	if during.Active == int64(count) { // on a slow machine some have already timed out: nothing to measure
-		if each := (during.Heap - before.Heap) / int64(count); each > bound {
-			t.Errorf("a silent connection holds %d bytes of heap, more than %d", each, bound)
-		}
+	if each := (during.Heap - before.Heap) / int64(count); each > bound || during.Active != int64(count) {
+		t.Errorf("each of %d silent connections holds %d bytes of heap, want %d with at most %d", during.Active, each, count, bound)
 	}
+	c.do(expireConns)
 	weirtest.Eventually(t, patience, func() bool { r := c.report(); return r.TimedOut == int64(count) && r.Active == 0 }, "silent connections stay")
 	after := c.report()
 	if kept := after.Heap - before.Heap; kept > 4<<20 {

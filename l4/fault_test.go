@@ -21,8 +21,6 @@ import (
 
 // TestSlowDrip: a client that sends one byte at a time is closed by the absolute timeout.
 func TestSlowDrip(t *testing.T) {
-	t.Parallel()
-	const deadline = longTimeout
 	ca := weirtest.CA(t)
 	for _, tt := range []struct {
 		name    string
@@ -43,34 +41,29 @@ func TestSlowDrip(t *testing.T) {
 			v, _ := b.pool(upstream.Options{}, weirtest.Serve(t, weirtest.Echo).Addr)
 			route := b.passthrough("one.test", v)
 			route.TLS, route.Config = tt.mode, &tls.Config{Certificates: []tls.Certificate{ca.Server("one.test").TLS}}
-			tt.options.SniffTimeout = deadline
+			tt.options.SniffTimeout = longTimeout
 			_, addr := b.open(tt.options, mustTable(t, route))
 			conn := dial(t, addr)
 			send(t, conn, tt.bytes[:tt.atOnce])
-			ended := make(chan struct{})
-			go func() {
-				defer close(ended)
-				_, _ = io.Copy(io.Discard, conn)
-			}()
-			pace := time.NewTicker(20 * time.Millisecond)
-			defer pace.Stop()
-			drip := []byte(tt.bytes[tt.atOnce:])
-			for open := true; open && len(drip) > 0; {
-				select {
-				case <-ended:
-					open = false
-				case <-pace.C:
-					_, err := conn.Write(drip[:1])
-					drip, open = drip[1:], err == nil
+			waits := func() bool { n := b.phases(); return n[readingProxy]+n[sniffing]+n[handshaking] == 1 }
+			weirtest.Eventually(t, patience, waits, "the connection is accepted")
+			if tt.mode == Terminate {
+				b.awaitPhase(handshaking, 1)
+			}
+			const steps = 10
+			for i := range steps {
+				if !waits() {
+					t.Fatalf("the connection ended after %d tenths of its timeout", i)
 				}
+				send(t, conn, tt.bytes[tt.atOnce+i:][:1])
+				b.eachWorker(func(*worker) {}) // the loop polls before the timers advance
+				b.elapse(longTimeout/steps + time.Second)
 			}
-			if len(drip) == 0 {
-				t.Error("all bytes were taken: there is no absolute deadline")
+			if waits() {
+				t.Fatal("the connection outlives its timeout: there is no absolute deadline")
 			}
-			took := time.Duration(b.wantReason(tt.want)["Duration"].(float64))
-			if took < deadline || took > patience/2 {
-				t.Errorf("the connection ended after %v, its deadline is %v", took, deadline)
-			}
+			expectGone(t, conn)
+			b.wantReason(tt.want)
 		})
 	}
 }
@@ -111,8 +104,14 @@ func TestBackendFaults(t *testing.T) {
 				defer conn.Close()
 				_ = conn.SetDeadline(time.Now().Add(patience))
 				_, _ = io.WriteString(conn, "ping") // the connection may already be reset
-				if got := expectGone(t, conn); string(got) != tt.reads {
-					t.Errorf("read %q, want %q", got, tt.reads)
+				if tt.want == accesslog.IdleTimeout {
+					expect(t, conn, tt.reads)
+					b.awaitPhase(relaying, 1)
+					weirtest.Eventually(t, patience, func() bool { return backend.Accepted()+other.Accepted() > 0 }, "a backend accepts")
+					weirtest.Eventually(t, patience, func() bool { b.elapse(longTimeout); return b.Active() == 0 }, "the connection times out")
+				}
+				if got := expectGone(t, conn); len(got) > 0 {
+					t.Errorf("read %q after %q", got, tt.reads)
 				}
 			}
 			if line := b.wantReason(tt.want); line["EndedBy"] != tt.by {
@@ -310,23 +309,20 @@ func TestServerFirstOnAMixedTable(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			b := newTestServer(t, 0)
 			v, _ := b.pool(upstream.Options{}, weirtest.Serve(t, weirtest.Greet("hello\n")).Addr)
-			timeout := 50 * time.Millisecond
-			if tt.sends != "" {
-				timeout = longTimeout
-			}
-			_, addr := b.open(EntrypointOptions{SniffTimeout: timeout, Proxy: ProxyOptions{Trusted: loopbackTrusted.Trusted, Require: tt.require}},
+			_, addr := b.open(EntrypointOptions{SniffTimeout: longTimeout, Proxy: ProxyOptions{Trusted: loopbackTrusted.Trusted, Require: tt.require}},
 				mustTable(t, b.passthrough("one.test", v), b.catchAll(v)))
-			if tt.sends+tt.hello == "" {
-				expectRefused(t, addr)
+			conn := dial(t, addr)
+			send(t, conn, tt.sends)
+			if tt.sends == "" {
+				b.expire(readingProxy)
 			} else {
-				conn := dial(t, addr)
-				send(t, conn, tt.sends)
-				if tt.hello == "" {
-					expectGone(t, conn)
-				} else {
-					expect(t, conn, tt.hello)
-					finish(t, conn)
-				}
+				b.expire(sniffing) // the bytes have been read
+			}
+			if tt.hello != "" {
+				expect(t, conn, tt.hello)
+				finish(t, conn)
+			} else if got := expectGone(t, conn); len(got) > 0 {
+				t.Errorf("served %q", got)
 			}
 			b.wantReason(tt.want)
 		})

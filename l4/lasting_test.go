@@ -23,8 +23,21 @@ func busyServer(t *testing.T) string {
 	return weirtest.Serve(t, weirtest.Drip(strings.Repeat("y", 10_000), 5*time.Millisecond)).Addr
 }
 
+// awaitTraffic waits until every connection to a backend has moved further bytes.
+func (b *testServer) awaitTraffic(backend *upstream.Backend) {
+	b.t.Helper()
+	before := make(map[*downstreamConn]int64)
+	b.eachConn(func(c *downstreamConn) { before[c] = c.moved() })
+	weirtest.Eventually(b.t, patience, func() bool {
+		all := true
+		b.eachConn(func(c *downstreamConn) { all = all && (c.Backend != backend || c.moved() > before[c]) })
+		return all
+	}, "the connections move bytes")
+}
+
 // Connections end evenly, those in use last, and idle ones without a reset.
 func TestConnectionsEndEvenly(t *testing.T) {
+	t.Parallel()
 	const idle, busy = 80, 20
 	b := newTestServer(t, 0)
 	v, pool := b.pool(upstream.Options{}, weirtest.Serve(t, weirtest.Echo).Addr)
@@ -50,10 +63,13 @@ func TestConnectionsEndEvenly(t *testing.T) {
 			ended <- ending{busy: inUse, reset: err != nil && !inUse, at: time.Now()}
 		}()
 	}
-	const over = 2 * time.Second
+	const over = time.Second
+	resume := b.pauseTimers()
 	begun := time.Now()
 	from := begun.Add(over / 8)
 	b.EndLasting(Lasting{Backends: backends, Reason: accesslog.Drain, From: from, Until: begun.Add(over)})
+	b.awaitTraffic(usedPool.Backends()[0])
+	resume()
 	var tenths [10]int
 	for range idle + busy {
 		e := <-ended
@@ -96,6 +112,7 @@ func TestEndLastingStops(t *testing.T) {
 
 // A connection that finds another backend, because the one that is drained does not answer, goes on there.
 func TestConnectionsThatChangeTheBackendStay(t *testing.T) {
+	t.Parallel()
 	b := newTestServer(t, 0)
 	silent, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -130,6 +147,7 @@ func TestConnectionsThatChangeTheBackendStay(t *testing.T) {
 
 // The flows of a backend that is drained end, and their clients get another backend with the next datagram.
 func TestFlowsEndEvenly(t *testing.T) {
+	t.Parallel()
 	b := newUDPTestServer(t, Options{})
 	v, pool := b.service(upstream.Options{}, namedServer(t, "one").Addr, namedServer(t, "two").Addr)
 	e, bound := b.open("127.0.0.1:0", UDPOptions{}, &UDPRoute{Name: "r", Service: v})
@@ -151,15 +169,18 @@ func TestFlowsEndEvenly(t *testing.T) {
 
 // Connections end by their age: unused ones at 80 to 100 % of the limit, those in use at the limit.
 func TestConnectionsReachTheirAge(t *testing.T) {
-	const limit = 2 * time.Second
+	t.Parallel()
+	const limit = time.Second
 	b := newTestServerWith(t, Options{Loops: 1})
 	v, _ := b.pool(upstream.Options{}, weirtest.Serve(t, weirtest.Echo).Addr)
 	_, addr := b.open(EntrypointOptions{MaxAge: limit}, mustTable(t, b.catchAll(v)))
+	resume := b.pauseTimers()
 	begun := time.Now()
 	used, _ := b.pool(upstream.Options{}, busyServer(t))
 	_, usedAddr := b.open(EntrypointOptions{MaxAge: limit}, mustTable(t, b.catchAll(used)))
 	busy := dial(t, usedAddr)
 	send(t, busy, "x")
+	expect(t, busy, "y")
 	ended := make(chan time.Duration, 10)
 	for range cap(ended) {
 		conn := dial(t, addr)
@@ -170,6 +191,8 @@ func TestConnectionsReachTheirAge(t *testing.T) {
 			ended <- time.Since(begun)
 		}()
 	}
+	b.awaitPhase(relaying, cap(ended)+1)
+	resume()
 	_, _ = io.Copy(io.Discard, busy)
 	if took := time.Since(begun); took < limit {
 		t.Errorf("a connection in use has ended after %v", took)

@@ -171,11 +171,7 @@ func TestPostgresRefuses(t *testing.T) {
 		{"gone after a no", []string{gssRequest, ""}, true, accesslog.ClientAbort},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			timeout := patience
-			if tt.want == accesslog.SniffTimeout {
-				timeout = longTimeout
-			}
-			b := newPostgresTestServer(t, timeout)
+			b := newPostgresTestServer(t, longTimeout)
 			conn := dial(t, b.addr)
 			for i, bytes := range tt.sends {
 				send(t, conn, bytes)
@@ -184,6 +180,13 @@ func TestPostgresRefuses(t *testing.T) {
 						t.Fatal(err)
 					}
 				}
+			}
+			if tt.want == accesslog.SniffTimeout {
+				weirtest.Eventually(t, patience, func() (read bool) {
+					b.eachConn(func(c *downstreamConn) { read = len(c.client.Peeked()) == len(tt.sends[len(tt.sends)-1]) })
+					return read
+				}, "the last bytes are read")
+				b.expire(sniffing)
 			}
 			if tt.hang {
 				conn.Close()
@@ -220,22 +223,27 @@ func TestPostgresBackendThatDeclines(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			b := newTestServer(t, 0)
 			bad := weirtest.Serve(t, tt.behave)
-			timeout := patience
-			if tt.want == accesslog.ConnectTimeout {
-				timeout = longTimeout
-			}
-			o := upstream.Options{Connect: upstream.ConnectOptions{Timeout: timeout, Retries: 1}, Passive: upstream.PassiveOptions{MaxFailedAttempts: 100}}
+			o := upstream.Options{Connect: upstream.ConnectOptions{Timeout: longTimeout, Retries: 1}, Passive: upstream.PassiveOptions{MaxFailedAttempts: 100}}
 			alone, pool := b.pool(o, bad.Addr)
 			both, _ := b.pool(o, bad.Addr, weirtest.Serve(t, postgres("good", ca.Server("both.test"), "S")).Addr)
 			_, addr := b.open(EntrypointOptions{}, mustTable(t, b.passthrough("alone.test", alone), b.passthrough("both.test", both)))
 
-			ask := func(name string) net.Conn {
-				conn := dial(t, addr)
-				send(t, conn, sslRequest)
-				expect(t, conn, "S")
-				return tls.Client(conn, &tls.Config{ServerName: name, RootCAs: ca.Pool()})
+			handshake := func(name string) (net.Conn, error) {
+				raw := dial(t, addr)
+				send(t, raw, sslRequest)
+				expect(t, raw, "S")
+				conn := tls.Client(raw, &tls.Config{ServerName: name, RootCAs: ca.Pool()})
+				accepted, done := bad.Accepted(), make(chan error, 1)
+				go func() { done <- conn.Handshake() }()
+				if tt.want == accesslog.ConnectTimeout {
+					weirtest.Eventually(t, patience, func() bool { return len(done) > 0 || bad.Accepted() > accepted }, "a backend is asked")
+					if bad.Accepted() > accepted {
+						b.expire(awaitingSSLReply)
+					}
+				}
+				return conn, <-done
 			}
-			if err := ask("alone.test").(*tls.Conn).Handshake(); err == nil {
+			if _, err := handshake("alone.test"); err == nil {
 				t.Error("the handshake succeeds with a backend that does not speak TLS")
 			}
 			line := b.wantReason(tt.want)
@@ -246,7 +254,10 @@ func TestPostgresBackendThatDeclines(t *testing.T) {
 				t.Errorf("the backend's failure counts as %+v", got)
 			}
 			for range 2 { // at least one of them tries the bad backend first
-				conn := ask("both.test")
+				conn, err := handshake("both.test")
+				if err != nil {
+					t.Fatal(err)
+				}
 				send(t, conn, startUp)
 				expect(t, conn, "good over TLS\n")
 				finish(t, conn)

@@ -3,7 +3,6 @@ package l4
 import (
 	"cmp"
 	"fmt"
-	"math/rand/v2"
 	"net/netip"
 	"regexp"
 	"slices"
@@ -370,7 +369,7 @@ func BenchmarkTable(b *testing.B) {
 				routes = append(routes, routeOf(b, fmt.Sprint(i), fmt.Sprintf("HostSNI(`host%d.example.com`)", i), 0, Passthrough))
 			}
 			table := mustTable(b, routes...)
-			hello := sni.Hello{ServerName: fmt.Appendf(nil, "host%d.example.com", rand.IntN(n))}
+			hello := sni.Hello{ServerName: fmt.Appendf(nil, "host%d.example.com", n/2)}
 			b.ReportAllocs()
 			for b.Loop() {
 				if r, _ := table.tlsRoute(&hello, alice); r == nil {

@@ -3,7 +3,6 @@ package l4
 import (
 	"net/netip"
 	"testing"
-	"time"
 
 	"github.com/weirlb/weir/internal/test/weirtest"
 	"github.com/weirlb/weir/l4/flow"
@@ -15,7 +14,7 @@ func TestUDPDescriptorsExhausted(t *testing.T) {
 	t.Parallel()
 	backend := weirtest.Serve(t, weirtest.Echo)
 	udp := netip.MustParseAddrPort(weirtest.EchoUDP(t).Addr)
-	c := startChild(t, childConfig{Backend: backend.AddrPort(), NoFile: 48, UDPBackend: udp, IdleTimeout: 2 * time.Second})
+	c := startChild(t, childConfig{Backend: backend.AddrPort(), NoFile: 48, UDPBackend: udp, IdleTimeout: longTimeout})
 	standing := dial(t, c.addr)
 	first := c.report()
 	bound := netip.MustParseAddrPort(first.UDPAddr)
@@ -33,7 +32,7 @@ func TestUDPDescriptorsExhausted(t *testing.T) {
 	weirtest.Eventually(t, patience, func() bool {
 		for i := range 60 {
 			crowd.send(i, "hello")
-			expectEcho(t, living) // keeps the flow from expiring, which would free a descriptor
+			expectEcho(t, living)
 		}
 		during = c.report()
 		return during.UDP.Dropped[flow.WithoutSocket] > 0
@@ -43,7 +42,9 @@ func TestUDPDescriptorsExhausted(t *testing.T) {
 		t.Errorf("%d flows have a socket, %+v", during.Flows, during.UDP)
 	}
 
-	weirtest.Eventually(t, patience, func() bool { expectEcho(t, living); return c.report().Flows == 1 }, "flows do not expire")
+	if n := c.do(expireFlows).Flows; n != 0 {
+		t.Fatalf("%d flows do not expire", n)
+	}
 	newManyClients(t, bound).ask(0, 5)
 	check()
 	last := c.report()

@@ -7,7 +7,6 @@ import (
 	"encoding/binary"
 	"errors"
 	"io"
-	"math/rand/v2"
 	"net"
 	"net/netip"
 	"slices"
@@ -306,12 +305,13 @@ func TestQUICClientLeavesItsPort(t *testing.T) {
 type writtenIDs struct {
 	by     *ids.ServerIDs
 	server byte
+	issued *atomic.Uint64 // number of IDs so far
 }
 
 func (w writtenIDs) ConnectionIDLen() int { return w.by.Len() }
 
 func (w writtenIDs) GenerateConnectionID() (quic.ConnectionID, error) {
-	return quic.ConnectionIDFromBytes(w.by.Clone().Write(nil, []byte{w.server}, binary.BigEndian.AppendUint64(nil, rand.Uint64()))), nil
+	return quic.ConnectionIDFromBytes(w.by.Clone().Write(nil, []byte{w.server}, binary.BigEndian.AppendUint64(nil, w.issued.Add(1)))), nil
 }
 
 // detour sends all datagrams to another address than the client thinks. It hides the other methods of the socket, which the library would use.
@@ -340,7 +340,7 @@ func TestQUICServerIDs(t *testing.T) {
 		t.Fatal(err)
 	}
 	b := newUDPTestServer(t, Options{})
-	first, second := startQUICServerWithIDs(t, cert, "first", writtenIDs{reader, 7}), startQUICServerWithIDs(t, cert, "second", writtenIDs{reader, 9})
+	first, second := startQUICServerWithIDs(t, cert, "first", writtenIDs{reader, 7, new(atomic.Uint64)}), startQUICServerWithIDs(t, cert, "second", writtenIDs{reader, 9, new(atomic.Uint64)})
 	service, pool := b.service(upstream.Options{}, first, second)
 	var nodes []*net.UDPAddr
 	for range 2 {

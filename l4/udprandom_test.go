@@ -129,6 +129,7 @@ func TestUDPAnyBehaviour(t *testing.T) {
 	t.Parallel()
 	for name, mixed := range map[string]bool{"flows": false, "flows and shared sockets": true} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			f := newUDPRandomTest(t, mixed)
 			rapid.Check(t, f.round)
 		})
