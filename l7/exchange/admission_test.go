@@ -81,22 +81,22 @@ func TestIdleLinksMakeRoom(t *testing.T) {
 
 // TestIdleHTTP2ConnsMakeRoom: a connection that speaks HTTP/2 is given up after a moment without requests.
 func TestIdleHTTP2ConnsMakeRoom(t *testing.T) {
-	t.Parallel() // it waits
 	ok := func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "ok") }
 	one, _ := server2(t, 100, ok)
 	two, _ := server2(t, 100, ok)
 	b := NewTestServer(t, Setup{Backends: []netip.AddrPort{one, two}, maxConns: 1, Transport: upstreamconn.Transport{HTTP2: upstreamconn.OnlyHTTP2}})
+	b.PauseTimers()
 	if status, _ := b.Get("/"); status != http.StatusOK {
 		t.Fatal(status)
 	}
 	if status, _ := b.Get("/"); status != http.StatusServiceUnavailable {
 		t.Fatalf("%d over a second connection", status)
 	}
-	weirtest.Eventually(t, Patience, func() bool { return b.Server.UpstreamConns() == 0 }, "the idle one has gone")
+	b.ElapseUntil(upstreamconn.H2Tick, func() bool { return b.Server.UpstreamConns() == 0 }, "the idle one has gone")
 	for range 2 {
 		if status, _ := b.Get("/"); status != http.StatusOK {
 			t.Fatal(status)
 		}
-		weirtest.Eventually(t, Patience, func() bool { return b.Server.UpstreamConns() == 0 }, "the idle one has gone")
+		b.ElapseUntil(upstreamconn.H2Tick, func() bool { return b.Server.UpstreamConns() == 0 }, "the idle one has gone")
 	}
 }

@@ -6,36 +6,18 @@ import (
 	"net"
 	"net/http"
 	"net/netip"
-	"sync"
-	"sync/atomic"
 	"testing"
 	"time"
 
+	"github.com/weirlb/weir/internal/eventloop"
+	"github.com/weirlb/weir/l7/internal/downstreamconn"
 	. "github.com/weirlb/weir/l7/internal/l7test"
 )
 
-// standstill returns a function that says for how long the process has done nothing since, because the machine was busy.
-func standstill(t *testing.T) (lost func() time.Duration) {
-	const period = 10 * time.Millisecond
-	var sum atomic.Int64
-	var watching sync.WaitGroup
-	watching.Go(func() {
-		pace := time.NewTicker(period)
-		defer pace.Stop()
-		for last := time.Now(); t.Context().Err() == nil; last = time.Now() {
-			<-pace.C
-			if gap := time.Since(last); gap > 2*period {
-				sum.Add(int64(gap))
-			}
-		}
-	})
-	t.Cleanup(watching.Wait)
-	return func() time.Duration { return time.Duration(sum.Load()) }
-}
-
-// Connections end by their age, in use or not, and not all of one age together.
+// Connections end by their age, in use or not.
 func TestConnectionsReachTheirAge(t *testing.T) {
-	const limit = 2 * time.Second
+	t.Parallel()
+	const limit = 500 * time.Millisecond
 	b := NewTestServer(t, Setup{Front: EntrypointOptions{MaxAge: limit}, Backends: []netip.AddrPort{
 		ServeWebSocket(t, func(c *net.TCPConn, r *bufio.Reader, _ *http.Request) {
 			_, _ = c.Write(frame(3))
@@ -43,7 +25,8 @@ func TestConnectionsReachTheirAge(t *testing.T) {
 		}),
 	}})
 	const ask = "GET / HTTP/1.1\r\nHost: a\r\n\r\n"
-	begun, stoodStill := time.Now(), standstill(t)
+	resume := b.PauseTimers()
+	begun := time.Now()
 	ends := make(chan time.Duration, 30)
 	await := func(what string, end func() error) {
 		go func() {
@@ -70,14 +53,41 @@ func TestConnectionsReachTheirAge(t *testing.T) {
 		})
 		await("idle HTTP/2", h2.ReadToEnd)
 	}
-	var first, last time.Duration
+	resume()
 	for range cap(ends) {
-		last = <-ends
-		if first == 0 {
-			first = last
+		if age := <-ends; age < limit*8/10 {
+			t.Errorf("a connection has ended after %v", age)
 		}
 	}
-	if first < limit*8/10 || last+stoodStill() < first+limit/10 { // after a pause, several end together
-		t.Errorf("the first connection has ended after %v, the last one after %v", first, last)
+}
+
+// Connections of the same age do not end together: each has a limit of its own.
+func TestAgesAreSpread(t *testing.T) {
+	const limit, clients = Never, 10
+	b := NewTestServer(t, Setup{Front: EntrypointOptions{MaxAge: limit}, Backends: []netip.AddrPort{silent(t)}})
+	for range clients {
+		c, w := b.Dial(), b.DialH2C()
+		Send(t, c, "GET /fine HTTP/1.1\r\nHost: a\r\n\r\n")
+		ReadUntil(t, c, "fine")
+		w.SendGet(1, "/fine")
+		w.WantResponse(1, "200", "fine")
+	}
+	// All connections get 90 % of the limit as their age. The own limit of every second one is below that.
+	began, n := time.Now().Add(-limit/10*9), 0
+	backdate := func(i *downstreamconn.Info) {
+		n++
+		for i.Began = began; ; i.Began = i.Began.Add(1) {
+			if own := eventloop.SpreadAge(limit, i.Began); n%2 == 0 && own < limit/100*89 || n%2 == 1 && own > limit/100*91 {
+				return
+			}
+		}
+	}
+	b.Server.each(func(w *worker) {
+		w.clients.Each(func(c *downstreamconn.Conn) { backdate(&c.Info) })
+		w.clients.EachH2(func(c *downstreamconn.H2Conn) { backdate(&c.Info) })
+	})
+	b.Elapse(Long)
+	if idle, told := b.inState(downstreamconn.Idle), b.Front.SessionStats().GoAways["age"]; idle != clients/2 || told != clients/2 {
+		t.Errorf("%d HTTP/1.1 connections stay and %d HTTP/2 connections end, want %d of each", idle, told, clients/2)
 	}
 }

@@ -11,7 +11,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	xhttp2 "golang.org/x/net/http2"
 
@@ -310,12 +309,14 @@ func TestHTTP2StalledWindows(t *testing.T) {
 		}
 	})
 	t.Run("of a stream", func(t *testing.T) {
-		b := NewTestServer(t, Setup{Backends: []netip.AddrPort{large}, Front: EntrypointOptions{ReadTimeout: Short}})
+		b := NewTestServer(t, Setup{Backends: []netip.AddrPort{large}, Front: EntrypointOptions{ReadTimeout: Long}})
 		w := b.DialH2C(xhttp2.Setting{ID: xhttp2.SettingInitialWindowSize, Val: 0})
 		a := b.attack()
 		w.SendGet(1, "/large")
 		w.SendGet(3, "/")
 		w.WantResponse(3, "200", "")
+		weirtest.Eventually(t, Patience, func() bool { return b.inPhase(answering) == 1 }, "the large response begins")
+		b.TimeOut(2)
 		if r := w.Response(1); r.Status != "200" || r.Reset == nil || *r.Reset != xhttp2.ErrCodeInternal {
 			t.Errorf("%+v", r)
 		}
@@ -325,11 +326,13 @@ func TestHTTP2StalledWindows(t *testing.T) {
 		a.over(w, "goes on, without the stream")
 	})
 	t.Run("of all", func(t *testing.T) {
-		b := NewTestServer(t, Setup{Backends: []netip.AddrPort{large}, Front: EntrypointOptions{ReadTimeout: Short}, SendBuffer: 4 << 10})
+		b := NewTestServer(t, Setup{Backends: []netip.AddrPort{large}, Front: EntrypointOptions{ReadTimeout: Long}, SendBuffer: 4 << 10})
 		w := b.DialH2C(xhttp2.Setting{ID: xhttp2.SettingInitialWindowSize, Val: 1<<31 - 1})
 		_ = w.WriteWindowUpdate(0, 1<<30)
 		a := b.attack()
 		w.SendGet(1, "/large")
+		weirtest.Eventually(t, Patience, func() bool { return b.inPhase(answering) == 1 }, "the response begins")
+		b.TimeOut(1)
 		b.Ended(1, 200, "client", "request-timeout")
 		a.over(w, "is reset")
 	})
@@ -358,7 +361,7 @@ func TestHTTP2StalledWindows(t *testing.T) {
 func TestHTTP2BombIsHeld(t *testing.T) {
 	body := Pattern(256 << 10)
 	b := NewTestServer(t, Setup{Backends: []netip.AddrPort{Backend(t, func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write(body) })},
-		Front: EntrypointOptions{ReadTimeout: 40 * Short}})
+		Front: EntrypointOptions{ReadTimeout: Long}})
 	w := b.DialH2C(xhttp2.Setting{ID: xhttp2.SettingInitialWindowSize, Val: 0})
 	a := b.attack()
 	w.SendHead(1, true, RequestFields("GET", "/", "x", strings.Repeat("a", 3500))...)
@@ -383,6 +386,7 @@ func TestHTTP2BombIsHeld(t *testing.T) {
 	if grown := a.over(w, "holds 250 streams"); grown > 64<<20 {
 		t.Errorf("the heap has grown by %d bytes", grown)
 	}
+	b.TimeOut(http2.DefaultStreams)
 	for id := uint32(1); id <= last; id += 2 {
 		if r := w.Response(id); r.Reset == nil {
 			t.Errorf("stream %d is served: %d bytes", id, r.Body.Len())
@@ -403,12 +407,12 @@ func TestHTTP2Silence(t *testing.T) {
 		front EntrypointOptions
 		do    func(w *H2Client)
 	}{
-		{"in a head", EntrypointOptions{ReadTimeout: Short}, func(w *H2Client) {
+		{"in a head", EntrypointOptions{ReadTimeout: Long}, func(w *H2Client) {
 			_ = w.WriteHeaders(xhttp2.HeadersFrameParam{StreamID: 1, BlockFragment: []byte{0x82}})
 		}},
-		{"in a frame", EntrypointOptions{ReadTimeout: Short}, func(w *H2Client) { _, _ = io.WriteString(w.Conn, "\x00\x00\x08\x06") }},
-		{"between requests", EntrypointOptions{KeepAliveTimeout: time.Second}, func(w *H2Client) { w.SendGet(1, "/fine"); w.WantResponse(1, "200", "fine") }},
-		{"from the start", EntrypointOptions{KeepAliveTimeout: Short}, func(*H2Client) {}},
+		{"in a frame", EntrypointOptions{ReadTimeout: Long}, func(w *H2Client) { _, _ = io.WriteString(w.Conn, "\x00\x00\x08\x06") }},
+		{"between requests", EntrypointOptions{KeepAliveTimeout: Long}, func(w *H2Client) { w.SendGet(1, "/fine"); w.WantResponse(1, "200", "fine") }},
+		{"from the start", EntrypointOptions{KeepAliveTimeout: Long}, func(*H2Client) {}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			b := NewTestServer(t, Setup{Backends: []netip.AddrPort{silent(t)}, Front: tt.front})
@@ -418,6 +422,7 @@ func TestHTTP2Silence(t *testing.T) {
 			}
 			a := b.attack()
 			tt.do(w)
+			b.ElapseUntil(Long, func() bool { return b.Front.SessionStats().GoAways["idle"] == 1 }, "the connection times out")
 			w.WantGoAway(xhttp2.ErrCodeNo, "")
 			a.over(w, "")
 		})
@@ -477,7 +482,8 @@ func TestHTTP2WearsOut(t *testing.T) {
 
 // Streams that all have much to say get the same share of what the client lets them.
 func TestHTTP2SharesAreFair(t *testing.T) {
-	b := NewTestServer(t, Setup{Backends: []netip.AddrPort{Backend(t, func(w http.ResponseWriter, r *http.Request) { _, _ = w.Write(Pattern(12 << 20)) })}})
+	body := Pattern(12 << 20)
+	b := NewTestServer(t, Setup{Backends: []netip.AddrPort{Backend(t, func(w http.ResponseWriter, r *http.Request) { _, _ = w.Write(body) })}})
 	w := b.DialH2C(xhttp2.Setting{ID: xhttp2.SettingInitialWindowSize, Val: 1 << 30})
 	ids := []uint32{1, 3, 5, 7}
 	for _, id := range ids {
@@ -491,25 +497,41 @@ func TestHTTP2SharesAreFair(t *testing.T) {
 		}
 		return n
 	}
-	var before []int
-	since := 0
-	for room := 65535; room < 12<<20; room += 65536 {
-		for total() < room {
+	// ready reports whether every stream has bytes that wait for the window. A stream whose backend is late loses its turn.
+	ready := func() bool {
+		n := 0
+		b.Server.each(func(w *worker) {
+			w.eachExchange(func(x *Exchange) {
+				if x.phase == answering && !x.client.Stream.HasRoom() {
+					n++
+				}
+			})
+		})
+		return n == len(ids)
+	}
+	room := 65535
+	take := func() {
+		for total() < room || slices.ContainsFunc(ids, func(id uint32) bool { return w.Responses[id] == nil }) {
 			if err := w.ReadEvent(false); err != nil {
 				t.Fatal(err)
 			}
 		}
-		if room > 1<<20 && len(before) == 0 { // all are under way by then
-			for _, id := range ids {
-				before = append(before, w.Responses[id].Body.Len())
-			}
-			since = total()
-		}
-		_ = w.WriteWindowUpdate(0, 65536)
+		weirtest.Eventually(t, Patience, ready, "all streams wait for the window")
 	}
-	for i := range before { // a server that is late for its turn loses it, so that shares are not quite the same
-		if n, fair := w.Responses[ids[i]].Body.Len()-before[i], (total()-since)/len(ids); n < fair/2 {
-			t.Errorf("stream %d has got %d bytes of %d", ids[i], n, total()-since)
+	take()
+	var before []int
+	for _, id := range ids {
+		before = append(before, w.Responses[id].Body.Len())
+	}
+	since := total()
+	for room < 4<<20 {
+		_ = w.WriteWindowUpdate(0, 65536)
+		room += 65536
+		take()
+	}
+	for i, id := range ids {
+		if n, fair := w.Responses[id].Body.Len()-before[i], (total()-since)/len(ids); n < fair/2 {
+			t.Errorf("stream %d has got %d bytes of %d", id, n, total()-since)
 		}
 	}
 }

@@ -82,6 +82,9 @@ func TestBulkInBoundedMemory(t *testing.T) {
 		{"through TLS", 64 << 20, false, true},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
+			if !weirtest.Soak() {
+				tt.size = 32 << 20
+			}
 			up := &verifier{block: block, rests: tt.size / 8}
 			o := weirtest.Serve(t, func(c net.Conn) {
 				r := bufio.NewReader(c)

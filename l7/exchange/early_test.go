@@ -331,12 +331,13 @@ func TestSlowReaderGetsTheLastBytes(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			b, c := slowBed(t, size, EntrypointOptions{})
+			b.PauseTimers()
 			set := b.Set
 			set.KeepAliveTimeout = 20 * time.Millisecond // from the next request on
 			b.Front.Set(set)
 			Send(t, c, tt.request)
 			weirtest.Eventually(t, Patience, func() bool { return b.inState(tt.at) == 1 && b.unsent() > 0 }, "all is said")
-			time.Sleep(100 * time.Millisecond) // longer than either timeout would let it live
+			b.Elapse(time.Minute) // longer than either timeout would let it live
 			tt.meanwhile(b)
 			_, body, _ := strings.Cut(Rest(t, c, false), "\r\n\r\n")
 			if len(body) != size {
@@ -355,10 +356,10 @@ func TestReaderThatStopsAtTheLastBytes(t *testing.T) {
 		{"GET / HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n", downstreamconn.Lingering},
 		{"GET / HTTP/1.1\r\nHost: a\r\n\r\n", downstreamconn.Idle},
 	} {
-		b, c := slowBed(t, 1<<20, EntrypointOptions{ReadTimeout: 100 * time.Millisecond})
+		b, c := slowBed(t, 1<<20, EntrypointOptions{ReadTimeout: Long})
 		Send(t, c, tt.request)
 		weirtest.Eventually(t, Patience, func() bool { return b.inState(tt.at) == 1 && b.unsent() > 0 }, "all is said")
-		b.idle(0)
+		b.ElapseUntil(Long, func() bool { return b.open() == 0 }, "the connection is closed")
 		Rest(t, c, true)
 	}
 }

@@ -98,6 +98,7 @@ func TestHTTP2LeavesTheDeaf(t *testing.T) {
 	w.WantResponse(1, "200", "fine")
 	w.NoAcks = true
 	b.Front.Retire()
+	b.Elapse(3 * time.Second) // the delay of the second GOAWAY
 	if err := w.ReadToEnd(); err != io.EOF || w.GoAway == nil || w.GoAway.LastStreamID != 1 || w.GoAway.ErrCode != xhttp2.ErrCodeNo {
 		t.Error(err, w.GoAway)
 	}

@@ -70,15 +70,18 @@ func TestSessionStats(t *testing.T) {
 
 // A connection that is silent, and one that has served its time, are told to end, each for its reason.
 func TestSessionStatsOfGoAways(t *testing.T) {
-	t.Parallel() // it waits
-	for word, front := range map[string]EntrypointOptions{"idle": {KeepAliveTimeout: Short}, "age": {KeepAliveRequests: 1}} {
+	for word, front := range map[string]EntrypointOptions{"idle": {KeepAliveTimeout: Long}, "age": {KeepAliveRequests: 1}} {
 		b := NewTestServer(t, Setup{Front: front, Backends: []netip.AddrPort{silent(t)}})
 		w := b.DialH2C()
 		w.SendGet(1, "/fine")
 		w.WantResponse(1, "200", "fine")
+		if word == "idle" {
+			b.Elapse(2 * Long)
+		}
 		if err := w.ReadToEnd(); err != io.EOF {
 			t.Error(err)
 		}
+		_ = w.Conn.Close()
 		b.counted(SessionStats{Begun: 1, Streams: 1}, nil, map[string]int64{word: 1})
 	}
 }

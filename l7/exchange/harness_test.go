@@ -93,6 +93,7 @@ func NewTestServer(t testing.TB, o Setup) *TestServer {
 		loops[i] = loop
 		go func() { _ = loop.Run() }()
 	}
+	b.Loops = loops
 	log := accesslog.New(nil)
 	if err := log.Configure(accesslog.Options{Format: accesslog.JSON, Path: b.AccessLog}); err != nil {
 		t.Fatal(err)
@@ -102,7 +103,7 @@ func NewTestServer(t testing.TB, o Setup) *TestServer {
 		o.Pool.Connect = upstream.ConnectOptions{Timeout: Patience, Retries: 2}
 	}
 	if o.Pool.Queue.Timeout == 0 {
-		o.Pool.Queue = upstream.QueueOptions{Limit: 10, Timeout: time.Second}
+		o.Pool.Queue = upstream.QueueOptions{Limit: 10, Timeout: Patience}
 	}
 	if BehindHTTP2 {
 		o.Transport.HTTP2 = upstreamconn.OnlyHTTP2
@@ -119,12 +120,9 @@ func NewTestServer(t testing.TB, o Setup) *TestServer {
 	b.Lb = &LoadBalancer{Pool: b.Pool, Transport: &o.Transport, RewriteHost: o.rewriteHost}
 	b.Svc = b.Server.NewService("svc", b.Lb)
 	f := &o.Front
-	for _, d := range []struct {
-		at  *time.Duration
-		def time.Duration
-	}{{&f.HandshakeTimeout, Patience}, {&f.ReadTimeout, Patience}, {&f.KeepAliveTimeout, Patience}, {&f.IdleTimeout, Patience}} {
-		if *d.at == 0 {
-			*d.at = d.def
+	for _, d := range []*time.Duration{&f.HandshakeTimeout, &f.ReadTimeout, &f.KeepAliveTimeout, &f.IdleTimeout} {
+		if *d == 0 {
+			*d = Never
 		}
 	}
 	if o.Rule == "" {

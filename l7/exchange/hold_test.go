@@ -18,7 +18,7 @@ func heldServer(t *testing.T, holdFor time.Duration) (b *TestServer, back func()
 	addr := weirtest.FreeAddr(t)
 	b = NewTestServer(t, Setup{
 		Backends: []netip.AddrPort{netip.MustParseAddrPort(addr)},
-		Pool:     upstream.Options{HoldFor: holdFor, Queue: upstream.QueueOptions{Limit: 1, Timeout: min(holdFor, time.Second)}},
+		Pool:     upstream.Options{HoldFor: holdFor, Queue: upstream.QueueOptions{Limit: 1, Timeout: holdFor}},
 	})
 	return b, func() {
 		weirtest.ServeAt(t, addr, weirtest.Answer("HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok"))
@@ -91,7 +91,7 @@ func TestHeldCallKeepsItsDeadline(t *testing.T) {
 func TestStickyClientsAreNotHeldForTheirServer(t *testing.T) {
 	b := NewTestServer(t, Setup{
 		Backends: []netip.AddrPort{netip.MustParseAddrPort(weirtest.Refused(t)), named(t, "two", 200)},
-		Pool:     upstream.Options{HoldFor: time.Minute, Queue: upstream.QueueOptions{Limit: 10, Timeout: time.Second}},
+		Pool:     upstream.Options{HoldFor: time.Minute, Queue: upstream.QueueOptions{Limit: 10, Timeout: Patience}},
 	})
 	lb := *b.Lb
 	lb.Sticky = b.sticky("svc", Cookie{Name: "at"})

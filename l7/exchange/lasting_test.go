@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/internal/accesslog"
+	"github.com/weirlb/weir/internal/test/weirtest"
 	. "github.com/weirlb/weir/l7/internal/l7test"
 )
 
@@ -106,38 +107,47 @@ func TestEventStreamsEnd(t *testing.T) {
 
 // Many clients are told to connect elsewhere one after the other; each gets a last response, and HTTP/2 ones a GOAWAY.
 func TestRetireOver(t *testing.T) {
-	const clients = 60
+	t.Parallel()
+	const clients = 120
 	b := NewTestServer(t, Setup{Backends: []netip.AddrPort{Backend(t, func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "hi") })}})
-	closed := make(chan time.Duration, clients)
+	closed := make(chan time.Time, clients)
 	for i := range clients {
 		if i%2 == 0 {
 			c := b.Dial()
 			Send(t, c, "GET / HTTP/1.1\r\nHost: a\r\n\r\n")
 			ReadUntil(t, c, "hi")
-			go func() { _, _ = io.ReadAll(c); closed <- time.Duration(time.Now().UnixNano()) }()
+			go func() { _, _ = io.ReadAll(c); _ = c.Close(); closed <- time.Now() }()
 			continue
 		}
 		w := b.DialH2C()
 		w.SendHead(1, true, RequestFields("GET", "/")...)
 		w.WantResponse(1, "200", "hi")
-		go func() { _ = w.ReadToEnd(); closed <- time.Duration(time.Now().UnixNano()) }()
+		go func() { _ = w.ReadToEnd(); _ = w.Conn.Close(); closed <- time.Now() }()
 	}
-	begun, stoodStill := time.Duration(time.Now().UnixNano()), standstill(t)
+
+	// In the middle of the time, half of the clients have been told.
+	const left = clients / 2
+	b.Server.each(func(w *worker) {
+		now := time.Now()
+		w.clients.RetireUntil(w.clients.Retirees(b.Front.conns), now.Add(-Never), now.Add(Never), true)
+	})
+	for range clients - left {
+		<-closed
+	}
+	weirtest.Eventually(t, Patience, func() bool { return b.open()+int(b.Front.SessionStats().Active) == left }, "the other half stays")
+
+	begun := time.Now()
 	took := b.Front.RetireOver(Patience, true)
-	if took != clients*10*time.Millisecond {
+	if took != left*10*time.Millisecond {
 		t.Errorf("it is to take %v", took)
 	}
-	early, mayBeEarly := 0, 0
-	for range clients {
-		at := <-closed - begun
-		if at < took/2 {
+	early := 0
+	for range left {
+		if at := <-closed; at.Sub(begun) < took/2 {
 			early++
 		}
-		if at-stoodStill() < took/2 {
-			mayBeEarly++
-		}
 	}
-	if mayBeEarly < clients/10 || early > clients*6/10 {
-		t.Errorf("%d of %d clients have gone in the first half, at most %d without pauses of the machine", early, clients, mayBeEarly)
+	if early > left*6/10 {
+		t.Errorf("%d of %d clients have gone in the first half", early, left)
 	}
 }

@@ -399,7 +399,7 @@ func TestInFlightReq(t *testing.T) {
 func TestBackendGoesWhileTypeIsWaitedFor(t *testing.T) {
 	var asked atomic.Int32
 	started := make(chan struct{}, 1)
-	b := NewTestServer(t, Setup{Pool: upstream.Options{Connect: upstream.ConnectOptions{Timeout: Patience}, Passive: Passive.Passive}, Transport: Transport{ResponseTimeout: time.Second}, Backends: []netip.AddrPort{Serve(t, func(c net.Conn) {
+	b := NewTestServer(t, Setup{Pool: upstream.Options{Connect: upstream.ConnectOptions{Timeout: Patience}, Passive: Passive.Passive}, Transport: Transport{ResponseTimeout: Long}, Backends: []netip.AddrPort{Serve(t, func(c net.Conn) {
 		defer c.Close()
 		r := bufio.NewReader(c)
 		if _, err := http.ReadRequest(r); err != nil {
@@ -411,11 +411,14 @@ func TestBackendGoesWhileTypeIsWaitedFor(t *testing.T) {
 		}
 		_, _ = io.Copy(io.Discard, r)
 	})}, Middlewares: []*Middleware{middleware.ContentType("type"), middleware.Retry("retry", middleware.RetryOptions{Attempts: 2})}})
+	b.PauseTimers()
 	c := b.Dial()
 	Send(t, c, GetRequest)
 	<-started
 	weirtest.Eventually(t, Patience, func() bool { now := b.InProgress(); return len(now) == 1 && now[0].Sniffing }, "the type is waited for")
 	b.BackendGone()
+	weirtest.Eventually(t, Patience, func() bool { return asked.Load() == 2 }, "the next attempt is made")
+	b.TimeOut(1)
 	Has(t, Rest(t, c, false), "HTTP/1.1 504 ")
 	if n := asked.Load(); n != 2 {
 		t.Errorf("%d attempts", n)

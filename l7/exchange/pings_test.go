@@ -5,7 +5,6 @@ import (
 	"net"
 	"net/netip"
 	"testing"
-	"time"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials/insecure"
@@ -89,7 +88,6 @@ func TestCancelledCallsLeaveOthersAlone(t *testing.T) {
 
 // A connection whose server has not answered PINGs gets no further requests while its PING timeout runs.
 func TestSilentConnGetsNoRequests(t *testing.T) {
-	t.Parallel() // it waits
 	first := make(chan uint32, 1)
 	addr := ServeH2(t, func(n int, f *H2Server) {
 		for id := f.ReadRequest(); id != 0; id = f.ReadRequest() {
@@ -102,13 +100,13 @@ func TestSilentConnGetsNoRequests(t *testing.T) {
 			f.RespondOK(id, "another")
 		}
 	})
-	b := NewTestServer(t, Setup{Backends: []netip.AddrPort{addr}, Transport: upstreamconn.Transport{HTTP2: upstreamconn.OnlyHTTP2, PingTimeout: time.Hour}})
+	b := NewTestServer(t, Setup{Backends: []netip.AddrPort{addr}, Transport: upstreamconn.Transport{HTTP2: upstreamconn.OnlyHTTP2, PingTimeout: Never}})
 	c := b.Dial()
 	Send(t, c, "GET / HTTP/1.1\r\nHost: a\r\n\r\n")
 	<-first
 	b.pretendSilence()
 	_ = c.Close()
-	weirtest.Eventually(t, Patience, func() bool {
+	b.ElapseUntil(upstreamconn.H2Tick, func() bool {
 		asked := 0
 		b.Server.each(func(w *worker) {
 			for _, p := range w.ByBackend {

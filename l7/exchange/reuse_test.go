@@ -179,6 +179,7 @@ func onWord(goOn chan struct{}) func(net.Conn) {
 }
 
 func TestIdlePoolLimits(t *testing.T) {
+	t.Parallel()
 	goOn := make(chan struct{})
 	o := weirtest.Serve(t, onWord(goOn))
 	b := NewTestServer(t, Setup{Backends: []netip.AddrPort{o.AddrPort()}, Transport: upstreamconn.Transport{MaxIdle: 2, MaxRequests: 3}})
@@ -229,8 +230,10 @@ func TestIdleTimeoutOfLinks(t *testing.T) {
 	goOn := make(chan struct{})
 	o := weirtest.Serve(t, onWord(goOn))
 	b := NewTestServer(t, Setup{Backends: []netip.AddrPort{o.AddrPort()}, Transport: upstreamconn.Transport{IdleTimeout: Short}})
+	resume := b.PauseTimers()
 	b.at(1, goOn)
 	b.kept(1)
+	resume()
 	b.kept(0) // after the idle timeout
 	weirtest.Eventually(t, Patience, func() bool { return o.Active() == 0 }, "the server's connections are closed")
 }
@@ -281,5 +284,6 @@ func TestIdleConnectionsToADrainingBackend(t *testing.T) {
 	b.Get("/")
 	b.kept(1)
 	b.Pool.Backends()[0].SetDraining(true, time.Now())
+	b.Elapse(2 * upstreamconn.SweepEvery)
 	b.kept(0)
 }

@@ -136,8 +136,8 @@ func TestSilentCallers(t *testing.T) {
 		status      string // of gRPC
 		by, reason  string
 	}{
-		{"gRPC", "application/grpc", EntrypointOptions{ReadTimeout: Patience, IdleTimeout: Short}, nil, "14", "weir", "idle-timeout"},
-		{"gRPC-Web", "application/grpc-web+proto", EntrypointOptions{ReadTimeout: Short, IdleTimeout: Patience}, []*Middleware{middleware.GRPCWeb("web", nil)}, "2", "client", "request-timeout"},
+		{"gRPC", "application/grpc", EntrypointOptions{IdleTimeout: Long}, nil, "14", "weir", "idle-timeout"},
+		{"gRPC-Web", "application/grpc-web+proto", EntrypointOptions{ReadTimeout: Long}, []*Middleware{middleware.GRPCWeb("web", nil)}, "2", "client", "request-timeout"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			asked := make(chan bool, 1)
@@ -150,6 +150,7 @@ func TestSilentCallers(t *testing.T) {
 			w.SendHead(1, false, ":method", "POST", ":scheme", "http", ":authority", "a", ":path", "/", "content-type", tt.media)
 			_ = w.WriteData(1, false, []byte("\x00\x00\x00"))
 			<-asked
+			b.TimeOut(1)
 			if got := FieldOf(w.Response(1).Fields, "grpc-status"); got != tt.status {
 				t.Errorf("grpc-status %q, want %s", got, tt.status)
 			}

@@ -71,12 +71,15 @@ func TestTLSHandshakeFails(t *testing.T) {
 			weirtest.Eventually(t, Patience, func() bool { return b.inState(downstreamconn.Securing) == 1 }, "a handshake goes on")
 			weirtest.Reset(c)
 		}},
-		{"too slow", func(t *testing.T, b *TestServer) { Send(t, b.Dial(), "\x16\x03\x01\x00\xff\x01") }},
+		{"too slow", func(t *testing.T, b *TestServer) {
+			Send(t, b.Dial(), "\x16\x03\x01\x00\xff\x01")
+			b.TimeOut(1)
+		}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			front := EntrypointOptions{}
 			if tt.name == "too slow" {
-				front.HandshakeTimeout = Short
+				front.HandshakeTimeout = Long
 			}
 			b := NewTestServer(t, Setup{Security: secured("default", ca.Server("a.test")), Front: front})
 			tt.do(t, b)

@@ -409,10 +409,12 @@ func TestFailoverWithoutResponse(t *testing.T) {
 		{"silent", func(c net.Conn) { _, _ = io.Copy(io.Discard, c); c.Close() }},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			b := NewTestServer(t, Setup{Front: EntrypointOptions{ReadTimeout: time.Second}})
+			b := NewTestServer(t, Setup{})
 			main, _ := b.failover(-1, Serve(t, tt.serve), named(t, "fallback", 200))
 			lb := *(*main.target.Load()).(*LoadBalancer)
-			lb.Transport = &upstreamconn.Transport{ResponseTimeout: 500 * time.Millisecond}
+			if tt.name == "silent" {
+				lb.Transport = &upstreamconn.Transport{ResponseTimeout: Short}
+			}
 			main.Set(&lb)
 			Has(t, b.Exchange("POST / HTTP/1.1\r\nHost: a\r\nConnection: close\r\nContent-Length: 5\r\n\r\nhello"),
 				"HTTP/1.1 200 OK\r\n", "fallback POST a 5")

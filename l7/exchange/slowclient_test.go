@@ -28,6 +28,7 @@ func (b *TestServer) waiting(check bool) (n int) {
 
 // TestClientThatReadsSlowly: a client is cut off when it takes nothing, and not because it takes long to empty the buffers between.
 func TestClientThatReadsSlowly(t *testing.T) {
+	t.Parallel()
 	const length = 20 << 20
 	o := weirtest.Serve(t, func(c net.Conn) {
 		if _, req := headOf(t, c); req != nil {
@@ -55,7 +56,7 @@ func TestClientThatReadsSlowly(t *testing.T) {
 		},
 	} {
 		t.Run(version, func(t *testing.T) {
-			b := NewTestServer(t, Setup{Backends: []netip.AddrPort{o.AddrPort()}, SendBuffer: 1 << 20})
+			b := NewTestServer(t, Setup{Backends: []netip.AddrPort{o.AddrPort()}, Front: EntrypointOptions{ReadTimeout: Patience}, SendBuffer: 1 << 20})
 			take := ask(b)
 			weirtest.Eventually(t, Patience, func() bool { return b.waiting(false) > 0 }, "the response waits for the client")
 			for range 3 * ticks {

@@ -78,6 +78,7 @@ func undated(text string) string { return clock.ReplaceAllString(text, "now") }
 
 // However a request and its response are cut into segments, both sides get the same.
 func TestEverySplit(t *testing.T) {
+	t.Parallel()
 	b, o, response := splitBed(t)
 	response.Store(&pieces{splitResponse})
 	want := undated(b.Exchange(splitRequests))

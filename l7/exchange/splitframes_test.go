@@ -191,6 +191,7 @@ func listen(t testing.TB, c net.Conn) *H2Client {
 // However what a client says is cut into segments, in whatever order the frames of its streams come, and however the server's
 // answers are cut: both sides get the same.
 func TestHTTP2EverySplit(t *testing.T) {
+	t.Parallel()
 	var response atomic.Pointer[pieces]
 	var server atomic.Pointer[Server]
 	n := &noted{of: make(map[string]string)}

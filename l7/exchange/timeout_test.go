@@ -32,23 +32,8 @@ func hold(text string) func(net.Conn) {
 	}
 }
 
-// drip sends a byte now and then until the connection has ended.
-func drip(c net.Conn, stop <-chan struct{}) {
-	for {
-		select {
-		case <-stop:
-			return
-		case <-time.After(Short / 10):
-		}
-		if _, err := c.Write([]byte("a")); err != nil {
-			return
-		}
-	}
-}
-
 // Every wait has an end, an answer and a reason.
 func TestTimeouts(t *testing.T) {
-	t.Parallel() // it waits
 	const get = "GET / HTTP/1.1\r\nHost: a\r\n\r\n"
 	for _, tt := range []struct {
 		name, request string
@@ -60,28 +45,28 @@ func TestTimeouts(t *testing.T) {
 		by, reason    string
 		reset, blamed bool
 	}{
-		{name: "half a head", request: "GET / HTTP/1.1\r\nHo", front: EntrypointOptions{ReadTimeout: Short}, status: 408, by: "client", reason: "request-timeout"},
-		{name: "half a head, dripping", request: "GET / HTTP/1.1\r\nA: ", front: EntrypointOptions{ReadTimeout: Short}, dripping: true,
+		{name: "half a head", request: "GET / HTTP/1.1\r\nHo", front: EntrypointOptions{ReadTimeout: Long}, status: 408, by: "client", reason: "request-timeout"},
+		{name: "half a head, dripping", request: "GET / HTTP/1.1\r\nA: ", front: EntrypointOptions{ReadTimeout: Long}, dripping: true,
 			status: 408, by: "client", reason: "request-timeout"},
-		{name: "half a body", request: postText + "some", serve: hold(""), front: EntrypointOptions{ReadTimeout: Short},
+		{name: "half a body", request: postText + "some", serve: hold(""), front: EntrypointOptions{ReadTimeout: Long},
 			status: 408, by: "client", reason: "request-timeout"},
 		{name: "half a body and an early response", request: postText + "some", serve: hold("HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nhell"),
-			front: EntrypointOptions{ReadTimeout: Short}, status: 200, by: "client", reason: "request-timeout", reset: true},
-		{name: "no response", request: get, serve: hold(""), transport: upstreamconn.Transport{ResponseTimeout: Short},
+			front: EntrypointOptions{ReadTimeout: Long}, status: 200, by: "client", reason: "request-timeout", reset: true},
+		{name: "no response", request: get, serve: hold(""), transport: upstreamconn.Transport{ResponseTimeout: Long},
 			status: 504, by: "backend", reason: "response-timeout", blamed: true},
-		{name: "no response and no timeout for that", request: get, serve: hold(""), front: EntrypointOptions{IdleTimeout: Short},
+		{name: "no response and no timeout for that", request: get, serve: hold(""), front: EntrypointOptions{IdleTimeout: Long},
 			status: 504, by: "backend", reason: "response-timeout", blamed: true},
-		{name: "no response to a request, which has a limit of its own", request: get, serve: hold(""), front: EntrypointOptions{AnswerTimeout: Short},
+		{name: "no response to a request, which has a limit of its own", request: get, serve: hold(""), front: EntrypointOptions{AnswerTimeout: Long},
 			status: 504, by: "backend", reason: "response-timeout", blamed: true},
 		{name: "half a response, which has none", request: get, serve: hold("HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nhell"),
-			front: EntrypointOptions{AnswerTimeout: Short, IdleTimeout: 2 * Short}, status: 200, by: "backend", reason: "idle-timeout", reset: true},
-		{name: "half a response head", request: get, serve: hold("HTTP/1.1 200 OK\r\nA: "), transport: upstreamconn.Transport{ResponseTimeout: Short},
+			front: EntrypointOptions{AnswerTimeout: Long, IdleTimeout: 2 * Long}, status: 200, by: "backend", reason: "idle-timeout", reset: true},
+		{name: "half a response head", request: get, serve: hold("HTTP/1.1 200 OK\r\nA: "), transport: upstreamconn.Transport{ResponseTimeout: Long},
 			status: 504, by: "backend", reason: "response-timeout", blamed: true},
-		{name: "half a response", request: get, serve: hold("HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nhell"), front: EntrypointOptions{IdleTimeout: Short},
+		{name: "half a response", request: get, serve: hold("HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nhell"), front: EntrypointOptions{IdleTimeout: Long},
 			status: 200, by: "backend", reason: "idle-timeout", reset: true},
 		{name: "all together", request: get, serve: hold(""), front: EntrypointOptions{WriteTimeout: Short}, status: 504, by: "weir", reason: "response-timeout"},
 		{name: "tunnel", request: "GET / HTTP/1.1\r\nHost: a\r\nConnection: Upgrade\r\nUpgrade: x\r\n\r\n",
-			serve: hold("HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: x\r\n\r\n"), front: EntrypointOptions{IdleTimeout: Short},
+			serve: hold("HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: x\r\n\r\n"), front: EntrypointOptions{IdleTimeout: Long},
 			status: 101, by: "weir", reason: "idle-timeout"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -91,19 +76,44 @@ func TestTimeouts(t *testing.T) {
 			o := weirtest.Serve(t, tt.serve)
 			b := NewTestServer(t, Setup{Backends: []netip.AddrPort{o.AddrPort()}, Front: tt.front, Transport: tt.transport, Pool: Passive})
 			c := b.Dial()
-			stop := make(chan struct{})
-			var dripping sync.WaitGroup
 			began := time.Now()
 			Send(t, c, tt.request)
-			if tt.dripping {
-				dripping.Go(func() { drip(c, stop) })
+			if tt.front.WriteTimeout == 0 { // which is measured by the clock, not by timers
+				weirtest.Eventually(t, Patience, func() bool {
+					switch {
+					case tt.status == 101:
+						return b.inPhase(switched) == 1
+					case tt.status == 200:
+						return b.inPhase(answering) == 1
+					case !strings.Contains(tt.request, "\r\n\r\n"):
+						return b.inState(downstreamconn.Reading) == 1
+					}
+					return b.inPhase(waiting) == 1
+				}, "the request waits")
+				if tt.status == 200 {
+					ReadUntil(t, c, "hell")
+				}
+				limit := max(Long, tt.front.IdleTimeout)
+				for range 9 {
+					if tt.dripping {
+						Send(t, c, "a")
+						b.Sync()
+					}
+					b.Elapse(limit / 10)
+				}
+				if early := b.Records(0); len(early) > 0 {
+					t.Errorf("ended before its timeout: %s", early)
+				}
+				if tt.dripping {
+					b.Elapse(limit / 2) // less than the timeout since the last byte
+				} else {
+					b.Elapse(2 * limit)
+				}
 			}
 			e := b.Ended(1, tt.status, tt.by, tt.reason)
-			if took := time.Since(began); took < Short || took > 100*Short {
+			if took := time.Since(began); took < tt.front.WriteTimeout {
 				t.Errorf("took %v", took)
 			}
-			close(stop)
-			dripping.Wait()
 			switch {
 			case tt.reset:
 				Rest(t, c, true)
@@ -131,9 +141,11 @@ func TestClientThatDoesNotRead(t *testing.T) {
 			}
 		}
 	})
-	b := NewTestServer(t, Setup{Backends: []netip.AddrPort{o.AddrPort()}, Front: EntrypointOptions{ReadTimeout: 2 * Short}, SendBuffer: 16 << 10})
+	b := NewTestServer(t, Setup{Backends: []netip.AddrPort{o.AddrPort()}, Front: EntrypointOptions{ReadTimeout: Long}, SendBuffer: 16 << 10})
 	c := b.Dial()
 	Send(t, c, "GET / HTTP/1.1\r\nHost: a\r\n\r\n")
+	weirtest.Eventually(t, Patience, func() bool { return b.inPhase(answering) == 1 }, "the response begins")
+	b.TimeOut(1)
 	b.Ended(1, 200, "client", "request-timeout")
 	b.idle(0)
 }
@@ -141,12 +153,16 @@ func TestClientThatDoesNotRead(t *testing.T) {
 // A connection between requests ends after its time, without a record and without a reset.
 func TestKeepAliveTimeout(t *testing.T) {
 	o := weirtest.Serve(t, RespondWith(OKResponse))
-	b := NewTestServer(t, Setup{Backends: []netip.AddrPort{o.AddrPort()}, Front: EntrypointOptions{KeepAliveTimeout: Short}})
+	b := NewTestServer(t, Setup{Backends: []netip.AddrPort{o.AddrPort()}, Front: EntrypointOptions{KeepAliveTimeout: Long}})
 	c := b.Dial()
+	b.idle(1)
+	b.Elapse(2 * Long)
 	Rest(t, c, false)
 	c = b.Dial()
 	Send(t, c, "GET / HTTP/1.1\r\nHost: a\r\n\r\n")
-	if text := Rest(t, c, false); !strings.HasSuffix(text, "\r\n\r\nok") {
+	ReadUntil(t, c, "\r\n\r\nok")
+	b.Elapse(2 * Long)
+	if text := Rest(t, c, false); text != "" {
 		t.Errorf("%q", text)
 	}
 	b.Entries(1)

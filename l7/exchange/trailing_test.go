@@ -152,10 +152,10 @@ func TestBodyThatNeverEndsBehindItsAnswer(t *testing.T) {
 		then       func(*testing.T, net.Conn)
 		by, reason string
 	}{
-		{"silent client", func(_ net.Conn, r *bufio.Reader) { _, _ = io.Copy(io.Discard, r) }, EntrypointOptions{ReadTimeout: Short}, nil, "client", "request-timeout"},
+		{"silent client", func(_ net.Conn, r *bufio.Reader) { _, _ = io.Copy(io.Discard, r) }, EntrypointOptions{ReadTimeout: Long}, nil, "client", "request-timeout"},
 		{"client that leaves", func(_ net.Conn, r *bufio.Reader) { _, _ = io.Copy(io.Discard, r) }, EntrypointOptions{},
 			func(_ *testing.T, c net.Conn) { _ = c.(*net.TCPConn).CloseWrite() }, "client", "client-abort"},
-		{"server that does not read", func(c net.Conn, _ *bufio.Reader) { waitClosed(c) }, EntrypointOptions{IdleTimeout: Short},
+		{"server that does not read", func(c net.Conn, _ *bufio.Reader) { waitClosed(c) }, EntrypointOptions{IdleTimeout: Long},
 			func(_ *testing.T, c net.Conn) {
 				go func() {
 					for block := Pattern(1 << 20); ; {
@@ -183,6 +183,9 @@ func TestBodyThatNeverEndsBehindItsAnswer(t *testing.T) {
 			close(answered)
 			if tt.then != nil {
 				tt.then(t, c)
+			}
+			if strings.HasSuffix(tt.reason, "timeout") {
+				b.TimeOut(1)
 			}
 			if e := b.Ended(1, 202, tt.by, tt.reason); tt.reason == "done" && e.Detail != "unread-body" {
 				t.Errorf("%+v", e)
@@ -242,24 +245,28 @@ func TestLeaveThatNoServerGives(t *testing.T) {
 			_, _ = io.Copy(io.Discard, r)
 		}
 	})
-	b := NewTestServer(t, Setup{Backends: []netip.AddrPort{o}, Front: EntrypointOptions{ReadTimeout: Short}, Transport: upstreamconn.Transport{ResponseTimeout: 8 * Short}, Pool: Passive})
+	b := NewTestServer(t, Setup{Backends: []netip.AddrPort{o}, Front: EntrypointOptions{ReadTimeout: Short}, Transport: upstreamconn.Transport{ResponseTimeout: Patience}, Pool: Passive})
 	const expecting = "POST / HTTP/1.1\r\nHost: a\r\nExpect: 100-continue\r\nContent-Length: 5\r\n\r\n"
+	resume := b.PauseTimers()
 	silent := b.Dial()
 	Send(t, silent, expecting)
 	weirtest.Eventually(t, Patience, func() bool { return b.inPhase(waiting) == 1 }, "the request is at the server")
 	set := b.Set
 	set.ReadTimeout = Patience // for the clients that send their body when they are told to
 	b.Front.Set(set)
-	waiting, wire := b.Dial(), b.DialH2C()
-	Send(t, waiting, expecting)
+	patient, wire := b.Dial(), b.DialH2C()
+	Send(t, patient, expecting)
 	if err := wire.SendHead(1, false, RequestFields("POST", "/", "expect", "100-continue", "content-length", "5")...); err != nil {
 		t.Fatal(err)
 	}
-	if text := ReadUntil(t, waiting, "\r\n\r\n"); text != "HTTP/1.1 100 Continue\r\n\r\n" {
+	weirtest.Eventually(t, Patience, func() bool { return b.inPhase(waiting) == 3 }, "all requests are at the server")
+	b.Elapse(continueWait)
+	resume()
+	if text := ReadUntil(t, patient, "\r\n\r\n"); text != "HTTP/1.1 100 Continue\r\n\r\n" {
 		t.Errorf("the client is told %q", text)
 	}
-	Send(t, waiting, "hello")
-	if text := ReadUntil(t, waiting, "\r\n\r\n"); !strings.HasPrefix(text, "HTTP/1.1 200 ") {
+	Send(t, patient, "hello")
+	if text := ReadUntil(t, patient, "\r\n\r\n"); !strings.HasPrefix(text, "HTTP/1.1 200 ") {
 		t.Errorf("then %q", text)
 	}
 	for wire.Responses[1] == nil || len(wire.Responses[1].Interims) == 0 {

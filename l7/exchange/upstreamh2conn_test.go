@@ -419,7 +419,6 @@ func TestUpstreamH2Upgrade(t *testing.T) {
 
 // A connection is closed after its maximum number of requests, or its idle timeout.
 func TestUpstreamH2Retires(t *testing.T) {
-	t.Parallel() // it waits
 	addr, conns := server2(t, 0, func(http.ResponseWriter, *http.Request) {})
 	b := NewTestServer(t, Setup{Backends: []netip.AddrPort{addr}, Transport: upstreamconn.Transport{HTTP2: upstreamconn.OnlyHTTP2, MaxRequests: 2}})
 	for range 6 {
@@ -430,11 +429,11 @@ func TestUpstreamH2Retires(t *testing.T) {
 	if n := conns.Load(); n != 3 {
 		t.Errorf("%d connections, want 3", n)
 	}
-	b = NewTestServer(t, Setup{Backends: []netip.AddrPort{addr}, Transport: upstreamconn.Transport{HTTP2: upstreamconn.OnlyHTTP2, IdleTimeout: time.Second}})
+	b = NewTestServer(t, Setup{Backends: []netip.AddrPort{addr}, Transport: upstreamconn.Transport{HTTP2: upstreamconn.OnlyHTTP2, IdleTimeout: Long}})
 	if status, _ := b.Get("/"); status != 200 {
 		t.Errorf("status %d", status)
 	}
-	weirtest.Eventually(t, Patience, func() bool {
+	b.ElapseUntil(Long, func() bool {
 		n := 0
 		b.Server.each(func(w *worker) {
 			for _, p := range w.ByBackend {
@@ -447,7 +446,6 @@ func TestUpstreamH2Retires(t *testing.T) {
 
 // A server that vanishes under requests that have nothing to say is noticed.
 func TestUpstreamH2Ping(t *testing.T) {
-	t.Parallel() // it waits
 	var pings atomic.Int64
 	addr := ServeH2(t, func(n int, f *H2Server) {
 		id := f.ReadRequest()
@@ -462,8 +460,26 @@ func TestUpstreamH2Ping(t *testing.T) {
 			}
 		}
 	})
-	b := NewTestServer(t, Setup{Backends: []netip.AddrPort{addr}, Transport: upstreamconn.Transport{HTTP2: upstreamconn.OnlyHTTP2, PingAfter: time.Second / 4, PingTimeout: 2 * time.Second}})
-	Has(t, b.Exchange("GET / HTTP/1.1\r\nHost: a\r\n\r\n"), "HTTP/1.1 200 OK\r\n")
+	b := NewTestServer(t, Setup{Backends: []netip.AddrPort{addr}, Transport: upstreamconn.Transport{HTTP2: upstreamconn.OnlyHTTP2, PingAfter: 10 * time.Second, PingTimeout: Long}})
+	b.PauseTimers()
+	c := b.Dial()
+	Send(t, c, "GET / HTTP/1.1\r\nHost: a\r\n\r\n")
+	Has(t, ReadUntil(t, c, "\r\n\r\n"), "HTTP/1.1 200 OK\r\n")
+	unanswered := func() (is bool) {
+		b.Server.each(func(w *worker) {
+			for _, p := range w.ByBackend {
+				is = p.Conns[0].Asked > 0
+			}
+		})
+		return is
+	}
+	for sent := int64(1); sent <= 2; sent++ {
+		weirtest.Eventually(t, Patience, func() bool { return !unanswered() }, "the ping is answered")
+		b.Elapse(15 * time.Second)
+		weirtest.Eventually(t, Patience, func() bool { return pings.Load() == sent }, "the ping arrives")
+	}
+	b.Elapse(2 * Long)
+	Rest(t, c, true)
 	if n := pings.Load(); n != 2 {
 		t.Errorf("%d pings, want 2", n)
 	}

@@ -196,7 +196,7 @@ func TestWebSocketEnds(t *testing.T) {
 		{"the client breaks the rules of the connection", EntrypointOptions{}, func(_ *TestServer, w *H2Client, _ *net.TCPConn) { _ = w.WriteWindowUpdate(0, 0) },
 			"client", "bad-request", "h2-window-zero", 0, true},
 		{"the server resets", EntrypointOptions{}, func(_ *TestServer, _ *H2Client, c *net.TCPConn) { weirtest.Reset(c) }, "backend", "backend-abort", "", xhttp2.ErrCodeCancel, false},
-		{"nobody says anything", EntrypointOptions{IdleTimeout: Short}, func(*TestServer, *H2Client, *net.TCPConn) {}, "weir", "idle-timeout", "", xhttp2.ErrCodeCancel, false},
+		{"nobody says anything", EntrypointOptions{IdleTimeout: Long}, func(b *TestServer, _ *H2Client, _ *net.TCPConn) { b.TimeOut(1) }, "weir", "idle-timeout", "", xhttp2.ErrCodeCancel, false},
 		{"the server is down", EntrypointOptions{}, func(b *TestServer, _ *H2Client, _ *net.TCPConn) {
 			b.Server.CloseBackend(b.Pool.Backends()[0], accesslog.BackendDown)
 		}, "weir", "backend-down", "", xhttp2.ErrCodeCancel, true},
@@ -388,6 +388,6 @@ func TestWebSocketEndedByItsRequest(t *testing.T) {
 		t.Fatal(err)
 	}
 	w.WantResponse(1, "200", "hello")
-	weirtest.Eventually(t, Patience/2, func() bool { return b.Pool.Backends()[0].Active() == 0 }, "the slot is released")
+	weirtest.Eventually(t, Patience, func() bool { return b.Pool.Backends()[0].Active() == 0 }, "the slot is released")
 	b.Ended(1, 200, "client", "done")
 }

@@ -156,7 +156,10 @@ func compress(b *testServer, o middleware.CompressOptions) *Middleware {
 
 // Bodies of any size and framing arrive unchanged, and the connection to the backend is used again.
 func TestCompressBodies(t *testing.T) {
-	random := make([]byte, 600<<10)
+	random := make([]byte, 200<<10)
+	if weirtest.Soak() {
+		random = make([]byte, 600<<10)
+	}
 	chance := rand.New(rand.NewPCG(1, 2))
 	for i := range random {
 		random[i] = byte(chance.IntN(40)) // so that something is to be gained, but not all

@@ -8,6 +8,7 @@ import (
 	"net/netip"
 	"strings"
 	"testing"
+	"time"
 
 	. "github.com/weirlb/weir/l7/exchange"
 	. "github.com/weirlb/weir/l7/internal/l7test"
@@ -28,7 +29,7 @@ func TestContentTypeDoesNotWaitForLong(t *testing.T) {
 	b := newTestServer(t, setup{Backends: []netip.AddrPort{addr}, Middlewares: []*Middleware{middleware.ContentType("type")}})
 	c := b.Dial()
 	Send(t, c, GetRequest)
-	if top := ReadUntil(t, c, "\r\n\r\n"); strings.Contains(top, "Content-Type") || !strings.HasPrefix(top, "HTTP/1.1 200 ") {
+	if top := readHead(b, c); strings.Contains(top, "Content-Type") || !strings.HasPrefix(top, "HTTP/1.1 200 ") {
 		t.Errorf("%q", top)
 	}
 	close(goOn)
@@ -49,6 +50,20 @@ func TestContentTypeOfWhatIsHere(t *testing.T) {
 	b := newTestServer(t, setup{Backends: []netip.AddrPort{addr}, Middlewares: []*Middleware{middleware.ContentType("type")}})
 	c := b.Dial()
 	Send(t, c, GetRequest)
-	Has(t, ReadUntil(t, c, "\r\n\r\n"), "Content-Type: text/html; charset=utf-8\r\n")
+	Has(t, readHead(b, c), "Content-Type: text/html; charset=utf-8\r\n")
 	close(goOn)
+}
+
+// readHead reads the head of a response that is held back for its content, and lets that wait expire.
+func readHead(b *testServer, c net.Conn) (head string) {
+	b.T.Helper()
+	b.ElapseUntil(time.Second, func() bool {
+		piece := make([]byte, 4096)
+		_ = c.SetReadDeadline(time.Now().Add(time.Millisecond))
+		n, _ := c.Read(piece)
+		head += string(piece[:n])
+		return strings.Contains(head, "\r\n\r\n")
+	}, "the head is sent")
+	_ = c.SetReadDeadline(time.Now().Add(Patience))
+	return head
 }

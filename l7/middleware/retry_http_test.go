@@ -1,6 +1,7 @@
 package middleware_test
 
 import (
+	"bufio"
 	"fmt"
 	"io"
 	"net/http"
@@ -10,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/weirlb/weir/internal/test/weirtest"
 	. "github.com/weirlb/weir/l7/exchange"
 	. "github.com/weirlb/weir/l7/internal/l7test"
 	"github.com/weirlb/weir/l7/middleware"
@@ -101,8 +103,8 @@ func TestRetryBudget(t *testing.T) {
 }
 
 func TestAttemptTimeout(t *testing.T) {
-	for path, want := range map[string]struct{ status, attempts, asked int }{
-		"/": {504, 3, 3}, "/second": {200, 100, 2}, "/half": {200, 100, 1}, // the last two get more attempts if the machine stands still
+	for path, want := range map[string]struct{ status, attempts, unanswered int }{
+		"/": {504, 3, 3}, "/second": {200, 2, 1}, "/half": {200, 1, 0},
 	} {
 		t.Run(path, func(t *testing.T) {
 			var asked atomic.Int32
@@ -118,15 +120,22 @@ func TestAttemptTimeout(t *testing.T) {
 				<-r.Context().Done()
 			})
 			b := newTestServer(t, setup{Backends: []netip.AddrPort{backend}, Middlewares: []*Middleware{
-				middleware.Retry("retry", middleware.RetryOptions{Attempts: want.attempts, Statuses: statusSet(504), AttemptTimeout: 300 * time.Millisecond})}})
-			resp, err := b.Client().Get("http://" + b.Addr + path)
+				middleware.Retry("retry", middleware.RetryOptions{Attempts: 3, Statuses: statusSet(504), AttemptTimeout: Long})}})
+			c := b.Dial()
+			Send(t, c, "GET "+path+" HTTP/1.1\r\nHost: a\r\n\r\n")
+			for n := range want.unanswered {
+				weirtest.Eventually(t, Patience, func() bool { return int(asked.Load()) > n }, "the server is asked")
+				b.Elapse(Long + time.Second)
+			}
+			resp, err := http.ReadResponse(bufio.NewReader(c), nil)
 			if err != nil {
 				t.Fatal(err)
 			}
 			defer resp.Body.Close()
+			b.Elapse(Long + time.Second)
 			_, err = io.ReadAll(resp.Body)
 			attempts := b.Entries(1)[0].RetryAttempts + 1
-			if resp.StatusCode != want.status || attempts < want.asked || int(asked.Load()) > attempts || (err != nil) != (path == "/half") {
+			if resp.StatusCode != want.status || attempts != want.attempts || int(asked.Load()) != attempts || (err != nil) != (path == "/half") {
 				t.Errorf("status %d after %d attempts, the server was asked %d times; %v", resp.StatusCode, attempts, asked.Load(), err)
 			}
 		})

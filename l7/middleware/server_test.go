@@ -66,7 +66,7 @@ func newTestServer(t testing.TB, o setup) *testServer {
 	b := &testServer{loop: loop, transport: &o.Transport}
 	b.Proxy = l7test.Proxy{
 		T: t, AccessLog: filepath.Join(t.TempDir(), "access.log"), SpanQueue: span.NewQueue(),
-		Flush: func() { b.Server.Flush(l7test.Patience) },
+		Flush: func() { b.Server.Flush(l7test.Patience) }, Loops: []*eventloop.Loop{loop},
 	}
 	if err := log.Configure(accesslog.Options{Format: accesslog.JSON, Path: b.AccessLog}); err != nil {
 		t.Fatal(err)
@@ -84,14 +84,14 @@ func newTestServer(t testing.TB, o setup) *testServer {
 		o.Pool.Connect = upstream.ConnectOptions{Timeout: l7test.Patience, Retries: 2}
 	}
 	if o.Pool.Queue.Timeout == 0 {
-		o.Pool.Queue = upstream.QueueOptions{Limit: 10, Timeout: time.Second}
+		o.Pool.Queue = upstream.QueueOptions{Limit: 10, Timeout: l7test.Patience}
 	}
 	b.Pool = b.newPool("svc", o.Pool, o.Backends)
 	b.Lb = &exchange.LoadBalancer{Pool: b.Pool, Transport: b.transport}
 	b.Svc = b.Server.NewService("svc", b.Lb)
 	for _, d := range []*time.Duration{&o.Front.HandshakeTimeout, &o.Front.ReadTimeout, &o.Front.KeepAliveTimeout, &o.Front.IdleTimeout} {
 		if *d == 0 {
-			*d = l7test.Patience
+			*d = l7test.Never
 		}
 	}
 	b.settings = exchange.EntrypointSettings{FrontOptions: o.Front}

@@ -5,7 +5,6 @@ import (
 	"net/http"
 	"net/netip"
 	"testing"
-	"time"
 
 	. "github.com/weirlb/weir/l7/exchange"
 	. "github.com/weirlb/weir/l7/internal/l7test"
@@ -13,7 +12,11 @@ import (
 )
 
 func TestTimeout(t *testing.T) {
+	unanswered := make(chan struct{})
 	silent := Backend(t, func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/" {
+			close(unanswered)
+		}
 		if r.URL.Path == "/half" {
 			_, _ = io.WriteString(w, "half")
 			_ = http.NewResponseController(w).Flush()
@@ -23,21 +26,28 @@ func TestTimeout(t *testing.T) {
 		}
 	})
 	b := newTestServer(t, setup{Backends: []netip.AddrPort{silent}, Middlewares: []*Middleware{
-		middleware.Timeout("short", time.Second), middleware.Timeout("long", time.Hour), // the shorter one counts
+		middleware.Timeout("short", Long), middleware.Timeout("long", Never), // the shorter one counts
 	}})
 	if status, _ := b.Get("/soon"); status != 200 {
 		t.Errorf("in time: status %d", status)
 	}
-	if status, _ := b.Get("/"); status != 504 {
-		t.Errorf("without a response: status %d", status)
-	}
+	c := b.Dial()
+	Send(t, c, "GET / HTTP/1.1\r\nHost: a\r\n\r\n")
+	<-unanswered
+	b.Elapse(2 * Long)
+	Has(t, ReadUntil(t, c, "\r\n\r\n"), "HTTP/1.1 504 ")
 	resp, err := b.Client().Get("http://" + b.Addr + "/half")
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer resp.Body.Close()
-	if body, err := io.ReadAll(resp.Body); err == nil || string(body) != "half" {
-		t.Errorf("half a response: %q, %v", body, err)
+	half := make([]byte, 4)
+	if _, err := io.ReadFull(resp.Body, half); err != nil || string(half) != "half" {
+		t.Fatalf("half a response: %q, %v", half, err)
+	}
+	b.Elapse(2 * Long)
+	if rest, err := io.ReadAll(resp.Body); err == nil || len(rest) > 0 {
+		t.Errorf("after half a response: %q, %v", rest, err)
 	}
 	Has(t, b.Records(3)[1], `"Reason":"response-timeout"`, `"EndedBy":"weir"`)
 }

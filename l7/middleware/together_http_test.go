@@ -9,6 +9,7 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -19,9 +20,7 @@ import (
 	"github.com/weirlb/weir/upstream"
 )
 
-const ms = time.Millisecond
-
-var noEjection = upstream.Options{Connect: upstream.ConnectOptions{Timeout: Patience}, Passive: Passive.Passive}
+var noEjection = upstream.Options{Connect: upstream.ConnectOptions{Timeout: Never}, Passive: Passive.Passive}
 
 // The type is detected from the uncompressed body, whatever the order of the middlewares, and with or without buffering.
 func TestContentTypeAndCompress(t *testing.T) {
@@ -94,13 +93,13 @@ func TestContentTypeOfLaterAttempts(t *testing.T) {
 		{"with a type", "HTTP/1.1 500 No\r\nContent-Type: x/y\r\nContent-Length: 2\r\n\r\n{}", []*Middleware{retry, typed}, false},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			took := make(chan time.Duration, 1)
+			askedAgain, sendHead, sendBody := make(chan struct{}), make(chan struct{}), make(chan struct{})
 			good := func(c net.Conn) {
-				began := time.Now()
+				close(askedAgain)
+				<-sendHead
 				_, _ = fmt.Fprintf(c, "HTTP/1.1 200 OK\r\nContent-Length: %d\r\n\r\n", len(html))
-				time.Sleep(50 * ms) // so that the head comes alone
+				<-sendBody
 				_, _ = io.WriteString(c, html)
-				took <- time.Since(began)
 			}
 			var asked atomic.Int32
 			b := newTestServer(t, setup{Pool: noEjection, Backends: []netip.AddrPort{Serve(t, func(c net.Conn) {
@@ -130,11 +129,23 @@ func TestContentTypeOfLaterAttempts(t *testing.T) {
 			} else {
 				b.Add(tt.ms...)
 			}
-			text := b.Exchange(GetRequest)
-			Has(t, text, want, "\r\n\r\n"+html)
-			if <-took < time.Second { // or weir has not waited for the body
-				Has(t, text, "Content-Type: text/html; charset=utf-8\r\n")
-			}
+			b.PauseTimers()
+			var steps sync.WaitGroup
+			defer steps.Wait()
+			steps.Go(func() {
+				defer close(sendBody)
+				for deadline := time.Now().Add(Patience); time.Now().Before(deadline); time.Sleep(time.Millisecond) {
+					select {
+					case <-askedAgain:
+						close(sendHead)
+						time.Sleep(10 * time.Millisecond) // so that the head comes alone
+						return
+					default:
+						b.Elapse(time.Second) // ends the wait for the content of the first response
+					}
+				}
+			})
+			Has(t, b.Exchange(GetRequest), want, "\r\n\r\n"+html, "Content-Type: text/html; charset=utf-8\r\n")
 		})
 	}
 }

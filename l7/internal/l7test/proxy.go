@@ -13,6 +13,7 @@ import (
 
 	xhttp2 "golang.org/x/net/http2"
 
+	"github.com/weirlb/weir/internal/eventloop"
 	"github.com/weirlb/weir/internal/span"
 	"github.com/weirlb/weir/internal/test/weirtest"
 )
@@ -20,8 +21,12 @@ import (
 // Patience limits the wait for what happens soon.
 const Patience = time.Minute
 
-// Short is a timeout that tests wait for.
-const Short = 250 * time.Millisecond
+// Timeouts for tests.
+const (
+	Short = 50 * time.Millisecond // expires in real time; nothing may have to happen before it
+	Long  = 10 * time.Minute      // expires only by Elapse
+	Never = 365 * 24 * time.Hour  // does not expire
+)
 
 // Proxy is a running weir as its clients and its operator see it.
 type Proxy struct {
@@ -30,6 +35,48 @@ type Proxy struct {
 	AccessLog string      // path
 	SpanQueue *span.Queue // that it fills
 	Flush     func()      // writes what is left of the access log and the spans
+	Loops     []*eventloop.Loop
+}
+
+// Elapse advances the timers of all loops by d. It does not affect time.Now.
+func (b *Proxy) Elapse(d time.Duration) {
+	b.T.Helper()
+	for _, l := range b.Loops {
+		if err := l.AdvanceTimers(d); err != nil {
+			b.T.Fatal(err)
+		}
+	}
+}
+
+// ElapseUntil advances the timers in steps until cond is true. The loops handle events between the steps.
+func (b *Proxy) ElapseUntil(step time.Duration, cond func() bool, msg string) {
+	b.T.Helper()
+	weirtest.Eventually(b.T, Patience, func() bool {
+		if cond() {
+			return true
+		}
+		b.Elapse(step)
+		return cond()
+	}, msg)
+}
+
+// TimeOut lets Long timeouts expire until the access log has n records.
+func (b *Proxy) TimeOut(n int) {
+	b.T.Helper()
+	b.ElapseUntil(Long, func() bool { return len(b.Records(0)) >= n }, "a request times out")
+}
+
+// PauseTimers keeps timers from firing, other than by Elapse, until resume is called.
+func (b *Proxy) PauseTimers() (resume func()) {
+	var all []func()
+	for _, l := range b.Loops {
+		all = append(all, l.PauseTimers())
+	}
+	return func() {
+		for _, resume := range all {
+			resume()
+		}
+	}
 }
 
 // Dial opens a connection.
