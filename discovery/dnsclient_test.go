@@ -127,6 +127,7 @@ func TestLies(t *testing.T) {
 
 // TestSuspectReplies sends only replies over UDP that may be forged, until the timeout. The client then has to use TCP.
 func TestSuspectReplies(t *testing.T) {
+	t.Parallel()
 	s := serve(t, func(w dns.ResponseWriter, m *dns.Msg) {
 		r := respond(m, dns.RcodeSuccess, rr(good))
 		r.Question[0].Name = strings.ToLower(r.Question[0].Name)

@@ -127,6 +127,7 @@ func TestSystemHost(t *testing.T) {
 // TestSystemHostDoesNotDrift checks that, while the lookup of the candidate used so far fails, a name in another domain
 // does not replace it.
 func TestSystemHostDoesNotDrift(t *testing.T) {
+	t.Parallel()
 	records := zone("db.one.test. 0 IN A 10.0.0.1", "db.two.test. 0 IN A 10.0.0.2")
 	s := serve(t, records)
 	f := followHost(t, systemOf(t, "search one.test two.test\n", "", s.Addr), func(o *HostOptions) { o.Name = "db" })

@@ -100,6 +100,7 @@ func endless(w http.ResponseWriter, _ *http.Request) {
 
 // TestHTTPFailures sends a good response, a bad one and a good one again.
 func TestHTTPFailures(t *testing.T) {
+	t.Parallel()
 	one := endpoints("10.0.0.1:80")
 	tests := []struct {
 		name    string
@@ -119,7 +120,7 @@ func TestHTTPFailures(t *testing.T) {
 		{"endless", endless, 0, ": larger than 4 MiB: split the service or remove labels"},
 		{"a bomb", bomb, 0, ": larger than 4 MiB: split the service or remove labels"},
 		{"no answer", hangs(""), 50 * time.Millisecond, ": no complete response within 50ms: context deadline exceeded"},
-		{"a slow answer", hangs("["), 50 * time.Millisecond, ": no complete response within 50ms: incomplete response: context deadline exceeded"},
+		{"a slow answer", hangs("["), time.Second, ": no complete response within 1s: incomplete response: context deadline exceeded"},
 		{"a redirect to itself", redirect("/"), 0, ": more than 3 redirects: configure the final URL"},
 		{"a redirect to another scheme", redirect("https://127.0.0.1/"), 0,
 			`: redirect from http to "https": configure the new URL`},

@@ -259,26 +259,41 @@ func TestOtherServers(t *testing.T) {
 }
 
 func TestServersCoolDown(t *testing.T) {
-	dead, live := serve(t, mute), serve(t, zone(good, "a.example.test. 60 IN A 10.0.0.1"))
-	// Servers are ranked by response time, so the first hedge has to be longer than a stall of the machine.
-	r := resolver(t, func(o *ResolverOptions) { o.Timeout, o.Hedge = time.Hour, 3*time.Second }, dead.Addr, live.Addr)
+	dead, records := serve(t, mute), zone(good, "a.example.test. 60 IN A 10.0.0.1")
+	live := serve(t, func(w dns.ResponseWriter, m *dns.Msg) {
+		for dead.count(dns.TypeSRV, false) == 0 && t.Context().Err() == nil {
+			time.Sleep(time.Millisecond)
+		}
+		time.Sleep(2 * initialRTT) // the dead server is overtaken after more than that
+		records(w, m)
+	})
+	r := resolver(t, func(o *ResolverOptions) { o.Timeout, o.Hedge, o.Attempts = time.Hour, time.Millisecond, 1 }, dead.Addr, live.Addr)
 	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 	defer cancel()
-	asked := 0
-	for range 5 {
+	lookUp := func() {
+		t.Helper()
 		if _, err := r.LookupSRV(ctx, testName); err != nil {
 			t.Fatal(err)
 		}
-		if asked == 0 {
-			asked = dead.count(dns.TypeSRV, false)
-			r.options.Hedge = time.Hour // the other one may take its time
-		}
 	}
-	if n := dead.count(dns.TypeSRV, false); n != asked || n == 0 {
-		t.Errorf("the dead server was asked %d times, %d of them at first", n, asked)
+	lookUp()
+	weirtest.Eventually(t, testTimeout, func() bool { return r.Servers()[0].RTT > initialRTT }, "the dead server counts as slower")
+
+	// Servers are ranked by response time. No stall of the machine may make the live one the slower one.
+	servers, err := r.current(time.Now())
+	if err != nil {
+		t.Fatal(err)
+	}
+	servers[0].recordOvertaken(time.Hour)
+	r.options.Hedge = time.Hour
+	for range 4 {
+		lookUp()
+	}
+	if n := dead.count(dns.TypeSRV, false); n != 1 {
+		t.Errorf("the dead server was asked %d times, want 1", n)
 	}
 	st := r.Servers()
-	if st[0].Overtaken == 0 || st[1].Queries == 0 || st[1].Failures != 0 {
+	if st[0].Overtaken < 2 || st[1].Queries == 0 || st[1].Failures != 0 {
 		t.Errorf("status %+v", st)
 	}
 }

@@ -120,6 +120,7 @@ func TestSRVHolds(t *testing.T) {
 }
 
 func TestSRVEmpty(t *testing.T) {
+	t.Parallel()
 	records := zone(record(0, 1, 1, "a"), address("a", "10.0.0.1"))
 	none := []struct {
 		name    string
@@ -155,7 +156,7 @@ func TestSRVEmpty(t *testing.T) {
 		})
 		t.Run(tt.name+", by one server for long", func(t *testing.T) {
 			s := serve(t, records)
-			f := followSRV(t, resolver(t, nil, s.Addr), func(o *SRVOptions) { o.HoldEmpty = 300 * time.Millisecond })
+			f := followSRV(t, resolver(t, nil, s.Addr), func(o *SRVOptions) { o.HoldEmpty = 50 * time.Millisecond })
 			f.awaitSet("0 1 a.example.test 10.0.0.1:1")
 			s.handle(tt.handler)
 			u := f.await("an answer that there are none", func(u Update) bool { return u.Status.Counters.Empty > 0 })
@@ -258,6 +259,7 @@ func TestSRVFamilies(t *testing.T) {
 
 // TestSRVFamiliesFailApart has one address family fail, at first or later. The other must not be affected.
 func TestSRVFamiliesFailApart(t *testing.T) {
+	t.Parallel()
 	records := zone(record(0, 2, 1, "a"), address("a", "10.0.0.1"), address("a", "2001:db8::1"))
 	services := rrs(record(0, 2, 1, "a"))
 	without := func(kind uint16, then dns.HandlerFunc) dns.HandlerFunc {
@@ -414,6 +416,7 @@ func TestSRVAsksInParallel(t *testing.T) {
 }
 
 func TestSRVWithoutAnyServerAtFirst(t *testing.T) {
+	t.Parallel()
 	addr := weirtest.FreeAddr(t)
 	f := followSRV(t, resolver(t, quick, addr), nil)
 	u := f.await("a failure", func(u Update) bool { return u.Status.Outcome == Failed })
