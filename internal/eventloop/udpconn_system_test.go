@@ -3,6 +3,7 @@
 package eventloop
 
 import (
+	"errors"
 	"net"
 	"net/netip"
 	"slices"
@@ -140,5 +141,33 @@ func TestGSOAboveTheMTU(t *testing.T) {
 	}
 	if single := ask(t, b.loop, func() bool { return c.noGSO && !d.noGSO }); !single {
 		t.Error("only the dialled socket remembers what its path takes")
+	}
+}
+
+// Sending from another address needs CAP_NET_RAW or CAP_NET_ADMIN.
+func TestDialFromAnAddress(t *testing.T) {
+	b := startBatcher(t)
+	got := make(chan kept, 1)
+	d := openDatagrams(t, b, anyPort, keeper(got), nil)
+	from := netip.MustParseAddrPort("127.0.0.42:4242")
+	c := new(UDPConn)
+	before := descriptors(t)
+	on(t, b.loop, func() {
+		if err := c.Dial(b, d.Addr(), from, answerAll, nil); err != nil {
+			t.Error(err)
+		}
+		c.Send([]byte("x"))
+	})
+	if one := await(t, got, "the datagram"); one.From != from {
+		t.Errorf("came from %s", one.From)
+	}
+	on(t, b.loop, c.Close)
+	on(t, b.loop, func() {
+		if err := c.Dial(b, d.Addr(), netip.MustParseAddrPort("[2001:db8::1]:4242"), answerAll, nil); !errors.Is(err, ErrForeign) {
+			t.Errorf("from an address of IPv6: %v", err)
+		}
+	})
+	if after := descriptors(t); after != before {
+		t.Errorf("%d descriptors are open, %d before", after, before)
 	}
 }
