@@ -13,7 +13,8 @@ import (
 )
 
 // CompareEvery is how often everything is read although nothing seems to have changed: notifications get lost, and some changes have none.
-const CompareEvery = 30 * time.Second
+// Only tests change it.
+var CompareEvery = 30 * time.Second
 
 const (
 	readTimeout = 30 * time.Second

@@ -31,15 +31,22 @@ func Read(t *testing.T, s store.System) *store.Content {
 	return c
 }
 
-// Notices checks that a change ends a wait long before the next comparison, and returns what is read then.
+// The periodic comparison must not end a wait, or Notices could not tell it from a notification.
+func init() { store.CompareEvery = time.Hour }
+
+// Notices checks that a change ends a wait, and returns what is read then.
 func Notices(t *testing.T, s store.System, what string, change func()) *store.Content {
 	t.Helper()
 	ended := make(chan error, 1)
-	began := time.Now()
 	go func() { ended <- s.Wait(t.Context()) }()
 	change()
-	if err := <-ended; err != nil || time.Since(began) > store.CompareEvery*2/3 {
-		t.Errorf("%s: the wait ends after %v: %v", what, time.Since(began), err)
+	select {
+	case err := <-ended:
+		if err != nil {
+			t.Errorf("%s: the wait fails: %v", what, err)
+		}
+	case <-time.After(time.Minute):
+		t.Fatalf("%s: the wait does not end", what)
 	}
 	return Read(t, s)
 }

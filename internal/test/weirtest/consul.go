@@ -31,7 +31,11 @@ func Consul(t testing.TB, token string) *ConsulAgent {
 	s := httptest.NewServer(a)
 	t.Cleanup(s.Close)
 	a.URL = s.URL
-	a.Stop = func() { s.CloseClientConnections(); s.Close() }
+	a.Stop = func() {
+		_ = s.Listener.Close() // first, or Close would wait for a long poll that the client repeats meanwhile
+		s.CloseClientConnections()
+		s.Close()
+	}
 	return a
 }
 
