@@ -884,7 +884,7 @@ func (r *relayRun) pending(side int) int { return len(r.sent[1-side]) - r.seen[1
 func TestRelayConversations(t *testing.T) {
 	l := startLoop(t, nil)
 	arrived := make(chan *net.TCPConn, 1)
-	released := make(chan struct{}, 1)
+	released := make(chan struct{}) // unbuffered, or the next round's handler could take the release
 	addr := server(t, func(c *net.TCPConn) { arrived <- c; <-released })
 	p := startProxy(t, l, addr, func(p *proxy) { p.started = make(chan *conn, 1) })
 	rapid.Check(t, func(rt *rapid.T) {

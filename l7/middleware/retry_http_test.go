@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/netip"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -22,7 +23,10 @@ import (
 // of requests and the last one.
 func respondInTurn(statuses ...int) http.HandlerFunc {
 	asked := 0
+	var mu sync.Mutex
 	return func(w http.ResponseWriter, r *http.Request) {
+		mu.Lock()
+		defer mu.Unlock()
 		status := statuses[min(asked, len(statuses)-1)]
 		asked++
 		body, _ := io.ReadAll(r.Body)
