@@ -29,7 +29,7 @@ var mayImport = map[string][]string{
 	"l7/exchange":                 {"internal/accesslog", "internal/connlist", "internal/attempt", "internal/eventloop", "internal/freelist", "internal/limit", "internal/span", "internal/trace", "l7/head", "l7/http1", "l7/http2", "l7/internal/downstreamconn", "l7/internal/h2io", "l7/internal/upstreamconn", "l7/route", "sni", "upstream"},
 	"l7/internal/downstreamconn":  {"internal/accesslog", "internal/eventloop", "internal/freelist", "l7/head", "l7/http1", "l7/http2", "l7/internal/h2io", "l7/internal/upstreamconn"},
 	"l7/internal/h2io":            {"internal/eventloop", "l7/http2"},
-	"l7/internal/l7test":          {"internal/span", "internal/trace", "internal/test/weirtest", "l7/http2", "upstream"},
+	"l7/internal/l7test":          {"internal/eventloop", "internal/span", "internal/trace", "internal/test/weirtest", "l7/http2", "upstream"},
 	"l7/internal/upstreamconn":    {"internal/eventloop", "internal/freelist", "l7/head", "l7/http1", "l7/http2", "l7/internal/h2io", "upstream"},
 	"l7/middleware":               {"internal/accesslog", "internal/expression", "internal/limit", "l7/exchange", "l7/grpcweb", "l7/head", "l7/route"},
 	"l7/grpcweb":                  {"l7/head"},
