@@ -17,7 +17,9 @@ LDFLAGS := -X main.version=$(VERSION) -X main.commit=$(COMMIT)
 TEST_TIMEOUT ?= 30m
 TESTFLAGS    ?=
 # PACKAGES limits test, race and test-system to some packages, such as PACKAGES='./l4 ./server'.
-PACKAGES ?= ./...
+# By default the slowest packages start first, so that none of them runs alone at the end.
+ALL_PACKAGES := ./internal/test/e2e ./cluster ./server ./l7/exchange ./...
+PACKAGES     ?= $(ALL_PACKAGES)
 # go test runs as many packages at once as there are cores. `make lint` runs go vet.
 GOTEST := go test -vet=off -count=1 -timeout $(TEST_TIMEOUT) -ldflags=-w
 # RACETEST is GOTEST with the race detector, which by default makes every process wait for a second when it exits.
@@ -78,7 +80,7 @@ race: ## run the same tests, and the weir processes that they start, under the r
 test-system: deps ## test with real databases, proxies, namespaces, containers and a browser; needs root, installs them
 	./scripts/container-deps.sh
 	$(GOTEST) -tags system $$(./scripts/system-tests.sh $(PACKAGES:/...=)) $(TESTFLAGS)
-ifeq ($(PACKAGES),./...)
+ifeq ($(PACKAGES),$(ALL_PACKAGES))
 	$(RACETEST) -tags system $$(./scripts/system-tests.sh $(RACED_SYSTEM_TESTS)) $(TESTFLAGS)
 endif
 
