@@ -57,7 +57,7 @@ func build(place string, o buildOptions) (string, error) {
 		return "", err
 	}
 	path := filepath.Join(dir, "weir")
-	cmd := exec.Command("go", slices.Concat([]string{"build"}, o.flags, []string{"-o", path, "./cmd/weir"})...)
+	cmd := exec.Command("go", slices.Concat([]string{"build", "-ldflags=-w"}, o.flags, []string{"-o", path, "./cmd/weir"})...)
 	cmd.Dir = root
 	cmd.Env = append(os.Environ(), o.env...)
 	if out, err := cmd.CombinedOutput(); err != nil {
