@@ -36,14 +36,14 @@ func main() {
 		generation.Add(1)
 		return c.Admin.Address
 	}
+	signals := make(chan os.Signal, 1)
+	signal.Notify(signals, syscall.SIGHUP, syscall.SIGTERM) // before it is ready, or SIGHUP could kill it
 	address := load()
 	http.HandleFunc("/readyz", func(w http.ResponseWriter, _ *http.Request) {})
 	http.HandleFunc("/api/v1/status", func(w http.ResponseWriter, _ *http.Request) {
 		fmt.Fprintf(w, `{"generation": %d, "note": %q}`, generation.Load(), note.Load())
 	})
 	go func() { fmt.Fprintln(os.Stderr, http.ListenAndServe(address, nil)) }()
-	signals := make(chan os.Signal, 1)
-	signal.Notify(signals, syscall.SIGHUP, syscall.SIGTERM)
 	for s := range signals {
 		if s == syscall.SIGTERM {
 			fmt.Fprintln(os.Stderr, "stopped")
