@@ -79,7 +79,9 @@ func (r *roamingSocket) move(t testing.TB) {
 		t.Fatal(err)
 	}
 	if old := r.Swap(next); old != nil {
-		old.Close()
+		// The old socket stays open. A write may be in flight, and another client that got its port would join its flow.
+		_ = old.SetReadDeadline(time.Now())
+		t.Cleanup(func() { old.Close() })
 	}
 }
 
