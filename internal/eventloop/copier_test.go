@@ -133,6 +133,7 @@ func TestCopierSplices(t *testing.T) {
 	l := startLoop(t, nil)
 	const size = 24 << 20
 	f := newThrough(t, l, size)
+	on(t, l, func() { f.fullReads = bulkReads }) // TestRelaySplicesBulk tests the switch from copying
 	data := pattern(size, 2)
 	go func() { _, _ = f.from.Write(data) }()
 	got := make([]byte, size)

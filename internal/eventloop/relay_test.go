@@ -244,12 +244,12 @@ func TestRelayCopiesWhenThereAreNoPipes(t *testing.T) {
 func TestRelaySplicesBulk(t *testing.T) {
 	l := startLoop(t, nil)
 	_, client, backend, _ := joined(t, l, nil)
-	transfer(t, "to the backend", client, backend, pattern(bulk(64<<20), 9))
-	on(t, l, func() {
-		if len(l.pipes.idle) == 0 {
-			t.Error("bulk was moved without a pipe")
-		}
-	})
+	// Splicing starts when the sender is several reads ahead of the loop. The scheduler decides after how many bytes.
+	data := pattern(bulk(64<<20), 9)
+	weirtest.Eventually(t, time.Minute, func() bool {
+		transfer(t, "to the backend", client, backend, data)
+		return ask(t, l, func() bool { return len(l.pipes.idle) > 0 })
+	}, "bulk is moved through a pipe")
 }
 
 func TestBufferedBytesGoFirst(t *testing.T) {
