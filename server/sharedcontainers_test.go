@@ -194,15 +194,17 @@ func TestNodesThatDefineOneRouterDifferently(t *testing.T) {
 			return strings.Contains(both, "container x at lb-0") && strings.Contains(both, "container y at lb-1")
 		})
 	})
-	first := c.nodes[0].get("/a") + " " + c.nodes[0].get("/b")
-	if first != "a 404" && first != "404 b" {
-		t.Errorf("node 0 answers %q", first)
-	}
-	for i, r := range c.nodes {
-		if got := r.get("/a") + " " + r.get("/b"); got != first {
-			t.Errorf("node %d answers %q, node 0 %q", i, got, first)
+	// The conflict is shown before the reload that resolves it is active.
+	weirtest.Await(t, time.Minute, func() string {
+		var answers []string
+		for _, r := range c.nodes {
+			answers = append(answers, r.get("/a")+" "+r.get("/b"))
 		}
-	}
+		if answers = slices.Compact(answers); len(answers) == 1 && (answers[0] == "a 404" || answers[0] == "404 b") {
+			return ""
+		}
+		return fmt.Sprintf("the nodes answer %q, want the same definition on all", answers)
+	})
 }
 
 // A restart of weir, a Docker that is away and a node that fails do not end the containers of that machine. The end of the machine does.
