@@ -64,7 +64,12 @@ func (c *checker) clusterAddresses(n *Cluster) {
 	case advertise.IsUnspecified() || advertise.IsMulticast():
 		c.failf("cluster.advertise", "%q is not an address at which the other nodes reach this one", abbreviated(n.Advertise))
 	}
-	if local := bind.IsLoopback() && advertise.IsLoopback(); bound && !local && n.KeyFile == "" {
+	switch {
+	case !bound || n.KeyFile != "":
+	case bind.IsLoopback() && advertise.IsLoopback():
+		c.warn("cluster.keyFile", "missing, so every user of this host can join the cluster and run programs as weir's user",
+			"create a key with `openssl rand -base64 32` and name its file here")
+	default:
 		c.fail("cluster.keyFile", "missing", "traffic between nodes must be encrypted unless it stays on loopback")
 	}
 }

@@ -93,6 +93,7 @@ cluster:
   node: {{.Name}}
   bind: "{{.Gossip}}"
   join: [ {{range $i, $n := .Nodes}}{{if $i}}, {{end}}"{{$n.Gossip}}"{{end}} ]
+  keyFile: {{.Dir}}/cluster.key
   stateFile: {{.Dir}}/{{.Name}}.json
 {{- end}}
 
@@ -291,6 +292,9 @@ func (d *demo) prepare(b *demoBackends, nodes int) error {
 		return err
 	}
 	d.CA = authority.file
+	if err := writeDemoKey(d.Dir); err != nil {
+		return err
+	}
 	if err := d.serve(b, authority, nodes > 1); err != nil {
 		return err
 	}

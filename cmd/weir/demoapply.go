@@ -18,7 +18,7 @@ entryPoints: { web: { address: "%s" } }
 http:
   routers: { shop: { rule: "PathPrefix(` + "`/`" + `)", service: shop } }
   services: { shop: { loadBalancer: { servers: [ { url: "http://%s" }, { url: "http://%s" } ] } } }
-cluster: { name: demo, node: lb-%d, bind: "%s", join: ["%s"], stateFile: "%s" }
+cluster: { name: demo, node: lb-%d, bind: "%s", join: ["%s"], keyFile: "%s", stateFile: "%s" }
 `
 
 const applyNodes = 3
@@ -56,6 +56,9 @@ func (s *applyScene) run(ctx context.Context, logTo io.Writer) (got []loadResult
 	if err != nil {
 		return nil, nil, err
 	}
+	if err := writeDemoKey(dir); err != nil {
+		return nil, nil, err
+	}
 	var files []string
 	for node := range applyNodes {
 		files = append(files, filepath.Join(dir, fmt.Sprintf("lb-%d.yaml", node+1)))
@@ -74,7 +77,8 @@ func (s *applyScene) run(ctx context.Context, logTo io.Writer) (got []loadResult
 // config returns the configuration of a node.
 func (s *applyScene) config(dir string, node int, servers ...string) []byte {
 	own := s.addresses[3*node:]
-	return fmt.Appendf(nil, applyConfig, own[0], own[1], servers[0], servers[1], node+1, own[2], s.addresses[2], filepath.Join(dir, fmt.Sprintf("lb-%d.json", node+1)))
+	return fmt.Appendf(nil, applyConfig, own[0], own[1], servers[0], servers[1], node+1, own[2], s.addresses[2],
+		filepath.Join(dir, demoKeyFile), filepath.Join(dir, fmt.Sprintf("lb-%d.json", node+1)))
 }
 
 func (s *applyScene) apply(ctx context.Context, text []byte) (got []loadResult, refused, err error) {

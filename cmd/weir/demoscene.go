@@ -2,9 +2,12 @@ package main
 
 import (
 	"context"
+	"crypto/rand"
+	"encoding/base64"
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"path/filepath"
 	"strings"
 
@@ -57,6 +60,14 @@ func sceneCompletions(scenes []demoScene) []cobra.Completion {
 		names = append(names, cobra.CompletionWithDesc(s.name, s.short))
 	}
 	return names
+}
+
+const demoKeyFile = "cluster.key"
+
+// writeDemoKey creates the key of a demo's cluster. Without one, every user of the host could join it.
+func writeDemoKey(dir string) error {
+	key := base64.StdEncoding.EncodeToString([]byte(rand.Text()))
+	return os.WriteFile(filepath.Join(dir, demoKeyFile), []byte(key+"\n"), 0o600)
 }
 
 // runNodes runs a weir for each configuration file, calls run when all are ready, and stops them when it returns. Each loads
