@@ -219,5 +219,5 @@ func TestUDPNamesWhatCame(t *testing.T) {
 		_ = client.SetDeadline(time.Now())
 	}()
 	err := udpProber{exchange: needle.Exchange}.probeConn(client)
-	check(t, err, `wait for the response: i/o timeout; last unexpected datagram: no "needle" in "-ERR loading"`)
+	check(t, err, `wait for the response: i/o timeout; last unexpected datagram: no expected response in "-ERR loading"`)
 }

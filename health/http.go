@@ -109,6 +109,9 @@ func (o *HTTP) validate() error {
 // validPath checks that a value is a path with an optional query.
 func validPath(path string) error {
 	if _, err := url.ParseRequestURI(path); err != nil || !strings.HasPrefix(path, "/") || strings.ContainsAny(path, " #") {
+		if before, query, _ := strings.Cut(path, "?"); query != "" {
+			path = before + "?(hidden)"
+		}
 		return fmt.Errorf("path %q is not a path with an optional query", path)
 	}
 	return nil

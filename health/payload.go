@@ -1,6 +1,7 @@
 package health
 
 import (
+	"bytes"
 	"encoding/hex"
 	"fmt"
 	"strconv"
@@ -14,7 +15,7 @@ func ParsePayload(s string) ([]byte, error) {
 	if digits, ok := strings.CutPrefix(s, "hex:"); ok {
 		b, err := hex.DecodeString(strings.Join(strings.Fields(digits), ""))
 		if err != nil {
-			return nil, fmt.Errorf("%q: %w", s, err)
+			return nil, fmt.Errorf("invalid hexadecimal digits: %w", err)
 		}
 		return b, nil
 	}
@@ -30,7 +31,7 @@ func ParsePayload(s string) ([]byte, error) {
 		}
 		b, n := unescape(s[i:])
 		if n == 0 {
-			return nil, fmt.Errorf(`%q: unknown escape at byte %d; known escapes: \r \n \t \0 \\ \" and \xHH`, s, i)
+			return nil, fmt.Errorf(`unknown escape at byte %d; known escapes: \r \n \t \0 \\ \" and \xHH`, i)
 		}
 		out = append(out, b)
 		i += n
@@ -66,4 +67,16 @@ func unescape(s string) (b byte, n int) {
 		return byte(v), 4
 	}
 	return 0, 0
+}
+
+// quoteResponse quotes a response for an error message. The payloads of a check can be secret and servers repeat what they do not
+// understand, so the quote ends where the response first repeats a part of a payload.
+func quoteResponse(response []byte, x SendExpect) string {
+	const part, searched = 4, 256 // bytes; quoted shows fewer than searched
+	for i := 0; i+part <= len(response) && i < searched; i++ {
+		if next := response[i : i+part]; bytes.Contains(x.Send, next) || bytes.Contains(x.Expect, next) {
+			return quoted(response[:i]) + " (the rest is hidden)"
+		}
+	}
+	return quoted(response)
 }

@@ -45,7 +45,7 @@ func (p tcpProber) probeConn(conn net.Conn) error {
 		}
 	}
 	if len(p.exchange.Expect) > 0 {
-		if err := expect(conn, p.exchange.Expect); err != nil {
+		if err := expect(conn, p.exchange); err != nil {
 			return err
 		}
 		abort(conn)
@@ -60,8 +60,9 @@ func (p tcpProber) probeConn(conn net.Conn) error {
 // errRedisAuth is returned if a Redis server requires a password, because the expected response will then never arrive.
 var errRedisAuth = errors.New("the server requires a password (NOAUTH): send AUTH before the command")
 
-// expect reads at most 64 KiB until want occurs.
-func expect(r io.Reader, want []byte) error {
+// expect reads at most 64 KiB until the expected response occurs.
+func expect(r io.Reader, x SendExpect) error {
+	want := x.Expect
 	var got []byte
 	chunk := make([]byte, 4096)
 	for len(got) < readLimit {
@@ -76,11 +77,11 @@ func expect(r io.Reader, want []byte) error {
 			return errRedisAuth
 		}
 		if errors.Is(err, io.EOF) {
-			return fmt.Errorf("closed without %s after sending %s", quoted(want), quoted(got))
+			return fmt.Errorf("closed without the expected response after sending %s", quoteResponse(got, x))
 		}
 		if err != nil {
-			return fmt.Errorf("wait for %s after %s: %w", quoted(want), quoted(got), reason(err))
+			return fmt.Errorf("wait for the expected response after %s: %w", quoteResponse(got, x), reason(err))
 		}
 	}
-	return fmt.Errorf("no %s in the first %d bytes, which begin with %s", quoted(want), len(got), quoted(got))
+	return fmt.Errorf("no expected response in the first %d bytes, which begin with %s", len(got), quoteResponse(got, x))
 }

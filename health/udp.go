@@ -43,7 +43,7 @@ func (p udpProber) probeConn(conn net.Conn) error {
 
 func (p udpProber) accept(datagram []byte) error {
 	if !bytes.Contains(datagram, p.exchange.Expect) {
-		return fmt.Errorf("no %s in %s", quoted(p.exchange.Expect), quoted(datagram))
+		return fmt.Errorf("no expected response in %s", quoteResponse(datagram, p.exchange))
 	}
 	return nil
 }
