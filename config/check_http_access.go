@@ -103,6 +103,8 @@ func (c *checker) webURL(at, text string) {
 		c.fail(at, fmt.Sprintf("%q is not an http or https URL", abbreviated(text)), `write it like "https://auth.example.com/verify"`)
 	case u.Fragment != "":
 		c.fail(at, "a fragment in the URL would not be sent", "remove what follows the #")
+	case u.User.Username() == hidden:
+		c.fail(at, "has the placeholder for a secret in a dump", "use weir config dump --secrets")
 	}
 }
 

@@ -194,7 +194,7 @@ tcp:
 			`6:75: tcp.services.c.loadBalancer.healthCheck.method: "G T" is not a method`,
 			`6:92: tcp.services.c.loadBalancer.healthCheck.hostname: "a b" is not a host name`,
 			`6:116: tcp.services.c.loadBalancer.healthCheck.headers.a b: "a b" is not a header name`,
-			`6:122: tcp.services.c.loadBalancer.healthCheck.headers.d: "e\nf" has a control character`,
+			`6:122: tcp.services.c.loadBalancer.healthCheck.headers.d: "(hidden)" has a control character`,
 			`6:139: tcp.services.c.loadBalancer.healthCheck.status: 99 is below the minimum of 100`,
 			`7:52: tcp.services.d.loadBalancer.healthCheck.user: has no effect for type tcp (only for type postgres, mysql)`,
 			`7:66: tcp.services.d.loadBalancer.healthCheck.jitter: 101 is above the maximum of 100`,

@@ -98,11 +98,11 @@ tcp:
 `, []string{
 			`4:49: tcp.services.a.loadBalancer.discovery.file.path: must not be empty (Path of the file. It is read again when it changes, and may be created later.)`,
 			`5:49: tcp.services.b.loadBalancer.discovery.file.path: a path must not contain a zero byte`,
-			`9:25: tcp.services.c.loadBalancer.discovery[0].http.url: "ftp://me:xxxxx@x/y" is not an http or https URL (write it like "https://inventory.internal/servers.json")`,
+			`9:25: tcp.services.c.loadBalancer.discovery[0].http.url: "ftp://(hidden)@x/y" is not an http or https URL (write it like "https://inventory.internal/servers.json")`,
 			`9:58: tcp.services.c.loadBalancer.discovery[0].http.interval: 500ms is below the minimum of 1s`,
 			`9:74: tcp.services.c.loadBalancer.discovery[0].http.timeout: 0s is below the minimum of 1ms`,
 			`9:95: tcp.services.c.loadBalancer.discovery[0].http.headers.a b: "a b" is not a header name`,
-			`9:101: tcp.services.c.loadBalancer.discovery[0].http.headers.d: "e\nf" has a control character`,
+			`9:101: tcp.services.c.loadBalancer.discovery[0].http.headers.d: "(hidden)" has a control character`,
 			`9:115: tcp.services.c.loadBalancer.discovery[0].http.headers.host: cannot be set: it is always the host of the URL (change the URL)`,
 			`10:25: tcp.services.c.loadBalancer.discovery[1].http.url: the value is not a URL (write it like "https://inventory.internal/servers.json")`,
 			`11:25: tcp.services.c.loadBalancer.discovery[2].http.url: user information in the URL would appear in logs (write headers: { Authorization: "Basic ..." })`,

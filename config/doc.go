@@ -15,7 +15,7 @@
 //	default:"json" default, for the schema, of a value that depends on other keys
 //	quoted:"true"  a number that may be quoted, as in Traefik's manual
 //	lone:"true"    a list of objects that may be replaced by a single object
-//	secret:"..."   what a dump hides: all, hash or named; see hide.go
+//	secret:"..."   what a dump hides: all or hash. Text without it is hidden too, unless shown.go lists it
 //
 // viper only decides whether a process setting (log, accessLog, admin, engine)
 // comes from a flag, a WEIR_* variable, the file or the default. The rest passes

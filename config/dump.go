@@ -184,7 +184,7 @@ func (d dumper) yamlStruct(v reflect.Value) *yaml.Node {
 			continue
 		}
 		inner := d.yamlOf(value)
-		if d.hides && value.Type().Kind() != reflect.Struct {
+		if d.hides {
 			f.secret.hide(inner)
 		}
 		n.Content = append(n.Content, yamlText(f.key), inner)

@@ -34,7 +34,9 @@ func keysOf(t reflect.Type) []field {
 		if !f.IsExported() || arm != "" {
 			continue
 		}
-		fields = append(fields, fieldOf(f, key, i))
+		out := fieldOf(f, key, i)
+		out.secret = secrecyOf(t, out)
+		fields = append(fields, out)
 	}
 	return fields
 }

@@ -15,15 +15,15 @@ type HealthCheck struct {
 	FastInterval    Duration          `yaml:"fastInterval" min:"1ms" doc:"Interval while a server changes between up and down; default: 500ms, or interval if that is shorter."`
 	Unhealthy       Duration          `yaml:"unhealthyInterval" min:"1ms" doc:"Interval while a server is down; default: interval."`
 	Port            int               `yaml:"port" min:"1" max:"65535" doc:"Port to check instead of the server's own; default for patroni: 8008."`
-	Send            string            `yaml:"send" doc:"tcp, tls, udp: data to send; required for udp."`
-	Expect          string            `yaml:"expect" doc:"tcp, tls, udp: what the response must contain, in the same notation as send. Without it, any response to a udp check is a success."`
+	Send            string            `yaml:"send" secret:"all" doc:"tcp, tls, udp: data to send; required for udp."`
+	Expect          string            `yaml:"expect" secret:"all" doc:"tcp, tls, udp: what the response must contain, in the same notation as send. Without it, any response to a udp check is a success."`
 	Scheme          string            `yaml:"scheme" enum:"http|https" doc:"http, grpc: scheme of the check; default: that of the servers, or http."`
 	Service         string            `yaml:"service" doc:"grpc: service name to check; default: the server as a whole."`
 	Path            string            `yaml:"path" doc:"http: path of the request. patroni: default: /primary or /replica, by role. tftp: a file that the server must have."`
 	Method          string            `yaml:"method" doc:"http: method of the request."`
 	Status          int               `yaml:"status" min:"100" max:"599" doc:"http: expected status; default: any 2xx or 3xx."`
 	Hostname        string            `yaml:"hostname" doc:"http: Host header. tls, https: server name (SNI)."`
-	Headers         map[string]string `yaml:"headers" secret:"named" doc:"http: additional request headers."`
+	Headers         map[string]string `yaml:"headers" secret:"all" doc:"http: additional request headers."`
 	FollowRedirects *bool             `yaml:"followRedirects" default:"true" doc:"http, HTTP services: follow redirects and check the response at the end."`
 	Role            string            `yaml:"role" enum:"primary|replica" doc:"postgres, mysql, redis: the role that a server must have. Needs a user that may log in. patroni: default: primary."`
 	MaxLag          Duration          `yaml:"maxLag" min:"1ms" doc:"role: replica: how far a server may be behind the primary; default: any time."`

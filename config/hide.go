@@ -1,101 +1,194 @@
 package config
 
 import (
+	"reflect"
+	"regexp"
+	"strconv"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/weirlb/weir/internal/rule"
 )
 
 // hidden replaces secrets in a dump. The loader rejects it, so that it is never used
 // as a password.
 const hidden = "(hidden)"
 
-// DumpHidden is like Dump, with "(hidden)" in place of secrets: keys, password
-// hashes, headers with credentials, passwords in URLs.
-func (c *Config) DumpHidden() ([]byte, error) {
-	tree := c.tree(dumper{language{}, true})
-	hideKeys(tree)
-	return encode(tree)
-}
+// DumpHidden is like Dump, with "(hidden)" in place of all text that can be secret: keys,
+// passwords and their hashes, header values, command lines, health-check payloads, plugin
+// options, and the user information and query of URLs.
+func (c *Config) DumpHidden() ([]byte, error) { return encode(c.tree(dumper{language{}, true})) }
 
-// hideKeys hides private keys in PEM form, whichever key of the configuration has them.
-func hideKeys(n *yaml.Node) {
-	if n.Kind == yaml.ScalarNode && isPEM(n.Value) && strings.Contains(n.Value, "PRIVATE KEY") {
-		*n = *yamlText(hidden)
-	}
-	for _, inner := range n.Content {
-		hideKeys(inner)
-	}
-}
-
-// secrecy is the value of a secret tag: which part of a field is secret.
+// secrecy says which part of a field's text is secret. Keys of maps never are.
 type secrecy string
 
 const (
-	allSecret   secrecy = "all"   // all text in it
-	hashSecret  secrecy = "hash"  // the part after the colon in name:hash
-	namedSecret secrecy = "named" // values whose key suggests a secret
+	unclassified secrecy = ""     // treated like allSecret; a test rejects it
+	noText       secrecy = "none" // the field has no text, except in fields of its own
+	public       secrecy = "public"
+	urlSecret    secrecy = "url"  // user information, query and fragment
+	ruleSecret   secrecy = "rule" // values of header and query matchers
+	hashSecret   secrecy = "hash" // the part after the colon in name:hash
+	allSecret    secrecy = "all"
 )
 
+// secrecyOf classifies a field of a struct by its secret tag, or else by shownFields.
+func secrecyOf(owner reflect.Type, f field) secrecy {
+	t := f.typ
+	for t.Kind() == reflect.Pointer || t.Kind() == reflect.Slice || t.Kind() == reflect.Map {
+		t = t.Elem()
+	}
+	switch {
+	case f.secret != unclassified:
+		return f.secret
+	case t.Kind() != reflect.String:
+		return noText
+	case f.enum != nil:
+		return public
+	}
+	return shownFields[fieldName{owner.Name(), f.key}]
+}
+
+// hide replaces the secrets in the value of a field.
 func (s secrecy) hide(n *yaml.Node) {
-	if n.Kind == yaml.ScalarNode {
-		s.hideText(n)
+	if s == noText {
 		return
+	}
+	if n.Kind == yaml.ScalarNode {
+		if text := s.hideText(n.Value); text != n.Value {
+			*n = *yamlText(text)
+		}
 	}
 	for i, inner := range n.Content {
-		switch {
-		case n.Kind != yaml.MappingNode:
-			s.hide(inner)
-		case i%2 == 0: // a key
-		case s == namedSecret && suggestsSecret(n.Content[i-1].Value):
-			allSecret.hide(inner)
-		default:
+		if n.Kind != yaml.MappingNode || i%2 == 1 {
 			s.hide(inner)
 		}
 	}
 }
 
-func (s secrecy) hideText(n *yaml.Node) {
-	name, _, hashed := strings.Cut(n.Value, ":")
+func (s secrecy) hideText(text string) string {
 	switch {
-	case n.Value == "":
-	case s == allSecret:
-		*n = *yamlText(hidden)
-	case s == hashSecret && hashed:
-		*n = *yamlText(name + ":" + hidden)
-	case s == hashSecret:
-		*n = *yamlText(hidden)
-	default:
-		hidePassword(n)
+	case text == "":
+		return ""
+	case isPEM(text) && strings.Contains(text, "PRIVATE KEY"): // in any field, since many take a file name or its content
+		return hidden
+	case s == public:
+		return text
+	case s == urlSecret:
+		return hideURL(text)
+	case s == ruleSecret:
+		return rule.Hide(text)
+	case s == hashSecret && strings.Contains(text, ":"):
+		return text[:strings.IndexByte(text, ':')+1] + hidden
 	}
+	return hidden
 }
 
-// suggestsSecret reports whether the name of a header or key suggests that its value is secret.
-func suggestsSecret(key string) bool {
-	key = strings.ToLower(strings.NewReplacer("-", "", "_", "").Replace(key))
-	for _, word := range [...]string{"authorization", "cookie", "password", "passwd", "secret", "token", "apikey", "accesskey", "privatekey", "credential"} {
-		if strings.Contains(key, word) {
-			return true
+var (
+	urlScheme = regexp.MustCompile(`^[^:/?#@]*:/+`)
+	// urlLike matches values that have a scheme, a password or a query.
+	urlLike = regexp.MustCompile(`(?s)^\s*[A-Za-z][\w+.-]*:/|:.*@|\?[\w.%-]+=`)
+	// urlInText matches a URL. Only in quotes can it contain spaces.
+	urlInText = regexp.MustCompile(`"[A-Za-z][\w+.-]*://(?:\\.|[^"\\])*"|[A-Za-z][\w+.-]*://[^\s"]*[^\s":,]`)
+	// quotedText matches the output of %q.
+	quotedText = regexp.MustCompile(`"(?:\\.|[^"\\])*"`)
+	// foundValue matches how node.describe shows values other than text.
+	foundValue = regexp.MustCompile(`(the (?:number|date)) \S+`)
+)
+
+// hideURL hides the user information, query and fragment of a URL or path. The URL may be invalid, for example because its password
+// contains a slash or a question mark, so this hides more where it is in doubt.
+func hideURL(text string) string {
+	scheme := urlScheme.FindString(text)
+	rest, query := text[len(scheme):], ""
+	if i := strings.IndexAny(rest, "?#"); i >= 0 && i < len(rest)-1 {
+		if strings.Contains(rest[i:], "@") && couldBeUser(scheme, rest[:i]) {
+			return scheme + hidden
+		}
+		rest, query = rest[:i], rest[i:i+1]+hidden
+	}
+	if i := strings.LastIndexByte(rest, '@'); i >= 0 && couldBeUser(scheme, rest[:i]) {
+		rest = hidden + rest[i:]
+	}
+	return scheme + rest + query
+}
+
+// couldBeUser reports whether the text after a scheme could be user information, as opposed to a host and a path.
+func couldBeUser(scheme, text string) bool {
+	return strings.ContainsAny(text, ":@") || !strings.Contains(text, "/") && !strings.HasSuffix(scheme, "///")
+}
+
+// HideURLs returns a message with "(hidden)" in place of the user information, query and fragment of each URL in it.
+func HideURLs(message string) string {
+	if !strings.Contains(message, "://") {
+		return message
+	}
+	return urlInText.ReplaceAllStringFunc(message, func(match string) string {
+		if match[0] == '"' {
+			return `"` + hideURL(match[1:len(match)-1]) + `"`
+		}
+		return hideURL(match)
+	})
+}
+
+// hideValues hides what the messages quote of secret fields, so that no check has to know which fields these are.
+func (ps Problems) hideValues() {
+	lang := language{}
+	for i := range ps {
+		p := &ps[i]
+		switch s := lang.secrecyAt(reflect.TypeFor[Config](), "."+p.Path); s {
+		case public:
+		case ruleSecret:
+			p.Message = rule.Hide(p.Message)
+		default:
+			p.Message = quotedText.ReplaceAllStringFunc(p.Message, func(quoted string) string {
+				value, _ := strconv.Unquote(quoted)
+				if strings.HasSuffix(p.Path, "."+value) {
+					return quoted // the key of a map
+				}
+				return strconv.Quote(s.hideText(value))
+			})
+			if s != urlSecret {
+				p.Message = foundValue.ReplaceAllString(p.Message, "$1 "+hidden)
+			}
 		}
 	}
-	return strings.HasSuffix(key, "key")
 }
 
-// hidePassword replaces the password in a URL. It also works for invalid URLs.
-func hidePassword(n *yaml.Node) {
-	scheme, rest, ok := strings.Cut(n.Value, "://")
-	if !ok {
-		return
+// secrecyAt returns the secrecy of the field at a path below a type, such as .routers.shop.rule. It is public if the path does not
+// lead to text.
+func (l language) secrecyAt(t reflect.Type, path string) secrecy {
+	switch t.Kind() {
+	case reflect.Pointer:
+		return l.secrecyAt(t.Elem(), path)
+	case reflect.Slice:
+		if strings.HasPrefix(path, "[") {
+			_, path, _ = strings.Cut(path, "]")
+		}
+		return l.secrecyAt(t.Elem(), path)
+	case reflect.Map:
+		for i := 1; i < len(path); i++ { // the name can contain dots
+			if path[i] != '.' {
+				continue
+			}
+			if s := l.secrecyAt(t.Elem(), path[i:]); s != public {
+				return s
+			}
+		}
+	case reflect.Struct:
+		if _, object, ok := arms(t); ok {
+			return l.secrecyAt(object.typ, path)
+		}
+		for _, f := range l.keysOf(t) {
+			switch rest, ok := strings.CutPrefix(path, "."+f.key); {
+			case !ok || rest != "" && rest[0] != '.' && rest[0] != '[':
+			case f.secret == noText:
+				return l.secrecyAt(f.typ, rest)
+			default:
+				return f.secret
+			}
+		}
 	}
-	end := strings.IndexAny(rest, "/?#")
-	if end < 0 {
-		end = len(rest)
-	}
-	at := strings.LastIndexByte(rest[:end], '@')
-	if at < 0 {
-		return
-	}
-	if user, _, ok := strings.Cut(rest[:at], ":"); ok {
-		*n = *yamlText(scheme + "://" + user + ":" + hidden + rest[at:])
-	}
+	return public
 }

@@ -29,12 +29,12 @@ func TestDumpHidden(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, secret := range []string{"$2y$", "c4WoMPo3", "0123456789", "abc:", "pass%40word", "key-of", "one-secret", "Bearer-of"} {
+	for _, secret := range []string{"$2y$", "c4WoMPo3", "0123456789", "abc:", "pass%40word", "key-of", "one-secret", "Bearer-of", "a=b", "blue"} {
 		if strings.Contains(string(text), secret) {
 			t.Errorf("%q is shown:\n%s", secret, text)
 		}
 	}
-	for _, open := range []string{"ann:(hidden)", "weir:(hidden)@auth.example.com/verify?a=b", `"country": "de"`, "X-Colour: blue", "X-Probe: weir", "https://inventory.example.com/s.json"} {
+	for _, open := range []string{"ann:(hidden)", "https://(hidden)@auth.example.com/verify?(hidden)", `"country": (hidden)`, "X-Colour: (hidden)", "https://inventory.example.com/s.json"} {
 		if !strings.Contains(string(text), open) {
 			t.Errorf("%q is not shown:\n%s", open, text)
 		}
@@ -59,5 +59,74 @@ func TestSumKnowsSecrets(t *testing.T) {
 	a, b := mustParse(t, "a.yaml", withSecrets), mustParse(t, "b.yaml", strings.Replace(withSecrets, "key-of-the-api", "another", 1))
 	if a.Sum() == b.Sum() {
 		t.Error("the same sum")
+	}
+}
+
+func TestHideURL(t *testing.T) {
+	for text, want := range map[string]string{
+		"https://example.com:8443/a@b/c":     "https://(hidden)@b/c", // could be a password with a slash
+		"https://example.com/a@b":            "https://example.com/a@b",
+		"https://example.com:8443/verify":    "https://example.com:8443/verify",
+		"unix:///run/app@1.sock":             "unix:///run/app@1.sock",
+		"10.0.0.1:80":                        "10.0.0.1:80",
+		"/health?key=s":                      "/health?(hidden)",
+		"https://example.com/#s":             "https://example.com/#(hidden)",
+		"https://example.com/?to=a@b&key=s":  "https://example.com/?(hidden)",
+		"https://s@example.com/":             "https://(hidden)@example.com/",
+		"https://u:s@example.com/?key=s":     "https://(hidden)@example.com/?(hidden)",
+		"https://u:s/s@s@example.com/":       "https://(hidden)@example.com/",
+		"https://u:s?s@example.com/":         "https://(hidden)",
+		"https://u:s#s@example.com/":         "https://(hidden)",
+		"htp:/u:s %zz@example.com":           "htp:/(hidden)@example.com",
+		"u:s@example.com:5432":               "(hidden)@example.com:5432",
+		"example.com/?next=https://s/?key=s": "example.com/?(hidden)",
+	} {
+		if got := hideURL(text); got != want || hideURL(got) != want {
+			t.Errorf("%s: %s, and then %s; want %s", text, got, hideURL(got), want)
+		}
+	}
+	const message = `Get "http://u:***@a/?k=s s": refused, see https://b/c?k=s: and https://d/e`
+	if got, want := HideURLs(message), `Get "http://(hidden)@a/?(hidden)": refused, see https://b/c?(hidden): and https://d/e`; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
+func TestProblemsDoNotQuoteSecrets(t *testing.T) {
+	const service, middleware = "http: { services: { a.b: { loadBalancer: { %s } } } }", "http: { middlewares: { m: { %s } } }"
+	const router = `http: { routers: { r: { service: noop@internal, rule: "%s" } } }`
+	for _, tt := range []struct{ form, text string }{
+		{service, `servers: [ { url: "ftp://u:4711@a/?k=4711" } ]`},
+		{service, `servers: [ { url: "u:4711@a" } ]`},
+		{service, `servers: [ { url: "http://a/%zz?4711" } ]`},
+		{service, `servers: [ "http://u:4711@a" ]`},
+		{service, `discovery: { http: { url: "a/list?4711" } }`},
+		{service, `healthCheck: { path: "health?4711" }`},
+		{service, `healthCheck: { send: 4711 }`},
+		{service, `healthCheck: { headers: { X-Key: "4711\n" } }`},
+		{service, `onDemand: { url: "htp://u:4711` + strings.Repeat("x", 100) + `@a" }`},
+		{service, `onDemand: { command: [ start, 4711 ] }`},
+		{middleware, `forwardAuth: { address: "https://u:x/4711@a" }`},
+		{middleware, `jwt: { jwksUrl: "a/keys?k=4711" }`},
+		{middleware, `headers: { customRequestHeaders: { X-Key: " 4711" } }`},
+		{middleware, `headers: { customRequestHeaders: "X-Key: 4711" }`},
+		{middleware, `plugin: { geo: "4711" }`},
+		{router, "HeaderRegexp(`X-Key`, `(4711`)"},
+		{router, "QueryRegexp(`k`, `(4711`)"},
+		{"%s", "tcp: { routers: { r: { service: s, rule: \"Header(`X-Key`, `4711`)\" } } }"},
+		{"%s", `tcp: { services: { s: { loadBalancer: { servers: [ { address: "u:4711@db" }, { address: "postgres://u:4711@db:5432" } ] } } } }`},
+		{"%s", `certificatesResolvers: { r: { acme: { caServer: "http://ca/?k=4711" } } }`},
+		{"%s", `providers: { redis: { endpoints: [ "redis://:4711@a:6379" ], password: 4711 } }`},
+	} {
+		_, err := Parse("x.yaml", []byte(strings.Replace(tt.form, "%s", tt.text, 1)))
+		if err == nil || strings.Contains(err.Error(), "4711") {
+			t.Errorf("%s: %v", tt.text, err)
+		}
+	}
+	cfg := mustParse(t, "x.yaml", "entryPoints: { web: { address: \":80\" } }\nproviders: { docker: {} }")
+	_, refused := cfg.With([]Provided{{Path: "http.middlewares.m@docker", From: "container a", Value: map[string]any{
+		"headers": map[string]any{"customrequestheaders": map[string]any{"X-Key": "4711\n"}},
+	}}})
+	if len(refused) == 0 || strings.Contains(refused.Error(), "4711") {
+		t.Errorf("labels: %v", refused)
 	}
 }

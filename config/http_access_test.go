@@ -50,8 +50,8 @@ func TestCheckHeaders(t *testing.T) {
 			`headers.customRequestHeaders.X A: "X A" is not a header name`, "headers.customRequestHeaders.content-length: is connection-specific",
 		},
 		`{headers: {customResponseHeaders: {X-A: a, x-a: b, Host: c, X-C: " d", X-D: "a\nb"}}}`: {
-			"headers.customResponseHeaders.Host: responses have no", `headers.customResponseHeaders.X-C: " d" begins`,
-			`headers.customResponseHeaders.X-D: "a\nb" has a control`, "headers.customResponseHeaders.x-a: duplicates X-A",
+			"headers.customResponseHeaders.Host: responses have no", `headers.customResponseHeaders.X-C: "(hidden)" begins`,
+			`headers.customResponseHeaders.X-D: "(hidden)" has a control`, "headers.customResponseHeaders.x-a: duplicates X-A",
 		},
 		`{headers: {accessControlAllowOriginListRegex: ["("], accessControlAllowMethods: ["a b"], stsSeconds: -1, referrerPolicy: "a\r\nb"}}`: {
 			"headers.accessControlAllowMethods[0]: ", "headers.accessControlAllowOriginListRegex[0]: \"(\" is not a regular expression", "headers.stsSeconds: -1 is below", "headers.referrerPolicy: ",

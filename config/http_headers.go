@@ -3,11 +3,11 @@ package config
 // Headers edits the headers of requests and responses, handles cross-origin requests
 // (CORS), and sets security headers for browsers.
 type Headers struct {
-	CustomRequestHeaders  map[string]string `yaml:"customRequestHeaders" secret:"named" doc:"Request headers to set; an empty value removes the header."`
-	CustomResponseHeaders map[string]string `yaml:"customResponseHeaders" secret:"named" doc:"Response headers to set; an empty value removes the header."`
+	CustomRequestHeaders  map[string]string `yaml:"customRequestHeaders" secret:"all" doc:"Request headers to set; an empty value removes the header."`
+	CustomResponseHeaders map[string]string `yaml:"customResponseHeaders" secret:"all" doc:"Response headers to set; an empty value removes the header."`
 
-	AddRequestHeaders  map[string]string `yaml:"addRequestHeaders" secret:"named" doc:"Request headers to add; those of the same name stay."`
-	AddResponseHeaders map[string]string `yaml:"addResponseHeaders" secret:"named" doc:"Response headers to add; those of the same name stay."`
+	AddRequestHeaders  map[string]string `yaml:"addRequestHeaders" secret:"all" doc:"Request headers to add; those of the same name stay."`
+	AddResponseHeaders map[string]string `yaml:"addResponseHeaders" secret:"all" doc:"Response headers to add; those of the same name stay."`
 
 	AccessControlAllowCredentials     bool     `yaml:"accessControlAllowCredentials" doc:"Value of Access-Control-Allow-Credentials: allow cross-origin requests with cookies and credentials."`
 	AccessControlAllowHeaders         []string `yaml:"accessControlAllowHeaders" doc:"Headers allowed in cross-origin requests."`
@@ -20,7 +20,7 @@ type Headers struct {
 
 	AllowedHosts      []string          `yaml:"allowedHosts" doc:"Accepted Host values, with the port if the client sends it; others get 403. Default: all."`
 	HostsProxyHeaders []string          `yaml:"hostsProxyHeaders" doc:"Request headers that replace Host for this check, if present."`
-	SSLProxyHeaders   map[string]string `yaml:"sslProxyHeaders" doc:"Headers, with their values, by which a proxy indicates that the client used HTTPS."`
+	SSLProxyHeaders   map[string]string `yaml:"sslProxyHeaders" secret:"all" doc:"Headers, with their values, by which a proxy indicates that the client used HTTPS."`
 
 	STSSeconds           int  `yaml:"stsSeconds" min:"0" doc:"max-age of Strict-Transport-Security, sent over HTTPS; 0 means that the header is not sent."`
 	STSIncludeSubdomains bool `yaml:"stsIncludeSubdomains" doc:"Add includeSubDomains to it."`
@@ -28,14 +28,14 @@ type Headers struct {
 	ForceSTSHeader       bool `yaml:"forceSTSHeader" doc:"Send it over plaintext HTTP too."`
 
 	FrameDeny                       bool   `yaml:"frameDeny" doc:"Send X-Frame-Options: DENY."`
-	CustomFrameOptionsValue         string `yaml:"customFrameOptionsValue" doc:"Value of X-Frame-Options instead."`
+	CustomFrameOptionsValue         string `yaml:"customFrameOptionsValue" secret:"all" doc:"Value of X-Frame-Options instead."`
 	ContentTypeNosniff              bool   `yaml:"contentTypeNosniff" doc:"Send X-Content-Type-Options: nosniff."`
 	BrowserXSSFilter                bool   `yaml:"browserXssFilter" doc:"Send X-XSS-Protection: 1; mode=block."`
-	CustomBrowserXSSValue           string `yaml:"customBrowserXSSValue" doc:"Value of X-XSS-Protection instead."`
-	ContentSecurityPolicy           string `yaml:"contentSecurityPolicy" doc:"Value of Content-Security-Policy."`
-	ContentSecurityPolicyReportOnly string `yaml:"contentSecurityPolicyReportOnly" doc:"Value of Content-Security-Policy-Report-Only."`
-	PublicKey                       string `yaml:"publicKey" doc:"Value of Public-Key-Pins, which browsers no longer support."`
-	ReferrerPolicy                  string `yaml:"referrerPolicy" doc:"Value of Referrer-Policy."`
-	PermissionsPolicy               string `yaml:"permissionsPolicy" doc:"Value of Permissions-Policy."`
+	CustomBrowserXSSValue           string `yaml:"customBrowserXSSValue" secret:"all" doc:"Value of X-XSS-Protection instead."`
+	ContentSecurityPolicy           string `yaml:"contentSecurityPolicy" secret:"all" doc:"Value of Content-Security-Policy."`
+	ContentSecurityPolicyReportOnly string `yaml:"contentSecurityPolicyReportOnly" secret:"all" doc:"Value of Content-Security-Policy-Report-Only."`
+	PublicKey                       string `yaml:"publicKey" secret:"all" doc:"Value of Public-Key-Pins, which browsers no longer support."`
+	ReferrerPolicy                  string `yaml:"referrerPolicy" secret:"all" doc:"Value of Referrer-Policy."`
+	PermissionsPolicy               string `yaml:"permissionsPolicy" secret:"all" doc:"Value of Permissions-Policy."`
 	IsDevelopment                   bool   `yaml:"isDevelopment" doc:"Disable allowedHosts, sts* and publicKey, for development."`
 }

@@ -16,7 +16,7 @@ type HTTPService struct {
 type Reply struct {
 	Status      int    `yaml:"status" need:"true" min:"200" max:"599" doc:"Status of the response."`
 	ContentType string `yaml:"contentType" doc:"Content-Type of the response."`
-	Body        string `yaml:"body" doc:"Body of the response, at most 64 KiB; default: the text of the status."`
+	Body        string `yaml:"body" secret:"all" doc:"Body of the response, at most 64 KiB; default: the text of the status."`
 
 	TerminatingStatus int `yaml:"terminatingStatus" min:"200" max:"599" doc:"Status while weir stops but still accepts connections, with its text as the body, so that a load balancer before weir looks elsewhere; default: status."`
 }

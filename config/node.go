@@ -93,6 +93,9 @@ func abbreviated(s string) string {
 	if isPEM(s) {
 		return "PEM text"
 	}
+	if urlLike.MatchString(s) {
+		s = hideURL(s)
+	}
 	if len(s) <= maxLen {
 		return s
 	}

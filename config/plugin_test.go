@@ -32,11 +32,11 @@ func TestRawOptions(t *testing.T) {
 
 func TestRawOptionsProblems(t *testing.T) {
 	for text, want := range map[string]string{
-		"{ tenant: 5 }":                    "http.middlewares.m.plugin.tenant: expected a map, found the number 5",
+		"{ tenant: 5 }":                    "http.middlewares.m.plugin.tenant: expected a map, found the number (hidden)",
 		"{ tenant: [] }":                   "http.middlewares.m.plugin.tenant: expected a map, found a list",
 		"{ a: {}, b: {} }":                 "http.middlewares.m.plugin: has 2 kinds (write one",
 		"{}":                               "http.middlewares.m: is empty",
-		"{ tenant: { a: { b: [.inf] } } }": "http.middlewares.m.plugin.tenant.a.b[0]: the number .inf cannot be written in JSON",
+		"{ tenant: { a: { b: [.inf] } } }": "http.middlewares.m.plugin.tenant.a.b[0]: the number (hidden) cannot be written in JSON",
 		"{ tenant: { a: 1, a: 2 } }":       "http.middlewares.m.plugin.tenant.a: duplicate key",
 	} {
 		_, err := Parse("x.yaml", []byte("entryPoints: { web: { address: ':80' } }\nhttp: { middlewares: { m: { plugin: "+text+" } } }"))

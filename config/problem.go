@@ -61,7 +61,7 @@ func (ps Problems) orNil() error {
 }
 
 // sorted returns the problems sorted by position, without duplicates, at most
-// maxProblems.
+// maxProblems, and without the secrets that their messages quote.
 func (ps Problems) sorted() Problems {
 	sorted := slices.Clone(ps)
 	slices.SortStableFunc(sorted, func(a, b Problem) int {
@@ -71,5 +71,6 @@ func (ps Problems) sorted() Problems {
 	if len(sorted) > maxProblems {
 		sorted = sorted[:maxProblems]
 	}
+	sorted.hideValues()
 	return sorted
 }

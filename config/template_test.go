@@ -112,7 +112,7 @@ entryPoints: { web: { address: ":80" } }
 	if err != nil {
 		t.Fatal(err)
 	}
-	if bytes.Contains(dump, []byte("hunter2")) || !bytes.Contains(dump, []byte("X-Site: a")) {
+	if bytes.Contains(dump, []byte("hunter2")) || !bytes.Contains(dump, []byte("X-Site: (hidden)")) {
 		t.Errorf("the dump:\n%s", dump)
 	}
 }

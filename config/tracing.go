@@ -4,7 +4,7 @@ package config
 type Tracing struct {
 	ServiceName             string            `yaml:"serviceName" need:"true" doc:"Service name in traces."`
 	SampleRate              Share             `yaml:"sampleRate" doc:"Fraction of requests to record, from 0 to 1. For requests with a traceparent header, the flag in it decides."`
-	ResourceAttributes      map[string]string `yaml:"resourceAttributes" doc:"Resource attributes by name, such as deployment.environment.name."`
+	ResourceAttributes      map[string]string `yaml:"resourceAttributes" secret:"all" doc:"Resource attributes by name, such as deployment.environment.name."`
 	CapturedRequestHeaders  []string          `yaml:"capturedRequestHeaders" doc:"Request headers to record in spans."`
 	CapturedResponseHeaders []string          `yaml:"capturedResponseHeaders" doc:"Response headers to record in spans."`
 	SafeQueryParams         []string          `yaml:"safeQueryParams" doc:"Query parameters whose values are recorded in spans; other values are replaced by REDACTED."`

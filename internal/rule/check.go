@@ -175,7 +175,14 @@ func checkHeaderRegexp(args []string) (message, hint string) {
 	if message, hint = checkHeader(args); message != "" {
 		return message, hint
 	}
-	return checkRegexp(args)
+	return checkSecretRegexp(args)
+}
+
+// checkSecretRegexp is checkRegexp without the expression in the message.
+func checkSecretRegexp(args []string) (message, hint string) {
+	message, hint = checkRegexp(args)
+	message, _, _ = strings.Cut(message, ": `")
+	return message, hint
 }
 
 func checkQuery(args []string) (message, hint string) {
@@ -190,7 +197,7 @@ func checkQueryRegexp(args []string) (message, hint string) {
 	if message, hint = checkQuery(args); message != "" || len(args) == 1 {
 		return message, hint
 	}
-	return checkRegexp(args)
+	return checkSecretRegexp(args)
 }
 
 // isToken reports whether s is a token of RFC 9110 section 5.6.2.

@@ -70,7 +70,7 @@ func TestCheck(t *testing.T) {
 		{"regexp", TCP, "HostSNIRegexp(`(`)", []string{"HostSNIRegexp: missing closing ): `(` (the syntax is RE2's)"}},
 		{"regexp unicode", TCP, "HostSNIRegexp(`ü`)", []string{"HostSNIRegexp: host names are ASCII (write the ASCII form, which starts with xn--)"}},
 		{"look-ahead", HTTP, "PathRegexp(`a(?=b)`)", []string{"PathRegexp: invalid or unsupported Perl syntax: `(?=` (the syntax is RE2's)"}},
-		{"header regexp", HTTP, "HeaderRegexp(`A`, `(`)", []string{"HeaderRegexp: missing closing ): `(` (the syntax is RE2's)"}},
+		{"header regexp", HTTP, "HeaderRegexp(`A`, `(`)", []string{"HeaderRegexp: missing closing ) (the syntax is RE2's)"}},
 		{"header regexp name", HTTP, "HeaderRegexp(`A:`, `b`)", []string{`HeaderRegexp: "A:" is not a header name`}},
 		{"random", HTTP, "Random(`5`) || Random(`100`, `100`)", nil},
 		{"random shares that are none", HTTP, "Random(`0`) || Random(`101`) || Random(`1`, `9999999999999`) || Random(`x`)", []string{
@@ -79,7 +79,7 @@ func TestCheck(t *testing.T) {
 			"Random: it is not a share of the requests (write Random(`5`) for 5 percent, or Random(`1`, `3`) for one of three)",
 			"Random: it is not a share of the requests (write Random(`5`) for 5 percent, or Random(`1`, `3`) for one of three)",
 		}},
-		{"query regexp", HTTP, "QueryRegexp(`q`, `(`)", []string{"QueryRegexp: missing closing ): `(` (the syntax is RE2's)"}},
+		{"query regexp", HTTP, "QueryRegexp(`q`, `(`)", []string{"QueryRegexp: missing closing ) (the syntax is RE2's)"}},
 		{"acme", TCP, "ALPN(`acme-tls/1`)", []string{"ALPN: acme-tls/1 is reserved for certificate challenges"}},
 		{"empty alpn", TCP, "ALPN(``)", []string{"ALPN: a protocol name has 1 to 255 bytes"}},
 		{"long alpn", TCP, "ALPN(`" + strings.Repeat("a", 256) + "`)", []string{"ALPN: a protocol name has 1 to 255 bytes"}},

@@ -1,0 +1,161 @@
+package config
+
+import "strings"
+
+// shownFields lists the text fields that dumps and the admin API may show, as the keys of each type. Text that is neither listed here nor
+// limited by an enum tag is hidden. A new field needs an entry here, or a secret tag.
+var shownFields = fieldsByName(map[secrecy]map[string]string{
+	// URLs, paths that can have a query, and addresses that users may write as URLs.
+	urlSecret: {
+		"ACME":                      "caServer",
+		"ACMEOnDemand":              "url",
+		"ConsulEndpoint":            "address",
+		"ConsulProvider":            "endpoints",
+		"DockerProvider":            "endpoint",
+		"ErrorPages":                "query",
+		"EtcdProvider":              "endpoints",
+		"ForwardAuth":               "address authSigninURL",
+		"HealthCheck":               "path",
+		"HTTPProvider":              "endpoint",
+		"HTTPServer":                "url",
+		"HTTPSource":                "url",
+		"JWT":                       "jwksUrl",
+		"KubernetesCRDProvider":     "endpoint",
+		"KubernetesGatewayProvider": "endpoint",
+		"KubernetesIngressProvider": "endpoint",
+		"NomadEndpoint":             "address",
+		"OnDemand":                  "url",
+		"OTLPGRPC":                  "endpoint",
+		"OTLPHTTP":                  "endpoint",
+		"RedirectRegex":             "replacement",
+		"RedisProvider":             "endpoints",
+		"ReplacePath":               "path",
+		"ReplacePathRegex":          "replacement",
+		"Sentinel":                  "servers",
+		"Server":                    "address",
+		"SwarmProvider":             "endpoint",
+		"Syslog":                    "address",
+		"ZooKeeperProvider":         "endpoints",
+	},
+	// Rules, and templates of rules.
+	ruleSecret: {
+		"ConsulCatalogProvider": "defaultRule",
+		"DockerProvider":        "defaultRule",
+		"HTTPRouter":            "rule",
+		"NomadProvider":         "defaultRule",
+		"SwarmProvider":         "defaultRule",
+		"TCPRouter":             "rule",
+		"UDPRouter":             "rule",
+	},
+	// Names, addresses, patterns and file names. A private key is hidden even here.
+	public: {
+		"AccessLog":             "path",
+		"AccessLogHeaders":      "names",
+		"ACME":                  "email storage profile preferredChain emailAddresses caCertificates caServerName",
+		"ACMEOnDemand":          "names",
+		"AddPrefix":             "prefix",
+		"Admin":                 "address auditLog",
+		"AdminPages":            "basePath",
+		"AdminTLS":              "certFile keyFile caFiles roles",
+		"AdminToken":            "file",
+		"BasicAuth":             "usersFile realm headerField",
+		"BGP":                   "routerID communities addresses",
+		"BGPPeer":               "address passwordFile",
+		"Buffering":             "retryExpression",
+		"Certificate":           "certFile keyFile stores",
+		"CertificateName":       "value",
+		"Chain":                 "middlewares",
+		"CircuitBreaker":        "expression",
+		"ClientAuth":            "caFiles crlFiles",
+		"Cluster":               "name node bind advertise join keyFile stateFile witness",
+		"ClusterAddress":        "address with interface prefer",
+		"Compress":              "excludedContentTypes includedContentTypes encodings",
+		"ConsulCatalogProvider": "prefix constraints strictChecks namespaces serviceName",
+		"ConsulEndpoint":        "datacenter",
+		"ConsulProvider":        "rootKey namespaces",
+		"Cookie":                "name path keyFile domain",
+		"DigestAuth":            "usersFile realm headerField",
+		"DNSChallenge":          "provider resolvers",
+		"DNSHost":               "name resolver",
+		"DNSSRV":                "name resolver",
+		"DockerProvider":        "username constraints network sharedNetworks",
+		"EAB":                   "kid",
+		"EntryPoint":            "address",
+		"EntryPointHTTP":        "middlewares",
+		"EntryPointRedirection": "to",
+		"ErrorPages":            "service errorRequestHeaders",
+		"EtcdProvider":          "rootKey username",
+		"Failover":              "service fallback",
+		"FileSource":            "path",
+		"ForwardAuth":           "authRequestHeaders authResponseHeaders authResponseHeadersRegex addAuthCookiesToResponse headerField",
+		"ForwardAuthTLS":        "ca cert key",
+		"GeneratedCert":         "resolver",
+		"GRPCWeb":               "allowOrigins",
+		"Headers": "accessControlAllowHeaders accessControlAllowMethods accessControlAllowOriginList " +
+			"accessControlAllowOriginListRegex accessControlExposeHeaders allowedHosts hostsProxyHeaders",
+		"HealthCheck":          "service method hostname user passwordFile database name",
+		"HTTPChallenge":        "entryPoint",
+		"HTTPFailover":         "service fallback",
+		"HTTPRouter":           "entryPoints middlewares service parentRefs",
+		"HTTPRouterTLS":        "options certResolver",
+		"HTTPServersTransport": "serverName rootCAs peerCertURI cipherSuites",
+		"IngressEndpoint":      "ip hostname publishedService",
+		"JWT":                  "algorithms issuer audience requiredClaims forwardHeaders header cookie query",
+		"JWTKey":               "file secretFile id",
+		"KeyPair":              "certFile keyFile",
+		"KubernetesCRDProvider": "certAuthFilePath namespaces labelSelector ingressClass crossProviderNamespaces " +
+			"defaultTLSResourcesNamespace",
+		"KubernetesGatewayProvider": "certAuthFilePath namespaces labelSelector crossProviderNamespaces",
+		"KubernetesIngressProvider": "certAuthFilePath namespaces labelSelector ingressClass crossProviderNamespaces",
+		"KubernetesService":         "name namespace",
+		"KubernetesStatusAddress":   "ip hostname",
+		"Log":                       "path",
+		"Mirror":                    "name",
+		"Mirroring":                 "service",
+		"NomadEndpoint":             "region",
+		"NomadProvider":             "prefix constraints namespaces",
+		"OTLPTLS":                   "ca cert key",
+		"ProviderAuth":              "username",
+		"Providers":                 "precedence",
+		"ProviderTLS":               "ca cert key",
+		"QUICLB":                    "serverIDs",
+		"RedirectRegex":             "regex",
+		"RedisProvider":             "rootKey username",
+		"RedisSentinel":             "masterName username",
+		"ReplacePathRegex":          "regex",
+		"Reply":                     "contentType",
+		"RequestID":                 "headerName",
+		"Resolver":                  "nameservers serverName",
+		"RouterTLS":                 "options certResolver",
+		"Sentinel":                  "master user passwordFile",
+		"ServerTLS":                 "serverName rootCAs peerCertURI",
+		"SourceCriterion":           "requestHeaderName",
+		"SourceTLS":                 "rootCAs serverName",
+		"StripPrefix":               "prefixes",
+		"StripPrefixRegex":          "regex",
+		"SwarmProvider":             "username constraints network",
+		"Syslog":                    "tag",
+		"TCPRouter":                 "entryPoints middlewares service",
+		"TLSDomain":                 "main sans",
+		"TLSOptions":                "cipherSuites curvePreferences alpnProtocols",
+		"Tracing":                   "serviceName capturedRequestHeaders capturedResponseHeaders safeQueryParams",
+		"UDPRouter":                 "entryPoints middlewares service",
+		"WeightedService":           "name",
+		"ZooKeeperProvider":         "rootKey username",
+	},
+})
+
+// fieldName is a key of a type.
+type fieldName struct{ owner, key string }
+
+func fieldsByName(table map[secrecy]map[string]string) map[fieldName]secrecy {
+	fields := make(map[fieldName]secrecy)
+	for s, types := range table {
+		for owner, keys := range types {
+			for key := range strings.FieldsSeq(keys) {
+				fields[fieldName{owner, key}] = s
+			}
+		}
+	}
+	return fields
+}
