@@ -31,7 +31,7 @@ type Connection struct {
 	BytesOut   int64     `json:"bytesOut"`
 	Method     string    `json:"method,omitempty"` // of a request; this, Host and Path may be any text
 	Host       string    `json:"host,omitempty"`
-	Path       string    `json:"path,omitempty"` // with the query
+	Path       string    `json:"path,omitempty"` // a query is shown as ?(hidden)
 }
 
 // connectionKinds are what the list has. An HTTP connection is in it as well as its requests in progress.

@@ -34,7 +34,7 @@ func (s *Server) adminOptions(access admin.Access) admin.Options {
 
 		Configurations: admin.Configurations{Records: s.history.list, Rollback: s.rollback, Apply: s.applyTexts},
 
-		Certificates: s.certificateStates,
+		Certificates: func() []admin.Certificate { return hideInCertificates(s.certificateStates()) },
 		Live: admin.Live{
 			Traffic: s.recentTraffic, Clients: s.busiestClients, Events: s.events.list, Failures: s.recentFailures,
 			Connections: s.connections, CloseConnections: s.closeConnections,

@@ -36,7 +36,7 @@ func (a *applier) makeHTTPEntrypoint(name string, t *table) (http l4.Handler, ht
 }
 
 func (a *applier) httpRouter(at httpRoutePlan, service string) *exchange.Router {
-	r := &exchange.Router{Name: at.router, Rule: a.to.http.routers[at.router].text, Service: a.http.services[service], Counters: a.http.routers[at.router]}
+	r := &exchange.Router{Name: at.router, Rule: rule.Hide(a.to.http.routers[at.router].text), Service: a.http.services[service], Counters: a.http.routers[at.router]}
 	if a.to.tls[at.tlsKey].requiresClientCert() {
 		r.Demands = a.tlsConfigs[at.tlsKey]
 	}

@@ -77,7 +77,7 @@ func connectionState(c *connlist.Conn, now time.Time) admin.Connection {
 		ServerName: c.ServerName, State: c.Phase, Started: c.Start, Seconds: now.Sub(c.Start).Seconds(), BytesIn: c.In, BytesOut: c.Out,
 	}
 	out.Service, _ = cutKey(c.Service)
-	out.Method, out.Host, out.Path = c.Method, c.Host, c.Path
+	out.Method, out.Host, out.Path = c.Method, c.Host, hideQuery(c.Path)
 	if c.Backend.IsValid() {
 		out.Backend = upstream.Show(c.Backend)
 	}

@@ -112,7 +112,7 @@ http:
 		t.Fatalf("%d requests, %v", matching, err)
 	}
 	first := list[0]
-	if first.Client != clients[0].LocalAddr().String() || first.Method != "GET" || first.Host != "a.example" || first.Path != "/report?day=1" ||
+	if first.Client != clients[0].LocalAddr().String() || first.Method != "GET" || first.Host != "a.example" || first.Path != "/report?(hidden)" ||
 		first.Service != "app" || first.State != "responding" || first.Entrypoint != "web" || first.Protocol != "http" {
 		t.Errorf("the oldest request is %+v", first)
 	}

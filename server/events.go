@@ -6,6 +6,7 @@ import (
 
 	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/cluster"
+	"github.com/weirlb/weir/config"
 	"github.com/weirlb/weir/upstream"
 )
 
@@ -26,6 +27,7 @@ func (l *events) info(e admin.Event) { l.add("info", e) }
 func (l *events) warning(e admin.Event) { l.add("warning", e) }
 
 func (l *events) add(level string, e admin.Event) {
+	e.Text = config.HideURLs(e.Text)
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.last++
@@ -75,7 +77,7 @@ func (s *Server) recentFailures() []admin.Failure {
 	for _, f := range v.accessLog.Failures() {
 		out := admin.Failure{
 			ID: f.ID, Time: f.Time, Protocol: f.Protocol.String(), Reason: f.Reason.String(), By: f.By.String(),
-			Entrypoint: f.Entrypoint, Service: f.Service, Status: f.Status, Skipped: f.Skipped, Record: f.Line,
+			Entrypoint: f.Entrypoint, Service: f.Service, Status: f.Status, Skipped: f.Skipped, Record: hideInRecord(f.Line),
 		}
 		if f.Client.IsValid() {
 			out.Client = f.Client.String()

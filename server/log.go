@@ -21,7 +21,7 @@ type Log struct {
 // NewLog returns a log that writes to w, initially as text and from level info.
 func NewLog(w io.Writer) *Log {
 	level, asJSON, out := new(slog.LevelVar), new(atomic.Bool), &logOutput{otherwise: w}
-	o := &slog.HandlerOptions{Level: level}
+	o := &slog.HandlerOptions{Level: level, ReplaceAttr: hideInLog}
 	return &Log{
 		Logger: slog.New(&formats{asJSON: asJSON, text: slog.NewTextHandler(out, o), json: slog.NewJSONHandler(out, o)}),
 		level:  level,

@@ -79,6 +79,7 @@ func (s *Server) StateOf(parts admin.Part) *admin.State {
 		s.addCluster(out, v)
 		s.addExplanations(out, v, now)
 	}
+	hideInState(out)
 	return out
 }
 
