@@ -1,7 +1,6 @@
 package admin
 
 import (
-	"cmp"
 	"context"
 	"crypto/sha256"
 	"crypto/subtle"
@@ -32,7 +31,8 @@ func (r Role) includes(needed Role) bool {
 	return slices.Index(roles, r) >= slices.Index(roles, needed)
 }
 
-// Access says who may use the endpoint. The zero value gives everybody the role full, without TLS.
+// Access says who may use the endpoint. The zero value has no TLS and gives the role full to every client but weir itself; see
+// MarkProcess. Only root and this process's user may then change the configuration.
 type Access struct {
 	Login         bool             // require a token or a client certificate
 	RoutedLogin   bool             // the same for requests that come through a router, see ServeRouted
@@ -80,16 +80,15 @@ type user struct {
 	name  string
 	role  Role
 	login string // token, certificate, router or none
+
+	privileged bool // may change the configuration without a login
 }
 
 type userKey struct{}
 
-// userOf returns who has sent a request.
+// userOf returns who has sent a request. The zero user has no role.
 func userOf(r *http.Request) user {
-	u, ok := r.Context().Value(userKey{}).(user)
-	if !ok {
-		return user{role: RoleFull, login: "none"}
-	}
+	u, _ := r.Context().Value(userKey{}).(user)
 	return u
 }
 
@@ -108,22 +107,46 @@ type refusal struct {
 	wait   time.Duration // of status 429
 }
 
-// identify serves requests of users who may use the endpoint at all. What they may do is up to authorize.
-func (s *Server) identify(mux *http.ServeMux, next http.Handler) http.Handler {
+// identifier returns who has sent a request that needs a right. Whether the user has the right is up to authorize.
+type identifier func(r *http.Request, needed right) (user, *refusal)
+
+// authenticate serves the requests of users who may use the endpoint at all.
+func (m router) authenticate(identify identifier, next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		a := s.access.Load()
-		_, pattern := mux.Handler(r)
-		if !a.Login || a.isPublic(pattern) {
-			next.ServeHTTP(w, r)
+		u, refused := identify(r, m.needs(r))
+		if refused != nil {
+			refuseLogin(w, r, refused)
 			return
 		}
-		u, refused := s.login(a, r, time.Now())
-		if refused == nil {
-			next.ServeHTTP(w, r.WithContext(context.WithValue(r.Context(), userKey{}, u)))
-			return
-		}
-		refuseLogin(w, r, refused)
+		next.ServeHTTP(w, r.WithContext(context.WithValue(r.Context(), userKey{}, u)))
 	})
+}
+
+// identify is the identifier of the endpoint itself. Where no login is required, a credential still adds to the permissions that the
+// connection gives.
+func (s *Server) identify(r *http.Request, needed right) (user, *refusal) {
+	a := s.access.Load()
+	switch {
+	case a.isPublic(needed):
+		return user{role: RoleMetrics, login: "none"}, nil
+	case a.Login:
+		return s.login(a, r, time.Now())
+	}
+	u, err := anonymous(r)
+	switch {
+	case u.check(needed) != nil && a.offersLogin(r):
+		return s.login(a, r, time.Now())
+	case err != nil:
+		return user{}, &refusal{status: http.StatusForbidden, text: fmt.Sprintf("the admin endpoint requires a login because %v: "+
+			"connect directly, send a token (admin.tokens), or publish the dashboard with a service of the kind admin", err)}
+	}
+	return u, nil
+}
+
+// offersLogin reports whether a request has a kind of credential that the endpoint accepts.
+func (a *access) offersLogin(r *http.Request) bool {
+	_, hasToken := credentials(r)
+	return hasToken && len(a.Tokens) > 0 || a.ClientCAs != nil && r.TLS != nil && len(r.TLS.PeerCertificates) > 0
 }
 
 func refuseLogin(w http.ResponseWriter, r *http.Request, refused *refusal) {
@@ -145,22 +168,6 @@ func challenge(r *http.Request) string {
 	return `Basic realm="weir", charset="UTF-8"`
 }
 
-// isPublic reports whether a route needs no login. The index and the files of the dashboard are the same for everybody, like a
-// login page.
-func (a *access) isPublic(pattern string) bool {
-	path := pathOf(pattern)
-	switch path {
-	case "/livez", "/healthz", "/readyz":
-		return a.PublicProbes
-	case "/metrics":
-		return a.PublicMetrics
-	}
-	return path == "/{$}" || strings.HasPrefix(path, "/dashboard/")
-}
-
-// pathOf returns the path of a pattern such as "GET /metrics".
-func pathOf(pattern string) string { return pattern[strings.IndexByte(pattern, ' ')+1:] }
-
 // login returns who has sent a request, by the token or else the client certificate.
 func (s *Server) login(a *access, r *http.Request, now time.Time) (user, *refusal) {
 	token, given := credentials(r)
@@ -176,7 +183,7 @@ func (s *Server) login(a *access, r *http.Request, now time.Time) (user, *refusa
 	}
 	digest := sha256.Sum256([]byte(token))
 	if t := a.find(digest); t != nil {
-		return user{t.Name, t.Role, "token"}, nil
+		return user{name: t.Name, role: t.Role, login: "token"}, nil
 	}
 	if n := s.failures.add(from, digest, now); n == 1 || n == maxFailures {
 		s.o.Log.Warn("admin endpoint: wrong token", "from", sourceOf(r), "blocked", n == maxFailures)
@@ -204,33 +211,6 @@ func (a *access) find(digest [sha256.Size]byte) *Token {
 		return nil
 	}
 	return &a.Tokens[found]
-}
-
-// authorize rejects requests that the user's role does not allow.
-func authorize(mux *http.ServeMux, next http.Handler) http.Handler {
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		_, pattern := mux.Handler(r)
-		u, needed := userOf(r), neededRole(r.Method, pattern)
-		if !u.role.includes(needed) {
-			replyError(w, http.StatusForbidden, fmt.Sprintf("%s has the role %s, and this needs %s", cmp.Or(u.name, "who sends no token"), u.role, needed))
-			return
-		}
-		next.ServeHTTP(w, r)
-	})
-}
-
-// neededRole returns the role that a route needs.
-func neededRole(method, pattern string) Role {
-	path := pathOf(pattern)
-	switch {
-	case slices.Contains([]string{"/livez", "/healthz", "/readyz", "/metrics"}, path):
-		return RoleMetrics
-	case strings.HasPrefix(path, "/debug/"): // profiles show memory and slow weir down
-		return RoleFull
-	case method == http.MethodGet || method == http.MethodHead:
-		return RoleReadOnly
-	}
-	return RoleFull
 }
 
 // WhoAmI is the response of /api/v1/whoami.

@@ -38,14 +38,14 @@ func (a *access) userOfCertificate(c *tls.ConnectionState, now time.Time) (user,
 	names := certificateNames(leaf)
 	for _, name := range names {
 		if role, ok := a.Roles[name]; ok && name != "*" {
-			return user{name, role, "certificate"}, true
+			return user{name: name, role: role, login: "certificate"}, true
 		}
 	}
 	role, ok := a.Roles["*"]
 	if !ok {
 		return user{}, false
 	}
-	return user{names[0], role, "certificate"}, true
+	return user{name: names[0], role: role, login: "certificate"}, true
 }
 
 // certificateNames returns the common name and the subject alternative names. There is at least one, possibly empty.

@@ -67,10 +67,6 @@ func (s *Server) apply(w http.ResponseWriter, r *http.Request) {
 		replyError(w, http.StatusNotImplemented, "apply is not available")
 		return
 	}
-	if err := mayConfigure(r); err != nil {
-		replyError(w, http.StatusForbidden, err.Error())
-		return
-	}
 	want.By = cmp.Or(want.By, operatorOf(r))
 	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(want.Trial() + 2*writeTimeout)) // if it fails, a slow one gets no response
 	done, err := s.o.Apply(r.Context(), want)

@@ -225,6 +225,9 @@ func (c *Client) send(req *http.Request) (resp *http.Response, text []byte, err 
 	if c.token != "" {
 		req.Header.Set("Authorization", "Bearer "+c.token)
 	}
+	if isMarked() {
+		req.Header.Set(processSecretHeader, processSecret)
+	}
 	resp, err = c.http.Do(req)
 	if err != nil {
 		return nil, nil, c.unreachable(err)

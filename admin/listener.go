@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"context"
 	"fmt"
 	"net"
 	"os"
@@ -19,7 +20,9 @@ func unixPath(address string) (string, bool) { return strings.CutPrefix(address,
 func Listen(address string) (net.Listener, error) {
 	path, isUnix := unixPath(address)
 	if !isUnix {
-		ln, err := net.Listen("tcp", address)
+		var config net.ListenConfig
+		config.SetMultipathTCP(false) // its sockets do not report their original destination
+		ln, err := config.Listen(context.Background(), "tcp", address)
 		if err != nil {
 			return nil, fmt.Errorf("admin: %w", err)
 		}

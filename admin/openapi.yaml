@@ -10,6 +10,10 @@ info:
     wrong tokens 429. GET needs the role readOnly, /metrics the role metrics, everything else full. On loopback, the Host
     header must be `localhost` or an IP address. Every GET also supports HEAD; other methods get 405. Clients must ignore
     unknown keys: new ones may be added at any time.
+
+    Without a login, POST to apply, reload, rollback, upgrade and keys is allowed only for root and weir's user on the same host,
+    and for clients of a Unix socket. A connection that weir itself opened gets 403 on all paths that are not public, unless it
+    logs in. Responses have `(hidden)` in place of secrets.
 servers:
   - url: http://127.0.0.1:9901
 paths:
@@ -58,13 +62,13 @@ paths:
     get:
       summary: Readiness.
       parameters:
-        - {name: verbose, in: query, required: false, allowEmptyValue: true, schema: {type: string}, description: "List entrypoints and services, and mark services without a usable backend."}
+        - {name: verbose, in: query, required: false, allowEmptyValue: true, schema: {type: string}, description: "List the reasons, entrypoints and services, and mark services without a usable backend. Needs the role readOnly."}
       responses:
         "200":
           description: Ready.
           content: {text/plain: {schema: {type: string}}}
         "503":
-          description: Not ready; the reasons, one per line.
+          description: Not ready.
           content: {text/plain: {schema: {type: string}}}
   /version:
     get:
@@ -453,7 +457,7 @@ paths:
         "501": {$ref: "#/components/responses/Problem"}
   /api/v1/config:
     get:
-      summary: Effective configuration, including defaults.
+      summary: Effective configuration, including defaults, with secrets hidden.
       responses:
         "200":
           description: Success.
@@ -882,7 +886,7 @@ components:
         name: {type: string}
         protocol: {type: string}
         entrypoints: {type: array, items: {type: string}}
-        rule: {type: string, description: "empty for UDP"}
+        rule: {type: string, description: "empty for UDP; values of header and query matchers are hidden"}
         priority: {type: integer}
         tls: {type: string, description: "passthrough, terminated or empty"}
         middlewares: {type: array, items: {type: string}}
@@ -1084,7 +1088,7 @@ components:
         bytesOut: {type: integer, format: int64}
         method: {type: string, description: "of a request; this, Host and Path may be any text"}
         host: {type: string}
-        path: {type: string, description: "with the query"}
+        path: {type: string, description: "a query is shown as ?(hidden)"}
     CloseConnections:
       description: "The body of a request to close connections. It must have a condition, or All."
       type: object
@@ -1135,7 +1139,7 @@ components:
         backend: {type: string}
         status: {type: integer, description: "HTTP"}
         skipped: {type: integer, format: int64, minimum: 0, description: "others with this reason that were not kept since the one before"}
-        record: {type: object, description: "as in the access log; texts from the client may be anything"}
+        record: {type: object, description: "as in the access log, with the query and header values hidden; texts from the client may be anything"}
     Source:
       description: "A discovery source of a service, a provider such as Docker, or something that is left out of what a provider has found."
       type: object

@@ -6,21 +6,41 @@ import (
 	"strings"
 )
 
-// Ready asks /readyz and returns the reasons why weir is not ready; there are none if it is.
+// Ready asks /readyz and returns the reasons why weir is not ready; there are none if it is. A client without read access gets a
+// single reason that says so.
 func (c *Client) Ready(ctx context.Context) (reasons []string, err error) {
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, c.base+"/readyz", nil)
-	if err != nil {
+	status, text, err := c.getText(ctx, "/readyz")
+	switch {
+	case err != nil || status == http.StatusOK:
 		return nil, err
+	case status != http.StatusServiceUnavailable:
+		return nil, c.apiError(status, text)
+	case string(text) != notReadyText: // earlier releases list the reasons here
+		return strings.Split(strings.TrimSpace(string(text)), "\n"), nil
+	}
+	status, text, err = c.getText(ctx, "/readyz?verbose")
+	if err != nil || status == http.StatusOK {
+		return nil, err
+	}
+	for line := range strings.Lines(string(text)) {
+		if reason, ok := strings.CutPrefix(line, "- "); ok {
+			reasons = append(reasons, strings.TrimSpace(reason))
+		}
+	}
+	if reasons == nil {
+		reasons = []string{"the reasons are shown only to clients with read access"}
+	}
+	return reasons, nil
+}
+
+func (c *Client) getText(ctx context.Context, path string) (status int, text []byte, err error) {
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, c.base+path, nil)
+	if err != nil {
+		return 0, nil, err
 	}
 	resp, text, err := c.send(req)
 	if err != nil {
-		return nil, err
+		return 0, nil, err
 	}
-	switch resp.StatusCode {
-	case http.StatusOK:
-		return nil, nil
-	case http.StatusServiceUnavailable:
-		return strings.Split(strings.TrimSpace(string(text)), "\n"), nil
-	}
-	return nil, c.apiError(resp.StatusCode, text)
+	return resp.StatusCode, text, nil
 }

@@ -94,23 +94,15 @@ func serveDashboardPage(w http.ResponseWriter) {
 
 type routerUserKey struct{}
 
-// identifyRouted is identify for requests that have come through a router.
-func (s *Server) identifyRouted(mux *http.ServeMux, next http.Handler) http.Handler {
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		u := user{role: RoleReadOnly, login: "none"}
-		if by, _ := r.Context().Value(routerUserKey{}).(string); by != "" {
-			u.name, u.login = by, "router"
-		} else if a := s.access.Load(); a.RoutedLogin || len(a.Tokens) > 0 {
-			_, pattern := mux.Handler(r)
-			known, refused := s.login(a, r, time.Now())
-			switch {
-			case refused == nil:
-				u = known
-			case a.RoutedLogin && !a.isPublic(pattern):
-				refuseLogin(w, r, refused)
-				return
-			}
+// identifyRouted is the identifier of requests that have come through a router. Without a token, they can at most read.
+func (s *Server) identifyRouted(r *http.Request, needed right) (user, *refusal) {
+	if by, _ := r.Context().Value(routerUserKey{}).(string); by != "" {
+		return user{name: by, role: RoleReadOnly, login: "router"}, nil
+	}
+	if a := s.access.Load(); a.RoutedLogin || len(a.Tokens) > 0 {
+		if u, refused := s.login(a, r, time.Now()); refused == nil || a.RoutedLogin && !a.isPublic(needed) {
+			return u, refused
 		}
-		next.ServeHTTP(w, r.WithContext(context.WithValue(r.Context(), userKey{}, u)))
-	})
+	}
+	return user{role: RoleReadOnly, login: "none"}, nil
 }

@@ -15,75 +15,76 @@ import (
 // route is a served path. A test compares the routes with openapi.yaml.
 type route struct {
 	method, path string
+	right        right
 	handle       http.HandlerFunc
 }
 
 func (s *Server) routes() []route {
 	return []route{
-		{"GET", "/{$}", s.root},
-		{"GET", "/dashboard/{file}", s.dashboardFile},
-		{"GET", "/metrics", s.metrics.ServeHTTP},
-		{"GET", "/livez", s.livez},
-		{"GET", "/healthz", s.livez},
-		{"GET", "/readyz", s.readyz},
-		{"GET", "/version", s.version},
-		{"GET", "/api/v1/whoami", s.whoami},
-		{"GET", "/api/v1/status", s.status},
-		{"GET", "/api/v1/entrypoints", s.entrypoints},
-		{"GET", "/api/v1/routers", s.routers},
-		{"GET", "/api/v1/services", s.services},
-		{"GET", "/api/v1/backends", s.backends},
-		{"GET", "/api/v1/sources", s.sources},
-		{"POST", "/api/v1/sources/confirm", s.confirmSources},
-		{"GET", "/api/v1/certificates", s.certificates},
-		{"GET", "/api/v1/traffic", s.traffic},
-		{"GET", "/api/v1/traffic/services", s.trafficServices},
-		{"GET", "/api/v1/traffic/backends", s.trafficBackends},
-		{"GET", "/api/v1/traffic/clients", s.trafficClients},
-		{"GET", "/api/v1/connections", s.connections},
-		{"POST", "/api/v1/connections/close", s.closeConnections},
-		{"GET", "/api/v1/events", s.events},
-		{"GET", "/api/v1/errors", s.recentErrors},
-		{"GET", "/api/v1/cluster", s.cluster},
-		{"GET", "/api/v1/members", s.members},
-		{"GET", "/api/v1/orders", s.orders},
-		{"POST", "/api/v1/drain", s.drain},
-		{"POST", "/api/v1/undrain", s.undrain},
-		{"POST", "/api/v1/weight", s.weight},
-		{"GET", "/api/v1/holds", s.holds},
-		{"POST", "/api/v1/hold", s.hold},
-		{"POST", "/api/v1/release", s.release},
-		{"POST", "/api/v1/move", s.move},
-		{"GET", "/api/v1/keys", s.keys},
-		{"POST", "/api/v1/keys", s.changeKeys},
-		{"GET", "/api/v1/config", s.config},
-		{"GET", "/api/v1/config/history", s.configHistory},
-		{"POST", "/api/v1/rollback", s.rollback},
-		{"POST", applyPath, s.apply},
-		{"POST", "/api/v1/reload", s.reload},
-		{"POST", "/api/v1/log-level", s.logLevel},
-		{"POST", "/api/v1/upgrade", s.upgrade},
+		{"GET", "/{$}", rightPage, s.root},
+		{"GET", "/dashboard/{file}", rightPage, s.dashboardFile},
+		{"GET", "/metrics", rightMetrics, s.metrics.ServeHTTP},
+		{"GET", "/livez", rightProbe, s.livez},
+		{"GET", "/healthz", rightProbe, s.livez},
+		{"GET", "/readyz", rightProbe, s.readyz},
+		{"GET", "/version", rightRead, s.version},
+		{"GET", "/api/v1/whoami", rightRead, s.whoami},
+		{"GET", "/api/v1/status", rightRead, s.status},
+		{"GET", "/api/v1/entrypoints", rightRead, s.entrypoints},
+		{"GET", "/api/v1/routers", rightRead, s.routers},
+		{"GET", "/api/v1/services", rightRead, s.services},
+		{"GET", "/api/v1/backends", rightRead, s.backends},
+		{"GET", "/api/v1/sources", rightRead, s.sources},
+		{"POST", "/api/v1/sources/confirm", rightOperate, s.confirmSources},
+		{"GET", "/api/v1/certificates", rightRead, s.certificates},
+		{"GET", "/api/v1/traffic", rightRead, s.traffic},
+		{"GET", "/api/v1/traffic/services", rightRead, s.trafficServices},
+		{"GET", "/api/v1/traffic/backends", rightRead, s.trafficBackends},
+		{"GET", "/api/v1/traffic/clients", rightRead, s.trafficClients},
+		{"GET", "/api/v1/connections", rightRead, s.connections},
+		{"POST", "/api/v1/connections/close", rightOperate, s.closeConnections},
+		{"GET", "/api/v1/events", rightRead, s.events},
+		{"GET", "/api/v1/errors", rightRead, s.recentErrors},
+		{"GET", "/api/v1/cluster", rightRead, s.cluster},
+		{"GET", "/api/v1/members", rightRead, s.members},
+		{"GET", "/api/v1/orders", rightRead, s.orders},
+		{"POST", "/api/v1/drain", rightOperate, s.drain},
+		{"POST", "/api/v1/undrain", rightOperate, s.undrain},
+		{"POST", "/api/v1/weight", rightOperate, s.weight},
+		{"GET", "/api/v1/holds", rightRead, s.holds},
+		{"POST", "/api/v1/hold", rightOperate, s.hold},
+		{"POST", "/api/v1/release", rightOperate, s.release},
+		{"POST", "/api/v1/move", rightOperate, s.move},
+		{"GET", "/api/v1/keys", rightRead, s.keys},
+		{"POST", "/api/v1/keys", rightConfigure, s.changeKeys},
+		{"GET", "/api/v1/config", rightRead, s.config},
+		{"GET", "/api/v1/config/history", rightRead, s.configHistory},
+		{"POST", "/api/v1/rollback", rightConfigure, s.rollback},
+		{"POST", applyPath, rightConfigure, s.apply},
+		{"POST", "/api/v1/reload", rightConfigure, s.reload},
+		{"POST", "/api/v1/log-level", rightOperate, s.logLevel},
+		{"POST", "/api/v1/upgrade", rightConfigure, s.upgrade},
 
-		{"GET", "/api/rawdata", s.traefikRawData},
-		{"GET", "/api/overview", s.traefikOverview},
-		{"GET", "/api/version", s.traefikVersion},
-		{"GET", "/api/entrypoints", s.traefikEntrypoints},
-		{"GET", "/api/http/{kind}", s.traefikList("http")},
-		{"GET", "/api/http/{kind}/{name}", s.traefikOne("http")},
-		{"GET", "/api/tcp/{kind}", s.traefikList("tcp")},
-		{"GET", "/api/tcp/{kind}/{name}", s.traefikOne("tcp")},
-		{"GET", "/api/udp/{kind}", s.traefikList("udp")},
-		{"GET", "/api/udp/{kind}/{name}", s.traefikOne("udp")},
+		{"GET", "/api/rawdata", rightRead, s.traefikRawData},
+		{"GET", "/api/overview", rightRead, s.traefikOverview},
+		{"GET", "/api/version", rightRead, s.traefikVersion},
+		{"GET", "/api/entrypoints", rightRead, s.traefikEntrypoints},
+		{"GET", "/api/http/{kind}", rightRead, s.traefikList("http")},
+		{"GET", "/api/http/{kind}/{name}", rightRead, s.traefikOne("http")},
+		{"GET", "/api/tcp/{kind}", rightRead, s.traefikList("tcp")},
+		{"GET", "/api/tcp/{kind}/{name}", rightRead, s.traefikOne("tcp")},
+		{"GET", "/api/udp/{kind}", rightRead, s.traefikList("udp")},
+		{"GET", "/api/udp/{kind}/{name}", rightRead, s.traefikOne("udp")},
 	}
 }
 
-// handlePprof adds the profiles of the Go runtime, which are not part of the API.
-func handlePprof(mux *http.ServeMux) {
-	mux.HandleFunc("GET /debug/pprof/", pprof.Index)
-	mux.HandleFunc("GET /debug/pprof/cmdline", pprof.Cmdline)
-	mux.HandleFunc("GET /debug/pprof/profile", pprof.Profile)
-	mux.HandleFunc("GET /debug/pprof/symbol", pprof.Symbol)
-	mux.HandleFunc("GET /debug/pprof/trace", pprof.Trace)
+// profileRoutes serve the profiles of the Go runtime, which are not part of the API. They can reveal secrets.
+var profileRoutes = []route{
+	{"GET", "/debug/pprof/", rightConfigure, pprof.Index},
+	{"GET", "/debug/pprof/cmdline", rightConfigure, pprof.Cmdline},
+	{"GET", "/debug/pprof/profile", rightConfigure, pprof.Profile},
+	{"GET", "/debug/pprof/symbol", rightConfigure, pprof.Symbol},
+	{"GET", "/debug/pprof/trace", rightConfigure, pprof.Trace},
 }
 
 // index lists the paths.
@@ -101,18 +102,22 @@ func (s *Server) index(w http.ResponseWriter, _ *http.Request) {
 // livez responds as long as the process can.
 func (s *Server) livez(w http.ResponseWriter, _ *http.Request) { replyText(w, http.StatusOK, "ok\n") }
 
-// readyz responds with 200 if weir is ready, else with 503 and the reasons, one per line.
+// notReadyText is all that /readyz says without ?verbose: the probe can be public, and the reasons name services.
+const notReadyText = "not ready\n"
+
+// readyz responds with 200 if weir is ready, else with 503.
 func (s *Server) readyz(w http.ResponseWriter, r *http.Request) {
 	code, text := http.StatusOK, "ok\n"
-	reasons := s.notReady()
-	if len(reasons) > 0 {
-		code, text = http.StatusServiceUnavailable, strings.Join(reasons, "\n")+"\n"
+	if len(s.notReady()) > 0 {
+		code, text = http.StatusServiceUnavailable, notReadyText
 	}
-	if r.URL.Query().Has("verbose") {
+	if isVerbose(r) {
 		text = verbose(s.state(Services | Sources))
 	}
 	replyText(w, code, text)
 }
+
+func isVerbose(r *http.Request) bool { return r.URL.Query().Has("verbose") }
 
 // state returns a State with the given parts, and all parts if the source does not support that.
 func (s *Server) state(parts Part) *State {

@@ -136,19 +136,17 @@ func (s *Server) Close() error { return s.http.Close() }
 // Handler returns the handler for all paths, with the checks for users, cross-origin requests and host names.
 func (s *Server) Handler() http.Handler { return s.handler(s.identify) }
 
-func (s *Server) handler(identify func(*http.ServeMux, http.Handler) http.Handler) http.Handler {
-	mux := http.NewServeMux()
-	for _, r := range s.routes() {
-		mux.HandleFunc(r.method+" "+r.path, r.handle)
-	}
+func (s *Server) handler(identify identifier) http.Handler {
+	routes := s.routes()
 	if s.o.Pprof {
-		handlePprof(mux)
+		routes = append(routes, profileRoutes...)
 	}
+	m := newRouter(routes)
 	crossOrigin := http.NewCrossOriginProtection()
 	crossOrigin.SetDenyHandler(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		replyError(w, http.StatusForbidden, "cross-origin request refused")
 	}))
-	return guard(identify(mux, s.audit(mux, authorize(mux, crossOrigin.Handler(mux)))))
+	return guard(m.authenticate(identify, s.audit(m.ServeMux, m.authorize(crossOrigin.Handler(m)))))
 }
 
 // guard checks every request: it rejects CONNECT and, on loopback, host names other than localhost. It also disables

@@ -21,7 +21,7 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// call calls the handler directly.
+// call calls the handler directly, as root on this host.
 func call(t *testing.T, s *Server, method, target, body string, header ...string) *httptest.ResponseRecorder {
 	t.Helper()
 	req := httptest.NewRequest(method, target, strings.NewReader(body))
@@ -29,7 +29,7 @@ func call(t *testing.T, s *Server, method, target, body string, header ...string
 		req.Header.Set(header[i], header[i+1])
 	}
 	rec := httptest.NewRecorder()
-	s.Handler().ServeHTTP(rec, req)
+	s.Handler().ServeHTTP(rec, from(true, req))
 	return rec
 }
 
@@ -46,7 +46,7 @@ func TestProbes(t *testing.T) {
 		{"alive although not ready", "/livez", notReady, 200, "ok\n"},
 		{"alias", "/healthz", notReady, 200, "ok\n"},
 		{"ready", "/readyz", ready, 200, "ok\n"},
-		{"not ready", "/readyz", notReady, 503, "entrypoint postgres is not bound\ndraining\n"},
+		{"not ready", "/readyz", notReady, 503, "not ready\n"},
 		{"ready, verbose", "/readyz?verbose", ready, 200,
 			"ready: generation 7\n+ entrypoint postgres listens on [::]:5432 (tcp)\n+ service orders (tcp) uses 1 of 2 backends\n"},
 		{"not ready, verbose", "/readyz?verbose", notReady, 503,
@@ -248,7 +248,7 @@ func TestHostNamesOnLoopback(t *testing.T) {
 			req.Host = tt.host
 			req = req.WithContext(context.WithValue(req.Context(), http.LocalAddrContextKey, tt.local))
 			rec := httptest.NewRecorder()
-			s.Handler().ServeHTTP(rec, req)
+			s.Handler().ServeHTTP(rec, from(false, req))
 			if rec.Code != tt.code {
 				t.Errorf("got %d %s, want %d", rec.Code, rec.Body, tt.code)
 			}

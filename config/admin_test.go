@@ -31,7 +31,7 @@ func TestAdminAccess(t *testing.T) {
 		{"tokens", `address: ":9901", ` + tokens, true, "", "admin.tokens: the network can read the tokens"},
 		{"tokens with TLS", `address: ":9901", tls: { ` + pair + ` }, ` + tokens, true, "", ""},
 		{"client certificates", `address: ":9901", ` + certs, true, "", ""},
-		{"tokens for nobody", `address: ":9901", login: never, ` + tokens, false, "", "admin.login: never makes tokens"},
+		{"tokens for nobody", `address: ":9901", login: never, ` + tokens, false, "", "admin.login: never lets clients read"},
 		{"tokens on loopback", tokens, false, "", "admin.login: nobody needs to log in at 127.0.0.1:9901"},
 		{"tokens on loopback for everybody", `login: always, ` + tokens, true, "", ""},
 		{"certificates without roles", `address: ":9901", tls: { ` + pair + `, caFiles: ca.pem }`, false, "roles is missing", ""},

@@ -75,7 +75,7 @@ func (c *checker) adminLogin() {
 	}
 	switch {
 	case a.Login == "never" && a.hasLogin():
-		c.warn("admin.login", "never makes tokens and client certificates useless", "remove login, or the tokens and caFiles")
+		c.warn("admin.login", "never lets clients read and drain without the tokens and client certificates", "remove login, or the tokens and caFiles")
 	case a.Login == "never":
 	case a.Login == "always" && !a.hasLogin():
 		c.fail("admin.login", "nobody could log in", "add admin.tokens or admin.tls.caFiles")

@@ -82,7 +82,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} is not ready"
-          description: "/readyz says why."
+          description: "/readyz?verbose says why."
 
       - alert: WeirOldProcessesRemain
         expr: weir_old_processes > 2

@@ -140,6 +140,7 @@ func (s *Server) Ready() <-chan struct{} { return s.ready }
 // Run serves until ctx ends or a signal stops it, then waits for open connections as the entrypoints' lifeCycle options say. It
 // returns nil after such a stop. It may be called once.
 func (s *Server) Run(ctx context.Context) error {
+	defer admin.MarkProcess(s.log)()
 	defer close(s.returned)
 	background, cancel := context.WithCancel(context.Background())
 	defer s.background.Wait()

@@ -23,21 +23,39 @@ import (
 	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
-// demoOutput collects the output of the demo. all is closed when it is complete.
-type demoOutput struct {
-	mu   sync.Mutex
-	text strings.Builder
-	all  chan struct{}
-}
-
-func (s *demoOutput) Write(p []byte) (int, error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.text.Write(p)
-	if strings.Contains(string(p), "Ctrl-C ends the demo.") {
-		close(s.all)
+// startDemo runs weir demo and returns its output. It is a process of its own, because the admin endpoint refuses connections
+// from a process that runs weir.
+func startDemo(t *testing.T, nodes int) (text string, stop func() error) {
+	t.Helper()
+	out := filepath.Join(t.TempDir(), "shown")
+	file, err := os.Create(out)
+	if err != nil {
+		t.Fatal(err)
 	}
-	return len(p), nil
+	defer file.Close()
+	cmd := exec.Command(weirtest.Binary(t), "demo", "--nodes", strconv.Itoa(nodes))
+	var log strings.Builder
+	cmd.Stdout, cmd.Stderr = file, &log
+	if err := cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	ended := make(chan error, 1)
+	go func() { ended <- cmd.Wait() }()
+	stop = sync.OnceValue(func() error {
+		_ = cmd.Process.Signal(os.Interrupt) // it may have ended
+		return <-ended
+	})
+	t.Cleanup(func() {
+		if err := stop(); t.Failed() {
+			t.Logf("the demo ended with %v, and logged:\n%s", err, &log)
+		}
+	})
+	weirtest.Eventually(t, time.Minute, func() bool {
+		b, err := os.ReadFile(out)
+		text = string(b)
+		return err == nil && strings.Contains(text, "Ctrl-C ends the demo.")
+	}, "the output of the demo is complete")
+	return text, stop
 }
 
 // demoExample is a command that the demo prints, and the expected output.
@@ -70,15 +88,7 @@ var demoExamples = []demoExample{
 }
 
 func TestDemoExamples(t *testing.T) {
-	ctx, cancel := context.WithCancel(t.Context())
-	out, done := &demoOutput{all: make(chan struct{})}, make(chan error, 1)
-	go func() { done <- runDemo(ctx, 1, out, io.Discard) }()
-	select {
-	case <-out.all:
-	case err := <-done:
-		t.Fatalf("demo: %v", err)
-	}
-	text := out.text.String()
+	text, stop := startDemo(t, 1)
 	commands := regexp.MustCompile(`(?m)^    (\S.*)$`).FindAllStringSubmatch(text, -1)
 	if len(commands) != len(demoExamples) {
 		t.Fatalf("%d commands are printed, %d are tested:\n%s", len(commands), len(demoExamples), text)
@@ -103,14 +113,8 @@ func TestDemoExamples(t *testing.T) {
 	if edit == nil {
 		t.Fatalf("no file to edit in:\n%s", text)
 	}
-	cancel()
-	select {
-	case err := <-done:
-		if err != nil {
-			t.Errorf("demo ends with %v", err)
-		}
-	case <-time.After(time.Minute):
-		t.Fatal("demo does not end")
+	if err := stop(); err != nil {
+		t.Errorf("demo ends with %v", err)
 	}
 	if _, err := os.Stat(edit[1]); !os.IsNotExist(err) {
 		t.Errorf("%s is left behind: %v", edit[1], err)
@@ -148,11 +152,7 @@ func try(t *testing.T, command string) string {
 	case "curl":
 		return curl(t, words[1:])
 	case "weir":
-		code, stdout, stderr := weir(words[1:]...)
-		if code != exitOK {
-			t.Errorf("%s: exit code %d\n%s", command, code, stderr)
-		}
-		return stdout
+		return weirtest.Run(t, weirtest.Binary(t), words[1:]...) // other tests run weir in this process
 	}
 	t.Fatalf("no replacement for %s", command)
 	return ""
@@ -284,35 +284,7 @@ func fetch(t *testing.T, client *http.Client, url string, header http.Header, he
 // TestDemoNodes runs a cluster of three, tries the printed commands, and kills a backend, which must be down on all nodes.
 func TestDemoNodes(t *testing.T) {
 	t.Parallel()
-	out := filepath.Join(t.TempDir(), "shown")
-	file, err := os.Create(out)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer file.Close()
-	cmd := exec.Command(weirtest.Binary(t), "demo", "--nodes", "3")
-	var log strings.Builder
-	cmd.Stdout, cmd.Stderr = file, &log
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	ended := make(chan error, 1)
-	go func() { ended <- cmd.Wait() }()
-	stop := sync.OnceValue(func() error {
-		_ = cmd.Process.Signal(os.Interrupt) // it may have ended
-		return <-ended
-	})
-	t.Cleanup(func() {
-		if err := stop(); t.Failed() {
-			t.Logf("the demo ended with %v, and logged:\n%s", err, &log)
-		}
-	})
-	var text string
-	weirtest.Eventually(t, time.Minute, func() bool {
-		b, err := os.ReadFile(out)
-		text = string(b)
-		return err == nil && strings.Contains(text, "Ctrl-C ends the demo.")
-	}, "the output of the demo is complete")
+	text, stop := startDemo(t, 3)
 	find := func(pattern string) []string {
 		t.Helper()
 		m := regexp.MustCompile(pattern).FindStringSubmatch(text)

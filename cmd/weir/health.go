@@ -20,7 +20,7 @@ func newHealth() *cobra.Command {
 		Use:   "health",
 		Short: "Check whether weir is ready",
 		Long: `Check whether a running weir is ready, by /readyz of its admin endpoint, and print the reasons if it is not.
-It is meant for health checks of containers.
+The reasons need read access. The command is meant for health checks of containers.
 
 Exit codes: 0 ready, 1 not ready or no answer within 5 seconds, 2 wrong command line.`,
 		Example: "  weir health",
