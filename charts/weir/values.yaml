@@ -45,8 +45,9 @@ cluster:
   enabled: false
   existingSecret: "" # with base64 keys under "key"; default: one is made at the first installation
 
+# The admin endpoint requires a token, which is under "admin" in the release's Secret. Commands in the pods have it.
 metrics:
-  enabled: false # opens the admin endpoint, at port 9901, to the cluster. Orders need a token
+  enabled: false # opens port 9901 to the cluster. Only metrics and probes need no token
   podMonitor: false # needs the Prometheus operator
 
 autoscaling: { enabled: false, minReplicas: 2, maxReplicas: 10, targetCPUUtilizationPercentage: 70 }

@@ -34,10 +34,12 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- if .Values.traefikRoutes.enabled }}
 {{- $_ := set $providers "kubernetesCRD" (dict "ingressClass" .Values.traefikRoutes.ingressClass) }}
 {{- end }}
-{{- $config := dict "entryPoints" $entryPoints "providers" $providers }}
+{{- $admin := dict "login" "always" "publicProbes" true "tokens" (dict "admin" (dict "file" "/etc/weir-secrets/admin" "role" "full")) }}
 {{- if .Values.metrics.enabled }}
-{{- $_ := set $config "admin" (dict "address" ":9901" "publicProbes" true "publicMetrics" true "tokens" (dict "admin" (dict "file" "/etc/weir-secrets/admin"))) }}
+{{- $_ := set $admin "address" ":9901" }}
+{{- $_ := set $admin "publicMetrics" true }}
 {{- end }}
+{{- $config := dict "entryPoints" $entryPoints "providers" $providers "admin" $admin }}
 {{- if .Values.cluster.enabled }}
 {{- $members := printf "srv+_weir._tcp.%s-members.%s.svc" (include "weir.name" .) .Release.Namespace }}
 {{- $_ := set $config "cluster" (dict "name" (include "weir.name" .) "bind" "{{ regexReplaceAll \".*:.*\" (env \"POD_IP\") \"[${0}]\" }}:7946" "join" (list $members) "keyFile" "/etc/weir-secrets/cluster" "stateFile" "/tmp/cluster.json") }}

@@ -1,4 +1,4 @@
-{{- if or .Values.metrics.enabled (and .Values.cluster.enabled (not .Values.cluster.existingSecret)) }}
+{{- /* An upgrade keeps the token of the admin endpoint and the cluster key. */ -}}
 {{- $old := (lookup "v1" "Secret" .Release.Namespace (include "weir.name" .)).data | default dict }}
 apiVersion: v1
 kind: Secret
@@ -6,4 +6,3 @@ metadata: { name: {{ include "weir.name" . }} }
 data:
   admin: {{ $old.admin | default (randAlphaNum 40 | b64enc) }}
   key: {{ $old.key | default (randBytes 32 | b64enc) }}
-{{- end }}

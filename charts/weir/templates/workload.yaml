@@ -1,5 +1,4 @@
 {{- $daemon := eq .Values.kind "DaemonSet" }}
-{{- $secrets := or .Values.metrics.enabled .Values.cluster.enabled }}
 apiVersion: apps/v1
 kind: {{ .Values.kind }}
 metadata:
@@ -25,17 +24,15 @@ spec:
       imagePullSecrets: {{- toYaml . | nindent 8 }}
       {{- end }}
       terminationGracePeriodSeconds: {{ add .Values.drain.acceptSeconds .Values.drain.finishSeconds 10 }}
-      securityContext: { runAsNonRoot: true, seccompProfile: { type: RuntimeDefault }{{ if $secrets }}, fsGroup: 65532{{ end }} }
+      securityContext: { runAsNonRoot: true, seccompProfile: { type: RuntimeDefault }, fsGroup: 65532 }
       containers:
         - name: weir
           image: "{{ .Values.image.repository }}:{{ .Values.image.tag }}"
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           env:
             - { name: POD_IP, valueFrom: { fieldRef: { fieldPath: status.podIP } } }
-            {{- if .Values.metrics.enabled }}
             # for commands in the pod, such as weir members
             - { name: WEIR_TOKEN, valueFrom: { secretKeyRef: { name: {{ include "weir.name" . }}, key: admin } } }
-            {{- end }}
           ports:
             {{- range $name, $p := .Values.ports }}
             - { name: {{ $name }}, containerPort: {{ $p.port }}, protocol: {{ $p.protocol | default "TCP" }}{{ if $daemon }}, hostPort: {{ $p.exposedPort }}{{ end }} }
@@ -54,24 +51,18 @@ spec:
           volumeMounts:
             - { name: config, mountPath: /etc/weir }
             - { name: tmp, mountPath: /tmp }
-            {{- if $secrets }}
             - { name: secrets, mountPath: /etc/weir-secrets }
-            {{- end }}
       volumes:
         - { name: config, configMap: { name: {{ include "weir.name" . }} } }
         - { name: tmp, emptyDir: {} }
-        {{- if $secrets }}
         - name: secrets
           projected:
             defaultMode: 0400
             sources:
-              {{- if .Values.metrics.enabled }}
               - secret: { name: {{ include "weir.name" . }}, items: [ { key: admin, path: admin } ] }
-              {{- end }}
               {{- if .Values.cluster.enabled }}
               - secret: { name: {{ .Values.cluster.existingSecret | default (include "weir.name" .) }}, items: [ { key: key, path: cluster } ] }
               {{- end }}
-        {{- end }}
       {{- with .Values.nodeSelector }}
       nodeSelector: {{- toYaml . | nindent 8 }}
       {{- end }}

@@ -50,6 +50,7 @@ func checkChart(t *testing.T, h *containertest.Host) {
 	if sources := weir("sources"); !strings.Contains(sources, "kubernetesingress") || strings.Contains(sources, "forbidden") || strings.Contains(sources, "failed") {
 		t.Errorf("weir sources:\n%s", sources)
 	}
+	weir("reload") // the token in the pod has the role full
 	state := func() string {
 		return kubectl("get", "secret/chart-weir", "deployment/chart-weir", "-o", "jsonpath={range .items[*]}{.data}{.metadata.generation}{end}")
 	}
