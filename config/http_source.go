@@ -7,6 +7,8 @@ type IPStrategy struct {
 	Depth       int            `yaml:"depth" min:"0" doc:"Use the address at this position of X-Forwarded-For, counted from the end. 1 is the last address."`
 	ExcludedIPs []netip.Prefix `yaml:"excludedIPs" doc:"Use the last address of X-Forwarded-For that is not in this list. No effect with depth."`
 	IPv6Subnet  int            `yaml:"ipv6Subnet" min:"0" max:"128" doc:"Prefix length to which IPv6 addresses are reduced; 0 means 64 for limits, and the whole address for access lists."`
+
+	TrustedProxies bool `yaml:"trustedProxies" doc:"Use the last address of X-Forwarded-For that is not in forwardedHeaders.trustedIPs of the entrypoint, or the peer address if the peer is not trusted. Overrides depth and excludedIPs."`
 }
 
 // SourceCriterion is how clients are distinguished: one member is set.

@@ -88,7 +88,7 @@ func ipStrategyOf(s *config.IPStrategy) middleware.IPStrategy {
 	if s == nil {
 		return middleware.IPStrategy{}
 	}
-	return middleware.IPStrategy{Depth: s.Depth, Excluded: slices.Clone(s.ExcludedIPs), IPv6Subnet: s.IPv6Subnet}
+	return middleware.IPStrategy{Depth: s.Depth, Excluded: slices.Clone(s.ExcludedIPs), IPv6Subnet: s.IPv6Subnet, TrustedProxies: s.TrustedProxies}
 }
 
 // sourceCriterionOf returns what identifies a client, byDefault if nothing is configured.

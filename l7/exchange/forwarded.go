@@ -3,6 +3,7 @@ package exchange
 import (
 	"bytes"
 	"cmp"
+	"net/netip"
 	"strconv"
 	"strings"
 
@@ -31,6 +32,9 @@ func (x *Exchange) dropUntrustedForwarded() {
 	w.short = append(w.short[:0], w.server.options.Hostname...)
 	x.request.setForwarded(head.XForwardedServer, w.short)
 }
+
+// Trusts reports whether the entrypoint accepts forwarded headers from the address.
+func (x *Exchange) Trusts(proxy netip.Addr) bool { return x.set.trusts(proxy) }
 
 // setForwarded sets a field unless a trusted proxy has. A head without room goes without it.
 func (r *request) setForwarded(k head.Known, value []byte) {

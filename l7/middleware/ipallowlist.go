@@ -32,7 +32,7 @@ func ipList(name string, ranges []netip.Prefix, rejectStatus int, by IPStrategy,
 	}
 	addresses := newAddressFinder(by)
 	return &exchange.Middleware{Name: name, Request: func(x *exchange.Exchange) exchange.Action {
-		if addr := addresses.find(x.Head(), x.Client().Addr()); addr.IsValid() && listed.Contains(addr) == allow {
+		if addr := addresses.client(x); addr.IsValid() && listed.Contains(addr) == allow {
 			return exchange.Next
 		}
 		x.Reject(rejectStatus, accesslog.Denied)

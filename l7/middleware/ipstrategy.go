@@ -3,9 +3,11 @@ package middleware
 import (
 	"bytes"
 	"net/netip"
+	"unsafe"
 
 	"github.com/gaissmai/bart"
 
+	"github.com/weirlb/weir/l7/exchange"
 	"github.com/weirlb/weir/l7/head"
 )
 
@@ -15,6 +17,10 @@ type IPStrategy struct {
 	Depth      int            // position in X-Forwarded-For, counted from the end; 0 = use Excluded
 	Excluded   []netip.Prefix // take the last address in X-Forwarded-For that is in none of these; none = the peer address
 	IPv6Subnet int            // prefix length to which IPv6 addresses are masked; 0 = 64 in a SourceCriterion, else no mask
+
+	// TrustedProxies selects the last address in X-Forwarded-For that the entrypoint does not trust, or the peer address
+	// if the peer is not trusted. It overrides Depth and Excluded.
+	TrustedProxies bool
 }
 
 // addressFinder is an IPStrategy prepared for use.
@@ -22,10 +28,11 @@ type addressFinder struct {
 	depth    int
 	excluded *bart.Lite // nil = none
 	bits     int
+	proxies  bool // see IPStrategy.TrustedProxies
 }
 
 func newAddressFinder(s IPStrategy) addressFinder {
-	a := addressFinder{depth: s.Depth, bits: s.IPv6Subnet}
+	a := addressFinder{depth: s.Depth, bits: s.IPv6Subnet, proxies: s.TrustedProxies}
 	if len(s.Excluded) > 0 && s.Depth == 0 {
 		a.excluded = new(bart.Lite)
 		for _, p := range s.Excluded {
@@ -33,6 +40,27 @@ func newAddressFinder(s IPStrategy) addressFinder {
 		}
 	}
 	return a
+}
+
+// client returns the client's address, or an invalid one if the strategy finds none.
+func (a *addressFinder) client(x *exchange.Exchange) netip.Addr {
+	if a.proxies {
+		return a.mask(behindProxies(x.Head(), x.Client().Addr(), x.Trusts))
+	}
+	return a.find(x.Head(), x.Client().Addr())
+}
+
+// behindProxies follows X-Forwarded-For from the peer towards the client, as long as the hops are trusted. The result is
+// invalid if a trusted proxy has written a malformed address.
+func behindProxies(h *head.Head, peer netip.Addr, trusts func(netip.Addr) bool) netip.Addr {
+	addr := peer.Unmap().WithZone("")
+	for via := range forwardedFor(h) {
+		if !trusts(addr) {
+			break
+		}
+		addr = parseForwardedAddr(via)
+	}
+	return addr
 }
 
 // find returns the client's address, or an invalid one if X-Forwarded-For lacks it. peer is the peer address of the
@@ -98,7 +126,7 @@ func parseForwardedAddr(b []byte) netip.Addr {
 	if len(b) > longest {
 		return netip.Addr{}
 	}
-	s := string(b)
+	s := unsafe.String(unsafe.SliceData(b), len(b)) // a copy would escape to the heap; the result keeps no part of s
 	addr, err := netip.ParseAddr(s)
 	if err != nil {
 		port, err := netip.ParseAddrPort(s)

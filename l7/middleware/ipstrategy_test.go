@@ -65,6 +65,29 @@ func TestIPStrategy(t *testing.T) {
 	}
 }
 
+func TestBehindProxies(t *testing.T) {
+	trusts := netip.MustParsePrefix("10.0.0.0/8").Contains
+	for _, tt := range []struct{ name, peer, field, want string }{
+		{"untrusted peer", "192.0.2.9", "192.0.2.1", "192.0.2.9"},
+		{"one proxy", "10.0.0.1", "192.0.2.1, 10.0.0.1", "192.0.2.1"},
+		{"peer not appended", "10.0.0.1", "192.0.2.1", "192.0.2.1"},
+		{"two proxies", "10.0.0.1", "192.0.2.1, 10.0.0.2, 10.0.0.1", "192.0.2.1"},
+		{"forged start", "10.0.0.1", "10.0.0.7, 192.0.2.1, 10.0.0.1", "192.0.2.1"},
+		{"trusted client", "10.0.0.1", "10.0.0.7, 10.0.0.1", "10.0.0.7"},
+		{"request of the proxy", "10.0.0.1", "10.0.0.1", "10.0.0.1"},
+		{"malformed address", "10.0.0.1", "192.0.2.1, unknown, 10.0.0.1", ""},
+	} {
+		h, peer := forwardedRequest(t, tt.field), netip.MustParseAddr(tt.peer)
+		want, _ := netip.ParseAddr(tt.want)
+		if got := behindProxies(h, peer, trusts); got != want {
+			t.Errorf("%s: %v, want %q", tt.name, got, tt.want)
+		}
+		if n := testing.AllocsPerRun(10, func() { behindProxies(h, peer, trusts) }); n > 0 && want.IsValid() {
+			t.Errorf("%s: %v allocations", tt.name, n)
+		}
+	}
+}
+
 // FuzzIPStrategy compares the result with a simple search in a list.
 func FuzzIPStrategy(f *testing.F) {
 	f.Add("192.0.2.1, 10.0.0.1", 1)

@@ -33,10 +33,9 @@ func (s *source) key(x *exchange.Exchange, hash func([]byte) limit.Key) limit.Ke
 		v, _ := x.Head().Get(s.Header)
 		return hash(v)
 	}
-	peer := x.Client().Addr()
-	addr := s.addresses.find(x.Head(), peer)
+	addr := s.addresses.client(x)
 	if !addr.IsValid() {
-		addr = peer.Unmap().WithZone("")
+		addr = x.Client().Addr().Unmap().WithZone("")
 	}
 	n := 16
 	ip := addr.As16()

@@ -25,7 +25,7 @@ func TestIPLists(t *testing.T) {
 	allow := func(by middleware.IPStrategy, ranges ...string) []*Middleware {
 		return []*Middleware{middleware.IPAllowListBy("only", prefixes(ranges...), 0, by)}
 	}
-	one := middleware.IPStrategy{Depth: 1}
+	one, proxies := middleware.IPStrategy{Depth: 1}, middleware.IPStrategy{TrustedProxies: true}
 	const from = "X-Forwarded-For: 192.0.2.1\r\n"
 	runTable(t, echoHeaders, []tableCase{
 		{name: "denied", m: deny(middleware.IPStrategy{}, 0, "192.0.2.0/24", "127.0.0.0/8"), status: 403, record: []string{`"denied"`}},
@@ -36,6 +36,11 @@ func TestIPLists(t *testing.T) {
 		{name: "denied without an address", m: deny(one, 0, "192.0.2.0/24"), request: from, status: 403},
 		{name: "allowed behind a proxy", m: allow(one, "192.0.2.0/24"), request: from, trusted: true},
 		{name: "not allowed behind a proxy", m: allow(one, "127.0.0.0/8"), request: from, trusted: true, status: 403},
+		{name: "trusted proxies: allowed client", m: allow(proxies, "192.0.2.0/24"), request: from, trusted: true},
+		{name: "trusted proxies: the proxy is not the client", m: allow(proxies, "127.0.0.0/8"), request: from, trusted: true, status: 403},
+		{name: "trusted proxies: denied client", m: deny(proxies, 0, "192.0.2.0/24"), request: from, trusted: true, status: 403},
+		{name: "trusted proxies: untrusted header", m: allow(proxies, "192.0.2.0/24"), request: from, status: 403},
+		{name: "trusted proxies: direct client", m: allow(proxies, "127.0.0.0/8"), request: from},
 		{name: "allowed by a lie", m: allow(one, "192.0.2.0/24"), request: from, status: 403},
 	})
 }
@@ -58,6 +63,8 @@ func TestRateLimitBy(t *testing.T) {
 		{"address", middleware.SourceCriterion{}, []string{get("a", "X-Forwarded-For: 192.0.2.1\r\n"), get("b", "X-Forwarded-For: 192.0.2.2\r\n")}, "24", true},
 		{"address of a proxy's client", one, []string{get("a", "X-Forwarded-For: 192.0.2.1\r\n"), get("a", "X-Forwarded-For: 192.0.2.2\r\n"), get("a", "X-Forwarded-For: 192.0.2.2\r\n")}, "224", true},
 		{"IPv6 address of a proxy's client", one, []string{get("a", "X-Forwarded-For: 2001:db8::1\r\n"), get("a", "X-Forwarded-For: 2001:db8::2\r\n")}, "24", true},
+		{"client behind trusted proxies", middleware.SourceCriterion{IP: middleware.IPStrategy{TrustedProxies: true}},
+			[]string{get("a", "X-Forwarded-For: 192.0.2.1\r\n"), get("a", "X-Forwarded-For: 192.0.2.2\r\n"), get("a", "X-Forwarded-For: 192.0.2.3, 192.0.2.2\r\n")}, "224", true},
 		{"no such address", one, []string{get("a", "X-Forwarded-For: 192.0.2.1\r\n"), get("a", "X-Forwarded-For: 192.0.2.2\r\n")}, "24", false},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
