@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"crypto/tls"
 	"fmt"
 	"slices"
@@ -49,7 +50,7 @@ func (c *checker) oneDefaultCertificate() {
 	first, _ := t.DefaultStore()
 	for _, name := range sortedKeys(t.Stores) {
 		if name != first && t.Stores[name].DefaultCertificate != nil {
-			c.fail("tls.stores."+name, "the default certificate is that of tls.stores."+first, "")
+			c.fail("tls.stores."+name, "the default certificate is that of tls.stores."+cmp.Or(first, "default"), "")
 		}
 	}
 }

@@ -1,12 +1,25 @@
 package config
 
-import "fmt"
+import (
+	"fmt"
+	"strings"
+)
 
 // TLS holds certificates and named TLS settings.
 type TLS struct {
 	Certificates []Certificate          `yaml:"certificates" doc:"Certificates, selected by the server name (SNI). The first is the default for clients without SNI, unless a store has one."`
 	Stores       map[string]*TLSStore   `yaml:"stores" doc:"Only the store default is supported."`
 	Options      map[string]*TLSOptions `yaml:"options" doc:"TLS settings by name; default is used if a router names none."`
+	Claims       map[string]*TLSClaim   `yaml:"claims" doc:"Host names that belong to Kubernetes namespaces, by any name. The Kubernetes providers add one for each object that serves TLS."`
+}
+
+// TLSClaim reserves host names for the certificates of a Kubernetes namespace. The oldest claim on a name wins.
+type TLSClaim struct {
+	Namespace    string   `yaml:"namespace" need:"true" doc:"Namespace whose certificates are used for the hosts."`
+	Hosts        []string `yaml:"hosts" doc:"Host names. A wildcard, or * for all, claims the matching names in the claim's certificates."`
+	Created      int      `yaml:"created" min:"0" doc:"Time of the claim in seconds since 1970. The oldest claim on a host wins."`
+	Certificates []string `yaml:"certificates" doc:"Set by providers: configuration paths of the claim's certificates."`
+	Shared       bool     `yaml:"shared" doc:"Set by providers: the certificates also serve hosts of namespaces that have no certificate for them."`
 }
 
 // Certificate is a certificate chain and its private key, as PEM files or as their text.
@@ -60,6 +73,9 @@ func (t *TLS) DefaultCertificate() *KeyPair {
 // DefaultStore returns the default certificate with the name of its store, which a provider may have defined. nil means the first of Certificates.
 func (t *TLS) DefaultStore() (name string, certificate *KeyPair) {
 	for _, name := range sortedKeys(t.Stores) {
+		if own := t.Stores["default"]; own != nil && own.DefaultGeneratedCert != nil && strings.Contains(name, "@kubernetes") {
+			continue // a namespace must not replace the default certificate of the files
+		}
 		if pair := t.Stores[name].DefaultCertificate; pair != nil {
 			return name, pair
 		}

@@ -20,14 +20,25 @@ import (
 type certificatePlan struct {
 	certFile, keyFile string // for people; without a file, where the configuration has them
 	chain, key        []byte // PEM
+
+	limited bool     // the certificate is served only for names, see limitCertificates
+	names   []string // sorted
+	except  []string // sorted; names that a wildcard in names is not served for
 }
 
-// load parses the certificate, including its Leaf.
+// load parses the certificate, including its Leaf. The Leaf of a limited certificate has the names that it is served for, and
+// the exceptions in ExcludedDNSDomains; clients get the chain unchanged.
 func (p certificatePlan) load() (*tls.Certificate, error) {
 	cert, err := config.ParseKeyPair(p.chain, p.key)
 	if err != nil {
 		return nil, fmt.Errorf("%s and %s are not a certificate and its key: %w", p.certFile, p.keyFile, err)
 	}
+	leaf := *cert.Leaf
+	leaf.ExcludedDNSDomains = p.except
+	if p.limited {
+		leaf.DNSNames, leaf.IPAddresses, leaf.Subject.CommonName = p.names, nil, ""
+	}
+	cert.Leaf = &leaf
 	return cert, nil
 }
 
@@ -45,19 +56,27 @@ func (c *compiler) pem(value string) []byte {
 
 // certificate plans a certificate and its key, each the name of a file or PEM text, and reports at a path if they do not fit.
 func (c *compiler) certificate(at, cert, key string) (p certificatePlan, ok bool) {
-	p = certificatePlan{config.FileName(cert, at), config.FileName(key, at), c.pem(cert), c.pem(key)}
-	if _, err := p.load(); err != nil {
-		c.fail(at, err.Error(), "")
-		return p, false
-	}
-	return p, true
+	p, leaf := c.keyPair(at, cert, key)
+	return p, leaf != nil
 }
 
-// certificates plans the configured certificates and reports those that are invalid.
+// keyPair is like certificate, and returns the parsed certificate; nil = invalid.
+func (c *compiler) keyPair(at, cert, key string) (certificatePlan, *x509.Certificate) {
+	p := certificatePlan{certFile: config.FileName(cert, at), keyFile: config.FileName(key, at), chain: c.pem(cert), key: c.pem(key)}
+	loaded, err := p.load()
+	if err != nil {
+		c.fail(at, err.Error(), "")
+		return p, nil
+	}
+	return p, loaded.Leaf
+}
+
+// certificates plans the configured certificates, the default one first, and reports those that are invalid.
 func (c *compiler) certificates() {
+	var all []configuredCertificate
 	add := func(at, cert, key string) {
-		if p, ok := c.certificate(at, cert, key); ok {
-			c.plan.certificates = append(c.plan.certificates, p)
+		if p, leaf := c.keyPair(at, cert, key); leaf != nil {
+			all = append(all, configuredCertificate{p, at, certificateNames(leaf)})
 		}
 	}
 	c.plan.selfSigned = c.cfg.TLS.SelfSigned()
@@ -66,6 +85,14 @@ func (c *compiler) certificates() {
 	}
 	for i, cert := range c.cfg.TLS.Certificates {
 		add(c.cfg.CertificatePath(i), cert.CertFile, cert.KeyFile)
+	}
+	limited, selfSigned, warning := limitCertificates(c.cfg, all)
+	c.plan.selfSigned = c.plan.selfSigned || selfSigned
+	for _, cert := range limited {
+		c.plan.certificates = append(c.plan.certificates, cert.plan)
+	}
+	if warning != "" {
+		c.warn(warning, "the files and the oldest claim on a host take precedence; tls.claims assigns a host to a namespace")
 	}
 }
 

@@ -105,7 +105,10 @@ func (s *certificates) forName(name string, strict bool) []*tls.Certificate {
 		}
 	}
 	_, parent, _ := strings.Cut(name, ".")
-	candidates := slices.Concat(s.exact[name], s.wildcards[parent])
+	candidates := slices.DeleteFunc(slices.Concat(s.exact[name], s.wildcards[parent]), func(cert *tls.Certificate) bool {
+		_, excluded := slices.BinarySearch(cert.Leaf.ExcludedDNSDomains, name) // see certificatePlan.load
+		return excluded
+	})
 	if len(candidates) == 0 && !strict {
 		return s.fallback
 	}
