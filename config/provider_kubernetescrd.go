@@ -14,7 +14,7 @@ type KubernetesCRDProvider struct {
 	AllowEmptyServices           bool     `yaml:"allowEmptyServices" doc:"No effect: services without pods answer 503."`
 	AllowExternalNameServices    bool     `yaml:"allowExternalNameServices" doc:"Services of the type ExternalName have that name as their server; without it, they answer 503. Who may create one can then reach whatever weir reaches."`
 	NativeLBByDefault            bool     `yaml:"nativeLBByDefault" doc:"No effect: weir balances the pods of a service itself."`
-	SafeNaming                   bool     `yaml:"safeNaming" doc:"No effect: of two objects that get the same name, neither is used."`
+	SafeNaming                   bool     `yaml:"safeNaming" doc:"Name objects NAMESPACE_NAME instead of NAMESPACE-NAME, so that names of different namespaces cannot collide."`
 	DefaultTLSNamespace          string   `yaml:"defaultTLSResourcesNamespace" doc:"Only the TLSOption and the TLSStore called default in this namespace are for all routes; default: any namespace."`
 	DisableClusterScopeResources bool     `yaml:"disableClusterScopeResources" doc:"No effect: weir needs none."`
 }

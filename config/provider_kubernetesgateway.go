@@ -11,7 +11,7 @@ type KubernetesGatewayProvider struct {
 	LabelSelector           string                   `yaml:"labelSelector" doc:"Labels that a GatewayClass must have, such as tier=edge."`
 	StatusAddress           *KubernetesStatusAddress `yaml:"statusAddress" doc:"Where clients reach weir: the addresses in the status of gateways."`
 	Addresses               []netip.Prefix           `yaml:"addresses" doc:"Addresses or networks of this machine for gateways. Each gateway gets an address of its own, and weir listens there on the ports of its listeners. Default: gateways share the entrypoints of the files."`
-	CrossProviderNamespaces []string                 `yaml:"crossProviderNamespaces" doc:"No effect: routes cannot refer to services of files and other providers."`
+	CrossProviderNamespaces []string                 `yaml:"crossProviderNamespaces" doc:"Namespaces whose routes may use middlewares of the files by ExtensionRef; an empty list means none. Default: all."`
 	ThrottleDuration        Duration                 `yaml:"throttleDuration" doc:"No effect: see providersThrottleDuration."`
 	ExperimentalChannel     bool                     `yaml:"experimentalChannel" doc:"No effect: all kinds of routes that the cluster has are used."`
 	NativeLBByDefault       bool                     `yaml:"nativeLBByDefault" doc:"No effect: weir balances the pods of a service itself."`

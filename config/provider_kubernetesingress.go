@@ -1,6 +1,9 @@
 package config
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 // KubernetesIngressProvider serves the ingresses of a Kubernetes cluster. The keys are those of Traefik.
 type KubernetesIngressProvider struct {
@@ -11,14 +14,23 @@ type KubernetesIngressProvider struct {
 	LabelSelector                string           `yaml:"labelSelector" doc:"Labels that an Ingress must have, such as tier=edge."`
 	IngressClass                 string           `yaml:"ingressClass" doc:"Name of a class whose ingresses are served, such as nginx, beside those whose IngressClass has the controller github.com/weirlb/weir. Without either, weir serves what Traefik does: ingresses without a class, and those of Traefik's."`
 	IngressEndpoint              *IngressEndpoint `yaml:"ingressEndpoint" doc:"Where clients reach weir: the address in the status of ingresses."`
-	CrossProviderNamespaces      []string         `yaml:"crossProviderNamespaces" doc:"No effect: ingresses can name middlewares and tls.options of files, but no services."`
+	CrossProviderNamespaces      []string         `yaml:"crossProviderNamespaces" doc:"Namespaces whose ingresses and Services may name middlewares, TLS options and transports in annotations, such as auth@file; an empty list means none. Default: all."`
 	ThrottleDuration             Duration         `yaml:"throttleDuration" doc:"No effect: see providersThrottleDuration."`
 	AllowEmptyServices           bool             `yaml:"allowEmptyServices" doc:"No effect: services without pods answer 503."`
 	AllowExternalNameServices    bool             `yaml:"allowExternalNameServices" doc:"Services of the type ExternalName have that name as their server; without it, they answer 503. Who may create one can then reach whatever weir reaches."`
-	DisableClusterScopeResources bool             `yaml:"disableClusterScopeResources" doc:"No effect: without the right to read classes, only ingressClass counts."`
+	DisableClusterScopeResources bool             `yaml:"disableClusterScopeResources" doc:"Ignore IngressClasses, and ingresses that have an ingressClassName."`
 	NativeLBByDefault            bool             `yaml:"nativeLBByDefault" doc:"No effect: weir balances the pods of a service itself."`
-	DisableIngressClassLookup    bool             `yaml:"disableIngressClassLookup" doc:"No effect: without the right to read classes, only ingressClass counts."`
-	StrictPrefixMatching         bool             `yaml:"strictPrefixMatching" doc:"No effect: prefixes are always whole elements of the path."`
+	DisableIngressClassLookup    bool             `yaml:"disableIngressClassLookup" doc:"Ignore IngressClasses, and ingresses that have an ingressClassName."`
+	StrictPrefixMatching         bool             `yaml:"strictPrefixMatching" doc:"Where weir matches paths as Traefik does, a prefix matches whole path elements: /a matches /a/b, but not /ab."`
+
+	EntryPoints []IngressEntryPoint `yaml:",set" json:"-"` // set by the loader: the TCP entrypoints of the files, sorted
+}
+
+// IngressEntryPoint is an entrypoint that can serve ingresses.
+type IngressEntryPoint struct {
+	Name    string
+	TLS     bool // it has http.tls
+	Default bool // it serves routers that name no entrypoint
 }
 
 // IngressEndpoint says where clients reach weir.
@@ -30,6 +42,16 @@ type IngressEndpoint struct {
 
 func (c *checker) kubernetesIngress(at string, p *KubernetesIngressProvider) {
 	c.kubernetesAPI(at, p.API())
+	if p.CrossProviderNamespaces == nil && c.cfg.Written(at+".crossProviderNamespaces") {
+		p.CrossProviderNamespaces = []string{} // an empty list allows no namespace, an absent one all
+	}
+	p.EntryPoints = nil
+	defaults := c.defaultEntryPoints("tcp")
+	for _, name := range sortedKeys(c.cfg.EntryPoints) {
+		if e := c.cfg.EntryPoints[name]; e.Listen().Network == "tcp" && !isProvided(name) {
+			p.EntryPoints = append(p.EntryPoints, IngressEntryPoint{name, e.HTTP.TLS != nil, slices.Contains(defaults, name)})
+		}
+	}
 	if e := p.IngressEndpoint; e != nil && e.PublishedService != "" && strings.Count(e.PublishedService, "/") != 1 {
 		c.fail(at+".ingressEndpoint.publishedService", "not the name of a service", "write it like weir/weir: the namespace, then the name")
 	}

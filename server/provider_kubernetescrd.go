@@ -7,10 +7,10 @@ import (
 
 func kubernetesCRDPlan(p *config.KubernetesCRDProvider) providerPlan {
 	k := kubernetesSource{
-		name: gateway.CustomProvider, config: p, api: p.API(), options: gateway.Options{ExternalNames: p.AllowExternalNameServices},
+		name: gateway.CustomProvider, config: p, api: p.API(), options: gateway.Options{ExternalNames: p.AllowExternalNameServices, CrossProvider: p.CrossProviderNamespaces},
 		kinds: func() *gateway.Kinds { return gateway.NewCustomKinds(p.LabelSelector) },
 		translate: func(c *gateway.Cluster, o gateway.Options) *gateway.Result {
-			own := gateway.CustomOptions{Class: p.IngressClass, CrossNamespace: p.AllowCrossNamespace, TLSNamespace: p.DefaultTLSNamespace, CrossProvider: p.CrossProviderNamespaces}
+			own := gateway.CustomOptions{Class: p.IngressClass, CrossNamespace: p.AllowCrossNamespace, TLSNamespace: p.DefaultTLSNamespace, SafeNaming: p.SafeNaming}
 			return gateway.TranslateCustoms(c, own, o)
 		},
 	}

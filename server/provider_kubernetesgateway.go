@@ -16,11 +16,17 @@ type gatewaySettings struct {
 
 func kubernetesGatewayPlan(cfg *config.Config) providerPlan {
 	p, entrypoints, tls := cfg.Providers.KubernetesGateway, gatewayEntrypoints(cfg), gatewayTLS(cfg.TLS.Options["default"])
+	if p.CrossProviderNamespaces == nil && cfg.Written("providers.kubernetesGateway.crossProviderNamespaces") {
+		own := *p
+		own.CrossProviderNamespaces = []string{} // an empty list allows no namespace, an absent one all
+		p = &own
+	}
 	k := kubernetesSource{
 		name: gateway.Provider, config: gatewaySettings{p, entrypoints, tls}, api: p.API(), lease: "weir-gateway",
 		kinds:   func() *gateway.Kinds { return gateway.NewKinds(p.LabelSelector) },
 		options: gateway.Options{Entrypoints: entrypoints, TLS: tls, Pool: p.Addresses, Usable: new(portChecker).check}, translate: gateway.Translate,
 	}
+	k.options.CrossProvider = p.CrossProviderNamespaces
 	if a := p.StatusAddress; a != nil {
 		k.options.Address, k.service = gateway.StatusAddress{IP: a.IP, Hostname: a.Hostname}, a.Service
 	}

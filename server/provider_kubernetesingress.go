@@ -15,7 +15,12 @@ func kubernetesIngressPlan(p *config.KubernetesIngressProvider) providerPlan {
 			return gateway.TranslateIngresses(c, p.IngressClass, o)
 		},
 	}
-	k.options.ExternalNames = p.AllowExternalNameServices
+	k.options.ExternalNames, k.options.CrossProvider = p.AllowExternalNameServices, p.CrossProviderNamespaces
+	own := &k.options.ForIngresses
+	own.StrictPrefix, own.IgnoreClasses = p.StrictPrefixMatching, p.DisableIngressClassLookup || p.DisableClusterScopeResources
+	for _, e := range p.EntryPoints {
+		own.Entrypoints = append(own.Entrypoints, gateway.IngressEntrypoint(e))
+	}
 	if e := p.IngressEndpoint; e != nil {
 		k.options.Address = gateway.StatusAddress{IP: e.IP, Hostname: e.Hostname}
 		if namespace, name, ok := strings.Cut(e.PublishedService, "/"); ok {

@@ -69,11 +69,9 @@ func readManifests(cmd *cobra.Command, files []string) (*gateway.Cluster, error)
 			defer f.Close()
 			in = f
 		}
-		found, err := gateway.ReadIngresses(in)
-		if err != nil {
+		if err := c.ReadManifests(in); err != nil {
 			return nil, fmt.Errorf("%s: %w", name, err)
 		}
-		c.Ingresses = append(c.Ingresses, found...)
 	}
 	return c, nil
 }

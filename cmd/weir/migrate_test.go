@@ -36,6 +36,12 @@ items:
 	if code, out = run(strings.Replace(manifest, "SNIPPET", "proxy-buffering", 1), "--all"); code != exitOK || !strings.Contains(out, "rewrite-target") {
 		t.Errorf("exit code %d:\n%s", code, out)
 	}
+	const service = "- { apiVersion: v1, kind: Service, metadata: { name: web, namespace: shop, annotations: { konghq.com/plugins: key-auth } } }\n"
+	const backend = "  spec: { defaultBackend: { service: { name: web, port: { number: 80 } } } }\n"
+	closed := strings.NewReplacer(`SNIPPET: "x"`, `configuration-snippet: "internal;"`, "- { apiVersion: v1", backend+service+"- { apiVersion: v1").Replace(manifest)
+	if code, out = run(closed); code != exitFailure || !strings.Contains(out, "so all requests are refused") || !strings.Contains(out, "konghq.com/plugins of Service web") {
+		t.Errorf("exit code %d:\n%s", code, out)
+	}
 	if code, out = run("kind: Service"); code != exitFailure || !strings.Contains(out, "no ingresses") {
 		t.Errorf("exit code %d:\n%s", code, out)
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net/url"
 	"regexp"
 	"slices"
 	"strconv"
@@ -40,6 +41,7 @@ func refusal(n Note) provider.Refusal {
 // settings are what the annotations of an ingress amount to.
 type settings struct {
 	passwords   map[string]*Password // nil = unknown
+	options     *Options
 	ingress     *Ingress
 	middlewares []middleware
 	balancer    map[string]any // of its services, beside their servers
@@ -49,11 +51,15 @@ type settings struct {
 	aliases     []string
 	regex       bool   // paths are regular expressions
 	rewrite     string // new path of requests, which can refer to groups of the expression; empty = they keep theirs
-	tls         bool   // without a certificate of its own
+	tls         bool   // it is served over TLS only
 	tlsOptions  string // name of TLS settings; empty = the default ones
+	priority    int    // 0 = by the rule
+	pathMatcher string // for paths of the type ImplementationSpecific; empty = PathPrefix
+	ruleSyntax  string // v2, v3 or empty
 
-	guarded      bool // an annotation decides who gets in
-	refusesHosts bool // nobody gets in, nor by other ingresses of the same hosts
+	closed       bool // all requests are refused, because a restriction cannot be translated
+	refusesHosts bool // so are those for other ingresses of the same hosts
+	foreignPaths bool // that restriction is for a controller whose path matching is unknown
 
 	redirects, alwaysRedirects bool // plain requests, to https
 	canary                     *canary
@@ -76,7 +82,8 @@ func (s *settings) use(order int, kind string, value map[string]any) {
 
 // Order of middlewares, which is that of ingress-nginx.
 const (
-	orderAccess = iota
+	orderClosed = iota
+	orderAccess
 	orderRedirect
 	orderLimit
 	orderCORS
@@ -86,39 +93,26 @@ const (
 
 // read applies the annotations of an ingress, and says what becomes of each.
 func read(t *translator, i *Ingress) (*settings, []Note) {
-	s := &settings{passwords: t.passwords, ingress: i, balancer: make(map[string]any), transport: make(map[string]any), redirects: true}
+	s := &settings{passwords: t.passwords, options: &t.Options, ingress: i, balancer: make(map[string]any), transport: make(map[string]any), redirects: true}
 	var notes []Note
 	var foreign []string
 	for _, name := range slices.Sorted(maps.Keys(i.Metadata.Annotations)) {
 		value := strings.TrimSpace(i.Metadata.Annotations[name])
-		note := Note{Ingress: i, Annotation: name, Effect: Translated}
-		own, isNginx := strings.CutPrefix(name, nginx)
-		apply, known := nginxAnnotations[own]
-		if !isNginx {
-			own, isNginx = strings.CutPrefix(name, traefik)
-			apply, known = traefikAnnotations[own]
-		}
+		note := Note{Ingress: i, Annotation: name}
+		var restricts bool
 		switch {
-		case !isNginx:
-			if controllerOf(name) != "" {
-				foreign = append(foreign, name)
-			}
+		case strings.HasPrefix(name, nginx):
+			note.Effect, note.Text, restricts = s.readNginx(name[len(nginx):], value)
+		case strings.HasPrefix(name, traefik):
+			note.Effect, note.Text, restricts = s.readTraefik(strings.ToLower(name[len(traefik):]), value)
+		case controllerOf(name) != "":
+			foreign = append(foreign, name)
 			continue
-		case slices.Contains(unneeded, own):
-			note.Effect = Unneeded
-		case known:
-			if err := apply(s, value); err != nil {
-				note.Effect, note.Text = Wrong, err.Error()
-			}
-		case strings.HasSuffix(own, "-snippet") || strings.Contains(own, "modsecurity"):
-			note.Effect, note.Text = Unsupported, "configuration of nginx cannot be translated; see weir's middlewares"
 		default:
-			note.Effect = Unsupported
+			continue
 		}
-		guards := s.guards(own, value)
-		s.guarded = s.guarded || guards
-		if (note.Effect == Wrong || note.Effect == Unsupported) && guards {
-			note.Text = strings.TrimPrefix(fmt.Sprintf("%s; it decides who gets in, so %s are refused", note.Text, s.refuseAll(own)), "; ")
+		if restricts {
+			s.refuseAll(&note)
 		}
 		notes = append(notes, note)
 	}
@@ -129,6 +123,25 @@ func read(t *translator, i *Ingress) (*settings, []Note) {
 		s.balancer["serversTransport"] = s.transport
 	}
 	return s, notes
+}
+
+// readNginx applies an annotation of ingress-nginx. lost reports that it restricts access and cannot be translated.
+func (s *settings) readNginx(name, value string) (effect Effect, text string, lost bool) {
+	apply, known := nginxAnnotations[name]
+	switch {
+	case slices.Contains(unneeded, name):
+		return Unneeded, "", false
+	case known:
+		if err := apply(s, value); err != nil {
+			return Wrong, err.Error(), looksRestricting(name) && (value != "" || !strings.HasPrefix(name, "limit-"))
+		}
+		return Translated, "", false
+	case name == "auth-tls-secret" && s.value("auth-tls-verify-client") == "off":
+		return Unsupported, "", false
+	case strings.HasSuffix(name, "-snippet") || strings.Contains(name, "modsecurity"):
+		text = "configuration of nginx cannot be translated; see weir's middlewares"
+	}
+	return Unsupported, text, restricts(nginx+name, value)
 }
 
 // define defines the middlewares of an ingress and returns their names, in order.
@@ -145,6 +158,16 @@ func (i *ingress) define() (names []string) {
 
 // Parts of other annotations, which need none of their own.
 func part(*settings, string) error { return nil }
+
+// partOf is for a part of a login. Without the main annotation, the login that was meant would be missing.
+func partOf(main string) func(*settings, string) error {
+	return func(s *settings, value string) error {
+		if value != "" && s.value(main) == "" {
+			return fmt.Errorf("it needs the annotation %s", main)
+		}
+		return nil
+	}
+}
 
 func flag(set func(s *settings, on bool)) func(*settings, string) error {
 	return func(s *settings, value string) error {
@@ -223,7 +246,7 @@ var nginxAnnotations = map[string]func(s *settings, value string) error{
 	"ssl-redirect":       flag(func(s *settings, on bool) { s.redirects = on }),
 	"force-ssl-redirect": flag(func(s *settings, on bool) { s.alwaysRedirects = on }),
 	"use-regex":          flag(func(s *settings, on bool) { s.regex = s.regex || on }),
-	"server-alias":       func(s *settings, value string) error { s.aliases = split(value); return nil },
+	"server-alias":       serverAlias,
 	"rewrite-target":     rewriteTarget,
 	"app-root": func(s *settings, value string) error {
 		s.redirect(`^([a-z]+://[^/?]+)/?(\?.*)?$`, "${1}"+literal(value), "302")
@@ -250,14 +273,14 @@ var nginxAnnotations = map[string]func(s *settings, value string) error{
 	"enable-cors":            cors,
 	"cors-allow-origin":      part, "cors-allow-methods": part, "cors-allow-headers": part, "cors-allow-credentials": part, "cors-expose-headers": part, "cors-max-age": part,
 	"auth-url":    authURL,
-	"auth-signin": part, "auth-response-headers": part,
+	"auth-signin": partOf("auth-url"), "auth-response-headers": part,
 	"auth-type":   authType,
-	"auth-secret": part, "auth-realm": part,
+	"auth-secret": partOf("auth-type"), "auth-realm": part,
 	"limit-rps":              number(func(s *settings, n int) { s.limit(n, "1s") }),
 	"limit-rpm":              number(func(s *settings, n int) { s.limit(n, "1m") }),
 	"limit-burst-multiplier": part,
 	"limit-connections": number(func(s *settings, n int) {
-		s.use(orderLimit, "inFlightReq", map[string]any{"amount": strconv.Itoa(n), "sourceCriterion": map[string]any{"ipStrategy": map[string]any{}}})
+		s.use(orderLimit, "inFlightReq", map[string]any{"amount": strconv.Itoa(n), "sourceCriterion": map[string]any{"ipStrategy": realClient()}})
 	}),
 	"upstream-vhost":     requestHeader("Host"),
 	"x-forwarded-prefix": requestHeader("X-Forwarded-Prefix"),
@@ -265,37 +288,30 @@ var nginxAnnotations = map[string]func(s *settings, value string) error{
 	"canary-weight":      part, "canary-weight-total": part, "canary-by-header": part, "canary-by-header-value": part, "canary-by-header-pattern": part, "canary-by-cookie": part,
 }
 
-// traefikAnnotations are those of Traefik that weir translates.
-var traefikAnnotations = map[string]func(s *settings, value string) error{
-	"router.entrypoints": func(s *settings, value string) error { s.listensOn = split(value); return nil },
-	"router.tls":         flag(func(s *settings, on bool) { s.tls = on }),
-	"router.tls.options": func(s *settings, value string) error {
-		if !strings.Contains(value, "@") {
-			return errors.New("it lacks the provider, such as shop-mutual@" + CustomProvider)
+func serverAlias(s *settings, value string) (err error) {
+	for _, alias := range split(value) {
+		if p, wrong := rule.ParseHost(alias); wrong != nil || p.Kind != rule.Exact && p.Kind != rule.Wildcard {
+			err = fmt.Errorf("%q is not served: write a host name, or a wildcard such as *.example.com", alias)
+		} else {
+			s.aliases = append(s.aliases, p.Name)
 		}
-		s.tls, s.tlsOptions = true, value
-		return nil
-	},
-	"router.middlewares": func(s *settings, value string) error {
-		for _, name := range split(value) {
-			if !strings.HasSuffix(name, "@file") && !strings.HasSuffix(name, "@"+CustomProvider) {
-				return fmt.Errorf("%q is neither a middleware of a file, such as auth@file, nor a Middleware, such as shop-auth@%s", name, CustomProvider)
-			}
-			s.middlewares = append(s.middlewares, middleware{order: orderRedirect, name: name})
-		}
-		return nil
-	},
+	}
+	return err
 }
 
 // references are the groups in a target, such as $2.
 var references = regexp.MustCompile(`\$([0-9])`)
 
+// rewriteTarget sets the new path of requests. As in ingress-nginx, it has no effect on a path that equals the target.
 func rewriteTarget(s *settings, value string) error {
+	for _, r := range s.ingress.Spec.Rules {
+		s.regex = s.regex || value != "" && slices.ContainsFunc(r.HTTP.Paths, func(p IngressPath) bool { return cmp.Or(p.Path, "/") != value })
+	}
 	if strings.HasPrefix(value, "http://") || strings.HasPrefix(value, "https://") { // as nginx has it
 		s.redirect("^.*$", literal(value), "302")
 		return nil
 	}
-	s.regex, s.rewrite = true, references.ReplaceAllString(value, "$${${1}}")
+	s.rewrite = references.ReplaceAllString(value, "$${${1}}")
 	return nil
 }
 
@@ -304,7 +320,7 @@ func rewriteTarget(s *settings, value string) error {
 func (i *ingress) rewriter() func(path string) []string {
 	defined := make(map[string][]string)
 	return func(path string) []string {
-		if i.rewrite != "" && defined[path] == nil {
+		if i.rewrite != "" && i.rewrite != cmp.Or(path, "/") && defined[path] == nil {
 			defined[path] = []string{i.add(fmt.Sprintf("http.middlewares.%s/%d", i.name, len(i.middlewares)+len(defined)), i.String(), map[string]any{
 				"replacePathRegex": map[string]any{"regex": "(?i)^" + cmp.Or(path, "/") + ".*$", "replacement": i.rewrite},
 			})}
@@ -377,6 +393,9 @@ func hashBy(s *settings, value string) error {
 	return nil
 }
 
+// realClient returns the ipStrategy that finds the client behind the entrypoint's trusted proxies.
+func realClient() map[string]any { return map[string]any{"trustedProxies": "true"} }
+
 func sourceRange(kind string) func(*settings, string) error {
 	return func(s *settings, value string) error {
 		ranges := split(value)
@@ -388,7 +407,7 @@ func sourceRange(kind string) func(*settings, string) error {
 				return fmt.Errorf("%w, such as 192.0.2.0/24", err)
 			}
 		}
-		s.use(orderAccess, kind, map[string]any{"sourceRange": texts(ranges...)})
+		s.use(orderAccess, kind, map[string]any{"sourceRange": texts(ranges...), "ipStrategy": realClient()})
 		return nil
 	}
 }
@@ -425,6 +444,9 @@ func authURL(s *settings, value string) error {
 		auth["authSigninURL"] = to
 	}
 	s.use(orderAuth, "forwardAuth", auth)
+	if u, err := url.Parse(value); err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
+		return errors.New("it is not a URL such as https://login.example.com/verify")
+	}
 	return nil
 }
 
@@ -463,7 +485,9 @@ func (s *settings) limit(n int, period string) {
 	if err != nil || factor < 1 {
 		factor = 5
 	}
-	s.use(orderLimit, "rateLimit", map[string]any{"average": strconv.Itoa(n), "burst": strconv.Itoa(n * factor), "period": period})
+	s.use(orderLimit, "rateLimit", map[string]any{
+		"average": strconv.Itoa(n), "burst": strconv.Itoa(n * factor), "period": period, "sourceCriterion": map[string]any{"ipStrategy": realClient()},
+	})
 }
 
 func requestHeader(name string) func(*settings, string) error {
@@ -484,18 +508,4 @@ func (s *settings) setCanary(on bool) {
 	if total, err := strconv.Atoi(s.value("canary-weight-total")); err == nil && total > 0 {
 		s.canary.total = total
 	}
-}
-
-// Notes returns what becomes of the annotations of all ingresses. Without any list of passwords, as with manifests, those that ingresses name are
-// taken to be there.
-func Notes(c *Cluster) (all []Note) {
-	t := newTranslator(c, Options{}, IngressProvider)
-	if c.Passwords == nil {
-		t.passwords = nil
-	}
-	for _, i := range c.Ingresses {
-		_, notes := read(t, i)
-		all = append(all, notes...)
-	}
-	return all
 }

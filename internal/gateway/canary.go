@@ -2,6 +2,7 @@ package gateway
 
 import (
 	"regexp"
+	"slices"
 	"strconv"
 
 	"github.com/weirlb/weir/internal/rule"
@@ -12,45 +13,84 @@ type canary struct {
 	weight, total        int
 	header, value, regex string
 	cookie               string
-	service              string
+
+	of      *ingress
+	path    string // with its host, for people
+	backend ingressBackend
+	used    bool // an ingress has the same path
 }
 
-// canaryKey identifies a path.
-func canaryKey(host string, p *IngressPath) string { return host + " " + p.PathType + " " + p.Path }
+// canaryKey identifies a path. It has the namespace, so that a canary cannot take requests from another one.
+func (i *ingress) canaryKey(host string, p *IngressPath) string {
+	return i.Metadata.Namespace + " " + hostName(host) + " " + p.PathType + " " + p.Path
+}
 
-// addCanary adds the paths of an ingress to those that have a canary.
-func (i *ingress) addCanary(all map[string][]*canary) {
+// addCanary adds a canary for each path of an ingress, and returns them.
+func (i *ingress) addCanary() (added []*canary) {
 	for _, r := range i.Spec.Rules {
 		for n := range r.HTTP.Paths {
 			p, c := &r.HTTP.Paths[n], *i.canary
-			c.service = i.backend(&p.Backend)
-			key := canaryKey(r.Host, p)
-			all[key] = append(all[key], &c)
+			c.of, c.path, c.backend = i, r.Host+p.Path, i.backend(&p.Backend)
+			key := i.canaryKey(r.Host, p)
+			i.canaries[key], added = append(i.canaries[key], &c), append(added, &c)
 		}
+	}
+	return added
+}
+
+// reportUnused notes a canary that gets no requests.
+func (c *canary) reportUnused() {
+	if !c.used {
+		c.of.note("canary "+c.path, Wrong, "it gets no requests: no Ingress in its namespace has the same host, path and pathType")
 	}
 }
 
-// split returns the service for requests that may go to either side. route adds a router for those whose header or cookie decides.
-func (c *canary) split(i *ingress, name, service string, route func(name, service string, condition rule.Expr)) string {
+// serviceFor returns the service for the canary's share of a route. Those requests pass only the route's middlewares, so they are refused if
+// the canary has restrictions that the route lacks.
+func (c *canary) serviceFor(r *ingressRoute) string {
+	lacks := func(name string) bool { return !slices.Contains(r.middlewares, name) }
+	first := !c.used
+	c.used = true
+	if c.of.closed || c.of.protects() && !r.protected || slices.ContainsFunc(slices.Concat(c.of.named(), c.backend.middlewares), lacks) {
+		if first {
+			c.of.note("canary "+c.path, Wrong, "its requests are refused, because it has restrictions that %s lacks: add them there", r.from)
+		}
+		return c.of.reply("403")
+	}
+	return c.backend.service
+}
+
+// split gives the canary its share of a route, and adds routes for the requests whose header or cookie decides.
+func (c *canary) split(r *ingressRoute, name string) {
+	i, service := r.from, c.serviceFor(r)
+	route := func(suffix, to string, condition rule.Expr) {
+		if wrong := rule.Check(condition, rule.HTTP); len(wrong) > 0 {
+			c.of.note("canary "+c.path, Wrong, "its condition is ignored: %s", wrong[0].Message)
+			return
+		}
+		own := *r
+		own.name, own.service, own.condition = name+suffix, to, condition
+		i.routes = append(i.routes, &own)
+	}
 	switch {
 	case c.header != "" && c.regex != "":
-		route(name+"/header", c.service, matcher("HeaderRegexp", c.header, c.regex))
+		route("/header", service, matcher("HeaderRegexp", c.header, c.regex))
 	case c.header != "" && c.value != "":
-		route(name+"/header", c.service, matcher("Header", c.header, c.value))
+		route("/header", service, matcher("Header", c.header, c.value))
 	case c.header != "":
-		route(name+"/header", c.service, matcher("Header", c.header, "always"))
-		route(name+"/never", service, matcher("Header", c.header, "never"))
+		route("/header", service, matcher("Header", c.header, "always"))
+		route("/never", r.service, matcher("Header", c.header, "never"))
 	}
 	if c.cookie != "" {
-		route(name+"/cookie", c.service, matcher("HeaderRegexp", "Cookie", "(^|; *)"+regexp.QuoteMeta(c.cookie)+"=always(;|$)"))
+		route("/cookie", service, matcher("HeaderRegexp", "Cookie", "(^|; *)"+regexp.QuoteMeta(c.cookie)+"=always(;|$)"))
 	}
 	switch {
 	case c.weight <= 0:
-		return service
 	case c.weight >= c.total:
-		return c.service
+		r.service = service
+	default:
+		r.service = i.add("http.services."+name, i.String(), map[string]any{"weighted": map[string]any{"services": []any{
+			map[string]any{"name": r.service, "weight": strconv.Itoa(c.total - c.weight)}, map[string]any{"name": service, "weight": strconv.Itoa(c.weight)},
+		}}})
 	}
-	return i.add("http.services."+name, i.String(), map[string]any{"weighted": map[string]any{"services": []any{
-		map[string]any{"name": service, "weight": strconv.Itoa(c.total - c.weight)}, map[string]any{"name": c.service, "weight": strconv.Itoa(c.weight)},
-	}}})
 }

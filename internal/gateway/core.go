@@ -33,6 +33,11 @@ type Service struct {
 	} `json:"status"`
 }
 
+// Trim keeps the annotations for ingress controllers.
+func (s *Service) Trim() {
+	s.Metadata.Labels, s.Metadata.Annotations = nil, controllerAnnotations(s.Metadata.Annotations)
+}
+
 // port returns the port that accept takes, nil if there is none. A service that stands for a name outside of the cluster need not list any: it has the
 // one that is wanted.
 func (s *Service) port(wanted string, udp bool, accept func(*ServicePort) bool) *ServicePort {

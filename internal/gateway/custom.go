@@ -2,11 +2,10 @@ package gateway
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/weirlb/weir/internal/kubernetes"
 	"github.com/weirlb/weir/internal/provider"
@@ -43,29 +42,28 @@ func (c *Custom) String() string {
 
 // CustomOptions are what the translation of Traefik's own kinds needs to know, too.
 type CustomOptions struct {
-	Class          string   // of the routes; empty = those without a class
-	CrossNamespace bool     // objects may refer to those of other namespaces
-	CrossProvider  []string // namespaces whose objects may refer to those of other providers; nil = all
-	TLSNamespace   string   // of the TLSOption and the TLSStore that are for all routes; empty = any
+	Class          string // of the routes; empty = those without a class
+	CrossNamespace bool   // objects may refer to those of other namespaces
+	SafeNaming     bool   // see assignNames
+	TLSNamespace   string // of the TLSOption and the TLSStore that are for all routes; empty = any
 }
 
 // customs translates Traefik's own kinds.
 type customs struct {
 	*translator
 	CustomOptions
-	names   map[string]int  // how many objects have the same name in the configuration, by kind and name
+	names   customNames
 	counts  map[string]int  // of the routes in an IngressRoute that is served, by its namespace and name
 	parents map[string]bool // names of routers that others have in parentRefs
 }
 
-// TranslateCustoms returns the configuration that the objects of Traefik's own kinds amount to. As in Traefik, the name of one that others refer to
-// is that of its namespace, a hyphen, and its own. If two objects have the same name then, neither counts.
+// TranslateCustoms returns the configuration that the objects of Traefik's own kinds amount to.
 func TranslateCustoms(c *Cluster, own CustomOptions, o Options) *Result {
-	x := &customs{translator: newTranslator(c, o, CustomProvider), CustomOptions: own, names: make(map[string]int), counts: make(map[string]int), parents: make(map[string]bool)}
+	x := &customs{translator: newTranslator(c, o, CustomProvider), CustomOptions: own, counts: make(map[string]int), parents: make(map[string]bool)}
 	all := slices.Clone(c.Customs)
 	slices.SortFunc(all, func(a, b *Custom) int { return cmp.Or(cmp.Compare(a.Kind, b.Kind), older(&a.Base, &b.Base)) })
+	x.names = assignNames(all, own.SafeNaming)
 	for _, o := range all {
-		x.names[o.Kind+" "+joinedName(o.Metadata.Namespace, o.Metadata.Name)]++
 		if o.Kind == "IngressRoute" && x.serves(o) {
 			x.counts[o.Metadata.Namespace+"/"+o.Metadata.Name] = len(listOf(o.Spec["routes"]))
 		}
@@ -94,8 +92,6 @@ func (x *customs) serves(o *Custom) bool {
 	return class == x.Class || x.Class == "" && class == "traefik"
 }
 
-func joinedName(namespace, name string) string { return namespace + "-" + name }
-
 // sections are where objects of a kind are in the configuration, if others refer to them.
 var sections = map[string]string{
 	"Middleware": "http.middlewares.", "MiddlewareTCP": "tcp.middlewares.", "ServersTransport": "http.serversTransports.", "ServersTransportTCP": "tcp.serversTransports.",
@@ -107,10 +103,6 @@ func (x *customs) translate(o *Custom) error {
 	spec, _ := textual(o.Spec).(map[string]any)
 	if spec == nil {
 		spec = make(map[string]any)
-	}
-	name := joinedName(o.Metadata.Namespace, o.Metadata.Name)
-	if x.names[o.Kind+" "+name] > 1 {
-		return fmt.Errorf("another %s has the name %s, too: the namespace, a hyphen and the name of the object", o.Kind, name)
 	}
 	c := &custom{customs: x, object: o}
 	var err error
@@ -137,8 +129,16 @@ func (x *customs) translate(o *Custom) error {
 	case "TraefikService":
 		err = c.combined(spec)
 	}
-	if err == nil {
+	m := &o.Metadata
+	name, collides := x.names.of(o.Kind, m.Namespace, m.Name), x.names.collides(o.Kind, m.Namespace, m.Name)
+	if collides && name != joinedName(m.Namespace, m.Name) {
+		c.refuse(fmt.Errorf("an older %s has the name %s, so this one is called %s: rename it, or set safeNaming", o.Kind, joinedName(m.Namespace, m.Name), name))
+	}
+	switch {
+	case err == nil:
 		x.add(sections[o.Kind]+name, o.String(), spec)
+	case collides: // references must find this object and fail, not find the other one
+		x.add(sections[o.Kind]+name, o.String(), invalid(err))
 	}
 	return err
 }
@@ -203,46 +203,16 @@ func listOf(value any) (all []map[string]any) {
 	return all
 }
 
-// namespaceOf returns the namespace of a reference.
-func (c *custom) namespaceOf(ref map[string]any) (string, error) {
-	own := c.object.Metadata.Namespace
-	namespace := cmp.Or(textOf(ref, "namespace"), own)
-	if namespace != own && !c.CrossNamespace {
-		return "", fmt.Errorf("%s is in another namespace: that needs allowCrossNamespace", textOf(ref, "name"))
-	}
-	return namespace, nil
-}
+// invalid returns the value for an object that cannot be used. config refuses its key, and so everything that refers to the object.
+func invalid(err error) map[string]any { return map[string]any{"error": err.Error()} }
 
-// named returns the name in the configuration of an object that another one refers to. Those of files and other providers have an @.
-func (c *custom) named(ref map[string]any) (string, error) {
-	name := textOf(ref, "name")
-	_, provider, foreign := strings.Cut(name, "@")
-	switch {
-	case name == "":
-		return "", nil
-	case strings.HasPrefix(strings.ToLower(provider), "kubernetes") && !c.CrossNamespace:
-		return "", fmt.Errorf("%s may be in another namespace: write its own name, without the provider, or set allowCrossNamespace", name)
-	case foreign && c.CrossProvider != nil && !slices.Contains(c.CrossProvider, c.object.Metadata.Namespace):
-		return "", fmt.Errorf("%s is of another provider: crossProviderNamespaces does not have the namespace %s", name, c.object.Metadata.Namespace)
-	case foreign:
-		return name, nil
-	}
-	namespace, err := c.namespaceOf(ref)
-	return joinedName(namespace, name) + "@" + CustomProvider, err
-}
-
-// allNamed returns the names in the configuration of middlewares that an object refers to.
-func (c *custom) allNamed(value any) ([]any, error) {
-	var names []any
-	for _, ref := range listOf(value) {
-		name, err := c.named(ref)
-		if err != nil {
-			return nil, err
+// onlyFields returns an error for a field that Traefik's schema does not have at that place. An API server passes such fields on if the
+// definitions of the kinds have no schema. They may be misspelt restrictions, or keys of weir's configuration.
+func onlyFields(object map[string]any, what string, fields ...string) error {
+	for _, key := range slices.Sorted(maps.Keys(object)) {
+		if !slices.Contains(fields, key) {
+			return fmt.Errorf("%s has the unknown field %q: correct or remove it", what, key)
 		}
-		if name == "" {
-			return nil, errors.New("a reference to a middleware has no name")
-		}
-		names = append(names, name)
 	}
-	return names, nil
+	return nil
 }

@@ -46,7 +46,7 @@ func TestCustoms(t *testing.T) {
 		{"UDP, without the port", object("IngressRouteUDP", "r", "entryPoints: [ dns ], routes: [ { services: [ { name: web, port: 80 } ] } ]"), "udp.routers.shop/r/0.service=none\nudp.services.none.loadBalancer.servers=[]"},
 		{"below another route", strings.Replace(route("priority: 5"), "spec: {", "spec: { parentRefs: [ { name: top } ],", 1) + object("IngressRoute", "top", "routes: [ { match: 'Path(`/`)', middlewares: [ { name: auth } ] } ]"),
 			"http.routers.shop/r/0.parentRefs[0]=shop/top/0\nhttp.routers.shop/top/0.middlewares[0]=shop-auth\nno http.routers.shop/top/0.service"},
-		{"below a route that is not there", strings.Replace(route("priority: 5"), "spec: {", "spec: { parentRefs: [ { name: top } ],", 1), ""},
+		{"below a route that is not there", strings.Replace(route("priority: 5"), "spec: {", "spec: { parentRefs: [ { name: top } ],", 1), "no http.routers"},
 		{"middlewares of the service", service("port: 80", "port: 80, middlewares: [ { name: auth } ]"), "http.routers.shop/r/0.middlewares[0]=shop-auth\nhttp.routers.shop/r/0.service=shop/web:80"},
 		{"middlewares of one of two services", service("services: [", "services: [ { name: copies, kind: TraefikService, middlewares: [ { name: auth } ] },"), "http.routers.shop/r/0.service=503"},
 		{"a middleware without the key name", route("middlewares: [ auth ]"), "http.routers.shop/r/0.service=503"},
@@ -84,15 +84,6 @@ func TestCustoms(t *testing.T) {
 	}
 }
 
-// TestCustomNames checks that nobody gets the middleware of another namespace by a clever name.
-func TestCustomNames(t *testing.T) {
-	c := parseKinds(t, "kind: Middleware\nmetadata: { name: b-auth, namespace: a }\nspec: { addPrefix: { prefix: /x } }\n---\nkind: Middleware\nmetadata: { name: auth, namespace: a-b }\nspec: { addPrefix: { prefix: /y } }\n", NewCustomKinds("").All())
-	r := TranslateCustoms(c, CustomOptions{}, options())
-	if len(r.Items) != 0 || len(r.Refused) != 2 {
-		t.Errorf("items %v, refused %v", r.Items, r.Refused)
-	}
-}
-
 // TestDefaultTLSNamespace refuses options and certificates for all routes from any other namespace than the named one.
 func TestDefaultTLSNamespace(t *testing.T) {
 	all := "kind: TLSOption\nmetadata: { name: default, namespace: team }\nspec: { minVersion: VersionTLS10 }\n---\n" +
@@ -113,7 +104,7 @@ func TestCrossProviderNamespaces(t *testing.T) {
 		allowed []string
 		want    bool
 	}{{nil, true}, {[]string{}, false}, {[]string{"shop"}, true}, {[]string{"bank"}, false}} {
-		if got := strings.Contains(fmt.Sprint(TranslateCustoms(c, CustomOptions{CrossProvider: tt.allowed}, options()).Items), "auth@file"); got != tt.want {
+		if got := strings.Contains(fmt.Sprint(TranslateCustoms(c, CustomOptions{}, Options{CrossProvider: tt.allowed}).Items), "auth@file"); got != tt.want {
 			t.Errorf("%v: the middleware of a file is used: %v", tt.allowed, got)
 		}
 	}

@@ -17,6 +17,11 @@ func (c *custom) refuse(err error) {
 
 // middleware replaces the references in a Middleware by what they refer to.
 func (c *custom) middleware(spec map[string]any) (err error) {
+	for key := range spec { // config ignores letter case, so the references in Chain would go unchecked
+		if key != "chain" && key != "errors" && (strings.EqualFold(key, "chain") || strings.EqualFold(key, "errors")) {
+			return fmt.Errorf("the spec has the unknown field %q: write %s", key, strings.ToLower(key))
+		}
+	}
 	for _, kind := range []string{"basicAuth", "digestAuth"} {
 		if auth, ok := spec[kind].(map[string]any); ok {
 			if auth["users"], err = c.users(take[string](auth, "secret")); err != nil {
@@ -96,14 +101,14 @@ func (c *custom) certificate(name string) (*Secret, error) {
 	return s, nil
 }
 
-// defineCertificate defines the certificate of a Secret.
-func (c *custom) defineCertificate(name string) error {
+// offer defines the certificate of a Secret and adds it to a claim.
+func (c *custom) offer(claim *claim, name string) {
 	s, err := c.certificate(name)
-	if err == nil {
-		at := s.Metadata.Namespace + "/" + s.Metadata.Name
-		c.add("tls.certificates."+at, "Secret "+at, map[string]any{"certFile": string(s.Data.Certificate), "keyFile": string(s.Data.Key)})
+	if err != nil {
+		c.refuse(err)
+		return
 	}
-	return err
+	claim.certificates = append(claim.certificates, c.addCertificate(s))
 }
 
 // certificatesOf replaces the references in the settings of connections to servers by certificates.
@@ -177,7 +182,7 @@ func (c *custom) defaultOptions(spec map[string]any, err error) {
 		return
 	}
 	if err != nil {
-		spec = map[string]any{"error": err.Error()} // config refuses this key, and so the routes
+		spec = invalid(err)
 	}
 	c.add("tls.options.default", c.object.String(), spec)
 }
@@ -199,10 +204,13 @@ func (c *custom) store(spec map[string]any) error {
 	if !c.mayBeDefault() {
 		return nil
 	}
+	listed := claim{hosts: []string{allNames}, shared: true}
 	for _, ref := range listOf(spec["certificates"]) {
-		if err := c.defineCertificate(textOf(ref, "secretName")); err != nil {
-			c.refuse(err)
-		}
+		c.offer(&listed, textOf(ref, "secretName"))
+	}
+	c.addClaim(c.object.Kind, &c.object.Metadata, "", listed)
+	if spec["defaultGeneratedCert"] != nil {
+		c.refuse(errors.New("defaultGeneratedCert has no effect: set it in tls.stores.default of a file"))
 	}
 	first, _ := spec["defaultCertificate"].(map[string]any)
 	if first == nil {
@@ -214,6 +222,8 @@ func (c *custom) store(spec map[string]any) error {
 	s, err := c.certificate(textOf(first, "secretName"))
 	if err == nil {
 		c.add("tls.stores.default", c.object.String(), map[string]any{"defaultCertificate": map[string]any{"certFile": string(s.Data.Certificate), "keyFile": string(s.Data.Key)}})
+		fallback := claim{certificates: []string{"tls.stores.default@" + CustomProvider + ".defaultCertificate"}, shared: true}
+		c.addClaim(c.object.Kind, &c.object.Metadata, "defaultCertificate", fallback)
 	}
 	return err
 }

@@ -15,12 +15,10 @@ var protocols = map[string]string{"IngressRoute": "http", "IngressRouteTCP": "tc
 // routes adds a router for each route of an IngressRoute, IngressRouteTCP or IngressRouteUDP.
 func (c *custom) routes(spec map[string]any) {
 	protocol, m := protocols[c.object.Kind], &c.object.Metadata
-	above, err := c.above(spec)
-	if err != nil {
-		c.refuse(fmt.Errorf("no request reaches it: %w", err))
-		return
-	}
+	above, noParent := c.above(spec)
+	c.claimHosts(spec)
 	tls, wrong := c.routerTLS(spec)
+	wrong = errors.Join(wrong, noParent, onlyFields(spec, "the spec", "routes", "entryPoints", "tls", "parentRefs", "ingressClassName"))
 	for i, route := range listOf(spec["routes"]) {
 		name := fmt.Sprintf("%s/%s/%d", m.Namespace, m.Name, i)
 		router := make(map[string]any)
@@ -29,7 +27,7 @@ func (c *custom) routes(spec map[string]any) {
 				router[to] = text
 			}
 		}
-		if entrypoints, ok := spec["entryPoints"].([]any); ok {
+		if entrypoints := spec["entryPoints"]; entrypoints != nil {
 			router["entryPoints"] = entrypoints
 		}
 		if len(above) > 0 {
@@ -39,16 +37,20 @@ func (c *custom) routes(spec map[string]any) {
 			router["tls"] = maps.Clone(tls)
 		}
 		refs := listOf(route["services"])
+		if noParent != nil && route["middlewares"] == nil && !slices.ContainsFunc(refs, func(ref map[string]any) bool { return ref["middlewares"] != nil }) {
+			c.refuse(fmt.Errorf("no request reaches it: %w", noParent))
+			continue
+		}
 		middlewares, noMiddleware := c.allNamed(route["middlewares"])
 		if len(refs) == 1 {
 			own, err := c.allNamed(take[any](refs[0], "middlewares"))
 			middlewares, noMiddleware = append(middlewares, own...), errors.Join(noMiddleware, err)
 		}
-		if len(middlewares) > 0 {
+		if len(middlewares) > 0 && noParent == nil {
 			router["middlewares"] = middlewares
 		}
 		service, noService := c.services(name, refs)
-		err := errors.Join(wrong, noService, noMiddleware)
+		err := errors.Join(wrong, noService, noMiddleware, onlyFields(route, "a route", "match", "kind", "priority", "syntax", "services", "middlewares", "observability"))
 		if err != nil {
 			c.refuse(fmt.Errorf("nobody gets in: %w", err)) // without the router, another one might let everybody in
 			service = c.closed()
@@ -57,25 +59,49 @@ func (c *custom) routes(spec map[string]any) {
 			router["service"] = service
 		}
 		c.add(protocol+".routers."+name, c.object.String(), router)
+		if noParent != nil && len(above) == 0 && tls == nil && protocol == "http" { // the missing parent would have chosen the scheme
+			secure := maps.Clone(router)
+			secure["tls"] = map[string]any{}
+			c.add("http.routers."+name+"/tls", c.object.String(), secure)
+		}
 	}
 }
 
-// above returns the names of the routers above those of an IngressRoute: all of each one in parentRefs.
+// above returns the names of the routers above those of an IngressRoute: all of each usable one in parentRefs. The error is about the others.
 func (c *custom) above(spec map[string]any) (names []string, err error) {
 	for _, ref := range listOf(spec["parentRefs"]) {
-		namespace, err := c.namespaceOf(ref)
-		if err != nil {
-			return nil, err
-		}
+		namespace, forbidden := c.namespaceOf(ref)
 		at := namespace + "/" + textOf(ref, "name")
-		if c.counts[at] == 0 {
-			return nil, fmt.Errorf("there is no IngressRoute %s with a route, which parentRefs names", at)
+		switch {
+		case forbidden != nil:
+			err = forbidden
+		case c.counts[at] == 0:
+			err = fmt.Errorf("there is no IngressRoute %s with a route, which parentRefs names", at)
 		}
 		for i := range c.counts[at] {
 			names = append(names, fmt.Sprintf("%s/%d@%s", at, i, CustomProvider))
 		}
 	}
-	return names, nil
+	return names, err
+}
+
+// claimHosts defines the certificate of a route and claims the hosts of its rules. An IngressRoute without tls claims them too, because its
+// entrypoints may terminate TLS.
+func (c *custom) claimHosts(spec map[string]any) {
+	tls, _ := spec["tls"].(map[string]any)
+	if tls == nil && c.object.Kind != "IngressRoute" {
+		return
+	}
+	var claim claim
+	if name := textOf(tls, "secretName"); name != "" {
+		c.offer(&claim, name)
+	}
+	for _, route := range listOf(spec["routes"]) {
+		if e, ok := parseRule(textOf(route, "match"), textOf(route, "syntax")); ok {
+			claim.hosts = append(claim.hosts, hostsOf(e)...)
+		}
+	}
+	c.addClaim(c.object.Kind, &c.object.Metadata, "", claim)
 }
 
 // closed defines a service without servers and returns its name.
@@ -87,22 +113,25 @@ func (c *custom) closed() string {
 	return c.add(protocol+".services.none", "the provider", map[string]any{"loadBalancer": map[string]any{"servers": []any{}}})
 }
 
-// routerTLS returns the TLS settings of the routers; nil = none.
+// routerTLS returns the TLS settings of the routers; nil = none. After an error they are empty, so that the routers still get their TLS requests.
 func (c *custom) routerTLS(spec map[string]any) (map[string]any, error) {
-	tls, ok := spec["tls"].(map[string]any)
-	if !ok {
+	if spec["tls"] == nil {
 		return nil, nil
 	}
-	if name := take[string](tls, "secretName"); name != "" {
-		if err := c.defineCertificate(name); err != nil {
-			c.refuse(err)
-		}
+	tls, ok := spec["tls"].(map[string]any)
+	options, named := tls["options"].(map[string]any)
+	if !ok || !named && tls["options"] != nil {
+		return map[string]any{}, errors.New("tls and tls.options must be objects, such as tls: { options: { name: mutual } }")
 	}
-	delete(tls, "store")
-	options := take[map[string]any](tls, "options")
-	if name, err := c.named(options); err != nil {
-		return nil, err
-	} else if name != "" {
+	name, err := c.named("TLSOption", options)
+	err = errors.Join(err, onlyFields(options, "tls.options", "name", "namespace"), onlyFields(tls, "tls", "secretName", "options", "store", "certResolver", "domains", "passthrough"))
+	if err != nil {
+		return map[string]any{}, err
+	}
+	for _, key := range []string{"secretName", "options", "store"} {
+		delete(tls, key)
+	}
+	if name != "" {
 		tls["options"] = name
 	}
 	return tls, nil
@@ -132,13 +161,25 @@ func (c *custom) services(name string, refs []map[string]any) (string, error) {
 	return c.add(protocols[c.object.Kind]+".services."+name, c.object.String(), weighted(all)), nil
 }
 
+// Fields of a reference to a service: those that select it, and those that become settings of its load balancer.
+var (
+	referenceFields = []string{"kind", "name", "namespace", "port", "weight", "nativeLB", "nodePortLB", "percent", "mirrors", "mirrorBody", "maxBodySize"}
+	balancerFields  = []string{
+		"scheme", "strategy", "sticky", "passHostHeader", "responseForwarding", "serversTransport", "healthCheck", "passiveHealthCheck",
+		"tls", "proxyProtocol", "terminationDelay",
+	}
+)
+
 // service returns the name of the service for a reference to a Service or TraefikService. name is for the case that it needs settings of its own.
 func (c *custom) service(name string, ref map[string]any) (string, error) {
 	if ref["middlewares"] != nil {
 		return "", fmt.Errorf("the service %s has middlewares, which only works if it is the only one of a route", textOf(ref, "name"))
 	}
+	if err := onlyFields(ref, "the service "+textOf(ref, "name"), slices.Concat(referenceFields, balancerFields)...); err != nil {
+		return "", err
+	}
 	if textOf(ref, "kind") == "TraefikService" {
-		return c.named(ref)
+		return c.named("TraefikService", ref)
 	}
 	namespace, err := c.namespaceOf(ref)
 	if err != nil {
@@ -159,7 +200,7 @@ func (c *custom) service(name string, ref map[string]any) (string, error) {
 		return c.closed(), nil
 	}
 	more := maps.Clone(ref)
-	for _, key := range []string{"kind", "name", "namespace", "port", "weight", "nativeLB", "nodePortLB", "percent", "mirrors", "mirrorBody", "maxBodySize"} {
+	for _, key := range referenceFields {
 		delete(more, key)
 	}
 	if strings.EqualFold(textOf(more, "strategy"), "RoundRobin") { // the only one of Traefik v2
@@ -174,8 +215,12 @@ func (c *custom) service(name string, ref map[string]any) (string, error) {
 			scheme = "http"
 		}
 	}
-	if transport := take[string](more, "serversTransport"); transport != "" {
-		if more["serversTransport"], err = c.named(map[string]any{"name": transport}); err != nil {
+	transport := take[string](more, "serversTransport")
+	if more["serversTransport"] != nil {
+		return "", fmt.Errorf("serversTransport of the service %s must be a name", at)
+	}
+	if transport != "" {
+		if more["serversTransport"], err = c.named(c.kindFor("ServersTransport"), map[string]any{"name": transport}); err != nil {
 			return "", err
 		}
 	}
@@ -190,6 +235,9 @@ func (c *custom) service(name string, ref map[string]any) (string, error) {
 
 // combined replaces the references in a TraefikService by names.
 func (c *custom) combined(spec map[string]any) error {
+	if err := onlyFields(spec, "the spec", "weighted", "highestRandomWeight", "failover", "mirroring"); err != nil {
+		return err
+	}
 	name := c.object.Metadata.Namespace + "/" + c.object.Metadata.Name
 	for _, kind := range []string{"weighted", "highestRandomWeight"} {
 		settings, _ := spec[kind].(map[string]any)

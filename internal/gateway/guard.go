@@ -2,33 +2,108 @@ package gateway
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 	"unicode/utf8"
 )
 
-// accessRule matches instructions of nginx that let clients in or keep them out. Temporary redirects usually lead to a login, others to a new address.
-var accessRule = regexp.MustCompile(`\b(allow|deny|satisfy|auth_\w+|ssl_verify_client|(access|rewrite)_by_\w+|secure_link\w*|return\s+([45]\d\d|30[237]))\b`)
+// restrictingWords matches the names of annotations that restrict access, whichever controller they are for.
+var restrictingWords = regexp.MustCompile(strings.Join([]string{
+	`auth|oidc|jwt|saml|login|passw|api-?key`,
+	`client-(ca|cert|crl)|verify-client|mtls|passthrough`,
+	`(allow|deny|white|black|block)(ed)?[-_]?(list|source|range|ip|http-methods|user|group|domain|idp)|source-range|cidrs|security-groups|private-ip`,
+	`policies|^policy$|plugin|middleware|skipper-(filter|predicate|routes)|^config$`,
+	`waf|modsec|owasp|app-protect|rate-?limit|^limit-(r|conn)`,
+	`(request|proxy)-set-header|request-headers|^headers(\.|$)|^methods$|^conditions\.|^(request-redirect|redirect-to)$`,
+}, "|"))
 
-// guards reports whether an annotation decides who gets in.
-func (s *settings) guards(annotation, value string) bool {
-	switch annotation {
-	case "auth-url", "auth-type", "whitelist-source-range", "allowlist-source-range", "denylist-source-range", "permanent-redirect", "temporal-redirect",
-		"router.middlewares", "router.tls.options":
-		return true
-	case "auth-tls-secret":
-		return s.value("auth-tls-verify-client") != "off"
-	}
-	return strings.HasSuffix(annotation, "-snippet") && accessRule.MatchString(value)
+// restrictingNames are annotations that restrict access. A name with a few typing errors does too.
+var restrictingNames = []string{
+	"auth-url", "auth-type", "auth-secret", "auth-tls-secret", "whitelist-source-range", "allowlist-source-range", "denylist-source-range", "allow-list",
+	"deny-list", "limit-rps", "limit-connections", "permanent-redirect", "temporal-redirect", "ssl-passthrough", "configuration-snippet", "server-snippet",
+	"router.middlewares", "router.entrypoints", "router.tls", "router.tls.options", "service.middlewares",
 }
 
-// refuseAll lets nobody in. It stands for an annotation that would have let in some, and returns whose requests that concerns.
-func (s *settings) refuseAll(annotation string) string {
-	s.use(orderAccess, "ipAllowList", nobody())
-	if annotation == "auth-tls-secret" || annotation == "server-snippet" {
-		s.refusesHosts = true
-		return "all requests for its hosts"
+// harmlessNames matches annotations that only resemble a restriction, or only tune one that another annotation makes.
+var harmlessNames = regexp.MustCompile(`^(auth-(method|realm|cache-.*|keepalive.*|always-set-cookie|signin-redirect-param|request-redirect|secret-type)|` +
+	`auth-tls-(error-page|verify-depth|pass-certificate-to-upstream)|limit-(whitelist|allowlist|rate|rate-after)|modsecurity-transaction-id|stream-snippet|path-type)$`)
+
+// looksRestricting reports whether an annotation may restrict access, by its name after the slash.
+func looksRestricting(name string) bool {
+	name = strings.ToLower(name)
+	return !harmlessNames.MatchString(name) &&
+		(restrictingWords.MatchString(name) || slices.ContainsFunc(restrictingNames, func(known string) bool { return within(name, known, max(2, len(known)/5)) }))
+}
+
+// within reports whether at most edits insertions, deletions and replacements turn a into b.
+func within(a, b string, edits int) bool {
+	for a != "" && b != "" && a[0] == b[0] {
+		a, b = a[1:], b[1:]
 	}
-	return "all requests"
+	if a == "" || b == "" {
+		return len(a)+len(b) <= edits
+	}
+	return edits > 0 && (within(a[1:], b, edits-1) || within(a, b[1:], edits-1) || within(a[1:], b[1:], edits-1))
+}
+
+// restricts reports whether an annotation that weir does not translate may restrict access.
+func restricts(annotation, value string) bool {
+	domain, name := splitAnnotation(annotation)
+	switch {
+	case harmlessNames.MatchString(name) || slices.Contains([]string{"", "none", "false", "off"}, strings.ToLower(value)):
+		return false
+	case strings.Contains(name, "snip") || strings.HasPrefix(name, "config-") && !strings.Contains(domain, "nginx"):
+		return !harmlessSnippet(domain, name, value)
+	case name == "scheme": // of a cloud's load balancer
+		return value == "internal"
+	}
+	return looksRestricting(name)
+}
+
+// splitAnnotation returns the parts of an annotation's name before and after the slash, in lower case.
+func splitAnnotation(annotation string) (domain, name string) {
+	domain, name, found := strings.Cut(strings.ToLower(annotation), "/")
+	if !found {
+		return "", domain
+	}
+	return domain, name
+}
+
+// hostWide matches the restrictions that their controllers apply to all ingresses of a host.
+var hostWide = regexp.MustCompile(`auth-tls-secret|client-ca|passthrough|server-snip|frontend-config|config-frontend`)
+
+// refuseAll closes the ingress in place of a restriction that cannot be translated, and adds that to the annotation's note.
+func (s *settings) refuseAll(n *Note) {
+	if !s.closed {
+		s.use(orderClosed, "ipAllowList", nobody())
+	}
+	s.closed = true
+	requests := "all requests"
+	if _, name := splitAnnotation(n.Annotation); hostWide.MatchString(name) {
+		s.refusesHosts, requests = true, "all requests for its hosts"
+	}
+	n.Text = strings.TrimPrefix(n.Text+"; it may restrict access, so "+requests+" are refused", "; ")
+}
+
+// protects reports whether the annotations may refuse a request.
+func (s *settings) protects() bool {
+	return s.tlsOptions != "" || len(s.named()) > 0 ||
+		s.uses("ipAllowList", "ipDenyList", "basicAuth", "digestAuth", "forwardAuth", "rateLimit", "inFlightReq", "redirectRegex")
+}
+
+// uses reports whether the annotations define a middleware of one of the kinds.
+func (s *settings) uses(kinds ...string) bool {
+	return slices.ContainsFunc(s.middlewares, func(m middleware) bool { return slices.Contains(kinds, m.kind) })
+}
+
+// named returns the middlewares that the annotations refer to.
+func (s *settings) named() (names []string) {
+	for _, m := range s.middlewares {
+		if m.name != "" {
+			names = append(names, m.name)
+		}
+	}
+	return names
 }
 
 // nobody returns the settings of the middleware ipAllowList that let nobody in.

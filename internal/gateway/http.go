@@ -194,7 +194,7 @@ func (m *Match) terms(host string) ([]rule.Expr, precedence) {
 	key := precedence{host: hostPrecedence(host)}
 	path, _ := m.path().covering()
 	terms = append(terms, path.terms()...)
-	key.path, key.method = path.precedence(), m.Method.HTTP != ""
+	key.path, key.method = m.path().precedence(), m.Method.HTTP != ""
 	if key.method {
 		terms = append(terms, matcher("Method", m.Method.HTTP))
 	}
@@ -271,6 +271,7 @@ type precedence struct {
 	method     bool
 	headers    int
 	parameters int
+	priority   int // replaces all but host, for ingresses with router.priority; 24 bits
 }
 
 // hostPrecedence returns a higher number for hosts without a star, then for longer ones.
@@ -293,7 +294,7 @@ func (k precedence) number() int {
 	n := k.host<<13 + k.path
 	n = n<<1 + map[bool]int{true: 1}[k.method]
 	n = n<<5 + min(k.headers, 31)
-	return n<<5 + min(k.parameters, 31)
+	return n<<5 + min(k.parameters, 31) + k.priority
 }
 
 // ranked is a router that waits for its priority.
@@ -333,6 +334,11 @@ func (x *httpRule) findUnsupported() string {
 	for i := range filters {
 		if why := filters[i].unsupported(); why != "" {
 			return why
+		}
+		if f := &filters[i]; f.Type == "ExtensionRef" {
+			if err := x.checkCrossProvider(x.route.Metadata.Namespace, f.ExtensionRef.Name+"@file"); err != nil {
+				return err.Error()
+			}
 		}
 	}
 	for i := range x.Matches {

@@ -40,7 +40,7 @@ func TestIngress(t *testing.T) {
 	}{
 		{"paths and hosts", ingressManifest("i", "", "rules: [ { host: x.example, http: { paths: [ { path: /a, pathType: Prefix, "+to("a")+" }, { path: /a/b, pathType: Prefix, "+to("b")+
 			" }, { path: /a, pathType: Exact, "+to("c")+" } ] } }, { host: '*.example', http: { paths: [ { path: /, pathType: Prefix, "+to("d")+" } ] } } ], defaultBackend: { service: { name: e, port: { name: http } } }"),
-			map[string]string{"GET http://x.example/a": "c", "GET http://x.example/a/": "a", "GET http://x.example/ab": "d", "GET http://x.example/a/b/c": "b", "GET http://y.example/a": "d", "GET http://else/": "e"}, ""},
+			map[string]string{"GET http://x.example/a": "c", "GET http://x.example/a/": "a", "GET http://x.example/ab": "e", "GET http://x.example/a/b/c": "b", "GET http://y.example/a": "d", "GET http://else/": ""}, ""},
 		{"a class by annotation", ingressManifest("i", "kubernetes.io/ingress.class: nginx", one), map[string]string{"GET http://x.example/": "a"}, ""},
 		{"another class", ingressManifest("i", "", "ingressClassName: other, "+one), map[string]string{"GET http://x.example/": ""}, ""},
 		{"without the service", ingressManifest("i", "", strings.Replace(one, "name: a,", "name: none,", 1)), map[string]string{"GET http://x.example/": "503"}, ""},
@@ -71,8 +71,8 @@ func TestIngress(t *testing.T) {
 			"http.middlewares.shop/i/0.headers.accessControlAllowCredentials=false\nhttp.middlewares.shop/i/0.headers.accessControlAllowOriginList[0]=*"},
 		{"scripts of one origin, with cookies", ingressManifest("i", nginx+"enable-cors: 'true', "+nginx+"cors-allow-origin: 'https://a.example'", one), nil,
 			"http.middlewares.shop/i/0.headers.accessControlAllowCredentials=true"},
-		{"TLS options", ingressManifest("i", "traefik.ingress.kubernetes.io/router.tls.options: shop-mutual@kubernetescrd, "+nginx+"ssl-redirect: 'false'", one), nil,
-			"http.routers.shop/i/0/0/tls.tls.options=shop-mutual@kubernetescrd\nhttp.routers.shop/i/0/0.middlewares[0]=https"},
+		{"TLS options", ingressManifest("i", "traefik.ingress.kubernetes.io/router.tls.options: shop-mutual@kubernetescrd, "+nginx+"ssl-redirect: 'false'", one), map[string]string{"GET http://x.example/": ""},
+			"http.routers.shop/i/0/0/tls.tls.options=shop-mutual@kubernetescrd"},
 		{"a middleware of a file", ingressManifest("i", "traefik.ingress.kubernetes.io/router.middlewares: auth@file", one), nil, "http.routers.shop/i/0/0.middlewares[0]=auth@file"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -143,6 +143,45 @@ func TestIngressWithoutItsGuard(t *testing.T) {
 		"haproxy.org/load-balance: leastconn":                                                 false,
 		"alb.ingress.kubernetes.io/auth-type: none":                                           false,
 		"haproxy.org/allow-list: 10.0.0.0/8, " + nginx + "whitelist-source-range: 10.0.0.0/8": false,
+
+		nginx + "auth-url: no-scheme/verify":                                                 true,
+		nginx + "auth-secret: users":                                                         true,
+		nginx + "auth-signin: 'https://login.example'":                                       true,
+		nginx + "auht-url: 'https://login.example'":                                          true,
+		nginx + "whitlist-source-rnage: 10.0.0.0/8":                                          true,
+		nginx + "Auth-Type: basic":                                                           true,
+		nginx + "limit-rps: many":                                                            true,
+		nginx + "ssl-passthrough: 'true'":                                                    true,
+		nginx + "ssl-passthrough: 'false'":                                                   false,
+		nginx + "enable-global-auth: 'true'":                                                 true,
+		nginx + "auth-method: GET":                                                           false,
+		nginx + "modsecurity-snippet: SecRuleEngine On":                                      true,
+		nginx + "configuration-snipet: 'deny all;'":                                          true,
+		nginx + "configuration-snippet: 'internal;'":                                         true,
+		"nginx.ingress.kubernets.io/auth-url: 'https://login.example'":                       true,
+		"whitelist-source-range: 10.0.0.0/8":                                                 true,
+		"example.com/author: ann":                                                            false,
+		traefik + "router.middleware: auth@file":                                             true,
+		traefik + "routers.middlewares: auth@file":                                           true,
+		traefik + "service.middlewares: auth@file":                                           true,
+		traefik + "router.entrypoint: internal":                                              true,
+		traefik + "router.priority: high":                                                    true,
+		traefik + "router.tls: yes please":                                                   true,
+		traefik + "router.pathmatcher: Glob":                                                 true,
+		traefik + "router.observability.tracing: 'true'":                                     false,
+		"nginx.org/location-snippets: 'deny all;'":                                           true,
+		"nginx.org/location-snippets: 'add_header A b;'":                                     false,
+		"haproxy.org/backend-config-snippet: http-request deny":                              true,
+		"haproxy.org/backend-config-snippet: timeout server 5s":                              false,
+		"haproxy-ingress.github.io/config-backend: http-request tarpit":                      true,
+		"haproxy-ingress.github.io/path-type: prefix":                                        false,
+		"haproxy.org/request-set-header: X-User nobody":                                      true,
+		"konghq.com/plugins: key-auth":                                                       true,
+		"konghq.com/strip-path: 'true'":                                                      false,
+		"alb.ingress.kubernetes.io/scheme: internal":                                         true,
+		"ingress.pomerium.io/policy: x":                                                      true,
+		"haproxy.org/auth-type: basic-auth, " + nginx + "whitelist-source-range: 10.0.0.0/8": true,
+		"haproxy.org/allow-list: 10.0.0.0/8, " + nginx + "whitelist-source-range: 0.0.0.0/0": true,
 	} {
 		c := parseKinds(t, ingressClass+ingressServices("a")+ingressManifest("i", annotations, "rules: [ { http: { paths: [ { path: /, pathType: Prefix, "+to("a")+" } ] } } ]"), NewIngressKinds("").All())
 		r := TranslateIngresses(c, "", options())
@@ -220,9 +259,11 @@ func TestRewritesOfManyPaths(t *testing.T) {
 // TestIngressesOfTraefik serves what Traefik does while no IngressClass is weir's.
 func TestIngressesOfTraefik(t *testing.T) {
 	const classes = "kind: IngressClass\nmetadata: { name: edge }\nspec: { controller: traefik.io/ingress-controller }\n---\nkind: IngressClass\nmetadata: { name: other }\nspec: { controller: example.com/x }\n---\n"
-	rules := "tls: [ { hosts: [ x.example ], secretName: cert } ], rules: [ { host: x.example, http: { paths: [ { path: /, pathType: Prefix, " + to("a") + " } ] } } ]"
-	manifests := classes + ingressServices("a") + ingressManifest("none", "", rules) + ingressManifest("by-name", "kubernetes.io/ingress.class: traefik", rules) +
-		ingressManifest("edge", "", "ingressClassName: edge, "+rules) + ingressManifest("other", "", "ingressClassName: other, "+rules)
+	rules := func(host string) string {
+		return "tls: [ { secretName: cert } ], rules: [ { host: " + host + ", http: { paths: [ { path: /, pathType: Prefix, " + to("a") + " } ] } } ]"
+	}
+	manifests := classes + ingressServices("a") + ingressManifest("none", "", rules("a")) + ingressManifest("by-name", "kubernetes.io/ingress.class: traefik", rules("b")) +
+		ingressManifest("edge", "", "ingressClassName: edge, "+rules("c")) + ingressManifest("other", "", "ingressClassName: other, "+rules("d"))
 	for _, tt := range []struct{ class, more, want string }{
 		{"", "", "by-name edge none"},
 		{"edge", "", "edge"},

@@ -1,28 +1,185 @@
 package gateway
 
-// hostSettings are what ingress-nginx applies to all ingresses of a host if one of them has the annotation.
+import (
+	"slices"
+	"strings"
+)
+
+// hostSettings are what all ingresses of a host share. The empty host is that of rules without one.
 type hostSettings struct {
-	regex   bool // paths are regular expressions
-	refuses bool // nobody gets in, because an annotation that decides who does cannot be translated
+	owner       *ingress        // the oldest one with a rule for it; nil = only tls names it
+	closedBy    *ingress        // has a restriction for the whole host that cannot be translated; nil = none
+	regex       bool            // paths are regular expressions
+	prioritized bool            // the owner's namespace uses router.priority
+	protected   bool            // a path may refuse requests
+	likeNginx   bool            // an annotation of ingress-nginx protects a path
+	securedBy   map[string]bool // namespaces that have TLS for it
+	tlsOptions  string          // of the owner's namespace
+	aliases     []string
 }
 
-// readHosts returns the settings of the hosts that ingresses have.
-func readHosts(all []*ingress) map[string]hostSettings {
-	hosts := make(map[string]hostSettings)
+// hostName returns the canonical form of a host.
+func hostName(host string) string { return strings.ToLower(strings.TrimSuffix(host, ".")) }
+
+// host returns the settings of a host.
+func (x *ingresses) host(name string) *hostSettings {
+	if x.hosts[name] == nil {
+		x.hosts[name] = new(hostSettings)
+	}
+	return x.hosts[name]
+}
+
+// ruleHosts returns the hosts of the rules, sorted and without duplicates. An ingress with only a default backend has the empty host.
+func (i *Ingress) ruleHosts() (all []string) {
+	for _, r := range i.Spec.Rules {
+		all = append(all, hostName(r.Host))
+	}
+	if len(all) == 0 && i.Spec.DefaultBackend != nil {
+		return []string{""}
+	}
+	slices.Sort(all)
+	return slices.Compact(all)
+}
+
+// readHosts finds the settings of the hosts. The ingresses are sorted by age.
+func (x *ingresses) readHosts(all []*ingress) {
+	x.hosts, x.secureBelow = make(map[string]*hostSettings), make(map[string]bool)
 	for _, i := range all {
-		add := func(name string) {
-			h := hosts[name]
-			hosts[name] = hostSettings{h.regex || i.regex, h.refuses || i.refusesHosts}
+		for _, name := range i.ruleHosts() {
+			h := x.host(name)
+			if h.owner == nil {
+				h.owner = i
+			}
+			if h.closedBy == nil && i.refusesHosts {
+				h.closedBy = i
+			}
+			h.regex = h.regex || i.regex
+			h.likeNginx = h.likeNginx || i.protects() && len(i.named()) == 0 && i.tlsOptions == ""
+			switch {
+			case i.owns(h):
+				h.prioritized = h.prioritized || i.priority != 0
+				if h.tlsOptions == "" {
+					h.tlsOptions = i.tlsOptions
+				}
+			case i.priority != 0 && !x.traefiks:
+				i.note(traefik+"router.priority", Unsupported, "it is ignored for %q, a host of the older %s", name, h.owner)
+			}
 		}
-		for _, r := range i.Spec.Rules {
-			add(r.Host)
+		i.secureHosts()
+	}
+	x.readAliases(all)
+}
+
+// owns reports whether a host belongs to the namespace of the ingress.
+func (i *ingress) owns(h *hostSettings) bool {
+	return h.owner != nil && h.owner.Metadata.Namespace == i.Metadata.Namespace
+}
+
+// secureHosts marks the hosts for which an ingress has TLS.
+func (i *ingress) secureHosts() {
+	secure := func(name string) {
+		h := i.host(name)
+		if h.securedBy == nil {
+			h.securedBy = make(map[string]bool)
 		}
-		for _, alias := range i.aliases {
-			add(alias)
-		}
-		if len(i.Spec.Rules) == 0 {
-			add("")
+		h.securedBy[i.Metadata.Namespace] = true
+		for _, pattern := range patternsFor(name) {
+			i.secureBelow[pattern] = true
 		}
 	}
-	return hosts
+	listed, all := make(map[string]bool), i.tls || len(i.Spec.Rules) == 0 && len(i.Spec.TLS) > 0
+	for _, entry := range i.Spec.TLS {
+		all = all || len(entry.Hosts) == 0
+		for _, name := range entry.Hosts {
+			listed[hostName(name)] = true
+			secure(hostName(name))
+		}
+	}
+	for _, name := range i.ruleHosts() {
+		if all || slices.ContainsFunc(patternsFor(name), func(pattern string) bool { return listed[pattern] }) {
+			secure(name)
+		}
+	}
+}
+
+// readAliases gives the hosts their aliases. As in ingress-nginx, an alias has the paths of all ingresses of its host, and a rule for the same
+// name takes precedence, unless that rule is from a newer ingress of another namespace.
+func (x *ingresses) readAliases(all []*ingress) {
+	first := make(map[string]*ingress)
+	for _, i := range all {
+		hosts := i.ruleHosts()
+		for _, alias := range i.aliases {
+			if first[alias] == nil {
+				first[alias] = i
+			}
+			h := x.hosts[alias]
+			switch {
+			case h != nil && i.owns(h):
+			case h != nil && h.owner != nil && older(&h.owner.Base, &i.Base) < 0:
+				i.note(nginx+"server-alias", Wrong, "%s is ignored: it is a host of the older %s", alias, h.owner)
+			case first[alias].Metadata.Namespace != i.Metadata.Namespace:
+				i.note(nginx+"server-alias", Wrong, "%s is ignored: it is an alias of the older %s", alias, first[alias])
+			default:
+				for _, name := range hosts {
+					x.hosts[name].aliases = append(x.hosts[name].aliases, alias)
+				}
+			}
+		}
+	}
+	for _, h := range x.hosts {
+		slices.Sort(h.aliases)
+		h.aliases = slices.Compact(h.aliases)
+	}
+}
+
+// security says how a route is served over TLS.
+type security struct {
+	secure     bool   // it is served over TLS
+	redirects  bool   // plain requests are redirected
+	options    string // name of TLS settings; empty = the default ones
+	ownOptions bool   // the ingress names them, so they replace those of an entrypoint
+}
+
+// security returns how the routes of an ingress for a host, or for an alias of it, are served over TLS. They are if a route that overlaps them
+// is: otherwise, that route would get their requests.
+func (i *ingress) security(host, alias string, protected bool) security {
+	s := security{secure: protected && (i.secureBelow[host] || i.secureBelow[alias]), redirects: i.alwaysRedirects}
+	for _, name := range slices.Concat([]string{host, alias}, patternsFor(host), patternsFor(alias)) {
+		if h := i.hosts[name]; h != nil && h.securedBy != nil {
+			s.secure, s.options = true, h.tlsOptions
+			break
+		}
+	}
+	if i.tls {
+		s.options, s.ownOptions = i.tlsOptions, i.tlsOptions != ""
+	}
+	// A newer namespace must not force redirects on a host, and an alias may lack a certificate.
+	if h := i.hosts[alias]; h != nil && i.redirects && !i.closed {
+		s.redirects = s.redirects || h.securedBy[i.Metadata.Namespace] || h.owner != nil && h.securedBy[h.owner.Metadata.Namespace]
+	}
+	return s
+}
+
+// claimHosts defines the certificates of an ingress, and claims its hosts if it asks for TLS or is on an entrypoint with TLS.
+func (i *ingress) claimHosts() {
+	if len(i.Spec.TLS) == 0 && !i.tls && !slices.ContainsFunc(i.entrypoints, func(e IngressEntrypoint) bool { return e.TLS }) {
+		return
+	}
+	c := claim{hosts: slices.Concat(i.ruleHosts(), i.aliases)}
+	for _, entry := range i.Spec.TLS {
+		for _, name := range entry.Hosts {
+			c.hosts = append(c.hosts, hostName(name))
+		}
+		at := i.Metadata.Namespace + "/" + entry.SecretName
+		switch s := i.secrets[at]; {
+		case entry.SecretName == "": // the hosts have a certificate elsewhere
+		case s == nil:
+			i.note("tls", Wrong, "there is no Secret %s of the type %s", at, tlsSecret)
+		case s.check() != nil:
+			i.note("tls", Wrong, "the Secret %s holds no certificate and its key", at)
+		default:
+			c.certificates = append(c.certificates, i.addCertificate(s))
+		}
+	}
+	i.addClaim("Ingress", &i.Metadata, "", c)
 }

@@ -47,7 +47,7 @@ type listener struct {
 	accepted   verdict // the listener itself
 	resolved   verdict // what it refers to
 	conflicted bool
-	closed     bool   // it demands more of clients than weir can verify, so nobody gets in
+	closed     bool   // its TLS settings cannot be used, so no other listener may serve its hosts
 	tlsOptions string // name of TLS settings; empty = the default ones
 }
 
@@ -250,6 +250,7 @@ func (t *translator) listener(g *gateway, h *holder, spec *Listener) *listener {
 	if spec.Protocol == "HTTPS" || spec.Protocol == "TLS" && !l.passthrough() {
 		t.clientCertificates(l)
 		t.certificates(l)
+		l.closed = l.closed || !l.resolved.ok()
 	}
 	for _, kind := range kinds {
 		l.routes[kind] = new(hostIndex)
@@ -309,6 +310,7 @@ func (t *translator) certificates(l *listener) {
 		return
 	}
 	from := &l.holder.Metadata
+	claim := claim{hosts: []string{cmp.Or(l.Hostname, allNames)}}
 	for _, ref := range l.TLS.CertificateRefs {
 		namespace := or(ref.Namespace, from.Namespace)
 		at := namespace + "/" + ref.Name
@@ -323,9 +325,10 @@ func (t *translator) certificates(l *listener) {
 		case s.check() != nil:
 			l.resolved.fail("InvalidCertificateRef", "the Secret %s holds no certificate and its key: %s", at, strings.TrimPrefix(s.check().Error(), "tls: "))
 		default:
-			t.add("tls.certificates."+at, "Secret "+at, map[string]any{"certFile": string(s.Data.Certificate), "keyFile": string(s.Data.Key)})
+			claim.certificates = append(claim.certificates, t.addCertificate(s))
 		}
 	}
+	t.addClaim(l.holder.kind, from, l.Name, claim)
 }
 
 // permits reports whether objects of one namespace may refer to an object, which may be in another one.

@@ -31,6 +31,17 @@ type Options struct {
 	Now         time.Time
 
 	ExternalNames bool // services of the type ExternalName have that name as their server
+
+	CrossProvider []string // namespaces whose objects may refer to those of files and other providers; nil = all
+	ForIngresses  IngressOptions
+}
+
+// checkCrossProvider returns an error unless a namespace may refer to an object of the files or of another provider.
+func (o *Options) checkCrossProvider(namespace, name string) error {
+	if o.CrossProvider == nil || slices.Contains(o.CrossProvider, namespace) {
+		return nil
+	}
+	return fmt.Errorf("%s belongs to another provider: add the namespace %s to crossProviderNamespaces", name, namespace)
 }
 
 // Entrypoint is an entrypoint with one port.

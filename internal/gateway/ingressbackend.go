@@ -1,0 +1,116 @@
+package gateway
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// ingressBackend is where the requests for a path go.
+type ingressBackend struct {
+	service     string
+	middlewares []string // from the annotations of the Service
+	closed      bool     // the Service has a restriction that cannot be translated
+}
+
+// serviceSettings are what the annotations of a Service amount to.
+type serviceSettings struct {
+	middlewares []string
+	scheme      string
+	balancer    map[string]any
+	closed      bool
+}
+
+// backend defines the service for a port of a Service.
+func (i *ingress) backend(b *IngressBackend) ingressBackend {
+	var s *Service
+	if b.Service != nil {
+		s = i.services[i.Metadata.Namespace+"/"+b.Service.Name]
+	}
+	if s == nil {
+		return ingressBackend{service: i.reply("503")}
+	}
+	own := i.readService(s)
+	if own.closed {
+		return ingressBackend{service: i.reply("403"), closed: true}
+	}
+	port := s.port(strconv.Itoa(b.Service.Port.Number), false, func(p *ServicePort) bool {
+		return p.Port == b.Service.Port.Number || p.Name != "" && p.Name == b.Service.Port.Name
+	})
+	if port == nil {
+		return ingressBackend{service: i.reply("503"), middlewares: own.middlewares}
+	}
+	name := fmt.Sprintf("%s/%s:%d", s.Metadata.Namespace, s.Metadata.Name, port.Port)
+	scheme, _ := schemeOf(port.AppProtocol)
+	if len(i.balancer) > 0 || i.scheme != "" {
+		name = i.name + "/" + name // its settings are those of this ingress
+	}
+	balancer := maps.Clone(i.balancer)
+	maps.Copy(balancer, own.balancer)
+	return ingressBackend{service: i.pool("http.services."+name, s, *port, cmp.Or(i.scheme, own.scheme, scheme, "http"), balancer), middlewares: own.middlewares}
+}
+
+// readService applies the annotations of a Service, and notes once for the ingress what becomes of each.
+func (i *ingress) readService(s *Service) *serviceSettings {
+	if len(s.Metadata.Annotations) == 0 {
+		return new(serviceSettings)
+	}
+	if own := i.annotated[s]; own != nil {
+		return own
+	}
+	own := &serviceSettings{balancer: make(map[string]any)}
+	for _, name := range slices.Sorted(maps.Keys(s.Metadata.Annotations)) {
+		value, part := strings.TrimSpace(s.Metadata.Annotations[name]), name+" of Service "+s.Metadata.Name
+		known, err := own.apply(i.settings, name, value)
+		switch {
+		case err != nil:
+			own.closed = true
+			i.note(part, Wrong, "%v; all requests for this Service are refused", err)
+		case known:
+			i.note(part, Translated, "")
+		case restricts(name, value):
+			own.closed = true
+			i.note(part, Unsupported, "it may restrict access, so all requests for this Service are refused")
+		case strings.HasPrefix(name, traefik):
+			i.note(part, Unsupported, "")
+		}
+	}
+	if i.annotated == nil {
+		i.annotated = make(map[*Service]*serviceSettings)
+	}
+	i.annotated[s] = own
+	return own
+}
+
+// apply applies an annotation of a Service for an ingress, and reports whether weir translates it.
+func (own *serviceSettings) apply(s *settings, annotation, value string) (known bool, err error) {
+	switch strings.ToLower(annotation) {
+	case traefik + "service.middlewares":
+		names, err := s.annotatedNames(value)
+		own.middlewares = append(own.middlewares, names...)
+		return true, err
+	case traefik + "service.serverstransport":
+		names, err := s.annotatedNames(value)
+		if len(names) > 0 {
+			own.balancer["serversTransport"] = value
+		}
+		return true, err
+	case traefik + "service.serversscheme":
+		if own.scheme = strings.ToLower(value); !slices.Contains([]string{"", "http", "https", "h2c"}, own.scheme) {
+			return true, errors.New("it is not http, https or h2c")
+		}
+	case traefik + "service.passhostheader":
+		on, err := strconv.ParseBool(value)
+		if err != nil {
+			return true, errors.New("it is neither true nor false")
+		}
+		own.balancer["passHostHeader"] = strconv.FormatBool(on)
+	default:
+		return false, nil
+	}
+	return true, nil
+}

@@ -1,0 +1,180 @@
+package gateway
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"regexp"
+	"strings"
+
+	"github.com/weirlb/weir/internal/rule"
+)
+
+// pathRule is the condition for a path of an ingress, with what decides its precedence.
+type pathRule struct {
+	expr    rule.Expr  // nil = all paths
+	key     precedence // as in ingress-nginx, without the host
+	regex   string     // the path if it is an expression of ingress-nginx, which sorts those of equal length by their text
+	traefik string     // Traefik's condition, whose length is the priority there
+	prefix  string     // the same if the path were a prefix
+}
+
+// maxPathRule leaves room in a rule for the host and the condition of a canary.
+const maxPathRule = rule.MaxLength / 2
+
+// path returns the condition for a path, as the replaced controller has it. protected says that the route may refuse requests, and named that
+// it has Traefik's middlewares. After an error, the condition covers all requests that the path may mean.
+func (i *ingress) path(h *hostSettings, p *IngressPath, protected, named bool) (r pathRule, err error) {
+	value, exact, own := cmp.Or(p.Path, "/"), p.PathType == "Exact", i.pathMatcher != "" || i.ruleSyntax != ""
+	kind := "PathPrefix"
+	switch {
+	case exact:
+		kind = "Path"
+	case p.PathType != "Prefix":
+		kind = cmp.Or(i.pathMatcher, kind)
+	}
+	r.traefik, r.prefix = i.traefikText(kind, value), i.traefikText("PathPrefix", value)
+	var pattern string // of the paths that nginx matches
+	switch {
+	case h.regex && !own && (protected || i.regex || !i.traefiks):
+		pattern = r.nginxRegex(value, exact, protected)
+	case i.traefiks || named || own:
+		v2 := i.ruleSyntax == "v2" || i.ruleSyntax != "v3" && protected // v2 may have been Traefik's default
+		// Ingresses without a class may be from ingress-nginx. In doubt, a protected prefix matches more, and an open one less.
+		elements := p.PathType == "Prefix" && (protected && strings.HasSuffix(value, "/") || !protected && h.likeNginx)
+		pattern = r.literal(value, kind == "Path", elements || i.ForIngresses.StrictPrefix)
+		err = r.traefikPattern(kind, value, v2)
+	default:
+		pattern = r.literal(value, exact, p.PathType == "Prefix")
+	}
+	if err = cmp.Or(err, checkPathRule(r.expr)); err != nil || i.foreignPaths && !exact {
+		r.expr = coveringRule(value, kind != "PathRegexp")
+		return r, err
+	}
+	if protected && r.expr != nil && !(i.traefiks && named) && kind != "PathRegexp" {
+		if wide := (rule.Or{r.expr, matcher("PathRegexp", withEncodings(pattern))}); checkPathRule(wide) == nil {
+			r.expr = wide
+		}
+	}
+	return r, nil
+}
+
+// traefikText returns the condition that Traefik writes for a path.
+func (i *ingress) traefikText(kind, value string) string {
+	if kind == "PathPrefix" && i.ForIngresses.StrictPrefix && value != "/" {
+		return "(" + joined(TypedValue{"PathPrefix", value}.terms()).String() + ")"
+	}
+	return matcher(kind, value).String()
+}
+
+// literal sets the condition for an exact path, a prefix of whole elements or a prefix of characters. It returns the same as an expression.
+func (r *pathRule) literal(value string, exact, elements bool) (pattern string) {
+	trimmed := strings.TrimRight(value, "/")
+	r.key.path = TypedValue{"PathPrefix", value}.precedence()
+	switch {
+	case exact:
+		r.expr, r.key.path = matcher("Path", value), TypedValue{"Exact", value}.precedence()
+		return "^" + quotePath(value) + "$"
+	case trimmed == "":
+		return ""
+	case elements:
+		r.expr = TypedValue{"PathPrefix", value}.terms()[0]
+		return "^" + quotePath(trimmed) + "(?:/|$)"
+	case trimmed == value: // it matches more than the prefix of whole elements, so it comes just after that
+		r.key.path, r.key.method = r.key.path-1, true
+	}
+	r.expr = matcher("PathPrefix", value)
+	return "^" + quotePath(value)
+}
+
+// traefikPattern replaces the condition if the path is an expression of Traefik: with PathRegexp, or in the braces of the syntax v2.
+func (r *pathRule) traefikPattern(kind, value string, v2 bool) error {
+	switch {
+	case kind == "PathRegexp":
+		r.expr = matcher(kind, value)
+	case v2 && strings.Contains(value, "{"):
+		text, err := rule.FromV2(matcher(kind, value).String())
+		if err != nil {
+			return err
+		}
+		if r.expr, err = rule.Parse(text); err != nil {
+			return err
+		}
+	default:
+		return nil
+	}
+	r.key = precedence{path: TypedValue{regularExpression, value}.precedence()}
+	return nil
+}
+
+// nginxRegex sets the condition for a path on a host with expressions, and returns the expression. There, ingress-nginx treats paths of all
+// types as expressions without letter case, the longest first. An exact path stays exact unless it is protected.
+func (r *pathRule) nginxRegex(value string, exact, protected bool) (pattern string) {
+	pattern = "(?i)^" + value
+	r.expr, r.regex = matcher("PathRegexp", pattern), value
+	r.key.path = TypedValue{regularExpression, value + "$"}.precedence() // a slash at the end adds to the length
+	switch {
+	case exact && !protected:
+		r.expr, r.key.method = matcher("Path", value), true
+	case protected && regexp.QuoteMeta(value) != value: // another ingress may have turned expressions on
+		r.expr = rule.Or{r.expr, matcher("PathPrefix", value)}
+	}
+	return pattern
+}
+
+// checkPathRule returns why a router cannot have a condition.
+func checkPathRule(e rule.Expr) error {
+	if e == nil {
+		return nil
+	}
+	if len(e.String()) > maxPathRule {
+		return fmt.Errorf("its rule is longer than %d bytes", maxPathRule)
+	}
+	if wrong := rule.Check(e, rule.HTTP); len(wrong) > 0 {
+		return errors.New(wrong[0].Message)
+	}
+	return nil
+}
+
+// coveringRule returns a condition for all requests that a path may mean in any syntax.
+func coveringRule(value string, anchored bool) rule.Expr {
+	prefix := literalPrefix(strings.TrimPrefix(value, "/~")) // Kong marks expressions so
+	prefix = regexp.QuoteMeta(strings.ToValidUTF8(prefix[:min(len(prefix), 256)], ""))
+	if anchored && strings.HasPrefix(prefix, "/") {
+		prefix = "^" + prefix
+	}
+	return matcher("PathRegexp", "(?i)"+prefix)
+}
+
+// pathEscaper escapes the reserved characters that [regexp.QuoteMeta] leaves alone.
+var pathEscaper = strings.NewReplacer(":", `\:`, "=", `\=`, ",", `\,`, "!", `\!`, "'", `\'`)
+
+// quotePath returns an expression for a literal path, in the form that withEncodings needs.
+func quotePath(path string) string { return pathEscaper.Replace(regexp.QuoteMeta(path)) }
+
+// anySlashes matches what nginx decodes and merges to one slash.
+const anySlashes = `(?:(?:/|%2F)+)`
+
+// withEncodings returns an expression that also matches reserved characters in percent-encoding. nginx decodes them before it compares a path,
+// and weir does not, so /admin%2Fusers would pass by the login for /admin/.
+func withEncodings(pattern string) string {
+	var b strings.Builder
+	inClass := false
+	for n := 0; n < len(pattern); n++ {
+		text, reserved := pattern[n:n+1], ";@&"
+		if text == `\` && n+1 < len(pattern) {
+			text, reserved = pattern[n:n+2], ";@&:=,!'+$*()[]"
+			n++
+		}
+		switch c := pattern[n]; {
+		case !inClass && c == '/':
+			b.WriteString(anySlashes)
+		case !inClass && strings.IndexByte(reserved, c) >= 0:
+			fmt.Fprintf(&b, `(?:%s|%%%02X)`, text, c)
+		default:
+			inClass = text == "[" || inClass && text != "]"
+			b.WriteString(text)
+		}
+	}
+	return b.String()
+}

@@ -1,0 +1,203 @@
+package gateway
+
+import (
+	"cmp"
+	"maps"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/weirlb/weir/internal/provider"
+	"github.com/weirlb/weir/internal/rule"
+)
+
+// Routers have priorities on two scales. Those of the Gateway API, and of ingresses unless weir replaces Traefik, are high numbers that encode
+// a precedence. Those of IngressRoutes, and of ingresses that replace Traefik's, are as low as the lengths of their rules.
+
+// scaledRouter is an HTTP router of a Kubernetes provider.
+type scaledRouter struct {
+	item     *provider.Item
+	value    map[string]any
+	rule     rule.Expr
+	priority int
+}
+
+// scope is a host, which may be a wildcard or empty, with a path prefix that has no slash at its end.
+type scope struct{ host, prefix string }
+
+// liftNarrowRouters raises routers on the low scale just above the broader ones on the high scale. Otherwise an open HTTPRoute for / would get
+// the requests of a protected IngressRoute for /admin. IngressRoutes that restrict nothing keep their priority, unless they have to stay above
+// a raised router of their host.
+func liftNarrowRouters(items []provider.Item) {
+	high, low := scaledRouters(items)
+	top, topOpen := make(map[scope]int), make(map[scope]int) // highest priorities
+	for _, r := range high {
+		prefix, ok := wholePrefix(r.rule)
+		if !ok {
+			continue
+		}
+		for _, host := range hostsOf(r.rule) {
+			at := scope{host, strings.TrimRight(prefix, "/")}
+			if top[at] = max(top[at], r.priority); r.value["middlewares"] == nil {
+				topOpen[at] = max(topOpen[at], r.priority)
+			}
+		}
+	}
+	type raised struct{ from, to int }
+	last := make(map[string]raised) // by host
+	slices.SortStableFunc(low, func(a, b scaledRouter) int { return cmp.Compare(a.priority, b.priority) })
+	for _, r := range low {
+		priority, hosts, path, protected := r.priority, hostsOf(r.rule), strings.TrimRight(commonPrefix(r.rule), "/"), r.mayRestrict()
+		for _, host := range hosts {
+			broader := 0
+			if protected {
+				broader = topOpen[scope{host, path}]
+			}
+			if protected || strings.HasSuffix(r.item.Path, "@"+IngressProvider) {
+				broader = max(broader, highestBroader(top, scope{host, path}))
+			}
+			if broader > 0 { // the next 1<<15 priorities are free, see rank
+				priority = max(priority, broader+1+min(max(r.priority, 0), 1<<15))
+			}
+			if before, ok := last[host]; ok {
+				priority = max(priority, before.to+bit(r.priority > before.from))
+			}
+		}
+		if priority == r.priority {
+			continue
+		}
+		for _, host := range hosts {
+			last[host] = raised{r.priority, priority}
+		}
+		value := maps.Clone(r.value)
+		value["priority"] = strconv.Itoa(priority)
+		r.item.Value = value
+	}
+}
+
+// scaledRouters returns the routers on each scale, or none if one scale is unused.
+func scaledRouters(items []provider.Item) (high, low []scaledRouter) {
+	for n := range items {
+		value, _ := items[n].Value.(map[string]any)
+		if !strings.HasPrefix(items[n].Path, "http.routers.") || value == nil || value["parentRefs"] != nil {
+			continue
+		}
+		r := scaledRouter{item: &items[n], value: value}
+		switch _, from, _ := strings.Cut(r.item.Path, "@"); {
+		case from == Provider, from == IngressProvider && value["ruleSyntax"] == nil:
+			high = append(high, r)
+		case from == CustomProvider, from == IngressProvider:
+			low = append(low, r)
+		}
+	}
+	if len(high) == 0 || len(low) == 0 {
+		return nil, nil
+	}
+	return parseRouters(high), parseRouters(low)
+}
+
+// parseRouters returns the routers whose rule is valid, with that rule and their priority.
+func parseRouters(all []scaledRouter) (valid []scaledRouter) {
+	for _, r := range all {
+		text, ok := textOf(r.value, "rule"), false
+		if r.rule, ok = parseRule(text, textOf(r.value, "ruleSyntax")); ok {
+			written, _ := strconv.Atoi(textOf(r.value, "priority"))
+			r.priority = cmp.Or(written, len(text))
+			valid = append(valid, r)
+		}
+	}
+	return valid
+}
+
+// mayRestrict reports whether a router, or one below it, may refuse requests.
+func (r *scaledRouter) mayRestrict() bool {
+	tls, _ := r.value["tls"].(map[string]any)
+	service, _, _ := strings.Cut(textOf(r.value, "service"), "@")
+	return r.value["middlewares"] != nil || tls["options"] != nil || slices.Contains([]string{"", "403", "404", "503"}, service)
+}
+
+// highestBroader returns the highest priority of the scopes that cover another one and differ from it; 0 = there is none.
+func highestBroader(top map[scope]int, of scope) (priority int) {
+	for _, host := range append(patternsFor(of.host), of.host) {
+		for n := range min(len(of.prefix), 256) + 1 {
+			if at := (scope{host, of.prefix[:n]}); at != of && (n == len(of.prefix) || of.prefix[n] == '/') {
+				priority = max(priority, top[at])
+			}
+		}
+	}
+	return priority
+}
+
+// parseRule parses a rule in one of Traefik's syntaxes.
+func parseRule(text, syntax string) (rule.Expr, bool) {
+	if strings.EqualFold(syntax, "v2") {
+		text, _ = rule.FromV2(text) // empty, and so invalid, after an error
+	}
+	e, err := rule.Parse(text)
+	return e, err == nil
+}
+
+// hostsOf returns the hosts and wildcards of a rule. The empty host stands for expressions, and for all hosts.
+func hostsOf(e rule.Expr) (hosts []string) {
+	patterns, all := rule.Hosts(e)
+	if all {
+		return []string{""}
+	}
+	for _, p := range patterns {
+		if p.Kind == rule.Regexp {
+			p.Name = ""
+		}
+		hosts = append(hosts, strings.Replace(p.Name, "**", "*", 1))
+	}
+	return hosts
+}
+
+// anyRest matches an expression of ingress-nginx that is a literal prefix, which is its first group.
+var anyRest = regexp.MustCompile(`^\(\?i\)\^([^\\.+*?()\[\]{}^$|]*)(?:\??\(\.\*\)|\.\*|\(/\|\$\)\(\.\*\))?$`)
+
+// wholePrefix returns the prefix of a generated rule that matches all paths below it.
+func wholePrefix(e rule.Expr) (prefix string, ok bool) {
+	exact := false
+	for m := range rule.Matches(e) {
+		switch m.Name {
+		case "PathPrefix":
+			return m.Args[0], true
+		case "Path":
+			exact = true
+		case "PathRegexp":
+			if found := anyRest.FindStringSubmatch(m.Args[0]); found != nil {
+				return found[1], true
+			}
+			return "", false
+		}
+	}
+	return "", !exact
+}
+
+// commonPrefix returns a text with which all paths begin that a rule matches.
+func commonPrefix(e rule.Expr) (prefix string) {
+	switch e := e.(type) {
+	case rule.And:
+		for _, term := range e {
+			if own := commonPrefix(term); len(own) > len(prefix) {
+				prefix = own
+			}
+		}
+	case rule.Or:
+		prefix = commonPrefix(e[0])
+		for _, term := range e[1:] {
+			for own := commonPrefix(term); !strings.HasPrefix(own, prefix); {
+				prefix = prefix[:len(prefix)-1]
+			}
+		}
+	case rule.Match:
+		switch {
+		case e.Name == "Path" || e.Name == "PathPrefix":
+			return e.Args[0]
+		case e.Name == "PathRegexp" && strings.HasPrefix(strings.TrimPrefix(e.Args[0], "(?i)"), "^"):
+			return literalPrefix(strings.ReplaceAll(e.Args[0], anySlashes, "/"))
+		}
+	}
+	return prefix
+}

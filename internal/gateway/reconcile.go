@@ -1,0 +1,61 @@
+package gateway
+
+import (
+	"maps"
+	"strings"
+
+	"github.com/weirlb/weir/internal/provider"
+)
+
+// Reconcile settles what depends on several of the Kubernetes providers, which translate separately. items are the objects of all providers.
+// It replaces the values of some, and modifies none.
+func Reconcile(items []provider.Item) {
+	preferOwnObjects(items)
+	liftNarrowRouters(items)
+}
+
+// preferOwnObjects resolves the names in the annotations of ingresses. If Traefik's name for an object of the ingress's namespace went to an
+// older object of another namespace, the ingress still gets its own.
+func preferOwnObjects(items []provider.Item) {
+	defined := make(map[string]bool)
+	for _, item := range items {
+		if strings.HasSuffix(item.Path, "@"+CustomProvider) {
+			defined[item.Path] = true
+		}
+	}
+	for n, item := range items {
+		value, _ := item.Value.(map[string]any)
+		if len(defined) == 0 || value == nil || !strings.HasSuffix(item.Path, "@"+IngressProvider) {
+			continue
+		}
+		namespace, _, _ := strings.Cut(item.Path, "/")
+		namespace = namespace[strings.LastIndexByte(namespace, '.')+1:]
+		changed := false
+		resolve := func(kind string, reference any) any {
+			name, _ := reference.(string)
+			if rest, own := strings.CutPrefix(name, joinedName(namespace, "")); own && defined[sections[kind]+name] && defined[sections[kind]+safeName(namespace, rest)] {
+				changed = true
+				return safeName(namespace, rest)
+			}
+			return reference
+		}
+		value = maps.Clone(value)
+		if names, ok := value["middlewares"].([]any); ok {
+			resolved := make([]any, len(names))
+			for i, name := range names {
+				resolved[i] = resolve("Middleware", name)
+			}
+			value["middlewares"] = resolved
+		}
+		for _, at := range [][3]string{{"tls", "options", "TLSOption"}, {"loadBalancer", "serversTransport", "ServersTransport"}} {
+			if inner, _ := value[at[0]].(map[string]any); inner[at[1]] != nil {
+				inner = maps.Clone(inner)
+				inner[at[1]] = resolve(at[2], inner[at[1]])
+				value[at[0]] = inner
+			}
+		}
+		if changed {
+			items[n].Value = value
+		}
+	}
+}
