@@ -62,13 +62,21 @@ func lookup(name string) (matcher, bool) {
 
 func unknownMatcher(name string, offset int) *Error {
 	e := &Error{Offset: offset, Message: fmt.Sprintf("unknown matcher %q", name)}
-	best := 3 // at most two edits count as a typing error
-	for _, m := range matchers {
-		if d := distance(strings.ToLower(name), strings.ToLower(m.name)); d < best && d < len(name) {
-			best, e.Hint = d, "did you mean "+m.name+"?"
-		}
+	if closest := closestMatcher(name); closest != "" {
+		e.Hint = "did you mean " + closest + "?"
 	}
 	return e
+}
+
+// closestMatcher returns the matcher whose name is at most two edits away from name, or "".
+func closestMatcher(name string) (closest string) {
+	best := 3
+	for _, m := range matchers {
+		if d := distance(strings.ToLower(name), strings.ToLower(m.name)); d < best && d < len(name) {
+			best, closest = d, m.name
+		}
+	}
+	return closest
 }
 
 // distance returns the number of insertions, deletions and replacements of bytes that turn a into b (Levenshtein distance).
