@@ -45,7 +45,8 @@ cluster:
   enabled: false
   existingSecret: "" # with base64 keys under "key"; default: one is made at the first installation
 
-# The admin endpoint requires a token, which is under "admin" in the release's Secret. Commands in the pods have it.
+# The admin endpoint requires a token. The release's Secret has two: "admin" is read-only, and "operator" has full access.
+# Commands in the pods use "operator".
 metrics:
   enabled: false # opens port 9901 to the cluster. Only metrics and probes need no token
   podMonitor: false # needs the Prometheus operator

@@ -34,7 +34,7 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- if .Values.traefikRoutes.enabled }}
 {{- $_ := set $providers "kubernetesCRD" (dict "ingressClass" .Values.traefikRoutes.ingressClass) }}
 {{- end }}
-{{- $admin := dict "login" "always" "publicProbes" true "tokens" (dict "admin" (dict "file" "/etc/weir-secrets/admin" "role" "full")) }}
+{{- $admin := dict "login" "always" "publicProbes" true "tokens" (dict "admin" (dict "file" "/etc/weir-secrets/admin") "operator" (dict "file" "/etc/weir-secrets/operator" "role" "full")) }}
 {{- if .Values.metrics.enabled }}
 {{- $_ := set $admin "address" ":9901" }}
 {{- $_ := set $admin "publicMetrics" true }}

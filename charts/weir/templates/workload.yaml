@@ -32,7 +32,7 @@ spec:
           env:
             - { name: POD_IP, valueFrom: { fieldRef: { fieldPath: status.podIP } } }
             # for commands in the pod, such as weir members
-            - { name: WEIR_TOKEN, valueFrom: { secretKeyRef: { name: {{ include "weir.name" . }}, key: admin } } }
+            - { name: WEIR_TOKEN, valueFrom: { secretKeyRef: { name: {{ include "weir.name" . }}, key: operator } } }
           ports:
             {{- range $name, $p := .Values.ports }}
             - { name: {{ $name }}, containerPort: {{ $p.port }}, protocol: {{ $p.protocol | default "TCP" }}{{ if $daemon }}, hostPort: {{ $p.exposedPort }}{{ end }} }
@@ -59,7 +59,7 @@ spec:
           projected:
             defaultMode: 0400
             sources:
-              - secret: { name: {{ include "weir.name" . }}, items: [ { key: admin, path: admin } ] }
+              - secret: { name: {{ include "weir.name" . }}, items: [ { key: admin, path: admin }, { key: operator, path: operator } ] }
               {{- if .Values.cluster.enabled }}
               - secret: { name: {{ .Values.cluster.existingSecret | default (include "weir.name" .) }}, items: [ { key: key, path: cluster } ] }
               {{- end }}

@@ -15,7 +15,7 @@ func TestChartRequiresALogin(t *testing.T) {
 		manifests := weirtest.Run(t, "/opt/weir-test-deps-helm/bin/helm", "template", "weir", "../../../charts/weir", "--set", values)
 		for _, want := range []string{
 			"login: always", "publicProbes: true", "file: /etc/weir-secrets/admin", "role: full", "kind: Secret",
-			"name: WEIR_TOKEN", "mountPath: /etc/weir-secrets", "{ key: admin, path: admin }", "fsGroup: 65532",
+			"name: WEIR_TOKEN", "mountPath: /etc/weir-secrets", "{ key: admin, path: admin }", "key: operator } } }", "fsGroup: 65532",
 		} {
 			if !strings.Contains(manifests, want) {
 				t.Errorf("%s: the manifests lack %q", values, want)
