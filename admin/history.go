@@ -48,6 +48,7 @@ type Applied struct {
 	Hash       string        `json:"hash"`       // of the configuration
 	Nodes      []NodeResult  `json:"nodes"`      // the other nodes; empty without a cluster
 	Changes    ConfigChanges `json:"changes"`
+	Warning    string        `json:"warning,omitempty"` // why the configuration will not survive a restart
 }
 
 // NodeResult says whether another node has taken a configuration.

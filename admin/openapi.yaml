@@ -794,6 +794,7 @@ components:
         hash: {type: string}
         nodes: {type: array, items: {$ref: "#/components/schemas/NodeResult"}, description: "the other nodes"}
         changes: {$ref: "#/components/schemas/ConfigChanges"}
+        warning: {type: string, description: "why the configuration will not survive a restart"}
     NodeResult:
       description: "Whether another node has taken the configuration."
       type: object

@@ -11,11 +11,23 @@ import (
 type checker struct {
 	*decoder
 	cfg *Config
+
+	// Results that later checks need.
+	defaultTLS         defaultTLS
+	skippedEntryPoints map[string][]string // by the path of the router
+	namedAsParent      map[string]bool     // HTTP routers in the parentRefs of any router, even of a broken one
+	hasLeftOutChild    map[string]bool     // HTTP routers in the parentRefs of a broken router
+	ways               map[string]int      // number of ways to each HTTP router, see maxWays
+	waysLeft           int
+	flowless           map[string]bool // UDP entrypoints with a service that has no flows
+	hints              int             // computed so far for missing references
 }
 
 // validate checks a decoded Config. The error lists every problem.
 func validate(cfg *Config, d *decoder) (*Config, error) {
-	c := &checker{d, cfg}
+	c := &checker{decoder: d, cfg: cfg}
+	c.confinements()
+	c.chooseDefaultTLS()
 	c.entryPoints()
 	c.admin()
 	c.accessLog()
@@ -24,6 +36,9 @@ func validate(cfg *Config, d *decoder) (*Config, error) {
 	c.udp()
 	c.quicLB()
 	c.http()
+	c.confinedHosts()
+	c.copiedTransports()
+	c.blockers()
 	c.kernelForwarding()
 	c.certificatesResolvers()
 	c.tls()
@@ -32,7 +47,12 @@ func validate(cfg *Config, d *decoder) (*Config, error) {
 	c.bgp()
 	c.scopes()
 	c.providers()
+	if cfg.ConflictTLSOptions() != "" {
+		c.internalObject(unavailable, "tls.options")
+	}
 	c.standIns()
+	c.applyDefaultTLS()
+	cfg.warnings = append(cfg.warnings, d.warnings...)
 	if err := d.problems.orNil(); err != nil {
 		return nil, err
 	}
@@ -45,8 +65,12 @@ func (c *checker) fail(at, message, hint string) {
 	if c.brokenAt(at) {
 		return
 	}
+	c.report(path{text: at}, c.positionOf(at), message, hint)
+}
+
+func (c *checker) positionOf(at string) position {
 	file, line, col := c.cfg.Position(at)
-	c.report(path{text: at}, position{file, line, col}, message, hint)
+	return position{file, line, col}
 }
 
 func (c *checker) failf(at, format string, args ...any) {
@@ -56,7 +80,10 @@ func (c *checker) failf(at, format string, args ...any) {
 // checkReference checks that a section has an entry of that name, and removes
 // Traefik's "@file" suffix from the name.
 func checkReference[V any](c *checker, at string, name *string, section string, known map[string]V) {
-	if _, ok := known[*name]; ok || *name == "" || c.brokenAt(section) {
+	if *name == "" || c.brokenAt(section) || !c.mayReference(at, *name, section) {
+		return
+	}
+	if _, ok := known[*name]; ok {
 		return
 	}
 	plain, provider, qualified := strings.Cut(*name, "@")
@@ -64,20 +91,35 @@ func checkReference[V any](c *checker, at string, name *string, section string, 
 		*name = plain
 		return
 	}
+	// Hints compare all names, so thousands of missing references would take quadratic time.
+	names := func() []string {
+		if c.hints++; c.hints > maxProblems {
+			return nil
+		}
+		return sortedKeys(known)
+	}
 	if qualified && provider != "file" {
-		c.referenceToProvider(at, *name, section, sortedKeys(known))
+		c.referenceToProvider(at, *name, section, names)
 		return
 	}
-	names := sortedKeys(known)
-	hint := suggestion(plain, names)
-	switch {
-	case hint != "":
-	case len(names) == 0:
-		hint = section + " is empty"
-	case len(names) <= 8:
-		hint = "there are " + strings.Join(names, ", ")
+	hint := ""
+	if all := names(); all != nil || len(known) == 0 {
+		hint = missingHint(plain, section, all)
 	}
 	c.fail(at, fmt.Sprintf("no %q in %s", abbreviated(*name), section), hint)
+}
+
+// missingHint returns the hint for a name that a section does not have.
+func missingHint(name, section string, names []string) string {
+	switch hint := suggestion(name, names); {
+	case hint != "":
+		return hint
+	case len(names) == 0:
+		return section + " is empty"
+	case len(names) <= 8:
+		return "there are " + strings.Join(names, ", ")
+	}
+	return ""
 }
 
 // one checks that exactly one member of an object with a name is set.

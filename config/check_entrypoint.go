@@ -1,11 +1,5 @@
 package config
 
-import (
-	"fmt"
-	"slices"
-	"strings"
-)
-
 func (c *checker) entryPoints() {
 	names := filesFirst(c.cfg.EntryPoints)
 	listens := make(map[string]Listen, len(names))
@@ -87,62 +81,4 @@ func (c *checker) http3(names []string, listens map[string]Listen) {
 			}
 		}
 	}
-}
-
-// routerEntryPoints checks the entrypoints of a router and sets the default ones
-// if it names none.
-func (c *checker) routerEntryPoints(at string, names *[]string, network string) {
-	at += ".entryPoints"
-	seen := map[string]bool{}
-	for i := range *names {
-		name, here := &(*names)[i], fmt.Sprintf("%s[%d]", at, i)
-		checkReference(c, here, name, "entryPoints", c.cfg.EntryPoints)
-		if seen[*name] {
-			c.failf(here, "%q is listed twice", *name)
-		}
-		seen[*name] = true
-		e := c.cfg.EntryPoints[*name]
-		if e == nil {
-			continue
-		}
-		if l, err := ParseListen(e.Address); err == nil && l.Network != network {
-			c.failf(here, "%q listens on %s and this router is for %s", *name, l.Network, network)
-		}
-	}
-	if len(*names) > 0 {
-		return
-	}
-	*names = c.defaultEntryPoints(network)
-	if len(*names) == 0 && !c.brokenWithin("entryPoints") && !c.brokenAt("entryPoints") {
-		hint := "add one to entryPoints"
-		if network == "udp" {
-			hint += `, with an address that ends in /udp`
-		}
-		c.fail(at, "there is no "+strings.ToUpper(network)+" entrypoint to listen on", hint)
-	}
-}
-
-// defaultEntryPoints returns the entrypoints of the network that are marked
-// asDefault, or all if none is. UDP entrypoints cannot be marked. As in Traefik, an
-// entrypoint called traefik is only used by routers that name it: there it has the
-// dashboard. Those of providers are for their own routers.
-func (c *checker) defaultEntryPoints(network string) []string {
-	var marked, all []string
-	for _, name := range sortedKeys(c.cfg.EntryPoints) {
-		e := c.cfg.EntryPoints[name]
-		if e.Listen().Network != network || isProvided(name) {
-			continue
-		}
-		all = append(all, name)
-		if e.AsDefault {
-			marked = append(marked, name)
-		}
-	}
-	if len(marked) > 0 {
-		return marked
-	}
-	if len(all) > 1 {
-		all = slices.DeleteFunc(all, func(name string) bool { return name == "traefik" })
-	}
-	return all
 }

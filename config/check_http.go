@@ -14,7 +14,6 @@ func (c *checker) http() {
 		return
 	}
 	c.layers(h)
-	same := c.sameRules()
 	for _, name := range sortedKeys(h.Routers) {
 		r, at := h.Routers[name], "http.routers."+name
 		if len(r.ParentRefs) == 0 {
@@ -30,8 +29,8 @@ func (c *checker) http() {
 			c.tlsOptionsName(at+".tls.options", &r.DefaultOptions)
 		}
 		c.openAdminPages(at, r)
-		same.add(at, r.EntryPoints, r.Rule, r.TLS != nil, r.Priority)
 	}
+	c.sameRules("http")
 	for _, name := range sortedKeys(h.Middlewares) {
 		c.httpMiddleware("http.middlewares."+name, h.Middlewares[name])
 	}

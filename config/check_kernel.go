@@ -124,7 +124,7 @@ func (c *checker) kernelTCP(entrypoint string) {
 		if len(r.Middlewares) > 0 {
 			c.relayOnly(at+".middlewares", entrypoint)
 		}
-		c.kernelTCPService(r.Service, entrypoint, at)
+		c.blameRouter(at, func() { c.kernelTCPService(r.Service, entrypoint, at) })
 	}
 }
 
@@ -164,27 +164,31 @@ func (c *checker) kernelUDP(entrypoint string) {
 		if len(r.Middlewares) > 0 {
 			c.relayOnly(at+".middlewares", entrypoint)
 		}
-		s := c.cfg.UDP.Services[r.Service]
-		if s == nil {
-			continue
-		}
-		if s.LoadBalancer == nil {
-			c.needsServers(at, entrypoint)
-			continue
-		}
-		l, at := s.LoadBalancer, "udp.services."+r.Service+".loadBalancer"
-		if l.Affinity == "none" {
-			c.relayOnly(at+".affinity", entrypoint)
-		}
-		if l.Protocol == "tftp" {
-			c.relayOnly(at+".protocol", entrypoint)
-		}
-		if c.cfg.UDP.Transport(l).ProxyProtocol != nil {
-			c.relayOnly(at+".serversTransport", entrypoint)
-		}
-		c.kernelServers(at, l.Servers, l.HashKey, entrypoint)
-		c.kernelCounts(at, l.Strategy, l.Servers, entrypoint)
+		c.blameRouter(at, func() { c.kernelUDPService(r.Service, entrypoint, at) })
 	}
+}
+
+func (c *checker) kernelUDPService(name, entrypoint, router string) {
+	s := c.cfg.UDP.Services[name]
+	if s == nil {
+		return
+	}
+	if s.LoadBalancer == nil {
+		c.needsServers(router, entrypoint)
+		return
+	}
+	l, at := s.LoadBalancer, "udp.services."+name+".loadBalancer"
+	if l.Affinity == "none" {
+		c.relayOnly(at+".affinity", entrypoint)
+	}
+	if l.Protocol == "tftp" {
+		c.relayOnly(at+".protocol", entrypoint)
+	}
+	if c.cfg.UDP.Transport(l).ProxyProtocol != nil {
+		c.relayOnly(at+".serversTransport", entrypoint)
+	}
+	c.kernelServers(at, l.Servers, l.HashKey, entrypoint)
+	c.kernelCounts(at, l.Strategy, l.Servers, entrypoint)
 }
 
 func (c *checker) needsServers(router, entrypoint string) {

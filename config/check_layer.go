@@ -2,6 +2,7 @@ package config
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -14,16 +15,29 @@ const (
 
 // layers checks parentRefs, and sets the routers below each.
 func (c *checker) layers(h *HTTP) {
+	c.resolveParents(h)
 	above := make(map[string][]checkedRef)
-	names := sortedKeys(h.Routers)
+	names := filesFirst(h.Routers)
 	for _, name := range names {
 		r, at := h.Routers[name], "http.routers."+name
 		for i := range r.ParentRefs {
 			here := fmt.Sprintf("%s.parentRefs[%d]", at, i)
 			checkReference(c, here, &r.ParentRefs[i], "http.routers", h.Routers)
-			if parent := h.Routers[r.ParentRefs[i]]; parent != nil {
+			switch parent := h.Routers[r.ParentRefs[i]]; {
+			case parent == nil || c.brokenAt(here):
+			case parent.Service != "" && (isProvided(name) || c.skips): // the parent works without this router
+				c.fail(here, fmt.Sprintf("%s has a service, so it passes no requests on", r.ParentRefs[i]), "remove parentRefs, or name a router without a service")
+			default:
 				parent.Below = append(parent.Below, name)
 				above[name] = append(above[name], checkedRef{here, r.ParentRefs[i]})
+			}
+		}
+	}
+	for name := range c.namedAsParent {
+		if r := h.Routers[name]; r != nil {
+			slices.Sort(r.Below)
+			if r.Service == "" && len(r.Below) == 0 && c.hasLeftOutChild[name] {
+				r.Service = unavailable
 			}
 		}
 	}
@@ -51,19 +65,72 @@ func (c *checker) layers(h *HTTP) {
 		places[name] = p
 		return p
 	}
-	left := maxWays
+	c.ways, c.waysLeft = make(map[string]int), maxWays
 	for _, name := range names {
 		at, p := "http.routers."+name+".parentRefs", find(name)
+		c.ways[name] = p.ways
 		switch {
 		case p.depth > maxLayers:
 			c.failf(at, "more than %d layers of routers", maxLayers)
 		case p.depth == 1:
-		case p.ways > left:
+		case p.ways > c.waysLeft:
 			c.fail(at, fmt.Sprintf("too many combinations with the routers above: all routers together may have %d", maxWays), "name fewer routers")
 		default:
-			left -= p.ways
+			c.waysLeft -= p.ways
 		}
 	}
+}
+
+// resolveParents resolves the names in parentRefs, and removes the routers whose parents are all left out. The blockers of the parents cover them.
+func (c *checker) resolveParents(h *HTTP) {
+	c.namedAsParent, c.hasLeftOutChild = make(map[string]bool), make(map[string]bool)
+	for at, o := range c.leftOut {
+		if strings.HasPrefix(at, "http.routers.") {
+			for _, parent := range readRouters(o.written)[0].parents {
+				c.namedAsParent[c.parentName(at, parent)], c.hasLeftOutChild[c.parentName(at, parent)] = true, true
+			}
+		}
+	}
+	children := make(map[string][]string)
+	for name, r := range h.Routers {
+		for i, written := range r.ParentRefs {
+			parent := c.parentName("http.routers."+name, written)
+			r.ParentRefs[i], c.namedAsParent[parent], children[parent] = parent, true, append(children[parent], name)
+		}
+	}
+	var remove func(parent string)
+	remove = func(parent string) {
+		for _, name := range children[parent] {
+			r := h.Routers[name]
+			if r == nil {
+				continue
+			}
+			if r.ParentRefs = slices.DeleteFunc(r.ParentRefs, func(p string) bool { return p == parent }); len(r.ParentRefs) == 0 {
+				delete(h.Routers, name)
+				remove(name)
+			}
+		}
+	}
+	for parent := range children {
+		if c.isLeftOutParent(parent) {
+			remove(parent)
+		}
+	}
+}
+
+// isLeftOutParent reports whether a router without a service is left out.
+func (c *checker) isLeftOutParent(name string) bool {
+	o, leftOut := c.leftOut["http.routers."+name]
+	return leftOut && readRouters(o.written)[0].service == ""
+}
+
+// parentName resolves a name in the parentRefs of the router at a path. A name without a provider means a router of the same provider if there
+// is one, and otherwise a router of the files.
+func (c *checker) parentName(at, name string) string {
+	if own := name + "@" + providerOf(at); isProvided(at) && !isProvided(name) && c.asWritten("http.routers", own) != nil {
+		return own
+	}
+	return strings.TrimSuffix(name, "@file")
 }
 
 // layer checks that a router has what its place needs: the first layer decides on connections, the last on services.

@@ -30,9 +30,31 @@ func (m *Missing) Object() string {
 	return m.object
 }
 
+// mayReference reports whether the object that a path is in may refer to a name, and reports a problem if not.
+func (c *checker) mayReference(at, name, section string) bool {
+	provider := providerOf(at)
+	if hint := c.internalDisabled(name, provider); hint != "" && section == "http.services" {
+		c.fail(at, name+" is not enabled", hint)
+		return false
+	}
+	isDefault := section == "http.serversTransports" && name == c.defaultTransport
+	if isDefault || isHarmlessInternal(name) || c.cfg.Providers.confinement(provider).allowsReference(name, provider) {
+		return true
+	}
+	c.fail(at, fmt.Sprintf("providers.confinement does not allow a reference to %q", abbreviated(name)), "add it to references there")
+	return false
+}
+
+// copiedTransports checks the references to TCP transports that the loader has replaced by a copy.
+func (c *checker) copiedTransports() {
+	for _, r := range c.copies {
+		c.mayReference(r.at, r.name, "tcp.serversTransports")
+	}
+}
+
 // referenceToProvider checks a reference to an object that does not exist, such as shop@docker. In a file, that is a warning if the provider
 // may still define it.
-func (c *checker) referenceToProvider(at, name, section string, known []string) {
+func (c *checker) referenceToProvider(at, name, section string, known func() []string) {
 	plain, provider, _ := strings.Cut(name, "@")
 	if provider == "internal" && c.internalObject(name, section) {
 		return
@@ -49,12 +71,12 @@ func (c *checker) referenceToProvider(at, name, section string, known []string) 
 	case !waits:
 		c.fail(at, fmt.Sprintf("%q: only services, middlewares and tls.options of a provider can be used here", abbreviated(name)), "define it in a file")
 	case isProvided(at):
-		c.fail(at, fmt.Sprintf("no %q in %s", abbreviated(name), section), similar(plain, provider, known))
+		c.fail(at, fmt.Sprintf("no %q in %s", abbreviated(name), section), similar(plain, provider, known()))
 	case !c.brokenAt(at):
 		file, line, col := c.cfg.Position(at)
 		p := Problem{
 			File: file, Line: line, Col: col, Path: at, Message: fmt.Sprintf("waits for %s to define %q", provider, abbreviated(name)),
-			Hint: cmp.Or(similar(plain, provider, known), "until then, requests that need it get 503, and connections are closed"),
+			Hint: cmp.Or(similar(plain, provider, known()), "until then, requests that need it get 503, and connections are closed"),
 		}
 		c.cfg.warnings = append(c.cfg.warnings, p)
 		c.cfg.missing = append(c.cfg.missing, Missing{provider, p, section + "." + name})
@@ -91,6 +113,18 @@ func blamed(at string, others ...string) string {
 	return at
 }
 
+// blameRouter runs checks of the objects that a router uses. If the router is from a provider, it gets their problems: other routers can still
+// use these objects.
+func (c *checker) blameRouter(router string, check func()) {
+	before := len(c.problems)
+	check()
+	for i := before; i < len(c.problems) && isProvided(router); i++ {
+		if p := &c.problems[i]; !strings.HasPrefix(p.Path, router+".") {
+			p.Path, p.Message = router+".service", p.Path+": "+p.Message
+		}
+	}
+}
+
 // filesFirst returns the names of a map in order, those of the files before those of providers.
 func filesFirst[V any](m map[string]V) []string {
 	names := sortedKeys(m)
@@ -109,6 +143,24 @@ func (p *Providers) find(name string) (key string, used bool) {
 		return f.key, p != nil && !reflect.ValueOf(p).Elem().Field(f.index).IsNil()
 	}
 	return "", false
+}
+
+// names returns the names that the objects of the configured providers have after the @, and the names of the providers themselves.
+func (p *Providers) names() (all []string) {
+	for _, f := range keysOf(reflect.TypeFor[Providers]()) {
+		settings := reflect.ValueOf(p).Elem().Field(f.index)
+		if !f.isProvider() || settings.IsNil() {
+			continue
+		}
+		name := strings.ToLower(f.key)
+		all = append(all, name)
+		if namespaces := settings.Elem().FieldByName("Namespaces"); namespaces.IsValid() && !strings.HasPrefix(name, "kubernetes") {
+			for _, namespace := range namespaces.Interface().([]string) {
+				all = append(all, name+"-"+strings.ToLower(namespace))
+			}
+		}
+	}
+	return all
 }
 
 // standIns adds what stands for objects that a provider has not defined yet, by section.
@@ -159,9 +211,9 @@ func withDefaults[T any](c *checker) *T {
 	return v
 }
 
-func addTo[V any](m *map[string]V, name string, v V) {
+func addTo[K comparable, V any](m *map[K]V, name K, v V) {
 	if *m == nil {
-		*m = make(map[string]V)
+		*m = make(map[K]V)
 	}
 	(*m)[name] = v
 }

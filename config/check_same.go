@@ -1,36 +1,37 @@
 package config
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
-// routeKey identifies routers that match the same traffic with the same priority:
-// only the first of them is ever used.
-type routeKey struct {
-	entryPoint, rule string
-	tls              bool
-	priority         int
-}
-
-// sameRules warns of such routers.
-type sameRules struct {
-	*checker
-	taken map[routeKey]string // path of the first router
-}
-
-func (c *checker) sameRules() *sameRules {
-	return &sameRules{checker: c, taken: make(map[routeKey]string)}
-}
-
-// add adds a router. Call it in the order in which routers are evaluated.
-func (s *sameRules) add(at string, entryPoints []string, rule string, tls bool, priority int) {
-	for _, e := range entryPoints {
-		key := routeKey{e, strings.TrimSpace(rule), tls, priority}
-		first, twice := s.taken[key]
-		if !twice {
-			s.taken[key] = at
-			continue
+// sameRules warns of routers that match the same traffic with the same priority. Only the first of them is ever used.
+func (c *checker) sameRules(protocol string) {
+	type routeKey struct {
+		entryPoint, rule string
+		tls              bool
+		priority         int
+	}
+	routers := slices.DeleteFunc(c.routersOf(protocol), func(r routerView) bool { return r.rule == "" })
+	if protocol != "udp" {
+		ranks := make(map[string]int) // by provider
+		for _, r := range routers {
+			if _, known := ranks[providerOf(r.name)]; !known {
+				ranks[providerOf(r.name)] = c.cfg.Providers.Rank(r.name)
+			}
 		}
-		s.warnf(at+".rule", "change a rule or a priority",
-			"duplicates the rule of %s, which gets all matching traffic of entrypoint %s", first, e)
-		return
+		slices.SortStableFunc(routers, func(a, b routerView) int { return ranks[providerOf(a.name)] - ranks[providerOf(b.name)] })
+	}
+	taken := make(map[routeKey]string) // name of the first router
+	for _, r := range routers {
+		for _, e := range r.entryPoints {
+			key := routeKey{e, strings.TrimSpace(r.rule), r.tls, r.priority}
+			if first, twice := taken[key]; twice {
+				c.warnf(protocol+".routers."+r.name+".rule", "change a rule or a priority",
+					"duplicates the rule of %s.routers.%s, which gets all matching traffic of entrypoint %s", protocol, first, e)
+				break
+			}
+			taken[key] = r.name
+		}
 	}
 }

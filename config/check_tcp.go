@@ -4,14 +4,12 @@ import (
 	"fmt"
 	"net/netip"
 	"strconv"
-	"strings"
 
 	"github.com/weirlb/weir/internal/rule"
 )
 
 func (c *checker) tcp() {
 	t := &c.cfg.TCP
-	same := c.sameRules()
 	for _, name := range sortedKeys(t.Routers) {
 		r, at := t.Routers[name], "tcp.routers."+name
 		c.routerEntryPoints(at, &r.EntryPoints, "tcp")
@@ -24,8 +22,9 @@ func (c *checker) tcp() {
 			c.tlsOptionsName(at+".tls.options", &r.TLS.Options)
 		}
 		c.startTLS(at, r)
-		same.add(at, r.EntryPoints, r.Rule, r.TLS != nil, r.Priority)
+		c.passthroughOptions(at, r.TLS)
 	}
+	c.sameRules("tcp")
 	c.serverNames()
 	for _, name := range sortedKeys(t.Middlewares) {
 		c.one("tcp.middlewares."+name, t.Middlewares[name])
@@ -43,21 +42,11 @@ func (c *checker) tcp() {
 	c.cycles(sortedKeys(t.Services), func(name string) []checkedRef { return next[name] })
 }
 
-// tlsOptionsName checks a reference to TLS settings. default always exists. That of a provider is for its own routers: it does not decide who may
-// use those of others. If it is left out because of a mistake, so are they, because it may demand certificates of clients.
-func (c *checker) tlsOptionsName(at string, name *string) {
-	if *name == "" || *name == "default" {
-		_, provider, _ := strings.Cut(at, "@")
-		provider, _, _ = strings.Cut(provider, ".")
-		own := "default@" + provider
-		if c.leftOut["tls.options."+own] {
-			c.fail(at, fmt.Sprintf("no %q in tls.options", own), "it is left out, too")
-		} else if c.cfg.TLS.Options[own] != nil {
-			*name = own
-		}
-		return
+// passthroughOptions rejects client certificates for a router that does not terminate TLS, and so cannot check them.
+func (c *checker) passthroughOptions(at string, t *RouterTLS) {
+	if t != nil && t.Passthrough && t.Options != "" && t.Options != "default" && c.cfg.TLS.Options[t.Options] != nil && c.tlsOptionsRestrict(t.Options) {
+		c.fail(at+".tls.options", "requires client certificates, which weir cannot check with passthrough", "remove passthrough, or let the server check them and remove this key")
 	}
-	checkReference(c, at, name, "tls.options", c.cfg.TLS.Options)
 }
 
 func (c *checker) loadBalancer(at string, l *LoadBalancer) {

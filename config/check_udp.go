@@ -13,13 +13,11 @@ func (c *checker) udp() {
 	if u == nil {
 		return
 	}
-	same := c.sameRules()
 	for _, name := range sortedKeys(u.Routers) {
 		r, at := u.Routers[name], "udp.routers."+name
 		c.routerEntryPoints(at, &r.EntryPoints, "udp")
 		if r.Rule != "" {
 			c.rule(at+".rule", r.Rule, rule.TCP, true)
-			same.add(at, r.EntryPoints, r.Rule, true, r.Priority)
 		} else if r.Priority != 0 {
 			c.fail(at+".priority", "has no effect without a rule", "the router gets what no other one of its entrypoints matches; remove the key")
 		}
@@ -28,6 +26,7 @@ func (c *checker) udp() {
 			checkReference(c, fmt.Sprintf("%s.middlewares[%d]", at, i), &r.Middlewares[i], "udp.middlewares", u.Middlewares)
 		}
 	}
+	c.sameRules("udp")
 	for _, name := range sortedKeys(u.Middlewares) {
 		c.one("udp.middlewares."+name, u.Middlewares[name])
 	}
@@ -187,7 +186,7 @@ func (c *checker) oneRouterPerEntrypoint() {
 func (c *checker) rulesNeedFlows(leaders map[string]string) {
 	u := c.cfg.UDP
 	ruled := map[string]string{} // for each entrypoint, its first router with a rule
-	for _, name := range sortedKeys(u.Routers) {
+	for _, name := range filesFirst(u.Routers) {
 		for _, e := range u.Routers[name].EntryPoints {
 			if u.Routers[name].Rule != "" && ruled[e] == "" {
 				ruled[e] = name
@@ -201,8 +200,8 @@ func (c *checker) rulesNeedFlows(leaders map[string]string) {
 			continue
 		}
 		for _, e := range r.EntryPoints {
-			if ruled[e] != "" {
-				c.fail(blamed("udp.routers."+name+".service", "udp.services."+leader+".loadBalancer"),
+			if addTo(&c.flowless, e, true); ruled[e] != "" {
+				c.fail(blamed("udp.routers."+name+".service", "udp.routers."+ruled[e]+".rule", "udp.services."+leader+".loadBalancer"),
 					fmt.Sprintf("udp.services.%s has no flows (affinity none), but udp.routers.%s has a rule at the same entrypoint, %s", leader, ruled[e], e),
 					"write affinity: source, or use another entrypoint")
 				break

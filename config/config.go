@@ -20,8 +20,9 @@ type Config struct {
 	Cluster     *Cluster               `yaml:"cluster" doc:"Membership in a cluster of weir nodes."`
 	BGP         *BGP                   `yaml:"bgp" doc:"Announces IP addresses to routers while this node is ready."`
 	Rollout     Rollout                `yaml:"rollout" doc:"How a new configuration replaces the one in force."`
+	Core        *Core                  `yaml:"core" doc:"Traefik's general settings. defaultRuleSyntax is also accepted."`
 	Defaults    string                 `yaml:"defaults" enum:"weir|traefik" doc:"Whose defaults hold where they differ, and what clients get who reach no server. Default: traefik in a file with providers and without admin, bgp, cluster, engine, resolvers and rollout, which only weir has; otherwise weir."`
-	OnError     string                 `yaml:"onError" enum:"refuse|skip" doc:"What happens if a router, service, middleware or entry of tls.options has a problem. refuse: the configuration does not take effect. skip: everything else works; requests for the broken part get 503, and its connections are closed. Default: refuse, or skip with providers.file, as in Traefik."`
+	OnError     string                 `yaml:"onError" enum:"refuse|skip" doc:"What happens if a router, service, middleware or entry of tls.options has a problem. refuse: the configuration does not take effect. skip: everything else works; a broken router is left out, or refuses its requests if it may restrict access. Default: refuse, or skip with providers.file, as in Traefik."`
 
 	CertificatesResolvers map[string]*CertificatesResolver `yaml:"certificatesResolvers" doc:"Where weir gets certificates itself, by name."`
 

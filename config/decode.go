@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/weirlb/weir/internal/provider"
 	"github.com/weirlb/weir/internal/rule"
 )
 
@@ -19,12 +20,24 @@ type decoder struct {
 	problems Problems
 	origin   origin
 	broken   map[string]bool // paths whose value was rejected, or is deliberately empty: further checks skip them
-	leftOut  map[string]bool // objects of providers that are not used, see With
+	warnings Problems
+	copies   []checkedRef // references that the loader has replaced by a copy of the object
+	provided bool         // the current value is from a provider, see admit
+
+	// What the checker needs to know of the loader's work.
+	root              *node               // the decoded tree
+	files             *node               // the tree of the files before anything was left out
+	leftOut           map[string]omission // by path, such as http.routers.shop
+	skips             bool                // objects of the files with a problem are left out
+	internals         map[string]bool     // internal services that the files enable
+	defaultRuleSyntax string
+	defaultTransport  string // the entry of http.serversTransports for services that name none
 }
 
 // decodeRoot decodes a whole document. Values with a problem keep their default.
 func decodeRoot(root *node) (*Config, *decoder) {
 	d := &decoder{lang: language{}, origin: origin{at: map[string]position{"": root.pos}}, broken: map[string]bool{}}
+	d.root, d.leftOut = root, make(map[string]omission)
 	cfg := new(Config)
 	v := reflect.ValueOf(cfg).Elem()
 	d.lang.setDefaults(v)
@@ -101,6 +114,13 @@ func (d *decoder) value(p path, f field, n *node, v reflect.Value) {
 	}
 }
 
+// untrusted decodes a value that a provider defines.
+func (d *decoder) untrusted(p path, n *node, v reflect.Value) {
+	d.provided = true
+	d.value(p, field{}, n, v)
+	d.provided = false
+}
+
 // structure decodes an object, or one member of a name-or-object type.
 func (d *decoder) structure(p path, f field, n *node, v reflect.Value) {
 	scalar, object, ok := arms(v.Type())
@@ -108,6 +128,9 @@ func (d *decoder) structure(p path, f field, n *node, v reflect.Value) {
 	case !ok:
 		d.object(p, n, v)
 	case n.kind == mapping:
+		if n.copyOf != "" {
+			d.copies = append(d.copies, checkedRef{p.text, n.copyOf})
+		}
 		d.value(p, object, n, v.Field(object.index))
 	case n.kind == text:
 		d.value(p, scalar, n, v.Field(scalar.index))
@@ -140,7 +163,11 @@ func (d *decoder) object(p path, n *node, v reflect.Value) {
 		}
 		here := p.key(e.key)
 		d.origin.at[here.text] = e.at()
+		if d.provided && !d.admit(here, v.Type(), e) {
+			continue
+		}
 		d.value(here, fields[at], e.value, v.Field(fields[at].index))
+		d.emptyRestriction(here, e, v.Field(fields[at].index))
 		if what, ok := notImplemented[here.shape]; ok {
 			d.note(here, e.pos, notImplementedMessage, what)
 		}
@@ -149,6 +176,18 @@ func (d *decoder) object(p path, n *node, v reflect.Value) {
 		if f.need && n.get(f.key) == nil && v.Field(f.index).IsZero() {
 			d.report(p.key(f.key), d.origin.at[p.text], "missing", strings.TrimSuffix(f.doc, " (restart)"))
 		}
+	}
+}
+
+// emptyRestriction warns of a key that restricts access and is empty. That is the result of an unset variable.
+func (d *decoder) emptyRestriction(p path, e *entry, v reflect.Value) {
+	restricts := e.key == "middlewares" && v.Kind() == reflect.Slice || e.key == "options" && v.Kind() == reflect.String ||
+		e.key == entryPoints && strings.HasSuffix(p.shape, ".routers.*.entryPoints") && e.value.kind == text
+	if at := e.at(); restricts && v.Len() == 0 {
+		d.warnings = append(d.warnings, Problem{
+			File: at.file, Line: at.line, Col: at.col, Path: p.text,
+			Message: "is empty, so it restricts nothing", Hint: "check for an unset variable, or remove the key",
+		})
 	}
 }
 
@@ -163,6 +202,10 @@ func (d *decoder) duplicates(p path, n *node) {
 // unknown reports an unknown key: one that is not implemented yet, one of Traefik,
 // or a typing error.
 func (d *decoder) unknown(p path, e *entry, fields []field) {
+	if d.provided && e.key == provider.FaultKey {
+		d.note(p, e.pos, e.value.value, "")
+		return
+	}
 	if key, what, ok := listedKey(notImplemented, p, e.key); ok {
 		d.report(p.key(key), e.pos, notImplementedMessage, what)
 		return
@@ -223,7 +266,11 @@ func (d *decoder) named(p path, n *node, v reflect.Value) {
 		if item.Kind() == reflect.String && item.Type() != rawType {
 			value = plainText(value)
 		}
-		d.value(here, field{}, value, item)
+		if e.provided && providerOf(e.key) != "internal" {
+			d.untrusted(here, value, item)
+		} else {
+			d.value(here, field{}, value, item)
+		}
 		out.SetMapIndex(reflect.ValueOf(e.key), item)
 	}
 	v.Set(out)

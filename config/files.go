@@ -161,6 +161,9 @@ func (c *Config) setOrigin(files *sources) {
 	c.roots = slices.Clone(files.roots)
 	for _, s := range files.all {
 		c.sources = append(c.sources, s.file)
+		if kept, ok := files.kept[s.file]; ok {
+			s.data = kept
+		}
 		c.texts = append(c.texts, Text{s.file, s.data})
 	}
 	var d digester

@@ -19,7 +19,7 @@ func (c *Config) ForwardingChoices() []ForwardingChoice { return c.forwardingCho
 func (c *checker) chooseForwarding(name string, e *EntryPoint) {
 	d := *c.decoder
 	d.problems, d.broken = nil, maps.Clone(d.broken)
-	trial := &checker{&d, c.cfg}
+	trial := &checker{decoder: &d, cfg: c.cfg}
 	entrypoints := make(map[*HTTPRouter][]string) // the checks change them
 	if c.cfg.HTTP != nil {
 		for _, r := range c.cfg.HTTP.Routers {

@@ -14,7 +14,6 @@ var ignoredKeys = []struct{ shape, instead string }{
 	{"metrics.prometheus.entryPoint", noMetricsEntryPoint},
 	{"metrics.prometheus.manualRouting", noMetricsEntryPoint},
 	{"metrics.prometheus.buckets", "weir's buckets are fixed"},
-	{"core.strictTLSOptions", "a router with tls.options of its own answers 421 to connections without them"},
 	{"providers.kubernetesGateway.qps", "weir follows the API server and asks it rarely"},
 	{"providers.kubernetesGateway.burst", "weir follows the API server and asks it rarely"},
 	{"certificatesResolvers.*.tailscale", "weir gets certificates by ACME only"},
@@ -52,7 +51,6 @@ var ignoredKeys = []struct{ shape, instead string }{
 	{"entryPoints.*.http2.maxEncoderHeaderTableSize", "the size of these tables is fixed"},
 	{"http.middlewares.*.forwardAuth.tls.caOptional", "certificates of clients do not matter here"},
 	{"http.middlewares.*.headers.featurePolicy", "browsers no longer read Feature-Policy: write permissionsPolicy"},
-	{"http.middlewares.*.rateLimit.redis", "write scope: cluster, and the nodes of the cluster count together"},
 	{"http.middlewares.*.stripPrefix.forceSlash=false", "a path is never empty"},
 }
 

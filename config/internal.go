@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -16,13 +17,50 @@ var internalServices = map[string]HTTPService{
 	"prometheus@internal": {Admin: &AdminPages{Serves: "metrics"}},
 }
 
+// enabledInternals returns the internal services that the files enable for providers. It must run before fromTraefik removes these sections.
+func enabledInternals(root *node) map[string]bool {
+	on := func(n *node) bool {
+		if n == nil {
+			return false
+		}
+		yes, isBool := parseBool(n)
+		return yes || !isBool
+	}
+	api, metrics := root.get("api"), root.get("metrics")
+	dashboard := on(api)
+	root.each(path{}, "api.dashboard", func(_ *node, _ path, e entry) { dashboard = on(e.value) })
+	return map[string]bool{
+		"api@internal":        on(api),
+		"dashboard@internal":  dashboard,
+		"prometheus@internal": metrics != nil && on(metrics.get("prometheus")),
+		"ping@internal":       on(root.get("ping")) || root.get("http").mentions("ping@internal"),
+	}
+}
+
+// internalDisabled returns how to enable an internal service that an object of a provider must not use, or "". provider is empty for the files.
+// They enable a service by using it, except in Traefik's providers.file, where removing a section has to turn its service off.
+func (c *checker) internalDisabled(name, provider string) (hint string) {
+	enabled, optional := c.internals[name]
+	traefiksFile := c.cfg.likeTraefik() && c.cfg.OnError == "skip" && name != "ping@internal"
+	if enabled || !optional || provider == "internal" || provider == "" && !traefiksFile {
+		return ""
+	}
+	section := map[string]string{"dashboard@internal": "api", "prometheus@internal": "metrics.prometheus"}[name]
+	return "add the section " + cmp.Or(section, strings.TrimSuffix(name, "@internal")) + " to the configuration"
+}
+
+// isHarmlessInternal reports whether a name is an internal object that reveals nothing.
+func isHarmlessInternal(name string) bool {
+	return providerOf(name) == "internal" && internalServices[name].Admin == nil
+}
+
 const plainText8 = "text/plain; charset=utf-8"
 
 // unreachable is the name of the service that stands for one with a server that nobody can connect to.
 const unreachable = "unreachable@internal"
 
-// answerLikeTraefik gives the routers of objects that are left out Traefik's answers: 404, as it has no such router then, or 502 if the address of a
-// server is wrong. They still keep their requests from other routers.
+// answerLikeTraefik gives blockers, and the remaining routers of objects that are left out, Traefik's responses: 404, because Traefik has no such
+// router, or 502 if the address of a server is wrong. Their requests still reach no other router.
 func (c *checker) answerLikeTraefik() {
 	leftOut := make(map[string]string) // the service that answers instead, by object
 	for _, m := range c.cfg.missing {

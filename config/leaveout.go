@@ -3,9 +3,7 @@ package config
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"maps"
-	"reflect"
 	"slices"
 	"strconv"
 	"strings"
@@ -23,28 +21,11 @@ type assembly struct {
 	missing  []Missing           // files that are left out
 }
 
-// omission says why an object is left out.
+// omission is an object that is left out.
 type omission struct {
-	Problem
-	closed Problems // what is still wrong with a router that answers nothing
-	whole  bool     // it cannot even do that
-}
-
-// wrongParts returns what is still wrong with a router that answers nothing, such as entryPoints[1].
-func (o *omission) wrongParts(object string) (parts []string) {
-	for _, p := range o.closed {
-		parts = append(parts, strings.TrimPrefix(p.Path, object+"."))
-	}
-	return parts
-}
-
-// tooMuch returns the problems of a router that must not be left out.
-func (o *omission) tooMuch() error {
-	problems := slices.Clone(o.closed)
-	for i := range problems {
-		problems[i].Message += "; onError cannot skip this router, because others might let in those that it keeps out"
-	}
-	return problems
+	Problem           // why
+	written     *node // the object
+	unblockable bool  // it is a router of a provider, and its blocker has a problem, too
 }
 
 // assemble converts the tree of all files to a Config. With onError: skip, objects with a problem are left out.
@@ -53,10 +34,10 @@ func (a assembly) assemble() (*Config, error) {
 		a.warnings = slices.Concat(a.warnings, chooseDefaults(a.root))
 	}
 	if mode := a.root.get("onError"); a.strict || mode == nil || !strings.EqualFold(mode.value, "skip") {
-		return a.once(a.root)
+		return a.once(a.root, false)
 	}
 	for {
-		cfg, err := a.once(a.root.clone())
+		cfg, err := a.once(a.root.clone(), true)
 		if err == nil {
 			cfg.assembly = &a
 			return cfg, nil
@@ -106,21 +87,14 @@ func (a *assembly) leaveOut(err error) (progress bool) {
 		if object == "" {
 			return false
 		}
-		was, again := before[object]
-		o, found := a.leftOut[object]
-		switch {
-		case !again && found: // another problem of the same object
-			continue
-		case !again:
-			o.Problem = p
-		case !strings.Contains(object, ".routers.") || was.whole:
-			continue
-		case was.closed != nil:
-			o.whole = true
-		default:
-			o.closed = append(o.closed, p)
+		if _, out := a.leftOut[object]; !out {
+			protocol, kind, name := splitObject(object)
+			o := omission{Problem: p}
+			if !strings.HasPrefix(object, certificatesOf) {
+				o.written = a.root.get(protocol).get(kind).get(name)
+			}
+			a.leftOut[object], progress = o, true
 		}
-		a.leftOut[object], progress = o, true
 	}
 	return progress
 }
@@ -188,28 +162,22 @@ func (a *assembly) dropCertificates(root *node) {
 	}
 }
 
-// once converts the tree, without what is left out. In its place is what lets nothing through: requests get 503, connections are closed. So
-// nobody gets past a broken middleware, or reaches another router instead.
-func (a *assembly) once(root *node) (*Config, error) {
-	missing := slices.Clone(a.missing)
+// once converts the tree, without what is left out. Services, middlewares and TLS options are replaced by objects that let nothing through, so
+// that no request gets past a broken middleware. The checker replaces routers, see blocker.go.
+func (a *assembly) once(root *node, skips bool) (*Config, error) {
+	missing, leftOut, internals := slices.Clone(a.missing), a.leftOut, enabledInternals(root)
+	syntax := ""
+	root.each(path{}, "core.defaultRuleSyntax", func(_ *node, _ path, e entry) { syntax = e.value.value })
 	a.dropCertificates(root)
 	for _, object := range slices.Sorted(maps.Keys(a.leftOut)) {
-		o := a.leftOut[object]
-		problem := o.Problem
+		problem := a.leftOut[object].Problem
 		protocol, kind, name := splitObject(object)
-		section := root.get(protocol).get(kind)
-		pos := position{problem.File, problem.Line, problem.Col}
-		switch guarded := kind == "routers" && section.get(name).guarded() && !section.get(name).lacksRule(); {
+		switch section := root.get(protocol).get(kind); {
 		case strings.HasPrefix(object, certificatesOf): // dropped above
-		case kind == "routers" && (o.whole || !section.get(name).closeRouter(pos, o.wrongParts(object))):
-			if guarded {
-				return nil, o.tooMuch()
-			}
+		case kind == "routers", kind == "serversTransports", kind == "stores":
 			section.drop(name)
-		case kind == "serversTransports", kind == "stores":
-			section.drop(name)
-		case kind != "routers":
-			section.set(name, nodeOf(placeholders[protocol+"."+kind], pos))
+		default:
+			section.set(name, nodeOf(placeholders[protocol+"."+kind], position{problem.File, problem.Line, problem.Col}))
 		}
 		problem.Message = "left out: " + problem.Message
 		problem.Path = cmp.Or(problem.Path, object)
@@ -220,6 +188,8 @@ func (a *assembly) once(root *node) (*Config, error) {
 	return constructWith(root, warnings, func(cfg *Config, d *decoder) {
 		a.override(cfg, d)
 		cfg.missing = append(cfg.missing, missing...)
+		d.files, d.skips, d.internals, d.defaultRuleSyntax = a.root, skips, internals, syntax
+		maps.Copy(d.leftOut, leftOut)
 	})
 }
 
@@ -232,69 +202,6 @@ var placeholders = map[string]any{
 	"udp.services":     map[string]any{"loadBalancer": map[string]any{"servers": []any{map[string]any{"address": "127.0.0.1:9"}}}},
 	"udp.middlewares":  map[string]any{"ipAllowList": map[string]any{"sourceRange": "127.0.0.1"}},
 	"tls.options":      map[string]any{},
-}
-
-// unavailable is the name of services that answer nothing, see closeRouter, and of TLS options that no client can meet.
-const unavailable = "unavailable@internal"
-
-// selectionKeys are the keys of a router that decide which requests it gets.
-var selectionKeys = []string{"rule", "ruleSyntax", "priority", "entryPoints", "tls", "parentRefs"}
-
-// guarded reports whether a router has anything that may keep strangers out: middlewares, tls.options, or a key that may be meant for them.
-func (n *node) guarded() bool {
-	has := func(n *node, harmless ...string) bool {
-		return n != nil && slices.ContainsFunc(n.entries, func(e entry) bool { return !slices.Contains(harmless, e.key) })
-	}
-	return has(n, append(selectionKeys, "service", "observability")...) || has(n.get("tls"), "certResolver", "domains", "passthrough")
-}
-
-// lacksRule reports whether an HTTP or TCP router has no rule, nor any key that may be meant to be one. It has never had a request.
-func (n *node) lacksRule() bool {
-	known := keysOf(reflect.TypeFor[HTTPRouter]())
-	return n.get("rule") == nil && !slices.ContainsFunc(n.entries, func(e entry) bool {
-		return e.key != "observability" && !slices.ContainsFunc(known, func(f field) bool { return f.key == e.key })
-	})
-}
-
-// closeRouter lets a router match what it did, and answer nothing. wrong lists the parts that are not valid even then: it does without them. ok is
-// false if it cannot match anything without them.
-func (n *node) closeRouter(pos position, wrong []string) (ok bool) {
-	for _, e := range slices.Clone(n.entries) {
-		if !slices.Contains(selectionKeys, e.key) {
-			n.drop(e.key)
-		}
-	}
-	n.duplicates = nil
-	n.put(entry{key: "service", pos: pos, value: &node{kind: text, pos: pos, value: unavailable}})
-	for _, part := range wrong {
-		switch key, _, _ := strings.Cut(strings.ReplaceAll(part, "[", "."), "."); key {
-		case "priority":
-			n.drop(key)
-		case "tls": // it is still for TLS alone
-			n.set(key, &node{kind: mapping, pos: pos})
-		case "entryPoints", "parentRefs":
-			if !n.dropNames(key, wrong) {
-				return false
-			}
-		default:
-			return false
-		}
-	}
-	return true
-}
-
-// dropNames removes the wrong names from a list, such as entryPoints[1], and reports whether others are left.
-func (n *node) dropNames(key string, wrong []string) bool {
-	var valid []*node
-	for i, name := range namesIn(n.get(key)) {
-		if !slices.Contains(wrong, fmt.Sprintf("%s[%d]", key, i)) {
-			valid = append(valid, name)
-		}
-	}
-	if len(valid) > 0 {
-		n.set(key, &node{kind: list, pos: n.get(key).pos, items: valid})
-	}
-	return len(valid) > 0
 }
 
 // set replaces the value of a key.

@@ -41,13 +41,13 @@ tls: { options: { strict: { clientAuth: { caFiles: [], clientAuthType: RequireAn
 		t.Fatal(err)
 	}
 	h := cfg.HTTP
-	for name, want := range map[string]string{"shop": "shop", "office": "shop", "typo": unavailable, "gone": unavailable} {
+	for name, want := range map[string]string{"shop": "shop", "office": "shop", "typo": unavailable} {
 		if r := h.Routers[name]; r == nil || r.Service != want {
 			t.Errorf("router %s: %+v, want the service %s", name, r, want)
 		}
 	}
-	if h.Routers["open"] != nil {
-		t.Error("a router without a valid rule is there")
+	if h.Routers["open"] != nil || h.Routers["gone"] != nil {
+		t.Error("a broken router that restricts nothing is there")
 	}
 	if s := h.Services[unavailable]; s == nil || s.LoadBalancer == nil || len(s.LoadBalancer.Servers) > 0 {
 		t.Errorf("%s is %+v", unavailable, s)
@@ -88,11 +88,11 @@ http:
   routers:
     works:  { rule: "Path(`+"`/`"+`)", service: works, middlewares: [ fine ] }
     login:  { rule: "Path(`+"`/login`"+`)", service: works, middlewares: [ fine, broken ] }
-    absent: { rule: "Path(`+"`/absent`"+`)", service: absent }
-    kind:   { rule: "Path(`+"`/kind`"+`)", service: kind }
+    absent: { rule: "Path(`+"`/absent`"+`)", service: absent, middlewares: [ office ] }
+    kind:   { rule: "Path(`+"`/kind`"+`)", service: kind, middlewares: [ office ] }
     port:   { rule: "Path(`+"`/port`"+`)", service: port, middlewares: [ fine ] }
     late:   { rule: "Path(`+"`/late`"+`)", service: late@docker }
-  middlewares: { broken: { basicAuth: { users: [ nobody ] } } }
+  middlewares: { broken: { basicAuth: { users: [ nobody ] } }, office: { ipAllowList: { sourceRange: 10.0.0.0/8 } } }
   services:
     works: { loadBalancer: { servers: [ { url: "http://10.0.0.1" } ] } }
     kind:  {}
@@ -113,48 +113,23 @@ http:
 	}
 }
 
-// TestRoutersStayClosed has routers with several mistakes, or with one in what is left of them. Without them, their requests would reach the service
-// of another router, which asks for no password.
-func TestRoutersStayClosed(t *testing.T) {
+// TestRoutersThatCannotBeSkipped has routers that may restrict access, and whose requests weir cannot tell from others.
+func TestRoutersThatCannotBeSkipped(t *testing.T) {
 	const document = `
 onError: skip
-entryPoints: { web: { address: ":80" }, secure: { address: ":443" }, dns: { address: ":53/udp" } }
-tls: { options: { strict: { sniStrict: true } } }
+entryPoints: { web: { address: ":80" } }
 http:
-  services: { app: { loadBalancer: { servers: [ { url: "http://10.0.0.1" } ] } } }
   routers:
-    rest: { rule: "PathPrefix(` + "`/`" + `)", priority: 1, service: app }
-    office: { rule: "Path(` + "`/office`" + `)", service: app, `
-	for parts, want := range map[string]HTTPRouter{
-		"middlewares: [ lgoin, lmiit ]":                        {EntryPoints: []string{"secure", "web"}},
-		"middleware: [ login ], service: ap, passwords: 1":     {EntryPoints: []string{"secure", "web"}},
-		"entryPoints: [ web, secrue ], middlewares: [ lgoin ]": {EntryPoints: []string{"web"}},
-		"entryPoints: 'secrue, web'":                           {EntryPoints: []string{"web"}},
-		"entryPoints: [ web, dns ]":                            {EntryPoints: []string{"web"}},
-		"priority: high":                                       {EntryPoints: []string{"secure", "web"}},
-		"tls: { options: strcit }":                             {EntryPoints: []string{"secure", "web"}, TLS: &HTTPRouterTLS{}},
-		"tls: { options: strict, optoins: a }, priority: high, entryPoints: [ a, secure ]": {EntryPoints: []string{"secure"}, TLS: &HTTPRouterTLS{}},
+    rest: { rule: "PathPrefix(` + "`/`" + `)", service: noop@internal }
+    `
+	for router, want := range map[string]string{
+		"office: { rule: nonsense, service: app, middlewares: [ login ] }": "http.routers.office.rule: ",
+		"office: { match: nonsense, service: app }":                        "onError cannot skip this router",
+		"rest: { rule: \"Path(`/`)\", service: noop@internal }":            "duplicate key",
 	} {
-		cfg, err := Parse("x.yaml", []byte(document+parts+" }\n"))
-		if err != nil {
-			t.Errorf("%s: %v", parts, err)
-			continue
+		if _, err := Parse("x.yaml", []byte(document+router+"\n")); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got the error %v, want %s", router, err, want)
 		}
-		r := cfg.HTTP.Routers["office"]
-		if r == nil || r.Service != unavailable || !slices.Equal(r.EntryPoints, want.EntryPoints) || (r.TLS == nil) != (want.TLS == nil) {
-			t.Errorf("%s: the router is %+v", parts, r)
-		}
-		if rest := cfg.HTTP.Routers["rest"]; rest == nil || rest.Service != "app" || len(cfg.Missing()) != 1 {
-			t.Errorf("%s: the other router is %+v, left out: %v", parts, rest, cfg.Missing())
-		}
-	}
-	for _, parts := range []string{"middlewares: [ login ], entryPoints: secrue", "ruleSyntax: v9, tls: { options: strict }", "ruleSyntax: v9, middleware: login"} {
-		if _, err := Parse("x.yaml", []byte(document+parts+" }\n")); err == nil || !strings.Contains(err.Error(), "http.routers.office.") {
-			t.Errorf("%s: a router that keeps strangers out is gone (%v)", parts, err)
-		}
-	}
-	if _, err := Parse("x.yaml", []byte(document+"}\n    office: { rule: \"Path(`/`)\", service: app }\n")); err == nil || !strings.Contains(err.Error(), "duplicate key") {
-		t.Errorf("two routers with the same name: %v", err)
 	}
 }
 
@@ -199,8 +174,8 @@ func TestWithoutBesideProviders(t *testing.T) {
 	if !ok {
 		t.Fatal("the problem is not left out")
 	}
-	merged, refused := without.With([]Provided{{Path: "http.routers.r@docker", Value: map[string]any{"rule": "Path(`/`)", "service": "s@file"}}})
-	if len(refused) > 0 || merged.HTTP.Routers["r@docker"] == nil || len(merged.HTTP.Services["s"].LoadBalancer.Servers) != 0 || len(merged.Missing()) != 1 {
+	merged, refused := without.With([]Provided{{Path: "http.routers.r@docker", Value: map[string]any{"rule": "Path(`/`)", "service": "s@file", "middlewares": "none@file"}}})
+	if len(refused) != 1 || merged.HTTP.Routers["r@docker"] == nil || len(merged.HTTP.Services["s"].LoadBalancer.Servers) != 0 || len(merged.Missing()) != 1 {
 		t.Errorf("refused %v, missing %v, service %+v", refused, merged.Missing(), merged.HTTP.Services["s"].LoadBalancer)
 	}
 }
@@ -270,7 +245,7 @@ onError: skip
 entryPoints: { web: { address: ":80" } }
 http:
   routers: { a: { KEY: "Path(` + "`/a`" + `)", service: s, middlewares: [ m ], observability: { metrics: false } } }
-  middlewares: { m: { addPrefix: { prefix: /x } } }
+  middlewares: { m: { ipAllowList: { sourceRange: 10.0.0.0/8 } } }
   services: { s: { loadBalancer: { servers: [ { url: "http://10.0.0.1" } ] } } }
 `
 	cfg, err := Load(write(t, t.TempDir(), "x.yaml", strings.Replace(document, `KEY: "Path(`+"`/a`"+`)", `, "", 1)))
@@ -280,7 +255,11 @@ http:
 	if len(cfg.HTTP.Routers) > 0 || len(cfg.Missing()) != 1 {
 		t.Errorf("routers %v, missing %v", cfg.HTTP.Routers, cfg.Missing())
 	}
-	if _, err := Load(write(t, t.TempDir(), "x.yaml", strings.Replace(document, "KEY", "rules", 1))); err == nil {
-		t.Error("a router whose rule has a wrong key is skipped")
+	cfg, err = Load(write(t, t.TempDir(), "x.yaml", strings.Replace(document, "KEY", "rules", 1)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if r := cfg.HTTP.Routers["a"]; r == nil || !r.Blocks() {
+		t.Errorf("the router whose rule has a misspelled key is %+v", r)
 	}
 }

@@ -23,6 +23,10 @@ type Loader struct {
 	Strict bool // a problem with a single object is an error even with onError: skip
 	Starts bool // weir starts with it: onError: skip also leaves out certificates and files that cannot be used
 
+	// Previous returns the content that a file had when it was last loaded, or nil. A file of providers.file that is empty now keeps that content:
+	// a full disk, or a program that rewrites the file in place, must not remove its routers. Previous may be nil.
+	Previous func(file string) []byte
+
 	skips bool // as if the configuration had onError: skip
 }
 
@@ -66,6 +70,7 @@ func (l Loader) Load() (*Config, error) {
 	}
 	if len(problems) == 0 {
 		docs.provided = true
+		warnings = append(warnings, files.keepEmptied(l.Previous)...)
 		problems = docs.merge(v, files.fresh)
 	}
 	if len(problems) > 0 {
@@ -158,7 +163,8 @@ func (d *documents) skipPath(named *providedPath, problems Problems) Problems {
 // mayGuard reports whether a document that cannot be parsed may have something that keeps strangers out. What is not plain text may have anything.
 func mayGuard(data []byte) bool {
 	text := strings.ToLower(string(data))
-	return !utf8.ValidString(text) || strings.Contains(text, "\x00") || isTemplate(data) || strings.Contains(text, "middleware") || strings.Contains(text, "options")
+	return !utf8.ValidString(text) || strings.Contains(text, "\x00") || isTemplate(data) ||
+		containsAny(text, []string{"middl", "dleware", "options", "parentrefs", "reply", "noop@internal"})
 }
 
 // Decoder returns d for every format: it determines the format by the file name.
@@ -210,7 +216,8 @@ type sources struct {
 	roots    []string // files and directories to watch
 	followed []source // the files found there
 	all      []source
-	fresh    []source // files added by providers.file
+	fresh    []source          // files added by providers.file
+	kept     map[string][]byte // the previous content of those that have become empty
 }
 
 // readSources reads all files at the given paths.
@@ -231,6 +238,22 @@ func (s *sources) extend(named *providedPath) Problems {
 		s.roots, s.followed = roots, s.all
 	}
 	return named.explain(problems)
+}
+
+// keepEmptied replaces the content of the files of providers.file that have become empty by their previous content, and returns a warning for each.
+func (s *sources) keepEmptied(previous func(file string) []byte) (warnings Problems) {
+	isEmpty := func(data []byte) bool { return len(bytes.TrimSpace(toUTF8(data))) == 0 }
+	for i, now := range s.fresh {
+		if previous == nil || !isEmpty(now.data) || isEmpty(previous(now.file)) {
+			continue
+		}
+		s.fresh[i].data = previous(now.file)
+		addTo(&s.kept, now.file, s.fresh[i].data)
+		warnings = append(warnings, Problem{
+			File: now.file, Message: "the file has become empty, so its previous content stays active", Hint: "to remove that content, delete the file or write a comment into it",
+		})
+	}
+	return warnings
 }
 
 // read returns the content of all files found, and separately of those not in known.

@@ -29,6 +29,7 @@ type node struct {
 	entries []entry // of a mapping, in file order, without duplicates
 
 	provided   bool           // from labels, see With; a list may then be empty
+	copyOf     string         // name of the object that this mapping is a copy of
 	index      map[string]int // index in entries by key
 	duplicates []entry        // entries with a duplicate key, which are ignored
 }

@@ -27,7 +27,7 @@ func (r *ServerReader) read(value, server any) bool {
 	}
 	b, n, v := &builder{}, nodeOf(value, position{}), reflect.ValueOf(server).Elem()
 	keyReader{b, r.lang}.value("", n, v.Type())
-	d := &decoder{lang: r.lang, origin: origin{at: make(map[string]position)}, broken: make(map[string]bool)}
+	d := &decoder{lang: r.lang, origin: origin{at: make(map[string]position)}, broken: make(map[string]bool), provided: true}
 	r.lang.setDefaults(v)
 	d.value(path{}, field{need: true}, n, v)
 	return len(b.problems)+len(d.problems) == 0

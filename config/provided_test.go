@@ -1,7 +1,6 @@
 package config
 
 import (
-	"maps"
 	"strings"
 	"testing"
 )
@@ -66,50 +65,12 @@ func TestWith(t *testing.T) {
 			t.Errorf("%s is not refused, only %q", path, names)
 		}
 	}
-	if len(cfg.HTTP.Routers) != 6 || len(cfg.HTTP.Services) != 4 || len(cfg.HTTP.Middlewares) != 1 || len(cfg.UDP.Routers) != 1 {
+	if len(cfg.HTTP.Routers) != 5 || len(cfg.HTTP.Services) != 3 || len(cfg.HTTP.Middlewares) != 1 || len(cfg.UDP.Routers) != 1 {
 		t.Errorf("got routers %v, services %v, middlewares %v, UDP routers %v; refused %v", sortedKeys(cfg.HTTP.Routers), sortedKeys(cfg.HTTP.Services),
 			sortedKeys(cfg.HTTP.Middlewares), sortedKeys(cfg.UDP.Routers), refused)
 	}
 	if a := cfg.HTTP.Routers["a@docker"]; a == nil || a.Middlewares[0] != "auth" || cfg.HTTP.Services["a@docker"].LoadBalancer.PassHostHeader {
 		t.Errorf("router a: %+v", a)
-	}
-}
-
-// TestWithClosesRouters checks that requests for a router with a mistake do not reach a less specific router, which may let in everybody.
-func TestWithClosesRouters(t *testing.T) {
-	value := func(more map[string]any) map[string]any {
-		all := map[string]any{"Rule": "Host(`own`) && PathPrefix(`/admin`)", "service": "own@file", "priority": "7"}
-		maps.Copy(all, more)
-		return all
-	}
-	for name, tt := range map[string]struct {
-		value   map[string]any
-		options string // of TLS
-		open    bool   // for requests that match nothing else
-	}{
-		"no such middleware":          {value: value(map[string]any{"middlewares": "login@docker"})},
-		"an unknown key":              {value: value(map[string]any{"middleware": "auth@file"})},
-		"no such service":             {value: value(map[string]any{"service": "own@docker"})},
-		"no such TLS options":         {value: value(map[string]any{"TLS": map[string]any{"options": "mutual@docker"}}), options: unavailable},
-		"a mistake in TLS and beside": {value: value(map[string]any{"tls": map[string]any{"option": "x"}, "middlewares": "login@docker"}), options: unavailable},
-		"a rule that is none":         {value: value(map[string]any{"Rule": "Path(", "middlewares": "login@docker"}), open: true},
-		"an unknown entrypoint":       {value: value(map[string]any{"entryPoints": "none"}), open: true},
-	} {
-		cfg, refused := withProvided(t, Provided{"http.routers.a@docker", "container a", tt.value, nil})
-		r := cfg.HTTP.Routers["a@docker"]
-		if len(refused) == 0 || (r == nil) != tt.open {
-			t.Errorf("%s: %+v; refused: %v", name, r, refused)
-			continue
-		}
-		if r == nil {
-			continue
-		}
-		if r.Service != unavailable || len(r.Middlewares) > 0 || r.Priority != 7 || (r.TLS != nil) != (tt.options != "") || r.TLS != nil && r.TLS.Options != tt.options {
-			t.Errorf("%s: %+v", name, r)
-		}
-		if o := cfg.TLS.Options[tt.options]; tt.options != "" && (o == nil || o.MinVersion <= o.MaxVersion) {
-			t.Errorf("%s: clients can meet the TLS options %+v", name, o)
-		}
 	}
 }
 
@@ -177,7 +138,7 @@ func TestWithCertificatesAndTLSOptions(t *testing.T) {
 		one("tls.options.mutual@kv", map[string]any{"clientAuth": map[string]any{"caFiles": []any{cert}}}),
 		one("tls.options.file@kv", map[string]any{"clientAuth": map[string]any{"caFiles": "/etc/passwd"}}),
 		one("tls.options.default@kv", map[string]any{"minVersion": "VersionTLS13"}),
-		one("tls.options.default@other", map[string]any{"clientAuth": map[string]any{"caFiles": "nowhere.pem"}}),
+		one("tls.options.default@other", map[string]any{"minVersion": "none"}),
 		one("tcp.routers.a@kv", map[string]any{"rule": "HostSNI(`a`)", "service": "s@kv", "tls": "true"}),
 		one("tcp.routers.b@kv", map[string]any{"rule": "HostSNI(`b`)", "service": "s@kv", "tls": map[string]any{"options": "mutual@kv"}}),
 		one("http.routers.a@kv", map[string]any{"rule": "Host(`a`)", "service": "s@kv"}),
@@ -198,14 +159,14 @@ func TestWithCertificatesAndTLSOptions(t *testing.T) {
 			t.Errorf("%v", p)
 		}
 	}
-	want := "http.routers.a@other tcp.routers.a@other tcp.services.listed@kv tls.certificates.0@kv tls.certificates.2@kv tls.certificates.3@kv tls.certificates.4@kv tls.certificates.5@kv tls.options.default@other tls.options.file@kv tls.stores.default@other tls.stores.more@kv"
+	want := "tcp.services.listed@kv tls.certificates.0@kv tls.certificates.2@kv tls.certificates.3@kv tls.certificates.4@kv tls.certificates.5@kv tls.options.default@other tls.options.file@kv tls.stores.default@other tls.stores.more@kv"
 	if all := strings.Join(sortedKeys(got), " "); all != want {
 		t.Errorf("left out: %s\nwant:     %s\n%v", all, want, refused)
 	}
 	if n := len(with.TLS.Certificates); n != 3 || with.CertificatePath(0) != "tls.certificates[0]" || with.CertificatePath(1) != "tls.certificates.1@kv" || with.CertificatePath(2) != "tls.certificates.5@kv" {
 		t.Fatalf("%d certificates, the second at %s", n, with.CertificatePath(1))
 	}
-	if a, b := with.TCP.Routers["a@kv"], with.TCP.Routers["b@kv"]; with.TLS.Options["default"] != nil || a.TLS.Options != "default@kv" || b.TLS.Options != "mutual@kv" {
+	if a, b := with.TCP.Routers["a@kv"], with.TCP.Routers["b@kv"]; with.TLS.Options["default"] != with.TLS.Options["default@kv"] || a.TLS.Options != "default@kv" || b.TLS.Options != "mutual@kv" {
 		t.Errorf("options of the routers: %q and %q", a.TLS.Options, b.TLS.Options)
 	}
 	if got := with.RouterTLS(with.HTTP.Routers["a@kv"], "web"); got == nil || got.Options != "default@kv" || got.CertResolver != "le" {

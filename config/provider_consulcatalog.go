@@ -21,8 +21,8 @@ type ConsulCatalogProvider struct {
 	Stale             bool           `yaml:"stale" doc:"Accept answers of servers that are not the leader."`
 	RequireConsistent bool           `yaml:"requireConsistent" doc:"Have the leader confirm each answer."`
 	Cache             bool           `yaml:"cache" doc:"Accept answers from the agent's cache."`
-	ConnectAware      bool           `yaml:"connectAware" doc:"No effect: weir reaches services without Consul Connect."`
-	ConnectByDefault  bool           `yaml:"connectByDefault" doc:"No effect, like connectAware."`
+	ConnectAware      bool           `yaml:"connectAware" doc:"weir does not support Consul Connect. Instances that use it get no requests, so that none bypasses its intentions."`
+	ConnectByDefault  bool           `yaml:"connectByDefault" doc:"Treat instances without the tag consulcatalog.connect as using Consul Connect."`
 	ServiceName       string         `yaml:"serviceName" doc:"No effect: the name for Consul Connect."`
 }
 

@@ -23,11 +23,16 @@ type Providers struct {
 	KubernetesIngress *KubernetesIngressProvider `yaml:"kubernetesIngress" doc:"The ingresses of a Kubernetes cluster."`
 	KubernetesCRD     *KubernetesCRDProvider     `yaml:"kubernetesCRD" doc:"The routes in a Kubernetes cluster that are written in Traefik's own kinds, such as IngressRoute."`
 
-	Precedence       []string `yaml:"precedence" doc:"Of routers with equal priorities, those of the provider that comes first here are tried first; file stands for the files. Default: Traefik's order, in which kubernetesGateway, kubernetesCRD, kubernetes, swarm and docker come before file, and all others after it."`
+	Precedence  []string                `yaml:"precedence" doc:"Of routers with equal priorities, those of the provider that comes first here are tried first; file stands for the files. Default: Traefik's order, in which kubernetesGateway, kubernetesCRD, kubernetes, swarm and docker come before file, and all others after it."`
+	Confinement map[string]*Confinement `yaml:"confinement" doc:"Limits for the objects of a provider, by its name, such as docker, kubernetesCRD or nomad-prod. Default: none."`
+
+	SnapshotMaxAge   Duration `yaml:"snapshotMaxAge" min:"0s" doc:"Maximum age of a provider's saved result that weir serves after a restart, until the provider responds."`
 	ThrottleDuration Duration `yaml:"providersThrottleDuration" doc:"Time between two reloads because of providers, on average: after a quiet time, four may follow each other at once. Servers that come and go need none."`
 }
 
-func (p *Providers) setDefaults() { p.ThrottleDuration = Duration(2 * time.Second) }
+func (p *Providers) setDefaults() {
+	p.ThrottleDuration, p.SnapshotMaxAge = Duration(2*time.Second), Duration(24*time.Hour)
+}
 
 // ProviderTLS are the TLS settings of a provider.
 type ProviderTLS struct {

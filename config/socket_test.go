@@ -15,7 +15,7 @@ func TestTCPSockets(t *testing.T) {
 	_, problems := cfg.With([]Provided{{"tcp.services.a@kv", "key a", map[string]any{
 		"loadBalancer": map[string]any{"servers": []any{map[string]any{"address": "unix:///run/docker.sock"}}},
 	}, nil}})
-	if problems == nil || !strings.Contains(problems.Error(), "only files can name files of this machine") {
+	if problems == nil || !strings.Contains(problems.Error(), "a provider cannot name sockets of this machine") {
 		t.Errorf("from a provider: %v", problems)
 	}
 	for _, wrong := range []string{"unix://run/db.sock", "unix:///"} {

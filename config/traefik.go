@@ -30,6 +30,7 @@ func fromTraefik(root *node, installs bool) Problems {
 	t.serviceMiddlewares()
 	t.roundTrips()
 	t.semicolons()
+	t.sharedRateLimits()
 	return t.warnings
 }
 
@@ -273,7 +274,9 @@ func (t *traefikForm) addToTransport(balancer *node, setting entry) (added bool)
 		if named == nil || named.kind != mapping || named.get(setting.key) != nil {
 			return false // if there is none, the reference is an error
 		}
+		name := own.value
 		own = named.clone()
+		own.copyOf = name
 		balancer.set("serversTransport", own)
 	}
 	if own.kind != mapping || own.get(setting.key) != nil {
@@ -309,6 +312,17 @@ func (t *traefikForm) forwardAuth() {
 			e.value.drop("tls")
 			t.warn(p.key("tls"), tls.pos, "has no effect: the address is not https", "")
 		}
+	})
+}
+
+// sharedRateLimits converts rateLimit.redis. The nodes of a cluster count together without Redis.
+func (t *traefikForm) sharedRateLimits() {
+	t.root.each(path{}, "http.middlewares.*.rateLimit.redis", func(limit *node, p path, e entry) {
+		limit.drop(e.key)
+		if limit.get("scope") == nil {
+			limit.put(entry{key: "scope", pos: e.pos, value: &node{kind: text, pos: e.pos, value: ScopeCluster}})
+		}
+		t.warn(p, e.pos, "weir does not use Redis: the nodes of its cluster count together", "replace it by scope: cluster")
 	})
 }
 

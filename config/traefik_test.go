@@ -94,8 +94,8 @@ func TestMistakesInTraefikForm(t *testing.T) {
 		"http: { routers: { r: { rule: \"Path(`/`)\", service: s, middlewares: 401, respondingTimeouts: { roundTrip: 9s } } }, " + service + " }": "http.routers.r.middlewares[1]: ",
 		"http: { routers: { r: { rule: \"Path(`/`)\", service: s, middlewares: , respondingTimeouts: { roundTrip: 9s } } }, " + service + " }":    "http.routers.r.middlewares[1]: ",
 		"http: { routers: { r: { rule: \"Path(`/`)\", service: s } }, services: { s: { middlewares: 401, loadBalancer: { servers: {} } } } }":     "http.routers.r.middlewares[0]: ",
-		"core: { defaultRuleSintax: v2 }":                                  "core: not supported by weir (it has only defaultRuleSyntax",
-		"core: { defaultRuleSyntax: v1 }":                                  "core: not supported by weir (it has only defaultRuleSyntax",
+		"core: { defaultRuleSintax: v2 }":                                  "core.defaultRuleSintax: unknown key",
+		"core: { defaultRuleSyntax: v1 }":                                  "core.defaultRuleSyntax: not supported by weir (use v2 or v3)",
 		"tcpServersTransport: { dialTimeout: 1s, tls: { serverName: a } }": "tcpServersTransport: not supported by weir (only its timeouts",
 	} {
 		if _, err := Parse("x.yaml", []byte("entryPoints: { web: { address: \":80\" } }\n"+text+"\n")); err == nil || !strings.Contains(err.Error(), want) {
@@ -389,8 +389,8 @@ http:
 		if keeps("blind") != tt.keeps || keeps("told") || keeps("mixed") {
 			t.Errorf("%q: shares stay: %v, %v, %v", tt.more, keeps("blind"), keeps("told"), keeps("mixed"))
 		}
-		if got := cfg.HTTP.Routers["wrong"].Service; (got != "wrong") != tt.wrong {
-			t.Errorf("%q: a service without a health check below one with it: the router uses %s", tt.more, got)
+		if got := cfg.HTTP.Routers["wrong"]; (got == nil) != tt.wrong {
+			t.Errorf("%q: a service without a health check below one with it: the router is %+v", tt.more, got)
 		}
 	}
 }

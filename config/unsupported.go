@@ -17,9 +17,9 @@ var notImplemented = map[string]string{
 // that may be empty. "=value" at the end means one value of a supported key.
 var traefikOnly = map[string]string{
 	// Traefik's static configuration.
-	"core":                "it has only defaultRuleSyntax, which is v2 or v3",
-	"providers.file":      "only the files given at start can name further files",
-	"tcpServersTransport": "only its timeouts hold for all services: write serversTransport at the services",
+	"core.defaultRuleSyntax": "use v2 or v3",
+	"providers.file":         "only the files given at start can name further files",
+	"tcpServersTransport":    "only its timeouts hold for all services: write serversTransport at the services",
 
 	"tcp.models":                         "",
 	"tcp.middlewares.*.plugin":           "",
@@ -39,6 +39,7 @@ var traefikOnly = map[string]string{
 	"http.middlewares.*.headers.sslRedirect":          "write redirections of the entrypoint, or redirectScheme",
 	"http.middlewares.*.headers.sslTemporaryRedirect": "write redirections of the entrypoint, or redirectScheme",
 	"http.services.*.middlewares":                     "the service is used by others, or by labels: write the middlewares at the routers",
+	"http.services.*.loadBalancer.middlewares":        "write the middlewares at the routers",
 
 	"tcp.serversTransports.*.tls.spiffe":                      "",
 	"tcp.services.*.loadBalancer.serversTransport.tls.spiffe": "",

@@ -71,6 +71,7 @@ func (c *compiler) httpEntrypoint(name string, p *entrypointPlan, h *config.HTTP
 		f.options.AnswerTimeout = exchange.DefaultAnswerTimeout
 	}
 	hosts := make(map[rule.HostPattern]string)
+	var blockers []httpRoutePlan
 	for _, router := range sortedKeys(h.Routers) {
 		r := h.Routers[router]
 		if !slices.Contains(r.EntryPoints, name) {
@@ -78,12 +79,20 @@ func (c *compiler) httpEntrypoint(name string, p *entrypointPlan, h *config.HTTP
 		}
 		at := httpRoutePlan{router: router, middlewares: h.Unchained(c.cfg.RouterMiddlewares(r, name))}
 		if tls := c.cfg.RouterTLS(r, name); tls != nil {
-			at.tlsKey = c.httpTLS(tls.Options)
-			c.addHostTLS(hosts, name, router, at.tlsKey)
+			if at.tlsKey = c.httpTLS(tls.Options); r.Blocks() {
+				blockers = append(blockers, at)
+			} else {
+				c.addHostTLS(hosts, name, router, at.tlsKey)
+			}
 		}
 		at.middlewares = append(at.middlewares, adminPagesOf(h, r.Service)...)
 		at.below = below(at, h)
 		f.routes = append(f.routes, at)
+	}
+	for _, at := range blockers { // they must not change the TLS settings of a host that other routers serve
+		for _, host := range c.hostsOf(at.router) {
+			hosts[host] = cmp.Or(hosts[host], at.tlsKey)
+		}
 	}
 	if r := e.HTTP.Redirections; r != nil {
 		f.routes = append(f.routes, c.redirect(name, r.EntryPoint, e.AllowACMEByPass))
@@ -180,19 +189,29 @@ func redirectionName(entrypoint string) string { return "redirect-" + entrypoint
 // are used, as in Traefik, because TLS is terminated before the request selects a router. A router that requires client
 // certificates then answers 421.
 func (c *compiler) addHostTLS(hosts map[rule.HostPattern]string, entrypoint, router, config string) {
-	names, any := rule.Hosts(c.plan.http.routers[router].rule)
-	if any {
-		names = []rule.HostPattern{{Kind: rule.Any, Name: "*"}}
-	}
-	for _, host := range names {
-		if have, ok := hosts[host]; ok && have != config {
-			hosts[host] = c.httpTLS("")
-			c.plan.warnings = append(c.plan.warnings, fmt.Sprintf("http.routers.%s and another router have different tls.options for %s at entrypoint %s:"+
-				" the default ones are used; a router that demands certificates of clients answers 421 there", router, host.Name, entrypoint))
+	for _, host := range c.hostsOf(router) {
+		have, ok := hosts[host]
+		if !ok || have == config {
+			hosts[host] = config
 			continue
 		}
-		hosts[host] = config
+		result := "the default ones are used; a router that demands certificates of clients answers 421 there"
+		if c.cfg.ConflictTLSOptions() != "" {
+			result = "all TLS connections to the host are refused, because of core.strictTLSOptions"
+		}
+		hosts[host] = c.httpTLS(c.cfg.ConflictTLSOptions())
+		c.plan.warnings = append(c.plan.warnings,
+			fmt.Sprintf("http.routers.%s and another router have different tls.options for %s at entrypoint %s: %s", router, host.Name, entrypoint, result))
 	}
+}
+
+// hostsOf returns the hosts that an HTTP router can match.
+func (c *compiler) hostsOf(router string) []rule.HostPattern {
+	names, any := rule.Hosts(c.plan.http.routers[router].rule)
+	if any {
+		return []rule.HostPattern{{Kind: rule.Any, Name: "*"}}
+	}
+	return names
 }
 
 // httpTLS plans how to terminate TLS for HTTP and returns the key in plan.tls.

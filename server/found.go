@@ -23,6 +23,8 @@ type providerAnswer struct {
 	settings string        // see savedAnswer
 	exact    bool          // see providerPlan
 	content  *foundObjects // of the last answer that had one; nil = none yet
+	withheld *foundObjects // saved content with its servers, to be used if the provider turns out to be unreachable; nil = none
+	expired  bool          // content is saved, and too old to be served
 	err      error         // of the last attempt
 	asked    time.Time     // zero = not by this process
 	answered time.Time     // zero = never
@@ -49,6 +51,20 @@ func (f *found) of(provider string) *providerAnswer {
 	}
 	return nil
 }
+
+// objects returns the objects without their servers; a may be nil.
+func (a *providerAnswer) objects() []*config.Provided {
+	if a == nil || a.content == nil {
+		return nil
+	}
+	return a.content.objects
+}
+
+// usable reports whether there is a result to serve; a may be nil.
+func (a *providerAnswer) usable() bool { return a != nil && a.content != nil && !a.expired }
+
+// settled reports whether there is a result to serve, and this process has asked the provider; a may be nil.
+func (a *providerAnswer) settled() bool { return a.usable() && !a.asked.IsZero() }
 
 // contents returns the content of each answer; f may be nil.
 func (f *found) contents() (all []*foundObjects) {
@@ -96,8 +112,11 @@ func (p *providers) answered(plan providerPlan, items []provider.Item, refused [
 		now.answered = now.asked
 	}
 	if err == nil || items != nil {
-		now.content = newFoundObjects(plan.name, items, refused, now.content)
+		now.content, now.expired = newFoundObjects(plan.name, items, refused, now.content), false
+	} else if now.withheld != nil && addressesHold(now.answered, now.asked) {
+		now.content = now.withheld
 	}
+	now.withheld = nil
 	p.replace(last, now)
 	return last, now
 }

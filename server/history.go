@@ -30,6 +30,7 @@ const (
 type configHistory struct {
 	file string // empty = only in memory
 	log  *slog.Logger
+	lost error // why the file could not be read at the start; nil = it could
 
 	mu      sync.Mutex
 	state   historyState
@@ -76,30 +77,35 @@ func historyFile(env func(string) string) string {
 	return filepath.Join(dir, "config-history.json.gz")
 }
 
-// openHistory reads the history. An unusable file, such as one of a later version, is renamed, as that of the cluster's state is.
+// openHistory reads the history. An unusable file, such as one of a later version, is renamed, unless it may hold the active configuration.
 func openHistory(file string, log *slog.Logger) *configHistory {
 	h := &configHistory{file: file, log: log}
 	if file == "" {
 		return h
 	}
-	packed, err := os.ReadFile(file)
-	if errors.Is(err, fs.ErrNotExist) {
-		return h
-	}
 	var s historyState
+	packed, err := os.ReadFile(file)
 	if err == nil {
 		err = unpack(packed, maxHistoryJSON, &s)
 	}
 	if err == nil && s.Format != historyFormat {
 		err = fmt.Errorf("its format is %d, not %d", s.Format, historyFormat)
 	}
-	if err != nil {
-		aside := file + ".unusable-" + time.Now().UTC().Format("20060102T150405")
-		log.Error("cannot read the history of configurations; beginning a new one", "file", file, "renamed", aside, "error", errors.Join(err, os.Rename(file, aside)))
-		return h
+	if h.lost = err; err == nil {
+		h.state = s
+	} else if _, err := os.Stat(h.markerFile()); err != nil {
+		h.setAside()
 	}
-	h.state = s
 	return h
+}
+
+// setAside renames the file that could not be read.
+func (h *configHistory) setAside() {
+	if !errors.Is(h.lost, fs.ErrNotExist) {
+		aside := h.file + ".unusable-" + time.Now().UTC().Format("20060102T150405")
+		h.log.Error("cannot read the history of configurations; beginning a new one", "file", h.file, "renamed", aside, "error", errors.Join(h.lost, os.Rename(h.file, aside)))
+	}
+	h.lost = nil
 }
 
 // setFiles notes what this node's files hold.
@@ -208,11 +214,18 @@ func (h *configHistory) find(number int) (configRecord, error) {
 	return configRecord{}, fmt.Errorf("%w: the history has no configuration %d", admin.ErrNoSuch, number)
 }
 
-// save writes the file, which only weir's user can read, because configurations hold secrets.
+// save writes the file, and logs a failure.
 func (h *configHistory) save() {
 	if h.file == "" {
 		return
 	}
+	if err := h.write(); err != nil {
+		h.log.Error("cannot save the history of configurations; a restart loses it", "file", h.file, "error", err)
+	}
+}
+
+// write writes the file, which only weir's user can read, because configurations hold secrets.
+func (h *configHistory) write() error {
 	h.pending.Lock()
 	defer h.pending.Unlock()
 	h.mu.Lock()
@@ -220,8 +233,9 @@ func (h *configHistory) save() {
 	h.mu.Unlock()
 	s.Format = historyFormat
 	if err := writeSecret(h.file, s); err != nil {
-		h.log.Error("cannot save the history of configurations; a restart loses it", "file", h.file, "error", err)
+		return err
 	}
+	return h.saveMarker(s.Ignored)
 }
 
 // writeSecret replaces a file by a packed value.
@@ -230,11 +244,16 @@ func writeSecret(file string, v any) error {
 	if err != nil {
 		return err
 	}
+	return replaceFile(file, packed)
+}
+
+// replaceFile replaces a file atomically.
+func replaceFile(file string, content []byte) error {
 	next, err := os.CreateTemp(filepath.Dir(file), ".config-history-*") // mode 0600
 	if err != nil {
 		return err
 	}
-	_, err = next.Write(packed)
+	_, err = next.Write(content)
 	if err = errors.Join(err, next.Sync(), next.Close()); err == nil {
 		err = os.Rename(next.Name(), file)
 	}
@@ -255,7 +274,8 @@ func (s *Server) remember(l loadResult, c changes) {
 	}
 	if l.ignored != nil {
 		s.log.Warn("configuration files are ignored", "why", l.ignored.String())
-		return // the record is there already
+		s.background.Go(h.save) // the record is there already, but earlier releases wrote no marker
+		return
 	}
 	r := admin.ConfigRecord{
 		At: time.Now(), Hash: l.hash, Origin: l.origin, By: l.by, Added: len(c.added), Changed: len(c.changed), Removed: len(c.removed),
@@ -264,6 +284,9 @@ func (s *Server) remember(l loadResult, c changes) {
 	h.add(r, snapshot{l.cfg.Texts(), l.addresses}, l.files == nil && own != nil && hashOf(own) != l.hash)
 	if i := h.ignored(); i != nil {
 		s.log.Warn("configuration files are ignored", "why", i.String())
+		if h.file == "" {
+			s.log.Warn("a restart will return to the configuration files", "why", errNoStateDirectory.Error())
+		}
 	}
 	s.background.Go(h.save)
 }

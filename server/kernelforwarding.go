@@ -136,7 +136,7 @@ func (s *Server) tellKernel(now kernelState) {
 
 // knowsKernelServers reports whether this process serves, and has found and checked the servers to which the kernel forwards.
 func (s *Server) knowsKernelServers() bool {
-	if !s.isReady || !s.serves() {
+	if !s.isReady && !s.providers.overdue || !s.serves() {
 		return false
 	}
 	for _, p := range s.plan.entrypoints {

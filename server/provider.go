@@ -2,7 +2,6 @@ package server
 
 import (
 	"context"
-	"errors"
 	"reflect"
 	"slices"
 	"strings"
@@ -18,7 +17,7 @@ import (
 const (
 	firstAnswer  = 5 * time.Second  // until it opens the entrypoints
 	betterAnswer = time.Second      // the same if earlier answers are known
-	lastAnswer   = 30 * time.Second // until weir is ready without
+	lastAnswer   = 30 * time.Second // until weir is ready with a saved result, and tells systemd that it has started
 )
 
 // providerPlan is a provider that the configuration names.
@@ -26,9 +25,9 @@ type providerPlan struct {
 	name     string // after the @ of its objects, such as docker
 	endpoint string // for people
 	exact    bool   // a server that an answer lacks has ended. Else servers may stay in use, as with discovery: see keptServers
-	config   any    // the provider is started anew when this changes
-	// lacking reports whether weir is not ready after an error, because it knows nothing yet and others can serve meanwhile. nil = it is ready.
-	lacking func(error) bool
+	// fixedAddresses says that people choose the addresses of servers, so that they are not reassigned automatically.
+	fixedAddresses bool
+	config         any // the provider is started anew when this changes
 	// watch calls emit with everything that the provider knows, or an error, until the context ends. Objects beside an error count, too. See
 	// docs/providers.md.
 	watch func(ctx context.Context, emit func([]provider.Item, []provider.Refusal, error))
@@ -93,6 +92,7 @@ type providers struct {
 	reported map[string]time.Time // what is left out and in the log, and when that was last true
 	applied  *found               // in force
 	merging  bool
+	overdue  bool // the start waits only for providers, and has done so for lastAnswer
 	reloads  reloadBudget
 	timer    *time.Timer // calls mergeProvided; nil = not needed
 	due      time.Time   // when
@@ -100,28 +100,36 @@ type providers struct {
 
 // providerWatcher is a provider that runs. asked is closed when it has answered or failed once.
 type providerWatcher struct {
-	config  any
-	lacking func(error) bool // see providerPlan
-	since   time.Time
-	asked   <-chan struct{}
-	stop    func()
+	config any
+	since  time.Time
+	asked  <-chan struct{}
+	stop   func()
 }
 
 // awaitProviders starts the providers and returns their first answers. It does not wait for long: those that come later cause a reload.
 func (s *Server) awaitProviders(cfg *config.Config) *found {
 	p, began := &s.providers, time.Now()
-	s.restoreProviders(s.providerPlans(cfg))
+	plans := s.providerPlans(cfg)
+	if len(plans) == 0 {
+		return nil
+	}
+	s.restoreProviders(plans)
+	if s.predecessor == nil { // otherwise the saved results are current
+		for _, name := range p.limitRestored(plans, time.Duration(cfg.Providers.SnapshotMaxAge), began) {
+			s.log.Warn("the saved result of a provider is too old to be served; waiting for the provider", "provider", name)
+		}
+	}
 	before := p.found.Load()
 	for _, name := range s.watchProviders(cfg) {
 		limit := firstAnswer
-		if before.of(name) != nil {
+		if saved := before.of(name); saved.usable() && saved.withheld == nil {
 			limit = betterAnswer
 		}
 		if !closedBefore(p.watched[name].asked, began.Add(limit)) {
 			s.log.Warn("a provider has not answered yet; what it knows is served when it does", "provider", name, "waited", limit.String())
-			time.AfterFunc(time.Until(p.watched[name].since.Add(lastAnswer)), func() { s.do(s.lifetime, func() {}) }) // Run then looks whether it is ready
 		}
 	}
+	time.AfterFunc(lastAnswer, func() { s.do(s.lifetime, func() {}) }) // Run then looks whether it is ready
 	return p.found.Load()
 }
 
@@ -142,15 +150,19 @@ func closedBefore(c <-chan struct{}, deadline time.Time) bool {
 	}
 }
 
-// unanswered returns the providers that have found nothing yet, because they have not been asked even once, or could not be reached and are needed.
-func (p *providers) unanswered(now time.Time) (waiting []string) {
+// pending returns the providers whose first result is not active yet. A saved result counts once the provider has failed, or after patience.
+func (p *providers) pending(now time.Time, patience time.Duration) (names []string) {
 	for _, name := range sortedKeys(p.watched) {
-		w, a := p.watched[name], p.found.Load().of(name)
-		if a == nil && now.Sub(w.since) < lastAnswer || a != nil && a.content == nil && w.lacking != nil && w.lacking(a.err) {
-			waiting = append(waiting, name)
+		newest, applied := p.found.Load().of(name), p.applied.of(name)
+		switch {
+		case applied.settled():
+		case applied.usable() && now.Sub(p.watched[name].since) >= patience:
+		case p.served.of(name).settled() && sameObjects(newest.objects(), applied.objects()): // there is nothing to reload
+		default:
+			names = append(names, name)
 		}
 	}
-	return waiting
+	return names
 }
 
 // watchProviders starts the providers of a configuration, and ends those that it no longer has.
@@ -182,7 +194,7 @@ func (s *Server) startProvider(plan providerPlan) {
 	if p.watched == nil {
 		p.watched = make(map[string]providerWatcher)
 	}
-	p.watched[plan.name] = providerWatcher{plan.config, plan.lacking, time.Now(), asked, func() { cancel(); <-ended }}
+	p.watched[plan.name] = providerWatcher{plan.config, time.Now(), asked, func() { cancel(); <-ended }}
 	s.background.Go(func() {
 		defer close(ended)
 		var first sync.Once
@@ -208,37 +220,22 @@ func (s *Server) logProvider(last, now *providerAnswer) {
 
 // compileProvided compiles a configuration together with what providers have found. Of that, objects with a problem are left out, and returned.
 func compileProvided(cfg *config.Config, objects []*config.Provided, compile func(*config.Config) (*plan, error)) (p *plan, refused []omission, err error) {
-	if len(objects) == 0 {
-		p, err = compile(cfg)
-		return p, nil, err
-	}
-	var known []config.Problems
 	all := make([]config.Provided, len(objects))
 	for i, o := range objects {
 		all[i] = *o
 	}
-	for left := -1; ; {
-		merged, wrong := cfg.With(all, known...)
-		refused = nil
-		for _, problem := range wrong {
-			refused = append(refused, omission{providerOf(problem.Path), problem})
-		}
+	reconcileKubernetes(all)
+	merged, wrong := cfg.WithChecked(all, func(merged *config.Config) (err error) {
 		p, err = compile(merged)
-		var problems config.Problems
-		if err == nil || !errors.As(err, &problems) || merged == cfg {
-			return p, refused, err
-		}
-		if !slices.ContainsFunc(problems, func(p config.Problem) bool { return providerOf(p.Path) != "" }) || len(wrong) == left {
-			break // the files are at fault, perhaps only together with what was found
-		}
-		known, left = append(known, problems), len(wrong)
+		return err
+	})
+	for _, problem := range wrong {
+		refused = append(refused, omission{providerOf(problem.Path), problem})
 	}
-	p, alone := compile(cfg)
-	for _, i := range objects {
-		problem := config.Problem{File: i.From, Path: i.Path, Message: "does not go together with the files: " + err.Error()}
-		refused = append(refused, omission{providerOf(i.Path), problem})
+	if merged == cfg {
+		p, err = compile(cfg)
 	}
-	return p, refused, alone
+	return p, refused, err
 }
 
 // providerOf returns the provider of the object that a path is in, such as http.routers.shop@docker.rule; empty = the files.

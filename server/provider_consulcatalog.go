@@ -31,7 +31,7 @@ func consulOptions(p *config.ConsulCatalogProvider, namespace string) consul.Opt
 		API:   longpoll.Options{Address: e.URL(), TLS: e.TLS.Client, Wait: time.Duration(e.WaitTime)},
 		Token: cmp.Or(e.Token, os.Getenv("CONSUL_HTTP_TOKEN")), Datacenter: e.Datacenter, Namespace: namespace, Cached: p.Cache,
 		Tags:    tagsOf("consulcatalog", p.Prefix, p.Constraints, p.ExposedByDefault),
-		Healthy: p.StrictChecks, Every: refreshInterval(p.Watch, p.RefreshInterval), Watch: p.Watch,
+		Healthy: p.StrictChecks, Every: refreshInterval(p.Watch, p.RefreshInterval), Watch: p.Watch, ConnectByDefault: p.ConnectByDefault,
 	}
 	if e.HTTPAuth != nil {
 		o.API.Username, o.API.Password = e.HTTPAuth.Username, e.HTTPAuth.Password

@@ -23,9 +23,9 @@ func (s *Server) dockerPlan(p *config.DockerProvider) providerPlan {
 					emit(nil, nil, err)
 					return
 				}
-				s.warnJoinedProjects(provider.JoinedProjects(objects, labels.Options))
 				s.warnMissingNetworks(objects, &labels.Options)
 				items, refused := labels.Join(objects)
+				s.warnJoinedProjects(labels.JoinedProjects())
 				emit(append([]provider.Item{}, items...), refused, err) // not nil: beside an error, that would mean that nothing is known
 			}
 			if reach, ok := s.containerReach(p); ok {

@@ -33,12 +33,8 @@ func (k *kubernetesSource) plan() providerPlan {
 	if err == nil {
 		endpoint = api.Server
 	}
-	var lacking func(error) bool
-	if _, pod := kubernetes.InCluster(); pod {
-		lacking = unreachable
-	}
 	return providerPlan{
-		name: k.name, endpoint: endpoint, exact: true, config: k.config, lacking: lacking,
+		name: k.name, endpoint: endpoint, exact: true, config: k.config,
 		watch: func(ctx context.Context, emit func([]provider.Item, []provider.Refusal, error)) {
 			if err != nil {
 				emit(nil, nil, err)
@@ -48,13 +44,6 @@ func (k *kubernetesSource) plan() providerPlan {
 			k.watch(ctx, api, emit)
 		},
 	}
-}
-
-// unreachable reports whether an error is not an answer of the API server, or one that says that it does not work. After it, a pod that has just started
-// would answer 404 to everything.
-func unreachable(err error) bool {
-	var answer *kubernetes.StatusError
-	return err != nil && (!errors.As(err, &answer) || answer.Code >= 500)
 }
 
 // kubernetesConfig finds the API server: that of the cluster weir runs in, unless the settings or the environment name another one.

@@ -111,7 +111,7 @@ http: { middlewares: { login: { ipAllowList: { sourceRange: 10.0.0.1 } } } }
 		{"httpx.routers.a.middlewares=login@file", false},
 		{"http.routers.a.tls=ja http.routers.a.tls.options=default", false},
 		{"enabled=false", false},
-		{"http.services.b.loadbalancer.server.port=80 http.services.c.loadbalancer.server.port=80 http.routers.a.priority=1", false},
+		{"http.services.b.loadbalancer.server.port=80 http.services.c.loadbalancer.server.port=80 http.routers.a.middlewares=login@file", false},
 	} {
 		o := provider.Object{
 			Name: "container app", Base: "app", Ready: true, Labels: make(map[string]string),

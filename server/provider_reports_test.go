@@ -98,12 +98,13 @@ func TestMiddlewareOfALaterContainer(t *testing.T) {
 	}
 }
 
-// Docker may start after weir. Then weir is ready with what it has, and needs no restart.
+// Docker may start after weir. Then weir serves what it has, but is not ready until it has the containers.
 func TestDockerStartsLater(t *testing.T) {
 	file, a, docker := serveHTTP(t, "file"), serveHTTP(t, "a"), startDocker(t)
 	docker.stop()
 	docker.set(a.addr + " rule=PathPrefix(`/a`)")
-	r := start(t, docker.config()+httpConfig("", "", file.addr))
+	r := launch(t, docker.config()+httpConfig("", "", file.addr))
+	r.eventually(func() bool { return slices.Contains(r.NotReady(), "provider docker: waiting for its first answer") }, "weir waits for Docker")
 	if got := r.get("/a"); got != "file" || r.status("docker")[0].Outcome != "failed" {
 		t.Errorf("got %q without Docker, shown as %+v", got, r.status("docker"))
 	}
@@ -114,7 +115,10 @@ func TestDockerStartsLater(t *testing.T) {
 	server := &http.Server{Handler: docker}
 	go func() { _ = server.Serve(ln) }()
 	t.Cleanup(func() { _ = server.Close() })
-	r.eventually(func() bool { return r.get("/a") == "a" }, "containers are served as soon as Docker answers")
+	r.eventually(func() bool { return len(r.NotReady()) == 0 }, "weir is ready when Docker has answered")
+	if got := r.get("/a"); got != "a" {
+		t.Errorf("got %q although weir is ready", got)
+	}
 }
 
 // Many containers that start at once must not cost a reload each.

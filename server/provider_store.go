@@ -12,10 +12,10 @@ import (
 // storePlan plans a provider that reads a whole configuration.
 func (s *Server) storePlan(name, endpoint string, config any, o store.Options) providerPlan {
 	o.Provider = name
-	plan := providerPlan{name: name, endpoint: endpoint, config: config}
+	plan := providerPlan{name: name, endpoint: endpoint, config: config, fixedAddresses: true}
 	plan.watch = func(ctx context.Context, emit func([]provider.Item, []provider.Refusal, error)) {
 		before := s.providers.found.Load().of(name)
-		o.Known = before != nil && before.settings == plan.settingsSum() && before.content != nil && len(before.content.items) > 0
+		o.Known = before.usable() && before.settings == plan.settingsSum() && len(before.content.items) > 0
 		store.Watch(ctx, o, emit)
 	}
 	return plan

@@ -2,6 +2,7 @@ package server
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -24,6 +25,8 @@ const (
 	maxProvidersJSON = 64 << 20
 	// saveInterval is the least time between two writes.
 	saveInterval = 10 * time.Second
+	// refreshSaved is the longest time between two writes, which keeps the age of a file meaningful after a crash.
+	refreshSaved = time.Minute
 )
 
 // savedProviders is the content of the file that keeps the last answers of the providers, so that weir can serve them after a restart while a
@@ -117,6 +120,7 @@ func (s *Server) keepProviders(ctx context.Context) {
 		return
 	}
 	var last []*foundObjects
+	var savedAt time.Time
 	again := time.NewTicker(saveInterval)
 	defer again.Stop()
 	for {
@@ -124,13 +128,13 @@ func (s *Server) keepProviders(ctx context.Context) {
 		case <-again.C:
 			f, replaced := s.providers.found.Load(), true // the file is that of the process that serves
 			s.do(ctx, func() { replaced = s.replaced() })
-			if now := f.contents(); !replaced && !slices.Equal(now, last) {
-				last = now
+			if now := f.contents(); !replaced && (!slices.Equal(now, last) || time.Since(savedAt) >= refreshSaved) {
+				last, savedAt = now, time.Now()
 				s.saveProviders(file, f)
 			}
 		case <-ctx.Done(): // Run has left its loop, so that its state can be read
-			if f := s.providers.found.Load(); !s.replaced() && len(f.contents()) > 0 {
-				s.saveProviders(file, f)
+			if !s.replaced() {
+				s.saveProviders(file, s.providers.found.Load())
 			}
 			return
 		}
@@ -139,6 +143,9 @@ func (s *Server) keepProviders(ctx context.Context) {
 
 // saveProviders writes the file. Only weir's user can read it, because labels hold secrets.
 func (s *Server) saveProviders(file string, f *found) {
+	if file == "" || len(f.contents()) == 0 {
+		return
+	}
 	saved := savedProviders{Format: providersFormat}
 	for _, a := range f.answers {
 		if a.content == nil {
@@ -148,7 +155,7 @@ func (s *Server) saveProviders(file string, f *found) {
 		if a.err == nil && !a.asked.IsZero() {
 			at = time.Now() // a change would have been told
 		}
-		saved.Answers = append(saved.Answers, savedAnswer{a.provider, a.settings, at, a.content.items})
+		saved.Answers = append(saved.Answers, savedAnswer{a.provider, a.settings, at, cmp.Or(a.withheld, a.content).items})
 	}
 	text, err := json.Marshal(saved)
 	if err == nil && len(text) > maxProvidersJSON {

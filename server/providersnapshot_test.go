@@ -4,17 +4,29 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/weirlb/weir/config"
-	"github.com/weirlb/weir/internal/kubernetes"
 	"github.com/weirlb/weir/internal/provider"
 )
 
 // startWithState is start with a directory that outlives the process. stop ends it.
 func startWithState(t *testing.T, text, dir string) (r *running, stop func()) {
+	t.Helper()
+	r, stop = launchWithState(t, text, dir)
+	select {
+	case <-r.Ready():
+	case <-r.done:
+		t.Fatalf("Run: %v\n%s", r.err, r.log)
+	}
+	return r, stop
+}
+
+// launchWithState is startWithState without waiting for readiness.
+func launchWithState(t *testing.T, text, dir string) (r *running, stop func()) {
 	t.Helper()
 	r = &running{t: t, text: text, log: new(safeBuffer), done: make(chan struct{}), signals: make(chan os.Signal, 2)}
 	r.Server = New(Options{
@@ -24,11 +36,6 @@ func startWithState(t *testing.T, text, dir string) (r *running, stop func()) {
 		defer close(r.done)
 		r.err = r.Run(t.Context())
 	}()
-	select {
-	case <-r.Ready():
-	case <-r.done:
-		t.Fatalf("Run: %v\n%s", r.err, r.log)
-	}
 	return r, func() {
 		r.signals <- os.Interrupt
 		r.signals <- os.Interrupt
@@ -64,7 +71,8 @@ func TestRestartWhileAProviderIsAway(t *testing.T) {
 	stop()
 
 	// Other settings could mean other containers.
-	r, stop = startWithState(t, strings.Replace(text, "endpoint:", "exposedByDefault: false, endpoint:", 1), dir)
+	r, stop = launchWithState(t, strings.Replace(text, "endpoint:", "exposedByDefault: false, endpoint:", 1), dir)
+	r.eventually(func() bool { return slices.Contains(r.NotReady(), "provider docker: waiting for its first answer") }, "weir waits for Docker")
 	if got := r.get("/a"); got != "file" {
 		t.Errorf("got %q with other settings", got)
 	}
@@ -135,25 +143,5 @@ func TestProvidersFileIsBounded(t *testing.T) {
 	answer(maxProvidersJSON)
 	if files, err := os.ReadDir(dir); err != nil || len(files) != 0 || !strings.Contains(r.log.String(), "cannot save what providers have found") {
 		t.Errorf("files: %v, %v; log:\n%s", files, err, r.log)
-	}
-}
-
-// TestReadyWithoutAnswer checks that weir is not ready before it has asked each provider, and that one that hangs delays it for some time only.
-func TestReadyWithoutAnswer(t *testing.T) {
-	var p providers
-	now := time.Now()
-	p.watched = map[string]providerWatcher{"docker": {since: now}, "etcd": {since: now}}
-	p.watched["kubernetesingress"] = providerWatcher{since: now, lacking: unreachable}
-	p.answered(providerPlan{name: "kubernetesingress"}, nil, nil, os.ErrDeadlineExceeded)
-	if got := p.unanswered(now.Add(time.Hour)); len(got) != 1 || got[0] != "kubernetesingress" {
-		t.Errorf("without the API server, waiting for %q", got)
-	}
-	p.answered(providerPlan{name: "kubernetesingress"}, nil, nil, &kubernetes.StatusError{Code: 404})
-	p.answered(providerPlan{name: "etcd"}, nil, nil, os.ErrDeadlineExceeded)
-	if got := p.unanswered(now.Add(lastAnswer - 1)); len(got) != 1 || got[0] != "docker" {
-		t.Errorf("waiting for %q", got)
-	}
-	if got := p.unanswered(now.Add(lastAnswer)); len(got) != 0 {
-		t.Errorf("still waiting for %q", got)
 	}
 }

@@ -9,7 +9,11 @@ import (
 // checkReady closes ready once notReadyReasons is empty. Traffic that came earlier would find services whose backends are still
 // being looked up, or backends that the other nodes know to be down.
 func (s *Server) checkReady() {
-	if s.isReady || !s.opened || s.stop.begun || len(s.notReadyReasons()) > 0 {
+	if s.isReady || !s.opened || s.stop.begun {
+		return
+	}
+	if waiting := s.notReadyReasons(); len(waiting) > 0 {
+		s.checkOverdue(waiting)
 		return
 	}
 	s.isReady = true
@@ -21,10 +25,28 @@ func (s *Server) checkReady() {
 	s.announce()
 }
 
+// checkOverdue completes the start, although weir is not ready, if it has long been waiting only for providers. Otherwise systemd would kill a
+// process that serves the routes of its files.
+func (s *Server) checkOverdue(waiting []string) {
+	if s.providers.overdue || s.predecessor != nil || time.Since(s.startedAt) < lastAnswer || len(waiting) > len(s.pendingProviders()) {
+		return
+	}
+	s.providers.overdue = true
+	s.log.Error("weir is not ready, because a provider has no result; its routers are missing", "providers", s.pendingProviders())
+	s.notifyReady()
+}
+
+func (s *Server) pendingProviders() []string {
+	if s.predecessor != nil { // the saved results are current
+		return s.providers.pending(time.Now(), 0)
+	}
+	return s.providers.pending(time.Now(), lastAnswer)
+}
+
 // notReadyReasons returns what startup still waits for.
 func (s *Server) notReadyReasons() []string {
 	waiting := s.pendingSources()
-	for _, name := range s.providers.unanswered(time.Now()) {
+	for _, name := range s.pendingProviders() {
 		waiting = append(waiting, "provider "+name+": waiting for its first answer")
 	}
 	if s.cluster != nil {

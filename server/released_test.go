@@ -156,7 +156,7 @@ func TestReleasedContainers(t *testing.T) {
 	c.docker = releasedConfig(t).Providers.Docker
 	c.reach = inventory.Reach{Addr: netip.MustParseAddr("10.0.0.11")}
 	c.nodes = inventory.NewNodes(c.reach.Addr)
-	c.restore("containers.json.gz", releasedTime(30, 0))
+	c.restore("containers.json.gz", releasedTime(30, 0), true)
 
 	labels := map[string]string{
 		"traefik.http.routers.blog.rule":                      "Host(`blog.example.com`)",

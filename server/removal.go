@@ -62,13 +62,19 @@ func checkRemoval(from, to *plan) error {
 	return &r
 }
 
-// checkNextStart returns a *removal if a process that starts now would take away too much. Whatever else is wrong with the files is
-// left to that process.
+// checkNextStart returns an error if a process that starts now would take away too much, or lose a configuration that overrides the files.
+// Whatever else is wrong with the files is left to that process.
 func (s *Server) checkNextStart() error {
 	if s.options.Load == nil {
 		return nil
 	}
 	next := s.load("upgrade", false, s.options.Load)
+	if next.ignored != nil {
+		if err := s.history.checkOverrideSaved(); err != nil {
+			return fmt.Errorf("the new process would return to the configuration files, because the active configuration cannot be saved: %w; "+
+				"update the files, or return to them with weir reload --yes", err)
+		}
+	}
 	if next.err != nil {
 		return nil
 	}

@@ -165,6 +165,12 @@ func (s *Server) rollOut(ctx context.Context, l *loadResult, trial time.Duration
 		}
 		done.Nodes = append(done.Nodes, result)
 	}
+	if err := s.history.unsavedOverride(); err != nil {
+		done.Nodes = append(done.Nodes, admin.NodeResult{Node: cmp.Or(r.node, hostName()), Error: err.Error()})
+	}
+	if err := s.history.checkOverrideSaved(); errors.Is(err, errNoStateDirectory) {
+		done.Warning = "a restart returns to the configuration files, because " + err.Error()
+	}
 	done.Nodes = append(done.Nodes, absent...)
 	slices.SortFunc(done.Nodes, func(a, b admin.NodeResult) int { return strings.Compare(a.Node, b.Node) })
 	return done, nil

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -164,7 +165,7 @@ func (s *Server) takeOffer(from, id string) error {
 	}
 	_, err := s.putInForce(s.lifetime, r.offered, 0)
 	s.rollouts.finish(r, err)
-	return err
+	return cmp.Or(err, s.history.unsavedOverride())
 }
 
 // inForce returns the configuration in force.

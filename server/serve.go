@@ -40,6 +40,9 @@ func serve(from config.Loader, o Options) error {
 	signals := make(chan os.Signal, 8)
 	signal.Notify(signals, syscall.SIGHUP, syscall.SIGUSR1, syscall.SIGUSR2, syscall.SIGTERM, syscall.SIGINT)
 	defer signal.Stop(signals)
+	o.historyFile = historyFile(os.Getenv)
+	o.history = openHistory(o.historyFile, o.Log.Logger)
+	from.Previous = o.history.previousContent
 	first := from
 	first.Starts = true
 	cfg, err := first.Load()
@@ -49,7 +52,7 @@ func serve(from config.Loader, o Options) error {
 	case err != nil:
 		return err
 	}
-	o.Config, o.Load, o.Watch, o.Signals, o.historyFile, o.paths = cfg, from.Load, true, signals, historyFile(os.Getenv), from.Paths
+	o.Config, o.Load, o.Watch, o.Signals, o.paths = cfg, from.Load, true, signals, from.Paths
 	if err := New(o).Run(context.Background()); err != nil {
 		return fmt.Errorf("run: %w", err)
 	}

@@ -37,6 +37,7 @@ type Options struct {
 	predecessor *predecessor                                                         // the process that this one replaces; nil = none
 	supervisor  *supervisor                                                          // the main process of the service; nil = this one is it
 	historyFile string                                                               // keeps the last configurations; empty = only in memory
+	history     *configHistory                                                       // of historyFile; nil = New opens it
 	paths       []string                                                             // configuration files and directories, as in the command line
 	baseline    time.Duration                                                        // how long outcomes are counted before a trial; 0 = defaultBaseline
 }
@@ -115,10 +116,13 @@ type Server struct {
 
 // New returns a Server that does nothing until Run is called.
 func New(o Options) *Server {
+	if o.history == nil {
+		o.history = openHistory(o.historyFile, o.Log.Logger)
+	}
 	s := &Server{
 		options: o, predecessor: o.predecessor, log: o.Log.Logger, custom: &customMiddlewares{o.Middlewares}, startedAt: time.Now(), ready: make(chan struct{}),
 		traffic:       newTraffic(),
-		history:       openHistory(o.historyFile, o.Log.Logger),
+		history:       o.history,
 		containers:    newSharedContainers(),
 		loadResults:   make(chan loadResult),
 		transitions:   make(chan health.Transition),
@@ -133,7 +137,7 @@ func New(o Options) *Server {
 	return s
 }
 
-// Ready is closed when all entrypoints are open, every discovery source has finished its first lookup, successful or not, and, in a
+// Ready is closed when all entrypoints are open, the first result of every provider is active, every discovery source has finished its first lookup, successful or not, and, in a
 // cluster, this node has the state of the other nodes.
 func (s *Server) Ready() <-chan struct{} { return s.ready }
 

@@ -85,7 +85,7 @@ func (c *sharedContainers) watch(ctx context.Context, s *Server, r inventory.Rea
 	file := s.containersFile()
 	if c.nodes == nil {
 		c.nodes = inventory.NewNodes(r.Addr)
-		c.restore(file, time.Now())
+		c.restoreRecent(s, file, time.Now())
 	}
 	answers := make(chan dockerAnswer)
 	defer c.background.Wait()
@@ -215,6 +215,9 @@ func (c *sharedContainers) toldLabels(labels map[string]string) map[string]strin
 
 // join passes the containers of all nodes on.
 func (c *sharedContainers) join() {
+	if errors.Is(c.err, errNotAnswered) { // the saved containers are only for the case that Docker fails
+		return
+	}
 	theirs, ours := c.nodes.Objects(), c.told
 	if c.remote {
 		ours = c.own

@@ -31,11 +31,20 @@ func (s *Server) containersFile() string {
 	return filepath.Join(filepath.Dir(s.options.historyFile), "containers.json.gz")
 }
 
-// restore takes over what was known before this process.
-func (c *sharedContainers) restore(file string, now time.Time) {
-	if file == "" {
-		return
+// restoreRecent restores what the age of the file justifies, as limitRestored does.
+func (c *sharedContainers) restoreRecent(s *Server, file string, now time.Time) {
+	info, err := os.Stat(file)
+	switch p := s.options.Config.Providers; {
+	case err != nil || p == nil:
+	case s.predecessor != nil:
+		c.restore(file, now, true)
+	case isWithin(info.ModTime(), now, time.Duration(p.SnapshotMaxAge)):
+		c.restore(file, now, addressesHold(info.ModTime(), now))
 	}
+}
+
+// restore takes over what was known before this process. Unless withAddresses is set, the containers get no requests.
+func (c *sharedContainers) restore(file string, now time.Time, withAddresses bool) {
 	packed, err := os.ReadFile(file)
 	if errors.Is(err, fs.ErrNotExist) {
 		return
@@ -51,6 +60,12 @@ func (c *sharedContainers) restore(file string, now time.Time) {
 		c.log.Warn("cannot read which containers the cluster had; waiting for Docker and the other nodes", "file", file, "error", err)
 		return
 	}
+	if !withAddresses {
+		markUnready(saved.Own)
+		for _, objects := range saved.Nodes {
+			markUnready(objects)
+		}
+	}
 	c.nodes.Restore(saved.Nodes, now)
 	if len(saved.Own) > 0 {
 		c.list(dockerAnswer{objects: saved.Own})
@@ -61,6 +76,7 @@ func (c *sharedContainers) restore(file string, now time.Time) {
 // save writes the file if something has changed and the last time is long enough ago. Only weir's user can read it, because labels hold secrets.
 func (c *sharedContainers) save(s *Server, file string, interval time.Duration) {
 	now := time.Now()
+	c.unsaved = c.unsaved || c.err == nil && now.Sub(c.savedAt) >= refreshSaved
 	if file == "" || !c.unsaved || now.Sub(c.savedAt) < interval || s.view.Load().cluster == nil { // the file is that of the process that is the node
 		return
 	}

@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"runtime"
 	"runtime/debug"
@@ -19,12 +20,14 @@ import (
 
 // startServing opens the admin endpoint first, so that it can report what startup waits for, then everything else.
 func (s *Server) startServing(background context.Context) error {
+	if err := s.history.checkLostOverride(s.options.Config); err != nil {
+		return err
+	}
 	start := loadResult{origin: "start", custom: s.custom, found: s.awaitProviders(s.options.Config), cfg: s.options.Config}
 	err := start.prepare(s.history)
 	if err != nil && start.ignored != nil {
-		s.log.Error("cannot load the configuration that an operator has put in the place of the files; starting with the files", "error", err)
-		start = loadResult{origin: "start", custom: s.custom, found: start.found, cfg: s.options.Config, confirmed: true}
-		err = start.prepare(s.history)
+		return fmt.Errorf("load the configuration of the %s at %s: %w\nweir does not fall back to the configuration files, which may restrict less: fix the cause, or change the files to start with them",
+			start.ignored.Since.Origin, start.ignored.Since.At.Format(time.RFC3339), err)
 	}
 	if err != nil {
 		return err

@@ -97,6 +97,7 @@ func (s *Server) replace(ctx context.Context, origin string, timeout, probation 
 	var n *successor
 	err := s.checkNextStart() // the new process would start with these files
 	if err == nil {
+		s.saveProviders(s.providersFile(), s.providers.found.Load())
 		err = errStopping
 		s.do(ctx, func() { n, err = start() })
 	}

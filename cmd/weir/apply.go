@@ -92,10 +92,13 @@ func showChanges(out io.Writer, c *admin.ConfigChanges) {
 // showApplied prints which nodes have a configuration. It returns an error if one has not taken it.
 func showApplied(out io.Writer, done *admin.Applied) error {
 	fmt.Fprintf(out, "configuration %s is in force, generation %d\n", done.Hash[:min(len(done.Hash), 12)], done.Generation)
+	if done.Warning != "" {
+		fmt.Fprintln(out, "warning:", done.Warning)
+	}
 	var missing []error
 	for _, n := range done.Nodes {
 		if n.Error != "" {
-			missing = append(missing, fmt.Errorf("node %s has not taken it: %s", n.Node, n.Error))
+			missing = append(missing, fmt.Errorf("failed on node %s: %s", n.Node, n.Error))
 			continue
 		}
 		fmt.Fprintf(out, "node %s has it too\n", n.Node)

@@ -29,6 +29,8 @@ type Options struct {
 	Every   time.Duration // time between two requests for everything
 	Watch   bool          // follow changes in the meantime
 
+	ConnectByDefault bool // instances without the tag consulcatalog.connect use Consul Connect
+
 	pause func(context.Context, time.Duration) bool // as in provider.Schedule
 }
 

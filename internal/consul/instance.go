@@ -33,7 +33,7 @@ type registration struct {
 		Port    int
 		Default bool
 	}
-	ModifyIndex uint64
+	CreateIndex uint64
 }
 
 type check struct {
@@ -59,7 +59,11 @@ func (i *instance) object(service string, options *Options) (provider.Object, bo
 	} else {
 		o.Waiting = "a check is " + state
 	}
-	o.Created = time.Unix(int64(i.Service.ModifyIndex), 0) // only the order counts
+	if options.Tags.Flag(&o, "connect", options.ConnectByDefault) {
+		// A direct connection would bypass the intentions and the encryption of Connect.
+		o.Ready, o.Waiting = false, "it uses Consul Connect, which weir does not support"
+	}
+	o.Created = time.Unix(int64(i.Service.CreateIndex), 0) // only the order counts
 	o.SetAddress(cmp.Or(i.Service.Address, i.Node.Address), i.port())
 	return o, true
 }

@@ -24,7 +24,7 @@ type cluster struct {
 
 type service struct {
 	entry
-	UpdatedAt time.Time
+	CreatedAt time.Time
 	Spec      struct {
 		Name   string
 		Labels map[string]string
@@ -153,7 +153,7 @@ func (t task) starting() bool {
 
 // object returns a service without addresses.
 func (s *service) object() provider.Object {
-	return provider.Object{Name: "service " + s.Spec.Name, Base: provider.Normalized(s.Spec.Name), Labels: s.labels(), Created: s.UpdatedAt}
+	return provider.Object{Name: "service " + s.Spec.Name, Base: provider.Normalized(s.Spec.Name), Labels: s.labels(), Created: s.CreatedAt}
 }
 
 // labels returns the labels with those of Swarm's own under the names that they have for containers.

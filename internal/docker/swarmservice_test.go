@@ -30,7 +30,7 @@ func onHost(task string) string {
 
 func swarmService(labels map[string]string, virtual string) string {
 	text, _ := json.Marshal(labels)
-	return fmt.Sprintf(`[{"ID":"web","UpdatedAt":"2026-01-02T03:04:05.678Z","Spec":{"Name":"stack_web","Labels":%s},"Endpoint":{
+	return fmt.Sprintf(`[{"ID":"web","CreatedAt":"2026-01-02T03:04:05.678Z","Spec":{"Name":"stack_web","Labels":%s},"Endpoint":{
 		"Ports":[{"Protocol":"tcp","TargetPort":80,"PublishedPort":8080,"PublishMode":"ingress"}],"VirtualIPs":[%s]}}]`, text, virtual)
 }
 

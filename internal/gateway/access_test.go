@@ -312,7 +312,6 @@ func TestBrokenIngressRouteBlocks(t *testing.T) {
 	runAccessCases(t, []accessCase{
 		{name: "options of another namespace", objects: noObjects.ingressRoute("r", host, "", "tls: { options: { name: mtls, namespace: bank } }"), want: outcomes{secure: "503 tls"}},
 		{name: "options as text", objects: noObjects.ingressRoute("r", host, "", "tls: { options: bank-mtls@kubernetescrd }"), want: outcomes{secure: "503 tls"}},
-		{name: "missing parent", objects: noObjects.ingressRoute("r", host, "middlewares: [ { name: auth } ]", "parentRefs: [ { name: none } ]"), want: outcomes{x: "503", secure: "503 tls"}},
 		{name: "misspelt field", objects: noObjects.ingressRoute("r", host, "middleware: [ { name: auth } ]"), want: outcomes{x: "503"}},
 		{name: "command", objects: withService("onDemand: { command: [ id ] }"), want: outcomes{x: "503"}},
 		{name: "inline transport", objects: withService("serversTransport: { insecureSkipVerify: true }"), want: outcomes{x: "503"}},

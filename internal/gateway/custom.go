@@ -70,7 +70,7 @@ func TranslateCustoms(c *Cluster, own CustomOptions, o Options) *Result {
 	}
 	for _, o := range all {
 		if o.Kind == "IngressRoute" && x.serves(o) {
-			above, _ := (&custom{x, o}).above(o.Spec) // an error is reported with the route
+			above, _ := (&custom{x, o}).above(o.Spec) // errors are reported with the route
 			for _, name := range above {
 				x.parents[name] = true
 			}

@@ -46,7 +46,7 @@ func TestCustoms(t *testing.T) {
 		{"UDP, without the port", object("IngressRouteUDP", "r", "entryPoints: [ dns ], routes: [ { services: [ { name: web, port: 80 } ] } ]"), "udp.routers.shop/r/0.service=none\nudp.services.none.loadBalancer.servers=[]"},
 		{"below another route", strings.Replace(route("priority: 5"), "spec: {", "spec: { parentRefs: [ { name: top } ],", 1) + object("IngressRoute", "top", "routes: [ { match: 'Path(`/`)', middlewares: [ { name: auth } ] } ]"),
 			"http.routers.shop/r/0.parentRefs[0]=shop/top/0\nhttp.routers.shop/top/0.middlewares[0]=shop-auth\nno http.routers.shop/top/0.service"},
-		{"below a route that is not there", strings.Replace(route("priority: 5"), "spec: {", "spec: { parentRefs: [ { name: top } ],", 1), "no http.routers"},
+		{"below a route that is not there", strings.Replace(route("priority: 5"), "spec: {", "spec: { parentRefs: [ { name: top } ],", 1), "http.routers.shop/r/0.parentRefs[0]=unusable-parent"},
 		{"middlewares of the service", service("port: 80", "port: 80, middlewares: [ { name: auth } ]"), "http.routers.shop/r/0.middlewares[0]=shop-auth\nhttp.routers.shop/r/0.service=shop/web:80"},
 		{"middlewares of one of two services", service("services: [", "services: [ { name: copies, kind: TraefikService, middlewares: [ { name: auth } ] },"), "http.routers.shop/r/0.service=503"},
 		{"a middleware without the key name", route("middlewares: [ auth ]"), "http.routers.shop/r/0.service=503"},

@@ -15,10 +15,13 @@ var protocols = map[string]string{"IngressRoute": "http", "IngressRouteTCP": "tc
 // routes adds a router for each route of an IngressRoute, IngressRouteTCP or IngressRouteUDP.
 func (c *custom) routes(spec map[string]any) {
 	protocol, m := protocols[c.object.Kind], &c.object.Metadata
-	above, noParent := c.above(spec)
+	above, unusable := c.above(spec)
+	if unusable != nil {
+		c.refuse(unusable)
+	}
 	c.claimHosts(spec)
 	tls, wrong := c.routerTLS(spec)
-	wrong = errors.Join(wrong, noParent, onlyFields(spec, "the spec", "routes", "entryPoints", "tls", "parentRefs", "ingressClassName"))
+	wrong = errors.Join(wrong, onlyFields(spec, "the spec", "routes", "entryPoints", "tls", "parentRefs", "ingressClassName"))
 	for i, route := range listOf(spec["routes"]) {
 		name := fmt.Sprintf("%s/%s/%d", m.Namespace, m.Name, i)
 		router := make(map[string]any)
@@ -37,16 +40,12 @@ func (c *custom) routes(spec map[string]any) {
 			router["tls"] = maps.Clone(tls)
 		}
 		refs := listOf(route["services"])
-		if noParent != nil && route["middlewares"] == nil && !slices.ContainsFunc(refs, func(ref map[string]any) bool { return ref["middlewares"] != nil }) {
-			c.refuse(fmt.Errorf("no request reaches it: %w", noParent))
-			continue
-		}
 		middlewares, noMiddleware := c.allNamed(route["middlewares"])
 		if len(refs) == 1 {
 			own, err := c.allNamed(take[any](refs[0], "middlewares"))
 			middlewares, noMiddleware = append(middlewares, own...), errors.Join(noMiddleware, err)
 		}
-		if len(middlewares) > 0 && noParent == nil {
+		if len(middlewares) > 0 {
 			router["middlewares"] = middlewares
 		}
 		service, noService := c.services(name, refs)
@@ -59,30 +58,27 @@ func (c *custom) routes(spec map[string]any) {
 			router["service"] = service
 		}
 		c.add(protocol+".routers."+name, c.object.String(), router)
-		if noParent != nil && len(above) == 0 && tls == nil && protocol == "http" { // the missing parent would have chosen the scheme
-			secure := maps.Clone(router)
-			secure["tls"] = map[string]any{}
-			c.add("http.routers."+name+"/tls", c.object.String(), secure)
-		}
 	}
 }
 
-// above returns the names of the routers above those of an IngressRoute: all of each usable one in parentRefs. The error is about the others.
-func (c *custom) above(spec map[string]any) (names []string, err error) {
+// above returns the names of the parent routers of an IngressRoute. For a parent that is missing or forbidden it returns a name that no router
+// has, so that the routes are treated like any other router with an unknown parent.
+func (c *custom) above(spec map[string]any) (names []string, unusable error) {
 	for _, ref := range listOf(spec["parentRefs"]) {
-		namespace, forbidden := c.namespaceOf(ref)
+		namespace, err := c.namespaceOf(ref)
 		at := namespace + "/" + textOf(ref, "name")
-		switch {
-		case forbidden != nil:
-			err = forbidden
-		case c.counts[at] == 0:
+		if err == nil && c.counts[at] == 0 {
 			err = fmt.Errorf("there is no IngressRoute %s with a route, which parentRefs names", at)
+		}
+		if err != nil {
+			names, unusable = append(names, "unusable-parent@"+CustomProvider), err
+			continue
 		}
 		for i := range c.counts[at] {
 			names = append(names, fmt.Sprintf("%s/%d@%s", at, i, CustomProvider))
 		}
 	}
-	return names, err
+	return names, unusable
 }
 
 // claimHosts defines the certificate of a route and claims the hosts of its rules. An IngressRoute without tls claims them too, because its

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/weirlb/weir/internal/spelling"
 )
 
 // restrictingWords matches the names of annotations that restrict access, whichever controller they are for.
@@ -32,18 +34,7 @@ var harmlessNames = regexp.MustCompile(`^(auth-(method|realm|cache-.*|keepalive.
 func looksRestricting(name string) bool {
 	name = strings.ToLower(name)
 	return !harmlessNames.MatchString(name) &&
-		(restrictingWords.MatchString(name) || slices.ContainsFunc(restrictingNames, func(known string) bool { return within(name, known, max(2, len(known)/5)) }))
-}
-
-// within reports whether at most edits insertions, deletions and replacements turn a into b.
-func within(a, b string, edits int) bool {
-	for a != "" && b != "" && a[0] == b[0] {
-		a, b = a[1:], b[1:]
-	}
-	if a == "" || b == "" {
-		return len(a)+len(b) <= edits
-	}
-	return edits > 0 && (within(a[1:], b, edits-1) || within(a, b[1:], edits-1) || within(a[1:], b[1:], edits-1))
+		(restrictingWords.MatchString(name) || slices.ContainsFunc(restrictingNames, func(known string) bool { return spelling.Distance(name, known) <= max(2, len(known)/5) }))
 }
 
 // restricts reports whether an annotation that weir does not translate may restrict access.

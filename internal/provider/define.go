@@ -12,14 +12,6 @@ import (
 	"strings"
 )
 
-// definition is what one object says about a router, service or middleware.
-type definition struct {
-	path   string // such as http.routers.shop@docker
-	object *Object
-	value  any
-	server map[string]any // the object itself as a server of a service; nil = not now
-}
-
 // definer collects the definitions of one object.
 type definer struct {
 	Options
@@ -47,6 +39,7 @@ func define(o *Object, options Options) ([]*definition, []Refusal) {
 	}
 	d := &definer{Options: options, object: o, labels: labels}
 	d.refuseUnread(wrong)
+	d.adoptMisplaced()
 	tcp := d.streams("tcp")
 	udp := d.streams("udp")
 	if http := labels.get("http"); http != nil || !tcp && !udp {
@@ -61,7 +54,7 @@ func define(o *Object, options Options) ([]*definition, []Refusal) {
 // refuseUnread sees to it that labels without effect let nobody in: one of them may be what demands a login. They become a key of what they are about,
 // or of all routers if that is unknown, and config refuses what has an unknown key.
 func (d *definer) refuseUnread(wrong []Refusal) {
-	protocols, kinds := []string{"http", "tcp", "udp"}, []string{"routers", "services", "middlewares", "serversTransports"}
+	kinds := []string{"routers", "services", "middlewares", "serversTransports"}
 	for _, protocol := range protocols {
 		for _, kind := range d.labels.get(protocol).list() {
 			if known(kinds, kind.name) == "" {
@@ -87,7 +80,7 @@ func (d *definer) refuse(path, format string, args ...any) {
 }
 
 func (d *definer) add(path string, value any, server map[string]any) {
-	d.defined = append(d.defined, &definition{path, d.object, value, server})
+	d.defined = append(d.defined, &definition{path: path, object: d.object, value: value, server: server})
 }
 
 // own returns the path of an object of this provider. ok is false if labels name another one.
@@ -183,41 +176,37 @@ func (d *definer) needsService(routers []*tree) bool {
 	return false
 }
 
-// balancerKeys are those of Traefik. Others could start programs, or read files of the machine: whoever starts a container must not be able to.
-var balancerKeys = []string{
-	"server", "sticky", "healthcheck", "passivehealthcheck", "passhostheader", "responseforwarding", "serverstransport", "strategy",
-	"proxyprotocol", "terminationdelay",
-}
-
 // service defines a service with the object as its server.
 func (d *definer) service(protocol string, t *tree) {
 	path, ok := d.own(protocol+".services.", t.name)
 	if !ok {
 		return
 	}
+	value := make(map[string]any)
+	balancer := t.get("loadbalancer")
+	if balancer != nil {
+		if m, ok := balancer.data().(map[string]any); ok {
+			value = m
+		}
+	}
 	for _, kind := range t.children {
-		if !strings.EqualFold(kind.name, "loadBalancer") {
+		switch {
+		case strings.EqualFold(kind.name, "loadBalancer"):
+		case MayRestrict(kind.name):
+			value[kind.name] = "" // package config rejects this key, and blocks the routers of the service
+		default:
 			d.refuse(path, "labels can only define a loadBalancer, not %s", kind.name)
 			return
 		}
 	}
-	balancer := t.get("loadbalancer")
-	for _, key := range balancer.list() {
-		if !slices.Contains(balancerKeys, strings.ToLower(key.name)) {
-			d.refuse(path, "labels cannot have loadBalancer.%s; define the service in a file", key.name)
-			return
-		}
+	if balancer.get("servers") != nil {
+		d.refuse(path, "labels cannot have loadBalancer.servers: use loadBalancer.server, or define the service in a file")
+		return
 	}
 	server, err := d.server(protocol, balancer.get("server"))
 	if err != nil {
 		d.refuse(path, "%v", err)
 		return
-	}
-	value := make(map[string]any)
-	if balancer != nil {
-		if m, ok := balancer.data().(map[string]any); ok {
-			value = m
-		}
 	}
 	remove(value, "server")
 	value, _ = qualified(value, d.Provider, "serversTransport").(map[string]any)

@@ -28,6 +28,7 @@ func Document(provider string, document map[string]any, from func(path ...string
 	for _, name := range slices.Sorted(maps.Keys(document)) {
 		d.section(name, document[name])
 	}
+	d.adoptMisplaced(document)
 	slices.SortStableFunc(d.items, func(a, b Item) int { return strings.Compare(a.Path, b.Path) })
 	return d.items, d.refused
 }
@@ -112,11 +113,7 @@ func (d *documentReader) object(section, kind, name string, value any, at ...str
 	}
 	value = withProvider(d.provider, kind, value)
 	if kind == "services" {
-		var reason string
-		if value, reason = checkedService(value); reason != "" {
-			d.refuse(path, reason, at...)
-			return
-		}
+		value = withServerList(value)
 	}
 	d.items = append(d.items, Item{Path: path, From: d.from(at...), Value: value})
 }
@@ -163,6 +160,23 @@ func withProvider(provider, kind string, value any) any {
 
 // qualified returns a copy of a value in which the names at a path have a provider.
 func qualified(value any, provider string, path ...string) any {
+	return mapNames(value, path, func(name string) string {
+		if name == "default" && path[len(path)-1] == "options" { // there is one for all providers
+			return name
+		}
+		return qualify(name, provider)
+	})
+}
+
+func qualify(name, provider string) string {
+	if strings.Contains(name, "@") {
+		return name
+	}
+	return name + "@" + provider
+}
+
+// mapNames returns a copy of a value in which the names at a path are replaced. Lists on the way are not in the path.
+func mapNames(value any, path []string, change func(name string) string) any {
 	switch v := value.(type) {
 	case map[string]any:
 		if len(path) == 0 {
@@ -170,18 +184,15 @@ func qualified(value any, provider string, path ...string) any {
 		}
 		v = maps.Clone(v)
 		for key, inner := range v {
-			switch {
-			case !strings.EqualFold(key, path[0]):
-			case path[0] == "options" && inner == "default": // there is one for all providers
-			default:
-				v[key] = qualified(inner, provider, path[1:]...)
+			if strings.EqualFold(key, path[0]) {
+				v[key] = mapNames(inner, path[1:], change)
 			}
 		}
 		return v
 	case []any:
 		v = slices.Clone(v)
 		for i := range v {
-			v[i] = qualified(v[i], provider, path...)
+			v[i] = mapNames(v[i], path, change)
 		}
 		return v
 	case string:
@@ -190,18 +201,17 @@ func qualified(value any, provider string, path ...string) any {
 		}
 		names := strings.Split(v, ",")
 		for i, name := range names {
-			if name = strings.TrimSpace(name); name != "" && !strings.Contains(name, "@") {
-				name += "@" + provider
+			if names[i] = strings.TrimSpace(name); names[i] != "" {
+				names[i] = change(names[i])
 			}
-			names[i] = name
 		}
 		return strings.Join(names, ",")
 	}
 	return value
 }
 
-// checkedService returns a service, or why it is refused. A load balancer without servers gets an empty list: requests get 503, not 404.
-func checkedService(value any) (any, string) {
+// withServerList returns a service whose load balancer lists each address once. One without servers gets an empty list: requests get 503, not 404.
+func withServerList(value any) any {
 	service, _ := value.(map[string]any)
 	for kind, inner := range service {
 		balancer, ok := inner.(map[string]any)
@@ -211,50 +221,35 @@ func checkedService(value any) (any, string) {
 		balancer = maps.Clone(balancer)
 		servers := "servers"
 		for key := range balancer {
-			switch {
-			case strings.EqualFold(key, "servers"):
+			if strings.EqualFold(key, "servers") {
 				servers = key
-			case strings.EqualFold(key, "server") || !slices.Contains(balancerKeys, strings.ToLower(key)):
-				return nil, "a provider cannot define loadBalancer." + key + "; define the service in a file"
 			}
 		}
-		list, reason := checkedServers(balancer[servers])
-		if reason != "" {
-			return nil, reason
-		}
-		balancer[servers] = list
+		balancer[servers] = distinctServers(balancer[servers])
 		service = maps.Clone(service)
 		service[kind] = balancer
-		return service, ""
+		return service
 	}
-	return value, ""
+	return value
 }
 
-// checkedServers returns the servers of a load balancer, each address once.
-func checkedServers(value any) (any, string) {
+// distinctServers returns the servers of a load balancer, each address once.
+func distinctServers(value any) any {
 	list, ok := value.([]any)
 	if !ok && value != nil && value != "" {
-		return value, "" // config says what is wrong
+		return value // config says what is wrong
 	}
 	seen := make(map[string]bool)
 	servers := []any{} // not nil: the service exists, even without servers
 	for _, server := range list {
-		var address string
 		m, _ := server.(map[string]any)
-		for key, inner := range m {
-			if text, ok := inner.(string); ok && (strings.EqualFold(key, "url") || strings.EqualFold(key, "address")) {
-				address = text
-			}
+		address, _ := valueOf(m, "url").(string)
+		if address == "" {
+			address, _ = valueOf(m, "address").(string)
 		}
-		scheme, _, _ := strings.Cut(address, ":")
-		switch {
-		case strings.EqualFold(strings.TrimSpace(scheme), "unix"):
-			return nil, "a provider cannot name sockets of this machine; define the service in a file"
-		case address != "" && seen[address]:
-			continue
+		if address == "" || !seen[address] {
+			seen[address], servers = true, append(servers, server)
 		}
-		seen[address] = true
-		servers = append(servers, server)
 	}
-	return servers, ""
+	return servers
 }

@@ -11,8 +11,8 @@ import (
 // Join returns what all objects of a provider define, sorted by path, and what is left out. The result depends only on the objects, not on
 // their order.
 //
-// Objects that define the same service become its servers. If they contradict each other, the definition of most objects that are ready is
-// used, of equals that of the newest object: during a rolling update, nothing is without a definition.
+// Objects that define the same service become its servers. If objects define a name differently, the routers of each object use that object's own
+// definition: see variants.go.
 func Join(objects []Object, options Options) ([]Item, []Refusal) {
 	return (&Joiner{Options: options}).Join(objects)
 }
@@ -32,14 +32,6 @@ type joinedObject struct {
 	refused []Refusal
 }
 
-// joinedPath is what objects define under one path, and what has become of it.
-type joinedPath struct {
-	defined []*definition
-	item    Item
-	claim   claim
-	refused []Refusal
-}
-
 // Join is like the function Join. If it is not known which objects there are, objects is nil, and so is the result.
 func (j *Joiner) Join(objects []Object) ([]Item, []Refusal) {
 	if objects == nil {
@@ -53,6 +45,7 @@ func (j *Joiner) Join(objects []Object) ([]Item, []Refusal) {
 		if now == nil || !now.object.equal(&o) {
 			now = &joinedObject{object: o}
 			now.defined, now.refused = define(&now.object, j.Options)
+			link(now.defined)
 		}
 		known[o.Name] = now
 		refused = append(refused, now.refused...)
@@ -60,16 +53,25 @@ func (j *Joiner) Join(objects []Object) ([]Item, []Refusal) {
 			byPath[d.path] = append(byPath[d.path], d)
 		}
 	}
-	paths := make(map[string]*joinedPath, len(byPath))
-	items, claims := make([]Item, 0, len(byPath)), make([]claim, 0, len(byPath))
-	for _, path := range slices.Sorted(maps.Keys(byPath)) {
+	paths, conflicts := make(map[string]*joinedPath, len(byPath)), make(conflicts)
+	for path, defined := range byPath {
 		now := j.paths[path]
-		if now == nil || !slices.Equal(now.defined, byPath[path]) {
-			now = joinPath(path, byPath[path])
+		if now == nil || !slices.Equal(now.defined, defined) {
+			now = joinPath(path, defined)
 		}
-		paths[path] = now
+		if paths[path] = now; now.byObject != nil {
+			conflicts[path] = now
+		}
 		refused = append(refused, now.refused...)
-		items, claims = append(items, now.item), append(claims, now.claim)
+	}
+	variants := make([]*variant, 0, len(paths))
+	for _, p := range paths {
+		variants = append(variants, p.variants...)
+	}
+	slices.SortFunc(variants, func(a, b *variant) int { return cmp.Compare(a.item.Path, b.item.Path) })
+	items, claims := make([]Item, len(variants)), make([]claim, len(variants))
+	for i, v := range variants {
+		items[i], claims[i] = conflicts.resolve(v.item, v.sources), v.claim
 	}
 	refused = append(refused, settleClaims(items, claims)...)
 	j.objects, j.paths = known, paths
@@ -77,27 +79,6 @@ func (j *Joiner) Join(objects []Object) ([]Item, []Refusal) {
 		return cmp.Or(cmp.Compare(a.Path, b.Path), cmp.Compare(a.From, b.From), cmp.Compare(a.Reason, b.Reason))
 	})
 	return items, refused
-}
-
-// joinPath decides between the definitions of a path.
-func joinPath(path string, all []*definition) *joinedPath {
-	j := &joinedPath{defined: all}
-	groups := rank(all)
-	for _, others := range groups[1:] {
-		for _, d := range others {
-			j.refused = append(j.refused, Refusal{Path: path, From: d.object.Name, Reason: fmt.Sprintf("differs from that of %s, which comes first", groups[0][0].object.Name)})
-		}
-	}
-	var item *Item
-	for _, group := range slices.Backward(groups[:min(len(groups), maxAlternatives)]) {
-		next := itemOf(path, group, all)
-		next.Else, item = item, &next
-	}
-	j.item, j.claim = *item, claimOf(path, item.Value, all)
-	if isService(path) && !slices.ContainsFunc(all, func(d *definition) bool { return d.server != nil }) {
-		j.refused = append(j.refused, idle(path, all[0].object))
-	}
-	return j
 }
 
 // idle says why a service has no server now. o is the first of its objects.
@@ -109,55 +90,48 @@ func idle(path string, o *Object) Refusal {
 	return Refusal{Path: path, From: o.Name, Reason: reason, Idle: true}
 }
 
-func isService(path string) bool {
+// kindOf returns the kind of object at a path, such as routers.
+func kindOf(path string) string {
 	_, rest, _ := strings.Cut(path, ".")
-	return strings.HasPrefix(rest, "services.")
+	kind, _, _ := strings.Cut(rest, ".")
+	return kind
 }
 
-// itemOf returns the item with one of the definitions of a path.
-func itemOf(path string, used, all []*definition) Item {
-	i := Item{Path: path, From: names(used), Value: used[0].value}
-	if isService(path) {
-		i.Value = map[string]any{"loadBalancer": balancer(used[0], all)}
-	}
-	return i
-}
-
-// maxAlternatives is how many different definitions of one path are tried. The limit keeps the cost in proportion to the number of objects.
-const maxAlternatives = 4
-
-// rank groups the definitions of one path that are equal. The group to use comes first.
+// rank groups the definitions of one application that are equal. The group with the most ready objects comes first, then the newer one: during a
+// rolling update, the new definition takes over when half of the objects have it.
 func rank(all []*definition) [][]*definition {
 	if len(all) == 1 {
 		return [][]*definition{all}
 	}
-	type group struct {
-		ready int
-		all   []*definition // the newest first
-	}
-	byText := make(map[string]*group)
-	for _, d := range slices.SortedFunc(slices.Values(all), func(a, b *definition) int {
+	newestFirst := slices.SortedFunc(slices.Values(all), func(a, b *definition) int {
 		return cmp.Or(b.object.Created.Compare(a.object.Created), cmp.Compare(a.object.Name, b.object.Name))
-	}) {
-		text := fmt.Sprintf("%#v", d.value) // with sorted keys
-		g := byText[text]
-		if g == nil {
-			g = new(group)
-			byText[text] = g
-		}
-		if g.all = append(g.all, d); d.object.Ready {
-			g.ready++
-		}
-	}
-	groups := slices.SortedFunc(maps.Values(byText), func(a, b *group) int {
-		first, second := a.all[0].object, b.all[0].object
-		return cmp.Or(cmp.Compare(b.ready, a.ready), second.Created.Compare(first.Created), cmp.Compare(first.Name, second.Name))
 	})
-	ranked := make([][]*definition, len(groups))
-	for i, g := range groups {
-		ranked[i] = g.all
+	groups := groupBy(newestFirst, (*definition).meaning)
+	ready := make(map[*definition]int) // by the first definition of a group
+	for _, group := range groups {
+		for _, d := range group {
+			if d.object.Ready {
+				ready[group[0]]++
+			}
+		}
 	}
-	return ranked
+	slices.SortStableFunc(groups, func(a, b []*definition) int { return cmp.Compare(ready[b[0]], ready[a[0]]) })
+	return groups
+}
+
+// groupBy groups values with equal keys, and keeps their order.
+func groupBy[T any](all []T, key func(T) string) (groups [][]T) {
+	index := make(map[string]int)
+	for _, v := range all {
+		k := key(v)
+		i, known := index[k]
+		if !known {
+			i, groups = len(groups), append(groups, nil)
+			index[k] = i
+		}
+		groups[i] = append(groups[i], v)
+	}
+	return groups
 }
 
 // balancer returns a service's load balancer with the servers of all its definitions, each address once. Those with another scheme than

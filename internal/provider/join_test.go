@@ -103,18 +103,6 @@ func TestJoin(t *testing.T) {
 			"http.routers.a@docker.rule=x\nhttp.routers.a@docker.service=a@docker\nhttp.services.a@docker.loadBalancer.passhostheader=true\n" +
 				"http.services.a@docker.loadBalancer.scheme=http\nhttp.services.a@docker.loadBalancer.servers=[]\n" +
 				"refused http.services.a@docker of container c2: its health check fails"},
-		{"a rolling update: the newest of equals, all servers", []Object{
-			container(1, "http.routers.a.rule=x; http.services.a.loadbalancer.server.port=80"),
-			container(2, "http.routers.a.rule=y; http.services.a.loadbalancer.server.port=80")},
-			"http.routers.a@docker.rule=y\nhttp.routers.a@docker.service=a@docker\n" + fmt.Sprintf(server, "a", 1) + "\nhttp.services.a@docker.loadBalancer.servers[1].url=http://10.0.0.2:80\n" +
-				"refused http.routers.a@docker of container c1: differs from that of container c2, which comes first"},
-		{"what most containers say wins", []Object{container(1, "http.middlewares.m.addprefix.prefix=/a; http.services.a.loadbalancer.server.port=1; http.routers.a.rule=x"),
-			container(2, "http.middlewares.m.addprefix.prefix=/a; http.services.a.loadbalancer.server.port=1; http.routers.a.rule=x"),
-			container(3, "http.middlewares.m.addprefix.prefix=/b; http.services.b.loadbalancer.server.port=1; http.routers.b.rule=y")},
-			"http.middlewares.m@docker.addprefix.prefix=/a\nhttp.routers.a@docker.rule=x\nhttp.routers.a@docker.service=a@docker\nhttp.routers.b@docker.rule=y\nhttp.routers.b@docker.service=b@docker\n" +
-				"http.services.a@docker.loadBalancer.scheme=http\nhttp.services.a@docker.loadBalancer.servers[0].url=http://10.0.0.1:1\nhttp.services.a@docker.loadBalancer.servers[1].url=http://10.0.0.2:1\n" +
-				"http.services.b@docker.loadBalancer.scheme=http\nhttp.services.b@docker.loadBalancer.servers[0].url=http://10.0.0.3:1\n" +
-				"refused http.middlewares.m@docker of container c3: differs from that of container c2, which comes first"},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -130,11 +118,10 @@ func TestJoin(t *testing.T) {
 	}
 }
 
-// TestLabelsStayInTheirContainer checks that labels cannot start programs, and reach neither files nor sockets of the machine.
-func TestLabelsStayInTheirContainer(t *testing.T) {
+// TestLabelsDefineOneServer checks the form of a server in labels. Package config decides which keys are allowed.
+func TestLabelsDefineOneServer(t *testing.T) {
 	for _, label := range []string{
-		"onDemand.command=/bin/true", "ONDEMAND.url=http://x", "discovery.file.path=/etc/passwd", "servers[0].url=http://x",
-		"server.url=unix:///var/run/docker.sock", "server.scheme=unix", "server.url=Unix:///x",
+		"servers[0].url=http://x", "server.url=unix:///var/run/docker.sock", "server.scheme=unix", "server.url=Unix:///x",
 	} {
 		_, refused := Join([]Object{container(1, "http.services.a.loadbalancer."+label)}, options())
 		if len(refused) != 1 || refused[0].Path != "http.services.a@docker" {

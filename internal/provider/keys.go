@@ -46,7 +46,7 @@ func treeOf(pairs map[string]string) *tree {
 		if strings.HasSuffix(key, "/") { // a directory in the user interface of Consul
 			continue
 		}
-		t, at := root, ""
+		t, parent, at := root, root, ""
 		parts := strings.FieldsFunc(key, func(r rune) bool { return r == '/' })
 		if len(parts) > maxDepth {
 			parts = parts[:maxDepth] // config refuses what is there
@@ -59,10 +59,13 @@ func treeOf(pairs map[string]string) *tree {
 				nodes[at] = next
 				t.children = append(t.children, next)
 			}
-			t = next
+			t, parent = next, t
 		}
-		if !t.has {
-			t.value, t.has = pairs[key], true
+		switch value := pairs[key]; {
+		case !t.has:
+			t.value, t.has = value, true
+		case value != t.value && MayRestrict(key):
+			parent.children = append(parent.children, &tree{name: key}) // package config rejects this key
 		}
 	}
 	return root

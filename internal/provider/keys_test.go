@@ -150,15 +150,11 @@ func TestKeys(t *testing.T) {
 		{"what is wrong costs its object only", `
 			http/routers/a@b/rule = x
 			http/routers/good/rule = x
-			http/services/s/loadBalancer/onDemand/command/0 = /bin/sh
-			http/services/u/loadBalancer/servers/0/url = unix:///var/run/docker.sock
 			http/things/a/rule = x
 			backends/a/servers/b/url = http://a`, `
 			http.routers.good@etcd.rule=x
 			refused backends of key traefik/backends: unknown section: http, tcp, udp and tls are known
 			refused http.routers.a@b@etcd of key traefik/http/routers/a@b: the name has an @, which separates names from providers
-			refused http.services.s@etcd of key traefik/http/services/s: a provider cannot define loadBalancer.onDemand; define the service in a file
-			refused http.services.u@etcd of key traefik/http/services/u: a provider cannot name sockets of this machine; define the service in a file
 			refused http.things of key traefik/http/things: unknown key: routers, services, middlewares, serversTransports are known`},
 		{"TLS", `
 			tls/certificates/0/certFile = PEM

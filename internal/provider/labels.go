@@ -1,6 +1,7 @@
 package provider
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -19,8 +20,13 @@ type tree struct {
 	children []*tree
 }
 
-// sections are the beginnings of labels that define something. Labels of others, such as those of Traefik 1, are ignored.
-var sections = []string{"traefik.http", "traefik.tcp", "traefik.udp", "traefik.tls", "traefik.enable", "traefik.docker."}
+// sections are the beginnings of labels that define something. For other labels, such as those of Traefik 1, see adoptMisplaced.
+var sections = []string{"http", "tcp", "udp", "tls", "enable", "docker."}
+
+// inSection reports whether the name of a label, without its prefix, starts with one of the sections.
+func inSection(name string) bool {
+	return slices.ContainsFunc(sections, func(section string) bool { return hasPrefixFold(name, section) })
+}
 
 // parseLabels reads labels in Traefik's language. Those that begin with weir instead of traefik override the others.
 func parseLabels(labels map[string]string) (*tree, []Refusal) {
@@ -31,11 +37,10 @@ func parseLabels(labels map[string]string) (*tree, []Refusal) {
 			if len(label) <= len(prefix) || !strings.EqualFold(label[:len(prefix)], prefix) {
 				continue
 			}
-			known := "traefik." + label[len(prefix):]
-			if !slices.ContainsFunc(sections, func(s string) bool { return strings.HasPrefix(strings.ToLower(known), s) }) {
+			if !inSection(label[len(prefix):]) {
 				continue
 			}
-			if err := root.set(known[len("traefik."):], labels[label], prefix == "weir."); err != nil {
+			if err := root.set(label[len(prefix):], labels[label], prefix == "weir."); err != nil {
 				wrong = append(wrong, Refusal{Path: label, Reason: err.Error()})
 			}
 		}
@@ -68,9 +73,10 @@ func (t *tree) set(name, value string, override bool) error {
 			return fmt.Errorf("%q is not the name of a label", name)
 		}
 	}
-	if t = t.add(parts); !t.has || override {
-		t.value, t.has = value, true
+	if t = t.add(parts); t.has && !override && t.value != value {
+		return errors.New("another label has the same name in different letter case")
 	}
+	t.value, t.has = value, true
 	return nil
 }
 

@@ -36,7 +36,7 @@ func (t *Tags) Object(service string, tags []string) (o Object, ok bool) {
 	}
 	o = Object{Base: Normalized(service), Labels: t.labels(tags)}
 	// The tags of a canary usually differ, so without a name it must not share the routers of the others.
-	if canary, _ := isTrue(textOf(o.Labels, t.Provider+".canary")); canary {
+	if t.Flag(&o, "canary", false) {
 		sum := fnv.New64()
 		for _, tag := range slices.Sorted(slices.Values(tags)) {
 			fmt.Fprintln(sum, tag)
@@ -46,12 +46,21 @@ func (t *Tags) Object(service string, tags []string) (o Object, ok bool) {
 	return o, true
 }
 
+// Flag returns the value of one of the provider's own tags, such as traefik.nomad.canary.
+func (t *Tags) Flag(o *Object, name string, otherwise bool) bool {
+	on, err := isTrue(textOf(o.Labels, t.Provider+"."+name))
+	return on || err != nil && otherwise
+}
+
 // labels returns the labels that tags stand for. Tags of others are ignored.
 func (t *Tags) labels(tags []string) map[string]string {
 	labels := make(map[string]string)
 	for _, tag := range tags {
 		name, value, ok := strings.Cut(tag, "=")
 		name = strings.TrimSpace(name)
+		if end := strings.IndexAny(name+" ", " :"); !ok && MayRestrict(name[:end]) {
+			name, ok = name[:end]+" (without =)", true // an unknown key, which blocks the routers; the rest may be secret
+		}
 		switch {
 		case !ok:
 		case hasPrefixFold(name, t.Prefix+"."):

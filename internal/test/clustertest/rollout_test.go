@@ -100,7 +100,7 @@ func (a applying) check(code int, missing []*balancer) {
 		a.c.t.Errorf("weir apply exits with %d, not %d:\n%s", got.code, code, got.text)
 	}
 	for _, b := range a.c.nodes {
-		named, want := strings.Contains(got.text, "node "+b.name+" has not taken it"), false
+		named, want := strings.Contains(got.text, "failed on node "+b.name), false
 		for _, m := range missing {
 			want = want || m == b
 		}

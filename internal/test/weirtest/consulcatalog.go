@@ -167,7 +167,7 @@ func (i *ConsulInstance) node() map[string]any {
 
 // registration returns what is known about the instance number n.
 func (i *ConsulInstance) registration(n int) map[string]any {
-	return map[string]any{"ID": i.ID, "Service": i.Service, "Address": i.Address, "Port": i.Port, "Tags": i.Tags, "Kind": i.Kind, "ModifyIndex": 10 + n}
+	return map[string]any{"ID": i.ID, "Service": i.Service, "Address": i.Address, "Port": i.Port, "Tags": i.Tags, "Kind": i.Kind, "CreateIndex": 10 + n, "ModifyIndex": 10 + n}
 }
 
 // checks returns those of the instance and of its node.

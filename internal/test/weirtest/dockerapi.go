@@ -14,6 +14,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/moby/moby/api/types/common"
 	"github.com/moby/moby/api/types/container"
@@ -120,6 +121,19 @@ func (d *DockerAPI) Run(containers ...container.Summary) {
 		d.Update(func(s *DockerState) { s.Containers = append(s.Containers, c) })
 		d.Send(events.Message{Type: events.ContainerEventType, Action: events.ActionStart, Actor: events.Actor{ID: c.ID}})
 	}
+}
+
+// AddSwarmService makes the daemon a manager, and adds a service with one running task at the address ip. It sends no event.
+// Services that are added later are newer.
+func (d *DockerAPI) AddSwarmService(name, ip string, labels map[string]string) {
+	d.Update(func(s *DockerState) {
+		service := swarm.Service{ID: name, Spec: swarm.ServiceSpec{Annotations: swarm.Annotations{Name: name, Labels: labels}}}
+		service.CreatedAt = time.Unix(1700000000+int64(len(s.Services)), 0)
+		task := swarm.Task{ID: name + "-1", ServiceID: name, DesiredState: swarm.TaskStateRunning, Status: swarm.TaskStatus{State: swarm.TaskStateRunning}}
+		task.NetworksAttachments = []swarm.NetworkAttachment{{Addresses: []netip.Prefix{netip.PrefixFrom(netip.MustParseAddr(ip), 8)}}}
+		task.NetworksAttachments[0].Network.Spec.Name = "proxy"
+		s.Manager, s.Services, s.Tasks = true, append(s.Services, service), append(s.Tasks, task)
+	})
 }
 
 // Send sends an event to the subscriptions whose filters match it.

@@ -11,7 +11,8 @@ import (
 
 // EtcdOptions configures an etcd server. The zero value is a server without TLS and users.
 type EtcdOptions struct {
-	TLS *Certificate // accept only TLS; clients need no certificate
+	TLS  *Certificate // accept only TLS; clients need no certificate
+	Args []string     // further arguments of etcd
 }
 
 // EtcdServer is a running etcd server with a cluster of its own.
@@ -32,6 +33,7 @@ func Etcd(t testing.TB, o EtcdOptions) *EtcdServer {
 	peer := "http://" + loopback(port+1)
 	e.url = "http://" + e.Addr
 	args := []string{"--data-dir", e.Data, "--unsafe-no-fsync", "--bcrypt-cost", "4", "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer, "--initial-cluster", "default=" + peer}
+	args = append(args, o.Args...)
 	check := &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, DisableKeepAlives: true}}
 	if o.TLS != nil {
 		e.url = "https://" + e.Addr

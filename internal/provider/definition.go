@@ -1,0 +1,104 @@
+package provider
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"strings"
+)
+
+// definition is what one object says about a router, service or middleware.
+type definition struct {
+	path   string // such as http.routers.shop@docker
+	object *Object
+	value  any
+	server map[string]any // the object itself as a server of a service; nil = not now
+
+	// Set by link.
+	references []string      // paths of the objects that it refers to
+	uses       []*definition // the middlewares and routers among them that the same object defines
+	routes     []string      // of a service: the entrypoints and rule of each of the object's routers that leads to it
+	guarded    bool          // of a service: one of these routers may restrict access
+
+	textSum, meaningSum string // cached
+}
+
+// labelReferences are the keys by which objects of a kind refer to others that labels can define.
+var labelReferences = map[string][]struct {
+	kind string
+	keys []string
+}{
+	"routers":     {{"services", []string{"service"}}, {"middlewares", []string{"middlewares"}}, {"routers", []string{"parentRefs"}}},
+	"middlewares": {{"middlewares", []string{"chain", "middlewares"}}, {"services", []string{"errors", "service"}}},
+}
+
+// mapReferences returns a copy of d's value in which each reference leads to the path that change returns.
+func (d *definition) mapReferences(value any, change func(path string) string) any {
+	protocol, _, _ := strings.Cut(d.path, ".")
+	_, provider, _ := strings.Cut(d.path, "@")
+	for _, r := range labelReferences[kindOf(d.path)] {
+		value = mapNames(value, r.keys, func(name string) string {
+			path := protocol + "." + r.kind + "." + qualify(name, provider)
+			if changed := change(path); changed != path {
+				return nameIn(changed)
+			}
+			return name
+		})
+	}
+	return value
+}
+
+// link finds the references between the definitions of one object.
+func link(defined []*definition) {
+	own := make(map[string]*definition, len(defined))
+	for _, d := range defined {
+		own[d.path] = d
+	}
+	for _, d := range defined {
+		d.mapReferences(d.value, func(path string) string {
+			d.references = append(d.references, path)
+			switch target := own[path]; {
+			case target == nil:
+			case kindOf(path) != "services":
+				d.uses = append(d.uses, target)
+			case kindOf(d.path) == "routers":
+				router, _ := d.value.(map[string]any)
+				target.routes = append(target.routes, fmt.Sprint("route ", valueOf(router, "entryPoints"), " ", valueOf(router, "rule")))
+				target.guarded = target.guarded || hasRestrictingKey(router)
+			}
+			return path
+		})
+	}
+}
+
+// valueOf returns the value of a key in any letter case.
+func valueOf(m map[string]any, key string) any {
+	for k, value := range m {
+		if strings.EqualFold(k, key) {
+			return value
+		}
+	}
+	return nil
+}
+
+// text returns a checksum of the value.
+func (d *definition) text() string {
+	if d.textSum == "" {
+		sum := sha256.Sum256(fmt.Appendf(nil, "%#v", d.value)) // with sorted keys
+		d.textSum = string(sum[:])
+	}
+	return d.textSum
+}
+
+// meaning returns a checksum that is equal for definitions with the same effect. Two equal chains differ if their members do.
+func (d *definition) meaning() string {
+	if d.meaningSum == "" {
+		d.meaningSum = d.text() // ends cycles
+		parts := []byte(d.text())
+		for _, used := range d.uses {
+			parts = append(parts, used.meaning()...)
+		}
+		sum := sha256.Sum256(parts)
+		d.meaningSum = string(sum[:])
+	}
+	return d.meaningSum
+}

@@ -1,0 +1,150 @@
+package provider
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/weirlb/weir/internal/spelling"
+)
+
+// A label or key with a wrong section or name has no effect, although it may be the one that adds a login. This file moves such keys to the
+// router that they were meant for, and adds a key that package config does not know. Package config then blocks the router's requests.
+
+// FaultKey is a key that makes an object invalid. Its value is the reason. Unlike an unknown key, it does not suggest that the object restricts access.
+const FaultKey = "!fault"
+
+// MayRestrict reports whether the name of a label or key suggests that it restricts access, even if it is misspelled.
+func MayRestrict(name string) bool {
+	name = strings.ToLower(name)
+	return slices.ContainsFunc([]string{"middl", "dleware", "auth", "allowlist", "whitelist", "denylist", "option", "parentref"},
+		func(part string) bool { return strings.Contains(name, part) })
+}
+
+// hasRestrictingKey reports whether MayRestrict holds for any key in a value.
+func hasRestrictingKey(value any) bool {
+	m, _ := value.(map[string]any)
+	for key, inner := range m {
+		if MayRestrict(key) || hasRestrictingKey(inner) {
+			return true
+		}
+	}
+	return false
+}
+
+var protocols = []string{"http", "tcp", "udp"}
+
+// misplacedRouter returns the router that a path such as [htp routers shop rule] was meant for, and the rest of the path. ok is false if the
+// path is correct, or is not about a router.
+func misplacedRouter(path []string) (protocol, name string, rest []string, ok bool) {
+	i := slices.IndexFunc(path[:min(2, len(path))], func(part string) bool { return spelling.IsMisspelling(part, "routers") })
+	if i < 0 || i+1 == len(path) {
+		return "", "", nil, false
+	}
+	protocol, name = "http", path[i+1]
+	if j := slices.IndexFunc(protocols, func(p string) bool { return spelling.IsMisspelling(path[0], p) }); j >= 0 {
+		protocol = protocols[j]
+	}
+	correct := i == 1 && strings.EqualFold(path[0], protocol) && strings.EqualFold(path[1], "routers") && nameFault(name) == ""
+	if name, _, _ = strings.Cut(name, "@"); nameFault(name) != "" {
+		name = fmt.Sprintf("invalid-%.4x", sha256.Sum256([]byte(path[i+1])))
+	}
+	return protocol, name, path[i+2:], !correct
+}
+
+// ownLabel returns a label's name without its prefix. misspelled reports that the prefix is not quite traefik or weir. ok is false for the labels
+// of other programs, and for those that somebody has disabled by a prefix such as xtraefik.
+func ownLabel(label string) (rest string, misspelled, ok bool) {
+	prefix, rest, _ := strings.Cut(strings.ToLower(label), ".")
+	if rest == "" {
+		return "", false, false
+	}
+	_, rest, _ = strings.Cut(label, ".")
+	if prefix == "traefik" || prefix == "weir" {
+		return rest, false, true
+	}
+	prefix = strings.Trim(prefix, " \t\"'")
+	return rest, true, prefix == "traefik" || !strings.Contains(prefix, "traefik") && spelling.IsMisspelling(prefix, "traefik")
+}
+
+// adoptMisplaced handles the labels that are outside the known sections, or belong to a router with an invalid name. They are ignored, as in
+// Traefik, unless some label of the object may restrict access.
+func (d *definer) adoptMisplaced() {
+	var own []string
+	restricts := false
+	for label := range d.object.Labels {
+		if rest, _, ok := ownLabel(label); ok {
+			own, restricts = append(own, label), restricts || MayRestrict(rest)
+		}
+	}
+	if !restricts {
+		return
+	}
+	slices.Sort(own)
+	for _, label := range own {
+		rest, misspelled, _ := ownLabel(label)
+		path := strings.Split(rest, ".")
+		protocol, name, key, misplaced := misplacedRouter(path)
+		switch {
+		case len(key) > 0 && (misplaced || misspelled):
+			// The router is blocked even if the key is invalid or has a value already.
+			_ = d.labels.set(strings.Join(append([]string{protocol, "routers", name}, key...), "."), d.object.Labels[label], false)
+			d.labels.add([]string{protocol, "routers", name, label})
+		case MayRestrict(rest) && (misspelled || !inSection(rest) || hasPrefixFold(rest, "tls.")):
+			d.refuse(label, "unknown label that may restrict access: correct or remove it")
+			d.unread = append(d.unread, label)
+		}
+	}
+}
+
+// adoptMisplaced handles the routers of a document that are in an unknown section or have an invalid name.
+func (d *documentReader) adoptMisplaced(document map[string]any) {
+	var index map[string]int // of the items, by path
+	adopt := func(value any, at ...string) {
+		protocol, name, _, misplaced := misplacedRouter(at)
+		keys, isMap := withProvider(d.provider, "routers", value).(map[string]any)
+		if !misplaced || !isMap {
+			return
+		}
+		if index == nil {
+			index = make(map[string]int, len(d.items))
+			for i := range d.items {
+				index[d.items[i].Path] = i
+			}
+		}
+		item := Item{Path: protocol + ".routers." + name + "@" + d.provider, From: d.from(at...)}
+		router := maps.Clone(keys)
+		i, exists := index[item.Path]
+		if exists {
+			placed, _ := d.items[i].Value.(map[string]any)
+			maps.Copy(router, placed)
+		}
+		if !hasRestrictingKey(router) {
+			return
+		}
+		if router[strings.Join(at, ".")], item.Value = "", router; exists {
+			d.items[i] = item
+			return
+		}
+		index[item.Path], d.items = len(d.items), append(d.items, item)
+	}
+	eachKey(document, func(section string, kinds any) {
+		eachKey(kinds, func(kind string, objects any) {
+			if spelling.IsMisspelling(section, "routers") {
+				adopt(objects, section, kind)
+			} else if spelling.IsMisspelling(kind, "routers") {
+				eachKey(objects, func(name string, value any) { adopt(value, section, kind, name) })
+			}
+		})
+	})
+}
+
+// eachKey calls do for the entries of a map, in the order of their keys. It does nothing for other values.
+func eachKey(value any, do func(key string, value any)) {
+	m, _ := value.(map[string]any)
+	for _, key := range slices.Sorted(maps.Keys(m)) {
+		do(key, m[key])
+	}
+}

@@ -1,0 +1,169 @@
+package provider
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// Unrelated objects often use the same name, such as auth or web. Each different definition of a name then becomes a variant, such as
+// auth.3fa2c1d09b77@docker. Labels cannot define such a name, because it has a dot. An object's references lead to its own variant, or to that of
+// its project. All other references get the plain name, which belongs to the oldest object.
+
+// joinedPath is what objects define under one path, and what has become of it.
+type joinedPath struct {
+	defined  []*definition
+	variants []*variant
+	refused  []Refusal
+
+	// The paths of the variants. Both are nil if there is only one.
+	byObject  map[*Object]string
+	byProject map[string]string
+}
+
+type variant struct {
+	item    Item
+	claim   claim
+	members []*definition
+	sources []*definition // of the item, and of each of its alternatives
+}
+
+// maxAlternatives is how many different definitions of one variant are tried. The limit keeps the cost in proportion to the number of objects.
+const maxAlternatives = 4
+
+// joinPath decides between the definitions of a path.
+func joinPath(path string, all []*definition) *joinedPath {
+	j := &joinedPath{defined: all}
+	oldestFirst := slices.SortedFunc(slices.Values(all), byAge)
+	var groups [][]*definition
+	switch kindOf(path) {
+	case "services":
+		groups = separatePools(oldestFirst)
+	case "routers":
+		groups = separateRouters(oldestFirst)
+	default:
+		groups = groupBy(oldestFirst, (*definition).meaning)
+	}
+	for i, members := range groups {
+		own := path
+		if kindOf(path) == "services" && len(groups) > 1 {
+			own = variantPath(path, poolKey(members))
+		} else if i > 0 {
+			own = variantPath(path, members[0].meaning())
+		}
+		j.addVariant(own, members)
+		if i > 0 {
+			j.refused = append(j.refused, Refusal{Path: path, From: names(members), Reason: fmt.Sprintf(
+				"%s has another definition of this name; this one is served as %s: rename one of them", groups[0][0].object.Name, nameIn(own))})
+		}
+	}
+	if len(groups) > 1 {
+		j.indexVariants(path)
+	}
+	return j
+}
+
+func byAge(a, b *definition) int {
+	return cmp.Or(a.object.Created.Compare(b.object.Created), cmp.Compare(a.object.Name, b.object.Name))
+}
+
+func variantPath(path, key string) string {
+	plain, provider, _ := strings.Cut(path, "@")
+	return fmt.Sprintf("%s.%.6x@%s", plain, sha256.Sum256([]byte(key)), provider)
+}
+
+// nameIn returns the name in a path such as http.routers.shop@docker.
+func nameIn(path string) string { return strings.SplitN(path, ".", 3)[2] }
+
+// separateRouters groups the definitions of a router. Different ones stay together only in a rolling update, where they belong to one
+// application and claim the same requests.
+func separateRouters(oldestFirst []*definition) (groups [][]*definition) {
+	if len(oldestFirst) == 1 {
+		return [][]*definition{oldestFirst}
+	}
+	// Replicas often share a router whose middlewares only some of them define. That is no conflict: the oldest one decides.
+	var distinct []*definition
+	for _, same := range groupBy(oldestFirst, (*definition).text) {
+		defines := len(same[0].uses) > 0
+		distinct = append(distinct, slices.DeleteFunc(same, func(d *definition) bool { return len(d.uses) > 0 != defines })...)
+	}
+	for _, same := range groupBy(groupBy(distinct, (*definition).meaning), func(equal []*definition) string {
+		c := claimOf(equal[0].path, equal[0].value, nil)
+		return fmt.Sprint(equal[0].object.Base, "\n", c.priority, "\n", c.traffic)
+	}) {
+		groups = append(groups, slices.Concat(same...))
+	}
+	return groups
+}
+
+// addVariant adds the best of some definitions. The others are its alternatives, unless it may restrict access: then a mistake in it has to block
+// requests, not bring back an earlier definition.
+func (j *joinedPath) addVariant(path string, members []*definition) {
+	ranked := rank(members)
+	for _, d := range slices.Concat(ranked[1:]...) {
+		j.refused = append(j.refused, Refusal{Path: path, From: d.object.Name, Reason: fmt.Sprintf("differs from that of %s, which comes first", ranked[0][0].object.Name)})
+	}
+	last := slices.IndexFunc(ranked, func(equal []*definition) bool { return hasRestrictingKey(equal[0].value) })
+	if last < 0 {
+		last = len(ranked) - 1
+	}
+	v := &variant{members: members}
+	next := &v.item
+	for i, equal := range ranked[:min(last+1, maxAlternatives)] {
+		if i > 0 {
+			next.Else = new(Item)
+			next = next.Else
+		}
+		*next = Item{Path: path, From: names(equal), Value: equal[0].value}
+		if kindOf(path) == "services" {
+			next.Value = map[string]any{"loadBalancer": balancer(equal[0], members)}
+		}
+		v.sources = append(v.sources, slices.MinFunc(equal, byAge))
+	}
+	v.claim = claimOf(path, v.item.Value, members)
+	if kindOf(path) == "services" && !slices.ContainsFunc(members, func(d *definition) bool { return d.server != nil }) {
+		j.refused = append(j.refused, idle(path, members[0].object))
+	}
+	j.variants = append(j.variants, v)
+}
+
+func (j *joinedPath) indexVariants(path string) {
+	j.byObject, j.byProject = make(map[*Object]string), make(map[string]string)
+	for _, v := range slices.Backward(j.variants) {
+		for _, d := range v.members {
+			j.byObject[d.object], j.byProject[d.object.project()] = v.item.Path, v.item.Path
+		}
+	}
+	delete(j.byProject, "")
+	if first := j.variants[0].item; first.Path != path {
+		// The plain name of a service has no servers of its own. Servers change without a reload, so they could otherwise move to another owner
+		// while the routers of the previous one are still active.
+		alias := map[string]any{"weighted": map[string]any{"services": []any{map[string]any{"name": nameIn(first.Path)}}}}
+		j.variants = append(j.variants, &variant{item: Item{Path: path, From: first.From, Value: alias}})
+	}
+}
+
+// conflicts are the paths that have several variants.
+type conflicts map[string]*joinedPath
+
+// resolve returns an item whose references lead to the right variants. sources are the definitions of the item and of its alternatives.
+func (c conflicts) resolve(item Item, sources []*definition) Item {
+	if len(c) == 0 || len(sources) == 0 {
+		return item
+	}
+	if d := sources[0]; slices.ContainsFunc(d.references, func(path string) bool { return c[path] != nil }) {
+		item.Value = d.mapReferences(item.Value, func(path string) string {
+			if p := c[path]; p != nil {
+				return cmp.Or(p.byObject[d.object], p.byProject[d.object.project()], path)
+			}
+			return path
+		})
+	}
+	if item.Else != nil {
+		other := c.resolve(*item.Else, sources[1:])
+		item.Else = &other
+	}
+	return item
+}
