@@ -118,6 +118,17 @@ func TestRollbackSurvivesARestart(t *testing.T) {
 	}
 	stop()
 	write(t, history, "damaged")
+	cfg, err := config.Load(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	marker := filepath.Join(dir, "config-override")
+	if err := New(Options{Config: cfg, Log: NewLog(new(safeBuffer)), historyFile: history}).Run(t.Context()); err == nil || !strings.Contains(err.Error(), marker) {
+		t.Fatalf("start without the history: %v, want an error that names the marker", err)
+	}
+	if err := os.Remove(marker); err != nil {
+		t.Fatal(err)
+	}
 	r, stop = run()
 	if got := dial(t, r.addr("web")).say("x"); got != "b" || !strings.Contains(r.log.String(), "cannot read the history") {
 		t.Errorf("answer %q after a restart without history", got)

@@ -146,7 +146,7 @@ http:
 func TestAdminRefusesEveryFeature(t *testing.T) {
 	t.Parallel()
 	broken := serveHTTP(t, func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusInternalServerError) })
-	w := weirtest.Weir(t, strings.NewReplacer("ADMIN", weirtest.FreeAddr(t), "BROKEN", broken, "'", "`").Replace(featuresAtAdmin))
+	w := weirtest.UnreadyWeir(t, strings.NewReplacer("ADMIN", weirtest.FreeAddr(t), "BROKEN", broken, "'", "`").Replace(featuresAtAdmin))
 	web := addressOf(t, w, "web")
 	get := func(host string) string {
 		return rawHTTP(t, web, "GET /api/v1/status HTTP/1.1\r\nHost: "+host+"\r\nConnection: close\r\n\r\n")
@@ -163,9 +163,9 @@ func TestAdminRefusesEveryFeature(t *testing.T) {
 		w.JSON("/api/v1/backends?service=checked", &backends)
 		return strings.Contains(backends[0].LastCheckError, "403")
 	}, "the health check is refused")
-	var sources []struct{ Source, Error string }
-	w.JSON("/api/v1/sources", &sources)
-	if len(sources) != 2 || !strings.Contains(sources[0].Error, "403") || !strings.Contains(sources[1].Error, "403") {
-		t.Errorf("the provider and discovery get %+v", sources)
-	}
+	weirtest.Eventually(t, soon, func() bool {
+		var sources []struct{ Source, Error string }
+		w.JSON("/api/v1/sources", &sources)
+		return len(sources) == 2 && strings.Contains(sources[0].Error, "403") && strings.Contains(sources[1].Error, "403")
+	}, "the provider and discovery are refused")
 }

@@ -114,6 +114,20 @@ func Weir(t testing.TB, config string, flags ...string) *WeirProcess {
 	return startWeir(t, client, []string{Binary(t)}, config, flags...)
 }
 
+// UnreadyWeir is Weir for a configuration that never becomes ready. It returns when the entrypoints are open.
+func UnreadyWeir(t testing.TB, config string) *WeirProcess {
+	t.Helper()
+	w := prepareWeir(t, http.DefaultClient, []string{Binary(t)}, config)
+	w.spec.ready = func(context.Context) error {
+		if !strings.Contains(w.Log(), "msg=serving") {
+			return errors.New("it does not serve yet")
+		}
+		return nil
+	}
+	w.Start()
+	return w
+}
+
 // Weir starts weir on a host. Requests to its admin endpoint come from that host, so network faults do not affect them.
 func (h *Host) Weir(config string, flags ...string) *WeirProcess {
 	h.t.Helper()
