@@ -29,7 +29,7 @@ type providerPlan struct {
 	fixedAddresses bool
 	config         any // the provider is started anew when this changes
 	// watch calls emit with everything that the provider knows, or an error, until the context ends. Objects beside an error count, too. See
-	// docs/providers.md.
+	// docs/development/adding-a-provider.md.
 	watch func(ctx context.Context, emit func([]provider.Item, []provider.Refusal, error))
 }
 

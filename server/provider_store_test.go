@@ -110,9 +110,9 @@ func TestConsulProvider(t *testing.T) {
 	}.follow(t)
 }
 
-// TestKeysOfTheManual writes the keys of docs/stores.md as it says.
+// TestKeysOfTheManual writes the keys of docs/how-to/providers/key-value.md as it says.
 func TestKeysOfTheManual(t *testing.T) {
-	manual, err := os.ReadFile("../docs/stores.md")
+	manual, err := os.ReadFile("../docs/how-to/providers/key-value.md")
 	if err != nil {
 		t.Fatal(err)
 	}
