@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/http"
 	"os"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -15,21 +16,28 @@ import (
 	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
-// translation is an example of docs/migrating.md: a configuration of another program, and the same for weir.
+// translation is an example in docs/how-to/migrate: a configuration of another program, and the same for weir.
 type translation struct{ program, theirs, ours string }
 
 func translations(t *testing.T) (all []translation) {
 	t.Helper()
-	text, err := os.ReadFile("../../../docs/migrating.md")
+	pages, err := filepath.Glob("../../../docs/how-to/migrate/*.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	var last []string
-	for _, block := range regexp.MustCompile("(?ms)^```([a-z][^\n]*)\n(.*?)^```$").FindAllStringSubmatch(string(text), -1) {
-		if block[1] == "yaml weir" && last != nil {
-			all = append(all, translation{last[1], last[2], block[2]})
+	fenced := regexp.MustCompile("(?ms)^```([a-z][^\n]*)\n(.*?)^```$")
+	for _, page := range pages {
+		text, err := os.ReadFile(page)
+		if err != nil {
+			t.Fatal(err)
 		}
-		last = block
+		var last []string
+		for _, block := range fenced.FindAllStringSubmatch(string(text), -1) {
+			if block[1] == "yaml weir" && last != nil {
+				all = append(all, translation{last[1], last[2], block[2]})
+			}
+			last = block
+		}
 	}
 	return all
 }
@@ -48,11 +56,11 @@ func startExampleServers(t *testing.T) exampleServers {
 	return exampleServers{strings.NewReplacer("10.0.0.1:8080", web("shop"), "10.0.0.2:8080", web("api"), "10.0.0.3:5432", db.Addr)}
 }
 
-// at returns a configuration with a free address in place of port 80.
+// at returns a configuration with a free address in place of the port that it listens on, 80 or 5432.
 func (e exampleServers) at(t *testing.T, text string) (config, addr string) {
 	t.Helper()
 	addr = weirtest.FreeAddr(t)
-	text = regexp.MustCompile(`(bind |listen |address: ")(:?80)\b`).ReplaceAllString(text, "${1}"+addr)
+	text = regexp.MustCompile(`(bind |listen |address: "):?(80|5432)\b`).ReplaceAllString(text, "${1}"+addr)
 	return e.replace.Replace(text), addr
 }
 
