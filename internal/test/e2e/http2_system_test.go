@@ -92,11 +92,11 @@ func TestHTTP2WithPriorKnowledge(t *testing.T) {
 	}
 }
 
-// TestHTTP2OfTheManual tests the first configuration in docs/http.md with other HTTP/2 clients. Only addresses and the
-// certificate are replaced.
+// TestHTTP2OfTheManual tests the first configuration in docs/how-to/traffic/http.md with other HTTP/2 clients. Only
+// addresses and the certificate are replaced.
 func TestHTTP2OfTheManual(t *testing.T) {
 	t.Parallel()
-	text, err := os.ReadFile("../../../docs/http.md")
+	text, err := os.ReadFile("../../../docs/how-to/traffic/http.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -110,7 +110,7 @@ func TestHTTP2OfTheManual(t *testing.T) {
 	config = strings.NewReplacer(`":80"`, `"127.0.0.1:0"`, `":443"`, strconv.Quote(weirtest.FreeAddr(t)), "10.0.0.1:8080", who("shop"), "10.0.0.2:8080", who("shop"), "10.0.0.3:8080", who("api"),
 		"/etc/weir/shop.crt", cert.CertFile, "/etc/weir/shop.key", cert.KeyFile).Replace(config)
 	w := weirtest.Weir(t, config)
-	web, secure := addressOf(t, w, "web"), addressOf(t, w, "secure")
+	web, secure := addressOf(t, w, "web"), addressOf(t, w, "websecure")
 	ask := func(args ...string) string {
 		return weirtest.Run(t, "curl", append([]string{"-sS", "--max-time", "60", "--cacert", ca.File, "-w", " %{http_version} %{http_code}",
 			"--connect-to", "shop.example.com:80:" + web, "--connect-to", "shop.example.com:443:" + secure}, args...)...)

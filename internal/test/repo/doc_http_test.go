@@ -12,14 +12,15 @@ import (
 // notRefusals are reasons in package l7 that are not sent to a client, because it has closed the connection.
 var notRefusals = []string{"truncated-body"}
 
-// TestManualRefusals compares the table of refused requests in docs/http.md with the source, in both directions.
+// TestManualRefusals compares the table of refused requests in docs/reference/http-limits.md with the source, in both
+// directions.
 func TestManualRefusals(t *testing.T) {
 	reasons := refusals(t)
-	text, err := os.ReadFile("docs/http.md")
+	text, err := os.ReadFile("docs/reference/http-limits.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, table, _ := strings.Cut(string(text), "| request | status | `Detail` |\n")
+	_, table, _ := strings.Cut(string(text), "| Request | Status | `Detail` |\n")
 	table, _, _ = strings.Cut(table, "\n\n")
 	documented := map[string]bool{}
 	for _, row := range regexp.MustCompile("(?m)^\\| .* \\| (\\d+) \\| (`.*`) \\|$").FindAllStringSubmatch(table, -1) {
