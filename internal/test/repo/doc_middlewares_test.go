@@ -98,7 +98,7 @@ var traefikOptions = map[string]string{
 	"stripPrefixRegex.regex": "",
 }
 
-// difference is a row of the table of differences in docs/middlewares.md: an option in Traefik and in weir.
+// difference is a row of the table of differences in docs/reference/middlewares/README.md: an option in Traefik and in weir.
 type difference struct{ traefik, weir string }
 
 // TestMiddlewaresAreTraefiks compares the options of middlewares with Traefik's. The table of differences must list every
@@ -115,7 +115,7 @@ func TestMiddlewaresAreTraefiks(t *testing.T) {
 		switch {
 		case !has && !isDocumented:
 			t.Errorf("%s: missing in weir, and not in the table of differences", option)
-		case !has && !strings.Contains(row.weir, "not there"):
+		case !has && !strings.HasPrefix(row.weir, "Not supported") && !strings.HasPrefix(row.weir, "Converted to"):
 			t.Errorf("%s: missing in weir; the docs say %q", option, row.weir)
 		case has && got != want && !isDocumented:
 			t.Errorf("%s: default %s, in Traefik %s: missing in the table of differences", option, got, want)
@@ -144,13 +144,10 @@ func TestMiddlewaresAreTraefiks(t *testing.T) {
 	}
 }
 
-// TestMiddlewareSections checks that every middleware has a section with a link to its keys.
-func TestMiddlewareSections(t *testing.T) {
-	const path = "docs/middlewares.md"
-	text, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
+// TestMiddlewarePages checks that every middleware has a page with a section for its keys, that the index links to it, and
+// that there are no other pages.
+func TestMiddlewarePages(t *testing.T) {
+	pages := middlewarePageTexts(t)
 	kinds := map[string]bool{} // and whether they have keys
 	for _, section := range configSections(t) {
 		if kind, ok := strings.CutPrefix(section.Name, "http.middlewares.NAME."); ok {
@@ -167,32 +164,56 @@ func TestMiddlewareSections(t *testing.T) {
 		t.Fatal("the configuration has no HTTP middlewares")
 	}
 	for kind, hasKeys := range kinds {
-		if heading := regexp.MustCompile("(?m)^## (.*, )?" + kind + "(,.*)?$"); !heading.Match(text) {
-			t.Errorf("%s: no section for %s", path, kind)
+		text := pages[kind]
+		if !strings.HasPrefix(text, "# "+kind+"\n") {
+			t.Errorf("%s: no page with the title %s", middlewareDocsDir, kind)
 		}
-		link := "(configuration.md#" + strings.ToLower(kind) + ")"
-		if hasKeys && !strings.Contains(string(text), link) {
-			t.Errorf("%s: no link %s to the keys of %s", path, link, kind)
+		if _, keys, _ := strings.Cut(text, "\n## Keys\n"); hasKeys && !strings.Contains(keys, referenceBegin) {
+			t.Errorf("%s/%s.md: no generated section Keys", middlewareDocsDir, kind)
+		}
+		if !strings.Contains(pages["README"], "("+kind+".md)") {
+			t.Errorf("%s/README.md: no link to %s.md", middlewareDocsDir, kind)
+		}
+	}
+	for name := range pages {
+		if _, isKind := kinds[name]; !isKind && name != "README" {
+			t.Errorf("%s/%s.md: no such middleware", middlewareDocsDir, name)
 		}
 	}
 }
 
-// TestManualAnswers compares the table of responses of middlewares in the docs with the source, in both directions.
-func TestManualAnswers(t *testing.T) {
-	text, err := os.ReadFile("docs/middlewares.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, table, _ := strings.Cut(string(text), "| `Reason` | `Detail` |\n|---|---|---|---|---|\n")
-	table, _, _ = strings.Cut(table, "\n\n")
-	documented := map[string]bool{}
-	for row := range strings.SplitSeq(table, "\n") {
-		cells := strings.Split(row, " | ")
-		if len(cells) != 5 {
-			t.Fatalf("%q has %d cells", row, len(cells))
+// middlewareDocsDir has a page for each HTTP middleware, and the index README.md.
+const middlewareDocsDir = "docs/reference/middlewares"
+
+// middlewarePageTexts returns the pages in middlewareDocsDir by file name, without the extension.
+func middlewarePageTexts(t *testing.T) map[string]string {
+	t.Helper()
+	pages := map[string]string{}
+	for path, text := range manual(t) {
+		if filepath.Dir(path) == middlewareDocsDir {
+			pages[strings.TrimSuffix(filepath.Base(path), ".md")] = text
 		}
-		for _, m := range regexp.MustCompile("`([^`]+)`").FindAllStringSubmatch(cells[4], -1) {
-			documented[m[1]] = true
+	}
+	return pages
+}
+
+// TestManualAnswers compares the tables of responses on the pages of the middlewares with the source, in both directions.
+func TestManualAnswers(t *testing.T) {
+	documented := map[string]bool{}
+	for name, text := range middlewarePageTexts(t) {
+		_, table, found := strings.Cut(text, "| Status | Cause | `Reason` | `Detail` |\n|---|---|---|---|\n")
+		if !found {
+			continue // this middleware never responds itself
+		}
+		table, _, _ = strings.Cut(table, "\n\n")
+		for row := range strings.SplitSeq(strings.TrimSpace(table), "\n") {
+			cells := strings.Split(row, " | ")
+			if len(cells) != 4 {
+				t.Fatalf("%s.md: %q has %d cells", name, row, len(cells))
+			}
+			for _, m := range regexp.MustCompile("`([^`]+)`").FindAllStringSubmatch(cells[3], -1) {
+				documented[m[1]] = true
+			}
 		}
 	}
 	inSource := map[string]bool{"long-response": true, "bad-path": true, "long-path": true} // set by package exchange
@@ -259,11 +280,11 @@ func middlewareOptions(t *testing.T) map[string]string {
 // documentedDifferences returns the rows of the table.
 func documentedDifferences(t *testing.T) map[string]difference {
 	t.Helper()
-	text, err := os.ReadFile("docs/middlewares.md")
+	text, err := os.ReadFile(middlewareDocsDir + "/README.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, table, _ := strings.Cut(string(text), "| option | Traefik | weir |\n|---|---|---|\n")
+	_, table, _ := strings.Cut(string(text), "| Option | Traefik | weir |\n|---|---|---|\n")
 	table, _, _ = strings.Cut(table, "\n\n")
 	documented := map[string]difference{}
 	var order []string
