@@ -46,7 +46,7 @@ var (
 
 func (k *customMiddlewares) hint() string {
 	if len(k.factories) == 0 {
-		return "this binary has no plugin middlewares; see docs/writing-middleware.md"
+		return "this binary has no plugin middlewares; see docs/development/writing-middleware.md"
 	}
 	return "available: " + strings.Join(sortedKeys(k.factories), ", ")
 }

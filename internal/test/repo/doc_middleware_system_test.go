@@ -21,7 +21,7 @@ import (
 	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
-const middlewarePage = "docs/writing-middleware.md"
+const middlewarePage = "docs/development/writing-middleware.md"
 
 // writeMiddleware writes the Go files of the page as a separate module, as a user would. It returns the directory and the
 // configuration of the page.
