@@ -135,9 +135,9 @@ bench-forwarding: build deps ## only the family forwarding: the kernel beside ru
 bench-quick: build deps ## the same for a few scenarios of each family, within five minutes
 	go run ./bench -quick $(BENCHFLAGS)
 
-docs-performance: ## write docs/performance.md from RESULTS, a file of bench/results, and keep that for it
+docs-performance: ## write docs/reference/performance/cpu.md from RESULTS, a file of bench/results, and keep that for it
 	@[ "$(RESULTS)" -ef $(PERFORMANCE) ] || cp "$(RESULTS)" $(PERFORMANCE)
-	go run ./bench report -markdown docs/performance.md $(PERFORMANCE)
+	go run ./bench report -markdown docs/reference/performance/cpu.md $(PERFORMANCE)
 
 bench-cluster: build ## measure how soon the nodes of a cluster know what has died, and what that costs
 	go run ./bench cluster $(CLUSTERFLAGS)

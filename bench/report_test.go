@@ -427,7 +427,7 @@ func TestScales(t *testing.T) {
 // The manual's page on performance is what the bench makes of the results
 // that are kept with it.
 func TestPerformancePage(t *testing.T) {
-	const kept, page = "results/performance.json", "../docs/performance.md"
+	const kept, page = "results/performance.json", "../docs/reference/performance/cpu.md"
 	r, err := readResults(kept)
 	if err != nil {
 		t.Fatal(err)
