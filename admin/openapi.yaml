@@ -721,6 +721,17 @@ components:
         since: {type: string, format: date-time, description: "of up, or of the first failure since then"}
         addresses: {type: integer, description: "that the router has from this node"}
         error: {type: string, description: "why there is no session"}
+        bfd: {$ref: "#/components/schemas/BFDSession"}
+    BFDSession:
+      description: "The BFD session with a router; missing if BFD is not configured for it."
+      type: object
+      required: [up, multihop, since, failures]
+      properties:
+        up: {type: boolean}
+        multihop: {type: boolean}
+        since: {type: string, format: date-time, description: "last change of up"}
+        failures: {type: integer, format: int64, minimum: 0, description: "how often it was up and failed"}
+        error: {type: string, description: "why it is not up"}
     OldProcess:
       description: "A process that was replaced by an upgrade and still has connections."
       type: object

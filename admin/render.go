@@ -162,6 +162,7 @@ func statusRows(s *Status) [][]string {
 	rows = append(rows, oldProcessRows(s)...)
 	rows = append(rows, sourceStatusRows(s.Sources)...)
 	rows = append(rows, clusterStatusRows(s.Cluster)...)
+	rows = append(rows, bgpStatusRows(s.BGP)...)
 	rows = append(rows, []string{"log level", orDash(s.LogLevel)})
 	if s.Requests != nil {
 		rows = append(rows, []string{"requests", requestCounts(s.Requests)})

@@ -30,6 +30,7 @@ type BGPPeer struct {
 type BFD struct {
 	Interval   Duration `yaml:"interval" min:"10ms" max:"1m" doc:"Time between packets."`
 	Multiplier int      `yaml:"multiplier" min:"1" max:"255" doc:"Number of missing packets that is a failure."`
+	Hops       string   `yaml:"hops" enum:"auto|single|multi" default:"\"auto\"" doc:"Single-hop or multihop BFD; auto: whichever the router answers."`
 }
 
 func (b *BGP) setDefaults() { b.HoldTime = Duration(9 * time.Second) }

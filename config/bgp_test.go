@@ -14,7 +14,7 @@ bgp: { as: 64512, addresses: [ 192.0.2.10 ], peers: [ { address: 10.0.0.1, as: 4
 	if got := cfg.BGP.HoldTime; got != Duration(9*time.Second) {
 		t.Errorf("hold time %v", got)
 	}
-	if got := *cfg.BGP.Peers[0].BFD; got != (BFD{Duration(300 * time.Millisecond), 3}) {
+	if got := *cfg.BGP.Peers[0].BFD; got != (BFD{Interval: Duration(300 * time.Millisecond), Multiplier: 3}) {
 		t.Errorf("BFD %+v", got)
 	}
 	for name, want := range map[string]time.Duration{"web": 2 * time.Second, "slow": 5 * time.Second} {

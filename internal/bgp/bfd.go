@@ -11,7 +11,20 @@ import (
 type BFD struct {
 	Interval   time.Duration // between packets; 0 = no BFD
 	Multiplier int           // so many missing packets are a failure
+	Hops       Hops
 }
+
+// Hops is the kind of a BFD session.
+type Hops byte
+
+const (
+	// AnyHops tries both kinds, and uses the one that the peer answers.
+	AnyHops Hops = iota
+	// SingleHop is BFD with a neighbour (RFC 5881).
+	SingleHop
+	// Multihop is BFD that may cross routers (RFC 5883).
+	Multihop
+)
 
 // States of BFD (RFC 5880 section 4.1).
 const (
@@ -33,8 +46,9 @@ const (
 )
 
 var (
-	errSilence  = errors.New("BFD: the peer is silent")
-	errPeerDown = errors.New("BFD: the peer does not hear this node")
+	errSilence  = errors.New("the peer is silent")
+	errPeerDown = errors.New("the peer does not hear this node")
+	errDisabled = errors.New("the peer has disabled the session")
 )
 
 // bfdSession is the state machine of RFC 5880 in asynchronous mode, without sockets and clock.
@@ -52,6 +66,7 @@ type bfdSession struct {
 	peerAccepts  time.Duration // shortest interval
 	peerMult     int
 	heard        time.Time
+	heardUp      time.Time // when it last said that the session is up
 }
 
 func newBFDSession(settings BFD) *bfdSession {
@@ -72,7 +87,7 @@ func (s *bfdSession) resume(ids [2]uint32, now time.Time) {
 		return
 	}
 	s.own, s.peer, s.state, s.peerState = ids[0], ids[1], up, up
-	s.peerInterval, s.peerMult, s.heard = s.settings.Interval, s.settings.Multiplier, now
+	s.peerInterval, s.peerMult, s.heard, s.heardUp = s.settings.Interval, s.settings.Multiplier, now, now
 }
 
 // receive applies a packet. It reports whether it has to be answered at once, and returns an error if the session has failed by it.
@@ -90,12 +105,17 @@ func (s *bfdSession) receive(b []byte, now time.Time) (answer bool, failed error
 	if b[1]&bfdFinal != 0 {
 		s.polls = false
 	}
+	if state == up {
+		s.heardUp = now
+	}
 	switch {
 	case s.state == up && state <= down:
 		s.state, s.diag = down, neighborDown
 		if failed = errPeerDown; state == adminDown {
 			failed = nil // it was switched off there, which is no failure
 		}
+	case state == adminDown:
+		s.state = down
 	case s.state == down && state == down:
 		s.state = init1
 	case s.state == down && state == init1, s.state == init1 && state >= init1:
@@ -106,11 +126,11 @@ func (s *bfdSession) receive(b []byte, now time.Time) (answer bool, failed error
 
 // expire returns an error if the peer has been silent for too long.
 func (s *bfdSession) expire(now time.Time) error {
-	if s.state < init1 || now.Sub(s.heard) < s.detection() {
+	if s.peer == 0 || now.Sub(s.heard) < s.detection() {
 		return nil
 	}
 	was := s.state
-	s.state, s.diag, s.peer = down, timeExpired, 0
+	s.state, s.diag, s.peer, s.peerAccepts, s.polls = down, timeExpired, 0, time.Microsecond, false
 	if was == up {
 		return errSilence
 	}
@@ -124,6 +144,15 @@ func (s *bfdSession) detection() time.Duration {
 
 // wait returns the time until the next packet, without the jitter.
 func (s *bfdSession) wait() time.Duration { return max(s.sends(), s.peerAccepts) }
+
+// jittered returns the time until the next packet (RFC 5880 section 6.8.7).
+func (s *bfdSession) jittered() time.Duration {
+	wait, least := s.wait(), time.Duration(0)
+	if s.settings.Multiplier == 1 {
+		least = wait / 10
+	}
+	return wait - least - rand.N(wait/4-least+1)
+}
 
 // sends returns the shortest interval of this node's packets.
 func (s *bfdSession) sends() time.Duration {

@@ -40,12 +40,16 @@ protocol bfd { interface "*" { interval 300 ms; multiplier 3; }; }
 )
 
 func startRouter(t testing.TB, n *weirtest.Network, nodes int) *router {
-	dir := t.TempDir()
-	r := &router{n.Host(), t, filepath.Join(dir, "bird.ctl")}
 	config := birdHead
 	for i := range nodes {
 		config += fmt.Sprintf(birdPeer, i, i+2)
 	}
+	return startBIRD(t, n.Host(), config)
+}
+
+func startBIRD(t testing.TB, h *weirtest.Host, config string) *router {
+	dir := t.TempDir()
+	r := &router{h, t, filepath.Join(dir, "bird.ctl")}
 	file := filepath.Join(dir, "bird.conf")
 	if err := os.WriteFile(file, []byte(config), 0o600); err != nil {
 		t.Fatal(err)
@@ -110,9 +114,13 @@ func (r *router) shows(command string, words ...string) bool {
 }
 
 func startSpeaker(t testing.TB, h *weirtest.Host, addrs ...netip.Addr) *weirtest.Process {
-	text, err := json.Marshal(speakerOptions{Options{AS: 64512, HoldTime: 9 * time.Second, Peers: []Peer{{
+	return startSpeakerWith(t, h, speakerOptions{Options{AS: 64512, HoldTime: 9 * time.Second, Peers: []Peer{{
 		Addr: netip.MustParseAddrPort("10.99.0.1:179"), AS: 64500, Password: "secret", BFD: BFD{Interval: 300 * time.Millisecond, Multiplier: 3},
 	}}}, addrs})
+}
+
+func startSpeakerWith(t testing.TB, h *weirtest.Host, o speakerOptions) *weirtest.Process {
+	text, err := json.Marshal(o)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -155,4 +163,30 @@ func TestWithBIRD(t *testing.T) {
 	t.Logf("a killed node is avoided after %v", r.await(addr, "10.99.0.3"))
 	nodes[0].Start()
 	t.Logf("a node that was stopped is back after %v", r.await(addr, "10.99.0.2 10.99.0.3"))
+}
+
+// TestBFDKindsWithBIRD has one speaker with a multihop peer and a link-local one.
+func TestBFDKindsWithBIRD(t *testing.T) {
+	t.Parallel()
+	n := weirtest.NewNetwork(t)
+	at, node := n.Host(), n.Host()
+	for i, h := range []*weirtest.Host{at, node} {
+		for _, line := range []string{"-6 address flush dev eth0", fmt.Sprintf("address add fe80::%d/64 dev eth0 nodad", i+1)} {
+			if out, err := h.Command("ip", strings.Fields(line)...).CombinedOutput(); err != nil {
+				t.Fatalf("%s: %v: %s", line, err, out)
+			}
+		}
+	}
+	r := startBIRD(t, at, birdHead+`
+protocol bgp far { local 10.99.0.1 as 64500; neighbor 10.99.0.2 as 64512; multihop; passive on; bfd on; ipv4 { import all; export none; }; }
+protocol bgp near { local fe80::1 as 64500; neighbor fe80::2%eth0 as 64512; passive on; bfd on; ipv6 { import all; export none; }; }
+`)
+	bfd := BFD{Interval: 300 * time.Millisecond, Multiplier: 3}
+	speaker := startSpeakerWith(t, node, speakerOptions{Options: Options{AS: 64512, ID: node.Addr, HoldTime: 9 * time.Second, Peers: []Peer{
+		{Addr: netip.MustParseAddrPort("10.99.0.1:179"), AS: 64500, BFD: bfd}, {Addr: netip.MustParseAddrPort("[fe80::1%eth0]:179"), AS: 64500, BFD: bfd},
+	}}})
+	weirtest.Eventually(t, time.Minute, func() bool {
+		return r.shows("show bfd sessions", "10.99.0.2", "---", "Up") && r.shows("show bfd sessions", "fe80::2", "eth0", "Up") &&
+			strings.Contains(speaker.Log(), "multihop=true") && strings.Contains(speaker.Log(), "multihop=false")
+	}, "both BFD sessions are up")
 }

@@ -2,7 +2,7 @@
 // accepts no routes and no connections.
 //
 //	Speaker ──── one session for each peer: connects, sends what changes, keeps alive
-//	                └── optionally a BFD session, over the sockets that all sessions share
+//	        └─── optionally one BFD session for each peer, whether or not BGP is up, over sockets that all of them share
 //
 // The messages are encoded and parsed by pure functions.
 package bgp

@@ -18,7 +18,9 @@ type Passed struct {
 	Sent     map[netip.Addr]Preference // the routes that the peer has
 	Rest     []byte                    // what has come of the next message
 	BFD      [2]uint32                 // discriminators of this node and of the peer; 0 = BFD is not up
-	File     *os.File                  `json:"-"` // the connection
+	BFDState BFDState
+	Since    time.Time // of the session; zero = unknown
+	File     *os.File  `json:"-"` // the connection
 }
 
 // errPassed ends a session that goes on in another process.
@@ -31,7 +33,7 @@ func (s *Speaker) Pass() []Passed {
 	s.running.Wait()
 	done.Stop()
 	s.stop()
-	s.bfd.close()
+	s.bfd.wait()
 	return s.passed
 }
 
@@ -41,12 +43,15 @@ const passTimeout = time.Second
 // settings identifies all that both sides have agreed on by OPEN messages, and what the routes have in common.
 func (s *session) settings() string {
 	o, p := s.speaker.options, s.peer
-	sum := sha256.Sum256(fmt.Appendf(nil, "%d %v %v %v %v %d %v %q %v", o.AS, o.ID, o.HoldTime, o.Communities, p.Addr, p.AS, p.Local, p.Password, p.BFD))
+	// The text must stay the same in all releases.
+	sum := sha256.Sum256(fmt.Appendf(nil, "%d %v %v %v %v %d %v %q {%v %d}",
+		o.AS, o.ID, o.HoldTime, o.Communities, p.Addr, p.AS, p.Local, p.Password, p.BFD.Interval, p.BFD.Multiplier))
 	return string(fmt.Appendf(nil, "%x", sum))
 }
 
 // pass gives the session to the speaker, for another process. received gets the end of receive.
-func (c *connection) pass(received <-chan error, bfd [2]uint32) error {
+func (c *connection) pass(received <-chan error) error {
+	ids, bfd := c.bfd.end(true)
 	c.leaving.Store(true)
 	_ = c.SetReadDeadline(time.Unix(1, 0))
 	if err := <-received; !errors.Is(err, os.ErrDeadlineExceeded) {
@@ -62,7 +67,7 @@ func (c *connection) pass(received <-chan error, bfd [2]uint32) error {
 	}
 	c.speaker.mu.Lock()
 	defer c.speaker.mu.Unlock()
-	c.speaker.passed = append(c.speaker.passed, Passed{c.settings(), c.holdTime, c.path.wide, c.sent, c.reader.rest(), bfd, file})
+	c.speaker.passed = append(c.speaker.passed, Passed{c.settings(), c.holdTime, c.path.wide, c.sent, c.reader.rest(), ids, bfd, c.state.Since, file})
 	return errPassed
 }
 
@@ -80,7 +85,8 @@ func (s *session) inherited() *connection {
 			return nil
 		}
 		c := s.newConnection(conn)
-		c.holdTime, c.sent, c.bfd = p.HoldTime, p.Sent, p.BFD
+		c.holdTime, c.sent, c.since = p.HoldTime, p.Sent, p.Since
+		s.bfd.resume(p.BFD, p.BFDState, conn.LocalAddr())
 		c.path = s.path(c.local, p.Wide)
 		c.reader.n = copy(c.reader.buffer, p.Rest)
 		return c

@@ -34,12 +34,15 @@ type session struct {
 	peer    Peer
 	log     *slog.Logger
 	changed chan struct{} // capacity 1: the routes have changed
+	bfd     *bfdPeer
 
 	state State // guarded by the speaker's lock
 }
 
 // run connects until ctx ends or the session is passed on. The first connection may be inherited.
 func (s *session) run(ctx context.Context, c *connection) {
+	s.bfd.start()
+	defer s.bfd.end(false)
 	for wait := minRetry; ctx.Err() == nil; wait = min(2*wait, maxRetry) {
 		begun := time.Now()
 		var err error
@@ -59,6 +62,9 @@ func (s *session) run(ctx context.Context, c *connection) {
 		timer := time.NewTimer(wait/2 + rand.N(wait/2))
 		select {
 		case <-timer.C:
+		case <-s.bfd.cameUp: // a router in strict mode has refused BGP so far
+			timer.Stop()
+			wait = minRetry
 		case <-ctx.Done():
 			timer.Stop()
 		case <-s.speaker.passing:
@@ -120,18 +126,14 @@ func (s *session) connect(ctx context.Context) error {
 }
 
 func (s *session) newConnection(conn net.Conn) *connection {
-	return &connection{session: s, Conn: conn, reader: newReader(conn), local: localAddr(conn), sent: map[netip.Addr]Preference{}}
+	local := zonedAddr(conn.LocalAddr()).WithZone("")
+	return &connection{session: s, Conn: conn, reader: newReader(conn), local: local, sent: map[netip.Addr]Preference{}}
 }
 
 // path returns what the routes to the peer have in common.
 func (s *session) path(local netip.Addr, wide bool) path {
 	o := s.speaker.options
 	return path{as: o.AS, internal: s.peer.AS == o.AS, wide: wide, nextHop: local, communities: o.Communities}
-}
-
-func localAddr(conn net.Conn) netip.Addr {
-	addr, _ := netip.ParseAddrPort(conn.LocalAddr().String())
-	return addr.Addr().Unmap().WithZone("")
 }
 
 // connection is one session with a peer.
@@ -143,7 +145,7 @@ type connection struct {
 	path     path
 	holdTime time.Duration // 0 = none
 	sent     map[netip.Addr]Preference
-	bfd      [2]uint32   // as in Passed, of an inherited session
+	since    time.Time   // when an inherited session began; zero = now
 	leaving  atomic.Bool // another process continues it
 }
 
@@ -216,13 +218,6 @@ func (c *connection) serve(ctx context.Context) error {
 		_ = c.Close()
 		<-received
 	}()
-	failed, endBFD := c.speaker.bfd.watch(c.peer, c.local, c.bfd, c.log)
-	passed := false
-	defer func() {
-		if !passed {
-			endBFD(false)
-		}
-	}()
 	c.established()
 	var keepalive <-chan time.Time
 	if c.holdTime > 0 {
@@ -246,15 +241,19 @@ func (c *connection) serve(ctx context.Context) error {
 		case err := <-received:
 			received <- nil
 			return err
-		case err := <-failed:
+		case f := <-c.bfd.failed:
+			// Routers drop their BFD session together with BGP. That failure belongs to the connection before this one.
+			if f.lastUp.Before(c.since) {
+				continue
+			}
 			_ = c.send(typeNotification, []byte{ceaseCode, bfdSubcode})
-			return err
+			return fmt.Errorf("BFD: %w", f.err)
 		case <-c.speaker.passing:
-			passed = true
-			err := c.pass(received, endBFD(true))
+			err := c.pass(received)
 			received <- nil
 			return err
 		case <-ctx.Done():
+			c.bfd.end(false) // first, or the router takes the end for a failure
 			// Without a notification: routers take the routes back in any case, and BIRD would refuse the next session for a minute.
 			return ctx.Err()
 		}
@@ -263,8 +262,11 @@ func (c *connection) serve(ctx context.Context) error {
 
 // established notes that the session is up.
 func (c *connection) established() {
+	if c.since.IsZero() {
+		c.since = time.Now()
+	}
 	c.speaker.mu.Lock()
-	c.state.Up, c.state.Since, c.state.Error, c.state.Routes = true, time.Now(), "", 0
+	c.state.Up, c.state.Since, c.state.Error, c.state.Routes = true, c.since, "", len(c.sent)
 	c.speaker.mu.Unlock()
 	c.log.Info("BGP: session with the peer", "local", c.local.String(), "hold_time", c.holdTime.String())
 }
@@ -274,6 +276,9 @@ func (c *connection) update() error {
 	c.speaker.mu.Lock()
 	routes := c.speaker.routes // a map is never changed once it is there
 	c.speaker.mu.Unlock()
+	if routes == nil {
+		return nil // the routes of an inherited session stay until this process has its own
+	}
 	for addr := range c.sent {
 		if _, ok := routes[addr]; !ok {
 			if err := c.send(typeUpdate, withdraw(addr)); err != nil {

@@ -37,6 +37,7 @@ type State struct {
 	Since  time.Time // of Up, or of the first failure since then
 	Routes int       // announced at present
 	Error  string    // why the last attempt failed, or the last session ended; empty while Up
+	BFD    *BFDState // nil = not configured
 }
 
 // Speaker announces addresses to all peers. Peers get those of the family of their own address.
@@ -50,20 +51,21 @@ type Speaker struct {
 
 	mu       sync.Mutex
 	passed   []Passed
-	routes   map[netip.Addr]Preference
+	routes   map[netip.Addr]Preference // nil until the first Announce
 	sessions []*session
 }
 
 // NewSpeaker starts the sessions. The caller has to end it with Close.
 func NewSpeaker(o Options) *Speaker {
 	ctx, stop := context.WithCancel(context.Background())
-	s := &Speaker{options: o, stop: stop, bfd: newBFDSockets(), passing: make(chan struct{}), routes: map[netip.Addr]Preference{}}
+	s := &Speaker{options: o, stop: stop, bfd: newBFDSockets(), passing: make(chan struct{})}
 	inherited := make([]*connection, len(o.Peers))
 	for i, p := range o.Peers {
 		c := &session{
 			speaker: s, peer: p, changed: make(chan struct{}, 1), log: o.Log.With("peer", p.Addr.String()),
 			state: State{Peer: p.Addr, AS: p.AS, Since: time.Now(), Error: "connecting"},
 		}
+		c.bfd = newBFDPeer(p, s.bfd, c.log)
 		s.sessions = append(s.sessions, c)
 		inherited[i] = c.inherited()
 	}
@@ -82,10 +84,12 @@ func NewSpeaker(o Options) *Speaker {
 func (s *Speaker) Announce(routes map[netip.Addr]Preference) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if maps.Equal(routes, s.routes) {
+	if s.routes != nil && maps.Equal(routes, s.routes) {
 		return
 	}
-	s.routes = routes
+	if s.routes = routes; routes == nil {
+		s.routes = map[netip.Addr]Preference{}
+	}
 	for _, c := range s.sessions {
 		select {
 		case c.changed <- struct{}{}:
@@ -100,7 +104,9 @@ func (s *Speaker) States() []State {
 	defer s.mu.Unlock()
 	all := make([]State, 0, len(s.sessions))
 	for _, c := range s.sessions {
-		all = append(all, c.state)
+		state := c.state
+		state.BFD = c.bfd.status()
+		all = append(all, state)
 	}
 	return all
 }
@@ -109,5 +115,5 @@ func (s *Speaker) States() []State {
 func (s *Speaker) Close() {
 	s.stop()
 	s.running.Wait()
-	s.bfd.close()
+	s.bfd.wait()
 }

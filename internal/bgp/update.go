@@ -30,13 +30,17 @@ const (
 	Reserve
 	// Leaving routes are for them, too, and end soon.
 	Leaving
+	// Degraded routes come between Normal and Reserve. The values are passed between processes, so new ones go last.
+	Degraded
 )
 
 // Routers take the shortest AS path, and within an AS the route with the highest local preference.
 const (
-	reserveLength     = 4
-	normalPreference  = 100
-	reservePreference = 50
+	degradedLength     = 2
+	reserveLength      = 4
+	normalPreference   = 100
+	degradedPreference = 75
+	reservePreference  = 50
 )
 
 // path is what the routes to one peer have in common.
@@ -51,7 +55,11 @@ type path struct {
 // announce returns the body of an UPDATE message for one address.
 func (p path) announce(addr netip.Addr, how Preference) []byte {
 	length, preference := 1, uint32(normalPreference)
-	if how != Normal {
+	switch how {
+	case Normal:
+	case Degraded:
+		length, preference = degradedLength, degradedPreference
+	default:
 		length, preference = reserveLength, reservePreference
 	}
 	attributes := appendAttribute(nil, origin, []byte{0})

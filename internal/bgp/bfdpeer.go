@@ -1,0 +1,273 @@
+package bgp
+
+import (
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"net/netip"
+	"sync"
+	"time"
+)
+
+// bfdPatience is how long a BFD session may take to come up before that is logged.
+const bfdPatience = 10 * time.Second
+
+// BFDState says how a BFD session is.
+type BFDState struct {
+	Up       bool
+	Multihop bool
+	Since    time.Time // last change of Up
+	Failures uint64    // how often it was up and failed
+	Error    string    // why it is not up
+}
+
+// bfdFailure is the end of a session that was up.
+type bfdFailure struct {
+	err    error
+	lastUp time.Time // when the peer last said that the session is up
+}
+
+// bfdPeer runs the BFD session with one peer, whether or not there is a BGP session. It does nothing if the peer has no BFD.
+type bfdPeer struct {
+	peer    Peer
+	sockets *bfdSockets
+	log     *slog.Logger
+	failed  chan bfdFailure // has the last failure
+	cameUp  chan struct{}   // capacity 1
+	stop    chan bool       // true = another process continues the session
+	done    chan struct{}   // nil until start
+
+	// Only the goroutine run uses these while it runs.
+	session *bfdSession
+	hops    Hops // in use; AnyHops until the peer is heard
+	packets chan receivedBFD
+	local   netip.Addr
+	out     *net.UDPConn // nil = the sockets are not open
+	leave   []func()
+	broken  error // why they are not
+	cause   error // of the last failure, until the peer is heard again
+	warned  bool  // the log says that the session is not up
+
+	mu    sync.Mutex
+	state BFDState
+}
+
+func newBFDPeer(p Peer, sockets *bfdSockets, log *slog.Logger) *bfdPeer {
+	return &bfdPeer{
+		peer: p, sockets: sockets, log: log, failed: make(chan bfdFailure, 1), cameUp: make(chan struct{}, 1), stop: make(chan bool),
+		session: newBFDSession(p.BFD), hops: p.BFD.Hops, packets: make(chan receivedBFD, 16), state: BFDState{Since: time.Now(), Error: "starting"},
+	}
+}
+
+// resume continues the session of another process, whose BGP connection has the address local. Call it before start.
+func (b *bfdPeer) resume(ids [2]uint32, state BFDState, local net.Addr) {
+	b.state.Failures = state.Failures
+	hops := SingleHop
+	if state.Multihop {
+		hops = Multihop
+	}
+	if ids == [2]uint32{} || b.hops != AnyHops && b.hops != hops {
+		return
+	}
+	b.session.resume(ids, time.Now())
+	b.hops, b.local = hops, zonedAddr(local)
+	b.state.Up, b.state.Multihop, b.state.Error = true, state.Multihop, ""
+	if !state.Since.IsZero() {
+		b.state.Since = state.Since
+	}
+}
+
+func (b *bfdPeer) start() {
+	if b.peer.BFD.Interval > 0 {
+		b.done = make(chan struct{})
+		go b.run()
+	}
+}
+
+// end ends the session, and returns what another process needs to continue it. Without pass, it tells the peer that this is no failure.
+// Further calls do nothing.
+func (b *bfdPeer) end(pass bool) (ids [2]uint32, state BFDState) {
+	if b.done == nil {
+		return ids, state
+	}
+	select {
+	case b.stop <- pass:
+		<-b.done
+	case <-b.done:
+	}
+	return b.session.ids(), *b.status()
+}
+
+// status returns the state, nil if the peer has no BFD. It is safe from any goroutine.
+func (b *bfdPeer) status() *BFDState {
+	if b.peer.BFD.Interval == 0 {
+		return nil
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	state := b.state
+	return &state
+}
+
+func (b *bfdPeer) run() {
+	defer close(b.done)
+	defer b.closeSockets()
+	s := b.session
+	send := time.NewTimer(0)
+	defer send.Stop()
+	check := time.NewTicker(min(max(s.settings.Interval/4, time.Millisecond), slowInterval))
+	defer check.Stop()
+	for {
+		before, wait := s.state, s.wait()
+		var failure error
+		select {
+		case r := <-b.packets:
+			failure = b.receive(r, time.Now())
+		case <-send.C:
+			b.openSockets()
+			b.send(false)
+			send.Reset(s.jittered())
+		case <-check.C:
+			if failure = s.expire(time.Now()); s.peer == 0 {
+				b.hops = s.settings.Hops
+			}
+		case pass := <-b.stop:
+			if !pass {
+				s.state = adminDown
+				b.send(false)
+			}
+			return
+		}
+		if s.state != before || s.wait() < wait {
+			send.Reset(0)
+		}
+		b.update(failure, time.Now())
+	}
+}
+
+// receive handles a packet. It returns an error if the session has failed by it.
+func (b *bfdPeer) receive(r receivedBFD, now time.Time) error {
+	if b.hops != AnyHops && b.hops != r.hops {
+		return nil
+	}
+	answer, err := b.session.receive(r.packet, now)
+	if b.session.heard.Equal(now) { // it was valid
+		b.hops, b.cause = r.hops, nil
+	}
+	if answer {
+		b.send(true)
+	}
+	return err
+}
+
+// kinds returns the kinds of session that h allows.
+func (h Hops) kinds() []Hops {
+	if h == AnyHops {
+		return []Hops{SingleHop, Multihop}
+	}
+	return []Hops{h}
+}
+
+func (b *bfdPeer) send(final bool) {
+	if b.out == nil {
+		return
+	}
+	for _, hops := range b.hops.kinds() {
+		// The network may lose packets, too.
+		_, _ = b.out.WriteToUDPAddrPort(b.session.packet(final), netip.AddrPortFrom(b.peer.Addr.Addr(), hops.port()))
+	}
+}
+
+// openSockets opens the sockets if they are not open. While the session is down, it follows the route to the peer.
+func (b *bfdPeer) openSockets() {
+	local := b.local
+	if b.session.state != up {
+		if local, b.broken = sourceFor(b.peer); b.broken != nil {
+			b.closeSockets() // the interface may come back with another index
+			return
+		}
+	}
+	if b.out != nil && local == b.local {
+		return
+	}
+	b.closeSockets()
+	b.local = local
+	for i, hops := range b.peer.BFD.Hops.kinds() {
+		leave, err := b.sockets.join(b.peer.Addr.Addr(), local, hops, b.packets)
+		if err == nil {
+			b.leave = append(b.leave, leave)
+		} else if i == 0 { // single-hop BFD works without the port for multihop
+			b.broken = err
+			return
+		}
+	}
+	b.out, b.broken = openSender(local)
+}
+
+func (b *bfdPeer) closeSockets() {
+	for _, leave := range b.leave {
+		leave()
+	}
+	if b.out != nil {
+		_ = b.out.Close()
+	}
+	b.leave, b.out = nil, nil
+}
+
+// update publishes and logs the state. failure is not nil if the session has just failed.
+func (b *bfdPeer) update(failure error, now time.Time) {
+	state := *b.status()
+	if failure != nil {
+		state.Failures++
+		b.cause, b.warned = failure, true
+		b.log.Warn("BFD: the session has failed", slog.Any("error", failure))
+		select {
+		case <-b.failed:
+		default:
+		}
+		b.failed <- bfdFailure{failure, b.session.heardUp}
+	}
+	isUp := b.session.state == up
+	if isUp != state.Up {
+		state.Up, state.Since = isUp, now
+		if isUp {
+			b.warned = false
+			b.log.Info("BFD: the session is up", "multihop", b.hops == Multihop)
+			select {
+			case b.cameUp <- struct{}{}:
+			default:
+			}
+		}
+	}
+	state.Multihop, state.Error = b.hops == Multihop, ""
+	if !isUp {
+		why := b.whyDown()
+		if state.Error = why.Error(); !b.warned && now.Sub(state.Since) >= bfdPatience {
+			b.warned = true
+			b.log.Warn("BFD: the session is not up, so the peer notices a failure of this node only after the hold time", slog.Any("error", why))
+		}
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.state = state
+}
+
+// whyDown returns why the session is not up.
+func (b *bfdPeer) whyDown() error {
+	switch s := b.session; {
+	case b.broken != nil:
+		return b.broken
+	case b.cause != nil:
+		return b.cause
+	case s.peer != 0 && s.peerState == adminDown:
+		return errDisabled
+	case s.peer != 0:
+		return errPeerDown
+	case b.hops == AnyHops:
+		return errNoBFD
+	}
+	return fmt.Errorf("no answer at UDP port %d: enable BFD without authentication at the router, and check bfd.hops and firewalls", b.hops.port())
+}
+
+var errNoBFD = errors.New("no answer at UDP port 3784 or 4784: enable BFD without authentication at the router, and check firewalls")
