@@ -12,7 +12,7 @@ type Cluster struct {
 	StateFile string   `yaml:"stateFile" doc:"File that keeps the other nodes, operator orders and changed keys across restarts. Default: cluster-NAME-NODE.json in $STATE_DIRECTORY, else in /var/lib/weir for root, else in weir below $XDG_STATE_HOME or ~/.local/state. (restart)"`
 
 	Addresses []ClusterAddress `yaml:"addresses" doc:"Virtual IP addresses: each is on one node at a time, and moves to another when that one fails or stops. All nodes need the same list."`
-	Witness   []string         `yaml:"witness" doc:"Addresses on the same network, such as the gateway. A node that hears no other node and gets an answer from none of these has no virtual addresses."`
+	Witness   []string         `yaml:"witness" doc:"Addresses in the network of the clients, such as the gateway. A node that gets no answer from them gives its virtual addresses to one that does, and has none if it hears no other node either."`
 }
 
 func (c *Cluster) setDefaults() { c.Profile = "lan" }

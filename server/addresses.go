@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/weirlb/weir/admin"
@@ -15,6 +16,37 @@ import (
 
 // addressMoveLimit is how long a stop waits until another node has taken over the virtual addresses of this one.
 const addressMoveLimit = 3 * time.Second
+
+// virtualAddresses is what the server keeps beside the manager of the virtual addresses. Only Run's goroutine uses it, except for taken and
+// fitness.
+type virtualAddresses struct {
+	plan      *plan           // whose addresses the manager has
+	left      bool            // a process or manager before this one may have left addresses in the kernel
+	inherited addressHandover // of that one
+	taken     atomic.Uint64   // how often this node has taken an address
+	fitness   fitness
+}
+
+// addressHandover is what a process tells the one that replaces it about the virtual addresses.
+type addressHandover struct {
+	Obstacle string     `json:"obstacle,omitempty"` // of addressObstacle
+	Taken    uint64     `json:"taken,omitempty"`
+	Memos    []vip.Memo `json:"memos,omitempty"`
+}
+
+func (s *Server) addressHandover() addressHandover {
+	h := addressHandover{Obstacle: s.addressObstacle(), Taken: s.virtual.taken.Load()}
+	if m := s.addresses.Load(); m != nil {
+		h.Memos = m.Memos()
+	}
+	return h
+}
+
+// inherit makes the next manager continue with the addresses of an earlier one.
+func (v *virtualAddresses) inherit(h addressHandover) {
+	v.left, v.inherited = true, h
+	v.taken.Store(h.Taken)
+}
 
 // addressPlans plans the virtual addresses of the cluster.
 func addressPlans(c *config.Cluster) (all []vip.Address) {
@@ -48,7 +80,8 @@ func (c *compiler) addresses() []vip.Address {
 // listensAt reports whether clients can reach the entrypoint at an address of this host.
 func (p entrypointPlan) listensAt(addr netip.Addr) bool {
 	return slices.ContainsFunc(p.addrs, func(a netip.AddrPort) bool {
-		return !a.Addr().IsValid() || a.Addr().IsUnspecified() || a.Addr().Unmap() == addr
+		ip := a.Addr().Unmap()
+		return !ip.IsValid() || ip.IsUnspecified() && ip.Is4() == addr.Is4() || ip == addr
 	})
 }
 
@@ -68,42 +101,48 @@ func isVirtual(c *config.Cluster, ip netip.Addr) bool {
 	return slices.ContainsFunc(addressPlans(c), func(a vip.Address) bool { return a.Has(ip.Unmap()) })
 }
 
-// useAddresses makes the virtual addresses of the present plan the ones in force.
+// useAddresses makes the virtual addresses of the present plan the active ones. With BGP alone, the manager has no addresses and only
+// compares the services with the other nodes.
 func (s *Server) useAddresses() {
-	if s.cluster == nil || s.addressed == s.plan {
+	s.measureCoverage(false)
+	s.updateFitness()
+	v := &s.virtual
+	if s.cluster == nil {
 		return
 	}
-	s.addressed = s.plan
 	m := s.addresses.Load()
-	if m == nil {
-		if len(s.plan.addresses) == 0 {
-			return
-		}
-		node := s.cluster.node
-		fit := &fitness{server: s, inherited: s.leftAddresses}
-		fit.watchLoops(s.engine.EventLoops())
-		m = vip.New(vip.Options{
-			Self: s.cluster.plan.node, Fit: fit.look, Event: s.addressEvent, Log: s.log,
-			Lost: func() (all []netip.Addr) {
-				members, _ := node.Members()
-				for _, m := range members {
-					if m.State == cluster.MemberFailed {
-						all = append(all, m.Addr.Addr().Unmap())
-					}
-				}
-				return all
-			},
-			Send: func(standing []byte) {
-				if err := node.Signal(standing); err != nil {
-					s.log.Error("cannot tell the other nodes which virtual addresses this one has", "error", err)
-				}
-			},
-		})
+	if m == nil && len(s.coverage.fronts) > 0 {
+		m, v.plan = s.newAddressManager(), nil
 		s.addresses.Store(m)
 	}
-	m.SetWitnesses(s.plan.witnesses)
-	m.Set(s.plan.addresses, s.leftAddresses)
-	s.leftAddresses = false
+	if m != nil && v.plan != s.plan {
+		v.plan = s.plan
+		m.SetWitnesses(s.plan.witnesses)
+		m.Set(s.plan.addresses, v.left, v.inherited.Memos)
+	}
+	v.left = false
+}
+
+func (s *Server) newAddressManager() *vip.Manager {
+	node, fit := s.cluster.node, &s.virtual.fitness
+	fit.watchLoops(s, s.engine.EventLoops())
+	return vip.New(vip.Options{
+		Self: s.cluster.plan.node, Addr: node.Addr().Addr(), Fit: fit.look, Event: s.addressEvent, Log: s.log,
+		Lost: func() (all []netip.Addr) {
+			members, _ := node.Members()
+			for _, m := range members {
+				if m.State == cluster.MemberFailed {
+					all = append(all, m.Addr.Addr().Unmap())
+				}
+			}
+			return all
+		},
+		Send: func(message []byte) {
+			if err := node.Signal(message); err != nil {
+				s.log.Error("cannot tell the other nodes which virtual addresses this one has", "error", err)
+			}
+		},
+	})
 }
 
 // receiveStanding handles what another node says about the virtual addresses.
@@ -122,10 +161,10 @@ func (s *Server) releaseAddresses() {
 
 // leaveAddresses leaves them to the process that replaces this one, or to this one again if that fails.
 func (s *Server) leaveAddresses() {
+	s.virtual.inherit(s.addressHandover())
 	if m := s.addresses.Swap(nil); m != nil {
 		m.Abandon()
 	}
-	s.addressed, s.leftAddresses = nil, true
 }
 
 // awaitsSuccessor reports whether a stop still has to wait until another node has the virtual addresses of this one.
@@ -145,7 +184,7 @@ func (s *Server) addressEvent(e vip.Event) {
 	}
 	switch e.Kind {
 	case vip.Taken:
-		s.addressesTaken.Add(1)
+		s.virtual.taken.Add(1)
 		log.Info("virtual address is on this node now")
 		text += " is on this node now"
 	case vip.Moving:
@@ -154,6 +193,12 @@ func (s *Server) addressEvent(e vip.Event) {
 	case vip.Released:
 		log.Info("virtual address is no longer on this node")
 		text += " is no longer on this node"
+	case vip.Yielded:
+		log.Warn("virtual address is no longer on this node")
+		text += " is no longer on this node"
+	case vip.Duplicate:
+		log.Error("virtual address is in use by a host outside the cluster; remove it there")
+		text += " is in use twice"
 	case vip.InUse:
 		log.Warn("virtual address is on no node")
 		text += " is on no node"
@@ -174,7 +219,7 @@ func (s *Server) addAddresses(out *admin.Cluster) {
 	if m == nil {
 		return
 	}
-	out.VirtualAddressesTaken = s.addressesTaken.Load()
+	out.VirtualAddressesTaken = s.virtual.taken.Load()
 	for _, p := range m.Places() {
 		out.VirtualAddresses = append(out.VirtualAddresses, admin.VirtualAddress{Address: p.IP.String(), Node: p.Node, Since: p.Since})
 		for i := range out.Members {
@@ -192,7 +237,7 @@ func (s *Server) moveAddress(ctx context.Context, o admin.Move) error {
 	switch {
 	case err != nil:
 		return fmt.Errorf("%w: %q is not an IP address", admin.ErrInvalid, o.Address)
-	case m == nil:
+	case m == nil || len(s.view.Load().plan.addresses) == 0:
 		return fmt.Errorf("%w: this weir has no virtual addresses", admin.ErrNoSuch)
 	}
 	ip = ip.Unmap()

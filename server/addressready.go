@@ -6,61 +6,63 @@ import (
 
 	"github.com/weirlb/weir/internal/eventloop"
 	"github.com/weirlb/weir/internal/vip"
-	"github.com/weirlb/weir/upstream"
 )
 
 const (
 	loopCheckInterval = 250 * time.Millisecond
 	// loopStall is how long an event loop may be busy before this node gives its virtual addresses away.
 	loopStall = time.Second
-	// countInterval is how often the backends are counted that are up.
-	countInterval = time.Second
 )
 
-// fitness tells whether this node may have addresses that clients use.
-type fitness struct {
-	server    *Server
-	inherited bool           // the process before serves until this one is ready
-	asked     []atomic.Int64 // by event loop: since when it has not answered, in ns; 0 = it has
-
-	// Only the caller of look uses these.
-	counted time.Time
-	health  uint16
-}
-
-// look is called by one goroutine at a time.
-func (f *fitness) look() vip.Fitness {
-	if now := time.Now(); now.Sub(f.counted) >= countInterval {
-		f.counted, f.health = now, f.server.view.Load().backendsUp()
-	}
-	why := f.unfit()
-	return vip.Fitness{Ready: why == "", Why: why, Health: f.health}
-}
-
-// unfit returns why this node should have no addresses, empty if it may. It is safe from any goroutine.
-func (f *fitness) unfit() string {
-	if waiting := f.server.NotReady(); len(waiting) > 0 {
-		select {
-		case <-f.server.ready: // it stops
-			return waiting[0]
-		default:
-		}
-		if !f.inherited || waiting[0] == notReadyStopping {
-			return waiting[0]
-		}
-	}
-	for i := range f.asked {
-		if since := f.asked[i].Load(); since != 0 && time.Now().UnixNano()-since > int64(loopStall) {
-			return "an event loop does not respond"
-		}
+// addressObstacle returns why this node should have no virtual addresses, empty if it may. Such a node takes none, and gives those that
+// it has to a node that is ready. It is called on Run's goroutine after every event.
+func (s *Server) addressObstacle() string {
+	switch {
+	case s.stop.begun:
+		return notReadyStopping
+	case !s.serves(): // clients still reach the process before this one
+		return s.virtual.inherited.Obstacle
+	case !s.isReady:
+		return "this node is starting"
 	}
 	return ""
 }
 
-// watchLoops asks each event loop for a sign of life, until the server ends.
-func (f *fitness) watchLoops(loops []*eventloop.Loop) {
+// updateFitness publishes whether this node may have addresses, and what it can serve.
+func (s *Server) updateFitness() {
+	f := vip.Fitness{Why: s.addressObstacle()}
+	f.Ready = f.Why == ""
+	if s.serves() {
+		f.Services = s.coverage.measured
+	}
+	if last := s.virtual.fitness.published.Load(); last == nil || *last != f {
+		s.virtual.fitness.published.Store(&f)
+	}
+}
+
+// fitness passes the fitness of this node from Run's goroutine to that of the virtual addresses.
+type fitness struct {
+	published atomic.Pointer[vip.Fitness]
+	asked     []atomic.Int64 // by event loop: since when it has not answered, in ns; 0 = it has
+}
+
+// look returns the published fitness, unless an event loop hangs. It is safe from any goroutine.
+func (f *fitness) look() vip.Fitness {
+	fit := *f.published.Load()
+	for i := range f.asked {
+		if since := f.asked[i].Load(); since != 0 && time.Now().UnixNano()-since > int64(loopStall) {
+			fit.Ready, fit.Why = false, "an event loop does not respond"
+		}
+	}
+	return fit
+}
+
+// watchLoops asks each event loop for a sign of life, until the server ends. Only the first call has an effect.
+func (f *fitness) watchLoops(s *Server, loops []*eventloop.Loop) {
+	if f.asked != nil {
+		return
+	}
 	f.asked = make([]atomic.Int64, len(loops))
-	s := f.server
 	s.background.Go(func() {
 		tick := time.NewTicker(loopCheckInterval)
 		defer tick.Stop()
@@ -77,22 +79,4 @@ func (f *fitness) watchLoops(loops []*eventloop.Loop) {
 			}
 		}
 	})
-}
-
-// backendsUp returns how many of the checked backends are up, per mille.
-func (v *view) backendsUp() uint16 {
-	checked, up := 0, 0
-	for _, b := range v.backends {
-		if b.checker == nil {
-			continue
-		}
-		checked++
-		if b.backend.Health() == upstream.Up {
-			up++
-		}
-	}
-	if checked == 0 {
-		return 1000
-	}
-	return uint16(1000 * up / checked)
 }

@@ -3,18 +3,17 @@ package server
 import (
 	"bytes"
 	"fmt"
-	"maps"
 	"net/netip"
 	"os"
 	"reflect"
-	"slices"
-	"strings"
 	"time"
 
 	"github.com/weirlb/weir/admin"
+	"github.com/weirlb/weir/cluster"
 	"github.com/weirlb/weir/config"
 	"github.com/weirlb/weir/internal/bgp"
 	"github.com/weirlb/weir/internal/handover"
+	"github.com/weirlb/weir/internal/vip"
 )
 
 // routeWithdrawal is when, after the begin of a stop, routers are told that this node no longer has its addresses. Until then they are
@@ -26,12 +25,22 @@ type routes struct {
 	config  *config.BGP  // in force
 	speaker *bgp.Speaker // nil = none
 	options bgp.Options  // of speaker, without the log
-	addrs   []netip.Addr
 	passed  []bgp.Passed // sessions of the process before, until the first speaker
 
-	plan   *plan // of behind
-	behind []addressPools
-	told   map[netip.Addr]bgp.Preference
+	preferences map[netip.Addr]*routePreference
+	told        map[netip.Addr]bgp.Preference
+}
+
+// announcedAddrs returns the addresses of the section bgp, which may be nil.
+func announcedAddrs(c *config.BGP) (all []netip.Addr) {
+	if c == nil {
+		return nil
+	}
+	for _, a := range c.Addresses {
+		addr, _ := netip.ParseAddr(a) // config has parsed it
+		all = append(all, addr.Unmap())
+	}
+	return all
 }
 
 // announceRoutes follows the configuration and the state of this node. It is called after every event.
@@ -40,6 +49,7 @@ func (s *Server) announceRoutes(now time.Time) {
 	if !s.isReady || !s.serves() {
 		wanted = nil // in an upgrade, the other process announces them
 	}
+	s.measureCoverage(wanted != r.config)
 	if wanted != r.config {
 		s.changeRoutes(wanted)
 	}
@@ -50,125 +60,52 @@ func (s *Server) announceRoutes(now time.Time) {
 		r.passed = nil
 		return
 	}
-	if r.plan != s.plan || r.behind == nil {
-		r.plan, r.behind = s.plan, poolsBehind(s.plan, r.addrs)
-	}
-	routes := make(map[netip.Addr]bgp.Preference, len(r.addrs))
-	if !s.stop.begun || now.Sub(s.stop.at) < routeWithdrawal {
-		for _, b := range r.behind {
-			how := s.preference(b.pools)
-			for _, addr := range b.addrs {
-				routes[addr] = how
+	q, clustered := s.questions(), s.hasOtherNodes()
+	routes := make(map[netip.Addr]bgp.Preference, len(r.preferences))
+	for _, f := range s.coverage.fronts {
+		for _, addr := range f.announced {
+			if r.preferences[addr] == nil {
+				r.preferences[addr] = &routePreference{current: preferenceOf(f.coverage)}
 			}
-		}
-	}
-	s.tellRoutes(routes)
-}
-
-// preference returns how much routers should like addresses with these pools behind them.
-func (s *Server) preference(pools []string) bgp.Preference {
-	if s.stop.begun {
-		return bgp.Leaving
-	}
-	usable := func(key string) bool { return s.pools[key] == nil || s.pools[key].live.HasUsable() }
-	if len(pools) > 0 && !slices.ContainsFunc(pools, usable) {
-		return bgp.Reserve
-	}
-	return bgp.Normal
-}
-
-// tellRoutes announces the addresses, and logs which of them other nodes should serve.
-func (s *Server) tellRoutes(routes map[netip.Addr]bgp.Preference) {
-	r := &s.routes
-	if maps.Equal(routes, r.told) {
-		return
-	}
-	for _, addr := range r.addrs {
-		switch before, now := r.told[addr], routes[addr]; {
-		case now == bgp.Reserve && before != bgp.Reserve:
-			s.log.Warn("BGP: no server behind the address is usable, so routers are asked to prefer other nodes", "address", addr.String())
-		case now == bgp.Normal && before == bgp.Reserve:
-			s.log.Info("BGP: servers behind the address are usable again", "address", addr.String())
+			p := r.preferences[addr]
+			p.follow(f.coverage, q, clustered, now)
+			switch {
+			case !s.stop.begun:
+				routes[addr] = p.current
+				s.logPreference(addr, r.told[addr], p.current, f.coverage)
+			case now.Sub(s.stop.at) < routeWithdrawal:
+				routes[addr] = bgp.Leaving
+			}
 		}
 	}
 	r.told = routes
 	r.speaker.Announce(routes)
 }
 
-// addressPools are addresses with the pools whose servers their clients reach.
-type addressPools struct {
-	addrs []netip.Addr
-	pools []string
+// hasOtherNodes reports whether another node of the cluster is alive.
+func (s *Server) hasOtherNodes() bool {
+	if s.cluster != nil {
+		for _, state := range s.cluster.members {
+			if state == cluster.MemberAlive {
+				return true
+			}
+		}
+	}
+	return s.suspended != nil
 }
 
-// poolsBehind returns the pools behind the addresses, once for all that have the same entrypoints.
-func poolsBehind(p *plan, addrs []netip.Addr) (all []addressPools) {
-	index := map[string]int{} // by the names of the entrypoints
-	for _, addr := range addrs {
-		var names []string
-		for _, name := range sortedKeys(p.entrypoints) {
-			if p.entrypoints[name].listensAt(addr) {
-				names = append(names, name)
-			}
-		}
-		key := strings.Join(names, " ")
-		i, known := index[key]
-		if !known {
-			i = len(all)
-			index[key], all = i, append(all, addressPools{pools: p.poolsOf(names)})
-		}
-		all[i].addrs = append(all[i].addrs, addr)
+// logPreference logs a change of the preference of an address.
+func (s *Server) logPreference(addr netip.Addr, before, now bgp.Preference, c vip.Coverage) {
+	switch {
+	case now == before:
+	case now == bgp.Reserve:
+		s.log.Warn("BGP: no server behind the address is usable, so routers are asked to prefer other nodes", "address", addr.String())
+	case now == bgp.Normal:
+		s.log.Info("BGP: servers behind the address are usable again", "address", addr.String())
+	case len(c.Missing) > 0:
+		s.log.Warn("BGP: a service behind the address has no usable server, so routers are asked to prefer other nodes",
+			"address", addr.String(), "service", c.Missing[0].Name, "services", len(c.Missing))
 	}
-	return all
-}
-
-// poolsOf returns the keys of the pools behind entrypoints, sorted.
-func (p *plan) poolsOf(entrypoints []string) []string {
-	found, seen := []string(nil), map[string]bool{}
-	var visit func(key string)
-	visit = func(key string) {
-		if key == "" || seen[key] {
-			return
-		}
-		seen[key] = true
-		if p.pool(key) != nil {
-			found = append(found, key)
-		}
-		if name, protocol := cutKey(key); protocol == "http" {
-			for _, child := range p.http.services[name].children() {
-				visit(httpKey(child))
-			}
-			return
-		}
-		for _, child := range p.services[key].children() {
-			visit(child)
-		}
-	}
-	var visitHTTP func(routes []httpRoutePlan)
-	visitHTTP = func(routes []httpRoutePlan) {
-		for _, r := range routes {
-			if service := p.http.routers[r.router].service; service != "" {
-				visit(httpKey(service))
-			}
-			visitHTTP(r.below)
-		}
-	}
-	for _, name := range entrypoints {
-		e := p.entrypoints[name]
-		for _, router := range e.routers {
-			visit(p.routers[router].service)
-		}
-		if e.http != nil {
-			visitHTTP(e.http.routes)
-		}
-		if e.udp != nil {
-			for _, name := range e.udp.routers {
-				visit(p.udpRouters[name].service)
-			}
-		}
-	}
-	slices.Sort(found)
-	return found
 }
 
 // passRoutes ends the sessions here, and returns them for the process that replaces this one.
@@ -195,19 +132,24 @@ func (s *Server) continueRoutes(passed []bgp.Passed, m *handover.Message) {
 		passed[i].File = os.NewFile(uintptr(m.Files[i]), "bgp")
 	}
 	m.Files = m.Files[len(passed):]
-	s.routes.passed = passed
+	s.routes.passed, s.routes.preferences = passed, make(map[netip.Addr]*routePreference)
+	for _, p := range passed {
+		for addr, how := range p.Sent {
+			s.routes.preferences[addr] = &routePreference{current: how}
+		}
+	}
 }
 
 // changeRoutes takes a changed configuration, nil if there is none. Only a change of more than the addresses interrupts the sessions.
 func (s *Server) changeRoutes(wanted *config.BGP) {
 	r := &s.routes
-	r.config, r.addrs, r.behind = wanted, nil, nil
+	kept := make(map[netip.Addr]*routePreference)
+	for _, addr := range announcedAddrs(wanted) {
+		kept[addr] = r.preferences[addr]
+	}
+	r.config, r.preferences = wanted, kept
 	var o bgp.Options
 	if wanted != nil {
-		for _, a := range wanted.Addresses {
-			addr, _ := netip.ParseAddr(a) // config has parsed it
-			r.addrs = append(r.addrs, addr.Unmap())
-		}
 		var err error
 		if o, err = speakerOptions(wanted); err != nil {
 			s.log.Error("BGP: cannot use the settings; what was announced before stays", "error", err)
@@ -237,9 +179,11 @@ func (s *Server) bgpSessions() (all []admin.BGPSession) {
 		return nil
 	}
 	for _, one := range speaker.States() {
-		all = append(all, admin.BGPSession{
-			Peer: one.Peer.String(), AS: one.AS, Up: one.Up, Since: one.Since, Addresses: one.Routes, Error: one.Error,
-		})
+		session := admin.BGPSession{Peer: one.Peer.String(), AS: one.AS, Up: one.Up, Since: one.Since, Addresses: one.Routes, Error: one.Error}
+		if b := one.BFD; b != nil {
+			session.BFD = &admin.BFDSession{Up: b.Up, Multihop: b.Multihop, Since: b.Since, Failures: b.Failures, Error: b.Error}
+		}
+		all = append(all, session)
 	}
 	return all
 }
@@ -259,6 +203,7 @@ func speakerOptions(c *config.BGP) (bgp.Options, error) {
 		peer := bgp.Peer{Addr: addr, AS: uint32(p.AS)}
 		if p.BFD != nil {
 			peer.BFD = bgp.BFD{Interval: time.Duration(p.BFD.Interval), Multiplier: p.BFD.Multiplier}
+			peer.BFD.Hops = map[string]bgp.Hops{"single": bgp.SingleHop, "multi": bgp.Multihop}[p.BFD.Hops]
 		}
 		if p.PasswordFile != "" {
 			password, err := os.ReadFile(p.PasswordFile)

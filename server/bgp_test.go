@@ -12,6 +12,15 @@ import (
 	"github.com/weirlb/weir/internal/bgp"
 )
 
+func TestBFDHops(t *testing.T) {
+	for hops, want := range map[string]bgp.Hops{"{}": bgp.AnyHops, "{hops: single}": bgp.SingleHop, "{hops: multi}": bgp.Multihop} {
+		cfg := parse(t, "bgp: { as: 64512, addresses: [ 192.0.2.10 ], peers: [ { address: 10.0.0.1, as: 64500, bfd: "+hops+" } ] }")
+		if o, err := speakerOptions(cfg.BGP); err != nil || o.Peers[0].BFD.Hops != want {
+			t.Errorf("bfd: %s: %+v, %v", hops, o.Peers, err)
+		}
+	}
+}
+
 // TestBGPPassword checks that a reload takes a new password from its file, and leaves the sessions alone otherwise.
 func TestBGPPassword(t *testing.T) {
 	router, err := net.Listen("tcp", "127.0.0.1:0")

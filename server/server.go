@@ -68,7 +68,6 @@ type Server struct {
 	rollouts       rollouts
 	containers     *sharedContainers
 	addresses      atomic.Pointer[vip.Manager]   // of the cluster; written by Run's goroutine; nil = none are configured
-	addressesTaken atomic.Uint64                 // how often this node has taken a virtual address
 	kernelFlows    atomic.Pointer[nat.Forwarder] // written by Run's goroutine; nil = the kernel forwards nothing
 	replacedView   atomic.Pointer[replacedView]  // written by Run's goroutine; nil = no upgrade so far
 	ready          chan struct{}                 // closed when checkReady finds nothing left to wait for
@@ -87,8 +86,8 @@ type Server struct {
 	cluster       *clusterNode // nil = not in a cluster
 	clusterEvents channels     // of cluster
 	suspended     *clusterNode // closed for the process that replaces this one
-	addressed     *plan        // whose virtual addresses are in force
-	leftAddresses bool         // the process before may have left some on the interfaces
+	virtual       virtualAddresses
+	coverage      coverage
 	admin         *admin.Server
 	adminListener net.Listener
 	reload        reloading
@@ -132,7 +131,9 @@ func New(o Options) *Server {
 		returned:      make(chan struct{}),
 	}
 	s.acme = s.newOrdering()
-	s.leftAddresses = o.predecessor != nil
+	if p := o.predecessor; p != nil {
+		s.virtual.inherit(p.offer.Addresses)
+	}
 	s.view.Store(&view{notReady: []string{"starting: entrypoints are not open yet"}})
 	return s
 }
@@ -182,10 +183,13 @@ func (s *Server) Run(ctx context.Context) error {
 			s.evaluateHealth(s.cluster.pending.take())
 		case <-s.clusterEvents.settled:
 			s.clusterEvents.settled = nil // a closed channel is always ready; checkReady is called below
+		case <-s.coverage.due():
+			s.measureCoverage(true)
 		case do := <-s.tasks:
 			do()
 		}
 		s.checkReady() // any event may have been the last one to wait for
+		s.updateFitness()
 		s.announceRoutes(time.Now())
 		s.forwardInKernel()
 		s.resetTimer()

@@ -135,7 +135,8 @@ func (s *Server) offer(n *successor) error {
 		return err
 	}
 	n.sockets = append(n.sockets, offeredSocket{Kind: "admin", Address: s.startOptions.admin})
-	return n.link.Send(messageOffer, offer{n.sockets, s.inheritedState(), s.cluster != nil, os.Getpid()}, append(files, fd)...)
+	o := offer{Sockets: n.sockets, State: s.inheritedState(), Clustered: s.cluster != nil, PID: os.Getpid(), Addresses: s.addressHandover()}
+	return n.link.Send(messageOffer, o, append(files, fd)...)
 }
 
 // descriptorOf returns the number of a file's descriptor. Unlike Fd, it does not make the socket blocking, which this

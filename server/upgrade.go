@@ -51,6 +51,7 @@ type offer struct {
 	State     inheritedState  `json:"state"`
 	Clustered bool            `json:"clustered,omitempty"` // this process is a node of a cluster
 	PID       int             `json:"pid,omitempty"`       // of this process; 0 = the parent
+	Addresses addressHandover `json:"addresses,omitzero"`
 }
 
 // offeredSocket is a listening socket.

@@ -56,6 +56,29 @@ type address struct {
 	announce  time.Time // when next
 	contested bool      // another node claims it, too
 	returns   []time.Time
+
+	coverage  Coverage
+	shortfall uint16 // of coverage, or as the previous process has reported it
+	contact   Contact
+	leads     map[string]lead // by node, while this one has the address
+
+	conflict conflict
+	probed   time.Time // when this node last probed for a conflict
+	overlaps time.Time // until when a node that is heard may still answer for the address
+	bidden   time.Time // when an unheard node last bid for the address
+	bid      dispute   // with that node
+}
+
+func (a *address) report() AddressReport {
+	return AddressReport{addressID(a.IP), a.shortfall, a.contact}
+}
+
+// keptAt returns where this node can go on serving connections after a move, zero if it cannot.
+func (a *address) keptAt() hardware {
+	if a.contact == CutOff {
+		return hardware{}
+	}
+	return a.at
 }
 
 // able reports whether this node could add the address to its interface.

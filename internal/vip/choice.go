@@ -9,34 +9,6 @@ import (
 	"time"
 )
 
-// unfit returns why this node should have no addresses, empty if it may.
-func (e *Elector) unfit(now time.Time) string {
-	if !e.fit.Ready {
-		return cmp.Or(e.fit.Why, "this node is not ready")
-	}
-	if e.cutOff(now) {
-		return cutOffReason
-	}
-	if e.poor(e.fit.Health, now) {
-		return "this node has lost most of its backends, and others see them"
-	}
-	return ""
-}
-
-// poor reports whether a node with this health should give its addresses away.
-func (e *Elector) poor(health uint16, now time.Time) bool {
-	best := uint16(0)
-	if e.fit.Ready {
-		best = e.fit.Health
-	}
-	for _, p := range e.live(now) {
-		if p.Ready {
-			best = max(best, p.Health)
-		}
-	}
-	return health < poorHealth && best >= 2*health && best >= poorHealth
-}
-
 // betterFor returns the node to which an address should return, empty if it should stay.
 func (e *Elector) betterFor(a *address, now time.Time) string {
 	recent := 0
@@ -53,8 +25,11 @@ func (e *Elector) betterFor(a *address, now time.Time) string {
 	loads[e.self]--
 	to := e.choose(a, loads, now, "")
 	p := e.peers[to]
-	if p == nil || p.ready.IsZero() || now.Sub(p.ready) < returnAfter {
+	if p == nil || p.ready.IsZero() || now.Sub(p.ready) < returnAfter || now.Sub(a.leads[to].worse) < returnAfter {
 		return ""
+	}
+	if a.shortfall == servesNothing && len(a.coverage.Missing) > 0 {
+		return "" // an outage at all nodes hides a fault of that one
 	}
 	if rank(a, to) < rank(a, e.self) || rank(a, to) == rank(a, e.self) && loads[to] < loads[e.self] {
 		return to
@@ -66,7 +41,7 @@ func (e *Elector) betterFor(a *address, now time.Time) string {
 func (e *Elector) choose(a *address, loads map[string]int, now time.Time, except string) string {
 	best := ""
 	consider := func(name string) {
-		if name != except && (best == "" || e.compare(a, loads, name, best) < 0) {
+		if name != except && (best == "" || e.compare(a, loads, name, best, now) < 0) {
 			best = name
 		}
 	}
@@ -74,7 +49,7 @@ func (e *Elector) choose(a *address, loads map[string]int, now time.Time, except
 		consider(e.self)
 	}
 	for _, p := range e.live(now) {
-		if c, ok := p.claim(a.IP); ok && c.Role != Unable && p.Ready && !e.poor(p.Health, now) {
+		if p.canTake(a) && (e.reportOf(p) != nil || !e.poor(p.Health, now)) {
 			consider(p.name)
 		}
 	}
@@ -82,13 +57,31 @@ func (e *Elector) choose(a *address, loads map[string]int, now time.Time, except
 }
 
 // compare orders two nodes by how well they suit an address.
-func (e *Elector) compare(a *address, loads map[string]int, x, y string) int {
+func (e *Elector) compare(a *address, loads map[string]int, x, y string, now time.Time) int {
 	return cmp.Or(
+		cmp.Compare(e.handicap(a, x, now), e.handicap(a, y, now)),
 		cmp.Compare(rank(a, x), rank(a, y)),
 		cmp.Compare(loads[x], loads[y]),
 		cmp.Compare(draw(a.IP, x), draw(a.IP, y)),
 		cmp.Compare(x, y),
 	)
+}
+
+// handicap returns how badly a node would serve an address. While a node of an earlier release takes part, its rule applies: otherwise two
+// nodes could each leave a free address to the other.
+func (e *Elector) handicap(a *address, name string, now time.Time) int {
+	r, health := a.report(), e.health(now)
+	if p := e.peers[name]; p != nil {
+		r, _ = e.reportOn(p, a)
+		health = p.Health
+	}
+	switch {
+	case !e.mixed(now):
+		return r.handicap()
+	case e.poor(health, now):
+		return 1
+	}
+	return 0
 }
 
 // rank returns the place of a node in the list of preferred ones.

@@ -36,7 +36,11 @@ func (e *Elector) claim(now time.Time) {
 		}
 		if !a.asking && !now.Before(a.nextAsk) {
 			a.asking = true
-			e.do(Ask, a)
+			ask := Action{Do: Ask, Address: a.Address}
+			if a.coverage.Confirmed {
+				ask.Other = newMark(bidMark, 0, 0)
+			}
+			e.actions = append(e.actions, ask)
 		}
 	}
 }
@@ -87,6 +91,7 @@ func (e *Elector) own(a *address, now time.Time) {
 	}
 	a.role, a.since, a.renewed, a.free, a.asking, a.inUse = Owner, now, now, time.Time{}, false, false
 	a.placed, a.contested = e.wished(a, now), false
+	a.leads, a.conflict, a.bid = nil, conflict{}, dispute{}
 	a.term++
 	a.announced, a.announce = 0, now
 	e.actions = append(e.actions, Action{Take, a.Address, former})

@@ -9,11 +9,17 @@
 // silent go to the node that all others would choose, too: the first in the address's list of preferred nodes, else the one with the
 // fewest. Before it takes an address, it asks on the network whether somebody still answers for it.
 //
+// # When an address leaves a running node
+//
+// Each node also sends a Report: how many services behind each address it cannot serve, and whether it reaches a witness in the address's
+// network. The owner gives the address away only if the fault is proven to be its own; services.go has the steps.
+//
 // # Why two nodes do not keep one address
 //
 // The kernel removes an address after Lease unless the node renews it, so neither a killed nor a paused process holds one. If a partition
 // has given an address two owners, they hear of each other as soon as it heals, and the one that saw fewer nodes, or has had the address
-// for longer, gives way. The other announces the address again.
+// for longer, gives way. The other announces the address again. Owners that cannot hear each other find each other by ARP or neighbour
+// discovery (conflict.go).
 //
 // # Planned moves
 //

@@ -34,6 +34,8 @@ const (
 	stale = 3 * overlap
 	// lookForStrays is how often the next node looks whether it has sent packets on. The former one expects them to arrive in this time.
 	lookForStrays = 500 * time.Millisecond
+	// findFormer is how long a new process waits to hear the node to which its predecessor has sent packets on.
+	findFormer = 5 * time.Second
 	// successorTimeout is how long it waits for the new one.
 	successorTimeout = time.Second
 	// steady is how long a node has to be heard without interruption to count in a view.
@@ -48,9 +50,6 @@ const (
 	// An address moves by preference at most maxReturns times in returnWindow: switches ignore addresses that move too often.
 	returnWindow = 3 * time.Minute
 	maxReturns   = 2
-
-	// poorHealth is the share of backends, per mille, below which a node gives its addresses away if others see twice as many.
-	poorHealth = 500
 )
 
 // announceAfter is when an address is announced once a node has taken it. After the last time, it is every announceInterval.
@@ -58,13 +57,6 @@ const (
 var announceAfter = [...]time.Duration{0, overlap, 1100 * time.Millisecond, 3 * time.Second, 5 * time.Second, 10 * time.Second}
 
 const announceInterval = time.Minute
-
-// Fitness is whether this node may have addresses.
-type Fitness struct {
-	Ready  bool
-	Why    string // it is not ready
-	Health uint16 // per mille of the backends that are up
-}
 
 // Do is what an Action does.
 type Do byte
@@ -79,13 +71,14 @@ const (
 	Yield                 // the same, but soon: another node answers for it, too
 	Announce              // tell the neighbours where it is
 	Ask                   // ask the network whether somebody answers for it; the result goes to Answered
+	Probe                 // ask once for an address that this node has; answers go to Sighted
 )
 
 // Action is something to do with an address.
 type Action struct {
 	Do Do
 	Address
-	Other hardware // of Take and CheckStrays: where the former or the next node is, if connections outlast the move
+	Other hardware // of Take and CheckStrays: where the former or the next node is, if connections outlast the move; of Ask and Probe: the mark
 }
 
 // Event is something that operators may want to know.
@@ -100,11 +93,13 @@ type Event struct {
 type EventKind byte
 
 const (
-	Taken    EventKind = iota // this node has the address now
-	Moving                    // this node gives it to Node
-	Released                  // this node no longer has it
-	InUse                     // this node would take it, but another host answers for it
-	Blocked                   // the network drops the packets that Node sends on, so connections have ended
+	Taken     EventKind = iota // this node has the address now
+	Moving                     // this node gives it to Node
+	Released                   // this node no longer has it
+	InUse                      // this node would take it, but another host answers for it
+	Blocked                    // the network drops the packets that Node sends on, so connections have ended
+	Duplicate                  // this node has it, and another host answers for it too
+	Yielded                    // this node no longer has it, because of a host that it does not hear
 )
 
 // Elector decides which addresses this node has. It is not safe for concurrent use.
@@ -123,6 +118,13 @@ type Elector struct {
 	present   []*peer // of live
 	presentAt time.Time
 
+	reports    map[string]heardReport // by node
+	compared   time.Time              // when the following were last updated
+	disputes   map[disputeKey]dispute
+	asked      []ServiceID             // for Report.Asked
+	askedSince map[ServiceID]time.Time // for Questions.Asked; replaced, never changed
+	stranded   time.Time               // see noteStranded
+
 	actions []Action
 	events  []Event
 	news    bool // the others should hear at once
@@ -131,7 +133,7 @@ type Elector struct {
 // NewElector returns an elector without addresses. run must be higher than in earlier processes of this node.
 func NewElector(self string, run uint64, now time.Time) *Elector {
 	return &Elector{
-		self: self, id: idOf(self), run: run, listening: now, peers: make(map[string]*peer),
+		self: self, id: idOf(self), run: run, listening: now, peers: make(map[string]*peer), reports: make(map[string]heardReport),
 		wish: Wish{ID: uint32(run) >> 1}, // others remember the last one of the process before
 	}
 }
@@ -175,26 +177,20 @@ func (e *Elector) change(a *address, c Address, now time.Time) {
 	a.announced, a.announce = 0, now
 }
 
-// Adopt makes this node the owner of an address that its previous process leaves to it.
-func (e *Elector) Adopt(ip netip.Addr, now time.Time) {
-	if a := e.find(ip); a != nil && a.role == Standby {
-		e.own(a, now)
-	}
-}
-
-// SetFitness says whether this node may have addresses.
-func (e *Elector) SetFitness(f Fitness) {
-	e.news = e.news || f.Ready != e.fit.Ready
-	e.fit = f
-}
-
 // SetWitnessed says whether a witness answers, also if there is none.
 func (e *Elector) SetWitnessed(answers bool) { e.unseen = !answers }
 
-// cutOff reports whether this node hears neither the other nodes nor a witness.
-func (e *Elector) cutOff(now time.Time) bool { return e.unseen && len(e.live(now)) == 0 }
+// isolated reports whether this node hears neither the other nodes nor a witness.
+func (e *Elector) isolated(now time.Time) bool { return e.unseen && len(e.live(now)) == 0 }
 
-const cutOffReason = "this node hears neither another node nor a witness"
+const isolatedReason = "this node hears neither another node nor a witness"
+
+// SetContact says whether a witness answers in the network of an address.
+func (e *Elector) SetContact(ip netip.Addr, c Contact) {
+	if a := e.find(ip); a != nil && a.contact != c {
+		a.contact, e.news = c, true
+	}
+}
 
 // SetUsable says whether the interface of an address is up.
 func (e *Elector) SetUsable(ip netip.Addr, usable bool) {
@@ -216,6 +212,16 @@ func (e *Elector) Tick(now time.Time) {
 		e.listening = now // this process was paused: the others only seem to be silent
 	}
 	e.ticked = now
+	if now.Sub(e.compared) >= tickInterval/2 { // every standing causes a Tick
+		e.compared = now
+		e.compareServices(now)
+		e.noteStranded(now)
+		for _, a := range e.addrs {
+			if a.role != Standby {
+				e.compareNodes(a, now)
+			}
+		}
+	}
 	for _, a := range e.addrs {
 		if a.role != Standby {
 			e.keep(a, now)
@@ -236,7 +242,7 @@ func (e *Elector) Take() (actions []Action, events []Event, news bool) {
 // Standing returns what to tell the others.
 func (e *Elector) Standing(now time.Time) *Standing {
 	e.seq++
-	s := &Standing{Run: e.run, Seq: e.seq, Ready: e.fit.Ready, Health: e.fit.Health, View: uint16(e.view(now))}
+	s := &Standing{Run: e.run, Seq: e.seq, Ready: e.fit.Ready, Health: e.health(now), View: uint16(e.view(now))}
 	for _, p := range e.live(now) {
 		if len(s.Heard) < maxHeard {
 			s.Heard = append(s.Heard, p.id)
@@ -259,7 +265,7 @@ func (e *Elector) Standing(now time.Time) *Standing {
 			}
 		}
 		s.Claims = append(s.Claims, c)
-		if (a.role == Leaving || !a.retired.IsZero() || a.former != "" && a.strays) && a.at != (hardware{}) && len(s.Kept) < maxKept {
+		if (a.role == Leaving || !a.retired.IsZero() || a.former != "" && a.strays) && a.keptAt() != (hardware{}) && len(s.Kept) < maxKept {
 			s.Kept = append(s.Kept, Kept{a.IP, a.at})
 		}
 	}
@@ -305,16 +311,6 @@ func (e *Elector) Holds(now time.Time) bool {
 func (e *Elector) Has(ip netip.Addr) bool {
 	a := e.find(ip)
 	return a != nil && (a.role != Standby || !a.retired.IsZero())
-}
-
-// Held returns the addresses that this node has.
-func (e *Elector) Held() (held []Address) {
-	for _, a := range e.addrs {
-		if a.role != Standby {
-			held = append(held, a.Address)
-		}
-	}
-	return held
 }
 
 // ReleaseAll releases everything, for a process that ends.
@@ -378,8 +374,8 @@ func (e *Elector) keep(a *address, now time.Time) {
 		e.release(a, "", "its interface is down", now)
 		return
 	}
-	if e.cutOff(now) {
-		e.release(a, "", cutOffReason, now)
+	if e.isolated(now) {
+		e.release(a, "", isolatedReason, now)
 		return
 	}
 	if a.former != "" {
@@ -387,7 +383,7 @@ func (e *Elector) keep(a *address, now time.Time) {
 	}
 	other, claim := e.rival(a, now)
 	switch {
-	case other != nil && a.role == Leaving && a.at != (hardware{}):
+	case other != nil && a.role == Leaving && a.keptAt() != (hardware{}):
 		e.retire(a, other.name, now)
 		return
 	case other != nil && a.role == Leaving:
@@ -407,6 +403,15 @@ func (e *Elector) keep(a *address, now time.Time) {
 	case a.contested: // neighbours may have believed the other one
 		a.contested = false
 		a.announced, a.announce = 0, now
+	}
+	if why := e.watch(a, now); why != "" {
+		e.giveWay(a, why, now)
+		return
+	}
+	if e.outbid(a, now) {
+		e.giveWay(a, "this node has no usable server behind it, and a node that does not hear this one has", now)
+		a.failed = now // leaves the other node time to take it
+		return
 	}
 	e.consider(a, now)
 	if now.Sub(a.renewed) >= renewInterval {
@@ -437,6 +442,10 @@ func (e *Elector) consider(a *address, now time.Time) {
 		}
 		return
 	}
+	if to, why := e.fitterFor(a, now); to != "" {
+		e.leave(a, to, why, now)
+		return
+	}
 	if to := e.betterFor(a, now); to != "" {
 		a.returns = append(slices.DeleteFunc(a.returns, func(t time.Time) bool { return now.Sub(t) > returnWindow }), now)
 		e.leave(a, to, "it prefers that node", now)
@@ -462,6 +471,13 @@ func (e *Elector) yields(a *address, other *peer, c Claim, now time.Time) bool {
 		return c.Term > a.term
 	}
 	return other.name < e.self
+}
+
+// giveWay releases an address at once, for a host that this node does not hear.
+func (e *Elector) giveWay(a *address, why string, now time.Time) {
+	e.release(a, "", why, now)
+	e.actions[len(e.actions)-1].Do = Yield
+	e.events[len(e.events)-1].Kind = Yielded
 }
 
 // release makes this node a standby.

@@ -2,6 +2,7 @@ package vip
 
 import (
 	"net/netip"
+	"slices"
 	"time"
 )
 
@@ -17,12 +18,19 @@ func (e *Elector) retire(a *address, to string, now time.Time) {
 // serveFormer looks after the connections through an address that the successor has.
 func (e *Elector) serveFormer(a *address, now time.Time) {
 	owner, _ := e.owner(a, now)
+	if owner != nil && a.successor == unknownNode {
+		a.successor = owner.name
+	}
+	// A silent successor may be upgrading. If it has failed, another node takes the address.
 	switch {
-	case owner == nil || owner.name != a.successor || !a.usable || now.Sub(a.retired) > servesFormer || now.Sub(a.renewed) > lateRenewal:
+	case owner != nil && owner.name != a.successor || !a.usable || now.Sub(a.retired) > servesFormer || now.Sub(a.renewed) > lateRenewal:
 		e.endService(a)
 		return
 	case now.Sub(a.renewed) >= renewInterval:
 		e.do(Renew, a)
+	}
+	if owner == nil {
+		return
 	}
 	// The next node says by this that it has sent packets on.
 	if from := owner.keeps(a.IP); from == (hardware{}) || a.strays {
@@ -51,6 +59,14 @@ func (e *Elector) endService(a *address) {
 
 // sendOn looks after packets for the former node.
 func (e *Elector) sendOn(a *address, now time.Time) {
+	if a.former == unknownNode {
+		live := e.live(now)
+		if i := slices.IndexFunc(live, func(p *peer) bool { return e.keptBy(a, p.name, now) != hardware{} }); i >= 0 {
+			a.former = live[i].name
+		} else if now.Sub(a.looked) < findFormer {
+			return
+		}
+	}
 	at := e.keptBy(a, a.former, now)
 	switch {
 	case at == (hardware{}):
@@ -64,12 +80,18 @@ func (e *Elector) sendOn(a *address, now time.Time) {
 
 // keptBy returns where packets of connections go that a node serves although this one has the address, zero if it does not.
 func (e *Elector) keptBy(a *address, name string, now time.Time) hardware {
-	if p := e.peers[name]; p != nil && p.fresh(now) {
+	if p := e.peers[name]; p != nil && (p.fresh(now) || e.upgrading(p, now)) {
 		if c, _ := p.claim(a.IP); c.Role != Owner {
 			return p.keeps(a.IP)
 		}
 	}
 	return hardware{}
+}
+
+// upgrading reports whether a node is silent because its process is being replaced.
+func (e *Elector) upgrading(p *peer, now time.Time) bool {
+	r := e.reportOf(p)
+	return r != nil && (r.Upgrading || r.Run > p.Run) && now.Sub(p.heard) < replacementLease
 }
 
 // Strays is the result of CheckStrays.

@@ -1,12 +1,15 @@
 package vip
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"log/slog"
 	"net"
 	"net/netip"
+	"slices"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -22,7 +25,9 @@ const (
 
 // interfaces are the network interfaces of this host. It implements host.
 type interfaces struct {
-	log *slog.Logger
+	log     *slog.Logger
+	watched atomic.Pointer[map[netip.Addr]bool] // the virtual addresses
+	seen    chan Sighting                       // of those; further ones are dropped while it is full
 
 	mu       sync.Mutex
 	links    []link
@@ -43,11 +48,18 @@ type link struct {
 }
 
 func newInterfaces(log *slog.Logger) host {
-	return &interfaces{log: log, segments: make(map[int]*segment), moves: make(map[netip.Addr]*move)}
+	n := &interfaces{log: log, seen: make(chan Sighting, maxWaiting), segments: make(map[int]*segment), moves: make(map[netip.Addr]*move)}
+	n.watched.Store(new(map[netip.Addr]bool))
+	return n
 }
 
 // look implements host.
-func (n *interfaces) look([]Address) {
+func (n *interfaces) look(virtual []Address) {
+	watched := make(map[netip.Addr]bool)
+	for _, a := range separate(virtual) {
+		watched[a.IP] = true
+	}
+	n.watched.Store(&watched)
 	all, err := net.Interfaces()
 	if err != nil {
 		n.log.Warn("cannot list network interfaces", "error", err)
@@ -224,6 +236,33 @@ func (n *interfaces) prepare(a Address) error {
 	return nil
 }
 
+// resume implements host.
+func (n *interfaces) resume(a Address) leftover {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	present, leased := n.find(a.IP)
+	l := n.linkOf(a)
+	if !present || !leased || l == nil {
+		return leftNothing
+	}
+	answers := slices.ContainsFunc(l.addrs, func(b netlink.Addr) bool { return b.IP.Equal(a.IP.AsSlice()) })
+	_, err := hasNoted(a.IP, hardware{}) // fails if the address has no table
+	switch keeps := err == nil && !a.Continued && len(a.With) == 0; {
+	case keeps && answers:
+		n.moves[a.IP] = &move{strays: true}
+		return leftForwarding
+	case keeps:
+		n.moves[a.IP] = &move{retired: true, strays: true}
+		return leftRetired
+	case err == nil:
+		_ = errors.Join(keepStrays(a.IP), (&move{retired: true}).answerAgain(a.IP)) // the new configuration has no use for the rules
+	}
+	if answers {
+		return leftOwned
+	}
+	return leftNothing
+}
+
 // hardware implements host.
 func (n *interfaces) hardware(a Address) hardware {
 	n.mu.Lock()
@@ -374,7 +413,7 @@ func (n *interfaces) segment(a Address) (*segment, error) {
 	}
 	s := n.segments[l.Index]
 	if s == nil {
-		s = newSegment(l.Interface)
+		s = newSegment(l.Interface, n.sighted)
 		n.segments[l.Index] = s
 	}
 	return s, nil
@@ -396,7 +435,7 @@ func (n *interfaces) greet(node netip.Addr) error {
 		return nil // it is not on this network
 	}
 	if node.Is6() {
-		return s.question(node)
+		return s.question(node, hardware{})
 	}
 	n.mu.Lock()
 	own := n.byIndex(s.Index).ownIn(node)
@@ -418,12 +457,79 @@ func (l *link) ownIn(other netip.Addr) netip.Addr {
 }
 
 // ask implements host.
-func (n *interfaces) ask(a Address) (bool, error) {
+func (n *interfaces) ask(a Address, mark hardware) (bool, error) {
 	s, err := n.segment(a)
 	if err != nil {
 		return false, err
 	}
-	return s.ask(a.IP)
+	return s.ask(a.IP, mark)
+}
+
+// probe implements host.
+func (n *interfaces) probe(a Address, mark hardware) error {
+	s, err := n.segment(a)
+	if err != nil {
+		return err
+	}
+	return s.question(a.IP, mark)
+}
+
+// sighted passes on a packet about a virtual address. It must not take the lock: look waits for the readers of a segment with it.
+func (n *interfaces) sighted(s Sighting) {
+	if (*n.watched.Load())[s.IP] {
+		select {
+		case n.seen <- s:
+		default:
+		}
+	}
+}
+
+// sightings implements host.
+func (n *interfaces) sightings() <-chan Sighting { return n.seen }
+
+// isOwn implements host.
+func (n *interfaces) isOwn(h hardware) bool {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return h != hardware{} && slices.ContainsFunc(n.links, func(l link) bool { return hardwareOf(l.HardwareAddr) == h })
+}
+
+// network implements host.
+func (n *interfaces) network(a Address) (network, bool) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	l := n.linkOf(a)
+	if l == nil {
+		return network{}, false
+	}
+	out := network{name: l.Name}
+	for _, b := range l.addrs {
+		ip, _ := netip.AddrFromSlice(b.IP)
+		if ones, bits := b.Mask.Size(); ones < bits && !ip.IsLinkLocalUnicast() {
+			out.own = append(out.own, netip.PrefixFrom(ip.Unmap(), ones))
+		}
+	}
+	return out, true
+}
+
+// neighbours implements host.
+func (n *interfaces) neighbours(of network) (found []netip.Addr) {
+	n.mu.Lock()
+	index := 0
+	if l := n.linkOf(Address{Interface: of.name}); l != nil {
+		index = l.Index
+	}
+	n.mu.Unlock()
+	all, _ := netlink.NeighList(index, netlink.FAMILY_ALL) // after an error, the other nodes are the only witnesses
+	slices.SortFunc(all, func(a, b netlink.Neigh) int { return cmp.Compare(a.Confirmed, b.Confirmed) })
+	for _, e := range all {
+		const resolved = netlink.NUD_REACHABLE | netlink.NUD_STALE | netlink.NUD_DELAY | netlink.NUD_PROBE
+		ip, _ := netip.AddrFromSlice(e.IP)
+		if ip = ip.Unmap(); e.State&resolved != 0 && of.contains(ip) && !(*n.watched.Load())[ip] && len(found) < hostsPerNetwork {
+			found = append(found, ip)
+		}
+	}
+	return found
 }
 
 // close implements host.

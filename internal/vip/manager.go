@@ -23,16 +23,16 @@ const (
 	// maxWaiting is how many standings of other nodes may wait. Further ones are dropped, as they may be on the network.
 	maxWaiting = 256
 
-	greetInterval   = 250 * time.Millisecond
-	witnessInterval = 250 * time.Millisecond
-	// witnessSilence is after how long without an answer a witness counts as gone: two were lost.
-	witnessSilence = 700 * time.Millisecond
+	greetInterval = 250 * time.Millisecond
+	// neighbourInterval is how often the kernel's neighbour table is read for automatic witnesses.
+	neighbourInterval = time.Second
 )
 
 // Options configure a Manager.
 type Options struct {
 	Self  string                  // name of this node
-	Send  func(standing []byte)   // to all other nodes; may lose it
+	Addr  netip.Addr              // where the other nodes reach this one
+	Send  func(message []byte)    // to all other nodes; may lose it
 	Fit   func() Fitness          // whether this node may have addresses; must return at once
 	Event func(Event)             // called with what has happened; must return at once
 	Lost  func() []netip.Addr     // addresses of nodes that have failed, or are behind a split network
@@ -52,6 +52,8 @@ type host interface {
 	hold(a Address, lease time.Duration) error
 	// prepare removes what an earlier process has left of an address, except the address. After an error, the methods below cannot be used.
 	prepare(a Address) error
+	// resume returns what an earlier process has left of an address. With leftForwarding and leftRetired, it replaces prepare.
+	resume(a Address) leftover
 	// hardware returns where packets for an address get to this host, zero if it cannot serve connections after another one has taken it.
 	hardware(a Address) hardware
 	// take makes this host answer for an address that it will hold. Packets of connections that have begun elsewhere go to the former one.
@@ -69,7 +71,16 @@ type host interface {
 	// greet makes another node and this one find each other again at once.
 	greet(node netip.Addr) error
 	// ask reports whether another host answers for the address.
-	ask(a Address) (answered bool, err error)
+	ask(a Address, mark hardware) (answered bool, err error)
+	// probe asks once, and does not wait for an answer.
+	probe(a Address, mark hardware) error
+	// sightings has the packets about the addresses of look, from interfaces on which one has been announced.
+	sightings() <-chan Sighting
+	// isOwn reports whether an interface of this host has a hardware address.
+	isOwn(h hardware) bool
+	// network returns the network of an address, without neighbours. ok is false if there is no interface for it.
+	network(a Address) (n network, ok bool)
+	neighbours(n network) []netip.Addr
 	close()
 }
 
@@ -82,36 +93,40 @@ type Place struct {
 
 // Manager runs an Elector. Its methods are safe for concurrent use.
 type Manager struct {
-	options Options
-	do      chan func(now time.Time)
-	waiting chan received
-	places  atomic.Pointer[[]Place]
-	holds   atomic.Bool
-	active  atomic.Bool // it has addresses
-	stop    context.CancelFunc
-	running sync.WaitGroup
+	options   Options
+	do        chan func(now time.Time)
+	waiting   chan received
+	places    atomic.Pointer[[]Place]
+	holds     atomic.Bool
+	questions atomic.Pointer[Questions]
+	stop      context.CancelFunc
+	running   sync.WaitGroup
 
 	// Only the goroutine run uses these.
-	ctx     context.Context
-	elector *Elector
-	host    host
-	addrs   []Address
-	sent    time.Time
-	looked  time.Time
-	closing bool
-	failing map[string]bool // what has gone wrong last time, and is logged
+	ctx       context.Context
+	elector   *Elector
+	host      host
+	addrs     []Address
+	sent      time.Time
+	looked    time.Time
+	closing   bool
+	abandoned bool            // the addresses belong to the next process
+	failing   map[string]bool // what has gone wrong last time, and is logged
 
 	greeted  time.Time   // when lost nodes were greeted last
 	greeting atomic.Bool // that goes on
 
-	witnesses []Address
-	witnessed time.Time // when one has answered last
-	asked     time.Time // when they were asked last
+	witnesses  witnesses
+	asked      time.Time               // when they were asked last
+	neighbours map[string][]netip.Addr // by interface
+	listed     time.Time               // when they were read last
 }
 
+// received is a standing or a report.
 type received struct {
-	from string
-	*Standing
+	from     string
+	standing *Standing
+	report   *Report
 }
 
 // New starts a manager without addresses. Close ends it.
@@ -124,22 +139,37 @@ func New(o Options) *Manager {
 	m := &Manager{
 		options: o, do: make(chan func(time.Time)), waiting: make(chan received, maxWaiting), stop: stop, ctx: ctx,
 		elector: NewElector(o.Self, uint64(now.UnixMicro()), now), host: o.host(o.Log), failing: make(map[string]bool),
+		witnesses: witnesses{cluster: o.Addr, answered: make(map[netip.Addr]time.Time)}, neighbours: make(map[string][]netip.Addr),
 	}
+	m.questions.Store(new(Questions))
 	m.places.Store(&[]Place{})
 	m.running.Go(m.run)
 	return m
 }
 
 // Set replaces the addresses. Those that are on an interface of this host already are adopted if adopt is set, because the process
-// before has left them to this one; otherwise they are removed, since another node may have them.
-func (m *Manager) Set(all []Address, adopt bool) {
-	m.active.Store(len(all) > 0)
+// before has left them to this one, with its memos; otherwise they are removed, since another node may have them.
+func (m *Manager) Set(all []Address, adopt bool, memos []Memo) {
 	m.call(func(now time.Time) {
 		before := m.addrs
 		m.addrs = all
 		m.elector.Set(all, now)
+		m.elector.SetFitness(m.options.Fit()) // before the first standing, and before those of others are acted on
+		m.host.look(all)
 		for _, a := range all {
 			if slices.ContainsFunc(before, func(b Address) bool { return b.IP == a.IP }) {
+				continue
+			}
+			left := leftNothing
+			if adopt {
+				left = m.host.resume(a)
+				memo := Memo{IP: a.IP}
+				if i := slices.IndexFunc(memos, func(m Memo) bool { return m.IP == a.IP }); i >= 0 {
+					memo = memos[i]
+				}
+				m.elector.adopt(memo, left, now)
+			}
+			if left == leftForwarding || left == leftRetired {
 				continue
 			}
 			if err := m.host.prepare(a); err != nil {
@@ -150,41 +180,56 @@ func (m *Manager) Set(all []Address, adopt bool) {
 		m.look(now)
 		for _, a := range separate(all) {
 			known := slices.ContainsFunc(before, func(b Address) bool { return b.Has(a.IP) })
-			present, leased := m.host.has(a.IP)
-			switch {
-			case known || !present || !leased: // look says what is wrong
-			case adopt:
-				m.elector.Adopt(a.IP, now)
-			default:
+			if present, leased := m.host.has(a.IP); present && leased && !known && !m.elector.Has(a.IP) {
 				m.report("release", a, m.host.release(a))
 			}
 		}
 	})
 }
 
-// SetWitnesses replaces the addresses that answer whatever happens to the nodes. One that hears neither them nor another node is cut off.
+// SetWitnesses replaces the addresses that answer whatever happens to the nodes.
 func (m *Manager) SetWitnesses(all []netip.Addr) {
-	m.call(func(now time.Time) {
-		m.witnesses, m.witnessed = nil, now
-		for _, ip := range all {
-			m.witnesses = append(m.witnesses, Address{IP: ip})
-		}
-	})
+	m.call(func(now time.Time) { m.witnesses.configure(all, now) })
 }
 
-// askWitnesses asks them now and then, and tells the elector whether one answers.
+// askWitnesses asks them now and then, and tells the elector which ones answer.
 func (m *Manager) askWitnesses(now time.Time) {
-	m.elector.SetWitnessed(len(m.witnesses) == 0 || now.Sub(m.witnessed) <= witnessSilence)
-	if len(m.witnesses) == 0 || now.Sub(m.asked) < witnessInterval {
+	m.elector.SetWitnessed(m.witnesses.witnessed(now))
+	var networks []network
+	for _, a := range m.addrs {
+		n, ok := m.host.network(a)
+		m.elector.SetContact(a.IP, m.witnesses.contact(n.name, now))
+		if ok && !slices.ContainsFunc(networks, func(o network) bool { return o.name == n.name }) {
+			networks = append(networks, n)
+		}
+	}
+	if now.Sub(m.asked) < witnessInterval-tickInterval/2 {
 		return
 	}
 	m.asked = now
-	for _, w := range m.witnesses {
+	relist := now.Sub(m.listed) >= neighbourInterval
+	if relist {
+		m.listed = now
+	}
+	for i, n := range networks {
+		if relist && m.witnesses.automatic(n) {
+			// The kernel soon forgets the neighbours of a host that is cut off, which is when they are needed.
+			if found := m.host.neighbours(n); len(found) > 0 {
+				m.neighbours[n.name] = found
+			}
+		}
+		networks[i].neighbours = m.neighbours[n.name]
+	}
+	for _, ip := range m.witnesses.round(networks, m.elector.proposals(now), now) {
 		m.running.Go(func() {
-			answered, err := m.host.ask(w)
+			answered, err := m.host.ask(Address{IP: ip}, hardware{})
 			m.call(func(now time.Time) {
-				if m.report("ask for", w, err); answered || err != nil {
-					m.witnessed = now // without the right to ask, nobody is cut off
+				configured := slices.Contains(m.witnesses.configured, ip)
+				if configured {
+					m.report("ask for", Address{IP: ip}, err)
+				}
+				if answered || configured && err != nil { // without the right to ask, nobody is cut off
+					m.witnesses.answer(ip, now)
 				}
 			})
 		})
@@ -214,17 +259,17 @@ func separate(all []Address) (each []Address) {
 	return each
 }
 
-// Receive handles a standing of another node. It does not block.
+// Receive handles a standing or a report of another node. It does not block.
 func (m *Manager) Receive(from string, b []byte) {
-	if !m.active.Load() {
-		return
-	}
-	s, err := Decode(b)
-	if err != nil {
-		return // of a later version
+	r := received{from: from}
+	var err error
+	if r.standing, err = Decode(b); err != nil {
+		if r.report, err = DecodeReport(b); err != nil {
+			return // of a later version
+		}
 	}
 	select {
-	case m.waiting <- received{from, s}:
+	case m.waiting <- r:
 	default:
 	}
 }
@@ -250,15 +295,28 @@ func (m *Manager) Close() {
 	m.end()
 }
 
-// Abandon ends the manager and leaves the addresses on the interfaces, for the process that replaces this one.
+// Questions returns which services have to be probed, and what has been concluded from earlier probes.
+func (m *Manager) Questions() *Questions { return m.questions.Load() }
+
+// Memos returns what the process that replaces this one needs to know.
+func (m *Manager) Memos() (all []Memo) {
+	m.call(func(time.Time) { all = m.elector.Memos() })
+	return all
+}
+
+// Abandon ends the manager and leaves the addresses and the rules of nftables in the kernel, for the process that replaces this one.
 func (m *Manager) Abandon() {
 	m.call(func(now time.Time) {
-		m.closing = true
-		m.elector.EndService()
-		m.follow(now)
-		for _, a := range separate(m.elector.Held()) {
-			m.report("hold", a, m.host.hold(a, replacementLease))
+		m.closing, m.abandoned = true, true
+		for _, a := range m.addrs {
+			if m.elector.Has(a.IP) {
+				for _, b := range a.each() {
+					m.report("hold", b, m.host.hold(b, replacementLease))
+				}
+			}
 		}
+		m.send(now)
+		m.send(now) // one may be lost
 	})
 	m.end()
 }
@@ -290,26 +348,35 @@ func (m *Manager) run() {
 			f(time.Now())
 		case r := <-m.waiting:
 			now := time.Now()
-			m.elector.Receive(r.from, r.Standing, now)
-			m.follow(now)
-		case <-tick.C:
-			if len(m.addrs) > 0 {
-				m.tick(time.Now())
+			if r.report != nil {
+				m.elector.ReceiveReport(r.from, r.report, now)
+				continue
 			}
+			m.elector.Receive(r.from, r.standing, now)
+			m.follow(now)
+		case s := <-m.host.sightings():
+			if !m.host.isOwn(s.From) { // Linux answers ARP on all its interfaces in a network
+				m.elector.Sighted(s, time.Now())
+			}
+		case <-tick.C:
+			m.tick(time.Now())
 		}
 	}
 }
 
 func (m *Manager) tick(now time.Time) {
-	if now.Sub(m.looked) >= lookInterval {
-		m.look(now)
+	if len(m.addrs) > 0 {
+		if now.Sub(m.looked) >= lookInterval {
+			m.look(now)
+		}
+		m.askWitnesses(now)
+		m.greetLost(now)
 	}
-	m.askWitnesses(now)
-	m.greetLost(now)
 	m.elector.SetFitness(m.options.Fit())
 	m.elector.Tick(now)
 	m.follow(now)
 	m.holds.Store(m.elector.Holds(now))
+	m.questions.Store(m.elector.Questions(now))
 }
 
 func (m *Manager) look(now time.Time) {
@@ -329,6 +396,9 @@ func (m *Manager) look(now time.Time) {
 
 // follow does what the elector has decided, and tells the others.
 func (m *Manager) follow(now time.Time) {
+	if m.abandoned {
+		return // a renewal would shorten the lease
+	}
 	news := false
 	for {
 		actions, events, more := m.elector.Take()
@@ -343,13 +413,25 @@ func (m *Manager) follow(now time.Time) {
 			m.act(a, now)
 		}
 	}
-	if len(m.addrs) > 0 && (news || now.Sub(m.sent) >= BeatInterval) {
-		m.sent = now
-		m.options.Send(m.elector.Standing(now).Encode())
+	if news || now.Sub(m.sent) >= BeatInterval {
+		m.send(now)
 	}
 	if news || now.Sub(m.sent) == 0 {
 		places := m.elector.Places(now)
 		m.places.Store(&places)
+	}
+}
+
+// send sends the report first, so that the others do not take this node for one of an earlier release.
+func (m *Manager) send(now time.Time) {
+	m.sent = now
+	if s := m.elector.fit.Services; len(m.addrs) > 0 || s != nil && s.Announces {
+		r := m.elector.Report()
+		r.Upgrading, r.Hosts = m.abandoned, m.witnesses.proposals(now)
+		m.options.Send(r.Encode())
+	}
+	if len(m.addrs) > 0 {
+		m.options.Send(m.elector.Standing(now).Encode())
 	}
 }
 
@@ -400,12 +482,14 @@ func (m *Manager) act(a Action, decided time.Time) {
 			m.report("announce", b, m.host.announce(b))
 		}
 	case Ask:
-		m.ask(a.each())
+		m.ask(a.each(), a.Other)
+	case Probe:
+		m.report("probe for", a.Address, m.host.probe(a.Address, a.Other))
 	}
 }
 
 // ask asks the network for addresses that belong together, all at once. If it answers for one of them, the elector hears so of the first.
-func (m *Manager) ask(together []Address) {
+func (m *Manager) ask(together []Address, mark hardware) {
 	type result struct {
 		answered bool
 		err      error
@@ -413,7 +497,7 @@ func (m *Manager) ask(together []Address) {
 	results := make([]result, len(together))
 	var asking sync.WaitGroup
 	for i, a := range together {
-		asking.Go(func() { results[i].answered, results[i].err = m.host.ask(a) })
+		asking.Go(func() { results[i].answered, results[i].err = m.host.ask(a, mark) })
 	}
 	m.running.Go(func() {
 		asking.Wait()

@@ -19,6 +19,12 @@ type peer struct {
 
 func (p *peer) fresh(now time.Time) bool { return now.Sub(p.heard) <= silence }
 
+// canTake reports whether the node could have an address.
+func (p *peer) canTake(a *address) bool {
+	c, ok := p.claim(a.IP)
+	return ok && c.Role != Unable && p.Ready
+}
+
 // Receive handles the standing of another node.
 func (e *Elector) Receive(from string, s *Standing, now time.Time) {
 	if from == e.self {

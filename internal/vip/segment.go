@@ -24,12 +24,15 @@ const (
 	askTimeout = askTimes * askRepeat
 
 	protocolARP = 0x0806
+	// markOption is the option of neighbour discovery that carries a mark. RFC 4727 reserves it for experiments.
+	markOption = 253
 )
 
 // segment is the network of one interface, with raw sockets for ARP and neighbour discovery.
 type segment struct {
 	net.Interface
 	hardware net.HardwareAddr
+	sighted  func(Sighting) // must not block
 
 	mu      sync.Mutex
 	arp     net.PacketConn // nil = not open
@@ -38,8 +41,8 @@ type segment struct {
 	readers sync.WaitGroup
 }
 
-func newSegment(i net.Interface) *segment {
-	return &segment{Interface: i, hardware: i.HardwareAddr, waiting: make(map[netip.Addr]chan struct{})}
+func newSegment(i net.Interface, sighted func(Sighting)) *segment {
+	return &segment{Interface: i, hardware: i.HardwareAddr, sighted: sighted, waiting: make(map[netip.Addr]chan struct{})}
 }
 
 // openARP opens the socket for ARP, if that has not been done.
@@ -77,7 +80,7 @@ func (s *segment) openNDP() (*ndp.Conn, error) {
 }
 
 // ask reports whether another host answers for an address.
-func (s *segment) ask(ip netip.Addr) (bool, error) {
+func (s *segment) ask(ip netip.Addr, mark hardware) (bool, error) {
 	answer := make(chan struct{}, 1)
 	s.mu.Lock()
 	s.waiting[ip] = answer
@@ -90,7 +93,7 @@ func (s *segment) ask(ip netip.Addr) (bool, error) {
 	again := time.NewTicker(askRepeat)
 	defer again.Stop()
 	for unanswered := 0; unanswered < askTimes; {
-		if err := s.question(ip); err != nil {
+		if err := s.question(ip, mark); err != nil {
 			return false, err
 		}
 		asked := time.Now()
@@ -106,10 +109,10 @@ func (s *segment) ask(ip netip.Addr) (bool, error) {
 	return false, nil
 }
 
-// question asks who has an address, without naming one of this host, which would change what neighbours know.
-func (s *segment) question(ip netip.Addr) error {
+// question asks who has an address, without naming one of this host, which would change what neighbours know. The mark may be zero.
+func (s *segment) question(ip netip.Addr, mark hardware) error {
 	if ip.Is4() {
-		return s.sendARP(arp.OperationRequest, netip.IPv4Unspecified(), make(net.HardwareAddr, 6), ip)
+		return s.sendARP(arp.OperationRequest, netip.IPv4Unspecified(), mark[:], ip)
 	}
 	conn, err := s.openNDP()
 	if err != nil {
@@ -119,10 +122,11 @@ func (s *segment) question(ip netip.Addr) error {
 	if err != nil {
 		return err
 	}
-	return conn.WriteTo(&ndp.NeighborSolicitation{
-		TargetAddress: ip,
-		Options:       []ndp.Option{&ndp.LinkLayerAddress{Direction: ndp.Source, Addr: s.hardware}},
-	}, nil, group)
+	options := []ndp.Option{&ndp.LinkLayerAddress{Direction: ndp.Source, Addr: s.hardware}}
+	if mark != (hardware{}) {
+		options = append(options, &ndp.RawOption{Type: markOption, Length: 1, Value: mark[:]})
+	}
+	return conn.WriteTo(&ndp.NeighborSolicitation{TargetAddress: ip, Options: options}, nil, group)
 }
 
 // announce tells all neighbours that this host has an address.
@@ -177,13 +181,50 @@ func (s *segment) readARP(conn net.PacketConn) {
 			s.drop(func() { s.arp = nil }, conn.Close)
 			return
 		}
-		var f ethernet.Frame
-		var p arp.Packet
-		if f.UnmarshalBinary(buf[:n]) != nil || p.UnmarshalBinary(f.Payload) != nil || bytes.Equal(p.SenderHardwareAddr, s.hardware) {
-			continue
+		if sighting, ok := sightingOfARP(buf[:n]); ok {
+			s.seen(sighting)
 		}
-		s.seen(p.SenderIP)
 	}
+}
+
+// sightingOfARP returns what a frame says about an address. ok is false if that is nothing.
+func sightingOfARP(frame []byte) (s Sighting, ok bool) {
+	var f ethernet.Frame
+	var p arp.Packet
+	if f.UnmarshalBinary(frame) != nil || p.UnmarshalBinary(f.Payload) != nil {
+		return s, false
+	}
+	s = Sighting{IP: p.SenderIP, From: hardwareOf(p.SenderHardwareAddr)}
+	if !p.SenderIP.IsUnspecified() {
+		return s, true
+	}
+	s.IP, s.Mark = p.TargetIP, hardwareOf(p.TargetHardwareAddr)
+	return s, kindOf(s.Mark) != 0
+}
+
+// sightingOfNDP does the same for a message of neighbour discovery.
+func sightingOfNDP(m ndp.Message) (s Sighting, ok bool) {
+	var options []ndp.Option
+	solicits := false
+	switch m := m.(type) {
+	case *ndp.NeighborAdvertisement:
+		s.IP, options = m.TargetAddress, m.Options
+	case *ndp.NeighborSolicitation:
+		s.IP, options, solicits = m.TargetAddress, m.Options, true
+	default:
+		return s, false
+	}
+	for _, o := range options {
+		switch o := o.(type) {
+		case *ndp.LinkLayerAddress:
+			s.From = hardwareOf(o.Addr)
+		case *ndp.RawOption:
+			if solicits && o.Type == markOption {
+				s.Mark = hardwareOf(o.Value)
+			}
+		}
+	}
+	return s, !solicits || kindOf(s.Mark) != 0
 }
 
 // readNDP reads until the socket is closed.
@@ -194,8 +235,8 @@ func (s *segment) readNDP(conn *ndp.Conn) {
 			s.drop(func() { s.ndp = nil }, conn.Close)
 			return
 		}
-		if a, ok := m.(*ndp.NeighborAdvertisement); ok {
-			s.seen(a.TargetAddress)
+		if sighting, ok := sightingOfNDP(m); ok {
+			s.seen(sighting)
 		}
 	}
 }
@@ -208,12 +249,21 @@ func (s *segment) drop(forget func(), closeIt func() error) {
 	_ = closeIt() // it has failed already
 }
 
-// seen handles a sign that another host has an address.
-func (s *segment) seen(ip netip.Addr) {
+// seen handles a packet about an address.
+func (s *segment) seen(sighting Sighting) {
+	order := bytes.Compare(s.hardware, sighting.From[:])
+	if order == 0 {
+		return
+	}
+	sighting.Higher = order > 0
+	s.sighted(sighting)
+	if sighting.Mark != (hardware{}) {
+		return
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	select {
-	case s.waiting[ip] <- struct{}{}:
+	case s.waiting[sighting.IP] <- struct{}{}:
 	default:
 	}
 }

@@ -25,6 +25,12 @@ type sim struct {
 	addrs   []Address
 	moves   int
 	blocked bool // the network drops packets that a node sends on for another one
+
+	firewalled bool            // all messages between nodes are lost, but not ARP
+	foreign    bool            // a host outside the cluster answers for the addresses
+	down       map[string]bool // services whose server has failed
+	check      simCheck
+	events     []Event
 }
 
 type simNode struct {
@@ -39,6 +45,12 @@ type simNode struct {
 	leases map[netip.Addr]time.Time // until when the kernel has an address
 	sent   time.Time
 	asks   []simAsk
+
+	apart     bool // its port in the network of the addresses passes no frames
+	contact   Contact
+	blind     map[string]bool // services that it alone does not reach
+	services  []*simService
+	announced time.Time
 }
 
 type simAsk struct {
@@ -56,8 +68,9 @@ const simStep = 10 * time.Millisecond
 
 func newSim(t *testing.T, seed uint64, nodes int, addrs ...Address) *sim {
 	s := &sim{t: t, rng: rand.New(rand.NewPCG(seed, 1)), now: time.Unix(1e9, 0), cut: make(map[[2]string]bool), addrs: addrs}
+	s.down, s.check = make(map[string]bool), simCheck{interval: 2 * time.Second, fall: 3}
 	for i := range nodes {
-		n := &simNode{name: fmt.Sprintf("lb-%d", i+1), fit: Fitness{Ready: true, Health: 1000}, usable: true}
+		n := &simNode{name: fmt.Sprintf("lb-%d", i+1), fit: Fitness{Ready: true}, usable: true, blind: make(map[string]bool)}
 		if seed%2 == 1 { // else connections end with a move
 			n.at = hardware{byte(i + 1)}
 		}
@@ -71,6 +84,7 @@ func (s *sim) start(n *simNode) {
 	n.Elector = NewElector(n.name, uint64(s.now.UnixMicro()), s.now)
 	n.dead, n.gone, n.paused, n.leases, n.asks = false, false, false, make(map[netip.Addr]time.Time), nil
 	n.Set(s.addrs, s.now)
+	n.services = []*simService{{name: "db", up: true}, {name: "web", up: true}}
 }
 
 func (s *sim) node(name string) *simNode {
@@ -103,6 +117,12 @@ func (s *sim) deliver() {
 		case d.at.After(s.now) || to.paused:
 			s.queue = append(s.queue, d)
 		case to.dead || to.gone:
+		case d.standing[0] == reportFormat:
+			report, err := DecodeReport(d.standing)
+			if err != nil {
+				s.t.Fatal(err)
+			}
+			to.ReceiveReport(d.from, report, s.now)
 		default:
 			standing, err := Decode(d.standing)
 			if err != nil {
@@ -118,7 +138,9 @@ func (s *sim) tick(n *simNode) {
 	for _, a := range s.addrs {
 		n.SetUsable(a.IP, n.usable)
 		n.SetHardware(a.IP, n.at)
+		n.SetContact(a.IP, n.contact)
 	}
+	n.fit.Services = s.measure(n)
 	n.SetFitness(n.fit)
 	for _, a := range slices.Clone(n.asks) {
 		if !a.due.After(s.now) {
@@ -132,9 +154,30 @@ func (s *sim) tick(n *simNode) {
 
 // answers reports whether another host answers for an address.
 func (s *sim) answers(n *simNode, ip netip.Addr) bool {
-	return slices.ContainsFunc(s.nodes, func(o *simNode) bool {
-		return o != n && !o.gone && o.usable && !s.cut[[2]string{n.name, o.name}] && !s.cut[[2]string{o.name, n.name}] && o.leases[ip].After(s.now)
-	})
+	return s.foreign || slices.ContainsFunc(s.nodes, func(o *simNode) bool { return s.adjacent(n, o) && o.leases[ip].After(s.now) })
+}
+
+// adjacent reports whether ARP passes between two nodes.
+func (s *sim) adjacent(n, o *simNode) bool {
+	return o != n && !o.gone && o.usable && !o.apart && !n.apart && !s.cut[[2]string{n.name, o.name}] && !s.cut[[2]string{o.name, n.name}]
+}
+
+// probe shows a probe to the other nodes, and their kernels' answers to the sender.
+func (s *sim) probe(n *simNode, a Action) {
+	for _, o := range s.nodes {
+		if !s.adjacent(n, o) {
+			continue
+		}
+		if !o.dead && !o.paused && a.Other != (hardware{}) {
+			o.Sighted(Sighting{IP: a.IP, Mark: a.Other, Higher: o.name > n.name}, s.now)
+		}
+		if o.leases[a.IP].After(s.now) {
+			n.Sighted(Sighting{IP: a.IP, Higher: n.name > o.name}, s.now)
+		}
+	}
+	if s.foreign {
+		n.Sighted(Sighting{IP: a.IP}, s.now)
+	}
 }
 
 func (s *sim) follow(n *simNode) {
@@ -152,8 +195,14 @@ func (s *sim) follow(n *simNode) {
 			n.Strays(a.IP, !s.blocked, s.now)
 		case Ask:
 			n.asks = append(n.asks, simAsk{a.IP, s.now.Add(askTimeout)})
+			s.probe(n, a)
+		case Probe:
+			s.probe(n, a)
+		case Announce:
+			n.announced = s.now
 		}
 	}
+	s.events = append(s.events, events...)
 	for _, e := range events {
 		if e.Kind == Taken {
 			s.moves++
@@ -164,11 +213,15 @@ func (s *sim) follow(n *simNode) {
 	}
 	if news || s.now.Sub(n.sent) >= BeatInterval {
 		n.sent = s.now
-		b := n.Standing(s.now).Encode()
-		for _, o := range s.nodes {
-			if o != n && !s.cut[[2]string{n.name, o.name}] && s.rng.IntN(50) != 0 { // 2 % are lost
-				s.queue = append(s.queue, delivery{s.now.Add(time.Duration(s.rng.IntN(5)) * time.Millisecond), n.name, o.name, b})
-			}
+		s.send(n, n.Report().Encode())
+		s.send(n, n.Standing(s.now).Encode())
+	}
+}
+
+func (s *sim) send(n *simNode, b []byte) {
+	for _, o := range s.nodes {
+		if o != n && !s.firewalled && !s.cut[[2]string{n.name, o.name}] && s.rng.IntN(50) != 0 { // 2 % are lost
+			s.queue = append(s.queue, delivery{s.now.Add(time.Duration(s.rng.IntN(5)) * time.Millisecond), n.name, o.name, b})
 		}
 	}
 }
@@ -350,7 +403,7 @@ func TestConnectionsOutlastMove(t *testing.T) {
 		}
 		began := s.now
 		tt.change(s, former, next)
-		for former.Has(ip1) && s.now.Sub(began) < 2*servesFormer {
+		for !former.find(ip1).retired.IsZero() && s.now.Sub(began) < 2*servesFormer {
 			s.run(simStep, nil)
 		}
 		between(t, tt.name, s.now.Sub(began)+time.Second, tt.least, tt.most+time.Second)
@@ -471,32 +524,19 @@ func TestOneWayLoss(t *testing.T) {
 	}
 }
 
-func TestLostBackends(t *testing.T) {
-	s := newSim(t, 1, 2, Address{IP: ip1})
-	s.run(3*time.Second, nil)
-	old := s.node(s.settled()[0])
-	old.fit.Health = 300
-	s.run(2*time.Second, nil)
-	if got := s.settled()[0]; got == old.name {
-		t.Error("the node without backends kept the address")
-	}
-	moves := s.moves
-	for _, n := range s.nodes {
-		n.fit.Health = 200 // nobody sees more: it stays
-	}
-	s.run(3*time.Second, nil)
-	if s.moves != moves {
-		t.Errorf("the address moved %d times when all nodes lost their backends", s.moves-moves)
-	}
-}
-
 // TestAnyFaults disturbs clusters at random. Whatever happens, each address has one owner soon after the last fault.
 func TestAnyFaults(t *testing.T) {
 	for seed := range seeds(t, 8) {
 		s := newSim(t, seed, 2+int(seed%4), Address{IP: ip1, Preempt: seed%2 == 0}, Address{IP: ip2, Prefer: []string{"lb-2"}, Preempt: true}, Address{IP: ip6})
 		for range 12 {
 			n := s.nodes[s.rng.IntN(len(s.nodes))]
-			switch s.rng.IntN(7) {
+			switch s.rng.IntN(10) {
+			case 7:
+				n.blind["db"] = !n.blind["db"]
+			case 8:
+				s.down["web"] = !s.down["web"]
+			case 9:
+				s.firewalled = !s.firewalled
 			case 0:
 				n.dead = true
 			case 1:
@@ -515,7 +555,10 @@ func TestAnyFaults(t *testing.T) {
 			s.run(time.Duration(s.rng.IntN(3000))*time.Millisecond, nil)
 		}
 		clear(s.cut)
+		clear(s.down)
+		s.firewalled = false
 		for _, n := range s.nodes {
+			clear(n.blind)
 			n.usable, n.paused = true, false
 			if n.dead || n.gone {
 				s.start(n)
@@ -536,7 +579,7 @@ func TestAddressInUse(t *testing.T) {
 	now := time.Unix(1e9, 0)
 	e := NewElector("lb-1", 1, now)
 	e.Set([]Address{{IP: ip1}}, now)
-	e.SetFitness(Fitness{Ready: true, Health: 1000})
+	e.SetFitness(Fitness{Ready: true})
 	e.SetUsable(ip1, true)
 	var all []Event
 	for range 1000 {

@@ -48,7 +48,7 @@ type Standing struct {
 	Run    uint64   // of its process; a later one has a higher number
 	Seq    uint64   // counts the standings of a run
 	Ready  bool     // it may have addresses
-	Health uint16   // per mille of its backends that it sees up
+	Health uint16   // for nodes of earlier releases; see earlier.go
 	View   uint16   // how many nodes it has heard for a while, itself included
 	Heard  []nodeID // nodes that it hears
 	Claims []Claim  // one for each address in its configuration

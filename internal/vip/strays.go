@@ -33,6 +33,8 @@ const (
 // hardware is the address of a network interface; zero = none.
 type hardware [6]byte
 
+func (h hardware) String() string { return net.HardwareAddr(h[:]).String() }
+
 func hardwareOf(a net.HardwareAddr) (h hardware) {
 	if len(a) == len(h) { // others are not Ethernet
 		copy(h[:], a)

@@ -315,3 +315,109 @@ func TestVirtualAddresses(t *testing.T) {
 		b.Signal(syscall.SIGTERM)
 	}
 }
+
+// holders returns the nodes that have an address on their interface.
+func (c *addressCluster) holders(address string) (names []string) {
+	for _, b := range c.nodes {
+		out, err := b.host.Command("ip", "-o", "address", "show", "dev", "eth0").CombinedOutput()
+		if err != nil {
+			c.t.Fatalf("%v: %s", err, out)
+		}
+		if strings.Contains(string(out), " "+address+"/") {
+			names = append(names, b.name)
+		}
+	}
+	return names
+}
+
+// awaitHolders waits until a number of nodes have each address of a newAddressPair.
+func (c *addressCluster) awaitHolders(n int) {
+	c.t.Helper()
+	weirtest.Await(c.t, soon, func() string {
+		if v4, v6 := c.holders(alone), c.holders(virtual6); len(v4) != n || len(v6) != n {
+			return fmt.Sprintf("%v and %v have the addresses, want %d nodes each", v4, v6, n)
+		}
+		return ""
+	})
+}
+
+// newAddressPair starts two nodes that can be upgraded. The first one has the addresses alone and virtual6.
+func newAddressPair(t *testing.T) (*addressCluster, *weirtest.Network, []*weirtest.UpgradableWeir) {
+	t.Helper()
+	network, dir := weirtest.NewNetwork(t), t.TempDir()
+	c := &addressCluster{t: t, client: network.Host()}
+	backend := c.client.Serve(backendPort, weirtest.WhoWhenAsked("b1"))
+	var processes []*weirtest.UpgradableWeir
+	for i := range 2 {
+		b, join := &balancer{t: t, name: fmt.Sprintf("lb-%d", i+1), host: network.Host()}, ""
+		if i > 0 {
+			join = fmt.Sprintf("%q", c.nodes[0].gossipAddr())
+		}
+		if out, err := b.host.Command("ip", "address", "add", fmt.Sprintf("2001:db8:99::%d/64", i+1), "dev", "eth0", "nodad").CombinedOutput(); err != nil {
+			t.Fatalf("%v: %s", err, out)
+		}
+		u := b.host.WeirToUpgrade(fmt.Sprintf(`
+engine: { loops: 1 }
+entryPoints: { front: { address: ":%d" } }
+tcp:
+  routers: { front: { rule: "HostSNI(%s)", service: who } }
+  services: { who: { loadBalancer: { servers: [ { address: %q } ], healthCheck: { interval: 300ms, timeout: 1s, fall: 1 } } } }
+cluster:
+  name: tier
+  node: %s
+  bind: %q
+  join: [ %s ]
+  keyFile: %q
+  stateFile: %q
+  addresses: [ { address: %q, prefer: [lb-1] }, { address: %q, prefer: [lb-1] } ]
+`, frontPort, "`*`", backend.Addr, b.name, b.gossipAddr(), join, keyFile(t, dir, rightKey), dir+"/"+b.name+".state", alone, virtual6))
+		b.WeirProcess = u.WeirProcess
+		c.nodes, processes = append(c.nodes, b), append(processes, u)
+	}
+	c.owner(alone, c.nodes...)
+	c.owner(virtual6, c.nodes...)
+	return c, network, processes
+}
+
+// TestUpgradeAfterMove upgrades both nodes while the former owner still serves a connection.
+func TestUpgradeAfterMove(t *testing.T) {
+	t.Parallel()
+	c, _, processes := newAddressPair(t)
+	next := c.without(c.owner(alone, c.nodes...))[0]
+	conn, err := c.open(alone, soon)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close()
+	weirtest.Eventually(t, soon, func() bool {
+		status, _ := next.Post("/api/v1/move", fmt.Sprintf(`{"address": %q, "node": %q}`, alone, next.name))
+		return status == http.StatusOK
+	}, "the address has moved")
+	for i, u := range processes {
+		before := u.Serving()
+		u.Signal(syscall.SIGUSR2)
+		u.AwaitServing(before)
+		if now := c.owner(alone, c.nodes...); now != next {
+			t.Errorf("%s has the address after the upgrade of %s", now.name, c.nodes[i].name)
+		}
+		if err := request(conn, soon); err != nil {
+			t.Fatalf("after the upgrade of %s: %v", c.nodes[i].name, err)
+		}
+	}
+}
+
+// TestAddressFaults takes the servers from the owner. Then it splits and heals the network while the cluster's port is closed.
+func TestAddressFaults(t *testing.T) {
+	t.Parallel()
+	c, network, _ := newAddressPair(t)
+	old := c.owner(alone, c.nodes...)
+	end := old.host.Lose(weirtest.Fault{Port: backendPort})
+	weirtest.Eventually(t, soon, func() bool { return c.owner(alone, c.nodes...) != old }, "the node without servers has given the address away")
+	end()
+
+	network.Among(weirtest.Fault{Port: gossipPort}, hosts(c.nodes)...)
+	network.Filter("drop")
+	c.awaitHolders(2)
+	network.Filter("")
+	c.awaitHolders(1)
+}

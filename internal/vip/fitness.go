@@ -1,0 +1,135 @@
+package vip
+
+import (
+	"slices"
+	"time"
+)
+
+const (
+	// cutOffDelay is how long another node must reach a witness while the owner does not. It covers the time in which the other node
+	// notices and reports a failure of the witness itself.
+	cutOffDelay = 800 * time.Millisecond
+	// unprovenDelay, plus a check interval, replaces the proof where no probe can give one.
+	unprovenDelay = 5 * time.Second
+)
+
+// Fitness is whether this node may have addresses, and what it can serve.
+type Fitness struct {
+	Ready    bool
+	Why      string    // it is not ready
+	Services *Services // nil = another process serves; the last reported values stay
+}
+
+// SetFitness says whether this node may have addresses.
+func (e *Elector) SetFitness(f Fitness) {
+	e.news = e.news || f.Ready != e.fit.Ready
+	e.fit = f
+	if f.Services == nil {
+		return
+	}
+	for _, a := range e.addrs {
+		c := f.Services.Behind[a.IP]
+		e.news = e.news || c.shortfall() != a.shortfall
+		a.coverage, a.shortfall = c, c.shortfall()
+	}
+}
+
+// unfit returns why this node should have no addresses, empty if it may.
+func (e *Elector) unfit(now time.Time) string {
+	switch {
+	case !e.fit.Ready && e.fit.Why != "":
+		return e.fit.Why
+	case !e.fit.Ready:
+		return "this node is not ready"
+	case e.isolated(now):
+		return isolatedReason
+	}
+	return ""
+}
+
+// lead is how another node compares with the owner of an address.
+type lead struct {
+	better    time.Time // since when it can serve more; zero = it cannot
+	connected time.Time // since when it reaches a witness and the owner does not; zero = that is not so
+	worse     time.Time // when it could last serve less
+}
+
+// since returns when a condition became true, given the last result. It is zero while the condition is false.
+func since(last time.Time, condition bool, now time.Time) time.Time {
+	switch {
+	case !condition:
+		return time.Time{}
+	case last.IsZero():
+		return now
+	}
+	return last
+}
+
+// lasted reports whether a result of since is at least d ago.
+func lasted(began time.Time, d time.Duration, now time.Time) bool {
+	return !began.IsZero() && now.Sub(began) >= d
+}
+
+// compareNodes updates the leads of the other nodes for an address that this node has.
+func (e *Elector) compareNodes(a *address, now time.Time) {
+	leads := make(map[string]lead)
+	for _, p := range e.live(now) {
+		l := a.leads[p.name]
+		theirs, reported := e.reportOn(p, a)
+		order := theirs.handicap() - a.report().handicap()
+		if !reported {
+			order = e.compareByShare(a, p)
+		}
+		l.better = since(l.better, order < 0, now)
+		l.connected = since(l.connected, a.contact == CutOff && theirs.Contact == Connected, now)
+		if order > 0 {
+			l.worse = now
+		}
+		leads[p.name] = l
+	}
+	a.leads = leads
+}
+
+// fitterFor returns a node that should get the address because it can serve what this one cannot, and the reason. It is empty if the
+// address should stay.
+func (e *Elector) fitterFor(a *address, now time.Time) (to, why string) {
+	if e.fit.Services == nil {
+		return "", ""
+	}
+	var loads map[string]int
+	for _, p := range e.live(now) {
+		reason := e.advantage(a, p, now)
+		if reason == "" || !p.canTake(a) {
+			continue
+		}
+		if loads == nil {
+			loads = e.loads(now)
+		}
+		if to == "" || e.compare(a, loads, p.name, to, now) < 0 {
+			to, why = p.name, reason
+		}
+	}
+	return to, why
+}
+
+// advantage returns why another node is fitter for an address, empty if it is not.
+func (e *Elector) advantage(a *address, p *peer, now time.Time) string {
+	l, missing := a.leads[p.name], a.coverage.Missing
+	if lasted(l.connected, cutOffDelay, now) {
+		return "this node is cut off from the network of the address, and that node is not"
+	}
+	if !lasted(l.better, proofDelay, now) {
+		return ""
+	}
+	if i := slices.IndexFunc(missing, func(o Outage) bool { return e.disputes[disputeKey{p.name, o.ID}].proven(now) }); i >= 0 {
+		return "this node has no usable server of service " + missing[i].Name + ", and that node has"
+	}
+	switch {
+	case !lasted(l.better, unprovenDelay+e.fit.Services.Interval, now):
+	case len(missing) > 0 && e.reportOf(p) == nil:
+		return "this node has no usable server of service " + missing[0].Name + ", and more servers are up at that node"
+	case len(missing) == 0 && a.coverage.Served == 0 && a.contact != CutOff:
+		return "this node has no service behind the address, and that node has"
+	}
+	return ""
+}

@@ -1,0 +1,184 @@
+package vip
+
+import (
+	"net/netip"
+	"slices"
+	"time"
+)
+
+// Nodes notice a failure of a service at different times, up to a whole check interval apart. So an outage counts as a fault of one node
+// only after events in this order:
+//
+//  1. The node has no usable server of the service, and asks the others (Report.Asked).
+//  2. Another node probes the service after that, with success (Report.Reached), and keeps probing it.
+//  3. The first node probes all servers after that, and all fail.
+//  4. Neither result changes for proofDelay.
+//
+// A failure that all nodes see does not pass step 2, and a recovery that all nodes see does not pass step 3.
+
+const (
+	// ProbeInterval is how often the servers of a service are probed while Questions names it.
+	ProbeInterval = 500 * time.Millisecond
+	// proofDelay gives the other node time to probe again and to report the result.
+	proofDelay = 3 * ProbeInterval
+	// askTurn is how long a node asks for the same services if it has more outages than fit into a report.
+	askTurn = 2 * time.Second
+)
+
+// ServiceID stands for a service in a Report.
+type ServiceID uint32
+
+// IDOfService returns the ID of a service. The key must be the same on all nodes.
+func IDOfService(key string) ServiceID { return ServiceID(idOf(key)) }
+
+// Services is what this node can serve. It is immutable.
+type Services struct {
+	Behind    map[netip.Addr]Coverage // by virtual address
+	Announces bool                    // this node announces addresses by BGP
+	Announced []Outage                // outages behind those addresses
+	Reached   []ServiceID             // services in Questions.Asked that have passed a probe since then
+
+	// For the comparison with nodes of earlier releases.
+	Share    uint16        // per mille of the checked servers that are up; 1000 if none is checked, 0 without servers
+	Interval time.Duration // the longest interval of a health check
+}
+
+// Coverage is the state of the services behind an address. A service that waits for its first health check is neither served nor missing.
+type Coverage struct {
+	Served    int // services with a usable server
+	Missing   []Outage
+	Confirmed bool // a service has passed a probe since the time in Questions.Wanted
+}
+
+// Outage is a service without a usable server.
+type Outage struct {
+	ID   ServiceID
+	Name string
+	// Failed is a time since which every server has failed a probe. It is zero if one has passed its last probe.
+	Failed time.Time
+}
+
+// shortfall returns the value for AddressReport.Shortfall.
+func (c Coverage) shortfall() uint16 {
+	if c.Served == 0 {
+		return servesNothing
+	}
+	return uint16(min(len(c.Missing), servesNothing-1))
+}
+
+// Questions is what the elector needs probes for, and what it has concluded from them. It is immutable.
+type Questions struct {
+	Asked    map[ServiceID]time.Time  // services that other nodes cannot serve, and since when they ask
+	Disputed map[ServiceID]bool       // outages of services that another node reaches; true = the fault is proven to be this node's
+	Wanted   map[netip.Addr]time.Time // addresses that this node would take if no other host answered for them, and since when
+	Held     map[netip.Addr]bool      // addresses that this node has
+	Compared bool                     // another node answers such questions
+}
+
+// dispute follows steps 2 to 4 for one outage and one other node.
+type dispute struct {
+	reached time.Time // since when the other node reaches the service
+	failed  time.Time // when this node found that it fails all the same; zero = it has not
+}
+
+// next returns the dispute after another step in which the other node reaches the service. failed is as in Outage.
+func (d dispute) next(failed, now time.Time) dispute {
+	switch {
+	case d.reached.IsZero():
+		d.reached = now
+	case failed.IsZero():
+		d.failed = time.Time{}
+	case d.failed.IsZero() && failed.After(d.reached):
+		d.failed = now
+	}
+	return d
+}
+
+func (d dispute) proven(now time.Time) bool {
+	return !d.failed.IsZero() && now.Sub(d.failed) >= proofDelay
+}
+
+type disputeKey struct {
+	node    string
+	service ServiceID
+}
+
+// compareServices advances the disputes, and notes what this node asks and is asked.
+func (e *Elector) compareServices(now time.Time) {
+	outages := e.outages()
+	disputes, askedSince := make(map[disputeKey]dispute), make(map[ServiceID]time.Time)
+	var asked []ServiceID
+	for name, r := range e.reports {
+		if !r.fresh(now) {
+			continue
+		}
+		for _, id := range r.Asked {
+			if askedSince[id] = e.askedSince[id]; askedSince[id].IsZero() {
+				askedSince[id] = now
+			}
+		}
+		for _, id := range r.Reached {
+			if failed, ok := outages[id]; ok {
+				key := disputeKey{name, id}
+				disputes[key] = e.disputes[key].next(failed, now)
+				asked = append(asked, id)
+			}
+		}
+	}
+	// Disputed services keep their place in the report. The others take turns.
+	slices.Sort(asked)
+	asked = slices.Compact(asked)
+	var rest []ServiceID
+	for id := range outages {
+		if _, disputed := slices.BinarySearch(asked, id); !disputed {
+			rest = append(rest, id)
+		}
+	}
+	if slices.Sort(rest); len(rest) > 0 {
+		first := int(now.UnixNano() / int64(askTurn) * maxAsked % int64(len(rest)))
+		asked = slices.Concat(asked, rest[first:], rest[:first])
+	}
+	e.disputes, e.askedSince, e.asked = disputes, askedSince, asked[:min(len(asked), maxAsked)]
+}
+
+// outages returns Outage.Failed of the missing services that clients come to this node for.
+func (e *Elector) outages() map[ServiceID]time.Time {
+	all := make(map[ServiceID]time.Time)
+	add := func(list []Outage) {
+		for _, o := range list {
+			all[o.ID] = o.Failed
+		}
+	}
+	if s := e.fit.Services; s != nil {
+		add(s.Announced)
+	}
+	for _, a := range e.addrs {
+		if a.role != Standby {
+			add(a.coverage.Missing)
+		}
+	}
+	return all
+}
+
+// Questions returns what has to be probed.
+func (e *Elector) Questions(now time.Time) *Questions {
+	q := &Questions{Asked: e.askedSince, Disputed: map[ServiceID]bool{}, Wanted: map[netip.Addr]time.Time{}, Held: map[netip.Addr]bool{}}
+	for key, d := range e.disputes {
+		q.Disputed[key.service] = q.Disputed[key.service] || d.proven(now)
+	}
+	for _, a := range e.addrs {
+		q.Held[a.IP] = a.role != Standby
+		if !a.free.IsZero() {
+			q.Wanted[a.IP] = a.free
+		}
+		if !a.bid.reached.IsZero() {
+			for _, o := range a.coverage.Missing {
+				q.Disputed[o.ID] = false
+			}
+		}
+	}
+	for _, r := range e.reports {
+		q.Compared = q.Compared || r.fresh(now)
+	}
+	return q
+}

@@ -1,0 +1,164 @@
+package vip
+
+import (
+	"net/netip"
+	"slices"
+	"time"
+)
+
+const (
+	witnessInterval = 250 * time.Millisecond
+	// witnessSilence is after how long without an answer a witness counts as gone: two were lost.
+	witnessSilence = 700 * time.Millisecond
+	// witnessDoubt is after how long without an answer other automatic witnesses are tried.
+	witnessDoubt = witnessInterval + witnessInterval/2
+	// hostsPerNetwork is how many automatic witnesses a node proposes for a network, and maxCandidates how many it tries.
+	hostsPerNetwork = 4
+	maxCandidates   = 16
+)
+
+// network is the network of an interface with virtual addresses.
+type network struct {
+	name       string         // of the interface
+	own        []netip.Prefix // addresses of this host in it, without virtual ones
+	neighbours []netip.Addr   // hosts in the kernel's neighbour table, the most recently confirmed first
+}
+
+func (n network) contains(ip netip.Addr) bool {
+	return slices.ContainsFunc(n.own, func(p netip.Prefix) bool { return p.Contains(ip) })
+}
+
+func (n network) isOwn(ip netip.Addr) bool {
+	return slices.ContainsFunc(n.own, func(p netip.Prefix) bool { return p.Addr() == ip })
+}
+
+// witnesses finds out in which networks this node reaches another host. It opens no socket and reads no clock.
+//
+// A network without a configured witness gets automatic ones, unless the cluster's messages use it and so test it anyway. Each node
+// proposes its own address and some neighbours. Normally a node asks only the first other node. If that one is silent, it tries the rest:
+// the node that still reaches one of them is not the one that is cut off.
+type witnesses struct {
+	configured []netip.Addr
+	cluster    netip.Addr // where other nodes reach this one
+	answered   map[netip.Addr]time.Time
+	networks   map[string]*witnessedNetwork
+}
+
+type witnessedNetwork struct {
+	network
+	witnesses []netip.Addr
+	began     time.Time // since when it has witnesses
+	answered  time.Time // when one last answered
+}
+
+// configure replaces the configured witnesses. New ones count as having answered.
+func (w *witnesses) configure(all []netip.Addr, now time.Time) {
+	for _, ip := range all {
+		if !slices.Contains(w.configured, ip) {
+			w.answered[ip] = now
+		}
+	}
+	w.configured = all
+}
+
+// automatic reports whether a network needs automatic witnesses.
+func (w *witnesses) automatic(n network) bool {
+	return !n.isOwn(w.cluster) && !slices.ContainsFunc(w.configured, n.contains)
+}
+
+// round returns the hosts to ask now. proposed has Report.Hosts of the other nodes.
+func (w *witnesses) round(networks []network, proposed [][]netip.Addr, now time.Time) []netip.Addr {
+	ask, known := slices.Clone(w.configured), slices.Clone(w.configured)
+	next := make(map[string]*witnessedNetwork)
+	for _, n := range networks {
+		state := w.networks[n.name]
+		if state == nil {
+			state = new(witnessedNetwork)
+		}
+		next[n.name], state.network = state, n
+		if w.automatic(n) {
+			state.witnesses = candidates(n, proposed)
+			last := slices.IndexFunc(state.witnesses, func(ip netip.Addr) bool { return now.Sub(w.answered[ip]) <= witnessDoubt })
+			if last < 0 {
+				last = len(state.witnesses) - 1
+			}
+			ask, known = append(ask, state.witnesses[:last+1]...), append(known, state.witnesses...)
+		} else {
+			state.witnesses = slices.DeleteFunc(slices.Clone(w.configured), func(ip netip.Addr) bool { return !n.contains(ip) })
+		}
+		state.began = since(state.began, len(state.witnesses) > 0, now)
+	}
+	w.networks = next
+	for ip := range w.answered {
+		if !slices.Contains(known, ip) {
+			delete(w.answered, ip)
+		}
+	}
+	return ask
+}
+
+// candidates returns the automatic witnesses of a network, the other nodes first. Without other nodes there are none.
+func candidates(n network, proposed [][]netip.Addr) (all []netip.Addr) {
+	var nodes, others []netip.Addr
+	for _, hosts := range proposed {
+		if i := slices.IndexFunc(hosts, n.contains); i >= 0 {
+			nodes, others = append(nodes, hosts[i]), append(others, hosts[i+1:]...)
+		}
+	}
+	if len(nodes) == 0 {
+		return nil
+	}
+	for _, ip := range slices.Concat(nodes[:min(len(nodes), maxCandidates/2)], n.neighbours[:min(len(n.neighbours), hostsPerNetwork)], others) {
+		if n.contains(ip) && !n.isOwn(ip) && !slices.Contains(all, ip) && len(all) < maxCandidates {
+			all = append(all, ip)
+		}
+	}
+	return all
+}
+
+// answer notes that a host has answered.
+func (w *witnesses) answer(ip netip.Addr, now time.Time) {
+	w.answered[ip] = now
+	for _, n := range w.networks {
+		if slices.Contains(n.witnesses, ip) {
+			n.answered = now
+		}
+	}
+}
+
+// witnessed reports whether a configured witness answers, or there is none.
+func (w *witnesses) witnessed(now time.Time) bool {
+	return len(w.configured) == 0 || slices.ContainsFunc(w.configured, func(ip netip.Addr) bool { return now.Sub(w.answered[ip]) <= witnessSilence })
+}
+
+// contact returns whether this node reaches a witness through an interface.
+func (w *witnesses) contact(name string, now time.Time) Contact {
+	switch n := w.networks[name]; {
+	case n == nil || n.began.IsZero():
+	case now.Sub(n.answered) <= witnessSilence:
+		return Connected
+	case now.Sub(n.began) > witnessSilence:
+		return CutOff
+	}
+	return Untested
+}
+
+// proposals returns the value for Report.Hosts. For each network it has this node, the witness that answers, and neighbours.
+func (w *witnesses) proposals(now time.Time) (all []netip.Addr) {
+	for _, n := range w.networks {
+		if !w.automatic(n.network) || len(n.own) == 0 {
+			continue
+		}
+		hosts := []netip.Addr{n.own[0].Addr()}
+		if i := slices.IndexFunc(n.witnesses, func(ip netip.Addr) bool { return now.Sub(w.answered[ip]) <= witnessSilence }); i >= 0 {
+			hosts = append(hosts, n.witnesses[i])
+		}
+		for _, ip := range n.neighbours {
+			if !slices.Contains(hosts, ip) && len(hosts) < hostsPerNetwork {
+				hosts = append(hosts, ip)
+			}
+		}
+		all = append(all, hosts[:min(len(hosts), max(maxHosts/len(w.networks), 1))]...)
+	}
+	return all[:min(len(all), maxHosts)]
+}

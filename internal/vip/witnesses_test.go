@@ -1,0 +1,47 @@
+package vip
+
+import (
+	"net/netip"
+	"slices"
+	"testing"
+	"time"
+)
+
+func TestWitnesses(t *testing.T) {
+	addr := netip.MustParseAddr
+	gateway, peer, client, backGateway := addr("192.0.2.1"), addr("192.0.2.12"), addr("192.0.2.100"), addr("10.0.0.254")
+	front := network{name: "front", own: []netip.Prefix{netip.MustParsePrefix("192.0.2.11/24")}}
+	for _, tt := range []struct {
+		name       string
+		cluster    string
+		configured []netip.Addr
+		answer     []netip.Addr
+		want       Contact
+		asks       []netip.Addr // in the end
+	}{
+		{"the witness answers", "10.0.0.2", []netip.Addr{gateway}, []netip.Addr{gateway}, Connected, []netip.Addr{gateway}},
+		{"only that of another network does", "10.0.0.2", []netip.Addr{gateway, backGateway}, []netip.Addr{backGateway, peer}, CutOff,
+			[]netip.Addr{gateway, backGateway}},
+		{"the other node answers", "10.0.0.2", nil, []netip.Addr{peer, client}, Connected, []netip.Addr{peer}},
+		{"the other node is cut off", "10.0.0.2", nil, []netip.Addr{client}, Connected, []netip.Addr{peer, client}},
+		{"this node is cut off", "10.0.0.2", nil, nil, CutOff, []netip.Addr{peer, client}},
+		{"the cluster tests the network", "192.0.2.11", nil, nil, Untested, nil},
+	} {
+		now := time.Unix(1e9, 0)
+		w := witnesses{cluster: addr(tt.cluster), answered: map[netip.Addr]time.Time{}}
+		w.configure(tt.configured, now)
+		var asked []netip.Addr
+		for range 8 {
+			now = now.Add(witnessInterval)
+			asked = w.round([]network{front}, [][]netip.Addr{{peer, addr("192.0.2.11"), client, backGateway}}, now)
+			for _, ip := range asked {
+				if slices.Contains(tt.answer, ip) {
+					w.answer(ip, now)
+				}
+			}
+		}
+		if got := w.contact("front", now); got != tt.want || !slices.Equal(asked, tt.asks) {
+			t.Errorf("%s: contact %d after asking %v, want %d after %v", tt.name, got, asked, tt.want, tt.asks)
+		}
+	}
+}
