@@ -15,7 +15,7 @@ type HTTPMiddleware struct {
 	InFlightReq       *InFlightReq          `yaml:"inFlightReq" doc:"Limits the number of concurrent requests."`
 	IPDenyList        *HTTPIPDenyList       `yaml:"ipDenyList" doc:"Rejects requests from the listed client addresses."`
 	JWT               *JWT                  `yaml:"jwt" doc:"Authenticates requests by a signed token."`
-	Plugin            map[string]RawOptions `yaml:"plugin" secret:"all" doc:"A middleware that was compiled in, by its kind, with its own options; see writing-middleware.md."`
+	Plugin            map[string]RawOptions `yaml:"plugin" secret:"all" doc:"A middleware that was compiled in, by its kind, with its own options; see docs/development/writing-middleware.md."`
 	PassTLSClientCert *PassTLSClientCert    `yaml:"passTLSClientCert" doc:"Passes the client certificate to the server."`
 	RequestID         *RequestID            `yaml:"requestID" doc:"Gives every request a unique ID."`
 	Timeout           *RequestTimeout       `yaml:"timeout" doc:"Limits the time of whole requests."`

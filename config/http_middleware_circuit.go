@@ -11,7 +11,7 @@ type CircuitBreaker struct {
 	Expression       string   `yaml:"expression" need:"true" doc:"When to open the circuit: NetworkErrorRatio(), ResponseCodeRatio(from, to, dividedByFrom, dividedByTo) and LatencyAtQuantileMS(quantile), compared with numbers, combined by && || ! ( )."`
 	CheckPeriod      Duration `yaml:"checkPeriod" min:"1ms" max:"1h" doc:"Interval at which the expression is evaluated."`
 	FallbackDuration Duration `yaml:"fallbackDuration" min:"1ms" max:"24h" doc:"How long all requests are rejected."`
-	RecoveryDuration Duration `yaml:"recoveryDuration" min:"1ms" max:"24h" doc:"How long the share of accepted requests then grows back to all."`
+	RecoveryDuration Duration `yaml:"recoveryDuration" min:"1ms" max:"24h" doc:"How long the share of accepted requests then grows, from none to half."`
 	ResponseCode     int      `yaml:"responseCode" min:"200" max:"599" doc:"Status for rejected requests."`
 }
 

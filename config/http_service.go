@@ -9,7 +9,7 @@ type HTTPService struct {
 	Failover            *HTTPFailover        `yaml:"failover" doc:"A primary service, and a fallback for when it has no usable server or fails."`
 	Mirroring           *Mirroring           `yaml:"mirroring" doc:"A service, and others that get copies of its requests."`
 	Reply               *Reply               `yaml:"reply" doc:"The same response for every request, without a server."`
-	Admin               *AdminPages          `yaml:"admin" doc:"The dashboard, API and metrics of weir, for a router; see admin.md."`
+	Admin               *AdminPages          `yaml:"admin" doc:"The dashboard, API and metrics of weir, for a router; see docs/how-to/operate/admin-access.md."`
 }
 
 // Reply is the response of a service without servers. It is always usable, so it keeps its share in a weighted service.

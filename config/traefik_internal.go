@@ -155,5 +155,5 @@ func (t *traefikForm) metrics() {
 		t.route("prometheus@internal", name, "Path(`/metrics`)", "2147483646", prometheus.pos)
 	}
 	prometheus.drop("entryPoint")
-	t.warn(p, prometheus.pos, "/metrics has the metrics of weir, whose names begin with weir_", "see operations.md")
+	t.warn(p, prometheus.pos, "/metrics has the metrics of weir, whose names begin with weir_", "see docs/reference/metrics.md")
 }

@@ -6,6 +6,9 @@ set -eu
 # package<TAB>file or program that shows it is there. A file may be a pattern.
 needs='postgresql	/usr/lib/postgresql/*/bin/postgres
 postgresql-client	psql
+pgbouncer	pgbouncer
+patroni	patroni
+python3-etcd	/usr/lib/python3/dist-packages/etcd
 mariadb-server	mariadbd
 mariadb-client	mariadb
 redis-server	redis-server

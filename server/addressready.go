@@ -25,7 +25,7 @@ func (s *Server) addressObstacle() string {
 	case !s.isReady:
 		return "this node is starting"
 	}
-	return ""
+	return s.rollouts.catchUp.staleConfiguration()
 }
 
 // updateFitness publishes whether this node may have addresses, and what it can serve.

@@ -33,17 +33,21 @@ func (s *Server) publishConfigSum() {
 	if err := s.cluster.node.SetConfig(clusterConfigSum(s.reload.current), s.reload.generation); err != nil {
 		s.log.Error("cluster: cannot publish configuration hash", "error", err)
 	}
+	s.publishRevision()
 	if !s.sharesContainers() { // say so: otherwise, the others keep what an earlier process has told them
 		_ = s.cluster.node.Set(cluster.Key(cluster.KindInventory), inventory.EncodeRecord(nil)) // fails as above
 	}
 }
 
 // clusterConfigSum is the checksum of the settings that should be equal on all nodes. Addresses, logs and the sections cluster,
-// admin and engine may differ, and so may the address of Docker.
+// admin and engine may differ, and so may the address of Docker, and the identity and peers of BGP.
 func clusterConfigSum(cfg *config.Config) uint64 {
 	shared := *cfg
 	shared.Cluster, shared.Admin, shared.Engine = nil, config.Admin{}, config.Engine{}
 	shared.Log, shared.AccessLog, shared.Metrics = config.Log{}, nil, nil
+	if b := cfg.BGP; b != nil {
+		shared.BGP = &config.BGP{Addresses: b.Addresses, Communities: b.Communities}
+	}
 	shared.EntryPoints = make(map[string]*config.EntryPoint, len(cfg.EntryPoints))
 	for name, e := range cfg.EntryPoints {
 		here := *e

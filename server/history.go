@@ -35,6 +35,7 @@ type configHistory struct {
 	mu      sync.Mutex
 	state   historyState
 	files   *config.Config // as last loaded from this node's files
+	sum     uint64         // clusterConfigSum of files
 	pending sync.Mutex     // held while the file is written
 }
 
@@ -43,6 +44,10 @@ type historyState struct {
 	Format  int            `json:"format"`
 	Records []configRecord `json:"records"` // oldest first; the last one is in force
 	Ignored *ignoredFiles  `json:"ignored,omitempty"`
+
+	// Earlier releases ignore these fields, and do not write them.
+	Revision revision `json:"revision,omitzero"` // of the last record
+	Guessed  bool     `json:"guessed,omitempty"` // see ownRevision
 }
 
 // configRecord is a configuration that was put in force.
@@ -92,6 +97,9 @@ func openHistory(file string, log *slog.Logger) *configHistory {
 		err = fmt.Errorf("its format is %d, not %d", s.Format, historyFormat)
 	}
 	if h.lost = err; err == nil {
+		if s.Revision.Time == 0 && s.Ignored != nil {
+			s.Revision = revision{Time: s.Ignored.Since.At.UnixMilli(), RolledOut: true}
+		}
 		h.state = s
 	} else if _, err := os.Stat(h.markerFile()); err != nil {
 		h.setAside()
@@ -110,9 +118,38 @@ func (h *configHistory) setAside() {
 
 // setFiles notes what this node's files hold.
 func (h *configHistory) setFiles(cfg *config.Config) {
+	sum := uint64(0)
+	if cfg.Cluster != nil {
+		sum = clusterConfigSum(cfg)
+	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.files = cfg
+	h.files, h.sum = cfg, sum
+}
+
+// revision returns how recent the active configuration is.
+func (h *configHistory) revision() ownRevision {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	f := h.files
+	empty := f != nil && f.Providers == nil && len(f.TCP.Routers)+len(f.UDP.Routers)+len(f.HTTP.Routers) == 0
+	return ownRevision{revisionRecord{h.state.Revision, h.sum}, h.state.Guessed, empty}
+}
+
+func (h *configHistory) setRevision(at revision, guessed bool) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.state.Revision, h.state.Guessed = at, guessed
+}
+
+// active returns the last record and its revision. Both are zero before the start is complete.
+func (h *configHistory) active() (last configRecord, at revision) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if n := len(h.state.Records); n > 0 {
+		last = h.state.Records[n-1]
+	}
+	return last, h.state.Revision
 }
 
 // ownFiles returns what this node's files held when they were last loaded.
@@ -269,6 +306,7 @@ func (s *Server) remember(l loadResult, c changes) {
 		return
 	}
 	h := s.history
+	defer s.publishRevision()
 	if l.files != nil {
 		h.setFiles(l.files)
 	}
@@ -279,6 +317,15 @@ func (s *Server) remember(l loadResult, c changes) {
 	}
 	r := admin.ConfigRecord{
 		At: time.Now(), Hash: l.hash, Origin: l.origin, By: l.by, Added: len(c.added), Changed: len(c.changed), Removed: len(c.removed),
+	}
+	switch last, _ := h.active(); {
+	case l.revision != nil:
+		h.setRevision(*l.revision, false)
+	case last.Hash == l.hash:
+	case l.origin == "start":
+		h.setRevision(revision{Time: modifiedAt(l.cfg)}, last.Hash == "")
+	case l.files != nil:
+		h.setRevision(revision{Time: s.nextRollout().Time}, false)
 	}
 	own := h.ownFiles()
 	h.add(r, snapshot{l.cfg.Texts(), l.addresses}, l.files == nil && own != nil && hashOf(own) != l.hash)

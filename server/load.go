@@ -30,6 +30,7 @@ type loadResult struct {
 	takesBack bool // the configuration in force was a mistake
 
 	addresses map[string]string // see snapshot
+	revision  *revision         // of a rollout; nil = it concerns only this node
 }
 
 // load loads and compiles a configuration. It runs on any goroutine.

@@ -59,6 +59,9 @@ func (s *Server) notReadyReasons() []string {
 			waiting = append(waiting, "cluster "+s.cluster.plan.name+": waiting for the containers of the other nodes")
 		}
 	}
+	if s.cluster != nil && s.predecessor == nil && !s.rollouts.catchUp.compared.Load() {
+		waiting = append(waiting, "cluster "+s.cluster.plan.name+": waiting for the configuration of the other nodes")
+	}
 	if s.cluster != nil && s.predecessor == nil && !s.acme.Complete() {
 		waiting = append(waiting, "cluster "+s.cluster.plan.name+": waiting for the certificates of the other nodes")
 	}

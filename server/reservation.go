@@ -1,10 +1,14 @@
 package server
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
+
+	"github.com/weirlb/weir/cluster"
 )
 
 // rollouts is what a node knows of the one configuration that it tries or expects. Its methods are safe for concurrent use.
@@ -14,6 +18,16 @@ type rollouts struct {
 	last    *reservation           // the one before
 	answers map[string]chan answer // of other nodes, by rollout
 	compile sync.Mutex             // held while an offered configuration is compiled, which takes memory
+	taking  sync.Mutex             // held while an offered configuration is activated
+
+	member  atomic.Pointer[rolloutMember] // nil = no cluster
+	catchUp catchUp
+}
+
+// rolloutMember is this node in its cluster. Unlike Server.cluster, any goroutine may use it. During an upgrade, the node is closed.
+type rolloutMember struct {
+	node *cluster.Node
+	name string
 }
 
 // reservation keeps a node for one rollout.
@@ -28,6 +42,10 @@ type reservation struct {
 	ended   chan struct{} // closed at the end
 	err     error         // why it was not applied; valid after ended
 	offered *loadResult   // of another node's rollout
+
+	// The trial of another node's rollout, under the lock.
+	commit chan *revision // nil = there is none on this node
+	result error          // errPending while it runs
 }
 
 // busyError says that another rollout is under way.
@@ -123,11 +141,70 @@ func (x *rollouts) find(id, node string) *reservation {
 	return nil
 }
 
-// answer is what another node says to a question.
-type answer struct {
-	node string
-	kind string // of the question
-	err  string // empty = yes
+// dropped returns why the previous rollout was not applied, if it has this identifier.
+func (x *rollouts) dropped(id string) error {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	if x.last != nil && x.last.id == id && !errors.Is(x.last.err, errUpgrading) {
+		return x.last.err
+	}
+	return nil
+}
+
+// overtaken ends the wait for a rollout whose configuration this node has fetched meanwhile.
+func (x *rollouts) overtaken(sum uint64) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	if c := x.current; c != nil && !c.own && c.sum == sum {
+		x.end(c, nil)
+	}
+}
+
+// working reports whether this node leads a rollout or runs its trial.
+func (x *rollouts) working() bool {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	return x.current != nil && (x.current.own || x.current.commit != nil)
+}
+
+// errRollingOut refuses an upgrade.
+var errRollingOut = errors.New("a configuration is on trial or being rolled out: upgrade when that has ended, or raise --timeout")
+
+// awaitIdle waits until working is false. An upgrade calls it: the trial compares counters of one process, and only that process can roll back.
+func (x *rollouts) awaitIdle(ctx context.Context, deadline time.Time) error {
+	for x.working() {
+		if time.Now().After(deadline) || pause(ctx, trialCheck) != nil {
+			return errRollingOut
+		}
+	}
+	return nil
+}
+
+// startTrial reports whether this is the first request for the trial. Otherwise it returns the result so far.
+func (x *rollouts) startTrial(r *reservation) (first bool, result error) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	if first = r.commit == nil; first {
+		r.commit, r.result = make(chan *revision, 1), errPending
+	}
+	return first, r.result
+}
+
+func (x *rollouts) reportTrial(r *reservation, result error) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	r.result = result
+}
+
+// commitTrial tells a trial on this node that the configuration stays. It returns false if there is no trial.
+func (x *rollouts) commitTrial(r *reservation, at *revision) bool {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	select {
+	case r.commit <- at:
+	default:
+	}
+	return r.commit != nil
 }
 
 // listen returns a channel for the answers of other nodes, until forget is called.

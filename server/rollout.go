@@ -8,28 +8,21 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/cluster"
 	"github.com/weirlb/weir/config"
-	"github.com/weirlb/weir/l7/exchange"
 )
 
-// A rollout puts a configuration in force on all nodes:
+// A rollout activates a configuration on all nodes:
 //
 //  1. This node compiles it, and so do the others (offer). If one refuses, nothing changes.
-//  2. This node alone puts it in force, for the time of the trial. If clients fare worse than before, it takes it back.
-//  3. The others put it in force (take).
+//  2. The nodes that have clients, usually one, activate it for a trial (try). If clients fare worse than before, they roll it back (drop).
+//  3. All nodes activate it for good (take). A node that misses this step fetches the configuration later; see catchup.go.
 //
-// If this node dies during the trial, the others keep what they have.
-
-const (
-	// defaultBaseline is how long outcomes are counted before the trial, at most half as long as the trial.
-	defaultBaseline = 3 * time.Second
-	// trialCheck is how often they are compared during the trial.
-	trialCheck = 100 * time.Millisecond
-)
+// If this node dies before step 3, all nodes keep or restore what they had.
 
 // refusal is an error that the admin endpoint answers with status 422.
 type refusal struct{ error }
@@ -81,7 +74,7 @@ func (s *Server) applyTexts(ctx context.Context, want admin.Apply) (*admin.Appli
 func (s *Server) loadSnapshot(n snapshot) (*loadResult, error) {
 	own := s.history.ownFiles()
 	if own == nil {
-		return nil, errors.New("weir is starting")
+		return nil, errStarting
 	}
 	cfg, err := n.config(own)
 	if err != nil {
@@ -114,7 +107,7 @@ func (s *Server) checkLoss(l *loadResult) error {
 	return refusal{err}
 }
 
-// rollOut puts a configuration in force on all nodes, after a trial on this one if trial is not 0. It runs on any goroutine but Run's.
+// rollOut activates a configuration on all nodes, after a trial if trial is not 0. It runs on any goroutine but Run's.
 func (s *Server) rollOut(ctx context.Context, l *loadResult, trial time.Duration) (done *admin.Applied, err error) {
 	if err := s.checkLoss(l); err != nil {
 		return nil, err
@@ -128,13 +121,13 @@ func (s *Server) rollOut(ctx context.Context, l *loadResult, trial time.Duration
 		id: strconv.FormatInt(now.UnixNano(), 36), by: l.by, own: true, asking: true, sum: clusterConfigSum(l.cfg),
 		expires: now.Add(trial + considerTimeout + takeTimeout + 10*time.Second),
 	}
-	partners, absent := s.partners()
-	if s.cluster != nil {
-		r.node = s.cluster.plan.node
+	if m := s.rollouts.member.Load(); m != nil {
+		r.node = m.name
 	}
 	if err := s.rollouts.reserve(r, now); err != nil {
 		return nil, refusal{err}
 	}
+	partners, absent := s.partners()
 	answers, forget := s.rollouts.listen(r.id, len(partners))
 	defer forget()
 	defer func() {
@@ -144,45 +137,89 @@ func (s *Server) rollOut(ctx context.Context, l *loadResult, trial time.Duration
 			err = refusal{err}
 		}
 	}()
-	if len(partners) > 0 {
-		if err := s.offerTo(ctx, r, l, partners, answers); err != nil {
-			return nil, cmp.Or(s.rollouts.begin(r), err) // another node that goes first is the cause of a refusal
-		}
-	}
-	if err := s.rollouts.begin(r); err != nil {
+	m, err := s.describeRollout(r, l, trial)
+	if err != nil {
 		return nil, err
 	}
-	if err := s.try(ctx, l, trial); err != nil {
+	trialNodes, err := s.offerTo(ctx, r.node, partners, m, answers)
+	if err = cmp.Or(s.rollouts.begin(r), err); err != nil { // another node that goes first is the cause of a refusal
+		return nil, err
+	}
+	if err := s.activate(ctx, l, r.node, trialNodes, m, answers); err != nil {
 		return nil, err
 	}
 	done.Generation = s.view.Load().generation
-	got := s.ask(s.lifetime, partners, rolloutMessage{ID: r.id, Kind: takeConfig}, answers, takeTimeout)
+	m.Kind, m.Revision = takeConfig, l.revision
+	got := s.ask(s.lifetime, partners, m, answers, takeTimeout, nil)
 	for _, node := range partners {
 		result := admin.NodeResult{Node: node}
-		if got[node] != nil {
-			result.Error = got[node].Error()
-			s.log.Error("cluster: a node has not taken the configuration", "node", node, "error", got[node])
+		if err := got[node].err; err != nil {
+			result.Error = err.Error()
+			s.log.Error("cluster: a node has not taken the configuration", "node", node, "error", err)
 		}
 		done.Nodes = append(done.Nodes, result)
 	}
 	if err := s.history.unsavedOverride(); err != nil {
 		done.Nodes = append(done.Nodes, admin.NodeResult{Node: cmp.Or(r.node, hostName()), Error: err.Error()})
 	}
-	if err := s.history.checkOverrideSaved(); errors.Is(err, errNoStateDirectory) {
+	if err := s.history.checkOverrideSaved(); errors.Is(err, errNoStateDirectory) && len(partners) == 0 {
 		done.Warning = "a restart returns to the configuration files, because " + err.Error()
+	} else if errors.Is(err, errNoStateDirectory) {
+		done.Warning = "a restart of all nodes at once returns to the configuration files, because " + err.Error()
 	}
 	done.Nodes = append(done.Nodes, absent...)
 	slices.SortFunc(done.Nodes, func(a, b admin.NodeResult) int { return strings.Compare(a.Node, b.Node) })
 	return done, nil
 }
 
+// activate runs the trial on the chosen nodes. If it passes on all of them, this node activates the configuration for good.
+func (s *Server) activate(ctx context.Context, l *loadResult, self string, trialNodes []string, m rolloutMessage, answers <-chan answer) error {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	others := slices.DeleteFunc(slices.Clone(trialNodes), func(node string) bool { return node == self })
+	var remote sync.WaitGroup
+	remote.Go(func() {
+		m.Kind = tryConfig
+		s.ask(ctx, others, m, answers, m.Trial+considerTimeout, func(a answer) { cancel(fmt.Errorf("%s: %w", a.node, a.err)) })
+	})
+	decide := func(result error) error {
+		if result != nil {
+			cancel(result)
+		}
+		remote.Wait()
+		l.revision = s.nextRollout()
+		if cause := context.Cause(ctx); cause != nil && !errors.Is(cause, context.Canceled) {
+			return cause
+		}
+		return cmp.Or(result, ctx.Err())
+	}
+	if len(others) < len(trialNodes) {
+		return s.try(ctx, l, m.Trial, decide)
+	}
+	if err := decide(nil); err != nil {
+		return err
+	}
+	_, err := s.putInForce(ctx, l, 0)
+	return err
+}
+
+// nextRollout returns the revision of a configuration that is rolled out now.
+func (s *Server) nextRollout() *revision {
+	var peers map[string]revisionRecord
+	if m := s.rollouts.member.Load(); m != nil {
+		peers = peerRevisions(m.node, m.name)
+	}
+	return &revision{Time: nextRevisionTime(s.history.revision().revision, peers, time.Now()), RolledOut: true}
+}
+
 // partners returns the live nodes that take configurations from others, and the rest with the reason.
 func (s *Server) partners() (partners []string, absent []admin.NodeResult) {
-	if s.cluster == nil {
+	self := s.rollouts.member.Load()
+	if self == nil {
 		return nil, nil
 	}
-	members, err := s.cluster.node.Members()
-	known, err2 := s.cluster.node.Partners()
+	members, err := self.node.Members()
+	known, err2 := self.node.Partners()
 	if errors.Join(err, err2) != nil {
 		return nil, nil // the node has stopped
 	}
@@ -190,7 +227,7 @@ func (s *Server) partners() (partners []string, absent []admin.NodeResult) {
 		switch {
 		case m.Self || m.State == cluster.MemberLeft:
 		case m.State != cluster.MemberAlive:
-			absent = append(absent, admin.NodeResult{Node: m.Name, Error: "it cannot be reached, and keeps its configuration"})
+			absent = append(absent, admin.NodeResult{Node: m.Name, Error: "it cannot be reached, and keeps its configuration until it is back"})
 		case known[m.Name] != rolloutFormat:
 			absent = append(absent, admin.NodeResult{Node: m.Name, Error: "its version does not take configurations from other nodes: change its files"})
 		default:
@@ -200,32 +237,42 @@ func (s *Server) partners() (partners []string, absent []admin.NodeResult) {
 	return partners, absent
 }
 
-// offerTo asks the other nodes whether they could run the configuration.
-func (s *Server) offerTo(ctx context.Context, r *reservation, l *loadResult, partners []string, answers <-chan answer) error {
-	m := rolloutMessage{
-		ID: r.id, Kind: offerConfig, Origin: l.origin + " at " + r.node, By: l.by, Confirmed: l.confirmed, Snapshot: &snapshot{l.cfg.Texts(), l.addresses},
-		Seconds: time.Until(r.expires).Seconds(),
-	}
+// describeRollout returns the part that all requests of a rollout have in common.
+func (s *Server) describeRollout(r *reservation, l *loadResult, trial time.Duration) (rolloutMessage, error) {
 	current := s.inForce()
 	if current == nil {
-		return errStopping
+		return rolloutMessage{}, errStopping
 	}
-	for name, e := range l.cfg.EntryPoints {
-		if old := current.EntryPoints[name]; old != nil && old.Address == e.Address {
-			m.Same = append(m.Same, name)
-		}
+	return rolloutMessage{
+		ID: r.id, Origin: l.origin + " at " + r.node, By: l.by, Confirmed: l.confirmed, Snapshot: &snapshot{l.cfg.Texts(), l.addresses},
+		Same: sameAddresses(current, l.cfg), Seconds: time.Until(r.expires).Seconds(), Trial: trial,
+	}, nil
+}
+
+// offerTo asks the other nodes whether they could run the configuration. It returns the nodes for the trial, if there is one.
+func (s *Server) offerTo(ctx context.Context, self string, partners []string, m rolloutMessage, answers <-chan answer) (trialNodes []string, err error) {
+	var own map[string]entrypointUse
+	var measuring sync.WaitGroup
+	if m.Trial > 0 && len(partners) > 0 {
+		measuring.Go(func() { own = s.measureUse(ctx) })
 	}
-	got := s.ask(ctx, partners, m, answers, considerTimeout)
+	m.Kind = offerConfig
+	got := s.ask(ctx, partners, m, answers, considerTimeout, nil)
+	measuring.Wait()
+	use := map[string]map[string]entrypointUse{self: own}
 	var refused []error
 	for _, node := range partners {
-		if got[node] != nil {
-			refused = append(refused, fmt.Errorf("%s: %w", node, got[node]))
+		if use[node] = got[node].Use; got[node].err != nil {
+			refused = append(refused, fmt.Errorf("%s: %w", node, got[node].err))
 		}
 	}
-	if len(refused) > 0 {
-		return fmt.Errorf("not applied, because another node refuses it: %w", errors.Join(refused...))
+	switch {
+	case len(refused) > 0:
+		return nil, fmt.Errorf("not applied, because another node refuses it: %w", errors.Join(refused...))
+	case m.Trial == 0:
+		return nil, nil
 	}
-	return nil
+	return chooseTrialNodes(self, use), nil
 }
 
 // dropOffer tells the other nodes that they will not get the configuration.
@@ -256,76 +303,4 @@ func (s *Server) putInForce(ctx context.Context, l *loadResult, trial time.Durat
 		err = s.applyLoad(*l)
 	})
 	return before, err
-}
-
-// try puts a configuration in force, and takes it back if clients fare worse within the time of the trial.
-func (s *Server) try(ctx context.Context, l *loadResult, trial time.Duration) error {
-	if trial == 0 {
-		_, err := s.putInForce(ctx, l, 0)
-		return err
-	}
-	old := s.view.Load()
-	start, usable := s.countOutcomes(old, nil), old.usable()
-	if pause(ctx, min(cmp.Or(s.options.baseline, defaultBaseline), trial/2)) != nil {
-		return context.Cause(ctx)
-	}
-	usual := s.countOutcomes(s.view.Load(), nil).since(start)
-	tried := *l
-	tried.trial = true
-	before, err := s.putInForce(ctx, &tried, trial)
-	if err != nil {
-		return err
-	}
-	s.log.Info("trying a configuration", "origin", l.origin, "by", l.by, "config", l.hash[:12], "for", trial.String())
-	err = s.watchTrial(ctx, l, trial, usual, usable, old.http.routers)
-	ended := s.do(s.lifetime, func() {
-		s.trialEnd = time.Time{}
-		switch {
-		case s.stop.begun || s.replaced():
-			err = errStopping
-		case s.reload.hash != l.hash:
-			err = errors.New("another configuration was loaded during the trial")
-		case err == nil:
-			s.remember(*l, changesOf(before.plan, l.plan))
-			s.publish()
-			s.log.Info("the configuration has passed its trial", "config", l.hash[:12])
-		default:
-			before.number = s.loadCount.Add(1)
-			err = errors.Join(err, s.applyLoad(*before))
-			s.noteFailure(l.origin, err)
-		}
-	})
-	if !ended {
-		return errStopping
-	}
-	return err
-}
-
-// watchTrial returns an error as soon as clients fare worse than usual.
-func (s *Server) watchTrial(ctx context.Context, l *loadResult, trial time.Duration, usual outcomes, usable map[string]bool, routers map[string]*exchange.Counters) error {
-	start := s.countOutcomes(s.view.Load(), routers)
-	for end := time.Now().Add(trial); ; {
-		if pause(ctx, trialCheck) != nil {
-			return fmt.Errorf("taken back, because the request was cancelled during the trial: %w", context.Cause(ctx))
-		}
-		v, atEnd := s.view.Load(), time.Now().After(end)
-		if v.hash != l.hash {
-			return errors.New("another configuration was loaded during the trial")
-		}
-		if worse := s.countOutcomes(v, routers).since(start).worse(usual, atEnd); worse != "" {
-			return errors.New("taken back after the trial on one node: " + worse)
-		}
-		if !atEnd {
-			continue
-		}
-		if lost := v.lostServers(usable); len(lost) > 0 {
-			return errors.New("taken back after the trial on one node: no usable server is left for " + someOf(lost))
-		}
-		return nil
-	}
-}
-
-func (s *Server) countOutcomes(v *view, gone map[string]*exchange.Counters) outcomes {
-	s.counters.refresh(v.syncCounters, time.Now())
-	return v.clientOutcomes(gone)
 }

@@ -39,6 +39,12 @@ func (c *testCluster) answers() (all []string) {
 	return all
 }
 
+// awaitAnswers waits until the bodies from all nodes, joined, are as wanted.
+func (c *testCluster) awaitAnswers(want string) {
+	c.t.Helper()
+	c.nodes[0].eventually(func() bool { return strings.Join(c.answers(), "") == want }, "the nodes answer "+want)
+}
+
 // httpLoad sends requests one after the other until stop is called, which returns how many failed.
 func httpLoad(url string) (stop func() int64) {
 	var failed atomic.Int64
@@ -104,6 +110,30 @@ func TestWrongPortReachesOneNodeOnly(t *testing.T) {
 		if got := r.State().Reloads.IgnoredFiles; got != "" {
 			t.Errorf("node %d ignores its files, which are what is in force: %s", i, got)
 		}
+	}
+}
+
+// The command goes to a node without clients. The trial runs where the clients are.
+func TestTrialRunsWhereTheClientsAre(t *testing.T) {
+	t.Parallel()
+	a, b, closed := serveHTTP(t, "a"), serveHTTP(t, "b"), weirtest.FreeAddr(t)
+	c := startCluster(t, 3, httpConfig("", "", a.addr))
+	c.partnersKnown()
+	defer httpLoad("http://" + c.nodes[2].addr("web") + "/")()
+	c.nodes[2].eventually(func() bool { return c.nodes[2].arrivals()["web"] > 0 }, "the clients have arrived")
+	if _, err := c.nodes[0].apply(httpConfig("", "", closed), 60); err == nil || !strings.Contains(err.Error(), "lb-2: taken back") {
+		t.Errorf("apply: %v", err)
+	}
+	if got := c.nodes[0].State().Generation; got != 1 {
+		t.Errorf("the node without clients is at generation %d", got)
+	}
+	c.awaitAnswers("aaa")
+	c.nodes[2].eventually(func() bool { return !c.nodes[2].rollouts.working() }, "the trial has ended")
+	if done, err := c.nodes[0].apply(httpConfig("", "", b.addr), 0.5); err != nil || done.Nodes[0].Error+done.Nodes[1].Error != "" {
+		t.Fatalf("apply: %+v, %v", done, err)
+	}
+	if got := strings.Join(c.answers(), ""); got != "bbb" || len(c.nodes[2].history.list()) != 2 {
+		t.Errorf("answers %q, history of the trial node %+v", got, c.nodes[2].history.list())
 	}
 }
 
@@ -185,9 +215,7 @@ func TestNodesThatDoNotTakePart(t *testing.T) {
 	if err != nil || len(done.Nodes) != 2 || done.Nodes[0].Error != "" || !strings.Contains(done.Nodes[1].Error, "its version") {
 		t.Errorf("apply: %+v, %v", done, err)
 	}
-	if got := strings.Join(c.answers(), ""); got != "bba" {
-		t.Errorf("answers %q", got)
-	}
+	c.awaitAnswers("bbb") // unlike a released version, the last node then fetches the configuration
 
 	taken := weirtest.Serve(t, weirtest.Echo)
 	text := strings.Replace(httpConfig("", "", a.addr), "entryPoints: {", "entryPoints: { more: { address: \""+taken.Addr+"\" },", 1)
@@ -195,7 +223,7 @@ func TestNodesThatDoNotTakePart(t *testing.T) {
 	if _, err := c.nodes[0].apply(text, 0); err == nil || !strings.Contains(err.Error(), taken.Addr) {
 		t.Errorf("apply with a port in use, after %s: %v", time.Since(began), err)
 	}
-	if got := strings.Join(c.answers(), ""); got != "bba" {
+	if got := strings.Join(c.answers(), ""); got != "bbb" {
 		t.Errorf("answers %q after a refused configuration", got)
 	}
 }

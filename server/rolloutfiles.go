@@ -39,9 +39,9 @@ func (s *Server) tryFiles(l *loadResult) error {
 // awaitSame returns another node's rollout of the same configuration, or nil if none begins while the nodes before this one could.
 func (s *Server) awaitSame(sum uint64) *reservation {
 	end := time.Now()
-	if s.cluster != nil {
+	if self := s.rollouts.member.Load(); self != nil {
 		partners, _ := s.partners()
-		before := slices.DeleteFunc(partners, func(name string) bool { return name > s.cluster.plan.node })
+		before := slices.DeleteFunc(partners, func(name string) bool { return name > self.name })
 		end = end.Add(time.Duration(len(before)) * filesHeadStart)
 	}
 	for {

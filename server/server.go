@@ -156,6 +156,7 @@ func (s *Server) Run(ctx context.Context) error {
 	}
 	defer s.shutdown()
 	defer s.closeRoutes()
+	s.background.Go(func() { s.followRollouts(background) })
 	done := ctx.Done()
 	s.clusterEvents = s.cluster.channels()
 	s.announceRoutes(time.Now())

@@ -181,7 +181,7 @@ func TestOneServiceOnTwoNodes(t *testing.T) {
 	c.eventually("the old one is gone", func(r *running) bool { _, ok := r.lookup(b.addr); return !ok && r.get("/") == "next" })
 }
 
-// Labels of two machines contradict each other: all nodes decide alike, and name both.
+// Two machines use one name for different routers: all nodes serve both, and report the conflict.
 func TestNodesThatDefineOneRouterDifferently(t *testing.T) {
 	t.Parallel()
 	a, b := page(t, "a"), page(t, "b")
@@ -200,10 +200,10 @@ func TestNodesThatDefineOneRouterDifferently(t *testing.T) {
 		for _, r := range c.nodes {
 			answers = append(answers, r.get("/a")+" "+r.get("/b"))
 		}
-		if answers = slices.Compact(answers); len(answers) == 1 && (answers[0] == "a 404" || answers[0] == "404 b") {
+		if answers = slices.Compact(answers); len(answers) == 1 && answers[0] == "a b" {
 			return ""
 		}
-		return fmt.Sprintf("the nodes answer %q, want the same definition on all", answers)
+		return fmt.Sprintf("the nodes answer %q, want both routers on all", answers)
 	})
 }
 

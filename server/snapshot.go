@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 
 	"github.com/weirlb/weir/config"
 )
@@ -36,6 +37,9 @@ func (n snapshot) config(own *config.Config) (*config.Config, error) {
 	}
 	c := *loaded
 	c.Log, c.AccessLog, c.Metrics, c.Admin, c.Engine, c.Cluster = own.Log, own.AccessLog, own.Metrics, own.Admin, own.Engine, own.Cluster
+	if own.Cluster != nil {
+		keepIdentity(&c, loaded, own)
+	}
 	c.EntryPoints = make(map[string]*config.EntryPoint, len(loaded.EntryPoints))
 	for name, e := range loaded.EntryPoints {
 		here := *e
@@ -45,6 +49,31 @@ func (n snapshot) config(own *config.Config) (*config.Config, error) {
 		c.EntryPoints[name] = &here
 	}
 	return &c, nil
+}
+
+// keepIdentity mixes the sections that describe both a node and its cluster. A configuration without virtual IPs or without the section bgp
+// leaves those of the node as they are.
+func keepIdentity(c, loaded, own *config.Config) {
+	if loaded.Cluster != nil && len(loaded.Cluster.Addresses) > 0 {
+		cluster := *own.Cluster
+		cluster.Addresses = slices.Clone(loaded.Cluster.Addresses)
+		for i, a := range cluster.Addresses {
+			if j := slices.IndexFunc(own.Cluster.Addresses, func(b config.ClusterAddress) bool { return b.Address == a.Address }); j >= 0 {
+				cluster.Addresses[i].Interface = own.Cluster.Addresses[j].Interface
+			}
+		}
+		c.Cluster = &cluster
+	}
+	if c.BGP = own.BGP; own.BGP != nil && loaded.BGP != nil {
+		bgp := *own.BGP
+		bgp.Addresses, bgp.Communities = loaded.BGP.Addresses, loaded.BGP.Communities
+		c.BGP = &bgp
+	}
+	if p, here := loaded.Providers, own.Providers; p != nil && p.Docker != nil && here != nil && here.Docker != nil {
+		providers, docker, d := *p, *p.Docker, here.Docker
+		docker.Endpoint, docker.Username, docker.Password, docker.TLS, docker.Share = d.Endpoint, d.Username, d.Password, d.TLS, d.Share
+		providers.Docker, c.Providers = &docker, &providers
+	}
 }
 
 // textSum returns the checksum of the files of a configuration, as written.

@@ -96,11 +96,18 @@ func (s *Server) upgrade(ctx context.Context, origin string, timeout, probation 
 func (s *Server) replace(ctx context.Context, origin string, timeout, probation time.Duration, start func() (*successor, error)) (admin.Upgraded, error) {
 	began := time.Now()
 	var n *successor
-	err := s.checkNextStart() // the new process would start with these files
+	err := s.rollouts.awaitIdle(ctx, began.Add(timeout/2))
+	if err == nil {
+		err = s.checkNextStart() // the new process would start with these files
+	}
 	if err == nil {
 		s.saveProviders(s.providersFile(), s.providers.found.Load())
 		err = errStopping
-		s.do(ctx, func() { n, err = start() })
+		s.do(ctx, func() {
+			if err = errRollingOut; !s.rollouts.working() {
+				n, err = start()
+			}
+		})
 	}
 	if err != nil {
 		s.log.Error("upgrade refused", "origin", origin, "error", err)

@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -26,7 +27,13 @@ func isOffline(args []string) bool {
 // TestManualCommandsAreTrue validates every configuration in the docs, certificates included, and runs every command that
 // needs no running weir. A command uses the configuration above it, and its output must match the docs.
 func TestManualCommandsAreTrue(t *testing.T) {
-	files, err := filepath.Glob("../../docs/*.md")
+	var files []string
+	err := filepath.WalkDir("../../docs", func(path string, _ fs.DirEntry, err error) error {
+		if strings.HasSuffix(path, ".md") {
+			files = append(files, path)
+		}
+		return err
+	})
 	if err != nil || len(files) < 4 {
 		t.Fatalf("docs not found: %v, %v", files, err)
 	}

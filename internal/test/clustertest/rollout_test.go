@@ -16,7 +16,7 @@ import (
 const trialTime = failureTime + 3*time.Second
 
 // splitDuringTrial: the cluster is split while one node tries a configuration. Only its side takes it; the other side keeps its own, and
-// can be changed. Nothing changes by itself after the split, and the next rollout makes all nodes equal.
+// can be changed. After the split, all nodes take the later configuration.
 func splitDuringTrial(c *testCluster) {
 	left, right := c.nodes[:len(c.nodes)/2], c.nodes[len(c.nodes)/2:]
 	trial := c.startApply(left[0], 0, trialTime)
@@ -29,20 +29,19 @@ func splitDuringTrial(c *testCluster) {
 	c.startApply(right[0], 1, 0).check(1, left)
 	heal()
 	c.awaitMembers(c.nodes...)
-	c.checkBalancing(left, allBut(0)...)
-	c.checkBalancing(right, allBut(1)...)
 	weirtest.Await(c.t, soon, func() string {
-		if text := c.weir(left[0], "members"); !strings.Contains(text, "config differs") {
-			return "weir members shows no difference:\n" + text
+		if text := c.weir(left[0], "members"); strings.Contains(text, "config differs") {
+			return "weir members shows a difference:\n" + text
 		}
 		return ""
 	})
+	c.checkBalancing(c.nodes, allBut(1)...)
 	c.startApply(right[0], 2, 0).check(0, nil)
 	c.checkBalancing(c.nodes, allBut(2)...)
 }
 
 // killedDuringTrial: the node that tries a configuration crashes. The others keep theirs and can be changed. The node comes back with
-// the configuration before the trial.
+// their configuration.
 func killedDuringTrial(c *testCluster) {
 	victim, others := c.last()
 	trial := c.startApply(victim, 0, time.Minute)
@@ -56,7 +55,7 @@ func killedDuringTrial(c *testCluster) {
 	victim.Start()
 	c.awaitMembers(c.nodes...)
 	c.awaitUp(victim)
-	c.checkBalancing([]*balancer{victim}, allBut()...)
+	c.checkBalancing([]*balancer{victim}, allBut(1)...)
 	c.startApply(others[0], 2, 0).check(0, nil)
 	c.checkBalancing(c.nodes, allBut(2)...)
 }

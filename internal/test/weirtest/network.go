@@ -24,12 +24,14 @@ type Network struct {
 	name   string
 	prefix netip.Prefix
 	hosts  int
+	ports  int
 }
 
 // Host is a network namespace on a Network.
 type Host struct {
 	Name string     // name of the namespace, as in "ip netns"
 	Addr netip.Addr // address of eth0
+	Port string     // the bridge port that eth0 is connected to
 
 	t testing.TB
 }
@@ -60,12 +62,29 @@ func (n *Network) Host() *Host {
 	}
 	h := &Host{Name: fmt.Sprintf("%s-%d", n.name, n.hosts), Addr: addr, t: n.t}
 	n.namespace(h.Name)
-	port := fmt.Sprintf("port%d", n.hosts)
-	n.ip(n.name, "link", "add", port, "type", "veth", "peer", "name", "eth0", "netns", h.Name)
-	n.ip(n.name, "link", "set", port, "master", "br0", "up")
+	h.Port = n.Connect(h, "eth0")
 	n.ip(h.Name, "addr", "add", fmt.Sprintf("%s/%d", addr, n.prefix.Bits()), "dev", "eth0")
-	n.ip(h.Name, "link", "set", "eth0", "up")
 	return h
+}
+
+// Connect gives a host, which may belong to another network, an interface without an address. It returns the bridge port.
+func (n *Network) Connect(h *Host, device string) (port string) {
+	n.t.Helper()
+	n.ports++
+	port = fmt.Sprintf("port%d", n.ports)
+	n.ip(n.name, "link", "add", port, "master", "br0", "up", "type", "veth", "peer", "name", device, "netns", h.Name)
+	n.ip(h.Name, "link", "set", device, "up")
+	return port
+}
+
+// SetPort enables or disables a bridge port. The host's interface keeps its addresses and loses its carrier, as if its cable were pulled.
+func (n *Network) SetPort(port string, up bool) {
+	n.t.Helper()
+	state := "down"
+	if up {
+		state = "up"
+	}
+	n.ip(n.name, "link", "set", port, state)
 }
 
 // Filter puts a rule of nft(8) for all frames between hosts in the place of the last one; empty = none.

@@ -1,0 +1,153 @@
+//go:build system && !race
+
+package clustertest
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+)
+
+// The guarantees of docs/explanation/guarantees.md.
+const (
+	singleWriter = "single writer"
+	liveness     = "liveness"
+	health       = "health"
+	oneOwner     = "one owner"
+	invisible    = "planned changes are invisible"
+	agreement    = "agreement"
+)
+
+// The times of that page.
+const (
+	deadHostTime    = 1500 * time.Millisecond
+	deadProcessTime = 2500 * time.Millisecond
+	cutOffTime      = 3 * time.Second // the owner cannot reach the clients' network
+	detectionTime   = checkFall * (checkInterval + checkTimeout)
+	unfitTime       = detectionTime + 4*time.Second // the owner cannot reach the servers
+	healTime        = time.Second
+
+	// slack is added to these times, because many tiers share the CPUs. The benchmarks measure the exact times.
+	slack = time.Second
+)
+
+type violation struct {
+	guarantee string
+	entry
+}
+
+// check returns the violations in the order of time.
+func (h *history) check(t *testing.T) []violation {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	found := slices.Clone(h.violations)
+	add := func(guarantee string, at time.Time, format string, args ...any) {
+		found = append(found, violation{guarantee, entry{at, fmt.Sprintf(format, args...)}})
+	}
+	if len(found) == 0 && !slices.ContainsFunc(h.attempts, func(a attempt) bool { return a.err == nil }) {
+		t.Error("no request has succeeded")
+	}
+	for _, a := range h.attempts {
+		if w := h.forbids(a); w != nil {
+			add(w.guarantee, a.start, "%v reached %s", a, a.server.name)
+		}
+		switch took := a.end.Sub(a.start).Round(time.Millisecond); {
+		case a.through != "" || a.inSession || h.mayFail(a):
+		case a.err != nil:
+			add(liveness, a.start, "%v failed after %v: %v", a, took, a.err)
+		case took > slow && !h.within(waitWindow, a.service, a.start, slow):
+			add(liveness, a.start, "%v took %v", a, took)
+		}
+	}
+	for _, l := range h.losses {
+		if !slices.ContainsFunc(h.windows, func(w *window) bool { return h.excuses(w, l) }) {
+			add(invisible, l.last.start, "the connection of %s to %s, opened %v before, was lost after %v: %v", l.opened.client, l.opened.server.name,
+				l.last.start.Sub(l.opened.start).Round(time.Millisecond), l.last.end.Sub(l.last.start).Round(time.Millisecond), l.last.err)
+		}
+	}
+	for i, a := range h.tenures {
+		if a.from.After(h.began) && !h.within(moveWindow, nil, a.from, 0) {
+			add(oneOwner, a.from, "%s took the address without a reason", a.node)
+		}
+		for _, b := range h.tenures[:i] {
+			if at, ok := h.twoOwners(a, b); ok {
+				add(oneOwner, at, "%s and %s both have the address", a.node, b.node)
+			}
+		}
+	}
+	for _, at := range h.reroutes {
+		if at.After(h.began) && !h.within(moveWindow, nil, at, 0) {
+			add(oneOwner, at, "the router's paths changed without a reason")
+		}
+	}
+	slices.SortStableFunc(found, func(a, b violation) int { return a.at.Compare(b.at) })
+	return found
+}
+
+func (a attempt) String() string {
+	text := fmt.Sprintf("a request of %s for %s", a.client, a.service.name)
+	if a.through != "" {
+		text += " through " + a.through
+	}
+	if a.inSession {
+		text += " on an open connection"
+	}
+	return text
+}
+
+// forbids returns the window that forbids the server which has answered a request, or nil. A drain allows open connections.
+func (h *history) forbids(a attempt) *window {
+	for _, w := range h.windows {
+		if w.kind == forbiddenWindow && w.server == a.server && a.start.After(w.from) && a.end.Before(w.to) && (!a.inSession || w.guarantee == singleWriter) {
+			return w
+		}
+	}
+	return nil
+}
+
+// within reports whether a time is in a window of a kind, or at most early before it.
+func (h *history) within(kind windowKind, s *service, at time.Time, early time.Duration) bool {
+	return slices.ContainsFunc(h.windows, func(w *window) bool { return w.kind == kind && w.covers(s, at, at.Add(early)) })
+}
+
+// covers reports whether a window applies to a service at some time between from and to.
+func (w *window) covers(s *service, from, to time.Time) bool {
+	return (w.service == nil || w.service == s) && !from.After(w.to) && !to.Before(w.from)
+}
+
+// mayFail reports whether a request began in an outage, or was in flight when one began. A request that has to wait is like an open connection.
+func (h *history) mayFail(a attempt) bool {
+	if !h.within(waitWindow, a.service, a.start, slow) {
+		return h.within(outageWindow, a.service, a.start, min(slow, a.end.Sub(a.start)))
+	}
+	return slices.ContainsFunc(h.windows, func(w *window) bool {
+		return (w.kind == outageWindow || w.kind == lossWindow && w.server == nil && !w.onlyMoved) && w.covers(a.service, a.start, a.end)
+	})
+}
+
+// excuses reports whether a window allows the loss of a connection.
+func (h *history) excuses(w *window, l loss) bool {
+	opened := l.opened
+	switch {
+	case w.kind != lossWindow || !w.covers(opened.service, l.last.start.Add(-slow), l.last.end) || w.server != nil && w.server != opened.server:
+		return false
+	case w.onlyRelayed && !h.within(waitWindow, opened.service, opened.start, slow) && !h.within(outageWindow, opened.service, opened.start, slow):
+		return false
+	case w.onlyMoved:
+		return slices.ContainsFunc(h.tenures, func(t *tenure) bool { return t.from.After(opened.start) && t.from.Before(w.from) })
+	case w.node != "":
+		return slices.ContainsFunc(h.tenures, func(t *tenure) bool { return t.node == w.node && t.to.After(opened.start) && t.from.Before(l.last.end) })
+	}
+	return true
+}
+
+// twoOwners returns a time at which two tenures have overlapped for longer than a handover takes, outside a split.
+func (h *history) twoOwners(a, b *tenure) (time.Time, bool) {
+	for at := a.from.Add(healTime + slack); at.Before(a.to) && at.Before(b.to) && at.Before(time.Now()); at = at.Add(requestInterval) {
+		if at.After(h.began) && !h.within(splitWindow, nil, at, 0) {
+			return at, true
+		}
+	}
+	return time.Time{}, false
+}

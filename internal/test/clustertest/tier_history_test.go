@@ -1,0 +1,243 @@
+//go:build system && !race
+
+package clustertest
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+)
+
+// history records what happens to a tier and what its clients see. Events open windows, in which a guarantee is relaxed for the
+// documented time. Outside the windows, the checker accepts no failure at all.
+type history struct {
+	created time.Time
+
+	mu         sync.Mutex
+	began      time.Time // when the tier had first settled
+	entries    []entry
+	windows    []*window
+	attempts   []attempt
+	losses     []loss
+	tenures    []*tenure
+	reroutes   []time.Time // when the router's paths have changed
+	violations []violation
+}
+
+type entry struct {
+	at   time.Time
+	text string
+}
+
+// attempt is a request of a client.
+type attempt struct {
+	service    *service
+	client     string
+	through    string // the node, if the client did not use the common address
+	inSession  bool   // on a long-lived connection
+	start, end time.Time
+	server     *server // that has answered
+	err        error
+}
+
+// loss is a long-lived connection that has ended or hung.
+type loss struct{ opened, last attempt }
+
+// tenure is a time during which a node had the virtual IP.
+type tenure struct {
+	node     string
+	from, to time.Time
+}
+
+type windowKind string
+
+const (
+	outageWindow    windowKind = "requests may fail"
+	waitWindow      windowKind = "requests may wait"
+	lossWindow      windowKind = "connections may end"
+	moveWindow      windowKind = "the address may move"
+	splitWindow     windowKind = "the address may have two owners"
+	forbiddenWindow windowKind = "no requests allowed"
+)
+
+// window is a time in which the checker relaxes a guarantee, or forbids a server. Fields with a zero value do not restrict it.
+type window struct {
+	kind     windowKind
+	from, to time.Time // to is forever while it is open
+	service  *service
+	server   *server
+
+	node        string // only connections that this node may have accepted
+	onlyRelayed bool   // only connections that were opened during another window, when weir may have relayed them
+	onlyMoved   bool   // only connections that an earlier move has left behind
+	guarantee   string // that a forbidden request violates
+}
+
+var forever = time.Now().AddDate(1, 0, 0)
+
+func newHistory() *history { return &history{created: time.Now(), began: forever} }
+
+func (h *history) record(f func()) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	f()
+}
+
+func (h *history) begin()              { h.record(func() { h.began = time.Now() }) }
+func (h *history) attempted(a attempt) { h.record(func() { h.attempts = append(h.attempts, a) }) }
+func (h *history) lost(l loss)         { h.record(func() { h.losses = append(h.losses, l) }) }
+
+func (h *history) note(format string, args ...any) {
+	h.record(func() { h.entries = append(h.entries, entry{time.Now(), fmt.Sprintf(format, args...)}) })
+}
+
+func (h *history) violate(guarantee, format string, args ...any) {
+	h.record(func() {
+		h.violations = append(h.violations, violation{guarantee, entry{time.Now(), fmt.Sprintf(format, args...)}})
+	})
+}
+
+// open opens a window now. It lasts until it is closed, or until the tier has settled.
+func (h *history) open(w window) *window {
+	w.from, w.to = time.Now(), forever
+	h.record(func() { h.windows = append(h.windows, &w) })
+	return &w
+}
+
+// closeAfter closes windows after a time.
+func (h *history) closeAfter(d time.Duration, windows ...*window) {
+	h.record(func() {
+		for _, w := range windows {
+			w.to = time.Now().Add(d)
+		}
+	})
+}
+
+// forbid forbids requests to a server after a delay. The window stays open until it is closed.
+func (h *history) forbid(guarantee string, s *server, after time.Duration) *window {
+	w := h.open(window{kind: forbiddenWindow, server: s, guarantee: guarantee})
+	h.record(func() { w.from = w.from.Add(after) })
+	return w
+}
+
+func (h *history) settled() {
+	h.note("settled")
+	h.record(func() {
+		for _, w := range h.windows {
+			if w.kind != forbiddenWindow && w.to.Equal(forever) {
+				w.to = time.Now().Add(slack)
+			}
+		}
+	})
+}
+
+func (h *history) setOwner(node string, has bool) {
+	h.record(func() {
+		i := slices.IndexFunc(h.tenures, func(t *tenure) bool { return t.node == node && t.to.Equal(forever) })
+		switch {
+		case has && i < 0:
+			h.tenures = append(h.tenures, &tenure{node, time.Now(), forever})
+			h.entries = append(h.entries, entry{time.Now(), node + " has the address"})
+		case !has && i >= 0:
+			h.tenures[i].to = time.Now()
+			h.entries = append(h.entries, entry{time.Now(), node + " no longer has the address"})
+		}
+	})
+}
+
+func (h *history) owners() (nodes []string) {
+	h.record(func() {
+		for _, t := range h.tenures {
+			if t.to.Equal(forever) {
+				nodes = append(nodes, t.node)
+			}
+		}
+	})
+	return nodes
+}
+
+// routeChanged records that the router has other paths. It then sends some connections to nodes that do not know them.
+func (h *history) routeChanged() {
+	h.note("the router's paths have changed")
+	h.record(func() { h.reroutes = append(h.reroutes, time.Now()) })
+	h.closeAfter(requestInterval, h.open(window{kind: outageWindow}), h.open(window{kind: lossWindow}))
+}
+
+// watchStalls relaxes the guarantees when the machine has not run this process for so long that nodes take each other for dead.
+func (h *history) watchStalls() (stop func()) {
+	const tick, limit = 50 * time.Millisecond, 400 * time.Millisecond
+	done := make(chan struct{})
+	var running sync.WaitGroup
+	running.Go(func() {
+		for last := time.Now(); ; last = time.Now() {
+			select {
+			case <-done:
+				return
+			case <-time.After(tick):
+			}
+			if late := time.Since(last) - tick; late > limit {
+				h.note("the machine has stalled for %v", late.Round(time.Millisecond))
+				for _, kind := range []windowKind{outageWindow, lossWindow, moveWindow, splitWindow} {
+					h.record(func() {
+						h.windows = append(h.windows, &window{kind: kind, from: last, to: time.Now().Add(deadProcessTime + slack)})
+					})
+				}
+			}
+		}
+	})
+	return func() { close(done); running.Wait() }
+}
+
+// summary describes a run that has passed.
+func (h *history) summary() (text string) {
+	h.record(func() {
+		var steps []string
+		for _, e := range h.entries {
+			if step, ok := strings.CutPrefix(e.text, "STEP "); ok {
+				steps = append(steps, step)
+			} else if strings.Contains(e.text, "stalled") {
+				steps = append(steps, "("+e.text+")")
+			}
+		}
+		text = fmt.Sprintf("%s: %d requests", strings.Join(steps, "; "), len(h.attempts))
+	})
+	return text
+}
+
+// timeline returns the violations, and then all events, with the windows and logs around the first violation.
+func (h *history) timeline(violations []violation, logs []entry) string {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	seconds := func(at time.Time) string { return fmt.Sprintf("%7.3f", at.Sub(h.created).Seconds()) }
+	var text strings.Builder
+	all, counts, focus := slices.Clone(h.entries), make(map[string]int), time.Now()
+	for i, v := range violations {
+		if i == 0 {
+			focus = v.at
+		}
+		if counts[v.guarantee]++; counts[v.guarantee] <= 3 {
+			all = append(all, entry{v.at, fmt.Sprintf("VIOLATION of %s: %s", v.guarantee, v.text)})
+		}
+	}
+	for _, guarantee := range slices.Sorted(maps.Keys(counts)) {
+		fmt.Fprintf(&text, "%d violations of %s\n", counts[guarantee], guarantee)
+	}
+	near := func(e entry) bool {
+		return e.at.After(focus.Add(-6*time.Second)) && e.at.Before(focus.Add(2*time.Second))
+	}
+	for _, w := range h.windows {
+		if e := (entry{w.from, "  " + string(w.kind) + " until " + seconds(w.to)}); near(e) && !w.to.Equal(forever) {
+			all = append(all, e)
+		}
+	}
+	logs = slices.DeleteFunc(logs, func(e entry) bool { return !near(e) })
+	all = append(all, logs[:min(len(logs), 150)]...)
+	slices.SortStableFunc(all, func(a, b entry) int { return a.at.Compare(b.at) })
+	for _, e := range all {
+		fmt.Fprintf(&text, "%s %.2000s\n", seconds(e.at), e.text)
+	}
+	return text.String()
+}

@@ -1,0 +1,153 @@
+//go:build system && !race
+
+package clustertest
+
+import (
+	"fmt"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/weirlb/weir/internal/test/weirtest"
+)
+
+func several(c *tier) bool { return c.size > 1 }
+
+var nodeFaults = []*event{
+	{"kill", nodeFault, 3, nil, func(a *action) {
+		a.failNode("is killed", deadProcessTime, a.outlivesNode(), func() { a.victim.end(syscall.SIGKILL) }, a.victim.process.Start)
+	}},
+	{"freeze", nodeFault, 2, nil, func(a *action) {
+		a.failNode("freezes", deadProcessTime, a.outlivesNode(), func() { a.victim.signal(syscall.SIGSTOP) }, func() { a.victim.signal(syscall.SIGCONT) })
+	}},
+	{"restart with an empty disk", nodeFault, 3, several, func(a *action) {
+		a.failNode("loses its disk", deadProcessTime, a.outlivesNode(), func() { a.victim.end(syscall.SIGKILL); a.victim.wipe() }, a.victim.process.Start)
+	}},
+	{"restart without discovery", nodeFault, 2, func(c *tier) bool { return c.size > 1 && c.source != "static" }, restartWithoutDiscovery},
+	{"power failure", nodeFault, 3, nil, func(a *action) {
+		a.failNode("loses power", deadHostTime, a.outlivesNode(),
+			func() { a.setPorts(false); a.victim.end(syscall.SIGKILL) }, func() { a.setPorts(true); a.victim.process.Start() })
+	}},
+	{"link down", nodeFault, 2, nil, func(a *action) {
+		port := a.victim.frontPort
+		a.failNode("loses its link to the clients", deadHostTime, a.outlivesNode(), func() { a.site.front.SetPort(port, false) }, func() { a.site.front.SetPort(port, true) })
+	}},
+	{"cut off from the clients", nodeFault, 2, several, func(a *action) {
+		a.failNode("is cut off from the clients", cutOffTime, false, func() { a.site.front.Filter(drop(a.victim.frontPort, "")) }, func() { a.site.front.Filter("") })
+	}},
+	{"cut off from the servers", nodeFault, 2, several, func(a *action) {
+		a.failNode("is cut off from the servers", unfitTime, false, func() { a.site.back.Filter(dropBetween(a.victim.host, a.site.machines...)) }, func() { a.site.back.Filter("") })
+	}},
+	{"isolation", nodeFault, 2, several, isolate},
+	{"partition of the cluster", nodeFault, 2, several, partition},
+	{"restart", nodeFault, 2, several, restart},
+}
+
+// drop returns filter rules for the frames of a port that match an expression.
+func drop(port, match string) string {
+	return fmt.Sprintf("iifname %[1]s %[2]s drop\noifname %[1]s %[2]s drop\n", port, match)
+}
+
+func dropBetween(one *weirtest.Host, others ...*weirtest.Host) string {
+	var rules strings.Builder
+	for _, other := range others {
+		fmt.Fprintf(&rules, "iifname %[1]s oifname %[2]s drop\niifname %[2]s oifname %[1]s drop\n", one.Port, other.Port)
+	}
+	return rules.String()
+}
+
+func (a *action) setPorts(up bool) {
+	a.site.front.SetPort(a.victim.frontPort, up)
+	a.site.back.SetPort(a.victim.host.Port, up)
+}
+
+// victimServes reports whether clients may be using the victim.
+func (a *action) victimServes() bool { return a.bgp || a.victim == a.owner || a.has(addressChange) }
+
+// failNode takes the victim away for longer than a failover takes. If it has no traffic, clients must notice nothing.
+func (a *action) failNode(what string, failover time.Duration, connectionsSurvive bool, fail, heal func()) {
+	a.note("%s %s", a.victim.name, what)
+	var untilHealed []*window
+	switch {
+	case a.size == 1:
+		a.open(window{kind: outageWindow})
+		a.open(window{kind: lossWindow})
+		a.open(window{kind: moveWindow})
+	case a.bgp:
+		a.allow(window{kind: outageWindow}, failover)
+		a.open(window{kind: lossWindow})
+		a.open(window{kind: moveWindow})
+	case a.victimServes():
+		a.allow(window{kind: outageWindow}, failover)
+		a.allow(window{kind: moveWindow}, failover)
+		a.open(window{kind: lossWindow, onlyRelayed: connectionsSurvive})
+		untilHealed = append(untilHealed, a.open(window{kind: splitWindow}))
+	default:
+		a.open(window{kind: lossWindow, node: a.victim.name, onlyRelayed: connectionsSurvive})
+	}
+	fail()
+	if a.victimServes() && a.size > 1 {
+		a.outlast(failover)
+	} else {
+		time.Sleep(3 * time.Second)
+	}
+	a.note("%s is back", a.victim.name)
+	heal()
+	a.closeAfter(a.limit(healTime), untilHealed...)
+}
+
+// restartWithoutDiscovery starts a node that finds no servers. It must not take the address.
+func restartWithoutDiscovery(a *action) {
+	a.failNode("loses its disk", deadProcessTime, a.outlivesNode(), func() { a.victim.end(syscall.SIGKILL); a.victim.wipe() }, func() {
+		a.site.back.Filter(dropBetween(a.victim.host, a.site.discovery))
+		a.victim.process.Start()
+		time.Sleep(8 * time.Second) // longer than a start waits for discovery
+		a.note("%s can reach discovery again", a.victim.name)
+		a.site.back.Filter("")
+	})
+}
+
+// isolate splits both networks. Each side may then have the address, and either one may give way afterwards.
+func isolate(a *action) {
+	split := a.open(window{kind: splitWindow})
+	move := a.open(window{kind: moveWindow})
+	a.failNode("is isolated", deadHostTime, false, func() {
+		a.site.front.Filter(drop(a.victim.frontPort, ""))
+		a.site.back.Filter(drop(a.victim.host.Port, ""))
+	}, func() {
+		a.allow(window{kind: outageWindow}, healTime)
+		a.allow(window{kind: lossWindow}, healTime)
+		a.site.back.Filter("")
+		a.site.front.Filter("")
+	})
+	a.closeAfter(a.limit(healTime), split, move)
+}
+
+// partition blocks only the cluster's own traffic. The address must stay, and clients must notice nothing.
+func partition(a *action) {
+	a.note("%s cannot reach the other nodes", a.victim.name)
+	if a.has(addressChange) { // a move may be interrupted
+		a.open(window{kind: outageWindow})
+		a.open(window{kind: lossWindow})
+		a.open(window{kind: moveWindow})
+	}
+	const match = "meta l4proto { tcp, udp } th %s %d"
+	a.site.back.Filter(drop(a.victim.host.Port, fmt.Sprintf(match, "dport", gossipPort)) + drop(a.victim.host.Port, fmt.Sprintf(match, "sport", gossipPort)))
+	time.Sleep(5 * time.Second)
+	a.note("%s can reach the other nodes again", a.victim.name)
+	a.site.back.Filter("")
+}
+
+// restart stops a node as planned. No new connection may fail.
+func restart(a *action) {
+	a.note("%s stops", a.victim.name)
+	a.open(window{kind: lossWindow, node: a.victim.name, onlyRelayed: a.outlivesNode()})
+	if a.bgp {
+		a.open(window{kind: moveWindow})
+	} else if a.victimServes() {
+		a.allowMove()
+	}
+	a.victim.end(syscall.SIGTERM)
+	a.note("%s starts", a.victim.name)
+	a.victim.process.Start()
+}

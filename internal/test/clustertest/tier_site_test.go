@@ -1,0 +1,264 @@
+//go:build system && !race
+
+package clustertest
+
+import (
+	"bytes"
+	"encoding/binary"
+	"encoding/json"
+	"fmt"
+	"net"
+	"net/http"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/miekg/dns"
+	"golang.org/x/sys/unix"
+
+	"github.com/weirlb/weir/internal/test/weirtest"
+)
+
+// site is the network of a tier. Clients are on the front network. Servers, discovery and the cluster's own traffic are on the back
+// network. Nodes have eth1 in front and eth0 at the back. With BGP, the clients' host is also the router.
+type site struct {
+	front, back *weirtest.Network
+	client      *weirtest.Host
+	discovery   *weirtest.Host
+	machines    []*weirtest.Host // of the servers
+
+	address netip.Addr   // that clients connect to
+	gateway netip.Addr   // of the servers, with keepClientAddress
+	router  netip.Addr   // in the front network
+	sources []netip.Addr // of the clients
+}
+
+// frontPrefix and backPrefix return an address of a network in the setup's IP version.
+func (s setup) frontPrefix(host int) netip.Prefix {
+	if s.ipv6 {
+		return netip.MustParsePrefix(fmt.Sprintf("2001:db8:1::%d/64", host))
+	}
+	return netip.MustParsePrefix(fmt.Sprintf("192.0.2.%d/24", host))
+}
+
+func (s setup) backPrefix(host int) netip.Prefix {
+	if s.ipv6 {
+		return netip.MustParsePrefix(fmt.Sprintf("2001:db8:2::%d/64", host))
+	}
+	return netip.MustParsePrefix(fmt.Sprintf("10.99.0.%d/24", host))
+}
+
+// backAddr returns a host's address at the back in the setup's IP version.
+func (s setup) backAddr(h *weirtest.Host) netip.Addr {
+	return s.backPrefix(int(h.Addr.As4()[3])).Addr()
+}
+
+func (c *tier) buildSite() {
+	s := &site{front: weirtest.NewNetwork(c.T), back: weirtest.NewNetwork(c.T)}
+	c.site = s
+	s.address, s.gateway, s.router = c.frontPrefix(200).Addr(), c.backPrefix(200).Addr(), c.frontPrefix(1).Addr()
+	if c.bgp {
+		s.address = netip.MustParseAddr(map[bool]string{false: "198.51.100.10", true: "2001:db8:3::10"}[c.ipv6])
+	}
+	s.client, s.discovery = s.front.Host(), s.back.Host()
+	script := "address flush dev eth0 scope global\n" + addAddress(c.frontPrefix(1), "eth0")
+	for i := range 4 {
+		s.sources = append(s.sources, c.frontPrefix(101+i).Addr())
+		script += addAddress(c.frontPrefix(101+i), "eth0")
+	}
+	c.on(s.client, script, "ip", "-batch", "-")
+	for range 3 {
+		h := c.backHost()
+		s.machines = append(s.machines, h)
+		if c.keepClient {
+			c.on(h, "", "ip", "route", "add", c.frontPrefix(0).String(), "via", s.gateway.String())
+		}
+	}
+	key := keyFile(c.T, c.dir, rightKey)
+	for i := range c.size {
+		n := &node{tier: c, name: fmt.Sprintf("lb-%d", i+1), host: c.backHost(), front: c.frontPrefix(11 + i).Addr(), keyFile: key}
+		n.frontPort = s.front.Connect(n.host, "eth1")
+		script := addAddress(c.frontPrefix(11+i), "eth1")
+		if c.bgp {
+			script += addAddress(netip.PrefixFrom(s.address, s.address.BitLen()), "lo")
+		}
+		c.on(n.host, script, "ip", "-batch", "-")
+		c.on(n.host, "", "sysctl", "-qw", "net.ipv4.ip_forward=1", "net.ipv6.conf.all.forwarding=1")
+		n.loadFirewall()
+		c.nodes = append(c.nodes, n)
+		if !c.bgp {
+			c.watchAddress(n)
+		}
+	}
+	if c.bgp {
+		c.startRouter()
+	}
+}
+
+func (c *tier) backHost() *weirtest.Host {
+	h := c.site.back.Host()
+	if c.ipv6 {
+		c.on(h, addAddress(netip.PrefixFrom(c.backAddr(h), 64), "eth0"), "ip", "-batch", "-")
+	}
+	return h
+}
+
+func addAddress(p netip.Prefix, device string) string {
+	if p.Addr().Is6() {
+		device += " nodad"
+	}
+	return fmt.Sprintf("address add %s dev %s\n", p, device)
+}
+
+// on runs a program on a host and returns its output.
+func (c *tier) on(h *weirtest.Host, input, program string, args ...string) string {
+	cmd := h.Command(program, args...)
+	cmd.Stdin = strings.NewReader(input)
+	out, err := cmd.CombinedOutput()
+	if err != nil {
+		c.Fatalf("%s %v: %v\n%s", program, args, err, out)
+	}
+	return string(out)
+}
+
+// loadFirewall replaces the whole rule set of a node, as `systemctl reload nftables` does.
+func (n *node) loadFirewall() {
+	const chain = "table inet host { chain forward { type filter hook forward priority 0; policy %s; ct state established,related accept; %s; }; }\n"
+	rules := "flush ruleset\n"
+	switch n.tier.firewall {
+	case "allows":
+		rules += fmt.Sprintf(chain, "drop", "ct status dnat accept")
+	case "blocks":
+		rules += fmt.Sprintf(chain, "accept", "reject with icmpx admin-prohibited")
+	}
+	n.tier.on(n.host, rules, "nft", "-f", "-")
+}
+
+// watchAddress records when a node gains and loses the virtual IP.
+func (c *tier) watchAddress(n *node) {
+	c.subscribe(n.host, unix.RTMGRP_IPV4_IFADDR|unix.RTMGRP_IPV6_IFADDR, unix.IFA_ADDRESS, func(m syscall.NetlinkMessage) {
+		const loopback = 1
+		if binary.NativeEndian.Uint32(m.Data[4:]) != loopback {
+			c.setOwner(n.name, m.Header.Type == unix.RTM_NEWADDR)
+		}
+	})
+}
+
+// subscribe calls handle for the routing messages of a host in which an attribute is the clients' destination.
+func (c *tier) subscribe(h *weirtest.Host, groups uint32, attribute uint16, handle func(syscall.NetlinkMessage)) {
+	var fd int
+	var err error
+	h.Do(func() {
+		if fd, err = unix.Socket(unix.AF_NETLINK, unix.SOCK_RAW|unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC, unix.NETLINK_ROUTE); err == nil {
+			err = unix.Bind(fd, &unix.SockaddrNetlink{Family: unix.AF_NETLINK, Groups: groups})
+		}
+	})
+	if err != nil {
+		c.Fatal(err)
+	}
+	socket := os.NewFile(uintptr(fd), "netlink")
+	var reading sync.WaitGroup
+	c.Cleanup(func() { _ = socket.Close(); reading.Wait() })
+	reading.Go(func() {
+		buf := make([]byte, 1<<16)
+		for n, err := socket.Read(buf); err == nil; n, err = socket.Read(buf) {
+			messages, _ := syscall.ParseNetlinkMessage(buf[:n])
+			for _, m := range messages {
+				attributes, _ := syscall.ParseNetlinkRouteAttr(&m)
+				if slices.ContainsFunc(attributes, func(a syscall.NetlinkRouteAttr) bool {
+					return a.Attr.Type == attribute && bytes.Equal(a.Value, c.site.address.AsSlice())
+				}) {
+					handle(m)
+				}
+			}
+		}
+	})
+}
+
+// startRouter runs BIRD on the clients' host, configured as in the manual.
+func (c *tier) startRouter() {
+	family := map[bool]string{false: "ipv4", true: "ipv6"}[c.ipv6]
+	config := fmt.Sprintf(`router id 192.0.2.1;
+protocol device {}
+protocol kernel { merge paths on; %s { export all; }; }
+protocol bfd { interface "*" { interval 300 ms; multiplier 3; }; }
+`, family)
+	for i, n := range c.nodes {
+		config += fmt.Sprintf("protocol bgp lb%d { local %s as 64500; neighbor %s as 64512; passive on; bfd on; error wait time 1, 5; %s { import all; export none; }; }\n",
+			i+1, c.site.router, n.front, family)
+	}
+	file, socket := filepath.Join(c.dir, "bird.conf"), filepath.Join(c.dir, "bird.sock")
+	if err := os.WriteFile(file, []byte(config), 0o600); err != nil {
+		c.Fatal(err)
+	}
+	c.subscribe(c.site.client, unix.RTMGRP_IPV4_ROUTE|unix.RTMGRP_IPV6_ROUTE, unix.RTA_DST, func(syscall.NetlinkMessage) { c.routeChanged() })
+	c.site.client.Start("bird", []string{"-f", "-c", file, "-s", socket}, nil, func(*weirtest.Process) bool {
+		_, err := os.Stat(socket)
+		return err == nil
+	})
+}
+
+// paths returns how many nodes the router sends traffic to.
+func (c *tier) paths() int {
+	family := map[bool]string{false: "-4", true: "-6"}[c.ipv6]
+	return strings.Count(c.on(c.site.client, "", "ip", family, "route", "show", c.site.address.String()), "via ")
+}
+
+// startDiscovery serves the addresses of the servers by DNS, or their services to the HTTP provider.
+func (c *tier) startDiscovery() {
+	h := c.site.discovery
+	switch c.source {
+	case "dns":
+		started := make(chan struct{})
+		s := &dns.Server{PacketConn: c.listenUDP(h, netip.AddrPortFrom(h.Addr, 53)), Handler: dns.HandlerFunc(c.answerDNS), NotifyStartedFunc: func() { close(started) }}
+		go func() { _ = s.ActivateAndServe() }()
+		<-started
+		c.Cleanup(func() { _ = s.Shutdown() })
+	case "provider":
+		document := object{}
+		for _, s := range c.services() {
+			section(document, s.network, "services")[s.name] = c.loadBalancer(s, 0)
+		}
+		s := &http.Server{ReadHeaderTimeout: time.Minute, Handler: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _ = json.NewEncoder(w).Encode(document) })}
+		ln := c.listenTCP(h, netip.AddrPortFrom(h.Addr, 80))
+		go func() { _ = s.Serve(ln) }()
+		c.Cleanup(func() { _ = s.Close() })
+	}
+}
+
+func (c *tier) answerDNS(w dns.ResponseWriter, query *dns.Msg) {
+	reply := new(dns.Msg).SetReply(query)
+	reply.Authoritative = true
+	q := query.Question[0]
+	for _, h := range c.site.machines {
+		header := dns.RR_Header{Name: q.Name, Rrtype: q.Qtype, Class: dns.ClassINET, Ttl: 1}
+		switch ip := c.backAddr(h).AsSlice(); {
+		case q.Qtype == dns.TypeA && !c.ipv6:
+			reply.Answer = append(reply.Answer, &dns.A{Hdr: header, A: ip})
+		case q.Qtype == dns.TypeAAAA && c.ipv6:
+			reply.Answer = append(reply.Answer, &dns.AAAA{Hdr: header, AAAA: ip})
+		}
+	}
+	_ = w.WriteMsg(reply)
+}
+
+func (c *tier) listenTCP(h *weirtest.Host, addr netip.AddrPort) (ln *net.TCPListener) {
+	var err error
+	if h.Do(func() { ln, err = net.ListenTCP("tcp", net.TCPAddrFromAddrPort(addr)) }); err != nil {
+		c.Fatal(err)
+	}
+	return ln
+}
+
+func (c *tier) listenUDP(h *weirtest.Host, addr netip.AddrPort) (conn *net.UDPConn) {
+	var err error
+	if h.Do(func() { conn, err = net.ListenUDP("udp", net.UDPAddrFromAddrPort(addr)) }); err != nil {
+		c.Fatal(err)
+	}
+	return conn
+}

@@ -1,0 +1,141 @@
+//go:build system && !race
+
+package clustertest
+
+import (
+	"math/rand/v2"
+	"slices"
+	"sync"
+	"time"
+)
+
+// event is something that happens to a tier. It opens its windows, and undoes its fault before it returns.
+type event struct {
+	name     string
+	class    class
+	weight   int
+	possible func(*tier) bool // nil = always
+	run      func(*action)
+}
+
+// Two events can overlap if their classes differ.
+type class int
+
+const (
+	nodeFault class = iota
+	serverFault
+	databaseFault
+	processChange
+	addressChange
+	configurationChange
+	overrideChange
+	exclusive // overlaps with nothing
+)
+
+// step is one event, or two that overlap.
+type step struct {
+	events []*event
+	seeds  []uint64
+	delay  time.Duration // of the second event
+	victim *node         // of a node fault
+	admin  *node         // that receives commands; not the victim of a fault, if there is another node
+	owner  *node         // at the start; nil with BGP
+}
+
+// action is an event in progress.
+type action struct {
+	*tier
+	*step
+	rand *rand.Rand
+}
+
+func (c *tier) drawStep(r *rand.Rand) *step {
+	s := &step{seeds: []uint64{r.Uint64(), r.Uint64()}, delay: time.Duration(r.IntN(2500)) * time.Millisecond}
+	draw := func(allowed func(*event) bool) {
+		var pool []*event
+		for _, e := range slices.Concat(nodeFaults, serverFaults, plannedChanges) {
+			if allowed(e) && (e.possible == nil || e.possible(c)) {
+				pool = append(pool, slices.Repeat([]*event{e}, e.weight)...)
+			}
+		}
+		s.events = append(s.events, pool[r.IntN(len(pool))])
+	}
+	draw(func(*event) bool { return true })
+	if first := s.events[0]; r.IntN(2) == 0 && first.class != exclusive {
+		draw(func(e *event) bool { return e.class != first.class && e.class != exclusive })
+	}
+	owners := c.owners()
+	owner := max(0, slices.IndexFunc(c.nodes, func(n *node) bool { return slices.Contains(owners, n.name) }))
+	if !c.bgp {
+		s.owner = c.nodes[owner]
+	}
+	// Half of the time, the owner is chosen on purpose.
+	victim, admin, other := (owner+r.IntN(2)*r.IntN(c.size))%c.size, (owner+r.IntN(2)*r.IntN(c.size))%c.size, 1+r.IntN(max(1, c.size-1))
+	if admin == victim && s.has(nodeFault) {
+		admin = (victim + other) % c.size
+	}
+	s.victim, s.admin = c.nodes[victim], c.nodes[admin]
+	return s
+}
+
+func (s *step) has(c class) bool {
+	return slices.ContainsFunc(s.events, func(e *event) bool { return e.class == c })
+}
+
+func (s *step) overlaps() bool { return len(s.events) > 1 }
+
+func (c *tier) runStep(s *step) {
+	name := s.events[0].name
+	if s.overlaps() {
+		name += " + " + s.events[1].name
+	}
+	c.note("STEP %s", name)
+	var all sync.WaitGroup
+	for i, e := range s.events {
+		all.Go(func() {
+			time.Sleep(time.Duration(i) * s.delay)
+			e.run(&action{c, s, rand.New(rand.NewPCG(s.seeds[i], 0))})
+		})
+	}
+	all.Wait()
+}
+
+// limit returns the time that the checker allows for a documented time. If events overlap, the other one can delay the recovery once.
+func (a *action) limit(documented time.Duration) time.Duration {
+	if a.overlaps() {
+		documented += deadProcessTime
+	}
+	return documented + slack
+}
+
+// allow opens a window for a documented time.
+func (a *action) allow(w window, documented time.Duration) {
+	a.closeAfter(a.limit(documented), a.open(w))
+}
+
+// outlast waits long enough to see whether the tier recovers within a documented time.
+func (a *action) outlast(documented time.Duration) {
+	time.Sleep(a.limit(documented) + 700*time.Millisecond)
+}
+
+// must reports the error of a command, unless another event may have caused it. It returns whether the command has succeeded.
+func (a *action) must(err error) bool {
+	if err != nil && !a.overlaps() {
+		a.violate(agreement, "%v", err)
+	}
+	return err == nil
+}
+
+// insist repeats a command until it succeeds, as an operator would.
+func (a *action) insist(command func() error) {
+	deadline := time.Now().Add(settleTimeout)
+	for err := command(); !a.must(err) && a.overlaps(); err = command() {
+		if time.Now().After(deadline) {
+			a.violate(agreement, "%v", err)
+			return
+		}
+		time.Sleep(500 * time.Millisecond)
+	}
+}
+
+func pick[T any](a *action, from []T) T { return from[a.rand.IntN(len(from))] }

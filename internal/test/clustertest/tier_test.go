@@ -1,0 +1,124 @@
+//go:build system && !race
+
+package clustertest
+
+import (
+	"cmp"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"slices"
+	"strconv"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/weirlb/weir/internal/test/random"
+	"github.com/weirlb/weir/internal/test/weirtest"
+)
+
+const (
+	seedsInCI   = 40
+	seedsInSoak = 300
+	tiersAtOnce = 8
+	stepsOfSeed = 4
+)
+
+// TestTier checks the guarantees of a highly available tier while features and events are combined. Each seed draws a setup and a
+// sequence of events. Clients run throughout, and the checker reads their history.
+//
+// Three environment variables help to investigate: WEIR_TIER_SEEDS and WEIR_TIER_PARALLEL set how many seeds run in total and at
+// once, and WEIR_TIER_BINARY names another build of weir.
+func TestTier(t *testing.T) {
+	t.Parallel()
+	seeds := seedsInCI
+	if weirtest.Soak() {
+		seeds = seedsInSoak
+	}
+	binary := os.Getenv("WEIR_TIER_BINARY")
+	if binary == "" {
+		binary = weirtest.Binary(t)
+	}
+	slots := make(chan struct{}, numberIn(t, "WEIR_TIER_PARALLEL", tiersAtOnce))
+	var all sync.WaitGroup
+	for seed := range random.Seeds(t, numberIn(t, "WEIR_TIER_SEEDS", seeds)) {
+		slots <- struct{}{}
+		all.Go(func() {
+			defer func() { <-slots }()
+			t.Run(fmt.Sprint(seed), func(t *testing.T) { runTier(t, binary, seed) })
+		})
+	}
+	all.Wait()
+}
+
+func numberIn(t *testing.T, variable string, byDefault int) int {
+	t.Helper()
+	n, err := strconv.Atoi(cmp.Or(os.Getenv(variable), strconv.Itoa(byDefault)))
+	if err != nil || n < 1 {
+		t.Fatalf("%s must be a positive number", variable)
+	}
+	return n
+}
+
+// tier is one run: the machines, what should be true of them, and the history.
+type tier struct {
+	*testing.T
+	setup
+	*history
+	binary, dir string
+
+	site     *site
+	nodes    []*node
+	app      *service
+	db, echo *service // nil = not in this setup
+
+	// Events of one class write these fields, and such events do not overlap.
+	lastVersion int   // of the configuration
+	versions    []int // one of which all nodes must have when they have settled
+	weight      int   // the override of the first app server; 0 = none
+}
+
+func runTier(t *testing.T, binary string, seed uint64) {
+	r := rand.New(rand.NewPCG(seed, 0))
+	dir, err := os.MkdirTemp("", "weir-tier-") // t.TempDir is too long for Unix sockets
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = os.RemoveAll(dir) })
+	c := &tier{T: t, setup: drawSetup(seed, r), history: newHistory(), binary: binary, dir: dir, lastVersion: 1, versions: []int{1}}
+	c.buildSite()
+	c.startServers()
+	c.startDiscovery()
+	c.startNodes()
+	defer c.report(seed)
+	defer c.watchStalls()()
+	if !c.settle() {
+		return
+	}
+	c.begin()
+	defer c.startClients()()
+	time.Sleep(time.Second)
+	for range stepsOfSeed {
+		c.runStep(c.drawStep(r))
+		if !c.settle() {
+			return
+		}
+		time.Sleep(slack + time.Second) // requests after the last window show that the tier has recovered
+	}
+}
+
+// services returns the services of this setup.
+func (c *tier) services() []*service {
+	return slices.DeleteFunc([]*service{c.app, c.db, c.echo}, func(s *service) bool { return s == nil })
+}
+
+// report fails the test if the history has a violation, and then prints the timeline.
+func (c *tier) report(seed uint64) {
+	c.checkPanics()
+	violations := c.check(c.T)
+	if len(violations) == 0 && !c.Failed() {
+		c.Logf("%v: %s", c.setup, c.summary())
+		return
+	}
+	c.Errorf("%v\nrepeat with WEIR_SEED=%d WEIR_TIER_SEEDS=1\n%s", c.setup, seed, c.timeline(violations, c.logs()))
+}

@@ -1,0 +1,52 @@
+//go:build system
+
+package e2e_test
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/weirlb/weir/internal/test/weirtest"
+)
+
+// TestQuickStart types the commands of the quick start into one shell, in a network and process namespace of its own. Each command must
+// succeed, and print what the page shows.
+func TestQuickStart(t *testing.T) {
+	t.Parallel()
+	page, err := os.ReadFile("../../../docs/tutorials/quick-start.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	dir := t.TempDir()
+	script := fmt.Sprintf("set -e; cd %q; ip link set lo up; mkdir bin; ln -s %q bin/weir\n", dir, weirtest.Binary(t))
+	var commands, shown []string
+	for _, block := range regexp.MustCompile("(?ms)^```(yaml weir|console)\n(.*?)^```$").FindAllStringSubmatch(string(page), -1) {
+		if block[1] != "console" {
+			script += "cat > weir.yaml <<'END'\n" + block[2] + "END\n"
+			continue
+		}
+		for line := range strings.Lines(block[2]) {
+			if command, ok := strings.CutPrefix(line, "$ "); ok {
+				script += fmt.Sprintf("exec > output-%d\n%s", len(commands), command)
+				commands, shown = append(commands, command), append(shown, "")
+			} else {
+				shown[len(shown)-1] += line
+			}
+		}
+	}
+	weirtest.Run(t, "unshare", "--net", "--pid", "--fork", "--kill-child", "--mount-proc", "bash", "-c", script)
+	output := ""
+	for i, command := range commands {
+		text, err := os.ReadFile(filepath.Join(dir, fmt.Sprint("output-", i)))
+		if output = string(text); err != nil || shown[i] != "" && output != shown[i] {
+			t.Errorf("%sprints %q (%v), the page shows %q", command, output, err, shown[i])
+		}
+	}
+	if !strings.HasPrefix(output, "Hello from ") {
+		t.Errorf("the last request got %q", output)
+	}
+}

@@ -1,0 +1,107 @@
+package server
+
+import (
+	"encoding/binary"
+	"os"
+	"time"
+
+	"github.com/weirlb/weir/cluster"
+	"github.com/weirlb/weir/config"
+)
+
+// revision orders the configurations of a cluster's nodes. A node fetches a configuration that was rolled out after its own was activated.
+type revision struct {
+	// Time is in milliseconds since 1970, but later than all revisions that its node knew of, whatever the clocks say.
+	Time int64 `json:"time"`
+	// RolledOut says that the configuration was meant for all nodes. A change of one node's files is not.
+	RolledOut bool `json:"rolledOut,omitempty"`
+}
+
+// revisionKey is the key of a node's revisionRecord in the cluster's store.
+const revisionKey = cluster.Key("v")
+
+// revisionRecord is what a node publishes about its configuration.
+type revisionRecord struct {
+	revision
+	files uint64 // clusterConfigSum of the node's files
+}
+
+const revisionRecordSize = 8 + 8 + 1
+
+func (r revisionRecord) encode() []byte {
+	b := binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(nil, uint64(r.Time)), r.files)
+	if r.RolledOut {
+		return append(b, 1)
+	}
+	return append(b, 0)
+}
+
+func decodeRevision(b []byte) (r revisionRecord, ok bool) {
+	const latest = 1 << 62 // leaves room for later revisions
+	if len(b) < revisionRecordSize || binary.BigEndian.Uint64(b) > latest {
+		return r, false
+	}
+	return revisionRecord{revision{int64(binary.BigEndian.Uint64(b)), b[16]&1 != 0}, binary.BigEndian.Uint64(b[8:])}, true
+}
+
+// peerRevisions returns the records of the other live nodes. node may be nil.
+func peerRevisions(node *cluster.Node, self string) map[string]revisionRecord {
+	records := make(map[string]revisionRecord)
+	if node == nil {
+		return records
+	}
+	_ = node.Read(func(store *cluster.Store, members cluster.Members, _ *cluster.OperatorOrders) { // fails only if the node has stopped
+		for _, name := range members.Names() {
+			if stored, ok := store.Get(name, revisionKey); ok && name != self && stored.Boot == members[name].Boot {
+				if r, ok := decodeRevision(stored.Value); ok {
+					records[name] = r
+				}
+			}
+		}
+	})
+	return records
+}
+
+// nextRevisionTime returns a time after those of all known revisions.
+func nextRevisionTime(own revision, peers map[string]revisionRecord, now time.Time) int64 {
+	next := max(now.UnixMilli(), own.Time+1)
+	for _, r := range peers {
+		next = max(next, r.Time+1)
+	}
+	return next
+}
+
+// modifiedAt returns when the newest file of a configuration was written, as the time of a revision.
+func modifiedAt(cfg *config.Config) (latest int64) {
+	for _, t := range cfg.Texts() {
+		if info, err := os.Stat(t.File); err == nil {
+			latest = max(latest, info.ModTime().UnixMilli())
+		}
+	}
+	return latest
+}
+
+// ownRevision is a node's knowledge of its own configuration.
+type ownRevision struct {
+	revisionRecord
+	// guessed says that the node has started without a history, so Time is only the age of its files. A reinstalled node has new files with
+	// old content.
+	guessed bool
+	// empty says that its files have neither routers nor providers.
+	empty bool
+}
+
+// isBehind reports whether the node should fetch a peer's configuration.
+func (own ownRevision) isBehind(peer revisionRecord) bool {
+	return peer.RolledOut && (peer.Time > own.Time || own.guessed && (own.empty || own.files == peer.files))
+}
+
+// newestPeer returns the peer whose configuration the node should fetch, or "".
+func (own ownRevision) newestPeer(peers map[string]revisionRecord) (newest string) {
+	for _, name := range sortedKeys(peers) {
+		if own.isBehind(peers[name]) && (newest == "" || peers[name].Time > peers[newest].Time) {
+			newest = name
+		}
+	}
+	return newest
+}
