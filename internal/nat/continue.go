@@ -1,11 +1,13 @@
 package nat
 
 import (
+	"errors"
 	"net/netip"
 	"slices"
 	"time"
 
 	"github.com/google/nftables"
+	"github.com/google/nftables/binaryutil"
 	"github.com/google/nftables/expr"
 	"golang.org/x/sys/unix"
 )
@@ -35,14 +37,15 @@ func (s Service) continued(now time.Time) (addrs []netip.AddrPort, left time.Dur
 }
 
 // continueFlows gives what servers send the address that their clients know, if this machine has taken the flow over from another one and the client
-// is silent: conntrack sees the server as the one who began it then. That takes services with one address.
+// is silent: conntrack sees the server as the one who began it then. That takes services with one address. Such a flow gets its server's mark
+// before the firewall sees it: a firewall cannot recognize it otherwise, because its destination is not translated.
 func (b *batch) continueFlows(leaving *nftables.Chain, services []Service) error {
 	now := time.Now()
 	for _, f := range families {
 		if err := b.rememberAnswers(leaving, f, services); err != nil {
 			return err
 		}
-		var known []nftables.SetElement
+		var known, marked []nftables.SetElement
 		taken := make(map[string]bool)
 		for _, s := range services {
 			addrs, left := s.continued(now)
@@ -56,6 +59,7 @@ func (b *batch) continueFlows(leaving *nftables.Chain, services []Service) error
 					if key != nil && !taken[string(key)] { // a server of two services keeps the first one's address
 						taken[string(key)] = true
 						known = append(known, nftables.SetElement{Key: key, Val: append(a.Addr().AsSlice(), portBytes(a)...), Timeout: left})
+						marked = append(marked, nftables.SetElement{Key: key, Val: binaryutil.NativeEndian.PutUint32(b.markOf(s, t)), Timeout: left})
 					}
 				}
 			}
@@ -71,16 +75,22 @@ func (b *batch) continueFlows(leaving *nftables.Chain, services []Service) error
 			KeyType:  nftables.MustConcatSetType(f.addr, nftables.TypeInetProto, nftables.TypeInetService),
 			DataType: nftables.MustConcatSetType(f.addr, nftables.TypeInetService),
 		}
-		if err := b.add(set, known); err != nil {
+		marks := &nftables.Set{
+			Table: b.table, Name: "continued_" + f.name, IsMap: true, Concatenation: true, HasTimeout: true,
+			KeyType: set.KeyType, DataType: nftables.TypeMark,
+		}
+		if err := errors.Join(b.add(set, known), b.add(marks, marked)); err != nil {
 			return err
 		}
 		port := registers + f.words()
-		b.conn.AddRule(&nftables.Rule{Table: b.table, Chain: leaving, Exprs: append(f.is(),
+		sender := append(f.is(),
 			&expr.Payload{DestRegister: registers, Base: expr.PayloadBaseNetworkHeader, Offset: f.source, Len: f.addrBytes},
 			&expr.Meta{Key: expr.MetaKeyL4PROTO, Register: port},
-			&expr.Payload{DestRegister: port + 1, Base: expr.PayloadBaseTransportHeader, Offset: 0, Len: 2},
-			&expr.Lookup{SourceRegister: registers, DestRegister: registers, IsDestRegSet: true, SetName: set.Name, SetID: set.ID},
-			&expr.NAT{Type: expr.NATTypeSourceNAT, Family: uint32(f.protocol), RegAddrMin: registers, RegProtoMin: port})})
+			&expr.Payload{DestRegister: port + 1, Base: expr.PayloadBaseTransportHeader, Offset: 0, Len: 2})
+		b.rule(b.forwardedFirsts(), sender, lookUp(marks), setMark())
+		b.rule(leaving, sender, lookUp(set), []expr.Any{
+			&expr.NAT{Type: expr.NATTypeSourceNAT, Family: uint32(f.protocol), RegAddrMin: registers, RegProtoMin: port},
+		})
 	}
 	return nil
 }
@@ -88,25 +98,30 @@ func (b *batch) continueFlows(leaving *nftables.Chain, services []Service) error
 // continueRanges does it for long ranges of a service with KeepPort.
 func (b *batch) continueRanges(leaving *nftables.Chain, s Service, f family, ranges []portRange, left time.Duration) error {
 	ranges = slices.DeleteFunc(ranges, func(r portRange) bool { return !f.has(r.addr) || r.addr.IsUnspecified() })
-	servers := addrsOf(f, []Service{s}, func(Service) bool { return true })
+	servers := slices.CompactFunc(f.targets(s.Targets), func(a, b Target) bool { return a.Addr.Addr() == b.Addr.Addr() })
 	if len(ranges) == 0 || len(servers) == 0 {
 		return nil
 	}
-	set := &nftables.Set{Table: b.table, Name: "behind_" + f.name + "_" + encode(s.Name), KeyType: f.addr, HasTimeout: true}
+	set := &nftables.Set{
+		Table: b.table, Name: "behind_" + f.name + "_" + encode(s.Name), IsMap: true, KeyType: f.addr, DataType: nftables.TypeMark, HasTimeout: true,
+	}
 	var known []nftables.SetElement
-	for a := range servers {
-		known = append(known, nftables.SetElement{Key: a.AsSlice(), Timeout: left})
+	for _, t := range servers {
+		known = append(known, nftables.SetElement{Key: t.Addr.Addr().AsSlice(), Val: binaryutil.NativeEndian.PutUint32(b.markOf(s, t)), Timeout: left})
 	}
 	if err := b.add(set, known); err != nil {
 		return err
 	}
 	for _, r := range ranges {
-		b.conn.AddRule(&nftables.Rule{Table: b.table, Chain: leaving, Exprs: slices.Concat(f.is(), r.matches(s.Network, 0), []expr.Any{
+		sender := slices.Concat(f.is(), r.matches(s.Network, 0), []expr.Any{
 			&expr.Payload{DestRegister: registers, Base: expr.PayloadBaseNetworkHeader, Offset: f.source, Len: f.addrBytes},
+		})
+		b.rule(b.forwardedFirsts(), sender, lookUp(set), setMark())
+		b.rule(leaving, sender, []expr.Any{
 			&expr.Lookup{SourceRegister: registers, SetName: set.Name, SetID: set.ID},
 			&expr.Immediate{Register: registers, Data: r.addr.AsSlice()},
 			&expr.NAT{Type: expr.NATTypeSourceNAT, Family: uint32(f.protocol), RegAddrMin: registers},
-		})})
+		})
 	}
 	return nil
 }
@@ -134,12 +149,9 @@ func (b *batch) rememberAnswers(leaving *nftables.Chain, f family, services []Se
 	b.conn.AddRule(&nftables.Rule{Table: b.table, Chain: b.forwardedStrays(), Exprs: slices.Concat(f.is(), hasFlags(tcpSYN|tcpACK, tcpSYN|tcpACK), ends, []expr.Any{
 		&expr.Dynset{SrcRegKey: registers, SetName: set.Name, SetID: set.ID, Operation: unix.NFT_DYNSET_OP_UPDATE, Timeout: answeredFor},
 	})})
-	b.conn.AddRule(&nftables.Rule{Table: b.table, Chain: leaving, Exprs: slices.Concat(f.is(), []expr.Any{
-		&expr.Meta{Key: expr.MetaKeyL4PROTO, Register: registers},
-		&expr.Cmp{Op: expr.CmpOpEq, Register: registers, Data: []byte{unix.IPPROTO_TCP}},
-	}, ends, []expr.Any{
-		&expr.Lookup{SourceRegister: registers, SetName: set.Name, SetID: set.ID},
-		&expr.Verdict{Kind: expr.VerdictReturn},
-	})})
+	for _, chain := range []*nftables.Chain{b.forwardedFirsts(), leaving} {
+		b.rule(chain, f.is(), isProtocol(unix.IPPROTO_TCP), ends,
+			[]expr.Any{&expr.Lookup{SourceRegister: registers, SetName: set.Name, SetID: set.ID}}, verdict(expr.VerdictReturn))
+	}
 	return nil
 }

@@ -29,7 +29,7 @@ func (f *Forwarder) readEvents() {
 		f.books.follow(file, func() {
 			f.lost.Store(true)
 			f.signal()
-		}, f.settled)
+		}, f.settled, f.pins.observe)
 	}()
 	f.unread = func() {
 		file.Close()
@@ -68,7 +68,7 @@ func (f *Forwarder) compareBooks(now time.Time) (pause time.Duration) {
 		f.counted() // without rules there is nothing to wait for
 		return checkEvery
 	}
-	if len(f.uncounted) > 0 {
+	if len(f.uncounted) > 0 || f.relist {
 		f.compare = earlier(f.compare, f.countNext)
 	}
 	if f.lost.Swap(false) {
@@ -80,14 +80,16 @@ func (f *Forwarder) compareBooks(now time.Time) (pause time.Duration) {
 	}
 	f.books.compare()
 	began, ports := time.Now(), make(portCount)
-	if err := eachFlow(func(each *flow) { f.books.seen(each, now); ports.add(each) }); err == nil {
+	if err := eachFlow(func(each *flow) { f.books.seen(each, now); f.pins.observe(each, false, began); ports.add(each) }); err == nil {
+		f.pins.listed(began)
 		f.books.done(now)
 		f.settle()
 		f.warnOfPorts(ports)
 	}
 	took := time.Since(began)
-	if len(f.uncounted) > 0 {
+	if len(f.uncounted) > 0 || f.relist {
 		f.counted()
+		f.relist = false
 		f.countNext = now.Add(listingShare * took)
 	}
 	pause = max(compareEvery, time.Duration(float64(took)/compareShare))

@@ -108,6 +108,10 @@ func (f *Forwarder) forgetAway(gone bool, arrived map[netip.Addr]time.Time) erro
 	if err != nil {
 		return err
 	}
+	if len(away) > 0 {
+		f.pins.moved(away, time.Now())
+		_ = f.pinTable.load(f.pins) // before the flows go, because the address may be back; runPins reports errors
+	}
 	return deleteFlows(away)
 }
 

@@ -6,4 +6,7 @@
 //
 // Each flow has a connection mark that says which server it has, see mark.go. With it the flows of one server can end, without looking at all
 // others.
+//
+// Further tables belong to one process and go with it, see processtable.go. They hold the servers of flows that other nodes forward (pins.go), drop
+// probes of the host's firewall (prober.go), and mark replies for a relay that uses the addresses of clients (replyrouting.go).
 package nat

@@ -146,7 +146,7 @@ func eventFilter() []unix.SockFilter {
 }
 
 // follow enters events in the ledger until these are closed. lost is called when some are lost, and settle soon after some have come.
-func (l *ledger) follow(e *events, lost, settle func()) {
+func (l *ledger) follow(e *events, lost, settle func(), observe func(f *flow, gone bool, now time.Time)) {
 	var now, settleAt time.Time // settleAt is zero if there is nothing to settle
 	enter := func(kind, flags uint16, f *flow) bool {
 		c := changed
@@ -161,6 +161,7 @@ func (l *ledger) follow(e *events, lost, settle func()) {
 			at = time.Unix(0, f.at)
 		}
 		l.handle(c, f, at)
+		observe(f, c == forgotten, now)
 		return true
 	}
 	for !e.closed.Load() {

@@ -2,8 +2,10 @@ package nat
 
 import (
 	"fmt"
-	"net/netip"
+	"os"
+	"os/exec"
 	"slices"
+	"strings"
 
 	"github.com/google/nftables"
 	"github.com/google/nftables/expr"
@@ -13,51 +15,144 @@ import (
 // familyNames are the words of nft.
 var familyNames = map[nftables.TableFamily]string{nftables.TableFamilyIPv4: "ip", nftables.TableFamilyIPv6: "ip6", nftables.TableFamilyINet: "inet"}
 
-// Blocking returns the chains of firewalls that drop forwarded packets by default, and let no translated ones through. A rule that accepts
-// packets by their addresses is not recognised. It is empty if this process may not look.
-func Blocking(servers []netip.AddrPort) (all []Lack) {
+var lacksProbes = Lack{
+	"weir cannot probe whether forwarded packets are filtered, so it does not fall back to the relay if they are",
+	"run weir on Linux 5.12 or later, with CAP_NET_ADMIN, CAP_NET_RAW and the address family AF_PACKET",
+}
+
+// forwardChain is a chain of another program that may drop forwarded packets.
+type forwardChain struct {
+	*nftables.Chain
+	siblings []*nftables.Chain // of the same table
+}
+
+func (c forwardChain) dropsByDefault() bool {
+	return c.Policy != nil && *c.Policy == nftables.ChainPolicyDrop
+}
+
+// forwardChains returns those for a family that drop by default or have rules. It is empty if this process may not look.
+func forwardChains(conn *nftables.Conn, f family) (all []forwardChain) {
+	chains, _ := conn.ListChains()
+	tables, _ := conn.ListTables()
+	for _, t := range tables {
+		const dormant = 0x01000000 | 1 // the library does not convert the byte order
+		if t.Flags&dormant != 0 || strings.HasPrefix(t.Name, "weir_") || t.Family != nftables.TableFamilyINet && t.Family != f.table("").Family {
+			continue
+		}
+		siblings := slices.DeleteFunc(slices.Clone(chains), func(c *nftables.Chain) bool {
+			return c.Table.Name != t.Name || c.Table.Family != t.Family
+		})
+		for _, chain := range siblings {
+			if chain.Hooknum == nil || *chain.Hooknum != *nftables.ChainHookForward {
+				continue
+			}
+			c := forwardChain{chain, siblings}
+			rules, err := conn.GetRules(t, chain)
+			if mangles := t.Name == "mangle"; c.dropsByDefault() || !mangles && (err != nil || len(rules) > 0) {
+				all = append(all, c)
+			}
+		}
+	}
+	return all
+}
+
+// remedy returns the shell commands that lift a blockage. A probe does not tell which chain has dropped it, so they open each one that may have.
+func remedy(s Service, b blockage) string {
+	f, legacy := familyOf(b.server.Addr()), false
+	if names, err := os.ReadFile("/proc/thread-self/net/" + [...]string{"ip", "ip6"}[f.index()] + "_tables_names"); err == nil {
+		legacy = slices.Contains(strings.Fields(string(names)), "filter")
+	}
+	var commands []string
+	if conn, err := connect(); err == nil {
+		for _, c := range forwardChains(conn, f) {
+			if _, err := exec.LookPath("firewall-cmd"); err == nil && c.Table.Name == "firewalld" && !b.opens {
+				commands = append(commands, firewalldPolicy(s, f)...)
+				continue
+			}
+			commands = append(commands, c.accept(f, s.movable(), legacy)...)
+		}
+	}
+	if legacy || len(commands) == 0 { // only root may read the names
+		commands = append(commands, iptablesAccept(f.iptables()+"-legacy -I FORWARD", s.movable())...)
+	}
+	return strings.Join(commands, " && ")
+}
+
+func (f family) iptables() string { return [...]string{"iptables", "ip6tables"}[f.index()] }
+
+// accept returns the commands that make the chain accept forwarded flows. A flow that continues from another node has no translated destination if
+// the server sends first, so it needs a second rule.
+func (c forwardChain) accept(f family, continued, legacy bool) []string {
+	if c.Name != "FORWARD" || c.Table.Family == nftables.TableFamilyINet || !slices.Contains([]string{"filter", "mangle", "security"}, c.Table.Name) {
+		insert := fmt.Sprintf("nft insert rule %s %s %s", familyNames[c.Table.Family], c.Table.Name, c.Name)
+		commands := []string{insert + " ct status dnat accept"}
+		if continued {
+			commands = append(commands, fmt.Sprintf("%s ct mark and %#x == %#x accept", insert, uint32(ownerMask), markOwner))
+		}
+		return commands
+	}
+	program, chain := f.iptables(), c.Name
+	if legacy {
+		program += "-nft"
+	}
+	if c.Table.Name != "filter" {
+		program += " -t " + c.Table.Name
+	}
+	if slices.ContainsFunc(c.siblings, func(other *nftables.Chain) bool { return other.Name == "DOCKER-USER" }) {
+		chain = "DOCKER-USER"
+	}
+	return iptablesAccept(program+" -I "+chain, continued)
+}
+
+func iptablesAccept(insert string, continued bool) []string {
+	commands := []string{insert + " -m conntrack --ctstate DNAT -j ACCEPT"}
+	if continued {
+		commands = append(commands, fmt.Sprintf("%s -m connmark --mark %#x/%#x -j ACCEPT", insert, markOwner, uint32(ownerMask)))
+	}
+	return commands
+}
+
+// firewalldPolicy returns the commands that let the servers of a service send first. firewalld accepts translated destinations by default, cannot
+// match marks, and may own its table.
+func firewalldPolicy(s Service, f family) []string {
+	const policy = "firewall-cmd --permanent --policy weir"
+	at, _ := s.addressFor(f)
+	rules := policy
+	for _, server := range s.probedServers(f) {
+		port := fmt.Sprint(s.reached(Target{Addr: server}, at).Port())
+		if s.KeepPort && len(s.Addrs) > 1 {
+			port += fmt.Sprintf("-%d", s.Addrs[len(s.Addrs)-1].Port())
+		}
+		rules += fmt.Sprintf(" --add-rich-rule 'rule family=%s source address=%v source-port port=%s protocol=%s accept'",
+			[...]string{"ipv4", "ipv6"}[f.index()], server.Addr(), port, s.Network)
+	}
+	return []string{
+		"{ firewall-cmd --permanent --new-policy weir || true; }", policy + " --add-ingress-zone ANY", policy + " --add-egress-zone ANY",
+		rules, "firewall-cmd --reload",
+	}
+}
+
+// guessBlocking returns the nftables chains that drop forwarded packets by default, and have no rule for translated ones. It is for hosts where
+// probing is not possible, and does not recognize rules that accept by address.
+func guessBlocking(services []Service) (all []Lack) {
 	conn, err := connect()
 	if err != nil {
 		return nil
 	}
-	chains, err := conn.ListChains()
-	if err != nil {
-		return nil
-	}
-	tables, err := conn.ListTables()
-	if err != nil {
-		return nil
-	}
-	for _, c := range chains {
-		const dormant = 1
-		if slices.ContainsFunc(tables, func(t *nftables.Table) bool {
-			return t.Name == c.Table.Name && t.Family == c.Table.Family && t.Flags&dormant != 0
-		}) {
+	for _, f := range families {
+		if !slices.ContainsFunc(services, func(s Service) bool { return len(s.probedServers(f)) > 0 }) {
 			continue
 		}
-		name := familyNames[c.Table.Family]
-		if c.Hooknum == nil || *c.Hooknum != *nftables.ChainHookForward || c.Policy == nil || *c.Policy != nftables.ChainPolicyDrop || name == "" {
-			continue
-		}
-		if !slices.ContainsFunc(servers, func(s netip.AddrPort) bool {
-			return c.Table.Family == nftables.TableFamilyINet || s.Addr().Is6() == (c.Table.Family == nftables.TableFamilyIPv6)
-		}) || acceptsTranslated(conn, c.Table, chains) {
-			continue
-		}
-		mend := fmt.Sprintf("nft insert rule %s %s %s ct status dnat accept", name, c.Table.Name, c.Name)
-		if c.Table.Name == "filter" && c.Name == "FORWARD" { // of iptables
-			program, chain := "iptables", c.Name
-			if name == "ip6" {
-				program = "ip6tables"
+		for _, c := range forwardChains(conn, f) {
+			l := Lack{
+				fmt.Sprintf("the firewall drops forwarded packets by default, in the chain %s of the table %s %s",
+					c.Name, familyNames[c.Table.Family], c.Table.Name),
+				strings.Join(c.accept(f, slices.ContainsFunc(services, Service.movable), false), " && "),
 			}
-			if slices.ContainsFunc(chains, func(other *nftables.Chain) bool {
-				return other.Name == "DOCKER-USER" && other.Table.Family == c.Table.Family
-			}) {
-				chain = "DOCKER-USER"
+			if c.dropsByDefault() && !slices.Contains(all, l) && !acceptsTranslated(conn, c.Table, c.siblings) {
+				all = append(all, l)
 			}
-			mend = fmt.Sprintf("%s -I %s -m conntrack --ctstate DNAT -j ACCEPT", program, chain)
 		}
-		all = append(all, Lack{fmt.Sprintf("the firewall drops forwarded packets by default, in the chain %s of the table %s %s", c.Name, name, c.Table.Name), mend})
 	}
 	return all
 }

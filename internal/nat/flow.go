@@ -28,6 +28,7 @@ type flow struct {
 const (
 	answered   = 1 << 1
 	assured    = 1 << 2 // of TCP: it has been established
+	confirmed  = 1 << 3 // its first packet has passed
 	translated = 1 << 5 // the destination
 )
 
@@ -99,6 +100,18 @@ func (f *flow) parse(b []byte) {
 				}
 			}
 		}
+	}
+	if f.mark&(ownerMask|keepsFlag) == markOwner|keepsFlag && f.local == f.server && f.client != f.source {
+		f.reverse()
+	}
+}
+
+// reverse describes a flow from the client's side that continues from another node, and in which the server has sent first.
+func (f *flow) reverse() {
+	f.client, f.local, f.server, f.source = f.server, f.source, f.client, f.local
+	f.in, f.out = f.out, f.in
+	if f.protocol == unix.IPPROTO_TCP {
+		f.status |= answered | assured // a reset is no refusal by the server
 	}
 }
 

@@ -1,6 +1,7 @@
 package nat
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -18,11 +19,21 @@ import (
 // checkEvery is how often the forwarder looks whether its table is still there, should the kernel not have told it.
 const checkEvery = 5 * time.Second
 
-// firewallEvery is how often it looks at the host's firewall.
+// restingPins is how long the pins of a process that another one has replaced stay loaded. The other one loads them meanwhile.
+const restingPins = 10 * time.Second
+
+// firewallEvery is how often it reads the rules of the host's routing, and of its firewall if it cannot probe.
 const firewallEvery = time.Minute
 
 // unknownGrace is how long flows of services may go on that an earlier process had.
 const unknownGrace = 30 * time.Second
+
+// Hooks connect a Forwarder with the rest of the process. They are called on its goroutines.
+type Hooks struct {
+	Broadcast func([]byte)                    // sends a message to ReceivePins on the other nodes
+	Release   func([]Relayed)                 // ends flows of the relay, and returns when their sockets are closed
+	Notify    func(problem bool, text string) // reports that a problem with the firewall has begun or ended
+}
 
 // Forwarder keeps a table in the kernel as Set says. Run does the work, so that the other methods do not wait for the kernel.
 type Forwarder struct {
@@ -30,6 +41,11 @@ type Forwarder struct {
 	log   *slog.Logger
 	wake  chan struct{} // capacity 1
 	flows atomic.Int64  // see Flows
+
+	hooks    Hooks
+	pins     *pins
+	pinTable pinTable
+	firewall firewallMonitor
 
 	books   *ledger
 	settled func()      // see Settle
@@ -59,11 +75,10 @@ type Forwarder struct {
 	listNext     time.Time            // when their connections may be listed again
 	failed       []string             // errors that were logged since rules were loaded
 	missing      []Lack
-	blocked      []Lack // by the firewall
 	rerouted     []Lack // answers
 	sources      sources
 	routed       time.Time                // when all sources were looked up
-	looked       time.Time                // at the firewall
+	looked       time.Time                // at the routing rules
 	came         map[netip.Addr]time.Time // when this machine last got an address
 	forget       time.Time                // when to forget flows to addresses that have left; zero = none has
 	compare      time.Time                // when to compare the books with the kernel
@@ -75,24 +90,45 @@ type Forwarder struct {
 	sent         []sentResets     // whose entries are still to be deleted
 	unread       func()           // ends the reading of events
 	crowded      map[portKey]bool // servers that warnOfPorts has named
+	relist       bool             // open flows may need pins
+	restingSince time.Time        // zero = it does not rest
+	released     []Relayed        // see releaseAgain
+	releaseAt    time.Time
 
 	departed chan struct{} // an address has left; capacity 1
 }
 
 // New returns a Forwarder for a table of that name.
 func New(table string, log *slog.Logger) *Forwarder {
-	return &Forwarder{
+	f := &Forwarder{
+		pins: newPins(), pinTable: pinTable{prefix: table + "_flows"},
 		table: table, log: log, wake: make(chan struct{}, 1), removed: make(chan struct{}), ended: make(chan struct{}),
 		books: newLedger(), settled: func() {}, unread: func() {},
 		arrived: make(map[netip.Addr]time.Time), marks: newMarks(table), leaving: make(map[server]time.Time), crowded: make(map[portKey]bool), gradual: make(map[server]gradual), unresponsive: make(map[server]time.Time), came: make(map[netip.Addr]time.Time), departed: make(chan struct{}, 1),
 	}
+	f.firewall = firewallMonitor{
+		table: table, log: log, wake: make(chan struct{}, 1), changed: f.signal,
+		blocked: make(map[probedPath]blockage), clients: make(map[probedPath]netip.Addr),
+	}
+	f.Connect(Hooks{Broadcast: func([]byte) {}, Release: func([]Relayed) {}, Notify: func(bool, string) {}})
+	return f
 }
+
+// Connect sets all hooks. Call it before Run.
+func (f *Forwarder) Connect(h Hooks) { f.hooks, f.firewall.notify = h, h.Notify }
+
+// Expect starts to probe the firewall for services that Set is going to get.
+func (f *Forwarder) Expect(all []Service) { f.firewall.set(all, time.Now()) }
+
+// Problem describes how the firewall affects a service. It is empty if probes have found nothing.
+func (f *Forwarder) Problem(service string) string { return f.firewall.problem(service) }
 
 // Set replaces what the kernel forwards.
 func (f *Forwarder) Set(all []Service) {
 	f.mu.Lock()
 	f.want, f.resting = append([]Service{}, all...), false // not nil, so that an earlier process's rules go
 	f.mu.Unlock()
+	f.Expect(slices.Clone(all))
 	f.signal()
 }
 
@@ -132,6 +168,7 @@ func (f *Forwarder) Rest() {
 	f.mu.Lock()
 	f.resting, f.foreign = true, true
 	f.mu.Unlock()
+	f.Expect(nil)
 }
 
 // End ends all flows from a service to one of its servers.
@@ -168,6 +205,15 @@ func wake(c chan<- struct{}) {
 func (f *Forwarder) Run(ctx context.Context) {
 	defer close(f.ended)
 	defer f.endReading()
+	defer f.pinTable.close()
+	f.pins.receive(f.pinTable.inherit(), time.Now())
+	f.firewall.running = true
+	ctx, cancel := context.WithCancel(ctx)
+	var helpers sync.WaitGroup
+	defer helpers.Wait()
+	defer cancel()
+	helpers.Go(func() { f.firewall.run(ctx) })
+	helpers.Go(func() { f.runPins(ctx) })
 	f.readEvents()
 	defer watch(f.signal)()
 	defer watchAddresses(func() { wake(f.departed) }, f.addressCame)()
@@ -204,8 +250,12 @@ func (f *Forwarder) step(now time.Time) (pause time.Duration) {
 	if resting {
 		f.books.handOver()
 		f.counted()
+		if f.restingSince = cmp.Or(f.restingSince, now); now.Sub(f.restingSince) >= restingPins {
+			f.pins.setServices(nil, f.marks, now)
+		}
 		return pause
 	}
+	f.restingSince = time.Time{}
 	pause = min(pause, f.forgetDue(now, arrived)) // first, because clients wait for it
 	if there, err := exists(f.table); err == nil && !there && f.loaded != nil {
 		f.log.Warn("somebody has removed the rules of nftables; loading them again", "table", f.table)
@@ -224,13 +274,18 @@ func (f *Forwarder) step(now time.Time) (pause time.Duration) {
 			f.log.Error(m.Text+"; weir relays new connections itself", "mend", m.Mend)
 		}
 	}
-	if f.findSources(want, now) || !equal(want, f.loaded) {
+	waits := f.loaded == nil && f.firewall.pending(now) && !Exists(f.table) // the process relays meanwhile
+	f.firewall.apply(want)
+	if waits {
+		pause = min(pause, firstProbeLimit)
+	} else if f.findSources(want, now) || !equal(want, f.loaded) {
+		ends = append(ends, f.newlyBlocked(want)...)
 		f.replace(want, now, trial)
 	}
 	for _, s := range schedules {
 		f.endGradually(s.server, now, s.until)
 	}
-	f.lookAtFirewall(want, now)
+	f.lookAtRoutes(want, now)
 	for s, at := range f.leaving {
 		if now.Before(at) {
 			pause = min(pause, at.Sub(now))
@@ -241,7 +296,7 @@ func (f *Forwarder) step(now time.Time) (pause time.Duration) {
 	if err := f.end(ends); err != nil {
 		f.report(fmt.Errorf("cannot end flows to servers that are down or removed: %w", err))
 	}
-	pause = min(pause, f.endSome(now), f.compareBooks(now), f.endUnanswered(now), f.readRefusals(now), f.sendResets(resetsAtOnce))
+	pause = min(pause, f.endSome(now), f.compareBooks(now), f.endUnanswered(now), f.readRefusals(now), f.sendResets(resetsAtOnce), f.releaseAgain(now))
 	if counting {
 		pause = min(pause, time.Second)
 		f.flows.Store(int64(countEstablished(f.marks.servers)))
@@ -259,21 +314,17 @@ func (f *Forwarder) adopt() {
 	}
 }
 
-// lookAtFirewall logs once what may keep packets from servers, and answers from clients.
-func (f *Forwarder) lookAtFirewall(all []Service, now time.Time) {
-	var servers []netip.AddrPort
+// lookAtRoutes logs once what may keep answers from clients.
+func (f *Forwarder) lookAtRoutes(all []Service, now time.Time) {
 	var entrypoints []netip.Addr
 	for _, s := range all {
-		for _, t := range s.Targets {
-			servers = append(servers, t.Addr)
-		}
 		for i, a := range s.Addrs {
 			if !s.Direct && len(s.Targets) > 0 && (i == 0 || a.Addr() != s.Addrs[i-1].Addr()) {
 				entrypoints = append(entrypoints, a.Addr())
 			}
 		}
 	}
-	if len(servers) == 0 || now.Sub(f.looked) < firewallEvery {
+	if len(entrypoints) == 0 || now.Sub(f.looked) < firewallEvery {
 		return
 	}
 	f.looked = now
@@ -283,14 +334,20 @@ func (f *Forwarder) lookAtFirewall(all []Service, now time.Time) {
 			f.log.Warn(r.Text+"; they may be lost", "mend", r.Mend)
 		}
 	}
-	blocked := Blocking(servers)
-	if slices.Equal(blocked, f.blocked) {
-		return
+}
+
+// newlyBlocked returns the UDP servers that the firewall has begun to block. Their flows have to end, or clients that keep sending would never
+// get to the relay.
+func (f *Forwarder) newlyBlocked(want []Service) (all []server) {
+	for _, s := range want {
+		for _, t := range s.Targets {
+			i := familyOf(t.Addr.Addr()).index()
+			if s.Network == "udp" && s.blocked[i] && !slices.ContainsFunc(f.loaded, func(b Service) bool { return b.Name == s.Name && b.blocked[i] }) {
+				all = append(all, server{encode(s.Name), t.Addr})
+			}
+		}
 	}
-	f.blocked = blocked
-	for _, b := range blocked {
-		f.log.Warn(b.Text+"; connections get no answer unless one of its rules accepts them", "mend", b.Mend)
-	}
+	return all
 }
 
 // replace loads rules for what is wanted now.
@@ -301,6 +358,12 @@ func (f *Forwarder) replace(want []Service, now, trial time.Time) {
 			f.marks.of(server{encode(s.Name), t.Addr})
 		}
 	}
+	if f.pins.setServices(want, f.marks, now) {
+		f.relist = true
+	}
+	if f.loaded == nil { // otherwise the rules do not wait for the pins
+		_ = f.pinTable.load(f.pins) // runPins reports errors
+	}
 	f.books.know(maps.Clone(f.marks.servers)) // before the first event
 	if err := replace(f.table, want, f.marks, f.sources); err != nil {
 		f.report(fmt.Errorf("%w%s", err, hint(err)))
@@ -310,7 +373,7 @@ func (f *Forwarder) replace(want []Service, now, trial time.Time) {
 		f.log.Info("the kernel forwards connections again")
 	}
 	f.failed, f.refusals.seen = nil, nil // the new table counts from 0
-	if err := takeUnanswered(f.loaded, want); err != nil {
+	if err := f.takeUnanswered(want, now); err != nil {
 		f.report(fmt.Errorf("cannot take over flows of UDP: %w", err))
 	}
 	if err := f.endFormerAddresses(want); err != nil {
@@ -379,9 +442,11 @@ func (f *Forwarder) end(servers []server) error {
 		return err
 	}
 	defer conn.Close()
-	errs := []error{f.noteResets(servers)}
+	errs, numbers := []error{f.noteResets(servers)}, make(map[uint32]bool)
+	defer f.pins.dropServers(numbers)
 	for _, s := range servers {
 		if n, ok := f.marks.numbers[s]; ok {
+			numbers[n] = true
 			f.books.expect(n, time.Now())
 			errs = append(errs, conn.FlushFilter(conntrack.NewFilter().Mark(markOwner|n).MarkMask(ownerMask|numberMask)))
 		}
@@ -419,6 +484,7 @@ func countEstablished(known map[uint32]server) (n int) {
 func (f *Forwarder) Remove() error {
 	close(f.removed)
 	<-f.ended
+	f.pinTable.close()
 	if !Exists(f.table) {
 		return nil
 	}

@@ -49,6 +49,14 @@ func Missing(servers []netip.AddrPort) (all []Lack) {
 	return all
 }
 
+// MissingForFailover returns what this machine lacks to continue the TCP connections of other nodes.
+func MissingForFailover(all []Service) []Lack {
+	if slices.ContainsFunc(all, func(s Service) bool { return s.movable() && s.Network == "tcp" }) && isOff("net/netfilter/nf_conntrack_tcp_loose") {
+		return []Lack{{"the kernel does not pick up open connections, so they end at a failover", "sysctl -w net.netfilter.nf_conntrack_tcp_loose=1"}}
+	}
+	return nil
+}
+
 // isNear reports whether an address is one that the kernel cannot forward to. The link-local ones of IPv4 are for any interface.
 func isNear(a netip.AddrPort) bool {
 	return a.Addr().IsLoopback() || a.Addr().Is6() && a.Addr().IsLinkLocalUnicast()
@@ -58,6 +66,12 @@ func isNear(a netip.AddrPort) bool {
 func isOff(file string) bool {
 	text, err := os.ReadFile("/proc/sys/" + file)
 	return err == nil && strings.TrimSpace(string(text)) == "0"
+}
+
+// isOn reports whether a setting of the kernel is 1.
+func isOn(file string) bool {
+	text, err := os.ReadFile("/proc/sys/" + file)
+	return err == nil && strings.TrimSpace(string(text)) == "1"
 }
 
 // possible returns the services without the servers that the kernel cannot forward to, and why it cannot. A service with some at such

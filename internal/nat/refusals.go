@@ -52,7 +52,8 @@ func (b *batch) countRefusals(f family, q quote, services []Service) error {
 		is(quoted(0), q.unreachable),
 		code,
 		is(quoted(q.protocol), unix.IPPROTO_UDP),
-		is(&expr.Ct{Key: expr.CtKeyDIRECTION, Register: registers}, 1), // from the server
+		is(&expr.Ct{Key: expr.CtKeyDIRECTION, Register: registers}, 1), // from the server,
+		hasStatus(translated), // unless the server has begun the flow
 		[]expr.Any{
 			&expr.Ct{Key: expr.CtKeyMARK, Register: registers},
 			&expr.Dynset{SrcRegKey: registers, SetName: set.Name, SetID: set.ID, Operation: unix.NFT_DYNSET_OP_ADD, Exprs: []expr.Any{&expr.Counter{}}},

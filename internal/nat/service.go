@@ -15,6 +15,7 @@ type Service struct {
 	Targets []Target         // get new flows; none = the process itself gets them, if it listens at the addresses
 	Kept    []netip.AddrPort // get no new flows, and keep what they have
 	Down    []netip.AddrPort // those of Kept that may not respond: clients without an answer leave them
+	Usual   []Target         // the targets once all servers are back at their full weight, as another node may see them already; none = unknown
 	Grace   time.Duration    // how long connections to servers that are neither in Targets nor in Kept may go on; flows of UDP end at once
 	Hash    Hash
 
@@ -33,6 +34,8 @@ type Service struct {
 
 	came time.Time // when the address last came, with UDP and Continued
 
+	blocked [2]bool // by family: the firewall drops new flows, so the process gets them
+
 	// Direct sends datagrams to servers as they are, for the service's address, which servers have, too. They answer clients themselves, and the
 	// kernel keeps no flows. Clients go by their address and port if Hash is Random.
 	Direct bool
@@ -44,6 +47,11 @@ func (s Service) grace() time.Duration {
 		return 0
 	}
 	return s.Grace
+}
+
+// takesNewFlows reports whether the kernel forwards some new flows.
+func (s Service) takesNewFlows() bool {
+	return slices.ContainsFunc(s.Targets, func(t Target) bool { return !s.blocked[familyOf(t.Addr.Addr()).index()] })
 }
 
 // reached returns the address of a server that gets the flows to one of the service's addresses.
@@ -77,6 +85,8 @@ func equal(a, b []Service) bool {
 
 func (s Service) equal(o Service) bool {
 	lists := slices.Equal(s.Addrs, o.Addrs) && slices.Equal(s.Targets, o.Targets) && slices.Equal(s.Kept, o.Kept) && slices.Equal(s.Down, o.Down)
-	s.Addrs, s.Targets, s.Kept, s.Down = o.Addrs, o.Targets, o.Kept, o.Down // may have thousands of ports, which reflection takes long for
+	lists = lists && slices.Equal(s.Usual, o.Usual)
+	// They may have thousands of ports, which reflection takes long for.
+	s.Addrs, s.Targets, s.Kept, s.Down, s.Usual = o.Addrs, o.Targets, o.Kept, o.Down, o.Usual
 	return lists && reflect.DeepEqual(s, o)
 }

@@ -44,23 +44,40 @@ func (b *batch) dropStrays(services []Service) error {
 	return errors.Join(b.dropPassing(families[0], services), b.dropPassing(families[1], services))
 }
 
+// beforeFirewall is the priority of the chain for forwarded packets, which sets marks that firewalls may look at.
+const beforeFirewall = -140
+
 // forwardedStrays returns the chain for strays that this machine forwards. Even an empty chain in the way of all packets costs a tenth of what
 // their translation does, so there is one at most, with one rule, and none before it is needed.
 func (b *batch) forwardedStrays() *nftables.Chain {
 	if b.strays == nil {
 		b.strays = b.conn.AddChain(&nftables.Chain{Name: "passing_strays", Table: b.table})
-		b.conn.AddRule(&nftables.Rule{
-			Table: b.table, Chain: b.filter("passing", nftables.ChainHookForward),
-			Exprs: append(isStray(), &expr.Verdict{Kind: expr.VerdictGoto, Chain: b.strays.Name}),
-		})
+		b.firsts = b.conn.AddChain(&nftables.Chain{Name: "passing_firsts", Table: b.table})
+		state := &expr.Ct{Key: expr.CtKeySTATE, Register: registers}
+		b.rule(b.filterAt("passing", nftables.ChainHookForward, beforeFirewall),
+			masked(state, expr.CtStateBitINVALID|expr.CtStateBitNEW, expr.CmpOpNeq, 0), goTo(b.firsts))
+		b.rule(b.firsts, isStray(), goTo(b.strays))
+		b.rule(b.firsts, hasStatus(confirmed|translated), verdict(expr.VerdictReturn))
+		b.rule(b.firsts, isForwarded(), verdict(expr.VerdictReturn))
+		b.rule(b.firsts, isProtocol(unix.IPPROTO_TCP), hasFlags(tcpSYN, tcpSYN), verdict(expr.VerdictReturn))
 	}
 	return b.strays
 }
 
+// forwardedFirsts returns the chain for the first forwarded packet of a flow that no rule has handled yet, unless it opens a TCP connection.
+func (b *batch) forwardedFirsts() *nftables.Chain {
+	b.forwardedStrays()
+	return b.firsts
+}
+
 func (b *batch) filter(name string, at *nftables.ChainHook) *nftables.Chain {
+	return b.filterAt(name, at, 0)
+}
+
+func (b *batch) filterAt(name string, at *nftables.ChainHook, priority nftables.ChainPriority) *nftables.Chain {
 	policy := nftables.ChainPolicyAccept
 	return b.conn.AddChain(&nftables.Chain{
-		Name: name, Table: b.table, Type: nftables.ChainTypeFilter, Hooknum: at, Priority: nftables.ChainPriorityFilter, Policy: &policy,
+		Name: name, Table: b.table, Type: nftables.ChainTypeFilter, Hooknum: at, Priority: &priority, Policy: &policy,
 	})
 }
 

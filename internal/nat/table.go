@@ -52,6 +52,29 @@ var families = []family{
 
 func (f family) has(a netip.Addr) bool { return a.IsValid() && a.Is4() == (f.addrBytes == 4) }
 
+func familyOf(a netip.Addr) family {
+	if a.Is4() {
+		return families[0]
+	}
+	return families[1]
+}
+
+// index is the family's position in families.
+func (f family) index() int { return int(f.addrBytes / 16) }
+
+// domain is the address family in the socket API.
+func (f family) domain() int { return [...]int{unix.AF_INET, unix.AF_INET6}[f.index()] }
+
+// remote is an address, reserved for documentation, that only a default route leads to.
+func (f family) remote() netip.Addr {
+	return netip.MustParseAddr([...]string{"203.0.113.254", "2001:db8:ffff:ffff::57"}[f.index()])
+}
+
+// targets returns those of the family, sorted.
+func (f family) targets(all []Target) []Target {
+	return sorted(slices.DeleteFunc(slices.Clone(all), func(t Target) bool { return !f.has(t.Addr.Addr()) }))
+}
+
 // words returns how many registers an address takes.
 func (f family) words() uint32 { return f.addrBytes / 4 }
 
@@ -63,12 +86,15 @@ type batch struct {
 
 	sources sources
 	strays  *nftables.Chain // see forwardedStrays; nil = not needed so far
+	firsts  *nftables.Chain // see forwardedFirsts; likewise
 }
 
 func connect() (*nftables.Conn, error) {
-	return nftables.New(nftables.WithSockOptions(func(c *netlink.Conn) error {
-		return errors.Join(c.SetWriteBuffer(sendBuffer), c.SetReadBuffer(sendBuffer)) // the kernel answers each message
-	}))
+	return nftables.New(nftables.WithSockOptions(enlargeBuffers))
+}
+
+func enlargeBuffers(c *netlink.Conn) error {
+	return errors.Join(c.SetWriteBuffer(sendBuffer), c.SetReadBuffer(sendBuffer)) // the kernel answers each message
 }
 
 func tableOf(name string) *nftables.Table {
@@ -163,16 +189,17 @@ func (b *batch) fill(services []Service) error {
 		}
 		b.leadRanges(arriving, local, ranges[f.anyAddr()])
 	}
-	// No packet gets to this chain. The kernel counts the bytes of flows as long as some rule asks for them.
-	b.conn.AddRule(&nftables.Rule{
-		Table: b.table, Chain: b.conn.AddChain(&nftables.Chain{Name: "counting", Table: b.table}),
-		Exprs: []expr.Any{&expr.Ct{Key: expr.CtKeyBYTES, Register: registers}},
-	})
+	b.countBytes()
 	leaving := b.hook("leaving", nftables.ChainHookPostrouting, beforeSNAT)
 	if err := errors.Join(b.restoreMarks(leaving, services), b.hideClients(leaving, services)); err != nil {
 		return err
 	}
 	return errors.Join(b.hideServers(leaving, services), b.continueFlows(leaving, services), b.remember(services), b.dropStrays(services))
+}
+
+// countBytes adds a chain that no packet gets to. The kernel tracks flows and counts their bytes as long as some rule asks for them.
+func (b *batch) countBytes() {
+	b.rule(b.conn.AddChain(&nftables.Chain{Name: "counting", Table: b.table}), []expr.Any{&expr.Ct{Key: expr.CtKeyBYTES, Register: registers}})
 }
 
 // skipLinkLocal leaves clients with link-local addresses to the process: no kernel forwards from them to another network.
@@ -268,7 +295,7 @@ func (f family) is() []expr.Any {
 // distribute adds the servers of one family, and the rule that chooses among them: a slot leads to a mark, and the mark to a server. Clients of a
 // family without servers get to the process.
 func (b *batch) distribute(chain *nftables.Chain, s Service, f family) error {
-	targets := sorted(slices.DeleteFunc(slices.Clone(s.Targets), func(t Target) bool { return !f.has(t.Addr.Addr()) }))
+	targets := f.targets(s.Targets)
 	if len(targets) == 0 {
 		return nil
 	}
@@ -288,11 +315,21 @@ func (b *batch) distribute(chain *nftables.Chain, s Service, f family) error {
 	for slot, i := range chosen {
 		shares[slot] = nftables.SetElement{Key: binaryutil.NativeEndian.PutUint32(uint32(slot)), Val: marked[i]}
 	}
-	if err := errors.Join(b.add(servers, known), b.add(slots, shares)); err != nil {
+	if err := errors.Join(b.add(servers, known), b.add(slots, shares), b.sampleClients(chain, s, f)); err != nil {
 		return err
 	}
+	if s.movable() && s.Network == "tcp" && s.Hash == Random && len(targets) > 1 {
+		if err := b.awaitPins(chain, s, f); err != nil {
+			return err
+		}
+	}
 	rule := f.is()
-	if s.Network == "tcp" && !s.KeepClient { // others belong to a connection that the process relays
+	switch blocked := s.blocked[f.index()]; {
+	case blocked && (s.Network != "tcp" || !s.KeepClient):
+		return nil
+	case blocked: // the process can relay new connections, but not those of another node
+		rule = append(rule, hasFlags(tcpSYN, 0)...)
+	case s.Network == "tcp" && !s.KeepClient: // others belong to a connection that the process relays
 		rule = append(rule, isSYN()...)
 	}
 	rule = append(rule, &expr.Counter{})

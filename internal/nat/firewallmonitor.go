@@ -1,0 +1,355 @@
+package nat
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"maps"
+	"net/netip"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/google/nftables"
+	"github.com/google/nftables/expr"
+	"golang.org/x/sys/unix"
+)
+
+const (
+	probeEvery      = time.Second
+	serversPerProbe = 4  // of a service in one round; the rounds rotate through the others
+	sampledClients  = 16 // how many recent clients of a service the kernel remembers
+
+	// probePatience is how long a firewall may take, for example to ask a program. It is shorter for a path that is known to be blocked.
+	probePatience   = 60 * time.Millisecond
+	blockedPatience = 10 * time.Millisecond
+
+	// firstProbeLimit is how long the first rules wait for the first probes.
+	firstProbeLimit = 500 * time.Millisecond
+)
+
+// firewallMonitor probes the host's firewall for all services, again and again.
+type firewallMonitor struct {
+	table   string
+	log     *slog.Logger
+	wake    chan struct{}                   // capacity 1
+	changed func()                          // called when the result of apply or pending has changed
+	notify  func(problem bool, text string) // called when a problem begins or ends
+
+	mu       sync.Mutex
+	running  bool
+	services []Service
+	since    time.Time // when the first services came
+	probed   bool      // and they have been probed
+	blocked  map[probedPath]blockage
+
+	// Only the goroutine of run uses the fields from here on.
+	prober  *prober
+	rounds  int
+	clients map[probedPath]netip.Addr // the last one that passed
+	retry   time.Time                 // of opening the prober
+	failure string                    // why probing is not possible
+	guessed []Lack
+}
+
+// probedPath is a service for the clients of one family.
+type probedPath struct {
+	service string
+	family  int
+}
+
+// set replaces the services. New ones are probed at once.
+func (m *firewallMonitor) set(all []Service, now time.Time) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if !slices.EqualFunc(all, m.services, func(a, b Service) bool { return a.Name == b.Name }) {
+		wake(m.wake)
+	}
+	if m.services = all; m.since.IsZero() && len(all) > 0 {
+		m.since = now
+	}
+}
+
+// pending reports whether the first results are worth waiting for.
+func (m *firewallMonitor) pending(now time.Time) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.running && !m.probed && now.Sub(m.since) < firstProbeLimit
+}
+
+// apply notes in the services for which families the process has to relay new flows.
+func (m *firewallMonitor) apply(all []Service) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for i := range all {
+		for k := range families {
+			all[i].blocked[k] = m.blocked[probedPath{all[i].Name, k}].opens
+		}
+	}
+}
+
+// problem describes what is wrong with a service, or is empty.
+func (m *firewallMonitor) problem(service string) string {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for k := range families {
+		if b, blocked := m.blocked[probedPath{service, k}]; blocked {
+			return b.text(service)
+		}
+	}
+	return ""
+}
+
+func (b blockage) text(service string) string {
+	if b.opens {
+		return fmt.Sprintf("the firewall blocks forwarding from the entrypoint %s to %v; weir relays new connections itself", service, b.server)
+	}
+	return fmt.Sprintf("the firewall blocks open connections between the entrypoint %s and %v that this node takes over; "+
+		"they would hang after a failover", service, b.server)
+}
+
+// run probes until the context ends.
+func (m *firewallMonitor) run(ctx context.Context) {
+	defer m.closeProber()
+	removeProbeLinks()
+	for {
+		m.round(time.Now())
+		select {
+		case <-ctx.Done():
+			return
+		case <-m.wake:
+		case <-time.After(probeEvery):
+		}
+	}
+}
+
+func (m *firewallMonitor) closeProber() {
+	if m.prober != nil {
+		m.prober.close()
+		m.prober = nil
+	}
+}
+
+// round probes each service once.
+func (m *firewallMonitor) round(now time.Time) {
+	m.mu.Lock()
+	all := slices.DeleteFunc(slices.Clone(m.services), func(s Service) bool { return s.Direct || len(s.Addrs) == 0 })
+	gone := func(path probedPath) bool {
+		return !slices.ContainsFunc(all, func(s Service) bool { return s.Name == path.service })
+	}
+	maps.DeleteFunc(m.blocked, func(path probedPath, _ blockage) bool { return gone(path) })
+	maps.DeleteFunc(m.clients, func(path probedPath, _ netip.Addr) bool { return gone(path) })
+	first := !m.probed && len(m.services) > 0
+	m.mu.Unlock()
+	switch {
+	case len(all) == 0:
+		m.closeProber()
+	case !now.Before(m.retry):
+		working := m.prober != nil
+		err := m.probeAll(all)
+		if err == nil {
+			m.failure = ""
+			break
+		}
+		if m.closeProber(); !working { // otherwise, somebody may have deleted the veth pair
+			m.retry = now.Add(firewallEvery)
+			m.guess(all, err)
+		}
+	}
+	if first {
+		m.mu.Lock()
+		m.probed = true
+		m.mu.Unlock()
+		m.changed()
+	}
+}
+
+// guess warns of what the rules suggest. A guess is no reason to stop forwarding.
+func (m *firewallMonitor) guess(all []Service, err error) {
+	if err.Error() != m.failure {
+		m.failure = err.Error()
+		m.log.Warn(lacksProbes.Text, "error", err, "mend", lacksProbes.Mend)
+	}
+	if guessed := guessBlocking(all); !slices.Equal(guessed, m.guessed) {
+		m.guessed = guessed
+		for _, g := range guessed {
+			m.log.Warn(g.Text+"; connections get no answer unless one of its rules accepts them", "mend", g.Mend)
+		}
+	}
+}
+
+func (m *firewallMonitor) probeAll(all []Service) (err error) {
+	if m.prober == nil {
+		if m.prober, err = openProber(); err != nil {
+			return err
+		}
+	}
+	m.rounds++
+	networks := m.prober.networks()
+	for _, s := range all {
+		for _, f := range families {
+			if err := m.probe(s, f, networks); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// probe examines one path, and publishes a change.
+func (m *firewallMonitor) probe(s Service, f family, networks []network) error {
+	path, all := probedPath{s.Name, f.index()}, s.probedServers(f)
+	if len(all) == 0 {
+		return nil
+	}
+	before, patience := m.blocked[path], probePatience // only this goroutine writes the map
+	var servers []netip.AddrPort
+	for i := range min(len(all), serversPerProbe) {
+		servers = append(servers, all[(m.rounds*serversPerProbe+i)%len(all)])
+	}
+	if before.server.IsValid() {
+		i := slices.IndexFunc(all, func(a netip.AddrPort) bool {
+			return a == before.server || s.KeepPort && a.Addr() == before.server.Addr()
+		})
+		if i >= 0 && !slices.Contains(servers, all[i]) {
+			servers = append(servers, all[i])
+		}
+	}
+	if before.opens {
+		patience = blockedPatience
+	}
+	clients := m.prober.likelyClients(s, f, networks, servers)
+	if c, known := m.clients[path]; known && !slices.Contains(clients, c) {
+		clients = append(clients, c)
+	}
+	e, err := m.prober.examine(s, clients, servers, patience)
+	if err == nil && e.opens { // the firewall may accept certain clients only
+		actual := m.recentClients(s, f)
+		if !before.opens {
+			actual = append(actual, servedClients(s, f)...)
+		}
+		if len(actual) > 0 {
+			e, err = m.prober.examine(s, append(clients, actual...), servers, patience)
+		}
+	}
+	if err != nil || !e.tested {
+		return err
+	}
+	if e.client.IsValid() {
+		m.clients[path] = e.client
+	}
+	m.publish(s, path, before, e.blockage)
+	return nil
+}
+
+func (m *firewallMonitor) publish(s Service, path probedPath, before, now blockage) {
+	m.mu.Lock()
+	if delete(m.blocked, path); now.server.IsValid() {
+		m.blocked[path] = now
+	}
+	m.mu.Unlock()
+	if now.opens == before.opens && now.server.IsValid() == before.server.IsValid() {
+		return
+	}
+	m.changed()
+	if !now.server.IsValid() {
+		text := "the firewall no longer blocks forwarding at the entrypoint " + s.Name
+		m.log.Info(text)
+		m.notify(false, text)
+		return
+	}
+	m.log.Warn(now.text(s.Name), "mend", remedy(s, now))
+	m.notify(true, now.text(s.Name))
+}
+
+// recentClients returns the clients that the rules of sampleClients have seen in the last seconds.
+func (m *firewallMonitor) recentClients(s Service, f family) (all []netip.Addr) {
+	conn, err := connect()
+	if err != nil {
+		return nil
+	}
+	elements, _ := conn.GetSetElements(&nftables.Set{Table: tableOf(m.table), Name: f.clientsName(s)}) // it is missing before the first rules
+	for _, e := range elements {
+		if addr, ok := netip.AddrFromSlice(e.Key); ok {
+			all = append(all, addr)
+		}
+	}
+	return all
+}
+
+// servedClients returns some clients whose flows the kernel has forwarded to a service.
+func servedClients(s Service, f family) (all []netip.Addr) {
+	addrs := addrSetOf(s)
+	_ = eachFlow(func(each *flow) { // without a list, the next clients decide
+		client := each.client.Addr()
+		if len(all) < sampledClients && f.has(client) && each.status&answered != 0 && addrs.has(each.local) && !slices.Contains(all, client) {
+			all = append(all, client)
+		}
+	})
+	return all
+}
+
+// CheckFirewall returns what the host's firewall blocks of some services. It probes if it may, and reads the rules otherwise.
+func CheckFirewall(all []Service) (lacks []Lack) {
+	if len(all) == 0 {
+		return nil
+	}
+	removeProbeLinks()
+	p, err := openProber()
+	if err == nil {
+		defer p.close()
+		lacks, err = p.check(all)
+	}
+	if err != nil {
+		return append(guessBlocking(all), Lack{fmt.Sprintf("%s: %v", lacksProbes.Text, err), lacksProbes.Mend})
+	}
+	return lacks
+}
+
+// check probes all servers. It returns one Lack for each remedy.
+func (p *prober) check(all []Service) (lacks []Lack, err error) {
+	networks := p.networks()
+	for _, s := range all {
+		for _, f := range families {
+			servers := s.probedServers(f)
+			if len(servers) == 0 {
+				continue
+			}
+			e, err := p.examine(s, append(p.likelyClients(s, f, networks, servers), servedClients(s, f)...), servers, probePatience)
+			if err == nil && !e.tested {
+				var client netip.Addr
+				if client, err = p.addStandIn(f); err == nil {
+					e, err = p.examine(s, []netip.Addr{client}, servers, probePatience)
+				}
+			}
+			if err != nil {
+				return nil, err
+			}
+			if !e.server.IsValid() {
+				continue
+			}
+			if l := (Lack{e.text(s.Name), remedy(s, e.blockage)}); !slices.ContainsFunc(lacks, func(o Lack) bool { return o.Mend == l.Mend }) {
+				lacks = append(lacks, l)
+			}
+		}
+	}
+	return lacks, nil
+}
+
+// clientsName is the name of the set of a service's recent clients.
+func (f family) clientsName(s Service) string { return "clients_" + f.name + "_" + encode(s.Name) }
+
+// sampleClients remembers some recent clients of a service, so that probes can use their addresses.
+func (b *batch) sampleClients(chain *nftables.Chain, s Service, f family) error {
+	set := &nftables.Set{
+		Table: b.table, Name: f.clientsName(s), KeyType: f.addr, Dynamic: true, HasTimeout: true, Timeout: 3 * probeEvery, Size: sampledClients,
+	}
+	if err := b.add(set, nil); err != nil {
+		return err
+	}
+	b.rule(chain, f.is(), []expr.Any{
+		&expr.Payload{DestRegister: registers, Base: expr.PayloadBaseNetworkHeader, Offset: f.source, Len: f.addrBytes},
+		&expr.Dynset{SrcRegKey: registers, SetName: set.Name, SetID: set.ID, Operation: unix.NFT_DYNSET_OP_ADD},
+	})
+	return nil
+}

@@ -1,0 +1,250 @@
+//go:build system
+
+package nat
+
+import (
+	"bufio"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"net"
+	"net/netip"
+	"testing"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/weirlb/weir/internal/test/weirtest"
+)
+
+// tier is a balancer between the networks of a client and of two servers.
+type tier struct {
+	t                        *testing.T
+	balancer, server, client *weirtest.Host
+}
+
+// tierAddrs are the addresses of a tier in one family.
+type tierAddrs struct {
+	client, virtual netip.AddrPort
+	servers         []Target
+}
+
+var tierFamilies = []tierAddrs{
+	{addr("192.0.2.9:0"), addr("192.0.2.1:80"), []Target{{addr("10.0.0.2:80"), 1}, {addr("10.0.0.3:80"), 1}}},
+	{addr("[2001:db8:1::9]:0"), addr("[2001:db8:1::1]:80"), []Target{{addr("[2001:db8:2::2]:80"), 1}, {addr("[2001:db8:2::3]:80"), 1}}},
+}
+
+func newTier(t *testing.T) *tier {
+	n := weirtest.NewNetwork(t)
+	s := &tier{t, n.Host(), n.Host(), n.Host()}
+	s.sh(s.balancer, fmt.Sprintf(`sysctl -qw net.ipv4.ip_forward=1 net.ipv6.conf.all.forwarding=1 net.ipv6.conf.default.accept_dad=0
+		ip link add front up type veth peer front netns %s; ip link add back up type veth peer back netns %s
+		ip addr add 192.0.2.1/24 dev front; ip addr add 2001:db8:1::1/64 dev front nodad
+		ip addr add 10.0.0.1/24 dev back; ip addr add 2001:db8:2::1/64 dev back nodad`, s.client.Name, s.server.Name))
+	s.sh(s.client, "ip link set front up; ip addr add 192.0.2.9/24 dev front; ip addr add 2001:db8:1::9/64 dev front nodad")
+	s.sh(s.server, `ip link set back up; for i in 2 3; do ip addr add 10.0.0.$i/24 dev back; ip addr add 2001:db8:2::$i/64 dev back nodad; done
+		ip route add default via 10.0.0.1; ip -6 route add default via 2001:db8:2::1`)
+	return s
+}
+
+func (s *tier) sh(h *weirtest.Host, commands string) string {
+	s.t.Helper()
+	out, err := h.Command("sh", "-ec", commands).CombinedOutput()
+	if err != nil {
+		s.t.Fatalf("%v: %s\n%s", err, out, commands)
+	}
+	return string(out)
+}
+
+func (a tierAddrs) service(h Hash) Service {
+	return Service{
+		Name: familyOf(a.client.Addr()).name, Network: "tcp", Addrs: []netip.AddrPort{a.virtual}, Targets: a.servers, Hash: h,
+		KeepClient: true, Continued: true,
+	}
+}
+
+// load returns a forwarder that has loaded its rules, and does not run.
+func (s *tier) load(services ...Service) *Forwarder {
+	f := New("weir_test", slog.New(slog.NewTextHandler(s.t.Output(), nil)))
+	s.t.Cleanup(f.pinTable.close)
+	f.Set(services)
+	s.balancer.Do(func() { f.step(time.Now()) })
+	return f
+}
+
+// connections opens some through the balancer, and returns the ends of the client and of the server.
+func (s *tier) connections(a tierAddrs, n int) (ends [][2]net.Conn) {
+	s.t.Helper()
+	var l net.Listener
+	var err error
+	s.server.Do(func() { l, err = net.Listen("tcp", ":80") })
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	defer l.Close()
+	for range n {
+		var pair [2]net.Conn
+		if pair[0], err = s.client.Dial(s.t.Context(), "tcp", a.virtual.String()); err == nil {
+			pair[1], err = l.Accept()
+		}
+		if err != nil {
+			s.t.Fatal(err)
+		}
+		s.t.Cleanup(func() { pair[0].Close(); pair[1].Close() })
+		ends = append(ends, pair)
+	}
+	return ends
+}
+
+// passes checks that a line gets from one end to the other.
+func passes(t *testing.T, from, to net.Conn) {
+	t.Helper()
+	_, _ = io.WriteString(from, "x\n")
+	_ = to.SetReadDeadline(time.Now().Add(30 * time.Second))
+	if _, err := bufio.NewReader(to).ReadString('\n'); err != nil {
+		t.Fatalf("from %v to %v: %v", from.LocalAddr(), to.LocalAddr(), err)
+	}
+}
+
+func addrOfEnd(a net.Addr) netip.AddrPort { return netip.MustParseAddrPort(a.String()) }
+
+// TestSlotOf checks that the process computes the hash as the kernel does.
+func TestSlotOf(t *testing.T) {
+	t.Parallel()
+	s := newTier(t)
+	for _, a := range tierFamilies {
+		for _, h := range []Hash{Source, SourcePort} {
+			service := a.service(h)
+			service.Targets = nil
+			for port := range uint16(200) { // the port at which a flow ends up tells its slot
+				service.Targets = append(service.Targets, Target{netip.AddrPortFrom(a.servers[0].Addr.Addr(), 1000+port), 1})
+			}
+			service.Network = "udp"
+			s.load(service)
+			conn, err := s.client.Dial(t.Context(), "udp", a.virtual.String())
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer conn.Close()
+			client, slots := addrOfEnd(conn.LocalAddr()), serversBySlot(sorted(service.Targets), h)
+			var got netip.AddrPort
+			weirtest.Eventually(t, time.Minute, func() bool {
+				_, _ = conn.Write([]byte("x"))
+				s.balancer.Do(func() {
+					_ = eachFlow(func(f *flow) {
+						if f.client == client {
+							got = f.server
+						}
+					})
+				})
+				return got.IsValid()
+			}, "the kernel has the flow")
+			if want := slots[slotOf(h, client, len(slots))]; got != want {
+				t.Errorf("hash %d: the kernel leads %v to %v, the process to %v", h, client, got, want)
+			}
+		}
+	}
+}
+
+// TestFlowsContinueBehindAFirewall makes the kernel forget connections, as if they came from another node. They must continue by the hash and by
+// pins, whichever side sends first, once the firewall has been opened as weir says. The next process must have the pins, too.
+func TestFlowsContinueBehindAFirewall(t *testing.T) {
+	t.Parallel()
+	s := newTier(t)
+	s.sh(s.balancer, "iptables -P FORWARD DROP")
+	s.sh(s.balancer, "nft 'add table ip6 host; add chain ip6 host passing { type filter hook forward priority 0; policy drop; }'")
+	for _, a := range tierFamilies {
+		service := a.service(Source)
+		service.Targets = a.servers[:1]
+		var lacks []Lack
+		s.balancer.Do(func() { lacks = CheckFirewall([]Service{service}) })
+		if len(lacks) != 1 {
+			t.Fatalf("findings: %v", lacks)
+		}
+		s.sh(s.balancer, lacks[0].Mend)
+		f := s.load(service)
+		ends := s.connections(a, 2)
+		resume := func() {
+			t.Helper()
+			s.sh(s.balancer, "conntrack -F")
+			passes(t, ends[0][0], ends[0][1])
+			passes(t, ends[1][1], ends[1][0])
+			n := 0
+			s.balancer.Do(func() {
+				_ = eachFlow(func(each *flow) {
+					if each.local == a.virtual && each.server == a.servers[0].Addr && f.marks.servers[each.mark&numberMask].addr == each.server {
+						n++
+					}
+				})
+			})
+			if n != len(ends) {
+				t.Errorf("weir knows %d of the connections that have continued", n)
+			}
+		}
+		resume()
+
+		service.Targets, service.Kept = a.servers[1:], []netip.AddrPort{a.servers[0].Addr} // drained
+		var flows []endpoints
+		for _, pair := range ends {
+			flows = append(flows, endpoints{unix.IPPROTO_TCP, addrOfEnd(pair[0].LocalAddr()), a.virtual})
+		}
+		f.Set([]Service{service})
+		old := f
+		f = New("weir_test", old.log)
+		var err error
+		s.balancer.Do(func() {
+			old.step(time.Now().Add(time.Minute)) // when the listing is due, which makes the pins
+			old.pins.moved(flows, time.Now())
+			err = old.pinTable.load(old.pins)
+			f.pins.receive(f.pinTable.inherit(), time.Now())
+			old.pinTable.close()
+			f.Set([]Service{service})
+			f.step(time.Now())
+			f.pins.moved(flows, time.Now())
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		resume()
+		f.End(service.Name, a.servers[0].Addr)
+		s.balancer.Do(func() { f.step(time.Now()); err = f.pinTable.load(f.pins) })
+		if err != nil || len(f.pinTable.loaded) != 0 {
+			t.Errorf("%d pins are left after the flows of their server have ended, %v", len(f.pinTable.loaded), err)
+		}
+		f.pinTable.close()
+	}
+}
+
+// TestUnknownConnectionsWaitForTheirPins checks that the kernel does not guess a server at once, and resets a connection whose pin never comes.
+func TestUnknownConnectionsWaitForTheirPins(t *testing.T) {
+	t.Parallel()
+	s, a := newTier(t), tierFamilies[0]
+	service := a.service(Random)
+	f := s.load(service)
+	client := s.connections(a, 1)[0][0]
+	service.Kept = []netip.AddrPort{a.servers[0].Addr, a.servers[1].Addr}
+	service.Targets = []Target{{addr("10.0.0.2:81"), 1}, {addr("10.0.0.3:81"), 1}}
+	f.Set([]Service{service})
+	s.balancer.Do(func() { f.step(time.Now()) })
+	s.sh(s.balancer, "conntrack -F")
+	sent := time.Now()
+	_ = client.SetDeadline(sent.Add(time.Minute))
+	_, _ = client.Write([]byte("x"))
+	if _, err := client.Read(make([]byte, 1)); !errors.Is(err, unix.ECONNRESET) || time.Since(sent) < pinWait*9/10 {
+		t.Errorf("%v after %v", err, time.Since(sent))
+	}
+}
+
+// TestFlushRuleset checks that connections continue while the main table is missing.
+func TestFlushRuleset(t *testing.T) {
+	t.Parallel()
+	s, a := newTier(t), tierFamilies[0]
+	service := a.service(Random)
+	service.KeepClient = false
+	s.load(service)
+	ends := s.connections(a, 1)[0]
+	s.sh(s.balancer, "nft flush ruleset")
+	passes(t, ends[0], ends[1])
+	passes(t, ends[1], ends[0])
+}

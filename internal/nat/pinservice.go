@@ -1,0 +1,123 @@
+package nat
+
+import (
+	"maps"
+	"net/netip"
+	"slices"
+)
+
+// pinService has what decides whether the flows of a service need pins, and which pins of other nodes apply here.
+type pinService struct {
+	name     string
+	protocol byte
+	addrs    addrSet
+	hash     Hash
+	keepPort bool
+
+	marks   map[netip.AddrPort]uint32 // of the servers on which flows may continue, by serverKey
+	targets []Target
+	usual   []Target
+	slots   [2][][]netip.AddrPort // by family: the server of each slot with targets, and with usual; no slots = the choice is random
+}
+
+// pinServer is a server of such a service.
+type pinServer struct {
+	service *pinService
+	addr    netip.AddrPort
+	// ambiguous means that the rules of continueFlows cannot tell from the server's packets which address its client uses.
+	ambiguous bool
+}
+
+// movable reports whether the flows of a service can continue on another node.
+func (s Service) movable() bool { return s.Continued && s.KeepClient && !s.Direct && len(s.Addrs) > 0 }
+
+// pinServicesOf returns the movable services, and their servers by number. It reuses the slots in before.
+func pinServicesOf(all []Service, m *marks, before []*pinService) (services []*pinService, servers map[uint32]pinServer) {
+	servers = make(map[uint32]pinServer)
+	used := make(map[endpoints]bool) // servers of earlier services
+	for _, s := range all {
+		if !s.movable() {
+			continue
+		}
+		p := &pinService{
+			name: s.Name, protocol: protocolOf(s.Network), addrs: addrSetOf(s), hash: s.Hash, keepPort: s.KeepPort,
+			marks: make(map[netip.AddrPort]uint32), targets: s.Targets, usual: s.Usual,
+		}
+		p.fillSlots(before)
+		at := s.Addrs[0]
+		oneAddress := at.Addr().IsValid() && !at.Addr().IsUnspecified() && (len(s.Addrs) == 1 || s.KeepPort)
+		add := func(addr netip.AddrPort, usable bool) {
+			mark := m.of(server{encode(s.Name), addr})
+			if _, known := servers[mark&numberMask]; known {
+				return
+			}
+			reached := endpoints{protocol: p.protocol, to: s.reached(Target{Addr: addr}, at)}
+			servers[mark&numberMask], used[reached] = pinServer{p, addr, !oneAddress || used[reached]}, true
+			if usable {
+				p.marks[p.serverKey(addr)] = mark | keepsFlag
+			}
+		}
+		for _, t := range s.Targets {
+			add(t.Addr, true)
+		}
+		for _, addr := range s.Kept {
+			add(addr, !slices.Contains(s.Down, addr))
+		}
+		services = append(services, p)
+	}
+	return services, servers
+}
+
+func (p *pinService) serverKey(addr netip.AddrPort) netip.AddrPort {
+	if p.keepPort {
+		return netip.AddrPortFrom(addr.Addr(), 0)
+	}
+	return addr
+}
+
+func (p *pinService) fillSlots(before []*pinService) {
+	for _, b := range before {
+		if b.name == p.name && b.hash == p.hash && slices.Equal(b.targets, p.targets) && slices.Equal(b.usual, p.usual) {
+			p.slots = b.slots
+			return
+		}
+	}
+	for i, f := range families {
+		p.slots[i] = append(p.slots[i], serversBySlot(f.targets(p.targets), p.hash))
+		if usual := f.targets(p.usual); len(usual) > 0 {
+			p.slots[i] = append(p.slots[i], serversBySlot(usual, p.hash))
+		}
+	}
+}
+
+func serversBySlot(targets []Target, h Hash) (servers []netip.AddrPort) {
+	if h == Random && len(targets) > 1 {
+		return nil
+	}
+	for _, i := range slotsOf(targets, h) {
+		servers = append(servers, targets[i].Addr)
+	}
+	return servers
+}
+
+// needsPin reports whether another node might not find this server for a client by itself.
+func (s pinServer) needsPin(client netip.AddrPort) bool {
+	return s.ambiguous || slices.ContainsFunc(s.service.slots[familyOf(client.Addr()).index()], func(slots []netip.AddrPort) bool {
+		return len(slots) == 0 || slots[slotOf(s.service.hash, client, len(slots))] != s.addr
+	})
+}
+
+func (p *pinService) has(flow endpoints) bool {
+	return flow.protocol == p.protocol && p.addrs.has(flow.to)
+}
+
+// sameRoutes reports whether the same pins apply to two services, with the same marks.
+func (p *pinService) sameRoutes(o *pinService) bool {
+	return p.protocol == o.protocol && maps.Equal(p.addrs, o.addrs) && maps.Equal(p.marks, o.marks)
+}
+
+// sameChoices reports whether two services choose the same servers.
+func (p *pinService) sameChoices(o *pinService) bool {
+	same := func(i int) bool { return slices.EqualFunc(p.slots[i], o.slots[i], slices.Equal) }
+	return p.hash == o.hash && same(0) && same(1)
+}

@@ -1,0 +1,279 @@
+package nat
+
+import (
+	"context"
+	"errors"
+	"net/netip"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/google/nftables"
+	"github.com/google/nftables/binaryutil"
+	"github.com/google/nftables/expr"
+	"golang.org/x/sys/unix"
+)
+
+// pinTable is a table of this process with two purposes. It has the pins of other nodes, which change too often for the main table. And it keeps
+// translation and connection tracking switched on while the main table is missing, as after "nft flush ruleset": open flows need no rules, but the
+// kernel stops translating their packets when the last NAT chain goes.
+//
+// The main table itself has no owner, because it has to outlive the process and be replaced by the next one, even if this one hangs.
+type pinTable struct {
+	prefix string
+
+	mu      sync.Mutex
+	table   *processTable // nil = not open
+	broken  bool          // a transaction has failed
+	chains  [2]*nftables.Chain
+	maps    [2][2]pinMaps // by family and direction; the rules are added with the first pin
+	loaded  map[endpoints]pinRoute
+	reverse map[endpoints]endpoints // the flow that the packets of a server belong to
+}
+
+// The directions of the first packet that this node sees.
+const (
+	fromClient = iota
+	fromServer
+)
+
+// pinMaps lead from the addresses of a packet to the mark of its flow, and to the address that replaces the entrypoint's or the server's.
+type pinMaps struct{ marks, addrs *nftables.Set }
+
+func pinMapName(kind string, f family, direction int) string {
+	return kind + [...]string{"_from_clients_", "_from_servers_"}[direction] + f.name
+}
+
+// load opens the table if necessary, and brings it up to date.
+func (t *pinTable) load(p *pins) error {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	fresh := t.broken || !t.table.present()
+	var err error
+	if fresh {
+		err = t.open()
+	}
+	if routes := p.routes(fresh); err == nil {
+		err = t.table.change(func(b *batch) error { return t.update(b, routes) })
+	}
+	t.broken = err != nil
+	return err
+}
+
+func (t *pinTable) open() error {
+	if t.table != nil && !t.table.owned { // the next one has the same name
+		t.table.close()
+		t.table = nil
+	}
+	next, err := openProcessTable(t.prefix, ownerFlag)
+	if err != nil {
+		return err
+	}
+	defer t.table.close()
+	t.table, t.maps = next, [2][2]pinMaps{}
+	t.loaded, t.reverse = make(map[endpoints]pinRoute), make(map[endpoints]endpoints)
+	return next.change(func(b *batch) error {
+		t.chains[0] = b.hook("arriving", nftables.ChainHookPrerouting, beforeDNAT-1)
+		t.chains[1] = b.hook("leaving", nftables.ChainHookPostrouting, beforeSNAT-1)
+		b.countBytes()
+		return nil
+	})
+}
+
+func (t *pinTable) close() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.table.close()
+	t.table = nil
+}
+
+// addRules adds the maps, and the rules that use them. A SYN begins another connection, which gets a server as usual.
+func (t *pinTable) addRules(b *batch) error {
+	arriving, leaving := t.chains[0], t.chains[1]
+	for _, chain := range t.chains {
+		b.rule(chain, isProtocol(unix.IPPROTO_TCP), hasFlags(tcpSYN, tcpSYN), verdict(expr.VerdictReturn))
+	}
+	for i, f := range families {
+		for direction := range t.maps[i] {
+			newMap := func(kind string, data nftables.SetDatatype) *nftables.Set {
+				return &nftables.Set{
+					Table: b.table, Name: pinMapName(kind, f, direction), IsMap: true, Concatenation: true, DataType: data,
+					KeyType: nftables.MustConcatSetType(f.addr, f.addr, nftables.TypeInetProto, nftables.TypeInetService, nftables.TypeInetService),
+				}
+			}
+			m := pinMaps{newMap("marks", nftables.TypeMark), newMap("addresses", nftables.MustConcatSetType(f.addr, nftables.TypeInetService))}
+			if err := errors.Join(b.add(m.marks, nil), b.add(m.addrs, nil)); err != nil {
+				return err
+			}
+			t.maps[i][direction] = m
+		}
+		protocol := registers + 2*f.words()
+		key := []expr.Any{
+			&expr.Payload{DestRegister: registers, Base: expr.PayloadBaseNetworkHeader, Offset: f.source, Len: f.addrBytes},
+			&expr.Payload{DestRegister: registers + f.words(), Base: expr.PayloadBaseNetworkHeader, Offset: f.target, Len: f.addrBytes},
+			&expr.Meta{Key: expr.MetaKeyL4PROTO, Register: protocol},
+			transport(protocol+1, 0, 2),
+			transport(protocol+2, 2, 2),
+		}
+		translate := func(kind expr.NATType) []expr.Any {
+			return []expr.Any{&expr.NAT{Type: kind, Family: uint32(f.protocol), RegAddrMin: registers, RegProtoMin: registers + f.words()}}
+		}
+		client, server := t.maps[i][fromClient], t.maps[i][fromServer]
+		b.rule(arriving, f.is(), key, lookUp(client.marks), setMark(), askForEvents(Service{}),
+			key, lookUp(client.addrs), translate(expr.NATTypeDestNAT))
+		b.rule(arriving, f.is(), key, lookUp(server.marks), setMark(), askForEvents(Service{}))
+		b.rule(leaving, f.is(), key, lookUp(server.addrs), translate(expr.NATTypeSourceNAT))
+	}
+	return nil
+}
+
+// pinWait is how long a connection from another node waits for its pin before it gets a random server, which most likely resets it.
+const pinWait = 500 * time.Millisecond
+
+// awaitPins drops the packets of unknown connections for pinWait. Their pins may be on the way, because they began just before the address moved.
+func (b *batch) awaitPins(chain *nftables.Chain, s Service, f family) error {
+	newSet := func(name string, timeout time.Duration) *nftables.Set {
+		return &nftables.Set{
+			Table: b.table, Name: name + f.name + "_" + encode(s.Name), Concatenation: true, Dynamic: true, HasTimeout: true, Timeout: timeout,
+			Size: maxPins, KeyType: nftables.MustConcatSetType(f.addr, nftables.TypeInetService),
+		}
+	}
+	seen, waiting := newSet("unpinned_", 5*time.Minute), newSet("waiting_", pinWait) // seen outlasts the pauses between retransmissions
+	client := slices.Concat(f.is(), hasFlags(tcpSYN, 0), []expr.Any{
+		&expr.Payload{DestRegister: registers, Base: expr.PayloadBaseNetworkHeader, Offset: f.source, Len: f.addrBytes},
+		transport(registers+f.words(), 0, 2),
+	})
+	if err := errors.Join(b.add(seen, nil), b.add(waiting, nil)); err != nil {
+		return err
+	}
+	b.rule(chain, client, []expr.Any{
+		&expr.Lookup{SourceRegister: registers, SetName: seen.Name, SetID: seen.ID, Invert: true},
+		&expr.Dynset{SrcRegKey: registers, SetName: seen.Name, SetID: seen.ID, Operation: unix.NFT_DYNSET_OP_ADD},
+		&expr.Dynset{SrcRegKey: registers, SetName: waiting.Name, SetID: waiting.ID, Operation: unix.NFT_DYNSET_OP_ADD},
+	})
+	b.rule(chain, client, []expr.Any{&expr.Lookup{SourceRegister: registers, SetName: waiting.Name, SetID: waiting.ID}}, verdict(expr.VerdictDrop))
+	return nil
+}
+
+// pinKey returns the key of a packet in the maps.
+func (e endpoints) pinKey() []byte {
+	return slices.Concat(e.from.Addr().AsSlice(), e.to.Addr().AsSlice(), []byte{e.protocol, 0, 0, 0}, portBytes(e.from), portBytes(e.to))
+}
+
+// update changes the elements of the maps.
+func (t *pinTable) update(b *batch, routes map[endpoints]pinRoute) error {
+	deleted, added := make(map[*nftables.Set][]nftables.SetElement), make(map[*nftables.Set][]nftables.SetElement)
+	del := func(direction int, packet endpoints) {
+		m, e := t.maps[familyOf(packet.from.Addr()).index()][direction], nftables.SetElement{Key: packet.pinKey()}
+		deleted[m.marks], deleted[m.addrs] = append(deleted[m.marks], e), append(deleted[m.addrs], e)
+	}
+	add := func(direction int, packet endpoints, mark uint32, addr netip.AddrPort) {
+		m, key := t.maps[familyOf(packet.from.Addr()).index()][direction], packet.pinKey()
+		added[m.marks] = append(added[m.marks], nftables.SetElement{Key: key, Val: binaryutil.NativeEndian.PutUint32(mark)})
+		added[m.addrs] = append(added[m.addrs], serverElement(key, addr))
+	}
+	for flow, route := range routes {
+		old, known := t.loaded[flow]
+		if !known || old == route {
+			continue
+		}
+		delete(t.loaded, flow)
+		del(fromClient, flow)
+		if back := (endpoints{flow.protocol, old.server, flow.from}); t.reverse[back] == flow {
+			delete(t.reverse, back)
+			del(fromServer, back)
+		}
+	}
+	for flow, route := range routes {
+		if route == t.loaded[flow] {
+			continue
+		}
+		if t.maps[0][0].marks == nil {
+			if err := t.addRules(b); err != nil {
+				return err
+			}
+		}
+		t.loaded[flow] = route
+		add(fromClient, flow, route.mark, route.server)
+		if back := (endpoints{flow.protocol, route.server, flow.from}); t.reverse[back] == (endpoints{}) {
+			t.reverse[back] = flow
+			add(fromServer, back, route.mark, flow.to)
+		}
+	}
+	var errs []error
+	for set, elements := range deleted {
+		for some := range slices.Chunk(elements, maxElements) {
+			errs = append(errs, b.conn.SetDeleteElements(set, some))
+		}
+	}
+	for set, elements := range added {
+		for some := range slices.Chunk(elements, maxElements) {
+			errs = append(errs, b.conn.SetAddElements(set, some))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// inherit returns the pins in the tables of other processes, such as the one that this process replaces. No other node may be left to repeat them.
+func (t *pinTable) inherit() (records []pinRecord) {
+	names, _ := processTables(t.prefix) // load reports what is wrong
+	conn, err := connect()
+	if err != nil {
+		return nil
+	}
+	for _, name := range names {
+		for _, f := range families {
+			set := &nftables.Set{Table: tableOf(name), Name: pinMapName("addresses", f, fromClient)}
+			elements, _ := conn.GetSetElements(set) // missing without pins
+			for _, e := range elements {
+				n := int(f.addrBytes)
+				if len(e.Key) != 2*n+12 || len(e.Val) != n+4 {
+					continue // another version's
+				}
+				flow := endpoints{e.Key[2*n], addrPortAt(e.Key, e.Key[2*n+4:], n), addrPortAt(e.Key[n:], e.Key[2*n+8:], n)}
+				records = append(records, pinRecord{flow: flow, server: addrPortAt(e.Val, e.Val[n:], n), lifetime: pinLifetime(flow)})
+			}
+		}
+	}
+	return records
+}
+
+// ReceivePins applies a message that Hooks.Broadcast has sent on another node. Messages may be lost, late or repeated.
+func (f *Forwarder) ReceivePins(b []byte) error {
+	records, err := readPins(b)
+	f.pins.receive(records, time.Now())
+	return err
+}
+
+// runPins announces and loads pins until the context ends.
+func (f *Forwarder) runPins(ctx context.Context) {
+	var failure string
+	var retry, warned time.Time
+	for {
+		now := time.Now()
+		messages, pause := f.pins.announce(now)
+		for _, b := range messages {
+			f.hooks.Broadcast(b)
+		}
+		if !now.Before(retry) {
+			if err := f.pinTable.load(f.pins); err != nil {
+				if err.Error() != failure && !errors.Is(err, unix.EPERM) { // the main table has that error, too
+					f.log.Error("cannot load nftables rules; connections may be reset by a failover or by a reload of the ruleset", "error", err)
+				}
+				failure, retry = err.Error(), now.Add(checkEvery)
+			}
+		}
+		if f.pins.overflowed() && now.Sub(warned) >= time.Minute {
+			warned = now
+			f.log.Warn("too many flows to replicate to the other nodes; some would not survive a failover", "limit", maxPins,
+				"mend", "strategy: maglev or hrw at the service, and an IP address at the entrypoint")
+		}
+		select {
+		case <-ctx.Done():
+			return
+		case <-f.pins.wake:
+		case <-time.After(pause):
+		}
+		time.Sleep(pinTick - time.Since(now))
+	}
+}

@@ -1,0 +1,284 @@
+package nat
+
+import (
+	"crypto/rand"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"net"
+	"net/netip"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/google/nftables"
+	"github.com/google/nftables/binaryutil"
+	"github.com/google/nftables/expr"
+	"github.com/vishvananda/netlink"
+	"github.com/vishvananda/netlink/nl"
+	"golang.org/x/sys/unix"
+)
+
+const probeTablePrefix = "weir_probe"
+
+// probeLinkName matches the name of the sending end of a prober's veth pair. The digits are those of its table.
+var probeLinkName = regexp.MustCompile(`^weir([0-9a-f]{8})a$`)
+
+// probeMAC is the address of the receiving end.
+var probeMAC = net.HardwareAddr{2, 'w', 'e', 'i', 'r', 0}
+
+// prober finds out whether the host's firewall forwards a packet. It sends the packet into a veth pair, where a tc filter makes it arrive on the
+// interface on which a real one would. The prober's table translates and marks it like a real one, and drops it after the firewall, together with
+// any error that the firewall sends in reply. That table is owned, so it is in place whenever a probe is.
+type prober struct {
+	routes   *netlink.Handle
+	table    *processTable
+	in, out  netlink.Link // the receiving and the sending end; nil = not created
+	socket   int          // -1 = not open
+	secret   [8]byte      // identifies probes
+	last     uint32       // ID of a probe
+	filters  map[int]bool // interfaces that have a filter
+	standIns []*netlink.Rule
+}
+
+// openProber needs CAP_NET_ADMIN, CAP_NET_RAW, packet sockets, and Linux 5.12.
+func openProber() (*prober, error) {
+	p := &prober{socket: -1, filters: make(map[int]bool)}
+	_, _ = rand.Read(p.secret[:]) // never fails
+	if err := p.open(); err != nil {
+		p.close()
+		return nil, err
+	}
+	return p, nil
+}
+
+func (p *prober) open() (err error) {
+	if p.socket, err = unix.Socket(unix.AF_PACKET, unix.SOCK_RAW|unix.SOCK_CLOEXEC, 0); err != nil {
+		return fmt.Errorf("open a packet socket: %w", err)
+	}
+	if p.routes, err = netlink.NewHandle(unix.NETLINK_ROUTE); err != nil {
+		return err
+	}
+	if p.table, err = openProcessTable(probeTablePrefix, ownerFlag); err != nil {
+		return err
+	}
+	if !p.table.owned {
+		return errors.New("the kernel has no owned nftables tables")
+	}
+	if err := p.table.change(p.addRules); err != nil {
+		return fmt.Errorf("load nftables rules: %w", err)
+	}
+	name := "weir" + strings.TrimPrefix(p.table.table.Name, probeTablePrefix+"_")
+	pair := netlink.NewVeth(netlink.NewLinkAttrs())
+	pair.Name, pair.PeerName, pair.PeerHardwareAddr = name+"a", name+"b", probeMAC
+	if err := p.routes.LinkAdd(pair); err != nil {
+		return fmt.Errorf("create a veth pair: %w", err)
+	}
+	p.out = pair
+	if p.in, err = p.routes.LinkByName(pair.PeerName); err != nil {
+		return err
+	}
+	for _, link := range []netlink.Link{p.in, p.out} {
+		const noAddress = 1                                 // IN6_ADDR_GEN_MODE_NONE
+		_ = p.routes.LinkSetIP6AddrGenMode(link, noAddress) // fails without IPv6
+		if err := p.routes.LinkSetUp(link); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// close removes the veth pair before the table, which has to drop probes that are still queued.
+func (p *prober) close() {
+	if p.socket >= 0 {
+		_ = unix.Close(p.socket)
+	}
+	for _, r := range p.standIns {
+		_ = p.routes.RuleDel(r) // it matches nothing without the veth pair
+	}
+	if p.out != nil {
+		_ = p.routes.LinkDel(p.out) // removeProbeLinks deletes it otherwise
+	}
+	if p.routes != nil {
+		p.routes.Close()
+	}
+	p.table.close()
+}
+
+// removeProbeLinks deletes the veth pairs of processes that were killed. It does what it may.
+func removeProbeLinks() {
+	h, err := netlink.NewHandle(unix.NETLINK_ROUTE)
+	if err != nil {
+		return
+	}
+	defer h.Close()
+	links, _ := h.LinkList() // first, because a prober creates its table before its links
+	tables, err := processTables(probeTablePrefix)
+	for _, link := range links {
+		m := probeLinkName.FindStringSubmatch(link.Attrs().Name)
+		if err == nil && m != nil && link.Type() == "veth" && !slices.Contains(tables, probeTablePrefix+"_"+m[1]) {
+			_ = h.LinkDel(link)
+		}
+	}
+}
+
+// Sets of the IDs of probes.
+const (
+	enteredSet = "entered" // they have reached translation
+	passedSet  = "passed"  // and the firewall has accepted them
+)
+
+func (p *prober) addRules(b *batch) error {
+	hasSecret := func(offset uint32) []expr.Any { return equals(transport(registers, offset, 8), p.secret[:]...) }
+	note := make(map[string][]expr.Any)
+	for _, name := range []string{enteredSet, passedSet} {
+		set := &nftables.Set{Table: b.table, Name: name, KeyType: nftables.TypeMark, Dynamic: true, HasTimeout: true, Timeout: 2 * time.Second}
+		if err := b.add(set, nil); err != nil {
+			return err
+		}
+		note[name] = []expr.Any{
+			transport(registers, probeID, 4),
+			&expr.Dynset{SrcRegKey: registers, SetName: set.Name, SetID: set.ID, Operation: unix.NFT_DYNSET_OP_ADD},
+		}
+	}
+	drop := verdict(expr.VerdictDrop)
+	arrived := b.conn.AddChain(&nftables.Chain{Name: "arrived", Table: b.table})
+	passed := b.conn.AddChain(&nftables.Chain{Name: "through", Table: b.table})
+	b.rule(b.hook("arriving", nftables.ChainHookPrerouting, beforeDNAT-2), hasSecret(probeSecret), goTo(arrived))
+	b.rule(arrived, []expr.Any{&expr.Immediate{Register: registers, Data: binaryutil.NativeEndian.PutUint32(markOwner | keepsFlag)}}, setMark())
+	b.rule(arrived, note[enteredSet])
+	for _, f := range families {
+		b.rule(arrived, f.is(), equals(transport(registers, probeTranslate, 1), 1), []expr.Any{
+			transport(registers, probeServer, f.addrBytes), transport(registers+f.words(), probeServerPort, 2),
+			&expr.NAT{Type: expr.NATTypeDestNAT, Family: uint32(f.protocol), RegAddrMin: registers, RegProtoMin: registers + f.words()},
+		})
+	}
+	b.rule(b.filterAt("leaving", nftables.ChainHookPostrouting, beforeSNAT-2), hasSecret(probeSecret), goTo(passed))
+	b.rule(passed, note[passedSet])
+	b.rule(passed, drop)
+	b.rule(b.filterAt("local", nftables.ChainHookInput, beforeTracking), hasSecret(probeSecret), drop)
+
+	// ICMP messages quote the probe. IPv6 redirects have two addresses and one or two options before the quote.
+	errs := b.filterAt("errors", nftables.ChainHookOutput, beforeTracking)
+	b.rule(errs, isProtocol(unix.IPPROTO_ICMP), hasSecret(quotes[0].port+probeSecret), drop)
+	for _, options := range []uint32{0, 40, 48} {
+		b.rule(errs, isProtocol(unix.IPPROTO_ICMPV6), hasSecret(quotes[1].port+options+probeSecret), drop)
+	}
+	// A reset acknowledges a SYN, and has the acknowledgment number of any other segment as its sequence number.
+	number := binary.BigEndian.Uint32(p.secret[:])
+	for offset, want := range map[uint32]uint32{4: number, 8: number + 1 + probeSize - tcpHeader} {
+		b.rule(errs, isProtocol(unix.IPPROTO_TCP), hasFlags(tcpRST, tcpRST),
+			equals(transport(registers, offset, 4), binary.BigEndian.AppendUint32(nil, want)...), drop)
+	}
+	return nil
+}
+
+// redirect makes the frames whose source address has the index of an interface arrive on that interface.
+func (p *prober) redirect(link int) error {
+	in := p.in.Attrs().Index
+	if link == in || p.filters[link] {
+		return nil
+	}
+	ingress := netlink.MakeHandle(0xffff, 0)
+	if len(p.filters) == 0 {
+		qdisc := &netlink.Ingress{QdiscAttrs: netlink.QdiscAttrs{LinkIndex: in, Handle: ingress, Parent: netlink.HANDLE_INGRESS}}
+		if err := p.routes.QdiscAdd(qdisc); err != nil {
+			return fmt.Errorf("add an ingress qdisc: %w", err)
+		}
+	}
+	action := netlink.NewMirredAction(link)
+	action.MirredAction = netlink.TCA_INGRESS_REDIR
+	const sourceMAC = -8 // offset from the IP header
+	err := p.routes.FilterAdd(&netlink.U32{
+		FilterAttrs: netlink.FilterAttrs{LinkIndex: in, Parent: ingress, Priority: 1, Protocol: unix.ETH_P_ALL},
+		Sel: &netlink.TcU32Sel{
+			Flags: nl.TC_U32_TERMINAL, Keys: []netlink.TcU32Key{{Off: sourceMAC, Mask: 0xffffffff, Val: binary.BigEndian.Uint32(macOf(link))}},
+		},
+		Actions: []netlink.Action{action},
+	})
+	if err != nil {
+		return fmt.Errorf("add a tc filter with the action mirred: %w", err)
+	}
+	p.filters[link] = true
+	return nil
+}
+
+// outcome is what has happened to a group of probes.
+type outcome struct {
+	passed  *probe // one that the firewall has accepted; nil = none
+	entered bool   // some have come as far as the firewall
+}
+
+func (o outcome) dropped() bool { return o.entered && o.passed == nil }
+
+// try sends groups of probes, and waits until one of each group has passed, or for patience at most. It repeats the other groups once.
+func (p *prober) try(groups [][]probe, patience time.Duration) ([]outcome, error) {
+	type place struct{ group, index int }
+	outcomes, sent := make([]outcome, len(groups)), make(map[uint32]place)
+	for range 2 {
+		for i, group := range groups {
+			for k := 0; k < len(group) && outcomes[i].passed == nil; k++ {
+				if err := p.send(group[k]); err != nil {
+					return nil, err
+				}
+				sent[p.last] = place{i, k}
+			}
+		}
+		for _, wait := range []time.Duration{0, patience / 2} {
+			time.Sleep(wait)
+			for _, name := range []string{enteredSet, passedSet} {
+				elements, err := p.table.conn.GetSetElements(&nftables.Set{Table: p.table.table, Name: name})
+				if err != nil {
+					return nil, fmt.Errorf("read the results of probes: %w", err)
+				}
+				for _, e := range elements {
+					if at, ours := sent[uint32(number(e.Key))]; ours {
+						if outcomes[at.group].entered = true; name == passedSet {
+							outcomes[at.group].passed = &groups[at.group][at.index]
+						}
+					}
+				}
+			}
+			if !slices.ContainsFunc(outcomes, func(o outcome) bool { return o.passed == nil }) {
+				return outcomes, nil
+			}
+		}
+	}
+	return outcomes, nil
+}
+
+func (p *prober) send(r probe) error {
+	if err := p.redirect(r.link); err != nil {
+		return err
+	}
+	p.last++
+	frame := r.frame(p.secret, p.last)
+	to := &unix.SockaddrLinklayer{Ifindex: p.out.Attrs().Index, Protocol: binary.NativeEndian.Uint16(frame[12:])}
+	if err := unix.Sendto(p.socket, frame, 0, to); err != nil {
+		return fmt.Errorf("send a probe: %w", err)
+	}
+	return nil
+}
+
+// addStandIn lets the veth pair stand in for a network that the host does not have yet, and returns a client in it. Packets from that client get a
+// default route if the host has no route for them.
+func (p *prober) addStandIn(f family) (client netip.Addr, err error) {
+	const table, priority = replyRoutes + 1, 57000                                             // after the rule for the main table
+	own := netip.MustParsePrefix([...]string{"198.18.87.1/30", "2001:2::5701/126"}[f.index()]) // reserved for benchmarks
+	addr := &netlink.Addr{IPNet: &net.IPNet{IP: own.Addr().AsSlice(), Mask: net.CIDRMask(own.Bits(), own.Addr().BitLen())}, Flags: unix.IFA_F_NODAD}
+	if err := p.routes.AddrAdd(p.in, addr); err != nil {
+		if errors.Is(err, unix.EEXIST) {
+			err = nil
+		}
+		return own.Addr().Next(), err
+	}
+	out := p.out.Attrs().Index
+	if err := p.routes.RouteAdd(&netlink.Route{Table: table, LinkIndex: out, Priority: out, Dst: f.everywhere()}); err != nil {
+		return client, err
+	}
+	r := netlink.NewRule()
+	r.Family, r.Priority, r.Table, r.IifName = f.domain(), priority, table, p.in.Attrs().Name
+	p.standIns = append(p.standIns, r)
+	return own.Addr().Next(), p.routes.RuleAdd(r)
+}

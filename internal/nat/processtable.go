@@ -1,0 +1,172 @@
+package nat
+
+import (
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/google/nftables"
+	"github.com/google/nftables/binaryutil"
+	"github.com/google/nftables/expr"
+	"github.com/mdlayher/netlink"
+	"golang.org/x/sys/unix"
+)
+
+// ownerFlag is NFT_TABLE_F_OWNER, which Linux has since 5.12.
+const ownerFlag = 2
+
+// processTable is an nftables table that belongs to one process. The kernel protects it from other processes, also from "nft flush ruleset", and
+// deletes it when the process ends. Older kernels do neither: there the name has the process ID, so that the next process can delete the table.
+type processTable struct {
+	conn  *nftables.Conn // the owner
+	table *nftables.Table
+	owned bool
+}
+
+// openProcessTable creates an empty table whose name begins with prefix. flag is ownerFlag, except in tests.
+func openProcessTable(prefix string, flag uint32) (*processTable, error) {
+	var socket *netlink.Conn
+	conn, err := nftables.New(nftables.AsLasting(), nftables.WithSockOptions(enlargeBuffers, func(c *netlink.Conn) error {
+		socket = c
+		return nil
+	}))
+	if err != nil {
+		return nil, err
+	}
+	t := &processTable{conn: conn, table: tableOf(fmt.Sprintf("%s_%08x", prefix, rand.Uint32())), owned: true}
+	err = createTable(socket, t.table.Name, flag)
+	if errors.Is(err, unix.EINVAL) || errors.Is(err, unix.EOPNOTSUPP) {
+		t.table, t.owned = tableOf(fmt.Sprintf("%s_pid%d", prefix, os.Getpid())), false
+		conn.AddTable(t.table) // so that there is one to delete
+		conn.DelTable(t.table)
+		conn.AddTable(t.table)
+		err = conn.Flush()
+	}
+	if err != nil {
+		_ = conn.CloseLasting()
+		return nil, fmt.Errorf("create the nftables table %s: %w", t.table.Name, err)
+	}
+	return t, nil
+}
+
+// createTable creates a table with flags, which package nftables does not send.
+func createTable(socket *netlink.Conn, name string, flags uint32) error {
+	boundary := func(kind netlink.HeaderType) netlink.Message {
+		return netlink.Message{Header: netlink.Header{Type: kind, Flags: netlink.Request}, Data: []byte{0, 0, 0, unix.NFNL_SUBSYS_NFTABLES}}
+	}
+	data := appendAttribute([]byte{unix.NFPROTO_INET, 0, 0, 0}, unix.NFTA_TABLE_NAME, []byte(name+"\x00"))
+	create := netlink.Message{
+		Header: netlink.Header{
+			Type: unix.NFNL_SUBSYS_NFTABLES<<8 | unix.NFT_MSG_NEWTABLE, Flags: netlink.Request | netlink.Acknowledge | netlink.Create,
+		},
+		Data: appendAttribute(data, unix.NFTA_TABLE_FLAGS, binaryutil.BigEndian.PutUint32(flags)),
+	}
+	if _, err := socket.SendMessages([]netlink.Message{boundary(unix.NFNL_MSG_BATCH_BEGIN), create, boundary(unix.NFNL_MSG_BATCH_END)}); err != nil {
+		return err
+	}
+	_, err := socket.Receive()
+	return err
+}
+
+// change runs a transaction. After an error the table must be closed.
+func (t *processTable) change(fill func(*batch) error) error {
+	numbering.Lock()
+	err := fill(&batch{conn: t.conn, table: t.table})
+	numbering.Unlock()
+	if err != nil {
+		return err
+	}
+	return t.conn.Flush()
+}
+
+// present reports whether the table is still there.
+func (t *processTable) present() bool { return t != nil && (t.owned || Exists(t.table.Name)) }
+
+// close deletes the table. It does nothing on nil.
+func (t *processTable) close() {
+	if t == nil {
+		return
+	}
+	_ = t.conn.CloseLasting() // deletes an owned table
+	if !t.owned {
+		_ = remove(t.table.Name) // processTables deletes it otherwise
+	}
+}
+
+// processTables returns the names of the tables of running processes that begin with prefix. It deletes those of processes that have ended.
+func processTables(prefix string) (names []string, err error) {
+	conn, err := connect()
+	if err != nil {
+		return nil, err
+	}
+	tables, err := conn.ListTablesOfFamily(nftables.TableFamilyINet)
+	for _, t := range tables {
+		if text, unowned := strings.CutPrefix(t.Name, prefix+"_pid"); unowned {
+			if pid, err := strconv.Atoi(text); err == nil && pid > 0 && errors.Is(unix.Kill(pid, 0), unix.ESRCH) && remove(t.Name) == nil {
+				continue
+			}
+		}
+		if strings.HasPrefix(t.Name, prefix+"_") {
+			names = append(names, t.Name)
+		}
+	}
+	return names, err
+}
+
+// rule appends a rule that consists of several parts.
+func (b *batch) rule(chain *nftables.Chain, parts ...[]expr.Any) {
+	b.conn.AddRule(&nftables.Rule{Table: b.table, Chain: chain, Exprs: slices.Concat(parts...)})
+}
+
+func verdict(kind expr.VerdictKind) []expr.Any { return []expr.Any{&expr.Verdict{Kind: kind}} }
+
+func goTo(chain *nftables.Chain) []expr.Any {
+	return []expr.Any{&expr.Verdict{Kind: expr.VerdictGoto, Chain: chain.Name}}
+}
+
+// equals matches if load, which writes the first register, yields want.
+func equals(load expr.Any, want ...byte) []expr.Any {
+	return []expr.Any{load, &expr.Cmp{Op: expr.CmpOpEq, Register: registers, Data: want}}
+}
+
+// masked compares some bits of the number that load writes to the first register.
+func masked(load expr.Any, mask uint32, op expr.CmpOp, want uint32) []expr.Any {
+	return []expr.Any{
+		load,
+		&expr.Bitwise{SourceRegister: registers, DestRegister: registers, Len: 4, Mask: binaryutil.NativeEndian.PutUint32(mask), Xor: make([]byte, 4)},
+		&expr.Cmp{Op: op, Register: registers, Data: binaryutil.NativeEndian.PutUint32(want)},
+	}
+}
+
+func isProtocol(protocol byte) []expr.Any {
+	return equals(&expr.Meta{Key: expr.MetaKeyL4PROTO, Register: registers}, protocol)
+}
+
+// isForwarded matches the packets of flows that have a mark of this package.
+func isForwarded() []expr.Any {
+	return masked(&expr.Ct{Key: expr.CtKeyMARK, Register: registers}, ownerMask, expr.CmpOpEq, markOwner)
+}
+
+// hasStatus matches the packets of flows that have at least one of some status bits.
+func hasStatus(bits uint32) []expr.Any {
+	return masked(&expr.Ct{Key: expr.CtKeySTATUS, Register: registers}, bits, expr.CmpOpNeq, 0)
+}
+
+// lookUp replaces the key in the first registers by its value in a map. The rule ends if there is none.
+func lookUp(set *nftables.Set) []expr.Any {
+	return []expr.Any{&expr.Lookup{SourceRegister: registers, DestRegister: registers, IsDestRegSet: true, SetName: set.Name, SetID: set.ID}}
+}
+
+// setMark makes the first register the mark of the flow.
+func setMark() []expr.Any {
+	return []expr.Any{&expr.Ct{Key: expr.CtKeyMARK, Register: registers, SourceRegister: true}}
+}
+
+// transport loads bytes at an offset from the start of the transport header.
+func transport(register, offset, size uint32) expr.Any {
+	return &expr.Payload{DestRegister: register, Base: expr.PayloadBaseTransportHeader, Offset: offset, Len: size}
+}

@@ -1,0 +1,210 @@
+package nat
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"net"
+	"slices"
+
+	"github.com/google/nftables"
+	"github.com/google/nftables/binaryutil"
+	"github.com/google/nftables/expr"
+	"github.com/vishvananda/netlink"
+	"golang.org/x/sys/unix"
+)
+
+const (
+	replyTablePrefix = "weir_replies"
+	replyMark        = 0x58000000 // packet mark
+	replyRoutes      = 5757       // routing table
+	replyPriority    = 57         // of the first routing rule; early, because rules for uplinks and tunnels match the same packets
+	loopbackIndex    = 1
+)
+
+// ReplyRouting delivers packets to this host that are addressed to clients and belong to a transparent socket, as the replies of servers to
+// a relay that uses the clients' addresses do. An nftables table of this process marks them, and routing rules, which all weir processes on the host
+// share, lead marked packets to a local default route. The zero value has installed nothing. It is not safe for concurrent use.
+type ReplyRouting struct {
+	table *processTable
+	rules replyRules // in table
+	flag  uint32     // for tests; 0 = ownerFlag
+}
+
+// replyRules is what the rules in the table depend on.
+type replyRules struct {
+	forwards bool
+	foreign  []foreignMark
+}
+
+// foreignMark is a packet mark that a routing rule of somebody else delivers to this host.
+type foreignMark struct {
+	family     family
+	mark, mask uint32
+}
+
+// Installed reports whether Install has loaded the table, and Remove has not been called since.
+func (r *ReplyRouting) Installed() bool { return r.table != nil }
+
+// Install adds what is missing. Call it regularly, because network managers delete routing rules. forwards says that the kernel forwards flows on
+// this host, too: their packets are then left alone, which needs connection tracking.
+func (r *ReplyRouting) Install(forwards bool) error {
+	h, err := netlink.NewHandle(unix.NETLINK_ROUTE)
+	if err != nil {
+		return err
+	}
+	defer h.Close()
+	want, existing := replyRules{forwards: forwards}, make([][]netlink.Rule, len(families))
+	for i, f := range families {
+		existing[i], _ = h.RuleList(f.domain()) // routeReplies reports a family that lacks rules
+		want.foreign = append(want.foreign, foreignMarks(h, f, existing[i])...)
+	}
+	// The table comes first: a process that stops leaves the routing rules in place if it sees the table.
+	if !r.table.present() || want.forwards != r.rules.forwards || !slices.Equal(want.foreign, r.rules.foreign) {
+		if err := r.load(want); err != nil {
+			return fmt.Errorf("%w%s", err, hint(err))
+		}
+	}
+	for i, f := range families {
+		err := routeReplies(h, f, existing[i])
+		if err != nil && (f.protocol == unix.NFPROTO_IPV4 || isOff("net/ipv6/conf/lo/disable_ipv6")) { // the file is missing without IPv6
+			return fmt.Errorf("add the routing table %d and its rules: %w", replyRoutes, err)
+		}
+	}
+	return nil
+}
+
+// load replaces the table, without a gap if it is owned.
+func (r *ReplyRouting) load(want replyRules) error {
+	if r.table != nil && !r.table.owned { // the next one has the same name
+		r.table.close()
+		r.table = nil
+	}
+	t, err := openProcessTable(replyTablePrefix, max(r.flag, ownerFlag))
+	if err != nil {
+		return err
+	}
+	if err := t.change(func(b *batch) error { b.markReplies(want, t.owned); return nil }); err != nil {
+		t.close()
+		return fmt.Errorf("load the nftables rules that mark replies: %w", err)
+	}
+	r.table.close()
+	r.table, r.rules = t, want
+	return nil
+}
+
+// markReplies marks packets as late as possible: after other chains have restored marks, translated addresses, and checked the reverse path.
+// Kernels with owned tables can also tell the wildcard listeners of other transparent proxies apart.
+func (b *batch) markReplies(want replyRules, knowsWildcards bool) {
+	socket := func(key expr.SocketKey) []expr.Any { return equals(&expr.Socket{Key: key, Register: registers}, 1) }
+	arriving := b.filterAt("arriving", nftables.ChainHookPrerouting, math.MaxInt32-1)
+	replies := b.conn.AddChain(&nftables.Chain{Name: "replies", Table: b.table})
+	if want.forwards {
+		b.rule(arriving, isForwarded(), verdict(expr.VerdictAccept))
+	}
+	b.rule(arriving, socket(expr.SocketKeyTransparent), goTo(replies))
+	if knowsWildcards {
+		b.rule(replies, socket(expr.SocketKeyWildcard), verdict(expr.VerdictAccept))
+	}
+	for _, m := range want.foreign {
+		b.rule(replies, m.family.is(), masked(&expr.Meta{Key: expr.MetaKeyMARK, Register: registers}, m.mask, expr.CmpOpEq, m.mark&m.mask),
+			verdict(expr.VerdictAccept))
+	}
+	b.rule(replies, []expr.Any{
+		&expr.Immediate{Register: registers, Data: binaryutil.NativeEndian.PutUint32(replyMark)},
+		&expr.Meta{Key: expr.MetaKeyMARK, Register: registers, SourceRegister: true},
+	})
+}
+
+// foreignMarks returns the marks with which packets are delivered to this host already. Such packets keep their mark.
+func foreignMarks(h *netlink.Handle, f family, rules []netlink.Rule) (all []foreignMark) {
+	if f.protocol == unix.NFPROTO_IPV4 && isOn("net/ipv4/conf/all/src_valid_mark") {
+		return nil // the reverse path check drops packets with those marks
+	}
+	for _, r := range rules {
+		if r.Mark == 0 || r.Mark == replyMark || r.Invert {
+			continue
+		}
+		routes, err := h.RouteGetWithOptions(f.remote().AsSlice(), &netlink.RouteGetOptions{Mark: r.Mark})
+		if err != nil || len(routes) == 0 || routes[0].Type != unix.RTN_LOCAL {
+			continue
+		}
+		m := foreignMark{f, r.Mark, math.MaxUint32}
+		if r.Mask != nil {
+			m.mask = *r.Mask
+		}
+		all = append(all, m)
+	}
+	return all
+}
+
+// replyRouting returns the route and the routing rules of a family. systemd-networkd deletes foreign ones unless their protocol is "kernel".
+func (f family) replyRouting() (*netlink.Route, []*netlink.Rule) {
+	rule := func(priority, table int, iif string) *netlink.Rule {
+		r := netlink.NewRule()
+		r.Family, r.Priority, r.Table, r.IifName, r.Mark, r.Protocol = f.domain(), priority, table, iif, replyMark, unix.RTPROT_KERNEL
+		return r
+	}
+	rules := []*netlink.Rule{rule(replyPriority+1, replyRoutes, "")}
+	if f.protocol == unix.NFPROTO_IPV4 {
+		// With src_valid_mark, which WireGuard and Tailscale set, the reverse path lookup has the mark, too. It must not find the local route.
+		rules = append(rules, rule(replyPriority, unix.RT_TABLE_MAIN, "lo"))
+	}
+	return &netlink.Route{
+		Table: replyRoutes, Type: unix.RTN_LOCAL, Scope: netlink.SCOPE_HOST, Protocol: unix.RTPROT_KERNEL,
+		LinkIndex: loopbackIndex, Dst: f.everywhere(),
+	}, rules
+}
+
+// everywhere is the destination of a default route.
+func (f family) everywhere() *net.IPNet {
+	return &net.IPNet{IP: make(net.IP, f.addrBytes), Mask: make(net.IPMask, f.addrBytes)}
+}
+
+func routeReplies(h *netlink.Handle, f family, existing []netlink.Rule) error {
+	route, rules := f.replyRouting()
+	if err := h.RouteAdd(route); err != nil && !errors.Is(err, unix.EEXIST) {
+		return err
+	}
+	for _, r := range rules {
+		if hasRule(existing, r) {
+			continue
+		}
+		if err := h.RuleAdd(r); err != nil && !errors.Is(err, unix.EEXIST) {
+			return err
+		}
+	}
+	return nil
+}
+
+func hasRule(all []netlink.Rule, r *netlink.Rule) bool {
+	return slices.ContainsFunc(all, func(e netlink.Rule) bool { return e.Priority == r.Priority && e.Mark == r.Mark && e.Table == r.Table })
+}
+
+// Remove deletes the table of this process, and the routing rules unless another process needs them. That includes rules that a killed process
+// has left.
+func (r *ReplyRouting) Remove() error {
+	r.table.close()
+	r.table = nil
+	h, err := netlink.NewHandle(unix.NETLINK_ROUTE)
+	if err != nil {
+		return err
+	}
+	defer h.Close()
+	var errs []error
+	for _, f := range families {
+		existing, _ := h.RuleList(f.domain()) // a family that lacks rules has none to delete
+		route, rules := f.replyRouting()
+		if rules = slices.DeleteFunc(rules, func(r *netlink.Rule) bool { return !hasRule(existing, r) }); len(rules) == 0 {
+			continue
+		}
+		if users, err := processTables(replyTablePrefix); err != nil || len(users) > 0 {
+			return err
+		}
+		for _, r := range rules {
+			errs = append(errs, h.RuleDel(r))
+		}
+		errs = append(errs, h.RouteDel(route))
+	}
+	return errors.Join(slices.DeleteFunc(errs, func(err error) bool { return errors.Is(err, unix.ENOENT) || errors.Is(err, unix.ESRCH) })...)
+}
