@@ -2,6 +2,7 @@ package config
 
 import (
 	"fmt"
+	"net/netip"
 	"slices"
 	"strings"
 
@@ -35,6 +36,7 @@ func (c *checker) kernelForwarding() {
 		}
 		c.kernelEntrypoint(name, e)
 		c.kernelCancels(name, c.warn)
+		c.kernelFailover(name, e)
 	}
 }
 
@@ -59,6 +61,38 @@ func (c *checker) kernelCancels(entrypoint string, report func(at, message, hint
 				"write strategy: hrw, which always uses the same server for a client address, or forwarding: relay at the entrypoint")
 		}
 	}
+}
+
+// kernelFailover warns of TCP entrypoints at a virtual address whose connections cannot continue on the next node.
+func (c *checker) kernelFailover(name string, e *EntryPoint) {
+	at, l := "entryPoints."+name, e.Listen()
+	if l.Network != "tcp" || c.cfg.Cluster == nil || !slices.ContainsFunc(c.cfg.Cluster.Addresses, func(a ClusterAddress) bool {
+		addr, err := netip.ParseAddr(a.Address)
+		return err == nil && (!l.Addr.IsValid() || l.Addr.IsUnspecified() || l.Addr.Unmap() == addr.Unmap())
+	}) {
+		return
+	}
+	switch {
+	case !e.KeepClientAddress && !c.written(at+".keepClientAddress"):
+		c.warn(at+".forwarding", "open connections are reset when the virtual address moves, because the servers see the address of the node",
+			"write keepClientAddress: true and route the servers' replies through a virtual address, or keepClientAddress: false to accept the resets")
+	case e.KeepClientAddress && !e.HasConntrackEvents() && c.choosesRandomly(name):
+		c.warn(at+".conntrackEvents",
+			"connections younger than about ten seconds are reset at a failover, because the other nodes do not know their servers yet",
+			"remove the key, or write strategy: maglev at the service")
+	}
+}
+
+// choosesRandomly reports whether the server of a TCP connection to an entrypoint does not follow from the client's address.
+func (c *checker) choosesRandomly(entrypoint string) bool {
+	for _, r := range c.cfg.TCP.Routers {
+		if s := c.cfg.TCP.Services[r.Service]; s != nil && s.LoadBalancer != nil && slices.Contains(r.EntryPoints, entrypoint) {
+			l := s.LoadBalancer
+			onePrimary := l.HealthCheck != nil && l.HealthCheck.Role == "primary"
+			return l.Strategy != "maglev" && l.Strategy != "hrw" && l.spreads() && !onePrimary
+		}
+	}
+	return false
 }
 
 func (c *checker) kernelEntrypoint(name string, e *EntryPoint) {

@@ -169,3 +169,34 @@ entryPoints: { in: { address: ":7000%s", %s } }
 		}
 	}
 }
+
+// TestKernelFailover checks the warnings about connections that cannot continue on another node.
+func TestKernelFailover(t *testing.T) {
+	const kept = `address: "192.0.2.10:6000", keepClientAddress: true`
+	for _, tt := range []struct{ entrypoint, strategy, want string }{
+		{`address: "192.0.2.10:6000"`, "maglev", "entryPoints.db.forwarding"},
+		{`address: ":6000"`, "maglev", "entryPoints.db.forwarding"},
+		{`address: "192.0.2.11:6000"`, "maglev", ""},
+		{`address: "192.0.2.10:6000", keepClientAddress: false`, "maglev", ""},
+		{kept, "wrr", ""},
+		{kept + ", conntrackEvents: false", "wrr", "entryPoints.db.conntrackEvents"},
+		{kept + ", conntrackEvents: false", "hrw", ""},
+	} {
+		cfg := mustParse(t, "weir.yaml", `
+entryPoints: { db: { forwarding: kernel, `+tt.entrypoint+` } }
+tcp:
+  routers: { db: { rule: "HostSNI(`+"`*`"+`)", service: db } }
+  services: { db: { loadBalancer: { servers: [ { address: "10.0.0.1:6000" }, { address: "10.0.0.2:6000" } ], strategy: `+tt.strategy+` } } }
+cluster: { name: prod, node: a, bind: "10.0.0.3:7946", keyFile: /etc/weir/key, addresses: [ { address: 192.0.2.10 } ] }
+`)
+		got := ""
+		for _, w := range cfg.Warnings() {
+			if strings.Contains(w.Message, "reset") {
+				got += w.Path
+			}
+		}
+		if got != tt.want {
+			t.Errorf("%s, %s: warnings about %q, want %q", tt.entrypoint, tt.strategy, got, tt.want)
+		}
+	}
+}

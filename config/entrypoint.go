@@ -22,7 +22,7 @@ type EntryPoint struct {
 	AllowACMEByPass bool `yaml:"allowACMEByPass" doc:"http.redirections leave out paths below /.well-known/acme-challenge/, so that a router can lead them to a server that gets certificates."`
 
 	Forwarding        string `yaml:"forwarding" enum:"relay|kernel|auto" default:"\"relay\"" doc:"relay: weir passes on what clients and servers send. kernel: the kernel does, for less CPU time; only for one TCP or UDP router that looks at nothing. auto: the kernel where nothing is lost by that, else a relay; weir check says which. HTTP routers without entryPoints do not use it."`
-	KeepClientAddress bool   `yaml:"keepClientAddress" doc:"TCP and UDP servers see the addresses of clients. Their answers must come back through this machine; a relay needs routes and rights for that."`
+	KeepClientAddress bool   `yaml:"keepClientAddress" doc:"TCP and UDP servers see the addresses of clients. Their answers must come back through this machine; weir installs the routing for that if it has CAP_NET_ADMIN."`
 
 	DirectServerReturn bool `yaml:"directServerReturn" doc:"Only for /udp with forwarding: kernel. Servers have the entrypoint's address, too, and answer clients themselves, past this machine."`
 
