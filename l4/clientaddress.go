@@ -2,7 +2,10 @@ package l4
 
 import (
 	"net/netip"
+	"sync/atomic"
+	"time"
 
+	"github.com/weirlb/weir/l4/flow"
 	"github.com/weirlb/weir/upstream"
 )
 
@@ -13,4 +16,40 @@ func kept(keep bool, client, server netip.AddrPort) netip.AddrPort {
 		return netip.AddrPort{}
 	}
 	return client
+}
+
+// UsesClientAddresses reports whether an open connection or flow may have a socket with the address of its client. It visits all of them. Safe from
+// any goroutine except the loops.
+func (s *Server) UsesClientAddresses() bool {
+	var found atomic.Bool
+	s.walk(func(*worker) visitor {
+		return visitor{
+			conn: func(c *downstreamConn) {
+				if c.settings.KeepClientAddress {
+					found.Store(true)
+				}
+			},
+			flow: func(_ *flowForwarder, f *flow.Flow) {
+				if w, open := f.Socket.(*flowSocket); open && !w.local.IsValid() {
+					found.Store(true)
+				}
+			},
+		}
+	})
+	return found.Load()
+}
+
+// EndFlows ends some UDP flows, and returns when their sockets are closed. Safe from any goroutine except the loops.
+func (s *Server) EndFlows(keys map[flow.Key]bool) {
+	if s.Flows() == 0 {
+		return
+	}
+	s.walk(func(*worker) visitor {
+		return visitor{conn: func(*downstreamConn) {}, flow: func(f *flowForwarder, fl *flow.Flow) {
+			if keys[fl.Key] {
+				now := time.Now()
+				f.execute(f.table.End(fl, flow.Lost, now, f.actions), nil, now)
+			}
+		}}
+	})
 }

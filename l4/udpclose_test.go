@@ -46,6 +46,20 @@ func TestUDPClose(t *testing.T) {
 	}
 }
 
+// TestEndFlows: only the named flows end.
+func TestEndFlows(t *testing.T) {
+	b := newEchoEntrypoint(t, Options{}, UDPOptions{})
+	live := dialMany(t, b.bound, 8)
+	expectEcho(t, live...)
+	keys := make(map[flow.Key]bool)
+	for _, conn := range live[:3] {
+		keys[flow.Key{Client: netip.MustParseAddrPort(conn.LocalAddr().String()), Local: b.bound}] = true
+	}
+	if b.EndFlows(keys); b.entry.Flows() != 5 || b.UsesClientAddresses() {
+		t.Errorf("%d flows are left; some have the address of their client: %t", b.entry.Flows(), b.UsesClientAddresses())
+	}
+}
+
 // TestUDPCloseShared: pending queries still get their responses.
 func TestUDPCloseShared(t *testing.T) {
 	b := newUDPTestServer(t, Options{})

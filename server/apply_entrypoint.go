@@ -68,6 +68,7 @@ func (a *applier) bind(name string) (undo func(), err error) {
 }
 
 func (a *applier) open(name string) (undo func(), err error) {
+	a.kernel.routing.prepare(a.to, name)
 	if a.to.entrypoints[name].udp != nil {
 		return a.openUDP(name)
 	}
@@ -94,6 +95,7 @@ func (a *applier) open(name string) (undo func(), err error) {
 
 // setEntrypoint replaces the options and the routing table of an entrypoint.
 func (a *applier) setEntrypoint(name string) {
+	a.kernel.routing.prepare(a.to, name)
 	e, t, p := a.entrypoints[name], a.tables[name], a.to.entrypoints[name]
 	if e.udp != nil {
 		e.udp.Set(p.udp.options, t.udp)

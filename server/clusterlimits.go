@@ -7,10 +7,11 @@ import (
 
 	"github.com/weirlb/weir/cluster"
 	"github.com/weirlb/weir/internal/limit"
+	"github.com/weirlb/weir/internal/nat"
 )
 
 // shareLimits tells the other nodes, until ctx ends, what the limits for the whole cluster have admitted here, and takes in what they
-// tell. It returns at once if this process is in no cluster.
+// tell, also about flows in the kernel. It returns at once if this process is in no cluster.
 func (s *Server) shareLimits(ctx context.Context) {
 	if s.startOptions.cluster == nil {
 		return
@@ -33,7 +34,9 @@ func (s *Server) shareLimits(ctx context.Context) {
 				}
 			}
 		case b := <-datagrams:
-			if err := s.limits.Receive(b, time.Now()); err != nil {
+			if nat.IsPinMessage(b) {
+				s.receivePins(b)
+			} else if err := s.limits.Receive(b, time.Now()); err != nil {
 				s.log.Debug("cluster: invalid message about limits", slog.Any("error", err))
 			}
 		case <-ctx.Done():

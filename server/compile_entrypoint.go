@@ -80,6 +80,10 @@ func anyAddress() []netip.Prefix {
 	return []netip.Prefix{netip.PrefixFrom(netip.IPv4Unspecified(), 0), netip.PrefixFrom(netip.IPv6Unspecified(), 0)}
 }
 
+// relayedFlowTimeout ends the idle flows of the relay before the kernel forgets them, which takes 30 s by default, and forwards the next datagram
+// itself. It would drop the server's replies as long as the relay has a socket with the client's address.
+const relayedFlowTimeout = 25 * time.Second
+
 // udpEntrypoint plans the UDP side of an entrypoint, nil if it is one for TCP.
 func (c *compiler) udpEntrypoint(name string) *udpPlan {
 	e := c.cfg.EntryPoints[name]
@@ -93,6 +97,9 @@ func (c *compiler) udpEntrypoint(name string) *udpPlan {
 		Amplification:     e.UDP.MaxAmplification,
 		KeepClientAddress: e.KeepClientAddress,
 	}}
+	if e.ForwardsInKernel() && e.KeepClientAddress {
+		p.options.IdleTimeout = min(p.options.IdleTimeout, relayedFlowTimeout)
+	}
 	for _, router := range sortedKeys(c.udp.Routers) {
 		if slices.Contains(c.udp.Routers[router].EntryPoints, name) {
 			p.routers = append(p.routers, router)

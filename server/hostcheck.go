@@ -41,7 +41,7 @@ type hostNeeds struct {
 	kernel      bool // the kernel forwards
 }
 
-// CheckHost returns what is wrong with this machine for a valid configuration. It changes nothing.
+// CheckHost returns what is wrong with this machine for a valid configuration. It changes nothing that lasts.
 func CheckHost(cfg *config.Config) (all []HostFinding) {
 	needs := hostNeeds{connections: cfg.Engine.MaxConnections}
 	for _, e := range cfg.EntryPoints {
@@ -53,7 +53,8 @@ func CheckHost(cfg *config.Config) (all []HostFinding) {
 	all = readHostLimits().check(needs)
 	if needs.kernel {
 		servers := kernelServers(cfg, func(e *config.EntryPoint) bool { return !e.DirectServerReturn })
-		lacks := slices.Concat(nat.Missing(servers), nat.Blocking(servers))
+		services := probedServices(cfg)
+		lacks := slices.Concat(nat.Missing(servers), nat.CheckFirewall(services), nat.MissingForFailover(services))
 		if lack := nat.MissingDirect(kernelServers(cfg, func(e *config.EntryPoint) bool { return e.DirectServerReturn })); lack != (nat.Lack{}) {
 			lacks = append(lacks, lack)
 		}
@@ -68,6 +69,32 @@ func CheckHost(cfg *config.Config) (all []HostFinding) {
 		}
 	}
 	return slices.Concat(all, clientAddressFindings(cfg), rightFindings(cfg, needs.kernel))
+}
+
+// unknownServer stands for servers whose addresses only a running weir knows. It is reserved for documentation.
+var unknownServer = netip.MustParseAddr("203.0.113.1")
+
+// probedServices returns what passes the host's firewall when the kernel forwards.
+func probedServices(cfg *config.Config) (all []nat.Service) {
+	for _, name := range sortedKeys(cfg.EntryPoints) {
+		e := cfg.EntryPoints[name]
+		if !e.ForwardsInKernel() || e.DirectServerReturn {
+			continue
+		}
+		addrs := addressesOf(e.Listen())
+		s := nat.Service{Name: name, Network: e.Listen().Network, Addrs: addrs, KeepClient: e.KeepClientAddress}
+		s.Continued = continues(cfg, entrypointPlan{addrs: addrs})
+		for _, addr := range kernelServers(cfg, func(other *config.EntryPoint) bool { return other == e }) {
+			if !addr.Addr().IsUnspecified() {
+				s.Kept = append(s.Kept, addr)
+			}
+		}
+		if len(s.Kept) == 0 {
+			s.Kept = append(s.Kept, netip.AddrPortFrom(unknownServer, addrs[0].Port()))
+		}
+		all = append(all, s)
+	}
+	return all
 }
 
 // kernelServers returns the servers to which the kernel forwards from some entrypoints. Those with names count as 0.0.0.0.

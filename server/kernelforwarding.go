@@ -4,12 +4,14 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
+	"math"
 	"net/netip"
 	"path/filepath"
 	"slices"
 	"sync/atomic"
 	"time"
 
+	"github.com/weirlb/weir/config"
 	"github.com/weirlb/weir/internal/accesslog"
 	"github.com/weirlb/weir/internal/nat"
 	"github.com/weirlb/weir/internal/vip"
@@ -47,6 +49,7 @@ type kernelForwarding struct {
 	accounts  map[kernelRoute]*kernelAccount
 	log       *accesslog.Buffer // for records of all accounts; nil = not needed so far
 	shares    kernelShares
+	routing   clientRouting
 	changed   atomic.Bool // the connections of a server have changed so much that its share may
 	adjust    *time.Timer // sets changed; nil = not needed so far
 }
@@ -85,6 +88,7 @@ func kernelTable(o Options) string {
 
 // forwardInKernel tells the kernel what has changed.
 func (s *Server) forwardInKernel() {
+	s.routeReplies()
 	now := kernelState{plan: s.plan, replaced: s.replaced()}
 	for name, p := range s.plan.entrypoints {
 		if p.kernel != nil && s.entrypoints[name] != nil && s.pools[p.kernel.service] != nil {
@@ -116,11 +120,13 @@ func (s *Server) tellKernel(now kernelState) {
 		}
 		k.forwarder = nat.New(table, s.log)
 		k.forwarder.Count(s.kernelAccounts(), s.kernel.nearsLimit())
+		k.forwarder.Connect(s.kernelHooks())
 		k.forwarder.Settle(func() { k.log.Flush() })
 		s.kernelFlows.Store(k.forwarder)
 		s.background.Go(func() { k.forwarder.Run(s.lifetime) })
 	}
 	if first && !s.knowsKernelServers() {
+		k.forwarder.Expect(services)
 		return // the rules of the process before know more
 	}
 	k.told = now
@@ -168,10 +174,16 @@ func (s *Server) kernelServices(now time.Time) (all []nat.Service) {
 			continue
 		}
 		pool := s.pools[p.kernel.service]
-		service := nat.Service{Name: name, Network: p.network(), Grace: p.grace, Hash: kernelHash(pool.options), KeepClient: p.kernel.keepClient, KeepPort: pool.options.KeepPort, Direct: p.kernel.direct, NoEvents: p.kernel.noEvents, Continued: s.continues(p)}
+		service := nat.Service{
+			Name: name, Network: p.network(), Grace: p.grace, Hash: kernelHash(pool.options), KeepClient: p.kernel.keepClient,
+			KeepPort: pool.options.KeepPort, Direct: p.kernel.direct, NoEvents: p.kernel.noEvents, Continued: continues(s.reload.current, p),
+		}
 		if !p.kernel.former {
 			service.Targets = s.kernel.shares.targets(pool, now)
 			changes = changes || adjusts(pool)
+		}
+		if service.Continued && service.KeepClient {
+			service.Usual = usualTargets(pool)
 		}
 		for _, b := range pool.backends {
 			if keepsKernelFlows(p.udp != nil, b.live.Status()) {
@@ -192,16 +204,35 @@ func (s *Server) kernelServices(now time.Time) (all []nat.Service) {
 	return all
 }
 
+// usualTargets returns the servers that get new connections when all are healthy and none is drained, with their configured weights. It is empty
+// if their roles decide that.
+func usualTargets(p *pool) (all []nat.Target) {
+	best := math.MaxInt
+	for _, b := range p.backends {
+		e := b.live.Endpoint()
+		switch {
+		case b.check != nil && b.check.params.Role.Want != "":
+			return nil
+		case e.Weight == 0 || e.Priority > best:
+			continue
+		case e.Priority < best:
+			all, best = nil, e.Priority
+		}
+		all = append(all, nat.Target{Addr: e.Addr, Weight: e.Weight})
+	}
+	return all
+}
+
 // continues reports whether an entrypoint has an address that moves between nodes, or that routers share among them. Open connections may come here
 // then.
-func (s *Server) continues(p entrypointPlan) bool {
-	if routes := s.reload.current.BGP; routes != nil && slices.ContainsFunc(routes.Addresses, func(text string) bool {
+func continues(cfg *config.Config, p entrypointPlan) bool {
+	if routes := cfg.BGP; routes != nil && slices.ContainsFunc(routes.Addresses, func(text string) bool {
 		addr, err := netip.ParseAddr(text)
 		return err == nil && p.listensAt(addr.Unmap())
 	}) {
 		return true
 	}
-	return slices.ContainsFunc(s.plan.addresses, func(a vip.Address) bool { return p.listensAt(a.IP) })
+	return slices.ContainsFunc(addressPlans(cfg.Cluster), func(a vip.Address) bool { return p.listensAt(a.IP) })
 }
 
 // reviewSharesLater makes the shares of servers follow their connections.
@@ -292,6 +323,7 @@ func (s *Server) allConnections() int64 {
 
 // endKernelForwarding removes the rules at the end of a process that no other one replaces.
 func (s *Server) endKernelForwarding() {
+	s.kernel.routing.close(s.log)
 	if s.kernel.forwarder == nil || !s.serves() {
 		return
 	}

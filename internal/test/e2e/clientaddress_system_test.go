@@ -27,13 +27,24 @@ func TestManualClientAddress(t *testing.T) {
 	if len(blocks) != 3 {
 		t.Fatalf("the page has %d blocks of code, want a configuration and the commands for two machines", len(blocks))
 	}
+	for name, byHand := range map[string]bool{"weir installs the routing": false, "the operator does": true} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			followClientAddressPage(t, blocks, byHand)
+		})
+	}
+}
+
+func followClientAddressPage(t *testing.T, blocks [][]string, byHand bool) {
 	n := weirtest.NewNetwork(t)
 	client, balancer, server := n.Host(), n.Host(), n.Host()
-	sh := func(h *weirtest.Host, commands string) {
+	sh := func(h *weirtest.Host, commands string) string {
 		t.Helper()
-		if out, err := h.Command("sh", "-ec", commands).CombinedOutput(); err != nil {
+		out, err := h.Command("sh", "-ec", commands).CombinedOutput()
+		if err != nil {
 			t.Fatalf("%v: %s\n%s", err, out, commands)
 		}
+		return string(out)
 	}
 	// Two networks on the same wire, with weir's machine in both.
 	sh(client, "ip addr flush dev eth0; ip addr add 192.0.2.9/24 dev eth0; ip addr add 2001:db8:1::9/64 dev eth0 nodad")
@@ -55,16 +66,17 @@ udp:
     db:  { loadBalancer: { servers: [ { address: "10.0.0.2:5432" } ] } }
     db6: { loadBalancer: { servers: [ { address: "[2001:db8:2::2]:5432" } ] } }
 `
-	w := balancer.Weir(config)
-	for _, part := range []string{"ip rule add fwmark 1", "socket transparent 1"} {
-		weirtest.Eventually(t, soon, func() bool { return strings.Contains(w.Log(), part) }, "the log says that this is missing: "+part)
-	}
 	sh(server, blocks[1][2])
-	sh(balancer, blocks[2][2])
 	sh(server, "ip -6 route replace default via 2001:db8:2::1") // the same for IPv6
-	for _, line := range strings.SplitN(blocks[2][2], "\n", 3)[:2] {
-		sh(balancer, strings.Replace(line, "ip ", "ip -6 ", 1))
+	if byHand {
+		sh(balancer, blocks[2][2])
+		for _, line := range strings.SplitN(blocks[2][2], "\n", 3)[:2] {
+			sh(balancer, strings.Replace(line, "ip ", "ip -6 ", 1))
+		}
 	}
+	routing := func() string { return sh(balancer, "ip rule; ip -6 rule; nft list ruleset") }
+	before := routing()
+	w := balancer.Weir(config)
 	file := t.TempDir() + "/weir.yaml"
 	if err := os.WriteFile(file, []byte(config), 0o600); err != nil {
 		t.Fatal(err)
@@ -85,6 +97,7 @@ udp:
 		if k, err := conn.Read(make([]byte, 100)); k == 0 {
 			t.Errorf("%s from weir's machine: %v\n%s", network, err, w.Log())
 		}
+		conn.Close() // a stop waits for it
 	}
 	for _, to := range []struct{ network, addr, client string }{
 		{"tcp", "192.0.2.1:5432", "192.0.2.9"}, {"udp", "192.0.2.1:5432", "192.0.2.9"},
@@ -105,8 +118,25 @@ udp:
 		if _, own, _ := net.SplitHostPort(conn.LocalAddr().String()); host != to.client || to.network == "udp" && port != own {
 			t.Errorf("%s to %s: the server sees %q, the client is %v: %v\n%s", to.network, to.addr, b[:k], conn.LocalAddr(), err, w.Log())
 		}
+		conn.Close()
 	}
 	askFromOnePort(t, client)
+
+	other := strings.ReplaceAll(config, "keepClientAddress: true", "keepClientAddress: false")
+	if byHand {
+		w.Stop()
+	} else { // the next process cleans up after a killed one
+		w.Kill()
+		w.Write(other)
+		w.Start()
+		weirtest.Eventually(t, soon, func() bool { return routing() == before }, "weir removes the routing of the killed process")
+		w.Reload(config)
+		if !strings.Contains(routing(), "lookup 5757") {
+			t.Error("a reload does not install the routing")
+		}
+		w.Reload(other)
+	}
+	weirtest.Eventually(t, time.Minute, func() bool { return routing() == before }, "weir leaves the host as it was")
 }
 
 // askFromOnePort checks that a client gets answers from both entrypoints although it uses one port, and that of the first entrypoint.

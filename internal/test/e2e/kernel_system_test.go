@@ -337,7 +337,7 @@ func TestKernelForwards(t *testing.T) {
 }
 
 // TestConnectionsOutliveTheirBalancer checks that connections go on at another machine when theirs dies: the address for clients and the gateway
-// address for servers move there.
+// address for servers move there. The servers are chosen randomly, so the other machine depends on the replication of the flows.
 func TestConnectionsOutliveTheirBalancer(t *testing.T) {
 	t.Parallel()
 	const service, gateway = "10.99.0.100", "10.99.0.101"
@@ -345,7 +345,7 @@ func TestConnectionsOutliveTheirBalancer(t *testing.T) {
 	if err := os.WriteFile(dir+"/key", []byte(base64.StdEncoding.EncodeToString(make([]byte, 32))), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	s := newKernelScene(t, 2, "ADDRESS", "", "KEEP", "true", "STRATEGY", "maglev", "MORE", kernelCluster, "DIR", dir,
+	s := newKernelScene(t, 2, "ADDRESS", "", "KEEP", "true", "STRATEGY", "wrr", "MORE", kernelCluster, "DIR", dir,
 		"graceTimeOut: 1s", "graceTimeOut: 1m") // a balancer that stops gives the addresses away first, however slowly
 	for _, server := range s.servers {
 		s.run(server, "ip", "route", "add", s.client.Addr.String(), "via", gateway)
@@ -382,6 +382,16 @@ func TestConnectionsOutliveTheirBalancer(t *testing.T) {
 		t.Errorf("a datagram is answered by %q, %v", got, err)
 	}
 
+	awaitPins := func(host *weirtest.Host) {
+		t.Helper()
+		weirtest.Eventually(t, time.Minute, func() bool {
+			rules := s.run(host, "nft", "list", "ruleset")
+			return !slices.ContainsFunc(open, func(c *kernelClient) bool {
+				return !strings.Contains(rules, fmt.Sprintf("tcp . %d . 5432", c.LocalAddr().(*net.TCPAddr).Port))
+			})
+		}, "the other machine knows the servers of the connections")
+	}
+	awaitPins(s.balancers[1])
 	s.balancers[0].SetLink(false)
 	s.weirs[0].Kill()
 	awaitAddresses(s.balancers[1])
@@ -404,6 +414,7 @@ func TestConnectionsOutliveTheirBalancer(t *testing.T) {
 	weirtest.Eventually(t, time.Minute, func() bool {
 		return !strings.Contains(s.run(s.balancers[0], "cat", "/proc/net/nf_conntrack"), "dst="+service)
 	}, "the first machine forgets the connections")
+	awaitPins(s.balancers[0])
 	s.weirs[1].Stop()
 	awaitAddresses(s.balancers[0])
 	for i, c := range open {
@@ -432,8 +443,9 @@ func TestKernelForwardsIPv6(t *testing.T) {
 		mend, _, _ = strings.Cut(after, `"`)
 		return found
 	}, "the log says how to open the firewall")
+	s.connectTo("[fd99::3]:5432", "six") // by the relay
 	s.run(balancer, "ip6tables", strings.Fields(mend)...)
-	s.connectTo("[fd99::3]:5432", "six")
+	weirtest.Eventually(t, time.Minute, func() bool { return strings.Contains(weir.Log(), "no longer blocks") }, "weir notices that the firewall is open")
 
 	reached := func() string { // by a connection that stays open
 		c, err := s.connect("tcp", balancer.Addr.String()+":5432")
