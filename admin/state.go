@@ -45,6 +45,7 @@ type State struct {
 	PID         int
 	Started     time.Time
 	NotReady    []string // reasons; empty = ready
+	Forwarding  []string // what the host's firewall blocks of kernel forwarding
 	Generation  uint64   // number of the current configuration; 1 = the one at start
 	ConfigHash  string   // hash of the current configuration
 	Reloads     Reloads
@@ -229,6 +230,7 @@ type Status struct {
 	UptimeSeconds float64           `json:"uptimeSeconds"`
 	Ready         bool              `json:"ready"`
 	NotReady      []string          `json:"notReady,omitempty"`
+	Forwarding    []string          `json:"forwarding,omitempty"` // what the host's firewall blocks of kernel forwarding
 	Generation    uint64            `json:"generation"`
 	ConfigHash    string            `json:"configHash"`
 	Reloads       Reloads           `json:"reloads"`
@@ -268,7 +270,7 @@ func (s *State) status() *Status {
 	out := &Status{
 		Version: s.Version, Commit: s.Commit, GoVersion: s.GoVersion, PID: s.PID, OldProcesses: s.OldProcesses, BGP: s.BGP,
 		Started: s.Started, UptimeSeconds: s.Now.Sub(s.Started).Seconds(),
-		Ready: len(s.NotReady) == 0, NotReady: s.NotReady,
+		Ready: len(s.NotReady) == 0, NotReady: s.NotReady, Forwarding: s.Forwarding,
 		Generation: s.Generation, ConfigHash: s.ConfigHash, Reloads: s.Reloads, LogLevel: s.LogLevel,
 		Loops: notNil(s.Loops), Connections: s.Connections, Flows: s.Flows, Ended: s.Ended, AccessLog: s.AccessLog, Spans: s.Spans,
 		Entrypoints: len(s.Entrypoints), Routers: max(len(s.Routers), s.TotalRouters), Services: max(len(s.Services), s.TotalServices),

@@ -39,6 +39,11 @@ func (s *Server) StateOf(parts admin.Part) *admin.State {
 	out.Spans = admin.Spans{Exported: spans.Exported, Failed: spans.Failed, Dropped: spans.Dropped}
 	out.Loops = make([]admin.Loop, v.engine.Loops())
 	for _, name := range sortedKeys(v.entrypoints) {
+		if f := s.kernelFlows.Load(); f != nil {
+			if problem := f.Problem(name); problem != "" {
+				out.Forwarding = append(out.Forwarding, problem)
+			}
+		}
 		if v.entrypoints[name].udp != nil {
 			out.Entrypoints = append(out.Entrypoints, v.udpEntrypoint(name))
 			continue

@@ -444,6 +444,10 @@ func TestKernelForwardsIPv6(t *testing.T) {
 		return found
 	}, "the log says how to open the firewall")
 	s.connectTo("[fd99::3]:5432", "six") // by the relay
+	var status struct{ Forwarding []string }
+	if weir.JSON("/api/v1/status", &status); len(status.Forwarding) == 0 {
+		t.Error("the status does not name the firewall")
+	}
 	s.run(balancer, "ip6tables", strings.Fields(mend)...)
 	weirtest.Eventually(t, time.Minute, func() bool { return strings.Contains(weir.Log(), "no longer blocks") }, "weir notices that the firewall is open")
 
