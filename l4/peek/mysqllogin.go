@@ -256,7 +256,11 @@ func mysqlMessage(number byte, payload []byte) []byte {
 	return append([]byte{byte(n), byte(n >> 8), byte(n >> 16), number}, payload...)
 }
 
-// MySQLRefusal is an error message of a server, whose place weir takes.
+// MySQLRefusal returns error 1053, server shutdown in progress, as the message with the given sequence number. In place of the greeting it
+// has no SQL state, because the client does not expect one before the handshake.
 func MySQLRefusal(number byte, text string) []byte {
-	return mysqlMessage(number, []byte("\xff\x1d\x04#08S01"+text)) // 1053, server shutdown in progress
+	if number > 0 {
+		text = "#08S01" + text
+	}
+	return mysqlMessage(number, []byte("\xff\x1d\x04"+text))
 }
