@@ -79,6 +79,9 @@ func (j *memberlistLog) Write(line []byte) (int, error) {
 		}
 	}
 	text = bytes.TrimPrefix(text, []byte("memberlist: "))
+	if bytes.HasPrefix(text, []byte("Refuting an alive message")) { // normal after every restart and upgrade; the rest is raw metadata
+		level, text = slog.LevelDebug, []byte("replacing the entry of an earlier process of this node")
+	}
 	if suppressed, ok := j.admit(level, time.Now()); ok {
 		select {
 		case j.queue <- logLine{level, string(text), suppressed}:

@@ -31,3 +31,12 @@ func TestMemberlistLog(t *testing.T) {
 		t.Errorf("%d lines are reported missing, %t", suppressed, ok)
 	}
 }
+
+// Every restart of a node makes memberlist refute the entry of the process before.
+func TestRefutingAnEarlierProcessIsNoWarning(t *testing.T) {
+	j := newMemberlistLog(slog.New(slog.NewTextHandler(new(bytes.Buffer), nil)))
+	j.logger().Printf("[WARN] memberlist: Refuting an alive message for 'lb' (10.0.0.1:7946) meta:([1 2] VS [1 3]), vsn:([1] VS [1])")
+	if len(j.queue) > 0 {
+		t.Errorf("logged %+v", <-j.queue)
+	}
+}
