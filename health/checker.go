@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"net/netip"
 	"os"
 	"sync/atomic"
 	"time"
@@ -81,6 +82,11 @@ type Status struct {
 	Late     time.Duration // delay of the last probe after its scheduled time
 	Probes   uint64        // total
 	Failures uint64        // total
+
+	Role     Role          // that the server has reported to a role check; empty = unknown
+	Lag      time.Duration // of a replica in a check for replicas
+	Conflict bool          // the server claims to be the primary, but is not accepted as such; Err says why
+	Warning  string        // a problem that an operator should fix; empty = none
 }
 
 // Ended returns when the last probe ended; zero = none yet.
@@ -94,12 +100,28 @@ func (s Status) Ended() time.Time {
 // streak returns the part of the snapshot that decides the health state.
 func (s Status) streak() streak { return streak{health: s.Health, ok: s.Err == nil, run: s.Streak} }
 
+// A statefulProber keeps state between the probes of a checker.
+type statefulProber interface {
+	// follow is called when a checker starts. changed requests a probe and does not block.
+	follow(addr netip.AddrPort, changed func()) (stop func())
+	// details returns what the last probe has found besides its result.
+	details(addr netip.AddrPort) details
+}
+
+// details are the fields of Status that a statefulProber provides.
+type details struct {
+	role    Role
+	lag     time.Duration
+	warning string
+}
+
 // A Checker probes one backend periodically and reports changes of its health state.
 type Checker struct {
 	backend  *upstream.Backend
 	options  Options
 	emit     func(Transition)
 	onChange func()                 // may be nil; see OnChange
+	onWarn   func(Status)           // may be nil; see OnWarning
 	status   atomic.Pointer[Status] // written by Run, and by Resume before it
 
 	schedule    atomic.Pointer[ProbeSchedule] // written by SetSchedule
@@ -134,6 +156,9 @@ func NewChecker(b *upstream.Backend, o Options, emit func(Transition)) *Checker 
 // OnChange sets a function that Run calls after each probe that failed or had another result than the one before. It
 // must not block. Call OnChange before Run.
 func (c *Checker) OnChange(f func()) { c.onChange = f }
+
+// OnWarning sets a function that Run calls when a probe finds a new Status.Warning. It must not block. Call OnWarning before Run.
+func (c *Checker) OnWarning(f func(Status)) { c.onWarn = f }
 
 // SetSchedule sets the schedule. It is safe for concurrent use.
 func (c *Checker) SetSchedule(t ProbeSchedule) {
@@ -174,8 +199,11 @@ func (c *Checker) Run(ctx context.Context) {
 	if c.status.Load().At.IsZero() {
 		c.first = c.options.Pace.firstProbe(time.Now())
 	}
-	if p, ok := c.options.Prober.(roleProber); ok {
+	if p, ok := c.options.Prober.(statefulProber); ok {
 		defer p.follow(c.backend.Addr(), func() { c.ProbeSoon(0) })()
+	}
+	if _, ok := c.options.Prober.(roleProber); ok && c.first.IsZero() {
+		c.ProbeSoon(0) // the other servers cannot be judged without this one, whatever the resumed status says
 	}
 	due := c.due(time.Now())
 	timer := time.NewTimer(0)
@@ -257,8 +285,8 @@ func jitter(d time.Duration, percent int, r float64) time.Duration {
 	return d + time.Duration((2*r-1)*float64(max(percent, 0))/100*float64(d))
 }
 
-// probe probes once and updates the status. It returns false if the result is ignored: because ctx has ended, or
-// because of a timeout that this process may have caused by being late.
+// probe probes once and updates the status. It returns false if the result is ignored: because ctx has ended, because
+// the primary is not decided yet, or because of a timeout that this process may have caused by being late.
 func (c *Checker) probe(ctx context.Context, late time.Duration) bool {
 	start, pace := time.Now(), c.options.Pace
 	pace.noteDelay(start, late)
@@ -267,8 +295,7 @@ func (c *Checker) probe(ctx context.Context, late time.Duration) bool {
 		return false
 	}
 	end := time.Now()
-	pace.noteDelay(end, end.Sub(start)-c.options.Timeout)
-	if isTimeout(err) && pace.lateSince(start) {
+	if errors.Is(err, errUndecided) || isTimeout(err) && pace.lateSince(start) {
 		return false
 	}
 	old := c.status.Load()
@@ -283,7 +310,11 @@ func (c *Checker) probe(ctx context.Context, late time.Duration) bool {
 	if changed {
 		s.Since = end
 	}
+	c.addDetails(s)
 	c.status.Store(s) // before the callbacks, which may read it
+	if c.onWarn != nil && s.Warning != "" && s.Warning != old.Warning {
+		c.onWarn(*s)
+	}
 	if c.onChange != nil && (err != nil || next.run == 1) {
 		c.onChange()
 	}
@@ -291,6 +322,18 @@ func (c *Checker) probe(ctx context.Context, late time.Duration) bool {
 		c.emit(Transition{Backend: c.backend, Up: next.health == upstream.Up, Cause: err, At: end})
 	}
 	return true
+}
+
+// addDetails completes the status after a probe.
+func (c *Checker) addDetails(s *Status) {
+	if p, ok := c.options.Prober.(statefulProber); ok {
+		d := p.details(c.backend.Addr())
+		s.Role, s.Lag, s.Warning = d.role, d.lag, d.warning
+	}
+	var role *RoleError
+	if errors.As(s.Err, &role) && role.conflict {
+		s.Conflict, s.Warning = true, role.reason
+	}
 }
 
 // observe adds the result of a probe to a streak. What a server says about its own role counts at once; a probe that did not
@@ -318,6 +361,7 @@ func isTimeout(err error) bool {
 func (c *Checker) runProber(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, c.options.Timeout)
 	defer cancel()
+	defer c.options.Pace.watchTimer(c.options.Timeout)()
 	err := c.options.Prober.Probe(ctx, c.backend.Addr())
 	if isTimeout(err) {
 		return fmt.Errorf("timed out after %v: %w", c.options.Timeout, err)

@@ -12,6 +12,7 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+	"time"
 )
 
 // mysqlProber reads the greeting of a MySQL or MariaDB server and logs in without a password.
@@ -21,12 +22,14 @@ import (
 // max_connect_errors, 100 by default, it blocks the address of the client, and with it all clients of the load
 // balancer. A login does not count, even if it is rejected.
 //
-// A rejected login causes a warning in the log of the server. An account without password and privileges avoids that:
+// A rejected login causes a warning in the log of the server, and delays if it has connection control (see mysqldelay.go).
+// An account without password and privileges avoids that:
 //
 //	CREATE USER 'weir'@'10.0.0.%';
 type mysqlProber struct {
 	target target
 	user   string
+	logins *mysqlLogins
 }
 
 // defaultUser is the default user name for database probes.
@@ -66,14 +69,18 @@ func newMySQL(t target, p Params) (Prober, error) {
 		return nil, errors.New("user is longer than 128 bytes or contains a zero byte")
 	}
 	t.tls = nil
-	return mysqlProber{target: t, user: user}, nil
+	return mysqlProber{target: t, user: user, logins: new(mysqlLogins)}, nil
 }
 
 func (p mysqlProber) Probe(ctx context.Context, addr netip.AddrPort) error {
-	return p.target.runTCP(ctx, addr, p.probeConn)
+	if h := p.logins.of(addr); h != nil {
+		return h.probe(ctx, func() *mysqlAttempt { return p.startLogin(addr) })
+	}
+	return p.target.runTCP(ctx, addr, func(conn net.Conn) error { return p.probeConn(conn, new(mysqlAttempt)) })
 }
 
-func (p mysqlProber) probeConn(conn net.Conn) error {
+// probeConn logs in, and notes in a how far it gets.
+func (p mysqlProber) probeConn(conn net.Conn, a *mysqlAttempt) error {
 	r := bufio.NewReader(conn)
 	sequence, payload, err := readMySQLPacket(r)
 	if err != nil {
@@ -81,6 +88,7 @@ func (p mysqlProber) probeConn(conn net.Conn) error {
 	}
 	greeting, err := parseMySQLGreeting(payload)
 	if serverError := (*mysqlServerError)(nil); errors.As(err, &serverError) && serverError.healthy() {
+		limitDrain(conn)
 		drain(conn) // the server closes after the error
 		return nil
 	}
@@ -93,6 +101,7 @@ func (p mysqlProber) probeConn(conn net.Conn) error {
 	if err := write(conn, "the login", mysqlPacket(sequence+1, mysqlLogin(p.user, greeting))); err != nil {
 		return err
 	}
+	a.greeted.Store(&conn)
 	for range mysqlRoundLimit {
 		sequence, payload, err := readMySQLPacket(r)
 		if err != nil {
@@ -102,9 +111,10 @@ func (p mysqlProber) probeConn(conn net.Conn) error {
 		case len(payload) == 0:
 			return errors.New("empty response to the login")
 		case payload[0] == mysqlOK:
+			a.accepted = true
 			return p.quit(conn)
 		case payload[0] == mysqlError:
-			return p.checkLoginError(conn, payload)
+			return p.checkLoginError(conn, payload, a)
 		case payload[0] == mysqlSwitch, payload[0] == mysqlMoreData:
 			if err := write(conn, "the login", mysqlPacket(sequence+1, mysqlNoPassword(payload))); err != nil {
 				return err
@@ -121,12 +131,16 @@ func (p mysqlProber) quit(conn net.Conn) error {
 	if err := write(conn, "the end of the session", mysqlPacket(0, []byte{comQuit})); err != nil {
 		return err
 	}
+	limitDrain(conn)
 	drain(conn)
 	return nil
 }
 
+// limitDrain shortens the deadline once the result is known, because that of a login can be far away.
+func limitDrain(conn net.Conn) { _ = conn.SetDeadline(time.Now().Add(farewellTimeout)) }
+
 // checkLoginError checks an ERR packet sent in response to the login.
-func (p mysqlProber) checkLoginError(conn net.Conn, payload []byte) error {
+func (p mysqlProber) checkLoginError(conn net.Conn, payload []byte, a *mysqlAttempt) error {
 	e, err := parseMySQLError(payload)
 	if err != nil {
 		return err
@@ -134,18 +148,25 @@ func (p mysqlProber) checkLoginError(conn net.Conn, payload []byte) error {
 	if !e.healthy() {
 		return e
 	}
+	const tooManyConnections = 1040
+	a.rejected = e.code != tooManyConnections
+	limitDrain(conn)
 	drain(conn) // the server closes after the error
 	return nil
 }
 
 // readMySQLPacket reads a packet: three bytes of length, a sequence number, and the payload.
 func readMySQLPacket(r io.Reader) (sequence byte, payload []byte, err error) {
+	return readMySQLPacketUpTo(r, mysqlPacketLimit)
+}
+
+func readMySQLPacketUpTo(r io.Reader, limit int) (sequence byte, payload []byte, err error) {
 	var head [4]byte
 	if _, err := io.ReadFull(r, head[:]); err != nil {
 		return 0, nil, err
 	}
 	n := int(head[0]) | int(head[1])<<8 | int(head[2])<<16
-	if n > mysqlPacketLimit {
+	if n > limit {
 		return 0, nil, fmt.Errorf("not MySQL: packet begins with %s", quoted(head[:]))
 	}
 	payload = make([]byte, n)

@@ -15,13 +15,11 @@ import (
 	"net"
 	"net/netip"
 	"slices"
-	"strconv"
 	"strings"
-	"time"
 )
 
-// mysqlAccount logs in at MySQL, MariaDB and Galera and asks for the server's role. The account needs no rights, and for maxLag the one
-// to see how far a replica is:
+// mysqlAccount logs in at MySQL, MariaDB and Galera and asks for the server's role. The account needs no privileges, but sees more with
+// the one for the replication status, which maxLag requires:
 //
 //	CREATE USER weir@'10.0.0.%' IDENTIFIED BY '...' WITH MAX_USER_CONNECTIONS 10;
 //	GRANT REPLICA MONITOR ON *.* TO weir@'10.0.0.%'; -- MySQL: REPLICATION CLIENT
@@ -50,7 +48,8 @@ func (p mysqlAccount) same(other login) bool {
 }
 
 func (p mysqlAccount) connect(ctx context.Context, addr netip.AddrPort) (*conversation, error) {
-	return p.target.converse(ctx, addr, func(conn net.Conn) (*conversation, error) {
+	greeted := false
+	c, err := p.target.converse(ctx, addr, func(conn net.Conn) (*conversation, error) {
 		r := bufio.NewReader(conn)
 		sequence, payload, err := readMySQLPacket(r)
 		if err != nil {
@@ -81,11 +80,16 @@ func (p mysqlAccount) connect(ctx context.Context, addr netip.AddrPort) (*conver
 		} else if p.target.tls != nil {
 			return nil, errors.New("the server has no TLS")
 		}
+		greeted = true
 		if err := p.logIn(conn, r, sequence, greeting); err != nil {
 			return nil, err
 		}
 		return &conversation{conn: conn, r: r, read: readMySQLAnswer, farewell: mysqlPacket(0, []byte{1})}, nil
 	})
+	if greeted && isTimeout(err) {
+		return nil, fmt.Errorf("%w: %w", errLoginUnanswered, err)
+	}
+	return c, err
 }
 
 const (
@@ -200,89 +204,6 @@ func (e *mysqlServerError) meaning() error {
 // mysqlQuery returns a query.
 func mysqlQuery(text string) []byte { return mysqlPacket(0, append([]byte{3}, text...)) }
 
-// Questions that need no rights, and have an answer also where a variable does not exist.
-var (
-	mysqlVariables = mysqlQuery("SHOW GLOBAL VARIABLES WHERE Variable_name IN ('read_only', 'innodb_read_only', 'wsrep_on', 'wsrep_sst_donor_rejects_queries', 'wsrep_reject_queries')")
-	mysqlGalera    = mysqlQuery("SHOW GLOBAL STATUS WHERE Variable_name IN ('wsrep_local_state', 'wsrep_local_state_comment', 'wsrep_cluster_status')")
-	mysqlReplica   = mysqlQuery("SHOW REPLICA STATUS")
-	mysqlSlave     = mysqlQuery("SHOW SLAVE STATUS") // before MySQL 8.0.22 and MariaDB 10.5
-)
-
-func (p mysqlAccount) standing(ask func([]byte) (answer, error)) (standing, error) {
-	a, err := ask(mysqlVariables)
-	if err != nil {
-		return standing{}, err
-	}
-	set := a.pairs()
-	st := standing{role: Primary, lag: -1}
-	if set["wsrep_on"] == "ON" {
-		a, err := ask(mysqlGalera)
-		if err != nil {
-			return st, err
-		}
-		st.everywhere, st.fault = true, galeraFault(a.pairs(), set)
-	}
-	if set["read_only"] != "OFF" || set["innodb_read_only"] == "ON" {
-		st.role, st.everywhere = Replica, false
-	}
-	if !p.lag || st.role == Primary {
-		return st, nil
-	}
-	if a, err = ask(mysqlReplica); err != nil && mysqlSyntax(err) {
-		a, err = ask(mysqlSlave)
-	}
-	if err != nil {
-		return st, fmt.Errorf("maxLag needs the right to SHOW REPLICA STATUS: %w", err)
-	}
-	st.lag, st.fault = mysqlLag(a)
-	return st, nil
-}
-
-// galeraFault returns why a node of a Galera cluster must not be used; nil = it may.
-func galeraFault(status, variables map[string]string) *RoleError {
-	const donor, synced = "2", "4"
-	donorRejects, rejects := variables["wsrep_sst_donor_rejects_queries"] == "ON", variables["wsrep_reject_queries"]
-	switch state := status["wsrep_local_state"]; {
-	case rejects != "" && rejects != "NONE":
-		return &RoleError{reason: "is in maintenance: wsrep_reject_queries is " + quoted(rejects)}
-	case status["wsrep_cluster_status"] != "Primary":
-		return &RoleError{reason: "has lost the Galera cluster: its part is " + quoted(status["wsrep_cluster_status"])}
-	case state != synced && (state != donor || donorRejects):
-		return &RoleError{reason: "is not synced with the Galera cluster: " + quoted(status["wsrep_local_state_comment"]), Serves: state == donor}
-	}
-	return nil
-}
-
-// mysqlLag returns how far a replica is behind, by the slowest of its channels. There is no number while replication is broken. The channels of
-// Group Replication have none either; -1 says that nothing is known.
-func mysqlLag(a answer) (time.Duration, *RoleError) {
-	if len(a.rows) == 0 {
-		return -1, &RoleError{reason: "replicates from nobody", Serves: true}
-	}
-	lag := time.Duration(-1)
-	for _, row := range a.rows {
-		channel := make(map[string]string, len(row))
-		for i, name := range a.columns {
-			channel[name] = row[i]
-		}
-		if strings.HasPrefix(channel["Channel_Name"], "group_replication_") {
-			continue
-		}
-		seconds, err := strconv.Atoi(cmp.Or(channel["Seconds_Behind_Source"], channel["Seconds_Behind_Master"]))
-		if err != nil {
-			return -1, &RoleError{reason: "does not replicate: its threads have stopped or cannot reach the primary", Serves: true}
-		}
-		lag = max(lag, time.Duration(seconds)*time.Second)
-	}
-	return lag, nil
-}
-
-// mysqlSyntax reports whether a server does not know a statement.
-func mysqlSyntax(err error) bool {
-	var e *mysqlServerError
-	return errors.As(err, &e) && e.code == 1064
-}
-
 // pairs returns the rows of a SHOW statement by name.
 func (a answer) pairs() map[string]string {
 	all := make(map[string]string, len(a.rows))
@@ -298,6 +219,7 @@ func (a answer) pairs() map[string]string {
 const (
 	mysqlColumnLimit = 200
 	mysqlRowLimit    = 100
+	mysqlRowSize     = 256 << 10 // bytes; a row has GTID sets, which grow with every server that was ever a primary
 )
 
 // readMySQLAnswer reads an OK or ERR packet, or a result: the number of columns, their descriptions, EOF, the rows, EOF.
@@ -350,7 +272,7 @@ func readMySQLAnswer(r *bufio.Reader) (answer, error) {
 
 // readMySQLRow reads a packet with at least n texts, each with its length before it; nil is an EOF packet.
 func readMySQLRow(r *bufio.Reader, n int) ([]string, error) {
-	_, b, err := readMySQLPacket(r)
+	_, b, err := readMySQLPacketUpTo(r, mysqlRowSize)
 	if err != nil {
 		return nil, err
 	}
@@ -369,6 +291,8 @@ func readMySQLRow(r *bufio.Reader, n int) ([]string, error) {
 			size = 0
 		case b[0] == 0xfc && len(b) >= 3:
 			size, head = int(binary.LittleEndian.Uint16(b[1:])), 3
+		case b[0] == 0xfd && len(b) >= 4:
+			size, head = int(binary.LittleEndian.Uint32(b)>>8), 4
 		case b[0] > 0xfb:
 			return nil, wrong
 		}

@@ -60,5 +60,23 @@ func (p *Pace) noteDelay(now time.Time, late time.Duration) {
 	}
 }
 
+// watchTimer measures how late a timer fires, unless stop is called before it is due. The time that a prober takes to return after its
+// timeout would be no measure: it depends on the server, and one silent server would excuse the timeouts of all others.
+func (p *Pace) watchTimer(d time.Duration) (stop func()) {
+	due, fired := time.Now().Add(d), make(chan struct{})
+	timer := time.AfterFunc(d, func() {
+		now := time.Now()
+		p.noteDelay(now, now.Sub(due))
+		close(fired)
+	})
+	return func() {
+		if !timer.Stop() {
+			<-fired
+		} else if now := time.Now(); now.After(due) {
+			p.noteDelay(now, now.Sub(due))
+		}
+	}
+}
+
 // lateSince reports whether the process was late at any time after since.
 func (p *Pace) lateSince(since time.Time) bool { return p != nil && p.late.Load() >= since.UnixNano() }

@@ -84,7 +84,7 @@ func TestTimeoutsOfALateProcessAreIgnored(t *testing.T) {
 		late []int // probes during which the process is late
 		want []upstream.Health
 	}{
-		{"never late", nil, []upstream.Health{upstream.Down, upstream.Down, upstream.Down}},
+		{"slow to return, but never late", nil, []upstream.Health{upstream.Down, upstream.Down, upstream.Down}},
 		{"late at first", []int{0, 1}, []upstream.Health{upstream.Unknown, upstream.Unknown, upstream.Down}},
 	}
 	for _, tt := range tests {
@@ -96,8 +96,9 @@ func TestTimeoutsOfALateProcessAreIgnored(t *testing.T) {
 				s := &scripted{probe: func(ctx context.Context, n int) error {
 					<-ctx.Done()
 					if slices.Contains(tt.late, n) {
-						time.Sleep(2 * lateThreshold) // simulates a process that is late
+						p.noteDelay(time.Now(), 2*lateThreshold)
 					}
+					time.Sleep(2 * lateThreshold)
 					return ctx.Err()
 				}}
 				o := Options{Prober: s, Pace: &p, Timeout: time.Second, Fall: 1}

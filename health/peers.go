@@ -2,52 +2,88 @@ package health
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/netip"
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/weirlb/weir/upstream"
 )
 
-// Peers compares the servers of one service: which one was promoted last, and how far the replicas are behind. The zero
-// value is ready to use.
+// Peers compares the servers of one service: which one is the primary (election.go), and how far the replicas are behind (lag.go). The
+// zero value is ready to use.
 type Peers struct {
-	mu      sync.Mutex
-	servers map[netip.AddrPort]*peer
-	news    chan struct{} // closed when another server has been asked for the first time; nil = nobody waits
-	written []progress    // of the primary, in order of time and position
-	asked   time.Time     // when the primary has answered last
+	mu       sync.Mutex
+	servers  map[netip.AddrPort]*peer
+	members  Members
+	onChange func()    // may be nil
+	changed  time.Time // of the last request to probe again; older responses must not be reused
+	adopted  time.Time // when another node last changed the primary; probes that began earlier are discarded
+
+	record        PrimaryRecord
+	formerHistory uint64           // Lineage.History of the primary before it last changed
+	confirmed     bool             // all other servers have been probed since the primary came back
+	contested     []netip.AddrPort // servers that claim the role while nothing decides between them
+
+	written []progress // of the primary, in order of time and position
+	asked   time.Time  // when the primary last responded
 
 	sentinel Sentinel               // whose Sentinels are watched; zero = there are none
 	named    map[string]appointment // by Sentinel, with its address
-	first    chan struct{}          // closed when one has
+	first    chan struct{}          // closed when enough Sentinels have responded
 	trouble  string                 // why a Sentinel has not, after a colon
 	unwatch  func()                 // ends the watch
 }
 
-// peer is what a server has said last.
+// Members is what the owner of a service knows about its servers.
+type Members struct {
+	// Listed are the servers that the configuration or discovery lists now. No primary is elected until each of them has been probed.
+	// nil = the servers that have a checker.
+	Listed []netip.AddrPort
+	// Removed is a primary that an operator has removed from the configuration. Fences do not apply to its successor.
+	Removed netip.AddrPort
+	// Incomplete suspends elections, because servers or the records of other nodes may still be missing.
+	Incomplete bool
+}
+
+// peer is what is known about one server.
 type peer struct {
-	standing
-	since    time.Time // when it first said so; zero = it has said nothing
-	asked    bool      // whatever came of it
-	missed   int       // how many probes in a row it has not answered since
-	gone     bool      // so many that another primary may take its place
-	replica  bool      // it was one since it last got a number
-	follower *follower
-	kept     bool // another follower will come
+	standing           // its last response
+	answered bool      // standing is set
+	probed   time.Time // start of the last finished probe; zero = none
+	heard    time.Time // start of the last probe that returned its role
+	missed   int       // consecutive probes without a response
+	gone     bool      // so many that another server may take its place
+
+	claims     bool      // it claims to be the primary
+	since      time.Time // since when it has done so without interruption
+	absent     time.Time // start of the last probe that found it a replica, or gone
+	promoted   time.Time // when it was seen to change from replica to primary without a restart; zero = it was not
+	wasReplica bool
+	circular   bool          // it takes part in circular replication
+	linked     time.Time     // when it was last connected to its source
+	behind     time.Duration // as last computed
+
+	verdict   string             // last result for a server that claims the role; a change causes another probe
+	deposed   bool               // another server has become the primary, and no probe has reported that yet
+	interrupt context.CancelFunc // ends the running probe; nil = none
+	follower  *follower
+	kept      bool // another follower will come
 }
 
-// progress is how far a primary had written at a time.
-type progress struct {
-	at       time.Time
-	position uint64
-}
+// responds reports whether the last probe returned the role of the server.
+func (s *peer) responds() bool { return s.answered && s.heard.Equal(s.probed) }
 
-// maxProgress limits Peers.written.
-const maxProgress = 128
-
-// A follower wants to know when to ask a server again.
+// A follower wants to know when to probe a server again.
 type follower struct{ changed func() }
+
+func (s *peer) probeSoon() {
+	if s.follower != nil {
+		s.follower.changed()
+	}
+}
 
 func (p *Peers) join(addr netip.AddrPort, f *follower) {
 	p.mu.Lock()
@@ -56,8 +92,7 @@ func (p *Peers) join(addr netip.AddrPort, f *follower) {
 	s.follower, s.kept = f, false
 }
 
-// Keep has what a server has said remembered when its checker stops the next time. Call it if another one will follow: without it, a
-// primary that was replaced could pass for the only one meanwhile.
+// Keep preserves what is known about a server when its checker stops the next time. Call it if another checker will follow.
 func (p *Peers) Keep(addr netip.AddrPort) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -73,8 +108,10 @@ func (p *Peers) leave(addr netip.AddrPort, f *follower) {
 		if s.follower = nil; !s.kept {
 			delete(p.servers, addr)
 		}
+		if !s.kept && s.claims {
+			p.probeOthers(addr, time.Now())
+		}
 		s.kept = false
-		p.tellNews()
 	}
 	unwatch := p.unwatch
 	for _, s := range p.servers {
@@ -97,238 +134,258 @@ func (p *Peers) peer(addr netip.AddrPort) *peer {
 	}
 	if p.servers[addr] == nil {
 		p.servers[addr] = new(peer)
+		if p.confirmed {
+			p.servers[addr].absent = time.Now() // it joins a service that has a primary
+		}
 	}
 	return p.servers[addr]
 }
 
-// decide judges a server. Before a new primary gets connections, all servers have been asked: when weir starts, one that was replaced could
-// answer first.
-func (p *Peers) decide(ctx context.Context, addr netip.AddrPort, st standing, c RoleCheck) error {
-	known := p.isPrimary(addr)
-	for {
-		err := p.judge(addr, st, c, time.Now())
-		if err != nil || known || st.role != Primary || st.everywhere || len(c.Sentinel.Servers) > 0 {
-			return err
+// OnChange sets a function that is called whenever the result of Primary changes. It must not block or call methods of p.
+func (p *Peers) OnChange(f func()) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.onChange = f
+}
+
+// Primary returns the current record.
+func (p *Peers) Primary() PrimaryRecord {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.record
+}
+
+// SetMembers replaces what is known about the servers of the service.
+func (p *Peers) SetMembers(m Members) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.members.Incomplete && !m.Incomplete {
+		p.probeOthers(netip.AddrPort{}, time.Now())
+	}
+	p.members = m
+}
+
+// Adopt merges a record from a file, an earlier process or another node.
+func (p *Peers) Adopt(r PrimaryRecord) { p.adopt(r, time.Now()) }
+
+func (p *Peers) adopt(r PrimaryRecord, now time.Time) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	old := p.record
+	p.setRecord(old.Merge(r))
+	// What the servers reported before may predate what the other node has seen, and must not undo it.
+	if p.record.Addr != old.Addr {
+		for _, s := range p.servers {
+			s.forget()
 		}
-		news := p.unasked()
-		if news == nil {
-			return nil
+		p.adopted, p.contested, p.confirmed = now, nil, old.Addr.IsValid() && !p.members.Incomplete
+		p.probeOthers(netip.AddrPort{}, now)
+		return
+	}
+	for addr, s := range p.servers {
+		if s.claims && addr != old.Addr && old.fence(addr).Kind != Lifted && p.record.fence(addr).Kind == Lifted {
+			s.forget()
+			s.absent, s.wasReplica, p.adopted = now, true, now
+			p.probeOthers(netip.AddrPort{}, now)
 		}
-		select {
-		case <-news:
-		case <-ctx.Done():
-			return nil
+	}
+	p.resolve(now)
+}
+
+// forget drops the results of all probes.
+func (s *peer) forget() {
+	*s = peer{linked: s.linked, deposed: s.deposed, interrupt: s.interrupt, follower: s.follower, kept: s.kept}
+}
+
+// setRecord replaces the record. A server that is no longer the primary fails its check at once, even if it hangs.
+func (p *Peers) setRecord(r PrimaryRecord) {
+	old := p.record
+	if r.Equal(old) {
+		return
+	}
+	p.record = r
+	if r.primary() != old.primary() {
+		p.written, p.formerHistory = nil, 0 // the former primary may have written what this one never received
+		if s := p.servers[old.primary()]; s != nil && s.follower != nil && (!s.answered || s.role == Primary && !s.everywhere) {
+			if s.deposed = true; s.interrupt != nil {
+				s.interrupt()
+			}
+			s.probeSoon()
+		}
+	}
+	if p.onChange != nil {
+		p.onChange()
+	}
+}
+
+// probeOthers has all servers but one probed again.
+func (p *Peers) probeOthers(than netip.AddrPort, now time.Time) {
+	p.changed = now
+	for addr, s := range p.servers {
+		if addr != than {
+			s.probeSoon()
 		}
 	}
 }
 
-// isPrimary reports whether a server was a primary when it was asked last.
-func (p *Peers) isPrimary(addr netip.AddrPort) bool {
+// begin registers a probe, which calls interrupt if the server is deposed meanwhile. It returns the earliest time of a usable response.
+func (p *Peers) begin(addr netip.AddrPort, interrupt context.CancelFunc) (notBefore time.Time) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	s := p.peer(addr)
+	if s.interrupt = interrupt; s.deposed {
+		interrupt()
+	}
+	return p.changed
+}
+
+// observation is the outcome of one probe.
+type observation struct {
+	start, end time.Time
+	standing   standing
+	err        error // nil = standing is set
+}
+
+// observe records the outcome of a probe, and returns the result of the check.
+func (p *Peers) observe(addr netip.AddrPort, o observation, c RoleCheck) error {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	s := p.peer(addr)
+	s.interrupt = nil
+	if s.deposed {
+		s.deposed = false
+		s.probeSoon()
+		if c.Want == Primary && p.record.primary() != addr {
+			return &RoleError{reason: "is no longer the primary: the last one elected is " + upstream.Show(p.record.Addr)}
+		}
+		return errUndecided
+	}
+	switch {
+	case errors.Is(o.err, context.Canceled):
+		return o.err
+	case o.start.Before(p.adopted):
+		return errUndecided
+	case o.err != nil:
+		p.noteFailure(addr, o, c.Fall)
+		p.resolve(o.end)
+		return o.err
+	}
+	p.noteResponse(addr, o)
+	s.verdict = ""
+	p.update(o.end)
+	err := p.judge(addr, c, o.end)
+	if s.claims {
+		s.verdict = fmt.Sprint(p.verdict(addr, o.end))
+	}
+	p.probeChanged(o.end)
+	return err
+}
+
+// noteFailure records a probe that did not return a role.
+func (p *Peers) noteFailure(addr netip.AddrPort, o observation, fall int) {
+	s := p.servers[addr]
+	s.probed, s.verdict = o.start, ""
+	if errors.Is(o.err, errRoleUnknown) {
+		return
+	}
+	s.missed++
+	if s.gone = s.gone || s.missed >= fall || !s.answered || errors.As(o.err, new(*RoleError)); s.gone {
+		s.absent = o.start
+	}
+	if addr == p.record.Addr {
+		p.confirmed = false
+	}
+	if s.claims && s.missed == 1 {
+		p.probeOthers(addr, o.end) // one of them may have been promoted
+	}
+}
+
+// noteResponse records the role that a server has reported.
+func (p *Peers) noteResponse(addr netip.AddrPort, o observation) {
+	s, st := p.servers[addr], o.standing
+	switch {
+	case st.role != Primary || st.replicates:
+		s.promoted = time.Time{}
+	case s.answered && s.session == st.session && (s.role != Primary || s.replicates):
+		s.promoted = o.end
+	case s.answered && s.session == st.session && st.parent != 0 && s.lineage.History != st.lineage.History:
+		s.promoted = o.end // it was a replica between two probes
+	case s.lineage.History != st.lineage.History:
+		s.promoted = time.Time{}
+	}
+	if s.claims && (s.missed > 0 || s.lineage.History != st.lineage.History || s.replicates != st.replicates) {
+		s.claims = false // the claim starts again
+		p.confirmed = p.confirmed && addr != p.record.Addr
+		p.probeOthers(addr, o.end)
+	}
+	if st.link == linkUp {
+		s.linked = o.end
+	}
+	s.standing, s.answered, s.probed, s.heard, s.missed, s.gone = st, true, o.start, o.start, 0, false
+
+	switch f := p.record.fence(addr); {
+	case f.Kind == Lifted:
+	case st.role != Primary || st.replicates || addr == p.record.primary():
+		p.setRecord(p.record.withFence(addr, Lifted, 0, o.end))
+	case f.Claim == 0:
+		p.setRecord(p.record.withFence(addr, f.Kind, st.lineage.claim(), o.end))
+	}
+}
+
+// judge returns nil if a server that has just responded is what the check requires.
+func (p *Peers) judge(addr netip.AddrPort, c RoleCheck, now time.Time) error {
+	s := p.servers[addr]
+	s.behind = 0
+	switch {
+	case s.fault != nil:
+		return s.fault
+	case s.everywhere:
+		return nil
+	case s.claims:
+		return p.judgeClaim(addr, c, now)
+	case c.Want == Primary && s.role == Primary && !p.probedSince(time.Time{}, nil):
+		return errUndecided // the others may show that replication is circular
+	case c.Want == Primary && s.role == Primary:
+		return &RoleError{reason: "is a replica, not the primary: it replicates from another server, although read_only is off"}
+	case c.Want == Primary:
+		return &RoleError{reason: "is a replica, not the primary"}
+	}
+	return p.judgeLag(s, c.MaxLag, now)
+}
+
+// judgeClaim is judge for a server that claims to be the primary.
+func (p *Peers) judgeClaim(addr netip.AddrPort, c RoleCheck, now time.Time) error {
+	err := p.verdict(addr, now)
+	if err == nil {
+		p.noteProgress(p.servers[addr].position, c.MaxLag, now)
+	}
+	if c.Want == Primary {
+		return err
+	}
+	return &RoleError{reason: "is the primary, not a replica", Serves: p.record.fence(addr).Kind != Replaced}
+}
+
+// sentinelVerdict returns nil if the Sentinels have named a server as the master.
+func (p *Peers) sentinelVerdict(addr netip.AddrPort) error {
+	switch master := p.master(); {
+	case master == nil:
+		return fmt.Errorf("%w: no Sentinel has named the master of %s%s", errRoleUnknown, p.sentinel.Master, p.trouble)
+	case !slices.Contains(master, addr):
+		return &RoleError{reason: fmt.Sprintf("says that it is the master, but Sentinel has named %s", master[0])}
+	}
+	return nil
+}
+
+// details returns the role and the lag of a server, and advice for the operator.
+func (p *Peers) details(addr netip.AddrPort) details {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	s := p.servers[addr]
-	return s != nil && s.role == Primary && !s.gone
-}
-
-// unasked returns a channel that is closed when there is news of a server that has not been asked yet; nil if there is none.
-func (p *Peers) unasked() <-chan struct{} {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	for _, s := range p.servers {
-		if s.follower != nil && !s.asked {
-			if p.news == nil {
-				p.news = make(chan struct{})
-			}
-			return p.news
-		}
-	}
-	return nil
-}
-
-// tellNews wakes those who wait in decide. The lock is held.
-func (p *Peers) tellNews() {
-	if p.news != nil {
-		close(p.news)
-		p.news = nil
-	}
-}
-
-// noteAsked notes that a server has been asked and has not said what it is.
-func (p *Peers) noteAsked(addr netip.AddrPort) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.peer(addr).asked = true
-	p.tellNews()
-}
-
-// judge records what a server says about itself, and returns nil if that is what the check wants.
-func (p *Peers) judge(addr netip.AddrPort, st standing, c RoleCheck, now time.Time) error {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	s := p.peer(addr)
-	p.number(addr, &st)
-	promoted := st.role == Primary && (s.role != Primary || s.timeline != st.timeline)
-	demoted := s.role == Primary && st.role != Primary
-	if s.since.IsZero() || promoted || s.role != st.role || s.gone {
-		s.since = now
-	}
-	s.standing, s.missed, s.gone = st, 0, false
-	if !s.asked {
-		s.asked = true
-		p.tellNews()
-	}
-	if promoted {
-		p.written = nil // the primary before may have written what this one never got
-	}
-	if promoted || demoted {
-		p.askOthers(addr)
-	}
 	switch {
-	case st.fault != nil:
-		return st.fault
-	case st.everywhere:
-		return nil
-	case st.role == Primary && len(c.Sentinel.Servers) > 0:
-		switch master := p.master(); {
-		case master == nil:
-			return fmt.Errorf("%w: no Sentinel has named the master of %s%s", errRoleUnknown, c.Sentinel.Master, p.trouble)
-		case !slices.Contains(master, addr):
-			return &RoleError{reason: fmt.Sprintf("says that it is the master, but Sentinel has named %s", master[0])}
-		}
-	case st.role == Primary:
-		if rival, ok := p.laterPrimary(addr); ok {
-			why := "which was promoted later"
-			if p.servers[rival].timeline == st.timeline {
-				why = "which did so first"
-			}
-			return &RoleError{reason: fmt.Sprintf("says that it is the primary, but so does %s, %s", rival, why)}
-		}
+	case s == nil || !s.answered || s.gone:
+		return details{}
+	case s.claims || s.everywhere:
+		return details{role: Primary, warning: s.warning}
 	}
-	if st.role == Primary {
-		p.record(st.position, c.MaxLag, now)
-	}
-	switch lag := p.lag(st); {
-	case st.role != c.Want && st.role == Primary:
-		return &RoleError{reason: "is the primary, not a replica", Serves: true}
-	case st.role != c.Want:
-		return &RoleError{reason: "is a replica, not the primary"}
-	case c.Want == Replica && c.MaxLag > 0 && lag > c.MaxLag:
-		return &RoleError{reason: fmt.Sprintf("is %v behind the primary, more than maxLag", lag.Round(time.Millisecond)), Serves: true}
-	}
-	return nil
-}
-
-// number gives a primary a timeline if it tells none, as MySQL and Redis: a replica that takes writes once no other server does has replaced
-// the primary before. One that takes writes beside the primary has not; somebody may have forgotten to make it read-only.
-func (p *Peers) number(addr netip.AddrPort, st *standing) {
-	s := p.peer(addr)
-	if st.role != Primary {
-		s.replica = true
-		return
-	}
-	if st.timeline > 0 || st.everywhere {
-		return
-	}
-	if s.role == Primary {
-		st.timeline = s.timeline
-	}
-	if !s.replica {
-		return
-	}
-	latest := uint32(0)
-	for other, o := range p.servers {
-		if other == addr || o.role != Primary || o.everywhere {
-			continue
-		}
-		if !o.gone {
-			return
-		}
-		latest = max(latest, o.timeline)
-	}
-	s.replica, st.timeline = false, latest+1
-}
-
-// miss records that a server has not answered a probe. After fall of them in a row it is gone. If it was the primary, another one may be by
-// now.
-func (p *Peers) miss(addr netip.AddrPort, fall int) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	s := p.peer(addr)
-	s.missed++
-	leaves := !s.gone && s.missed >= fall
-	s.gone = s.gone || leaves
-	if s.role == Primary && (leaves || s.missed == 1) {
-		p.askOthers(addr)
-	}
-}
-
-// replaced reports whether a server was the primary when it last said something, and another one is now.
-func (p *Peers) replaced(addr netip.AddrPort) bool {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.peer(addr).role != Primary {
-		return false
-	}
-	_, replaced := p.laterPrimary(addr)
-	return replaced
-}
-
-// askOthers has the other servers asked, because one was promoted.
-func (p *Peers) askOthers(than netip.AddrPort) {
-	for addr, s := range p.servers {
-		if addr != than && s.follower != nil {
-			s.follower.changed()
-		}
-	}
-}
-
-// laterPrimary returns another server that says it is the primary and has more right to: it was promoted later, also if
-// it is down by now, since nothing may be written to a primary that was replaced. If that cannot be told, it is the one that has said
-// so for longer without a pause. The server at addr must be a primary.
-func (p *Peers) laterPrimary(addr netip.AddrPort) (netip.AddrPort, bool) {
-	best := addr
-	for other, s := range p.servers {
-		b := p.servers[best]
-		if s.role != Primary || s.everywhere || s.gone && s.timeline == b.timeline {
-			continue
-		}
-		switch {
-		case s.timeline != b.timeline:
-			if s.timeline > b.timeline {
-				best = other
-			}
-		case s.since.Before(b.since), s.since.Equal(b.since) && other.Compare(best) < 0:
-			best = other
-		}
-	}
-	return best, best != addr
-}
-
-// record notes how far the primary has written, often enough to measure maxLag.
-func (p *Peers) record(position uint64, maxLag time.Duration, now time.Time) {
-	p.asked = now
-	if n := len(p.written); position == 0 || n > 0 && (position <= p.written[n-1].position || now.Sub(p.written[n-1].at) < maxLag*2/maxProgress) {
-		return
-	}
-	if len(p.written) == maxProgress {
-		p.written = append(p.written[:0], p.written[1:]...)
-	}
-	p.written = append(p.written, progress{now, position})
-}
-
-// lag returns for how long the primary had been ahead of a replica when it answered last. Until it has answered once, the
-// replica's own words count, which are worse: it does not know what it has not got.
-func (p *Peers) lag(st standing) time.Duration {
-	if st.role == Primary {
-		return 0
-	}
-	if len(p.written) == 0 || st.position == 0 {
-		return st.lag
-	}
-	for _, w := range p.written {
-		if w.position > st.position {
-			return p.asked.Sub(w.at)
-		}
-	}
-	return 0
+	return details{role: Replica, lag: s.behind, warning: s.warning}
 }

@@ -3,6 +3,7 @@ package health
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -10,6 +11,7 @@ import (
 	"io"
 	"net"
 	"net/netip"
+	"slices"
 	"strings"
 )
 
@@ -95,7 +97,8 @@ func (p postgresProber) probeConn(conn net.Conn) error {
 		case postgresAuthentication:
 			return p.endSession(conn, body)
 		case postgresError:
-			if err := parsePostgresError(body).failure(); err != nil {
+			e := parsePostgresError(body)
+			if err := cmp.Or(e.failure(), e.outage(false)); err != nil {
 				return err
 			}
 			drain(conn) // the server closes after an error
@@ -176,3 +179,21 @@ func (e postgresServerError) failure() error {
 	}
 	return nil
 }
+
+// outage returns an error if a connection pooler reports that it cannot reach its database. PgBouncer uses 08P01 for all its errors,
+// rejected passwords included, so during a login only the message tells.
+func (e postgresServerError) outage(loggedIn bool) error {
+	const protocolViolation = "08P01"
+	class := e.code[:min(len(e.code), 2)]
+	failed := class == "08" || class == "58" && loggedIn // connection exception, system error
+	if e.code == protocolViolation && !loggedIn {
+		failed = slices.ContainsFunc(poolerOutages, func(text string) bool { return strings.Contains(e.message, text) })
+	}
+	if !failed || strings.Contains(e.message, "authentication failed") {
+		return nil
+	}
+	return fmt.Errorf("PostgreSQL error %s: %s", e.code, quoted(e.message))
+}
+
+// poolerOutages are parts of PgBouncer's messages for an unreachable database.
+var poolerOutages = []string{"server login has been failing", "cannot connect to server", "server down", "server conn crashed", "query_wait_timeout"}

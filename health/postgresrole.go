@@ -3,6 +3,7 @@ package health
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/md5"
 	"crypto/tls"
@@ -143,7 +144,7 @@ func (p postgresLogin) refused(e postgresServerError) error {
 	if err := e.failure(); err != nil {
 		return &RoleError{reason: err.Error()}
 	}
-	return fmt.Errorf("%w: log in as %s: %s", errRoleUnknown, p.user, quoted(e.message))
+	return cmp.Or(e.outage(false), fmt.Errorf("%w: log in as %s: %s", errRoleUnknown, p.user, quoted(e.message)))
 }
 
 // authenticate returns the response to an authentication message, nil if it needs none.
@@ -217,8 +218,17 @@ CASE WHEN NOT r OR pg_catalog.pg_last_wal_receive_lsn() = pg_catalog.pg_last_wal
 ELSE EXTRACT(epoch FROM pg_catalog.now() - pg_catalog.pg_last_xact_replay_timestamp()) END
 FROM pg_catalog.pg_is_in_recovery() r`+"\x00"))
 
-func (p postgresLogin) standing(ask func([]byte) (answer, error)) (standing, error) {
-	a, err := ask(postgresRole)
+// These queries are optional: compatible databases lack the functions, and an administrator can revoke them. pg_stat_wal_receiver shows
+// every account a row while the standby is connected to its source.
+var (
+	postgresSystem = postgresPacket('Q', []byte(`SELECT s.system_identifier, c.timeline_id
+FROM pg_catalog.pg_control_system() s, pg_catalog.pg_control_checkpoint() c`+"\x00"))
+	postgresLink = postgresPacket('Q', []byte(`SELECT EXISTS (SELECT FROM pg_catalog.pg_stat_wal_receiver),
+EXTRACT(epoch FROM pg_catalog.now() - pg_catalog.pg_last_xact_replay_timestamp())`+"\x00"))
+)
+
+func (p postgresLogin) standing(d dialog) (standing, error) {
+	a, err := d.ask(postgresRole)
 	if err != nil {
 		return standing{}, err
 	}
@@ -232,17 +242,50 @@ func (p postgresLogin) standing(ask func([]byte) (answer, error)) (standing, err
 	}
 	if len(row[1]) >= 8 {
 		timeline, _ := strconv.ParseUint(row[1][:8], 16, 32) // 0 if it is none
-		st.timeline = uint32(timeline)
+		st.lineage.Timeline = uint32(timeline)
 	}
 	if high, low, ok := strings.Cut(row[2], "/"); ok {
 		h, _ := strconv.ParseUint(high, 16, 32)
 		l, _ := strconv.ParseUint(low, 16, 32)
 		st.position = h<<32 | l
 	}
-	if seconds, err := strconv.ParseFloat(row[3], 64); err == nil && seconds >= 0 && seconds < 1e9 {
-		st.lag = time.Duration(seconds * float64(time.Second))
+	st.lag = postgresSeconds(row[3])
+	return st, addPostgresOrigin(&st, d)
+}
+
+// addPostgresOrigin adds the system of a server, and for a standby its link and the timeline that it follows.
+func addPostgresOrigin(st *standing, d dialog) error {
+	if st.role == Replica {
+		a, err := d.try(postgresLink)
+		if err != nil {
+			return err
+		}
+		if len(a.rows) == 1 && len(a.rows[0]) == 2 {
+			st.link, st.age = linkDown, max(postgresSeconds(a.rows[0][1]), 0)
+			if a.rows[0][0] == "t" {
+				st.link = linkUp
+			}
+		}
 	}
-	return st, nil
+	a, err := d.try(postgresSystem)
+	if err != nil || len(a.rows) != 1 || len(a.rows[0]) != 2 {
+		return err
+	}
+	system, checkpointTimeline := a.rows[0][0], a.rows[0][1]
+	if st.role == Replica {
+		st.sources = []uint64{fingerprint(system + "/" + checkpointTimeline)}
+		return nil
+	}
+	st.lineage.System, st.id = fingerprint(system), fingerprint(fmt.Sprint(system, "/", st.lineage.Timeline))
+	return nil
+}
+
+// postgresSeconds parses a duration; -1 = NULL or not plausible.
+func postgresSeconds(text string) time.Duration {
+	if seconds, err := strconv.ParseFloat(text, 64); err == nil && seconds >= 0 && seconds < 1e9 {
+		return time.Duration(seconds * float64(time.Second))
+	}
+	return -1
 }
 
 // postgresAnswerLimit is the maximum number of messages in an answer. There are four.
@@ -269,7 +312,8 @@ func readPostgresAnswer(r *bufio.Reader) (answer, error) {
 			a.rows = append(a.rows, row)
 		case kind == postgresError:
 			e := parsePostgresError(body)
-			if a.refusal = fmt.Errorf("%w: PostgreSQL error %s: %s", errRoleUnknown, e.code, quoted(e.message)); e.failure() != nil {
+			a.refusal = cmp.Or(e.outage(true), fmt.Errorf("%w: PostgreSQL error %s: %s", errRoleUnknown, e.code, quoted(e.message)))
+			if e.failure() != nil {
 				a.refusal = &RoleError{reason: e.failure().Error()}
 			}
 		}

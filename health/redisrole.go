@@ -3,19 +3,22 @@ package health
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"net"
 	"net/netip"
 	"strconv"
 	"strings"
+	"time"
 )
 
-// redisLogin asks Redis and Valkey for the server's role. The account needs the right to one command:
+// redisLogin asks Redis and Valkey for the server's role. The account needs ROLE; with INFO, the check also sees promotions:
 //
-//	ACL SETUSER weir on >... -@all +role
+//	ACL SETUSER weir on >... -@all +role +info
 type redisLogin struct {
 	target target
 	auth   []byte // the command that logs in; empty = none
@@ -76,8 +79,8 @@ func (p redisLogin) connect(ctx context.Context, addr netip.AddrPort) (*conversa
 	})
 }
 
-func (p redisLogin) standing(ask func([]byte) (answer, error)) (standing, error) {
-	a, err := ask(redisCommand("ROLE"))
+func (p redisLogin) standing(d dialog) (standing, error) {
+	a, err := d.ask(redisCommand("ROLE"))
 	if err != nil {
 		return standing{}, err
 	}
@@ -88,17 +91,57 @@ func (p redisLogin) standing(ask func([]byte) (answer, error)) (standing, error)
 	case "master":
 		st.role = Primary
 	case "slave":
-		st.role, offset = Replica, row[4]
+		st.role, st.link, offset = Replica, linkDown, row[4]
+		if row[3] == "connected" {
+			st.link = linkUp
+		}
+		st.source, _ = netip.ParseAddrPort(net.JoinHostPort(row[1], row[2])) // zero for a host name
 	default:
 		return st, fmt.Errorf("the role is %s", quoted(row[0]))
 	}
 	st.position, _ = strconv.ParseUint(offset, 10, 64) // 0 = unknown
-	return st, nil
+	if a, err = d.try(redisCommand("INFO", "replication")); err == nil && len(a.rows) == 1 && len(a.rows[0]) == 1 {
+		return st, addRedisInfo(&st, row[0], a.rows[0][0])
+	}
+	return st, err
+}
+
+// redisPingPeriod is the default of repl-ping-replica-period, the longest time for which a master sends nothing, plus a second for rounding.
+const redisPingPeriod = 11 * time.Second
+
+// addRedisInfo adds the replication section of INFO. role is what ROLE has returned just before.
+func addRedisInfo(st *standing, role, info string) error {
+	fields := make(map[string]string)
+	for line := range strings.Lines(info) {
+		name, value, _ := strings.Cut(strings.TrimSpace(line), ":")
+		fields[name] = value
+	}
+	number := func(name string) int64 {
+		n, _ := strconv.ParseInt(fields[name], 10, 64) // 0 if it is missing
+		return n
+	}
+	if cmp.Or(fields["role"], role) != role {
+		return errRoleChanged
+	}
+	history := fingerprint(fields["master_replid"])
+	if st.role == Replica {
+		if history != 0 {
+			st.sources = []uint64{history}
+		}
+		st.silence = max(time.Duration(min(max(number("master_last_io_seconds_ago"), 0), math.MaxInt32))*time.Second-redisPingPeriod, 0)
+		return nil
+	}
+	st.id, st.lineage.History = history, history
+	if parent := fields["master_replid2"]; strings.Trim(parent, "0") != "" {
+		// A server that loads a snapshot starts its backlog where the former history ends.
+		st.parent, st.promotedLive = fingerprint(parent), number("repl_backlog_first_byte_offset") < number("second_repl_offset")
+	}
+	return nil
 }
 
 // Limits of an answer of Redis.
 const (
-	redisTextLimit  = 4 << 10
+	redisTextLimit  = 16 << 10
 	redisValueLimit = 4 << 10
 	redisDepthLimit = 4
 )
@@ -146,7 +189,7 @@ func readRedisValue(r *bufio.Reader, row *[]string, depth int) error {
 	case '$', '*':
 		n, err := strconv.Atoi(text)
 		switch {
-		case err != nil || n < -1 || n > redisTextLimit || depth == redisDepthLimit:
+		case err != nil || n < -1 || n > redisTextLimit || kind == '*' && n > redisValueLimit || depth == redisDepthLimit:
 			return fmt.Errorf("not Redis: line is %s", quoted(line))
 		case n < 0:
 			*row = append(*row, "")

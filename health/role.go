@@ -35,6 +35,8 @@ type RoleError struct {
 	reason string
 	// Serves says that the server goes on serving the sessions that it has: a replica that was promoted or is behind.
 	Serves bool
+
+	conflict bool // the server claims to be the primary, and an operator has to correct that
 }
 
 func (e *RoleError) Error() string { return e.reason }
@@ -43,16 +45,42 @@ func (e *RoleError) Error() string { return e.reason }
 // whose role was known keeps its health.
 var errRoleUnknown = errors.New("its role is unknown")
 
-// standing is what a server says about itself.
+// standing is what a server reports about itself. Identifiers are results of fingerprint; 0 = unknown.
 type standing struct {
 	role     Role
-	timeline uint32        // of a primary: the later promotion has the higher one; 0 = unknown, see Peers.number
-	position uint64        // in the log of changes: written by a primary, replayed by a replica; 0 = unknown
-	lag      time.Duration // of a replica, by its own words; negative = unknown
+	position uint64 // in the log of changes: written by a primary, replayed by a replica; 0 = unknown
+	id       uint64 // by which its replicas know it
+	session  uint64 // changes when the session with the server was lost, as in a restart
 
-	everywhere bool       // every server of its cluster takes writes, so it has both roles
-	fault      *RoleError // why it must not be used, whatever its role is
+	lineage      Lineage // of a primary
+	parent       uint64  // Redis: the Lineage.History that it had before it became a master
+	promotedLive bool    // Redis: it received that history as a running replica, not from a snapshot
+
+	link    link           // of a replica to its source
+	sources []uint64       // the id of each source
+	source  netip.AddrPort // Redis: address of the source, if it is configured as one
+	lag     time.Duration  // by its own estimate; negative = unknown
+	age     time.Duration  // of the last transaction that it replayed; 0 = unknown
+	silence time.Duration  // for how long a message from its source has been overdue
+	stalled *RoleError     // why it fails any maxLag
+
+	replicates   bool // MySQL: replication runs, whatever role says
+	feeds        bool // MariaDB: replicas are connected to it
+	multiPrimary bool // MySQL: member of a group in multi-primary mode
+	everywhere   bool // Galera: every node accepts writes, so it has both roles
+
+	fault   *RoleError // why it must not be used, whatever its role is
+	warning string     // for the operator
 }
+
+// link is the state of the connection from a replica to its source.
+type link byte
+
+const (
+	linkUnknown link = iota
+	linkUp
+	linkDown
+)
 
 // roleProber checks the role of a server in a session that is kept.
 type roleProber struct {
@@ -80,22 +108,17 @@ func newRoleProber(c RoleCheck, l login) (Prober, error) {
 func (p roleProber) Probe(ctx context.Context, addr netip.AddrPort) error {
 	s := p.sessions.use(addr, p.login, nil)
 	defer p.sessions.leave(s, nil)
-	st, err := s.standing(ctx)
-	if err == nil {
+	ctx, interrupt := context.WithCancel(ctx)
+	defer interrupt()
+	o := observation{start: time.Now()}
+	if o.standing, o.err = s.standing(ctx, p.peers.begin(addr, interrupt)); o.err == nil {
 		p.peers.awaitMaster(ctx)
-		return p.peers.decide(ctx, addr, st, p.check)
 	}
-	p.peers.noteAsked(addr)
-	switch {
-	case errors.Is(err, errRoleUnknown) && p.peers.replaced(addr):
-		return &RoleError{reason: "was the primary, and another server has been promoted: " + err.Error()}
-	case errors.As(err, new(*RoleError)):
-		p.peers.miss(addr, 1) // it has said so itself
-	case !errors.Is(err, errRoleUnknown) && !errors.Is(err, context.Canceled):
-		p.peers.miss(addr, p.check.Fall)
-	}
-	return err
+	o.end = time.Now()
+	return p.peers.observe(addr, o, p.check)
 }
+
+func (p roleProber) details(addr netip.AddrPort) details { return p.peers.details(addr) }
 
 // follow keeps a session with a server until stop is called. changed is called when the session has ended, or when an
 // answer to somebody else suggests to ask again. It must not block.

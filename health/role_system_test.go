@@ -92,8 +92,15 @@ func TestPostgresRoles(t *testing.T) {
 	second := weirtest.Postgres(t, weirtest.PostgresOptions{Auth: "md5", ReplicaOf: first})
 	changes := followRoles(t, "postgres", Params{Login: Login{Password: "tell me"}, Role: RoleCheck{MaxLag: time.Minute}}, map[string]string{"first": first.Addr, "second": second.Addr})
 	expectChanges(t, changes, "first primary true", "second primary false", "first replica false", "second replica true")
+	weir := Login{Password: "tell me"}
+	primary := standingOf(t, "postgres", weir, first.Addr)
+	standby := awaitStanding(t, "postgres", weir, second.Addr, "the link is up", func(st standing) bool { return st.link == linkUp })
+	if primary.lineage.System == 0 || !slices.Contains(standby.sources, primary.id) {
+		t.Errorf("primary %+v, standby %+v", primary, standby)
+	}
 	first.Stop()
 	expectChanges(t, changes, "first primary false")
+	awaitStanding(t, "postgres", weir, second.Addr, "the link is down", func(st standing) bool { return st.link == linkDown })
 	second.Query("SELECT pg_promote()")
 	expectChanges(t, changes, "second primary true", "second replica false")
 	first.Start()

@@ -3,7 +3,6 @@ package health
 import (
 	"bufio"
 	"bytes"
-	"context"
 	"fmt"
 	"io"
 	"net"
@@ -11,155 +10,24 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
-func TestPeers(t *testing.T) {
-	a, b := netip.MustParseAddrPort("10.0.0.1:5432"), netip.MustParseAddrPort("10.0.0.2:5432")
-	primary := func(timeline uint32, position uint64) standing {
-		return standing{role: Primary, timeline: timeline, position: position}
-	}
-	replica := func(position uint64) standing { return standing{role: Replica, position: position, lag: -1} }
-	type answer struct {
-		at   int // second
-		addr netip.AddrPort
-		standing
-		want Role
-		err  string
-	}
-	for name, answers := range map[string][]answer{
-		"roles": {
-			{0, a, primary(1, 10), Primary, ""},
-			{0, b, replica(10), Primary, "is a replica"},
-			{0, a, primary(1, 10), Replica, "is the primary"},
-			{0, b, replica(10), Replica, ""},
-		},
-		"the later promotion counts, also once the server is silent": {
-			{0, a, primary(1, 10), Primary, ""},
-			{1, b, primary(2, 10), Primary, ""},
-			{2, a, primary(1, 99), Primary, "10.0.0.2:5432, which was promoted later"},
-			{900, a, primary(1, 99), Primary, "10.0.0.2:5432"},
-			{901, a, primary(3, 99), Primary, ""},
-			{902, b, primary(2, 99), Primary, "10.0.0.1:5432"},
-		},
-		"of two that were promoted alike, the first": {
-			{0, b, primary(1, 10), Primary, ""},
-			{1, a, primary(1, 10), Primary, "10.0.0.2:5432"},
-			{2, b, primary(1, 10), Primary, ""},
-		},
-		"where promotions have no order, one that is silent does not count": {
-			{0, a, primary(0, 0), Primary, ""},
-			{1, b, primary(0, 0), Primary, "10.0.0.1:5432"}, // a replica that forgot to be one
-			{2, a, standing{}, Primary, ""},                 // a probe without an answer
-			{2, b, primary(0, 0), Primary, "10.0.0.1:5432, which did so first"},
-			{3, a, standing{}, Primary, ""},
-			{4, a, standing{}, Primary, ""},
-			{4, b, primary(0, 0), Primary, ""},
-			{5, a, primary(0, 0), Primary, "10.0.0.2:5432"},
-			{6, b, standing{}, Primary, ""},
-			{6, a, primary(0, 0), Primary, "10.0.0.2:5432"},
-		},
-		"where promotions have no order, a replica that follows a primary that is gone was promoted": {
-			{0, a, primary(0, 0), Primary, ""},
-			{0, b, replica(0), Primary, "is a replica"},
-			{1, a, standing{}, Primary, ""},
-			{2, a, standing{}, Primary, ""},
-			{3, a, standing{}, Primary, ""},
-			{4, b, primary(0, 0), Primary, ""},
-			{5, a, primary(0, 0), Primary, "10.0.0.2:5432, which was promoted later"},
-			{6, b, standing{}, Primary, ""},
-			{7, b, standing{}, Primary, ""},
-			{8, b, standing{}, Primary, ""},
-			{9, a, primary(0, 0), Primary, "10.0.0.2:5432"}, // it has not got what was written since
-			{10, b, primary(0, 0), Primary, ""},
-		},
-		"where promotions have no order, two servers change places": {
-			{0, a, primary(0, 0), Primary, ""},
-			{0, b, replica(0), Primary, "is a replica"},
-			{1, b, primary(0, 0), Primary, "10.0.0.1:5432, which did so first"},
-			{1, a, replica(0), Primary, "is a replica"},
-			{1, b, primary(0, 0), Primary, ""},
-			{2, a, primary(0, 0), Primary, "10.0.0.2:5432, which was promoted later"},
-		},
-		"a replica is as far behind as the primary has been ahead": {
-			{0, a, primary(1, 10), Replica, "is the primary"},
-			{10, a, primary(1, 20), Replica, "is the primary"},
-			{11, b, replica(10), Replica, ""},
-			{18, a, primary(1, 30), Replica, "is the primary"},
-			{18, b, replica(19), Replica, "is 8s behind"},
-			{18, b, replica(20), Replica, ""},
-			{60, b, replica(20), Replica, ""}, // nothing is known to have been written since
-			{60, a, primary(1, 30), Replica, "is the primary"},
-			{60, b, replica(20), Replica, "is 42s behind"},
-			{61, a, replica(30), Replica, ""},
-		},
-		"what a former primary wrote last is no measure": {
-			{0, a, primary(1, 50), Replica, "is the primary"},
-			{9, b, primary(2, 40), Replica, "is the primary"},
-			{20, b, primary(2, 41), Replica, "is the primary"},
-			{20, a, replica(41), Replica, ""},
-		},
-		"a replica that never saw a primary says itself how old its data are": {
-			{0, b, standing{role: Replica, lag: 6 * time.Second}, Replica, "is 6s behind"},
-			{0, b, standing{role: Replica, lag: -1}, Replica, ""},
-		},
-	} {
-		t.Run(name, func(t *testing.T) {
-			p := new(Peers)
-			for i, x := range answers {
-				if x.role == "" {
-					p.miss(x.addr, DefaultFall)
-					continue
-				}
-				err := p.judge(x.addr, x.standing, RoleCheck{Want: x.want, MaxLag: 5 * time.Second}, time.Unix(int64(x.at), 0))
-				if got := fmt.Sprint(err); (err == nil) != (x.err == "") || !strings.Contains(got, x.err) {
-					t.Errorf("answer %d: %s, want %q", i, got, x.err)
-				}
-			}
-		})
-	}
-}
-
-// A primary that was replaced does not get connections because it answers first.
-func TestPeersAwaitAll(t *testing.T) {
-	weirtest.Bubble(t, func(t *testing.T) {
-		old, later, dead := netip.MustParseAddrPort("10.0.0.1:5432"), netip.MustParseAddrPort("10.0.0.2:5432"), netip.MustParseAddrPort("10.0.0.3:5432")
-		p := new(Peers)
-		for _, addr := range []netip.AddrPort{old, later, dead} {
-			p.join(addr, &follower{func() {}})
-		}
-		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
-		defer cancel()
-		first := make(chan error)
-		go func() { first <- p.decide(ctx, old, standing{role: Primary, timeline: 1}, RoleCheck{Want: Primary}) }()
-		synctest.Wait() // it waits for the others
-		begun := time.Now()
-		check(t, p.decide(ctx, later, standing{role: Primary, timeline: 2}, RoleCheck{Want: Primary}), "")
-		check(t, <-first, "10.0.0.2:5432, which was promoted later")
-		if took := time.Since(begun); took != time.Second {
-			t.Errorf("the later primary is up after %v, want as long as its probe may take", took)
-		}
-	})
-}
-
-// A primary that was replaced does not get connections while the check of the later one begins anew, as after a reload.
+// What is known about a server outlasts a change of its checker, as in a reload, but not its removal.
 func TestPeersKeep(t *testing.T) {
-	old, later := netip.MustParseAddrPort("10.0.0.1:5432"), netip.MustParseAddrPort("10.0.0.2:5432")
-	p, before, after := new(Peers), &follower{func() {}}, &follower{func() {}}
-	says := func(addr netip.AddrPort, timeline uint32) error {
-		return p.judge(addr, standing{role: Primary, timeline: timeline}, RoleCheck{Want: Primary}, time.Now())
+	addr, p, before, after := serverAddr("a"), new(Peers), &follower{func() {}}, &follower{func() {}}
+	p.join(addr, before)
+	check(t, p.observe(addr, observation{time.Now(), time.Now(), *writable(), nil}, RoleCheck{Want: Primary}), "")
+	p.Keep(addr)
+	p.leave(addr, before)
+	kept := p.details(addr).role
+	p.join(addr, after)
+	p.leave(addr, after)
+	if removed := p.details(addr).role; kept != Primary || removed != "" {
+		t.Errorf("role %q between two checkers, %q after the last", kept, removed)
 	}
-	p.join(later, before)
-	check(t, says(later, 2), "")
-	p.Keep(later)
-	p.leave(later, before)
-	check(t, says(old, 1), "10.0.0.2:5432, which was promoted later")
-	p.join(later, after)
-	p.leave(later, after)
-	check(t, says(old, 1), "")
 }
 
 // TestSentinelsChange names other Sentinels for servers that stay. One knows the master by its name, one wants a password.
@@ -199,7 +67,7 @@ func TestSentinelsChange(t *testing.T) {
 		for addr, want := range map[netip.AddrPort]string{here: tt.here, there: tt.there} {
 			var err error
 			weirtest.Eventually(t, time.Minute, func() bool {
-				err = p.judge(addr, standing{role: Primary}, RoleCheck{Want: Primary, Sentinel: tt.Sentinel}, time.Now())
+				err = p.observe(addr, observation{time.Now(), time.Now(), *writable(), nil}, RoleCheck{Want: Primary})
 				return (err == nil) == (want == "") && strings.Contains(fmt.Sprint(err), want)
 			}, "the Sentinels' answer counts")
 		}
@@ -215,7 +83,7 @@ func TestMySQLLag(t *testing.T) {
 		{"", -1, "replicates from nobody"},
 		{"a=3", 3 * time.Second, ""},
 		{"a=0 b=7 c=2", 7 * time.Second, ""},
-		{"a=0 b=", -1, "does not replicate"},
+		{"a=0 b=", 0, "does not replicate"},
 		{"group_replication_recovery= a=5", 5 * time.Second, ""},
 		{"group_replication_recovery=", -1, ""},
 	} {
@@ -223,7 +91,9 @@ func TestMySQLLag(t *testing.T) {
 		for _, channel := range strings.Fields(tt.channels) {
 			a.rows = append(a.rows, strings.Split(channel, "="))
 		}
-		lag, fault := mysqlLag(a)
+		st := standing{lag: -1}
+		st.addChannels(a)
+		lag, fault := st.lag, st.stalled
 		if lag != tt.lag || (fault == nil) != (tt.fault == "") || fault != nil && !strings.Contains(fault.Error(), tt.fault) {
 			t.Errorf("%s: %v, %v", tt.channels, lag, fault)
 		}

@@ -2,7 +2,9 @@ package health
 
 import (
 	"bufio"
+	"cmp"
 	"context"
+	"crypto/tls"
 	"fmt"
 	"net"
 	"net/netip"
@@ -20,10 +22,34 @@ type Sentinel struct {
 	Servers  []string // the Sentinels: host:port
 	User     string   // to log in at the Sentinels; empty = the default user
 	Password string   // empty = none
+
+	TLS       *TLS // nil = plaintext; the default server name is the host in Servers
+	DetectTLS bool // use TLS only for Sentinels that do not respond in plaintext
 }
 
 func (s Sentinel) same(o Sentinel) bool {
-	return s.Master == o.Master && s.User == o.User && s.Password == o.Password && slices.Equal(s.Servers, o.Servers)
+	return s.Master == o.Master && s.User == o.User && s.Password == o.Password && slices.Equal(s.Servers, o.Servers) &&
+		s.DetectTLS == o.DetectTLS && s.target().same(o.target())
+}
+
+func (s Sentinel) target() target {
+	if s.TLS == nil {
+		return target{}
+	}
+	return target{tls: s.TLS.config()}
+}
+
+// speaksPlaintext reports whether a Sentinel responds without TLS. It sends no password. Trying TLS first would take a timeout, because
+// Redis waits for the end of the line.
+func speaksPlaintext(ctx context.Context, addr string) bool {
+	conn, r, err := Sentinel{}.dial(ctx, addr, redisCommand("PING"))
+	if err != nil {
+		return false
+	}
+	defer conn.Close()
+	defer context.AfterFunc(ctx, func() { conn.Close() })()
+	_, err = readRedisAnswer(r)
+	return err == nil
 }
 
 const (
@@ -74,6 +100,9 @@ func (s Sentinel) watch(heard func(sentinel string, a appointment, err error)) (
 
 // listen subscribes at a Sentinel first and then asks, so that no change is missed.
 func (s Sentinel) listen(ctx context.Context, addr string, appoint func(appointment)) error {
+	if s.TLS != nil && s.DetectTLS && speaksPlaintext(ctx, addr) {
+		s.TLS = nil
+	}
 	conn, r, err := s.dial(ctx, addr, redisCommand("SUBSCRIBE", switchedMaster, newMaster, nextMaster, notNext))
 	if err != nil {
 		return err
@@ -123,6 +152,11 @@ func (s Sentinel) dial(ctx context.Context, addr string, command []byte) (net.Co
 	if err != nil {
 		return nil, nil, err
 	}
+	if config := s.target().tls; config != nil {
+		config.ServerName = cmp.Or(config.ServerName, hostname(addr))
+		conn = tls.Client(conn, config)
+	}
+	defer context.AfterFunc(ctx, func() { conn.Close() })()
 	r := bufio.NewReader(conn)
 	auth := redisAuth(s.User, s.Password)
 	if err = conn.SetDeadline(time.Now().Add(sentinelTimeout)); err == nil {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+	"sync"
 	"time"
 )
 
@@ -30,19 +31,23 @@ func (p *Peers) watch(s Sentinel) {
 func (p *Peers) watchSentinels(s Sentinel) {
 	named, first := make(map[string]appointment), make(chan struct{})
 	p.named, p.first = named, first
+	tried, enough := make(map[string]bool), sync.OnceFunc(func() { close(first) })
 	p.unwatch = s.watch(func(sentinel string, a appointment, err error) {
 		p.mu.Lock()
 		defer p.mu.Unlock()
+		tried[sentinel] = true
+		defer func() { // the first to respond may have missed a failover
+			if len(named) > len(s.Servers)/2 || len(named) > 0 && len(tried) == len(s.Servers) {
+				enough()
+			}
+		}()
 		if err != nil {
 			p.trouble = fmt.Sprintf(": %s: %v", sentinel, err)
 			return
 		}
-		if len(named) == 0 {
-			close(first)
-		}
 		if last := named[sentinel]; last.epoch != a.epoch || !slices.Equal(last.addrs, a.addrs) {
 			named[sentinel] = a
-			p.askOthers(netip.AddrPort{})
+			p.probeOthers(netip.AddrPort{}, time.Now())
 			if a.coming {
 				p.awaitPromotion(a, promotionSteps)
 			}
@@ -63,12 +68,13 @@ func (p *Peers) awaitPromotion(next appointment, steps int) {
 		if p.unwatch == nil || steps == 0 {
 			return
 		}
-		p.askOthers(netip.AddrPort{})
+		p.probeOthers(netip.AddrPort{}, time.Now())
 		p.awaitPromotion(next, steps-1)
 	})
 }
 
-// awaitMaster waits until a Sentinel has named a master, or ctx ends.
+// awaitMaster waits until most Sentinels, or all that are reachable, have named a master, or until ctx ends. If some are silent, only the
+// first probes wait.
 func (p *Peers) awaitMaster(ctx context.Context) {
 	p.mu.Lock()
 	first := p.first
@@ -77,6 +83,11 @@ func (p *Peers) awaitMaster(ctx context.Context) {
 		select {
 		case <-first:
 		case <-ctx.Done():
+			p.mu.Lock()
+			if p.first == first && len(p.named) > 0 {
+				p.first = nil
+			}
+			p.mu.Unlock()
 		}
 	}
 }

@@ -25,8 +25,15 @@ type login interface {
 	same(other login) bool
 	// connect logs in at a server before ctx ends.
 	connect(ctx context.Context, addr netip.AddrPort) (*conversation, error)
-	// standing asks what the server is. ask sends a question and returns the answer.
-	standing(ask func(question []byte) (answer, error)) (standing, error)
+	// standing asks what the server is.
+	standing(d dialog) (standing, error)
+}
+
+// A dialog sends the queries of one probe.
+type dialog struct {
+	ask func(question []byte) (answer, error)
+	// try is ask for a query that the account may lack the privilege for. A refusal is in the answer, and is no error.
+	try func(question []byte) (answer, error)
 }
 
 // answer is a result of a question. NULL is empty.
@@ -48,9 +55,33 @@ type session struct {
 	conv *conversation // nil = none
 	last standing
 	err  error
-	at   time.Time // of last and err
+	at   time.Time // when last and err were requested
 	bye  error     // with which the server has ended the conversation; nil once it has answered again
+
+	lost    uint64             // counts conversations that ended unplanned
+	renewAt time.Time          // when conv is to be replaced
+	denied  bool               // the last login to replace it was refused
+	refused map[string]refusal // by question
 }
+
+// refusal is the answer to an optional query that the server has refused.
+type refusal struct {
+	answer
+	until time.Time // the query is not repeated before, because servers log each refusal
+}
+
+const (
+	// sessionLifetime is the time after which a check logs in again. A server can serve its sessions and yet accept no new ones.
+	sessionLifetime = 5 * time.Second
+	// refusalPause is the time after which a refused query or a refused second login is repeated.
+	refusalPause = time.Minute
+)
+
+// errRoleChanged says that two queries of one probe returned different roles.
+var errRoleChanged = fmt.Errorf("%w: it changed during the check", errRoleUnknown)
+
+// errLoginUnanswered marks a timeout after the server has greeted, which may be the deliberate delay of a rejection.
+var errLoginUnanswered = errors.New("no response to the login")
 
 // sharedFor is how long an answer also counts for others who ask.
 const sharedFor = 20 * time.Millisecond
@@ -97,20 +128,24 @@ func (s *session) changed() {
 	}
 }
 
-// standing asks the server what it is, unless somebody else has just done so.
-func (s *session) standing(ctx context.Context) (standing, error) {
+// standing asks the server what it is, unless somebody else has just done so, but not before notBefore.
+func (s *session) standing(ctx context.Context, notBefore time.Time) (standing, error) {
+	if err := ctx.Err(); err != nil {
+		return standing{}, err
+	}
 	select {
 	case s.turn <- struct{}{}:
 	case <-ctx.Done():
 		return standing{}, ctx.Err()
 	}
 	defer func() { <-s.turn }()
-	if !s.at.IsZero() && time.Since(s.at) < sharedFor && (s.err != nil || !s.conv.ended()) { // a server that has just ended the session may stop
+	if s.at.After(notBefore) && time.Since(s.at) < sharedFor && (s.err != nil || !s.conv.ended()) { // a server that has just ended the session may stop
 		return s.last, s.err
 	}
 	before := s.last
-	s.last, s.err = s.ask(ctx)
 	s.at = time.Now()
+	s.last, s.err = s.ask(ctx)
+	s.last.session = s.lost
 	switch {
 	case ctx.Err() != nil:
 		s.at = time.Time{} // it may have ended for a reason of the caller's
@@ -124,22 +159,78 @@ func (s *session) standing(ctx context.Context) (standing, error) {
 
 // ask asks in the conversation under way. If that has ended, it begins another one.
 func (s *session) ask(ctx context.Context) (standing, error) {
-	for {
+	for repeated := false; ; {
 		begun := s.conv != nil && !s.conv.ended()
-		if !begun {
-			if err := s.begin(ctx); err != nil {
-				return standing{}, err
-			}
+		connect := s.begin
+		if begun {
+			connect = s.renew
 		}
-		st, err := s.login.standing(func(question []byte) (answer, error) { return s.conv.ask(ctx, question) })
+		if err := connect(ctx); err != nil {
+			return standing{}, err
+		}
+		st, err := s.login.standing(dialog{
+			ask: func(question []byte) (answer, error) { return s.conv.ask(ctx, question) },
+			try: func(question []byte) (answer, error) { return s.try(ctx, question) },
+		})
+		if errors.Is(err, errRoleChanged) && !repeated {
+			repeated = true
+			continue
+		}
 		if err == nil || errors.Is(err, errRoleUnknown) {
 			return st, err
 		}
-		s.conv.close()
+		s.conv.end(0) // a silent server must not delay the result
 		if !begun || ctx.Err() != nil {
 			return st, err
 		}
 	}
+}
+
+// try sends an optional query, unless the server has recently refused it.
+func (s *session) try(ctx context.Context, question []byte) (answer, error) {
+	if r := s.refused[string(question)]; time.Now().Before(r.until) {
+		return r.answer, nil
+	}
+	a, err := s.conv.ask(ctx, question)
+	if a.refusal == nil || errors.As(err, new(*RoleError)) {
+		return a, err
+	}
+	if s.refused == nil {
+		s.refused = make(map[string]refusal)
+	}
+	s.refused[string(question)] = refusal{a, time.Now().Add(refusalPause)}
+	return a, nil
+}
+
+// renew replaces the conversation if that is due. If the server only refuses the account, for example at its connection limit, the old
+// conversation continues. After any other failure, each probe tries again.
+func (s *session) renew(ctx context.Context) error {
+	if time.Now().Before(s.renewAt) {
+		return nil
+	}
+	conv, err := s.login.connect(ctx, s.addr)
+	switch {
+	case err == nil:
+		if s.conv.ended() {
+			s.lost++
+		}
+		s.conv.close()
+		s.start(conv)
+	case errors.Is(err, errRoleUnknown):
+		s.renewAt, s.denied = time.Now().Add(refusalPause), true
+		return nil
+	case s.denied && errors.Is(err, errLoginUnanswered):
+		s.renewAt = time.Now().Add(refusalPause) // this probe fails, and the next one uses the old conversation
+	case errors.As(err, new(*RoleError)):
+		s.conv.end(0) // the server is shutting down, and may wait for this session
+	}
+	return err
+}
+
+// start makes a conversation the current one.
+func (s *session) start(conv *conversation) {
+	s.conv, s.renewAt, s.denied = conv, time.Now().Add(sessionLifetime), false
+	conv.start(s.changed)
 }
 
 // begin logs in. A server that has said goodbye and lets nobody in has stopped.
@@ -150,8 +241,8 @@ func (s *session) begin(ctx context.Context) error {
 	}
 	conv, err := s.login.connect(ctx, s.addr)
 	if err == nil {
-		s.conv = conv
-		conv.start(s.changed)
+		s.lost++
+		s.start(conv)
 		return nil
 	}
 	var says *RoleError
@@ -209,18 +300,23 @@ func (c *conversation) ended() bool {
 	}
 }
 
-// close ends the conversation and waits for the reader.
-func (c *conversation) close() {
+// close ends the conversation, and gives the server a moment to close its side first.
+func (c *conversation) close() { c.end(farewellTimeout) }
+
+const farewellTimeout = 100 * time.Millisecond
+
+// end sends the farewell, waits up to patience for the server to close, and closes the connection.
+func (c *conversation) end(patience time.Duration) {
 	select {
 	case <-c.closed:
 		return
 	default:
 	}
 	close(c.closed)
-	const patience = 100 * time.Millisecond // for a server that has to close after the farewell
-	_ = c.conn.SetDeadline(time.Now().Add(patience))
+	_ = c.conn.SetWriteDeadline(time.Now().Add(farewellTimeout))
 	if len(c.farewell) > 0 && !c.ended() {
 		if _, err := c.conn.Write(c.farewell); err == nil {
+			_ = c.conn.SetReadDeadline(time.Now().Add(patience))
 			<-c.over
 		}
 	}

@@ -1,0 +1,86 @@
+package health
+
+import (
+	"net/netip"
+	"slices"
+	"time"
+)
+
+// updateClaims determines which servers claim to be the primary. A server that accepts writes does, unless it replicates from another one.
+// The exception is circular replication, in which the primary is a replica, too. The lock is held.
+func (p *Peers) updateClaims(now time.Time) {
+	allRespond := true
+	for _, s := range p.servers {
+		allRespond = allRespond && s.responds()
+	}
+	for addr, s := range p.servers {
+		// A ring with a failed member cannot always be recognized, so the last finding stays.
+		s.circular = s.replicates && (s.multiPrimary || s.circular && !allRespond || p.inRing(s))
+		exempt := s.circular || addr == p.record.Addr && p.record.Replicates && !p.hasWritableSource(s)
+		claims := s.answered && !s.gone && s.role == Primary && !s.everywhere && (!s.replicates || exempt)
+		if claims != s.claims {
+			s.claims, s.since = claims, now
+			p.probeOthers(netip.AddrPort{}, now)
+		}
+		if !claims && s.responds() {
+			s.absent, s.wasReplica = s.heard, true
+			p.confirmed = p.confirmed && addr != p.record.Addr
+		}
+	}
+}
+
+// inRing reports whether the changes of a server come back to it by replication, according to the last responses.
+func (p *Peers) inRing(s *peer) bool {
+	if len(s.sources) == 0 {
+		return s.feeds && p.looksCircular()
+	}
+	reached := []*peer{s}
+	for i := 0; i < len(reached); i++ {
+		for _, o := range p.servers {
+			if o == reached[i] || !o.replicates || !slices.Contains(reached[i].sources, o.id) {
+				continue
+			}
+			if o == s {
+				return true
+			}
+			if !slices.Contains(reached, o) {
+				reached = append(reached, o)
+			}
+		}
+	}
+	return false
+}
+
+// looksCircular is for servers that do not show their sources. It reports whether at least two both replicate and have replicas, and no
+// server is an ordinary primary.
+func (p *Peers) looksCircular() bool {
+	relays := 0
+	for _, s := range p.servers {
+		if s.role == Primary && !s.replicates {
+			return false
+		}
+		if s.replicates && s.feeds {
+			relays++
+		}
+	}
+	return relays >= 2
+}
+
+// replicatesFrom reports whether s is connected to the server at addr as its replica.
+func (p *Peers) replicatesFrom(s *peer, addr netip.AddrPort) bool {
+	o := p.servers[addr]
+	if s.link != linkUp || s == o {
+		return false
+	}
+	return s.source == addr || slices.Contains(s.sources, o.id) || len(s.sources) == 0 && o.feeds && len(p.servers) == 2
+}
+
+// hasWritableSource reports whether a server replicates from an ordinary primary of the service.
+func (p *Peers) hasWritableSource(s *peer) bool {
+	for addr, o := range p.servers {
+		if o.responds() && o.role == Primary && !o.replicates && p.replicatesFrom(s, addr) {
+			return true
+		}
+	}
+	return false
+}

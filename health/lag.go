@@ -1,0 +1,63 @@
+package health
+
+import (
+	"fmt"
+	"time"
+)
+
+// progress is how far a primary had written at a time.
+type progress struct {
+	at       time.Time
+	position uint64
+}
+
+// maxProgress limits Peers.written.
+const maxProgress = 128
+
+// noteProgress records how far the primary has written, often enough to measure maxLag.
+func (p *Peers) noteProgress(position uint64, maxLag time.Duration, now time.Time) {
+	p.asked = now
+	n := len(p.written)
+	if position == 0 || n > 0 && (position <= p.written[n-1].position || now.Sub(p.written[n-1].at) < maxLag*2/maxProgress) {
+		return
+	}
+	if n == maxProgress {
+		p.written = append(p.written[:0], p.written[1:]...)
+	}
+	p.written = append(p.written, progress{now, position})
+}
+
+// judgeLag returns an error if a replica is more than maxLag behind, or may be because it is not connected to its source.
+func (p *Peers) judgeLag(s *peer, maxLag time.Duration, now time.Time) error {
+	s.behind = max(p.lag(s.standing), s.silence, 0)
+	if s.link == linkDown {
+		age := s.age
+		if !s.linked.IsZero() && (age == 0 || now.Sub(s.linked) < age) {
+			age = now.Sub(s.linked)
+		}
+		if s.behind = max(s.behind, age); maxLag > 0 && (age == 0 || age > maxLag) {
+			return &RoleError{reason: "has no replication link to its primary, so it may be more than maxLag behind", Serves: true}
+		}
+	}
+	switch {
+	case maxLag > 0 && s.stalled != nil:
+		return s.stalled
+	case maxLag > 0 && s.behind > maxLag:
+		return &RoleError{reason: fmt.Sprintf("is %v behind the primary, more than maxLag", s.behind.Round(time.Millisecond)), Serves: true}
+	}
+	return nil
+}
+
+// lag returns for how long the primary had been ahead of a replica when it last responded. Without a primary to compare with, it is
+// the replica's own estimate, which ignores what it has not received.
+func (p *Peers) lag(st standing) time.Duration {
+	if len(p.written) == 0 || st.position == 0 {
+		return st.lag
+	}
+	for _, w := range p.written {
+		if w.position > st.position {
+			return p.asked.Sub(w.at)
+		}
+	}
+	return 0
+}

@@ -1,0 +1,75 @@
+package health
+
+import (
+	"net/netip"
+	"strings"
+	"testing"
+
+	"pgregory.net/rapid"
+
+	"github.com/weirlb/weir/upstream"
+)
+
+func TestMergeInAnyOrder(t *testing.T) {
+	addr := rapid.SampledFrom([]netip.AddrPort{{}, serverAddr("a"), netip.MustParseAddrPort("[fe80::1%eth0]:1"), upstream.UnixAddr("/run/db")})
+	small := rapid.Int64Range(0, 2)
+	record := rapid.Custom(func(t *rapid.T) PrimaryRecord {
+		r := PrimaryRecord{
+			Addr: addr.Draw(t, "addr"), Term: small.Draw(t, "term"), Since: small.Draw(t, "since"), Revision: small.Draw(t, "revision"),
+			Lineage: Lineage{Timeline: uint32(small.Draw(t, "timeline"))}, Replicates: rapid.Bool().Draw(t, "replicates"),
+		}
+		for range small.Draw(t, "fences") {
+			r.Fences = append(r.Fences, Fence{addr.Draw(t, "fenced"), FenceKind(small.Draw(t, "kind")), 1, small.Draw(t, "version")})
+		}
+		return r.Merge(r)
+	})
+	rapid.Check(t, func(t *rapid.T) {
+		a, b, c := record.Draw(t, "a"), record.Draw(t, "b"), record.Draw(t, "c")
+		if !a.Merge(b).Merge(c).Equal(c.Merge(b).Merge(a)) || !a.Merge(b).Merge(b).Equal(a.Merge(b)) {
+			t.Fatal("the result depends on the order or the number of merges")
+		}
+		if got, err := DecodePrimaryRecord(a.Encode()); err != nil || !got.Equal(a) {
+			t.Fatalf("decoded %+v, %v", got, err)
+		}
+	})
+}
+
+func TestRecordIsBounded(t *testing.T) {
+	r := PrimaryRecord{Addr: serverAddr("a")}
+	for i := range 100 {
+		long := upstream.UnixAddr("/" + strings.Repeat("x", i))
+		r = r.Merge(PrimaryRecord{Fences: []Fence{{Addr: long, Kind: Replaced, Version: int64(i)}}})
+	}
+	got, err := DecodePrimaryRecord(r.Encode())
+	if err != nil || len(r.Fences) != maxFences || got.fence(upstream.UnixAddr("/"+strings.Repeat("x", 99))).Kind != Replaced {
+		t.Errorf("%d fences; decoded %+v, %v", len(r.Fences), got, err)
+	}
+}
+
+func FuzzDecodePrimaryRecord(f *testing.F) {
+	f.Add(PrimaryRecord{Addr: serverAddr("a"), Term: 1, Fences: []Fence{{serverAddr("b"), Replaced, 1, 1}}}.Encode())
+	f.Add([]byte{primaryFormat, 0xff})
+	f.Fuzz(func(t *testing.T, b []byte) {
+		r, err := DecodePrimaryRecord(b)
+		if err != nil {
+			return
+		}
+		if again, err := DecodePrimaryRecord(r.Encode()); err != nil || !again.Equal(r) {
+			t.Fatalf("%+v became %+v, %v", r, again, err)
+		}
+	})
+}
+
+func FuzzRedisInfo(f *testing.F) {
+	f.Add("role:master\r\nmaster_replid:ab\r\nmaster_replid2:00\r\nsecond_repl_offset:-1\r\n", true)
+	f.Add("master_last_io_seconds_ago:-9223372036854775807\r\n", false)
+	f.Fuzz(func(t *testing.T, info string, master bool) {
+		st, role := standing{role: Replica}, "slave"
+		if master {
+			st.role, role = Primary, "master"
+		}
+		if err := addRedisInfo(&st, role, info); err == nil && (st.silence < 0 || st.parent != 0 && !strings.Contains(info, "master_replid2")) {
+			t.Fatalf("%+v", st)
+		}
+	})
+}

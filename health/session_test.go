@@ -1,0 +1,170 @@
+package health
+
+import (
+	"bufio"
+	"context"
+	"crypto/tls"
+	"errors"
+	"io"
+	"net"
+	"net/netip"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/weirlb/weir/internal/test/weirtest"
+)
+
+// pipeLogin is a server in memory. Its sessions work, whatever happens to new logins.
+type pipeLogin struct {
+	logins atomic.Int32
+	fail   func(ctx context.Context) error // nil = logins succeed
+}
+
+func (l *pipeLogin) same(other login) bool { return other == login(l) }
+
+func (l *pipeLogin) connect(ctx context.Context, _ netip.AddrPort) (*conversation, error) {
+	if l.logins.Add(1); l.fail != nil {
+		return nil, l.fail(ctx)
+	}
+	client, server := net.Pipe()
+	go func() { _, _ = io.Copy(server, server) }()
+	return &conversation{conn: client, r: bufio.NewReader(client), read: readRedisAnswer}, nil
+}
+
+func (l *pipeLogin) standing(d dialog) (standing, error) {
+	_, err := d.ask([]byte("+echo\r\n"))
+	return standing{role: Primary}, err
+}
+
+func TestSessionIsRenewed(t *testing.T) {
+	weirtest.Bubble(t, func(t *testing.T) {
+		l, sessions := new(pipeLogin), new(Sessions)
+		s := sessions.use(serverAddr("a"), l, nil)
+		defer sessions.leave(s, nil)
+		after := func(d time.Duration, want string, logins int32) {
+			t.Helper()
+			time.Sleep(d)
+			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+			defer cancel()
+			_, err := s.standing(ctx, time.Time{})
+			if check(t, err, want); l.logins.Load() != logins {
+				t.Errorf("%d logins, want %d", l.logins.Load(), logins)
+			}
+		}
+		after(0, "", 1)
+		after(time.Second, "", 1)
+		after(sessionLifetime, "", 2)
+
+		l.fail = func(context.Context) error { return errRoleUnknown } // as at the connection limit
+		after(sessionLifetime, "", 3)
+		after(sessionLifetime, "", 3)
+
+		l.fail = func(ctx context.Context) error { <-ctx.Done(); return ctx.Err() } // as a hung postmaster
+		after(refusalPause, "deadline", 4)
+		after(time.Second, "deadline", 5)
+		l.fail = nil
+		after(time.Second, "", 6)
+	})
+}
+
+func TestPoolerOutageIsAFailure(t *testing.T) {
+	for _, tt := range []struct {
+		code, message string
+		unknown       bool
+	}{
+		{"08P01", "pgbouncer cannot connect to server", false},
+		{"08P01", "server login has been failing, cached error: connect failed (server_login_retry)", false},
+		{"08P01", "server login has been failing, cached error: password authentication failed", true},
+		{"08P01", "SASL authentication failed", true},
+		{"08P01", "no more connections allowed (max_client_conn)", true},
+		{"53300", "too many connections", true},
+	} {
+		if err := (postgresLogin{}).refused(postgresServerError{tt.code, tt.message}); errors.Is(err, errRoleUnknown) != tt.unknown {
+			t.Errorf("login: %v", err)
+		}
+	}
+	reply := postgresErrorMessage("08P01", "query_wait_timeout")
+	if _, err := readPostgresAnswer(bufio.NewReader(strings.NewReader(reply))); err == nil || errors.Is(err, errRoleUnknown) {
+		t.Errorf("query: %v", err)
+	}
+}
+
+// A login whose rejection is delayed counts as a success, and no further login starts meanwhile.
+func TestMySQLConnectionControl(t *testing.T) {
+	var logins atomic.Int32
+	replies := make(chan string)
+	server := weirtest.Serve(t, func(conn net.Conn) {
+		_, _ = conn.Write(mysqlPacket(0, []byte(defaultGreeting())))
+		if _, _, err := readMySQLPacket(conn); err == nil {
+			logins.Add(1)
+			_, _ = conn.Write(mysqlPacket(2, []byte(<-replies)))
+		}
+	})
+	defer close(replies)
+	addr, p := netip.MustParseAddrPort(server.Addr), newProber(t, "mysql", Params{}).(mysqlProber)
+	defer p.follow(addr, nil)()
+	h := p.logins.of(addr)
+	delayed := func(want string, n int32) { // a probe that times out after its login was sent
+		t.Helper()
+		ctx, cancel := context.WithCancel(t.Context())
+		defer cancel()
+		started, result := make(chan *mysqlAttempt, 1), make(chan error)
+		go func() {
+			result <- h.probe(ctx, func() *mysqlAttempt { a := p.startLogin(addr); started <- a; return a })
+		}()
+		a := <-started
+		weirtest.Eventually(t, time.Minute, func() bool { return logins.Load() == n && a.greeted.Load() != nil }, "the login is sent")
+		cancel()
+		check(t, <-result, want)
+	}
+	delayed("", 1)
+	check(t, probe(t, p, server.Addr), "")
+	replies <- mysqlErr(1045, "#28000", "Access denied")
+	<-h.pending.done
+
+	delayed("", 2)
+	if warning := p.details(addr).warning; !strings.Contains(warning, "CREATE USER 'weir'") {
+		t.Errorf("warning: %q", warning)
+	}
+	h.pending.start = h.pending.start.Add(-time.Hour)
+	check(t, probe(t, p, server.Addr), "no response to the login")
+	replies <- "\x00\x00\x00\x02\x00\x00\x00"
+	<-h.pending.done
+
+	delayed("read the response to the login", 3) // the account works, so nothing explains a delay
+}
+
+func TestSentinelTLS(t *testing.T) {
+	ca := weirtest.CA(t)
+	cert := ca.Server("sentinel.test")
+	pair, err := tls.LoadX509KeyPair(cert.CertFile, cert.KeyFile)
+	if err != nil {
+		t.Fatal(err)
+	}
+	serve := func(conn net.Conn) {
+		for r := bufio.NewReader(conn); readRedisValue(r, new([]string), 0) == nil; {
+			_, _ = conn.Write(redisCommand("ip", "10.0.0.1", "port", "5432"))
+		}
+	}
+	plain := weirtest.Serve(t, serve).Addr
+	encrypted := weirtest.Serve(t, func(conn net.Conn) { serve(tls.Server(conn, &tls.Config{Certificates: []tls.Certificate{pair}})) }).Addr
+	for _, tt := range []struct {
+		addr, name string
+		detect     bool
+		want       string
+	}{
+		{encrypted, "sentinel.test", true, ""},
+		{encrypted, "sentinel.test", false, ""},
+		{encrypted, "other.test", true, "certificate"},
+		{plain, "sentinel.test", true, ""},
+	} {
+		s := Sentinel{TLS: &TLS{ServerName: tt.name, RootCAs: ca.Pool()}, DetectTLS: tt.detect}
+		ctx, cancel := context.WithCancel(t.Context())
+		if err := s.listen(ctx, tt.addr, func(appointment) { cancel() }); tt.want != "" || ctx.Err() == nil {
+			check(t, err, tt.want)
+		}
+		cancel()
+	}
+}
