@@ -26,7 +26,10 @@ type Event struct {
 	By       string    `json:"by,omitempty"` // name given by the operator
 }
 
-var eventKinds = []string{"start", "stop", "backend-up", "backend-down", "ejected", "panic-mode", "reload", "reload-failed", "upgrade", "upgrade-failed", "order", "cluster", "certificate", "certificate-failed"}
+var eventKinds = []string{
+	"start", "stop", "backend-up", "backend-down", "role-conflict", "ejected", "panic-mode", "reload", "reload-failed",
+	"upgrade", "upgrade-failed", "order", "cluster", "certificate", "certificate-failed",
+}
 
 // Failure is a connection, flow or request that ended badly.
 type Failure struct {

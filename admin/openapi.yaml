@@ -235,7 +235,7 @@ paths:
       summary: The last 1,000 events, the newest first.
       parameters:
         - {name: after, in: query, required: false, schema: {type: integer, minimum: 0}, description: "Only those with a greater id."}
-        - {name: kind, in: query, required: false, schema: {type: string}, description: "Only these kinds, separated by commas: start, stop, backend-up, backend-down, ejected, panic-mode, reload, reload-failed, upgrade, upgrade-failed, order, cluster, certificate, certificate-failed."}
+        - {name: kind, in: query, required: false, schema: {type: string}, description: "Only these kinds, separated by commas: start, stop, backend-up, backend-down, role-conflict, ejected, panic-mode, reload, reload-failed, upgrade, upgrade-failed, order, cluster, certificate, certificate-failed."}
         - {name: service, in: query, required: false, schema: {type: string}, description: Only those of this service.}
         - {name: protocol, in: query, required: false, schema: {type: string, enum: [tcp, udp, http]}, description: Only those of services of this protocol.}
         - {name: backend, in: query, required: false, schema: {type: string}, description: "Only those of this backend, by address."}
@@ -332,6 +332,22 @@ paths:
       requestBody:
         required: true
         content: {application/json: {schema: {$ref: "#/components/schemas/Drain"}}}
+      responses:
+        "200":
+          description: In effect on this node and on those listed.
+          content: {application/json: {schema: {$ref: "#/components/schemas/Ordered"}}}
+        "400": {$ref: "#/components/responses/Problem"}
+        "403": {$ref: "#/components/responses/Problem"}
+        "404": {$ref: "#/components/responses/Problem"}
+        "422": {$ref: "#/components/responses/Problem"}
+        "500": {$ref: "#/components/responses/Problem"}
+        "501": {$ref: "#/components/responses/Problem"}
+  /api/v1/primary:
+    post:
+      summary: Choose the primary of a TCP service with a role check, on all nodes.
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: "#/components/schemas/SetPrimary"}}}
       responses:
         "200":
           description: In effect on this node and on those listed.
@@ -688,6 +704,7 @@ components:
         uptimeSeconds: {type: number}
         ready: {type: boolean}
         notReady: {type: array, items: {type: string}}
+        roleConflicts: {type: array, items: {type: string}, description: "servers that claim to be the primary and are not accepted"}
         generation: {type: integer, format: int64, minimum: 0}
         configHash: {type: string}
         reloads: {$ref: "#/components/schemas/Reloads"}
@@ -933,6 +950,9 @@ components:
         since: {type: string, format: date-time, description: "time of the last change of health"}
         lastCheck: {type: string, format: date-time, description: "zero = never checked"}
         lastCheckError: {type: string, description: "empty = success"}
+        role: {type: string, description: "primary or replica, as the server has reported to a postgres, mysql or redis check with a role; missing = unknown"}
+        lagSeconds: {type: number, description: "of a replica in a check for replicas; missing = 0 or unknown"}
+        roleConflict: {type: boolean, description: "it claims to be the primary and is not accepted; lastCheckError says why"}
         checks: {type: integer, format: int64, minimum: 0}
         checkFailures: {type: integer, format: int64, minimum: 0}
         weight: {type: integer}
@@ -1163,6 +1183,14 @@ components:
         objects: {type: integer, description: "routers, services and middlewares of a provider's answer; missing = not a provider, or none"}
         unconfirmed: {type: integer, description: "those that the last result lacks and that stay in use, because they pass their health check; missing = 0"}
         attempts: {type: object, additionalProperties: {type: integer, format: int64, minimum: 0}, description: "by outcome: ok, empty, failed"}
+    SetPrimary:
+      type: object
+      required: [service, backend]
+      additionalProperties: false
+      properties:
+        service: {type: string}
+        backend: {type: string, description: "address of a server that accepts writes"}
+        by: {type: string, description: "name to record, up to 64 bytes"}
     ConfirmSources:
       type: object
       required: [service]

@@ -159,6 +159,9 @@ func statusRows(s *Status) [][]string {
 		{"services", strconv.Itoa(s.Services)},
 		{"backends", backendCounts(s.Backends)},
 	}...)
+	for _, conflict := range s.RoleConflicts {
+		rows = append(rows, []string{"role conflict", conflict})
+	}
 	rows = append(rows, oldProcessRows(s)...)
 	rows = append(rows, sourceStatusRows(s.Sources)...)
 	rows = append(rows, clusterStatusRows(s.Cluster)...)

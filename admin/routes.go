@@ -50,6 +50,7 @@ func (s *Server) routes() []route {
 		{"GET", "/api/v1/orders", rightRead, s.orders},
 		{"POST", "/api/v1/drain", rightOperate, s.drain},
 		{"POST", "/api/v1/undrain", rightOperate, s.undrain},
+		{"POST", "/api/v1/primary", rightOperate, s.setPrimary},
 		{"POST", "/api/v1/weight", rightOperate, s.weight},
 		{"GET", "/api/v1/holds", rightRead, s.holds},
 		{"POST", "/api/v1/hold", rightOperate, s.hold},

@@ -195,6 +195,9 @@ type Backend struct {
 	Since           time.Time `json:"since,omitzero"`           // time of the last change of health
 	LastCheck       time.Time `json:"lastCheck,omitzero"`       // zero = never checked
 	LastCheckError  string    `json:"lastCheckError,omitempty"` // empty = success
+	Role            string    `json:"role,omitempty"`           // primary or replica, as the server has reported to a role check
+	LagSeconds      float64   `json:"lagSeconds,omitempty"`     // of a replica in a check for replicas
+	RoleConflict    bool      `json:"roleConflict,omitempty"`   // it claims to be the primary and is not accepted; LastCheckError says why
 	Checks          uint64    `json:"checks"`
 	CheckFailures   uint64    `json:"checkFailures"`
 	Weight          int       `json:"weight"`
@@ -247,8 +250,9 @@ type Status struct {
 	Routers       int               `json:"routers"`
 	Services      int               `json:"services"`
 	Backends      BackendCount      `json:"backends"`
-	Sources       *SourceCount      `json:"sources,omitempty"` // nil = no discovery
-	Cluster       *ClusterStatus    `json:"cluster,omitempty"` // nil = not in a cluster
+	RoleConflicts []string          `json:"roleConflicts,omitempty"` // servers that claim to be the primary and are not accepted
+	Sources       *SourceCount      `json:"sources,omitempty"`       // nil = no discovery
+	Cluster       *ClusterStatus    `json:"cluster,omitempty"`       // nil = not in a cluster
 	BGP           []BGPSession      `json:"bgp,omitempty"`
 	OldProcesses  []OldProcess      `json:"oldProcesses,omitempty"`
 }
@@ -285,6 +289,7 @@ func (s *State) status() *Status {
 	for i := range s.Backends {
 		out.Backends.add(&s.Backends[i])
 	}
+	out.RoleConflicts = roleConflicts(s.Backends)
 	out.Sources = countSources(s.Sources)
 	out.Cluster = s.Cluster.status()
 	return out

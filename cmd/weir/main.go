@@ -92,7 +92,8 @@ Exit codes: 0 success, 1 failure, 2 wrong command line, 3 no admin endpoint at t
 	addGroup(root, "run", "Run and validate:", newRun(), newCheck(), newRoutes(), newConfig(), newImport(), newMigrate(), newDemo())
 	addGroup(root, "show", "Show a running weir:",
 		newStatus(), newHealth(), newTop(), newConns(), newEvents(), newErrors(), newEntrypoints(), newRouters(), newServices(), newBackends(), newSources(), newCertificates(), newMembers(), newOrders())
-	addGroup(root, "change", "Change a running weir:", newReload(), newApply(), newRollback(), newUpgrade(), newDrain(), newUndrain(), newHold(), newRelease(), newWeight(), newMove(), newLogLevel(), newKeys())
+	addGroup(root, "change", "Change a running weir:", newReload(), newApply(), newRollback(), newUpgrade(), newDrain(), newUndrain(),
+		newHold(), newRelease(), newWeight(), newPrimary(), newMove(), newLogLevel(), newKeys())
 	root.AddCommand(newVersion(), newMan(), newDemoBackend())
 	return root
 }

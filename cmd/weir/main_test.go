@@ -213,6 +213,7 @@ func TestCommands(t *testing.T) {
 	slices.Sort(got)
 	want := []string{
 		"apply", "backends", "certificates", "check", "config", "conns", "demo", "demo-backend", "drain", "entrypoints", "errors", "events", "health", "hold", "import", "keys", "log-level", "man", "members", "migrate", "move", "orders",
+		"primary",
 		"release", "reload", "rollback", "routers", "routes", "run", "services", "sources", "status", "top", "undrain", "upgrade", "version", "weight",
 	}
 	if diff := cmp.Diff(want, got); diff != "" {

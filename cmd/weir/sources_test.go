@@ -20,6 +20,10 @@ type fixedState struct{ state admin.State }
 
 func (s fixedState) State() *admin.State { return &s.state }
 
+func (s fixedState) SetPrimary(context.Context, admin.SetPrimary) (admin.Ordered, error) {
+	return admin.Ordered{Acked: []string{"lb-1"}, Backends: 1}, nil
+}
+
 // serveAdmin serves the admin API with the given state until the test ends, and returns its address.
 func serveAdmin(t *testing.T, state admin.State) string {
 	t.Helper()
