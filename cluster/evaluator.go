@@ -32,6 +32,11 @@ type ProbedBackend struct {
 	// Alone says that the address means another server at every node, such as that of a container on a private network. This node probes it
 	// alone, and reports of others do not count.
 	Alone bool
+
+	// Last is the decision of an earlier evaluator, if there was one. If it has the same State, its time and flap damping continue.
+	Last Decision
+	// Reset says that what the evaluator has decided about this backend so far is void, so it starts again from State.
+	Reset bool
 }
 
 // ProbeAssignment says whether a node probes a backend regularly, and its place among those that do.
@@ -130,11 +135,16 @@ func (e *HealthEvaluator) SetPool(pool string, o Options, backends []ProbedBacke
 		s := known[n.ID]
 		delete(known, n.ID)
 		switch {
+		case s == nil && n.Last.State == n.State:
+			s = &backendState{key: key, decision: n.Last}
 		case s == nil:
 			s = &backendState{key: key, decision: Decision{State: n.State}}
 		case s.key != key:
 			e.withdraw(s)
 			s = &backendState{key: key, decision: s.decision}
+		}
+		if n.Reset {
+			s.decision = Decision{State: n.State}
 		}
 		s.ProbedBackend, s.pool, s.probers = n, p, e.probersOf(n)
 		s.due = time.Time{}

@@ -41,6 +41,7 @@ type Sentinel struct {
 	Servers      []string `yaml:"servers" need:"true" doc:"Addresses of the Sentinels: host:port."`
 	User         string   `yaml:"user" doc:"User to log in with at the Sentinels; default: their default user."`
 	PasswordFile string   `yaml:"passwordFile" doc:"File with the password of the Sentinels, if they have one; read again when it changes."`
+	TLS          *bool    `yaml:"tls" doc:"Whether the Sentinels use TLS, with the settings of serversTransport.tls. Default: if the service has these, TLS for each Sentinel that does not respond in plaintext."`
 }
 
 func (h *HealthCheck) setDefaults() {

@@ -111,7 +111,7 @@ var providerKeys = map[reflect.Type]keyClasses{
 	},
 	reflect.TypeFor[PassiveHealthCheck](): {allowed: "maxFailedAttempts failureWindow ejectionTime maxEjectionPercent ejectLast"},
 	reflect.TypeFor[ResponseForwarding](): {allowed: "flushInterval"},
-	reflect.TypeFor[Sentinel]():           {allowed: "master servers user", forbidden: "passwordFile"},
+	reflect.TypeFor[Sentinel]():           {allowed: "master servers user tls", forbidden: "passwordFile"},
 	reflect.TypeFor[Sticky]():             {allowed: "cookie"},
 
 	reflect.TypeFor[HTTPServersTransport](): {

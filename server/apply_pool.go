@@ -15,6 +15,7 @@ func (a *applier) makePool(name string) (undo func()) {
 		p.onFirstFailure(a.wake, a.probeCallbacks.onProbe != nil)
 		p.ordered = a.holdBefore(name)
 		p.roles = health.RoleCheck{Sessions: a.sessions, Peers: new(health.Peers)}
+		p.roles.Peers.OnChange(a.primaries.signal)
 	}
 	options, members, endpoints := p.options, p.backends, endpointsOf(p.backends)
 	reclaimed := a.fill(p, name)
@@ -74,6 +75,7 @@ func (a *applier) setSources(name string) {
 }
 
 func (a *applier) setChecks(name string) {
+	a.updateRoles(name, a.pools[name], a.to.pool(name))
 	if err := a.pools[name].startChecks(a.to.pool(name).check, a.probeCallbacks, a.now); err != nil {
 		// Not reached: compile has created a prober from the same values.
 		a.log.Error("cannot start health check", "service", name, "error", err)
@@ -101,6 +103,7 @@ func (a *applier) drainPool(name string) {
 	p.stopSources()
 	p.stopChecks()
 	p.stopRebalance()
+	a.primaries.signal()
 	delete(a.pools, name)
 	a.draining = append(a.draining, a.newDraining(&draining{pool: p}, a.plan.grace(), a.now))
 }

@@ -16,7 +16,8 @@ import (
 // probeCallbacks is what the checkers of all pools share.
 type probeCallbacks struct {
 	pace         *health.Pace                             // spreads the first probes over time; nil = no spreading
-	onTransition func(context.Context, health.Transition) // on a change of health, without a cluster; must return when the context ends
+	onTransition func(context.Context, health.Transition) // on a change of health; must return when the context ends
+	onWarning    func(*upstream.Backend, health.Status)   // on a new warning of a check; must not block; may be nil
 	// onProbe is called after a probe that failed or differs from the one before it. It must not block. nil = not in a cluster.
 	onProbe func(cluster.Key)
 }
@@ -24,6 +25,7 @@ type probeCallbacks struct {
 // startChecks starts a checker for each backend. Checkers whose settings have not changed go on. Without a check (c is nil) all are
 // stopped, and the health of the backends is unknown.
 func (p *pool) startChecks(c *checkPlan, callbacks probeCallbacks, now time.Time) error {
+	p.revision++
 	if probed := waitsForFirstCheck(p.live.Service(), c); p.options.Probed != probed {
 		p.options.Probed = probed
 		p.update(now)
@@ -56,11 +58,12 @@ func (p *pool) startChecks(c *checkPlan, callbacks probeCallbacks, now time.Time
 			}
 			probers[at] = prober
 		}
+		before := m.checkedRole()
 		another := m.checker != nil && m.host != host
 		if c.params.Role.Want != "" && p.roles.Peers != nil && !another {
 			p.roles.Peers.Keep(m.live.Addr())
 		}
-		if m.stopCheck(); another || c.asksNewRole(m.check) {
+		if m.stopCheck(); another || c.asksNewRole(before) {
 			m.status = health.Status{} // it belongs to a server with another name, or says nothing about the role
 		}
 		o := c.options
@@ -74,7 +77,7 @@ func (p *pool) startChecks(c *checkPlan, callbacks probeCallbacks, now time.Time
 func (p *pool) awaitRoles(c *checkPlan, now time.Time) {
 	asked := false
 	for _, m := range p.backends {
-		if p.options.Probed && c.asksNewRole(m.check) {
+		if p.options.Probed && c.asksNewRole(m.checkedRole()) {
 			m.live.SetUnproven()
 			asked = true
 		}
@@ -84,14 +87,23 @@ func (p *pool) awaitRoles(c *checkPlan, now time.Time) {
 	}
 }
 
-// asksNewRole reports whether the check asks for a role that the one before did not ask for.
-func (c *checkPlan) asksNewRole(before *checkPlan) bool {
-	role := c.params.Role.Want
-	return role != "" && (before == nil || before.kind != c.kind || before.params.Role.Want != role)
+// role returns the type of the check and the role that it requires; empty = it requires none.
+func (c *checkPlan) role() string {
+	if c == nil || c.params.Role.Want == "" {
+		return ""
+	}
+	return c.kind + " " + string(c.params.Role.Want)
 }
+
+// asksNewRole reports whether the check requires another role than the one before.
+func (c *checkPlan) asksNewRole(before string) bool { return c.role() != "" && c.role() != before }
+
+// checkedRole returns the role of the check that the health of the backend comes from, in this process or the one that it replaces.
+func (m *poolBackend) checkedRole() string { return cmp.Or(m.check.role(), m.inheritedRole) }
 
 // stopChecks stops all checkers.
 func (p *pool) stopChecks() {
+	p.revision++
 	for _, m := range p.backends {
 		m.stopCheck()
 	}
@@ -129,9 +141,15 @@ func (c *checkPlan) prober(e upstream.Endpoint, shared health.RoleCheck) (health
 	}
 	if c.tls != nil {
 		t := newClientTLS(c.tls)
-		params.TLS = &health.TLS{
-			ServerName: cmp.Or(t.ServerName, e.ServerName()), InsecureSkipVerify: t.InsecureSkipVerify, RootCAs: t.RootCAs, Certificates: t.Certificates, Verify: true,
+		transport := health.TLS{
+			ServerName: t.ServerName, InsecureSkipVerify: t.InsecureSkipVerify, RootCAs: t.RootCAs, Certificates: t.Certificates, Verify: true,
 		}
+		if s := &params.Role.Sentinel; s.DetectTLS || s.TLS != nil {
+			s.TLS = &transport
+		}
+		server := transport
+		server.ServerName = cmp.Or(t.ServerName, e.ServerName())
+		params.TLS = &server
 	}
 	return health.New(c.kind, params)
 }
@@ -140,11 +158,11 @@ func (c *checkPlan) prober(e upstream.Endpoint, shared health.RoleCheck) (health
 func (m *poolBackend) startCheck(c *checkPlan, o health.Options, callbacks probeCallbacks) {
 	ctx, cancel := context.WithCancel(context.Background())
 	m.check, m.cancel, m.done, m.assignment = c, cancel, make(chan struct{}), cluster.ProbeAssignment{}
-	m.checker = health.NewChecker(m.live, o, func(t health.Transition) {
-		if callbacks.onProbe == nil {
-			callbacks.onTransition(ctx, t)
-		}
-	})
+	m.inheritedRole = ""
+	m.checker = health.NewChecker(m.live, o, func(t health.Transition) { callbacks.onTransition(ctx, t) })
+	if callbacks.onWarning != nil {
+		m.checker.OnWarning(func(s health.Status) { callbacks.onWarning(m.live, s) })
+	}
 	if m.evaluated = callbacks.onProbe != nil; m.evaluated {
 		key := cluster.HealthKey(cluster.IDOf(m.live.Key().Service, m.live.Addr()), c.specFor(m.live.Endpoint()))
 		m.checker.OnChange(func() { callbacks.onProbe(key) })

@@ -6,11 +6,13 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/cluster"
+	"github.com/weirlb/weir/health"
+	"github.com/weirlb/weir/upstream"
 )
 
 // Two processes cannot have one node's address, and other nodes know a node by its name. So in an upgrade the old process closes its
-// node without leaving, and the new one starts it again under the same name before the others miss it. The health of the old
-// process's backends stays as it is from then on.
+// node without leaving, and the new one starts it again under the same name before the others miss it. From then on the old
+// process judges its backends by its own probes, so that its remaining sessions leave a server that fails or is replaced.
 
 // clusterAddressTimeout is how long the new process waits until the address is free.
 const clusterAddressTimeout = 10 * time.Second
@@ -47,7 +49,27 @@ func (s *Server) suspendCluster() {
 	if err := t.node.Close(); err != nil {
 		s.log.Warn("cluster: cannot close this node properly", "error", err)
 	}
+	s.probeAlone()
 	s.publish()
+}
+
+// probeAlone makes the checkers decide, which have shared their work with other nodes so far.
+func (s *Server) probeAlone() {
+	var changes []healthChange
+	for _, p := range s.pools {
+		for _, b := range p.backends {
+			if b.checker == nil {
+				continue
+			}
+			b.assignment = cluster.ProbeAssignment{On: true, Of: 1}
+			b.checker.SetSchedule(health.ProbeSchedule{})
+			// The checker reports only changes, and the evaluator may not have applied the last one.
+			if status := b.checker.Status(); status.Health == upstream.Down && status.Err != nil && b.live.Health() != upstream.Down {
+				changes = append(changes, healthChange{p, b, upstream.Down, status.Err.Error()})
+			}
+		}
+	}
+	s.applyHealth(changes, time.Now())
 }
 
 // resumeCluster starts this node again after an upgrade has failed.
@@ -58,13 +80,13 @@ func (s *Server) resumeCluster() {
 	}
 	s.suspended = nil
 	if err := s.joinCluster(t.plan); err != nil {
-		s.log.Error("cannot join the cluster again; the health of backends stays as it is: restart weir", "error", err)
+		s.log.Error("cannot join the cluster again; this node works alone: restart weir", "error", err)
 		return
 	}
 	s.cluster.pending = t.pending // health checks report there
 	s.clusterEvents = s.cluster.channels()
 	s.handleOrders(cluster.Update{Missed: true})
-	s.setEvaluatedBackends()
+	s.syncPrimaries()
 	s.publishConfigSum()
 	s.publish()
 }

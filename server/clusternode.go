@@ -14,7 +14,8 @@ type clusterNode struct {
 	node      *cluster.Node
 	evaluator *cluster.HealthEvaluator
 	backends  map[cluster.Key]evaluatedBackend // whose health the evaluator decides
-	pools     map[string]bool                  // that the evaluator has
+	pools     map[string]evaluatedPool         // that the evaluator has
+	primaries map[string][]byte                // as last published, by pool
 
 	updates chan cluster.Update
 	closed  chan struct{}    // closed when updates is no longer read
@@ -39,9 +40,9 @@ func (s *Server) joinCluster(p *clusterPlan) error {
 		return fmt.Errorf("cluster.join: %w", err)
 	}
 	t := &clusterNode{
-		plan: p, evaluator: cluster.NewHealthEvaluator(p.node), backends: make(map[cluster.Key]evaluatedBackend), pools: make(map[string]bool),
-		updates: make(chan cluster.Update),
-		closed:  make(chan struct{}), pending: newPendingBackends(), tables: make(map[string]publishedTable),
+		plan: p, evaluator: cluster.NewHealthEvaluator(p.node), backends: make(map[cluster.Key]evaluatedBackend), pools: make(map[string]evaluatedPool),
+		updates: make(chan cluster.Update), primaries: make(map[string][]byte),
+		closed: make(chan struct{}), pending: newPendingBackends(), tables: make(map[string]publishedTable),
 		members: make(map[string]cluster.MemberState),
 	}
 	t.node, err = cluster.New(cluster.NodeOptions{

@@ -32,6 +32,7 @@ func (s *Server) handleClusterUpdate(n cluster.Update) {
 		s.handleOrders(n)
 	}
 	s.handleHolds(n)
+	s.handlePrimaries(n)
 	if len(named) > 0 || n.Members || n.Settled {
 		s.evaluateHealth(named)
 	}

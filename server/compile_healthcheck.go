@@ -22,6 +22,9 @@ func (c *compiler) check(at string, h *config.HealthCheck, version int) *checkPl
 	p.params.Role = health.RoleCheck{Want: health.Role(h.Role), MaxLag: time.Duration(h.MaxLag), Fall: h.Fall}
 	if s := h.Sentinel; s != nil {
 		p.params.Role.Sentinel = health.Sentinel{Master: s.Master, Servers: s.Servers, User: s.User, Password: c.password(s.PasswordFile)}
+		if p.params.Role.Sentinel.DetectTLS = s.TLS == nil; s.TLS != nil && *s.TLS {
+			p.params.Role.Sentinel.TLS = &health.TLS{Verify: true} // prober replaces it by the service's settings, if there are any
+		}
 	}
 	if h.Port == 0 {
 		p.params.ProxyProtocol = version

@@ -35,9 +35,6 @@ func (s *Server) handleSourceUpdate(f sourceUpdate) {
 // finishSourceChange logs and publishes the effect of a source's result.
 func (s *Server) finishSourceChange(change sourceChange) {
 	s.logSourceChange(change)
-	if change.changed {
-		s.setEvaluatedBackends()
-	}
 	if change.isVisible() {
 		s.publish()
 	}
@@ -72,6 +69,9 @@ func (t *topology) applySourceUpdate(s *source, u discovery.Update, now time.Tim
 func (t *topology) updateSource(key string, p *pool, s *source, u discovery.Update, now time.Time) (c sourceChange) {
 	p.refreshed = false
 	p.outdated.Store(false)
+	if s.awaitsFirstLookup() { // elections have waited for it, even if it changes nothing
+		defer t.updateRoles(key, p, t.plan.pool(key))
+	}
 	before := s.status
 	c = sourceChange{key: key, source: s, before: before}
 	s.status = u.Status
@@ -111,6 +111,7 @@ func (t *topology) refill(key string, p *pool, s *source, now time.Time) sourceC
 	}
 	c.total = len(p.backends)
 	if plan.check != nil {
+		t.updateRoles(key, p, plan)
 		if err := p.startChecks(plan.check, t.probeCallbacks, now); err != nil {
 			t.log.Error("cannot start health check", "service", key, "error", err)
 		}

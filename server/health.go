@@ -30,11 +30,11 @@ func (s *Server) sendTransition(ctx context.Context, t health.Transition) {
 	}
 }
 
-// handleTransition applies a transition of a checker. It is not used in a cluster.
+// handleTransition applies a transition of a checker. In a cluster the evaluator decides instead, until an upgrade closes the node.
 func (s *Server) handleTransition(t health.Transition) {
 	p, b := s.findBackend(t.Backend)
-	if b == nil {
-		return // removed in the meantime
+	if b == nil || s.cluster != nil {
+		return
 	}
 	if t.Up {
 		s.applyHealth([]healthChange{{p, b, upstream.Up, ""}}, time.Now())
@@ -52,16 +52,30 @@ func (s *Server) applyHealth(changes []healthChange, now time.Time) {
 		s.events.healthEvent(c, c.backend.live.Health())
 		c.backend.live.SetHealth(c.health, now)
 		pools[c.pool] = true
+		s.explanations.outdated.Store(true)
 	}
 	for p := range pools {
 		p.update(now)
 	}
 	for _, c := range changes {
 		if c.health == upstream.Down {
-			s.closeDown(c.pool, c.backend)
+			s.closeDown(c.pool, c.backend, now)
 			c.pool.refreshSources()
 		}
 	}
+	for p := range pools {
+		s.reviewGrace(p, now)
+	}
+}
+
+// logCheckWarning reports a problem that a check has found. Checkers call it.
+func (s *Server) logCheckWarning(b *upstream.Backend, status health.Status) {
+	if !status.Conflict {
+		s.backendLog(b).Warn("health check needs attention", "cause", status.Warning)
+		return
+	}
+	s.backendLog(b).Error("role conflict", "cause", status.Warning)
+	s.events.warning(backendEvent("role-conflict", b, status.Warning))
 }
 
 func logHealth(log *slog.Logger, c healthChange, before upstream.Health) {
@@ -78,12 +92,16 @@ func logHealth(log *slog.Logger, c healthChange, before upstream.Health) {
 
 // closeDown closes the connections to a backend that went down if the pool's options say so. HTTP requests leave an unresponsive
 // backend in any case.
-func (t *topology) closeDown(p *pool, b *poolBackend) {
+func (t *topology) closeDown(p *pool, b *poolBackend, now time.Time) {
 	if _, protocol := cutKey(b.live.Key().Service); protocol == "http" && p.unresponsive(b) {
 		b.live.SetSilent()
 		t.http.server.LeaveSilent(b.live)
 	}
-	if p.options.CloseOnDown && !b.stillReplica() {
+	switch {
+	case !p.options.CloseOnDown || b.stillReplica():
+	case p.keepsSessions(b):
+		p.inGrace, b.graceEnd = append(p.inGrace, b), now.Add(sessionGrace)
+	default:
 		t.closeBackend(b.live, accesslog.BackendDown)
 	}
 }

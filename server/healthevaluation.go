@@ -31,30 +31,58 @@ type evaluatedBackend struct {
 	backend *poolBackend
 }
 
-// setEvaluatedBackends gives the evaluator the probed backends of all pools.
+// evaluatedPool is the state of a pool when the evaluator last got its backends.
+type evaluatedPool struct {
+	pool     *pool
+	revision uint64
+	keys     []cluster.Key // in clusterNode.backends
+}
+
+// setEvaluatedBackends evaluates the backends of all pools now. It is only needed if something outside the pools has changed, such as which
+// containers other nodes can reach: each evaluation finds changed pools by itself.
 func (s *Server) setEvaluatedBackends() {
-	t := s.cluster
-	if t == nil {
+	if s.cluster == nil {
 		return
 	}
-	clear(t.backends)
+	for _, p := range s.pools {
+		p.revision++
+	}
+	s.evaluateHealth(nil)
+}
+
+// syncEvaluator gives the evaluator the probed backends of the pools that have changed.
+func (s *Server) syncEvaluator() {
+	t := s.cluster
+	for name, known := range t.pools {
+		p := s.pools[name]
+		if p == known.pool && p.revision == known.revision {
+			continue
+		}
+		for _, key := range known.keys {
+			delete(t.backends, key)
+		}
+		if delete(t.pools, name); p == nil {
+			t.evaluator.SetPool(name, cluster.Options{}, nil)
+		}
+	}
+	if len(t.pools) == len(s.pools) {
+		return
+	}
 	for name, p := range s.pools {
+		if _, ok := t.pools[name]; ok {
+			continue
+		}
+		known := evaluatedPool{pool: p, revision: p.revision}
 		var probed []cluster.ProbedBackend
 		if plan := s.plan.pool(name); plan != nil && plan.check != nil {
 			probed = t.probedBackends(p, plan.check, s.containers.onlyHere)
 		}
-		t.evaluator.SetPool(name, p.evaluatorOptions(), probed)
-	}
-	for name := range t.pools {
-		if s.pools[name] == nil {
-			t.evaluator.SetPool(name, cluster.Options{}, nil)
-			delete(t.pools, name)
+		for _, b := range probed {
+			known.keys = append(known.keys, cluster.HealthKey(b.ID, b.Spec))
 		}
+		t.evaluator.SetPool(name, p.evaluatorOptions(), probed)
+		t.pools[name] = known
 	}
-	for name := range s.pools {
-		t.pools[name] = true
-	}
-	s.evaluateHealth(nil)
 }
 
 // probedBackends returns the backends of a pool that have a checker. alone reports whether other nodes mean another server by the address of one.
@@ -71,6 +99,7 @@ func (t *clusterNode) probedBackends(p *pool, check *checkPlan, alone func(upstr
 		probed = append(probed, cluster.ProbedBackend{
 			ID: id, Spec: spec, State: clusterHealth[b.live.Health()], Look: func() cluster.LocalView { return p.localView(b, connectOnly && b.live.Endpoint().CheckPort == 0) },
 			Alone: alone(b.live.Key()) || check.params.Role.Want != "", // every node hears of the role by itself
+			Last:  b.decision, Reset: b.live.Status().Unproven,
 		})
 	}
 	return probed
@@ -114,6 +143,7 @@ func (p *pool) localView(b *poolBackend, connectOnly bool) cluster.LocalView {
 func (s *Server) evaluateHealth(named []cluster.Key) {
 	t, now := s.cluster, time.Now()
 	t.evaluatedAt = now
+	s.syncEvaluator()
 	result, err := t.node.EvaluateHealth(t.evaluator, named)
 	if err != nil {
 		s.log.Error("cluster: cannot publish health reports", "error", err)
@@ -125,11 +155,33 @@ func (s *Server) evaluateHealth(named []cluster.Key) {
 			continue
 		}
 		e.setProbes(d)
+		e.backend.decision = d.Verdict
 		if health := upstreamHealth[d.Verdict.State]; health != e.backend.live.Health() {
 			changes = append(changes, healthChange{e.pool, e.backend, health, e.cause(d.Verdict, now)})
 		}
 	}
 	s.applyHealth(changes, now)
+	if damped := t.dampedBy(changes); len(damped) > 0 {
+		s.evaluateHealth(damped)
+	}
+}
+
+// dampedBy returns the backends that flap damping keeps down in pools that have just lost a backend. They may be needed now, as a new
+// primary is when the former one goes down.
+func (t *clusterNode) dampedBy(changes []healthChange) (keys []cluster.Key) {
+	seen := make(map[*pool]bool)
+	for _, c := range changes {
+		if c.health != upstream.Down || seen[c.pool] {
+			continue
+		}
+		seen[c.pool] = true
+		for _, key := range t.pools[c.pool.live.Service()].keys {
+			if t.backends[key].backend.decision.Cause == cluster.FlapDamped {
+				keys = append(keys, key)
+			}
+		}
+	}
+	return keys
 }
 
 // setProbes tells the checker when this node has to probe.

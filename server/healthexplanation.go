@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/weirlb/weir/admin"
@@ -16,6 +17,8 @@ type healthExplanations struct {
 	mu   sync.Mutex
 	at   time.Time
 	last map[upstream.Key]cluster.Explanation
+
+	outdated atomic.Bool // the health of a backend has changed since
 }
 
 const (
@@ -28,7 +31,7 @@ func (s *Server) explainHealth(now time.Time) map[upstream.Key]cluster.Explanati
 	o := &s.explanations
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if now.Sub(o.at) < explanationsTTL {
+	if !o.outdated.Swap(false) && now.Sub(o.at) < explanationsTTL {
 		return o.last
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), explanationsWait)

@@ -29,6 +29,7 @@ type pool struct {
 	inPanic       bool        // health is being ignored, and this has been logged
 	panicEnded    bool        // panic mode has ended; connections to backends that are down may remain from it
 	updates       uint64      // calls of update so far
+	revision      uint64      // changes with the options, the backends and their checkers
 	connectFailed atomic.Bool // a connection to a backend failed after others had succeeded; set by event loops
 
 	roles   health.RoleCheck // what its role checks share, with those of other pools or among themselves
@@ -36,6 +37,9 @@ type pool struct {
 	ordered operatorHold     // by an operator
 
 	rebalancing rebalancing
+
+	inGrace    []*poolBackend // down, but with their sessions still open; see healthgrace.go
+	graceTimer *time.Timer    // of reviewGrace; nil = not needed
 
 	outdated  atomic.Bool // the same, but cleared by each discovery result
 	refreshed bool        // discovery has been asked to look up again because of it
@@ -52,9 +56,13 @@ type poolBackend struct {
 	host    string        // host name that the checker uses; empty = the address
 	port    uint16        // Endpoint.CheckPort that the checker uses
 
+	inheritedRole string    // checkPlan.role in the process that status comes from, until the first checker starts
+	graceEnd      time.Time // when its sessions are closed at the latest, while it is in pool.inGrace
+
 	balanced time.Time // Status.Since when it last got its share of the lasting connections
 
 	assignment cluster.ProbeAssignment // last one given to the checker
+	decision   cluster.Decision        // last one of the cluster's evaluator
 	evaluated  bool                    // the cluster decides on health; the checker only reports
 
 	connecting  atomic.Bool  // a server without a health check is being asked whether it is back
@@ -120,6 +128,7 @@ func waitsForFirstCheck(service string, c *checkPlan) bool {
 // set replaces options and backends.
 func (p *pool) set(o upstream.Options, backends []*poolBackend, now time.Time) {
 	p.options, p.backends = o, backends
+	p.revision++
 	p.update(now)
 }
 

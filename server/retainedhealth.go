@@ -18,6 +18,8 @@ const (
 type retainedHealth struct {
 	status health.Status
 	until  time.Time
+
+	inherited *backendState // if it comes from the process that this one replaces
 }
 
 // retainHealth keeps the health of a removed backend.
@@ -25,7 +27,7 @@ func (t *topology) retainHealth(m *poolBackend, now time.Time) {
 	if m.status.Health == upstream.Unknown || len(t.retained) >= maxRetainedHealth {
 		return
 	}
-	t.retained[m.live.Key()] = retainedHealth{m.status, now.Add(retainedHealthTTL)}
+	t.retained[m.live.Key()] = retainedHealth{status: m.status, until: now.Add(retainedHealthTTL)}
 }
 
 // newBackend creates a backend, with the retained health of an earlier one at the same address.
@@ -36,6 +38,10 @@ func (t *topology) newBackend(k upstream.Key, e upstream.Endpoint, now time.Time
 		if now.Before(r.until) {
 			m.status = r.status
 			m.live.SetHealth(r.status.Health, now)
+		}
+		if b := r.inherited; b != nil && t.passed != nil { // after the upgrade it is too old to vouch for a role
+			m.inheritedRole, m.decision = b.CheckedRole, b.Decision
+			m.live.SetInService(b.InService)
 		}
 	}
 	return m

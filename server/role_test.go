@@ -15,10 +15,11 @@ import (
 const (
 	redisMaster  = "*3\r\n$6\r\nmaster\r\n:0\r\n*0\r\n"
 	redisReplica = "*5\r\n$5\r\nslave\r\n$9\r\n127.0.0.1\r\n:1\r\n$9\r\nconnected\r\n:0\r\n"
+	redisLoading = "-LOADING Redis is loading the dataset in memory\r\n"
 	redisSilent  = "-NOPERM this user has no permissions to run the 'role' command\r\n"
 )
 
-// roleServer is a server of Redis that knows two commands: ROLE, and who, which it answers with its name.
+// roleServer is a server of Redis that knows ROLE, and who, which it answers with its name. It refuses INFO.
 type roleServer struct {
 	addr string
 	role atomic.Value // string
@@ -32,6 +33,8 @@ func startRoleServer(t *testing.T, name, role string) *roleServer {
 			switch lines.Text() {
 			case "ROLE":
 				_, _ = io.WriteString(conn, s.role.Load().(string))
+			case "INFO":
+				_, _ = io.WriteString(conn, redisSilent)
 			case "who":
 				_, _ = io.WriteString(conn, name+"\n")
 			}
@@ -62,13 +65,26 @@ func TestReloadAsksForRoles(t *testing.T) {
 	}
 }
 
+// The same in a cluster, whose evaluator must not carry over its decision.
+func TestReloadAsksForRolesInCluster(t *testing.T) {
+	t.Parallel()
+	a, b := startRoleServer(t, "a", redisMaster), startRoleServer(t, "b", "")
+	c := startCluster(t, 2, checkedBy("type: tcp", a, b))
+	r := c.nodes[0]
+	r.eventually(func() bool { return r.backend(b.addr).Health == "up" }, "the server passes the first check")
+	r.mustReload(c.text(0, checkedBy(primaryCheck, a, b)))
+	if got := r.backend(b.addr).Health; got != "unknown" {
+		t.Errorf("a server that has not reported its role is %s", got)
+	}
+}
+
 // TestReloadRemembersRoles: a former master that still takes writes does not get any because the checks begin anew.
 func TestReloadRemembersRoles(t *testing.T) {
 	t.Parallel()
 	a, b := startRoleServer(t, "a", redisMaster), startRoleServer(t, "b", redisReplica)
 	r := start(t, checkedBy("type: redis, role: primary, interval: 100ms, timeout: 1m", a, b))
 	r.eventually(func() bool { return r.backend(a.addr).Health == "up" }, "the master is up")
-	a.role.Store(redisReplica)
+	a.role.Store(redisLoading)
 	b.role.Store(redisMaster)
 	r.eventually(func() bool { return r.backend(b.addr).Health == "up" }, "the new master is up")
 	a.role.Store(redisMaster)

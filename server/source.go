@@ -115,6 +115,11 @@ type source struct {
 // answered reports whether the source has ever had an answer.
 func (s *source) answered() bool { return !s.status.Answered.IsZero() }
 
+// awaitsFirstLookup reports whether the source runs and has not finished a lookup, successful or not.
+func (s *source) awaitsFirstLookup() bool {
+	return s.cancel != nil && s.status.Outcome == discovery.NotAttempted
+}
+
 // run starts the source. emit is called on another goroutine and must return when its context ends.
 func (s *source) run(p discovery.Provider, emit func(context.Context, *source, discovery.Update)) {
 	ctx, cancel := context.WithCancel(context.Background())

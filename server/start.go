@@ -42,7 +42,8 @@ func (s *Server) startServing(background context.Context) error {
 	}
 	s.admin = admin.New(s.adminOptions(first.access.access()))
 	s.serveAdmin(ln)
-	if err := s.joinAndOpen(first, loops); err != nil {
+	stored := primariesFile{primariesPath(first.start.cluster, s.options.historyFile), s.log}
+	if err := s.joinAndOpen(first, loops, stored.read()); err != nil {
 		_ = s.admin.Close()
 		return err
 	}
@@ -53,6 +54,8 @@ func (s *Server) startServing(background context.Context) error {
 	s.timer = time.NewTimer(time.Hour)
 	s.resetTimer()
 	s.opened = true
+	s.inheritServers()
+	s.startPrimaries(background, stored)
 	s.publishConfigSum()
 	s.publish()
 	s.logClientAddress(start.cfg)
@@ -62,9 +65,6 @@ func (s *Server) startServing(background context.Context) error {
 	s.log.Info("serving", "version", s.options.Build.Version, "entrypoints", len(s.entrypoints), "services", len(s.plan.services)+len(s.http.services),
 		"loops", loops, "max_connections", s.maxConnections, "admin", ln.Addr().String(), "config", hash[:12], "generation", 1)
 	s.events.info(admin.Event{Kind: "start", Text: "weir " + s.options.Build.Version + " serves"})
-	if s.predecessor != nil {
-		s.inheritSources(s.predecessor.offer.State.Sources)
-	}
 	s.checkReady()
 	s.announce()
 	if s.predecessor != nil {
@@ -113,23 +113,22 @@ func (s *Server) applyLimits(first *plan) (loops int) {
 }
 
 // joinAndOpen joins the cluster, if there is one, and opens the entrypoints.
-func (s *Server) joinAndOpen(first *plan, loops int) error {
+func (s *Server) joinAndOpen(first *plan, loops int, stored map[string]primaryEntry) error {
 	if err := s.predecessor.takeClusterAddress(); err != nil {
 		return err
 	}
 	if err := s.joinCluster(first.start.cluster); err != nil {
 		return err
 	}
-	if err := s.openTopology(first, loops); err != nil {
+	if err := s.openTopology(first, loops, stored); err != nil {
 		s.leaveCluster()
 		return err
 	}
-	s.setEvaluatedBackends()
 	return nil
 }
 
 // openTopology starts the event loops and applies the first plan.
-func (s *Server) openTopology(first *plan, loops int) error {
+func (s *Server) openTopology(first *plan, loops int, stored map[string]primaryEntry) error {
 	accessLog := accesslog.New(func(err error) { s.log.Error("cannot write access log", "error", err) })
 	engine, err := l4.NewServer(l4.Options{Loops: loops, MaxConnections: s.maxConnections, MaxFlows: s.maxFlows, AccessLog: accessLog, Log: s.log, Validation: s.acme.TLS})
 	if err != nil {
@@ -148,9 +147,11 @@ func (s *Server) openTopology(first *plan, loops int) error {
 	s.ordered = s.acme
 	s.tracer = tracer{queue: spans, version: s.options.Build.Version, host: hostname}
 	s.files = &discovery.Watcher{Failed: s.warnPolling("discovery files")}
-	s.probeCallbacks = probeCallbacks{onTransition: s.sendTransition, pace: new(health.Pace)}
+	s.probeCallbacks = probeCallbacks{onTransition: s.sendTransition, onWarning: s.logCheckWarning, pace: new(health.Pace)}
 	s.wake, s.setLog, s.onSourceUpdate = s.signalFailure, s.options.Log.set, s.sendSourceUpdate
 	s.setAdminAccess, s.provided = s.applyAdminAccess, s.providers.servers
+	s.primaries.restore(stored)
+	s.primaries.unsettled = s.cluster != nil && s.predecessor == nil
 	if err := s.predecessor.passTo(s.topology); err != nil {
 		engine.Close()
 		return errors.Join(err, accessLog.Close(context.Background()))

@@ -22,6 +22,7 @@ func (b backendView) state(v *view, now time.Time) admin.Backend {
 	if b.checker != nil {
 		known := b.checker.Status()
 		out.Since, out.LastCheck, out.Checks, out.CheckFailures = known.Since, known.At, known.Probes, known.Failures
+		out.Role, out.LagSeconds, out.RoleConflict = string(known.Role), known.Lag.Seconds(), known.Conflict
 		if known.Err != nil {
 			out.LastCheckError = known.Err.Error()
 		}

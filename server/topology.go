@@ -30,6 +30,7 @@ type topology struct {
 	log            *slog.Logger
 	probeCallbacks probeCallbacks
 	sessions       *health.Sessions // of role checks
+	primaries      *primaries       // that role checks have elected
 	wake           func()           // called when a pool has failed connections to handle; must not block
 	onSourceUpdate func(context.Context, *source, discovery.Update)
 	setLog         func(logPlan)
@@ -75,6 +76,7 @@ func newTopology(engine *l4.Server, web httpTopology, accessLog *accesslog.Write
 		engine: engine, http: web, accessLog: accessLog, log: log,
 		probeCallbacks: probeCallbacks{onTransition: func(context.Context, health.Transition) {}},
 		sessions:       new(health.Sessions),
+		primaries:      newPrimaries(),
 		wake:           func() {},
 		onSourceUpdate: func(context.Context, *source, discovery.Update) {},
 		setLog:         func(logPlan) {},

@@ -164,6 +164,13 @@ func (b *Backend) SetHealth(h Health, now time.Time) {
 	}
 }
 
+// SetInService sets Status.Since of a backend that another process has used, so that joining a pool starts no new slow start. Call it
+// before the backend is in a pool, and after SetHealth with a known health.
+func (b *Backend) SetInService(since time.Time) {
+	b.change(func(s *Status) { s.Since = since })
+	b.seen = true
+}
+
 // SetUnproven makes the backend wait for its next health check, as a new one does: see Options.Probed. It takes effect with the next
 // Pool.Update. Only the owner of the topology may call it.
 func (b *Backend) SetUnproven() {

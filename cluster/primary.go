@@ -1,0 +1,15 @@
+package cluster
+
+// KindPrimary is the member's copy of which server of a service is the primary, in bytes that only the program understands.
+const KindPrimary Kind = 'p'
+
+// PrimaryKey is the key of a service's copies.
+func PrimaryKey(service string) Key { return Key(KindPrimary) + Key(service) }
+
+// PrimaryService returns the service in a key of KindPrimary; ok is false for other keys.
+func (k Key) PrimaryService() (service string, ok bool) {
+	if k.Kind() != KindPrimary {
+		return "", false
+	}
+	return string(k[1:]), true
+}
