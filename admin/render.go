@@ -162,6 +162,9 @@ func statusRows(s *Status) [][]string {
 	for _, problem := range s.Forwarding {
 		rows = append(rows, []string{"forwarding", problem})
 	}
+	for _, conflict := range s.RoleConflicts {
+		rows = append(rows, []string{"role conflict", conflict})
+	}
 	rows = append(rows, oldProcessRows(s)...)
 	rows = append(rows, sourceStatusRows(s.Sources)...)
 	rows = append(rows, clusterStatusRows(s.Cluster)...)

@@ -238,6 +238,8 @@ func (s *Server) followSuccessor(n *successor) {
 				s.adoptOrders(m)
 			case messageHold:
 				s.followHold(m)
+			case messagePrimaries:
+				s.adoptPrimaries(m)
 			case messageReloaded:
 				s.closeOutdated()
 			}

@@ -71,7 +71,7 @@ func (s setup) inKernel() bool { return s.forwarding != "relay" && s.firewall !=
 
 // outlivesNode reports whether open connections continue on another node.
 func (s setup) outlivesNode() bool {
-	return s.inKernel() && s.keepClient && s.strategy != "wrr" && s.size > 1
+	return s.inKernel() && s.keepClient && s.size > 1
 }
 
 // handsOn reports whether a node keeps serving its connections after a planned move of the address.

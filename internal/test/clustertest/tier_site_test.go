@@ -132,7 +132,7 @@ func (n *node) loadFirewall() {
 	rules := "flush ruleset\n"
 	switch n.tier.firewall {
 	case "allows":
-		rules += fmt.Sprintf(chain, "drop", "ct status dnat accept")
+		rules += fmt.Sprintf(chain, "drop", "ct status dnat accept; ct mark and 0xff000000 == 0x57000000 accept")
 	case "blocks":
 		rules += fmt.Sprintf(chain, "accept", "reject with icmpx admin-prohibited")
 	}
