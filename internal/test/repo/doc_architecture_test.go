@@ -9,9 +9,9 @@ import (
 	"testing"
 )
 
-// TestArchitecturePage looks for every package in docs/architecture.md, and for every path of that page in the repository.
+// TestArchitecturePage looks for every package in docs/development/architecture.md, and for every path of that page in the repository.
 func TestArchitecturePage(t *testing.T) {
-	const page = "docs/architecture.md"
+	const page = "docs/development/architecture.md"
 	text, err := os.ReadFile(page)
 	if err != nil {
 		t.Fatal(err)
