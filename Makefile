@@ -47,7 +47,7 @@ TEST_TAGS   := system,dist,scale,mysql,switchover
 STATICCHECK := go tool -modfile=tools/go.mod staticcheck
 
 .DEFAULT_GOAL := build
-.PHONY: build dist demo dashboard deps test race test-system soak dist-test mysql-test conformance lint fuzz clean help
+.PHONY: build dist demo dashboard deps test race test-system test-tier soak dist-test mysql-test conformance lint fuzz clean help
 .PHONY: bench bench-forwarding bench-quick docs-performance bench-cluster bench-switchover microbench bench-compare
 
 build: ## write bin/weir
@@ -79,14 +79,17 @@ race: ## run the same tests, and the weir processes that they start, under the r
 
 test-system: deps ## test with real databases, proxies, namespaces, containers and a browser; needs root, installs them
 	./scripts/container-deps.sh
-	$(GOTEST) -tags system $$(./scripts/system-tests.sh $(PACKAGES:/...=)) $(TESTFLAGS)
+	$(GOTEST) -tags system -skip '^TestTier$$' $$(./scripts/system-tests.sh $(PACKAGES:/...=)) $(TESTFLAGS)
 ifeq ($(PACKAGES),$(ALL_PACKAGES))
 	$(RACETEST) -tags system $$(./scripts/system-tests.sh $(RACED_SYSTEM_TESTS)) $(TESTFLAGS)
 endif
 
-soak: deps ## run test and test-system in their long form, with a new seed or with WEIR_SEED
+test-tier: deps ## check the guarantees of a highly available tier under random faults; needs root and an idle machine
+	$(GOTEST) -tags system -run '^TestTier$$' $(TESTFLAGS) ./internal/test/clustertest
+
+soak: deps ## run test, test-system and test-tier in their long form, with a new seed or with WEIR_SEED
 	seed=$${WEIR_SEED:-$$(od -An -N4 -tu4 /dev/urandom | tr -d ' ')} && echo "WEIR_SEED=$$seed" && \
-	WEIR_SEED=$$seed WEIR_SOAK=1 $(MAKE) --keep-going test test-system TEST_TIMEOUT=3h
+	WEIR_SEED=$$seed WEIR_SOAK=1 $(MAKE) --keep-going test test-system test-tier TEST_TIMEOUT=3h
 
 dist-test: deps ## test the release further: rpm, many containers, a minimal Debian, reproducible builds
 	./scripts/container-deps.sh

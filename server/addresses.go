@@ -29,15 +29,16 @@ type virtualAddresses struct {
 
 // addressHandover is what a process tells the one that replaces it about the virtual addresses.
 type addressHandover struct {
-	Obstacle string     `json:"obstacle,omitempty"` // of addressObstacle
-	Taken    uint64     `json:"taken,omitempty"`
-	Memos    []vip.Memo `json:"memos,omitempty"`
+	Obstacle string      `json:"obstacle,omitempty"` // of addressObstacle
+	Taken    uint64      `json:"taken,omitempty"`
+	Memos    []vip.Memo  `json:"memos,omitempty"`
+	Places   []vip.Place `json:"places,omitempty"`
 }
 
 func (s *Server) addressHandover() addressHandover {
 	h := addressHandover{Obstacle: s.addressObstacle(), Taken: s.virtual.taken.Load()}
 	if m := s.addresses.Load(); m != nil {
-		h.Memos = m.Memos()
+		h.Memos, h.Places = m.Memos(), m.Places()
 	}
 	return h
 }
@@ -127,7 +128,7 @@ func (s *Server) newAddressManager() *vip.Manager {
 	node, fit := s.cluster.node, &s.virtual.fitness
 	fit.watchLoops(s, s.engine.EventLoops())
 	return vip.New(vip.Options{
-		Self: s.cluster.plan.node, Addr: node.Addr().Addr(), Fit: fit.look, Event: s.addressEvent, Log: s.log,
+		Self: s.cluster.plan.node, Addr: node.Addr().Addr(), Fit: fit.look, Event: s.addressEvent, Log: s.log, Known: s.virtual.inherited.Places,
 		Lost: func() (all []netip.Addr) {
 			members, _ := node.Members()
 			for _, m := range members {

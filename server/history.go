@@ -50,6 +50,14 @@ type historyState struct {
 	Guessed  bool     `json:"guessed,omitempty"` // see ownRevision
 }
 
+// activeRevision returns Revision, or derives it if an earlier release has written the file.
+func (s *historyState) activeRevision() revision {
+	if s.Revision.Time == 0 && s.Ignored != nil {
+		return revision{Time: s.Ignored.Since.At.UnixMilli(), RolledOut: true}
+	}
+	return s.Revision
+}
+
 // configRecord is a configuration that was put in force.
 type configRecord struct {
 	admin.ConfigRecord
@@ -97,9 +105,6 @@ func openHistory(file string, log *slog.Logger) *configHistory {
 		err = fmt.Errorf("its format is %d, not %d", s.Format, historyFormat)
 	}
 	if h.lost = err; err == nil {
-		if s.Revision.Time == 0 && s.Ignored != nil {
-			s.Revision = revision{Time: s.Ignored.Since.At.UnixMilli(), RolledOut: true}
-		}
 		h.state = s
 	} else if _, err := os.Stat(h.markerFile()); err != nil {
 		h.setAside()
@@ -131,9 +136,7 @@ func (h *configHistory) setFiles(cfg *config.Config) {
 func (h *configHistory) revision() ownRevision {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	f := h.files
-	empty := f != nil && f.Providers == nil && len(f.TCP.Routers)+len(f.UDP.Routers)+len(f.HTTP.Routers) == 0
-	return ownRevision{revisionRecord{h.state.Revision, h.sum}, h.state.Guessed, empty}
+	return ownRevision{revisionRecord{h.state.activeRevision(), h.sum}, h.state.Guessed, h.files != nil && servesNothing(h.files)}
 }
 
 func (h *configHistory) setRevision(at revision, guessed bool) {
@@ -149,7 +152,7 @@ func (h *configHistory) active() (last configRecord, at revision) {
 	if n := len(h.state.Records); n > 0 {
 		last = h.state.Records[n-1]
 	}
-	return last, h.state.Revision
+	return last, h.state.activeRevision()
 }
 
 // ownFiles returns what this node's files held when they were last loaded.

@@ -81,6 +81,11 @@ func modifiedAt(cfg *config.Config) (latest int64) {
 	return latest
 }
 
+// servesNothing reports whether a configuration has neither routers nor providers.
+func servesNothing(c *config.Config) bool {
+	return c.Providers == nil && len(c.TCP.Routers) == 0 && (c.UDP == nil || len(c.UDP.Routers) == 0) && (c.HTTP == nil || len(c.HTTP.Routers) == 0)
+}
+
 // ownRevision is a node's knowledge of its own configuration.
 type ownRevision struct {
 	revisionRecord

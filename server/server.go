@@ -2,9 +2,11 @@ package server
 
 import (
 	"context"
+	"fmt"
 	"log/slog"
 	"net"
 	"os"
+	"runtime/debug"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -150,12 +152,14 @@ func (s *Server) Run(ctx context.Context) error {
 	background, cancel := context.WithCancel(context.Background())
 	defer s.background.Wait()
 	defer cancel()
+	defer crashOnPanic()
 	s.lifetime = background
 	if err := s.startServing(background); err != nil {
 		return err
 	}
 	defer s.shutdown()
 	defer s.closeRoutes()
+	defer crashOnPanic()
 	s.background.Go(func() { s.followRollouts(background) })
 	done := ctx.Done()
 	s.clusterEvents = s.cluster.channels()
@@ -196,6 +200,16 @@ func (s *Server) Run(ctx context.Context) error {
 		s.resetTimer()
 	}
 	return nil
+}
+
+// crashOnPanic ends the process before Run's other deferred calls run. They wait for goroutines that wait for Run, so a panic would leave
+// a process that holds its virtual IPs and handles no events.
+func crashOnPanic() {
+	if cause := recover(); cause != nil {
+		report := fmt.Sprintf("%v\n\n%s", cause, debug.Stack())
+		go func() { panic(report) }()
+		select {}
+	}
 }
 
 // do runs f on Run's goroutine and waits for it. It returns false without running f if Run has returned or ctx ends first.

@@ -64,7 +64,7 @@ func (s *Server) watchTrial(ctx context.Context, l *loadResult, trial time.Durat
 	start := s.countOutcomes(s.view.Load(), routers)
 	for end := time.Now().Add(trial); ; {
 		if pause(ctx, trialCheck) != nil {
-			return fmt.Errorf("taken back, because the trial was cancelled: %w", context.Cause(ctx))
+			return fmt.Errorf("taken back, because the rollout was cancelled during the trial: %w", context.Cause(ctx))
 		}
 		v, atEnd := s.view.Load(), time.Now().After(end)
 		if v.hash != l.hash {

@@ -25,7 +25,7 @@ const (
 	blockedPatience = 10 * time.Millisecond
 
 	// firstProbeLimit is how long the first rules wait for the first probes.
-	firstProbeLimit = 500 * time.Millisecond
+	firstProbeLimit = 2 * time.Second
 )
 
 // firewallMonitor probes the host's firewall for all services, again and again.

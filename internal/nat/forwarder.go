@@ -274,7 +274,7 @@ func (f *Forwarder) step(now time.Time) (pause time.Duration) {
 			f.log.Error(m.Text+"; weir relays new connections itself", "mend", m.Mend)
 		}
 	}
-	waits := f.loaded == nil && f.firewall.pending(now) && !Exists(f.table) // the process relays meanwhile
+	waits := f.loaded == nil && f.firewall.pending(now) // meanwhile the process relays, or the rules of its predecessor apply
 	f.firewall.apply(want)
 	if waits {
 		pause = min(pause, firstProbeLimit)

@@ -37,6 +37,7 @@ type Options struct {
 	Event func(Event)             // called with what has happened; must return at once
 	Lost  func() []netip.Addr     // addresses of nodes that have failed, or are behind a split network
 	Log   *slog.Logger            // for what goes wrong
+	Known []Place                 // by the previous process; shown until the other nodes have been heard
 	host  func(*slog.Logger) host // replaces the interfaces in tests; nil = those of this host
 }
 
@@ -94,6 +95,7 @@ type Place struct {
 // Manager runs an Elector. Its methods are safe for concurrent use.
 type Manager struct {
 	options   Options
+	began     time.Time
 	do        chan func(now time.Time)
 	waiting   chan received
 	places    atomic.Pointer[[]Place]
@@ -137,12 +139,12 @@ func New(o Options) *Manager {
 	}
 	ctx, stop := context.WithCancel(context.Background())
 	m := &Manager{
-		options: o, do: make(chan func(time.Time)), waiting: make(chan received, maxWaiting), stop: stop, ctx: ctx,
+		options: o, began: now, do: make(chan func(time.Time)), waiting: make(chan received, maxWaiting), stop: stop, ctx: ctx,
 		elector: NewElector(o.Self, uint64(now.UnixMicro()), now), host: o.host(o.Log), failing: make(map[string]bool),
 		witnesses: witnesses{cluster: o.Addr, answered: make(map[netip.Addr]time.Time)}, neighbours: make(map[string][]netip.Addr),
 	}
 	m.questions.Store(new(Questions))
-	m.places.Store(&[]Place{})
+	m.places.Store(&o.Known)
 	m.running.Go(m.run)
 	return m
 }
@@ -418,6 +420,11 @@ func (m *Manager) follow(now time.Time) {
 	}
 	if news || now.Sub(m.sent) == 0 {
 		places := m.elector.Places(now)
+		for i, p := range places {
+			if j := slices.IndexFunc(m.options.Known, func(k Place) bool { return k.IP == p.IP }); j >= 0 && p.Node == "" && now.Sub(m.began) < silence {
+				places[i] = m.options.Known[j]
+			}
+		}
 		m.places.Store(&places)
 	}
 }
@@ -442,6 +449,9 @@ func (m *Manager) act(a Action, decided time.Time) {
 		began := time.Now() // the lease begins after this
 		if began.Sub(decided) > tooLate {
 			return // paused meanwhile: the elector has to look again
+		}
+		if a.Do == Renew && !m.elector.Has(a.IP) && m.lostRules(a.Address) {
+			return
 		}
 		failed := false
 		for _, b := range a.each() {
@@ -486,6 +496,16 @@ func (m *Manager) act(a Action, decided time.Time) {
 	case Probe:
 		m.report("probe for", a.Address, m.host.probe(a.Address, a.Other))
 	}
+}
+
+// lostRules ends the service of a former owner whose rules a firewall reload has deleted: it would answer ARP for the address again.
+func (m *Manager) lostRules(a Address) bool {
+	_, err := m.host.hasSeenStrays(a, hardware{})
+	if err != nil {
+		m.report("keep serving connections through", a, err)
+		m.elector.EndService()
+	}
+	return err != nil
 }
 
 // ask asks the network for addresses that belong together, all at once. If it answers for one of them, the elector hears so of the first.

@@ -326,7 +326,7 @@ func TestPreferredNode(t *testing.T) {
 	}
 }
 
-// TestUnplanned has the times that docs/cluster.md promises.
+// TestUnplanned has the times that docs/how-to/ha/virtual-ips.md promises.
 func TestUnplanned(t *testing.T) {
 	for _, tt := range []struct {
 		name string

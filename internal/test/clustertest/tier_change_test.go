@@ -45,7 +45,11 @@ func upgradeAll(a *action) {
 	}
 }
 
+// reloadFirewalls flushes the rule sets. That ends the connections that a former owner still serves after a move.
 func reloadFirewalls(a *action) {
+	if a.handsOn() {
+		a.open(window{kind: lossWindow, onlyMoved: true})
+	}
 	for range 3 {
 		a.note("the firewalls are reloaded")
 		for _, n := range a.nodes {

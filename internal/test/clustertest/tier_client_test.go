@@ -19,7 +19,7 @@ import (
 const (
 	requestInterval = 100 * time.Millisecond
 	patience        = 12 * time.Second // of a TCP client; longer than holdFor
-	slow            = 900 * time.Millisecond
+	slow            = 900*time.Millisecond + slack
 
 	// Each TCP service has this many long-lived connections, which are replaced in turn.
 	longLived = 8

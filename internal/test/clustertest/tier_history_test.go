@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -15,6 +16,7 @@ import (
 // documented time. Outside the windows, the checker accepts no failure at all.
 type history struct {
 	created time.Time
+	stalled atomic.Bool // see watchStalls
 
 	mu         sync.Mutex
 	began      time.Time // when the tier had first settled
@@ -107,6 +109,12 @@ func (h *history) open(w window) *window {
 	return &w
 }
 
+func (h *history) relax(from, to time.Time, kinds ...windowKind) {
+	for _, kind := range kinds {
+		h.record(func() { h.windows = append(h.windows, &window{kind: kind, from: from, to: to}) })
+	}
+}
+
 // closeAfter closes windows after a time.
 func (h *history) closeAfter(d time.Duration, windows ...*window) {
 	h.record(func() {
@@ -163,7 +171,7 @@ func (h *history) owners() (nodes []string) {
 func (h *history) routeChanged() {
 	h.note("the router's paths have changed")
 	h.record(func() { h.reroutes = append(h.reroutes, time.Now()) })
-	h.closeAfter(requestInterval, h.open(window{kind: outageWindow}), h.open(window{kind: lossWindow}))
+	h.relax(time.Now().Add(-slack), time.Now().Add(requestInterval), outageWindow, lossWindow) // the message may be late
 }
 
 // watchStalls relaxes the guarantees when the machine has not run this process for so long that nodes take each other for dead.
@@ -180,11 +188,8 @@ func (h *history) watchStalls() (stop func()) {
 			}
 			if late := time.Since(last) - tick; late > limit {
 				h.note("the machine has stalled for %v", late.Round(time.Millisecond))
-				for _, kind := range []windowKind{outageWindow, lossWindow, moveWindow, splitWindow} {
-					h.record(func() {
-						h.windows = append(h.windows, &window{kind: kind, from: last, to: time.Now().Add(deadProcessTime + slack)})
-					})
-				}
+				h.stalled.Store(true)
+				h.relax(last, time.Now().Add(deadProcessTime+slack), outageWindow, lossWindow, moveWindow, splitWindow)
 			}
 		}
 	})

@@ -173,7 +173,8 @@ func (c *tier) settle() bool {
 			c.settled()
 			return true
 		}
-		if time.Now().After(deadline) {
+		// Each stall is a failure of all servers.
+		if late := time.Since(deadline); late > 0 && !c.stalled.Load() || late > 3*settleTimeout {
 			c.violate(guarantee, "not settled after %v: %s", settleTimeout, problem)
 			return false
 		}

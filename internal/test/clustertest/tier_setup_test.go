@@ -66,8 +66,13 @@ func (s setup) String() string {
 	return strings.Join(words, ", ")
 }
 
+// relays reports whether the configuration chooses the relay. auto does so for the services of a provider.
+func (s setup) relays() bool {
+	return s.forwarding == "relay" || s.forwarding == "auto" && s.source == "provider"
+}
+
 // inKernel reports whether the kernel forwards connections.
-func (s setup) inKernel() bool { return s.forwarding != "relay" && s.firewall != "blocks" }
+func (s setup) inKernel() bool { return !s.relays() && s.firewall != "blocks" }
 
 // outlivesNode reports whether open connections continue on another node.
 func (s setup) outlivesNode() bool {
@@ -75,7 +80,7 @@ func (s setup) outlivesNode() bool {
 }
 
 // handsOn reports whether a node keeps serving its connections after a planned move of the address.
-func (s setup) handsOn() bool { return s.forwarding == "relay" && !s.keepClient }
+func (s setup) handsOn() bool { return s.relays() && !s.keepClient }
 
 // The health checks of all services.
 const (

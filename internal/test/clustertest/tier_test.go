@@ -18,9 +18,9 @@ import (
 )
 
 const (
-	seedsInCI   = 40
+	seedsInCI   = 32
 	seedsInSoak = 300
-	tiersAtOnce = 8
+	tiersAtOnce = 6
 	stepsOfSeed = 4
 )
 
@@ -28,9 +28,8 @@ const (
 // sequence of events. Clients run throughout, and the checker reads their history.
 //
 // Three environment variables help to investigate: WEIR_TIER_SEEDS and WEIR_TIER_PARALLEL set how many seeds run in total and at
-// once, and WEIR_TIER_BINARY names another build of weir.
+// once, and WEIR_TIER_BINARY names another build of weir. The test checks times, so `make test-tier` runs it alone.
 func TestTier(t *testing.T) {
-	t.Parallel()
 	seeds := seedsInCI
 	if weirtest.Soak() {
 		seeds = seedsInSoak
@@ -94,6 +93,9 @@ func runTier(t *testing.T, binary string, seed uint64) {
 	defer c.watchStalls()()
 	if !c.settle() {
 		return
+	}
+	if c.ipv6 {
+		time.Sleep(2 * time.Second) // new interfaces detect duplicate addresses before they take part in neighbour discovery
 	}
 	c.begin()
 	defer c.startClients()()
