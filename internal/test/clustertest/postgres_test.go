@@ -54,10 +54,10 @@ func relayPostgres(t *testing.T, h *weirtest.Host, server string) {
 	}()
 }
 
-// TestPostgresPage carries out docs/postgres-ha.md with a real PostgreSQL, and kills the weir with the address.
+// TestPostgresPage carries out docs/tutorials/ha-postgresql.md with a real PostgreSQL, and kills the weir with the address.
 func TestPostgresPage(t *testing.T) {
 	t.Parallel()
-	page, err := os.ReadFile("../../../docs/postgres-ha.md")
+	page, err := os.ReadFile("../../../docs/tutorials/ha-postgresql.md")
 	if err != nil {
 		t.Fatal(err)
 	}

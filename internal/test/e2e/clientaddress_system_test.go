@@ -16,16 +16,18 @@ import (
 	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
-// TestManualClientAddress follows docs/client-address.md to the letter: its configuration and its commands, on hosts of their own.
+// TestManualClientAddress follows "Transparent proxying" in docs/how-to/traffic/client-ip.md to the letter: its configuration and its
+// commands, on hosts of their own.
 func TestManualClientAddress(t *testing.T) {
 	t.Parallel()
-	text, err := os.ReadFile("../../../docs/client-address.md")
+	text, err := os.ReadFile("../../../docs/how-to/traffic/client-ip.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	blocks := regexp.MustCompile("(?s)```(yaml weir|sh)\n(.*?)```").FindAllStringSubmatch(string(text), -1)
+	_, section, _ := strings.Cut(string(text), "\n## Transparent proxying\n")
+	blocks := regexp.MustCompile("(?s)```(yaml weir|sh)\n(.*?)```").FindAllStringSubmatch(section, -1)
 	if len(blocks) != 3 {
-		t.Fatalf("the page has %d blocks of code, want a configuration and the commands for two machines", len(blocks))
+		t.Fatalf("the section has %d blocks of code, want a configuration and the commands for two machines", len(blocks))
 	}
 	for name, byHand := range map[string]bool{"weir installs the routing": false, "the operator does": true} {
 		t.Run(name, func(t *testing.T) {
@@ -58,8 +60,8 @@ func followClientAddressPage(t *testing.T, blocks [][]string, byHand bool) {
   more:       { address: ":5434/udp", keepClientAddress: true, transport: { lifeCycle: { graceTimeOut: 1ms } } }
   db6:        { address: ":5433", keepClientAddress: true }
   datagrams6: { address: ":5433/udp", keepClientAddress: true, transport: { lifeCycle: { graceTimeOut: 1ms } } }
-`, "routers:  { db: {", "routers:  { db6: { entryPoints: [db6], rule: \"HostSNI(`*`)\", service: db6 }, db: { entryPoints: [db],",
-		"services: { db: {", `services: { db6: { loadBalancer: { servers: [ { address: "[2001:db8:2::2]:5432" } ] } }, db: {`).Replace(blocks[0][2]) + `
+`, "  routers:\n    db:\n", "  routers:\n    db6: { entryPoints: [db6], rule: \"HostSNI(`*`)\", service: db6 }\n    db:\n      entryPoints: [db]\n",
+		"  services:\n", "  services:\n    db6: { loadBalancer: { servers: [ { address: \"[2001:db8:2::2]:5432\" } ] } }\n").Replace(blocks[0][2]) + `
 udp:
   routers:  { db: { entryPoints: [datagrams, more], service: db }, db6: { entryPoints: [datagrams6], service: db6 } }
   services:
