@@ -109,7 +109,7 @@ func TestMetricNames(t *testing.T) {
 
 // TestManualListsTheMetrics compares the table in the manual with the code.
 func TestManualListsTheMetrics(t *testing.T) {
-	text, err := os.ReadFile(filepath.Join("..", "docs", "operations.md"))
+	text, err := os.ReadFile(filepath.Join("..", "docs", "reference", "metrics.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -119,11 +119,11 @@ func TestManualListsTheMetrics(t *testing.T) {
 	}
 	for _, name := range names() {
 		if !documented[name] {
-			t.Errorf("docs/operations.md does not list %s", name)
+			t.Errorf("docs/reference/metrics.md does not list %s", name)
 		}
 		delete(documented, name)
 	}
 	for name := range documented {
-		t.Errorf("docs/operations.md lists %s, which does not exist", name)
+		t.Errorf("docs/reference/metrics.md lists %s, which does not exist", name)
 	}
 }

@@ -15,7 +15,7 @@ import (
 
 var manualCurl = regexp.MustCompile(`^\$ curl -d '(.*)' http://127\.0\.0\.1:9901(/api/v1/\S+)$`)
 
-// manualCluster returns the cluster of the examples in docs/cluster.md.
+// manualCluster returns the cluster of the examples in docs/how-to/ha/cluster.md.
 func manualCluster(now time.Time) (members []admin.Member, orders []admin.StandingOrder, commands admin.Commands) {
 	const old, fresh = "8f14e45fceea", "c9f0f895fb98"
 	ago := func(d time.Duration) time.Time { return now.Add(-d) }
@@ -57,12 +57,17 @@ func manualCluster(now time.Time) (members []admin.Member, orders []admin.Standi
 	return members, orders, commands
 }
 
-// TestManualOfTheClusterIsTrue runs every command of docs/cluster.md against an admin endpoint with the cluster of the
-// examples, and compares the output.
+// TestManualOfTheClusterIsTrue runs every command of the pages on the cluster and the admin API against an admin endpoint
+// with the cluster of the examples, and compares the output.
 func TestManualOfTheClusterIsTrue(t *testing.T) {
-	text, err := os.ReadFile("../../docs/cluster.md")
-	if err != nil {
-		t.Fatal(err)
+	pages := []string{"docs/how-to/ha/cluster.md", "docs/reference/admin-api.md"}
+	var text []byte
+	for _, page := range pages {
+		content, err := os.ReadFile("../../" + page)
+		if err != nil {
+			t.Fatal(err)
+		}
+		text = append(text, content...)
 	}
 	now := time.Now()
 	members, orders, commands := manualCluster(now)
@@ -90,6 +95,7 @@ func TestManualOfTheClusterIsTrue(t *testing.T) {
 				continue
 			}
 			var got strings.Builder
+			var err error
 			args := strings.Fields(strings.ReplaceAll(command[1], "new.key", filepath.Join(dir, "new.key")))
 			switch ran[args[0]] = true; args[0] {
 			case "check":
@@ -116,7 +122,7 @@ func TestManualOfTheClusterIsTrue(t *testing.T) {
 	}
 	for _, command := range []string{"members", "orders", "drain", "undrain", "weight", "keys", "curl"} {
 		if !ran[command] {
-			t.Errorf("docs/cluster.md has no example of %s", command)
+			t.Errorf("%v have no example of %s", pages, command)
 		}
 	}
 }

@@ -141,7 +141,7 @@ func TestNames(t *testing.T) {
 
 // TestManualListsReasonsAndKeys compares the tables of the manual with the reasons and keys of the log.
 func TestManualListsReasonsAndKeys(t *testing.T) {
-	text, err := os.ReadFile(filepath.Join("..", "..", "docs", "operations.md"))
+	text, err := os.ReadFile(filepath.Join("..", "..", "docs", "reference", "access-log.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -152,7 +152,7 @@ func TestManualListsReasonsAndKeys(t *testing.T) {
 		}
 		row := fmt.Sprintf("| `%s` | `%c%c` |", Reason(i), term.who, term.phase)
 		if !strings.Contains(string(text), row) {
-			t.Errorf("docs/operations.md has no row %s", row)
+			t.Errorf("docs/reference/access-log.md has no row %s", row)
 		}
 	}
 	for _, r := range []Record{terminated(t), refusedBody(t), resolved(t)} {
@@ -162,7 +162,7 @@ func TestManualListsReasonsAndKeys(t *testing.T) {
 		}
 		for key := range keys {
 			if !strings.Contains(string(text), "`"+key+"`") {
-				t.Errorf("docs/operations.md does not explain the key %s", key)
+				t.Errorf("docs/reference/access-log.md does not explain the key %s", key)
 			}
 		}
 	}
