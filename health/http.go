@@ -13,6 +13,7 @@ import (
 	"net/url"
 	"strings"
 	"sync"
+	"time"
 
 	"golang.org/x/net/http2"
 )
@@ -171,6 +172,9 @@ func (p httpProber) Probe(ctx context.Context, addr netip.AddrPort) error {
 	return fmt.Errorf("more than %d redirects", redirectLimit)
 }
 
+// errorBodyTimeout limits the wait for the body of a response that fails the check.
+const errorBodyTimeout = 50 * time.Millisecond
+
 // ask sends one request on a new connection.
 func (p httpProber) ask(ctx context.Context, addr netip.AddrPort, r httpRequest, host string) (a httpResponse, err error) {
 	in := p.readers.Get().(*bufio.Reader)
@@ -186,6 +190,9 @@ func (p httpProber) ask(ctx context.Context, addr netip.AddrPort, r httpRequest,
 		}
 		a = httpResponse{status: resp.StatusCode, location: resp.Header.Get("Location")}
 		if err := p.check(a.status); err != nil && !redirects(a.status) {
+			// A replica of Patroni fails every check, and logs a stack trace for each aborted response. Do not wait for a slow body.
+			_ = conn.SetReadDeadline(time.Now().Add(errorBodyTimeout))
+			_, _ = io.Copy(io.Discard, io.LimitReader(resp.Body, readLimit))
 			return err
 		}
 		// The status is enough. Read a short body anyway, so that the server does not log an aborted response.
