@@ -432,7 +432,7 @@ paths:
         "501": {$ref: "#/components/responses/Problem"}
   /api/v1/move:
     post:
-      summary: Move a virtual address to another node of the cluster. No new connection is refused; open ones are reset.
+      summary: Move a virtual address to another node of the cluster. No new connection is refused. Relayed connections can continue for up to a minute.
       requestBody:
         required: true
         content: {application/json: {schema: {$ref: "#/components/schemas/Move"}}}
@@ -518,7 +518,7 @@ paths:
         "501": {$ref: "#/components/responses/Problem"}
   /api/v1/apply:
     post:
-      summary: Try a configuration on this node, then give it to the others. The response is sent at the end of the trial.
+      summary: Try a configuration on the nodes that have clients, then activate it on all. The response is sent at the end of the trial.
       requestBody:
         required: true
         content: {application/json: {schema: {$ref: "#/components/schemas/Apply"}}}

@@ -20,9 +20,9 @@ func newApply() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "apply FILE|DIR...",
 		Short: "Try a configuration on one node, then give it to all",
-		Long: `Show what a configuration changes, try it on the node that answers, and give it to the other nodes of the cluster.
-If clients of that node fare worse than before, it takes the configuration back by itself, the reason is printed, and the
-exit code is 1. Ctrl-C during the trial takes it back too.
+		Long: `Show what a configuration changes, try it on a node that has clients, and then activate it on all nodes of the cluster.
+If more requests fail than before, the node rolls the configuration back, the reason is printed, and the exit code is 1.
+Ctrl-C during the trial rolls it back too.
 
 The configuration files of the nodes stay as they are, and are ignored until they change.`,
 		Example: `  weir apply --dry-run new.yaml

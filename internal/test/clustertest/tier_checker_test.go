@@ -130,6 +130,8 @@ func (h *history) mayFail(a attempt) bool {
 func (h *history) excuses(w *window, l loss) bool {
 	opened := l.opened
 	switch {
+	case w.doomed && opened.start.Before(w.from) && l.last.end.After(w.from):
+		return true
 	case w.kind != lossWindow || !w.covers(opened.service, l.last.start.Add(-slow), l.last.end) || w.server != nil && w.server != opened.server:
 		return false
 	case w.onlyRelayed && !h.within(waitWindow, opened.service, opened.start, slow) && !h.within(outageWindow, opened.service, opened.start, slow):

@@ -20,7 +20,6 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
@@ -137,7 +136,7 @@ type memberState struct {
 }
 
 func (n *node) state() (s nodeState, err error) {
-	var status admin.Status
+	var status struct{ NotReady []string }
 	var config struct {
 		TCP struct {
 			Middlewares map[string]struct{ InFlightConn struct{ Amount int } }

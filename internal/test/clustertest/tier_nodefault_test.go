@@ -80,7 +80,7 @@ func (a *action) failNode(what string, failover time.Duration, connectionsSurviv
 	case a.victimServes():
 		a.allow(window{kind: outageWindow}, failover)
 		a.allow(window{kind: moveWindow}, failover)
-		a.open(window{kind: lossWindow, onlyRelayed: connectionsSurvive})
+		a.open(window{kind: lossWindow, onlyRelayed: connectionsSurvive, doomed: !connectionsSurvive})
 		untilHealed = append(untilHealed, a.open(window{kind: splitWindow}))
 	default:
 		a.open(window{kind: lossWindow, node: a.victim.name, onlyRelayed: connectionsSurvive})

@@ -18,9 +18,6 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/miekg/dns"
-	"golang.org/x/sys/unix"
-
 	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
@@ -141,21 +138,24 @@ func (n *node) loadFirewall() {
 
 // watchAddress records when a node gains and loses the virtual IP.
 func (c *tier) watchAddress(n *node) {
-	c.subscribe(n.host, unix.RTMGRP_IPV4_IFADDR|unix.RTMGRP_IPV6_IFADDR, unix.IFA_ADDRESS, func(m syscall.NetlinkMessage) {
+	c.subscribe(n.host, group(syscall.RTNLGRP_IPV4_IFADDR)|group(syscall.RTNLGRP_IPV6_IFADDR), syscall.IFA_ADDRESS, func(m syscall.NetlinkMessage) {
 		const loopback = 1
 		if binary.NativeEndian.Uint32(m.Data[4:]) != loopback {
-			c.setOwner(n.name, m.Header.Type == unix.RTM_NEWADDR)
+			c.setOwner(n.name, m.Header.Type == syscall.RTM_NEWADDR)
 		}
 	})
 }
+
+// group returns the bit of a netlink multicast group.
+func group(number int) uint32 { return 1 << (number - 1) }
 
 // subscribe calls handle for the routing messages of a host in which an attribute is the clients' destination.
 func (c *tier) subscribe(h *weirtest.Host, groups uint32, attribute uint16, handle func(syscall.NetlinkMessage)) {
 	var fd int
 	var err error
 	h.Do(func() {
-		if fd, err = unix.Socket(unix.AF_NETLINK, unix.SOCK_RAW|unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC, unix.NETLINK_ROUTE); err == nil {
-			err = unix.Bind(fd, &unix.SockaddrNetlink{Family: unix.AF_NETLINK, Groups: groups})
+		if fd, err = syscall.Socket(syscall.AF_NETLINK, syscall.SOCK_RAW|syscall.SOCK_NONBLOCK|syscall.SOCK_CLOEXEC, syscall.NETLINK_ROUTE); err == nil {
+			err = syscall.Bind(fd, &syscall.SockaddrNetlink{Family: syscall.AF_NETLINK, Groups: groups})
 		}
 	})
 	if err != nil {
@@ -196,7 +196,7 @@ protocol bfd { interface "*" { interval 300 ms; multiplier 3; }; }
 	if err := os.WriteFile(file, []byte(config), 0o600); err != nil {
 		c.Fatal(err)
 	}
-	c.subscribe(c.site.client, unix.RTMGRP_IPV4_ROUTE|unix.RTMGRP_IPV6_ROUTE, unix.RTA_DST, func(syscall.NetlinkMessage) { c.routeChanged() })
+	c.subscribe(c.site.client, group(syscall.RTNLGRP_IPV4_ROUTE)|group(syscall.RTNLGRP_IPV6_ROUTE), syscall.RTA_DST, func(syscall.NetlinkMessage) { c.routeChanged() })
 	c.site.client.Start("bird", []string{"-f", "-c", file, "-s", socket}, nil, func(*weirtest.Process) bool {
 		_, err := os.Stat(socket)
 		return err == nil
@@ -214,11 +214,11 @@ func (c *tier) startDiscovery() {
 	h := c.site.discovery
 	switch c.source {
 	case "dns":
-		started := make(chan struct{})
-		s := &dns.Server{PacketConn: c.listenUDP(h, netip.AddrPortFrom(h.Addr, 53)), Handler: dns.HandlerFunc(c.answerDNS), NotifyStartedFunc: func() { close(started) }}
-		go func() { _ = s.ActivateAndServe() }()
-		<-started
-		c.Cleanup(func() { _ = s.Shutdown() })
+		args := []string{"--no-daemon", "--no-resolv", "--no-hosts", "--conf-file=/dev/null", "--local=/test/", "--local-ttl=1"}
+		for _, machine := range c.site.machines {
+			args = append(args, "--host-record=servers.test,"+c.backAddr(machine).String())
+		}
+		h.Start("dnsmasq", args, nil, func(p *weirtest.Process) bool { return strings.Contains(p.Log(), "started") })
 	case "provider":
 		document := object{}
 		for _, s := range c.services() {
@@ -229,22 +229,6 @@ func (c *tier) startDiscovery() {
 		go func() { _ = s.Serve(ln) }()
 		c.Cleanup(func() { _ = s.Close() })
 	}
-}
-
-func (c *tier) answerDNS(w dns.ResponseWriter, query *dns.Msg) {
-	reply := new(dns.Msg).SetReply(query)
-	reply.Authoritative = true
-	q := query.Question[0]
-	for _, h := range c.site.machines {
-		header := dns.RR_Header{Name: q.Name, Rrtype: q.Qtype, Class: dns.ClassINET, Ttl: 1}
-		switch ip := c.backAddr(h).AsSlice(); {
-		case q.Qtype == dns.TypeA && !c.ipv6:
-			reply.Answer = append(reply.Answer, &dns.A{Hdr: header, A: ip})
-		case q.Qtype == dns.TypeAAAA && c.ipv6:
-			reply.Answer = append(reply.Answer, &dns.AAAA{Hdr: header, AAAA: ip})
-		}
-	}
-	_ = w.WriteMsg(reply)
 }
 
 func (c *tier) listenTCP(h *weirtest.Host, addr netip.AddrPort) (ln *net.TCPListener) {
