@@ -55,6 +55,7 @@ var (
 			c := weirtest.DockerContainer(w.name, "127.0.0.1", w.labels)
 			c.Created += int64(i)
 			daemon.Run(c)
+			daemon.AllowInspection(c) // for Traefik
 		}
 		return fmt.Sprintf("docker: { endpoint: %q }", daemon.Endpoint)
 	}}

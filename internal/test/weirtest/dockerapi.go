@@ -108,6 +108,19 @@ func DockerContainer(name, ip string, labels map[string]string) container.Summar
 	return c
 }
 
+// AllowInspection adds the details of a container.
+func (d *DockerAPI) AllowInspection(c container.Summary) {
+	d.Update(func(s *DockerState) {
+		if s.Details == nil {
+			s.Details = make(map[string]container.InspectResponse)
+		}
+		s.Details[c.ID] = container.InspectResponse{
+			ID: c.ID, Name: c.Names[0], State: &container.State{Running: true, Status: c.State}, Config: &container.Config{Labels: c.Labels},
+			HostConfig: &container.HostConfig{NetworkMode: "bridge"}, NetworkSettings: &container.NetworkSettings{Networks: c.NetworkSettings.Networks},
+		}
+	})
+}
+
 // Update changes the state without an event.
 func (d *DockerAPI) Update(change func(*DockerState)) {
 	d.mu.Lock()
@@ -229,6 +242,8 @@ func (s *DockerState) respond(version, path string, filters client.Filters) (int
 	switch path {
 	case "/_ping", "/events":
 		return http.StatusOK, "OK"
+	case "/version":
+		return http.StatusOK, map[string]string{"ApiVersion": s.MaxVersion}
 	case "/containers/json":
 		return http.StatusOK, s.containers(version, filters["id"])
 	case "/networks":
