@@ -70,6 +70,8 @@ func (s *Server) announceRoutes(now time.Time) {
 			p := r.preferences[addr]
 			p.follow(f.coverage, q, clustered, now)
 			switch {
+			case !s.stop.begun && s.rollouts.catchUp.staleConfiguration() != "": // followRollouts logs it
+				routes[addr] = bgp.Reserve
 			case !s.stop.begun:
 				routes[addr] = p.current
 				s.logPreference(addr, r.told[addr], p.current, f.coverage)
