@@ -5,6 +5,8 @@ package e2e_test
 import (
 	"fmt"
 	"net/http"
+	"net/http/httputil"
+	"net/url"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -71,15 +73,14 @@ http:
 func TestDashboardBelowAPrefix(t *testing.T) {
 	t.Parallel()
 	inner := weirtest.Weir(t, "entryPoints: {}")
-	front := weirtest.Weir(t, fmt.Sprintf(`
-entryPoints: { web: { address: "127.0.0.1:0" } }
-http:
-  routers: { weir: { rule: "PathPrefix(%[1]s/tools/weir%[1]s)", service: weir, middlewares: [strip] } }
-  middlewares: { strip: { stripPrefix: { prefixes: [/tools/weir] } } }
-  services: { weir: { loadBalancer: { servers: [ { url: "http://%[2]s" } ] } } }
-`, "`", inner.Admin))
+	// The proxy is not a weir, whose connections would need a login.
+	proxy := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: inner.Admin})
+	front := serveHTTP(t, func(w http.ResponseWriter, r *http.Request) {
+		r.Header.Set("X-Forwarded-Prefix", "/tools/weir")
+		http.StripPrefix("/tools/weir", proxy).ServeHTTP(w, r)
+	})
 	for _, end := range []string{"", "/"} {
-		p := openPage(t, "http://"+addressOf(t, front, "web")+"/tools/weir"+end)
+		p := openPage(t, "http://"+front+"/tools/weir"+end)
 		p.await(`document.querySelector("#content h1")?.textContent === "Overview"`)
 		if problems := p.complaints(); len(problems) > 0 {
 			t.Errorf("errors in the browser:\n%s", strings.Join(problems, "\n"))
