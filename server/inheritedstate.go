@@ -135,12 +135,8 @@ func (t *topology) keptProvided() (all []sourceState) {
 	return all
 }
 
-// inheritServers gives the pools the discovered and provided servers of the process that this one replaces, if there is one.
-func (s *Server) inheritServers() {
-	if s.predecessor == nil {
-		return
-	}
-	state := s.predecessor.offer.State
+// inheritServers gives the pools the discovered and provided servers of the process that this one replaces.
+func (s *Server) inheritServers(state inheritedState) {
 	s.inheritSources(state.Sources)
 	for _, kept := range state.Kept {
 		p := s.pools[kept.Pool]

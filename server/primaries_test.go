@@ -167,10 +167,9 @@ func TestKeptProvidedServersAreInherited(t *testing.T) {
 		for _, p := range r.pools {
 			from := &source{plan: sourcePlan{provided: &providedPlan{provider: "consul"}}, kept: kept}
 			p.sources = append(p.sources, from)
-			r.predecessor = &predecessor{offer: offer{State: r.inheritedState()}}
+			state := r.inheritedState()
 			from.kept = nil
-			r.inheritServers()
-			r.predecessor = nil
+			r.inheritServers(state)
 			if m := p.find(kept[0].Addr); m == nil || m.checker == nil {
 				t.Errorf("the kept server is not in use and checked: %+v", m)
 			}

@@ -54,7 +54,9 @@ func (s *Server) startServing(background context.Context) error {
 	s.timer = time.NewTimer(time.Hour)
 	s.resetTimer()
 	s.opened = true
-	s.inheritServers()
+	if s.predecessor != nil {
+		s.inheritServers(s.predecessor.offer.State)
+	}
 	s.startPrimaries(background, stored)
 	s.publishConfigSum()
 	s.publish()
