@@ -67,7 +67,7 @@ func (c *tier) mariaDBServers() (servers []*server) {
 		s := processServer(m.Process, m.Addr)
 		s.promote = func() { m.Query("STOP SLAVE; RESET SLAVE ALL") }
 		s.follow = func(primary *server) {
-			m.Query(fmt.Sprintf("CHANGE MASTER TO MASTER_HOST='%s', MASTER_PORT=%d, MASTER_USER='weir', MASTER_CONNECT_RETRY=1; START SLAVE", primary.addr.Addr(), primary.addr.Port()))
+			m.Query(fmt.Sprintf("STOP SLAVE; CHANGE MASTER TO MASTER_HOST='%s', MASTER_PORT=%d, MASTER_USER='weir', MASTER_CONNECT_RETRY=1; START SLAVE", primary.addr.Addr(), primary.addr.Port()))
 		}
 		servers = append(servers, s)
 	}
