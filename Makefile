@@ -25,7 +25,7 @@ GOTEST := go test -vet=off -count=1 -timeout $(TEST_TIMEOUT) -ldflags=-w
 # RACETEST is GOTEST with the race detector, which by default makes every process wait for a second when it exits.
 RACETEST := CGO_ENABLED=1 $(GOTEST) -race -exec 'env CGO_ENABLED=0 GORACE=atexit_sleep_ms=0'
 # RACED_SYSTEM_TESTS reach concurrent code that no other test reaches, so they run a second time with the race detector.
-RACED_SYSTEM_TESTS := internal/bgp internal/nat internal/store internal/vip server \
+RACED_SYSTEM_TESTS := internal/network/bgp internal/network/nat internal/provider/store internal/network/vip server \
 	internal/test/clustertest internal/test/e2e/kernel_system_test.go
 # FUZZTIME is the time of each fuzz target. Targets behind sockets hardly cover the same twice, so little is tried to make inputs small.
 FUZZTIME ?= 10s

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/weirlb/weir/internal/expression"
+	"github.com/weirlb/weir/internal/rule/expression"
 )
 
 // bodyMiddleware checks the middlewares that buffer, retry, compress or replace

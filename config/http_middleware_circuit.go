@@ -3,7 +3,7 @@ package config
 import (
 	"time"
 
-	"github.com/weirlb/weir/internal/expression"
+	"github.com/weirlb/weir/internal/rule/expression"
 )
 
 // CircuitBreaker rejects requests for a while when its expression is true.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/fsnotify/fsnotify"
 
-	"github.com/weirlb/weir/internal/symlink"
+	"github.com/weirlb/weir/internal/file/symlink"
 )
 
 const (

@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/weirlb/weir/internal/symlink"
+	"github.com/weirlb/weir/internal/file/symlink"
 )
 
 // Defaults of FileOptions.

@@ -9,7 +9,7 @@ import (
 	"net/url"
 	"time"
 
-	"github.com/weirlb/weir/internal/fetch"
+	"github.com/weirlb/weir/internal/httpclient/fetch"
 	"github.com/weirlb/weir/upstream"
 )
 

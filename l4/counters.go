@@ -3,7 +3,7 @@ package l4
 import (
 	"sync/atomic"
 
-	"github.com/weirlb/weir/internal/accesslog"
+	"github.com/weirlb/weir/internal/telemetry/accesslog"
 )
 
 // counters count the connections of an entrypoint or a service on one loop. Only that loop writes; any goroutine may

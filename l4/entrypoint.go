@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/gaissmai/bart"
-	"github.com/weirlb/weir/internal/accesslog"
 	"github.com/weirlb/weir/internal/eventloop"
+	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/l4/peek"
 	"github.com/weirlb/weir/upstream"
 )

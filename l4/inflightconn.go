@@ -4,8 +4,8 @@ import (
 	"net/netip"
 	"time"
 
-	"github.com/weirlb/weir/internal/accesslog"
 	"github.com/weirlb/weir/internal/limit"
+	"github.com/weirlb/weir/internal/telemetry/accesslog"
 )
 
 // InFlightConn limits how many connections a client has open at the same time.

@@ -3,8 +3,8 @@ package l4
 import (
 	"time"
 
-	"github.com/weirlb/weir/internal/accesslog"
-	"github.com/weirlb/weir/internal/connlist"
+	"github.com/weirlb/weir/internal/telemetry/accesslog"
+	"github.com/weirlb/weir/internal/telemetry/connlist"
 	"github.com/weirlb/weir/l4/flow"
 )
 

@@ -3,8 +3,8 @@ package l4
 import (
 	"net/netip"
 
-	"github.com/weirlb/weir/internal/accesslog"
 	"github.com/weirlb/weir/internal/limit"
+	"github.com/weirlb/weir/internal/telemetry/accesslog"
 )
 
 // QUICConns counts the QUIC connections of an entrypoint, which it does not accept itself, together with those over TCP. Its methods are safe

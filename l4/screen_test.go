@@ -4,7 +4,7 @@ import (
 	"net/netip"
 	"testing"
 
-	"github.com/weirlb/weir/internal/accesslog"
+	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/internal/test/weirtest"
 	"github.com/weirlb/weir/l4/peek"
 	"github.com/weirlb/weir/upstream"

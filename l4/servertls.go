@@ -5,8 +5,8 @@ import (
 	"crypto/tls"
 	"net"
 
-	"github.com/weirlb/weir/internal/accesslog"
 	"github.com/weirlb/weir/internal/eventloop"
+	"github.com/weirlb/weir/internal/telemetry/accesslog"
 )
 
 // secureServer starts TLS with the backend, if its pool wants that, and then relays.

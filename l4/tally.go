@@ -1,7 +1,7 @@
 package l4
 
 import (
-	"github.com/weirlb/weir/internal/accesslog"
+	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/l4/flow"
 )
 

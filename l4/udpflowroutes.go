@@ -4,8 +4,8 @@ import (
 	"net/netip"
 	"time"
 
-	"github.com/weirlb/weir/internal/accesslog"
 	"github.com/weirlb/weir/internal/quic"
+	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/l4/flow"
 	"github.com/weirlb/weir/upstream"
 )

@@ -3,9 +3,9 @@ package l4
 import (
 	"time"
 
-	"github.com/weirlb/weir/internal/accesslog"
 	"github.com/weirlb/weir/internal/attempt"
 	"github.com/weirlb/weir/internal/eventloop"
+	"github.com/weirlb/weir/internal/telemetry/accesslog"
 )
 
 // upstreamState is the upstream side of a relayed connection. It is separate from downstreamConn because a connection

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirlb/weir/internal/connlist"
+	"github.com/weirlb/weir/internal/telemetry/connlist"
 )
 
 // newCrowd returns a server with one loop and n connections without sockets.

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/config"
-	"github.com/weirlb/weir/internal/accesslog"
+	"github.com/weirlb/weir/internal/telemetry/accesslog"
 )
 
 func accessLogOf(a *config.AccessLog) accesslog.Options {

@@ -11,7 +11,7 @@ import (
 	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/cluster"
 	"github.com/weirlb/weir/config"
-	"github.com/weirlb/weir/internal/vip"
+	"github.com/weirlb/weir/internal/network/vip"
 )
 
 // addressMoveLimit is how long a stop waits until another node has taken over the virtual addresses of this one.

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/weirlb/weir/config"
-	"github.com/weirlb/weir/internal/vip"
+	"github.com/weirlb/weir/internal/network/vip"
 )
 
 func TestAddressLimits(t *testing.T) {

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/internal/eventloop"
-	"github.com/weirlb/weir/internal/vip"
+	"github.com/weirlb/weir/internal/network/vip"
 )
 
 const (

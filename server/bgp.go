@@ -11,9 +11,9 @@ import (
 	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/cluster"
 	"github.com/weirlb/weir/config"
-	"github.com/weirlb/weir/internal/bgp"
-	"github.com/weirlb/weir/internal/handover"
-	"github.com/weirlb/weir/internal/vip"
+	"github.com/weirlb/weir/internal/network/bgp"
+	"github.com/weirlb/weir/internal/network/vip"
+	"github.com/weirlb/weir/server/internal/upgrade/handover"
 )
 
 // routeWithdrawal is when, after the begin of a stop, routers are told that this node no longer has its addresses. Until then they are

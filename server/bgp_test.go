@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/config"
-	"github.com/weirlb/weir/internal/bgp"
+	"github.com/weirlb/weir/internal/network/bgp"
 )
 
 func TestBFDHops(t *testing.T) {

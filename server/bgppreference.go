@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/weirlb/weir/internal/bgp"
-	"github.com/weirlb/weir/internal/vip"
+	"github.com/weirlb/weir/internal/network/bgp"
+	"github.com/weirlb/weir/internal/network/vip"
 )
 
 // Every change of a preference makes routers move connections between nodes, so each has to be due for a while.

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/config"
-	"github.com/weirlb/weir/internal/nat"
-	"github.com/weirlb/weir/internal/transparent"
+	"github.com/weirlb/weir/internal/network/nat"
+	"github.com/weirlb/weir/internal/network/transparent"
 )
 
 const (

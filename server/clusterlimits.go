@@ -7,7 +7,7 @@ import (
 
 	"github.com/weirlb/weir/cluster"
 	"github.com/weirlb/weir/internal/limit"
-	"github.com/weirlb/weir/internal/nat"
+	"github.com/weirlb/weir/internal/network/nat"
 )
 
 // shareLimits tells the other nodes, until ctx ends, what the limits for the whole cluster have admitted here, and takes in what they

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/config"
-	"github.com/weirlb/weir/internal/vip"
+	"github.com/weirlb/weir/internal/network/vip"
 	"github.com/weirlb/weir/upstream"
 )
 

@@ -9,9 +9,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirlb/weir/internal/bgp"
+	"github.com/weirlb/weir/internal/network/bgp"
+	"github.com/weirlb/weir/internal/network/vip"
 	"github.com/weirlb/weir/internal/test/weirtest"
-	"github.com/weirlb/weir/internal/vip"
 )
 
 // TestCoverage checks which kinds of services count as served, and that probes confirm them.

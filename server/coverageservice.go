@@ -4,7 +4,7 @@ import (
 	"iter"
 	"time"
 
-	"github.com/weirlb/weir/internal/vip"
+	"github.com/weirlb/weir/internal/network/vip"
 	"github.com/weirlb/weir/upstream"
 )
 

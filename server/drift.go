@@ -9,7 +9,7 @@ import (
 	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/cluster"
 	"github.com/weirlb/weir/config"
-	"github.com/weirlb/weir/internal/inventory"
+	"github.com/weirlb/weir/internal/provider/inventory"
 )
 
 const (

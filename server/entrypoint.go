@@ -3,7 +3,7 @@ package server
 import (
 	"net/netip"
 
-	"github.com/weirlb/weir/internal/accesslog"
+	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/l4"
 	"github.com/weirlb/weir/l4/flow"
 )

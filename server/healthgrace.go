@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/health"
-	"github.com/weirlb/weir/internal/accesslog"
+	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/upstream"
 )
 

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/config"
-	"github.com/weirlb/weir/internal/nat"
+	"github.com/weirlb/weir/internal/network/nat"
 )
 
 // HostFinding is something on this machine that limits a configuration, or would keep it from working.

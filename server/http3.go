@@ -7,8 +7,8 @@ import (
 
 	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/config"
-	"github.com/weirlb/weir/internal/connlist"
 	"github.com/weirlb/weir/internal/http3"
+	"github.com/weirlb/weir/internal/telemetry/connlist"
 	"github.com/weirlb/weir/l7/exchange"
 )
 

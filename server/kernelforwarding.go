@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/config"
-	"github.com/weirlb/weir/internal/accesslog"
-	"github.com/weirlb/weir/internal/nat"
-	"github.com/weirlb/weir/internal/vip"
+	"github.com/weirlb/weir/internal/network/nat"
+	"github.com/weirlb/weir/internal/network/vip"
+	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/upstream"
 )
 

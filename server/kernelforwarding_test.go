@@ -9,7 +9,7 @@ import (
 	"github.com/weirlb/weir/cluster"
 	"github.com/weirlb/weir/config"
 	"github.com/weirlb/weir/internal/limit"
-	"github.com/weirlb/weir/internal/nat"
+	"github.com/weirlb/weir/internal/network/nat"
 	"github.com/weirlb/weir/upstream"
 )
 

@@ -2,7 +2,7 @@ package server
 
 import (
 	"github.com/weirlb/weir/admin"
-	"github.com/weirlb/weir/internal/nat"
+	"github.com/weirlb/weir/internal/network/nat"
 	"github.com/weirlb/weir/l4/flow"
 )
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/weirlb/weir/internal/nat"
+	"github.com/weirlb/weir/internal/network/nat"
 	"github.com/weirlb/weir/upstream"
 )
 

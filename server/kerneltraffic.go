@@ -5,9 +5,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/weirlb/weir/internal/accesslog"
-	"github.com/weirlb/weir/internal/connlist"
-	"github.com/weirlb/weir/internal/nat"
+	"github.com/weirlb/weir/internal/network/nat"
+	"github.com/weirlb/weir/internal/telemetry/accesslog"
+	"github.com/weirlb/weir/internal/telemetry/connlist"
 	"github.com/weirlb/weir/l4"
 	"github.com/weirlb/weir/l4/flow"
 	"github.com/weirlb/weir/upstream"

@@ -9,7 +9,7 @@ import (
 
 	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/cluster"
-	"github.com/weirlb/weir/internal/handover"
+	"github.com/weirlb/weir/server/internal/upgrade/handover"
 )
 
 // holdCountInterval is how often a node counts, and tells the others, what is under way in a service that is held.

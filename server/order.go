@@ -13,7 +13,7 @@ import (
 
 	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/cluster"
-	"github.com/weirlb/weir/internal/handover"
+	"github.com/weirlb/weir/server/internal/upgrade/handover"
 	"github.com/weirlb/weir/upstream"
 )
 

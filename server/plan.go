@@ -9,10 +9,10 @@ import (
 	"github.com/weirlb/weir/config"
 	"github.com/weirlb/weir/discovery"
 	"github.com/weirlb/weir/health"
-	"github.com/weirlb/weir/internal/accesslog"
 	"github.com/weirlb/weir/internal/acme"
+	"github.com/weirlb/weir/internal/network/vip"
 	"github.com/weirlb/weir/internal/rule"
-	"github.com/weirlb/weir/internal/vip"
+	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/l4"
 	"github.com/weirlb/weir/upstream"
 )

@@ -11,8 +11,8 @@ import (
 	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/cluster"
 	"github.com/weirlb/weir/health"
-	"github.com/weirlb/weir/internal/accesslog"
-	"github.com/weirlb/weir/internal/handover"
+	"github.com/weirlb/weir/internal/telemetry/accesslog"
+	"github.com/weirlb/weir/server/internal/upgrade/handover"
 	"github.com/weirlb/weir/upstream"
 )
 

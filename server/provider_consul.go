@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"github.com/weirlb/weir/config"
-	"github.com/weirlb/weir/internal/store"
-	"github.com/weirlb/weir/internal/store/consul"
+	"github.com/weirlb/weir/internal/provider/store"
+	"github.com/weirlb/weir/internal/provider/store/consul"
 )
 
 // consulPlans returns a provider for each namespace.

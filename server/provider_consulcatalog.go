@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/config"
-	"github.com/weirlb/weir/internal/consul"
-	"github.com/weirlb/weir/internal/longpoll"
 	"github.com/weirlb/weir/internal/provider"
+	"github.com/weirlb/weir/internal/provider/consul"
+	"github.com/weirlb/weir/internal/provider/longpoll"
 )
 
 func consulCatalogPlans(p *config.ConsulCatalogProvider) []providerPlan {

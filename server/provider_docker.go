@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/config"
-	"github.com/weirlb/weir/internal/docker"
-	"github.com/weirlb/weir/internal/inventory"
 	"github.com/weirlb/weir/internal/provider"
+	"github.com/weirlb/weir/internal/provider/docker"
+	"github.com/weirlb/weir/internal/provider/inventory"
 )
 
 func (s *Server) dockerPlan(p *config.DockerProvider) providerPlan {

@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"github.com/weirlb/weir/config"
-	"github.com/weirlb/weir/internal/store"
-	"github.com/weirlb/weir/internal/store/etcd"
+	"github.com/weirlb/weir/internal/provider/store"
+	"github.com/weirlb/weir/internal/provider/store/etcd"
 )
 
 func (s *Server) etcdPlan(p *config.EtcdProvider) providerPlan {

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/config"
-	"github.com/weirlb/weir/internal/fetch"
-	"github.com/weirlb/weir/internal/store"
-	"github.com/weirlb/weir/internal/store/document"
+	"github.com/weirlb/weir/internal/httpclient/fetch"
+	"github.com/weirlb/weir/internal/provider/store"
+	"github.com/weirlb/weir/internal/provider/store/document"
 )
 
 func (s *Server) httpDocumentPlan(p *config.HTTPProvider) providerPlan {

@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/config"
-	"github.com/weirlb/weir/internal/gateway"
-	"github.com/weirlb/weir/internal/kubernetes"
 	"github.com/weirlb/weir/internal/provider"
+	"github.com/weirlb/weir/internal/provider/gateway"
+	"github.com/weirlb/weir/internal/provider/kubernetes"
 )
 
 // kubernetesSource is what the providers of a Kubernetes cluster have in common.

@@ -2,7 +2,7 @@ package server
 
 import (
 	"github.com/weirlb/weir/config"
-	"github.com/weirlb/weir/internal/gateway"
+	"github.com/weirlb/weir/internal/provider/gateway"
 )
 
 func kubernetesCRDPlan(p *config.KubernetesCRDProvider) providerPlan {

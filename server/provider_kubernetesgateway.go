@@ -4,7 +4,7 @@ import (
 	"strconv"
 
 	"github.com/weirlb/weir/config"
-	"github.com/weirlb/weir/internal/gateway"
+	"github.com/weirlb/weir/internal/provider/gateway"
 )
 
 // gatewaySettings are all that a provider of the Gateway API depends on.

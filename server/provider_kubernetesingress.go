@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	"github.com/weirlb/weir/config"
-	"github.com/weirlb/weir/internal/gateway"
+	"github.com/weirlb/weir/internal/provider/gateway"
 )
 
 func kubernetesIngressPlan(p *config.KubernetesIngressProvider) providerPlan {

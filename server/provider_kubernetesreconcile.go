@@ -2,8 +2,8 @@ package server
 
 import (
 	"github.com/weirlb/weir/config"
-	"github.com/weirlb/weir/internal/gateway"
 	"github.com/weirlb/weir/internal/provider"
+	"github.com/weirlb/weir/internal/provider/gateway"
 )
 
 // reconcileKubernetes applies [gateway.Reconcile] to the objects of all providers.

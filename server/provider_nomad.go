@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/config"
-	"github.com/weirlb/weir/internal/longpoll"
-	"github.com/weirlb/weir/internal/nomad"
 	"github.com/weirlb/weir/internal/provider"
+	"github.com/weirlb/weir/internal/provider/longpoll"
+	"github.com/weirlb/weir/internal/provider/nomad"
 )
 
 func nomadPlans(p *config.NomadProvider) []providerPlan {

@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"github.com/weirlb/weir/config"
-	"github.com/weirlb/weir/internal/store"
-	"github.com/weirlb/weir/internal/store/redis"
+	"github.com/weirlb/weir/internal/provider/store"
+	"github.com/weirlb/weir/internal/provider/store/redis"
 )
 
 func (s *Server) redisPlan(p *config.RedisProvider) providerPlan {

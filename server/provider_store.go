@@ -6,7 +6,7 @@ import (
 
 	"github.com/weirlb/weir/config"
 	"github.com/weirlb/weir/internal/provider"
-	"github.com/weirlb/weir/internal/store"
+	"github.com/weirlb/weir/internal/provider/store"
 )
 
 // storePlan plans a provider that reads a whole configuration.

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/config"
-	"github.com/weirlb/weir/internal/docker"
 	"github.com/weirlb/weir/internal/provider"
+	"github.com/weirlb/weir/internal/provider/docker"
 )
 
 func swarmPlan(p *config.SwarmProvider) providerPlan {

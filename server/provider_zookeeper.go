@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"github.com/weirlb/weir/config"
-	"github.com/weirlb/weir/internal/store"
-	"github.com/weirlb/weir/internal/store/zookeeper"
+	"github.com/weirlb/weir/internal/provider/store"
+	"github.com/weirlb/weir/internal/provider/store/zookeeper"
 )
 
 func (s *Server) zooKeeperPlan(p *config.ZooKeeperProvider) providerPlan {

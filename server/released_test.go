@@ -16,9 +16,9 @@ import (
 	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/cluster"
 	"github.com/weirlb/weir/config"
-	"github.com/weirlb/weir/internal/handover"
-	"github.com/weirlb/weir/internal/inventory"
 	"github.com/weirlb/weir/internal/provider"
+	"github.com/weirlb/weir/internal/provider/inventory"
+	"github.com/weirlb/weir/server/internal/upgrade/handover"
 	"github.com/weirlb/weir/upstream"
 )
 

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/admin"
-	"github.com/weirlb/weir/internal/handover"
+	"github.com/weirlb/weir/server/internal/upgrade/handover"
 )
 
 // maxReplaced is how many replaced processes may still have connections when an upgrade begins.

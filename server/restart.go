@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/admin"
-	"github.com/weirlb/weir/internal/handover"
+	"github.com/weirlb/weir/server/internal/upgrade/handover"
 )
 
 // At systemctl restart, the new process is no child of the old one. They find each other by systemd's descriptor store: the old

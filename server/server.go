@@ -15,10 +15,10 @@ import (
 	"github.com/weirlb/weir/config"
 	"github.com/weirlb/weir/health"
 	"github.com/weirlb/weir/internal/acme"
-	"github.com/weirlb/weir/internal/bgp"
-	"github.com/weirlb/weir/internal/handover"
-	"github.com/weirlb/weir/internal/nat"
-	"github.com/weirlb/weir/internal/vip"
+	"github.com/weirlb/weir/internal/network/bgp"
+	"github.com/weirlb/weir/internal/network/nat"
+	"github.com/weirlb/weir/internal/network/vip"
+	"github.com/weirlb/weir/server/internal/upgrade/handover"
 	"github.com/weirlb/weir/upstream"
 )
 

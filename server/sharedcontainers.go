@@ -15,9 +15,9 @@ import (
 
 	"github.com/weirlb/weir/cluster"
 	"github.com/weirlb/weir/config"
-	"github.com/weirlb/weir/internal/docker"
-	"github.com/weirlb/weir/internal/inventory"
 	"github.com/weirlb/weir/internal/provider"
+	"github.com/weirlb/weir/internal/provider/docker"
+	"github.com/weirlb/weir/internal/provider/inventory"
 	"github.com/weirlb/weir/upstream"
 )
 

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/cluster"
-	"github.com/weirlb/weir/internal/inventory"
+	"github.com/weirlb/weir/internal/provider/inventory"
 )
 
 const (

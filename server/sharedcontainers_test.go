@@ -12,8 +12,8 @@ import (
 
 	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/cluster"
-	"github.com/weirlb/weir/internal/inventory"
 	"github.com/weirlb/weir/internal/provider"
+	"github.com/weirlb/weir/internal/provider/inventory"
 	"github.com/weirlb/weir/internal/test/weirtest"
 )
 

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/weirlb/weir/internal/inventory"
 	"github.com/weirlb/weir/internal/provider"
+	"github.com/weirlb/weir/internal/provider/inventory"
 )
 
 func savedSite() []provider.Item {

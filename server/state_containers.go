@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/admin"
-	"github.com/weirlb/weir/internal/inventory"
+	"github.com/weirlb/weir/internal/provider/inventory"
 )
 
 // sources returns the containers of the other nodes as discovery sources.

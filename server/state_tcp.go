@@ -5,7 +5,7 @@ import (
 	"net/netip"
 
 	"github.com/weirlb/weir/admin"
-	"github.com/weirlb/weir/internal/accesslog"
+	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/l4"
 )
 

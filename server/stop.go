@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/admin"
-	"github.com/weirlb/weir/internal/accesslog"
 	"github.com/weirlb/weir/internal/http3"
-	"github.com/weirlb/weir/internal/nat"
+	"github.com/weirlb/weir/internal/network/nat"
+	"github.com/weirlb/weir/internal/telemetry/accesslog"
 )
 
 // stopping is the state of a graceful stop. Readiness fails at once. Each entrypoint accepts connections for

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/admin"
-	"github.com/weirlb/weir/internal/handover"
+	"github.com/weirlb/weir/server/internal/upgrade/handover"
 )
 
 // successor is the process that replaces this one.

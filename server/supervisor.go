@@ -16,8 +16,8 @@ import (
 
 	"github.com/coreos/go-systemd/v22/activation"
 
-	"github.com/weirlb/weir/internal/handover"
-	"github.com/weirlb/weir/internal/vip"
+	"github.com/weirlb/weir/internal/network/vip"
+	"github.com/weirlb/weir/server/internal/upgrade/handover"
 )
 
 // systemd waits for the end of a service's main process before it starts the service again. A process with open connections cannot

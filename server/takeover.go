@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/admin"
-	"github.com/weirlb/weir/internal/handover"
 	"github.com/weirlb/weir/l4"
+	"github.com/weirlb/weir/server/internal/upgrade/handover"
 )
 
 // offerTimeout is how long a new process waits for the sockets.

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/cluster"
-	"github.com/weirlb/weir/internal/accesslog"
+	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/upstream"
 )
 

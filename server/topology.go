@@ -13,10 +13,10 @@ import (
 	"github.com/weirlb/weir/cluster"
 	"github.com/weirlb/weir/discovery"
 	"github.com/weirlb/weir/health"
-	"github.com/weirlb/weir/internal/accesslog"
 	"github.com/weirlb/weir/internal/acme"
 	"github.com/weirlb/weir/internal/http3"
 	"github.com/weirlb/weir/internal/limit"
+	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/l4"
 	"github.com/weirlb/weir/upstream"
 )

@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"github.com/weirlb/weir/config"
-	"github.com/weirlb/weir/internal/otlp"
-	"github.com/weirlb/weir/internal/span"
+	"github.com/weirlb/weir/internal/telemetry/otlp"
+	"github.com/weirlb/weir/internal/telemetry/span"
 	"github.com/weirlb/weir/l7/exchange"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/cluster"
-	"github.com/weirlb/weir/internal/bgp"
+	"github.com/weirlb/weir/internal/network/bgp"
 	"github.com/weirlb/weir/l4"
 )
 

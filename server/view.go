@@ -6,8 +6,8 @@ import (
 
 	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/health"
-	"github.com/weirlb/weir/internal/accesslog"
-	"github.com/weirlb/weir/internal/span"
+	"github.com/weirlb/weir/internal/telemetry/accesslog"
+	"github.com/weirlb/weir/internal/telemetry/span"
 	"github.com/weirlb/weir/l4"
 	"github.com/weirlb/weir/upstream"
 )

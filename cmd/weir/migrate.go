@@ -12,8 +12,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/weirlb/weir/internal/gateway"
-	"github.com/weirlb/weir/internal/kubernetes"
+	"github.com/weirlb/weir/internal/provider/gateway"
+	"github.com/weirlb/weir/internal/provider/kubernetes"
 )
 
 func newMigrate() *cobra.Command {

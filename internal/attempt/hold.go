@@ -3,7 +3,7 @@ package attempt
 import (
 	"time"
 
-	"github.com/weirlb/weir/internal/accesslog"
+	"github.com/weirlb/weir/internal/telemetry/accesslog"
 )
 
 // maxAborts is how often a request is sent again to backends that break off, while they accept connections. One that makes every

@@ -1,8 +1,8 @@
 package http3
 
 import (
-	"github.com/weirlb/weir/internal/accesslog"
-	"github.com/weirlb/weir/internal/connlist"
+	"github.com/weirlb/weir/internal/telemetry/accesslog"
+	"github.com/weirlb/weir/internal/telemetry/connlist"
 )
 
 // live describes the connection. loop is part of its ID.

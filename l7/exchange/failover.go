@@ -3,7 +3,7 @@ package exchange
 import (
 	"time"
 
-	"github.com/weirlb/weir/internal/accesslog"
+	"github.com/weirlb/weir/internal/telemetry/accesslog"
 )
 
 // maxFailovers bounds the failovers of one request because of responses.

@@ -10,10 +10,10 @@ import (
 
 	"go.uber.org/goleak"
 
-	"github.com/weirlb/weir/internal/accesslog"
 	"github.com/weirlb/weir/internal/eventloop"
 	"github.com/weirlb/weir/internal/rule"
-	"github.com/weirlb/weir/internal/span"
+	"github.com/weirlb/weir/internal/telemetry/accesslog"
+	"github.com/weirlb/weir/internal/telemetry/span"
 	"github.com/weirlb/weir/internal/test/weirtest"
 	"github.com/weirlb/weir/l7/internal/downstreamconn"
 	. "github.com/weirlb/weir/l7/internal/l7test"

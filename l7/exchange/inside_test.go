@@ -3,7 +3,7 @@ package exchange
 import (
 	"time"
 
-	"github.com/weirlb/weir/internal/accesslog"
+	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/l7/internal/downstreamconn"
 )
 

@@ -1,7 +1,7 @@
 package exchange
 
 import (
-	"github.com/weirlb/weir/internal/accesslog"
+	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/l7/route"
 )
 

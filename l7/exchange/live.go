@@ -3,10 +3,10 @@ package exchange
 import (
 	"time"
 
-	"github.com/weirlb/weir/internal/accesslog"
-	"github.com/weirlb/weir/internal/connlist"
 	"github.com/weirlb/weir/internal/eventloop"
 	"github.com/weirlb/weir/internal/limit"
+	"github.com/weirlb/weir/internal/telemetry/accesslog"
+	"github.com/weirlb/weir/internal/telemetry/connlist"
 	"github.com/weirlb/weir/l7/internal/downstreamconn"
 	"github.com/weirlb/weir/upstream"
 )

@@ -4,9 +4,9 @@ import (
 	"net/netip"
 	"time"
 
-	"github.com/weirlb/weir/internal/accesslog"
 	tries "github.com/weirlb/weir/internal/attempt"
 	"github.com/weirlb/weir/internal/eventloop"
+	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/l7/head"
 	"github.com/weirlb/weir/l7/http1"
 	"github.com/weirlb/weir/l7/internal/upstreamconn"

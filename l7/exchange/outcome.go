@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/weirlb/weir/internal/accesslog"
+	"github.com/weirlb/weir/internal/telemetry/accesslog"
 )
 
 // outcome calls the Outcome hooks of the middlewares that have seen the request, last first, and reports whether one has dropped

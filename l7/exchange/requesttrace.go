@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"time"
 
-	"github.com/weirlb/weir/internal/accesslog"
-	"github.com/weirlb/weir/internal/trace"
+	"github.com/weirlb/weir/internal/telemetry/accesslog"
+	"github.com/weirlb/weir/internal/telemetry/trace"
 	"github.com/weirlb/weir/l7/head"
 )
 

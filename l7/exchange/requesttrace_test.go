@@ -12,8 +12,8 @@ import (
 
 	otlp "go.opentelemetry.io/proto/otlp/trace/v1"
 
-	"github.com/weirlb/weir/internal/accesslog"
-	"github.com/weirlb/weir/internal/trace"
+	"github.com/weirlb/weir/internal/telemetry/accesslog"
+	"github.com/weirlb/weir/internal/telemetry/trace"
 	"github.com/weirlb/weir/l7/head"
 	"github.com/weirlb/weir/l7/http1"
 	. "github.com/weirlb/weir/l7/internal/l7test"

@@ -7,9 +7,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/weirlb/weir/internal/accesslog"
 	"github.com/weirlb/weir/internal/eventloop"
-	"github.com/weirlb/weir/internal/span"
+	"github.com/weirlb/weir/internal/telemetry/accesslog"
+	"github.com/weirlb/weir/internal/telemetry/span"
 	"github.com/weirlb/weir/l7/internal/upstreamconn"
 	"github.com/weirlb/weir/upstream"
 )

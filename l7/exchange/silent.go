@@ -3,8 +3,8 @@ package exchange
 import (
 	"time"
 
-	"github.com/weirlb/weir/internal/accesslog"
 	"github.com/weirlb/weir/internal/eventloop"
+	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/upstream"
 )
 

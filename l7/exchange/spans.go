@@ -6,8 +6,8 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/weirlb/weir/internal/accesslog"
-	"github.com/weirlb/weir/internal/span"
+	"github.com/weirlb/weir/internal/telemetry/accesslog"
+	"github.com/weirlb/weir/internal/telemetry/span"
 	"github.com/weirlb/weir/l7/head"
 	"github.com/weirlb/weir/l7/internal/upstreamconn"
 	"github.com/weirlb/weir/upstream"

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/weirlb/weir/internal/trace"
+	"github.com/weirlb/weir/internal/telemetry/trace"
 )
 
 // TracingOptions say which requests are recorded as spans, and what the spans contain.

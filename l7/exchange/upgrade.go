@@ -5,8 +5,8 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/weirlb/weir/internal/accesslog"
 	"github.com/weirlb/weir/internal/eventloop"
+	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/l7/head"
 	"github.com/weirlb/weir/l7/internal/downstreamconn"
 	"github.com/weirlb/weir/l7/internal/upstreamconn"

@@ -18,7 +18,7 @@ import (
 	htpasswd "github.com/tg123/go-htpasswd"
 	"golang.org/x/crypto/bcrypt"
 
-	"github.com/weirlb/weir/internal/accesslog"
+	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/l7/exchange"
 	"github.com/weirlb/weir/l7/head"
 )

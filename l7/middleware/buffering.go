@@ -1,8 +1,8 @@
 package middleware
 
 import (
-	"github.com/weirlb/weir/internal/accesslog"
-	"github.com/weirlb/weir/internal/expression"
+	"github.com/weirlb/weir/internal/rule/expression"
+	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/l7/exchange"
 )
 

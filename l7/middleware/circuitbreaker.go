@@ -4,8 +4,8 @@ import (
 	"log/slog"
 	"time"
 
-	"github.com/weirlb/weir/internal/accesslog"
-	"github.com/weirlb/weir/internal/expression"
+	"github.com/weirlb/weir/internal/rule/expression"
+	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/l7/exchange"
 )
 

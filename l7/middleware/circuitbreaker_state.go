@@ -5,7 +5,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/weirlb/weir/internal/expression"
+	"github.com/weirlb/weir/internal/rule/expression"
 )
 
 // circuit is the state of one circuit breaker. Any loop may use it at any time: each loop writes its own counters, and

@@ -7,7 +7,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/weirlb/weir/internal/expression"
+	"github.com/weirlb/weir/internal/rule/expression"
 )
 
 func circuitOf(t *testing.T, text string, loops int) *circuit {

@@ -3,7 +3,7 @@ package middleware
 import (
 	"testing"
 
-	"github.com/weirlb/weir/internal/expression"
+	"github.com/weirlb/weir/internal/rule/expression"
 )
 
 func TestBreakerFunctionsAreServed(t *testing.T) {

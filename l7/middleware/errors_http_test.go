@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/weirlb/weir/internal/accesslog"
+	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	. "github.com/weirlb/weir/l7/exchange"
 	"github.com/weirlb/weir/l7/head"
 	. "github.com/weirlb/weir/l7/internal/l7test"

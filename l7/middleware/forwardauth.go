@@ -14,7 +14,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/weirlb/weir/internal/accesslog"
+	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/l7/exchange"
 	"github.com/weirlb/weir/l7/head"
 )

@@ -5,7 +5,7 @@ import (
 
 	"github.com/gaissmai/bart"
 
-	"github.com/weirlb/weir/internal/accesslog"
+	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/l7/exchange"
 )
 

@@ -20,7 +20,7 @@ func TestBuildWithoutTracing(t *testing.T) {
 			t.Fatal(err)
 		}
 		deps := string(out)
-		if !strings.Contains(deps, "github.com/weirlb/weir/internal/otlp\n") {
+		if !strings.Contains(deps, "github.com/weirlb/weir/internal/telemetry/otlp\n") {
 			t.Errorf("tags %q: go list shows nothing of tracing, and so the test nothing:\n%s", tags, deps)
 		}
 		for _, module := range []string{

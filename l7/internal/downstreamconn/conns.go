@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/internal/eventloop"
-	"github.com/weirlb/weir/internal/freelist"
+	"github.com/weirlb/weir/internal/eventloop/freelist"
 	"github.com/weirlb/weir/l7/http2"
 	"github.com/weirlb/weir/l7/internal/h2io"
 )

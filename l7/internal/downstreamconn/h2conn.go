@@ -4,9 +4,9 @@ import (
 	"net/netip"
 	"time"
 
-	"github.com/weirlb/weir/internal/accesslog"
 	"github.com/weirlb/weir/internal/eventloop"
-	"github.com/weirlb/weir/internal/freelist"
+	"github.com/weirlb/weir/internal/eventloop/freelist"
+	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/l7/head"
 	"github.com/weirlb/weir/l7/http2"
 	"github.com/weirlb/weir/l7/internal/h2io"

@@ -6,8 +6,8 @@ import (
 	"net/netip"
 	"time"
 
-	"github.com/weirlb/weir/internal/accesslog"
 	"github.com/weirlb/weir/internal/eventloop"
+	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/l7/head"
 	"github.com/weirlb/weir/l7/internal/h2io"
 	"github.com/weirlb/weir/l7/internal/upstreamconn"

@@ -14,7 +14,7 @@ import (
 	xhttp2 "golang.org/x/net/http2"
 
 	"github.com/weirlb/weir/internal/eventloop"
-	"github.com/weirlb/weir/internal/span"
+	"github.com/weirlb/weir/internal/telemetry/span"
 	"github.com/weirlb/weir/internal/test/weirtest"
 )
 

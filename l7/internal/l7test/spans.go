@@ -12,8 +12,8 @@ import (
 	otlp "go.opentelemetry.io/proto/otlp/trace/v1"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/weirlb/weir/internal/telemetry/trace"
 	"github.com/weirlb/weir/internal/test/weirtest"
-	"github.com/weirlb/weir/internal/trace"
 )
 
 // ClientTrace and ClientSpan are a trace context that clients send.

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/internal/eventloop"
-	"github.com/weirlb/weir/internal/freelist"
+	"github.com/weirlb/weir/internal/eventloop/freelist"
 	"github.com/weirlb/weir/l7/head"
 	"github.com/weirlb/weir/l7/http1"
 	"github.com/weirlb/weir/upstream"

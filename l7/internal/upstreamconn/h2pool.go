@@ -3,7 +3,7 @@ package upstreamconn
 import (
 	"time"
 
-	"github.com/weirlb/weir/internal/freelist"
+	"github.com/weirlb/weir/internal/eventloop/freelist"
 	"github.com/weirlb/weir/l7/internal/h2io"
 	"github.com/weirlb/weir/upstream"
 )

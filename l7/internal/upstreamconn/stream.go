@@ -4,7 +4,7 @@ import (
 	"errors"
 
 	"github.com/weirlb/weir/internal/eventloop"
-	"github.com/weirlb/weir/internal/freelist"
+	"github.com/weirlb/weir/internal/eventloop/freelist"
 	"github.com/weirlb/weir/l7/head"
 	"github.com/weirlb/weir/l7/http1"
 	"github.com/weirlb/weir/l7/http2"

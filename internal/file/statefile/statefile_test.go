@@ -1,0 +1,52 @@
+package statefile
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+)
+
+func TestWrite(t *testing.T) {
+	dir := t.TempDir()
+	path := filepath.Join(dir, "state")
+	for _, want := range []string{"first version", "second"} {
+		if err := Write(path, []byte(want)); err != nil {
+			t.Fatal(err)
+		}
+		if got, err := os.ReadFile(path); err != nil || string(got) != want {
+			t.Errorf("read %q, %v, want %q", got, err, want)
+		}
+	}
+	if info, err := os.Stat(path); err != nil || info.Mode() != 0o600 {
+		t.Errorf("stat: %v, %v, want mode 0600", info, err)
+	}
+}
+
+func TestFailedWriteLeavesNoTemporaryFile(t *testing.T) {
+	dir := t.TempDir()
+	path := filepath.Join(dir, "state")
+	if err := os.Mkdir(path, 0o700); err != nil {
+		t.Fatal(err)
+	}
+	if err := Write(path, []byte("content")); err == nil {
+		t.Error("Write replaced a directory")
+	}
+	if entries, err := os.ReadDir(dir); err != nil || len(entries) != 1 {
+		t.Errorf("the directory has %v, %v, want one entry", entries, err)
+	}
+}
+
+func TestSetAside(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "state")
+	if err := Write(path, []byte("broken")); err != nil {
+		t.Fatal(err)
+	}
+	renamed, err := SetAside(path, time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC))
+	if want := path + ".unusable-20260102T030405"; err != nil || renamed != want {
+		t.Fatalf("got %q, %v, want %q", renamed, err, want)
+	}
+	if got, err := os.ReadFile(renamed); err != nil || string(got) != "broken" {
+		t.Errorf("read %q, %v", got, err)
+	}
+}

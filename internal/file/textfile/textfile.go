@@ -1,0 +1,59 @@
+// Package textfile reads the files that users write: configurations, password files, tokens, keys and server lists.
+package textfile
+
+import (
+	"bytes"
+	"encoding/binary"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"unicode/utf16"
+)
+
+// MaxSize is the size limit for files that have no limit of their own.
+const MaxSize = 4 << 20
+
+// Read returns the decoded content of a file of at most limit bytes. The error is an *fs.PathError.
+func Read(path string, limit int64) ([]byte, error) {
+	f, err := os.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	data, err := io.ReadAll(io.LimitReader(f, limit+1))
+	if err != nil {
+		return nil, err
+	}
+	if int64(len(data)) > limit {
+		return nil, &fs.PathError{Op: "read", Path: path, Err: fmt.Errorf("longer than %d bytes", limit)}
+	}
+	return Decode(data), nil
+}
+
+// Decode converts text to UTF-8 with LF line endings and without a byte order mark. It recognizes UTF-16 by its byte
+// order mark, or by zero bytes in the first two characters. A lone CR ends a line only in text that has no LF.
+func Decode(data []byte) []byte {
+	switch {
+	case bytes.HasPrefix(data, []byte("\xff\xfe")), len(data) >= 4 && data[0] != 0 && data[1]|data[3] == 0:
+		data = fromUTF16(data, binary.LittleEndian)
+	case bytes.HasPrefix(data, []byte("\xfe\xff")), len(data) >= 4 && data[1] != 0 && data[0]|data[2] == 0:
+		data = fromUTF16(data, binary.BigEndian)
+	}
+	data = bytes.TrimPrefix(data, []byte("\ufeff"))
+	switch {
+	case !bytes.Contains(data, []byte("\r")):
+		return data
+	case bytes.Contains(data, []byte("\n")):
+		return bytes.ReplaceAll(data, []byte("\r\n"), []byte("\n"))
+	}
+	return bytes.ReplaceAll(data, []byte("\r"), []byte("\n"))
+}
+
+func fromUTF16(data []byte, order binary.ByteOrder) []byte {
+	units := make([]uint16, len(data)/2)
+	for i := range units {
+		units[i] = order.Uint16(data[2*i:])
+	}
+	return []byte(string(utf16.Decode(units)))
+}

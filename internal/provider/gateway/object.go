@@ -1,0 +1,293 @@
+package gateway
+
+import "github.com/weirlb/weir/internal/provider/kubernetes"
+
+// The types below have the fields of the Gateway API that are used. Pointers tell an absent value from a zero one.
+
+// GatewayClass says which controller serves its gateways.
+type GatewayClass struct {
+	kubernetes.Base
+	Spec struct {
+		ControllerName string `json:"controllerName"`
+	} `json:"spec"`
+	Status struct {
+		Conditions        []Condition `json:"conditions"`
+		SupportedFeatures []Feature   `json:"supportedFeatures"`
+	} `json:"status"`
+}
+
+// Feature is a part of the Gateway API, as its conformance tests name it.
+type Feature struct {
+	Name string `json:"name"`
+}
+
+// Gateway asks for listeners.
+type Gateway struct {
+	kubernetes.Base
+	Spec struct {
+		GatewayClassName string     `json:"gatewayClassName"`
+		Listeners        []Listener `json:"listeners"`
+		Addresses        []struct {
+			Type  *string `json:"type"`
+			Value string  `json:"value"`
+		} `json:"addresses"`
+		AllowedListeners struct {
+			Namespaces NamespaceFilter `json:"namespaces"`
+		} `json:"allowedListeners"`
+		TLS struct {
+			Backend struct {
+				ClientCertificateRef *Reference `json:"clientCertificateRef"`
+			} `json:"backend"`
+			Frontend struct {
+				Default FrontendTLS `json:"default"`
+				PerPort []struct {
+					Port int         `json:"port"`
+					TLS  FrontendTLS `json:"tls"`
+				} `json:"perPort"`
+			} `json:"frontend"`
+		} `json:"tls"`
+	} `json:"spec"`
+	Status GatewayStatus `json:"status"`
+}
+
+// FrontendTLS says whether clients need certificates.
+type FrontendTLS struct {
+	Validation *Validation `json:"validation"`
+}
+
+// Validation says which certificates clients need.
+type Validation struct {
+	Mode              string      `json:"mode"`
+	CACertificateRefs []Reference `json:"caCertificateRefs"`
+}
+
+// GatewayStatus is the status of a gateway.
+type GatewayStatus struct {
+	Addresses  []Address        `json:"addresses"`
+	Conditions []Condition      `json:"conditions"`
+	Listeners  []ListenerStatus `json:"listeners"`
+	Sets       int              `json:"attachedListenerSets"`
+}
+
+// Address is where a gateway can be reached.
+type Address struct {
+	Type  string `json:"type"`
+	Value string `json:"value"`
+}
+
+// ListenerStatus is the status of a listener.
+type ListenerStatus struct {
+	Name           string      `json:"name"`
+	SupportedKinds []RouteKind `json:"supportedKinds"`
+	AttachedRoutes int         `json:"attachedRoutes"`
+	Conditions     []Condition `json:"conditions"`
+}
+
+// RouteKind is a kind of routes.
+type RouteKind struct {
+	Group string `json:"group"`
+	Kind  string `json:"kind"`
+}
+
+// Condition is one statement of a status.
+type Condition struct {
+	Type               string `json:"type"`
+	Status             string `json:"status"`
+	ObservedGeneration int64  `json:"observedGeneration"`
+	LastTransitionTime string `json:"lastTransitionTime"`
+	Reason             string `json:"reason"`
+	Message            string `json:"message"`
+}
+
+// Listener is a port, and the hosts that it serves.
+type Listener struct {
+	Name     string `json:"name"`
+	Hostname string `json:"hostname"`
+	Port     int    `json:"port"`
+	Protocol string `json:"protocol"`
+	TLS      *struct {
+		Mode               string            `json:"mode"`
+		CertificateRefs    []Reference       `json:"certificateRefs"`
+		Options            map[string]string `json:"options"`
+		FrontendValidation *Validation       `json:"frontendValidation"` // since version 1.4 of the API, the Gateway has it
+	} `json:"tls"`
+	AllowedRoutes struct {
+		Namespaces NamespaceFilter `json:"namespaces"`
+		Kinds      []struct {
+			Group *string `json:"group"`
+			Kind  string  `json:"kind"`
+		} `json:"kinds"`
+	} `json:"allowedRoutes"`
+}
+
+// NamespaceFilter selects namespaces.
+type NamespaceFilter struct {
+	From     string    `json:"from"`
+	Selector *Selector `json:"selector"`
+}
+
+// Reference names an object. An absent group, kind or namespace has a default, which depends on the place.
+type Reference struct {
+	Group     *string `json:"group,omitempty"`
+	Kind      *string `json:"kind,omitempty"`
+	Namespace *string `json:"namespace,omitempty"`
+	Name      string  `json:"name"`
+}
+
+// ParentReference names the gateway, or a part of it, that a route wants to be served by.
+type ParentReference struct {
+	Reference
+	SectionName *string `json:"sectionName,omitempty"`
+	Port        *int    `json:"port,omitempty"`
+}
+
+// BackendReference names a service.
+type BackendReference struct {
+	Reference
+	Port    int      `json:"port"`
+	Weight  *int     `json:"weight"`
+	Filters []Filter `json:"filters"`
+}
+
+// Route is an HTTPRoute, GRPCRoute, TLSRoute, TCPRoute or UDPRoute.
+type Route struct {
+	kubernetes.Base
+	Kind string `json:"-"`
+	Spec struct {
+		ParentRefs []ParentReference `json:"parentRefs"`
+		Hostnames  []string          `json:"hostnames"`
+		Rules      []Rule            `json:"rules"`
+	} `json:"spec"`
+	Status struct {
+		Parents []ParentStatus `json:"parents"`
+	} `json:"status"`
+}
+
+// ParentStatus is the status of a route for one of its parents.
+type ParentStatus struct {
+	ParentRef      ParentReference `json:"parentRef"`
+	ControllerName string          `json:"controllerName"`
+	Conditions     []Condition     `json:"conditions"`
+}
+
+// Rule is a rule of a route.
+type Rule struct {
+	Matches     []Match            `json:"matches"`
+	Filters     []Filter           `json:"filters"`
+	BackendRefs []BackendReference `json:"backendRefs"`
+	Timeouts    Timeouts           `json:"timeouts"`
+	Retry       *Retry             `json:"retry"`
+	Persistence *struct{}          `json:"sessionPersistence"`
+}
+
+// Retry says when a request is sent again.
+type Retry struct {
+	Codes    []int  `json:"codes"`
+	Attempts *int   `json:"attempts"` // after the first one
+	Backoff  string `json:"backoff"`
+}
+
+// Timeouts limit the time for a request. They are texts such as 10s; 0s means no limit.
+type Timeouts struct {
+	Request        string `json:"request"`
+	BackendRequest string `json:"backendRequest"`
+}
+
+// Match is a condition for requests.
+type Match struct {
+	Path        *TypedValue  `json:"path"`
+	Headers     []NamedMatch `json:"headers"`
+	QueryParams []NamedMatch `json:"queryParams"`
+	Method      Method       `json:"method"`
+}
+
+// TypedValue is a value and the way to compare it.
+type TypedValue struct {
+	Type  string `json:"type"`
+	Value string `json:"value"`
+}
+
+// NamedMatch is a condition for a header or parameter.
+type NamedMatch struct {
+	Name string `json:"name"`
+	TypedValue
+}
+
+// Filter changes requests or responses.
+type Filter struct {
+	Type                   string        `json:"type"`
+	RequestHeaderModifier  *HeaderFilter `json:"requestHeaderModifier"`
+	ResponseHeaderModifier *HeaderFilter `json:"responseHeaderModifier"`
+	RequestRedirect        *Redirect     `json:"requestRedirect"`
+	URLRewrite             *Rewrite      `json:"urlRewrite"`
+	RequestMirror          *Mirror       `json:"requestMirror"`
+	CORS                   *CORS         `json:"cors"`
+	ExtensionRef           *Reference    `json:"extensionRef"`
+}
+
+// HeaderFilter changes headers.
+type HeaderFilter struct {
+	Set    []Header `json:"set"`
+	Add    []Header `json:"add"`
+	Remove []string `json:"remove"`
+}
+
+// Header is a header field.
+type Header struct {
+	Name  string `json:"name"`
+	Value string `json:"value"`
+}
+
+// Redirect answers requests with another URL.
+type Redirect struct {
+	Scheme     string        `json:"scheme"`
+	Hostname   string        `json:"hostname"`
+	Path       *PathModifier `json:"path"`
+	Port       int           `json:"port"`
+	StatusCode int           `json:"statusCode"`
+}
+
+// Rewrite changes host and path of requests.
+type Rewrite struct {
+	Hostname string        `json:"hostname"`
+	Path     *PathModifier `json:"path"`
+}
+
+// PathModifier replaces a path, or the prefix that has matched.
+type PathModifier struct {
+	Type               string `json:"type"`
+	ReplaceFullPath    string `json:"replaceFullPath"`
+	ReplacePrefixMatch string `json:"replacePrefixMatch"`
+}
+
+// Mirror sends copies of requests to a second service.
+type Mirror struct {
+	BackendRef BackendReference `json:"backendRef"`
+	Percent    *int             `json:"percent"`
+	Fraction   *struct {
+		Numerator   int  `json:"numerator"`
+		Denominator *int `json:"denominator"`
+	} `json:"fraction"`
+}
+
+// CORS lets scripts of other origins send requests.
+type CORS struct {
+	AllowOrigins     []string `json:"allowOrigins"`
+	AllowCredentials bool     `json:"allowCredentials"`
+	AllowMethods     []string `json:"allowMethods"`
+	AllowHeaders     []string `json:"allowHeaders"`
+	ExposeHeaders    []string `json:"exposeHeaders"`
+	MaxAge           int      `json:"maxAge"`
+}
+
+// ReferenceGrant allows references from other namespaces to objects in its own.
+type ReferenceGrant struct {
+	kubernetes.Base
+	Spec struct {
+		From []struct{ Group, Kind, Namespace string } `json:"from"`
+		To   []struct {
+			Group, Kind string
+			Name        *string
+		} `json:"to"`
+	} `json:"spec"`
+}

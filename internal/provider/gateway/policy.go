@@ -1,0 +1,179 @@
+package gateway
+
+import (
+	"cmp"
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/weirlb/weir/internal/provider/kubernetes"
+)
+
+// BackendTLSPolicy says that the pods of a service speak TLS, and how their certificates are verified.
+type BackendTLSPolicy struct {
+	kubernetes.Base
+	Spec struct {
+		TargetRefs []struct {
+			Reference
+			SectionName *string `json:"sectionName"`
+		} `json:"targetRefs"`
+		Validation struct {
+			CACertificateRefs       []Reference `json:"caCertificateRefs"`
+			WellKnownCACertificates string      `json:"wellKnownCACertificates"`
+			Hostname                string      `json:"hostname"`
+			SubjectAltNames         []struct {
+				Type     string `json:"type"`
+				Hostname string `json:"hostname"`
+				URI      string `json:"uri"`
+			} `json:"subjectAltNames"`
+		} `json:"validation"`
+	} `json:"spec"`
+	Status struct {
+		Ancestors []AncestorStatus `json:"ancestors"`
+	} `json:"status"`
+}
+
+// AncestorStatus is the status of a policy for a gateway whose routes use it.
+type AncestorStatus struct {
+	AncestorRef    ParentReference `json:"ancestorRef"`
+	ControllerName string          `json:"controllerName"`
+	Conditions     []Condition     `json:"conditions"`
+}
+
+// policy is a BackendTLSPolicy, and what it amounts to.
+type policy struct {
+	*BackendTLSPolicy
+	accepted, resolved verdict
+	authorities        []any      // PEM texts; none = those of the system
+	gateways           []*gateway // that send requests by it
+	others             []*policy  // that are not used because of this one
+}
+
+// target names what a policy is for: a port of a service, or all of its ports.
+func target(namespace, service, port string) string { return namespace + "/" + service + ":" + port }
+
+// readPolicies checks the policies. Of several for the same target, the oldest one counts.
+func (t *translator) readPolicies() {
+	t.policies = make(map[string]*policy)
+	all := slices.Clone(t.Cluster.Policies)
+	slices.SortFunc(all, func(a, b *BackendTLSPolicy) int { return older(&a.Base, &b.Base) })
+	for _, spec := range all {
+		p := &policy{BackendTLSPolicy: spec}
+		t.authorities(p)
+		t.ordered = append(t.ordered, p)
+		for _, ref := range spec.Spec.TargetRefs {
+			if or(ref.Group, "") != "" || or(ref.Kind, "Service") != "Service" {
+				continue
+			}
+			at := target(spec.Metadata.Namespace, ref.Name, or(ref.SectionName, ""))
+			if first := t.policies[at]; first != nil {
+				p.accepted.fail("Conflicted", "the BackendTLSPolicy %s is for the same service", first.Metadata.Name)
+				first.others = append(first.others, p)
+				continue
+			}
+			t.policies[at] = p
+		}
+	}
+}
+
+// authorities finds the certificates of the CAs that a policy names.
+func (t *translator) authorities(p *policy) {
+	v := &p.Spec.Validation
+	for _, ref := range v.CACertificateRefs {
+		if or(ref.Group, "") != "" || or(ref.Kind, "") != "ConfigMap" {
+			p.resolved.fail("InvalidKind", "%s %s is not a ConfigMap", or(ref.Kind, ""), ref.Name)
+			continue
+		}
+		ca := t.authority(p.Metadata.Namespace + "/" + ref.Name)
+		if ca == "" {
+			p.resolved.fail("InvalidCACertificateRef", "there is no ConfigMap %s with a certificate in ca.crt", ref.Name)
+			continue
+		}
+		p.authorities = append(p.authorities, ca)
+	}
+	if len(p.authorities) == 0 && len(v.CACertificateRefs) > 0 {
+		p.accepted.fail("NoValidCACertificate", "%s", p.resolved.message)
+	}
+}
+
+// policyFor returns the policy for a port of a service, and notes which gateways use it; nil = none.
+func (t *translator) policyFor(s *Service, port ServicePort, parents []*parent) *policy {
+	p := t.policies[target(s.Metadata.Namespace, s.Metadata.Name, port.Name)]
+	if p == nil || port.Name == "" {
+		p = t.policies[target(s.Metadata.Namespace, s.Metadata.Name, "")]
+	}
+	if p == nil {
+		return nil
+	}
+	for _, at := range parents {
+		for _, l := range at.listeners {
+			for _, one := range append(p.others, p) {
+				if !slices.Contains(one.gateways, l.gateway) {
+					one.gateways = append(one.gateways, l.gateway)
+				}
+			}
+		}
+	}
+	return p
+}
+
+// transport returns how servers are verified. Certificates are for hostname, unless there are subjectAltNames: then they have one of these.
+func (p *policy) transport() map[string]any {
+	v := map[string]any{"serverName": p.Spec.Validation.Hostname}
+	if len(p.authorities) > 0 {
+		v["rootCAs"] = p.authorities
+	}
+	var names []any
+	for _, n := range p.Spec.Validation.SubjectAltNames {
+		if n.Type == "URI" {
+			names = append(names, map[string]any{"type": "URI", "value": n.URI})
+		} else {
+			names = append(names, map[string]any{"type": "DNSName", "value": n.Hostname})
+		}
+	}
+	if len(names) > 0 { // the certificate is still verified, but for the server name
+		v["peerCertSANs"], v["insecureSkipVerify"] = names, "true"
+	}
+	return v
+}
+
+// policyStatuses returns the statuses that have changed. There is one for each gateway that uses a policy.
+func (t *translator) policyStatuses() (updates []Update) {
+	for _, p := range t.ordered {
+		now := []AncestorStatus{}
+		for _, old := range p.Status.Ancestors {
+			if old.ControllerName != Controller {
+				now = append(now, old)
+			}
+		}
+		slices.SortFunc(p.gateways, func(a, b *gateway) int { return cmp.Compare(a.String(), b.String()) })
+		for _, g := range p.gateways {
+			group, kind := group, "Gateway"
+			ref := ParentReference{Reference: Reference{Group: &group, Kind: &kind, Namespace: &g.Metadata.Namespace, Name: g.Metadata.Name}}
+			var before []Condition
+			if i := slices.IndexFunc(p.Status.Ancestors, func(a AncestorStatus) bool {
+				return a.ControllerName == Controller && reflect.DeepEqual(a.AncestorRef, ref)
+			}); i >= 0 {
+				before = p.Status.Ancestors[i].Conditions
+			}
+			now = append(now, AncestorStatus{ref, Controller, t.conditions(p.Metadata.Generation, before, nil, condition("Accepted", p.accepted), condition("ResolvedRefs", p.resolved))})
+		}
+		if !slices.EqualFunc(now, p.Status.Ancestors, func(a, b AncestorStatus) bool {
+			return a.ControllerName == b.ControllerName && reflect.DeepEqual(a.AncestorRef, b.AncestorRef) && sameConditions(a.Conditions, b.Conditions)
+		}) {
+			updates = append(updates, Update{"backendtlspolicies", p.BackendTLSPolicy, map[string]any{"ancestors": now}})
+		}
+	}
+	return updates
+}
+
+// schemeOf returns the scheme for the appProtocol of a port; empty = HTTP/1.1 or what the kind of the route needs.
+func schemeOf(appProtocol string) (scheme string, encrypted bool) {
+	switch strings.ToLower(appProtocol) {
+	case "kubernetes.io/h2c", "grpc":
+		return "h2c", false
+	case "kubernetes.io/wss", "https":
+		return "", true
+	}
+	return "", false
+}

@@ -1,0 +1,236 @@
+package gateway
+
+import (
+	"cmp"
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/weirlb/weir/internal/provider/kubernetes"
+)
+
+// Update is a status that has to be written.
+type Update struct {
+	Resource string // such as httproutes
+	Object   kubernetes.Object
+	Status   map[string]any // the parts that change
+}
+
+// condition returns a condition that holds if all verdicts do, with its own name as reason.
+func condition(kind string, verdicts ...verdict) Condition {
+	for _, v := range verdicts {
+		if !v.ok() {
+			return Condition{Type: kind, Status: "False", Reason: v.reason, Message: v.message}
+		}
+	}
+	return Condition{Type: kind, Status: "True", Reason: kind}
+}
+
+// conditions returns new conditions as they are to be written: those that say the same as before keep their time, and those of other kinds stay.
+func (t *translator) conditions(generation int64, before []Condition, ours []string, now ...Condition) []Condition {
+	for i := range now {
+		c := &now[i]
+		c.ObservedGeneration, c.LastTransitionTime = generation, t.Now.UTC().Format(time.RFC3339)
+		if old := slices.IndexFunc(before, func(b Condition) bool { return b.Type == c.Type && b.Status == c.Status }); old >= 0 {
+			c.LastTransitionTime = before[old].LastTransitionTime
+		}
+	}
+	for _, b := range before {
+		if !slices.Contains(ours, b.Type) && !slices.ContainsFunc(now, func(c Condition) bool { return c.Type == b.Type }) {
+			now = append(now, b)
+		}
+	}
+	slices.SortFunc(now, func(a, b Condition) int { return cmp.Compare(a.Type, b.Type) })
+	return now
+}
+
+// sameConditions compares conditions without regard to their order.
+func sameConditions(a, b []Condition) bool {
+	sorted := func(all []Condition) []Condition {
+		return slices.SortedFunc(slices.Values(all), func(a, b Condition) int { return cmp.Compare(a.Type, b.Type) })
+	}
+	return slices.Equal(sorted(a), sorted(b))
+}
+
+// gatewayStatuses returns what has changed of the classes and gateways that weir serves.
+func (t *translator) gatewayStatuses() (updates []Update) {
+	for _, c := range t.Classes {
+		if c.Spec.ControllerName != Controller {
+			continue
+		}
+		now := t.conditions(c.Metadata.Generation, c.Status.Conditions, nil, condition("Accepted"))
+		if !sameConditions(now, c.Status.Conditions) || !slices.Equal(c.Status.SupportedFeatures, supported) {
+			updates = append(updates, Update{"gatewayclasses", c, map[string]any{"conditions": now, "supportedFeatures": supported}})
+		}
+	}
+	for _, at := range slices.Sorted(maps.Keys(t.sets)) {
+		updates = append(updates, t.setStatus(t.sets[at])...)
+	}
+	for _, g := range t.Cluster.Gateways {
+		served := t.gateways[g.Metadata.Namespace+"/"+g.Metadata.Name]
+		if served == nil {
+			continue
+		}
+		now := t.gatewayStatus(served)
+		if !now.same(&g.Status) {
+			updates = append(updates, Update{"gateways", g, map[string]any{
+				"addresses": now.Addresses, "conditions": now.Conditions, "listeners": now.Listeners, "attachedListenerSets": now.Sets,
+			}})
+		}
+	}
+	return updates
+}
+
+// same compares statuses without regard to the order of conditions.
+func (s *GatewayStatus) same(other *GatewayStatus) bool {
+	return slices.Equal(s.Addresses, other.Addresses) && sameConditions(s.Conditions, other.Conditions) && s.Sets == other.Sets &&
+		slices.EqualFunc(s.Listeners, other.Listeners, sameListener)
+}
+
+func sameListener(a, b ListenerStatus) bool {
+	return a.Name == b.Name && a.AttachedRoutes == b.AttachedRoutes && slices.Equal(a.SupportedKinds, b.SupportedKinds) && sameConditions(a.Conditions, b.Conditions)
+}
+
+func (t *translator) gatewayStatus(g *gateway) *GatewayStatus {
+	s := &GatewayStatus{Addresses: t.addresses(), Listeners: []ListenerStatus{}}
+	accepted, programmed := g.refused, g.programmed
+	if len(t.Pool) > 0 {
+		s.Addresses = []Address{}
+		if g.address.IsValid() {
+			s.Addresses = append(s.Addresses, Address{"IPAddress", g.address.String()})
+		}
+	}
+	valid, working := 0, 0
+	for _, set := range g.sets {
+		if n, _ := set.own.working(); n > 0 {
+			s.Sets++
+			working += n
+		}
+	}
+	for _, l := range g.own.listeners {
+		s.Listeners = append(s.Listeners, t.listenerStatus(l))
+		if l.accepted.ok() {
+			valid++
+		} else {
+			accepted.fail("ListenersNotValid", "listener %s: %s", l.Name, l.accepted.message)
+		}
+		if l.works() {
+			working++
+		}
+	}
+	if working == 0 {
+		programmed.fail("Invalid", "no listener can be used")
+	}
+	if len(t.Pool) == 0 && t.Address != (StatusAddress{}) && len(s.Addresses) == 0 {
+		programmed.fail("AddressNotAssigned", "the Service %s/%s has no address yet", t.Address.Namespace, t.Address.Service)
+	}
+	for _, wanted := range g.Spec.Addresses {
+		if wanted.Value != "" && !slices.ContainsFunc(s.Addresses, func(a Address) bool { return a.Value == wanted.Value }) {
+			programmed.fail("AddressNotUsable", "weir has other addresses than %s", wanted.Value)
+		}
+	}
+	acceptance := condition("Accepted", accepted)
+	if valid > 0 && g.refused.ok() { // the gateway is used without the others
+		acceptance.Status = "True"
+	}
+	now := []Condition{acceptance, condition("Programmed", programmed)}
+	if g.Spec.TLS.Backend.ClientCertificateRef != nil {
+		now = append(now, condition("ResolvedRefs", g.resolved))
+	}
+	if g.admitsAnybody() {
+		now = append(now, Condition{Type: "InsecureFrontendValidationMode", Status: "True", Reason: "ConfigurationChanged", Message: "clients get in whatever their certificate"})
+	}
+	s.Conditions = t.conditions(g.Metadata.Generation, g.Status.Conditions, []string{"ResolvedRefs", "InsecureFrontendValidationMode"}, now...)
+	return s
+}
+
+// addresses returns where clients reach weir.
+func (t *translator) addresses() []Address {
+	a := t.Address
+	all := []Address{}
+	add := func(kind, value string) {
+		if value != "" {
+			all = append(all, Address{kind, value})
+		}
+	}
+	add("IPAddress", a.IP)
+	add("Hostname", a.Hostname)
+	s := t.services[a.Namespace+"/"+a.Service]
+	if s == nil {
+		return all
+	}
+	for _, i := range s.Status.LoadBalancer.Ingress {
+		add("IPAddress", i.IP)
+		add("Hostname", i.Hostname)
+	}
+	if s.Spec.Type != "LoadBalancer" && s.Spec.ClusterIP != "None" {
+		add("IPAddress", s.Spec.ClusterIP)
+	}
+	return all
+}
+
+func (t *translator) listenerStatus(l *listener) ListenerStatus {
+	s := ListenerStatus{Name: l.Name, SupportedKinds: []RouteKind{}, AttachedRoutes: l.attached}
+	for _, kind := range l.kinds {
+		s.SupportedKinds = append(s.SupportedKinds, RouteKind{group, kind})
+	}
+	programmed := verdict{}
+	if l.conflicted {
+		programmed = l.accepted
+	} else if !l.works() {
+		programmed.fail("Invalid", "%s", cmp.Or(l.accepted.message, l.resolved.message))
+	}
+	now := []Condition{condition("Accepted", l.accepted), condition("Programmed", programmed), condition("ResolvedRefs", l.resolved)}
+	if l.conflicted {
+		now = append(now, Condition{Type: "Conflicted", Status: "True", Reason: l.accepted.reason, Message: l.accepted.message})
+	}
+	var before []Condition
+	for _, old := range l.holder.status {
+		if old.Name == l.Name {
+			before = old.Conditions
+		}
+	}
+	s.Conditions = t.conditions(l.holder.Metadata.Generation, before, []string{"Conflicted"}, now...)
+	return s
+}
+
+// routeStatus returns the status of a route if it has changed. What other controllers have written stays where it is; what weir has written for a
+// gateway that the route no longer names, or that weir no longer serves, is removed.
+func (t *translator) routeStatus(r *Route, parents []*parent) []Update {
+	now, written := []ParentStatus{}, make(map[*parent]bool)
+	for _, old := range r.Status.Parents {
+		if old.ControllerName != Controller {
+			now = append(now, old)
+			continue
+		}
+		for _, p := range parents {
+			if !written[p] && reflect.DeepEqual(old.ParentRef, p.ref) {
+				written[p] = true
+				now = append(now, t.parentStatus(r, p, old.Conditions))
+				break
+			}
+		}
+	}
+	for _, p := range parents {
+		if !written[p] {
+			now = append(now, t.parentStatus(r, p, nil))
+		}
+	}
+	if slices.EqualFunc(now, r.Status.Parents, func(a, b ParentStatus) bool {
+		return a.ControllerName == b.ControllerName && reflect.DeepEqual(a.ParentRef, b.ParentRef) && sameConditions(a.Conditions, b.Conditions)
+	}) {
+		return nil
+	}
+	return []Update{{strings.ToLower(r.Kind) + "s", r, map[string]any{"parents": now}}}
+}
+
+// parentStatus returns the status of a route for a gateway.
+func (t *translator) parentStatus(r *Route, p *parent, before []Condition) ParentStatus {
+	now := []Condition{condition("Accepted", p.accepted), condition("ResolvedRefs", p.resolved)}
+	if p.partly != "" {
+		now = append(now, Condition{Type: "PartiallyInvalid", Status: "True", Reason: "UnsupportedValue", Message: p.partly})
+	}
+	return ParentStatus{p.ref, Controller, t.conditions(r.Metadata.Generation, before, []string{"PartiallyInvalid"}, now...)}
+}

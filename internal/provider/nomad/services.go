@@ -1,0 +1,156 @@
+// Package nomad finds the services that are registered in Nomad and follows their changes.
+package nomad
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"time"
+
+	"github.com/weirlb/weir/internal/provider"
+	"github.com/weirlb/weir/internal/provider/longpoll"
+)
+
+// Options say where Nomad is, and which services count.
+type Options struct {
+	API       longpoll.Options
+	Token     string // empty = none
+	Region    string // empty = that of the agent
+	Namespace string // empty = default
+	Stale     bool   // servers other than the leader may answer
+
+	Tags  provider.Tags
+	Every time.Duration // time between two requests for everything
+	Gap   time.Duration // shortest time between them
+	Watch bool          // follow changes in the meantime
+
+	subscribeTimeout time.Duration                             // 0 = subscribed
+	pause            func(context.Context, time.Duration) bool // as in provider.Schedule
+}
+
+// Follow calls emit with the instances of all services, first at once and then after each change, until ctx ends. It calls emit with an error
+// whenever Nomad cannot be read, and goes on trying.
+func Follow(ctx context.Context, o Options, emit func([]provider.Object, error)) {
+	var parts provider.Parts
+	provider.Follow(ctx, provider.Schedule{Every: o.Every, Gap: o.Gap, Forgetful: true, Pause: o.pause}, func() (provider.System, error) { return o.connect(&parts) }, func(all []provider.Object, err error) {
+		emit(all, o.explained(err))
+	})
+}
+
+// services is a connection to an agent.
+type services struct {
+	Options
+	client *longpoll.Client
+	query  url.Values // of all requests
+	parts  *provider.Parts
+
+	changed changed
+	read    time.Time // when all services were read; zero = not by this connection
+}
+
+func (o Options) connect(parts *provider.Parts) (provider.System, error) {
+	if o.Token != "" {
+		o.API.Headers = http.Header{"X-Nomad-Token": {o.Token}}
+	}
+	client, err := longpoll.New(o.API)
+	if err != nil {
+		return nil, err
+	}
+	s := &services{Options: o, client: client, query: make(url.Values), parts: parts}
+	for name, value := range map[string]string{"region": o.Region, "namespace": o.Namespace} {
+		if value != "" {
+			s.query.Set(name, value)
+		}
+	}
+	if o.Stale {
+		s.query.Set("stale", "")
+	}
+	return s, nil
+}
+
+func (s *services) Close() { s.client.Close() }
+
+func (s *services) Watch(ctx context.Context) (<-chan error, error) {
+	if !s.Options.Watch {
+		return nil, nil
+	}
+	if events := s.subscribe(ctx); events != nil {
+		return events, nil
+	}
+	return longpoll.Watch(ctx, s.client.Query("/v1/services", s.query))
+}
+
+// List reads the instances of all services that may be of use, or of those that have changed.
+func (s *services) List(ctx context.Context) ([]provider.Object, error) {
+	changed, began := s.changed.take(), time.Now()
+	if len(changed) == 0 || began.Sub(s.read) >= s.Every {
+		changed, s.read = nil, began
+	}
+	var namespaces []struct {
+		Services []struct {
+			ServiceName string
+			Tags        []string // of all instances
+		}
+	}
+	if err := s.client.Get(ctx, "/v1/services", s.query, &namespaces); err != nil {
+		return nil, err
+	}
+	if namespaces == nil { // null is not a list
+		return nil, errors.New("the answer is not a list of services")
+	}
+	var names []string
+	for _, n := range namespaces {
+		for _, service := range n.Services {
+			if s.Tags.MayUse(service.Tags) {
+				names = append(names, service.ServiceName)
+			}
+		}
+	}
+	return s.parts.Read(ctx, names, func(ctx context.Context, service string) ([]provider.Object, error) {
+		if known, ok := s.parts.Known(service); ok && changed != nil && !changed[service] {
+			return known, nil
+		}
+		objects, err := s.instances(ctx, service)
+		if err != nil {
+			s.changed.note(service)
+		}
+		return objects, err
+	})
+}
+
+// instances reads the instances of a service.
+func (s *services) instances(ctx context.Context, service string) (all []provider.Object, err error) {
+	var list []struct {
+		ID, AllocID, Address string
+		Tags                 []string
+		Port                 int
+		CreateIndex          uint64
+	}
+	err = s.client.Get(ctx, "/v1/service/"+url.PathEscape(service), s.query, &list)
+	if err != nil && !errors.Is(err, longpoll.ErrNotFound) {
+		return nil, err
+	}
+	for _, i := range list {
+		o, ok := s.Tags.Object(service, i.Tags)
+		if !ok {
+			continue
+		}
+		o.Name = fmt.Sprintf("service %s in allocation %.8s", service, i.AllocID)
+		o.Ready = true                                 // Nomad does not say here whether it is healthy
+		o.Created = time.Unix(int64(i.CreateIndex), 0) // only the order counts
+		o.SetAddress(i.Address, i.Port)
+		all = append(all, o)
+	}
+	return all, nil
+}
+
+// explained adds to an error what mends it.
+func (o *Options) explained(err error) error {
+	if status := (*longpoll.StatusError)(nil); errors.As(err, &status) && status.Code == http.StatusForbidden {
+		return fmt.Errorf("%w; the token must be valid and have the capability read-job in the namespace %s", err, cmp.Or(o.Namespace, "default"))
+	}
+	return err
+}

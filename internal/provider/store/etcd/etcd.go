@@ -1,0 +1,213 @@
+// Package etcd reads the keys of etcd, by the JSON form of its API, which servers have from version 3.4 on.
+package etcd
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/tls"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/url"
+	"strings"
+
+	"github.com/weirlb/weir/internal/provider/store"
+)
+
+// Options say what is read.
+type Options struct {
+	Root               string // the keys are below it
+	Username, Password string
+	TLS                func() (*tls.Config, error) // nil = none, unless the endpoint is https://HOST:PORT
+}
+
+const maxAnswer = 256 << 20 // bytes of JSON, in which keys and values are a third longer
+
+// client is a session with one member of the cluster.
+type client struct {
+	options  Options
+	http     *http.Client
+	base     string
+	token    string // of the user; valid until the server restarts or the rights change
+	revision int64  // of the last Read
+}
+
+// prefix selects all keys below the root.
+type prefix struct {
+	Key      []byte `json:"key"`
+	RangeEnd []byte `json:"range_end"`
+}
+
+func (c *client) prefix() prefix {
+	return prefix{[]byte(c.options.Root + "/"), []byte(c.options.Root + "0")} // 0 follows the slash
+}
+
+// header is in each answer.
+type header struct {
+	Revision int64 `json:"revision,string"`
+}
+
+// Open prepares reading from HOST:PORT, or from the URL of a member.
+func Open(endpoint string, o Options) (store.System, error) {
+	transport := &http.Transport{
+		DialContext: (&net.Dialer{Timeout: store.DialTimeout}).DialContext, TLSHandshakeTimeout: store.DialTimeout,
+		MaxResponseHeaderBytes: 64 << 10, IdleConnTimeout: 2 * store.CompareEvery,
+	}
+	if o.TLS != nil {
+		encryption, err := o.TLS()
+		if err != nil {
+			return nil, err
+		}
+		transport.TLSClientConfig = encryption
+	}
+	o.Root = strings.TrimRight(o.Root, "/")
+	c := &client{options: o, http: &http.Client{Transport: transport}, base: strings.TrimRight(endpoint, "/")}
+	switch {
+	case strings.Contains(endpoint, "://"):
+	case o.TLS != nil:
+		c.base = "https://" + c.base
+	default:
+		c.base = "http://" + c.base
+	}
+	return c, nil
+}
+
+// login gets a token for the user, if there is one.
+func (c *client) login(ctx context.Context) error {
+	if c.options.Username == "" || c.token != "" {
+		return nil
+	}
+	var answer struct{ Token string }
+	err := c.ask(ctx, "auth/authenticate", map[string]string{"name": c.options.Username, "password": c.options.Password}, &answer)
+	if c.token = answer.Token; err != nil && strings.Contains(err.Error(), "authentication is not enabled") {
+		return nil // everybody may read
+	}
+	return err
+}
+
+func (c *client) Close() { c.http.CloseIdleConnections() }
+
+// post sends a request. The caller closes the answer.
+func (c *client) post(ctx context.Context, path string, request any) (io.ReadCloser, error) {
+	body, err := json.Marshal(request)
+	if err != nil {
+		return nil, err
+	}
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, c.base+"/v3/"+path, bytes.NewReader(body))
+	if err != nil {
+		return nil, err
+	}
+	req.Header.Set("Content-Type", "application/json")
+	if c.token != "" {
+		req.Header.Set("Authorization", c.token)
+	}
+	resp, err := c.http.Do(req)
+	if err != nil {
+		if wrapped, ok := errors.AsType[*url.Error](err); ok {
+			err = wrapped.Err
+		}
+		return nil, fmt.Errorf("%s: %w", c.base, err)
+	}
+	if resp.StatusCode != http.StatusOK {
+		defer resp.Body.Close()
+		return nil, fmt.Errorf("%s answers %s: %s", c.base, resp.Status, reason(resp))
+	}
+	return resp.Body, nil
+}
+
+// reason returns why the server has refused a request.
+func reason(resp *http.Response) string {
+	if resp.StatusCode == http.StatusNotFound {
+		return "its API has no JSON form: weir needs etcd 3.4 or later, without --enable-grpc-gateway=false"
+	}
+	text, _ := io.ReadAll(io.LimitReader(resp.Body, 1000))
+	var said struct{ Message, Error string }
+	if json.Unmarshal(text, &said) == nil {
+		return cmp.Or(said.Message, said.Error)
+	}
+	return strings.TrimSpace(string(text))
+}
+
+func (c *client) ask(ctx context.Context, path string, request, answer any) error {
+	body, err := c.post(ctx, path, request)
+	if err != nil {
+		return err
+	}
+	defer body.Close()
+	if err := json.NewDecoder(io.LimitReader(body, maxAnswer)).Decode(answer); err != nil {
+		return fmt.Errorf("%s: the answer is not valid: %w", c.base, err)
+	}
+	return nil
+}
+
+func (c *client) Read(ctx context.Context) (*store.Content, error) {
+	if err := c.login(ctx); err != nil {
+		return nil, err
+	}
+	var answer struct {
+		Header header
+		Kvs    []struct{ Key, Value []byte }
+	}
+	if err := c.ask(ctx, "kv/range", c.prefix(), &answer); err != nil {
+		return nil, err
+	}
+	if answer.Header.Revision == 0 {
+		return nil, fmt.Errorf("%s: the answer is not that of etcd", c.base)
+	}
+	c.revision = answer.Header.Revision
+	content := new(store.Content)
+	for _, pair := range answer.Kvs {
+		if err := content.Put(strings.TrimPrefix(string(pair.Key), c.options.Root+"/"), string(pair.Value)); err != nil {
+			return nil, fmt.Errorf("%s: %w", c.base, err)
+		}
+	}
+	return content, nil
+}
+
+// Wait watches from the revision after the last Read, so that no change is missed. If that revision has been compacted, the server says so at once.
+func (c *client) Wait(ctx context.Context) error {
+	within, cancel := context.WithTimeout(ctx, store.CompareEvery)
+	defer cancel()
+	type create struct {
+		prefix
+		Start int64 `json:"start_revision,string"`
+	}
+	body, err := c.post(within, "watch", map[string]create{"create_request": {c.prefix(), c.revision + 1}})
+	if err == nil {
+		defer body.Close()
+		err = changed(json.NewDecoder(body))
+	}
+	if within.Err() != nil {
+		return ctx.Err()
+	}
+	return err
+}
+
+// changed reads the answers of a watch until one tells of a change.
+func changed(answers *json.Decoder) error {
+	for {
+		var answer struct {
+			Result struct {
+				Events    []struct{}
+				Canceled  bool
+				Compacted string `json:"compact_revision"`
+				Reason    string `json:"cancel_reason"`
+			}
+			Error *struct{ Message string }
+		}
+		switch err := answers.Decode(&answer); {
+		case err != nil:
+			return err
+		case answer.Error != nil:
+			return errors.New(answer.Error.Message)
+		case len(answer.Result.Events) > 0, answer.Result.Compacted != "":
+			return nil
+		case answer.Result.Canceled:
+			return errors.New(answer.Result.Reason)
+		}
+	}
+}

@@ -1,0 +1,161 @@
+package redis
+
+import (
+	"bufio"
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"strconv"
+	"strings"
+
+	"github.com/weirlb/weir/internal/provider/store"
+)
+
+const (
+	dialTimeout = store.DialTimeout
+	maxAnswer   = 64 << 20 // bytes; an entry of a list counts as 16
+	maxDepth    = 8        // of lists in lists
+)
+
+// conn is a connection that speaks the protocol of Redis (RESP, version 2).
+type conn struct {
+	net.Conn
+	in   *bufio.Reader
+	left int64 // of maxAnswer
+}
+
+// serverError is an answer that a command has failed.
+type serverError string
+
+func (e serverError) Error() string { return string(e) }
+
+// dial connects and logs in. The connection is closed when ctx ends.
+func dial(ctx context.Context, addr string, encryption func() (*tls.Config, error), username, password string) (*conn, error) {
+	within, cancel := context.WithTimeout(ctx, dialTimeout)
+	defer cancel()
+	raw, err := new(net.Dialer).DialContext(within, "tcp", addr)
+	if err != nil {
+		return nil, err
+	}
+	if encryption != nil {
+		if raw, err = encrypted(within, raw, addr, encryption); err != nil {
+			return nil, fmt.Errorf("%s: %w", addr, err)
+		}
+	}
+	context.AfterFunc(ctx, func() { raw.Close() })
+	c := &conn{Conn: raw, in: bufio.NewReader(raw)}
+	login := []string{"AUTH", username, password}
+	if username == "" {
+		login = []string{"AUTH", password}
+	}
+	if username+password != "" {
+		if _, err := c.do(within, login...); err != nil {
+			raw.Close()
+			return nil, fmt.Errorf("%s: %w", addr, err)
+		}
+	}
+	return c, nil
+}
+
+func encrypted(ctx context.Context, raw net.Conn, addr string, encryption func() (*tls.Config, error)) (net.Conn, error) {
+	config, err := encryption()
+	if err != nil {
+		raw.Close()
+		return nil, err
+	}
+	if config = config.Clone(); config == nil {
+		config = new(tls.Config)
+	}
+	if config.ServerName == "" {
+		config.ServerName, _, _ = net.SplitHostPort(addr)
+	}
+	secure := tls.Client(raw, config)
+	if err := secure.HandshakeContext(ctx); err != nil {
+		raw.Close()
+		return nil, err
+	}
+	return secure, nil
+}
+
+// do sends a command and returns its answer: a string, an int64, a []any, or nil.
+func (c *conn) do(ctx context.Context, command ...string) (any, error) {
+	if err := c.send(ctx, command...); err != nil {
+		return nil, err
+	}
+	return c.receive()
+}
+
+// send sends a command. The connection gets the deadline of ctx.
+func (c *conn) send(ctx context.Context, command ...string) error {
+	deadline, _ := ctx.Deadline() // zero = none
+	if err := c.SetDeadline(deadline); err != nil {
+		return err
+	}
+	var text strings.Builder
+	fmt.Fprintf(&text, "*%d\r\n", len(command))
+	for _, word := range command {
+		fmt.Fprintf(&text, "$%d\r\n%s\r\n", len(word), word)
+	}
+	_, err := io.WriteString(c, text.String())
+	return err
+}
+
+func (c *conn) receive() (any, error) {
+	c.left = maxAnswer
+	return c.value(0)
+}
+
+func (c *conn) value(depth int) (any, error) {
+	read, err := c.in.ReadSlice('\n')
+	if err != nil {
+		return nil, err
+	}
+	line := strings.TrimRight(string(read), "\r\n")
+	if line == "" || depth > maxDepth {
+		return nil, errors.New("the answer is not that of Redis")
+	}
+	rest := line[1:]
+	switch line[0] {
+	case '+':
+		return rest, nil
+	case '-':
+		return nil, serverError(rest)
+	}
+	n, err := strconv.ParseInt(rest, 10, 64)
+	switch {
+	case err != nil:
+		return nil, errors.New("the answer is not that of Redis")
+	case line[0] == ':':
+		return n, nil
+	case n < 0:
+		return nil, nil
+	case n > c.left:
+		return nil, fmt.Errorf("the answer has more than %d MiB", maxAnswer>>20)
+	case line[0] == '$':
+		c.left -= n
+		text := make([]byte, n+2)
+		_, err := io.ReadFull(c.in, text)
+		return string(text[:n]), err
+	case line[0] == '*':
+		return c.list(int(n), depth)
+	}
+	return nil, errors.New("the answer is not that of Redis")
+}
+
+func (c *conn) list(n, depth int) (any, error) {
+	var all []any
+	for range n {
+		if c.left -= 16; c.left < 0 {
+			return nil, fmt.Errorf("the answer has more than %d MiB", maxAnswer>>20)
+		}
+		v, err := c.value(depth + 1)
+		if _, refused := errors.AsType[serverError](err); err != nil && !refused {
+			return nil, err
+		}
+		all = append(all, v)
+	}
+	return all, nil
+}

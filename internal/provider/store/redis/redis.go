@@ -1,0 +1,218 @@
+// Package redis reads the keys of Redis, or of a server that speaks its protocol.
+package redis
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/weirlb/weir/internal/provider/store"
+)
+
+// Options say what is read.
+type Options struct {
+	Root               string // the keys are below it
+	Username, Password string
+	DB                 int
+	TLS                func() (*tls.Config, error) // nil = none
+	Sentinel           *Sentinel                   // asked for the server; nil = the endpoint is the server
+}
+
+// pollEvery is how often keys are read if the server does not tell of changes.
+const pollEvery = 5 * time.Second
+
+// client is a session with a server.
+type client struct {
+	options  Options
+	endpoint string
+	addr     string // of the server
+	commands *conn
+	events   *conn         // tells of changes
+	every    time.Duration // between two reads
+}
+
+// Open connects to HOST:PORT. The connection is closed when ctx ends.
+func Open(ctx context.Context, endpoint string, o Options) (store.System, error) {
+	o.Root = strings.TrimRight(o.Root, "/")
+	c := &client{options: o, endpoint: endpoint, addr: endpoint, every: store.CompareEvery}
+	if o.Sentinel != nil {
+		var err error
+		if c.addr, err = o.Sentinel.server(ctx, endpoint, o.TLS); err != nil {
+			return nil, err
+		}
+	}
+	var err error
+	if c.commands, err = c.dial(ctx); err != nil {
+		return nil, err
+	}
+	if err := c.subscribe(ctx); err != nil {
+		c.Close()
+		return nil, err
+	}
+	return c, nil
+}
+
+func (c *client) dial(ctx context.Context) (*conn, error) {
+	conn, err := dial(ctx, c.addr, c.options.TLS, c.options.Username, c.options.Password)
+	if err != nil || c.options.DB == 0 {
+		return conn, err
+	}
+	within, cancel := context.WithTimeout(ctx, dialTimeout)
+	defer cancel()
+	if _, err := conn.do(within, "SELECT", strconv.Itoa(c.options.DB)); err != nil {
+		conn.Close()
+		return nil, fmt.Errorf("%s: database %d: %w", c.addr, c.options.DB, err)
+	}
+	return conn, nil
+}
+
+// subscribe asks for events of the keys. A server that does not send them, or refuses to, is polled.
+func (c *client) subscribe(ctx context.Context) (err error) {
+	if c.events, err = c.dial(ctx); err != nil {
+		return err
+	}
+	within, cancel := context.WithTimeout(ctx, dialTimeout)
+	defer cancel()
+	switch {
+	case !c.notifies(within):
+		c.every = pollEvery
+	default:
+		_, err = c.events.do(within, "PSUBSCRIBE", fmt.Sprintf("__keyspace@%d__:%s", c.options.DB, c.pattern()))
+	}
+	if _, refused := errors.AsType[serverError](err); refused {
+		c.every, err = pollEvery, nil
+	}
+	return err
+}
+
+// notifies reports whether the server is set to send all events that matter. If it does not say, it is taken for one that does not.
+func (c *client) notifies(ctx context.Context) bool {
+	answer, _ := c.commands.do(ctx, "CONFIG", "GET", "notify-keyspace-events")
+	pair, _ := answer.([]any)
+	if len(pair) != 2 {
+		return false
+	}
+	flags, _ := pair[1].(string)
+	if !strings.Contains(flags, "K") {
+		return false
+	}
+	return strings.Contains(flags, "A") || !slices.ContainsFunc([]string{"g", "$", "x", "e"}, func(f string) bool { return !strings.Contains(flags, f) })
+}
+
+// pattern matches all keys below the root.
+func (c *client) pattern() string {
+	return strings.NewReplacer(`\`, `\\`, `*`, `\*`, `?`, `\?`, `[`, `\[`).Replace(c.options.Root) + "/*"
+}
+
+func (c *client) Close() {
+	c.commands.Close()
+	if c.events != nil {
+		c.events.Close()
+	}
+}
+
+func (c *client) Read(ctx context.Context) (*store.Content, error) {
+	if err := c.stillServer(ctx); err != nil {
+		return nil, err
+	}
+	if err := c.forgetEvents(); err != nil {
+		return nil, err
+	}
+	content := new(store.Content)
+	for cursor := "0"; ; {
+		answer, err := c.commands.do(ctx, "SCAN", cursor, "MATCH", c.pattern(), "COUNT", "1000")
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", c.addr, err)
+		}
+		page, _ := answer.([]any)
+		if len(page) != 2 {
+			return nil, fmt.Errorf("%s: the answer is not that of Redis", c.addr)
+		}
+		if err := c.values(ctx, content, page[1]); err != nil {
+			return nil, fmt.Errorf("%s: %w", c.addr, err)
+		}
+		if cursor, _ = page[0].(string); cursor == "0" || cursor == "" {
+			return content, nil
+		}
+	}
+}
+
+// values adds the values of keys. Those that have gone meanwhile, and other things than texts, have none.
+func (c *client) values(ctx context.Context, content *store.Content, keys any) error {
+	list, _ := keys.([]any)
+	if len(list) == 0 {
+		return nil
+	}
+	command := []string{"MGET"}
+	for _, key := range list {
+		text, _ := key.(string)
+		command = append(command, text)
+	}
+	answer, err := c.commands.do(ctx, command...)
+	if err != nil {
+		return err
+	}
+	values, _ := answer.([]any)
+	for i, value := range values {
+		if text, ok := value.(string); ok && i+1 < len(command) {
+			if err := content.Put(strings.TrimPrefix(command[i+1], c.options.Root+"/"), text); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// stillServer asks Sentinel whether the server is still the one to ask. An old one may not know yet that it has been replaced.
+func (c *client) stillServer(ctx context.Context) error {
+	s := c.options.Sentinel
+	if s == nil || s.Replica {
+		return nil
+	}
+	addr, err := s.server(ctx, c.endpoint, c.options.TLS)
+	if err == nil && addr != c.addr {
+		return fmt.Errorf("%s has been replaced by %s", c.addr, addr)
+	}
+	return nil // without Sentinel, the server may still answer
+}
+
+// forgetEvents drops the events so far, which the next read covers. If they do not stop, some are left: they only cause a further read.
+func (c *client) forgetEvents() error {
+	for range 10_000 {
+		if happened, err := c.event(time.Millisecond); !happened || err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (c *client) Wait(ctx context.Context) error {
+	_, err := c.event(c.every)
+	if ctx.Err() != nil {
+		return ctx.Err()
+	}
+	return err
+}
+
+// event waits for an event, which it then drops.
+func (c *client) event(within time.Duration) (bool, error) {
+	if err := c.events.SetDeadline(time.Now().Add(within)); err != nil {
+		return false, err
+	}
+	if _, err := c.events.in.Peek(1); errors.Is(err, os.ErrDeadlineExceeded) {
+		return false, nil
+	} else if err != nil {
+		return false, err
+	}
+	if err := c.events.SetDeadline(time.Now().Add(dialTimeout)); err != nil {
+		return false, err
+	}
+	_, err := c.events.receive()
+	return true, err
+}

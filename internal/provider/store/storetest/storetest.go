@@ -1,0 +1,52 @@
+// Package storetest has the steps that the tests of all stores share.
+package storetest
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"github.com/weirlb/weir/internal/provider/store"
+)
+
+// Opened closes s at the end of the test, which fails now if err is not nil.
+func Opened(t *testing.T, s store.System, err error) store.System {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(s.Close)
+	return s
+}
+
+// Read returns everything that s holds.
+func Read(t *testing.T, s store.System) *store.Content {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	c, err := s.Read(ctx)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return c
+}
+
+// The periodic comparison must not end a wait, or Notices could not tell it from a notification.
+func init() { store.CompareEvery = time.Hour }
+
+// Notices checks that a change ends a wait, and returns what is read then.
+func Notices(t *testing.T, s store.System, what string, change func()) *store.Content {
+	t.Helper()
+	ended := make(chan error, 1)
+	go func() { ended <- s.Wait(t.Context()) }()
+	change()
+	select {
+	case err := <-ended:
+		if err != nil {
+			t.Errorf("%s: the wait fails: %v", what, err)
+		}
+	case <-time.After(time.Minute):
+		t.Fatalf("%s: the wait does not end", what)
+	}
+	return Read(t, s)
+}
