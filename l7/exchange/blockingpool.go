@@ -4,8 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"sync/atomic"
-
-	"github.com/weirlb/weir/internal/telemetry/accesslog"
 )
 
 // ErrBusy is returned by Exchange.Go when the queue for blocking work is full.
@@ -46,7 +44,7 @@ func (x *Exchange) GoIn(h *BlockingPool, work, then func()) error {
 		err := protect(work)
 		<-h.blocking
 		h.waiting.Add(-1)
-		_ = loop.Post(func() { x.resume(gen, err, then) }) // fails only when the loop has ended, and the exchange with it
+		_ = loop.Post(func() { x.chain.resume(x, gen, err, then) }) // fails only when the loop has ended, and the exchange with it
 	}()
 	return nil
 }
@@ -62,32 +60,10 @@ func protect(work func()) (err error) {
 	return nil
 }
 
-func (x *Exchange) resume(gen uint32, err error, then func()) {
-	if x.gen != gen || x.phase != routing || !x.suspended {
-		return
-	}
-	defer x.client.Recover()
-	x.suspended = false
-	x.client.Progress()
-	if err != nil {
-		x.worker.Panicked(err)
-		x.fail(500, accesslog.Weir, accesslog.Internal)
-		return
-	}
-	if x.worker.guard(then) {
-		return
-	}
-	if x.phase != routing {
-		x.client.CloseBroken()
-		return
-	}
-	x.fail(500, accesslog.Weir, accesslog.Internal)
-}
-
 // Continue calls the next middlewares after a Request hook has returned Wait. It is called by the second function of Go, and does
 // nothing when the request has gone on already.
 func (x *Exchange) Continue() {
-	if x.phase == routing && !x.suspended {
+	if x.phase == routing && !x.chain.suspended {
 		x.run()
 	}
 }

@@ -46,7 +46,7 @@ func (x *Exchange) startBuffering(limit int64) {
 		x.request.awaitsContinue = false
 		x.request.head.DeleteReceived(head.Expect) // weir asks for the body, not the server
 		if x.request.head.Version() != head.HTTP10 && len(x.client.Stream.Peeked()) == 0 {
-			x.sendContinue()
+			x.response.sendContinue()
 		}
 	}
 	x.request.replay.limit = limit
@@ -80,7 +80,7 @@ func (x *Exchange) ReadBody(limit int64) (Action, error) {
 		case x.phase != routing:
 			return Answered, nil
 		case x.request.buffering:
-			x.nextMiddleware-- // call this middleware again
+			x.chain.next-- // call this middleware again
 			return Wait, nil
 		}
 	}
@@ -100,74 +100,69 @@ func (x *Exchange) Body() []byte {
 }
 
 // ReplaceBody replaces the content read by ReadBody.
-func (x *Exchange) ReplaceBody(content []byte) {
-	x.worker.bufferedBytes += len(content) - len(x.request.replay.sent)
-	x.request.replay.sent = content
-	x.request.head.DeleteReceived(head.Trailer)
-	x.request.head.SetFraming(head.Framing{Kind: head.Length, Length: int64(len(content))})
-}
+func (x *Exchange) ReplaceBody(content []byte) { x.request.replaceBody(content) }
 
-// sendContinue sends 100 (Continue) to the client.
-func (x *Exchange) sendContinue() {
-	h := &x.response.head
-	h.Reset()
-	_ = h.SetStatus(100, "Continue") // cannot fail
-	h.SetFraming(head.Framing{})
-	out := x.client.AppendHead(x.worker.scratch(), h, true)
-	_ = x.client.Stream.Write(out) // the error is reported by the next read
-	x.worker.keepScratch(out)
-	h.Reset()
+func (r *request) replaceBody(content []byte) {
+	r.worker.bufferedBytes += len(content) - len(r.replay.sent)
+	r.replay.sent = content
+	r.head.DeleteReceived(head.Trailer)
+	r.head.SetFraming(head.Framing{Kind: head.Length, Length: int64(len(content))})
 }
 
 // readBuffered reads the body until it is complete, or too much is buffered.
 func (x *Exchange) readBuffered() {
-	c, r := x.client, &x.request.replay
-	for budget := eventloop.Budget; !x.request.body.Done(); {
+	refusal, err := x.request.buffer()
+	if err == eventloop.ErrAgain {
+		return
+	}
+	x.request.buffering = false
+	switch {
+	case refusal != nil:
+		x.refuse(refusal)
+	case err != nil:
+		x.abort(accesslog.Client, accesslog.ClientAbort)
+	}
+}
+
+// buffer reads the body until it is complete, or too much is buffered. err is that of the connection.
+func (r *request) buffer() (refusal, err error) {
+	c := r.client
+	for budget := eventloop.Budget; !r.body.Done(); {
 		if budget <= 0 {
 			c.Stream.Yield()
-			return
+			return nil, eventloop.ErrAgain
 		}
 		b, err := c.Stream.Receive(bodyRead)
-		if len(b) > 0 {
-			goes, n, bad := x.request.body.Pass(b)
-			r.sent = append(r.sent, goes...)
-			x.worker.bufferedBytes += len(goes)
-			c.Stream.Unread(b[n:])
-			budget -= n
-			x.request.bytes += int64(n)
-			c.Progress()
-			switch {
-			case bad != nil:
-				x.request.buffering = false
-				x.refuse(bad)
-				return
-			case x.tooLarge():
-				x.request.buffering = false
-				x.refuse(errBodyTooLarge)
-				return
-			case int64(len(r.sent)) > r.limit, x.worker.bufferedBytes > maxKept:
-				x.request.buffering = false // the rest is streamed
-				return
+		if len(b) == 0 {
+			if err = ended(&r.body, err); err != nil {
+				return nil, err
 			}
 			continue
 		}
-		if err = ended(&x.request.body, err); err == eventloop.ErrAgain {
-			return
-		}
-		if err != nil {
-			x.request.buffering = false
-			x.abort(accesslog.Client, accesslog.ClientAbort)
-			return
+		goes, n, bad := r.body.Pass(b)
+		r.replay.sent = append(r.replay.sent, goes...)
+		r.worker.bufferedBytes += len(goes)
+		c.Stream.Unread(b[n:])
+		budget -= n
+		r.bytes += int64(n)
+		c.Progress()
+		switch {
+		case bad != nil:
+			return bad, nil
+		case r.tooLarge():
+			return errBodyTooLarge, nil
+		case int64(len(r.replay.sent)) > r.replay.limit, r.worker.bufferedBytes > maxKept:
+			return nil, nil // the rest is streamed
 		}
 	}
-	x.request.buffering = false
-	x.unchunk()
+	r.unchunk()
+	return nil, nil
 }
 
 // unchunk gives a buffered body without trailers a Content-Length, which every server understands.
-func (x *Exchange) unchunk() {
-	if x.request.head.Framing().Kind == head.Chunked && !x.request.head.Has(head.Trailer) {
-		x.ReplaceBody(unchunked(x.request.replay.sent))
+func (r *request) unchunk() {
+	if r.head.Framing().Kind == head.Chunked && !r.head.Has(head.Trailer) {
+		r.replaceBody(unchunked(r.replay.sent))
 	}
 }
 
@@ -187,13 +182,4 @@ func unchunked(b []byte) []byte {
 		rest = rest[n:]
 	}
 	return b[:size]
-}
-
-// continueBuffering continues after more of the body has been read.
-func (x *Exchange) continueBuffering() {
-	x.readBuffered()
-	if x.phase == routing && !x.request.buffering {
-		x.suspended = false
-		x.run()
-	}
 }

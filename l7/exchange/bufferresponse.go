@@ -23,6 +23,8 @@ func (x *Exchange) BufferResponse(mem, max int64) {
 // bufferLimits are the arguments of BufferResponse.
 type bufferLimits struct{ mem, max int64 }
 
+func (l bufferLimits) exceeded(length int64) bool { return l.max > 0 && length > l.max }
+
 func tighter(a, b bufferLimits) bufferLimits {
 	return bufferLimits{max(a.mem, b.mem), tighterOf(a.max, b.max)}
 }
@@ -40,10 +42,10 @@ func tighterOf(a, b int64) int64 {
 func (x *Exchange) bufferResponse(rest []byte) bool {
 	f := x.response.head.Framing()
 	switch {
-	case x.response.limits == (bufferLimits{}) || !f.HasBody() || string(x.request.head.Method()) == "HEAD":
+	case x.response.limits == (bufferLimits{}) || !f.HasBody() || x.request.isHead():
 		return false
-	case x.response.limits.max > 0 && f.Length > x.response.limits.max:
-		x.refuseLongResponse()
+	case x.response.limits.exceeded(f.Length):
+		x.refuseBuffered(errLongResponse)
 		return true
 	case x.response.limits.mem == 0 || f.Length > x.response.limits.mem || streams(&x.response.head):
 		return false
@@ -51,7 +53,9 @@ func (x *Exchange) bufferResponse(rest []byte) bool {
 	x.response.head.Detach()
 	x.phase = collecting
 	x.response.buffered.body = x.response.body
-	if n, over := x.bufferPiece(rest); !over {
+	if n, err := x.response.bufferPiece(rest); err != nil {
+		x.refuseBuffered(err)
+	} else {
 		x.attempt.conn.Stream.Unread(rest[n:])
 		x.readResponse()
 	}
@@ -75,23 +79,28 @@ func streams(h *head.Head) bool {
 	return false
 }
 
-// bufferPiece buffers b, and reports whether the exchange has ended by that.
-func (x *Exchange) bufferPiece(b []byte) (n int, over bool) {
-	c := &x.response.buffered
+// bufferPiece buffers b.
+func (r *response) bufferPiece(b []byte) (int, error) {
+	c := &r.buffered
 	goes, n, err := c.body.Pass(b)
 	c.bytes = append(c.bytes, goes...)
-	x.worker.bufferedBytes += len(goes)
-	switch {
-	case err != nil:
-		x.attempt.blame()
-		_, x.log.detail = head.Refusal(err)
-		x.fail(502, accesslog.Backend, accesslog.BadResponse)
-		return n, true
-	case x.response.limits.max > 0 && c.body.Content() > x.response.limits.max:
-		x.refuseLongResponse()
-		return n, true
+	r.worker.bufferedBytes += len(goes)
+	if err == nil && r.limits.exceeded(c.body.Content()) {
+		err = errLongResponse
 	}
-	return n, false
+	return n, err
+}
+
+// refuseBuffered refuses a response above the limit, or a malformed one.
+func (x *Exchange) refuseBuffered(err error) {
+	if err == errLongResponse {
+		x.log.detail = "long-response"
+		x.fail(500, accesslog.Weir, accesslog.BadResponse)
+		return
+	}
+	x.attempt.blame()
+	_, x.log.detail = head.Refusal(err)
+	x.fail(502, accesslog.Backend, accesslog.BadResponse)
 }
 
 // readResponse reads more of the response and sends it when it is complete, or too long to be buffered.
@@ -109,8 +118,9 @@ func (x *Exchange) readResponse() {
 		}
 		b, err := l.Stream.Receive(bodyRead)
 		if len(b) > 0 {
-			n, over := x.bufferPiece(b)
-			if over {
+			n, bad := x.response.bufferPiece(b)
+			if bad != nil {
+				x.refuseBuffered(bad)
 				return
 			}
 			l.Stream.Unread(b[n:])
@@ -133,35 +143,28 @@ func (x *Exchange) readResponse() {
 // sendBuffered sends what is buffered and streams the rest.
 func (x *Exchange) sendBuffered() {
 	c := x.response.buffered
-	x.response.buffered = bufferedResponse{}
-	x.worker.bufferedBytes -= len(c.bytes)
+	x.response.dropBuffered()
 	if !x.finishHead(c.bytes) {
 		return
 	}
-	out := x.client.AppendHead(x.worker.scratch(), &x.response.head, string(x.request.head.Method()) == "HEAD")
-	out, _, _ = x.appendBody(out, c.bytes) // it was parsed before
+	out := x.client.AppendHead(x.worker.scratch(), &x.response.head, x.request.isHead())
+	out, _, _ = x.response.appendBody(out, c.bytes) // it was parsed before
 	if c.body.Done() && !x.response.body.Done() {
 		_ = x.response.body.End() // the body ended with the connection
 		if x.response.filtered {
-			out = x.endFiltered(out)
+			out = x.response.endFiltered(out)
 		}
 	}
 	_ = x.client.Stream.Write(out) // the error is reported by download
 	x.worker.keepScratch(out)
 	x.phase = answering
-	x.releaseReplay()
+	x.request.releaseReplay(&x.mirroring)
 	x.response.copier.Open(&x.attempt.conn.Stream, x.client.Stream)
 	x.download()
 }
 
-// refuseLongResponse refuses a response above the limit.
-func (x *Exchange) refuseLongResponse() {
-	x.log.detail = "long-response"
-	x.fail(500, accesslog.Weir, accesslog.BadResponse)
-}
-
 // dropBuffered releases the buffer.
-func (x *Exchange) dropBuffered() {
-	x.worker.bufferedBytes -= len(x.response.buffered.bytes)
-	x.response.buffered = bufferedResponse{}
+func (r *response) dropBuffered() {
+	r.worker.bufferedBytes -= len(r.buffered.bytes)
+	r.buffered = bufferedResponse{}
 }

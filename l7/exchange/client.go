@@ -25,7 +25,7 @@ func (s *clientSide) HeadTimedOut() {
 }
 
 func (s *clientSide) Tick() {
-	if x := (*Exchange)(s); !x.answerTimedOut() {
+	if x := (*Exchange)(s); !x.attempt.answerTimedOut() {
 		x.tick()
 	}
 }

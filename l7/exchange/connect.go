@@ -5,57 +5,47 @@ import (
 	"time"
 
 	tries "github.com/weirlb/weir/internal/attempt"
-	"github.com/weirlb/weir/internal/eventloop"
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
-	"github.com/weirlb/weir/l7/http2"
 	"github.com/weirlb/weir/l7/internal/upstreamconn"
 	"github.com/weirlb/weir/upstream"
 )
 
 // pickBackend takes a backend from the pool, or queues for a slot on one. A service without backends answers at once.
-func (x *Exchange) pickBackend(now time.Time) {
-	if r := x.attempt.lb.reply; r != nil {
-		x.sendReply(r)
+func (a *attempt) pickBackend(now time.Time) {
+	if r := a.lb.reply; r != nil {
+		a.x.sendReply(r)
 		return
 	}
-	x.log.phaseBegan = now
-	x.attempt.Pool = x.attempt.lb.Pool
-	key := x.key(x.attempt.Pool.Options())
-	b, err := x.acquire(key, now)
+	a.x.log.phaseBegan = now
+	a.Pool = a.lb.Pool
+	key := a.x.request.key(a.Pool.Options())
+	b, err := a.acquire(key, now)
 	switch {
 	case err == nil:
-		x.useBackend(b)
+		a.useBackend(b)
 	case errors.Is(err, upstream.ErrFull):
-		x.queue(key, now)
+		a.queue(key, now)
 	default:
-		x.giveUp(accesslog.NoBackend)
+		a.giveUp(accesslog.NoBackend)
 	}
-}
-
-// key returns what the strategy of a pool with these options hashes.
-func (x *Exchange) key(o upstream.Options) uint64 {
-	if !o.Strategy.Hashes() {
-		return 0
-	}
-	return upstream.KeyOf(o.HashKey, x.client.Stream.Remote(), x.request.head.Hostname())
 }
 
 // acquire takes a slot on a backend: first where the client has logged in or has its session, then on a backend that has
 // joined and lacks lasting connections, then as the load balancer chooses.
-func (x *Exchange) acquire(key uint64, now time.Time) (*upstream.Backend, error) {
-	if len(x.attempt.Tried) == 0 {
-		for _, b := range [...]*upstream.Backend{x.client.PrivateConns().Backend(x.attempt.Pool), x.attempt.sticky} {
-			if b != nil && x.attempt.Pool.AcquireBackend(b, now) == nil {
+func (a *attempt) acquire(key uint64, now time.Time) (*upstream.Backend, error) {
+	if len(a.Tried) == 0 {
+		for _, b := range [...]*upstream.Backend{a.x.client.PrivateConns().Backend(a.Pool), a.session} {
+			if b != nil && a.Pool.AcquireBackend(b, now) == nil {
 				return b, nil
 			}
 		}
-		if p := x.attempt.Pool; p.Moving() && x.mayLast() {
+		if p := a.Pool; p.Moving() && (a.x.rpc.is || a.x.request.mayLast()) {
 			if b := p.AcquireMoved(now); b != nil {
 				return b, nil
 			}
 		}
 	}
-	return x.attempt.Pool.Acquire(key, x.attempt.Tried, now)
+	return a.Pool.Acquire(key, a.Tried, now)
 }
 
 // statuses are the responses when no backend takes the request.
@@ -69,9 +59,9 @@ var statuses = map[accesslog.Reason]int{
 }
 
 // giveUp ends a request that no backend takes, with the reason of the last attempt.
-func (x *Exchange) giveUp(reason accesslog.Reason) {
-	if x.log.lastFailure != accesslog.Unknown {
-		reason = x.log.lastFailure
+func (a *attempt) giveUp(reason accesslog.Reason) {
+	if a.lastFailure != accesslog.Unknown {
+		reason = a.lastFailure
 	}
 	by := accesslog.Weir
 	switch reason {
@@ -82,157 +72,114 @@ func (x *Exchange) giveUp(reason accesslog.Reason) {
 	if status == 0 {
 		status = 502
 	}
-	if x.attempt.failure = reason; x.failOver(status, nil) {
+	if a.failure = reason; a.failOver(status, nil) {
 		return
 	}
-	if x.attempt.Hold(reason, time.Now()) {
-		x.resetAttempts()
-		x.sendAgain()
+	if a.Hold(reason, time.Now()) {
+		a.resetAttempts()
+		a.sendAgain()
 		return
 	}
-	x.attemptFailed(status, by, reason)
+	a.attemptFailed(status, by, reason)
 }
 
-func (x *Exchange) queue(key uint64, now time.Time) {
-	x.phase = queueing
-	if x.attempt.Queue(x.worker.Loop, (*upstreamSide)(x), key, x.heldBytes(), now) != nil {
-		x.attemptFailed(503, accesslog.Weir, accesslog.QueueFull)
+func (a *attempt) queue(key uint64, now time.Time) {
+	a.x.phase = queueing
+	if a.Queue(a.x.worker.Loop, a, key, a.x.request.heldBytes(), now) != nil {
+		a.attemptFailed(503, accesslog.Weir, accesslog.QueueFull)
 		return
 	}
-	x.worker.Loop.Arm(&x.attempt.timer, max(x.attempt.Patience(now), 0), x)
-}
-
-// heldBytes returns how much of the request weir keeps until a server takes it. On HTTP/2, the client may yet send as much as it was
-// allowed to.
-func (x *Exchange) heldBytes() int {
-	body := len(x.client.Stream.Peeked())
-	if x.client.HTTP2() && !x.request.body.Done() {
-		body = max(body, http2.StreamWindow)
-	}
-	return x.request.head.Size() + len(x.request.replay.sent) + body
+	a.arm(max(a.Patience(now), 0))
 }
 
 // queueExpired ends the wait for a slot, unless the reason to wait has changed so that it may go on.
-func (x *Exchange) queueExpired(now time.Time) {
-	if more := x.attempt.Patience(now); more > 0 {
-		x.worker.Loop.Arm(&x.attempt.timer, more, x)
+func (a *attempt) queueExpired(now time.Time) {
+	if more := a.Patience(now); more > 0 {
+		a.arm(more)
 		return
 	}
-	x.log.queued += now.Sub(x.log.phaseBegan)
-	x.attemptFailed(503, accesslog.Weir, accesslog.QueueTimeout)
+	a.queued += now.Sub(a.x.log.phaseBegan)
+	a.attemptFailed(503, accesslog.Weir, accesslog.QueueTimeout)
 }
 
-// granted continues with a slot on b.
-func (x *Exchange) granted(b *upstream.Backend) {
-	defer x.client.Recover()
-	x.worker.Loop.Disarm(&x.attempt.timer)
+// Granted continues with a slot on b.
+func (a *attempt) Granted(b *upstream.Backend) {
+	defer a.x.client.Recover()
+	a.disarm()
 	now := time.Now()
-	x.log.queued += now.Sub(x.log.phaseBegan)
-	x.log.phaseBegan = now
-	x.useBackend(b)
-}
-
-// Expired implements eventloop.Expirer: it ends the wait for a slot, a connection or a response. It is not for middlewares.
-func (x *Exchange) Expired(t *eventloop.Timer) {
-	defer x.client.Recover()
-	switch {
-	case t == &x.deadline && x.phase == switched:
-		x.reachAge()
-		return
-	case t == &x.deadline:
-		x.expire()
-		return
-	}
-	switch x.phase {
-	case pausing:
-		x.sendAgain()
-	case queueing:
-		x.queueExpired(time.Now())
-	case connecting:
-		if x.attempt.conn != nil && x.attempt.conn.H2Stream != nil {
-			x.attemptFailed(503, accesslog.Weir, accesslog.QueueTimeout)
-			return
-		}
-		x.connectFailed(accesslog.ConnectTimeout)
-	case waiting:
-		if x.response.sniffing {
-			x.response.sniffing, x.response.flush = false, true
-			x.readResponseHead()
-			return
-		}
-		switch {
-		case x.request.awaitsContinue:
-			x.askForBody()
-		case x.request.body.Done():
-			x.responseTimedOut()
-		}
-	}
+	a.queued += now.Sub(a.x.log.phaseBegan)
+	a.x.log.phaseBegan = now
+	a.useBackend(b)
 }
 
 // useBackend sends the request to b, on which the exchange holds a slot.
-func (x *Exchange) useBackend(b *upstream.Backend) {
-	x.attempt.Backend, x.attempt.failure = b, accesslog.Unknown
-	if x.log.spans.recorded() {
-		x.log.spans.attempt = x.call(x.log.phaseBegan)
+func (a *attempt) useBackend(b *upstream.Backend) {
+	x := a.x
+	a.Backend, a.failure = b, accesslog.Unknown
+	if x.trace.recorded() {
+		x.trace.attempt = x.trace.call(x.worker, x.log.phaseBegan)
 	}
-	if x.attempt.Tried = append(x.attempt.Tried, b); len(x.attempt.Tried) > 1 {
-		x.service.counters.shares[x.worker.Loop.ID()].retries.Add(1)
+	if a.Tried = append(a.Tried, b); len(a.Tried) > 1 {
+		a.service.counters.shares[x.worker.Loop.ID()].retries.Add(1)
 	}
-	x.getConn()
+	a.getConn()
 }
 
 // getConn gets an idle connection to the backend, or dials one.
-func (x *Exchange) getConn() {
-	if l := x.worker.GetIdle((*upstreamSide)(x), x.attempt.Backend, x.attempt.lb.Transport, !x.request.safe(), x.needsOwnConn()); l != nil {
-		x.attempt.conn, x.attempt.reused = l, l.Served > 0
-		x.send()
+func (a *attempt) getConn() {
+	if l := a.x.worker.GetIdle(a, a.Backend, a.lb.Transport, !a.x.request.safe(), a.x.request.needsOwnConn(a.lb.Transport)); l != nil {
+		a.conn, a.reused = l, l.Served > 0
+		a.x.send()
 		return
 	}
-	x.connect()
+	a.connect()
 }
 
-// needsOwnConn reports whether the request needs an HTTP/1.1 connection of its own, because it switches protocols, which HTTP/2 cannot, or
-// authenticates the connection.
-func (x *Exchange) needsOwnConn() bool {
-	return x.request.head.Upgrade() != nil || upstreamconn.LogsInConnection(&x.request.head) && x.attempt.lb.Transport.HTTP2 != upstreamconn.OnlyHTTP2
-}
-
-func (x *Exchange) connect() {
-	x.phase, x.attempt.reused = connecting, false
-	o := x.attempt.Pool.Options()
+func (a *attempt) connect() {
+	a.x.phase, a.reused = connecting, false
+	o := a.Pool.Options()
 	var err error
-	x.attempt.conn, err = x.worker.Dial((*upstreamSide)(x), x.attempt.Backend, x.attempt.lb.Transport, o, x.needsOwnConn())
-	x.worker.Loop.Arm(&x.attempt.timer, x.attempt.conn.Timeout(o), x)
+	a.conn, err = a.x.worker.Dial(a, a.Backend, a.lb.Transport, o, a.x.request.needsOwnConn(a.lb.Transport))
+	a.arm(a.conn.Timeout(o))
 	if err != nil {
-		x.connected(err)
+		a.Connected(err)
 	}
 }
 
-// connected continues after a dial.
-func (x *Exchange) connected(err error) {
+func (a *attempt) connectExpired() {
+	if a.conn != nil && a.conn.H2Stream != nil {
+		a.attemptFailed(503, accesslog.Weir, accesslog.QueueTimeout)
+		return
+	}
+	a.connectFailed(accesslog.ConnectTimeout)
+}
+
+// Connected continues after a dial.
+func (a *attempt) Connected(err error) {
+	x := a.x
 	switch {
 	case err == nil:
 		now := time.Now()
 		took := now.Sub(x.log.phaseBegan)
-		x.log.dialled += took
+		a.dialled += took
 		x.log.phaseBegan = now
-		if !x.attempt.conn.Shared {
-			x.attempt.Backend.AddConnect(took)
+		if !a.conn.Shared {
+			a.Backend.AddConnect(took)
 		}
-		x.worker.Loop.Disarm(&x.attempt.timer)
-		x.attempt.conn.Stream.SetHandler(x.attempt.conn)
+		a.disarm()
+		a.conn.Stream.SetHandler(a.conn)
 		x.send()
 	case err == upstreamconn.ErrHTTP1:
-		l := x.attempt.conn
-		x.attempt.conn = nil
+		l := a.conn
+		a.conn = nil
 		l.Close()
-		x.worker.Loop.Disarm(&x.attempt.timer)
-		x.getConn()
+		a.disarm()
+		a.getConn()
 	case err == upstreamconn.ErrNoStream:
-		x.attemptFailed(503, accesslog.Weir, accesslog.QueueFull)
+		a.attemptFailed(503, accesslog.Weir, accesslog.QueueFull)
 	case err == upstreamconn.ErrConnLimit:
 		x.log.detail = "server-connections"
-		x.attemptFailed(503, accesslog.Weir, accesslog.Limit)
+		a.attemptFailed(503, accesslog.Weir, accesslog.Limit)
 	default:
 		reason := tries.ReasonOf(err)
 		switch reason {
@@ -242,29 +189,29 @@ func (x *Exchange) connected(err error) {
 		case accesslog.ConnectFailed:
 			x.log.detail = "connect"
 		}
-		x.connectFailed(reason)
+		a.connectFailed(reason)
 	}
 }
 
 // connectFailed counts the failure against the backend and tries another one.
-func (x *Exchange) connectFailed(reason accesslog.Reason) {
+func (a *attempt) connectFailed(reason accesslog.Reason) {
 	now := time.Now()
-	x.log.dialled += now.Sub(x.log.phaseBegan)
-	if x.attempt.conn == nil || !x.attempt.conn.Shared {
-		x.attempt.Failed(reason, now)
+	a.dialled += now.Sub(a.x.log.phaseBegan)
+	if a.conn == nil || !a.conn.Shared {
+		a.Failed(reason, now)
 	}
-	x.tryAnother(reason, now)
+	a.tryAnother(reason, now)
 }
 
 // tryAnother tries another backend, if there is one and the budgets allow it.
-func (x *Exchange) tryAnother(reason accesslog.Reason, now time.Time) {
-	x.attempt.failure = reason
-	x.detach()
-	x.log.lastFailure = reason
-	if !x.attempt.MayRetry(now) {
-		x.giveUp(reason)
+func (a *attempt) tryAnother(reason accesslog.Reason, now time.Time) {
+	a.failure = reason
+	a.x.detach()
+	a.lastFailure = reason
+	if !a.MayRetry(now) {
+		a.giveUp(reason)
 		return
 	}
-	x.phase = choosing
-	x.pickBackend(now)
+	a.x.phase = choosing
+	a.pickBackend(now)
 }

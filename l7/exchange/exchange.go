@@ -6,7 +6,9 @@ import (
 	"github.com/weirlb/weir/internal/eventloop"
 	"github.com/weirlb/weir/internal/eventloop/freelist"
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
+	"github.com/weirlb/weir/l7/head"
 	"github.com/weirlb/weir/l7/internal/downstreamconn"
+	"github.com/weirlb/weir/l7/route"
 )
 
 // phase is the progress of an exchange. It only advances, except that another attempt returns to choosing.
@@ -32,34 +34,31 @@ type Exchange struct {
 	client     *downstreamconn.Conn
 	entrypoint *Entrypoint
 	set        *settings // of the entrypoint
-	gen        uint32    // changes with each reuse, so that late callbacks can be told apart
+	router     *Router
+	deadline   eventloop.Timer // of a gRPC call
+	gen        uint32          // changes with each reuse, so that late callbacks can be told apart
 	phase      phase
+	depth      uint8 // nesting of services while one is chosen
+	tooDeep    bool  // depth has passed its limit
 
-	router         *Router
-	service        *Service // whose load balancer the attempt uses
-	nextMiddleware int      // index of the next middleware to call
-	outcomes       int      // how many of the middlewares called so far still get the Outcome
-	suspended      bool     // a middleware has returned Wait
-
-	request  request
-	attempt  attempt
-	response response
-	log      logEntry
-
-	deadline     eventloop.Timer // of a gRPC call
-	attemptLimit time.Duration   // 0 = none
-	rpc          grpcCall
-	tunnel       *tunnel
-	mirroring    mirroring
-	failovers    inlineList[*Failover] // that check the response, innermost first
-	slots        []limitSlot           // released at the end
-	values       []middlewareValue     // kept by middlewares
+	request   request
+	chain     chain
+	attempt   attempt
+	response  response
+	rpc       grpcCall
+	mirroring mirroring
+	tunnel    *tunnel
+	trace     requestTrace
+	log       logEntry
 }
 
 // newExchange returns an exchange for the request that is arriving on c.
 func (w *worker) newExchange(f *Entrypoint, c *downstreamconn.Conn, now time.Time) *Exchange {
 	x := freelist.Pop(&w.freeExchanges)
 	x.worker, x.client, x.entrypoint = w, c, f
+	x.request.worker, x.request.client = w, c
+	x.response.worker, x.response.client = w, c
+	x.attempt.x = x
 	x.loadSettings()
 	x.log.began, x.log.routed = now, accesslog.NotReached
 	x.attempt.Reset()
@@ -75,12 +74,12 @@ func (x *Exchange) loadSettings() {
 // recycle recycles the exchange.
 func (x *Exchange) recycle() {
 	w := x.worker
-	x.dropReplay()
+	x.request.dropReplay()
 	x.request.head.Reset()
 	x.response.head.Reset()
-	clear(x.values)
+	clear(x.chain.values)
 	*x = Exchange{
-		gen: x.gen + 1, slots: x.slots[:0], values: x.values[:0],
+		gen: x.gen + 1, chain: chain{slots: x.chain.slots[:0], values: x.chain.values[:0]}, attempt: attempt{x: x},
 		request: request{head: x.request.head}, response: response{head: x.response.head}, log: logEntry{headers: x.log.headers[:0]},
 	}
 	freelist.Push(&w.freeExchanges, x)
@@ -92,14 +91,16 @@ func (x *Exchange) start(at time.Time) {
 	x.log.phaseBegan = at
 	x.loadSettings()
 	if t := x.worker.server.tracing.Load(); t != nil {
-		x.startTrace(t)
+		x.trace.startTrace(x.worker, t, &x.request.head)
 	}
 	x.request.head.Simplify()
 	x.request.body.Begin(x.request.head.Framing())
-	x.request.awaitsContinue = x.request.head.ExpectContinue
-	x.beginCall()
+	x.request.awaitsContinue, x.request.maxBytes = x.request.head.ExpectContinue, x.set.MaxBody
+	if c.HTTP2() && head.IsGRPC(x.request.head.Value(head.ContentType)) {
+		x.enterCall()
+	}
 	c.CloseAfter = c.CloseAfter || !x.request.head.KeepAlive || x.worker.server.draining.Load() || c.ReachedMax(at)
-	if err := x.normalize(); err != nil {
+	if err := x.request.normalize(&x.set.Paths); err != nil {
 		c.CloseAfter = true // as after all malformed requests
 		x.log.detail = "bad-path"
 		x.fail(400, accesslog.Client, accesslog.BadRequest)
@@ -115,8 +116,8 @@ func (x *Exchange) start(at time.Time) {
 // route finds the router.
 func (x *Exchange) route() {
 	c := x.client
-	x.dropUntrustedForwarded() // first, so that rules do not see spoofed headers
-	r := x.routed()
+	x.request.dropUntrustedForwarded(x.set) // first, so that rules do not see spoofed headers
+	r := x.request.routed()
 	found, ok := x.set.Table.Match(r)
 	if x.answerChallenge(r) {
 		return
@@ -136,7 +137,7 @@ func (x *Exchange) route() {
 		return
 	}
 	if x.set.KeepPaths {
-		x.keepPath(r)
+		x.request.keepPath(x.set, x.router, r)
 	}
 	x.run()
 }
@@ -149,57 +150,46 @@ func (x *Exchange) misdirected() {
 
 // run calls the remaining middlewares, and then the service, or the routers below.
 func (x *Exchange) run() {
-	for x.nextMiddleware < len(x.router.Middlewares) {
-		m := x.router.Middlewares[x.nextMiddleware]
-		x.nextMiddleware++ // all that were called see the response
-		x.outcomes = x.nextMiddleware - 1
-		if m.Request == nil {
-			continue
-		}
-		action := Answered
-		if !x.worker.guard(func() { action = m.Request(x) }) {
-			x.fail(500, accesslog.Weir, accesslog.Internal)
+	for x.chain.onRequest(x) {
+		x.chain.outcomes = x.chain.next
+		if x.router.Below == nil {
+			x.serve()
 			return
 		}
-		switch action {
-		case Answered:
-			if x.phase == routing {
-				x.fail(500, accesslog.Weir, accesslog.Internal) // it has not answered
-			}
-			return
-		case Wait:
-			x.suspended = true
+		found, ok := x.router.Below.Match(x.request.routed()) // the rules apply to what the middlewares have made of the request
+		if !ok {
+			x.fail(404, accesslog.Weir, accesslog.NoRoute)
 			return
 		}
+		x.router = found.Value
 	}
-	if x.router.Below != nil {
-		x.descend()
-		return
-	}
-	x.serve()
 }
 
 // serve chooses the backend's load balancer. Without any usable backend, this is where the 503 comes from.
 func (x *Exchange) serve() {
-	x.outcomes, x.attempt.count = x.nextMiddleware, 1
+	x.attempt.count = 1
 	c := x.choose(x.router.Service)
 	if c.service == nil {
 		c.service = x.router.Service
 	}
-	x.useSelection(c)
+	x.attempt.useSelection(c)
 	if c.offer == nothing {
 		x.fail(503, accesslog.Weir, accesslog.NoBackend)
 		return
 	}
-	x.planMirrors(c.mirror)
-	x.startReplay()
-	x.pickBackend(x.log.phaseBegan)
+	x.mirroring.planMirrors(c.mirror, &x.request.head)
+	x.request.startReplay(max(x.attempt.replayLimit(), x.mirroring.replayLimit()))
+	x.attempt.pickBackend(x.log.phaseBegan)
 }
 
 // clientReady continues when the client has sent something, or can take something.
 func (x *Exchange) clientReady() {
 	if x.request.buffering {
-		x.continueBuffering()
+		x.readBuffered()
+		if x.phase == routing && !x.request.buffering {
+			x.chain.suspended = false
+			x.run()
+		}
 	}
 	x.upload()
 	switch x.phase {
@@ -208,7 +198,7 @@ func (x *Exchange) clientReady() {
 	case trailing:
 		x.finishUpload()
 	}
-	if (x.phase < trailing || x.phase == trailing && x.requestIncomplete()) && x.client.Stream.PeerClosed() {
+	if (x.phase < trailing || x.phase == trailing && x.request.requestIncomplete()) && x.client.Stream.PeerClosed() {
 		x.abort(accesslog.Client, accesslog.ClientAbort)
 	}
 }
@@ -234,7 +224,7 @@ func (x *Exchange) tick() {
 	blocked := !c.Stream.HasRoom() // the client does not read, or slowly
 	switch {
 	case x.set.WriteTimeout > 0 && time.Since(x.log.began) > x.set.WriteTimeout:
-		x.outcomes = 0 // no time for middlewares
+		x.chain.outcomes = 0 // no time for middlewares
 		x.fail(504, accesslog.Weir, accesslog.ResponseTimeout)
 		return
 	case blocked, x.waitsForClient():
@@ -254,7 +244,7 @@ func (x *Exchange) tick() {
 	case x.rpc.bidirectional() && !x.request.body.Done():
 		x.fail(504, accesslog.Weir, accesslog.IdleTimeout) // the server may be waiting for the client, so it is not blamed
 	default:
-		x.responseTimedOut()
+		x.attempt.responseTimedOut()
 	}
 }
 
@@ -270,41 +260,10 @@ func (x *Exchange) waitsForClient() bool {
 
 // detach releases the backend and closes the connection to it.
 func (x *Exchange) detach() {
-	x.dropBuffered()
+	x.response.dropBuffered()
 	x.request.copier.Close()
 	x.response.copier.Close()
-	x.worker.Loop.Disarm(&x.attempt.timer)
-	x.attempt.LeaveQueue()
-	if l := x.attempt.conn; l != nil {
-		x.attempt.conn = nil
-		l.Reset()
-	}
-	x.release()
-}
-
-// release releases the slot on the backend.
-func (x *Exchange) release() {
-	if b := x.attempt.Backend; b != nil {
-		if x.log.spans.recorded() {
-			x.recordAttemptSpan(b)
-		}
-		x.attempt.Backend, x.attempt.reported = nil, false
-		x.attempt.Pool.Release(b)
-	}
-}
-
-// backendRemoved leaves a backend that is removed: for another one, if the request can be sent again.
-func (x *Exchange) backendRemoved(reason accesslog.Reason) {
-	if x.phase == connecting || x.phase == waiting && !x.attempt.answered && x.request.safe() {
-		x.tryAnother(reason, time.Now())
-		return
-	}
-	if x.phase == switched {
-		x.log.reason = reason
-		x.tunnel.Stop(eventloop.ErrStopped, true)
-		return
-	}
-	x.attemptFailed(502, accesslog.Weir, reason)
+	x.attempt.cancel()
 }
 
 // abort ends the exchange and closes the client's connection, so that it does not take the response for complete.
@@ -340,14 +299,62 @@ func (x *Exchange) finish() {
 func (x *Exchange) close() {
 	x.phase = over
 	x.worker.Loop.Disarm(&x.deadline)
-	x.releaseSlots()
+	x.chain.releaseSlots()
 	x.response.dropFilters()
 	now := time.Now()
-	x.count(now.Sub(x.log.began))
+	x.worker.count(x, now.Sub(x.log.began))
 	if x.worker.log.Needs(x.log.reason, x.response.status) {
-		x.record(now)
+		x.log.record(x, now)
 	}
-	if x.log.spans.recorded() {
-		x.recordSpan(now)
+	if x.trace.recorded() {
+		x.trace.recordSpan(x, now)
 	}
+}
+
+// Expired implements eventloop.Expirer: it ends the wait for a slot, a connection or a response. It is not for middlewares.
+func (x *Exchange) Expired(t *eventloop.Timer) {
+	defer x.client.Recover()
+	switch {
+	case x.phase == over:
+	case t == &x.deadline && x.phase == switched:
+		// The connection ends because of its age: between two frames of a WebSocket, or at the latest when it reaches the limit.
+		if left := x.set.MaxAge - time.Since(x.client.Began); !x.endLasting(accesslog.Drain, left <= 0) {
+			x.worker.Loop.Arm(&x.deadline, min(time.Second, max(left, 0)), x)
+		}
+	case t == &x.deadline:
+		x.rpc.expired = true
+		x.chain.outcomes = 0 // no time for middlewares
+		x.fail(504, accesslog.Weir, accesslog.ResponseTimeout)
+	case x.phase == pausing:
+		x.attempt.sendAgain()
+	case x.phase == queueing:
+		x.attempt.queueExpired(time.Now())
+	case x.phase == connecting:
+		x.attempt.connectExpired()
+	case x.phase != waiting:
+	case x.response.sniffing:
+		x.response.sniffing, x.response.flush = false, true
+		x.readResponseHead()
+	case x.request.awaitsContinue: // the server has not sent it, and clients must not wait for ever (RFC 9110 section 10.1.1)
+		x.request.awaitsContinue, x.request.continueSent = false, true
+		x.client.Progress()
+		x.response.sendContinue()
+	case x.request.body.Done():
+		x.attempt.responseTimedOut()
+	}
+}
+
+// answerChallenge answers a CA that checks whether a host is served here, whatever the routers say.
+func (x *Exchange) answerChallenge(r *route.Request) bool {
+	find := x.worker.server.options.Challenge
+	if find == nil {
+		return false
+	}
+	answer, ok := find(r.Hostname(), r.Path)
+	if ok {
+		x.Answer(200, func(h *head.Head) {
+			_ = h.Set("Content-Type", "application/octet-stream") // cannot fail
+		}, answer)
+	}
+	return ok
 }

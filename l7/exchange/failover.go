@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
+	"github.com/weirlb/weir/l7/internal/upstreamconn"
 )
 
 // maxFailovers bounds the failovers of one request because of responses.
@@ -38,83 +39,72 @@ func (f *Failover) choose(x *Exchange) selection {
 }
 
 // attemptFailed ends an attempt without a usable response: by a failover, or as fail does.
-func (x *Exchange) attemptFailed(status int, by accesslog.Side, reason accesslog.Reason) {
-	x.attempt.failure = reason
-	if !x.failOver(status, nil) {
-		if x.response.page.on {
-			status = x.response.page.status // the error page cannot be had; the client gets the status it was for
-		}
-		x.fail(status, by, reason)
+func (a *attempt) attemptFailed(status int, by accesslog.Side, reason accesslog.Reason) {
+	a.failure = reason
+	if !a.failOver(status, nil) {
+		a.x.fail(a.x.response.clientStatus(status), by, reason) // if the error page cannot be had, the client gets the status it was for
 	}
 }
 
 // failOver sends the request to a fallback if there is one for the status and the request can be sent again. rest is the part of
 // the response's body that has come. It reports whether it does.
-func (x *Exchange) failOver(status int, rest []byte) bool {
-	if x.failovers.n == 0 || x.response.status != 0 || x.attempt.failovers == maxFailovers {
+func (a *attempt) failOver(status int, rest []byte) bool {
+	if a.failovers.n == 0 || a.x.response.status != 0 || a.failedOver == maxFailovers {
 		return false
 	}
-	i, c := x.findFailover(status)
+	i, c := a.findFailover(status)
 	if c.offer == nothing {
 		return false
 	}
-	for _, outer := range x.failovers.of[i+1 : x.failovers.n] {
+	for _, outer := range a.failovers.of[i+1 : a.failovers.n] {
 		c.failovers.add(outer)
 	}
 	now := time.Now()
-	x.countAttempt(status, now.Sub(x.log.began))
-	x.dropConn(rest)
-	x.resetAttempts()
-	x.attempt.failovers++
-	x.client.Progress()
-	x.useSelection(c)
-	x.pickBackend(now)
+	a.countAttempt(status, now.Sub(a.x.log.began))
+	a.dropConn(rest)
+	a.resetAttempts()
+	a.failedOver++
+	a.x.client.Progress()
+	a.useSelection(c)
+	a.pickBackend(now)
 	return true
 }
 
 // findFailover returns the innermost failover that reacts to the status and has a usable fallback.
-func (x *Exchange) findFailover(status int) (i int, c selection) {
-	for i, f := range x.failovers.of[:x.failovers.n] {
-		if !f.Errors.Statuses.Has(status) || !x.Replayable(f.Errors.MaxBody) {
+func (a *attempt) findFailover(status int) (i int, c selection) {
+	for i, f := range a.failovers.of[:a.failovers.n] {
+		if !f.Errors.Statuses.Has(status) || !a.x.Replayable(f.Errors.MaxBody) {
 			continue
 		}
-		if c := x.choose(f.Fallback); c.offer != nothing {
+		if c := a.x.choose(f.Fallback); c.offer != nothing {
 			return i, c
 		}
 	}
 	return 0, selection{}
 }
 
-// dropConn drops the response. The connection can be used again if all of it has come.
-func (x *Exchange) dropConn(rest []byte) {
-	if l := x.attempt.conn; l != nil && x.response.upstreamStatus != 0 {
-		n, err := x.response.body.Scan(rest)
-		l.Stream.Unread(rest[n:])
-		switch {
-		case err != nil:
-			x.attempt.blame()
-		case x.response.body.Done():
-			x.countSuccess()
-			if x.request.body.Done() && x.response.head.KeepAlive && l.Reusable() {
-				x.attempt.conn = nil
-				x.worker.PutIdle(l, x.response.headAt)
-			}
-		}
+// replayLimit is how much of the body further attempts need.
+func (a *attempt) replayLimit() (limit int64) {
+	if a.lb.Transport.HTTP2 != upstreamconn.NoHTTP2 {
+		limit = unprocessedKept
 	}
-	x.detach()
+	for _, f := range a.failovers.of[:a.failovers.n] {
+		limit = max(limit, allowance(f.Errors.MaxBody))
+	}
+	return limit
 }
 
-// resetAttempts resets the exchange for another service, except for what is logged.
-func (x *Exchange) resetAttempts() {
-	if x.request.originalHost != "" {
-		_ = x.request.head.SetHost(x.request.originalHost) // the original is valid
+// Statuses is a set of status codes. Its zero value is empty.
+type Statuses struct{ bits [16]uint64 }
+
+// Add adds the codes from first to last, as far as they are valid.
+func (s *Statuses) Add(first, last int) {
+	for code := max(first, 100); code <= min(last, 999); code++ {
+		s.bits[code/64] |= 1 << (code % 64)
 	}
-	x.response.head.Reset()
-	x.attempt.triedBefore += len(x.attempt.Tried)
-	x.attempt.Reset()
-	x.rpc.status = 0
-	x.response.upstreamStatus, x.log.lastFailure, x.log.detail = 0, accesslog.Unknown, ""
-	x.attempt.reused, x.attempt.replayed, x.attempt.answered = false, false, false
-	x.response.sniffing, x.response.flush = false, false
-	x.response.headAt = time.Time{}
+}
+
+// Has reports whether the code is in the set.
+func (s *Statuses) Has(code int) bool {
+	return code >= 0 && code <= 999 && s.bits[code/64]>>(code%64)&1 != 0
 }

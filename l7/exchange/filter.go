@@ -3,6 +3,7 @@ package exchange
 import (
 	"github.com/weirlb/weir/l7/head"
 	"github.com/weirlb/weir/l7/http1"
+	"github.com/weirlb/weir/l7/internal/upstreamconn"
 )
 
 const (
@@ -30,7 +31,7 @@ const (
 // or the HTTP/1.0 connection. It returns false, and never calls f, if there is no body, or only weir's own. Filters run only as
 // fast as the client reads, one read ahead; bodies without filters are not copied.
 func (x *Exchange) Filter(f Filter) bool {
-	if x.response.local || x.phase != waiting && x.phase != collecting || !x.response.head.Framing().HasBody() || string(x.request.head.Method()) == "HEAD" || x.response.filters.n == len(x.response.filters.of) {
+	if x.response.local || x.phase != waiting && x.phase != collecting || !x.response.head.Framing().HasBody() || x.request.isHead() || x.response.filters.n == len(x.response.filters.of) {
 		return false
 	}
 	x.response.filters.add(f)
@@ -38,29 +39,29 @@ func (x *Exchange) Filter(f Filter) bool {
 }
 
 // frameFiltered sets the framing of a filtered response.
-func (x *Exchange) frameFiltered() {
-	keep := x.response.head.KeepAlive
+func (r *response) frameFiltered(noChunks bool) {
+	keep := r.head.KeepAlive
 	f := head.Framing{Kind: head.Chunked}
-	if x.request.head.Version() == head.HTTP10 || x.client.HTTP2() {
+	if noChunks {
 		f.Kind = head.UntilClose
 	}
-	x.response.fixedLength = x.response.head.Framing().Kind == head.Length
-	x.response.head.SetFraming(f)
-	x.response.head.KeepAlive = keep // which is about the server's connection
-	x.response.filtered = true
+	r.fixedLength = r.head.Framing().Kind == head.Length
+	r.head.SetFraming(f)
+	r.head.KeepAlive = keep // which is about the server's connection
+	r.filtered = true
 }
 
 // appendFiltered appends the output for the part of the body in rest, and returns how much of rest it has used.
-func (x *Exchange) appendFiltered(out, rest []byte) ([]byte, int, error) {
+func (r *response) appendFiltered(out, rest []byte) ([]byte, int, error) {
 	n := 0
-	for n < len(rest) && !x.response.body.Done() {
-		m, piece, err := x.response.body.Next(rest[n:])
+	for n < len(rest) && !r.body.Done() {
+		m, piece, err := r.body.Next(rest[n:])
 		switch {
 		case piece == http1.Data:
-			out = x.appendOutput(out, rest[n:n+m], More)
-			x.response.filterHolds = true
+			out = r.appendOutput(out, rest[n:n+m], More)
+			r.filterHolds = true
 		case piece == http1.Trailer:
-			t := x.trailers()
+			t := r.trailers()
 			*t = append(*t, rest[n:n+m]...) // at most http1.MaxTrailer
 		}
 		n += m
@@ -68,82 +69,81 @@ func (x *Exchange) appendFiltered(out, rest []byte) ([]byte, int, error) {
 			return out, n, err
 		}
 	}
-	if x.response.body.Done() {
-		out = x.endFiltered(out)
+	if r.body.Done() {
+		out = r.endFiltered(out)
 	}
 	return out, n, nil
 }
 
 // appendOutput runs content through the filters and appends the result with its framing.
-func (x *Exchange) appendOutput(out, content []byte, step Step) []byte {
-	for i, f := range x.response.filters.of[:x.response.filters.n] {
-		dst := f(x.worker.outputs[i][:0], content, step)
+func (r *response) appendOutput(out, content []byte, step Step) []byte {
+	for i, f := range r.filters.of[:r.filters.n] {
+		dst := f(r.worker.outputs[i][:0], content, step)
 		if cap(dst) <= scratchKept {
-			x.worker.outputs[i] = dst
+			r.worker.outputs[i] = dst
 		}
 		content = dst
 	}
-	x.response.filteredBytes += int64(len(content))
+	r.filteredBytes += int64(len(content))
 	before := len(out)
-	if x.response.head.Framing().Kind == head.Chunked {
+	if r.head.Framing().Kind == head.Chunked {
 		out = http1.AppendChunk(out, content)
 	} else {
 		out = append(out, content...)
 	}
-	x.response.bytes += int64(len(out) - before)
+	r.bytes += int64(len(out) - before)
 	return out
 }
 
 // endFiltered ends the filtered body.
-func (x *Exchange) endFiltered(out []byte) []byte {
-	out = x.appendOutput(out, nil, End)
-	x.response.filters = inlineList[Filter]{}
-	x.response.filterHolds = false
-	if x.response.head.Framing().Kind == head.Chunked {
+func (r *response) endFiltered(out []byte) []byte {
+	out = r.appendOutput(out, nil, End)
+	r.filters = inlineList[Filter]{}
+	r.filterHolds = false
+	if r.head.Framing().Kind == head.Chunked {
 		before := len(out)
-		if len(x.response.trailer) > 0 {
-			out = append(append(out, "0\r\n"...), http1.CleanTrailer(x.response.trailer)...) // with the empty line
+		if len(r.trailer) > 0 {
+			out = append(append(out, "0\r\n"...), http1.CleanTrailer(r.trailer)...) // with the empty line
 		} else {
 			out = http1.AppendLastChunk(out)
 		}
-		x.response.bytes += int64(len(out) - before)
+		r.bytes += int64(len(out) - before)
 	}
 	return out
 }
 
 // filterPiece filters one piece of the body.
-func (x *Exchange) filterPiece() (int, error) {
-	l := x.attempt.conn
+func (r *response) filterPiece(l *upstreamconn.Conn) (int, error) {
 	b, err := l.Stream.Receive(filterRead)
-	out, n := x.worker.scratch(), 0
+	out, n := r.worker.scratch(), 0
 	if len(b) == 0 {
-		if err = ended(&x.response.body, err); x.response.body.Done() {
-			out = x.endFiltered(out)
+		if err = ended(&r.body, err); r.body.Done() {
+			out = r.endFiltered(out)
 		}
 	} else {
-		out, n, err = x.appendFiltered(out, b)
+		out, n, err = r.appendFiltered(out, b)
 	}
 	if len(out) > 0 {
-		_ = x.client.Stream.Write(out) // the error is reported by the next read
+		_ = r.client.Stream.Write(out) // the error is reported by the next read
 	}
 	if len(b) > 0 {
 		l.Stream.Unread(b[n:])
 	}
-	x.worker.keepScratch(out)
+	r.worker.keepScratch(out)
 	return n, err
 }
 
 // flushFilters flushes the filters because no more content comes for now. It is not worth it for a body of known length.
-func (x *Exchange) flushFilters() {
-	if !x.response.filterHolds || x.response.fixedLength {
+func (r *response) flushFilters() {
+	if !r.filterHolds || r.fixedLength {
 		return
 	}
-	x.response.filterHolds = false
-	out := x.appendOutput(x.worker.scratch(), nil, Pause)
+	r.filterHolds = false
+	out := r.appendOutput(r.worker.scratch(), nil, Pause)
 	if len(out) > 0 {
-		_ = x.client.Stream.Write(out) // the error is reported by the next read
+		_ = r.client.Stream.Write(out) // the error is reported by the next read
 	}
-	x.worker.keepScratch(out)
+	r.worker.keepScratch(out)
 }
 
 // dropFilters makes the filters release their resources.

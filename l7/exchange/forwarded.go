@@ -11,26 +11,26 @@ import (
 )
 
 // dropUntrustedForwarded removes forwarded headers of untrusted peers and sets weir's own.
-func (x *Exchange) dropUntrustedForwarded() {
-	c, h, w := x.client, &x.request.head, x.worker
+func (r *request) dropUntrustedForwarded(set *settings) {
+	c, h, w := r.client, &r.head, r.worker
 	peer := c.Stream.Remote().Addr().Unmap().WithZone("")
-	if !x.set.trusts(peer) {
+	if !set.trusts(peer) {
 		h.DiscardClaims()
 	}
 	w.short = peer.AppendTo(w.short[:0])
-	x.request.setForwarded(head.XRealIP, w.short)
-	if !x.set.KeepForwardedFor {
-		x.appendForwardedFor(w.short)
+	r.setForwarded(head.XRealIP, w.short)
+	if !set.KeepForwardedFor {
+		r.appendForwardedFor(w.short)
 	}
-	x.request.setForwarded(head.XForwardedHost, h.Host())
+	r.setForwarded(head.XForwardedHost, h.Host())
 	w.short = append(w.short[:0], c.Scheme()...)
-	x.request.setForwarded(head.XForwardedProto, w.short)
+	r.setForwarded(head.XForwardedProto, w.short)
 	if !h.Has(head.XForwardedPort) {
-		w.short = x.appendPort(w.short[:0])
-		x.request.setForwarded(head.XForwardedPort, w.short)
+		w.short = r.appendPort(w.short[:0])
+		r.setForwarded(head.XForwardedPort, w.short)
 	}
 	w.short = append(w.short[:0], w.server.options.Hostname...)
-	x.request.setForwarded(head.XForwardedServer, w.short)
+	r.setForwarded(head.XForwardedServer, w.short)
 }
 
 // Trusts reports whether the entrypoint accepts forwarded headers from the address.
@@ -44,8 +44,8 @@ func (r *request) setForwarded(k head.Known, value []byte) {
 }
 
 // appendForwardedFor appends the peer to X-Forwarded-For, joined into one field.
-func (x *Exchange) appendForwardedFor(peer []byte) {
-	h, w := &x.request.head, x.worker
+func (r *request) appendForwardedFor(peer []byte) {
+	h, w := &r.head, r.worker
 	if !h.Has(head.XForwardedFor) {
 		_ = h.SetKnown(head.XForwardedFor, peer)
 		return
@@ -60,14 +60,14 @@ func (x *Exchange) appendForwardedFor(peer []byte) {
 }
 
 // appendPort appends the port that the client has asked for: that of X-Forwarded-Host, else the default of its scheme.
-func (x *Exchange) appendPort(dst []byte) []byte {
-	host := nearest(x.request.head.Value(head.XForwardedHost))
+func (r *request) appendPort(dst []byte) []byte {
+	host := nearest(r.head.Value(head.XForwardedHost))
 	if i := bytes.LastIndexByte(host, ':'); i >= 0 && bytes.IndexByte(host[i:], ']') < 0 {
 		if port, err := strconv.ParseUint(string(host[i+1:]), 10, 16); err == nil {
 			return strconv.AppendUint(dst, port, 10)
 		}
 	}
-	return strconv.AppendInt(dst, int64(DefaultPort(x.ClientScheme())), 10)
+	return strconv.AppendInt(dst, int64(DefaultPort(r.clientScheme())), 10)
 }
 
 // nearest is the first element of a list, which is the client's own.
@@ -78,14 +78,16 @@ func nearest(list []byte) []byte {
 
 // ClientScheme is the scheme that the client has used: that of X-Forwarded-Proto, which is weir's own or a trusted proxy's. Some
 // proxies write ws and wss there.
-func (x *Exchange) ClientScheme() string {
-	switch v := nearest(x.request.head.Value(head.XForwardedProto)); {
+func (x *Exchange) ClientScheme() string { return x.request.clientScheme() }
+
+func (r *request) clientScheme() string {
+	switch v := nearest(r.head.Value(head.XForwardedProto)); {
 	case head.EqualFold(v, "https"), head.EqualFold(v, "wss"):
 		return "https"
 	case head.EqualFold(v, "http"), head.EqualFold(v, "ws"):
 		return "http"
 	}
-	return x.Scheme()
+	return r.client.Scheme()
 }
 
 // RequestedURL is the URL that the client has asked for, whatever middlewares have made of it.

@@ -29,9 +29,9 @@ func (f *Entrypoint) AnnounceHTTP3(altSvc string) {
 
 // announceHTTP3 tells the client of a response that it can use HTTP/3. What a server says of its own ports is replaced. It is called before the
 // Response hooks, so that middlewares can remove the field.
-func (x *Exchange) announceHTTP3(h *head.Head) {
-	altSvc := x.entrypoint.http3.altSvc.Load()
-	if altSvc != nil && x.client.TLS != nil {
+func (s *http3State) announceHTTP3(c *downstreamconn.Conn, h *head.Head) {
+	altSvc := s.altSvc.Load()
+	if altSvc != nil && c.TLS != nil {
 		_ = h.Set("Alt-Svc", *altSvc) // fails only if the head has no room
 	}
 }

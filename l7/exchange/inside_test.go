@@ -23,7 +23,7 @@ func (b *TestServer) InProgress() (all []Inside) {
 		w.eachExchange(func(x *Exchange) {
 			all = append(all, Inside{
 				x.phase == pausing, x.phase == collecting, x.response.status, x.response.sniffing,
-				time.Since(x.attempt.sentAt), time.Since(x.attempted()), x.response.bytes, x.client.Stream.Buffered(),
+				time.Since(x.attempt.sentAt), time.Since(x.attempt.attempted()), x.response.bytes, x.client.Stream.Buffered(),
 			})
 		})
 	})
@@ -50,7 +50,7 @@ const MostKept = maxKept
 // BackendGone makes every request leave its backend, as after its removal.
 func (b *TestServer) BackendGone() {
 	b.Server.each(func(w *worker) {
-		w.eachExchange(func(x *Exchange) { x.backendRemoved(accesslog.BackendDown) })
+		w.eachExchange(func(x *Exchange) { x.attempt.backendRemoved(accesslog.BackendDown) })
 	})
 }
 
@@ -58,7 +58,7 @@ func (b *TestServer) BackendGone() {
 func (b *TestServer) SlotsHeld() (n int) {
 	b.Server.each(func(w *worker) {
 		for _, x := range w.freeExchanges {
-			n += len(x.slots)
+			n += len(x.chain.slots)
 		}
 	})
 	return n

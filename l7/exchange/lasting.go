@@ -48,7 +48,7 @@ func (s *Server) EndLasting(which Lasting) (stop func()) {
 		}
 		l := lastingExchange{x, x.gen, upstream.Placed{Backend: x.attempt.Backend}}
 		if which.Rebalance != nil {
-			l.placed.Key = x.key(x.attempt.Pool.Options())
+			l.placed.Key = x.request.key(x.attempt.Pool.Options())
 		}
 		found[w.Loop.ID()] = append(found[w.Loop.ID()], l)
 	})
@@ -81,7 +81,7 @@ func (s *Server) EndRequests(b *upstream.Backend, reason accesslog.Reason) {
 	s.each(func(w *worker) {
 		w.eachExchange(func(x *Exchange) {
 			if x.attempt.Backend == b {
-				x.backendRemoved(reason)
+				x.attempt.backendRemoved(reason)
 			}
 		})
 		w.stopMirrors(func(m *mirrorCall) bool { return m.backend == b })
@@ -131,20 +131,6 @@ func (x *Exchange) endLasting(reason accesslog.Reason, late bool) (done bool) {
 		x.abort(accesslog.Weir, reason)
 	}
 	return true
-}
-
-// reachAge ends an upgraded connection because of its age: between two frames of a WebSocket, or at the latest when it reaches the limit.
-func (x *Exchange) reachAge() {
-	left := x.set.MaxAge - time.Since(x.client.Began)
-	if !x.endLasting(accesslog.Drain, left <= 0) {
-		x.worker.Loop.Arm(&x.deadline, min(time.Second, max(left, 0)), x)
-	}
-}
-
-// mayLast reports whether the client asks for something that can last: see isLasting.
-func (x *Exchange) mayLast() bool {
-	accepted, _ := x.request.head.Get("accept")
-	return x.rpc.is || x.request.head.Upgrade() != nil || namesEventStream(accepted)
 }
 
 // isEventStream reports whether a response is a stream of server-sent events.

@@ -1,8 +1,6 @@
 package exchange
 
 import (
-	"time"
-
 	"github.com/weirlb/weir/internal/eventloop"
 	"github.com/weirlb/weir/internal/limit"
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
@@ -35,18 +33,6 @@ func (s *Server) BusyClients() []limit.Client {
 	return all
 }
 
-// countClient counts the request for its entrypoint and its client.
-func (x *Exchange) countClient(took time.Duration) {
-	if x.tunnel == nil {
-		x.entrypoint.latencies[x.worker.Loop.ID()].Add(took)
-	}
-	if x.client.Stream != nil {
-		x.worker.recent.add(x, x.log.began.Add(took))
-		in, out := x.contentBytes()
-		x.worker.busiest.Add(limit.Client{Addr: x.client.Stream.Remote().Addr(), Requests: 1, In: uint64(max(in, 0)), Out: uint64(max(out, 0))})
-	}
-}
-
 // phaseNames are the phases as operators see them.
 var phaseNames = [...]string{
 	routing: "routing", choosing: "choosing", pausing: "pausing", queueing: "queued", connecting: "connecting", waiting: "waiting",
@@ -64,8 +50,8 @@ func (x *Exchange) live() connlist.Conn {
 	if c.Stream != nil {
 		l.Client = c.Stream.Remote()
 	}
-	if x.service != nil {
-		l.Service = x.service.name
+	if x.attempt.service != nil {
+		l.Service = x.attempt.service.name
 	}
 	if b := x.attempt.Backend; b != nil {
 		l.Backend = b.Addr()

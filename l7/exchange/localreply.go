@@ -1,11 +1,13 @@
 package exchange
 
 import (
+	"cmp"
 	"net/http"
 	"time"
 
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/l7/head"
+	"github.com/weirlb/weir/l7/internal/upstreamconn"
 )
 
 // fail ends the exchange with a short response of weir's own, or by closing the connection if a response has begun.
@@ -95,11 +97,11 @@ func (x *Exchange) write(status int, edit func(*head.Head), body string) {
 	if edit != nil {
 		edit(h)
 	}
-	if x.log.by != accesslog.Client && x.outcome(status, nil) {
+	if x.log.by != accesslog.Client && x.chain.outcome(x, status, nil) {
 		return
 	}
 	x.response.local = true
-	x.discardBody()
+	x.request.discardBody()
 	framing := head.Framing{Kind: head.Length, Length: int64(len(body))}
 	if status == 204 || status == 304 { // no body by definition (RFC 9112 section 6.3)
 		framing, body = head.Framing{}, ""
@@ -107,18 +109,19 @@ func (x *Exchange) write(status int, edit func(*head.Head), body string) {
 	h.SetFraming(framing)
 	if x.rpc.is && status != 200 {
 		body = ""
-		x.makeGRPCError(h, status)
+		x.rpc.makeGRPCError(&x.response, status, x.log.reason)
 	}
-	x.announceHTTP3(h)
-	if !x.respond() {
+	x.entrypoint.http3.announceHTTP3(x.client, h)
+	if !x.chain.respond(x) {
 		return
 	}
-	x.setStatus(h)
-	x.capture()
+	x.response.setStatus(&x.log)
+	x.log.logHeaders(x.worker.log, accesslog.DownstreamHeader, &x.response.head)
+	x.trace.capture(&x.response.head)
 	c := x.client
 	c.CloseAfter = c.CloseAfter || !x.request.body.Done() // here, so that the response says it
 	h.SetHop(c.Persist(false, &x.request.head))
-	bodiless := string(x.request.head.Method()) == "HEAD"
+	bodiless := x.request.isHead()
 	out := c.AppendHead(x.worker.scratch(), h, bodiless)
 	if !bodiless {
 		out = append(out, body...)
@@ -129,13 +132,32 @@ func (x *Exchange) write(status int, edit func(*head.Head), body string) {
 	x.finish()
 }
 
-// discardBody reads what has come of an unwanted body, so that the connection can be used again if that is all.
-func (x *Exchange) discardBody() {
-	b := x.client.Stream.Peeked()
-	if len(b) == 0 || x.request.body.Done() {
+// Reply is the response of a service that has no backends.
+type Reply struct {
+	Status      int
+	ContentType string // empty = text/plain; charset=utf-8
+	Body        string // empty = the text of the status
+
+	TerminatingStatus int // while the process stops; 0 = Status
+}
+
+// NewReply returns a target that gives all requests the same response. It is always usable, so it keeps its share in a Weighted.
+func NewReply(r Reply) *LoadBalancer {
+	return &LoadBalancer{Transport: new(upstreamconn.Transport), reply: &r}
+}
+
+// sendReply answers the request as a service without backends.
+func (x *Exchange) sendReply(r *Reply) {
+	if x.attempt.failOver(r.Status, nil) {
 		return
 	}
-	n, _ := x.request.body.Scan(b) // a framing error leaves the body incomplete
-	x.client.Stream.Consume(n)
-	x.request.bytes += int64(n)
+	status, body := r.Status, r.Body
+	if r.TerminatingStatus != 0 && x.worker.server.terminating.Load() {
+		status, body = r.TerminatingStatus, ""
+	}
+	status = x.response.clientStatus(status)
+	x.log.by, x.log.reason = accesslog.Weir, accesslog.Answered
+	x.write(status, func(h *head.Head) {
+		_ = h.Set("Content-Type", cmp.Or(r.ContentType, "text/plain; charset=utf-8")) // config has checked it
+	}, cmp.Or(body, http.StatusText(status)+"\n"))
 }

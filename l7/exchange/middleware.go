@@ -87,8 +87,8 @@ func (x *Exchange) LimitTime(d time.Duration) {
 // LimitAttempts ends each attempt that takes longer than d from the end of the request to the end of its response: with 504, after which another one
 // may follow, or by closing the connection if the response has begun. The shortest limit counts. For Request hooks.
 func (x *Exchange) LimitAttempts(d time.Duration) {
-	if x.attemptLimit == 0 || d < x.attemptLimit {
-		x.attemptLimit = d
+	if x.attempt.limit == 0 || d < x.attempt.limit {
+		x.attempt.limit = d
 	}
 }
 

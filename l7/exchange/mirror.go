@@ -54,32 +54,47 @@ func (m *Mirror) turns() (bits uint64) {
 	return bits
 }
 
+// mirroring is the state of an exchange that is mirrored.
+type mirroring struct {
+	by      *Mirror
+	pending uint64 // bit n: mirror n has not got its copy yet
+	head    []byte // of the copies
+}
+
 // planMirrors decides which mirrors get a copy. A request that switches protocols is not copied.
-func (x *Exchange) planMirrors(m *Mirror) {
-	if m == nil || x.request.head.Upgrade() != nil {
+func (m *mirroring) planMirrors(by *Mirror, h *head.Head) {
+	if by == nil || h.Upgrade() != nil {
 		return
 	}
-	if f := x.request.head.Framing(); m.Body && f.HasBody() && f.Length > allowance(m.MaxBody) {
+	if f := h.Framing(); by.Body && f.HasBody() && f.Length > allowance(by.MaxBody) {
 		return
 	}
-	x.mirroring.by, x.mirroring.pending = m, m.turns()
+	m.by, m.pending = by, by.turns()
+}
+
+// replayLimit is how much of the body the copies need.
+func (m *mirroring) replayLimit() int64 {
+	if m.pending == 0 || !m.by.Body {
+		return 0
+	}
+	return allowance(m.by.MaxBody)
 }
 
 // sendMirrors sends the copies if they are due: the whole request was sent, and its response has begun. Clients that leave before that have changed
 // their mind.
-func (x *Exchange) sendMirrors() {
-	if x.mirroring.pending == 0 || x.mirroring.head == nil || !x.request.body.Done() {
+func (m *mirroring) sendMirrors(x *Exchange) {
+	if m.pending == 0 || m.head == nil || !x.request.body.Done() {
 		return
 	}
-	m, bits := x.mirroring.by, x.mirroring.pending
-	x.mirroring.pending = 0
+	by, bits := m.by, m.pending
+	m.pending = 0
 	body := x.request.replay.sent
-	if !m.Body || x.request.bytes == 0 {
+	if !by.Body || x.request.bytes == 0 {
 		body = nil
-	} else if !x.Replayable(m.MaxBody) {
+	} else if !x.Replayable(by.MaxBody) {
 		return // longer than announced
 	}
-	for i, r := range m.Mirrors[:min(len(m.Mirrors), maxMirrors)] {
+	for i, r := range by.Mirrors[:min(len(by.Mirrors), maxMirrors)] {
 		if bits>>i&1 != 0 {
 			x.worker.mirror(x, r.Service, body)
 		}
@@ -94,8 +109,8 @@ func (w *worker) mirror(x *Exchange, v *Service, body []byte) {
 	}
 	c := x.choose(v)
 	m := &mirrorCall{worker: w, service: v, leaf: c.service, lb: c.lb, client: x.Client(), local: x.client.LocalAddr(), body: body}
-	if x.log.spans.by != nil {
-		m.traced = requestTrace{by: x.log.spans.by, Context: x.log.spans.Context, attempt: x.call(time.Now())}
+	if x.trace.by != nil {
+		m.traced = requestTrace{by: x.trace.by, Context: x.trace.Context, attempt: x.trace.call(x.worker, time.Now())}
 	}
 	m.index = len(w.mirrored)
 	w.mirrored = append(w.mirrored, m)

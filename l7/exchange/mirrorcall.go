@@ -13,13 +13,6 @@ import (
 	"github.com/weirlb/weir/upstream"
 )
 
-// mirroring is the state of an exchange that is mirrored.
-type mirroring struct {
-	by      *Mirror
-	pending uint64 // bit n: mirror n has not got its copy yet
-	head    []byte // of the copies
-}
-
 // mirrorTimeout is the response timeout where the mirror's Transport has none.
 const mirrorTimeout = 30 * time.Second
 

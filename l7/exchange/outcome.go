@@ -1,52 +1,18 @@
 package exchange
 
 import (
-	"slices"
 	"time"
 
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
+	"github.com/weirlb/weir/l7/head"
 )
-
-// outcome calls the Outcome hooks of the middlewares that have seen the request, last first, and reports whether one has dropped
-// the response. rest is the part of its body that has come. The middleware that has answered itself is not called.
-func (x *Exchange) outcome(status int, rest []byte) bool {
-	if x.router == nil || x.response.status != 0 {
-		return false
-	}
-	x.response.unparsed = rest
-	for i, m := range slices.Backward(x.router.Middlewares[:x.outcomes]) {
-		if m.Outcome == nil {
-			continue
-		}
-		x.outcomes = i // it is called once, unless the request is sent anew
-		led := false
-		switch back := x.worker.guard(func() { led = m.Outcome(x, status) }); {
-		case !back:
-			x.nextMiddleware, x.outcomes = 0, 0
-			x.fail(500, accesslog.Weir, accesslog.Internal)
-			return true
-		case led:
-			return true
-		}
-	}
-	x.response.unparsed = nil
-	return false
-}
-
-// attempted is when the current attempt began.
-func (x *Exchange) attempted() time.Time {
-	if !x.attempt.began.IsZero() {
-		return x.attempt.began
-	}
-	return x.log.began.Add(max(x.log.routed, 0))
-}
 
 // Latency is the time from the attempt's start to the response's head, not counting how long weir holds the head back.
 func (x *Exchange) Latency(now time.Time) time.Duration {
 	if x.response.upstreamStatus != 0 {
 		now = x.response.headAt
 	}
-	return now.Sub(x.attempted())
+	return now.Sub(x.attempt.attempted())
 }
 
 // Attempts is how often the request was sent to its service; 0 = never, or an error page is being fetched. For Outcome hooks.
@@ -60,11 +26,13 @@ func (x *Exchange) Attempts() int {
 // Unserved reports whether no server has processed the request: none was reached, or it has declined the gRPC call. status is that
 // of the Outcome hook.
 func (x *Exchange) Unserved(status int) bool {
-	return x.response.upstreamStatus == 0 && (status == 502 || status == 504) || x.declined()
+	return x.response.upstreamStatus == 0 && (status == 502 || status == 504) || x.rpc.declined(&x.response)
 }
 
 // MayHaveActed reports whether a server may have processed the request.
-func (x *Exchange) MayHaveActed() bool { return !x.attempt.sentAt.IsZero() && !x.declined() }
+func (x *Exchange) MayHaveActed() bool {
+	return !x.attempt.sentAt.IsZero() && !x.rpc.declined(&x.response)
+}
 
 // Retry drops the response and sends the request to its service again after a while. It returns false, and does nothing, if the
 // retry budget is used up. For Outcome hooks, which return its result; status is theirs.
@@ -72,44 +40,94 @@ func (x *Exchange) Retry(status int, wait time.Duration) bool {
 	if !x.attempt.takeRetry(time.Now()) {
 		return false
 	}
-	x.retryAfter(status, wait)
+	x.chain.outcomes = x.chain.next
+	x.attempt.retryAfter(status, wait)
 	return true
 }
 
 // retryAfter is Retry without the budget.
-func (x *Exchange) retryAfter(status int, wait time.Duration) {
-	now := x.dropResponse(status)
-	x.outcomes = x.nextMiddleware
-	x.attempt.count++
-	x.attempt.began = now
+func (a *attempt) retryAfter(status int, wait time.Duration) {
+	now := a.dropResponse(status)
+	a.count++
+	a.began = now
 	if wait <= 0 {
-		x.sendAgain()
+		a.sendAgain()
 		return
 	}
-	x.phase = pausing
-	x.worker.Loop.Arm(&x.attempt.timer, wait, x)
+	a.x.phase = pausing
+	a.arm(wait)
 }
 
 // dropResponse drops the response and releases the backend.
-func (x *Exchange) dropResponse(status int) (now time.Time) {
+func (a *attempt) dropResponse(status int) (now time.Time) {
 	now = time.Now()
-	if x.service != nil {
-		x.countAttempt(status, now.Sub(x.attempted()))
+	if a.service != nil {
+		a.countAttempt(status, now.Sub(a.attempted()))
 	}
-	x.dropConn(x.response.unparsed)
-	x.response.unparsed = nil
-	x.resetAttempts()
-	x.client.Progress()
+	a.dropConn(a.x.response.unparsed)
+	a.x.response.unparsed = nil
+	a.resetAttempts()
+	a.x.client.Progress()
 	return now
 }
 
 // sendAgain has the service choose again.
-func (x *Exchange) sendAgain() {
-	c := x.choose(x.router.Service)
-	x.useSelection(c)
+func (a *attempt) sendAgain() { a.sendTo(a.x.router.Service, 503, time.Now()) }
+
+// sendTo has a service choose. status is for a service without a backend.
+func (a *attempt) sendTo(v *Service, status int, now time.Time) {
+	c := a.x.choose(v)
+	a.useSelection(c)
 	if c.offer == nothing {
-		x.fail(503, accesslog.Weir, accesslog.NoBackend)
+		a.x.fail(status, accesslog.Weir, accesslog.NoBackend)
 		return
 	}
-	x.pickBackend(time.Now())
+	a.pickBackend(now)
+}
+
+// ServePage drops the response, and sends the client another service's response with the status shown. edit turns the request into
+// the one for that service. What the client still sends of its body is dropped. For Outcome hooks, which return true after it;
+// status is theirs.
+func (x *Exchange) ServePage(status, shown int, v *Service, edit func(*head.Head) error) {
+	x.response.page = page{on: true, status: shown, counted: x.response.page.counted || x.attempt.service == nil || x.attempt.service == x.router.Service}
+	now := x.attempt.dropResponse(status)
+	x.chain.next = x.chain.outcomes + 1
+	x.mirroring.sendMirrors(x)
+	x.mirroring.pending = 0
+	x.request.dropBody()
+	if err := edit(&x.request.head); err != nil {
+		x.fail(shown, accesslog.Weir, accesslog.NoBackend)
+		return
+	}
+	x.attempt.sendTo(v, shown, now)
+}
+
+// dropConn drops the response. The connection can be used again if all of it has come.
+func (a *attempt) dropConn(rest []byte) {
+	x := a.x
+	if l := a.conn; l != nil && x.response.upstreamStatus != 0 {
+		n, err := x.response.body.Scan(rest)
+		l.Stream.Unread(rest[n:])
+		switch {
+		case err != nil:
+			a.blame()
+		case x.response.body.Done():
+			a.countSuccess()
+			if x.request.body.Done() && x.response.head.KeepAlive && l.Reusable() {
+				a.conn = nil
+				x.worker.PutIdle(l, x.response.headAt)
+			}
+		}
+	}
+	x.detach()
+}
+
+// resetAttempts resets the exchange for another service, except for what is logged.
+func (a *attempt) resetAttempts() {
+	a.x.request.restoreHost()
+	a.x.response.reset()
+	a.triedBefore += len(a.Tried)
+	a.Reset()
+	a.x.rpc.status, a.x.log.detail, a.lastFailure = 0, "", accesslog.Unknown
+	a.reused, a.replayed, a.answered = false, false, false
 }

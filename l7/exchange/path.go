@@ -8,46 +8,46 @@ import (
 )
 
 // normalize replaces path and query by their normal form, which is routed and forwarded.
-func (x *Exchange) normalize() error {
-	raw := x.request.head.Path()
+func (r *request) normalize(paths *route.Normalizer) error {
+	raw := r.head.Path()
 	if len(raw) == 1 && raw[0] == '*' {
 		return nil
 	}
-	path, changed, err := x.set.Paths.Path(raw)
+	path, changed, err := paths.Path(raw)
 	if err != nil {
 		return err
 	}
-	query, ok := x.request.head.Query()
-	query, replaced := x.set.Paths.Query(query)
+	query, ok := r.head.Query()
+	query, replaced := paths.Query(query)
 	if !changed && !replaced {
 		return nil
 	}
 	if ok {
 		path = append(append(bytes.Clone(path), '?'), query...)
 	}
-	return x.request.head.SetTargetBytes(path)
+	return r.head.SetTargetBytes(path)
 }
 
 // keepPath lets the server have the path as the client sent it. Servers may also take that for the clean one, so both must lead to the same service, by
 // routers that let everybody in.
-func (x *Exchange) keepPath(r *route.Request) {
-	sent, _, _ := bytes.Cut(x.request.head.OriginalTarget(), []byte("?"))
-	if !x.router.open() || bytes.Equal(sent, r.Path) {
+func (r *request) keepPath(set *settings, router *Router, in *route.Request) {
+	sent, _, _ := bytes.Cut(r.head.OriginalTarget(), []byte("?"))
+	if !router.open() || bytes.Equal(sent, in.Path) {
 		return
 	}
-	path, ok := x.set.Paths.AsSent(sent)
+	path, ok := set.Paths.AsSent(sent)
 	if !ok {
 		return
 	}
-	r.Path = path
-	other, ok := x.set.Table.Match(r)
-	if !ok || !other.Value.open() || other.Value.Service != x.router.Service {
+	in.Path = path
+	other, ok := set.Table.Match(in)
+	if !ok || !other.Value.open() || other.Value.Service != router.Service {
 		return
 	}
-	if query, ok := x.request.head.Query(); ok {
+	if query, ok := r.head.Query(); ok {
 		path = append(append(path, '?'), query...)
 	}
-	_ = x.request.head.SetTargetBytes(path) // if it is too long, the clean one stays
+	_ = r.head.SetTargetBytes(path) // if it is too long, the clean one stays
 }
 
 // open reports whether a router passes on the requests of everybody.

@@ -6,6 +6,7 @@ import (
 	"time"
 	"unsafe"
 
+	"github.com/weirlb/weir/internal/limit"
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/l7/head"
 	"github.com/weirlb/weir/l7/internal/downstreamconn"
@@ -16,51 +17,54 @@ type logEntry struct {
 	began       time.Time     // when the first byte of the request came
 	phaseBegan  time.Time     // when the current phase did
 	routed      time.Duration // from began until the router was found; negative before
-	queued      time.Duration // waiting for slots
-	dialled     time.Duration // sum of all dials
 	by          accesslog.Side
 	reason      accesslog.Reason
-	lastFailure accesslog.Reason // of an attempt
 	detail      string
 	user        string // authenticated; empty = nobody
 	refusedUser string // whose login failed
 	requestID   string // empty = none
 	headers     []byte // as the access log needs them
-	spans       requestTrace
 }
 
 // count updates the counters of the entrypoint, the router and the services.
-func (x *Exchange) count(took time.Duration) {
-	id := x.worker.Loop.ID()
+func (w *worker) count(x *Exchange, took time.Duration) {
+	id := w.Loop.ID()
 	in, out := x.contentBytes()
 	status := x.response.status
 	if x.rpc.httpStatus != 0 {
 		status = x.rpc.httpStatus
 	}
 	x.entrypoint.counters.shares[id].add(status, took, in, out)
-	x.countClient(took)
+	if x.tunnel == nil {
+		x.entrypoint.latencies[id].Add(took)
+	}
+	if x.client.Stream != nil {
+		w.recent.add(x, x.log.began.Add(took))
+		w.busiest.Add(limit.Client{Addr: x.client.Stream.Remote().Addr(), Requests: 1, In: uint64(max(in, 0)), Out: uint64(max(out, 0))})
+	}
 	if x.router != nil {
 		x.router.Counters.shares[id].add(status, took, in, out)
 	}
-	if x.service == nil {
+	if x.attempt.service == nil {
 		return
 	}
-	if x.service != x.router.Service && !x.response.page.counted {
+	if x.attempt.service != x.router.Service && !x.response.page.counted {
 		s := &x.router.Service.counters.shares[id]
-		x.countCall(s) // before the request, like its bytes
+		x.rpc.countCall(s) // before the request, like its bytes
 		s.add(status, took, in, out)
 	}
-	x.countAttempt(status, took)
+	x.attempt.countAttempt(status, took)
 }
 
 // countAttempt updates the counters of the service and the backend.
-func (x *Exchange) countAttempt(status int, took time.Duration) {
+func (a *attempt) countAttempt(status int, took time.Duration) {
+	x := a.x
 	in, out := x.contentBytes()
-	s := &x.service.counters.shares[x.worker.Loop.ID()]
-	x.countCall(s)
+	s := &a.service.counters.shares[x.worker.Loop.ID()]
+	x.rpc.countCall(s)
 	s.add(status, took, in, out)
-	if n := len(x.attempt.Tried); n > 0 {
-		b := x.attempt.Tried[n-1]
+	if n := len(a.Tried); n > 0 {
+		b := a.Tried[n-1]
 		if x.response.local {
 			out = 0 // the response was weir's own
 		}
@@ -70,9 +74,9 @@ func (x *Exchange) countAttempt(status int, took time.Duration) {
 }
 
 // countCall counts the status of a gRPC call.
-func (x *Exchange) countCall(s *share) {
-	if x.rpc.is {
-		s.addCall(x.rpc.status)
+func (g *grpcCall) countCall(s *share) {
+	if g.is {
+		s.addCall(g.status)
 	}
 }
 
@@ -94,12 +98,12 @@ func (x *Exchange) contentBytes() (in, out int64) {
 }
 
 // record writes the request to the access log.
-func (x *Exchange) record(now time.Time) {
+func (e *logEntry) record(x *Exchange, now time.Time) {
 	c, r := x.client, &x.worker.line
 	in, out := x.contentBytes()
 	*r = accesslog.Record{
 		Protocol: accesslog.HTTP,
-		Start:    x.log.began, By: x.log.by, Reason: x.log.reason, Detail: x.log.detail,
+		Start:    e.began, By: e.by, Reason: e.reason, Detail: e.detail,
 		Local:      c.LocalAddr(),
 		Entrypoint: x.entrypoint.name,
 		Method:     view(x.request.head.OriginalMethod()), Host: view(x.request.head.Host()), Target: view(x.request.head.OriginalTarget()),
@@ -108,13 +112,13 @@ func (x *Exchange) record(now time.Time) {
 		RequestSize: in, ResponseSize: out, OriginSize: out,
 		In: in, Out: out,
 		RequestCount: c.Count,
-		User:         cmp.Or(x.log.user, x.log.refusedUser),
-		RequestID:    x.log.requestID,
-		TraceID:      x.traceID(),
-		SpanID:       x.log.spans.Span,
-		Route:        x.log.routed, Queue: accesslog.NotReached, Connect: accesslog.NotReached,
+		User:         cmp.Or(e.user, e.refusedUser),
+		RequestID:    e.requestID,
+		TraceID:      x.trace.traceID(&x.request.head),
+		SpanID:       x.trace.Span,
+		Route:        e.routed, Queue: accesslog.NotReached, Connect: accesslog.NotReached,
 		FirstByte: accesslog.NotReached, Origin: accesslog.NotReached,
-		Total:   now.Sub(x.log.began),
+		Total:   now.Sub(e.began),
 		Retries: max(x.attempt.triedBefore+len(x.attempt.Tried)-1, 0),
 		Reused:  x.attempt.reused,
 	}
@@ -131,40 +135,39 @@ func (x *Exchange) record(now time.Time) {
 		r.OriginSize = x.response.body.Content()
 	}
 	if !x.response.headAt.IsZero() {
-		r.FirstByte = x.response.headAt.Sub(x.log.began)
+		r.FirstByte = x.response.headAt.Sub(e.began)
 		r.Origin = now.Sub(x.attempt.sentAt)
 	}
 	if n := len(x.attempt.Tried); n > 0 {
-		r.Backend, r.Queue = x.attempt.Tried[n-1].Addr(), x.log.queued
+		r.Backend, r.Queue = x.attempt.Tried[n-1].Addr(), x.attempt.queued
 		r.OriginScheme = x.attempt.lb.Transport.Scheme()
 	}
 	if !x.attempt.sentAt.IsZero() {
-		r.Connect = x.log.dialled
+		r.Connect = x.attempt.dialled
 	}
 	if x.router != nil {
 		r.Router = x.router.Name
 	}
-	if x.service != nil {
-		r.Service = x.service.name
+	if x.attempt.service != nil {
+		r.Service = x.attempt.service.name
 	}
-	x.logHeaders(accesslog.RequestHeader, &x.request.head)
+	e.logHeaders(x.worker.log, accesslog.RequestHeader, &x.request.head)
 	if log := x.worker.log; log.WantsHeaders() {
 		for name, value := range x.request.head.Nominated() { // the client has sent them, too
-			x.log.headers = log.AppendHeader(x.log.headers, accesslog.RequestHeader, name, value)
+			e.headers = log.AppendHeader(e.headers, accesslog.RequestHeader, name, value)
 		}
 	}
-	r.Headers = x.log.headers
+	r.Headers = e.headers
 	x.worker.record(r)
 }
 
 // logHeaders adds headers to the record of the exchange, if the access log has any.
-func (x *Exchange) logHeaders(from accesslog.HeaderSource, h *head.Head) {
-	log := x.worker.log
+func (e *logEntry) logHeaders(log *accesslog.Buffer, from accesslog.HeaderSource, h *head.Head) {
 	if !log.WantsHeaders() {
 		return
 	}
 	for name, value := range h.All() {
-		x.log.headers = log.AppendHeader(x.log.headers, from, name, value)
+		e.headers = log.AppendHeader(e.headers, from, name, value)
 	}
 }
 

@@ -1,9 +1,6 @@
 package exchange
 
-import (
-	"github.com/weirlb/weir/l7/head"
-	"github.com/weirlb/weir/l7/internal/upstreamconn"
-)
+import "github.com/weirlb/weir/internal/eventloop"
 
 // DefaultMaxReplay is how many bytes of a request's body are kept by default.
 const DefaultMaxReplay = 1 << 20
@@ -21,55 +18,38 @@ type replay struct {
 	sent  []byte
 }
 
-// begin starts to keep up to limit bytes, unless the body is known to be longer.
-func (r *replay) begin(f head.Framing, limit int64) {
-	if f.HasBody() && f.Length <= limit {
-		r.limit = limit
-	}
-}
-
 func (r *replay) on() bool { return r.limit > 0 }
 
 // keepSent adds what has been sent. A body that exceeds the limit is dropped.
-func (x *Exchange) keepSent(b []byte) {
-	r, w := &x.request.replay, x.worker
+func (r *request) keepSent(b []byte) {
 	switch {
-	case !r.on():
-	case int64(len(r.sent)+len(b)) > r.limit, w.bufferedBytes+len(b) > maxKept:
-		x.dropReplay()
+	case !r.replay.on():
+	case int64(len(r.replay.sent)+len(b)) > r.replay.limit, r.worker.bufferedBytes+len(b) > maxKept:
+		r.dropReplay()
 	default:
-		r.sent = append(r.sent, b...)
-		w.bufferedBytes += len(b)
+		r.replay.sent = append(r.replay.sent, b...)
+		r.worker.bufferedBytes += len(b)
 	}
 }
 
 // dropReplay releases the copy.
-func (x *Exchange) dropReplay() {
-	x.worker.bufferedBytes -= len(x.request.replay.sent)
-	x.request.replay = replay{}
+func (r *request) dropReplay() {
+	r.worker.bufferedBytes -= len(r.replay.sent)
+	r.replay = replay{}
 }
 
 // startReplay decides how much of the body to keep for failovers and mirrors.
-func (x *Exchange) startReplay() {
-	limit := x.request.keepBytes
-	for _, f := range x.failovers.of[:x.failovers.n] {
-		limit = max(limit, allowance(f.Errors.MaxBody))
-	}
-	if x.mirroring.pending != 0 && x.mirroring.by.Body {
-		limit = max(limit, allowance(x.mirroring.by.MaxBody))
-	}
-	if x.attempt.lb.Transport.HTTP2 != upstreamconn.NoHTTP2 {
-		limit = max(limit, unprocessedKept)
-	}
-	if limit > 0 {
-		x.request.replay.begin(x.request.head.Framing(), limit)
+func (r *request) startReplay(limit int64) {
+	limit = max(limit, r.keepBytes)
+	if f := r.head.Framing(); limit > 0 && f.HasBody() && f.Length <= limit {
+		r.replay.limit = limit
 	}
 }
 
 // releaseReplay releases the copy when the response has begun, unless mirrors still need it.
-func (x *Exchange) releaseReplay() {
-	if x.request.replay.on() && x.mirroring.pending == 0 {
-		x.dropReplay()
+func (r *request) releaseReplay(m *mirroring) {
+	if r.replay.on() && m.pending == 0 {
+		r.dropReplay()
 	}
 }
 
@@ -97,17 +77,17 @@ func (x *Exchange) Replayable(maxBody int64) bool {
 }
 
 // uploadPiece moves one piece of the request's body, and keeps it if it may be needed again.
-func (x *Exchange) uploadPiece() (int, error) {
-	src, dst := x.client.Stream, &x.attempt.conn.Stream
-	if !x.request.replay.on() {
-		return x.worker.move(&x.request.copier, &x.request.body, x.request.head.Framing().Kind, src, dst)
+func (r *request) uploadPiece(dst *eventloop.Conn) (int, error) {
+	src := r.client.Stream
+	if !r.replay.on() {
+		return r.worker.move(&r.copier, &r.body, r.head.Framing().Kind, src, dst)
 	}
 	b, err := src.Receive(bodyRead)
 	if len(b) == 0 {
-		return 0, ended(&x.request.body, err)
+		return 0, ended(&r.body, err)
 	}
-	goes, n, bad := x.request.body.Pass(b)
-	x.keepSent(goes)
+	goes, n, bad := r.body.Pass(b)
+	r.keepSent(goes)
 	_ = dst.Write(goes)
 	src.Unread(b[n:])
 	return n, bad

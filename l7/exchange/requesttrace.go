@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"time"
 
-	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/internal/telemetry/trace"
 	"github.com/weirlb/weir/l7/head"
 )
@@ -33,8 +32,7 @@ type capturedValue struct{ key, value string }
 func (t *requestTrace) recorded() bool { return t.by != nil && t.Flags&trace.Sampled != 0 }
 
 // startTrace continues the client's trace, or begins one. Malformed headers are ignored (W3C Trace Context, sections 3.2 to 3.4).
-func (x *Exchange) startTrace(by *Tracing) {
-	t, h := &x.log.spans, &x.request.head
+func (t *requestTrace) startTrace(w *worker, by *Tracing, h *head.Head) {
 	t.by = by
 	from, ok := trace.Context{}, false
 	if !h.Repeated(head.TraceParent) {
@@ -42,20 +40,19 @@ func (x *Exchange) startTrace(by *Tracing) {
 	}
 	if ok {
 		t.Context, t.parent = from, from.Span
-		x.cleanState()
+		w.cleanState(h)
 	} else {
-		t.Trace = x.worker.names.Trace()
+		t.Trace = w.names.Trace()
 		if t.Flags = trace.Random; by.sampler.Samples(t.Trace) {
 			t.Flags |= trace.Sampled
 		}
 		h.DeleteReceived(head.TraceState) // it belongs to the ignored trace
 	}
-	t.Span = x.worker.names.Span()
+	t.Span = w.names.Span()
 }
 
 // cleanState joins a valid tracestate into one field, and removes an invalid one.
-func (x *Exchange) cleanState() {
-	h, w := &x.request.head, x.worker
+func (w *worker) cleanState(h *head.Head) {
 	if !h.Has(head.TraceState) {
 		return
 	}
@@ -97,30 +94,28 @@ func (t *requestTrace) sender(c *clientSpan) *trace.Context {
 }
 
 // call starts a client span.
-func (x *Exchange) call(began time.Time) clientSpan {
-	c := clientSpan{Context: x.log.spans.Context, began: began}
-	c.Span = x.worker.names.Span()
+func (t *requestTrace) call(w *worker, began time.Time) clientSpan {
+	c := clientSpan{Context: t.Context, began: began}
+	c.Span = w.names.Span()
 	return c
 }
 
 // traceID is the trace in the access log: without tracing, the client's.
-func (x *Exchange) traceID() trace.ID {
-	if x.log.spans.by != nil || x.request.head.Repeated(head.TraceParent) {
-		return x.log.spans.Trace
+func (t *requestTrace) traceID(h *head.Head) trace.ID {
+	if t.by != nil || h.Repeated(head.TraceParent) {
+		return t.Trace
 	}
-	c, _ := trace.ParseParent(x.request.head.Value(head.TraceParent))
+	c, _ := trace.ParseParent(h.Value(head.TraceParent))
 	return c.Trace
 }
 
 // capture keeps the fields of the response's head that the span needs.
-func (x *Exchange) capture() {
-	x.logHeaders(accesslog.DownstreamHeader, &x.response.head)
-	t := &x.log.spans
+func (t *requestTrace) capture(h *head.Head) {
 	if !t.recorded() {
 		return
 	}
 	for _, c := range t.by.responses {
-		for value := range x.response.head.Values(c.field) {
+		for value := range h.Values(c.field) {
 			t.seen = append(t.seen, capturedValue{c.key, string(value)})
 		}
 	}

@@ -194,17 +194,17 @@ func TestUnrecordedRequestsAllocateNothing(t *testing.T) {
 		var p http1.Parser
 		if n := testing.AllocsPerRun(100, func() {
 			x.request.head.Reset()
-			x.log.spans = requestTrace{}
+			x.trace = requestTrace{}
 			if _, err := p.Request(request, &x.request.head); err != nil {
 				t.Fatal(err)
 			}
-			x.startTrace(by)
-			x.log.spans.pass(w, &x.request.head)
+			x.trace.startTrace(w, by, &x.request.head)
+			x.trace.pass(w, &x.request.head)
 		}); n > 0 {
 			t.Errorf("%q: %v allocations", fields, n)
 		}
-		if c, ok := trace.ParseParent(x.request.head.Value(head.TraceParent)); !ok || c != x.log.spans.Context || x.log.spans.recorded() {
-			t.Errorf("%q: the server gets %v of %v", fields, c, x.log.spans)
+		if c, ok := trace.ParseParent(x.request.head.Value(head.TraceParent)); !ok || c != x.trace.Context || x.trace.recorded() {
+			t.Errorf("%q: the server gets %v of %v", fields, c, x.trace)
 		}
 	}
 }

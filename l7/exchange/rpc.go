@@ -46,16 +46,7 @@ type grpcCall struct {
 }
 
 // bidirectional reports whether both sides may be silent or speak at any time. gRPC-Web clients send the whole request first.
-func (r *grpcCall) bidirectional() bool { return r.is && !r.grpcWeb }
-
-// beginCall recognizes a gRPC call and its deadline.
-func (x *Exchange) beginCall() {
-	h := &x.request.head
-	if !x.client.HTTP2() || !head.IsGRPC(h.Value(head.ContentType)) {
-		return
-	}
-	x.enterCall()
-}
+func (g *grpcCall) bidirectional() bool { return g.is && !g.grpcWeb }
 
 // enterCall treats the request as a gRPC call.
 func (x *Exchange) enterCall() {
@@ -108,19 +99,9 @@ func grpcTimeout(v []byte) (time.Duration, bool) {
 }
 
 // pastDeadline reports whether the deadline has passed, or is so near that the server may have ended the call because of it.
-func (r *grpcCall) pastDeadline() bool {
+func (g *grpcCall) pastDeadline() bool {
 	const little = 50 * time.Millisecond
-	return r.expired || !r.until.IsZero() && time.Until(r.until) < little
-}
-
-// expire ends a request at its deadline.
-func (x *Exchange) expire() {
-	if x.phase == over {
-		return
-	}
-	x.rpc.expired = true
-	x.outcomes = 0 // no time for middlewares
-	x.fail(504, accesslog.Weir, accesslog.ResponseTimeout)
+	return g.expired || !g.until.IsZero() && time.Until(g.until) < little
 }
 
 // grpcOf maps an HTTP status to a gRPC one (doc/http-grpc-status-mapping.md).
@@ -159,22 +140,23 @@ func httpOf(status int) int {
 }
 
 // makeGRPCError turns h, weir's own response, into a gRPC error without a body.
-func (x *Exchange) makeGRPCError(h *head.Head, status int) {
-	x.rpc.httpStatus = status
+func (g *grpcCall) makeGRPCError(res *response, status int, reason accesslog.Reason) {
+	h := &res.head
+	g.httpStatus = status
 	code, message := grpcOf(status), strconv.Itoa(status)+" "+http.StatusText(status)
 	switch {
-	case x.rpc.pastDeadline():
+	case g.pastDeadline():
 		code, message = grpcDeadlineExceeded, "the deadline of the call has passed"
-	case x.log.reason != accesslog.Unknown:
-		message += " (" + x.log.reason.String() + ")"
+	case reason != accesslog.Unknown:
+		message += " (" + reason.String() + ")"
 	}
-	x.rpc.status = code + 1
+	g.status = code + 1
 	_ = h.SetStatus(200, "OK") // cannot fail
 	_ = h.Set("Content-Type", "application/grpc")
 	_ = h.Set("grpc-status", strconv.Itoa(code))
 	_ = h.Set("grpc-message", message)
 	h.SetFraming(head.Framing{Kind: head.Length})
-	if x.client.HTTP2() {
+	if res.client.HTTP2() {
 		h.DeleteReceived(head.ContentLength) // END_STREAM says it in HTTP/2
 	}
 }
@@ -186,7 +168,7 @@ func (x *Exchange) endWithTrailers(by accesslog.Side, reason accesslog.Reason) b
 		return false
 	}
 	x.log.by, x.log.reason = by, reason
-	code, message := x.brokenStatus(reason)
+	code, message := x.rpc.brokenStatus(reason, x.log.detail)
 	x.detach()
 	x.rpc.status = code + 1
 	t := c.Trailers()
@@ -197,87 +179,79 @@ func (x *Exchange) endWithTrailers(by accesslog.Side, reason accesslog.Reason) b
 }
 
 // brokenStatus is the gRPC status and message for that (PROTOCOL-HTTP2.md, Errors).
-func (x *Exchange) brokenStatus(reason accesslog.Reason) (code int, message string) {
+func (g *grpcCall) brokenStatus(reason accesslog.Reason, detail string) (code int, message string) {
 	switch {
-	case x.rpc.pastDeadline():
+	case g.pastDeadline():
 		return grpcDeadlineExceeded, "the deadline of the call has passed"
-	case x.log.detail == "h2-reset-cancel":
+	case detail == "h2-reset-cancel":
 		code = grpcCancelled
-	case x.log.detail == "h2-reset-enhance-your-calm":
+	case detail == "h2-reset-enhance-your-calm":
 		code = grpcResourceExhausted
-	case reason == accesslog.BadResponse, len(x.log.detail) > 9 && x.log.detail[:9] == "h2-reset-":
+	case reason == accesslog.BadResponse, len(detail) > 9 && detail[:9] == "h2-reset-":
 		code = grpcInternal
 	default:
 		code = grpcUnavailable
 	}
 	message = "the server's answer broke off (" + reason.String()
-	if x.log.detail != "" {
-		message += ", " + x.log.detail
+	if detail != "" {
+		message += ", " + detail
 	}
 	return code, message + ")"
 }
 
 // setCallStatus keeps the gRPC status in v, if it is valid.
-func (x *Exchange) setCallStatus(v []byte) {
+func (g *grpcCall) setCallStatus(v []byte) {
 	if n, ok := head.ParseLength(v); ok && n < grpcStatuses {
-		x.rpc.status = int(n) + 1
+		g.status = int(n) + 1
 	}
 }
 
 // readCallStatus looks for the status in the response's head, where a response without content has it.
-func (x *Exchange) readCallStatus() {
-	if !x.rpc.is {
+func (g *grpcCall) readCallStatus(res *response) {
+	if !g.is {
 		return
 	}
-	v, told := x.response.head.Get("grpc-status")
-	x.rpc.status, x.rpc.awaitsStatus = 0, !told && x.response.upstreamStatus == 200 && head.IsGRPC(x.response.head.Value(head.ContentType))
+	v, told := res.head.Get("grpc-status")
+	g.status, g.awaitsStatus = 0, !told && res.upstreamStatus == 200 && head.IsGRPC(res.head.Value(head.ContentType))
 	if told {
-		x.setCallStatus(v)
+		g.setCallStatus(v)
 	}
 }
 
 // mappedStatus is the response's status, with a gRPC error mapped to HTTP.
-func (x *Exchange) mappedStatus() int {
-	if x.rpc.is && x.rpc.status > 0 && x.response.upstreamStatus == 200 {
-		return httpOf(x.rpc.status - 1)
+func (g *grpcCall) mappedStatus(res *response) int {
+	if g.is && g.status > 0 && res.upstreamStatus == 200 {
+		return httpOf(g.status - 1)
 	}
-	return x.response.upstreamStatus
+	return res.upstreamStatus
 }
 
 // declined reports whether the server has refused the call as UNAVAILABLE, without any content.
-func (x *Exchange) declined() bool {
-	return x.rpc.is && x.response.upstreamStatus == 200 && x.rpc.status == grpcUnavailable+1 && x.response.status == 0
+func (g *grpcCall) declined(res *response) bool {
+	return g.is && res.upstreamStatus == 200 && g.status == grpcUnavailable+1 && res.status == 0
 }
 
 // readTrailerStatus looks for the status in the trailers.
-func (x *Exchange) readTrailerStatus() {
-	if !x.rpc.is || x.rpc.status > 0 || x.response.upstreamStatus != 200 {
+func (g *grpcCall) readTrailerStatus(res *response) {
+	if !g.is || g.status > 0 || res.upstreamStatus != 200 {
 		return
 	}
-	for lines := *x.trailers(); len(lines) > 0; {
+	for lines := *res.trailers(); len(lines) > 0; {
 		var line []byte
 		line, lines, _ = bytes.Cut(lines, []byte("\r\n"))
 		name, value, _ := bytes.Cut(line, []byte(":"))
 		if head.EqualFold(name, "grpc-status") {
-			x.rpc.awaitsStatus = false
-			x.setCallStatus(head.Trim(value))
+			g.awaitsStatus = false
+			g.setCallStatus(head.Trim(value))
 		}
 	}
 }
 
 // TakeTrailers removes the response's trailers and returns them. They are valid until the exchange ends.
 func (x *Exchange) TakeTrailers() []byte {
-	x.readTrailerStatus()
-	at := x.trailers()
+	x.rpc.readTrailerStatus(&x.response)
+	at := x.response.trailers()
 	section := *at
 	*at = section[:0]
 	return section
-}
-
-// trailers is where the response's trailers are.
-func (x *Exchange) trailers() *[]byte {
-	if x.client.HTTP2() {
-		return x.client.Trailers()
-	}
-	return &x.response.trailer
 }

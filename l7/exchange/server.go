@@ -106,7 +106,7 @@ func (s *Server) CloseBackend(b *upstream.Backend, reason accesslog.Reason) {
 	s.each(func(w *worker) {
 		w.eachExchange(func(x *Exchange) {
 			if x.attempt.Backend == b {
-				x.backendRemoved(reason)
+				x.attempt.backendRemoved(reason)
 			}
 		})
 		w.stopMirrors(func(m *mirrorCall) bool { return m.backend == b })
@@ -121,7 +121,7 @@ func (s *Server) LeaveSilent(b *upstream.Backend) {
 	s.each(func(w *worker) {
 		w.eachExchange(func(x *Exchange) {
 			if x.attempt.Backend == b {
-				x.leaveSilentBackend()
+				x.attempt.leaveSilentBackend()
 			}
 		})
 		w.stopMirrors(func(m *mirrorCall) bool { return m.backend == b })

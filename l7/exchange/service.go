@@ -86,16 +86,16 @@ func (v *Service) Stats() Stats { return v.counters.Stats() }
 // choose asks the target. Services are replaced one by one, so that during a reload one can be nested in itself for a moment: then
 // nothing is chosen, because every path would have to be walked.
 func (v *Service) choose(x *Exchange) selection {
-	if x.attempt.tooDeep = x.attempt.tooDeep || x.attempt.depth == maxDepth; x.attempt.tooDeep {
+	if x.tooDeep = x.tooDeep || x.depth == maxDepth; x.tooDeep {
 		return selection{}
 	}
 	target := *v.target.Load()
 	if target == nil {
 		return selection{service: v}
 	}
-	x.attempt.depth++
+	x.depth++
 	c := target.choose(x)
-	x.attempt.depth--
+	x.depth--
 	if c.service == nil {
 		c.service = v
 	}
@@ -104,13 +104,6 @@ func (v *Service) choose(x *Exchange) selection {
 
 // choose has a service choose.
 func (x *Exchange) choose(v *Service) selection {
-	x.attempt.depth, x.attempt.tooDeep = 0, false
+	x.depth, x.tooDeep = 0, false
 	return v.choose(x)
-}
-
-// useSelection applies a selection.
-func (x *Exchange) useSelection(c selection) {
-	x.phase = choosing
-	x.service, x.attempt.lb, x.attempt.sticky = c.service, c.lb, c.session
-	x.failovers, x.response.cookies = c.failovers, c.marks
 }

@@ -137,7 +137,8 @@ func TestWeightedShares(t *testing.T) {
 func Client(s *Server, ip netip.Addr) *Exchange {
 	stream := new(eventloop.Conn)
 	stream.SetRemote(netip.AddrPortFrom(ip, 1234))
-	return &Exchange{worker: s.workers[0], client: &downstreamconn.Conn{Stream: stream}}
+	w, c := s.workers[0], &downstreamconn.Conn{Stream: stream}
+	return &Exchange{worker: w, client: c, request: request{worker: w, client: c}, response: response{worker: w, client: c}}
 }
 
 // Clients are spread in proportion to weight, always get the same child, and only move when theirs has no backend.

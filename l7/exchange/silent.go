@@ -12,33 +12,20 @@ import (
 // although the backend was down, or for more of a response.
 const silentPatience = 10 * time.Second
 
-// answerTimedOut ends an exchange without a response head in the entrypoint's AnswerTimeout, and reports whether it has. gRPC calls
-// have deadlines instead.
-func (x *Exchange) answerTimedOut() bool {
-	most := x.set.AnswerTimeout
-	if most <= 0 || x.phase != waiting || x.rpc.is || x.attempt.timer.Armed() || x.waitsForClient() || x.client.SinceProgress() < most {
-		return false
-	}
-	x.responseTimedOut()
-	return true
-}
-
 // leaveSilentBackend leaves a backend that does not respond: for another one, if the request can be sent again. A response that has begun
 // goes on as long as more of it comes.
-func (x *Exchange) leaveSilentBackend() {
+func (a *attempt) leaveSilentBackend() {
+	x := a.x
 	switch {
-	case x.phase == connecting, x.phase == waiting && !x.attempt.answered && x.request.safe():
-		x.tryAnother(accesslog.BackendDown, time.Now())
+	case x.phase == connecting, x.phase == waiting && !a.answered && x.request.safe():
+		a.tryAnother(accesslog.BackendDown, time.Now())
 	case x.phase == waiting && !x.response.sniffing:
-		x.attemptFailed(504, accesslog.Backend, accesslog.BackendDown)
+		a.attemptFailed(504, accesslog.Backend, accesslog.BackendDown)
 	case x.phase == waiting, x.phase == collecting, x.phase == answering:
 		s := newStall(x)
 		x.worker.Loop.Arm(&s.timer, x.worker.patience, s)
 	}
 }
-
-// moved is the progress of the response.
-func (r *response) moved() int64 { return r.bytes + int64(len(r.buffered.bytes)) }
 
 // stall ends a response that makes no progress.
 type stall struct {
@@ -62,7 +49,7 @@ func (s *stall) Expired(*eventloop.Timer) {
 	defer x.client.Recover()
 	moved := x.response.moved()
 	if moved == s.moved && x.client.Stream.HasRoom() { // else the client is slow
-		x.attemptFailed(504, accesslog.Backend, accesslog.BackendDown)
+		x.attempt.attemptFailed(504, accesslog.Backend, accesslog.BackendDown)
 		return
 	}
 	s.moved = moved

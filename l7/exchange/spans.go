@@ -16,8 +16,8 @@ import (
 // The attributes are those of OpenTelemetry's semantic conventions for HTTP and gRPC, and weir's own.
 
 // recordSpan records the span of a finished exchange.
-func (x *Exchange) recordSpan(now time.Time) {
-	w, h, t := x.worker, &x.request.head, &x.log.spans
+func (t *requestTrace) recordSpan(x *Exchange, now time.Time) {
+	w, h := x.worker, &x.request.head
 	b := w.spans
 	method := addMethod(b, view(h.OriginalMethod()))
 	path, query := splitTarget(h.OriginalTarget())
@@ -30,14 +30,22 @@ func (x *Exchange) recordSpan(now time.Time) {
 	}
 	if name := h.Hostname(); len(name) > 0 {
 		b.Text("server.address", view(name))
-		w.short = x.appendPort(w.short[:0])
+		w.short = x.request.appendPort(w.short[:0])
 		if port, err := strconv.Atoi(view(w.short)); err == nil {
 			b.Int("server.port", port)
 		}
 	}
-	x.addClientAttributes(b)
+	x.request.addClientAttributes(b)
 	b.Text("network.protocol.version", version(h.Version()))
-	x.addRouteAttributes(b)
+	if x.router != nil {
+		b.Text("http.route", x.router.Rule)
+		b.Text("weir.router", x.router.Name)
+	}
+	if x.attempt.service != nil {
+		b.Text("weir.service", x.attempt.service.name)
+	}
+	b.Text("weir.entrypoint", x.entrypoint.name)
+	b.Text("weir.reason", x.log.reason.String())
 	if x.response.status != 0 && x.response.status != 499 {
 		b.Int("http.response.status_code", x.response.status)
 	}
@@ -53,7 +61,7 @@ func (x *Exchange) recordSpan(now time.Time) {
 			b.List(s.key)
 		}
 	}
-	failed := x.addResultAttributes(b, x.response.status, 500, x.log.reason, x.rpc.status)
+	failed := x.rpc.addResultAttributes(b, x.rpc.status, addError(b, x.response.status, 500, x.log.by, x.log.reason))
 	w.short = append(w.short[:0], method...)
 	if x.router != nil {
 		w.short = append(append(w.short, ' '), x.router.Name...)
@@ -66,38 +74,25 @@ func (x *Exchange) recordSpan(now time.Time) {
 }
 
 // addClientAttributes adds the client's address.
-func (x *Exchange) addClientAttributes(b *span.Buffer) {
-	w := x.worker
-	if x.client.Stream != nil {
-		client := x.client.Stream.Remote()
+func (r *request) addClientAttributes(b *span.Buffer) {
+	w := r.worker
+	if r.client.Stream != nil {
+		client := r.client.Stream.Remote()
 		w.short = client.Addr().Unmap().WithZone("").AppendTo(w.short[:0])
 		b.Text("client.address", view(w.short))
 		b.Int("client.port", int(client.Port()))
 	}
-	if agent, ok := x.request.head.Get("User-Agent"); ok {
+	if agent, ok := r.head.Get("User-Agent"); ok {
 		b.Text("user_agent.original", view(agent))
 	}
 }
 
-// addRouteAttributes adds the names of the router and the service.
-func (x *Exchange) addRouteAttributes(b *span.Buffer) {
-	if x.router != nil {
-		b.Text("http.route", x.router.Rule)
-		b.Text("weir.router", x.router.Name)
-	}
-	if x.service != nil {
-		b.Text("weir.service", x.service.name)
-	}
-	b.Text("weir.entrypoint", x.entrypoint.name)
-	b.Text("weir.reason", x.log.reason.String())
-}
-
 // recordAttemptSpan records the span of an attempt that ends.
-func (x *Exchange) recordAttemptSpan(backend *upstream.Backend) {
-	b, t := x.worker.spans, &x.log.spans
+func (t *requestTrace) recordAttemptSpan(x *Exchange, backend *upstream.Backend) {
+	b := x.worker.spans
 	method := addMethod(b, view(x.request.head.Method()))
 	x.worker.addServerAttributes(b, t.by, x.attempt.lb.Transport, backend.Addr(), x.request.head.Target())
-	b.Text("weir.service", x.service.name)
+	b.Text("weir.service", x.attempt.service.name)
 	if t.attempt.way != "" {
 		b.Text("network.protocol.version", t.attempt.way)
 	}
@@ -115,14 +110,13 @@ func (x *Exchange) recordAttemptSpan(backend *upstream.Backend) {
 	if x.response.upstreamStatus != 0 {
 		call = x.rpc.status
 	}
-	failed := x.addResultAttributes(b, x.response.upstreamStatus, 400, reason, call)
-	x.worker.recordClientSpan(t, &t.attempt, method, x.service.name, failed)
+	failed := x.rpc.addResultAttributes(b, call, addError(b, x.response.upstreamStatus, 400, x.log.by, reason))
+	x.worker.recordClientSpan(t, &t.attempt, method, x.attempt.service.name, failed)
 }
 
 // addResultAttributes adds the result, and reports whether it is a failure. call is the gRPC status + 1; 0 = none.
-func (x *Exchange) addResultAttributes(b *span.Buffer, status, bad int, reason accesslog.Reason, call int) (failed bool) {
-	failed = addError(b, status, bad, x.log.by, reason)
-	if !x.rpc.is {
+func (g *grpcCall) addResultAttributes(b *span.Buffer, call int, failed bool) bool {
+	if !g.is {
 		return failed
 	}
 	b.Text("rpc.system", "grpc")
@@ -131,8 +125,8 @@ func (x *Exchange) addResultAttributes(b *span.Buffer, status, bad int, reason a
 	}
 	b.Int("rpc.grpc.status_code", call-1)
 	fault := httpOf(call-1) >= 500
-	if x.rpc.httpStatus != 0 { // weir's own response
-		fault = x.rpc.httpStatus >= 500
+	if g.httpStatus != 0 { // weir's own response
+		fault = g.httpStatus >= 500
 	}
 	if fault && !failed {
 		b.Text("error.type", grpcNames[call-1])

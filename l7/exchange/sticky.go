@@ -127,11 +127,11 @@ type stickyCookie struct {
 }
 
 // setStickyCookies sets the cookies that the client does not have.
-func (x *Exchange) setStickyCookies() {
-	for _, m := range x.response.cookies.of[:x.response.cookies.n] {
-		m.sticky.set(x, m.id)
+func (a *attempt) setStickyCookies() {
+	for _, m := range a.marks.of[:a.marks.n] {
+		m.sticky.set(a.x, m.id)
 	}
-	if t := x.attempt.lb.Sticky; t != nil && x.attempt.Backend != nil && x.attempt.Backend != x.attempt.sticky {
-		t.set(x, x.attempt.Backend.ID())
+	if t := a.lb.Sticky; t != nil && a.Backend != nil && a.Backend != a.session {
+		t.set(a.x, a.Backend.ID())
 	}
 }

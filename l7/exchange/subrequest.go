@@ -19,11 +19,11 @@ type Subrequest struct {
 // Subrequest starts a request of the middleware by to another server, and adds the trace headers to q.
 func (x *Exchange) Subrequest(by *Middleware, q *http.Request) Subrequest {
 	s := Subrequest{by: by, request: q}
-	if x.log.spans.by == nil {
+	if x.trace.by == nil {
 		return s
 	}
-	s.span = x.call(time.Now())
-	q.Header.Set("Traceparent", string(x.log.spans.sender(&s.span).AppendParent(nil)))
+	s.span = x.trace.call(x.worker, time.Now())
+	q.Header.Set("Traceparent", string(x.trace.sender(&s.span).AppendParent(nil)))
 	if state := x.request.head.Value(head.TraceState); len(state) > 0 {
 		q.Header.Set("Tracestate", string(state))
 	}
@@ -32,7 +32,7 @@ func (x *Exchange) Subrequest(by *Middleware, q *http.Request) Subrequest {
 
 // EndSubrequest records the span of a Subrequest, with the status of the response or the error.
 func (x *Exchange) EndSubrequest(s Subrequest, status int, err error) {
-	if !x.log.spans.recorded() {
+	if !x.trace.recorded() {
 		return
 	}
 	b, u := x.worker.spans, s.request.URL
@@ -49,5 +49,5 @@ func (x *Exchange) EndSubrequest(s Subrequest, status int, err error) {
 	} else {
 		b.Int("http.response.status_code", status)
 	}
-	x.worker.recordClientSpan(&x.log.spans, &s.span, method, s.by.Name, addError(b, status, 400, accesslog.Weir, reason))
+	x.worker.recordClientSpan(&x.trace, &s.span, method, s.by.Name, addError(b, status, 400, accesslog.Weir, reason))
 }

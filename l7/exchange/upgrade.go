@@ -2,7 +2,6 @@ package exchange
 
 import (
 	"errors"
-	"net/http"
 	"time"
 
 	"github.com/weirlb/weir/internal/eventloop"
@@ -39,14 +38,15 @@ func (x *Exchange) switchProtocols(rest []byte) {
 	}
 	x.response.headAt = time.Now()
 	x.response.upstreamStatus = 101
-	x.countSuccess()
-	if x.outcome(101, nil) || !x.respond() {
+	x.attempt.countSuccess()
+	if x.chain.outcome(x, 101, nil) || !x.chain.respond(x) {
 		return
 	}
-	x.setStickyCookies()
-	x.capture()
+	x.attempt.setStickyCookies()
+	x.log.logHeaders(x.worker.log, accesslog.DownstreamHeader, &x.response.head)
+	x.trace.capture(&x.response.head)
 	x.response.head.StripHop()
-	x.sendSwitched(rest)
+	x.response.sendSwitched(&l.Stream, rest)
 
 	x.log.by, x.log.reason = accesslog.Weir, accesslog.Unknown // those of earlier attempts
 	x.phase = switched
@@ -64,37 +64,21 @@ func (x *Exchange) switchProtocols(rest []byte) {
 	x.tunnel.Start(c.Stream, &l.Stream, x.set.IdleTimeout, x.tunnel)
 }
 
-// refuseUnswitched rejects a 2xx that is no switch, which the client would take for one. The server is not blamed, as it may have no
-// WebSocket at that path.
-func (x *Exchange) refuseUnswitched() {
-	x.response.headAt, x.response.upstreamStatus, x.log.detail = time.Now(), x.response.head.Status(), "not-switched"
-	x.fail(502, accesslog.Backend, accesslog.BadResponse)
-}
-
-// setStatus keeps the status that the client gets. To a CONNECT, a 2xx without a switch becomes a 502.
-func (x *Exchange) setStatus(h *head.Head) {
-	if x.client.Connects() && h.Status()/100 == 2 {
-		x.log.detail = "not-switched"
-		_ = h.SetStatus(http.StatusBadGateway, http.StatusText(http.StatusBadGateway)) // cannot fail
-	}
-	x.response.status = h.Status()
-}
-
 // sendSwitched sends the 101 and rest, what the backend has sent after it.
-func (x *Exchange) sendSwitched(rest []byte) {
-	c, s := x.client, &x.attempt.conn.Stream
+func (r *response) sendSwitched(s *eventloop.Conn, rest []byte) {
+	c := r.client
 	if c.HTTP2() {
-		x.response.status = 200
-		c.Connected(&x.response.head)
+		r.status = 200
+		c.Connected(&r.head)
 		s.Unread(rest)
 		return
 	}
-	x.response.status = 101
-	x.response.head.SetHop(head.HopUpgrade)
-	out := x.response.head.AppendResponse(x.worker.scratch())
+	r.status = 101
+	r.head.SetHop(head.HopUpgrade)
+	out := r.head.AppendResponse(r.worker.scratch())
 	s.Unread(rest)
 	_ = c.Stream.Write(out) // the error is reported by the relay
-	x.worker.keepScratch(out)
+	r.worker.keepScratch(out)
 }
 
 // lost ends a tunnel whose client has closed its HTTP/2 stream. What it had sent is still forwarded.
@@ -123,7 +107,7 @@ func (t *tunnel) Relayed(r *eventloop.Relay, end eventloop.End) {
 		x.log.by, x.log.reason = whyRelayed(end)
 	}
 	t.upstream.Give()
-	x.release()
+	x.attempt.release()
 	x.close()
 	c.EndTunnel()
 }

@@ -1,0 +1,197 @@
+package exchange
+
+import (
+	"time"
+
+	"github.com/weirlb/weir/internal/eventloop"
+	"github.com/weirlb/weir/internal/telemetry/accesslog"
+	"github.com/weirlb/weir/l7/head"
+	"github.com/weirlb/weir/l7/http1"
+)
+
+const (
+	maxInterim  = 16       // 1xx responses to one request
+	maxResponse = 68 << 10 // bytes read at once of a response's head and what follows
+)
+
+// readResponseHead reads the response's head.
+func (x *Exchange) readResponseHead() {
+	for x.phase == waiting {
+		l := x.attempt.conn
+		b, err := l.Stream.Receive(maxResponse)
+		n, bad := l.Response(b, &x.response.head, x.request.head.Method())
+		if len(b) > 0 || bad == nil {
+			x.attempt.answered = true
+			switch {
+			case bad == nil && x.response.sniffs(b[n:], err):
+				if !x.response.sniffing {
+					x.response.sniffing, x.response.headAt = true, time.Now() // from here on weir delays the response, not the server
+					if l.H2Stream != nil {
+						x.response.head.Detach()
+					}
+					x.attempt.arm(sniffWait)
+				}
+			case bad == nil && x.response.head.Status() == 101 && !x.request.body.Done() && l.Stream.Failed() == nil:
+				l.Stream.Unread(b)
+				return // the client must end its request before the protocol switches
+			case bad == nil:
+				l.Heard()
+				x.handleResponseHead(b, n)
+				continue
+			case bad != http1.ErrShort:
+				x.attempt.badResponse(bad)
+				return
+			}
+			l.Stream.Unread(b)
+		}
+		switch err {
+		case nil:
+		case eventloop.ErrAgain:
+			return
+		case eventloop.ErrPeekFull:
+			x.attempt.badResponse(http1.ErrHeadTooLong)
+			return
+		default:
+			if isRefusal(err) {
+				x.attempt.badResponse(err)
+				return
+			}
+			x.attempt.upstreamClosed(err)
+			return
+		}
+	}
+}
+
+// handleResponseHead handles a response whose head is the first n bytes of b. The head refers to b, so that all is done with it
+// before anything else is read.
+func (x *Exchange) handleResponseHead(b []byte, n int) {
+	x.attempt.disarm()
+	x.response.sniffing = false
+	x.response.head.Simplify()
+	switch status := x.response.head.Status(); {
+	case status == 101:
+		x.switchProtocols(b[n:])
+	case status < 200:
+		x.interim(b[n:])
+	case status < 300 && x.client.Connects() && x.request.head.Upgrade() != nil: // else it is an error page
+		// The client would take it for a switch. The server is not blamed, as it may have no WebSocket at that path.
+		x.response.headAt, x.response.upstreamStatus, x.log.detail = time.Now(), x.response.head.Status(), "not-switched"
+		x.fail(502, accesslog.Backend, accesslog.BadResponse)
+	default:
+		x.answer(b[n:])
+	}
+}
+
+// interim forwards a 1xx response (RFC 9110 section 15.2), except to HTTP/1.0.
+func (x *Exchange) interim(rest []byte) {
+	if x.response.interims++; x.response.interims > maxInterim {
+		x.log.detail = "many-interim"
+		x.attempt.blame()
+		x.fail(502, accesslog.Backend, accesslog.BadResponse)
+		return
+	}
+	x.client.Progress()
+	if x.response.head.Status() == 100 {
+		x.request.awaitsContinue = false
+	}
+	if x.request.head.Version() != head.HTTP10 && (x.response.head.Status() != 100 || !x.request.continueSent) {
+		x.response.head.StripHop()
+		x.response.head.SetHop(head.HopDefault)
+		out := x.client.AppendHead(x.worker.scratch(), &x.response.head, true)
+		_ = x.client.Stream.Write(out) // the error is reported by the next read
+		x.worker.keepScratch(out)
+	}
+	x.attempt.conn.Stream.Unread(rest)
+	x.attempt.startTimeouts()
+}
+
+// answer sends the response's head and what has come of its body, in one write.
+func (x *Exchange) answer(rest []byte) {
+	if x.response.headAt.IsZero() {
+		x.response.headAt = time.Now()
+	}
+	x.client.Progress()
+	x.response.upstreamStatus = x.response.head.Status()
+	x.log.headers = x.log.headers[:0] // of a former attempt
+	x.log.logHeaders(x.worker.log, accesslog.OriginHeader, &x.response.head)
+	x.attempt.Backend.AddFirstByte(x.response.headAt.Sub(x.attempt.sentAt))
+	x.rpc.readCallStatus(&x.response)
+	x.attempt.countServerError()
+	x.response.body.BeginResponse(x.response.head.Framing())
+	status := x.rpc.mappedStatus(&x.response)
+	if x.attempt.failOver(status, rest) || x.chain.outcome(x, x.response.clientStatus(status), rest) {
+		return
+	}
+	if x.attempt.limit > 0 && x.request.body.Done() {
+		x.LimitTime(x.attempt.until.Sub(x.log.began))
+	}
+	if x.bufferResponse(rest) {
+		return
+	}
+	if !x.finishHead(rest) {
+		return
+	}
+	out := x.client.AppendHead(x.worker.scratch(), &x.response.head, x.request.isHead())
+	out, n, bad := x.response.appendBody(out, rest)
+	x.attempt.conn.Stream.Unread(rest[n:])
+	if x.client.CloseAfter && x.response.body.Done() && x.request.uploaded(x.attempt.conn) {
+		_ = x.client.Stream.WriteLast(out) // the connection closes below
+	} else {
+		_ = x.client.Stream.Write(out) // the error is reported by download
+	}
+	x.worker.keepScratch(out)
+	x.phase = answering
+	x.response.copier.Open(&x.attempt.conn.Stream, x.client.Stream)
+	x.request.releaseReplay(&x.mirroring)
+	if bad != nil {
+		x.attempt.truncated(bad)
+		return
+	}
+	x.download()
+}
+
+// finishHead prepares the response's head for the client. rest is the part of the body that has come. It returns false if the
+// exchange has ended.
+func (x *Exchange) finishHead(rest []byte) bool {
+	x.worker.date(&x.response.head, x.response.headAt)
+	x.response.unparsed, x.response.preview = rest, x.response.sniffed(rest)
+	x.entrypoint.http3.announceHTTP3(x.client, &x.response.head)
+	responded := x.chain.respond(x)
+	x.response.unparsed, x.response.preview = nil, nil
+	if !responded {
+		return false
+	}
+	x.response.setStatus(&x.log)
+	x.response.setLength()
+	x.attempt.setStickyCookies()
+	x.log.logHeaders(x.worker.log, accesslog.DownstreamHeader, &x.response.head)
+	x.trace.capture(&x.response.head)
+	x.response.frame(&x.request)
+	return true
+}
+
+// download moves as much of the response's body as possible, and finishes at its end.
+func (x *Exchange) download() {
+	switch err := x.response.copyFrom(x.attempt.conn); {
+	case err == eventloop.ErrAgain:
+	case err == errClientFailed, err == nil && x.client.Stream.Failed() != nil:
+		x.abort(accesslog.Client, accesslog.ClientAbort)
+	case err == errLongResponse:
+		x.log.detail = "long-response"
+		x.abort(accesslog.Weir, accesslog.BadResponse)
+	case err != nil:
+		x.attempt.truncated(err)
+	case !x.uploadContinues():
+		x.complete(accesslog.Weir, accesslog.Done)
+	}
+}
+
+// complete ends the exchange after the whole response.
+func (x *Exchange) complete(by accesslog.Side, reason accesslog.Reason) {
+	x.log.by, x.log.reason = by, reason
+	x.rpc.readTrailerStatus(&x.response)
+	x.request.copier.Close()
+	x.response.copier.Close()
+	x.attempt.succeed()
+	x.finish()
+}
