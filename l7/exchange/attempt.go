@@ -13,36 +13,37 @@ import (
 	"github.com/weirlb/weir/l7/internal/upstreamconn"
 )
 
-// attempt is one try to have the request answered by a backend, and what is known of the tries before it.
+// attempt gets a response from a backend. It owns the selected service, the slot on the backend and the connection, and
+// decides on retries and failovers. It is reused for each try, and calls the exchange when it connects or gives up.
 type attempt struct {
 	tries.Attempt
 	selection
 	x      *Exchange
 	conn   *upstreamconn.Conn
-	timer  eventloop.Timer // of the current phase
+	timer  eventloop.Timer // limits the current phase
 	sentAt time.Time
-	limit  time.Duration // 0 = none
-	until  time.Time     // when the attempt has to be over, if the exchange limits that
+	limit  time.Duration // set by LimitAttempts; zero means no limit
+	until  time.Time     // when limit is reached
 
 	reused      bool             // conn has served other requests
-	replayed    bool             // sent on an idle connection that turned out to be closed
-	answered    bool             // the backend has sent something
-	reported    bool             // counted for or against the backend
-	failure     accesslog.Reason // why it failed
-	lastFailure accesslog.Reason // of an attempt
+	replayed    bool             // the request was resent because its connection turned out to be closed
+	responded   bool             // the backend has sent data
+	reported    bool             // the result was counted for or against the backend
+	failure     accesslog.Reason // why the current attempt failed
+	lastFailure accesslog.Reason // why the last backend was abandoned for another
 
-	count       int           // attempts requested by middlewares, including the first
-	began       time.Time     // when the latest of those began
-	triedBefore int           // how many of tried belong to the service before the last failover
-	failedOver  int           // because of responses
-	queued      time.Duration // waiting for slots
-	dialled     time.Duration // sum of all dials
+	count       int           // one more than the retries by middlewares
+	began       time.Time     // start of the latest retry by a middleware
+	triedBefore int           // backends tried before the last restart
+	failedOver  int           // failovers caused by a response status
+	queueTime   time.Duration // total time in queues
+	dialTime    time.Duration // total time spent connecting
 }
 
 func (a *attempt) arm(d time.Duration) { a.x.worker.Loop.Arm(&a.timer, d, a.x) }
 func (a *attempt) disarm()             { a.x.worker.Loop.Disarm(&a.timer) }
 
-// blame counts a failure against the backend, once for each attempt.
+// blame counts a failure against the backend, at most once per attempt.
 func (a *attempt) blame() {
 	if a.Backend == nil || a.reported {
 		return
@@ -53,15 +54,14 @@ func (a *attempt) blame() {
 	}
 }
 
-// takeRetry takes one from the retry budget of the last pool, and reports whether there was one.
+// takeRetry charges a retry to the budget of the last pool, and reports whether the budget allows it.
 func (a *attempt) takeRetry(now time.Time) bool { return a.Pool == nil || a.Pool.AllowRetry(now) }
 
-// sending notes that the request is being sent.
-func (a *attempt) sending() {
-	a.answered, a.sentAt = false, time.Now()
+func (a *attempt) markSent() {
+	a.responded, a.sentAt = false, time.Now()
 	a.conn.Served++
 	if a.lb.Transport.HTTP2 == upstreamconn.OnlyHTTP2 && a.conn.H2Stream == nil {
-		a.reported = true // a server that speaks HTTP/2 alone works, although it cannot answer this
+		a.reported = true // not the fault of a server that only speaks HTTP/2
 	}
 }
 
@@ -75,18 +75,16 @@ func (a *attempt) Addresses() (client, local netip.AddrPort) {
 	return a.x.Client(), a.x.client.LocalAddr()
 }
 
-// useSelection applies a selection.
 func (a *attempt) useSelection(c selection) { a.x.phase, a.selection = choosing, c }
 
-// attempted is when the current attempt began.
-func (a *attempt) attempted() time.Time {
+func (a *attempt) startTime() time.Time {
 	if !a.began.IsZero() {
 		return a.began
 	}
 	return a.x.Routed()
 }
 
-// startTimeouts starts the response timeout when the server has the whole request, and the one for 100 (Continue).
+// startTimeouts starts the wait for 100 (Continue), or the response timeout once the whole request has been sent.
 func (a *attempt) startTimeouts() {
 	switch {
 	case a.x.phase != waiting:
@@ -98,13 +96,13 @@ func (a *attempt) startTimeouts() {
 		return
 	}
 	d := a.lb.Transport.ResponseTimeout
-	if most := a.x.worker.patience; a.Backend.Silent() && (d <= 0 || d > most) {
-		d = most
+	if limit := a.x.worker.patience; a.Backend.Silent() && (d <= 0 || d > limit) {
+		d = limit
 	}
-	if most := a.limit; most > 0 {
-		a.until = time.Now().Add(most)
-		if d <= 0 || d > most {
-			d = most
+	if limit := a.limit; limit > 0 {
+		a.until = time.Now().Add(limit)
+		if d <= 0 || d > limit {
+			d = limit
 		}
 	}
 	if d > 0 {
@@ -112,36 +110,35 @@ func (a *attempt) startTimeouts() {
 	}
 }
 
-// responseTimedOut ends an exchange without a response in time.
 func (a *attempt) responseTimedOut() {
 	a.blame()
-	a.attemptFailed(504, accesslog.Backend, accesslog.ResponseTimeout)
+	a.fail(504, accesslog.Backend, accesslog.ResponseTimeout)
 }
 
-// answerTimedOut ends an exchange without a response head in the entrypoint's AnswerTimeout, and reports whether it has. gRPC calls
-// have deadlines instead.
-func (a *attempt) answerTimedOut() bool {
+// checkAnswerTimeout fails the attempt if the entrypoint's AnswerTimeout has passed, and reports whether it did. gRPC
+// calls have deadlines instead.
+func (a *attempt) checkAnswerTimeout() bool {
 	x := a.x
-	most := x.set.AnswerTimeout
-	if most <= 0 || x.phase != waiting || x.rpc.is || a.timer.Armed() || x.waitsForClient() || x.client.SinceProgress() < most {
+	limit := x.set.AnswerTimeout
+	if limit <= 0 || x.phase != waiting || x.rpc.active || a.timer.Armed() || x.waitsForClient() ||
+		x.client.SinceProgress() < limit {
 		return false
 	}
 	a.responseTimedOut()
 	return true
 }
 
-// badResponse ends an exchange with a malformed response.
 func (a *attempt) badResponse(err error) {
 	a.blame()
 	_, a.x.log.detail = head.Refusal(err)
-	a.attemptFailed(502, accesslog.Backend, accesslog.BadResponse)
+	a.fail(502, accesslog.Backend, accesslog.BadResponse)
 }
 
-// truncated ends an exchange whose response broke off. The client sees it by the framing or a reset.
+// truncated aborts an exchange whose response was cut off. The client notices from the framing or a reset.
 func (a *attempt) truncated(err error) {
 	a.blame()
 	reason := accesslog.BackendAbort
-	a.x.log.detail = whyLost(err)
+	a.x.log.detail = resetDetail(err)
 	if isRefusal(err) {
 		_, a.x.log.detail = head.Refusal(err)
 		reason = accesslog.BadResponse
@@ -149,15 +146,15 @@ func (a *attempt) truncated(err error) {
 	a.x.abort(accesslog.Backend, reason)
 }
 
-// upstreamClosed handles a backend that has closed the connection before its response. An idle connection may have been closed
-// just when it was used: then the request is sent again on a new one, if it is idempotent. If an HTTP/2 server says that it has
-// not processed the request, it is sent again whatever its method, the second time to another backend.
+// upstreamClosed handles a connection that closed before the response. An idle connection may close just as it is
+// reused, so an idempotent request is resent on a new connection. A request that an HTTP/2 server reports as
+// unprocessed is resent regardless of its method, the second time to another backend.
 func (a *attempt) upstreamClosed(err error) {
 	x := a.x
 	now := time.Now()
 	l := a.conn
 	unserved := l.Unserved() && x.Replayable(math.MaxInt64)
-	if !a.answered && !a.replayed && (unserved || a.reused && x.request.safe()) {
+	if !a.responded && !a.replayed && (unserved || a.reused && x.request.canResend()) {
 		multiplexed := l.H2Stream != nil
 		a.conn, a.replayed = nil, true
 		l.Close()
@@ -169,17 +166,17 @@ func (a *attempt) upstreamClosed(err error) {
 		}
 		return
 	}
-	x.log.detail = whyLost(err)
+	x.log.detail = resetDetail(err)
 	a.blame()
-	if !a.answered && (unserved || x.request.safe()) {
-		a.tryAnother(accesslog.BackendAbort, now)
+	if !a.responded && (unserved || x.request.canResend()) {
+		a.tryNextBackend(accesslog.BackendAbort, now)
 		return
 	}
-	a.attemptFailed(502, accesslog.Backend, accesslog.BackendAbort)
+	a.fail(502, accesslog.Backend, accesslog.BackendAbort)
 }
 
-// whyLost is the detail for the access log of how an HTTP/2 server has ended a response; empty for others.
-func whyLost(err error) string {
+// resetDetail returns the access log detail for an HTTP/2 error or reset, and "" for other errors.
+func resetDetail(err error) string {
 	switch e := err.(type) {
 	case *http2.Error:
 		return e.Reason
@@ -189,11 +186,11 @@ func whyLost(err error) string {
 	return ""
 }
 
-// backendRemoved leaves a backend that is removed: for another one, if the request can be sent again.
+// backendRemoved moves the request to another backend if it can be resent, and ends it otherwise.
 func (a *attempt) backendRemoved(reason accesslog.Reason) {
 	x := a.x
-	if x.phase == connecting || x.phase == waiting && !a.answered && x.request.safe() {
-		a.tryAnother(reason, time.Now())
+	if x.phase == connecting || x.phase == waiting && !a.responded && x.request.canResend() {
+		a.tryNextBackend(reason, time.Now())
 		return
 	}
 	if x.phase == switched {
@@ -201,11 +198,11 @@ func (a *attempt) backendRemoved(reason accesslog.Reason) {
 		x.tunnel.Stop(eventloop.ErrStopped, true)
 		return
 	}
-	a.attemptFailed(502, accesslog.Weir, reason)
+	a.fail(502, accesslog.Weir, reason)
 }
 
-// countServerError counts a 5xx against the backend if that is configured. A missed gRPC deadline is the client's choice and does not
-// count.
+// countServerError counts a 5xx against the backend if so configured. A missed gRPC deadline does not count, because
+// the client chose the deadline.
 func (a *attempt) countServerError() {
 	if a.lb.CountErrors && a.x.rpc.mappedStatus(&a.x.response) >= 500 && !a.x.rpc.pastDeadline() {
 		a.blame()
@@ -220,9 +217,9 @@ func (a *attempt) countSuccess() {
 	}
 }
 
-// succeed ends the attempt after the whole response. A server that sends more than that loses its connection: the next client
-// would take it for a response.
-func (a *attempt) succeed() {
+// complete ends the attempt after a complete response. If the server sent extra bytes, the connection is closed,
+// because the next client would read them as its response.
+func (a *attempt) complete() {
 	x := a.x
 	l := a.conn
 	a.conn = nil
@@ -232,12 +229,12 @@ func (a *attempt) succeed() {
 		x.log.detail = "extra-bytes"
 	}
 	if x.rpc.awaitsStatus && !x.rpc.pastDeadline() {
-		a.blame() // the call has failed for its client, too
+		a.blame() // the client also sees the call as failed
 	}
 	a.countSuccess()
 	switch {
 	case !x.request.uploaded(l):
-		l.Reset() // a normal close would wait for what the server does not read
+		l.Reset() // a normal close would wait for the server to read the rest
 	case x.response.head.KeepAlive && !extra && !ended && l.Reusable():
 		x.worker.PutIdle(l, x.response.headAt)
 	default:
@@ -257,7 +254,7 @@ func (a *attempt) cancel() {
 	a.release()
 }
 
-// release releases the slot on the backend.
+// release frees the slot on the backend.
 func (a *attempt) release() {
 	if b := a.Backend; b != nil {
 		if a.x.trace.recorded() {

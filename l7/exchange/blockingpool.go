@@ -12,15 +12,15 @@ var ErrBusy = errors.New("too much blocking work at once")
 // maxWaiting is the length of that queue, for each loop.
 const maxWaiting = 1024
 
-// Go runs work, which may block, on a pool of goroutines, and then calls then on the exchange's loop. work must not touch the
-// exchange. then calls Continue or Answer; it is not called if the exchange has ended. Go is for Request hooks, which return Wait
-// after it. The error is ErrBusy.
+// Go runs work, which may block, on a pool of goroutines, and then calls then on the exchange's loop. work must not
+// touch the exchange. then calls Continue or Answer; it is not called if the exchange has ended. Go is for Request
+// hooks, which return Wait after it. The error is ErrBusy.
 func (x *Exchange) Go(work, then func()) error {
 	return x.GoIn(x.worker.server.blocking, work, then)
 }
 
-// BlockingPool is a bounded number of goroutines for work that blocks, with a bounded queue. Work that waits for another server has a
-// pool of its own, so that a slow one delays nobody else.
+// BlockingPool is a bounded number of goroutines for work that blocks, with a bounded queue. Work that waits for
+// another server has a pool of its own, so that a slow one delays nobody else.
 type BlockingPool struct {
 	blocking chan struct{} // one token for each goroutine
 	waiting  atomic.Int64  // running and queued
@@ -44,7 +44,8 @@ func (x *Exchange) GoIn(h *BlockingPool, work, then func()) error {
 		err := protect(work)
 		<-h.blocking
 		h.waiting.Add(-1)
-		_ = loop.Post(func() { x.chain.resume(x, gen, err, then) }) // fails only when the loop has ended, and the exchange with it
+		// fails only when the loop has ended, and the exchange with it
+		_ = loop.Post(func() { x.chain.resume(x, gen, err, then) })
 	}()
 	return nil
 }
@@ -60,8 +61,8 @@ func protect(work func()) (err error) {
 	return nil
 }
 
-// Continue calls the next middlewares after a Request hook has returned Wait. It is called by the second function of Go, and does
-// nothing when the request has gone on already.
+// Continue calls the next middlewares after a Request hook has returned Wait. It is called by the second function of
+// Go, and does nothing when the request has gone on already.
 func (x *Exchange) Continue() {
 	if x.phase == routing && !x.chain.suspended {
 		x.run()

@@ -10,8 +10,8 @@ import (
 	"github.com/weirlb/weir/l7/http1"
 )
 
-// LimitBody limits the content of the request's body to limit bytes, without buffering it. It returns false if the request is
-// known to exceed that; otherwise it is refused when it does. For Request hooks.
+// LimitBody limits the content of the request's body to limit bytes, without buffering it. It returns false if the
+// request is known to exceed that; otherwise it is refused when it does. For Request hooks.
 func (x *Exchange) LimitBody(limit int64) bool {
 	f := x.request.head.Framing()
 	if !f.HasBody() {
@@ -24,8 +24,8 @@ func (x *Exchange) LimitBody(limit int64) bool {
 	return true
 }
 
-// BufferBody reads the request's body before the request is sent, up to about limit bytes; the rest of a longer one is streamed.
-// Use ReadBody to look at the content. For Request hooks, which return its result.
+// BufferBody reads the request's body before the request is sent, up to about limit bytes; the rest of a longer one is
+// streamed. Use ReadBody to look at the content. For Request hooks, which return its result.
 func (x *Exchange) BufferBody(limit int64) Action {
 	if x.request.body.Done() {
 		return Next
@@ -40,18 +40,18 @@ func (x *Exchange) BufferBody(limit int64) Action {
 	return Next
 }
 
-// startBuffering starts to buffer the request's body. buffering stays true while more is to come: then the hook returns Wait.
+// startBuffering starts to buffer the request body. request.buffering stays set while more is expected.
 func (x *Exchange) startBuffering(limit int64) {
 	if x.request.awaitsContinue {
 		x.request.awaitsContinue = false
-		x.request.head.DeleteReceived(head.Expect) // weir asks for the body, not the server
+		x.request.head.DeleteReceived(head.Expect) // weir requests the body, so the server must not
 		if x.request.head.Version() != head.HTTP10 && len(x.client.Stream.Peeked()) == 0 {
 			x.response.sendContinue()
 		}
 	}
 	x.request.replay.limit = limit
 	x.request.buffering = true
-	x.readBuffered()
+	x.readBufferedRequest()
 }
 
 // ErrLongBody and errFullLoop are returned by ReadBody.
@@ -60,9 +60,9 @@ var (
 	errFullLoop = errors.New("the loop holds as much as it may")
 )
 
-// ReadBody reads the whole body of the request, so that Body returns it. The error is ErrLongBody for content of more than limit
-// bytes, else weir holds too much already. For Request hooks: they return its result unless that is Next or an error, and are
-// called again after Wait.
+// ReadBody reads the whole body of the request, so that Body returns it. The error is ErrLongBody for content of more
+// than limit bytes, else weir holds too much already. For Request hooks: they return its result unless that is Next or
+// an error, and are called again after Wait.
 func (x *Exchange) ReadBody(limit int64) (Action, error) {
 	room := limit
 	if x.request.head.Framing().Kind == head.Chunked {
@@ -109,8 +109,8 @@ func (r *request) replaceBody(content []byte) {
 	r.head.SetFraming(head.Framing{Kind: head.Length, Length: int64(len(content))})
 }
 
-// readBuffered reads the body until it is complete, or too much is buffered.
-func (x *Exchange) readBuffered() {
+// readBufferedRequest buffers more of the request body, and ends the exchange on an error.
+func (x *Exchange) readBufferedRequest() {
 	refusal, err := x.request.buffer()
 	if err == eventloop.ErrAgain {
 		return
@@ -124,7 +124,8 @@ func (x *Exchange) readBuffered() {
 	}
 }
 
-// buffer reads the body until it is complete, or too much is buffered. err is that of the connection.
+// buffer reads the body until it is complete or reaches the buffer limit. refusal is set for a malformed or oversized
+// body. err is the connection's error, or eventloop.ErrAgain if more is expected.
 func (r *request) buffer() (refusal, err error) {
 	c := r.client
 	for budget := eventloop.Budget; !r.body.Done(); {
@@ -139,9 +140,9 @@ func (r *request) buffer() (refusal, err error) {
 			}
 			continue
 		}
-		goes, n, bad := r.body.Pass(b)
-		r.replay.sent = append(r.replay.sent, goes...)
-		r.worker.bufferedBytes += len(goes)
+		data, n, bad := r.body.Pass(b)
+		r.replay.sent = append(r.replay.sent, data...)
+		r.worker.bufferedBytes += len(data)
 		c.Stream.Unread(b[n:])
 		budget -= n
 		r.bytes += int64(n)

@@ -13,9 +13,9 @@ type bufferedResponse struct {
 	body  http1.Body // parsed up to the end of bytes
 }
 
-// BufferResponse holds the response back until its body is complete, up to mem bytes, and refuses one of more than max bytes; 0 =
-// no buffering, and no limit. Streams such as server-sent events are not held back. For Request hooks; if several call it, the
-// stricter limits count.
+// BufferResponse holds the response back until its body is complete, up to mem bytes, and refuses one of more than max
+// bytes; 0 = no buffering, and no limit. Streams such as server-sent events are not held back. For Request hooks; if
+// several call it, the stricter limits count.
 func (x *Exchange) BufferResponse(mem, max int64) {
 	x.response.limits = tighter(x.response.limits, bufferLimits{mem: mem, max: max})
 }
@@ -29,7 +29,7 @@ func tighter(a, b bufferLimits) bufferLimits {
 	return bufferLimits{max(a.mem, b.mem), tighterOf(a.max, b.max)}
 }
 
-// tighterOf is the lower of two limits, of which 0 is none.
+// tighterOf returns the lower of two limits, where zero means no limit.
 func tighterOf(a, b int64) int64 {
 	if a == 0 || b > 0 && b < a {
 		return b
@@ -37,8 +37,8 @@ func tighterOf(a, b int64) int64 {
 	return a
 }
 
-// bufferResponse starts to buffer the response if that is wanted; rest is the part of the body that was read with the head. It returns
-// true if the caller is done with the response, because it is buffered or was refused.
+// bufferResponse starts to buffer the response if a middleware asked for it, and reports whether the response was
+// buffered or refused. rest is the part of the body that was read with the head.
 func (x *Exchange) bufferResponse(rest []byte) bool {
 	f := x.response.head.Framing()
 	switch {
@@ -57,20 +57,21 @@ func (x *Exchange) bufferResponse(rest []byte) bool {
 		x.refuseBuffered(err)
 	} else {
 		x.attempt.conn.Stream.Unread(rest[n:])
-		x.readResponse()
+		x.readBufferedResponse()
 	}
 	return true
 }
 
-// streams reports whether the client wants each part of a response at once, by X-Accel-Buffering or the media type.
+// streams reports whether X-Accel-Buffering or the media type marks a response as a stream.
 func streams(h *head.Head) bool {
 	if v, _ := h.Get("X-Accel-Buffering"); head.EqualFold(v, "no") {
 		return true
 	}
 	media := head.MediaType(h.Value(head.ContentType))
 	for _, t := range [...]string{
-		"text/event-stream", "application/x-ndjson", "application/ndjson", "application/jsonl", "application/x-jsonlines", "application/stream+json",
-		"application/json-seq", "multipart/x-mixed-replace", "application/grpc",
+		"text/event-stream", "application/x-ndjson", "application/ndjson", "application/jsonl",
+		"application/x-jsonlines", "application/stream+json", "application/json-seq", "multipart/x-mixed-replace",
+		"application/grpc",
 	} {
 		if head.HasPrefixFold(media, t) {
 			return true
@@ -79,19 +80,18 @@ func streams(h *head.Head) bool {
 	return false
 }
 
-// bufferPiece buffers b.
 func (r *response) bufferPiece(b []byte) (int, error) {
 	c := &r.buffered
-	goes, n, err := c.body.Pass(b)
-	c.bytes = append(c.bytes, goes...)
-	r.worker.bufferedBytes += len(goes)
+	data, n, err := c.body.Pass(b)
+	c.bytes = append(c.bytes, data...)
+	r.worker.bufferedBytes += len(data)
 	if err == nil && r.limits.exceeded(c.body.Content()) {
 		err = errLongResponse
 	}
 	return n, err
 }
 
-// refuseBuffered refuses a response above the limit, or a malformed one.
+// refuseBuffered fails an exchange whose buffered response is too long or malformed.
 func (x *Exchange) refuseBuffered(err error) {
 	if err == errLongResponse {
 		x.log.detail = "long-response"
@@ -103,8 +103,8 @@ func (x *Exchange) refuseBuffered(err error) {
 	x.fail(502, accesslog.Backend, accesslog.BadResponse)
 }
 
-// readResponse reads more of the response and sends it when it is complete, or too long to be buffered.
-func (x *Exchange) readResponse() {
+// readBufferedResponse buffers more of the response, and sends it once it is complete or exceeds the buffer.
+func (x *Exchange) readBufferedResponse() {
 	c := &x.response.buffered
 	for budget := eventloop.Budget; !c.body.Done(); {
 		l := x.attempt.conn
@@ -163,7 +163,6 @@ func (x *Exchange) sendBuffered() {
 	x.download()
 }
 
-// dropBuffered releases the buffer.
 func (r *response) dropBuffered() {
 	r.worker.bufferedBytes -= len(r.buffered.bytes)
 	r.buffered = bufferedResponse{}

@@ -7,20 +7,20 @@ import (
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
 )
 
-// chain is the progress of an exchange through the middlewares of its router, and what they keep.
+// chain is the position of an exchange in its router's middlewares, and the state that they keep for it.
 type chain struct {
 	next      int               // index of the next middleware to call
-	outcomes  int               // how many of the middlewares called so far still get the Outcome
+	outcomes  int               // number of middlewares whose Outcome hook is still to be called
 	suspended bool              // a middleware has returned Wait
-	slots     []limitSlot       // released at the end
-	values    []middlewareValue // kept by middlewares
+	slots     []limitSlot       // released when the exchange ends
+	values    []middlewareValue // stored by SetValue
 }
 
-// onRequest calls the remaining middlewares, and reports whether all have returned Next.
+// onRequest calls the remaining Request hooks and reports whether all of them returned Next.
 func (c *chain) onRequest(x *Exchange) bool {
 	for c.next < len(x.router.Middlewares) {
 		m := x.router.Middlewares[c.next]
-		c.next++ // all that were called see the response
+		c.next++ // every middleware that was called sees the response
 		c.outcomes = c.next - 1
 		if m.Request == nil {
 			continue
@@ -33,7 +33,7 @@ func (c *chain) onRequest(x *Exchange) bool {
 		switch action {
 		case Answered:
 			if x.phase == routing {
-				x.fail(500, accesslog.Weir, accesslog.Internal) // it has not answered
+				x.fail(500, accesslog.Weir, accesslog.Internal) // the hook did not respond
 			}
 			return false
 		case Wait:
@@ -66,9 +66,9 @@ func (c *chain) resume(x *Exchange, gen uint32, err error, then func()) {
 	x.fail(500, accesslog.Weir, accesslog.Internal)
 }
 
-// outcome calls the Outcome hooks of the middlewares that have seen the request, last first, and reports whether one has dropped
-// the response. rest is the part of its body that has come. The middleware that has answered itself is not called.
-func (c *chain) outcome(x *Exchange, status int, rest []byte) bool {
+// onOutcome calls the Outcome hooks in reverse order and reports whether one of them dropped the response. It skips a
+// middleware that responded itself. rest is the part of the body received so far.
+func (c *chain) onOutcome(x *Exchange, status int, rest []byte) bool {
 	if x.router == nil || x.response.status != 0 {
 		return false
 	}
@@ -77,14 +77,14 @@ func (c *chain) outcome(x *Exchange, status int, rest []byte) bool {
 		if m.Outcome == nil {
 			continue
 		}
-		c.outcomes = i // it is called once, unless the request is sent anew
-		led := false
-		switch back := x.worker.guard(func() { led = m.Outcome(x, status) }); {
-		case !back:
+		c.outcomes = i // each hook runs once, unless the request is retried
+		dropped := false
+		switch ok := x.worker.guard(func() { dropped = m.Outcome(x, status) }); {
+		case !ok:
 			c.next, c.outcomes = 0, 0
 			x.fail(500, accesslog.Weir, accesslog.Internal)
 			return true
-		case led:
+		case dropped:
 			return true
 		}
 	}
@@ -92,10 +92,10 @@ func (c *chain) outcome(x *Exchange, status int, rest []byte) bool {
 	return false
 }
 
-// respond sends the copies for mirrors and calls the Response hooks, last first. It returns false if one has panicked, which ends the exchange with a 500 that no
-// middleware sees.
-func (c *chain) respond(x *Exchange) bool {
-	x.mirroring.sendMirrors(x)
+// onResponse sends the mirrored requests and calls the Response hooks in reverse order. If a hook panics, it ends the
+// exchange with a 500 that no middleware sees, and returns false.
+func (c *chain) onResponse(x *Exchange) bool {
+	x.mirroring.send(x)
 	if x.router == nil {
 		return true
 	}
@@ -109,13 +109,13 @@ func (c *chain) respond(x *Exchange) bool {
 	return true
 }
 
-// limitSlot is a slot of an in-flight limit, released when the exchange ends.
+// limitSlot is a slot of an in-flight limit.
 type limitSlot struct {
 	of  *limit.InFlight
 	key limit.Key
 }
 
-// Enter takes a slot of a limit for the rest of the exchange, and reports whether there was one. For weir's own middlewares.
+// Enter takes a slot of a limit until the exchange ends, and reports whether one was free. For built-in middlewares.
 func (x *Exchange) Enter(f *limit.InFlight, k limit.Key) bool {
 	admitted, counted := f.AcquireKey(k)
 	if counted {
@@ -124,7 +124,6 @@ func (x *Exchange) Enter(f *limit.InFlight, k limit.Key) bool {
 	return admitted
 }
 
-// releaseSlots releases all slots.
 func (c *chain) releaseSlots() {
 	for _, h := range c.slots {
 		h.of.ReleaseKey(h.key)
@@ -153,7 +152,6 @@ func (x *Exchange) Value(m *Middleware) any {
 	return nil
 }
 
-// middlewareValue is a value that a middleware has stored.
 type middlewareValue struct {
 	by    *Middleware
 	value any

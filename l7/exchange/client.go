@@ -9,8 +9,8 @@ import (
 	"github.com/weirlb/weir/l7/internal/downstreamconn"
 )
 
-// clientSide is the exchange as the client's connection sees it. It is a type of its own, so that Exchange does not export these
-// methods.
+// clientSide is the exchange as the client's connection sees it. It is a type of its own, so that Exchange does not
+// export these methods.
 type clientSide Exchange
 
 func (s *clientSide) Parser() *http1.Parser { return &s.request.parser }
@@ -25,7 +25,7 @@ func (s *clientSide) HeadTimedOut() {
 }
 
 func (s *clientSide) Tick() {
-	if x := (*Exchange)(s); !x.attempt.answerTimedOut() {
+	if x := (*Exchange)(s); !x.attempt.checkAnswerTimeout() {
 		x.tick()
 	}
 }

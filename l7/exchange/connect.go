@@ -10,7 +10,7 @@ import (
 	"github.com/weirlb/weir/upstream"
 )
 
-// pickBackend takes a backend from the pool, or queues for a slot on one. A service without backends answers at once.
+// pickBackend takes a backend from the pool, or queues for a slot. A service with a fixed reply responds at once.
 func (a *attempt) pickBackend(now time.Time) {
 	if r := a.lb.reply; r != nil {
 		a.x.sendReply(r)
@@ -18,7 +18,7 @@ func (a *attempt) pickBackend(now time.Time) {
 	}
 	a.x.log.phaseBegan = now
 	a.Pool = a.lb.Pool
-	key := a.x.request.key(a.Pool.Options())
+	key := a.x.request.hashKey(a.Pool.Options())
 	b, err := a.acquire(key, now)
 	switch {
 	case err == nil:
@@ -30,8 +30,8 @@ func (a *attempt) pickBackend(now time.Time) {
 	}
 }
 
-// acquire takes a slot on a backend: first where the client has logged in or has its session, then on a backend that has
-// joined and lacks lasting connections, then as the load balancer chooses.
+// acquire takes a slot on a backend. It prefers the backend of the client's connection-based login or sticky session,
+// then a new backend that lacks long-lived connections, and then asks the load balancer.
 func (a *attempt) acquire(key uint64, now time.Time) (*upstream.Backend, error) {
 	if len(a.Tried) == 0 {
 		for _, b := range [...]*upstream.Backend{a.x.client.PrivateConns().Backend(a.Pool), a.session} {
@@ -39,7 +39,7 @@ func (a *attempt) acquire(key uint64, now time.Time) (*upstream.Backend, error) 
 				return b, nil
 			}
 		}
-		if p := a.Pool; p.Moving() && (a.x.rpc.is || a.x.request.mayLast()) {
+		if p := a.Pool; p.Moving() && (a.x.rpc.active || a.x.request.mayBeLongLived()) {
 			if b := p.AcquireMoved(now); b != nil {
 				return b, nil
 			}
@@ -48,24 +48,25 @@ func (a *attempt) acquire(key uint64, now time.Time) (*upstream.Backend, error) 
 	return a.Pool.Acquire(key, a.Tried, now)
 }
 
-// statuses are the responses when no backend takes the request.
+// statuses maps the reason why no backend took a request to the response status. The default is 502.
 var statuses = map[accesslog.Reason]int{
 	accesslog.NoBackend:      503,
 	accesslog.QueueFull:      503,
 	accesslog.QueueTimeout:   503,
 	accesslog.ConnectTimeout: 504,
-	accesslog.BackendDown:    504, // it had received the request
+	accesslog.BackendDown:    504, // the backend had received the request
 	accesslog.Drain:          503,
 }
 
-// giveUp ends a request that no backend takes, with the reason of the last attempt.
+// giveUp fails over, holds or ends a request that no backend takes. The reason of the last failure takes precedence.
 func (a *attempt) giveUp(reason accesslog.Reason) {
 	if a.lastFailure != accesslog.Unknown {
 		reason = a.lastFailure
 	}
 	by := accesslog.Weir
 	switch reason {
-	case accesslog.Refused, accesslog.ConnectTimeout, accesslog.ConnectFailed, accesslog.BackendAbort, accesslog.BackendDown:
+	case accesslog.Refused, accesslog.ConnectTimeout, accesslog.ConnectFailed, accesslog.BackendAbort,
+		accesslog.BackendDown:
 		by = accesslog.Backend
 	}
 	status := statuses[reason]
@@ -76,38 +77,38 @@ func (a *attempt) giveUp(reason accesslog.Reason) {
 		return
 	}
 	if a.Hold(reason, time.Now()) {
-		a.resetAttempts()
-		a.sendAgain()
+		a.restart()
+		a.resend()
 		return
 	}
-	a.attemptFailed(status, by, reason)
+	a.fail(status, by, reason)
 }
 
 func (a *attempt) queue(key uint64, now time.Time) {
 	a.x.phase = queueing
 	if a.Queue(a.x.worker.Loop, a, key, a.x.request.heldBytes(), now) != nil {
-		a.attemptFailed(503, accesslog.Weir, accesslog.QueueFull)
+		a.fail(503, accesslog.Weir, accesslog.QueueFull)
 		return
 	}
 	a.arm(max(a.Patience(now), 0))
 }
 
-// queueExpired ends the wait for a slot, unless the reason to wait has changed so that it may go on.
+// queueExpired ends the wait for a slot, unless the pool now allows a longer wait.
 func (a *attempt) queueExpired(now time.Time) {
 	if more := a.Patience(now); more > 0 {
 		a.arm(more)
 		return
 	}
-	a.queued += now.Sub(a.x.log.phaseBegan)
-	a.attemptFailed(503, accesslog.Weir, accesslog.QueueTimeout)
+	a.queueTime += now.Sub(a.x.log.phaseBegan)
+	a.fail(503, accesslog.Weir, accesslog.QueueTimeout)
 }
 
-// Granted continues with a slot on b.
+// Granted implements attempt.Grantee: the queued request now holds a slot on b.
 func (a *attempt) Granted(b *upstream.Backend) {
 	defer a.x.client.Recover()
 	a.disarm()
 	now := time.Now()
-	a.queued += now.Sub(a.x.log.phaseBegan)
+	a.queueTime += now.Sub(a.x.log.phaseBegan)
 	a.x.log.phaseBegan = now
 	a.useBackend(b)
 }
@@ -117,7 +118,7 @@ func (a *attempt) useBackend(b *upstream.Backend) {
 	x := a.x
 	a.Backend, a.failure = b, accesslog.Unknown
 	if x.trace.recorded() {
-		x.trace.attempt = x.trace.call(x.worker, x.log.phaseBegan)
+		x.trace.attempt = x.trace.newClientSpan(x.worker, x.log.phaseBegan)
 	}
 	if a.Tried = append(a.Tried, b); len(a.Tried) > 1 {
 		a.service.counters.shares[x.worker.Loop.ID()].retries.Add(1)
@@ -127,7 +128,8 @@ func (a *attempt) useBackend(b *upstream.Backend) {
 
 // getConn gets an idle connection to the backend, or dials one.
 func (a *attempt) getConn() {
-	if l := a.x.worker.GetIdle(a, a.Backend, a.lb.Transport, !a.x.request.safe(), a.x.request.needsOwnConn(a.lb.Transport)); l != nil {
+	req, t := &a.x.request, a.lb.Transport
+	if l := a.x.worker.GetIdle(a, a.Backend, t, !req.canResend(), req.needsDedicatedConn(t)); l != nil {
 		a.conn, a.reused = l, l.Served > 0
 		a.x.send()
 		return
@@ -139,7 +141,7 @@ func (a *attempt) connect() {
 	a.x.phase, a.reused = connecting, false
 	o := a.Pool.Options()
 	var err error
-	a.conn, err = a.x.worker.Dial(a, a.Backend, a.lb.Transport, o, a.x.request.needsOwnConn(a.lb.Transport))
+	a.conn, err = a.x.worker.Dial(a, a.Backend, a.lb.Transport, o, a.x.request.needsDedicatedConn(a.lb.Transport))
 	a.arm(a.conn.Timeout(o))
 	if err != nil {
 		a.Connected(err)
@@ -148,20 +150,20 @@ func (a *attempt) connect() {
 
 func (a *attempt) connectExpired() {
 	if a.conn != nil && a.conn.H2Stream != nil {
-		a.attemptFailed(503, accesslog.Weir, accesslog.QueueTimeout)
+		a.fail(503, accesslog.Weir, accesslog.QueueTimeout)
 		return
 	}
 	a.connectFailed(accesslog.ConnectTimeout)
 }
 
-// Connected continues after a dial.
+// Connected is called with the result of a dial.
 func (a *attempt) Connected(err error) {
 	x := a.x
 	switch {
 	case err == nil:
 		now := time.Now()
 		took := now.Sub(x.log.phaseBegan)
-		a.dialled += took
+		a.dialTime += took
 		x.log.phaseBegan = now
 		if !a.conn.Shared {
 			a.Backend.AddConnect(took)
@@ -176,10 +178,10 @@ func (a *attempt) Connected(err error) {
 		a.disarm()
 		a.getConn()
 	case err == upstreamconn.ErrNoStream:
-		a.attemptFailed(503, accesslog.Weir, accesslog.QueueFull)
+		a.fail(503, accesslog.Weir, accesslog.QueueFull)
 	case err == upstreamconn.ErrConnLimit:
 		x.log.detail = "server-connections"
-		a.attemptFailed(503, accesslog.Weir, accesslog.Limit)
+		a.fail(503, accesslog.Weir, accesslog.Limit)
 	default:
 		reason := tries.ReasonOf(err)
 		switch reason {
@@ -196,15 +198,15 @@ func (a *attempt) Connected(err error) {
 // connectFailed counts the failure against the backend and tries another one.
 func (a *attempt) connectFailed(reason accesslog.Reason) {
 	now := time.Now()
-	a.dialled += now.Sub(a.x.log.phaseBegan)
+	a.dialTime += now.Sub(a.x.log.phaseBegan)
 	if a.conn == nil || !a.conn.Shared {
 		a.Failed(reason, now)
 	}
-	a.tryAnother(reason, now)
+	a.tryNextBackend(reason, now)
 }
 
-// tryAnother tries another backend, if there is one and the budgets allow it.
-func (a *attempt) tryAnother(reason accesslog.Reason, now time.Time) {
+// tryNextBackend tries another backend, if there is one and the budgets allow it.
+func (a *attempt) tryNextBackend(reason accesslog.Reason, now time.Time) {
 	a.failure = reason
 	a.x.detach()
 	a.lastFailure = reason

@@ -11,21 +11,20 @@ import (
 
 const (
 	maxInterim  = 16       // 1xx responses to one request
-	maxResponse = 68 << 10 // bytes read at once of a response's head and what follows
+	maxResponse = 68 << 10 // read size for a response head and the data after it
 )
 
-// readResponseHead reads the response's head.
 func (x *Exchange) readResponseHead() {
 	for x.phase == waiting {
 		l := x.attempt.conn
 		b, err := l.Stream.Receive(maxResponse)
 		n, bad := l.Response(b, &x.response.head, x.request.head.Method())
 		if len(b) > 0 || bad == nil {
-			x.attempt.answered = true
+			x.attempt.responded = true
 			switch {
-			case bad == nil && x.response.sniffs(b[n:], err):
+			case bad == nil && x.response.needsMoreToSniff(b[n:], err):
 				if !x.response.sniffing {
-					x.response.sniffing, x.response.headAt = true, time.Now() // from here on weir delays the response, not the server
+					x.response.sniffing, x.response.headAt = true, time.Now() // the delay from here on is weir's
 					if l.H2Stream != nil {
 						x.response.head.Detach()
 					}
@@ -62,8 +61,7 @@ func (x *Exchange) readResponseHead() {
 	}
 }
 
-// handleResponseHead handles a response whose head is the first n bytes of b. The head refers to b, so that all is done with it
-// before anything else is read.
+// handleResponseHead handles the head in b[:n]. The head points into b, so nothing may be read until it is handled.
 func (x *Exchange) handleResponseHead(b []byte, n int) {
 	x.attempt.disarm()
 	x.response.sniffing = false
@@ -72,18 +70,18 @@ func (x *Exchange) handleResponseHead(b []byte, n int) {
 	case status == 101:
 		x.switchProtocols(b[n:])
 	case status < 200:
-		x.interim(b[n:])
-	case status < 300 && x.client.Connects() && x.request.head.Upgrade() != nil: // else it is an error page
-		// The client would take it for a switch. The server is not blamed, as it may have no WebSocket at that path.
-		x.response.headAt, x.response.upstreamStatus, x.log.detail = time.Now(), x.response.head.Status(), "not-switched"
+		x.sendInterim(b[n:])
+	case status < 300 && x.client.Connects() && x.request.head.Upgrade() != nil: // an error page has no Upgrade
+		// The client would take a 2xx for a switch. The server is not blamed: the path may not be a WebSocket.
+		x.response.headAt, x.response.upstreamStatus, x.log.detail = time.Now(), status, "not-switched"
 		x.fail(502, accesslog.Backend, accesslog.BadResponse)
 	default:
-		x.answer(b[n:])
+		x.sendResponse(b[n:])
 	}
 }
 
-// interim forwards a 1xx response (RFC 9110 section 15.2), except to HTTP/1.0.
-func (x *Exchange) interim(rest []byte) {
+// sendInterim forwards a 1xx response (RFC 9110 section 15.2), except to HTTP/1.0.
+func (x *Exchange) sendInterim(rest []byte) {
 	if x.response.interims++; x.response.interims > maxInterim {
 		x.log.detail = "many-interim"
 		x.attempt.blame()
@@ -105,21 +103,21 @@ func (x *Exchange) interim(rest []byte) {
 	x.attempt.startTimeouts()
 }
 
-// answer sends the response's head and what has come of its body, in one write.
-func (x *Exchange) answer(rest []byte) {
+// sendResponse sends the final response head and the body received so far to the client, in one write.
+func (x *Exchange) sendResponse(rest []byte) {
 	if x.response.headAt.IsZero() {
 		x.response.headAt = time.Now()
 	}
 	x.client.Progress()
 	x.response.upstreamStatus = x.response.head.Status()
-	x.log.headers = x.log.headers[:0] // of a former attempt
-	x.log.logHeaders(x.worker.log, accesslog.OriginHeader, &x.response.head)
+	x.log.headers = x.log.headers[:0] // drop the headers of an earlier attempt
+	x.log.addHeaders(x.worker.log, accesslog.OriginHeader, &x.response.head)
 	x.attempt.Backend.AddFirstByte(x.response.headAt.Sub(x.attempt.sentAt))
-	x.rpc.readCallStatus(&x.response)
+	x.rpc.readHeadStatus(&x.response)
 	x.attempt.countServerError()
 	x.response.body.BeginResponse(x.response.head.Framing())
 	status := x.rpc.mappedStatus(&x.response)
-	if x.attempt.failOver(status, rest) || x.chain.outcome(x, x.response.clientStatus(status), rest) {
+	if x.attempt.failOver(status, rest) || x.chain.onOutcome(x, x.response.clientStatus(status), rest) {
 		return
 	}
 	if x.attempt.limit > 0 && x.request.body.Done() {
@@ -150,13 +148,13 @@ func (x *Exchange) answer(rest []byte) {
 	x.download()
 }
 
-// finishHead prepares the response's head for the client. rest is the part of the body that has come. It returns false if the
-// exchange has ended.
+// finishHead runs the Response hooks and prepares the head for the client. It returns false if the exchange has ended.
+// rest is the part of the body received so far.
 func (x *Exchange) finishHead(rest []byte) bool {
 	x.worker.date(&x.response.head, x.response.headAt)
 	x.response.unparsed, x.response.preview = rest, x.response.sniffed(rest)
-	x.entrypoint.http3.announceHTTP3(x.client, &x.response.head)
-	responded := x.chain.respond(x)
+	x.entrypoint.http3.announce(x.client, &x.response.head)
+	responded := x.chain.onResponse(x)
 	x.response.unparsed, x.response.preview = nil, nil
 	if !responded {
 		return false
@@ -164,13 +162,13 @@ func (x *Exchange) finishHead(rest []byte) bool {
 	x.response.setStatus(&x.log)
 	x.response.setLength()
 	x.attempt.setStickyCookies()
-	x.log.logHeaders(x.worker.log, accesslog.DownstreamHeader, &x.response.head)
+	x.log.addHeaders(x.worker.log, accesslog.DownstreamHeader, &x.response.head)
 	x.trace.capture(&x.response.head)
 	x.response.frame(&x.request)
 	return true
 }
 
-// download moves as much of the response's body as possible, and finishes at its end.
+// download forwards as much of the response body as possible, and completes the exchange at its end.
 func (x *Exchange) download() {
 	switch err := x.response.copyFrom(x.attempt.conn); {
 	case err == eventloop.ErrAgain:
@@ -192,6 +190,6 @@ func (x *Exchange) complete(by accesslog.Side, reason accesslog.Reason) {
 	x.rpc.readTrailerStatus(&x.response)
 	x.request.copier.Close()
 	x.response.copier.Close()
-	x.attempt.succeed()
+	x.attempt.complete()
 	x.finish()
 }

@@ -25,12 +25,13 @@ type EntrypointOptions struct {
 	MaxBody     int64 // bytes of a request body; 0 = no limit
 	MaxStreams  int   // concurrent streams of an HTTP/2 connection; 0 = http2.DefaultStreams
 
-	HandshakeTimeout  time.Duration // for the TLS handshake, in all
-	ReadTimeout       time.Duration // for a request head, in all; and without progress of a body
-	WriteTimeout      time.Duration // from the request's first byte to the end of the response, in all; 0 = no limit
-	KeepAliveTimeout  time.Duration // between requests
-	IdleTimeout       time.Duration // without a byte either way while the backend is waited for; 0 = never
-	AnswerTimeout     time.Duration // for the response's head, where the Transport has no timeout; 0 = IdleTimeout alone. Not for gRPC
+	HandshakeTimeout time.Duration // for the TLS handshake, in all
+	ReadTimeout      time.Duration // for a request head, in all; and without progress of a body
+	WriteTimeout     time.Duration // from the request's first byte to the end of the response, in all; 0 = no limit
+	KeepAliveTimeout time.Duration // between requests
+	IdleTimeout      time.Duration // without a byte either way while the backend is waited for; 0 = never
+	// for the response's head, where the Transport has no timeout; 0 = IdleTimeout alone. Not for gRPC
+	AnswerTimeout     time.Duration
 	KeepAliveRequests int           // on one connection; 0 = no limit
 	KeepAliveTime     time.Duration // of one connection, which ends with a request; 0 = no limit
 	MaxAge            time.Duration // of one connection, whether it is used or not; 0 = no limit
@@ -40,8 +41,8 @@ type EntrypointOptions struct {
 	KeepForwardedFor bool // do not append the peer to X-Forwarded-For
 }
 
-// DefaultAnswerTimeout is the AnswerTimeout of entrypoints without an idle timeout of their own: most long polls take a minute,
-// and CDNs wait for 100 seconds.
+// DefaultAnswerTimeout is the AnswerTimeout of entrypoints without an idle timeout of their own: most long polls take a
+// minute, and CDNs wait for 100 seconds.
 const DefaultAnswerTimeout = 2 * time.Minute
 
 // HostTLS is how TLS is terminated for some server names.
@@ -56,7 +57,8 @@ type EntrypointSettings struct {
 	Table        *Table
 	Security     *sni.Table[*HostTLS] // by server name or address; the default is for clients without SNI; nil = no TLS
 
-	// Elsewhere reports whether TLS connections to a host go to something else than HTTP routers; nil = none do. It is called from any goroutine.
+	// Elsewhere reports whether TLS connections to a host go to something else than HTTP routers; nil = none do. It is
+	// called from any goroutine.
 	Elsewhere func(host []byte) bool
 }
 
@@ -80,7 +82,9 @@ type Entrypoint struct {
 
 // NewEntrypoint returns the HTTP side of an entrypoint.
 func (s *Server) NewEntrypoint(name string, set EntrypointSettings) *Entrypoint {
-	f := &Entrypoint{server: s, name: name, counters: s.NewCounters(), latencies: make([]entrypointLatency, len(s.workers))}
+	f := &Entrypoint{
+		server: s, name: name, counters: s.NewCounters(), latencies: make([]entrypointLatency, len(s.workers)),
+	}
 	f.conns = downstreamconn.NewEntrypoint((*connHandler)(f), len(s.workers))
 	f.Set(set)
 	return f
@@ -116,11 +120,13 @@ const (
 	ticks   = 4 // checks in each timeout
 )
 
-// tickOf is the interval at which a connection checks its timeouts, so that moving bytes needs no look at the clock. A timeout is
-// exceeded by at most a quarter.
+// tickOf is the interval at which a connection checks its timeouts, so that moving bytes needs no look at the clock. A
+// timeout is exceeded by at most a quarter.
 func tickOf(o *EntrypointOptions) time.Duration {
 	tick := maxTick
-	for _, d := range [...]time.Duration{o.ReadTimeout, o.WriteTimeout, o.KeepAliveTimeout, o.IdleTimeout, o.AnswerTimeout, o.MaxAge / 5} {
+	for _, d := range [...]time.Duration{
+		o.ReadTimeout, o.WriteTimeout, o.KeepAliveTimeout, o.IdleTimeout, o.AnswerTimeout, o.MaxAge / 5,
+	} {
 		if d > 0 {
 			tick = min(tick, d/ticks)
 		}
@@ -134,8 +140,8 @@ func (f *Entrypoint) Name() string { return f.name }
 // Stats are the counters of all requests of the entrypoint. It may be called from any goroutine.
 func (f *Entrypoint) Stats() Stats { return f.counters.Stats() }
 
-// Retire closes idle connections at once, and the others after their current request. It is for an entrypoint that accepts no
-// more, and must not be called on a loop.
+// Retire closes idle connections at once, and the others after their current request. It is for an entrypoint that
+// accepts no more, and must not be called on a loop.
 func (f *Entrypoint) Retire() {
 	f.server.each(func(w *worker) { w.clients.Retire(f.conns) })
 }
@@ -143,9 +149,9 @@ func (f *Entrypoint) Retire() {
 // retireAtOnce is how many clients may be told to connect elsewhere in the same instant.
 const retireAtOnce = 10
 
-// RetireOver is Retire for many clients: they are told one after the other, over the returned time, which depends on their number and
-// is at most limit. Idle connections of HTTP/1.1 are closed only if closeIdle is set, which can lose a request that is on
-// its way.
+// RetireOver is Retire for many clients: they are told one after the other, over the returned time, which depends on
+// their number and is at most limit. Idle connections of HTTP/1.1 are closed only if closeIdle is set, which can lose a
+// request that is on its way.
 func (f *Entrypoint) RetireOver(limit time.Duration, closeIdle bool) (took time.Duration) {
 	all, total := make([][]downstreamconn.Retiring, len(f.server.workers)), 0
 	f.server.each(func(w *worker) {
@@ -211,8 +217,8 @@ func (f *Entrypoint) HandlerFor(serverName []byte) (h TLSEntrypoint, ok bool) {
 	return TLSEntrypoint{front: f, security: security}, ok
 }
 
-// Unnamed returns the handler of TLS connections without SNI. They are routed by Host; requests for a host with other TLS options
-// get 421.
+// Unnamed returns the handler of TLS connections without SNI. They are routed by Host; requests for a host with other
+// TLS options get 421.
 func (f *Entrypoint) Unnamed() (h TLSEntrypoint, ok bool) {
 	set := f.settings.Load()
 	if set.Security == nil {
@@ -230,15 +236,16 @@ func (f *Entrypoint) open(s *eventloop.Conn, security *HostTLS) {
 	f.server.workers[s.Loop().ID()].clients.Open(f.conns, s, config, options)
 }
 
-// misdirects reports whether a client has sent a request for a host on its connection to another one, because the certificate has both names,
-// although a connection to that host would have gone elsewhere.
+// misdirects reports whether a client has sent a request for a host on its connection to another one, because the
+// certificate has both names, although a connection to that host would have gone elsewhere.
 func (v *settings) misdirects(host []byte, serverName string) bool {
 	return v.Elsewhere != nil && serverName != "" && serverName != string(host) && v.Elsewhere(host)
 }
 
-// secures reports whether a connection with the TLS options of that name may carry a request for a host to a router. A host with TLS options of its
-// own, or a router that demands some such as client certificates, needs a connection that has met them. A reload that changes
-// options under their name leaves open connections alone, unless a router demands them.
+// secures reports whether a connection with the TLS options of that name may carry a request for a host to a router. A
+// host with TLS options of its own, or a router that demands some such as client certificates, needs a connection that
+// has met them. A reload that changes options under their name leaves open connections alone, unless a router demands
+// them.
 func (v *settings) secures(host []byte, r *Router, config *tls.Config, options string) bool {
 	if r.Demands != nil && r.Demands != config {
 		return false
@@ -250,9 +257,9 @@ func (v *settings) secures(host []byte, r *Router, config *tls.Config, options s
 	return !ok || other.Name == options
 }
 
-// Renew closes connections whose clients would get another certificate now, as changed says for a server name, or other TLS
-// options. It is called after those have changed, and not on a loop; changed is called on loops. The connections close one after
-// the other, and no request is lost.
+// Renew closes connections whose clients would get another certificate now, as changed says for a server name, or other
+// TLS options. It is called after those have changed, and not on a loop; changed is called on loops. The connections
+// close one after the other, and no request is lost.
 func (f *Entrypoint) Renew(changed func(serverName string) bool) {
 	f.conns.StartRenewal()
 	f.server.each(func(w *worker) {

@@ -11,35 +11,36 @@ import (
 	"github.com/weirlb/weir/l7/route"
 )
 
-// phase is the progress of an exchange. It only advances, except that another attempt returns to choosing.
+// phase is the state of an exchange. It only advances, except that a new attempt returns to choosing.
 type phase uint8
 
 const (
-	routing    phase = iota // reading the head; middlewares see the request
-	choosing                // a backend
-	pausing                 // before a retry
-	queueing                // for a slot on a backend
-	connecting              // to a backend
-	waiting                 // for the head of the response
+	routing    phase = iota // reading the request head and running the Request hooks
+	choosing                // selecting a backend
+	pausing                 // waiting before a retry
+	queueing                // waiting for a slot on a backend
+	connecting              // connecting to a backend
+	waiting                 // waiting for the response head
 	collecting              // buffering the response
 	answering               // sending the response
 	trailing                // the response is sent; the server is still reading the request
 	switched                // relaying another protocol
-	over                    // ended: late events are ignored
+	over                    // ended; late events are ignored
 )
 
-// Exchange is one request and its response. It belongs to the loop of the client's connection and is reused for later requests.
+// Exchange is one request and its response. It belongs to the event loop of the client connection and is reused. Its
+// exported methods are the API for middlewares. The others are the state machine that drives its parts.
 type Exchange struct {
 	worker     *worker
 	client     *downstreamconn.Conn
 	entrypoint *Entrypoint
-	set        *settings // of the entrypoint
+	set        *settings // the entrypoint's settings
 	router     *Router
-	deadline   eventloop.Timer // of a gRPC call
-	gen        uint32          // changes with each reuse, so that late callbacks can be told apart
+	deadline   eventloop.Timer // ends the exchange at its time limit, or a tunnel at its maximum age
+	gen        uint32          // changes with each reuse, to detect stale callbacks
 	phase      phase
-	depth      uint8 // nesting of services while one is chosen
-	tooDeep    bool  // depth has passed its limit
+	depth      uint8 // nesting of services during a selection
+	tooDeep    bool  // the selection has reached maxDepth
 
 	request   request
 	chain     chain
@@ -65,13 +66,11 @@ func (w *worker) newExchange(f *Entrypoint, c *downstreamconn.Conn, now time.Tim
 	return x
 }
 
-// loadSettings loads the entrypoint's settings, for the client's connection too.
 func (x *Exchange) loadSettings() {
 	x.set = x.entrypoint.settings.Load()
 	x.client.Settings = &x.set.conns
 }
 
-// recycle recycles the exchange.
 func (x *Exchange) recycle() {
 	w := x.worker
 	x.request.dropReplay()
@@ -80,18 +79,19 @@ func (x *Exchange) recycle() {
 	clear(x.chain.values)
 	*x = Exchange{
 		gen: x.gen + 1, chain: chain{slots: x.chain.slots[:0], values: x.chain.values[:0]}, attempt: attempt{x: x},
-		request: request{head: x.request.head}, response: response{head: x.response.head}, log: logEntry{headers: x.log.headers[:0]},
+		request: request{head: x.request.head}, response: response{head: x.response.head},
+		log: logEntry{headers: x.log.headers[:0]},
 	}
 	freelist.Push(&w.freeExchanges, x)
 }
 
-// start continues when the head of the request is complete; at is when that was.
+// start begins to serve a request whose head was complete at the given time.
 func (x *Exchange) start(at time.Time) {
 	c := x.client
 	x.log.phaseBegan = at
 	x.loadSettings()
 	if t := x.worker.server.tracing.Load(); t != nil {
-		x.trace.startTrace(x.worker, t, &x.request.head)
+		x.trace.start(x.worker, t, &x.request.head)
 	}
 	x.request.head.Simplify()
 	x.request.body.Begin(x.request.head.Framing())
@@ -113,11 +113,11 @@ func (x *Exchange) start(at time.Time) {
 	x.route()
 }
 
-// route finds the router.
+// route finds the router and runs its middlewares.
 func (x *Exchange) route() {
 	c := x.client
-	x.request.dropUntrustedForwarded(x.set) // first, so that rules do not see spoofed headers
-	r := x.request.routed()
+	x.request.setForwardedHeaders(x.set) // first, so that rules do not see spoofed headers
+	r := x.request.routeInput()
 	found, ok := x.set.Table.Match(r)
 	if x.answerChallenge(r) {
 		return
@@ -148,7 +148,7 @@ func (x *Exchange) misdirected() {
 	x.fail(421, accesslog.Client, accesslog.Misdirected)
 }
 
-// run calls the remaining middlewares, and then the service, or the routers below.
+// run calls the remaining middlewares, including those of child routers, and then the service.
 func (x *Exchange) run() {
 	for x.chain.onRequest(x) {
 		x.chain.outcomes = x.chain.next
@@ -156,7 +156,7 @@ func (x *Exchange) run() {
 			x.serve()
 			return
 		}
-		found, ok := x.router.Below.Match(x.request.routed()) // the rules apply to what the middlewares have made of the request
+		found, ok := x.router.Below.Match(x.request.routeInput()) // rules see the middlewares' changes
 		if !ok {
 			x.fail(404, accesslog.Weir, accesslog.NoRoute)
 			return
@@ -165,7 +165,7 @@ func (x *Exchange) run() {
 	}
 }
 
-// serve chooses the backend's load balancer. Without any usable backend, this is where the 503 comes from.
+// serve starts the first attempt. It responds with 503 if the service has no usable backend.
 func (x *Exchange) serve() {
 	x.attempt.count = 1
 	c := x.choose(x.router.Service)
@@ -177,15 +177,15 @@ func (x *Exchange) serve() {
 		x.fail(503, accesslog.Weir, accesslog.NoBackend)
 		return
 	}
-	x.mirroring.planMirrors(c.mirror, &x.request.head)
+	x.mirroring.plan(c.mirror, &x.request.head)
 	x.request.startReplay(max(x.attempt.replayLimit(), x.mirroring.replayLimit()))
 	x.attempt.pickBackend(x.log.phaseBegan)
 }
 
-// clientReady continues when the client has sent something, or can take something.
+// clientReady is called when the client connection is readable or writable.
 func (x *Exchange) clientReady() {
 	if x.request.buffering {
-		x.readBuffered()
+		x.readBufferedRequest()
 		if x.phase == routing && !x.request.buffering {
 			x.chain.suspended = false
 			x.run()
@@ -198,19 +198,19 @@ func (x *Exchange) clientReady() {
 	case trailing:
 		x.finishUpload()
 	}
-	if (x.phase < trailing || x.phase == trailing && x.request.requestIncomplete()) && x.client.Stream.PeerClosed() {
+	if (x.phase < trailing || x.phase == trailing && x.request.incomplete()) && x.client.Stream.PeerClosed() {
 		x.abort(accesslog.Client, accesslog.ClientAbort)
 	}
 }
 
-// backendReady continues when the backend has sent something, or can take something.
+// backendReady is called when the backend connection is readable or writable.
 func (x *Exchange) backendReady() {
 	x.upload()
 	switch x.phase {
 	case waiting:
 		x.readResponseHead()
 	case collecting:
-		x.readResponse()
+		x.readBufferedResponse()
 	case answering:
 		x.download()
 	case trailing:
@@ -221,7 +221,7 @@ func (x *Exchange) backendReady() {
 // tick checks the timeouts of the exchange.
 func (x *Exchange) tick() {
 	c := x.client
-	blocked := !c.Stream.HasRoom() // the client does not read, or slowly
+	blocked := !c.Stream.HasRoom() // the client is not reading fast enough
 	switch {
 	case x.set.WriteTimeout > 0 && time.Since(x.log.began) > x.set.WriteTimeout:
 		x.chain.outcomes = 0 // no time for middlewares
@@ -233,7 +233,7 @@ func (x *Exchange) tick() {
 		}
 		return
 	case x.attempt.timer.Armed():
-		return // that timeout counts
+		return // the attempt's timeout takes precedence
 	}
 	if !c.Overdue(x.set.IdleTimeout) {
 		return
@@ -242,23 +242,23 @@ func (x *Exchange) tick() {
 	case x.phase != waiting:
 		x.fail(504, accesslog.Backend, accesslog.IdleTimeout)
 	case x.rpc.bidirectional() && !x.request.body.Done():
-		x.fail(504, accesslog.Weir, accesslog.IdleTimeout) // the server may be waiting for the client, so it is not blamed
+		x.fail(504, accesslog.Weir, accesslog.IdleTimeout) // not the server's fault: it may be waiting for the client
 	default:
 		x.attempt.responseTimedOut()
 	}
 }
 
-// waitsForClient reports whether the client is the one to send something. It is not while it waits for 100 (Continue), or while its bytes
-// are still buffered here; in a gRPC call both sides may be silent.
+// waitsForClient reports whether it is the client's turn to send. It is not if the client is waiting for 100 (Continue)
+// or weir still buffers its data, nor in a gRPC call, where both sides may be idle.
 func (x *Exchange) waitsForClient() bool {
 	if x.request.buffering {
 		return true
 	}
-	return !x.rpc.bidirectional() && x.phase >= waiting && !x.request.body.Done() && !x.request.awaitsContinue && !x.client.Stream.MayRead() &&
-		(x.attempt.conn == nil || x.attempt.conn.Stream.HasRoom())
+	return !x.rpc.bidirectional() && x.phase >= waiting && !x.request.body.Done() && !x.request.awaitsContinue &&
+		!x.client.Stream.MayRead() && (x.attempt.conn == nil || x.attempt.conn.Stream.HasRoom())
 }
 
-// detach releases the backend and closes the connection to it.
+// detach cancels the attempt and releases the buffers and pipes that it used.
 func (x *Exchange) detach() {
 	x.response.dropBuffered()
 	x.request.copier.Close()
@@ -266,7 +266,7 @@ func (x *Exchange) detach() {
 	x.attempt.cancel()
 }
 
-// abort ends the exchange and closes the client's connection, so that it does not take the response for complete.
+// abort ends the exchange and resets the client connection, so that the response does not look complete.
 func (x *Exchange) abort(by accesslog.Side, reason accesslog.Reason) {
 	switch x.phase {
 	case over:
@@ -287,7 +287,7 @@ func (x *Exchange) abort(by accesslog.Side, reason accesslog.Reason) {
 	x.client.Reset()
 }
 
-// finish ends an exchange whose response is sent. With an incomplete request the connection cannot be used again.
+// finish ends an exchange whose response has been sent. An incomplete request closes the client connection.
 func (x *Exchange) finish() {
 	unread := !x.request.body.Done()
 	x.client.CloseAfter = x.client.CloseAfter || unread
@@ -302,22 +302,22 @@ func (x *Exchange) close() {
 	x.chain.releaseSlots()
 	x.response.dropFilters()
 	now := time.Now()
-	x.worker.count(x, now.Sub(x.log.began))
+	x.worker.countRequest(x, now.Sub(x.log.began))
 	if x.worker.log.Needs(x.log.reason, x.response.status) {
-		x.log.record(x, now)
+		x.log.write(x, now)
 	}
 	if x.trace.recorded() {
 		x.trace.recordSpan(x, now)
 	}
 }
 
-// Expired implements eventloop.Expirer: it ends the wait for a slot, a connection or a response. It is not for middlewares.
+// Expired implements eventloop.Expirer for the deadline and the attempt's timer. Middlewares must not call it.
 func (x *Exchange) Expired(t *eventloop.Timer) {
 	defer x.client.Recover()
 	switch {
 	case x.phase == over:
 	case t == &x.deadline && x.phase == switched:
-		// The connection ends because of its age: between two frames of a WebSocket, or at the latest when it reaches the limit.
+		// The tunnel is near its maximum age. It ends between two WebSocket frames, or else at the limit.
 		if left := x.set.MaxAge - time.Since(x.client.Began); !x.endLasting(accesslog.Drain, left <= 0) {
 			x.worker.Loop.Arm(&x.deadline, min(time.Second, max(left, 0)), x)
 		}
@@ -326,16 +326,16 @@ func (x *Exchange) Expired(t *eventloop.Timer) {
 		x.chain.outcomes = 0 // no time for middlewares
 		x.fail(504, accesslog.Weir, accesslog.ResponseTimeout)
 	case x.phase == pausing:
-		x.attempt.sendAgain()
+		x.attempt.resend()
 	case x.phase == queueing:
 		x.attempt.queueExpired(time.Now())
 	case x.phase == connecting:
 		x.attempt.connectExpired()
 	case x.phase != waiting:
 	case x.response.sniffing:
-		x.response.sniffing, x.response.flush = false, true
+		x.response.sniffing, x.response.sniffDone = false, true
 		x.readResponseHead()
-	case x.request.awaitsContinue: // the server has not sent it, and clients must not wait for ever (RFC 9110 section 10.1.1)
+	case x.request.awaitsContinue: // clients must not wait forever (RFC 9110 section 10.1.1)
 		x.request.awaitsContinue, x.request.continueSent = false, true
 		x.client.Progress()
 		x.response.sendContinue()
@@ -344,7 +344,7 @@ func (x *Exchange) Expired(t *eventloop.Timer) {
 	}
 }
 
-// answerChallenge answers a CA that checks whether a host is served here, whatever the routers say.
+// answerChallenge responds to an ACME HTTP-01 challenge, which takes precedence over the routers.
 func (x *Exchange) answerChallenge(r *route.Request) bool {
 	find := x.worker.server.options.Challenge
 	if find == nil {

@@ -7,7 +7,7 @@ import (
 	"github.com/weirlb/weir/l7/internal/upstreamconn"
 )
 
-// maxFailovers bounds the failovers of one request because of responses.
+// maxFailovers limits how often response statuses can make one request fail over.
 const maxFailovers = 8
 
 // Failover uses the main service while that has a usable backend, else the fallback if that has one.
@@ -16,12 +16,12 @@ type Failover struct {
 	Errors         *Errors // nil = responses do not cause a failover
 }
 
-// Errors says which responses of the main service make the request go to the fallback, whatever its method: whoever configures a
-// status says that such a request has had no effect. Weir's own responses for a failing service, such as 502 and 504, count too.
+// Errors selects the responses of the main service that cause a failover. The request is resent regardless of its
+// method: a listed status is taken to mean that it had no effect. Responses that weir generates, such as 502, count.
 type Errors struct {
 	Statuses Statuses
-	// MaxBody is how many bytes of a request's body are kept to be sent again, framing included; a longer request gets the main
-	// service's response. 0 = requests with a body do, negative = DefaultMaxReplay.
+	// MaxBody is how many bytes of a request body are kept for resending, framing included. A longer request gets the
+	// main service's response. Zero keeps nothing, and a negative value means DefaultMaxReplay.
 	MaxBody int64
 }
 
@@ -38,16 +38,16 @@ func (f *Failover) choose(x *Exchange) selection {
 	return c
 }
 
-// attemptFailed ends an attempt without a usable response: by a failover, or as fail does.
-func (a *attempt) attemptFailed(status int, by accesslog.Side, reason accesslog.Reason) {
+// fail ends an attempt that has no usable response. It fails over if possible, and fails the exchange if not.
+func (a *attempt) fail(status int, by accesslog.Side, reason accesslog.Reason) {
 	a.failure = reason
 	if !a.failOver(status, nil) {
-		a.x.fail(a.x.response.clientStatus(status), by, reason) // if the error page cannot be had, the client gets the status it was for
+		a.x.fail(a.x.response.clientStatus(status), by, reason) // a failed error page keeps the original status
 	}
 }
 
-// failOver sends the request to a fallback if there is one for the status and the request can be sent again. rest is the part of
-// the response's body that has come. It reports whether it does.
+// failOver resends the request to a fallback for the status, if possible, and reports whether it did. rest is the part
+// of the response body received so far.
 func (a *attempt) failOver(status int, rest []byte) bool {
 	if a.failovers.n == 0 || a.x.response.status != 0 || a.failedOver == maxFailovers {
 		return false
@@ -60,9 +60,9 @@ func (a *attempt) failOver(status int, rest []byte) bool {
 		c.failovers.add(outer)
 	}
 	now := time.Now()
-	a.countAttempt(status, now.Sub(a.x.log.began))
-	a.dropConn(rest)
-	a.resetAttempts()
+	a.updateCounters(status, now.Sub(a.x.log.began))
+	a.releaseConn(rest)
+	a.restart()
 	a.failedOver++
 	a.x.client.Progress()
 	a.useSelection(c)
@@ -83,13 +83,13 @@ func (a *attempt) findFailover(status int) (i int, c selection) {
 	return 0, selection{}
 }
 
-// replayLimit is how much of the body further attempts need.
+// replayLimit returns how many bytes of the request body to keep for further attempts.
 func (a *attempt) replayLimit() (limit int64) {
 	if a.lb.Transport.HTTP2 != upstreamconn.NoHTTP2 {
 		limit = unprocessedKept
 	}
 	for _, f := range a.failovers.of[:a.failovers.n] {
-		limit = max(limit, allowance(f.Errors.MaxBody))
+		limit = max(limit, resolveMaxBody(f.Errors.MaxBody))
 	}
 	return limit
 }

@@ -7,13 +7,13 @@ import (
 )
 
 const (
-	filterRead   = 16 << 10 // bytes read at once of a filtered body
-	filterBudget = 32 << 10 // bytes filtered before others on the loop get their turn: filtering costs more than moving
+	filterRead   = 16 << 10 // read size for a filtered body
+	filterBudget = 32 << 10 // bytes filtered per turn of the loop; filtering costs more than copying
 )
 
-// Filter changes the content of a response: it appends its output to dst and returns that. It may hold output back until step
-// tells otherwise. content is valid until it returns. A Filter belongs to one exchange and is called on its loop; only its last
-// call has the step End or Dropped.
+// Filter changes the content of a response: it appends its output to dst and returns that. It may hold output back
+// until step tells otherwise. content is valid until it returns. A Filter belongs to one exchange and is called on its
+// loop; only its last call has the step End or Dropped.
 type Filter func(dst, content []byte, step Step) []byte
 
 // Step tells a filter what follows the content.
@@ -26,19 +26,19 @@ const (
 	Dropped             // the exchange has ended early: release resources
 )
 
-// Filter adds f to the filters of the response's body. It is for Response hooks; filters run in the order in which those are
-// called, the nearest to the backend first. The response is sent without a length: chunked, or up to the end of the HTTP/2 stream
-// or the HTTP/1.0 connection. It returns false, and never calls f, if there is no body, or only weir's own. Filters run only as
-// fast as the client reads, one read ahead; bodies without filters are not copied.
+// Filter adds f to the filters of the response's body. It is for Response hooks; filters run in the order in which
+// those are called, the nearest to the backend first. The response is sent without a length: chunked, or up to the end
+// of the HTTP/2 stream or the HTTP/1.0 connection. It returns false, and never calls f, if there is no body, or only
+// weir's own. Filters run only as fast as the client reads, one read ahead; bodies without filters are not copied.
 func (x *Exchange) Filter(f Filter) bool {
-	if x.response.local || x.phase != waiting && x.phase != collecting || !x.response.head.Framing().HasBody() || x.request.isHead() || x.response.filters.n == len(x.response.filters.of) {
+	if x.response.local || x.phase != waiting && x.phase != collecting || !x.response.head.Framing().HasBody() ||
+		x.request.isHead() || x.response.filters.n == len(x.response.filters.of) {
 		return false
 	}
 	x.response.filters.add(f)
 	return true
 }
 
-// frameFiltered sets the framing of a filtered response.
 func (r *response) frameFiltered(noChunks bool) {
 	keep := r.head.KeepAlive
 	f := head.Framing{Kind: head.Chunked}
@@ -47,11 +47,11 @@ func (r *response) frameFiltered(noChunks bool) {
 	}
 	r.fixedLength = r.head.Framing().Kind == head.Length
 	r.head.SetFraming(f)
-	r.head.KeepAlive = keep // which is about the server's connection
+	r.head.KeepAlive = keep // describes the server connection
 	r.filtered = true
 }
 
-// appendFiltered appends the output for the part of the body in rest, and returns how much of rest it has used.
+// appendFiltered appends the filtered form of the body bytes in rest, and returns how many it consumed.
 func (r *response) appendFiltered(out, rest []byte) ([]byte, int, error) {
 	n := 0
 	for n < len(rest) && !r.body.Done() {
@@ -59,7 +59,7 @@ func (r *response) appendFiltered(out, rest []byte) ([]byte, int, error) {
 		switch {
 		case piece == http1.Data:
 			out = r.appendOutput(out, rest[n:n+m], More)
-			r.filterHolds = true
+			r.unflushed = true
 		case piece == http1.Trailer:
 			t := r.trailers()
 			*t = append(*t, rest[n:n+m]...) // at most http1.MaxTrailer
@@ -95,11 +95,11 @@ func (r *response) appendOutput(out, content []byte, step Step) []byte {
 	return out
 }
 
-// endFiltered ends the filtered body.
+// endFiltered appends the remaining output of the filters and the end of the body.
 func (r *response) endFiltered(out []byte) []byte {
 	out = r.appendOutput(out, nil, End)
 	r.filters = inlineList[Filter]{}
-	r.filterHolds = false
+	r.unflushed = false
 	if r.head.Framing().Kind == head.Chunked {
 		before := len(out)
 		if len(r.trailer) > 0 {
@@ -112,7 +112,6 @@ func (r *response) endFiltered(out []byte) []byte {
 	return out
 }
 
-// filterPiece filters one piece of the body.
 func (r *response) filterPiece(l *upstreamconn.Conn) (int, error) {
 	b, err := l.Stream.Receive(filterRead)
 	out, n := r.worker.scratch(), 0
@@ -133,12 +132,12 @@ func (r *response) filterPiece(l *upstreamconn.Conn) (int, error) {
 	return n, err
 }
 
-// flushFilters flushes the filters because no more content comes for now. It is not worth it for a body of known length.
+// flushFilters flushes the filters while the server is idle, unless the body has a known length.
 func (r *response) flushFilters() {
-	if !r.filterHolds || r.fixedLength {
+	if !r.unflushed || r.fixedLength {
 		return
 	}
-	r.filterHolds = false
+	r.unflushed = false
 	out := r.appendOutput(r.worker.scratch(), nil, Pause)
 	if len(out) > 0 {
 		_ = r.client.Stream.Write(out) // the error is reported by the next read

@@ -10,8 +10,8 @@ import (
 	"github.com/weirlb/weir/l7/head"
 )
 
-// dropUntrustedForwarded removes forwarded headers of untrusted peers and sets weir's own.
-func (r *request) dropUntrustedForwarded(set *settings) {
+// setForwardedHeaders removes the forwarded headers of an untrusted peer and adds the missing ones.
+func (r *request) setForwardedHeaders(set *settings) {
 	c, h, w := r.client, &r.head, r.worker
 	peer := c.Stream.Remote().Addr().Unmap().WithZone("")
 	if !set.trusts(peer) {
@@ -36,7 +36,7 @@ func (r *request) dropUntrustedForwarded(set *settings) {
 // Trusts reports whether the entrypoint accepts forwarded headers from the address.
 func (x *Exchange) Trusts(proxy netip.Addr) bool { return x.set.trusts(proxy) }
 
-// setForwarded sets a field unless a trusted proxy has. A head without room goes without it.
+// setForwarded sets a header unless a trusted proxy has set it or the head is full.
 func (r *request) setForwarded(k head.Known, value []byte) {
 	if len(value) > 0 && !r.head.Has(k) {
 		_ = r.head.SetKnown(k, value)
@@ -59,9 +59,9 @@ func (r *request) appendForwardedFor(peer []byte) {
 	w.keepScratch(out)
 }
 
-// appendPort appends the port that the client has asked for: that of X-Forwarded-Host, else the default of its scheme.
+// appendPort appends the port that the client requested: the port of X-Forwarded-Host, or the scheme's default.
 func (r *request) appendPort(dst []byte) []byte {
-	host := nearest(r.head.Value(head.XForwardedHost))
+	host := firstElement(r.head.Value(head.XForwardedHost))
 	if i := bytes.LastIndexByte(host, ':'); i >= 0 && bytes.IndexByte(host[i:], ']') < 0 {
 		if port, err := strconv.ParseUint(string(host[i+1:]), 10, 16); err == nil {
 			return strconv.AppendUint(dst, port, 10)
@@ -70,18 +70,18 @@ func (r *request) appendPort(dst []byte) []byte {
 	return strconv.AppendInt(dst, int64(DefaultPort(r.clientScheme())), 10)
 }
 
-// nearest is the first element of a list, which is the client's own.
-func nearest(list []byte) []byte {
+// firstElement returns the first element of a list, which was added by the proxy closest to the client.
+func firstElement(list []byte) []byte {
 	first, _, _ := bytes.Cut(list, []byte{','})
 	return head.Trim(first)
 }
 
-// ClientScheme is the scheme that the client has used: that of X-Forwarded-Proto, which is weir's own or a trusted proxy's. Some
-// proxies write ws and wss there.
+// ClientScheme is the scheme that the client used, according to X-Forwarded-Proto as set by weir or a trusted proxy.
+// The values ws and wss count as http and https.
 func (x *Exchange) ClientScheme() string { return x.request.clientScheme() }
 
 func (r *request) clientScheme() string {
-	switch v := nearest(r.head.Value(head.XForwardedProto)); {
+	switch v := firstElement(r.head.Value(head.XForwardedProto)); {
 	case head.EqualFold(v, "https"), head.EqualFold(v, "wss"):
 		return "https"
 	case head.EqualFold(v, "http"), head.EqualFold(v, "ws"):
@@ -96,7 +96,7 @@ func (x *Exchange) RequestedURL() string {
 	if !strings.HasPrefix(target, "/") {
 		return target
 	}
-	host := string(nearest(x.request.head.Value(head.XForwardedHost)))
+	host := string(firstElement(x.request.head.Value(head.XForwardedHost)))
 	return x.ClientScheme() + "://" + cmp.Or(host, x.request.originalHost, string(x.request.head.Host())) + target
 }
 

@@ -6,8 +6,8 @@ import (
 	"github.com/weirlb/weir/upstream"
 )
 
-// HighestRandomWeight maps each client address to one child, in proportion to weights, by rendezvous hashing (Thaler and
-// Ravishankar 1998): all nodes agree, and a child without a usable backend moves only its own clients.
+// HighestRandomWeight maps each client address to one child, in proportion to weights, by rendezvous hashing (Thaler
+// and Ravishankar 1998): all nodes agree, and a child without a usable backend moves only its own clients.
 type HighestRandomWeight struct {
 	children []Child
 	ids      []uint64

@@ -18,7 +18,8 @@ type http3State struct {
 	next   atomic.Uint32          // loop of the next connection
 }
 
-// AnnounceHTTP3 sets the Alt-Svc field of responses over TLS; empty = no such field. It may be called from any goroutine.
+// AnnounceHTTP3 sets the Alt-Svc field of responses over TLS; empty = no such field. It may be called from any
+// goroutine.
 func (f *Entrypoint) AnnounceHTTP3(altSvc string) {
 	if altSvc == "" {
 		f.http3.altSvc.Store(nil)
@@ -27,17 +28,16 @@ func (f *Entrypoint) AnnounceHTTP3(altSvc string) {
 	f.http3.altSvc.Store(&altSvc)
 }
 
-// announceHTTP3 tells the client of a response that it can use HTTP/3. What a server says of its own ports is replaced. It is called before the
-// Response hooks, so that middlewares can remove the field.
-func (s *http3State) announceHTTP3(c *downstreamconn.Conn, h *head.Head) {
+// announce sets Alt-Svc, replacing the server's. It runs before the Response hooks, so that they can remove it.
+func (s *http3State) announce(c *downstreamconn.Conn, h *head.Head) {
 	altSvc := s.altSvc.Load()
 	if altSvc != nil && c.TLS != nil {
 		_ = h.Set("Alt-Svc", *altSvc) // fails only if the head has no room
 	}
 }
 
-// HostTLS returns how TLS is terminated for a server name, or without one for the address that the client has connected to. ok is false if the
-// entrypoint has no TLS, or not for that name. It may be called from any goroutine.
+// HostTLS returns how TLS is terminated for a server name, or without one for the address that the client has connected
+// to. ok is false if the entrypoint has no TLS, or not for that name. It may be called from any goroutine.
 func (f *Entrypoint) HostTLS(serverName string, called netip.Addr) (security *HostTLS, ok bool) {
 	name := []byte(strings.ToLower(strings.TrimRight(serverName, " "))) // as package sni writes names
 	if elsewhere := f.settings.Load().Elsewhere; elsewhere != nil && elsewhere(name) {
@@ -56,7 +56,8 @@ func RenewalPace(n int) time.Duration { return downstreamconn.RenewalPace(n, 1) 
 // HTTP3Peer is a stream of the library that speaks HTTP/3.
 type HTTP3Peer = downstreamconn.H3Peer
 
-// HTTP3Conn is a client's HTTP/3 connection. It may be used from any goroutine but not on a loop, and so may HTTP3Stream.
+// HTTP3Conn is a client's HTTP/3 connection. It may be used from any goroutine but not on a loop, and so may
+// HTTP3Stream.
 type HTTP3Conn struct {
 	worker *worker
 	conn   *downstreamconn.H3Conn
@@ -74,7 +75,8 @@ func (c *HTTP3Conn) Close() { _ = c.worker.Loop.Call(c.conn.Close) } // fails on
 // RefusedHTTP3 logs a connection that ends without a request. It may be called from any goroutine.
 func (f *Entrypoint) RefusedHTTP3(client, called netip.AddrPort, began time.Time, reason accesslog.Reason) {
 	w := f.server.workers[int(f.http3.next.Load())%len(f.server.workers)]
-	_ = w.Loop.Post(func() { w.recordRefused(f.name, client, called, began, reason) }) // fails only when the loop has ended
+	// fails only when the loop has ended
+	_ = w.Loop.Post(func() { w.recordRefused(f.name, client, called, began, reason) })
 }
 
 // HTTP3Stream is a request with its response.
@@ -83,11 +85,14 @@ type HTTP3Stream struct {
 	stream *downstreamconn.H3Stream
 }
 
-// Serve starts a request, whose head is as in HTTP/1.1. connects says that it is a CONNECT for another protocol, and head the GET that asks
-// for an upgrade to it. early says that the handshake has not ended. It fails only when the server has ended.
-func (c *HTTP3Conn) Serve(remote netip.AddrPort, head []byte, connects, early bool, peer HTTP3Peer) (s HTTP3Stream, err error) {
+// Serve starts a request, whose head is as in HTTP/1.1. connects says that it is a CONNECT for another protocol, and
+// head the GET that asks for an upgrade to it. early says that the handshake has not ended. It fails only when the
+// server has ended.
+func (c *HTTP3Conn) Serve(remote netip.AddrPort, head []byte, connects, early bool,
+	peer HTTP3Peer) (s HTTP3Stream, err error) {
 	s = HTTP3Stream{c.worker, new(downstreamconn.H3Stream)}
-	return s, c.worker.Loop.Post(func() { c.conn.Serve(s.stream, remote, head, connects, early, peer) }) // before what s posts
+	// before what s posts
+	return s, c.worker.Loop.Post(func() { c.conn.Serve(s.stream, remote, head, connects, early, peer) })
 }
 
 // Content passes on a part of the request's body, and its end.

@@ -23,7 +23,7 @@ func (b *TestServer) InProgress() (all []Inside) {
 		w.eachExchange(func(x *Exchange) {
 			all = append(all, Inside{
 				x.phase == pausing, x.phase == collecting, x.response.status, x.response.sniffing,
-				time.Since(x.attempt.sentAt), time.Since(x.attempt.attempted()), x.response.bytes, x.client.Stream.Buffered(),
+				time.Since(x.attempt.sentAt), time.Since(x.attempt.startTime()), x.response.bytes, x.client.Stream.Buffered(),
 			})
 		})
 	})

@@ -26,7 +26,8 @@ type Lasting struct {
 }
 
 func (l *Lasting) matches(x *Exchange) bool {
-	return (l.Backends == nil || l.Backends[x.attempt.Backend]) && (l.Entrypoint == nil || x.entrypoint == l.Entrypoint) && x.isLasting()
+	return (l.Backends == nil || l.Backends[x.attempt.Backend]) &&
+		(l.Entrypoint == nil || x.entrypoint == l.Entrypoint) && x.isLasting()
 }
 
 // lastingExchange is an exchange that EndLasting is to end. The object may have been reused since.
@@ -36,10 +37,10 @@ type lastingExchange struct {
 	placed upstream.Placed
 }
 
-// EndLasting ends WebSockets, event streams, gRPC streams and other upgraded connections, evenly until a time. Other requests may
-// finish. Streams are left alone for the first half of the time, because many end by themselves. What the client is told depends on the
-// protocol: see Exchange.endLasting. It returns when all that are open are known; stop leaves the remaining ones alone. Neither may be
-// called on a loop.
+// EndLasting ends WebSockets, event streams, gRPC streams and other upgraded connections, evenly until a time. Other
+// requests may finish. Streams are left alone for the first half of the time, because many end by themselves. What the
+// client is told depends on the protocol: see Exchange.endLasting. It returns when all that are open are known; stop
+// leaves the remaining ones alone. Neither may be called on a loop.
 func (s *Server) EndLasting(which Lasting) (stop func()) {
 	found := make([][]lastingExchange, len(s.workers))
 	s.walk(func(w *worker, x *Exchange) {
@@ -48,7 +49,7 @@ func (s *Server) EndLasting(which Lasting) (stop func()) {
 		}
 		l := lastingExchange{x, x.gen, upstream.Placed{Backend: x.attempt.Backend}}
 		if which.Rebalance != nil {
-			l.placed.Key = x.request.key(x.attempt.Pool.Options())
+			l.placed.Key = x.request.hashKey(x.attempt.Pool.Options())
 		}
 		found[w.Loop.ID()] = append(found[w.Loop.ID()], l)
 	})
@@ -59,7 +60,7 @@ func (s *Server) EndLasting(which Lasting) (stop func()) {
 	if r != nil {
 		found = tries.Surplus(r, found, func(l *lastingExchange) upstream.Placed { return l.placed })
 	}
-	return eventloop.StartSpreads(s.options.Loops, found, which.From, which.Until, func(l *lastingExchange, late bool) (done bool) {
+	end := func(l *lastingExchange, late bool) (done bool) {
 		switch {
 		case l.x.gen != l.gen, l.x.phase == over, which.Spared != nil && which.Spared(l.placed.Backend):
 			return true
@@ -72,11 +73,12 @@ func (s *Server) EndLasting(which Lasting) (stop func()) {
 			r.Undo()
 		}
 		return done
-	})
+	}
+	return eventloop.StartSpreads(s.options.Loops, found, which.From, which.Until, end)
 }
 
-// EndRequests moves or ends the requests of a backend, and closes its idle connections. Unlike CloseBackend it is for one that may get
-// requests again. It must not be called on a loop.
+// EndRequests moves or ends the requests of a backend, and closes its idle connections. Unlike CloseBackend it is for
+// one that may get requests again. It must not be called on a loop.
 func (s *Server) EndRequests(b *upstream.Backend, reason accesslog.Reason) {
 	s.each(func(w *worker) {
 		w.eachExchange(func(x *Exchange) {
@@ -101,11 +103,11 @@ func (s *Server) CloseIdle(backends map[*upstream.Backend]bool) {
 
 // isLasting reports whether the exchange can go on for as long as client and server like.
 func (x *Exchange) isLasting() bool {
-	return x.phase == switched || x.phase == answering && (x.rpc.is || x.response.eventStream)
+	return x.phase == switched || x.phase == answering && (x.rpc.active || x.response.eventStream)
 }
 
-// endLasting ends the exchange, and reports whether it did, or had no need to. A WebSocket gets the status 1001 between two frames of the
-// server, a gRPC call the status UNAVAILABLE.
+// endLasting ends the exchange, and reports whether it did, or had no need to. A WebSocket gets the status 1001 between
+// two frames of the server, a gRPC call the status UNAVAILABLE.
 func (x *Exchange) endLasting(reason accesslog.Reason, late bool) (done bool) {
 	c := x.client
 	if c == nil || x.phase == over {
@@ -121,8 +123,9 @@ func (x *Exchange) endLasting(reason accesslog.Reason, late bool) (done bool) {
 	case x.phase == switched:
 		x.log.by, x.log.reason = accesslog.Weir, reason
 		t.Stop(eventloop.ErrStopped, true)
-	case x.response.eventStream && !x.response.unchunked && !x.rpc.is:
-		// The missing last chunk says that the response is not complete. A reset would also take events that the client has not read yet.
+	case x.response.eventStream && !x.response.unchunked && !x.rpc.active:
+		// The missing last chunk says that the response is not complete. A reset would also take events that the client
+		// has not read yet.
 		x.log.by, x.log.reason = accesslog.Weir, reason
 		x.detach()
 		c.CloseAfter = true

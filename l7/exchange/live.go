@@ -15,8 +15,8 @@ type entrypointLatency struct {
 	_ [64]byte // keeps the loops on separate cache lines
 }
 
-// Latencies returns how long the requests of the entrypoint have taken, without upgraded connections. It may be called from any
-// goroutine.
+// Latencies returns how long the requests of the entrypoint have taken, without upgraded connections. It may be called
+// from any goroutine.
 func (f *Entrypoint) Latencies() (sum upstream.Latencies) {
 	for i := range f.latencies {
 		l := f.latencies[i].Load()
@@ -25,8 +25,8 @@ func (f *Entrypoint) Latencies() (sum upstream.Latencies) {
 	return sum
 }
 
-// BusyClients returns the requests and bytes of clients since the last call, for those that did most. A client can be listed several
-// times, once for each loop.
+// BusyClients returns the requests and bytes of clients since the last call, for those that did most. A client can be
+// listed several times, once for each loop.
 func (s *Server) BusyClients() []limit.Client {
 	var all []limit.Client
 	s.each(func(w *worker) { all = append(all, w.busiest.Take()...) })
@@ -35,16 +35,18 @@ func (s *Server) BusyClients() []limit.Client {
 
 // phaseNames are the phases as operators see them.
 var phaseNames = [...]string{
-	routing: "routing", choosing: "choosing", pausing: "pausing", queueing: "queued", connecting: "connecting", waiting: "waiting",
-	collecting: "buffering", answering: "responding", trailing: "receiving", switched: "upgraded", over: "ended",
+	routing: "routing", choosing: "choosing", pausing: "pausing", queueing: "queued", connecting: "connecting",
+	waiting: "waiting", collecting: "buffering", answering: "responding", trailing: "receiving", switched: "upgraded",
+	over: "ended",
 }
 
 // live describes the request. Its texts are only valid until the request ends.
 func (x *Exchange) live() connlist.Conn {
 	c := x.client
 	l := connlist.Conn{
-		Protocol: "http", Entrypoint: x.entrypoint.name, ServerName: c.ServerName(), Phase: phaseNames[x.phase], Start: x.log.began,
-		Method: view(x.request.head.OriginalMethod()), Host: view(x.request.head.Host()), Path: view(x.request.head.OriginalTarget()),
+		Protocol: "http", Entrypoint: x.entrypoint.name, ServerName: c.ServerName(), Phase: phaseNames[x.phase],
+		Method: view(x.request.head.OriginalMethod()), Host: view(x.request.head.Host()),
+		Path: view(x.request.head.OriginalTarget()), Start: x.log.began,
 	}
 	l.In, l.Out = x.contentBytes()
 	if c.Stream != nil {
@@ -56,9 +58,11 @@ func (x *Exchange) live() connlist.Conn {
 	if b := x.attempt.Backend; b != nil {
 		l.Backend = b.Addr()
 	}
-	// Streams of HTTP/2 can begin at the same time; Count tells them apart, and the port those of different connections.
+	// Streams of HTTP/2 can begin at the same time; Count tells them apart, and the port those of different
+	// connections.
 	l.ID = connlist.ID{
-		Kind: connlist.Request, Loop: x.worker.Loop.ID(), Key: uint64(x.log.began.UnixNano()) ^ uint64(l.Client.Port())<<48 ^ uint64(c.Count)<<32,
+		Kind: connlist.Request, Loop: x.worker.Loop.ID(),
+		Key: uint64(x.log.began.UnixNano()) ^ uint64(l.Client.Port())<<48 ^ uint64(c.Count)<<32,
 	}
 	return l
 }
@@ -95,7 +99,8 @@ func (s *Server) Requests(want *connlist.Filter, by connlist.Order, limit int) [
 	return found
 }
 
-// CloseRequests ends the requests in progress that match and returns their number. With HTTP/1.1 that closes the connection.
+// CloseRequests ends the requests in progress that match and returns their number. With HTTP/1.1 that closes the
+// connection.
 func (s *Server) CloseRequests(want *connlist.Filter) (closed int) {
 	counts := make([]int, len(s.workers))
 	s.walk(func(w *worker, x *Exchange) {

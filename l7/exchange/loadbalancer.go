@@ -71,8 +71,8 @@ func (lb *LoadBalancer) basePath(b *upstream.Backend) string {
 	return lb.BasePaths[b.Addr()]
 }
 
-// Transport is how the servers of a load balancer are spoken to: TLS, versions of HTTP, idle connections and timeouts. It never
-// changes; connections of another Transport are not used again.
+// Transport is how the servers of a load balancer are spoken to: TLS, versions of HTTP, idle connections and timeouts.
+// It never changes; connections of another Transport are not used again.
 type Transport = upstreamconn.Transport
 
 // HTTP2 says where a Transport speaks HTTP/2.

@@ -35,14 +35,14 @@ func (x *Exchange) refuse(err error) {
 	x.fail(status, accesslog.Client, reason)
 }
 
-// Answer sends a response of weir's own. edit may change its head and may be nil. For Request hooks; see also Deny for the access
-// log, and Reject for weir's own middlewares.
+// Answer sends a response of weir's own. edit may change its head and may be nil. For Request hooks; see also Deny for
+// the access log, and Reject for weir's own middlewares.
 func (x *Exchange) Answer(status int, edit func(*head.Head), body string) {
 	x.answerFor(accesslog.Answered, status, edit, body)
 }
 
-// Deny is Answer for a request that is not allowed. The access log says "denied" and word, which is one of a small set, such as
-// "no-key", and never sent by a client.
+// Deny is Answer for a request that is not allowed. The access log says "denied" and word, which is one of a small set,
+// such as "no-key", and never sent by a client.
 func (x *Exchange) Deny(word string, status int, edit func(*head.Head), body string) {
 	if x.phase == routing {
 		x.log.detail = word
@@ -59,8 +59,8 @@ func (x *Exchange) answerFor(reason accesslog.Reason, status int, edit func(*hea
 	x.write(status, edit, body)
 }
 
-// Reject sends the status and its text. It names a reason of the access log, which only weir's own middlewares can; others use
-// Deny.
+// Reject sends the status and its text. It names a reason of the access log, which only weir's own middlewares can;
+// others use Deny.
 func (x *Exchange) Reject(status int, reason accesslog.Reason) { x.RejectWith(status, reason, nil) }
 
 // RejectWith is Reject with a change of the response's head.
@@ -97,7 +97,7 @@ func (x *Exchange) write(status int, edit func(*head.Head), body string) {
 	if edit != nil {
 		edit(h)
 	}
-	if x.log.by != accesslog.Client && x.chain.outcome(x, status, nil) {
+	if x.log.by != accesslog.Client && x.chain.onOutcome(x, status, nil) {
 		return
 	}
 	x.response.local = true
@@ -107,16 +107,16 @@ func (x *Exchange) write(status int, edit func(*head.Head), body string) {
 		framing, body = head.Framing{}, ""
 	}
 	h.SetFraming(framing)
-	if x.rpc.is && status != 200 {
+	if x.rpc.active && status != 200 {
 		body = ""
-		x.rpc.makeGRPCError(&x.response, status, x.log.reason)
+		x.rpc.makeError(&x.response, status, x.log.reason)
 	}
-	x.entrypoint.http3.announceHTTP3(x.client, h)
-	if !x.chain.respond(x) {
+	x.entrypoint.http3.announce(x.client, h)
+	if !x.chain.onResponse(x) {
 		return
 	}
 	x.response.setStatus(&x.log)
-	x.log.logHeaders(x.worker.log, accesslog.DownstreamHeader, &x.response.head)
+	x.log.addHeaders(x.worker.log, accesslog.DownstreamHeader, &x.response.head)
 	x.trace.capture(&x.response.head)
 	c := x.client
 	c.CloseAfter = c.CloseAfter || !x.request.body.Done() // here, so that the response says it
@@ -141,7 +141,8 @@ type Reply struct {
 	TerminatingStatus int // while the process stops; 0 = Status
 }
 
-// NewReply returns a target that gives all requests the same response. It is always usable, so it keeps its share in a Weighted.
+// NewReply returns a target that gives all requests the same response. It is always usable, so it keeps its share in a
+// Weighted.
 func NewReply(r Reply) *LoadBalancer {
 	return &LoadBalancer{Transport: new(upstreamconn.Transport), reply: &r}
 }

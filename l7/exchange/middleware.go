@@ -18,19 +18,19 @@ const (
 	Wait                   // the hook has called Exchange.Go, whose second function calls Exchange.Continue or Exchange.Answer
 )
 
-// Middleware has hooks for requests and responses, each of which may be nil. They are called on the request's loop and must not
-// block. A Middleware is shared by all loops.
+// Middleware has hooks for requests and responses, each of which may be nil. They are called on the request's loop and
+// must not block. A Middleware is shared by all loops.
 type Middleware struct {
 	// Name is its name in the configuration.
 	Name string
 	// Request is called before the request is sent to the service, and may edit it.
 	Request func(*Exchange) Action
-	// Response is called with the response's head before it is sent to the client, and may edit it. The response is a backend's, or
-	// weir's own where the service or a later middleware has made it.
+	// Response is called with the response's head before it is sent to the client, and may edit it. The response is a
+	// backend's, or weir's own where the service or a later middleware has made it.
 	Response func(*Exchange)
-	// Outcome is called with the status of each response before anything else happens to it, except for those to clients that break
-	// HTTP or leave. It returns true if it has dropped the response, by Exchange.Retry or Exchange.ServePage; later middlewares do
-	// not see what ServePage brings.
+	// Outcome is called with the status of each response before anything else happens to it, except for those to
+	// clients that break HTTP or leave. It returns true if it has dropped the response, by Exchange.Retry or
+	// Exchange.ServePage; later middlewares do not see what ServePage brings.
 	Outcome func(x *Exchange, status int) bool
 	// Compression has the counters of a compress middleware; nil for others.
 	Compression *Compression
@@ -75,8 +75,9 @@ func (x *Exchange) Loop() int { return x.worker.Loop.ID() }
 // Log is the server's log.
 func (x *Exchange) Log() *slog.Logger { return x.worker.server.options.Log }
 
-// LimitTime ends the request if it takes longer than d from its head to the end of the response: with 504, or by closing the
-// connection if the response has begun. The shortest limit counts, also that of a gRPC call. For Request hooks.
+// LimitTime ends the request if it takes longer than d from its head to the end of the response: with 504, or by
+// closing the connection if the response has begun. The shortest limit counts, also that of a gRPC call. For Request
+// hooks.
 func (x *Exchange) LimitTime(d time.Duration) {
 	if until := x.log.began.Add(d); x.rpc.until.IsZero() || until.Before(x.rpc.until) {
 		x.rpc.until = until
@@ -84,8 +85,9 @@ func (x *Exchange) LimitTime(d time.Duration) {
 	}
 }
 
-// LimitAttempts ends each attempt that takes longer than d from the end of the request to the end of its response: with 504, after which another one
-// may follow, or by closing the connection if the response has begun. The shortest limit counts. For Request hooks.
+// LimitAttempts ends each attempt that takes longer than d from the end of the request to the end of its response: with
+// 504, after which another one may follow, or by closing the connection if the response has begun. The shortest limit
+// counts. For Request hooks.
 func (x *Exchange) LimitAttempts(d time.Duration) {
 	if x.attempt.limit == 0 || d < x.attempt.limit {
 		x.attempt.limit = d
@@ -101,6 +103,6 @@ func (x *Exchange) RequestID() string { return x.log.requestID }
 // SetRequestID sets the request's ID in the access log.
 func (x *Exchange) SetRequestID(id string) { x.log.requestID = id }
 
-// Scratch is an empty buffer for short values, which saves an allocation. It is valid until the hook returns or calls Scratch
-// again.
+// Scratch is an empty buffer for short values, which saves an allocation. It is valid until the hook returns or calls
+// Scratch again.
 func (x *Exchange) Scratch() []byte { return x.worker.short[:0] }

@@ -15,16 +15,17 @@ const (
 	maxCopiedBytes = 64 << 20 // of their bodies, for each loop
 )
 
-// Mirror uses the main service and sends copies of requests to others, whose responses are dropped. A copy is sent when the main
-// service has the whole request and its response has begun, and never delays that: above a limit it is dropped, and counted on the mirror's service.
-// Of nested mirrors only the outermost sends copies. A Mirror must not be copied after its first use.
+// Mirror uses the main service and sends copies of requests to others, whose responses are dropped. A copy is sent when
+// the main service has the whole request and its response has begun, and never delays that: above a limit it is
+// dropped, and counted on the mirror's service. Of nested mirrors only the outermost sends copies. A Mirror must not be
+// copied after its first use.
 type Mirror struct {
 	Main    *Service
 	Mirrors []MirrorTarget // at most 64
 	// Body says whether copies have the request's body.
 	Body bool
-	// MaxBody bounds the bodies that are copied, framing included; requests with a longer one are not mirrored. 0 = none, negative
-	// = DefaultMaxReplay.
+	// MaxBody bounds the bodies that are copied, framing included; requests with a longer one are not mirrored. 0 =
+	// none, negative = DefaultMaxReplay.
 	MaxBody int64
 
 	seen atomic.Uint64 // requests
@@ -54,45 +55,45 @@ func (m *Mirror) turns() (bits uint64) {
 	return bits
 }
 
-// mirroring is the state of an exchange that is mirrored.
+// mirroring tracks the copies that an exchange has to send to mirrors.
 type mirroring struct {
-	by      *Mirror
-	pending uint64 // bit n: mirror n has not got its copy yet
-	head    []byte // of the copies
+	mirror  *Mirror
+	pending uint64 // bit n is set while mirror n awaits its copy
+	head    []byte // the request head for the copies
 }
 
-// planMirrors decides which mirrors get a copy. A request that switches protocols is not copied.
-func (m *mirroring) planMirrors(by *Mirror, h *head.Head) {
+// plan decides which mirrors get a copy. Upgrade requests are not mirrored.
+func (m *mirroring) plan(by *Mirror, h *head.Head) {
 	if by == nil || h.Upgrade() != nil {
 		return
 	}
-	if f := h.Framing(); by.Body && f.HasBody() && f.Length > allowance(by.MaxBody) {
+	if f := h.Framing(); by.Body && f.HasBody() && f.Length > resolveMaxBody(by.MaxBody) {
 		return
 	}
-	m.by, m.pending = by, by.turns()
+	m.mirror, m.pending = by, by.turns()
 }
 
-// replayLimit is how much of the body the copies need.
+// replayLimit returns how many bytes of the request body to keep for the copies.
 func (m *mirroring) replayLimit() int64 {
-	if m.pending == 0 || !m.by.Body {
+	if m.pending == 0 || !m.mirror.Body {
 		return 0
 	}
-	return allowance(m.by.MaxBody)
+	return resolveMaxBody(m.mirror.MaxBody)
 }
 
-// sendMirrors sends the copies if they are due: the whole request was sent, and its response has begun. Clients that leave before that have changed
-// their mind.
-func (m *mirroring) sendMirrors(x *Exchange) {
+// send sends the pending copies if the whole request has been sent. It is first called when the response begins, so a
+// request that the client cancels earlier is not mirrored.
+func (m *mirroring) send(x *Exchange) {
 	if m.pending == 0 || m.head == nil || !x.request.body.Done() {
 		return
 	}
-	by, bits := m.by, m.pending
+	by, bits := m.mirror, m.pending
 	m.pending = 0
 	body := x.request.replay.sent
 	if !by.Body || x.request.bytes == 0 {
 		body = nil
 	} else if !x.Replayable(by.MaxBody) {
-		return // longer than announced
+		return // the body was too long to keep
 	}
 	for i, r := range by.Mirrors[:min(len(by.Mirrors), maxMirrors)] {
 		if bits>>i&1 != 0 {
@@ -108,9 +109,13 @@ func (w *worker) mirror(x *Exchange, v *Service, body []byte) {
 		return
 	}
 	c := x.choose(v)
-	m := &mirrorCall{worker: w, service: v, leaf: c.service, lb: c.lb, client: x.Client(), local: x.client.LocalAddr(), body: body}
-	if x.trace.by != nil {
-		m.traced = requestTrace{by: x.trace.by, Context: x.trace.Context, attempt: x.trace.call(x.worker, time.Now())}
+	m := &mirrorCall{
+		worker: w, service: v, leaf: c.service, lb: c.lb, client: x.Client(), local: x.client.LocalAddr(), body: body,
+	}
+	if x.trace.tracing != nil {
+		m.traced = requestTrace{
+			tracing: x.trace.tracing, Context: x.trace.Context, attempt: x.trace.newClientSpan(x.worker, time.Now()),
+		}
 	}
 	m.index = len(w.mirrored)
 	w.mirrored = append(w.mirrored, m)
@@ -133,7 +138,7 @@ func (m *mirrorCall) read(template []byte, hadBody bool) bool {
 		return false
 	}
 	m.req.DeleteReceived(head.Expect) // the body follows in any case
-	m.traced.pass(m.worker, &m.req)
+	m.traced.inject(m.worker, &m.req)
 	if hadBody && len(m.body) == 0 {
 		m.req.SetFraming(head.Framing{Kind: head.Length})
 	}

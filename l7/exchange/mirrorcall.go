@@ -16,7 +16,8 @@ import (
 // mirrorTimeout is the response timeout where the mirror's Transport has none.
 const mirrorTimeout = 30 * time.Second
 
-// mirrorCall is a copy of a request. It is sent to one backend, without a retry or a queue, and its response is dropped.
+// mirrorCall is a copy of a request. It is sent to one backend, without a retry or a queue, and its response is
+// dropped.
 type mirrorCall struct {
 	worker  *worker
 	index   int      // in the worker's list; -1 = ended
@@ -247,7 +248,7 @@ func (m *mirrorCall) end(status int) {
 func (m *mirrorCall) recordSpan(status int) {
 	b := m.worker.spans
 	method := addMethod(b, view(m.req.Method()))
-	m.worker.addServerAttributes(b, m.traced.by, m.lb.Transport, m.backend.Addr(), m.req.Target())
+	m.worker.addServerAttributes(b, m.traced.tracing, m.lb.Transport, m.backend.Addr(), m.req.Target())
 	b.Text("weir.service", m.leaf.name)
 	b.Text("weir.mirror", m.service.name)
 	if m.answered {

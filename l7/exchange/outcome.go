@@ -7,15 +7,15 @@ import (
 	"github.com/weirlb/weir/l7/head"
 )
 
-// Latency is the time from the attempt's start to the response's head, not counting how long weir holds the head back.
+// Latency is the time from the start of the attempt to the response head, excluding any delay that weir adds.
 func (x *Exchange) Latency(now time.Time) time.Duration {
 	if x.response.upstreamStatus != 0 {
 		now = x.response.headAt
 	}
-	return now.Sub(x.attempt.attempted())
+	return now.Sub(x.attempt.startTime())
 }
 
-// Attempts is how often the request was sent to its service; 0 = never, or an error page is being fetched. For Outcome hooks.
+// Attempts is how often the request was sent to its service, or 0 while an error page is fetched. For Outcome hooks.
 func (x *Exchange) Attempts() int {
 	if x.response.page.on {
 		return 0
@@ -23,8 +23,8 @@ func (x *Exchange) Attempts() int {
 	return x.attempt.count
 }
 
-// Unserved reports whether no server has processed the request: none was reached, or it has declined the gRPC call. status is that
-// of the Outcome hook.
+// Unserved reports whether no server has processed the request: none was reached, or it declined the gRPC call. status
+// is the argument of the Outcome hook.
 func (x *Exchange) Unserved(status int) bool {
 	return x.response.upstreamStatus == 0 && (status == 502 || status == 504) || x.rpc.declined(&x.response)
 }
@@ -34,8 +34,8 @@ func (x *Exchange) MayHaveActed() bool {
 	return !x.attempt.sentAt.IsZero() && !x.rpc.declined(&x.response)
 }
 
-// Retry drops the response and sends the request to its service again after a while. It returns false, and does nothing, if the
-// retry budget is used up. For Outcome hooks, which return its result; status is theirs.
+// Retry drops the response and resends the request to its service after wait. If the retry budget is exhausted, it does
+// nothing and returns false. For Outcome hooks, which pass their status and return the result.
 func (x *Exchange) Retry(status int, wait time.Duration) bool {
 	if !x.attempt.takeRetry(time.Now()) {
 		return false
@@ -45,13 +45,12 @@ func (x *Exchange) Retry(status int, wait time.Duration) bool {
 	return true
 }
 
-// retryAfter is Retry without the budget.
 func (a *attempt) retryAfter(status int, wait time.Duration) {
 	now := a.dropResponse(status)
 	a.count++
 	a.began = now
 	if wait <= 0 {
-		a.sendAgain()
+		a.resend()
 		return
 	}
 	a.x.phase = pausing
@@ -62,19 +61,18 @@ func (a *attempt) retryAfter(status int, wait time.Duration) {
 func (a *attempt) dropResponse(status int) (now time.Time) {
 	now = time.Now()
 	if a.service != nil {
-		a.countAttempt(status, now.Sub(a.attempted()))
+		a.updateCounters(status, now.Sub(a.startTime()))
 	}
-	a.dropConn(a.x.response.unparsed)
+	a.releaseConn(a.x.response.unparsed)
 	a.x.response.unparsed = nil
-	a.resetAttempts()
+	a.restart()
 	a.x.client.Progress()
 	return now
 }
 
-// sendAgain has the service choose again.
-func (a *attempt) sendAgain() { a.sendTo(a.x.router.Service, 503, time.Now()) }
+func (a *attempt) resend() { a.sendTo(a.x.router.Service, 503, time.Now()) }
 
-// sendTo has a service choose. status is for a service without a backend.
+// sendTo selects a backend of the service. If there is none, the exchange fails with the status.
 func (a *attempt) sendTo(v *Service, status int, now time.Time) {
 	c := a.x.choose(v)
 	a.useSelection(c)
@@ -85,14 +83,15 @@ func (a *attempt) sendTo(v *Service, status int, now time.Time) {
 	a.pickBackend(now)
 }
 
-// ServePage drops the response, and sends the client another service's response with the status shown. edit turns the request into
-// the one for that service. What the client still sends of its body is dropped. For Outcome hooks, which return true after it;
-// status is theirs.
+// ServePage replaces the response with one from the service v, which the client gets with the status shown. edit adapts
+// the request for v. The rest of the request body is dropped. For Outcome hooks, which pass their status and then
+// return true.
 func (x *Exchange) ServePage(status, shown int, v *Service, edit func(*head.Head) error) {
-	x.response.page = page{on: true, status: shown, counted: x.response.page.counted || x.attempt.service == nil || x.attempt.service == x.router.Service}
+	counted := x.response.page.counted || x.attempt.service == nil || x.attempt.service == x.router.Service
+	x.response.page = page{on: true, status: shown, counted: counted}
 	now := x.attempt.dropResponse(status)
 	x.chain.next = x.chain.outcomes + 1
-	x.mirroring.sendMirrors(x)
+	x.mirroring.send(x)
 	x.mirroring.pending = 0
 	x.request.dropBody()
 	if err := edit(&x.request.head); err != nil {
@@ -102,8 +101,8 @@ func (x *Exchange) ServePage(status, shown int, v *Service, edit func(*head.Head
 	x.attempt.sendTo(v, shown, now)
 }
 
-// dropConn drops the response. The connection can be used again if all of it has come.
-func (a *attempt) dropConn(rest []byte) {
+// releaseConn releases the backend. The connection is reused if rest completes the response.
+func (a *attempt) releaseConn(rest []byte) {
 	x := a.x
 	if l := a.conn; l != nil && x.response.upstreamStatus != 0 {
 		n, err := x.response.body.Scan(rest)
@@ -122,12 +121,12 @@ func (a *attempt) dropConn(rest []byte) {
 	x.detach()
 }
 
-// resetAttempts resets the exchange for another service, except for what is logged.
-func (a *attempt) resetAttempts() {
+// restart prepares for a new selection. It keeps the totals for the access log.
+func (a *attempt) restart() {
 	a.x.request.restoreHost()
 	a.x.response.reset()
 	a.triedBefore += len(a.Tried)
 	a.Reset()
 	a.x.rpc.status, a.x.log.detail, a.lastFailure = 0, "", accesslog.Unknown
-	a.reused, a.replayed, a.answered = false, false, false
+	a.reused, a.replayed, a.responded = false, false, false
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/weirlb/weir/l7/route"
 )
 
-// normalize replaces path and query by their normal form, which is routed and forwarded.
+// normalize normalizes the path and the query, for both routing and forwarding.
 func (r *request) normalize(paths *route.Normalizer) error {
 	raw := r.head.Path()
 	if len(raw) == 1 && raw[0] == '*' {
@@ -28,8 +28,8 @@ func (r *request) normalize(paths *route.Normalizer) error {
 	return r.head.SetTargetBytes(path)
 }
 
-// keepPath lets the server have the path as the client sent it. Servers may also take that for the clean one, so both must lead to the same service, by
-// routers that let everybody in.
+// keepPath restores the path that the client sent. A server may normalize it, so both forms must reach the same
+// service, through routers that do not restrict access.
 func (r *request) keepPath(set *settings, router *Router, in *route.Request) {
 	sent, _, _ := bytes.Cut(r.head.OriginalTarget(), []byte("?"))
 	if !router.open() || bytes.Equal(sent, in.Path) {
@@ -47,16 +47,16 @@ func (r *request) keepPath(set *settings, router *Router, in *route.Request) {
 	if query, ok := r.head.Query(); ok {
 		path = append(append(path, '?'), query...)
 	}
-	_ = r.head.SetTargetBytes(path) // if it is too long, the clean one stays
+	_ = r.head.SetTargetBytes(path) // if it is too long, the normalized path stays
 }
 
-// open reports whether a router passes on the requests of everybody.
+// open reports whether the router forwards every request that it matches.
 func (r *Router) open() bool { return len(r.Middlewares) == 0 && r.Below == nil && r.Demands == nil }
 
 var dotSegment = []byte("/.") // constant
 
-// SetPath sets the request's path to before followed by path, and keeps the query. Dot segments are resolved, as removing a prefix
-// can make some: /api../x without /api. For Request hooks, which return its result.
+// SetPath sets the request's path to before followed by path, and keeps the query. Dot segments are resolved, as
+// removing a prefix can make some: /api../x without /api. For Request hooks, which return its result.
 func (x *Exchange) SetPath(before string, path []byte) Action {
 	out := append(append(x.worker.scratch(), before...), path...)
 	if bytes.Contains(out, dotSegment) {

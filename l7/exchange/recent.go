@@ -58,7 +58,8 @@ func (r *recentRequests) add(x *Exchange, now time.Time) {
 		s.count++
 		return
 	}
-	s.sum, s.entrypoint, s.count, s.tls, s.client = sum, x.entrypoint.name, 1, x.client.TLS != nil, x.client.Stream.Remote().Addr()
+	s.sum, s.entrypoint, s.count = sum, x.entrypoint.name, 1
+	s.tls, s.client = x.client.TLS != nil, x.client.Stream.Remote().Addr()
 	s.method, s.host, s.length = len(method), len(host), length
 	n := copy(s.text[:], method)
 	n += copy(s.text[n:], host)
@@ -75,8 +76,9 @@ func (s *Server) RecentRequests(since time.Time) []RecentRequest {
 				continue
 			}
 			all = append(all, RecentRequest{
-				Entrypoint: r.entrypoint, Method: string(r.text[:r.method]), Host: string(r.text[r.method : r.method+r.host]),
-				Target: string(r.text[r.method+r.host : r.length]), TLS: r.tls, Client: r.client, At: r.at, Count: r.count,
+				Entrypoint: r.entrypoint, TLS: r.tls, Client: r.client, At: r.at, Count: r.count,
+				Method: string(r.text[:r.method]), Host: string(r.text[r.method : r.method+r.host]),
+				Target: string(r.text[r.method+r.host : r.length]),
 			})
 		}
 	})

@@ -12,22 +12,22 @@ import (
 	"github.com/weirlb/weir/l7/internal/downstreamconn"
 )
 
-// logEntry is what the access log, metrics and spans need.
+// logEntry collects the times and the result of an exchange for the access log, metrics and spans.
 type logEntry struct {
-	began       time.Time     // when the first byte of the request came
-	phaseBegan  time.Time     // when the current phase did
-	routed      time.Duration // from began until the router was found; negative before
+	began       time.Time     // when the first byte of the request arrived
+	phaseBegan  time.Time     // when the current phase began
+	routed      time.Duration // time from began until routing; negative if not routed
 	by          accesslog.Side
 	reason      accesslog.Reason
 	detail      string
-	user        string // authenticated; empty = nobody
-	refusedUser string // whose login failed
-	requestID   string // empty = none
-	headers     []byte // as the access log needs them
+	user        string // the authenticated user, if any
+	refusedUser string // the user name of a failed login
+	requestID   string
+	headers     []byte // encoded for the access log
 }
 
-// count updates the counters of the entrypoint, the router and the services.
-func (w *worker) count(x *Exchange, took time.Duration) {
+// countRequest updates the counters of the entrypoint, the client, the router and the services.
+func (w *worker) countRequest(x *Exchange, took time.Duration) {
 	id := w.Loop.ID()
 	in, out := x.contentBytes()
 	status := x.response.status
@@ -40,7 +40,9 @@ func (w *worker) count(x *Exchange, took time.Duration) {
 	}
 	if x.client.Stream != nil {
 		w.recent.add(x, x.log.began.Add(took))
-		w.busiest.Add(limit.Client{Addr: x.client.Stream.Remote().Addr(), Requests: 1, In: uint64(max(in, 0)), Out: uint64(max(out, 0))})
+		w.busiest.Add(limit.Client{
+			Addr: x.client.Stream.Remote().Addr(), Requests: 1, In: uint64(max(in, 0)), Out: uint64(max(out, 0)),
+		})
 	}
 	if x.router != nil {
 		x.router.Counters.shares[id].add(status, took, in, out)
@@ -50,43 +52,42 @@ func (w *worker) count(x *Exchange, took time.Duration) {
 	}
 	if x.attempt.service != x.router.Service && !x.response.page.counted {
 		s := &x.router.Service.counters.shares[id]
-		x.rpc.countCall(s) // before the request, like its bytes
+		x.rpc.count(s) // before the request count, which Stats reads first
 		s.add(status, took, in, out)
 	}
-	x.attempt.countAttempt(status, took)
+	x.attempt.updateCounters(status, took)
 }
 
-// countAttempt updates the counters of the service and the backend.
-func (a *attempt) countAttempt(status int, took time.Duration) {
+// updateCounters updates the counters of the service and the backend.
+func (a *attempt) updateCounters(status int, took time.Duration) {
 	x := a.x
 	in, out := x.contentBytes()
 	s := &a.service.counters.shares[x.worker.Loop.ID()]
-	x.rpc.countCall(s)
+	x.rpc.count(s)
 	s.add(status, took, in, out)
 	if n := len(a.Tried); n > 0 {
 		b := a.Tried[n-1]
 		if x.response.local {
-			out = 0 // the response was weir's own
+			out = 0 // the backend did not send this response
 		}
 		x.worker.countersOf(b).add(x.response.upstreamStatus, took, in, out)
 		b.AddBytes(in, out)
 	}
 }
 
-// countCall counts the status of a gRPC call.
-func (g *grpcCall) countCall(s *share) {
-	if g.is {
+func (g *grpcCall) count(s *share) {
+	if g.active {
 		s.addCall(g.status)
 	}
 }
 
-// contentBytes is how many bytes of content were received from the client and sent to it; after a switch of protocols, all bytes.
+// contentBytes returns the content bytes received from and sent to the client. In a tunnel, all bytes count.
 func (x *Exchange) contentBytes() (in, out int64) {
 	if x.tunnel != nil {
 		return x.request.bytes, x.response.bytes
 	}
 	if in, out = x.request.body.Content(), x.response.body.Content(); x.response.page.on {
-		in = x.request.bytes // the request for an error page has none
+		in = x.request.bytes // the request for an error page has no body
 	}
 	switch {
 	case x.response.local:
@@ -97,8 +98,8 @@ func (x *Exchange) contentBytes() (in, out int64) {
 	return in, out
 }
 
-// record writes the request to the access log.
-func (e *logEntry) record(x *Exchange, now time.Time) {
+// write writes the request to the access log.
+func (e *logEntry) write(x *Exchange, now time.Time) {
 	c, r := x.client, &x.worker.line
 	in, out := x.contentBytes()
 	*r = accesslog.Record{
@@ -106,15 +107,15 @@ func (e *logEntry) record(x *Exchange, now time.Time) {
 		Start:    e.began, By: e.by, Reason: e.reason, Detail: e.detail,
 		Local:      c.LocalAddr(),
 		Entrypoint: x.entrypoint.name,
-		Method:     view(x.request.head.OriginalMethod()), Host: view(x.request.head.Host()), Target: view(x.request.head.OriginalTarget()),
-		Proto: x.request.head.Version().String(), Scheme: c.Scheme(),
+		Method:     view(x.request.head.OriginalMethod()), Host: view(x.request.head.Host()),
+		Target: view(x.request.head.OriginalTarget()), Proto: x.request.head.Version().String(), Scheme: c.Scheme(),
 		Status: x.response.status, OriginStatus: x.response.upstreamStatus, GRPC: x.rpc.status,
 		RequestSize: in, ResponseSize: out, OriginSize: out,
 		In: in, Out: out,
 		RequestCount: c.Count,
 		User:         cmp.Or(e.user, e.refusedUser),
 		RequestID:    e.requestID,
-		TraceID:      x.trace.traceID(&x.request.head),
+		TraceID:      x.trace.id(&x.request.head),
 		SpanID:       x.trace.Span,
 		Route:        e.routed, Queue: accesslog.NotReached, Connect: accesslog.NotReached,
 		FirstByte: accesslog.NotReached, Origin: accesslog.NotReached,
@@ -126,7 +127,8 @@ func (e *logEntry) record(x *Exchange, now time.Time) {
 		r.Client = c.Stream.Remote()
 	}
 	if c.TLS != nil {
-		r.TLS, r.TLSVersion, r.TLSCipher, r.ServerName = accesslog.Terminated, c.TLS.Version, c.TLS.Cipher, c.TLS.ServerName
+		r.TLS, r.ServerName = accesslog.Terminated, c.TLS.ServerName
+		r.TLSVersion, r.TLSCipher = c.TLS.Version, c.TLS.Cipher
 	}
 	switch {
 	case x.response.local:
@@ -139,11 +141,11 @@ func (e *logEntry) record(x *Exchange, now time.Time) {
 		r.Origin = now.Sub(x.attempt.sentAt)
 	}
 	if n := len(x.attempt.Tried); n > 0 {
-		r.Backend, r.Queue = x.attempt.Tried[n-1].Addr(), x.attempt.queued
+		r.Backend, r.Queue = x.attempt.Tried[n-1].Addr(), x.attempt.queueTime
 		r.OriginScheme = x.attempt.lb.Transport.Scheme()
 	}
 	if !x.attempt.sentAt.IsZero() {
-		r.Connect = x.attempt.dialled
+		r.Connect = x.attempt.dialTime
 	}
 	if x.router != nil {
 		r.Router = x.router.Name
@@ -151,9 +153,9 @@ func (e *logEntry) record(x *Exchange, now time.Time) {
 	if x.attempt.service != nil {
 		r.Service = x.attempt.service.name
 	}
-	e.logHeaders(x.worker.log, accesslog.RequestHeader, &x.request.head)
+	e.addHeaders(x.worker.log, accesslog.RequestHeader, &x.request.head)
 	if log := x.worker.log; log.WantsHeaders() {
-		for name, value := range x.request.head.Nominated() { // the client has sent them, too
+		for name, value := range x.request.head.Nominated() { // headers that Connection names
 			e.headers = log.AppendHeader(e.headers, accesslog.RequestHeader, name, value)
 		}
 	}
@@ -161,8 +163,8 @@ func (e *logEntry) record(x *Exchange, now time.Time) {
 	x.worker.record(r)
 }
 
-// logHeaders adds headers to the record of the exchange, if the access log has any.
-func (e *logEntry) logHeaders(log *accesslog.Buffer, from accesslog.HeaderSource, h *head.Head) {
+// addHeaders adds the headers that the access log is configured to keep.
+func (e *logEntry) addHeaders(log *accesslog.Buffer, from accesslog.HeaderSource, h *head.Head) {
 	if !log.WantsHeaders() {
 		return
 	}
@@ -172,7 +174,8 @@ func (e *logEntry) logHeaders(log *accesslog.Buffer, from accesslog.HeaderSource
 }
 
 // recordRefused writes a connection that has sent no request to the access log.
-func (w *worker) recordRefused(entrypoint string, client, called netip.AddrPort, began time.Time, reason accesslog.Reason) {
+func (w *worker) recordRefused(entrypoint string, client, called netip.AddrPort, began time.Time,
+	reason accesslog.Reason) {
 	if !w.log.Needs(reason, 0) {
 		return
 	}
@@ -197,13 +200,14 @@ func (w *worker) recordBroken(entrypoint string, s *downstreamconn.H2Conn, detai
 	r := &w.line
 	*r = accesslog.Record{
 		Protocol: accesslog.HTTP, Start: s.Began, By: accesslog.Client, Reason: accesslog.BadRequest, Detail: detail,
-		Client: s.Stream.Remote(), Local: s.LocalAddr(), Entrypoint: entrypoint, Proto: head.HTTP2.String(), Scheme: s.Scheme(), Total: took,
-		RequestCount: s.Count,
-		Route:        accesslog.NotReached, Queue: accesslog.NotReached, Connect: accesslog.NotReached,
+		Client: s.Stream.Remote(), Local: s.LocalAddr(), Entrypoint: entrypoint, Proto: head.HTTP2.String(),
+		Scheme: s.Scheme(), Total: took, RequestCount: s.Count,
+		Route: accesslog.NotReached, Queue: accesslog.NotReached, Connect: accesslog.NotReached,
 		FirstByte: accesslog.NotReached, Origin: accesslog.NotReached,
 	}
 	if s.TLS != nil {
-		r.TLS, r.TLSVersion, r.TLSCipher, r.ServerName = accesslog.Terminated, s.TLS.Version, s.TLS.Cipher, s.TLS.ServerName
+		r.TLS, r.ServerName = accesslog.Terminated, s.TLS.ServerName
+		r.TLSVersion, r.TLSCipher = s.TLS.Version, s.TLS.Cipher
 	}
 	w.record(r)
 }

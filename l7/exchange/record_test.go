@@ -26,7 +26,7 @@ func TestLoggedHeadersDoNotAllocate(t *testing.T) {
 	r := accesslog.Record{Protocol: accesslog.HTTP}
 	record := func() {
 		x.log.headers = x.log.headers[:0]
-		x.log.logHeaders(x.worker.log, accesslog.RequestHeader, &h)
+		x.log.addHeaders(x.worker.log, accesslog.RequestHeader, &h)
 		r.Headers = x.log.headers
 		x.worker.log.Append(&r)
 	}

@@ -11,34 +11,35 @@ import (
 	"github.com/weirlb/weir/upstream"
 )
 
-// request is what the client sends.
+// request is the client's request: it edits the head, and reads, buffers and forwards the body. Its methods return
+// errors and never end the exchange.
 type request struct {
 	worker *worker
 	client *downstreamconn.Conn
 
 	head   head.Head
-	parser http1.Parser // of the head
+	parser http1.Parser
 	body   http1.Body
 	copier eventloop.Copier
-	bytes  int64 // of the body, framing included
+	bytes  int64 // body bytes received, framing included
 
-	originalHost string // if it was rewritten and may be needed again
-	noHost       bool   // the client has sent none
-	basePathLen  int    // bytes of the path that come from the server's base path
+	originalHost string // the client's Host, if it was rewritten and may be needed again
+	noHost       bool   // the client sent no Host
+	basePathLen  int    // length of the server's base path at the start of the path
 
-	awaitsContinue bool  // the client waits for 100 (Continue), which has not come
-	continueSent   bool  // weir itself has sent it
-	discard        bool  // nobody wants the body
-	buffering      bool  // the body is read before the request goes on
-	maxBytes       int64 // limit of the entrypoint
-	maxBody        int64 // limit of a middleware for the body's content; 0 = none
-	keepBytes      int64 // how much of the body middlewares want kept for another attempt
+	awaitsContinue bool  // the client is waiting for 100 (Continue)
+	continueSent   bool  // weir sent 100 (Continue) in place of the server
+	discard        bool  // the rest of the body is dropped
+	buffering      bool  // the body is being read before the request proceeds
+	maxBytes       int64 // the entrypoint's limit for bytes; zero means no limit
+	maxBody        int64 // a middleware's limit for the content; zero means no limit
+	keepBytes      int64 // body bytes that middlewares want kept for a retry
 	replay         replay
 }
 
-// safe reports whether the request may be sent again although a server may have processed it: its method is idempotent (RFC 9110
-// section 9.2.2), and its whole body is there.
-func (r *request) safe() bool {
+// canResend reports whether the request can be resent even if a server has processed it: the method is idempotent and
+// the whole body is available.
+func (r *request) canResend() bool {
 	if r.head.Framing().HasBody() && !r.replay.on() {
 		return false
 	}
@@ -56,8 +57,8 @@ func Idempotent(method []byte) bool {
 	return false
 }
 
-// adapt sets the Host and the base path for the server.
-func (r *request) adapt(lb *LoadBalancer, b *upstream.Backend, mayResend bool) (err error) {
+// rewriteFor sets the Host and the base path for a backend. If mayResend is set, it saves the Host for restoreHost.
+func (r *request) rewriteFor(lb *LoadBalancer, b *upstream.Backend, mayResend bool) (err error) {
 	r.noHost = r.noHost || len(r.head.Host()) == 0 // allowed by HTTP/1.0 only
 	if lb.RewriteHost || r.noHost {
 		if mayResend && r.originalHost == "" {
@@ -77,8 +78,8 @@ func (r *request) restoreHost() {
 	}
 }
 
-// rebase replaces the first bytes of the path, another server's base path, by base. It returns how long the base path is now. The
-// error is head.ErrFull.
+// rebase replaces the previous base path, whose length is before, with base, and returns the new length. The error is
+// head.ErrFull.
 func (w *worker) rebase(h *head.Head, before int, base string) (int, error) {
 	target := h.Target()[before:]
 	if base == "" && before == 0 || target[0] != '/' {
@@ -93,9 +94,9 @@ func (w *worker) rebase(h *head.Head, before int, base string) (int, error) {
 	return len(base), nil
 }
 
-// setHop replaces the hop-by-hop fields by those for a server.
+// setHop replaces the client's hop-by-hop headers with the ones for the server.
 func (r *request) setHop() {
-	if r.takesTrailers() {
+	if r.acceptsTrailers() {
 		r.head.AskTrailers()
 	}
 	r.head.StripHop()
@@ -106,16 +107,16 @@ func (r *request) setHop() {
 	r.head.SetHop(hop)
 }
 
-// firstOfBody appends what has come of the request's body.
-func (r *request) firstOfBody(out []byte) ([]byte, error) {
+// appendBody appends the part of the body that has already been received.
+func (r *request) appendBody(out []byte) ([]byte, error) {
 	b := r.client.Stream.Peeked()
 	if r.body.Done() || len(b) == 0 {
 		return out, nil
 	}
-	goes, n, err := r.body.Pass(b)
+	data, n, err := r.body.Pass(b)
 	r.awaitsContinue = false
-	out = append(out, goes...)
-	r.keepSent(goes)
+	out = append(out, data...)
+	r.keepSent(data)
 	r.client.Stream.Consume(n)
 	r.bytes += int64(n)
 	if err == nil && r.tooLarge() {
@@ -130,17 +131,17 @@ func (r *request) tooLarge() bool {
 	return r.maxBytes > 0 && r.bytes > r.maxBytes || r.maxBody > 0 && r.body.Content() > r.maxBody
 }
 
-// copyTo moves as much of the body as possible.
+// copyTo forwards the body. It returns nil at the end of the body, and eventloop.ErrAgain if it has to wait.
 func (r *request) copyTo(dst *eventloop.Conn) error {
 	for budget := eventloop.Budget; !r.body.Done(); {
 		switch {
 		case dst.Failed() != nil || !dst.HasRoom():
-			return eventloop.ErrAgain // the server's response may say why it reads no more
+			return eventloop.ErrAgain // the response may explain why the server stopped reading
 		case budget <= 0:
 			dst.Yield()
 			return eventloop.ErrAgain
 		}
-		n, err := r.uploadPiece(dst)
+		n, err := r.copyPiece(dst)
 		if n > 0 {
 			budget -= n
 			r.bytes += int64(n)
@@ -157,9 +158,9 @@ func (r *request) copyTo(dst *eventloop.Conn) error {
 	return nil
 }
 
-// takesTrailers reports whether the client accepts trailers (RFC 9110 section 10.1.4). A request that switches protocols does not
-// ask the server for them, as some servers want Connection to be just "Upgrade".
-func (r *request) takesTrailers() bool {
+// acceptsTrailers reports whether the client accepts trailers (RFC 9110 section 10.1.4). It is false for an upgrade,
+// because some servers require Connection to be exactly "Upgrade".
+func (r *request) acceptsTrailers() bool {
 	h := &r.head
 	if !h.Has(head.TE) || h.Version() == head.HTTP10 || h.Upgrade() != nil {
 		return false
@@ -179,16 +180,16 @@ func (r *request) uploaded(l *upstreamconn.Conn) bool {
 	return r.body.Done() && l.Stream.Buffered() == 0
 }
 
-// heldBetween is more than TLS and a pipe buffer between two connections.
-const heldBetween = 1 << 20
+// maxInTransit is an upper bound for the bytes that TLS and a pipe buffer between two connections.
+const maxInTransit = 1 << 20
 
-// requestIncomplete reports whether a part of the request has not come yet. A client that has closed sends no more; the server may still read
-// what it had sent.
-func (r *request) requestIncomplete() bool {
-	return r.head.Framing().Kind == head.Length && r.body.Left() > int64(r.client.Stream.UnreadBytes())+heldBetween
+// incomplete reports whether part of the body is certain not to have arrived. Otherwise the server may still read the
+// whole request after the client has closed.
+func (r *request) incomplete() bool {
+	return r.head.Framing().Kind == head.Length && r.body.Left() > int64(r.client.Stream.UnreadBytes())+maxInTransit
 }
 
-// discardBody reads what has come of an unwanted body, so that the connection can be used again if that is all.
+// discardBody skips the body received so far. If that is the whole body, the connection can be reused.
 func (r *request) discardBody() {
 	b := r.client.Stream.Peeked()
 	if len(b) == 0 || r.body.Done() {
@@ -199,7 +200,7 @@ func (r *request) discardBody() {
 	r.bytes += int64(n)
 }
 
-// dropBody makes it a request without a body.
+// dropBody turns the request into one without a body, for an error page.
 func (r *request) dropBody() {
 	r.dropReplay()
 	r.discardBody()
@@ -209,8 +210,8 @@ func (r *request) dropBody() {
 	r.awaitsContinue, r.keepBytes, r.basePathLen = false, 0, 0
 }
 
-// routed returns what rules see of the request. It is valid until the worker routes another one.
-func (r *request) routed() *route.Request {
+// routeInput returns the input for routing rules. It is valid until the worker routes another request.
+func (r *request) routeInput() *route.Request {
 	c, in := r.client, &r.worker.request
 	r.worker.fields.head = &r.head
 	in.Host, in.Path, in.Method = r.head.Host(), r.head.Path(), r.head.Method()
@@ -219,16 +220,15 @@ func (r *request) routed() *route.Request {
 	return in
 }
 
-// key returns what the strategy of a pool with these options hashes.
-func (r *request) key(o upstream.Options) uint64 {
+// hashKey returns the hash key for a pool with these options.
+func (r *request) hashKey(o upstream.Options) uint64 {
 	if !o.Strategy.Hashes() {
 		return 0
 	}
 	return upstream.KeyOf(o.HashKey, r.client.Stream.Remote(), r.head.Hostname())
 }
 
-// heldBytes returns how much of the request weir keeps until a server takes it. On HTTP/2, the client may yet send as much as it was
-// allowed to.
+// heldBytes returns the memory that a queued request uses. An HTTP/2 client may still fill its stream window.
 func (r *request) heldBytes() int {
 	body := len(r.client.Stream.Peeked())
 	if r.client.HTTP2() && !r.body.Done() {
@@ -237,14 +237,14 @@ func (r *request) heldBytes() int {
 	return r.head.Size() + len(r.replay.sent) + body
 }
 
-// needsOwnConn reports whether the request needs an HTTP/1.1 connection of its own, because it switches protocols, which HTTP/2 cannot, or
+// needsDedicatedConn reports whether the request needs a dedicated HTTP/1.1 connection, because it is an upgrade or
 // authenticates the connection.
-func (r *request) needsOwnConn(t *Transport) bool {
+func (r *request) needsDedicatedConn(t *Transport) bool {
 	return r.head.Upgrade() != nil || upstreamconn.LogsInConnection(&r.head) && t.HTTP2 != upstreamconn.OnlyHTTP2
 }
 
-// mayLast reports whether the client asks for something that can last: see isLasting.
-func (r *request) mayLast() bool {
+// mayBeLongLived reports whether the client asks for an upgrade or an event stream.
+func (r *request) mayBeLongLived() bool {
 	accepted, _ := r.head.Get("accept")
 	return r.head.Upgrade() != nil || namesEventStream(accepted)
 }

@@ -198,8 +198,8 @@ func TestUnrecordedRequestsAllocateNothing(t *testing.T) {
 			if _, err := p.Request(request, &x.request.head); err != nil {
 				t.Fatal(err)
 			}
-			x.trace.startTrace(w, by, &x.request.head)
-			x.trace.pass(w, &x.request.head)
+			x.trace.start(w, by, &x.request.head)
+			x.trace.inject(w, &x.request.head)
 		}); n > 0 {
 			t.Errorf("%q: %v allocations", fields, n)
 		}

@@ -12,7 +12,8 @@ import (
 	"github.com/weirlb/weir/l7/internal/upstreamconn"
 )
 
-// response is what the client gets, from a server or from weir.
+// response is the response of a server or of weir: it frames the head, and buffers, filters and forwards the body. Its
+// methods return errors and never end the exchange.
 type response struct {
 	worker *worker
 	client *downstreamconn.Conn
@@ -20,49 +21,50 @@ type response struct {
 	head   head.Head
 	body   http1.Body
 	copier eventloop.Copier
-	bytes  int64     // of the body, framing included
+	bytes  int64     // body bytes sent, framing included
 	headAt time.Time // when the head was complete
 
-	status         int  // sent to the client; 0 = none
-	upstreamStatus int  // received from the server; 0 = none
-	interims       int  // responses with 1xx
-	local          bool // weir itself answers
-	page           page // replaces the server's response
-	unchunked      bool // the client cannot read chunks: HTTP/1.0, or HTTP/2
-	eventStream    bool // it has no end by itself
+	status         int  // status sent to the client; zero if none
+	upstreamStatus int  // status received from the server; zero if none
+	interims       int  // number of 1xx responses
+	local          bool // weir generated the response
+	page           page
+	unchunked      bool // the chunk framing is removed, for HTTP/1.0 or HTTP/2
+	eventStream    bool // the body consists of server-sent events
 
-	unparsed []byte // part of the body read so far, for Outcome hooks
-	preview  []byte // first content, for Response hooks
-	sniff    bool   // find a missing Content-Type from the body
-	sniffing bool   // the head waits for content
-	flush    bool   // stop waiting for more of the body
+	unparsed  []byte // the body received so far, for hooks
+	preview   []byte // the first content, for Response hooks
+	sniff     bool   // detect a missing Content-Type from the body
+	sniffing  bool   // the head is held back until content arrives
+	sniffDone bool   // the wait for content has timed out
 
-	limits        bufferLimits // of a buffered response
+	limits        bufferLimits
 	buffered      bufferedResponse
-	filters       inlineList[Filter] // of the body
-	filtered      bool               // there are filters
-	fixedLength   bool               // the unfiltered body has a known length
-	filterHolds   bool               // filters may hold output back
-	filteredBytes int64              // output of the filters
+	filters       inlineList[Filter]
+	filtered      bool  // the body passes through filters
+	fixedLength   bool  // the unfiltered body has a known length
+	unflushed     bool  // the filters may have unflushed output
+	filteredBytes int64 // bytes that the filters have produced
 	trailer       []byte
 }
 
-// reset forgets the response of an attempt.
+// reset discards the response of an attempt.
 func (r *response) reset() {
 	r.head.Reset()
-	r.upstreamStatus, r.headAt, r.sniffing, r.flush = 0, time.Time{}, false, false
+	r.upstreamStatus, r.headAt, r.sniffing, r.sniffDone = 0, time.Time{}, false, false
 }
 
-// setLength sets the Content-Length of an HTTP/2 response that has ended with its head.
+// setLength adds Content-Length to an HTTP/2 response that ended with its head, for an HTTP/1 client.
 func (r *response) setLength() {
-	if f := r.head.Framing(); r.head.Version() == head.HTTP2 && f.Kind == head.Length && !r.client.HTTP2() && !r.head.Has(head.ContentLength) {
+	if f := r.head.Framing(); r.head.Version() == head.HTTP2 && f.Kind == head.Length && !r.client.HTTP2() &&
+		!r.head.Has(head.ContentLength) {
 		r.head.SetFraming(f)
 	}
 }
 
-// frame sets the framing and the hop-by-hop fields for the client.
+// frame sets the framing and the hop-by-hop headers for the client.
 func (r *response) frame(req *request) {
-	// The body is dropped, or read in part only.
+	// The client connection cannot be reused if the request body will not be read completely.
 	r.client.CloseAfter = r.client.CloseAfter || req.awaitsContinue || !req.body.Done() && !r.head.KeepAlive
 	noChunks := req.head.Version() == head.HTTP10 || r.client.HTTP2()
 	if r.filters.n > 0 {
@@ -74,21 +76,21 @@ func (r *response) frame(req *request) {
 		r.unchunked, kind = true, head.UntilClose
 		keep := r.head.KeepAlive
 		r.head.SetFraming(head.Framing{Kind: head.UntilClose})
-		r.head.KeepAlive = keep // which is about the server's connection
+		r.head.KeepAlive = keep // describes the server connection
 	}
 	r.head.StripHop()
 	r.head.SetHop(r.client.Persist(kind == head.UntilClose, &req.head))
 }
 
-// appendBody appends the part of the body in rest, and returns how much of rest it has used.
+// appendBody appends the body bytes in rest, framed for the client, and returns how many it consumed.
 func (r *response) appendBody(out, rest []byte) ([]byte, int, error) {
 	if r.filtered {
 		return r.appendFiltered(out, rest)
 	}
 	if !r.unchunked {
-		goes, n, err := r.body.Pass(rest)
-		r.bytes += int64(len(goes))
-		return append(out, goes...), n, err
+		data, n, err := r.body.Pass(rest)
+		r.bytes += int64(len(data))
+		return append(out, data...), n, err
 	}
 	n := 0
 	for n < len(rest) && !r.body.Done() {
@@ -114,7 +116,7 @@ var (
 	errLongResponse = errors.New("the response body exceeds its limit")
 )
 
-// copyFrom moves as much of the body as possible.
+// copyFrom forwards the body. It returns nil at the end of the body, and eventloop.ErrAgain if it has to wait.
 func (r *response) copyFrom(l *upstreamconn.Conn) error {
 	c := r.client
 	budget := eventloop.Budget
@@ -131,7 +133,7 @@ func (r *response) copyFrom(l *upstreamconn.Conn) error {
 			c.Stream.Yield()
 			return eventloop.ErrAgain
 		}
-		n, err := r.piece(l)
+		n, err := r.copyPiece(l)
 		if n > 0 {
 			budget -= n
 			c.Progress()
@@ -149,8 +151,7 @@ func (r *response) copyFrom(l *upstreamconn.Conn) error {
 	return nil
 }
 
-// piece moves one piece of the response's body.
-func (r *response) piece(l *upstreamconn.Conn) (int, error) {
+func (r *response) copyPiece(l *upstreamconn.Conn) (int, error) {
 	if r.filtered {
 		return r.filterPiece(l)
 	}
@@ -200,7 +201,7 @@ func (r *response) sendContinue() {
 	h.Reset()
 }
 
-// setStatus keeps the status that the client gets. To a CONNECT, a 2xx without a switch becomes a 502.
+// setStatus records the status for the client. A 2xx to a CONNECT becomes a 502, because no protocol was switched.
 func (r *response) setStatus(log *logEntry) {
 	h := &r.head
 	if r.client.Connects() && h.Status()/100 == 2 {
@@ -210,7 +211,7 @@ func (r *response) setStatus(log *logEntry) {
 	r.status = h.Status()
 }
 
-// clientStatus is the status that the client will see.
+// clientStatus returns the status of the error page if one is being served, and the given status otherwise.
 func (r *response) clientStatus(status int) int {
 	if r.page.on {
 		return r.page.status
@@ -218,7 +219,6 @@ func (r *response) clientStatus(status int) int {
 	return status
 }
 
-// trailers is where the response's trailers are.
 func (r *response) trailers() *[]byte {
 	if r.client.HTTP2() {
 		return r.client.Trailers()
@@ -226,17 +226,17 @@ func (r *response) trailers() *[]byte {
 	return &r.trailer
 }
 
-// moved is the progress of the response.
-func (r *response) moved() int64 { return r.bytes + int64(len(r.buffered.bytes)) }
+// progress returns the body bytes sent or buffered so far.
+func (r *response) progress() int64 { return r.bytes + int64(len(r.buffered.bytes)) }
 
 // page is an error page that another service sends in place of a response.
 type page struct {
 	on      bool
-	status  int  // that the client gets
-	counted bool // in the counters of the router's service
+	status  int  // the status for the client
+	counted bool // the router's service has already counted the request
 }
 
-// dateText is a second in the format of the Date field.
+// dateText caches the Date header for one second.
 type dateText struct {
 	second int64
 	text   []byte
@@ -250,5 +250,5 @@ func (w *worker) date(h *head.Head, now time.Time) {
 	if d := &w.today; d.second != now.Unix() {
 		d.second, d.text = now.Unix(), now.UTC().AppendFormat(d.text[:0], http.TimeFormat)
 	}
-	_ = h.SetKnown(head.Date, w.today.text) // a full head goes without
+	_ = h.SetKnown(head.Date, w.today.text) // omitted if the head is full
 }

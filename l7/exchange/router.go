@@ -13,9 +13,11 @@ type Router struct {
 	Rule        string // for the API
 	Service     *Service
 	Middlewares []*Middleware // in order
-	Below       *Table        // routers that choose the service, after the middlewares; those of each begin with these. nil = Service
-	Demands     *tls.Config   // TLS options that the client's connection must have met, such as client certificates; nil = none
-	Counters    *Counters
+	// routers that choose the service, after the middlewares; those of each begin with these. nil = Service
+	Below *Table
+	// TLS options that the client's connection must have met, such as client certificates; nil = none
+	Demands  *tls.Config
+	Counters *Counters
 }
 
 // Table routes the requests of an entrypoint.

@@ -27,8 +27,9 @@ const (
 
 // grpcNames are the names of the status codes.
 var grpcNames = [grpcStatuses]string{
-	"OK", "CANCELLED", "UNKNOWN", "INVALID_ARGUMENT", "DEADLINE_EXCEEDED", "NOT_FOUND", "ALREADY_EXISTS", "PERMISSION_DENIED", "RESOURCE_EXHAUSTED",
-	"FAILED_PRECONDITION", "ABORTED", "OUT_OF_RANGE", "UNIMPLEMENTED", "INTERNAL", "UNAVAILABLE", "DATA_LOSS", "UNAUTHENTICATED",
+	"OK", "CANCELLED", "UNKNOWN", "INVALID_ARGUMENT", "DEADLINE_EXCEEDED", "NOT_FOUND", "ALREADY_EXISTS",
+	"PERMISSION_DENIED", "RESOURCE_EXHAUSTED", "FAILED_PRECONDITION", "ABORTED", "OUT_OF_RANGE", "UNIMPLEMENTED",
+	"INTERNAL", "UNAVAILABLE", "DATA_LOSS", "UNAUTHENTICATED",
 }
 
 // maxTimeoutDigits is the maximum length of grpc-timeout's number (PROTOCOL-HTTP2.md).
@@ -36,21 +37,21 @@ const maxTimeoutDigits = 8
 
 // grpcCall is the gRPC state of an exchange.
 type grpcCall struct {
-	is           bool
+	active       bool
 	grpcWeb      bool      // gRPC-Web: trailers are sent in the body
-	until        time.Time // deadline, of other requests too, see LimitTime; zero = none
+	until        time.Time // the deadline, also of other requests (see LimitTime); zero if none
 	expired      bool      // the deadline has passed
-	status       int       // gRPC status + 1; 0 = unknown
-	awaitsStatus bool      // the response has begun, and its status has not come
-	httpStatus   int       // HTTP status that weir's gRPC error stands for
+	status       int       // the gRPC status plus one; zero if unknown
+	awaitsStatus bool      // the response has begun without a status
+	httpStatus   int       // the HTTP status behind a gRPC error that weir generated
 }
 
-// bidirectional reports whether both sides may be silent or speak at any time. gRPC-Web clients send the whole request first.
-func (g *grpcCall) bidirectional() bool { return g.is && !g.grpcWeb }
+// bidirectional reports whether either side may send or idle at any time. gRPC-Web clients send the request first.
+func (g *grpcCall) bidirectional() bool { return g.active && !g.grpcWeb }
 
 // enterCall treats the request as a gRPC call.
 func (x *Exchange) enterCall() {
-	x.rpc.is = true
+	x.rpc.active = true
 	if v, ok := x.request.head.Get("grpc-timeout"); ok {
 		if d, ok := grpcTimeout(v); ok {
 			x.LimitTime(d)
@@ -98,7 +99,7 @@ func grpcTimeout(v []byte) (time.Duration, bool) {
 	return time.Duration(n) * unit, true
 }
 
-// pastDeadline reports whether the deadline has passed, or is so near that the server may have ended the call because of it.
+// pastDeadline reports whether the deadline has passed, or is so close that the server may have acted on it.
 func (g *grpcCall) pastDeadline() bool {
 	const little = 50 * time.Millisecond
 	return g.expired || !g.until.IsZero() && time.Until(g.until) < little
@@ -121,8 +122,8 @@ func grpcOf(status int) int {
 	return grpcUnknown
 }
 
-// httpOf maps a gRPC status to an HTTP one for health checks and retries, as Envoy does: failures of the server are 5xx, errors of
-// the caller are 200.
+// httpOf maps a gRPC status to an HTTP one for health checks and retries, as Envoy does: failures of the server are
+// 5xx, errors of the caller are 200.
 func httpOf(status int) int {
 	switch status {
 	case grpcUnknown, grpcInternal, grpcDataLoss:
@@ -139,8 +140,8 @@ func httpOf(status int) int {
 	return 200
 }
 
-// makeGRPCError turns h, weir's own response, into a gRPC error without a body.
-func (g *grpcCall) makeGRPCError(res *response, status int, reason accesslog.Reason) {
+// makeError turns a response that weir generated into a gRPC error without a body.
+func (g *grpcCall) makeError(res *response, status int, reason accesslog.Reason) {
 	h := &res.head
 	g.httpStatus = status
 	code, message := grpcOf(status), strconv.Itoa(status)+" "+http.StatusText(status)
@@ -157,18 +158,19 @@ func (g *grpcCall) makeGRPCError(res *response, status int, reason accesslog.Rea
 	_ = h.Set("grpc-message", message)
 	h.SetFraming(head.Framing{Kind: head.Length})
 	if res.client.HTTP2() {
-		h.DeleteReceived(head.ContentLength) // END_STREAM says it in HTTP/2
+		h.DeleteReceived(head.ContentLength) // END_STREAM marks the end
 	}
 }
 
-// endWithTrailers ends a call whose response has begun with trailers that say why, and reports whether it could.
+// endWithTrailers ends a call whose response has begun by sending error trailers, and reports whether it could.
 func (x *Exchange) endWithTrailers(by accesslog.Side, reason accesslog.Reason) bool {
 	c := x.client
-	if !x.rpc.is || x.rpc.grpcWeb || x.phase != answering || !x.response.unchunked || !c.HTTP2() || c.Stream == nil || c.Stream.Failed() != nil {
+	if !x.rpc.active || x.rpc.grpcWeb || x.phase != answering || !x.response.unchunked || !c.HTTP2() ||
+		c.Stream == nil || c.Stream.Failed() != nil {
 		return false
 	}
 	x.log.by, x.log.reason = by, reason
-	code, message := x.rpc.brokenStatus(reason, x.log.detail)
+	code, message := x.rpc.abortStatus(reason, x.log.detail)
 	x.detach()
 	x.rpc.status = code + 1
 	t := c.Trailers()
@@ -178,8 +180,8 @@ func (x *Exchange) endWithTrailers(by accesslog.Side, reason accesslog.Reason) b
 	return true
 }
 
-// brokenStatus is the gRPC status and message for that (PROTOCOL-HTTP2.md, Errors).
-func (g *grpcCall) brokenStatus(reason accesslog.Reason, detail string) (code int, message string) {
+// abortStatus returns the gRPC status and message for a response that was cut off (PROTOCOL-HTTP2.md, Errors).
+func (g *grpcCall) abortStatus(reason accesslog.Reason, detail string) (code int, message string) {
 	switch {
 	case g.pastDeadline():
 		return grpcDeadlineExceeded, "the deadline of the call has passed"
@@ -199,28 +201,28 @@ func (g *grpcCall) brokenStatus(reason accesslog.Reason, detail string) (code in
 	return code, message + ")"
 }
 
-// setCallStatus keeps the gRPC status in v, if it is valid.
-func (g *grpcCall) setCallStatus(v []byte) {
+// setStatus stores the gRPC status v if it is valid.
+func (g *grpcCall) setStatus(v []byte) {
 	if n, ok := head.ParseLength(v); ok && n < grpcStatuses {
 		g.status = int(n) + 1
 	}
 }
 
-// readCallStatus looks for the status in the response's head, where a response without content has it.
-func (g *grpcCall) readCallStatus(res *response) {
-	if !g.is {
+// readHeadStatus reads the status from the response head, where a trailers-only response has it.
+func (g *grpcCall) readHeadStatus(res *response) {
+	if !g.active {
 		return
 	}
-	v, told := res.head.Get("grpc-status")
-	g.status, g.awaitsStatus = 0, !told && res.upstreamStatus == 200 && head.IsGRPC(res.head.Value(head.ContentType))
-	if told {
-		g.setCallStatus(v)
+	v, found := res.head.Get("grpc-status")
+	g.status, g.awaitsStatus = 0, !found && res.upstreamStatus == 200 && head.IsGRPC(res.head.Value(head.ContentType))
+	if found {
+		g.setStatus(v)
 	}
 }
 
-// mappedStatus is the response's status, with a gRPC error mapped to HTTP.
+// mappedStatus returns the server's status, with a gRPC error mapped to HTTP.
 func (g *grpcCall) mappedStatus(res *response) int {
-	if g.is && g.status > 0 && res.upstreamStatus == 200 {
+	if g.active && g.status > 0 && res.upstreamStatus == 200 {
 		return httpOf(g.status - 1)
 	}
 	return res.upstreamStatus
@@ -228,12 +230,11 @@ func (g *grpcCall) mappedStatus(res *response) int {
 
 // declined reports whether the server has refused the call as UNAVAILABLE, without any content.
 func (g *grpcCall) declined(res *response) bool {
-	return g.is && res.upstreamStatus == 200 && g.status == grpcUnavailable+1 && res.status == 0
+	return g.active && res.upstreamStatus == 200 && g.status == grpcUnavailable+1 && res.status == 0
 }
 
-// readTrailerStatus looks for the status in the trailers.
 func (g *grpcCall) readTrailerStatus(res *response) {
-	if !g.is || g.status > 0 || res.upstreamStatus != 200 {
+	if !g.active || g.status > 0 || res.upstreamStatus != 200 {
 		return
 	}
 	for lines := *res.trailers(); len(lines) > 0; {
@@ -242,7 +243,7 @@ func (g *grpcCall) readTrailerStatus(res *response) {
 		name, value, _ := bytes.Cut(line, []byte(":"))
 		if head.EqualFold(name, "grpc-status") {
 			g.awaitsStatus = false
-			g.setCallStatus(head.Trim(value))
+			g.setStatus(head.Trim(value))
 		}
 	}
 }

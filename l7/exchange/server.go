@@ -27,8 +27,8 @@ type Options struct {
 	Others    func() int64      // other connections that count towards MaxLinks; may be nil. Called on any loop
 	Log       *slog.Logger
 
-	// Challenge returns the answer for a CA that checks a host by HTTP-01 (RFC 8555). ok is false for all other requests. It is called
-	// on loops; nil = weir never asks a CA.
+	// Challenge returns the answer for a CA that checks a host by HTTP-01 (RFC 8555). ok is false for all other
+	// requests. It is called on loops; nil = weir never asks a CA.
 	Challenge func(host, path []byte) (answer string, ok bool)
 }
 
@@ -89,8 +89,8 @@ func (s *Server) Panics() int64 { return s.panics.Load() }
 // Terminate says that the process is going to stop, so that services with a TerminatingStatus answer with it.
 func (s *Server) Terminate() { s.terminating.Store(true) }
 
-// Drain closes idle connections, and the others after their current request. It is for a graceful shutdown and cannot be undone.
-// It must not be called on a loop.
+// Drain closes idle connections, and the others after their current request. It is for a graceful shutdown and cannot
+// be undone. It must not be called on a loop.
 func (s *Server) Drain() {
 	s.draining.Store(true)
 	s.each(func(w *worker) {
@@ -101,7 +101,8 @@ func (s *Server) Drain() {
 	})
 }
 
-// CloseBackend moves or ends the requests of a removed backend, and closes its idle connections. reason is BackendDown or Drain.
+// CloseBackend moves or ends the requests of a removed backend, and closes its idle connections. reason is BackendDown
+// or Drain.
 func (s *Server) CloseBackend(b *upstream.Backend, reason accesslog.Reason) {
 	s.each(func(w *worker) {
 		w.eachExchange(func(x *Exchange) {
@@ -116,12 +117,13 @@ func (s *Server) CloseBackend(b *upstream.Backend, reason accesslog.Reason) {
 	s.places.Delete(b)
 }
 
-// LeaveSilent moves or ends the requests of a backend that does not respond, and closes its idle connections, which may be dead.
+// LeaveSilent moves or ends the requests of a backend that does not respond, and closes its idle connections, which may
+// be dead.
 func (s *Server) LeaveSilent(b *upstream.Backend) {
 	s.each(func(w *worker) {
 		w.eachExchange(func(x *Exchange) {
 			if x.attempt.Backend == b {
-				x.attempt.leaveSilentBackend()
+				x.attempt.backendUnresponsive()
 			}
 		})
 		w.stopMirrors(func(m *mirrorCall) bool { return m.backend == b })

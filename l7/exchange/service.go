@@ -11,8 +11,8 @@ const (
 	maxNests = 4  // of them, how many can set a cookie, or fail over
 )
 
-// Service is a named target of requests. It outlives reloads, which replace its Target. Services refer to each other by this type,
-// so that a change of one does not rebuild those above it.
+// Service is a named target of requests. It outlives reloads, which replace its Target. Services refer to each other by
+// this type, so that a change of one does not rebuild those above it.
 type Service struct {
 	name     string
 	target   atomic.Pointer[Target] // written by the owner of the topology
@@ -21,8 +21,8 @@ type Service struct {
 
 // Target is what a service uses: a LoadBalancer, or a choice among other services.
 type Target interface {
-	// choose returns a load balancer, and how usable it is. It is called on loops, takes no lock and does not allocate. The result
-	// may be dropped.
+	// choose returns a load balancer, and how usable it is. It is called on loops, takes no lock and does not allocate.
+	// The result may be dropped.
 	choose(x *Exchange) selection
 }
 
@@ -43,7 +43,7 @@ type selection struct {
 	session   *upstream.Backend        // named by the sticky cookie; nil = none
 	mirror    *Mirror                  // the outermost one
 	failovers inlineList[*Failover]    // that have chosen their main service, innermost first
-	marks     inlineList[stickyCookie] // cookies to set
+	cookies   inlineList[stickyCookie] // cookies to set
 }
 
 // better returns the more usable selection, the first one if they are equal.
@@ -80,11 +80,12 @@ func (v *Service) Name() string { return v.name }
 // Set replaces the target; nil has no backend.
 func (v *Service) Set(t Target) { v.target.Store(&t) }
 
-// Stats are the counters of requests that were routed to the service or to its own backends. It may be called from any goroutine.
+// Stats are the counters of requests that were routed to the service or to its own backends. It may be called from any
+// goroutine.
 func (v *Service) Stats() Stats { return v.counters.Stats() }
 
-// choose asks the target. Services are replaced one by one, so that during a reload one can be nested in itself for a moment: then
-// nothing is chosen, because every path would have to be walked.
+// choose asks the target. Services are replaced one by one, so that during a reload one can be nested in itself for a
+// moment: then nothing is chosen, because every path would have to be walked.
 func (v *Service) choose(x *Exchange) selection {
 	if x.tooDeep = x.tooDeep || x.depth == maxDepth; x.tooDeep {
 		return selection{}

@@ -13,15 +13,16 @@ const (
 	sniffWait  = time.Second // how long the head waits for them
 )
 
-// SniffContentType holds back the head of a response without a Content-Type until its first content has come: see Preview. For
-// Request hooks.
+// SniffContentType holds back the head of a response without a Content-Type until its first content has come: see
+// Preview. For Request hooks.
 func (x *Exchange) SniffContentType() { x.response.sniff = true }
 
-// Preview is the first content of a response without a Content-Type, before any filter; nil = there is nothing to tell a type
-// from. For Response hooks, after SniffContentType.
+// Preview is the first content of a response without a Content-Type, before any filter; nil = there is nothing to tell
+// a type from. For Response hooks, after SniffContentType.
 func (x *Exchange) Preview() []byte {
 	h := &x.response.head
-	if h.Has(head.ContentType) || x.response.filters.n == 0 && !untyped(h) { // a Content-Encoding may be that of a filter, which runs later
+	// a Content-Encoding may be that of a filter, which runs later
+	if h.Has(head.ContentType) || x.response.filters.n == 0 && !untyped(h) {
 		return nil
 	}
 	return x.response.preview
@@ -32,17 +33,18 @@ func untyped(res *head.Head) bool {
 	return res.Framing().HasBody() && !res.Has(head.ContentType) && len(res.Value(head.ContentEncoding)) == 0
 }
 
-// sniffs reports whether to wait for more content, so that the type does not depend on how the body is split. rest is what came
-// with the head, err the result of reading it.
-func (r *response) sniffs(rest []byte, err error) bool {
-	if !r.sniff || r.flush || r.head.Status() < 200 || err != nil && err != eventloop.ErrAgain || !untyped(&r.head) {
+// needsMoreToSniff reports whether to wait for more content, so that the type does not depend on how the body is split.
+// rest is the data read with the head, and err the result of that read.
+func (r *response) needsMoreToSniff(rest []byte, err error) bool {
+	if !r.sniff || r.sniffDone || r.head.Status() < 200 || err != nil && err != eventloop.ErrAgain ||
+		!untyped(&r.head) {
 		return false
 	}
 	content, over := begun(&r.head, rest)
 	return len(content) < sniffBytes && !over
 }
 
-// sniffed is the content in rest from which the type can be told.
+// sniffed returns the content in rest from which to detect the type.
 func (r *response) sniffed(rest []byte) []byte {
 	if !r.sniff || !untyped(&r.head) {
 		return nil

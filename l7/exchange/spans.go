@@ -24,7 +24,7 @@ func (t *requestTrace) recordSpan(x *Exchange, now time.Time) {
 	b.Text("url.scheme", x.client.Scheme())
 	b.Text("url.path", view(path))
 	if len(query) > 0 {
-		out := t.by.appendQuery(w.scratch(), query)
+		out := t.tracing.appendQuery(w.scratch(), query)
 		b.Text("url.query", view(out))
 		w.keepScratch(out)
 	}
@@ -49,15 +49,15 @@ func (t *requestTrace) recordSpan(x *Exchange, now time.Time) {
 	if x.response.status != 0 && x.response.status != 499 {
 		b.Int("http.response.status_code", x.response.status)
 	}
-	for _, c := range t.by.requests {
+	for _, c := range t.tracing.requests {
 		for value := range h.Values(c.field) {
 			b.Item(view(value))
 		}
 		b.List(c.key)
 	}
-	for i, s := range t.seen {
+	for i, s := range t.headers {
 		b.Item(s.value)
-		if i+1 == len(t.seen) || t.seen[i+1].key != s.key {
+		if i+1 == len(t.headers) || t.headers[i+1].key != s.key {
 			b.List(s.key)
 		}
 	}
@@ -73,7 +73,7 @@ func (t *requestTrace) recordSpan(x *Exchange, now time.Time) {
 	w.flushSoon()
 }
 
-// addClientAttributes adds the client's address.
+// addClientAttributes adds the client's address and user agent.
 func (r *request) addClientAttributes(b *span.Buffer) {
 	w := r.worker
 	if r.client.Stream != nil {
@@ -87,14 +87,13 @@ func (r *request) addClientAttributes(b *span.Buffer) {
 	}
 }
 
-// recordAttemptSpan records the span of an attempt that ends.
 func (t *requestTrace) recordAttemptSpan(x *Exchange, backend *upstream.Backend) {
 	b := x.worker.spans
 	method := addMethod(b, view(x.request.head.Method()))
-	x.worker.addServerAttributes(b, t.by, x.attempt.lb.Transport, backend.Addr(), x.request.head.Target())
+	x.worker.addServerAttributes(b, t.tracing, x.attempt.lb.Transport, backend.Addr(), x.request.head.Target())
 	b.Text("weir.service", x.attempt.service.name)
-	if t.attempt.way != "" {
-		b.Text("network.protocol.version", t.attempt.way)
+	if t.attempt.version != "" {
+		b.Text("network.protocol.version", t.attempt.version)
 	}
 	if n := x.attempt.triedBefore + len(x.attempt.Tried) - 1; n > 0 {
 		b.Int("http.request.resend_count", n)
@@ -114,9 +113,10 @@ func (t *requestTrace) recordAttemptSpan(x *Exchange, backend *upstream.Backend)
 	x.worker.recordClientSpan(t, &t.attempt, method, x.attempt.service.name, failed)
 }
 
-// addResultAttributes adds the result, and reports whether it is a failure. call is the gRPC status + 1; 0 = none.
+// addResultAttributes adds the gRPC attributes. It reports whether the HTTP request (failed) or the call has failed.
+// call is the gRPC status plus one, or zero if there is none.
 func (g *grpcCall) addResultAttributes(b *span.Buffer, call int, failed bool) bool {
-	if !g.is {
+	if !g.active {
 		return failed
 	}
 	b.Text("rpc.system", "grpc")
@@ -134,17 +134,19 @@ func (g *grpcCall) addResultAttributes(b *span.Buffer, call int, failed bool) bo
 	return failed || fault
 }
 
-// recordClientSpan records a client span whose attributes were added before. name is that of the destination.
+// recordClientSpan records a client span with the attributes added so far. name is the destination.
 func (w *worker) recordClientSpan(t *requestTrace, c *clientSpan, method, name string, failed bool) {
 	w.short = append(append(append(w.short[:0], method...), ' '), name...)
 	w.spans.Add(&span.Span{
-		Context: c.Context, Parent: t.Span, Kind: span.Client, Name: view(w.short), Start: c.began, End: time.Now(), Failed: failed,
+		Context: c.Context, Parent: t.Span, Kind: span.Client, Name: view(w.short), Start: c.began, End: time.Now(),
+		Failed: failed,
 	})
 	w.flushSoon()
 }
 
 // addServerAttributes adds the server's address and the URL.
-func (w *worker) addServerAttributes(b *span.Buffer, by *Tracing, t *upstreamconn.Transport, addr netip.AddrPort, target []byte) {
+func (w *worker) addServerAttributes(b *span.Buffer, by *Tracing, t *upstreamconn.Transport, addr netip.AddrPort,
+	target []byte) {
 	if path, ok := upstream.UnixPath(addr); ok {
 		b.Text("server.address", path)
 		return
@@ -175,8 +177,7 @@ func addMethod(b *span.Buffer, method string) string {
 	return "HTTP"
 }
 
-// addError adds the error, if there is one: a status of at least bad, or an incomplete response. A client that leaves is no
-// error.
+// addError adds an error for a status of at least bad or an incomplete response, unless the client disconnected.
 func addError(b *span.Buffer, status, bad int, by accesslog.Side, reason accesslog.Reason) (failed bool) {
 	switch {
 	case status >= bad && status != 499:
@@ -192,9 +193,9 @@ func addError(b *span.Buffer, status, bad int, by accesslog.Side, reason accessl
 // isFailure reports whether the reason is a failure although the status may not say so.
 func isFailure(reason accesslog.Reason, status int) bool {
 	switch reason {
-	case accesslog.NoBackend, accesslog.QueueFull, accesslog.QueueTimeout, accesslog.Refused, accesslog.ConnectTimeout, accesslog.ConnectFailed,
-		accesslog.BadResponse, accesslog.ResponseTimeout, accesslog.BackendAbort, accesslog.BackendDown, accesslog.Drain, accesslog.Shutdown,
-		accesslog.Internal:
+	case accesslog.NoBackend, accesslog.QueueFull, accesslog.QueueTimeout, accesslog.Refused, accesslog.ConnectTimeout,
+		accesslog.ConnectFailed, accesslog.BadResponse, accesslog.ResponseTimeout, accesslog.BackendAbort,
+		accesslog.BackendDown, accesslog.Drain, accesslog.Shutdown, accesslog.Internal:
 		return true
 	case accesslog.IdleTimeout:
 		return status != 101 // where it is a normal end

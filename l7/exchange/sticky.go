@@ -25,8 +25,8 @@ const (
 // ErrStickyKey means that the key is too short.
 var ErrStickyKey = errors.New("key for sticky cookies is shorter than 16 bytes")
 
-// Sticky keeps clients at a backend by a cookie. Its value is the ID of the backend, or of a service, with a truncated HMAC-SHA256
-// (RFC 2104) in base64url; a value that does not match is ignored.
+// Sticky keeps clients at a backend by a cookie. Its value is the ID of the backend, or of a service, with a truncated
+// HMAC-SHA256 (RFC 2104) in base64url; a value that does not match is ignored.
 type Sticky struct {
 	name       string
 	attributes string
@@ -48,8 +48,8 @@ func stickyName(service string) string {
 	return "_" + hex.EncodeToString(sum[:4])
 }
 
-// NewSticky returns the sticky cookie of a service. key, at least 16 bytes, must be the same on all nodes and after a restart; it
-// is not kept. The errors are ErrStickyKey and ErrCookie.
+// NewSticky returns the sticky cookie of a service. key, at least 16 bytes, must be the same on all nodes and after a
+// restart; it is not kept. The errors are ErrStickyKey and ErrCookie.
 func (s *Server) NewSticky(service string, key []byte, c Cookie) (*Sticky, error) {
 	if len(key) < MinStickyKey {
 		return nil, ErrStickyKey
@@ -71,7 +71,8 @@ func (s *Server) NewSticky(service string, key []byte, c Cookie) (*Sticky, error
 	own.Write([]byte("weir sticky\x00" + service))
 	k := own.Sum(nil)
 	t := &Sticky{
-		name: c.Name, attributes: attributes, encoding: base64.RawURLEncoding.Strict(), signers: make([]signer, len(s.workers)),
+		name: c.Name, attributes: attributes, encoding: base64.RawURLEncoding.Strict(),
+		signers: make([]signer, len(s.workers)),
 	}
 	for i := range t.signers {
 		t.signers[i].mac = hmac.New(sha256.New, k)
@@ -126,9 +127,9 @@ type stickyCookie struct {
 	id     uint64
 }
 
-// setStickyCookies sets the cookies that the client does not have.
+// setStickyCookies sets the sticky cookies that the client does not have yet.
 func (a *attempt) setStickyCookies() {
-	for _, m := range a.marks.of[:a.marks.n] {
+	for _, m := range a.cookies.of[:a.cookies.n] {
 		m.sticky.set(a.x, m.id)
 	}
 	if t := a.lb.Sticky; t != nil && a.Backend != nil && a.Backend != a.session {

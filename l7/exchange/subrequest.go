@@ -19,11 +19,11 @@ type Subrequest struct {
 // Subrequest starts a request of the middleware by to another server, and adds the trace headers to q.
 func (x *Exchange) Subrequest(by *Middleware, q *http.Request) Subrequest {
 	s := Subrequest{by: by, request: q}
-	if x.trace.by == nil {
+	if x.trace.tracing == nil {
 		return s
 	}
-	s.span = x.trace.call(x.worker, time.Now())
-	q.Header.Set("Traceparent", string(x.trace.sender(&s.span).AppendParent(nil)))
+	s.span = x.trace.newClientSpan(x.worker, time.Now())
+	q.Header.Set("Traceparent", string(x.trace.outgoing(&s.span).AppendParent(nil)))
 	if state := x.request.head.Value(head.TraceState); len(state) > 0 {
 		q.Header.Set("Tracestate", string(state))
 	}

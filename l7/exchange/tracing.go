@@ -10,7 +10,8 @@ import (
 
 // TracingOptions say which requests are recorded as spans, and what the spans contain.
 type TracingOptions struct {
-	Rate            float64  // share of the traces begun here that are recorded; for others, the client's decision counts
+	// share of the traces begun here that are recorded; for others, the client's decision counts
+	Rate            float64
 	SafeQuery       []string // query parameters whose values are recorded; others are masked
 	RequestHeaders  []string // fields that are recorded
 	ResponseHeaders []string

@@ -20,8 +20,7 @@ type tunnel struct {
 	upstream        *upstreamconn.Conn
 }
 
-// switchProtocols forwards the 101 and joins the two connections. What the client has sent after its request is forwarded only
-// now.
+// switchProtocols forwards the 101 and starts the tunnel. Only then is data after the client's request forwarded.
 func (x *Exchange) switchProtocols(rest []byte) {
 	if x.request.head.Upgrade() == nil || x.response.head.Upgrade() == nil {
 		x.log.detail = "unasked-101"
@@ -39,16 +38,16 @@ func (x *Exchange) switchProtocols(rest []byte) {
 	x.response.headAt = time.Now()
 	x.response.upstreamStatus = 101
 	x.attempt.countSuccess()
-	if x.chain.outcome(x, 101, nil) || !x.chain.respond(x) {
+	if x.chain.onOutcome(x, 101, nil) || !x.chain.onResponse(x) {
 		return
 	}
 	x.attempt.setStickyCookies()
-	x.log.logHeaders(x.worker.log, accesslog.DownstreamHeader, &x.response.head)
+	x.log.addHeaders(x.worker.log, accesslog.DownstreamHeader, &x.response.head)
 	x.trace.capture(&x.response.head)
 	x.response.head.StripHop()
 	x.response.sendSwitched(&l.Stream, rest)
 
-	x.log.by, x.log.reason = accesslog.Weir, accesslog.Unknown // those of earlier attempts
+	x.log.by, x.log.reason = accesslog.Weir, accesslog.Unknown // clear the result of earlier attempts
 	x.phase = switched
 	x.tunnel = &tunnel{x: x, upstream: l, webSocket: isWebSocket(&x.response.head)}
 	x.attempt.conn = nil
@@ -64,7 +63,7 @@ func (x *Exchange) switchProtocols(rest []byte) {
 	x.tunnel.Start(c.Stream, &l.Stream, x.set.IdleTimeout, x.tunnel)
 }
 
-// sendSwitched sends the 101 and rest, what the backend has sent after it.
+// sendSwitched sends the 101, or a 200 on HTTP/2. It returns rest, the data after the head, to s for the tunnel.
 func (r *response) sendSwitched(s *eventloop.Conn, rest []byte) {
 	c := r.client
 	if c.HTTP2() {
@@ -103,7 +102,8 @@ func (t *tunnel) Relayed(r *eventloop.Relay, end eventloop.End) {
 	in, out := r.Moved()
 	x.request.bytes += in
 	x.response.bytes += out
-	if !errors.Is(end.Err, eventloop.ErrStopped) || x.log.reason == accesslog.Unknown { // else the one who has stopped it has set the reason
+	// Stop's caller has set the reason
+	if !errors.Is(end.Err, eventloop.ErrStopped) || x.log.reason == accesslog.Unknown {
 		x.log.by, x.log.reason = whyRelayed(end)
 	}
 	t.upstream.Give()
@@ -114,7 +114,9 @@ func (t *tunnel) Relayed(r *eventloop.Relay, end eventloop.End) {
 
 // whyRelayed is the reason for the access log.
 func whyRelayed(end eventloop.End) (by accesslog.Side, reason accesslog.Reason) {
-	by = [...]accesslog.Side{eventloop.Neither: accesslog.Weir, eventloop.SideA: accesslog.Client, eventloop.SideB: accesslog.Backend}[end.By]
+	by = [...]accesslog.Side{
+		eventloop.Neither: accesslog.Weir, eventloop.SideA: accesslog.Client, eventloop.SideB: accesslog.Backend,
+	}[end.By]
 	switch {
 	case end.Err == nil:
 		return by, accesslog.Done

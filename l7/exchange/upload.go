@@ -7,24 +7,24 @@ import (
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
 )
 
-// send writes the request's head and what has come of its body, in one write.
+// send writes the request head and the body received so far to the backend, in one write.
 func (x *Exchange) send() {
 	a := &x.attempt
 	x.phase, x.response.headAt = waiting, time.Time{}
 	x.client.Progress()
-	a.sending()
+	a.markSent()
 	x.request.setHop()
-	x.trace.pass(x.worker, &x.request.head)
-	x.trace.attempt.way = a.conn.Version()
+	x.trace.inject(x.worker, &x.request.head)
+	x.trace.attempt.version = a.conn.Version()
 	if x.mirroring.pending != 0 && x.mirroring.head == nil {
 		x.mirroring.head = x.request.head.AppendRequest(nil)
 	}
-	if x.request.adapt(a.lb, a.Backend, a.failovers.n > 0 || x.chain.outcomes > 0) != nil {
+	if x.request.rewriteFor(a.lb, a.Backend, a.failovers.n > 0 || x.chain.outcomes > 0) != nil {
 		x.fail(500, accesslog.Weir, accesslog.Internal)
 		return
 	}
 	out := a.conn.AppendRequest(x.worker.scratch(), &x.request.head)
-	out, err := x.request.firstOfBody(append(out, x.request.replay.sent...))
+	out, err := x.request.appendBody(append(out, x.request.replay.sent...))
 	if err != nil {
 		x.refuse(err)
 		return
@@ -37,11 +37,11 @@ func (x *Exchange) send() {
 	x.attempt.startTimeouts()
 	x.upload()
 	if x.phase == waiting {
-		x.readResponseHead() // a response that came during the dial is not reported again
+		x.readResponseHead() // no event follows for a response that arrived during the dial
 	}
 }
 
-// upload moves as much of the request's body as possible.
+// upload forwards as much of the request body as possible.
 func (x *Exchange) upload() {
 	if x.request.body.Done() || x.phase < waiting || x.phase >= switched {
 		return
@@ -59,7 +59,7 @@ func (x *Exchange) upload() {
 	}
 	x.attempt.startTimeouts()
 	if x.phase > waiting {
-		x.mirroring.sendMirrors(x)
+		x.mirroring.send(x)
 	}
 	switch {
 	case x.phase == trailing:
@@ -69,21 +69,21 @@ func (x *Exchange) upload() {
 	}
 }
 
-// uploadContinues reports whether the upload continues after the complete response: a server may respond early and still read the
-// request. A gRPC call ends with its response.
+// uploadContinues enters the trailing phase if the server responded early and may still read the request, and reports
+// whether it did. A gRPC call ends with its response.
 func (x *Exchange) uploadContinues() bool {
-	if x.request.uploaded(x.attempt.conn) || x.request.awaitsContinue || x.rpc.is {
+	if x.request.uploaded(x.attempt.conn) || x.request.awaitsContinue || x.rpc.active {
 		return false
 	}
 	x.phase = trailing
 	if c := x.client; c.HTTP2() || c.CloseAfter {
-		_ = c.Stream.CloseWrite() // some clients wait for the end of the stream; the error is reported by the next read
+		_ = c.Stream.CloseWrite() // some clients wait for the end of the stream; the next read reports errors
 	}
 	x.finishUpload()
 	return true
 }
 
-// finishUpload ends the exchange when the server has read the whole request, or reads no more.
+// finishUpload ends the exchange once the server has read the whole request or has stopped reading.
 func (x *Exchange) finishUpload() {
 	s := &x.attempt.conn.Stream
 	switch {
@@ -96,5 +96,5 @@ func (x *Exchange) finishUpload() {
 	x.complete(accesslog.Weir, accesslog.Done)
 }
 
-// continueWait is how long weir waits for the server's 100 (Continue). Clients that wait do so for about as long.
+// continueWait is how long weir waits for the server's 100 (Continue). Clients wait about as long.
 const continueWait = time.Second

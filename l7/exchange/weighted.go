@@ -15,8 +15,8 @@ type Child struct {
 // id is the child's ID in a sticky cookie.
 func (c Child) id() uint64 { return upstream.NameID(c.Service.name) }
 
-// Weighted gives each child requests in proportion to its weight, evenly spread on every loop. Children without a usable backend
-// are skipped, unless KeepShares is set.
+// Weighted gives each child requests in proportion to its weight, evenly spread on every loop. Children without a
+// usable backend are skipped, unless KeepShares is set.
 type Weighted struct {
 	KeepShares bool // set before use; requests for a child without a usable backend get 503
 
@@ -46,13 +46,15 @@ func (s *Server) NewWeighted(children []Child, sticky *Sticky) *Weighted {
 		w.turns = append(w.turns, holders[t])
 	}
 	for i := range w.cursors {
-		w.cursors[i].at = rand.IntN(max(len(w.turns), 1)) // a random start, so that reloads do not favour the first child
+		// a random start, so that reloads do not favour the first child
+		w.cursors[i].at = rand.IntN(max(len(w.turns), 1))
 	}
 	return w
 }
 
 func (w *Weighted) choose(x *Exchange) selection {
-	if own := x.client.PrivateConns(); own != nil && own.First != nil { // a login takes several requests, and belongs to one backend
+	// a login takes several requests, and belongs to one backend
+	if own := x.client.PrivateConns(); own != nil && own.First != nil {
 		for _, child := range w.children {
 			if c := child.Service.choose(x); c.offer == sound && c.lb.Pool != nil && own.Backend(c.lb.Pool) != nil {
 				return c
@@ -75,7 +77,7 @@ func (w *Weighted) choose(x *Exchange) selection {
 	}
 	c, i := w.turn(x)
 	if c.offer != nothing {
-		c.marks.add(stickyCookie{w.sticky, w.children[i].id()})
+		c.cookies.add(stickyCookie{w.sticky, w.children[i].id()})
 	}
 	return c
 }

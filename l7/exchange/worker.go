@@ -53,13 +53,17 @@ type worker struct {
 }
 
 func newWorker(s *Server, loop *eventloop.Loop) *worker {
-	w := &worker{server: s, log: s.options.AccessLog.NewBuffer(), backends: make(map[*upstream.Backend]*share), patience: silentPatience, busiest: limit.NewBusiest()}
+	w := &worker{
+		server: s, log: s.options.AccessLog.NewBuffer(), backends: make(map[*upstream.Backend]*share),
+		patience: silentPatience, busiest: limit.NewBusiest(),
+	}
 	w.Pools = upstreamconn.Pools{
 		FrameBuffers: h2io.FrameBuffers{Loop: loop}, Limit: &s.conns, Draining: &s.draining,
 		Count: func(b *upstream.Backend) *atomic.Int64 { return &w.countersOf(b).idle }, Panicked: w.logPanic,
 	}
 	w.clients = downstreamconn.Conns{
-		Loop: loop, Buffers: &w.FrameBuffers, Texts: &w.Texts, Draining: &s.draining, Panicked: w.logPanic, Linger: downstreamconn.LingerTime,
+		Loop: loop, Buffers: &w.FrameBuffers, Texts: &w.Texts, Draining: &s.draining, Panicked: w.logPanic,
+		Linger: downstreamconn.LingerTime,
 	}
 	w.request.Headers = &w.fields
 	w.short = make([]byte, 0, 256)
