@@ -15,7 +15,7 @@ type Action uint8
 const (
 	Next     Action = iota // continue with the next middleware, or the service
 	Answered               // the hook has answered, by Exchange.Answer or the like
-	Wait                   // the hook has called Exchange.Go, whose second function calls Exchange.Continue or Exchange.Answer
+	Wait                   // the hook has called Exchange.Go, whose callback calls Exchange.Continue or Exchange.Answer
 )
 
 // Middleware has hooks for requests and responses, each of which may be nil. They are called on the request's loop and
