@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/weirlb/weir/admin"
+	"github.com/weirlb/weir/internal/backoff"
 )
 
 const (
@@ -119,7 +120,7 @@ func waitUntilIdle(ctx context.Context, c *admin.Client, held *admin.Held) (*adm
 		if open == "" {
 			return held, nil
 		}
-		if err := sleep(ctx, holdPoll); err != nil {
+		if err := backoff.Sleep(ctx, holdPoll); err != nil {
 			return nil, err
 		}
 		all, err := c.Holds(ctx)

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"io/fs"
 	"os"
@@ -9,6 +10,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 var (
@@ -67,20 +70,18 @@ func TestManualCommandsAreTrue(t *testing.T) {
 func writeManual(t *testing.T, text string) string {
 	t.Helper()
 	dir := t.TempDir()
-	authority, err := newDemoAuthority(dir)
-	if err != nil {
-		t.Fatal(err)
-	}
+	authority := weirtest.CA(t)
 	written := map[string]bool{}
 	for _, m := range manualFile.FindAllStringSubmatch(text, -1) {
 		file, err := filepath.Join(dir, m[1]+"."+m[2]), error(nil)
 		switch {
 		case written[file]:
 		case m[2] == "crt":
-			_, _, err = authority.write(m[1])
-			written[filepath.Join(dir, m[1]+".key")] = true
+			cert, key := authority.Server(m[1]), filepath.Join(dir, m[1]+".key")
+			err = errors.Join(os.Rename(cert.CertFile, file), os.Rename(cert.KeyFile, key))
+			written[key] = true
 		case m[2] == "pem":
-			err = writePEM(file, 0o600, "CERTIFICATE", authority.cert.Raw)
+			err = os.Symlink(authority.File, file)
 		case m[2] == "token": // each has another one
 			err = os.WriteFile(file, fmt.Appendf(nil, "%032s", m[1]), 0o600)
 		case m[2] == "htpasswd":

@@ -1,14 +1,16 @@
-package main
+package demo
 
 import (
 	"context"
+	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/weirlb/weir/admin"
+	"github.com/weirlb/weir/internal/backoff"
 )
 
 // holdConfig is the configuration of the scene: one web server and one TCP server, whose clients are held while they restart.
@@ -38,21 +40,21 @@ tcp:
 // holdScene restarts the only server of two services under load: of one that holds its clients by itself, and of one that is held by
 // command.
 type holdScene struct {
-	out             io.Writer
+	Options
 	admin, web, db  string // addresses of weir
 	webTo, dbTo     string // and of the servers
 	webRun, dbRun   *demoBackends
 	lead, down, end time.Duration // before, during and after each restart
 }
 
-func runHoldScene(ctx context.Context, out io.Writer) error {
-	s := &holdScene{out: out, lead: 2 * time.Second, down: 1500 * time.Millisecond, end: 2 * time.Second}
-	_, _, err := s.run(ctx, io.Discard)
+func runHoldScene(ctx context.Context, o Options) error {
+	s := &holdScene{Options: o, lead: 2 * time.Second, down: 1500 * time.Millisecond, end: 2 * time.Second}
+	_, _, err := s.run(ctx)
 	return err
 }
 
 // run runs the scene and returns what the clients got.
-func (s *holdScene) run(ctx context.Context, logTo io.Writer) (web, db loadResult, err error) {
+func (s *holdScene) run(ctx context.Context) (web, db loadResult, err error) {
 	dir, err := os.MkdirTemp("", "weir-demo-")
 	if err != nil {
 		return web, db, err
@@ -75,7 +77,7 @@ func (s *holdScene) run(ctx context.Context, logTo io.Writer) (web, db loadResul
 		return web, db, err
 	}
 	defer func() { s.dbRun.close() }()
-	err = runNodes(ctx, []string{file}, logTo, func(ctx context.Context) error {
+	err = runNodes(ctx, []string{file}, s.Options, func(ctx context.Context) error {
 		if web, err = s.restartWeb(ctx); err != nil {
 			return err
 		}
@@ -101,10 +103,10 @@ func (s *holdScene) startDB() error {
 
 // restartWeb kills the web server and starts it again.
 func (s *holdScene) restartWeb(ctx context.Context) (loadResult, error) {
-	fmt.Fprintf(s.out, "The only server of the service web has holdFor: 10s. It is killed, and started again after %v.\n\n", s.down)
+	fmt.Fprintf(s.Out, "The only server of the service web has holdFor: 10s. It is killed, and started again after %v.\n\n", s.down)
 	return s.underLoad(ctx, "web", webClient("http://"+s.web+"/"), func() error {
 		s.webRun.close()
-		if err := sleep(ctx, s.down); err != nil {
+		if err := backoff.Sleep(ctx, s.down); err != nil {
 			return err
 		}
 		return s.startWeb()
@@ -117,17 +119,17 @@ func (s *holdScene) restartDB(ctx context.Context) (loadResult, error) {
 	if err != nil {
 		return loadResult{}, err
 	}
-	fmt.Fprintf(s.out, "\nThe only server of the TCP service db is restarted between these commands:\n  weir hold db\n  weir release db\n\n")
+	fmt.Fprintf(s.Out, "\nThe only server of the TCP service db is restarted between these commands:\n  weir hold db\n  weir release db\n\n")
 	return s.underLoad(ctx, "db", lineClient(s.db), func() error {
-		held, err := client.Hold(ctx, admin.Hold{Service: "db", For: maxHold})
+		_, err := client.Hold(ctx, admin.Hold{Service: "db", For: time.Hour})
 		if err == nil {
-			_, err = waitUntilIdle(ctx, client, held)
+			err = awaitIdle(ctx, client)
 		}
 		if err != nil {
 			return err
 		}
 		s.dbRun.close()
-		if err := sleep(ctx, s.down); err != nil {
+		if err := backoff.Sleep(ctx, s.down); err != nil {
 			return err
 		}
 		if err := s.startDB(); err != nil {
@@ -142,27 +144,35 @@ func (s *holdScene) restartDB(ctx context.Context) (loadResult, error) {
 func (s *holdScene) underLoad(ctx context.Context, name string, client loadClient, restart func() error) (loadResult, error) {
 	load := startLoad(ctx, name, 100, 100*time.Millisecond, client)
 	defer load.stop()
-	err := sleep(ctx, s.lead)
+	err := backoff.Sleep(ctx, s.lead)
 	if err == nil {
 		err = restart()
 	}
 	if err == nil {
-		err = sleep(ctx, s.end)
+		err = backoff.Sleep(ctx, s.end)
 	}
 	if err != nil {
 		return loadResult{}, err
 	}
 	r := load.stop()
-	r.print(s.out)
+	r.print(s.Out)
 	return r, nil
 }
 
-// sleep waits for d or until ctx ends.
-func sleep(ctx context.Context, d time.Duration) error {
-	select {
-	case <-time.After(d):
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
+// awaitIdle waits until the held service has no connections. The scene has one node and one hold.
+func awaitIdle(ctx context.Context, client *admin.Client) error {
+	for {
+		holds, err := client.Holds(ctx)
+		switch {
+		case err != nil:
+			return err
+		case len(holds) == 0:
+			return errors.New("the hold ended before the service was idle")
+		case !slices.ContainsFunc(holds[0].Nodes, func(n admin.HeldNode) bool { return n.Open > 0 }):
+			return nil
+		}
+		if err := backoff.Sleep(ctx, 100*time.Millisecond); err != nil {
+			return err
+		}
 	}
 }

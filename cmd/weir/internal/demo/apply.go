@@ -1,15 +1,15 @@
-package main
+package demo
 
 import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"time"
 
 	"github.com/weirlb/weir/admin"
+	"github.com/weirlb/weir/internal/backoff"
 )
 
 // applyConfig is the configuration of a node of the scene: one service with two servers.
@@ -25,19 +25,19 @@ const applyNodes = 3
 
 // applyScene writes all servers of a service with a wrong port, and applies that on a cluster under load.
 type applyScene struct {
-	out       io.Writer
+	Options
 	lead, end time.Duration // before and after
 	addresses []string      // admin, web and cluster of each node, then two on which nobody listens
 }
 
-func runApplyScene(ctx context.Context, out io.Writer) error {
-	s := &applyScene{out: out, lead: 2 * time.Second, end: 2 * time.Second}
-	_, _, err := s.run(ctx, io.Discard)
+func runApplyScene(ctx context.Context, o Options) error {
+	s := &applyScene{Options: o, lead: 2 * time.Second, end: 2 * time.Second}
+	_, _, err := s.run(ctx)
 	return err
 }
 
 // run runs the scene. It returns what the clients of each node got, and why the configuration was taken back.
-func (s *applyScene) run(ctx context.Context, logTo io.Writer) (got []loadResult, refused, err error) {
+func (s *applyScene) run(ctx context.Context) (got []loadResult, refused, err error) {
 	dir, err := os.MkdirTemp("", "weir-demo-")
 	if err != nil {
 		return nil, nil, err
@@ -67,7 +67,7 @@ func (s *applyScene) run(ctx context.Context, logTo io.Writer) (got []loadResult
 		}
 	}
 	wrong := s.addresses[3*applyNodes:]
-	err = runNodes(ctx, files, logTo, func(ctx context.Context) error {
+	err = runNodes(ctx, files, s.Options, func(ctx context.Context) error {
 		got, refused, err = s.apply(ctx, s.config(dir, 0, wrong[0], wrong[1]))
 		return err
 	})
@@ -90,14 +90,14 @@ func (s *applyScene) apply(ctx context.Context, text []byte) (got []loadResult, 
 	if err := awaitNodes(ctx, client, want); err != nil {
 		return nil, nil, err
 	}
-	fmt.Fprintf(s.out, "Three nodes serve the service shop. In new.yaml, both of its servers have a wrong port:\n  weir apply new.yaml\n\n")
+	fmt.Fprintf(s.Out, "Three nodes serve the service shop. In new.yaml, both of its servers have a wrong port:\n  weir apply new.yaml\n\n")
 	var loads []*demoLoad
 	for node := range applyNodes {
 		load := startLoad(ctx, fmt.Sprintf("lb-%d", node+1), 50, 250*time.Millisecond, webClient("http://"+s.addresses[3*node+1]+"/"))
 		defer load.stop()
 		loads = append(loads, load)
 	}
-	if err := sleep(ctx, s.lead); err != nil {
+	if err := backoff.Sleep(ctx, s.lead); err != nil {
 		return nil, nil, err
 	}
 	_, refused = client.Apply(ctx, want)
@@ -105,13 +105,13 @@ func (s *applyScene) apply(ctx context.Context, text []byte) (got []loadResult, 
 	if !errors.As(refused, &answered) {
 		return nil, nil, fmt.Errorf("the wrong configuration was not refused: %w", errors.Join(refused, ctx.Err()))
 	}
-	if err := sleep(ctx, s.end); err != nil {
+	if err := backoff.Sleep(ctx, s.end); err != nil {
 		return nil, nil, err
 	}
-	fmt.Fprintf(s.out, "weir: %v\n\n", refused)
+	fmt.Fprintf(s.Out, "weir: %v\n\n", refused)
 	for _, load := range loads {
 		r := load.stop()
-		r.print(s.out)
+		r.print(s.Out)
 		got = append(got, r)
 	}
 	return got, refused, nil
@@ -134,7 +134,7 @@ func awaitNodes(ctx context.Context, client *admin.Client, want admin.Apply) err
 		if ready == applyNodes-1 {
 			return nil
 		}
-		if err := sleep(ctx, 100*time.Millisecond); err != nil {
+		if err := backoff.Sleep(ctx, 100*time.Millisecond); err != nil {
 			return err
 		}
 	}

@@ -1,4 +1,4 @@
-package main
+package demo
 
 import (
 	"context"
@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/admin"
+	"github.com/weirlb/weir/internal/backoff"
 )
 
 // spreadConfig is the configuration of the scene: one service with two TCP servers.
@@ -27,9 +28,12 @@ tcp:
     chat: { loadBalancer: { slowStart: 0s, rebalance: %s, servers: [ { address: "%s" }, { address: "%s" } ] } }
 `
 
+// pollInterval is how often the scene counts the connections of a server.
+const pollInterval = 250 * time.Millisecond
+
 // spreadScene empties a server twice, at once and over a time, and gives it clients again.
 type spreadScene struct {
-	out     io.Writer
+	Options
 	clients int
 	over    time.Duration // of the second time, and of the way back
 	every   time.Duration // column of the curves
@@ -37,8 +41,8 @@ type spreadScene struct {
 	chat    string // address
 }
 
-func runSpreadScene(ctx context.Context, out io.Writer) error {
-	s := &spreadScene{out: out, clients: 2000, over: 20 * time.Second, every: time.Second}
+func runSpreadScene(ctx context.Context, o Options) error {
+	s := &spreadScene{Options: o, clients: 2000, over: 20 * time.Second, every: time.Second}
 	_, err := s.run(ctx)
 	return err
 }
@@ -70,8 +74,8 @@ func (s *spreadScene) run(ctx context.Context) (parts [3]curve, err error) {
 		return parts, err
 	}
 	s.chat = free[1]
-	err = runNodes(ctx, []string{file}, io.Discard, func(ctx context.Context) error {
-		fmt.Fprintf(s.out, "%d clients keep a connection to one of two servers, and connect anew as soon as it ends.\n\n", s.clients)
+	err = runNodes(ctx, []string{file}, s.Options, func(ctx context.Context) error {
+		fmt.Fprintf(s.Out, "%d clients keep a connection to one of two servers, and connect anew as soon as it ends.\n\n", s.clients)
 		if parts[0], err = s.empty(ctx, addrs[0], 0); err != nil {
 			return err
 		}
@@ -100,18 +104,18 @@ func (s *spreadScene) empty(ctx context.Context, server string, over time.Durati
 		return curve{}, err
 	}
 	if over == 0 {
-		fmt.Fprintf(s.out, "weir drain %s, and all its connections are closed at once:\n\n", server)
+		fmt.Fprintf(s.Out, "weir drain %s, and all its connections are closed at once:\n\n", server)
 		if _, err := s.admin.CloseConnections(ctx, admin.CloseConnections{ConnectionFilter: admin.ConnectionFilter{Backend: server}}); err != nil {
 			return curve{}, err
 		}
 	} else {
-		fmt.Fprintf(s.out, "weir drain %s --over %v --wait:\n\n", server, over)
+		fmt.Fprintf(s.Out, "weir drain %s --over %v --wait:\n\n", server, over)
 	}
 	reconnects, err := s.watch(ctx, clients, begun, server, func(active int64) bool { return active == 0 && clients.ended() >= had })
 	if err != nil {
 		return curve{}, err
 	}
-	fmt.Fprintf(s.out, "The server is empty.\n\n")
+	fmt.Fprintf(s.Out, "The server is empty.\n\n")
 	return reconnects, s.drain(ctx, server, false, 0)
 }
 
@@ -129,10 +133,10 @@ func (s *spreadScene) refill(ctx context.Context, server string) (curve, error) 
 	if err := s.drain(ctx, server, false, 0); err != nil {
 		return curve{}, err
 	}
-	fmt.Fprintf(s.out, "weir undrain %s, with rebalance: %v:\n\n", server, s.over)
+	fmt.Fprintf(s.Out, "weir undrain %s, with rebalance: %v:\n\n", server, s.over)
 	reconnects, err := s.watch(ctx, clients, begun, server, func(active int64) bool { return active >= int64(s.clients)*99/200 })
 	if err == nil {
-		fmt.Fprintf(s.out, "Both servers have as many clients.\n\n")
+		fmt.Fprintf(s.Out, "Both servers have as many clients.\n\n")
 	}
 	return reconnects, err
 }
@@ -140,7 +144,7 @@ func (s *spreadScene) refill(ctx context.Context, server string) (curve, error) 
 // watch waits until a server has the right number of connections. It stops the clients, and shows when they have connected anew.
 func (s *spreadScene) watch(ctx context.Context, clients *lastingClients, begun time.Time, server string, right func(active int64) bool) (curve, error) {
 	for done := false; !done; {
-		if err := sleep(ctx, emptyPoll); err != nil {
+		if err := backoff.Sleep(ctx, pollInterval); err != nil {
 			return curve{}, err
 		}
 		active, err := s.active(ctx, server)
@@ -149,14 +153,14 @@ func (s *spreadScene) watch(ctx context.Context, clients *lastingClients, begun 
 		}
 		done = right(active)
 	}
-	if err := sleep(ctx, emptyPoll); err != nil { // for the last clients
+	if err := backoff.Sleep(ctx, pollInterval); err != nil { // for the last clients
 		return curve{}, err
 	}
 	reconnects := newCurve(begun, s.every)
 	for _, at := range clients.stop() {
 		reconnects.add(at)
 	}
-	fmt.Fprintf(s.out, "%s\nMost reconnects in %v: %d of %d. ", reconnects.draw("reconnects"), s.every, slices.Max(append(reconnects.counts, 0)), reconnects.total())
+	fmt.Fprintf(s.Out, "%s\nMost reconnects in %v: %d of %d. ", reconnects.draw("reconnects"), s.every, slices.Max(append(reconnects.counts, 0)), reconnects.total())
 	return reconnects, nil
 }
 

@@ -1,4 +1,4 @@
-package main
+package demo
 
 import (
 	"cmp"
@@ -96,8 +96,7 @@ func TestDemoExamples(t *testing.T) {
 	admin := regexp.MustCompile(`status --admin (\S+)`).FindStringSubmatch(text)
 	// Wait for all probes: a backend that comes up between two connections would restart the round robin.
 	weirtest.Eventually(t, time.Minute, func() bool {
-		_, stdout, _ := weir("backends", "--admin", admin[1])
-		return strings.Count(stdout, " up ") == 11
+		return strings.Count(try(t, "weir backends --admin "+admin[1]), " up ") == 11
 	}, "all backends of the demo are up")
 	for i, p := range demoExamples {
 		command := commands[i][1]
@@ -152,7 +151,7 @@ func try(t *testing.T, command string) string {
 	case "curl":
 		return curl(t, words[1:])
 	case "weir":
-		return weirtest.Run(t, weirtest.Binary(t), words[1:]...) // other tests run weir in this process
+		return weirtest.Run(t, weirtest.Binary(t), words[1:]...) // the scenes run weir in this process
 	}
 	t.Fatalf("no replacement for %s", command)
 	return ""

@@ -1,8 +1,9 @@
-package main
+package demo
 
 import (
 	"bufio"
 	"cmp"
+	"context"
 	"crypto/tls"
 	"errors"
 	"fmt"
@@ -10,6 +11,9 @@ import (
 	"log"
 	"net"
 	"net/http"
+	"os"
+	"os/exec"
+	"strings"
 	"sync"
 	"time"
 )
@@ -176,4 +180,65 @@ func describeRequest(r *http.Request) string {
 		return fmt.Sprintf("%s to %s over %s", r.URL.Path, r.Header.Get("X-Forwarded-For"), scheme)
 	}
 	return "plain TCP"
+}
+
+// RunBackend runs an echo backend until ctx ends, and prints its address to out. An empty addr selects a free port.
+// A cluster demo runs it as "weir demo-backend NAME", so that the user can kill the process.
+func RunBackend(ctx context.Context, name, addr string, out io.Writer) error {
+	b := newDemoBackends()
+	defer b.close()
+	b.addr = addr
+	addr, err := b.echo(name)
+	if err != nil {
+		return fmt.Errorf("demo-backend: %w", err)
+	}
+	fmt.Fprintln(out, addr)
+	<-ctx.Done()
+	return nil
+}
+
+// process starts an echo backend as its own process and returns its address and PID.
+func (b *demoBackends) process(name string) (addr string, pid int, err error) {
+	program, err := os.Executable()
+	if err != nil {
+		return "", 0, err
+	}
+	cmd := exec.Command(program, "demo-backend", name)
+	out, err := cmd.StdoutPipe()
+	if err != nil {
+		return "", 0, err
+	}
+	if err := cmd.Start(); err != nil {
+		return "", 0, err
+	}
+	child := &demoProcess{cmd: cmd, ended: make(chan struct{})}
+	line, err := bufio.NewReader(out).ReadString('\n')
+	go child.wait()
+	if err != nil {
+		_ = child.Close()
+		return "", 0, fmt.Errorf("backend %s did not start: %w", name, err)
+	}
+	if !b.keep(child) {
+		return "", 0, io.ErrClosedPipe
+	}
+	return strings.TrimSpace(line), cmd.Process.Pid, nil
+}
+
+// demoProcess is a backend with its own process.
+type demoProcess struct {
+	cmd   *exec.Cmd
+	ended chan struct{}
+}
+
+// wait reaps the process.
+func (p *demoProcess) wait() {
+	_ = p.cmd.Wait() // the user may have killed it
+	close(p.ended)
+}
+
+// Close kills the process, if it still runs.
+func (p *demoProcess) Close() error {
+	_ = p.cmd.Process.Kill() // it may have exited
+	<-p.ended
+	return nil
 }

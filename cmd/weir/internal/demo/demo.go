@@ -1,0 +1,186 @@
+// Package demo implements "weir demo": nodes and backends on loopback, and scenes that show a feature under load.
+package demo
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"text/template"
+
+	"github.com/weirlb/weir/server"
+)
+
+// MaxNodes is the largest cluster that Run starts.
+const MaxNodes = 9
+
+// Options are what a demo needs from the command.
+type Options struct {
+	Out   io.Writer    // receives the text for the user
+	Log   io.Writer    // receives the logs of the nodes
+	Build server.Build // the version that the nodes report
+}
+
+// Scene shows one feature under load, in about a minute. Run returns when the scene is over or the context ends.
+type Scene struct {
+	Name, Summary string
+	Run           func(context.Context, Options) error
+}
+
+// Scenes returns the scenes of "weir demo --scene", in the order of the help.
+func Scenes() []Scene {
+	return []Scene{
+		{"hold", "restart the only server of a service: clients wait instead of failing", runHoldScene},
+		{"spread", "empty a server with thousands of connections, and fill it again: clients reconnect evenly", runSpreadScene},
+		{"apply", "a configuration with a mistake reaches one of three nodes, for seconds", runApplyScene},
+	}
+}
+
+// demo has the values for the templates of configurations and text.
+type demo struct {
+	Dir string // directory of configurations and certificates
+	CA  string // file with the CA certificate
+
+	EchoA, EchoB, Hello, Shop, Blog, App string // addresses of the TCP backends
+	PageA, PageB, API                    string // addresses of the HTTP backends
+	DatagramA, DatagramB                 string // addresses of the UDP backends
+	AppCert, AppKey, SiteCert, SiteKey   string // files
+
+	Nodes       []*demoNode
+	EchoProcess int // PID of EchoA in a cluster demo, otherwise 0
+}
+
+// demoNode is one node of the demo.
+type demoNode struct {
+	*demo
+	Name   string
+	Config string // configuration file
+	Gossip string // cluster address
+
+	Admin, Echo, Greeter, Secure, Web string // TCP addresses
+	Datagrams                         string // UDP address
+	DatagramHost, DatagramPort        string
+	EchoHost, EchoPort, GreetPort     string
+	SecurePort                        string
+}
+
+// Run starts 1 to MaxNodes nodes with their backends, prints commands to try, and serves until ctx ends.
+func Run(ctx context.Context, nodes int, o Options) error {
+	dir, err := os.MkdirTemp("", "weir-demo-")
+	if err != nil {
+		return fmt.Errorf("demo: %w", err)
+	}
+	defer os.RemoveAll(dir)
+	d := &demo{Dir: dir}
+	backends := newDemoBackends()
+	defer backends.close()
+	if err := d.prepare(backends, nodes); err != nil {
+		return fmt.Errorf("demo: %w", err)
+	}
+	var files []string
+	for _, n := range d.Nodes {
+		files = append(files, n.Config)
+	}
+	return runNodes(ctx, files, o, func(ctx context.Context) error {
+		if err := render(o.Out, demoText, d.Nodes[0]); err != nil {
+			return fmt.Errorf("demo: %w", err)
+		}
+		<-ctx.Done()
+		return nil
+	})
+}
+
+// prepare creates certificates and configurations and starts the backends.
+func (d *demo) prepare(b *demoBackends, nodes int) error {
+	authority, err := newDemoAuthority(d.Dir)
+	if err != nil {
+		return err
+	}
+	d.CA = authority.file
+	if err := writeDemoKey(d.Dir); err != nil {
+		return err
+	}
+	if err := d.serve(b, authority, nodes > 1); err != nil {
+		return err
+	}
+	for i := range nodes {
+		n := &demoNode{demo: d, Name: fmt.Sprintf("lb-%d", i+1)}
+		n.Config = filepath.Join(d.Dir, "weir.yaml")
+		if nodes > 1 {
+			n.Config = filepath.Join(d.Dir, n.Name+".yaml")
+		}
+		d.Nodes = append(d.Nodes, n)
+	}
+	if err := d.choosePorts(); err != nil {
+		return err
+	}
+	for _, n := range d.Nodes {
+		file, err := os.Create(n.Config)
+		if err != nil {
+			return err
+		}
+		if err := errors.Join(render(file, demoConfig, n), file.Close()); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// serve starts the backends. apart gives the one that the user is to kill its own process.
+func (d *demo) serve(b *demoBackends, authority *demoAuthority, apart bool) error {
+	var failed error
+	address := func(addr string, err error) string {
+		failed = errors.Join(failed, err)
+		return addr
+	}
+	if apart {
+		var err error
+		if d.EchoA, d.EchoProcess, err = b.process("alpha"); err != nil {
+			return err
+		}
+	} else {
+		d.EchoA = address(b.echo("alpha"))
+	}
+	d.EchoB = address(b.echo("beta"))
+	d.Hello = address(b.greet("hello, you came through weir\n"))
+	d.Shop = address(b.https("shop", authority))
+	d.Blog = address(b.https("blog", authority))
+	d.App, d.API = address(b.http("app")), address(b.http("api"))
+	d.PageA, d.PageB = address(b.http("gamma")), address(b.http("delta"))
+	d.DatagramA, d.DatagramB = address(b.datagrams("epsilon")), address(b.datagrams("zeta"))
+	var err error
+	d.AppCert, d.AppKey, err = authority.write("app.weir.test")
+	failed = errors.Join(failed, err)
+	d.SiteCert, d.SiteKey, err = authority.write("site.weir.test")
+	return errors.Join(failed, err)
+}
+
+// choosePorts sets the addresses of the nodes.
+func (d *demo) choosePorts() error {
+	const each = 7
+	free, err := freeAddresses(each * len(d.Nodes))
+	if err != nil {
+		return err
+	}
+	for i, n := range d.Nodes {
+		own := free[i*each:]
+		n.Admin, n.Echo, n.Greeter, n.Secure, n.Web, n.Gossip = own[0], own[1], own[2], own[3], own[4], own[5]
+		n.EchoHost, n.EchoPort, _ = strings.Cut(n.Echo, ":")
+		_, n.GreetPort, _ = strings.Cut(n.Greeter, ":")
+		_, n.SecurePort, _ = strings.Cut(n.Secure, ":")
+		n.Datagrams = own[6]
+		n.DatagramHost, n.DatagramPort, _ = strings.Cut(n.Datagrams, ":")
+	}
+	return nil
+}
+
+func render(w io.Writer, text string, n *demoNode) error {
+	t, err := template.New("").Parse(text)
+	if err != nil {
+		return err
+	}
+	return t.Execute(w, n)
+}
