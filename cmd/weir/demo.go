@@ -29,7 +29,8 @@ With --scene, show one feature under load instead, in about a minute:` + describ
 	cmd.Flags().StringVar(&scene, "scene", "", "show one feature under load")
 	complete := cobra.FixedCompletions(sceneCompletions(scenes), cobra.ShellCompDirectiveNoFileComp)
 	_ = cmd.RegisterFlagCompletionFunc("scene", complete) // fails only for unknown flags
-	cmd.Flags().IntVar(&nodes, "nodes", 1, fmt.Sprintf("number of nodes, 1 to %d; several form a cluster", demo.MaxNodes))
+	cmd.Flags().IntVar(&nodes, "nodes", 1,
+		fmt.Sprintf("number of nodes, 1 to %d; several form a cluster", demo.MaxNodes))
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if nodes < 1 || nodes > demo.MaxNodes {
 			return usage(cmd, fmt.Errorf("--nodes %d: use 1 to %d", nodes, demo.MaxNodes))

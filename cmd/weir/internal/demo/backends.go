@@ -18,19 +18,19 @@ import (
 	"time"
 )
 
-// demoBackends runs the backends of the demo.
-type demoBackends struct {
+// backends is a group of backends that stop together.
+type backends struct {
 	mu     sync.Mutex
 	open   map[io.Closer]struct{} // listeners and connections
 	closed bool
 	wg     sync.WaitGroup
-	addr   string // address to listen on; empty = a free port
+	addr   string // address to listen on; empty means a free port
 }
 
-func newDemoBackends() *demoBackends { return &demoBackends{open: make(map[io.Closer]struct{})} }
+func newBackends() *backends { return &backends{open: make(map[io.Closer]struct{})} }
 
 // close stops all backends and waits until they have finished.
-func (b *demoBackends) close() {
+func (b *backends) close() {
 	b.mu.Lock()
 	b.closed = true
 	for c := range b.open {
@@ -40,8 +40,8 @@ func (b *demoBackends) close() {
 	b.wg.Wait()
 }
 
-// keep registers c to be closed by close. It returns false after close.
-func (b *demoBackends) keep(c io.Closer) bool {
+// track registers c to be closed with the group. If the group is already closed, it closes c and returns false.
+func (b *backends) track(c io.Closer) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.closed {
@@ -52,7 +52,7 @@ func (b *demoBackends) keep(c io.Closer) bool {
 	return true
 }
 
-func (b *demoBackends) forget(c io.Closer) {
+func (b *backends) untrack(c io.Closer) {
 	_ = c.Close()
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -60,7 +60,7 @@ func (b *demoBackends) forget(c io.Closer) {
 }
 
 // serve calls handle for every connection, each on its own goroutine.
-func (b *demoBackends) serve(handle func(net.Conn)) (addr string, err error) {
+func (b *backends) serve(handle func(net.Conn)) (addr string, err error) {
 	ln, err := b.listen()
 	if err != nil {
 		return "", err
@@ -71,11 +71,11 @@ func (b *demoBackends) serve(handle func(net.Conn)) (addr string, err error) {
 			if errors.Is(err, net.ErrClosed) {
 				return
 			}
-			if err != nil || !b.keep(conn) {
+			if err != nil || !b.track(conn) {
 				continue
 			}
 			b.wg.Go(func() {
-				defer b.forget(conn)
+				defer b.untrack(conn)
 				handle(conn)
 			})
 		}
@@ -83,16 +83,16 @@ func (b *demoBackends) serve(handle func(net.Conn)) (addr string, err error) {
 	return ln.Addr().String(), nil
 }
 
-func (b *demoBackends) listen() (net.Listener, error) {
+func (b *backends) listen() (net.Listener, error) {
 	ln, err := net.Listen("tcp", cmp.Or(b.addr, "127.0.0.1:0"))
-	if err == nil && !b.keep(ln) {
+	if err == nil && !b.track(ln) {
 		return nil, net.ErrClosed
 	}
 	return ln, err
 }
 
-// echo returns each line with the name of the backend in front.
-func (b *demoBackends) echo(name string) (addr string, err error) {
+// echo starts a TCP backend that returns each line, prefixed with its name.
+func (b *backends) echo(name string) (addr string, err error) {
 	return b.serve(func(conn net.Conn) {
 		lines := bufio.NewScanner(conn)
 		for lines.Scan() {
@@ -103,13 +103,13 @@ func (b *demoBackends) echo(name string) (addr string, err error) {
 	})
 }
 
-// datagrams returns each datagram with the name of the backend in front.
-func (b *demoBackends) datagrams(name string) (addr string, err error) {
+// datagrams starts a UDP backend that returns each datagram, prefixed with its name.
+func (b *backends) datagrams(name string) (addr string, err error) {
 	conn, err := net.ListenUDP("udp", &net.UDPAddr{IP: net.IPv4(127, 0, 0, 1)})
 	if err != nil {
 		return "", err
 	}
-	if !b.keep(conn) {
+	if !b.track(conn) {
 		return "", net.ErrClosed
 	}
 	b.wg.Go(func() {
@@ -127,8 +127,8 @@ func (b *demoBackends) datagrams(name string) (addr string, err error) {
 	return conn.LocalAddr().String(), nil
 }
 
-// greet sends text first, and closes after the client.
-func (b *demoBackends) greet(text string) (addr string, err error) {
+// greet starts a TCP backend that sends text and then waits for the client to close.
+func (b *backends) greet(text string) (addr string, err error) {
 	return b.serve(func(conn net.Conn) {
 		if _, err := io.WriteString(conn, text); err == nil {
 			_, _ = io.Copy(io.Discard, conn)
@@ -137,10 +137,10 @@ func (b *demoBackends) greet(text string) (addr string, err error) {
 }
 
 // http serves plain HTTP.
-func (b *demoBackends) http(name string) (addr string, err error) { return b.web(name, nil) }
+func (b *backends) http(name string) (addr string, err error) { return b.web(name, nil) }
 
 // https serves HTTPS for <name>.weir.test.
-func (b *demoBackends) https(name string, a *demoAuthority) (addr string, err error) {
+func (b *backends) https(name string, a *authority) (addr string, err error) {
 	cert, err := a.issue(name + ".weir.test")
 	if err != nil {
 		return "", err
@@ -148,7 +148,7 @@ func (b *demoBackends) https(name string, a *demoAuthority) (addr string, err er
 	return b.web(name, &tls.Config{Certificates: []tls.Certificate{*cert}})
 }
 
-func (b *demoBackends) web(name string, secure *tls.Config) (addr string, err error) {
+func (b *backends) web(name string, secure *tls.Config) (addr string, err error) {
 	ln, err := b.listen()
 	if err != nil {
 		return "", err
@@ -160,7 +160,7 @@ func (b *demoBackends) web(name string, secure *tls.Config) (addr string, err er
 			fmt.Fprintf(w, "%s served %s\n", name, describeRequest(r))
 		}),
 	}
-	if !b.keep(s) {
+	if !b.track(s) {
 		return "", net.ErrClosed
 	}
 	addr = ln.Addr().String()
@@ -171,7 +171,7 @@ func (b *demoBackends) web(name string, secure *tls.Config) (addr string, err er
 	return addr, nil
 }
 
-// describeRequest says how a request arrived. Only an HTTP load balancer adds the headers with client and protocol.
+// describeRequest describes how a request arrived. Only an HTTP router adds the X-Forwarded headers.
 func describeRequest(r *http.Request) string {
 	switch scheme := r.Header.Get("X-Forwarded-Proto"); {
 	case r.TLS != nil:
@@ -185,7 +185,7 @@ func describeRequest(r *http.Request) string {
 // RunBackend runs an echo backend until ctx ends, and prints its address to out. An empty addr selects a free port.
 // A cluster demo runs it as "weir demo-backend NAME", so that the user can kill the process.
 func RunBackend(ctx context.Context, name, addr string, out io.Writer) error {
-	b := newDemoBackends()
+	b := newBackends()
 	defer b.close()
 	b.addr = addr
 	addr, err := b.echo(name)
@@ -197,8 +197,8 @@ func RunBackend(ctx context.Context, name, addr string, out io.Writer) error {
 	return nil
 }
 
-// process starts an echo backend as its own process and returns its address and PID.
-func (b *demoBackends) process(name string) (addr string, pid int, err error) {
+// process starts an echo backend in a child process and returns its address and PID.
+func (b *backends) process(name string) (addr string, pid int, err error) {
 	program, err := os.Executable()
 	if err != nil {
 		return "", 0, err
@@ -211,33 +211,33 @@ func (b *demoBackends) process(name string) (addr string, pid int, err error) {
 	if err := cmd.Start(); err != nil {
 		return "", 0, err
 	}
-	child := &demoProcess{cmd: cmd, ended: make(chan struct{})}
+	child := &process{cmd: cmd, ended: make(chan struct{})}
 	line, err := bufio.NewReader(out).ReadString('\n')
 	go child.wait()
 	if err != nil {
 		_ = child.Close()
 		return "", 0, fmt.Errorf("backend %s did not start: %w", name, err)
 	}
-	if !b.keep(child) {
+	if !b.track(child) {
 		return "", 0, io.ErrClosedPipe
 	}
 	return strings.TrimSpace(line), cmd.Process.Pid, nil
 }
 
-// demoProcess is a backend with its own process.
-type demoProcess struct {
+// process is a backend in a child process.
+type process struct {
 	cmd   *exec.Cmd
 	ended chan struct{}
 }
 
 // wait reaps the process.
-func (p *demoProcess) wait() {
+func (p *process) wait() {
 	_ = p.cmd.Wait() // the user may have killed it
 	close(p.ended)
 }
 
 // Close kills the process, if it still runs.
-func (p *demoProcess) Close() error {
+func (p *process) Close() error {
 	_ = p.cmd.Process.Kill() // it may have exited
 	<-p.ended
 	return nil

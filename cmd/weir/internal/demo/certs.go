@@ -14,23 +14,23 @@ import (
 	"time"
 )
 
-// demoLife is how long the certificates of the demo are valid.
-const demoLife = 30 * 24 * time.Hour
+// certLifetime is how long the certificates are valid.
+const certLifetime = 30 * 24 * time.Hour
 
-// demoAuthority is the CA of the demo.
-type demoAuthority struct {
+// authority is a temporary CA.
+type authority struct {
 	dir, file string
 	cert      *x509.Certificate
 	key       *ecdsa.PrivateKey
 	serial    int64
 }
 
-func newDemoAuthority(dir string) (*demoAuthority, error) {
+func newAuthority(dir string) (*authority, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		return nil, err
 	}
-	a := &demoAuthority{dir: dir, file: filepath.Join(dir, "ca.pem"), key: key}
+	a := &authority{dir: dir, file: filepath.Join(dir, "ca.pem"), key: key}
 	template := a.template("weir demo authority")
 	template.IsCA, template.BasicConstraintsValid = true, true
 	template.KeyUsage = x509.KeyUsageCertSign | x509.KeyUsageDigitalSignature
@@ -44,20 +44,20 @@ func newDemoAuthority(dir string) (*demoAuthority, error) {
 	return a, writePEM(a.file, 0o644, "CERTIFICATE", der)
 }
 
-func (a *demoAuthority) template(name string) *x509.Certificate {
+func (a *authority) template(name string) *x509.Certificate {
 	a.serial++
 	now := time.Now()
 	return &x509.Certificate{
 		SerialNumber: big.NewInt(a.serial),
 		Subject:      pkix.Name{CommonName: name},
 		NotBefore:    now.Add(-time.Hour),
-		NotAfter:     now.Add(demoLife),
+		NotAfter:     now.Add(certLifetime),
 		KeyUsage:     x509.KeyUsageDigitalSignature,
 	}
 }
 
 // issue signs a server certificate for a host name.
-func (a *demoAuthority) issue(name string) (*tls.Certificate, error) {
+func (a *authority) issue(name string) (*tls.Certificate, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		return nil, err
@@ -73,7 +73,7 @@ func (a *demoAuthority) issue(name string) (*tls.Certificate, error) {
 }
 
 // write signs a server certificate and writes it and its key to files.
-func (a *demoAuthority) write(name string) (certFile, keyFile string, err error) {
+func (a *authority) write(name string) (certFile, keyFile string, err error) {
 	cert, err := a.issue(name)
 	if err != nil {
 		return "", "", err

@@ -34,12 +34,15 @@ type Scene struct {
 func Scenes() []Scene {
 	return []Scene{
 		{"hold", "restart the only server of a service: clients wait instead of failing", runHoldScene},
-		{"spread", "empty a server with thousands of connections, and fill it again: clients reconnect evenly", runSpreadScene},
+		{
+			"spread", "empty a server with thousands of connections, and fill it again: clients reconnect evenly",
+			runSpreadScene,
+		},
 		{"apply", "a configuration with a mistake reaches one of three nodes, for seconds", runApplyScene},
 	}
 }
 
-// demo has the values for the templates of configurations and text.
+// demo holds the template values that all nodes share.
 type demo struct {
 	Dir string // directory of configurations and certificates
 	CA  string // file with the CA certificate
@@ -47,14 +50,14 @@ type demo struct {
 	EchoA, EchoB, Hello, Shop, Blog, App string // addresses of the TCP backends
 	PageA, PageB, API                    string // addresses of the HTTP backends
 	DatagramA, DatagramB                 string // addresses of the UDP backends
-	AppCert, AppKey, SiteCert, SiteKey   string // files
+	AppCert, AppKey, SiteCert, SiteKey   string // paths of certificates and keys
 
-	Nodes       []*demoNode
+	Nodes       []*node
 	EchoProcess int // PID of EchoA in a cluster demo, otherwise 0
 }
 
-// demoNode is one node of the demo.
-type demoNode struct {
+// node holds the template values of one node.
+type node struct {
 	*demo
 	Name   string
 	Config string // configuration file
@@ -75,9 +78,9 @@ func Run(ctx context.Context, nodes int, o Options) error {
 	}
 	defer os.RemoveAll(dir)
 	d := &demo{Dir: dir}
-	backends := newDemoBackends()
-	defer backends.close()
-	if err := d.prepare(backends, nodes); err != nil {
+	b := newBackends()
+	defer b.close()
+	if err := d.prepare(b, nodes); err != nil {
 		return fmt.Errorf("demo: %w", err)
 	}
 	var files []string
@@ -85,7 +88,7 @@ func Run(ctx context.Context, nodes int, o Options) error {
 		files = append(files, n.Config)
 	}
 	return runNodes(ctx, files, o, func(ctx context.Context) error {
-		if err := render(o.Out, demoText, d.Nodes[0]); err != nil {
+		if err := render(o.Out, guideTemplate, d.Nodes[0]); err != nil {
 			return fmt.Errorf("demo: %w", err)
 		}
 		<-ctx.Done()
@@ -94,20 +97,20 @@ func Run(ctx context.Context, nodes int, o Options) error {
 }
 
 // prepare creates certificates and configurations and starts the backends.
-func (d *demo) prepare(b *demoBackends, nodes int) error {
-	authority, err := newDemoAuthority(d.Dir)
+func (d *demo) prepare(b *backends, nodes int) error {
+	ca, err := newAuthority(d.Dir)
 	if err != nil {
 		return err
 	}
-	d.CA = authority.file
-	if err := writeDemoKey(d.Dir); err != nil {
+	d.CA = ca.file
+	if err := writeClusterKey(d.Dir); err != nil {
 		return err
 	}
-	if err := d.serve(b, authority, nodes > 1); err != nil {
+	if err := d.serve(b, ca, nodes > 1); err != nil {
 		return err
 	}
 	for i := range nodes {
-		n := &demoNode{demo: d, Name: fmt.Sprintf("lb-%d", i+1)}
+		n := &node{demo: d, Name: fmt.Sprintf("lb-%d", i+1)}
 		n.Config = filepath.Join(d.Dir, "weir.yaml")
 		if nodes > 1 {
 			n.Config = filepath.Join(d.Dir, n.Name+".yaml")
@@ -122,21 +125,21 @@ func (d *demo) prepare(b *demoBackends, nodes int) error {
 		if err != nil {
 			return err
 		}
-		if err := errors.Join(render(file, demoConfig, n), file.Close()); err != nil {
+		if err := errors.Join(render(file, configTemplate, n), file.Close()); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// serve starts the backends. apart gives the one that the user is to kill its own process.
-func (d *demo) serve(b *demoBackends, authority *demoAuthority, apart bool) error {
+// serve starts the backends. With ownProcess, the backend that the user is told to kill runs as a separate process.
+func (d *demo) serve(b *backends, ca *authority, ownProcess bool) error {
 	var failed error
 	address := func(addr string, err error) string {
 		failed = errors.Join(failed, err)
 		return addr
 	}
-	if apart {
+	if ownProcess {
 		var err error
 		if d.EchoA, d.EchoProcess, err = b.process("alpha"); err != nil {
 			return err
@@ -146,15 +149,15 @@ func (d *demo) serve(b *demoBackends, authority *demoAuthority, apart bool) erro
 	}
 	d.EchoB = address(b.echo("beta"))
 	d.Hello = address(b.greet("hello, you came through weir\n"))
-	d.Shop = address(b.https("shop", authority))
-	d.Blog = address(b.https("blog", authority))
+	d.Shop = address(b.https("shop", ca))
+	d.Blog = address(b.https("blog", ca))
 	d.App, d.API = address(b.http("app")), address(b.http("api"))
 	d.PageA, d.PageB = address(b.http("gamma")), address(b.http("delta"))
 	d.DatagramA, d.DatagramB = address(b.datagrams("epsilon")), address(b.datagrams("zeta"))
 	var err error
-	d.AppCert, d.AppKey, err = authority.write("app.weir.test")
+	d.AppCert, d.AppKey, err = ca.write("app.weir.test")
 	failed = errors.Join(failed, err)
-	d.SiteCert, d.SiteKey, err = authority.write("site.weir.test")
+	d.SiteCert, d.SiteKey, err = ca.write("site.weir.test")
 	return errors.Join(failed, err)
 }
 
@@ -177,7 +180,7 @@ func (d *demo) choosePorts() error {
 	return nil
 }
 
-func render(w io.Writer, text string, n *demoNode) error {
+func render(w io.Writer, text string, n *node) error {
 	t, err := template.New("").Parse(text)
 	if err != nil {
 		return err

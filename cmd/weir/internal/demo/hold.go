@@ -13,7 +13,7 @@ import (
 	"github.com/weirlb/weir/internal/backoff"
 )
 
-// holdConfig is the configuration of the scene: one web server and one TCP server, whose clients are held while they restart.
+// holdConfig has an HTTP service and a TCP service with one server each.
 const holdConfig = `admin: { address: "%s" }
 
 entryPoints:
@@ -37,23 +37,23 @@ tcp:
     db: { loadBalancer: { servers: [ { address: "%s" } ] } }
 `
 
-// holdScene restarts the only server of two services under load: of one that holds its clients by itself, and of one that is held by
-// command.
+// holdScene restarts the only server of two services under load. One service holds its clients automatically, and the
+// other is held by an admin command.
 type holdScene struct {
 	Options
-	admin, web, db  string // addresses of weir
-	webTo, dbTo     string // and of the servers
-	webRun, dbRun   *demoBackends
-	lead, down, end time.Duration // before, during and after each restart
+	admin, web, db              string // weir's addresses
+	webServerAddr, dbServerAddr string // the servers' addresses
+	webServer, dbServer         *backends
+	before, down, after         time.Duration // how long the load runs before, during and after each restart
 }
 
 func runHoldScene(ctx context.Context, o Options) error {
-	s := &holdScene{Options: o, lead: 2 * time.Second, down: 1500 * time.Millisecond, end: 2 * time.Second}
+	s := &holdScene{Options: o, before: 2 * time.Second, down: 1500 * time.Millisecond, after: 2 * time.Second}
 	_, _, err := s.run(ctx)
 	return err
 }
 
-// run runs the scene and returns what the clients got.
+// run returns the results of the clients of both services.
 func (s *holdScene) run(ctx context.Context) (web, db loadResult, err error) {
 	dir, err := os.MkdirTemp("", "weir-demo-")
 	if err != nil {
@@ -64,19 +64,20 @@ func (s *holdScene) run(ctx context.Context) (web, db loadResult, err error) {
 	if err != nil {
 		return web, db, err
 	}
-	s.admin, s.web, s.db, s.webTo, s.dbTo = free[0], free[1], free[2], free[3], free[4]
+	s.admin, s.web, s.db, s.webServerAddr, s.dbServerAddr = free[0], free[1], free[2], free[3], free[4]
 	file := filepath.Join(dir, "weir.yaml")
-	if err := os.WriteFile(file, fmt.Appendf(nil, holdConfig, s.admin, s.web, s.db, s.webTo, s.dbTo), 0o600); err != nil {
+	text := fmt.Appendf(nil, holdConfig, s.admin, s.web, s.db, s.webServerAddr, s.dbServerAddr)
+	if err := os.WriteFile(file, text, 0o600); err != nil {
 		return web, db, err
 	}
 	if err := s.startWeb(); err != nil {
 		return web, db, err
 	}
-	defer func() { s.webRun.close() }()
+	defer func() { s.webServer.close() }()
 	if err := s.startDB(); err != nil {
 		return web, db, err
 	}
-	defer func() { s.dbRun.close() }()
+	defer func() { s.dbServer.close() }()
 	err = runNodes(ctx, []string{file}, s.Options, func(ctx context.Context) error {
 		if web, err = s.restartWeb(ctx); err != nil {
 			return err
@@ -88,24 +89,25 @@ func (s *holdScene) run(ctx context.Context) (web, db loadResult, err error) {
 }
 
 func (s *holdScene) startWeb() error {
-	s.webRun = newDemoBackends()
-	s.webRun.addr = s.webTo
-	_, err := s.webRun.http("web")
+	s.webServer = newBackends()
+	s.webServer.addr = s.webServerAddr
+	_, err := s.webServer.http("web")
 	return err
 }
 
 func (s *holdScene) startDB() error {
-	s.dbRun = newDemoBackends()
-	s.dbRun.addr = s.dbTo
-	_, err := s.dbRun.echo("db")
+	s.dbServer = newBackends()
+	s.dbServer.addr = s.dbServerAddr
+	_, err := s.dbServer.echo("db")
 	return err
 }
 
 // restartWeb kills the web server and starts it again.
 func (s *holdScene) restartWeb(ctx context.Context) (loadResult, error) {
-	fmt.Fprintf(s.Out, "The only server of the service web has holdFor: 10s. It is killed, and started again after %v.\n\n", s.down)
+	fmt.Fprintf(s.Out, "The only server of the service web has holdFor: 10s. It is killed, "+
+		"and started again after %v.\n\n", s.down)
 	return s.underLoad(ctx, "web", webClient("http://"+s.web+"/"), func() error {
-		s.webRun.close()
+		s.webServer.close()
 		if err := backoff.Sleep(ctx, s.down); err != nil {
 			return err
 		}
@@ -113,13 +115,14 @@ func (s *holdScene) restartWeb(ctx context.Context) (loadResult, error) {
 	})
 }
 
-// restartDB holds the service, restarts its server when nothing is under way, and releases the clients.
+// restartDB holds the service, restarts its server once it is idle, and releases the clients.
 func (s *holdScene) restartDB(ctx context.Context) (loadResult, error) {
 	client, err := admin.NewClient(s.admin)
 	if err != nil {
 		return loadResult{}, err
 	}
-	fmt.Fprintf(s.Out, "\nThe only server of the TCP service db is restarted between these commands:\n  weir hold db\n  weir release db\n\n")
+	fmt.Fprintf(s.Out, "\nThe only server of the TCP service db is restarted between these commands:\n"+
+		"  weir hold db\n  weir release db\n\n")
 	return s.underLoad(ctx, "db", lineClient(s.db), func() error {
 		_, err := client.Hold(ctx, admin.Hold{Service: "db", For: time.Hour})
 		if err == nil {
@@ -128,7 +131,7 @@ func (s *holdScene) restartDB(ctx context.Context) (loadResult, error) {
 		if err != nil {
 			return err
 		}
-		s.dbRun.close()
+		s.dbServer.close()
 		if err := backoff.Sleep(ctx, s.down); err != nil {
 			return err
 		}
@@ -140,16 +143,17 @@ func (s *holdScene) restartDB(ctx context.Context) (loadResult, error) {
 	})
 }
 
-// underLoad calls restart while clients are at work, and prints what they got.
-func (s *holdScene) underLoad(ctx context.Context, name string, client loadClient, restart func() error) (loadResult, error) {
+// underLoad calls restart while clients are running, and prints their results.
+func (s *holdScene) underLoad(ctx context.Context, name string, client loadClient,
+	restart func() error) (loadResult, error) {
 	load := startLoad(ctx, name, 100, 100*time.Millisecond, client)
 	defer load.stop()
-	err := backoff.Sleep(ctx, s.lead)
+	err := backoff.Sleep(ctx, s.before)
 	if err == nil {
 		err = restart()
 	}
 	if err == nil {
-		err = backoff.Sleep(ctx, s.end)
+		err = backoff.Sleep(ctx, s.after)
 	}
 	if err != nil {
 		return loadResult{}, err

@@ -15,46 +15,47 @@ import (
 )
 
 const (
-	maxLoadRate    = 1000             // clients a second
-	maxLoadOpen    = 1000             // clients at once; further ones begin when one has finished
-	loadPatience   = 30 * time.Second // of one client
-	maxLoadReasons = 5                // different errors that are remembered
+	maxLoadRate    = 1000             // clients per second
+	maxLoadOpen    = 1000             // concurrent clients; further clients wait
+	loadTimeout    = 30 * time.Second // limit for one client
+	maxLoadReasons = 5                // distinct errors that are recorded
 )
 
-// loadClient is one client of a load: it asks for something and returns an error if it does not get it.
+// loadClient makes one request and returns an error if it fails.
 type loadClient func(ctx context.Context) error
 
-// demoLoad starts clients at a steady rate, whether earlier ones have finished or not, and counts what they get.
-type demoLoad struct {
+// loadGenerator starts clients at a constant rate, without waiting for earlier clients, and counts their results.
+type loadGenerator struct {
 	name   string
 	client loadClient
 	cancel context.CancelFunc
-	open   chan struct{} // one for each client at work
+	open   chan struct{} // semaphore for running clients
 	wg     sync.WaitGroup
 
-	mu      sync.Mutex
-	last    time.Time // of the last answer, or the start
-	answers curve
-	errors  curve
-	pause   time.Duration
-	slowest time.Duration
-	reasons map[string]int
+	mu        sync.Mutex
+	last      time.Time // time of the last response, or of the start
+	responses histogram
+	errors    histogram
+	pause     time.Duration
+	slowest   time.Duration
+	reasons   map[string]int
 }
 
-// startLoad starts a load until stop, or until ctx ends. interval is the width of a column of its curve.
-func startLoad(ctx context.Context, name string, perSecond int, interval time.Duration, client loadClient) *demoLoad {
+// startLoad starts clients until stop is called or ctx ends. interval is the column width of the histograms.
+func startLoad(ctx context.Context, name string, perSecond int, interval time.Duration,
+	client loadClient) *loadGenerator {
 	ctx, cancel := context.WithCancel(ctx)
 	now := time.Now()
-	l := &demoLoad{
+	l := &loadGenerator{
 		name: name, client: client, cancel: cancel, open: make(chan struct{}, maxLoadOpen), last: now,
-		answers: newCurve(now, interval), errors: newCurve(now, interval), reasons: make(map[string]int),
+		responses: newHistogram(now, interval), errors: newHistogram(now, interval), reasons: make(map[string]int),
 	}
 	l.wg.Go(func() { l.run(ctx, time.Second/time.Duration(min(perSecond, maxLoadRate))) })
 	return l
 }
 
-func (l *demoLoad) run(ctx context.Context, every time.Duration) {
-	tick := time.NewTicker(every)
+func (l *loadGenerator) run(ctx context.Context, interval time.Duration) {
+	tick := time.NewTicker(interval)
 	defer tick.Stop()
 	for {
 		select {
@@ -68,15 +69,15 @@ func (l *demoLoad) run(ctx context.Context, every time.Duration) {
 		case l.open <- struct{}{}:
 		}
 		l.wg.Go(func() {
-			l.one(context.WithoutCancel(ctx)) // stop lets it finish
+			l.runClient(context.WithoutCancel(ctx)) // stop lets it finish
 			<-l.open
 		})
 	}
 }
 
-// one runs one client and counts its result.
-func (l *demoLoad) one(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, loadPatience)
+// runClient runs one client and counts its result.
+func (l *loadGenerator) runClient(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, loadTimeout)
 	defer cancel()
 	start := time.Now()
 	err := l.client(ctx)
@@ -91,37 +92,37 @@ func (l *demoLoad) one(ctx context.Context) {
 		}
 		return
 	}
-	l.answers.add(now)
+	l.responses.add(now)
 	l.pause = max(l.pause, now.Sub(l.last))
 	l.last = now
 }
 
-// stop starts no more clients, waits for those at work, and returns what they got.
-func (l *demoLoad) stop() loadResult {
+// stop waits for the running clients and returns the results.
+func (l *loadGenerator) stop() loadResult {
 	l.cancel()
 	l.wg.Wait()
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return loadResult{
-		name: l.name, answers: l.answers, errors: l.errors, reasons: maps.Clone(l.reasons),
+		name: l.name, responses: l.responses, errors: l.errors, reasons: maps.Clone(l.reasons),
 		pause: max(l.pause, time.Since(l.last)), slowest: l.slowest,
 	}
 }
 
-// loadResult is what the clients of a load got.
+// loadResult summarizes the results of a load's clients.
 type loadResult struct {
-	name            string
-	answers, errors curve
-	reasons         map[string]int // errors by text, the first few
-	pause           time.Duration  // longest time without an answer
-	slowest         time.Duration  // longest time that one client took
+	name              string
+	responses, errors histogram
+	reasons           map[string]int // counts of the first maxLoadReasons distinct errors
+	pause             time.Duration  // longest time without a response
+	slowest           time.Duration  // longest time that one client took
 }
 
-// print writes the result with its curve.
+// print writes the totals and the histograms.
 func (r loadResult) print(out io.Writer) {
 	fmt.Fprintf(out, "%s: %d answers, %d errors, longest pause %d ms, slowest answer %d ms\n",
-		r.name, r.answers.total(), r.errors.total(), r.pause.Milliseconds(), r.slowest.Milliseconds())
-	fmt.Fprint(out, r.answers.draw("answers"))
+		r.name, r.responses.total(), r.errors.total(), r.pause.Milliseconds(), r.slowest.Milliseconds())
+	fmt.Fprint(out, r.responses.draw("answers"))
 	if r.errors.total() > 0 {
 		fmt.Fprint(out, r.errors.draw("errors"))
 	}
@@ -130,8 +131,8 @@ func (r loadResult) print(out io.Writer) {
 	}
 }
 
-// webClient requests a URL on a connection of its own, so that no retry of the HTTP client hides an error. Any status but 200
-// is an error.
+// webClient requests a URL over a new connection each time, so that the HTTP client's retries cannot hide an error. Any
+// status other than 200 is an error.
 func webClient(url string) loadClient {
 	client := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
 	return func(ctx context.Context) error {
@@ -154,28 +155,28 @@ func webClient(url string) loadClient {
 	}
 }
 
-// lineClient opens a TCP connection, sends a line and waits for one.
+// lineClient opens a TCP connection, sends a line and waits for a line in return.
 func lineClient(addr string) loadClient {
 	return func(ctx context.Context) error {
 		conn, err := new(net.Dialer).DialContext(ctx, "tcp", addr)
 		if err != nil {
-			return fmt.Errorf("connect: %w", errorKind(err))
+			return fmt.Errorf("connect: %w", withoutAddrs(err))
 		}
 		defer conn.Close()
 		deadline, _ := ctx.Deadline()
 		_ = conn.SetDeadline(deadline) // fails only when conn is closed
 		if _, err := io.WriteString(conn, "hello\n"); err != nil {
-			return fmt.Errorf("send: %w", errorKind(err))
+			return fmt.Errorf("send: %w", withoutAddrs(err))
 		}
 		if _, err := bufio.NewReader(conn).ReadString('\n'); err != nil {
-			return fmt.Errorf("receive: %w", errorKind(err))
+			return fmt.Errorf("receive: %w", withoutAddrs(err))
 		}
 		return nil
 	}
 }
 
-// errorKind returns err without the addresses of its connection, so that equal errors have equal texts.
-func errorKind(err error) error {
+// withoutAddrs strips the connection's addresses from err, so that equal errors have the same text.
+func withoutAddrs(err error) error {
 	if op, ok := err.(*net.OpError); ok { //nolint:errorlint // net returns it unwrapped
 		return op.Err
 	}
@@ -183,44 +184,45 @@ func errorKind(err error) error {
 }
 
 const (
-	curveHeight = 5  // rows of a drawn curve
-	curveWidth  = 72 // and its columns; longer ones are summed up
+	histogramHeight = 5  // rows
+	histogramWidth  = 72 // maximum number of columns; beyond it, intervals are merged
 )
 
-// curve counts events by intervals of time.
-type curve struct {
-	start  time.Time
-	every  time.Duration
-	counts []int
+// histogram counts events per time interval.
+type histogram struct {
+	start    time.Time
+	interval time.Duration
+	counts   []int
 }
 
-func newCurve(start time.Time, every time.Duration) curve { return curve{start: start, every: every} }
+func newHistogram(start time.Time, interval time.Duration) histogram {
+	return histogram{start: start, interval: interval}
+}
 
-// add counts an event.
-func (c *curve) add(now time.Time) {
-	i := int(max(0, now.Sub(c.start)) / c.every)
-	if i >= len(c.counts) {
-		c.counts = append(c.counts, make([]int, i+1-len(c.counts))...)
+func (h *histogram) add(now time.Time) {
+	i := int(max(0, now.Sub(h.start)) / h.interval)
+	if i >= len(h.counts) {
+		h.counts = append(h.counts, make([]int, i+1-len(h.counts))...)
 	}
-	c.counts[i]++
+	h.counts[i]++
 }
 
-func (c *curve) total() int {
+func (h *histogram) total() int {
 	sum := 0
-	for _, n := range c.counts {
+	for _, n := range h.counts {
 		sum += n
 	}
 	return sum
 }
 
-// draw returns the curve as lines of text. Every column with an event has at least one mark.
-func (c *curve) draw(unit string) string {
-	merged := (len(c.counts) + curveWidth - 1) / curveWidth
+// draw renders the histogram as text. A column that has any event is at least one row high.
+func (h *histogram) draw(unit string) string {
+	merged := (len(h.counts) + histogramWidth - 1) / histogramWidth
 	if merged == 0 {
 		return ""
 	}
 	var columns []int
-	for group := range slices.Chunk(c.counts, merged) {
+	for group := range slices.Chunk(h.counts, merged) {
 		sum := 0
 		for _, n := range group {
 			sum += n
@@ -228,22 +230,23 @@ func (c *curve) draw(unit string) string {
 		columns = append(columns, sum)
 	}
 	top := max(1, slices.Max(columns))
-	every := c.every * time.Duration(merged)
+	interval := h.interval * time.Duration(merged)
 	var b strings.Builder
-	for row := curveHeight; row > 0; row-- {
+	for row := histogramHeight; row > 0; row-- {
 		label := ""
-		if row == curveHeight {
+		if row == histogramHeight {
 			label = fmt.Sprint(top)
 		}
 		line := make([]byte, len(columns))
 		for i, n := range columns {
 			line[i] = ' '
-			if (n*curveHeight+top-1)/top >= row {
+			if (n*histogramHeight+top-1)/top >= row {
 				line[i] = '#'
 			}
 		}
 		fmt.Fprintf(&b, "%7s |%s\n", label, strings.TrimRight(string(line), " "))
 	}
-	fmt.Fprintf(&b, "      0 +%s %s in each %v, for %v\n", strings.Repeat("-", len(columns)), unit, every, every*time.Duration(len(columns)))
+	fmt.Fprintf(&b, "      0 +%s %s in each %v, for %v\n", strings.Repeat("-", len(columns)), unit, interval,
+		interval*time.Duration(len(columns)))
 	return b.String()
 }

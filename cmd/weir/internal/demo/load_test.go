@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// TestDemoLoad runs a load whose clients wait for a second, then fail for half a second.
-func TestDemoLoad(t *testing.T) {
+// TestLoad runs a load whose clients wait for a second, then fail for half a second.
+func TestLoad(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		start := time.Now()
 		var clients atomic.Int32
@@ -27,8 +27,8 @@ func TestDemoLoad(t *testing.T) {
 		})
 		time.Sleep(4*time.Second + time.Millisecond)
 		r := load.stop()
-		if n := int(clients.Load()); n != 400 || r.answers.total()+r.errors.total() != n || r.errors.total() != 49 || r.reasons["refused"] != 49 {
-			t.Errorf("%d clients, %d answers, %d errors, %v", n, r.answers.total(), r.errors.total(), r.reasons)
+		if n := int(clients.Load()); n != 400 || r.responses.total()+r.errors.total() != n || r.errors.total() != 49 || r.reasons["refused"] != 49 {
+			t.Errorf("%d clients, %d answers, %d errors, %v", n, r.responses.total(), r.errors.total(), r.reasons)
 		}
 		if r.pause != time.Second || r.slowest != 990*time.Millisecond {
 			t.Errorf("pause %v, slowest %v", r.pause, r.slowest)
@@ -50,8 +50,8 @@ func TestDemoLoad(t *testing.T) {
 	})
 }
 
-// TestDemoLoadIsBounded checks that clients that never finish do not add up.
-func TestDemoLoadIsBounded(t *testing.T) {
+// TestLoadIsBounded checks that clients that never finish do not add up.
+func TestLoadIsBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var open, most atomic.Int32
 		load := startLoad(t.Context(), "requests", maxLoadRate, time.Second, func(ctx context.Context) error {
@@ -61,7 +61,7 @@ func TestDemoLoadIsBounded(t *testing.T) {
 			return ctx.Err()
 		})
 		time.Sleep(10 * time.Second)
-		if r := load.stop(); most.Load() != maxLoadOpen || r.errors.total() != maxLoadOpen || r.slowest != loadPatience {
+		if r := load.stop(); most.Load() != maxLoadOpen || r.errors.total() != maxLoadOpen || r.slowest != loadTimeout {
 			t.Errorf("%d at once, %d errors, slowest %v", most.Load(), r.errors.total(), r.slowest)
 		}
 	})

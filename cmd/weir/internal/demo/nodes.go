@@ -17,16 +17,16 @@ import (
 	"github.com/weirlb/weir/server"
 )
 
-const demoKeyFile = "cluster.key"
+const clusterKeyFile = "cluster.key"
 
-// writeDemoKey creates the key of a demo's cluster. Without one, every user of the host could join it.
-func writeDemoKey(dir string) error {
+// writeClusterKey creates the cluster key. Without a key, any user on the host could join the cluster.
+func writeClusterKey(dir string) error {
 	key := base64.StdEncoding.EncodeToString([]byte(rand.Text()))
-	return os.WriteFile(filepath.Join(dir, demoKeyFile), []byte(key+"\n"), 0o600)
+	return os.WriteFile(filepath.Join(dir, clusterKeyFile), []byte(key+"\n"), 0o600)
 }
 
-// runNodes runs a weir for each configuration file, calls run when all are ready, and stops them when it returns. Each loads
-// its file again when it changes.
+// runNodes starts a node for each configuration file, calls run once all are ready, and stops the nodes when run
+// returns. Each node reloads its file when the file changes.
 func runNodes(ctx context.Context, files []string, o Options, run func(ctx context.Context) error) error {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
@@ -36,7 +36,7 @@ func runNodes(ctx context.Context, files []string, o Options, run func(ctx conte
 		s, err := newNode(file, o, len(files) > 1)
 		if err != nil {
 			stop()
-			return errors.Join(err, join(done, len(servers)))
+			return errors.Join(err, awaitStopped(done, len(servers)))
 		}
 		servers = append(servers, s)
 		go func() { done <- s.Run(ctx) }()
@@ -45,17 +45,17 @@ func runNodes(ctx context.Context, files []string, o Options, run func(ctx conte
 		select {
 		case err := <-done: // failed to start
 			stop()
-			return errors.Join(err, join(done, len(files)-1))
+			return errors.Join(err, awaitStopped(done, len(files)-1))
 		case <-s.Ready():
 		}
 	}
 	err := run(ctx)
 	stop()
-	return errors.Join(err, join(done, len(files)))
+	return errors.Join(err, awaitStopped(done, len(files)))
 }
 
-// join waits until n servers have stopped and returns their errors.
-func join(done <-chan error, n int) error {
+// awaitStopped waits until n servers have stopped and returns their errors.
+func awaitStopped(done <-chan error, n int) error {
 	var failed error
 	for range n {
 		failed = errors.Join(failed, <-done)
@@ -63,7 +63,7 @@ func join(done <-chan error, n int) error {
 	return failed
 }
 
-// newNode returns the server for a configuration file. With named, its log says the name of the file.
+// newNode returns the server for a configuration file. If named is set, its log lines include the file's name.
 func newNode(file string, o Options, named bool) (*server.Server, error) {
 	load := config.Loader{Paths: []string{file}}.Load
 	cfg, err := load()
@@ -77,21 +77,21 @@ func newNode(file string, o Options, named bool) (*server.Server, error) {
 	return server.New(server.Options{Config: cfg, Load: load, Watch: true, Log: log, Build: o.Build}), nil
 }
 
-// The demo's ports are below those that Linux gives to outgoing connections, which could take one before a node binds it.
-const demoFirstPort, demoPorts = 30000, 2768
+// The ports lie below Linux's ephemeral range, so that no outgoing connection takes one before a node binds it.
+const firstPort, numPorts = 30000, 2768
 
-// Each process starts at a random port, and goes on from there in later calls.
+// Each process starts at a random port, and later calls continue from there.
 var (
-	demoPortOffset = mathrand.Uint32N(demoPorts)
-	demoPortsTried atomic.Uint32
+	portOffset = mathrand.Uint32N(numPorts)
+	portsTried atomic.Uint32
 )
 
 // freeAddresses returns n different loopback addresses that are free for TCP and UDP.
 func freeAddresses(n int) ([]string, error) {
 	var addrs []string
 	var err error
-	for i := 0; i < demoPorts && len(addrs) < n; i++ {
-		addr := fmt.Sprintf("127.0.0.1:%d", demoFirstPort+(demoPortOffset+demoPortsTried.Add(1))%demoPorts)
+	for i := 0; i < numPorts && len(addrs) < n; i++ {
+		addr := fmt.Sprintf("127.0.0.1:%d", firstPort+(portOffset+portsTried.Add(1))%numPorts)
 		if failed := tryBind(addr); failed != nil {
 			err = failed
 			continue
@@ -99,7 +99,8 @@ func freeAddresses(n int) ([]string, error) {
 		addrs = append(addrs, addr)
 	}
 	if len(addrs) < n {
-		return nil, fmt.Errorf("fewer than %d ports from %d to %d are free: %w", n, demoFirstPort, demoFirstPort+demoPorts-1, err)
+		return nil, fmt.Errorf("fewer than %d ports from %d to %d are free: %w",
+			n, firstPort, firstPort+numPorts-1, err)
 	}
 	return addrs, nil
 }

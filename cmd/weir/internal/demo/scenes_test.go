@@ -14,9 +14,9 @@ import (
 func TestSceneSpread(t *testing.T) {
 	t.Parallel()
 	var out strings.Builder
-	s := &spreadScene{Options: Options{Out: &out, Log: io.Discard}, clients: 400, over: 2500 * time.Millisecond, every: 250 * time.Millisecond}
+	s := &spreadScene{Options: Options{Out: &out, Log: io.Discard}, clients: 400, over: 2500 * time.Millisecond, interval: 250 * time.Millisecond}
 	if weirtest.Soak() {
-		s.clients, s.over, s.every = 4000, time.Minute, 6*time.Second
+		s.clients, s.over, s.interval = 4000, time.Minute, 6*time.Second
 	}
 	parts, err := s.run(t.Context())
 	if err != nil {
@@ -42,7 +42,7 @@ func TestSceneSpread(t *testing.T) {
 // TestSceneApply runs the scene and checks that only the clients of the first node get errors, and that answers follow the errors.
 func TestSceneApply(t *testing.T) {
 	t.Parallel()
-	s := &applyScene{Options: Options{Out: t.Output(), Log: t.Output()}, lead: 100 * time.Millisecond, end: time.Second}
+	s := &applyScene{Options: Options{Out: t.Output(), Log: t.Output()}, before: 100 * time.Millisecond, after: time.Second}
 	got, refused, err := s.run(t.Context())
 	if err != nil {
 		t.Fatal(err)
@@ -51,8 +51,8 @@ func TestSceneApply(t *testing.T) {
 		t.Errorf("reason %v", refused)
 	}
 	for i, r := range got {
-		if errors := r.errors.total(); (errors > 0) != (i == 0) || r.answers.total() == 0 || len(r.answers.counts) < len(r.errors.counts) {
-			t.Errorf("%s: answers %v, errors %v", r.name, r.answers.counts, r.errors.counts)
+		if errors := r.errors.total(); (errors > 0) != (i == 0) || r.responses.total() == 0 || len(r.responses.counts) < len(r.errors.counts) {
+			t.Errorf("%s: answers %v, errors %v", r.name, r.responses.counts, r.errors.counts)
 		}
 	}
 }
@@ -60,15 +60,15 @@ func TestSceneApply(t *testing.T) {
 // TestSceneHold runs the scene and checks that no client gets an error, and that answers resume after the restart.
 func TestSceneHold(t *testing.T) {
 	t.Parallel()
-	s := &holdScene{Options: Options{Out: t.Output(), Log: t.Output()}, lead: 200 * time.Millisecond, down: time.Second, end: 200 * time.Millisecond}
+	s := &holdScene{Options: Options{Out: t.Output(), Log: t.Output()}, before: 200 * time.Millisecond, down: time.Second, after: 200 * time.Millisecond}
 	web, db, err := s.run(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, r := range []loadResult{web, db} {
-		lastAnswer := time.Duration(len(r.answers.counts)) * r.answers.every // rounded up
-		if r.errors.total() != 0 || lastAnswer < s.lead+s.down || r.pause < s.down/2 {
-			t.Errorf("%s: %d answers, %d errors, longest pause %v", r.name, r.answers.total(), r.errors.total(), r.pause)
+		lastAnswer := time.Duration(len(r.responses.counts)) * r.responses.interval // rounded up
+		if r.errors.total() != 0 || lastAnswer < s.before+s.down || r.pause < s.down/2 {
+			t.Errorf("%s: %d answers, %d errors, longest pause %v", r.name, r.responses.total(), r.errors.total(), r.pause)
 		}
 	}
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/weirlb/weir/internal/backoff"
 )
 
-// spreadConfig is the configuration of the scene: one service with two TCP servers.
+// spreadConfig has one TCP service with two servers.
 const spreadConfig = `admin: { address: "%s" }
 
 entryPoints:
@@ -31,30 +31,30 @@ tcp:
 // pollInterval is how often the scene counts the connections of a server.
 const pollInterval = 250 * time.Millisecond
 
-// spreadScene empties a server twice, at once and over a time, and gives it clients again.
+// spreadScene drains a server twice, first at once and then gradually, and then rebalances clients onto it.
 type spreadScene struct {
 	Options
-	clients int
-	over    time.Duration // of the second time, and of the way back
-	every   time.Duration // column of the curves
-	admin   *admin.Client
-	chat    string // address
+	clients  int
+	over     time.Duration // duration of the gradual drain and of the rebalancing
+	interval time.Duration // column width of the histograms
+	admin    *admin.Client
+	chat     string // the entrypoint's address
 }
 
 func runSpreadScene(ctx context.Context, o Options) error {
-	s := &spreadScene{Options: o, clients: 2000, over: 20 * time.Second, every: time.Second}
+	s := &spreadScene{Options: o, clients: 2000, over: 20 * time.Second, interval: time.Second}
 	_, err := s.run(ctx)
 	return err
 }
 
-// run runs the scene and returns, for each of its parts, when clients have connected anew.
-func (s *spreadScene) run(ctx context.Context) (parts [3]curve, err error) {
+// run returns a histogram of reconnects for each of the three steps.
+func (s *spreadScene) run(ctx context.Context) (parts [3]histogram, err error) {
 	dir, err := os.MkdirTemp("", "weir-demo-")
 	if err != nil {
 		return parts, err
 	}
 	defer os.RemoveAll(dir)
-	servers := newDemoBackends()
+	servers := newBackends()
 	defer servers.close()
 	var addrs [2]string
 	for i, name := range [...]string{"one", "two"} {
@@ -67,7 +67,8 @@ func (s *spreadScene) run(ctx context.Context) (parts [3]curve, err error) {
 		return parts, err
 	}
 	file := filepath.Join(dir, "weir.yaml")
-	if err := os.WriteFile(file, fmt.Appendf(nil, spreadConfig, free[0], free[1], s.over, addrs[0], addrs[1]), 0o600); err != nil {
+	text := fmt.Appendf(nil, spreadConfig, free[0], free[1], s.over, addrs[0], addrs[1])
+	if err := os.WriteFile(file, text, 0o600); err != nil {
 		return parts, err
 	}
 	if s.admin, err = admin.NewClient(free[0]); err != nil {
@@ -75,7 +76,8 @@ func (s *spreadScene) run(ctx context.Context) (parts [3]curve, err error) {
 	}
 	s.chat = free[1]
 	err = runNodes(ctx, []string{file}, s.Options, func(ctx context.Context) error {
-		fmt.Fprintf(s.Out, "%d clients keep a connection to one of two servers, and connect anew as soon as it ends.\n\n", s.clients)
+		fmt.Fprintf(s.Out, "%d clients keep a connection to one of two servers, "+
+			"and connect anew as soon as it ends.\n\n", s.clients)
 		if parts[0], err = s.empty(ctx, addrs[0], 0); err != nil {
 			return err
 		}
@@ -88,79 +90,87 @@ func (s *spreadScene) run(ctx context.Context) (parts [3]curve, err error) {
 	return parts, err
 }
 
-// empty drains a server and returns when its clients have connected anew.
-func (s *spreadScene) empty(ctx context.Context, server string, over time.Duration) (curve, error) {
-	clients, err := startLastingClients(ctx, s.chat, s.clients)
+// empty drains a server and returns the histogram of reconnects.
+func (s *spreadScene) empty(ctx context.Context, server string, over time.Duration) (histogram, error) {
+	clients, err := startLongLivedClients(ctx, s.chat, s.clients)
 	if err != nil {
-		return curve{}, err
+		return histogram{}, err
 	}
 	defer clients.stop()
-	had, err := s.active(ctx, server)
+	initial, err := s.active(ctx, server)
 	if err != nil {
-		return curve{}, err
+		return histogram{}, err
 	}
-	begun := time.Now()
+	start := time.Now()
 	if err := s.drain(ctx, server, true, over); err != nil {
-		return curve{}, err
+		return histogram{}, err
 	}
 	if over == 0 {
 		fmt.Fprintf(s.Out, "weir drain %s, and all its connections are closed at once:\n\n", server)
-		if _, err := s.admin.CloseConnections(ctx, admin.CloseConnections{ConnectionFilter: admin.ConnectionFilter{Backend: server}}); err != nil {
-			return curve{}, err
+		filter := admin.ConnectionFilter{Backend: server}
+		if _, err := s.admin.CloseConnections(ctx, admin.CloseConnections{ConnectionFilter: filter}); err != nil {
+			return histogram{}, err
 		}
 	} else {
 		fmt.Fprintf(s.Out, "weir drain %s --over %v --wait:\n\n", server, over)
 	}
-	reconnects, err := s.watch(ctx, clients, begun, server, func(active int64) bool { return active == 0 && clients.ended() >= had })
+	reconnects, err := s.watch(ctx, clients, start, server, func(active int64) bool {
+		return active == 0 && clients.ended() >= initial
+	})
 	if err != nil {
-		return curve{}, err
+		return histogram{}, err
 	}
 	fmt.Fprintf(s.Out, "The server is empty.\n\n")
 	return reconnects, s.drain(ctx, server, false, 0)
 }
 
-// refill puts a drained server back into service, while all clients are at the other one.
-func (s *spreadScene) refill(ctx context.Context, server string) (curve, error) {
+// refill undrains a server while all clients are connected to the other server.
+func (s *spreadScene) refill(ctx context.Context, server string) (histogram, error) {
 	if err := s.drain(ctx, server, true, 0); err != nil {
-		return curve{}, err
+		return histogram{}, err
 	}
-	clients, err := startLastingClients(ctx, s.chat, s.clients)
+	clients, err := startLongLivedClients(ctx, s.chat, s.clients)
 	if err != nil {
-		return curve{}, err
+		return histogram{}, err
 	}
 	defer clients.stop()
-	begun := time.Now()
+	start := time.Now()
 	if err := s.drain(ctx, server, false, 0); err != nil {
-		return curve{}, err
+		return histogram{}, err
 	}
 	fmt.Fprintf(s.Out, "weir undrain %s, with rebalance: %v:\n\n", server, s.over)
-	reconnects, err := s.watch(ctx, clients, begun, server, func(active int64) bool { return active >= int64(s.clients)*99/200 })
+	reconnects, err := s.watch(ctx, clients, start, server, func(active int64) bool {
+		return active >= int64(s.clients)*99/200
+	})
 	if err == nil {
 		fmt.Fprintf(s.Out, "Both servers have as many clients.\n\n")
 	}
 	return reconnects, err
 }
 
-// watch waits until a server has the right number of connections. It stops the clients, and shows when they have connected anew.
-func (s *spreadScene) watch(ctx context.Context, clients *lastingClients, begun time.Time, server string, right func(active int64) bool) (curve, error) {
+// watch waits until reached accepts the server's number of connections. Then it stops the clients and prints the
+// histogram of reconnects.
+func (s *spreadScene) watch(ctx context.Context, clients *longLivedClients, start time.Time, server string,
+	reached func(active int64) bool) (histogram, error) {
 	for done := false; !done; {
 		if err := backoff.Sleep(ctx, pollInterval); err != nil {
-			return curve{}, err
+			return histogram{}, err
 		}
 		active, err := s.active(ctx, server)
 		if err != nil {
-			return curve{}, err
+			return histogram{}, err
 		}
-		done = right(active)
+		done = reached(active)
 	}
-	if err := backoff.Sleep(ctx, pollInterval); err != nil { // for the last clients
-		return curve{}, err
+	if err := backoff.Sleep(ctx, pollInterval); err != nil { // let the last clients reconnect
+		return histogram{}, err
 	}
-	reconnects := newCurve(begun, s.every)
+	reconnects := newHistogram(start, s.interval)
 	for _, at := range clients.stop() {
 		reconnects.add(at)
 	}
-	fmt.Fprintf(s.Out, "%s\nMost reconnects in %v: %d of %d. ", reconnects.draw("reconnects"), s.every, slices.Max(append(reconnects.counts, 0)), reconnects.total())
+	fmt.Fprintf(s.Out, "%s\nMost reconnects in %v: %d of %d. ", reconnects.draw("reconnects"), s.interval,
+		slices.Max(append(reconnects.counts, 0)), reconnects.total())
 	return reconnects, nil
 }
 
@@ -178,8 +188,8 @@ func (s *spreadScene) drain(ctx context.Context, server string, on bool, over ti
 	return err
 }
 
-// lastingClients keep a connection each, and connect anew when it ends.
-type lastingClients struct {
+// longLivedClients each keep one connection open, and reconnect when it closes.
+type longLivedClients struct {
 	cancel  context.CancelFunc
 	running sync.WaitGroup
 
@@ -187,10 +197,10 @@ type lastingClients struct {
 	reconnects []time.Time
 }
 
-// startLastingClients returns when all clients are connected.
-func startLastingClients(ctx context.Context, addr string, count int) (*lastingClients, error) {
+// startLongLivedClients returns once all clients are connected.
+func startLongLivedClients(ctx context.Context, addr string, count int) (*longLivedClients, error) {
 	ctx, cancel := context.WithCancel(ctx)
-	c := &lastingClients{cancel: cancel}
+	c := &longLivedClients{cancel: cancel}
 	connected := make(chan error, count)
 	for range count {
 		conn, err := c.connect(ctx, addr)
@@ -201,7 +211,7 @@ func startLastingClients(ctx context.Context, addr string, count int) (*lastingC
 		c.running.Go(func() {
 			for err := error(nil); err == nil; {
 				stop := context.AfterFunc(ctx, func() { _ = conn.Close() })
-				_, _ = io.Copy(io.Discard, conn) // until it ends, in whatever way
+				_, _ = io.Copy(io.Discard, conn) // any error means that the connection has closed
 				stop()
 				_ = conn.Close()
 				if ctx.Err() != nil {
@@ -224,8 +234,8 @@ func startLastingClients(ctx context.Context, addr string, count int) (*lastingC
 	return c, nil
 }
 
-// connect returns a connection that a server has answered on.
-func (c *lastingClients) connect(ctx context.Context, addr string) (net.Conn, error) {
+// connect returns a connection on which a server has responded.
+func (c *longLivedClients) connect(ctx context.Context, addr string) (net.Conn, error) {
 	conn, err := (&net.Dialer{Timeout: 10 * time.Second}).DialContext(ctx, "tcp", addr)
 	if err != nil {
 		return nil, err
@@ -240,15 +250,15 @@ func (c *lastingClients) connect(ctx context.Context, addr string) (net.Conn, er
 	return conn, nil
 }
 
-// ended returns how often a client has seen its connection end.
-func (c *lastingClients) ended() int64 {
+// ended returns how many connections have closed.
+func (c *longLivedClients) ended() int64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return int64(len(c.reconnects))
 }
 
-// stop disconnects the clients and returns when each has connected anew.
-func (c *lastingClients) stop() []time.Time {
+// stop disconnects the clients and returns the times of all reconnects.
+func (c *longLivedClients) stop() []time.Time {
 	c.cancel()
 	c.running.Wait()
 	return c.reconnects

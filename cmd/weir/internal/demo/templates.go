@@ -1,7 +1,7 @@
 package demo
 
-// demoConfig is the template of the configurations. Users read and edit them.
-const demoConfig = `# The configuration of "weir demo". Changes are loaded when the file is saved.
+// configTemplate is the configuration of a node. Users read and edit the result.
+const configTemplate = `# The configuration of "weir demo". Changes are loaded when the file is saved.
 admin: { address: "{{.Admin}}" }
 {{- if gt (len .Nodes) 1}}
 engine: { loops: 1 }
@@ -82,8 +82,8 @@ tls:
     - { certFile: "{{.SiteCert}}", keyFile: "{{.SiteKey}}" }
 `
 
-// demoText is the template of the text with commands to try.
-const demoText = `
+// guideTemplate lists the commands to try.
+const guideTemplate = `
 weir is running on loopback. Try these commands in another terminal:
 
   TCP, weighted round robin over two backends:
