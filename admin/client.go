@@ -13,6 +13,8 @@ import (
 	"net/url"
 	"strings"
 	"time"
+
+	"github.com/weirlb/weir/internal/httpclient"
 )
 
 // ErrUnreachable is wrapped by every error that means that the admin endpoint could not be reached.
@@ -34,7 +36,7 @@ type Client struct {
 	address string // as given, for messages
 	base    string
 	token   string
-	http    http.Client
+	http    *http.Client
 }
 
 // ClientOptions says how a client logs in.
@@ -56,7 +58,7 @@ func NewClientWith(address string, o ClientOptions) (*Client, error) {
 		Proxy: nil, DialContext: (&net.Dialer{Timeout: 3 * time.Second}).DialContext,
 		TLSClientConfig: o.TLS, TLSHandshakeTimeout: 5 * time.Second,
 	}
-	c.http = http.Client{Transport: transport}
+	c.http = httpclient.FollowingRedirects(transport)
 	switch path, isUnix := unixPath(address); {
 	case isUnix && path == "":
 		return nil, fmt.Errorf("admin address %q has no socket path", address)

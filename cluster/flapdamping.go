@@ -1,6 +1,10 @@
 package cluster
 
-import "time"
+import (
+	"time"
+
+	"github.com/weirlb/weir/internal/backoff"
+)
 
 // hold applies flap damping to a new state and returns the decision. Each failure doubles the time for which the
 // backend stays down. There is no damping when no other backend of the pool is usable: then a backend that works is up. With
@@ -27,9 +31,5 @@ func (c DecisionInput) hold(state State, cause Cause, o Options, now time.Time) 
 
 // hold returns for how long a backend stays down after its nth failure.
 func (o Options) hold(falls int) time.Duration {
-	d := o.Hold
-	for n := 1; n < falls && d < o.MaxHold; n++ {
-		d *= 2
-	}
-	return min(d, o.MaxHold)
+	return backoff.Delay(falls, o.Hold, o.MaxHold)
 }

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/weirlb/weir/internal/backoff"
 )
 
 const (
@@ -45,7 +47,7 @@ func (s *rejoiner) run(ctx context.Context, interval time.Duration, first func()
 		if s.members.size() == 1 {
 			wait = min(wait, soon)
 		}
-		pause(ctx, wait)
+		_ = backoff.Sleep(ctx, wait) // the loop checks ctx
 		s.round(ctx, s.missing())
 	}
 }

@@ -8,7 +8,8 @@ import (
 	"os"
 	"path/filepath"
 	"syscall"
-	"time"
+
+	"github.com/weirlb/weir/internal/file/statefile"
 )
 
 // readState reads a state file. A missing file gives the zero value.
@@ -35,12 +36,6 @@ func readState(path string) (Saved, error) {
 	return saved, nil
 }
 
-// setAside renames an unusable state file, so that an operator can examine it.
-func setAside(path string, now time.Time) (renamed string, err error) {
-	renamed = path + ".unusable-" + now.UTC().Format("20060102T150405")
-	return renamed, os.Rename(path, renamed)
-}
-
 // writeState writes a state file, readable only by its owner because it holds keys. A crash leaves the old or the new
 // file, never a partial one.
 func writeState(path string, saved Saved) (err error) {
@@ -53,30 +48,8 @@ func writeState(path string, saved Saved) (err error) {
 	if err != nil {
 		return err
 	}
-	dir := filepath.Dir(path)
-	if err := os.MkdirAll(dir, 0o700); err != nil {
+	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return err
 	}
-	f, err := os.CreateTemp(dir, filepath.Base(path)+".*")
-	if err != nil {
-		return err
-	}
-	_, err = f.Write(b)
-	err = errors.Join(err, f.Sync(), f.Close())
-	if err == nil {
-		err = os.Rename(f.Name(), path)
-	}
-	if err != nil {
-		return errors.Join(err, os.Remove(f.Name()))
-	}
-	return syncDir(dir)
-}
-
-// syncDir makes a rename durable.
-func syncDir(dir string) error {
-	d, err := os.Open(dir)
-	if err != nil {
-		return err
-	}
-	return errors.Join(d.Sync(), d.Close())
+	return statefile.Write(path, b)
 }

@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/weirlb/weir/internal/file/statefile"
 )
 
 func TestStateFile(t *testing.T) {
@@ -42,7 +44,7 @@ func TestStateFile(t *testing.T) {
 	if err := writeState(filepath.Join(path, "below", "a file"), want); err == nil {
 		t.Error("a file is written below a file")
 	}
-	renamed, err := setAside(path, start)
+	renamed, err := statefile.SetAside(path, start)
 	if b, lost := os.ReadFile(renamed); err != nil || string(b) != "half a fi" {
 		t.Errorf("set aside: %q, %v, %v", b, err, lost)
 	}

@@ -7,6 +7,8 @@ import (
 	"log/slog"
 	"slices"
 	"time"
+
+	"github.com/weirlb/weir/internal/file/statefile"
 )
 
 const (
@@ -50,7 +52,7 @@ func (k *stateSaver) read(log *slog.Logger, now time.Time) Saved {
 	if err == nil {
 		return saved
 	}
-	renamed, failed := setAside(k.path, now)
+	renamed, failed := statefile.SetAside(k.path, now)
 	if k.lost, k.unusable = true, failed != nil; failed != nil {
 		renamed = k.path
 	}
@@ -68,7 +70,7 @@ func (k *stateSaver) run() {
 
 func (k *stateSaver) write(saved Saved) error {
 	if k.unusable {
-		if _, err := setAside(k.path, time.Now()); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		if _, err := statefile.SetAside(k.path, time.Now()); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return fmt.Errorf("cluster state: cannot rename the unusable file: %w", err)
 		}
 		k.unusable = false

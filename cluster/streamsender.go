@@ -4,6 +4,8 @@ import (
 	"context"
 	"sync"
 	"time"
+
+	"github.com/weirlb/weir/internal/backoff"
 )
 
 const (
@@ -86,7 +88,7 @@ func (c *streamSender) serve(to string) {
 			c.failed++
 			c.mu.Unlock()
 		}
-		pause(c.ctx, time.Duration(len(b))*time.Second/streamRate)
+		_ = backoff.Sleep(c.ctx, time.Duration(len(b))*time.Second/streamRate)
 	}
 }
 
@@ -103,14 +105,4 @@ func (c *streamSender) measure() (dropped, failed uint64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.dropped, c.failed
-}
-
-// pause waits for d, or until ctx ends.
-func pause(ctx context.Context, d time.Duration) {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-	case <-ctx.Done():
-	}
 }

@@ -9,6 +9,7 @@ import (
 	"net/url"
 	"time"
 
+	"github.com/weirlb/weir/internal/backoff"
 	"github.com/weirlb/weir/internal/httpclient/fetch"
 	"github.com/weirlb/weir/upstream"
 )
@@ -81,22 +82,14 @@ type poller struct {
 
 func (p *poller) Run(ctx context.Context, out func(Update)) {
 	defer p.fetcher.Close()
-	timer := time.NewTimer(0)
-	defer timer.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-timer.C:
-		}
+	for wait := time.Duration(0); backoff.Sleep(ctx, wait) == nil; {
 		u, _ := p.ask(ctx)
 		if ctx.Err() != nil {
 			return
 		}
-		wait := p.wait(rand.Float64())
+		wait = p.wait(rand.Float64())
 		u.Status.Next = u.Status.Asked.Add(wait)
 		out(u)
-		timer.Reset(wait)
 	}
 }
 
@@ -115,7 +108,7 @@ func (p *poller) ask(ctx context.Context) (u Update, news bool) {
 func (p *poller) wait(r float64) time.Duration {
 	d := p.options.Interval
 	if p.failures > 0 {
-		d = min(p.minBackoff<<min(p.failures-1, 16), p.maxBackoff)
+		d = backoff.Delay(p.failures, p.minBackoff, p.maxBackoff)
 	}
 	return d + time.Duration((2*r-1)*httpJitter*float64(d))
 }

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/weirlb/weir/internal/backoff"
 )
 
 const (
@@ -89,7 +91,7 @@ func (s *nameserver) recordFailure(err error, d time.Duration, now time.Time) {
 	s.stats.Failures++
 	s.stats.Error = err.Error()
 	s.failures++
-	s.cool = now.Add(backoff(s.failures, minCoolDown, maxCoolDown))
+	s.cool = now.Add(backoff.Delay(s.failures, minCoolDown, maxCoolDown))
 	s.average(max(d, s.rtt))
 }
 

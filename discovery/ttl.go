@@ -1,6 +1,10 @@
 package discovery
 
-import "time"
+import (
+	"time"
+
+	"github.com/weirlb/weir/internal/backoff"
+)
 
 // minRefresh is the fraction of a TTL after which an answer may be refreshed. Refreshes are spread randomly between this
 // and the end of the TTL, so that many names and many nodes do not refresh at the same time.
@@ -25,16 +29,7 @@ func (l ttlLimits) refreshIn(ttl time.Duration, r float64) time.Duration {
 
 // retryIn returns the time until the next query after the given number of failures in a row, at least 1. r is in [0, 1).
 func retryIn(failures int, r float64) time.Duration {
-	return spread(backoff(failures, minRetry, maxRetry), r)
-}
-
-// backoff returns first, doubled for each failure after the first, but at most last.
-func backoff(failures int, first, last time.Duration) time.Duration {
-	d := first
-	for i := 1; i < failures && d < last; i++ {
-		d *= 2
-	}
-	return min(d, last)
+	return spread(backoff.Delay(failures, minRetry, maxRetry), r)
 }
 
 // spread returns a random duration from minRefresh*d to d.

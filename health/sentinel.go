@@ -13,6 +13,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/weirlb/weir/internal/backoff"
 )
 
 // Sentinel says who decides which Redis server is the master. For ten seconds after a planned failover the old master still says that it is,
@@ -85,10 +87,7 @@ func (s Sentinel) watch(heard func(sentinel string, a appointment, err error)) (
 				if ctx.Err() == nil {
 					heard(addr, appointment{}, reason(err)) // the others go on, and the last answer still counts
 				}
-				select {
-				case <-ctx.Done():
-				case <-time.After(sentinelRetry):
-				}
+				_ = backoff.Sleep(ctx, sentinelRetry) // the loop checks ctx
 			}
 		})
 	}

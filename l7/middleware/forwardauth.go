@@ -14,15 +14,15 @@ import (
 	"strings"
 	"time"
 
+	"github.com/weirlb/weir/internal/httpclient"
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/l7/exchange"
 	"github.com/weirlb/weir/l7/head"
 )
 
 const (
-	maxAuthRequests = 256      // concurrent requests to one authentication server
-	maxAuthWaiting  = 2048     // client requests waiting for one of those
-	maxAuthHead     = 64 << 10 // bytes of a response head
+	maxAuthRequests = 256  // concurrent requests to one authentication server
+	maxAuthWaiting  = 2048 // client requests waiting for one of those
 )
 
 // ForwardAuthOptions configure a forwardAuth middleware. "Server" is the authentication server.
@@ -49,13 +49,10 @@ type ForwardAuthOptions struct {
 // TellBody is set.
 func ForwardAuth(name string, o ForwardAuthOptions) *exchange.Middleware {
 	a := &forwardAuth{ForwardAuthOptions: o, pool: exchange.NewBlockingPool(maxAuthRequests, maxAuthWaiting)}
-	a.client = &http.Client{
-		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
-		Transport: &http.Transport{
-			TLSClientConfig: o.TLS, DisableCompression: true, MaxIdleConnsPerHost: 32, MaxConnsPerHost: maxAuthRequests,
-			IdleConnTimeout: 30 * time.Second, MaxResponseHeaderBytes: maxAuthHead, TLSHandshakeTimeout: o.Timeout,
-		},
-	}
+	a.client = httpclient.New(&http.Transport{
+		TLSClientConfig: o.TLS, DisableCompression: true, MaxIdleConnsPerHost: 32, MaxConnsPerHost: maxAuthRequests,
+		IdleConnTimeout: 30 * time.Second, TLSHandshakeTimeout: o.Timeout,
+	})
 	a.self = &exchange.Middleware{Name: name, Request: a.request}
 	if len(o.Cookies) > 0 {
 		a.self.Response = a.response

@@ -18,6 +18,8 @@ import (
 	"time"
 
 	"github.com/go-jose/go-jose/v4"
+
+	"github.com/weirlb/weir/internal/httpclient"
 )
 
 // JWTKey is a key that verifies tokens.
@@ -154,11 +156,8 @@ type keys struct {
 }
 
 func newKeySet(url string, refresh time.Duration) *keySet {
-	return &keySet{url: url, refresh: refresh, fetching: make(chan struct{}, 1), client: &http.Client{
-		Timeout:       keySetTimeout,
-		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
-		Transport:     &http.Transport{DisableKeepAlives: true, MaxResponseHeaderBytes: maxAuthHead, Proxy: nil},
-	}}
+	client := httpclient.New(&http.Transport{DisableKeepAlives: true})
+	return &keySet{url: url, refresh: refresh, fetching: make(chan struct{}, 1), client: client}
 }
 
 // due reports whether the set should be fetched now. unknown means that a token was signed by a key that is not in it.

@@ -12,6 +12,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/weirlb/weir/internal/httpclient"
 )
 
 const (
@@ -134,7 +136,7 @@ func (r loadResult) print(out io.Writer) {
 // webClient requests a URL over a new connection each time, so that the HTTP client's retries cannot hide an error. Any
 // status other than 200 is an error.
 func webClient(url string) loadClient {
-	client := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
+	client := httpclient.New(&http.Transport{DisableKeepAlives: true})
 	return func(ctx context.Context) error {
 		req, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 		if err != nil {
