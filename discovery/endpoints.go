@@ -16,6 +16,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/weirlb/weir/internal/file/textfile"
 	"github.com/weirlb/weir/upstream"
 )
 
@@ -70,6 +71,7 @@ func parseDocument(name string, data []byte) (*yaml.Node, error) {
 	if len(data) > maxDocument {
 		return nil, fmt.Errorf("%s: larger than %d MiB: split the service or remove labels", name, maxDocument>>20)
 	}
+	data = textfile.Decode(data) // after the size check, because an oversized document has been cut off
 	if marks(data) > maxMarks {
 		return nil, fmt.Errorf("%s: more than %d lines, commas and brackets: remove labels and comments", name, maxMarks)
 	}

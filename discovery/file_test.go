@@ -87,6 +87,7 @@ func TestFile(t *testing.T) {
 	}{
 		{"replaced", []step{written, {func(p place) { p.replace("e.json", twoServers) }, OK, two}, {func(p place) { p.replace("e.json", oneServer) }, OK, one}}},
 		{"written in place", []step{written, {func(p place) { p.write("e.json", twoServers) }, OK, two}, {func(p place) { p.write("e.json", oneServer) }, OK, one}}},
+		{"UTF-16 without a byte order mark", []step{{func(p place) { p.write("e.json", strings.Join(strings.Split(oneServer, ""), "\x00")+"\x00") }, OK, one}}},
 		{"emptied on purpose", []step{written, {func(p place) { p.write("e.json", "[]") }, Empty, endpoints()}}},
 		{"deleted and back", []step{written, {func(p place) { p.remove("e.json") }, Failed, one}, {written.do, OK, one}}},
 		{"missing at first", []step{{func(place) {}, Failed, nil}, written}},

@@ -16,6 +16,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/weirlb/weir/admin"
+	"github.com/weirlb/weir/internal/file/textfile"
 )
 
 // defaultAdmin is the default of admin.address.
@@ -96,7 +97,7 @@ func (a *adminClient) client() (*admin.Client, error) {
 func (a *adminClient) login() (admin.ClientOptions, error) {
 	o := admin.ClientOptions{Token: strings.TrimSpace(os.Getenv(tokenVariable))}
 	if a.tokenFile != "" {
-		text, err := os.ReadFile(a.tokenFile)
+		text, err := textfile.Read(a.tokenFile, textfile.MaxSize)
 		if err != nil {
 			return o, err
 		}
@@ -109,7 +110,7 @@ func (a *adminClient) login() (admin.ClientOptions, error) {
 	}
 	o.TLS = &tls.Config{MinVersion: tls.VersionTLS12}
 	if a.caFile != "" {
-		text, err := os.ReadFile(a.caFile)
+		text, err := textfile.Read(a.caFile, textfile.MaxSize)
 		if err != nil {
 			return o, err
 		}
@@ -122,13 +123,23 @@ func (a *adminClient) login() (admin.ClientOptions, error) {
 		return o, errors.New("--cert-file and --key-file need each other")
 	}
 	if a.certFile != "" {
-		pair, err := tls.LoadX509KeyPair(a.certFile, a.keyFile)
+		pair, err := loadKeyPair(a.certFile, a.keyFile)
 		if err != nil {
 			return o, err
 		}
 		o.TLS.Certificates = []tls.Certificate{pair}
 	}
 	return o, nil
+}
+
+// loadKeyPair is tls.LoadX509KeyPair for any encoding that textfile reads.
+func loadKeyPair(certFile, keyFile string) (tls.Certificate, error) {
+	cert, certErr := textfile.Read(certFile, textfile.MaxSize)
+	key, keyErr := textfile.Read(keyFile, textfile.MaxSize)
+	if err := cmp.Or(certErr, keyErr); err != nil {
+		return tls.Certificate{}, err
+	}
+	return tls.X509KeyPair(cert, key)
 }
 
 // newView makes cmd print what fetch returns.

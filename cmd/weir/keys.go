@@ -12,6 +12,7 @@ import (
 
 	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/config"
+	"github.com/weirlb/weir/internal/file/textfile"
 )
 
 func newKeys() *cobra.Command {
@@ -117,7 +118,7 @@ func readKey(in io.Reader, file string) ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", name, err)
 	}
-	keys, err := config.ParseClusterKeys(name, text)
+	keys, err := config.ParseClusterKeys(name, textfile.Decode(text))
 	if err != nil {
 		return nil, err
 	}

@@ -1,10 +1,12 @@
 package main
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"text/tabwriter"
@@ -12,6 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/weirlb/weir/internal/file/textfile"
 	"github.com/weirlb/weir/internal/provider/gateway"
 	"github.com/weirlb/weir/internal/provider/kubernetes"
 )
@@ -69,7 +72,11 @@ func readManifests(cmd *cobra.Command, files []string) (*gateway.Cluster, error)
 			defer f.Close()
 			in = f
 		}
-		if err := c.ReadManifests(in); err != nil {
+		text, err := io.ReadAll(in)
+		if err == nil {
+			err = c.ReadManifests(bytes.NewReader(textfile.Decode(text)))
+		}
+		if err != nil {
 			return nil, fmt.Errorf("%s: %w", name, err)
 		}
 	}
