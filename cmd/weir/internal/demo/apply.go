@@ -18,7 +18,7 @@ entryPoints: { web: { address: "%s" } }
 http:
   routers: { shop: { rule: "PathPrefix(` + "`/`" + `)", service: shop } }
   services: { shop: { loadBalancer: { servers: [ { url: "http://%s" }, { url: "http://%s" } ] } } }
-cluster: { name: demo, i: lb-%d, bind: "%s", join: ["%s"], keyFile: "%s", stateFile: "%s" }
+cluster: { name: demo, node: lb-%d, bind: "%s", join: ["%s"], keyFile: "%s", stateFile: "%s" }
 `
 
 const applyNodes = 3
