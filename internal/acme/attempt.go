@@ -11,6 +11,8 @@ import (
 	"time"
 
 	lego "github.com/go-acme/lego/v5/acme"
+
+	"github.com/weirlb/weir/internal/backoff"
 )
 
 // authority is a CA, as an order sees it.
@@ -215,7 +217,7 @@ func (a *attempt) prove(ctx context.Context) error {
 
 // pause waits before the CA is asked again: as long as it wants, else from half a second to ten.
 func (a *attempt) pause(ctx context.Context) error {
-	d := min(500*time.Millisecond<<min(a.polls, 5), 10*time.Second)
+	d := backoff.Delay(a.polls+1, 500*time.Millisecond, 10*time.Second)
 	if h, ok := ctx.Value(hintKey{}).(*hint); ok && h.after > 0 {
 		d = min(h.after, time.Minute)
 	}
@@ -223,18 +225,7 @@ func (a *attempt) pause(ctx context.Context) error {
 	if a.current.Status == lego.StatusProcessing {
 		a.current.Status = "" // ask
 	}
-	return sleep(ctx, d)
-}
-
-func sleep(ctx context.Context, d time.Duration) error {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return nil
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	}
+	return delay(d)(ctx)
 }
 
 func (a *attempt) finalizeOrder(ctx context.Context) error {

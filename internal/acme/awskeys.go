@@ -9,10 +9,11 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
-	"os"
 	"path/filepath"
 	"strings"
 	"time"
+
+	"github.com/weirlb/weir/internal/file/textfile"
 )
 
 const metadataTimeout = 5 * time.Second // of a cloud's service for its own machines
@@ -148,7 +149,7 @@ func (a *aws) keysInFile() (k awsKeys) {
 	if file == "" {
 		file = filepath.Join(a.env("HOME"), ".aws", "credentials")
 	}
-	text, err := os.ReadFile(file)
+	text, err := textfile.Read(file, textfile.MaxSize)
 	if err != nil {
 		return k // most have none
 	}

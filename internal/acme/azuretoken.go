@@ -11,9 +11,10 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
-	"os"
 	"strings"
 	"time"
+
+	"github.com/weirlb/weir/internal/file/textfile"
 )
 
 // azureCloud is a part of Azure with accounts of its own.
@@ -37,7 +38,7 @@ func azureToken(env environment, net Network, cloud azureCloud) (*bearer, error)
 	}
 	tenant, client, secret, federated, oidc := values[0], values[1], values[2], values[3], values[4]
 	if file := env("AZURE_OIDC_TOKEN_FILE_PATH"); oidc == "" && file != "" {
-		text, err := os.ReadFile(file)
+		text, err := textfile.Read(file, textfile.MaxSize)
 		if err != nil {
 			return nil, fmt.Errorf("AZURE_OIDC_TOKEN_FILE_PATH: %w", err)
 		}
@@ -92,7 +93,7 @@ func assertionForm(assertion string) url.Values {
 
 // azureAssertion proves that this machine has the key of a certificate that the application is registered with.
 func azureAssertion(file, client, login string) (string, error) {
-	text, err := os.ReadFile(file)
+	text, err := textfile.Read(file, textfile.MaxSize)
 	if err != nil {
 		return "", err
 	}

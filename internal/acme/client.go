@@ -12,6 +12,8 @@ import (
 
 	lego "github.com/go-acme/lego/v5/acme"
 	"github.com/go-acme/lego/v5/acme/api"
+
+	"github.com/weirlb/weir/internal/httpclient"
 )
 
 // directoryAge is how long the directory of a CA is used before it is read again.
@@ -36,7 +38,9 @@ func newClient(r *Resolver, s *store, net Network) *client {
 		ResponseHeaderTimeout: r.HeadTimeout,
 		IdleConnTimeout:       10 * time.Second,
 	}
-	return &client{resolver: r, store: s, http: &http.Client{Transport: hinting{t}, Timeout: r.Timeout}}
+	c := httpclient.FollowingRedirects(t)
+	c.Transport, c.Timeout = hinting{t}, r.Timeout
+	return &client{resolver: r, store: s, http: c}
 }
 
 // rootsOf returns the CAs that vouch for the directory, nil for those of the system.

@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"github.com/miekg/dns"
+
+	"github.com/weirlb/weir/internal/httpclient"
 )
 
 // OnDemand gets certificates for names that clients ask for, if a list or a server allows them.
@@ -166,10 +168,8 @@ func (o *OnDemand) allows(ctx context.Context, network Network, name string) err
 	if err != nil {
 		return err
 	}
-	client := &http.Client{
-		Transport:     &http.Transport{DialContext: network.Dial, DisableKeepAlives: true},
-		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }, // to a login page, say
-	}
+	// A redirect, for example to a login page, must not allow the name.
+	client := httpclient.New(&http.Transport{DialContext: network.Dial, DisableKeepAlives: true})
 	answer, err := client.Do(request)
 	if err != nil {
 		return err

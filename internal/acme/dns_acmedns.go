@@ -8,9 +8,11 @@ import (
 	"io/fs"
 	"net/http"
 	"os"
-	"path/filepath"
 	"strings"
 	"sync"
+
+	"github.com/weirlb/weir/internal/file/statefile"
+	"github.com/weirlb/weir/internal/file/textfile"
 )
 
 // acmeDNS uses an acme-dns server, which has nothing but records of challenges. The domain refers to it by a CNAME.
@@ -49,7 +51,7 @@ func (p *acmeDNS) accounts() (map[string]acmeDNSAccount, error) {
 	if err != nil {
 		return nil, err
 	}
-	return all, json.Unmarshal(text, &all)
+	return all, json.Unmarshal(textfile.Decode(text), &all)
 }
 
 // account returns the account of a domain. If there is none, it makes one, which is an error: see register.
@@ -90,7 +92,7 @@ func (p *acmeDNS) register(ctx context.Context, domain string, all map[string]ac
 	if err != nil {
 		return err
 	}
-	if err := replaceFile(filepath.Dir(p.file), filepath.Base(p.file), text); err != nil {
+	if err := statefile.Write(p.file, append(text, '\n')); err != nil {
 		return err
 	}
 	return fmt.Errorf("a new account was made; now set this record: _acme-challenge.%s. CNAME %s", domain, strings.TrimSuffix(a.FullDomain, ".")+".")

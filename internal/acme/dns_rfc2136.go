@@ -5,10 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"os"
 	"time"
 
 	"github.com/miekg/dns"
+
+	"github.com/weirlb/weir/internal/file/textfile"
 )
 
 // rfc2136 changes records by dynamic updates (RFC 2136), signed with a key if there is one (RFC 8945).
@@ -50,7 +51,7 @@ func openRFC2136(env environment, c *dnsClient) (txtProvider, error) {
 
 // readKey reads a key file in the format of BIND, as tsig-keygen writes it.
 func (p *rfc2136) readKey(file string) error {
-	text, err := os.ReadFile(file)
+	text, err := textfile.Read(file, textfile.MaxSize)
 	if err != nil {
 		return err
 	}

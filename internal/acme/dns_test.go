@@ -184,8 +184,9 @@ func TestACMEDNSKeepsAllAccounts(t *testing.T) {
 func TestEnvironment(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "secret")
 	writeFile(t, file, "from a file\n")
-	e := env("A", "value", "B_FILE", file, "C_FILE", file+".none", "T", "90")
-	for name, want := range map[string]string{"A": "value", "B": "from a file", "D": ""} {
+	writeFile(t, file+".windows", "\ufefffrom Windows\r\n")
+	e := env("A", "value", "B_FILE", file, "W_FILE", file+".windows", "C_FILE", file+".none", "T", "90")
+	for name, want := range map[string]string{"A": "value", "B": "from a file", "W": "from Windows", "D": ""} {
 		if got, err := e.get(name); got != want || err != nil {
 			t.Errorf("%s: %q, %v", name, got, err)
 		}

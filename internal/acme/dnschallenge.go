@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/miekg/dns"
+
+	"github.com/weirlb/weir/internal/backoff"
 )
 
 // DNSChallenge is how DNS-01 is answered.
@@ -81,8 +83,11 @@ func (d *dnsAnswers) settle(ctx context.Context) error {
 			return err
 		}
 	}
-	if err := sleep(ctx, d.Delay); err != nil || d.Unchecked {
-		return err
+	if backoff.Sleep(ctx, d.Delay) != nil {
+		return context.Cause(ctx)
+	}
+	if d.Unchecked {
+		return nil
 	}
 	for _, r := range d.added {
 		for {
@@ -90,7 +95,7 @@ func (d *dnsAnswers) settle(ctx context.Context) error {
 			if err == nil {
 				break
 			}
-			if sleep(ctx, checkPause) != nil {
+			if backoff.Sleep(ctx, checkPause) != nil {
 				return fmt.Errorf("the record of the challenge is not visible after %s: %w", d.timeout, err)
 			}
 		}

@@ -3,10 +3,11 @@ package acme
 import (
 	"fmt"
 	"maps"
-	"os"
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/weirlb/weir/internal/file/textfile"
 )
 
 // environment looks up the variables that configure a DNS provider. They have the same names as in Traefik.
@@ -21,7 +22,7 @@ func (env environment) get(name string) (string, error) {
 	if file == "" {
 		return "", nil
 	}
-	text, err := os.ReadFile(file)
+	text, err := textfile.Read(file, textfile.MaxSize)
 	if err != nil {
 		return "", fmt.Errorf("%s_FILE: %w", name, err)
 	}

@@ -8,10 +8,11 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
-	"os"
 	"path/filepath"
 	"strings"
 	"time"
+
+	"github.com/weirlb/weir/internal/file/textfile"
 )
 
 const (
@@ -45,7 +46,8 @@ func googleAccountOf(env environment) (a googleAccount, err error) {
 	from := "GCE_SERVICE_ACCOUNT"
 	if text == "" {
 		file := env("GOOGLE_APPLICATION_CREDENTIALS")
-		data, err := os.ReadFile(cmp.Or(file, filepath.Join(env("HOME"), ".config", "gcloud", "application_default_credentials.json")))
+		fallback := filepath.Join(env("HOME"), ".config", "gcloud", "application_default_credentials.json")
+		data, err := textfile.Read(cmp.Or(file, fallback), textfile.MaxSize)
 		if err != nil && file != "" {
 			return a, fmt.Errorf("GOOGLE_APPLICATION_CREDENTIALS: %w", err)
 		}

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	lego "github.com/go-acme/lego/v5/acme"
+
+	"github.com/weirlb/weir/internal/backoff"
 )
 
 const (
@@ -81,7 +83,7 @@ func (s *scheduler) run(ctx context.Context) {
 			return
 		}
 		if err == nil && try < lockTries { // a process that this one replaces still ends its orders
-			if sleep(ctx, time.Second) != nil {
+			if backoff.Sleep(ctx, time.Second) != nil {
 				return
 			}
 			continue
@@ -90,7 +92,7 @@ func (s *scheduler) run(ctx context.Context) {
 			said = text
 			s.log.Warn(text, "directory", s.dir, "error", err)
 		}
-		if sleep(ctx, lockPause) != nil {
+		if backoff.Sleep(ctx, lockPause) != nil {
 			return
 		}
 		s.reload()

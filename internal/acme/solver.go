@@ -6,6 +6,8 @@ import (
 	"time"
 
 	lego "github.com/go-acme/lego/v5/acme"
+
+	"github.com/weirlb/weir/internal/backoff"
 )
 
 // The kinds of challenges (RFC 8555, section 8, and RFC 8737).
@@ -56,6 +58,12 @@ func solversOf(r *Resolver, here map[string]presenter, nodes *sharing, env envir
 	return all, nil
 }
 
+// delay returns a function that waits for d. If its context ends first, it returns the cause, such as errTimeout.
 func delay(d time.Duration) func(context.Context) error {
-	return func(ctx context.Context) error { return sleep(ctx, d) }
+	return func(ctx context.Context) error {
+		if backoff.Sleep(ctx, d) != nil {
+			return context.Cause(ctx)
+		}
+		return nil
+	}
 }

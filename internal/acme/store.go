@@ -13,6 +13,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"github.com/weirlb/weir/internal/file/statefile"
 )
 
 const (
@@ -228,29 +230,13 @@ func (s *store) write(name string, data []byte) error {
 	if err != nil {
 		return err
 	}
-	if err := replaceFile(s.dir, name, data); err != nil {
+	if err := statefile.Write(filepath.Join(s.dir, name), append(data, '\n')); err != nil {
 		return err
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	delete(s.stale, name)
 	return nil
-}
-
-// replaceFile replaces a file as a whole, so that a crash or a full disk leaves the former one. Only its owner can read it.
-func replaceFile(dir, name string, data []byte) error {
-	f, err := os.CreateTemp(dir, ".new-*") // with mode 0600
-	if err != nil {
-		return err
-	}
-	_, err = f.Write(append(data, '\n'))
-	if err = errors.Join(err, f.Sync(), f.Close()); err == nil {
-		err = os.Rename(f.Name(), filepath.Join(dir, name))
-	}
-	if err != nil {
-		return errors.Join(err, os.Remove(f.Name()))
-	}
-	return syncDir(dir)
 }
 
 // setAside renames a file that could not be read before another one takes its name.
@@ -261,16 +247,8 @@ func (s *store) setAside(name string) error {
 		return nil
 	}
 	delete(s.unusable, name)
-	path := filepath.Join(s.dir, name)
-	return os.Rename(path, path+".unusable-"+time.Now().UTC().Format("20060102T150405"))
-}
-
-func syncDir(dir string) error {
-	f, err := os.Open(dir)
-	if err != nil {
-		return err
-	}
-	return errors.Join(f.Sync(), f.Close())
+	_, err := statefile.SetAside(filepath.Join(s.dir, name), time.Now())
+	return err
 }
 
 // lock makes this process the one that orders. ok is false if another one does. A lock ends with its process.

@@ -104,6 +104,9 @@ func TestStoreIsPrivateAndKeepsWhatItDoesNotKnow(t *testing.T) {
 			t.Errorf("%s: mode %v, %v", path, info.Mode(), err)
 		}
 	}
+	if text := readFile(t, file); !strings.HasSuffix(text, "}\n") {
+		t.Errorf("the file does not end with one newline: %q", text)
+	}
 	writeFile(t, file, strings.Replace(readFile(t, file), "{", `{"later":{"x":1},`, 1))
 	s, _ = testStore(t, dir)
 	if err := s.save(s.record(r.id()).with(func(r *Record) { r.Failures = 1 })); err != nil {
@@ -163,6 +166,16 @@ func TestUnusableFilesAreLeftAlone(t *testing.T) {
 	}
 	if text := readFile(t, filepath.Join(dir, "later.json")); text != broken["later"] {
 		t.Errorf("changed: %s", text)
+	}
+}
+
+// A crash during a write leaves a temporary file behind, with any part of the content.
+func TestTemporaryFilesAreIgnored(t *testing.T) {
+	dir := t.TempDir()
+	writeFile(t, filepath.Join(dir, ".new-1"), `{"format":1,"ca":"ca","names":["a.example"]}`)
+	writeFile(t, filepath.Join(dir, ".new-2"), `{"format":1,`)
+	if s, log := testStore(t, dir); len(s.records) > 0 || log.Len() > 0 {
+		t.Errorf("%d records\n%s", len(s.records), log)
 	}
 }
 

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/miekg/dns"
+
+	"github.com/weirlb/weir/internal/backoff"
 )
 
 // txtSet is all TXT records of a name.
@@ -70,8 +72,8 @@ func until(ctx context.Context, pause time.Duration, done func() (bool, error)) 
 		if ok || err != nil {
 			return err
 		}
-		if err := sleep(ctx, pause); err != nil {
-			return fmt.Errorf("the servers of the DNS provider do not have the record yet: %w", err)
+		if backoff.Sleep(ctx, pause) != nil {
+			return fmt.Errorf("the servers of the DNS provider do not have the record yet: %w", context.Cause(ctx))
 		}
 	}
 }

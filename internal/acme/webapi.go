@@ -12,6 +12,9 @@ import (
 	"net/url"
 	"strings"
 	"time"
+
+	"github.com/weirlb/weir/internal/backoff"
+	"github.com/weirlb/weir/internal/httpclient"
 )
 
 const (
@@ -56,7 +59,7 @@ func isBusy(err error) bool {
 func (n Network) request(ctx context.Context, method, url string, header http.Header, body []byte) ([]byte, error) {
 	for try := 1; ; try++ {
 		text, err := n.requestOnce(ctx, method, url, header, body)
-		if try == apiTries || !isBusy(err) || sleep(ctx, time.Second<<try) != nil {
+		if try == apiTries || !isBusy(err) || backoff.Sleep(ctx, backoff.Delay(try, 2*time.Second, 8*time.Second)) != nil {
 			return text, err
 		}
 	}
@@ -70,9 +73,9 @@ func (n Network) requestOnce(ctx context.Context, method, url string, header htt
 		return nil, err
 	}
 	req.Header = header
-	client := &http.Client{Transport: &http.Transport{
+	client := httpclient.FollowingRedirects(&http.Transport{
 		Proxy: n.Proxy, DialContext: n.Dial, DisableKeepAlives: true, TLSClientConfig: &tls.Config{RootCAs: n.roots},
-	}}
+	})
 	resp, err := client.Do(req)
 	if err != nil {
 		return nil, err
