@@ -12,8 +12,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/miekg/dns"
-
 	"github.com/weirlb/weir/internal/httpclient"
 )
 
@@ -129,7 +127,7 @@ func (m *Manager) isDemanded(name string) bool {
 
 // allowing returns the first resolver that gets certificates for a name on demand, nil if none does.
 func (m *Manager) allowing(ctx context.Context, name string) (*scheduler, *Resolver) {
-	if _, isAddress := netip.ParseAddr(name); isAddress == nil || dns.CountLabel(name) < 2 || !isPlainName(name) {
+	if _, isAddress := netip.ParseAddr(name); isAddress == nil || !isPlainName(name) {
 		return nil, nil
 	}
 	for _, s := range m.all() {
@@ -142,9 +140,10 @@ func (m *Manager) allowing(ctx context.Context, name string) (*scheduler, *Resol
 	return nil, nil
 }
 
-// isPlainName reports whether a name has only characters of host names.
+// isPlainName reports whether a name has at least two labels, and only characters of host names.
 func isPlainName(name string) bool {
-	return strings.Trim(name, "abcdefghijklmnopqrstuvwxyz0123456789-.") == "" && !strings.Contains(name, "..") && name[0] != '.'
+	return strings.Trim(name, "abcdefghijklmnopqrstuvwxyz0123456789-.") == "" && !strings.Contains(name, "..") &&
+		strings.Index(strings.TrimSuffix(name, "."), ".") > 0
 }
 
 // allows returns why a name gets no certificate.

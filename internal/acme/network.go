@@ -2,7 +2,6 @@ package acme
 
 import (
 	"context"
-	"crypto/x509"
 	"net"
 	"net/http"
 	"net/url"
@@ -12,14 +11,6 @@ import (
 type Network struct {
 	Dial  func(ctx context.Context, network, address string) (net.Conn, error)
 	Proxy func(*http.Request) (*url.URL, error) // for HTTP; nil = none
-
-	roots *x509.CertPool // CAs of the DNS providers, for tests; nil = those of the system
-}
-
-// direct returns a network without a proxy.
-func (n Network) direct() Network {
-	n.Proxy = nil
-	return n
 }
 
 // until returns a network whose connections end with a context. Some requests of the library have none of their own.

@@ -118,16 +118,3 @@ func TestReleasedCertificates(t *testing.T) {
 		})
 	}
 }
-
-func TestReleasedACMEDNSAccounts(t *testing.T) {
-	got, err := (&acmeDNS{file: filepath.Join(releasedState, "acme-dns.json")}).accounts()
-	if err != nil {
-		t.Fatal(err)
-	}
-	want := map[string]acmeDNSAccount{"example.org": {
-		FullDomain: "d4f1.auth.example.org", SubDomain: "d4f1", Username: "sample-user", Password: "sample-password", ServerURL: "http://127.0.0.1:9000",
-	}}
-	if diff := cmp.Diff(want, got); diff != "" {
-		t.Errorf("accounts (-want +got):\n%s", diff)
-	}
-}

@@ -5,6 +5,8 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"time"
+
+	"github.com/weirlb/weir/internal/acme/dns"
 )
 
 // Resolver gets certificates from one CA. It holds values only.
@@ -40,6 +42,12 @@ type EAB struct{ KeyID, HMAC string }
 type Challenge struct {
 	Delay time.Duration // before the CA is told to look
 }
+
+// DNSChallenge configures the DNS-01 challenge.
+type DNSChallenge = dns.Challenge
+
+// DNSProviders returns the names of the DNS providers, sorted.
+func DNSProviders() []string { return dns.Providers() }
 
 // settings returns a hash of what a failure may be due to.
 func (r *Resolver) settings() string {

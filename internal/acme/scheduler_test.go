@@ -14,10 +14,12 @@ import (
 	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
+func emptyEnv(string) string { return "" }
+
 func newTestScheduler(t *testing.T, dir string) (*strings.Builder, *scheduler) {
 	t.Helper()
 	log := new(strings.Builder)
-	m := New(Options{Log: slog.New(slog.NewTextHandler(log, nil)), Network: Network{Dial: weirtest.DialLocalCA}, Env: env(), Changed: func() {}, Ended: func([]string, error) {}})
+	m := New(Options{Log: slog.New(slog.NewTextHandler(log, nil)), Network: Network{Dial: weirtest.DialLocalCA}, Env: emptyEnv, Changed: func() {}, Ended: func([]string, error) {}})
 	s := newScheduler(dir, m)
 	s.load()
 	return log, s

@@ -7,6 +7,7 @@ import (
 
 	lego "github.com/go-acme/lego/v5/acme"
 
+	"github.com/weirlb/weir/internal/acme/dns"
 	"github.com/weirlb/weir/internal/backoff"
 )
 
@@ -41,7 +42,7 @@ func (all solvers) choose(auth lego.Authorization) (*solver, lego.Challenge) {
 }
 
 // solversOf returns the solvers that a resolver is configured to use, for one order.
-func solversOf(r *Resolver, here map[string]presenter, nodes *sharing, env environment, net Network) (all solvers, err error) {
+func solversOf(r *Resolver, here map[string]presenter, nodes *sharing, env func(string) string, net Network) (all solvers, err error) {
 	if r.TLSALPN != nil {
 		all = append(all, &solver{tlsALPN01, nodes.everywhere(tlsALPN01, here[tlsALPN01]), delay(r.TLSALPN.Delay)})
 	}
@@ -49,11 +50,11 @@ func solversOf(r *Resolver, here map[string]presenter, nodes *sharing, env envir
 		all = append(all, &solver{http01, nodes.everywhere(http01, here[http01]), delay(r.HTTP.Delay)})
 	}
 	if r.DNS != nil {
-		s, err := dnsSolver(r.DNS, env, net)
+		s, err := dns.NewSolver(r.DNS, env, dns.Network{Dial: net.Dial, Proxy: net.Proxy})
 		if err != nil {
 			return nil, err
 		}
-		all = append(all, s)
+		all = append(all, &solver{dns01, s.Present, s.Wait})
 	}
 	return all, nil
 }

@@ -1,4 +1,4 @@
-package acme
+package dns
 
 import (
 	"fmt"
@@ -73,27 +73,5 @@ func dnsProviders() map[string]dnsProvider {
 	return all
 }
 
-// DNSProviders returns the names of the DNS providers.
-func DNSProviders() []string { return slices.Sorted(maps.Keys(dnsProviders())) }
-
-// dnsSolver returns a solver for one order.
-func dnsSolver(o *DNSChallenge, env environment, net Network) (*solver, error) {
-	c, err := newDNSClient(o.Resolvers, net)
-	if err != nil {
-		return nil, err
-	}
-	p, ok := dnsProviders()[o.Provider]
-	if !ok {
-		return nil, fmt.Errorf("no DNS provider %q", o.Provider)
-	}
-	provider, err := p.open(env, c)
-	if err != nil {
-		return nil, fmt.Errorf("DNS provider %s: %w", o.Provider, err)
-	}
-	timeout := env.seconds(p.prefix+"_PROPAGATION_TIMEOUT", propagationTimeout)
-	if lego, ok := provider.(legoProvider); ok {
-		timeout = lego.timeout()
-	}
-	d := &dnsAnswers{DNSChallenge: o, provider: provider, client: c, timeout: timeout}
-	return &solver{dns01, d.present, d.settle}, nil
-}
+// Providers returns the names of the DNS providers.
+func Providers() []string { return slices.Sorted(maps.Keys(dnsProviders())) }

@@ -1,4 +1,4 @@
-package acme
+package dns
 
 import (
 	"cmp"
@@ -13,7 +13,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/miekg/dns"
+	miekg "github.com/miekg/dns"
 )
 
 // ovh changes records at OVH.
@@ -107,7 +107,7 @@ func (p *ovh) remove(ctx context.Context, r txtRecord) error {
 
 // zone asks DNS, because keys as OVH recommends them may not list zones.
 func (p *ovh) zone(ctx context.Context, r txtRecord) (string, error) {
-	return zoneOf(r.name, func(name string, kind uint16) (*dns.Msg, error) { return p.client.ask(ctx, name, kind) })
+	return zoneOf(r.name, func(name string, kind uint16) (*miekg.Msg, error) { return p.client.ask(ctx, name, kind) })
 }
 
 func zonePath(zone string) string { return "/domain/zone/" + strings.TrimSuffix(zone, ".") }

@@ -1,4 +1,4 @@
-package acme
+package dns
 
 import (
 	"context"
@@ -7,7 +7,7 @@ import (
 	"net"
 	"time"
 
-	"github.com/miekg/dns"
+	miekg "github.com/miekg/dns"
 
 	"github.com/weirlb/weir/internal/file/textfile"
 )
@@ -43,9 +43,9 @@ func openRFC2136(env environment, c *dnsClient) (txtProvider, error) {
 	}
 	algorithm, err := env.get("RFC2136_TSIG_ALGORITHM")
 	if algorithm == "" {
-		algorithm = dns.HmacSHA1 // the default of Traefik's provider
+		algorithm = miekg.HmacSHA1 // the default of Traefik's provider
 	}
-	p.key, p.secret, p.algorithm = dns.CanonicalName(p.key), need[0], dns.CanonicalName(algorithm)
+	p.key, p.secret, p.algorithm = miekg.CanonicalName(p.key), need[0], miekg.CanonicalName(algorithm)
 	return p, err
 }
 
@@ -59,26 +59,28 @@ func (p *rfc2136) readKey(file string) error {
 	if name == "" || options["secret"] == "" || options["algorithm"] == "" {
 		return fmt.Errorf("%s has no key with algorithm and secret", file)
 	}
-	p.key, p.secret, p.algorithm = dns.CanonicalName(name), options["secret"], dns.CanonicalName(options["algorithm"])
+	p.key, p.secret, p.algorithm = miekg.CanonicalName(name), options["secret"], miekg.CanonicalName(options["algorithm"])
 	return nil
 }
 
 func (p *rfc2136) add(ctx context.Context, r txtRecord) error {
-	return p.update(ctx, r, (*dns.Msg).Insert)
+	return p.update(ctx, r, (*miekg.Msg).Insert)
 }
 
 func (p *rfc2136) remove(ctx context.Context, r txtRecord) error {
-	return p.update(ctx, r, (*dns.Msg).Remove) // by value
+	return p.update(ctx, r, (*miekg.Msg).Remove) // by value
 }
 
-func (p *rfc2136) update(ctx context.Context, r txtRecord, change func(*dns.Msg, []dns.RR)) error {
-	zone, err := zoneOf(r.name, func(name string, kind uint16) (*dns.Msg, error) { return p.client.askServer(ctx, p.server, name, kind) })
+func (p *rfc2136) update(ctx context.Context, r txtRecord, change func(*miekg.Msg, []miekg.RR)) error {
+	zone, err := zoneOf(r.name, func(name string, kind uint16) (*miekg.Msg, error) {
+		return p.client.askServer(ctx, p.server, name, kind)
+	})
 	if err != nil {
 		return err
 	}
-	m := new(dns.Msg)
+	m := new(miekg.Msg)
 	m.SetUpdate(zone)
-	change(m, []dns.RR{&dns.TXT{Hdr: dns.RR_Header{Name: r.name, Rrtype: dns.TypeTXT, Class: dns.ClassINET, Ttl: p.ttl}, Txt: []string{r.value}}})
+	change(m, []miekg.RR{&miekg.TXT{Hdr: miekg.RR_Header{Name: r.name, Rrtype: miekg.TypeTXT, Class: miekg.ClassINET, Ttl: p.ttl}, Txt: []string{r.value}}})
 	var secrets map[string]string
 	if p.key != "" {
 		m.SetTsig(p.key, p.algorithm, 300, time.Now().Unix())
@@ -88,8 +90,8 @@ func (p *rfc2136) update(ctx context.Context, r txtRecord, change func(*dns.Msg,
 	if err != nil {
 		return fmt.Errorf("update %s at %s: %w", zone, p.server, err)
 	}
-	if answer.Rcode != dns.RcodeSuccess {
-		return errors.New("update " + zone + " at " + p.server + ": " + dns.RcodeToString[answer.Rcode])
+	if answer.Rcode != miekg.RcodeSuccess {
+		return errors.New("update " + zone + " at " + p.server + ": " + miekg.RcodeToString[answer.Rcode])
 	}
 	return nil
 }

@@ -1,6 +1,6 @@
 //go:build system
 
-package acme
+package dns
 
 import (
 	"crypto/sha256"
@@ -37,11 +37,11 @@ func TestCloudflare(t *testing.T) {
 	defer api.Close()
 	t.Setenv("CLOUDFLARE_DNS_API_TOKEN", "secret")
 	t.Setenv("CLOUDFLARE_BASE_URL", api.URL)
-	s, err := dnsSolver(&DNSChallenge{Provider: "cloudflare", Resolvers: []string{dns.Addr}, Unchecked: true}, env(), Network{Dial: weirtest.DialLocalCA})
+	s, err := NewSolver(&Challenge{Provider: "cloudflare", Resolvers: []string{dns.Addr}, Unchecked: true}, env(), Network{Dial: weirtest.DialLocalCA})
 	if err != nil {
 		t.Fatal(err)
 	}
-	remove, err := s.present(t.Context(), "www.example.test", "token.print")
+	remove, err := s.Present(t.Context(), "www.example.test", "token.print")
 	if err != nil {
 		t.Fatal(err)
 	}

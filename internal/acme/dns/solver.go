@@ -1,4 +1,7 @@
-package acme
+// Package dns solves DNS-01 challenges (RFC 8555, section 8.4). A [Solver] creates TXT records through a DNS provider,
+// waits until they have propagated, and removes them. Providers have the same names and environment variables as in
+// Traefik.
+package dns
 
 import (
 	"context"
@@ -9,14 +12,14 @@ import (
 	"strings"
 	"time"
 
-	"github.com/miekg/dns"
+	miekg "github.com/miekg/dns"
 
 	"github.com/weirlb/weir/internal/backoff"
 )
 
-// DNSChallenge is how DNS-01 is answered.
-type DNSChallenge struct {
-	Provider  string        // one of DNSProviders
+// Challenge is how DNS-01 is answered.
+type Challenge struct {
+	Provider  string        // one of Providers
 	Resolvers []string      // recursive DNS servers as ip:port; none = those of the system
 	Delay     time.Duration // before the first look at the records
 
@@ -45,20 +48,41 @@ type txtProvider interface {
 	remove(ctx context.Context, r txtRecord) error
 }
 
-// dnsAnswers answers the DNS-01 challenges of one order.
-type dnsAnswers struct {
-	*DNSChallenge
+// Solver answers the DNS-01 challenges of one order.
+type Solver struct {
+	*Challenge
 	provider txtProvider
 	client   *dnsClient
 	timeout  time.Duration // until all records are visible
 	added    []txtRecord   // and not removed
 }
 
-func (d *dnsAnswers) present(ctx context.Context, domain, answer string) (remove func(), err error) {
+// NewSolver returns a solver for one order.
+func NewSolver(o *Challenge, env func(name string) string, net Network) (*Solver, error) {
+	c, err := newDNSClient(o.Resolvers, net)
+	if err != nil {
+		return nil, err
+	}
+	p, ok := dnsProviders()[o.Provider]
+	if !ok {
+		return nil, fmt.Errorf("no DNS provider %q", o.Provider)
+	}
+	provider, err := p.open(env, c)
+	if err != nil {
+		return nil, fmt.Errorf("DNS provider %s: %w", o.Provider, err)
+	}
+	timeout := environment(env).seconds(p.prefix+"_PROPAGATION_TIMEOUT", propagationTimeout)
+	if lego, ok := provider.(legoProvider); ok {
+		timeout = lego.timeout()
+	}
+	return &Solver{Challenge: o, provider: provider, client: c, timeout: timeout}, nil
+}
+
+func (d *Solver) Present(ctx context.Context, domain, answer string) (remove func(), err error) {
 	sum := sha256.Sum256([]byte(answer))
 	token, _, _ := strings.Cut(answer, ".")
 	r := txtRecord{value: base64.RawURLEncoding.EncodeToString(sum[:]), domain: domain, token: token, answer: answer}
-	if r.name, err = d.client.follow(ctx, dns.Fqdn("_acme-challenge."+domain)); err != nil {
+	if r.name, err = d.client.follow(ctx, miekg.Fqdn("_acme-challenge."+domain)); err != nil {
 		return nil, err
 	}
 	// Some providers refuse to add a record again, which an attempt that was cut short has left.
@@ -74,8 +98,8 @@ func (d *dnsAnswers) present(ctx context.Context, domain, answer string) (remove
 	}, nil
 }
 
-// settle waits until the CA can see all records.
-func (d *dnsAnswers) settle(ctx context.Context) error {
+// Wait waits until the CA can see all records.
+func (d *Solver) Wait(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, d.timeout+d.Delay)
 	defer cancel()
 	if p, ok := d.provider.(setProvider); ok {
@@ -104,7 +128,7 @@ func (d *dnsAnswers) settle(ctx context.Context) error {
 }
 
 // visible returns an error while a server does not have a record.
-func (d *dnsAnswers) visible(ctx context.Context, r txtRecord) error {
+func (d *Solver) visible(ctx context.Context, r txtRecord) error {
 	servers := d.client.servers
 	if !d.SkipAuthoritative {
 		var err error
@@ -113,12 +137,12 @@ func (d *dnsAnswers) visible(ctx context.Context, r txtRecord) error {
 		}
 	}
 	for _, server := range servers {
-		answer, err := d.client.askServer(ctx, server, r.name, dns.TypeTXT)
+		answer, err := d.client.askServer(ctx, server, r.name, miekg.TypeTXT)
 		if err != nil {
 			return err
 		}
-		has := func(rr dns.RR) bool {
-			txt, ok := rr.(*dns.TXT)
+		has := func(rr miekg.RR) bool {
+			txt, ok := rr.(*miekg.TXT)
 			return ok && strings.Join(txt.Txt, "") == r.value
 		}
 		if !slices.ContainsFunc(answer.Answer, has) {

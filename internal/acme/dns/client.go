@@ -1,4 +1,4 @@
-package acme
+package dns
 
 import (
 	"context"
@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/miekg/dns"
+	miekg "github.com/miekg/dns"
 )
 
 const (
@@ -29,7 +29,7 @@ func newDNSClient(servers []string, network Network) (*dnsClient, error) {
 	if len(servers) > 0 {
 		return &dnsClient{net: network, servers: servers}, nil
 	}
-	system, err := dns.ClientConfigFromFile("/etc/resolv.conf")
+	system, err := miekg.ClientConfigFromFile("/etc/resolv.conf")
 	if err != nil {
 		return nil, fmt.Errorf("find the system's DNS servers: %w", err)
 	}
@@ -40,7 +40,7 @@ func newDNSClient(servers []string, network Network) (*dnsClient, error) {
 }
 
 // exchange sends a message to a server, again by TCP if the answer does not fit into a datagram.
-func (c *dnsClient) exchange(ctx context.Context, server string, m *dns.Msg, secrets map[string]string) (*dns.Msg, error) {
+func (c *dnsClient) exchange(ctx context.Context, server string, m *miekg.Msg, secrets map[string]string) (*miekg.Msg, error) {
 	for _, network := range [...]string{"udp", "tcp"} {
 		answer, err := c.exchangeBy(ctx, network, server, m, secrets)
 		if err != nil || !answer.Truncated {
@@ -50,7 +50,7 @@ func (c *dnsClient) exchange(ctx context.Context, server string, m *dns.Msg, sec
 	return nil, fmt.Errorf("the answer of %s is cut off", server)
 }
 
-func (c *dnsClient) exchangeBy(ctx context.Context, network, server string, m *dns.Msg, secrets map[string]string) (*dns.Msg, error) {
+func (c *dnsClient) exchangeBy(ctx context.Context, network, server string, m *miekg.Msg, secrets map[string]string) (*miekg.Msg, error) {
 	ctx, cancel := context.WithTimeout(ctx, dnsTimeout)
 	defer cancel()
 	conn, err := c.net.Dial(ctx, network, server)
@@ -58,13 +58,13 @@ func (c *dnsClient) exchangeBy(ctx context.Context, network, server string, m *d
 		return nil, err
 	}
 	defer conn.Close()
-	client := &dns.Client{Net: network, Timeout: dnsTimeout, TsigSecret: secrets}
-	answer, _, err := client.ExchangeWithConnContext(ctx, m, &dns.Conn{Conn: conn, TsigSecret: secrets})
+	client := &miekg.Client{Net: network, Timeout: dnsTimeout, TsigSecret: secrets}
+	answer, _, err := client.ExchangeWithConnContext(ctx, m, &miekg.Conn{Conn: conn, TsigSecret: secrets})
 	return answer, err
 }
 
 // ask returns the answer of the first recursive server that has one.
-func (c *dnsClient) ask(ctx context.Context, name string, kind uint16) (*dns.Msg, error) {
+func (c *dnsClient) ask(ctx context.Context, name string, kind uint16) (*miekg.Msg, error) {
 	var failed []error
 	for _, server := range c.servers {
 		answer, err := c.askServer(ctx, server, name, kind)
@@ -77,16 +77,16 @@ func (c *dnsClient) ask(ctx context.Context, name string, kind uint16) (*dns.Msg
 }
 
 // askServer asks one server. A name that does not exist is an answer.
-func (c *dnsClient) askServer(ctx context.Context, server, name string, kind uint16) (*dns.Msg, error) {
-	m := new(dns.Msg)
+func (c *dnsClient) askServer(ctx context.Context, server, name string, kind uint16) (*miekg.Msg, error) {
+	m := new(miekg.Msg)
 	m.SetQuestion(name, kind)
 	m.SetEdns0(1232, false)
 	answer, err := c.exchange(ctx, server, m, nil)
 	if err != nil {
 		return nil, fmt.Errorf("ask %s for %s: %w", server, name, err)
 	}
-	if answer.Rcode != dns.RcodeSuccess && answer.Rcode != dns.RcodeNameError {
-		return nil, fmt.Errorf("%s answers %s for %s", server, dns.RcodeToString[answer.Rcode], name)
+	if answer.Rcode != miekg.RcodeSuccess && answer.Rcode != miekg.RcodeNameError {
+		return nil, fmt.Errorf("%s answers %s for %s", server, miekg.RcodeToString[answer.Rcode], name)
 	}
 	return answer, nil
 }
@@ -94,30 +94,30 @@ func (c *dnsClient) askServer(ctx context.Context, server, name string, kind uin
 // follow returns the name that a name is an alias of, or the name itself.
 func (c *dnsClient) follow(ctx context.Context, name string) (string, error) {
 	for range maxAliases {
-		answer, err := c.ask(ctx, name, dns.TypeCNAME)
+		answer, err := c.ask(ctx, name, miekg.TypeCNAME)
 		if err != nil {
 			return "", err
 		}
-		i := slices.IndexFunc(answer.Answer, func(rr dns.RR) bool { _, ok := rr.(*dns.CNAME); return ok && sameName(rr.Header().Name, name) })
+		i := slices.IndexFunc(answer.Answer, func(rr miekg.RR) bool { _, ok := rr.(*miekg.CNAME); return ok && sameName(rr.Header().Name, name) })
 		if i < 0 {
 			return name, nil
 		}
-		name = dns.CanonicalName(answer.Answer[i].(*dns.CNAME).Target)
+		name = miekg.CanonicalName(answer.Answer[i].(*miekg.CNAME).Target)
 	}
 	return "", fmt.Errorf("%s is an alias of too many others", name)
 }
 
-func sameName(a, b string) bool { return dns.CanonicalName(a) == dns.CanonicalName(b) }
+func sameName(a, b string) bool { return miekg.CanonicalName(a) == miekg.CanonicalName(b) }
 
 // zoneOf returns the zone that a name is in, as ask finds it.
-func zoneOf(name string, ask func(name string, kind uint16) (*dns.Msg, error)) (string, error) {
-	for _, start := range dns.Split(name) {
+func zoneOf(name string, ask func(name string, kind uint16) (*miekg.Msg, error)) (string, error) {
+	for _, start := range miekg.Split(name) {
 		zone := name[start:]
-		answer, err := ask(zone, dns.TypeSOA)
+		answer, err := ask(zone, miekg.TypeSOA)
 		if err != nil {
 			return "", err
 		}
-		if slices.ContainsFunc(answer.Answer, func(rr dns.RR) bool { return rr.Header().Rrtype == dns.TypeSOA && sameName(rr.Header().Name, zone) }) {
+		if slices.ContainsFunc(answer.Answer, func(rr miekg.RR) bool { return rr.Header().Rrtype == miekg.TypeSOA && sameName(rr.Header().Name, zone) }) {
 			return zone, nil
 		}
 	}
@@ -126,21 +126,21 @@ func zoneOf(name string, ask func(name string, kind uint16) (*dns.Msg, error)) (
 
 // authorities returns the addresses of the servers of a name's zone.
 func (c *dnsClient) authorities(ctx context.Context, name string) (servers []string, err error) {
-	ask := func(name string, kind uint16) (*dns.Msg, error) { return c.ask(ctx, name, kind) }
+	ask := func(name string, kind uint16) (*miekg.Msg, error) { return c.ask(ctx, name, kind) }
 	zone, err := zoneOf(name, ask)
 	if err != nil {
 		return nil, err
 	}
-	answer, err := ask(zone, dns.TypeNS)
+	answer, err := ask(zone, miekg.TypeNS)
 	if err != nil {
 		return nil, err
 	}
 	for _, rr := range answer.Answer {
-		ns, ok := rr.(*dns.NS)
+		ns, ok := rr.(*miekg.NS)
 		if !ok {
 			continue
 		}
-		for _, kind := range [...]uint16{dns.TypeA, dns.TypeAAAA} { // IPv6 only where there is nothing else
+		for _, kind := range [...]uint16{miekg.TypeA, miekg.TypeAAAA} { // IPv6 only where there is nothing else
 			addr, err := ask(ns.Ns, kind)
 			if err != nil {
 				continue // the others count
@@ -157,12 +157,12 @@ func (c *dnsClient) authorities(ctx context.Context, name string) (servers []str
 	return servers, nil
 }
 
-func addressIn(records []dns.RR) (ip netip.Addr) {
+func addressIn(records []miekg.RR) (ip netip.Addr) {
 	for _, rr := range records {
 		switch rr := rr.(type) {
-		case *dns.A:
+		case *miekg.A:
 			ip, _ = netip.AddrFromSlice(rr.A)
-		case *dns.AAAA:
+		case *miekg.AAAA:
 			ip, _ = netip.AddrFromSlice(rr.AAAA)
 		}
 		if ip.IsValid() {

@@ -1,4 +1,4 @@
-package acme
+package dns
 
 import (
 	"cmp"
@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/miekg/dns"
+	miekg "github.com/miekg/dns"
 )
 
 // route53 changes records in Route 53 of AWS.
@@ -104,7 +104,7 @@ func (p *route53) findZone(ctx context.Context, name string) (string, error) {
 			Private bool `xml:"Config>PrivateZone"`
 		} `xml:"HostedZones>HostedZone"`
 	}
-	if err := p.call(ctx, http.MethodGet, "/hostedzonesbyname?dnsname="+url.QueryEscape(dns.CanonicalName(name)), nil, &list); err != nil {
+	if err := p.call(ctx, http.MethodGet, "/hostedzonesbyname?dnsname="+url.QueryEscape(miekg.CanonicalName(name)), nil, &list); err != nil {
 		return "", err
 	}
 	id := ""

@@ -1,7 +1,8 @@
-package acme
+package dns
 
 import (
 	"encoding/json"
+	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -28,6 +29,22 @@ func env(pairs ...string) environment {
 		}
 		return ""
 	}
+}
+
+func writeFile(t *testing.T, name, text string) {
+	t.Helper()
+	if err := os.WriteFile(name, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func readFile(t *testing.T, name string) string {
+	t.Helper()
+	data, err := os.ReadFile(name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(data)
 }
 
 func TestExecProvider(t *testing.T) {
@@ -163,7 +180,8 @@ func TestACMEDNSKeepsAllAccounts(t *testing.T) {
 	url, _ := recorder(t, `{"fulldomain":"x.auth.example","subdomain":"x","username":"me","password":"secret"}`)
 	file := filepath.Join(t.TempDir(), "accounts.json")
 	var running sync.WaitGroup
-	for _, domain := range tenNames() {
+	for i := range 10 {
+		domain := fmt.Sprintf("n%d.example", i)
 		running.Go(func() {
 			p, err := openACMEDNS(env("ACME_DNS_API_BASE", url, "ACME_DNS_STORAGE_PATH", file), localClient())
 			if err != nil {

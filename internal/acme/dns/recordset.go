@@ -1,4 +1,4 @@
-package acme
+package dns
 
 import (
 	"context"
@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/miekg/dns"
+	miekg "github.com/miekg/dns"
 
 	"github.com/weirlb/weir/internal/backoff"
 )
@@ -57,7 +57,7 @@ func (p setProvider) change(ctx context.Context, r txtRecord, wanted bool) error
 
 // zoneFor returns what find has for the longest ending of a name, and that ending.
 func zoneFor(name string, find func(zone string) (id string, err error)) (zone, id string, err error) {
-	for _, start := range dns.Split(name) {
+	for _, start := range miekg.Split(name) {
 		if id, err := find(name[start:]); id != "" || err != nil {
 			return name[start:], id, err
 		}

@@ -1,6 +1,6 @@
 //go:build system
 
-package acme
+package dns
 
 import (
 	"context"

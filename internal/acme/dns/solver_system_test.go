@@ -1,6 +1,6 @@
 //go:build system
 
-package acme
+package dns
 
 import (
 	"context"
@@ -36,20 +36,20 @@ ns2 AAAA 2001:db8::53
 _acme-challenge.www CNAME www.challenges
 `})
 	to := &onlyTo{addr: server.Addr, ask: make(map[string]bool)}
-	s, err := dnsSolver(&DNSChallenge{Provider: "rfc2136", Resolvers: []string{"192.0.2.1:53"}},
+	s, err := NewSolver(&Challenge{Provider: "rfc2136", Resolvers: []string{"192.0.2.1:53"}},
 		env("RFC2136_NAMESERVER", "192.0.2.2", "RFC2136_TTL", "1", "RFC2136_PROPAGATION_TIMEOUT", "10"), Network{Dial: to.dial})
 	if err != nil {
 		t.Fatal(err)
 	}
 	var remove []func()
 	for _, answer := range []string{"one.x", "two.x"} { // a name and its wildcard
-		r, err := s.present(t.Context(), "www.example.test", answer)
+		r, err := s.Present(t.Context(), "www.example.test", answer)
 		if err != nil {
 			t.Fatal(err)
 		}
 		remove = append(remove, r)
 	}
-	if err := s.settle(t.Context()); err != nil {
+	if err := s.Wait(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	if got := strings.Fields(server.Dig("TXT", "www.challenges.example.test")); len(got) != 2 {
@@ -59,7 +59,7 @@ _acme-challenge.www CNAME www.challenges
 	if got := strings.Fields(server.Dig("TXT", "www.challenges.example.test")); len(got) != 1 {
 		t.Errorf("after one was removed: %v", got)
 	}
-	if err := s.settle(t.Context()); err != nil {
+	if err := s.Wait(t.Context()); err != nil {
 		t.Errorf("the removed record is still waited for: %v", err)
 	}
 	for _, want := range []string{"192.0.2.1:53", "192.0.2.2:53", "192.0.2.53:53", "[2001:db8::53]:53"} {
@@ -72,14 +72,14 @@ _acme-challenge.www CNAME www.challenges
 // A record that a killed attempt has left does for the next one, although providers may refuse to add it again.
 func TestARecordThatIsThereIsUsed(t *testing.T) {
 	server := weirtest.Knot(t, weirtest.DNSZone{Origin: "example.test", Records: "_acme-challenge.www TXT wcixXGo1VqCC0tJg0eR3OLvvLw5NjGPlNmIZLUK2NIk"})
-	s, err := dnsSolver(&DNSChallenge{Provider: "exec", Resolvers: []string{server.Addr}, SkipAuthoritative: true}, env("EXEC_PATH", "/bin/false"), Network{Dial: weirtest.DialLocalCA})
+	s, err := NewSolver(&Challenge{Provider: "exec", Resolvers: []string{server.Addr}, SkipAuthoritative: true}, env("EXEC_PATH", "/bin/false"), Network{Dial: weirtest.DialLocalCA})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := s.present(t.Context(), "www.example.test", "left.print"); err != nil {
+	if _, err := s.Present(t.Context(), "www.example.test", "left.print"); err != nil {
 		t.Error(err)
 	}
-	if _, err := s.present(t.Context(), "www.example.test", "other.print"); err == nil {
+	if _, err := s.Present(t.Context(), "www.example.test", "other.print"); err == nil {
 		t.Error("a record that cannot be added counts as there")
 	}
 }

@@ -1,4 +1,4 @@
-package acme
+package dns
 
 import (
 	"cmp"
@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/miekg/dns"
+	miekg "github.com/miekg/dns"
 )
 
 // google changes records in Google Cloud DNS.
@@ -106,7 +106,7 @@ func (p *google) findZone(ctx context.Context, zones, name string) (string, erro
 			Visibility string `json:"visibility"`
 		} `json:"managedZones"`
 	}
-	if err := p.call(ctx, http.MethodGet, zones+"?dnsName="+url.QueryEscape(dns.CanonicalName(name)), nil, &list); err != nil {
+	if err := p.call(ctx, http.MethodGet, zones+"?dnsName="+url.QueryEscape(miekg.CanonicalName(name)), nil, &list); err != nil {
 		return "", err
 	}
 	for _, z := range list.Zones {

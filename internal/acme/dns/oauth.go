@@ -1,4 +1,4 @@
-package acme
+package dns
 
 import (
 	"context"
@@ -29,7 +29,9 @@ type bearer struct {
 }
 
 // fixedToken returns a bearer of a token that somebody else has got.
-func fixedToken(token string) *bearer { return &bearer{token: token, expires: time.Now().Add(oneDay)} }
+func fixedToken(token string) *bearer {
+	return &bearer{token: token, expires: time.Now().Add(24 * time.Hour)}
+}
 
 func (b *bearer) header(ctx context.Context) (http.Header, error) {
 	if time.Until(b.expires) < time.Minute {

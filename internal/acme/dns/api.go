@@ -1,13 +1,15 @@
-package acme
+package dns
 
 import (
 	"bytes"
 	"context"
 	"crypto/tls"
+	"crypto/x509"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"net/url"
 	"strings"
@@ -22,6 +24,20 @@ const (
 	apiTries     = 4                // while the provider is busy
 	maxAPIAnswer = 1 << 20
 )
+
+// Network is how DNS servers and DNS providers are reached.
+type Network struct {
+	Dial  func(ctx context.Context, network, address string) (net.Conn, error)
+	Proxy func(*http.Request) (*url.URL, error) // for HTTP; nil = none
+
+	roots *x509.CertPool // CAs of the DNS providers, for tests; nil = those of the system
+}
+
+// direct returns a network without a proxy.
+func (n Network) direct() Network {
+	n.Proxy = nil
+	return n
+}
 
 // apiError is an answer of a DNS provider that says that a request has failed.
 type apiError struct {

@@ -1,4 +1,4 @@
-package acme
+package dns
 
 import (
 	"cmp"
@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/miekg/dns"
+	miekg "github.com/miekg/dns"
 )
 
 // azure changes records in Azure DNS.
@@ -86,8 +86,8 @@ func (p *azure) set(ctx context.Context, name string) (txtSet, error) {
 			return txtSet{}, err
 		}
 	}
-	ending := dns.Fqdn(zone[strings.LastIndex(zone, "/")+1:]) // in any letter case
-	if !dns.IsSubDomain(ending, name) {
+	ending := miekg.Fqdn(zone[strings.LastIndex(zone, "/")+1:]) // in any letter case
+	if !miekg.IsSubDomain(ending, name) {
 		return txtSet{}, fmt.Errorf("%s is not in the zone %s", name, ending)
 	}
 	host := cmp.Or(strings.TrimSuffix(name[:len(name)-len(ending)], "."), "@")
@@ -137,7 +137,7 @@ func (p *azure) call(ctx context.Context, method, url string, guard *[2]string, 
 // findZone returns the resource ID of the zone that a name is in.
 func (p *azure) findZone(ctx context.Context, name string) (string, error) {
 	var endings []string
-	for _, start := range dns.Split(name) {
+	for _, start := range miekg.Split(name) {
 		endings = append(endings, fmt.Sprintf("%q", strings.TrimSuffix(name[start:], ".")))
 	}
 	query := fmt.Sprintf("resources | where type =~ %q | where name in~ (%s)%s | project id, name", "microsoft.network/"+strings.ToLower(p.kind.kind), strings.Join(endings, ", "), p.filter)

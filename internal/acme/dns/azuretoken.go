@@ -1,4 +1,4 @@
-package acme
+package dns
 
 import (
 	"cmp"
@@ -91,6 +91,9 @@ func assertionForm(assertion string) url.Values {
 	return url.Values{"client_assertion_type": {"urn:ietf:params:oauth:client-assertion-type:jwt-bearer"}, "client_assertion": {assertion}}
 }
 
+// assertionLifetime must cover a whole attempt to get a certificate, because the assertion is signed only once.
+const assertionLifetime = 10 * time.Minute
+
 // azureAssertion proves that this machine has the key of a certificate that the application is registered with.
 func azureAssertion(file, client, login string) (string, error) {
 	text, err := textfile.Read(file, textfile.MaxSize)
@@ -110,7 +113,7 @@ func azureAssertion(file, client, login string) (string, error) {
 	}
 	sum, now := sha1.Sum(block.Bytes), time.Now()
 	return signedClaims(key, map[string]any{"x5t": base64.RawURLEncoding.EncodeToString(sum[:])}, map[string]any{
-		"aud": login, "iss": client, "sub": client, "jti": rand.Text(), "nbf": now.Unix(), "exp": now.Add(attemptTimeout).Unix(),
+		"aud": login, "iss": client, "sub": client, "jti": rand.Text(), "nbf": now.Unix(), "exp": now.Add(assertionLifetime).Unix(),
 	})
 }
 

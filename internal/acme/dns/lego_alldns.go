@@ -1,6 +1,6 @@
 //go:build alldns
 
-package acme
+package dns
 
 import (
 	"github.com/go-acme/lego/v5/providers/dns/allinkl"

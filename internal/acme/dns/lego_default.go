@@ -1,6 +1,6 @@
 //go:build !alldns
 
-package acme
+package dns
 
 // moreProviders are those that the build tag alldns adds.
 var moreProviders map[string]dnsProvider
