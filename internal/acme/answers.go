@@ -16,6 +16,7 @@ import (
 	"math/big"
 	"net"
 	"net/netip"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -105,13 +106,8 @@ func (a *Answers) presentTLS(_ context.Context, name, answer string) (remove fun
 	name = validationName(name)
 	a.change(name, func(all []*tls.Config) []*tls.Config { return append(all, config) })
 	return func() {
-		a.change(name, func(all []*tls.Config) (rest []*tls.Config) {
-			for _, c := range all {
-				if c != config {
-					rest = append(rest, c)
-				}
-			}
-			return rest
+		a.change(name, func(all []*tls.Config) []*tls.Config {
+			return slices.DeleteFunc(all, func(c *tls.Config) bool { return c == config })
 		})
 	}, nil
 }
@@ -124,7 +120,7 @@ func (a *Answers) change(name string, change func([]*tls.Config) []*tls.Config) 
 	if old := a.validations.Load(); old != nil {
 		maps.Copy(names, *old)
 	}
-	if all := change(names[name][:len(names[name]):len(names[name])]); len(all) > 0 {
+	if all := change(slices.Clone(names[name])); len(all) > 0 {
 		names[name] = all
 	} else {
 		delete(names, name)
@@ -138,15 +134,13 @@ func validationName(name string) string {
 	if err != nil {
 		return name
 	}
-	var out strings.Builder
 	if addr.Is4() {
 		b := addr.As4()
-		fmt.Fprintf(&out, "%d.%d.%d.%d.in-addr.arpa", b[3], b[2], b[1], b[0])
-		return out.String()
+		return fmt.Sprintf("%d.%d.%d.%d.in-addr.arpa", b[3], b[2], b[1], b[0])
 	}
-	b := addr.As16()
-	for i := len(b) - 1; i >= 0; i-- {
-		fmt.Fprintf(&out, "%x.%x.", b[i]&15, b[i]>>4)
+	var out strings.Builder
+	for _, b := range slices.Backward(addr.AsSlice()) {
+		fmt.Fprintf(&out, "%x.%x.", b&15, b>>4)
 	}
 	return out.String() + "ip6.arpa"
 }

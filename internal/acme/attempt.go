@@ -2,7 +2,6 @@ package acme
 
 import (
 	"context"
-	"crypto/x509"
 	"errors"
 	"fmt"
 	"net/http"
@@ -251,34 +250,23 @@ func (a *attempt) fetch(ctx context.Context) error {
 		r.Key, r.Chain, r.Issued = r.Order.Key, preferred(chains, a.resolver.PreferredChain), r.Issued+1
 		r.Order, r.Renewal, r.Failures, r.Error, r.Refused, r.RetryAt, r.Tried = nil, nil, 0, "", nil, time.Time{}, time.Time{}
 	})
-	if err := next.check(); err != nil {
-		return errors.Join(err, a.keep(func(r *Record) { r.Order = nil }))
+	if err = next.check(); err == nil {
+		got := namesOf(next.leaf())
+		if slices.Equal(got, a.record.Names) {
+			return a.keep(func(r *Record) { *r = *next })
+		}
+		err = fmt.Errorf("the CA has sent a certificate for %s", strings.Join(got, ", "))
 	}
-	if got := namesOf(next.leaf()); !slices.Equal(got, a.record.Names) {
-		return errors.Join(fmt.Errorf("the CA has sent a certificate for %s", strings.Join(got, ", ")), a.keep(func(r *Record) { r.Order = nil }))
-	}
-	if err := a.save(next); err != nil {
-		return err
-	}
-	a.record = next
-	return nil
+	return errors.Join(err, a.keep(func(r *Record) { r.Order = nil }))
 }
 
 // preferred returns the chain whose last certificate was issued by the named CA, else the first.
 func preferred(chains []string, issuer string) string {
 	for _, chain := range chains {
-		if last := lastOf(chain); issuer != "" && last != nil && last.Issuer.CommonName == issuer {
+		certs := certificatesOf([]byte(chain))
+		if issuer != "" && len(certs) > 0 && certs[len(certs)-1].Issuer.CommonName == issuer {
 			return chain
 		}
 	}
 	return chains[0]
-}
-
-// lastOf returns the last certificate of a chain, nil if it cannot be read.
-func lastOf(chain string) *x509.Certificate {
-	certs := certificatesOf([]byte(chain))
-	if len(certs) == 0 {
-		return nil
-	}
-	return certs[len(certs)-1]
 }

@@ -96,16 +96,14 @@ func (s *scheduler) demand(r *Resolver, name string) error {
 	if own.leaf() != nil {
 		s.options.Changed()
 	}
-	s.signal()
+	s.wake.signal()
 	return nil
 }
 
 // isConfigured reports whether a router has a name, whose certificate is on its way then.
 func (m *Manager) isConfigured(name string) bool {
 	for _, s := range m.all() {
-		s.mu.Lock()
-		wanted := s.wanted
-		s.mu.Unlock()
+		_, wanted := s.config()
 		if slices.ContainsFunc(wanted, func(w Wanted) bool { return slices.Contains(w.Names, name) }) {
 			return true
 		}
@@ -183,9 +181,8 @@ func (o *OnDemand) allows(ctx context.Context, network Network, name string) err
 
 // onDemand returns the resolvers that get certificates on demand.
 func (s *scheduler) onDemand() []*Resolver {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return withOnDemand(s.resolvers)
+	resolvers, _ := s.config()
+	return withOnDemand(resolvers)
 }
 
 // withOnDemand returns those of some resolvers that get certificates on demand, sorted by name.

@@ -10,8 +10,11 @@ import (
 // fields are keys of a stored file that this version does not know. They are kept, so that a later version finds them again.
 type fields map[string]json.RawMessage
 
+// checker is a *Record or an *account.
+type checker interface{ check() error }
+
 // decode parses a file into v, a pointer to a struct, and returns the keys that v does not have.
-func decode(data []byte, v any) (fields, error) {
+func decode(data []byte, v checker) (fields, error) {
 	if err := json.Unmarshal(data, v); err != nil {
 		return nil, err
 	}
@@ -23,7 +26,7 @@ func decode(data []byte, v any) (fields, error) {
 		key, _, _ := strings.Cut(f.Tag.Get("json"), ",")
 		delete(all, key)
 	}
-	return all, nil
+	return all, v.check()
 }
 
 // encode is the reverse of decode.
@@ -32,10 +35,8 @@ func encode(v any, unknown fields) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	all := maps.Clone(unknown)
-	if all == nil {
-		all = make(fields)
-	}
+	all := make(fields)
+	maps.Copy(all, unknown)
 	if err := json.Unmarshal(data, &all); err != nil {
 		return nil, err
 	}

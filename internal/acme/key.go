@@ -13,11 +13,6 @@ import (
 	"net"
 )
 
-// KeyTypes are the supported types of keys, by Traefik's names.
-func KeyTypes() []string {
-	return []string{"EC256", "EC384", "RSA2048", "RSA3072", "RSA4096", "RSA8192"}
-}
-
 // newKey makes a private key and returns it as PEM.
 func newKey(kind string) (string, error) {
 	var key crypto.Signer
@@ -99,14 +94,10 @@ func newRequest(keyPEM string, names []string) ([]byte, error) {
 
 // certificatesOf returns the certificates in a PEM text, without those that cannot be read.
 func certificatesOf(text []byte) (all []*x509.Certificate) {
-	for {
-		block, rest := pem.Decode(text)
-		if block == nil {
-			return all
-		}
+	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
 		if cert, err := x509.ParseCertificate(block.Bytes); err == nil {
 			all = append(all, cert)
 		}
-		text = rest
 	}
+	return all
 }

@@ -65,12 +65,8 @@ func (m *Manager) Join(p Peers) {
 
 // PeersChanged says that nodes have joined or left.
 func (m *Manager) PeersChanged() {
-	if m.sharing == nil {
-		return
-	}
-	select {
-	case m.sharing.wake <- struct{}{}:
-	default:
+	if m.sharing != nil {
+		m.sharing.wake.signal()
 	}
 }
 
@@ -81,10 +77,7 @@ func (m *Manager) Answer(from string, request []byte) []byte {
 		answer = m.sharing.answer(from, request)
 	}
 	answer.Format = shareFormat
-	text, err := json.Marshal(answer)
-	if err != nil {
-		return nil // not reached: all fields can be encoded
-	}
+	text, _ := json.Marshal(answer) // all fields can be encoded
 	return text
 }
 
@@ -161,7 +154,7 @@ func (m *Manager) Retry() {
 		s.mu.Lock()
 		s.again = time.Now()
 		s.mu.Unlock()
-		s.signal()
+		s.wake.signal()
 	}
 }
 
@@ -240,9 +233,7 @@ func (m *Manager) States() (all []State) {
 
 // addThumbprints adds the names whose HTTP-01 challenges are answered, with the thumbprint of the account that they belong to.
 func (s *scheduler) addThumbprints(names map[string]string) {
-	s.mu.Lock()
-	resolvers, wanted := s.resolvers, s.wanted
-	s.mu.Unlock()
+	resolvers, wanted := s.config()
 	thumbprints := make(map[string]string)
 	for name, r := range resolvers {
 		if a := s.account(accountID(r)); a != nil && r.HTTP != nil {

@@ -56,10 +56,7 @@ func (r *Record) retryAt(settings string) time.Time {
 	if leaf := r.leaf(); leaf != nil { // more often towards the end
 		pause = min(pause, max(leaf.NotAfter.Sub(r.Tried)/8, 15*time.Minute))
 	}
-	if at := r.Tried.Add(pause); at.After(r.RetryAt) {
-		return at
-	}
-	return r.RetryAt
+	return latest(r.RetryAt, r.Tried.Add(pause))
 }
 
 // afterReload returns when the next attempt may begin after a reload, which ends the pause. Some programs reload weir all the time. Let's Encrypt

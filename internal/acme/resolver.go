@@ -18,7 +18,7 @@ type Resolver struct {
 	Email   string
 	EAB     EAB
 
-	KeyType        string // one of KeyTypes
+	KeyType        string // EC256, EC384, RSA2048, RSA3072, RSA4096 or RSA8192
 	Profile        string // empty = the CA's default
 	PreferredChain string // common name of the issuer at the chain's end; empty = the CA's default
 
@@ -51,10 +51,7 @@ func DNSProviders() []string { return dns.Providers() }
 
 // settings returns a hash of what a failure may be due to.
 func (r *Resolver) settings() string {
-	text, err := json.Marshal(r)
-	if err != nil {
-		return "" // not reached: all fields can be encoded
-	}
+	text, _ := json.Marshal(r) // all fields can be encoded
 	sum := sha256.Sum256(text)
 	return hex.EncodeToString(sum[:8])
 }

@@ -25,8 +25,8 @@ type scheduler struct {
 	sharing *sharing // with the other nodes of a cluster; nil = none
 	options *Options
 	answers *Answers
-	publish func()        // the account's key may be new
-	wake    chan struct{} // capacity 1: something has changed
+	publish func() // the account's key may be new
+	wake    wakeup
 
 	mu        sync.Mutex
 	resolvers map[string]*Resolver
@@ -45,7 +45,7 @@ func newScheduler(dir string, m *Manager) *scheduler {
 		own.keys, own.tell = m.sharing.peers.Keys, m.sharing.tell
 	}
 	return &scheduler{
-		store: own, sharing: m.sharing, options: &m.options, answers: &m.Answers, publish: m.publish, wake: make(chan struct{}, 1),
+		store: own, sharing: m.sharing, options: &m.options, answers: &m.Answers, publish: m.publish, wake: make(wakeup, 1),
 		resolvers: make(map[string]*Resolver), busy: make(map[string]bool),
 		taken: make(map[string]bool), held: make(map[string]time.Time),
 	}
@@ -61,13 +61,25 @@ func (s *scheduler) set(resolvers map[string]*Resolver, wanted []Wanted) {
 	maps.DeleteFunc(s.clients, func(settings string, _ *client) bool { return !used[settings] })
 	s.resolvers, s.wanted = resolvers, wanted
 	s.mu.Unlock()
-	s.signal()
+	s.wake.signal()
 }
 
-func (s *scheduler) signal() {
+// wakeup interrupts the wait of one goroutine. Its capacity must be 1.
+type wakeup chan struct{}
+
+func (w wakeup) signal() {
 	select {
-	case s.wake <- struct{}{}:
+	case w <- struct{}{}:
 	default:
+	}
+}
+
+// wait returns after a signal, after the timeout, or when the context ends.
+func (w wakeup) wait(ctx context.Context, timeout time.Duration) {
+	select {
+	case <-w:
+	case <-time.After(timeout):
+	case <-ctx.Done():
 	}
 }
 
@@ -152,7 +164,7 @@ func (s *scheduler) work(ctx context.Context) {
 		s.takeOver()
 		j, pause := s.next(time.Now())
 		if j == nil {
-			s.await(ctx, pause)
+			s.wake.wait(ctx, pause)
 			continue
 		}
 		select {
@@ -164,17 +176,6 @@ func (s *scheduler) work(ctx context.Context) {
 		case <-ctx.Done():
 			s.release(j.id)
 		}
-	}
-}
-
-// await returns after a pause, or when something has changed.
-func (s *scheduler) await(ctx context.Context, pause time.Duration) {
-	t := time.NewTimer(pause)
-	defer t.Stop()
-	select {
-	case <-t.C:
-	case <-s.wake:
-	case <-ctx.Done():
 	}
 }
 
@@ -207,19 +208,14 @@ func (s *scheduler) release(id string) {
 	s.mu.Lock()
 	delete(s.busy, id)
 	s.mu.Unlock()
-	s.signal()
+	s.wake.signal()
 }
 
-// serves reports whether a resolver uses a CA.
-func (s *scheduler) serves(ca string) bool {
+// config returns the arguments of the last call of set. The caller must not modify them.
+func (s *scheduler) config() (map[string]*Resolver, []Wanted) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for _, r := range s.resolvers {
-		if r.CA == ca {
-			return true
-		}
-	}
-	return false
+	return s.resolvers, s.wanted
 }
 
 // issuer is a CA as a resolver's account sees it.

@@ -5,8 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"hash/fnv"
-	"maps"
-	"slices"
 	"strings"
 	"time"
 )
@@ -66,40 +64,19 @@ func (s *store) versions(now time.Time) map[string]string {
 	return all
 }
 
-// sumOf returns a checksum of files and their versions, 0 only if there are none.
-func sumOf(versions map[string]string) uint64 {
-	if len(versions) == 0 {
-		return 0
-	}
-	sum := fnv.New64a()
-	for _, name := range slices.Sorted(maps.Keys(versions)) {
-		_, _ = sum.Write([]byte(name + " " + versions[name] + "\n"))
-	}
-	return max(sum.Sum64(), 1)
-}
-
 // file returns a file as nodes exchange it; ok is false if there is none.
 func (s *store) file(name string) (f sharedFile, ok bool) {
 	id := strings.TrimSuffix(name, recordSuffix)
-	var text []byte
-	var version string
-	var err error
 	if own, isAccount := strings.CutPrefix(id, accountPrefix); isAccount {
-		a := s.account(own)
-		if a == nil {
-			return f, false
+		if a := s.account(own); a != nil {
+			text, err := encode(a, a.unknown)
+			return sharedFile{name, text, a.version()}, err == nil
 		}
-		version = a.version()
-		text, err = encode(a, a.unknown)
-	} else {
-		r := s.record(id)
-		if r == nil {
-			return f, false
-		}
-		version = r.version()
-		text, err = encode(r, r.unknown)
+	} else if r := s.record(id); r != nil {
+		text, err := encode(r, r.unknown)
+		return sharedFile{name, text, r.version()}, err == nil
 	}
-	return sharedFile{name, text, version}, err == nil
+	return f, false
 }
 
 // accept saves a file of another node if it is newer than the present one. changed reports whether it was.
@@ -108,14 +85,11 @@ func (s *store) accept(f sharedFile) (changed bool, err error) {
 	defer s.writing.Unlock()
 	if strings.HasPrefix(f.Name, accountPrefix) {
 		a := new(account)
-		if a.unknown, err = decode(f.Text, a); err == nil {
-			err = a.check()
-		}
-		if err == nil && accountPrefix+a.id()+recordSuffix != f.Name {
-			err = errors.New("it has the name of another account")
-		}
-		if err != nil {
+		if a.unknown, err = decode(f.Text, a); err != nil {
 			return false, err
+		}
+		if accountPrefix+a.id()+recordSuffix != f.Name {
+			return false, errors.New("it has the name of another account")
 		}
 		if old := s.account(a.id()); old != nil && old.version() >= a.version() {
 			return false, nil
@@ -123,14 +97,11 @@ func (s *store) accept(f sharedFile) (changed bool, err error) {
 		return true, s.replaceAccount(a)
 	}
 	r := new(Record)
-	if r.unknown, err = decode(f.Text, r); err == nil {
-		err = r.check()
-	}
-	if err == nil && r.id()+recordSuffix != f.Name {
-		err = errors.New("it has the name of another certificate")
-	}
-	if err != nil {
+	if r.unknown, err = decode(f.Text, r); err != nil {
 		return false, err
+	}
+	if r.id()+recordSuffix != f.Name {
+		return false, errors.New("it has the name of another certificate")
 	}
 	if old := s.record(r.id()); old != nil && old.version() >= r.version() || r.over(time.Now()) {
 		return false, nil
@@ -143,8 +114,6 @@ func (f sharedFile) ca() string {
 	var v struct {
 		CA string `json:"ca"`
 	}
-	if json.Unmarshal(f.Text, &v) != nil {
-		return ""
-	}
+	_ = json.Unmarshal(f.Text, &v) // accept reports invalid files
 	return v.CA
 }

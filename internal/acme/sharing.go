@@ -48,7 +48,7 @@ type sharing struct {
 	*Manager
 	peers Peers
 	log   *slog.Logger
-	wake  chan struct{} // capacity 1
+	wake  wakeup
 
 	mu       sync.Mutex
 	role     Role
@@ -72,30 +72,17 @@ type sharing struct {
 
 func newSharing(m *Manager, p Peers) *sharing {
 	return &sharing{
-		Manager: m, peers: p, log: m.options.Log, wake: make(chan struct{}, 1), reign: ended(), abdicate: func() {},
+		Manager: m, peers: p, log: m.options.Log, wake: make(wakeup, 1), abdicate: func() {},
 		answers: make(map[sharedAnswer]func()), late: make(map[string]time.Time),
 		seen: make(map[string]uint64), compared: make(map[string][2]uint64),
 	}
-}
-
-// ended returns a context that has ended.
-func ended() context.Context {
-	ctx, cancel := context.WithCancel(context.Background())
-	cancel()
-	return ctx
 }
 
 // run takes part until the context ends. Others then order instead.
 func (s *sharing) run(ctx context.Context) {
 	for ctx.Err() == nil {
 		s.step(ctx)
-		t := time.NewTimer(shareInterval)
-		select {
-		case <-t.C:
-		case <-s.wake:
-		case <-ctx.Done():
-		}
-		t.Stop()
+		s.wake.wait(ctx, shareInterval)
 	}
 	s.take(Learning, false, false)
 	s.peers.Announce(Standing{Learning, s.sum()})

@@ -27,7 +27,6 @@ func (s *sharing) everywhere(kind string, here presenter) presenter {
 		s.mu.Lock()
 		s.answers[a] = nil // nodes that join now get it, too
 		s.mu.Unlock()
-		none := func(string) bool { return false }
 		remove = func() {
 			takeBack()
 			s.mu.Lock()
@@ -35,14 +34,16 @@ func (s *sharing) everywhere(kind string, here presenter) presenter {
 			s.mu.Unlock()
 			ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second) // it would end by itself
 			defer cancel()
-			_ = s.askAll(ctx, message{Kind: dropAnswers, Answers: []sharedAnswer{a}}, func(string, error) error { return nil }, none)
+			m := message{Kind: dropAnswers, Answers: []sharedAnswer{a}}
+			_ = s.askAll(ctx, s.liveNodes(), m, func(string, error) error { return nil })
 		}
-		err = s.askAll(ctx, message{Kind: putAnswers, Answers: []sharedAnswer{a}}, func(node string, err error) error {
-			if _, live := s.peers.Nodes().Live[node]; err == nil || !live {
+		m := message{Kind: putAnswers, Answers: []sharedAnswer{a}}
+		err = s.askAll(ctx, s.liveNodes(), m, func(node string, err error) error {
+			if _, live := s.peers.Nodes().Live[node]; !live {
 				return nil // the CA cannot reach a node that is gone
 			}
 			return fmt.Errorf("the node %s has not confirmed the answer to the challenge: %w", node, err)
-		}, none)
+		})
 		if err != nil {
 			remove()
 			return nil, err

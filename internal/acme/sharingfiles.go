@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"hash/fnv"
 	"maps"
 	"slices"
 	"time"
@@ -20,7 +21,18 @@ func (s *sharing) versions() map[string]string {
 	return all
 }
 
-func (s *sharing) sum() uint64 { return sumOf(s.versions()) }
+// sum returns a checksum of files and their versions, 0 only if there are none.
+func (s *sharing) sum() uint64 {
+	versions := s.versions()
+	if len(versions) == 0 {
+		return 0
+	}
+	sum := fnv.New64a()
+	for _, name := range slices.Sorted(maps.Keys(versions)) {
+		_, _ = sum.Write([]byte(name + " " + versions[name] + "\n"))
+	}
+	return max(sum.Sum64(), 1)
+}
 
 // encryptAgain writes files again that the present keys of the cluster do not protect: after a change of the keys, and in a directory that a
 // reload has added.
@@ -110,7 +122,7 @@ func (s *sharing) accept(node string, files []sharedFile) error {
 			is, err := own.accept(f)
 			if is {
 				changed = true
-				own.signal() // it may be a name that a client has asked the other node for
+				own.wake.signal() // it may be a name that a client has asked the other node for
 			}
 			if err != nil {
 				errs = append(errs, fmt.Errorf("%s: %w", f.Name, err))
@@ -133,7 +145,8 @@ func directoriesFor(all map[string]*scheduler, f sharedFile) (some []*scheduler)
 	ca := f.ca()
 	names := slices.Sorted(maps.Keys(all))
 	for _, dir := range names {
-		if all[dir].serves(ca) {
+		resolvers, _ := all[dir].config()
+		if slices.ContainsFunc(slices.Collect(maps.Values(resolvers)), func(r *Resolver) bool { return r.CA == ca }) {
 			some = append(some, all[dir])
 		}
 	}
@@ -148,19 +161,17 @@ func (s *sharing) tell(f sharedFile) {
 	if _, ok := s.orders(); !ok {
 		return
 	}
-	now := time.Now()
-	_ = s.askAll(context.Background(), message{Kind: putFiles, Files: []sharedFile{f}}, func(node string, err error) error {
+	now, nodes := time.Now(), s.liveNodes()
+	s.mu.Lock()
+	nodes = slices.DeleteFunc(nodes, func(node string) bool { return now.Before(s.late[node]) })
+	s.mu.Unlock()
+	m := message{Kind: putFiles, Files: []sharedFile{f}}
+	_ = s.askAll(context.Background(), nodes, m, func(node string, err error) error {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		if err != nil {
-			s.late[node] = now.Add(time.Minute)
-			s.log.Warn("a node has not confirmed that it has saved a certificate; it requests it later", "node", node, "error", err)
-		}
+		s.late[node] = now.Add(time.Minute)
+		s.log.Warn("a node has not confirmed that it has saved a certificate; it requests it later", "node", node, "error", err)
 		return nil
-	}, func(node string) bool {
-		s.mu.Lock()
-		defer s.mu.Unlock()
-		return now.Before(s.late[node])
 	})
 }
 

@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"sync"
 )
@@ -62,25 +64,21 @@ func (s *sharing) ask(ctx context.Context, node string, m message) (message, err
 }
 
 // askAll sends a message to all live nodes at the same time, and returns the errors that judge makes of theirs.
-func (s *sharing) askAll(ctx context.Context, m message, judge func(node string, err error) error, skip func(node string) bool) error {
-	var mu sync.Mutex
-	var errs []error
+func (s *sharing) askAll(ctx context.Context, nodes []string, m message, judge func(string, error) error) error {
+	errs := make([]error, len(nodes))
 	var running sync.WaitGroup
-	for name := range s.peers.Nodes().Live {
-		if skip(name) {
-			continue
-		}
+	for i, node := range nodes {
 		running.Go(func() {
-			_, err := s.ask(ctx, name, m)
-			err = judge(name, err)
-			mu.Lock()
-			defer mu.Unlock()
-			errs = append(errs, err)
+			if _, err := s.ask(ctx, node, m); err != nil {
+				errs[i] = judge(node, err)
+			}
 		})
 	}
 	running.Wait()
 	return errors.Join(errs...)
 }
+
+func (s *sharing) liveNodes() []string { return slices.Sorted(maps.Keys(s.peers.Nodes().Live)) }
 
 // answer handles a request of another node.
 func (s *sharing) answer(from string, request []byte) message {

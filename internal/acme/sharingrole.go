@@ -85,7 +85,7 @@ func (s *sharing) take(role Role, smaller, half bool) {
 	}
 	if role != before || smaller != wasSmaller {
 		for _, own := range s.all() {
-			own.signal()
+			own.wake.signal()
 		}
 	}
 }

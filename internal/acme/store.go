@@ -62,16 +62,12 @@ func (s *store) load() {
 		if strings.HasPrefix(name, accountPrefix) {
 			a := new(account)
 			if a.unknown, err = s.read(name, a); err == nil {
-				if err = a.check(); err == nil {
-					accounts[a.id()] = a
-				}
+				accounts[a.id()] = a
 			}
 		} else {
 			r := new(Record)
 			if r.unknown, err = s.read(name, r); err == nil {
-				if err = r.check(); err == nil {
-					records[r.id()] = r
-				}
+				records[r.id()] = r
 			}
 		}
 		if err != nil {
@@ -98,7 +94,7 @@ func (s *store) load() {
 	s.records, s.accounts, s.unusable = records, accounts, unusable
 }
 
-func (s *store) read(name string, v any) (fields, error) {
+func (s *store) read(name string, v checker) (fields, error) {
 	data, err := os.ReadFile(filepath.Join(s.dir, name))
 	if err != nil {
 		return nil, err
@@ -303,12 +299,7 @@ func (s *store) saveTaken() error {
 // encryptAgain writes files again that the present keys do not protect. all is true after a change of the keys.
 func (s *store) encryptAgain(all bool) error {
 	s.mu.Lock()
-	var names []string
-	for name, stale := range s.stale {
-		if stale && !all {
-			names = append(names, name)
-		}
-	}
+	names := slices.DeleteFunc(slices.Collect(maps.Keys(s.stale)), func(name string) bool { return !s.stale[name] })
 	s.mu.Unlock()
 	if all {
 		names = slices.Collect(maps.Keys(s.versions(time.Now())))

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"net/url"
 	"os"
 	"slices"
@@ -48,13 +49,9 @@ func parseTraefik(data []byte) ([]traefikResolver, error) {
 	if err := json.Unmarshal(data, &top); err != nil {
 		return nil, err
 	}
+	keys := slices.Sorted(maps.Keys(top))
 	has := func(key string) bool {
-		for k := range top {
-			if strings.EqualFold(k, key) {
-				return true
-			}
-		}
-		return false
+		return slices.ContainsFunc(keys, func(k string) bool { return strings.EqualFold(k, key) })
 	}
 	switch {
 	case has("DomainsCertificate"):
@@ -65,14 +62,13 @@ func parseTraefik(data []byte) ([]traefikResolver, error) {
 		return []traefikResolver{only}, err
 	}
 	var all []traefikResolver
-	for name, text := range top {
+	for _, name := range keys {
 		r := traefikResolver{Name: name}
-		if err := json.Unmarshal(text, &r); err != nil {
+		if err := json.Unmarshal(top[name], &r); err != nil {
 			return nil, fmt.Errorf("%s: %w", name, err)
 		}
 		all = append(all, r)
 	}
-	slices.SortFunc(all, func(a, b traefikResolver) int { return strings.Compare(a.Name, b.Name) })
 	return all, nil
 }
 
@@ -119,8 +115,12 @@ func forResolver(all []traefikResolver, r *Resolver) (own []traefikResolver) {
 	return own
 }
 
-// record returns a certificate as weir stores it.
-func (c *traefikCertificate) record(ca string) (*Record, error) {
+// parseTraefikCertificate returns a certificate as weir stores it.
+func parseTraefikCertificate(text []byte, ca string) (*Record, error) {
+	var c traefikCertificate
+	if err := json.Unmarshal(text, &c); err != nil {
+		return nil, err
+	}
 	leaves := certificatesOf(c.Certificate)
 	if len(leaves) == 0 {
 		return nil, errors.New("it has no certificate")
@@ -169,12 +169,7 @@ func (s *scheduler) takeFrom(r *Resolver) {
 	taken := 0
 	for _, t := range own {
 		for i, text := range t.Certificates {
-			var c traefikCertificate
-			err := json.Unmarshal(text, &c)
-			var record *Record
-			if err == nil {
-				record, err = c.record(r.CA)
-			}
+			record, err := parseTraefikCertificate(text, r.CA)
 			if err != nil {
 				log.Warn("cannot take over a certificate of Traefik's", "number", i+1, "error", err)
 			} else if s.take(record) {
@@ -190,7 +185,7 @@ func (s *scheduler) takeFrom(r *Resolver) {
 	}
 	if taken > 0 {
 		log.Info("took over certificates of Traefik's", "certificates", taken)
-		s.signal()
+		s.wake.signal()
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"net"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
@@ -53,15 +54,7 @@ func (e *apiError) Error() string {
 // hasStatus reports whether an error is an answer with one of some statuses.
 func hasStatus(err error, codes ...int) bool {
 	var e *apiError
-	if !errors.As(err, &e) {
-		return false
-	}
-	for _, code := range codes {
-		if e.code == code {
-			return true
-		}
-	}
-	return false
+	return errors.As(err, &e) && slices.Contains(codes, e.code)
 }
 
 // isBusy reports whether a provider asks for a pause. Route 53 says so by the status 400.

@@ -30,18 +30,6 @@ func (a *aws) region() string {
 	return cmp.Or(a.env("AWS_REGION"), a.env("AWS_DEFAULT_REGION"), "us-east-1")
 }
 
-// request sends a signed request to a service, and decodes the answer.
-func (a *aws) request(ctx context.Context, method, service, region, endpoint, pathAndQuery string, body []byte, into any) error {
-	if a.keys == (awsKeys{}) {
-		keys, err := a.findKeys(ctx)
-		if err != nil {
-			return fmt.Errorf("find the credentials: %w", err)
-		}
-		a.keys = keys
-	}
-	return a.requestWith(ctx, a.keys, method, service, region, endpoint+pathAndQuery, body, into)
-}
-
 func (a *aws) requestWith(ctx context.Context, k awsKeys, method, service, region, address string, body []byte, into any) error {
 	u, err := url.Parse(address)
 	if err != nil {
@@ -79,12 +67,9 @@ func (a *aws) findKeys(ctx context.Context) (awsKeys, error) {
 }
 
 func (a *aws) ownKeys(ctx context.Context) (awsKeys, error) {
-	var values [3]string
-	for i, name := range [...]string{"AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN"} {
-		var err error
-		if values[i], err = a.env.get(name); err != nil {
-			return awsKeys{}, err
-		}
+	values, err := a.env.getAll("AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN")
+	if err != nil {
+		return awsKeys{}, err
 	}
 	if keys := (awsKeys{values[0], values[1], values[2]}); keys.ID != "" && keys.Secret != "" {
 		return keys, nil
@@ -101,7 +86,11 @@ func (a *aws) ownKeys(ctx context.Context) (awsKeys, error) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, metadataTimeout)
 	defer cancel()
-	if address := a.containerAddress(); address != "" {
+	address := a.env("AWS_CONTAINER_CREDENTIALS_FULL_URI")
+	if path := a.env("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI"); path != "" {
+		address = "http://169.254.170.2" + path
+	}
+	if address != "" { // a container in ECS or EKS
 		token, err := a.env.get("AWS_CONTAINER_AUTHORIZATION_TOKEN")
 		if err != nil {
 			return awsKeys{}, err
@@ -122,10 +111,8 @@ func (a *aws) ownKeys(ctx context.Context) (awsKeys, error) {
 func (a *aws) assume(ctx context.Context, own awsKeys, form url.Values) (awsKeys, error) {
 	form.Set("Version", "2011-06-15")
 	form.Set("RoleSessionName", "weir")
-	endpoint := a.env("AWS_ENDPOINT_URL_STS")
-	if endpoint == "" {
-		endpoint = "https://sts." + a.region() + ".amazonaws.com" + partitionOf(a.region()).suffix
-	}
+	regional := "https://sts." + a.region() + ".amazonaws.com" + partitionOf(a.region()).suffix
+	endpoint := cmp.Or(a.env("AWS_ENDPOINT_URL_STS"), regional)
 	var answer struct {
 		Role     awsKeys `xml:"AssumeRoleResult>Credentials"`
 		Identity awsKeys `xml:"AssumeRoleWithWebIdentityResult>Credentials"`
@@ -145,10 +132,7 @@ func (a *aws) assume(ctx context.Context, own awsKeys, form url.Values) (awsKeys
 
 // keysInFile returns the keys of a profile in the shared credentials file, if there are any.
 func (a *aws) keysInFile() (k awsKeys) {
-	file := a.env("AWS_SHARED_CREDENTIALS_FILE")
-	if file == "" {
-		file = filepath.Join(a.env("HOME"), ".aws", "credentials")
-	}
+	file := cmp.Or(a.env("AWS_SHARED_CREDENTIALS_FILE"), filepath.Join(a.env("HOME"), ".aws", "credentials"))
 	text, err := textfile.Read(file, textfile.MaxSize)
 	if err != nil {
 		return k // most have none
@@ -174,14 +158,6 @@ func (a *aws) keysInFile() (k awsKeys) {
 		}
 	}
 	return k
-}
-
-// containerAddress returns where ECS and EKS give credentials to a container, "" outside them.
-func (a *aws) containerAddress() string {
-	if path := a.env("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI"); path != "" {
-		return "http://169.254.170.2" + path
-	}
-	return a.env("AWS_CONTAINER_CREDENTIALS_FULL_URI")
 }
 
 // machineKeys returns the credentials that EC2 gives to this machine.

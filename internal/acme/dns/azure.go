@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"net/http"
 	"strconv"
 	"strings"
@@ -28,7 +29,7 @@ type azure struct {
 type azureZones struct{ kind, version, ttl, records string }
 
 func openAzure(env environment, c *dnsClient) (txtProvider, error) {
-	cloud, ok := azureClouds[env("AZURE_ENVIRONMENT")]
+	cloud, ok := azureClouds[cmp.Or(env("AZURE_ENVIRONMENT"), "public")]
 	if !ok {
 		return nil, fmt.Errorf("AZURE_ENVIRONMENT: there is no %q, only public, usgovernment and china", env("AZURE_ENVIRONMENT"))
 	}
@@ -37,12 +38,9 @@ func openAzure(env environment, c *dnsClient) (txtProvider, error) {
 	if private, _ := strconv.ParseBool(env("AZURE_PRIVATE_ZONE")); private {
 		p.kind = azureZones{"privateDnsZones", "2020-06-01", "ttl", "txtRecords"}
 	}
-	var values [4]string
-	for i, name := range [...]string{"AZURE_SUBSCRIPTION_ID", "AZURE_RESOURCE_GROUP", "AZURE_ZONE_NAME", "AZURE_SERVICEDISCOVERY_FILTER"} {
-		var err error
-		if values[i], err = env.get(name); err != nil {
-			return nil, err
-		}
+	values, err := env.getAll("AZURE_SUBSCRIPTION_ID", "AZURE_RESOURCE_GROUP", "AZURE_ZONE_NAME", "AZURE_SERVICEDISCOVERY_FILTER")
+	if err != nil {
+		return nil, err
 	}
 	subscription, group, zone, filter := values[0], values[1], strings.TrimSuffix(values[2], "."), values[3]
 	if subscription != "" && group != "" && zone != "" {
@@ -56,7 +54,6 @@ func openAzure(env environment, c *dnsClient) (txtProvider, error) {
 	if filter != "" {
 		p.filter += " | " + filter
 	}
-	var err error
 	p.token, err = azureToken(env, c.net, cloud)
 	return setProvider{p}, err
 }
@@ -69,10 +66,7 @@ type azureRecord struct {
 func (p *azure) record(value string) string { return encodeAzureRecord(azureRecord{[]string{value}}) }
 
 func encodeAzureRecord(r azureRecord) string {
-	text, err := json.Marshal(r)
-	if err != nil {
-		return "" // not reached: texts can be encoded
-	}
+	text, _ := json.Marshal(r) // strings can always be encoded
 	return string(text)
 }
 
@@ -102,9 +96,9 @@ func (p *azure) set(ctx context.Context, name string) (txtSet, error) {
 	if err != nil && !hasStatus(err, http.StatusNotFound) {
 		return txtSet{}, err
 	}
-	guard := [2]string{"If-Match", now.ETag}
+	guard := http.Header{"If-Match": {now.ETag}}
 	if now.ETag == "" {
-		guard = [2]string{"If-None-Match", "*"}
+		guard = http.Header{"If-None-Match": {"*"}}
 	}
 	var all txtSet
 	for _, r := range now.Properties.Records {
@@ -112,25 +106,23 @@ func (p *azure) set(ctx context.Context, name string) (txtSet, error) {
 	}
 	all.replace = func(ctx context.Context, records []string) error {
 		if len(records) == 0 {
-			return p.call(ctx, http.MethodDelete, url, &guard, nil, nil)
+			return p.call(ctx, http.MethodDelete, url, guard, nil, nil)
 		}
 		var next []json.RawMessage
 		for _, r := range records {
 			next = append(next, json.RawMessage(r))
 		}
-		return p.call(ctx, http.MethodPut, url, &guard, map[string]any{"properties": map[string]any{p.kind.ttl: p.ttl, p.kind.records: next}}, nil)
+		return p.call(ctx, http.MethodPut, url, guard, map[string]any{"properties": map[string]any{p.kind.ttl: p.ttl, p.kind.records: next}}, nil)
 	}
 	return all, nil
 }
 
-func (p *azure) call(ctx context.Context, method, url string, guard *[2]string, send, into any) error {
+func (p *azure) call(ctx context.Context, method, url string, guard http.Header, send, into any) error {
 	header, err := p.token.header(ctx)
 	if err != nil {
 		return fmt.Errorf("log in: %w", err)
 	}
-	if guard != nil {
-		header.Set(guard[0], guard[1])
-	}
+	maps.Copy(header, guard)
 	return p.net.requestJSON(ctx, method, url, header, send, into)
 }
 
@@ -151,7 +143,7 @@ func (p *azure) findZone(ctx context.Context, name string) (string, error) {
 	if err := p.call(ctx, http.MethodPost, p.api+"/providers/Microsoft.ResourceGraph/resources?api-version=2021-03-01", nil, send, &found); err != nil {
 		return "", err
 	}
-	_, id, err := zoneFor(name, func(zone string) (string, error) {
+	return zoneFor(name, func(zone string) (string, error) {
 		for _, z := range found.Data {
 			if sameName(z.Name, zone) {
 				return z.ID, nil
@@ -159,5 +151,4 @@ func (p *azure) findZone(ctx context.Context, name string) (string, error) {
 		}
 		return "", nil
 	})
-	return id, err
 }

@@ -21,7 +21,6 @@ import (
 type azureCloud struct{ login, api string }
 
 var azureClouds = map[string]azureCloud{
-	"":             {"https://login.microsoftonline.com", "https://management.azure.com"},
 	"public":       {"https://login.microsoftonline.com", "https://management.azure.com"},
 	"usgovernment": {"https://login.microsoftonline.us", "https://management.usgovcloudapi.net"},
 	"china":        {"https://login.chinacloudapi.cn", "https://management.chinacloudapi.cn"},
@@ -29,12 +28,9 @@ var azureClouds = map[string]azureCloud{
 
 // azureToken chooses how to log in: as AZURE_AUTH_METHOD says, else by the variables that are set, else as this machine.
 func azureToken(env environment, net Network, cloud azureCloud) (*bearer, error) {
-	var values [5]string
-	for i, name := range [...]string{"AZURE_TENANT_ID", "AZURE_CLIENT_ID", "AZURE_CLIENT_SECRET", "AZURE_FEDERATED_TOKEN", "AZURE_OIDC_TOKEN"} {
-		var err error
-		if values[i], err = env.get(name); err != nil {
-			return nil, err
-		}
+	values, err := env.getAll("AZURE_TENANT_ID", "AZURE_CLIENT_ID", "AZURE_CLIENT_SECRET", "AZURE_FEDERATED_TOKEN", "AZURE_OIDC_TOKEN")
+	if err != nil {
+		return nil, err
 	}
 	tenant, client, secret, federated, oidc := values[0], values[1], values[2], values[3], values[4]
 	if file := env("AZURE_OIDC_TOKEN_FILE_PATH"); oidc == "" && file != "" {

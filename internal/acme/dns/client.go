@@ -26,15 +26,14 @@ type dnsClient struct {
 
 // newDNSClient returns a client for some recursive servers; none means those of the system.
 func newDNSClient(servers []string, network Network) (*dnsClient, error) {
-	if len(servers) > 0 {
-		return &dnsClient{net: network, servers: servers}, nil
-	}
-	system, err := miekg.ClientConfigFromFile("/etc/resolv.conf")
-	if err != nil {
-		return nil, fmt.Errorf("find the system's DNS servers: %w", err)
-	}
-	for _, ip := range system.Servers {
-		servers = append(servers, net.JoinHostPort(ip, system.Port))
+	if len(servers) == 0 {
+		system, err := miekg.ClientConfigFromFile("/etc/resolv.conf")
+		if err != nil {
+			return nil, fmt.Errorf("find the system's DNS servers: %w", err)
+		}
+		for _, ip := range system.Servers {
+			servers = append(servers, net.JoinHostPort(ip, system.Port))
+		}
 	}
 	return &dnsClient{net: network, servers: servers}, nil
 }
@@ -110,10 +109,10 @@ func (c *dnsClient) follow(ctx context.Context, name string) (string, error) {
 func sameName(a, b string) bool { return miekg.CanonicalName(a) == miekg.CanonicalName(b) }
 
 // zoneOf returns the zone that a name is in, as ask finds it.
-func zoneOf(name string, ask func(name string, kind uint16) (*miekg.Msg, error)) (string, error) {
+func (c *dnsClient) zoneOf(ctx context.Context, name string) (string, error) {
 	for _, start := range miekg.Split(name) {
 		zone := name[start:]
-		answer, err := ask(zone, miekg.TypeSOA)
+		answer, err := c.ask(ctx, zone, miekg.TypeSOA)
 		if err != nil {
 			return "", err
 		}
@@ -126,12 +125,11 @@ func zoneOf(name string, ask func(name string, kind uint16) (*miekg.Msg, error))
 
 // authorities returns the addresses of the servers of a name's zone.
 func (c *dnsClient) authorities(ctx context.Context, name string) (servers []string, err error) {
-	ask := func(name string, kind uint16) (*miekg.Msg, error) { return c.ask(ctx, name, kind) }
-	zone, err := zoneOf(name, ask)
+	zone, err := c.zoneOf(ctx, name)
 	if err != nil {
 		return nil, err
 	}
-	answer, err := ask(zone, miekg.TypeNS)
+	answer, err := c.ask(ctx, zone, miekg.TypeNS)
 	if err != nil {
 		return nil, err
 	}
@@ -141,7 +139,7 @@ func (c *dnsClient) authorities(ctx context.Context, name string) (servers []str
 			continue
 		}
 		for _, kind := range [...]uint16{miekg.TypeA, miekg.TypeAAAA} { // IPv6 only where there is nothing else
-			addr, err := ask(ns.Ns, kind)
+			addr, err := c.ask(ctx, ns.Ns, kind)
 			if err != nil {
 				continue // the others count
 			}

@@ -20,12 +20,12 @@ type google struct {
 	zone    string // ID; empty = it is looked for by name
 	private bool   // private zones, too
 	ttl     int
-	changes []string      // URLs of those under way
-	poll    time.Duration // between two requests for the state of a change
+	pending pendingChanges
 }
 
 func openGoogle(env environment, c *dnsClient) (txtProvider, error) {
-	p := &google{net: c.net, poll: cmp.Or(c.poll, 3*time.Second), zone: env("GCE_ZONE_ID"), ttl: int(env.seconds("GCE_TTL", 2*time.Minute) / time.Second)}
+	p := &google{net: c.net, zone: env("GCE_ZONE_ID"), ttl: int(env.seconds("GCE_TTL", 2*time.Minute) / time.Second)}
+	p.pending.interval = cmp.Or(c.poll, 3*time.Second)
 	p.private, _ = strconv.ParseBool(env("GCE_ALLOW_PRIVATE_ZONE"))
 	account, err := googleAccountOf(env)
 	if err != nil {
@@ -62,7 +62,7 @@ func (p *google) set(ctx context.Context, name string) (txtSet, error) {
 	zones := "https://dns.googleapis.com/dns/v1/projects/" + url.PathEscape(project) + "/managedZones"
 	zone := p.zone
 	if zone == "" {
-		if _, zone, err = zoneFor(name, func(name string) (string, error) { return p.findZone(ctx, zones, name) }); err != nil {
+		if zone, err = zoneFor(name, func(name string) (string, error) { return p.findZone(ctx, zones, name) }); err != nil {
 			return txtSet{}, err
 		}
 	}
@@ -92,7 +92,7 @@ func (p *google) set(ctx context.Context, name string) (txtSet, error) {
 		if err := p.call(ctx, http.MethodPost, zones+"/changes", change, &made); err != nil {
 			return err
 		}
-		p.changes = append(p.changes, zones+"/changes/"+url.PathEscape(made.ID))
+		p.pending.urls = append(p.pending.urls, zones+"/changes/"+url.PathEscape(made.ID))
 		return nil
 	}
 	return all, nil
@@ -118,17 +118,11 @@ func (p *google) findZone(ctx context.Context, zones, name string) (string, erro
 }
 
 func (p *google) settled(ctx context.Context) error {
-	for ; len(p.changes) > 0; p.changes = p.changes[1:] {
-		err := until(ctx, p.poll, func() (bool, error) {
-			var now struct {
-				Status string `json:"status"`
-			}
-			err := p.call(ctx, http.MethodGet, p.changes[0], nil, &now)
-			return now.Status == "done", err
-		})
-		if err != nil {
-			return err
+	return p.pending.wait(ctx, func(url string) (bool, error) {
+		var change struct {
+			Status string `json:"status"`
 		}
-	}
-	return nil
+		err := p.call(ctx, http.MethodGet, url, nil, &change)
+		return change.Status == "done", err
+	})
 }

@@ -20,9 +20,8 @@ func openHTTPReq(env environment, c *dnsClient) (txtProvider, error) {
 		return nil, err
 	}
 	p := &httpReq{net: c.net, endpoint: strings.TrimSuffix(need[0], "/"), raw: env("HTTPREQ_MODE") == "RAW"}
-	if p.user, err = env.get("HTTPREQ_USERNAME"); err == nil {
-		p.password, err = env.get("HTTPREQ_PASSWORD")
-	}
+	login, err := env.getAll("HTTPREQ_USERNAME", "HTTPREQ_PASSWORD")
+	p.user, p.password = login[0], login[1]
 	return p, err
 }
 

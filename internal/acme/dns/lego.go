@@ -2,28 +2,11 @@ package dns
 
 import (
 	"context"
-	"maps"
 	"time"
 
 	"github.com/go-acme/lego/v5/challenge"
 	legodns "github.com/go-acme/lego/v5/challenge/dns01"
-	"github.com/go-acme/lego/v5/providers/dns/cloudflare"
-	"github.com/go-acme/lego/v5/providers/dns/digitalocean"
-	"github.com/go-acme/lego/v5/providers/dns/gandiv5"
-	"github.com/go-acme/lego/v5/providers/dns/hetzner"
 )
-
-// legoProviders are providers of lego's that need no further modules.
-func legoProviders() map[string]dnsProvider {
-	all := map[string]dnsProvider{
-		"cloudflare":   openLego(cloudflare.NewDNSProvider),
-		"digitalocean": openLego(digitalocean.NewDNSProvider),
-		"gandiv5":      openLego(gandiv5.NewDNSProvider),
-		"hetzner":      openLego(hetzner.NewDNSProvider),
-	}
-	maps.Copy(all, moreProviders)
-	return all
-}
 
 // legoProvider makes the record from the domain itself, and reads its variables from the environment.
 type legoProvider struct{ challenge.Provider }

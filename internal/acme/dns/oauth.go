@@ -12,6 +12,7 @@ import (
 	"encoding/pem"
 	"errors"
 	"net/http"
+	"strings"
 	"time"
 )
 
@@ -51,14 +52,15 @@ func (b *bearer) header(ctx context.Context) (http.Header, error) {
 // signedClaims returns a JSON Web Token, signed with RS256 (RFC 7515, RFC 7519).
 func signedClaims(key *rsa.PrivateKey, header, claims map[string]any) (string, error) {
 	header["alg"], header["typ"] = "RS256", "JWT"
-	text := ""
-	for i, part := range [...]map[string]any{header, claims} {
+	var parts []string
+	for _, part := range [...]map[string]any{header, claims} {
 		data, err := json.Marshal(part)
 		if err != nil {
 			return "", err
 		}
-		text += [...]string{"", "."}[i] + base64.RawURLEncoding.EncodeToString(data)
+		parts = append(parts, base64.RawURLEncoding.EncodeToString(data))
 	}
+	text := strings.Join(parts, ".")
 	sum := sha256.Sum256([]byte(text))
 	signature, err := rsa.SignPKCS1v15(rand.Reader, key, crypto.SHA256, sum[:])
 	return text + "." + base64.RawURLEncoding.EncodeToString(signature), err

@@ -12,11 +12,9 @@ import (
 	"strconv"
 	"strings"
 	"time"
-
-	miekg "github.com/miekg/dns"
 )
 
-// ovh changes records at OVH.
+// ovh changes records at OVH. It asks DNS for zones, because keys as OVH recommends them may not list zones.
 type ovh struct {
 	client   *dnsClient
 	endpoint string
@@ -50,11 +48,9 @@ func openOVH(env environment, c *dnsClient) (txtProvider, error) {
 		}
 	}
 	p := &ovh{client: c, endpoint: place[0], ttl: int(env.seconds("OVH_TTL", 2*time.Minute) / time.Second), records: make(map[txtRecord]int64)}
-	var values [3]string
-	for i, name := range [...]string{"OVH_ACCESS_TOKEN", "OVH_CLIENT_ID", "OVH_CLIENT_SECRET"} {
-		if values[i], err = env.get(name); err != nil {
-			return nil, err
-		}
+	values, err := env.getAll("OVH_ACCESS_TOKEN", "OVH_CLIENT_ID", "OVH_CLIENT_SECRET")
+	if err != nil {
+		return nil, err
 	}
 	switch {
 	case values[0] != "":
@@ -78,7 +74,7 @@ func openOVH(env environment, c *dnsClient) (txtProvider, error) {
 }
 
 func (p *ovh) add(ctx context.Context, r txtRecord) error {
-	zone, err := p.zone(ctx, r)
+	zone, err := p.client.zoneOf(ctx, r.name)
 	if err != nil {
 		return err
 	}
@@ -95,7 +91,7 @@ func (p *ovh) add(ctx context.Context, r txtRecord) error {
 }
 
 func (p *ovh) remove(ctx context.Context, r txtRecord) error {
-	zone, err := p.zone(ctx, r)
+	zone, err := p.client.zoneOf(ctx, r.name)
 	if err != nil {
 		return err
 	}
@@ -103,11 +99,6 @@ func (p *ovh) remove(ctx context.Context, r txtRecord) error {
 		return err
 	}
 	return p.call(ctx, http.MethodPost, zonePath(zone)+"/refresh", nil, nil)
-}
-
-// zone asks DNS, because keys as OVH recommends them may not list zones.
-func (p *ovh) zone(ctx context.Context, r txtRecord) (string, error) {
-	return zoneOf(r.name, func(name string, kind uint16) (*miekg.Msg, error) { return p.client.ask(ctx, name, kind) })
 }
 
 func zonePath(zone string) string { return "/domain/zone/" + strings.TrimSuffix(zone, ".") }
@@ -127,16 +118,12 @@ func (p *ovh) call(ctx context.Context, method, path string, send, into any) err
 		}
 		p.ahead, p.timed = time.Since(time.Unix(now, 0)), true
 	}
-	body := ""
+	var body []byte
 	if send != nil {
-		text, err := json.Marshal(send) // as requestJSON does
-		if err != nil {
-			return err
-		}
-		body = string(text)
+		body, _ = json.Marshal(send) // as requestJSON does, which reports any error
 	}
 	date := strconv.FormatInt(time.Now().Add(-p.ahead).Unix(), 10)
-	sum := sha1.Sum([]byte(strings.Join([]string{p.secret, p.consumer, method, p.endpoint + path, body, date}, "+")))
+	sum := sha1.Sum([]byte(strings.Join([]string{p.secret, p.consumer, method, p.endpoint + path, string(body), date}, "+")))
 	header := http.Header{
 		"X-Ovh-Application": {p.key}, "X-Ovh-Consumer": {p.consumer}, "X-Ovh-Timestamp": {date}, "X-Ovh-Signature": {fmt.Sprintf("$1$%x", sum)},
 	}

@@ -7,6 +7,11 @@ import (
 	"strings"
 	"time"
 
+	"github.com/go-acme/lego/v5/providers/dns/cloudflare"
+	"github.com/go-acme/lego/v5/providers/dns/digitalocean"
+	"github.com/go-acme/lego/v5/providers/dns/gandiv5"
+	"github.com/go-acme/lego/v5/providers/dns/hetzner"
+
 	"github.com/weirlb/weir/internal/file/textfile"
 )
 
@@ -29,19 +34,22 @@ func (env environment) get(name string) (string, error) {
 	return strings.TrimSpace(string(text)), nil
 }
 
+// getAll calls get for each name.
+func (env environment) getAll(names ...string) (values []string, err error) {
+	values = make([]string, len(names))
+	for i := 0; i < len(names) && err == nil; i++ {
+		values[i], err = env.get(names[i])
+	}
+	return values, err
+}
+
 // need returns variables that must be set.
 func (env environment) need(names ...string) (values []string, err error) {
-	for _, name := range names {
-		value, err := env.get(name)
-		if err != nil {
-			return nil, err
-		}
-		if value == "" {
-			return nil, fmt.Errorf("the environment variable %s is missing", name)
-		}
-		values = append(values, value)
+	values, err = env.getAll(names...)
+	if i := slices.Index(values, ""); err == nil && i >= 0 {
+		err = fmt.Errorf("the environment variable %s is missing", names[i])
 	}
-	return values, nil
+	return values, err
 }
 
 // seconds returns a variable with a number of seconds, or a default.
@@ -60,16 +68,22 @@ type dnsProvider struct {
 
 // dnsProviders are the providers by their names in Traefik.
 func dnsProviders() map[string]dnsProvider {
-	all := legoProviders()
-	all["acme-dns"] = dnsProvider{"ACME_DNS", openACMEDNS}
-	all["azuredns"] = dnsProvider{"AZURE", openAzure}
-	all["azure"] = all["azuredns"] // its former name
-	all["exec"] = dnsProvider{"EXEC", openExec}
-	all["gcloud"] = dnsProvider{"GCE", openGoogle}
-	all["httpreq"] = dnsProvider{"HTTPREQ", openHTTPReq}
-	all["ovh"] = dnsProvider{"OVH", openOVH}
-	all["rfc2136"] = dnsProvider{"RFC2136", openRFC2136}
-	all["route53"] = dnsProvider{"AWS", openRoute53}
+	all := map[string]dnsProvider{
+		"acme-dns":     {"ACME_DNS", openACMEDNS},
+		"azuredns":     {"AZURE", openAzure},
+		"azure":        {"AZURE", openAzure}, // the former name of azuredns
+		"cloudflare":   openLego(cloudflare.NewDNSProvider),
+		"digitalocean": openLego(digitalocean.NewDNSProvider),
+		"exec":         {"EXEC", openExec},
+		"gandiv5":      openLego(gandiv5.NewDNSProvider),
+		"gcloud":       {"GCE", openGoogle},
+		"hetzner":      openLego(hetzner.NewDNSProvider),
+		"httpreq":      {"HTTPREQ", openHTTPReq},
+		"ovh":          {"OVH", openOVH},
+		"rfc2136":      {"RFC2136", openRFC2136},
+		"route53":      {"AWS", openRoute53},
+	}
+	maps.Copy(all, moreProviders)
 	return all
 }
 

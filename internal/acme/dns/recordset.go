@@ -55,25 +55,33 @@ func (p setProvider) change(ctx context.Context, r txtRecord, wanted bool) error
 	}
 }
 
-// zoneFor returns what find has for the longest ending of a name, and that ending.
-func zoneFor(name string, find func(zone string) (id string, err error)) (zone, id string, err error) {
+// zoneFor returns the ID that find has for the longest ending of a name.
+func zoneFor(name string, find func(zone string) (id string, err error)) (string, error) {
 	for _, start := range miekg.Split(name) {
 		if id, err := find(name[start:]); id != "" || err != nil {
-			return name[start:], id, err
+			return id, err
 		}
 	}
-	return "", "", fmt.Errorf("the account at the DNS provider has no zone for %s", name)
+	return "", fmt.Errorf("the account at the DNS provider has no zone for %s", name)
 }
 
-// until asks again and again whether changes are everywhere.
-func until(ctx context.Context, pause time.Duration, done func() (bool, error)) error {
-	for {
-		ok, err := done()
-		if ok || err != nil {
+// pendingChanges are the changes that may not have reached all of a provider's name servers.
+type pendingChanges struct {
+	urls     []string
+	interval time.Duration // between requests for the status of a change
+}
+
+// wait polls each change until it is done.
+func (c *pendingChanges) wait(ctx context.Context, isDone func(url string) (bool, error)) error {
+	for len(c.urls) > 0 {
+		switch done, err := isDone(c.urls[0]); {
+		case err != nil:
 			return err
-		}
-		if backoff.Sleep(ctx, pause) != nil {
+		case done:
+			c.urls = c.urls[1:]
+		case backoff.Sleep(ctx, c.interval) != nil:
 			return fmt.Errorf("the servers of the DNS provider do not have the record yet: %w", context.Cause(ctx))
 		}
 	}
+	return nil
 }

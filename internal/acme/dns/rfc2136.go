@@ -1,8 +1,8 @@
 package dns
 
 import (
+	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"net"
 	"time"
@@ -27,10 +27,11 @@ func openRFC2136(env environment, c *dnsClient) (txtProvider, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &rfc2136{client: c, server: need[0], ttl: uint32(env.seconds("RFC2136_TTL", 2*time.Minute) / time.Second)}
+	p := &rfc2136{server: need[0], ttl: uint32(env.seconds("RFC2136_TTL", 2*time.Minute) / time.Second)}
 	if _, _, err := net.SplitHostPort(p.server); err != nil {
 		p.server = net.JoinHostPort(p.server, "53")
 	}
+	p.client = &dnsClient{net: c.net, servers: []string{p.server}}
 	if file := env("RFC2136_TSIG_FILE"); file != "" {
 		return p, p.readKey(file)
 	}
@@ -42,9 +43,7 @@ func openRFC2136(env environment, c *dnsClient) (txtProvider, error) {
 		return nil, err
 	}
 	algorithm, err := env.get("RFC2136_TSIG_ALGORITHM")
-	if algorithm == "" {
-		algorithm = miekg.HmacSHA1 // the default of Traefik's provider
-	}
+	algorithm = cmp.Or(algorithm, miekg.HmacSHA1) // the default of Traefik's provider
 	p.key, p.secret, p.algorithm = miekg.CanonicalName(p.key), need[0], miekg.CanonicalName(algorithm)
 	return p, err
 }
@@ -72,9 +71,7 @@ func (p *rfc2136) remove(ctx context.Context, r txtRecord) error {
 }
 
 func (p *rfc2136) update(ctx context.Context, r txtRecord, change func(*miekg.Msg, []miekg.RR)) error {
-	zone, err := zoneOf(r.name, func(name string, kind uint16) (*miekg.Msg, error) {
-		return p.client.askServer(ctx, p.server, name, kind)
-	})
+	zone, err := p.client.zoneOf(ctx, r.name)
 	if err != nil {
 		return err
 	}
@@ -91,7 +88,7 @@ func (p *rfc2136) update(ctx context.Context, r txtRecord, change func(*miekg.Ms
 		return fmt.Errorf("update %s at %s: %w", zone, p.server, err)
 	}
 	if answer.Rcode != miekg.RcodeSuccess {
-		return errors.New("update " + zone + " at " + p.server + ": " + miekg.RcodeToString[answer.Rcode])
+		return fmt.Errorf("update %s at %s: %s", zone, p.server, miekg.RcodeToString[answer.Rcode])
 	}
 	return nil
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/xml"
+	"fmt"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -22,12 +23,12 @@ type route53 struct {
 	private          bool              // only private zones
 	zones            map[string]string // IDs by name, "" if there is none
 	wait             bool              // for changes to be everywhere
-	changes          []string          // under way
-	poll             time.Duration     // between two requests for the state of a change
+	pending          pendingChanges
 }
 
 func openRoute53(env environment, c *dnsClient) (txtProvider, error) {
-	p := &route53{aws: aws{env: env, net: c.net}, poll: cmp.Or(c.poll, 4*time.Second), zones: make(map[string]string), ttl: int(env.seconds("AWS_TTL", 10*time.Second) / time.Second)}
+	p := &route53{aws: aws{env: env, net: c.net}, zones: make(map[string]string)}
+	p.ttl, p.pending.interval = int(env.seconds("AWS_TTL", 10*time.Second)/time.Second), cmp.Or(c.poll, 4*time.Second)
 	partition := partitionOf(p.aws.region())
 	p.region = partition.region
 	p.endpoint = cmp.Or(env("AWS_ENDPOINT_URL_ROUTE_53"), env("AWS_ENDPOINT_URL"), "https://"+partition.route53+partition.suffix) + "/2013-04-01"
@@ -50,7 +51,14 @@ type awsRecordSet struct {
 type awsRecord struct{ Value string }
 
 func (p *route53) call(ctx context.Context, method, pathAndQuery string, body []byte, into any) error {
-	return p.request(ctx, method, "route53", p.region, p.endpoint, pathAndQuery, body, into)
+	if p.keys == (awsKeys{}) {
+		keys, err := p.findKeys(ctx)
+		if err != nil {
+			return fmt.Errorf("find the credentials: %w", err)
+		}
+		p.keys = keys
+	}
+	return p.requestWith(ctx, p.keys, method, "route53", p.region, p.endpoint+pathAndQuery, body, into)
 }
 
 func (p *route53) record(value string) string { return `"` + value + `"` }
@@ -59,7 +67,7 @@ func (p *route53) set(ctx context.Context, name string) (txtSet, error) {
 	zone := p.zone
 	if zone == "" {
 		var err error
-		if _, zone, err = zoneFor(name, func(zone string) (string, error) { return p.findZone(ctx, zone) }); err != nil {
+		if zone, err = zoneFor(name, func(zone string) (string, error) { return p.findZone(ctx, zone) }); err != nil {
 			return txtSet{}, err
 		}
 	}
@@ -133,23 +141,16 @@ func (p *route53) change(ctx context.Context, path, action string, set awsRecord
 		return err
 	}
 	var made awsChange
-	if err := p.call(ctx, http.MethodPost, path, body, &made); err != nil {
-		return err
+	if err = p.call(ctx, http.MethodPost, path, body, &made); err == nil && p.wait {
+		p.pending.urls = append(p.pending.urls, made.ID)
 	}
-	p.changes = append(p.changes, made.ID)
-	return nil
+	return err
 }
 
 func (p *route53) settled(ctx context.Context) error {
-	for ; p.wait && len(p.changes) > 0; p.changes = p.changes[1:] {
-		err := until(ctx, p.poll, func() (bool, error) {
-			var now awsChange
-			err := p.call(ctx, http.MethodGet, p.changes[0], nil, &now)
-			return now.Status == "INSYNC", err
-		})
-		if err != nil {
-			return err
-		}
-	}
-	return nil
+	return p.pending.wait(ctx, func(path string) (bool, error) {
+		var change awsChange
+		err := p.call(ctx, http.MethodGet, path, nil, &change)
+		return change.Status == "INSYNC", err
+	})
 }
