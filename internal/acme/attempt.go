@@ -270,3 +270,74 @@ func preferred(chains []string, issuer string) string {
 	}
 	return chains[0]
 }
+
+// step is what brings an order further.
+type step uint8
+
+const (
+	makeKey  step = iota // and save it
+	place                // the order, and save its URL
+	ask                  // the CA about the order
+	prove                // control of the names
+	finalize             // send the request for the certificate
+	wait                 // the CA is at work
+	fetch                // the certificate
+	drop                 // the order has failed, or has expired
+)
+
+// nextStep returns the step after what is saved of an order and what the CA has last said about it; status is empty if it has not
+// been asked. The key of a former type is of no use.
+func nextStep(o *Order, keyType, status string) step {
+	switch {
+	case o == nil || o.KeyType != keyType:
+		return makeKey
+	case o.URL == "":
+		return place
+	}
+	switch status {
+	case "":
+		return ask
+	case lego.StatusPending:
+		return prove
+	case lego.StatusReady:
+		return finalize
+	case lego.StatusProcessing:
+		return wait
+	case lego.StatusValid:
+		return fetch
+	}
+	return drop
+}
+
+// refusal is an error that concerns only some names of an order.
+type refusal struct {
+	error
+	names []string
+}
+
+func (r refusal) Unwrap() error { return r.error }
+
+// refusedNames returns the names that an error concerns, none if it concerns the whole order.
+func refusedNames(err error) []string {
+	var r refusal
+	if errors.As(err, &r) {
+		return r.names
+	}
+	return nil
+}
+
+// refusalOf says which names a CA means that refuses an order. Limits also hold for the other names.
+func refusalOf(err error, names []string) error {
+	var p *lego.ProblemDetails
+	if !errors.As(err, &p) || p.HTTPStatus == http.StatusTooManyRequests {
+		return err
+	}
+	var meant []string
+	for _, name := range names {
+		named := func(s lego.SubProblem) bool { return s.Identifier.Value == name }
+		if slices.ContainsFunc(p.SubProblems, named) || strings.Contains(p.Detail, `"`+name+`"`) {
+			meant = append(meant, name)
+		}
+	}
+	return refusal{err, meant}
+}

@@ -6,7 +6,10 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"net"
 	"net/http"
+	"net/url"
+	"strconv"
 	"sync"
 	"time"
 
@@ -18,6 +21,13 @@ import (
 
 // directoryAge is how long the directory of a CA is used before it is read again.
 const directoryAge = time.Hour
+
+// issuer is a CA as a resolver's account sees it.
+type issuer interface {
+	authority
+	// renewalInfo returns when to renew a certificate; nil = the CA does not say.
+	renewalInfo(ctx context.Context, id string) (*lego.RenewalInfo, error)
+}
 
 // client is a resolver's account at its CA.
 type client struct {
@@ -201,4 +211,78 @@ func (c *client) renewalInfo(ctx context.Context, id string) (*lego.RenewalInfo,
 		return nil, err
 	}
 	return &info.RenewalInfo, nil
+}
+
+// Network is how CAs, DNS servers and DNS providers are reached.
+type Network struct {
+	Dial  func(ctx context.Context, network, address string) (net.Conn, error)
+	Proxy func(*http.Request) (*url.URL, error) // for HTTP; nil = none
+}
+
+// until returns a network whose connections end with a context. Some requests of the library have none of their own.
+func (n Network) until(life context.Context) Network {
+	dial := n.Dial
+	n.Dial = func(ctx context.Context, network, address string) (net.Conn, error) {
+		ctx, cancel := context.WithCancel(ctx)
+		defer cancel()
+		defer context.AfterFunc(life, cancel)()
+		conn, err := dial(ctx, network, address)
+		if err != nil {
+			return nil, err
+		}
+		return &boundConn{conn, context.AfterFunc(life, func() { _ = conn.Close() })}, nil
+	}
+	return n
+}
+
+// boundConn is closed when a context ends.
+type boundConn struct {
+	net.Conn
+	release func() bool
+}
+
+func (c *boundConn) Close() error {
+	c.release()
+	return c.Conn.Close()
+}
+
+// hint is what the last response of a CA says about when to ask again.
+type hint struct {
+	status int
+	after  time.Duration // of Retry-After; 0 = none
+}
+
+type hintKey struct{}
+
+// withHint returns a context whose requests fill a hint. They must not run at the same time.
+func withHint(ctx context.Context) (context.Context, *hint) {
+	h := new(hint)
+	return context.WithValue(ctx, hintKey{}, h), h
+}
+
+// hinting is a transport that fills the hint of each request's context. The client above it drops the header, or has it only for
+// some errors.
+type hinting struct{ next http.RoundTripper }
+
+func (t hinting) RoundTrip(r *http.Request) (*http.Response, error) {
+	resp, err := t.next.RoundTrip(r)
+	if h, ok := r.Context().Value(hintKey{}).(*hint); ok {
+		*h = hint{}
+		if err == nil {
+			*h = hint{resp.StatusCode, retryAfter(resp.Header.Get("Retry-After"), time.Now())}
+		}
+	}
+	return resp, err
+}
+
+// retryAfter parses the value of a Retry-After field (RFC 9110, section 10.2.3); 0 = none, or in the past.
+func retryAfter(value string, now time.Time) time.Duration {
+	const most = 366 * oneDay
+	if seconds, err := strconv.ParseUint(value, 10, 32); err == nil {
+		return min(time.Duration(seconds)*time.Second, most)
+	}
+	if at, err := http.ParseTime(value); err == nil {
+		return min(max(at.Sub(now), 0), most)
+	}
+	return 0
 }

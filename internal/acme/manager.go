@@ -1,3 +1,9 @@
+// Package acme gets certificates from a CA by the ACME protocol (RFC 8555), and renews them.
+//
+// Each certificate has a [Record] in a file of its own. It holds all that is needed to go on after a restart: the key is made and
+// saved before the CA hears of it, then the URL of the order. An order therefore never depends on the process that has placed it.
+//
+// A directory of records may be shared by several processes. The one that holds its lock orders; the others read the results.
 package acme
 
 import (
@@ -9,7 +15,6 @@ import (
 	"maps"
 	"path/filepath"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -26,13 +31,6 @@ type Options struct {
 	Ended   func(names []string, err error) // an order has succeeded or failed
 
 	issuer func(*Resolver) issuer // for tests without a CA; nil = client
-}
-
-// Plan is what a configuration wants. It holds values only.
-type Plan struct {
-	Resolvers []Resolver
-	Wanted    []Wanted // by resolvers that exist
-	Default   string   // a name of the certificate for clients that no other suits; empty = it is none of these
 }
 
 // Manager gets the certificates that the configuration wants, and renews them. Its methods are safe for concurrent use.
@@ -229,24 +227,4 @@ func (m *Manager) States() (all []State) {
 	}
 	slices.SortStableFunc(all, func(a, b State) int { return a.Next.Compare(b.Next) })
 	return all
-}
-
-// addThumbprints adds the names whose HTTP-01 challenges are answered, with the thumbprint of the account that they belong to.
-func (s *scheduler) addThumbprints(names map[string]string) {
-	resolvers, wanted := s.config()
-	thumbprints := make(map[string]string)
-	for name, r := range resolvers {
-		if a := s.account(accountID(r)); a != nil && r.HTTP != nil {
-			if t, err := thumbprintOf(a); err == nil {
-				thumbprints[name] = t
-			}
-		}
-	}
-	for _, w := range wanted {
-		for _, name := range w.Names {
-			if t := thumbprints[w.Resolver]; t != "" && !strings.HasPrefix(name, "*.") {
-				names[name] = t
-			}
-		}
-	}
 }

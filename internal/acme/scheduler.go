@@ -3,10 +3,9 @@ package acme
 import (
 	"context"
 	"maps"
+	"strings"
 	"sync"
 	"time"
-
-	lego "github.com/go-acme/lego/v5/acme"
 
 	"github.com/weirlb/weir/internal/backoff"
 )
@@ -218,13 +217,6 @@ func (s *scheduler) config() (map[string]*Resolver, []Wanted) {
 	return s.resolvers, s.wanted
 }
 
-// issuer is a CA as a resolver's account sees it.
-type issuer interface {
-	authority
-	// renewalInfo returns when to renew a certificate; nil = the CA does not say.
-	renewalInfo(ctx context.Context, id string) (*lego.RenewalInfo, error)
-}
-
 // client returns the account of a resolver.
 func (s *scheduler) client(r *Resolver) issuer {
 	if s.options.issuer != nil {
@@ -237,4 +229,24 @@ func (s *scheduler) client(r *Resolver) issuer {
 		s.clients[settings] = newClient(r, s.store, s.options.Network.until(s.life))
 	}
 	return s.clients[settings]
+}
+
+// addThumbprints adds the names whose HTTP-01 challenges are answered, with the thumbprint of the account that they belong to.
+func (s *scheduler) addThumbprints(names map[string]string) {
+	resolvers, wanted := s.config()
+	thumbprints := make(map[string]string)
+	for name, r := range resolvers {
+		if a := s.account(accountID(r)); a != nil && r.HTTP != nil {
+			if t, err := thumbprintOf(a); err == nil {
+				thumbprints[name] = t
+			}
+		}
+	}
+	for _, w := range wanted {
+		for _, name := range w.Names {
+			if t := thumbprints[w.Resolver]; t != "" && !strings.HasPrefix(name, "*.") {
+				names[name] = t
+			}
+		}
+	}
 }

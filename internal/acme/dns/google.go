@@ -4,12 +4,18 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
+	"fmt"
 	"net/http"
 	"net/url"
+	"path/filepath"
 	"strconv"
+	"strings"
 	"time"
 
 	miekg "github.com/miekg/dns"
+
+	"github.com/weirlb/weir/internal/file/textfile"
 )
 
 // google changes records in Google Cloud DNS.
@@ -125,4 +131,129 @@ func (p *google) settled(ctx context.Context) error {
 		err := p.call(ctx, http.MethodGet, url, nil, &change)
 		return change.Status == "done", err
 	})
+}
+
+const (
+	googleTokens = "https://oauth2.googleapis.com/token"
+	googleDNS    = "https://www.googleapis.com/auth/ndev.clouddns.readwrite"
+	googleCloud  = "https://www.googleapis.com/auth/cloud-platform" // needed to act as another account
+)
+
+// googleAccount is the content of a file with credentials.
+type googleAccount struct {
+	Type    string `json:"type"` // service_account or authorized_user; empty = that of this machine
+	Project string `json:"project_id"`
+
+	Email    string `json:"client_email"`
+	Key      string `json:"private_key"`
+	KeyID    string `json:"private_key_id"`
+	TokenURL string `json:"token_uri"`
+
+	ClientID     string `json:"client_id"`
+	ClientSecret string `json:"client_secret"`
+	RefreshToken string `json:"refresh_token"`
+	QuotaProject string `json:"quota_project_id"`
+}
+
+// googleAccountOf looks for credentials where Google's own programs do.
+func googleAccountOf(env environment) (a googleAccount, err error) {
+	text, err := env.get("GCE_SERVICE_ACCOUNT")
+	if err != nil {
+		return a, err
+	}
+	from := "GCE_SERVICE_ACCOUNT"
+	if text == "" {
+		file := env("GOOGLE_APPLICATION_CREDENTIALS")
+		fallback := filepath.Join(env("HOME"), ".config", "gcloud", "application_default_credentials.json")
+		data, err := textfile.Read(cmp.Or(file, fallback), textfile.MaxSize)
+		if err != nil && file != "" {
+			return a, fmt.Errorf("GOOGLE_APPLICATION_CREDENTIALS: %w", err)
+		}
+		text, from = string(data), "GOOGLE_APPLICATION_CREDENTIALS"
+	}
+	if text == "" {
+		return a, nil
+	}
+	if err := json.Unmarshal([]byte(text), &a); err != nil {
+		return a, fmt.Errorf("%s: %w", from, err)
+	}
+	if a.Type != "service_account" && a.Type != "authorized_user" {
+		return a, fmt.Errorf("%s: credentials of the type %q are not supported, only service_account and authorized_user", from, a.Type)
+	}
+	return a, nil
+}
+
+// project returns the project that has the zones.
+func (a googleAccount) project(ctx context.Context, env environment, net Network) (string, error) {
+	if name := cmp.Or(env("GCE_PROJECT"), a.Project, a.QuotaProject); name != "" {
+		return name, nil
+	}
+	name, err := googleMetadata(ctx, env, net, "project/project-id")
+	if err != nil {
+		return "", fmt.Errorf("GCE_PROJECT is missing, and this machine has none: %w", err)
+	}
+	return string(name), nil
+}
+
+// bearer returns what authenticates requests, perhaps as another account.
+func (a googleAccount) bearer(env environment, net Network) *bearer {
+	if token := env("GCE_ACCESS_TOKEN"); token != "" {
+		return fixedToken(token)
+	}
+	other := env("GCE_IMPERSONATE_SERVICE_ACCOUNT")
+	if other == "" {
+		return &bearer{get: func(ctx context.Context) (accessToken, error) { return a.token(ctx, env, net, googleDNS) }}
+	}
+	own := &bearer{get: func(ctx context.Context) (accessToken, error) { return a.token(ctx, env, net, googleCloud) }}
+	return &bearer{get: func(ctx context.Context) (accessToken, error) {
+		header, err := own.header(ctx)
+		if err != nil {
+			return accessToken{}, err
+		}
+		var answer struct {
+			Token string `json:"accessToken"`
+		}
+		address := "https://iamcredentials.googleapis.com/v1/projects/-/serviceAccounts/" + url.PathEscape(other) + ":generateAccessToken"
+		err = net.requestJSON(ctx, http.MethodPost, address, header, map[string]any{"scope": []string{googleDNS}, "lifetime": "3600s"}, &answer)
+		return accessToken{answer.Token, "3600"}, err
+	}}
+}
+
+func (a googleAccount) token(ctx context.Context, env environment, net Network, scope string) (t accessToken, err error) {
+	form := url.Values{"grant_type": {"refresh_token"}, "client_id": {a.ClientID}, "client_secret": {a.ClientSecret}, "refresh_token": {a.RefreshToken}}
+	switch a.Type {
+	case "":
+		text, err := googleMetadata(ctx, env, net, "instance/service-accounts/default/token")
+		if err != nil {
+			return t, fmt.Errorf("GCE_SERVICE_ACCOUNT_FILE is missing, and this machine has no account: %w", err)
+		}
+		err = json.Unmarshal(text, &t)
+		return t, err
+	case "service_account":
+		key, err := parseRSAKey([]byte(a.Key))
+		if err != nil {
+			return t, fmt.Errorf("the private key of the service account: %w", err)
+		}
+		now := time.Now()
+		assertion, err := signedClaims(key, map[string]any{"kid": a.KeyID}, map[string]any{
+			"iss": a.Email, "scope": scope, "aud": cmp.Or(a.TokenURL, googleTokens), "iat": now.Unix(), "exp": now.Add(time.Hour).Unix(),
+		})
+		if err != nil {
+			return t, err
+		}
+		form = url.Values{"grant_type": {"urn:ietf:params:oauth:grant-type:jwt-bearer"}, "assertion": {assertion}}
+	}
+	return net.getToken(ctx, cmp.Or(a.TokenURL, googleTokens), form)
+}
+
+// googleMetadata asks the machine that weir runs on.
+func googleMetadata(ctx context.Context, env environment, net Network, path string) ([]byte, error) {
+	ctx, cancel := context.WithTimeout(ctx, metadataTimeout)
+	defer cancel()
+	host := cmp.Or(env("GCE_METADATA_HOST"), "169.254.169.254")
+	text, err := net.direct().request(ctx, http.MethodGet, "http://"+host+"/computeMetadata/v1/"+path, http.Header{"Metadata-Flavor": {"Google"}}, nil)
+	if err == nil && len(strings.TrimSpace(string(text))) == 0 {
+		err = errors.New("it answers with nothing")
+	}
+	return text, err
 }

@@ -5,6 +5,8 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"regexp"
+	"strings"
 	"time"
 
 	miekg "github.com/miekg/dns"
@@ -91,4 +93,21 @@ func (p *rfc2136) update(ctx context.Context, r txtRecord, change func(*miekg.Ms
 		return fmt.Errorf("update %s at %s: %s", zone, p.server, miekg.RcodeToString[answer.Rcode])
 	}
 	return nil
+}
+
+// keyClause reads the name and the options of the first key in a configuration of BIND:
+//
+//	key "NAME" { algorithm hmac-sha256; secret "..."; };
+func keyClause(text string) (name string, options map[string]string) {
+	key := regexp.MustCompile(`(?s)\bkey\s+"?([^"\s{]+)"?\s*\{(.*?)\}`).FindStringSubmatch(text)
+	if key == nil {
+		return "", nil
+	}
+	options = make(map[string]string)
+	for line := range strings.SplitSeq(key[2], ";") {
+		if words := strings.Fields(line); len(words) == 2 {
+			options[words[0]] = strings.Trim(words[1], `"`)
+		}
+	}
+	return key[1], options
 }
