@@ -22,8 +22,8 @@ type account struct {
 	RetryAt time.Time `json:"retryAt,omitzero"` // the CA wants no request before
 	Changed time.Time `json:"changed,omitzero"`
 
-	unknown fields
-	taken   bool // from another program's file, and not saved yet
+	unknown  unknownFields
+	imported bool // from another program's file, and not saved yet
 }
 
 // accountID returns the identity of a resolver's account. Resolvers may share one.

@@ -21,16 +21,16 @@ func TestNextStep(t *testing.T) {
 		status string
 		want   step
 	}{
-		{"nothing is saved", nil, "", makeKey},
-		{"a key of a former type", &Order{Key: "k", KeyType: "RSA2048", URL: "u"}, lego.StatusReady, makeKey},
-		{"only the key", &Order{Key: "k", KeyType: "EC256"}, "", place},
-		{"an order from before", saved, "", ask},
-		{"names to prove", saved, lego.StatusPending, prove},
-		{"all proved", saved, lego.StatusReady, finalize},
-		{"the CA is at work", saved, lego.StatusProcessing, wait},
-		{"issued", saved, lego.StatusValid, fetch},
-		{"failed or expired", saved, lego.StatusInvalid, drop},
-		{"a status that nobody knows", saved, "odd", drop},
+		{"nothing is saved", nil, "", stepGenerateKey},
+		{"a key of a former type", &Order{Key: "k", KeyType: "RSA2048", URL: "u"}, lego.StatusReady, stepGenerateKey},
+		{"only the key", &Order{Key: "k", KeyType: "EC256"}, "", stepPlaceOrder},
+		{"an order from before", saved, "", stepRefreshOrder},
+		{"names to prove", saved, lego.StatusPending, stepAuthorize},
+		{"all proved", saved, lego.StatusReady, stepFinalize},
+		{"the CA is at work", saved, lego.StatusProcessing, stepWait},
+		{"issued", saved, lego.StatusValid, stepDownload},
+		{"failed or expired", saved, lego.StatusInvalid, stepAbandon},
+		{"a status that nobody knows", saved, "odd", stepAbandon},
 	}
 	for _, tt := range tests {
 		if got := nextStep(tt.order, "EC256", tt.status); got != tt.want {
@@ -53,7 +53,7 @@ func (s *saving) save(r *Record) error {
 }
 
 func (s *saving) attempt(ca *fakeCA, kind *solver, replaces string) *attempt {
-	return &attempt{authority: ca, resolver: &Resolver{Name: "le", KeyType: "EC256"}, solvers: solvers{kind}, record: s.record, replaces: replaces, save: s.save}
+	return &attempt{orderAPI: ca, resolver: &Resolver{Name: "le", KeyType: "EC256"}, solvers: solvers{kind}, record: s.record, replaces: replaces, save: s.save}
 }
 
 func silent(kind string) *solver {
@@ -65,7 +65,7 @@ func newSaving(names ...string) *saving {
 }
 
 // An attempt may end anywhere. The next one goes on with the same key, and the CA sees one order.
-func TestAttemptGoesOnWhereTheLastOneHasStopped(t *testing.T) {
+func TestAttemptResumes(t *testing.T) {
 	weirtest.Bubble(t, func(t *testing.T) {
 		for killed := 1; ; killed++ {
 			ca, s := newFakeCA(t), newSaving("a.example", "b.example")
@@ -149,7 +149,7 @@ func TestAttempt(t *testing.T) {
 				case tt.err != "" && (err == nil || !strings.Contains(err.Error(), tt.err)):
 					t.Fatalf("%v, want %q", err, tt.err)
 				}
-				if got := strings.Join(refusedNames(err), " "); got != tt.refused {
+				if got := strings.Join(failedNames(err), " "); got != tt.refused {
 					t.Errorf("it is about %q", got)
 				}
 				if tt.check != nil {
@@ -178,7 +178,7 @@ func TestOnlyACheckedCertificateReplacesTheFormerOne(t *testing.T) {
 }
 
 // An order that has expired while weir was away is no failure.
-func TestAnExpiredOrderIsPlacedAnew(t *testing.T) {
+func TestExpiredOrderIsPlacedAgain(t *testing.T) {
 	for _, forgotten := range []bool{false, true} {
 		ca, s := newFakeCA(t), newSaving("a.example")
 		ca.killAfter = 1
@@ -227,15 +227,15 @@ func TestChallengesArePresented(t *testing.T) {
 	})
 }
 
-func TestPauseFollowsTheCA(t *testing.T) {
+func TestPollingFollowsRetryAfter(t *testing.T) {
 	weirtest.Bubble(t, func(t *testing.T) {
-		ctx, h := withHint(t.Context())
+		ctx, h := withResponseInfo(t.Context())
 		a := new(attempt)
 		var got []time.Duration
 		for _, after := range []time.Duration{0, 0, 3 * time.Second, time.Hour} {
-			h.after = after
+			h.retryAfter = after
 			began := time.Now()
-			if err := a.pause(ctx); err != nil {
+			if err := a.waitBeforePoll(ctx); err != nil {
 				t.Fatal(err)
 			}
 			got = append(got, time.Since(began))

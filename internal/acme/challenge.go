@@ -36,14 +36,14 @@ const (
 )
 
 // presenter makes an answer available, wherever the CA may ask for it. remove takes it away.
-type presenter func(ctx context.Context, name, answer string) (remove func(), err error)
+type presenter func(ctx context.Context, name, keyAuth string) (cleanUp func(), err error)
 
 // solver answers challenges of one kind.
 type solver struct {
-	kind    string
-	present presenter
-	// settle returns when the CA can see all answers.
-	settle func(ctx context.Context) error
+	challengeType string
+	present       presenter
+	// wait returns when the CA can see all answers.
+	wait func(ctx context.Context) error
 }
 
 type solvers []*solver
@@ -51,20 +51,20 @@ type solvers []*solver
 // choose returns the first solver whose challenge the CA offers, nil if there is none.
 func (all solvers) choose(auth lego.Authorization) (*solver, lego.Challenge) {
 	for _, s := range all {
-		if i := slices.IndexFunc(auth.Challenges, func(c lego.Challenge) bool { return c.Type == s.kind }); i >= 0 {
+		if i := slices.IndexFunc(auth.Challenges, func(c lego.Challenge) bool { return c.Type == s.challengeType }); i >= 0 {
 			return s, auth.Challenges[i]
 		}
 	}
 	return nil, lego.Challenge{}
 }
 
-// solversOf returns the solvers that a resolver is configured to use, for one order.
-func solversOf(r *Resolver, here map[string]presenter, nodes *sharing, env func(string) string, net Network) (all solvers, err error) {
+// newSolvers returns the solvers that a resolver is configured to use, for one order.
+func newSolvers(r *Resolver, local map[string]presenter, cluster *clusterNode, env func(string) string, net Network) (all solvers, err error) {
 	if r.TLSALPN != nil {
-		all = append(all, &solver{tlsALPN01, nodes.everywhere(tlsALPN01, here[tlsALPN01]), delay(r.TLSALPN.Delay)})
+		all = append(all, &solver{tlsALPN01, cluster.onAllNodes(tlsALPN01, local[tlsALPN01]), delay(r.TLSALPN.Delay)})
 	}
 	if r.HTTP != nil {
-		all = append(all, &solver{http01, nodes.everywhere(http01, here[http01]), delay(r.HTTP.Delay)})
+		all = append(all, &solver{http01, cluster.onAllNodes(http01, local[http01]), delay(r.HTTP.Delay)})
 	}
 	if r.DNS != nil {
 		s, err := dns.NewSolver(r.DNS, env, dns.Network{Dial: net.Dial, Proxy: net.Proxy})
@@ -92,18 +92,18 @@ const ALPN = "acme-tls/1"
 // PathPrefix is where a CA looks for the answer to HTTP-01 (RFC 8555, section 8.3).
 const PathPrefix = "/.well-known/acme-challenge/"
 
-// Answers are what clients that ask for challenges get. Other questions are left to the servers behind weir, which may get
+// responder are what clients that ask for challenges get. Other questions are left to the servers behind weir, which may get
 // certificates themselves. Its methods are safe for concurrent use and do not block.
-type Answers struct {
+type responder struct {
 	mu          sync.Mutex                               // held while one of the maps is replaced
 	thumbprints atomic.Pointer[map[string]string]        // of the accounts, by names that they get certificates for
-	validations atomic.Pointer[map[string][]*tls.Config] // by server name, while the CA is asked to look
-	tokens      sync.Map                                 // answers of orders under way, by host and token: another node may order for names that this one does not know yet
+	tlsConfigs  atomic.Pointer[map[string][]*tls.Config] // by server name, while the CA is asked to look
+	keyAuths    sync.Map                                 // answers of orders under way, by host and token: another node may order for names that this one does not know yet
 }
 
 // HTTP returns the answer to HTTP-01 for a path of a host in lower case; ok is false for hosts and paths that are none of weir's. The
 // answer follows from the token, so that any node can give it without having heard of the order.
-func (a *Answers) HTTP(host, path []byte) (answer string, ok bool) {
+func (r *responder) HTTP(host, path []byte) (keyAuth string, ok bool) {
 	if !bytes.HasPrefix(path, []byte(PathPrefix)) {
 		return "", false
 	}
@@ -111,10 +111,10 @@ func (a *Answers) HTTP(host, path []byte) (answer string, ok bool) {
 	if !isToken(token) {
 		return "", false
 	}
-	if known, ok := a.tokens.Load(string(host) + " " + token); ok {
+	if known, ok := r.keyAuths.Load(string(host) + " " + token); ok {
 		return known.(string), true
 	}
-	names := a.thumbprints.Load()
+	names := r.thumbprints.Load()
 	if names == nil {
 		return "", false
 	}
@@ -132,8 +132,8 @@ func isToken(s string) bool {
 }
 
 // TLS returns how to answer a TLS-ALPN-01 client that asks for a server name; nil = it is none of weir's.
-func (a *Answers) TLS(serverName []byte) *tls.Config {
-	names := a.validations.Load()
+func (r *responder) TLS(serverName []byte) *tls.Config {
+	names := r.tlsConfigs.Load()
 	if names == nil {
 		return nil
 	}
@@ -144,43 +144,43 @@ func (a *Answers) TLS(serverName []byte) *tls.Config {
 }
 
 // setThumbprints replaces the names whose HTTP-01 challenges are answered.
-func (a *Answers) setThumbprints(names map[string]string) { a.thumbprints.Store(&names) }
+func (r *responder) setThumbprints(names map[string]string) { r.thumbprints.Store(&names) }
 
 // presenters returns what makes answers available on this node, by the kind of challenge.
-func (a *Answers) presenters() map[string]presenter {
-	return map[string]presenter{http01: a.presentHTTP, tlsALPN01: a.presentTLS}
+func (r *responder) presenters() map[string]presenter {
+	return map[string]presenter{http01: r.presentHTTP, tlsALPN01: r.presentTLS}
 }
 
 // presentHTTP answers HTTP-01 until remove is called.
-func (a *Answers) presentHTTP(_ context.Context, name, answer string) (remove func(), err error) {
-	token, _, _ := strings.Cut(answer, ".")
+func (r *responder) presentHTTP(_ context.Context, name, keyAuth string) (cleanUp func(), err error) {
+	token, _, _ := strings.Cut(keyAuth, ".")
 	key := name + " " + token
-	a.tokens.Store(key, answer)
-	return func() { a.tokens.Delete(key) }, nil
+	r.keyAuths.Store(key, keyAuth)
+	return func() { r.keyAuths.Delete(key) }, nil
 }
 
 // presentTLS answers TLS-ALPN-01 for a name until remove is called.
-func (a *Answers) presentTLS(_ context.Context, name, answer string) (remove func(), err error) {
-	cert, err := validationCertificate(name, answer)
+func (r *responder) presentTLS(_ context.Context, name, keyAuth string) (cleanUp func(), err error) {
+	cert, err := challengeCertificate(name, keyAuth)
 	if err != nil {
 		return nil, err
 	}
 	config := &tls.Config{Certificates: []tls.Certificate{*cert}, NextProtos: []string{ALPN}, SessionTicketsDisabled: true}
-	name = validationName(name)
-	a.change(name, func(all []*tls.Config) []*tls.Config { return append(all, config) })
+	name = challengeServerName(name)
+	r.updateTLS(name, func(all []*tls.Config) []*tls.Config { return append(all, config) })
 	return func() {
-		a.change(name, func(all []*tls.Config) []*tls.Config {
+		r.updateTLS(name, func(all []*tls.Config) []*tls.Config {
 			return slices.DeleteFunc(all, func(c *tls.Config) bool { return c == config })
 		})
 	}, nil
 }
 
-// change replaces the settings for a server name.
-func (a *Answers) change(name string, change func([]*tls.Config) []*tls.Config) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
+// updateTLS replaces the settings for a server name.
+func (r *responder) updateTLS(name string, change func([]*tls.Config) []*tls.Config) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
 	names := make(map[string][]*tls.Config)
-	if old := a.validations.Load(); old != nil {
+	if old := r.tlsConfigs.Load(); old != nil {
 		maps.Copy(names, *old)
 	}
 	if all := change(slices.Clone(names[name])); len(all) > 0 {
@@ -188,11 +188,11 @@ func (a *Answers) change(name string, change func([]*tls.Config) []*tls.Config) 
 	} else {
 		delete(names, name)
 	}
-	a.validations.Store(&names)
+	r.tlsConfigs.Store(&names)
 }
 
-// validationName returns the server name by which a CA asks for a name: for an address, that of its PTR record (RFC 8738, section 6).
-func validationName(name string) string {
+// challengeServerName returns the server name by which a CA asks for a name: for an address, that of its PTR record (RFC 8738, section 6).
+func challengeServerName(name string) string {
 	addr, err := netip.ParseAddr(name)
 	if err != nil {
 		return name
@@ -208,12 +208,12 @@ func validationName(name string) string {
 	return out.String() + "ip6.arpa"
 }
 
-// validationOID is id-pe-acmeIdentifier (RFC 8737, section 3).
-var validationOID = asn1.ObjectIdentifier{1, 3, 6, 1, 5, 5, 7, 1, 31}
+// oidACMEIdentifier is id-pe-acmeIdentifier (RFC 8737, section 3).
+var oidACMEIdentifier = asn1.ObjectIdentifier{1, 3, 6, 1, 5, 5, 7, 1, 31}
 
-// validationCertificate returns the certificate that answers TLS-ALPN-01.
-func validationCertificate(name, answer string) (*tls.Certificate, error) {
-	sum := sha256.Sum256([]byte(answer))
+// challengeCertificate returns the certificate that answers TLS-ALPN-01.
+func challengeCertificate(name, keyAuth string) (*tls.Certificate, error) {
+	sum := sha256.Sum256([]byte(keyAuth))
 	value, err := asn1.Marshal(sum[:])
 	if err != nil {
 		return nil, err
@@ -228,7 +228,7 @@ func validationCertificate(name, answer string) (*tls.Certificate, error) {
 		NotBefore:       time.Now().Add(-time.Hour),
 		NotAfter:        time.Now().Add(oneDay),
 		KeyUsage:        x509.KeyUsageDigitalSignature,
-		ExtraExtensions: []pkix.Extension{{Id: validationOID, Critical: true, Value: value}},
+		ExtraExtensions: []pkix.Extension{{Id: oidACMEIdentifier, Critical: true, Value: value}},
 	}
 	if ip := net.ParseIP(name); ip != nil {
 		template.IPAddresses = []net.IP{ip}

@@ -10,8 +10,8 @@ import (
 	"testing"
 )
 
-func TestHTTPAnswers(t *testing.T) {
-	var a Answers
+func TestHTTPResponses(t *testing.T) {
+	var a responder
 	if _, ok := a.HTTP([]byte("a.example"), []byte(PathPrefix+"0123456789abcdef")); ok {
 		t.Error("an answer before any certificate is wanted")
 	}
@@ -32,8 +32,8 @@ func TestHTTPAnswers(t *testing.T) {
 	}
 }
 
-func TestTLSAnswers(t *testing.T) {
-	var a Answers
+func TestTLSResponses(t *testing.T) {
+	var a responder
 	if a.TLS([]byte("a.example")) != nil {
 		t.Error("an answer without a challenge")
 	}
@@ -76,7 +76,7 @@ func checkValidation(t *testing.T, c *tls.Config, name, answer string) {
 	sum := sha256.Sum256([]byte(answer))
 	for _, e := range leaf.Extensions {
 		var value []byte
-		if e.Id.Equal(validationOID) && e.Critical {
+		if e.Id.Equal(oidACMEIdentifier) && e.Critical {
 			if _, err := asn1.Unmarshal(e.Value, &value); err != nil || string(value) != string(sum[:]) {
 				t.Errorf("%s: another answer, %v", name, err)
 			}

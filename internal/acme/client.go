@@ -19,14 +19,14 @@ import (
 	"github.com/weirlb/weir/internal/httpclient"
 )
 
-// directoryAge is how long the directory of a CA is used before it is read again.
-const directoryAge = time.Hour
+// directoryTTL is how long the directory of a CA is used before it is read again.
+const directoryTTL = time.Hour
 
 // issuer is a CA as a resolver's account sees it.
 type issuer interface {
-	authority
-	// renewalInfo returns when to renew a certificate; nil = the CA does not say.
-	renewalInfo(ctx context.Context, id string) (*lego.RenewalInfo, error)
+	orderAPI
+	// getRenewalInfo returns when to renew a certificate; nil = the CA does not say.
+	getRenewalInfo(ctx context.Context, id string) (*lego.RenewalInfo, error)
 }
 
 // client is a resolver's account at its CA.
@@ -35,26 +35,26 @@ type client struct {
 	store    *store
 	http     *http.Client
 
-	mu     sync.Mutex // held while the account is registered
-	core   *api.Core
-	readAt time.Time
+	mu        sync.Mutex // held while the account is registered
+	core      *api.Core
+	fetchedAt time.Time
 }
 
 func newClient(r *Resolver, s *store, net Network) *client {
 	t := &http.Transport{
 		Proxy: net.Proxy, DialContext: net.Dial, ForceAttemptHTTP2: true,
-		TLSClientConfig:       &tls.Config{RootCAs: rootsOf(r), ServerName: r.ServerName},
+		TLSClientConfig:       &tls.Config{RootCAs: rootCAs(r), ServerName: r.ServerName},
 		TLSHandshakeTimeout:   r.HeadTimeout,
 		ResponseHeaderTimeout: r.HeadTimeout,
 		IdleConnTimeout:       10 * time.Second,
 	}
 	c := httpclient.FollowingRedirects(t)
-	c.Transport, c.Timeout = hinting{t}, r.Timeout
+	c.Transport, c.Timeout = recordingTransport{t}, r.Timeout
 	return &client{resolver: r, store: s, http: c}
 }
 
-// rootsOf returns the CAs that vouch for the directory, nil for those of the system.
-func rootsOf(r *Resolver) *x509.CertPool {
+// rootCAs returns the CAs that vouch for the directory, nil for those of the system.
+func rootCAs(r *Resolver) *x509.CertPool {
 	if r.Roots == nil {
 		return nil
 	}
@@ -72,10 +72,10 @@ func rootsOf(r *Resolver) *x509.CertPool {
 func (c *client) connect(ctx context.Context) (*api.Core, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.core != nil && time.Since(c.readAt) < directoryAge {
+	if c.core != nil && time.Since(c.fetchedAt) < directoryTTL {
 		return c.core, nil
 	}
-	a, err := c.store.accountOf(c.resolver)
+	a, err := c.store.ensureAccount(c.resolver)
 	if err != nil {
 		return nil, err
 	}
@@ -92,7 +92,7 @@ func (c *client) connect(ctx context.Context) (*api.Core, error) {
 			return nil, err
 		}
 	}
-	c.core, c.readAt = core, time.Now()
+	c.core, c.fetchedAt = core, time.Now()
 	return core, nil
 }
 
@@ -102,21 +102,21 @@ func (c *client) register(ctx context.Context, core *api.Core, a *account) error
 	if a.Email != "" {
 		request.Contact = []string{"mailto:" + a.Email}
 	}
-	var got lego.ExtendedAccount
+	var registered lego.ExtendedAccount
 	var err error
 	if eab := c.resolver.EAB; eab.KeyID != "" {
-		got, err = core.Accounts.NewEAB(ctx, request, eab.KeyID, eab.HMAC)
+		registered, err = core.Accounts.NewEAB(ctx, request, eab.KeyID, eab.HMAC)
 	} else {
-		got, err = core.Accounts.New(ctx, request)
+		registered, err = core.Accounts.New(ctx, request)
 	}
 	if err != nil {
 		return fmt.Errorf("register an account: %w", err)
 	}
-	return c.store.saveAccount(a.with(func(a *account) { a.URL = got.Location }))
+	return c.store.saveAccount(a.with(func(a *account) { a.URL = registered.Location }))
 }
 
-// forgotten handles an answer that the CA does not know the account: the next attempt registers it again, with the same key.
-func (c *client) forgotten(err error) error {
+// resetIfUnknownAccount handles an answer that the CA does not know the account: the next attempt registers it again, with the same key.
+func (c *client) resetIfUnknownAccount(err error) error {
 	var p *lego.ProblemDetails
 	if !errors.As(err, &p) || p.Type != "urn:ietf:params:acme:error:accountDoesNotExist" {
 		return err
@@ -130,25 +130,25 @@ func (c *client) forgotten(err error) error {
 	return err
 }
 
-func (c *client) place(ctx context.Context, names []string, replaces string) (lego.ExtendedOrder, error) {
+func (c *client) newOrder(ctx context.Context, names []string, replaces string) (lego.ExtendedOrder, error) {
 	core, err := c.connect(ctx)
 	if err != nil {
 		return lego.ExtendedOrder{}, err
 	}
 	order, err := core.Orders.New(ctx, names, &api.OrderOptions{Profile: c.resolver.Profile, ReplacesCertID: replaces})
-	return order, c.forgotten(err)
+	return order, c.resetIfUnknownAccount(err)
 }
 
-func (c *client) order(ctx context.Context, url string) (lego.ExtendedOrder, error) {
+func (c *client) getOrder(ctx context.Context, url string) (lego.ExtendedOrder, error) {
 	core, err := c.connect(ctx)
 	if err != nil {
 		return lego.ExtendedOrder{}, err
 	}
 	order, err := core.Orders.Get(ctx, url)
-	return order, c.forgotten(err)
+	return order, c.resetIfUnknownAccount(err)
 }
 
-func (c *client) authorization(ctx context.Context, url string) (lego.Authorization, error) {
+func (c *client) getAuthorization(ctx context.Context, url string) (lego.Authorization, error) {
 	core, err := c.connect(ctx)
 	if err != nil {
 		return lego.Authorization{}, err
@@ -156,7 +156,7 @@ func (c *client) authorization(ctx context.Context, url string) (lego.Authorizat
 	return core.Authorizations.Get(ctx, url)
 }
 
-func (c *client) validate(ctx context.Context, url string) error {
+func (c *client) startValidation(ctx context.Context, url string) error {
 	core, err := c.connect(ctx)
 	if err != nil {
 		return err
@@ -165,25 +165,25 @@ func (c *client) validate(ctx context.Context, url string) error {
 	return err
 }
 
-func (c *client) finalize(ctx context.Context, url string, request []byte) (lego.ExtendedOrder, error) {
+func (c *client) finalize(ctx context.Context, url string, csr []byte) (lego.ExtendedOrder, error) {
 	core, err := c.connect(ctx)
 	if err != nil {
 		return lego.ExtendedOrder{}, err
 	}
-	return core.Orders.UpdateForCSR(ctx, url, request)
+	return core.Orders.UpdateForCSR(ctx, url, csr)
 }
 
-func (c *client) chains(ctx context.Context, url string) ([]string, error) {
+func (c *client) getChains(ctx context.Context, url string) ([]string, error) {
 	core, err := c.connect(ctx)
 	if err != nil {
 		return nil, err
 	}
 	if c.resolver.PreferredChain == "" {
-		only, err := core.Certificates.Get(ctx, url, true)
+		chain, err := core.Certificates.Get(ctx, url, true)
 		if err != nil {
 			return nil, err
 		}
-		return []string{string(only.Cert)}, nil
+		return []string{string(chain.Cert)}, nil
 	}
 	all, err := core.Certificates.GetAll(ctx, url, true)
 	if err != nil {
@@ -198,7 +198,7 @@ func (c *client) chains(ctx context.Context, url string) ([]string, error) {
 	return chains, nil
 }
 
-func (c *client) renewalInfo(ctx context.Context, id string) (*lego.RenewalInfo, error) {
+func (c *client) getRenewalInfo(ctx context.Context, id string) (*lego.RenewalInfo, error) {
 	core, err := c.connect(ctx)
 	if err != nil {
 		return nil, err
@@ -219,18 +219,18 @@ type Network struct {
 	Proxy func(*http.Request) (*url.URL, error) // for HTTP; nil = none
 }
 
-// until returns a network whose connections end with a context. Some requests of the library have none of their own.
-func (n Network) until(life context.Context) Network {
+// boundTo returns a network whose connections end with a context. Some requests of the library have none of their own.
+func (n Network) boundTo(parent context.Context) Network {
 	dial := n.Dial
 	n.Dial = func(ctx context.Context, network, address string) (net.Conn, error) {
 		ctx, cancel := context.WithCancel(ctx)
 		defer cancel()
-		defer context.AfterFunc(life, cancel)()
+		defer context.AfterFunc(parent, cancel)()
 		conn, err := dial(ctx, network, address)
 		if err != nil {
 			return nil, err
 		}
-		return &boundConn{conn, context.AfterFunc(life, func() { _ = conn.Close() })}, nil
+		return &boundConn{conn, context.AfterFunc(parent, func() { _ = conn.Close() })}, nil
 	}
 	return n
 }
@@ -238,51 +238,51 @@ func (n Network) until(life context.Context) Network {
 // boundConn is closed when a context ends.
 type boundConn struct {
 	net.Conn
-	release func() bool
+	stop func() bool
 }
 
 func (c *boundConn) Close() error {
-	c.release()
+	c.stop()
 	return c.Conn.Close()
 }
 
-// hint is what the last response of a CA says about when to ask again.
-type hint struct {
-	status int
-	after  time.Duration // of Retry-After; 0 = none
+// responseInfo is what the last response of a CA says about when to ask again.
+type responseInfo struct {
+	status     int
+	retryAfter time.Duration // of Retry-After; 0 = none
 }
 
-type hintKey struct{}
+type responseInfoKey struct{}
 
-// withHint returns a context whose requests fill a hint. They must not run at the same time.
-func withHint(ctx context.Context) (context.Context, *hint) {
-	h := new(hint)
-	return context.WithValue(ctx, hintKey{}, h), h
+// withResponseInfo returns a context whose requests fill a hint. They must not run at the same time.
+func withResponseInfo(ctx context.Context) (context.Context, *responseInfo) {
+	info := new(responseInfo)
+	return context.WithValue(ctx, responseInfoKey{}, info), info
 }
 
-// hinting is a transport that fills the hint of each request's context. The client above it drops the header, or has it only for
+// recordingTransport is a transport that fills the hint of each request's context. The client above it drops the header, or has it only for
 // some errors.
-type hinting struct{ next http.RoundTripper }
+type recordingTransport struct{ next http.RoundTripper }
 
-func (t hinting) RoundTrip(r *http.Request) (*http.Response, error) {
+func (t recordingTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	resp, err := t.next.RoundTrip(r)
-	if h, ok := r.Context().Value(hintKey{}).(*hint); ok {
-		*h = hint{}
+	if info, ok := r.Context().Value(responseInfoKey{}).(*responseInfo); ok {
+		*info = responseInfo{}
 		if err == nil {
-			*h = hint{resp.StatusCode, retryAfter(resp.Header.Get("Retry-After"), time.Now())}
+			*info = responseInfo{resp.StatusCode, parseRetryAfter(resp.Header.Get("Retry-After"), time.Now())}
 		}
 	}
 	return resp, err
 }
 
-// retryAfter parses the value of a Retry-After field (RFC 9110, section 10.2.3); 0 = none, or in the past.
-func retryAfter(value string, now time.Time) time.Duration {
-	const most = 366 * oneDay
+// parseRetryAfter parses the value of a Retry-After field (RFC 9110, section 10.2.3); 0 = none, or in the past.
+func parseRetryAfter(value string, now time.Time) time.Duration {
+	const limit = 366 * oneDay
 	if seconds, err := strconv.ParseUint(value, 10, 32); err == nil {
-		return min(time.Duration(seconds)*time.Second, most)
+		return min(time.Duration(seconds)*time.Second, limit)
 	}
 	if at, err := http.ParseTime(value); err == nil {
-		return min(max(at.Sub(now), 0), most)
+		return min(max(at.Sub(now), 0), limit)
 	}
 	return 0
 }

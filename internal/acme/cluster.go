@@ -37,83 +37,83 @@ type Nodes struct {
 }
 
 const (
-	shareInterval   = time.Second
-	confirmTimeout  = 5 * time.Second  // of one request to a node
-	completeTimeout = 30 * time.Second // how long a starting node waits for the files of the others
-	beginPause      = 2 * time.Second  // before the first order, so that two nodes that begin at the same time notice each other
-	newNamesPause   = 10 * time.Minute // before the second of two equal parts of a cluster orders certificates for names that have none
-	answerLifetime  = 15 * time.Minute // of another node's answer to a challenge, should that node not take it back
+	syncInterval       = time.Second
+	callTimeout        = 5 * time.Second  // of one request to a node
+	initialSyncTimeout = 30 * time.Second // how long a starting node waits for the files of the others
+	leaderDelay        = 2 * time.Second  // before the first order, so that two nodes that begin at the same time notice each other
+	evenSplitDelay     = 10 * time.Minute // before the second of two equal parts of a cluster orders certificates for names that have none
+	challengeLifetime  = 15 * time.Minute // of another node's answer to a challenge, should that node not take it back
 )
 
-// sharing is this node's part in its cluster. Its methods are safe for concurrent use; nil means that there is no cluster.
-type sharing struct {
+// clusterNode is this node's part in its cluster. Its methods are safe for concurrent use; nil means that there is no cluster.
+type clusterNode struct {
 	*Manager
 	peers Peers
 	log   *slog.Logger
 	wake  wakeup
 
-	mu       sync.Mutex
-	role     Role
-	since    time.Time       // of role
-	reign    context.Context // ends with the role Ordering
-	abdicate context.CancelFunc
-	complete bool
-	smaller  time.Time               // since when this node is not in the largest part of its cluster
-	half     bool                    // its part is as large as the other
-	answers  map[sharedAnswer]func() // to challenges of this node's orders: nil; to those of others: what takes them back
-	late     map[string]time.Time    // nodes that have not confirmed a file in time, which nobody waits for until then
+	mu            sync.Mutex
+	role          Role
+	roleSince     time.Time       // of role
+	leaderCtx     context.Context // ends with the role Ordering
+	stepDown      context.CancelFunc
+	synced        bool
+	minoritySince time.Time                  // since when this node is not in the largest part of its cluster
+	evenSplit     bool                       // its part is as large as the other
+	challenges    map[sharedChallenge]func() // to challenges of this node's orders: nil; to those of others: what takes them back
+	skipUntil     map[string]time.Time       // nodes that have not confirmed a file in time, which nobody waits for until then
 
 	// Only run uses these.
-	settled  time.Time
-	seen     map[string]uint64    // the last checksum of each node
-	compared map[string][2]uint64 // checksums of this node and another one after which there was nothing to request
-	keyID    string               // of the key that encrypts the files
+	settledAt    time.Time
+	lastChecksum map[string]uint64    // the last checksum of each node
+	reconciled   map[string][2]uint64 // checksums of this node and another one after which there was nothing to request
+	keyID        string               // of the key that encrypts the files
 
-	encryptAt time.Time // when to try again to encrypt files
+	reencryptAt time.Time // when to try again to encrypt files
 }
 
-func newSharing(m *Manager, p Peers) *sharing {
-	return &sharing{
-		Manager: m, peers: p, log: m.options.Log, wake: make(wakeup, 1), abdicate: func() {},
-		answers: make(map[sharedAnswer]func()), late: make(map[string]time.Time),
-		seen: make(map[string]uint64), compared: make(map[string][2]uint64),
+func newClusterNode(m *Manager, p Peers) *clusterNode {
+	return &clusterNode{
+		Manager: m, peers: p, log: m.options.Log, wake: make(wakeup, 1), stepDown: func() {},
+		challenges: make(map[sharedChallenge]func()), skipUntil: make(map[string]time.Time),
+		lastChecksum: make(map[string]uint64), reconciled: make(map[string][2]uint64),
 	}
 }
 
 // run takes part until the context ends. Others then order instead.
-func (s *sharing) run(ctx context.Context) {
+func (c *clusterNode) run(ctx context.Context) {
 	for ctx.Err() == nil {
-		s.step(ctx)
-		s.wake.wait(ctx, shareInterval)
+		c.tick(ctx)
+		c.wake.wait(ctx, syncInterval)
 	}
-	s.take(Learning, false, false)
-	s.peers.Announce(Standing{Learning, s.sum()})
+	c.setRole(Learning, false, false)
+	c.peers.Announce(Standing{Learning, c.checksum()})
 }
 
-// step compares this node with the others, and decides what it does.
-func (s *sharing) step(ctx context.Context) {
-	if len(s.all()) == 0 {
+// tick compares this node with the others, and decides what it does.
+func (c *clusterNode) tick(ctx context.Context) {
+	if len(c.allSchedulers()) == 0 {
 		return // no resolver is configured
 	}
-	s.encryptAgain()
-	n := s.peers.Nodes()
+	c.reencrypt()
+	n := c.peers.Nodes()
 	now := time.Now()
 	if !n.Settled {
-		s.take(Learning, false, false)
-		s.peers.Announce(Standing{Learning, s.sum()})
+		c.setRole(Learning, false, false)
+		c.peers.Announce(Standing{Learning, c.checksum()})
 		return
 	}
-	if s.settled.IsZero() {
-		s.settled = now
+	if c.settledAt.IsZero() {
+		c.settledAt = now
 	}
-	sum, equal := s.requestAll(ctx, n)
-	s.mu.Lock()
-	s.complete = s.complete || equal || now.Sub(s.settled) >= completeTimeout
-	role := nextRole(s.role, s.complete, n)
-	smaller := isSmallerPart(n) || !s.smaller.IsZero() && !equal // the larger part may have ordered meanwhile
-	s.mu.Unlock()
-	s.take(role, smaller, isHalf(n))
-	s.peers.Announce(Standing{role, sum})
+	sum, upToDate := c.pullAll(ctx, n)
+	c.mu.Lock()
+	c.synced = c.synced || upToDate || now.Sub(c.settledAt) >= initialSyncTimeout
+	role := nextRole(c.role, c.synced, n)
+	minority := inMinority(n) || !c.minoritySince.IsZero() && !upToDate // the larger part may have ordered meanwhile
+	c.mu.Unlock()
+	c.setRole(role, minority, isEvenSplit(n))
+	c.peers.Announce(Standing{role, sum})
 }
 
 // Role is what a node does about the certificates of its cluster.
@@ -132,27 +132,27 @@ type Standing struct {
 }
 
 // nextRole returns what a node does next. The one that orders goes on with it; the first by name begins.
-func nextRole(now Role, complete bool, n Nodes) Role {
-	if !complete {
+func nextRole(current Role, synced bool, n Nodes) Role {
+	if !synced {
 		return Learning
 	}
 	first := true
 	for name, other := range n.Live {
-		if other.Role == Ordering && (now != Ordering || name < n.Self) {
+		if other.Role == Ordering && (current != Ordering || name < n.Self) {
 			return Waiting
 		}
 		first = first && (other.Role != Waiting || n.Self < name)
 	}
-	if now == Ordering || first {
+	if current == Ordering || first {
 		return Ordering
 	}
 	return Waiting
 }
 
-// isSmallerPart reports whether a cluster has broken into parts and this node is not in the largest one. Of equal halves, the one with the first
+// inMinority reports whether a cluster has broken into parts and this node is not in the largest one. Of equal halves, the one with the first
 // name counts as the larger.
-func isSmallerPart(n Nodes) bool {
-	if !isHalf(n) {
+func inMinority(n Nodes) bool {
+	if !isEvenSplit(n) {
 		return n.Alive < len(n.Failed)
 	}
 	first := n.Self
@@ -162,72 +162,72 @@ func isSmallerPart(n Nodes) bool {
 	return slices.Min(slices.Collect(maps.Keys(n.Failed))) < first
 }
 
-func isHalf(n Nodes) bool { return n.Alive == len(n.Failed) }
+func isEvenSplit(n Nodes) bool { return n.Alive == len(n.Failed) }
 
-// take sets the role of this node.
-func (s *sharing) take(role Role, smaller, half bool) {
-	s.mu.Lock()
-	before, wasSmaller := s.role, !s.smaller.IsZero()
-	s.half = half
-	if !smaller {
-		s.smaller = time.Time{}
-	} else if !wasSmaller {
-		s.smaller = time.Now()
+// setRole sets the role of this node.
+func (c *clusterNode) setRole(role Role, minority, evenSplit bool) {
+	c.mu.Lock()
+	old, wasMinority := c.role, !c.minoritySince.IsZero()
+	c.evenSplit = evenSplit
+	if !minority {
+		c.minoritySince = time.Time{}
+	} else if !wasMinority {
+		c.minoritySince = time.Now()
 	}
-	if s.role = role; role != before {
-		s.since = time.Now()
-		s.abdicate()
+	if c.role = role; role != old {
+		c.roleSince = time.Now()
+		c.stepDown()
 		if role == Ordering {
-			s.reign, s.abdicate = context.WithCancel(context.Background())
+			c.leaderCtx, c.stepDown = context.WithCancel(context.Background())
 		}
 	}
-	s.mu.Unlock()
-	if role != before && role == Ordering {
-		s.log.Info("this node orders the certificates of the cluster")
+	c.mu.Unlock()
+	if role != old && role == Ordering {
+		c.log.Info("this node orders the certificates of the cluster")
 	}
 	switch {
-	case !smaller || wasSmaller:
-	case half:
-		s.log.Warn("half of the cluster cannot be reached; this part orders only certificates that are about to expire, and after ten minutes those for names that have none")
+	case !minority || wasMinority:
+	case evenSplit:
+		c.log.Warn("half of the cluster cannot be reached; this part orders only certificates that are about to expire, and after ten minutes those for names that have none")
 	default:
-		s.log.Warn("more than half of the cluster cannot be reached; this part orders only certificates that are about to expire")
+		c.log.Warn("more than half of the cluster cannot be reached; this part orders only certificates that are about to expire")
 	}
-	if role != before || smaller != wasSmaller {
-		for _, own := range s.all() {
-			own.wake.signal()
+	if role != old || minority != wasMinority {
+		for _, s := range c.allSchedulers() {
+			s.wake.signal()
 		}
 	}
 }
 
-// orders reports whether this node orders, and returns a context that ends when it no longer does.
-func (s *sharing) orders() (context.Context, bool) {
-	if s == nil {
+// leadership reports whether this node orders, and returns a context that ends when it no longer does.
+func (c *clusterNode) leadership() (context.Context, bool) {
+	if c == nil {
 		return context.Background(), true
 	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.reign, s.role == Ordering && time.Since(s.since) >= beginPause
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.leaderCtx, c.role == Ordering && time.Since(c.roleSince) >= leaderDelay
 }
 
-// allows reports whether a certificate may be ordered or renewed at present; r is nil if there is none.
-func (s *sharing) allows(r *Record, now time.Time) bool {
-	if s == nil {
+// mayOrder reports whether a certificate may be ordered or renewed at present; r is nil if there is none.
+func (c *clusterNode) mayOrder(r *Record, now time.Time) bool {
+	if c == nil {
 		return true
 	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.smaller.IsZero() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.minoritySince.IsZero() {
 		return true
 	}
 	if r == nil || r.leaf() == nil {
-		return s.half && now.Sub(s.smaller) >= newNamesPause
+		return c.evenSplit && now.Sub(c.minoritySince) >= evenSplitDelay
 	}
-	return endsSoon(r.leaf(), now)
+	return expiresSoon(r.leaf(), now)
 }
 
-// isComplete reports whether this node has what the others had when it started, or waits no longer for it.
-func (s *sharing) isComplete() bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.complete
+// isSynced reports whether this node has what the others had when it started, or waits no longer for it.
+func (c *clusterNode) isSynced() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.synced
 }

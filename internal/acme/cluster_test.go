@@ -38,13 +38,13 @@ type simCluster struct {
 
 type simNode struct {
 	*Manager
-	name     string
-	cluster  *simCluster
-	standing Standing
-	keys     Keys
-	log      *lockedLog
-	stop     context.CancelFunc
-	done     chan struct{}
+	name    string
+	cluster *simCluster
+	status  Standing
+	keys    Keys
+	log     *lockedLog
+	stop    context.CancelFunc
+	done    chan struct{}
 }
 
 type lockedLog struct {
@@ -128,7 +128,7 @@ func (n *simNode) Nodes() Nodes {
 		switch {
 		case name == n.name:
 		case c.reach(n.name, name):
-			all.Live[name] = other.standing
+			all.Live[name] = other.status
 			all.Alive++
 		default:
 			all.Failed[name] = c.failed
@@ -140,7 +140,7 @@ func (n *simNode) Nodes() Nodes {
 func (n *simNode) Announce(s Standing) {
 	n.cluster.mu.Lock()
 	defer n.cluster.mu.Unlock()
-	n.standing = s
+	n.status = s
 }
 
 func (n *simNode) Ask(ctx context.Context, to string, request []byte) ([]byte, error) {
@@ -177,29 +177,31 @@ func call[T any](i *simIssuer, f func(*fakeCA) (T, error)) (T, error) {
 	return f(c.ca)
 }
 
-func (i *simIssuer) place(ctx context.Context, names []string, replaces string) (lego.ExtendedOrder, error) {
-	return call(i, func(ca *fakeCA) (lego.ExtendedOrder, error) { return ca.place(ctx, names, replaces) })
+func (i *simIssuer) newOrder(ctx context.Context, names []string, replaces string) (lego.ExtendedOrder, error) {
+	return call(i, func(ca *fakeCA) (lego.ExtendedOrder, error) { return ca.newOrder(ctx, names, replaces) })
 }
 
-func (i *simIssuer) order(ctx context.Context, url string) (lego.ExtendedOrder, error) {
-	return call(i, func(ca *fakeCA) (lego.ExtendedOrder, error) { return ca.order(ctx, url) })
+func (i *simIssuer) getOrder(ctx context.Context, url string) (lego.ExtendedOrder, error) {
+	return call(i, func(ca *fakeCA) (lego.ExtendedOrder, error) { return ca.getOrder(ctx, url) })
 }
 
-func (i *simIssuer) authorization(ctx context.Context, url string) (lego.Authorization, error) {
-	return call(i, func(ca *fakeCA) (lego.Authorization, error) { return ca.authorization(ctx, url) })
+func (i *simIssuer) getAuthorization(ctx context.Context, url string) (lego.Authorization, error) {
+	return call(i, func(ca *fakeCA) (lego.Authorization, error) { return ca.getAuthorization(ctx, url) })
 }
 
 func (i *simIssuer) finalize(ctx context.Context, url string, request []byte) (lego.ExtendedOrder, error) {
 	return call(i, func(ca *fakeCA) (lego.ExtendedOrder, error) { return ca.finalize(ctx, url, request) })
 }
 
-func (i *simIssuer) chains(ctx context.Context, url string) ([]string, error) {
-	return call(i, func(ca *fakeCA) ([]string, error) { return ca.chains(ctx, url) })
+func (i *simIssuer) getChains(ctx context.Context, url string) ([]string, error) {
+	return call(i, func(ca *fakeCA) ([]string, error) { return ca.getChains(ctx, url) })
 }
 
-func (i *simIssuer) renewalInfo(context.Context, string) (*lego.RenewalInfo, error) { return nil, nil }
+func (i *simIssuer) getRenewalInfo(context.Context, string) (*lego.RenewalInfo, error) {
+	return nil, nil
+}
 
-func (i *simIssuer) validate(ctx context.Context, url string) error {
+func (i *simIssuer) startValidation(ctx context.Context, url string) error {
 	c := i.cluster
 	if c.onCheck != nil {
 		c.onCheck(i.name)
@@ -219,13 +221,13 @@ func (i *simIssuer) validate(ctx context.Context, url string) error {
 	if answer, ok := node.HTTP([]byte(name), []byte(PathPrefix+token)); !ok || !strings.HasPrefix(answer, token+".") {
 		c.t.Errorf("the node %s has no answer for %s", node.name, name)
 	}
-	_, err := call(i, func(ca *fakeCA) (int, error) { return 0, ca.validate(ctx, url) })
+	_, err := call(i, func(ca *fakeCA) (int, error) { return 0, ca.startValidation(ctx, url) })
 	return err
 }
 
 // have returns how many certificates a node has.
 func (n *simNode) have() (count int) {
-	for _, s := range n.all() {
+	for _, s := range n.allSchedulers() {
 		for _, r := range s.store.all() {
 			if r.leaf() != nil {
 				count++
@@ -249,7 +251,7 @@ func (c *simCluster) ordering() string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for name, n := range c.nodes {
-		if n.standing.Role == Ordering && c.part[name] >= 0 {
+		if n.status.Role == Ordering && c.part[name] >= 0 {
 			return name
 		}
 	}
@@ -299,7 +301,7 @@ func TestOneNodeOrdersForAll(t *testing.T) {
 }
 
 // The node that orders dies while the CA checks a name. Another one goes on with the same orders.
-func TestTheOrderingNodeDies(t *testing.T) {
+func TestLeaderDies(t *testing.T) {
 	weirtest.Bubble(t, func(t *testing.T) {
 		c := newSimCluster(t)
 		died := ""
@@ -355,7 +357,7 @@ func TestSeveralDirectories(t *testing.T) {
 		for _, name := range []string{"a", "b", "c"} {
 			first, second := simResolver, simResolver
 			first.Storage, second.Name, second.Storage = t.TempDir(), "other", t.TempDir()
-			c.start(name, first.Storage).Set(Plan{Resolvers: []Resolver{first, second}, Wanted: []Wanted{want("le: a.example"), want("other: b.example")}})
+			c.start(name, first.Storage).Set(Plan{Resolvers: []Resolver{first, second}, Wanted: []Wanted{spec("le: a.example"), spec("other: b.example")}})
 		}
 		c.wait(time.Minute)
 		asked := c.asked
@@ -394,9 +396,9 @@ func TestPartition(t *testing.T) {
 		for _, n := range c.nodes {
 			r := simResolver
 			r.Storage = dirs[n.name]
-			n.Set(Plan{Resolvers: []Resolver{r}, Wanted: []Wanted{want("le: new.example")}})
+			n.Set(Plan{Resolvers: []Resolver{r}, Wanted: []Wanted{spec("le: new.example")}})
 		}
-		c.wait(2 * newNamesPause)
+		c.wait(2 * evenSplitDelay)
 		if asked["a"] != 0 || asked["b"]+asked["c"] != 1 || c.nodes["a"].have() != 0 || c.nodes["b"].have() != 1 || c.nodes["c"].have() != 1 {
 			t.Errorf("orders by %v", asked)
 		}
@@ -409,28 +411,28 @@ func TestPartition(t *testing.T) {
 	})
 }
 
-func TestTheSmallerPartRenewsInTime(t *testing.T) {
+func TestMinorityRenewsInTime(t *testing.T) {
 	ca, now := newFakeCA(t), time.Now()
-	s := newSharing(New(Options{Log: slog.New(slog.DiscardHandler)}), nil)
-	s.smaller = now.Add(-time.Minute)
+	s := newClusterNode(New(Options{Log: slog.New(slog.DiscardHandler)}), nil)
+	s.minoritySince = now.Add(-time.Minute)
 	for _, tt := range []struct {
 		left time.Duration
 		want bool
 	}{{30 * oneDay, false}, {19 * oneDay, false}, {17 * oneDay, true}, {-oneDay, true}} {
 		r := ca.certificate("ca", now.Add(tt.left-90*oneDay), now.Add(tt.left), "a.example")
-		if got := s.allows(r, now); got != tt.want {
+		if got := s.mayOrder(r, now); got != tt.want {
 			t.Errorf("%s before the end: %v", tt.left, got)
 		}
 	}
-	if s.allows(nil, now) || s.allows(nil, now.Add(newNamesPause)) {
+	if s.mayOrder(nil, now) || s.mayOrder(nil, now.Add(evenSplitDelay)) {
 		t.Error("the smaller part orders for names without a certificate")
 	}
-	if s.half = true; s.allows(nil, now) || !s.allows(nil, now.Add(newNamesPause)) {
+	if s.evenSplit = true; s.mayOrder(nil, now) || !s.mayOrder(nil, now.Add(evenSplitDelay)) {
 		t.Error("in one of two halves, names without a certificate do not wait for a while, or for ever")
 	}
 }
 
-func TestSmallerPart(t *testing.T) {
+func TestInMinority(t *testing.T) {
 	part := func(self, live, failed string) Nodes {
 		n := Nodes{Self: self, Alive: 1 + len(live), Live: make(map[string]Standing), Failed: make(map[string]time.Time)}
 		for _, name := range strings.Split(live, "") {
@@ -448,14 +450,14 @@ func TestSmallerPart(t *testing.T) {
 		{"a", "", "", false}, {"a", "bc", "", false}, {"a", "b", "c", false}, {"c", "", "ab", true}, {"a", "", "b", false}, {"b", "", "a", true},
 		{"b", "c", "ad", true}, {"d", "a", "bc", false},
 	} {
-		if got := isSmallerPart(part(tt.self, tt.live, tt.failed)); got != tt.want {
+		if got := inMinority(part(tt.self, tt.live, tt.failed)); got != tt.want {
 			t.Errorf("%s with %q, without %q: %v", tt.self, tt.live, tt.failed, got)
 		}
 	}
 }
 
 // Many certificates go to a new node in bounded pieces.
-func TestManyCertificatesGoInPieces(t *testing.T) {
+func TestManyCertificatesGoInBatches(t *testing.T) {
 	weirtest.Bubble(t, func(t *testing.T) {
 		count := 400
 		if weirtest.Soak() {
@@ -465,7 +467,7 @@ func TestManyCertificatesGoInPieces(t *testing.T) {
 		first := c.start("a", t.TempDir())
 		c.wait(time.Second)
 		model := c.ca.certificate(simResolver.CA, time.Now().Add(-time.Hour), time.Now().Add(80*oneDay), "model.example")
-		for _, s := range first.all() {
+		for _, s := range first.allSchedulers() {
 			for i := range count {
 				r := model.with(func(r *Record) { r.Names = []string{fmt.Sprintf("n%d.example", i)}; r.Changed = time.Now() })
 				s.store.mu.Lock()
@@ -483,7 +485,7 @@ func TestManyCertificatesGoInPieces(t *testing.T) {
 			t.Errorf("%d certificates after %s\n%s", second.have(), time.Since(began), second.log.String())
 		}
 		c.wait(0)
-		if c.largest < pieceBytes || c.largest > pieceBytes+(16<<10) || c.asked > 100 {
+		if c.largest < maxBatchBytes || c.largest > maxBatchBytes+(16<<10) || c.asked > 100 {
 			t.Errorf("%d messages of up to %d bytes", c.asked, c.largest)
 		}
 		c.end()
@@ -491,19 +493,19 @@ func TestManyCertificatesGoInPieces(t *testing.T) {
 }
 
 // Requests between nodes are repeated, and may be answered at the same time.
-func TestRepeatedAnswersAreTakenBack(t *testing.T) {
-	s := newSharing(New(Options{Log: slog.New(slog.DiscardHandler)}), nil)
+func TestRepeatedChallengesAreRemoved(t *testing.T) {
+	s := newClusterNode(New(Options{Log: slog.New(slog.DiscardHandler)}), nil)
 	for _, name := range tenNames() {
-		a := []sharedAnswer{{tlsALPN01, name, "token.print"}}
+		a := []sharedChallenge{{tlsALPN01, name, "token.print"}}
 		var running sync.WaitGroup
 		for range 4 {
-			running.Go(func() { s.addAnswers(a) })
+			running.Go(func() { s.addChallenges(a) })
 		}
 		running.Wait()
 		if s.TLS([]byte(name)) == nil {
 			t.Errorf("%s is not answered", name)
 		}
-		if s.dropAnswers(a); s.TLS([]byte(name)) != nil {
+		if s.removeChallenges(a); s.TLS([]byte(name)) != nil {
 			t.Errorf("%s is still answered", name)
 		}
 	}
@@ -541,7 +543,7 @@ func TestFilesFollowTheKeysOfTheCluster(t *testing.T) {
 	n.Set(Plan{Resolvers: []Resolver{own}})
 	for _, keys := range []plainKeys{{id: "one"}, {id: "two", old: "one"}} {
 		n.keys = keys
-		n.sharing.step(t.Context())
+		n.Manager.cluster.tick(t.Context())
 		if text := readFile(t, file); strings.Contains(text, "PRIVATE KEY") || !strings.Contains(text, `"sealed"`) {
 			t.Errorf("not encrypted: %.100s", text)
 		}
@@ -558,7 +560,7 @@ func TestFilesFollowTheKeysOfTheCluster(t *testing.T) {
 		t.Fatal(err)
 	}
 	n.Set(Plan{Resolvers: []Resolver{own, added}})
-	n.sharing.step(t.Context())
+	n.Manager.cluster.tick(t.Context())
 	if text := readFile(t, added.Storage+"/"+r.id()+recordSuffix); strings.Contains(text, "PRIVATE KEY") {
 		t.Error("files of a directory that a reload has added are not encrypted")
 	}

@@ -6,40 +6,40 @@ import (
 	"time"
 )
 
-// sharedAnswer is the answer to a challenge.
-type sharedAnswer struct {
-	Kind   string `json:"kind"`
-	Name   string `json:"name"`
-	Answer string `json:"answer"`
+// sharedChallenge is the answer to a challenge.
+type sharedChallenge struct {
+	Type    string `json:"kind"`
+	Name    string `json:"name"`
+	KeyAuth string `json:"answer"`
 }
 
-// everywhere returns a function that answers a challenge on all nodes: the CA may ask any of them.
-func (s *sharing) everywhere(kind string, here presenter) presenter {
-	if s == nil {
-		return here
+// onAllNodes returns a function that answers a challenge on all nodes: the CA may ask any of them.
+func (c *clusterNode) onAllNodes(challengeType string, present presenter) presenter {
+	if c == nil {
+		return present
 	}
-	return func(ctx context.Context, name, answer string) (remove func(), err error) {
-		takeBack, err := here(ctx, name, answer)
+	return func(ctx context.Context, name, keyAuth string) (remove func(), err error) {
+		cleanUp, err := present(ctx, name, keyAuth)
 		if err != nil {
 			return nil, err
 		}
-		a := sharedAnswer{kind, name, answer}
-		s.mu.Lock()
-		s.answers[a] = nil // nodes that join now get it, too
-		s.mu.Unlock()
+		ch := sharedChallenge{challengeType, name, keyAuth}
+		c.mu.Lock()
+		c.challenges[ch] = nil // nodes that join now get it, too
+		c.mu.Unlock()
 		remove = func() {
-			takeBack()
-			s.mu.Lock()
-			delete(s.answers, a)
-			s.mu.Unlock()
+			cleanUp()
+			c.mu.Lock()
+			delete(c.challenges, ch)
+			c.mu.Unlock()
 			ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second) // it would end by itself
 			defer cancel()
-			m := message{Kind: dropAnswers, Answers: []sharedAnswer{a}}
-			_ = s.askAll(ctx, s.liveNodes(), m, func(string, error) error { return nil })
+			m := message{Kind: endChallenge, Challenges: []sharedChallenge{ch}}
+			_ = c.callAll(ctx, c.liveNodes(), m, func(string, error) error { return nil })
 		}
-		m := message{Kind: putAnswers, Answers: []sharedAnswer{a}}
-		err = s.askAll(ctx, s.liveNodes(), m, func(node string, err error) error {
-			if _, live := s.peers.Nodes().Live[node]; !live {
+		m := message{Kind: startChallenge, Challenges: []sharedChallenge{ch}}
+		err = c.callAll(ctx, c.liveNodes(), m, func(node string, err error) error {
+			if _, live := c.peers.Nodes().Live[node]; !live {
 				return nil // the CA cannot reach a node that is gone
 			}
 			return fmt.Errorf("the node %s has not confirmed the answer to the challenge: %w", node, err)
@@ -52,48 +52,48 @@ func (s *sharing) everywhere(kind string, here presenter) presenter {
 	}
 }
 
-// addAnswers answers challenges of another node's orders.
-func (s *sharing) addAnswers(all []sharedAnswer) {
-	s.mu.Lock() // throughout, because requests are repeated
-	defer s.mu.Unlock()
-	for _, a := range all {
-		_, known := s.answers[a]
-		here, ok := s.Answers.presenters()[a.Kind]
+// addChallenges answers challenges of another node's orders.
+func (c *clusterNode) addChallenges(all []sharedChallenge) {
+	c.mu.Lock() // throughout, because requests are repeated
+	defer c.mu.Unlock()
+	for _, ch := range all {
+		_, known := c.challenges[ch]
+		present, ok := c.responder.presenters()[ch.Type]
 		if known || !ok {
 			continue
 		}
-		takeBack, err := here(context.Background(), a.Name, a.Answer)
+		cleanUp, err := present(context.Background(), ch.Name, ch.KeyAuth)
 		if err != nil {
-			s.log.Warn("cannot answer a challenge of another node", "name", a.Name, "error", err)
+			c.log.Warn("cannot answer a challenge of another node", "name", ch.Name, "error", err)
 			continue
 		}
-		s.answers[a] = takeBack
-		time.AfterFunc(answerLifetime, func() { s.dropAnswers([]sharedAnswer{a}) })
+		c.challenges[ch] = cleanUp
+		time.AfterFunc(challengeLifetime, func() { c.removeChallenges([]sharedChallenge{ch}) })
 	}
 }
 
-// dropAnswers takes back answers of another node.
-func (s *sharing) dropAnswers(all []sharedAnswer) {
-	for _, a := range all {
-		s.mu.Lock()
-		takeBack := s.answers[a]
-		if takeBack != nil {
-			delete(s.answers, a)
+// removeChallenges takes back answers of another node.
+func (c *clusterNode) removeChallenges(all []sharedChallenge) {
+	for _, ch := range all {
+		c.mu.Lock()
+		cleanUp := c.challenges[ch]
+		if cleanUp != nil {
+			delete(c.challenges, ch)
 		}
-		s.mu.Unlock()
-		if takeBack != nil {
-			takeBack()
+		c.mu.Unlock()
+		if cleanUp != nil {
+			cleanUp()
 		}
 	}
 }
 
-// answersNow returns the answers to challenges of this node's orders.
-func (s *sharing) answersNow() (all []sharedAnswer) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for a, takeBack := range s.answers {
-		if takeBack == nil {
-			all = append(all, a)
+// ownChallenges returns the answers to challenges of this node's orders.
+func (c *clusterNode) ownChallenges() (all []sharedChallenge) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for ch, cleanUp := range c.challenges {
+		if cleanUp == nil {
+			all = append(all, ch)
 		}
 	}
 	return all

@@ -13,19 +13,19 @@ import (
 )
 
 // versions returns the versions of this node's files. Several directories may have a file of the same name; the newest one counts.
-func (s *sharing) versions() map[string]string {
+func (c *clusterNode) versions() map[string]string {
 	all := make(map[string]string)
-	for _, own := range s.all() {
-		for name, version := range own.versions(time.Now()) {
+	for _, s := range c.allSchedulers() {
+		for name, version := range s.versions(time.Now()) {
 			all[name] = max(all[name], version)
 		}
 	}
 	return all
 }
 
-// sum returns a checksum of files and their versions, 0 only if there are none.
-func (s *sharing) sum() uint64 {
-	versions := s.versions()
+// checksum returns a checksum of files and their versions, 0 only if there are none.
+func (c *clusterNode) checksum() uint64 {
+	versions := c.versions()
 	if len(versions) == 0 {
 		return 0
 	}
@@ -36,95 +36,95 @@ func (s *sharing) sum() uint64 {
 	return max(sum.Sum64(), 1)
 }
 
-// encryptAgain writes files again that the present keys of the cluster do not protect: after a change of the keys, and in a directory that a
+// reencrypt writes files again that the present keys of the cluster do not protect: after a change of the keys, and in a directory that a
 // reload has added.
-func (s *sharing) encryptAgain() {
-	if time.Now().Before(s.encryptAt) {
+func (c *clusterNode) reencrypt() {
+	if time.Now().Before(c.reencryptAt) {
 		return
 	}
 	id := ""
-	if k := s.peers.Keys(); k != nil {
+	if k := c.peers.Keys(); k != nil {
 		id = k.ID()
 	}
 	var errs []error
-	for _, own := range s.all() {
-		errs = append(errs, own.store.encryptAgain(s.keyID != "" && s.keyID != id))
+	for _, s := range c.allSchedulers() {
+		errs = append(errs, s.store.reencrypt(c.keyID != "" && c.keyID != id))
 	}
 	if err := errors.Join(errs...); err != nil {
-		s.log.Error("cannot encrypt the certificates with the key of the cluster; trying again in a minute", "error", err)
-		s.encryptAt = time.Now().Add(time.Minute)
+		c.log.Error("cannot encrypt the certificates with the key of the cluster; trying again in a minute", "error", err)
+		c.reencryptAt = time.Now().Add(time.Minute)
 		return
 	}
-	s.keyID = id
+	c.keyID = id
 }
 
-// requestAll requests from all nodes what is newer there, and returns the checksum of this node's files. equal reports whether nothing is
+// pullAll requests from all nodes what is newer there, and returns the checksum of this node's files. equal reports whether nothing is
 // missing.
-func (s *sharing) requestAll(ctx context.Context, n Nodes) (mine uint64, equal bool) {
-	mine, equal = s.sum(), true
+func (c *clusterNode) pullAll(ctx context.Context, n Nodes) (mine uint64, upToDate bool) {
+	mine, upToDate = c.checksum(), true
 	for _, name := range slices.Sorted(maps.Keys(n.Live)) {
 		theirs := n.Live[name].Sum
-		if mine == theirs || s.compared[name] == [2]uint64{mine, theirs} {
+		if mine == theirs || c.reconciled[name] == [2]uint64{mine, theirs} {
 			continue
 		}
-		if s.seen[name] != theirs && s.isComplete() {
-			s.seen[name], equal = theirs, false
+		if c.lastChecksum[name] != theirs && c.isSynced() {
+			c.lastChecksum[name], upToDate = theirs, false
 			continue // its news comes by itself, unless some is lost
 		}
-		if err := s.request(ctx, name); err != nil {
-			s.log.Debug("cannot get certificates from another node; trying again", "node", name, "error", err)
-			equal = false
+		if err := c.pull(ctx, name); err != nil {
+			c.log.Debug("cannot get certificates from another node; trying again", "node", name, "error", err)
+			upToDate = false
 			continue
 		}
-		mine = s.sum()
-		s.compared[name] = [2]uint64{mine, theirs}
+		mine = c.checksum()
+		c.reconciled[name] = [2]uint64{mine, theirs}
 	}
-	return mine, equal
+	return mine, upToDate
 }
 
-// request gets what another node has and this one lacks, piece by piece.
-func (s *sharing) request(ctx context.Context, node string) error {
-	list, err := s.ask(ctx, node, message{Kind: listFiles})
+// pull gets what another node has and this one lacks, piece by piece.
+func (c *clusterNode) pull(ctx context.Context, node string) error {
+	list, err := c.call(ctx, node, message{Kind: listFiles})
 	if err != nil {
 		return err
 	}
-	s.addAnswers(list.Answers)
-	own := s.versions()
+	c.addChallenges(list.Challenges)
+	local := c.versions()
 	var missing []string
 	for _, name := range slices.Sorted(maps.Keys(list.Versions)) {
-		if list.Versions[name] > own[name] {
+		if list.Versions[name] > local[name] {
 			missing = append(missing, name)
 		}
 	}
-	began, count := time.Now(), len(missing)
+	start, count := time.Now(), len(missing)
 	for len(missing) > 0 {
-		piece, err := s.ask(ctx, node, message{Kind: getFiles, Names: missing[:min(len(missing), pieceFiles)]})
+		batch, err := c.call(ctx, node, message{Kind: getFiles, Names: missing[:min(len(missing), maxBatchFiles)]})
 		if err != nil {
 			return err
 		}
-		s.accept(node, piece.Files)
-		missing = missing[min(max(piece.Done, 1), len(missing)):]
+		c.accept(node, batch.Files)
+		missing = missing[min(max(batch.Done, 1), len(missing)):]
 	}
 	if count > 0 {
-		s.log.Info("received certificates and accounts of the cluster", "node", node, "files", count, "took", time.Since(began).Round(time.Millisecond).String())
+		c.log.Info("received certificates and accounts of the cluster", "node", node, "files", count, "took", time.Since(start).Round(time.Millisecond).String())
 	}
 	return nil
 }
 
 // accept saves files of another node, and returns why some could not be saved.
-func (s *sharing) accept(node string, files []sharedFile) error {
-	directories := s.all()
+func (c *clusterNode) accept(node string, files []sharedFile) error {
+	directories := c.allSchedulers()
 	if len(directories) == 0 {
 		return nil // this node needs none
 	}
 	changed := false
 	var errs []error
 	for _, f := range files {
-		for _, own := range directoriesFor(directories, f) {
-			is, err := own.accept(f)
-			if is {
+		for _, s := range directoriesFor(directories, f) {
+			saved, err := s.accept(f)
+			if saved {
 				changed = true
-				own.wake.signal() // it may be a name that a client has asked the other node for
+				s.wake.signal() // it may be a name that a client has asked the other node for
 			}
 			if err != nil {
 				errs = append(errs, fmt.Errorf("%s: %w", f.Name, err))
@@ -133,68 +133,68 @@ func (s *sharing) accept(node string, files []sharedFile) error {
 	}
 	err := errors.Join(errs...)
 	if err != nil {
-		s.log.Warn("cannot save certificates of another node", "node", node, "error", err)
+		c.log.Warn("cannot save certificates of another node", "node", node, "error", err)
 	}
 	if changed {
-		s.publish()
-		s.options.Changed()
+		c.updateThumbprints()
+		c.options.Changed()
 	}
 	return err
 }
 
 // directoriesFor returns where a file belongs: to all resolvers of its CA, as any of them may need it, else to the first directory.
-func directoriesFor(all map[string]*scheduler, f sharedFile) (some []*scheduler) {
+func directoriesFor(all map[string]*scheduler, f sharedFile) (matching []*scheduler) {
 	ca := f.ca()
 	names := slices.Sorted(maps.Keys(all))
 	for _, dir := range names {
 		resolvers, _ := all[dir].config()
 		if slices.ContainsFunc(slices.Collect(maps.Values(resolvers)), func(r *Resolver) bool { return r.CA == ca }) {
-			some = append(some, all[dir])
+			matching = append(matching, all[dir])
 		}
 	}
-	if len(some) == 0 {
+	if len(matching) == 0 {
 		return []*scheduler{all[names[0]]}
 	}
-	return some
+	return matching
 }
 
-// tell sends a saved file to all nodes, and returns when they have saved it. Those that do not confirm that in time request it later.
-func (s *sharing) tell(f sharedFile) {
-	if _, ok := s.orders(); !ok {
+// push sends a saved file to all nodes, and returns when they have saved it. Those that do not confirm that in time request it later.
+func (c *clusterNode) push(f sharedFile) {
+	if _, ok := c.leadership(); !ok {
 		return
 	}
-	now, nodes := time.Now(), s.liveNodes()
-	s.mu.Lock()
-	nodes = slices.DeleteFunc(nodes, func(node string) bool { return now.Before(s.late[node]) })
-	s.mu.Unlock()
+	now, nodes := time.Now(), c.liveNodes()
+	c.mu.Lock()
+	nodes = slices.DeleteFunc(nodes, func(node string) bool { return now.Before(c.skipUntil[node]) })
+	c.mu.Unlock()
 	m := message{Kind: putFiles, Files: []sharedFile{f}}
-	_ = s.askAll(context.Background(), nodes, m, func(node string, err error) error {
-		s.mu.Lock()
-		defer s.mu.Unlock()
-		s.late[node] = now.Add(time.Minute)
-		s.log.Warn("a node has not confirmed that it has saved a certificate; it requests it later", "node", node, "error", err)
+	_ = c.callAll(context.Background(), nodes, m, func(node string, err error) error {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		c.skipUntil[node] = now.Add(time.Minute)
+		c.log.Warn("a node has not confirmed that it has saved a certificate; it requests it later", "node", node, "error", err)
 		return nil
 	})
 }
 
-// files returns the first of some files, up to pieceBytes.
-func (s *sharing) files(names []string) (m message) {
+// fileBatch returns the first of some files, up to maxBatchBytes.
+func (c *clusterNode) fileBatch(names []string) (m message) {
 	size := 0
 	for _, name := range names {
-		if f, ok := s.newest(name); ok {
-			m.Files, size = append(m.Files, f), size+len(f.Text)
+		if f, ok := c.newestFile(name); ok {
+			m.Files, size = append(m.Files, f), size+len(f.Content)
 		}
-		if m.Done++; size >= pieceBytes {
+		if m.Done++; size >= maxBatchBytes {
 			break
 		}
 	}
 	return m
 }
 
-// newest returns a file from the directory that has its newest version.
-func (s *sharing) newest(name string) (newest sharedFile, ok bool) {
-	for _, own := range s.all() {
-		if f, has := own.file(name); has && f.version >= newest.version {
+// newestFile returns a file from the directory that has its newest version.
+func (c *clusterNode) newestFile(name string) (newest sharedFile, ok bool) {
+	for _, s := range c.allSchedulers() {
+		if f, has := s.file(name); has && f.version >= newest.version {
 			newest, ok = f, true
 		}
 	}
@@ -203,41 +203,41 @@ func (s *sharing) newest(name string) (newest sharedFile, ok bool) {
 
 // sharedFile is a certificate or an account as nodes exchange it.
 type sharedFile struct {
-	Name string          `json:"name"`
-	Text json.RawMessage `json:"text"`
+	Name    string          `json:"name"`
+	Content json.RawMessage `json:"text"`
 
 	version string // only where it is stored
 }
 
 // version orders the states of a certificate on different nodes: a later certificate wins, then a later change.
-func (r *Record) version() string { return fmt.Sprintf("%08d %s", r.Issued, stamp(r.Changed)) }
+func (r *Record) version() string { return fmt.Sprintf("%08d %s", r.Issued, sortableTime(r.Changed)) }
 
 // version orders accounts. Two that were made at the same time differ by their keys.
 func (a *account) version() string {
 	sum := fnv.New32a()
 	_, _ = sum.Write([]byte(a.Key + a.URL))
-	return fmt.Sprintf("%s %08x", stamp(a.Changed), sum.Sum32())
+	return fmt.Sprintf("%s %08x", sortableTime(a.Changed), sum.Sum32())
 }
 
-func stamp(t time.Time) string { return t.UTC().Format("20060102T150405.000000000") }
+func sortableTime(t time.Time) string { return t.UTC().Format("20060102T150405.000000000") }
 
-// after returns the time of a change that follows another one, whatever the clock says.
-func after(last time.Time) time.Time {
+// nextTimestamp returns the time of a change that follows another one, whatever the clock says.
+func nextTimestamp(last time.Time) time.Time {
 	if now := time.Now(); now.After(last) {
 		return now.Round(0)
 	}
 	return last.Add(time.Nanosecond)
 }
 
-// over reports whether nobody needs a record any more, so that nodes neither share nor keep it.
-func (r *Record) over(now time.Time) bool {
+// obsolete reports whether nobody needs a record any more, so that nodes neither share nor keep it.
+func (r *Record) obsolete(now time.Time) bool {
 	if leaf := r.leaf(); leaf != nil {
-		return now.Sub(leaf.NotAfter) > keepExpired
+		return now.Sub(leaf.NotAfter) > retention
 	}
-	if r.givenUp() {
+	if r.abandoned() {
 		return now.Sub(r.Changed) > oneDay
 	}
-	return now.Sub(r.Changed) > keepExpired
+	return now.Sub(r.Changed) > retention
 }
 
 // versions returns the version of each file that nodes share, by its name.
@@ -246,7 +246,7 @@ func (s *store) versions(now time.Time) map[string]string {
 	defer s.mu.Unlock()
 	all := make(map[string]string, len(s.records)+len(s.accounts))
 	for id, r := range s.records {
-		if !r.over(now) {
+		if !r.obsolete(now) {
 			all[id+recordSuffix] = r.version()
 		}
 	}
@@ -259,25 +259,25 @@ func (s *store) versions(now time.Time) map[string]string {
 // file returns a file as nodes exchange it; ok is false if there is none.
 func (s *store) file(name string) (f sharedFile, ok bool) {
 	id := strings.TrimSuffix(name, recordSuffix)
-	if own, isAccount := strings.CutPrefix(id, accountPrefix); isAccount {
-		if a := s.account(own); a != nil {
-			text, err := encode(a, a.unknown)
-			return sharedFile{name, text, a.version()}, err == nil
+	if rest, isAccount := strings.CutPrefix(id, accountPrefix); isAccount {
+		if a := s.account(rest); a != nil {
+			data, err := encode(a, a.unknown)
+			return sharedFile{name, data, a.version()}, err == nil
 		}
 	} else if r := s.record(id); r != nil {
-		text, err := encode(r, r.unknown)
-		return sharedFile{name, text, r.version()}, err == nil
+		data, err := encode(r, r.unknown)
+		return sharedFile{name, data, r.version()}, err == nil
 	}
 	return f, false
 }
 
 // accept saves a file of another node if it is newer than the present one. changed reports whether it was.
 func (s *store) accept(f sharedFile) (changed bool, err error) {
-	s.writing.Lock()
-	defer s.writing.Unlock()
+	s.writeMu.Lock()
+	defer s.writeMu.Unlock()
 	if strings.HasPrefix(f.Name, accountPrefix) {
 		a := new(account)
-		if a.unknown, err = decode(f.Text, a); err != nil {
+		if a.unknown, err = decode(f.Content, a); err != nil {
 			return false, err
 		}
 		if accountPrefix+a.id()+recordSuffix != f.Name {
@@ -286,19 +286,19 @@ func (s *store) accept(f sharedFile) (changed bool, err error) {
 		if old := s.account(a.id()); old != nil && old.version() >= a.version() {
 			return false, nil
 		}
-		return true, s.replaceAccount(a)
+		return true, s.putAccountLocked(a)
 	}
 	r := new(Record)
-	if r.unknown, err = decode(f.Text, r); err != nil {
+	if r.unknown, err = decode(f.Content, r); err != nil {
 		return false, err
 	}
 	if r.id()+recordSuffix != f.Name {
 		return false, errors.New("it has the name of another certificate")
 	}
-	if old := s.record(r.id()); old != nil && old.version() >= r.version() || r.over(time.Now()) {
+	if old := s.record(r.id()); old != nil && old.version() >= r.version() || r.obsolete(time.Now()) {
 		return false, nil
 	}
-	return true, s.replace(r)
+	return true, s.putLocked(r)
 }
 
 // ca returns the CA that a file belongs to, "" if that cannot be read.
@@ -306,6 +306,6 @@ func (f sharedFile) ca() string {
 	var v struct {
 		CA string `json:"ca"`
 	}
-	_ = json.Unmarshal(f.Text, &v) // accept reports invalid files
+	_ = json.Unmarshal(f.Content, &v) // accept reports invalid files
 	return v.CA
 }

@@ -74,7 +74,7 @@ func (f *fakeCA) call(name string) error {
 	return nil
 }
 
-func (f *fakeCA) place(_ context.Context, names []string, replaces string) (lego.ExtendedOrder, error) {
+func (f *fakeCA) newOrder(_ context.Context, names []string, replaces string) (lego.ExtendedOrder, error) {
 	if replaces != "" && f.refuseReplaces {
 		return lego.ExtendedOrder{}, &lego.ProblemDetails{HTTPStatus: 409, Type: "urn:ietf:params:acme:error:alreadyReplaced"}
 	}
@@ -100,7 +100,7 @@ func (f *fakeCA) place(_ context.Context, names []string, replaces string) (lego
 	return lego.ExtendedOrder{Order: o.Order, Location: url}, f.call("place")
 }
 
-func (f *fakeCA) order(_ context.Context, url string) (lego.ExtendedOrder, error) {
+func (f *fakeCA) getOrder(_ context.Context, url string) (lego.ExtendedOrder, error) {
 	o := f.orders[url]
 	if o == nil {
 		return lego.ExtendedOrder{}, &lego.ProblemDetails{HTTPStatus: 404, Type: "urn:ietf:params:acme:error:malformed"}
@@ -108,7 +108,7 @@ func (f *fakeCA) order(_ context.Context, url string) (lego.ExtendedOrder, error
 	return lego.ExtendedOrder{Order: o.Order}, f.call("order")
 }
 
-func (f *fakeCA) authorization(_ context.Context, url string) (lego.Authorization, error) {
+func (f *fakeCA) getAuthorization(_ context.Context, url string) (lego.Authorization, error) {
 	var order, name string
 	if _, err := fmt.Sscan(url, &order, &name); err != nil {
 		f.t.Fatal(err)
@@ -124,7 +124,7 @@ func (f *fakeCA) authorization(_ context.Context, url string) (lego.Authorizatio
 	return a, f.call("authorization")
 }
 
-func (f *fakeCA) validate(_ context.Context, url string) error {
+func (f *fakeCA) startValidation(_ context.Context, url string) error {
 	var order, name string
 	if _, err := fmt.Sscan(url, &order, &name); err != nil {
 		f.t.Fatal(err)
@@ -170,7 +170,7 @@ func (f *fakeCA) issue(csr *x509.CertificateRequest, from, until time.Time) stri
 	return string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}))
 }
 
-func (f *fakeCA) chains(_ context.Context, url string) ([]string, error) {
+func (f *fakeCA) getChains(_ context.Context, url string) ([]string, error) {
 	chain := f.orders[url].chain
 	if f.foreign {
 		chain = f.certificate("other", time.Now().Add(-time.Hour), time.Now().Add(time.Hour), "other.example").Chain
@@ -185,7 +185,7 @@ func (f *fakeCA) certificate(ca string, from, until time.Time, names ...string) 
 	if err != nil {
 		f.t.Fatal(err)
 	}
-	der, err := newRequest(key, names)
+	der, err := newCSR(key, names)
 	if err != nil {
 		f.t.Fatal(err)
 	}
@@ -193,7 +193,7 @@ func (f *fakeCA) certificate(ca string, from, until time.Time, names ...string) 
 	if err != nil {
 		f.t.Fatal(err)
 	}
-	r := &Record{Format: recordFormat, CA: ca, Names: sortedNames(names), Key: key, Chain: f.issue(csr, from, until)}
+	r := &Record{Format: recordFormat, CA: ca, Names: normalizeNames(names), Key: key, Chain: f.issue(csr, from, until)}
 	if err := r.check(); err != nil {
 		f.t.Fatal(err)
 	}

@@ -18,12 +18,12 @@ type job struct {
 	resolver *Resolver
 	onDemand bool // only clients have asked for it, no router
 	orderAt  time.Time
-	askAt    time.Time // about renewal; zero = there is nothing to ask about
+	checkAt  time.Time // about renewal; zero = there is nothing to ask about
 }
 
-func (j *job) at() time.Time {
-	if !j.askAt.IsZero() && j.askAt.Before(j.orderAt) {
-		return j.askAt
+func (j *job) dueAt() time.Time {
+	if !j.checkAt.IsZero() && j.checkAt.Before(j.orderAt) {
+		return j.checkAt
 	}
 	return j.orderAt
 }
@@ -31,19 +31,19 @@ func (j *job) at() time.Time {
 // jobs returns what the configuration wants, the most urgent first.
 func (s *scheduler) jobs(now time.Time) (all []job) {
 	s.mu.Lock()
-	resolvers, wanted, held, again := s.resolvers, s.wanted, maps.Clone(s.held), s.again
+	resolvers, specs, postponed, resetAt := s.resolvers, s.specs, maps.Clone(s.postponed), s.backoffResetAt
 	s.mu.Unlock()
 	records := s.all()
 	covered := make(map[string]coverage) // by CA
 	settings := make(map[string]string)
 	for name, r := range resolvers {
-		settings[name] = r.settings()
+		settings[name] = r.settingsHash()
 	}
-	wanted = slices.Concat(wanted, withoutRefused(resolvers, wanted, records, now))
+	specs = slices.Concat(specs, fallbackSpecs(resolvers, specs, records, now))
 	configured := make(map[string]bool) // by ID
-	for i, w := range slices.Concat(wanted, demanded(resolvers, records)) {
-		r := resolvers[w.Resolver]
-		j := job{Wanted: w, id: idOf(r.CA, w.Names), resolver: r, onDemand: i >= len(wanted)}
+	for i, spec := range slices.Concat(specs, onDemandSpecs(resolvers, records)) {
+		r := resolvers[spec.Resolver]
+		j := job{Wanted: spec, id: recordID(r.CA, spec.Names), resolver: r, onDemand: i >= len(specs)}
 		if j.onDemand && configured[j.id] {
 			continue
 		}
@@ -52,34 +52,34 @@ func (s *scheduler) jobs(now time.Time) (all []job) {
 		if record != nil && record.leaf() != nil {
 			j.orderAt = record.renewAt()
 			if record.Renewal != nil {
-				j.askAt = record.Renewal.Ask
+				j.checkAt = record.Renewal.NextCheck
 			} else {
-				j.askAt = now
+				j.checkAt = now
 			}
 		} else {
 			if covered[r.CA] == nil {
-				covered[r.CA] = coverageOf(records, r.CA, now)
+				covered[r.CA] = newCoverage(records, r.CA, now)
 			}
 			// Certificates for other sets of names do until they are to be renewed.
-			j.orderAt = covered[r.CA].until(w.Names)
+			j.orderAt = covered[r.CA].renewAt(spec.Names)
 		}
-		if record != nil && record.Tried.Before(again) {
-			j.orderAt = latest(j.orderAt, record.afterReload())
+		if record != nil && record.FailedAt.Before(resetAt) {
+			j.orderAt = latest(j.orderAt, record.retryAtAfterReload())
 		} else if record != nil {
-			j.orderAt = latest(j.orderAt, record.retryAt(settings[w.Resolver]))
+			j.orderAt = latest(j.orderAt, record.retryAt(settings[spec.Resolver]))
 		}
 		if a := s.account(accountID(r)); a != nil {
 			j.orderAt = latest(j.orderAt, a.RetryAt)
 		}
-		if at := held[j.id]; at.After(now) {
+		if at := postponed[j.id]; at.After(now) {
 			j.orderAt = latest(j.orderAt, at)
-			if !j.askAt.IsZero() {
-				j.askAt = latest(j.askAt, at)
+			if !j.checkAt.IsZero() {
+				j.checkAt = latest(j.checkAt, at)
 			}
 		}
 		all = append(all, j)
 	}
-	slices.SortStableFunc(all, func(a, b job) int { return a.at().Compare(b.at()) })
+	slices.SortStableFunc(all, func(a, b job) int { return a.dueAt().Compare(b.dueAt()) })
 	return all
 }
 
@@ -90,84 +90,84 @@ func latest(a, b time.Time) time.Time {
 	return a
 }
 
-// leaveOutAfter is after how many failures names that are refused keep the others from a certificate no longer.
-const leaveOutAfter = 3
+// fallbackAfterFailures is after how many failures names that are refused keep the others from a certificate no longer.
+const fallbackAfterFailures = 3
 
-// withoutRefused returns further certificates to order: for the other names of those that fail because of some. A certificate that is
+// fallbackSpecs returns further certificates to order: for the other names of those that fail because of some. A certificate that is
 // there is enough until its end comes near.
-func withoutRefused(resolvers map[string]*Resolver, wanted []Wanted, records map[string]*Record, now time.Time) (more []Wanted) {
-	for _, w := range wanted {
-		r := records[idOf(resolvers[w.Resolver].CA, w.Names)]
-		if r == nil || r.Failures < leaveOutAfter || len(r.Refused) == 0 || r.leaf() != nil && !endsSoon(r.leaf(), now) {
+func fallbackSpecs(resolvers map[string]*Resolver, specs []Wanted, records map[string]*Record, now time.Time) (fallbacks []Wanted) {
+	for _, spec := range specs {
+		r := records[recordID(resolvers[spec.Resolver].CA, spec.Names)]
+		if r == nil || r.Failures < fallbackAfterFailures || len(r.FailedNames) == 0 || r.leaf() != nil && !expiresSoon(r.leaf(), now) {
 			continue
 		}
-		rest := slices.DeleteFunc(slices.Clone(w.Names), func(name string) bool { return slices.Contains(r.Refused, name) })
+		rest := slices.DeleteFunc(slices.Clone(spec.Names), func(name string) bool { return slices.Contains(r.FailedNames, name) })
 		if len(rest) > 0 {
-			more = append(more, Wanted{w.Resolver, rest})
+			fallbacks = append(fallbacks, Wanted{spec.Resolver, rest})
 		}
 	}
-	return more
+	return fallbacks
 }
 
 var errTimeout = errors.New("the CA has not finished in time; the next attempt goes on with the order")
 
-// do works on a job that is due.
-func (s *scheduler) do(ctx context.Context, j *job) {
+// runJob works on a job that is due.
+func (s *scheduler) runJob(ctx context.Context, j *job) {
 	ctx, cancel := context.WithTimeoutCause(ctx, attemptTimeout, errTimeout)
 	defer cancel()
-	reign, ok := s.sharing.orders()
+	leaderCtx, ok := s.cluster.leadership()
 	if !ok {
 		return
 	}
-	defer context.AfterFunc(reign, cancel)() // another node goes on with it
-	ctx, h := withHint(ctx)
-	if !j.askAt.IsZero() && !j.askAt.After(time.Now()) {
-		s.askRenewal(ctx, j, h) // the answer may say that there is time, or none
+	defer context.AfterFunc(leaderCtx, cancel)() // another node goes on with it
+	ctx, resp := withResponseInfo(ctx)
+	if !j.checkAt.IsZero() && !j.checkAt.After(time.Now()) {
+		s.checkRenewalInfo(ctx, j, resp) // the answer may say that there is time, or none
 		return
 	}
-	s.order(ctx, j, h)
+	s.obtain(ctx, j, resp)
 }
 
-// askRenewal asks the CA when to renew a certificate.
-func (s *scheduler) askRenewal(ctx context.Context, j *job, h *hint) {
+// checkRenewalInfo asks the CA when to renew a certificate.
+func (s *scheduler) checkRenewalInfo(ctx context.Context, j *job, resp *responseInfo) {
 	r := s.record(j.id)
 	id, err := api.MakeARICertID(r.leaf())
 	if err != nil {
-		s.hold(j.id, oneDay) // not reached: the certificates of a CA have serial numbers
+		s.postpone(j.id, oneDay) // not reached: the certificates of a CA have serial numbers
 		return
 	}
-	info, err := s.client(j.resolver).renewalInfo(ctx, id)
+	info, err := s.client(j.resolver).getRenewalInfo(ctx, id)
 	if ctx.Err() != nil {
 		return
 	}
 	if err != nil {
 		s.log.Debug("the CA does not say when to renew a certificate; its life decides", "names", strings.Join(r.Names, " "), "error", err)
 	}
-	n := renewalOf(id, r.Renewal, info, h.after, time.Now())
+	n := newRenewal(id, r.Renewal, info, resp.retryAfter, time.Now())
 	if err := s.save(r.with(func(r *Record) { r.Renewal = n })); err != nil {
 		s.log.Error("cannot save when to renew a certificate", "names", strings.Join(r.Names, " "), "error", err)
-		s.hold(j.id, time.Hour)
+		s.postpone(j.id, time.Hour)
 	}
 }
 
-// order gets a certificate and logs how that went.
-func (s *scheduler) order(ctx context.Context, j *job, h *hint) {
+// obtain gets a certificate and logs how that went.
+func (s *scheduler) obtain(ctx context.Context, j *job, resp *responseInfo) {
 	r := s.record(j.id)
-	isNew := r != nil && r.leaf() == nil // so it was allowed when the client asked
+	justAllowed := r != nil && r.leaf() == nil // so it was allowed when the client asked
 	if r == nil {
 		r = &Record{Format: recordFormat, CA: j.resolver.CA, Names: j.Names, OnDemand: j.onDemand}
 	}
-	if j.onDemand && !isNew {
-		if err := j.resolver.OnDemand.allows(ctx, s.options.Network, r.Names[0]); err != nil {
+	if j.onDemand && !justAllowed {
+		if err := j.resolver.OnDemand.check(ctx, s.options.Network, r.Names[0]); err != nil {
 			s.log.Info("a certificate that was got on demand is not renewed now", "names", r.Names[0], "reason", err)
-			s.hold(j.id, oneDay)
+			s.postpone(j.id, oneDay)
 			return
 		}
 	}
 	log := s.log.With("names", strings.Join(j.Names, " "), "resolver", j.Resolver, "ca", j.resolver.CA)
 	log.Info("ordering a certificate")
-	began := time.Now()
-	a := &attempt{resolver: j.resolver, record: r, replaces: s.predecessor(r), save: s.save}
+	start := time.Now()
+	a := &attempt{resolver: j.resolver, record: r, replaces: s.replacedCertID(r), save: s.save}
 	err := s.prepare(a)
 	if err == nil {
 		err = a.run(ctx)
@@ -176,13 +176,13 @@ func (s *scheduler) order(ctx context.Context, j *job, h *hint) {
 		if ctx.Err() != nil && !errors.Is(context.Cause(ctx), errTimeout) {
 			return // weir ends: the next process goes on
 		}
-		s.failed(a.record, j, h, err)
+		s.recordFailure(a.record, j, resp, err)
 		s.options.Ended(j.Names, err)
 		return
 	}
 	leaf := a.record.leaf()
 	log.Info("certificate received", "issuer", leaf.Issuer.String(), "expires", leaf.NotAfter.Format(time.RFC3339),
-		"renewal", a.record.renewAt().Format(time.RFC3339), "took", time.Since(began).Round(time.Millisecond).String())
+		"renewal", a.record.renewAt().Format(time.RFC3339), "took", time.Since(start).Round(time.Millisecond).String())
 	s.options.Changed()
 	s.options.Ended(j.Names, nil)
 }
@@ -190,26 +190,26 @@ func (s *scheduler) order(ctx context.Context, j *job, h *hint) {
 // prepare connects an attempt to the resolver's account, whose key must be saved before the CA hears of it.
 func (s *scheduler) prepare(a *attempt) (err error) {
 	c := s.client(a.resolver)
-	own, err := s.accountOf(a.resolver)
+	acct, err := s.ensureAccount(a.resolver)
 	if err != nil {
 		return err
 	}
-	if a.thumbprint, err = thumbprintOf(own); err != nil {
+	if a.thumbprint, err = thumbprintOf(acct); err != nil {
 		return err
 	}
-	if a.solvers, err = solversOf(a.resolver, s.answers.presenters(), s.sharing, s.options.Env, s.options.Network); err != nil {
+	if a.solvers, err = newSolvers(a.resolver, s.responder.presenters(), s.cluster, s.options.Env, s.options.Network); err != nil {
 		return err
 	}
-	a.authority = c
-	s.publish()
+	a.orderAPI = c
+	s.updateThumbprints()
 	return nil
 }
 
-// predecessor returns the ID of the certificate that the next one of a record follows, "" if there is none. It frees the order of
+// replacedCertID returns the ID of the certificate that the next one of a record follows, "" if there is none. It frees the order of
 // the CA's limits.
-func (s *scheduler) predecessor(r *Record) string {
+func (s *scheduler) replacedCertID(r *Record) string {
 	if r.leaf() == nil {
-		if r = coverageOf(s.all(), r.CA, time.Now()).find(r.Names[0]); r == nil {
+		if r = newCoverage(s.all(), r.CA, time.Now()).find(r.Names[0]); r == nil {
 			return ""
 		}
 	}
@@ -220,42 +220,42 @@ func (s *scheduler) predecessor(r *Record) string {
 	return id
 }
 
-// failed saves a failure, so that the pause after it holds after a restart too.
-func (s *scheduler) failed(r *Record, j *job, h *hint, err error) {
+// recordFailure saves a failure, so that the pause after it holds after a restart too.
+func (s *scheduler) recordFailure(r *Record, j *job, resp *responseInfo, err error) {
 	now := time.Now()
-	var until time.Time
-	if h.after > 0 && h.status >= 400 {
-		until = now.Add(h.after)
+	var retryAt time.Time
+	if resp.retryAfter > 0 && resp.status >= 400 {
+		retryAt = now.Add(resp.retryAfter)
 	}
 	failures := r.Failures + 1
-	if h.status == 0 || h.status >= 500 { // the CA is at fault, and counts nothing
+	if resp.status == 0 || resp.status >= 500 { // the CA is at fault, and counts nothing
 		failures = max(r.Failures, min(failures, 2))
 	}
 	next := r.with(func(r *Record) {
-		r.Failures, r.Tried, r.RetryAt, r.Error, r.Settings = failures, now, until, err.Error(), j.resolver.settings()
-		if names := refusedNames(err); len(names) > 0 && len(names) < len(r.Names) { // else the former ones are still likely to fail
-			r.Refused = names
+		r.Failures, r.FailedAt, r.RetryAt, r.Error, r.SettingsHash = failures, now, retryAt, err.Error(), j.resolver.settingsHash()
+		if names := failedNames(err); len(names) > 0 && len(names) < len(r.Names) { // else the former ones are still likely to fail
+			r.FailedNames = names
 		}
 	})
-	retry := next.retryAt(next.Settings)
-	text, expires := "cannot get a certificate; clients get the default one until an attempt succeeds", "none yet"
+	nextAttempt := next.retryAt(next.SettingsHash)
+	msg, expires := "cannot get a certificate; clients get the default one until an attempt succeeds", "none yet"
 	if leaf := r.leaf(); leaf != nil {
-		text, expires = "cannot renew a certificate; the present one stays in use", leaf.NotAfter.Format(time.RFC3339)
+		msg, expires = "cannot renew a certificate; the present one stays in use", leaf.NotAfter.Format(time.RFC3339)
 	}
-	s.log.Warn(text, "names", strings.Join(j.Names, " "), "resolver", j.Resolver, "expires", expires, "next_attempt", retry.Format(time.RFC3339), "error", err)
+	s.log.Warn(msg, "names", strings.Join(j.Names, " "), "resolver", j.Resolver, "expires", expires, "next_attempt", nextAttempt.Format(time.RFC3339), "error", err)
 	err = s.save(next)
-	if a := s.account(accountID(j.resolver)); a != nil && !until.IsZero() && (a.URL == "" || h.status == 503) { // not because of these names
-		err = errors.Join(err, s.saveAccount(a.with(func(a *account) { a.RetryAt = until })))
+	if a := s.account(accountID(j.resolver)); a != nil && !retryAt.IsZero() && (a.URL == "" || resp.status == 503) { // not because of these names
+		err = errors.Join(err, s.saveAccount(a.with(func(a *account) { a.RetryAt = retryAt })))
 	}
 	if err != nil {
 		s.log.Error("cannot save the failure of an order", "names", strings.Join(j.Names, " "), "error", err)
-		s.hold(j.id, retry.Sub(now))
+		s.postpone(j.id, nextAttempt.Sub(now))
 	}
 }
 
-// hold keeps a job from beginning again at once although its record could not be saved.
-func (s *scheduler) hold(id string, d time.Duration) {
+// postpone keeps a job from beginning again at once although its record could not be saved.
+func (s *scheduler) postpone(id string, d time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.held[id] = time.Now().Add(max(d, time.Minute))
+	s.postponed[id] = time.Now().Add(max(d, time.Minute))
 }

@@ -9,14 +9,14 @@ import (
 	lego "github.com/go-acme/lego/v5/acme"
 )
 
-func TestRefusedNames(t *testing.T) {
+func TestFailedNames(t *testing.T) {
 	names := []string{"a.example", "b.example", "localhost"}
 	for want, err := range map[string]error{
 		"":                    errors.New("connection refused"),
 		"localhost":           &lego.ProblemDetails{Detail: `Cannot issue for "localhost": Domain name needs at least one dot`},
 		"a.example localhost": &lego.ProblemDetails{Detail: "2 identifiers", SubProblems: []lego.SubProblem{{Identifier: lego.Identifier{Value: "a.example"}}, {Identifier: lego.Identifier{Value: "localhost"}}}},
 	} {
-		if got := strings.Join(refusedNames(refusalOf(err, names)), " "); got != want {
+		if got := strings.Join(failedNames(withFailedNames(err, names)), " "); got != want {
 			t.Errorf("%v is about %q, want %q", err, got, want)
 		}
 	}
@@ -26,24 +26,24 @@ func TestRefusedNames(t *testing.T) {
 func TestANameThatFailsIsLeftOut(t *testing.T) {
 	_, s := newTestScheduler(t, t.TempDir())
 	r, now := &Resolver{Name: "le", CA: "https://ca.example/dir"}, time.Now()
-	both := want("le: a.example gone.example")
+	both := spec("le: a.example gone.example")
 	p := Plan{Resolvers: []Resolver{*r}, Wanted: []Wanted{both}}
 	m := &Manager{options: *s.options, schedulers: map[string]*scheduler{s.dir: s}}
-	s.set(map[string]*Resolver{"le": r}, p.Wanted)
+	s.configure(map[string]*Resolver{"le": r}, p.Wanted)
 	ca := newFakeCA(t)
 	fail := func(times int) {
 		t.Helper()
 		for range times {
 			j := s.jobs(now)
 			i := len(j) - 1
-			for j[i].id != idOf(r.CA, both.Names) {
+			for j[i].id != recordID(r.CA, both.Names) {
 				i--
 			}
 			record := s.record(j[i].id)
 			if record == nil {
 				record = &Record{Format: recordFormat, CA: r.CA, Names: both.Names}
 			}
-			s.failed(record, &j[i], &hint{status: 200}, refusal{errors.New("no address"), []string{"gone.example"}})
+			s.recordFailure(record, &j[i], &responseInfo{status: 200}, namesError{errors.New("no address"), []string{"gone.example"}})
 		}
 	}
 	due := func() (names []string) {
@@ -58,7 +58,7 @@ func TestANameThatFailsIsLeftOut(t *testing.T) {
 		t.Errorf("ordered after two failures: %q", due())
 	}
 	for _, j := range s.jobs(now) {
-		s.failed(s.record(j.id), &j, &hint{status: 429}, refusalOf(&lego.ProblemDetails{HTTPStatus: 429, Detail: `too many orders for "a.example"`}, j.Names))
+		s.recordFailure(s.record(j.id), &j, &responseInfo{status: 429}, withFailedNames(&lego.ProblemDetails{HTTPStatus: 429, Detail: `too many orders for "a.example"`}, j.Names))
 	}
 	if len(due()) != 1 || due()[0] != "a.example" {
 		t.Errorf("ordered after three failures: %q", due())
@@ -67,8 +67,8 @@ func TestANameThatFailsIsLeftOut(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, j := range s.jobs(now) { // an outage does not change which name is to blame
-		if j.id == idOf(r.CA, both.Names) {
-			s.failed(s.record(j.id), &j, &hint{status: 200}, refusal{errors.New("no connection"), both.Names})
+		if j.id == recordID(r.CA, both.Names) {
+			s.recordFailure(s.record(j.id), &j, &responseInfo{status: 200}, namesError{errors.New("no connection"), both.Names})
 		}
 	}
 	if jobs := s.jobs(now); len(jobs) != 2 {
@@ -84,7 +84,7 @@ func TestANameThatFailsIsLeftOut(t *testing.T) {
 		if err := s.save(full); err != nil {
 			t.Fatal(err)
 		}
-		fail(leaveOutAfter)
+		fail(fallbackAfterFailures)
 		got := m.Certificates(p)
 		if len(got) != want || len(got[0].Leaf.DNSNames) != 3-want {
 			t.Errorf("%s before the end %d certificates are in use, the first for %v", left, len(got), got[0].Leaf.DNSNames)

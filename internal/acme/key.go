@@ -14,18 +14,18 @@ import (
 )
 
 // newKey makes a private key and returns it as PEM.
-func newKey(kind string) (string, error) {
+func newKey(keyType string) (string, error) {
 	var key crypto.Signer
 	var err error
-	switch kind {
+	switch keyType {
 	case "EC256":
 		key, err = ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	case "EC384":
 		key, err = ecdsa.GenerateKey(elliptic.P384(), rand.Reader)
 	default:
 		var bits int
-		if _, err := fmt.Sscanf(kind, "RSA%d", &bits); err != nil {
-			return "", fmt.Errorf("unknown type of key %q", kind)
+		if _, err := fmt.Sscanf(keyType, "RSA%d", &bits); err != nil {
+			return "", fmt.Errorf("unknown type of key %q", keyType)
 		}
 		key, err = rsa.GenerateKey(rand.Reader, bits)
 	}
@@ -70,9 +70,9 @@ func parseKey(der []byte) (crypto.Signer, error) {
 	return signer, nil
 }
 
-// newRequest returns the request for a certificate in DER. It has no common name: names may be too long for it, and some CAs refuse
+// newCSR returns the request for a certificate in DER. It has no common name: names may be too long for it, and some CAs refuse
 // addresses there.
-func newRequest(keyPEM string, names []string) ([]byte, error) {
+func newCSR(keyPEM string, names []string) ([]byte, error) {
 	key, err := decodeKey(keyPEM)
 	if err != nil {
 		return nil, err
@@ -92,8 +92,8 @@ func newRequest(keyPEM string, names []string) ([]byte, error) {
 	return der, nil
 }
 
-// certificatesOf returns the certificates in a PEM text, without those that cannot be read.
-func certificatesOf(text []byte) (all []*x509.Certificate) {
+// parseCertificates returns the certificates in a PEM text, without those that cannot be read.
+func parseCertificates(text []byte) (all []*x509.Certificate) {
 	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
 		if cert, err := x509.ParseCertificate(block.Bytes); err == nil {
 			all = append(all, cert)

@@ -35,14 +35,14 @@ type Options struct {
 
 // Manager gets the certificates that the configuration wants, and renews them. Its methods are safe for concurrent use.
 type Manager struct {
-	Answers
+	responder
 	options Options
-	sharing *sharing // nil = no cluster
+	cluster *clusterNode // nil = no cluster
 
-	demands  chan string // names that clients have asked for
-	onDemand atomic.Bool // a resolver wants to know them
+	requested   chan string // names that clients have asked for
+	hasOnDemand atomic.Bool // a resolver wants to know them
 
-	runs       sync.Mutex // held by Run
+	runMu      sync.Mutex // held by Run
 	mu         sync.Mutex
 	schedulers map[string]*scheduler // by directory
 	start      func(*scheduler)      // nil = Run has not been called, or has ended
@@ -51,43 +51,43 @@ type Manager struct {
 // New returns a Manager that knows no certificates.
 func New(o Options) *Manager {
 	legolog.SetDefault(o.Log) // otherwise the library writes to standard output
-	return &Manager{options: o, schedulers: make(map[string]*scheduler), demands: make(chan string, maxDemands)}
+	return &Manager{options: o, schedulers: make(map[string]*scheduler), requested: make(chan string, maxQueuedNames)}
 }
 
 // Join makes the nodes of a cluster share certificates. It must be called before all other methods.
 func (m *Manager) Join(p Peers) {
-	if m.sharing == nil {
-		m.sharing = newSharing(m, p)
+	if m.cluster == nil {
+		m.cluster = newClusterNode(m, p)
 	}
 }
 
 // PeersChanged says that nodes have joined or left.
 func (m *Manager) PeersChanged() {
-	if m.sharing != nil {
-		m.sharing.wake.signal()
+	if m.cluster != nil {
+		m.cluster.wake.signal()
 	}
 }
 
 // Answer returns the answer to a request of another node.
 func (m *Manager) Answer(from string, request []byte) []byte {
-	answer := message{Error: "it shares no certificates"}
-	if m.sharing != nil {
-		answer = m.sharing.answer(from, request)
+	response := message{Error: "it shares no certificates"}
+	if m.cluster != nil {
+		response = m.cluster.handle(from, request)
 	}
-	answer.Format = shareFormat
-	text, _ := json.Marshal(answer) // all fields can be encoded
-	return text
+	response.Format = messageFormat
+	data, _ := json.Marshal(response) // all fields can be encoded
+	return data
 }
 
 // Complete reports whether the certificates that other nodes had at the start are here, or are waited for no longer.
 func (m *Manager) Complete() bool {
-	return m.sharing == nil || len(m.all()) == 0 || m.sharing.isComplete()
+	return m.cluster == nil || len(m.allSchedulers()) == 0 || m.cluster.isSynced()
 }
 
 // Run orders and renews certificates until the context ends. It may be called again afterwards.
 func (m *Manager) Run(ctx context.Context) {
-	m.runs.Lock()
-	defer m.runs.Unlock()
+	m.runMu.Lock()
+	defer m.runMu.Unlock()
 	var running sync.WaitGroup
 	m.mu.Lock()
 	m.start = func(s *scheduler) { running.Go(func() { s.run(ctx) }) }
@@ -95,10 +95,10 @@ func (m *Manager) Run(ctx context.Context) {
 		m.start(s)
 	}
 	m.mu.Unlock()
-	if m.sharing != nil {
-		running.Go(func() { m.sharing.run(ctx) })
+	if m.cluster != nil {
+		running.Go(func() { m.cluster.run(ctx) })
 	}
-	running.Go(func() { m.serveDemands(ctx) })
+	running.Go(func() { m.runOnDemand(ctx) })
 	<-ctx.Done()
 	m.mu.Lock()
 	m.start = nil
@@ -121,14 +121,14 @@ func (m *Manager) Open(p Plan) {
 			}
 		}
 		m.mu.Unlock()
-		s.takeFrom(r)
+		s.importTraefik(r)
 	}
 }
 
 // Set makes a plan the one that counts.
 func (m *Manager) Set(p Plan) {
 	m.Open(p)
-	resolvers, wanted := make(map[string]map[string]*Resolver), make(map[string][]Wanted)
+	resolvers, specs := make(map[string]map[string]*Resolver), make(map[string][]Wanted)
 	directory := make(map[string]string)
 	for _, r := range p.Resolvers {
 		if resolvers[r.Storage] == nil {
@@ -136,36 +136,36 @@ func (m *Manager) Set(p Plan) {
 		}
 		resolvers[r.Storage][r.Name], directory[r.Name] = &r, r.Storage
 	}
-	for _, w := range p.Wanted {
-		wanted[directory[w.Resolver]] = append(wanted[directory[w.Resolver]], w)
+	for _, spec := range p.Wanted {
+		specs[directory[spec.Resolver]] = append(specs[directory[spec.Resolver]], spec)
 	}
-	for dir, s := range m.all() {
-		s.set(resolvers[dir], wanted[dir])
+	for dir, s := range m.allSchedulers() {
+		s.configure(resolvers[dir], specs[dir])
 	}
-	m.onDemand.Store(slices.ContainsFunc(p.Resolvers, func(r Resolver) bool { return r.OnDemand != nil }))
-	m.publish()
+	m.hasOnDemand.Store(slices.ContainsFunc(p.Resolvers, func(r Resolver) bool { return r.OnDemand != nil }))
+	m.updateThumbprints()
 }
 
 // Retry ends the pauses after failures: an operator may have mended their cause. What a CA has asked for with Retry-After still holds.
 func (m *Manager) Retry() {
-	for _, s := range m.all() {
+	for _, s := range m.allSchedulers() {
 		s.mu.Lock()
-		s.again = time.Now()
+		s.backoffResetAt = time.Now()
 		s.mu.Unlock()
 		s.wake.signal()
 	}
 }
 
-func (m *Manager) all() map[string]*scheduler {
+func (m *Manager) allSchedulers() map[string]*scheduler {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return maps.Clone(m.schedulers)
 }
 
-// publish answers HTTP-01 for the names in force.
-func (m *Manager) publish() {
+// updateThumbprints answers HTTP-01 for the names in force.
+func (m *Manager) updateThumbprints() {
 	names := make(map[string]string)
-	for _, s := range m.all() {
+	for _, s := range m.allSchedulers() {
 		s.addThumbprints(names)
 	}
 	m.setThumbprints(names)
@@ -175,7 +175,7 @@ func (m *Manager) publish() {
 // whichever CA they are from.
 func (m *Manager) Certificates(p Plan) (all []*tls.Certificate) {
 	records, resolvers := make(map[string]*Record), make(map[string]*Resolver)
-	for _, s := range m.all() {
+	for _, s := range m.allSchedulers() {
 		for id, r := range s.store.all() {
 			if other := records[id]; other == nil || r.version() > other.version() {
 				records[id] = r
@@ -185,7 +185,7 @@ func (m *Manager) Certificates(p Plan) (all []*tls.Certificate) {
 	for _, r := range p.Resolvers {
 		resolvers[r.Name] = &r
 	}
-	covered := coverageOf(records, "", time.Now())
+	covered := newCoverage(records, "", time.Now())
 	seen := make(map[*Record]bool)
 	add := func(r *Record) {
 		if r != nil && r.pair != nil && !seen[r] {
@@ -193,12 +193,12 @@ func (m *Manager) Certificates(p Plan) (all []*tls.Certificate) {
 			all = append(all, r.pair)
 		}
 	}
-	for _, w := range slices.Concat(withoutRefused(resolvers, p.Wanted, records, time.Now()), p.Wanted, demanded(resolvers, records)) {
-		if own := records[idOf(resolvers[w.Resolver].CA, w.Names)]; own != nil && own.pair != nil {
-			add(own)
+	for _, spec := range slices.Concat(fallbackSpecs(resolvers, p.Wanted, records, time.Now()), p.Wanted, onDemandSpecs(resolvers, records)) {
+		if r := records[recordID(resolvers[spec.Resolver].CA, spec.Names)]; r != nil && r.pair != nil {
+			add(r)
 			continue
 		}
-		for _, name := range w.Names {
+		for _, name := range spec.Names {
 			add(covered.find(name))
 		}
 	}
@@ -216,7 +216,7 @@ type State struct {
 
 // States returns the state of all wanted certificates, the next to be ordered first.
 func (m *Manager) States() (all []State) {
-	for _, s := range m.all() {
+	for _, s := range m.allSchedulers() {
 		for _, j := range s.jobs(time.Now()) {
 			state := State{Wanted: j.Wanted, File: filepath.Join(s.dir, j.id+recordSuffix), Next: j.orderAt}
 			if r := s.record(j.id); r != nil {

@@ -22,61 +22,61 @@ type OnDemand struct {
 }
 
 const (
-	maxDemands   = 64 // names that wait for an answer; further ones are dropped, and clients come again
-	maxRefused   = 4096
-	refusedFor   = 10 * time.Minute
-	askTimeout   = 5 * time.Second
-	newPerHour   = 100 // names that get a certificate; a scanner may know a wildcard record of DNS
-	demandLength = 253
+	maxQueuedNames    = 64 // names that wait for an answer; further ones are dropped, and clients come again
+	maxDeniedNames    = 4096
+	denialTTL         = 10 * time.Minute
+	permissionTimeout = 5 * time.Second
+	maxNamesPerHour   = 100 // names that get a certificate; a scanner may know a wildcard record of DNS
+	maxNameLength     = 253
 )
 
 // Demand says that a client has asked for a name without a certificate. It does not block: the client gets the default one.
 func (m *Manager) Demand(name string) {
-	if !m.onDemand.Load() || len(name) > demandLength {
+	if !m.hasOnDemand.Load() || len(name) > maxNameLength {
 		return
 	}
 	select {
-	case m.demands <- name:
+	case m.requested <- name:
 	default:
 	}
 }
 
-// serveDemands orders certificates for names that are allowed, until the context ends. One name at a time is decided.
-func (m *Manager) serveDemands(ctx context.Context) {
-	refused := make(map[string]time.Time)
-	refuse := func(name string, until time.Time) {
-		if len(refused) >= maxRefused {
-			clear(refused)
+// runOnDemand orders certificates for names that are allowed, until the context ends. One name at a time is decided.
+func (m *Manager) runOnDemand(ctx context.Context) {
+	denied := make(map[string]time.Time)
+	deny := func(name string, until time.Time) {
+		if len(denied) >= maxDeniedNames {
+			clear(denied)
 		}
-		refused[name] = until
+		denied[name] = until
 	}
-	var began time.Time // of the hour that accepted is for
+	var hourStart time.Time // of the hour that accepted is for
 	accepted := 0
 	for {
 		select {
-		case name := <-m.demands:
+		case name := <-m.requested:
 			name, now := strings.ToLower(strings.TrimSuffix(name, ".")), time.Now()
-			if now.Before(refused[name]) || m.isDemanded(name) {
+			if now.Before(denied[name]) || m.hasOnDemandRecord(name) {
 				continue
 			}
-			if now.Sub(began) >= time.Hour {
-				began, accepted = now, 0
+			if now.Sub(hourStart) >= time.Hour {
+				hourStart, accepted = now, 0
 			}
-			s, r := m.allowing(ctx, name)
+			s, r := m.findOnDemandResolver(ctx, name)
 			if r == nil || m.isConfigured(name) {
-				refuse(name, now.Add(refusedFor))
+				deny(name, now.Add(denialTTL))
 				continue
 			}
-			if accepted++; accepted > newPerHour {
-				if accepted == newPerHour+1 {
-					m.options.Log.Warn("no more new names get a certificate on demand for up to an hour", "limit", newPerHour, "name", name)
+			if accepted++; accepted > maxNamesPerHour {
+				if accepted == maxNamesPerHour+1 {
+					m.options.Log.Warn("no more new names get a certificate on demand for up to an hour", "limit", maxNamesPerHour, "name", name)
 				}
-				refuse(name, now.Add(refusedFor))
+				deny(name, now.Add(denialTTL))
 				continue
 			}
-			if err := s.demand(r, name); err != nil {
+			if err := s.addOnDemand(r, name); err != nil {
 				m.options.Log.Error("cannot order a certificate on demand", "name", name, "error", err)
-				refuse(name, now.Add(time.Minute))
+				deny(name, now.Add(time.Minute))
 			}
 		case <-ctx.Done():
 			return
@@ -84,16 +84,16 @@ func (m *Manager) serveDemands(ctx context.Context) {
 	}
 }
 
-// demand makes a name one that clients have asked for. There may be a certificate from when a router had the name, which is used again.
-func (s *scheduler) demand(r *Resolver, name string) error {
-	own := s.record(idOf(r.CA, []string{name}))
-	if own == nil {
-		own = &Record{Format: recordFormat, CA: r.CA, Names: []string{name}}
+// addOnDemand makes a name one that clients have asked for. There may be a certificate from when a router had the name, which is used again.
+func (s *scheduler) addOnDemand(r *Resolver, name string) error {
+	rec := s.record(recordID(r.CA, []string{name}))
+	if rec == nil {
+		rec = &Record{Format: recordFormat, CA: r.CA, Names: []string{name}}
 	}
-	if err := s.save(own.with(func(r *Record) { r.OnDemand, r.Failures = true, 0 })); err != nil {
+	if err := s.save(rec.with(func(r *Record) { r.OnDemand, r.Failures = true, 0 })); err != nil {
 		return err
 	}
-	if own.leaf() != nil {
+	if rec.leaf() != nil {
 		s.options.Changed()
 	}
 	s.wake.signal()
@@ -102,20 +102,20 @@ func (s *scheduler) demand(r *Resolver, name string) error {
 
 // isConfigured reports whether a router has a name, whose certificate is on its way then.
 func (m *Manager) isConfigured(name string) bool {
-	for _, s := range m.all() {
-		_, wanted := s.config()
-		if slices.ContainsFunc(wanted, func(w Wanted) bool { return slices.Contains(w.Names, name) }) {
+	for _, s := range m.allSchedulers() {
+		_, specs := s.config()
+		if slices.ContainsFunc(specs, func(w Wanted) bool { return slices.Contains(w.Names, name) }) {
 			return true
 		}
 	}
 	return false
 }
 
-// isDemanded reports whether a certificate for a name that a client has asked for is on its way.
-func (m *Manager) isDemanded(name string) bool {
-	for _, s := range m.all() {
-		for _, r := range s.onDemand() {
-			if own := s.record(idOf(r.CA, []string{name})); own != nil && own.OnDemand && !own.over(time.Now()) {
+// hasOnDemandRecord reports whether a certificate for a name that a client has asked for is on its way.
+func (m *Manager) hasOnDemandRecord(name string) bool {
+	for _, s := range m.allSchedulers() {
+		for _, r := range s.onDemandResolvers() {
+			if rec := s.record(recordID(r.CA, []string{name})); rec != nil && rec.OnDemand && !rec.obsolete(time.Now()) {
 				return true
 			}
 		}
@@ -123,14 +123,14 @@ func (m *Manager) isDemanded(name string) bool {
 	return false
 }
 
-// allowing returns the first resolver that gets certificates for a name on demand, nil if none does.
-func (m *Manager) allowing(ctx context.Context, name string) (*scheduler, *Resolver) {
-	if _, isAddress := netip.ParseAddr(name); isAddress == nil || !isPlainName(name) {
+// findOnDemandResolver returns the first resolver that gets certificates for a name on demand, nil if none does.
+func (m *Manager) findOnDemandResolver(ctx context.Context, name string) (*scheduler, *Resolver) {
+	if _, err := netip.ParseAddr(name); err == nil || !isHostName(name) {
 		return nil, nil
 	}
-	for _, s := range m.all() {
-		for _, r := range s.onDemand() {
-			if r.OnDemand.allows(ctx, m.options.Network, name) == nil {
+	for _, s := range m.allSchedulers() {
+		for _, r := range s.onDemandResolvers() {
+			if r.OnDemand.check(ctx, m.options.Network, name) == nil {
 				return s, r
 			}
 		}
@@ -138,14 +138,14 @@ func (m *Manager) allowing(ctx context.Context, name string) (*scheduler, *Resol
 	return nil, nil
 }
 
-// isPlainName reports whether a name has at least two labels, and only characters of host names.
-func isPlainName(name string) bool {
+// isHostName reports whether a name has at least two labels, and only characters of host names.
+func isHostName(name string) bool {
 	return strings.Trim(name, "abcdefghijklmnopqrstuvwxyz0123456789-.") == "" && !strings.Contains(name, "..") &&
 		strings.Index(strings.TrimSuffix(name, "."), ".") > 0
 }
 
-// allows returns why a name gets no certificate.
-func (o *OnDemand) allows(ctx context.Context, network Network, name string) error {
+// check returns why a name gets no certificate.
+func (o *OnDemand) check(ctx context.Context, network Network, name string) error {
 	if slices.Contains(o.Names, name) || slices.Contains(o.Names, wildcardOf(name)) {
 		return nil
 	}
@@ -159,63 +159,63 @@ func (o *OnDemand) allows(ctx context.Context, network Network, name string) err
 	query := u.Query()
 	query.Set("domain", name)
 	u.RawQuery = query.Encode()
-	ctx, cancel := context.WithTimeout(ctx, askTimeout)
+	ctx, cancel := context.WithTimeout(ctx, permissionTimeout)
 	defer cancel()
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, u.String(), nil)
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, u.String(), nil)
 	if err != nil {
 		return err
 	}
 	// A redirect, for example to a login page, must not allow the name.
 	client := httpclient.New(&http.Transport{DialContext: network.Dial, DisableKeepAlives: true})
-	answer, err := client.Do(request)
+	resp, err := client.Do(req)
 	if err != nil {
 		return err
 	}
-	defer answer.Body.Close()
-	_, _ = io.CopyN(io.Discard, answer.Body, 4<<10)
-	if answer.StatusCode != http.StatusOK {
-		return fmt.Errorf("onDemand.url answers %s for %s", answer.Status, name)
+	defer resp.Body.Close()
+	_, _ = io.CopyN(io.Discard, resp.Body, 4<<10)
+	if resp.StatusCode != http.StatusOK {
+		return fmt.Errorf("onDemand.url answers %s for %s", resp.Status, name)
 	}
 	return nil
 }
 
-// onDemand returns the resolvers that get certificates on demand.
-func (s *scheduler) onDemand() []*Resolver {
+// onDemandResolvers returns the resolvers that get certificates on demand.
+func (s *scheduler) onDemandResolvers() []*Resolver {
 	resolvers, _ := s.config()
-	return withOnDemand(resolvers)
+	return filterOnDemand(resolvers)
 }
 
-// withOnDemand returns those of some resolvers that get certificates on demand, sorted by name.
-func withOnDemand(resolvers map[string]*Resolver) (able []*Resolver) {
+// filterOnDemand returns those of some resolvers that get certificates on demand, sorted by name.
+func filterOnDemand(resolvers map[string]*Resolver) (enabled []*Resolver) {
 	for _, name := range slices.Sorted(maps.Keys(resolvers)) {
 		if r := resolvers[name]; r.OnDemand != nil {
-			able = append(able, r)
+			enabled = append(enabled, r)
 		}
 	}
-	return able
+	return enabled
 }
 
-// demanded returns the certificates that clients have asked for. Where no resolver has the CA of one any more, another CA replaces it.
+// onDemandSpecs returns the certificates that clients have asked for. Where no resolver has the CA of one any more, another CA replaces it.
 //
 // Those that have failed too often, or expired long ago, are left out until a client asks again.
-func demanded(resolvers map[string]*Resolver, records map[string]*Record) (all []Wanted) {
-	able := withOnDemand(resolvers)
-	if len(able) == 0 {
+func onDemandSpecs(resolvers map[string]*Resolver, records map[string]*Record) (all []Wanted) {
+	enabled := filterOnDemand(resolvers)
+	if len(enabled) == 0 {
 		return nil
 	}
-	wanted := make(map[string]Wanted) // by name
+	specs := make(map[string]Wanted) // by name
 	for _, id := range slices.Sorted(maps.Keys(records)) {
 		r := records[id]
-		if !r.OnDemand || r.givenUp() || r.over(time.Now()) {
+		if !r.OnDemand || r.abandoned() || r.obsolete(time.Now()) {
 			continue
 		}
-		i := slices.IndexFunc(able, func(own *Resolver) bool { return own.CA == r.CA })
-		if _, known := wanted[r.Names[0]]; i >= 0 || !known {
-			wanted[r.Names[0]] = Wanted{able[max(i, 0)].Name, r.Names}
+		i := slices.IndexFunc(enabled, func(other *Resolver) bool { return other.CA == r.CA })
+		if _, known := specs[r.Names[0]]; i >= 0 || !known {
+			specs[r.Names[0]] = Wanted{enabled[max(i, 0)].Name, r.Names}
 		}
 	}
-	for _, name := range slices.Sorted(maps.Keys(wanted)) {
-		all = append(all, wanted[name])
+	for _, name := range slices.Sorted(maps.Keys(specs)) {
+		all = append(all, specs[name])
 	}
 	return all
 }

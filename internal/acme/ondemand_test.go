@@ -18,10 +18,10 @@ import (
 func newDemandManager(t *testing.T, r *Resolver) (demandManager, *scheduler) {
 	t.Helper()
 	_, s := newTestScheduler(t, t.TempDir())
-	m := &Manager{options: *s.options, schedulers: map[string]*scheduler{s.dir: s}, demands: make(chan string)}
-	m.onDemand.Store(true)
-	s.set(map[string]*Resolver{r.Name: r}, nil)
-	go m.serveDemands(t.Context())
+	m := &Manager{options: *s.options, schedulers: map[string]*scheduler{s.dir: s}, requested: make(chan string)}
+	m.hasOnDemand.Store(true)
+	s.configure(map[string]*Resolver{r.Name: r}, nil)
+	go m.runOnDemand(t.Context())
 	return demandManager{m}, s
 }
 
@@ -30,7 +30,7 @@ type demandManager struct{ *Manager }
 // ask asks for names, and returns when all are decided.
 func (m demandManager) ask(names ...string) {
 	for _, name := range append(names, "") { // the last one is taken when the others are decided
-		m.demands <- name
+		m.requested <- name
 	}
 }
 
@@ -49,7 +49,7 @@ func TestNamesMoveBetweenRoutersAndClients(t *testing.T) {
 	if jobs := s.jobs(now); len(m.Certificates(p)) != 1 || len(jobs) != 1 || !jobs[0].onDemand || jobs[0].orderAt.Before(now.Add(30*oneDay)) {
 		t.Errorf("%d certificates, orders %+v", len(m.Certificates(p)), jobs)
 	}
-	s.set(map[string]*Resolver{"le": r}, []Wanted{want("le: shop.example"), want("le: new.example")})
+	s.configure(map[string]*Resolver{"le": r}, []Wanted{spec("le: shop.example"), spec("le: new.example")})
 	m.ask("new.example")
 	if jobs := s.jobs(now); len(jobs) != 2 || jobs[0].onDemand || jobs[1].onDemand {
 		t.Errorf("with routers: %+v", jobs)
@@ -57,7 +57,7 @@ func TestNamesMoveBetweenRoutersAndClients(t *testing.T) {
 }
 
 // A name that can have no certificate is tried four times, and again a day later if a client still asks for it.
-func TestNamesOnDemandAreGivenUp(t *testing.T) {
+func TestOnDemandNamesAreAbandoned(t *testing.T) {
 	weirtest.Bubble(t, func(t *testing.T) {
 		r := &Resolver{Name: "le", CA: "https://ca.example/dir", OnDemand: &OnDemand{Names: []string{"*.example"}}}
 		m, s := newDemandManager(t, r)
@@ -67,7 +67,7 @@ func TestNamesOnDemandAreGivenUp(t *testing.T) {
 			for jobs := s.jobs(time.Now()); len(jobs) > 0; jobs = s.jobs(time.Now()) {
 				time.Sleep(time.Until(jobs[0].orderAt))
 				tries++
-				s.failed(s.record(jobs[0].id), &jobs[0], &hint{status: 200}, errors.New("no address"))
+				s.recordFailure(s.record(jobs[0].id), &jobs[0], &responseInfo{status: 200}, errors.New("no address"))
 				m.ask("x.example")
 			}
 			if tries != 4 {
@@ -75,7 +75,7 @@ func TestNamesOnDemandAreGivenUp(t *testing.T) {
 			}
 			time.Sleep(25 * time.Hour)
 		}
-		if s.tidy(); len(s.all()) > 0 {
+		if s.prune(); len(s.all()) > 0 {
 			t.Error("the name is kept although no client asks")
 		}
 	})
@@ -86,7 +86,7 @@ func TestNamesOnDemandFollowTheCA(t *testing.T) {
 	r, now, ca := &Resolver{Name: "le", CA: "https://ca.example/dir", OnDemand: &OnDemand{Names: []string{"*.example"}}}, time.Now(), newFakeCA(t)
 	_, s := newTestScheduler(t, t.TempDir())
 	m := &Manager{options: *s.options, schedulers: map[string]*scheduler{s.dir: s}}
-	s.set(map[string]*Resolver{"le": r}, nil)
+	s.configure(map[string]*Resolver{"le": r}, nil)
 	for _, url := range []string{"https://staging.example/dir", r.CA} {
 		record := ca.certificate(url, now.Add(-time.Hour), now.Add(80*oneDay), "shop.example")
 		record.OnDemand = true
@@ -96,7 +96,7 @@ func TestNamesOnDemandFollowTheCA(t *testing.T) {
 		if got := m.Certificates(Plan{Resolvers: []Resolver{*r}}); len(got) != 1 || !got[0].Leaf.Equal(record.leaf()) {
 			t.Errorf("%d certificates, not only that of %s", len(got), url)
 		}
-		if jobs := s.jobs(now); len(jobs) != 1 || jobs[0].id != idOf(r.CA, record.Names) || jobs[0].orderAt.After(now) != (url == r.CA) {
+		if jobs := s.jobs(now); len(jobs) != 1 || jobs[0].id != recordID(r.CA, record.Names) || jobs[0].orderAt.After(now) != (url == r.CA) {
 			t.Errorf("with a certificate of %s: %+v", url, jobs)
 		}
 	}
@@ -114,7 +114,7 @@ func TestReloadsWithCertificatesOnDemand(t *testing.T) {
 		defer close(done)
 		for i := range 5000 {
 			name := fmt.Sprint("le", i)
-			s.set(map[string]*Resolver{name: {Name: name, CA: ca, OnDemand: new(OnDemand)}}, nil)
+			s.configure(map[string]*Resolver{name: {Name: name, CA: ca, OnDemand: new(OnDemand)}}, nil)
 		}
 	}()
 	for {

@@ -24,7 +24,7 @@ type Resolver struct {
 	Name    string
 	CA      string // URL of its directory
 	Storage string // directory of the records
-	Traefik string // acme.json of Traefik's, whose certificates are taken over; empty = none
+	Traefik string `json:"Traefik"` // acme.json of Traefik's, whose certificates are taken over; empty = none
 	Email   string
 	EAB     EAB
 
@@ -36,7 +36,7 @@ type Resolver struct {
 	SystemRoots bool   // these too
 	ServerName  string // expected in the directory's certificate; empty = the host of CA
 	Timeout     time.Duration
-	HeadTimeout time.Duration
+	HeadTimeout time.Duration `json:"HeadTimeout"`
 
 	HTTP    *Challenge // nil = not used
 	TLSALPN *Challenge
@@ -59,10 +59,10 @@ type DNSChallenge = dns.Challenge
 // DNSProviders returns the names of the DNS providers, sorted.
 func DNSProviders() []string { return dns.Providers() }
 
-// settings returns a hash of what a failure may be due to.
-func (r *Resolver) settings() string {
-	text, _ := json.Marshal(r) // all fields can be encoded
-	sum := sha256.Sum256(text)
+// settingsHash returns a hash of what a failure may be due to.
+func (r *Resolver) settingsHash() string {
+	data, _ := json.Marshal(r) // all fields can be encoded
+	sum := sha256.Sum256(data)
 	return hex.EncodeToString(sum[:8])
 }
 
@@ -84,43 +84,45 @@ type Wanted struct {
 }
 
 // NewWanted returns a certificate for names in any order and letter case.
-func NewWanted(resolver string, names []string) Wanted { return Wanted{resolver, sortedNames(names)} }
+func NewWanted(resolver string, names []string) Wanted {
+	return Wanted{resolver, normalizeNames(names)}
+}
 
 // Fewest returns the certificates to order for what many routers ask for. Names that a configured certificate covers, or a wildcard
 // that is ordered as well, need no other one. Of sets of which one contains the other, the larger one remains.
-func Fewest(wanted []Wanted, configured func(name string) bool) (fewest []Wanted) {
-	wild := make(map[string]bool)
-	for _, w := range wanted {
+func Fewest(specs []Wanted, isCovered func(name string) bool) (result []Wanted) {
+	wildcards := make(map[string]bool)
+	for _, w := range specs {
 		for _, name := range w.Names {
-			wild[name] = wild[name] || strings.HasPrefix(name, "*.")
+			wildcards[name] = wildcards[name] || strings.HasPrefix(name, "*.")
 		}
 	}
-	var left []Wanted
-	for _, w := range wanted {
-		w.Names = slices.DeleteFunc(slices.Clone(w.Names), func(name string) bool { return wild[wildcardOf(name)] || configured(name) })
+	var uncovered []Wanted
+	for _, w := range specs {
+		w.Names = slices.DeleteFunc(slices.Clone(w.Names), func(name string) bool { return wildcards[wildcardOf(name)] || isCovered(name) })
 		if len(w.Names) > 0 {
-			left = append(left, w)
+			uncovered = append(uncovered, w)
 		}
 	}
-	slices.SortStableFunc(left, func(a, b Wanted) int {
+	slices.SortStableFunc(uncovered, func(a, b Wanted) int {
 		return cmp.Or(cmp.Compare(len(b.Names), len(a.Names)), cmp.Compare(a.Resolver, b.Resolver), slices.Compare(a.Names, b.Names))
 	})
-	with := make(map[string][]int) // the sets that have a name, by resolver and name
-	for _, w := range left {
+	indexes := make(map[string][]int) // the sets that have a name, by resolver and name
+	for _, w := range uncovered {
 		key := w.Resolver + " " + w.Names[0]
-		if slices.ContainsFunc(with[key], func(i int) bool { return contains(fewest[i].Names, w.Names) }) {
+		if slices.ContainsFunc(indexes[key], func(i int) bool { return isSuperset(result[i].Names, w.Names) }) {
 			continue
 		}
 		for _, name := range w.Names {
-			with[w.Resolver+" "+name] = append(with[w.Resolver+" "+name], len(fewest))
+			indexes[w.Resolver+" "+name] = append(indexes[w.Resolver+" "+name], len(result))
 		}
-		fewest = append(fewest, w)
+		result = append(result, w)
 	}
-	return fewest
+	return result
 }
 
-// contains reports whether a sorted set contains another one.
-func contains(set, other []string) bool {
+// isSuperset reports whether a sorted set contains another one.
+func isSuperset(set, other []string) bool {
 	return !slices.ContainsFunc(other, func(name string) bool {
 		_, found := slices.BinarySearch(set, name)
 		return !found

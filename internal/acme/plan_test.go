@@ -1,6 +1,8 @@
 package acme
 
 import (
+	"crypto/sha256"
+	"encoding/hex"
 	"strings"
 	"testing"
 	"time"
@@ -8,8 +10,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// want writes a certificate as "RESOLVER: NAME NAME".
-func want(text string) Wanted {
+// spec writes a certificate as "RESOLVER: NAME NAME".
+func spec(text string) Wanted {
 	resolver, names, _ := strings.Cut(text, ": ")
 	return NewWanted(resolver, strings.Fields(names))
 }
@@ -28,7 +30,7 @@ func TestFewest(t *testing.T) {
 	for _, tt := range tests {
 		var wanted []Wanted
 		for part := range strings.SplitSeq(tt.wanted, "; ") {
-			wanted = append(wanted, want(part))
+			wanted = append(wanted, spec(part))
 		}
 		var got []string
 		for _, w := range Fewest(wanted, func(name string) bool { return name == "file.example" }) {
@@ -65,9 +67,23 @@ func TestCoverage(t *testing.T) {
 		{"", "b.test c.test", 50 * oneDay},
 	}
 	for _, tt := range tests {
-		at := coverageOf(records, tt.ca, now).until(strings.Fields(tt.names))
+		at := newCoverage(records, tt.ca, now).renewAt(strings.Fields(tt.names))
 		if tt.want == 0 && !at.IsZero() || tt.want > 0 && at.Sub(now).Round(time.Minute) != tt.want {
 			t.Errorf("%s of %q: %s", tt.names, tt.ca, at.Sub(now))
 		}
+	}
+}
+
+// Records store the hash. If it changed with an upgrade, failed orders would be retried at once.
+func TestSettingsHashIsStable(t *testing.T) {
+	const encoded = `{"Name":"le","CA":"","Storage":"","Traefik":"","Email":"","EAB":{"KeyID":"","HMAC":""},` +
+		`"KeyType":"","Profile":"","PreferredChain":"","Roots":null,"SystemRoots":false,"ServerName":"",` +
+		`"Timeout":0,"HeadTimeout":0,"HTTP":{"Delay":0},"TLSALPN":null,` +
+		`"DNS":{"Provider":"","Resolvers":null,"Delay":0,"Unchecked":false,"SkipAuthoritative":false},` +
+		`"OnDemand":{"Names":null,"URL":""}}`
+	sum := sha256.Sum256([]byte(encoded))
+	r := &Resolver{Name: "le", HTTP: new(Challenge), DNS: new(DNSChallenge), OnDemand: new(OnDemand)}
+	if got, want := r.settingsHash(), hex.EncodeToString(sum[:8]); got != want {
+		t.Errorf("hash %s, want %s: give a renamed field its old name in a JSON tag", got, want)
 	}
 }

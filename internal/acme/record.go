@@ -26,21 +26,21 @@ type Record struct {
 	Renewal *Renewal `json:"renewal,omitempty"`
 	Order   *Order   `json:"order,omitempty"` // of the next certificate; nil = none has begun
 
-	Failures int       `json:"failures,omitempty"` // since the last success
-	Tried    time.Time `json:"tried,omitzero"`     // the last failure
-	RetryAt  time.Time `json:"retryAt,omitzero"`   // the CA wants no order before
-	Error    string    `json:"error,omitempty"`    // of the last failure
-	Refused  []string  `json:"refused,omitempty"`  // names that the CA has last refused although it accepted others
-	Settings string    `json:"settings,omitempty"` // hash of the resolver's settings then
+	Failures     int       `json:"failures,omitempty"` // since the last success
+	FailedAt     time.Time `json:"tried,omitzero"`     // the last failure
+	RetryAt      time.Time `json:"retryAt,omitzero"`   // the CA wants no order before
+	Error        string    `json:"error,omitempty"`    // of the last failure
+	FailedNames  []string  `json:"refused,omitempty"`  // names that the CA has last refused although it accepted others
+	SettingsHash string    `json:"settings,omitempty"` // hash of the resolver's settings then
 
 	OnDemand bool `json:"onDemand,omitempty"` // a client has asked for the name
 
 	Issued  int       `json:"issued,omitempty"` // how many certificates there have been
 	Changed time.Time `json:"changed,omitzero"`
 
-	unknown fields
-	pair    *tls.Certificate // Chain and Key; nil = none yet
-	taken   bool             // from another program's file, and not saved yet
+	unknown  unknownFields
+	pair     *tls.Certificate // Chain and Key; nil = none yet
+	imported bool             // from another program's file, and not saved yet
 }
 
 // Order is an order at the CA.
@@ -53,21 +53,21 @@ type Order struct {
 
 // Renewal is what the CA says about when to renew a certificate (RFC 9773).
 type Renewal struct {
-	ID    string    `json:"id"`             // of the certificate
-	At    time.Time `json:"at,omitzero"`    // chosen at random in the window; zero = the CA does not say
-	Start time.Time `json:"start,omitzero"` // of the window
-	End   time.Time `json:"end,omitzero"`
-	Ask   time.Time `json:"ask"` // when to ask again
+	ID        string    `json:"id"`             // of the certificate
+	At        time.Time `json:"at,omitzero"`    // chosen at random in the window; zero = the CA does not say
+	Start     time.Time `json:"start,omitzero"` // of the window
+	End       time.Time `json:"end,omitzero"`
+	NextCheck time.Time `json:"ask"` // when to ask again
 }
 
-// idOf returns the identity of a certificate, which names its file. The CA is part of it: a certificate of a CA for tests does not
+// recordID returns the identity of a certificate, which names its file. The CA is part of it: a certificate of a CA for tests does not
 // do for another one.
-func idOf(ca string, names []string) string {
+func recordID(ca string, names []string) string {
 	sum := sha256.Sum256([]byte(ca + "\n" + strings.Join(names, "\n")))
 	return hex.EncodeToString(sum[:16])
 }
 
-func (r *Record) id() string { return idOf(r.CA, r.Names) }
+func (r *Record) id() string { return recordID(r.CA, r.Names) }
 
 // with returns a changed copy.
 func (r *Record) with(change func(*Record)) *Record {
@@ -113,19 +113,19 @@ func (r *Record) check() error {
 	return nil
 }
 
-// namesOf returns the names of a certificate as records have them.
-func namesOf(leaf *x509.Certificate) []string {
+// certificateNames returns the names of a certificate as records have them.
+func certificateNames(leaf *x509.Certificate) []string {
 	names := slices.Clone(leaf.DNSNames)
 	for _, ip := range leaf.IPAddresses {
 		if addr, ok := netip.AddrFromSlice(ip); ok {
 			names = append(names, addr.Unmap().String())
 		}
 	}
-	return sortedNames(names)
+	return normalizeNames(names)
 }
 
-// sortedNames returns names in lower case, sorted and without duplicates.
-func sortedNames(names []string) []string {
+// normalizeNames returns names in lower case, sorted and without duplicates.
+func normalizeNames(names []string) []string {
 	all := make([]string, len(names))
 	for i, name := range names {
 		all[i] = strings.ToLower(strings.TrimSuffix(name, "."))

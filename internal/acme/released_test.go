@@ -82,7 +82,7 @@ func TestReleasedCertificates(t *testing.T) {
 			Format: 1, CA: ca, Names: []string{"shop.example.com", "www.example.com"}, Key: pem(issuedID).Key, Chain: pem(issuedID).Chain,
 			Renewal: &Renewal{
 				ID: "vFcdU6fms3ojHoaH3o2HwfWol-Y.EbDFnu5RlOU", At: at("2027-02-24T14:46:15.226003375Z"),
-				Start: at("2027-02-23T07:53:09Z"), End: at("2027-02-25T07:53:09Z"), Ask: at("2026-12-26T13:53:11.834127039Z"),
+				Start: at("2027-02-23T07:53:09Z"), End: at("2027-02-25T07:53:09Z"), NextCheck: at("2026-12-26T13:53:11.834127039Z"),
 			},
 			Issued: 1, Changed: at("2026-12-26T07:53:11.834137409Z"),
 		},
@@ -93,7 +93,7 @@ func TestReleasedCertificates(t *testing.T) {
 			},
 			Error: "answer the challenge for example.org: a new account was made; " +
 				"now set this record: _acme-challenge.example.org. CNAME d4f1.auth.example.org.",
-			Failures: 1, Tried: at("2026-12-26T07:53:10.317880721Z"), Settings: "6ffcca60d840c65e", Changed: at("2026-12-26T07:53:10.31800836Z"),
+			Failures: 1, FailedAt: at("2026-12-26T07:53:10.317880721Z"), SettingsHash: "6ffcca60d840c65e", Changed: at("2026-12-26T07:53:10.31800836Z"),
 		},
 	}
 	wantAccounts := map[string]*account{accountID: {

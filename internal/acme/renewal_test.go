@@ -53,7 +53,7 @@ func TestRetryAt(t *testing.T) {
 		{"two days are left", Record{Failures: 10, pair: old.pair}, "s", 6 * time.Hour},
 	}
 	for _, tt := range tests {
-		tt.record.Tried, tt.record.Settings = now, "s"
+		tt.record.FailedAt, tt.record.SettingsHash = now, "s"
 		got := tt.record.retryAt(tt.settings)
 		if tt.want < 0 && !got.IsZero() || tt.want >= 0 && got.Sub(now) != tt.want {
 			t.Errorf("%s: %s, want %s later", tt.name, got, tt.want)
@@ -66,36 +66,36 @@ func TestRenewalWindow(t *testing.T) {
 	window := func(from, until time.Duration) *lego.RenewalInfo {
 		return &lego.RenewalInfo{SuggestedWindow: lego.Window{Start: now.Add(from), End: now.Add(until)}}
 	}
-	first := renewalOf("id", nil, window(oneDay, 2*oneDay), 6*time.Hour, now)
-	if first.At.Before(now.Add(oneDay)) || first.At.After(now.Add(2*oneDay)) || !first.Ask.Equal(now.Add(6*time.Hour)) {
+	first := newRenewal("id", nil, window(oneDay, 2*oneDay), 6*time.Hour, now)
+	if first.At.Before(now.Add(oneDay)) || first.At.After(now.Add(2*oneDay)) || !first.NextCheck.Equal(now.Add(6*time.Hour)) {
 		t.Fatalf("%+v", first)
 	}
 	for range 20 { // a new random time at each question would be nearer each time
-		if again := renewalOf("id", first, window(oneDay, 2*oneDay), 0, now); !again.At.Equal(first.At) {
+		if again := newRenewal("id", first, window(oneDay, 2*oneDay), 0, now); !again.At.Equal(first.At) {
 			t.Fatalf("another time: %s, then %s", first.At, again.At)
 		}
 	}
-	if silent := renewalOf("id", first, nil, 0, now); !silent.At.Equal(first.At) || !silent.Ask.Equal(now.Add(oneDay/2)) {
+	if silent := newRenewal("id", first, nil, 0, now); !silent.At.Equal(first.At) || !silent.NextCheck.Equal(now.Add(oneDay/2)) {
 		t.Errorf("after a question without an answer: %+v", silent)
 	}
-	if other := renewalOf("other", first, nil, 0, now); !other.At.IsZero() {
+	if other := newRenewal("other", first, nil, 0, now); !other.At.IsZero() {
 		t.Errorf("the window of another certificate is used: %+v", other)
 	}
-	if past := renewalOf("id", first, window(-oneDay, -time.Hour), 100*oneDay, now); past.At.After(now) || !past.Ask.Equal(now.Add(oneDay)) {
+	if past := newRenewal("id", first, window(-oneDay, -time.Hour), 100*oneDay, now); past.At.After(now) || !past.NextCheck.Equal(now.Add(oneDay)) {
 		t.Errorf("revoked: %+v", past)
 	}
-	if wrong := renewalOf("id", nil, window(time.Hour, time.Hour), 0, now); !wrong.At.IsZero() || !wrong.Ask.Equal(now.Add(time.Minute)) {
+	if wrong := newRenewal("id", nil, window(time.Hour, time.Hour), 0, now); !wrong.At.IsZero() || !wrong.NextCheck.Equal(now.Add(time.Minute)) {
 		t.Errorf("an empty window: %+v", wrong)
 	}
 }
 
-func TestRetryAfter(t *testing.T) {
+func TestParseRetryAfter(t *testing.T) {
 	now := time.Date(2027, 1, 1, 0, 0, 0, 0, time.UTC)
 	for value, want := range map[string]time.Duration{
 		"": 0, "0": 0, "120": 2 * time.Minute, "-5": 0, "soon": 0, "4000000000": 366 * oneDay,
 		"Fri, 01 Jan 2027 01:00:00 GMT": time.Hour, "Thu, 31 Dec 2026 01:00:00 GMT": 0,
 	} {
-		if got := retryAfter(value, now); got != want {
+		if got := parseRetryAfter(value, now); got != want {
 			t.Errorf("%q: %s, want %s", value, got, want)
 		}
 	}

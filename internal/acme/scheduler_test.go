@@ -34,16 +34,16 @@ func TestFailuresSurviveARestart(t *testing.T) {
 		t.Fatal(err)
 	}
 	set := func(s *scheduler, r *Resolver) {
-		s.set(map[string]*Resolver{"le": r}, []Wanted{want("le: limited.example"), want("le: refused.example"), want("le: fine.example")})
+		s.configure(map[string]*Resolver{"le": r}, []Wanted{spec("le: limited.example"), spec("le: refused.example"), spec("le: fine.example")})
 	}
 	set(s, r)
 	for _, j := range s.jobs(time.Now()) {
 		record := &Record{Format: 1, CA: r.CA, Names: j.Names}
 		switch j.Names[0] {
 		case "limited.example":
-			s.failed(record, &j, &hint{status: 429, after: 3 * time.Hour}, errors.New("too many certificates"))
+			s.recordFailure(record, &j, &responseInfo{status: 429, retryAfter: 3 * time.Hour}, errors.New("too many certificates"))
 		case "refused.example":
-			s.failed(record, &j, &hint{status: 200, after: time.Hour}, errors.New("connection refused"))
+			s.recordFailure(record, &j, &responseInfo{status: 200, retryAfter: time.Hour}, errors.New("connection refused"))
 		}
 	}
 	check := func(s *scheduler, want map[string]time.Duration) {
@@ -85,7 +85,7 @@ func TestDirectoryThatCannotBeWritten(t *testing.T) {
 func TestManyReloadsCauseFewOrders(t *testing.T) {
 	_, s := newTestScheduler(t, t.TempDir())
 	r := &Resolver{Name: "le", CA: "https://ca.example/dir"}
-	s.set(map[string]*Resolver{"le": r}, []Wanted{want("le: refused.example")})
+	s.configure(map[string]*Resolver{"le": r}, []Wanted{spec("le: refused.example")})
 	m := &Manager{options: *s.options, schedulers: map[string]*scheduler{s.dir: s}}
 	record, orders := &Record{Format: 1, CA: r.CA, Names: []string{"refused.example"}}, 0
 	for range 20 {
@@ -95,7 +95,7 @@ func TestManyReloadsCauseFewOrders(t *testing.T) {
 			continue
 		}
 		orders++
-		s.failed(record, &j, &hint{status: 200}, errors.New("no address"))
+		s.recordFailure(record, &j, &responseInfo{status: 200}, errors.New("no address"))
 		record = s.record(j.id)
 	}
 	if left := time.Until(s.jobs(time.Now())[0].orderAt).Round(time.Minute); orders != 5 || left != 12*time.Minute {
@@ -110,9 +110,9 @@ func TestABusyCAIsLeftAlone(t *testing.T) {
 	if err := s.saveAccount(&account{Format: 1, CA: r.CA, Key: mustKey(t), URL: "u"}); err != nil {
 		t.Fatal(err)
 	}
-	s.set(map[string]*Resolver{"le": r}, []Wanted{want("le: a.example"), want("le: b.example")})
+	s.configure(map[string]*Resolver{"le": r}, []Wanted{spec("le: a.example"), spec("le: b.example")})
 	j := s.jobs(time.Now())[0]
-	s.failed(&Record{Format: 1, CA: r.CA, Names: j.Names}, &j, &hint{status: 503, after: time.Hour}, errors.New("busy"))
+	s.recordFailure(&Record{Format: 1, CA: r.CA, Names: j.Names}, &j, &responseInfo{status: 503, retryAfter: time.Hour}, errors.New("busy"))
 	for _, j := range s.jobs(time.Now()) {
 		if left := time.Until(j.orderAt); left < 59*time.Minute {
 			t.Errorf("%v is ordered in %s", j.Names, left)
@@ -124,14 +124,14 @@ func TestABusyCAIsLeftAlone(t *testing.T) {
 func TestACAThatIsDownIsAskedAgain(t *testing.T) {
 	_, s := newTestScheduler(t, t.TempDir())
 	r := &Resolver{Name: "le", CA: "https://ca.example/dir"}
-	s.set(map[string]*Resolver{"le": r}, []Wanted{want("le: a.example")})
+	s.configure(map[string]*Resolver{"le": r}, []Wanted{spec("le: a.example")})
 	record := &Record{Format: 1, CA: r.CA, Names: []string{"a.example"}}
 	for range 5 {
 		j := s.jobs(time.Now())[0]
-		s.failed(record, &j, new(hint), io.ErrUnexpectedEOF)
+		s.recordFailure(record, &j, new(responseInfo), io.ErrUnexpectedEOF)
 		record = s.record(j.id)
 	}
-	if got := record.retryAt(record.Settings).Sub(record.Tried); got != 10*time.Minute {
+	if got := record.retryAt(record.SettingsHash).Sub(record.FailedAt); got != 10*time.Minute {
 		t.Errorf("asked again after %s", got)
 	}
 }
@@ -141,14 +141,14 @@ func TestOrdersAskTheirOwnCA(t *testing.T) {
 	_, s := newTestScheduler(t, t.TempDir())
 	s.clients = make(map[string]*client)
 	before, now := &Resolver{Name: "le", CA: "https://staging.example/dir"}, &Resolver{Name: "le", CA: "https://ca.example/dir"}
-	s.set(map[string]*Resolver{"le": before}, nil)
-	s.set(map[string]*Resolver{"le": now}, nil)
+	s.configure(map[string]*Resolver{"le": before}, nil)
+	s.configure(map[string]*Resolver{"le": now}, nil)
 	for _, r := range []*Resolver{before, now} {
 		if got := s.client(r).(*client).resolver.CA; got != r.CA {
 			t.Errorf("an order for %s asks %s", r.CA, got)
 		}
 	}
-	if s.set(map[string]*Resolver{"le": now}, nil); len(s.clients) != 1 {
+	if s.configure(map[string]*Resolver{"le": now}, nil); len(s.clients) != 1 {
 		t.Errorf("%d clients for one resolver", len(s.clients))
 	}
 }

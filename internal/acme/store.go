@@ -28,26 +28,26 @@ type store struct {
 	dir string
 	log *slog.Logger
 
-	keys func() Keys      // of the files; nil = they are not encrypted
-	tell func(sharedFile) // sends a file that was saved to the other nodes
+	keys      func() Keys      // of the files; nil = they are not encrypted
+	replicate func(sharedFile) // sends a file that was saved to the other nodes
 
-	making   sync.Mutex // held while an account is made
-	writing  sync.Mutex // held while a file and what is known of it change
-	mu       sync.Mutex
-	records  map[string]*Record
-	accounts map[string]*account
-	unusable map[string]string // why files cannot be used, by name
-	stale    map[string]bool   // files to write again, because other keys encrypt now
+	accountMu sync.Mutex // held while an account is made
+	writeMu   sync.Mutex // held while a file and what is known of it change
+	mu        sync.Mutex
+	records   map[string]*Record
+	accounts  map[string]*account
+	unusable  map[string]string // why files cannot be used, by name
+	stale     map[string]bool   // files to write again, because other keys encrypt now
 }
 
 func newStore(dir string, log *slog.Logger) *store {
-	return &store{dir: dir, log: log, keys: func() Keys { return nil }, tell: func(sharedFile) {}, stale: make(map[string]bool), records: make(map[string]*Record), accounts: make(map[string]*account), unusable: make(map[string]string)}
+	return &store{dir: dir, log: log, keys: func() Keys { return nil }, replicate: func(sharedFile) {}, stale: make(map[string]bool), records: make(map[string]*Record), accounts: make(map[string]*account), unusable: make(map[string]string)}
 }
 
 // load reads the directory. A file that cannot be used harms only its own certificate.
 func (s *store) load() {
-	s.writing.Lock() // what is saved meanwhile must not be forgotten
-	defer s.writing.Unlock()
+	s.writeMu.Lock() // what is saved meanwhile must not be forgotten
+	defer s.writeMu.Unlock()
 	entries, err := os.ReadDir(s.dir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		s.log.Error("cannot read the directory of certificates", "directory", s.dir, "error", err)
@@ -82,24 +82,24 @@ func (s *store) load() {
 		}
 	}
 	for id, r := range s.records { // taken over and not saved yet
-		if r.taken && r.newerThan(records[id]) {
+		if r.imported && r.newerThan(records[id]) {
 			records[id] = r
 		}
 	}
 	for id, a := range s.accounts {
-		if _, saved := accounts[id]; !saved && a.taken {
+		if _, saved := accounts[id]; !saved && a.imported {
 			accounts[id] = a
 		}
 	}
 	s.records, s.accounts, s.unusable = records, accounts, unusable
 }
 
-func (s *store) read(name string, v checker) (fields, error) {
+func (s *store) read(name string, v checker) (unknownFields, error) {
 	data, err := os.ReadFile(filepath.Join(s.dir, name))
 	if err != nil {
 		return nil, err
 	}
-	text, current, err := unseal(data, s.keys())
+	text, current, err := decrypt(data, s.keys())
 	if err != nil {
 		return nil, err
 	}
@@ -134,26 +134,26 @@ func (s *store) save(r *Record) error {
 	if old := s.record(r.id()); old != nil {
 		last = latest(last, old.Changed)
 	}
-	r = r.with(func(r *Record) { r.Changed = after(last) })
+	r = r.with(func(r *Record) { r.Changed = nextTimestamp(last) })
 	if err := s.put(r); err != nil {
 		return err
 	}
 	if f, ok := s.file(r.id() + recordSuffix); ok {
-		s.tell(f)
+		s.replicate(f)
 	}
 	return nil
 }
 
 // put writes a record.
 func (s *store) put(r *Record) error {
-	s.writing.Lock()
-	defer s.writing.Unlock()
-	return s.replace(r)
+	s.writeMu.Lock()
+	defer s.writeMu.Unlock()
+	return s.putLocked(r)
 }
 
-// replace is put for callers that hold writing.
-func (s *store) replace(r *Record) error {
-	r = r.with(func(r *Record) { r.taken = false })
+// putLocked is put for callers that hold writing.
+func (s *store) putLocked(r *Record) error {
+	r = r.with(func(r *Record) { r.imported = false })
 	data, err := encode(r, r.unknown)
 	if err == nil {
 		err = s.write(r.id()+recordSuffix, data)
@@ -167,10 +167,10 @@ func (s *store) replace(r *Record) error {
 	return nil
 }
 
-// accountOf returns the account of a resolver. If there is none, it makes a key and saves it first.
-func (s *store) accountOf(r *Resolver) (*account, error) {
-	s.making.Lock()
-	defer s.making.Unlock()
+// ensureAccount returns the account of a resolver. If there is none, it makes a key and saves it first.
+func (s *store) ensureAccount(r *Resolver) (*account, error) {
+	s.accountMu.Lock()
+	defer s.accountMu.Unlock()
 	if a := s.account(accountID(r)); a != nil {
 		return a, nil
 	}
@@ -183,24 +183,24 @@ func (s *store) accountOf(r *Resolver) (*account, error) {
 
 // saveAccount writes an account, as save does.
 func (s *store) saveAccount(a *account) error {
-	a = a.with(func(a *account) { a.Changed = after(a.Changed) })
+	a = a.with(func(a *account) { a.Changed = nextTimestamp(a.Changed) })
 	if err := s.putAccount(a); err != nil {
 		return err
 	}
 	if f, ok := s.file(accountPrefix + a.id() + recordSuffix); ok {
-		s.tell(f)
+		s.replicate(f)
 	}
 	return nil
 }
 
 func (s *store) putAccount(a *account) error {
-	s.writing.Lock()
-	defer s.writing.Unlock()
-	return s.replaceAccount(a)
+	s.writeMu.Lock()
+	defer s.writeMu.Unlock()
+	return s.putAccountLocked(a)
 }
 
-func (s *store) replaceAccount(a *account) error {
-	a = a.with(func(a *account) { a.taken = false })
+func (s *store) putAccountLocked(a *account) error {
+	a = a.with(func(a *account) { a.imported = false })
 	data, err := encode(a, a.unknown)
 	if err == nil {
 		err = s.write(accountPrefix+a.id()+recordSuffix, data)
@@ -222,7 +222,7 @@ func (s *store) write(name string, data []byte) error {
 	if err := s.setAside(name); err != nil {
 		return err
 	}
-	data, err := seal(data, s.keys())
+	data, err := encrypt(data, s.keys())
 	if err != nil {
 		return err
 	}
@@ -269,35 +269,35 @@ func (s *store) lock() (unlock func(), ok bool, err error) {
 	return func() {}, true, nil
 }
 
-// forget removes the record of a certificate that nobody needs any more.
-func (s *store) forget(id string) error {
+// remove removes the record of a certificate that nobody needs any more.
+func (s *store) remove(id string) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	delete(s.records, id)
 	return os.Remove(filepath.Join(s.dir, id+recordSuffix))
 }
 
-// saveTaken saves what comes from another program's file.
-func (s *store) saveTaken() error {
+// putImported saves what comes from another program's file.
+func (s *store) putImported() error {
 	s.mu.Lock()
 	records, accounts := maps.Clone(s.records), maps.Clone(s.accounts)
 	s.mu.Unlock()
 	var errs []error
 	for _, r := range records {
-		if r.taken {
+		if r.imported {
 			errs = append(errs, s.put(r)) // the other nodes request what there is
 		}
 	}
 	for _, a := range accounts {
-		if a.taken {
+		if a.imported {
 			errs = append(errs, s.putAccount(a))
 		}
 	}
 	return errors.Join(errs...)
 }
 
-// encryptAgain writes files again that the present keys do not protect. all is true after a change of the keys.
-func (s *store) encryptAgain(all bool) error {
+// reencrypt writes files again that the present keys do not protect. all is true after a change of the keys.
+func (s *store) reencrypt(all bool) error {
 	s.mu.Lock()
 	names := slices.DeleteFunc(slices.Collect(maps.Keys(s.stale)), func(name string) bool { return !s.stale[name] })
 	s.mu.Unlock()
@@ -306,11 +306,11 @@ func (s *store) encryptAgain(all bool) error {
 	}
 	var errs []error
 	for _, name := range names {
-		s.writing.Lock()
+		s.writeMu.Lock()
 		if f, ok := s.file(name); ok {
-			errs = append(errs, s.write(name, f.Text))
+			errs = append(errs, s.write(name, f.Content))
 		}
-		s.writing.Unlock()
+		s.writeMu.Unlock()
 	}
 	return errors.Join(errs...)
 }

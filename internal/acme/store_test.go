@@ -53,9 +53,9 @@ func TestFormat1(t *testing.T) {
 			t.Fatal(err)
 		}
 		r = r.with(func(r *Record) {
-			r.Renewal = &Renewal{ID: "AQID.AQ", At: exampleTime.AddDate(0, 0, 61), Start: exampleTime.AddDate(0, 0, 60), End: exampleTime.AddDate(0, 0, 62), Ask: exampleTime.Add(6 * time.Hour)}
+			r.Renewal = &Renewal{ID: "AQID.AQ", At: exampleTime.AddDate(0, 0, 61), Start: exampleTime.AddDate(0, 0, 60), End: exampleTime.AddDate(0, 0, 62), NextCheck: exampleTime.Add(6 * time.Hour)}
 			r.Order = &Order{Key: key, KeyType: "EC256", Replaces: "AQID.AQ", URL: "https://ca.example/order/1"}
-			r.Failures, r.Tried, r.RetryAt, r.Error, r.Settings = 2, exampleTime, exampleTime.Add(time.Hour), "refused", "0011"
+			r.Failures, r.FailedAt, r.RetryAt, r.Error, r.SettingsHash = 2, exampleTime, exampleTime.Add(time.Hour), "refused", "0011"
 		})
 		a := &account{Format: 1, CA: r.CA, Email: "me@example.com", KeyID: "kid", Key: key, URL: "https://ca.example/account/1", RetryAt: exampleTime}
 		if err := s.save(r); err != nil {
@@ -76,12 +76,12 @@ func TestFormat1(t *testing.T) {
 		if r.Order == nil || r.Order.Key == "" || r.Order.URL != "https://ca.example/order/1" || r.Order.Replaces != "AQID.AQ" || r.Order.KeyType != "EC256" {
 			t.Errorf("order %+v", r.Order)
 		}
-		want := &Renewal{ID: "AQID.AQ", At: exampleTime.AddDate(0, 0, 61), Start: exampleTime.AddDate(0, 0, 60), End: exampleTime.AddDate(0, 0, 62), Ask: exampleTime.Add(6 * time.Hour)}
+		want := &Renewal{ID: "AQID.AQ", At: exampleTime.AddDate(0, 0, 61), Start: exampleTime.AddDate(0, 0, 60), End: exampleTime.AddDate(0, 0, 62), NextCheck: exampleTime.Add(6 * time.Hour)}
 		if diff := cmp.Diff(want, r.Renewal); diff != "" {
 			t.Errorf("renewal (-want +got):\n%s", diff)
 		}
-		if r.Failures != 2 || !r.Tried.Equal(exampleTime) || !r.RetryAt.Equal(exampleTime.Add(time.Hour)) || r.Error != "refused" || r.Settings != "0011" {
-			t.Errorf("failures %d, %s, %s, %q, %q", r.Failures, r.Tried, r.RetryAt, r.Error, r.Settings)
+		if r.Failures != 2 || !r.FailedAt.Equal(exampleTime) || !r.RetryAt.Equal(exampleTime.Add(time.Hour)) || r.Error != "refused" || r.SettingsHash != "0011" {
+			t.Errorf("failures %d, %s, %s, %q, %q", r.Failures, r.FailedAt, r.RetryAt, r.Error, r.SettingsHash)
 		}
 	}
 	for _, a := range s.accounts {
@@ -230,7 +230,7 @@ func TestAnAccountIsMadeOnce(t *testing.T) {
 	keys := make(chan string, 8)
 	for range cap(keys) {
 		go func() {
-			a, err := s.accountOf(&Resolver{CA: "ca"})
+			a, err := s.ensureAccount(&Resolver{CA: "ca"})
 			if err != nil {
 				t.Error(err)
 				keys <- ""

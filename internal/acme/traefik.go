@@ -100,8 +100,8 @@ func (t *traefikResolver) host() string {
 	return u.Host
 }
 
-// forResolver returns the parts of a file that belong to a resolver: those with its name, or else all of its CA.
-func forResolver(all []traefikResolver, r *Resolver) (own []traefikResolver) {
+// selectTraefikResolvers returns the parts of a file that belong to a resolver: those with its name, or else all of its CA.
+func selectTraefikResolvers(all []traefikResolver, r *Resolver) (selected []traefikResolver) {
 	u, err := url.Parse(r.CA)
 	if err != nil {
 		return nil
@@ -109,10 +109,10 @@ func forResolver(all []traefikResolver, r *Resolver) (own []traefikResolver) {
 	named := slices.ContainsFunc(all, func(t traefikResolver) bool { return t.Name == r.Name })
 	for _, t := range all {
 		if host := t.host(); (t.Name == r.Name || !named) && (host == u.Host || host == "" && named) {
-			own = append(own, t)
+			selected = append(selected, t)
 		}
 	}
-	return own
+	return selected
 }
 
 // parseTraefikCertificate returns a certificate as weir stores it.
@@ -121,11 +121,11 @@ func parseTraefikCertificate(text []byte, ca string) (*Record, error) {
 	if err := json.Unmarshal(text, &c); err != nil {
 		return nil, err
 	}
-	leaves := certificatesOf(c.Certificate)
+	leaves := parseCertificates(c.Certificate)
 	if len(leaves) == 0 {
 		return nil, errors.New("it has no certificate")
 	}
-	r := &Record{Format: recordFormat, CA: ca, Names: namesOf(leaves[0]), Key: string(c.Key), Chain: string(c.Certificate), Changed: leaves[0].NotBefore, taken: true}
+	r := &Record{Format: recordFormat, CA: ca, Names: certificateNames(leaves[0]), Key: string(c.Key), Chain: string(c.Certificate), Changed: leaves[0].NotBefore, imported: true}
 	return r, r.check()
 }
 
@@ -139,15 +139,15 @@ func (a *traefikAccount) account(r *Resolver) (*account, error) {
 		return nil, err
 	}
 	text, err := encodeKey(key)
-	return &account{Format: recordFormat, CA: r.CA, Email: r.Email, KeyID: r.EAB.KeyID, Key: text, URL: a.Registration.URI, taken: true}, err
+	return &account{Format: recordFormat, CA: r.CA, Email: r.Email, KeyID: r.EAB.KeyID, Key: text, URL: a.Registration.URI, imported: true}, err
 }
 
-// takeFrom takes over what a resolver has left in Traefik's file, once. Nothing is written there.
-func (s *scheduler) takeFrom(r *Resolver) {
+// importTraefik takes over what a resolver has left in Traefik's file, once. Nothing is written there.
+func (s *scheduler) importTraefik(r *Resolver) {
 	key := r.Name + "\n" + r.Traefik
 	s.mu.Lock()
-	done := s.taken[key]
-	s.taken[key] = true
+	done := s.imported[key]
+	s.imported[key] = true
 	s.mu.Unlock()
 	if r.Traefik == "" || done {
 		return
@@ -162,35 +162,35 @@ func (s *scheduler) takeFrom(r *Resolver) {
 		log.Error("cannot read the file of Traefik's certificates; they are ordered anew", "error", err)
 		return
 	}
-	own := forResolver(all, r)
-	if len(all) > 0 && len(own) == 0 {
+	selected := selectTraefikResolvers(all, r)
+	if len(all) > 0 && len(selected) == 0 {
 		log.Warn("the file of Traefik's certificates has none of this resolver's CA", "ca", r.CA)
 	}
-	taken := 0
-	for _, t := range own {
+	count := 0
+	for _, t := range selected {
 		for i, text := range t.Certificates {
 			record, err := parseTraefikCertificate(text, r.CA)
 			if err != nil {
 				log.Warn("cannot take over a certificate of Traefik's", "number", i+1, "error", err)
-			} else if s.take(record) {
-				taken++
+			} else if s.importRecord(record) {
+				count++
 			}
 		}
 		a, err := t.Account.account(r)
 		if err != nil {
 			log.Warn("cannot take over the account of Traefik's; weir makes its own", "error", err)
 		} else if a != nil {
-			s.takeAccount(a)
+			s.importAccount(a)
 		}
 	}
-	if taken > 0 {
-		log.Info("took over certificates of Traefik's", "certificates", taken)
+	if count > 0 {
+		log.Info("took over certificates of Traefik's", "certificates", count)
 		s.wake.signal()
 	}
 }
 
-// take adds a certificate from another program's file, unless it has expired or there is a newer one. It is saved later.
-func (s *store) take(r *Record) bool {
+// importRecord adds a certificate from another program's file, unless it has expired or there is a newer one. It is saved later.
+func (s *store) importRecord(r *Record) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	old := s.records[r.id()]
@@ -201,8 +201,8 @@ func (s *store) take(r *Record) bool {
 	return true
 }
 
-// takeAccount adds an account from another program's file, unless there is one.
-func (s *store) takeAccount(a *account) {
+// importAccount adds an account from another program's file, unless there is one.
+func (s *store) importAccount(a *account) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.accounts[a.id()] == nil {

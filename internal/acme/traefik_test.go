@@ -43,7 +43,7 @@ func traefikFiles(t *testing.T, uri string, r *Record) map[string]string {
 	}
 }
 
-func TestTraefiksFilesAreTakenOver(t *testing.T) {
+func TestTraefikFilesAreImported(t *testing.T) {
 	ca, now := newFakeCA(t), time.Now()
 	cert := ca.certificate("other", now.Add(-oneDay), now.Add(80*oneDay), "old.example", "www.old.example")
 	for version, text := range traefikFiles(t, "https://ca.example/acct/1", cert) {
@@ -54,19 +54,19 @@ func TestTraefiksFilesAreTakenOver(t *testing.T) {
 			for _, name := range []string{"le", "renamed"} {
 				log, s := newTestScheduler(t, filepath.Join(dir, name))
 				r := &Resolver{Name: name, CA: "https://ca.example/dir", Traefik: file}
-				s.takeFrom(r)
-				own := s.record(idOf(r.CA, []string{"old.example", "www.old.example"}))
+				s.importTraefik(r)
+				own := s.record(recordID(r.CA, []string{"old.example", "www.old.example"}))
 				account := s.account(accountID(r))
 				if own == nil || !own.leaf().Equal(cert.leaf()) || account == nil || account.URL != "https://ca.example/acct/1" {
 					t.Fatalf("%s: certificate %v, account %v\n%s", name, own != nil, account, log)
 				}
-				s.takeOver()
+				s.saveImports()
 				again, _ := testStore(t, s.dir)
 				if len(again.records) != 1 || len(again.accounts) != 1 {
 					t.Errorf("%s: %d certificates and %d accounts are saved", name, len(again.records), len(again.accounts))
 				}
 				// Nothing is ordered on the day of the move, whatever the names of the routers are grouped by.
-				s.set(map[string]*Resolver{name: r}, []Wanted{want(name + ": old.example"), want(name + ": old.example www.old.example")})
+				s.configure(map[string]*Resolver{name: r}, []Wanted{spec(name + ": old.example"), spec(name + ": old.example www.old.example")})
 				for _, j := range s.jobs(now) {
 					if j.orderAt.Before(now.Add(30 * oneDay)) {
 						t.Errorf("%s: %v is ordered at %s", name, j.Names, j.orderAt)
@@ -80,7 +80,7 @@ func TestTraefiksFilesAreTakenOver(t *testing.T) {
 	}
 }
 
-func TestTraefiksFilesThatAreOfNoUse(t *testing.T) {
+func TestUnusableTraefikFiles(t *testing.T) {
 	ca, now := newFakeCA(t), time.Now()
 	fresh := ca.certificate("other", now.Add(-oneDay), now.Add(80*oneDay), "old.example")
 	expired := ca.certificate("other", now.Add(-80*oneDay), now.Add(-oneDay), "old.example")
@@ -95,7 +95,7 @@ func TestTraefiksFilesThatAreOfNoUse(t *testing.T) {
 		file := filepath.Join(dir, "acme.json")
 		writeFile(t, file, tt.text)
 		log, s := newTestScheduler(t, filepath.Join(dir, "own"))
-		s.takeFrom(&Resolver{Name: "le", CA: "https://ca.example/dir", Traefik: file})
+		s.importTraefik(&Resolver{Name: "le", CA: "https://ca.example/dir", Traefik: file})
 		if len(s.all()) > 0 || tt.log == "" && log.Len() > 0 || !strings.Contains(log.String(), tt.log) {
 			t.Errorf("%s: %d certificates, log %q", tt.name, len(s.all()), log)
 		}

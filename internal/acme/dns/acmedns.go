@@ -32,32 +32,32 @@ type acmeDNSAccount struct {
 }
 
 func openACMEDNS(env environment, c *dnsClient) (txtProvider, error) {
-	need, err := env.need("ACME_DNS_API_BASE", "ACME_DNS_STORAGE_PATH")
+	values, err := env.require("ACME_DNS_API_BASE", "ACME_DNS_STORAGE_PATH")
 	if err != nil {
 		return nil, err
 	}
-	return &acmeDNS{c.net, strings.TrimSuffix(need[0], "/"), need[1]}, nil
+	return &acmeDNS{c.net, strings.TrimSuffix(values[0], "/"), values[1]}, nil
 }
 
-// acmeDNSFile is held while accounts are read and added: orders that run at the same time have a provider each.
-var acmeDNSFile sync.Mutex
+// acmeDNSFileMu is held while accounts are read and added: orders that run at the same time have a provider each.
+var acmeDNSFileMu sync.Mutex
 
 func (p *acmeDNS) accounts() (map[string]acmeDNSAccount, error) {
 	all := make(map[string]acmeDNSAccount)
-	text, err := os.ReadFile(p.file)
-	if errors.Is(err, fs.ErrNotExist) || err == nil && len(text) == 0 {
+	data, err := os.ReadFile(p.file)
+	if errors.Is(err, fs.ErrNotExist) || err == nil && len(data) == 0 {
 		return all, nil
 	}
 	if err != nil {
 		return nil, err
 	}
-	return all, json.Unmarshal(textfile.Decode(text), &all)
+	return all, json.Unmarshal(textfile.Decode(data), &all)
 }
 
 // account returns the account of a domain. If there is none, it makes one, which is an error: see register.
 func (p *acmeDNS) account(ctx context.Context, domain string) (acmeDNSAccount, error) {
-	acmeDNSFile.Lock()
-	defer acmeDNSFile.Unlock()
+	acmeDNSFileMu.Lock()
+	defer acmeDNSFileMu.Unlock()
 	all, err := p.accounts()
 	if err != nil {
 		return acmeDNSAccount{}, err
@@ -88,11 +88,11 @@ func (p *acmeDNS) register(ctx context.Context, domain string, all map[string]ac
 	}
 	a.ServerURL = p.base
 	all[domain] = a
-	text, err := json.MarshalIndent(all, "", "  ")
+	data, err := json.MarshalIndent(all, "", "  ")
 	if err != nil {
 		return err
 	}
-	if err := statefile.Write(p.file, append(text, '\n')); err != nil {
+	if err := statefile.Write(p.file, append(data, '\n')); err != nil {
 		return err
 	}
 	return fmt.Errorf("a new account was made; now set this record: _acme-challenge.%s. CNAME %s", domain, strings.TrimSuffix(a.FullDomain, ".")+".")

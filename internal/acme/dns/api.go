@@ -21,9 +21,9 @@ import (
 )
 
 const (
-	apiTimeout   = 30 * time.Second // of one request to a DNS provider
-	apiTries     = 4                // while the provider is busy
-	maxAPIAnswer = 1 << 20
+	apiTimeout     = 30 * time.Second // of one request to a DNS provider
+	maxAPIAttempts = 4                // while the provider is busy
+	maxAPIResponse = 1 << 20
 )
 
 // Network is how DNS servers and DNS providers are reached.
@@ -34,8 +34,8 @@ type Network struct {
 	roots *x509.CertPool // CAs of the DNS providers, for tests; nil = those of the system
 }
 
-// direct returns a network without a proxy.
-func (n Network) direct() Network {
+// withoutProxy returns a network without a proxy.
+func (n Network) withoutProxy() Network {
 	n.Proxy = nil
 	return n
 }
@@ -44,11 +44,11 @@ func (n Network) direct() Network {
 type apiError struct {
 	url, status string
 	code        int
-	text        string
+	body        string
 }
 
 func (e *apiError) Error() string {
-	return fmt.Sprintf("%s answers %s: %s", e.url, e.status, e.text[:min(len(e.text), 500)])
+	return fmt.Sprintf("%s answers %s: %s", e.url, e.status, e.body[:min(len(e.body), 500)])
 }
 
 // hasStatus reports whether an error is an answer with one of some statuses.
@@ -57,19 +57,19 @@ func hasStatus(err error, codes ...int) bool {
 	return errors.As(err, &e) && slices.Contains(codes, e.code)
 }
 
-// isBusy reports whether a provider asks for a pause. Route 53 says so by the status 400.
-func isBusy(err error) bool {
+// isThrottled reports whether a provider asks for a pause. Route 53 says so by the status 400.
+func isThrottled(err error) bool {
 	var e *apiError
 	return errors.As(err, &e) && (e.code == http.StatusTooManyRequests || e.code == http.StatusServiceUnavailable ||
-		strings.Contains(e.text, "<Code>Throttling</Code>") || strings.Contains(e.text, "<Code>PriorRequestNotComplete</Code>"))
+		strings.Contains(e.body, "<Code>Throttling</Code>") || strings.Contains(e.body, "<Code>PriorRequestNotComplete</Code>"))
 }
 
 // request sends a request to a DNS provider, again if that is busy, and returns the body of the answer.
 func (n Network) request(ctx context.Context, method, url string, header http.Header, body []byte) ([]byte, error) {
 	for try := 1; ; try++ {
-		text, err := n.requestOnce(ctx, method, url, header, body)
-		if try == apiTries || !isBusy(err) || backoff.Sleep(ctx, backoff.Delay(try, 2*time.Second, 8*time.Second)) != nil {
-			return text, err
+		data, err := n.requestOnce(ctx, method, url, header, body)
+		if try == maxAPIAttempts || !isThrottled(err) || backoff.Sleep(ctx, backoff.Delay(try, 2*time.Second, 8*time.Second)) != nil {
+			return data, err
 		}
 	}
 }
@@ -90,36 +90,36 @@ func (n Network) requestOnce(ctx context.Context, method, url string, header htt
 		return nil, err
 	}
 	defer resp.Body.Close()
-	text, err := io.ReadAll(io.LimitReader(resp.Body, maxAPIAnswer))
+	data, err := io.ReadAll(io.LimitReader(resp.Body, maxAPIResponse))
 	if err == nil && resp.StatusCode >= 300 {
 		req.URL.RawQuery = "" // it may have a secret
-		err = &apiError{req.URL.Redacted(), resp.Status, resp.StatusCode, strings.TrimSpace(string(text))}
+		err = &apiError{req.URL.Redacted(), resp.Status, resp.StatusCode, strings.TrimSpace(string(data))}
 	}
-	return text, err
+	return data, err
 }
 
 // requestJSON sends a value, unless it is nil, and decodes the answer into another one, unless that is nil.
-func (n Network) requestJSON(ctx context.Context, method, url string, header http.Header, send, into any) error {
+func (n Network) requestJSON(ctx context.Context, method, url string, header http.Header, in, out any) error {
 	var body []byte
-	if send != nil {
+	if in != nil {
 		var err error
-		if body, err = json.Marshal(send); err != nil {
+		if body, err = json.Marshal(in); err != nil {
 			return err
 		}
 		header.Set("Content-Type", "application/json")
 	}
-	text, err := n.request(ctx, method, url, header, body)
-	if err != nil || into == nil {
+	data, err := n.request(ctx, method, url, header, body)
+	if err != nil || out == nil {
 		return err
 	}
-	return json.Unmarshal(text, into)
+	return json.Unmarshal(data, out)
 }
 
 // getToken sends a form to an OAuth 2.0 server.
 func (n Network) getToken(ctx context.Context, address string, form url.Values) (t accessToken, err error) {
-	text, err := n.request(ctx, http.MethodPost, address, http.Header{"Content-Type": {"application/x-www-form-urlencoded"}}, []byte(form.Encode()))
+	data, err := n.request(ctx, http.MethodPost, address, http.Header{"Content-Type": {"application/x-www-form-urlencoded"}}, []byte(form.Encode()))
 	if err == nil {
-		err = json.Unmarshal(text, &t)
+		err = json.Unmarshal(data, &t)
 	}
 	return t, err
 }

@@ -23,9 +23,9 @@ const metadataTimeout = 5 * time.Second // of a cloud's service for its own mach
 
 // aws is an account at AWS.
 type aws struct {
-	env  environment
-	net  Network
-	keys awsKeys // empty = not known yet
+	env   environment
+	net   Network
+	creds awsCredentials // empty = not known yet
 }
 
 // region returns where requests go. Route 53 has one place for all regions of a partition.
@@ -33,13 +33,13 @@ func (a *aws) region() string {
 	return cmp.Or(a.env("AWS_REGION"), a.env("AWS_DEFAULT_REGION"), "us-east-1")
 }
 
-func (a *aws) requestWith(ctx context.Context, k awsKeys, method, service, region, address string, body []byte, into any) error {
+func (a *aws) request(ctx context.Context, k awsCredentials, method, service, region, address string, body []byte, out any) error {
 	u, err := url.Parse(address)
 	if err != nil {
 		return err
 	}
 	header := make(http.Header)
-	if k != (awsKeys{}) {
+	if k != (awsCredentials{}) {
 		header = k.sign(method, u, body, service, region, time.Now())
 	}
 	if len(body) > 0 {
@@ -52,40 +52,40 @@ func (a *aws) requestWith(ctx context.Context, k awsKeys, method, service, regio
 	if err != nil {
 		return err
 	}
-	return xml.Unmarshal(text, into)
+	return xml.Unmarshal(text, out)
 }
 
-// findKeys looks for credentials where AWS's own programs do, and takes over a role if one is set.
-func (a *aws) findKeys(ctx context.Context) (awsKeys, error) {
-	keys, err := a.ownKeys(ctx)
+// findCredentials looks for credentials where AWS's own programs do, and takes over a role if one is set.
+func (a *aws) findCredentials(ctx context.Context) (awsCredentials, error) {
+	creds, err := a.sourceCredentials(ctx)
 	role := a.env("AWS_ASSUME_ROLE_ARN")
 	if err != nil || role == "" {
-		return keys, err
+		return creds, err
 	}
 	form := url.Values{"Action": {"AssumeRole"}, "RoleArn": {role}}
 	if id := a.env("AWS_EXTERNAL_ID"); id != "" {
 		form.Set("ExternalId", id)
 	}
-	return a.assume(ctx, keys, form)
+	return a.assumeRole(ctx, creds, form)
 }
 
-func (a *aws) ownKeys(ctx context.Context) (awsKeys, error) {
+func (a *aws) sourceCredentials(ctx context.Context) (awsCredentials, error) {
 	values, err := a.env.getAll("AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN")
 	if err != nil {
-		return awsKeys{}, err
+		return awsCredentials{}, err
 	}
-	if keys := (awsKeys{values[0], values[1], values[2]}); keys.ID != "" && keys.Secret != "" {
-		return keys, nil
+	if creds := (awsCredentials{values[0], values[1], values[2]}); creds.ID != "" && creds.Secret != "" {
+		return creds, nil
 	}
 	if role := a.env("AWS_ROLE_ARN"); role != "" { // of a pod in Kubernetes
-		token, err := a.env.need("AWS_WEB_IDENTITY_TOKEN") // a file
+		token, err := a.env.require("AWS_WEB_IDENTITY_TOKEN") // a file
 		if err != nil {
-			return awsKeys{}, err
+			return awsCredentials{}, err
 		}
-		return a.assume(ctx, awsKeys{}, url.Values{"Action": {"AssumeRoleWithWebIdentity"}, "RoleArn": {role}, "WebIdentityToken": token})
+		return a.assumeRole(ctx, awsCredentials{}, url.Values{"Action": {"AssumeRoleWithWebIdentity"}, "RoleArn": {role}, "WebIdentityToken": token})
 	}
-	if keys := a.keysInFile(); keys.ID != "" {
-		return keys, nil
+	if creds := a.profileCredentials(); creds.ID != "" {
+		return creds, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, metadataTimeout)
 	defer cancel()
@@ -96,59 +96,59 @@ func (a *aws) ownKeys(ctx context.Context) (awsKeys, error) {
 	if address != "" { // a container in ECS or EKS
 		token, err := a.env.get("AWS_CONTAINER_AUTHORIZATION_TOKEN")
 		if err != nil {
-			return awsKeys{}, err
+			return awsCredentials{}, err
 		}
-		return a.metadata(ctx, address, http.Header{"Authorization": {token}})
+		return a.fetchCredentials(ctx, address, http.Header{"Authorization": {token}})
 	}
 	if strings.EqualFold(a.env("AWS_EC2_METADATA_DISABLED"), "true") {
-		return awsKeys{}, errors.New("AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY are missing")
+		return awsCredentials{}, errors.New("AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY are missing")
 	}
-	keys, err := a.machineKeys(ctx)
+	creds, err := a.instanceCredentials(ctx)
 	if err != nil {
-		return keys, fmt.Errorf("AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY are missing, and this machine has no role: %w", err)
+		return creds, fmt.Errorf("AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY are missing, and this machine has no role: %w", err)
 	}
-	return keys, nil
+	return creds, nil
 }
 
-// assume gets the credentials of a role. The request is signed unless it has a token instead.
-func (a *aws) assume(ctx context.Context, own awsKeys, form url.Values) (awsKeys, error) {
+// assumeRole gets the credentials of a role. The request is signed unless it has a token instead.
+func (a *aws) assumeRole(ctx context.Context, source awsCredentials, form url.Values) (awsCredentials, error) {
 	form.Set("Version", "2011-06-15")
 	form.Set("RoleSessionName", "weir")
 	regional := "https://sts." + a.region() + ".amazonaws.com" + partitionOf(a.region()).suffix
 	endpoint := cmp.Or(a.env("AWS_ENDPOINT_URL_STS"), regional)
-	var answer struct {
-		Role     awsKeys `xml:"AssumeRoleResult>Credentials"`
-		Identity awsKeys `xml:"AssumeRoleWithWebIdentityResult>Credentials"`
+	var resp struct {
+		Role     awsCredentials `xml:"AssumeRoleResult>Credentials"`
+		Identity awsCredentials `xml:"AssumeRoleWithWebIdentityResult>Credentials"`
 	}
-	err := a.requestWith(ctx, own, http.MethodPost, "sts", a.region(), endpoint+"/", []byte(form.Encode()), &answer)
-	if err == nil && answer.Role.ID == "" && answer.Identity.ID == "" {
+	err := a.request(ctx, source, http.MethodPost, "sts", a.region(), endpoint+"/", []byte(form.Encode()), &resp)
+	if err == nil && resp.Role.ID == "" && resp.Identity.ID == "" {
 		err = errors.New("the answer has no credentials")
 	}
 	if err != nil {
-		return awsKeys{}, fmt.Errorf("take over the role %s: %w", form.Get("RoleArn"), err)
+		return awsCredentials{}, fmt.Errorf("take over the role %s: %w", form.Get("RoleArn"), err)
 	}
-	if answer.Role.ID != "" {
-		return answer.Role, nil
+	if resp.Role.ID != "" {
+		return resp.Role, nil
 	}
-	return answer.Identity, nil
+	return resp.Identity, nil
 }
 
-// keysInFile returns the keys of a profile in the shared credentials file, if there are any.
-func (a *aws) keysInFile() (k awsKeys) {
+// profileCredentials returns the keys of a profile in the shared credentials file, if there are any.
+func (a *aws) profileCredentials() (k awsCredentials) {
 	file := cmp.Or(a.env("AWS_SHARED_CREDENTIALS_FILE"), filepath.Join(a.env("HOME"), ".aws", "credentials"))
 	text, err := textfile.Read(file, textfile.MaxSize)
 	if err != nil {
 		return k // most have none
 	}
-	within, profile := "", cmp.Or(a.env("AWS_PROFILE"), "default")
+	section, profile := "", cmp.Or(a.env("AWS_PROFILE"), "default")
 	for line := range strings.Lines(string(text)) {
 		line = strings.TrimSpace(line)
 		if name, ok := strings.CutPrefix(line, "["); ok {
-			within = strings.TrimSpace(strings.TrimSuffix(name, "]"))
+			section = strings.TrimSpace(strings.TrimSuffix(name, "]"))
 			continue
 		}
 		key, value, _ := strings.Cut(line, "=")
-		if within != profile {
+		if section != profile {
 			continue
 		}
 		switch value = strings.TrimSpace(value); strings.ToLower(strings.TrimSpace(key)) {
@@ -163,32 +163,32 @@ func (a *aws) keysInFile() (k awsKeys) {
 	return k
 }
 
-// machineKeys returns the credentials that EC2 gives to this machine.
-func (a *aws) machineKeys(ctx context.Context) (awsKeys, error) {
+// instanceCredentials returns the credentials that EC2 gives to this machine.
+func (a *aws) instanceCredentials(ctx context.Context) (awsCredentials, error) {
 	base := cmp.Or(strings.TrimSuffix(a.env("AWS_EC2_METADATA_SERVICE_ENDPOINT"), "/"), "http://169.254.169.254")
-	session, err := a.net.direct().request(ctx, http.MethodPut, base+"/latest/api/token", http.Header{"X-Aws-Ec2-Metadata-Token-Ttl-Seconds": {"60"}}, nil)
+	session, err := a.net.withoutProxy().request(ctx, http.MethodPut, base+"/latest/api/token", http.Header{"X-Aws-Ec2-Metadata-Token-Ttl-Seconds": {"60"}}, nil)
 	if err != nil {
-		return awsKeys{}, err
+		return awsCredentials{}, err
 	}
 	header := http.Header{"X-Aws-Ec2-Metadata-Token": {string(session)}}
 	base += "/latest/meta-data/iam/security-credentials/"
-	role, err := a.net.direct().request(ctx, http.MethodGet, base, header.Clone(), nil)
+	role, err := a.net.withoutProxy().request(ctx, http.MethodGet, base, header.Clone(), nil)
 	if err != nil {
-		return awsKeys{}, err
+		return awsCredentials{}, err
 	}
 	name, _, _ := strings.Cut(string(role), "\n")
-	return a.metadata(ctx, base+url.PathEscape(name), header)
+	return a.fetchCredentials(ctx, base+url.PathEscape(name), header)
 }
 
-func (a *aws) metadata(ctx context.Context, address string, header http.Header) (keys awsKeys, err error) {
-	text, err := a.net.direct().request(ctx, http.MethodGet, address, header, nil)
+func (a *aws) fetchCredentials(ctx context.Context, address string, header http.Header) (creds awsCredentials, err error) {
+	text, err := a.net.withoutProxy().request(ctx, http.MethodGet, address, header, nil)
 	if err != nil {
-		return keys, err
+		return creds, err
 	}
-	if err = json.Unmarshal(text, &keys); err == nil && (keys.ID == "" || keys.Secret == "") {
+	if err = json.Unmarshal(text, &creds); err == nil && (creds.ID == "" || creds.Secret == "") {
 		err = fmt.Errorf("%s has no credentials", address)
 	}
-	return keys, err
+	return creds, err
 }
 
 // awsPartition is a part of AWS with accounts of its own.
@@ -208,8 +208,8 @@ func partitionOf(region string) awsPartition {
 	return awsPartition{"", "route53.amazonaws.com", "us-east-1"}
 }
 
-// awsKeys are credentials of AWS, as its metadata services write them.
-type awsKeys struct {
+// awsCredentials are credentials of AWS, as its metadata services write them.
+type awsCredentials struct {
 	ID     string `json:"AccessKeyId" xml:"AccessKeyId"`
 	Secret string `json:"SecretAccessKey" xml:"SecretAccessKey"`
 	Token  string `json:"Token" xml:"SessionToken"` // of keys that expire; empty = they last
@@ -217,7 +217,7 @@ type awsKeys struct {
 
 // sign returns the headers of a request that authenticate it (Signature Version 4). The path must need no escapes, and the query must be
 // sorted.
-func (k awsKeys) sign(method string, u *url.URL, body []byte, service, region string, now time.Time) http.Header {
+func (k awsCredentials) sign(method string, u *url.URL, body []byte, service, region string, now time.Time) http.Header {
 	date := now.UTC().Format("20060102T150405Z")
 	header := http.Header{"X-Amz-Date": {date}}
 	signed, names := "host:"+u.Host+"\nx-amz-date:"+date+"\n", "host;x-amz-date"
@@ -225,23 +225,23 @@ func (k awsKeys) sign(method string, u *url.URL, body []byte, service, region st
 		header.Set("X-Amz-Security-Token", k.Token)
 		signed, names = signed+"x-amz-security-token:"+k.Token+"\n", names+";x-amz-security-token"
 	}
-	request := strings.Join([]string{method, u.EscapedPath(), u.RawQuery, signed, names, hash(body)}, "\n")
+	request := strings.Join([]string{method, u.EscapedPath(), u.RawQuery, signed, names, sha256Hex(body)}, "\n")
 	scope := strings.Join([]string{date[:8], region, service, "aws4_request"}, "/")
 	key := []byte("AWS4" + k.Secret)
 	for part := range strings.SplitSeq(scope, "/") {
-		key = mac(key, part)
+		key = hmacSHA256(key, part)
 	}
-	signature := mac(key, strings.Join([]string{"AWS4-HMAC-SHA256", date, scope, hash([]byte(request))}, "\n"))
+	signature := hmacSHA256(key, strings.Join([]string{"AWS4-HMAC-SHA256", date, scope, sha256Hex([]byte(request))}, "\n"))
 	header.Set("Authorization", fmt.Sprintf("AWS4-HMAC-SHA256 Credential=%s/%s, SignedHeaders=%s, Signature=%x", k.ID, scope, names, signature))
 	return header
 }
 
-func hash(data []byte) string {
+func sha256Hex(data []byte) string {
 	sum := sha256.Sum256(data)
 	return hex.EncodeToString(sum[:])
 }
 
-func mac(key []byte, text string) []byte {
+func hmacSHA256(key []byte, text string) []byte {
 	h := hmac.New(sha256.New, key)
 	h.Write([]byte(text))
 	return h.Sum(nil)

@@ -24,17 +24,17 @@ import (
 
 // azure changes records in Azure DNS.
 type azure struct {
-	net    Network
-	api    string // URL of the resource manager
-	token  *bearer
-	filter string // of the zones, in the query language of Azure Resource Graph
-	zone   string // resource ID; empty = it is looked for by name
-	ttl    int
-	kind   azureZones
+	net      Network
+	api      string // URL of the resource manager
+	token    *tokenSource
+	filter   string // of the zones, in the query language of Azure Resource Graph
+	zone     string // resource ID; empty = it is looked for by name
+	ttl      int
+	zoneType azureZoneType
 }
 
-// azureZones are how the resource manager calls public or private zones.
-type azureZones struct{ kind, version, ttl, records string }
+// azureZoneType are how the resource manager calls public or private zones.
+type azureZoneType struct{ resource, version, ttlKey, recordsKey string }
 
 func openAzure(env environment, c *dnsClient) (txtProvider, error) {
 	cloud, ok := azureClouds[cmp.Or(env("AZURE_ENVIRONMENT"), "public")]
@@ -42,9 +42,9 @@ func openAzure(env environment, c *dnsClient) (txtProvider, error) {
 		return nil, fmt.Errorf("AZURE_ENVIRONMENT: there is no %q, only public, usgovernment and china", env("AZURE_ENVIRONMENT"))
 	}
 	p := &azure{net: c.net, api: cloud.api, ttl: int(env.seconds("AZURE_TTL", time.Minute) / time.Second)}
-	p.kind = azureZones{"dnsZones", "2018-05-01", "TTL", "TXTRecords"}
+	p.zoneType = azureZoneType{"dnsZones", "2018-05-01", "TTL", "TXTRecords"}
 	if private, _ := strconv.ParseBool(env("AZURE_PRIVATE_ZONE")); private {
-		p.kind = azureZones{"privateDnsZones", "2020-06-01", "ttl", "txtRecords"}
+		p.zoneType = azureZoneType{"privateDnsZones", "2020-06-01", "ttl", "txtRecords"}
 	}
 	values, err := env.getAll("AZURE_SUBSCRIPTION_ID", "AZURE_RESOURCE_GROUP", "AZURE_ZONE_NAME", "AZURE_SERVICEDISCOVERY_FILTER")
 	if err != nil {
@@ -52,18 +52,18 @@ func openAzure(env environment, c *dnsClient) (txtProvider, error) {
 	}
 	subscription, group, zone, filter := values[0], values[1], strings.TrimSuffix(values[2], "."), values[3]
 	if subscription != "" && group != "" && zone != "" {
-		p.zone = fmt.Sprintf("/subscriptions/%s/resourceGroups/%s/providers/Microsoft.Network/%s/%s", subscription, group, p.kind.kind, zone)
+		p.zone = fmt.Sprintf("/subscriptions/%s/resourceGroups/%s/providers/Microsoft.Network/%s/%s", subscription, group, p.zoneType.resource, zone)
 	}
-	for _, only := range [...][2]string{{"subscriptionId", subscription}, {"resourceGroup", group}, {"name", zone}} {
-		if only[1] != "" {
-			p.filter += fmt.Sprintf(" | where %s =~ %q", only[0], only[1])
+	for _, match := range [...][2]string{{"subscriptionId", subscription}, {"resourceGroup", group}, {"name", zone}} {
+		if match[1] != "" {
+			p.filter += fmt.Sprintf(" | where %s =~ %q", match[0], match[1])
 		}
 	}
 	if filter != "" {
 		p.filter += " | " + filter
 	}
-	p.token, err = azureToken(env, c.net, cloud)
-	return setProvider{p}, err
+	p.token, err = azureTokenSource(env, c.net, cloud)
+	return recordSetProvider{p}, err
 }
 
 // azureRecord is a TXT record; a long one has several parts.
@@ -71,87 +71,87 @@ type azureRecord struct {
 	Value []string `json:"value"`
 }
 
-func (p *azure) record(value string) string { return encodeAzureRecord(azureRecord{[]string{value}}) }
+func (p *azure) format(value string) string { return encodeAzureRecord(azureRecord{[]string{value}}) }
 
 func encodeAzureRecord(r azureRecord) string {
 	text, _ := json.Marshal(r) // strings can always be encoded
 	return string(text)
 }
 
-func (p *azure) settled(context.Context) error { return nil } // its answers say so
+func (p *azure) waitForChanges(context.Context) error { return nil } // its answers say so
 
-func (p *azure) set(ctx context.Context, name string) (txtSet, error) {
+func (p *azure) getSet(ctx context.Context, name string) (recordSet, error) {
 	zone := p.zone
 	if zone == "" {
 		var err error
 		if zone, err = p.findZone(ctx, name); err != nil {
-			return txtSet{}, err
+			return recordSet{}, err
 		}
 	}
-	ending := miekg.Fqdn(zone[strings.LastIndex(zone, "/")+1:]) // in any letter case
-	if !miekg.IsSubDomain(ending, name) {
-		return txtSet{}, fmt.Errorf("%s is not in the zone %s", name, ending)
+	suffix := miekg.Fqdn(zone[strings.LastIndex(zone, "/")+1:]) // in any letter case
+	if !miekg.IsSubDomain(suffix, name) {
+		return recordSet{}, fmt.Errorf("%s is not in the zone %s", name, suffix)
 	}
-	host := cmp.Or(strings.TrimSuffix(name[:len(name)-len(ending)], "."), "@")
-	url := fmt.Sprintf("%s%s/TXT/%s?api-version=%s", p.api, zone, host, p.kind.version)
-	var now struct {
+	host := cmp.Or(strings.TrimSuffix(name[:len(name)-len(suffix)], "."), "@")
+	url := fmt.Sprintf("%s%s/TXT/%s?api-version=%s", p.api, zone, host, p.zoneType.version)
+	var current struct {
 		ETag       string `json:"etag"`
 		Properties struct {
 			Records []azureRecord `json:"TXTRecords"`
 		} `json:"properties"`
 	}
-	err := p.call(ctx, http.MethodGet, url, nil, nil, &now)
+	err := p.call(ctx, http.MethodGet, url, nil, nil, &current)
 	if err != nil && !hasStatus(err, http.StatusNotFound) {
-		return txtSet{}, err
+		return recordSet{}, err
 	}
-	guard := http.Header{"If-Match": {now.ETag}}
-	if now.ETag == "" {
-		guard = http.Header{"If-None-Match": {"*"}}
+	precondition := http.Header{"If-Match": {current.ETag}}
+	if current.ETag == "" {
+		precondition = http.Header{"If-None-Match": {"*"}}
 	}
-	var all txtSet
-	for _, r := range now.Properties.Records {
-		all.records = append(all.records, encodeAzureRecord(r))
+	var set recordSet
+	for _, r := range current.Properties.Records {
+		set.records = append(set.records, encodeAzureRecord(r))
 	}
-	all.replace = func(ctx context.Context, records []string) error {
+	set.replace = func(ctx context.Context, records []string) error {
 		if len(records) == 0 {
-			return p.call(ctx, http.MethodDelete, url, guard, nil, nil)
+			return p.call(ctx, http.MethodDelete, url, precondition, nil, nil)
 		}
 		var next []json.RawMessage
 		for _, r := range records {
 			next = append(next, json.RawMessage(r))
 		}
-		return p.call(ctx, http.MethodPut, url, guard, map[string]any{"properties": map[string]any{p.kind.ttl: p.ttl, p.kind.records: next}}, nil)
+		return p.call(ctx, http.MethodPut, url, precondition, map[string]any{"properties": map[string]any{p.zoneType.ttlKey: p.ttl, p.zoneType.recordsKey: next}}, nil)
 	}
-	return all, nil
+	return set, nil
 }
 
-func (p *azure) call(ctx context.Context, method, url string, guard http.Header, send, into any) error {
+func (p *azure) call(ctx context.Context, method, url string, precondition http.Header, in, out any) error {
 	header, err := p.token.header(ctx)
 	if err != nil {
 		return fmt.Errorf("log in: %w", err)
 	}
-	maps.Copy(header, guard)
-	return p.net.requestJSON(ctx, method, url, header, send, into)
+	maps.Copy(header, precondition)
+	return p.net.requestJSON(ctx, method, url, header, in, out)
 }
 
 // findZone returns the resource ID of the zone that a name is in.
 func (p *azure) findZone(ctx context.Context, name string) (string, error) {
-	var endings []string
+	var suffixes []string
 	for _, start := range miekg.Split(name) {
-		endings = append(endings, fmt.Sprintf("%q", strings.TrimSuffix(name[start:], ".")))
+		suffixes = append(suffixes, fmt.Sprintf("%q", strings.TrimSuffix(name[start:], ".")))
 	}
-	query := fmt.Sprintf("resources | where type =~ %q | where name in~ (%s)%s | project id, name", "microsoft.network/"+strings.ToLower(p.kind.kind), strings.Join(endings, ", "), p.filter)
+	query := fmt.Sprintf("resources | where type =~ %q | where name in~ (%s)%s | project id, name", "microsoft.network/"+strings.ToLower(p.zoneType.resource), strings.Join(suffixes, ", "), p.filter)
 	var found struct {
 		Data []struct {
 			ID   string `json:"id"`
 			Name string `json:"name"`
 		} `json:"data"`
 	}
-	send := map[string]any{"query": query, "options": map[string]string{"resultFormat": "objectArray"}}
-	if err := p.call(ctx, http.MethodPost, p.api+"/providers/Microsoft.ResourceGraph/resources?api-version=2021-03-01", nil, send, &found); err != nil {
+	in := map[string]any{"query": query, "options": map[string]string{"resultFormat": "objectArray"}}
+	if err := p.call(ctx, http.MethodPost, p.api+"/providers/Microsoft.ResourceGraph/resources?api-version=2021-03-01", nil, in, &found); err != nil {
 		return "", err
 	}
-	return zoneFor(name, func(zone string) (string, error) {
+	return findZoneID(name, func(zone string) (string, error) {
 		for _, z := range found.Data {
 			if sameName(z.Name, zone) {
 				return z.ID, nil
@@ -170,8 +170,8 @@ var azureClouds = map[string]azureCloud{
 	"china":        {"https://login.chinacloudapi.cn", "https://management.chinacloudapi.cn"},
 }
 
-// azureToken chooses how to log in: as AZURE_AUTH_METHOD says, else by the variables that are set, else as this machine.
-func azureToken(env environment, net Network, cloud azureCloud) (*bearer, error) {
+// azureTokenSource chooses how to log in: as AZURE_AUTH_METHOD says, else by the variables that are set, else as this machine.
+func azureTokenSource(env environment, net Network, cloud azureCloud) (*tokenSource, error) {
 	values, err := env.getAll("AZURE_TENANT_ID", "AZURE_CLIENT_ID", "AZURE_CLIENT_SECRET", "AZURE_FEDERATED_TOKEN", "AZURE_OIDC_TOKEN")
 	if err != nil {
 		return nil, err
@@ -196,35 +196,37 @@ func azureToken(env environment, net Network, cloud azureCloud) (*bearer, error)
 			method = "msi"
 		}
 	}
-	proof := make(url.Values)
+	form := make(url.Values)
 	switch method {
 	case "env":
 		if secret == "" && certificate == "" {
 			return nil, errors.New("AZURE_CLIENT_SECRET or AZURE_CLIENT_CERTIFICATE_PATH is missing")
 		}
-		if proof.Set("client_secret", secret); secret == "" {
+		if form.Set("client_secret", secret); secret == "" {
 			assertion, err := azureAssertion(certificate, client, login)
 			if err != nil {
 				return nil, fmt.Errorf("AZURE_CLIENT_CERTIFICATE_PATH: %w", err)
 			}
-			proof = assertionForm(assertion)
+			form = assertionForm(assertion)
 		}
 	case "wli":
-		proof = assertionForm(federated)
+		form = assertionForm(federated)
 	case "oidc":
-		proof = assertionForm(oidc)
+		form = assertionForm(oidc)
 	case "msi":
-		return &bearer{get: func(ctx context.Context) (accessToken, error) { return azureMachineToken(ctx, env, net, cloud, client) }}, nil
+		return &tokenSource{fetch: func(ctx context.Context) (accessToken, error) {
+			return azureIdentityToken(ctx, env, net, cloud, client)
+		}}, nil
 	default:
 		return nil, fmt.Errorf("AZURE_AUTH_METHOD: there is no %q, only env, wli, oidc and msi", method)
 	}
 	if tenant == "" || client == "" {
 		return nil, errors.New("AZURE_TENANT_ID and AZURE_CLIENT_ID are missing")
 	}
-	proof.Set("grant_type", "client_credentials")
-	proof.Set("client_id", client)
-	proof.Set("scope", cloud.api+"/.default")
-	return &bearer{get: func(ctx context.Context) (accessToken, error) { return net.getToken(ctx, login, proof) }}, nil
+	form.Set("grant_type", "client_credentials")
+	form.Set("client_id", client)
+	form.Set("scope", cloud.api+"/.default")
+	return &tokenSource{fetch: func(ctx context.Context) (accessToken, error) { return net.getToken(ctx, login, form) }}, nil
 }
 
 func assertionForm(assertion string) url.Values {
@@ -252,13 +254,13 @@ func azureAssertion(file, client, login string) (string, error) {
 		return "", errors.New("there is no certificate in PEM format")
 	}
 	sum, now := sha1.Sum(block.Bytes), time.Now()
-	return signedClaims(key, map[string]any{"x5t": base64.RawURLEncoding.EncodeToString(sum[:])}, map[string]any{
+	return signJWT(key, map[string]any{"x5t": base64.RawURLEncoding.EncodeToString(sum[:])}, map[string]any{
 		"aud": login, "iss": client, "sub": client, "jti": rand.Text(), "nbf": now.Unix(), "exp": now.Add(assertionLifetime).Unix(),
 	})
 }
 
-// azureMachineToken logs in as the machine or container that weir runs on.
-func azureMachineToken(ctx context.Context, env environment, net Network, cloud azureCloud, client string) (t accessToken, err error) {
+// azureIdentityToken logs in as the machine or container that weir runs on.
+func azureIdentityToken(ctx context.Context, env environment, net Network, cloud azureCloud, client string) (t accessToken, err error) {
 	ctx, cancel := context.WithTimeout(ctx, metadataTimeout)
 	defer cancel()
 	query := url.Values{"resource": {cloud.api}, "api-version": {"2018-02-01"}}
@@ -266,11 +268,11 @@ func azureMachineToken(ctx context.Context, env environment, net Network, cloud 
 		query.Set("client_id", client)
 	}
 	address, header := "http://169.254.169.254/metadata/identity/oauth2/token", http.Header{"Metadata": {"true"}}
-	if own, secret := env("IDENTITY_ENDPOINT"), env("IDENTITY_HEADER"); own != "" && secret != "" { // App Service, Container Apps
-		address, header = own, http.Header{"X-Identity-Header": {secret}}
+	if endpoint, secret := env("IDENTITY_ENDPOINT"), env("IDENTITY_HEADER"); endpoint != "" && secret != "" { // App Service, Container Apps
+		address, header = endpoint, http.Header{"X-Identity-Header": {secret}}
 		query.Set("api-version", "2019-08-01")
 	}
-	err = net.direct().requestJSON(ctx, http.MethodGet, address+"?"+query.Encode(), header, nil, &t)
+	err = net.withoutProxy().requestJSON(ctx, http.MethodGet, address+"?"+query.Encode(), header, nil, &t)
 	if err != nil {
 		err = fmt.Errorf("AZURE_CLIENT_ID, AZURE_TENANT_ID and AZURE_CLIENT_SECRET are missing, and this machine has no identity: %w", err)
 	}

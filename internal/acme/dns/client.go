@@ -14,14 +14,14 @@ import (
 
 const (
 	dnsTimeout = 5 * time.Second // of one query
-	maxAliases = 8
+	maxCNAMEs  = 8
 )
 
 // dnsClient asks DNS servers.
 type dnsClient struct {
-	net     Network
-	servers []string      // recursive ones, as ip:port; asked in turn until one answers
-	poll    time.Duration // between two requests for the state of a change; 0 = the provider's default
+	net          Network
+	servers      []string      // recursive ones, as ip:port; asked in turn until one answers
+	pollInterval time.Duration // between two requests for the state of a change; 0 = the provider's default
 }
 
 // newDNSClient returns a client for some recursive servers; none means those of the system.
@@ -41,15 +41,15 @@ func newDNSClient(servers []string, network Network) (*dnsClient, error) {
 // exchange sends a message to a server, again by TCP if the answer does not fit into a datagram.
 func (c *dnsClient) exchange(ctx context.Context, server string, m *miekg.Msg, secrets map[string]string) (*miekg.Msg, error) {
 	for _, network := range [...]string{"udp", "tcp"} {
-		answer, err := c.exchangeBy(ctx, network, server, m, secrets)
-		if err != nil || !answer.Truncated {
-			return answer, err
+		resp, err := c.exchangeOver(ctx, network, server, m, secrets)
+		if err != nil || !resp.Truncated {
+			return resp, err
 		}
 	}
 	return nil, fmt.Errorf("the answer of %s is cut off", server)
 }
 
-func (c *dnsClient) exchangeBy(ctx context.Context, network, server string, m *miekg.Msg, secrets map[string]string) (*miekg.Msg, error) {
+func (c *dnsClient) exchangeOver(ctx context.Context, network, server string, m *miekg.Msg, secrets map[string]string) (*miekg.Msg, error) {
 	ctx, cancel := context.WithTimeout(ctx, dnsTimeout)
 	defer cancel()
 	conn, err := c.net.Dial(ctx, network, server)
@@ -58,50 +58,50 @@ func (c *dnsClient) exchangeBy(ctx context.Context, network, server string, m *m
 	}
 	defer conn.Close()
 	client := &miekg.Client{Net: network, Timeout: dnsTimeout, TsigSecret: secrets}
-	answer, _, err := client.ExchangeWithConnContext(ctx, m, &miekg.Conn{Conn: conn, TsigSecret: secrets})
-	return answer, err
+	resp, _, err := client.ExchangeWithConnContext(ctx, m, &miekg.Conn{Conn: conn, TsigSecret: secrets})
+	return resp, err
 }
 
-// ask returns the answer of the first recursive server that has one.
-func (c *dnsClient) ask(ctx context.Context, name string, kind uint16) (*miekg.Msg, error) {
-	var failed []error
+// query returns the answer of the first recursive server that has one.
+func (c *dnsClient) query(ctx context.Context, name string, qtype uint16) (*miekg.Msg, error) {
+	var errs []error
 	for _, server := range c.servers {
-		answer, err := c.askServer(ctx, server, name, kind)
+		resp, err := c.queryServer(ctx, server, name, qtype)
 		if err == nil {
-			return answer, nil
+			return resp, nil
 		}
-		failed = append(failed, err)
+		errs = append(errs, err)
 	}
-	return nil, errors.Join(failed...)
+	return nil, errors.Join(errs...)
 }
 
-// askServer asks one server. A name that does not exist is an answer.
-func (c *dnsClient) askServer(ctx context.Context, server, name string, kind uint16) (*miekg.Msg, error) {
+// queryServer asks one server. A name that does not exist is an answer.
+func (c *dnsClient) queryServer(ctx context.Context, server, name string, qtype uint16) (*miekg.Msg, error) {
 	m := new(miekg.Msg)
-	m.SetQuestion(name, kind)
+	m.SetQuestion(name, qtype)
 	m.SetEdns0(1232, false)
-	answer, err := c.exchange(ctx, server, m, nil)
+	resp, err := c.exchange(ctx, server, m, nil)
 	if err != nil {
 		return nil, fmt.Errorf("ask %s for %s: %w", server, name, err)
 	}
-	if answer.Rcode != miekg.RcodeSuccess && answer.Rcode != miekg.RcodeNameError {
-		return nil, fmt.Errorf("%s answers %s for %s", server, miekg.RcodeToString[answer.Rcode], name)
+	if resp.Rcode != miekg.RcodeSuccess && resp.Rcode != miekg.RcodeNameError {
+		return nil, fmt.Errorf("%s answers %s for %s", server, miekg.RcodeToString[resp.Rcode], name)
 	}
-	return answer, nil
+	return resp, nil
 }
 
-// follow returns the name that a name is an alias of, or the name itself.
-func (c *dnsClient) follow(ctx context.Context, name string) (string, error) {
-	for range maxAliases {
-		answer, err := c.ask(ctx, name, miekg.TypeCNAME)
+// resolveCNAME returns the name that a name is an alias of, or the name itself.
+func (c *dnsClient) resolveCNAME(ctx context.Context, name string) (string, error) {
+	for range maxCNAMEs {
+		resp, err := c.query(ctx, name, miekg.TypeCNAME)
 		if err != nil {
 			return "", err
 		}
-		i := slices.IndexFunc(answer.Answer, func(rr miekg.RR) bool { _, ok := rr.(*miekg.CNAME); return ok && sameName(rr.Header().Name, name) })
+		i := slices.IndexFunc(resp.Answer, func(rr miekg.RR) bool { _, ok := rr.(*miekg.CNAME); return ok && sameName(rr.Header().Name, name) })
 		if i < 0 {
 			return name, nil
 		}
-		name = miekg.CanonicalName(answer.Answer[i].(*miekg.CNAME).Target)
+		name = miekg.CanonicalName(resp.Answer[i].(*miekg.CNAME).Target)
 	}
 	return "", fmt.Errorf("%s is an alias of too many others", name)
 }
@@ -112,38 +112,38 @@ func sameName(a, b string) bool { return miekg.CanonicalName(a) == miekg.Canonic
 func (c *dnsClient) zoneOf(ctx context.Context, name string) (string, error) {
 	for _, start := range miekg.Split(name) {
 		zone := name[start:]
-		answer, err := c.ask(ctx, zone, miekg.TypeSOA)
+		resp, err := c.query(ctx, zone, miekg.TypeSOA)
 		if err != nil {
 			return "", err
 		}
-		if slices.ContainsFunc(answer.Answer, func(rr miekg.RR) bool { return rr.Header().Rrtype == miekg.TypeSOA && sameName(rr.Header().Name, zone) }) {
+		if slices.ContainsFunc(resp.Answer, func(rr miekg.RR) bool { return rr.Header().Rrtype == miekg.TypeSOA && sameName(rr.Header().Name, zone) }) {
 			return zone, nil
 		}
 	}
 	return "", fmt.Errorf("no zone has %s", name)
 }
 
-// authorities returns the addresses of the servers of a name's zone.
-func (c *dnsClient) authorities(ctx context.Context, name string) (servers []string, err error) {
+// authoritativeServers returns the addresses of the servers of a name's zone.
+func (c *dnsClient) authoritativeServers(ctx context.Context, name string) (servers []string, err error) {
 	zone, err := c.zoneOf(ctx, name)
 	if err != nil {
 		return nil, err
 	}
-	answer, err := c.ask(ctx, zone, miekg.TypeNS)
+	resp, err := c.query(ctx, zone, miekg.TypeNS)
 	if err != nil {
 		return nil, err
 	}
-	for _, rr := range answer.Answer {
+	for _, rr := range resp.Answer {
 		ns, ok := rr.(*miekg.NS)
 		if !ok {
 			continue
 		}
-		for _, kind := range [...]uint16{miekg.TypeA, miekg.TypeAAAA} { // IPv6 only where there is nothing else
-			addr, err := c.ask(ctx, ns.Ns, kind)
+		for _, qtype := range [...]uint16{miekg.TypeA, miekg.TypeAAAA} { // IPv6 only where there is nothing else
+			addr, err := c.query(ctx, ns.Ns, qtype)
 			if err != nil {
 				continue // the others count
 			}
-			if ip := addressIn(addr.Answer); ip.IsValid() {
+			if ip := firstAddress(addr.Answer); ip.IsValid() {
 				servers = append(servers, netip.AddrPortFrom(ip, 53).String())
 				break
 			}
@@ -155,7 +155,7 @@ func (c *dnsClient) authorities(ctx context.Context, name string) (servers []str
 	return servers, nil
 }
 
-func addressIn(records []miekg.RR) (ip netip.Addr) {
+func firstAddress(records []miekg.RR) (ip netip.Addr) {
 	for _, rr := range records {
 		switch rr := rr.(type) {
 		case *miekg.A:

@@ -92,7 +92,7 @@ func newCloud(t *testing.T) *cloud {
 // use adds and removes the records of a name and its wildcard.
 func (c *cloud) use(open func(environment, *dnsClient) (txtProvider, error), env environment, client *dnsClient) {
 	c.t.Helper()
-	client.poll = time.Millisecond
+	client.pollInterval = time.Millisecond
 	p, err := open(env, client)
 	if err != nil {
 		c.t.Fatal(err)
@@ -122,8 +122,8 @@ func (c *cloud) use(open func(environment, *dnsClient) (txtProvider, error), env
 			c.t.Fatalf("after step %d (-want +got):\n%s", i, diff)
 		}
 	}
-	if p, ok := p.(setProvider); ok {
-		if err := p.settled(c.t.Context()); err != nil {
+	if p, ok := p.(recordSetProvider); ok {
+		if err := p.waitForChanges(c.t.Context()); err != nil {
 			c.t.Error(err)
 		}
 		for id, questions := range c.pending {
@@ -157,7 +157,7 @@ func unquoted(records []string) (all []string) {
 
 // The examples of AWS's documentation.
 func TestAWSSignature(t *testing.T) {
-	keys := awsKeys{ID: "AKIDEXAMPLE", Secret: "wJalrXUtnFEMI/K7MDENG+bPxRfiCYEXAMPLEKEY"}
+	keys := awsCredentials{ID: "AKIDEXAMPLE", Secret: "wJalrXUtnFEMI/K7MDENG+bPxRfiCYEXAMPLEKEY"}
 	now := time.Date(2015, 8, 30, 12, 36, 0, 0, time.UTC)
 	for query, want := range map[string]string{
 		"":                            "5fa00fa31553b73ebf1942676e86291e8372ff2a2260956d9b8aae1d763fbf31",
@@ -172,7 +172,7 @@ func TestAWSSignature(t *testing.T) {
 }
 
 // route53Server plays Route 53 for one pair of keys.
-func route53Server(c *cloud, keys awsKeys) func(w http.ResponseWriter, r *http.Request, body []byte) {
+func route53Server(c *cloud, keys awsCredentials) func(w http.ResponseWriter, r *http.Request, body []byte) {
 	return func(w http.ResponseWriter, r *http.Request, body []byte) {
 		date, err := time.Parse("20060102T150405Z", r.Header.Get("X-Amz-Date"))
 		signed := keys.sign(r.Method, &url.URL{Host: r.Host, Path: r.URL.Path, RawQuery: r.URL.RawQuery}, body, "route53", "us-east-1", date)
@@ -233,7 +233,7 @@ func route53Server(c *cloud, keys awsKeys) func(w http.ResponseWriter, r *http.R
 }
 
 func TestRoute53(t *testing.T) {
-	keys := awsKeys{ID: "AKID", Secret: "secret", Token: "token"}
+	keys := awsCredentials{ID: "AKID", Secret: "secret", Token: "token"}
 	dir := t.TempDir()
 	write := func(name, text string) string {
 		file := filepath.Join(dir, name)
@@ -374,7 +374,7 @@ func TestGoogle(t *testing.T) {
 					case header["kid"] != "k1" || claims["iss"] != "weir@p.example" || claims["aud"] != "https://oauth2.googleapis.com/token":
 						http.Error(w, "invalid_grant", http.StatusBadRequest)
 						return
-					case claims["scope"] == googleDNS:
+					case claims["scope"] == googleDNSScope:
 						answer["access_token"] = "granted"
 					default:
 						answer["access_token"] = "own"
@@ -396,7 +396,7 @@ func TestGoogle(t *testing.T) {
 					}
 				case project + "/public/changes":
 					var change struct {
-						Additions []googleRecords
+						Additions []googleRecordSet
 						Deletions []map[string]any
 					}
 					if err := json.Unmarshal(body, &change); err != nil {

@@ -21,11 +21,11 @@ type execProvider struct {
 }
 
 func openExec(env environment, _ *dnsClient) (txtProvider, error) {
-	need, err := env.need("EXEC_PATH")
+	values, err := env.require("EXEC_PATH")
 	if err != nil {
 		return nil, err
 	}
-	return execProvider{need[0], env("EXEC_MODE") == "RAW"}, nil
+	return execProvider{values[0], env("EXEC_MODE") == "RAW"}, nil
 }
 
 func (p execProvider) add(ctx context.Context, r txtRecord) error    { return p.run(ctx, "present", r) }
@@ -34,14 +34,14 @@ func (p execProvider) remove(ctx context.Context, r txtRecord) error { return p.
 func (p execProvider) run(ctx context.Context, verb string, r txtRecord) error {
 	args := []string{verb, r.name, r.value}
 	if p.raw {
-		args = []string{verb, "--", r.domain, r.token, r.answer}
+		args = []string{verb, "--", r.domain, r.token, r.keyAuth}
 	}
 	cmd := exec.CommandContext(ctx, p.program, args...)
 	cmd.WaitDelay = time.Second // a process that it leaves behind may hold its output
 	out, err := cmd.CombinedOutput()
 	if err != nil && !errors.Is(err, exec.ErrWaitDelay) {
-		const most = 500 // bytes of what it says
-		return fmt.Errorf("%s %s: %w: %s", p.program, verb, err, strings.TrimSpace(string(bytes.ToValidUTF8(out[:min(len(out), most)], nil))))
+		const maxOutput = 500 // bytes of what it says
+		return fmt.Errorf("%s %s: %w: %s", p.program, verb, err, strings.TrimSpace(string(bytes.ToValidUTF8(out[:min(len(out), maxOutput)], nil))))
 	}
 	return nil
 }
@@ -55,11 +55,11 @@ type httpReq struct {
 }
 
 func openHTTPReq(env environment, c *dnsClient) (txtProvider, error) {
-	need, err := env.need("HTTPREQ_ENDPOINT")
+	values, err := env.require("HTTPREQ_ENDPOINT")
 	if err != nil {
 		return nil, err
 	}
-	p := &httpReq{net: c.net, endpoint: strings.TrimSuffix(need[0], "/"), raw: env("HTTPREQ_MODE") == "RAW"}
+	p := &httpReq{net: c.net, endpoint: strings.TrimSuffix(values[0], "/"), raw: env("HTTPREQ_MODE") == "RAW"}
 	login, err := env.getAll("HTTPREQ_USERNAME", "HTTPREQ_PASSWORD")
 	p.user, p.password = login[0], login[1]
 	return p, err
@@ -69,14 +69,14 @@ func (p *httpReq) add(ctx context.Context, r txtRecord) error    { return p.post
 func (p *httpReq) remove(ctx context.Context, r txtRecord) error { return p.post(ctx, "/cleanup", r) }
 
 func (p *httpReq) post(ctx context.Context, path string, r txtRecord) error {
-	send := map[string]string{"fqdn": r.name, "value": r.value}
+	body := map[string]string{"fqdn": r.name, "value": r.value}
 	if p.raw {
-		send = map[string]string{"domain": r.domain, "token": r.token, "keyAuth": r.answer}
+		body = map[string]string{"domain": r.domain, "token": r.token, "keyAuth": r.keyAuth}
 	}
 	header := make(http.Header)
 	if p.user != "" || p.password != "" {
 		auth := &http.Request{Header: header}
 		auth.SetBasicAuth(p.user, p.password)
 	}
-	return p.net.requestJSON(ctx, http.MethodPost, p.endpoint+path, header, send, nil)
+	return p.net.requestJSON(ctx, http.MethodPost, p.endpoint+path, header, body, nil)
 }

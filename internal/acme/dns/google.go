@@ -21,7 +21,7 @@ import (
 // google changes records in Google Cloud DNS.
 type google struct {
 	net     Network
-	token   *bearer
+	token   *tokenSource
 	project func(ctx context.Context) (string, error)
 	zone    string // ID; empty = it is looked for by name
 	private bool   // private zones, too
@@ -31,74 +31,74 @@ type google struct {
 
 func openGoogle(env environment, c *dnsClient) (txtProvider, error) {
 	p := &google{net: c.net, zone: env("GCE_ZONE_ID"), ttl: int(env.seconds("GCE_TTL", 2*time.Minute) / time.Second)}
-	p.pending.interval = cmp.Or(c.poll, 3*time.Second)
+	p.pending.interval = cmp.Or(c.pollInterval, 3*time.Second)
 	p.private, _ = strconv.ParseBool(env("GCE_ALLOW_PRIVATE_ZONE"))
-	account, err := googleAccountOf(env)
+	creds, err := findGoogleCredentials(env)
 	if err != nil {
 		return nil, err
 	}
-	p.token = account.bearer(env, c.net)
-	p.project = func(ctx context.Context) (string, error) { return account.project(ctx, env, c.net) }
-	return setProvider{p}, nil
+	p.token = creds.tokenSource(env, c.net)
+	p.project = func(ctx context.Context) (string, error) { return creds.project(ctx, env, c.net) }
+	return recordSetProvider{p}, nil
 }
 
-func (p *google) record(value string) string { return `"` + value + `"` }
+func (p *google) format(value string) string { return `"` + value + `"` }
 
-func (p *google) call(ctx context.Context, method, url string, send, into any) error {
+func (p *google) call(ctx context.Context, method, url string, in, out any) error {
 	header, err := p.token.header(ctx)
 	if err != nil {
 		return err
 	}
-	return p.net.requestJSON(ctx, method, url, header, send, into)
+	return p.net.requestJSON(ctx, method, url, header, in, out)
 }
 
-// googleRecords is all records of a name and type.
-type googleRecords struct {
+// googleRecordSet is all records of a name and type.
+type googleRecordSet struct {
 	Name    string   `json:"name"`
 	Type    string   `json:"type"`
 	TTL     int      `json:"ttl"`
 	Records []string `json:"rrdatas"`
 }
 
-func (p *google) set(ctx context.Context, name string) (txtSet, error) {
+func (p *google) getSet(ctx context.Context, name string) (recordSet, error) {
 	project, err := p.project(ctx)
 	if err != nil {
-		return txtSet{}, err
+		return recordSet{}, err
 	}
 	zones := "https://dns.googleapis.com/dns/v1/projects/" + url.PathEscape(project) + "/managedZones"
 	zone := p.zone
 	if zone == "" {
-		if zone, err = zoneFor(name, func(name string) (string, error) { return p.findZone(ctx, zones, name) }); err != nil {
-			return txtSet{}, err
+		if zone, err = findZoneID(name, func(name string) (string, error) { return p.findZone(ctx, zones, name) }); err != nil {
+			return recordSet{}, err
 		}
 	}
 	zones += "/" + url.PathEscape(zone)
-	var now struct {
+	var current struct {
 		Sets []json.RawMessage `json:"rrsets"`
 	}
-	if err := p.call(ctx, http.MethodGet, zones+"/rrsets?"+url.Values{"name": {name}, "type": {"TXT"}}.Encode(), nil, &now); err != nil {
-		return txtSet{}, err
+	if err := p.call(ctx, http.MethodGet, zones+"/rrsets?"+url.Values{"name": {name}, "type": {"TXT"}}.Encode(), nil, &current); err != nil {
+		return recordSet{}, err
 	}
-	var all txtSet
-	for _, text := range now.Sets {
-		var set googleRecords
+	var all recordSet
+	for _, text := range current.Sets {
+		var set googleRecordSet
 		if err := json.Unmarshal(text, &set); err != nil {
-			return txtSet{}, err
+			return recordSet{}, err
 		}
 		all.records = append(all.records, set.Records...)
 	}
 	all.replace = func(ctx context.Context, records []string) error {
-		change := map[string]any{"deletions": now.Sets} // as they were read: others are refused
+		change := map[string]any{"deletions": current.Sets} // as they were read: others are refused
 		if len(records) > 0 {
-			change["additions"] = []googleRecords{{name, "TXT", p.ttl, records}}
+			change["additions"] = []googleRecordSet{{name, "TXT", p.ttl, records}}
 		}
-		var made struct {
+		var created struct {
 			ID string `json:"id"`
 		}
-		if err := p.call(ctx, http.MethodPost, zones+"/changes", change, &made); err != nil {
+		if err := p.call(ctx, http.MethodPost, zones+"/changes", change, &created); err != nil {
 			return err
 		}
-		p.pending.urls = append(p.pending.urls, zones+"/changes/"+url.PathEscape(made.ID))
+		p.pending.urls = append(p.pending.urls, zones+"/changes/"+url.PathEscape(created.ID))
 		return nil
 	}
 	return all, nil
@@ -123,7 +123,7 @@ func (p *google) findZone(ctx context.Context, zones, name string) (string, erro
 	return "", nil
 }
 
-func (p *google) settled(ctx context.Context) error {
+func (p *google) waitForChanges(ctx context.Context) error {
 	return p.pending.wait(ctx, func(url string) (bool, error) {
 		var change struct {
 			Status string `json:"status"`
@@ -134,13 +134,13 @@ func (p *google) settled(ctx context.Context) error {
 }
 
 const (
-	googleTokens = "https://oauth2.googleapis.com/token"
-	googleDNS    = "https://www.googleapis.com/auth/ndev.clouddns.readwrite"
-	googleCloud  = "https://www.googleapis.com/auth/cloud-platform" // needed to act as another account
+	googleTokenURL   = "https://oauth2.googleapis.com/token"
+	googleDNSScope   = "https://www.googleapis.com/auth/ndev.clouddns.readwrite"
+	googleCloudScope = "https://www.googleapis.com/auth/cloud-platform" // needed to act as another account
 )
 
-// googleAccount is the content of a file with credentials.
-type googleAccount struct {
+// googleCredentials is the content of a file with credentials.
+type googleCredentials struct {
 	Type    string `json:"type"` // service_account or authorized_user; empty = that of this machine
 	Project string `json:"project_id"`
 
@@ -155,8 +155,8 @@ type googleAccount struct {
 	QuotaProject string `json:"quota_project_id"`
 }
 
-// googleAccountOf looks for credentials where Google's own programs do.
-func googleAccountOf(env environment) (a googleAccount, err error) {
+// findGoogleCredentials looks for credentials where Google's own programs do.
+func findGoogleCredentials(env environment) (a googleCredentials, err error) {
 	text, err := env.get("GCE_SERVICE_ACCOUNT")
 	if err != nil {
 		return a, err
@@ -184,7 +184,7 @@ func googleAccountOf(env environment) (a googleAccount, err error) {
 }
 
 // project returns the project that has the zones.
-func (a googleAccount) project(ctx context.Context, env environment, net Network) (string, error) {
+func (a googleCredentials) project(ctx context.Context, env environment, net Network) (string, error) {
 	if name := cmp.Or(env("GCE_PROJECT"), a.Project, a.QuotaProject); name != "" {
 		return name, nil
 	}
@@ -195,31 +195,31 @@ func (a googleAccount) project(ctx context.Context, env environment, net Network
 	return string(name), nil
 }
 
-// bearer returns what authenticates requests, perhaps as another account.
-func (a googleAccount) bearer(env environment, net Network) *bearer {
+// tokenSource returns what authenticates requests, perhaps as another account.
+func (a googleCredentials) tokenSource(env environment, net Network) *tokenSource {
 	if token := env("GCE_ACCESS_TOKEN"); token != "" {
-		return fixedToken(token)
+		return staticToken(token)
 	}
-	other := env("GCE_IMPERSONATE_SERVICE_ACCOUNT")
-	if other == "" {
-		return &bearer{get: func(ctx context.Context) (accessToken, error) { return a.token(ctx, env, net, googleDNS) }}
+	target := env("GCE_IMPERSONATE_SERVICE_ACCOUNT")
+	if target == "" {
+		return &tokenSource{fetch: func(ctx context.Context) (accessToken, error) { return a.token(ctx, env, net, googleDNSScope) }}
 	}
-	own := &bearer{get: func(ctx context.Context) (accessToken, error) { return a.token(ctx, env, net, googleCloud) }}
-	return &bearer{get: func(ctx context.Context) (accessToken, error) {
-		header, err := own.header(ctx)
+	source := &tokenSource{fetch: func(ctx context.Context) (accessToken, error) { return a.token(ctx, env, net, googleCloudScope) }}
+	return &tokenSource{fetch: func(ctx context.Context) (accessToken, error) {
+		header, err := source.header(ctx)
 		if err != nil {
 			return accessToken{}, err
 		}
-		var answer struct {
+		var resp struct {
 			Token string `json:"accessToken"`
 		}
-		address := "https://iamcredentials.googleapis.com/v1/projects/-/serviceAccounts/" + url.PathEscape(other) + ":generateAccessToken"
-		err = net.requestJSON(ctx, http.MethodPost, address, header, map[string]any{"scope": []string{googleDNS}, "lifetime": "3600s"}, &answer)
-		return accessToken{answer.Token, "3600"}, err
+		address := "https://iamcredentials.googleapis.com/v1/projects/-/serviceAccounts/" + url.PathEscape(target) + ":generateAccessToken"
+		err = net.requestJSON(ctx, http.MethodPost, address, header, map[string]any{"scope": []string{googleDNSScope}, "lifetime": "3600s"}, &resp)
+		return accessToken{resp.Token, "3600"}, err
 	}}
 }
 
-func (a googleAccount) token(ctx context.Context, env environment, net Network, scope string) (t accessToken, err error) {
+func (a googleCredentials) token(ctx context.Context, env environment, net Network, scope string) (t accessToken, err error) {
 	form := url.Values{"grant_type": {"refresh_token"}, "client_id": {a.ClientID}, "client_secret": {a.ClientSecret}, "refresh_token": {a.RefreshToken}}
 	switch a.Type {
 	case "":
@@ -235,15 +235,15 @@ func (a googleAccount) token(ctx context.Context, env environment, net Network, 
 			return t, fmt.Errorf("the private key of the service account: %w", err)
 		}
 		now := time.Now()
-		assertion, err := signedClaims(key, map[string]any{"kid": a.KeyID}, map[string]any{
-			"iss": a.Email, "scope": scope, "aud": cmp.Or(a.TokenURL, googleTokens), "iat": now.Unix(), "exp": now.Add(time.Hour).Unix(),
+		assertion, err := signJWT(key, map[string]any{"kid": a.KeyID}, map[string]any{
+			"iss": a.Email, "scope": scope, "aud": cmp.Or(a.TokenURL, googleTokenURL), "iat": now.Unix(), "exp": now.Add(time.Hour).Unix(),
 		})
 		if err != nil {
 			return t, err
 		}
 		form = url.Values{"grant_type": {"urn:ietf:params:oauth:grant-type:jwt-bearer"}, "assertion": {assertion}}
 	}
-	return net.getToken(ctx, cmp.Or(a.TokenURL, googleTokens), form)
+	return net.getToken(ctx, cmp.Or(a.TokenURL, googleTokenURL), form)
 }
 
 // googleMetadata asks the machine that weir runs on.
@@ -251,7 +251,7 @@ func googleMetadata(ctx context.Context, env environment, net Network, path stri
 	ctx, cancel := context.WithTimeout(ctx, metadataTimeout)
 	defer cancel()
 	host := cmp.Or(env("GCE_METADATA_HOST"), "169.254.169.254")
-	text, err := net.direct().request(ctx, http.MethodGet, "http://"+host+"/computeMetadata/v1/"+path, http.Header{"Metadata-Flavor": {"Google"}}, nil)
+	text, err := net.withoutProxy().request(ctx, http.MethodGet, "http://"+host+"/computeMetadata/v1/"+path, http.Header{"Metadata-Flavor": {"Google"}}, nil)
 	if err == nil && len(strings.TrimSpace(string(text))) == 0 {
 		err = errors.New("it answers with nothing")
 	}

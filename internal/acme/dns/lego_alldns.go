@@ -131,7 +131,7 @@ import (
 )
 
 // moreProviders are the other providers of lego's that need no further modules.
-var moreProviders = map[string]dnsProvider{
+var moreProviders = map[string]factory{
 	"allinkl":        openLego(allinkl.NewDNSProvider),
 	"alwaysdata":     openLego(alwaysdata.NewDNSProvider),
 	"anexia":         openLego(anexia.NewDNSProvider),

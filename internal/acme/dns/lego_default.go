@@ -3,4 +3,4 @@
 package dns
 
 // moreProviders are those that the build tag alldns adds.
-var moreProviders map[string]dnsProvider
+var moreProviders map[string]factory

@@ -18,39 +18,39 @@ import (
 
 // accessToken is the answer of an OAuth 2.0 server (RFC 6749, section 5.1).
 type accessToken struct {
-	Token   string      `json:"access_token"`
-	Seconds json.Number `json:"expires_in"` // some servers send a string
+	Token     string      `json:"access_token"`
+	ExpiresIn json.Number `json:"expires_in"` // some servers send a string
 }
 
-// bearer authenticates requests by a token, which it gets anew before it expires.
-type bearer struct {
-	get     func(ctx context.Context) (accessToken, error)
+// tokenSource authenticates requests by a token, which it gets anew before it expires.
+type tokenSource struct {
+	fetch   func(ctx context.Context) (accessToken, error)
 	token   string
 	expires time.Time
 }
 
-// fixedToken returns a bearer of a token that somebody else has got.
-func fixedToken(token string) *bearer {
-	return &bearer{token: token, expires: time.Now().Add(24 * time.Hour)}
+// staticToken returns a bearer of a token that somebody else has got.
+func staticToken(token string) *tokenSource {
+	return &tokenSource{token: token, expires: time.Now().Add(24 * time.Hour)}
 }
 
-func (b *bearer) header(ctx context.Context) (http.Header, error) {
-	if time.Until(b.expires) < time.Minute {
-		t, err := b.get(ctx)
+func (s *tokenSource) header(ctx context.Context) (http.Header, error) {
+	if time.Until(s.expires) < time.Minute {
+		t, err := s.fetch(ctx)
 		if err != nil {
 			return nil, err
 		}
 		if t.Token == "" {
 			return nil, errors.New("the provider has answered without an access token")
 		}
-		seconds, _ := t.Seconds.Int64() // none = each request needs a new one
-		b.token, b.expires = t.Token, time.Now().Add(time.Duration(seconds)*time.Second)
+		seconds, _ := t.ExpiresIn.Int64() // none = each request needs a new one
+		s.token, s.expires = t.Token, time.Now().Add(time.Duration(seconds)*time.Second)
 	}
-	return http.Header{"Authorization": {"Bearer " + b.token}}, nil
+	return http.Header{"Authorization": {"Bearer " + s.token}}, nil
 }
 
-// signedClaims returns a JSON Web Token, signed with RS256 (RFC 7515, RFC 7519).
-func signedClaims(key *rsa.PrivateKey, header, claims map[string]any) (string, error) {
+// signJWT returns a JSON Web Token, signed with RS256 (RFC 7515, RFC 7519).
+func signJWT(key *rsa.PrivateKey, header, claims map[string]any) (string, error) {
 	header["alg"], header["typ"] = "RS256", "JWT"
 	var parts []string
 	for _, part := range [...]map[string]any{header, claims} {

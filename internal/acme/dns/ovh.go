@@ -20,17 +20,17 @@ type ovh struct {
 	endpoint string
 	ttl      int
 
-	key, secret, consumer string  // of an application
-	token                 *bearer // instead of them; nil = none
+	key, secret, consumer string       // of an application
+	token                 *tokenSource // instead of them; nil = none
 
-	ahead time.Duration // this machine's clock, against OVH's
-	timed bool          // ahead is known
+	clockOffset time.Duration // this machine's clock, against OVH's
+	hasOffset   bool          // ahead is known
 
-	records map[txtRecord]int64 // IDs
+	recordIDs map[txtRecord]int64 // IDs
 }
 
-// ovhPlaces are the APIs with their servers for OAuth 2.0, by the names that OVH gives them.
-var ovhPlaces = map[string][2]string{
+// ovhEndpoints are the APIs with their servers for OAuth 2.0, by the names that OVH gives them.
+var ovhEndpoints = map[string][2]string{
 	"ovh-eu": {"https://eu.api.ovh.com/1.0", "https://www.ovh.com/auth/oauth2/token"},
 	"ovh-ca": {"https://ca.api.ovh.com/1.0", "https://ca.ovh.com/auth/oauth2/token"},
 	"ovh-us": {"https://api.us.ovhcloud.com/1.0", "https://us.ovhcloud.com/auth/oauth2/token"},
@@ -41,34 +41,34 @@ func openOVH(env environment, c *dnsClient) (txtProvider, error) {
 	if err != nil {
 		return nil, err
 	}
-	place, ok := ovhPlaces[cmp.Or(name, "ovh-eu")]
+	urls, ok := ovhEndpoints[cmp.Or(name, "ovh-eu")]
 	if !ok {
-		if place[0] = strings.TrimSuffix(name, "/"); !strings.Contains(name, "://") {
+		if urls[0] = strings.TrimSuffix(name, "/"); !strings.Contains(name, "://") {
 			return nil, fmt.Errorf("OVH_ENDPOINT: there is no %q, only ovh-eu, ovh-ca and ovh-us", name)
 		}
 	}
-	p := &ovh{client: c, endpoint: place[0], ttl: int(env.seconds("OVH_TTL", 2*time.Minute) / time.Second), records: make(map[txtRecord]int64)}
+	p := &ovh{client: c, endpoint: urls[0], ttl: int(env.seconds("OVH_TTL", 2*time.Minute) / time.Second), recordIDs: make(map[txtRecord]int64)}
 	values, err := env.getAll("OVH_ACCESS_TOKEN", "OVH_CLIENT_ID", "OVH_CLIENT_SECRET")
 	if err != nil {
 		return nil, err
 	}
 	switch {
 	case values[0] != "":
-		p.token = fixedToken(values[0])
+		p.token = staticToken(values[0])
 	case values[1] != "" && values[2] != "":
-		if place[1] == "" {
+		if urls[1] == "" {
 			return nil, errors.New("OVH_CLIENT_ID needs ovh-eu, ovh-ca or ovh-us as OVH_ENDPOINT")
 		}
-		p.token = &bearer{get: func(ctx context.Context) (accessToken, error) {
+		p.token = &tokenSource{fetch: func(ctx context.Context) (accessToken, error) {
 			form := url.Values{"grant_type": {"client_credentials"}, "client_id": {values[1]}, "client_secret": {values[2]}, "scope": {"all"}}
-			return c.net.getToken(ctx, place[1], form)
+			return c.net.getToken(ctx, urls[1], form)
 		}}
 	default:
-		need, err := env.need("OVH_APPLICATION_KEY", "OVH_APPLICATION_SECRET", "OVH_CONSUMER_KEY")
+		keys, err := env.require("OVH_APPLICATION_KEY", "OVH_APPLICATION_SECRET", "OVH_CONSUMER_KEY")
 		if err != nil {
 			return nil, err
 		}
-		p.key, p.secret, p.consumer = need[0], need[1], need[2]
+		p.key, p.secret, p.consumer = keys[0], keys[1], keys[2]
 	}
 	return p, nil
 }
@@ -79,14 +79,14 @@ func (p *ovh) add(ctx context.Context, r txtRecord) error {
 		return err
 	}
 	host := strings.TrimSuffix(strings.TrimSuffix(r.name, zone), ".")
-	var made struct {
+	var created struct {
 		ID int64 `json:"id"`
 	}
 	record := map[string]any{"fieldType": "TXT", "subDomain": host, "target": r.value, "ttl": p.ttl}
-	if err := p.call(ctx, http.MethodPost, zonePath(zone)+"/record", record, &made); err != nil {
+	if err := p.call(ctx, http.MethodPost, zonePath(zone)+"/record", record, &created); err != nil {
 		return err
 	}
-	p.records[r] = made.ID
+	p.recordIDs[r] = created.ID
 	return p.call(ctx, http.MethodPost, zonePath(zone)+"/refresh", nil, nil)
 }
 
@@ -95,7 +95,7 @@ func (p *ovh) remove(ctx context.Context, r txtRecord) error {
 	if err != nil {
 		return err
 	}
-	if err := p.call(ctx, http.MethodDelete, fmt.Sprintf("%s/record/%d", zonePath(zone), p.records[r]), nil, nil); err != nil {
+	if err := p.call(ctx, http.MethodDelete, fmt.Sprintf("%s/record/%d", zonePath(zone), p.recordIDs[r]), nil, nil); err != nil {
 		return err
 	}
 	return p.call(ctx, http.MethodPost, zonePath(zone)+"/refresh", nil, nil)
@@ -103,29 +103,29 @@ func (p *ovh) remove(ctx context.Context, r txtRecord) error {
 
 func zonePath(zone string) string { return "/domain/zone/" + strings.TrimSuffix(zone, ".") }
 
-func (p *ovh) call(ctx context.Context, method, path string, send, into any) error {
+func (p *ovh) call(ctx context.Context, method, path string, in, out any) error {
 	if p.token != nil {
 		header, err := p.token.header(ctx)
 		if err != nil {
 			return err
 		}
-		return p.client.net.requestJSON(ctx, method, p.endpoint+path, header, send, into)
+		return p.client.net.requestJSON(ctx, method, p.endpoint+path, header, in, out)
 	}
-	if !p.timed {
+	if !p.hasOffset {
 		var now int64
 		if err := p.client.net.requestJSON(ctx, http.MethodGet, p.endpoint+"/auth/time", make(http.Header), nil, &now); err != nil {
 			return err
 		}
-		p.ahead, p.timed = time.Since(time.Unix(now, 0)), true
+		p.clockOffset, p.hasOffset = time.Since(time.Unix(now, 0)), true
 	}
 	var body []byte
-	if send != nil {
-		body, _ = json.Marshal(send) // as requestJSON does, which reports any error
+	if in != nil {
+		body, _ = json.Marshal(in) // as requestJSON does, which reports any error
 	}
-	date := strconv.FormatInt(time.Now().Add(-p.ahead).Unix(), 10)
+	date := strconv.FormatInt(time.Now().Add(-p.clockOffset).Unix(), 10)
 	sum := sha1.Sum([]byte(strings.Join([]string{p.secret, p.consumer, method, p.endpoint + path, string(body), date}, "+")))
 	header := http.Header{
 		"X-Ovh-Application": {p.key}, "X-Ovh-Consumer": {p.consumer}, "X-Ovh-Timestamp": {date}, "X-Ovh-Signature": {fmt.Sprintf("$1$%x", sum)},
 	}
-	return p.client.net.requestJSON(ctx, method, p.endpoint+path, header, send, into)
+	return p.client.net.requestJSON(ctx, method, p.endpoint+path, header, in, out)
 }

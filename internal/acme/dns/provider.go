@@ -46,8 +46,8 @@ func (env environment) getAll(names ...string) (values []string, err error) {
 	return values, err
 }
 
-// need returns variables that must be set.
-func (env environment) need(names ...string) (values []string, err error) {
+// require returns variables that must be set.
+func (env environment) require(names ...string) (values []string, err error) {
 	values, err = env.getAll(names...)
 	if i := slices.Index(values, ""); err == nil && i >= 0 {
 		err = fmt.Errorf("the environment variable %s is missing", names[i])
@@ -56,22 +56,22 @@ func (env environment) need(names ...string) (values []string, err error) {
 }
 
 // seconds returns a variable with a number of seconds, or a default.
-func (env environment) seconds(name string, otherwise time.Duration) time.Duration {
+func (env environment) seconds(name string, fallback time.Duration) time.Duration {
 	if d, err := time.ParseDuration(env(name) + "s"); err == nil && d > 0 {
 		return d
 	}
-	return otherwise
+	return fallback
 }
 
-// dnsProvider makes a provider.
-type dnsProvider struct {
+// factory makes a provider.
+type factory struct {
 	prefix string // of its variables; empty = lego reads them
 	open   func(env environment, c *dnsClient) (txtProvider, error)
 }
 
-// dnsProviders are the providers by their names in Traefik.
-func dnsProviders() map[string]dnsProvider {
-	all := map[string]dnsProvider{
+// factories are the providers by their names in Traefik.
+func factories() map[string]factory {
+	all := map[string]factory{
 		"acme-dns":     {"ACME_DNS", openACMEDNS},
 		"azuredns":     {"AZURE", openAzure},
 		"azure":        {"AZURE", openAzure}, // the former name of azuredns
@@ -91,23 +91,23 @@ func dnsProviders() map[string]dnsProvider {
 }
 
 // Providers returns the names of the DNS providers.
-func Providers() []string { return slices.Sorted(maps.Keys(dnsProviders())) }
+func Providers() []string { return slices.Sorted(maps.Keys(factories())) }
 
 // legoProvider makes the record from the domain itself, and reads its variables from the environment.
 type legoProvider struct{ challenge.Provider }
 
 func (p legoProvider) add(ctx context.Context, r txtRecord) error {
-	return p.Present(ctx, r.domain, r.token, r.answer)
+	return p.Present(ctx, r.domain, r.token, r.keyAuth)
 }
 
 func (p legoProvider) remove(ctx context.Context, r txtRecord) error {
-	return p.CleanUp(ctx, r.domain, r.token, r.answer)
+	return p.CleanUp(ctx, r.domain, r.token, r.keyAuth)
 }
 
 // timeout returns how long records may take until they are visible.
 func (p legoProvider) timeout() time.Duration {
-	if own, ok := p.Provider.(challenge.ProviderTimeout); ok {
-		timeout, _ := own.Timeout()
+	if t, ok := p.Provider.(challenge.ProviderTimeout); ok {
+		timeout, _ := t.Timeout()
 		return max(timeout, propagationTimeout)
 	}
 	return propagationTimeout
@@ -115,8 +115,8 @@ func (p legoProvider) timeout() time.Duration {
 
 // openLego returns a function that opens a provider of lego's. They look for zones at the DNS servers of the last one that was opened:
 // the library has one client for the process.
-func openLego[P challenge.Provider](open func() (P, error)) dnsProvider {
-	return dnsProvider{open: func(_ environment, c *dnsClient) (txtProvider, error) {
+func openLego[P challenge.Provider](open func() (P, error)) factory {
+	return factory{open: func(_ environment, c *dnsClient) (txtProvider, error) {
 		p, err := open()
 		if err != nil {
 			return nil, err

@@ -53,7 +53,7 @@ func TestExecProvider(t *testing.T) {
 	if err := os.WriteFile(program, []byte("#!/bin/sh\n[ \"$2\" = bad. ] && echo no such zone && exit 3\necho \"$@\" >> "+dir+"/calls\n"), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	r := txtRecord{name: "_acme-challenge.a.example.", value: "-v", domain: "a.example", token: "t", answer: "t.p"}
+	r := txtRecord{name: "_acme-challenge.a.example.", value: "-v", domain: "a.example", token: "t", keyAuth: "t.p"}
 	for _, mode := range []string{"", "RAW"} {
 		p, err := openExec(env("EXEC_PATH", program, "EXEC_MODE", mode), nil)
 		if err != nil {
@@ -124,7 +124,7 @@ func localClient() *dnsClient { return &dnsClient{net: Network{Dial: weirtest.Di
 
 func TestHTTPReqProvider(t *testing.T) {
 	url, requests := recorder(t, "")
-	r := txtRecord{name: "_acme-challenge.a.example.", value: "v", domain: "a.example", token: "t", answer: "t.p"}
+	r := txtRecord{name: "_acme-challenge.a.example.", value: "v", domain: "a.example", token: "t", keyAuth: "t.p"}
 	for _, mode := range []string{"", "RAW"} {
 		p, err := openHTTPReq(env("HTTPREQ_ENDPOINT", url+"/base/", "HTTPREQ_MODE", mode, "HTTPREQ_USERNAME", "me", "HTTPREQ_PASSWORD", "secret"), localClient())
 		if err != nil {
@@ -209,10 +209,10 @@ func TestEnvironment(t *testing.T) {
 			t.Errorf("%s: %q, %v", name, got, err)
 		}
 	}
-	if _, err := e.need("C"); err == nil {
+	if _, err := e.require("C"); err == nil {
 		t.Error("a file that is missing is no error")
 	}
-	if _, err := e.need("A", "D"); err == nil || !strings.Contains(err.Error(), "D is missing") {
+	if _, err := e.require("A", "D"); err == nil || !strings.Contains(err.Error(), "D is missing") {
 		t.Errorf("a variable that is missing: %v", err)
 	}
 	if got := e.seconds("T", 0); got != 90*time.Second {
@@ -220,12 +220,12 @@ func TestEnvironment(t *testing.T) {
 	}
 }
 
-func TestKeyClause(t *testing.T) {
-	name, options := keyClause("# from tsig-keygen\nkey \"weir.example\" {\n\talgorithm hmac-sha256;\n\tsecret \"c2VjcmV0\";\n};\n")
+func TestParseTSIGKey(t *testing.T) {
+	name, options := parseTSIGKey("# from tsig-keygen\nkey \"weir.example\" {\n\talgorithm hmac-sha256;\n\tsecret \"c2VjcmV0\";\n};\n")
 	if name != "weir.example" || options["algorithm"] != "hmac-sha256" || options["secret"] != "c2VjcmV0" {
 		t.Errorf("%q %v", name, options)
 	}
-	if name, _ := keyClause("zone x {}"); name != "" {
+	if name, _ := parseTSIGKey("zone x {}"); name != "" {
 		t.Errorf("found the key %q", name)
 	}
 }

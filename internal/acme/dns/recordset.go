@@ -13,50 +13,52 @@ import (
 	"github.com/weirlb/weir/internal/backoff"
 )
 
-// txtSet is all TXT records of a name.
-type txtSet struct {
+// recordSet is all TXT records of a name.
+type recordSet struct {
 	records []string                                          // as the provider writes them
 	replace func(ctx context.Context, records []string) error // none = remove them
 }
 
-// setAPI is a DNS provider that changes all TXT records of a name together.
-type setAPI interface {
-	set(ctx context.Context, name string) (txtSet, error)
-	record(value string) string        // as the provider writes it
-	settled(ctx context.Context) error // returns when all servers have the changes
+// recordSetAPI is a DNS provider that changes all TXT records of a name together.
+type recordSetAPI interface {
+	getSet(ctx context.Context, name string) (recordSet, error)
+	format(value string) string               // as the provider writes it
+	waitForChanges(ctx context.Context) error // returns when all servers have the changes
 }
 
-// setProvider changes single records of such a provider.
-type setProvider struct{ setAPI }
+// recordSetProvider changes single records of such a provider.
+type recordSetProvider struct{ recordSetAPI }
 
-// changingSets is held while a set is read and replaced: a name and its wildcard may be ordered at the same time.
-var changingSets sync.Mutex
+// recordSetMu is held while a set is read and replaced: a name and its wildcard may be ordered at the same time.
+var recordSetMu sync.Mutex
 
-func (p setProvider) add(ctx context.Context, r txtRecord) error    { return p.change(ctx, r, true) }
-func (p setProvider) remove(ctx context.Context, r txtRecord) error { return p.change(ctx, r, false) }
+func (p recordSetProvider) add(ctx context.Context, r txtRecord) error { return p.change(ctx, r, true) }
+func (p recordSetProvider) remove(ctx context.Context, r txtRecord) error {
+	return p.change(ctx, r, false)
+}
 
-func (p setProvider) change(ctx context.Context, r txtRecord, wanted bool) error {
-	changingSets.Lock()
-	defer changingSets.Unlock()
-	own := p.record(r.value)
+func (p recordSetProvider) change(ctx context.Context, r txtRecord, present bool) error {
+	recordSetMu.Lock()
+	defer recordSetMu.Unlock()
+	record := p.format(r.value)
 	for try := 1; ; try++ {
-		all, err := p.set(ctx, r.name)
-		if err != nil || slices.Contains(all.records, own) == wanted {
+		set, err := p.getSet(ctx, r.name)
+		if err != nil || slices.Contains(set.records, record) == present {
 			return err
 		}
-		next := slices.DeleteFunc(slices.Clone(all.records), func(other string) bool { return other == own })
-		if wanted {
-			next = append(next, own)
+		next := slices.DeleteFunc(slices.Clone(set.records), func(other string) bool { return other == record })
+		if present {
+			next = append(next, record)
 		}
-		err = all.replace(ctx, next)
+		err = set.replace(ctx, next)
 		if try == 3 || !hasStatus(err, http.StatusConflict, http.StatusPreconditionFailed) { // another program has changed the set
 			return err
 		}
 	}
 }
 
-// zoneFor returns the ID that find has for the longest ending of a name.
-func zoneFor(name string, find func(zone string) (id string, err error)) (string, error) {
+// findZoneID returns the ID that find has for the longest ending of a name.
+func findZoneID(name string, find func(zone string) (id string, err error)) (string, error) {
 	for _, start := range miekg.Split(name) {
 		if id, err := find(name[start:]); id != "" || err != nil {
 			return id, err

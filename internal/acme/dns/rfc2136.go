@@ -25,11 +25,11 @@ type rfc2136 struct {
 }
 
 func openRFC2136(env environment, c *dnsClient) (txtProvider, error) {
-	need, err := env.need("RFC2136_NAMESERVER")
+	values, err := env.require("RFC2136_NAMESERVER")
 	if err != nil {
 		return nil, err
 	}
-	p := &rfc2136{server: need[0], ttl: uint32(env.seconds("RFC2136_TTL", 2*time.Minute) / time.Second)}
+	p := &rfc2136{server: values[0], ttl: uint32(env.seconds("RFC2136_TTL", 2*time.Minute) / time.Second)}
 	if _, _, err := net.SplitHostPort(p.server); err != nil {
 		p.server = net.JoinHostPort(p.server, "53")
 	}
@@ -40,13 +40,13 @@ func openRFC2136(env environment, c *dnsClient) (txtProvider, error) {
 	if p.key, err = env.get("RFC2136_TSIG_KEY"); err != nil || p.key == "" {
 		return p, err
 	}
-	need, err = env.need("RFC2136_TSIG_SECRET")
+	values, err = env.require("RFC2136_TSIG_SECRET")
 	if err != nil {
 		return nil, err
 	}
 	algorithm, err := env.get("RFC2136_TSIG_ALGORITHM")
 	algorithm = cmp.Or(algorithm, miekg.HmacSHA1) // the default of Traefik's provider
-	p.key, p.secret, p.algorithm = miekg.CanonicalName(p.key), need[0], miekg.CanonicalName(algorithm)
+	p.key, p.secret, p.algorithm = miekg.CanonicalName(p.key), values[0], miekg.CanonicalName(algorithm)
 	return p, err
 }
 
@@ -56,7 +56,7 @@ func (p *rfc2136) readKey(file string) error {
 	if err != nil {
 		return err
 	}
-	name, options := keyClause(string(text))
+	name, options := parseTSIGKey(string(text))
 	if name == "" || options["secret"] == "" || options["algorithm"] == "" {
 		return fmt.Errorf("%s has no key with algorithm and secret", file)
 	}
@@ -85,20 +85,20 @@ func (p *rfc2136) update(ctx context.Context, r txtRecord, change func(*miekg.Ms
 		m.SetTsig(p.key, p.algorithm, 300, time.Now().Unix())
 		secrets = map[string]string{p.key: p.secret}
 	}
-	answer, err := p.client.exchange(ctx, p.server, m, secrets)
+	resp, err := p.client.exchange(ctx, p.server, m, secrets)
 	if err != nil {
 		return fmt.Errorf("update %s at %s: %w", zone, p.server, err)
 	}
-	if answer.Rcode != miekg.RcodeSuccess {
-		return fmt.Errorf("update %s at %s: %s", zone, p.server, miekg.RcodeToString[answer.Rcode])
+	if resp.Rcode != miekg.RcodeSuccess {
+		return fmt.Errorf("update %s at %s: %s", zone, p.server, miekg.RcodeToString[resp.Rcode])
 	}
 	return nil
 }
 
-// keyClause reads the name and the options of the first key in a configuration of BIND:
+// parseTSIGKey reads the name and the options of the first key in a configuration of BIND:
 //
 //	key "NAME" { algorithm hmac-sha256; secret "..."; };
-func keyClause(text string) (name string, options map[string]string) {
+func parseTSIGKey(text string) (name string, options map[string]string) {
 	key := regexp.MustCompile(`(?s)\bkey\s+"?([^"\s{]+)"?\s*\{(.*?)\}`).FindStringSubmatch(text)
 	if key == nil {
 		return "", nil

@@ -28,16 +28,16 @@ type route53 struct {
 
 func openRoute53(env environment, c *dnsClient) (txtProvider, error) {
 	p := &route53{aws: aws{env: env, net: c.net}, zones: make(map[string]string)}
-	p.ttl, p.pending.interval = int(env.seconds("AWS_TTL", 10*time.Second)/time.Second), cmp.Or(c.poll, 4*time.Second)
+	p.ttl, p.pending.interval = int(env.seconds("AWS_TTL", 10*time.Second)/time.Second), cmp.Or(c.pollInterval, 4*time.Second)
 	partition := partitionOf(p.aws.region())
 	p.region = partition.region
 	p.endpoint = cmp.Or(env("AWS_ENDPOINT_URL_ROUTE_53"), env("AWS_ENDPOINT_URL"), "https://"+partition.route53+partition.suffix) + "/2013-04-01"
 	zone, err := env.get("AWS_HOSTED_ZONE_ID")
 	p.zone = strings.TrimPrefix(zone, "/hostedzone/")
 	p.private, _ = strconv.ParseBool(env("AWS_PRIVATE_ZONE"))
-	wait, wrong := strconv.ParseBool(env("AWS_WAIT_FOR_RECORD_SETS_CHANGED"))
-	p.wait = wait || wrong != nil
-	return setProvider{p}, err
+	wait, parseErr := strconv.ParseBool(env("AWS_WAIT_FOR_RECORD_SETS_CHANGED"))
+	p.wait = wait || parseErr != nil
+	return recordSetProvider{p}, err
 }
 
 // awsRecordSet is all records of a name and type.
@@ -50,25 +50,25 @@ type awsRecordSet struct {
 
 type awsRecord struct{ Value string }
 
-func (p *route53) call(ctx context.Context, method, pathAndQuery string, body []byte, into any) error {
-	if p.keys == (awsKeys{}) {
-		keys, err := p.findKeys(ctx)
+func (p *route53) call(ctx context.Context, method, pathAndQuery string, body []byte, out any) error {
+	if p.creds == (awsCredentials{}) {
+		keys, err := p.findCredentials(ctx)
 		if err != nil {
 			return fmt.Errorf("find the credentials: %w", err)
 		}
-		p.keys = keys
+		p.creds = keys
 	}
-	return p.requestWith(ctx, p.keys, method, "route53", p.region, p.endpoint+pathAndQuery, body, into)
+	return p.request(ctx, p.creds, method, "route53", p.region, p.endpoint+pathAndQuery, body, out)
 }
 
-func (p *route53) record(value string) string { return `"` + value + `"` }
+func (p *route53) format(value string) string { return `"` + value + `"` }
 
-func (p *route53) set(ctx context.Context, name string) (txtSet, error) {
+func (p *route53) getSet(ctx context.Context, name string) (recordSet, error) {
 	zone := p.zone
 	if zone == "" {
 		var err error
-		if zone, err = zoneFor(name, func(zone string) (string, error) { return p.findZone(ctx, zone) }); err != nil {
-			return txtSet{}, err
+		if zone, err = findZoneID(name, func(zone string) (string, error) { return p.findZone(ctx, zone) }); err != nil {
+			return recordSet{}, err
 		}
 	}
 	path := "/hostedzone/" + zone + "/rrset"
@@ -77,19 +77,19 @@ func (p *route53) set(ctx context.Context, name string) (txtSet, error) {
 	}
 	query := url.Values{"name": {name}, "type": {"TXT"}, "maxitems": {"1"}}
 	if err := p.call(ctx, http.MethodGet, path+"?"+query.Encode(), nil, &list); err != nil {
-		return txtSet{}, err
+		return recordSet{}, err
 	}
-	var all txtSet
-	now := awsRecordSet{Name: name, Type: "TXT", TTL: p.ttl}
+	var set recordSet
+	current := awsRecordSet{Name: name, Type: "TXT", TTL: p.ttl}
 	if len(list.Sets) > 0 && sameName(list.Sets[0].Name, name) && list.Sets[0].Type == "TXT" { // otherwise it is the next one in the zone
-		now = list.Sets[0]
+		current = list.Sets[0]
 	}
-	for _, r := range now.Records {
-		all.records = append(all.records, r.Value)
+	for _, r := range current.Records {
+		set.records = append(set.records, r.Value)
 	}
-	all.replace = func(ctx context.Context, records []string) error {
+	set.replace = func(ctx context.Context, records []string) error {
 		if len(records) == 0 {
-			return p.change(ctx, path, "DELETE", now)
+			return p.change(ctx, path, "DELETE", current)
 		}
 		next := awsRecordSet{Name: name, Type: "TXT", TTL: p.ttl}
 		for _, r := range records {
@@ -97,7 +97,7 @@ func (p *route53) set(ctx context.Context, name string) (txtSet, error) {
 		}
 		return p.change(ctx, path, "UPSERT", next)
 	}
-	return all, nil
+	return set, nil
 }
 
 // findZone returns the ID of a zone, "" if there is none.
@@ -140,14 +140,14 @@ func (p *route53) change(ctx context.Context, path, action string, set awsRecord
 	if err != nil {
 		return err
 	}
-	var made awsChange
-	if err = p.call(ctx, http.MethodPost, path, body, &made); err == nil && p.wait {
-		p.pending.urls = append(p.pending.urls, made.ID)
+	var created awsChange
+	if err = p.call(ctx, http.MethodPost, path, body, &created); err == nil && p.wait {
+		p.pending.urls = append(p.pending.urls, created.ID)
 	}
 	return err
 }
 
-func (p *route53) settled(ctx context.Context) error {
+func (p *route53) waitForChanges(ctx context.Context) error {
 	return p.pending.wait(ctx, func(path string) (bool, error) {
 		var change awsChange
 		err := p.call(ctx, http.MethodGet, path, nil, &change)

@@ -23,13 +23,13 @@ type Challenge struct {
 	Resolvers []string      // recursive DNS servers as ip:port; none = those of the system
 	Delay     time.Duration // before the first look at the records
 
-	Unchecked         bool // do not look at all
+	Unchecked         bool `json:"Unchecked"` // do not look at all
 	SkipAuthoritative bool // look only at Resolvers
 }
 
 const (
 	cleanUpTimeout = time.Minute
-	checkPause     = 2 * time.Second // between two looks
+	checkInterval  = 2 * time.Second // between two looks
 
 	propagationTimeout = 2 * time.Minute // unless the provider's variables have another one
 )
@@ -39,7 +39,7 @@ type txtRecord struct {
 	name  string // with a final dot
 	value string
 
-	domain, token, answer string // what both follow from; for providers that make them themselves
+	domain, token, keyAuth string // what both follow from; for providers that make them themselves
 }
 
 // txtProvider changes TXT records. Others with the same name must stay: a name and its wildcard are proved at one name.
@@ -58,86 +58,86 @@ type Solver struct {
 }
 
 // NewSolver returns a solver for one order.
-func NewSolver(o *Challenge, env func(name string) string, net Network) (*Solver, error) {
-	c, err := newDNSClient(o.Resolvers, net)
+func NewSolver(challenge *Challenge, env func(name string) string, net Network) (*Solver, error) {
+	c, err := newDNSClient(challenge.Resolvers, net)
 	if err != nil {
 		return nil, err
 	}
-	p, ok := dnsProviders()[o.Provider]
+	p, ok := factories()[challenge.Provider]
 	if !ok {
-		return nil, fmt.Errorf("no DNS provider %q", o.Provider)
+		return nil, fmt.Errorf("no DNS provider %q", challenge.Provider)
 	}
 	provider, err := p.open(env, c)
 	if err != nil {
-		return nil, fmt.Errorf("DNS provider %s: %w", o.Provider, err)
+		return nil, fmt.Errorf("DNS provider %s: %w", challenge.Provider, err)
 	}
 	timeout := environment(env).seconds(p.prefix+"_PROPAGATION_TIMEOUT", propagationTimeout)
 	if lego, ok := provider.(legoProvider); ok {
 		timeout = lego.timeout()
 	}
-	return &Solver{Challenge: o, provider: provider, client: c, timeout: timeout}, nil
+	return &Solver{Challenge: challenge, provider: provider, client: c, timeout: timeout}, nil
 }
 
-func (d *Solver) Present(ctx context.Context, domain, answer string) (remove func(), err error) {
-	sum := sha256.Sum256([]byte(answer))
-	token, _, _ := strings.Cut(answer, ".")
-	r := txtRecord{value: base64.RawURLEncoding.EncodeToString(sum[:]), domain: domain, token: token, answer: answer}
-	if r.name, err = d.client.follow(ctx, miekg.Fqdn("_acme-challenge."+domain)); err != nil {
+func (s *Solver) Present(ctx context.Context, domain, keyAuth string) (cleanUp func(), err error) {
+	sum := sha256.Sum256([]byte(keyAuth))
+	token, _, _ := strings.Cut(keyAuth, ".")
+	r := txtRecord{value: base64.RawURLEncoding.EncodeToString(sum[:]), domain: domain, token: token, keyAuth: keyAuth}
+	if r.name, err = s.client.resolveCNAME(ctx, miekg.Fqdn("_acme-challenge."+domain)); err != nil {
 		return nil, err
 	}
 	// Some providers refuse to add a record again, which an attempt that was cut short has left.
-	if err := d.provider.add(ctx, r); err != nil && d.visible(ctx, r) != nil {
+	if err := s.provider.add(ctx, r); err != nil && s.checkPropagation(ctx, r) != nil {
 		return nil, err
 	}
-	d.added = append(d.added, r)
+	s.added = append(s.added, r)
 	return func() {
-		d.added = slices.DeleteFunc(d.added, func(other txtRecord) bool { return other == r })
+		s.added = slices.DeleteFunc(s.added, func(other txtRecord) bool { return other == r })
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanUpTimeout)
 		defer cancel()
-		_ = d.provider.remove(ctx, r) // it does no harm where it stays
+		_ = s.provider.remove(ctx, r) // it does no harm where it stays
 	}, nil
 }
 
 // Wait waits until the CA can see all records.
-func (d *Solver) Wait(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, d.timeout+d.Delay)
+func (s *Solver) Wait(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, s.timeout+s.Delay)
 	defer cancel()
-	if p, ok := d.provider.(setProvider); ok {
-		if err := p.settled(ctx); err != nil {
+	if p, ok := s.provider.(recordSetProvider); ok {
+		if err := p.waitForChanges(ctx); err != nil {
 			return err
 		}
 	}
-	if backoff.Sleep(ctx, d.Delay) != nil {
+	if backoff.Sleep(ctx, s.Delay) != nil {
 		return context.Cause(ctx)
 	}
-	if d.Unchecked {
+	if s.Unchecked {
 		return nil
 	}
-	for _, r := range d.added {
+	for _, r := range s.added {
 		for {
-			err := d.visible(ctx, r)
+			err := s.checkPropagation(ctx, r)
 			if err == nil {
 				break
 			}
-			if backoff.Sleep(ctx, checkPause) != nil {
-				return fmt.Errorf("the record of the challenge is not visible after %s: %w", d.timeout, err)
+			if backoff.Sleep(ctx, checkInterval) != nil {
+				return fmt.Errorf("the record of the challenge is not visible after %s: %w", s.timeout, err)
 			}
 		}
 	}
 	return nil
 }
 
-// visible returns an error while a server does not have a record.
-func (d *Solver) visible(ctx context.Context, r txtRecord) error {
-	servers := d.client.servers
-	if !d.SkipAuthoritative {
+// checkPropagation returns an error while a server does not have a record.
+func (s *Solver) checkPropagation(ctx context.Context, r txtRecord) error {
+	servers := s.client.servers
+	if !s.SkipAuthoritative {
 		var err error
-		if servers, err = d.client.authorities(ctx, r.name); err != nil {
+		if servers, err = s.client.authoritativeServers(ctx, r.name); err != nil {
 			return err
 		}
 	}
 	for _, server := range servers {
-		answer, err := d.client.askServer(ctx, server, r.name, miekg.TypeTXT)
+		resp, err := s.client.queryServer(ctx, server, r.name, miekg.TypeTXT)
 		if err != nil {
 			return err
 		}
@@ -145,7 +145,7 @@ func (d *Solver) visible(ctx context.Context, r txtRecord) error {
 			txt, ok := rr.(*miekg.TXT)
 			return ok && strings.Join(txt.Txt, "") == r.value
 		}
-		if !slices.ContainsFunc(answer.Answer, has) {
+		if !slices.ContainsFunc(resp.Answer, has) {
 			return fmt.Errorf("%s does not have it at %s", server, r.name)
 		}
 	}
