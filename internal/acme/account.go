@@ -11,22 +11,22 @@ import (
 	"github.com/go-jose/go-jose/v4"
 )
 
-// account is an account at a CA, as it is stored. It is immutable.
+// account is a stored ACME account. It is immutable.
 type account struct {
 	Format  int       `json:"format"`
 	CA      string    `json:"ca"`
 	Email   string    `json:"email,omitempty"`
 	KeyID   string    `json:"eabKeyID,omitempty"`
-	Key     string    `json:"key"`              // PEM; made and saved before the CA hears of it
-	URL     string    `json:"url,omitempty"`    // empty = not registered yet
-	RetryAt time.Time `json:"retryAt,omitzero"` // the CA wants no request before
+	Key     string    `json:"key"`              // PEM; saved before the account is registered
+	URL     string    `json:"url,omitempty"`    // empty until the account is registered
+	RetryAt time.Time `json:"retryAt,omitzero"` // the CA's Retry-After for the whole account
 	Changed time.Time `json:"changed,omitzero"`
 
 	unknown  unknownFields
-	imported bool // from another program's file, and not saved yet
+	imported bool // imported from Traefik and not saved yet
 }
 
-// accountID returns the identity of a resolver's account. Resolvers may share one.
+// accountID identifies a resolver's account. Resolvers may share an account.
 func accountID(r *Resolver) string {
 	sum := sha256.Sum256([]byte(r.CA + "\n" + r.Email + "\n" + r.EAB.KeyID))
 	return hex.EncodeToString(sum[:16])
@@ -36,7 +36,7 @@ func (a *account) id() string {
 	return accountID(&Resolver{CA: a.CA, Email: a.Email, EAB: EAB{KeyID: a.KeyID}})
 }
 
-// with returns a changed copy.
+// with returns a modified copy.
 func (a *account) with(change func(*account)) *account {
 	c := *a
 	change(&c)
@@ -51,13 +51,13 @@ func (a *account) check() error {
 	return err
 }
 
-// newAccount makes the key of a resolver's account.
+// newAccount returns an unregistered account with a new key.
 func newAccount(r *Resolver) (*account, error) {
 	key, err := newKey("EC256")
 	return &account{Format: recordFormat, CA: r.CA, Email: r.Email, KeyID: r.EAB.KeyID, Key: key}, err
 }
 
-// thumbprintOf returns the thumbprint of an account's key, which is a part of all answers to challenges (RFC 8555, section 8.1).
+// thumbprintOf returns the account key's thumbprint, a part of every key authorization (RFC 8555, section 8.1).
 func thumbprintOf(a *account) (string, error) {
 	key, err := decodeKey(a.Key)
 	if err != nil {

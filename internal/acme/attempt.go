@@ -14,33 +14,33 @@ import (
 	"github.com/weirlb/weir/internal/backoff"
 )
 
-// orderAPI is a CA, as an order sees it.
+// orderAPI is the part of the ACME API that an attempt uses.
 type orderAPI interface {
 	newOrder(ctx context.Context, names []string, replaces string) (lego.ExtendedOrder, error)
 	getOrder(ctx context.Context, url string) (lego.ExtendedOrder, error)
 	getAuthorization(ctx context.Context, url string) (lego.Authorization, error)
-	startValidation(ctx context.Context, url string) error // tells the CA to look at a challenge
+	startValidation(ctx context.Context, url string) error // takes the URL of a challenge
 	finalize(ctx context.Context, url string, csr []byte) (lego.ExtendedOrder, error)
-	getChains(ctx context.Context, url string) ([]string, error) // the CA's default first
+	getChains(ctx context.Context, url string) ([]string, error) // returns the default chain first
 }
 
-// attempt gets one certificate. It goes on where a former attempt has stopped, perhaps in another process.
+// attempt obtains one certificate. It resumes the order of an earlier attempt, even one made by another process.
 type attempt struct {
 	orderAPI
 	resolver *Resolver
 	solvers  solvers
-	record   *Record // as saved
-	replaces string  // ID of the certificate that the new one follows; empty = none
+	record   *Record // the last saved state
+	replaces string  // ARI ID of the certificate to replace; empty if there is none
 	save     func(*Record) error
 
-	thumbprint string // of the account's key
+	thumbprint string // thumbprint of the account key
 
-	order  lego.ExtendedOrder // as the CA has last described it
-	placed bool               // by this attempt
-	polls  int                // without a change
+	order  lego.ExtendedOrder // as last received from the CA
+	placed bool               // whether this attempt placed the order
+	polls  int                // sets the polling backoff; reset by finalization
 }
 
-// run returns when the certificate is saved.
+// run advances the order until the certificate is saved or a step fails.
 func (a *attempt) run(ctx context.Context) error {
 	for {
 		var err error
@@ -68,7 +68,7 @@ func (a *attempt) run(ctx context.Context) error {
 	}
 }
 
-// update saves a change of the record.
+// update changes the record and saves it.
 func (a *attempt) update(change func(*Record)) error {
 	r := a.record.with(change)
 	if err := a.save(r); err != nil {
@@ -91,7 +91,7 @@ func (a *attempt) placeOrder(ctx context.Context) error {
 	o := *a.record.Order
 	order, err := a.newOrder(ctx, a.record.Names, o.Replaces)
 	if o.Replaces != "" && isRejection(err) {
-		// The CA has replaced that certificate already, or it belongs to another account.
+		// The certificate was already replaced, or belongs to another account.
 		o.Replaces = ""
 		order, err = a.newOrder(ctx, a.record.Names, "")
 	}
@@ -102,7 +102,7 @@ func (a *attempt) placeOrder(ctx context.Context) error {
 	return a.update(func(r *Record) { r.Order = &o })
 }
 
-// isRejection reports whether the CA has understood a request and does not want it. Rate limits and its own failures do not count.
+// isRejection reports whether the CA rejected a request with a client error other than a rate limit.
 func isRejection(err error) bool {
 	var p *lego.ProblemDetails
 	return errors.As(err, &p) && p.HTTPStatus >= 400 && p.HTTPStatus < 500 && p.HTTPStatus != http.StatusTooManyRequests
@@ -110,7 +110,7 @@ func isRejection(err error) bool {
 
 func (a *attempt) refreshOrder(ctx context.Context) error {
 	order, err := a.getOrder(ctx, a.record.Order.URL)
-	if err != nil && !a.placed && isRejection(err) { // forgotten by the CA
+	if err != nil && !a.placed && isRejection(err) { // the CA no longer knows the order
 		return a.abandonOrder(ctx)
 	}
 	if err != nil {
@@ -120,7 +120,7 @@ func (a *attempt) refreshOrder(ctx context.Context) error {
 	return nil
 }
 
-// abandonOrder gives up an order. One from a former attempt may have expired, so another one follows at once.
+// abandonOrder discards the order. That is an error only if this attempt placed it: an older order may simply have expired, so a new one is placed at once.
 func (a *attempt) abandonOrder(ctx context.Context) error {
 	var reason error
 	if a.placed {
@@ -131,7 +131,7 @@ func (a *attempt) abandonOrder(ctx context.Context) error {
 	return errors.Join(reason, a.update(func(r *Record) { r.Order = &o }))
 }
 
-// failureReason returns why the CA has refused an order: the errors of challenges, or else that of the order.
+// failureReason returns why the order failed: the first error of a challenge, or else the order's own error.
 func (a *attempt) failureReason(ctx context.Context) error {
 	var names []string
 	var first error
@@ -158,7 +158,6 @@ func (a *attempt) failureReason(ctx context.Context) error {
 	return errors.New("the CA does not say why")
 }
 
-// authorizationName returns the name that an authorization is for.
 func authorizationName(auth lego.Authorization) string {
 	if auth.Wildcard {
 		return "*." + auth.Identifier.Value
@@ -166,7 +165,7 @@ func authorizationName(auth lego.Authorization) string {
 	return auth.Identifier.Value
 }
 
-// authorize answers the challenges of all names, then tells the CA to look, and waits for the result.
+// authorize presents the responses to all pending challenges, starts their validation, and waits for the result.
 func (a *attempt) authorize(ctx context.Context) error {
 	var ready []string
 	used := make(map[*solver]bool)
@@ -176,20 +175,20 @@ func (a *attempt) authorize(ctx context.Context) error {
 			return fmt.Errorf("ask for an authorization: %w", err)
 		}
 		if auth.Status != lego.StatusPending {
-			continue // valid from an earlier order, or failed, which the order will say
+			continue // valid from an earlier order, or invalid, which the order's status will show
 		}
 		name := auth.Identifier.Value
 		s, challenge := a.solvers.choose(auth)
 		if s == nil {
 			return fmt.Errorf("the CA offers no challenge for %s that the resolver %s has", name, a.resolver.Name)
 		}
-		cleanUp, err := s.present(ctx, name, challenge.Token+"."+a.thumbprint) // RFC 8555, section 8.1
+		cleanUp, err := s.present(ctx, name, challenge.Token+"."+a.thumbprint) // the key authorization
 		if err != nil {
 			return namesError{fmt.Errorf("answer the challenge for %s: %w", name, err), []string{authorizationName(auth)}}
 		}
 		defer cleanUp()
 		used[s] = true
-		if challenge.Status == lego.StatusPending { // else the CA is looking already
+		if challenge.Status == lego.StatusPending { // otherwise the validation has already started
 			ready = append(ready, challenge.URL)
 		}
 	}
@@ -214,7 +213,7 @@ func (a *attempt) authorize(ctx context.Context) error {
 	return nil
 }
 
-// waitBeforePoll waits before the CA is asked again: as long as it wants, else from half a second to ten.
+// waitBeforePoll waits for the CA's Retry-After, up to a minute, or else backs off exponentially.
 func (a *attempt) waitBeforePoll(ctx context.Context) error {
 	d := backoff.Delay(a.polls+1, 500*time.Millisecond, 10*time.Second)
 	if resp, ok := ctx.Value(responseInfoKey{}).(*responseInfo); ok && resp.retryAfter > 0 {
@@ -222,7 +221,7 @@ func (a *attempt) waitBeforePoll(ctx context.Context) error {
 	}
 	a.polls++
 	if a.order.Status == lego.StatusProcessing {
-		a.order.Status = "" // ask
+		a.order.Status = "" // makes nextStep refresh the order
 	}
 	return delay(d)(ctx)
 }
@@ -240,7 +239,7 @@ func (a *attempt) finalizeOrder(ctx context.Context) error {
 	return nil
 }
 
-// download gets the certificate and checks it, before it takes the place of the former one.
+// download fetches the certificate, and checks it before replacing the previous certificate.
 func (a *attempt) download(ctx context.Context) error {
 	chains, err := a.getChains(ctx, a.order.Certificate)
 	if err != nil {
@@ -260,7 +259,7 @@ func (a *attempt) download(ctx context.Context) error {
 	return errors.Join(err, a.update(func(r *Record) { r.Order = nil }))
 }
 
-// preferredChain returns the chain whose last certificate was issued by the named CA, else the first.
+// preferredChain returns the chain whose last certificate has the named issuer, or else the first chain.
 func preferredChain(chains []string, issuer string) string {
 	for _, chain := range chains {
 		certs := parseCertificates([]byte(chain))
@@ -271,22 +270,21 @@ func preferredChain(chains []string, issuer string) string {
 	return chains[0]
 }
 
-// step is what brings an order further.
+// step is an action that advances an order.
 type step uint8
 
 const (
-	stepGenerateKey  step = iota // and save it
-	stepPlaceOrder               // the order, and save its URL
-	stepRefreshOrder             // the CA about the order
-	stepAuthorize                // control of the names
-	stepFinalize                 // send the request for the certificate
-	stepWait                     // the CA is at work
-	stepDownload                 // the certificate
-	stepAbandon                  // the order has failed, or has expired
+	stepGenerateKey step = iota
+	stepPlaceOrder
+	stepRefreshOrder
+	stepAuthorize
+	stepFinalize
+	stepWait
+	stepDownload
+	stepAbandon
 )
 
-// nextStep returns the step after what is saved of an order and what the CA has last said about it; status is empty if it has not
-// been asked. The key of a former type is of no use.
+// nextStep chooses a step from the saved order and its status at the CA, which is empty if not fetched yet. If the key type has changed, the order starts over.
 func nextStep(o *Order, keyType, status string) step {
 	switch {
 	case o == nil || o.KeyType != keyType:
@@ -309,7 +307,7 @@ func nextStep(o *Order, keyType, status string) step {
 	return stepAbandon
 }
 
-// namesError is an error that concerns only some names of an order.
+// namesError is an error that affects only some of an order's names.
 type namesError struct {
 	error
 	names []string
@@ -317,7 +315,7 @@ type namesError struct {
 
 func (e namesError) Unwrap() error { return e.error }
 
-// failedNames returns the names that an error concerns, none if it concerns the whole order.
+// failedNames returns the names that an error affects, or nil if it affects the whole order.
 func failedNames(err error) []string {
 	var e namesError
 	if errors.As(err, &e) {
@@ -326,7 +324,7 @@ func failedNames(err error) []string {
 	return nil
 }
 
-// withFailedNames says which names a CA means that refuses an order. Limits also hold for the other names.
+// withFailedNames annotates the CA's rejection of an order with the names that it mentions. It leaves rate limit errors unchanged, because they apply to the other names too.
 func withFailedNames(err error, names []string) error {
 	var p *lego.ProblemDetails
 	if !errors.As(err, &p) || p.HTTPStatus == http.StatusTooManyRequests {

@@ -28,27 +28,27 @@ import (
 	"github.com/weirlb/weir/internal/backoff"
 )
 
-// The kinds of challenges (RFC 8555, section 8, and RFC 8737).
+// The challenge types (RFC 8555, section 8, and RFC 8737).
 const (
 	http01    = "http-01"
 	tlsALPN01 = "tls-alpn-01"
 	dns01     = "dns-01"
 )
 
-// presenter makes an answer available, wherever the CA may ask for it. remove takes it away.
+// presenter makes the response to a challenge available to the CA until cleanUp is called.
 type presenter func(ctx context.Context, name, keyAuth string) (cleanUp func(), err error)
 
-// solver answers challenges of one kind.
+// solver solves challenges of one type.
 type solver struct {
 	challengeType string
 	present       presenter
-	// wait returns when the CA can see all answers.
+	// wait blocks until the CA can see all presented responses.
 	wait func(ctx context.Context) error
 }
 
 type solvers []*solver
 
-// choose returns the first solver whose challenge the CA offers, nil if there is none.
+// choose returns the first solver whose challenge the CA offers, or nil if there is none.
 func (all solvers) choose(auth lego.Authorization) (*solver, lego.Challenge) {
 	for _, s := range all {
 		if i := slices.IndexFunc(auth.Challenges, func(c lego.Challenge) bool { return c.Type == s.challengeType }); i >= 0 {
@@ -58,7 +58,7 @@ func (all solvers) choose(auth lego.Authorization) (*solver, lego.Challenge) {
 	return nil, lego.Challenge{}
 }
 
-// newSolvers returns the solvers that a resolver is configured to use, for one order.
+// newSolvers returns a resolver's solvers for one attempt, the preferred solver first.
 func newSolvers(r *Resolver, local map[string]presenter, cluster *clusterNode, env func(string) string, net Network) (all solvers, err error) {
 	if r.TLSALPN != nil {
 		all = append(all, &solver{tlsALPN01, cluster.onAllNodes(tlsALPN01, local[tlsALPN01]), delay(r.TLSALPN.Delay)})
@@ -86,23 +86,22 @@ func delay(d time.Duration) func(context.Context) error {
 	}
 }
 
-// ALPN is the protocol of a CA that checks a name by TLS-ALPN-01 (RFC 8737).
+// ALPN is the application protocol of TLS-ALPN-01 validation (RFC 8737).
 const ALPN = "acme-tls/1"
 
-// PathPrefix is where a CA looks for the answer to HTTP-01 (RFC 8555, section 8.3).
+// PathPrefix is the path prefix of HTTP-01 validation requests (RFC 8555, section 8.3).
 const PathPrefix = "/.well-known/acme-challenge/"
 
-// responder are what clients that ask for challenges get. Other questions are left to the servers behind weir, which may get
-// certificates themselves. Its methods are safe for concurrent use and do not block.
+// responder responds to the CA's validation requests. It leaves requests for other names to the servers behind weir, which may run their own ACME clients. Its methods are safe for concurrent use and do not block.
 type responder struct {
-	mu          sync.Mutex                               // held while one of the maps is replaced
-	thumbprints atomic.Pointer[map[string]string]        // of the accounts, by names that they get certificates for
-	tlsConfigs  atomic.Pointer[map[string][]*tls.Config] // by server name, while the CA is asked to look
-	keyAuths    sync.Map                                 // answers of orders under way, by host and token: another node may order for names that this one does not know yet
+	mu          sync.Mutex                               // held while tlsConfigs is replaced
+	thumbprints atomic.Pointer[map[string]string]        // account key thumbprints, by certificate name
+	tlsConfigs  atomic.Pointer[map[string][]*tls.Config] // pending TLS-ALPN-01 challenges, by server name
+	// keyAuths holds pending HTTP-01 challenges by host and token. The leader may order for names not known here yet.
+	keyAuths sync.Map
 }
 
-// HTTP returns the answer to HTTP-01 for a path of a host in lower case; ok is false for hosts and paths that are none of weir's. The
-// answer follows from the token, so that any node can give it without having heard of the order.
+// HTTP returns the response to an HTTP-01 request for a lowercase host, if weir handles the request. The response is derived from the token, so any node can give it without knowing the order.
 func (r *responder) HTTP(host, path []byte) (keyAuth string, ok bool) {
 	if !bytes.HasPrefix(path, []byte(PathPrefix)) {
 		return "", false
@@ -125,13 +124,13 @@ func (r *responder) HTTP(host, path []byte) (keyAuth string, ok bool) {
 	return token + "." + thumbprint, true
 }
 
-// isToken reports whether a text may be a token: base64url (RFC 8555, section 8.3). Others could be scripts.
+// isToken reports whether s is a base64url token (RFC 8555, section 8.3). Echoing other text could inject scripts.
 func isToken(s string) bool {
 	const alphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_"
 	return len(s) >= 16 && len(s) <= 256 && strings.Trim(s, alphabet) == ""
 }
 
-// TLS returns how to answer a TLS-ALPN-01 client that asks for a server name; nil = it is none of weir's.
+// TLS returns the configuration for a TLS-ALPN-01 handshake, or nil if the name has no challenge.
 func (r *responder) TLS(serverName []byte) *tls.Config {
 	names := r.tlsConfigs.Load()
 	if names == nil {
@@ -143,15 +142,13 @@ func (r *responder) TLS(serverName []byte) *tls.Config {
 	return nil
 }
 
-// setThumbprints replaces the names whose HTTP-01 challenges are answered.
 func (r *responder) setThumbprints(names map[string]string) { r.thumbprints.Store(&names) }
 
-// presenters returns what makes answers available on this node, by the kind of challenge.
+// presenters returns this node's presenters by challenge type.
 func (r *responder) presenters() map[string]presenter {
 	return map[string]presenter{http01: r.presentHTTP, tlsALPN01: r.presentTLS}
 }
 
-// presentHTTP answers HTTP-01 until remove is called.
 func (r *responder) presentHTTP(_ context.Context, name, keyAuth string) (cleanUp func(), err error) {
 	token, _, _ := strings.Cut(keyAuth, ".")
 	key := name + " " + token
@@ -159,7 +156,6 @@ func (r *responder) presentHTTP(_ context.Context, name, keyAuth string) (cleanU
 	return func() { r.keyAuths.Delete(key) }, nil
 }
 
-// presentTLS answers TLS-ALPN-01 for a name until remove is called.
 func (r *responder) presentTLS(_ context.Context, name, keyAuth string) (cleanUp func(), err error) {
 	cert, err := challengeCertificate(name, keyAuth)
 	if err != nil {
@@ -175,7 +171,7 @@ func (r *responder) presentTLS(_ context.Context, name, keyAuth string) (cleanUp
 	}, nil
 }
 
-// updateTLS replaces the settings for a server name.
+// updateTLS changes the configurations for a server name by copy-on-write.
 func (r *responder) updateTLS(name string, change func([]*tls.Config) []*tls.Config) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -191,7 +187,7 @@ func (r *responder) updateTLS(name string, change func([]*tls.Config) []*tls.Con
 	r.tlsConfigs.Store(&names)
 }
 
-// challengeServerName returns the server name by which a CA asks for a name: for an address, that of its PTR record (RFC 8738, section 6).
+// challengeServerName returns the SNI name that the CA sends. IP addresses use reverse DNS names (RFC 8738, section 6).
 func challengeServerName(name string) string {
 	addr, err := netip.ParseAddr(name)
 	if err != nil {
@@ -211,7 +207,7 @@ func challengeServerName(name string) string {
 // oidACMEIdentifier is id-pe-acmeIdentifier (RFC 8737, section 3).
 var oidACMEIdentifier = asn1.ObjectIdentifier{1, 3, 6, 1, 5, 5, 7, 1, 31}
 
-// challengeCertificate returns the certificate that answers TLS-ALPN-01.
+// challengeCertificate returns the self-signed certificate for a TLS-ALPN-01 challenge.
 func challengeCertificate(name, keyAuth string) (*tls.Certificate, error) {
 	sum := sha256.Sum256([]byte(keyAuth))
 	value, err := asn1.Marshal(sum[:])

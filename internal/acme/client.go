@@ -19,23 +19,23 @@ import (
 	"github.com/weirlb/weir/internal/httpclient"
 )
 
-// directoryTTL is how long the directory of a CA is used before it is read again.
+// directoryTTL is how long a CA's ACME directory is cached.
 const directoryTTL = time.Hour
 
-// issuer is a CA as a resolver's account sees it.
+// issuer is the part of the ACME API that a scheduler uses.
 type issuer interface {
 	orderAPI
-	// getRenewalInfo returns when to renew a certificate; nil = the CA does not say.
+	// getRenewalInfo returns the suggested renewal window of a certificate, or nil if the CA does not support ARI.
 	getRenewalInfo(ctx context.Context, id string) (*lego.RenewalInfo, error)
 }
 
-// client is a resolver's account at its CA.
+// client implements issuer with lego, for one resolver's account.
 type client struct {
 	resolver *Resolver
 	store    *store
 	http     *http.Client
 
-	mu        sync.Mutex // held while the account is registered
+	mu        sync.Mutex // held during account registration
 	core      *api.Core
 	fetchedAt time.Time
 }
@@ -53,7 +53,7 @@ func newClient(r *Resolver, s *store, net Network) *client {
 	return &client{resolver: r, store: s, http: c}
 }
 
-// rootCAs returns the CAs that vouch for the directory, nil for those of the system.
+// rootCAs returns the roots that verify the ACME server. nil means the system's roots.
 func rootCAs(r *Resolver) *x509.CertPool {
 	if r.Roots == nil {
 		return nil
@@ -68,7 +68,7 @@ func rootCAs(r *Resolver) *x509.CertPool {
 	return pool
 }
 
-// connect returns the API of the CA for the resolver's account, which it registers if necessary.
+// connect returns lego's API client for the resolver's account, registering the account if necessary.
 func (c *client) connect(ctx context.Context) (*api.Core, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -96,7 +96,7 @@ func (c *client) connect(ctx context.Context) (*api.Core, error) {
 	return core, nil
 }
 
-// register registers an account, or finds it if the CA knows its key.
+// register creates the account, or looks it up if the CA already knows its key.
 func (c *client) register(ctx context.Context, core *api.Core, a *account) error {
 	request := lego.Account{TermsOfServiceAgreed: true}
 	if a.Email != "" {
@@ -115,7 +115,7 @@ func (c *client) register(ctx context.Context, core *api.Core, a *account) error
 	return c.store.saveAccount(a.with(func(a *account) { a.URL = registered.Location }))
 }
 
-// resetIfUnknownAccount handles an answer that the CA does not know the account: the next attempt registers it again, with the same key.
+// resetIfUnknownAccount returns err. If the CA does not know the account, the next attempt registers its key again.
 func (c *client) resetIfUnknownAccount(err error) error {
 	var p *lego.ProblemDetails
 	if !errors.As(err, &p) || p.Type != "urn:ietf:params:acme:error:accountDoesNotExist" {
@@ -213,13 +213,13 @@ func (c *client) getRenewalInfo(ctx context.Context, id string) (*lego.RenewalIn
 	return &info.RenewalInfo, nil
 }
 
-// Network is how CAs, DNS servers and DNS providers are reached.
+// Network provides connections to CAs, DNS servers and DNS providers.
 type Network struct {
 	Dial  func(ctx context.Context, network, address string) (net.Conn, error)
-	Proxy func(*http.Request) (*url.URL, error) // for HTTP; nil = none
+	Proxy func(*http.Request) (*url.URL, error) // nil means no HTTP proxy
 }
 
-// boundTo returns a network whose connections end with a context. Some requests of the library have none of their own.
+// boundTo returns a network whose connections close when parent ends. Some of lego's requests take no context.
 func (n Network) boundTo(parent context.Context) Network {
 	dial := n.Dial
 	n.Dial = func(ctx context.Context, network, address string) (net.Conn, error) {
@@ -235,7 +235,7 @@ func (n Network) boundTo(parent context.Context) Network {
 	return n
 }
 
-// boundConn is closed when a context ends.
+// boundConn is a connection that closes when a context ends.
 type boundConn struct {
 	net.Conn
 	stop func() bool
@@ -246,22 +246,21 @@ func (c *boundConn) Close() error {
 	return c.Conn.Close()
 }
 
-// responseInfo is what the last response of a CA says about when to ask again.
+// responseInfo holds the status code and Retry-After header of the CA's last response.
 type responseInfo struct {
 	status     int
-	retryAfter time.Duration // of Retry-After; 0 = none
+	retryAfter time.Duration // zero if absent
 }
 
 type responseInfoKey struct{}
 
-// withResponseInfo returns a context whose requests fill a hint. They must not run at the same time.
+// withResponseInfo returns a context whose requests update a responseInfo. The requests must not run concurrently.
 func withResponseInfo(ctx context.Context) (context.Context, *responseInfo) {
 	info := new(responseInfo)
 	return context.WithValue(ctx, responseInfoKey{}, info), info
 }
 
-// recordingTransport is a transport that fills the hint of each request's context. The client above it drops the header, or has it only for
-// some errors.
+// recordingTransport updates the responseInfo of each request. lego itself exposes Retry-After only for some errors.
 type recordingTransport struct{ next http.RoundTripper }
 
 func (t recordingTransport) RoundTrip(r *http.Request) (*http.Response, error) {
@@ -275,7 +274,7 @@ func (t recordingTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	return resp, err
 }
 
-// parseRetryAfter parses the value of a Retry-After field (RFC 9110, section 10.2.3); 0 = none, or in the past.
+// parseRetryAfter parses a Retry-After header (RFC 9110, section 10.2.3). It returns zero if invalid or in the past.
 func parseRetryAfter(value string, now time.Time) time.Duration {
 	const limit = 366 * oneDay
 	if seconds, err := strconv.ParseUint(value, 10, 32); err == nil {

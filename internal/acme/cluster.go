@@ -9,43 +9,43 @@ import (
 	"time"
 )
 
-// The nodes of a cluster share certificates, their keys and the accounts. Each node has all on its own disk:
+// The nodes of a cluster share certificates, private keys and accounts. Each node stores a full copy:
 //
-//  1. One node orders. It sends each file that it saves to the others, and goes on when they have it.
-//  2. All nodes publish a checksum of their files. Where it differs, they request from each other what is newer.
-//  3. Before the CA is told to look, all nodes have confirmed that they know the answer to its challenge.
+//  1. Only the leader places orders. It pushes each file that it saves to the other nodes, and waits for them.
+//  2. Every node announces a checksum of its files. If checksums differ, nodes pull the newer files from each other.
+//  3. Every node must confirm that it can respond to a challenge before the CA is asked to validate it.
 
-// Peers are the other nodes of a cluster. Its methods are safe for concurrent use.
+// Peers connects a Manager to the other nodes of a cluster. Its methods must be safe for concurrent use.
 type Peers interface {
-	// Nodes returns what is known of the cluster now.
+	// Nodes returns the current state of the cluster.
 	Nodes() Nodes
-	// Announce tells all nodes the standing of this one.
+	// Announce publishes this node's status to all nodes.
 	Announce(Standing)
-	// Ask sends a request to a live node, and returns what Answer returns there.
+	// Ask sends a request to a live node, and returns the result of Manager.HandleRequest on that node.
 	Ask(ctx context.Context, node string, request []byte) ([]byte, error)
-	// Keys returns the keys for stored files; nil = the cluster is not encrypted.
+	// Keys returns the keys for stored files, or nil if the cluster is not encrypted.
 	Keys() Keys
 }
 
-// Nodes is a cluster as one of its nodes sees it.
+// Nodes is the state of a cluster as one node sees it.
 type Nodes struct {
 	Self    string
-	Settled bool                 // the others have been heard since the start
-	Live    map[string]Standing  // other nodes that share certificates
-	Alive   int                  // all live nodes, this one included
-	Failed  map[string]time.Time // nodes that have stopped answering, and since when
+	Settled bool                 // whether this node has learned the cluster's state since it started
+	Live    map[string]Standing  // the other live nodes that share certificates
+	Alive   int                  // number of live nodes, including this one
+	Failed  map[string]time.Time // unreachable nodes, with the time of their failure
 }
 
 const (
 	syncInterval       = time.Second
-	callTimeout        = 5 * time.Second  // of one request to a node
-	initialSyncTimeout = 30 * time.Second // how long a starting node waits for the files of the others
-	leaderDelay        = 2 * time.Second  // before the first order, so that two nodes that begin at the same time notice each other
-	evenSplitDelay     = 10 * time.Minute // before the second of two equal parts of a cluster orders certificates for names that have none
-	challengeLifetime  = 15 * time.Minute // of another node's answer to a challenge, should that node not take it back
+	callTimeout        = 5 * time.Second
+	initialSyncTimeout = 30 * time.Second // how long a starting node waits for the other nodes' files
+	leaderDelay        = 2 * time.Second  // before a new leader orders, so that two new leaders notice each other
+	evenSplitDelay     = 10 * time.Minute // before the losing half of an even split orders for new names
+	challengeLifetime  = 15 * time.Minute // limits another node's challenge, in case that node never ends it
 )
 
-// clusterNode is this node's part in its cluster. Its methods are safe for concurrent use; nil means that there is no cluster.
+// clusterNode elects a leader and replicates files. It is safe for concurrent use. nil means that there is no cluster.
 type clusterNode struct {
 	*Manager
 	peers Peers
@@ -54,22 +54,22 @@ type clusterNode struct {
 
 	mu            sync.Mutex
 	role          Role
-	roleSince     time.Time       // of role
-	leaderCtx     context.Context // ends with the role Ordering
+	roleSince     time.Time
+	leaderCtx     context.Context // ends when this node stops being the leader
 	stepDown      context.CancelFunc
 	synced        bool
-	minoritySince time.Time                  // since when this node is not in the largest part of its cluster
-	evenSplit     bool                       // its part is as large as the other
-	challenges    map[sharedChallenge]func() // to challenges of this node's orders: nil; to those of others: what takes them back
-	skipUntil     map[string]time.Time       // nodes that have not confirmed a file in time, which nobody waits for until then
+	minoritySince time.Time                  // when this node entered a minority partition; zero if it is in none
+	evenSplit     bool                       // whether exactly half of the nodes are reachable
+	challenges    map[sharedChallenge]func() // cleanup of each presented challenge; nil for this node's own
+	skipUntil     map[string]time.Time       // nodes that failed to confirm a push; pushes skip them until then
 
-	// Only run uses these.
+	// The remaining fields belong to the goroutine of run.
 	settledAt    time.Time
-	lastChecksum map[string]uint64    // the last checksum of each node
-	reconciled   map[string][2]uint64 // checksums of this node and another one after which there was nothing to request
-	keyID        string               // of the key that encrypts the files
+	lastChecksum map[string]uint64    // by node
+	reconciled   map[string][2]uint64 // this node's and the other node's checksum after the last pull
+	keyID        string               // ID of the key that encrypts the files
 
-	reencryptAt time.Time // when to try again to encrypt files
+	reencryptAt time.Time // when to retry after reencrypt failed
 }
 
 func newClusterNode(m *Manager, p Peers) *clusterNode {
@@ -80,7 +80,7 @@ func newClusterNode(m *Manager, p Peers) *clusterNode {
 	}
 }
 
-// run takes part until the context ends. Others then order instead.
+// run participates in the cluster until the context ends, and then steps down so that another node can lead.
 func (c *clusterNode) run(ctx context.Context) {
 	for ctx.Err() == nil {
 		c.tick(ctx)
@@ -90,7 +90,7 @@ func (c *clusterNode) run(ctx context.Context) {
 	c.peers.Announce(Standing{Learning, c.checksum()})
 }
 
-// tick compares this node with the others, and decides what it does.
+// tick syncs files with the other nodes and updates this node's role.
 func (c *clusterNode) tick(ctx context.Context) {
 	if len(c.allSchedulers()) == 0 {
 		return // no resolver is configured
@@ -110,28 +110,29 @@ func (c *clusterNode) tick(ctx context.Context) {
 	c.mu.Lock()
 	c.synced = c.synced || upToDate || now.Sub(c.settledAt) >= initialSyncTimeout
 	role := nextRole(c.role, c.synced, n)
-	minority := inMinority(n) || !c.minoritySince.IsZero() && !upToDate // the larger part may have ordered meanwhile
+	// After a partition heals, first pull what the majority may have ordered.
+	minority := inMinority(n) || !c.minoritySince.IsZero() && !upToDate
 	c.mu.Unlock()
 	c.setRole(role, minority, isEvenSplit(n))
 	c.peers.Announce(Standing{role, sum})
 }
 
-// Role is what a node does about the certificates of its cluster.
+// Role is a node's role in ordering the cluster's certificates. Its values are sent between nodes.
 type Role byte
 
 const (
-	Learning Role = iota // it may lack files of the others
-	Waiting              // it could order
+	Learning Role = iota // may still lack files of other nodes
+	Waiting              // can become the leader
 	Ordering
 )
 
-// Standing is what a node tells the others about itself.
+// Standing is what a node announces to the other nodes.
 type Standing struct {
 	Role Role
-	Sum  uint64 // checksum of its files
+	Sum  uint64 // covers the names and versions of the node's files
 }
 
-// nextRole returns what a node does next. The one that orders goes on with it; the first by name begins.
+// nextRole elects the leader. A leader keeps its role; among several leaders or followers, the lowest name wins.
 func nextRole(current Role, synced bool, n Nodes) Role {
 	if !synced {
 		return Learning
@@ -149,8 +150,7 @@ func nextRole(current Role, synced bool, n Nodes) Role {
 	return Waiting
 }
 
-// inMinority reports whether a cluster has broken into parts and this node is not in the largest one. Of equal halves, the one with the first
-// name counts as the larger.
+// inMinority reports whether this node is in a minority partition. In an even split, the half with the lowest node name is the majority.
 func inMinority(n Nodes) bool {
 	if !isEvenSplit(n) {
 		return n.Alive < len(n.Failed)
@@ -164,7 +164,6 @@ func inMinority(n Nodes) bool {
 
 func isEvenSplit(n Nodes) bool { return n.Alive == len(n.Failed) }
 
-// setRole sets the role of this node.
 func (c *clusterNode) setRole(role Role, minority, evenSplit bool) {
 	c.mu.Lock()
 	old, wasMinority := c.role, !c.minoritySince.IsZero()
@@ -199,7 +198,7 @@ func (c *clusterNode) setRole(role Role, minority, evenSplit bool) {
 	}
 }
 
-// leadership reports whether this node orders, and returns a context that ends when it no longer does.
+// leadership reports whether this node may order as the leader. If so, the context ends when the node steps down.
 func (c *clusterNode) leadership() (context.Context, bool) {
 	if c == nil {
 		return context.Background(), true
@@ -209,7 +208,7 @@ func (c *clusterNode) leadership() (context.Context, bool) {
 	return c.leaderCtx, c.role == Ordering && time.Since(c.roleSince) >= leaderDelay
 }
 
-// mayOrder reports whether a certificate may be ordered or renewed at present; r is nil if there is none.
+// mayOrder reports whether this node's partition may order a certificate now. r is nil if there is no record yet.
 func (c *clusterNode) mayOrder(r *Record, now time.Time) bool {
 	if c == nil {
 		return true
@@ -225,7 +224,6 @@ func (c *clusterNode) mayOrder(r *Record, now time.Time) bool {
 	return expiresSoon(r.leaf(), now)
 }
 
-// isSynced reports whether this node has what the others had when it started, or waits no longer for it.
 func (c *clusterNode) isSynced() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()

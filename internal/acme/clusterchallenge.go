@@ -6,14 +6,14 @@ import (
 	"time"
 )
 
-// sharedChallenge is the answer to a challenge.
+// sharedChallenge is what another node needs to respond to a challenge.
 type sharedChallenge struct {
 	Type    string `json:"kind"`
 	Name    string `json:"name"`
 	KeyAuth string `json:"answer"`
 }
 
-// onAllNodes returns a function that answers a challenge on all nodes: the CA may ask any of them.
+// onAllNodes extends a local presenter to all nodes, because the CA may connect to any of them.
 func (c *clusterNode) onAllNodes(challengeType string, present presenter) presenter {
 	if c == nil {
 		return present
@@ -25,14 +25,14 @@ func (c *clusterNode) onAllNodes(challengeType string, present presenter) presen
 		}
 		ch := sharedChallenge{challengeType, name, keyAuth}
 		c.mu.Lock()
-		c.challenges[ch] = nil // nodes that join now get it, too
+		c.challenges[ch] = nil // nodes that join later pull it
 		c.mu.Unlock()
 		remove = func() {
 			cleanUp()
 			c.mu.Lock()
 			delete(c.challenges, ch)
 			c.mu.Unlock()
-			ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second) // it would end by itself
+			ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second) // it expires anyway
 			defer cancel()
 			m := message{Kind: endChallenge, Challenges: []sharedChallenge{ch}}
 			_ = c.callAll(ctx, c.liveNodes(), m, func(string, error) error { return nil })
@@ -40,7 +40,7 @@ func (c *clusterNode) onAllNodes(challengeType string, present presenter) presen
 		m := message{Kind: startChallenge, Challenges: []sharedChallenge{ch}}
 		err = c.callAll(ctx, c.liveNodes(), m, func(node string, err error) error {
 			if _, live := c.peers.Nodes().Live[node]; !live {
-				return nil // the CA cannot reach a node that is gone
+				return nil // the CA cannot reach a failed node either
 			}
 			return fmt.Errorf("the node %s has not confirmed the answer to the challenge: %w", node, err)
 		})
@@ -52,9 +52,9 @@ func (c *clusterNode) onAllNodes(challengeType string, present presenter) presen
 	}
 }
 
-// addChallenges answers challenges of another node's orders.
+// addChallenges presents the challenges of another node's orders.
 func (c *clusterNode) addChallenges(all []sharedChallenge) {
-	c.mu.Lock() // throughout, because requests are repeated
+	c.mu.Lock() // held throughout, because a retransmitted request may be handled concurrently
 	defer c.mu.Unlock()
 	for _, ch := range all {
 		_, known := c.challenges[ch]
@@ -72,7 +72,7 @@ func (c *clusterNode) addChallenges(all []sharedChallenge) {
 	}
 }
 
-// removeChallenges takes back answers of another node.
+// removeChallenges cleans up the challenges of another node's orders.
 func (c *clusterNode) removeChallenges(all []sharedChallenge) {
 	for _, ch := range all {
 		c.mu.Lock()
@@ -87,7 +87,7 @@ func (c *clusterNode) removeChallenges(all []sharedChallenge) {
 	}
 }
 
-// ownChallenges returns the answers to challenges of this node's orders.
+// ownChallenges returns the challenges of this node's orders.
 func (c *clusterNode) ownChallenges() (all []sharedChallenge) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -11,27 +11,27 @@ import (
 	"sync"
 )
 
-// message is a request to another node, or its answer.
+// message is a request to another node, or the response.
 type message struct {
 	Format     int               `json:"format"`
-	Kind       string            `json:"kind,omitempty"` // empty = an answer
+	Kind       string            `json:"kind,omitempty"` // empty in a response
 	Names      []string          `json:"names,omitempty"`
 	Versions   map[string]string `json:"versions,omitempty"`
 	Files      []sharedFile      `json:"files,omitempty"`
-	Done       int               `json:"done,omitempty"` // how many of Names the answer covers
+	Done       int               `json:"done,omitempty"` // how many of the requested names a response covers
 	Challenges []sharedChallenge `json:"answers,omitempty"`
 	Error      string            `json:"error,omitempty"`
 }
 
-// messageFormat is the version of message. Nodes ignore requests of later ones.
+// messageFormat is the version of message. Nodes reject requests of other versions.
 const messageFormat = 1
 
 const (
-	maxBatchFiles = 500       // in one request
-	maxBatchBytes = 256 << 10 // of an answer, so that other messages between nodes need not wait long
+	maxBatchFiles = 500       // per request
+	maxBatchBytes = 256 << 10 // per response, so that other messages between nodes are not delayed for long
 )
 
-// The kinds of messages.
+// The kinds of requests.
 const (
 	listFiles      = "list"
 	getFiles       = "get"
@@ -40,7 +40,7 @@ const (
 	endChallenge   = "end-challenge"
 )
 
-// call sends a request and returns the answer.
+// call sends a request and returns the response.
 func (c *clusterNode) call(ctx context.Context, node string, m message) (message, error) {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
@@ -63,7 +63,7 @@ func (c *clusterNode) call(ctx context.Context, node string, m message) (message
 	return response, nil
 }
 
-// callAll sends a message to all live nodes at the same time, and returns the errors that judge makes of theirs.
+// callAll sends a request to nodes concurrently. It passes each failure to onError, and joins the results.
 func (c *clusterNode) callAll(ctx context.Context, nodes []string, m message, onError func(string, error) error) error {
 	errs := make([]error, len(nodes))
 	var running sync.WaitGroup
@@ -80,7 +80,7 @@ func (c *clusterNode) callAll(ctx context.Context, nodes []string, m message, on
 
 func (c *clusterNode) liveNodes() []string { return slices.Sorted(maps.Keys(c.peers.Nodes().Live)) }
 
-// handle handles a request of another node.
+// handle returns the response to a request from another node.
 func (c *clusterNode) handle(from string, request []byte) message {
 	var m message
 	if err := json.Unmarshal(request, &m); err != nil || m.Format != messageFormat {

@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// versions returns the versions of this node's files. Several directories may have a file of the same name; the newest one counts.
+// versions returns the version of each of this node's files. If several directories have a file, the newest wins.
 func (c *clusterNode) versions() map[string]string {
 	all := make(map[string]string)
 	for _, s := range c.allSchedulers() {
@@ -23,7 +23,7 @@ func (c *clusterNode) versions() map[string]string {
 	return all
 }
 
-// checksum returns a checksum of files and their versions, 0 only if there are none.
+// checksum returns a checksum of the names and versions of this node's files. It is zero only if there are no files.
 func (c *clusterNode) checksum() uint64 {
 	versions := c.versions()
 	if len(versions) == 0 {
@@ -36,8 +36,7 @@ func (c *clusterNode) checksum() uint64 {
 	return max(sum.Sum64(), 1)
 }
 
-// reencrypt writes files again that the present keys of the cluster do not protect: after a change of the keys, and in a directory that a
-// reload has added.
+// reencrypt rewrites files that the current key does not protect, after a key rotation or in a newly added directory.
 func (c *clusterNode) reencrypt() {
 	if time.Now().Before(c.reencryptAt) {
 		return
@@ -58,8 +57,7 @@ func (c *clusterNode) reencrypt() {
 	c.keyID = id
 }
 
-// pullAll requests from all nodes what is newer there, and returns the checksum of this node's files. equal reports whether nothing is
-// missing.
+// pullAll pulls newer files from all nodes, and returns this node's checksum and whether it now has every file.
 func (c *clusterNode) pullAll(ctx context.Context, n Nodes) (mine uint64, upToDate bool) {
 	mine, upToDate = c.checksum(), true
 	for _, name := range slices.Sorted(maps.Keys(n.Live)) {
@@ -69,7 +67,7 @@ func (c *clusterNode) pullAll(ctx context.Context, n Nodes) (mine uint64, upToDa
 		}
 		if c.lastChecksum[name] != theirs && c.isSynced() {
 			c.lastChecksum[name], upToDate = theirs, false
-			continue // its news comes by itself, unless some is lost
+			continue // wait one tick: the change normally arrives as a push
 		}
 		if err := c.pull(ctx, name); err != nil {
 			c.log.Debug("cannot get certificates from another node; trying again", "node", name, "error", err)
@@ -82,7 +80,7 @@ func (c *clusterNode) pullAll(ctx context.Context, n Nodes) (mine uint64, upToDa
 	return mine, upToDate
 }
 
-// pull gets what another node has and this one lacks, piece by piece.
+// pull fetches, in batches, the files that are newer on another node.
 func (c *clusterNode) pull(ctx context.Context, node string) error {
 	list, err := c.call(ctx, node, message{Kind: listFiles})
 	if err != nil {
@@ -111,11 +109,11 @@ func (c *clusterNode) pull(ctx context.Context, node string) error {
 	return nil
 }
 
-// accept saves files of another node, and returns why some could not be saved.
+// accept saves the files received from another node.
 func (c *clusterNode) accept(node string, files []sharedFile) error {
 	directories := c.allSchedulers()
 	if len(directories) == 0 {
-		return nil // this node needs none
+		return nil // no resolver is configured
 	}
 	changed := false
 	var errs []error
@@ -124,7 +122,7 @@ func (c *clusterNode) accept(node string, files []sharedFile) error {
 			saved, err := s.accept(f)
 			if saved {
 				changed = true
-				s.wake.signal() // it may be a name that a client has asked the other node for
+				s.wake.signal() // the file may be an on-demand name that a client requested from the other node
 			}
 			if err != nil {
 				errs = append(errs, fmt.Errorf("%s: %w", f.Name, err))
@@ -142,7 +140,7 @@ func (c *clusterNode) accept(node string, files []sharedFile) error {
 	return err
 }
 
-// directoriesFor returns where a file belongs: to all resolvers of its CA, as any of them may need it, else to the first directory.
+// directoriesFor returns every directory with a resolver that may need the file's CA, or else the first directory.
 func directoriesFor(all map[string]*scheduler, f sharedFile) (matching []*scheduler) {
 	ca := f.ca()
 	names := slices.Sorted(maps.Keys(all))
@@ -158,7 +156,7 @@ func directoriesFor(all map[string]*scheduler, f sharedFile) (matching []*schedu
 	return matching
 }
 
-// push sends a saved file to all nodes, and returns when they have saved it. Those that do not confirm that in time request it later.
+// push sends a saved file to all nodes and waits until they have saved it. Nodes that time out pull it later.
 func (c *clusterNode) push(f sharedFile) {
 	if _, ok := c.leadership(); !ok {
 		return
@@ -177,7 +175,7 @@ func (c *clusterNode) push(f sharedFile) {
 	})
 }
 
-// fileBatch returns the first of some files, up to maxBatchBytes.
+// fileBatch returns the named files, stopping once their size reaches maxBatchBytes.
 func (c *clusterNode) fileBatch(names []string) (m message) {
 	size := 0
 	for _, name := range names {
@@ -191,7 +189,7 @@ func (c *clusterNode) fileBatch(names []string) (m message) {
 	return m
 }
 
-// newestFile returns a file from the directory that has its newest version.
+// newestFile returns the newest version of a file in any directory.
 func (c *clusterNode) newestFile(name string) (newest sharedFile, ok bool) {
 	for _, s := range c.allSchedulers() {
 		if f, has := s.file(name); has && f.version >= newest.version {
@@ -201,18 +199,18 @@ func (c *clusterNode) newestFile(name string) (newest sharedFile, ok bool) {
 	return newest, ok
 }
 
-// sharedFile is a certificate or an account as nodes exchange it.
+// sharedFile is a record or an account as sent between nodes.
 type sharedFile struct {
 	Name    string          `json:"name"`
 	Content json.RawMessage `json:"text"`
 
-	version string // only where it is stored
+	version string // not sent
 }
 
-// version orders the states of a certificate on different nodes: a later certificate wins, then a later change.
+// version returns a string that sorts the states of a record: by certificates issued, then by time of change.
 func (r *Record) version() string { return fmt.Sprintf("%08d %s", r.Issued, sortableTime(r.Changed)) }
 
-// version orders accounts. Two that were made at the same time differ by their keys.
+// version returns a string that sorts the states of an account: by time of change, with the key as a tiebreaker.
 func (a *account) version() string {
 	sum := fnv.New32a()
 	_, _ = sum.Write([]byte(a.Key + a.URL))
@@ -221,7 +219,7 @@ func (a *account) version() string {
 
 func sortableTime(t time.Time) string { return t.UTC().Format("20060102T150405.000000000") }
 
-// nextTimestamp returns the time of a change that follows another one, whatever the clock says.
+// nextTimestamp returns the current time, or a time just after last if the clock is behind.
 func nextTimestamp(last time.Time) time.Time {
 	if now := time.Now(); now.After(last) {
 		return now.Round(0)
@@ -229,7 +227,7 @@ func nextTimestamp(last time.Time) time.Time {
 	return last.Add(time.Nanosecond)
 }
 
-// obsolete reports whether nobody needs a record any more, so that nodes neither share nor keep it.
+// obsolete reports whether a record is no longer needed. Nodes neither share nor keep obsolete records.
 func (r *Record) obsolete(now time.Time) bool {
 	if leaf := r.leaf(); leaf != nil {
 		return now.Sub(leaf.NotAfter) > retention
@@ -240,7 +238,7 @@ func (r *Record) obsolete(now time.Time) bool {
 	return now.Sub(r.Changed) > retention
 }
 
-// versions returns the version of each file that nodes share, by its name.
+// versions returns the version of each shared file, by file name.
 func (s *store) versions(now time.Time) map[string]string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -256,7 +254,6 @@ func (s *store) versions(now time.Time) map[string]string {
 	return all
 }
 
-// file returns a file as nodes exchange it; ok is false if there is none.
 func (s *store) file(name string) (f sharedFile, ok bool) {
 	id := strings.TrimSuffix(name, recordSuffix)
 	if rest, isAccount := strings.CutPrefix(id, accountPrefix); isAccount {
@@ -271,7 +268,7 @@ func (s *store) file(name string) (f sharedFile, ok bool) {
 	return f, false
 }
 
-// accept saves a file of another node if it is newer than the present one. changed reports whether it was.
+// accept saves a file from another node if it is newer than the local file, and reports whether it was newer.
 func (s *store) accept(f sharedFile) (changed bool, err error) {
 	s.writeMu.Lock()
 	defer s.writeMu.Unlock()
@@ -301,7 +298,7 @@ func (s *store) accept(f sharedFile) (changed bool, err error) {
 	return true, s.putLocked(r)
 }
 
-// ca returns the CA that a file belongs to, "" if that cannot be read.
+// ca returns the CA that a file belongs to, or "" if the file is invalid.
 func (f sharedFile) ca() string {
 	var v struct {
 		CA string `json:"ca"`

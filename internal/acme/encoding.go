@@ -8,13 +8,13 @@ import (
 	"strings"
 )
 
-// unknownFields are keys of a stored file that this version does not know. They are kept, so that a later version finds them again.
+// unknownFields are the JSON fields of a stored file that this version does not know. They are kept for later versions.
 type unknownFields map[string]json.RawMessage
 
 // checker is a *Record or an *account.
 type checker interface{ check() error }
 
-// decode parses a file into v, a pointer to a struct, and returns the keys that v does not have.
+// decode parses a file into v, checks v, and returns the fields that v does not have.
 func decode(data []byte, v checker) (unknownFields, error) {
 	if err := json.Unmarshal(data, v); err != nil {
 		return nil, err
@@ -30,7 +30,7 @@ func decode(data []byte, v checker) (unknownFields, error) {
 	return all, v.check()
 }
 
-// encode is the reverse of decode.
+// encode is the inverse of decode.
 func encode(v any, unknown unknownFields) ([]byte, error) {
 	data, err := json.Marshal(v)
 	if err != nil {
@@ -44,21 +44,20 @@ func encode(v any, unknown unknownFields) ([]byte, error) {
 	return json.MarshalIndent(all, "", " ")
 }
 
-// Keys encrypt the files of a node of a cluster.
+// Keys encrypt the files that a cluster node stores.
 type Keys interface {
-	ID() string // of the key that encrypts
+	ID() string // identifies the current encryption key
 	Seal(plaintext []byte) ([]byte, error)
-	// Open is the reverse of Seal. current is false if another key encrypts now.
+	// Open decrypts the result of Seal. current is false if it was not encrypted with the current key.
 	Open(sealed []byte) (plaintext []byte, current bool, err error)
 }
 
-// encryptedFile is an encrypted file.
 type encryptedFile struct {
 	Format int    `json:"format"`
 	Sealed []byte `json:"sealed"`
 }
 
-// encrypt encrypts the text of a file, unless there are no keys.
+// encrypt returns the content of an encrypted file, or the plaintext if k is nil.
 func encrypt(plaintext []byte, k Keys) ([]byte, error) {
 	if k == nil {
 		return plaintext, nil
@@ -70,11 +69,11 @@ func encrypt(plaintext []byte, k Keys) ([]byte, error) {
 	return json.Marshal(encryptedFile{recordFormat, sealed})
 }
 
-// decrypt returns the text of a file. current is false if it is to be written again, because it would be encrypted otherwise now.
+// decrypt is the inverse of encrypt. current is false if the file must be encrypted again with the current key.
 func decrypt(data []byte, k Keys) (plaintext []byte, current bool, err error) {
 	var f encryptedFile
 	if json.Unmarshal(data, &f) != nil || f.Sealed == nil {
-		return data, k == nil, nil // not encrypted, or broken
+		return data, k == nil, nil // not encrypted, or corrupt
 	}
 	if k == nil {
 		return nil, false, errors.New("it is encrypted with the keys of a cluster, in which this weir is not")

@@ -11,14 +11,14 @@ import (
 	"github.com/go-acme/lego/v5/acme/api"
 )
 
-// job is a wanted certificate, with when to do something about it.
+// job is the next work for one certificate: an order, or a check of its renewal information.
 type job struct {
 	Wanted
 	id       string
 	resolver *Resolver
-	onDemand bool // only clients have asked for it, no router
+	onDemand bool // requested only by clients, not by a router
 	orderAt  time.Time
-	checkAt  time.Time // about renewal; zero = there is nothing to ask about
+	checkAt  time.Time // when to check the renewal information; zero if there is no certificate
 }
 
 func (j *job) dueAt() time.Time {
@@ -28,7 +28,7 @@ func (j *job) dueAt() time.Time {
 	return j.orderAt
 }
 
-// jobs returns what the configuration wants, the most urgent first.
+// jobs returns a job for each managed certificate, the most urgent first.
 func (s *scheduler) jobs(now time.Time) (all []job) {
 	s.mu.Lock()
 	resolvers, specs, postponed, resetAt := s.resolvers, s.specs, maps.Clone(s.postponed), s.backoffResetAt
@@ -40,7 +40,7 @@ func (s *scheduler) jobs(now time.Time) (all []job) {
 		settings[name] = r.settingsHash()
 	}
 	specs = slices.Concat(specs, fallbackSpecs(resolvers, specs, records, now))
-	configured := make(map[string]bool) // by ID
+	configured := make(map[string]bool) // by record ID
 	for i, spec := range slices.Concat(specs, onDemandSpecs(resolvers, records)) {
 		r := resolvers[spec.Resolver]
 		j := job{Wanted: spec, id: recordID(r.CA, spec.Names), resolver: r, onDemand: i >= len(specs)}
@@ -60,7 +60,7 @@ func (s *scheduler) jobs(now time.Time) (all []job) {
 			if covered[r.CA] == nil {
 				covered[r.CA] = newCoverage(records, r.CA, now)
 			}
-			// Certificates for other sets of names do until they are to be renewed.
+			// No order is needed while other certificates cover the names and are not due for renewal.
 			j.orderAt = covered[r.CA].renewAt(spec.Names)
 		}
 		if record != nil && record.FailedAt.Before(resetAt) {
@@ -90,11 +90,10 @@ func latest(a, b time.Time) time.Time {
 	return a
 }
 
-// fallbackAfterFailures is after how many failures names that are refused keep the others from a certificate no longer.
+// fallbackAfterFailures is the number of failures after which a certificate is ordered without its failing names.
 const fallbackAfterFailures = 3
 
-// fallbackSpecs returns further certificates to order: for the other names of those that fail because of some. A certificate that is
-// there is enough until its end comes near.
+// fallbackSpecs returns a spec with the remaining names for each spec that keeps failing because of some of its names. A spec that has a certificate needs no fallback until the certificate is about to expire.
 func fallbackSpecs(resolvers map[string]*Resolver, specs []Wanted, records map[string]*Record, now time.Time) (fallbacks []Wanted) {
 	for _, spec := range specs {
 		r := records[recordID(resolvers[spec.Resolver].CA, spec.Names)]
@@ -111,7 +110,6 @@ func fallbackSpecs(resolvers map[string]*Resolver, specs []Wanted, records map[s
 
 var errTimeout = errors.New("the CA has not finished in time; the next attempt goes on with the order")
 
-// runJob works on a job that is due.
 func (s *scheduler) runJob(ctx context.Context, j *job) {
 	ctx, cancel := context.WithTimeoutCause(ctx, attemptTimeout, errTimeout)
 	defer cancel()
@@ -119,21 +117,21 @@ func (s *scheduler) runJob(ctx context.Context, j *job) {
 	if !ok {
 		return
 	}
-	defer context.AfterFunc(leaderCtx, cancel)() // another node goes on with it
+	defer context.AfterFunc(leaderCtx, cancel)() // the next leader resumes the order
 	ctx, resp := withResponseInfo(ctx)
 	if !j.checkAt.IsZero() && !j.checkAt.After(time.Now()) {
-		s.checkRenewalInfo(ctx, j, resp) // the answer may say that there is time, or none
+		s.checkRenewalInfo(ctx, j, resp) // the result may move the renewal either way
 		return
 	}
 	s.obtain(ctx, j, resp)
 }
 
-// checkRenewalInfo asks the CA when to renew a certificate.
+// checkRenewalInfo asks the CA when to renew a certificate (RFC 9773).
 func (s *scheduler) checkRenewalInfo(ctx context.Context, j *job, resp *responseInfo) {
 	r := s.record(j.id)
 	id, err := api.MakeARICertID(r.leaf())
 	if err != nil {
-		s.postpone(j.id, oneDay) // not reached: the certificates of a CA have serial numbers
+		s.postpone(j.id, oneDay) // not reached: certificates from a CA have serial numbers
 		return
 	}
 	info, err := s.client(j.resolver).getRenewalInfo(ctx, id)
@@ -150,10 +148,10 @@ func (s *scheduler) checkRenewalInfo(ctx context.Context, j *job, resp *response
 	}
 }
 
-// obtain gets a certificate and logs how that went.
+// obtain makes one attempt to get a certificate, and reports the result.
 func (s *scheduler) obtain(ctx context.Context, j *job, resp *responseInfo) {
 	r := s.record(j.id)
-	justAllowed := r != nil && r.leaf() == nil // so it was allowed when the client asked
+	justAllowed := r != nil && r.leaf() == nil // an on-demand name was checked when its record was created
 	if r == nil {
 		r = &Record{Format: recordFormat, CA: j.resolver.CA, Names: j.Names, OnDemand: j.onDemand}
 	}
@@ -174,7 +172,7 @@ func (s *scheduler) obtain(ctx context.Context, j *job, resp *responseInfo) {
 	}
 	if err != nil {
 		if ctx.Err() != nil && !errors.Is(context.Cause(ctx), errTimeout) {
-			return // weir ends: the next process goes on
+			return // weir is stopping or this node has stepped down; its successor resumes the order
 		}
 		s.recordFailure(a.record, j, resp, err)
 		s.options.Ended(j.Names, err)
@@ -187,7 +185,7 @@ func (s *scheduler) obtain(ctx context.Context, j *job, resp *responseInfo) {
 	s.options.Ended(j.Names, nil)
 }
 
-// prepare connects an attempt to the resolver's account, whose key must be saved before the CA hears of it.
+// prepare sets an attempt's account and solvers. The account key must be saved before the CA sees it.
 func (s *scheduler) prepare(a *attempt) (err error) {
 	c := s.client(a.resolver)
 	acct, err := s.ensureAccount(a.resolver)
@@ -205,8 +203,7 @@ func (s *scheduler) prepare(a *attempt) (err error) {
 	return nil
 }
 
-// replacedCertID returns the ID of the certificate that the next one of a record follows, "" if there is none. It frees the order of
-// the CA's limits.
+// replacedCertID returns the ARI ID of the certificate that a record's next order replaces, or "" if there is none. An order that replaces a certificate is exempt from the CA's rate limits.
 func (s *scheduler) replacedCertID(r *Record) string {
 	if r.leaf() == nil {
 		if r = newCoverage(s.all(), r.CA, time.Now()).find(r.Names[0]); r == nil {
@@ -215,12 +212,12 @@ func (s *scheduler) replacedCertID(r *Record) string {
 	}
 	id, err := api.MakeARICertID(r.leaf())
 	if err != nil {
-		return "" // the order counts, then
+		return "" // rate limits then apply
 	}
 	return id
 }
 
-// recordFailure saves a failure, so that the pause after it holds after a restart too.
+// recordFailure logs and saves a failure, so that the backoff survives a restart.
 func (s *scheduler) recordFailure(r *Record, j *job, resp *responseInfo, err error) {
 	now := time.Now()
 	var retryAt time.Time
@@ -228,12 +225,13 @@ func (s *scheduler) recordFailure(r *Record, j *job, resp *responseInfo, err err
 		retryAt = now.Add(resp.retryAfter)
 	}
 	failures := r.Failures + 1
-	if resp.status == 0 || resp.status >= 500 { // the CA is at fault, and counts nothing
+	if resp.status == 0 || resp.status >= 500 { // the CA is at fault, and does not count this against its rate limits
 		failures = max(r.Failures, min(failures, 2))
 	}
 	next := r.with(func(r *Record) {
 		r.Failures, r.FailedAt, r.RetryAt, r.Error, r.SettingsHash = failures, now, retryAt, err.Error(), j.resolver.settingsHash()
-		if names := failedNames(err); len(names) > 0 && len(names) < len(r.Names) { // else the former ones are still likely to fail
+		// If no name or every name failed, the previous failed names are still the likely cause.
+		if names := failedNames(err); len(names) > 0 && len(names) < len(r.Names) {
 			r.FailedNames = names
 		}
 	})
@@ -244,7 +242,8 @@ func (s *scheduler) recordFailure(r *Record, j *job, resp *responseInfo, err err
 	}
 	s.log.Warn(msg, "names", strings.Join(j.Names, " "), "resolver", j.Resolver, "expires", expires, "next_attempt", nextAttempt.Format(time.RFC3339), "error", err)
 	err = s.save(next)
-	if a := s.account(accountID(j.resolver)); a != nil && !retryAt.IsZero() && (a.URL == "" || resp.status == 503) { // not because of these names
+	// During registration or an outage, Retry-After applies to the whole account, not only to these names.
+	if a := s.account(accountID(j.resolver)); a != nil && !retryAt.IsZero() && (a.URL == "" || resp.status == 503) {
 		err = errors.Join(err, s.saveAccount(a.with(func(a *account) { a.RetryAt = retryAt })))
 	}
 	if err != nil {
@@ -253,7 +252,7 @@ func (s *scheduler) recordFailure(r *Record, j *job, resp *responseInfo, err err
 	}
 }
 
-// postpone keeps a job from beginning again at once although its record could not be saved.
+// postpone delays a job without changing its record, for example because the record cannot be saved.
 func (s *scheduler) postpone(id string, d time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

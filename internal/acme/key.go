@@ -13,7 +13,7 @@ import (
 	"net"
 )
 
-// newKey makes a private key and returns it as PEM.
+// newKey generates a private key in PEM format.
 func newKey(keyType string) (string, error) {
 	var key crypto.Signer
 	var err error
@@ -51,7 +51,7 @@ func decodeKey(text string) (crypto.Signer, error) {
 	return parseKey(block.Bytes)
 }
 
-// parseKey parses a private key in any of its forms.
+// parseKey parses a private key in PKCS #1, SEC 1 or PKCS #8 form.
 func parseKey(der []byte) (crypto.Signer, error) {
 	if key, err := x509.ParsePKCS1PrivateKey(der); err == nil {
 		return key, nil
@@ -70,8 +70,7 @@ func parseKey(der []byte) (crypto.Signer, error) {
 	return signer, nil
 }
 
-// newCSR returns the request for a certificate in DER. It has no common name: names may be too long for it, and some CAs refuse
-// addresses there.
+// newCSR returns a certificate signing request in DER. The request has no common name, because names may be too long for that field and some CAs reject IP addresses there.
 func newCSR(keyPEM string, names []string) ([]byte, error) {
 	key, err := decodeKey(keyPEM)
 	if err != nil {
@@ -92,7 +91,7 @@ func newCSR(keyPEM string, names []string) ([]byte, error) {
 	return der, nil
 }
 
-// parseCertificates returns the certificates in a PEM text, without those that cannot be read.
+// parseCertificates returns the certificates in PEM text, skipping those that cannot be parsed.
 func parseCertificates(text []byte) (all []*x509.Certificate) {
 	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
 		if cert, err := x509.ParseCertificate(block.Bytes); err == nil {

@@ -1,9 +1,8 @@
-// Package acme gets certificates from a CA by the ACME protocol (RFC 8555), and renews them.
+// Package acme obtains and renews certificates with the ACME protocol (RFC 8555).
 //
-// Each certificate has a [Record] in a file of its own. It holds all that is needed to go on after a restart: the key is made and
-// saved before the CA hears of it, then the URL of the order. An order therefore never depends on the process that has placed it.
+// Each certificate has a [Record] in its own file, with everything needed to resume an order after a restart. The private key is saved before the order is placed, and the order's URL right after, so any process can resume it.
 //
-// A directory of records may be shared by several processes. The one that holds its lock orders; the others read the results.
+// Several processes may share a storage directory. The one that holds its lock orders; the others read the results.
 package acme
 
 import (
@@ -22,53 +21,53 @@ import (
 	legolog "github.com/go-acme/lego/v5/log"
 )
 
-// Options connect a Manager to its surroundings. All fields must be set.
+// Options are the dependencies of a Manager. All exported fields must be set.
 type Options struct {
 	Log     *slog.Logger
 	Network Network
-	Env     func(name string) string        // the environment, which configures DNS providers
-	Changed func()                          // certificates may have changed
-	Ended   func(names []string, err error) // an order has succeeded or failed
+	Env     func(name string) string        // looks up the environment variables that configure DNS providers
+	Changed func()                          // called when certificates may have changed
+	Ended   func(names []string, err error) // called when an attempt to obtain a certificate succeeds or fails
 
-	issuer func(*Resolver) issuer // for tests without a CA; nil = client
+	issuer func(*Resolver) issuer // replaces the ACME client in tests
 }
 
-// Manager gets the certificates that the configuration wants, and renews them. Its methods are safe for concurrent use.
+// Manager obtains and renews the certificates of a Plan. Its methods are safe for concurrent use.
 type Manager struct {
 	responder
 	options Options
-	cluster *clusterNode // nil = no cluster
+	cluster *clusterNode // nil without a cluster
 
-	requested   chan string // names that clients have asked for
-	hasOnDemand atomic.Bool // a resolver wants to know them
+	requested   chan string // server names for which clients need an on-demand certificate
+	hasOnDemand atomic.Bool // whether any resolver obtains certificates on demand
 
 	runMu      sync.Mutex // held by Run
 	mu         sync.Mutex
-	schedulers map[string]*scheduler // by directory
-	start      func(*scheduler)      // nil = Run has not been called, or has ended
+	schedulers map[string]*scheduler // by storage directory
+	start      func(*scheduler)      // starts a scheduler; nil unless Run is running
 }
 
-// New returns a Manager that knows no certificates.
+// New returns a Manager without certificates.
 func New(o Options) *Manager {
-	legolog.SetDefault(o.Log) // otherwise the library writes to standard output
+	legolog.SetDefault(o.Log) // otherwise lego writes to standard output
 	return &Manager{options: o, schedulers: make(map[string]*scheduler), requested: make(chan string, maxQueuedNames)}
 }
 
-// Join makes the nodes of a cluster share certificates. It must be called before all other methods.
+// Join shares certificates with the nodes of a cluster. It must be called before any other method.
 func (m *Manager) Join(p Peers) {
 	if m.cluster == nil {
 		m.cluster = newClusterNode(m, p)
 	}
 }
 
-// PeersChanged says that nodes have joined or left.
+// PeersChanged notifies the Manager that nodes have joined or left.
 func (m *Manager) PeersChanged() {
 	if m.cluster != nil {
 		m.cluster.wake.signal()
 	}
 }
 
-// Answer returns the answer to a request of another node.
+// Answer returns the response to a request from another node.
 func (m *Manager) Answer(from string, request []byte) []byte {
 	response := message{Error: "it shares no certificates"}
 	if m.cluster != nil {
@@ -79,7 +78,7 @@ func (m *Manager) Answer(from string, request []byte) []byte {
 	return data
 }
 
-// Complete reports whether the certificates that other nodes had at the start are here, or are waited for no longer.
+// Complete reports whether the initial sync of certificates from other nodes has finished or timed out.
 func (m *Manager) Complete() bool {
 	return m.cluster == nil || len(m.allSchedulers()) == 0 || m.cluster.isSynced()
 }
@@ -106,7 +105,7 @@ func (m *Manager) Run(ctx context.Context) {
 	running.Wait()
 }
 
-// Open reads the directories that a plan names, so that their certificates can be used before anything listens.
+// Open reads a plan's storage directories, so that their certificates are available before weir listens.
 func (m *Manager) Open(p Plan) {
 	for i := range p.Resolvers {
 		r := &p.Resolvers[i]
@@ -125,7 +124,7 @@ func (m *Manager) Open(p Plan) {
 	}
 }
 
-// Set makes a plan the one that counts.
+// Set activates a plan.
 func (m *Manager) Set(p Plan) {
 	m.Open(p)
 	resolvers, specs := make(map[string]map[string]*Resolver), make(map[string][]Wanted)
@@ -146,7 +145,7 @@ func (m *Manager) Set(p Plan) {
 	m.updateThumbprints()
 }
 
-// Retry ends the pauses after failures: an operator may have mended their cause. What a CA has asked for with Retry-After still holds.
+// Retry resets the backoff after failures, whose cause an operator may have fixed. A CA's Retry-After still applies.
 func (m *Manager) Retry() {
 	for _, s := range m.allSchedulers() {
 		s.mu.Lock()
@@ -162,7 +161,7 @@ func (m *Manager) allSchedulers() map[string]*scheduler {
 	return maps.Clone(m.schedulers)
 }
 
-// updateThumbprints answers HTTP-01 for the names in force.
+// updateThumbprints updates the names for which this node responds to HTTP-01 challenges.
 func (m *Manager) updateThumbprints() {
 	names := make(map[string]string)
 	for _, s := range m.allSchedulers() {
@@ -171,8 +170,7 @@ func (m *Manager) updateThumbprints() {
 	m.setThumbprints(names)
 }
 
-// Certificates returns the certificates for what a plan wants. Where one is not here yet, certificates for other sets of names do,
-// whichever CA they are from.
+// Certificates returns the certificates to serve for a plan. Until a certificate is issued, other certificates that cover its names are used instead, from any CA.
 func (m *Manager) Certificates(p Plan) (all []*tls.Certificate) {
 	records, resolvers := make(map[string]*Record), make(map[string]*Resolver)
 	for _, s := range m.allSchedulers() {
@@ -205,16 +203,16 @@ func (m *Manager) Certificates(p Plan) (all []*tls.Certificate) {
 	return all
 }
 
-// State is what is known about a certificate that the configuration wants.
+// State describes a managed certificate.
 type State struct {
 	Wanted
-	Leaf  *x509.Certificate // nil = none yet
+	Leaf  *x509.Certificate // nil if not issued yet
 	File  string
-	Next  time.Time // when it is renewed, or the next attempt begins
-	Error string    // of the last attempt
+	Next  time.Time // time of the renewal or of the next attempt
+	Error string    // why the last attempt failed
 }
 
-// States returns the state of all wanted certificates, the next to be ordered first.
+// States returns the state of every managed certificate, sorted by the time of its next order.
 func (m *Manager) States() (all []State) {
 	for _, s := range m.allSchedulers() {
 		for _, j := range s.jobs(time.Now()) {

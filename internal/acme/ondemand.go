@@ -15,22 +15,22 @@ import (
 	"github.com/weirlb/weir/internal/httpclient"
 )
 
-// OnDemand gets certificates for names that clients ask for, if a list or a server allows them.
+// OnDemand configures certificates for names that clients request. Either Names or URL must allow a name.
 type OnDemand struct {
-	Names []string // in lower case; *.example.com allows all names with one more label
-	URL   string   // answers 200 for ?domain=NAME if the name is allowed; empty = only Names count
+	Names []string // lowercase; *.example.com allows all names with one more label
+	URL   string   // optional; allows a name by responding to ?domain=NAME with 200
 }
 
 const (
-	maxQueuedNames    = 64 // names that wait for an answer; further ones are dropped, and clients come again
+	maxQueuedNames    = 64 // further names are dropped until their clients return
 	maxDeniedNames    = 4096
 	denialTTL         = 10 * time.Minute
 	permissionTimeout = 5 * time.Second
-	maxNamesPerHour   = 100 // names that get a certificate; a scanner may know a wildcard record of DNS
+	maxNamesPerHour   = 100 // limits new certificates, because a scanner may exploit a wildcard DNS record
 	maxNameLength     = 253
 )
 
-// Demand says that a client has asked for a name without a certificate. It does not block: the client gets the default one.
+// Demand queues a name that has no certificate. It does not block, so the client gets the default.
 func (m *Manager) Demand(name string) {
 	if !m.hasOnDemand.Load() || len(name) > maxNameLength {
 		return
@@ -41,7 +41,7 @@ func (m *Manager) Demand(name string) {
 	}
 }
 
-// runOnDemand orders certificates for names that are allowed, until the context ends. One name at a time is decided.
+// runOnDemand checks requested names one at a time and adds those that are allowed, until the context ends.
 func (m *Manager) runOnDemand(ctx context.Context) {
 	denied := make(map[string]time.Time)
 	deny := func(name string, until time.Time) {
@@ -50,7 +50,7 @@ func (m *Manager) runOnDemand(ctx context.Context) {
 		}
 		denied[name] = until
 	}
-	var hourStart time.Time // of the hour that accepted is for
+	var hourStart time.Time // start of the hour that accepted counts
 	accepted := 0
 	for {
 		select {
@@ -84,7 +84,7 @@ func (m *Manager) runOnDemand(ctx context.Context) {
 	}
 }
 
-// addOnDemand makes a name one that clients have asked for. There may be a certificate from when a router had the name, which is used again.
+// addOnDemand marks a name as on-demand. It reuses any certificate from when a router had the name.
 func (s *scheduler) addOnDemand(r *Resolver, name string) error {
 	rec := s.record(recordID(r.CA, []string{name}))
 	if rec == nil {
@@ -100,7 +100,7 @@ func (s *scheduler) addOnDemand(r *Resolver, name string) error {
 	return nil
 }
 
-// isConfigured reports whether a router has a name, whose certificate is on its way then.
+// isConfigured reports whether the plan already includes a certificate for a name.
 func (m *Manager) isConfigured(name string) bool {
 	for _, s := range m.allSchedulers() {
 		_, specs := s.config()
@@ -111,7 +111,7 @@ func (m *Manager) isConfigured(name string) bool {
 	return false
 }
 
-// hasOnDemandRecord reports whether a certificate for a name that a client has asked for is on its way.
+// hasOnDemandRecord reports whether a name was already accepted for an on-demand certificate.
 func (m *Manager) hasOnDemandRecord(name string) bool {
 	for _, s := range m.allSchedulers() {
 		for _, r := range s.onDemandResolvers() {
@@ -123,7 +123,7 @@ func (m *Manager) hasOnDemandRecord(name string) bool {
 	return false
 }
 
-// findOnDemandResolver returns the first resolver that gets certificates for a name on demand, nil if none does.
+// findOnDemandResolver returns the first resolver that allows a name on demand, or nil if none does.
 func (m *Manager) findOnDemandResolver(ctx context.Context, name string) (*scheduler, *Resolver) {
 	if _, err := netip.ParseAddr(name); err == nil || !isHostName(name) {
 		return nil, nil
@@ -138,13 +138,13 @@ func (m *Manager) findOnDemandResolver(ctx context.Context, name string) (*sched
 	return nil, nil
 }
 
-// isHostName reports whether a name has at least two labels, and only characters of host names.
+// isHostName reports whether a name has at least two labels and only characters that are valid in host names.
 func isHostName(name string) bool {
 	return strings.Trim(name, "abcdefghijklmnopqrstuvwxyz0123456789-.") == "" && !strings.Contains(name, "..") &&
 		strings.Index(strings.TrimSuffix(name, "."), ".") > 0
 }
 
-// check returns why a name gets no certificate.
+// check returns an error unless the name is allowed.
 func (o *OnDemand) check(ctx context.Context, network Network, name string) error {
 	if slices.Contains(o.Names, name) || slices.Contains(o.Names, wildcardOf(name)) {
 		return nil
@@ -179,13 +179,12 @@ func (o *OnDemand) check(ctx context.Context, network Network, name string) erro
 	return nil
 }
 
-// onDemandResolvers returns the resolvers that get certificates on demand.
 func (s *scheduler) onDemandResolvers() []*Resolver {
 	resolvers, _ := s.config()
 	return filterOnDemand(resolvers)
 }
 
-// filterOnDemand returns those of some resolvers that get certificates on demand, sorted by name.
+// filterOnDemand returns the resolvers that obtain certificates on demand, sorted by name.
 func filterOnDemand(resolvers map[string]*Resolver) (enabled []*Resolver) {
 	for _, name := range slices.Sorted(maps.Keys(resolvers)) {
 		if r := resolvers[name]; r.OnDemand != nil {
@@ -195,9 +194,7 @@ func filterOnDemand(resolvers map[string]*Resolver) (enabled []*Resolver) {
 	return enabled
 }
 
-// onDemandSpecs returns the certificates that clients have asked for. Where no resolver has the CA of one any more, another CA replaces it.
-//
-// Those that have failed too often, or expired long ago, are left out until a client asks again.
+// onDemandSpecs returns the certificates that clients have requested. A certificate whose CA is no longer configured moves to another CA. Abandoned and obsolete records are omitted until a client requests the name again.
 func onDemandSpecs(resolvers map[string]*Resolver, records map[string]*Record) (all []Wanted) {
 	enabled := filterOnDemand(resolvers)
 	if len(enabled) == 0 {

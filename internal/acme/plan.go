@@ -12,45 +12,45 @@ import (
 	"github.com/weirlb/weir/internal/acme/dns"
 )
 
-// Plan is what a configuration wants. It holds values only.
+// Plan is the ACME part of a configuration, as plain data.
 type Plan struct {
 	Resolvers []Resolver
-	Wanted    []Wanted // by resolvers that exist
-	Default   string   // a name of the certificate for clients that no other suits; empty = it is none of these
+	Wanted    []Wanted // each must refer to one of Resolvers
+	Default   string   // a name of the default certificate; empty if ACME does not provide that certificate
 }
 
-// Resolver gets certificates from one CA. It holds values only.
+// Resolver configures how certificates are obtained from one CA. It is plain data. Its JSON encoding must not change, because records store a hash of it.
 type Resolver struct {
 	Name    string
-	CA      string // URL of its directory
-	Storage string // directory of the records
-	Traefik string `json:"Traefik"` // acme.json of Traefik's, whose certificates are taken over; empty = none
+	CA      string // URL of the ACME directory
+	Storage string // directory for certificates and accounts
+	Traefik string `json:"Traefik"` // path of an acme.json to import; optional
 	Email   string
 	EAB     EAB
 
 	KeyType        string // EC256, EC384, RSA2048, RSA3072, RSA4096 or RSA8192
-	Profile        string // empty = the CA's default
-	PreferredChain string // common name of the issuer at the chain's end; empty = the CA's default
+	Profile        string // empty means the CA's default
+	PreferredChain string // common name of the chain's topmost issuer; empty means the CA's default chain
 
-	Roots       []byte // PEM of the CAs that vouch for the directory; nil = those of the system
-	SystemRoots bool   // these too
-	ServerName  string // expected in the directory's certificate; empty = the host of CA
+	Roots       []byte // PEM roots that verify the ACME server; nil means the system's roots
+	SystemRoots bool   // trust the system's roots in addition to Roots
+	ServerName  string // expected in the ACME server's certificate; empty means the host in CA
 	Timeout     time.Duration
 	HeadTimeout time.Duration `json:"HeadTimeout"`
 
-	HTTP    *Challenge // nil = not used
+	HTTP    *Challenge // each challenge is nil if it is not used
 	TLSALPN *Challenge
 	DNS     *DNSChallenge
 
-	OnDemand *OnDemand // nil = only for names in the configuration
+	OnDemand *OnDemand // nil if only configured names get certificates
 }
 
-// EAB binds an account to one that the CA knows otherwise (RFC 8555, section 7.3.4).
+// EAB holds the credentials for external account binding (RFC 8555, section 7.3.4).
 type EAB struct{ KeyID, HMAC string }
 
-// Challenge is how control of a name is proved.
+// Challenge configures the HTTP-01 or TLS-ALPN-01 challenge.
 type Challenge struct {
-	Delay time.Duration // before the CA is told to look
+	Delay time.Duration // wait before asking the CA to validate
 }
 
 // DNSChallenge configures the DNS-01 challenge.
@@ -59,14 +59,14 @@ type DNSChallenge = dns.Challenge
 // DNSProviders returns the names of the DNS providers, sorted.
 func DNSProviders() []string { return dns.Providers() }
 
-// settingsHash returns a hash of what a failure may be due to.
+// settingsHash detects whether the resolver's settings have changed since a failure.
 func (r *Resolver) settingsHash() string {
 	data, _ := json.Marshal(r) // all fields can be encoded
 	sum := sha256.Sum256(data)
 	return hex.EncodeToString(sum[:8])
 }
 
-// Wildcards reports whether the resolver can get wildcard certificates: CAs give them only for DNS-01.
+// Wildcards reports whether the resolver can obtain wildcard certificates, which require DNS-01.
 func (r *Resolver) Wildcards() bool { return r.DNS != nil }
 
 // MaxNames returns how many names a certificate may have. Let's Encrypt allows fewer in its newer profiles.
@@ -77,19 +77,18 @@ func (r *Resolver) MaxNames() int {
 	return 100
 }
 
-// Wanted is a certificate that the configuration asks for.
+// Wanted specifies a certificate to obtain.
 type Wanted struct {
 	Resolver string
-	Names    []string // in lower case, sorted
+	Names    []string // lowercase and sorted
 }
 
-// NewWanted returns a certificate for names in any order and letter case.
+// NewWanted returns a Spec with normalized names.
 func NewWanted(resolver string, names []string) Wanted {
 	return Wanted{resolver, normalizeNames(names)}
 }
 
-// Fewest returns the certificates to order for what many routers ask for. Names that a configured certificate covers, or a wildcard
-// that is ordered as well, need no other one. Of sets of which one contains the other, the larger one remains.
+// Fewest reduces the certificates that routers need to those worth ordering. It drops names that are covered by a configured certificate or by a wildcard in specs, and then each spec that is a subset of another with the same resolver.
 func Fewest(specs []Wanted, isCovered func(name string) bool) (result []Wanted) {
 	wildcards := make(map[string]bool)
 	for _, w := range specs {
@@ -107,7 +106,7 @@ func Fewest(specs []Wanted, isCovered func(name string) bool) (result []Wanted) 
 	slices.SortStableFunc(uncovered, func(a, b Wanted) int {
 		return cmp.Or(cmp.Compare(len(b.Names), len(a.Names)), cmp.Compare(a.Resolver, b.Resolver), slices.Compare(a.Names, b.Names))
 	})
-	indexes := make(map[string][]int) // the sets that have a name, by resolver and name
+	indexes := make(map[string][]int) // positions in result, by resolver and name
 	for _, w := range uncovered {
 		key := w.Resolver + " " + w.Names[0]
 		if slices.ContainsFunc(indexes[key], func(i int) bool { return isSuperset(result[i].Names, w.Names) }) {
@@ -121,7 +120,7 @@ func Fewest(specs []Wanted, isCovered func(name string) bool) (result []Wanted) 
 	return result
 }
 
-// isSuperset reports whether a sorted set contains another one.
+// isSuperset reports whether set, which must be sorted, contains all names in other.
 func isSuperset(set, other []string) bool {
 	return !slices.ContainsFunc(other, func(name string) bool {
 		_, found := slices.BinarySearch(set, name)

@@ -12,56 +12,55 @@ import (
 	"time"
 )
 
-// recordFormat is the version of the files. Later ones are left alone.
+// recordFormat is the version of the stored files. Files of later versions are not used or overwritten.
 const recordFormat = 1
 
-// Record is a certificate and all that is known about it, as it is stored. It is immutable: a change makes a new one.
+// Record is a stored certificate with the state of its next order. It is immutable.
 type Record struct {
 	Format int      `json:"format"`
-	CA     string   `json:"ca"`    // URL of its directory
-	Names  []string `json:"names"` // in lower case, sorted
+	CA     string   `json:"ca"`    // URL of the ACME directory
+	Names  []string `json:"names"` // lowercase and sorted
 
 	Key     string   `json:"key,omitempty"`   // PEM
-	Chain   string   `json:"chain,omitempty"` // PEM, the certificate first
+	Chain   string   `json:"chain,omitempty"` // PEM, leaf first
 	Renewal *Renewal `json:"renewal,omitempty"`
-	Order   *Order   `json:"order,omitempty"` // of the next certificate; nil = none has begun
+	Order   *Order   `json:"order,omitempty"` // nil unless an order has been started
 
-	Failures     int       `json:"failures,omitempty"` // since the last success
-	FailedAt     time.Time `json:"tried,omitzero"`     // the last failure
-	RetryAt      time.Time `json:"retryAt,omitzero"`   // the CA wants no order before
-	Error        string    `json:"error,omitempty"`    // of the last failure
-	FailedNames  []string  `json:"refused,omitempty"`  // names that the CA has last refused although it accepted others
-	SettingsHash string    `json:"settings,omitempty"` // hash of the resolver's settings then
+	Failures     int       `json:"failures,omitempty"` // failed attempts since the last success
+	FailedAt     time.Time `json:"tried,omitzero"`     // time of the last failure
+	RetryAt      time.Time `json:"retryAt,omitzero"`   // the CA's Retry-After
+	Error        string    `json:"error,omitempty"`    // cause of the last failure
+	FailedNames  []string  `json:"refused,omitempty"`  // names that the CA rejected while accepting the others
+	SettingsHash string    `json:"settings,omitempty"` // the resolver's settings at the last failure
 
-	OnDemand bool `json:"onDemand,omitempty"` // a client has asked for the name
+	OnDemand bool `json:"onDemand,omitempty"` // whether a client requested the name
 
-	Issued  int       `json:"issued,omitempty"` // how many certificates there have been
+	Issued  int       `json:"issued,omitempty"` // number of certificates issued so far
 	Changed time.Time `json:"changed,omitzero"`
 
 	unknown  unknownFields
-	pair     *tls.Certificate // Chain and Key; nil = none yet
-	imported bool             // from another program's file, and not saved yet
+	pair     *tls.Certificate // parsed from Chain and Key; nil if not issued yet
+	imported bool             // imported from Traefik and not saved yet
 }
 
-// Order is an order at the CA.
+// Order is the saved state of an ACME order.
 type Order struct {
-	Key      string `json:"key"` // PEM; made and saved before anything else
+	Key      string `json:"key"` // PEM; saved before the order is placed
 	KeyType  string `json:"keyType"`
-	Replaces string `json:"replaces,omitempty"` // ID of the certificate that this one follows (RFC 9773, section 5)
+	Replaces string `json:"replaces,omitempty"` // ARI ID of the certificate to replace (RFC 9773, section 5)
 	URL      string `json:"url,omitempty"`
 }
 
-// Renewal is what the CA says about when to renew a certificate (RFC 9773).
+// Renewal is the CA's ACME renewal information (ARI, RFC 9773) for a certificate.
 type Renewal struct {
-	ID        string    `json:"id"`             // of the certificate
-	At        time.Time `json:"at,omitzero"`    // chosen at random in the window; zero = the CA does not say
-	Start     time.Time `json:"start,omitzero"` // of the window
+	ID        string    `json:"id"`             // ARI ID of the certificate
+	At        time.Time `json:"at,omitzero"`    // random time in the window; zero if the CA suggests none
+	Start     time.Time `json:"start,omitzero"` // Start and End are the suggested window
 	End       time.Time `json:"end,omitzero"`
-	NextCheck time.Time `json:"ask"` // when to ask again
+	NextCheck time.Time `json:"ask"`
 }
 
-// recordID returns the identity of a certificate, which names its file. The CA is part of it: a certificate of a CA for tests does not
-// do for another one.
+// recordID identifies a record and names its file. It includes the CA, so that a staging certificate is never mistaken for a production one.
 func recordID(ca string, names []string) string {
 	sum := sha256.Sum256([]byte(ca + "\n" + strings.Join(names, "\n")))
 	return hex.EncodeToString(sum[:16])
@@ -69,14 +68,14 @@ func recordID(ca string, names []string) string {
 
 func (r *Record) id() string { return recordID(r.CA, r.Names) }
 
-// with returns a changed copy.
+// with returns a modified copy.
 func (r *Record) with(change func(*Record)) *Record {
 	c := *r
 	change(&c)
 	return &c
 }
 
-// leaf returns the certificate, nil if there is none yet.
+// leaf returns the certificate, or nil if it is not issued yet.
 func (r *Record) leaf() *x509.Certificate {
 	if r.pair == nil {
 		return nil
@@ -84,12 +83,12 @@ func (r *Record) leaf() *x509.Certificate {
 	return r.pair.Leaf
 }
 
-// newerThan reports whether a record has a later certificate than another one, which may be nil or have none.
+// newerThan reports whether r has a newer certificate than other, which may be nil or have no certificate.
 func (r *Record) newerThan(other *Record) bool {
 	return other == nil || other.leaf() == nil || r.leaf().NotBefore.After(other.leaf().NotBefore)
 }
 
-// check parses the certificate and checks that the key fits it.
+// check validates a record and sets its parsed key pair.
 func (r *Record) check() error {
 	if r.Format != recordFormat {
 		return fmt.Errorf("its format is %d, not %d", r.Format, recordFormat)
@@ -113,7 +112,7 @@ func (r *Record) check() error {
 	return nil
 }
 
-// certificateNames returns the names of a certificate as records have them.
+// certificateNames returns the normalized DNS names and IP addresses of a certificate.
 func certificateNames(leaf *x509.Certificate) []string {
 	names := slices.Clone(leaf.DNSNames)
 	for _, ip := range leaf.IPAddresses {
@@ -124,7 +123,7 @@ func certificateNames(leaf *x509.Certificate) []string {
 	return normalizeNames(names)
 }
 
-// normalizeNames returns names in lower case, sorted and without duplicates.
+// normalizeNames returns the names in lowercase, sorted and without duplicates.
 func normalizeNames(names []string) []string {
 	all := make([]string, len(names))
 	for i, name := range names {
@@ -137,7 +136,7 @@ func normalizeNames(names []string) []string {
 	return slices.Compact(all)
 }
 
-// wildcardOf returns the wildcard that covers a name, "" if none can.
+// wildcardOf returns the wildcard name that covers a name, or "" if no wildcard can.
 func wildcardOf(name string) string {
 	_, parent, ok := strings.Cut(name, ".")
 	if _, err := netip.ParseAddr(name); !ok || err == nil || strings.HasPrefix(name, "*.") {

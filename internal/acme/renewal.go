@@ -11,12 +11,11 @@ import (
 )
 
 const (
-	shortLifetime = 10 * 24 * time.Hour // certificates that live no longer are renewed earlier, and looked at more often
+	shortLifetime = 10 * 24 * time.Hour // certificates with a shorter lifetime are renewed earlier
 	oneDay        = 24 * time.Hour
 )
 
-// renewAt returns when a certificate is to be renewed: at the time that the CA has suggested, else after two thirds of its life, or
-// half of it if it is short.
+// renewAt returns when to renew the certificate: at the time that the CA suggests, or else after two thirds of its lifetime (half of a short lifetime).
 func (r *Record) renewAt() time.Time {
 	leaf := r.leaf()
 	lifetime := leaf.NotAfter.Sub(leaf.NotBefore)
@@ -30,41 +29,39 @@ func (r *Record) renewAt() time.Time {
 	if last := leaf.NotAfter.Add(-lifetime / 20); at.After(last) {
 		at = last
 	}
-	// A CA that always says "now" must not get an order each minute.
+	// A CA that always suggests immediate renewal must not receive an order every minute.
 	if first := leaf.NotBefore.Add(min(2*time.Hour, lifetime/10)); at.Before(first) {
 		at = first
 	}
 	return at
 }
 
-// expiresSoon reports whether a certificate is in the last fifth of its life.
+// expiresSoon reports whether a certificate is in the last fifth of its lifetime.
 func expiresSoon(leaf *x509.Certificate, now time.Time) bool {
 	return leaf.NotAfter.Sub(now) < leaf.NotAfter.Sub(leaf.NotBefore)/5
 }
 
-// retryDelays are the pauses after failures. The last one repeats. Let's Encrypt allows five failures an hour for each name.
+// retryDelays is the backoff after failures; the last repeats. Let's Encrypt allows five failures per name per hour.
 var retryDelays = [...]time.Duration{time.Minute, 10 * time.Minute, 100 * time.Minute, oneDay}
 
-// abandoned reports whether attempts for a name on demand have ended: scanners ask for many that can have no certificate.
+// abandoned reports whether an on-demand name is no longer retried. Scanners request many names that can never succeed.
 func (r *Record) abandoned() bool {
 	return r.OnDemand && r.leaf() == nil && r.Failures >= len(retryDelays)
 }
 
-// retryAt returns when the next attempt may begin. The pause after a failure ends early if the resolver has other settings now; what
-// the CA has asked for holds in any case.
+// retryAt returns the earliest time for the next attempt. A change of the resolver's settings resets the backoff, but the CA's Retry-After always applies.
 func (r *Record) retryAt(settings string) time.Time {
 	if r.Failures == 0 || settings != r.SettingsHash {
 		return r.RetryAt
 	}
 	d := retryDelays[min(r.Failures, len(retryDelays))-1]
-	if leaf := r.leaf(); leaf != nil { // more often towards the end
+	if leaf := r.leaf(); leaf != nil { // retry more often as the certificate nears expiry
 		d = min(d, max(leaf.NotAfter.Sub(r.FailedAt)/8, 15*time.Minute))
 	}
 	return latest(r.RetryAt, r.FailedAt.Add(d))
 }
 
-// retryAtAfterReload returns when the next attempt may begin after a reload, which ends the pause. Some programs reload weir all the time. Let's Encrypt
-// allows one failure in twelve minutes for each name after the first five.
+// retryAtAfterReload is retryAt after a reload, which resets the backoff. Some tools reload weir constantly, and after five failures Let's Encrypt allows only one failure per name every twelve minutes.
 func (r *Record) retryAtAfterReload() time.Time {
 	if r.Failures < 5 {
 		return r.RetryAt
@@ -72,7 +69,7 @@ func (r *Record) retryAtAfterReload() time.Time {
 	return latest(r.RetryAt, r.FailedAt.Add(12*time.Minute))
 }
 
-// newRenewal chooses a time in the window that the CA suggests. A window that is known already keeps its time.
+// newRenewal picks a random time in the CA's suggested window. It keeps the old time if the window is unchanged.
 func newRenewal(id string, old *Renewal, info *lego.RenewalInfo, retryAfter time.Duration, now time.Time) *Renewal {
 	n := &Renewal{ID: id, NextCheck: now.Add(min(max(retryAfter, time.Minute), oneDay))}
 	if info == nil {
@@ -84,7 +81,7 @@ func newRenewal(id string, old *Renewal, info *lego.RenewalInfo, retryAfter time
 	}
 	n.Start, n.End = info.SuggestedWindow.Start, info.SuggestedWindow.End
 	if !n.End.After(n.Start) {
-		return &Renewal{ID: id, NextCheck: n.NextCheck} // RFC 9773, section 4.2: treat it as if there were none
+		return &Renewal{ID: id, NextCheck: n.NextCheck} // ignore an invalid window (RFC 9773, section 4.2)
 	}
 	if old != nil && old.ID == id && old.Start.Equal(n.Start) && old.End.Equal(n.End) {
 		n.At = old.At
@@ -94,11 +91,10 @@ func newRenewal(id string, old *Renewal, info *lego.RenewalInfo, retryAfter time
 	return n
 }
 
-// coverage finds certificates by the names that they cover, whatever they were ordered for.
+// coverage indexes certificates by each name that they cover.
 type coverage map[string]*Record
 
-// newCoverage indexes the certificates of a CA that have not expired; an empty CA means all. Of several for a name, it has the one
-// that is renewed last.
+// newCoverage indexes the unexpired certificates of a CA, or of all CAs if ca is empty. If several certificates cover a name, the one that is renewed last wins.
 func newCoverage(records map[string]*Record, ca string, now time.Time) coverage {
 	c := make(coverage)
 	for _, id := range slices.Sorted(maps.Keys(records)) {
@@ -116,7 +112,7 @@ func newCoverage(records map[string]*Record, ca string, now time.Time) coverage 
 	return c
 }
 
-// find returns the certificate for a name, nil if there is none.
+// find returns the certificate for a name, or nil if there is none.
 func (c coverage) find(name string) *Record {
 	exact, wild := c[name], c[wildcardOf(name)]
 	if exact == nil || wild != nil && wild.renewAt().After(exact.renewAt()) {
@@ -125,7 +121,7 @@ func (c coverage) find(name string) *Record {
 	return exact
 }
 
-// renewAt returns when the first certificate of a set of names is to be renewed; zero = a name has none.
+// renewAt returns the earliest renewal of the certificates that cover names, or zero if a name is not covered.
 func (c coverage) renewAt(names []string) (first time.Time) {
 	for _, name := range names {
 		r := c.find(name)

@@ -11,31 +11,31 @@ import (
 )
 
 const (
-	maxJobs           = 4                // at the same time, in one directory
-	attemptTimeout    = 10 * time.Minute // of one order; the next attempt goes on with it
-	lockAttempts      = 10               // a second apart, until the directory counts as another process's
-	lockRetryInterval = 30 * time.Second // before such a directory is read again
-	retention         = 30 * oneDay      // certificates that nobody wants any more
+	maxJobs           = 4                // concurrent jobs per storage directory
+	attemptTimeout    = 10 * time.Minute // after a timeout, the next attempt resumes the order
+	lockAttempts      = 10               // one per second, before assuming that another process owns the directory
+	lockRetryInterval = 30 * time.Second // also how often a directory that another process owns is read
+	retention         = 30 * oneDay      // how long expired certificates and idle records are kept
 )
 
-// scheduler orders and renews the certificates of one directory.
+// scheduler orders and renews the certificates in one storage directory.
 type scheduler struct {
 	*store
-	cluster           *clusterNode // with the other nodes of a cluster; nil = none
+	cluster           *clusterNode // nil without a cluster
 	options           *Options
 	responder         *responder
-	updateThumbprints func() // the account's key may be new
+	updateThumbprints func() // called when an account key may be new
 	wake              wakeup
 
 	mu             sync.Mutex
 	resolvers      map[string]*Resolver
 	specs          []Wanted
-	runCtx         context.Context      // of run
-	clients        map[string]*client   // by settings of the resolver; their connections end with life
-	busy           map[string]bool      // IDs of records that are being worked on
-	imported       map[string]bool      // resolvers and files that importTraefik has read
-	postponed      map[string]time.Time // when to go on with records that could not be saved
-	backoffResetAt time.Time            // failures before it cause no pause
+	runCtx         context.Context      // the context passed to run
+	clients        map[string]*client   // by settings hash; their connections close when runCtx ends
+	busy           map[string]bool      // IDs of the records whose job is running
+	imported       map[string]bool      // pairs of resolver and file that importTraefik has read
+	postponed      map[string]time.Time // earliest start of the next job, by record ID
+	backoffResetAt time.Time            // earlier failures cause no backoff
 }
 
 func newScheduler(dir string, m *Manager) *scheduler {
@@ -50,7 +50,6 @@ func newScheduler(dir string, m *Manager) *scheduler {
 	}
 }
 
-// configure replaces what the configuration wants.
 func (s *scheduler) configure(resolvers map[string]*Resolver, specs []Wanted) {
 	used := make(map[string]bool)
 	for _, r := range resolvers {
@@ -82,7 +81,7 @@ func (w wakeup) wait(ctx context.Context, timeout time.Duration) {
 	}
 }
 
-// run works until the context ends. While another process works on the directory, this one only reads the results.
+// run processes jobs until the context ends. While another process holds the lock, run only reads its results.
 func (s *scheduler) run(ctx context.Context) {
 	logged := ""
 	for try := 0; ; try++ {
@@ -93,7 +92,7 @@ func (s *scheduler) run(ctx context.Context) {
 			unlock()
 			return
 		}
-		if err == nil && try < lockAttempts { // a process that this one replaces still ends its orders
+		if err == nil && try < lockAttempts { // the previous process may still be stopping its jobs
 			if backoff.Sleep(ctx, time.Second) != nil {
 				return
 			}
@@ -117,21 +116,19 @@ func lockMessage(err error) string {
 	return "another process uses the directory of certificates; it orders and renews them, and this one reads them"
 }
 
-// reload reads the directory again.
 func (s *scheduler) reload() {
 	s.load()
 	s.updateThumbprints()
 	s.options.Changed()
 }
 
-// saveImports saves what comes from another program's file.
 func (s *scheduler) saveImports() {
 	if err := s.putImported(); err != nil {
 		s.log.Error("cannot save the certificates that were taken over; they are used until weir ends", "directory", s.dir, "error", err)
 	}
 }
 
-// prune removes certificates that have expired long ago and names that were given up, unless somebody wants them.
+// prune removes obsolete records that no job needs.
 func (s *scheduler) prune() {
 	inUse := make(map[string]bool)
 	for _, j := range s.jobs(time.Now()) {
@@ -178,9 +175,9 @@ func (s *scheduler) work(ctx context.Context) {
 	}
 }
 
-// next returns the most urgent job that is due, and marks it as busy. If there is none, it returns how long to wait.
+// next returns the most urgent job that is due and marks it busy. If no job is due, it returns how long to wait.
 func (s *scheduler) next(now time.Time) (*job, time.Duration) {
-	timeout := time.Hour // a clock that jumps must not delay anything for long
+	timeout := time.Hour // limits the delay that a clock jump can cause
 	if _, ok := s.cluster.leadership(); !ok {
 		return nil, syncInterval
 	}
@@ -210,14 +207,14 @@ func (s *scheduler) release(id string) {
 	s.wake.signal()
 }
 
-// config returns the arguments of the last call of set. The caller must not modify them.
+// config returns the arguments of the last call to configure. The caller must not modify them.
 func (s *scheduler) config() (map[string]*Resolver, []Wanted) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.resolvers, s.specs
 }
 
-// client returns the account of a resolver.
+// client returns the cached ACME client of a resolver.
 func (s *scheduler) client(r *Resolver) issuer {
 	if s.options.issuer != nil {
 		return s.options.issuer(r)
@@ -231,7 +228,7 @@ func (s *scheduler) client(r *Resolver) issuer {
 	return s.clients[settings]
 }
 
-// addThumbprints adds the names whose HTTP-01 challenges are answered, with the thumbprint of the account that they belong to.
+// addThumbprints maps each name that uses HTTP-01 to the thumbprint of its account key.
 func (s *scheduler) addThumbprints(names map[string]string) {
 	resolvers, specs := s.config()
 	thumbprints := make(map[string]string)

@@ -23,30 +23,30 @@ const (
 	lockName      = "lock"
 )
 
-// store holds the records of a directory, each in a file of its own. Its methods are safe for concurrent use.
+// store holds the records and accounts of a directory, each in its own file. Its methods are safe for concurrent use.
 type store struct {
 	dir string
 	log *slog.Logger
 
-	keys      func() Keys      // of the files; nil = they are not encrypted
-	replicate func(sharedFile) // sends a file that was saved to the other nodes
+	keys      func() Keys      // returns nil if files are not encrypted
+	replicate func(sharedFile) // sends a saved file to the other nodes
 
-	accountMu sync.Mutex // held while an account is made
-	writeMu   sync.Mutex // held while a file and what is known of it change
+	accountMu sync.Mutex // held while an account is created
+	writeMu   sync.Mutex // held while a file and its copy in memory change
 	mu        sync.Mutex
 	records   map[string]*Record
 	accounts  map[string]*account
-	unusable  map[string]string // why files cannot be used, by name
-	stale     map[string]bool   // files to write again, because other keys encrypt now
+	unusable  map[string]string // errors of files that could not be loaded, by file name
+	stale     map[string]bool   // files that are not encrypted with the current key
 }
 
 func newStore(dir string, log *slog.Logger) *store {
 	return &store{dir: dir, log: log, keys: func() Keys { return nil }, replicate: func(sharedFile) {}, stale: make(map[string]bool), records: make(map[string]*Record), accounts: make(map[string]*account), unusable: make(map[string]string)}
 }
 
-// load reads the directory. A file that cannot be used harms only its own certificate.
+// load reads the directory. An unusable file affects only its own certificate.
 func (s *store) load() {
-	s.writeMu.Lock() // what is saved meanwhile must not be forgotten
+	s.writeMu.Lock() // otherwise a concurrent save could be lost
 	defer s.writeMu.Unlock()
 	entries, err := os.ReadDir(s.dir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -56,7 +56,7 @@ func (s *store) load() {
 	for _, e := range entries {
 		name := e.Name()
 		if !strings.HasSuffix(name, recordSuffix) {
-			continue
+			continue // the lock, a temporary file, or a file that was set aside
 		}
 		var err error
 		if strings.HasPrefix(name, accountPrefix) {
@@ -81,7 +81,7 @@ func (s *store) load() {
 			s.log.Error("cannot use a stored certificate or account; it is left alone", "file", filepath.Join(s.dir, name), "error", unusable[name])
 		}
 	}
-	for id, r := range s.records { // taken over and not saved yet
+	for id, r := range s.records {
 		if r.imported && r.newerThan(records[id]) {
 			records[id] = r
 		}
@@ -109,7 +109,7 @@ func (s *store) read(name string, v checker) (unknownFields, error) {
 	return decode(text, v)
 }
 
-// all returns the records by ID. Nobody may modify the map.
+// all returns the records by ID.
 func (s *store) all() map[string]*Record {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -128,7 +128,7 @@ func (s *store) account(id string) *account {
 	return s.accounts[id]
 }
 
-// save writes a changed record, here and on the other nodes. It is in force only if that succeeds here.
+// save writes a changed record and replicates it. The change takes effect only if the local write succeeds.
 func (s *store) save(r *Record) error {
 	last := r.Changed
 	if old := s.record(r.id()); old != nil {
@@ -144,14 +144,14 @@ func (s *store) save(r *Record) error {
 	return nil
 }
 
-// put writes a record.
+// put writes a record without replicating it.
 func (s *store) put(r *Record) error {
 	s.writeMu.Lock()
 	defer s.writeMu.Unlock()
 	return s.putLocked(r)
 }
 
-// putLocked is put for callers that hold writing.
+// putLocked is put for callers that hold writeMu.
 func (s *store) putLocked(r *Record) error {
 	r = r.with(func(r *Record) { r.imported = false })
 	data, err := encode(r, r.unknown)
@@ -167,7 +167,7 @@ func (s *store) putLocked(r *Record) error {
 	return nil
 }
 
-// ensureAccount returns the account of a resolver. If there is none, it makes a key and saves it first.
+// ensureAccount returns a resolver's account, first creating and saving it if necessary.
 func (s *store) ensureAccount(r *Resolver) (*account, error) {
 	s.accountMu.Lock()
 	defer s.accountMu.Unlock()
@@ -181,7 +181,7 @@ func (s *store) ensureAccount(r *Resolver) (*account, error) {
 	return a, s.saveAccount(a)
 }
 
-// saveAccount writes an account, as save does.
+// saveAccount is like save, for an account.
 func (s *store) saveAccount(a *account) error {
 	a = a.with(func(a *account) { a.Changed = nextTimestamp(a.Changed) })
 	if err := s.putAccount(a); err != nil {
@@ -214,7 +214,7 @@ func (s *store) putAccountLocked(a *account) error {
 	return nil
 }
 
-// write replaces a file of the directory. One that could not be read is renamed.
+// write encrypts data and replaces a file with it.
 func (s *store) write(name string, data []byte) error {
 	if err := os.MkdirAll(s.dir, 0o700); err != nil {
 		return err
@@ -235,7 +235,7 @@ func (s *store) write(name string, data []byte) error {
 	return nil
 }
 
-// setAside renames a file that could not be read before another one takes its name.
+// setAside renames a file if it could not be loaded, so that it is not overwritten.
 func (s *store) setAside(name string) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -247,7 +247,7 @@ func (s *store) setAside(name string) error {
 	return err
 }
 
-// lock makes this process the one that orders. ok is false if another one does. A lock ends with its process.
+// lock acquires the right to order. ok is false if another process holds it. The lock ends when its process exits.
 func (s *store) lock() (unlock func(), ok bool, err error) {
 	if err := os.MkdirAll(s.dir, 0o700); err != nil {
 		return nil, false, err
@@ -264,12 +264,11 @@ func (s *store) lock() (unlock func(), ok bool, err error) {
 	if errors.Is(err, syscall.EWOULDBLOCK) {
 		return nil, false, nil
 	}
-	// The file system has no locks. A second order does no harm: the key is saved, and the CA returns the same order.
+	// The file system lacks locks. A duplicate order is harmless: the key is saved, and the CA returns the same order.
 	s.log.Warn("the directory of certificates cannot be locked; only one weir may use it", "directory", s.dir, "error", err)
 	return func() {}, true, nil
 }
 
-// remove removes the record of a certificate that nobody needs any more.
 func (s *store) remove(id string) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -277,7 +276,7 @@ func (s *store) remove(id string) error {
 	return os.Remove(filepath.Join(s.dir, id+recordSuffix))
 }
 
-// putImported saves what comes from another program's file.
+// putImported writes the records and accounts that were imported from Traefik.
 func (s *store) putImported() error {
 	s.mu.Lock()
 	records, accounts := maps.Clone(s.records), maps.Clone(s.accounts)
@@ -285,7 +284,7 @@ func (s *store) putImported() error {
 	var errs []error
 	for _, r := range records {
 		if r.imported {
-			errs = append(errs, s.put(r)) // the other nodes request what there is
+			errs = append(errs, s.put(r)) // the other nodes pull it
 		}
 	}
 	for _, a := range accounts {
@@ -296,7 +295,7 @@ func (s *store) putImported() error {
 	return errors.Join(errs...)
 }
 
-// reencrypt writes files again that the present keys do not protect. all is true after a change of the keys.
+// reencrypt rewrites the files that the current key does not protect, or all files after a key rotation.
 func (s *store) reencrypt(all bool) error {
 	s.mu.Lock()
 	names := slices.DeleteFunc(slices.Collect(maps.Keys(s.stale)), func(name string) bool { return !s.stale[name] })

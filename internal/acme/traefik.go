@@ -14,11 +14,11 @@ import (
 	"time"
 )
 
-// traefikResolver is what Traefik's acme.json holds for one resolver.
+// traefikResolver is one resolver's section in Traefik's acme.json.
 type traefikResolver struct {
-	Name         string `json:"-"` // empty = of Traefik 1, which has only one
+	Name         string `json:"-"` // empty for Traefik 1, which has only one resolver
 	Account      *traefikAccount
-	Certificates []json.RawMessage // traefikCertificate each, so that a broken one harms only itself
+	Certificates []json.RawMessage // parsed one by one, so that a corrupt certificate does not affect the others
 }
 
 type traefikAccount struct {
@@ -30,7 +30,7 @@ type traefikAccount struct {
 
 type traefikCertificate struct{ Certificate, Key []byte } // PEM
 
-// traefik15 is the whole file of Traefik up to 1.5.
+// traefik15 is the file format of Traefik 1.5 and earlier.
 type traefik15 struct {
 	traefikAccount
 	DomainsCertificate struct {
@@ -40,7 +40,7 @@ type traefik15 struct {
 	}
 }
 
-// parseTraefik reads an acme.json of any version of Traefik. An empty one holds nothing.
+// parseTraefik parses the acme.json of any Traefik version. The file may be empty.
 func parseTraefik(data []byte) ([]traefikResolver, error) {
 	if len(bytes.TrimSpace(data)) == 0 {
 		return nil, nil
@@ -88,7 +88,7 @@ func parseTraefik15(data []byte) ([]traefikResolver, error) {
 	return []traefikResolver{only}, nil
 }
 
-// host returns the host of the CA that the account belongs to, "" if there is none.
+// host returns the host of the account's CA, or "" if there is no account.
 func (t *traefikResolver) host() string {
 	if t.Account == nil || t.Account.Registration == nil {
 		return ""
@@ -100,7 +100,7 @@ func (t *traefikResolver) host() string {
 	return u.Host
 }
 
-// selectTraefikResolvers returns the parts of a file that belong to a resolver: those with its name, or else all of its CA.
+// selectTraefikResolvers returns the sections to import for r: the one with its name, or else all that use its CA.
 func selectTraefikResolvers(all []traefikResolver, r *Resolver) (selected []traefikResolver) {
 	u, err := url.Parse(r.CA)
 	if err != nil {
@@ -115,7 +115,6 @@ func selectTraefikResolvers(all []traefikResolver, r *Resolver) (selected []trae
 	return selected
 }
 
-// parseTraefikCertificate returns a certificate as weir stores it.
 func parseTraefikCertificate(text []byte, ca string) (*Record, error) {
 	var c traefikCertificate
 	if err := json.Unmarshal(text, &c); err != nil {
@@ -129,7 +128,7 @@ func parseTraefikCertificate(text []byte, ca string) (*Record, error) {
 	return r, r.check()
 }
 
-// account returns an account as weir stores it, nil if there is none.
+// account converts the account to weir's format. It returns nil if there is no registered account.
 func (a *traefikAccount) account(r *Resolver) (*account, error) {
 	if a == nil || a.Registration == nil || len(a.PrivateKey) == 0 {
 		return nil, nil
@@ -142,7 +141,7 @@ func (a *traefikAccount) account(r *Resolver) (*account, error) {
 	return &account{Format: recordFormat, CA: r.CA, Email: r.Email, KeyID: r.EAB.KeyID, Key: text, URL: a.Registration.URI, imported: true}, err
 }
 
-// importTraefik takes over what a resolver has left in Traefik's file, once. Nothing is written there.
+// importTraefik imports a resolver's certificates and account from Traefik's file, once. It never writes to that file.
 func (s *scheduler) importTraefik(r *Resolver) {
 	key := r.Name + "\n" + r.Traefik
 	s.mu.Lock()
@@ -189,7 +188,7 @@ func (s *scheduler) importTraefik(r *Resolver) {
 	}
 }
 
-// importRecord adds a certificate from another program's file, unless it has expired or there is a newer one. It is saved later.
+// importRecord adds a certificate, to be saved later, unless it has expired or a newer one exists.
 func (s *store) importRecord(r *Record) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -201,7 +200,7 @@ func (s *store) importRecord(r *Record) bool {
 	return true
 }
 
-// importAccount adds an account from another program's file, unless there is one.
+// importAccount adds an account, to be saved later, unless one exists.
 func (s *store) importAccount(a *account) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -15,14 +15,14 @@ import (
 	"github.com/weirlb/weir/internal/file/textfile"
 )
 
-// acmeDNS uses an acme-dns server, which has nothing but records of challenges. The domain refers to it by a CNAME.
+// acmeDNS uses an acme-dns server, which hosts only challenge records. Each domain delegates to it with a CNAME.
 type acmeDNS struct {
 	net  Network
-	base string // URL
-	file string // accounts by domain, in the format of Traefik's provider
+	base string // URL of the API
+	file string // stores the accounts by domain, in the same format as Traefik
 }
 
-// acmeDNSAccount is a name at an acme-dns server.
+// acmeDNSAccount holds the credentials for one subdomain on an acme-dns server.
 type acmeDNSAccount struct {
 	FullDomain string `json:"fulldomain"`
 	SubDomain  string `json:"subdomain"`
@@ -39,7 +39,7 @@ func openACMEDNS(env environment, c *dnsClient) (txtProvider, error) {
 	return &acmeDNS{c.net, strings.TrimSuffix(values[0], "/"), values[1]}, nil
 }
 
-// acmeDNSFileMu is held while accounts are read and added: orders that run at the same time have a provider each.
+// acmeDNSFileMu guards the accounts file, because concurrent orders each have their own provider.
 var acmeDNSFileMu sync.Mutex
 
 func (p *acmeDNS) accounts() (map[string]acmeDNSAccount, error) {
@@ -54,7 +54,7 @@ func (p *acmeDNS) accounts() (map[string]acmeDNSAccount, error) {
 	return all, json.Unmarshal(textfile.Decode(data), &all)
 }
 
-// account returns the account of a domain. If there is none, it makes one, which is an error: see register.
+// account returns a domain's account. If there is none, it calls register and fails.
 func (p *acmeDNS) account(ctx context.Context, domain string) (acmeDNSAccount, error) {
 	acmeDNSFileMu.Lock()
 	defer acmeDNSFileMu.Unlock()
@@ -77,10 +77,10 @@ func (p *acmeDNS) add(ctx context.Context, r txtRecord) error {
 	return p.net.requestJSON(ctx, http.MethodPost, p.base+"/update", header, map[string]string{"subdomain": a.SubDomain, "txt": r.value}, nil)
 }
 
-// remove has nothing to do: the server keeps the last two records.
+// remove does nothing, because the server keeps only the last two records.
 func (p *acmeDNS) remove(context.Context, txtRecord) error { return nil }
 
-// register makes an account for a domain. Only the operator can set the record that refers to it, so it always returns an error.
+// register creates an account for a domain. It always returns an error, which asks the operator to create the CNAME.
 func (p *acmeDNS) register(ctx context.Context, domain string, all map[string]acmeDNSAccount) error {
 	var a acmeDNSAccount
 	if err := p.net.requestJSON(ctx, http.MethodPost, p.base+"/register", make(http.Header), struct{}{}, &a); err != nil {

@@ -21,26 +21,25 @@ import (
 )
 
 const (
-	apiTimeout     = 30 * time.Second // of one request to a DNS provider
-	maxAPIAttempts = 4                // while the provider is busy
+	apiTimeout     = 30 * time.Second // per request to a DNS provider
+	maxAPIAttempts = 4                // for throttled requests
 	maxAPIResponse = 1 << 20
 )
 
-// Network is how DNS servers and DNS providers are reached.
+// Network provides connections to DNS servers and DNS providers.
 type Network struct {
 	Dial  func(ctx context.Context, network, address string) (net.Conn, error)
-	Proxy func(*http.Request) (*url.URL, error) // for HTTP; nil = none
+	Proxy func(*http.Request) (*url.URL, error) // nil means no HTTP proxy
 
-	roots *x509.CertPool // CAs of the DNS providers, for tests; nil = those of the system
+	roots *x509.CertPool // replaces the system's roots in tests
 }
 
-// withoutProxy returns a network without a proxy.
 func (n Network) withoutProxy() Network {
 	n.Proxy = nil
 	return n
 }
 
-// apiError is an answer of a DNS provider that says that a request has failed.
+// apiError is an error response from a DNS provider.
 type apiError struct {
 	url, status string
 	code        int
@@ -51,20 +50,20 @@ func (e *apiError) Error() string {
 	return fmt.Sprintf("%s answers %s: %s", e.url, e.status, e.body[:min(len(e.body), 500)])
 }
 
-// hasStatus reports whether an error is an answer with one of some statuses.
+// hasStatus reports whether err is an apiError with one of the status codes.
 func hasStatus(err error, codes ...int) bool {
 	var e *apiError
 	return errors.As(err, &e) && slices.Contains(codes, e.code)
 }
 
-// isThrottled reports whether a provider asks for a pause. Route 53 says so by the status 400.
+// isThrottled reports whether a request should be retried later. Route 53 throttles with status 400.
 func isThrottled(err error) bool {
 	var e *apiError
 	return errors.As(err, &e) && (e.code == http.StatusTooManyRequests || e.code == http.StatusServiceUnavailable ||
 		strings.Contains(e.body, "<Code>Throttling</Code>") || strings.Contains(e.body, "<Code>PriorRequestNotComplete</Code>"))
 }
 
-// request sends a request to a DNS provider, again if that is busy, and returns the body of the answer.
+// request sends a request to a DNS provider, retries it while throttled, and returns the response body.
 func (n Network) request(ctx context.Context, method, url string, header http.Header, body []byte) ([]byte, error) {
 	for try := 1; ; try++ {
 		data, err := n.requestOnce(ctx, method, url, header, body)
@@ -92,13 +91,13 @@ func (n Network) requestOnce(ctx context.Context, method, url string, header htt
 	defer resp.Body.Close()
 	data, err := io.ReadAll(io.LimitReader(resp.Body, maxAPIResponse))
 	if err == nil && resp.StatusCode >= 300 {
-		req.URL.RawQuery = "" // it may have a secret
+		req.URL.RawQuery = "" // the query may contain a secret
 		err = &apiError{req.URL.Redacted(), resp.Status, resp.StatusCode, strings.TrimSpace(string(data))}
 	}
 	return data, err
 }
 
-// requestJSON sends a value, unless it is nil, and decodes the answer into another one, unless that is nil.
+// requestJSON sends in as JSON and decodes the response into out. Either may be nil.
 func (n Network) requestJSON(ctx context.Context, method, url string, header http.Header, in, out any) error {
 	var body []byte
 	if in != nil {
@@ -115,7 +114,7 @@ func (n Network) requestJSON(ctx context.Context, method, url string, header htt
 	return json.Unmarshal(data, out)
 }
 
-// getToken sends a form to an OAuth 2.0 server.
+// getToken requests an access token from an OAuth 2.0 server.
 func (n Network) getToken(ctx context.Context, address string, form url.Values) (t accessToken, err error) {
 	data, err := n.request(ctx, http.MethodPost, address, http.Header{"Content-Type": {"application/x-www-form-urlencoded"}}, []byte(form.Encode()))
 	if err == nil {

@@ -19,16 +19,16 @@ import (
 	"github.com/weirlb/weir/internal/file/textfile"
 )
 
-const metadataTimeout = 5 * time.Second // of a cloud's service for its own machines
+const metadataTimeout = 5 * time.Second // for the metadata service of any cloud
 
-// aws is an account at AWS.
+// aws finds credentials and sends signed requests to AWS.
 type aws struct {
 	env   environment
 	net   Network
-	creds awsCredentials // empty = not known yet
+	creds awsCredentials // zero until the first request
 }
 
-// region returns where requests go. Route 53 has one place for all regions of a partition.
+// region returns the configured region. Route 53 has one endpoint for all regions of a partition.
 func (a *aws) region() string {
 	return cmp.Or(a.env("AWS_REGION"), a.env("AWS_DEFAULT_REGION"), "us-east-1")
 }
@@ -55,7 +55,7 @@ func (a *aws) request(ctx context.Context, k awsCredentials, method, service, re
 	return xml.Unmarshal(text, out)
 }
 
-// findCredentials looks for credentials where AWS's own programs do, and takes over a role if one is set.
+// findCredentials looks for credentials where the AWS SDKs do, and assumes a role if one is configured.
 func (a *aws) findCredentials(ctx context.Context) (awsCredentials, error) {
 	creds, err := a.sourceCredentials(ctx)
 	role := a.env("AWS_ASSUME_ROLE_ARN")
@@ -77,8 +77,8 @@ func (a *aws) sourceCredentials(ctx context.Context) (awsCredentials, error) {
 	if creds := (awsCredentials{values[0], values[1], values[2]}); creds.ID != "" && creds.Secret != "" {
 		return creds, nil
 	}
-	if role := a.env("AWS_ROLE_ARN"); role != "" { // of a pod in Kubernetes
-		token, err := a.env.require("AWS_WEB_IDENTITY_TOKEN") // a file
+	if role := a.env("AWS_ROLE_ARN"); role != "" { // a Kubernetes pod
+		token, err := a.env.require("AWS_WEB_IDENTITY_TOKEN") // usually set with _FILE
 		if err != nil {
 			return awsCredentials{}, err
 		}
@@ -110,7 +110,7 @@ func (a *aws) sourceCredentials(ctx context.Context) (awsCredentials, error) {
 	return creds, nil
 }
 
-// assumeRole gets the credentials of a role. The request is signed unless it has a token instead.
+// assumeRole returns a role's credentials. Requests with a web identity token have no source, and are not signed.
 func (a *aws) assumeRole(ctx context.Context, source awsCredentials, form url.Values) (awsCredentials, error) {
 	form.Set("Version", "2011-06-15")
 	form.Set("RoleSessionName", "weir")
@@ -133,12 +133,12 @@ func (a *aws) assumeRole(ctx context.Context, source awsCredentials, form url.Va
 	return resp.Identity, nil
 }
 
-// profileCredentials returns the keys of a profile in the shared credentials file, if there are any.
+// profileCredentials returns the credentials in the shared credentials file, if any.
 func (a *aws) profileCredentials() (k awsCredentials) {
 	file := cmp.Or(a.env("AWS_SHARED_CREDENTIALS_FILE"), filepath.Join(a.env("HOME"), ".aws", "credentials"))
 	text, err := textfile.Read(file, textfile.MaxSize)
 	if err != nil {
-		return k // most have none
+		return k // the file is optional
 	}
 	section, profile := "", cmp.Or(a.env("AWS_PROFILE"), "default")
 	for line := range strings.Lines(string(text)) {
@@ -163,7 +163,7 @@ func (a *aws) profileCredentials() (k awsCredentials) {
 	return k
 }
 
-// instanceCredentials returns the credentials that EC2 gives to this machine.
+// instanceCredentials returns the credentials of the EC2 instance's role.
 func (a *aws) instanceCredentials(ctx context.Context) (awsCredentials, error) {
 	base := cmp.Or(strings.TrimSuffix(a.env("AWS_EC2_METADATA_SERVICE_ENDPOINT"), "/"), "http://169.254.169.254")
 	session, err := a.net.withoutProxy().request(ctx, http.MethodPut, base+"/latest/api/token", http.Header{"X-Aws-Ec2-Metadata-Token-Ttl-Seconds": {"60"}}, nil)
@@ -191,11 +191,11 @@ func (a *aws) fetchCredentials(ctx context.Context, address string, header http.
 	return creds, err
 }
 
-// awsPartition is a part of AWS with accounts of its own.
+// awsPartition is a group of AWS regions with separate accounts.
 type awsPartition struct {
-	suffix  string // of amazonaws.com
-	route53 string // host name without the suffix
-	region  string // of Route 53
+	suffix  string // appended to amazonaws.com
+	route53 string // host name of Route 53, without the suffix
+	region  string // signing region of Route 53
 }
 
 func partitionOf(region string) awsPartition {
@@ -208,15 +208,14 @@ func partitionOf(region string) awsPartition {
 	return awsPartition{"", "route53.amazonaws.com", "us-east-1"}
 }
 
-// awsCredentials are credentials of AWS, as its metadata services write them.
+// awsCredentials are AWS credentials, with the field names of the metadata services and of STS.
 type awsCredentials struct {
 	ID     string `json:"AccessKeyId" xml:"AccessKeyId"`
 	Secret string `json:"SecretAccessKey" xml:"SecretAccessKey"`
-	Token  string `json:"Token" xml:"SessionToken"` // of keys that expire; empty = they last
+	Token  string `json:"Token" xml:"SessionToken"` // set only for temporary credentials
 }
 
-// sign returns the headers of a request that authenticate it (Signature Version 4). The path must need no escapes, and the query must be
-// sorted.
+// sign returns the headers for Signature Version 4. The path must need no escaping, and the query must be sorted.
 func (k awsCredentials) sign(method string, u *url.URL, body []byte, service, region string, now time.Time) http.Header {
 	date := now.UTC().Format("20060102T150405Z")
 	header := http.Header{"X-Amz-Date": {date}}

@@ -25,15 +25,15 @@ import (
 // azure changes records in Azure DNS.
 type azure struct {
 	net      Network
-	api      string // URL of the resource manager
+	api      string // URL of Azure Resource Manager
 	token    *tokenSource
-	filter   string // of the zones, in the query language of Azure Resource Graph
-	zone     string // resource ID; empty = it is looked for by name
+	filter   string // restricts the zones, in the query language of Azure Resource Graph
+	zone     string // resource ID; empty means that the zone is looked up by name
 	ttl      int
 	zoneType azureZoneType
 }
 
-// azureZoneType are how the resource manager calls public or private zones.
+// azureZoneType holds the API names that differ between public and private zones.
 type azureZoneType struct{ resource, version, ttlKey, recordsKey string }
 
 func openAzure(env environment, c *dnsClient) (txtProvider, error) {
@@ -66,7 +66,7 @@ func openAzure(env environment, c *dnsClient) (txtProvider, error) {
 	return recordSetProvider{p}, err
 }
 
-// azureRecord is a TXT record; a long one has several parts.
+// azureRecord is a TXT record. A long record consists of several strings.
 type azureRecord struct {
 	Value []string `json:"value"`
 }
@@ -78,7 +78,7 @@ func encodeAzureRecord(r azureRecord) string {
 	return string(text)
 }
 
-func (p *azure) waitForChanges(context.Context) error { return nil } // its answers say so
+func (p *azure) waitForChanges(context.Context) error { return nil } // changes are synchronous
 
 func (p *azure) getSet(ctx context.Context, name string) (recordSet, error) {
 	zone := p.zone
@@ -88,7 +88,7 @@ func (p *azure) getSet(ctx context.Context, name string) (recordSet, error) {
 			return recordSet{}, err
 		}
 	}
-	suffix := miekg.Fqdn(zone[strings.LastIndex(zone, "/")+1:]) // in any letter case
+	suffix := miekg.Fqdn(zone[strings.LastIndex(zone, "/")+1:]) // may have any letter case
 	if !miekg.IsSubDomain(suffix, name) {
 		return recordSet{}, fmt.Errorf("%s is not in the zone %s", name, suffix)
 	}
@@ -134,7 +134,7 @@ func (p *azure) call(ctx context.Context, method, url string, precondition http.
 	return p.net.requestJSON(ctx, method, url, header, in, out)
 }
 
-// findZone returns the resource ID of the zone that a name is in.
+// findZone returns the resource ID of the zone that contains a name.
 func (p *azure) findZone(ctx context.Context, name string) (string, error) {
 	var suffixes []string
 	for _, start := range miekg.Split(name) {
@@ -161,7 +161,7 @@ func (p *azure) findZone(ctx context.Context, name string) (string, error) {
 	})
 }
 
-// azureCloud is a part of Azure with accounts of its own.
+// azureCloud holds the URLs of an Azure cloud. Each cloud has separate accounts.
 type azureCloud struct{ login, api string }
 
 var azureClouds = map[string]azureCloud{
@@ -170,7 +170,7 @@ var azureClouds = map[string]azureCloud{
 	"china":        {"https://login.chinacloudapi.cn", "https://management.chinacloudapi.cn"},
 }
 
-// azureTokenSource chooses how to log in: as AZURE_AUTH_METHOD says, else by the variables that are set, else as this machine.
+// azureTokenSource uses AZURE_AUTH_METHOD, or else the credentials that are set, or else a managed identity.
 func azureTokenSource(env environment, net Network, cloud azureCloud) (*tokenSource, error) {
 	values, err := env.getAll("AZURE_TENANT_ID", "AZURE_CLIENT_ID", "AZURE_CLIENT_SECRET", "AZURE_FEDERATED_TOKEN", "AZURE_OIDC_TOKEN")
 	if err != nil {
@@ -236,7 +236,7 @@ func assertionForm(assertion string) url.Values {
 // assertionLifetime must cover a whole attempt to get a certificate, because the assertion is signed only once.
 const assertionLifetime = 10 * time.Minute
 
-// azureAssertion proves that this machine has the key of a certificate that the application is registered with.
+// azureAssertion returns a client assertion, signed with the key of the application's certificate.
 func azureAssertion(file, client, login string) (string, error) {
 	text, err := textfile.Read(file, textfile.MaxSize)
 	if err != nil {
@@ -259,7 +259,7 @@ func azureAssertion(file, client, login string) (string, error) {
 	})
 }
 
-// azureIdentityToken logs in as the machine or container that weir runs on.
+// azureIdentityToken returns a token for the managed identity of this machine or container.
 func azureIdentityToken(ctx context.Context, env environment, net Network, cloud azureCloud, client string) (t accessToken, err error) {
 	ctx, cancel := context.WithTimeout(ctx, metadataTimeout)
 	defer cancel()
@@ -268,7 +268,8 @@ func azureIdentityToken(ctx context.Context, env environment, net Network, cloud
 		query.Set("client_id", client)
 	}
 	address, header := "http://169.254.169.254/metadata/identity/oauth2/token", http.Header{"Metadata": {"true"}}
-	if endpoint, secret := env("IDENTITY_ENDPOINT"), env("IDENTITY_HEADER"); endpoint != "" && secret != "" { // App Service, Container Apps
+	// App Service and Container Apps have their own endpoint.
+	if endpoint, secret := env("IDENTITY_ENDPOINT"), env("IDENTITY_HEADER"); endpoint != "" && secret != "" {
 		address, header = endpoint, http.Header{"X-Identity-Header": {secret}}
 		query.Set("api-version", "2019-08-01")
 	}

@@ -13,18 +13,18 @@ import (
 )
 
 const (
-	dnsTimeout = 5 * time.Second // of one query
+	dnsTimeout = 5 * time.Second // per query
 	maxCNAMEs  = 8
 )
 
-// dnsClient asks DNS servers.
+// dnsClient queries DNS servers. It also passes the network to the providers.
 type dnsClient struct {
 	net          Network
-	servers      []string      // recursive ones, as ip:port; asked in turn until one answers
-	pollInterval time.Duration // between two requests for the state of a change; 0 = the provider's default
+	servers      []string      // as host:port; tried in turn until one responds
+	pollInterval time.Duration // for the status of a provider's changes; zero means the provider's default
 }
 
-// newDNSClient returns a client for some recursive servers; none means those of the system.
+// newDNSClient returns a client for the given recursive resolvers, or for the system's resolvers if there are none.
 func newDNSClient(servers []string, network Network) (*dnsClient, error) {
 	if len(servers) == 0 {
 		system, err := miekg.ClientConfigFromFile("/etc/resolv.conf")
@@ -38,7 +38,7 @@ func newDNSClient(servers []string, network Network) (*dnsClient, error) {
 	return &dnsClient{net: network, servers: servers}, nil
 }
 
-// exchange sends a message to a server, again by TCP if the answer does not fit into a datagram.
+// exchange sends a message to a server over UDP, and again over TCP if the response is truncated.
 func (c *dnsClient) exchange(ctx context.Context, server string, m *miekg.Msg, secrets map[string]string) (*miekg.Msg, error) {
 	for _, network := range [...]string{"udp", "tcp"} {
 		resp, err := c.exchangeOver(ctx, network, server, m, secrets)
@@ -62,7 +62,7 @@ func (c *dnsClient) exchangeOver(ctx context.Context, network, server string, m 
 	return resp, err
 }
 
-// query returns the answer of the first recursive server that has one.
+// query returns the first successful response from the client's servers.
 func (c *dnsClient) query(ctx context.Context, name string, qtype uint16) (*miekg.Msg, error) {
 	var errs []error
 	for _, server := range c.servers {
@@ -75,7 +75,7 @@ func (c *dnsClient) query(ctx context.Context, name string, qtype uint16) (*miek
 	return nil, errors.Join(errs...)
 }
 
-// queryServer asks one server. A name that does not exist is an answer.
+// queryServer queries one server. NXDOMAIN is not an error.
 func (c *dnsClient) queryServer(ctx context.Context, server, name string, qtype uint16) (*miekg.Msg, error) {
 	m := new(miekg.Msg)
 	m.SetQuestion(name, qtype)
@@ -90,7 +90,7 @@ func (c *dnsClient) queryServer(ctx context.Context, server, name string, qtype 
 	return resp, nil
 }
 
-// resolveCNAME returns the name that a name is an alias of, or the name itself.
+// resolveCNAME follows CNAME records, and returns the final name.
 func (c *dnsClient) resolveCNAME(ctx context.Context, name string) (string, error) {
 	for range maxCNAMEs {
 		resp, err := c.query(ctx, name, miekg.TypeCNAME)
@@ -108,7 +108,7 @@ func (c *dnsClient) resolveCNAME(ctx context.Context, name string) (string, erro
 
 func sameName(a, b string) bool { return miekg.CanonicalName(a) == miekg.CanonicalName(b) }
 
-// zoneOf returns the zone that a name is in, as ask finds it.
+// zoneOf returns the zone that contains a name.
 func (c *dnsClient) zoneOf(ctx context.Context, name string) (string, error) {
 	for _, start := range miekg.Split(name) {
 		zone := name[start:]
@@ -123,7 +123,7 @@ func (c *dnsClient) zoneOf(ctx context.Context, name string) (string, error) {
 	return "", fmt.Errorf("no zone has %s", name)
 }
 
-// authoritativeServers returns the addresses of the servers of a name's zone.
+// authoritativeServers returns the addresses of the name servers for a name's zone.
 func (c *dnsClient) authoritativeServers(ctx context.Context, name string) (servers []string, err error) {
 	zone, err := c.zoneOf(ctx, name)
 	if err != nil {
@@ -138,10 +138,10 @@ func (c *dnsClient) authoritativeServers(ctx context.Context, name string) (serv
 		if !ok {
 			continue
 		}
-		for _, qtype := range [...]uint16{miekg.TypeA, miekg.TypeAAAA} { // IPv6 only where there is nothing else
+		for _, qtype := range [...]uint16{miekg.TypeA, miekg.TypeAAAA} { // prefer IPv4
 			addr, err := c.query(ctx, ns.Ns, qtype)
 			if err != nil {
-				continue // the others count
+				continue // other addresses may still resolve
 			}
 			if ip := firstAddress(addr.Answer); ip.IsValid() {
 				servers = append(servers, netip.AddrPortFrom(ip, 53).String())

@@ -37,16 +37,16 @@ func (p execProvider) run(ctx context.Context, verb string, r txtRecord) error {
 		args = []string{verb, "--", r.domain, r.token, r.keyAuth}
 	}
 	cmd := exec.CommandContext(ctx, p.program, args...)
-	cmd.WaitDelay = time.Second // a process that it leaves behind may hold its output
+	cmd.WaitDelay = time.Second // a leftover child process may keep the output open
 	out, err := cmd.CombinedOutput()
 	if err != nil && !errors.Is(err, exec.ErrWaitDelay) {
-		const maxOutput = 500 // bytes of what it says
+		const maxOutput = 500 // bytes
 		return fmt.Errorf("%s %s: %w: %s", p.program, verb, err, strings.TrimSpace(string(bytes.ToValidUTF8(out[:min(len(out), maxOutput)], nil))))
 	}
 	return nil
 }
 
-// httpReq posts to a server that changes the records: {"fqdn", "value"}, or {"domain", "token", "keyAuth"} with HTTPREQ_MODE=RAW.
+// httpReq posts {"fqdn", "value"} to a webhook, or {"domain", "token", "keyAuth"} if HTTPREQ_MODE is RAW.
 type httpReq struct {
 	net            Network
 	endpoint       string

@@ -23,8 +23,8 @@ type google struct {
 	net     Network
 	token   *tokenSource
 	project func(ctx context.Context) (string, error)
-	zone    string // ID; empty = it is looked for by name
-	private bool   // private zones, too
+	zone    string // zone ID; empty means that the zone is looked up by name
+	private bool   // whether private zones are used too
 	ttl     int
 	pending pendingChanges
 }
@@ -52,7 +52,6 @@ func (p *google) call(ctx context.Context, method, url string, in, out any) erro
 	return p.net.requestJSON(ctx, method, url, header, in, out)
 }
 
-// googleRecordSet is all records of a name and type.
 type googleRecordSet struct {
 	Name    string   `json:"name"`
 	Type    string   `json:"type"`
@@ -88,7 +87,7 @@ func (p *google) getSet(ctx context.Context, name string) (recordSet, error) {
 		all.records = append(all.records, set.Records...)
 	}
 	all.replace = func(ctx context.Context, records []string) error {
-		change := map[string]any{"deletions": current.Sets} // as they were read: others are refused
+		change := map[string]any{"deletions": current.Sets} // must match the existing sets exactly
 		if len(records) > 0 {
 			change["additions"] = []googleRecordSet{{name, "TXT", p.ttl, records}}
 		}
@@ -104,7 +103,7 @@ func (p *google) getSet(ctx context.Context, name string) (recordSet, error) {
 	return all, nil
 }
 
-// findZone returns the ID of a zone, "" if there is none.
+// findZone returns the ID of a zone, or "" if there is none.
 func (p *google) findZone(ctx context.Context, zones, name string) (string, error) {
 	var list struct {
 		Zones []struct {
@@ -136,12 +135,12 @@ func (p *google) waitForChanges(ctx context.Context) error {
 const (
 	googleTokenURL   = "https://oauth2.googleapis.com/token"
 	googleDNSScope   = "https://www.googleapis.com/auth/ndev.clouddns.readwrite"
-	googleCloudScope = "https://www.googleapis.com/auth/cloud-platform" // needed to act as another account
+	googleCloudScope = "https://www.googleapis.com/auth/cloud-platform" // needed for impersonation
 )
 
-// googleCredentials is the content of a file with credentials.
+// googleCredentials is the content of a credentials file.
 type googleCredentials struct {
-	Type    string `json:"type"` // service_account or authorized_user; empty = that of this machine
+	Type    string `json:"type"` // service_account or authorized_user; empty means the machine's account
 	Project string `json:"project_id"`
 
 	Email    string `json:"client_email"`
@@ -155,7 +154,7 @@ type googleCredentials struct {
 	QuotaProject string `json:"quota_project_id"`
 }
 
-// findGoogleCredentials looks for credentials where Google's own programs do.
+// findGoogleCredentials looks for credentials where Google's SDKs do.
 func findGoogleCredentials(env environment) (a googleCredentials, err error) {
 	text, err := env.get("GCE_SERVICE_ACCOUNT")
 	if err != nil {
@@ -183,7 +182,7 @@ func findGoogleCredentials(env environment) (a googleCredentials, err error) {
 	return a, nil
 }
 
-// project returns the project that has the zones.
+// project returns the project that owns the zones.
 func (a googleCredentials) project(ctx context.Context, env environment, net Network) (string, error) {
 	if name := cmp.Or(env("GCE_PROJECT"), a.Project, a.QuotaProject); name != "" {
 		return name, nil
@@ -195,7 +194,7 @@ func (a googleCredentials) project(ctx context.Context, env environment, net Net
 	return string(name), nil
 }
 
-// tokenSource returns what authenticates requests, perhaps as another account.
+// tokenSource returns the source of access tokens, which may impersonate another service account.
 func (a googleCredentials) tokenSource(env environment, net Network) *tokenSource {
 	if token := env("GCE_ACCESS_TOKEN"); token != "" {
 		return staticToken(token)
@@ -246,7 +245,7 @@ func (a googleCredentials) token(ctx context.Context, env environment, net Netwo
 	return net.getToken(ctx, cmp.Or(a.TokenURL, googleTokenURL), form)
 }
 
-// googleMetadata asks the machine that weir runs on.
+// googleMetadata reads a value from this machine's metadata server.
 func googleMetadata(ctx context.Context, env environment, net Network, path string) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, metadataTimeout)
 	defer cancel()

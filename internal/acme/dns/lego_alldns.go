@@ -130,7 +130,7 @@ import (
 	"github.com/go-acme/lego/v5/providers/dns/zoneee"
 )
 
-// moreProviders are the other providers of lego's that need no further modules.
+// moreProviders are the remaining lego providers that need no additional modules.
 var moreProviders = map[string]factory{
 	"allinkl":        openLego(allinkl.NewDNSProvider),
 	"alwaysdata":     openLego(alwaysdata.NewDNSProvider),

@@ -2,5 +2,5 @@
 
 package dns
 
-// moreProviders are those that the build tag alldns adds.
+// moreProviders is empty without the build tag alldns.
 var moreProviders map[string]factory

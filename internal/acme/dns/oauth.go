@@ -16,20 +16,20 @@ import (
 	"time"
 )
 
-// accessToken is the answer of an OAuth 2.0 server (RFC 6749, section 5.1).
+// accessToken is an OAuth 2.0 token response (RFC 6749, section 5.1).
 type accessToken struct {
 	Token     string      `json:"access_token"`
 	ExpiresIn json.Number `json:"expires_in"` // some servers send a string
 }
 
-// tokenSource authenticates requests by a token, which it gets anew before it expires.
+// tokenSource caches a bearer token, and fetches a new one shortly before it expires.
 type tokenSource struct {
 	fetch   func(ctx context.Context) (accessToken, error)
 	token   string
 	expires time.Time
 }
 
-// staticToken returns a bearer of a token that somebody else has got.
+// staticToken returns a source for a token that the user supplied.
 func staticToken(token string) *tokenSource {
 	return &tokenSource{token: token, expires: time.Now().Add(24 * time.Hour)}
 }
@@ -43,13 +43,13 @@ func (s *tokenSource) header(ctx context.Context) (http.Header, error) {
 		if t.Token == "" {
 			return nil, errors.New("the provider has answered without an access token")
 		}
-		seconds, _ := t.ExpiresIn.Int64() // none = each request needs a new one
+		seconds, _ := t.ExpiresIn.Int64() // without a lifetime, each request fetches a new token
 		s.token, s.expires = t.Token, time.Now().Add(time.Duration(seconds)*time.Second)
 	}
 	return http.Header{"Authorization": {"Bearer " + s.token}}, nil
 }
 
-// signJWT returns a JSON Web Token, signed with RS256 (RFC 7515, RFC 7519).
+// signJWT returns a JSON Web Token signed with RS256 (RFC 7515, RFC 7519).
 func signJWT(key *rsa.PrivateKey, header, claims map[string]any) (string, error) {
 	header["alg"], header["typ"] = "RS256", "JWT"
 	var parts []string
@@ -66,7 +66,7 @@ func signJWT(key *rsa.PrivateKey, header, claims map[string]any) (string, error)
 	return text + "." + base64.RawURLEncoding.EncodeToString(signature), err
 }
 
-// parseRSAKey returns the first RSA key of a PEM text.
+// parseRSAKey returns the first RSA key in PEM text.
 func parseRSAKey(text []byte) (*rsa.PrivateKey, error) {
 	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
 		if key, err := x509.ParsePKCS8PrivateKey(block.Bytes); err == nil {

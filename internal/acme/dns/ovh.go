@@ -14,22 +14,22 @@ import (
 	"time"
 )
 
-// ovh changes records at OVH. It asks DNS for zones, because keys as OVH recommends them may not list zones.
+// ovh changes records at OVH. It finds zones through DNS, because the keys that OVH recommends cannot list zones.
 type ovh struct {
 	client   *dnsClient
 	endpoint string
 	ttl      int
 
-	key, secret, consumer string       // of an application
-	token                 *tokenSource // instead of them; nil = none
+	key, secret, consumer string       // application credentials
+	token                 *tokenSource // replaces the application credentials unless nil
 
-	clockOffset time.Duration // this machine's clock, against OVH's
-	hasOffset   bool          // ahead is known
+	clockOffset time.Duration // how far the local clock is ahead of OVH's
+	hasOffset   bool
 
-	recordIDs map[txtRecord]int64 // IDs
+	recordIDs map[txtRecord]int64
 }
 
-// ovhEndpoints are the APIs with their servers for OAuth 2.0, by the names that OVH gives them.
+// ovhEndpoints maps OVH's endpoint names to the URLs of the API and of its OAuth 2.0 server.
 var ovhEndpoints = map[string][2]string{
 	"ovh-eu": {"https://eu.api.ovh.com/1.0", "https://www.ovh.com/auth/oauth2/token"},
 	"ovh-ca": {"https://ca.api.ovh.com/1.0", "https://ca.ovh.com/auth/oauth2/token"},
@@ -120,7 +120,7 @@ func (p *ovh) call(ctx context.Context, method, path string, in, out any) error 
 	}
 	var body []byte
 	if in != nil {
-		body, _ = json.Marshal(in) // as requestJSON does, which reports any error
+		body, _ = json.Marshal(in) // must match what requestJSON sends; requestJSON reports any error
 	}
 	date := strconv.FormatInt(time.Now().Add(-p.clockOffset).Unix(), 10)
 	sum := sha1.Sum([]byte(strings.Join([]string{p.secret, p.consumer, method, p.endpoint + path, string(body), date}, "+")))

@@ -18,10 +18,10 @@ import (
 	"github.com/weirlb/weir/internal/file/textfile"
 )
 
-// environment looks up the variables that configure a DNS provider. They have the same names as in Traefik.
+// environment looks up the variables that configure a DNS provider.
 type environment func(name string) string
 
-// get returns a variable, or the content of the file that NAME_FILE names.
+// get returns the value of a variable, or else the content of the file named by NAME_FILE.
 func (env environment) get(name string) (string, error) {
 	if value := env(name); value != "" {
 		return value, nil
@@ -46,7 +46,7 @@ func (env environment) getAll(names ...string) (values []string, err error) {
 	return values, err
 }
 
-// require returns variables that must be set.
+// require is like getAll, but fails if a variable is not set.
 func (env environment) require(names ...string) (values []string, err error) {
 	values, err = env.getAll(names...)
 	if i := slices.Index(values, ""); err == nil && i >= 0 {
@@ -55,7 +55,7 @@ func (env environment) require(names ...string) (values []string, err error) {
 	return values, err
 }
 
-// seconds returns a variable with a number of seconds, or a default.
+// seconds parses a variable as a positive number of seconds, or returns the fallback.
 func (env environment) seconds(name string, fallback time.Duration) time.Duration {
 	if d, err := time.ParseDuration(env(name) + "s"); err == nil && d > 0 {
 		return d
@@ -63,13 +63,13 @@ func (env environment) seconds(name string, fallback time.Duration) time.Duratio
 	return fallback
 }
 
-// factory makes a provider.
+// factory creates a provider.
 type factory struct {
-	prefix string // of its variables; empty = lego reads them
+	prefix string // prefix of the provider's variables; empty if lego reads them
 	open   func(env environment, c *dnsClient) (txtProvider, error)
 }
 
-// factories are the providers by their names in Traefik.
+// factories returns the providers by name.
 func factories() map[string]factory {
 	all := map[string]factory{
 		"acme-dns":     {"ACME_DNS", openACMEDNS},
@@ -90,10 +90,10 @@ func factories() map[string]factory {
 	return all
 }
 
-// Providers returns the names of the DNS providers.
+// Providers returns the names of the DNS providers, sorted.
 func Providers() []string { return slices.Sorted(maps.Keys(factories())) }
 
-// legoProvider makes the record from the domain itself, and reads its variables from the environment.
+// legoProvider adapts a lego provider, which derives the record from the domain and reads the environment itself.
 type legoProvider struct{ challenge.Provider }
 
 func (p legoProvider) add(ctx context.Context, r txtRecord) error {
@@ -104,7 +104,7 @@ func (p legoProvider) remove(ctx context.Context, r txtRecord) error {
 	return p.CleanUp(ctx, r.domain, r.token, r.keyAuth)
 }
 
-// timeout returns how long records may take until they are visible.
+// timeout returns how long records may take to propagate.
 func (p legoProvider) timeout() time.Duration {
 	if t, ok := p.Provider.(challenge.ProviderTimeout); ok {
 		timeout, _ := t.Timeout()
@@ -113,8 +113,7 @@ func (p legoProvider) timeout() time.Duration {
 	return propagationTimeout
 }
 
-// openLego returns a function that opens a provider of lego's. They look for zones at the DNS servers of the last one that was opened:
-// the library has one client for the process.
+// openLego returns the factory for a lego provider. lego has one DNS client per process, so all lego providers find zones through the resolvers of the provider that was opened last.
 func openLego[P challenge.Provider](open func() (P, error)) factory {
 	return factory{open: func(_ environment, c *dnsClient) (txtProvider, error) {
 		p, err := open()

@@ -15,21 +15,21 @@ import (
 
 // recordSet is all TXT records of a name.
 type recordSet struct {
-	records []string                                          // as the provider writes them
-	replace func(ctx context.Context, records []string) error // none = remove them
+	records []string                                          // in the provider's format
+	replace func(ctx context.Context, records []string) error // deletes the set if records is empty
 }
 
-// recordSetAPI is a DNS provider that changes all TXT records of a name together.
+// recordSetAPI is a DNS provider that changes all TXT records of a name at once.
 type recordSetAPI interface {
 	getSet(ctx context.Context, name string) (recordSet, error)
-	format(value string) string               // as the provider writes it
-	waitForChanges(ctx context.Context) error // returns when all servers have the changes
+	format(value string) string               // converts a value to the provider's format
+	waitForChanges(ctx context.Context) error // blocks until all of the provider's name servers have the changes
 }
 
-// recordSetProvider changes single records of such a provider.
+// recordSetProvider implements txtProvider on top of a recordSetAPI.
 type recordSetProvider struct{ recordSetAPI }
 
-// recordSetMu is held while a set is read and replaced: a name and its wildcard may be ordered at the same time.
+// recordSetMu is held while a set is read and replaced, because a name and its wildcard may be ordered concurrently.
 var recordSetMu sync.Mutex
 
 func (p recordSetProvider) add(ctx context.Context, r txtRecord) error { return p.change(ctx, r, true) }
@@ -51,13 +51,14 @@ func (p recordSetProvider) change(ctx context.Context, r txtRecord, present bool
 			next = append(next, record)
 		}
 		err = set.replace(ctx, next)
-		if try == 3 || !hasStatus(err, http.StatusConflict, http.StatusPreconditionFailed) { // another program has changed the set
+		// Retry if another program changed the set concurrently.
+		if try == 3 || !hasStatus(err, http.StatusConflict, http.StatusPreconditionFailed) {
 			return err
 		}
 	}
 }
 
-// findZoneID returns the ID that find has for the longest ending of a name.
+// findZoneID calls find for each suffix of a name, longest first, and returns the first ID.
 func findZoneID(name string, find func(zone string) (id string, err error)) (string, error) {
 	for _, start := range miekg.Split(name) {
 		if id, err := find(name[start:]); id != "" || err != nil {

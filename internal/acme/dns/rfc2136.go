@@ -14,12 +14,12 @@ import (
 	"github.com/weirlb/weir/internal/file/textfile"
 )
 
-// rfc2136 changes records by dynamic updates (RFC 2136), signed with a key if there is one (RFC 8945).
+// rfc2136 changes records with dynamic updates (RFC 2136), optionally signed with TSIG (RFC 8945).
 type rfc2136 struct {
 	client    *dnsClient
 	server    string
 	ttl       uint32
-	key       string // name; empty = not signed
+	key       string // name of the TSIG key; empty means that updates are not signed
 	secret    string
 	algorithm string
 }
@@ -45,12 +45,12 @@ func openRFC2136(env environment, c *dnsClient) (txtProvider, error) {
 		return nil, err
 	}
 	algorithm, err := env.get("RFC2136_TSIG_ALGORITHM")
-	algorithm = cmp.Or(algorithm, miekg.HmacSHA1) // the default of Traefik's provider
+	algorithm = cmp.Or(algorithm, miekg.HmacSHA1) // the same default as in Traefik
 	p.key, p.secret, p.algorithm = miekg.CanonicalName(p.key), values[0], miekg.CanonicalName(algorithm)
 	return p, err
 }
 
-// readKey reads a key file in the format of BIND, as tsig-keygen writes it.
+// readKey reads a BIND key file, as written by tsig-keygen.
 func (p *rfc2136) readKey(file string) error {
 	text, err := textfile.Read(file, textfile.MaxSize)
 	if err != nil {
@@ -69,7 +69,7 @@ func (p *rfc2136) add(ctx context.Context, r txtRecord) error {
 }
 
 func (p *rfc2136) remove(ctx context.Context, r txtRecord) error {
-	return p.update(ctx, r, (*miekg.Msg).Remove) // by value
+	return p.update(ctx, r, (*miekg.Msg).Remove) // removes only the record with this value
 }
 
 func (p *rfc2136) update(ctx context.Context, r txtRecord, change func(*miekg.Msg, []miekg.RR)) error {
@@ -95,7 +95,7 @@ func (p *rfc2136) update(ctx context.Context, r txtRecord, change func(*miekg.Ms
 	return nil
 }
 
-// parseTSIGKey reads the name and the options of the first key in a configuration of BIND:
+// parseTSIGKey returns the name and options of the first key statement in a BIND configuration:
 //
 //	key "NAME" { algorithm hmac-sha256; secret "..."; };
 func parseTSIGKey(text string) (name string, options map[string]string) {

@@ -14,15 +14,15 @@ import (
 	miekg "github.com/miekg/dns"
 )
 
-// route53 changes records in Route 53 of AWS.
+// route53 changes records in Amazon Route 53.
 type route53 struct {
 	aws
 	endpoint, region string
 	ttl              int
-	zone             string            // ID; empty = it is looked for by name
-	private          bool              // only private zones
-	zones            map[string]string // IDs by name, "" if there is none
-	wait             bool              // for changes to be everywhere
+	zone             string            // zone ID; empty means that the zone is looked up by name
+	private          bool              // use private zones instead of public ones
+	zones            map[string]string // caches the results of findZone
+	wait             bool              // wait until changes reach all of Route 53's name servers
 	pending          pendingChanges
 }
 
@@ -40,7 +40,6 @@ func openRoute53(env environment, c *dnsClient) (txtProvider, error) {
 	return recordSetProvider{p}, err
 }
 
-// awsRecordSet is all records of a name and type.
 type awsRecordSet struct {
 	Name    string
 	Type    string
@@ -81,7 +80,8 @@ func (p *route53) getSet(ctx context.Context, name string) (recordSet, error) {
 	}
 	var set recordSet
 	current := awsRecordSet{Name: name, Type: "TXT", TTL: p.ttl}
-	if len(list.Sets) > 0 && sameName(list.Sets[0].Name, name) && list.Sets[0].Type == "TXT" { // otherwise it is the next one in the zone
+	// If the set does not exist, Route 53 returns the next set in the zone.
+	if len(list.Sets) > 0 && sameName(list.Sets[0].Name, name) && list.Sets[0].Type == "TXT" {
 		current = list.Sets[0]
 	}
 	for _, r := range current.Records {
@@ -100,7 +100,7 @@ func (p *route53) getSet(ctx context.Context, name string) (recordSet, error) {
 	return set, nil
 }
 
-// findZone returns the ID of a zone, "" if there is none.
+// findZone returns the ID of a zone, or "" if there is none.
 func (p *route53) findZone(ctx context.Context, name string) (string, error) {
 	if id, known := p.zones[name]; known {
 		return id, nil
@@ -125,7 +125,7 @@ func (p *route53) findZone(ctx context.Context, name string) (string, error) {
 	return id, nil
 }
 
-// awsChange is the answer to a change, and to the question how far it is.
+// awsChange is the status of a change.
 type awsChange struct {
 	ID     string `xml:"ChangeInfo>Id"`
 	Status string `xml:"ChangeInfo>Status"`

@@ -17,47 +17,47 @@ import (
 	"github.com/weirlb/weir/internal/backoff"
 )
 
-// Challenge is how DNS-01 is answered.
+// Challenge configures the DNS-01 challenge. Its JSON encoding must not change, because a hash of it is stored.
 type Challenge struct {
 	Provider  string        // one of Providers
-	Resolvers []string      // recursive DNS servers as ip:port; none = those of the system
-	Delay     time.Duration // before the first look at the records
+	Resolvers []string      // recursive resolvers as ip:port; empty means the system's resolvers
+	Delay     time.Duration // wait before the first propagation check
 
-	Unchecked         bool `json:"Unchecked"` // do not look at all
-	SkipAuthoritative bool // look only at Resolvers
+	Unchecked         bool `json:"Unchecked"` // skip the propagation checks
+	SkipAuthoritative bool // check propagation at Resolvers, not at the zone's name servers
 }
 
 const (
 	cleanUpTimeout = time.Minute
-	checkInterval  = 2 * time.Second // between two looks
+	checkInterval  = 2 * time.Second // between propagation checks
 
-	propagationTimeout = 2 * time.Minute // unless the provider's variables have another one
+	propagationTimeout = 2 * time.Minute // default; a provider's variables can override it
 )
 
-// txtRecord is an answer to DNS-01.
+// txtRecord is the record that satisfies a DNS-01 challenge.
 type txtRecord struct {
-	name  string // with a final dot
+	name  string // fully qualified
 	value string
 
-	domain, token, keyAuth string // what both follow from; for providers that make them themselves
+	domain, token, keyAuth string // for providers that derive the name and value themselves
 }
 
-// txtProvider changes TXT records. Others with the same name must stay: a name and its wildcard are proved at one name.
+// txtProvider adds and removes TXT records. It must keep other records, because a domain and its wildcard share a name.
 type txtProvider interface {
 	add(ctx context.Context, r txtRecord) error
 	remove(ctx context.Context, r txtRecord) error
 }
 
-// Solver answers the DNS-01 challenges of one order.
+// Solver solves the DNS-01 challenges of one order. It is not safe for concurrent use.
 type Solver struct {
 	*Challenge
 	provider txtProvider
 	client   *dnsClient
-	timeout  time.Duration // until all records are visible
-	added    []txtRecord   // and not removed
+	timeout  time.Duration // limits the wait for propagation
+	added    []txtRecord   // records that have not been cleaned up
 }
 
-// NewSolver returns a solver for one order.
+// NewSolver opens the challenge's provider, which reads its variables with env.
 func NewSolver(challenge *Challenge, env func(name string) string, net Network) (*Solver, error) {
 	c, err := newDNSClient(challenge.Resolvers, net)
 	if err != nil {
@@ -78,6 +78,7 @@ func NewSolver(challenge *Challenge, env func(name string) string, net Network) 
 	return &Solver{Challenge: challenge, provider: provider, client: c, timeout: timeout}, nil
 }
 
+// Present creates the TXT record for a domain's challenge. cleanUp removes it.
 func (s *Solver) Present(ctx context.Context, domain, keyAuth string) (cleanUp func(), err error) {
 	sum := sha256.Sum256([]byte(keyAuth))
 	token, _, _ := strings.Cut(keyAuth, ".")
@@ -85,7 +86,7 @@ func (s *Solver) Present(ctx context.Context, domain, keyAuth string) (cleanUp f
 	if r.name, err = s.client.resolveCNAME(ctx, miekg.Fqdn("_acme-challenge."+domain)); err != nil {
 		return nil, err
 	}
-	// Some providers refuse to add a record again, which an attempt that was cut short has left.
+	// An interrupted attempt may have left the record, and some providers refuse to add a duplicate.
 	if err := s.provider.add(ctx, r); err != nil && s.checkPropagation(ctx, r) != nil {
 		return nil, err
 	}
@@ -94,11 +95,11 @@ func (s *Solver) Present(ctx context.Context, domain, keyAuth string) (cleanUp f
 		s.added = slices.DeleteFunc(s.added, func(other txtRecord) bool { return other == r })
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanUpTimeout)
 		defer cancel()
-		_ = s.provider.remove(ctx, r) // it does no harm where it stays
+		_ = s.provider.remove(ctx, r) // a leftover record is harmless
 	}, nil
 }
 
-// Wait waits until the CA can see all records.
+// Wait blocks until all presented records have propagated.
 func (s *Solver) Wait(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, s.timeout+s.Delay)
 	defer cancel()
@@ -127,7 +128,7 @@ func (s *Solver) Wait(ctx context.Context) error {
 	return nil
 }
 
-// checkPropagation returns an error while a server does not have a record.
+// checkPropagation returns an error unless every server has the record.
 func (s *Solver) checkPropagation(ctx context.Context, r txtRecord) error {
 	servers := s.client.servers
 	if !s.SkipAuthoritative {
