@@ -10,6 +10,7 @@ import (
 	"time"
 
 	lego "github.com/go-acme/lego/v5/acme"
+	"github.com/go-acme/lego/v5/challenge"
 
 	"github.com/weirlb/weir/internal/backoff"
 )
@@ -144,7 +145,7 @@ func (a *attempt) failureReason(ctx context.Context) error {
 		if i < 0 {
 			continue
 		}
-		names = append(names, authorizationName(auth))
+		names = append(names, challenge.GetTargetedDomain(auth))
 		if c := auth.Challenges[i]; first == nil {
 			first = fmt.Errorf("%s: %s: %s", auth.Identifier.Value, c.Type, c.Error.Detail)
 		}
@@ -156,13 +157,6 @@ func (a *attempt) failureReason(ctx context.Context) error {
 		return err
 	}
 	return errors.New("the CA does not say why")
-}
-
-func authorizationName(auth lego.Authorization) string {
-	if auth.Wildcard {
-		return "*." + auth.Identifier.Value
-	}
-	return auth.Identifier.Value
 }
 
 // authorize presents the responses to all pending challenges, starts their validation, and waits for the result.
@@ -178,18 +172,19 @@ func (a *attempt) authorize(ctx context.Context) error {
 			continue // valid from an earlier order, or invalid, which the order's status will show
 		}
 		name := auth.Identifier.Value
-		s, challenge := a.solvers.choose(auth)
+		s, ch := a.solvers.choose(auth)
 		if s == nil {
 			return fmt.Errorf("the CA offers no challenge for %s that the resolver %s has", name, a.resolver.Name)
 		}
-		cleanUp, err := s.present(ctx, name, challenge.Token+"."+a.thumbprint) // the key authorization
+		cleanUp, err := s.present(ctx, name, ch.Token+"."+a.thumbprint) // the key authorization
 		if err != nil {
-			return namesError{fmt.Errorf("answer the challenge for %s: %w", name, err), []string{authorizationName(auth)}}
+			err = fmt.Errorf("answer the challenge for %s: %w", name, err)
+			return namesError{err, []string{challenge.GetTargetedDomain(auth)}}
 		}
 		defer cleanUp()
 		used[s] = true
-		if challenge.Status == lego.StatusPending { // otherwise the validation has already started
-			ready = append(ready, challenge.URL)
+		if ch.Status == lego.StatusPending { // otherwise the validation has already started
+			ready = append(ready, ch.URL)
 		}
 	}
 	for s := range used {
@@ -247,7 +242,8 @@ func (a *attempt) download(ctx context.Context) error {
 	}
 	next := a.record.with(func(r *Record) {
 		r.Key, r.Chain, r.Issued = r.Order.Key, preferredChain(chains, a.resolver.PreferredChain), r.Issued+1
-		r.Order, r.Renewal, r.Failures, r.Error, r.FailedNames, r.RetryAt, r.FailedAt = nil, nil, 0, "", nil, time.Time{}, time.Time{}
+		r.Order, r.Renewal = nil, nil
+		r.Failures, r.Error, r.FailedNames, r.RetryAt, r.FailedAt = 0, "", nil, time.Time{}, time.Time{}
 	})
 	if err = next.check(); err == nil {
 		got := certificateNames(next.leaf())
@@ -317,11 +313,8 @@ func (e namesError) Unwrap() error { return e.error }
 
 // failedNames returns the names that an error affects, or nil if it affects the whole order.
 func failedNames(err error) []string {
-	var e namesError
-	if errors.As(err, &e) {
-		return e.names
-	}
-	return nil
+	e, _ := errors.AsType[namesError](err)
+	return e.names
 }
 
 // withFailedNames annotates the CA's rejection of an order with the names that it mentions. It leaves rate limit errors unchanged, because they apply to the other names too.

@@ -51,7 +51,8 @@ type solvers []*solver
 // choose returns the first solver whose challenge the CA offers, or nil if there is none.
 func (all solvers) choose(auth lego.Authorization) (*solver, lego.Challenge) {
 	for _, s := range all {
-		if i := slices.IndexFunc(auth.Challenges, func(c lego.Challenge) bool { return c.Type == s.challengeType }); i >= 0 {
+		i := slices.IndexFunc(auth.Challenges, func(c lego.Challenge) bool { return c.Type == s.challengeType })
+		if i >= 0 {
 			return s, auth.Challenges[i]
 		}
 	}
@@ -59,19 +60,20 @@ func (all solvers) choose(auth lego.Authorization) (*solver, lego.Challenge) {
 }
 
 // newSolvers returns a resolver's solvers for one attempt, the preferred solver first.
-func newSolvers(r *Resolver, local map[string]presenter, cluster *clusterNode, env func(string) string, net Network) (all solvers, err error) {
+func (s *scheduler) newSolvers(r *Resolver) (all solvers, err error) {
+	local, network := s.responder.presenters(), s.options.Network
 	if r.TLSALPN != nil {
-		all = append(all, &solver{tlsALPN01, cluster.onAllNodes(tlsALPN01, local[tlsALPN01]), delay(r.TLSALPN.Delay)})
+		all = append(all, &solver{tlsALPN01, s.cluster.onAllNodes(tlsALPN01, local[tlsALPN01]), delay(r.TLSALPN.Delay)})
 	}
 	if r.HTTP != nil {
-		all = append(all, &solver{http01, cluster.onAllNodes(http01, local[http01]), delay(r.HTTP.Delay)})
+		all = append(all, &solver{http01, s.cluster.onAllNodes(http01, local[http01]), delay(r.HTTP.Delay)})
 	}
 	if r.DNS != nil {
-		s, err := dns.NewSolver(r.DNS, env, dns.Network{Dial: net.Dial, Proxy: net.Proxy})
+		d, err := dns.NewSolver(r.DNS, s.options.Env, dns.Network{Dial: network.Dial, Proxy: network.Proxy})
 		if err != nil {
 			return nil, err
 		}
-		all = append(all, &solver{dns01, s.Present, s.Wait})
+		all = append(all, &solver{dns01, d.Present, d.Wait})
 	}
 	return all, nil
 }
@@ -161,7 +163,8 @@ func (r *responder) presentTLS(_ context.Context, name, keyAuth string) (cleanUp
 	if err != nil {
 		return nil, err
 	}
-	config := &tls.Config{Certificates: []tls.Certificate{*cert}, NextProtos: []string{ALPN}, SessionTicketsDisabled: true}
+	config := &tls.Config{NextProtos: []string{ALPN}, SessionTicketsDisabled: true}
+	config.Certificates = []tls.Certificate{*cert}
 	name = challengeServerName(name)
 	r.updateTLS(name, func(all []*tls.Config) []*tls.Config { return append(all, config) })
 	return func() {

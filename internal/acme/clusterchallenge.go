@@ -74,14 +74,11 @@ func (c *clusterNode) addChallenges(all []sharedChallenge) {
 
 // removeChallenges cleans up the challenges of another node's orders.
 func (c *clusterNode) removeChallenges(all []sharedChallenge) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
 	for _, ch := range all {
-		c.mu.Lock()
-		cleanUp := c.challenges[ch]
-		if cleanUp != nil {
+		if cleanUp := c.challenges[ch]; cleanUp != nil {
 			delete(c.challenges, ch)
-		}
-		c.mu.Unlock()
-		if cleanUp != nil {
 			cleanUp()
 		}
 	}

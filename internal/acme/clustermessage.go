@@ -23,10 +23,8 @@ type message struct {
 	Error      string            `json:"error,omitempty"`
 }
 
-// messageFormat is the version of message. Nodes reject requests of other versions.
-const messageFormat = 1
-
 const (
+	messageFormat = 1         // nodes reject requests of other versions
 	maxBatchFiles = 500       // per request
 	maxBatchBytes = 256 << 10 // per response, so that other messages between nodes are not delayed for long
 )

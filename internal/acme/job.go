@@ -50,11 +50,9 @@ func (s *scheduler) jobs(now time.Time) (all []job) {
 		configured[j.id] = true
 		record := records[j.id]
 		if record != nil && record.leaf() != nil {
-			j.orderAt = record.renewAt()
+			j.orderAt, j.checkAt = record.renewAt(), now
 			if record.Renewal != nil {
 				j.checkAt = record.Renewal.NextCheck
-			} else {
-				j.checkAt = now
 			}
 		} else {
 			if covered[r.CA] == nil {
@@ -94,14 +92,15 @@ func latest(a, b time.Time) time.Time {
 const fallbackAfterFailures = 3
 
 // fallbackSpecs returns a spec with the remaining names for each spec that keeps failing because of some of its names. A spec that has a certificate needs no fallback until the certificate is about to expire.
-func fallbackSpecs(resolvers map[string]*Resolver, specs []Wanted, records map[string]*Record, now time.Time) (fallbacks []Wanted) {
+func fallbackSpecs(resolvers map[string]*Resolver, specs []Wanted, records map[string]*Record, now time.Time) []Wanted {
+	var fallbacks []Wanted
 	for _, spec := range specs {
 		r := records[recordID(resolvers[spec.Resolver].CA, spec.Names)]
 		if r == nil || r.Failures < fallbackAfterFailures || len(r.FailedNames) == 0 || r.leaf() != nil && !expiresSoon(r.leaf(), now) {
 			continue
 		}
-		rest := slices.DeleteFunc(slices.Clone(spec.Names), func(name string) bool { return slices.Contains(r.FailedNames, name) })
-		if len(rest) > 0 {
+		failed := func(name string) bool { return slices.Contains(r.FailedNames, name) }
+		if rest := slices.DeleteFunc(slices.Clone(spec.Names), failed); len(rest) > 0 {
 			fallbacks = append(fallbacks, Wanted{spec.Resolver, rest})
 		}
 	}
@@ -195,7 +194,7 @@ func (s *scheduler) prepare(a *attempt) (err error) {
 	if a.thumbprint, err = thumbprintOf(acct); err != nil {
 		return err
 	}
-	if a.solvers, err = newSolvers(a.resolver, s.responder.presenters(), s.cluster, s.options.Env, s.options.Network); err != nil {
+	if a.solvers, err = s.newSolvers(a.resolver); err != nil {
 		return err
 	}
 	a.orderAPI = c
@@ -210,10 +209,7 @@ func (s *scheduler) replacedCertID(r *Record) string {
 			return ""
 		}
 	}
-	id, err := api.MakeARICertID(r.leaf())
-	if err != nil {
-		return "" // rate limits then apply
-	}
+	id, _ := api.MakeARICertID(r.leaf()) // empty on error, in which case rate limits apply
 	return id
 }
 
@@ -229,7 +225,8 @@ func (s *scheduler) recordFailure(r *Record, j *job, resp *responseInfo, err err
 		failures = max(r.Failures, min(failures, 2))
 	}
 	next := r.with(func(r *Record) {
-		r.Failures, r.FailedAt, r.RetryAt, r.Error, r.SettingsHash = failures, now, retryAt, err.Error(), j.resolver.settingsHash()
+		r.Failures, r.FailedAt, r.RetryAt = failures, now, retryAt
+		r.Error, r.SettingsHash = err.Error(), j.resolver.settingsHash()
 		// If no name or every name failed, the previous failed names are still the likely cause.
 		if names := failedNames(err); len(names) > 0 && len(names) < len(r.Names) {
 			r.FailedNames = names

@@ -107,8 +107,7 @@ func (m *Manager) Run(ctx context.Context) {
 
 // Open reads a plan's storage directories, so that their certificates are available before weir listens.
 func (m *Manager) Open(p Plan) {
-	for i := range p.Resolvers {
-		r := &p.Resolvers[i]
+	for _, r := range p.Resolvers {
 		m.mu.Lock()
 		s := m.schedulers[r.Storage]
 		if s == nil {
@@ -120,7 +119,7 @@ func (m *Manager) Open(p Plan) {
 			}
 		}
 		m.mu.Unlock()
-		s.importTraefik(r)
+		s.importTraefik(&r)
 	}
 }
 
@@ -191,7 +190,8 @@ func (m *Manager) Certificates(p Plan) (all []*tls.Certificate) {
 			all = append(all, r.pair)
 		}
 	}
-	for _, spec := range slices.Concat(fallbackSpecs(resolvers, p.Wanted, records, time.Now()), p.Wanted, onDemandSpecs(resolvers, records)) {
+	fallbacks := fallbackSpecs(resolvers, p.Wanted, records, time.Now())
+	for _, spec := range slices.Concat(fallbacks, p.Wanted, onDemandSpecs(resolvers, records)) {
 		if r := records[recordID(resolvers[spec.Resolver].CA, spec.Names)]; r != nil && r.pair != nil {
 			add(r)
 			continue

@@ -115,7 +115,8 @@ func (m *Manager) isConfigured(name string) bool {
 func (m *Manager) hasOnDemandRecord(name string) bool {
 	for _, s := range m.allSchedulers() {
 		for _, r := range s.onDemandResolvers() {
-			if rec := s.record(recordID(r.CA, []string{name})); rec != nil && rec.OnDemand && !rec.obsolete(time.Now()) {
+			rec := s.record(recordID(r.CA, []string{name}))
+			if rec != nil && rec.OnDemand && !rec.obsolete(time.Now()) {
 				return true
 			}
 		}

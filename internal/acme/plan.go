@@ -89,17 +89,17 @@ func NewWanted(resolver string, names []string) Wanted {
 }
 
 // Fewest reduces the certificates that routers need to those worth ordering. It drops names that are covered by a configured certificate or by a wildcard in specs, and then each spec that is a subset of another with the same resolver.
-func Fewest(specs []Wanted, isCovered func(name string) bool) (result []Wanted) {
+func Fewest(specs []Wanted, isConfigured func(name string) bool) (result []Wanted) {
 	wildcards := make(map[string]bool)
 	for _, w := range specs {
 		for _, name := range w.Names {
 			wildcards[name] = wildcards[name] || strings.HasPrefix(name, "*.")
 		}
 	}
+	covered := func(name string) bool { return wildcards[wildcardOf(name)] || isConfigured(name) }
 	var uncovered []Wanted
 	for _, w := range specs {
-		w.Names = slices.DeleteFunc(slices.Clone(w.Names), func(name string) bool { return wildcards[wildcardOf(name)] || isCovered(name) })
-		if len(w.Names) > 0 {
+		if w.Names = slices.DeleteFunc(slices.Clone(w.Names), covered); len(w.Names) > 0 {
 			uncovered = append(uncovered, w)
 		}
 	}

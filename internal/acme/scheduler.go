@@ -44,9 +44,9 @@ func newScheduler(dir string, m *Manager) *scheduler {
 		st.keys, st.replicate = m.cluster.peers.Keys, m.cluster.push
 	}
 	return &scheduler{
-		store: st, cluster: m.cluster, options: &m.options, responder: &m.responder, updateThumbprints: m.updateThumbprints, wake: make(wakeup, 1),
-		resolvers: make(map[string]*Resolver), busy: make(map[string]bool),
-		imported: make(map[string]bool), postponed: make(map[string]time.Time),
+		store: st, cluster: m.cluster, options: &m.options, responder: &m.responder, wake: make(wakeup, 1),
+		updateThumbprints: m.updateThumbprints, resolvers: make(map[string]*Resolver),
+		busy: make(map[string]bool), imported: make(map[string]bool), postponed: make(map[string]time.Time),
 	}
 }
 

@@ -41,7 +41,11 @@ type store struct {
 }
 
 func newStore(dir string, log *slog.Logger) *store {
-	return &store{dir: dir, log: log, keys: func() Keys { return nil }, replicate: func(sharedFile) {}, stale: make(map[string]bool), records: make(map[string]*Record), accounts: make(map[string]*account), unusable: make(map[string]string)}
+	return &store{
+		dir: dir, log: log, keys: func() Keys { return nil }, replicate: func(sharedFile) {},
+		records: make(map[string]*Record), accounts: make(map[string]*account),
+		unusable: make(map[string]string), stale: make(map[string]bool),
+	}
 }
 
 // load reads the directory. An unusable file affects only its own certificate.

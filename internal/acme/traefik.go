@@ -124,7 +124,8 @@ func parseTraefikCertificate(text []byte, ca string) (*Record, error) {
 	if len(leaves) == 0 {
 		return nil, errors.New("it has no certificate")
 	}
-	r := &Record{Format: recordFormat, CA: ca, Names: certificateNames(leaves[0]), Key: string(c.Key), Chain: string(c.Certificate), Changed: leaves[0].NotBefore, imported: true}
+	r := &Record{Format: recordFormat, CA: ca, Key: string(c.Key), Chain: string(c.Certificate), imported: true}
+	r.Names, r.Changed = certificateNames(leaves[0]), leaves[0].NotBefore
 	return r, r.check()
 }
 

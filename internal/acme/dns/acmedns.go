@@ -74,7 +74,8 @@ func (p *acmeDNS) add(ctx context.Context, r txtRecord) error {
 		return err
 	}
 	header := http.Header{"X-Api-User": {a.Username}, "X-Api-Key": {a.Password}}
-	return p.net.requestJSON(ctx, http.MethodPost, p.base+"/update", header, map[string]string{"subdomain": a.SubDomain, "txt": r.value}, nil)
+	body := map[string]string{"subdomain": a.SubDomain, "txt": r.value}
+	return p.net.requestJSON(ctx, http.MethodPost, p.base+"/update", header, body, nil)
 }
 
 // remove does nothing, because the server keeps only the last two records.
@@ -83,7 +84,7 @@ func (p *acmeDNS) remove(context.Context, txtRecord) error { return nil }
 // register creates an account for a domain. It always returns an error, which asks the operator to create the CNAME.
 func (p *acmeDNS) register(ctx context.Context, domain string, all map[string]acmeDNSAccount) error {
 	var a acmeDNSAccount
-	if err := p.net.requestJSON(ctx, http.MethodPost, p.base+"/register", make(http.Header), struct{}{}, &a); err != nil {
+	if err := p.net.requestJSON(ctx, http.MethodPost, p.base+"/register", http.Header{}, struct{}{}, &a); err != nil {
 		return err
 	}
 	a.ServerURL = p.base

@@ -21,9 +21,10 @@ import (
 )
 
 const (
-	apiTimeout     = 30 * time.Second // per request to a DNS provider
-	maxAPIAttempts = 4                // for throttled requests
-	maxAPIResponse = 1 << 20
+	apiTimeout      = 30 * time.Second // per request to a DNS provider
+	metadataTimeout = 5 * time.Second  // per lookup in a cloud's metadata service
+	maxAPIAttempts  = 4                // for throttled requests
+	maxAPIResponse  = 1 << 20
 )
 
 // Network provides connections to DNS servers and DNS providers.
@@ -67,7 +68,8 @@ func isThrottled(err error) bool {
 func (n Network) request(ctx context.Context, method, url string, header http.Header, body []byte) ([]byte, error) {
 	for try := 1; ; try++ {
 		data, err := n.requestOnce(ctx, method, url, header, body)
-		if try == maxAPIAttempts || !isThrottled(err) || backoff.Sleep(ctx, backoff.Delay(try, 2*time.Second, 8*time.Second)) != nil {
+		delay := backoff.Delay(try, 2*time.Second, 8*time.Second)
+		if try == maxAPIAttempts || !isThrottled(err) || backoff.Sleep(ctx, delay) != nil {
 			return data, err
 		}
 	}
@@ -112,13 +114,4 @@ func (n Network) requestJSON(ctx context.Context, method, url string, header htt
 		return err
 	}
 	return json.Unmarshal(data, out)
-}
-
-// getToken requests an access token from an OAuth 2.0 server.
-func (n Network) getToken(ctx context.Context, address string, form url.Values) (t accessToken, err error) {
-	data, err := n.request(ctx, http.MethodPost, address, http.Header{"Content-Type": {"application/x-www-form-urlencoded"}}, []byte(form.Encode()))
-	if err == nil {
-		err = json.Unmarshal(data, &t)
-	}
-	return t, err
 }

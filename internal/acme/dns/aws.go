@@ -19,8 +19,6 @@ import (
 	"github.com/weirlb/weir/internal/file/textfile"
 )
 
-const metadataTimeout = 5 * time.Second // for the metadata service of any cloud
-
 // aws finds credentials and sends signed requests to AWS.
 type aws struct {
 	env   environment
@@ -82,7 +80,8 @@ func (a *aws) sourceCredentials(ctx context.Context) (awsCredentials, error) {
 		if err != nil {
 			return awsCredentials{}, err
 		}
-		return a.assumeRole(ctx, awsCredentials{}, url.Values{"Action": {"AssumeRoleWithWebIdentity"}, "RoleArn": {role}, "WebIdentityToken": token})
+		form := url.Values{"Action": {"AssumeRoleWithWebIdentity"}, "RoleArn": {role}, "WebIdentityToken": token}
+		return a.assumeRole(ctx, awsCredentials{}, form)
 	}
 	if creds := a.profileCredentials(); creds.ID != "" {
 		return creds, nil
@@ -121,56 +120,43 @@ func (a *aws) assumeRole(ctx context.Context, source awsCredentials, form url.Va
 		Identity awsCredentials `xml:"AssumeRoleWithWebIdentityResult>Credentials"`
 	}
 	err := a.request(ctx, source, http.MethodPost, "sts", a.region(), endpoint+"/", []byte(form.Encode()), &resp)
-	if err == nil && resp.Role.ID == "" && resp.Identity.ID == "" {
+	creds := cmp.Or(resp.Role, resp.Identity)
+	if err == nil && creds.ID == "" {
 		err = errors.New("the answer has no credentials")
 	}
 	if err != nil {
 		return awsCredentials{}, fmt.Errorf("take over the role %s: %w", form.Get("RoleArn"), err)
 	}
-	if resp.Role.ID != "" {
-		return resp.Role, nil
-	}
-	return resp.Identity, nil
+	return creds, nil
 }
 
 // profileCredentials returns the credentials in the shared credentials file, if any.
-func (a *aws) profileCredentials() (k awsCredentials) {
+func (a *aws) profileCredentials() awsCredentials {
 	file := cmp.Or(a.env("AWS_SHARED_CREDENTIALS_FILE"), filepath.Join(a.env("HOME"), ".aws", "credentials"))
 	text, err := textfile.Read(file, textfile.MaxSize)
 	if err != nil {
-		return k // the file is optional
+		return awsCredentials{} // the file is optional
 	}
-	section, profile := "", cmp.Or(a.env("AWS_PROFILE"), "default")
+	section, profile, values := "", cmp.Or(a.env("AWS_PROFILE"), "default"), make(map[string]string)
 	for line := range strings.Lines(string(text)) {
-		line = strings.TrimSpace(line)
-		if name, ok := strings.CutPrefix(line, "["); ok {
+		if name, ok := strings.CutPrefix(strings.TrimSpace(line), "["); ok {
 			section = strings.TrimSpace(strings.TrimSuffix(name, "]"))
-			continue
-		}
-		key, value, _ := strings.Cut(line, "=")
-		if section != profile {
-			continue
-		}
-		switch value = strings.TrimSpace(value); strings.ToLower(strings.TrimSpace(key)) {
-		case "aws_access_key_id":
-			k.ID = value
-		case "aws_secret_access_key":
-			k.Secret = value
-		case "aws_session_token":
-			k.Token = value
+		} else if key, value, _ := strings.Cut(line, "="); section == profile {
+			values[strings.ToLower(strings.TrimSpace(key))] = strings.TrimSpace(value)
 		}
 	}
-	return k
+	return awsCredentials{values["aws_access_key_id"], values["aws_secret_access_key"], values["aws_session_token"]}
 }
 
 // instanceCredentials returns the credentials of the EC2 instance's role.
 func (a *aws) instanceCredentials(ctx context.Context) (awsCredentials, error) {
 	base := cmp.Or(strings.TrimSuffix(a.env("AWS_EC2_METADATA_SERVICE_ENDPOINT"), "/"), "http://169.254.169.254")
-	session, err := a.net.withoutProxy().request(ctx, http.MethodPut, base+"/latest/api/token", http.Header{"X-Aws-Ec2-Metadata-Token-Ttl-Seconds": {"60"}}, nil)
+	header := http.Header{"X-Aws-Ec2-Metadata-Token-Ttl-Seconds": {"60"}}
+	session, err := a.net.withoutProxy().request(ctx, http.MethodPut, base+"/latest/api/token", header, nil)
 	if err != nil {
 		return awsCredentials{}, err
 	}
-	header := http.Header{"X-Aws-Ec2-Metadata-Token": {string(session)}}
+	header = http.Header{"X-Aws-Ec2-Metadata-Token": {string(session)}}
 	base += "/latest/meta-data/iam/security-credentials/"
 	role, err := a.net.withoutProxy().request(ctx, http.MethodGet, base, header.Clone(), nil)
 	if err != nil {
@@ -180,8 +166,8 @@ func (a *aws) instanceCredentials(ctx context.Context) (awsCredentials, error) {
 	return a.fetchCredentials(ctx, base+url.PathEscape(name), header)
 }
 
-func (a *aws) fetchCredentials(ctx context.Context, address string, header http.Header) (creds awsCredentials, err error) {
-	text, err := a.net.withoutProxy().request(ctx, http.MethodGet, address, header, nil)
+func (a *aws) fetchCredentials(ctx context.Context, address string, h http.Header) (creds awsCredentials, err error) {
+	text, err := a.net.withoutProxy().request(ctx, http.MethodGet, address, h, nil)
 	if err != nil {
 		return creds, err
 	}
@@ -216,8 +202,8 @@ type awsCredentials struct {
 }
 
 // sign returns the headers for Signature Version 4. The path must need no escaping, and the query must be sorted.
-func (k awsCredentials) sign(method string, u *url.URL, body []byte, service, region string, now time.Time) http.Header {
-	date := now.UTC().Format("20060102T150405Z")
+func (k awsCredentials) sign(method string, u *url.URL, body []byte, service, region string, t time.Time) http.Header {
+	date := t.UTC().Format("20060102T150405Z")
 	header := http.Header{"X-Amz-Date": {date}}
 	signed, names := "host:"+u.Host+"\nx-amz-date:"+date+"\n", "host;x-amz-date"
 	if k.Token != "" {
@@ -230,7 +216,7 @@ func (k awsCredentials) sign(method string, u *url.URL, body []byte, service, re
 	for part := range strings.SplitSeq(scope, "/") {
 		key = hmacSHA256(key, part)
 	}
-	signature := hmacSHA256(key, strings.Join([]string{"AWS4-HMAC-SHA256", date, scope, sha256Hex([]byte(request))}, "\n"))
+	signature := hmacSHA256(key, "AWS4-HMAC-SHA256\n"+date+"\n"+scope+"\n"+sha256Hex([]byte(request)))
 	header.Set("Authorization", fmt.Sprintf("AWS4-HMAC-SHA256 Credential=%s/%s, SignedHeaders=%s, Signature=%x", k.ID, scope, names, signature))
 	return header
 }

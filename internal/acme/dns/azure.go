@@ -120,7 +120,8 @@ func (p *azure) getSet(ctx context.Context, name string) (recordSet, error) {
 		for _, r := range records {
 			next = append(next, json.RawMessage(r))
 		}
-		return p.call(ctx, http.MethodPut, url, precondition, map[string]any{"properties": map[string]any{p.zoneType.ttlKey: p.ttl, p.zoneType.recordsKey: next}}, nil)
+		properties := map[string]any{p.zoneType.ttlKey: p.ttl, p.zoneType.recordsKey: next}
+		return p.call(ctx, http.MethodPut, url, precondition, map[string]any{"properties": properties}, nil)
 	}
 	return set, nil
 }
@@ -148,7 +149,8 @@ func (p *azure) findZone(ctx context.Context, name string) (string, error) {
 		} `json:"data"`
 	}
 	in := map[string]any{"query": query, "options": map[string]string{"resultFormat": "objectArray"}}
-	if err := p.call(ctx, http.MethodPost, p.api+"/providers/Microsoft.ResourceGraph/resources?api-version=2021-03-01", nil, in, &found); err != nil {
+	address := p.api + "/providers/Microsoft.ResourceGraph/resources?api-version=2021-03-01"
+	if err := p.call(ctx, http.MethodPost, address, nil, in, &found); err != nil {
 		return "", err
 	}
 	return findZoneID(name, func(zone string) (string, error) {
@@ -184,7 +186,8 @@ func azureTokenSource(env environment, net Network, cloud azureCloud) (*tokenSou
 		}
 		oidc = strings.TrimSpace(string(text))
 	}
-	login := fmt.Sprintf("%s/%s/oauth2/v2.0/token", strings.TrimSuffix(cmp.Or(env("AZURE_AUTHORITY_HOST"), cloud.login), "/"), url.PathEscape(tenant))
+	authority := strings.TrimSuffix(cmp.Or(env("AZURE_AUTHORITY_HOST"), cloud.login), "/")
+	login := fmt.Sprintf("%s/%s/oauth2/v2.0/token", authority, url.PathEscape(tenant))
 	certificate, method := env("AZURE_CLIENT_CERTIFICATE_PATH"), env("AZURE_AUTH_METHOD")
 	if method == "" {
 		switch {
@@ -226,7 +229,7 @@ func azureTokenSource(env environment, net Network, cloud azureCloud) (*tokenSou
 	form.Set("grant_type", "client_credentials")
 	form.Set("client_id", client)
 	form.Set("scope", cloud.api+"/.default")
-	return &tokenSource{fetch: func(ctx context.Context) (accessToken, error) { return net.getToken(ctx, login, form) }}, nil
+	return net.tokens(login, form), nil
 }
 
 func assertionForm(assertion string) url.Values {

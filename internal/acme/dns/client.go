@@ -97,7 +97,10 @@ func (c *dnsClient) resolveCNAME(ctx context.Context, name string) (string, erro
 		if err != nil {
 			return "", err
 		}
-		i := slices.IndexFunc(resp.Answer, func(rr miekg.RR) bool { _, ok := rr.(*miekg.CNAME); return ok && sameName(rr.Header().Name, name) })
+		i := slices.IndexFunc(resp.Answer, func(rr miekg.RR) bool {
+			_, ok := rr.(*miekg.CNAME)
+			return ok && sameName(rr.Header().Name, name)
+		})
 		if i < 0 {
 			return name, nil
 		}
@@ -116,7 +119,8 @@ func (c *dnsClient) zoneOf(ctx context.Context, name string) (string, error) {
 		if err != nil {
 			return "", err
 		}
-		if slices.ContainsFunc(resp.Answer, func(rr miekg.RR) bool { return rr.Header().Rrtype == miekg.TypeSOA && sameName(rr.Header().Name, zone) }) {
+		isSOA := func(r miekg.RR) bool { return r.Header().Rrtype == miekg.TypeSOA && sameName(r.Header().Name, zone) }
+		if slices.ContainsFunc(resp.Answer, isSOA) {
 			return zone, nil
 		}
 	}

@@ -1,7 +1,6 @@
 package dns
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -41,7 +40,8 @@ func (p execProvider) run(ctx context.Context, verb string, r txtRecord) error {
 	out, err := cmd.CombinedOutput()
 	if err != nil && !errors.Is(err, exec.ErrWaitDelay) {
 		const maxOutput = 500 // bytes
-		return fmt.Errorf("%s %s: %w: %s", p.program, verb, err, strings.TrimSpace(string(bytes.ToValidUTF8(out[:min(len(out), maxOutput)], nil))))
+		output := strings.TrimSpace(strings.ToValidUTF8(string(out[:min(len(out), maxOutput)]), ""))
+		return fmt.Errorf("%s %s: %w: %s", p.program, verb, err, output)
 	}
 	return nil
 }

@@ -67,7 +67,8 @@ func (p *google) getSet(ctx context.Context, name string) (recordSet, error) {
 	zones := "https://dns.googleapis.com/dns/v1/projects/" + url.PathEscape(project) + "/managedZones"
 	zone := p.zone
 	if zone == "" {
-		if zone, err = findZoneID(name, func(name string) (string, error) { return p.findZone(ctx, zones, name) }); err != nil {
+		zone, err = findZoneID(name, func(name string) (string, error) { return p.findZone(ctx, zones, name) })
+		if err != nil {
 			return recordSet{}, err
 		}
 	}
@@ -75,7 +76,8 @@ func (p *google) getSet(ctx context.Context, name string) (recordSet, error) {
 	var current struct {
 		Sets []json.RawMessage `json:"rrsets"`
 	}
-	if err := p.call(ctx, http.MethodGet, zones+"/rrsets?"+url.Values{"name": {name}, "type": {"TXT"}}.Encode(), nil, &current); err != nil {
+	query := url.Values{"name": {name}, "type": {"TXT"}}.Encode()
+	if err := p.call(ctx, http.MethodGet, zones+"/rrsets?"+query, nil, &current); err != nil {
 		return recordSet{}, err
 	}
 	var all recordSet
@@ -111,7 +113,8 @@ func (p *google) findZone(ctx context.Context, zones, name string) (string, erro
 			Visibility string `json:"visibility"`
 		} `json:"managedZones"`
 	}
-	if err := p.call(ctx, http.MethodGet, zones+"?dnsName="+url.QueryEscape(miekg.CanonicalName(name)), nil, &list); err != nil {
+	address := zones + "?dnsName=" + url.QueryEscape(miekg.CanonicalName(name))
+	if err := p.call(ctx, http.MethodGet, address, nil, &list); err != nil {
 		return "", err
 	}
 	for _, z := range list.Zones {
@@ -200,10 +203,12 @@ func (a googleCredentials) tokenSource(env environment, net Network) *tokenSourc
 		return staticToken(token)
 	}
 	target := env("GCE_IMPERSONATE_SERVICE_ACCOUNT")
+	source := new(tokenSource)
 	if target == "" {
-		return &tokenSource{fetch: func(ctx context.Context) (accessToken, error) { return a.token(ctx, env, net, googleDNSScope) }}
+		source.fetch = func(ctx context.Context) (accessToken, error) { return a.token(ctx, env, net, googleDNSScope) }
+		return source
 	}
-	source := &tokenSource{fetch: func(ctx context.Context) (accessToken, error) { return a.token(ctx, env, net, googleCloudScope) }}
+	source.fetch = func(ctx context.Context) (accessToken, error) { return a.token(ctx, env, net, googleCloudScope) }
 	return &tokenSource{fetch: func(ctx context.Context) (accessToken, error) {
 		header, err := source.header(ctx)
 		if err != nil {
@@ -213,12 +218,14 @@ func (a googleCredentials) tokenSource(env environment, net Network) *tokenSourc
 			Token string `json:"accessToken"`
 		}
 		address := "https://iamcredentials.googleapis.com/v1/projects/-/serviceAccounts/" + url.PathEscape(target) + ":generateAccessToken"
-		err = net.requestJSON(ctx, http.MethodPost, address, header, map[string]any{"scope": []string{googleDNSScope}, "lifetime": "3600s"}, &resp)
+		in := map[string]any{"scope": []string{googleDNSScope}, "lifetime": "3600s"}
+		err = net.requestJSON(ctx, http.MethodPost, address, header, in, &resp)
 		return accessToken{resp.Token, "3600"}, err
 	}}
 }
 
-func (a googleCredentials) token(ctx context.Context, env environment, net Network, scope string) (t accessToken, err error) {
+func (a googleCredentials) token(ctx context.Context, env environment, net Network, scope string) (accessToken, error) {
+	var t accessToken
 	form := url.Values{"grant_type": {"refresh_token"}, "client_id": {a.ClientID}, "client_secret": {a.ClientSecret}, "refresh_token": {a.RefreshToken}}
 	switch a.Type {
 	case "":
@@ -249,8 +256,9 @@ func (a googleCredentials) token(ctx context.Context, env environment, net Netwo
 func googleMetadata(ctx context.Context, env environment, net Network, path string) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, metadataTimeout)
 	defer cancel()
-	host := cmp.Or(env("GCE_METADATA_HOST"), "169.254.169.254")
-	text, err := net.withoutProxy().request(ctx, http.MethodGet, "http://"+host+"/computeMetadata/v1/"+path, http.Header{"Metadata-Flavor": {"Google"}}, nil)
+	address := "http://" + cmp.Or(env("GCE_METADATA_HOST"), "169.254.169.254") + "/computeMetadata/v1/" + path
+	header := http.Header{"Metadata-Flavor": {"Google"}}
+	text, err := net.withoutProxy().request(ctx, http.MethodGet, address, header, nil)
 	if err == nil && len(strings.TrimSpace(string(text))) == 0 {
 		err = errors.New("it answers with nothing")
 	}

@@ -12,6 +12,7 @@ import (
 	"encoding/pem"
 	"errors"
 	"net/http"
+	"net/url"
 	"strings"
 	"time"
 )
@@ -79,4 +80,19 @@ func parseRSAKey(text []byte) (*rsa.PrivateKey, error) {
 		}
 	}
 	return nil, errors.New("there is no RSA key in PEM format")
+}
+
+// getToken requests an access token from an OAuth 2.0 server.
+func (n Network) getToken(ctx context.Context, address string, form url.Values) (t accessToken, err error) {
+	header := http.Header{"Content-Type": {"application/x-www-form-urlencoded"}}
+	data, err := n.request(ctx, http.MethodPost, address, header, []byte(form.Encode()))
+	if err == nil {
+		err = json.Unmarshal(data, &t)
+	}
+	return t, err
+}
+
+// tokens returns a source that calls getToken.
+func (n Network) tokens(address string, form url.Values) *tokenSource {
+	return &tokenSource{fetch: func(ctx context.Context) (accessToken, error) { return n.getToken(ctx, address, form) }}
 }

@@ -47,7 +47,8 @@ func openOVH(env environment, c *dnsClient) (txtProvider, error) {
 			return nil, fmt.Errorf("OVH_ENDPOINT: there is no %q, only ovh-eu, ovh-ca and ovh-us", name)
 		}
 	}
-	p := &ovh{client: c, endpoint: urls[0], ttl: int(env.seconds("OVH_TTL", 2*time.Minute) / time.Second), recordIDs: make(map[txtRecord]int64)}
+	p := &ovh{client: c, endpoint: urls[0], recordIDs: make(map[txtRecord]int64)}
+	p.ttl = int(env.seconds("OVH_TTL", 2*time.Minute) / time.Second)
 	values, err := env.getAll("OVH_ACCESS_TOKEN", "OVH_CLIENT_ID", "OVH_CLIENT_SECRET")
 	if err != nil {
 		return nil, err
@@ -59,10 +60,9 @@ func openOVH(env environment, c *dnsClient) (txtProvider, error) {
 		if urls[1] == "" {
 			return nil, errors.New("OVH_CLIENT_ID needs ovh-eu, ovh-ca or ovh-us as OVH_ENDPOINT")
 		}
-		p.token = &tokenSource{fetch: func(ctx context.Context) (accessToken, error) {
-			form := url.Values{"grant_type": {"client_credentials"}, "client_id": {values[1]}, "client_secret": {values[2]}, "scope": {"all"}}
-			return c.net.getToken(ctx, urls[1], form)
-		}}
+		p.token = c.net.tokens(urls[1], url.Values{
+			"grant_type": {"client_credentials"}, "client_id": {values[1]}, "client_secret": {values[2]}, "scope": {"all"},
+		})
 	default:
 		keys, err := env.require("OVH_APPLICATION_KEY", "OVH_APPLICATION_SECRET", "OVH_CONSUMER_KEY")
 		if err != nil {
@@ -95,7 +95,8 @@ func (p *ovh) remove(ctx context.Context, r txtRecord) error {
 	if err != nil {
 		return err
 	}
-	if err := p.call(ctx, http.MethodDelete, fmt.Sprintf("%s/record/%d", zonePath(zone), p.recordIDs[r]), nil, nil); err != nil {
+	path := fmt.Sprintf("%s/record/%d", zonePath(zone), p.recordIDs[r])
+	if err := p.call(ctx, http.MethodDelete, path, nil, nil); err != nil {
 		return err
 	}
 	return p.call(ctx, http.MethodPost, zonePath(zone)+"/refresh", nil, nil)
@@ -113,7 +114,8 @@ func (p *ovh) call(ctx context.Context, method, path string, in, out any) error 
 	}
 	if !p.hasOffset {
 		var now int64
-		if err := p.client.net.requestJSON(ctx, http.MethodGet, p.endpoint+"/auth/time", make(http.Header), nil, &now); err != nil {
+		err := p.client.net.requestJSON(ctx, http.MethodGet, p.endpoint+"/auth/time", make(http.Header), nil, &now)
+		if err != nil {
 			return err
 		}
 		p.clockOffset, p.hasOffset = time.Since(time.Unix(now, 0)), true
@@ -123,7 +125,7 @@ func (p *ovh) call(ctx context.Context, method, path string, in, out any) error 
 		body, _ = json.Marshal(in) // must match what requestJSON sends; requestJSON reports any error
 	}
 	date := strconv.FormatInt(time.Now().Add(-p.clockOffset).Unix(), 10)
-	sum := sha1.Sum([]byte(strings.Join([]string{p.secret, p.consumer, method, p.endpoint + path, string(body), date}, "+")))
+	sum := sha1.Sum(fmt.Appendf(nil, "%s+%s+%s+%s+%s+%s", p.secret, p.consumer, method, p.endpoint+path, body, date))
 	header := http.Header{
 		"X-Ovh-Application": {p.key}, "X-Ovh-Consumer": {p.consumer}, "X-Ovh-Timestamp": {date}, "X-Ovh-Signature": {fmt.Sprintf("$1$%x", sum)},
 	}

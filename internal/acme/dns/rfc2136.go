@@ -60,7 +60,8 @@ func (p *rfc2136) readKey(file string) error {
 	if name == "" || options["secret"] == "" || options["algorithm"] == "" {
 		return fmt.Errorf("%s has no key with algorithm and secret", file)
 	}
-	p.key, p.secret, p.algorithm = miekg.CanonicalName(name), options["secret"], miekg.CanonicalName(options["algorithm"])
+	p.key, p.secret = miekg.CanonicalName(name), options["secret"]
+	p.algorithm = miekg.CanonicalName(options["algorithm"])
 	return nil
 }
 
@@ -79,7 +80,8 @@ func (p *rfc2136) update(ctx context.Context, r txtRecord, change func(*miekg.Ms
 	}
 	m := new(miekg.Msg)
 	m.SetUpdate(zone)
-	change(m, []miekg.RR{&miekg.TXT{Hdr: miekg.RR_Header{Name: r.name, Rrtype: miekg.TypeTXT, Class: miekg.ClassINET, Ttl: p.ttl}, Txt: []string{r.value}}})
+	header := miekg.RR_Header{Name: r.name, Rrtype: miekg.TypeTXT, Class: miekg.ClassINET, Ttl: p.ttl}
+	change(m, []miekg.RR{&miekg.TXT{Hdr: header, Txt: []string{r.value}}})
 	var secrets map[string]string
 	if p.key != "" {
 		m.SetTsig(p.key, p.algorithm, 300, time.Now().Unix())

@@ -28,10 +28,12 @@ type route53 struct {
 
 func openRoute53(env environment, c *dnsClient) (txtProvider, error) {
 	p := &route53{aws: aws{env: env, net: c.net}, zones: make(map[string]string)}
-	p.ttl, p.pending.interval = int(env.seconds("AWS_TTL", 10*time.Second)/time.Second), cmp.Or(c.pollInterval, 4*time.Second)
+	p.ttl = int(env.seconds("AWS_TTL", 10*time.Second) / time.Second)
+	p.pending.interval = cmp.Or(c.pollInterval, 4*time.Second)
 	partition := partitionOf(p.aws.region())
 	p.region = partition.region
-	p.endpoint = cmp.Or(env("AWS_ENDPOINT_URL_ROUTE_53"), env("AWS_ENDPOINT_URL"), "https://"+partition.route53+partition.suffix) + "/2013-04-01"
+	standard := "https://" + partition.route53 + partition.suffix
+	p.endpoint = cmp.Or(env("AWS_ENDPOINT_URL_ROUTE_53"), env("AWS_ENDPOINT_URL"), standard) + "/2013-04-01"
 	zone, err := env.get("AWS_HOSTED_ZONE_ID")
 	p.zone = strings.TrimPrefix(zone, "/hostedzone/")
 	p.private, _ = strconv.ParseBool(env("AWS_PRIVATE_ZONE"))
@@ -66,7 +68,8 @@ func (p *route53) getSet(ctx context.Context, name string) (recordSet, error) {
 	zone := p.zone
 	if zone == "" {
 		var err error
-		if zone, err = findZoneID(name, func(zone string) (string, error) { return p.findZone(ctx, zone) }); err != nil {
+		zone, err = findZoneID(name, func(zone string) (string, error) { return p.findZone(ctx, zone) })
+		if err != nil {
 			return recordSet{}, err
 		}
 	}
@@ -112,7 +115,8 @@ func (p *route53) findZone(ctx context.Context, name string) (string, error) {
 			Private bool `xml:"Config>PrivateZone"`
 		} `xml:"HostedZones>HostedZone"`
 	}
-	if err := p.call(ctx, http.MethodGet, "/hostedzonesbyname?dnsname="+url.QueryEscape(miekg.CanonicalName(name)), nil, &list); err != nil {
+	path := "/hostedzonesbyname?dnsname=" + url.QueryEscape(miekg.CanonicalName(name))
+	if err := p.call(ctx, http.MethodGet, path, nil, &list); err != nil {
 		return "", err
 	}
 	id := ""

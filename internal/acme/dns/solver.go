@@ -28,9 +28,8 @@ type Challenge struct {
 }
 
 const (
-	cleanUpTimeout = time.Minute
-	checkInterval  = 2 * time.Second // between propagation checks
-
+	cleanUpTimeout     = time.Minute
+	checkInterval      = 2 * time.Second // between propagation checks
 	propagationTimeout = 2 * time.Minute // default; a provider's variables can override it
 )
 
@@ -115,11 +114,7 @@ func (s *Solver) Wait(ctx context.Context) error {
 		return nil
 	}
 	for _, r := range s.added {
-		for {
-			err := s.checkPropagation(ctx, r)
-			if err == nil {
-				break
-			}
+		for err := s.checkPropagation(ctx, r); err != nil; err = s.checkPropagation(ctx, r) {
 			if backoff.Sleep(ctx, checkInterval) != nil {
 				return fmt.Errorf("the record of the challenge is not visible after %s: %w", s.timeout, err)
 			}
