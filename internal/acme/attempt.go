@@ -28,12 +28,11 @@ type orderAPI interface {
 // attempt obtains one certificate. It resumes the order of an earlier attempt, even one made by another process.
 type attempt struct {
 	orderAPI
-	resolver *Resolver
-	solvers  solvers
-	record   *Record // the last saved state
-	replaces string  // ARI ID of the certificate to replace; empty if there is none
-	save     func(*Record) error
-
+	resolver   *Resolver
+	solvers    solvers
+	record     *Record // the last saved state
+	replaces   string  // ARI ID of the certificate to replace; empty if there is none
+	save       func(*Record) error
 	thumbprint string // thumbprint of the account key
 
 	order  lego.ExtendedOrder // as last received from the CA
@@ -121,7 +120,8 @@ func (a *attempt) refreshOrder(ctx context.Context) error {
 	return nil
 }
 
-// abandonOrder discards the order. That is an error only if this attempt placed it: an older order may simply have expired, so a new one is placed at once.
+// abandonOrder discards the order. That is an error only if this attempt placed it: an older order may simply have
+// expired, so a new one is placed at once.
 func (a *attempt) abandonOrder(ctx context.Context) error {
 	var reason error
 	if a.placed {
@@ -280,7 +280,8 @@ const (
 	stepAbandon
 )
 
-// nextStep chooses a step from the saved order and its status at the CA, which is empty if not fetched yet. If the key type has changed, the order starts over.
+// nextStep chooses a step from the saved order and its status at the CA, which is empty if not fetched yet. If the key
+// type has changed, the order starts over.
 func nextStep(o *Order, keyType, status string) step {
 	switch {
 	case o == nil || o.KeyType != keyType:
@@ -317,7 +318,8 @@ func failedNames(err error) []string {
 	return e.names
 }
 
-// withFailedNames annotates the CA's rejection of an order with the names that it mentions. It leaves rate limit errors unchanged, because they apply to the other names too.
+// withFailedNames annotates the CA's rejection of an order with the names that it mentions. It leaves rate limit errors
+// unchanged, because they apply to the other names too.
 func withFailedNames(err error, names []string) error {
 	var p *lego.ProblemDetails
 	if !errors.As(err, &p) || p.HTTPStatus == http.StatusTooManyRequests {

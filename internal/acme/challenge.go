@@ -88,13 +88,13 @@ func delay(d time.Duration) func(context.Context) error {
 	}
 }
 
-// ALPN is the application protocol of TLS-ALPN-01 validation (RFC 8737).
-const ALPN = "acme-tls/1"
+const (
+	ALPN       = "acme-tls/1"                   // protocol of TLS-ALPN-01 handshakes (RFC 8737)
+	PathPrefix = "/.well-known/acme-challenge/" // path of HTTP-01 requests (RFC 8555, section 8.3)
+)
 
-// PathPrefix is the path prefix of HTTP-01 validation requests (RFC 8555, section 8.3).
-const PathPrefix = "/.well-known/acme-challenge/"
-
-// responder responds to the CA's validation requests. It leaves requests for other names to the servers behind weir, which may run their own ACME clients. Its methods are safe for concurrent use and do not block.
+// responder responds to the CA's validation requests. It leaves requests for other names to the servers behind weir,
+// which may run their own ACME clients. Its methods are safe for concurrent use and do not block.
 type responder struct {
 	mu          sync.Mutex                               // held while tlsConfigs is replaced
 	thumbprints atomic.Pointer[map[string]string]        // account key thumbprints, by certificate name
@@ -103,7 +103,8 @@ type responder struct {
 	keyAuths sync.Map
 }
 
-// HTTP returns the response to an HTTP-01 request for a lowercase host, if weir handles the request. The response is derived from the token, so any node can give it without knowing the order.
+// HTTP returns the response to an HTTP-01 request for a lowercase host, if weir handles the request. The response is
+// derived from the token, so any node can give it without knowing the order.
 func (r *responder) HTTP(host, path []byte) (keyAuth string, ok bool) {
 	if !bytes.HasPrefix(path, []byte(PathPrefix)) {
 		return "", false

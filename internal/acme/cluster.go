@@ -68,8 +68,7 @@ type clusterNode struct {
 	lastChecksum map[string]uint64    // by node
 	reconciled   map[string][2]uint64 // this node's and the other node's checksum after the last pull
 	keyID        string               // ID of the key that encrypts the files
-
-	reencryptAt time.Time // when to retry after reencrypt failed
+	reencryptAt  time.Time            // when to retry after reencrypt failed
 }
 
 func newClusterNode(m *Manager, p Peers) *clusterNode {
@@ -150,7 +149,8 @@ func nextRole(current Role, synced bool, n Nodes) Role {
 	return Waiting
 }
 
-// inMinority reports whether this node is in a minority partition. In an even split, the half with the lowest node name is the majority.
+// inMinority reports whether this node is in a minority partition. In an even split, the half with the lowest node name
+// is the majority.
 func inMinority(n Nodes) bool {
 	if !isEvenSplit(n) {
 		return n.Alive < len(n.Failed)
@@ -187,9 +187,12 @@ func (c *clusterNode) setRole(role Role, minority, evenSplit bool) {
 	switch {
 	case !minority || wasMinority:
 	case evenSplit:
-		c.log.Warn("half of the cluster cannot be reached; this part orders only certificates that are about to expire, and after ten minutes those for names that have none")
+		c.log.Warn("half of the cluster cannot be reached; this part orders only certificates that are about to " +
+			"expire, " +
+			"and after ten minutes those for names that have none")
 	default:
-		c.log.Warn("more than half of the cluster cannot be reached; this part orders only certificates that are about to expire")
+		c.log.Warn("more than half of the cluster cannot be reached; " +
+			"this part orders only certificates that are about to expire")
 	}
 	if role != old || minority != wasMinority {
 		for _, s := range c.allSchedulers() {

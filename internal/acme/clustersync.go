@@ -50,7 +50,8 @@ func (c *clusterNode) reencrypt() {
 		errs = append(errs, s.store.reencrypt(c.keyID != "" && c.keyID != id))
 	}
 	if err := errors.Join(errs...); err != nil {
-		c.log.Error("cannot encrypt the certificates with the key of the cluster; trying again in a minute", "error", err)
+		c.log.Error("cannot encrypt the certificates with the key of the cluster; trying again in a minute",
+			"error", err)
 		c.reencryptAt = time.Now().Add(time.Minute)
 		return
 	}
@@ -104,7 +105,8 @@ func (c *clusterNode) pull(ctx context.Context, node string) error {
 		missing = missing[min(max(batch.Done, 1), len(missing)):]
 	}
 	if count > 0 {
-		c.log.Info("received certificates and accounts of the cluster", "node", node, "files", count, "took", time.Since(start).Round(time.Millisecond).String())
+		c.log.Info("received certificates and accounts of the cluster", "node", node, "files", count,
+			"took", time.Since(start).Round(time.Millisecond).String())
 	}
 	return nil
 }
@@ -170,7 +172,8 @@ func (c *clusterNode) push(f sharedFile) {
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		c.skipUntil[node] = now.Add(time.Minute)
-		c.log.Warn("a node has not confirmed that it has saved a certificate; it requests it later", "node", node, "error", err)
+		c.log.Warn("a node has not confirmed that it has saved a certificate; it requests it later", "node", node,
+			"error", err)
 		return nil
 	})
 }

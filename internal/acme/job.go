@@ -91,12 +91,14 @@ func latest(a, b time.Time) time.Time {
 // fallbackAfterFailures is the number of failures after which a certificate is ordered without its failing names.
 const fallbackAfterFailures = 3
 
-// fallbackSpecs returns a spec with the remaining names for each spec that keeps failing because of some of its names. A spec that has a certificate needs no fallback until the certificate is about to expire.
+// fallbackSpecs returns a spec with the remaining names for each spec that keeps failing because of some of its names.
+// A spec that has a certificate needs no fallback until the certificate is about to expire.
 func fallbackSpecs(resolvers map[string]*Resolver, specs []Wanted, records map[string]*Record, now time.Time) []Wanted {
 	var fallbacks []Wanted
 	for _, spec := range specs {
 		r := records[recordID(resolvers[spec.Resolver].CA, spec.Names)]
-		if r == nil || r.Failures < fallbackAfterFailures || len(r.FailedNames) == 0 || r.leaf() != nil && !expiresSoon(r.leaf(), now) {
+		if r == nil || r.Failures < fallbackAfterFailures || len(r.FailedNames) == 0 ||
+			r.leaf() != nil && !expiresSoon(r.leaf(), now) {
 			continue
 		}
 		failed := func(name string) bool { return slices.Contains(r.FailedNames, name) }
@@ -138,7 +140,8 @@ func (s *scheduler) checkRenewalInfo(ctx context.Context, j *job, resp *response
 		return
 	}
 	if err != nil {
-		s.log.Debug("the CA does not say when to renew a certificate; its life decides", "names", strings.Join(r.Names, " "), "error", err)
+		s.log.Debug("the CA does not say when to renew a certificate; its life decides",
+			"names", strings.Join(r.Names, " "), "error", err)
 	}
 	n := newRenewal(id, r.Renewal, info, resp.retryAfter, time.Now())
 	if err := s.save(r.with(func(r *Record) { r.Renewal = n })); err != nil {
@@ -202,7 +205,8 @@ func (s *scheduler) prepare(a *attempt) (err error) {
 	return nil
 }
 
-// replacedCertID returns the ARI ID of the certificate that a record's next order replaces, or "" if there is none. An order that replaces a certificate is exempt from the CA's rate limits.
+// replacedCertID returns the ARI ID of the certificate that a record's next order replaces, or "" if there is none. An
+// order that replaces a certificate is exempt from the CA's rate limits.
 func (s *scheduler) replacedCertID(r *Record) string {
 	if r.leaf() == nil {
 		if r = newCoverage(s.all(), r.CA, time.Now()).find(r.Names[0]); r == nil {
@@ -237,7 +241,8 @@ func (s *scheduler) recordFailure(r *Record, j *job, resp *responseInfo, err err
 	if leaf := r.leaf(); leaf != nil {
 		msg, expires = "cannot renew a certificate; the present one stays in use", leaf.NotAfter.Format(time.RFC3339)
 	}
-	s.log.Warn(msg, "names", strings.Join(j.Names, " "), "resolver", j.Resolver, "expires", expires, "next_attempt", nextAttempt.Format(time.RFC3339), "error", err)
+	s.log.Warn(msg, "names", strings.Join(j.Names, " "), "resolver", j.Resolver, "expires", expires,
+		"next_attempt", nextAttempt.Format(time.RFC3339), "error", err)
 	err = s.save(next)
 	// During registration or an outage, Retry-After applies to the whole account, not only to these names.
 	if a := s.account(accountID(j.resolver)); a != nil && !retryAt.IsZero() && (a.URL == "" || resp.status == 503) {

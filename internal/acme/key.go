@@ -70,7 +70,8 @@ func parseKey(der []byte) (crypto.Signer, error) {
 	return signer, nil
 }
 
-// newCSR returns a certificate signing request in DER. The request has no common name, because names may be too long for that field and some CAs reject IP addresses there.
+// newCSR returns a certificate signing request in DER. The request has no common name, because names may be too long
+// for that field and some CAs reject IP addresses there.
 func newCSR(keyPEM string, names []string) ([]byte, error) {
 	key, err := decodeKey(keyPEM)
 	if err != nil {

@@ -1,6 +1,7 @@
 // Package acme obtains and renews certificates with the ACME protocol (RFC 8555).
 //
-// Each certificate has a [Record] in its own file, with everything needed to resume an order after a restart. The private key is saved before the order is placed, and the order's URL right after, so any process can resume it.
+// Each certificate has a [Record] in its own file, with everything needed to resume an order after a restart. The
+// private key is saved before the order is placed, and the order's URL right after, so any process can resume it.
 //
 // Several processes may share a storage directory. The one that holds its lock orders; the others read the results.
 package acme
@@ -169,7 +170,8 @@ func (m *Manager) updateThumbprints() {
 	m.setThumbprints(names)
 }
 
-// Certificates returns the certificates to serve for a plan. Until a certificate is issued, other certificates that cover its names are used instead, from any CA.
+// Certificates returns the certificates to serve for a plan. Until a certificate is issued, other certificates that
+// cover its names are used instead, from any CA.
 func (m *Manager) Certificates(p Plan) (all []*tls.Certificate) {
 	records, resolvers := make(map[string]*Record), make(map[string]*Resolver)
 	for _, s := range m.allSchedulers() {

@@ -69,7 +69,8 @@ func (m *Manager) runOnDemand(ctx context.Context) {
 			}
 			if accepted++; accepted > maxNamesPerHour {
 				if accepted == maxNamesPerHour+1 {
-					m.options.Log.Warn("no more new names get a certificate on demand for up to an hour", "limit", maxNamesPerHour, "name", name)
+					m.options.Log.Warn("no more new names get a certificate on demand for up to an hour",
+						"limit", maxNamesPerHour, "name", name)
 				}
 				deny(name, now.Add(denialTTL))
 				continue
@@ -195,7 +196,8 @@ func filterOnDemand(resolvers map[string]*Resolver) (enabled []*Resolver) {
 	return enabled
 }
 
-// onDemandSpecs returns the certificates that clients have requested. A certificate whose CA is no longer configured moves to another CA. Abandoned and obsolete records are omitted until a client requests the name again.
+// onDemandSpecs returns the certificates that clients have requested. A certificate whose CA is no longer configured
+// moves to another CA. Abandoned and obsolete records are omitted until a client requests the name again.
 func onDemandSpecs(resolvers map[string]*Resolver, records map[string]*Record) (all []Wanted) {
 	enabled := filterOnDemand(resolvers)
 	if len(enabled) == 0 {

@@ -19,7 +19,8 @@ type Plan struct {
 	Default   string   // a name of the default certificate; empty if ACME does not provide that certificate
 }
 
-// Resolver configures how certificates are obtained from one CA. It is plain data. Its JSON encoding must not change, because records store a hash of it.
+// Resolver configures how certificates are obtained from one CA. It is plain data. Its JSON encoding must not change,
+// because records store a hash of it.
 type Resolver struct {
 	Name    string
 	CA      string // URL of the ACME directory
@@ -88,7 +89,9 @@ func NewWanted(resolver string, names []string) Wanted {
 	return Wanted{resolver, normalizeNames(names)}
 }
 
-// Fewest reduces the certificates that routers need to those worth ordering. It drops names that are covered by a configured certificate or by a wildcard in specs, and then each spec that is a subset of another with the same resolver.
+// Fewest reduces the certificates that routers need to those worth ordering. It drops names that are covered by a
+// configured certificate or by a wildcard in specs, and then each spec that is a subset of another with the same
+// resolver.
 func Fewest(specs []Wanted, isConfigured func(name string) bool) (result []Wanted) {
 	wildcards := make(map[string]bool)
 	for _, w := range specs {
@@ -104,7 +107,8 @@ func Fewest(specs []Wanted, isConfigured func(name string) bool) (result []Wante
 		}
 	}
 	slices.SortStableFunc(uncovered, func(a, b Wanted) int {
-		return cmp.Or(cmp.Compare(len(b.Names), len(a.Names)), cmp.Compare(a.Resolver, b.Resolver), slices.Compare(a.Names, b.Names))
+		return cmp.Or(cmp.Compare(len(b.Names), len(a.Names)), cmp.Compare(a.Resolver, b.Resolver),
+			slices.Compare(a.Names, b.Names))
 	})
 	indexes := make(map[string][]int) // positions in result, by resolver and name
 	for _, w := range uncovered {

@@ -60,7 +60,8 @@ type Renewal struct {
 	NextCheck time.Time `json:"ask"`
 }
 
-// recordID identifies a record and names its file. It includes the CA, so that a staging certificate is never mistaken for a production one.
+// recordID identifies a record and names its file. It includes the CA, so that a staging certificate is never mistaken
+// for a production one.
 func recordID(ca string, names []string) string {
 	sum := sha256.Sum256([]byte(ca + "\n" + strings.Join(names, "\n")))
 	return hex.EncodeToString(sum[:16])

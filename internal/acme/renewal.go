@@ -15,7 +15,8 @@ const (
 	oneDay        = 24 * time.Hour
 )
 
-// renewAt returns when to renew the certificate: at the time that the CA suggests, or else after two thirds of its lifetime (half of a short lifetime).
+// renewAt returns when to renew the certificate: at the time that the CA suggests, or else after two thirds of its
+// lifetime (half of a short lifetime).
 func (r *Record) renewAt() time.Time {
 	leaf := r.leaf()
 	lifetime := leaf.NotAfter.Sub(leaf.NotBefore)
@@ -49,7 +50,8 @@ func (r *Record) abandoned() bool {
 	return r.OnDemand && r.leaf() == nil && r.Failures >= len(retryDelays)
 }
 
-// retryAt returns the earliest time for the next attempt. A change of the resolver's settings resets the backoff, but the CA's Retry-After always applies.
+// retryAt returns the earliest time for the next attempt. A change of the resolver's settings resets the backoff, but
+// the CA's Retry-After always applies.
 func (r *Record) retryAt(settings string) time.Time {
 	if r.Failures == 0 || settings != r.SettingsHash {
 		return r.RetryAt
@@ -61,7 +63,8 @@ func (r *Record) retryAt(settings string) time.Time {
 	return latest(r.RetryAt, r.FailedAt.Add(d))
 }
 
-// retryAtAfterReload is retryAt after a reload, which resets the backoff. Some tools reload weir constantly, and after five failures Let's Encrypt allows only one failure per name every twelve minutes.
+// retryAtAfterReload is retryAt after a reload, which resets the backoff. Some tools reload weir constantly, and after
+// five failures Let's Encrypt allows only one failure per name every twelve minutes.
 func (r *Record) retryAtAfterReload() time.Time {
 	if r.Failures < 5 {
 		return r.RetryAt
@@ -94,7 +97,8 @@ func newRenewal(id string, old *Renewal, info *lego.RenewalInfo, retryAfter time
 // coverage indexes certificates by each name that they cover.
 type coverage map[string]*Record
 
-// newCoverage indexes the unexpired certificates of a CA, or of all CAs if ca is empty. If several certificates cover a name, the one that is renewed last wins.
+// newCoverage indexes the unexpired certificates of a CA, or of all CAs if ca is empty. If several certificates cover a
+// name, the one that is renewed last wins.
 func newCoverage(records map[string]*Record, ca string, now time.Time) coverage {
 	c := make(coverage)
 	for _, id := range slices.Sorted(maps.Keys(records)) {

@@ -111,7 +111,8 @@ func (s *scheduler) run(ctx context.Context) {
 
 func lockMessage(err error) string {
 	if err != nil {
-		return "cannot write to the directory of certificates; none is ordered or renewed: let the user of weir write there, or set storage"
+		return "cannot write to the directory of certificates; none is ordered or renewed: " +
+			"let the user of weir write there, or set storage"
 	}
 	return "another process uses the directory of certificates; it orders and renews them, and this one reads them"
 }
@@ -124,7 +125,8 @@ func (s *scheduler) reload() {
 
 func (s *scheduler) saveImports() {
 	if err := s.putImported(); err != nil {
-		s.log.Error("cannot save the certificates that were taken over; they are used until weir ends", "directory", s.dir, "error", err)
+		s.log.Error("cannot save the certificates that were taken over; they are used until weir ends",
+			"directory", s.dir, "error", err)
 	}
 }
 

@@ -82,7 +82,8 @@ func (s *store) load() {
 	defer s.mu.Unlock()
 	for _, name := range slices.Sorted(maps.Keys(unusable)) {
 		if s.unusable[name] != unusable[name] {
-			s.log.Error("cannot use a stored certificate or account; it is left alone", "file", filepath.Join(s.dir, name), "error", unusable[name])
+			s.log.Error("cannot use a stored certificate or account; it is left alone",
+				"file", filepath.Join(s.dir, name), "error", unusable[name])
 		}
 	}
 	for id, r := range s.records {
@@ -269,7 +270,8 @@ func (s *store) lock() (unlock func(), ok bool, err error) {
 		return nil, false, nil
 	}
 	// The file system lacks locks. A duplicate order is harmless: the key is saved, and the CA returns the same order.
-	s.log.Warn("the directory of certificates cannot be locked; only one weir may use it", "directory", s.dir, "error", err)
+	s.log.Warn("the directory of certificates cannot be locked; only one weir may use it", "directory", s.dir,
+		"error", err)
 	return func() {}, true, nil
 }
 

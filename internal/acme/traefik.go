@@ -138,8 +138,10 @@ func (a *traefikAccount) account(r *Resolver) (*account, error) {
 	if err != nil {
 		return nil, err
 	}
-	text, err := encodeKey(key)
-	return &account{Format: recordFormat, CA: r.CA, Email: r.Email, KeyID: r.EAB.KeyID, Key: text, URL: a.Registration.URI, imported: true}, err
+	acct := &account{Format: recordFormat, CA: r.CA, Email: r.Email, KeyID: r.EAB.KeyID, imported: true}
+	acct.URL = a.Registration.URI
+	acct.Key, err = encodeKey(key)
+	return acct, err
 }
 
 // importTraefik imports a resolver's certificates and account from Traefik's file, once. It never writes to that file.

@@ -96,5 +96,6 @@ func (p *acmeDNS) register(ctx context.Context, domain string, all map[string]ac
 	if err := statefile.Write(p.file, append(data, '\n')); err != nil {
 		return err
 	}
-	return fmt.Errorf("a new account was made; now set this record: _acme-challenge.%s. CNAME %s", domain, strings.TrimSuffix(a.FullDomain, ".")+".")
+	return fmt.Errorf("a new account was made; now set this record: _acme-challenge.%s. CNAME %s",
+		domain, strings.TrimSuffix(a.FullDomain, ".")+".")
 }

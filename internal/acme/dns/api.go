@@ -61,7 +61,8 @@ func hasStatus(err error, codes ...int) bool {
 func isThrottled(err error) bool {
 	var e *apiError
 	return errors.As(err, &e) && (e.code == http.StatusTooManyRequests || e.code == http.StatusServiceUnavailable ||
-		strings.Contains(e.body, "<Code>Throttling</Code>") || strings.Contains(e.body, "<Code>PriorRequestNotComplete</Code>"))
+		strings.Contains(e.body, "<Code>Throttling</Code>") ||
+		strings.Contains(e.body, "<Code>PriorRequestNotComplete</Code>"))
 }
 
 // request sends a request to a DNS provider, retries it while throttled, and returns the response body.

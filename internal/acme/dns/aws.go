@@ -31,7 +31,8 @@ func (a *aws) region() string {
 	return cmp.Or(a.env("AWS_REGION"), a.env("AWS_DEFAULT_REGION"), "us-east-1")
 }
 
-func (a *aws) request(ctx context.Context, k awsCredentials, method, service, region, address string, body []byte, out any) error {
+func (a *aws) request(ctx context.Context, k awsCredentials, method, service, region, address string, body []byte,
+	out any) error {
 	u, err := url.Parse(address)
 	if err != nil {
 		return err
@@ -104,7 +105,8 @@ func (a *aws) sourceCredentials(ctx context.Context) (awsCredentials, error) {
 	}
 	creds, err := a.instanceCredentials(ctx)
 	if err != nil {
-		return creds, fmt.Errorf("AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY are missing, and this machine has no role: %w", err)
+		return creds, fmt.Errorf("AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY are missing, "+
+			"and this machine has no role: %w", err)
 	}
 	return creds, nil
 }
@@ -217,7 +219,8 @@ func (k awsCredentials) sign(method string, u *url.URL, body []byte, service, re
 		key = hmacSHA256(key, part)
 	}
 	signature := hmacSHA256(key, "AWS4-HMAC-SHA256\n"+date+"\n"+scope+"\n"+sha256Hex([]byte(request)))
-	header.Set("Authorization", fmt.Sprintf("AWS4-HMAC-SHA256 Credential=%s/%s, SignedHeaders=%s, Signature=%x", k.ID, scope, names, signature))
+	header.Set("Authorization",
+		fmt.Sprintf("AWS4-HMAC-SHA256 Credential=%s/%s, SignedHeaders=%s, Signature=%x", k.ID, scope, names, signature))
 	return header
 }
 

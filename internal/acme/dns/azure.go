@@ -39,20 +39,23 @@ type azureZoneType struct{ resource, version, ttlKey, recordsKey string }
 func openAzure(env environment, c *dnsClient) (txtProvider, error) {
 	cloud, ok := azureClouds[cmp.Or(env("AZURE_ENVIRONMENT"), "public")]
 	if !ok {
-		return nil, fmt.Errorf("AZURE_ENVIRONMENT: there is no %q, only public, usgovernment and china", env("AZURE_ENVIRONMENT"))
+		return nil, fmt.Errorf("AZURE_ENVIRONMENT: there is no %q, only public, usgovernment and china",
+			env("AZURE_ENVIRONMENT"))
 	}
 	p := &azure{net: c.net, api: cloud.api, ttl: int(env.seconds("AZURE_TTL", time.Minute) / time.Second)}
 	p.zoneType = azureZoneType{"dnsZones", "2018-05-01", "TTL", "TXTRecords"}
 	if private, _ := strconv.ParseBool(env("AZURE_PRIVATE_ZONE")); private {
 		p.zoneType = azureZoneType{"privateDnsZones", "2020-06-01", "ttl", "txtRecords"}
 	}
-	values, err := env.getAll("AZURE_SUBSCRIPTION_ID", "AZURE_RESOURCE_GROUP", "AZURE_ZONE_NAME", "AZURE_SERVICEDISCOVERY_FILTER")
+	values, err := env.getAll("AZURE_SUBSCRIPTION_ID", "AZURE_RESOURCE_GROUP",
+		"AZURE_ZONE_NAME", "AZURE_SERVICEDISCOVERY_FILTER")
 	if err != nil {
 		return nil, err
 	}
 	subscription, group, zone, filter := values[0], values[1], strings.TrimSuffix(values[2], "."), values[3]
 	if subscription != "" && group != "" && zone != "" {
-		p.zone = fmt.Sprintf("/subscriptions/%s/resourceGroups/%s/providers/Microsoft.Network/%s/%s", subscription, group, p.zoneType.resource, zone)
+		p.zone = fmt.Sprintf("/subscriptions/%s/resourceGroups/%s/providers/Microsoft.Network/%s/%s",
+			subscription, group, p.zoneType.resource, zone)
 	}
 	for _, match := range [...][2]string{{"subscriptionId", subscription}, {"resourceGroup", group}, {"name", zone}} {
 		if match[1] != "" {
@@ -141,7 +144,8 @@ func (p *azure) findZone(ctx context.Context, name string) (string, error) {
 	for _, start := range miekg.Split(name) {
 		suffixes = append(suffixes, fmt.Sprintf("%q", strings.TrimSuffix(name[start:], ".")))
 	}
-	query := fmt.Sprintf("resources | where type =~ %q | where name in~ (%s)%s | project id, name", "microsoft.network/"+strings.ToLower(p.zoneType.resource), strings.Join(suffixes, ", "), p.filter)
+	query := fmt.Sprintf("resources | where type =~ %q | where name in~ (%s)%s | project id, name",
+		"microsoft.network/"+strings.ToLower(p.zoneType.resource), strings.Join(suffixes, ", "), p.filter)
 	var found struct {
 		Data []struct {
 			ID   string `json:"id"`
@@ -174,7 +178,8 @@ var azureClouds = map[string]azureCloud{
 
 // azureTokenSource uses AZURE_AUTH_METHOD, or else the credentials that are set, or else a managed identity.
 func azureTokenSource(env environment, net Network, cloud azureCloud) (*tokenSource, error) {
-	values, err := env.getAll("AZURE_TENANT_ID", "AZURE_CLIENT_ID", "AZURE_CLIENT_SECRET", "AZURE_FEDERATED_TOKEN", "AZURE_OIDC_TOKEN")
+	values, err := env.getAll("AZURE_TENANT_ID", "AZURE_CLIENT_ID", "AZURE_CLIENT_SECRET",
+		"AZURE_FEDERATED_TOKEN", "AZURE_OIDC_TOKEN")
 	if err != nil {
 		return nil, err
 	}
@@ -233,7 +238,8 @@ func azureTokenSource(env environment, net Network, cloud azureCloud) (*tokenSou
 }
 
 func assertionForm(assertion string) url.Values {
-	return url.Values{"client_assertion_type": {"urn:ietf:params:oauth:client-assertion-type:jwt-bearer"}, "client_assertion": {assertion}}
+	const jwtBearer = "urn:ietf:params:oauth:client-assertion-type:jwt-bearer"
+	return url.Values{"client_assertion_type": {jwtBearer}, "client_assertion": {assertion}}
 }
 
 // assertionLifetime must cover a whole attempt to get a certificate, because the assertion is signed only once.
@@ -258,12 +264,14 @@ func azureAssertion(file, client, login string) (string, error) {
 	}
 	sum, now := sha1.Sum(block.Bytes), time.Now()
 	return signJWT(key, map[string]any{"x5t": base64.RawURLEncoding.EncodeToString(sum[:])}, map[string]any{
-		"aud": login, "iss": client, "sub": client, "jti": rand.Text(), "nbf": now.Unix(), "exp": now.Add(assertionLifetime).Unix(),
+		"aud": login, "iss": client, "sub": client, "jti": rand.Text(), "nbf": now.Unix(),
+		"exp": now.Add(assertionLifetime).Unix(),
 	})
 }
 
 // azureIdentityToken returns a token for the managed identity of this machine or container.
-func azureIdentityToken(ctx context.Context, env environment, net Network, cloud azureCloud, client string) (t accessToken, err error) {
+func azureIdentityToken(ctx context.Context, env environment, net Network, cloud azureCloud,
+	client string) (t accessToken, err error) {
 	ctx, cancel := context.WithTimeout(ctx, metadataTimeout)
 	defer cancel()
 	query := url.Values{"resource": {cloud.api}, "api-version": {"2018-02-01"}}
@@ -278,7 +286,8 @@ func azureIdentityToken(ctx context.Context, env environment, net Network, cloud
 	}
 	err = net.withoutProxy().requestJSON(ctx, http.MethodGet, address+"?"+query.Encode(), header, nil, &t)
 	if err != nil {
-		err = fmt.Errorf("AZURE_CLIENT_ID, AZURE_TENANT_ID and AZURE_CLIENT_SECRET are missing, and this machine has no identity: %w", err)
+		err = fmt.Errorf("AZURE_CLIENT_ID, AZURE_TENANT_ID and AZURE_CLIENT_SECRET are missing, "+
+			"and this machine has no identity: %w", err)
 	}
 	return t, err
 }

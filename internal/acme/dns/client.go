@@ -39,7 +39,8 @@ func newDNSClient(servers []string, network Network) (*dnsClient, error) {
 }
 
 // exchange sends a message to a server over UDP, and again over TCP if the response is truncated.
-func (c *dnsClient) exchange(ctx context.Context, server string, m *miekg.Msg, secrets map[string]string) (*miekg.Msg, error) {
+func (c *dnsClient) exchange(ctx context.Context, server string, m *miekg.Msg,
+	secrets map[string]string) (*miekg.Msg, error) {
 	for _, network := range [...]string{"udp", "tcp"} {
 		resp, err := c.exchangeOver(ctx, network, server, m, secrets)
 		if err != nil || !resp.Truncated {
@@ -49,7 +50,8 @@ func (c *dnsClient) exchange(ctx context.Context, server string, m *miekg.Msg, s
 	return nil, fmt.Errorf("the answer of %s is cut off", server)
 }
 
-func (c *dnsClient) exchangeOver(ctx context.Context, network, server string, m *miekg.Msg, secrets map[string]string) (*miekg.Msg, error) {
+func (c *dnsClient) exchangeOver(ctx context.Context, network, server string, m *miekg.Msg,
+	secrets map[string]string) (*miekg.Msg, error) {
 	ctx, cancel := context.WithTimeout(ctx, dnsTimeout)
 	defer cancel()
 	conn, err := c.net.Dial(ctx, network, server)

@@ -180,7 +180,8 @@ func findGoogleCredentials(env environment) (a googleCredentials, err error) {
 		return a, fmt.Errorf("%s: %w", from, err)
 	}
 	if a.Type != "service_account" && a.Type != "authorized_user" {
-		return a, fmt.Errorf("%s: credentials of the type %q are not supported, only service_account and authorized_user", from, a.Type)
+		return a, fmt.Errorf("%s: credentials of the type %q are not supported, "+
+			"only service_account and authorized_user", from, a.Type)
 	}
 	return a, nil
 }
@@ -217,7 +218,8 @@ func (a googleCredentials) tokenSource(env environment, net Network) *tokenSourc
 		var resp struct {
 			Token string `json:"accessToken"`
 		}
-		address := "https://iamcredentials.googleapis.com/v1/projects/-/serviceAccounts/" + url.PathEscape(target) + ":generateAccessToken"
+		const accounts = "https://iamcredentials.googleapis.com/v1/projects/-/serviceAccounts/"
+		address := accounts + url.PathEscape(target) + ":generateAccessToken"
 		in := map[string]any{"scope": []string{googleDNSScope}, "lifetime": "3600s"}
 		err = net.requestJSON(ctx, http.MethodPost, address, header, in, &resp)
 		return accessToken{resp.Token, "3600"}, err
@@ -226,7 +228,10 @@ func (a googleCredentials) tokenSource(env environment, net Network) *tokenSourc
 
 func (a googleCredentials) token(ctx context.Context, env environment, net Network, scope string) (accessToken, error) {
 	var t accessToken
-	form := url.Values{"grant_type": {"refresh_token"}, "client_id": {a.ClientID}, "client_secret": {a.ClientSecret}, "refresh_token": {a.RefreshToken}}
+	form := url.Values{
+		"grant_type": {"refresh_token"}, "client_id": {a.ClientID}, "client_secret": {a.ClientSecret},
+		"refresh_token": {a.RefreshToken},
+	}
 	switch a.Type {
 	case "":
 		text, err := googleMetadata(ctx, env, net, "instance/service-accounts/default/token")
@@ -242,7 +247,8 @@ func (a googleCredentials) token(ctx context.Context, env environment, net Netwo
 		}
 		now := time.Now()
 		assertion, err := signJWT(key, map[string]any{"kid": a.KeyID}, map[string]any{
-			"iss": a.Email, "scope": scope, "aud": cmp.Or(a.TokenURL, googleTokenURL), "iat": now.Unix(), "exp": now.Add(time.Hour).Unix(),
+			"iss": a.Email, "scope": scope, "aud": cmp.Or(a.TokenURL, googleTokenURL), "iat": now.Unix(),
+			"exp": now.Add(time.Hour).Unix(),
 		})
 		if err != nil {
 			return t, err

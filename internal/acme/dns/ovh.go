@@ -61,7 +61,8 @@ func openOVH(env environment, c *dnsClient) (txtProvider, error) {
 			return nil, errors.New("OVH_CLIENT_ID needs ovh-eu, ovh-ca or ovh-us as OVH_ENDPOINT")
 		}
 		p.token = c.net.tokens(urls[1], url.Values{
-			"grant_type": {"client_credentials"}, "client_id": {values[1]}, "client_secret": {values[2]}, "scope": {"all"},
+			"grant_type": {"client_credentials"}, "client_id": {values[1]}, "client_secret": {values[2]},
+			"scope": {"all"},
 		})
 	default:
 		keys, err := env.require("OVH_APPLICATION_KEY", "OVH_APPLICATION_SECRET", "OVH_CONSUMER_KEY")
@@ -127,7 +128,8 @@ func (p *ovh) call(ctx context.Context, method, path string, in, out any) error 
 	date := strconv.FormatInt(time.Now().Add(-p.clockOffset).Unix(), 10)
 	sum := sha1.Sum(fmt.Appendf(nil, "%s+%s+%s+%s+%s+%s", p.secret, p.consumer, method, p.endpoint+path, body, date))
 	header := http.Header{
-		"X-Ovh-Application": {p.key}, "X-Ovh-Consumer": {p.consumer}, "X-Ovh-Timestamp": {date}, "X-Ovh-Signature": {fmt.Sprintf("$1$%x", sum)},
+		"X-Ovh-Application": {p.key}, "X-Ovh-Consumer": {p.consumer}, "X-Ovh-Timestamp": {date},
+		"X-Ovh-Signature": {fmt.Sprintf("$1$%x", sum)},
 	}
 	return p.client.net.requestJSON(ctx, method, p.endpoint+path, header, in, out)
 }

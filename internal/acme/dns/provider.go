@@ -113,7 +113,8 @@ func (p legoProvider) timeout() time.Duration {
 	return propagationTimeout
 }
 
-// openLego returns the factory for a lego provider. lego has one DNS client per process, so all lego providers find zones through the resolvers of the provider that was opened last.
+// openLego returns the factory for a lego provider. lego has one DNS client per process, so all lego providers find
+// zones through the resolvers of the provider that was opened last.
 func openLego[P challenge.Provider](open func() (P, error)) factory {
 	return factory{open: func(_ environment, c *dnsClient) (txtProvider, error) {
 		p, err := open()
