@@ -178,7 +178,7 @@ func (a *attempt) authorize(ctx context.Context) error {
 		}
 		cleanUp, err := s.present(ctx, name, ch.Token+"."+a.thumbprint) // the key authorization
 		if err != nil {
-			err = fmt.Errorf("answer the challenge for %s: %w", name, err)
+			err = fmt.Errorf("respond to the challenge for %s: %w", name, err)
 			return namesError{err, []string{challenge.GetTargetedDomain(auth)}}
 		}
 		defer cleanUp()

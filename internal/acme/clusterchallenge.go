@@ -42,7 +42,7 @@ func (c *clusterNode) onAllNodes(challengeType string, present presenter) presen
 			if _, live := c.peers.Nodes().Live[node]; !live {
 				return nil // the CA cannot reach a failed node either
 			}
-			return fmt.Errorf("the node %s has not confirmed the answer to the challenge: %w", node, err)
+			return fmt.Errorf("the node %s has not confirmed the challenge response: %w", node, err)
 		})
 		if err != nil {
 			remove()
@@ -64,7 +64,7 @@ func (c *clusterNode) addChallenges(all []sharedChallenge) {
 		}
 		cleanUp, err := present(context.Background(), ch.Name, ch.KeyAuth)
 		if err != nil {
-			c.log.Warn("cannot answer a challenge of another node", "name", ch.Name, "error", err)
+			c.log.Warn("cannot respond to a challenge of another node", "name", ch.Name, "error", err)
 			continue
 		}
 		c.challenges[ch] = cleanUp

@@ -53,7 +53,7 @@ func (c *clusterNode) call(ctx context.Context, node string, m message) (message
 	}
 	var response message
 	if err := json.Unmarshal(data, &response); err != nil {
-		return message{}, fmt.Errorf("its answer cannot be read: %w", err)
+		return message{}, fmt.Errorf("its response cannot be read: %w", err)
 	}
 	if response.Error != "" {
 		return message{}, errors.New(response.Error)

@@ -109,7 +109,7 @@ func fallbackSpecs(resolvers map[string]*Resolver, specs []Wanted, records map[s
 	return fallbacks
 }
 
-var errTimeout = errors.New("the CA has not finished in time; the next attempt goes on with the order")
+var errTimeout = errors.New("the CA has not finished in time; the next attempt resumes the order")
 
 func (s *scheduler) runJob(ctx context.Context, j *job) {
 	ctx, cancel := context.WithTimeoutCause(ctx, attemptTimeout, errTimeout)

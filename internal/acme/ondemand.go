@@ -176,7 +176,7 @@ func (o *OnDemand) check(ctx context.Context, network Network, name string) erro
 	defer resp.Body.Close()
 	_, _ = io.CopyN(io.Discard, resp.Body, 4<<10)
 	if resp.StatusCode != http.StatusOK {
-		return fmt.Errorf("onDemand.url answers %s for %s", resp.Status, name)
+		return fmt.Errorf("onDemand.url returned %s for %s", resp.Status, name)
 	}
 	return nil
 }

@@ -270,7 +270,7 @@ func (s *store) lock() (unlock func(), ok bool, err error) {
 		return nil, false, nil
 	}
 	// The file system lacks locks. A duplicate order is harmless: the key is saved, and the CA returns the same order.
-	s.log.Warn("the directory of certificates cannot be locked; only one weir may use it", "directory", s.dir,
+	s.log.Warn("the directory of certificates cannot be locked; only one process may use it", "directory", s.dir,
 		"error", err)
 	return func() {}, true, nil
 }

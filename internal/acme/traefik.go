@@ -161,7 +161,7 @@ func (s *scheduler) importTraefik(r *Resolver) {
 	}
 	all, parseErr := parseTraefik(data)
 	if err := errors.Join(err, parseErr); err != nil {
-		log.Error("cannot read the file of Traefik's certificates; they are ordered anew", "error", err)
+		log.Error("cannot read the file of Traefik's certificates; they are ordered again", "error", err)
 		return
 	}
 	selected := selectTraefikResolvers(all, r)

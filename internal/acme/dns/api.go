@@ -48,7 +48,7 @@ type apiError struct {
 }
 
 func (e *apiError) Error() string {
-	return fmt.Sprintf("%s answers %s: %s", e.url, e.status, e.body[:min(len(e.body), 500)])
+	return fmt.Sprintf("%s returned %s: %s", e.url, e.status, e.body[:min(len(e.body), 500)])
 }
 
 // hasStatus reports whether err is an apiError with one of the status codes.

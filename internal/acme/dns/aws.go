@@ -124,7 +124,7 @@ func (a *aws) assumeRole(ctx context.Context, source awsCredentials, form url.Va
 	err := a.request(ctx, source, http.MethodPost, "sts", a.region(), endpoint+"/", []byte(form.Encode()), &resp)
 	creds := cmp.Or(resp.Role, resp.Identity)
 	if err == nil && creds.ID == "" {
-		err = errors.New("the answer has no credentials")
+		err = errors.New("the response has no credentials")
 	}
 	if err != nil {
 		return awsCredentials{}, fmt.Errorf("take over the role %s: %w", form.Get("RoleArn"), err)

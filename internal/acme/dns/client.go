@@ -47,7 +47,7 @@ func (c *dnsClient) exchange(ctx context.Context, server string, m *miekg.Msg,
 			return resp, err
 		}
 	}
-	return nil, fmt.Errorf("the answer of %s is cut off", server)
+	return nil, fmt.Errorf("the response from %s is truncated", server)
 }
 
 func (c *dnsClient) exchangeOver(ctx context.Context, network, server string, m *miekg.Msg,
@@ -87,7 +87,7 @@ func (c *dnsClient) queryServer(ctx context.Context, server, name string, qtype 
 		return nil, fmt.Errorf("ask %s for %s: %w", server, name, err)
 	}
 	if resp.Rcode != miekg.RcodeSuccess && resp.Rcode != miekg.RcodeNameError {
-		return nil, fmt.Errorf("%s answers %s for %s", server, miekg.RcodeToString[resp.Rcode], name)
+		return nil, fmt.Errorf("%s returned %s for %s", server, miekg.RcodeToString[resp.Rcode], name)
 	}
 	return resp, nil
 }

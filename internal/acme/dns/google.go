@@ -266,7 +266,7 @@ func googleMetadata(ctx context.Context, env environment, net Network, path stri
 	header := http.Header{"Metadata-Flavor": {"Google"}}
 	text, err := net.withoutProxy().request(ctx, http.MethodGet, address, header, nil)
 	if err == nil && len(strings.TrimSpace(string(text))) == 0 {
-		err = errors.New("it answers with nothing")
+		err = errors.New("the response is empty")
 	}
 	return text, err
 }

@@ -42,7 +42,7 @@ func (s *tokenSource) header(ctx context.Context) (http.Header, error) {
 			return nil, err
 		}
 		if t.Token == "" {
-			return nil, errors.New("the provider has answered without an access token")
+			return nil, errors.New("the provider's response has no access token")
 		}
 		seconds, _ := t.ExpiresIn.Int64() // without a lifetime, each request fetches a new token
 		s.token, s.expires = t.Token, time.Now().Add(time.Duration(seconds)*time.Second)
