@@ -103,8 +103,8 @@ type responder struct {
 	keyAuths sync.Map
 }
 
-// HTTP returns the response to an HTTP-01 request for a lowercase host, if weir handles the request. The response is
-// derived from the token, so any node can give it without knowing the order.
+// HTTP returns the response to an HTTP-01 request, if weir handles it. host must be lowercase.
+// The response is derived from the token, so any node can give it without knowing the order.
 func (r *responder) HTTP(host, path []byte) (keyAuth string, ok bool) {
 	if !bytes.HasPrefix(path, []byte(PathPrefix)) {
 		return "", false

@@ -187,8 +187,8 @@ func (c *clusterNode) setRole(role Role, minority, evenSplit bool) {
 	switch {
 	case !minority || wasMinority:
 	case evenSplit:
-		c.log.Warn("half of the cluster cannot be reached; this part orders only certificates that are about to " +
-			"expire, " +
+		c.log.Warn("half of the cluster cannot be reached; " +
+			"this part orders only certificates that are about to expire, " +
 			"and after ten minutes those for names that have none")
 	default:
 		c.log.Warn("more than half of the cluster cannot be reached; " +

@@ -76,7 +76,7 @@ func decrypt(data []byte, k Keys) (plaintext []byte, current bool, err error) {
 		return data, k == nil, nil // not encrypted, or corrupt
 	}
 	if k == nil {
-		return nil, false, errors.New("it is encrypted with the keys of a cluster, but this node is not in that cluster")
+		return nil, false, errors.New("it is encrypted with the keys of a cluster, but this node is not in it")
 	}
 	return k.Open(f.Sealed)
 }
