@@ -73,7 +73,7 @@ func TestContinue(t *testing.T) {
 	awaitEcho(t, conn, 10)
 	var closed int
 	balancer.Do(func() {
-		closed, err = f.Close([]Flow{{Client: netip.MustParseAddrPort(conn.LocalAddr().String()), Local: virtual, keeps: true}})
+		closed, err = f.Close([]Flow{{Client: netip.MustParseAddrPort(conn.LocalAddr().String()), Local: virtual, keepClient: true}})
 	})
 	if closed != 1 || err != nil {
 		t.Errorf("closed %d connections, %v", closed, err)
@@ -84,7 +84,7 @@ func TestContinue(t *testing.T) {
 		t.Errorf("a closed connection: %v", err)
 	}
 
-	f.addressCame(virtual.Addr())
+	f.onAddressAdded(virtual.Addr())
 	step()
 	_ = datagrams.SetDeadline(time.Now().Add(time.Minute))
 	if _, err := datagrams.WriteTo([]byte("x"), net.UDPAddrFromAddrPort(addr("10.99.0.2:80"))); err != nil {

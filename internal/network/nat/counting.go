@@ -9,111 +9,111 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// compareEvery is how often the books are compared with what the kernel knows. It is less often if that takes long: in the kernel's table,
+// reconcileInterval is how often the books are compared with what the kernel knows. It is less often if that takes long: in the kernel's table,
 // connections stay for two minutes after their end.
-const compareEvery = 10 * time.Second
+const reconcileInterval = 10 * time.Second
 
-// compareShare is the share of a CPU that comparisons take at most.
-const compareShare = 1. / 400
+// reconcileCPUShare is the share of a CPU that comparisons take at most.
+const reconcileCPUShare = 1. / 400
 
-// readEvents starts to keep the books. Without the right to read events there are no flows either.
-func (f *Forwarder) readEvents() {
-	file, err := openEvents()
+// startReader starts to keep the books. Without the right to read events there are no flows either.
+func (f *Forwarder) startReader() {
+	socket, err := openEventSocket()
 	if err != nil {
 		return
 	}
-	ended := make(chan struct{})
+	done := make(chan struct{})
 	go func() {
-		defer close(ended)
-		defer file.free()
-		f.books.follow(file, func() {
-			f.lost.Store(true)
+		defer close(done)
+		defer socket.free()
+		f.flows.consume(socket, func() {
+			f.eventsLost.Store(true)
 			f.signal()
-		}, f.settled, f.pins.observe)
+		}, f.flush, f.pins.observe)
 	}()
-	f.unread = func() {
-		file.Close()
-		<-ended
-		f.unread = func() {}
+	f.stopReader = func() {
+		socket.Close()
+		<-done
+		f.stopReader = func() {}
 	}
 }
 
-// endReading ends the reading of events with Run. After Remove the last ones are still to come.
-func (f *Forwarder) endReading() {
+// finishReader ends the reading of events with Run. After Remove the last ones are still to come.
+func (f *Forwarder) finishReader() {
 	select {
 	case <-f.removed:
 	default:
-		f.unread()
+		f.stopReader()
 	}
 }
 
 // AfterCount has a function called once the rules of the last Set are loaded, and accounts know of all flows that began before.
-func (f *Forwarder) AfterCount(do func()) {
+func (f *Forwarder) AfterCount(fn func()) {
 	f.mu.Lock()
-	f.waiting = append(f.waiting, do)
+	f.newCallbacks = append(f.newCallbacks, fn)
 	f.mu.Unlock()
 	f.signal()
 }
 
-func (f *Forwarder) counted() {
-	for _, do := range f.uncounted {
-		do()
+func (f *Forwarder) runCallbacks() {
+	for _, fn := range f.callbacks {
+		fn()
 	}
-	f.uncounted = nil
+	f.callbacks = nil
 }
 
-// compareBooks compares the books with the kernel if that is due, and returns when it is next.
-func (f *Forwarder) compareBooks(now time.Time) (pause time.Duration) {
+// reconcile compares the books with the kernel if that is due, and returns when it is next.
+func (f *Forwarder) reconcile(now time.Time) (wait time.Duration) {
 	if f.loaded == nil {
-		f.counted() // without rules there is nothing to wait for
-		return checkEvery
+		f.runCallbacks() // without rules there is nothing to wait for
+		return checkInterval
 	}
-	if len(f.uncounted) > 0 || f.relist {
-		f.compare = earlier(f.compare, f.countNext)
+	if len(f.callbacks) > 0 || f.needsDump {
+		f.nextReconcile = earliest(f.nextReconcile, f.nextEarlyDump)
 	}
-	if f.lost.Swap(false) {
-		f.compare = earlier(f.compare, now.Add(time.Second))
-		f.warnOfLoss(now)
+	if f.eventsLost.Swap(false) {
+		f.nextReconcile = earliest(f.nextReconcile, now.Add(time.Second))
+		f.warnLostEvents(now)
 	}
-	if now.Before(f.compare) {
-		return f.compare.Sub(now)
+	if now.Before(f.nextReconcile) {
+		return f.nextReconcile.Sub(now)
 	}
-	f.books.compare()
-	began, ports := time.Now(), make(portCount)
-	if err := eachFlow(func(each *flow) { f.books.seen(each, now); f.pins.observe(each, false, began); ports.add(each) }); err == nil {
-		f.pins.listed(began)
-		f.books.done(now)
-		f.settle()
-		f.warnOfPorts(ports)
+	f.flows.beginDump()
+	start, ports := time.Now(), make(portCount)
+	if err := eachFlow(func(fl *flow) { f.flows.dumped(fl, now); f.pins.observe(fl, false, start); ports.add(fl) }); err == nil {
+		f.pins.endUnseen(start)
+		f.flows.endDump(now)
+		f.flushRecords()
+		f.warnPortExhaustion(ports)
 	}
-	took := time.Since(began)
-	if len(f.uncounted) > 0 || f.relist {
-		f.counted()
-		f.relist = false
-		f.countNext = now.Add(listingShare * took)
+	took := time.Since(start)
+	if len(f.callbacks) > 0 || f.needsDump {
+		f.runCallbacks()
+		f.needsDump = false
+		f.nextEarlyDump = now.Add(dumpPauseFactor * took)
 	}
-	pause = max(compareEvery, time.Duration(float64(took)/compareShare))
-	f.compare = now.Add(pause)
-	return pause
+	wait = max(reconcileInterval, time.Duration(float64(took)/reconcileCPUShare))
+	f.nextReconcile = now.Add(wait)
+	return wait
 }
 
-// settle flushes the records that a listing or a stop has produced. The event reader flushes its own.
-func (f *Forwarder) settle() {
-	f.books.mu.Lock()
-	defer f.books.mu.Unlock()
-	f.settled()
+// flushRecords flushes the records that a listing or a stop has produced. The event reader flushes its own.
+func (f *Forwarder) flushRecords() {
+	f.flows.mu.Lock()
+	defer f.flows.mu.Unlock()
+	f.flush()
 }
 
-// warnOfLoss logs once a minute that events are lost.
-func (f *Forwarder) warnOfLoss(now time.Time) {
-	if now.Sub(f.warned) >= time.Minute {
-		f.warned = now
+// warnLostEvents logs once a minute that events are lost.
+func (f *Forwarder) warnLostEvents(now time.Time) {
+	if now.Sub(f.lossWarned) >= time.Minute {
+		f.lossWarned = now
 		f.log.Warn("the kernel reports connections faster than weir reads; all are forwarded, but the access log and the metrics lack some",
 			"mend", "more CPU time for weir, or conntrackEvents: false at the entrypoint")
 	}
 }
 
-func earlier(a, b time.Time) time.Time {
+func earliest(a, b time.Time) time.Time {
 	if a.Before(b) {
 		return a
 	}
@@ -129,21 +129,21 @@ func (f *Forwarder) Close(flows []Flow) (closed int, err error) {
 	defer conn.Close()
 	var errs []error
 	var resets []reset
-	for _, each := range flows {
+	for _, fl := range flows {
 		protocol := byte(unix.IPPROTO_TCP)
-		if each.UDP {
+		if fl.UDP {
 			protocol = unix.IPPROTO_UDP
 		}
-		f.books.expect(each.number, time.Now())
-		err := conn.Delete(tupleOf(protocol, each.Client, each.Local))
-		if err == nil && each.keeps && !each.UDP {
-			err = refuse(conn, each.Client, each.Local)
+		f.flows.expectDeletion(fl.number, time.Now())
+		err := conn.Delete(conntrackFlow(protocol, fl.Client, fl.Local))
+		if err == nil && fl.keepClient && !fl.UDP {
+			err = reject(conn, fl.Client, fl.Local)
 		}
 		switch {
 		case err == nil:
 			closed++
-			for _, r := range each.resets {
-				r.forget = r.forget && !each.keeps // the entry is that of refuse
+			for _, r := range fl.resets {
+				r.deleteEntry = r.deleteEntry && !fl.keepClient // the entry is that of refuse
 				resets = append(resets, r)
 			}
 		case !errors.Is(err, unix.ENOENT):
@@ -151,20 +151,20 @@ func (f *Forwarder) Close(flows []Flow) (closed int, err error) {
 		}
 	}
 	f.mu.Lock()
-	f.closed = append(f.closed, resets...)
+	f.newResets = append(f.newResets, resets...)
 	f.mu.Unlock()
 	f.signal()
 	return closed, errors.Join(errs...)
 }
 
-// refusedFor is how long a client whose connection has been closed may be silent before it hears of that.
-const refusedFor = time.Hour
+// rejectTimeout is how long a client whose connection has been closed may be silent before it hears of that.
+const rejectTimeout = time.Hour
 
-// refuse lets this machine itself get what a client sends next in a connection that has been deleted. It answers with a reset. Without that, the
+// reject lets this machine itself get what a client sends next in a connection that has been deleted. It answers with a reset. Without that, the
 // rules for services with KeepClient, which take up connections in the middle, would lead the client to the same server again.
-func refuse(conn *conntrack.Conn, client, local netip.AddrPort) (err error) {
-	f := tupleOf(unix.IPPROTO_TCP, client, local)
-	f.Status, f.Timeout = conntrack.StatusConfirmed|conntrack.StatusAssured, uint32(refusedFor/time.Second)
+func reject(conn *conntrack.Conn, client, local netip.AddrPort) (err error) {
+	f := conntrackFlow(unix.IPPROTO_TCP, client, local)
+	f.Status, f.Timeout = conntrack.StatusConfirmed|conntrack.StatusAssured, uint32(rejectTimeout/time.Second)
 	f.ProtoInfo.TCP = &conntrack.ProtoInfoTCP{State: established}
 	for range 10 {
 		if err = conn.Create(f); !errors.Is(err, unix.EEXIST) {
@@ -177,6 +177,6 @@ func refuse(conn *conntrack.Conn, client, local netip.AddrPort) (err error) {
 	return err
 }
 
-func tupleOf(protocol byte, from, to netip.AddrPort) conntrack.Flow {
+func conntrackFlow(protocol byte, from, to netip.AddrPort) conntrack.Flow {
 	return conntrack.NewFlow(protocol, 0, from.Addr(), to.Addr(), from.Port(), to.Port(), 1, 0)
 }

@@ -7,20 +7,20 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// endpoints identify a flow, as its client sees them.
-type endpoints struct {
+// tuple identify a flow, as its client sees them.
+type tuple struct {
 	protocol byte
 	from, to netip.AddrPort
 }
 
-func (f *flow) endpoints() endpoints { return endpoints{f.protocol, f.client, f.local} }
+func (f *flow) tuple() tuple { return tuple{f.protocol, f.client, f.local} }
 
-// deletedAtOnce is how many bytes of messages the kernel gets in one call.
-const deletedAtOnce = 32 << 10
+// deleteBatchSize is how many bytes of messages the kernel gets in one call.
+const deleteBatchSize = 32 << 10
 
 // deleteFlows deletes flows from the kernel's table of connections. Some may have ended. It does not wait for an answer to each, because clients of
 // thousands of others wait meanwhile.
-func deleteFlows(all []endpoints) error {
+func deleteFlows(all []tuple) error {
 	if len(all) == 0 {
 		return nil
 	}
@@ -29,10 +29,10 @@ func deleteFlows(all []endpoints) error {
 		return err
 	}
 	defer file.Close()
-	messages := make([]byte, 0, deletedAtOnce+256)
+	messages := make([]byte, 0, deleteBatchSize+256)
 	for i, e := range all {
 		messages = e.appendDelete(messages)
-		if len(messages) < deletedAtOnce && i < len(all)-1 {
+		if len(messages) < deleteBatchSize && i < len(all)-1 {
 			continue
 		}
 		if _, err := file.Write(messages); err != nil {
@@ -44,7 +44,7 @@ func deleteFlows(all []endpoints) error {
 }
 
 // appendDelete appends a message that deletes a flow.
-func (e endpoints) appendDelete(b []byte) []byte {
+func (e tuple) appendDelete(b []byte) []byte {
 	family, first := byte(unix.AF_INET), uint16(1) // the attributes of the addresses
 	if e.from.Addr().Is6() {
 		family, first = unix.AF_INET6, 3

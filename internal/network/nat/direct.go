@@ -11,145 +11,145 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// beforeTracking comes after fragments have been put together, and before the kernel looks for a connection.
-const beforeTracking = -290
+// beforeConntrack comes after fragments have been put together, and before the kernel looks for a connection.
+const beforeConntrack = -290
 
-// quote is where an ICMP error has the datagram that it is about: offsets from the error's own header.
-type quote struct {
+// icmpLayout is where an ICMP error has the datagram that it is about: offsets from the error's own header.
+type icmpLayout struct {
 	icmp                         byte   // the protocol of errors
 	unreachable, tooBig          byte   // their types
 	protocol, source, dest, port uint32 // port is the source's; the destination's comes after it
 }
 
-// quotes has those of IPv4, without options, and of IPv6, without further headers.
-var quotes = []quote{
+// icmpLayouts has those of IPv4, without options, and of IPv6, without further headers.
+var icmpLayouts = []icmpLayout{
 	{unix.IPPROTO_ICMP, 3, 3, 8 + 9, 8 + 12, 8 + 16, 8 + 20},
 	{unix.IPPROTO_ICMPV6, 1, 2, 8 + 6, 8 + 8, 8 + 24, 8 + 40},
 }
 
-// directLead leads datagrams from the addresses of services to their chains.
-type directLead struct {
+// dsrDispatch leads datagrams from the addresses of services to their chains.
+type dsrDispatch struct {
 	elements []nftables.SetElement
-	ranges   []rangeLead
+	ranges   []rangeDispatch
 }
 
-type rangeLead struct {
+type rangeDispatch struct {
 	portRange
 	to *expr.Verdict
 }
 
-// sendDirectly sends datagrams for the services with Direct to their servers without a change. It copies each, because that needs no route for the
+// addDSRRules sends datagrams for the services with Direct to their servers without a change. It copies each, because that needs no route for the
 // address, which is this machine's own, and drops the original. Errors about answers go to the server that has sent them. The table must be that
 // of the family: inet cannot send copies.
-func (b *batch) sendDirectly(f family, q quote, services []Service) error {
-	var arriving, failing directLead
-	some := false
+func (b *batch) addDSRRules(f family, icmp icmpLayout, services []Service) error {
+	var datagrams, icmpErrors dsrDispatch
+	hasTable := false
 	for _, s := range services {
 		targets := sorted(slices.DeleteFunc(slices.Clone(s.Targets), func(t Target) bool { return !f.has(t.Addr.Addr()) }))
 		if !s.Direct || len(targets) == 0 || len(s.Addrs) == 0 {
 			continue
 		}
-		if !some {
-			some = true
+		if !hasTable {
+			hasTable = true
 			b.conn.AddTable(b.table)
 		}
-		slots, n, err := b.directSlots(s, f, targets)
+		slots, n, err := b.dsrSlots(s, f, targets)
 		if err != nil {
 			return err
 		}
-		arriving.add(f, s, b.copyTo("to_"+encode(s.Name), slots, chooseBy(s.directHash(), f, n, expr.PayloadBaseNetworkHeader, f.source, 0)))
-		failing.add(f, s, b.copyTo("about_"+encode(s.Name), slots, chooseBy(s.directHash(), f, n, expr.PayloadBaseTransportHeader, q.dest, q.port+2)))
+		datagrams.add(f, s, b.dupChain("to_"+encode(s.Name), slots, loadHashedSlot(s.dsrHash(), f, n, expr.PayloadBaseNetworkHeader, f.source, 0)))
+		icmpErrors.add(f, s, b.dupChain("about_"+encode(s.Name), slots, loadHashedSlot(s.dsrHash(), f, n, expr.PayloadBaseTransportHeader, icmp.dest, icmp.port+2)))
 	}
-	if !some {
+	if !hasTable {
 		return nil
 	}
 	policy := nftables.ChainPolicyAccept
 	hook := b.conn.AddChain(&nftables.Chain{
 		Name: "arriving", Table: b.table, Type: nftables.ChainTypeFilter, Hooknum: nftables.ChainHookPrerouting,
-		Priority: nftables.ChainPriorityRef(beforeTracking), Policy: &policy,
+		Priority: nftables.ChainPriorityRef(beforeConntrack), Policy: &policy,
 	})
-	load := []expr.Any{&expr.Payload{DestRegister: registers, Base: expr.PayloadBaseNetworkHeader, Offset: f.target, Len: f.addrBytes}}
-	if err := b.lead(hook, load, f.words(), "services", f.addr, arriving.elements); err != nil {
+	load := []expr.Any{&expr.Payload{DestRegister: reg0, Base: expr.PayloadBaseNetworkHeader, Offset: f.dest, Len: f.addrBytes}}
+	if err := b.dispatch(hook, load, f.words(), "services", f.addr, datagrams.elements); err != nil {
 		return err
 	}
-	for _, r := range arriving.ranges {
-		b.leadRanges(hook, f.at(r.addr), [][]expr.Any{append(r.matches("udp", 2), r.to)})
+	for _, r := range datagrams.ranges {
+		b.dispatchRanges(hook, f.matchDest(r.addr), [][]expr.Any{append(r.match("udp", 2), r.to)})
 	}
-	return b.leadErrors(hook, f, q, failing)
+	return b.dispatchICMP(hook, f, icmp, icmpErrors)
 }
 
-// copyTo adds a chain that sends a packet to the server of the slot that load chooses, and returns the way there.
-func (b *batch) copyTo(name string, slots *nftables.Set, load []expr.Any) *expr.Verdict {
+// dupChain adds a chain that sends a packet to the server of the slot that load chooses, and returns the way there.
+func (b *batch) dupChain(name string, slots *nftables.Set, load []expr.Any) *expr.Verdict {
 	chain := b.conn.AddChain(&nftables.Chain{Name: name, Table: b.table})
 	b.conn.AddRule(&nftables.Rule{Table: b.table, Chain: chain, Exprs: slices.Concat([]expr.Any{&expr.Counter{}}, load, []expr.Any{
-		&expr.Lookup{SourceRegister: registers, DestRegister: registers, IsDestRegSet: true, SetName: slots.Name, SetID: slots.ID},
-		&expr.Dup{RegAddr: registers},
+		&expr.Lookup{SourceRegister: reg0, DestRegister: reg0, IsDestRegSet: true, SetName: slots.Name, SetID: slots.ID},
+		&expr.Dup{RegAddr: reg0},
 		&expr.Verdict{Kind: expr.VerdictDrop},
 	})})
 	return &expr.Verdict{Kind: expr.VerdictGoto, Chain: chain.Name}
 }
 
 // add leads from the addresses of a service to a chain.
-func (l *directLead) add(f family, s Service, to *expr.Verdict) {
+func (d *dsrDispatch) add(f family, s Service, to *expr.Verdict) {
 	single, long := rangesOf(s.Addrs)
 	for _, addr := range single {
 		if _, key := f.keyOf(s.Network, addr); f.has(addr.Addr()) && key != nil {
-			l.elements = append(l.elements, nftables.SetElement{Key: key, VerdictData: to})
+			d.elements = append(d.elements, nftables.SetElement{Key: key, VerdictData: to})
 		}
 	}
 	for _, r := range long {
 		if f.has(r.addr) {
-			l.ranges = append(l.ranges, rangeLead{r, to})
+			d.ranges = append(d.ranges, rangeDispatch{r, to})
 		}
 	}
 }
 
-// directSlots adds a map from slots to servers.
-func (b *batch) directSlots(s Service, f family, targets []Target) (set *nftables.Set, n uint32, err error) {
+// dsrSlots adds a map from slots to servers.
+func (b *batch) dsrSlots(s Service, f family, targets []Target) (set *nftables.Set, n uint32, err error) {
 	set = &nftables.Set{
 		Table: b.table, Name: "slots_" + encode(s.Name), IsMap: true, KeyType: nftables.TypeInteger, KeyByteOrder: binaryutil.NativeEndian, DataType: f.addr,
 	}
-	chosen := slotsOf(targets, s.directHash())
+	chosen := slotsOf(targets, s.dsrHash())
 	elements := make([]nftables.SetElement, len(chosen))
 	for slot, i := range chosen {
 		elements[slot] = nftables.SetElement{Key: binaryutil.NativeEndian.PutUint32(uint32(slot)), Val: targets[i].Addr.Addr().AsSlice()}
 	}
-	return set, uint32(len(chosen)), b.add(set, elements)
+	return set, uint32(len(chosen)), b.addSet(set, elements)
 }
 
-// leadErrors adds rules that find the service for what an ICMP error is about.
-func (b *batch) leadErrors(from *nftables.Chain, f family, q quote, lead directLead) error {
+// dispatchICMP adds rules that find the service for what an ICMP error is about.
+func (b *batch) dispatchICMP(from *nftables.Chain, f family, icmp icmpLayout, d dsrDispatch) error {
 	set := &nftables.Set{
 		Table: b.table, Name: "senders", IsMap: true, Concatenation: true,
 		KeyType:  nftables.MustConcatSetType(f.addr, nftables.TypeInetProto, nftables.TypeInetService),
 		DataType: nftables.TypeVerdict,
 	}
-	if err := b.add(set, lead.elements); err != nil {
+	if err := b.addSet(set, d.elements); err != nil {
 		return err
 	}
-	quoted := func(register, offset, size uint32) expr.Any {
+	inner := func(register, offset, size uint32) expr.Any {
 		return &expr.Payload{DestRegister: register, Base: expr.PayloadBaseTransportHeader, Offset: offset, Len: size}
 	}
-	for _, kind := range slices.Compact([]byte{q.unreachable, q.tooBig}) {
-		about := []expr.Any{
-			&expr.Meta{Key: expr.MetaKeyL4PROTO, Register: registers},
-			&expr.Cmp{Op: expr.CmpOpEq, Register: registers, Data: []byte{q.icmp}},
-			quoted(registers, 0, 1),
-			&expr.Cmp{Op: expr.CmpOpEq, Register: registers, Data: []byte{kind}},
-			quoted(registers, q.source, f.addrBytes),
+	for _, kind := range slices.Compact([]byte{icmp.unreachable, icmp.tooBig}) {
+		isError := []expr.Any{
+			&expr.Meta{Key: expr.MetaKeyL4PROTO, Register: reg0},
+			&expr.Cmp{Op: expr.CmpOpEq, Register: reg0, Data: []byte{icmp.icmp}},
+			inner(reg0, 0, 1),
+			&expr.Cmp{Op: expr.CmpOpEq, Register: reg0, Data: []byte{kind}},
+			inner(reg0, icmp.source, f.addrBytes),
 		}
-		b.conn.AddRule(&nftables.Rule{Table: b.table, Chain: from, Exprs: append(slices.Clone(about),
-			quoted(registers+f.words(), q.protocol, 1),
-			quoted(registers+f.words()+1, q.port, 2),
-			&expr.Lookup{SourceRegister: registers, IsDestRegSet: true, SetName: set.Name, SetID: set.ID},
+		b.conn.AddRule(&nftables.Rule{Table: b.table, Chain: from, Exprs: append(slices.Clone(isError),
+			inner(reg0+f.words(), icmp.protocol, 1),
+			inner(reg0+f.words()+1, icmp.port, 2),
+			&expr.Lookup{SourceRegister: reg0, IsDestRegSet: true, SetName: set.Name, SetID: set.ID},
 		)})
-		for _, r := range lead.ranges {
-			b.conn.AddRule(&nftables.Rule{Table: b.table, Chain: from, Exprs: append(slices.Clone(about),
-				&expr.Cmp{Op: expr.CmpOpEq, Register: registers, Data: r.addr.AsSlice()},
-				quoted(registers, q.protocol, 1),
-				&expr.Cmp{Op: expr.CmpOpEq, Register: registers, Data: []byte{unix.IPPROTO_UDP}},
-				quoted(registers, q.port, 2),
-				r.among(),
+		for _, r := range d.ranges {
+			b.conn.AddRule(&nftables.Rule{Table: b.table, Chain: from, Exprs: append(slices.Clone(isError),
+				&expr.Cmp{Op: expr.CmpOpEq, Register: reg0, Data: r.addr.AsSlice()},
+				inner(reg0, icmp.protocol, 1),
+				&expr.Cmp{Op: expr.CmpOpEq, Register: reg0, Data: []byte{unix.IPPROTO_UDP}},
+				inner(reg0, icmp.port, 2),
+				r.contains(),
 				r.to,
 			)})
 		}
@@ -157,23 +157,23 @@ func (b *batch) leadErrors(from *nftables.Chain, f family, q quote, lead directL
 	return nil
 }
 
-// directHash is by the client in any case: without flows, nothing else would lead its datagrams to the same server.
-func (s Service) directHash() Hash {
+// dsrHash is by the client in any case: without flows, nothing else would lead its datagrams to the same server.
+func (s Service) dsrHash() Hash {
 	if s.Hash == Random {
 		return SourcePort
 	}
 	return s.Hash
 }
 
-// lacksDirect returns what Direct lacks.
-func (s Service) lacksDirect() Lack {
+// dsrProblem returns what Direct lacks.
+func (s Service) dsrProblem() Lack {
 	if !s.Direct {
 		return Lack{}
 	}
 	var servers []netip.AddrPort
 	for _, t := range s.Targets {
 		if !s.KeepPort && slices.ContainsFunc(s.Addrs, func(a netip.AddrPort) bool { return a.Port() != t.Addr.Port() }) {
-			return lacksPort
+			return dsrPortMismatch
 		}
 		servers = append(servers, t.Addr)
 	}
@@ -189,7 +189,7 @@ func MissingDirect(servers []netip.AddrPort) Lack {
 			return ok && n.Contains(s.Addr().AsSlice())
 		})
 	}) {
-		return lacksLink
+		return dsrOffLink
 	}
 	return Lack{}
 }

@@ -9,9 +9,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// events are the kernel's events of this package's flows: when they begin, when TCP has ended, and when the kernel forgets them. One goroutine
+// eventSocket are the kernel's events of this package's flows: when they begin, when TCP has ended, and when the kernel forgets them. One goroutine
 // reads them. The runtime's poller, which would wake the process up for each, does not know them.
-type events struct {
+type eventSocket struct {
 	fd     int
 	stop   int // readable after Close
 	closed atomic.Bool
@@ -20,21 +20,21 @@ type events struct {
 }
 
 // Events of 100,000 connections a minute wait here while the process is busy. What does not fit is found by the next comparison.
-const eventBuffer = 8 << 20
+const eventBufferSize = 8 << 20
 
 // Patience is how long events may gather before they are read. To wake up costs as much as to count dozens of connections.
 const Patience = 20 * time.Millisecond
 
-// haste takes the place of Patience while a server may soon have as many connections as it may.
-const haste = time.Millisecond
+// urgentEventDelay takes the place of Patience while a server may soon have as many connections as it may.
+const urgentEventDelay = time.Millisecond
 
-func openEvents() (*events, error) {
+func openEventSocket() (*eventSocket, error) {
 	fd, err := netfilterSocket(1<<(unix.NFNLGRP_CONNTRACK_NEW-1) | 1<<(unix.NFNLGRP_CONNTRACK_UPDATE-1) | 1<<(unix.NFNLGRP_CONNTRACK_DESTROY-1))
 	if err != nil {
 		return nil, err
 	}
-	if unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_RCVBUFFORCE, eventBuffer) != nil {
-		_ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_RCVBUF, eventBuffer) // smaller than asked for, perhaps
+	if unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_RCVBUFFORCE, eventBufferSize) != nil {
+		_ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_RCVBUF, eventBufferSize) // smaller than asked for, perhaps
 	}
 	filter := eventFilter()
 	_ = unix.SetsockoptSockFprog(fd, unix.SOL_SOCKET, unix.SO_ATTACH_FILTER, &unix.SockFprog{Len: uint16(len(filter)), Filter: &filter[0]}) // saves time only
@@ -43,24 +43,24 @@ func openEvents() (*events, error) {
 		_ = unix.Close(fd)
 		return nil, err
 	}
-	return &events{fd: fd, stop: stop, batch: newEventBatch()}, nil
+	return &eventSocket{fd: fd, stop: stop, batch: newEventBatch()}, nil
 }
 
 // Close ends the reading. The reader then calls free.
-func (e *events) Close() {
+func (e *eventSocket) Close() {
 	e.closed.Store(true)
 	_, _ = unix.Write(e.stop, []byte{1, 0, 0, 0, 0, 0, 0, 0})
 }
 
-func (e *events) free() {
+func (e *eventSocket) free() {
 	_ = unix.Close(e.fd)
 	_ = unix.Close(e.stop)
 }
 
 // read calls do for each event that has come, and returns how many there were. An error of ENOBUFS means that some are lost.
-func (e *events) read(do func(kind, flags uint16, f *flow) bool) (n int, err error) {
+func (e *eventSocket) read(fn func(kind, flags uint16, f *flow) bool) (n int, err error) {
 	for {
-		some, err := e.batch.receive(e.fd)
+		count, err := e.batch.receive(e.fd)
 		switch err {
 		case nil:
 		case unix.EAGAIN:
@@ -70,17 +70,17 @@ func (e *events) read(do func(kind, flags uint16, f *flow) bool) (n int, err err
 		default:
 			return n, err
 		}
-		for i := range some {
-			_, _ = eachMessage(e.batch.event(i), &e.flow, do) // events are no errors
+		for i := range count {
+			_, _ = eachMessage(e.batch.event(i), &e.flow, fn) // events are no errors
 		}
-		if n += some; some < eventsAtOnce {
+		if n += count; count < eventBatchSize {
 			return n, nil
 		}
 	}
 }
 
 // wait waits until there are events, until Close, or until a time if that is not zero.
-func (e *events) wait(until time.Time) {
+func (e *eventSocket) wait(until time.Time) {
 	timeout := -1
 	if !until.IsZero() {
 		timeout = max(0, int(time.Until(until)/time.Millisecond)) + 1
@@ -88,17 +88,17 @@ func (e *events) wait(until time.Time) {
 	_, _ = unix.Poll([]unix.PollFd{{Fd: int32(e.fd), Events: unix.POLLIN}, {Fd: int32(e.stop), Events: unix.POLLIN}}, timeout) // fails when a signal comes
 }
 
-// askForEvents says which events a new flow has. Without that it would have none where net.netfilter.nf_conntrack_events is 0. Where
+// setEventMask says which events a new flow has. Without that it would have none where net.netfilter.nf_conntrack_events is 0. Where
 // that is 2, the default, it has none all the same while no process of the machine reads events.
-func askForEvents(s Service) []expr.Any {
+func setEventMask(s Service) []expr.Any {
 	const isNew, destroyed, stateOfTCP = 1 << 0, 1 << 2, 1 << 5 // from linux/netfilter/nf_conntrack_common.h
 	wanted := uint32(isNew | destroyed | stateOfTCP)
 	if s.NoEvents {
 		wanted = 0
 	}
 	return []expr.Any{
-		&expr.Immediate{Register: registers, Data: binary.NativeEndian.AppendUint32(nil, wanted)},
-		&expr.Ct{Key: expr.CtKeyEVENTMASK, Register: registers, SourceRegister: true},
+		&expr.Immediate{Register: reg0, Data: binary.NativeEndian.AppendUint32(nil, wanted)},
+		&expr.Ct{Key: expr.CtKeyEVENTMASK, Register: reg0, SourceRegister: true},
 	}
 }
 
@@ -111,8 +111,8 @@ func eventFilter() []unix.SockFilter {
 		word       = unix.BPF_LD | unix.BPF_W | unix.BPF_ABS
 		value      = 4 // after the head of an attribute
 	)
-	both := uint32(number(binary.NativeEndian.AppendUint16(nil, unix.NLM_F_CREATE|unix.NLM_F_EXCL)))
-	deleted := uint32(number(binary.NativeEndian.AppendUint16(nil, flowDelete)))
+	both := uint32(parseUint(binary.NativeEndian.AppendUint16(nil, unix.NLM_F_CREATE|unix.NLM_F_EXCL)))
+	deleted := uint32(parseUint(binary.NativeEndian.AppendUint16(nil, flowDelete)))
 	f := []unix.SockFilter{
 		{Code: unix.BPF_LD | unix.BPF_IMM, K: headerSize},
 		{Code: unix.BPF_LDX | unix.BPF_IMM, K: attrMark},
@@ -145,66 +145,66 @@ func eventFilter() []unix.SockFilter {
 	return f
 }
 
-// follow enters events in the ledger until these are closed. lost is called when some are lost, and settle soon after some have come.
-func (l *ledger) follow(e *events, lost, settle func(), observe func(f *flow, gone bool, now time.Time)) {
-	var now, settleAt time.Time // settleAt is zero if there is nothing to settle
-	enter := func(kind, flags uint16, f *flow) bool {
-		c := changed
+// consume enters events in the ledger until these are closed. lost is called when some are lost, and settle soon after some have come.
+func (t *flowTable) consume(e *eventSocket, lost, flush func(), observe func(f *flow, gone bool, now time.Time)) {
+	var now, flushAt time.Time // settleAt is zero if there is nothing to settle
+	handle := func(kind, flags uint16, f *flow) bool {
+		event := eventUpdate
 		switch {
 		case kind == flowDelete:
-			c = forgotten
+			event = eventDestroy
 		case flags&(unix.NLM_F_CREATE|unix.NLM_F_EXCL) != 0:
-			c = begun
+			event = eventNew
 		}
 		at := now
 		if f.at != 0 {
 			at = time.Unix(0, f.at)
 		}
-		l.handle(c, f, at)
-		observe(f, c == forgotten, now)
+		t.handle(event, f, at)
+		observe(f, event == eventDestroy, now)
 		return true
 	}
 	for !e.closed.Load() {
 		now = time.Now()
-		n, err := e.read(enter)
+		n, err := e.read(handle)
 		if err != nil {
 			lost()
 		}
 		switch {
-		case !settleAt.IsZero() && !now.Before(settleAt):
-			settleAt = time.Time{}
-			l.mu.Lock()
-			settle()
-			l.mu.Unlock()
-		case n > 0 && settleAt.IsZero():
-			settleAt = now.Add(settleAfter)
+		case !flushAt.IsZero() && !now.Before(flushAt):
+			flushAt = time.Time{}
+			t.mu.Lock()
+			flush()
+			t.mu.Unlock()
+		case n > 0 && flushAt.IsZero():
+			flushAt = now.Add(flushDelay)
 		}
 		switch {
 		case err != nil && err != unix.ENOBUFS:
-			time.Sleep(settleAfter)
+			time.Sleep(flushDelay)
 		case n > 0:
-			time.Sleep(l.patience())
+			time.Sleep(t.eventDelay())
 		default:
-			e.wait(settleAt)
+			e.wait(flushAt)
 		}
 	}
 	now = time.Now()
-	_, _ = e.read(enter) // those of flows that a stop has just ended
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	settle()
+	_, _ = e.read(handle) // those of flows that a stop has just ended
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	flush()
 }
 
-// patience returns how long events may gather now.
-func (l *ledger) patience() time.Duration {
-	l.mu.Lock()
-	urgent := l.urgent
-	l.mu.Unlock()
+// eventDelay returns how long events may gather now.
+func (t *flowTable) eventDelay() time.Duration {
+	t.mu.Lock()
+	urgent := t.urgent
+	t.mu.Unlock()
 	if urgent() {
-		return haste
+		return urgentEventDelay
 	}
 	return Patience
 }
 
-// settleAfter is how long records may wait to be written.
-const settleAfter = 200 * time.Millisecond
+// flushDelay is how long records may wait to be written.
+const flushDelay = 200 * time.Millisecond

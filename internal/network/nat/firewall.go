@@ -15,7 +15,7 @@ import (
 // familyNames are the words of nft.
 var familyNames = map[nftables.TableFamily]string{nftables.TableFamilyIPv4: "ip", nftables.TableFamilyIPv6: "ip6", nftables.TableFamilyINet: "inet"}
 
-var lacksProbes = Lack{
+var cannotProbe = Lack{
 	"weir cannot probe whether forwarded packets are filtered, so it does not fall back to the relay if they are",
 	"run weir on Linux 5.12 or later, with CAP_NET_ADMIN, CAP_NET_RAW and the address family AF_PACKET",
 }
@@ -56,37 +56,37 @@ func forwardChains(conn *nftables.Conn, f family) (all []forwardChain) {
 	return all
 }
 
-// remedy returns the shell commands that lift a blockage. A probe does not tell which chain has dropped it, so they open each one that may have.
-func remedy(s Service, b blockage) string {
+// fixCommands returns the shell commands that lift a blockage. A probe does not tell which chain has dropped it, so they open each one that may have.
+func fixCommands(s Service, b blockage) string {
 	f, legacy := familyOf(b.server.Addr()), false
 	if names, err := os.ReadFile("/proc/thread-self/net/" + [...]string{"ip", "ip6"}[f.index()] + "_tables_names"); err == nil {
 		legacy = slices.Contains(strings.Fields(string(names)), "filter")
 	}
 	var commands []string
-	if conn, err := connect(); err == nil {
+	if conn, err := dialNftables(); err == nil {
 		for _, c := range forwardChains(conn, f) {
-			if _, err := exec.LookPath("firewall-cmd"); err == nil && c.Table.Name == "firewalld" && !b.opens {
+			if _, err := exec.LookPath("firewall-cmd"); err == nil && c.Table.Name == "firewalld" && !b.newFlows {
 				commands = append(commands, firewalldPolicy(s, f)...)
 				continue
 			}
-			commands = append(commands, c.accept(f, s.movable(), legacy)...)
+			commands = append(commands, c.acceptCommands(f, s.canFailOver(), legacy)...)
 		}
 	}
 	if legacy || len(commands) == 0 { // only root may read the names
-		commands = append(commands, iptablesAccept(f.iptables()+"-legacy -I FORWARD", s.movable())...)
+		commands = append(commands, iptablesAccept(f.iptables()+"-legacy -I FORWARD", s.canFailOver())...)
 	}
 	return strings.Join(commands, " && ")
 }
 
 func (f family) iptables() string { return [...]string{"iptables", "ip6tables"}[f.index()] }
 
-// accept returns the commands that make the chain accept forwarded flows. A flow that continues from another node has no translated destination if
+// acceptCommands returns the commands that make the chain accept forwarded flows. A flow that continues from another node has no translated destination if
 // the server sends first, so it needs a second rule.
-func (c forwardChain) accept(f family, continued, legacy bool) []string {
+func (c forwardChain) acceptCommands(f family, failover, legacy bool) []string {
 	if c.Name != "FORWARD" || c.Table.Family == nftables.TableFamilyINet || !slices.Contains([]string{"filter", "mangle", "security"}, c.Table.Name) {
 		insert := fmt.Sprintf("nft insert rule %s %s %s", familyNames[c.Table.Family], c.Table.Name, c.Name)
 		commands := []string{insert + " ct status dnat accept"}
-		if continued {
+		if failover {
 			commands = append(commands, fmt.Sprintf("%s ct mark and %#x == %#x accept", insert, uint32(ownerMask), markOwner))
 		}
 		return commands
@@ -101,12 +101,12 @@ func (c forwardChain) accept(f family, continued, legacy bool) []string {
 	if slices.ContainsFunc(c.siblings, func(other *nftables.Chain) bool { return other.Name == "DOCKER-USER" }) {
 		chain = "DOCKER-USER"
 	}
-	return iptablesAccept(program+" -I "+chain, continued)
+	return iptablesAccept(program+" -I "+chain, failover)
 }
 
-func iptablesAccept(insert string, continued bool) []string {
+func iptablesAccept(insert string, failover bool) []string {
 	commands := []string{insert + " -m conntrack --ctstate DNAT -j ACCEPT"}
-	if continued {
+	if failover {
 		commands = append(commands, fmt.Sprintf("%s -m connmark --mark %#x/%#x -j ACCEPT", insert, markOwner, uint32(ownerMask)))
 	}
 	return commands
@@ -119,7 +119,7 @@ func firewalldPolicy(s Service, f family) []string {
 	at, _ := s.addressFor(f)
 	rules := policy
 	for _, server := range s.probedServers(f) {
-		port := fmt.Sprint(s.reached(Target{Addr: server}, at).Port())
+		port := fmt.Sprint(s.destination(Target{Addr: server}, at).Port())
 		if s.KeepPort && len(s.Addrs) > 1 {
 			port += fmt.Sprintf("-%d", s.Addrs[len(s.Addrs)-1].Port())
 		}
@@ -132,10 +132,10 @@ func firewalldPolicy(s Service, f family) []string {
 	}
 }
 
-// guessBlocking returns the nftables chains that drop forwarded packets by default, and have no rule for translated ones. It is for hosts where
+// inspectRuleset returns the nftables chains that drop forwarded packets by default, and have no rule for translated ones. It is for hosts where
 // probing is not possible, and does not recognize rules that accept by address.
-func guessBlocking(services []Service) (all []Lack) {
-	conn, err := connect()
+func inspectRuleset(services []Service) (all []Lack) {
+	conn, err := dialNftables()
 	if err != nil {
 		return nil
 	}
@@ -144,34 +144,34 @@ func guessBlocking(services []Service) (all []Lack) {
 			continue
 		}
 		for _, c := range forwardChains(conn, f) {
-			l := Lack{
+			problem := Lack{
 				fmt.Sprintf("the firewall drops forwarded packets by default, in the chain %s of the table %s %s",
 					c.Name, familyNames[c.Table.Family], c.Table.Name),
-				strings.Join(c.accept(f, slices.ContainsFunc(services, Service.movable), false), " && "),
+				strings.Join(c.acceptCommands(f, slices.ContainsFunc(services, Service.canFailOver), false), " && "),
 			}
-			if c.dropsByDefault() && !slices.Contains(all, l) && !acceptsTranslated(conn, c.Table, c.siblings) {
-				all = append(all, l)
+			if c.dropsByDefault() && !slices.Contains(all, problem) && !hasDNATMatch(conn, c.Table, c.siblings) {
+				all = append(all, problem)
 			}
 		}
 	}
 	return all
 }
 
-// acceptsTranslated reports whether a rule of a table asks if a packet's destination has been translated.
-func acceptsTranslated(conn *nftables.Conn, t *nftables.Table, chains []*nftables.Chain) bool {
+// hasDNATMatch reports whether a rule of a table asks if a packet's destination has been translated.
+func hasDNATMatch(conn *nftables.Conn, t *nftables.Table, chains []*nftables.Chain) bool {
 	for _, c := range chains {
 		if *c.Table != *t {
 			continue
 		}
 		rules, err := conn.GetRules(t, c)
-		if err == nil && slices.ContainsFunc(rules, func(r *nftables.Rule) bool { return slices.ContainsFunc(r.Exprs, asksForDNAT) }) {
+		if err == nil && slices.ContainsFunc(rules, func(r *nftables.Rule) bool { return slices.ContainsFunc(r.Exprs, matchesDNAT) }) {
 			return true
 		}
 	}
 	return false
 }
 
-func asksForDNAT(e expr.Any) bool {
+func matchesDNAT(e expr.Any) bool {
 	const dnat = 1 << 7 // XT_CONNTRACK_STATE_DNAT
 	switch e := e.(type) {
 	case *expr.Ct:

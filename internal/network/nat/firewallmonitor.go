@@ -16,16 +16,16 @@ import (
 )
 
 const (
-	probeEvery      = time.Second
+	probeInterval   = time.Second
 	serversPerProbe = 4  // of a service in one round; the rounds rotate through the others
 	sampledClients  = 16 // how many recent clients of a service the kernel remembers
 
-	// probePatience is how long a firewall may take, for example to ask a program. It is shorter for a path that is known to be blocked.
-	probePatience   = 60 * time.Millisecond
-	blockedPatience = 10 * time.Millisecond
+	// probeTimeout is how long a firewall may take, for example to ask a program. It is shorter for a path that is known to be blocked.
+	probeTimeout        = 60 * time.Millisecond
+	blockedProbeTimeout = 10 * time.Millisecond
 
-	// firstProbeLimit is how long the first rules wait for the first probes.
-	firstProbeLimit = 2 * time.Second
+	// firstProbeTimeout is how long the first rules wait for the first probes.
+	firstProbeTimeout = 2 * time.Second
 )
 
 // firewallMonitor probes the host's firewall for all services, again and again.
@@ -44,12 +44,12 @@ type firewallMonitor struct {
 	blocked  map[probedPath]blockage
 
 	// Only the goroutine of run uses the fields from here on.
-	prober  *prober
-	rounds  int
-	clients map[probedPath]netip.Addr // the last one that passed
-	retry   time.Time                 // of opening the prober
-	failure string                    // why probing is not possible
-	guessed []Lack
+	prober    *prober
+	rounds    int
+	clients   map[probedPath]netip.Addr // the last one that passed
+	retry     time.Time                 // of opening the prober
+	failure   string                    // why probing is not possible
+	suspected []Lack
 }
 
 // probedPath is a service for the clients of one family.
@@ -74,7 +74,7 @@ func (m *firewallMonitor) set(all []Service, now time.Time) {
 func (m *firewallMonitor) pending(now time.Time) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return m.running && !m.probed && now.Sub(m.since) < firstProbeLimit
+	return m.running && !m.probed && now.Sub(m.since) < firstProbeTimeout
 }
 
 // apply notes in the services for which families the process has to relay new flows.
@@ -83,7 +83,7 @@ func (m *firewallMonitor) apply(all []Service) {
 	defer m.mu.Unlock()
 	for i := range all {
 		for k := range families {
-			all[i].blocked[k] = m.blocked[probedPath{all[i].Name, k}].opens
+			all[i].blocked[k] = m.blocked[probedPath{all[i].Name, k}].newFlows
 		}
 	}
 }
@@ -101,7 +101,7 @@ func (m *firewallMonitor) problem(service string) string {
 }
 
 func (b blockage) text(service string) string {
-	if b.opens {
+	if b.newFlows {
 		return fmt.Sprintf("the firewall blocks forwarding from the entrypoint %s to %v; weir relays new connections itself", service, b.server)
 	}
 	return fmt.Sprintf("the firewall blocks open connections between the entrypoint %s and %v that this node takes over; "+
@@ -118,7 +118,7 @@ func (m *firewallMonitor) run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-m.wake:
-		case <-time.After(probeEvery):
+		case <-time.After(probeInterval):
 		}
 	}
 }
@@ -152,8 +152,8 @@ func (m *firewallMonitor) round(now time.Time) {
 			break
 		}
 		if m.closeProber(); !working { // otherwise, somebody may have deleted the veth pair
-			m.retry = now.Add(firewallEvery)
-			m.guess(all, err)
+			m.retry = now.Add(hostCheckInterval)
+			m.warnFromRuleset(all, err)
 		}
 	}
 	if first {
@@ -164,15 +164,15 @@ func (m *firewallMonitor) round(now time.Time) {
 	}
 }
 
-// guess warns of what the rules suggest. A guess is no reason to stop forwarding.
-func (m *firewallMonitor) guess(all []Service, err error) {
+// warnFromRuleset warns of what the rules suggest. A guess is no reason to stop forwarding.
+func (m *firewallMonitor) warnFromRuleset(all []Service, err error) {
 	if err.Error() != m.failure {
 		m.failure = err.Error()
-		m.log.Warn(lacksProbes.Text, "error", err, "mend", lacksProbes.Mend)
+		m.log.Warn(cannotProbe.Text, "error", err, "mend", cannotProbe.Mend)
 	}
-	if guessed := guessBlocking(all); !slices.Equal(guessed, m.guessed) {
-		m.guessed = guessed
-		for _, g := range guessed {
+	if suspected := inspectRuleset(all); !slices.Equal(suspected, m.suspected) {
+		m.suspected = suspected
+		for _, g := range suspected {
 			m.log.Warn(g.Text+"; connections get no answer unless one of its rules accepts them", "mend", g.Mend)
 		}
 	}
@@ -185,10 +185,10 @@ func (m *firewallMonitor) probeAll(all []Service) (err error) {
 		}
 	}
 	m.rounds++
-	networks := m.prober.networks()
+	subnets := m.prober.subnets()
 	for _, s := range all {
 		for _, f := range families {
-			if err := m.probe(s, f, networks); err != nil {
+			if err := m.probe(s, f, subnets); err != nil {
 				return err
 			}
 		}
@@ -197,12 +197,12 @@ func (m *firewallMonitor) probeAll(all []Service) (err error) {
 }
 
 // probe examines one path, and publishes a change.
-func (m *firewallMonitor) probe(s Service, f family, networks []network) error {
+func (m *firewallMonitor) probe(s Service, f family, subnets []subnet) error {
 	path, all := probedPath{s.Name, f.index()}, s.probedServers(f)
 	if len(all) == 0 {
 		return nil
 	}
-	before, patience := m.blocked[path], probePatience // only this goroutine writes the map
+	before, timeout := m.blocked[path], probeTimeout // only this goroutine writes the map
 	var servers []netip.AddrPort
 	for i := range min(len(all), serversPerProbe) {
 		servers = append(servers, all[(m.rounds*serversPerProbe+i)%len(all)])
@@ -215,21 +215,21 @@ func (m *firewallMonitor) probe(s Service, f family, networks []network) error {
 			servers = append(servers, all[i])
 		}
 	}
-	if before.opens {
-		patience = blockedPatience
+	if before.newFlows {
+		timeout = blockedProbeTimeout
 	}
-	clients := m.prober.likelyClients(s, f, networks, servers)
+	clients := m.prober.likelyClients(s, f, subnets, servers)
 	if c, known := m.clients[path]; known && !slices.Contains(clients, c) {
 		clients = append(clients, c)
 	}
-	e, err := m.prober.examine(s, clients, servers, patience)
-	if err == nil && e.opens { // the firewall may accept certain clients only
+	e, err := m.prober.probeService(s, clients, servers, timeout)
+	if err == nil && e.newFlows { // the firewall may accept certain clients only
 		actual := m.recentClients(s, f)
-		if !before.opens {
+		if !before.newFlows {
 			actual = append(actual, servedClients(s, f)...)
 		}
 		if len(actual) > 0 {
-			e, err = m.prober.examine(s, append(clients, actual...), servers, patience)
+			e, err = m.prober.probeService(s, append(clients, actual...), servers, timeout)
 		}
 	}
 	if err != nil || !e.tested {
@@ -248,7 +248,7 @@ func (m *firewallMonitor) publish(s Service, path probedPath, before, now blocka
 		m.blocked[path] = now
 	}
 	m.mu.Unlock()
-	if now.opens == before.opens && now.server.IsValid() == before.server.IsValid() {
+	if now.newFlows == before.newFlows && now.server.IsValid() == before.server.IsValid() {
 		return
 	}
 	m.changed()
@@ -258,13 +258,13 @@ func (m *firewallMonitor) publish(s Service, path probedPath, before, now blocka
 		m.notify(false, text)
 		return
 	}
-	m.log.Warn(now.text(s.Name), "mend", remedy(s, now))
+	m.log.Warn(now.text(s.Name), "mend", fixCommands(s, now))
 	m.notify(true, now.text(s.Name))
 }
 
 // recentClients returns the clients that the rules of sampleClients have seen in the last seconds.
 func (m *firewallMonitor) recentClients(s Service, f family) (all []netip.Addr) {
-	conn, err := connect()
+	conn, err := dialNftables()
 	if err != nil {
 		return nil
 	}
@@ -280,9 +280,9 @@ func (m *firewallMonitor) recentClients(s Service, f family) (all []netip.Addr) 
 // servedClients returns some clients whose flows the kernel has forwarded to a service.
 func servedClients(s Service, f family) (all []netip.Addr) {
 	addrs := addrSetOf(s)
-	_ = eachFlow(func(each *flow) { // without a list, the next clients decide
-		client := each.client.Addr()
-		if len(all) < sampledClients && f.has(client) && each.status&answered != 0 && addrs.has(each.local) && !slices.Contains(all, client) {
+	_ = eachFlow(func(fl *flow) { // without a list, the next clients decide
+		client := fl.client.Addr()
+		if len(all) < sampledClients && f.has(client) && fl.status&statusSeenReply != 0 && addrs.has(fl.local) && !slices.Contains(all, client) {
 			all = append(all, client)
 		}
 	})
@@ -290,7 +290,7 @@ func servedClients(s Service, f family) (all []netip.Addr) {
 }
 
 // CheckFirewall returns what the host's firewall blocks of some services. It probes if it may, and reads the rules otherwise.
-func CheckFirewall(all []Service) (lacks []Lack) {
+func CheckFirewall(all []Service) (problems []Lack) {
 	if len(all) == 0 {
 		return nil
 	}
@@ -298,28 +298,28 @@ func CheckFirewall(all []Service) (lacks []Lack) {
 	p, err := openProber()
 	if err == nil {
 		defer p.close()
-		lacks, err = p.check(all)
+		problems, err = p.check(all)
 	}
 	if err != nil {
-		return append(guessBlocking(all), Lack{fmt.Sprintf("%s: %v", lacksProbes.Text, err), lacksProbes.Mend})
+		return append(inspectRuleset(all), Lack{fmt.Sprintf("%s: %v", cannotProbe.Text, err), cannotProbe.Mend})
 	}
-	return lacks
+	return problems
 }
 
 // check probes all servers. It returns one Lack for each remedy.
-func (p *prober) check(all []Service) (lacks []Lack, err error) {
-	networks := p.networks()
+func (p *prober) check(all []Service) (problems []Lack, err error) {
+	subnets := p.subnets()
 	for _, s := range all {
 		for _, f := range families {
 			servers := s.probedServers(f)
 			if len(servers) == 0 {
 				continue
 			}
-			e, err := p.examine(s, append(p.likelyClients(s, f, networks, servers), servedClients(s, f)...), servers, probePatience)
+			e, err := p.probeService(s, append(p.likelyClients(s, f, subnets, servers), servedClients(s, f)...), servers, probeTimeout)
 			if err == nil && !e.tested {
 				var client netip.Addr
-				if client, err = p.addStandIn(f); err == nil {
-					e, err = p.examine(s, []netip.Addr{client}, servers, probePatience)
+				if client, err = p.addDummySubnet(f); err == nil {
+					e, err = p.probeService(s, []netip.Addr{client}, servers, probeTimeout)
 				}
 			}
 			if err != nil {
@@ -328,12 +328,12 @@ func (p *prober) check(all []Service) (lacks []Lack, err error) {
 			if !e.server.IsValid() {
 				continue
 			}
-			if l := (Lack{e.text(s.Name), remedy(s, e.blockage)}); !slices.ContainsFunc(lacks, func(o Lack) bool { return o.Mend == l.Mend }) {
-				lacks = append(lacks, l)
+			if problem := (Lack{e.text(s.Name), fixCommands(s, e.blockage)}); !slices.ContainsFunc(problems, func(o Lack) bool { return o.Mend == problem.Mend }) {
+				problems = append(problems, problem)
 			}
 		}
 	}
-	return lacks, nil
+	return problems, nil
 }
 
 // clientsName is the name of the set of a service's recent clients.
@@ -342,14 +342,14 @@ func (f family) clientsName(s Service) string { return "clients_" + f.name + "_"
 // sampleClients remembers some recent clients of a service, so that probes can use their addresses.
 func (b *batch) sampleClients(chain *nftables.Chain, s Service, f family) error {
 	set := &nftables.Set{
-		Table: b.table, Name: f.clientsName(s), KeyType: f.addr, Dynamic: true, HasTimeout: true, Timeout: 3 * probeEvery, Size: sampledClients,
+		Table: b.table, Name: f.clientsName(s), KeyType: f.addr, Dynamic: true, HasTimeout: true, Timeout: 3 * probeInterval, Size: sampledClients,
 	}
-	if err := b.add(set, nil); err != nil {
+	if err := b.addSet(set, nil); err != nil {
 		return err
 	}
-	b.rule(chain, f.is(), []expr.Any{
-		&expr.Payload{DestRegister: registers, Base: expr.PayloadBaseNetworkHeader, Offset: f.source, Len: f.addrBytes},
-		&expr.Dynset{SrcRegKey: registers, SetName: set.Name, SetID: set.ID, Operation: unix.NFT_DYNSET_OP_ADD},
+	b.rule(chain, f.match(), []expr.Any{
+		&expr.Payload{DestRegister: reg0, Base: expr.PayloadBaseNetworkHeader, Offset: f.source, Len: f.addrBytes},
+		&expr.Dynset{SrcRegKey: reg0, SetName: set.Name, SetID: set.ID, Operation: unix.NFT_DYNSET_OP_ADD},
 	})
 	return nil
 }

@@ -10,7 +10,7 @@ import (
 // Traffic is what has passed in one direction.
 type Traffic struct{ Packets, Bytes int64 }
 
-func (t Traffic) since(before Traffic) Traffic {
+func (t Traffic) sub(before Traffic) Traffic {
 	return Traffic{t.Packets - before.Packets, t.Bytes - before.Bytes}
 }
 
@@ -26,10 +26,10 @@ type flow struct {
 
 // Bits of a flow's status, from linux/netfilter/nf_conntrack_common.h.
 const (
-	answered   = 1 << 1
-	assured    = 1 << 2 // of TCP: it has been established
-	confirmed  = 1 << 3 // its first packet has passed
-	translated = 1 << 5 // the destination
+	statusSeenReply = 1 << 1
+	statusAssured   = 1 << 2 // of TCP: it has been established
+	statusConfirmed = 1 << 3 // its first packet has passed
+	statusDNAT      = 1 << 5 // the destination
 )
 
 // States of TCP, from linux/netfilter/nf_conntrack_tcp.h.
@@ -67,11 +67,11 @@ func (f *flow) parse(b []byte) {
 	for kind, value := range attributes(b) {
 		switch kind {
 		case attrOriginal:
-			f.client, f.local, f.protocol = tuple(value)
+			f.client, f.local, f.protocol = parseTuple(value)
 		case attrReply:
-			f.server, f.source, _ = tuple(value)
+			f.server, f.source, _ = parseTuple(value)
 		case attrStatus:
-			f.status = uint32(number(value))
+			f.status = uint32(parseUint(value))
 		case attrProtocolInfo:
 			for kind, value := range attributes(value) {
 				if kind != infoTCP {
@@ -79,29 +79,29 @@ func (f *flow) parse(b []byte) {
 				}
 				for kind, value := range attributes(value) {
 					if kind == tcpState {
-						f.state = byte(number(value))
+						f.state = byte(parseUint(value))
 					}
 				}
 			}
 		case attrMark:
-			f.mark = uint32(number(value))
+			f.mark = uint32(parseUint(value))
 		case attrOriginalCount:
-			f.in = traffic(value)
+			f.in = parseTraffic(value)
 		case attrReplyCount:
-			f.out = traffic(value)
+			f.out = parseTraffic(value)
 		case attrID:
-			f.id = uint32(number(value))
+			f.id = uint32(parseUint(value))
 		case attrEventTime:
-			f.at = int64(number(value))
+			f.at = int64(parseUint(value))
 		case attrTimestamp:
 			for kind, value := range attributes(value) {
 				if kind == timestampStart {
-					f.start = int64(number(value))
+					f.start = int64(parseUint(value))
 				}
 			}
 		}
 	}
-	if f.mark&(ownerMask|keepsFlag) == markOwner|keepsFlag && f.local == f.server && f.client != f.source {
+	if f.mark&(ownerMask|keepClientFlag) == markOwner|keepClientFlag && f.local == f.server && f.client != f.source {
 		f.reverse()
 	}
 }
@@ -111,12 +111,12 @@ func (f *flow) reverse() {
 	f.client, f.local, f.server, f.source = f.server, f.source, f.client, f.local
 	f.in, f.out = f.out, f.in
 	if f.protocol == unix.IPPROTO_TCP {
-		f.status |= answered | assured // a reset is no refusal by the server
+		f.status |= statusSeenReply | statusAssured // a reset is no refusal by the server
 	}
 }
 
-// tuple reads the addresses of one direction.
-func tuple(b []byte) (from, to netip.AddrPort, protocol byte) {
+// parseTuple reads the addresses of one direction.
+func parseTuple(b []byte) (from, to netip.AddrPort, protocol byte) {
 	var addrs [2]netip.Addr
 	var ports [2]uint16
 	for kind, value := range attributes(b) {
@@ -125,29 +125,29 @@ func tuple(b []byte) (from, to netip.AddrPort, protocol byte) {
 			case kind == tupleIP && inner >= 1 && inner <= 4: // two of IPv4, two of IPv6
 				addrs[(inner-1)%2], _ = netip.AddrFromSlice(value)
 			case kind == tupleProtocol && inner == 1:
-				protocol = byte(number(value))
+				protocol = byte(parseUint(value))
 			case kind == tupleProtocol && inner <= 3:
-				ports[inner-2] = uint16(number(value))
+				ports[inner-2] = uint16(parseUint(value))
 			}
 		}
 	}
 	return netip.AddrPortFrom(addrs[0], ports[0]), netip.AddrPortFrom(addrs[1], ports[1]), protocol
 }
 
-func traffic(b []byte) (t Traffic) {
+func parseTraffic(b []byte) (t Traffic) {
 	for kind, value := range attributes(b) {
 		switch kind {
 		case countPackets:
-			t.Packets = int64(number(value))
+			t.Packets = int64(parseUint(value))
 		case countBytes:
-			t.Bytes = int64(number(value))
+			t.Bytes = int64(parseUint(value))
 		}
 	}
 	return t
 }
 
-// number reads a big-endian number of any length.
-func number(b []byte) (n uint64) {
+// parseUint reads a big-endian number of any length.
+func parseUint(b []byte) (n uint64) {
 	for _, c := range b {
 		n = n<<8 | uint64(c)
 	}

@@ -28,11 +28,11 @@ func (a addrSet) has(local netip.AddrPort) bool {
 	return a[local] || a[netip.AddrPortFrom(all, local.Port())] || a[netip.AddrPortFrom(netip.Addr{}, local.Port())]
 }
 
-// endFormerAddresses deletes flows of UDP to addresses that their services no longer have. Clients that go on sending would reach the servers for
+// endFlowsToOldAddrs deletes flows of UDP to addresses that their services no longer have. Clients that go on sending would reach the servers for
 // ever. What an earlier process has loaded is unknown.
-func (f *Forwarder) endFormerAddresses(now []Service) error {
+func (f *Forwarder) endFlowsToOldAddrs(services []Service) error {
 	changed := make(map[string]addrSet)
-	for _, s := range now {
+	for _, s := range services {
 		if s.Network != "udp" || s.Direct || len(s.Addrs) == 0 {
 			continue
 		}
@@ -46,16 +46,16 @@ func (f *Forwarder) endFormerAddresses(now []Service) error {
 	if len(changed) == 0 {
 		return nil
 	}
-	var former []endpoints
-	err := eachFlow(func(each *flow) {
-		addrs, is := changed[f.marks.servers[each.mark&numberMask].service]
-		if is && each.protocol == unix.IPPROTO_UDP && !addrs.has(each.local) {
-			f.books.expect(each.mark&numberMask, time.Now())
-			former = append(former, each.endpoints())
+	var stale []tuple
+	err := eachFlow(func(fl *flow) {
+		addrs, ok := changed[f.marks.servers[fl.mark&numberMask].service]
+		if ok && fl.protocol == unix.IPPROTO_UDP && !addrs.has(fl.local) {
+			f.flows.expectDeletion(fl.mark&numberMask, time.Now())
+			stale = append(stale, fl.tuple())
 		}
 	})
 	if err != nil {
 		return err
 	}
-	return deleteFlows(former)
+	return deleteFlows(stale)
 }

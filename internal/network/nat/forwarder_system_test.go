@@ -37,7 +37,7 @@ func newScene(t *testing.T) *scene {
 // forwarder returns a forwarder whose goroutine does not run: the test calls step.
 func (s *scene) forwarder(table string) *Forwarder {
 	f := New(table, slog.New(slog.NewTextHandler(s.t.Output(), nil)))
-	close(f.ended)
+	close(f.done)
 	return f
 }
 
@@ -50,7 +50,7 @@ func (s *scene) connect(f *Forwarder, service Service, to netip.Addr, target net
 	s.last++
 	mark := f.marks.of(server{encode(service.Name), target})
 	if s.keeps {
-		mark |= keepsFlag
+		mark |= keepClientFlag
 	}
 	flow := conntrack.NewFlow(unix.IPPROTO_TCP, conntrack.StatusConfirmed|conntrack.StatusAssured, netip.MustParseAddr("10.99.0.99"), to, 10000+s.last, 80, 1000, mark)
 	flow.ProtoInfo.TCP = &conntrack.ProtoInfoTCP{State: established}
@@ -158,7 +158,7 @@ func TestAddressThatComesBack(t *testing.T) {
 		s.connect(old, service, to, serverA)
 	}
 	var end func()
-	s.host.Do(func() { end = watchAddresses(func() {}, f.addressCame) })
+	s.host.Do(func() { end = watchAddresses(func() {}, f.onAddressAdded) })
 	defer end()
 	if out, err := s.host.Command("ip", "addr", "add", addr.String()+"/32", "dev", "eth0").CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
@@ -218,8 +218,8 @@ func TestNearServers(t *testing.T) {
 	services := []Service{serviceTo("tcp", serverA, addr("127.0.0.1:80")), serviceTo("tcp", serverA, addr("[fe80::1%2]:80")), serviceTo("udp", serverA, addr("169.254.0.1:80"))}
 	var left []Service
 	var missing []Lack
-	s.host.Do(func() { left, missing = possible(services) })
-	if len(left[0].Targets) != 0 || len(left[1].Targets) != 0 || len(left[2].Targets) != 2 || !slices.Contains(missing, lacksAddr) {
+	s.host.Do(func() { left, missing = forwardable(services) })
+	if len(left[0].Targets) != 0 || len(left[1].Targets) != 0 || len(left[2].Targets) != 2 || !slices.Contains(missing, unroutableServer) {
 		t.Errorf("the kernel forwards %+v, and lacks %v", left, missing)
 	}
 }

@@ -8,16 +8,16 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// gradual says that the TCP connections to a server end one after the other, so that their clients do not all come back at once.
-type gradual struct {
+// drain says that the TCP connections to a server end one after the other, so that their clients do not all come back at once.
+type drain struct {
 	last   time.Time // when some have ended; before that, when the first ones may
 	until  time.Time
-	listed bool
+	dumped bool
 	open   []flow // if listed; some may have ended by themselves. There are no new ones.
 }
 
-// schedule is a call of EndOver.
-type schedule struct {
+// drainRequest is a call of EndOver.
+type drainRequest struct {
 	server server
 	until  time.Time
 }
@@ -26,83 +26,83 @@ type schedule struct {
 // they do if the server gets new ones again.
 func (f *Forwarder) EndOver(service string, addr netip.AddrPort, until time.Time) {
 	f.mu.Lock()
-	f.schedules = append(f.schedules, schedule{server{encode(service), addr}, until})
+	f.drainRequests = append(f.drainRequests, drainRequest{server{encode(service), addr}, until})
 	f.mu.Unlock()
 	f.signal()
 }
 
-// endGradually sets when the connections to a server end.
-func (f *Forwarder) endGradually(s server, from, until time.Time) {
+// scheduleDrain sets when the connections to a server end.
+func (f *Forwarder) scheduleDrain(s server, from, until time.Time) {
 	if until.IsZero() {
-		delete(f.gradual, s)
+		delete(f.drains, s)
 		return
 	}
-	f.gradual[s] = gradual{last: from, until: until}
+	f.drains[s] = drain{last: from, until: until}
 }
 
-// listingShare is how much of the time the forwarder lists connections at most: one part of so many. Hundreds of thousands take it a second.
-const listingShare = 10
+// dumpPauseFactor is how much of the time the forwarder lists connections at most: one part of so many. Hundreds of thousands take it a second.
+const dumpPauseFactor = 10
 
-// shortestPause is the least time between two steps, of which there are more towards the end.
-const shortestPause = 50 * time.Millisecond
+// minDrainInterval is the least time between two steps, of which there are more towards the end.
+const minDrainInterval = 50 * time.Millisecond
 
-// endSome ends the share of connections that is due, and returns when it is to be called again. What is left at the end is up to others.
-func (f *Forwarder) endSome(now time.Time) (pause time.Duration) {
-	pause = checkEvery
-	if err := f.listEnding(now); err != nil {
-		f.report(err)
+// drainStep ends the share of connections that is due, and returns when it is to be called again. What is left at the end is up to others.
+func (f *Forwarder) drainStep(now time.Time) (wait time.Duration) {
+	wait = checkInterval
+	if err := f.dumpDraining(now); err != nil {
+		f.logError(err)
 	}
-	var ended []endpoints
-	for s, g := range f.gradual {
-		if !now.Before(g.until) {
-			delete(f.gradual, s)
+	var ended []tuple
+	for s, d := range f.drains {
+		if !now.Before(d.until) {
+			delete(f.drains, s)
 			continue
 		}
-		if g.listed && now.After(g.last) {
-			share := float64(now.Sub(g.last)) / float64(g.until.Sub(g.last))
-			if n := int(math.Round(share * float64(len(g.open)))); n > 0 {
-				f.books.expect(f.marks.numbers[s], time.Now())
-				for _, each := range g.open[:n] {
-					ended, f.resets = append(ended, each.endpoints()), each.resets(f.resets)
+		if d.dumped && now.After(d.last) {
+			fraction := float64(now.Sub(d.last)) / float64(d.until.Sub(d.last))
+			if n := int(math.Round(fraction * float64(len(d.open)))); n > 0 {
+				f.flows.expectDeletion(f.marks.numbers[s], time.Now())
+				for _, fl := range d.open[:n] {
+					ended, f.resets = append(ended, fl.tuple()), fl.resets(f.resets)
 				}
-				g.last, g.open = now, g.open[n:]
-				f.gradual[s] = g
+				d.last, d.open = now, d.open[n:]
+				f.drains[s] = d
 			}
 		}
-		pause = min(pause, max(g.last.Sub(now), min(time.Second, g.until.Sub(now)/8), shortestPause))
+		wait = min(wait, max(d.last.Sub(now), min(time.Second, d.until.Sub(now)/8), minDrainInterval))
 	}
 	if err := deleteFlows(ended); err != nil {
-		f.report(err)
+		f.logError(err)
 	}
-	return pause
+	return wait
 }
 
-// listEnding lists the connections to servers where the first ones are due.
-func (f *Forwarder) listEnding(now time.Time) error {
+// dumpDraining lists the connections to servers where the first ones are due.
+func (f *Forwarder) dumpDraining(now time.Time) error {
 	due := make(map[uint32][]flow) // by the number of the server
-	for s, g := range f.gradual {
-		if !g.listed && now.After(g.last) && now.Before(g.until) {
+	for s, d := range f.drains {
+		if !d.dumped && now.After(d.last) && now.Before(d.until) {
 			due[f.marks.numbers[s]] = nil
 		}
 	}
-	if len(due) == 0 || now.Before(f.listNext) {
+	if len(due) == 0 || now.Before(f.nextDrainDump) {
 		return nil
 	}
 	began := time.Now()
-	err := eachFlow(func(each *flow) {
-		n := each.mark & numberMask
-		if open, is := due[n]; is && each.protocol == unix.IPPROTO_TCP && each.state == established {
-			due[n] = append(open, *each)
+	err := eachFlow(func(fl *flow) {
+		n := fl.mark & numberMask
+		if open, ok := due[n]; ok && fl.protocol == unix.IPPROTO_TCP && fl.state == established {
+			due[n] = append(open, *fl)
 		}
 	})
-	f.listNext = now.Add(listingShare * time.Since(began))
+	f.nextDrainDump = now.Add(dumpPauseFactor * time.Since(began))
 	if err != nil {
 		return err
 	}
-	for s, g := range f.gradual {
-		if open, is := due[f.marks.numbers[s]]; is {
-			g.listed, g.open = true, open
-			f.gradual[s] = g
+	for s, d := range f.drains {
+		if open, ok := due[f.marks.numbers[s]]; ok {
+			d.dumped, d.open = true, open
+			f.drains[s] = d
 		}
 	}
 	return nil

@@ -6,7 +6,7 @@ import (
 	"net/netip"
 )
 
-// slotOf returns the slot that the rules of chooseBy compute for a client.
+// slotOf returns the slot that the rules of loadHashedSlot compute for a client.
 func slotOf(h Hash, client netip.AddrPort, slots int) int {
 	key := client.Addr().AsSlice()
 	if h == SourcePort {

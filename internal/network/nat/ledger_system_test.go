@@ -15,23 +15,23 @@ func TestEvents(t *testing.T) {
 	t.Parallel()
 	s := newScene(t)
 	f, service := s.forwarder("weir_test"), serviceTo("tcp", serverA)
-	account := &notes{}
+	account := &recordingCounters{}
 	f.Count(map[Server]Account{{"tcp", serverA}: account}, func() bool { return false })
 	f.Set([]Service{service})
 	s.step(f)
-	s.host.Do(f.readEvents)
-	defer f.unread()
+	s.host.Do(f.startReader)
+	defer f.stopReader()
 	s.connect(f, service, s.host.Addr, serverA)
 	f.End("tcp", serverA)
 	s.step(f)
-	weirtest.Eventually(t, time.Minute, func() bool { return !f.books.open() && len(heard(f, account)) >= 3 }, "the flow is in the books")
-	if got := heard(f, account); len(got) != 3 || got[0] != "begin false" || got[1] != "end 6" {
+	weirtest.Eventually(t, time.Minute, func() bool { return !f.flows.hasFlows() && len(recorded(f, account)) >= 3 }, "the flow is in the books")
+	if got := recorded(f, account); len(got) != 3 || got[0] != "begin false" || got[1] != "end 6" {
 		t.Errorf("%q", got)
 	}
 }
 
-func heard(f *Forwarder, n *notes) []string {
-	f.books.mu.Lock()
-	defer f.books.mu.Unlock()
+func recorded(f *Forwarder, n *recordingCounters) []string {
+	f.flows.mu.Lock()
+	defer f.flows.mu.Unlock()
 	return slices.Clone(n.lines)
 }

@@ -7,10 +7,10 @@ import (
 
 // A flow's connection mark has these parts.
 const (
-	markOwner  = 0x57000000 // marks of this package
-	ownerMask  = 0xff000000
-	keepsFlag  = 0x00800000 // the server sees the client's address
-	numberMask = 0x007fffff // of the server
+	markOwner      = 0x57000000 // marks of this package
+	ownerMask      = 0xff000000
+	keepClientFlag = 0x00800000 // the server sees the client's address
+	numberMask     = 0x007fffff // of the server
 )
 
 // server is one of a service's servers. It has a number of its own in each service, so that its flows can end there alone.
@@ -49,13 +49,13 @@ func (m *marks) of(s server) uint32 {
 // restore takes the mark of a server from an earlier process.
 func (m *marks) restore(s server, mark uint32) {
 	if n := mark & numberMask; mark&ownerMask == markOwner && n != 0 {
-		m.forget(s)
-		m.forget(m.servers[n])
+		m.remove(s)
+		m.remove(m.servers[n])
 		m.numbers[s], m.servers[n] = n, s
 	}
 }
 
-func (m *marks) forget(s server) {
+func (m *marks) remove(s server) {
 	if n, ok := m.numbers[s]; ok {
 		delete(m.servers, n)
 		delete(m.numbers, s)

@@ -44,21 +44,21 @@ func netfilterSocket(groups uint32) (fd int, err error) {
 }
 
 // readMessages calls do for each message about a flow until the end of a list.
-func readMessages(file io.Reader, buffer []byte, do func(kind, flags uint16, f *flow) bool) error {
+func readMessages(file io.Reader, buffer []byte, fn func(kind, flags uint16, f *flow) bool) error {
 	var f flow
 	for {
 		n, err := file.Read(buffer)
 		if err != nil {
 			return err
 		}
-		if ended, err := eachMessage(buffer[:n], &f, do); ended || err != nil {
+		if ended, err := eachMessage(buffer[:n], &f, fn); ended || err != nil {
 			return err
 		}
 	}
 }
 
 // eachMessage calls do for each message about a flow, which f has then, until do returns false. It returns whether that or the end of a list came.
-func eachMessage(b []byte, f *flow, do func(kind, flags uint16, f *flow) bool) (ended bool, err error) {
+func eachMessage(b []byte, f *flow, fn func(kind, flags uint16, f *flow) bool) (ended bool, err error) {
 	for len(b) >= unix.SizeofNlMsghdr {
 		size := int(binary.NativeEndian.Uint32(b))
 		if size < unix.SizeofNlMsghdr || size > len(b) {
@@ -76,27 +76,27 @@ func eachMessage(b []byte, f *flow, do func(kind, flags uint16, f *flow) bool) (
 		}
 		*f = flow{}
 		f.parse(body[headerSize-unix.SizeofNlMsghdr:])
-		if !do(kind, flags, f) {
+		if !fn(kind, flags, f) {
 			return true, nil
 		}
 	}
 	return false, nil
 }
 
-// listLimit is how long a list of all flows may take.
-const listLimit = 20 * time.Second
+// dumpTimeout is how long a list of all flows may take.
+const dumpTimeout = 20 * time.Second
 
 // eachFlow calls do for each flow with a mark of this package.
-func eachFlow(do func(*flow)) error { return eachMarked(markOwner, do) }
+func eachFlow(fn func(*flow)) error { return eachMarked(markOwner, fn) }
 
 // eachMarked calls do for each flow whose mark has a certain owner, 0 for none.
-func eachMarked(owner uint32, do func(*flow)) error {
+func eachMarked(owner uint32, fn func(*flow)) error {
 	file, err := openNetfilter()
 	if err != nil {
 		return err
 	}
 	defer file.Close()
-	if err := file.SetDeadline(time.Now().Add(listLimit)); err != nil {
+	if err := file.SetDeadline(time.Now().Add(dumpTimeout)); err != nil {
 		return err
 	}
 	request := binary.NativeEndian.AppendUint32(nil, headerSize+16)
@@ -113,7 +113,7 @@ func eachMarked(owner uint32, do func(*flow)) error {
 	}
 	err = readMessages(file, make([]byte, 1<<16), func(_, _ uint16, f *flow) bool {
 		if f.mark&ownerMask == owner { // old kernels list all
-			do(f)
+			fn(f)
 		}
 		return true
 	})

@@ -258,7 +258,7 @@ func TestDirectReturn(t *testing.T) {
 	}, "the server hears that its client is gone")
 
 	service.KeepPort = false
-	if lack := service.lacksDirect(); lack != lacksPort {
+	if lack := service.dsrProblem(); lack != dsrPortMismatch {
 		t.Errorf("another port: %v", lack)
 	}
 	step()

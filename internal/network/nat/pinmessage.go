@@ -33,7 +33,7 @@ var errPinMessage = errors.New("malformed message about flows")
 
 // pinRecord says which server a flow has.
 type pinRecord struct {
-	flow     endpoints
+	flow     tuple
 	server   netip.AddrPort
 	lifetime time.Duration // whole seconds; 0 = the flow has ended
 	live     bool          // the sender forwards the flow, and does not just repeat what it has received
@@ -94,7 +94,7 @@ func readPins(b []byte) (records []pinRecord, err error) {
 		if flags&^(recordUDP|recordIPv6|recordLive) != 0 || len(b) < 5+3*(size+2) {
 			return nil, errPinMessage
 		}
-		r := pinRecord{flow: endpoints{protocol: unix.IPPROTO_TCP}, live: flags&recordLive != 0}
+		r := pinRecord{flow: tuple{protocol: unix.IPPROTO_TCP}, live: flags&recordLive != 0}
 		if flags&recordUDP != 0 {
 			r.flow.protocol = unix.IPPROTO_UDP
 		}

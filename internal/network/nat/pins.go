@@ -20,14 +20,14 @@ const (
 	maxPins = 1 << 16
 
 	pinTick        = 25 * time.Millisecond // minimum time between two calls of announce
-	newsPerTick    = 10                    // messages about changes
+	updatesPerTick = 10                    // messages about changes
 	repeatsPerTick = 3                     // messages of a round
-	roundEvery     = 250 * time.Millisecond
-	endedFor       = 5 * time.Second // minimum time for which late repetitions cannot bring back the pin of a flow that has ended
+	roundInterval  = 250 * time.Millisecond
+	tombstoneTime  = 5 * time.Second // minimum time for which late repetitions cannot bring back the pin of a flow that has ended
 )
 
 // pinLifetime is how long a pin is valid after the last announcement by the node that forwards its flow.
-func pinLifetime(flow endpoints) time.Duration {
+func pinLifetime(flow tuple) time.Duration {
 	if flow.protocol == unix.IPPROTO_UDP {
 		return 2 * time.Minute
 	}
@@ -56,27 +56,27 @@ type pins struct {
 	mu       sync.Mutex
 	services []*pinService
 	servers  map[uint32]pinServer // by number
-	all      map[endpoints]pin
-	dirty    map[endpoints]bool // their routes may have changed
-	refused  bool               // a pin did not fit
+	all      map[tuple]pin
+	dirty    map[tuple]bool // their routes may have changed
+	overflow bool           // a pin did not fit
 
-	news      map[endpoints]bool // to announce
-	again     []endpoints        // ends to announce a second time
-	round     []endpoints        // still to repeat
-	nextRound time.Time
-	ended     [2]map[endpoints]bool // recently, and before that
-	endedAt   time.Time             // when ended[0] began
+	updates    map[tuple]bool // to announce
+	endRepeats []tuple        // ends to announce a second time
+	round      []tuple        // still to repeat
+	nextRound  time.Time
+	tombstones [2]map[tuple]bool // recently, and before that
+	rotatedAt  time.Time         // when ended[0] began
 }
 
 func newPins() *pins {
 	return &pins{
-		wake: make(chan struct{}, 1), all: make(map[endpoints]pin), dirty: make(map[endpoints]bool), news: make(map[endpoints]bool),
-		ended: [2]map[endpoints]bool{{}, {}},
+		wake: make(chan struct{}, 1), all: make(map[tuple]pin), dirty: make(map[tuple]bool), updates: make(map[tuple]bool),
+		tombstones: [2]map[tuple]bool{{}, {}},
 	}
 }
 
 // setServices replaces the services, and reports whether other open flows may need pins now. Only one goroutine may call it.
-func (p *pins) setServices(all []Service, m *marks, now time.Time) (relist bool) {
+func (p *pins) setServices(all []Service, m *marks, now time.Time) (needsDump bool) {
 	before := p.services
 	services, servers := pinServicesOf(all, m, before)
 	p.mu.Lock()
@@ -87,7 +87,7 @@ func (p *pins) setServices(all []Service, m *marks, now time.Time) (relist bool)
 		for flow, e := range p.all {
 			switch {
 			case !e.local:
-				p.touch(flow)
+				p.markDirty(flow)
 			case !slices.ContainsFunc(services, func(s *pinService) bool { return s.has(flow) }):
 				p.disown(flow, now) // a node that stops ends its flows, which continue on the next one
 			}
@@ -97,15 +97,15 @@ func (p *pins) setServices(all []Service, m *marks, now time.Time) (relist bool)
 }
 
 // observe handles a flow in an event or a listing. gone means that the kernel has forgotten it.
-func (p *pins) observe(f *flow, gone bool, now time.Time) {
-	if f.mark&(ownerMask|keepsFlag) != markOwner|keepsFlag {
+func (p *pins) observe(f *flow, destroyed bool, now time.Time) {
+	if f.mark&(ownerMask|keepClientFlag) != markOwner|keepClientFlag {
 		return
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	key := f.endpoints()
+	key := f.tuple()
 	e, pinned := p.all[key]
-	if gone || f.protocol == unix.IPPROTO_TCP && f.state >= timeWait {
+	if destroyed || f.protocol == unix.IPPROTO_TCP && f.state >= timeWait {
 		if e.local && e.id == f.id {
 			p.end(key)
 		}
@@ -117,33 +117,33 @@ func (p *pins) observe(f *flow, gone bool, now time.Time) {
 	case !movable || f.source != f.client: // another node would not translate the client's address in the same way
 		return
 	case pinned: // this node has taken the flow over, and will announce its end
-	case f.protocol == unix.IPPROTO_UDP && f.status&assured == 0: // a single query, or datagrams without replies
+	case f.protocol == unix.IPPROTO_UDP && f.status&statusAssured == 0: // a single query, or datagrams without replies
 		return
 	case !s.needsPin(f.client) || !p.makeRoom(key, now):
 		return
 	}
 	if e.server != f.server {
-		p.tell(key)
+		p.queueUpdate(key)
 	}
 	if pinned && !e.local {
-		p.touch(key)
+		p.markDirty(key)
 	}
 	p.all[key] = pin{server: f.server, local: true, shared: e.shared, id: f.id, seen: now}
 }
 
-// listed ends the local pins of flows that a listing has not found. It began at a time.
-func (p *pins) listed(began time.Time) {
+// endUnseen ends the local pins of flows that a listing has not found. It began at a time.
+func (p *pins) endUnseen(start time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for flow, e := range p.all {
-		if e.local && e.seen.Before(began) {
+		if e.local && e.seen.Before(start) {
 			p.end(flow)
 		}
 	}
 }
 
 // moved keeps the pins of flows that the kernel is about to forget, because they continue on another node.
-func (p *pins) moved(flows []endpoints, now time.Time) {
+func (p *pins) moved(flows []tuple, now time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, flow := range flows {
@@ -164,49 +164,49 @@ func (p *pins) dropServers(numbers map[uint32]bool) {
 	}
 }
 
-func (p *pins) disown(flow endpoints, now time.Time) {
+func (p *pins) disown(flow tuple, now time.Time) {
 	p.all[flow] = pin{server: p.all[flow].server, shared: true, expires: now.Add(pinLifetime(flow))}
-	p.touch(flow)
+	p.markDirty(flow)
 }
 
 // end deletes a local pin, and announces that if other nodes have it.
-func (p *pins) end(flow endpoints) {
+func (p *pins) end(flow tuple) {
 	shared := p.all[flow].shared
 	delete(p.all, flow)
-	delete(p.news, flow)
+	delete(p.updates, flow)
 	if shared {
-		p.noteEnded(flow)
-		p.tell(flow)
+		p.addTombstone(flow)
+		p.queueUpdate(flow)
 	}
 }
 
 // drop deletes a pin that is not local.
-func (p *pins) drop(flow endpoints) {
+func (p *pins) drop(flow tuple) {
 	delete(p.all, flow)
-	p.noteEnded(flow)
-	p.touch(flow)
+	p.addTombstone(flow)
+	p.markDirty(flow)
 }
 
-func (p *pins) noteEnded(flow endpoints) {
-	if len(p.ended[0]) < maxPins {
-		p.ended[0][flow] = true
+func (p *pins) addTombstone(flow tuple) {
+	if len(p.tombstones[0]) < maxPins {
+		p.tombstones[0][flow] = true
 	}
 }
 
-func (p *pins) tell(flow endpoints) {
-	if len(p.news) < 2*maxPins {
-		p.news[flow] = true
+func (p *pins) queueUpdate(flow tuple) {
+	if len(p.updates) < 2*maxPins {
+		p.updates[flow] = true
 	}
 	wake(p.wake)
 }
 
-func (p *pins) touch(flow endpoints) {
+func (p *pins) markDirty(flow tuple) {
 	p.dirty[flow] = true
 	wake(p.wake)
 }
 
 // makeRoom reports whether there is room for the pin of an open flow. It may evict a pin whose flow no node has confirmed for a minute.
-func (p *pins) makeRoom(flow endpoints, now time.Time) bool {
+func (p *pins) makeRoom(flow tuple, now time.Time) bool {
 	if len(p.all) < maxPins/2 || len(p.all) < maxPins && flow.protocol == unix.IPPROTO_TCP { // UDP must not displace connections
 		return true
 	}
@@ -220,7 +220,7 @@ func (p *pins) makeRoom(flow endpoints, now time.Time) bool {
 			break
 		}
 	}
-	p.refused = true
+	p.overflow = true
 	wake(p.wake)
 	return false
 }
@@ -239,13 +239,13 @@ func (p *pins) receive(records []pinRecord, now time.Time) {
 				p.drop(r.flow)
 			}
 			continue
-		case !r.live && (pinned && e.server != r.server || !pinned && (p.ended[0][r.flow] || p.ended[1][r.flow] || len(p.all) >= maxPins)):
+		case !r.live && (pinned && e.server != r.server || !pinned && (p.tombstones[0][r.flow] || p.tombstones[1][r.flow] || len(p.all) >= maxPins)):
 			continue
 		case !pinned && !p.makeRoom(r.flow, now):
 			continue
 		}
 		if e.server != r.server {
-			p.touch(r.flow)
+			p.markDirty(r.flow)
 		}
 		if expires := now.Add(r.lifetime); expires.After(e.expires) {
 			e.expires = expires
@@ -255,25 +255,25 @@ func (p *pins) receive(records []pinRecord, now time.Time) {
 }
 
 // announce returns the messages for the other nodes, and how long it may take until the next call unless wake is signaled.
-func (p *pins) announce(now time.Time) (messages [][]byte, pause time.Duration) {
+func (p *pins) announce(now time.Time) (messages [][]byte, wait time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if now.Sub(p.endedAt) >= endedFor {
-		p.ended, p.endedAt = [2]map[endpoints]bool{{}, p.ended[0]}, now
+	if now.Sub(p.rotatedAt) >= tombstoneTime {
+		p.tombstones, p.rotatedAt = [2]map[tuple]bool{{}, p.tombstones[0]}, now
 	}
-	w := pinWriter{limit: newsPerTick}
-	for ; len(p.again) > 0 && !w.full(); p.again = p.again[1:] {
-		w.add(p.record(p.again[0], now))
+	w := pinWriter{limit: updatesPerTick}
+	for ; len(p.endRepeats) > 0 && !w.full(); p.endRepeats = p.endRepeats[1:] {
+		w.add(p.record(p.endRepeats[0], now))
 	}
-	for flow := range p.news {
+	for flow := range p.updates {
 		if w.full() {
 			break
 		}
 		r := p.record(flow, now)
 		if w.add(r); r.lifetime == 0 {
-			p.again = append(p.again, flow)
+			p.endRepeats = append(p.endRepeats, flow)
 		}
-		delete(p.news, flow)
+		delete(p.updates, flow)
 	}
 	if len(p.round) == 0 && !now.Before(p.nextRound) {
 		p.beginRound(now)
@@ -284,30 +284,30 @@ func (p *pins) announce(now time.Time) (messages [][]byte, pause time.Duration) 
 		}
 	}
 	switch {
-	case len(p.news)+len(p.again)+len(p.round) > 0:
+	case len(p.updates)+len(p.endRepeats)+len(p.round) > 0:
 		return w.messages, 0
 	case len(p.all) > 0:
 		return w.messages, p.nextRound.Sub(now)
 	}
-	return w.messages, checkEvery
+	return w.messages, checkInterval
 }
 
 // beginRound deletes expired pins, and lists the local ones and those that no other node repeats.
 func (p *pins) beginRound(now time.Time) {
-	p.round, p.nextRound = nil, now.Add(roundEvery)
-	silence := 2*roundEvery + time.Duration(len(p.all))*time.Second/2000 // longer than a round of another node takes
+	p.round, p.nextRound = nil, now.Add(roundInterval)
+	quiet := 2*roundInterval + time.Duration(len(p.all))*time.Second/2000 // longer than a round of another node takes
 	for flow, e := range p.all {
 		switch {
 		case !e.local && e.expires.Sub(now) < time.Second:
 			p.drop(flow)
-		case e.local || now.Sub(e.seen) >= silence:
+		case e.local || now.Sub(e.seen) >= quiet:
 			p.round = append(p.round, flow)
 		}
 	}
 }
 
 // record returns the announcement of a flow's pin, or of its end if it has none.
-func (p *pins) record(flow endpoints, now time.Time) pinRecord {
+func (p *pins) record(flow tuple, now time.Time) pinRecord {
 	e, pinned := p.all[flow]
 	switch {
 	case !pinned:
@@ -321,7 +321,7 @@ func (p *pins) record(flow endpoints, now time.Time) pinRecord {
 }
 
 // route returns what the kernel is to do with a flow that it does not know. A local pin has no route, so that a flow which weir ends stays ended.
-func (p *pins) route(flow endpoints) pinRoute {
+func (p *pins) route(flow tuple) pinRoute {
 	if e, pinned := p.all[flow]; pinned && !e.local {
 		for _, s := range p.services {
 			if mark := s.marks[s.serverKey(e.server)]; mark != 0 && s.has(flow) {
@@ -333,7 +333,7 @@ func (p *pins) route(flow endpoints) pinRoute {
 }
 
 // routes returns the routes that may have changed since the last call, or all of them.
-func (p *pins) routes(all bool) map[endpoints]pinRoute {
+func (p *pins) routes(all bool) map[tuple]pinRoute {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if all {
@@ -341,11 +341,11 @@ func (p *pins) routes(all bool) map[endpoints]pinRoute {
 			p.dirty[flow] = true
 		}
 	}
-	routes := make(map[endpoints]pinRoute, len(p.dirty))
+	routes := make(map[tuple]pinRoute, len(p.dirty))
 	for flow := range p.dirty {
 		routes[flow] = p.route(flow)
 	}
-	p.dirty = make(map[endpoints]bool)
+	p.dirty = make(map[tuple]bool)
 	return routes
 }
 
@@ -353,7 +353,7 @@ func (p *pins) routes(all bool) map[endpoints]pinRoute {
 func (p *pins) overflowed() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	refused := p.refused
-	p.refused = false
+	refused := p.overflow
+	p.overflow = false
 	return refused
 }

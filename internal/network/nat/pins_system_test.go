@@ -185,9 +185,9 @@ func TestFlowsContinueBehindAFirewall(t *testing.T) {
 		resume()
 
 		service.Targets, service.Kept = a.servers[1:], []netip.AddrPort{a.servers[0].Addr} // drained
-		var flows []endpoints
+		var flows []tuple
 		for _, pair := range ends {
-			flows = append(flows, endpoints{unix.IPPROTO_TCP, addrOfEnd(pair[0].LocalAddr()), a.virtual})
+			flows = append(flows, tuple{unix.IPPROTO_TCP, addrOfEnd(pair[0].LocalAddr()), a.virtual})
 		}
 		f.Set([]Service{service})
 		old := f

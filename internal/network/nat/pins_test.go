@@ -57,7 +57,7 @@ func (c *pinCluster) run(d time.Duration) {
 	for end := c.now.Add(d); c.now.Before(end); c.now = c.now.Add(pinTick) {
 		for _, from := range c.nodes {
 			messages, _ := from.announce(c.now)
-			if c.sent += len(messages); len(messages) > newsPerTick+repeatsPerTick {
+			if c.sent += len(messages); len(messages) > updatesPerTick+repeatsPerTick {
 				c.t.Fatalf("%d messages in one tick", len(messages))
 			}
 			for _, b := range messages {
@@ -79,7 +79,7 @@ func (c *pinCluster) run(d time.Duration) {
 func (n *pinNode) flow(number int, to netip.AddrPort) *flow {
 	client := netip.AddrPortFrom(netip.AddrFrom4([4]byte{100, byte(number >> 16), byte(number >> 8), byte(number)}), 40000)
 	return &flow{
-		id: uint32(number), mark: n.marks.of(server{"db", to}) | keepsFlag, protocol: unix.IPPROTO_TCP, state: established,
+		id: uint32(number), mark: n.marks.of(server{"db", to}) | keepClientFlag, protocol: unix.IPPROTO_TCP, state: established,
 		client: client, source: client, local: pinnedAt, server: to,
 	}
 }
@@ -99,7 +99,7 @@ func (c *pinCluster) open(n *pinNode, count int, among []Target) (all []*flow) {
 func (n *pinNode) wrong(flows []*flow) (count int) {
 	slots := n.services[0].slots[0][0]
 	for _, f := range flows {
-		to := n.route(f.endpoints()).server
+		to := n.route(f.tuple()).server
 		if !to.IsValid() && len(slots) > 0 {
 			to = slots[slotOf(Source, f.client, len(slots))]
 		}
@@ -133,7 +133,7 @@ func TestOnlyFlowsThatDifferFromTheHashAreReplicated(t *testing.T) {
 	for _, f := range flows[:150] {
 		owner.observe(f, true, c.now)
 	}
-	owner.listed(c.now) // the events of the others are lost
+	owner.endUnseen(c.now) // the events of the others are lost
 	if c.run(time.Second); len(standby.all) != 0 {
 		t.Errorf("%d pins are left after their flows have ended", len(standby.all))
 	}
@@ -173,7 +173,7 @@ func TestPinsSurviveAMoveAndAStop(t *testing.T) {
 	t.Parallel()
 	s := movableService(Random, three...)
 	for name, leave := range map[string]func(*pinCluster, *flow){
-		"move": func(c *pinCluster, f *flow) { c.nodes[0].moved([]endpoints{f.endpoints()}, c.now) },
+		"move": func(c *pinCluster, f *flow) { c.nodes[0].moved([]tuple{f.tuple()}, c.now) },
 		"stop": func(c *pinCluster, _ *flow) { c.nodes[0].setServices(nil, c.nodes[0].marks, c.now) },
 	} {
 		c := newPinCluster(t, 3, s)
@@ -185,7 +185,7 @@ func TestPinsSurviveAMoveAndAStop(t *testing.T) {
 			t.Errorf("%s: the next node has lost the pin", name)
 		}
 		taken := c.nodes[1].flow(0, flows[0].server)
-		if c.nodes[1].observe(taken, false, c.now); c.nodes[1].route(taken.endpoints()) != (pinRoute{}) {
+		if c.nodes[1].observe(taken, false, c.now); c.nodes[1].route(taken.tuple()) != (pinRoute{}) {
 			t.Errorf("%s: the flow would continue after weir has ended it", name)
 		}
 		c.nodes[1].observe(taken, true, c.now)
@@ -206,7 +206,7 @@ func TestPinsLeadToDrainedServersButNotToThoseThatAreDown(t *testing.T) {
 	s := movableService(Source, three[1:]...)
 	s.Down = []netip.AddrPort{three[0].Addr}
 	standby.setServices([]Service{s}, standby.marks, c.now)
-	if route, changed := standby.routes(false)[flows[0].endpoints()]; !changed || route != (pinRoute{}) {
+	if route, changed := standby.routes(false)[flows[0].tuple()]; !changed || route != (pinRoute{}) {
 		t.Errorf("the route to a server that is down is %v, changed: %t", route, changed)
 	}
 }
@@ -234,8 +234,8 @@ func TestPinsAreBounded(t *testing.T) {
 
 func pinMessages() [][]byte {
 	w := pinWriter{limit: 1}
-	w.add(pinRecord{endpoints{unix.IPPROTO_TCP, addr("100.0.0.1:1"), pinnedAt}, three[0].Addr, time.Hour, true})
-	w.add(pinRecord{endpoints{unix.IPPROTO_UDP, addr("[2001:db8::1]:1"), addr("[2001:db8::2]:2")}, addr("[2001:db8::3]:3"), time.Minute, false})
+	w.add(pinRecord{tuple{unix.IPPROTO_TCP, addr("100.0.0.1:1"), pinnedAt}, three[0].Addr, time.Hour, true})
+	w.add(pinRecord{tuple{unix.IPPROTO_UDP, addr("[2001:db8::1]:1"), addr("[2001:db8::2]:2")}, addr("[2001:db8::3]:3"), time.Minute, false})
 	return w.messages
 }
 

@@ -16,7 +16,7 @@ type pinService struct {
 
 	marks   map[netip.AddrPort]uint32 // of the servers on which flows may continue, by serverKey
 	targets []Target
-	usual   []Target
+	nominal []Target
 	slots   [2][][]netip.AddrPort // by family: the server of each slot with targets, and with usual; no slots = the choice is random
 }
 
@@ -24,24 +24,26 @@ type pinService struct {
 type pinServer struct {
 	service *pinService
 	addr    netip.AddrPort
-	// ambiguous means that the rules of continueFlows cannot tell from the server's packets which address its client uses.
+	// ambiguous means that the rules of addFailoverRules cannot tell from the server's packets which address its client uses.
 	ambiguous bool
 }
 
-// movable reports whether the flows of a service can continue on another node.
-func (s Service) movable() bool { return s.Continued && s.KeepClient && !s.Direct && len(s.Addrs) > 0 }
+// canFailOver reports whether the flows of a service can continue on another node.
+func (s Service) canFailOver() bool {
+	return s.Continued && s.KeepClient && !s.Direct && len(s.Addrs) > 0
+}
 
 // pinServicesOf returns the movable services, and their servers by number. It reuses the slots in before.
 func pinServicesOf(all []Service, m *marks, before []*pinService) (services []*pinService, servers map[uint32]pinServer) {
 	servers = make(map[uint32]pinServer)
-	used := make(map[endpoints]bool) // servers of earlier services
+	used := make(map[tuple]bool) // servers of earlier services
 	for _, s := range all {
-		if !s.movable() {
+		if !s.canFailOver() {
 			continue
 		}
 		p := &pinService{
 			name: s.Name, protocol: protocolOf(s.Network), addrs: addrSetOf(s), hash: s.Hash, keepPort: s.KeepPort,
-			marks: make(map[netip.AddrPort]uint32), targets: s.Targets, usual: s.Usual,
+			marks: make(map[netip.AddrPort]uint32), targets: s.Targets, nominal: s.Usual,
 		}
 		p.fillSlots(before)
 		at := s.Addrs[0]
@@ -51,10 +53,10 @@ func pinServicesOf(all []Service, m *marks, before []*pinService) (services []*p
 			if _, known := servers[mark&numberMask]; known {
 				return
 			}
-			reached := endpoints{protocol: p.protocol, to: s.reached(Target{Addr: addr}, at)}
-			servers[mark&numberMask], used[reached] = pinServer{p, addr, !oneAddress || used[reached]}, true
+			dest := tuple{protocol: p.protocol, to: s.destination(Target{Addr: addr}, at)}
+			servers[mark&numberMask], used[dest] = pinServer{p, addr, !oneAddress || used[dest]}, true
 			if usable {
-				p.marks[p.serverKey(addr)] = mark | keepsFlag
+				p.marks[p.serverKey(addr)] = mark | keepClientFlag
 			}
 		}
 		for _, t := range s.Targets {
@@ -77,15 +79,15 @@ func (p *pinService) serverKey(addr netip.AddrPort) netip.AddrPort {
 
 func (p *pinService) fillSlots(before []*pinService) {
 	for _, b := range before {
-		if b.name == p.name && b.hash == p.hash && slices.Equal(b.targets, p.targets) && slices.Equal(b.usual, p.usual) {
+		if b.name == p.name && b.hash == p.hash && slices.Equal(b.targets, p.targets) && slices.Equal(b.nominal, p.nominal) {
 			p.slots = b.slots
 			return
 		}
 	}
 	for i, f := range families {
 		p.slots[i] = append(p.slots[i], serversBySlot(f.targets(p.targets), p.hash))
-		if usual := f.targets(p.usual); len(usual) > 0 {
-			p.slots[i] = append(p.slots[i], serversBySlot(usual, p.hash))
+		if nominal := f.targets(p.nominal); len(nominal) > 0 {
+			p.slots[i] = append(p.slots[i], serversBySlot(nominal, p.hash))
 		}
 	}
 }
@@ -107,7 +109,7 @@ func (s pinServer) needsPin(client netip.AddrPort) bool {
 	})
 }
 
-func (p *pinService) has(flow endpoints) bool {
+func (p *pinService) has(flow tuple) bool {
 	return flow.protocol == p.protocol && p.addrs.has(flow.to)
 }
 

@@ -27,8 +27,8 @@ type pinTable struct {
 	broken  bool          // a transaction has failed
 	chains  [2]*nftables.Chain
 	maps    [2][2]pinMaps // by family and direction; the rules are added with the first pin
-	loaded  map[endpoints]pinRoute
-	reverse map[endpoints]endpoints // the flow that the packets of a server belong to
+	loaded  map[tuple]pinRoute
+	reverse map[tuple]tuple // the flow that the packets of a server belong to
 }
 
 // The directions of the first packet that this node sees.
@@ -71,11 +71,11 @@ func (t *pinTable) open() error {
 	}
 	defer t.table.close()
 	t.table, t.maps = next, [2][2]pinMaps{}
-	t.loaded, t.reverse = make(map[endpoints]pinRoute), make(map[endpoints]endpoints)
+	t.loaded, t.reverse = make(map[tuple]pinRoute), make(map[tuple]tuple)
 	return next.change(func(b *batch) error {
-		t.chains[0] = b.hook("arriving", nftables.ChainHookPrerouting, beforeDNAT-1)
-		t.chains[1] = b.hook("leaving", nftables.ChainHookPostrouting, beforeSNAT-1)
-		b.countBytes()
+		t.chains[0] = b.natChain("arriving", nftables.ChainHookPrerouting, beforeDNAT-1)
+		t.chains[1] = b.natChain("leaving", nftables.ChainHookPostrouting, beforeSNAT-1)
+		b.enableAccounting()
 		return nil
 	})
 }
@@ -89,7 +89,7 @@ func (t *pinTable) close() {
 
 // addRules adds the maps, and the rules that use them. A SYN begins another connection, which gets a server as usual.
 func (t *pinTable) addRules(b *batch) error {
-	arriving, leaving := t.chains[0], t.chains[1]
+	prerouting, postrouting := t.chains[0], t.chains[1]
 	for _, chain := range t.chains {
 		b.rule(chain, isProtocol(unix.IPPROTO_TCP), hasFlags(tcpSYN, tcpSYN), verdict(expr.VerdictReturn))
 	}
@@ -102,27 +102,27 @@ func (t *pinTable) addRules(b *batch) error {
 				}
 			}
 			m := pinMaps{newMap("marks", nftables.TypeMark), newMap("addresses", nftables.MustConcatSetType(f.addr, nftables.TypeInetService))}
-			if err := errors.Join(b.add(m.marks, nil), b.add(m.addrs, nil)); err != nil {
+			if err := errors.Join(b.addSet(m.marks, nil), b.addSet(m.addrs, nil)); err != nil {
 				return err
 			}
 			t.maps[i][direction] = m
 		}
-		protocol := registers + 2*f.words()
+		protocol := reg0 + 2*f.words()
 		key := []expr.Any{
-			&expr.Payload{DestRegister: registers, Base: expr.PayloadBaseNetworkHeader, Offset: f.source, Len: f.addrBytes},
-			&expr.Payload{DestRegister: registers + f.words(), Base: expr.PayloadBaseNetworkHeader, Offset: f.target, Len: f.addrBytes},
+			&expr.Payload{DestRegister: reg0, Base: expr.PayloadBaseNetworkHeader, Offset: f.source, Len: f.addrBytes},
+			&expr.Payload{DestRegister: reg0 + f.words(), Base: expr.PayloadBaseNetworkHeader, Offset: f.dest, Len: f.addrBytes},
 			&expr.Meta{Key: expr.MetaKeyL4PROTO, Register: protocol},
-			transport(protocol+1, 0, 2),
-			transport(protocol+2, 2, 2),
+			loadL4(protocol+1, 0, 2),
+			loadL4(protocol+2, 2, 2),
 		}
 		translate := func(kind expr.NATType) []expr.Any {
-			return []expr.Any{&expr.NAT{Type: kind, Family: uint32(f.protocol), RegAddrMin: registers, RegProtoMin: registers + f.words()}}
+			return []expr.Any{&expr.NAT{Type: kind, Family: uint32(f.protocol), RegAddrMin: reg0, RegProtoMin: reg0 + f.words()}}
 		}
 		client, server := t.maps[i][fromClient], t.maps[i][fromServer]
-		b.rule(arriving, f.is(), key, lookUp(client.marks), setMark(), askForEvents(Service{}),
+		b.rule(prerouting, f.match(), key, lookUp(client.marks), setMark(), setEventMask(Service{}),
 			key, lookUp(client.addrs), translate(expr.NATTypeDestNAT))
-		b.rule(arriving, f.is(), key, lookUp(server.marks), setMark(), askForEvents(Service{}))
-		b.rule(leaving, f.is(), key, lookUp(server.addrs), translate(expr.NATTypeSourceNAT))
+		b.rule(prerouting, f.match(), key, lookUp(server.marks), setMark(), setEventMask(Service{}))
+		b.rule(postrouting, f.match(), key, lookUp(server.addrs), translate(expr.NATTypeSourceNAT))
 	}
 	return nil
 }
@@ -139,35 +139,35 @@ func (b *batch) awaitPins(chain *nftables.Chain, s Service, f family) error {
 		}
 	}
 	seen, waiting := newSet("unpinned_", 5*time.Minute), newSet("waiting_", pinWait) // seen outlasts the pauses between retransmissions
-	client := slices.Concat(f.is(), hasFlags(tcpSYN, 0), []expr.Any{
-		&expr.Payload{DestRegister: registers, Base: expr.PayloadBaseNetworkHeader, Offset: f.source, Len: f.addrBytes},
-		transport(registers+f.words(), 0, 2),
+	client := slices.Concat(f.match(), hasFlags(tcpSYN, 0), []expr.Any{
+		&expr.Payload{DestRegister: reg0, Base: expr.PayloadBaseNetworkHeader, Offset: f.source, Len: f.addrBytes},
+		loadL4(reg0+f.words(), 0, 2),
 	})
-	if err := errors.Join(b.add(seen, nil), b.add(waiting, nil)); err != nil {
+	if err := errors.Join(b.addSet(seen, nil), b.addSet(waiting, nil)); err != nil {
 		return err
 	}
 	b.rule(chain, client, []expr.Any{
-		&expr.Lookup{SourceRegister: registers, SetName: seen.Name, SetID: seen.ID, Invert: true},
-		&expr.Dynset{SrcRegKey: registers, SetName: seen.Name, SetID: seen.ID, Operation: unix.NFT_DYNSET_OP_ADD},
-		&expr.Dynset{SrcRegKey: registers, SetName: waiting.Name, SetID: waiting.ID, Operation: unix.NFT_DYNSET_OP_ADD},
+		&expr.Lookup{SourceRegister: reg0, SetName: seen.Name, SetID: seen.ID, Invert: true},
+		&expr.Dynset{SrcRegKey: reg0, SetName: seen.Name, SetID: seen.ID, Operation: unix.NFT_DYNSET_OP_ADD},
+		&expr.Dynset{SrcRegKey: reg0, SetName: waiting.Name, SetID: waiting.ID, Operation: unix.NFT_DYNSET_OP_ADD},
 	})
-	b.rule(chain, client, []expr.Any{&expr.Lookup{SourceRegister: registers, SetName: waiting.Name, SetID: waiting.ID}}, verdict(expr.VerdictDrop))
+	b.rule(chain, client, []expr.Any{&expr.Lookup{SourceRegister: reg0, SetName: waiting.Name, SetID: waiting.ID}}, verdict(expr.VerdictDrop))
 	return nil
 }
 
 // pinKey returns the key of a packet in the maps.
-func (e endpoints) pinKey() []byte {
+func (e tuple) pinKey() []byte {
 	return slices.Concat(e.from.Addr().AsSlice(), e.to.Addr().AsSlice(), []byte{e.protocol, 0, 0, 0}, portBytes(e.from), portBytes(e.to))
 }
 
 // update changes the elements of the maps.
-func (t *pinTable) update(b *batch, routes map[endpoints]pinRoute) error {
+func (t *pinTable) update(b *batch, routes map[tuple]pinRoute) error {
 	deleted, added := make(map[*nftables.Set][]nftables.SetElement), make(map[*nftables.Set][]nftables.SetElement)
-	del := func(direction int, packet endpoints) {
+	del := func(direction int, packet tuple) {
 		m, e := t.maps[familyOf(packet.from.Addr()).index()][direction], nftables.SetElement{Key: packet.pinKey()}
 		deleted[m.marks], deleted[m.addrs] = append(deleted[m.marks], e), append(deleted[m.addrs], e)
 	}
-	add := func(direction int, packet endpoints, mark uint32, addr netip.AddrPort) {
+	add := func(direction int, packet tuple, mark uint32, addr netip.AddrPort) {
 		m, key := t.maps[familyOf(packet.from.Addr()).index()][direction], packet.pinKey()
 		added[m.marks] = append(added[m.marks], nftables.SetElement{Key: key, Val: binaryutil.NativeEndian.PutUint32(mark)})
 		added[m.addrs] = append(added[m.addrs], serverElement(key, addr))
@@ -179,7 +179,7 @@ func (t *pinTable) update(b *batch, routes map[endpoints]pinRoute) error {
 		}
 		delete(t.loaded, flow)
 		del(fromClient, flow)
-		if back := (endpoints{flow.protocol, old.server, flow.from}); t.reverse[back] == flow {
+		if back := (tuple{flow.protocol, old.server, flow.from}); t.reverse[back] == flow {
 			delete(t.reverse, back)
 			del(fromServer, back)
 		}
@@ -195,20 +195,20 @@ func (t *pinTable) update(b *batch, routes map[endpoints]pinRoute) error {
 		}
 		t.loaded[flow] = route
 		add(fromClient, flow, route.mark, route.server)
-		if back := (endpoints{flow.protocol, route.server, flow.from}); t.reverse[back] == (endpoints{}) {
+		if back := (tuple{flow.protocol, route.server, flow.from}); t.reverse[back] == (tuple{}) {
 			t.reverse[back] = flow
 			add(fromServer, back, route.mark, flow.to)
 		}
 	}
 	var errs []error
 	for set, elements := range deleted {
-		for some := range slices.Chunk(elements, maxElements) {
-			errs = append(errs, b.conn.SetDeleteElements(set, some))
+		for chunk := range slices.Chunk(elements, maxElements) {
+			errs = append(errs, b.conn.SetDeleteElements(set, chunk))
 		}
 	}
 	for set, elements := range added {
-		for some := range slices.Chunk(elements, maxElements) {
-			errs = append(errs, b.conn.SetAddElements(set, some))
+		for chunk := range slices.Chunk(elements, maxElements) {
+			errs = append(errs, b.conn.SetAddElements(set, chunk))
 		}
 	}
 	return errors.Join(errs...)
@@ -217,7 +217,7 @@ func (t *pinTable) update(b *batch, routes map[endpoints]pinRoute) error {
 // inherit returns the pins in the tables of other processes, such as the one that this process replaces. No other node may be left to repeat them.
 func (t *pinTable) inherit() (records []pinRecord) {
 	names, _ := processTables(t.prefix) // load reports what is wrong
-	conn, err := connect()
+	conn, err := dialNftables()
 	if err != nil {
 		return nil
 	}
@@ -230,7 +230,7 @@ func (t *pinTable) inherit() (records []pinRecord) {
 				if len(e.Key) != 2*n+12 || len(e.Val) != n+4 {
 					continue // another version's
 				}
-				flow := endpoints{e.Key[2*n], addrPortAt(e.Key, e.Key[2*n+4:], n), addrPortAt(e.Key[n:], e.Key[2*n+8:], n)}
+				flow := tuple{e.Key[2*n], addrPortAt(e.Key, e.Key[2*n+4:], n), addrPortAt(e.Key[n:], e.Key[2*n+8:], n)}
 				records = append(records, pinRecord{flow: flow, server: addrPortAt(e.Val, e.Val[n:], n), lifetime: pinLifetime(flow)})
 			}
 		}
@@ -251,7 +251,7 @@ func (f *Forwarder) runPins(ctx context.Context) {
 	var retry, warned time.Time
 	for {
 		now := time.Now()
-		messages, pause := f.pins.announce(now)
+		messages, wait := f.pins.announce(now)
 		for _, b := range messages {
 			f.hooks.Broadcast(b)
 		}
@@ -260,7 +260,7 @@ func (f *Forwarder) runPins(ctx context.Context) {
 				if err.Error() != failure && !errors.Is(err, unix.EPERM) { // the main table has that error, too
 					f.log.Error("cannot load nftables rules; connections may be reset by a failover or by a reload of the ruleset", "error", err)
 				}
-				failure, retry = err.Error(), now.Add(checkEvery)
+				failure, retry = err.Error(), now.Add(checkInterval)
 			}
 		}
 		if f.pins.overflowed() && now.Sub(warned) >= time.Minute {
@@ -272,7 +272,7 @@ func (f *Forwarder) runPins(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-f.pins.wake:
-		case <-time.After(pause):
+		case <-time.After(wait):
 		}
 		time.Sleep(pinTick - time.Since(now))
 	}

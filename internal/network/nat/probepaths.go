@@ -12,20 +12,20 @@ import (
 
 // blockage is what a firewall drops. The zero value means nothing.
 type blockage struct {
-	server netip.AddrPort // one that is affected
-	opens  bool           // the first packet of a new flow; otherwise only that of a flow which continues from another node
+	server   netip.AddrPort // one that is affected
+	newFlows bool           // the first packet of a new flow; otherwise only that of a flow which continues from another node
 }
 
-// examination is the result of probing a service.
-type examination struct {
+// probeResult is the result of probing a service.
+type probeResult struct {
 	blockage
 	tested bool       // the host has routes for some probes
 	client netip.Addr // the firewall has accepted it; invalid = none
 }
 
-// examine probes the paths from some clients to some servers of a service. A server is blocked only if the firewall drops the probes of all clients,
+// probeService probes the paths from some clients to some servers of a service. A server is blocked only if the firewall drops the probes of all clients,
 // because rules for single clients are intentional.
-func (p *prober) examine(s Service, clients []netip.Addr, servers []netip.AddrPort, patience time.Duration) (e examination, err error) {
+func (p *prober) probeService(s Service, clients []netip.Addr, servers []netip.AddrPort, timeout time.Duration) (e probeResult, err error) {
 	var opening, continuing [][]probe
 	for _, server := range servers {
 		var open, byClient, byServer []probe
@@ -49,7 +49,7 @@ func (p *prober) examine(s Service, clients []netip.Addr, servers []netip.AddrPo
 	if e.tested = len(opening) > 0; !e.tested {
 		return e, nil
 	}
-	outcomes, err := p.try(opening, patience)
+	outcomes, err := p.sendGroups(opening, timeout)
 	for i, o := range outcomes {
 		if o.dropped() {
 			e.blockage = blockage{opening[i][0].server, true}
@@ -57,10 +57,10 @@ func (p *prober) examine(s Service, clients []netip.Addr, servers []netip.AddrPo
 			e.client = o.passed.from.Addr()
 		}
 	}
-	if err != nil || e.opens || !s.movable() || len(continuing) == 0 {
+	if err != nil || e.newFlows || !s.canFailOver() || len(continuing) == 0 {
 		return e, err
 	}
-	outcomes, err = p.try(continuing, patience)
+	outcomes, err = p.sendGroups(continuing, timeout)
 	if i := slices.IndexFunc(outcomes, outcome.dropped); i >= 0 {
 		e.server = cmp.Or(continuing[i][0].server, continuing[i][0].from)
 	}
@@ -83,7 +83,7 @@ func (p *prober) firstPacket(s Service, client netip.Addr, server netip.AddrPort
 	}
 	return probe{
 		link: back.LinkIndex, protocol: protocolOf(s.Network), flags: tcpSYN,
-		from: netip.AddrPortFrom(client, probePort), to: at, server: s.reached(Target{Addr: server}, at),
+		from: netip.AddrPortFrom(client, probePort), to: at, server: s.destination(Target{Addr: server}, at),
 	}, true
 }
 
@@ -112,20 +112,20 @@ func (p *prober) forwards(link int, from, to netip.Addr) bool {
 	return ok
 }
 
-// network is a subnet of this host.
-type network struct {
+// subnet is a subnet of this host.
+type subnet struct {
 	prefix netip.Prefix // with the host's address
 	link   int
 }
 
-// networks returns the subnets of this host that have room for other hosts.
-func (p *prober) networks() (all []network) {
+// subnets returns the subnets of this host that have room for other hosts.
+func (p *prober) subnets() (all []subnet) {
 	addrs, _ := p.routes.AddrList(nil, netlink.FAMILY_ALL) // a list that is incomplete is better than none
 	for _, a := range addrs {
 		ip, ok := netip.AddrFromSlice(a.IP)
 		ip = ip.Unmap()
 		if bits, size := a.Mask.Size(); ok && ip.IsGlobalUnicast() && size-bits >= 2 && a.LinkIndex != loopbackIndex {
-			all = append(all, network{netip.PrefixFrom(ip, bits), a.LinkIndex})
+			all = append(all, subnet{netip.PrefixFrom(ip, bits), a.LinkIndex})
 		}
 	}
 	return all
@@ -136,9 +136,9 @@ const maxLikelyClients = 4
 
 // likelyClients returns addresses that clients of a service may have: in the network of its address, or else in the direction of the default
 // route, or else in the networks without its servers, or else in any.
-func (p *prober) likelyClients(s Service, f family, networks []network, servers []netip.AddrPort) []netip.Addr {
-	neighbours := func(of func(network) bool) (all []netip.Addr) {
-		for _, n := range networks {
+func (p *prober) likelyClients(s Service, f family, subnets []subnet, servers []netip.AddrPort) []netip.Addr {
+	neighbors := func(of func(subnet) bool) (all []netip.Addr) {
+		for _, n := range subnets {
 			if !f.has(n.prefix.Addr()) || !of(n) || len(all) == maxLikelyClients {
 				continue
 			}
@@ -153,16 +153,16 @@ func (p *prober) likelyClients(s Service, f family, networks []network, servers 
 		return all
 	}
 	at, _ := s.addressFor(f)
-	if all := neighbours(func(n network) bool { return n.prefix.Contains(at.Addr()) }); len(all) > 0 {
+	if all := neighbors(func(n subnet) bool { return n.prefix.Contains(at.Addr()) }); len(all) > 0 {
 		return all
 	}
-	if r, ok := p.route(f.remote(), nil); ok {
-		return append(neighbours(func(n network) bool { return n.link == r.LinkIndex }), f.remote())
+	if r, ok := p.route(f.remoteAddr(), nil); ok {
+		return append(neighbors(func(n subnet) bool { return n.link == r.LinkIndex }), f.remoteAddr())
 	}
-	if all := neighbours(func(n network) bool { return !n.prefix.Contains(servers[0].Addr()) }); len(all) > 0 {
+	if all := neighbors(func(n subnet) bool { return !n.prefix.Contains(servers[0].Addr()) }); len(all) > 0 {
 		return all
 	}
-	return neighbours(func(network) bool { return true })
+	return neighbors(func(subnet) bool { return true })
 }
 
 // probedServers returns the servers of a family to which the kernel could forward a service: its targets, or else those that may become targets.

@@ -32,14 +32,14 @@ var probeMAC = net.HardwareAddr{2, 'w', 'e', 'i', 'r', 0}
 // interface on which a real one would. The prober's table translates and marks it like a real one, and drops it after the firewall, together with
 // any error that the firewall sends in reply. That table is owned, so it is in place whenever a probe is.
 type prober struct {
-	routes   *netlink.Handle
-	table    *processTable
-	in, out  netlink.Link // the receiving and the sending end; nil = not created
-	socket   int          // -1 = not open
-	secret   [8]byte      // identifies probes
-	last     uint32       // ID of a probe
-	filters  map[int]bool // interfaces that have a filter
-	standIns []*netlink.Rule
+	routes     *netlink.Handle
+	table      *processTable
+	in, out    netlink.Link // the receiving and the sending end; nil = not created
+	socket     int          // -1 = not open
+	secret     [8]byte      // identifies probes
+	lastID     uint32       // ID of a probe
+	filters    map[int]bool // interfaces that have a filter
+	dummyRules []*netlink.Rule
 }
 
 // openProber needs CAP_NET_ADMIN, CAP_NET_RAW, packet sockets, and Linux 5.12.
@@ -94,7 +94,7 @@ func (p *prober) close() {
 	if p.socket >= 0 {
 		_ = unix.Close(p.socket)
 	}
-	for _, r := range p.standIns {
+	for _, r := range p.dummyRules {
 		_ = p.routes.RuleDel(r) // it matches nothing without the veth pair
 	}
 	if p.out != nil {
@@ -130,46 +130,46 @@ const (
 )
 
 func (p *prober) addRules(b *batch) error {
-	hasSecret := func(offset uint32) []expr.Any { return equals(transport(registers, offset, 8), p.secret[:]...) }
-	note := make(map[string][]expr.Any)
+	hasSecret := func(offset uint32) []expr.Any { return equals(loadL4(reg0, offset, 8), p.secret[:]...) }
+	record := make(map[string][]expr.Any)
 	for _, name := range []string{enteredSet, passedSet} {
 		set := &nftables.Set{Table: b.table, Name: name, KeyType: nftables.TypeMark, Dynamic: true, HasTimeout: true, Timeout: 2 * time.Second}
-		if err := b.add(set, nil); err != nil {
+		if err := b.addSet(set, nil); err != nil {
 			return err
 		}
-		note[name] = []expr.Any{
-			transport(registers, probeID, 4),
-			&expr.Dynset{SrcRegKey: registers, SetName: set.Name, SetID: set.ID, Operation: unix.NFT_DYNSET_OP_ADD},
+		record[name] = []expr.Any{
+			loadL4(reg0, probeID, 4),
+			&expr.Dynset{SrcRegKey: reg0, SetName: set.Name, SetID: set.ID, Operation: unix.NFT_DYNSET_OP_ADD},
 		}
 	}
 	drop := verdict(expr.VerdictDrop)
 	arrived := b.conn.AddChain(&nftables.Chain{Name: "arrived", Table: b.table})
 	passed := b.conn.AddChain(&nftables.Chain{Name: "through", Table: b.table})
-	b.rule(b.hook("arriving", nftables.ChainHookPrerouting, beforeDNAT-2), hasSecret(probeSecret), goTo(arrived))
-	b.rule(arrived, []expr.Any{&expr.Immediate{Register: registers, Data: binaryutil.NativeEndian.PutUint32(markOwner | keepsFlag)}}, setMark())
-	b.rule(arrived, note[enteredSet])
+	b.rule(b.natChain("arriving", nftables.ChainHookPrerouting, beforeDNAT-2), hasSecret(probeSecret), goTo(arrived))
+	b.rule(arrived, []expr.Any{&expr.Immediate{Register: reg0, Data: binaryutil.NativeEndian.PutUint32(markOwner | keepClientFlag)}}, setMark())
+	b.rule(arrived, record[enteredSet])
 	for _, f := range families {
-		b.rule(arrived, f.is(), equals(transport(registers, probeTranslate, 1), 1), []expr.Any{
-			transport(registers, probeServer, f.addrBytes), transport(registers+f.words(), probeServerPort, 2),
-			&expr.NAT{Type: expr.NATTypeDestNAT, Family: uint32(f.protocol), RegAddrMin: registers, RegProtoMin: registers + f.words()},
+		b.rule(arrived, f.match(), equals(loadL4(reg0, probeTranslate, 1), 1), []expr.Any{
+			loadL4(reg0, probeServer, f.addrBytes), loadL4(reg0+f.words(), probeServerPort, 2),
+			&expr.NAT{Type: expr.NATTypeDestNAT, Family: uint32(f.protocol), RegAddrMin: reg0, RegProtoMin: reg0 + f.words()},
 		})
 	}
-	b.rule(b.filterAt("leaving", nftables.ChainHookPostrouting, beforeSNAT-2), hasSecret(probeSecret), goTo(passed))
-	b.rule(passed, note[passedSet])
+	b.rule(b.filterChainAt("leaving", nftables.ChainHookPostrouting, beforeSNAT-2), hasSecret(probeSecret), goTo(passed))
+	b.rule(passed, record[passedSet])
 	b.rule(passed, drop)
-	b.rule(b.filterAt("local", nftables.ChainHookInput, beforeTracking), hasSecret(probeSecret), drop)
+	b.rule(b.filterChainAt("local", nftables.ChainHookInput, beforeConntrack), hasSecret(probeSecret), drop)
 
 	// ICMP messages quote the probe. IPv6 redirects have two addresses and one or two options before the quote.
-	errs := b.filterAt("errors", nftables.ChainHookOutput, beforeTracking)
-	b.rule(errs, isProtocol(unix.IPPROTO_ICMP), hasSecret(quotes[0].port+probeSecret), drop)
+	errs := b.filterChainAt("errors", nftables.ChainHookOutput, beforeConntrack)
+	b.rule(errs, isProtocol(unix.IPPROTO_ICMP), hasSecret(icmpLayouts[0].port+probeSecret), drop)
 	for _, options := range []uint32{0, 40, 48} {
-		b.rule(errs, isProtocol(unix.IPPROTO_ICMPV6), hasSecret(quotes[1].port+options+probeSecret), drop)
+		b.rule(errs, isProtocol(unix.IPPROTO_ICMPV6), hasSecret(icmpLayouts[1].port+options+probeSecret), drop)
 	}
 	// A reset acknowledges a SYN, and has the acknowledgment number of any other segment as its sequence number.
 	number := binary.BigEndian.Uint32(p.secret[:])
 	for offset, want := range map[uint32]uint32{4: number, 8: number + 1 + probeSize - tcpHeader} {
 		b.rule(errs, isProtocol(unix.IPPROTO_TCP), hasFlags(tcpRST, tcpRST),
-			equals(transport(registers, offset, 4), binary.BigEndian.AppendUint32(nil, want)...), drop)
+			equals(loadL4(reg0, offset, 4), binary.BigEndian.AppendUint32(nil, want)...), drop)
 	}
 	return nil
 }
@@ -212,8 +212,8 @@ type outcome struct {
 
 func (o outcome) dropped() bool { return o.entered && o.passed == nil }
 
-// try sends groups of probes, and waits until one of each group has passed, or for patience at most. It repeats the other groups once.
-func (p *prober) try(groups [][]probe, patience time.Duration) ([]outcome, error) {
+// sendGroups sends groups of probes, and waits until one of each group has passed, or for patience at most. It repeats the other groups once.
+func (p *prober) sendGroups(groups [][]probe, timeout time.Duration) ([]outcome, error) {
 	type place struct{ group, index int }
 	outcomes, sent := make([]outcome, len(groups)), make(map[uint32]place)
 	for range 2 {
@@ -222,10 +222,10 @@ func (p *prober) try(groups [][]probe, patience time.Duration) ([]outcome, error
 				if err := p.send(group[k]); err != nil {
 					return nil, err
 				}
-				sent[p.last] = place{i, k}
+				sent[p.lastID] = place{i, k}
 			}
 		}
-		for _, wait := range []time.Duration{0, patience / 2} {
+		for _, wait := range []time.Duration{0, timeout / 2} {
 			time.Sleep(wait)
 			for _, name := range []string{enteredSet, passedSet} {
 				elements, err := p.table.conn.GetSetElements(&nftables.Set{Table: p.table.table, Name: name})
@@ -233,7 +233,7 @@ func (p *prober) try(groups [][]probe, patience time.Duration) ([]outcome, error
 					return nil, fmt.Errorf("read the results of probes: %w", err)
 				}
 				for _, e := range elements {
-					if at, ours := sent[uint32(number(e.Key))]; ours {
+					if at, ours := sent[uint32(parseUint(e.Key))]; ours {
 						if outcomes[at.group].entered = true; name == passedSet {
 							outcomes[at.group].passed = &groups[at.group][at.index]
 						}
@@ -252,8 +252,8 @@ func (p *prober) send(r probe) error {
 	if err := p.redirect(r.link); err != nil {
 		return err
 	}
-	p.last++
-	frame := r.frame(p.secret, p.last)
+	p.lastID++
+	frame := r.frame(p.secret, p.lastID)
 	to := &unix.SockaddrLinklayer{Ifindex: p.out.Attrs().Index, Protocol: binary.NativeEndian.Uint16(frame[12:])}
 	if err := unix.Sendto(p.socket, frame, 0, to); err != nil {
 		return fmt.Errorf("send a probe: %w", err)
@@ -261,9 +261,9 @@ func (p *prober) send(r probe) error {
 	return nil
 }
 
-// addStandIn lets the veth pair stand in for a network that the host does not have yet, and returns a client in it. Packets from that client get a
+// addDummySubnet lets the veth pair stand in for a network that the host does not have yet, and returns a client in it. Packets from that client get a
 // default route if the host has no route for them.
-func (p *prober) addStandIn(f family) (client netip.Addr, err error) {
+func (p *prober) addDummySubnet(f family) (client netip.Addr, err error) {
 	const table, priority = replyRoutes + 1, 57000                                             // after the rule for the main table
 	own := netip.MustParsePrefix([...]string{"198.18.87.1/30", "2001:2::5701/126"}[f.index()]) // reserved for benchmarks
 	addr := &netlink.Addr{IPNet: &net.IPNet{IP: own.Addr().AsSlice(), Mask: net.CIDRMask(own.Bits(), own.Addr().BitLen())}, Flags: unix.IFA_F_NODAD}
@@ -274,11 +274,11 @@ func (p *prober) addStandIn(f family) (client netip.Addr, err error) {
 		return own.Addr().Next(), err
 	}
 	out := p.out.Attrs().Index
-	if err := p.routes.RouteAdd(&netlink.Route{Table: table, LinkIndex: out, Priority: out, Dst: f.everywhere()}); err != nil {
+	if err := p.routes.RouteAdd(&netlink.Route{Table: table, LinkIndex: out, Priority: out, Dst: f.defaultPrefix()}); err != nil {
 		return client, err
 	}
 	r := netlink.NewRule()
 	r.Family, r.Priority, r.Table, r.IifName = f.domain(), priority, table, p.in.Attrs().Name
-	p.standIns = append(p.standIns, r)
+	p.dummyRules = append(p.dummyRules, r)
 	return own.Addr().Next(), p.routes.RuleAdd(r)
 }

@@ -74,9 +74,9 @@ func createTable(socket *netlink.Conn, name string, flags uint32) error {
 
 // change runs a transaction. After an error the table must be closed.
 func (t *processTable) change(fill func(*batch) error) error {
-	numbering.Lock()
+	setIDMu.Lock()
 	err := fill(&batch{conn: t.conn, table: t.table})
-	numbering.Unlock()
+	setIDMu.Unlock()
 	if err != nil {
 		return err
 	}
@@ -93,20 +93,20 @@ func (t *processTable) close() {
 	}
 	_ = t.conn.CloseLasting() // deletes an owned table
 	if !t.owned {
-		_ = remove(t.table.Name) // processTables deletes it otherwise
+		_ = removeTable(t.table.Name) // processTables deletes it otherwise
 	}
 }
 
 // processTables returns the names of the tables of running processes that begin with prefix. It deletes those of processes that have ended.
 func processTables(prefix string) (names []string, err error) {
-	conn, err := connect()
+	conn, err := dialNftables()
 	if err != nil {
 		return nil, err
 	}
 	tables, err := conn.ListTablesOfFamily(nftables.TableFamilyINet)
 	for _, t := range tables {
 		if text, unowned := strings.CutPrefix(t.Name, prefix+"_pid"); unowned {
-			if pid, err := strconv.Atoi(text); err == nil && pid > 0 && errors.Is(unix.Kill(pid, 0), unix.ESRCH) && remove(t.Name) == nil {
+			if pid, err := strconv.Atoi(text); err == nil && pid > 0 && errors.Is(unix.Kill(pid, 0), unix.ESRCH) && removeTable(t.Name) == nil {
 				continue
 			}
 		}
@@ -130,43 +130,43 @@ func goTo(chain *nftables.Chain) []expr.Any {
 
 // equals matches if load, which writes the first register, yields want.
 func equals(load expr.Any, want ...byte) []expr.Any {
-	return []expr.Any{load, &expr.Cmp{Op: expr.CmpOpEq, Register: registers, Data: want}}
+	return []expr.Any{load, &expr.Cmp{Op: expr.CmpOpEq, Register: reg0, Data: want}}
 }
 
 // masked compares some bits of the number that load writes to the first register.
 func masked(load expr.Any, mask uint32, op expr.CmpOp, want uint32) []expr.Any {
 	return []expr.Any{
 		load,
-		&expr.Bitwise{SourceRegister: registers, DestRegister: registers, Len: 4, Mask: binaryutil.NativeEndian.PutUint32(mask), Xor: make([]byte, 4)},
-		&expr.Cmp{Op: op, Register: registers, Data: binaryutil.NativeEndian.PutUint32(want)},
+		&expr.Bitwise{SourceRegister: reg0, DestRegister: reg0, Len: 4, Mask: binaryutil.NativeEndian.PutUint32(mask), Xor: make([]byte, 4)},
+		&expr.Cmp{Op: op, Register: reg0, Data: binaryutil.NativeEndian.PutUint32(want)},
 	}
 }
 
 func isProtocol(protocol byte) []expr.Any {
-	return equals(&expr.Meta{Key: expr.MetaKeyL4PROTO, Register: registers}, protocol)
+	return equals(&expr.Meta{Key: expr.MetaKeyL4PROTO, Register: reg0}, protocol)
 }
 
 // isForwarded matches the packets of flows that have a mark of this package.
 func isForwarded() []expr.Any {
-	return masked(&expr.Ct{Key: expr.CtKeyMARK, Register: registers}, ownerMask, expr.CmpOpEq, markOwner)
+	return masked(&expr.Ct{Key: expr.CtKeyMARK, Register: reg0}, ownerMask, expr.CmpOpEq, markOwner)
 }
 
 // hasStatus matches the packets of flows that have at least one of some status bits.
 func hasStatus(bits uint32) []expr.Any {
-	return masked(&expr.Ct{Key: expr.CtKeySTATUS, Register: registers}, bits, expr.CmpOpNeq, 0)
+	return masked(&expr.Ct{Key: expr.CtKeySTATUS, Register: reg0}, bits, expr.CmpOpNeq, 0)
 }
 
 // lookUp replaces the key in the first registers by its value in a map. The rule ends if there is none.
 func lookUp(set *nftables.Set) []expr.Any {
-	return []expr.Any{&expr.Lookup{SourceRegister: registers, DestRegister: registers, IsDestRegSet: true, SetName: set.Name, SetID: set.ID}}
+	return []expr.Any{&expr.Lookup{SourceRegister: reg0, DestRegister: reg0, IsDestRegSet: true, SetName: set.Name, SetID: set.ID}}
 }
 
 // setMark makes the first register the mark of the flow.
 func setMark() []expr.Any {
-	return []expr.Any{&expr.Ct{Key: expr.CtKeyMARK, Register: registers, SourceRegister: true}}
+	return []expr.Any{&expr.Ct{Key: expr.CtKeyMARK, Register: reg0, SourceRegister: true}}
 }
 
-// transport loads bytes at an offset from the start of the transport header.
-func transport(register, offset, size uint32) expr.Any {
+// loadL4 loads bytes at an offset from the start of the transport header.
+func loadL4(register, offset, size uint32) expr.Any {
 	return &expr.Payload{DestRegister: register, Base: expr.PayloadBaseTransportHeader, Offset: offset, Len: size}
 }

@@ -17,8 +17,8 @@ type portRange struct {
 	first, last uint16
 }
 
-// fewPorts is how many ports are elements of a map, one by one. A longer range has a rule, which costs each new connection a little.
-const fewPorts = 32
+// maxMapPorts is how many ports are elements of a map, one by one. A longer range has a rule, which costs each new connection a little.
+const maxMapPorts = 32
 
 // rangesOf splits addresses into single ones and longer ranges.
 func rangesOf(all []netip.AddrPort) (single []netip.AddrPort, long []portRange) {
@@ -27,7 +27,7 @@ func rangesOf(all []netip.AddrPort) (single []netip.AddrPort, long []portRange) 
 		for end < len(all) && all[end].Addr() == all[start].Addr() && all[end].Port() == all[end-1].Port()+1 && all[end].Port() != 0 {
 			end++
 		}
-		if end-start > fewPorts {
+		if end-start > maxMapPorts {
 			long = append(long, portRange{all[start].Addr(), all[start].Port(), all[end-1].Port()})
 		} else {
 			single = append(single, all[start:end]...)
@@ -37,19 +37,19 @@ func rangesOf(all []netip.AddrPort) (single []netip.AddrPort, long []portRange) 
 	return single, long
 }
 
-// matches matches packets of a protocol with such a port at an offset of their header.
-func (r portRange) matches(network string, offset uint32) []expr.Any {
+// match matches packets of a protocol with such a port at an offset of their header.
+func (r portRange) match(network string, offset uint32) []expr.Any {
 	return []expr.Any{
-		&expr.Meta{Key: expr.MetaKeyL4PROTO, Register: registers},
-		&expr.Cmp{Op: expr.CmpOpEq, Register: registers, Data: []byte{protocolOf(network)}},
-		&expr.Payload{DestRegister: registers, Base: expr.PayloadBaseTransportHeader, Offset: offset, Len: 2},
-		r.among(),
+		&expr.Meta{Key: expr.MetaKeyL4PROTO, Register: reg0},
+		&expr.Cmp{Op: expr.CmpOpEq, Register: reg0, Data: []byte{protocolOf(network)}},
+		&expr.Payload{DestRegister: reg0, Base: expr.PayloadBaseTransportHeader, Offset: offset, Len: 2},
+		r.contains(),
 	}
 }
 
-// among matches a port in the first register.
-func (r portRange) among() expr.Any {
-	return &expr.Range{Op: expr.CmpOpEq, Register: registers, FromData: binaryutil.BigEndian.PutUint16(r.first), ToData: binaryutil.BigEndian.PutUint16(r.last)}
+// contains matches a port in the first register.
+func (r portRange) contains() expr.Any {
+	return &expr.Range{Op: expr.CmpOpEq, Register: reg0, FromData: binaryutil.BigEndian.PutUint16(r.first), ToData: binaryutil.BigEndian.PutUint16(r.last)}
 }
 
 func protocolOf(network string) byte {
@@ -70,13 +70,13 @@ func (b *batch) portSet(name string, ranges []portRange) (*nftables.Set, error) 
 			merged = append(merged, r)
 		}
 	}
-	var known []nftables.SetElement
+	var elements []nftables.SetElement
 	for _, r := range merged {
-		known = append(known, nftables.SetElement{Key: binaryutil.BigEndian.PutUint16(r.first)})
+		elements = append(elements, nftables.SetElement{Key: binaryutil.BigEndian.PutUint16(r.first)})
 		if r.last < 1<<16-1 {
-			known = append(known, nftables.SetElement{Key: binaryutil.BigEndian.PutUint16(r.last + 1), IntervalEnd: true})
+			elements = append(elements, nftables.SetElement{Key: binaryutil.BigEndian.PutUint16(r.last + 1), IntervalEnd: true})
 		}
 	}
 	set := &nftables.Set{Table: b.table, Name: name, KeyType: nftables.TypeInetService, Interval: true}
-	return set, b.add(set, known)
+	return set, b.addSet(set, elements)
 }

@@ -41,7 +41,7 @@ func TestPortRanges(t *testing.T) {
 	}
 	f := New("weir_test", slog.New(slog.NewTextHandler(t.Output(), nil)))
 	f.Set(services)
-	f.addressCame(balancer.Addr)
+	f.onAddressAdded(balancer.Addr)
 	balancer.Do(func() { f.step(time.Now()) })
 	for _, network := range []string{"tcp", "udp"} {
 		for _, port := range []string{":65400", ":65535", ":3050"} {

@@ -62,12 +62,12 @@ func (r *ReplyRouting) Install(forwards bool) error {
 	// The table comes first: a process that stops leaves the routing rules in place if it sees the table.
 	if !r.table.present() || want.forwards != r.rules.forwards || !slices.Equal(want.foreign, r.rules.foreign) {
 		if err := r.load(want); err != nil {
-			return fmt.Errorf("%w%s", err, hint(err))
+			return fmt.Errorf("%w%s", err, errorHint(err))
 		}
 	}
 	for i, f := range families {
 		err := routeReplies(h, f, existing[i])
-		if err != nil && (f.protocol == unix.NFPROTO_IPV4 || isOff("net/ipv6/conf/lo/disable_ipv6")) { // the file is missing without IPv6
+		if err != nil && (f.protocol == unix.NFPROTO_IPV4 || sysctlOff("net/ipv6/conf/lo/disable_ipv6")) { // the file is missing without IPv6
 			return fmt.Errorf("add the routing table %d and its rules: %w", replyRoutes, err)
 		}
 	}
@@ -96,36 +96,36 @@ func (r *ReplyRouting) load(want replyRules) error {
 // markReplies marks packets as late as possible: after other chains have restored marks, translated addresses, and checked the reverse path.
 // Kernels with owned tables can also tell the wildcard listeners of other transparent proxies apart.
 func (b *batch) markReplies(want replyRules, knowsWildcards bool) {
-	socket := func(key expr.SocketKey) []expr.Any { return equals(&expr.Socket{Key: key, Register: registers}, 1) }
-	arriving := b.filterAt("arriving", nftables.ChainHookPrerouting, math.MaxInt32-1)
+	socket := func(key expr.SocketKey) []expr.Any { return equals(&expr.Socket{Key: key, Register: reg0}, 1) }
+	prerouting := b.filterChainAt("arriving", nftables.ChainHookPrerouting, math.MaxInt32-1)
 	replies := b.conn.AddChain(&nftables.Chain{Name: "replies", Table: b.table})
 	if want.forwards {
-		b.rule(arriving, isForwarded(), verdict(expr.VerdictAccept))
+		b.rule(prerouting, isForwarded(), verdict(expr.VerdictAccept))
 	}
-	b.rule(arriving, socket(expr.SocketKeyTransparent), goTo(replies))
+	b.rule(prerouting, socket(expr.SocketKeyTransparent), goTo(replies))
 	if knowsWildcards {
 		b.rule(replies, socket(expr.SocketKeyWildcard), verdict(expr.VerdictAccept))
 	}
 	for _, m := range want.foreign {
-		b.rule(replies, m.family.is(), masked(&expr.Meta{Key: expr.MetaKeyMARK, Register: registers}, m.mask, expr.CmpOpEq, m.mark&m.mask),
+		b.rule(replies, m.family.match(), masked(&expr.Meta{Key: expr.MetaKeyMARK, Register: reg0}, m.mask, expr.CmpOpEq, m.mark&m.mask),
 			verdict(expr.VerdictAccept))
 	}
 	b.rule(replies, []expr.Any{
-		&expr.Immediate{Register: registers, Data: binaryutil.NativeEndian.PutUint32(replyMark)},
-		&expr.Meta{Key: expr.MetaKeyMARK, Register: registers, SourceRegister: true},
+		&expr.Immediate{Register: reg0, Data: binaryutil.NativeEndian.PutUint32(replyMark)},
+		&expr.Meta{Key: expr.MetaKeyMARK, Register: reg0, SourceRegister: true},
 	})
 }
 
 // foreignMarks returns the marks with which packets are delivered to this host already. Such packets keep their mark.
 func foreignMarks(h *netlink.Handle, f family, rules []netlink.Rule) (all []foreignMark) {
-	if f.protocol == unix.NFPROTO_IPV4 && isOn("net/ipv4/conf/all/src_valid_mark") {
+	if f.protocol == unix.NFPROTO_IPV4 && sysctlOn("net/ipv4/conf/all/src_valid_mark") {
 		return nil // the reverse path check drops packets with those marks
 	}
 	for _, r := range rules {
 		if r.Mark == 0 || r.Mark == replyMark || r.Invert {
 			continue
 		}
-		routes, err := h.RouteGetWithOptions(f.remote().AsSlice(), &netlink.RouteGetOptions{Mark: r.Mark})
+		routes, err := h.RouteGetWithOptions(f.remoteAddr().AsSlice(), &netlink.RouteGetOptions{Mark: r.Mark})
 		if err != nil || len(routes) == 0 || routes[0].Type != unix.RTN_LOCAL {
 			continue
 		}
@@ -152,12 +152,12 @@ func (f family) replyRouting() (*netlink.Route, []*netlink.Rule) {
 	}
 	return &netlink.Route{
 		Table: replyRoutes, Type: unix.RTN_LOCAL, Scope: netlink.SCOPE_HOST, Protocol: unix.RTPROT_KERNEL,
-		LinkIndex: loopbackIndex, Dst: f.everywhere(),
+		LinkIndex: loopbackIndex, Dst: f.defaultPrefix(),
 	}, rules
 }
 
-// everywhere is the destination of a default route.
-func (f family) everywhere() *net.IPNet {
+// defaultPrefix is the destination of a default route.
+func (f family) defaultPrefix() *net.IPNet {
 	return &net.IPNet{IP: make(net.IP, f.addrBytes), Mask: make(net.IPMask, f.addrBytes)}
 }
 

@@ -16,7 +16,7 @@ import (
 // reset is one side of a deleted connection.
 type reset struct {
 	local, peer netip.AddrPort
-	forget      bool // conntrack's entry for the SYN would keep a client from using its port again
+	deleteEntry bool // conntrack's entry for the SYN would keep a client from using its port again
 }
 
 // resets appends the sides of a flow that may be waiting. A server that sees the client's address would not send its ACK to this machine.
@@ -31,8 +31,8 @@ func (f *flow) resets(to []reset) []reset {
 	return to
 }
 
-// noteResets lists the connections to some servers, before these are deleted.
-func (f *Forwarder) noteResets(servers []server) error {
+// queueResets lists the connections to some servers, before these are deleted.
+func (f *Forwarder) queueResets(servers []server) error {
 	ending := make(map[uint32]bool) // by the number of the server
 	for _, s := range servers {
 		n, known := f.marks.numbers[s]
@@ -43,9 +43,9 @@ func (f *Forwarder) noteResets(servers []server) error {
 	if len(ending) == 0 {
 		return nil
 	}
-	return eachFlow(func(each *flow) {
-		if ending[each.mark&numberMask] {
-			f.resets = each.resets(f.resets)
+	return eachFlow(func(fl *flow) {
+		if ending[fl.mark&numberMask] {
+			f.resets = fl.resets(f.resets)
 		}
 	})
 }
@@ -75,32 +75,32 @@ func sockaddrOf(a netip.AddrPort) unix.Sockaddr {
 	return &unix.SockaddrInet6{Addr: a.Addr().As16(), Port: int(a.Port())}
 }
 
-// resetsAtOnce is how long the forwarder sends resets before it looks for other work, such as a change of the rules.
-const resetsAtOnce = 20 * time.Millisecond
+// resetTimeSlice is how long the forwarder sends resets before it looks for other work, such as a change of the rules.
+const resetTimeSlice = 20 * time.Millisecond
 
-// lastResets is how long it sends them when weir stops.
-const lastResets = 2 * time.Second
+// shutdownResetTime is how long it sends them when weir stops.
+const shutdownResetTime = 2 * time.Second
 
-// forgetResetAfter is how long a peer has for its ACK. That is less than a client takes to repeat a SYN.
-const forgetResetAfter = 500 * time.Millisecond
+// resetEntryLifetime is how long a peer has for its ACK. That is less than a client takes to repeat a SYN.
+const resetEntryLifetime = 500 * time.Millisecond
 
 // sentResets are entries of conntrack that are to be deleted at a time.
 type sentResets struct {
-	entries []endpoints
+	entries []tuple
 	at      time.Time
 }
 
 // sendResets sends those that are due for a time at most, and returns when to call it again.
-func (f *Forwarder) sendResets(limit time.Duration) (pause time.Duration) {
-	var sent []endpoints
+func (f *Forwarder) sendResets(limit time.Duration) (wait time.Duration) {
+	var sent []tuple
 	for end := time.Now().Add(limit); len(f.resets) > 0 && time.Now().Before(end); f.resets = f.resets[1:] {
 		r := f.resets[0]
-		if r.send(); r.forget {
-			sent = append(sent, endpoints{unix.IPPROTO_TCP, r.local, r.peer})
+		if r.send(); r.deleteEntry {
+			sent = append(sent, tuple{unix.IPPROTO_TCP, r.local, r.peer})
 		}
 	}
 	if len(sent) > 0 {
-		f.sent = append(f.sent, sentResets{sent, time.Now().Add(forgetResetAfter)})
+		f.sent = append(f.sent, sentResets{sent, time.Now().Add(resetEntryLifetime)})
 	}
 	for ; len(f.sent) > 0 && time.Now().After(f.sent[0].at); f.sent = f.sent[1:] {
 		_ = deleteFlows(f.sent[0].entries) // they expire by themselves, too
@@ -112,5 +112,5 @@ func (f *Forwarder) sendResets(limit time.Duration) (pause time.Duration) {
 		return time.Until(f.sent[0].at)
 	}
 	f.resets, f.sent = nil, nil
-	return checkEvery
+	return checkInterval
 }

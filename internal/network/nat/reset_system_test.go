@@ -57,7 +57,7 @@ func TestResets(t *testing.T) {
 	} {
 		for how, end := range ends {
 			f := New("weir_test", slog.New(slog.NewTextHandler(t.Output(), nil)))
-			f.Count(map[Server]Account{{s.Name, s.Targets[0].Addr}: new(notes)}, func() bool { return false })
+			f.Count(map[Server]Account{{s.Name, s.Targets[0].Addr}: new(recordingCounters)}, func() bool { return false })
 			f.Set([]Service{s})
 			balancer.Do(func() { f.step(time.Now()) })
 			sides := silentConnection(t, client, s.Addrs[0].String(), l)

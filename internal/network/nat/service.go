@@ -32,7 +32,7 @@ type Service struct {
 	// NoEvents saves the kernel's events of new flows. Accounts hear only of those that a comparison finds open, and get no records.
 	NoEvents bool
 
-	came time.Time // when the address last came, with UDP and Continued
+	addedAt time.Time // when the address last came, with UDP and Continued
 
 	blocked [2]bool // by family: the firewall drops new flows, so the process gets them
 
@@ -54,8 +54,8 @@ func (s Service) takesNewFlows() bool {
 	return slices.ContainsFunc(s.Targets, func(t Target) bool { return !s.blocked[familyOf(t.Addr.Addr()).index()] })
 }
 
-// reached returns the address of a server that gets the flows to one of the service's addresses.
-func (s Service) reached(t Target, at netip.AddrPort) netip.AddrPort {
+// destination returns the address of a server that gets the flows to one of the service's addresses.
+func (s Service) destination(t Target, at netip.AddrPort) netip.AddrPort {
 	if s.KeepPort {
 		return netip.AddrPortFrom(t.Addr.Addr(), at.Port())
 	}
@@ -78,8 +78,8 @@ const (
 	SourcePort      // the client's address and port
 )
 
-// equal reports whether the same rules are wanted. No list at all differs from an empty one.
-func equal(a, b []Service) bool {
+// equalServices reports whether the same rules are wanted. No list at all differs from an empty one.
+func equalServices(a, b []Service) bool {
 	return (a == nil) == (b == nil) && slices.EqualFunc(a, b, Service.equal)
 }
 

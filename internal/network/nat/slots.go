@@ -18,13 +18,13 @@ func slotsOf(targets []Target, h Hash) []int {
 		return nil
 	}
 	if h == Random || len(targets) == 1 {
-		return sharesOf(targets)
+		return weightedSlots(targets)
 	}
-	return hashed(targets)
+	return rendezvousSlots(targets)
 }
 
-// sharesOf gives each target slots in proportion to its weight, as few as that needs.
-func sharesOf(targets []Target) (slots []int) {
+// weightedSlots gives each target slots in proportion to its weight, as few as that needs.
+func weightedSlots(targets []Target) (slots []int) {
 	divisor, sum := 0, 0
 	for _, t := range targets {
 		divisor, sum = gcd(divisor, t.Weight), sum+t.Weight
@@ -48,9 +48,9 @@ func gcd(a, b int) int {
 	return a
 }
 
-// hashed gives each slot to the target with the highest score for it, so that a target that comes or goes moves only its own share. The order of
+// rendezvousSlots gives each slot to the target with the highest score for it, so that a target that comes or goes moves only its own share. The order of
 // the targets does not matter.
-func hashed(targets []Target) []int {
+func rendezvousSlots(targets []Target) []int {
 	hashes := make([]uint64, len(targets))
 	equals := make(map[int][]int) // targets by weight: among these, the highest random number wins, which saves most logarithms
 	for i, t := range targets {

@@ -27,7 +27,7 @@ func shares(slots []int, n int) []int {
 	return counts
 }
 
-func TestShares(t *testing.T) {
+func TestWeightedSlots(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct{ weights, want []int }{
 		{[]int{1}, []int{1}},
@@ -45,8 +45,8 @@ func TestShares(t *testing.T) {
 	}
 }
 
-// TestHashed checks with random weights that shares are as the weights say, and that a target which leaves moves only its own slots.
-func TestHashed(t *testing.T) {
+// TestRendezvousSlots checks with random weights that shares are as the weights say, and that a target which leaves moves only its own slots.
+func TestRendezvousSlots(t *testing.T) {
 	t.Parallel()
 	random := rand.New(rand.NewPCG(1, 2))
 	for range 20 {
@@ -92,7 +92,7 @@ func TestMarks(t *testing.T) {
 	t.Parallel()
 	m := newMarks("weir_test")
 	a, b := server{"db", addr("10.0.0.1:1")}, server{"db", addr("10.0.0.2:1")}
-	m.restore(a, markOwner|keepsFlag|numberMask)
+	m.restore(a, markOwner|keepClientFlag|numberMask)
 	m.last = numberMask - 1
 	m.restore(b, 7) // of somebody else
 	if first, second := m.of(a), m.of(b); first != markOwner|numberMask || second != markOwner|1 || m.of(b) != second {
@@ -100,8 +100,8 @@ func TestMarks(t *testing.T) {
 	}
 }
 
-// TestWarnOfPorts checks that the log names a server once before the ports for it run out.
-func TestWarnOfPorts(t *testing.T) {
+// TestWarnPortExhaustion checks that the log names a server once before the ports for it run out.
+func TestWarnPortExhaustion(t *testing.T) {
 	t.Parallel()
 	var log strings.Builder
 	f := New("weir_test", slog.New(slog.NewTextHandler(&log, nil)))
@@ -109,10 +109,10 @@ func TestWarnOfPorts(t *testing.T) {
 		c := make(portCount)
 		for range n {
 			c.add(&flow{protocol: unix.IPPROTO_UDP, server: addr("10.0.0.1:53")})
-			c.add(&flow{protocol: unix.IPPROTO_UDP, server: addr("10.0.0.2:53"), mark: keepsFlag})
+			c.add(&flow{protocol: unix.IPPROTO_UDP, server: addr("10.0.0.2:53"), mark: keepClientFlag})
 			c.add(&flow{protocol: unix.IPPROTO_TCP, server: addr("10.0.0.3:53"), state: timeWait})
 		}
-		f.warnOfPorts(c)
+		f.warnPortExhaustion(c)
 	}
 	if strings.Count(log.String(), "10.0.0.1:53") != 2 || strings.Count(log.String(), "\n") != 2 {
 		t.Errorf("want two lines: %s", log.String())

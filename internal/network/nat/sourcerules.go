@@ -18,12 +18,12 @@ type sourceRule struct {
 // Rerouted names the addresses of this machine, among those of entrypoints, whose answers take other routes if the kernel forwards. The kernel
 // chooses the route of an answer while that still has the address of the server. An invalid or unspecified address stands for all of the machine.
 func Rerouted(entrypoints []netip.Addr) (all []Lack) {
-	here, err := localAddrs()
+	local, err := localAddrs()
 	if err != nil {
 		return nil
 	}
 	for _, r := range sourceRules() {
-		for addr := range here {
+		for addr := range local {
 			if r.from.Contains(addr) && slices.ContainsFunc(entrypoints, func(e netip.Addr) bool {
 				return !e.IsValid() || e == addr || e.IsUnspecified() && e.Is4() == addr.Is4()
 			}) {
@@ -50,8 +50,8 @@ func sourceRules() (all []sourceRule) {
 		return nil
 	}
 	for _, r := range rules {
-		usual := r.Table == unix.RT_TABLE_UNSPEC || r.Table == unix.RT_TABLE_MAIN || r.Table == unix.RT_TABLE_LOCAL
-		if usual || r.Src == nil || r.Mark != 0 || r.IifName != "" {
+		standard := r.Table == unix.RT_TABLE_UNSPEC || r.Table == unix.RT_TABLE_MAIN || r.Table == unix.RT_TABLE_LOCAL
+		if standard || r.Src == nil || r.Mark != 0 || r.IifName != "" {
 			continue
 		}
 		if from, err := netip.ParsePrefix(r.Src.String()); err == nil {

@@ -11,20 +11,20 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// sourcesEvery is how often the forwarder looks whether routes name other addresses.
-const sourcesEvery = time.Minute
+// sourceCheckInterval is how often the forwarder looks whether routes name other addresses.
+const sourceCheckInterval = time.Minute
 
 // sources has the address of this machine that each server of IPv4 is to see, an invalid one if that is the one that masquerading chooses.
 type sources map[netip.Addr]netip.Addr
 
-// findSources looks up what is not known, and everything after a while. It reports whether that has changed something.
-func (f *Forwarder) findSources(all []Service, now time.Time) (changed bool) {
+// updateSources looks up what is not known, and everything after a while. It reports whether that has changed something.
+func (f *Forwarder) updateSources(all []Service, now time.Time) (changed bool) {
 	before := f.sources
-	if now.Sub(f.routed) >= sourcesEvery {
-		f.sources, f.routed = make(sources), now
+	if now.Sub(f.sourcesChecked) >= sourceCheckInterval {
+		f.sources, f.sourcesChecked = make(sources), now
 	}
 	var unknown []netip.Addr
-	for addr := range addrsOf(families[0], all, hidesClients) {
+	for addr := range serverAddrs(families[0], all, usesSNAT) {
 		if _, known := f.sources[addr]; !known {
 			unknown = append(unknown, addr)
 		}
@@ -41,7 +41,7 @@ func (f *Forwarder) findSources(all []Service, now time.Time) (changed bool) {
 	return changed
 }
 
-func hidesClients(s Service) bool { return !s.KeepClient && !s.Direct }
+func usesSNAT(s Service) bool { return !s.KeepClient && !s.Direct }
 
 // routedSources asks the kernel for the address that connections of this machine itself have: a route may name it. Masquerading ignores that.
 func routedSources(servers []netip.Addr) sources {
@@ -66,15 +66,15 @@ func routedSources(servers []netip.Addr) sources {
 			next = gateway.Unmap()
 		}
 		source, ok := netip.AddrFromSlice(routes[0].Src)
-		if source = source.Unmap(); ok && source != server && source != masqueraded(addrs, routes[0].LinkIndex, next) {
+		if source = source.Unmap(); ok && source != server && source != masqueradeAddr(addrs, routes[0].LinkIndex, next) {
 			found[server] = source
 		}
 	}
 	return found
 }
 
-// masqueraded returns the address that masquerading chooses for packets to a host on a link: the first one in the same network, or else the first.
-func masqueraded(addrs []netlink.Addr, link int, next netip.Addr) (first netip.Addr) {
+// masqueradeAddr returns the address that masquerading chooses for packets to a host on a link: the first one in the same network, or else the first.
+func masqueradeAddr(addrs []netlink.Addr, link int, next netip.Addr) (first netip.Addr) {
 	for _, a := range addrs {
 		addr, ok := netip.AddrFromSlice(a.IP)
 		if !ok || a.LinkIndex != link || a.Flags&unix.IFA_F_SECONDARY != 0 || a.Scope != unix.RT_SCOPE_UNIVERSE {
@@ -90,26 +90,26 @@ func masqueraded(addrs []netlink.Addr, link int, next netip.Addr) (first netip.A
 	return first
 }
 
-// hideClients gives flows an address of this machine as their source, so that answers come back here.
-func (b *batch) hideClients(leaving *nftables.Chain, services []Service) error {
+// masquerade gives flows an address of this machine as their source, so that answers come back here.
+func (b *batch) masquerade(postrouting *nftables.Chain, services []Service) error {
 	f := families[0]
-	var known []nftables.SetElement
-	for addr := range addrsOf(f, services, hidesClients) {
+	var elements []nftables.SetElement
+	for addr := range serverAddrs(f, services, usesSNAT) {
 		if source := b.sources[addr]; source.IsValid() {
-			known = append(known, nftables.SetElement{Key: addr.AsSlice(), Val: source.AsSlice()})
+			elements = append(elements, nftables.SetElement{Key: addr.AsSlice(), Val: source.AsSlice()})
 		}
 	}
-	if len(known) > 0 {
+	if len(elements) > 0 {
 		set := &nftables.Set{Table: b.table, Name: "sources_" + f.name, IsMap: true, KeyType: f.addr, DataType: f.addr}
-		if err := b.add(set, known); err != nil {
+		if err := b.addSet(set, elements); err != nil {
 			return err
 		}
-		b.conn.AddRule(&nftables.Rule{Table: b.table, Chain: leaving, Exprs: slices.Concat(f.is(), hasMark(markOwner), []expr.Any{
-			&expr.Payload{DestRegister: registers, Base: expr.PayloadBaseNetworkHeader, Offset: f.target, Len: f.addrBytes},
-			&expr.Lookup{SourceRegister: registers, DestRegister: registers, IsDestRegSet: true, SetName: set.Name, SetID: set.ID},
-			&expr.NAT{Type: expr.NATTypeSourceNAT, Family: uint32(f.protocol), RegAddrMin: registers, FullyRandom: true},
+		b.conn.AddRule(&nftables.Rule{Table: b.table, Chain: postrouting, Exprs: slices.Concat(f.match(), hasMark(markOwner), []expr.Any{
+			&expr.Payload{DestRegister: reg0, Base: expr.PayloadBaseNetworkHeader, Offset: f.dest, Len: f.addrBytes},
+			&expr.Lookup{SourceRegister: reg0, DestRegister: reg0, IsDestRegSet: true, SetName: set.Name, SetID: set.ID},
+			&expr.NAT{Type: expr.NATTypeSourceNAT, Family: uint32(f.protocol), RegAddrMin: reg0, FullyRandom: true},
 		})})
 	}
-	b.conn.AddRule(&nftables.Rule{Table: b.table, Chain: leaving, Exprs: append(hasMark(markOwner), &expr.Masq{FullyRandom: true})})
+	b.conn.AddRule(&nftables.Rule{Table: b.table, Chain: postrouting, Exprs: append(hasMark(markOwner), &expr.Masq{FullyRandom: true})})
 	return nil
 }

@@ -37,7 +37,7 @@ func TestSources(t *testing.T) {
 	} {
 		runLine(t, balancer, "ip route replace "+tt.route)
 		balancer.Do(func() { f.step(now) })
-		now = now.Add(sourcesEvery)
+		now = now.Add(sourceCheckInterval)
 		conn, err := client.Dial(t.Context(), "tcp", "10.99.0.1:81")
 		if err != nil {
 			t.Fatal(err)

@@ -10,9 +10,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// dropStrays drops what conntrack cannot assign to a connection, such as a packet that comes much too late. It does not translate such a packet.
+// dropInvalid drops what conntrack cannot assign to a connection, such as a packet that comes much too late. It does not translate such a packet.
 // Whoever gets it, this machine or a client, would answer with a reset, and the connection would end.
-func (b *batch) dropStrays(services []Service) error {
+func (b *batch) dropInvalid(services []Service) error {
 	var ports [2][]portRange // of servers, in the source, and of entrypoints, in the destination
 	for _, s := range services {
 		if s.Network != "tcp" {
@@ -30,95 +30,95 @@ func (b *batch) dropStrays(services []Service) error {
 			ports[0] = append(ports[0], long...)
 		}
 	}
-	here := b.filter("strays", nftables.ChainHookInput)
+	input := b.filterChain("strays", nftables.ChainHookInput)
 	for i, name := range []string{"server_ports", "entrypoint_ports"} {
 		set, err := b.portSet(name, ports[i])
 		if err != nil {
 			return err
 		}
-		b.conn.AddRule(&nftables.Rule{Table: b.table, Chain: here, Exprs: slices.Concat(isStray(), []expr.Any{
-			&expr.Payload{DestRegister: registers, Base: expr.PayloadBaseTransportHeader, Offset: uint32(2 * i), Len: 2},
-			&expr.Lookup{SourceRegister: registers, SetName: set.Name, SetID: set.ID},
+		b.conn.AddRule(&nftables.Rule{Table: b.table, Chain: input, Exprs: slices.Concat(isInvalidTCP(), []expr.Any{
+			&expr.Payload{DestRegister: reg0, Base: expr.PayloadBaseTransportHeader, Offset: uint32(2 * i), Len: 2},
+			&expr.Lookup{SourceRegister: reg0, SetName: set.Name, SetID: set.ID},
 			&expr.Verdict{Kind: expr.VerdictDrop}})})
 	}
-	return errors.Join(b.dropPassing(families[0], services), b.dropPassing(families[1], services))
+	return errors.Join(b.dropForwardedInvalid(families[0], services), b.dropForwardedInvalid(families[1], services))
 }
 
 // beforeFirewall is the priority of the chain for forwarded packets, which sets marks that firewalls may look at.
 const beforeFirewall = -140
 
-// forwardedStrays returns the chain for strays that this machine forwards. Even an empty chain in the way of all packets costs a tenth of what
+// invalidChain returns the chain for strays that this machine forwards. Even an empty chain in the way of all packets costs a tenth of what
 // their translation does, so there is one at most, with one rule, and none before it is needed.
-func (b *batch) forwardedStrays() *nftables.Chain {
-	if b.strays == nil {
-		b.strays = b.conn.AddChain(&nftables.Chain{Name: "passing_strays", Table: b.table})
-		b.firsts = b.conn.AddChain(&nftables.Chain{Name: "passing_firsts", Table: b.table})
-		state := &expr.Ct{Key: expr.CtKeySTATE, Register: registers}
-		b.rule(b.filterAt("passing", nftables.ChainHookForward, beforeFirewall),
-			masked(state, expr.CtStateBitINVALID|expr.CtStateBitNEW, expr.CmpOpNeq, 0), goTo(b.firsts))
-		b.rule(b.firsts, isStray(), goTo(b.strays))
-		b.rule(b.firsts, hasStatus(confirmed|translated), verdict(expr.VerdictReturn))
-		b.rule(b.firsts, isForwarded(), verdict(expr.VerdictReturn))
-		b.rule(b.firsts, isProtocol(unix.IPPROTO_TCP), hasFlags(tcpSYN, tcpSYN), verdict(expr.VerdictReturn))
+func (b *batch) invalidChain() *nftables.Chain {
+	if b.invalid == nil {
+		b.invalid = b.conn.AddChain(&nftables.Chain{Name: "passing_strays", Table: b.table})
+		b.midstream = b.conn.AddChain(&nftables.Chain{Name: "passing_firsts", Table: b.table})
+		state := &expr.Ct{Key: expr.CtKeySTATE, Register: reg0}
+		b.rule(b.filterChainAt("passing", nftables.ChainHookForward, beforeFirewall),
+			masked(state, expr.CtStateBitINVALID|expr.CtStateBitNEW, expr.CmpOpNeq, 0), goTo(b.midstream))
+		b.rule(b.midstream, isInvalidTCP(), goTo(b.invalid))
+		b.rule(b.midstream, hasStatus(statusConfirmed|statusDNAT), verdict(expr.VerdictReturn))
+		b.rule(b.midstream, isForwarded(), verdict(expr.VerdictReturn))
+		b.rule(b.midstream, isProtocol(unix.IPPROTO_TCP), hasFlags(tcpSYN, tcpSYN), verdict(expr.VerdictReturn))
 	}
-	return b.strays
+	return b.invalid
 }
 
-// forwardedFirsts returns the chain for the first forwarded packet of a flow that no rule has handled yet, unless it opens a TCP connection.
-func (b *batch) forwardedFirsts() *nftables.Chain {
-	b.forwardedStrays()
-	return b.firsts
+// midstreamChain returns the chain for the first forwarded packet of a flow that no rule has handled yet, unless it opens a TCP connection.
+func (b *batch) midstreamChain() *nftables.Chain {
+	b.invalidChain()
+	return b.midstream
 }
 
-func (b *batch) filter(name string, at *nftables.ChainHook) *nftables.Chain {
-	return b.filterAt(name, at, 0)
+func (b *batch) filterChain(name string, at *nftables.ChainHook) *nftables.Chain {
+	return b.filterChainAt(name, at, 0)
 }
 
-func (b *batch) filterAt(name string, at *nftables.ChainHook, priority nftables.ChainPriority) *nftables.Chain {
+func (b *batch) filterChainAt(name string, at *nftables.ChainHook, priority nftables.ChainPriority) *nftables.Chain {
 	policy := nftables.ChainPolicyAccept
 	return b.conn.AddChain(&nftables.Chain{
 		Name: name, Table: b.table, Type: nftables.ChainTypeFilter, Hooknum: at, Priority: &priority, Policy: &policy,
 	})
 }
 
-// isStray matches packets of TCP that belong to no connection.
-func isStray() []expr.Any {
+// isInvalidTCP matches packets of TCP that belong to no connection.
+func isInvalidTCP() []expr.Any {
 	return []expr.Any{
-		&expr.Ct{Key: expr.CtKeySTATE, Register: registers},
+		&expr.Ct{Key: expr.CtKeySTATE, Register: reg0},
 		&expr.Bitwise{
-			SourceRegister: registers, DestRegister: registers, Len: 4,
+			SourceRegister: reg0, DestRegister: reg0, Len: 4,
 			Mask: binaryutil.NativeEndian.PutUint32(expr.CtStateBitINVALID), Xor: make([]byte, 4),
 		},
-		&expr.Cmp{Op: expr.CmpOpNeq, Register: registers, Data: make([]byte, 4)},
-		&expr.Meta{Key: expr.MetaKeyL4PROTO, Register: registers},
-		&expr.Cmp{Op: expr.CmpOpEq, Register: registers, Data: []byte{unix.IPPROTO_TCP}},
+		&expr.Cmp{Op: expr.CmpOpNeq, Register: reg0, Data: make([]byte, 4)},
+		&expr.Meta{Key: expr.MetaKeyL4PROTO, Register: reg0},
+		&expr.Cmp{Op: expr.CmpOpEq, Register: reg0, Data: []byte{unix.IPPROTO_TCP}},
 	}
 }
 
-// dropPassing drops strays from servers that see the addresses of clients. Only they send to clients. It lets the second packet of a handshake
+// dropForwardedInvalid drops strays from servers that see the addresses of clients. Only they send to clients. It lets the second packet of a handshake
 // pass: with clients that connect to a server past this machine, it may be the first one to come here.
-func (b *batch) dropPassing(f family, services []Service) error {
-	addrs := addrsOf(f, services, func(s Service) bool { return s.KeepClient && s.Network == "tcp" })
+func (b *batch) dropForwardedInvalid(f family, services []Service) error {
+	addrs := serverAddrs(f, services, func(s Service) bool { return s.KeepClient && s.Network == "tcp" })
 	if len(addrs) == 0 {
 		return nil
 	}
 	set := &nftables.Set{Table: b.table, Name: "senders_" + f.name, KeyType: f.addr}
-	var known []nftables.SetElement
+	var elements []nftables.SetElement
 	for a := range addrs {
-		known = append(known, nftables.SetElement{Key: a.AsSlice()})
+		elements = append(elements, nftables.SetElement{Key: a.AsSlice()})
 	}
-	if err := b.add(set, known); err != nil {
+	if err := b.addSet(set, elements); err != nil {
 		return err
 	}
 	ports := &nftables.Set{Table: b.table, Name: "server_ports"}
-	b.conn.AddRule(&nftables.Rule{Table: b.table, Chain: b.forwardedStrays(), Exprs: slices.Concat(f.is(), []expr.Any{
-		&expr.Payload{DestRegister: registers, Base: expr.PayloadBaseNetworkHeader, Offset: f.source, Len: f.addrBytes},
-		&expr.Lookup{SourceRegister: registers, SetName: set.Name, SetID: set.ID},
-		&expr.Payload{DestRegister: registers, Base: expr.PayloadBaseTransportHeader, Offset: 0, Len: 2},
-		&expr.Lookup{SourceRegister: registers, SetName: ports.Name},
-		&expr.Payload{DestRegister: registers, Base: expr.PayloadBaseTransportHeader, Offset: 13, Len: 1},
-		&expr.Bitwise{SourceRegister: registers, DestRegister: registers, Len: 1, Mask: []byte{tcpSYN | tcpACK}, Xor: []byte{0}},
-		&expr.Cmp{Op: expr.CmpOpNeq, Register: registers, Data: []byte{tcpSYN | tcpACK}},
+	b.conn.AddRule(&nftables.Rule{Table: b.table, Chain: b.invalidChain(), Exprs: slices.Concat(f.match(), []expr.Any{
+		&expr.Payload{DestRegister: reg0, Base: expr.PayloadBaseNetworkHeader, Offset: f.source, Len: f.addrBytes},
+		&expr.Lookup{SourceRegister: reg0, SetName: set.Name, SetID: set.ID},
+		&expr.Payload{DestRegister: reg0, Base: expr.PayloadBaseTransportHeader, Offset: 0, Len: 2},
+		&expr.Lookup{SourceRegister: reg0, SetName: ports.Name},
+		&expr.Payload{DestRegister: reg0, Base: expr.PayloadBaseTransportHeader, Offset: 13, Len: 1},
+		&expr.Bitwise{SourceRegister: reg0, DestRegister: reg0, Len: 1, Mask: []byte{tcpSYN | tcpACK}, Xor: []byte{0}},
+		&expr.Cmp{Op: expr.CmpOpNeq, Register: reg0, Data: []byte{tcpSYN | tcpACK}},
 		&expr.Verdict{Kind: expr.VerdictDrop},
 	})})
 	return nil

@@ -25,8 +25,8 @@ const (
 // hashSeed is fixed, so that all machines hash alike.
 const hashSeed = 0x77656972
 
-// registers has the number of the first register of 4 bytes. Those after it have the next numbers.
-const registers = 8
+// reg0 has the number of the first register of 4 bytes. Those after it have the next numbers.
+const reg0 = 8
 
 // maxElements is how many elements of a map fit into one message.
 const maxElements = 256
@@ -40,8 +40,8 @@ type family struct {
 	protocol  byte   // in the metadata of a packet, and for NAT
 	addrBytes uint32
 	source    uint32 // where the source address is in the header
-	target    uint32
-	next      uint32 // the protocol after the header
+	dest      uint32
+	nextProto uint32 // the protocol after the header
 	addr      nftables.SetDatatype
 }
 
@@ -65,8 +65,8 @@ func (f family) index() int { return int(f.addrBytes / 16) }
 // domain is the address family in the socket API.
 func (f family) domain() int { return [...]int{unix.AF_INET, unix.AF_INET6}[f.index()] }
 
-// remote is an address, reserved for documentation, that only a default route leads to.
-func (f family) remote() netip.Addr {
+// remoteAddr is an address, reserved for documentation, that only a default route leads to.
+func (f family) remoteAddr() netip.Addr {
 	return netip.MustParseAddr([...]string{"203.0.113.254", "2001:db8:ffff:ffff::57"}[f.index()])
 }
 
@@ -84,12 +84,12 @@ type batch struct {
 	table *nftables.Table
 	marks *marks
 
-	sources sources
-	strays  *nftables.Chain // see forwardedStrays; nil = not needed so far
-	firsts  *nftables.Chain // see forwardedFirsts; likewise
+	sources   sources
+	invalid   *nftables.Chain // see invalidChain; nil = not needed so far
+	midstream *nftables.Chain // see midstreamChain; likewise
 }
 
-func connect() (*nftables.Conn, error) {
+func dialNftables() (*nftables.Conn, error) {
 	return nftables.New(nftables.WithSockOptions(enlargeBuffers))
 }
 
@@ -109,17 +109,17 @@ func (f family) table(name string) *nftables.Table {
 	return &nftables.Table{Name: name, Family: nftables.TableFamilyIPv6}
 }
 
-// numbering guards the numbers of new sets, which the library counts without a lock for all connections together.
-var numbering sync.Mutex
+// setIDMu guards the numbers of new sets, which the library counts without a lock for all connections together.
+var setIDMu sync.Mutex
 
-// replace puts rules for all services in the place of the table.
-func replace(name string, services []Service, m *marks, from sources) error {
-	conn, err := connect()
+// replaceTable puts rules for all services in the place of the table.
+func replaceTable(name string, services []Service, m *marks, from sources) error {
+	conn, err := dialNftables()
 	if err != nil {
 		return err
 	}
-	numbering.Lock()
-	defer numbering.Unlock()
+	setIDMu.Lock()
+	defer setIDMu.Unlock()
 	b := &batch{conn: conn, table: tableOf(name), marks: m, sources: from}
 	conn.AddTable(b.table) // so that there is one to delete
 	conn.DelTable(b.table)
@@ -128,10 +128,10 @@ func replace(name string, services []Service, m *marks, from sources) error {
 		return err
 	}
 	for i, f := range families {
-		one := &batch{conn: conn, table: f.table(name), marks: m}
-		conn.AddTable(one.table)
-		conn.DelTable(one.table)
-		if err := errors.Join(one.sendDirectly(f, quotes[i], services), one.countRefusals(f, quotes[i], services)); err != nil {
+		single := &batch{conn: conn, table: f.table(name), marks: m}
+		conn.AddTable(single.table)
+		conn.DelTable(single.table)
+		if err := errors.Join(single.addDSRRules(f, icmpLayouts[i], services), single.countRefusals(f, icmpLayouts[i], services)); err != nil {
 			return err
 		}
 	}
@@ -148,7 +148,7 @@ func (b *batch) fill(services []Service) error {
 		}
 		chain := b.conn.AddChain(&nftables.Chain{Name: chainName(s.Name), Table: b.table})
 		for _, f := range families {
-			if err := b.distribute(chain, s, f); err != nil {
+			if err := b.balance(chain, s, f); err != nil {
 				return err
 			}
 		}
@@ -165,65 +165,65 @@ func (b *batch) fill(services []Service) error {
 			}
 			for _, r := range long {
 				if in, key := f.keyOf(s.Network, netip.AddrPortFrom(r.addr, r.first)); key != nil {
-					ranges[in] = append(ranges[in], slices.Concat(f.at(r.addr), r.matches(s.Network, 2), []expr.Any{toChain}))
+					ranges[in] = append(ranges[in], slices.Concat(f.matchDest(r.addr), r.match(s.Network, 2), []expr.Any{toChain}))
 				}
 			}
 		}
 	}
-	arriving := b.hook("arriving", nftables.ChainHookPrerouting, beforeDNAT)
-	b.skipLinkLocal(arriving)
+	prerouting := b.natChain("arriving", nftables.ChainHookPrerouting, beforeDNAT)
+	b.skipLinkLocal(prerouting)
 	for _, f := range families {
-		load := append(f.is(),
-			&expr.Payload{DestRegister: registers, Base: expr.PayloadBaseNetworkHeader, Offset: f.target, Len: f.addrBytes})
-		if err := b.lead(arriving, load, f.words(), f.name, f.addr, entries[f.name]); err != nil {
+		load := append(f.match(),
+			&expr.Payload{DestRegister: reg0, Base: expr.PayloadBaseNetworkHeader, Offset: f.dest, Len: f.addrBytes})
+		if err := b.dispatch(prerouting, load, f.words(), f.name, f.addr, entries[f.name]); err != nil {
 			return err
 		}
-		b.leadRanges(arriving, f.is(), ranges[f.name])
+		b.dispatchRanges(prerouting, f.match(), ranges[f.name])
 	}
 	for _, f := range families {
-		local := append(f.is(),
-			&expr.Fib{Register: registers, FlagDADDR: true, ResultADDRTYPE: true},
-			&expr.Cmp{Op: expr.CmpOpEq, Register: registers, Data: binaryutil.NativeEndian.PutUint32(unix.RTN_LOCAL)})
-		if err := b.lead(arriving, slices.Clone(local), 0, f.anyAddr(), nftables.SetDatatype{}, entries[f.anyAddr()]); err != nil {
+		local := append(f.match(),
+			&expr.Fib{Register: reg0, FlagDADDR: true, ResultADDRTYPE: true},
+			&expr.Cmp{Op: expr.CmpOpEq, Register: reg0, Data: binaryutil.NativeEndian.PutUint32(unix.RTN_LOCAL)})
+		if err := b.dispatch(prerouting, slices.Clone(local), 0, f.wildcardMap(), nftables.SetDatatype{}, entries[f.wildcardMap()]); err != nil {
 			return err
 		}
-		b.leadRanges(arriving, local, ranges[f.anyAddr()])
+		b.dispatchRanges(prerouting, local, ranges[f.wildcardMap()])
 	}
-	b.countBytes()
-	leaving := b.hook("leaving", nftables.ChainHookPostrouting, beforeSNAT)
-	if err := errors.Join(b.restoreMarks(leaving, services), b.hideClients(leaving, services)); err != nil {
+	b.enableAccounting()
+	postrouting := b.natChain("leaving", nftables.ChainHookPostrouting, beforeSNAT)
+	if err := errors.Join(b.restoreMarks(postrouting, services), b.masquerade(postrouting, services)); err != nil {
 		return err
 	}
-	return errors.Join(b.hideServers(leaving, services), b.continueFlows(leaving, services), b.remember(services), b.dropStrays(services))
+	return errors.Join(b.masqueradeHairpin(postrouting, services), b.addFailoverRules(postrouting, services), b.saveInactiveMarks(services), b.dropInvalid(services))
 }
 
-// countBytes adds a chain that no packet gets to. The kernel tracks flows and counts their bytes as long as some rule asks for them.
-func (b *batch) countBytes() {
-	b.rule(b.conn.AddChain(&nftables.Chain{Name: "counting", Table: b.table}), []expr.Any{&expr.Ct{Key: expr.CtKeyBYTES, Register: registers}})
+// enableAccounting adds a chain that no packet gets to. The kernel tracks flows and counts their bytes as long as some rule asks for them.
+func (b *batch) enableAccounting() {
+	b.rule(b.conn.AddChain(&nftables.Chain{Name: "counting", Table: b.table}), []expr.Any{&expr.Ct{Key: expr.CtKeyBYTES, Register: reg0}})
 }
 
 // skipLinkLocal leaves clients with link-local addresses to the process: no kernel forwards from them to another network.
-func (b *batch) skipLinkLocal(arriving *nftables.Chain) {
+func (b *batch) skipLinkLocal(prerouting *nftables.Chain) {
 	f := families[1]
-	b.conn.AddRule(&nftables.Rule{Table: b.table, Chain: arriving, Exprs: append(f.is(),
-		&expr.Payload{DestRegister: registers, Base: expr.PayloadBaseNetworkHeader, Offset: f.source, Len: 2},
-		&expr.Bitwise{SourceRegister: registers, DestRegister: registers, Len: 2, Mask: []byte{0xff, 0xc0}, Xor: make([]byte, 2)},
-		&expr.Cmp{Op: expr.CmpOpEq, Register: registers, Data: []byte{0xfe, 0x80}},
+	b.conn.AddRule(&nftables.Rule{Table: b.table, Chain: prerouting, Exprs: append(f.match(),
+		&expr.Payload{DestRegister: reg0, Base: expr.PayloadBaseNetworkHeader, Offset: f.source, Len: 2},
+		&expr.Bitwise{SourceRegister: reg0, DestRegister: reg0, Len: 2, Mask: []byte{0xff, 0xc0}, Xor: make([]byte, 2)},
+		&expr.Cmp{Op: expr.CmpOpEq, Register: reg0, Data: []byte{0xfe, 0x80}},
 		&expr.Verdict{Kind: expr.VerdictReturn})})
 }
 
-func (b *batch) hook(name string, at *nftables.ChainHook, priority int32) *nftables.Chain {
+func (b *batch) natChain(name string, at *nftables.ChainHook, priority int32) *nftables.Chain {
 	return b.conn.AddChain(&nftables.Chain{
 		Name: name, Table: b.table, Type: nftables.ChainTypeNAT, Hooknum: at, Priority: nftables.ChainPriorityRef(nftables.ChainPriority(priority)),
 	})
 }
 
-// anyAddr is the name of the map for services at all addresses of this machine.
-func (f family) anyAddr() string { return "any_" + f.name }
+// wildcardMap is the name of the map for services at all addresses of this machine.
+func (f family) wildcardMap() string { return "any_" + f.name }
 
 // keyOf returns the map in which an address is, and its key there, nil if the address is not of the family.
 func (f family) keyOf(network string, a netip.AddrPort) (in string, key []byte) {
-	in = f.anyAddr()
+	in = f.wildcardMap()
 	switch {
 	case a.Addr().IsValid() && !f.has(a.Addr()):
 		return in, nil
@@ -233,26 +233,26 @@ func (f family) keyOf(network string, a netip.AddrPort) (in string, key []byte) 
 	return in, slices.Concat(key, []byte{protocolOf(network), 0, 0, 0}, portBytes(a))
 }
 
-// at matches packets to an address, any if it is none.
-func (f family) at(a netip.Addr) []expr.Any {
+// matchDest matches packets to an address, any if it is none.
+func (f family) matchDest(a netip.Addr) []expr.Any {
 	if !a.IsValid() || a.IsUnspecified() {
 		return nil
 	}
 	return []expr.Any{
-		&expr.Payload{DestRegister: registers, Base: expr.PayloadBaseNetworkHeader, Offset: f.target, Len: f.addrBytes},
-		&expr.Cmp{Op: expr.CmpOpEq, Register: registers, Data: a.AsSlice()},
+		&expr.Payload{DestRegister: reg0, Base: expr.PayloadBaseNetworkHeader, Offset: f.dest, Len: f.addrBytes},
+		&expr.Cmp{Op: expr.CmpOpEq, Register: reg0, Data: a.AsSlice()},
 	}
 }
 
-// leadRanges adds rules that find the services for long ranges of ports.
-func (b *batch) leadRanges(from *nftables.Chain, load []expr.Any, ranges [][]expr.Any) {
+// dispatchRanges adds rules that find the services for long ranges of ports.
+func (b *batch) dispatchRanges(from *nftables.Chain, load []expr.Any, ranges [][]expr.Any) {
 	for _, r := range ranges {
 		b.conn.AddRule(&nftables.Rule{Table: b.table, Chain: from, Exprs: slices.Concat(load, r)})
 	}
 }
 
-// lead adds a rule that finds the service for the address in the first registers, the protocol and the port.
-func (b *batch) lead(from *nftables.Chain, load []expr.Any, words uint32, name string, addr nftables.SetDatatype, entries []nftables.SetElement) error {
+// dispatch adds a rule that finds the service for the address in the first registers, the protocol and the port.
+func (b *batch) dispatch(from *nftables.Chain, load []expr.Any, words uint32, name string, addr nftables.SetDatatype, entries []nftables.SetElement) error {
 	types := []nftables.SetDatatype{nftables.TypeInetProto, nftables.TypeInetService}
 	if words > 0 {
 		types = slices.Insert(types, 0, addr)
@@ -260,51 +260,51 @@ func (b *batch) lead(from *nftables.Chain, load []expr.Any, words uint32, name s
 	set := &nftables.Set{
 		Table: b.table, Name: name, IsMap: true, Concatenation: true, KeyType: nftables.MustConcatSetType(types...), DataType: nftables.TypeVerdict,
 	}
-	if err := b.add(set, entries); err != nil {
+	if err := b.addSet(set, entries); err != nil {
 		return err
 	}
 	load = append(load,
-		&expr.Meta{Key: expr.MetaKeyL4PROTO, Register: registers + words},
-		&expr.Payload{DestRegister: registers + words + 1, Base: expr.PayloadBaseTransportHeader, Offset: 2, Len: 2},
-		&expr.Lookup{SourceRegister: registers, IsDestRegSet: true, SetName: set.Name, SetID: set.ID})
+		&expr.Meta{Key: expr.MetaKeyL4PROTO, Register: reg0 + words},
+		&expr.Payload{DestRegister: reg0 + words + 1, Base: expr.PayloadBaseTransportHeader, Offset: 2, Len: 2},
+		&expr.Lookup{SourceRegister: reg0, IsDestRegSet: true, SetName: set.Name, SetID: set.ID})
 	b.conn.AddRule(&nftables.Rule{Table: b.table, Chain: from, Exprs: load})
 	return nil
 }
 
-// add adds a set with any number of elements.
-func (b *batch) add(set *nftables.Set, elements []nftables.SetElement) error {
+// addSet adds a set with any number of elements.
+func (b *batch) addSet(set *nftables.Set, elements []nftables.SetElement) error {
 	if err := b.conn.AddSet(set, nil); err != nil {
 		return fmt.Errorf("map %s: %w", set.Name, err)
 	}
-	for some := range slices.Chunk(elements, maxElements) {
-		if err := b.conn.SetAddElements(set, some); err != nil {
+	for chunk := range slices.Chunk(elements, maxElements) {
+		if err := b.conn.SetAddElements(set, chunk); err != nil {
 			return fmt.Errorf("map %s: %w", set.Name, err)
 		}
 	}
 	return nil
 }
 
-// is matches packets of the family.
-func (f family) is() []expr.Any {
+// match matches packets of the family.
+func (f family) match() []expr.Any {
 	return []expr.Any{
-		&expr.Meta{Key: expr.MetaKeyNFPROTO, Register: registers},
-		&expr.Cmp{Op: expr.CmpOpEq, Register: registers, Data: []byte{f.protocol}},
+		&expr.Meta{Key: expr.MetaKeyNFPROTO, Register: reg0},
+		&expr.Cmp{Op: expr.CmpOpEq, Register: reg0, Data: []byte{f.protocol}},
 	}
 }
 
-// distribute adds the servers of one family, and the rule that chooses among them: a slot leads to a mark, and the mark to a server. Clients of a
+// balance adds the servers of one family, and the rule that chooses among them: a slot leads to a mark, and the mark to a server. Clients of a
 // family without servers get to the process.
-func (b *batch) distribute(chain *nftables.Chain, s Service, f family) error {
+func (b *batch) balance(chain *nftables.Chain, s Service, f family) error {
 	targets := f.targets(s.Targets)
 	if len(targets) == 0 {
 		return nil
 	}
-	servers := b.servers(f, f.serversName()+encode(s.Name))
+	servers := b.serverMap(f, f.serversPrefix()+encode(s.Name))
 	marked := make([][]byte, len(targets))
-	known := make([]nftables.SetElement, len(targets))
+	elements := make([]nftables.SetElement, len(targets))
 	for i, t := range targets {
 		marked[i] = binaryutil.NativeEndian.PutUint32(b.markOf(s, t))
-		known[i] = serverElement(marked[i], t.Addr)
+		elements[i] = serverElement(marked[i], t.Addr)
 	}
 	slots := &nftables.Set{
 		Table: b.table, Name: "slots_" + f.name + "_" + encode(s.Name), IsMap: true, KeyType: nftables.TypeInteger, KeyByteOrder: binaryutil.NativeEndian,
@@ -315,15 +315,15 @@ func (b *batch) distribute(chain *nftables.Chain, s Service, f family) error {
 	for slot, i := range chosen {
 		shares[slot] = nftables.SetElement{Key: binaryutil.NativeEndian.PutUint32(uint32(slot)), Val: marked[i]}
 	}
-	if err := errors.Join(b.add(servers, known), b.add(slots, shares), b.sampleClients(chain, s, f)); err != nil {
+	if err := errors.Join(b.addSet(servers, elements), b.addSet(slots, shares), b.sampleClients(chain, s, f)); err != nil {
 		return err
 	}
-	if s.movable() && s.Network == "tcp" && s.Hash == Random && len(targets) > 1 {
+	if s.canFailOver() && s.Network == "tcp" && s.Hash == Random && len(targets) > 1 {
 		if err := b.awaitPins(chain, s, f); err != nil {
 			return err
 		}
 	}
-	rule := f.is()
+	rule := f.match()
 	switch blocked := s.blocked[f.index()]; {
 	case blocked && (s.Network != "tcp" || !s.KeepClient):
 		return nil
@@ -333,17 +333,17 @@ func (b *batch) distribute(chain *nftables.Chain, s Service, f family) error {
 		rule = append(rule, isSYN()...)
 	}
 	rule = append(rule, &expr.Counter{})
-	rule = append(rule, askForEvents(s)...)
-	rule = append(rule, choose(s.Hash, f, uint32(len(chosen)))...)
-	translate := &expr.NAT{Type: expr.NATTypeDestNAT, Family: uint32(f.protocol), RegAddrMin: registers}
+	rule = append(rule, setEventMask(s)...)
+	rule = append(rule, loadSlot(s.Hash, f, uint32(len(chosen)))...)
+	translate := &expr.NAT{Type: expr.NATTypeDestNAT, Family: uint32(f.protocol), RegAddrMin: reg0}
 	if !s.KeepPort {
-		translate.RegProtoMin = registers + f.words()
+		translate.RegProtoMin = reg0 + f.words()
 	}
 	b.conn.AddRule(&nftables.Rule{Table: b.table, Chain: chain, Exprs: append(rule,
-		&expr.Lookup{SourceRegister: registers, DestRegister: registers, IsDestRegSet: true, SetName: slots.Name, SetID: slots.ID},
-		&expr.Ct{Key: expr.CtKeyMARK, Register: registers, SourceRegister: true},
-		&expr.Ct{Key: expr.CtKeyMARK, Register: registers},
-		&expr.Lookup{SourceRegister: registers, DestRegister: registers, IsDestRegSet: true, SetName: servers.Name, SetID: servers.ID},
+		&expr.Lookup{SourceRegister: reg0, DestRegister: reg0, IsDestRegSet: true, SetName: slots.Name, SetID: slots.ID},
+		&expr.Ct{Key: expr.CtKeyMARK, Register: reg0, SourceRegister: true},
+		&expr.Ct{Key: expr.CtKeyMARK, Register: reg0},
+		&expr.Lookup{SourceRegister: reg0, DestRegister: reg0, IsDestRegSet: true, SetName: servers.Name, SetID: servers.ID},
 		translate)})
 	return nil
 }
@@ -352,13 +352,13 @@ func (b *batch) distribute(chain *nftables.Chain, s Service, f family) error {
 func (b *batch) markOf(s Service, t Target) uint32 {
 	mark := b.marks.of(server{encode(s.Name), t.Addr})
 	if s.KeepClient {
-		mark |= keepsFlag
+		mark |= keepClientFlag
 	}
 	return mark
 }
 
-// servers returns a map from marks to servers.
-func (b *batch) servers(f family, name string) *nftables.Set {
+// serverMap returns a map from marks to servers.
+func (b *batch) serverMap(f family, name string) *nftables.Set {
 	return &nftables.Set{
 		Table: b.table, Name: name, IsMap: true, KeyType: nftables.TypeMark, KeyByteOrder: binaryutil.NativeEndian,
 		DataType: nftables.MustConcatSetType(f.addr, nftables.TypeInetService),
@@ -369,8 +369,8 @@ func serverElement(mark []byte, a netip.AddrPort) nftables.SetElement {
 	return nftables.SetElement{Key: mark, Val: append(a.Addr().AsSlice(), portBytes(a)...)}
 }
 
-// remember adds the marks of servers that get no new connections and may have open ones. No rule uses them, but the next process does.
-func (b *batch) remember(services []Service) error {
+// saveInactiveMarks adds the marks of servers that get no new connections and may have open ones. No rule uses them, but the next process does.
+func (b *batch) saveInactiveMarks(services []Service) error {
 	targets := make(map[server]bool)
 	for _, s := range services {
 		for _, t := range s.Targets {
@@ -378,14 +378,14 @@ func (b *batch) remember(services []Service) error {
 		}
 	}
 	for _, f := range families {
-		former := make(map[string][]nftables.SetElement) // by service
+		inactive := make(map[string][]nftables.SetElement) // by service
 		for s, n := range b.marks.numbers {
 			if f.has(s.addr.Addr()) && !targets[s] {
-				former[s.service] = append(former[s.service], serverElement(binaryutil.NativeEndian.PutUint32(markOwner|n), s.addr))
+				inactive[s.service] = append(inactive[s.service], serverElement(binaryutil.NativeEndian.PutUint32(markOwner|n), s.addr))
 			}
 		}
-		for service, known := range former {
-			if err := b.add(b.servers(f, f.formerName()+service), known); err != nil {
+		for service, elements := range inactive {
+			if err := b.addSet(b.serverMap(f, f.inactivePrefix()+service), elements); err != nil {
 				return err
 			}
 		}
@@ -396,24 +396,24 @@ func (b *batch) remember(services []Service) error {
 // portBytes returns a port as it is in a register.
 func portBytes(a netip.AddrPort) []byte { return []byte{byte(a.Port() >> 8), byte(a.Port()), 0, 0} }
 
-// choose loads the number of a slot.
-func choose(h Hash, f family, slots uint32) []expr.Any {
+// loadSlot loads the number of a slot.
+func loadSlot(h Hash, f family, slots uint32) []expr.Any {
 	if h == Random {
-		return []expr.Any{&expr.Numgen{Register: registers, Modulus: slots, Type: unix.NFT_NG_RANDOM}}
+		return []expr.Any{&expr.Numgen{Register: reg0, Modulus: slots, Type: unix.NFT_NG_RANDOM}}
 	}
-	return chooseBy(h, f, slots, expr.PayloadBaseNetworkHeader, f.source, 0)
+	return loadHashedSlot(h, f, slots, expr.PayloadBaseNetworkHeader, f.source, 0)
 }
 
-// chooseBy does it by the hash of a client's address and port, which are at these offsets. That of the port is from the header of TCP or UDP.
-func chooseBy(h Hash, f family, slots uint32, base expr.PayloadBase, addr, port uint32) []expr.Any {
-	load := []expr.Any{&expr.Payload{DestRegister: registers, Base: base, Offset: addr, Len: f.addrBytes}}
+// loadHashedSlot does it by the hash of a client's address and port, which are at these offsets. That of the port is from the header of TCP or UDP.
+func loadHashedSlot(h Hash, f family, slots uint32, base expr.PayloadBase, addr, port uint32) []expr.Any {
+	load := []expr.Any{&expr.Payload{DestRegister: reg0, Base: base, Offset: addr, Len: f.addrBytes}}
 	length := f.addrBytes
 	if h == SourcePort {
-		load = append(load, &expr.Payload{DestRegister: registers + f.words(), Base: expr.PayloadBaseTransportHeader, Offset: port, Len: 2})
+		load = append(load, &expr.Payload{DestRegister: reg0 + f.words(), Base: expr.PayloadBaseTransportHeader, Offset: port, Len: 2})
 		length += 4
 	}
 	return append(load, &expr.Hash{
-		SourceRegister: registers, DestRegister: registers, Length: length, Modulus: slots, Seed: hashSeed, Type: expr.HashTypeJenkins,
+		SourceRegister: reg0, DestRegister: reg0, Length: length, Modulus: slots, Seed: hashSeed, Type: expr.HashTypeJenkins,
 	})
 }
 
@@ -431,50 +431,50 @@ func isSYN() []expr.Any { return hasFlags(tcpFIN|tcpSYN|tcpRST|tcpACK, tcpSYN) }
 // hasFlags matches packets of TCP that have just these of some flags.
 func hasFlags(of, want byte) []expr.Any {
 	return []expr.Any{
-		&expr.Payload{DestRegister: registers, Base: expr.PayloadBaseTransportHeader, Offset: 13, Len: 1},
-		&expr.Bitwise{SourceRegister: registers, DestRegister: registers, Len: 1, Mask: []byte{of}, Xor: []byte{0}},
-		&expr.Cmp{Op: expr.CmpOpEq, Register: registers, Data: []byte{want}},
+		&expr.Payload{DestRegister: reg0, Base: expr.PayloadBaseTransportHeader, Offset: 13, Len: 1},
+		&expr.Bitwise{SourceRegister: reg0, DestRegister: reg0, Len: 1, Mask: []byte{of}, Xor: []byte{0}},
+		&expr.Cmp{Op: expr.CmpOpEq, Register: reg0, Data: []byte{want}},
 	}
 }
 
 // hasMark matches flows of this package, with the flag of KeepClient or without it.
 func hasMark(want uint32) []expr.Any {
 	return []expr.Any{
-		&expr.Ct{Key: expr.CtKeyMARK, Register: registers},
+		&expr.Ct{Key: expr.CtKeyMARK, Register: reg0},
 		&expr.Bitwise{
-			SourceRegister: registers, DestRegister: registers, Len: 4,
-			Mask: binaryutil.NativeEndian.PutUint32(ownerMask | keepsFlag), Xor: make([]byte, 4),
+			SourceRegister: reg0, DestRegister: reg0, Len: 4,
+			Mask: binaryutil.NativeEndian.PutUint32(ownerMask | keepClientFlag), Xor: make([]byte, 4),
 		},
-		&expr.Cmp{Op: expr.CmpOpEq, Register: registers, Data: binaryutil.NativeEndian.PutUint32(want)},
+		&expr.Cmp{Op: expr.CmpOpEq, Register: reg0, Data: binaryutil.NativeEndian.PutUint32(want)},
 	}
 }
 
-// hideServers gives flows that a server begins, and that come back to it, an address of this machine as their source. A machine drops packets
+// masqueradeHairpin gives flows that a server begins, and that come back to it, an address of this machine as their source. A machine drops packets
 // that claim to be from itself.
-func (b *batch) hideServers(leaving *nftables.Chain, services []Service) error {
+func (b *batch) masqueradeHairpin(postrouting *nftables.Chain, services []Service) error {
 	for _, f := range families {
-		var known []nftables.SetElement
-		for addr := range addrsOf(f, services, func(s Service) bool { return s.KeepClient }) {
-			known = append(known, nftables.SetElement{Key: slices.Concat(addr.AsSlice(), addr.AsSlice())})
+		var elements []nftables.SetElement
+		for addr := range serverAddrs(f, services, func(s Service) bool { return s.KeepClient }) {
+			elements = append(elements, nftables.SetElement{Key: slices.Concat(addr.AsSlice(), addr.AsSlice())})
 		}
-		if len(known) == 0 {
+		if len(elements) == 0 {
 			continue
 		}
 		set := &nftables.Set{Table: b.table, Name: "themselves_" + f.name, Concatenation: true, KeyType: nftables.MustConcatSetType(f.addr, f.addr)}
-		if err := b.add(set, known); err != nil {
+		if err := b.addSet(set, elements); err != nil {
 			return err
 		}
-		b.conn.AddRule(&nftables.Rule{Table: b.table, Chain: leaving, Exprs: slices.Concat(f.is(), hasMark(markOwner|keepsFlag), []expr.Any{
-			&expr.Payload{DestRegister: registers, Base: expr.PayloadBaseNetworkHeader, Offset: f.source, Len: 2 * f.addrBytes},
-			&expr.Lookup{SourceRegister: registers, SetName: set.Name, SetID: set.ID},
+		b.conn.AddRule(&nftables.Rule{Table: b.table, Chain: postrouting, Exprs: slices.Concat(f.match(), hasMark(markOwner|keepClientFlag), []expr.Any{
+			&expr.Payload{DestRegister: reg0, Base: expr.PayloadBaseNetworkHeader, Offset: f.source, Len: 2 * f.addrBytes},
+			&expr.Lookup{SourceRegister: reg0, SetName: set.Name, SetID: set.ID},
 			&expr.Masq{FullyRandom: true},
 		})})
 	}
 	return nil
 }
 
-// addrsOf returns the addresses of the servers of some services.
-func addrsOf(f family, services []Service, of func(Service) bool) map[netip.Addr]bool {
+// serverAddrs returns the addresses of the servers of some services.
+func serverAddrs(f family, services []Service, of func(Service) bool) map[netip.Addr]bool {
 	all := make(map[netip.Addr]bool)
 	for _, s := range services {
 		for _, t := range s.Targets {
@@ -486,9 +486,9 @@ func addrsOf(f family, services []Service, of func(Service) bool) map[netip.Addr
 	return all
 }
 
-// remove deletes the table.
-func remove(name string) error {
-	conn, err := connect()
+// removeTable deletes the table.
+func removeTable(name string) error {
+	conn, err := dialNftables()
 	if err != nil {
 		return err
 	}
@@ -499,9 +499,9 @@ func remove(name string) error {
 	return conn.Flush()
 }
 
-// exists reports whether there is such a table.
-func exists(name string) (bool, error) {
-	conn, err := connect()
+// tableExists reports whether there is such a table.
+func tableExists(name string) (bool, error) {
+	conn, err := dialNftables()
 	if err != nil {
 		return false, err
 	}
@@ -511,7 +511,7 @@ func exists(name string) (bool, error) {
 
 // readMarks takes over the marks of an earlier process's table.
 func readMarks(name string, m *marks) error {
-	conn, err := connect()
+	conn, err := dialNftables()
 	if err != nil {
 		return err
 	}
@@ -521,9 +521,9 @@ func readMarks(name string, m *marks) error {
 	}
 	for _, set := range sets {
 		for _, f := range families {
-			service, ok := strings.CutPrefix(set.Name, f.serversName())
+			service, ok := strings.CutPrefix(set.Name, f.serversPrefix())
 			if !ok {
-				service, ok = strings.CutPrefix(set.Name, f.formerName())
+				service, ok = strings.CutPrefix(set.Name, f.inactivePrefix())
 			}
 			if !ok {
 				continue
@@ -546,8 +546,8 @@ func readMarks(name string, m *marks) error {
 }
 
 // The names of maps from marks to servers begin like this, and end with the service.
-func (f family) serversName() string { return "servers_" + f.name + "_" }
-func (f family) formerName() string  { return "former_" + f.name + "_" }
+func (f family) serversPrefix() string  { return "servers_" + f.name + "_" }
+func (f family) inactivePrefix() string { return "former_" + f.name + "_" }
 
 func chainName(service string) string { return "to_" + encode(service) }
 
@@ -561,11 +561,11 @@ func encode(name string) string {
 			fmt.Fprintf(&b, "_%02x", c)
 		}
 	}
-	const most = 100
-	if b.Len() <= most {
+	const maxLen = 100
+	if b.Len() <= maxLen {
 		return b.String()
 	}
 	h := fnv.New128a()
 	_, _ = h.Write([]byte(name)) // never fails
-	return fmt.Sprintf("%s_%x", b.String()[:most/2], h.Sum(nil))
+	return fmt.Sprintf("%s_%x", b.String()[:maxLen/2], h.Sum(nil))
 }

@@ -11,15 +11,15 @@ import (
 // Relayed identifies a UDP flow that the process relays.
 type Relayed struct{ Client, Local netip.AddrPort }
 
-// releaseAgainAfter is how long datagrams that were queued for the process may take to open its flows again.
-const releaseAgainAfter = 200 * time.Millisecond
+// secondReleaseDelay is how long datagrams that were queued for the process may take to open its flows again.
+const secondReleaseDelay = 200 * time.Millisecond
 
-// takeUnanswered lets the kernel forward datagrams of clients that have sent to the process so far, because no server was usable, and have got no
+// takeOverUnreplied lets the kernel forward datagrams of clients that have sent to the process so far, because no server was usable, and have got no
 // answer. Rules do not apply to flows that began before, and those that only send, such as of logs and metrics, never end.
 //
 // With KeepClient, the process has to close its sockets for these flows: they have the client's address and port, and the kernel forwards no
 // packet that matches a local socket. Their entries in conntrack go, too, or the server would see the client at another port.
-func (f *Forwarder) takeUnanswered(all []Service, now time.Time) error {
+func (f *Forwarder) takeOverUnreplied(all []Service, now time.Time) error {
 	var taken []Service
 	var addrs []addrSet
 	for _, s := range all {
@@ -31,48 +31,48 @@ func (f *Forwarder) takeUnanswered(all []Service, now time.Time) error {
 	if len(taken) == 0 {
 		return nil
 	}
-	var flows, others []endpoints
+	var flows, others []tuple
 	var released []Relayed
 	services := make(map[netip.AddrPort]int) // of the clients in released
-	keeps := slices.ContainsFunc(taken, func(s Service) bool { return s.KeepClient })
-	err := eachMarked(0, func(each *flow) {
-		if each.protocol != unix.IPPROTO_UDP || each.server != each.local {
+	keepClient := slices.ContainsFunc(taken, func(s Service) bool { return s.KeepClient })
+	err := eachMarked(0, func(fl *flow) {
+		if fl.protocol != unix.IPPROTO_UDP || fl.server != fl.local {
 			return
 		}
-		i := slices.IndexFunc(addrs, func(a addrSet) bool { return a.has(each.local) })
-		if keeps {
-			others = append(others, each.endpoints())
+		i := slices.IndexFunc(addrs, func(a addrSet) bool { return a.has(fl.local) })
+		if keepClient {
+			others = append(others, fl.tuple())
 		}
-		if i < 0 || each.status&answered != 0 {
+		if i < 0 || fl.status&statusSeenReply != 0 {
 			return
 		}
-		if flows = append(flows, each.endpoints()); taken[i].KeepClient {
-			released, services[each.client] = append(released, Relayed{each.client, each.local}), i
+		if flows = append(flows, fl.tuple()); taken[i].KeepClient {
+			released, services[fl.client] = append(released, Relayed{fl.client, fl.local}), i
 		}
 	})
 	if err != nil {
 		return err
 	}
-	others = slices.DeleteFunc(others, func(e endpoints) bool {
+	others = slices.DeleteFunc(others, func(e tuple) bool {
 		i, ok := services[e.from]
-		return !ok || !slices.ContainsFunc(taken[i].Targets, func(t Target) bool { return taken[i].reached(t, e.to) == e.to })
+		return !ok || !slices.ContainsFunc(taken[i].Targets, func(t Target) bool { return taken[i].destination(t, e.to) == e.to })
 	})
 	if len(released) > 0 {
 		f.hooks.Release(released)
-		f.released, f.releaseAt = append(f.released, released...), now.Add(releaseAgainAfter)
+		f.released, f.releaseAt = append(f.released, released...), now.Add(secondReleaseDelay)
 	}
 	return deleteFlows(append(others, flows...))
 }
 
-// releaseAgain repeats the release of flows when that is due, and returns when to call it again.
-func (f *Forwarder) releaseAgain(now time.Time) (pause time.Duration) {
+// repeatRelease repeats the release of flows when that is due, and returns when to call it again.
+func (f *Forwarder) repeatRelease(now time.Time) (wait time.Duration) {
 	if len(f.released) == 0 {
-		return checkEvery
+		return checkInterval
 	}
 	if now.Before(f.releaseAt) {
 		return f.releaseAt.Sub(now)
 	}
 	f.hooks.Release(f.released)
 	f.released = nil
-	return checkEvery
+	return checkInterval
 }

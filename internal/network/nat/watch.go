@@ -2,10 +2,10 @@ package nat
 
 import "github.com/google/nftables"
 
-// watch calls changed when tables of nftables come or go, until it is told to end. Others remove all tables at times, as a restart of the service
+// watchTables calls changed when tables of nftables come or go, until it is told to end. Others remove all tables at times, as a restart of the service
 // nftables does, and connections only survive that if the rules come back at once.
-func watch(changed func()) (end func()) {
-	conn, err := connect()
+func watchTables(changed func()) (stop func()) {
+	conn, err := dialNftables()
 	if err != nil {
 		return func() {}
 	}
@@ -14,15 +14,15 @@ func watch(changed func()) (end func()) {
 	if err != nil {
 		return func() {}
 	}
-	ended := make(chan struct{})
+	done := make(chan struct{})
 	go func() {
-		defer close(ended)
+		defer close(done)
 		for range events {
 			changed()
 		}
 	}()
 	return func() {
 		_ = m.Close() // the channel is closed in any case
-		<-ended
+		<-done
 	}
 }
