@@ -12,18 +12,15 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// udpFailoverWindow is how long after an address has come a server of UDP may be the first to send in a flow that came along. Later, such a datagram
-// begins another one: the server asks somebody itself, or answers past this machine.
+// udpFailoverWindow is how long after an address is added a UDP server may be the first to send in a migrated flow. Later, such a datagram starts an unrelated flow: the server's own query, or a reply to a client that bypassed weir.
 const udpFailoverWindow = 3 * time.Minute
 
-// bypassTimeout is how long the kernel remembers connections that clients make past this machine, without a packet of theirs.
+// bypassTimeout is how long the kernel remembers an idle connection whose client bypassed this host.
 const bypassTimeout = 24 * time.Hour
 
-// maxBypassed is how many of these it remembers.
 const maxBypassed = 1 << 16
 
-// failoverAddrs returns the addresses of a service that may have come from another machine with their flows, and for how long servers may go on with
-// these unasked; zero = for ever.
+// failoverAddrs returns the addresses of a service that may have moved here with their flows, and for how long servers may still send first in these flows. Zero means indefinitely.
 func (s Service) failoverAddrs(now time.Time) (addrs []netip.AddrPort, left time.Duration) {
 	if !s.Continued || !s.KeepClient || len(s.Addrs) != 1 && !s.KeepPort {
 		return nil, 0
@@ -36,9 +33,7 @@ func (s Service) failoverAddrs(now time.Time) (addrs []netip.AddrPort, left time
 	return s.Addrs, left
 }
 
-// addFailoverRules gives what servers send the address that their clients know, if this machine has taken the flow over from another one and the client
-// is silent: conntrack sees the server as the one who began it then. That takes services with one address. Such a flow gets its server's mark
-// before the firewall sees it: a firewall cannot recognize it otherwise, because its destination is not translated.
+// addFailoverRules handles flows taken over from another host in which the server sends first, so that conntrack sees it as the originator. The rules translate the source to the address that the client knows, which requires a service with a single address. They also mark the flow before the firewall sees it, because it has no DNAT status to match.
 func (b *batch) addFailoverRules(postrouting *nftables.Chain, services []Service) error {
 	now := time.Now()
 	for _, f := range families {
@@ -56,7 +51,7 @@ func (b *batch) addFailoverRules(postrouting *nftables.Chain, services []Service
 				}
 				for _, t := range s.Targets {
 					_, key := f.keyOf(s.Network, s.destination(t, a))
-					if key != nil && !taken[string(key)] { // a server of two services keeps the first one's address
+					if key != nil && !taken[string(key)] { // the first service wins if two share a server
 						taken[string(key)] = true
 						elements = append(elements, nftables.SetElement{Key: key, Val: append(a.Addr().AsSlice(), portBytes(a)...), Timeout: left})
 						marked = append(marked, nftables.SetElement{Key: key, Val: binaryutil.NativeEndian.PutUint32(b.markOf(s, t)), Timeout: left})
@@ -95,7 +90,7 @@ func (b *batch) addFailoverRules(postrouting *nftables.Chain, services []Service
 	return nil
 }
 
-// addFailoverRanges does it for long ranges of a service with KeepPort.
+// addFailoverRanges is addFailoverRules for the long port ranges of a service with KeepPort.
 func (b *batch) addFailoverRanges(postrouting *nftables.Chain, s Service, f family, ranges []portRange, left time.Duration) error {
 	ranges = slices.DeleteFunc(ranges, func(r portRange) bool { return !f.has(r.addr) || r.addr.IsUnspecified() })
 	servers := slices.CompactFunc(f.targets(s.Targets), func(a, b Target) bool { return a.Addr.Addr() == b.Addr.Addr() })
@@ -126,8 +121,7 @@ func (b *batch) addFailoverRanges(postrouting *nftables.Chain, s Service, f fami
 	return nil
 }
 
-// trackBypassed leaves connections alone that clients make to a server past this machine, if the server's answers come through it: the first one
-// tells them from those that have moved here.
+// trackBypassed exempts connections that clients open directly to a server whose replies are routed through this host. Their SYN-ACK distinguishes them from connections that have failed over.
 func (b *batch) trackBypassed(postrouting *nftables.Chain, f family, services []Service) error {
 	servers := serverAddrs(f, services, func(s Service) bool { return s.Continued && s.KeepClient && s.Network == "tcp" })
 	if len(servers) == 0 {

@@ -9,14 +9,13 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// reconcileInterval is how often the books are compared with what the kernel knows. It is less often if that takes long: in the kernel's table,
-// connections stay for two minutes after their end.
+// reconcileInterval is the minimum time between regular reconciliations of the flow table with conntrack. The interval grows if dumps are slow: conntrack keeps connections for two minutes after they close.
 const reconcileInterval = 10 * time.Second
 
-// reconcileCPUShare is the share of a CPU that comparisons take at most.
+// reconcileCPUShare is the largest fraction of a CPU that regular reconciliation may use.
 const reconcileCPUShare = 1. / 400
 
-// startReader starts to keep the books. Without the right to read events there are no flows either.
+// startReader feeds conntrack events to the flow table. A process that may not read events has no flows either.
 func (f *Forwarder) startReader() {
 	socket, err := openEventSocket()
 	if err != nil {
@@ -38,7 +37,7 @@ func (f *Forwarder) startReader() {
 	}
 }
 
-// finishReader ends the reading of events with Run. After Remove the last ones are still to come.
+// finishReader stops the event reader when Run returns, unless Remove still needs the last events.
 func (f *Forwarder) finishReader() {
 	select {
 	case <-f.removed:
@@ -47,7 +46,7 @@ func (f *Forwarder) finishReader() {
 	}
 }
 
-// AfterCount has a function called once the rules of the last Set are loaded, and accounts know of all flows that began before.
+// AfterCount calls fn once the rules of the last Set are loaded and the counters include all earlier flows.
 func (f *Forwarder) AfterCount(fn func()) {
 	f.mu.Lock()
 	f.newCallbacks = append(f.newCallbacks, fn)
@@ -62,7 +61,7 @@ func (f *Forwarder) runCallbacks() {
 	f.callbacks = nil
 }
 
-// reconcile compares the books with the kernel if that is due, and returns when it is next.
+// reconcile updates the flow table from a conntrack dump if that is due, and returns the time until the next one.
 func (f *Forwarder) reconcile(now time.Time) (wait time.Duration) {
 	if f.loaded == nil {
 		f.runCallbacks() // without rules there is nothing to wait for
@@ -97,14 +96,14 @@ func (f *Forwarder) reconcile(now time.Time) (wait time.Duration) {
 	return wait
 }
 
-// flushRecords flushes the records that a listing or a stop has produced. The event reader flushes its own.
+// flushRecords flushes the records produced by a dump or by Remove. The event reader flushes its own.
 func (f *Forwarder) flushRecords() {
 	f.flows.mu.Lock()
 	defer f.flows.mu.Unlock()
 	f.flush()
 }
 
-// warnLostEvents logs once a minute that events are lost.
+// warnLostEvents logs at most once a minute.
 func (f *Forwarder) warnLostEvents(now time.Time) {
 	if now.Sub(f.lossWarned) >= time.Minute {
 		f.lossWarned = now
@@ -120,7 +119,7 @@ func earliest(a, b time.Time) time.Time {
 	return b
 }
 
-// Close ends some flows. It returns how many there still were.
+// Close ends flows, and returns how many of them were still open.
 func (f *Forwarder) Close(flows []Flow) (closed int, err error) {
 	conn, err := conntrack.Dial(nil)
 	if err != nil {
@@ -143,7 +142,7 @@ func (f *Forwarder) Close(flows []Flow) (closed int, err error) {
 		case err == nil:
 			closed++
 			for _, r := range fl.resets {
-				r.deleteEntry = r.deleteEntry && !fl.keepClient // the entry is that of refuse
+				r.deleteEntry = r.deleteEntry && !fl.keepClient // the entry belongs to reject
 				resets = append(resets, r)
 			}
 		case !errors.Is(err, unix.ENOENT):
@@ -157,11 +156,10 @@ func (f *Forwarder) Close(flows []Flow) (closed int, err error) {
 	return closed, errors.Join(errs...)
 }
 
-// rejectTimeout is how long a client whose connection has been closed may be silent before it hears of that.
+// rejectTimeout is how long the client of a closed connection may be idle and still get a reset.
 const rejectTimeout = time.Hour
 
-// reject lets this machine itself get what a client sends next in a connection that has been deleted. It answers with a reset. Without that, the
-// rules for services with KeepClient, which take up connections in the middle, would lead the client to the same server again.
+// reject makes this host receive the client's next segment of a deleted connection, and so reply with a reset. Otherwise the rules for KeepClient, which pick up connections midstream, would send the client to the same server.
 func reject(conn *conntrack.Conn, client, local netip.AddrPort) (err error) {
 	f := conntrackFlow(unix.IPPROTO_TCP, client, local)
 	f.Status, f.Timeout = conntrack.StatusConfirmed|conntrack.StatusAssured, uint32(rejectTimeout/time.Second)
@@ -170,7 +168,7 @@ func reject(conn *conntrack.Conn, client, local netip.AddrPort) (err error) {
 		if err = conn.Create(f); !errors.Is(err, unix.EEXIST) {
 			return err
 		}
-		if err := conn.Delete(f); err != nil && !errors.Is(err, unix.ENOENT) { // the client was faster
+		if err := conn.Delete(f); err != nil && !errors.Is(err, unix.ENOENT) { // the client's packet came first
 			return err
 		}
 	}

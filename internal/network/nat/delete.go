@@ -7,7 +7,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// tuple identify a flow, as its client sees them.
+// tuple identifies a flow as its client sees it.
 type tuple struct {
 	protocol byte
 	from, to netip.AddrPort
@@ -15,11 +15,10 @@ type tuple struct {
 
 func (f *flow) tuple() tuple { return tuple{f.protocol, f.client, f.local} }
 
-// deleteBatchSize is how many bytes of messages the kernel gets in one call.
+// deleteBatchSize is how many bytes of messages are sent in one system call.
 const deleteBatchSize = 32 << 10
 
-// deleteFlows deletes flows from the kernel's table of connections. Some may have ended. It does not wait for an answer to each, because clients of
-// thousands of others wait meanwhile.
+// deleteFlows deletes conntrack entries, some of which may be gone already. It does not wait for acknowledgments, because that would delay thousands of other clients.
 func deleteFlows(all []tuple) error {
 	if len(all) == 0 {
 		return nil
@@ -43,9 +42,8 @@ func deleteFlows(all []tuple) error {
 	return nil
 }
 
-// appendDelete appends a message that deletes a flow.
 func (e tuple) appendDelete(b []byte) []byte {
-	family, first := byte(unix.AF_INET), uint16(1) // the attributes of the addresses
+	family, first := byte(unix.AF_INET), uint16(1) // CTA_IP_V4_SRC; the destination follows
 	if e.from.Addr().Is6() {
 		family, first = unix.AF_INET6, 3
 	}
@@ -76,7 +74,7 @@ func appendNested(b []byte, kind uint16, inner func([]byte) []byte) []byte {
 	return b
 }
 
-// appendAttribute appends an attribute and pads it.
+// appendAttribute appends a netlink attribute with its padding.
 func appendAttribute(b []byte, kind uint16, value []byte) []byte {
 	b = binary.NativeEndian.AppendUint16(b, uint16(4+len(value)))
 	b = append(binary.NativeEndian.AppendUint16(b, kind), value...)

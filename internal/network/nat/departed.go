@@ -11,14 +11,14 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// purgeDelay is how long an address has to be gone before its flows are forgotten. Servers may still answer through this machine before.
+// purgeDelay is how long flows outlive the removal of their address, because servers may still reply through this host.
 const purgeDelay = 2 * time.Second
 
-// watchAddresses calls gone whenever this machine loses an address, and came when it gets one, until it is told to end.
+// watchAddresses reports changes of this host's addresses until stop is called.
 func watchAddresses(removed func(), added func(netip.Addr)) (stop func()) {
 	conn, err := netlink.Dial(unix.NETLINK_ROUTE, &netlink.Config{Groups: unix.RTMGRP_IPV4_IFADDR | unix.RTMGRP_IPV6_IFADDR})
 	if err != nil {
-		return func() {} // flows are forgotten at the next start then
+		return func() {} // flows are then purged at the next start
 	}
 	local, _ := localAddrs()
 	done := make(chan struct{})
@@ -26,7 +26,7 @@ func watchAddresses(removed func(), added func(netip.Addr)) (stop func()) {
 		defer close(done)
 		for {
 			messages, err := conn.Receive()
-			if errors.Is(err, unix.ENOBUFS) { // some are lost
+			if errors.Is(err, unix.ENOBUFS) { // notifications were lost
 				removed()
 				continue
 			}
@@ -39,7 +39,7 @@ func watchAddresses(removed func(), added func(netip.Addr)) (stop func()) {
 				case m.Header.Type == unix.RTM_DELADDR:
 					delete(local, addr)
 					removed()
-				case m.Header.Type == unix.RTM_NEWADDR && !local[addr]: // others are renewed
+				case m.Header.Type == unix.RTM_NEWADDR && !local[addr]: // a known address is only renewed
 					local[addr] = true
 					added(addr)
 				}
@@ -52,7 +52,7 @@ func watchAddresses(removed func(), added func(netip.Addr)) (stop func()) {
 	}
 }
 
-// parseIfAddr returns the address in a message about one.
+// parseIfAddr returns the address in an RTM_NEWADDR or RTM_DELADDR message.
 func parseIfAddr(b []byte) (addr netip.Addr) {
 	if len(b) < unix.SizeofIfAddrmsg {
 		return addr
@@ -65,7 +65,6 @@ func parseIfAddr(b []byte) (addr netip.Addr) {
 	return addr
 }
 
-// onAddressAdded notes that this machine has got an address.
 func (f *Forwarder) onAddressAdded(addr netip.Addr) {
 	f.mu.Lock()
 	f.newAddrs[addr] = time.Now()
@@ -73,7 +72,7 @@ func (f *Forwarder) onAddressAdded(addr netip.Addr) {
 	f.signal()
 }
 
-// purgeIfDue forgets flows to addresses that have come, and to those that have left some time ago. It returns when it is due again.
+// purgeIfDue purges flows to addresses that were just added, or removed purgeDelay ago. It returns the time until the next call.
 func (f *Forwarder) purgeIfDue(now time.Time, added map[netip.Addr]time.Time) (wait time.Duration) {
 	wait = checkInterval
 	removed := !f.purgeAt.IsZero() && !now.Before(f.purgeAt)
@@ -90,8 +89,7 @@ func (f *Forwarder) purgeIfDue(now time.Time, added map[netip.Addr]time.Time) (w
 	return wait
 }
 
-// purgeMovedFlows deletes flows to addresses that another machine has now, and can continue there, and to those that have just come back from there. The
-// kernel would take the packets of such a flow for forged ones, because it has missed those in between.
+// purgeMovedFlows deletes flows to addresses that have moved to another host, where the flows can continue, or have just moved back. Conntrack has missed the packets in between, so it would consider further ones invalid.
 func (f *Forwarder) purgeMovedFlows(removed bool, added map[netip.Addr]time.Time) error {
 	local, err := localAddrs()
 	if err != nil {
@@ -110,7 +108,7 @@ func (f *Forwarder) purgeMovedFlows(removed bool, added map[netip.Addr]time.Time
 	}
 	if len(moved) > 0 {
 		f.pins.moved(moved, time.Now())
-		_ = f.pinTable.load(f.pins) // before the flows go, because the address may be back; runPins reports errors
+		_ = f.pinTable.load(f.pins) // first, because the address may be back; runPins logs errors
 	}
 	return deleteFlows(moved)
 }

@@ -11,23 +11,23 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// beforeConntrack comes after fragments have been put together, and before the kernel looks for a connection.
+// beforeConntrack is a hook priority after defragmentation and before connection tracking.
 const beforeConntrack = -290
 
-// icmpLayout is where an ICMP error has the datagram that it is about: offsets from the error's own header.
+// icmpLayout describes the ICMP errors of a family. Offsets locate the quoted datagram from the ICMP header.
 type icmpLayout struct {
-	icmp                         byte   // the protocol of errors
-	unreachable, tooBig          byte   // their types
-	protocol, source, dest, port uint32 // port is the source's; the destination's comes after it
+	icmp                         byte   // IP protocol number
+	unreachable, tooBig          byte   // ICMP types
+	protocol, source, dest, port uint32 // offsets; port is the source port
 }
 
-// icmpLayouts has those of IPv4, without options, and of IPv6, without further headers.
+// icmpLayouts is indexed like families. It assumes no IPv4 options and no IPv6 extension headers.
 var icmpLayouts = []icmpLayout{
 	{unix.IPPROTO_ICMP, 3, 3, 8 + 9, 8 + 12, 8 + 16, 8 + 20},
 	{unix.IPPROTO_ICMPV6, 1, 2, 8 + 6, 8 + 8, 8 + 24, 8 + 40},
 }
 
-// dsrDispatch leads datagrams from the addresses of services to their chains.
+// dsrDispatch maps the addresses of services to their chains.
 type dsrDispatch struct {
 	elements []nftables.SetElement
 	ranges   []rangeDispatch
@@ -38,9 +38,7 @@ type rangeDispatch struct {
 	to *expr.Verdict
 }
 
-// addDSRRules sends datagrams for the services with Direct to their servers without a change. It copies each, because that needs no route for the
-// address, which is this machine's own, and drops the original. Errors about answers go to the server that has sent them. The table must be that
-// of the family: inet cannot send copies.
+// addDSRRules implements direct server return. The rules duplicate each datagram to a server and drop the original, because dup needs no route for the destination, which is a local address. ICMP errors about replies go to the server that sent the reply. The table must be of the family ip or ip6, because inet does not support dup.
 func (b *batch) addDSRRules(f family, icmp icmpLayout, services []Service) error {
 	var datagrams, icmpErrors dsrDispatch
 	hasTable := false
@@ -78,7 +76,7 @@ func (b *batch) addDSRRules(f family, icmp icmpLayout, services []Service) error
 	return b.dispatchICMP(hook, f, icmp, icmpErrors)
 }
 
-// dupChain adds a chain that sends a packet to the server of the slot that load chooses, and returns the way there.
+// dupChain adds a chain that sends a packet to the server of the slot that load selects, and returns a goto to it.
 func (b *batch) dupChain(name string, slots *nftables.Set, load []expr.Any) *expr.Verdict {
 	chain := b.conn.AddChain(&nftables.Chain{Name: name, Table: b.table})
 	b.conn.AddRule(&nftables.Rule{Table: b.table, Chain: chain, Exprs: slices.Concat([]expr.Any{&expr.Counter{}}, load, []expr.Any{
@@ -89,7 +87,6 @@ func (b *batch) dupChain(name string, slots *nftables.Set, load []expr.Any) *exp
 	return &expr.Verdict{Kind: expr.VerdictGoto, Chain: chain.Name}
 }
 
-// add leads from the addresses of a service to a chain.
 func (d *dsrDispatch) add(f family, s Service, to *expr.Verdict) {
 	single, long := rangesOf(s.Addrs)
 	for _, addr := range single {
@@ -117,7 +114,7 @@ func (b *batch) dsrSlots(s Service, f family, targets []Target) (set *nftables.S
 	return set, uint32(len(chosen)), b.addSet(set, elements)
 }
 
-// dispatchICMP adds rules that find the service for what an ICMP error is about.
+// dispatchICMP adds rules that find the service of the datagram that an ICMP error quotes.
 func (b *batch) dispatchICMP(from *nftables.Chain, f family, icmp icmpLayout, d dsrDispatch) error {
 	set := &nftables.Set{
 		Table: b.table, Name: "senders", IsMap: true, Concatenation: true,
@@ -157,7 +154,7 @@ func (b *batch) dispatchICMP(from *nftables.Chain, f family, icmp icmpLayout, d 
 	return nil
 }
 
-// dsrHash is by the client in any case: without flows, nothing else would lead its datagrams to the same server.
+// dsrHash is never Random: without conntrack, only a hash keeps a client on one server.
 func (s Service) dsrHash() Hash {
 	if s.Hash == Random {
 		return SourcePort
@@ -165,7 +162,6 @@ func (s Service) dsrHash() Hash {
 	return s.Hash
 }
 
-// dsrProblem returns what Direct lacks.
 func (s Service) dsrProblem() Lack {
 	if !s.Direct {
 		return Lack{}
@@ -180,7 +176,7 @@ func (s Service) dsrProblem() Lack {
 	return MissingDirect(servers)
 }
 
-// MissingDirect returns what this machine lacks for direct server return, an empty Lack if that is nothing.
+// MissingDirect returns what prevents direct server return to the servers, or the zero value.
 func MissingDirect(servers []netip.AddrPort) Lack {
 	addrs, err := net.InterfaceAddrs()
 	if err == nil && slices.ContainsFunc(servers, func(s netip.AddrPort) bool {

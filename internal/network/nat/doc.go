@@ -1,12 +1,8 @@
-// Package nat lets the kernel forward TCP connections and UDP flows, by rules of nftables in a table of its own.
+// Package nat forwards TCP connections and UDP flows in the kernel, with nftables rules in a table of its own.
 //
-// The table is replaced as a whole in one transaction, so that each packet sees the old rules or the new ones. Connections that are open stay at
-// their server, because conntrack knows them. The table outlives the process: what it forwards goes on while the process is restarted, and the next
-// one takes the table over.
+// The table is replaced in one transaction, so each packet sees either the old or the new rules. Conntrack keeps open connections on their servers. The table outlives the process: forwarding continues during a restart, and the next process takes the table over.
 //
-// Each flow has a connection mark that says which server it has, see mark.go. With it the flows of one server can end, without looking at all
-// others.
+// Each flow has a connection mark that identifies its server (marks.go), so that the flows of one server can be deleted without examining the others.
 //
-// Further tables belong to one process and go with it, see processtable.go. They hold the servers of flows that other nodes forward (pins.go), drop
-// probes of the host's firewall (prober.go), and mark replies for a relay that uses the addresses of clients (replyrouting.go).
+// Further tables are owned by one process and deleted with it (processtable.go). They hold the servers of flows that other nodes forward (pins.go), drop firewall probes (prober.go), and mark replies for a relay that keeps client addresses (replyrouting.go).
 package nat

@@ -9,12 +9,12 @@ import (
 
 const (
 	eventBatchSize = 64
-	maxEventSize   = 2048 // bytes; the kernel's have about 300
+	maxEventSize   = 2048 // bytes; a typical event has about 300
 )
 
-// eventBatch receives many events with one system call.
+// eventBatch receives many events in one system call.
 type eventBatch struct {
-	headers [eventBatchSize]struct { // as recvmmsg(2) wants them
+	headers [eventBatchSize]struct { // struct mmsghdr of recvmmsg(2)
 		unix.Msghdr
 		size uint32
 		_    [4]byte
@@ -33,7 +33,7 @@ func newEventBatch() *eventBatch {
 	return b
 }
 
-// receive returns how many events have come. It does not wait.
+// receive returns the number of events received. It does not block.
 func (b *eventBatch) receive(fd int) (n int, err error) {
 	got, _, errno := syscall.RawSyscall6(unix.SYS_RECVMMSG, uintptr(fd), uintptr(unsafe.Pointer(&b.headers[0])), eventBatchSize, unix.MSG_DONTWAIT, 0, 0)
 	if errno != 0 {
@@ -42,5 +42,4 @@ func (b *eventBatch) receive(fd int) (n int, err error) {
 	return int(got), nil
 }
 
-// event returns one of those that have come.
 func (b *eventBatch) event(i int) []byte { return b.bytes[i][:min(b.headers[i].size, maxEventSize)] }

@@ -9,23 +9,22 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// eventSocket are the kernel's events of this package's flows: when they begin, when TCP has ended, and when the kernel forgets them. One goroutine
-// reads them. The runtime's poller, which would wake the process up for each, does not know them.
+// eventSocket receives conntrack events for this package's flows: creation, TCP close and destruction. One goroutine reads it. It is not registered with the runtime's poller, which would wake the process for every event.
 type eventSocket struct {
 	fd     int
-	stop   int // readable after Close
+	stop   int // eventfd, readable after Close
 	closed atomic.Bool
 	batch  *eventBatch
-	flow   flow // the one that do of read gets
+	flow   flow // reused for each event
 }
 
-// Events of 100,000 connections a minute wait here while the process is busy. What does not fit is found by the next comparison.
+// eventBufferSize holds the events of 100,000 connections a minute while the process is busy. The next reconciliation makes up for an overflow.
 const eventBufferSize = 8 << 20
 
-// Patience is how long events may gather before they are read. To wake up costs as much as to count dozens of connections.
+// Patience is how long events accumulate before they are read. A wakeup costs as much as dozens of events.
 const Patience = 20 * time.Millisecond
 
-// urgentEventDelay takes the place of Patience while a server may soon have as many connections as it may.
+// urgentEventDelay replaces EventDelay while a server is close to its connection limit.
 const urgentEventDelay = time.Millisecond
 
 func openEventSocket() (*eventSocket, error) {
@@ -34,10 +33,10 @@ func openEventSocket() (*eventSocket, error) {
 		return nil, err
 	}
 	if unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_RCVBUFFORCE, eventBufferSize) != nil {
-		_ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_RCVBUF, eventBufferSize) // smaller than asked for, perhaps
+		_ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_RCVBUF, eventBufferSize) // may be capped
 	}
 	filter := eventFilter()
-	_ = unix.SetsockoptSockFprog(fd, unix.SOL_SOCKET, unix.SO_ATTACH_FILTER, &unix.SockFprog{Len: uint16(len(filter)), Filter: &filter[0]}) // saves time only
+	_ = unix.SetsockoptSockFprog(fd, unix.SOL_SOCKET, unix.SO_ATTACH_FILTER, &unix.SockFprog{Len: uint16(len(filter)), Filter: &filter[0]}) // only an optimization
 	stop, err := unix.Eventfd(0, unix.EFD_CLOEXEC|unix.EFD_NONBLOCK)
 	if err != nil {
 		_ = unix.Close(fd)
@@ -46,7 +45,7 @@ func openEventSocket() (*eventSocket, error) {
 	return &eventSocket{fd: fd, stop: stop, batch: newEventBatch()}, nil
 }
 
-// Close ends the reading. The reader then calls free.
+// Close stops the reader, which then calls free.
 func (e *eventSocket) Close() {
 	e.closed.Store(true)
 	_, _ = unix.Write(e.stop, []byte{1, 0, 0, 0, 0, 0, 0, 0})
@@ -57,7 +56,7 @@ func (e *eventSocket) free() {
 	_ = unix.Close(e.stop)
 }
 
-// read calls do for each event that has come, and returns how many there were. An error of ENOBUFS means that some are lost.
+// read calls fn for each pending event, and returns their number. ENOBUFS means that events were lost.
 func (e *eventSocket) read(fn func(kind, flags uint16, f *flow) bool) (n int, err error) {
 	for {
 		count, err := e.batch.receive(e.fd)
@@ -71,7 +70,7 @@ func (e *eventSocket) read(fn func(kind, flags uint16, f *flow) bool) (n int, er
 			return n, err
 		}
 		for i := range count {
-			_, _ = eachMessage(e.batch.event(i), &e.flow, fn) // events are no errors
+			_, _ = eachMessage(e.batch.event(i), &e.flow, fn) // events carry no errors
 		}
 		if n += count; count < eventBatchSize {
 			return n, nil
@@ -79,17 +78,16 @@ func (e *eventSocket) read(fn func(kind, flags uint16, f *flow) bool) (n int, er
 	}
 }
 
-// wait waits until there are events, until Close, or until a time if that is not zero.
+// wait blocks until an event arrives, Close is called, or the deadline passes. Zero means no deadline.
 func (e *eventSocket) wait(until time.Time) {
 	timeout := -1
 	if !until.IsZero() {
 		timeout = max(0, int(time.Until(until)/time.Millisecond)) + 1
 	}
-	_, _ = unix.Poll([]unix.PollFd{{Fd: int32(e.fd), Events: unix.POLLIN}, {Fd: int32(e.stop), Events: unix.POLLIN}}, timeout) // fails when a signal comes
+	_, _ = unix.Poll([]unix.PollFd{{Fd: int32(e.fd), Events: unix.POLLIN}, {Fd: int32(e.stop), Events: unix.POLLIN}}, timeout) // fails on EINTR
 }
 
-// setEventMask says which events a new flow has. Without that it would have none where net.netfilter.nf_conntrack_events is 0. Where
-// that is 2, the default, it has none all the same while no process of the machine reads events.
+// setEventMask selects the events of a new flow, which would have none if net.netfilter.nf_conntrack_events is 0. With the default of 2, the flow still has none unless some process on the host is listening for events.
 func setEventMask(s Service) []expr.Any {
 	const isNew, destroyed, stateOfTCP = 1 << 0, 1 << 2, 1 << 5 // from linux/netfilter/nf_conntrack_common.h
 	wanted := uint32(isNew | destroyed | stateOfTCP)
@@ -102,14 +100,14 @@ func setEventMask(s Service) []expr.Any {
 	}
 }
 
-// eventFilter drops in the kernel what the ledger would ignore: events of other flows, and changes other than the end of a TCP connection.
+// eventFilter returns a socket filter that drops foreign flows, and updates other than a TCP close.
 func eventFilter() []unix.SockFilter {
 	const (
 		ancillary  = 0xfffff000     // SKF_AD_OFF
 		find       = ancillary + 12 // SKF_AD_NLATTR: A = the attribute of type X after the offset A
 		findWithin = ancillary + 16 // SKF_AD_NLATTR_NEST
 		word       = unix.BPF_LD | unix.BPF_W | unix.BPF_ABS
-		value      = 4 // after the head of an attribute
+		value      = 4 // offset of an attribute's payload
 	)
 	both := uint32(parseUint(binary.NativeEndian.AppendUint16(nil, unix.NLM_F_CREATE|unix.NLM_F_EXCL)))
 	deleted := uint32(parseUint(binary.NativeEndian.AppendUint16(nil, flowDelete)))
@@ -145,9 +143,9 @@ func eventFilter() []unix.SockFilter {
 	return f
 }
 
-// consume enters events in the ledger until these are closed. lost is called when some are lost, and settle soon after some have come.
+// consume applies events until the socket is closed. It calls lost after an overflow, and flush soon after events.
 func (t *flowTable) consume(e *eventSocket, lost, flush func(), observe func(f *flow, gone bool, now time.Time)) {
-	var now, flushAt time.Time // settleAt is zero if there is nothing to settle
+	var now, flushAt time.Time // flushAt is zero if there is nothing to flush
 	handle := func(kind, flags uint16, f *flow) bool {
 		event := eventUpdate
 		switch {
@@ -189,13 +187,12 @@ func (t *flowTable) consume(e *eventSocket, lost, flush func(), observe func(f *
 		}
 	}
 	now = time.Now()
-	_, _ = e.read(handle) // those of flows that a stop has just ended
+	_, _ = e.read(handle) // events of the flows that Remove has just deleted
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	flush()
 }
 
-// eventDelay returns how long events may gather now.
 func (t *flowTable) eventDelay() time.Duration {
 	t.mu.Lock()
 	urgent := t.urgent
@@ -206,5 +203,5 @@ func (t *flowTable) eventDelay() time.Duration {
 	return Patience
 }
 
-// flushDelay is how long records may wait to be written.
+// flushDelay is how long records may stay buffered.
 const flushDelay = 200 * time.Millisecond

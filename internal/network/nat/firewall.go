@@ -12,7 +12,7 @@ import (
 	"github.com/google/nftables/xt"
 )
 
-// familyNames are the words of nft.
+// familyNames has the keywords of nft(8).
 var familyNames = map[nftables.TableFamily]string{nftables.TableFamilyIPv4: "ip", nftables.TableFamilyIPv6: "ip6", nftables.TableFamilyINet: "inet"}
 
 var cannotProbe = Lack{
@@ -30,7 +30,7 @@ func (c forwardChain) dropsByDefault() bool {
 	return c.Policy != nil && *c.Policy == nftables.ChainPolicyDrop
 }
 
-// forwardChains returns those for a family that drop by default or have rules. It is empty if this process may not look.
+// forwardChains returns a family's forward chains that have rules or a drop policy, or nil without permission.
 func forwardChains(conn *nftables.Conn, f family) (all []forwardChain) {
 	chains, _ := conn.ListChains()
 	tables, _ := conn.ListTables()
@@ -56,7 +56,7 @@ func forwardChains(conn *nftables.Conn, f family) (all []forwardChain) {
 	return all
 }
 
-// fixCommands returns the shell commands that lift a blockage. A probe does not tell which chain has dropped it, so they open each one that may have.
+// fixCommands returns shell commands that open every suspect chain, because a probe does not show which one dropped it.
 func fixCommands(s Service, b blockage) string {
 	f, legacy := familyOf(b.server.Addr()), false
 	if names, err := os.ReadFile("/proc/thread-self/net/" + [...]string{"ip", "ip6"}[f.index()] + "_tables_names"); err == nil {
@@ -80,8 +80,7 @@ func fixCommands(s Service, b blockage) string {
 
 func (f family) iptables() string { return [...]string{"iptables", "ip6tables"}[f.index()] }
 
-// acceptCommands returns the commands that make the chain accept forwarded flows. A flow that continues from another node has no translated destination if
-// the server sends first, so it needs a second rule.
+// acceptCommands returns the commands that make the chain accept forwarded flows. Failover needs a second rule, because a flow in which the server sends first has no DNAT status.
 func (c forwardChain) acceptCommands(f family, failover, legacy bool) []string {
 	if c.Name != "FORWARD" || c.Table.Family == nftables.TableFamilyINet || !slices.Contains([]string{"filter", "mangle", "security"}, c.Table.Name) {
 		insert := fmt.Sprintf("nft insert rule %s %s %s", familyNames[c.Table.Family], c.Table.Name, c.Name)
@@ -112,8 +111,7 @@ func iptablesAccept(insert string, failover bool) []string {
 	return commands
 }
 
-// firewalldPolicy returns the commands that let the servers of a service send first. firewalld accepts translated destinations by default, cannot
-// match marks, and may own its table.
+// firewalldPolicy returns the commands that let a service's servers send first. firewalld accepts DNAT flows by default, cannot match marks, and may own its table.
 func firewalldPolicy(s Service, f family) []string {
 	const policy = "firewall-cmd --permanent --policy weir"
 	at, _ := s.addressFor(f)
@@ -132,8 +130,7 @@ func firewalldPolicy(s Service, f family) []string {
 	}
 }
 
-// inspectRuleset returns the nftables chains that drop forwarded packets by default, and have no rule for translated ones. It is for hosts where
-// probing is not possible, and does not recognize rules that accept by address.
+// inspectRuleset reports forward chains with a drop policy and no rule for DNAT flows. It is the fallback for hosts that cannot be probed, and does not recognize rules that accept by address.
 func inspectRuleset(services []Service) (all []Lack) {
 	conn, err := dialNftables()
 	if err != nil {
@@ -157,7 +154,7 @@ func inspectRuleset(services []Service) (all []Lack) {
 	return all
 }
 
-// hasDNATMatch reports whether a rule of a table asks if a packet's destination has been translated.
+// hasDNATMatch reports whether any rule of a table matches the DNAT status.
 func hasDNATMatch(conn *nftables.Conn, t *nftables.Table, chains []*nftables.Chain) bool {
 	for _, c := range chains {
 		if *c.Table != *t {

@@ -17,18 +17,18 @@ import (
 
 const (
 	probeInterval   = time.Second
-	serversPerProbe = 4  // of a service in one round; the rounds rotate through the others
-	sampledClients  = 16 // how many recent clients of a service the kernel remembers
+	serversPerProbe = 4  // per service and round; rounds rotate through the servers
+	sampledClients  = 16 // recent clients that the kernel records per service
 
-	// probeTimeout is how long a firewall may take, for example to ask a program. It is shorter for a path that is known to be blocked.
+	// probeTimeout is how long a firewall may delay a packet, for example in a userspace queue.
 	probeTimeout        = 60 * time.Millisecond
 	blockedProbeTimeout = 10 * time.Millisecond
 
-	// firstProbeTimeout is how long the first rules wait for the first probes.
+	// firstProbeTimeout is how long the first ruleset waits for probe results.
 	firstProbeTimeout = 2 * time.Second
 )
 
-// firewallMonitor probes the host's firewall for all services, again and again.
+// firewallMonitor periodically probes the host's firewall for all services.
 type firewallMonitor struct {
 	table   string
 	log     *slog.Logger
@@ -39,26 +39,26 @@ type firewallMonitor struct {
 	mu       sync.Mutex
 	running  bool
 	services []Service
-	since    time.Time // when the first services came
-	probed   bool      // and they have been probed
+	since    time.Time // when the first services were set
+	probed   bool      // the first services have been probed
 	blocked  map[probedPath]blockage
 
-	// Only the goroutine of run uses the fields from here on.
+	// Owned by the goroutine of run.
 	prober    *prober
 	rounds    int
-	clients   map[probedPath]netip.Addr // the last one that passed
-	retry     time.Time                 // of opening the prober
+	clients   map[probedPath]netip.Addr // the last client that the firewall accepted
+	retry     time.Time                 // when to try opening the prober again
 	failure   string                    // why probing is not possible
 	suspected []Lack
 }
 
-// probedPath is a service for the clients of one family.
+// probedPath identifies a service and an address family.
 type probedPath struct {
 	service string
 	family  int
 }
 
-// set replaces the services. New ones are probed at once.
+// set replaces the services. New services are probed immediately.
 func (m *firewallMonitor) set(all []Service, now time.Time) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -70,14 +70,14 @@ func (m *firewallMonitor) set(all []Service, now time.Time) {
 	}
 }
 
-// pending reports whether the first results are worth waiting for.
+// pending reports whether the first ruleset should still wait for probe results.
 func (m *firewallMonitor) pending(now time.Time) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.running && !m.probed && now.Sub(m.since) < firstProbeTimeout
 }
 
-// apply notes in the services for which families the process has to relay new flows.
+// apply sets Service.blocked.
 func (m *firewallMonitor) apply(all []Service) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -88,7 +88,6 @@ func (m *firewallMonitor) apply(all []Service) {
 	}
 }
 
-// problem describes what is wrong with a service, or is empty.
 func (m *firewallMonitor) problem(service string) string {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -108,7 +107,6 @@ func (b blockage) text(service string) string {
 		"they would hang after a failover", service, b.server)
 }
 
-// run probes until the context ends.
 func (m *firewallMonitor) run(ctx context.Context) {
 	defer m.closeProber()
 	removeProbeLinks()
@@ -130,7 +128,6 @@ func (m *firewallMonitor) closeProber() {
 	}
 }
 
-// round probes each service once.
 func (m *firewallMonitor) round(now time.Time) {
 	m.mu.Lock()
 	all := slices.DeleteFunc(slices.Clone(m.services), func(s Service) bool { return s.Direct || len(s.Addrs) == 0 })
@@ -151,7 +148,7 @@ func (m *firewallMonitor) round(now time.Time) {
 			m.failure = ""
 			break
 		}
-		if m.closeProber(); !working { // otherwise, somebody may have deleted the veth pair
+		if m.closeProber(); !working { // if it was working, its veth pair may just have been deleted
 			m.retry = now.Add(hostCheckInterval)
 			m.warnFromRuleset(all, err)
 		}
@@ -164,7 +161,7 @@ func (m *firewallMonitor) round(now time.Time) {
 	}
 }
 
-// warnFromRuleset warns of what the rules suggest. A guess is no reason to stop forwarding.
+// warnFromRuleset logs what inspectRuleset finds. That is only a guess, so forwarding continues.
 func (m *firewallMonitor) warnFromRuleset(all []Service, err error) {
 	if err.Error() != m.failure {
 		m.failure = err.Error()
@@ -196,7 +193,7 @@ func (m *firewallMonitor) probeAll(all []Service) (err error) {
 	return nil
 }
 
-// probe examines one path, and publishes a change.
+// probe probes one path and publishes the result.
 func (m *firewallMonitor) probe(s Service, f family, subnets []subnet) error {
 	path, all := probedPath{s.Name, f.index()}, s.probedServers(f)
 	if len(all) == 0 {
@@ -262,13 +259,13 @@ func (m *firewallMonitor) publish(s Service, path probedPath, before, now blocka
 	m.notify(true, now.text(s.Name))
 }
 
-// recentClients returns the clients that the rules of sampleClients have seen in the last seconds.
+// recentClients returns the clients that sampleClients has recorded in the last few seconds.
 func (m *firewallMonitor) recentClients(s Service, f family) (all []netip.Addr) {
 	conn, err := dialNftables()
 	if err != nil {
 		return nil
 	}
-	elements, _ := conn.GetSetElements(&nftables.Set{Table: tableOf(m.table), Name: f.clientsName(s)}) // it is missing before the first rules
+	elements, _ := conn.GetSetElements(&nftables.Set{Table: tableOf(m.table), Name: f.clientsName(s)}) // the set is missing before the first ruleset
 	for _, e := range elements {
 		if addr, ok := netip.AddrFromSlice(e.Key); ok {
 			all = append(all, addr)
@@ -277,10 +274,10 @@ func (m *firewallMonitor) recentClients(s Service, f family) (all []netip.Addr) 
 	return all
 }
 
-// servedClients returns some clients whose flows the kernel has forwarded to a service.
+// servedClients returns a sample of the clients that have established flows to a service.
 func servedClients(s Service, f family) (all []netip.Addr) {
 	addrs := addrSetOf(s)
-	_ = eachFlow(func(fl *flow) { // without a list, the next clients decide
+	_ = eachFlow(func(fl *flow) { // after an error, new clients are sampled instead
 		client := fl.client.Addr()
 		if len(all) < sampledClients && f.has(client) && fl.status&statusSeenReply != 0 && addrs.has(fl.local) && !slices.Contains(all, client) {
 			all = append(all, client)
@@ -289,7 +286,7 @@ func servedClients(s Service, f family) (all []netip.Addr) {
 	return all
 }
 
-// CheckFirewall returns what the host's firewall blocks of some services. It probes if it may, and reads the rules otherwise.
+// CheckFirewall returns what the host's firewall blocks. It sends probes if it can, and otherwise inspects the ruleset.
 func CheckFirewall(all []Service) (problems []Lack) {
 	if len(all) == 0 {
 		return nil
@@ -306,7 +303,7 @@ func CheckFirewall(all []Service) (problems []Lack) {
 	return problems
 }
 
-// check probes all servers. It returns one Lack for each remedy.
+// check probes all servers, and returns one problem for each distinct fix.
 func (p *prober) check(all []Service) (problems []Lack, err error) {
 	subnets := p.subnets()
 	for _, s := range all {
@@ -336,10 +333,9 @@ func (p *prober) check(all []Service) (problems []Lack, err error) {
 	return problems, nil
 }
 
-// clientsName is the name of the set of a service's recent clients.
 func (f family) clientsName(s Service) string { return "clients_" + f.name + "_" + encode(s.Name) }
 
-// sampleClients remembers some recent clients of a service, so that probes can use their addresses.
+// sampleClients records some recent clients of a service, so that probes can use their addresses.
 func (b *batch) sampleClients(chain *nftables.Chain, s Service, f family) error {
 	set := &nftables.Set{
 		Table: b.table, Name: f.clientsName(s), KeyType: f.addr, Dynamic: true, HasTimeout: true, Timeout: 3 * probeInterval, Size: sampledClients,

@@ -7,32 +7,32 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Traffic is what has passed in one direction.
+// Traffic counts the packets and bytes of one direction.
 type Traffic struct{ Packets, Bytes int64 }
 
 func (t Traffic) sub(before Traffic) Traffic {
 	return Traffic{t.Packets - before.Packets, t.Bytes - before.Bytes}
 }
 
-// flow is a connection or a flow of datagrams as the kernel describes it.
+// flow is a conntrack entry.
 type flow struct {
 	id, mark, status      uint32
-	protocol, state       byte // state is that of TCP
+	protocol, state       byte // state is the TCP state
 	client, local, server netip.AddrPort
 	source                netip.AddrPort // the client as the server sees it
-	in, out               Traffic        // with the headers of IP, TCP and UDP
-	start, at             int64          // its start and that of an event, in nanoseconds since the Unix epoch; 0 = the kernel has not noted it
+	in, out               Traffic        // including IP and transport headers
+	start, at             int64          // flow start and event time in Unix nanoseconds; zero if unknown
 }
 
-// Bits of a flow's status, from linux/netfilter/nf_conntrack_common.h.
+// Conntrack status bits, from linux/netfilter/nf_conntrack_common.h.
 const (
 	statusSeenReply = 1 << 1
-	statusAssured   = 1 << 2 // of TCP: it has been established
-	statusConfirmed = 1 << 3 // its first packet has passed
-	statusDNAT      = 1 << 5 // the destination
+	statusAssured   = 1 << 2 // for TCP, the handshake is complete
+	statusConfirmed = 1 << 3 // the first packet has passed
+	statusDNAT      = 1 << 5
 )
 
-// States of TCP, from linux/netfilter/nf_conntrack_tcp.h.
+// TCP states, from linux/netfilter/nf_conntrack_tcp.h.
 const (
 	synSent     = 1
 	synReceived = 2
@@ -62,7 +62,6 @@ const (
 	timestampStart         = 1
 )
 
-// parse reads the attributes of a message.
 func (f *flow) parse(b []byte) {
 	for kind, value := range attributes(b) {
 		switch kind {
@@ -106,23 +105,22 @@ func (f *flow) parse(b []byte) {
 	}
 }
 
-// reverse describes a flow from the client's side that continues from another node, and in which the server has sent first.
+// reverse swaps the directions of a flow that has failed over and in which the server sent first.
 func (f *flow) reverse() {
 	f.client, f.local, f.server, f.source = f.server, f.source, f.client, f.local
 	f.in, f.out = f.out, f.in
 	if f.protocol == unix.IPPROTO_TCP {
-		f.status |= statusSeenReply | statusAssured // a reset is no refusal by the server
+		f.status |= statusSeenReply | statusAssured // so that a reset does not count as a refused connection
 	}
 }
 
-// parseTuple reads the addresses of one direction.
 func parseTuple(b []byte) (from, to netip.AddrPort, protocol byte) {
 	var addrs [2]netip.Addr
 	var ports [2]uint16
 	for kind, value := range attributes(b) {
 		for inner, value := range attributes(value) {
 			switch {
-			case kind == tupleIP && inner >= 1 && inner <= 4: // two of IPv4, two of IPv6
+			case kind == tupleIP && inner >= 1 && inner <= 4: // source and destination, for IPv4 and IPv6
 				addrs[(inner-1)%2], _ = netip.AddrFromSlice(value)
 			case kind == tupleProtocol && inner == 1:
 				protocol = byte(parseUint(value))
@@ -146,7 +144,7 @@ func parseTraffic(b []byte) (t Traffic) {
 	return t
 }
 
-// parseUint reads a big-endian number of any length.
+// parseUint reads a big-endian integer of any length.
 func parseUint(b []byte) (n uint64) {
 	for _, c := range b {
 		n = n<<8 | uint64(c)
@@ -154,7 +152,7 @@ func parseUint(b []byte) (n uint64) {
 	return n
 }
 
-// attributes iterates over the attributes of netlink in b.
+// attributes iterates over the netlink attributes in b.
 func attributes(b []byte) func(yield func(kind uint16, value []byte) bool) {
 	return func(yield func(uint16, []byte) bool) {
 		for len(b) >= unix.SizeofNlAttr {
@@ -167,7 +165,7 @@ func attributes(b []byte) func(yield func(kind uint16, value []byte) bool) {
 	}
 }
 
-// payload returns the traffic of a flow without the headers of IP and UDP. Those of TCP differ in length, so it keeps them.
+// payload returns a flow's traffic without IP and UDP headers. TCP flows keep their headers, whose length varies.
 func (f *flow) payload() (in, out Traffic) {
 	in, out = f.in, f.out
 	if f.protocol != unix.IPPROTO_UDP {

@@ -8,7 +8,6 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// addrSet has the addresses of a service.
 type addrSet map[netip.AddrPort]bool
 
 func addrSetOf(s Service) addrSet {
@@ -19,7 +18,7 @@ func addrSetOf(s Service) addrSet {
 	return set
 }
 
-// has reports whether what arrives at a local address is for the service.
+// has reports whether a local address is in the set, directly or through a wildcard.
 func (a addrSet) has(local netip.AddrPort) bool {
 	all := netip.IPv6Unspecified()
 	if local.Addr().Is4() {
@@ -28,8 +27,7 @@ func (a addrSet) has(local netip.AddrPort) bool {
 	return a[local] || a[netip.AddrPortFrom(all, local.Port())] || a[netip.AddrPortFrom(netip.Addr{}, local.Port())]
 }
 
-// endFlowsToOldAddrs deletes flows of UDP to addresses that their services no longer have. Clients that go on sending would reach the servers for
-// ever. What an earlier process has loaded is unknown.
+// endFlowsToOldAddrs deletes UDP flows to addresses that their services no longer have, which active clients would keep alive forever. The first load checks all services, because the addresses of a previous process are unknown.
 func (f *Forwarder) endFlowsToOldAddrs(services []Service) error {
 	changed := make(map[string]addrSet)
 	for _, s := range services {

@@ -16,31 +16,31 @@ import (
 	"github.com/ti-mo/conntrack"
 )
 
-// checkInterval is how often the forwarder looks whether its table is still there, should the kernel not have told it.
+// checkInterval is how often the forwarder checks that its table exists, in case it missed a notification.
 const checkInterval = 5 * time.Second
 
-// pinHandoverTime is how long the pins of a process that another one has replaced stay loaded. The other one loads them meanwhile.
+// pinHandoverTime is how long a replaced process keeps its pins loaded, so that its successor can load them.
 const pinHandoverTime = 10 * time.Second
 
-// hostCheckInterval is how often it reads the rules of the host's routing, and of its firewall if it cannot probe.
+// hostCheckInterval is how often routing rules are read, and the firewall's ruleset if probing is not possible.
 const hostCheckInterval = time.Minute
 
-// unknownGrace is how long flows of services may go on that an earlier process had.
+// unknownGrace is how long flows of unknown services, inherited from a previous process, may continue.
 const unknownGrace = 30 * time.Second
 
-// Hooks connect a Forwarder with the rest of the process. They are called on its goroutines.
+// Hooks connect a Forwarder to the rest of the process. They are called on the Forwarder's goroutines.
 type Hooks struct {
 	Broadcast func([]byte)                    // sends a message to ReceivePins on the other nodes
-	Release   func([]Relayed)                 // ends flows of the relay, and returns when their sockets are closed
-	Notify    func(problem bool, text string) // reports that a problem with the firewall has begun or ended
+	Release   func([]Relayed)                 // ends relayed flows and waits until their sockets are closed
+	Notify    func(problem bool, text string) // reports that a firewall problem has begun or ended
 }
 
-// Forwarder keeps a table in the kernel as Set says. Run does the work, so that the other methods do not wait for the kernel.
+// Forwarder keeps an nftables table in sync with the services passed to Set. Run does the work, so that most other methods do not wait for the kernel.
 type Forwarder struct {
 	table       string
 	log         *slog.Logger
 	wake        chan struct{} // capacity 1
-	connections atomic.Int64  // see Flows
+	connections atomic.Int64  // see Connections
 
 	hooks    Hooks
 	pins     *pins
@@ -48,57 +48,57 @@ type Forwarder struct {
 	firewall firewallMonitor
 
 	flows      *flowTable
-	flush      func()      // see Settle
-	eventsLost atomic.Bool // events of flows are lost
+	flush      func()      // see SetFlush
+	eventsLost atomic.Bool // the event socket has overflowed
 
 	removed chan struct{} // closed by Remove
 	done    chan struct{} // closed when Run returns
 
 	mu            sync.Mutex
 	want          []Service
-	toEnd         []server // whose flows are to end
+	toEnd         []server // queued by EndFlows
 	drainRequests []drainRequest
-	newResets     []reset                  // by Close
-	newCallbacks  []func()                 // see AfterCount
-	rollbackUntil time.Time                // see Trial
-	newAddrs      map[netip.Addr]time.Time // addresses that this machine has got, and when
+	newResets     []reset                  // queued by CloseFlows
+	newCallbacks  []func()                 // queued by AfterReconcile
+	rollbackUntil time.Time                // see SetRollbackDeadline
+	newAddrs      map[netip.Addr]time.Time // when each address was added to this host
 	suspended     bool
-	foreign       bool // the table may be from another process
-	counting      bool // flows is kept up to date
+	foreign       bool // another process may have changed the table
+	counting      bool // Connections has been called
 
-	// Only Run's goroutine uses the fields from here on.
+	// Owned by the goroutine of Run.
 	marks          *marks
-	loaded         []Service            // in the kernel
-	expiring       map[server]time.Time // when the flows to removed servers end
+	loaded         []Service            // nil until this process has loaded the table
+	expiring       map[server]time.Time // when the flows to each removed server end
 	drains         map[server]drain
-	unresponsive   map[server]time.Time // when clients of these leave unless they have an answer; zero = they have left
-	nextDrainDump  time.Time            // when their connections may be listed again
-	loggedErrors   []string             // errors that were logged since rules were loaded
+	unresponsive   map[server]time.Time // when half-open connections are deleted; zero once done
+	nextDrainDump  time.Time            // earliest time of the next dump for drains
+	loggedErrors   []string             // since the rules were last loaded
 	hostProblems   []Lack
-	routeProblems  []Lack // answers
+	routeProblems  []Lack
 	sources        sources
-	sourcesChecked time.Time                // when all sources were looked up
-	routesChecked  time.Time                // at the routing rules
-	addrAdded      map[netip.Addr]time.Time // when this machine last got an address
-	purgeAt        time.Time                // when to forget flows to addresses that have left; zero = none has
-	nextReconcile  time.Time                // when to compare the books with the kernel
-	lossWarned     time.Time                // of lost events
-	callbacks      []func()                 // wait for the next comparison
-	nextEarlyDump  time.Time                // earliest time of a comparison for uncounted
+	sourcesChecked time.Time                // when all sources were last looked up
+	routesChecked  time.Time                // when the routing rules were last read
+	addrAdded      map[netip.Addr]time.Time // when each address was last added to this host
+	purgeAt        time.Time                // when to purge flows to removed addresses; zero if none
+	nextReconcile  time.Time
+	lossWarned     time.Time // when lost events were last logged
+	callbacks      []func()  // waiting for the next reconciliation
+	nextEarlyDump  time.Time // earliest time to reconcile for callbacks or needsDump
 	refusals       refusals
-	resets         []reset          // to send
-	sent           []sentResets     // whose entries are still to be deleted
-	stopReader     func()           // ends the reading of events
-	portsWarned    map[portKey]bool // servers that warnPortExhaustion has named
+	resets         []reset          // waiting to be sent
+	sent           []sentResets     // conntrack entries of sent resets, waiting to be deleted
+	stopReader     func()           // stops the event reader
+	portsWarned    map[portKey]bool // servers that warnPortExhaustion has logged
 	needsDump      bool             // open flows may need pins
-	suspendedAt    time.Time        // zero = it does not rest
+	suspendedAt    time.Time        // zero unless suspended
 	released       []Relayed        // see repeatRelease
 	releaseAt      time.Time
 
-	addrRemoved chan struct{} // an address has left; capacity 1
+	addrRemoved chan struct{} // signaled when this host loses an address; capacity 1
 }
 
-// New returns a Forwarder for a table of that name.
+// New returns a Forwarder for the named table.
 func New(table string, log *slog.Logger) *Forwarder {
 	f := &Forwarder{
 		pins: newPins(), pinTable: pinTable{prefix: table + "_flows"},
@@ -117,30 +117,29 @@ func New(table string, log *slog.Logger) *Forwarder {
 // Connect sets all hooks. Call it before Run.
 func (f *Forwarder) Connect(h Hooks) { f.hooks, f.firewall.notify = h, h.Notify }
 
-// Expect starts to probe the firewall for services that Set is going to get.
+// Expect starts probing the firewall for services that will be passed to Set later.
 func (f *Forwarder) Expect(all []Service) { f.firewall.set(all, time.Now()) }
 
-// Problem describes how the firewall affects a service. It is empty if probes have found nothing.
+// Problem describes how the firewall affects a service. It is empty if probes have found no problem.
 func (f *Forwarder) Problem(service string) string { return f.firewall.problem(service) }
 
-// Set replaces what the kernel forwards.
+// Set replaces the services that the kernel forwards.
 func (f *Forwarder) Set(all []Service) {
 	f.mu.Lock()
-	f.want, f.suspended = append([]Service{}, all...), false // not nil, so that an earlier process's rules go
+	f.want, f.suspended = append([]Service{}, all...), false // non-nil, so that a previous process's rules are removed
 	f.mu.Unlock()
 	f.Expect(slices.Clone(all))
 	f.signal()
 }
 
-// Trial says until when what Set replaces may come back. The time of removed servers begins then.
+// Trial sets until when the next Set may be rolled back. The grace period of removed servers starts then.
 func (f *Forwarder) Trial(until time.Time) {
 	f.mu.Lock()
 	f.rollbackUntil = until
 	f.mu.Unlock()
 }
 
-// Count sets the accounts of all servers. Flows that are open stay in the account in which they are. While urgent returns true, accounts hear of new
-// flows within milliseconds, else after Patience.
+// Count sets the counters of all servers. Open flows keep their current counters. New flows are counted within milliseconds while urgent returns true, and otherwise after EventDelay.
 func (f *Forwarder) Count(counters map[Server]Account, urgent func() bool) {
 	known := make(map[server]Account, len(counters))
 	for s, a := range counters {
@@ -151,10 +150,10 @@ func (f *Forwarder) Count(counters map[Server]Account, urgent func() bool) {
 	f.flows.mu.Unlock()
 }
 
-// Settle has a function called soon after accounts have got records. Call it before Run.
+// Settle sets a function to call soon after Counters.Record. Call it before Run.
 func (f *Forwarder) Settle(fn func()) { f.flush = fn }
 
-// Each calls do for each open flow.
+// Each calls fn for each open flow.
 func (f *Forwarder) Each(fn func(Flow)) error {
 	return eachFlow(func(fl *flow) {
 		if known, ok := f.flows.describe(fl); ok {
@@ -163,7 +162,7 @@ func (f *Forwarder) Each(fn func(Flow)) error {
 	})
 }
 
-// Rest leaves the kernel alone until the next call of Set, because another process has taken the table over.
+// Rest suspends changes to the kernel until the next Set, because another process has taken over the table.
 func (f *Forwarder) Rest() {
 	f.mu.Lock()
 	f.suspended, f.foreign = true, true
@@ -179,7 +178,7 @@ func (f *Forwarder) End(service string, addr netip.AddrPort) {
 	f.signal()
 }
 
-// Flows returns how many TCP connections the kernel forwards. It counts them from the first call on, about once a second; until then it returns 1.
+// Flows returns the number of forwarded TCP connections. The first call returns 1, and starts a count that is refreshed about once a second.
 func (f *Forwarder) Flows() int {
 	f.mu.Lock()
 	first := !f.counting
@@ -201,7 +200,7 @@ func wake(c chan<- struct{}) {
 	}
 }
 
-// Run works until the context ends, and leaves the table as it is.
+// Run maintains the table until the context ends, and then leaves it in place.
 func (f *Forwarder) Run(ctx context.Context) {
 	defer close(f.done)
 	defer f.finishReader()
@@ -217,7 +216,7 @@ func (f *Forwarder) Run(ctx context.Context) {
 	f.startReader()
 	defer watchTables(f.signal)()
 	defer watchAddresses(func() { wake(f.addrRemoved) }, f.onAddressAdded)()
-	f.purgeAt = time.Now().Add(purgeDelay) // addresses may have left while no process was there
+	f.purgeAt = time.Now().Add(purgeDelay) // addresses may have been removed while weir was not running
 	for {
 		wait := f.step(time.Now())
 		select {
@@ -233,7 +232,7 @@ func (f *Forwarder) Run(ctx context.Context) {
 	}
 }
 
-// step does what is due, and returns how long to wait at most.
+// step does the work that is due, and returns the maximum time until the next step.
 func (f *Forwarder) step(now time.Time) (wait time.Duration) {
 	f.mu.Lock()
 	want, toEnd, drains, rollbackUntil, counting, suspended, foreign := f.want, f.toEnd, f.drainRequests, f.rollbackUntil, f.counting, f.suspended, f.foreign
@@ -256,7 +255,7 @@ func (f *Forwarder) step(now time.Time) (wait time.Duration) {
 		return wait
 	}
 	f.suspendedAt = time.Time{}
-	wait = min(wait, f.purgeIfDue(now, added)) // first, because clients wait for it
+	wait = min(wait, f.purgeIfDue(now, added)) // first, because clients are waiting
 	if exists, err := tableExists(f.table); err == nil && !exists && f.loaded != nil {
 		f.log.Warn("somebody has removed the rules of nftables; loading them again", "table", f.table)
 		f.loaded = nil
@@ -274,7 +273,7 @@ func (f *Forwarder) step(now time.Time) (wait time.Duration) {
 			f.log.Error(m.Text+"; weir relays new connections itself", "mend", m.Mend)
 		}
 	}
-	probing := f.loaded == nil && f.firewall.pending(now) // meanwhile the process relays, or the rules of its predecessor apply
+	probing := f.loaded == nil && f.firewall.pending(now) // meanwhile weir relays, or its predecessor's rules apply
 	f.firewall.apply(want)
 	if probing {
 		wait = min(wait, firstProbeTimeout)
@@ -304,7 +303,7 @@ func (f *Forwarder) step(now time.Time) (wait time.Duration) {
 	return wait
 }
 
-// adoptMarks takes over the marks of a table that another process has left.
+// adoptMarks reads the marks from a table that another process has left.
 func (f *Forwarder) adoptMarks() {
 	if f.loaded != nil || !Exists(f.table) {
 		return
@@ -314,7 +313,7 @@ func (f *Forwarder) adoptMarks() {
 	}
 }
 
-// checkRoutes logs once what may keep answers from clients.
+// checkRoutes logs routing rules that may misroute replies, whenever they change.
 func (f *Forwarder) checkRoutes(all []Service, now time.Time) {
 	var entrypoints []netip.Addr
 	for _, s := range all {
@@ -336,8 +335,7 @@ func (f *Forwarder) checkRoutes(all []Service, now time.Time) {
 	}
 }
 
-// newlyBlocked returns the UDP servers that the firewall has begun to block. Their flows have to end, or clients that keep sending would never
-// get to the relay.
+// newlyBlocked returns the UDP servers that the firewall has begun to block. Their flows must end, or clients that keep sending would never reach the relay.
 func (f *Forwarder) newlyBlocked(want []Service) (all []server) {
 	for _, s := range want {
 		for _, t := range s.Targets {
@@ -350,7 +348,7 @@ func (f *Forwarder) newlyBlocked(want []Service) (all []server) {
 	return all
 }
 
-// loadRules loads rules for what is wanted now.
+// loadRules replaces the table, and schedules the end of flows to removed servers.
 func (f *Forwarder) loadRules(want []Service, now, rollbackUntil time.Time) {
 	f.adoptMarks()
 	for _, s := range want {
@@ -361,8 +359,8 @@ func (f *Forwarder) loadRules(want []Service, now, rollbackUntil time.Time) {
 	if f.pins.setServices(want, f.marks, now) {
 		f.needsDump = true
 	}
-	if f.loaded == nil { // otherwise the rules do not wait for the pins
-		_ = f.pinTable.load(f.pins) // runPins reports errors
+	if f.loaded == nil { // later loads do not wait for the pins
+		_ = f.pinTable.load(f.pins) // runPins logs errors
 	}
 	f.flows.setServers(maps.Clone(f.marks.servers)) // before the first event
 	if err := replaceTable(f.table, want, f.marks, f.sources); err != nil {
@@ -372,7 +370,7 @@ func (f *Forwarder) loadRules(want []Service, now, rollbackUntil time.Time) {
 	if len(f.loggedErrors) > 0 {
 		f.log.Info("the kernel forwards connections again")
 	}
-	f.loggedErrors, f.refusals.seen = nil, nil // the new table counts from 0
+	f.loggedErrors, f.refusals.seen = nil, nil // the new table counts from zero
 	if err := f.takeOverUnreplied(want, now); err != nil {
 		f.logError(fmt.Errorf("cannot take over flows of UDP: %w", err))
 	}
@@ -380,7 +378,7 @@ func (f *Forwarder) loadRules(want []Service, now, rollbackUntil time.Time) {
 		f.logError(fmt.Errorf("cannot end flows to former addresses: %w", err))
 	}
 	stays := make(map[server]bool)
-	grace := make(map[string]time.Duration) // of services that are still known
+	grace := make(map[string]time.Duration) // by known service
 	for _, s := range f.loaded {
 		grace[encode(s.Name)] = s.grace()
 	}
@@ -424,7 +422,7 @@ func (f *Forwarder) loadRules(want []Service, now, rollbackUntil time.Time) {
 	}
 }
 
-// logError logs an error once.
+// logError logs each distinct error once.
 func (f *Forwarder) logError(err error) {
 	if text := err.Error(); !slices.Contains(f.loggedErrors, text) {
 		f.loggedErrors = append(f.loggedErrors, text)
@@ -432,7 +430,7 @@ func (f *Forwarder) logError(err error) {
 	}
 }
 
-// endFlows deletes the flows of some servers from the kernel's table of connections: TCP connections are reset, UDP clients get another server.
+// endFlows deletes the conntrack entries of servers. TCP connections are reset, and UDP clients get another server.
 func (f *Forwarder) endFlows(servers []server) error {
 	if len(servers) == 0 {
 		return nil
@@ -459,7 +457,7 @@ func (f *Forwarder) endFlows(servers []server) error {
 	return errors.Join(errs...)
 }
 
-// Established is like Flows, but lists the connections now.
+// Established is like Connections, but counts them now.
 func (f *Forwarder) Established() int {
 	f.flows.mu.Lock()
 	known := f.flows.servers // replaced, never changed
@@ -467,11 +465,10 @@ func (f *Forwarder) Established() int {
 	return countEstablished(known)
 }
 
-// countEstablished returns how many TCP connections to some servers have not ended. Those through an address that has moved to another host do not
-// count: this one no longer gets what their clients send.
+// countEstablished counts the established TCP connections to known servers. It skips connections whose address has moved to another host, because this host no longer receives their clients' packets.
 func countEstablished(known map[uint32]server) (n int) {
 	local, failed := localAddrs()
-	_ = eachFlow(func(fl *flow) { // who may not list flows has none either
+	_ = eachFlow(func(fl *flow) { // a process that may not dump flows has none
 		if _, ours := known[fl.mark&numberMask]; ours && fl.state == established && (failed != nil || local[fl.local.Addr()]) {
 			n++
 		}
@@ -479,8 +476,7 @@ func countEstablished(known map[uint32]server) (n int) {
 	return n
 }
 
-// Remove stops Run, deletes the table and ends the flows that are still open: while others translate addresses, such as Docker, these would
-// go on without rules.
+// Remove stops Run, deletes the table and ends all open flows. They would otherwise continue without rules as long as another program, such as Docker, uses NAT.
 func (f *Forwarder) Remove() error {
 	close(f.removed)
 	<-f.done
@@ -491,7 +487,7 @@ func (f *Forwarder) Remove() error {
 	f.adoptMarks()
 	err := errors.Join(removeTable(f.table), f.endFlows(slices.Collect(maps.Keys(f.marks.numbers))))
 	f.sendResets(shutdownResetTime)
-	for end := time.Now().Add(time.Second); f.flows.hasFlows() && time.Now().Before(end); { // their records are on the way
+	for end := time.Now().Add(time.Second); f.flows.hasFlows() && time.Now().Before(end); { // wait for their last events
 		time.Sleep(10 * time.Millisecond)
 	}
 	f.stopReader()
@@ -500,7 +496,7 @@ func (f *Forwarder) Remove() error {
 	return err
 }
 
-// Exists reports whether there is such a table, as far as this process may know.
+// Exists reports whether the named table exists. It returns false if this process may not check.
 func Exists(table string) bool {
 	exists, err := tableExists(table)
 	return err == nil && exists

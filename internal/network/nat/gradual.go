@@ -8,22 +8,20 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// drain says that the TCP connections to a server end one after the other, so that their clients do not all come back at once.
+// drain closes a server's TCP connections gradually, so that their clients do not all reconnect at once.
 type drain struct {
-	last   time.Time // when some have ended; before that, when the first ones may
+	last   time.Time // when connections were last closed; initially the start of the drain
 	until  time.Time
 	dumped bool
-	open   []flow // if listed; some may have ended by themselves. There are no new ones.
+	open   []flow // from the dump, so some may have closed since; the server gets no new ones
 }
 
-// drainRequest is a call of EndOver.
 type drainRequest struct {
 	server server
 	until  time.Time
 }
 
-// EndOver ends the TCP connections from a service to one of its servers one after the other until a time. Zero means that they go on after all, as
-// they do if the server gets new ones again.
+// EndOver gradually closes the TCP connections from a service to a server until a deadline. A zero deadline cancels the drain, as does making the server a target again.
 func (f *Forwarder) EndOver(service string, addr netip.AddrPort, until time.Time) {
 	f.mu.Lock()
 	f.drainRequests = append(f.drainRequests, drainRequest{server{encode(service), addr}, until})
@@ -31,7 +29,6 @@ func (f *Forwarder) EndOver(service string, addr netip.AddrPort, until time.Time
 	f.signal()
 }
 
-// scheduleDrain sets when the connections to a server end.
 func (f *Forwarder) scheduleDrain(s server, from, until time.Time) {
 	if until.IsZero() {
 		delete(f.drains, s)
@@ -40,13 +37,13 @@ func (f *Forwarder) scheduleDrain(s server, from, until time.Time) {
 	f.drains[s] = drain{last: from, until: until}
 }
 
-// dumpPauseFactor is how much of the time the forwarder lists connections at most: one part of so many. Hundreds of thousands take it a second.
+// dumpPauseFactor limits dumps to a tenth of the time. Dumping several hundred thousand entries takes a second.
 const dumpPauseFactor = 10
 
-// minDrainInterval is the least time between two steps, of which there are more towards the end.
+// minDrainInterval limits the rate of drain steps, which rises towards the deadline.
 const minDrainInterval = 50 * time.Millisecond
 
-// drainStep ends the share of connections that is due, and returns when it is to be called again. What is left at the end is up to others.
+// drainStep closes the connections that are due, and returns the time until the next step. It does not close the connections that remain at the deadline.
 func (f *Forwarder) drainStep(now time.Time) (wait time.Duration) {
 	wait = checkInterval
 	if err := f.dumpDraining(now); err != nil {
@@ -77,9 +74,9 @@ func (f *Forwarder) drainStep(now time.Time) (wait time.Duration) {
 	return wait
 }
 
-// dumpDraining lists the connections to servers where the first ones are due.
+// dumpDraining lists the connections of the servers whose drain has just started.
 func (f *Forwarder) dumpDraining(now time.Time) error {
-	due := make(map[uint32][]flow) // by the number of the server
+	due := make(map[uint32][]flow) // by server number
 	for s, d := range f.drains {
 		if !d.dumped && now.After(d.last) && now.Before(d.until) {
 			due[f.marks.numbers[s]] = nil

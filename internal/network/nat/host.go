@@ -9,7 +9,7 @@ import (
 	"syscall"
 )
 
-// errorHint says how to mend an error of the kernel, if that is known.
+// errorHint returns advice to append to a kernel error, or the empty string.
 func errorHint(err error) string {
 	switch {
 	case errors.Is(err, syscall.EPERM):
@@ -20,10 +20,10 @@ func errorHint(err error) string {
 	return ""
 }
 
-// Lack is something that this machine lacks.
+// Lack is a property of this host that prevents forwarding.
 type Lack struct {
 	Text string
-	Mend string // the command that changes it
+	Mend string // the command or setting that fixes it
 }
 
 var (
@@ -34,7 +34,7 @@ var (
 	unroutableServer = Lack{"the kernel cannot forward to a loopback or link-local address of a server", "give the server another address"}
 )
 
-// Missing returns what this machine lacks to forward to some servers.
+// Missing returns what prevents this host from forwarding to the servers.
 func Missing(servers []netip.AddrPort) (all []Lack) {
 	six := func(a netip.AddrPort) bool { return a.Addr().Is6() }
 	if slices.ContainsFunc(servers, six) && sysctlOff("net/ipv6/conf/all/forwarding") {
@@ -49,7 +49,7 @@ func Missing(servers []netip.AddrPort) (all []Lack) {
 	return all
 }
 
-// MissingForFailover returns what this machine lacks to continue the TCP connections of other nodes.
+// MissingForFailover returns what prevents this host from taking over the TCP connections of other nodes.
 func MissingForFailover(all []Service) []Lack {
 	if slices.ContainsFunc(all, func(s Service) bool { return s.canFailOver() && s.Network == "tcp" }) && sysctlOff("net/netfilter/nf_conntrack_tcp_loose") {
 		return []Lack{{"the kernel does not pick up open connections, so they end at a failover", "sysctl -w net.netfilter.nf_conntrack_tcp_loose=1"}}
@@ -57,30 +57,27 @@ func MissingForFailover(all []Service) []Lack {
 	return nil
 }
 
-// isUnroutable reports whether an address is one that the kernel cannot forward to. The link-local ones of IPv4 are for any interface.
+// isUnroutable reports whether the kernel cannot forward to an address. It can forward to IPv4 link-local addresses.
 func isUnroutable(a netip.AddrPort) bool {
 	return a.Addr().IsLoopback() || a.Addr().Is6() && a.Addr().IsLinkLocalUnicast()
 }
 
-// sysctlOff reports whether a setting of the kernel is 0.
 func sysctlOff(file string) bool {
 	text, err := os.ReadFile("/proc/sys/" + file)
 	return err == nil && strings.TrimSpace(string(text)) == "0"
 }
 
-// sysctlOn reports whether a setting of the kernel is 1.
 func sysctlOn(file string) bool {
 	text, err := os.ReadFile("/proc/sys/" + file)
 	return err == nil && strings.TrimSpace(string(text)) == "1"
 }
 
-// forwardable returns the services without the servers that the kernel cannot forward to, and why it cannot. A service with some at such
-// addresses has none, so that these get their share from the process.
+// forwardable returns the services without the targets that the kernel cannot reach, and the reasons. A service with an unroutable target loses all targets, so that the relay gives that target its share.
 func forwardable(all []Service) (usable []Service, problems []Lack) {
 	var servers []netip.AddrPort
 	for _, s := range all {
 		for _, t := range s.Targets {
-			if !s.Direct { // this machine sends these datagrams itself
+			if !s.Direct { // direct server return does not use IP forwarding
 				servers = append(servers, t.Addr)
 			}
 		}

@@ -15,7 +15,7 @@ func slotOf(h Hash, client netip.AddrPort, slots int) int {
 	return int(uint64(jhash(key, hashSeed)) * uint64(slots) >> 32)
 }
 
-// jhash is Bob Jenkins's hash function lookup3 as nftables computes it. The length of the key is a positive multiple of 4.
+// jhash is Bob Jenkins's lookup3 hash as nftables computes it. The key length must be a positive multiple of 4.
 func jhash(key []byte, seed uint32) uint32 {
 	start := 0xdeadbeef + uint32(len(key)) + seed
 	v := [3]uint32{start, start, start}

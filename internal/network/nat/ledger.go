@@ -10,22 +10,21 @@ import (
 	"github.com/weirlb/weir/internal/eventloop/freelist"
 )
 
-// Account is told of the flows to one server of a service. No two methods of any accounts run at the same time.
+// Account counts the flows to one server of a service. Calls are serialized across all Counters.
 type Account interface {
-	// Begin counts a flow. adopted means that it is older than this process.
+	// Begin counts a new flow. An adopted flow is older than this process.
 	Begin(adopted bool)
-	// Pass counts what has passed since the last call.
+	// Pass counts the traffic since the last call.
 	Pass(in, out Traffic)
 	// End counts a flow that has ended.
 	End(End)
-	// Unanswered counts a connection that the server neither accepts nor refuses. Its End comes later.
+	// Unanswered counts a connection that the server neither accepts nor refuses. End follows later.
 	Unanswered()
-	// RefusedDatagrams counts datagrams that the server's host has refused.
+	// RefusedDatagrams counts datagrams that the server's host has refused by ICMP.
 	RefusedDatagrams(n int)
-	// HandOver takes back what Begin has counted, because another process counts the flow from now on.
+	// HandOver reverts Begin, because another process counts the flow from now on.
 	HandOver()
-	// Record describes a flow that has ended. The kernel keeps the last counters for itself until it forgets the flow, which takes two minutes
-	// with TCP. The record is valid during the call.
+	// Record logs a flow that has ended. The kernel reports the final traffic only when it destroys the entry, two minutes after a TCP close. The record is valid only during the call.
 	Record(*Record)
 }
 
@@ -43,51 +42,49 @@ type Record struct {
 	Why           End
 }
 
-// End is why a flow has ended, as far as the kernel knows.
+// End is why a flow has ended, as far as conntrack knows.
 type End byte
 
-// The values of End.
+// The values of EndReason.
 const (
 	Finished  End = iota // both sides have closed
 	Refused              // the server has refused it
 	NoAnswer             // the server has not answered
 	Abandoned            // the client has not completed the handshake
 	Reset                // one side has reset it
-	Idle                 // nothing came for so long that the kernel has forgotten it
-	Deleted              // by Forwarder.End, because its server is down or was removed, or by hand
+	Idle                 // the conntrack entry has expired
+	Deleted              // by EndFlows, because its server is down or removed, or manually
 )
 
-// flowTable keeps the accounts of open flows. It opens no socket.
+// flowTable mirrors the conntrack entries of this package, and updates their counters. It does no I/O.
 type flowTable struct {
 	mu         sync.Mutex
 	counters   map[server]Account
-	servers    map[uint32]server // by the number in their marks
+	servers    map[uint32]server // by server number
 	entries    map[flowKey]*flowEntry
-	deleted    map[uint32]time.Time // when flows to a server were last deleted
-	paused     bool                 // another process counts
-	adopting   bool                 // this is the first comparison since then
+	deleted    map[uint32]time.Time // when flows to each server were last deleted
+	paused     bool                 // another process counts the flows
+	adopting   bool                 // the current dump is the first after a pause
 	free       []*flowEntry         // for reuse
-	generation int                  // number of the last comparison
-	urgent     func() bool          // see Forwarder.Count
-	record     Record               // the one that an account gets
+	generation int                  // number of the last dump
+	urgent     func() bool          // see Forwarder.SetCounters
+	record     Record               // reused for each call of Counters.Record
 }
 
-// flowKey identifies a flow. The kernel's id alone is too short for many thousand flows. A client that uses its port again may get
-// the same key, so an entry that has ended is replaced if its last event was lost.
+// flowKey includes the client port, because conntrack IDs collide among many thousand flows. A client that reuses its port may get the same key, so a new flow replaces an ended entry whose last event was lost.
 type flowKey struct {
 	id   uint32
 	port uint16
 }
 
-// flowEntry is a flow that the kernel knows.
 type flowEntry struct {
 	counters      Account
 	client, local netip.AddrPort
-	start         int64 // nanoseconds since the Unix epoch; end too
-	end           int64 // 0 = it is open
+	start         int64 // Unix nanoseconds
+	end           int64 // Unix nanoseconds; zero while the flow is open
 	in, out       Traffic
 	reason        End
-	generation    int  // the last comparison that found it
+	generation    int  // the last dump that included the flow
 	timedOut      bool // Unanswered has been called
 }
 
@@ -95,21 +92,20 @@ func newFlowTable() *flowTable {
 	return &flowTable{entries: make(map[flowKey]*flowEntry), deleted: make(map[uint32]time.Time), paused: true, urgent: func() bool { return false }}
 }
 
-// setServers replaces the servers.
 func (t *flowTable) setServers(servers map[uint32]server) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.servers = servers
 }
 
-// expectDeletion notes that flows to a server are about to be deleted.
+// expectDeletion records that flows to a server are about to be deleted.
 func (t *flowTable) expectDeletion(number uint32, now time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.deleted[number] = now
 }
 
-// countersOf returns the account of a flow, nil if it has none.
+// countersOf returns the counters of a flow's server, or nil.
 func (t *flowTable) countersOf(f *flow) Account {
 	if f.mark&ownerMask != markOwner {
 		return nil
@@ -117,16 +113,15 @@ func (t *flowTable) countersOf(f *flow) Account {
 	return t.counters[t.servers[f.mark&numberMask]]
 }
 
-// eventKind is what has happened to a flow.
 type eventKind byte
 
 const (
-	eventNew     eventKind = iota
-	eventUpdate            // its state
-	eventDestroy           // by the kernel
+	eventNew eventKind = iota
+	eventUpdate
+	eventDestroy
 )
 
-// handle enters an event.
+// handle applies a conntrack event.
 func (t *flowTable) handle(kind eventKind, f *flow, now time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -149,7 +144,7 @@ func (t *flowTable) handle(kind eventKind, f *flow, now time.Time) {
 	}
 }
 
-// remove writes the record of a flow that has ended, and drops its entry.
+// remove writes the record of a flow that has ended, and frees its entry.
 func (t *flowTable) remove(key flowKey, e *flowEntry) {
 	delete(t.entries, key)
 	t.record = Record{Client: e.client, Local: e.local, Start: time.Unix(0, e.start), End: time.Unix(0, e.end), In: e.in, Out: e.out, Why: e.reason}
@@ -157,7 +152,7 @@ func (t *flowTable) remove(key flowKey, e *flowEntry) {
 	freelist.Push(&t.free, e)
 }
 
-// add opens an entry, unless nobody wants to know.
+// add creates an entry. It returns nil if the flow's server has no counters.
 func (t *flowTable) add(key flowKey, f *flow, now time.Time, adopted bool) *flowEntry {
 	a := t.countersOf(f)
 	if a == nil {
@@ -173,7 +168,7 @@ func (t *flowTable) add(key flowKey, f *flow, now time.Time, adopted bool) *flow
 	return e
 }
 
-// startedAfter reports whether a flow is known to have begun after a time.
+// startedAfter reports whether a flow is known to have started after a time.
 func (t *flowTable) startedAfter(f *flow, at time.Time) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -199,9 +194,8 @@ func (e *flowEntry) unanswered() {
 	}
 }
 
-// reason returns why a flow has ended.
 func (t *flowTable) reason(f *flow, now time.Time) End {
-	// The kernel reports what was deleted at once.
+	// The event for a deleted entry arrives promptly.
 	wasDeleted := now.Sub(t.deleted[f.mark&numberMask]) < time.Second
 	switch {
 	case f.protocol != unix.IPPROTO_TCP || f.state > synReceived && f.state < timeWait || f.state == 0:
@@ -223,7 +217,7 @@ func (t *flowTable) reason(f *flow, now time.Time) End {
 	return NoAnswer
 }
 
-// addTraffic passes on what has come since the last time.
+// addTraffic counts the traffic since the last call.
 func (e *flowEntry) addTraffic(f *flow) {
 	in, out := f.payload()
 	if in.Packets < e.in.Packets || out.Packets < e.out.Packets || in == e.in && out == e.out {
@@ -233,11 +227,10 @@ func (e *flowEntry) addTraffic(f *flow) {
 	e.in, e.out = in, out
 }
 
-// unansweredAfter is how old a connection without an answer has to be. By then the client has asked three times.
+// unansweredAfter is when a connection without a reply counts as unanswered. The client has sent three SYNs by then.
 const unansweredAfter = 4 * time.Second
 
-// beginDump begins a comparison with all flows that the kernel knows: seen is called for each, then done. It finds flows that began before this
-// process, or while events were lost, and counts what passes in those that stay open for long.
+// beginDump starts a reconciliation: call dumped for each conntrack entry, then endDump. This finds flows that predate this process or whose events were lost, and counts the traffic of long-lived flows.
 func (t *flowTable) beginDump() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -252,7 +245,7 @@ func (t *flowTable) dumped(f *flow, now time.Time) {
 	e, ended := t.entries[key], f.protocol == unix.IPPROTO_TCP && f.state >= timeWait
 	if e == nil || !ended && e.end != 0 && e.end < now.UnixNano() {
 		if ended && !t.adopting {
-			return // its event opens and closes it
+			return // its event will add and end it
 		}
 		if e = t.add(key, f, now, t.adopting); e == nil {
 			return
@@ -268,13 +261,12 @@ func (t *flowTable) dumped(f *flow, now time.Time) {
 	}
 }
 
-// endDump ends the flows that have gone without an event, with the counters that were last seen. The event was lost, or the flow has none because it
-// began while no process of the machine read any.
+// endDump ends the flows that vanished without an event, with their last known traffic. Either the event was lost, or the flow had no events because no process on the host was listening when it started.
 func (t *flowTable) endDump(now time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for key, e := range t.entries {
-		if e.generation < t.generation-1 { // twice, because its event may be on the way
+		if e.generation < t.generation-1 { // missing from two dumps, because its event may be in flight
 			t.end(e, &flow{protocol: unix.IPPROTO_TCP, state: timeWait}, now)
 			t.remove(key, e)
 		}
@@ -286,7 +278,7 @@ func (t *flowTable) endDump(now time.Time) {
 	}
 }
 
-// finish ends and records the flows for which no event came after a stop has deleted them.
+// finish ends and records the flows for which no event arrived after Remove deleted them.
 func (t *flowTable) finish(now time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -299,7 +291,7 @@ func (t *flowTable) finish(now time.Time) {
 	}
 }
 
-// handOver forgets all flows, because another process counts them.
+// handOver drops all entries and pauses counting, because another process takes over.
 func (t *flowTable) handOver() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -315,14 +307,14 @@ func (t *flowTable) handOver() {
 	clear(t.entries)
 }
 
-// hasFlows reports whether there are flows of which the kernel has not sent the last counters.
+// hasFlows reports whether any flow is still waiting for its final event.
 func (t *flowTable) hasFlows() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return len(t.entries) > 0
 }
 
-// describe returns what others may know of an open flow, false if it is not of a known server or has ended.
+// describe returns the public view of an open flow. ok is false if the flow is unknown or has ended.
 func (t *flowTable) describe(f *flow) (out Flow, ok bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -341,7 +333,7 @@ func (t *flowTable) describe(f *flow) (out Flow, ok bool) {
 
 // Flow is an open flow.
 type Flow struct {
-	ID            uint64 // of this flow alone, as long as it is open
+	ID            uint64 // unique among open flows
 	Account       Account
 	Client, Local netip.AddrPort // the two ends as the client sees them
 	Start         time.Time

@@ -5,35 +5,35 @@ import (
 	"net/netip"
 )
 
-// A flow's connection mark has these parts.
+// The parts of a connection mark.
 const (
-	markOwner      = 0x57000000 // marks of this package
+	markOwner      = 0x57000000 // identifies this package's marks
 	ownerMask      = 0xff000000
 	keepClientFlag = 0x00800000 // the server sees the client's address
-	numberMask     = 0x007fffff // of the server
+	numberMask     = 0x007fffff // the server number
 )
 
-// server is one of a service's servers. It has a number of its own in each service, so that its flows can end there alone.
+// server identifies a server within a service. It has a number per service, so that flows can be ended per service.
 type server struct {
 	service string
 	addr    netip.AddrPort
 }
 
-// marks has the number of each server.
+// marks assigns a number to each server.
 type marks struct {
 	numbers map[server]uint32
-	servers map[uint32]server // the same by number
+	servers map[uint32]server // the inverse of numbers
 	last    uint32
 }
 
-// newMarks returns the marks of a table. Their numbers begin where its name says, so that another weir on this machine has others.
+// newMarks derives the first number from the table name, so that another weir on this host uses different marks.
 func newMarks(table string) *marks {
 	h := fnv.New32a()
 	_, _ = h.Write([]byte(table)) // never fails
 	return &marks{numbers: make(map[server]uint32), servers: make(map[uint32]server), last: h.Sum32() & numberMask}
 }
 
-// of returns the mark of a server, a new one if it has none.
+// of returns the mark of a server, and assigns one if necessary.
 func (m *marks) of(s server) uint32 {
 	n, ok := m.numbers[s]
 	for !ok {
@@ -46,7 +46,7 @@ func (m *marks) of(s server) uint32 {
 	return markOwner | n
 }
 
-// restore takes the mark of a server from an earlier process.
+// restore adopts the mark that a previous process assigned to a server.
 func (m *marks) restore(s server, mark uint32) {
 	if n := mark & numberMask; mark&ownerMask == markOwner && n != 0 {
 		m.remove(s)
@@ -62,7 +62,7 @@ func (m *marks) remove(s server) {
 	}
 }
 
-// has reports whether a flow with this mark goes to a known server.
+// has reports whether a mark belongs to a known server.
 func (m *marks) has(mark uint32) bool {
 	_, ok := m.servers[mark&numberMask]
 	return ok && mark&ownerMask == markOwner

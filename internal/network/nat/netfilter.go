@@ -11,17 +11,17 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Kinds of messages about flows, from linux/netfilter/nfnetlink_conntrack.h.
+// Conntrack message types, from linux/netfilter/nfnetlink_conntrack.h.
 const (
 	flowNew    = unix.NFNL_SUBSYS_CTNETLINK << 8
 	flowGet    = unix.NFNL_SUBSYS_CTNETLINK<<8 | 1
 	flowDelete = unix.NFNL_SUBSYS_CTNETLINK<<8 | 2
 )
 
-// headerSize is that of a message: of netlink, then of netfilter.
+// headerSize is the size of struct nlmsghdr and struct nfgenmsg.
 const headerSize = unix.SizeofNlMsghdr + 4
 
-// openNetfilter opens a socket for requests about flows.
+// openNetfilter opens a socket for conntrack requests.
 func openNetfilter() (*os.File, error) {
 	fd, err := netfilterSocket(0)
 	if err != nil {
@@ -30,7 +30,7 @@ func openNetfilter() (*os.File, error) {
 	return os.NewFile(uintptr(fd), "netfilter"), nil
 }
 
-// netfilterSocket returns a socket for messages about flows that also gets the events of some groups.
+// netfilterSocket opens a netfilter netlink socket that subscribes to the given multicast groups.
 func netfilterSocket(groups uint32) (fd int, err error) {
 	fd, err = unix.Socket(unix.AF_NETLINK, unix.SOCK_RAW|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, unix.NETLINK_NETFILTER)
 	if err != nil {
@@ -43,7 +43,7 @@ func netfilterSocket(groups uint32) (fd int, err error) {
 	return fd, nil
 }
 
-// readMessages calls do for each message about a flow until the end of a list.
+// readMessages calls fn for each conntrack message until the end of a dump.
 func readMessages(file io.Reader, buffer []byte, fn func(kind, flags uint16, f *flow) bool) error {
 	var f flow
 	for {
@@ -57,7 +57,7 @@ func readMessages(file io.Reader, buffer []byte, fn func(kind, flags uint16, f *
 	}
 }
 
-// eachMessage calls do for each message about a flow, which f has then, until do returns false. It returns whether that or the end of a list came.
+// eachMessage parses each conntrack message into f and calls fn. ended is true if fn returns false or the dump ends.
 func eachMessage(b []byte, f *flow, fn func(kind, flags uint16, f *flow) bool) (ended bool, err error) {
 	for len(b) >= unix.SizeofNlMsghdr {
 		size := int(binary.NativeEndian.Uint32(b))
@@ -83,13 +83,12 @@ func eachMessage(b []byte, f *flow, fn func(kind, flags uint16, f *flow) bool) (
 	return false, nil
 }
 
-// dumpTimeout is how long a list of all flows may take.
 const dumpTimeout = 20 * time.Second
 
-// eachFlow calls do for each flow with a mark of this package.
+// eachFlow calls fn for each flow with a mark of this package.
 func eachFlow(fn func(*flow)) error { return eachMarked(markOwner, fn) }
 
-// eachMarked calls do for each flow whose mark has a certain owner, 0 for none.
+// eachMarked calls fn for each flow whose mark has the given owner byte. Zero selects flows without an owner.
 func eachMarked(owner uint32, fn func(*flow)) error {
 	file, err := openNetfilter()
 	if err != nil {
@@ -112,7 +111,7 @@ func eachMarked(owner uint32, fn func(*flow)) error {
 		return err
 	}
 	err = readMessages(file, make([]byte, 1<<16), func(_, _ uint16, f *flow) bool {
-		if f.mark&ownerMask == owner { // old kernels list all
+		if f.mark&ownerMask == owner { // old kernels ignore the filter
 			fn(f)
 		}
 		return true

@@ -9,17 +9,15 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// A message about pins has a header and records. The header is pinMessageKind, the version, and zeros. Releases without pins read the zeros as the
-// sender of a message about limits in an unknown version, and ignore the rest.
+// A pin message is a header followed by records. The header is pinMessageKind, the version, and zeros. Releases without pins parse it as a rate-limit message of an unknown version, with the zeros as its sender, and ignore the rest.
 //
-// A record has a byte of flags, the lifetime in seconds (4 bytes; 0 = the flow has ended), and the addresses and ports of the client, the
-// entrypoint and the server. Numbers are big-endian.
+// A record is a flags byte, the lifetime in seconds (4 bytes; zero if the flow has ended), and the address and port of the client, the entrypoint and the server. Integers are big-endian.
 const (
 	pinMessageKind    = 'f'
 	pinMessageVersion = 1
 	pinMessageHeader  = 17
 
-	// MaxPinMessage is the size of the largest message about pins.
+	// MaxPinMessage is the maximum size of a pin message.
 	MaxPinMessage = 1100
 
 	recordUDP  = 1
@@ -31,15 +29,15 @@ const (
 
 var errPinMessage = errors.New("malformed message about flows")
 
-// pinRecord says which server a flow has.
+// pinRecord announces the server of a flow.
 type pinRecord struct {
 	flow     tuple
 	server   netip.AddrPort
-	lifetime time.Duration // whole seconds; 0 = the flow has ended
-	live     bool          // the sender forwards the flow, and does not just repeat what it has received
+	lifetime time.Duration // whole seconds; zero if the flow has ended
+	live     bool          // the sender forwards the flow, as opposed to repeating another node's pin
 }
 
-// IsPinMessage reports whether a message of another node is for Forwarder.ReceivePins.
+// IsPinMessage reports whether a message from another node is for Forwarder.ReceivePins.
 func IsPinMessage(b []byte) bool { return len(b) > 0 && b[0] == pinMessageKind }
 
 // pinWriter packs records into a limited number of messages.
@@ -78,7 +76,7 @@ func (w *pinWriter) add(r pinRecord) {
 	}
 }
 
-// readPins returns the records of a message, none if it has another version.
+// readPins parses a message. It returns no records for an unknown version.
 func readPins(b []byte) (records []pinRecord, err error) {
 	if len(b) < pinMessageHeader || len(b) > MaxPinMessage || b[0] != pinMessageKind {
 		return nil, errPinMessage
@@ -108,7 +106,6 @@ func readPins(b []byte) (records []pinRecord, err error) {
 	return records, nil
 }
 
-// addrPortAt reads an address of some size and a port.
 func addrPortAt(addr, port []byte, size int) netip.AddrPort {
 	ip, _ := netip.AddrFromSlice(addr[:size])
 	return netip.AddrPortFrom(ip, binary.BigEndian.Uint16(port))

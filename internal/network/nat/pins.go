@@ -9,21 +9,18 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// A pin says which server a flow has. The node that takes over an address finds the server of most flows by the hash. Pins are for the others:
-// the servers have changed since the flow began, or the choice was random.
+// A pin binds a flow to its server. A node that takes over an address finds the server of most flows by hashing. Pins cover the rest: flows that predate a change of servers, and flows whose server was chosen at random.
 //
-// The node that forwards a flow announces its pin when it is made and when the flow ends, and repeats all pins in rounds, which makes up for lost
-// messages and informs nodes that join. If nobody repeats a pin, because the flow's node has failed and the flow is idle, the others repeat it until
-// it expires.
+// The node that forwards a flow announces the pin when it is created and when the flow ends. It also repeats all pins in rounds, which repairs message loss and informs new nodes. If a pin is no longer repeated, because its node has failed and the flow is idle, the other nodes repeat it until it expires.
 
 const (
 	maxPins = 1 << 16
 
 	pinTick        = 25 * time.Millisecond // minimum time between two calls of announce
-	updatesPerTick = 10                    // messages about changes
-	repeatsPerTick = 3                     // messages of a round
+	updatesPerTick = 10                    // messages with changes
+	repeatsPerTick = 3                     // messages with repetitions
 	roundInterval  = 250 * time.Millisecond
-	tombstoneTime  = 5 * time.Second // minimum time for which late repetitions cannot bring back the pin of a flow that has ended
+	tombstoneTime  = 5 * time.Second // minimum time during which late repetitions cannot revive an ended pin
 )
 
 // pinLifetime is how long a pin is valid after the last announcement by the node that forwards its flow.
@@ -38,34 +35,34 @@ type pin struct {
 	server  netip.AddrPort
 	local   bool      // this node forwards the flow
 	shared  bool      // other nodes may have the pin
-	id      uint32    // of the local flow
+	id      uint32    // conntrack ID of a local flow
 	seen    time.Time // when the local flow was last seen, or another node last announced the pin
-	expires time.Time // unless it is local
+	expires time.Time // unused for a local pin
 }
 
-// pinRoute is what the kernel does with a pinned flow. The zero value means nothing.
+// pinRoute is where the kernel sends a pinned flow. The zero value means no route.
 type pinRoute struct {
 	server netip.AddrPort
 	mark   uint32
 }
 
-// pins has the pins of all nodes. It opens no socket.
+// pins holds the pins of all nodes. It does no I/O.
 type pins struct {
 	wake chan struct{} // there is something to announce or to load; capacity 1
 
 	mu       sync.Mutex
 	services []*pinService
-	servers  map[uint32]pinServer // by number
+	servers  map[uint32]pinServer // by server number
 	all      map[tuple]pin
-	dirty    map[tuple]bool // their routes may have changed
+	dirty    map[tuple]bool // flows whose routes may have changed
 	overflow bool           // a pin did not fit
 
-	updates    map[tuple]bool // to announce
-	endRepeats []tuple        // ends to announce a second time
-	round      []tuple        // still to repeat
+	updates    map[tuple]bool // flows to announce
+	endRepeats []tuple        // ended flows to announce a second time
+	round      []tuple        // pins still to repeat in this round
 	nextRound  time.Time
-	tombstones [2]map[tuple]bool // recently, and before that
-	rotatedAt  time.Time         // when ended[0] began
+	tombstones [2]map[tuple]bool // recently ended flows: the current and the previous generation
+	rotatedAt  time.Time         // when tombstones[0] was created
 }
 
 func newPins() *pins {
@@ -75,7 +72,7 @@ func newPins() *pins {
 	}
 }
 
-// setServices replaces the services, and reports whether other open flows may need pins now. Only one goroutine may call it.
+// setServices replaces the services, and reports whether more open flows may need pins. Only one goroutine may call it.
 func (p *pins) setServices(all []Service, m *marks, now time.Time) (needsDump bool) {
 	before := p.services
 	services, servers := pinServicesOf(all, m, before)
@@ -89,14 +86,14 @@ func (p *pins) setServices(all []Service, m *marks, now time.Time) (needsDump bo
 			case !e.local:
 				p.markDirty(flow)
 			case !slices.ContainsFunc(services, func(s *pinService) bool { return s.has(flow) }):
-				p.disown(flow, now) // a node that stops ends its flows, which continue on the next one
+				p.disown(flow, now) // a stopping node deletes its flows, but they continue on the next node
 			}
 		}
 	}
 	return len(services) > 0 && (!sameRoutes || !slices.EqualFunc(before, services, (*pinService).sameChoices))
 }
 
-// observe handles a flow in an event or a listing. gone means that the kernel has forgotten it.
+// observe handles a flow from an event or a dump.
 func (p *pins) observe(f *flow, destroyed bool, now time.Time) {
 	if f.mark&(ownerMask|keepClientFlag) != markOwner|keepClientFlag {
 		return
@@ -114,7 +111,7 @@ func (p *pins) observe(f *flow, destroyed bool, now time.Time) {
 	s, movable := p.servers[f.mark&numberMask]
 	switch {
 	case e.local: // even if its server has been removed
-	case !movable || f.source != f.client: // another node would not translate the client's address in the same way
+	case !movable || f.source != f.client: // another node would not choose the same source translation
 		return
 	case pinned: // this node has taken the flow over, and will announce its end
 	case f.protocol == unix.IPPROTO_UDP && f.status&statusAssured == 0: // a single query, or datagrams without replies
@@ -131,7 +128,7 @@ func (p *pins) observe(f *flow, destroyed bool, now time.Time) {
 	p.all[key] = pin{server: f.server, local: true, shared: e.shared, id: f.id, seen: now}
 }
 
-// endUnseen ends the local pins of flows that a listing has not found. It began at a time.
+// endUnseen ends the local pins of flows that a dump with the given start time did not include.
 func (p *pins) endUnseen(start time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -142,7 +139,7 @@ func (p *pins) endUnseen(start time.Time) {
 	}
 }
 
-// moved keeps the pins of flows that the kernel is about to forget, because they continue on another node.
+// moved keeps the pins of flows that are about to be purged, because they continue on another node.
 func (p *pins) moved(flows []tuple, now time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -153,7 +150,7 @@ func (p *pins) moved(flows []tuple, now time.Time) {
 	}
 }
 
-// dropServers deletes the pins of other nodes that lead to servers whose flows weir ends.
+// dropServers deletes other nodes' pins to servers whose flows are being ended.
 func (p *pins) dropServers(numbers map[uint32]bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -169,7 +166,7 @@ func (p *pins) disown(flow tuple, now time.Time) {
 	p.markDirty(flow)
 }
 
-// end deletes a local pin, and announces that if other nodes have it.
+// end deletes a local pin, and announces the end if other nodes may have the pin.
 func (p *pins) end(flow tuple) {
 	shared := p.all[flow].shared
 	delete(p.all, flow)
@@ -180,7 +177,7 @@ func (p *pins) end(flow tuple) {
 	}
 }
 
-// drop deletes a pin that is not local.
+// drop deletes a remote pin.
 func (p *pins) drop(flow tuple) {
 	delete(p.all, flow)
 	p.addTombstone(flow)
@@ -205,9 +202,9 @@ func (p *pins) markDirty(flow tuple) {
 	wake(p.wake)
 }
 
-// makeRoom reports whether there is room for the pin of an open flow. It may evict a pin whose flow no node has confirmed for a minute.
+// makeRoom reports whether another pin fits. It may evict a pin whose flow no node has confirmed for a minute.
 func (p *pins) makeRoom(flow tuple, now time.Time) bool {
-	if len(p.all) < maxPins/2 || len(p.all) < maxPins && flow.protocol == unix.IPPROTO_TCP { // UDP must not displace connections
+	if len(p.all) < maxPins/2 || len(p.all) < maxPins && flow.protocol == unix.IPPROTO_TCP { // UDP must not crowd out TCP
 		return true
 	}
 	tries := 8
@@ -225,7 +222,7 @@ func (p *pins) makeRoom(flow tuple, now time.Time) bool {
 	return false
 }
 
-// receive applies the records of another node.
+// receive applies records from another node.
 func (p *pins) receive(records []pinRecord, now time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -254,7 +251,7 @@ func (p *pins) receive(records []pinRecord, now time.Time) {
 	}
 }
 
-// announce returns the messages for the other nodes, and how long it may take until the next call unless wake is signaled.
+// announce returns messages for the other nodes, and the time until the next call unless wake is signaled.
 func (p *pins) announce(now time.Time) (messages [][]byte, wait time.Duration) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -292,10 +289,10 @@ func (p *pins) announce(now time.Time) (messages [][]byte, wait time.Duration) {
 	return w.messages, checkInterval
 }
 
-// beginRound deletes expired pins, and lists the local ones and those that no other node repeats.
+// beginRound deletes expired pins, and queues the local pins and the remote pins that no other node repeats.
 func (p *pins) beginRound(now time.Time) {
 	p.round, p.nextRound = nil, now.Add(roundInterval)
-	quiet := 2*roundInterval + time.Duration(len(p.all))*time.Second/2000 // longer than a round of another node takes
+	quiet := 2*roundInterval + time.Duration(len(p.all))*time.Second/2000 // longer than another node's round
 	for flow, e := range p.all {
 		switch {
 		case !e.local && e.expires.Sub(now) < time.Second:
@@ -306,7 +303,7 @@ func (p *pins) beginRound(now time.Time) {
 	}
 }
 
-// record returns the announcement of a flow's pin, or of its end if it has none.
+// record returns the announcement of a flow's pin, or of the flow's end if it has no pin.
 func (p *pins) record(flow tuple, now time.Time) pinRecord {
 	e, pinned := p.all[flow]
 	switch {
@@ -320,7 +317,7 @@ func (p *pins) record(flow tuple, now time.Time) pinRecord {
 	return pinRecord{flow: flow, server: e.server, lifetime: pinLifetime(flow), live: true}
 }
 
-// route returns what the kernel is to do with a flow that it does not know. A local pin has no route, so that a flow which weir ends stays ended.
+// route returns the route for a flow that conntrack does not know. A local pin has none, so that a flow that weir has ended stays ended.
 func (p *pins) route(flow tuple) pinRoute {
 	if e, pinned := p.all[flow]; pinned && !e.local {
 		for _, s := range p.services {
@@ -349,7 +346,7 @@ func (p *pins) routes(all bool) map[tuple]pinRoute {
 	return routes
 }
 
-// overflowed reports whether a pin has not fit since the last call.
+// overflowed reports whether a pin was rejected for lack of room since the last call.
 func (p *pins) overflowed() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()

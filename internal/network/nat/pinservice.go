@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-// pinService has what decides whether the flows of a service need pins, and which pins of other nodes apply here.
+// pinService determines which flows of a service need pins, and which pins from other nodes apply here.
 type pinService struct {
 	name     string
 	protocol byte
@@ -14,17 +14,16 @@ type pinService struct {
 	hash     Hash
 	keepPort bool
 
-	marks   map[netip.AddrPort]uint32 // of the servers on which flows may continue, by serverKey
+	marks   map[netip.AddrPort]uint32 // servers on which flows may continue, by serverKey
 	targets []Target
 	nominal []Target
-	slots   [2][][]netip.AddrPort // by family: the server of each slot with targets, and with usual; no slots = the choice is random
+	slots   [2][][]netip.AddrPort // the server of each slot, by family, for targets and nominal; empty if random
 }
 
-// pinServer is a server of such a service.
 type pinServer struct {
 	service *pinService
 	addr    netip.AddrPort
-	// ambiguous means that the rules of addFailoverRules cannot tell from the server's packets which address its client uses.
+	// ambiguous means that addFailoverRules cannot tell from the server's packets which address the client uses.
 	ambiguous bool
 }
 
@@ -33,7 +32,7 @@ func (s Service) canFailOver() bool {
 	return s.Continued && s.KeepClient && !s.Direct && len(s.Addrs) > 0
 }
 
-// pinServicesOf returns the movable services, and their servers by number. It reuses the slots in before.
+// pinServicesOf returns the services that can fail over, and their servers by number. It reuses slots from before.
 func pinServicesOf(all []Service, m *marks, before []*pinService) (services []*pinService, servers map[uint32]pinServer) {
 	servers = make(map[uint32]pinServer)
 	used := make(map[tuple]bool) // servers of earlier services
@@ -102,7 +101,7 @@ func serversBySlot(targets []Target, h Hash) (servers []netip.AddrPort) {
 	return servers
 }
 
-// needsPin reports whether another node might not find this server for a client by itself.
+// needsPin reports whether another node might choose a different server for a client.
 func (s pinServer) needsPin(client netip.AddrPort) bool {
 	return s.ambiguous || slices.ContainsFunc(s.service.slots[familyOf(client.Addr()).index()], func(slots []netip.AddrPort) bool {
 		return len(slots) == 0 || slots[slotOf(s.service.hash, client, len(slots))] != s.addr

@@ -14,21 +14,19 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// pinTable is a table of this process with two purposes. It has the pins of other nodes, which change too often for the main table. And it keeps
-// translation and connection tracking switched on while the main table is missing, as after "nft flush ruleset": open flows need no rules, but the
-// kernel stops translating their packets when the last NAT chain goes.
+// pinTable is a process-owned table with two purposes. It holds the pins of other nodes, which change too often for the main table. It also keeps NAT and conntrack enabled while the main table is missing, as after "nft flush ruleset": open flows need no rules, but the kernel stops translating them when the last NAT chain is deleted.
 //
-// The main table itself has no owner, because it has to outlive the process and be replaced by the next one, even if this one hangs.
+// The main table has no owner, because it must outlive the process, and be replaceable even if the process hangs.
 type pinTable struct {
 	prefix string
 
 	mu      sync.Mutex
-	table   *processTable // nil = not open
+	table   *processTable // nil if not open
 	broken  bool          // a transaction has failed
 	chains  [2]*nftables.Chain
 	maps    [2][2]pinMaps // by family and direction; the rules are added with the first pin
 	loaded  map[tuple]pinRoute
-	reverse map[tuple]tuple // the flow that the packets of a server belong to
+	reverse map[tuple]tuple // from the tuple of a server's packets to their flow
 }
 
 // The directions of the first packet that this node sees.
@@ -37,7 +35,7 @@ const (
 	fromServer
 )
 
-// pinMaps lead from the addresses of a packet to the mark of its flow, and to the address that replaces the entrypoint's or the server's.
+// pinMaps map a packet's tuple to its flow's mark, and to the address that replaces the entrypoint's or the server's.
 type pinMaps struct{ marks, addrs *nftables.Set }
 
 func pinMapName(kind string, f family, direction int) string {
@@ -61,7 +59,7 @@ func (t *pinTable) load(p *pins) error {
 }
 
 func (t *pinTable) open() error {
-	if t.table != nil && !t.table.owned { // the next one has the same name
+	if t.table != nil && !t.table.owned { // the new table has the same name
 		t.table.close()
 		t.table = nil
 	}
@@ -87,7 +85,7 @@ func (t *pinTable) close() {
 	t.table = nil
 }
 
-// addRules adds the maps, and the rules that use them. A SYN begins another connection, which gets a server as usual.
+// addRules adds the maps and their rules. A SYN starts a new connection, so it is balanced as usual.
 func (t *pinTable) addRules(b *batch) error {
 	prerouting, postrouting := t.chains[0], t.chains[1]
 	for _, chain := range t.chains {
@@ -130,7 +128,7 @@ func (t *pinTable) addRules(b *batch) error {
 // pinWait is how long a connection from another node waits for its pin before it gets a random server, which most likely resets it.
 const pinWait = 500 * time.Millisecond
 
-// awaitPins drops the packets of unknown connections for pinWait. Their pins may be on the way, because they began just before the address moved.
+// awaitPins drops packets of unknown connections for pinWait. If a connection started just before the address moved, its pin may still be in flight.
 func (b *batch) awaitPins(chain *nftables.Chain, s Service, f family) error {
 	newSet := func(name string, timeout time.Duration) *nftables.Set {
 		return &nftables.Set{
@@ -138,7 +136,7 @@ func (b *batch) awaitPins(chain *nftables.Chain, s Service, f family) error {
 			Size: maxPins, KeyType: nftables.MustConcatSetType(f.addr, nftables.TypeInetService),
 		}
 	}
-	seen, waiting := newSet("unpinned_", 5*time.Minute), newSet("waiting_", pinWait) // seen outlasts the pauses between retransmissions
+	seen, waiting := newSet("unpinned_", 5*time.Minute), newSet("waiting_", pinWait) // seen outlasts retransmission gaps
 	client := slices.Concat(f.match(), hasFlags(tcpSYN, 0), []expr.Any{
 		&expr.Payload{DestRegister: reg0, Base: expr.PayloadBaseNetworkHeader, Offset: f.source, Len: f.addrBytes},
 		loadL4(reg0+f.words(), 0, 2),
@@ -155,12 +153,11 @@ func (b *batch) awaitPins(chain *nftables.Chain, s Service, f family) error {
 	return nil
 }
 
-// pinKey returns the key of a packet in the maps.
 func (e tuple) pinKey() []byte {
 	return slices.Concat(e.from.Addr().AsSlice(), e.to.Addr().AsSlice(), []byte{e.protocol, 0, 0, 0}, portBytes(e.from), portBytes(e.to))
 }
 
-// update changes the elements of the maps.
+// update applies changed routes to the maps.
 func (t *pinTable) update(b *batch, routes map[tuple]pinRoute) error {
 	deleted, added := make(map[*nftables.Set][]nftables.SetElement), make(map[*nftables.Set][]nftables.SetElement)
 	del := func(direction int, packet tuple) {
@@ -214,9 +211,9 @@ func (t *pinTable) update(b *batch, routes map[tuple]pinRoute) error {
 	return errors.Join(errs...)
 }
 
-// inherit returns the pins in the tables of other processes, such as the one that this process replaces. No other node may be left to repeat them.
+// inherit returns the pins in other processes' tables, such as the predecessor's. No node may be left to repeat them.
 func (t *pinTable) inherit() (records []pinRecord) {
-	names, _ := processTables(t.prefix) // load reports what is wrong
+	names, _ := processTables(t.prefix) // load reports errors
 	conn, err := dialNftables()
 	if err != nil {
 		return nil
@@ -224,11 +221,11 @@ func (t *pinTable) inherit() (records []pinRecord) {
 	for _, name := range names {
 		for _, f := range families {
 			set := &nftables.Set{Table: tableOf(name), Name: pinMapName("addresses", f, fromClient)}
-			elements, _ := conn.GetSetElements(set) // missing without pins
+			elements, _ := conn.GetSetElements(set) // the map is missing if there are no pins
 			for _, e := range elements {
 				n := int(f.addrBytes)
 				if len(e.Key) != 2*n+12 || len(e.Val) != n+4 {
-					continue // another version's
+					continue // written by another version
 				}
 				flow := tuple{e.Key[2*n], addrPortAt(e.Key, e.Key[2*n+4:], n), addrPortAt(e.Key[n:], e.Key[2*n+8:], n)}
 				records = append(records, pinRecord{flow: flow, server: addrPortAt(e.Val, e.Val[n:], n), lifetime: pinLifetime(flow)})
@@ -238,7 +235,7 @@ func (t *pinTable) inherit() (records []pinRecord) {
 	return records
 }
 
-// ReceivePins applies a message that Hooks.Broadcast has sent on another node. Messages may be lost, late or repeated.
+// ReceivePins applies a message that another node sent with Hooks.Broadcast. Messages may be lost, late or duplicated.
 func (f *Forwarder) ReceivePins(b []byte) error {
 	records, err := readPins(b)
 	f.pins.receive(records, time.Now())
@@ -257,7 +254,7 @@ func (f *Forwarder) runPins(ctx context.Context) {
 		}
 		if !now.Before(retry) {
 			if err := f.pinTable.load(f.pins); err != nil {
-				if err.Error() != failure && !errors.Is(err, unix.EPERM) { // the main table has that error, too
+				if err.Error() != failure && !errors.Is(err, unix.EPERM) { // EPERM is logged for the main table
 					f.log.Error("cannot load nftables rules; connections may be reset by a failover or by a reload of the ruleset", "error", err)
 				}
 				failure, retry = err.Error(), now.Add(checkInterval)

@@ -6,10 +6,10 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// snatPorts is how many ports the kernel has for flows to one port of a server if it hides their clients.
+// snatPorts is the number of source ports available for SNAT to one address and port of a server.
 const snatPorts = 65536 - 1024
 
-// portCount counts the ports that are in use, by server.
+// portCount counts the SNAT ports in use, by server.
 type portCount map[portKey]int
 
 type portKey struct {
@@ -18,12 +18,12 @@ type portKey struct {
 }
 
 func (c portCount) add(f *flow) {
-	if f.mark&keepClientFlag == 0 && (f.protocol != unix.IPPROTO_TCP || f.state < timeWait) { // the kernel reuses others
+	if f.mark&keepClientFlag == 0 && (f.protocol != unix.IPPROTO_TCP || f.state < timeWait) { // ports of closed connections are reused
 		c[portKey{f.protocol, f.server}]++
 	}
 }
 
-// warnPortExhaustion logs once for each server to which nearly all ports are in use.
+// warnPortExhaustion logs once for each server whose SNAT ports are nearly exhausted.
 func (f *Forwarder) warnPortExhaustion(c portCount) {
 	for key, n := range c {
 		switch {

@@ -8,13 +8,13 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// probe is a packet that imitates the first one of a flow.
+// probe is a synthetic first packet of a flow.
 type probe struct {
-	link     int // index of the interface on which it arrives
+	link     int // index of the ingress interface
 	protocol byte
-	flags    byte // of TCP
+	flags    byte // TCP flags
 	from, to netip.AddrPort
-	server   netip.AddrPort // replaces to; invalid = nothing does
+	server   netip.AddrPort // DNAT destination; invalid if none
 }
 
 // Offsets in a probe, from the start of the transport header. They are the same for TCP and UDP.
@@ -28,10 +28,10 @@ const (
 	probeSize       = probeServerPort + 4
 )
 
-// probePort is the port of the client in a probe. It is above the ephemeral ports of Linux.
+// probePort is the client port of a probe. It is above Linux's ephemeral port range.
 const probePort = 61957
 
-// macOf returns the source address of frames that are to arrive on an interface.
+// macOf returns the source MAC address that redirects a frame to an interface.
 func macOf(link int) []byte { return []byte{2, byte(link >> 16), byte(link >> 8), byte(link), 0, 0} }
 
 // frame returns the probe as an Ethernet frame.

@@ -10,21 +10,19 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// blockage is what a firewall drops. The zero value means nothing.
+// blockage describes what a firewall drops. The zero value means nothing.
 type blockage struct {
-	server   netip.AddrPort // one that is affected
-	newFlows bool           // the first packet of a new flow; otherwise only that of a flow which continues from another node
+	server   netip.AddrPort // an affected server
+	newFlows bool           // false if only flows that fail over from another node are dropped
 }
 
-// probeResult is the result of probing a service.
 type probeResult struct {
 	blockage
 	tested bool       // the host has routes for some probes
-	client netip.Addr // the firewall has accepted it; invalid = none
+	client netip.Addr // a client that the firewall accepted; invalid if none
 }
 
-// probeService probes the paths from some clients to some servers of a service. A server is blocked only if the firewall drops the probes of all clients,
-// because rules for single clients are intentional.
+// probeService probes the paths from clients to servers. A server counts as blocked only if the firewall drops the probes of all clients, because rules against individual clients are intentional.
 func (p *prober) probeService(s Service, clients []netip.Addr, servers []netip.AddrPort, timeout time.Duration) (e probeResult, err error) {
 	var opening, continuing [][]probe
 	for _, server := range servers {
@@ -67,7 +65,7 @@ func (p *prober) probeService(s Service, clients []netip.Addr, servers []netip.A
 	return e, err
 }
 
-// firstPacket returns the probe for a new flow, or false if routing would not forward it, whatever the firewall does.
+// firstPacket returns the probe for a new flow, or false if routing would drop it regardless of the firewall.
 func (p *prober) firstPacket(s Service, client netip.Addr, server netip.AddrPort) (probe, bool) {
 	at, listens := s.addressFor(familyOf(client))
 	back, routed := p.route(client, nil)
@@ -106,13 +104,12 @@ func (p *prober) route(to netip.Addr, o *netlink.RouteGetOptions) (netlink.Route
 	return routes[0], routes[0].Type == unix.RTN_UNICAST
 }
 
-// forwards reports whether routing, with its reverse path filter, forwards a packet that arrives on an interface.
+// forwards reports whether routing, including the reverse path filter, forwards a packet from an ingress interface.
 func (p *prober) forwards(link int, from, to netip.Addr) bool {
 	_, ok := p.route(to, &netlink.RouteGetOptions{IifIndex: link, SrcAddr: from.AsSlice()})
 	return ok
 }
 
-// subnet is a subnet of this host.
 type subnet struct {
 	prefix netip.Prefix // with the host's address
 	link   int
@@ -120,7 +117,7 @@ type subnet struct {
 
 // subnets returns the subnets of this host that have room for other hosts.
 func (p *prober) subnets() (all []subnet) {
-	addrs, _ := p.routes.AddrList(nil, netlink.FAMILY_ALL) // a list that is incomplete is better than none
+	addrs, _ := p.routes.AddrList(nil, netlink.FAMILY_ALL) // an incomplete list is better than none
 	for _, a := range addrs {
 		ip, ok := netip.AddrFromSlice(a.IP)
 		ip = ip.Unmap()
@@ -134,8 +131,7 @@ func (p *prober) subnets() (all []subnet) {
 // maxLikelyClients limits the probes on a host with many networks.
 const maxLikelyClients = 4
 
-// likelyClients returns addresses that clients of a service may have: in the network of its address, or else in the direction of the default
-// route, or else in the networks without its servers, or else in any.
+// likelyClients returns plausible client addresses for a service. It tries, in order: the subnet of the service's address, the direction of the default route, subnets without its servers, and any subnet.
 func (p *prober) likelyClients(s Service, f family, subnets []subnet, servers []netip.AddrPort) []netip.Addr {
 	neighbors := func(of func(subnet) bool) (all []netip.Addr) {
 		for _, n := range subnets {
@@ -165,7 +161,7 @@ func (p *prober) likelyClients(s Service, f family, subnets []subnet, servers []
 	return neighbors(func(subnet) bool { return true })
 }
 
-// probedServers returns the servers of a family to which the kernel could forward a service: its targets, or else those that may become targets.
+// probedServers returns a service's targets of one family, or its inactive servers if it has no targets. It returns nil if the kernel could not forward to them.
 func (s Service) probedServers(f family) (all []netip.AddrPort) {
 	if _, listens := s.addressFor(f); s.Direct || !listens {
 		return nil

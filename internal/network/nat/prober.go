@@ -22,22 +22,20 @@ import (
 
 const probeTablePrefix = "weir_probe"
 
-// probeLinkName matches the name of the sending end of a prober's veth pair. The digits are those of its table.
+// probeLinkName matches the sending end of a prober's veth pair. The digits are the suffix of the prober's table.
 var probeLinkName = regexp.MustCompile(`^weir([0-9a-f]{8})a$`)
 
 // probeMAC is the address of the receiving end.
 var probeMAC = net.HardwareAddr{2, 'w', 'e', 'i', 'r', 0}
 
-// prober finds out whether the host's firewall forwards a packet. It sends the packet into a veth pair, where a tc filter makes it arrive on the
-// interface on which a real one would. The prober's table translates and marks it like a real one, and drops it after the firewall, together with
-// any error that the firewall sends in reply. That table is owned, so it is in place whenever a probe is.
+// prober tests whether the host's firewall forwards a packet. It sends the packet into a veth pair, where a tc filter redirects it to the ingress of the interface that real traffic uses. The prober's table translates and marks the packet as usual, and drops it after the firewall, along with any error that the firewall sends in reply. The table is process-owned, so it exists for as long as any probe does.
 type prober struct {
 	routes     *netlink.Handle
 	table      *processTable
-	in, out    netlink.Link // the receiving and the sending end; nil = not created
-	socket     int          // -1 = not open
+	in, out    netlink.Link // the receiving and the sending end; nil until created
+	socket     int          // -1 if not open
 	secret     [8]byte      // identifies probes
-	lastID     uint32       // ID of a probe
+	lastID     uint32
 	filters    map[int]bool // interfaces that have a filter
 	dummyRules []*netlink.Rule
 }
@@ -95,10 +93,10 @@ func (p *prober) close() {
 		_ = unix.Close(p.socket)
 	}
 	for _, r := range p.dummyRules {
-		_ = p.routes.RuleDel(r) // it matches nothing without the veth pair
+		_ = p.routes.RuleDel(r) // harmless without the veth pair
 	}
 	if p.out != nil {
-		_ = p.routes.LinkDel(p.out) // removeProbeLinks deletes it otherwise
+		_ = p.routes.LinkDel(p.out) // otherwise removeProbeLinks deletes it
 	}
 	if p.routes != nil {
 		p.routes.Close()
@@ -106,7 +104,7 @@ func (p *prober) close() {
 	p.table.close()
 }
 
-// removeProbeLinks deletes the veth pairs of processes that were killed. It does what it may.
+// removeProbeLinks deletes the veth pairs of killed processes, on a best-effort basis.
 func removeProbeLinks() {
 	h, err := netlink.NewHandle(unix.NETLINK_ROUTE)
 	if err != nil {
@@ -123,10 +121,10 @@ func removeProbeLinks() {
 	}
 }
 
-// Sets of the IDs of probes.
+// Sets of probe IDs.
 const (
-	enteredSet = "entered" // they have reached translation
-	passedSet  = "passed"  // and the firewall has accepted them
+	enteredSet = "entered" // probes that reached DNAT
+	passedSet  = "passed"  // probes that the firewall accepted
 )
 
 func (p *prober) addRules(b *batch) error {
@@ -174,7 +172,7 @@ func (p *prober) addRules(b *batch) error {
 	return nil
 }
 
-// redirect makes the frames whose source address has the index of an interface arrive on that interface.
+// redirect adds a tc filter that delivers frames from macOf(link) to the ingress of that interface.
 func (p *prober) redirect(link int) error {
 	in := p.in.Attrs().Index
 	if link == in || p.filters[link] {
@@ -204,15 +202,15 @@ func (p *prober) redirect(link int) error {
 	return nil
 }
 
-// outcome is what has happened to a group of probes.
+// outcome is the result for a group of probes.
 type outcome struct {
-	passed  *probe // one that the firewall has accepted; nil = none
-	entered bool   // some have come as far as the firewall
+	passed  *probe // a probe that the firewall accepted, or nil
+	entered bool   // a probe reached the firewall
 }
 
 func (o outcome) dropped() bool { return o.entered && o.passed == nil }
 
-// sendGroups sends groups of probes, and waits until one of each group has passed, or for patience at most. It repeats the other groups once.
+// sendGroups sends groups of probes, and waits until one probe of each group has passed or the timeout expires. It retries the failed groups once.
 func (p *prober) sendGroups(groups [][]probe, timeout time.Duration) ([]outcome, error) {
 	type place struct{ group, index int }
 	outcomes, sent := make([]outcome, len(groups)), make(map[uint32]place)
@@ -261,8 +259,7 @@ func (p *prober) send(r probe) error {
 	return nil
 }
 
-// addDummySubnet lets the veth pair stand in for a network that the host does not have yet, and returns a client in it. Packets from that client get a
-// default route if the host has no route for them.
+// addDummySubnet gives the veth pair a subnet in place of one that the host does not have yet, and returns a client in it. That client's packets get a default route if the host has no route for them.
 func (p *prober) addDummySubnet(f family) (client netip.Addr, err error) {
 	const table, priority = replyRoutes + 1, 57000                                             // after the rule for the main table
 	own := netip.MustParsePrefix([...]string{"198.18.87.1/30", "2001:2::5701/126"}[f.index()]) // reserved for benchmarks

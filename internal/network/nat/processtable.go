@@ -16,11 +16,10 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// ownerFlag is NFT_TABLE_F_OWNER, which Linux has since 5.12.
+// ownerFlag is NFT_TABLE_F_OWNER, available since Linux 5.12.
 const ownerFlag = 2
 
-// processTable is an nftables table that belongs to one process. The kernel protects it from other processes, also from "nft flush ruleset", and
-// deletes it when the process ends. Older kernels do neither: there the name has the process ID, so that the next process can delete the table.
+// processTable is an nftables table owned by one process. The kernel protects it from other processes, even from "nft flush ruleset", and deletes it when the process exits. Older kernels do neither, so there the name includes the process ID, which lets the next process delete the table.
 type processTable struct {
 	conn  *nftables.Conn // the owner
 	table *nftables.Table
@@ -41,7 +40,7 @@ func openProcessTable(prefix string, flag uint32) (*processTable, error) {
 	err = createTable(socket, t.table.Name, flag)
 	if errors.Is(err, unix.EINVAL) || errors.Is(err, unix.EOPNOTSUPP) {
 		t.table, t.owned = tableOf(fmt.Sprintf("%s_pid%d", prefix, os.Getpid())), false
-		conn.AddTable(t.table) // so that there is one to delete
+		conn.AddTable(t.table) // so that the delete cannot fail
 		conn.DelTable(t.table)
 		conn.AddTable(t.table)
 		err = conn.Flush()
@@ -83,7 +82,6 @@ func (t *processTable) change(fill func(*batch) error) error {
 	return t.conn.Flush()
 }
 
-// present reports whether the table is still there.
 func (t *processTable) present() bool { return t != nil && (t.owned || Exists(t.table.Name)) }
 
 // close deletes the table. It does nothing on nil.
@@ -93,11 +91,11 @@ func (t *processTable) close() {
 	}
 	_ = t.conn.CloseLasting() // deletes an owned table
 	if !t.owned {
-		_ = removeTable(t.table.Name) // processTables deletes it otherwise
+		_ = removeTable(t.table.Name) // otherwise processTables deletes it
 	}
 }
 
-// processTables returns the names of the tables of running processes that begin with prefix. It deletes those of processes that have ended.
+// processTables returns the names of running processes' tables with a prefix. It deletes the tables of dead processes.
 func processTables(prefix string) (names []string, err error) {
 	conn, err := dialNftables()
 	if err != nil {
@@ -117,7 +115,6 @@ func processTables(prefix string) (names []string, err error) {
 	return names, err
 }
 
-// rule appends a rule that consists of several parts.
 func (b *batch) rule(chain *nftables.Chain, parts ...[]expr.Any) {
 	b.conn.AddRule(&nftables.Rule{Table: b.table, Chain: chain, Exprs: slices.Concat(parts...)})
 }
@@ -128,12 +125,12 @@ func goTo(chain *nftables.Chain) []expr.Any {
 	return []expr.Any{&expr.Verdict{Kind: expr.VerdictGoto, Chain: chain.Name}}
 }
 
-// equals matches if load, which writes the first register, yields want.
+// equals matches if load, which writes reg0, yields want.
 func equals(load expr.Any, want ...byte) []expr.Any {
 	return []expr.Any{load, &expr.Cmp{Op: expr.CmpOpEq, Register: reg0, Data: want}}
 }
 
-// masked compares some bits of the number that load writes to the first register.
+// masked compares the masked 32-bit value that load writes to reg0.
 func masked(load expr.Any, mask uint32, op expr.CmpOp, want uint32) []expr.Any {
 	return []expr.Any{
 		load,
@@ -151,17 +148,17 @@ func isForwarded() []expr.Any {
 	return masked(&expr.Ct{Key: expr.CtKeyMARK, Register: reg0}, ownerMask, expr.CmpOpEq, markOwner)
 }
 
-// hasStatus matches the packets of flows that have at least one of some status bits.
+// hasStatus matches the packets of flows that have any of the given status bits.
 func hasStatus(bits uint32) []expr.Any {
 	return masked(&expr.Ct{Key: expr.CtKeySTATUS, Register: reg0}, bits, expr.CmpOpNeq, 0)
 }
 
-// lookUp replaces the key in the first registers by its value in a map. The rule ends if there is none.
+// lookUp replaces the key at reg0 by its value in a map. The rule does not match if the key is missing.
 func lookUp(set *nftables.Set) []expr.Any {
 	return []expr.Any{&expr.Lookup{SourceRegister: reg0, DestRegister: reg0, IsDestRegSet: true, SetName: set.Name, SetID: set.ID}}
 }
 
-// setMark makes the first register the mark of the flow.
+// setMark copies reg0 to the connection mark.
 func setMark() []expr.Any {
 	return []expr.Any{&expr.Ct{Key: expr.CtKeyMARK, Register: reg0, SourceRegister: true}}
 }

@@ -11,16 +11,16 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// portRange has the ports from first to last of an address.
+// portRange is an inclusive range of ports at one address.
 type portRange struct {
 	addr        netip.Addr // as in Service.Addrs
 	first, last uint16
 }
 
-// maxMapPorts is how many ports are elements of a map, one by one. A longer range has a rule, which costs each new connection a little.
+// maxMapPorts is the longest range that is expanded into map elements. A longer range gets its own rule, which adds a small cost to every new connection.
 const maxMapPorts = 32
 
-// rangesOf splits addresses into single ones and longer ranges.
+// rangesOf splits addresses into single ports and ranges longer than maxMapPorts.
 func rangesOf(all []netip.AddrPort) (single []netip.AddrPort, long []portRange) {
 	for start := 0; start < len(all); {
 		end := start + 1
@@ -37,7 +37,7 @@ func rangesOf(all []netip.AddrPort) (single []netip.AddrPort, long []portRange) 
 	return single, long
 }
 
-// match matches packets of a protocol with such a port at an offset of their header.
+// match matches packets of a protocol whose port, at an offset of the transport header, is in the range.
 func (r portRange) match(network string, offset uint32) []expr.Any {
 	return []expr.Any{
 		&expr.Meta{Key: expr.MetaKeyL4PROTO, Register: reg0},
@@ -47,7 +47,7 @@ func (r portRange) match(network string, offset uint32) []expr.Any {
 	}
 }
 
-// contains matches a port in the first register.
+// contains matches if the port in reg0 is in the range.
 func (r portRange) contains() expr.Any {
 	return &expr.Range{Op: expr.CmpOpEq, Register: reg0, FromData: binaryutil.BigEndian.PutUint16(r.first), ToData: binaryutil.BigEndian.PutUint16(r.last)}
 }
@@ -59,7 +59,7 @@ func protocolOf(network string) byte {
 	return unix.IPPROTO_TCP
 }
 
-// portSet returns a set of ports that has each range once, however long it is.
+// portSet adds an interval set of ports, and merges overlapping ranges.
 func (b *batch) portSet(name string, ranges []portRange) (*nftables.Set, error) {
 	slices.SortFunc(ranges, func(a, b portRange) int { return cmp.Compare(a.first, b.first) })
 	var merged []portRange

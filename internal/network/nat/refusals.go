@@ -10,24 +10,21 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// refusalInterval is how often the forwarder looks for datagrams that servers have refused.
 const refusalInterval = time.Second
 
-// refusals has how many datagrams each server had refused when the forwarder looked, by its number.
+// refusals holds the last reading of the counters of refused datagrams, by server number.
 type refusals struct {
 	seen map[uint32]uint64
 	next time.Time
 }
 
-// refusalsSet is the name of the set from marks to counters.
+// refusalsSet names the set that has a counter for each mark.
 const refusalsSet = "refusals"
 
-// fragmentationNeeded is the code of an ICMP error about a datagram that is too big for its way.
+// fragmentationNeeded is the ICMP code for a datagram that exceeds the path MTU.
 const fragmentationNeeded = 4
 
-// countRefusals counts the ICMP errors with which servers of UDP refuse datagrams. Errors from clients, who have closed their ports, do not count.
-// Every packet passes the rule. So it is in the table of the family, at a hook that translation uses anyway, and begins with what the kernel compares
-// without a call.
+// countRefusals counts the ICMP errors with which UDP servers refuse datagrams. Errors from clients that have closed their ports do not count. Every packet passes this rule, so it is in the family's own table, at a hook that NAT uses anyway, and begins with a comparison that the kernel inlines.
 func (b *batch) countRefusals(f family, icmp icmpLayout, services []Service) error {
 	if !f.countsRefusals(services) {
 		return nil
@@ -44,7 +41,7 @@ func (b *batch) countRefusals(f family, icmp icmpLayout, services []Service) err
 		return &expr.Payload{DestRegister: reg0, Base: expr.PayloadBaseTransportHeader, Offset: offset, Len: 1}
 	}
 	var code []expr.Any
-	if icmp.tooBig == icmp.unreachable { // a code tells them apart
+	if icmp.tooBig == icmp.unreachable { // only the code distinguishes them
 		code = []expr.Any{quoted(1), &expr.Cmp{Op: expr.CmpOpNeq, Register: reg0, Data: []byte{fragmentationNeeded}}}
 	}
 	b.conn.AddRule(&nftables.Rule{Table: b.table, Chain: b.filterChain("refusals", nftables.ChainHookPostrouting), Exprs: slices.Concat(
@@ -52,8 +49,8 @@ func (b *batch) countRefusals(f family, icmp icmpLayout, services []Service) err
 		is(quoted(0), icmp.unreachable),
 		code,
 		is(quoted(icmp.protocol), unix.IPPROTO_UDP),
-		is(&expr.Ct{Key: expr.CtKeyDIRECTION, Register: reg0}, 1), // from the server,
-		hasStatus(statusDNAT),                                     // unless the server has begun the flow
+		is(&expr.Ct{Key: expr.CtKeyDIRECTION, Register: reg0}, 1), // reply direction
+		hasStatus(statusDNAT),                                     // excludes flows that the server originated
 		[]expr.Any{
 			&expr.Ct{Key: expr.CtKeyMARK, Register: reg0},
 			&expr.Dynset{SrcRegKey: reg0, SetName: set.Name, SetID: set.ID, Operation: unix.NFT_DYNSET_OP_ADD, Exprs: []expr.Any{&expr.Counter{}}},
@@ -61,14 +58,14 @@ func (b *batch) countRefusals(f family, icmp icmpLayout, services []Service) err
 	return nil
 }
 
-// countsRefusals reports whether some server of the family gets datagrams whose refusals count.
+// countsRefusals reports whether any server of the family needs countRefusals.
 func (f family) countsRefusals(services []Service) bool {
 	return slices.ContainsFunc(services, func(s Service) bool {
 		return s.Network == "udp" && !s.Direct && !s.NoEvents && slices.ContainsFunc(s.Targets, func(t Target) bool { return f.has(t.Addr.Addr()) })
 	})
 }
 
-// readRefusals tells the accounts of servers what these have refused since the last time, and returns when to call it again.
+// readRefusals passes new refusals to the servers' counters, and returns the time until the next call.
 func (f *Forwarder) readRefusals(now time.Time) (wait time.Duration) {
 	counted := slices.DeleteFunc(slices.Clone(families), func(fam family) bool { return !fam.countsRefusals(f.loaded) })
 	if len(counted) == 0 {
@@ -80,7 +77,7 @@ func (f *Forwarder) readRefusals(now time.Time) (wait time.Duration) {
 	f.refusals.next = now.Add(refusalInterval)
 	seen := make(map[uint32]uint64)
 	for _, fam := range counted {
-		if readCounters(fam.table(f.table), seen) != nil { // somebody has removed the table
+		if readCounters(fam.table(f.table), seen) != nil { // the table has been deleted
 			return refusalInterval
 		}
 	}
@@ -93,7 +90,7 @@ func (f *Forwarder) readRefusals(now time.Time) (wait time.Duration) {
 	return refusalInterval
 }
 
-// readCounters adds the refusals that a table has counted to those of others, by the number of the server.
+// readCounters adds a table's refusal counts to a map by server number.
 func readCounters(table *nftables.Table, to map[uint32]uint64) error {
 	conn, err := dialNftables()
 	if err != nil {
@@ -111,7 +108,6 @@ func readCounters(table *nftables.Table, to map[uint32]uint64) error {
 	return err
 }
 
-// countRefused tells a server's account of datagrams that it has refused.
 func (t *flowTable) countRefused(number uint32, datagrams int) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

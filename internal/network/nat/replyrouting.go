@@ -18,26 +18,24 @@ const (
 	replyTablePrefix = "weir_replies"
 	replyMark        = 0x58000000 // packet mark
 	replyRoutes      = 5757       // routing table
-	replyPriority    = 57         // of the first routing rule; early, because rules for uplinks and tunnels match the same packets
+	replyPriority    = 57         // of the first routing rule; early, to precede rules for uplinks and tunnels
 	loopbackIndex    = 1
 )
 
-// ReplyRouting delivers packets to this host that are addressed to clients and belong to a transparent socket, as the replies of servers to
-// a relay that uses the clients' addresses do. An nftables table of this process marks them, and routing rules, which all weir processes on the host
-// share, lead marked packets to a local default route. The zero value has installed nothing. It is not safe for concurrent use.
+// ReplyRouting delivers packets that belong to a transparent socket to this host, although they are addressed to clients. A relay that keeps client addresses needs this for the servers' replies. A process-owned table marks the packets, and routing rules, shared by all weir processes on the host, send them to a local default route. The zero value has installed nothing. It is not safe for concurrent use.
 type ReplyRouting struct {
 	table *processTable
-	rules replyRules // in table
-	flag  uint32     // for tests; 0 = ownerFlag
+	rules replyRules // currently loaded in table
+	flag  uint32     // for tests; zero means ownerFlag
 }
 
-// replyRules is what the rules in the table depend on.
+// replyRules holds the inputs of the table's rules.
 type replyRules struct {
 	forwards bool
 	foreign  []foreignMark
 }
 
-// foreignMark is a packet mark that a routing rule of somebody else delivers to this host.
+// foreignMark is a packet mark that another program's routing rule delivers to this host.
 type foreignMark struct {
 	family     family
 	mark, mask uint32
@@ -46,8 +44,7 @@ type foreignMark struct {
 // Installed reports whether Install has loaded the table, and Remove has not been called since.
 func (r *ReplyRouting) Installed() bool { return r.table != nil }
 
-// Install adds what is missing. Call it regularly, because network managers delete routing rules. forwards says that the kernel forwards flows on
-// this host, too: their packets are then left alone, which needs connection tracking.
+// Install adds what is missing. Call it regularly, because network managers delete routing rules. Set forwards if the kernel also forwards flows on this host: their packets are then exempted, which requires conntrack.
 func (r *ReplyRouting) Install(forwards bool) error {
 	h, err := netlink.NewHandle(unix.NETLINK_ROUTE)
 	if err != nil {
@@ -59,7 +56,7 @@ func (r *ReplyRouting) Install(forwards bool) error {
 		existing[i], _ = h.RuleList(f.domain()) // routeReplies reports a family that lacks rules
 		want.foreign = append(want.foreign, foreignMarks(h, f, existing[i])...)
 	}
-	// The table comes first: a process that stops leaves the routing rules in place if it sees the table.
+	// The table comes first, because a stopping process keeps the routing rules only if it sees the table.
 	if !r.table.present() || want.forwards != r.rules.forwards || !slices.Equal(want.foreign, r.rules.foreign) {
 		if err := r.load(want); err != nil {
 			return fmt.Errorf("%w%s", err, errorHint(err))
@@ -76,7 +73,7 @@ func (r *ReplyRouting) Install(forwards bool) error {
 
 // load replaces the table, without a gap if it is owned.
 func (r *ReplyRouting) load(want replyRules) error {
-	if r.table != nil && !r.table.owned { // the next one has the same name
+	if r.table != nil && !r.table.owned { // the new table has the same name
 		r.table.close()
 		r.table = nil
 	}
@@ -93,8 +90,7 @@ func (r *ReplyRouting) load(want replyRules) error {
 	return nil
 }
 
-// markReplies marks packets as late as possible: after other chains have restored marks, translated addresses, and checked the reverse path.
-// Kernels with owned tables can also tell the wildcard listeners of other transparent proxies apart.
+// markReplies marks packets as late as possible: after other chains have restored marks, translated addresses and checked the reverse path. Kernels with owned tables can also exempt the wildcard listeners of other transparent proxies.
 func (b *batch) markReplies(want replyRules, knowsWildcards bool) {
 	socket := func(key expr.SocketKey) []expr.Any { return equals(&expr.Socket{Key: key, Register: reg0}, 1) }
 	prerouting := b.filterChainAt("arriving", nftables.ChainHookPrerouting, math.MaxInt32-1)
@@ -116,7 +112,7 @@ func (b *batch) markReplies(want replyRules, knowsWildcards bool) {
 	})
 }
 
-// foreignMarks returns the marks with which packets are delivered to this host already. Such packets keep their mark.
+// foreignMarks returns the marks that are already routed to this host. Packets with such a mark keep it.
 func foreignMarks(h *netlink.Handle, f family, rules []netlink.Rule) (all []foreignMark) {
 	if f.protocol == unix.NFPROTO_IPV4 && sysctlOn("net/ipv4/conf/all/src_valid_mark") {
 		return nil // the reverse path check drops packets with those marks
@@ -138,7 +134,7 @@ func foreignMarks(h *netlink.Handle, f family, rules []netlink.Rule) (all []fore
 	return all
 }
 
-// replyRouting returns the route and the routing rules of a family. systemd-networkd deletes foreign ones unless their protocol is "kernel".
+// replyRouting returns a family's route and routing rules. systemd-networkd deletes foreign ones unless their protocol is "kernel".
 func (f family) replyRouting() (*netlink.Route, []*netlink.Rule) {
 	rule := func(priority, table int, iif string) *netlink.Rule {
 		r := netlink.NewRule()
@@ -147,7 +143,7 @@ func (f family) replyRouting() (*netlink.Route, []*netlink.Rule) {
 	}
 	rules := []*netlink.Rule{rule(replyPriority+1, replyRoutes, "")}
 	if f.protocol == unix.NFPROTO_IPV4 {
-		// With src_valid_mark, which WireGuard and Tailscale set, the reverse path lookup has the mark, too. It must not find the local route.
+		// With src_valid_mark, which WireGuard and Tailscale set, the reverse path lookup uses the mark too. It must not find the local route.
 		rules = append(rules, rule(replyPriority, unix.RT_TABLE_MAIN, "lo"))
 	}
 	return &netlink.Route{
@@ -156,7 +152,6 @@ func (f family) replyRouting() (*netlink.Route, []*netlink.Rule) {
 	}, rules
 }
 
-// defaultPrefix is the destination of a default route.
 func (f family) defaultPrefix() *net.IPNet {
 	return &net.IPNet{IP: make(net.IP, f.addrBytes), Mask: make(net.IPMask, f.addrBytes)}
 }
@@ -181,8 +176,7 @@ func hasRule(all []netlink.Rule, r *netlink.Rule) bool {
 	return slices.ContainsFunc(all, func(e netlink.Rule) bool { return e.Priority == r.Priority && e.Mark == r.Mark && e.Table == r.Table })
 }
 
-// Remove deletes the table of this process, and the routing rules unless another process needs them. That includes rules that a killed process
-// has left.
+// Remove deletes this process's table, and the routing rules unless another process needs them. That includes rules left by a killed process.
 func (r *ReplyRouting) Remove() error {
 	r.table.close()
 	r.table = nil

@@ -8,18 +8,17 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// A deleted connection is unknown to its client and its server. One that waits for the other would do so for hours, so it gets a reset.
+// Neither client nor server notices that a conntrack entry was deleted. A peer that is waiting for the other would hang for hours, so weir sends it a reset.
 //
-// A reset needs the sequence number, which conntrack does not tell. But a host answers a SYN within a connection by an ACK that has it (RFC 5961,
-// section 4), and this machine, which knows no such connection, answers that ACK by the reset.
+// A reset needs the sequence number, which conntrack does not expose. But a host replies to a SYN on an open connection with a challenge ACK (RFC 5961, section 4), and this host, which has no such connection, replies to that with a reset.
 
 // reset is one side of a deleted connection.
 type reset struct {
 	local, peer netip.AddrPort
-	deleteEntry bool // conntrack's entry for the SYN would keep a client from using its port again
+	deleteEntry bool // the SYN's conntrack entry would keep a client from reusing its port
 }
 
-// resets appends the sides of a flow that may be waiting. A server that sees the client's address would not send its ACK to this machine.
+// resets appends the sides of a flow that may be waiting. It skips a server that sees the client's address, because that server would not send its ACK to this host.
 func (f *flow) resets(to []reset) []reset {
 	if f.protocol != unix.IPPROTO_TCP || f.state < established || f.state >= timeWait {
 		return to
@@ -31,9 +30,9 @@ func (f *flow) resets(to []reset) []reset {
 	return to
 }
 
-// queueResets lists the connections to some servers, before these are deleted.
+// queueResets queues resets for the connections to servers. Call it before the connections are deleted.
 func (f *Forwarder) queueResets(servers []server) error {
-	ending := make(map[uint32]bool) // by the number of the server
+	ending := make(map[uint32]bool) // by server number
 	for _, s := range servers {
 		n, known := f.marks.numbers[s]
 		if known && !slices.ContainsFunc(f.loaded, func(l Service) bool { return l.Network == "udp" && encode(l.Name) == s.service }) {
@@ -50,8 +49,7 @@ func (f *Forwarder) queueResets(servers []server) error {
 	})
 }
 
-// send sends the SYN. It fails if the address has moved to another machine, where the connection may go on. After any failure, the peer gets its
-// reset with its next packet.
+// send sends the SYN. It fails if the address has moved to another host, where the connection may continue. After any failure, the peer gets a reset in reply to its next packet.
 func (r reset) send() {
 	domain := unix.AF_INET
 	if r.local.Addr().Is6() {
@@ -62,7 +60,7 @@ func (r reset) send() {
 		return
 	}
 	defer unix.Close(fd)
-	_ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_REUSEPORT, 1) // the entrypoint listens at this port
+	_ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_REUSEPORT, 1) // the entrypoint listens on this port
 	if unix.Bind(fd, sockaddrOf(r.local)) == nil {
 		_ = unix.Connect(fd, sockaddrOf(r.peer))
 	}
@@ -75,22 +73,22 @@ func sockaddrOf(a netip.AddrPort) unix.Sockaddr {
 	return &unix.SockaddrInet6{Addr: a.Addr().As16(), Port: int(a.Port())}
 }
 
-// resetTimeSlice is how long the forwarder sends resets before it looks for other work, such as a change of the rules.
+// resetTimeSlice is how long the forwarder sends resets before it checks for other work, such as new rules.
 const resetTimeSlice = 20 * time.Millisecond
 
-// shutdownResetTime is how long it sends them when weir stops.
+// shutdownResetTime is how long the forwarder sends resets when weir stops.
 const shutdownResetTime = 2 * time.Second
 
-// resetEntryLifetime is how long a peer has for its ACK. That is less than a client takes to repeat a SYN.
+// resetEntryLifetime is how long a peer has to send its ACK. It is shorter than a client's SYN retransmission timeout.
 const resetEntryLifetime = 500 * time.Millisecond
 
-// sentResets are entries of conntrack that are to be deleted at a time.
+// sentResets lists conntrack entries to delete at a given time.
 type sentResets struct {
 	entries []tuple
 	at      time.Time
 }
 
-// sendResets sends those that are due for a time at most, and returns when to call it again.
+// sendResets sends queued resets for at most limit, and returns the time until the next call.
 func (f *Forwarder) sendResets(limit time.Duration) (wait time.Duration) {
 	var sent []tuple
 	for end := time.Now().Add(limit); len(f.resets) > 0 && time.Now().Before(end); f.resets = f.resets[1:] {
@@ -103,7 +101,7 @@ func (f *Forwarder) sendResets(limit time.Duration) (wait time.Duration) {
 		f.sent = append(f.sent, sentResets{sent, time.Now().Add(resetEntryLifetime)})
 	}
 	for ; len(f.sent) > 0 && time.Now().After(f.sent[0].at); f.sent = f.sent[1:] {
-		_ = deleteFlows(f.sent[0].entries) // they expire by themselves, too
+		_ = deleteFlows(f.sent[0].entries) // otherwise they expire
 	}
 	switch {
 	case len(f.resets) > 0:

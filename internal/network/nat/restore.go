@@ -6,9 +6,7 @@ import (
 	"github.com/google/nftables/expr"
 )
 
-// restoreMarks gives new flows their mark back if another rule of this machine has changed it meanwhile, as rules for several uplinks do that save
-// the mark of each packet. Otherwise a server would get the client's address, and the forwarder would not know the flow. The server and the port
-// that the client used tell which mark it was.
+// restoreMarks restores the mark of a new flow if another rule has overwritten it, as multi-uplink rules that save every packet's mark do. Otherwise the flow would not be masqueraded, and the forwarder would not recognize it. The server and the original destination port identify the mark.
 func (b *batch) restoreMarks(postrouting *nftables.Chain, services []Service) error {
 	for _, f := range families {
 		var elements []nftables.SetElement

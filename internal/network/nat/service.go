@@ -7,41 +7,41 @@ import (
 	"time"
 )
 
-// Service is what arrives at some addresses and goes to some servers.
+// Service forwards the flows that arrive at its addresses to its servers.
 type Service struct {
-	Name    string           // unique; flows belong to it across restarts
-	Network string           // tcp or udp
-	Addrs   []netip.AddrPort // where clients connect; 0.0.0.0 and :: = all addresses of this machine of that version, an invalid one = all; none = only open flows go on
-	Targets []Target         // get new flows; none = the process itself gets them, if it listens at the addresses
-	Kept    []netip.AddrPort // get no new flows, and keep what they have
-	Down    []netip.AddrPort // those of Kept that may not respond: clients without an answer leave them
-	Usual   []Target         // the targets once all servers are back at their full weight, as another node may see them already; none = unknown
-	Grace   time.Duration    // how long connections to servers that are neither in Targets nor in Kept may go on; flows of UDP end at once
-	Hash    Hash
+	Name    string // unique; identifies the service's flows across restarts
+	Network string // tcp or udp
+	// Addrs is where clients connect. 0.0.0.0 and :: match all local addresses of their family, and an invalid address matches both families. Without addresses, only open flows continue.
+	Addrs   []netip.AddrPort
+	Targets []Target         // get new flows; if empty, new flows reach the process's own listener
+	Kept    []netip.AddrPort // servers that keep their flows but get no new ones
+	Down    []netip.AddrPort // the Inactive servers that may not respond; half-open connections are deleted
+	// Usual is the targets once all servers are back at full weight, as another node may already see them. It is empty if unknown.
+	Usual []Target
+	Grace time.Duration // how long TCP connections to removed servers may continue; UDP flows end at once
+	Hash  Hash
 
-	// KeepPort sends flows to the port that the client used, whatever that of the server's address is.
+	// KeepPort sends flows to the port that the client used, and ignores the server's port.
 	KeepPort bool
 
-	// KeepClient leaves the addresses of clients as they are. Answers must come back through this machine. Otherwise servers see an address of
-	// this machine.
+	// KeepClient disables SNAT, so servers see client addresses. Replies must be routed back through this host.
 	KeepClient bool
 
-	// Continued says that Addrs may come from another machine, whose flows go on here. That takes KeepClient.
+	// Continued means that Addrs may move here from another host, together with their flows. It requires KeepClient.
 	Continued bool
 
-	// NoEvents saves the kernel's events of new flows. Accounts hear only of those that a comparison finds open, and get no records.
+	// NoEvents avoids the cost of conntrack events. Counters then see only the flows in a dump, and get no records.
 	NoEvents bool
 
-	addedAt time.Time // when the address last came, with UDP and Continued
+	addedAt time.Time // when the address was last added to this host; only for UDP with Floating
 
-	blocked [2]bool // by family: the firewall drops new flows, so the process gets them
+	blocked [2]bool // by family: the firewall drops new flows, so the process relays them
 
-	// Direct sends datagrams to servers as they are, for the service's address, which servers have, too. They answer clients themselves, and the
-	// kernel keeps no flows. Clients go by their address and port if Hash is Random.
+	// Direct selects direct server return: datagrams are sent unchanged to servers that also have the service's address and reply directly to clients. The kernel tracks no flows. A Hash of Random means SourcePort.
 	Direct bool
 }
 
-// grace is Grace for TCP. Clients of UDP get another server with their next datagram.
+// grace is zero for UDP, whose clients get another server with their next datagram.
 func (s Service) grace() time.Duration {
 	if s.Network == "udp" {
 		return 0
@@ -49,12 +49,11 @@ func (s Service) grace() time.Duration {
 	return s.Grace
 }
 
-// takesNewFlows reports whether the kernel forwards some new flows.
 func (s Service) takesNewFlows() bool {
 	return slices.ContainsFunc(s.Targets, func(t Target) bool { return !s.blocked[familyOf(t.Addr.Addr()).index()] })
 }
 
-// destination returns the address of a server that gets the flows to one of the service's addresses.
+// destination returns the address to which flows from one of the service's addresses to a target are translated.
 func (s Service) destination(t Target, at netip.AddrPort) netip.AddrPort {
 	if s.KeepPort {
 		return netip.AddrPortFrom(t.Addr.Addr(), at.Port())
@@ -68,17 +67,17 @@ type Target struct {
 	Weight int // at least 1
 }
 
-// Hash says what decides which server a client gets.
+// Hash selects what determines a client's server.
 type Hash int
 
-// The values of Hash. With Source and SourcePort all machines with the same targets and weights choose the same server.
+// The values of Hash. With Source and SourcePort, all hosts with the same targets and weights choose the same server.
 const (
 	Random     Hash = iota
 	Source          // the client's address
 	SourcePort      // the client's address and port
 )
 
-// equalServices reports whether the same rules are wanted. No list at all differs from an empty one.
+// equalServices reports whether two lists need the same rules. A nil list differs from an empty one.
 func equalServices(a, b []Service) bool {
 	return (a == nil) == (b == nil) && slices.EqualFunc(a, b, Service.equal)
 }
@@ -86,7 +85,7 @@ func equalServices(a, b []Service) bool {
 func (s Service) equal(o Service) bool {
 	lists := slices.Equal(s.Addrs, o.Addrs) && slices.Equal(s.Targets, o.Targets) && slices.Equal(s.Kept, o.Kept) && slices.Equal(s.Down, o.Down)
 	lists = lists && slices.Equal(s.Usual, o.Usual)
-	// They may have thousands of ports, which reflection takes long for.
+	// Reflection would be slow for lists with thousands of ports.
 	s.Addrs, s.Targets, s.Kept, s.Down, s.Usual = o.Addrs, o.Targets, o.Kept, o.Down, o.Usual
 	return lists && reflect.DeepEqual(s, o)
 }

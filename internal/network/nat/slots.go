@@ -8,8 +8,7 @@ import (
 	"slices"
 )
 
-// hashSlots is the number of slots with a hash. It is always the same, because another number would move most clients. It is enough for shares of
-// a thousand servers, and takes milliseconds to load.
+// hashSlots is the number of slots for hashing. It is fixed, because a change would move most clients. It is enough for a thousand weighted servers, and loads in milliseconds.
 const hashSlots = 4096
 
 // slotsOf returns the index of a target for each slot. New flows are spread evenly over the slots.
@@ -23,7 +22,7 @@ func slotsOf(targets []Target, h Hash) []int {
 	return rendezvousSlots(targets)
 }
 
-// weightedSlots gives each target slots in proportion to its weight, as few as that needs.
+// weightedSlots gives each target slots in proportion to its weight, using as few slots as possible.
 func weightedSlots(targets []Target) (slots []int) {
 	divisor, sum := 0, 0
 	for _, t := range targets {
@@ -48,11 +47,10 @@ func gcd(a, b int) int {
 	return a
 }
 
-// rendezvousSlots gives each slot to the target with the highest score for it, so that a target that comes or goes moves only its own share. The order of
-// the targets does not matter.
+// rendezvousSlots gives each slot to the target with the highest score for it, so that adding or removing a target moves only that target's share. The order of the targets does not matter.
 func rendezvousSlots(targets []Target) []int {
 	hashes := make([]uint64, len(targets))
-	equals := make(map[int][]int) // targets by weight: among these, the highest random number wins, which saves most logarithms
+	equals := make(map[int][]int) // targets by weight; only the best of each weight needs a logarithm
 	for i, t := range targets {
 		h := fnv.New64a()
 		_, _ = h.Write([]byte(t.Addr.String())) // never fails
@@ -70,7 +68,7 @@ func rendezvousSlots(targets []Target) []int {
 					highest, winner = random, i
 				}
 			}
-			// In (0, 1], from the upper bits, which a float64 can hold.
+			// The upper 53 bits give a float64 in (0, 1].
 			if score := math.Log((float64(highest>>11)+1)/(1<<53)) / float64(weight); score > best {
 				best, slots[slot] = score, winner
 			}
@@ -86,7 +84,7 @@ func mix(z uint64) uint64 {
 	return z ^ z>>31
 }
 
-// sorted returns the targets in an order that is the same on all machines.
+// sorted returns the targets in an order that is the same on all hosts.
 func sorted(targets []Target) []Target {
 	return slices.SortedFunc(slices.Values(targets), func(a, b Target) int {
 		return cmp.Or(a.Addr.Addr().Compare(b.Addr.Addr()), cmp.Compare(a.Addr.Port(), b.Addr.Port()))

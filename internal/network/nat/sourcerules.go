@@ -9,14 +9,13 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// sourceRule sends packets from some addresses by a routing table of their own, as machines with several uplinks do.
+// sourceRule is a policy routing rule that selects a table by source address, as on hosts with several uplinks.
 type sourceRule struct {
 	from  netip.Prefix
 	table int
 }
 
-// Rerouted names the addresses of this machine, among those of entrypoints, whose answers take other routes if the kernel forwards. The kernel
-// chooses the route of an answer while that still has the address of the server. An invalid or unspecified address stands for all of the machine.
+// Rerouted reports entrypoint addresses whose source routing rules would not apply to forwarded replies. The kernel routes a reply while it still has the server's address. An invalid or unspecified address means all local addresses.
 func Rerouted(entrypoints []netip.Addr) (all []Lack) {
 	local, err := localAddrs()
 	if err != nil {
@@ -38,7 +37,7 @@ func Rerouted(entrypoints []netip.Addr) (all []Lack) {
 	return all
 }
 
-// sourceRules returns the rules that look at nothing but the source.
+// sourceRules returns the rules that match only on the source.
 func sourceRules() (all []sourceRule) {
 	h, err := netlink.NewHandle(unix.NETLINK_ROUTE)
 	if err != nil {

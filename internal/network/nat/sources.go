@@ -11,13 +11,12 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// sourceCheckInterval is how often the forwarder looks whether routes name other addresses.
 const sourceCheckInterval = time.Minute
 
-// sources has the address of this machine that each server of IPv4 is to see, an invalid one if that is the one that masquerading chooses.
+// sources maps each IPv4 server to its SNAT address, which is invalid if masquerading would choose the same address.
 type sources map[netip.Addr]netip.Addr
 
-// updateSources looks up what is not known, and everything after a while. It reports whether that has changed something.
+// updateSources looks up the sources of new servers, and periodically of all. It reports whether a source has changed.
 func (f *Forwarder) updateSources(all []Service, now time.Time) (changed bool) {
 	before := f.sources
 	if now.Sub(f.sourcesChecked) >= sourceCheckInterval {
@@ -43,7 +42,7 @@ func (f *Forwarder) updateSources(all []Service, now time.Time) (changed bool) {
 
 func usesSNAT(s Service) bool { return !s.KeepClient && !s.Direct }
 
-// routedSources asks the kernel for the address that connections of this machine itself have: a route may name it. Masquerading ignores that.
+// routedSources looks up the source address that a local connection to each server would use. A route may specify it, but masquerading ignores that.
 func routedSources(servers []netip.Addr) sources {
 	found := make(sources, len(servers))
 	h, err := netlink.NewHandle(unix.NETLINK_ROUTE)
@@ -73,7 +72,7 @@ func routedSources(servers []netip.Addr) sources {
 	return found
 }
 
-// masqueradeAddr returns the address that masquerading chooses for packets to a host on a link: the first one in the same network, or else the first.
+// masqueradeAddr returns the address that masquerading chooses for a next hop: the link's first address in the same subnet, or else its first address.
 func masqueradeAddr(addrs []netlink.Addr, link int, next netip.Addr) (first netip.Addr) {
 	for _, a := range addrs {
 		addr, ok := netip.AddrFromSlice(a.IP)
@@ -90,7 +89,7 @@ func masqueradeAddr(addrs []netlink.Addr, link int, next netip.Addr) (first neti
 	return first
 }
 
-// masquerade gives flows an address of this machine as their source, so that answers come back here.
+// masquerade translates the source of flows to a local address, so that replies return to this host.
 func (b *batch) masquerade(postrouting *nftables.Chain, services []Service) error {
 	f := families[0]
 	var elements []nftables.SetElement

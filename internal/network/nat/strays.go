@@ -10,10 +10,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// dropInvalid drops what conntrack cannot assign to a connection, such as a packet that comes much too late. It does not translate such a packet.
-// Whoever gets it, this machine or a client, would answer with a reset, and the connection would end.
+// dropInvalid drops packets that conntrack considers invalid, such as very late retransmissions. They are not translated, so the recipient, this host or a client, would reply with a reset that ends the connection.
 func (b *batch) dropInvalid(services []Service) error {
-	var ports [2][]portRange // of servers, in the source, and of entrypoints, in the destination
+	var ports [2][]portRange // source ports of servers, and destination ports of entrypoints
 	for _, s := range services {
 		if s.Network != "tcp" {
 			continue
@@ -44,11 +43,10 @@ func (b *batch) dropInvalid(services []Service) error {
 	return errors.Join(b.dropForwardedInvalid(families[0], services), b.dropForwardedInvalid(families[1], services))
 }
 
-// beforeFirewall is the priority of the chain for forwarded packets, which sets marks that firewalls may look at.
+// beforeFirewall is the priority of the forward chain, which sets marks that firewalls may match.
 const beforeFirewall = -140
 
-// invalidChain returns the chain for strays that this machine forwards. Even an empty chain in the way of all packets costs a tenth of what
-// their translation does, so there is one at most, with one rule, and none before it is needed.
+// invalidChain returns the chain for invalid forwarded packets. Even an empty base chain adds a tenth to the cost of NAT, so there is only one, with one rule, and it is created on demand.
 func (b *batch) invalidChain() *nftables.Chain {
 	if b.invalid == nil {
 		b.invalid = b.conn.AddChain(&nftables.Chain{Name: "passing_strays", Table: b.table})
@@ -64,7 +62,7 @@ func (b *batch) invalidChain() *nftables.Chain {
 	return b.invalid
 }
 
-// midstreamChain returns the chain for the first forwarded packet of a flow that no rule has handled yet, unless it opens a TCP connection.
+// midstreamChain returns the chain for the first forwarded packet of a flow that no rule has handled, except a TCP SYN.
 func (b *batch) midstreamChain() *nftables.Chain {
 	b.invalidChain()
 	return b.midstream
@@ -81,7 +79,6 @@ func (b *batch) filterChainAt(name string, at *nftables.ChainHook, priority nfta
 	})
 }
 
-// isInvalidTCP matches packets of TCP that belong to no connection.
 func isInvalidTCP() []expr.Any {
 	return []expr.Any{
 		&expr.Ct{Key: expr.CtKeySTATE, Register: reg0},
@@ -95,8 +92,7 @@ func isInvalidTCP() []expr.Any {
 	}
 }
 
-// dropForwardedInvalid drops strays from servers that see the addresses of clients. Only they send to clients. It lets the second packet of a handshake
-// pass: with clients that connect to a server past this machine, it may be the first one to come here.
+// dropForwardedInvalid drops invalid packets from servers that see client addresses; no other servers send to clients. It passes a SYN-ACK, which may be the first packet seen of a connection whose client bypassed this host.
 func (b *batch) dropForwardedInvalid(f family, services []Service) error {
 	addrs := serverAddrs(f, services, func(s Service) bool { return s.KeepClient && s.Network == "tcp" })
 	if len(addrs) == 0 {

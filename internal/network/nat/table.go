@@ -16,32 +16,32 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// The chains come a little before others that translate addresses, such as those of Docker and kube-proxy: the first rule that matches counts.
+// These priorities precede other NAT chains, such as Docker's and kube-proxy's, because the first translation wins.
 const (
 	beforeDNAT = -110
 	beforeSNAT = 90
 )
 
-// hashSeed is fixed, so that all machines hash alike.
+// hashSeed is fixed, so that all hosts compute the same hash.
 const hashSeed = 0x77656972
 
-// reg0 has the number of the first register of 4 bytes. Those after it have the next numbers.
+// reg0 is the first 32-bit register, NFT_REG32_00. The others follow consecutively.
 const reg0 = 8
 
-// maxElements is how many elements of a map fit into one message.
+// maxElements is how many set elements fit into one message.
 const maxElements = 256
 
-// sendBuffer is large enough for the tables of many services. A transaction is one message to the kernel.
+// sendBuffer is large enough for the tables of many services, because a transaction is sent in a single write.
 const sendBuffer = 64 << 20
 
-// family is what differs between IPv4 and IPv6.
+// family holds what differs between IPv4 and IPv6.
 type family struct {
 	name      string // also the name of the map from addresses to services
-	protocol  byte   // in the metadata of a packet, and for NAT
+	protocol  byte   // NFPROTO value
 	addrBytes uint32
-	source    uint32 // where the source address is in the header
+	source    uint32 // header offset of the source address
 	dest      uint32
-	nextProto uint32 // the protocol after the header
+	nextProto uint32 // header offset of the transport protocol
 	addr      nftables.SetDatatype
 }
 
@@ -65,28 +65,28 @@ func (f family) index() int { return int(f.addrBytes / 16) }
 // domain is the address family in the socket API.
 func (f family) domain() int { return [...]int{unix.AF_INET, unix.AF_INET6}[f.index()] }
 
-// remoteAddr is an address, reserved for documentation, that only a default route leads to.
+// remoteAddr is a documentation address, which only a default route matches.
 func (f family) remoteAddr() netip.Addr {
 	return netip.MustParseAddr([...]string{"203.0.113.254", "2001:db8:ffff:ffff::57"}[f.index()])
 }
 
-// targets returns those of the family, sorted.
+// targets returns the targets of the family, sorted.
 func (f family) targets(all []Target) []Target {
 	return sorted(slices.DeleteFunc(slices.Clone(all), func(t Target) bool { return !f.has(t.Addr.Addr()) }))
 }
 
-// words returns how many registers an address takes.
+// words returns how many registers an address occupies.
 func (f family) words() uint32 { return f.addrBytes / 4 }
 
-// batch is a transaction that replaces the table.
+// batch is an nftables transaction on one table.
 type batch struct {
 	conn  *nftables.Conn
 	table *nftables.Table
 	marks *marks
 
 	sources   sources
-	invalid   *nftables.Chain // see invalidChain; nil = not needed so far
-	midstream *nftables.Chain // see midstreamChain; likewise
+	invalid   *nftables.Chain // created by invalidChain
+	midstream *nftables.Chain // created by invalidChain
 }
 
 func dialNftables() (*nftables.Conn, error) {
@@ -94,14 +94,14 @@ func dialNftables() (*nftables.Conn, error) {
 }
 
 func enlargeBuffers(c *netlink.Conn) error {
-	return errors.Join(c.SetWriteBuffer(sendBuffer), c.SetReadBuffer(sendBuffer)) // the kernel answers each message
+	return errors.Join(c.SetWriteBuffer(sendBuffer), c.SetReadBuffer(sendBuffer)) // the kernel acknowledges each message
 }
 
 func tableOf(name string) *nftables.Table {
 	return &nftables.Table{Name: name, Family: nftables.TableFamilyINet}
 }
 
-// table is one of this version of IP alone. It exists only if it has rules.
+// table returns the ip or ip6 table with a name. It exists only if it has rules.
 func (f family) table(name string) *nftables.Table {
 	if f.protocol == unix.NFPROTO_IPV4 {
 		return &nftables.Table{Name: name, Family: nftables.TableFamilyIPv4}
@@ -109,10 +109,10 @@ func (f family) table(name string) *nftables.Table {
 	return &nftables.Table{Name: name, Family: nftables.TableFamilyIPv6}
 }
 
-// setIDMu guards the numbers of new sets, which the library counts without a lock for all connections together.
+// setIDMu guards the library's set ID counter, which all connections share without a lock.
 var setIDMu sync.Mutex
 
-// replaceTable puts rules for all services in the place of the table.
+// replaceTable atomically replaces the rules for all services.
 func replaceTable(name string, services []Service, m *marks, from sources) error {
 	conn, err := dialNftables()
 	if err != nil {
@@ -121,7 +121,7 @@ func replaceTable(name string, services []Service, m *marks, from sources) error
 	setIDMu.Lock()
 	defer setIDMu.Unlock()
 	b := &batch{conn: conn, table: tableOf(name), marks: m, sources: from}
-	conn.AddTable(b.table) // so that there is one to delete
+	conn.AddTable(b.table) // so that the delete cannot fail
 	conn.DelTable(b.table)
 	conn.AddTable(b.table)
 	if err := b.fill(services); err != nil {
@@ -138,10 +138,10 @@ func replaceTable(name string, services []Service, m *marks, from sources) error
 	return conn.Flush()
 }
 
-// fill adds a chain for each service, and the maps that lead there from the addresses.
+// fill adds a chain for each service, and the verdict maps that dispatch to these chains.
 func (b *batch) fill(services []Service) error {
-	entries := make(map[string][]nftables.SetElement) // by map
-	ranges := make(map[string][][]expr.Any)           // what follows the address in rules, by the same name
+	entries := make(map[string][]nftables.SetElement) // by map name
+	ranges := make(map[string][][]expr.Any)           // rules for long port ranges, by map name
 	for _, s := range services {
 		if s.Direct {
 			continue
@@ -197,12 +197,12 @@ func (b *batch) fill(services []Service) error {
 	return errors.Join(b.masqueradeHairpin(postrouting, services), b.addFailoverRules(postrouting, services), b.saveInactiveMarks(services), b.dropInvalid(services))
 }
 
-// enableAccounting adds a chain that no packet gets to. The kernel tracks flows and counts their bytes as long as some rule asks for them.
+// enableAccounting adds an unreachable rule. The kernel tracks flows and counts bytes while any rule refers to them.
 func (b *batch) enableAccounting() {
 	b.rule(b.conn.AddChain(&nftables.Chain{Name: "counting", Table: b.table}), []expr.Any{&expr.Ct{Key: expr.CtKeyBYTES, Register: reg0}})
 }
 
-// skipLinkLocal leaves clients with link-local addresses to the process: no kernel forwards from them to another network.
+// skipLinkLocal leaves link-local clients to the relay, because the kernel does not forward their packets off the link.
 func (b *batch) skipLinkLocal(prerouting *nftables.Chain) {
 	f := families[1]
 	b.conn.AddRule(&nftables.Rule{Table: b.table, Chain: prerouting, Exprs: append(f.match(),
@@ -218,10 +218,10 @@ func (b *batch) natChain(name string, at *nftables.ChainHook, priority int32) *n
 	})
 }
 
-// wildcardMap is the name of the map for services at all addresses of this machine.
+// wildcardMap names the map for services that listen on all local addresses.
 func (f family) wildcardMap() string { return "any_" + f.name }
 
-// keyOf returns the map in which an address is, and its key there, nil if the address is not of the family.
+// keyOf returns the name of the map for an address, and the key. The key is nil if the address is of another family.
 func (f family) keyOf(network string, a netip.AddrPort) (in string, key []byte) {
 	in = f.wildcardMap()
 	switch {
@@ -233,7 +233,7 @@ func (f family) keyOf(network string, a netip.AddrPort) (in string, key []byte) 
 	return in, slices.Concat(key, []byte{protocolOf(network), 0, 0, 0}, portBytes(a))
 }
 
-// matchDest matches packets to an address, any if it is none.
+// matchDest matches packets to an address. An invalid or unspecified address matches all packets.
 func (f family) matchDest(a netip.Addr) []expr.Any {
 	if !a.IsValid() || a.IsUnspecified() {
 		return nil
@@ -244,14 +244,14 @@ func (f family) matchDest(a netip.Addr) []expr.Any {
 	}
 }
 
-// dispatchRanges adds rules that find the services for long ranges of ports.
+// dispatchRanges adds the rules for long port ranges.
 func (b *batch) dispatchRanges(from *nftables.Chain, load []expr.Any, ranges [][]expr.Any) {
 	for _, r := range ranges {
 		b.conn.AddRule(&nftables.Rule{Table: b.table, Chain: from, Exprs: slices.Concat(load, r)})
 	}
 }
 
-// dispatch adds a rule that finds the service for the address in the first registers, the protocol and the port.
+// dispatch adds a verdict map, and a rule that looks up the address that load puts at reg0, the protocol and the port.
 func (b *batch) dispatch(from *nftables.Chain, load []expr.Any, words uint32, name string, addr nftables.SetDatatype, entries []nftables.SetElement) error {
 	types := []nftables.SetDatatype{nftables.TypeInetProto, nftables.TypeInetService}
 	if words > 0 {
@@ -292,8 +292,7 @@ func (f family) match() []expr.Any {
 	}
 }
 
-// balance adds the servers of one family, and the rule that chooses among them: a slot leads to a mark, and the mark to a server. Clients of a
-// family without servers get to the process.
+// balance adds the rule that chooses a server of one family: a slot maps to a mark, and the mark to a server. If the family has no servers, its clients reach the relay.
 func (b *batch) balance(chain *nftables.Chain, s Service, f family) error {
 	targets := f.targets(s.Targets)
 	if len(targets) == 0 {
@@ -327,9 +326,9 @@ func (b *batch) balance(chain *nftables.Chain, s Service, f family) error {
 	switch blocked := s.blocked[f.index()]; {
 	case blocked && (s.Network != "tcp" || !s.KeepClient):
 		return nil
-	case blocked: // the process can relay new connections, but not those of another node
+	case blocked: // the process can relay new connections, but cannot take over another node's
 		rule = append(rule, hasFlags(tcpSYN, 0)...)
-	case s.Network == "tcp" && !s.KeepClient: // others belong to a connection that the process relays
+	case s.Network == "tcp" && !s.KeepClient: // other segments belong to relayed connections
 		rule = append(rule, isSYN()...)
 	}
 	rule = append(rule, &expr.Counter{})
@@ -369,7 +368,7 @@ func serverElement(mark []byte, a netip.AddrPort) nftables.SetElement {
 	return nftables.SetElement{Key: mark, Val: append(a.Addr().AsSlice(), portBytes(a)...)}
 }
 
-// saveInactiveMarks adds the marks of servers that get no new connections and may have open ones. No rule uses them, but the next process does.
+// saveInactiveMarks stores the marks of servers that are not targets but may have open flows, for the next process.
 func (b *batch) saveInactiveMarks(services []Service) error {
 	targets := make(map[server]bool)
 	for _, s := range services {
@@ -393,10 +392,10 @@ func (b *batch) saveInactiveMarks(services []Service) error {
 	return nil
 }
 
-// portBytes returns a port as it is in a register.
+// portBytes returns a port as a register holds it.
 func portBytes(a netip.AddrPort) []byte { return []byte{byte(a.Port() >> 8), byte(a.Port()), 0, 0} }
 
-// loadSlot loads the number of a slot.
+// loadSlot loads a slot number into reg0.
 func loadSlot(h Hash, f family, slots uint32) []expr.Any {
 	if h == Random {
 		return []expr.Any{&expr.Numgen{Register: reg0, Modulus: slots, Type: unix.NFT_NG_RANDOM}}
@@ -404,7 +403,7 @@ func loadSlot(h Hash, f family, slots uint32) []expr.Any {
 	return loadHashedSlot(h, f, slots, expr.PayloadBaseNetworkHeader, f.source, 0)
 }
 
-// loadHashedSlot does it by the hash of a client's address and port, which are at these offsets. That of the port is from the header of TCP or UDP.
+// loadHashedSlot hashes the client's address, at an offset from base, and its port, at an offset from the L4 header.
 func loadHashedSlot(h Hash, f family, slots uint32, base expr.PayloadBase, addr, port uint32) []expr.Any {
 	load := []expr.Any{&expr.Payload{DestRegister: reg0, Base: base, Offset: addr, Len: f.addrBytes}}
 	length := f.addrBytes
@@ -417,7 +416,7 @@ func loadHashedSlot(h Hash, f family, slots uint32, base expr.PayloadBase, addr,
 	})
 }
 
-// Flags of TCP.
+// TCP flags.
 const (
 	tcpFIN = 1
 	tcpSYN = 2
@@ -428,7 +427,7 @@ const (
 // isSYN matches the first packet of a TCP connection.
 func isSYN() []expr.Any { return hasFlags(tcpFIN|tcpSYN|tcpRST|tcpACK, tcpSYN) }
 
-// hasFlags matches packets of TCP that have just these of some flags.
+// hasFlags matches TCP segments whose masked flags equal want.
 func hasFlags(of, want byte) []expr.Any {
 	return []expr.Any{
 		&expr.Payload{DestRegister: reg0, Base: expr.PayloadBaseTransportHeader, Offset: 13, Len: 1},
@@ -437,7 +436,7 @@ func hasFlags(of, want byte) []expr.Any {
 	}
 }
 
-// hasMark matches flows of this package, with the flag of KeepClient or without it.
+// hasMark matches flows whose mark has the given owner and keepClientFlag.
 func hasMark(want uint32) []expr.Any {
 	return []expr.Any{
 		&expr.Ct{Key: expr.CtKeyMARK, Register: reg0},
@@ -449,8 +448,7 @@ func hasMark(want uint32) []expr.Any {
 	}
 }
 
-// masqueradeHairpin gives flows that a server begins, and that come back to it, an address of this machine as their source. A machine drops packets
-// that claim to be from itself.
+// masqueradeHairpin masquerades flows from a server to itself, because a host drops packets from its own address.
 func (b *batch) masqueradeHairpin(postrouting *nftables.Chain, services []Service) error {
 	for _, f := range families {
 		var elements []nftables.SetElement
@@ -473,7 +471,7 @@ func (b *batch) masqueradeHairpin(postrouting *nftables.Chain, services []Servic
 	return nil
 }
 
-// serverAddrs returns the addresses of the servers of some services.
+// serverAddrs returns the target addresses of the selected services.
 func serverAddrs(f family, services []Service, of func(Service) bool) map[netip.Addr]bool {
 	all := make(map[netip.Addr]bool)
 	for _, s := range services {
@@ -486,20 +484,18 @@ func serverAddrs(f family, services []Service, of func(Service) bool) map[netip.
 	return all
 }
 
-// removeTable deletes the table.
 func removeTable(name string) error {
 	conn, err := dialNftables()
 	if err != nil {
 		return err
 	}
 	for _, t := range []*nftables.Table{tableOf(name), families[0].table(name), families[1].table(name)} {
-		conn.AddTable(t) // so that there is one to delete
+		conn.AddTable(t) // so that the delete cannot fail
 		conn.DelTable(t)
 	}
 	return conn.Flush()
 }
 
-// tableExists reports whether there is such a table.
 func tableExists(name string) (bool, error) {
 	conn, err := dialNftables()
 	if err != nil {
@@ -509,7 +505,7 @@ func tableExists(name string) (bool, error) {
 	return slices.ContainsFunc(tables, func(t *nftables.Table) bool { return t.Name == name }), err
 }
 
-// readMarks takes over the marks of an earlier process's table.
+// readMarks restores the marks from a previous process's table.
 func readMarks(name string, m *marks) error {
 	conn, err := dialNftables()
 	if err != nil {
@@ -534,7 +530,7 @@ func readMarks(name string, m *marks) error {
 			}
 			for _, e := range elements {
 				if len(e.Key) != 4 || len(e.Val) != int(f.addrBytes)+4 {
-					continue // another version's
+					continue // written by another version
 				}
 				addr, _ := netip.AddrFromSlice(e.Val[:f.addrBytes])
 				port := uint16(e.Val[f.addrBytes])<<8 | uint16(e.Val[f.addrBytes+1])
@@ -545,13 +541,13 @@ func readMarks(name string, m *marks) error {
 	return nil
 }
 
-// The names of maps from marks to servers begin like this, and end with the service.
+// The name of a map from marks to servers is one of these prefixes, followed by the encoded service name.
 func (f family) serversPrefix() string  { return "servers_" + f.name + "_" }
 func (f family) inactivePrefix() string { return "former_" + f.name + "_" }
 
 func chainName(service string) string { return "to_" + encode(service) }
 
-// encode returns a text of letters, digits and _ that is unique for a name, and short enough for nftables.
+// encode maps a name to a unique identifier of letters, digits and underscores that is short enough for nftables.
 func encode(name string) string {
 	var b strings.Builder
 	for _, c := range []byte(name) {

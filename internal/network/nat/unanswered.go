@@ -11,14 +11,12 @@ import (
 // Relayed identifies a UDP flow that the process relays.
 type Relayed struct{ Client, Local netip.AddrPort }
 
-// secondReleaseDelay is how long datagrams that were queued for the process may take to open its flows again.
+// secondReleaseDelay is how long queued datagrams may take to reopen released flows in the relay.
 const secondReleaseDelay = 200 * time.Millisecond
 
-// takeOverUnreplied lets the kernel forward datagrams of clients that have sent to the process so far, because no server was usable, and have got no
-// answer. Rules do not apply to flows that began before, and those that only send, such as of logs and metrics, never end.
+// takeOverUnreplied moves unreplied UDP flows, which reached the relay while no server was usable, to the kernel. NAT rules do not apply to existing flows, and one-way flows, such as logs and metrics, never expire.
 //
-// With KeepClient, the process has to close its sockets for these flows: they have the client's address and port, and the kernel forwards no
-// packet that matches a local socket. Their entries in conntrack go, too, or the server would see the client at another port.
+// With KeepClient, the relay must close its sockets for these flows: they are bound to the client's address and port, and the kernel does not forward a packet that matches a local socket. Their conntrack entries are deleted too, or the server would see a different client port.
 func (f *Forwarder) takeOverUnreplied(all []Service, now time.Time) error {
 	var taken []Service
 	var addrs []addrSet
@@ -33,7 +31,7 @@ func (f *Forwarder) takeOverUnreplied(all []Service, now time.Time) error {
 	}
 	var flows, others []tuple
 	var released []Relayed
-	services := make(map[netip.AddrPort]int) // of the clients in released
+	services := make(map[netip.AddrPort]int) // index in taken, by released client
 	keepClient := slices.ContainsFunc(taken, func(s Service) bool { return s.KeepClient })
 	err := eachMarked(0, func(fl *flow) {
 		if fl.protocol != unix.IPPROTO_UDP || fl.server != fl.local {
@@ -64,7 +62,7 @@ func (f *Forwarder) takeOverUnreplied(all []Service, now time.Time) error {
 	return deleteFlows(append(others, flows...))
 }
 
-// repeatRelease repeats the release of flows when that is due, and returns when to call it again.
+// repeatRelease releases flows a second time when that is due, and returns the time until the next call.
 func (f *Forwarder) repeatRelease(now time.Time) (wait time.Duration) {
 	if len(f.released) == 0 {
 		return checkInterval

@@ -7,21 +7,20 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// handshakeGrace is how long a server may take to accept connections that clients have begun before it was taken out.
+// handshakeGrace is how long a server may take to accept connections that started before it was taken out.
 const handshakeGrace = time.Second
 
-// markUnresponsive notes that a server gets no new connections and may not respond to those that have just begun.
+// markUnresponsive records that a server gets no new connections and may not respond to pending handshakes.
 func (f *Forwarder) markUnresponsive(s server, now time.Time) {
 	if _, known := f.unresponsive[s]; !known {
 		f.unresponsive[s] = now.Add(handshakeGrace)
 	}
 }
 
-// endHalfOpen deletes connections that such servers have not answered, and returns when it is due again. Clients repeat the first packet for
-// minutes, and the next one leads them to another server then.
+// endHalfOpen deletes connections that unresponsive servers have not accepted, and returns the time until the next call. Clients retransmit a SYN for minutes, and the next one then reaches another server.
 func (f *Forwarder) endHalfOpen(now time.Time) (wait time.Duration) {
 	wait = checkInterval
-	due := make(map[uint32]bool) // by the number of the server
+	due := make(map[uint32]bool) // by server number
 	for s, at := range f.unresponsive {
 		switch {
 		case at.IsZero():

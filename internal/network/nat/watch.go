@@ -2,8 +2,7 @@ package nat
 
 import "github.com/google/nftables"
 
-// watchTables calls changed when tables of nftables come or go, until it is told to end. Others remove all tables at times, as a restart of the service
-// nftables does, and connections only survive that if the rules come back at once.
+// watchTables calls changed whenever an nftables table is created or deleted, until stop is called. Restarting the nftables service, for example, deletes all tables, and connections survive only if the rules are restored promptly.
 func watchTables(changed func()) (stop func()) {
 	conn, err := dialNftables()
 	if err != nil {
