@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/google/nftables"
-	"github.com/google/nftables/binaryutil"
 	"github.com/google/nftables/expr"
 	"golang.org/x/sys/unix"
 )
@@ -53,8 +52,9 @@ func (b *batch) addFailoverRules(postrouting *nftables.Chain, services []Service
 					_, key := f.keyOf(s.Network, s.destination(t, a))
 					if key != nil && !taken[string(key)] { // the first service wins if two share a server
 						taken[string(key)] = true
-						elements = append(elements, nftables.SetElement{Key: key, Val: append(a.Addr().AsSlice(), portBytes(a)...), Timeout: left})
-						marked = append(marked, nftables.SetElement{Key: key, Val: binaryutil.NativeEndian.PutUint32(b.markOf(s, t)), Timeout: left})
+						addr, mark := append(a.Addr().AsSlice(), portBytes(a)...), native32(b.markOf(s, t))
+						elements = append(elements, nftables.SetElement{Key: key, Val: addr, Timeout: left})
+						marked = append(marked, nftables.SetElement{Key: key, Val: mark, Timeout: left})
 					}
 				}
 			}
@@ -67,8 +67,8 @@ func (b *batch) addFailoverRules(postrouting *nftables.Chain, services []Service
 		}
 		set := &nftables.Set{
 			Table: b.table, Name: "addresses_" + f.name, IsMap: true, Concatenation: true, HasTimeout: true,
-			KeyType:  nftables.MustConcatSetType(f.addr, nftables.TypeInetProto, nftables.TypeInetService),
-			DataType: nftables.MustConcatSetType(f.addr, nftables.TypeInetService),
+			KeyType:  concatType(f.addr, protocolType, portType),
+			DataType: concatType(f.addr, portType),
 		}
 		marks := &nftables.Set{
 			Table: b.table, Name: "continued_" + f.name, IsMap: true, Concatenation: true, HasTimeout: true,
@@ -78,10 +78,7 @@ func (b *batch) addFailoverRules(postrouting *nftables.Chain, services []Service
 			return err
 		}
 		port := reg0 + f.words()
-		sender := append(f.match(),
-			&expr.Payload{DestRegister: reg0, Base: expr.PayloadBaseNetworkHeader, Offset: f.source, Len: f.addrBytes},
-			&expr.Meta{Key: expr.MetaKeyL4PROTO, Register: port},
-			&expr.Payload{DestRegister: port + 1, Base: expr.PayloadBaseTransportHeader, Offset: 0, Len: 2})
+		sender := append(f.match(), f.loadSource(), loadProtocol(port), loadL4(port+1, 0, 2))
 		b.rule(b.midstreamChain(), sender, lookUp(marks), setMark())
 		b.rule(postrouting, sender, lookUp(set), []expr.Any{
 			&expr.NAT{Type: expr.NATTypeSourceNAT, Family: uint32(f.protocol), RegAddrMin: reg0, RegProtoMin: port},
@@ -102,18 +99,17 @@ func (b *batch) addFailoverRanges(postrouting *nftables.Chain, s Service, f fami
 	}
 	var elements []nftables.SetElement
 	for _, t := range servers {
-		elements = append(elements, nftables.SetElement{Key: t.Addr.Addr().AsSlice(), Val: binaryutil.NativeEndian.PutUint32(b.markOf(s, t)), Timeout: left})
+		key, mark := t.Addr.Addr().AsSlice(), native32(b.markOf(s, t))
+		elements = append(elements, nftables.SetElement{Key: key, Val: mark, Timeout: left})
 	}
 	if err := b.addSet(set, elements); err != nil {
 		return err
 	}
 	for _, r := range ranges {
-		sender := slices.Concat(f.match(), r.match(s.Network, 0), []expr.Any{
-			&expr.Payload{DestRegister: reg0, Base: expr.PayloadBaseNetworkHeader, Offset: f.source, Len: f.addrBytes},
-		})
+		sender := slices.Concat(f.match(), r.match(s.Network, 0), []expr.Any{f.loadSource()})
 		b.rule(b.midstreamChain(), sender, lookUp(set), setMark())
 		b.rule(postrouting, sender, []expr.Any{
-			&expr.Lookup{SourceRegister: reg0, SetName: set.Name, SetID: set.ID},
+			inSet(set),
 			&expr.Immediate{Register: reg0, Data: r.addr.AsSlice()},
 			&expr.NAT{Type: expr.NATTypeSourceNAT, Family: uint32(f.protocol), RegAddrMin: reg0},
 		})
@@ -129,23 +125,18 @@ func (b *batch) trackBypassed(postrouting *nftables.Chain, f family, services []
 	}
 	set := &nftables.Set{
 		Table: b.table, Name: "answered_" + f.name, Concatenation: true, Dynamic: true, HasTimeout: true, Timeout: bypassTimeout, Size: maxBypassed,
-		KeyType: nftables.MustConcatSetType(f.addr, f.addr, nftables.TypeInetService, nftables.TypeInetService),
+		KeyType: concatType(f.addr, f.addr, portType, portType),
 	}
 	if err := b.addSet(set, nil); err != nil {
 		return err
 	}
 	ports := reg0 + 2*f.words()
-	ends := []expr.Any{
-		&expr.Payload{DestRegister: reg0, Base: expr.PayloadBaseNetworkHeader, Offset: f.source, Len: 2 * f.addrBytes},
-		&expr.Payload{DestRegister: ports, Base: expr.PayloadBaseTransportHeader, Offset: 0, Len: 2},
-		&expr.Payload{DestRegister: ports + 1, Base: expr.PayloadBaseTransportHeader, Offset: 2, Len: 2},
-	}
-	b.conn.AddRule(&nftables.Rule{Table: b.table, Chain: b.invalidChain(), Exprs: slices.Concat(f.match(), hasFlags(tcpSYN|tcpACK, tcpSYN|tcpACK), ends, []expr.Any{
-		&expr.Dynset{SrcRegKey: reg0, SetName: set.Name, SetID: set.ID, Operation: unix.NFT_DYNSET_OP_UPDATE, Timeout: bypassTimeout},
-	})})
+	key := []expr.Any{loadL3(reg0, f.source, 2*f.addrBytes), loadL4(ports, 0, 2), loadL4(ports+1, 2, 2)}
+	b.rule(b.invalidChain(), f.match(), hasFlags(tcpSYN|tcpACK, tcpSYN|tcpACK), key, []expr.Any{&expr.Dynset{
+		SrcRegKey: reg0, SetName: set.Name, SetID: set.ID, Operation: unix.NFT_DYNSET_OP_UPDATE, Timeout: bypassTimeout,
+	}})
 	for _, chain := range []*nftables.Chain{b.midstreamChain(), postrouting} {
-		b.rule(chain, f.match(), isProtocol(unix.IPPROTO_TCP), ends,
-			[]expr.Any{&expr.Lookup{SourceRegister: reg0, SetName: set.Name, SetID: set.ID}}, verdict(expr.VerdictReturn))
+		b.rule(chain, f.match(), isProtocol(unix.IPPROTO_TCP), key, []expr.Any{inSet(set)}, verdict(expr.VerdictReturn))
 	}
 	return nil
 }

@@ -79,7 +79,12 @@ func (f *Forwarder) reconcile(now time.Time) (wait time.Duration) {
 	}
 	f.flows.beginDump()
 	start, ports := time.Now(), make(portCount)
-	if err := eachFlow(func(fl *flow) { f.flows.dumped(fl, now); f.pins.observe(fl, false, start); ports.add(fl) }); err == nil {
+	err := eachFlow(func(fl *flow) {
+		f.flows.dumped(fl, now)
+		f.pins.observe(fl, false, start)
+		ports.add(fl)
+	})
+	if err == nil {
 		f.pins.endUnseen(start)
 		f.flows.endDump(now)
 		f.flushRecords()

@@ -16,7 +16,8 @@ const purgeDelay = 2 * time.Second
 
 // watchAddresses reports changes of this host's addresses until stop is called.
 func watchAddresses(removed func(), added func(netip.Addr)) (stop func()) {
-	conn, err := netlink.Dial(unix.NETLINK_ROUTE, &netlink.Config{Groups: unix.RTMGRP_IPV4_IFADDR | unix.RTMGRP_IPV6_IFADDR})
+	const groups = unix.RTMGRP_IPV4_IFADDR | unix.RTMGRP_IPV6_IFADDR
+	conn, err := netlink.Dial(unix.NETLINK_ROUTE, &netlink.Config{Groups: groups})
 	if err != nil {
 		return func() {} // flows are then purged at the next start
 	}

@@ -43,7 +43,7 @@ func (b *batch) addDSRRules(f family, icmp icmpLayout, services []Service) error
 	var datagrams, icmpErrors dsrDispatch
 	hasTable := false
 	for _, s := range services {
-		targets := sorted(slices.DeleteFunc(slices.Clone(s.Targets), func(t Target) bool { return !f.has(t.Addr.Addr()) }))
+		targets := f.targets(s.Targets)
 		if !s.Direct || len(targets) == 0 || len(s.Addrs) == 0 {
 			continue
 		}
@@ -55,18 +55,16 @@ func (b *batch) addDSRRules(f family, icmp icmpLayout, services []Service) error
 		if err != nil {
 			return err
 		}
-		datagrams.add(f, s, b.dupChain("to_"+encode(s.Name), slots, loadHashedSlot(s.dsrHash(), f, n, expr.PayloadBaseNetworkHeader, f.source, 0)))
-		icmpErrors.add(f, s, b.dupChain("about_"+encode(s.Name), slots, loadHashedSlot(s.dsrHash(), f, n, expr.PayloadBaseTransportHeader, icmp.dest, icmp.port+2)))
+		byClient := loadHashedSlot(s.dsrHash(), f, n, expr.PayloadBaseNetworkHeader, f.source, 0)
+		byQuote := loadHashedSlot(s.dsrHash(), f, n, expr.PayloadBaseTransportHeader, icmp.dest, icmp.port+2)
+		datagrams.add(f, s, b.dupChain("to_"+encode(s.Name), slots, byClient))
+		icmpErrors.add(f, s, b.dupChain("about_"+encode(s.Name), slots, byQuote))
 	}
 	if !hasTable {
 		return nil
 	}
-	policy := nftables.ChainPolicyAccept
-	hook := b.conn.AddChain(&nftables.Chain{
-		Name: "arriving", Table: b.table, Type: nftables.ChainTypeFilter, Hooknum: nftables.ChainHookPrerouting,
-		Priority: nftables.ChainPriorityRef(beforeConntrack), Policy: &policy,
-	})
-	load := []expr.Any{&expr.Payload{DestRegister: reg0, Base: expr.PayloadBaseNetworkHeader, Offset: f.dest, Len: f.addrBytes}}
+	hook := b.filterChainAt("arriving", nftables.ChainHookPrerouting, beforeConntrack)
+	load := []expr.Any{f.loadDest()}
 	if err := b.dispatch(hook, load, f.words(), "services", f.addr, datagrams.elements); err != nil {
 		return err
 	}
@@ -79,11 +77,8 @@ func (b *batch) addDSRRules(f family, icmp icmpLayout, services []Service) error
 // dupChain adds a chain that sends a packet to the server of the slot that load selects, and returns a goto to it.
 func (b *batch) dupChain(name string, slots *nftables.Set, load []expr.Any) *expr.Verdict {
 	chain := b.conn.AddChain(&nftables.Chain{Name: name, Table: b.table})
-	b.conn.AddRule(&nftables.Rule{Table: b.table, Chain: chain, Exprs: slices.Concat([]expr.Any{&expr.Counter{}}, load, []expr.Any{
-		&expr.Lookup{SourceRegister: reg0, DestRegister: reg0, IsDestRegSet: true, SetName: slots.Name, SetID: slots.ID},
-		&expr.Dup{RegAddr: reg0},
-		&expr.Verdict{Kind: expr.VerdictDrop},
-	})})
+	b.rule(chain, []expr.Any{&expr.Counter{}}, load, lookUp(slots), []expr.Any{&expr.Dup{RegAddr: reg0}},
+		verdict(expr.VerdictDrop))
 	return &expr.Verdict{Kind: expr.VerdictGoto, Chain: chain.Name}
 }
 
@@ -109,7 +104,7 @@ func (b *batch) dsrSlots(s Service, f family, targets []Target) (set *nftables.S
 	chosen := slotsOf(targets, s.dsrHash())
 	elements := make([]nftables.SetElement, len(chosen))
 	for slot, i := range chosen {
-		elements[slot] = nftables.SetElement{Key: binaryutil.NativeEndian.PutUint32(uint32(slot)), Val: targets[i].Addr.Addr().AsSlice()}
+		elements[slot] = nftables.SetElement{Key: native32(uint32(slot)), Val: targets[i].Addr.Addr().AsSlice()}
 	}
 	return set, uint32(len(chosen)), b.addSet(set, elements)
 }
@@ -118,37 +113,23 @@ func (b *batch) dsrSlots(s Service, f family, targets []Target) (set *nftables.S
 func (b *batch) dispatchICMP(from *nftables.Chain, f family, icmp icmpLayout, d dsrDispatch) error {
 	set := &nftables.Set{
 		Table: b.table, Name: "senders", IsMap: true, Concatenation: true,
-		KeyType:  nftables.MustConcatSetType(f.addr, nftables.TypeInetProto, nftables.TypeInetService),
+		KeyType:  concatType(f.addr, protocolType, portType),
 		DataType: nftables.TypeVerdict,
 	}
 	if err := b.addSet(set, d.elements); err != nil {
 		return err
 	}
-	inner := func(register, offset, size uint32) expr.Any {
-		return &expr.Payload{DestRegister: register, Base: expr.PayloadBaseTransportHeader, Offset: offset, Len: size}
-	}
 	for _, kind := range slices.Compact([]byte{icmp.unreachable, icmp.tooBig}) {
-		isError := []expr.Any{
-			&expr.Meta{Key: expr.MetaKeyL4PROTO, Register: reg0},
-			&expr.Cmp{Op: expr.CmpOpEq, Register: reg0, Data: []byte{icmp.icmp}},
-			inner(reg0, 0, 1),
-			&expr.Cmp{Op: expr.CmpOpEq, Register: reg0, Data: []byte{kind}},
-			inner(reg0, icmp.source, f.addrBytes),
-		}
-		b.conn.AddRule(&nftables.Rule{Table: b.table, Chain: from, Exprs: append(slices.Clone(isError),
-			inner(reg0+f.words(), icmp.protocol, 1),
-			inner(reg0+f.words()+1, icmp.port, 2),
+		quotedSource := slices.Concat(isProtocol(icmp.icmp), equals(loadL4(reg0, 0, 1), kind),
+			[]expr.Any{loadL4(reg0, icmp.source, f.addrBytes)})
+		b.rule(from, quotedSource, []expr.Any{
+			loadL4(reg0+f.words(), icmp.protocol, 1), loadL4(reg0+f.words()+1, icmp.port, 2),
 			&expr.Lookup{SourceRegister: reg0, IsDestRegSet: true, SetName: set.Name, SetID: set.ID},
-		)})
+		})
 		for _, r := range d.ranges {
-			b.conn.AddRule(&nftables.Rule{Table: b.table, Chain: from, Exprs: append(slices.Clone(isError),
-				&expr.Cmp{Op: expr.CmpOpEq, Register: reg0, Data: r.addr.AsSlice()},
-				inner(reg0, icmp.protocol, 1),
-				&expr.Cmp{Op: expr.CmpOpEq, Register: reg0, Data: []byte{unix.IPPROTO_UDP}},
-				inner(reg0, icmp.port, 2),
-				r.contains(),
-				r.to,
-			)})
+			b.rule(from, quotedSource, []expr.Any{&expr.Cmp{Op: expr.CmpOpEq, Register: reg0, Data: r.addr.AsSlice()}},
+				equals(loadL4(reg0, icmp.protocol, 1), unix.IPPROTO_UDP),
+				[]expr.Any{loadL4(reg0, icmp.port, 2), r.contains(), r.to})
 		}
 	}
 	return nil

@@ -36,7 +36,8 @@ func openEventSocket() (*eventSocket, error) {
 		_ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_RCVBUF, eventBufferSize) // may be capped
 	}
 	filter := eventFilter()
-	_ = unix.SetsockoptSockFprog(fd, unix.SOL_SOCKET, unix.SO_ATTACH_FILTER, &unix.SockFprog{Len: uint16(len(filter)), Filter: &filter[0]}) // only an optimization
+	program := &unix.SockFprog{Len: uint16(len(filter)), Filter: &filter[0]}
+	_ = unix.SetsockoptSockFprog(fd, unix.SOL_SOCKET, unix.SO_ATTACH_FILTER, program) // only an optimization
 	stop, err := unix.Eventfd(0, unix.EFD_CLOEXEC|unix.EFD_NONBLOCK)
 	if err != nil {
 		_ = unix.Close(fd)
@@ -84,7 +85,8 @@ func (e *eventSocket) wait(until time.Time) {
 	if !until.IsZero() {
 		timeout = max(0, int(time.Until(until)/time.Millisecond)) + 1
 	}
-	_, _ = unix.Poll([]unix.PollFd{{Fd: int32(e.fd), Events: unix.POLLIN}, {Fd: int32(e.stop), Events: unix.POLLIN}}, timeout) // fails on EINTR
+	fds := []unix.PollFd{{Fd: int32(e.fd), Events: unix.POLLIN}, {Fd: int32(e.stop), Events: unix.POLLIN}}
+	_, _ = unix.Poll(fds, timeout) // fails on EINTR
 }
 
 // setEventMask selects the events of a new flow, which would have none if net.netfilter.nf_conntrack_events is 0. With the default of 2, the flow still has none unless some process on the host is listening for events.
@@ -111,7 +113,7 @@ func eventFilter() []unix.SockFilter {
 	)
 	both := uint32(parseUint(binary.NativeEndian.AppendUint16(nil, unix.NLM_F_CREATE|unix.NLM_F_EXCL)))
 	deleted := uint32(parseUint(binary.NativeEndian.AppendUint16(nil, flowDelete)))
-	f := []unix.SockFilter{
+	return []unix.SockFilter{
 		{Code: unix.BPF_LD | unix.BPF_IMM, K: headerSize},
 		{Code: unix.BPF_LDX | unix.BPF_IMM, K: attrMark},
 		{Code: word, K: find},
@@ -140,7 +142,6 @@ func eventFilter() []unix.SockFilter {
 		{Code: unix.BPF_RET | unix.BPF_K, K: 0xffffffff},
 		{Code: unix.BPF_RET | unix.BPF_K, K: 0},
 	}
-	return f
 }
 
 // consume applies events until the socket is closed. It calls lost after an overflow, and flush soon after events.

@@ -59,7 +59,8 @@ func forwardChains(conn *nftables.Conn, f family) (all []forwardChain) {
 // fixCommands returns shell commands that open every suspect chain, because a probe does not show which one dropped it.
 func fixCommands(s Service, b blockage) string {
 	f, legacy := familyOf(b.server.Addr()), false
-	if names, err := os.ReadFile("/proc/thread-self/net/" + [...]string{"ip", "ip6"}[f.index()] + "_tables_names"); err == nil {
+	path := "/proc/thread-self/net/" + [...]string{"ip", "ip6"}[f.index()] + "_tables_names"
+	if names, err := os.ReadFile(path); err == nil {
 		legacy = slices.Contains(strings.Fields(string(names)), "filter")
 	}
 	var commands []string
@@ -161,7 +162,8 @@ func hasDNATMatch(conn *nftables.Conn, t *nftables.Table, chains []*nftables.Cha
 			continue
 		}
 		rules, err := conn.GetRules(t, c)
-		if err == nil && slices.ContainsFunc(rules, func(r *nftables.Rule) bool { return slices.ContainsFunc(r.Exprs, matchesDNAT) }) {
+		matches := func(r *nftables.Rule) bool { return slices.ContainsFunc(r.Exprs, matchesDNAT) }
+		if err == nil && slices.ContainsFunc(rules, matches) {
 			return true
 		}
 	}

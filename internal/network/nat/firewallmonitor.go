@@ -12,7 +12,6 @@ import (
 
 	"github.com/google/nftables"
 	"github.com/google/nftables/expr"
-	"golang.org/x/sys/unix"
 )
 
 const (
@@ -312,7 +311,8 @@ func (p *prober) check(all []Service) (problems []Lack, err error) {
 			if len(servers) == 0 {
 				continue
 			}
-			e, err := p.probeService(s, append(p.likelyClients(s, f, subnets, servers), servedClients(s, f)...), servers, probeTimeout)
+			clients := append(p.likelyClients(s, f, subnets, servers), servedClients(s, f)...)
+			e, err := p.probeService(s, clients, servers, probeTimeout)
 			if err == nil && !e.tested {
 				var client netip.Addr
 				if client, err = p.addDummySubnet(f); err == nil {
@@ -325,7 +325,8 @@ func (p *prober) check(all []Service) (problems []Lack, err error) {
 			if !e.server.IsValid() {
 				continue
 			}
-			if problem := (Lack{e.text(s.Name), fixCommands(s, e.blockage)}); !slices.ContainsFunc(problems, func(o Lack) bool { return o.Mend == problem.Mend }) {
+			problem := Lack{e.text(s.Name), fixCommands(s, e.blockage)}
+			if !slices.ContainsFunc(problems, func(o Lack) bool { return o.Mend == problem.Mend }) {
 				problems = append(problems, problem)
 			}
 		}
@@ -343,9 +344,6 @@ func (b *batch) sampleClients(chain *nftables.Chain, s Service, f family) error 
 	if err := b.addSet(set, nil); err != nil {
 		return err
 	}
-	b.rule(chain, f.match(), []expr.Any{
-		&expr.Payload{DestRegister: reg0, Base: expr.PayloadBaseNetworkHeader, Offset: f.source, Len: f.addrBytes},
-		&expr.Dynset{SrcRegKey: reg0, SetName: set.Name, SetID: set.ID, Operation: unix.NFT_DYNSET_OP_ADD},
-	})
+	b.rule(chain, f.match(), []expr.Any{f.loadSource(), addTo(set)})
 	return nil
 }

@@ -235,7 +235,8 @@ func (f *Forwarder) Run(ctx context.Context) {
 // step does the work that is due, and returns the maximum time until the next step.
 func (f *Forwarder) step(now time.Time) (wait time.Duration) {
 	f.mu.Lock()
-	want, toEnd, drains, rollbackUntil, counting, suspended, foreign := f.want, f.toEnd, f.drainRequests, f.rollbackUntil, f.counting, f.suspended, f.foreign
+	want, toEnd, drains, rollbackUntil := f.want, f.toEnd, f.drainRequests, f.rollbackUntil
+	counting, suspended, foreign := f.counting, f.suspended, f.foreign
 	f.callbacks = append(f.callbacks, f.newCallbacks...)
 	f.resets, f.newResets = append(f.resets, f.newResets...), nil
 	f.toEnd, f.drainRequests, f.newCallbacks, f.foreign = nil, nil, nil, false
@@ -340,7 +341,8 @@ func (f *Forwarder) newlyBlocked(want []Service) (all []server) {
 	for _, s := range want {
 		for _, t := range s.Targets {
 			i := familyOf(t.Addr.Addr()).index()
-			if s.Network == "udp" && s.blocked[i] && !slices.ContainsFunc(f.loaded, func(b Service) bool { return b.Name == s.Name && b.blocked[i] }) {
+			wasBlocked := func(b Service) bool { return b.Name == s.Name && b.blocked[i] }
+			if s.Network == "udp" && s.blocked[i] && !slices.ContainsFunc(f.loaded, wasBlocked) {
 				all = append(all, server{encode(s.Name), t.Addr})
 			}
 		}
@@ -446,7 +448,8 @@ func (f *Forwarder) endFlows(servers []server) error {
 		if n, ok := f.marks.numbers[s]; ok {
 			numbers[n] = true
 			f.flows.expectDeletion(n, time.Now())
-			errs = append(errs, conn.FlushFilter(conntrack.NewFilter().Mark(markOwner|n).MarkMask(ownerMask|numberMask)))
+			filter := conntrack.NewFilter().Mark(markOwner | n).MarkMask(ownerMask | numberMask)
+			errs = append(errs, conn.FlushFilter(filter))
 		}
 		if at, expiring := f.expiring[s]; expiring && !time.Now().Before(at) {
 			delete(f.expiring, s)
@@ -469,7 +472,8 @@ func (f *Forwarder) Established() int {
 func countEstablished(known map[uint32]server) (n int) {
 	local, failed := localAddrs()
 	_ = eachFlow(func(fl *flow) { // a process that may not dump flows has none
-		if _, ours := known[fl.mark&numberMask]; ours && fl.state == established && (failed != nil || local[fl.local.Addr()]) {
+		_, ours := known[fl.mark&numberMask]
+		if ours && fl.state == established && (failed != nil || local[fl.local.Addr()]) {
 			n++
 		}
 	})
@@ -487,7 +491,7 @@ func (f *Forwarder) Remove() error {
 	f.adoptMarks()
 	err := errors.Join(removeTable(f.table), f.endFlows(slices.Collect(maps.Keys(f.marks.numbers))))
 	f.sendResets(shutdownResetTime)
-	for end := time.Now().Add(time.Second); f.flows.hasFlows() && time.Now().Before(end); { // wait for their last events
+	for end := time.Now().Add(time.Second); f.flows.hasFlows() && time.Now().Before(end); { // wait for final events
 		time.Sleep(10 * time.Millisecond)
 	}
 	f.stopReader()

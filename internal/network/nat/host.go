@@ -36,11 +36,12 @@ var (
 
 // Missing returns what prevents this host from forwarding to the servers.
 func Missing(servers []netip.AddrPort) (all []Lack) {
-	six := func(a netip.AddrPort) bool { return a.Addr().Is6() }
-	if slices.ContainsFunc(servers, six) && sysctlOff("net/ipv6/conf/all/forwarding") {
+	is4 := func(a netip.AddrPort) bool { return !a.Addr().Is6() }
+	is6 := func(a netip.AddrPort) bool { return a.Addr().Is6() }
+	if slices.ContainsFunc(servers, is6) && sysctlOff("net/ipv6/conf/all/forwarding") {
 		all = append(all, noIPv6Forwarding)
 	}
-	if slices.ContainsFunc(servers, func(a netip.AddrPort) bool { return !six(a) }) && sysctlOff("net/ipv4/ip_forward") {
+	if slices.ContainsFunc(servers, is4) && sysctlOff("net/ipv4/ip_forward") {
 		all = append(all, noIPv4Forwarding)
 	}
 	if slices.ContainsFunc(servers, isUnroutable) {
@@ -51,7 +52,8 @@ func Missing(servers []netip.AddrPort) (all []Lack) {
 
 // MissingForFailover returns what prevents this host from taking over the TCP connections of other nodes.
 func MissingForFailover(all []Service) []Lack {
-	if slices.ContainsFunc(all, func(s Service) bool { return s.canFailOver() && s.Network == "tcp" }) && sysctlOff("net/netfilter/nf_conntrack_tcp_loose") {
+	tcpFailover := func(s Service) bool { return s.canFailOver() && s.Network == "tcp" }
+	if slices.ContainsFunc(all, tcpFailover) && sysctlOff("net/netfilter/nf_conntrack_tcp_loose") {
 		return []Lack{{"the kernel does not pick up open connections, so they end at a failover", "sysctl -w net.netfilter.nf_conntrack_tcp_loose=1"}}
 	}
 	return nil

@@ -64,7 +64,8 @@ func eachMessage(b []byte, f *flow, fn func(kind, flags uint16, f *flow) bool) (
 		if size < unix.SizeofNlMsghdr || size > len(b) {
 			break
 		}
-		kind, flags, body := binary.NativeEndian.Uint16(b[4:]), binary.NativeEndian.Uint16(b[6:]), b[unix.SizeofNlMsghdr:size]
+		kind, flags := binary.NativeEndian.Uint16(b[4:]), binary.NativeEndian.Uint16(b[6:])
+		body := b[unix.SizeofNlMsghdr:size]
 		b = b[min((size+3)&^3, len(b)):]
 		switch {
 		case kind == unix.NLMSG_DONE:

@@ -103,7 +103,8 @@ func serversBySlot(targets []Target, h Hash) (servers []netip.AddrPort) {
 
 // needsPin reports whether another node might choose a different server for a client.
 func (s pinServer) needsPin(client netip.AddrPort) bool {
-	return s.ambiguous || slices.ContainsFunc(s.service.slots[familyOf(client.Addr()).index()], func(slots []netip.AddrPort) bool {
+	tables := s.service.slots[familyOf(client.Addr()).index()]
+	return s.ambiguous || slices.ContainsFunc(tables, func(slots []netip.AddrPort) bool {
 		return len(slots) == 0 || slots[slotOf(s.service.hash, client, len(slots))] != s.addr
 	})
 }

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/google/nftables"
-	"github.com/google/nftables/binaryutil"
 	"github.com/google/nftables/expr"
 	"golang.org/x/sys/unix"
 )
@@ -96,10 +95,10 @@ func (t *pinTable) addRules(b *batch) error {
 			newMap := func(kind string, data nftables.SetDatatype) *nftables.Set {
 				return &nftables.Set{
 					Table: b.table, Name: pinMapName(kind, f, direction), IsMap: true, Concatenation: true, DataType: data,
-					KeyType: nftables.MustConcatSetType(f.addr, f.addr, nftables.TypeInetProto, nftables.TypeInetService, nftables.TypeInetService),
+					KeyType: concatType(f.addr, f.addr, protocolType, portType, portType),
 				}
 			}
-			m := pinMaps{newMap("marks", nftables.TypeMark), newMap("addresses", nftables.MustConcatSetType(f.addr, nftables.TypeInetService))}
+			m := pinMaps{newMap("marks", nftables.TypeMark), newMap("addresses", concatType(f.addr, portType))}
 			if err := errors.Join(b.addSet(m.marks, nil), b.addSet(m.addrs, nil)); err != nil {
 				return err
 			}
@@ -107,11 +106,8 @@ func (t *pinTable) addRules(b *batch) error {
 		}
 		protocol := reg0 + 2*f.words()
 		key := []expr.Any{
-			&expr.Payload{DestRegister: reg0, Base: expr.PayloadBaseNetworkHeader, Offset: f.source, Len: f.addrBytes},
-			&expr.Payload{DestRegister: reg0 + f.words(), Base: expr.PayloadBaseNetworkHeader, Offset: f.dest, Len: f.addrBytes},
-			&expr.Meta{Key: expr.MetaKeyL4PROTO, Register: protocol},
-			loadL4(protocol+1, 0, 2),
-			loadL4(protocol+2, 2, 2),
+			f.loadSource(), loadL3(reg0+f.words(), f.dest, f.addrBytes),
+			loadProtocol(protocol), loadL4(protocol+1, 0, 2), loadL4(protocol+2, 2, 2),
 		}
 		translate := func(kind expr.NATType) []expr.Any {
 			return []expr.Any{&expr.NAT{Type: kind, Family: uint32(f.protocol), RegAddrMin: reg0, RegProtoMin: reg0 + f.words()}}
@@ -133,23 +129,19 @@ func (b *batch) awaitPins(chain *nftables.Chain, s Service, f family) error {
 	newSet := func(name string, timeout time.Duration) *nftables.Set {
 		return &nftables.Set{
 			Table: b.table, Name: name + f.name + "_" + encode(s.Name), Concatenation: true, Dynamic: true, HasTimeout: true, Timeout: timeout,
-			Size: maxPins, KeyType: nftables.MustConcatSetType(f.addr, nftables.TypeInetService),
+			Size: maxPins, KeyType: concatType(f.addr, portType),
 		}
 	}
 	seen, waiting := newSet("unpinned_", 5*time.Minute), newSet("waiting_", pinWait) // seen outlasts retransmission gaps
-	client := slices.Concat(f.match(), hasFlags(tcpSYN, 0), []expr.Any{
-		&expr.Payload{DestRegister: reg0, Base: expr.PayloadBaseNetworkHeader, Offset: f.source, Len: f.addrBytes},
-		loadL4(reg0+f.words(), 0, 2),
-	})
+	client := slices.Concat(f.match(), hasFlags(tcpSYN, 0), []expr.Any{f.loadSource(), loadL4(reg0+f.words(), 0, 2)})
 	if err := errors.Join(b.addSet(seen, nil), b.addSet(waiting, nil)); err != nil {
 		return err
 	}
 	b.rule(chain, client, []expr.Any{
 		&expr.Lookup{SourceRegister: reg0, SetName: seen.Name, SetID: seen.ID, Invert: true},
-		&expr.Dynset{SrcRegKey: reg0, SetName: seen.Name, SetID: seen.ID, Operation: unix.NFT_DYNSET_OP_ADD},
-		&expr.Dynset{SrcRegKey: reg0, SetName: waiting.Name, SetID: waiting.ID, Operation: unix.NFT_DYNSET_OP_ADD},
+		addTo(seen), addTo(waiting),
 	})
-	b.rule(chain, client, []expr.Any{&expr.Lookup{SourceRegister: reg0, SetName: waiting.Name, SetID: waiting.ID}}, verdict(expr.VerdictDrop))
+	b.rule(chain, client, []expr.Any{inSet(waiting)}, verdict(expr.VerdictDrop))
 	return nil
 }
 
@@ -166,7 +158,7 @@ func (t *pinTable) update(b *batch, routes map[tuple]pinRoute) error {
 	}
 	add := func(direction int, packet tuple, mark uint32, addr netip.AddrPort) {
 		m, key := t.maps[familyOf(packet.from.Addr()).index()][direction], packet.pinKey()
-		added[m.marks] = append(added[m.marks], nftables.SetElement{Key: key, Val: binaryutil.NativeEndian.PutUint32(mark)})
+		added[m.marks] = append(added[m.marks], nftables.SetElement{Key: key, Val: native32(mark)})
 		added[m.addrs] = append(added[m.addrs], serverElement(key, addr))
 	}
 	for flow, route := range routes {
@@ -228,7 +220,8 @@ func (t *pinTable) inherit() (records []pinRecord) {
 					continue // written by another version
 				}
 				flow := tuple{e.Key[2*n], addrPortAt(e.Key, e.Key[2*n+4:], n), addrPortAt(e.Key[n:], e.Key[2*n+8:], n)}
-				records = append(records, pinRecord{flow: flow, server: addrPortAt(e.Val, e.Val[n:], n), lifetime: pinLifetime(flow)})
+				server := addrPortAt(e.Val, e.Val[n:], n)
+				records = append(records, pinRecord{flow: flow, server: server, lifetime: pinLifetime(flow)})
 			}
 		}
 	}

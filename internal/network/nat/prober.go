@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"github.com/google/nftables"
-	"github.com/google/nftables/binaryutil"
 	"github.com/google/nftables/expr"
 	"github.com/vishvananda/netlink"
 	"github.com/vishvananda/netlink/nl"
@@ -135,16 +134,13 @@ func (p *prober) addRules(b *batch) error {
 		if err := b.addSet(set, nil); err != nil {
 			return err
 		}
-		record[name] = []expr.Any{
-			loadL4(reg0, probeID, 4),
-			&expr.Dynset{SrcRegKey: reg0, SetName: set.Name, SetID: set.ID, Operation: unix.NFT_DYNSET_OP_ADD},
-		}
+		record[name] = []expr.Any{loadL4(reg0, probeID, 4), addTo(set)}
 	}
 	drop := verdict(expr.VerdictDrop)
 	arrived := b.conn.AddChain(&nftables.Chain{Name: "arrived", Table: b.table})
 	passed := b.conn.AddChain(&nftables.Chain{Name: "through", Table: b.table})
 	b.rule(b.natChain("arriving", nftables.ChainHookPrerouting, beforeDNAT-2), hasSecret(probeSecret), goTo(arrived))
-	b.rule(arrived, []expr.Any{&expr.Immediate{Register: reg0, Data: binaryutil.NativeEndian.PutUint32(markOwner | keepClientFlag)}}, setMark())
+	b.rule(arrived, []expr.Any{&expr.Immediate{Register: reg0, Data: native32(markOwner | keepClientFlag)}}, setMark())
 	b.rule(arrived, record[enteredSet])
 	for _, f := range families {
 		b.rule(arrived, f.match(), equals(loadL4(reg0, probeTranslate, 1), 1), []expr.Any{
@@ -180,8 +176,8 @@ func (p *prober) redirect(link int) error {
 	}
 	ingress := netlink.MakeHandle(0xffff, 0)
 	if len(p.filters) == 0 {
-		qdisc := &netlink.Ingress{QdiscAttrs: netlink.QdiscAttrs{LinkIndex: in, Handle: ingress, Parent: netlink.HANDLE_INGRESS}}
-		if err := p.routes.QdiscAdd(qdisc); err != nil {
+		attrs := netlink.QdiscAttrs{LinkIndex: in, Handle: ingress, Parent: netlink.HANDLE_INGRESS}
+		if err := p.routes.QdiscAdd(&netlink.Ingress{QdiscAttrs: attrs}); err != nil {
 			return fmt.Errorf("add an ingress qdisc: %w", err)
 		}
 	}
@@ -262,8 +258,9 @@ func (p *prober) send(r probe) error {
 // addDummySubnet gives the veth pair a subnet in place of one that the host does not have yet, and returns a client in it. That client's packets get a default route if the host has no route for them.
 func (p *prober) addDummySubnet(f family) (client netip.Addr, err error) {
 	const table, priority = replyRoutes + 1, 57000                                             // after the rule for the main table
-	own := netip.MustParsePrefix([...]string{"198.18.87.1/30", "2001:2::5701/126"}[f.index()]) // reserved for benchmarks
-	addr := &netlink.Addr{IPNet: &net.IPNet{IP: own.Addr().AsSlice(), Mask: net.CIDRMask(own.Bits(), own.Addr().BitLen())}, Flags: unix.IFA_F_NODAD}
+	own := netip.MustParsePrefix([...]string{"198.18.87.1/30", "2001:2::5701/126"}[f.index()]) // benchmarking ranges
+	mask := net.CIDRMask(own.Bits(), own.Addr().BitLen())
+	addr := &netlink.Addr{IPNet: &net.IPNet{IP: own.Addr().AsSlice(), Mask: mask}, Flags: unix.IFA_F_NODAD}
 	if err := p.routes.AddrAdd(p.in, addr); err != nil {
 		if errors.Is(err, unix.EEXIST) {
 			err = nil
@@ -271,7 +268,8 @@ func (p *prober) addDummySubnet(f family) (client netip.Addr, err error) {
 		return own.Addr().Next(), err
 	}
 	out := p.out.Attrs().Index
-	if err := p.routes.RouteAdd(&netlink.Route{Table: table, LinkIndex: out, Priority: out, Dst: f.defaultPrefix()}); err != nil {
+	route := &netlink.Route{Table: table, LinkIndex: out, Priority: out, Dst: f.defaultPrefix()}
+	if err := p.routes.RouteAdd(route); err != nil {
 		return client, err
 	}
 	r := netlink.NewRule()

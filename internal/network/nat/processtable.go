@@ -64,7 +64,8 @@ func createTable(socket *netlink.Conn, name string, flags uint32) error {
 		},
 		Data: appendAttribute(data, unix.NFTA_TABLE_FLAGS, binaryutil.BigEndian.PutUint32(flags)),
 	}
-	if _, err := socket.SendMessages([]netlink.Message{boundary(unix.NFNL_MSG_BATCH_BEGIN), create, boundary(unix.NFNL_MSG_BATCH_END)}); err != nil {
+	messages := []netlink.Message{boundary(unix.NFNL_MSG_BATCH_BEGIN), create, boundary(unix.NFNL_MSG_BATCH_END)}
+	if _, err := socket.SendMessages(messages); err != nil {
 		return err
 	}
 	_, err := socket.Receive()
@@ -104,7 +105,8 @@ func processTables(prefix string) (names []string, err error) {
 	tables, err := conn.ListTablesOfFamily(nftables.TableFamilyINet)
 	for _, t := range tables {
 		if text, unowned := strings.CutPrefix(t.Name, prefix+"_pid"); unowned {
-			if pid, err := strconv.Atoi(text); err == nil && pid > 0 && errors.Is(unix.Kill(pid, 0), unix.ESRCH) && removeTable(t.Name) == nil {
+			pid, err := strconv.Atoi(text)
+			if err == nil && pid > 0 && errors.Is(unix.Kill(pid, 0), unix.ESRCH) && removeTable(t.Name) == nil {
 				continue
 			}
 		}
@@ -134,23 +136,23 @@ func equals(load expr.Any, want ...byte) []expr.Any {
 func masked(load expr.Any, mask uint32, op expr.CmpOp, want uint32) []expr.Any {
 	return []expr.Any{
 		load,
-		&expr.Bitwise{SourceRegister: reg0, DestRegister: reg0, Len: 4, Mask: binaryutil.NativeEndian.PutUint32(mask), Xor: make([]byte, 4)},
-		&expr.Cmp{Op: op, Register: reg0, Data: binaryutil.NativeEndian.PutUint32(want)},
+		&expr.Bitwise{SourceRegister: reg0, DestRegister: reg0, Len: 4, Mask: native32(mask), Xor: make([]byte, 4)},
+		&expr.Cmp{Op: op, Register: reg0, Data: native32(want)},
 	}
 }
 
 func isProtocol(protocol byte) []expr.Any {
-	return equals(&expr.Meta{Key: expr.MetaKeyL4PROTO, Register: reg0}, protocol)
+	return equals(loadProtocol(reg0), protocol)
 }
 
 // isForwarded matches the packets of flows that have a mark of this package.
 func isForwarded() []expr.Any {
-	return masked(&expr.Ct{Key: expr.CtKeyMARK, Register: reg0}, ownerMask, expr.CmpOpEq, markOwner)
+	return masked(loadCT(expr.CtKeyMARK), ownerMask, expr.CmpOpEq, markOwner)
 }
 
 // hasStatus matches the packets of flows that have any of the given status bits.
 func hasStatus(bits uint32) []expr.Any {
-	return masked(&expr.Ct{Key: expr.CtKeySTATUS, Register: reg0}, bits, expr.CmpOpNeq, 0)
+	return masked(loadCT(expr.CtKeySTATUS), bits, expr.CmpOpNeq, 0)
 }
 
 // lookUp replaces the key at reg0 by its value in a map. The rule does not match if the key is missing.
@@ -161,6 +163,35 @@ func lookUp(set *nftables.Set) []expr.Any {
 // setMark copies reg0 to the connection mark.
 func setMark() []expr.Any {
 	return []expr.Any{&expr.Ct{Key: expr.CtKeyMARK, Register: reg0, SourceRegister: true}}
+}
+
+// inSet matches if the key at reg0 is in a set.
+func inSet(set *nftables.Set) expr.Any {
+	return &expr.Lookup{SourceRegister: reg0, SetName: set.Name, SetID: set.ID}
+}
+
+// addTo adds the key at reg0 to a dynamic set.
+func addTo(set *nftables.Set) expr.Any {
+	return &expr.Dynset{SrcRegKey: reg0, SetName: set.Name, SetID: set.ID, Operation: unix.NFT_DYNSET_OP_ADD}
+}
+
+func native32(n uint32) []byte { return binaryutil.NativeEndian.PutUint32(n) }
+func concatType(types ...nftables.SetDatatype) nftables.SetDatatype {
+	return nftables.MustConcatSetType(types...)
+}
+
+var protocolType, portType = nftables.TypeInetProto, nftables.TypeInetService
+
+func loadCT(key expr.CtKey) expr.Any { return &expr.Ct{Key: key, Register: reg0} }
+func loadProtocol(register uint32) expr.Any {
+	return &expr.Meta{Key: expr.MetaKeyL4PROTO, Register: register}
+}
+func (f family) loadSource() expr.Any { return loadL3(reg0, f.source, f.addrBytes) }
+func (f family) loadDest() expr.Any   { return loadL3(reg0, f.dest, f.addrBytes) }
+
+// loadL3 loads bytes at an offset from the start of the network header.
+func loadL3(register, offset, size uint32) expr.Any {
+	return &expr.Payload{DestRegister: register, Base: expr.PayloadBaseNetworkHeader, Offset: offset, Len: size}
 }
 
 // loadL4 loads bytes at an offset from the start of the transport header.

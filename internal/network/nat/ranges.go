@@ -39,17 +39,13 @@ func rangesOf(all []netip.AddrPort) (single []netip.AddrPort, long []portRange) 
 
 // match matches packets of a protocol whose port, at an offset of the transport header, is in the range.
 func (r portRange) match(network string, offset uint32) []expr.Any {
-	return []expr.Any{
-		&expr.Meta{Key: expr.MetaKeyL4PROTO, Register: reg0},
-		&expr.Cmp{Op: expr.CmpOpEq, Register: reg0, Data: []byte{protocolOf(network)}},
-		&expr.Payload{DestRegister: reg0, Base: expr.PayloadBaseTransportHeader, Offset: offset, Len: 2},
-		r.contains(),
-	}
+	return append(isProtocol(protocolOf(network)), loadL4(reg0, offset, 2), r.contains())
 }
 
 // contains matches if the port in reg0 is in the range.
 func (r portRange) contains() expr.Any {
-	return &expr.Range{Op: expr.CmpOpEq, Register: reg0, FromData: binaryutil.BigEndian.PutUint16(r.first), ToData: binaryutil.BigEndian.PutUint16(r.last)}
+	first, last := binaryutil.BigEndian.PutUint16(r.first), binaryutil.BigEndian.PutUint16(r.last)
+	return &expr.Range{Op: expr.CmpOpEq, Register: reg0, FromData: first, ToData: last}
 }
 
 func protocolOf(network string) byte {
@@ -74,9 +70,10 @@ func (b *batch) portSet(name string, ranges []portRange) (*nftables.Set, error) 
 	for _, r := range merged {
 		elements = append(elements, nftables.SetElement{Key: binaryutil.BigEndian.PutUint16(r.first)})
 		if r.last < 1<<16-1 {
-			elements = append(elements, nftables.SetElement{Key: binaryutil.BigEndian.PutUint16(r.last + 1), IntervalEnd: true})
+			end := binaryutil.BigEndian.PutUint16(r.last + 1)
+			elements = append(elements, nftables.SetElement{Key: end, IntervalEnd: true})
 		}
 	}
-	set := &nftables.Set{Table: b.table, Name: name, KeyType: nftables.TypeInetService, Interval: true}
+	set := &nftables.Set{Table: b.table, Name: name, KeyType: portType, Interval: true}
 	return set, b.addSet(set, elements)
 }

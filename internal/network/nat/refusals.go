@@ -34,27 +34,22 @@ func (b *batch) countRefusals(f family, icmp icmpLayout, services []Service) err
 	if err := b.addSet(set, nil); err != nil {
 		return err
 	}
-	is := func(load expr.Any, want ...byte) []expr.Any {
-		return []expr.Any{load, &expr.Cmp{Op: expr.CmpOpEq, Register: reg0, Data: want}}
-	}
-	quoted := func(offset uint32) expr.Any {
-		return &expr.Payload{DestRegister: reg0, Base: expr.PayloadBaseTransportHeader, Offset: offset, Len: 1}
-	}
 	var code []expr.Any
 	if icmp.tooBig == icmp.unreachable { // only the code distinguishes them
-		code = []expr.Any{quoted(1), &expr.Cmp{Op: expr.CmpOpNeq, Register: reg0, Data: []byte{fragmentationNeeded}}}
+		code = []expr.Any{
+			loadL4(reg0, 1, 1), &expr.Cmp{Op: expr.CmpOpNeq, Register: reg0, Data: []byte{fragmentationNeeded}},
+		}
 	}
-	b.conn.AddRule(&nftables.Rule{Table: b.table, Chain: b.filterChain("refusals", nftables.ChainHookPostrouting), Exprs: slices.Concat(
-		is(&expr.Payload{DestRegister: reg0, Base: expr.PayloadBaseNetworkHeader, Offset: f.nextProto, Len: 1}, icmp.icmp),
-		is(quoted(0), icmp.unreachable),
-		code,
-		is(quoted(icmp.protocol), unix.IPPROTO_UDP),
-		is(&expr.Ct{Key: expr.CtKeyDIRECTION, Register: reg0}, 1), // reply direction
-		hasStatus(statusDNAT),                                     // excludes flows that the server originated
-		[]expr.Any{
-			&expr.Ct{Key: expr.CtKeyMARK, Register: reg0},
-			&expr.Dynset{SrcRegKey: reg0, SetName: set.Name, SetID: set.ID, Operation: unix.NFT_DYNSET_OP_ADD, Exprs: []expr.Any{&expr.Counter{}}},
-		})})
+	b.rule(b.filterChain("refusals", nftables.ChainHookPostrouting),
+		equals(loadL3(reg0, f.nextProto, 1), icmp.icmp),
+		equals(loadL4(reg0, 0, 1), icmp.unreachable), code,
+		equals(loadL4(reg0, icmp.protocol, 1), unix.IPPROTO_UDP),
+		equals(loadCT(expr.CtKeyDIRECTION), 1), // reply direction
+		hasStatus(statusDNAT),                  // excludes flows that the server originated
+		[]expr.Any{loadCT(expr.CtKeyMARK), &expr.Dynset{
+			SrcRegKey: reg0, SetName: set.Name, SetID: set.ID, Operation: unix.NFT_DYNSET_OP_ADD,
+			Exprs: []expr.Any{&expr.Counter{}},
+		}})
 	return nil
 }
 

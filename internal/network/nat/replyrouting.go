@@ -8,7 +8,6 @@ import (
 	"slices"
 
 	"github.com/google/nftables"
-	"github.com/google/nftables/binaryutil"
 	"github.com/google/nftables/expr"
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
@@ -107,7 +106,7 @@ func (b *batch) markReplies(want replyRules, knowsWildcards bool) {
 			verdict(expr.VerdictAccept))
 	}
 	b.rule(replies, []expr.Any{
-		&expr.Immediate{Register: reg0, Data: binaryutil.NativeEndian.PutUint32(replyMark)},
+		&expr.Immediate{Register: reg0, Data: native32(replyMark)},
 		&expr.Meta{Key: expr.MetaKeyMARK, Register: reg0, SourceRegister: true},
 	})
 }
@@ -138,7 +137,8 @@ func foreignMarks(h *netlink.Handle, f family, rules []netlink.Rule) (all []fore
 func (f family) replyRouting() (*netlink.Route, []*netlink.Rule) {
 	rule := func(priority, table int, iif string) *netlink.Rule {
 		r := netlink.NewRule()
-		r.Family, r.Priority, r.Table, r.IifName, r.Mark, r.Protocol = f.domain(), priority, table, iif, replyMark, unix.RTPROT_KERNEL
+		r.Family, r.Priority, r.Table, r.IifName = f.domain(), priority, table, iif
+		r.Mark, r.Protocol = replyMark, unix.RTPROT_KERNEL
 		return r
 	}
 	rules := []*netlink.Rule{rule(replyPriority+1, replyRoutes, "")}
@@ -189,7 +189,8 @@ func (r *ReplyRouting) Remove() error {
 	for _, f := range families {
 		existing, _ := h.RuleList(f.domain()) // a family that lacks rules has none to delete
 		route, rules := f.replyRouting()
-		if rules = slices.DeleteFunc(rules, func(r *netlink.Rule) bool { return !hasRule(existing, r) }); len(rules) == 0 {
+		rules = slices.DeleteFunc(rules, func(r *netlink.Rule) bool { return !hasRule(existing, r) })
+		if len(rules) == 0 {
 			continue
 		}
 		if users, err := processTables(replyTablePrefix); err != nil || len(users) > 0 {
@@ -200,5 +201,6 @@ func (r *ReplyRouting) Remove() error {
 		}
 		errs = append(errs, h.RouteDel(route))
 	}
-	return errors.Join(slices.DeleteFunc(errs, func(err error) bool { return errors.Is(err, unix.ENOENT) || errors.Is(err, unix.ESRCH) })...)
+	isGone := func(err error) bool { return errors.Is(err, unix.ENOENT) || errors.Is(err, unix.ESRCH) }
+	return errors.Join(slices.DeleteFunc(errs, isGone)...)
 }

@@ -35,7 +35,8 @@ func (f *Forwarder) queueResets(servers []server) error {
 	ending := make(map[uint32]bool) // by server number
 	for _, s := range servers {
 		n, known := f.marks.numbers[s]
-		if known && !slices.ContainsFunc(f.loaded, func(l Service) bool { return l.Network == "udp" && encode(l.Name) == s.service }) {
+		isUDP := func(l Service) bool { return l.Network == "udp" && encode(l.Name) == s.service }
+		if known && !slices.ContainsFunc(f.loaded, isUDP) {
 			ending[n] = true
 		}
 	}

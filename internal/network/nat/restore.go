@@ -2,7 +2,6 @@ package nat
 
 import (
 	"github.com/google/nftables"
-	"github.com/google/nftables/binaryutil"
 	"github.com/google/nftables/expr"
 )
 
@@ -17,7 +16,7 @@ func (b *batch) restoreMarks(postrouting *nftables.Chain, services []Service) er
 				if s.Direct || !f.has(t.Addr.Addr()) {
 					continue
 				}
-				mark := binaryutil.NativeEndian.PutUint32(b.markOf(s, t))
+				mark := native32(b.markOf(s, t))
 				for _, a := range single {
 					_, key := f.keyOf(s.Network, s.destination(t, a))
 					key = append(key, portBytes(a)...)
@@ -33,29 +32,18 @@ func (b *batch) restoreMarks(postrouting *nftables.Chain, services []Service) er
 		}
 		set := &nftables.Set{
 			Table: b.table, Name: "marks_" + f.name, IsMap: true, Concatenation: true, DataType: nftables.TypeMark,
-			KeyType: nftables.MustConcatSetType(f.addr, nftables.TypeInetProto, nftables.TypeInetService, nftables.TypeInetService),
+			KeyType: concatType(f.addr, protocolType, portType, portType),
 		}
 		if err := b.addSet(set, elements); err != nil {
 			return err
 		}
 		port := reg0 + f.words()
-		b.conn.AddRule(&nftables.Rule{Table: b.table, Chain: postrouting, Exprs: append(f.match(),
-			&expr.Ct{Key: expr.CtKeySTATUS, Register: reg0},
-			&expr.Bitwise{
-				SourceRegister: reg0, DestRegister: reg0, Len: 4, Mask: binaryutil.NativeEndian.PutUint32(statusDNAT), Xor: make([]byte, 4),
-			},
-			&expr.Cmp{Op: expr.CmpOpNeq, Register: reg0, Data: make([]byte, 4)},
-			&expr.Ct{Key: expr.CtKeyMARK, Register: reg0},
-			&expr.Bitwise{
-				SourceRegister: reg0, DestRegister: reg0, Len: 4, Mask: binaryutil.NativeEndian.PutUint32(ownerMask), Xor: make([]byte, 4),
-			},
-			&expr.Cmp{Op: expr.CmpOpNeq, Register: reg0, Data: binaryutil.NativeEndian.PutUint32(markOwner)},
-			&expr.Payload{DestRegister: reg0, Base: expr.PayloadBaseNetworkHeader, Offset: f.dest, Len: f.addrBytes},
-			&expr.Meta{Key: expr.MetaKeyL4PROTO, Register: port},
-			&expr.Payload{DestRegister: port + 1, Base: expr.PayloadBaseTransportHeader, Offset: 2, Len: 2},
+		key := []expr.Any{
+			f.loadDest(), loadProtocol(port), loadL4(port+1, 2, 2),
 			&expr.Ct{Key: expr.CtKeyPROTODST, Register: port + 2},
-			&expr.Lookup{SourceRegister: reg0, DestRegister: reg0, IsDestRegSet: true, SetName: set.Name, SetID: set.ID},
-			&expr.Ct{Key: expr.CtKeyMARK, Register: reg0, SourceRegister: true})})
+		}
+		b.rule(postrouting, f.match(), hasStatus(statusDNAT),
+			masked(loadCT(expr.CtKeyMARK), ownerMask, expr.CmpOpNeq, markOwner), key, lookUp(set), setMark())
 	}
 	return nil
 }

@@ -2,7 +2,6 @@ package nat
 
 import (
 	"net/netip"
-	"slices"
 	"time"
 
 	"github.com/google/nftables"
@@ -103,12 +102,10 @@ func (b *batch) masquerade(postrouting *nftables.Chain, services []Service) erro
 		if err := b.addSet(set, elements); err != nil {
 			return err
 		}
-		b.conn.AddRule(&nftables.Rule{Table: b.table, Chain: postrouting, Exprs: slices.Concat(f.match(), hasMark(markOwner), []expr.Any{
-			&expr.Payload{DestRegister: reg0, Base: expr.PayloadBaseNetworkHeader, Offset: f.dest, Len: f.addrBytes},
-			&expr.Lookup{SourceRegister: reg0, DestRegister: reg0, IsDestRegSet: true, SetName: set.Name, SetID: set.ID},
+		b.rule(postrouting, f.match(), hasMark(markOwner), []expr.Any{f.loadDest()}, lookUp(set), []expr.Any{
 			&expr.NAT{Type: expr.NATTypeSourceNAT, Family: uint32(f.protocol), RegAddrMin: reg0, FullyRandom: true},
-		})})
+		})
 	}
-	b.conn.AddRule(&nftables.Rule{Table: b.table, Chain: postrouting, Exprs: append(hasMark(markOwner), &expr.Masq{FullyRandom: true})})
+	b.rule(postrouting, hasMark(markOwner), []expr.Any{&expr.Masq{FullyRandom: true}})
 	return nil
 }

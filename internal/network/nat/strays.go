@@ -2,10 +2,8 @@ package nat
 
 import (
 	"errors"
-	"slices"
 
 	"github.com/google/nftables"
-	"github.com/google/nftables/binaryutil"
 	"github.com/google/nftables/expr"
 	"golang.org/x/sys/unix"
 )
@@ -35,10 +33,7 @@ func (b *batch) dropInvalid(services []Service) error {
 		if err != nil {
 			return err
 		}
-		b.conn.AddRule(&nftables.Rule{Table: b.table, Chain: input, Exprs: slices.Concat(isInvalidTCP(), []expr.Any{
-			&expr.Payload{DestRegister: reg0, Base: expr.PayloadBaseTransportHeader, Offset: uint32(2 * i), Len: 2},
-			&expr.Lookup{SourceRegister: reg0, SetName: set.Name, SetID: set.ID},
-			&expr.Verdict{Kind: expr.VerdictDrop}})})
+		b.rule(input, isInvalidTCP(), []expr.Any{loadL4(reg0, uint32(2*i), 2), inSet(set)}, verdict(expr.VerdictDrop))
 	}
 	return errors.Join(b.dropForwardedInvalid(families[0], services), b.dropForwardedInvalid(families[1], services))
 }
@@ -51,9 +46,8 @@ func (b *batch) invalidChain() *nftables.Chain {
 	if b.invalid == nil {
 		b.invalid = b.conn.AddChain(&nftables.Chain{Name: "passing_strays", Table: b.table})
 		b.midstream = b.conn.AddChain(&nftables.Chain{Name: "passing_firsts", Table: b.table})
-		state := &expr.Ct{Key: expr.CtKeySTATE, Register: reg0}
 		b.rule(b.filterChainAt("passing", nftables.ChainHookForward, beforeFirewall),
-			masked(state, expr.CtStateBitINVALID|expr.CtStateBitNEW, expr.CmpOpNeq, 0), goTo(b.midstream))
+			masked(loadCT(expr.CtKeySTATE), expr.CtStateBitINVALID|expr.CtStateBitNEW, expr.CmpOpNeq, 0), goTo(b.midstream))
 		b.rule(b.midstream, isInvalidTCP(), goTo(b.invalid))
 		b.rule(b.midstream, hasStatus(statusConfirmed|statusDNAT), verdict(expr.VerdictReturn))
 		b.rule(b.midstream, isForwarded(), verdict(expr.VerdictReturn))
@@ -80,16 +74,8 @@ func (b *batch) filterChainAt(name string, at *nftables.ChainHook, priority nfta
 }
 
 func isInvalidTCP() []expr.Any {
-	return []expr.Any{
-		&expr.Ct{Key: expr.CtKeySTATE, Register: reg0},
-		&expr.Bitwise{
-			SourceRegister: reg0, DestRegister: reg0, Len: 4,
-			Mask: binaryutil.NativeEndian.PutUint32(expr.CtStateBitINVALID), Xor: make([]byte, 4),
-		},
-		&expr.Cmp{Op: expr.CmpOpNeq, Register: reg0, Data: make([]byte, 4)},
-		&expr.Meta{Key: expr.MetaKeyL4PROTO, Register: reg0},
-		&expr.Cmp{Op: expr.CmpOpEq, Register: reg0, Data: []byte{unix.IPPROTO_TCP}},
-	}
+	invalid := masked(loadCT(expr.CtKeySTATE), expr.CtStateBitINVALID, expr.CmpOpNeq, 0)
+	return append(invalid, isProtocol(unix.IPPROTO_TCP)...)
 }
 
 // dropForwardedInvalid drops invalid packets from servers that see client addresses; no other servers send to clients. It passes a SYN-ACK, which may be the first packet seen of a connection whose client bypassed this host.
@@ -107,15 +93,11 @@ func (b *batch) dropForwardedInvalid(f family, services []Service) error {
 		return err
 	}
 	ports := &nftables.Set{Table: b.table, Name: "server_ports"}
-	b.conn.AddRule(&nftables.Rule{Table: b.table, Chain: b.invalidChain(), Exprs: slices.Concat(f.match(), []expr.Any{
-		&expr.Payload{DestRegister: reg0, Base: expr.PayloadBaseNetworkHeader, Offset: f.source, Len: f.addrBytes},
-		&expr.Lookup{SourceRegister: reg0, SetName: set.Name, SetID: set.ID},
-		&expr.Payload{DestRegister: reg0, Base: expr.PayloadBaseTransportHeader, Offset: 0, Len: 2},
-		&expr.Lookup{SourceRegister: reg0, SetName: ports.Name},
-		&expr.Payload{DestRegister: reg0, Base: expr.PayloadBaseTransportHeader, Offset: 13, Len: 1},
+	b.rule(b.invalidChain(), f.match(), []expr.Any{
+		f.loadSource(), inSet(set), loadL4(reg0, 0, 2), inSet(ports),
+		loadL4(reg0, 13, 1),
 		&expr.Bitwise{SourceRegister: reg0, DestRegister: reg0, Len: 1, Mask: []byte{tcpSYN | tcpACK}, Xor: []byte{0}},
 		&expr.Cmp{Op: expr.CmpOpNeq, Register: reg0, Data: []byte{tcpSYN | tcpACK}},
-		&expr.Verdict{Kind: expr.VerdictDrop},
-	})})
+	}, verdict(expr.VerdictDrop))
 	return nil
 }

@@ -40,7 +40,7 @@ type family struct {
 	protocol  byte   // NFPROTO value
 	addrBytes uint32
 	source    uint32 // header offset of the source address
-	dest      uint32
+	dest      uint32 // header offset of the destination address
 	nextProto uint32 // header offset of the transport protocol
 	addr      nftables.SetDatatype
 }
@@ -165,7 +165,8 @@ func (b *batch) fill(services []Service) error {
 			}
 			for _, r := range long {
 				if in, key := f.keyOf(s.Network, netip.AddrPortFrom(r.addr, r.first)); key != nil {
-					ranges[in] = append(ranges[in], slices.Concat(f.matchDest(r.addr), r.match(s.Network, 2), []expr.Any{toChain}))
+					rule := slices.Concat(f.matchDest(r.addr), r.match(s.Network, 2), []expr.Any{toChain})
+					ranges[in] = append(ranges[in], rule)
 				}
 			}
 		}
@@ -173,21 +174,19 @@ func (b *batch) fill(services []Service) error {
 	prerouting := b.natChain("arriving", nftables.ChainHookPrerouting, beforeDNAT)
 	b.skipLinkLocal(prerouting)
 	for _, f := range families {
-		load := append(f.match(),
-			&expr.Payload{DestRegister: reg0, Base: expr.PayloadBaseNetworkHeader, Offset: f.dest, Len: f.addrBytes})
+		load := append(f.match(), f.loadDest())
 		if err := b.dispatch(prerouting, load, f.words(), f.name, f.addr, entries[f.name]); err != nil {
 			return err
 		}
 		b.dispatchRanges(prerouting, f.match(), ranges[f.name])
 	}
 	for _, f := range families {
-		local := append(f.match(),
-			&expr.Fib{Register: reg0, FlagDADDR: true, ResultADDRTYPE: true},
-			&expr.Cmp{Op: expr.CmpOpEq, Register: reg0, Data: binaryutil.NativeEndian.PutUint32(unix.RTN_LOCAL)})
-		if err := b.dispatch(prerouting, slices.Clone(local), 0, f.wildcardMap(), nftables.SetDatatype{}, entries[f.wildcardMap()]); err != nil {
+		addrType, name := &expr.Fib{Register: reg0, FlagDADDR: true, ResultADDRTYPE: true}, f.wildcardMap()
+		local := append(f.match(), equals(addrType, native32(unix.RTN_LOCAL)...)...)
+		if err := b.dispatch(prerouting, local, 0, name, nftables.SetDatatype{}, entries[name]); err != nil {
 			return err
 		}
-		b.dispatchRanges(prerouting, local, ranges[f.wildcardMap()])
+		b.dispatchRanges(prerouting, local, ranges[name])
 	}
 	b.enableAccounting()
 	postrouting := b.natChain("leaving", nftables.ChainHookPostrouting, beforeSNAT)
@@ -199,22 +198,22 @@ func (b *batch) fill(services []Service) error {
 
 // enableAccounting adds an unreachable rule. The kernel tracks flows and counts bytes while any rule refers to them.
 func (b *batch) enableAccounting() {
-	b.rule(b.conn.AddChain(&nftables.Chain{Name: "counting", Table: b.table}), []expr.Any{&expr.Ct{Key: expr.CtKeyBYTES, Register: reg0}})
+	b.rule(b.conn.AddChain(&nftables.Chain{Name: "counting", Table: b.table}), []expr.Any{loadCT(expr.CtKeyBYTES)})
 }
 
 // skipLinkLocal leaves link-local clients to the relay, because the kernel does not forward their packets off the link.
 func (b *batch) skipLinkLocal(prerouting *nftables.Chain) {
 	f := families[1]
-	b.conn.AddRule(&nftables.Rule{Table: b.table, Chain: prerouting, Exprs: append(f.match(),
-		&expr.Payload{DestRegister: reg0, Base: expr.PayloadBaseNetworkHeader, Offset: f.source, Len: 2},
+	b.rule(prerouting, f.match(), []expr.Any{
+		loadL3(reg0, f.source, 2),
 		&expr.Bitwise{SourceRegister: reg0, DestRegister: reg0, Len: 2, Mask: []byte{0xff, 0xc0}, Xor: make([]byte, 2)},
 		&expr.Cmp{Op: expr.CmpOpEq, Register: reg0, Data: []byte{0xfe, 0x80}},
-		&expr.Verdict{Kind: expr.VerdictReturn})})
+	}, verdict(expr.VerdictReturn))
 }
 
-func (b *batch) natChain(name string, at *nftables.ChainHook, priority int32) *nftables.Chain {
+func (b *batch) natChain(name string, at *nftables.ChainHook, priority nftables.ChainPriority) *nftables.Chain {
 	return b.conn.AddChain(&nftables.Chain{
-		Name: name, Table: b.table, Type: nftables.ChainTypeNAT, Hooknum: at, Priority: nftables.ChainPriorityRef(nftables.ChainPriority(priority)),
+		Name: name, Table: b.table, Type: nftables.ChainTypeNAT, Hooknum: at, Priority: &priority,
 	})
 }
 
@@ -238,36 +237,32 @@ func (f family) matchDest(a netip.Addr) []expr.Any {
 	if !a.IsValid() || a.IsUnspecified() {
 		return nil
 	}
-	return []expr.Any{
-		&expr.Payload{DestRegister: reg0, Base: expr.PayloadBaseNetworkHeader, Offset: f.dest, Len: f.addrBytes},
-		&expr.Cmp{Op: expr.CmpOpEq, Register: reg0, Data: a.AsSlice()},
-	}
+	return equals(f.loadDest(), a.AsSlice()...)
 }
 
 // dispatchRanges adds the rules for long port ranges.
 func (b *batch) dispatchRanges(from *nftables.Chain, load []expr.Any, ranges [][]expr.Any) {
 	for _, r := range ranges {
-		b.conn.AddRule(&nftables.Rule{Table: b.table, Chain: from, Exprs: slices.Concat(load, r)})
+		b.rule(from, load, r)
 	}
 }
 
 // dispatch adds a verdict map, and a rule that looks up the address that load puts at reg0, the protocol and the port.
 func (b *batch) dispatch(from *nftables.Chain, load []expr.Any, words uint32, name string, addr nftables.SetDatatype, entries []nftables.SetElement) error {
-	types := []nftables.SetDatatype{nftables.TypeInetProto, nftables.TypeInetService}
+	types := []nftables.SetDatatype{protocolType, portType}
 	if words > 0 {
 		types = slices.Insert(types, 0, addr)
 	}
 	set := &nftables.Set{
-		Table: b.table, Name: name, IsMap: true, Concatenation: true, KeyType: nftables.MustConcatSetType(types...), DataType: nftables.TypeVerdict,
+		Table: b.table, Name: name, IsMap: true, Concatenation: true, KeyType: concatType(types...), DataType: nftables.TypeVerdict,
 	}
 	if err := b.addSet(set, entries); err != nil {
 		return err
 	}
-	load = append(load,
-		&expr.Meta{Key: expr.MetaKeyL4PROTO, Register: reg0 + words},
-		&expr.Payload{DestRegister: reg0 + words + 1, Base: expr.PayloadBaseTransportHeader, Offset: 2, Len: 2},
-		&expr.Lookup{SourceRegister: reg0, IsDestRegSet: true, SetName: set.Name, SetID: set.ID})
-	b.conn.AddRule(&nftables.Rule{Table: b.table, Chain: from, Exprs: load})
+	b.rule(from, load, []expr.Any{
+		loadProtocol(reg0 + words), loadL4(reg0+words+1, 2, 2),
+		&expr.Lookup{SourceRegister: reg0, IsDestRegSet: true, SetName: set.Name, SetID: set.ID},
+	})
 	return nil
 }
 
@@ -286,10 +281,7 @@ func (b *batch) addSet(set *nftables.Set, elements []nftables.SetElement) error 
 
 // match matches packets of the family.
 func (f family) match() []expr.Any {
-	return []expr.Any{
-		&expr.Meta{Key: expr.MetaKeyNFPROTO, Register: reg0},
-		&expr.Cmp{Op: expr.CmpOpEq, Register: reg0, Data: []byte{f.protocol}},
-	}
+	return equals(&expr.Meta{Key: expr.MetaKeyNFPROTO, Register: reg0}, f.protocol)
 }
 
 // balance adds the rule that chooses a server of one family: a slot maps to a mark, and the mark to a server. If the family has no servers, its clients reach the relay.
@@ -302,17 +294,17 @@ func (b *batch) balance(chain *nftables.Chain, s Service, f family) error {
 	marked := make([][]byte, len(targets))
 	elements := make([]nftables.SetElement, len(targets))
 	for i, t := range targets {
-		marked[i] = binaryutil.NativeEndian.PutUint32(b.markOf(s, t))
+		marked[i] = native32(b.markOf(s, t))
 		elements[i] = serverElement(marked[i], t.Addr)
 	}
 	slots := &nftables.Set{
-		Table: b.table, Name: "slots_" + f.name + "_" + encode(s.Name), IsMap: true, KeyType: nftables.TypeInteger, KeyByteOrder: binaryutil.NativeEndian,
-		DataType: nftables.TypeMark,
+		Table: b.table, Name: "slots_" + f.name + "_" + encode(s.Name), IsMap: true,
+		KeyType: nftables.TypeInteger, KeyByteOrder: binaryutil.NativeEndian, DataType: nftables.TypeMark,
 	}
 	chosen := slotsOf(targets, s.Hash)
 	shares := make([]nftables.SetElement, len(chosen))
 	for slot, i := range chosen {
-		shares[slot] = nftables.SetElement{Key: binaryutil.NativeEndian.PutUint32(uint32(slot)), Val: marked[i]}
+		shares[slot] = nftables.SetElement{Key: native32(uint32(slot)), Val: marked[i]}
 	}
 	if err := errors.Join(b.addSet(servers, elements), b.addSet(slots, shares), b.sampleClients(chain, s, f)); err != nil {
 		return err
@@ -331,19 +323,12 @@ func (b *batch) balance(chain *nftables.Chain, s Service, f family) error {
 	case s.Network == "tcp" && !s.KeepClient: // other segments belong to relayed connections
 		rule = append(rule, isSYN()...)
 	}
-	rule = append(rule, &expr.Counter{})
-	rule = append(rule, setEventMask(s)...)
-	rule = append(rule, loadSlot(s.Hash, f, uint32(len(chosen)))...)
 	translate := &expr.NAT{Type: expr.NATTypeDestNAT, Family: uint32(f.protocol), RegAddrMin: reg0}
 	if !s.KeepPort {
 		translate.RegProtoMin = reg0 + f.words()
 	}
-	b.conn.AddRule(&nftables.Rule{Table: b.table, Chain: chain, Exprs: append(rule,
-		&expr.Lookup{SourceRegister: reg0, DestRegister: reg0, IsDestRegSet: true, SetName: slots.Name, SetID: slots.ID},
-		&expr.Ct{Key: expr.CtKeyMARK, Register: reg0, SourceRegister: true},
-		&expr.Ct{Key: expr.CtKeyMARK, Register: reg0},
-		&expr.Lookup{SourceRegister: reg0, DestRegister: reg0, IsDestRegSet: true, SetName: servers.Name, SetID: servers.ID},
-		translate)})
+	b.rule(chain, rule, []expr.Any{&expr.Counter{}}, setEventMask(s), loadSlot(s.Hash, f, uint32(len(chosen))),
+		lookUp(slots), setMark(), []expr.Any{loadCT(expr.CtKeyMARK)}, lookUp(servers), []expr.Any{translate})
 	return nil
 }
 
@@ -360,7 +345,7 @@ func (b *batch) markOf(s Service, t Target) uint32 {
 func (b *batch) serverMap(f family, name string) *nftables.Set {
 	return &nftables.Set{
 		Table: b.table, Name: name, IsMap: true, KeyType: nftables.TypeMark, KeyByteOrder: binaryutil.NativeEndian,
-		DataType: nftables.MustConcatSetType(f.addr, nftables.TypeInetService),
+		DataType: concatType(f.addr, portType),
 	}
 }
 
@@ -380,7 +365,7 @@ func (b *batch) saveInactiveMarks(services []Service) error {
 		inactive := make(map[string][]nftables.SetElement) // by service
 		for s, n := range b.marks.numbers {
 			if f.has(s.addr.Addr()) && !targets[s] {
-				inactive[s.service] = append(inactive[s.service], serverElement(binaryutil.NativeEndian.PutUint32(markOwner|n), s.addr))
+				inactive[s.service] = append(inactive[s.service], serverElement(native32(markOwner|n), s.addr))
 			}
 		}
 		for service, elements := range inactive {
@@ -408,7 +393,7 @@ func loadHashedSlot(h Hash, f family, slots uint32, base expr.PayloadBase, addr,
 	load := []expr.Any{&expr.Payload{DestRegister: reg0, Base: base, Offset: addr, Len: f.addrBytes}}
 	length := f.addrBytes
 	if h == SourcePort {
-		load = append(load, &expr.Payload{DestRegister: reg0 + f.words(), Base: expr.PayloadBaseTransportHeader, Offset: port, Len: 2})
+		load = append(load, loadL4(reg0+f.words(), port, 2))
 		length += 4
 	}
 	return append(load, &expr.Hash{
@@ -430,7 +415,7 @@ func isSYN() []expr.Any { return hasFlags(tcpFIN|tcpSYN|tcpRST|tcpACK, tcpSYN) }
 // hasFlags matches TCP segments whose masked flags equal want.
 func hasFlags(of, want byte) []expr.Any {
 	return []expr.Any{
-		&expr.Payload{DestRegister: reg0, Base: expr.PayloadBaseTransportHeader, Offset: 13, Len: 1},
+		loadL4(reg0, 13, 1),
 		&expr.Bitwise{SourceRegister: reg0, DestRegister: reg0, Len: 1, Mask: []byte{of}, Xor: []byte{0}},
 		&expr.Cmp{Op: expr.CmpOpEq, Register: reg0, Data: []byte{want}},
 	}
@@ -438,14 +423,7 @@ func hasFlags(of, want byte) []expr.Any {
 
 // hasMark matches flows whose mark has the given owner and keepClientFlag.
 func hasMark(want uint32) []expr.Any {
-	return []expr.Any{
-		&expr.Ct{Key: expr.CtKeyMARK, Register: reg0},
-		&expr.Bitwise{
-			SourceRegister: reg0, DestRegister: reg0, Len: 4,
-			Mask: binaryutil.NativeEndian.PutUint32(ownerMask | keepClientFlag), Xor: make([]byte, 4),
-		},
-		&expr.Cmp{Op: expr.CmpOpEq, Register: reg0, Data: binaryutil.NativeEndian.PutUint32(want)},
-	}
+	return masked(loadCT(expr.CtKeyMARK), ownerMask|keepClientFlag, expr.CmpOpEq, want)
 }
 
 // masqueradeHairpin masquerades flows from a server to itself, because a host drops packets from its own address.
@@ -458,15 +436,12 @@ func (b *batch) masqueradeHairpin(postrouting *nftables.Chain, services []Servic
 		if len(elements) == 0 {
 			continue
 		}
-		set := &nftables.Set{Table: b.table, Name: "themselves_" + f.name, Concatenation: true, KeyType: nftables.MustConcatSetType(f.addr, f.addr)}
+		set := &nftables.Set{Table: b.table, Name: "themselves_" + f.name, Concatenation: true, KeyType: concatType(f.addr, f.addr)}
 		if err := b.addSet(set, elements); err != nil {
 			return err
 		}
-		b.conn.AddRule(&nftables.Rule{Table: b.table, Chain: postrouting, Exprs: slices.Concat(f.match(), hasMark(markOwner|keepClientFlag), []expr.Any{
-			&expr.Payload{DestRegister: reg0, Base: expr.PayloadBaseNetworkHeader, Offset: f.source, Len: 2 * f.addrBytes},
-			&expr.Lookup{SourceRegister: reg0, SetName: set.Name, SetID: set.ID},
-			&expr.Masq{FullyRandom: true},
-		})})
+		b.rule(postrouting, f.match(), hasMark(markOwner|keepClientFlag),
+			[]expr.Any{loadL3(reg0, f.source, 2*f.addrBytes), inSet(set), &expr.Masq{FullyRandom: true}})
 	}
 	return nil
 }

@@ -53,7 +53,8 @@ func (f *Forwarder) takeOverUnreplied(all []Service, now time.Time) error {
 	}
 	others = slices.DeleteFunc(others, func(e tuple) bool {
 		i, ok := services[e.from]
-		return !ok || !slices.ContainsFunc(taken[i].Targets, func(t Target) bool { return taken[i].destination(t, e.to) == e.to })
+		isTarget := func(t Target) bool { return taken[i].destination(t, e.to) == e.to }
+		return !ok || !slices.ContainsFunc(taken[i].Targets, isTarget)
 	})
 	if len(released) > 0 {
 		f.hooks.Release(released)
