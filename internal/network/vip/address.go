@@ -19,8 +19,8 @@ type Address struct {
 // Has reports whether ip is the address, or one that moves with it.
 func (a *Address) Has(ip netip.Addr) bool { return a.IP == ip || slices.Contains(a.With, ip) }
 
-// each returns the address and those that move with it, without With.
-func (a *Address) each() []Address {
+// group returns the address and those that move with it, without With.
+func (a *Address) group() []Address {
 	all := []Address{{IP: a.IP, Interface: a.Interface}}
 	for _, ip := range a.With {
 		all = append(all, Address{IP: ip})
@@ -31,57 +31,57 @@ func (a *Address) each() []Address {
 // address is an address and what this node is to it.
 type address struct {
 	Address
-	role    Role     // Unable is not used here
-	usable  bool     // the interface is up
-	at      hardware // of the interface, if this node can serve connections after another one has taken the address
-	failed  time.Time
-	term    uint64 // the highest known
-	since   time.Time
-	renewed time.Time
+	role     Role    // Unable is not used here
+	usable   bool    // the interface is up
+	mac      macAddr // of the interface, if this node can serve connections after another one has taken the address
+	failedAt time.Time
+	term     uint64 // the highest known
+	since    time.Time
+	renewed  time.Time
 
-	successor string    // of Leaving
-	giveUp    time.Time // when to choose another one
-	replaced  time.Time // when the successor was first seen as owner; zero = not yet
-	placed    bool      // an operator has put it here, so it does not return by itself
-	retired   time.Time // since when the successor has the address, while this node serves the connections that it has; zero = it does not
-	former    string    // the node that does so while this one has the address; empty = none
-	strays    bool      // packets of such connections have been sent on from one to the other
-	looked    time.Time // when that was looked at last, or when the next node has said that it has sent some
+	successor      string    // of Leaving
+	giveUpAt       time.Time // when to choose another one
+	replaced       time.Time // when the successor was first seen as owner; zero = not yet
+	pinned         bool      // an operator has put it here, so it does not return by itself
+	drainStart     time.Time // since when the successor has the address, while this node serves the connections that it has; zero = it does not
+	previous       string    // the node that does so while this one has the address; empty = none
+	forwarded      bool      // packets of such connections have been sent on from one to the other
+	forwardChecked time.Time // when that was looked at last, or when the next node has said that it has sent some
 
-	free      time.Time // when this node found that it should take the address; zero = it should not
-	inUse     bool      // another host has answered for long, and that was reported
-	asking    bool
-	nextAsk   time.Time
-	announced int       // how often, since it was taken
-	announce  time.Time // when next
-	contested bool      // another node claims it, too
-	returns   []time.Time
+	wantedSince   time.Time // when this node found that it should take the address; zero = it should not
+	inUse         bool      // another host has answered for long, and that was reported
+	querying      bool
+	nextQuery     time.Time
+	announcements int       // how often, since it was taken
+	nextAnnounce  time.Time // when next
+	contested     bool      // another node claims it, too
+	preemptions   []time.Time
 
-	coverage  Coverage
-	shortfall uint16 // of coverage, or as the previous process has reported it
-	contact   Contact
-	leads     map[string]lead // by node, while this one has the address
+	coverage     Coverage
+	shortfall    uint16 // of coverage, or as the previous process has reported it
+	connectivity Connectivity
+	comparisons  map[string]comparison // by node, while this one has the address
 
-	conflict conflict
-	probed   time.Time // when this node last probed for a conflict
-	overlaps time.Time // until when a node that is heard may still answer for the address
-	bidden   time.Time // when an unheard node last bid for the address
-	bid      dispute   // with that node
+	conflict     conflict
+	probed       time.Time // when this node last probed for a conflict
+	overlapUntil time.Time // until when a node that is heard may still answer for the address
+	lastBid      time.Time // when an unheard node last bid for the address
+	bid          dispute   // with that node
 }
 
 func (a *address) report() AddressReport {
-	return AddressReport{addressID(a.IP), a.shortfall, a.contact}
+	return AddressReport{addressID(a.IP), a.shortfall, a.connectivity}
 }
 
-// keptAt returns where this node can go on serving connections after a move, zero if it cannot.
-func (a *address) keptAt() hardware {
-	if a.contact == CutOff {
-		return hardware{}
+// drainMAC returns where this node can go on serving connections after a move, zero if it cannot.
+func (a *address) drainMAC() macAddr {
+	if a.connectivity == CutOff {
+		return macAddr{}
 	}
-	return a.at
+	return a.mac
 }
 
-// able reports whether this node could add the address to its interface.
-func (a *address) able(now time.Time) bool {
-	return a.usable && (a.failed.IsZero() || now.Sub(a.failed) > failedFor)
+// available reports whether this node could add the address to its interface.
+func (a *address) available(now time.Time) bool {
+	return a.usable && (a.failedAt.IsZero() || now.Sub(a.failedAt) > retryDelay)
 }

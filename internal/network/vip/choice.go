@@ -9,15 +9,15 @@ import (
 	"time"
 )
 
-// betterFor returns the node to which an address should return, empty if it should stay.
-func (e *Elector) betterFor(a *address, now time.Time) string {
+// preemptTarget returns the node to which an address should return, empty if it should stay.
+func (e *Elector) preemptTarget(a *address, now time.Time) string {
 	recent := 0
-	for _, t := range a.returns {
-		if now.Sub(t) <= returnWindow {
+	for _, t := range a.preemptions {
+		if now.Sub(t) <= preemptWindow {
 			recent++
 		}
 	}
-	if !a.Preempt || a.placed || recent >= maxReturns || now.Sub(a.since) < returnAfter ||
+	if !a.Preempt || a.pinned || recent >= maxPreemptions || now.Sub(a.since) < preemptDelay ||
 		slices.ContainsFunc(e.addrs, func(b *address) bool { return b.role == Leaving }) {
 		return ""
 	}
@@ -25,7 +25,7 @@ func (e *Elector) betterFor(a *address, now time.Time) string {
 	loads[e.self]--
 	to := e.choose(a, loads, now, "")
 	p := e.peers[to]
-	if p == nil || p.ready.IsZero() || now.Sub(p.ready) < returnAfter || now.Sub(a.leads[to].worse) < returnAfter {
+	if p == nil || p.readySince.IsZero() || now.Sub(p.readySince) < preemptDelay || now.Sub(a.comparisons[to].worse) < preemptDelay {
 		return ""
 	}
 	if a.shortfall == servesNothing && len(a.coverage.Missing) > 0 {
@@ -45,11 +45,11 @@ func (e *Elector) choose(a *address, loads map[string]int, now time.Time, except
 			best = name
 		}
 	}
-	if e.unfit(now) == "" && a.able(now) {
+	if e.ineligible(now) == "" && a.available(now) {
 		consider(e.self)
 	}
 	for _, p := range e.live(now) {
-		if p.canTake(a) && (e.reportOf(p) != nil || !e.poor(p.Health, now)) {
+		if p.canTake(a) && (e.reportOf(p) != nil || !e.legacyUnfit(p.Health, now)) {
 			consider(p.name)
 		}
 	}
@@ -59,26 +59,26 @@ func (e *Elector) choose(a *address, loads map[string]int, now time.Time, except
 // compare orders two nodes by how well they suit an address.
 func (e *Elector) compare(a *address, loads map[string]int, x, y string, now time.Time) int {
 	return cmp.Or(
-		cmp.Compare(e.handicap(a, x, now), e.handicap(a, y, now)),
+		cmp.Compare(e.penalty(a, x, now), e.penalty(a, y, now)),
 		cmp.Compare(rank(a, x), rank(a, y)),
 		cmp.Compare(loads[x], loads[y]),
-		cmp.Compare(draw(a.IP, x), draw(a.IP, y)),
+		cmp.Compare(tieBreak(a.IP, x), tieBreak(a.IP, y)),
 		cmp.Compare(x, y),
 	)
 }
 
-// handicap returns how badly a node would serve an address. While a node of an earlier release takes part, its rule applies: otherwise two
+// penalty returns how badly a node would serve an address. While a node of an earlier release takes part, its rule applies: otherwise two
 // nodes could each leave a free address to the other.
-func (e *Elector) handicap(a *address, name string, now time.Time) int {
-	r, health := a.report(), e.health(now)
+func (e *Elector) penalty(a *address, name string, now time.Time) int {
+	r, health := a.report(), e.legacyHealth(now)
 	if p := e.peers[name]; p != nil {
 		r, _ = e.reportOn(p, a)
 		health = p.Health
 	}
 	switch {
-	case !e.mixed(now):
-		return r.handicap()
-	case e.poor(health, now):
+	case !e.hasLegacyPeer(now):
+		return r.penalty()
+	case e.legacyUnfit(health, now):
 		return 1
 	}
 	return 0
@@ -92,8 +92,8 @@ func rank(a *address, name string) int {
 	return len(a.Prefer)
 }
 
-// draw decides between nodes that suit an address equally.
-func draw(ip netip.Addr, name string) uint64 {
+// tieBreak decides between nodes that suit an address equally.
+func tieBreak(ip netip.Addr, name string) uint64 {
 	h := fnv.New64a()
 	_, _ = h.Write(binary.BigEndian.AppendUint32(ip.AsSlice(), uint32(idOf(name))))
 	return h.Sum64()

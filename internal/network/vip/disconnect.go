@@ -14,8 +14,8 @@ import (
 
 // How long the end of connections may take before the address leaves, also if another node answers for it.
 const (
-	disconnectLimit = time.Second
-	yieldLimit      = 100 * time.Millisecond
+	disconnectTimeout = time.Second
+	yieldTimeout      = 100 * time.Millisecond
 )
 
 const stateListen = 10 // TCP_LISTEN

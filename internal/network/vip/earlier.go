@@ -15,35 +15,35 @@ const (
 	fullHealth    = 1000
 )
 
-// mixed reports whether a node of an earlier release is heard.
-func (e *Elector) mixed(now time.Time) bool {
+// hasLegacyPeer reports whether a node of an earlier release is heard.
+func (e *Elector) hasLegacyPeer(now time.Time) bool {
 	return slices.ContainsFunc(e.live(now), func(p *peer) bool { return e.reportOf(p) == nil })
 }
 
-// health returns the value for Standing.Health.
-func (e *Elector) health(now time.Time) uint16 {
+// legacyHealth returns the value for Standing.Health.
+func (e *Elector) legacyHealth(now time.Time) uint16 {
 	switch {
 	case !slices.ContainsFunc(e.addrs, func(a *address) bool { return a.shortfall != servesNothing }):
 		return 0
-	case e.fit.Services != nil && lasted(e.stranded, unprovenDelay+e.fit.Services.Interval, now):
+	case e.status.Services != nil && heldFor(e.stranded, unprovenDelay+e.status.Services.Interval, now):
 		return fullHealth // the owner gives the address away
 	}
 	return neutralHealth
 }
 
-// noteStranded notes since when a node of an earlier release has an address and no server, while this node could serve the address.
-func (e *Elector) noteStranded(now time.Time) {
-	e.stranded = since(e.stranded, slices.ContainsFunc(e.addrs, func(a *address) bool {
+// trackStranded notes since when a node of an earlier release has an address and no server, while this node could serve the address.
+func (e *Elector) trackStranded(now time.Time) {
+	e.stranded = trueSince(e.stranded, slices.ContainsFunc(e.addrs, func(a *address) bool {
 		p, _ := e.owner(a, now)
-		return p != nil && e.reportOf(p) == nil && p.Health == 0 && a.coverage.Served > 0 && e.fit.Services != nil && e.fit.Services.Share > 0
+		return p != nil && e.reportOf(p) == nil && p.Health == 0 && a.coverage.Served > 0 && e.status.Services != nil && e.status.Services.Share > 0
 	}), now)
 }
 
-// poor reports whether nodes of earlier releases pass over a node with this health.
-func (e *Elector) poor(health uint16, now time.Time) bool {
+// legacyUnfit reports whether nodes of earlier releases pass over a node with this health.
+func (e *Elector) legacyUnfit(health uint16, now time.Time) bool {
 	best := uint16(0)
-	if e.fit.Ready {
-		best = e.health(now)
+	if e.status.Ready {
+		best = e.legacyHealth(now)
 	}
 	for _, p := range e.live(now) {
 		if p.Ready {
@@ -55,7 +55,7 @@ func (e *Elector) poor(health uint16, now time.Time) bool {
 
 // compareByShare is negative if a node without reports seems to serve an address better than this one, and positive if worse.
 func (e *Elector) compareByShare(a *address, p *peer) int {
-	switch s := e.fit.Services; {
+	switch s := e.status.Services; {
 	case s == nil:
 	case len(a.coverage.Missing) > 0 && p.Health > s.Share:
 		return -1

@@ -20,26 +20,26 @@ type Fitness struct {
 	Services *Services // nil = another process serves; the last reported values stay
 }
 
-// SetFitness says whether this node may have addresses.
-func (e *Elector) SetFitness(f Fitness) {
-	e.news = e.news || f.Ready != e.fit.Ready
-	e.fit = f
+// SetEligibility says whether this node may have addresses.
+func (e *Elector) SetEligibility(f Fitness) {
+	e.changed = e.changed || f.Ready != e.status.Ready
+	e.status = f
 	if f.Services == nil {
 		return
 	}
 	for _, a := range e.addrs {
 		c := f.Services.Behind[a.IP]
-		e.news = e.news || c.shortfall() != a.shortfall
+		e.changed = e.changed || c.shortfall() != a.shortfall
 		a.coverage, a.shortfall = c, c.shortfall()
 	}
 }
 
-// unfit returns why this node should have no addresses, empty if it may.
-func (e *Elector) unfit(now time.Time) string {
+// ineligible returns why this node should have no addresses, empty if it may.
+func (e *Elector) ineligible(now time.Time) string {
 	switch {
-	case !e.fit.Ready && e.fit.Why != "":
-		return e.fit.Why
-	case !e.fit.Ready:
+	case !e.status.Ready && e.status.Why != "":
+		return e.status.Why
+	case !e.status.Ready:
 		return "this node is not ready"
 	case e.isolated(now):
 		return isolatedReason
@@ -47,15 +47,15 @@ func (e *Elector) unfit(now time.Time) string {
 	return ""
 }
 
-// lead is how another node compares with the owner of an address.
-type lead struct {
+// comparison is how another node compares with the owner of an address.
+type comparison struct {
 	better    time.Time // since when it can serve more; zero = it cannot
 	connected time.Time // since when it reaches a witness and the owner does not; zero = that is not so
 	worse     time.Time // when it could last serve less
 }
 
-// since returns when a condition became true, given the last result. It is zero while the condition is false.
-func since(last time.Time, condition bool, now time.Time) time.Time {
+// trueSince returns when a condition became true, given the last result. It is zero while the condition is false.
+func trueSince(last time.Time, condition bool, now time.Time) time.Time {
 	switch {
 	case !condition:
 		return time.Time{}
@@ -65,35 +65,35 @@ func since(last time.Time, condition bool, now time.Time) time.Time {
 	return last
 }
 
-// lasted reports whether a result of since is at least d ago.
-func lasted(began time.Time, d time.Duration, now time.Time) bool {
+// heldFor reports whether a result of since is at least d ago.
+func heldFor(began time.Time, d time.Duration, now time.Time) bool {
 	return !began.IsZero() && now.Sub(began) >= d
 }
 
 // compareNodes updates the leads of the other nodes for an address that this node has.
 func (e *Elector) compareNodes(a *address, now time.Time) {
-	leads := make(map[string]lead)
+	leads := make(map[string]comparison)
 	for _, p := range e.live(now) {
-		l := a.leads[p.name]
+		c := a.comparisons[p.name]
 		theirs, reported := e.reportOn(p, a)
-		order := theirs.handicap() - a.report().handicap()
+		diff := theirs.penalty() - a.report().penalty()
 		if !reported {
-			order = e.compareByShare(a, p)
+			diff = e.compareByShare(a, p)
 		}
-		l.better = since(l.better, order < 0, now)
-		l.connected = since(l.connected, a.contact == CutOff && theirs.Contact == Connected, now)
-		if order > 0 {
-			l.worse = now
+		c.better = trueSince(c.better, diff < 0, now)
+		c.connected = trueSince(c.connected, a.connectivity == CutOff && theirs.Connectivity == Connected, now)
+		if diff > 0 {
+			c.worse = now
 		}
-		leads[p.name] = l
+		leads[p.name] = c
 	}
-	a.leads = leads
+	a.comparisons = leads
 }
 
-// fitterFor returns a node that should get the address because it can serve what this one cannot, and the reason. It is empty if the
+// healthierNode returns a node that should get the address because it can serve what this one cannot, and the reason. It is empty if the
 // address should stay.
-func (e *Elector) fitterFor(a *address, now time.Time) (to, why string) {
-	if e.fit.Services == nil {
+func (e *Elector) healthierNode(a *address, now time.Time) (to, why string) {
+	if e.status.Services == nil {
 		return "", ""
 	}
 	var loads map[string]int
@@ -114,21 +114,21 @@ func (e *Elector) fitterFor(a *address, now time.Time) (to, why string) {
 
 // advantage returns why another node is fitter for an address, empty if it is not.
 func (e *Elector) advantage(a *address, p *peer, now time.Time) string {
-	l, missing := a.leads[p.name], a.coverage.Missing
-	if lasted(l.connected, cutOffDelay, now) {
+	c, missing := a.comparisons[p.name], a.coverage.Missing
+	if heldFor(c.connected, cutOffDelay, now) {
 		return "this node is cut off from the network of the address, and that node is not"
 	}
-	if !lasted(l.better, proofDelay, now) {
+	if !heldFor(c.better, proofDelay, now) {
 		return ""
 	}
 	if i := slices.IndexFunc(missing, func(o Outage) bool { return e.disputes[disputeKey{p.name, o.ID}].proven(now) }); i >= 0 {
 		return "this node has no usable server of service " + missing[i].Name + ", and that node has"
 	}
 	switch {
-	case !lasted(l.better, unprovenDelay+e.fit.Services.Interval, now):
+	case !heldFor(c.better, unprovenDelay+e.status.Services.Interval, now):
 	case len(missing) > 0 && e.reportOf(p) == nil:
 		return "this node has no usable server of service " + missing[0].Name + ", and more servers are up at that node"
-	case len(missing) == 0 && a.coverage.Served == 0 && a.contact != CutOff:
+	case len(missing) == 0 && a.coverage.Served == 0 && a.connectivity != CutOff:
 		return "this node has no service behind the address, and that node has"
 	}
 	return ""

@@ -25,20 +25,20 @@ const (
 
 // interfaces are the network interfaces of this host. It implements host.
 type interfaces struct {
-	log     *slog.Logger
-	watched atomic.Pointer[map[netip.Addr]bool] // the virtual addresses
-	seen    chan Sighting                       // of those; further ones are dropped while it is full
+	log      *slog.Logger
+	watched  atomic.Pointer[map[netip.Addr]bool] // the virtual addresses
+	observed chan Observation                    // of those; further ones are dropped while it is full
 
 	mu       sync.Mutex
 	links    []link
-	segments map[int]*segment     // by interface; opened when first used
-	moves    map[netip.Addr]*move // addresses whose connections can outlast a move
+	segments map[int]*segment           // by interface; opened when first used
+	drains   map[netip.Addr]*drainState // addresses whose connections can outlast a move
 }
 
-// move is what this host does for connections that are older than the last move of an address.
-type move struct {
-	retired bool // it serves them, and another host answers for the address
-	strays  bool // there are rules for packets of theirs
+// drainState is what this host does for connections that are older than the last move of an address.
+type drainState struct {
+	draining bool // it serves them, and another host answers for the address
+	hasRules bool // there are rules for packets of theirs
 }
 
 // link is an interface with its addresses.
@@ -48,15 +48,15 @@ type link struct {
 }
 
 func newInterfaces(log *slog.Logger) host {
-	n := &interfaces{log: log, seen: make(chan Sighting, maxWaiting), segments: make(map[int]*segment), moves: make(map[netip.Addr]*move)}
+	n := &interfaces{log: log, observed: make(chan Observation, maxQueued), segments: make(map[int]*segment), drains: make(map[netip.Addr]*drainState)}
 	n.watched.Store(new(map[netip.Addr]bool))
 	return n
 }
 
-// look implements host.
-func (n *interfaces) look(virtual []Address) {
+// refresh implements host.
+func (n *interfaces) refresh(vips []Address) {
 	watched := make(map[netip.Addr]bool)
-	for _, a := range separate(virtual) {
+	for _, a := range flatten(vips) {
 		watched[a.IP] = true
 	}
 	n.watched.Store(&watched)
@@ -84,7 +84,7 @@ func (n *interfaces) look(virtual []Address) {
 	defer n.mu.Unlock()
 	n.links = links
 	for index, s := range n.segments {
-		if l := n.byIndex(index); l == nil || l.HardwareAddr.String() != s.hardware.String() {
+		if l := n.byIndex(index); l == nil || l.HardwareAddr.String() != s.mac.String() {
 			s.close() // replaced by another interface
 			delete(n.segments, index)
 		}
@@ -173,15 +173,15 @@ func RemoveLeft() error {
 			continue
 		}
 		if err := netlink.AddrDel(nil, &netlink.Addr{IPNet: a.IPNet, LinkIndex: a.LinkIndex}); err != nil && !errors.Is(err, syscall.EADDRNOTAVAIL) {
-			failed = errors.Join(failed, explain(err))
+			failed = errors.Join(failed, explainEPERM(err))
 		}
 	}
 	return failed
 }
 
-// on returns the address as the kernel gets it. It is deprecated, so that this host uses it as a source for connections of its own only
+// netlinkAddr returns the address as the kernel gets it. It is deprecated, so that this host uses it as a source for connections of its own only
 // if it has no other.
-func on(ip netip.Addr, lease time.Duration) *netlink.Addr {
+func netlinkAddr(ip netip.Addr, lease time.Duration) *netlink.Addr {
 	return &netlink.Addr{
 		IPNet:    &net.IPNet{IP: ip.AsSlice(), Mask: net.CIDRMask(ip.BitLen(), ip.BitLen())},
 		Flags:    noDuplicateDetection | noPrefixRoute,
@@ -189,22 +189,22 @@ func on(ip netip.Addr, lease time.Duration) *netlink.Addr {
 	}
 }
 
-// hold implements host.
-func (n *interfaces) hold(a Address, lease time.Duration) error {
+// assign implements host.
+func (n *interfaces) assign(a Address, lease time.Duration) error {
 	index, err := n.index(a)
 	if err != nil {
 		return err
 	}
-	addr := on(a.IP, lease)
+	addr := netlinkAddr(a.IP, lease)
 	addr.LinkIndex = index
 	if err := netlink.AddrReplace(nil, addr); err != nil {
-		return explain(err)
+		return explainEPERM(err)
 	}
 	return nil
 }
 
-// explain says which rights are missing, if that is the reason.
-func explain(err error) error {
+// explainEPERM says which rights are missing, if that is the reason.
+func explainEPERM(err error) error {
 	if errors.Is(err, syscall.EPERM) {
 		return fmt.Errorf("%w: weir needs CAP_NET_ADMIN and CAP_NET_RAW, see weir check --host", err)
 	}
@@ -224,145 +224,145 @@ func (n *interfaces) prepare(a Address) error {
 		return err
 	}
 	at := *loopback
-	at.HardwareAddr = make(net.HardwareAddr, len(hardware{}))
-	err = errors.Join(sendStraysOn(a.IP, at, hardware{}, nil), keepStrays(a.IP))
+	at.HardwareAddr = make(net.HardwareAddr, len(macAddr{}))
+	err = errors.Join(forwardToPrevious(a.IP, at, macAddr{}, nil), removeForwarding(a.IP))
 	if a.IP.Is4() {
-		err = errors.Join(err, stopAnswering(a.IP), answerAgain(a.IP))
+		err = errors.Join(err, muteARP(a.IP), unmuteARP(a.IP))
 	}
 	if err != nil {
-		return explain(err)
+		return explainEPERM(err)
 	}
-	n.moves[a.IP] = new(move)
+	n.drains[a.IP] = new(drainState)
 	return nil
 }
 
 // resume implements host.
-func (n *interfaces) resume(a Address) leftover {
+func (n *interfaces) resume(a Address) kernelState {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	present, leased := n.find(a.IP)
 	l := n.linkOf(a)
 	if !present || !leased || l == nil {
-		return leftNothing
+		return stateNone
 	}
 	answers := slices.ContainsFunc(l.addrs, func(b netlink.Addr) bool { return b.IP.Equal(a.IP.AsSlice()) })
-	_, err := hasNoted(a.IP, hardware{}) // fails if the address has no table
-	switch keeps := err == nil && !a.Continued && len(a.With) == 0; {
-	case keeps && answers:
-		n.moves[a.IP] = &move{strays: true}
-		return leftForwarding
-	case keeps:
-		n.moves[a.IP] = &move{retired: true, strays: true}
-		return leftRetired
+	_, err := hasRecorded(a.IP, macAddr{}) // fails if the address has no table
+	switch canDrain := err == nil && !a.Continued && len(a.With) == 0; {
+	case canDrain && answers:
+		n.drains[a.IP] = &drainState{hasRules: true}
+		return stateForwarding
+	case canDrain:
+		n.drains[a.IP] = &drainState{draining: true, hasRules: true}
+		return stateDraining
 	case err == nil:
-		_ = errors.Join(keepStrays(a.IP), (&move{retired: true}).answerAgain(a.IP)) // the new configuration has no use for the rules
+		_ = errors.Join(removeForwarding(a.IP), (&drainState{draining: true}).endDrain(a.IP)) // the new configuration has no use for the rules
 	}
 	if answers {
-		return leftOwned
+		return stateOwned
 	}
-	return leftNothing
+	return stateNone
 }
 
-// hardware implements host.
-func (n *interfaces) hardware(a Address) hardware {
+// mac implements host.
+func (n *interfaces) mac(a Address) macAddr {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if l := n.linkOf(a); l != nil && n.moves[a.IP] != nil && !a.Continued && len(a.With) == 0 {
-		return hardwareOf(l.HardwareAddr)
+	if l := n.linkOf(a); l != nil && n.drains[a.IP] != nil && !a.Continued && len(a.With) == 0 {
+		return macOf(l.HardwareAddr)
 	}
-	return hardware{}
+	return macAddr{}
 }
 
 // take implements host.
-func (n *interfaces) take(a Address, former hardware) error {
+func (n *interfaces) take(a Address, previous macAddr) error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	m, l := n.moves[a.IP], n.linkOf(a)
+	m, l := n.drains[a.IP], n.linkOf(a)
 	if m == nil || l == nil {
 		return nil
 	}
 	var failed error
-	if former != (hardware{}) {
-		var begun []client
-		if m.retired {
+	if previous != (macAddr{}) {
+		var open []client
+		if m.draining {
 			all, err := connectionsTo(a.IP)
 			for _, c := range all {
-				begun = append(begun, c.client())
+				open = append(open, c.client())
 			}
 			failed = err
 		}
-		failed = errors.Join(failed, sendStraysOn(a.IP, l.Interface, former, begun))
-		m.strays = true
-	} else if m.strays {
-		m.strays = false
-		failed = keepStrays(a.IP)
+		failed = errors.Join(failed, forwardToPrevious(a.IP, l.Interface, previous, open))
+		m.hasRules = true
+	} else if m.hasRules {
+		m.hasRules = false
+		failed = removeForwarding(a.IP)
 	}
-	return errors.Join(failed, m.answerAgain(a.IP))
+	return errors.Join(failed, m.endDrain(a.IP))
 }
 
-// settle implements host.
-func (n *interfaces) settle(a Address) error {
+// stopForwarding implements host.
+func (n *interfaces) stopForwarding(a Address) error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	m := n.moves[a.IP]
-	if m == nil || !m.strays {
+	m := n.drains[a.IP]
+	if m == nil || !m.hasRules {
 		return nil
 	}
-	m.strays = false
-	return keepStrays(a.IP)
+	m.hasRules = false
+	return removeForwarding(a.IP)
 }
 
-// retire implements host. The address moves to the loopback interface. There the kernel does not answer for an IPv6 address, but it does for
+// drain implements host. The address moves to the loopback interface. There the kernel does not answer for an IPv6 address, but it does for
 // an IPv4 one.
-func (n *interfaces) retire(a Address) error {
-	if err := n.beginRetirement(a); err != nil {
+func (n *interfaces) drain(a Address) error {
+	if err := n.beginDrain(a); err != nil {
 		return err
 	}
-	if err := n.hold(a, Lease); err != nil {
+	if err := n.assign(a, Lease); err != nil {
 		return err
 	}
 	return n.remove(a, func(index int) bool { return index != loopbackIndex })
 }
 
-func (n *interfaces) beginRetirement(a Address) error {
+func (n *interfaces) beginDrain(a Address) error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	m, l := n.moves[a.IP], n.linkOf(a)
+	m, l := n.drains[a.IP], n.linkOf(a)
 	if m == nil || l == nil {
 		return errNoInterface
 	}
-	m.retired, m.strays = true, true
-	err := noteSenders(a.IP, l.Interface)
+	m.draining, m.hasRules = true, true
+	err := recordSenders(a.IP, l.Interface)
 	if a.IP.Is4() {
-		err = errors.Join(err, stopAnswering(a.IP))
+		err = errors.Join(err, muteARP(a.IP))
 	}
 	return err
 }
 
-// hasSeenStrays implements host.
-func (n *interfaces) hasSeenStrays(a Address, other hardware) (bool, error) {
-	return hasNoted(a.IP, other)
+// sawForwarded implements host.
+func (n *interfaces) sawForwarded(a Address, other macAddr) (bool, error) {
+	return hasRecorded(a.IP, other)
 }
 
 // release implements host.
 func (n *interfaces) release(a Address) error {
-	err := errors.Join(n.remove(a, func(int) bool { return true }), n.settle(a))
+	err := errors.Join(n.remove(a, func(int) bool { return true }), n.stopForwarding(a))
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if m := n.moves[a.IP]; m != nil {
-		err = errors.Join(err, m.answerAgain(a.IP))
+	if m := n.drains[a.IP]; m != nil {
+		err = errors.Join(err, m.endDrain(a.IP))
 	}
 	return err
 }
 
-// answerAgain ends what retire began.
-func (m *move) answerAgain(ip netip.Addr) error {
-	was := m.retired
-	m.retired = false
+// endDrain ends what retire began.
+func (m *drainState) endDrain(ip netip.Addr) error {
+	was := m.draining
+	m.draining = false
 	if !was || ip.Is6() {
 		return nil
 	}
-	return answerAgain(ip)
+	return unmuteARP(ip)
 }
 
 // loopbackIndex is the number of the loopback interface, in every network namespace.
@@ -393,7 +393,7 @@ var errNoInterface = errors.New("no interface of this host has a network with th
 func (n *interfaces) index(a Address) (int, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if m := n.moves[a.IP]; m != nil && m.retired {
+	if m := n.drains[a.IP]; m != nil && m.draining {
 		return loopbackIndex, nil
 	}
 	l := n.linkOf(a)
@@ -413,7 +413,7 @@ func (n *interfaces) segment(a Address) (*segment, error) {
 	}
 	s := n.segments[l.Index]
 	if s == nil {
-		s = newSegment(l.Interface, n.sighted)
+		s = newSegment(l.Interface, n.observe)
 		n.segments[l.Index] = s
 	}
 	return s, nil
@@ -428,23 +428,23 @@ func (n *interfaces) announce(a Address) error {
 	return s.announce(a.IP)
 }
 
-// greet implements host.
-func (n *interfaces) greet(node netip.Addr) error {
+// solicit implements host.
+func (n *interfaces) solicit(node netip.Addr) error {
 	s, err := n.segment(Address{IP: node})
 	if err != nil {
 		return nil // it is not on this network
 	}
 	if node.Is6() {
-		return s.question(node, hardware{})
+		return s.sendQuery(node, macAddr{})
 	}
 	n.mu.Lock()
-	own := n.byIndex(s.Index).ownIn(node)
+	own := n.byIndex(s.Index).localAddrFor(node)
 	n.mu.Unlock()
 	return s.sendARP(arp.OperationRequest, own, make(net.HardwareAddr, 6), node)
 }
 
-// ownIn returns the address of the interface in the network of another host, 0.0.0.0 if there is none.
-func (l *link) ownIn(other netip.Addr) netip.Addr {
+// localAddrFor returns the address of the interface in the network of another host, 0.0.0.0 if there is none.
+func (l *link) localAddrFor(other netip.Addr) netip.Addr {
 	if l != nil {
 		for _, a := range l.addrs {
 			if ones, bits := a.Mask.Size(); ones < bits && a.Contains(other.AsSlice()) {
@@ -456,42 +456,42 @@ func (l *link) ownIn(other netip.Addr) netip.Addr {
 	return netip.IPv4Unspecified()
 }
 
-// ask implements host.
-func (n *interfaces) ask(a Address, mark hardware) (bool, error) {
+// query implements host.
+func (n *interfaces) query(a Address, mark macAddr) (bool, error) {
 	s, err := n.segment(a)
 	if err != nil {
 		return false, err
 	}
-	return s.ask(a.IP, mark)
+	return s.query(a.IP, mark)
 }
 
 // probe implements host.
-func (n *interfaces) probe(a Address, mark hardware) error {
+func (n *interfaces) probe(a Address, mark macAddr) error {
 	s, err := n.segment(a)
 	if err != nil {
 		return err
 	}
-	return s.question(a.IP, mark)
+	return s.sendQuery(a.IP, mark)
 }
 
-// sighted passes on a packet about a virtual address. It must not take the lock: look waits for the readers of a segment with it.
-func (n *interfaces) sighted(s Sighting) {
+// observe passes on a packet about a virtual address. It must not take the lock: look waits for the readers of a segment with it.
+func (n *interfaces) observe(s Observation) {
 	if (*n.watched.Load())[s.IP] {
 		select {
-		case n.seen <- s:
+		case n.observed <- s:
 		default:
 		}
 	}
 }
 
-// sightings implements host.
-func (n *interfaces) sightings() <-chan Sighting { return n.seen }
+// observations implements host.
+func (n *interfaces) observations() <-chan Observation { return n.observed }
 
 // isOwn implements host.
-func (n *interfaces) isOwn(h hardware) bool {
+func (n *interfaces) isOwn(h macAddr) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return h != hardware{} && slices.ContainsFunc(n.links, func(l link) bool { return hardwareOf(l.HardwareAddr) == h })
+	return h != macAddr{} && slices.ContainsFunc(n.links, func(l link) bool { return macOf(l.HardwareAddr) == h })
 }
 
 // network implements host.
@@ -512,8 +512,8 @@ func (n *interfaces) network(a Address) (network, bool) {
 	return out, true
 }
 
-// neighbours implements host.
-func (n *interfaces) neighbours(of network) (found []netip.Addr) {
+// neighbors implements host.
+func (n *interfaces) neighbors(of network) (found []netip.Addr) {
 	n.mu.Lock()
 	index := 0
 	if l := n.linkOf(Address{Interface: of.name}); l != nil {

@@ -33,10 +33,10 @@ func TestAddressOfTheHost(t *testing.T) {
 		var err error
 		h.Do(func() {
 			n := newInterfaces(slog.New(slog.DiscardHandler))
-			n.look(nil)
+			n.refresh(nil)
 			_, leased = n.has(a.IP)
 			err = n.release(a)
-			n.look(nil)
+			n.refresh(nil)
 			left, _ = n.has(a.IP)
 		})
 		if leased != tt.leased || left == tt.leased || err != nil {
@@ -60,7 +60,7 @@ func TestReplacedInterface(t *testing.T) {
 			}
 		}
 		host.Do(func() {
-			n.look(nil)
+			n.refresh(nil)
 			if err := n.announce(Address{IP: netip.MustParseAddr("2001:db8:1::9")}); err != nil {
 				t.Errorf("interface %d: %v", i+1, err)
 			}
@@ -81,12 +81,12 @@ func TestRemoveLeft(t *testing.T) {
 	}
 	h.Do(func() {
 		n := newInterfaces(slog.New(slog.DiscardHandler))
-		n.look(nil)
-		err := n.hold(Address{IP: netip.MustParseAddr("10.99.0.200")}, Lease)
+		n.refresh(nil)
+		err := n.assign(Address{IP: netip.MustParseAddr("10.99.0.200")}, Lease)
 		if err = errors.Join(err, RemoveLeft()); err != nil {
 			t.Error(err)
 		}
-		n.look(nil)
+		n.refresh(nil)
 		for ip, want := range map[string]bool{"10.99.0.200": false, "10.99.0.201": true, h.Addr.String(): true} {
 			if has, _ := n.has(netip.MustParseAddr(ip)); has != want {
 				t.Errorf("%s is there: %t, want %t", ip, has, want)

@@ -14,18 +14,18 @@ import (
 
 const (
 	tickInterval = 50 * time.Millisecond
-	// tooLate is after how long a decision to have an address no longer holds.
-	tooLate = 300 * time.Millisecond
+	// decisionTimeout is after how long a decision to have an address no longer holds.
+	decisionTimeout = 300 * time.Millisecond
 	// replacementLease is how long addresses wait for the process that replaces this one.
 	replacementLease = 15 * time.Second
-	// lookInterval is how often the interfaces are looked at.
-	lookInterval = 500 * time.Millisecond
-	// maxWaiting is how many standings of other nodes may wait. Further ones are dropped, as they may be on the network.
-	maxWaiting = 256
+	// refreshInterval is how often the interfaces are looked at.
+	refreshInterval = 500 * time.Millisecond
+	// maxQueued is how many standings of other nodes may wait. Further ones are dropped, as they may be on the network.
+	maxQueued = 256
 
-	greetInterval = 250 * time.Millisecond
-	// neighbourInterval is how often the kernel's neighbour table is read for automatic witnesses.
-	neighbourInterval = time.Second
+	solicitInterval = 250 * time.Millisecond
+	// neighborInterval is how often the kernel's neighbour table is read for automatic witnesses.
+	neighborInterval = time.Second
 )
 
 // Options configure a Manager.
@@ -43,45 +43,45 @@ type Options struct {
 
 // host is where the addresses are put. Its methods return soon, except for ask.
 type host interface {
-	// look brings what is known of the interfaces up to date.
-	look(all []Address)
+	// refresh brings what is known of the interfaces up to date.
+	refresh(all []Address)
 	// usable returns why the address cannot be on an interface, nil if it can.
 	usable(a Address) error
 	// has reports whether the address is on an interface. leased is false if it is not from weir.
 	has(ip netip.Addr) (present, leased bool)
-	// hold adds the address for the time of a lease, or renews that.
-	hold(a Address, lease time.Duration) error
+	// assign adds the address for the time of a lease, or renews that.
+	assign(a Address, lease time.Duration) error
 	// prepare removes what an earlier process has left of an address, except the address. After an error, the methods below cannot be used.
 	prepare(a Address) error
-	// resume returns what an earlier process has left of an address. With leftForwarding and leftRetired, it replaces prepare.
-	resume(a Address) leftover
-	// hardware returns where packets for an address get to this host, zero if it cannot serve connections after another one has taken it.
-	hardware(a Address) hardware
+	// resume returns what an earlier process has left of an address. With stateForwarding and stateDraining, it replaces prepare.
+	resume(a Address) kernelState
+	// mac returns where packets for an address get to this host, zero if it cannot serve connections after another one has taken it.
+	mac(a Address) macAddr
 	// take makes this host answer for an address that it will hold. Packets of connections that have begun elsewhere go to the former one.
-	take(a Address, former hardware) error
-	// settle ends that.
-	settle(a Address) error
-	// retire lets another host answer for an address. This one serves the connections that it has, as long as it holds the address.
-	retire(a Address) error
-	// hasSeenStrays reports whether such a packet has gone to the former host, or come from the next one.
-	hasSeenStrays(a Address, other hardware) (bool, error)
+	take(a Address, previous macAddr) error
+	// stopForwarding ends that.
+	stopForwarding(a Address) error
+	// drain lets another host answer for an address. This one serves the connections that it has, as long as it holds the address.
+	drain(a Address) error
+	// sawForwarded reports whether such a packet has gone to the former host, or come from the next one.
+	sawForwarded(a Address, other macAddr) (bool, error)
 	release(a Address) error
 	// disconnect ends the connections through an address that is about to leave this host, as many as it can in a time.
 	disconnect(a Address, limit time.Duration) error
 	announce(a Address) error
-	// greet makes another node and this one find each other again at once.
-	greet(node netip.Addr) error
-	// ask reports whether another host answers for the address.
-	ask(a Address, mark hardware) (answered bool, err error)
+	// solicit makes another node and this one find each other again at once.
+	solicit(node netip.Addr) error
+	// query reports whether another host answers for the address.
+	query(a Address, mark macAddr) (answered bool, err error)
 	// probe asks once, and does not wait for an answer.
-	probe(a Address, mark hardware) error
-	// sightings has the packets about the addresses of look, from interfaces on which one has been announced.
-	sightings() <-chan Sighting
+	probe(a Address, mark macAddr) error
+	// observations has the packets about the addresses of look, from interfaces on which one has been announced.
+	observations() <-chan Observation
 	// isOwn reports whether an interface of this host has a hardware address.
-	isOwn(h hardware) bool
+	isOwn(h macAddr) bool
 	// network returns the network of an address, without neighbours. ok is false if there is no interface for it.
 	network(a Address) (n network, ok bool)
-	neighbours(n network) []netip.Addr
+	neighbors(n network) []netip.Addr
 	close()
 }
 
@@ -94,15 +94,15 @@ type Place struct {
 
 // Manager runs an Elector. Its methods are safe for concurrent use.
 type Manager struct {
-	options   Options
-	began     time.Time
-	do        chan func(now time.Time)
-	waiting   chan received
-	places    atomic.Pointer[[]Place]
-	holds     atomic.Bool
-	questions atomic.Pointer[Questions]
-	stop      context.CancelFunc
-	running   sync.WaitGroup
+	options       Options
+	started       time.Time
+	calls         chan func(now time.Time)
+	inbox         chan message
+	assignments   atomic.Pointer[[]Place]
+	needsHandover atomic.Bool
+	requests      atomic.Pointer[Questions]
+	stop          context.CancelFunc
+	running       sync.WaitGroup
 
 	// Only the goroutine run uses these.
 	ctx       context.Context
@@ -110,25 +110,25 @@ type Manager struct {
 	host      host
 	addrs     []Address
 	sent      time.Time
-	looked    time.Time
+	refreshed time.Time
 	closing   bool
-	abandoned bool            // the addresses belong to the next process
+	detached  bool            // the addresses belong to the next process
 	failing   map[string]bool // what has gone wrong last time, and is logged
 
-	greeted  time.Time   // when lost nodes were greeted last
-	greeting atomic.Bool // that goes on
+	solicited  time.Time   // when lost nodes were greeted last
+	soliciting atomic.Bool // that goes on
 
-	witnesses  witnesses
-	asked      time.Time               // when they were asked last
-	neighbours map[string][]netip.Addr // by interface
-	listed     time.Time               // when they were read last
+	witnesses       witnesses
+	witnessesProbed time.Time               // when they were asked last
+	neighbors       map[string][]netip.Addr // by interface
+	neighborsRead   time.Time               // when they were read last
 }
 
-// received is a standing or a report.
-type received struct {
-	from     string
-	standing *Standing
-	report   *Report
+// message is a standing or a report.
+type message struct {
+	from      string
+	heartbeat *Heartbeat
+	report    *Report
 }
 
 // New starts a manager without addresses. Close ends it.
@@ -139,39 +139,39 @@ func New(o Options) *Manager {
 	}
 	ctx, stop := context.WithCancel(context.Background())
 	m := &Manager{
-		options: o, began: now, do: make(chan func(time.Time)), waiting: make(chan received, maxWaiting), stop: stop, ctx: ctx,
+		options: o, started: now, calls: make(chan func(time.Time)), inbox: make(chan message, maxQueued), stop: stop, ctx: ctx,
 		elector: NewElector(o.Self, uint64(now.UnixMicro()), now), host: o.host(o.Log), failing: make(map[string]bool),
-		witnesses: witnesses{cluster: o.Addr, answered: make(map[netip.Addr]time.Time)}, neighbours: make(map[string][]netip.Addr),
+		witnesses: witnesses{cluster: o.Addr, lastReply: make(map[netip.Addr]time.Time)}, neighbors: make(map[string][]netip.Addr),
 	}
-	m.questions.Store(new(Questions))
-	m.places.Store(&o.Known)
+	m.requests.Store(new(Questions))
+	m.assignments.Store(&o.Known)
 	m.running.Go(m.run)
 	return m
 }
 
 // Set replaces the addresses. Those that are on an interface of this host already are adopted if adopt is set, because the process
 // before has left them to this one, with its memos; otherwise they are removed, since another node may have them.
-func (m *Manager) Set(all []Address, adopt bool, memos []Memo) {
+func (m *Manager) Set(all []Address, adopt bool, states []Memo) {
 	m.call(func(now time.Time) {
 		before := m.addrs
 		m.addrs = all
 		m.elector.Set(all, now)
-		m.elector.SetFitness(m.options.Fit()) // before the first standing, and before those of others are acted on
-		m.host.look(all)
+		m.elector.SetEligibility(m.options.Fit()) // before the first standing, and before those of others are acted on
+		m.host.refresh(all)
 		for _, a := range all {
 			if slices.ContainsFunc(before, func(b Address) bool { return b.IP == a.IP }) {
 				continue
 			}
-			left := leftNothing
+			state := stateNone
 			if adopt {
-				left = m.host.resume(a)
-				memo := Memo{IP: a.IP}
-				if i := slices.IndexFunc(memos, func(m Memo) bool { return m.IP == a.IP }); i >= 0 {
-					memo = memos[i]
+				state = m.host.resume(a)
+				saved := Memo{IP: a.IP}
+				if i := slices.IndexFunc(states, func(m Memo) bool { return m.IP == a.IP }); i >= 0 {
+					saved = states[i]
 				}
-				m.elector.adopt(memo, left, now)
+				m.elector.adopt(saved, state, now)
 			}
-			if left == leftForwarding || left == leftRetired {
+			if state == stateForwarding || state == stateDraining {
 				continue
 			}
 			if err := m.host.prepare(a); err != nil {
@@ -179,11 +179,11 @@ func (m *Manager) Set(all []Address, adopt bool, memos []Memo) {
 					"address", a.IP.String(), "error", err)
 			}
 		}
-		m.look(now)
-		for _, a := range separate(all) {
+		m.refresh(now)
+		for _, a := range flatten(all) {
 			known := slices.ContainsFunc(before, func(b Address) bool { return b.Has(a.IP) })
 			if present, leased := m.host.has(a.IP); present && leased && !known && !m.elector.Has(a.IP) {
-				m.report("release", a, m.host.release(a))
+				m.logError("release", a, m.host.release(a))
 			}
 		}
 	})
@@ -194,84 +194,84 @@ func (m *Manager) SetWitnesses(all []netip.Addr) {
 	m.call(func(now time.Time) { m.witnesses.configure(all, now) })
 }
 
-// askWitnesses asks them now and then, and tells the elector which ones answer.
-func (m *Manager) askWitnesses(now time.Time) {
-	m.elector.SetWitnessed(m.witnesses.witnessed(now))
+// probeWitnesses asks them now and then, and tells the elector which ones answer.
+func (m *Manager) probeWitnesses(now time.Time) {
+	m.elector.SetWitnessReachable(m.witnesses.reachable(now))
 	var networks []network
 	for _, a := range m.addrs {
 		n, ok := m.host.network(a)
-		m.elector.SetContact(a.IP, m.witnesses.contact(n.name, now))
+		m.elector.SetConnectivity(a.IP, m.witnesses.connectivity(n.name, now))
 		if ok && !slices.ContainsFunc(networks, func(o network) bool { return o.name == n.name }) {
 			networks = append(networks, n)
 		}
 	}
-	if now.Sub(m.asked) < witnessInterval-tickInterval/2 {
+	if now.Sub(m.witnessesProbed) < witnessInterval-tickInterval/2 {
 		return
 	}
-	m.asked = now
-	relist := now.Sub(m.listed) >= neighbourInterval
-	if relist {
-		m.listed = now
+	m.witnessesProbed = now
+	reread := now.Sub(m.neighborsRead) >= neighborInterval
+	if reread {
+		m.neighborsRead = now
 	}
 	for i, n := range networks {
-		if relist && m.witnesses.automatic(n) {
+		if reread && m.witnesses.automatic(n) {
 			// The kernel soon forgets the neighbours of a host that is cut off, which is when they are needed.
-			if found := m.host.neighbours(n); len(found) > 0 {
-				m.neighbours[n.name] = found
+			if found := m.host.neighbors(n); len(found) > 0 {
+				m.neighbors[n.name] = found
 			}
 		}
-		networks[i].neighbours = m.neighbours[n.name]
+		networks[i].neighbors = m.neighbors[n.name]
 	}
 	for _, ip := range m.witnesses.round(networks, m.elector.proposals(now), now) {
 		m.running.Go(func() {
-			answered, err := m.host.ask(Address{IP: ip}, hardware{})
+			answered, err := m.host.query(Address{IP: ip}, macAddr{})
 			m.call(func(now time.Time) {
 				configured := slices.Contains(m.witnesses.configured, ip)
 				if configured {
-					m.report("ask for", Address{IP: ip}, err)
+					m.logError("ask for", Address{IP: ip}, err)
 				}
 				if answered || configured && err != nil { // without the right to ask, nobody is cut off
-					m.witnesses.answer(ip, now)
+					m.witnesses.recordReply(ip, now)
 				}
 			})
 		})
 	}
 }
 
-// greetLost looks for nodes that were heard before. The kernel itself asks only once a second for the hardware address of a neighbour that
+// solicitLost looks for nodes that were heard before. The kernel itself asks only once a second for the hardware address of a neighbour that
 // does not answer, so two owners of an address would hear of each other that much later after a split.
-func (m *Manager) greetLost(now time.Time) {
-	if now.Sub(m.greeted) < greetInterval || !m.elector.Misses(now) || m.greeting.Swap(true) {
+func (m *Manager) solicitLost(now time.Time) {
+	if now.Sub(m.solicited) < solicitInterval || !m.elector.HasLostPeers(now) || m.soliciting.Swap(true) {
 		return
 	}
-	m.greeted = now
+	m.solicited = now
 	m.running.Go(func() {
-		defer m.greeting.Store(false)
+		defer m.soliciting.Store(false)
 		for _, node := range m.options.Lost() {
-			_ = m.host.greet(node) // the kernel asks, too
+			_ = m.host.solicit(node) // the kernel asks, too
 		}
 	})
 }
 
-// separate returns all addresses one by one.
-func separate(all []Address) (each []Address) {
+// flatten returns all addresses one by one.
+func flatten(all []Address) (flat []Address) {
 	for _, a := range all {
-		each = append(each, a.each()...)
+		flat = append(flat, a.group()...)
 	}
-	return each
+	return flat
 }
 
 // Receive handles a standing or a report of another node. It does not block.
 func (m *Manager) Receive(from string, b []byte) {
-	r := received{from: from}
+	r := message{from: from}
 	var err error
-	if r.standing, err = Decode(b); err != nil {
+	if r.heartbeat, err = DecodeHeartbeat(b); err != nil {
 		if r.report, err = DecodeReport(b); err != nil {
 			return // of a later version
 		}
 	}
 	select {
-	case m.waiting <- r:
+	case m.inbox <- r:
 	default:
 	}
 }
@@ -283,10 +283,10 @@ func (m *Manager) Move(ip netip.Addr, to string) (err error) {
 }
 
 // Holds reports whether this node has addresses that another one would take.
-func (m *Manager) Holds() bool { return m.holds.Load() }
+func (m *Manager) Holds() bool { return m.needsHandover.Load() }
 
 // Places returns which node has which address, in the order of the configuration.
-func (m *Manager) Places() []Place { return *m.places.Load() }
+func (m *Manager) Places() []Place { return *m.assignments.Load() }
 
 // Close ends the manager and removes the addresses from this host.
 func (m *Manager) Close() {
@@ -294,36 +294,36 @@ func (m *Manager) Close() {
 		m.closing = true
 		m.elector.ReleaseAll("this node stops", now)
 	})
-	m.end()
+	m.shutdown()
 }
 
 // Questions returns which services have to be probed, and what has been concluded from earlier probes.
-func (m *Manager) Questions() *Questions { return m.questions.Load() }
+func (m *Manager) Questions() *Questions { return m.requests.Load() }
 
 // Memos returns what the process that replaces this one needs to know.
 func (m *Manager) Memos() (all []Memo) {
-	m.call(func(time.Time) { all = m.elector.Memos() })
+	m.call(func(time.Time) { all = m.elector.ExportState() })
 	return all
 }
 
 // Abandon ends the manager and leaves the addresses and the rules of nftables in the kernel, for the process that replaces this one.
 func (m *Manager) Abandon() {
 	m.call(func(now time.Time) {
-		m.closing, m.abandoned = true, true
+		m.closing, m.detached = true, true
 		for _, a := range m.addrs {
 			if m.elector.Has(a.IP) {
-				for _, b := range a.each() {
-					m.report("hold", b, m.host.hold(b, replacementLease))
+				for _, b := range a.group() {
+					m.logError("hold", b, m.host.assign(b, replacementLease))
 				}
 			}
 		}
 		m.send(now)
 		m.send(now) // one may be lost
 	})
-	m.end()
+	m.shutdown()
 }
 
-func (m *Manager) end() {
+func (m *Manager) shutdown() {
 	m.stop()
 	m.running.Wait()
 }
@@ -332,7 +332,7 @@ func (m *Manager) end() {
 func (m *Manager) call(f func(now time.Time)) {
 	done := make(chan struct{})
 	select {
-	case m.do <- func(now time.Time) { defer close(done); f(now); m.follow(now) }:
+	case m.calls <- func(now time.Time) { defer close(done); f(now); m.apply(now) }:
 		<-done
 	case <-m.ctx.Done():
 	}
@@ -346,19 +346,19 @@ func (m *Manager) run() {
 		select {
 		case <-m.ctx.Done():
 			return
-		case f := <-m.do:
+		case f := <-m.calls:
 			f(time.Now())
-		case r := <-m.waiting:
+		case r := <-m.inbox:
 			now := time.Now()
 			if r.report != nil {
 				m.elector.ReceiveReport(r.from, r.report, now)
 				continue
 			}
-			m.elector.Receive(r.from, r.standing, now)
-			m.follow(now)
-		case s := <-m.host.sightings():
+			m.elector.Receive(r.from, r.heartbeat, now)
+			m.apply(now)
+		case s := <-m.host.observations():
 			if !m.host.isOwn(s.From) { // Linux answers ARP on all its interfaces in a network
-				m.elector.Sighted(s, time.Now())
+				m.elector.Observe(s, time.Now())
 			}
 		case <-tick.C:
 			m.tick(time.Now())
@@ -368,43 +368,43 @@ func (m *Manager) run() {
 
 func (m *Manager) tick(now time.Time) {
 	if len(m.addrs) > 0 {
-		if now.Sub(m.looked) >= lookInterval {
-			m.look(now)
+		if now.Sub(m.refreshed) >= refreshInterval {
+			m.refresh(now)
 		}
-		m.askWitnesses(now)
-		m.greetLost(now)
+		m.probeWitnesses(now)
+		m.solicitLost(now)
 	}
-	m.elector.SetFitness(m.options.Fit())
+	m.elector.SetEligibility(m.options.Fit())
 	m.elector.Tick(now)
-	m.follow(now)
-	m.holds.Store(m.elector.Holds(now))
-	m.questions.Store(m.elector.Questions(now))
+	m.apply(now)
+	m.needsHandover.Store(m.elector.NeedsHandover(now))
+	m.requests.Store(m.elector.ProbeRequests(now))
 }
 
-func (m *Manager) look(now time.Time) {
-	m.looked = now
-	m.host.look(m.addrs)
+func (m *Manager) refresh(now time.Time) {
+	m.refreshed = now
+	m.host.refresh(m.addrs)
 	for _, a := range m.addrs {
-		m.elector.SetHardware(a.IP, m.host.hardware(a))
+		m.elector.SetMAC(a.IP, m.host.mac(a))
 		usable := true
-		for _, b := range a.each() {
+		for _, b := range a.group() {
 			err := m.host.usable(b)
-			m.report("have", b, err)
+			m.logError("have", b, err)
 			usable = usable && err == nil
 		}
 		m.elector.SetUsable(a.IP, usable)
 	}
 }
 
-// follow does what the elector has decided, and tells the others.
-func (m *Manager) follow(now time.Time) {
-	if m.abandoned {
+// apply does what the elector has decided, and tells the others.
+func (m *Manager) apply(now time.Time) {
+	if m.detached {
 		return // a renewal would shorten the lease
 	}
-	news := false
+	changed := false
 	for {
-		actions, events, more := m.elector.Take()
-		news = news || more
+		actions, events, more := m.elector.Flush()
+		changed = changed || more
 		for _, e := range events {
 			m.options.Event(e)
 		}
@@ -412,126 +412,126 @@ func (m *Manager) follow(now time.Time) {
 			break
 		}
 		for _, a := range actions {
-			m.act(a, now)
+			m.execute(a, now)
 		}
 	}
-	if news || now.Sub(m.sent) >= BeatInterval {
+	if changed || now.Sub(m.sent) >= HeartbeatInterval {
 		m.send(now)
 	}
-	if news || now.Sub(m.sent) == 0 {
-		places := m.elector.Places(now)
-		for i, p := range places {
-			if j := slices.IndexFunc(m.options.Known, func(k Place) bool { return k.IP == p.IP }); j >= 0 && p.Node == "" && now.Sub(m.began) < silence {
-				places[i] = m.options.Known[j]
+	if changed || now.Sub(m.sent) == 0 {
+		assignments := m.elector.Assignments(now)
+		for i, p := range assignments {
+			if j := slices.IndexFunc(m.options.Known, func(k Place) bool { return k.IP == p.IP }); j >= 0 && p.Node == "" && now.Sub(m.started) < peerTimeout {
+				assignments[i] = m.options.Known[j]
 			}
 		}
-		m.places.Store(&places)
+		m.assignments.Store(&assignments)
 	}
 }
 
 // send sends the report first, so that the others do not take this node for one of an earlier release.
 func (m *Manager) send(now time.Time) {
 	m.sent = now
-	if s := m.elector.fit.Services; len(m.addrs) > 0 || s != nil && s.Announces {
+	if s := m.elector.status.Services; len(m.addrs) > 0 || s != nil && s.Announces {
 		r := m.elector.Report()
-		r.Upgrading, r.Hosts = m.abandoned, m.witnesses.proposals(now)
+		r.Upgrading, r.Hosts = m.detached, m.witnesses.proposals(now)
 		m.options.Send(r.Encode())
 	}
 	if len(m.addrs) > 0 {
-		m.options.Send(m.elector.Standing(now).Encode())
+		m.options.Send(m.elector.Heartbeat(now).Encode())
 	}
 }
 
-// act does what the elector has decided at a time.
-func (m *Manager) act(a Action, decided time.Time) {
-	switch a.Do {
+// execute does what the elector has decided at a time.
+func (m *Manager) execute(a Action, decided time.Time) {
+	switch a.Kind {
 	case Take, Renew:
 		began := time.Now() // the lease begins after this
-		if began.Sub(decided) > tooLate {
+		if began.Sub(decided) > decisionTimeout {
 			return // paused meanwhile: the elector has to look again
 		}
-		if a.Do == Renew && !m.elector.Has(a.IP) && m.lostRules(a.Address) {
+		if a.Kind == Renew && !m.elector.Has(a.IP) && m.lostRules(a.Address) {
 			return
 		}
 		failed := false
-		for _, b := range a.each() {
-			if a.Do == Take {
-				m.report("prepare", b, m.host.take(b, a.Other))
+		for _, b := range a.group() {
+			if a.Kind == Take {
+				m.logError("prepare", b, m.host.take(b, a.MAC))
 			}
-			err := m.host.hold(b, Lease)
-			m.report("hold", b, err)
+			err := m.host.assign(b, Lease)
+			m.logError("hold", b, err)
 			failed = failed || err != nil
 		}
 		switch {
 		case !failed:
 			m.elector.Renewed(a.IP, began)
-		case a.Do == Take:
+		case a.Kind == Take:
 			m.elector.Failed(a.IP, began)
 		}
-	case Retire:
-		if err := m.host.retire(a.Address); err != nil {
-			m.report("leave", a.Address, err)
-			m.elector.EndService()
+	case Drain:
+		if err := m.host.drain(a.Address); err != nil {
+			m.logError("leave", a.Address, err)
+			m.elector.EndDrains()
 		}
-	case CheckStrays:
-		seen, err := m.host.hasSeenStrays(a.Address, a.Other)
-		m.report("look for packets of connections through", a.Address, err)
-		m.elector.Strays(a.IP, seen || err != nil, decided)
-	case Settle:
-		m.report("settle", a.Address, m.host.settle(a.Address))
+	case CheckForwarding:
+		seen, err := m.host.sawForwarded(a.Address, a.MAC)
+		m.logError("look for packets of connections through", a.Address, err)
+		m.elector.ForwardingChecked(a.IP, seen || err != nil, decided)
+	case StopForwarding:
+		m.logError("settle", a.Address, m.host.stopForwarding(a.Address))
 	case Release, Yield:
-		limit := disconnectLimit
-		if a.Do == Yield {
-			limit = yieldLimit
+		limit := disconnectTimeout
+		if a.Kind == Yield {
+			limit = yieldTimeout
 		}
-		for _, b := range a.each() {
+		for _, b := range a.group() {
 			m.release(b, limit)
 		}
 	case Announce:
-		for _, b := range a.each() {
-			m.report("announce", b, m.host.announce(b))
+		for _, b := range a.group() {
+			m.logError("announce", b, m.host.announce(b))
 		}
-	case Ask:
-		m.ask(a.each(), a.Other)
+	case Query:
+		m.query(a.group(), a.MAC)
 	case Probe:
-		m.report("probe for", a.Address, m.host.probe(a.Address, a.Other))
+		m.logError("probe for", a.Address, m.host.probe(a.Address, a.MAC))
 	}
 }
 
 // lostRules ends the service of a former owner whose rules a firewall reload has deleted: it would answer ARP for the address again.
 func (m *Manager) lostRules(a Address) bool {
-	_, err := m.host.hasSeenStrays(a, hardware{})
+	_, err := m.host.sawForwarded(a, macAddr{})
 	if err != nil {
-		m.report("keep serving connections through", a, err)
-		m.elector.EndService()
+		m.logError("keep serving connections through", a, err)
+		m.elector.EndDrains()
 	}
 	return err != nil
 }
 
-// ask asks the network for addresses that belong together, all at once. If it answers for one of them, the elector hears so of the first.
-func (m *Manager) ask(together []Address, mark hardware) {
+// query asks the network for addresses that belong together, all at once. If it answers for one of them, the elector hears so of the first.
+func (m *Manager) query(group []Address, mark macAddr) {
 	type result struct {
 		answered bool
 		err      error
 	}
-	results := make([]result, len(together))
-	var asking sync.WaitGroup
-	for i, a := range together {
-		asking.Go(func() { results[i].answered, results[i].err = m.host.ask(a, mark) })
+	results := make([]result, len(group))
+	var queries sync.WaitGroup
+	for i, a := range group {
+		queries.Go(func() { results[i].answered, results[i].err = m.host.query(a, mark) })
 	}
 	m.running.Go(func() {
-		asking.Wait()
+		queries.Wait()
 		m.call(func(now time.Time) {
 			answered, known := false, true
 			for i, r := range results {
-				m.report("ask for", together[i], r.err)
+				m.logError("ask for", group[i], r.err)
 				if errors.Is(r.err, syscall.EPERM) { // it could not announce the address either
-					m.elector.Failed(together[0].IP, now)
+					m.elector.Failed(group[0].IP, now)
 					return
 				}
 				answered, known = answered || r.answered, known && r.err == nil
 			}
-			m.elector.Answered(together[0].IP, answered, known, now)
+			m.elector.QueryDone(group[0].IP, answered, known, now)
 		})
 	})
 }
@@ -539,23 +539,23 @@ func (m *Manager) ask(together []Address, mark hardware) {
 // release removes an address from this host. Its lease ends soon, should that fail.
 func (m *Manager) release(a Address, limit time.Duration) {
 	if m.closing {
-		m.report("end connections through", a, m.host.disconnect(a, limit))
-		m.report("release", a, m.host.release(a))
+		m.logError("end connections through", a, m.host.disconnect(a, limit))
+		m.logError("release", a, m.host.release(a))
 		return
 	}
 	m.running.Go(func() {
 		err := m.host.disconnect(a, limit)
 		m.call(func(time.Time) {
-			m.report("end connections through", a, err)
+			m.logError("end connections through", a, err)
 			if !m.elector.Has(a.IP) {
-				m.report("release", a, m.host.release(a))
+				m.logError("release", a, m.host.release(a))
 			}
 		})
 	})
 }
 
-// report logs an error, once until the same works again.
-func (m *Manager) report(what string, a Address, err error) {
+// logError logs an error, once until the same works again.
+func (m *Manager) logError(what string, a Address, err error) {
 	key := what + " " + a.IP.String()
 	if err != nil && !m.failing[key] {
 		m.options.Log.Error("cannot "+what+" virtual address", "address", a.IP.String(), "error", err)

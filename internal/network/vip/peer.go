@@ -8,87 +8,87 @@ import (
 
 // peer is another node.
 type peer struct {
-	*Standing
-	name  string
-	id    nodeID
-	heard time.Time
-	first time.Time // since when without interruption
-	ready time.Time // since when it is ready; zero = it is not
-	wish  uint32    // its last one
+	*Heartbeat
+	name       string
+	id         nodeID
+	lastSeen   time.Time
+	upSince    time.Time // since when without interruption
+	readySince time.Time // since when it is ready; zero = it is not
+	lastMove   uint32    // its last one
 }
 
-func (p *peer) fresh(now time.Time) bool { return now.Sub(p.heard) <= silence }
+func (p *peer) fresh(now time.Time) bool { return now.Sub(p.lastSeen) <= peerTimeout }
 
 // canTake reports whether the node could have an address.
 func (p *peer) canTake(a *address) bool {
 	c, ok := p.claim(a.IP)
-	return ok && c.Role != Unable && p.Ready
+	return ok && c.Role != Unavailable && p.Ready
 }
 
 // Receive handles the standing of another node.
-func (e *Elector) Receive(from string, s *Standing, now time.Time) {
+func (e *Elector) Receive(from string, hb *Heartbeat, now time.Time) {
 	if from == e.self {
 		return
 	}
 	p := e.peers[from]
 	switch {
 	case p == nil:
-		p = &peer{name: from, id: idOf(from), first: now}
+		p = &peer{name: from, id: idOf(from), upSince: now}
 		e.peers[from] = p
-	case now.Sub(p.heard) > silence:
-		p.first, p.ready = now, time.Time{}
-	case s.Run < p.Run || s.Run == p.Run && s.Seq <= p.Seq:
+	case now.Sub(p.lastSeen) > peerTimeout:
+		p.upSince, p.readySince = now, time.Time{}
+	case hb.Epoch < p.Epoch || hb.Epoch == p.Epoch && hb.Seq <= p.Seq:
 		return // it came late
 	}
-	p.Standing, p.heard = s, now
-	e.presentAt = time.Time{}
+	p.Heartbeat, p.lastSeen = hb, now
+	e.liveCacheAt = time.Time{}
 	switch {
-	case !s.Ready:
-		p.ready = time.Time{}
-	case p.ready.IsZero():
-		p.ready = now
+	case !hb.Ready:
+		p.readySince = time.Time{}
+	case p.readySince.IsZero():
+		p.readySince = now
 	}
-	for _, c := range s.Claims {
+	for _, c := range hb.Claims {
 		if a := e.find(c.IP); a != nil && a.role == Standby {
 			a.term = max(a.term, c.Term)
 		}
 	}
-	if s.Wish.ID != 0 && s.Wish.ID != p.wish {
-		p.wish = s.Wish.ID
-		e.grant(s.Wish, now)
+	if hb.Move.ID != 0 && hb.Move.ID != p.lastMove {
+		p.lastMove = hb.Move.ID
+		e.applyMove(hb.Move, now)
 	}
 	e.Tick(now)
 }
 
 // live returns the other nodes that are heard, sorted by name.
 func (e *Elector) live(now time.Time) []*peer {
-	if !now.Equal(e.presentAt) {
-		e.present, e.presentAt = e.present[:0], now
+	if !now.Equal(e.liveCacheAt) {
+		e.liveCache, e.liveCacheAt = e.liveCache[:0], now
 		for _, p := range e.peers {
 			if p.fresh(now) {
-				e.present = append(e.present, p)
+				e.liveCache = append(e.liveCache, p)
 			}
 		}
-		slices.SortFunc(e.present, func(a, b *peer) int { return cmp.Compare(a.name, b.name) })
+		slices.SortFunc(e.liveCache, func(a, b *peer) int { return cmp.Compare(a.name, b.name) })
 	}
-	return e.present
+	return e.liveCache
 }
 
 // view returns how many nodes this one has heard for a while, itself included.
 func (e *Elector) view(now time.Time) int {
 	n := 1
 	for _, p := range e.live(now) {
-		if now.Sub(p.first) >= steady {
+		if now.Sub(p.upSince) >= stableAfter {
 			n++
 		}
 	}
 	return n
 }
 
-// Misses reports whether there are nodes that have been heard in the last hour, and are not now.
-func (e *Elector) Misses(now time.Time) bool {
+// HasLostPeers reports whether there are nodes that have been heard in the last hour, and are not now.
+func (e *Elector) HasLostPeers(now time.Time) bool {
 	for _, p := range e.peers {
-		if !p.fresh(now) && now.Sub(p.heard) < time.Hour {
+		if !p.fresh(now) && now.Sub(p.lastSeen) < time.Hour {
 			return true
 		}
 	}
@@ -115,8 +115,8 @@ func (e *Elector) rival(a *address, now time.Time) (*peer, Claim) {
 	return nil, Claim{}
 }
 
-// heldByUnheard reports whether another node hears an owner that this one does not.
-func (e *Elector) heldByUnheard(a *address, now time.Time) bool {
+// ownerUnreachable reports whether another node hears an owner that this one does not.
+func (e *Elector) ownerUnreachable(a *address, now time.Time) bool {
 	live := e.live(now)
 	return slices.ContainsFunc(live, func(p *peer) bool {
 		c, ok := p.claim(a.IP)
@@ -125,8 +125,8 @@ func (e *Elector) heldByUnheard(a *address, now time.Time) bool {
 	})
 }
 
-// hasOther reports whether another node answers for the address, too, the one that leaves it included.
-func (e *Elector) hasOther(a *address, now time.Time) bool {
+// hasOtherOwner reports whether another node answers for the address, too, the one that leaves it included.
+func (e *Elector) hasOtherOwner(a *address, now time.Time) bool {
 	p, _ := e.owner(a, now)
 	return p != nil
 }

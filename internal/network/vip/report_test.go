@@ -12,8 +12,8 @@ import (
 
 func largestReport() *Report {
 	return &Report{
-		Run: 1 << 61, Seq: 1 << 61, Upgrading: true, Addresses: slices.Repeat([]AddressReport{{addressID(ip1), servesNothing, CutOff}}, MaxAddresses),
-		Asked: make([]ServiceID, maxAsked), Reached: make([]ServiceID, maxReached), Hosts: slices.Repeat([]netip.Addr{ip6}, maxHosts),
+		Epoch: 1 << 61, Seq: 1 << 61, Upgrading: true, Addresses: slices.Repeat([]AddressReport{{addressID(ip1), servesNothing, CutOff}}, MaxAddresses),
+		Requested: make([]ServiceID, maxRequested), Reached: make([]ServiceID, maxReached), Hosts: slices.Repeat([]netip.Addr{ip6}, maxHosts),
 	}
 }
 
@@ -24,7 +24,7 @@ func TestReportFitsIntoAPacket(t *testing.T) {
 	if got, err := DecodeReport(b); len(b) > room || err != nil || !reflect.DeepEqual(got, r) {
 		t.Errorf("%d bytes, %v: got %+v, want %+v", len(b), err, got, r)
 	}
-	if _, err := Decode(b); err == nil {
+	if _, err := DecodeHeartbeat(b); err == nil {
 		t.Error("earlier releases would take a report for a standing")
 	}
 	for n := range b {
@@ -36,7 +36,7 @@ func TestReportFitsIntoAPacket(t *testing.T) {
 
 func FuzzDecodeReport(f *testing.F) {
 	f.Add(largestReport().Encode())
-	f.Add((&Report{Run: 1, Seq: 1}).Encode())
+	f.Add((&Report{Epoch: 1, Seq: 1}).Encode())
 	f.Fuzz(func(t *testing.T, b []byte) {
 		r, err := DecodeReport(b)
 		if err != nil {
@@ -49,14 +49,14 @@ func FuzzDecodeReport(f *testing.F) {
 		e := NewElector("a", 1, now)
 		e.Set([]Address{{IP: ip1}}, now)
 		e.ReceiveReport("b", r, now)
-		e.Receive("b", &Standing{Run: r.Run, Ready: true, Claims: []Claim{{IP: ip1, Role: Standby}}}, now)
+		e.Receive("b", &Heartbeat{Epoch: r.Epoch, Ready: true, Claims: []Claim{{IP: ip1, Role: Standby}}}, now)
 		candidates(network{own: []netip.Prefix{netip.PrefixFrom(ip2, 24)}}, e.proposals(now))
-		e.Questions(now)
+		e.ProbeRequests(now)
 	})
 }
 
-// FuzzSighting reads any frame as ARP and as neighbour discovery. A sighting has either no mark or a valid one.
-func FuzzSighting(f *testing.F) {
+// FuzzObservation reads any frame as ARP and as neighbour discovery. A sighting has either no mark or a valid one.
+func FuzzObservation(f *testing.F) {
 	mark := newMark(ownerMark, 2, 3)
 	solicitation, err := ndp.MarshalMessage(&ndp.NeighborSolicitation{
 		TargetAddress: ip6, Options: []ndp.Option{&ndp.RawOption{Type: markOption, Length: 1, Value: mark[:]}},
@@ -67,11 +67,11 @@ func FuzzSighting(f *testing.F) {
 	f.Add(solicitation)
 	f.Add(slices.Concat(make([]byte, 12), []byte{8, 6, 0, 1, 8, 0, 6, 4, 0, 1}, make([]byte, 10), mark[:], ip1.AsSlice()))
 	f.Fuzz(func(t *testing.T, b []byte) {
-		s, ok := sightingOfARP(b)
+		s, ok := parseARP(b)
 		if m, err := ndp.ParseMessage(b); err == nil {
-			s, ok = sightingOfNDP(m)
+			s, ok = parseNDP(m)
 		}
-		if ok && s.Mark != (hardware{}) && kindOf(s.Mark) == 0 {
+		if ok && s.Mark != (macAddr{}) && markKind(s.Mark) == 0 {
 			t.Errorf("%+v", s)
 		}
 	})

@@ -19,9 +19,9 @@ import (
 
 const (
 	// A question is repeated, in case it gets lost. Neighbours answer within a millisecond.
-	askRepeat  = 40 * time.Millisecond
-	askTimes   = 3
-	askTimeout = askTimes * askRepeat
+	queryRetry    = 40 * time.Millisecond
+	queryAttempts = 3
+	queryTimeout  = queryAttempts * queryRetry
 
 	protocolARP = 0x0806
 	// markOption is the option of neighbour discovery that carries a mark. RFC 4727 reserves it for experiments.
@@ -31,8 +31,8 @@ const (
 // segment is the network of one interface, with raw sockets for ARP and neighbour discovery.
 type segment struct {
 	net.Interface
-	hardware net.HardwareAddr
-	sighted  func(Sighting) // must not block
+	mac     net.HardwareAddr
+	observe func(Observation) // must not block
 
 	mu      sync.Mutex
 	arp     net.PacketConn // nil = not open
@@ -41,8 +41,8 @@ type segment struct {
 	readers sync.WaitGroup
 }
 
-func newSegment(i net.Interface, sighted func(Sighting)) *segment {
-	return &segment{Interface: i, hardware: i.HardwareAddr, sighted: sighted, waiting: make(map[netip.Addr]chan struct{})}
+func newSegment(i net.Interface, observe func(Observation)) *segment {
+	return &segment{Interface: i, mac: i.HardwareAddr, observe: observe, waiting: make(map[netip.Addr]chan struct{})}
 }
 
 // openARP opens the socket for ARP, if that has not been done.
@@ -54,7 +54,7 @@ func (s *segment) openARP() (net.PacketConn, error) {
 	}
 	conn, err := packet.Listen(&s.Interface, packet.Raw, protocolARP, nil)
 	if err != nil {
-		return nil, fmt.Errorf("open a raw socket: %w", explain(err))
+		return nil, fmt.Errorf("open a raw socket: %w", explainEPERM(err))
 	}
 	s.arp = conn
 	s.readers.Go(func() { s.readARP(conn) })
@@ -72,15 +72,15 @@ func (s *segment) openNDP() (*ndp.Conn, error) {
 	at.Name = strconv.Itoa(at.Index) // by its name, package net would find an interface of the same name that was deleted up to a minute ago
 	conn, _, err := ndp.Listen(&at, ndp.LinkLocal)
 	if err != nil {
-		return nil, fmt.Errorf("open a socket for neighbour discovery: %w", explain(err))
+		return nil, fmt.Errorf("open a socket for neighbour discovery: %w", explainEPERM(err))
 	}
 	s.ndp = conn
 	s.readers.Go(func() { s.readNDP(conn) })
 	return conn, nil
 }
 
-// ask reports whether another host answers for an address.
-func (s *segment) ask(ip netip.Addr, mark hardware) (bool, error) {
+// query reports whether another host answers for an address.
+func (s *segment) query(ip netip.Addr, mark macAddr) (bool, error) {
 	answer := make(chan struct{}, 1)
 	s.mu.Lock()
 	s.waiting[ip] = answer
@@ -90,27 +90,27 @@ func (s *segment) ask(ip netip.Addr, mark hardware) (bool, error) {
 		defer s.mu.Unlock()
 		delete(s.waiting, ip)
 	}()
-	again := time.NewTicker(askRepeat)
-	defer again.Stop()
-	for unanswered := 0; unanswered < askTimes; {
-		if err := s.question(ip, mark); err != nil {
+	retry := time.NewTicker(queryRetry)
+	defer retry.Stop()
+	for unanswered := 0; unanswered < queryAttempts; {
+		if err := s.sendQuery(ip, mark); err != nil {
 			return false, err
 		}
-		asked := time.Now()
+		sent := time.Now()
 		select {
 		case <-answer:
 			return true, nil
-		case <-again.C:
+		case <-retry.C:
 		}
-		if time.Since(asked) < 2*askRepeat { // else this process was busy, and may not have read the answer
+		if time.Since(sent) < 2*queryRetry { // else this process was busy, and may not have read the answer
 			unanswered++
 		}
 	}
 	return false, nil
 }
 
-// question asks who has an address, without naming one of this host, which would change what neighbours know. The mark may be zero.
-func (s *segment) question(ip netip.Addr, mark hardware) error {
+// sendQuery asks who has an address, without naming one of this host, which would change what neighbours know. The mark may be zero.
+func (s *segment) sendQuery(ip netip.Addr, mark macAddr) error {
 	if ip.Is4() {
 		return s.sendARP(arp.OperationRequest, netip.IPv4Unspecified(), mark[:], ip)
 	}
@@ -122,8 +122,8 @@ func (s *segment) question(ip netip.Addr, mark hardware) error {
 	if err != nil {
 		return err
 	}
-	options := []ndp.Option{&ndp.LinkLayerAddress{Direction: ndp.Source, Addr: s.hardware}}
-	if mark != (hardware{}) {
+	options := []ndp.Option{&ndp.LinkLayerAddress{Direction: ndp.Source, Addr: s.mac}}
+	if mark != (macAddr{}) {
 		options = append(options, &ndp.RawOption{Type: markOption, Length: 1, Value: mark[:]})
 	}
 	return conn.WriteTo(&ndp.NeighborSolicitation{TargetAddress: ip, Options: options}, nil, group)
@@ -141,7 +141,7 @@ func (s *segment) announce(ip netip.Addr) error {
 	}
 	return conn.WriteTo(&ndp.NeighborAdvertisement{
 		Router: s.forwards(), Override: true, TargetAddress: ip,
-		Options: []ndp.Option{&ndp.LinkLayerAddress{Direction: ndp.Target, Addr: s.hardware}},
+		Options: []ndp.Option{&ndp.LinkLayerAddress{Direction: ndp.Target, Addr: s.mac}},
 	}, nil, netip.IPv6LinkLocalAllNodes())
 }
 
@@ -156,7 +156,7 @@ func (s *segment) sendARP(what arp.Operation, from netip.Addr, to net.HardwareAd
 	if err != nil {
 		return err
 	}
-	p, err := arp.NewPacket(what, s.hardware, from, to, ip)
+	p, err := arp.NewPacket(what, s.mac, from, to, ip)
 	if err != nil {
 		return err
 	}
@@ -164,7 +164,7 @@ func (s *segment) sendARP(what arp.Operation, from netip.Addr, to net.HardwareAd
 	if err != nil {
 		return err
 	}
-	frame, err := (&ethernet.Frame{Destination: ethernet.Broadcast, Source: s.hardware, EtherType: ethernet.EtherTypeARP, Payload: payload}).MarshalBinary()
+	frame, err := (&ethernet.Frame{Destination: ethernet.Broadcast, Source: s.mac, EtherType: ethernet.EtherTypeARP, Payload: payload}).MarshalBinary()
 	if err != nil {
 		return err
 	}
@@ -181,29 +181,29 @@ func (s *segment) readARP(conn net.PacketConn) {
 			s.drop(func() { s.arp = nil }, conn.Close)
 			return
 		}
-		if sighting, ok := sightingOfARP(buf[:n]); ok {
-			s.seen(sighting)
+		if obs, ok := parseARP(buf[:n]); ok {
+			s.handle(obs)
 		}
 	}
 }
 
-// sightingOfARP returns what a frame says about an address. ok is false if that is nothing.
-func sightingOfARP(frame []byte) (s Sighting, ok bool) {
+// parseARP returns what a frame says about an address. ok is false if that is nothing.
+func parseARP(frame []byte) (s Observation, ok bool) {
 	var f ethernet.Frame
 	var p arp.Packet
 	if f.UnmarshalBinary(frame) != nil || p.UnmarshalBinary(f.Payload) != nil {
 		return s, false
 	}
-	s = Sighting{IP: p.SenderIP, From: hardwareOf(p.SenderHardwareAddr)}
+	s = Observation{IP: p.SenderIP, From: macOf(p.SenderHardwareAddr)}
 	if !p.SenderIP.IsUnspecified() {
 		return s, true
 	}
-	s.IP, s.Mark = p.TargetIP, hardwareOf(p.TargetHardwareAddr)
-	return s, kindOf(s.Mark) != 0
+	s.IP, s.Mark = p.TargetIP, macOf(p.TargetHardwareAddr)
+	return s, markKind(s.Mark) != 0
 }
 
-// sightingOfNDP does the same for a message of neighbour discovery.
-func sightingOfNDP(m ndp.Message) (s Sighting, ok bool) {
+// parseNDP does the same for a message of neighbour discovery.
+func parseNDP(m ndp.Message) (s Observation, ok bool) {
 	var options []ndp.Option
 	solicits := false
 	switch m := m.(type) {
@@ -217,14 +217,14 @@ func sightingOfNDP(m ndp.Message) (s Sighting, ok bool) {
 	for _, o := range options {
 		switch o := o.(type) {
 		case *ndp.LinkLayerAddress:
-			s.From = hardwareOf(o.Addr)
+			s.From = macOf(o.Addr)
 		case *ndp.RawOption:
 			if solicits && o.Type == markOption {
-				s.Mark = hardwareOf(o.Value)
+				s.Mark = macOf(o.Value)
 			}
 		}
 	}
-	return s, !solicits || kindOf(s.Mark) != 0
+	return s, !solicits || markKind(s.Mark) != 0
 }
 
 // readNDP reads until the socket is closed.
@@ -235,8 +235,8 @@ func (s *segment) readNDP(conn *ndp.Conn) {
 			s.drop(func() { s.ndp = nil }, conn.Close)
 			return
 		}
-		if sighting, ok := sightingOfNDP(m); ok {
-			s.seen(sighting)
+		if obs, ok := parseNDP(m); ok {
+			s.handle(obs)
 		}
 	}
 }
@@ -249,21 +249,21 @@ func (s *segment) drop(forget func(), closeIt func() error) {
 	_ = closeIt() // it has failed already
 }
 
-// seen handles a packet about an address.
-func (s *segment) seen(sighting Sighting) {
-	order := bytes.Compare(s.hardware, sighting.From[:])
+// handle handles a packet about an address.
+func (s *segment) handle(obs Observation) {
+	order := bytes.Compare(s.mac, obs.From[:])
 	if order == 0 {
 		return
 	}
-	sighting.Higher = order > 0
-	s.sighted(sighting)
-	if sighting.Mark != (hardware{}) {
+	obs.Higher = order > 0
+	s.observe(obs)
+	if obs.Mark != (macAddr{}) {
 		return
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	select {
-	case s.waiting[sighting.IP] <- struct{}{}:
+	case s.waiting[obs.IP] <- struct{}{}:
 	default:
 	}
 }

@@ -21,8 +21,8 @@ const (
 	ProbeInterval = 500 * time.Millisecond
 	// proofDelay gives the other node time to probe again and to report the result.
 	proofDelay = 3 * ProbeInterval
-	// askTurn is how long a node asks for the same services if it has more outages than fit into a report.
-	askTurn = 2 * time.Second
+	// requestRotation is how long a node asks for the same services if it has more outages than fit into a report.
+	requestRotation = 2 * time.Second
 )
 
 // ServiceID stands for a service in a Report.
@@ -106,39 +106,39 @@ type disputeKey struct {
 // compareServices advances the disputes, and notes what this node asks and is asked.
 func (e *Elector) compareServices(now time.Time) {
 	outages := e.outages()
-	disputes, askedSince := make(map[disputeKey]dispute), make(map[ServiceID]time.Time)
-	var asked []ServiceID
+	disputes, requestedSince := make(map[disputeKey]dispute), make(map[ServiceID]time.Time)
+	var requested []ServiceID
 	for name, r := range e.reports {
 		if !r.fresh(now) {
 			continue
 		}
-		for _, id := range r.Asked {
-			if askedSince[id] = e.askedSince[id]; askedSince[id].IsZero() {
-				askedSince[id] = now
+		for _, id := range r.Requested {
+			if requestedSince[id] = e.requestedSince[id]; requestedSince[id].IsZero() {
+				requestedSince[id] = now
 			}
 		}
 		for _, id := range r.Reached {
 			if failed, ok := outages[id]; ok {
 				key := disputeKey{name, id}
 				disputes[key] = e.disputes[key].next(failed, now)
-				asked = append(asked, id)
+				requested = append(requested, id)
 			}
 		}
 	}
 	// Disputed services keep their place in the report. The others take turns.
-	slices.Sort(asked)
-	asked = slices.Compact(asked)
+	slices.Sort(requested)
+	requested = slices.Compact(requested)
 	var rest []ServiceID
 	for id := range outages {
-		if _, disputed := slices.BinarySearch(asked, id); !disputed {
+		if _, disputed := slices.BinarySearch(requested, id); !disputed {
 			rest = append(rest, id)
 		}
 	}
 	if slices.Sort(rest); len(rest) > 0 {
-		first := int(now.UnixNano() / int64(askTurn) * maxAsked % int64(len(rest)))
-		asked = slices.Concat(asked, rest[first:], rest[:first])
+		first := int(now.UnixNano() / int64(requestRotation) * maxRequested % int64(len(rest)))
+		requested = slices.Concat(requested, rest[first:], rest[:first])
 	}
-	e.disputes, e.askedSince, e.asked = disputes, askedSince, asked[:min(len(asked), maxAsked)]
+	e.disputes, e.requestedSince, e.requested = disputes, requestedSince, requested[:min(len(requested), maxRequested)]
 }
 
 // outages returns Outage.Failed of the missing services that clients come to this node for.
@@ -149,7 +149,7 @@ func (e *Elector) outages() map[ServiceID]time.Time {
 			all[o.ID] = o.Failed
 		}
 	}
-	if s := e.fit.Services; s != nil {
+	if s := e.status.Services; s != nil {
 		add(s.Announced)
 	}
 	for _, a := range e.addrs {
@@ -160,16 +160,16 @@ func (e *Elector) outages() map[ServiceID]time.Time {
 	return all
 }
 
-// Questions returns what has to be probed.
-func (e *Elector) Questions(now time.Time) *Questions {
-	q := &Questions{Asked: e.askedSince, Disputed: map[ServiceID]bool{}, Wanted: map[netip.Addr]time.Time{}, Held: map[netip.Addr]bool{}}
+// ProbeRequests returns what has to be probed.
+func (e *Elector) ProbeRequests(now time.Time) *Questions {
+	q := &Questions{Asked: e.requestedSince, Disputed: map[ServiceID]bool{}, Wanted: map[netip.Addr]time.Time{}, Held: map[netip.Addr]bool{}}
 	for key, d := range e.disputes {
 		q.Disputed[key.service] = q.Disputed[key.service] || d.proven(now)
 	}
 	for _, a := range e.addrs {
 		q.Held[a.IP] = a.role != Standby
-		if !a.free.IsZero() {
-			q.Wanted[a.IP] = a.free
+		if !a.wantedSince.IsZero() {
+			q.Wanted[a.IP] = a.wantedSince
 		}
 		if !a.bid.reached.IsZero() {
 			for _, o := range a.coverage.Missing {

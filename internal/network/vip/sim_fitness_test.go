@@ -48,7 +48,7 @@ func (v *simService) probe(s *sim, n *simNode, urgent bool) {
 
 // measure returns what a node can serve. All services are behind all addresses.
 func (s *sim) measure(n *simNode) *Services {
-	q, out := n.Questions(s.now), &Services{Behind: map[netip.Addr]Coverage{}}
+	q, out := n.ProbeRequests(s.now), &Services{Behind: map[netip.Addr]Coverage{}}
 	var c Coverage
 	for _, v := range n.services {
 		id := IDOfService(v.name)
@@ -166,12 +166,12 @@ func TestFailoverAvoidsUnfitNodes(t *testing.T) {
 	s.node("lb-3").contact = CutOff
 	s.run(5*time.Second, nil)
 	s.node("lb-1").gone, s.moves = true, 0
-	s.run(2*returnAfter, nil)
+	s.run(2*preemptDelay, nil)
 	if got := s.settled()[0]; got != "lb-4" || s.moves != 1 {
 		t.Errorf("%s has the address after %d moves, want lb-4", got, s.moves)
 	}
 	clear(s.node("lb-2").blind)
-	s.run(2*returnAfter, nil)
+	s.run(2*preemptDelay, nil)
 	if got := s.settled()[0]; got != "lb-2" {
 		t.Errorf("%s has the address, want lb-2, which has recovered", got)
 	}
@@ -180,7 +180,7 @@ func TestFailoverAvoidsUnfitNodes(t *testing.T) {
 // TestManyOutages checks that an outage is asked for although more services are down everywhere than fit into a report.
 func TestManyOutages(t *testing.T) {
 	s, owner := started(t, 1, 2)
-	for i := range 3 * maxAsked {
+	for i := range 3 * maxRequested {
 		name := fmt.Sprint("stopped-", i)
 		s.down[name] = true
 		for _, n := range s.nodes {
@@ -199,7 +199,7 @@ func TestCutOffOwner(t *testing.T) {
 		s, owner := started(t, seed, 2+int(seed%4))
 		// The witness restarts. The owner is the first to notice its failure and the last to notice its return.
 		for _, step := range []struct {
-			owner, others Contact
+			owner, others Connectivity
 			lasts         time.Duration
 		}{
 			{CutOff, Connected, 400 * time.Millisecond}, {CutOff, CutOff, 5 * time.Second},
@@ -249,14 +249,14 @@ func TestHealBehindFirewall(t *testing.T) {
 func TestUnmarkedConflict(t *testing.T) {
 	s, owner := started(t, 1, 2)
 	s.foreign = true
-	owner.Sighted(Sighting{IP: ip1}, s.now)
+	owner.Observe(Observation{IP: ip1}, s.now)
 	s.run(5*time.Second, nil)
 	if len(s.events) != 1 || s.events[0].Kind != Duplicate {
 		t.Errorf("with all nodes heard: %+v, want one report", s.events)
 	}
 	s.foreign, s.firewalled = false, true
 	s.run(3*time.Second, nil)
-	owner.Sighted(Sighting{IP: ip1}, s.now)
+	owner.Observe(Observation{IP: ip1}, s.now)
 	if s.run(time.Second, nil); !owner.Has(ip1) {
 		t.Error("a single packet has moved the address")
 	}
@@ -268,17 +268,17 @@ func TestUnmarkedConflict(t *testing.T) {
 
 // upgrade replaces the process of a node. The new one starts after a pause, with memos unless the old one is of an earlier release.
 func (s *sim) upgrade(n *simNode, pause time.Duration, withMemos bool) {
-	a, memo, left := n.find(ip1), Memo{IP: ip1}, leftNothing
+	a, memo, left := n.find(ip1), Memo{IP: ip1}, stateNone
 	if withMemos {
-		memo = n.Memos()[0]
+		memo = n.ExportState()[0]
 	}
 	switch {
-	case a.former != "":
-		left = leftForwarding
+	case a.previous != "":
+		left = stateForwarding
 	case a.role != Standby:
-		left = leftOwned
-	case !a.retired.IsZero():
-		left = leftRetired
+		left = stateOwned
+	case !a.drainStart.IsZero():
+		left = stateDraining
 	}
 	for range 3 {
 		r := n.Report()
@@ -293,11 +293,11 @@ func (s *sim) upgrade(n *simNode, pause time.Duration, withMemos bool) {
 	leases := n.leases
 	s.start(n)
 	n.leases = leases
-	n.SetFitness(Fitness{Ready: true})
+	n.SetEligibility(Fitness{Ready: true})
 	n.SetUsable(ip1, true)
-	n.SetHardware(ip1, n.at)
+	n.SetMAC(ip1, n.at)
 	n.adopt(memo, left, s.now)
-	s.follow(n)
+	s.apply(n)
 }
 
 // TestUpgradeChangesNothing upgrades all nodes in turn, right after an operator has moved the address.
@@ -310,17 +310,17 @@ func TestUpgradeChangesNothing(t *testing.T) {
 			t.Fatal(err)
 		}
 		s.run(time.Second, nil)
-		place, moved := next.Places(s.now)[0], s.now
+		place, moved := next.Assignments(s.now)[0], s.now
 		s.events = nil
 		for _, n := range s.nodes {
 			s.upgrade(n, time.Duration(s.rng.IntN(3000))*time.Millisecond, n == next || seed%2 == 0)
 			s.run(2*time.Second, nil)
 		}
-		if !former.Has(ip1) || next.find(ip1).former != former.name {
+		if !former.Has(ip1) || next.find(ip1).previous != former.name {
 			t.Errorf("seed %d: the connections at the former node have ended after %s", seed, s.now.Sub(moved))
 		}
-		s.run(servesFormer+returnAfter, nil)
-		if got := next.Places(s.now)[0]; got != place || len(s.events) > 0 || former.Has(ip1) {
+		s.run(drainTimeout+preemptDelay, nil)
+		if got := next.Assignments(s.now)[0]; got != place || len(s.events) > 0 || former.Has(ip1) {
 			t.Errorf("seed %d: %+v, want %+v; events %+v", seed, got, place, s.events)
 		}
 	}
@@ -351,16 +351,16 @@ func TestEarlierRelease(t *testing.T) {
 		e.Set([]Address{{IP: ip1}}, now)
 		e.SetUsable(ip1, true)
 		services := &Services{Behind: map[netip.Addr]Coverage{ip1: tt.coverage}, Share: tt.share, Interval: 2 * time.Second}
-		e.SetFitness(Fitness{Ready: true, Services: services})
+		e.SetEligibility(Fitness{Ready: true, Services: services})
 		if tt.role == Standby {
-			e.adopt(Memo{IP: ip1}, leftOwned, now)
+			e.adopt(Memo{IP: ip1}, stateOwned, now)
 		}
 		poor, leaves := false, false
-		for seq := range uint64(tt.lasts / BeatInterval) {
-			now = now.Add(BeatInterval)
+		for seq := range uint64(tt.lasts / HeartbeatInterval) {
+			now = now.Add(HeartbeatInterval)
 			e.Renewed(ip1, now)
-			e.Receive("old", &Standing{Run: 1, Seq: seq + 1, Ready: true, Health: tt.health, Claims: []Claim{{IP: ip1, Role: tt.role}}}, now)
-			s := e.Standing(now)
+			e.Receive("old", &Heartbeat{Epoch: 1, Seq: seq + 1, Ready: true, Health: tt.health, Claims: []Claim{{IP: ip1, Role: tt.role}}}, now)
+			s := e.Heartbeat(now)
 			poor = poor || tt.health < 500 && s.Health >= 500 && s.Health >= 2*tt.health
 			leaves = leaves || s.Claims[0].Role == Leaving
 		}

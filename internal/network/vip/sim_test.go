@@ -41,19 +41,19 @@ type simNode struct {
 	paused bool
 	fit    Fitness
 	usable bool
-	at     hardware
+	at     macAddr
 	leases map[netip.Addr]time.Time // until when the kernel has an address
 	sent   time.Time
-	asks   []simAsk
+	asks   []simQuery
 
 	apart     bool // its port in the network of the addresses passes no frames
-	contact   Contact
+	contact   Connectivity
 	blind     map[string]bool // services that it alone does not reach
 	services  []*simService
 	announced time.Time
 }
 
-type simAsk struct {
+type simQuery struct {
 	ip  netip.Addr
 	due time.Time
 }
@@ -72,7 +72,7 @@ func newSim(t *testing.T, seed uint64, nodes int, addrs ...Address) *sim {
 	for i := range nodes {
 		n := &simNode{name: fmt.Sprintf("lb-%d", i+1), fit: Fitness{Ready: true}, usable: true, blind: make(map[string]bool)}
 		if seed%2 == 1 { // else connections end with a move
-			n.at = hardware{byte(i + 1)}
+			n.at = macAddr{byte(i + 1)}
 		}
 		s.nodes = append(s.nodes, n)
 		s.start(n)
@@ -124,12 +124,12 @@ func (s *sim) deliver() {
 			}
 			to.ReceiveReport(d.from, report, s.now)
 		default:
-			standing, err := Decode(d.standing)
+			standing, err := DecodeHeartbeat(d.standing)
 			if err != nil {
 				s.t.Fatal(err)
 			}
 			to.Receive(d.from, standing, s.now)
-			s.follow(to)
+			s.apply(to)
 		}
 	}
 }
@@ -137,19 +137,19 @@ func (s *sim) deliver() {
 func (s *sim) tick(n *simNode) {
 	for _, a := range s.addrs {
 		n.SetUsable(a.IP, n.usable)
-		n.SetHardware(a.IP, n.at)
-		n.SetContact(a.IP, n.contact)
+		n.SetMAC(a.IP, n.at)
+		n.SetConnectivity(a.IP, n.contact)
 	}
 	n.fit.Services = s.measure(n)
-	n.SetFitness(n.fit)
+	n.SetEligibility(n.fit)
 	for _, a := range slices.Clone(n.asks) {
 		if !a.due.After(s.now) {
 			n.asks = n.asks[1:]
-			n.Answered(a.ip, s.answers(n, a.ip), true, s.now)
+			n.QueryDone(a.ip, s.answers(n, a.ip), true, s.now)
 		}
 	}
 	n.Tick(s.now)
-	s.follow(n)
+	s.apply(n)
 }
 
 // answers reports whether another host answers for an address.
@@ -168,33 +168,33 @@ func (s *sim) probe(n *simNode, a Action) {
 		if !s.adjacent(n, o) {
 			continue
 		}
-		if !o.dead && !o.paused && a.Other != (hardware{}) {
-			o.Sighted(Sighting{IP: a.IP, Mark: a.Other, Higher: o.name > n.name}, s.now)
+		if !o.dead && !o.paused && a.MAC != (macAddr{}) {
+			o.Observe(Observation{IP: a.IP, Mark: a.MAC, Higher: o.name > n.name}, s.now)
 		}
 		if o.leases[a.IP].After(s.now) {
-			n.Sighted(Sighting{IP: a.IP, Higher: n.name > o.name}, s.now)
+			n.Observe(Observation{IP: a.IP, Higher: n.name > o.name}, s.now)
 		}
 	}
 	if s.foreign {
-		n.Sighted(Sighting{IP: a.IP}, s.now)
+		n.Observe(Observation{IP: a.IP}, s.now)
 	}
 }
 
-func (s *sim) follow(n *simNode) {
-	actions, events, news := n.Elector.Take()
+func (s *sim) apply(n *simNode) {
+	actions, events, news := n.Elector.Flush()
 	for _, a := range actions {
-		switch a.Do {
+		switch a.Kind {
 		case Take, Renew:
 			if n.find(a.IP).role != Standby { // else it does not answer for it
 				n.leases[a.IP] = s.now.Add(Lease)
 			}
 			n.Renewed(a.IP, s.now)
-		case Release, Yield, Retire:
+		case Release, Yield, Drain:
 			delete(n.leases, a.IP)
-		case CheckStrays:
-			n.Strays(a.IP, !s.blocked, s.now)
-		case Ask:
-			n.asks = append(n.asks, simAsk{a.IP, s.now.Add(askTimeout)})
+		case CheckForwarding:
+			n.ForwardingChecked(a.IP, !s.blocked, s.now)
+		case Query:
+			n.asks = append(n.asks, simQuery{a.IP, s.now.Add(queryTimeout)})
 			s.probe(n, a)
 		case Probe:
 			s.probe(n, a)
@@ -211,10 +211,10 @@ func (s *sim) follow(n *simNode) {
 			s.t.Logf("%s %s: %s %d %s %s", s.now.Format("05.00"), n.name, e.IP, e.Kind, e.Node, e.Why)
 		}
 	}
-	if news || s.now.Sub(n.sent) >= BeatInterval {
+	if news || s.now.Sub(n.sent) >= HeartbeatInterval {
 		n.sent = s.now
 		s.send(n, n.Report().Encode())
-		s.send(n, n.Standing(s.now).Encode())
+		s.send(n, n.Heartbeat(s.now).Encode())
 	}
 }
 
@@ -320,7 +320,7 @@ func TestPreferredNode(t *testing.T) {
 		t.Fatal(got)
 	}
 	s.start(s.node("lb-3"))
-	none, _ := s.outage(ip1, returnAfter+5*time.Second)
+	none, _ := s.outage(ip1, preemptDelay+5*time.Second)
 	if got := s.settled(); got[0] != "lb-3" || got[1] == "lb-3" || none > 0 {
 		t.Errorf("after the return: %s, without owner for %s; only the address with preempt returns", got, none)
 	}
@@ -372,7 +372,7 @@ func TestPlannedMoveHasNoGap(t *testing.T) {
 		if got := s.settled()[0]; got == old.name || none > 0 {
 			t.Errorf("seed %d: %s has it, no owner for %s", seed, got, none)
 		}
-		between(t, "overlap", several, 0, 4*BeatInterval)
+		between(t, "overlap", several, 0, 4*HeartbeatInterval)
 	}
 }
 
@@ -383,10 +383,10 @@ func TestConnectionsOutlastMove(t *testing.T) {
 		change      func(s *sim, former, next *simNode)
 		least, most time.Duration
 	}{
-		{"all is well", func(*sim, *simNode, *simNode) {}, servesFormer, servesFormer + time.Second},
+		{"all is well", func(*sim, *simNode, *simNode) {}, drainTimeout, drainTimeout + time.Second},
 		{"the network drops packets", func(s *sim, _, _ *simNode) { s.blocked = true }, 0, 3 * time.Second},
 		{"the next node is off", func(_ *sim, _, next *simNode) { next.gone = true }, 0, 2 * time.Second},
-		{"it stops", func(s *sim, former, _ *simNode) { former.ReleaseAll("stop", s.now); s.follow(former) }, 0, time.Second},
+		{"it stops", func(s *sim, former, _ *simNode) { former.ReleaseAll("stop", s.now); s.apply(former) }, 0, time.Second},
 	} {
 		s := newSim(t, 1, 3, Address{IP: ip1})
 		s.run(3*time.Second, nil)
@@ -398,16 +398,16 @@ func TestConnectionsOutlastMove(t *testing.T) {
 			t.Fatal(err)
 		}
 		s.run(time.Second, nil)
-		if !former.Has(ip1) || next.find(ip1).former != former.name {
+		if !former.Has(ip1) || next.find(ip1).previous != former.name {
 			t.Fatalf("%s: connections have not outlasted the move", tt.name)
 		}
 		began := s.now
 		tt.change(s, former, next)
-		for !former.find(ip1).retired.IsZero() && s.now.Sub(began) < 2*servesFormer {
+		for !former.find(ip1).drainStart.IsZero() && s.now.Sub(began) < 2*drainTimeout {
 			s.run(simStep, nil)
 		}
 		between(t, tt.name, s.now.Sub(began)+time.Second, tt.least, tt.most+time.Second)
-		if s.run(time.Second, nil); next.find(ip1).former != "" && !next.gone {
+		if s.run(time.Second, nil); next.find(ip1).previous != "" && !next.gone {
 			t.Errorf("%s: packets still go to the former node", tt.name)
 		}
 	}
@@ -420,7 +420,7 @@ func TestOperatorMoves(t *testing.T) {
 		if err := s.node("lb-3").Move(ip1, to, s.now); err != nil {
 			t.Fatal(err)
 		}
-		none, _ := s.outage(ip1, returnAfter+5*time.Second)
+		none, _ := s.outage(ip1, preemptDelay+5*time.Second)
 		if got := s.settled()[0]; got != to || none > 0 {
 			t.Errorf("%s has it, want %s; no owner for %s", got, to, none)
 		}
@@ -440,8 +440,8 @@ func TestAddressesTogether(t *testing.T) {
 	s := newSim(t, 1, 2, Address{IP: ip1, With: []netip.Addr{ip2}})
 	s.run(3*time.Second, nil)
 	old := s.node(s.settled()[0])
-	want := []Place{{ip1, old.name, old.Places(s.now)[0].Since}, {ip2, old.name, old.Places(s.now)[0].Since}}
-	if got := old.Places(s.now); !slices.Equal(got, want) {
+	want := []Place{{ip1, old.name, old.Assignments(s.now)[0].Since}, {ip2, old.name, old.Assignments(s.now)[0].Since}}
+	if got := old.Assignments(s.now); !slices.Equal(got, want) {
 		t.Errorf("places %v, want %v", got, want)
 	}
 	other := s.nodes[0]
@@ -456,10 +456,10 @@ func TestAddressesTogether(t *testing.T) {
 		t.Errorf("%s has the address, want %s", got, other.name)
 	}
 	other.Set([]Address{{IP: ip1, With: []netip.Addr{ip6}}}, s.now)
-	actions, _, _ := other.Elector.Take()
+	actions, _, _ := other.Elector.Flush()
 	var did []string
 	for _, a := range actions {
-		did = append(did, fmt.Sprint(a.Do, a.IP, a.With))
+		did = append(did, fmt.Sprint(a.Kind, a.IP, a.With))
 	}
 	if got, want := strings.Join(did, ", "), fmt.Sprintf("%d %s [], %d %s [%s]", Release, ip2, Renew, ip1, ip6); got != want {
 		t.Errorf("after the change: %s, want %s", got, want)
@@ -492,13 +492,13 @@ func TestWitness(t *testing.T) {
 		s.run(3*time.Second, nil)
 		alone, other := s.nodes[seed%2], s.nodes[1-seed%2]
 		s.split(alone.name)
-		alone.SetWitnessed(false)
+		alone.SetWitnessReachable(false)
 		s.run(3*time.Second, nil)
 		if got := s.settled()[0]; got != other.name {
 			t.Errorf("seed %d: %s has the address, want %s", seed, got, other.name)
 		}
 		clear(s.cut)
-		alone.SetWitnessed(true)
+		alone.SetWitnessReachable(true)
 		if none, several := s.outage(ip1, 3*time.Second); none > 0 || several > 0 {
 			t.Errorf("seed %d: after the heal no owner for %s, several for %s", seed, none, several)
 		}
@@ -566,7 +566,7 @@ func TestAnyFaults(t *testing.T) {
 		}
 		s.run(4*time.Second, nil)
 		none, several := s.outage(ip1, 2*time.Second) // a preferred node may be due to get it back
-		if none > 0 || several > 2*BeatInterval {
+		if none > 0 || several > 2*HeartbeatInterval {
 			t.Errorf("seed %d: restless: no owner for %s, several for %s", seed, none, several)
 		}
 		s.run(successorTimeout, nil)
@@ -579,16 +579,16 @@ func TestAddressInUse(t *testing.T) {
 	now := time.Unix(1e9, 0)
 	e := NewElector("lb-1", 1, now)
 	e.Set([]Address{{IP: ip1}}, now)
-	e.SetFitness(Fitness{Ready: true})
+	e.SetEligibility(Fitness{Ready: true})
 	e.SetUsable(ip1, true)
 	var all []Event
 	for range 1000 {
 		now = now.Add(2 * simStep)
 		e.Tick(now)
-		actions, events, _ := e.Take()
+		actions, events, _ := e.Flush()
 		all = append(all, events...)
-		if slices.ContainsFunc(actions, func(a Action) bool { return a.Do == Ask }) {
-			e.Answered(ip1, true, true, now)
+		if slices.ContainsFunc(actions, func(a Action) bool { return a.Kind == Query }) {
+			e.QueryDone(ip1, true, true, now)
 		}
 	}
 	if len(all) != 1 || all[0].Kind != InUse || e.Has(ip1) {

@@ -12,20 +12,20 @@ import (
 const (
 	// MaxAddresses is how many virtual addresses a cluster may have: a Standing has to fit into one packet.
 	MaxAddresses = 24
-	// maxHeard is how many nodes a Standing names.
-	maxHeard = 24
-	// maxKept is how many addresses it names whose connections the node keeps.
-	maxKept = 12
+	// maxPeers is how many nodes a Standing names.
+	maxPeers = 24
+	// maxDrains is how many addresses it names whose connections the node keeps.
+	maxDrains = 12
 
-	standingFormat = 1
+	heartbeatFormat = 1
 )
 
 // Role is what a node is to an address.
 type Role byte
 
 const (
-	// Unable nodes lack the interface, or it is down.
-	Unable Role = iota
+	// Unavailable nodes lack the interface, or it is down.
+	Unavailable Role = iota
 	// Standby nodes could take the address.
 	Standby
 	// Owner is the node that has the address.
@@ -43,24 +43,24 @@ func idOf(name string) nodeID {
 	return nodeID(max(h.Sum32(), 1))
 }
 
-// Standing is what a node tells the others.
-type Standing struct {
-	Run    uint64   // of its process; a later one has a higher number
-	Seq    uint64   // counts the standings of a run
-	Ready  bool     // it may have addresses
-	Health uint16   // for nodes of earlier releases; see earlier.go
-	View   uint16   // how many nodes it has heard for a while, itself included
-	Heard  []nodeID // nodes that it hears
-	Claims []Claim  // one for each address in its configuration
-	Wish   Wish     // of an operator at this node
-	Kept   []Kept
+// Heartbeat is what a node tells the others.
+type Heartbeat struct {
+	Epoch  uint64      // of its process; a later one has a higher number
+	Seq    uint64      // counts the standings of a run
+	Ready  bool        // it may have addresses
+	Health uint16      // for nodes of earlier releases; see earlier.go
+	View   uint16      // how many nodes it has heard for a while, itself included
+	Peers  []nodeID    // nodes that it hears
+	Claims []Claim     // one for each address in its configuration
+	Move   MoveRequest // of an operator at this node
+	Drains []DrainInfo
 }
 
-// Kept is about connections that outlast the move of an address. The node that has left or is leaving it says where their packets have to go.
+// DrainInfo is about connections that outlast the move of an address. The node that has left or is leaving it says where their packets have to go.
 // The owner says where it has sent some from.
-type Kept struct {
-	IP netip.Addr
-	At hardware
+type DrainInfo struct {
+	IP  netip.Addr
+	MAC macAddr
 }
 
 // Claim is what a node is to one address.
@@ -73,16 +73,16 @@ type Claim struct {
 	Age  time.Duration // since the owner has the address; whole seconds
 }
 
-// Wish is an order to move an address.
-type Wish struct {
+// MoveRequest is an order to move an address.
+type MoveRequest struct {
 	ID uint32 // 0 = no wish
 	IP netip.Addr
 	To nodeID
 }
 
 // claim returns what the node is to an address. ok is false if its configuration does not have it.
-func (s *Standing) claim(ip netip.Addr) (Claim, bool) {
-	for _, c := range s.Claims {
+func (hb *Heartbeat) claim(ip netip.Addr) (Claim, bool) {
+	for _, c := range hb.Claims {
 		if c.IP == ip {
 			return c, true
 		}
@@ -90,9 +90,9 @@ func (s *Standing) claim(ip netip.Addr) (Claim, bool) {
 	return Claim{}, false
 }
 
-// hears reports whether the node hears another one.
-func (s *Standing) hears(id nodeID) bool {
-	for _, h := range s.Heard {
+// sees reports whether the node hears another one.
+func (hb *Heartbeat) sees(id nodeID) bool {
+	for _, h := range hb.Peers {
 		if h == id {
 			return true
 		}
@@ -100,49 +100,49 @@ func (s *Standing) hears(id nodeID) bool {
 	return false
 }
 
-// keeps returns what the node says in Kept, zero if that is nothing.
-func (s *Standing) keeps(ip netip.Addr) hardware {
-	for _, k := range s.Kept {
+// drainMAC returns what the node says in Kept, zero if that is nothing.
+func (hb *Heartbeat) drainMAC(ip netip.Addr) macAddr {
+	for _, k := range hb.Drains {
 		if k.IP == ip {
-			return k.At
+			return k.MAC
 		}
 	}
-	return hardware{}
+	return macAddr{}
 }
 
 // Encode returns the standing in the form that Decode reads: the format, numbers as varints, and lists after their length. A later
 // release may add bytes at the end.
-func (s *Standing) Encode() []byte {
-	b := binary.AppendUvarint([]byte{standingFormat}, s.Run)
-	b = binary.AppendUvarint(b, s.Seq)
+func (hb *Heartbeat) Encode() []byte {
+	b := binary.AppendUvarint([]byte{heartbeatFormat}, hb.Epoch)
+	b = binary.AppendUvarint(b, hb.Seq)
 	ready := byte(0)
-	if s.Ready {
+	if hb.Ready {
 		ready = 1
 	}
-	b = binary.AppendUvarint(append(b, ready), uint64(s.Health))
-	b = binary.AppendUvarint(b, uint64(s.View))
-	b = append(b, byte(len(s.Heard)))
-	for _, id := range s.Heard {
+	b = binary.AppendUvarint(append(b, ready), uint64(hb.Health))
+	b = binary.AppendUvarint(b, uint64(hb.View))
+	b = append(b, byte(len(hb.Peers)))
+	for _, id := range hb.Peers {
 		b = binary.BigEndian.AppendUint32(b, uint32(id))
 	}
-	b = append(b, byte(len(s.Claims)))
-	for _, c := range s.Claims {
+	b = append(b, byte(len(hb.Claims)))
+	for _, c := range hb.Claims {
 		b = append(appendIP(b, c.IP), byte(c.Role))
 		b = binary.AppendUvarint(b, c.Term)
 		b = binary.BigEndian.AppendUint32(b, uint32(c.Node))
 		b = binary.AppendUvarint(b, uint64(c.Age/time.Second))
 	}
-	b = binary.BigEndian.AppendUint32(b, s.Wish.ID)
-	if s.Wish.ID != 0 {
-		b = binary.BigEndian.AppendUint32(appendIP(b, s.Wish.IP), uint32(s.Wish.To))
+	b = binary.BigEndian.AppendUint32(b, hb.Move.ID)
+	if hb.Move.ID != 0 {
+		b = binary.BigEndian.AppendUint32(appendIP(b, hb.Move.IP), uint32(hb.Move.To))
 	}
-	if len(s.Kept) == 0 {
+	if len(hb.Drains) == 0 {
 		return b // as releases without it
 	}
-	b = append(b, byte(len(s.Kept)))
-	for _, k := range s.Kept {
+	b = append(b, byte(len(hb.Drains)))
+	for _, k := range hb.Drains {
 		// The number of the claim takes less room than the address.
-		b = append(append(b, byte(slices.IndexFunc(s.Claims, func(c Claim) bool { return c.IP == k.IP }))), k.At[:]...)
+		b = append(append(b, byte(slices.IndexFunc(hb.Claims, func(c Claim) bool { return c.IP == k.IP }))), k.MAC[:]...)
 	}
 	return b
 }
@@ -152,42 +152,42 @@ func appendIP(b []byte, ip netip.Addr) []byte {
 	return append(append(b, byte(len(raw))), raw...)
 }
 
-var errStanding = errors.New("malformed standing")
+var errHeartbeat = errors.New("malformed standing")
 
-// Decode reads a standing.
-func Decode(b []byte) (*Standing, error) {
+// DecodeHeartbeat reads a standing.
+func DecodeHeartbeat(b []byte) (*Heartbeat, error) {
 	r := &reader{rest: b}
-	if r.byte() != standingFormat {
-		return nil, errStanding
+	if r.byte() != heartbeatFormat {
+		return nil, errHeartbeat
 	}
-	s := &Standing{Run: r.uvarint(1 << 62), Seq: r.uvarint(1 << 62), Ready: r.byte() == 1, Health: uint16(r.uvarint(1000)), View: uint16(r.uvarint(1 << 15))}
-	for range r.count(maxHeard) {
-		s.Heard = append(s.Heard, r.id())
+	hb := &Heartbeat{Epoch: r.uvarint(1 << 62), Seq: r.uvarint(1 << 62), Ready: r.byte() == 1, Health: uint16(r.uvarint(1000)), View: uint16(r.uvarint(1 << 15))}
+	for range r.count(maxPeers) {
+		hb.Peers = append(hb.Peers, r.id())
 	}
 	for range r.count(MaxAddresses) {
 		c := Claim{IP: r.ip(), Role: Role(r.byte()), Term: r.uvarint(1 << 62), Node: r.id(), Age: time.Duration(r.uvarint(1<<32)) * time.Second}
 		if c.Role > Leaving {
 			r.bad = true
 		}
-		s.Claims = append(s.Claims, c)
+		hb.Claims = append(hb.Claims, c)
 	}
-	if s.Wish.ID = uint32(r.id()); s.Wish.ID != 0 {
-		s.Wish.IP, s.Wish.To = r.ip(), r.id()
+	if hb.Move.ID = uint32(r.id()); hb.Move.ID != 0 {
+		hb.Move.IP, hb.Move.To = r.ip(), r.id()
 	}
 	if !r.bad && len(r.rest) > 0 {
-		for range r.count(maxKept) {
-			claim, at := int(r.byte()), hardware(r.take(len(hardware{})))
-			if claim >= len(s.Claims) {
+		for range r.count(maxDrains) {
+			claim, at := int(r.byte()), macAddr(r.take(len(macAddr{})))
+			if claim >= len(hb.Claims) {
 				r.bad = true
 				break
 			}
-			s.Kept = append(s.Kept, Kept{s.Claims[claim].IP, at})
+			hb.Drains = append(hb.Drains, DrainInfo{hb.Claims[claim].IP, at})
 		}
 	}
 	if r.bad {
-		return nil, errStanding
+		return nil, errHeartbeat
 	}
-	return s, nil
+	return hb, nil
 }
 
 // reader reads from the front of a buffer. After a mistake it returns zero values.

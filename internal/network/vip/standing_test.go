@@ -9,36 +9,36 @@ import (
 )
 
 // largest returns the largest standing.
-func largest() *Standing {
-	s := &Standing{Run: 1 << 61, Seq: 1 << 61, Ready: true, Health: 1000, View: 1 << 14, Wish: Wish{1, ip6, math.MaxUint32}}
-	for i := range maxHeard {
-		s.Heard = append(s.Heard, nodeID(math.MaxUint32-i))
+func largest() *Heartbeat {
+	s := &Heartbeat{Epoch: 1 << 61, Seq: 1 << 61, Ready: true, Health: 1000, View: 1 << 14, Move: MoveRequest{1, ip6, math.MaxUint32}}
+	for i := range maxPeers {
+		s.Peers = append(s.Peers, nodeID(math.MaxUint32-i))
 	}
 	for i := range MaxAddresses {
 		ip := ip6.As16()
 		ip[15] = byte(i)
 		s.Claims = append(s.Claims, Claim{netip.AddrFrom16(ip), Leaving, 1 << 13, math.MaxUint32, 30 * 24 * time.Hour})
 	}
-	for _, c := range s.Claims[:maxKept] {
-		s.Kept = append(s.Kept, Kept{c.IP, hardware{1, 2, 3, 4, 5, 6}})
+	for _, c := range s.Claims[:maxDrains] {
+		s.Drains = append(s.Drains, DrainInfo{c.IP, macAddr{1, 2, 3, 4, 5, 6}})
 	}
 	return s
 }
 
-func TestStandingFitsIntoAPacket(t *testing.T) {
+func TestHeartbeatFitsIntoAPacket(t *testing.T) {
 	const room = 914 // of package cluster, with the longest names
 	s := largest()
 	b := s.Encode()
 	if len(b) > room {
 		t.Errorf("%d bytes, want at most %d", len(b), room)
 	}
-	if got, err := Decode(b); err != nil || !reflect.DeepEqual(got, s) {
+	if got, err := DecodeHeartbeat(b); err != nil || !reflect.DeepEqual(got, s) {
 		t.Errorf("%v: got %+v, want %+v", err, got, s)
 	}
 	without := *s
-	without.Kept = nil // as earlier releases
+	without.Drains = nil // as earlier releases
 	for n := range b {
-		if _, err := Decode(b[:n]); (err == nil) != (n == len(without.Encode())) {
+		if _, err := DecodeHeartbeat(b[:n]); (err == nil) != (n == len(without.Encode())) {
 			t.Errorf("the first %d bytes: %v", n, err)
 		}
 	}
@@ -46,18 +46,18 @@ func TestStandingFitsIntoAPacket(t *testing.T) {
 
 func FuzzDecode(f *testing.F) {
 	f.Add(largest().Encode())
-	f.Add((&Standing{Run: 1, Seq: 1}).Encode())
+	f.Add((&Heartbeat{Epoch: 1, Seq: 1}).Encode())
 	f.Fuzz(func(t *testing.T, b []byte) {
-		s, err := Decode(b)
+		s, err := DecodeHeartbeat(b)
 		if err != nil {
 			return
 		}
-		if again, err := Decode(s.Encode()); err != nil || !reflect.DeepEqual(again, s) {
+		if again, err := DecodeHeartbeat(s.Encode()); err != nil || !reflect.DeepEqual(again, s) {
 			t.Errorf("%v: %+v, then %+v", err, s, again)
 		}
 		e := NewElector("a", 1, time.Unix(1e9, 0))
 		e.Set([]Address{{IP: ip1}, {IP: ip6}}, time.Unix(1e9, 0))
 		e.Receive("b", s, time.Unix(1e9, 0))
-		e.Standing(time.Unix(1e9, 0)).Encode()
+		e.Heartbeat(time.Unix(1e9, 0)).Encode()
 	})
 }

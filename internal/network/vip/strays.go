@@ -20,22 +20,22 @@ import (
 // by these rules, and the former node stays silent when somebody asks who has the address. Both have a table for each such address.
 
 const (
-	// maxBegun is how many connections may begin at the new node while it sends packets on. With more, it no longer does.
-	maxBegun = 1 << 18
+	// maxNewConns is how many connections may begin at the new node while it sends packets on. With more, it no longer does.
+	maxNewConns = 1 << 18
 	// maxSenders is how many neighbours the former node notes that send it packets for the address.
 	maxSenders = 1 << 10
-	// silenceLimit ends the silence of a node whose process was killed.
-	silenceLimit = servesFormer + time.Minute
-	// register is the first one of 4 bytes.
-	register = 8
+	// muteTimeout ends the silence of a node whose process was killed.
+	muteTimeout = drainTimeout + time.Minute
+	// reg0 is the first one of 4 bytes.
+	reg0 = 8
 )
 
-// hardware is the address of a network interface; zero = none.
-type hardware [6]byte
+// macAddr is the address of a network interface; zero = none.
+type macAddr [6]byte
 
-func (h hardware) String() string { return net.HardwareAddr(h[:]).String() }
+func (h macAddr) String() string { return net.HardwareAddr(h[:]).String() }
 
-func hardwareOf(a net.HardwareAddr) (h hardware) {
+func macOf(a net.HardwareAddr) (h macAddr) {
 	if len(a) == len(h) { // others are not Ethernet
 		copy(h[:], a)
 	}
@@ -64,17 +64,17 @@ func replaceTable(family nftables.TableFamily, ip netip.Addr, fill func(*nftable
 	return c.Flush()
 }
 
-// answerAgain ends stopAnswering.
-func answerAgain(ip netip.Addr) error { return replaceTable(nftables.TableFamilyARP, ip, nil) }
+// unmuteARP ends muteARP.
+func unmuteARP(ip netip.Addr) error { return replaceTable(nftables.TableFamilyARP, ip, nil) }
 
-// keepStrays ends sendStraysOn.
-func keepStrays(ip netip.Addr) error { return replaceTable(nftables.TableFamilyNetdev, ip, nil) }
+// removeForwarding ends forwardToPrevious.
+func removeForwarding(ip netip.Addr) error { return replaceTable(nftables.TableFamilyNetdev, ip, nil) }
 
-// stopAnswering keeps this host from answering ARP requests for an address, and from naming it in its own. The kernel does the same for IPv6,
+// muteARP keeps this host from answering ARP requests for an address, and from naming it in its own. The kernel does the same for IPv6,
 // see interfaces.retire.
-func stopAnswering(ip netip.Addr) error {
+func muteARP(ip netip.Addr) error {
 	return replaceTable(nftables.TableFamilyARP, ip, func(c *nftables.Conn, t *nftables.Table) error {
-		silent := &nftables.Set{Table: t, ID: 1, Name: "silent", KeyType: nftables.TypeIPAddr, HasTimeout: true, Timeout: silenceLimit}
+		silent := &nftables.Set{Table: t, ID: 1, Name: "silent", KeyType: nftables.TypeIPAddr, HasTimeout: true, Timeout: muteTimeout}
 		if err := c.AddSet(silent, []nftables.SetElement{{Key: ip.AsSlice()}}); err != nil {
 			return err
 		}
@@ -84,8 +84,8 @@ func stopAnswering(ip netip.Addr) error {
 				Name: name, Table: t, Type: nftables.ChainTypeFilter, Hooknum: &hook, Priority: nftables.ChainPriorityFilter,
 			})
 			c.AddRule(&nftables.Rule{Table: t, Chain: chain, Exprs: slices.Concat([]expr.Any{
-				&expr.Payload{DestRegister: register, Base: expr.PayloadBaseNetworkHeader, Offset: offset, Len: 4},
-				&expr.Lookup{SourceRegister: register, SetName: silent.Name, SetID: silent.ID},
+				&expr.Payload{DestRegister: reg0, Base: expr.PayloadBaseNetworkHeader, Offset: offset, Len: 4},
+				&expr.Lookup{SourceRegister: reg0, SetName: silent.Name, SetID: silent.ID},
 			}, then)})
 		}
 		on("in", 0, target, &expr.Verdict{Kind: expr.VerdictDrop})
@@ -95,38 +95,38 @@ func stopAnswering(ip netip.Addr) error {
 }
 
 // A table for strays notes hardware addresses: where it has sent some, or where packets for the address have come from.
-const notedSet = "noted"
+const macSetName = "noted"
 
-func noted(t *nftables.Table) *nftables.Set {
-	return &nftables.Set{Table: t, ID: 3, Name: notedSet, Dynamic: true, Size: maxSenders, KeyType: nftables.TypeEtherAddr}
+func macSet(t *nftables.Table) *nftables.Set {
+	return &nftables.Set{Table: t, ID: 3, Name: macSetName, Dynamic: true, Size: maxSenders, KeyType: nftables.TypeEtherAddr}
 }
 
-// hasNoted reports whether the table of an address has noted a hardware address.
-func hasNoted(ip netip.Addr, h hardware) (bool, error) {
+// hasRecorded reports whether the table of an address has noted a hardware address.
+func hasRecorded(ip netip.Addr, h macAddr) (bool, error) {
 	c, err := nftables.New()
 	if err != nil {
 		return false, err
 	}
-	all, err := c.GetSetElements(noted(&nftables.Table{Name: tableOf(ip), Family: nftables.TableFamilyNetdev}))
+	all, err := c.GetSetElements(macSet(&nftables.Table{Name: tableOf(ip), Family: nftables.TableFamilyNetdev}))
 	return slices.ContainsFunc(all, func(e nftables.SetElement) bool { return bytes.HasPrefix(e.Key, h[:]) }), err
 }
 
-// noteSenders notes where packets for an address come from, at the former node.
-func noteSenders(ip netip.Addr, at net.Interface) error {
+// recordSenders notes where packets for an address come from, at the former node.
+func recordSenders(ip netip.Addr, at net.Interface) error {
 	return replaceTable(nftables.TableFamilyNetdev, ip, func(c *nftables.Conn, t *nftables.Table) error {
-		senders := noted(t)
+		senders := macSet(t)
 		if err := c.AddSet(senders, nil); err != nil {
 			return err
 		}
-		c.AddRule(&nftables.Rule{Table: t, Chain: arriving(c, t, at), Exprs: append(headerOf(ip).isTCPTo(ip),
-			&expr.Payload{DestRegister: register, Base: expr.PayloadBaseLLHeader, Offset: 6, Len: 6},
-			&expr.Dynset{SrcRegKey: register, SetName: senders.Name, SetID: senders.ID})})
+		c.AddRule(&nftables.Rule{Table: t, Chain: ingressChain(c, t, at), Exprs: append(headerOf(ip).isTCPTo(ip),
+			&expr.Payload{DestRegister: reg0, Base: expr.PayloadBaseLLHeader, Offset: 6, Len: 6},
+			&expr.Dynset{SrcRegKey: reg0, SetName: senders.Name, SetID: senders.ID})})
 		return nil
 	})
 }
 
-// arriving adds a chain that all packets pass that arrive at an interface.
-func arriving(c *nftables.Conn, t *nftables.Table, at net.Interface) *nftables.Chain {
+// ingressChain adds a chain that all packets pass that arrive at an interface.
+func ingressChain(c *nftables.Conn, t *nftables.Table, at net.Interface) *nftables.Chain {
 	return c.AddChain(&nftables.Chain{
 		Name: "arriving", Table: t, Type: nftables.ChainTypeFilter, Hooknum: nftables.ChainHookIngress, Device: at.Name, Priority: nftables.ChainPriorityFilter,
 	})
@@ -135,8 +135,8 @@ func arriving(c *nftables.Conn, t *nftables.Table, at net.Interface) *nftables.C
 // write replaces bytes of a packet.
 func write(base expr.PayloadBase, offset uint32, data []byte) []expr.Any {
 	return []expr.Any{
-		&expr.Immediate{Register: register, Data: data},
-		&expr.Payload{OperationType: expr.PayloadWrite, SourceRegister: register, Base: base, Offset: offset, Len: uint32(len(data))},
+		&expr.Immediate{Register: reg0, Data: data},
+		&expr.Payload{OperationType: expr.PayloadWrite, SourceRegister: reg0, Base: base, Offset: offset, Len: uint32(len(data))},
 	}
 }
 
@@ -148,9 +148,9 @@ type client struct {
 
 // header says where the addresses are in a packet.
 type header struct {
-	protocol                uint16
-	source, target, addrLen uint32
-	addr                    nftables.SetDatatype
+	protocol              uint16
+	source, dest, addrLen uint32
+	addr                  nftables.SetDatatype
 }
 
 func headerOf(ip netip.Addr) header {
@@ -160,22 +160,22 @@ func headerOf(ip netip.Addr) header {
 	return header{syscall.ETH_P_IPV6, 8, 24, 16, nftables.TypeIP6Addr}
 }
 
-// sendStraysOn lets the kernel send packets for an address on to its former node, unless they belong to connections that have begun here.
-func sendStraysOn(ip netip.Addr, at net.Interface, former hardware, begun []client) error {
+// forwardToPrevious lets the kernel send packets for an address on to its former node, unless they belong to connections that have begun here.
+func forwardToPrevious(ip netip.Addr, at net.Interface, previous macAddr, open []client) error {
 	return replaceTable(nftables.TableFamilyNetdev, ip, func(c *nftables.Conn, t *nftables.Table) error {
 		h := headerOf(ip)
 		known := &nftables.Set{
-			Table: t, ID: 1, Name: "begun_here", Dynamic: true, Size: maxBegun,
+			Table: t, ID: 1, Name: "begun_here", Dynamic: true, Size: maxNewConns,
 			KeyType: nftables.MustConcatSetType(h.addr, nftables.TypeInetService, nftables.TypeInetService),
 		}
 		full := &nftables.Set{Table: t, ID: 2, Name: "full", Dynamic: true, Size: 1, KeyType: nftables.TypeInetProto}
-		sent := noted(t)
+		sent := macSet(t)
 		if err := errors.Join(c.AddSet(known, nil), c.AddSet(full, nil), c.AddSet(sent, nil)); err != nil {
 			return err
 		}
-		for some := range slices.Chunk(begun, 256) { // as many as fit into a message
-			elements := make([]nftables.SetElement, len(some))
-			for i, b := range some {
+		for chunk := range slices.Chunk(open, 256) { // as many as fit into a message
+			elements := make([]nftables.SetElement, len(chunk))
+			for i, b := range chunk {
 				elements[i].Key = binary.BigEndian.AppendUint16(b.Addr().AsSlice(), b.Port())
 				elements[i].Key = binary.BigEndian.AppendUint16(append(elements[i].Key, 0, 0), b.port)
 				elements[i].Key = append(elements[i].Key, 0, 0)
@@ -184,25 +184,25 @@ func sendStraysOn(ip netip.Addr, at net.Interface, former hardware, begun []clie
 				return err
 			}
 		}
-		chain := arriving(c, t, at)
+		chain := ingressChain(c, t, at)
 		rule := func(parts ...[]expr.Any) {
 			c.AddRule(&nftables.Rule{Table: t, Chain: chain, Exprs: slices.Concat(append([][]expr.Any{h.isTCPTo(ip)}, parts...)...)})
 		}
 		accept, drop := []expr.Any{&expr.Verdict{Kind: expr.VerdictAccept}}, []expr.Any{&expr.Verdict{Kind: expr.VerdictDrop}}
-		protocol := &expr.Meta{Key: expr.MetaKeyL4PROTO, Register: register}
-		rule(begins(), h.client(), []expr.Any{&expr.Dynset{SrcRegKey: register, SetName: known.Name, SetID: known.ID}}, accept)
+		protocol := &expr.Meta{Key: expr.MetaKeyL4PROTO, Register: reg0}
+		rule(isSYN(), h.loadClient(), []expr.Any{&expr.Dynset{SrcRegKey: reg0, SetName: known.Name, SetID: known.ID}}, accept)
 		// The second rule gets such a packet only if there was no room.
-		rule(begins(), []expr.Any{protocol, &expr.Dynset{SrcRegKey: register, SetName: full.Name, SetID: full.ID}}, accept)
+		rule(isSYN(), []expr.Any{protocol, &expr.Dynset{SrcRegKey: reg0, SetName: full.Name, SetID: full.ID}}, accept)
 		rule([]expr.Any{
-			protocol, &expr.Lookup{SourceRegister: register, SetName: full.Name, SetID: full.ID, Invert: true},
-			&expr.Payload{DestRegister: register, Base: expr.PayloadBaseLLHeader, Offset: 6, Len: 6},
-			&expr.Cmp{Op: expr.CmpOpNeq, Register: register, Data: former[:]}, // what it has sent on itself does not go back
-		}, h.client(), []expr.Any{&expr.Lookup{SourceRegister: register, SetName: known.Name, SetID: known.ID, Invert: true}},
-			write(expr.PayloadBaseLLHeader, 0, slices.Concat(former[:], at.HardwareAddr)),
+			protocol, &expr.Lookup{SourceRegister: reg0, SetName: full.Name, SetID: full.ID, Invert: true},
+			&expr.Payload{DestRegister: reg0, Base: expr.PayloadBaseLLHeader, Offset: 6, Len: 6},
+			&expr.Cmp{Op: expr.CmpOpNeq, Register: reg0, Data: previous[:]}, // what it has sent on itself does not go back
+		}, h.loadClient(), []expr.Any{&expr.Lookup{SourceRegister: reg0, SetName: known.Name, SetID: known.ID, Invert: true}},
+			write(expr.PayloadBaseLLHeader, 0, slices.Concat(previous[:], at.HardwareAddr)),
 			[]expr.Any{
-				&expr.Dynset{SrcRegKey: register, SetName: sent.Name, SetID: sent.ID}, // the address of the former node is there
-				&expr.Immediate{Register: register, Data: binaryutil.NativeEndian.PutUint32(uint32(at.Index))},
-				&expr.Dup{RegDev: register, IsRegDevSet: true},
+				&expr.Dynset{SrcRegKey: reg0, SetName: sent.Name, SetID: sent.ID}, // the address of the former node is there
+				&expr.Immediate{Register: reg0, Data: binaryutil.NativeEndian.PutUint32(uint32(at.Index))},
+				&expr.Dup{RegDev: reg0, IsRegDevSet: true},
 			}, drop)
 		return nil
 	})
@@ -211,30 +211,30 @@ func sendStraysOn(ip netip.Addr, at net.Interface, former hardware, begun []clie
 // isTCPTo matches TCP segments to an address.
 func (h header) isTCPTo(ip netip.Addr) []expr.Any {
 	return []expr.Any{
-		&expr.Meta{Key: expr.MetaKeyPROTOCOL, Register: register},
-		&expr.Cmp{Op: expr.CmpOpEq, Register: register, Data: binary.BigEndian.AppendUint16(nil, h.protocol)},
-		&expr.Payload{DestRegister: register, Base: expr.PayloadBaseNetworkHeader, Offset: h.target, Len: h.addrLen},
-		&expr.Cmp{Op: expr.CmpOpEq, Register: register, Data: ip.AsSlice()},
-		&expr.Meta{Key: expr.MetaKeyL4PROTO, Register: register},
-		&expr.Cmp{Op: expr.CmpOpEq, Register: register, Data: []byte{syscall.IPPROTO_TCP}},
+		&expr.Meta{Key: expr.MetaKeyPROTOCOL, Register: reg0},
+		&expr.Cmp{Op: expr.CmpOpEq, Register: reg0, Data: binary.BigEndian.AppendUint16(nil, h.protocol)},
+		&expr.Payload{DestRegister: reg0, Base: expr.PayloadBaseNetworkHeader, Offset: h.dest, Len: h.addrLen},
+		&expr.Cmp{Op: expr.CmpOpEq, Register: reg0, Data: ip.AsSlice()},
+		&expr.Meta{Key: expr.MetaKeyL4PROTO, Register: reg0},
+		&expr.Cmp{Op: expr.CmpOpEq, Register: reg0, Data: []byte{syscall.IPPROTO_TCP}},
 	}
 }
 
-// begins matches the first segment of a connection.
-func begins() []expr.Any {
+// isSYN matches the first segment of a connection.
+func isSYN() []expr.Any {
 	const fin, syn, rst, ack = 1, 2, 4, 16
 	return []expr.Any{
-		&expr.Payload{DestRegister: register, Base: expr.PayloadBaseTransportHeader, Offset: 13, Len: 1},
-		&expr.Bitwise{SourceRegister: register, DestRegister: register, Len: 1, Mask: []byte{fin | syn | rst | ack}, Xor: []byte{0}},
-		&expr.Cmp{Op: expr.CmpOpEq, Register: register, Data: []byte{syn}},
+		&expr.Payload{DestRegister: reg0, Base: expr.PayloadBaseTransportHeader, Offset: 13, Len: 1},
+		&expr.Bitwise{SourceRegister: reg0, DestRegister: reg0, Len: 1, Mask: []byte{fin | syn | rst | ack}, Xor: []byte{0}},
+		&expr.Cmp{Op: expr.CmpOpEq, Register: reg0, Data: []byte{syn}},
 	}
 }
 
-// client loads the address and port of a client, and the port that it connects to.
-func (h header) client() []expr.Any {
-	next := register + h.addrLen/4
+// loadClient loads the address and port of a client, and the port that it connects to.
+func (h header) loadClient() []expr.Any {
+	next := reg0 + h.addrLen/4
 	return []expr.Any{
-		&expr.Payload{DestRegister: register, Base: expr.PayloadBaseNetworkHeader, Offset: h.source, Len: h.addrLen},
+		&expr.Payload{DestRegister: reg0, Base: expr.PayloadBaseNetworkHeader, Offset: h.source, Len: h.addrLen},
 		&expr.Payload{DestRegister: next, Base: expr.PayloadBaseTransportHeader, Offset: 0, Len: 2},
 		&expr.Payload{DestRegister: next + 1, Base: expr.PayloadBaseTransportHeader, Offset: 2, Len: 2},
 	}

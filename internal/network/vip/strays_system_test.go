@@ -13,8 +13,8 @@ import (
 	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
-// TestStrays moves an address while a connection is open, in a network that at first drops packets with the addresses of others.
-func TestStrays(t *testing.T) {
+// TestDrainForwarding moves an address while a connection is open, in a network that at first drops packets with the addresses of others.
+func TestDrainForwarding(t *testing.T) {
 	t.Parallel()
 	network := weirtest.NewNetwork(t)
 	former, next, client := network.Host(), network.Host(), network.Host()
@@ -37,13 +37,13 @@ func TestStrays(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		hold := func(n *interfaces) error { return n.hold(address, replacementLease) }
-		at := map[*weirtest.Host]hardware{}
+		hold := func(n *interfaces) error { return n.assign(address, replacementLease) }
+		at := map[*weirtest.Host]macAddr{}
 		for _, h := range []*weirtest.Host{former, next} {
 			on(h, func(n *interfaces) error {
-				n.look(nil)
+				n.refresh(nil)
 				err := n.prepare(address)
-				at[h] = n.hardware(address)
+				at[h] = n.mac(address)
 				return err
 			})
 		}
@@ -81,11 +81,11 @@ func TestStrays(t *testing.T) {
 			next.Do(func() { sent = hosts[next].announce(address) == nil })
 			return sent
 		}, "the next node announces the address")
-		on(former, func(n *interfaces) error { return n.retire(address) })
+		on(former, func(n *interfaces) error { return n.drain(address) })
 		on(former, hold)
 		seen := func(h, other *weirtest.Host) (yes bool) {
 			on(h, func(n *interfaces) (err error) {
-				yes, err = n.hasSeenStrays(address, at[other])
+				yes, err = n.sawForwarded(address, at[other])
 				return err
 			})
 			return yes
@@ -115,4 +115,4 @@ func TestStrays(t *testing.T) {
 	}
 }
 
-func ptr(h hardware) *hardware { return &h }
+func ptr(h macAddr) *macAddr { return &h }

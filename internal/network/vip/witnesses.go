@@ -8,10 +8,10 @@ import (
 
 const (
 	witnessInterval = 250 * time.Millisecond
-	// witnessSilence is after how long without an answer a witness counts as gone: two were lost.
-	witnessSilence = 700 * time.Millisecond
-	// witnessDoubt is after how long without an answer other automatic witnesses are tried.
-	witnessDoubt = witnessInterval + witnessInterval/2
+	// witnessTimeout is after how long without an answer a witness counts as gone: two were lost.
+	witnessTimeout = 700 * time.Millisecond
+	// witnessFallback is after how long without an answer other automatic witnesses are tried.
+	witnessFallback = witnessInterval + witnessInterval/2
 	// hostsPerNetwork is how many automatic witnesses a node proposes for a network, and maxCandidates how many it tries.
 	hostsPerNetwork = 4
 	maxCandidates   = 16
@@ -19,9 +19,9 @@ const (
 
 // network is the network of an interface with virtual addresses.
 type network struct {
-	name       string         // of the interface
-	own        []netip.Prefix // addresses of this host in it, without virtual ones
-	neighbours []netip.Addr   // hosts in the kernel's neighbour table, the most recently confirmed first
+	name      string         // of the interface
+	own       []netip.Prefix // addresses of this host in it, without virtual ones
+	neighbors []netip.Addr   // hosts in the kernel's neighbour table, the most recently confirmed first
 }
 
 func (n network) contains(ip netip.Addr) bool {
@@ -40,22 +40,22 @@ func (n network) isOwn(ip netip.Addr) bool {
 type witnesses struct {
 	configured []netip.Addr
 	cluster    netip.Addr // where other nodes reach this one
-	answered   map[netip.Addr]time.Time
-	networks   map[string]*witnessedNetwork
+	lastReply  map[netip.Addr]time.Time
+	networks   map[string]*networkState
 }
 
-type witnessedNetwork struct {
+type networkState struct {
 	network
 	witnesses []netip.Addr
-	began     time.Time // since when it has witnesses
-	answered  time.Time // when one last answered
+	since     time.Time // since when it has witnesses
+	lastReply time.Time // when one last answered
 }
 
 // configure replaces the configured witnesses. New ones count as having answered.
 func (w *witnesses) configure(all []netip.Addr, now time.Time) {
 	for _, ip := range all {
 		if !slices.Contains(w.configured, ip) {
-			w.answered[ip] = now
+			w.lastReply[ip] = now
 		}
 	}
 	w.configured = all
@@ -68,33 +68,33 @@ func (w *witnesses) automatic(n network) bool {
 
 // round returns the hosts to ask now. proposed has Report.Hosts of the other nodes.
 func (w *witnesses) round(networks []network, proposed [][]netip.Addr, now time.Time) []netip.Addr {
-	ask, known := slices.Clone(w.configured), slices.Clone(w.configured)
-	next := make(map[string]*witnessedNetwork)
+	targets, known := slices.Clone(w.configured), slices.Clone(w.configured)
+	next := make(map[string]*networkState)
 	for _, n := range networks {
 		state := w.networks[n.name]
 		if state == nil {
-			state = new(witnessedNetwork)
+			state = new(networkState)
 		}
 		next[n.name], state.network = state, n
 		if w.automatic(n) {
 			state.witnesses = candidates(n, proposed)
-			last := slices.IndexFunc(state.witnesses, func(ip netip.Addr) bool { return now.Sub(w.answered[ip]) <= witnessDoubt })
+			last := slices.IndexFunc(state.witnesses, func(ip netip.Addr) bool { return now.Sub(w.lastReply[ip]) <= witnessFallback })
 			if last < 0 {
 				last = len(state.witnesses) - 1
 			}
-			ask, known = append(ask, state.witnesses[:last+1]...), append(known, state.witnesses...)
+			targets, known = append(targets, state.witnesses[:last+1]...), append(known, state.witnesses...)
 		} else {
 			state.witnesses = slices.DeleteFunc(slices.Clone(w.configured), func(ip netip.Addr) bool { return !n.contains(ip) })
 		}
-		state.began = since(state.began, len(state.witnesses) > 0, now)
+		state.since = trueSince(state.since, len(state.witnesses) > 0, now)
 	}
 	w.networks = next
-	for ip := range w.answered {
+	for ip := range w.lastReply {
 		if !slices.Contains(known, ip) {
-			delete(w.answered, ip)
+			delete(w.lastReply, ip)
 		}
 	}
-	return ask
+	return targets
 }
 
 // candidates returns the automatic witnesses of a network, the other nodes first. Without other nodes there are none.
@@ -108,7 +108,7 @@ func candidates(n network, proposed [][]netip.Addr) (all []netip.Addr) {
 	if len(nodes) == 0 {
 		return nil
 	}
-	for _, ip := range slices.Concat(nodes[:min(len(nodes), maxCandidates/2)], n.neighbours[:min(len(n.neighbours), hostsPerNetwork)], others) {
+	for _, ip := range slices.Concat(nodes[:min(len(nodes), maxCandidates/2)], n.neighbors[:min(len(n.neighbors), hostsPerNetwork)], others) {
 		if n.contains(ip) && !n.isOwn(ip) && !slices.Contains(all, ip) && len(all) < maxCandidates {
 			all = append(all, ip)
 		}
@@ -116,28 +116,28 @@ func candidates(n network, proposed [][]netip.Addr) (all []netip.Addr) {
 	return all
 }
 
-// answer notes that a host has answered.
-func (w *witnesses) answer(ip netip.Addr, now time.Time) {
-	w.answered[ip] = now
+// recordReply notes that a host has answered.
+func (w *witnesses) recordReply(ip netip.Addr, now time.Time) {
+	w.lastReply[ip] = now
 	for _, n := range w.networks {
 		if slices.Contains(n.witnesses, ip) {
-			n.answered = now
+			n.lastReply = now
 		}
 	}
 }
 
-// witnessed reports whether a configured witness answers, or there is none.
-func (w *witnesses) witnessed(now time.Time) bool {
-	return len(w.configured) == 0 || slices.ContainsFunc(w.configured, func(ip netip.Addr) bool { return now.Sub(w.answered[ip]) <= witnessSilence })
+// reachable reports whether a configured witness answers, or there is none.
+func (w *witnesses) reachable(now time.Time) bool {
+	return len(w.configured) == 0 || slices.ContainsFunc(w.configured, func(ip netip.Addr) bool { return now.Sub(w.lastReply[ip]) <= witnessTimeout })
 }
 
-// contact returns whether this node reaches a witness through an interface.
-func (w *witnesses) contact(name string, now time.Time) Contact {
+// connectivity returns whether this node reaches a witness through an interface.
+func (w *witnesses) connectivity(name string, now time.Time) Connectivity {
 	switch n := w.networks[name]; {
-	case n == nil || n.began.IsZero():
-	case now.Sub(n.answered) <= witnessSilence:
+	case n == nil || n.since.IsZero():
+	case now.Sub(n.lastReply) <= witnessTimeout:
 		return Connected
-	case now.Sub(n.began) > witnessSilence:
+	case now.Sub(n.since) > witnessTimeout:
 		return CutOff
 	}
 	return Untested
@@ -150,10 +150,10 @@ func (w *witnesses) proposals(now time.Time) (all []netip.Addr) {
 			continue
 		}
 		hosts := []netip.Addr{n.own[0].Addr()}
-		if i := slices.IndexFunc(n.witnesses, func(ip netip.Addr) bool { return now.Sub(w.answered[ip]) <= witnessSilence }); i >= 0 {
+		if i := slices.IndexFunc(n.witnesses, func(ip netip.Addr) bool { return now.Sub(w.lastReply[ip]) <= witnessTimeout }); i >= 0 {
 			hosts = append(hosts, n.witnesses[i])
 		}
-		for _, ip := range n.neighbours {
+		for _, ip := range n.neighbors {
 			if !slices.Contains(hosts, ip) && len(hosts) < hostsPerNetwork {
 				hosts = append(hosts, ip)
 			}

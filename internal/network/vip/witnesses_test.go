@@ -16,7 +16,7 @@ func TestWitnesses(t *testing.T) {
 		cluster    string
 		configured []netip.Addr
 		answer     []netip.Addr
-		want       Contact
+		want       Connectivity
 		asks       []netip.Addr // in the end
 	}{
 		{"the witness answers", "10.0.0.2", []netip.Addr{gateway}, []netip.Addr{gateway}, Connected, []netip.Addr{gateway}},
@@ -28,7 +28,7 @@ func TestWitnesses(t *testing.T) {
 		{"the cluster tests the network", "192.0.2.11", nil, nil, Untested, nil},
 	} {
 		now := time.Unix(1e9, 0)
-		w := witnesses{cluster: addr(tt.cluster), answered: map[netip.Addr]time.Time{}}
+		w := witnesses{cluster: addr(tt.cluster), lastReply: map[netip.Addr]time.Time{}}
 		w.configure(tt.configured, now)
 		var asked []netip.Addr
 		for range 8 {
@@ -36,11 +36,11 @@ func TestWitnesses(t *testing.T) {
 			asked = w.round([]network{front}, [][]netip.Addr{{peer, addr("192.0.2.11"), client, backGateway}}, now)
 			for _, ip := range asked {
 				if slices.Contains(tt.answer, ip) {
-					w.answer(ip, now)
+					w.recordReply(ip, now)
 				}
 			}
 		}
-		if got := w.contact("front", now); got != tt.want || !slices.Equal(asked, tt.asks) {
+		if got := w.connectivity("front", now); got != tt.want || !slices.Equal(asked, tt.asks) {
 			t.Errorf("%s: contact %d after asking %v, want %d after %v", tt.name, got, asked, tt.want, tt.asks)
 		}
 	}
