@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// preemptTarget returns the node to which an address should return, empty if it should stay.
+// preemptTarget returns the node that should preempt this owner, or the empty string.
 func (e *Elector) preemptTarget(a *address, now time.Time) string {
 	recent := 0
 	for _, t := range a.preemptions {
@@ -29,7 +29,7 @@ func (e *Elector) preemptTarget(a *address, now time.Time) string {
 		return ""
 	}
 	if a.shortfall == servesNothing && len(a.coverage.Missing) > 0 {
-		return "" // an outage at all nodes hides a fault of that one
+		return "" // an outage on all nodes could hide a fault of the target
 	}
 	if rank(a, to) < rank(a, e.self) || rank(a, to) == rank(a, e.self) && loads[to] < loads[e.self] {
 		return to
@@ -37,7 +37,7 @@ func (e *Elector) preemptTarget(a *address, now time.Time) string {
 	return ""
 }
 
-// choose returns the node that should have an address, empty if none can. All nodes that know the same choose the same.
+// choose returns the best owner for an address, or the empty string. Nodes with the same information agree.
 func (e *Elector) choose(a *address, loads map[string]int, now time.Time, except string) string {
 	best := ""
 	consider := func(name string) {
@@ -56,7 +56,7 @@ func (e *Elector) choose(a *address, loads map[string]int, now time.Time, except
 	return best
 }
 
-// compare orders two nodes by how well they suit an address.
+// compare orders two nodes as owners of an address, the better one first.
 func (e *Elector) compare(a *address, loads map[string]int, x, y string, now time.Time) int {
 	return cmp.Or(
 		cmp.Compare(e.penalty(a, x, now), e.penalty(a, y, now)),
@@ -67,8 +67,7 @@ func (e *Elector) compare(a *address, loads map[string]int, x, y string, now tim
 	)
 }
 
-// penalty returns how badly a node would serve an address. While a node of an earlier release takes part, its rule applies: otherwise two
-// nodes could each leave a free address to the other.
+// penalty returns how badly a node would serve an address. The legacy rule applies while a legacy node is present, or two nodes could each leave a free address to the other.
 func (e *Elector) penalty(a *address, name string, now time.Time) int {
 	r, health := a.report(), e.legacyHealth(now)
 	if p := e.peers[name]; p != nil {
@@ -84,7 +83,7 @@ func (e *Elector) penalty(a *address, name string, now time.Time) int {
 	return 0
 }
 
-// rank returns the place of a node in the list of preferred ones.
+// rank returns a node's position in the preference list.
 func rank(a *address, name string) int {
 	if i := slices.Index(a.Prefer, name); i >= 0 {
 		return i
@@ -92,14 +91,13 @@ func rank(a *address, name string) int {
 	return len(a.Prefer)
 }
 
-// tieBreak decides between nodes that suit an address equally.
 func tieBreak(ip netip.Addr, name string) uint64 {
 	h := fnv.New64a()
 	_, _ = h.Write(binary.BigEndian.AppendUint32(ip.AsSlice(), uint32(idOf(name))))
 	return h.Sum64()
 }
 
-// loads returns how many addresses each node has.
+// loads returns how many addresses each node owns.
 func (e *Elector) loads(now time.Time) map[string]int {
 	loads := make(map[string]int)
 	for _, a := range e.addrs {

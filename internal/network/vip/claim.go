@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// claim takes the addresses that are free and fall to this node.
+// claim takes the free addresses for which this node is the best owner.
 func (e *Elector) claim(now time.Time) {
 	var loads map[string]int
 	for _, a := range e.addrs {
@@ -15,7 +15,7 @@ func (e *Elector) claim(now time.Time) {
 		}
 		owner, c := e.owner(a, now)
 		if owner != nil && c.Role == Leaving && c.Node == e.id && e.status.Ready && a.available(now) {
-			e.takeOver(a, now) // the owner goes on until it hears of this
+			e.takeOver(a, now) // the previous owner keeps serving until it sees this
 			continue
 		}
 		if owner != nil || !e.status.Ready || now.Sub(e.listenStart) < startupDelay || e.ownerUnreachable(a, now) {
@@ -45,13 +45,12 @@ func (e *Elector) claim(now time.Time) {
 	}
 }
 
-// isFree reports whether no node has the address.
 func (e *Elector) isFree(a *address, now time.Time) bool {
 	owner, _ := e.owner(a, now)
 	return owner == nil && !e.ownerUnreachable(a, now)
 }
 
-// QueryDone is the result of Ask. Without known, the network could not be asked.
+// QueryDone receives the result of Query. known is false if the query could not be sent.
 func (e *Elector) QueryDone(ip netip.Addr, answered, known bool, now time.Time) {
 	a := e.find(ip)
 	if a == nil || !a.querying {
@@ -60,7 +59,7 @@ func (e *Elector) QueryDone(ip netip.Addr, answered, known bool, now time.Time) 
 	a.querying = false
 	a.nextQuery = now.Add(queryInterval)
 	if a.wantedSince.IsZero() {
-		return // another node has it, or will
+		return // another node owns the address, or will
 	}
 	if now.Sub(a.wantedSince) > slowQueryAfter {
 		a.nextQuery = now.Add(slowQueryInterval)
@@ -69,7 +68,7 @@ func (e *Elector) QueryDone(ip netip.Addr, answered, known bool, now time.Time) 
 			e.events = append(e.events, Event{a.IP, InUse, "", "another host answers for it"})
 		}
 	}
-	// If the network cannot be asked, the lease of whoever had the address has ended after this time.
+	// Without a result, wait until the previous owner's lease has expired.
 	if answered || !known && now.Sub(a.wantedSince) <= Lease {
 		return
 	}
@@ -78,7 +77,6 @@ func (e *Elector) QueryDone(ip netip.Addr, answered, known bool, now time.Time) 
 	}
 }
 
-// takeOver makes this node the owner.
 func (e *Elector) takeOver(a *address, now time.Time) {
 	reason, from := "nobody has it", ""
 	if p, c := e.owner(a, now); p != nil && c.Role == Leaving {
@@ -97,16 +95,16 @@ func (e *Elector) takeOver(a *address, now time.Time) {
 	e.actions = append(e.actions, Action{Take, a.Address, previous})
 	e.changed = true
 	e.events = append(e.events, Event{a.IP, Taken, from, reason})
-	e.maintain(a, now) // announces it
+	e.maintain(a, now) // announces the address
 }
 
-// moveRequested reports whether an operator has just ordered that this node gets the address.
+// moveRequested reports whether an operator has just asked to move the address to this node.
 func (e *Elector) moveRequested(a *address, now time.Time) bool {
 	return e.move.IP == a.IP && e.move.To == e.id && now.Before(e.moveUntil) ||
 		slices.ContainsFunc(e.live(now), func(p *peer) bool { return p.Move.ID != 0 && p.Move.IP == a.IP && p.Move.To == e.id })
 }
 
-// Failed says that this node cannot have an address for now: it could not be added to the interface, or the rights are missing.
+// Failed records that this node cannot own an address for now: adding it has failed, or capabilities are missing.
 func (e *Elector) Failed(ip netip.Addr, now time.Time) {
 	a := e.find(ip)
 	if a == nil {

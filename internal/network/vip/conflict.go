@@ -8,31 +8,30 @@ import (
 	"time"
 )
 
-// Nodes that share a network but do not hear each other, for example because of a firewall, settle who has an address by ARP and
-// neighbour discovery. An owner probes for its own address while a node is missing, and a mark in the probe says who is asking.
+// Nodes that share a network but cannot exchange heartbeats, for example because of a firewall, resolve ownership by ARP and NDP. While a peer is missing, an owner probes for its own address, and a mark in the probe identifies the sender.
 
 const (
-	// slowProbeInterval is the time between two probes of an owner. At the start of a conflict, it is fastProbeInterval.
+	// An owner probes every slowProbeInterval, or every fastProbeInterval at the start of a conflict.
 	slowProbeInterval = 250 * time.Millisecond
 	fastProbeInterval = 100 * time.Millisecond
-	// conflictTimeout is after how long without a sign of the other host a conflict has ended.
+	// conflictTimeout is how long the other host must be silent for a conflict to end.
 	conflictTimeout = 600 * time.Millisecond
-	// An owner gives way to a host that answers without marks after yieldFirst, or after yieldLast if its hardware address is the higher one.
+	// An owner yields to a host that answers without marks after yieldFirst, or after yieldLast if the owner has the higher MAC address.
 	yieldFirst = 350 * time.Millisecond
 	yieldLast  = 600 * time.Millisecond
-	// duplicateAfter is after how long a conflict that does not end is reported.
+	// duplicateAfter is how long a conflict lasts before it is reported.
 	duplicateAfter = time.Second
-	// releaseGrace is how long a former owner may still answer after it has said that it has released an address.
+	// releaseGrace is how long a previous owner may still answer after it has reported releasing an address.
 	releaseGrace = disconnectTimeout + 500*time.Millisecond
-	// bidTimeout is after how long a bid has been withdrawn.
+	// bidTimeout is when a bid that is not repeated expires.
 	bidTimeout = slowQueryInterval + 300*time.Millisecond
 )
 
-// A mark is six bytes in a probe: a prefix, its kind, and for an owner the view and the term. Other hosts ignore it.
+// A mark is six bytes in a probe: a prefix, the kind, and an owner's view and term. Other hosts ignore it.
 const (
 	markPrefix = "vi"
-	ownerMark  = 1 // the sender has the address
-	bidMark    = 2 // the sender would take the address, and has just reached a server behind it
+	ownerMark  = 1 // the sender owns the address
+	bidMark    = 2 // the sender wants the address, and has just reached a server behind it
 )
 
 func newMark(kind byte, view int, term uint64) macAddr {
@@ -48,26 +47,26 @@ func markKind(mark macAddr) byte {
 	return mark[len(markPrefix)]
 }
 
-// Observation is a packet of another host about an address.
+// Observation is an ARP or NDP packet from another host.
 type Observation struct {
 	IP     netip.Addr
 	From   macAddr
-	Mark   macAddr // of a probe; zero = the sender answers for the address
-	Higher bool    // this host has the higher hardware address
+	Mark   macAddr // the mark of a probe; zero if the sender answers for the address
+	Higher bool    // this host has the higher MAC address
 }
 
-// conflict is what an owner knows of another host that has its address.
+// conflict is what an owner knows about another host that uses its address.
 type conflict struct {
-	first, last time.Time // first and last sighting; zero = no conflict
+	first, last time.Time // first and last observation; zero if there is no conflict
 	lastReply   time.Time // when the host last answered for the address
 	from        macAddr
-	mark        macAddr // of its probes; zero = none seen
-	higher      bool    // as in Sighting
+	mark        macAddr // from the host's probes; zero if none was seen
+	higher      bool    // as in Observation
 	defended    bool    // the address has been announced since the conflict began
 	reported    bool
 }
 
-// Observe handles a packet of another host.
+// Observe handles a packet from another host.
 func (e *Elector) Observe(s Observation, now time.Time) {
 	a := e.find(s.IP)
 	if a == nil || a.role != Owner {
@@ -92,16 +91,16 @@ func (e *Elector) Observe(s Observation, now time.Time) {
 	}
 }
 
-// detectConflict looks for other hosts with an address that this node has. It returns why this node gives way, empty if it does not.
+// detectConflict probes for other hosts that use an owned address. It returns a reason to yield, or the empty string.
 func (e *Elector) detectConflict(a *address, now time.Time) string {
 	c := &a.conflict
-	if a.role != Owner || e.hasOtherOwner(a, now) { // the standings settle it
+	if a.role != Owner || e.hasOtherOwner(a, now) { // heartbeats resolve this
 		*c, a.overlapUntil = conflict{}, now.Add(releaseGrace)
 		return ""
 	}
 	if !c.first.IsZero() && now.Sub(c.last) > conflictTimeout {
 		*c = conflict{}
-		a.announcements, a.nextAnnounce = 0, now // neighbours may have believed the other host
+		a.announcements, a.nextAnnounce = 0, now // neighbors may have cached the other host's MAC address
 	}
 	unheard := len(e.live(now)) == 0 || e.HasLostPeers(now)
 	own := newMark(ownerMark, e.view(now), a.term)
@@ -124,7 +123,7 @@ func (e *Elector) detectConflict(a *address, now time.Time) string {
 		a.announcements, a.nextAnnounce = 0, now
 	case c.lastReply.IsZero():
 	case marked && !wins:
-		a.term = max(a.term, uint64(binary.BigEndian.Uint16(c.mark[4:]))) // as from a standing
+		a.term = max(a.term, uint64(binary.BigEndian.Uint16(c.mark[4:]))) // as if from a heartbeat
 		return "another node, at " + c.from.String() + ", has it too, and is not heard at the cluster's port"
 	case !marked && unheard && c.lastReply.Sub(c.first) >= delay:
 		return "another host, at " + c.from.String() + ", answers for it too"
@@ -136,8 +135,7 @@ func (e *Elector) detectConflict(a *address, now time.Time) string {
 	return ""
 }
 
-// outbid reports whether this node serves nothing behind an address, while a node that does not hear it is proven to. That happens when the
-// owner loses the network of the servers and of the cluster, and keeps the network of the clients.
+// outbid reports whether this node serves nothing behind an address, while a node that gets no heartbeats from it provably can. That happens when the owner loses the server and cluster networks, but keeps the client network.
 func (e *Elector) outbid(a *address, now time.Time) bool {
 	missing := a.coverage.Missing
 	if a.role != Owner || a.coverage.Served > 0 || len(missing) == 0 || now.Sub(a.lastBid) > bidTimeout {

@@ -12,7 +12,7 @@ import (
 	"github.com/vishvananda/netlink/nl"
 )
 
-// How long the end of connections may take before the address leaves, also if another node answers for it.
+// How long resetting connections may delay the removal of an address: normally, and when yielding to another node.
 const (
 	disconnectTimeout = time.Second
 	yieldTimeout      = 100 * time.Millisecond
@@ -20,17 +20,17 @@ const (
 
 const stateListen = 10 // TCP_LISTEN
 
-// connection is a TCP connection that ends at an address of this host.
+// connection is a local TCP socket.
 type connection struct {
 	family uint8
 	id     netlink.SocketID
 }
 
-// connectionsTo returns the connections that end at an address of this host.
+// connectionsTo returns the TCP connections to a local address.
 func connectionsTo(ip netip.Addr) (found []connection, err error) {
 	families := []uint8{syscall.AF_INET6}
 	if ip.Is4() {
-		families = append(families, syscall.AF_INET) // IPv6 listeners have IPv4 connections, too
+		families = append(families, syscall.AF_INET) // dual-stack listeners accept IPv4 connections too
 	}
 	for _, family := range families {
 		all, err := netlink.SocketDiagTCP(family)
@@ -46,14 +46,12 @@ func connectionsTo(ip netip.Addr) (found []connection, err error) {
 	return found, nil
 }
 
-// client returns the other end.
 func (c connection) client() client {
 	addr, _ := netip.AddrFromSlice(c.id.Destination)
 	return client{netip.AddrPortFrom(addr.Unmap(), c.id.DestinationPort), c.id.SourcePort}
 }
 
-// disconnect resets the TCP connections that end at an address of this host, before it leaves: their clients would otherwise notice only
-// when they send something. It does nothing if the kernel has no INET_DIAG_DESTROY.
+// disconnect resets the TCP connections to a local address before it is removed. Their clients would otherwise notice only when they next send. It does nothing if the kernel lacks INET_DIAG_DESTROY.
 func disconnect(ip netip.Addr, limit time.Duration) error {
 	end := time.Now().Add(limit)
 	all, err := connectionsTo(ip)
@@ -74,20 +72,18 @@ func disconnect(ip netip.Addr, limit time.Duration) error {
 	return nil
 }
 
-// destroyRequest names a TCP socket, as struct inet_diag_req_v2 of the kernel.
+// destroyRequest is the kernel's struct inet_diag_req_v2, as an nl.NetlinkRequestData.
 type destroyRequest struct {
 	family uint8
 	id     netlink.SocketID
 }
 
-// Len implements nl.NetlinkRequestData.
 func (r *destroyRequest) Len() int { return 56 }
 
-// Serialize implements nl.NetlinkRequestData.
 func (r *destroyRequest) Serialize() []byte {
 	b := make([]byte, r.Len())
 	b[0], b[1] = r.family, syscall.IPPROTO_TCP
-	binary.NativeEndian.PutUint32(b[4:], ^uint32(0)) // in any state
+	binary.NativeEndian.PutUint32(b[4:], ^uint32(0)) // all states
 	binary.BigEndian.PutUint16(b[8:], r.id.SourcePort)
 	binary.BigEndian.PutUint16(b[10:], r.id.DestinationPort)
 	from, to := r.id.Source, r.id.Destination

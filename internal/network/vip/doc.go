@@ -1,28 +1,20 @@
-// Package vip decides which node of a cluster has which virtual IP address, and puts it there.
+// Package vip elects an owner for each virtual IP among the nodes of a cluster, and configures the address there.
 //
-// Elector is the deciding half: it opens no socket and reads no clock. It gets what other nodes say (Standing), what the network answers,
-// and the time, and returns what to do (Action). Manager runs it, with the interfaces of this host.
+// Elector makes the decisions, without sockets or a clock. Its inputs are heartbeats, ARP and NDP results and the time, and its outputs are Actions. Manager runs an Elector on this host's interfaces.
 //
-// # How an address finds its node
+// # Election
 //
-// Every node tells the others several times a second what it has and whether it could take more. The addresses of a node that falls
-// silent go to the node that all others would choose, too: the first in the address's list of preferred nodes, else the one with the
-// fewest. Before it takes an address, it asks on the network whether somebody still answers for it.
+// Every node sends a Heartbeat several times a second, with the addresses that it owns and whether it can take more. When a node falls silent, all others choose the same new owner for each of its addresses: the first preferred node, or else the node with the fewest addresses. Before that node takes an address, it checks that no host still answers for it.
 //
-// # When an address leaves a running node
+// # Health
 //
-// Each node also sends a Report: how many services behind each address it cannot serve, and whether it reaches a witness in the address's
-// network. The owner gives the address away only if the fault is proven to be its own; services.go has the steps.
+// Each node also sends a Report: how many services behind each address it cannot serve, and whether it reaches a witness on the address's network. An owner gives up an address only if the fault is proven to be its own (services.go).
 //
-// # Why two nodes do not keep one address
+// # Split brain
 //
-// The kernel removes an address after Lease unless the node renews it, so neither a killed nor a paused process holds one. If a partition
-// has given an address two owners, they hear of each other as soon as it heals, and the one that saw fewer nodes, or has had the address
-// for longer, gives way. The other announces the address again. Owners that cannot hear each other find each other by ARP or neighbour
-// discovery (conflict.go).
+// The kernel removes an address after Lease unless the node renews it, so a killed or paused process cannot keep it. If a partition has produced two owners, they see each other's heartbeats as soon as it heals. The owner that saw fewer nodes, or else has owned the address longer, yields, and the other announces the address again. Owners that cannot exchange heartbeats detect each other by ARP or NDP (conflict.go).
 //
 // # Planned moves
 //
-// The owner names its successor, and goes on serving until that one has announced the address.
-// After that it serves the connections that it has, whose packets the successor sends on to it.
+// The owner names a successor, and keeps serving until the successor has announced the address. It then drains its open connections, whose packets the successor forwards to it (drain.go, forwarding.go).
 package vip

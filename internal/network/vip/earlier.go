@@ -5,33 +5,31 @@ import (
 	"time"
 )
 
-// Nodes of earlier releases send no Report. They compare Standing.Health, for them the share of servers that are up: a node below
-// poorHealth gives its addresses away at once, and gets none, if another one has at least poorHealth and twice as much.
+// Legacy nodes run a release that sends no Report. They compare Heartbeat.Health, which to them is the share of servers that are up. A node below poorHealth gives up its addresses immediately, and takes none, if another node has at least poorHealth and twice its value.
 
 const (
 	poorHealth = 500
-	// neutralHealth is the highest value that makes no node of an earlier release give an address away.
+	// neutralHealth is the highest value that makes no legacy node give up an address.
 	neutralHealth = poorHealth - 1
 	fullHealth    = 1000
 )
 
-// hasLegacyPeer reports whether a node of an earlier release is heard.
 func (e *Elector) hasLegacyPeer(now time.Time) bool {
 	return slices.ContainsFunc(e.live(now), func(p *peer) bool { return e.reportOf(p) == nil })
 }
 
-// legacyHealth returns the value for Standing.Health.
+// legacyHealth returns the value for Heartbeat.Health.
 func (e *Elector) legacyHealth(now time.Time) uint16 {
 	switch {
 	case !slices.ContainsFunc(e.addrs, func(a *address) bool { return a.shortfall != servesNothing }):
 		return 0
 	case e.status.Services != nil && heldFor(e.stranded, unprovenDelay+e.status.Services.Interval, now):
-		return fullHealth // the owner gives the address away
+		return fullHealth // makes the owner give up the address
 	}
 	return neutralHealth
 }
 
-// trackStranded notes since when a node of an earlier release has an address and no server, while this node could serve the address.
+// trackStranded records since when a legacy node without servers owns an address that this node could serve.
 func (e *Elector) trackStranded(now time.Time) {
 	e.stranded = trueSince(e.stranded, slices.ContainsFunc(e.addrs, func(a *address) bool {
 		p, _ := e.owner(a, now)
@@ -39,7 +37,7 @@ func (e *Elector) trackStranded(now time.Time) {
 	}), now)
 }
 
-// legacyUnfit reports whether nodes of earlier releases pass over a node with this health.
+// legacyUnfit reports whether legacy nodes would skip a node with this health.
 func (e *Elector) legacyUnfit(health uint16, now time.Time) bool {
 	best := uint16(0)
 	if e.status.Ready {
@@ -53,7 +51,7 @@ func (e *Elector) legacyUnfit(health uint16, now time.Time) bool {
 	return health < poorHealth && best >= 2*health && best >= poorHealth
 }
 
-// compareByShare is negative if a node without reports seems to serve an address better than this one, and positive if worse.
+// compareByShare is negative if a legacy node seems to serve an address better than this node, and positive if worse.
 func (e *Elector) compareByShare(a *address, p *peer) int {
 	switch s := e.status.Services; {
 	case s == nil:

@@ -10,50 +10,48 @@ import (
 const (
 	// Lease is how long the kernel keeps an address that is not renewed.
 	Lease = 2 * time.Second
-	// renewInterval is how often the owner renews it. After lateRenewal it has most likely been paused: it lets go and asks first.
+	// renewInterval is how often the owner renews the lease. After lateRenewal it has probably been paused, so it releases the address and queries before taking it again.
 	renewInterval = 500 * time.Millisecond
 	lateRenewal   = Lease - 300*time.Millisecond
 
-	// HeartbeatInterval is how often a node tells the others its standing.
+	// HeartbeatInterval is how often a node sends heartbeats.
 	HeartbeatInterval = 150 * time.Millisecond
-	// peerTimeout is after how long without a standing a node counts as gone.
+	// peerTimeout is how long a peer may send no heartbeat before it is considered down.
 	peerTimeout = 700 * time.Millisecond
-	// startupDelay is how long a node hears the others before it takes an address that seems to be free.
+	// startupDelay is how long a node listens for heartbeats before it takes an address that seems free.
 	startupDelay = time.Second
-	// queryInterval is the time between two questions on the network whether somebody has an address, while somebody answers. After
-	// slowQueryAfter, it is slowQueryInterval.
+	// While another host answers for a wanted address, queries are repeated every queryInterval, and after slowQueryAfter every slowQueryInterval.
 	queryInterval     = 50 * time.Millisecond
 	slowQueryAfter    = 5 * time.Second
 	slowQueryInterval = 500 * time.Millisecond
 
-	// overlap is how long the old owner goes on after the new one has announced an address: for what is on its way.
+	// overlap is how long the previous owner keeps an address after its successor's announcement, for packets in flight.
 	overlap = 100 * time.Millisecond
-	// drainTimeout is how long it then serves the connections that it has, if it can.
+	// drainTimeout is how long the previous owner then drains its connections, if it can.
 	drainTimeout = time.Minute
-	// staleNeighborTime is for how long neighbours may still send new connections to it.
+	// staleNeighborTime is how long neighbors may still send new connections to the previous owner.
 	staleNeighborTime = 3 * overlap
-	// forwardCheckInterval is how often the next node looks whether it has sent packets on. The former one expects them to arrive in this time.
+	// forwardCheckInterval is how often the new owner checks whether it has forwarded packets. The previous owner expects them to arrive within this time.
 	forwardCheckInterval = 500 * time.Millisecond
-	// findPreviousTimeout is how long a new process waits to hear the node to which its predecessor has sent packets on.
+	// findPreviousTimeout is how long a new process waits for a heartbeat from the node that it is forwarding to.
 	findPreviousTimeout = 5 * time.Second
-	// successorTimeout is how long it waits for the new one.
+	// successorTimeout is how long an owner waits for its successor.
 	successorTimeout = time.Second
-	// stableAfter is how long a node has to be heard without interruption to count in a view.
+	// stableAfter is how long a peer must be up without interruption to count in a view.
 	stableAfter = 2 * time.Second
-	// oneWayTimeout is after how long the owner gives way to another one that does not hear it.
+	// oneWayTimeout is when an owner yields to another owner that does not receive its heartbeats.
 	oneWayTimeout = 500 * time.Millisecond
-	// retryDelay is how long a node does not try again to take an address that it could not add to its interface.
+	// retryDelay is how long a node does not take an address again after failing to add it.
 	retryDelay = 10 * time.Second
 
-	// preemptDelay is how long a preferred node has to be ready before an address returns to it.
+	// preemptDelay is how long a node must be ready before it preempts the owner.
 	preemptDelay = 10 * time.Second
-	// An address moves by preference at most maxPreemptions times in preemptWindow: switches ignore addresses that move too often.
+	// An address is preempted at most maxPreemptions times per preemptWindow, because switches ignore flapping addresses.
 	preemptWindow  = 3 * time.Minute
 	maxPreemptions = 2
 )
 
-// announceSchedule is when an address is announced once a node has taken it. After the last time, it is every announceInterval.
-// The second time is for those that asked before the old owner knew of the new one, and got two answers.
+// announceSchedule is when a new owner announces an address; afterwards it does so every announceInterval. The second announcement corrects neighbors that got replies from both owners during the move.
 var announceSchedule = [...]time.Duration{0, overlap, 1100 * time.Millisecond, 3 * time.Second, 5 * time.Second, 10 * time.Second}
 
 const announceInterval = time.Minute
@@ -63,29 +61,29 @@ type ActionKind byte
 
 const (
 	Take            ActionKind = iota // add the address to the interface
-	Renew                             // extend its lease
-	Drain                             // leave it to another node that answers for it, but serve the connections that there are; Renew then extends that
-	CheckForwarding                   // find out whether packets have been sent on from the next node to the former one; the result goes to Strays
-	StopForwarding                    // no longer send packets to the former node
-	Release                           // end the connections through it, and remove it
-	Yield                             // the same, but soon: another node answers for it, too
-	Announce                          // tell the neighbours where it is
-	Query                             // ask the network whether somebody answers for it; the result goes to Answered
-	Probe                             // ask once for an address that this node has; answers go to Sighted
+	Renew                             // extend the lease, also while draining
+	Drain                             // stop answering for the address, but keep serving open connections
+	CheckForwarding                   // check for packets forwarded to the previous owner; see ForwardingChecked
+	StopForwarding                    // stop forwarding packets to the previous owner
+	Release                           // reset the connections and remove the address
+	Yield                             // like Release, but faster, because another node also answers
+	Announce                          // send gratuitous ARP or an unsolicited neighbor advertisement
+	Query                             // check whether any host answers for the address; see QueryDone
+	Probe                             // send one probe for an owned address; see Observe
 )
 
-// Action is something to do with an address.
+// Action is an operation that the Elector wants done on an address.
 type Action struct {
 	Kind ActionKind
 	Address
-	MAC macAddr // of Take and CheckForwarding: where the former or the next node is, if connections outlast the move; of Ask and Probe: the mark
+	MAC macAddr // Take, CheckForwarding: the other node in a drain, if any; Query, Probe: the mark
 }
 
-// Event is something that operators may want to know.
+// Event is a change that is of interest to operators.
 type Event struct {
 	IP   netip.Addr
 	Kind EventKind
-	Node string // the other node in it; empty = none
+	Node string // the other node involved, if any
 	Why  string
 }
 
@@ -93,52 +91,52 @@ type Event struct {
 type EventKind byte
 
 const (
-	Taken     EventKind = iota // this node has the address now
-	Moving                     // this node gives it to Node
-	Released                   // this node no longer has it
-	InUse                      // this node would take it, but another host answers for it
-	Blocked                    // the network drops the packets that Node sends on, so connections have ended
-	Duplicate                  // this node has it, and another host answers for it too
-	Yielded                    // this node no longer has it, because of a host that it does not hear
+	Taken     EventKind = iota // this node now owns the address
+	Moving                     // this node is handing the address over to Node
+	Released                   // this node no longer owns the address
+	InUse                      // this node would take the address, but another host answers for it
+	Blocked                    // the network drops the packets that Node forwards, so connections have ended
+	Duplicate                  // this node owns the address, and another host also answers for it
+	Yielded                    // this node has given up the address to a host that sends it no heartbeats
 )
 
-// Elector decides which addresses this node has. It is not safe for concurrent use.
+// Elector decides which addresses this node owns. It is not safe for concurrent use.
 type Elector struct {
 	self        string
 	id          nodeID
 	epoch, seq  uint64
 	status      Fitness
-	listenStart time.Time // when it began to hear the others
+	listenStart time.Time // when this node began to listen for heartbeats
 	ticked      time.Time // last Tick
-	noWitness   bool      // there are witnesses, and none answers
+	noWitness   bool      // witnesses are configured, and none replies
 	addrs       []*address
 	peers       map[string]*peer
 	move        MoveRequest
 	moveUntil   time.Time
-	liveCache   []*peer // of live
+	liveCache   []*peer // result of live
 	liveCacheAt time.Time
 
 	reports        map[string]peerReport // by node
-	compared       time.Time             // when the following were last updated
+	compared       time.Time             // when compareServices and compareNodes last ran
 	disputes       map[disputeKey]dispute
-	requested      []ServiceID             // for Report.Asked
-	requestedSince map[ServiceID]time.Time // for Questions.Asked; replaced, never changed
+	requested      []ServiceID             // for Report.Requested
+	requestedSince map[ServiceID]time.Time // for ProbeRequests.Requested; replaced, never changed
 	stranded       time.Time               // see trackStranded
 
 	actions []Action
 	events  []Event
-	changed bool // the others should hear at once
+	changed bool // a heartbeat is due immediately
 }
 
-// NewElector returns an elector without addresses. run must be higher than in earlier processes of this node.
+// NewElector returns an Elector without addresses. epoch must be higher than in this node's previous processes.
 func NewElector(self string, epoch uint64, now time.Time) *Elector {
 	return &Elector{
 		self: self, id: idOf(self), epoch: epoch, listenStart: now, peers: make(map[string]*peer), reports: make(map[string]peerReport),
-		move: MoveRequest{ID: uint32(epoch) >> 1}, // others remember the last one of the process before
+		move: MoveRequest{ID: uint32(epoch) >> 1}, // peers remember the previous process's last ID
 	}
 }
 
-// Set replaces the configured addresses. It releases what is no longer configured.
+// Set replaces the configured addresses, and releases those that were removed.
 func (e *Elector) Set(all []Address, now time.Time) {
 	old := e.addrs
 	e.addrs = nil
@@ -161,7 +159,6 @@ func (e *Elector) Set(all []Address, now time.Time) {
 	e.changed = true
 }
 
-// reconfigure applies another configuration of the same address.
 func (e *Elector) reconfigure(a *address, c Address, now time.Time) {
 	before := a.With
 	a.Address = c
@@ -173,46 +170,46 @@ func (e *Elector) reconfigure(a *address, c Address, now time.Time) {
 			e.actions = append(e.actions, Action{Kind: Release, Address: Address{IP: ip}})
 		}
 	}
-	e.emit(Renew, a) // adds the new ones
+	e.emit(Renew, a) // adds the new secondary addresses
 	a.announcements, a.nextAnnounce = 0, now
 }
 
-// SetWitnessReachable says whether a witness answers, also if there is none.
+// SetWitnessReachable sets whether a configured witness replies. Pass true if there are none.
 func (e *Elector) SetWitnessReachable(answers bool) { e.noWitness = !answers }
 
-// isolated reports whether this node hears neither the other nodes nor a witness.
+// isolated reports whether this node reaches neither a peer nor a witness.
 func (e *Elector) isolated(now time.Time) bool { return e.noWitness && len(e.live(now)) == 0 }
 
 const isolatedReason = "this node hears neither another node nor a witness"
 
-// SetConnectivity says whether a witness answers in the network of an address.
+// SetConnectivity sets whether a witness replies on the network of an address.
 func (e *Elector) SetConnectivity(ip netip.Addr, c Connectivity) {
 	if a := e.find(ip); a != nil && a.connectivity != c {
 		a.connectivity, e.changed = c, true
 	}
 }
 
-// SetUsable says whether the interface of an address is up.
+// SetUsable sets whether the interface of an address is up.
 func (e *Elector) SetUsable(ip netip.Addr, usable bool) {
 	if a := e.find(ip); a != nil && a.usable != usable {
 		a.usable, e.changed = usable, true
 	}
 }
 
-// SetMAC says where packets for an address get to this node, if it can serve connections after another one has taken the address.
+// SetMAC sets the MAC address at which this node can drain the connections to an address. Zero means that it cannot.
 func (e *Elector) SetMAC(ip netip.Addr, at macAddr) {
 	if a := e.find(ip); a != nil {
 		a.mac = at
 	}
 }
 
-// Tick does what is due.
+// Tick does the work that is due.
 func (e *Elector) Tick(now time.Time) {
 	if !e.ticked.IsZero() && now.Sub(e.ticked) > peerTimeout {
-		e.listenStart = now // this process was paused: the others only seem to be silent
+		e.listenStart = now // this process was paused, so its peers only seem silent
 	}
 	e.ticked = now
-	if now.Sub(e.compared) >= tickInterval/2 { // every standing causes a Tick
+	if now.Sub(e.compared) >= tickInterval/2 { // every heartbeat causes a Tick
 		e.compared = now
 		e.compareServices(now)
 		e.trackStranded(now)
@@ -232,14 +229,14 @@ func (e *Elector) Tick(now time.Time) {
 	e.claim(now)
 }
 
-// Flush returns what to do, what has happened, and whether the others should hear of it at once, since the last call.
+// Flush returns the actions and events since the last call, and whether a heartbeat is due immediately.
 func (e *Elector) Flush() (actions []Action, events []Event, changed bool) {
 	actions, events, changed = e.actions, e.events, e.changed
 	e.actions, e.events, e.changed = nil, nil, false
 	return actions, events, changed
 }
 
-// Heartbeat returns what to tell the others.
+// Heartbeat returns the next heartbeat to send.
 func (e *Elector) Heartbeat(now time.Time) *Heartbeat {
 	e.seq++
 	hb := &Heartbeat{Epoch: e.epoch, Seq: e.seq, Ready: e.status.Ready, Health: e.legacyHealth(now), View: uint16(e.view(now))}
@@ -275,7 +272,7 @@ func (e *Elector) Heartbeat(now time.Time) *Heartbeat {
 	return hb
 }
 
-// Assignments returns which node has which address.
+// Assignments returns the owner of each address.
 func (e *Elector) Assignments(now time.Time) []Place {
 	all := make([]Place, 0, len(e.addrs))
 	for _, a := range e.addrs {
@@ -293,27 +290,27 @@ func (e *Elector) Assignments(now time.Time) []Place {
 	return all
 }
 
-// Renewed says that the lease of an address begins anew at now.
+// Renewed records that the lease of an address restarts at now.
 func (e *Elector) Renewed(ip netip.Addr, now time.Time) {
 	if a := e.find(ip); a != nil {
 		a.renewed = now
 	}
 }
 
-// NeedsHandover reports whether this node has an address that another one would take, or that neighbours still look for here.
+// NeedsHandover reports whether this node owns an address that a peer could take, or that neighbors still send here.
 func (e *Elector) NeedsHandover(now time.Time) bool {
 	return slices.ContainsFunc(e.addrs, func(a *address) bool {
 		return a.role == Leaving || !a.drainStart.IsZero() && now.Sub(a.drainStart) < staleNeighborTime || a.role == Owner && e.choose(a, e.loads(now), now, e.self) != ""
 	})
 }
 
-// Has reports whether this node has an address, or serves connections that it had through it.
+// Has reports whether this node owns or is draining an address.
 func (e *Elector) Has(ip netip.Addr) bool {
 	a := e.find(ip)
 	return a != nil && (a.role != Standby || !a.drainStart.IsZero())
 }
 
-// ReleaseAll releases everything, for a process that ends.
+// ReleaseAll releases all addresses, for a process that is stopping.
 func (e *Elector) ReleaseAll(reason string, now time.Time) {
 	for _, a := range e.addrs {
 		if a.role != Standby {
@@ -323,7 +320,7 @@ func (e *Elector) ReleaseAll(reason string, now time.Time) {
 	e.EndDrains()
 }
 
-// Move gives an address to another node, by order of an operator. If another node has it, that one gets to know by the next standing.
+// Move applies an operator's request to move an address. A remote owner receives it with the next heartbeat.
 func (e *Elector) Move(ip netip.Addr, to string, now time.Time) error {
 	a := e.find(ip)
 	if a == nil {
@@ -351,7 +348,7 @@ func (e *Elector) Move(ip netip.Addr, to string, now time.Time) error {
 	return nil
 }
 
-// applyMove follows the wish of an operator, if this node has the address.
+// applyMove starts a requested move if this node owns the address.
 func (e *Elector) applyMove(w MoveRequest, now time.Time) {
 	a := e.find(w.IP)
 	if a == nil || a.role == Standby {
@@ -364,7 +361,7 @@ func (e *Elector) applyMove(w MoveRequest, now time.Time) {
 	}
 }
 
-// maintain looks after an address that this node has.
+// maintain releases, hands over, renews or announces an owned address as necessary.
 func (e *Elector) maintain(a *address, now time.Time) {
 	if now.Sub(a.renewed) > lateRenewal {
 		e.release(a, "", "this process has been paused for too long", now)
@@ -400,7 +397,7 @@ func (e *Elector) maintain(a *address, now time.Time) {
 		return
 	case e.hasOtherOwner(a, now):
 		a.contested = true
-	case a.contested: // neighbours may have believed the other one
+	case a.contested: // neighbors may have cached the other owner's MAC address
 		a.contested = false
 		a.announcements, a.nextAnnounce = 0, now
 	}
@@ -410,7 +407,7 @@ func (e *Elector) maintain(a *address, now time.Time) {
 	}
 	if e.outbid(a, now) {
 		e.yieldToUnknown(a, "this node has no usable server behind it, and a node that does not hear this one has", now)
-		a.failedAt = now // leaves the other node time to take it
+		a.failedAt = now // gives the other node time to take the address
 		return
 	}
 	e.considerHandover(a, now)
@@ -427,13 +424,13 @@ func (e *Elector) maintain(a *address, now time.Time) {
 	}
 }
 
-// considerHandover decides whether this node should give an address away.
+// considerHandover decides whether this node should give up an address.
 func (e *Elector) considerHandover(a *address, now time.Time) {
 	if a.role == Leaving {
 		if !a.replaced.IsZero() || now.Before(a.giveUpAt) {
 			return
 		}
-		a.role = Owner // the successor has not come
+		a.role = Owner // the successor has not taken over
 		e.changed = true
 	}
 	if reason := e.ineligible(now); reason != "" {
@@ -452,17 +449,17 @@ func (e *Elector) considerHandover(a *address, now time.Time) {
 	}
 }
 
-// handOver makes another node the successor of this one.
+// handOver names a successor.
 func (e *Elector) handOver(a *address, to, reason string, now time.Time) {
 	a.role, a.successor, a.replaced, a.giveUpAt = Leaving, to, time.Time{}, now.Add(successorTimeout)
 	e.changed = true
 	e.events = append(e.events, Event{a.IP, Moving, to, reason})
 }
 
-// shouldYield reports whether this node gives way to another owner. The other one decides by the same rule.
+// shouldYield reports whether this node yields to another owner, which applies the same rule.
 func (e *Elector) shouldYield(a *address, other *peer, c Claim, now time.Time) bool {
 	if !other.sees(e.id) {
-		return now.Sub(other.upSince) > oneWayTimeout // it does not know, so it cannot give way
+		return now.Sub(other.upSince) > oneWayTimeout // the other owner is unaware of the conflict, so it cannot yield
 	}
 	if mine, theirs := e.view(now), int(other.View); mine != theirs {
 		return theirs > mine
@@ -473,7 +470,7 @@ func (e *Elector) shouldYield(a *address, other *peer, c Claim, now time.Time) b
 	return other.name < e.self
 }
 
-// yieldToUnknown releases an address at once, for a host that this node does not hear.
+// yieldToUnknown releases an address immediately, in favor of a host that sends this node no heartbeats.
 func (e *Elector) yieldToUnknown(a *address, reason string, now time.Time) {
 	e.release(a, "", reason, now)
 	e.actions[len(e.actions)-1].Kind = Yield

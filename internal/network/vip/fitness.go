@@ -6,21 +6,20 @@ import (
 )
 
 const (
-	// cutOffDelay is how long another node must reach a witness while the owner does not. It covers the time in which the other node
-	// notices and reports a failure of the witness itself.
+	// cutOffDelay is how long a peer must reach a witness while the owner does not. It gives the peer time to notice and report a failure of the witness itself.
 	cutOffDelay = 800 * time.Millisecond
-	// unprovenDelay, plus a check interval, replaces the proof where no probe can give one.
+	// unprovenDelay, plus a health check interval, stands in for proof where probes cannot provide it.
 	unprovenDelay = 5 * time.Second
 )
 
-// Fitness is whether this node may have addresses, and what it can serve.
+// Fitness says whether this node may own addresses, and what it can serve.
 type Fitness struct {
 	Ready    bool
-	Why      string    // it is not ready
-	Services *Services // nil = another process serves; the last reported values stay
+	Why      string    // why the node is not ready
+	Services *Services // nil while another process serves; the last reported values then remain
 }
 
-// SetEligibility says whether this node may have addresses.
+// SetEligibility sets whether this node may own addresses.
 func (e *Elector) SetEligibility(f Fitness) {
 	e.changed = e.changed || f.Ready != e.status.Ready
 	e.status = f
@@ -34,7 +33,7 @@ func (e *Elector) SetEligibility(f Fitness) {
 	}
 }
 
-// ineligible returns why this node should have no addresses, empty if it may.
+// ineligible returns why this node should own no addresses, or the empty string.
 func (e *Elector) ineligible(now time.Time) string {
 	switch {
 	case !e.status.Ready && e.status.Why != "":
@@ -47,11 +46,11 @@ func (e *Elector) ineligible(now time.Time) string {
 	return ""
 }
 
-// comparison is how another node compares with the owner of an address.
+// comparison is how a peer compares with the owner of an address.
 type comparison struct {
-	better    time.Time // since when it can serve more; zero = it cannot
-	connected time.Time // since when it reaches a witness and the owner does not; zero = that is not so
-	worse     time.Time // when it could last serve less
+	better    time.Time // since when the peer can serve more; zero if it cannot
+	connected time.Time // since when the peer reaches a witness and the owner does not; otherwise zero
+	worse     time.Time // when the peer last could serve less
 }
 
 // trueSince returns when a condition became true, given the last result. It is zero while the condition is false.
@@ -65,12 +64,12 @@ func trueSince(last time.Time, condition bool, now time.Time) time.Time {
 	return last
 }
 
-// heldFor reports whether a result of since is at least d ago.
+// heldFor reports whether a result of trueSince is at least d ago.
 func heldFor(began time.Time, d time.Duration, now time.Time) bool {
 	return !began.IsZero() && now.Sub(began) >= d
 }
 
-// compareNodes updates the leads of the other nodes for an address that this node has.
+// compareNodes updates the comparisons with all peers for an owned address.
 func (e *Elector) compareNodes(a *address, now time.Time) {
 	leads := make(map[string]comparison)
 	for _, p := range e.live(now) {
@@ -90,8 +89,7 @@ func (e *Elector) compareNodes(a *address, now time.Time) {
 	a.comparisons = leads
 }
 
-// healthierNode returns a node that should get the address because it can serve what this one cannot, and the reason. It is empty if the
-// address should stay.
+// healthierNode returns a peer that should take over because it can serve what this node cannot, and the reason. Both are empty if the address should stay.
 func (e *Elector) healthierNode(a *address, now time.Time) (to, why string) {
 	if e.status.Services == nil {
 		return "", ""
@@ -112,7 +110,7 @@ func (e *Elector) healthierNode(a *address, now time.Time) (to, why string) {
 	return to, why
 }
 
-// advantage returns why another node is fitter for an address, empty if it is not.
+// advantage returns why a peer would serve an address better, or the empty string.
 func (e *Elector) advantage(a *address, p *peer, now time.Time) string {
 	c, missing := a.comparisons[p.name], a.coverage.Missing
 	if heldFor(c.connected, cutOffDelay, now) {

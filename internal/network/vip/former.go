@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// startDrain leaves an address to another node that has announced it.
+// startDrain leaves an address to the node that has announced it, and keeps serving open connections.
 func (e *Elector) startDrain(a *address, to string, now time.Time) {
 	a.role, a.since, a.wantedSince, a.successor, a.drainStart, a.previous = Standby, now, time.Time{}, to, now, ""
 	a.forwarded, a.forwardChecked = false, time.Time{}
@@ -15,7 +15,7 @@ func (e *Elector) startDrain(a *address, to string, now time.Time) {
 	e.events = append(e.events, Event{a.IP, Released, to, ""})
 }
 
-// maintainDrain looks after the connections through an address that the successor has.
+// maintainDrain renews or ends a drain, and checks that forwarded packets arrive.
 func (e *Elector) maintainDrain(a *address, now time.Time) {
 	owner, _ := e.owner(a, now)
 	if owner != nil && a.successor == unknownNode {
@@ -32,7 +32,7 @@ func (e *Elector) maintainDrain(a *address, now time.Time) {
 	if owner == nil {
 		return
 	}
-	// The next node says by this that it has sent packets on.
+	// The new owner includes its MAC address in heartbeats once it has forwarded packets.
 	if from := owner.drainMAC(a.IP); from == (macAddr{}) || a.forwarded {
 		return
 	} else if a.forwardChecked.IsZero() {
@@ -42,14 +42,13 @@ func (e *Elector) maintainDrain(a *address, now time.Time) {
 	}
 }
 
-// EndDrains ends the connections through addresses that other nodes have.
+// EndDrains ends all drains and resets their connections.
 func (e *Elector) EndDrains() {
 	for _, a := range e.addrs {
 		e.endDrain(a)
 	}
 }
 
-// endDrain ends the connections through an address that another node has.
 func (e *Elector) endDrain(a *address) {
 	if !a.drainStart.IsZero() {
 		a.drainStart, e.changed = time.Time{}, true
@@ -57,7 +56,7 @@ func (e *Elector) endDrain(a *address) {
 	}
 }
 
-// maintainForwarding looks after packets for the former node.
+// maintainForwarding checks or stops the forwarding of packets to the previous owner.
 func (e *Elector) maintainForwarding(a *address, now time.Time) {
 	if a.previous == unknownNode {
 		live := e.live(now)
@@ -78,7 +77,7 @@ func (e *Elector) maintainForwarding(a *address, now time.Time) {
 	}
 }
 
-// drainMACOf returns where packets of connections go that a node serves although this one has the address, zero if it does not.
+// drainMACOf returns the MAC address at which a peer drains an address, or zero.
 func (e *Elector) drainMACOf(a *address, name string, now time.Time) macAddr {
 	if p := e.peers[name]; p != nil && (p.fresh(now) || e.upgrading(p, now)) {
 		if c, _ := p.claim(a.IP); c.Role != Owner {
@@ -94,7 +93,7 @@ func (e *Elector) upgrading(p *peer, now time.Time) bool {
 	return r != nil && (r.Upgrading || r.Epoch > p.Epoch) && now.Sub(p.lastSeen) < replacementLease
 }
 
-// ForwardingChecked is the result of CheckForwarding.
+// ForwardingChecked receives the result of CheckForwarding.
 func (e *Elector) ForwardingChecked(ip netip.Addr, seen bool, now time.Time) {
 	a := e.find(ip)
 	switch {

@@ -17,28 +17,28 @@ import (
 	"github.com/vishvananda/netlink"
 )
 
-// Flags of an address: the kernel does not look for duplicates itself, which takes a second, and adds no route to a network.
+// Address flags that skip duplicate address detection, which takes a second, and the prefix route.
 const (
 	noDuplicateDetection = 0x02  // IFA_F_NODAD
 	noPrefixRoute        = 0x200 // IFA_F_NOPREFIXROUTE
 )
 
-// interfaces are the network interfaces of this host. It implements host.
+// interfaces implements host with this host's network interfaces.
 type interfaces struct {
 	log      *slog.Logger
-	watched  atomic.Pointer[map[netip.Addr]bool] // the virtual addresses
-	observed chan Observation                    // of those; further ones are dropped while it is full
+	watched  atomic.Pointer[map[netip.Addr]bool] // the virtual IPs
+	observed chan Observation                    // packets about virtual IPs; dropped when full
 
 	mu       sync.Mutex
 	links    []link
-	segments map[int]*segment           // by interface; opened when first used
-	drains   map[netip.Addr]*drainState // addresses whose connections can outlast a move
+	segments map[int]*segment           // by interface index; opened on first use
+	drains   map[netip.Addr]*drainState // addresses that support draining
 }
 
-// drainState is what this host does for connections that are older than the last move of an address.
+// drainState is this host's part in draining the connections that predate the last move of an address.
 type drainState struct {
-	draining bool // it serves them, and another host answers for the address
-	hasRules bool // there are rules for packets of theirs
+	draining bool // this host serves the connections, and another host answers for the address
+	hasRules bool // the address has a forwarding table
 }
 
 // link is an interface with its addresses.
@@ -53,7 +53,6 @@ func newInterfaces(log *slog.Logger) host {
 	return n
 }
 
-// refresh implements host.
 func (n *interfaces) refresh(vips []Address) {
 	watched := make(map[netip.Addr]bool)
 	for _, a := range flatten(vips) {
@@ -85,7 +84,7 @@ func (n *interfaces) refresh(vips []Address) {
 	n.links = links
 	for index, s := range n.segments {
 		if l := n.byIndex(index); l == nil || l.HardwareAddr.String() != s.mac.String() {
-			s.close() // replaced by another interface
+			s.close() // the interface has been replaced
 			delete(n.segments, index)
 		}
 	}
@@ -100,7 +99,7 @@ func (n *interfaces) byIndex(index int) *link {
 	return nil
 }
 
-// linkOf returns the interface for an address, nil if there is none. The lock is held.
+// linkOf returns the interface for an address, or nil. The caller must hold n.mu.
 func (n *interfaces) linkOf(a Address) *link {
 	for i := range n.links {
 		l := &n.links[i]
@@ -119,7 +118,6 @@ func (n *interfaces) linkOf(a Address) *link {
 	return nil
 }
 
-// usable implements host.
 func (n *interfaces) usable(a Address) error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -136,14 +134,13 @@ func (n *interfaces) usable(a Address) error {
 	return nil
 }
 
-// has implements host.
 func (n *interfaces) has(ip netip.Addr) (present, leased bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.find(ip)
 }
 
-// find is has while the lock is held.
+// find is like has, but the caller must hold n.mu.
 func (n *interfaces) find(ip netip.Addr) (present, leased bool) {
 	for _, l := range n.links {
 		for _, a := range l.addrs {
@@ -155,13 +152,12 @@ func (n *interfaces) find(ip netip.Addr) (present, leased bool) {
 	return false, false
 }
 
-// isLeased reports whether an address is from weir. Others last for good, or for hours, as those of DHCP do.
+// isLeased reports whether weir added an address. Other addresses are permanent or, with DHCP, last for hours.
 func isLeased(a netlink.Addr) bool {
 	return a.Flags&syscall.IFA_F_PERMANENT == 0 && a.ValidLft <= int(replacementLease/time.Second)
 }
 
-// RemoveLeft removes all addresses that weir has left on this host because its process has died. Others take them sooner then: the kernel
-// itself would keep them for the rest of their leases.
+// RemoveLeft removes the addresses that a dead weir process has left on this host, so that other nodes need not wait for the leases to expire.
 func RemoveLeft() error {
 	all, err := netlink.AddrList(nil, netlink.FAMILY_ALL)
 	if err != nil && !errors.Is(err, netlink.ErrDumpInterrupted) {
@@ -179,8 +175,7 @@ func RemoveLeft() error {
 	return failed
 }
 
-// netlinkAddr returns the address as the kernel gets it. It is deprecated, so that this host uses it as a source for connections of its own only
-// if it has no other.
+// netlinkAddr returns a leased address. Its preferred lifetime is zero, so the host uses it as a source address only if it has no other.
 func netlinkAddr(ip netip.Addr, lease time.Duration) *netlink.Addr {
 	return &netlink.Addr{
 		IPNet:    &net.IPNet{IP: ip.AsSlice(), Mask: net.CIDRMask(ip.BitLen(), ip.BitLen())},
@@ -189,7 +184,6 @@ func netlinkAddr(ip netip.Addr, lease time.Duration) *netlink.Addr {
 	}
 }
 
-// assign implements host.
 func (n *interfaces) assign(a Address, lease time.Duration) error {
 	index, err := n.index(a)
 	if err != nil {
@@ -203,7 +197,7 @@ func (n *interfaces) assign(a Address, lease time.Duration) error {
 	return nil
 }
 
-// explainEPERM says which rights are missing, if that is the reason.
+// explainEPERM adds the required capabilities to a permission error.
 func explainEPERM(err error) error {
 	if errors.Is(err, syscall.EPERM) {
 		return fmt.Errorf("%w: weir needs CAP_NET_ADMIN and CAP_NET_RAW, see weir check --host", err)
@@ -211,14 +205,13 @@ func explainEPERM(err error) error {
 	return err
 }
 
-// prepare implements host.
 func (n *interfaces) prepare(a Address) error {
 	if a.Continued || len(a.With) > 0 {
 		return nil
 	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	// An attempt shows whether the kernel has all that is needed.
+	// A dry run shows whether the kernel has all required features.
 	loopback, err := net.InterfaceByName("lo")
 	if err != nil {
 		return err
@@ -236,7 +229,6 @@ func (n *interfaces) prepare(a Address) error {
 	return nil
 }
 
-// resume implements host.
 func (n *interfaces) resume(a Address) kernelState {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -255,7 +247,7 @@ func (n *interfaces) resume(a Address) kernelState {
 		n.drains[a.IP] = &drainState{draining: true, hasRules: true}
 		return stateDraining
 	case err == nil:
-		_ = errors.Join(removeForwarding(a.IP), (&drainState{draining: true}).endDrain(a.IP)) // the new configuration has no use for the rules
+		_ = errors.Join(removeForwarding(a.IP), (&drainState{draining: true}).endDrain(a.IP)) // the new configuration does not need the rules
 	}
 	if answers {
 		return stateOwned
@@ -263,7 +255,6 @@ func (n *interfaces) resume(a Address) kernelState {
 	return stateNone
 }
 
-// mac implements host.
 func (n *interfaces) mac(a Address) macAddr {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -273,7 +264,6 @@ func (n *interfaces) mac(a Address) macAddr {
 	return macAddr{}
 }
 
-// take implements host.
 func (n *interfaces) take(a Address, previous macAddr) error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -300,7 +290,6 @@ func (n *interfaces) take(a Address, previous macAddr) error {
 	return errors.Join(failed, m.endDrain(a.IP))
 }
 
-// stopForwarding implements host.
 func (n *interfaces) stopForwarding(a Address) error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -312,8 +301,7 @@ func (n *interfaces) stopForwarding(a Address) error {
 	return removeForwarding(a.IP)
 }
 
-// drain implements host. The address moves to the loopback interface. There the kernel does not answer for an IPv6 address, but it does for
-// an IPv4 one.
+// drain moves the address to the loopback interface. That stops NDP replies for it, but not ARP replies.
 func (n *interfaces) drain(a Address) error {
 	if err := n.beginDrain(a); err != nil {
 		return err
@@ -339,12 +327,10 @@ func (n *interfaces) beginDrain(a Address) error {
 	return err
 }
 
-// sawForwarded implements host.
 func (n *interfaces) sawForwarded(a Address, other macAddr) (bool, error) {
 	return hasRecorded(a.IP, other)
 }
 
-// release implements host.
 func (n *interfaces) release(a Address) error {
 	err := errors.Join(n.remove(a, func(int) bool { return true }), n.stopForwarding(a))
 	n.mu.Lock()
@@ -355,7 +341,7 @@ func (n *interfaces) release(a Address) error {
 	return err
 }
 
-// endDrain ends what retire began.
+// endDrain undoes beginDrain's muting of ARP.
 func (m *drainState) endDrain(ip netip.Addr) error {
 	was := m.draining
 	m.draining = false
@@ -365,10 +351,10 @@ func (m *drainState) endDrain(ip netip.Addr) error {
 	return unmuteARP(ip)
 }
 
-// loopbackIndex is the number of the loopback interface, in every network namespace.
+// loopbackIndex is the same in every network namespace.
 const loopbackIndex = 1
 
-// remove removes an address of weir from some interfaces.
+// remove removes a leased address from the selected interfaces.
 func (n *interfaces) remove(a Address, from func(index int) bool) error {
 	addrs, err := netlink.AddrList(nil, netlink.FAMILY_ALL)
 	if err != nil && !errors.Is(err, netlink.ErrDumpInterrupted) {
@@ -385,7 +371,6 @@ func (n *interfaces) remove(a Address, from func(index int) bool) error {
 	return nil
 }
 
-// disconnect implements host.
 func (n *interfaces) disconnect(a Address, limit time.Duration) error { return disconnect(a.IP, limit) }
 
 var errNoInterface = errors.New("no interface of this host has a network with this address: set cluster.addresses.interface")
@@ -419,7 +404,6 @@ func (n *interfaces) segment(a Address) (*segment, error) {
 	return s, nil
 }
 
-// announce implements host.
 func (n *interfaces) announce(a Address) error {
 	s, err := n.segment(a)
 	if err != nil {
@@ -428,11 +412,10 @@ func (n *interfaces) announce(a Address) error {
 	return s.announce(a.IP)
 }
 
-// solicit implements host.
 func (n *interfaces) solicit(node netip.Addr) error {
 	s, err := n.segment(Address{IP: node})
 	if err != nil {
-		return nil // it is not on this network
+		return nil // the node is not on a local network
 	}
 	if node.Is6() {
 		return s.sendQuery(node, macAddr{})
@@ -443,7 +426,7 @@ func (n *interfaces) solicit(node netip.Addr) error {
 	return s.sendARP(arp.OperationRequest, own, make(net.HardwareAddr, 6), node)
 }
 
-// localAddrFor returns the address of the interface in the network of another host, 0.0.0.0 if there is none.
+// localAddrFor returns the interface's address in another host's subnet, or 0.0.0.0.
 func (l *link) localAddrFor(other netip.Addr) netip.Addr {
 	if l != nil {
 		for _, a := range l.addrs {
@@ -456,7 +439,6 @@ func (l *link) localAddrFor(other netip.Addr) netip.Addr {
 	return netip.IPv4Unspecified()
 }
 
-// query implements host.
 func (n *interfaces) query(a Address, mark macAddr) (bool, error) {
 	s, err := n.segment(a)
 	if err != nil {
@@ -465,7 +447,6 @@ func (n *interfaces) query(a Address, mark macAddr) (bool, error) {
 	return s.query(a.IP, mark)
 }
 
-// probe implements host.
 func (n *interfaces) probe(a Address, mark macAddr) error {
 	s, err := n.segment(a)
 	if err != nil {
@@ -474,7 +455,7 @@ func (n *interfaces) probe(a Address, mark macAddr) error {
 	return s.sendQuery(a.IP, mark)
 }
 
-// observe passes on a packet about a virtual address. It must not take the lock: look waits for the readers of a segment with it.
+// observe queues a packet about a virtual IP. It must not take n.mu, which refresh holds while it waits for readers.
 func (n *interfaces) observe(s Observation) {
 	if (*n.watched.Load())[s.IP] {
 		select {
@@ -484,17 +465,14 @@ func (n *interfaces) observe(s Observation) {
 	}
 }
 
-// observations implements host.
 func (n *interfaces) observations() <-chan Observation { return n.observed }
 
-// isOwn implements host.
 func (n *interfaces) isOwn(h macAddr) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return h != macAddr{} && slices.ContainsFunc(n.links, func(l link) bool { return macOf(l.HardwareAddr) == h })
 }
 
-// network implements host.
 func (n *interfaces) network(a Address) (network, bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -512,7 +490,6 @@ func (n *interfaces) network(a Address) (network, bool) {
 	return out, true
 }
 
-// neighbors implements host.
 func (n *interfaces) neighbors(of network) (found []netip.Addr) {
 	n.mu.Lock()
 	index := 0
@@ -520,7 +497,7 @@ func (n *interfaces) neighbors(of network) (found []netip.Addr) {
 		index = l.Index
 	}
 	n.mu.Unlock()
-	all, _ := netlink.NeighList(index, netlink.FAMILY_ALL) // after an error, the other nodes are the only witnesses
+	all, _ := netlink.NeighList(index, netlink.FAMILY_ALL) // after an error, only peers are witnesses
 	slices.SortFunc(all, func(a, b netlink.Neigh) int { return cmp.Compare(a.Confirmed, b.Confirmed) })
 	for _, e := range all {
 		const resolved = netlink.NUD_REACHABLE | netlink.NUD_STALE | netlink.NUD_DELAY | netlink.NUD_PROBE
@@ -532,7 +509,6 @@ func (n *interfaces) neighbors(of network) (found []netip.Addr) {
 	return found
 }
 
-// close implements host.
 func (n *interfaces) close() {
 	n.mu.Lock()
 	defer n.mu.Unlock()

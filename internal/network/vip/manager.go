@@ -14,81 +14,81 @@ import (
 
 const (
 	tickInterval = 50 * time.Millisecond
-	// decisionTimeout is after how long a decision to have an address no longer holds.
+	// decisionTimeout is how long a decision to take or renew an address remains valid.
 	decisionTimeout = 300 * time.Millisecond
-	// replacementLease is how long addresses wait for the process that replaces this one.
+	// replacementLease is how long addresses outlive this process during an upgrade.
 	replacementLease = 15 * time.Second
-	// refreshInterval is how often the interfaces are looked at.
+	// refreshInterval is how often the interfaces are read.
 	refreshInterval = 500 * time.Millisecond
-	// maxQueued is how many standings of other nodes may wait. Further ones are dropped, as they may be on the network.
+	// maxQueued limits the queues of received messages. Further messages are dropped, as they could be on the network.
 	maxQueued = 256
 
 	solicitInterval = 250 * time.Millisecond
-	// neighborInterval is how often the kernel's neighbour table is read for automatic witnesses.
+	// neighborInterval is how often the kernel's neighbor table is read for automatic witnesses.
 	neighborInterval = time.Second
 )
 
 // Options configure a Manager.
 type Options struct {
 	Self  string                  // name of this node
-	Addr  netip.Addr              // where the other nodes reach this one
-	Send  func(message []byte)    // to all other nodes; may lose it
-	Fit   func() Fitness          // whether this node may have addresses; must return at once
-	Event func(Event)             // called with what has happened; must return at once
-	Lost  func() []netip.Addr     // addresses of nodes that have failed, or are behind a split network
-	Log   *slog.Logger            // for what goes wrong
-	Known []Place                 // by the previous process; shown until the other nodes have been heard
-	host  func(*slog.Logger) host // replaces the interfaces in tests; nil = those of this host
+	Addr  netip.Addr              // this node's cluster address
+	Send  func(message []byte)    // sends to all other nodes, unreliably
+	Fit   func() Fitness          // must not block
+	Event func(Event)             // must not block
+	Lost  func() []netip.Addr     // addresses of nodes that have failed or are partitioned
+	Log   *slog.Logger            // for errors
+	Known []Place                 // from the previous process; shown until heartbeats arrive
+	host  func(*slog.Logger) host // for tests; nil means this host's interfaces
 }
 
-// host is where the addresses are put. Its methods return soon, except for ask.
+// host configures addresses on the local machine. Only query blocks for long.
 type host interface {
-	// refresh brings what is known of the interfaces up to date.
+	// refresh rereads the interfaces.
 	refresh(all []Address)
-	// usable returns why the address cannot be on an interface, nil if it can.
+	// usable returns why the address cannot be added to an interface, or nil.
 	usable(a Address) error
-	// has reports whether the address is on an interface. leased is false if it is not from weir.
+	// has reports whether the address is on an interface. leased is false if weir did not add it.
 	has(ip netip.Addr) (present, leased bool)
-	// assign adds the address for the time of a lease, or renews that.
+	// assign adds the address, or renews its lease.
 	assign(a Address, lease time.Duration) error
-	// prepare removes what an earlier process has left of an address, except the address. After an error, the methods below cannot be used.
+	// prepare removes a previous process's rules for an address. After an error, the address cannot be drained.
 	prepare(a Address) error
-	// resume returns what an earlier process has left of an address. With stateForwarding and stateDraining, it replaces prepare.
+	// resume returns what a previous process left in the kernel. For stateForwarding and stateDraining it replaces prepare.
 	resume(a Address) kernelState
-	// mac returns where packets for an address get to this host, zero if it cannot serve connections after another one has taken it.
+	// mac returns the MAC address at which this host can drain an address, or zero.
 	mac(a Address) macAddr
-	// take makes this host answer for an address that it will hold. Packets of connections that have begun elsewhere go to the former one.
+	// take makes this host answer for an address that it is about to assign. Packets of older connections are forwarded to previous, unless that is zero.
 	take(a Address, previous macAddr) error
-	// stopForwarding ends that.
+	// stopForwarding stops forwarding packets to the previous owner.
 	stopForwarding(a Address) error
-	// drain lets another host answer for an address. This one serves the connections that it has, as long as it holds the address.
+	// drain stops answering for an address, but keeps serving its open connections while the lease lasts.
 	drain(a Address) error
-	// sawForwarded reports whether such a packet has gone to the former host, or come from the next one.
+	// sawForwarded reports whether a packet was forwarded to the previous owner, or received from the new owner.
 	sawForwarded(a Address, other macAddr) (bool, error)
 	release(a Address) error
-	// disconnect ends the connections through an address that is about to leave this host, as many as it can in a time.
+	// disconnect resets as many connections to an address as it can within the limit.
 	disconnect(a Address, limit time.Duration) error
 	announce(a Address) error
-	// solicit makes another node and this one find each other again at once.
+	// solicit sends an ARP request or neighbor solicitation, so that a node and this host resolve each other immediately.
 	solicit(node netip.Addr) error
 	// query reports whether another host answers for the address.
 	query(a Address, mark macAddr) (answered bool, err error)
-	// probe asks once, and does not wait for an answer.
+	// probe sends one query, and does not wait for a reply.
 	probe(a Address, mark macAddr) error
-	// observations has the packets about the addresses of look, from interfaces on which one has been announced.
+	// observations delivers packets about the addresses passed to refresh, from interfaces that have announced an address.
 	observations() <-chan Observation
-	// isOwn reports whether an interface of this host has a hardware address.
+	// isOwn reports whether a MAC address belongs to this host.
 	isOwn(h macAddr) bool
-	// network returns the network of an address, without neighbours. ok is false if there is no interface for it.
+	// network returns the network of an address, without neighbors. ok is false if the address has no interface.
 	network(a Address) (n network, ok bool)
 	neighbors(n network) []netip.Addr
 	close()
 }
 
-// Place says which node has an address.
+// Place names the owner of an address. Its field names are JSON keys in the state passed on in an upgrade.
 type Place struct {
 	IP    netip.Addr
-	Node  string // empty = none that this node knows
+	Node  string // empty if no owner is known
 	Since time.Time
 }
 
@@ -104,7 +104,7 @@ type Manager struct {
 	stop          context.CancelFunc
 	running       sync.WaitGroup
 
-	// Only the goroutine run uses these.
+	// Owned by the goroutine of run.
 	ctx       context.Context
 	elector   *Elector
 	host      host
@@ -113,25 +113,25 @@ type Manager struct {
 	refreshed time.Time
 	closing   bool
 	detached  bool            // the addresses belong to the next process
-	failing   map[string]bool // what has gone wrong last time, and is logged
+	failing   map[string]bool // operations whose last error has been logged
 
-	solicited  time.Time   // when lost nodes were greeted last
-	soliciting atomic.Bool // that goes on
+	solicited  time.Time   // when solicitLost last ran
+	soliciting atomic.Bool // solicitLost's goroutine is running
 
 	witnesses       witnesses
-	witnessesProbed time.Time               // when they were asked last
+	witnessesProbed time.Time
 	neighbors       map[string][]netip.Addr // by interface
-	neighborsRead   time.Time               // when they were read last
+	neighborsRead   time.Time
 }
 
-// message is a standing or a report.
+// message is a heartbeat or a report from a peer.
 type message struct {
 	from      string
 	heartbeat *Heartbeat
 	report    *Report
 }
 
-// New starts a manager without addresses. Close ends it.
+// New starts a Manager without addresses. Close stops it.
 func New(o Options) *Manager {
 	now := time.Now()
 	if o.host == nil {
@@ -149,14 +149,13 @@ func New(o Options) *Manager {
 	return m
 }
 
-// Set replaces the addresses. Those that are on an interface of this host already are adopted if adopt is set, because the process
-// before has left them to this one, with its memos; otherwise they are removed, since another node may have them.
+// Set replaces the addresses. If adopt is set, addresses that are already on an interface are taken over from the previous process, along with their exported state. Otherwise they are removed, because another node may own them.
 func (m *Manager) Set(all []Address, adopt bool, states []Memo) {
 	m.call(func(now time.Time) {
 		before := m.addrs
 		m.addrs = all
 		m.elector.Set(all, now)
-		m.elector.SetEligibility(m.options.Fit()) // before the first standing, and before those of others are acted on
+		m.elector.SetEligibility(m.options.Fit()) // before any heartbeat is sent or acted on
 		m.host.refresh(all)
 		for _, a := range all {
 			if slices.ContainsFunc(before, func(b Address) bool { return b.IP == a.IP }) {
@@ -189,12 +188,12 @@ func (m *Manager) Set(all []Address, adopt bool, states []Memo) {
 	})
 }
 
-// SetWitnesses replaces the addresses that answer whatever happens to the nodes.
+// SetWitnesses replaces the configured witnesses: hosts that reply regardless of the state of the nodes.
 func (m *Manager) SetWitnesses(all []netip.Addr) {
 	m.call(func(now time.Time) { m.witnesses.configure(all, now) })
 }
 
-// probeWitnesses asks them now and then, and tells the elector which ones answer.
+// probeWitnesses periodically queries the witnesses, and passes the results to the elector.
 func (m *Manager) probeWitnesses(now time.Time) {
 	m.elector.SetWitnessReachable(m.witnesses.reachable(now))
 	var networks []network
@@ -215,7 +214,7 @@ func (m *Manager) probeWitnesses(now time.Time) {
 	}
 	for i, n := range networks {
 		if reread && m.witnesses.automatic(n) {
-			// The kernel soon forgets the neighbours of a host that is cut off, which is when they are needed.
+			// Keep the old list: a cut-off host soon loses its neighbor entries, just when they are needed.
 			if found := m.host.neighbors(n); len(found) > 0 {
 				m.neighbors[n.name] = found
 			}
@@ -230,7 +229,7 @@ func (m *Manager) probeWitnesses(now time.Time) {
 				if configured {
 					m.logError("ask for", Address{IP: ip}, err)
 				}
-				if answered || configured && err != nil { // without the right to ask, nobody is cut off
+				if answered || configured && err != nil { // a failure to query does not mean that the node is cut off
 					m.witnesses.recordReply(ip, now)
 				}
 			})
@@ -238,8 +237,7 @@ func (m *Manager) probeWitnesses(now time.Time) {
 	}
 }
 
-// solicitLost looks for nodes that were heard before. The kernel itself asks only once a second for the hardware address of a neighbour that
-// does not answer, so two owners of an address would hear of each other that much later after a split.
+// solicitLost resolves lost peers. The kernel retries an unresponsive neighbor only once a second, which would keep two owners from seeing each other for that long after a partition heals.
 func (m *Manager) solicitLost(now time.Time) {
 	if now.Sub(m.solicited) < solicitInterval || !m.elector.HasLostPeers(now) || m.soliciting.Swap(true) {
 		return
@@ -248,12 +246,12 @@ func (m *Manager) solicitLost(now time.Time) {
 	m.running.Go(func() {
 		defer m.soliciting.Store(false)
 		for _, node := range m.options.Lost() {
-			_ = m.host.solicit(node) // the kernel asks, too
+			_ = m.host.solicit(node) // the kernel also retries
 		}
 	})
 }
 
-// flatten returns all addresses one by one.
+// flatten returns all addresses, including secondary ones, as separate entries.
 func flatten(all []Address) (flat []Address) {
 	for _, a := range all {
 		flat = append(flat, a.group()...)
@@ -261,13 +259,13 @@ func flatten(all []Address) (flat []Address) {
 	return flat
 }
 
-// Receive handles a standing or a report of another node. It does not block.
+// Receive handles a heartbeat or a report from another node. It does not block.
 func (m *Manager) Receive(from string, b []byte) {
 	r := message{from: from}
 	var err error
 	if r.heartbeat, err = DecodeHeartbeat(b); err != nil {
 		if r.report, err = DecodeReport(b); err != nil {
-			return // of a later version
+			return // from a later release
 		}
 	}
 	select {
@@ -276,19 +274,19 @@ func (m *Manager) Receive(from string, b []byte) {
 	}
 }
 
-// Move gives an address to another node. It returns when the order is on its way.
+// Move moves an address to another node. It returns once the request has been sent.
 func (m *Manager) Move(ip netip.Addr, to string) (err error) {
 	m.call(func(now time.Time) { err = m.elector.Move(ip, to, now) })
 	return err
 }
 
-// Holds reports whether this node has addresses that another one would take.
+// Holds reports whether this node owns addresses that another node could take.
 func (m *Manager) Holds() bool { return m.needsHandover.Load() }
 
-// Places returns which node has which address, in the order of the configuration.
+// Places returns the owner of each address, in configuration order.
 func (m *Manager) Places() []Place { return *m.assignments.Load() }
 
-// Close ends the manager and removes the addresses from this host.
+// Close stops the Manager and removes the addresses from this host.
 func (m *Manager) Close() {
 	m.call(func(now time.Time) {
 		m.closing = true
@@ -297,16 +295,16 @@ func (m *Manager) Close() {
 	m.shutdown()
 }
 
-// Questions returns which services have to be probed, and what has been concluded from earlier probes.
+// Questions returns which services to probe, and the conclusions from earlier probes.
 func (m *Manager) Questions() *Questions { return m.requests.Load() }
 
-// Memos returns what the process that replaces this one needs to know.
+// Memos returns the state for the process that replaces this one.
 func (m *Manager) Memos() (all []Memo) {
 	m.call(func(time.Time) { all = m.elector.ExportState() })
 	return all
 }
 
-// Abandon ends the manager and leaves the addresses and the rules of nftables in the kernel, for the process that replaces this one.
+// Abandon stops the Manager, but leaves the addresses and nftables rules in the kernel for the next process.
 func (m *Manager) Abandon() {
 	m.call(func(now time.Time) {
 		m.closing, m.detached = true, true
@@ -318,7 +316,7 @@ func (m *Manager) Abandon() {
 			}
 		}
 		m.send(now)
-		m.send(now) // one may be lost
+		m.send(now) // in case one is lost
 	})
 	m.shutdown()
 }
@@ -328,7 +326,7 @@ func (m *Manager) shutdown() {
 	m.running.Wait()
 }
 
-// call runs f on the manager's goroutine, then what follows from it.
+// call runs f on the Manager's goroutine, and then applies the resulting actions.
 func (m *Manager) call(f func(now time.Time)) {
 	done := make(chan struct{})
 	select {
@@ -357,7 +355,7 @@ func (m *Manager) run() {
 			m.elector.Receive(r.from, r.heartbeat, now)
 			m.apply(now)
 		case s := <-m.host.observations():
-			if !m.host.isOwn(s.From) { // Linux answers ARP on all its interfaces in a network
+			if !m.host.isOwn(s.From) { // Linux replies to ARP from all of its interfaces on a network
 				m.elector.Observe(s, time.Now())
 			}
 		case <-tick.C:
@@ -396,7 +394,7 @@ func (m *Manager) refresh(now time.Time) {
 	}
 }
 
-// apply does what the elector has decided, and tells the others.
+// apply executes the elector's actions, and sends a heartbeat if one is due.
 func (m *Manager) apply(now time.Time) {
 	if m.detached {
 		return // a renewal would shorten the lease
@@ -429,7 +427,7 @@ func (m *Manager) apply(now time.Time) {
 	}
 }
 
-// send sends the report first, so that the others do not take this node for one of an earlier release.
+// send sends the report before the heartbeat, so that peers do not mistake this node for a legacy node.
 func (m *Manager) send(now time.Time) {
 	m.sent = now
 	if s := m.elector.status.Services; len(m.addrs) > 0 || s != nil && s.Announces {
@@ -442,13 +440,13 @@ func (m *Manager) send(now time.Time) {
 	}
 }
 
-// execute does what the elector has decided at a time.
+// execute carries out an action that was decided at the given time.
 func (m *Manager) execute(a Action, decided time.Time) {
 	switch a.Kind {
 	case Take, Renew:
-		began := time.Now() // the lease begins after this
+		began := time.Now() // the lease starts after this
 		if began.Sub(decided) > decisionTimeout {
-			return // paused meanwhile: the elector has to look again
+			return // the process was paused, so the elector must decide again
 		}
 		if a.Kind == Renew && !m.elector.Has(a.IP) && m.lostRules(a.Address) {
 			return
@@ -498,7 +496,7 @@ func (m *Manager) execute(a Action, decided time.Time) {
 	}
 }
 
-// lostRules ends the service of a former owner whose rules a firewall reload has deleted: it would answer ARP for the address again.
+// lostRules ends a drain whose rules a firewall reload has deleted, because the host would answer ARP again.
 func (m *Manager) lostRules(a Address) bool {
 	_, err := m.host.sawForwarded(a, macAddr{})
 	if err != nil {
@@ -508,7 +506,7 @@ func (m *Manager) lostRules(a Address) bool {
 	return err != nil
 }
 
-// query asks the network for addresses that belong together, all at once. If it answers for one of them, the elector hears so of the first.
+// query checks a group of addresses in parallel. A reply for any of them counts as a reply for the first.
 func (m *Manager) query(group []Address, mark macAddr) {
 	type result struct {
 		answered bool
@@ -525,7 +523,7 @@ func (m *Manager) query(group []Address, mark macAddr) {
 			answered, known := false, true
 			for i, r := range results {
 				m.logError("ask for", group[i], r.err)
-				if errors.Is(r.err, syscall.EPERM) { // it could not announce the address either
+				if errors.Is(r.err, syscall.EPERM) { // announcing would fail too
 					m.elector.Failed(group[0].IP, now)
 					return
 				}
@@ -536,7 +534,7 @@ func (m *Manager) query(group []Address, mark macAddr) {
 	})
 }
 
-// release removes an address from this host. Its lease ends soon, should that fail.
+// release removes an address from this host. If that fails, the lease expires soon.
 func (m *Manager) release(a Address, limit time.Duration) {
 	if m.closing {
 		m.logError("end connections through", a, m.host.disconnect(a, limit))
@@ -554,7 +552,7 @@ func (m *Manager) release(a Address, limit time.Duration) {
 	})
 }
 
-// logError logs an error, once until the same works again.
+// logError logs an error once, until the same operation succeeds again.
 func (m *Manager) logError(what string, a Address, err error) {
 	key := what + " " + a.IP.String()
 	if err != nil && !m.failing[key] {

@@ -12,20 +12,20 @@ type peer struct {
 	name       string
 	id         nodeID
 	lastSeen   time.Time
-	upSince    time.Time // since when without interruption
-	readySince time.Time // since when it is ready; zero = it is not
-	lastMove   uint32    // its last one
+	upSince    time.Time // start of its uninterrupted heartbeats
+	readySince time.Time // zero if it is not ready
+	lastMove   uint32    // ID of its last move request
 }
 
 func (p *peer) fresh(now time.Time) bool { return now.Sub(p.lastSeen) <= peerTimeout }
 
-// canTake reports whether the node could have an address.
+// canTake reports whether the peer could own an address.
 func (p *peer) canTake(a *address) bool {
 	c, ok := p.claim(a.IP)
 	return ok && c.Role != Unavailable && p.Ready
 }
 
-// Receive handles the standing of another node.
+// Receive handles a heartbeat from another node.
 func (e *Elector) Receive(from string, hb *Heartbeat, now time.Time) {
 	if from == e.self {
 		return
@@ -38,7 +38,7 @@ func (e *Elector) Receive(from string, hb *Heartbeat, now time.Time) {
 	case now.Sub(p.lastSeen) > peerTimeout:
 		p.upSince, p.readySince = now, time.Time{}
 	case hb.Epoch < p.Epoch || hb.Epoch == p.Epoch && hb.Seq <= p.Seq:
-		return // it came late
+		return // out of order
 	}
 	p.Heartbeat, p.lastSeen = hb, now
 	e.liveCacheAt = time.Time{}
@@ -60,7 +60,7 @@ func (e *Elector) Receive(from string, hb *Heartbeat, now time.Time) {
 	e.Tick(now)
 }
 
-// live returns the other nodes that are heard, sorted by name.
+// live returns the peers with a recent heartbeat, sorted by name.
 func (e *Elector) live(now time.Time) []*peer {
 	if !now.Equal(e.liveCacheAt) {
 		e.liveCache, e.liveCacheAt = e.liveCache[:0], now
@@ -74,7 +74,7 @@ func (e *Elector) live(now time.Time) []*peer {
 	return e.liveCache
 }
 
-// view returns how many nodes this one has heard for a while, itself included.
+// view returns the number of nodes that have been up for stableAfter, including this one.
 func (e *Elector) view(now time.Time) int {
 	n := 1
 	for _, p := range e.live(now) {
@@ -85,7 +85,7 @@ func (e *Elector) view(now time.Time) int {
 	return n
 }
 
-// HasLostPeers reports whether there are nodes that have been heard in the last hour, and are not now.
+// HasLostPeers reports whether any peer has fallen silent within the last hour.
 func (e *Elector) HasLostPeers(now time.Time) bool {
 	for _, p := range e.peers {
 		if !p.fresh(now) && now.Sub(p.lastSeen) < time.Hour {
@@ -95,7 +95,7 @@ func (e *Elector) HasLostPeers(now time.Time) bool {
 	return false
 }
 
-// owner returns the other node that has the address, nil if there is none.
+// owner returns the peer that owns or is leaving the address, or nil.
 func (e *Elector) owner(a *address, now time.Time) (*peer, Claim) {
 	for _, p := range e.live(now) {
 		if c, ok := p.claim(a.IP); ok && c.Role >= Owner {
@@ -105,7 +105,7 @@ func (e *Elector) owner(a *address, now time.Time) (*peer, Claim) {
 	return nil, Claim{}
 }
 
-// rival returns another node that has the address, nil if there is none.
+// rival returns a peer that owns the address and is not leaving it, or nil.
 func (e *Elector) rival(a *address, now time.Time) (*peer, Claim) {
 	for _, p := range e.live(now) {
 		if c, ok := p.claim(a.IP); ok && c.Role == Owner {
@@ -115,7 +115,7 @@ func (e *Elector) rival(a *address, now time.Time) (*peer, Claim) {
 	return nil, Claim{}
 }
 
-// ownerUnreachable reports whether another node hears an owner that this one does not.
+// ownerUnreachable reports whether a peer sees an owner whose heartbeats do not reach this node.
 func (e *Elector) ownerUnreachable(a *address, now time.Time) bool {
 	live := e.live(now)
 	return slices.ContainsFunc(live, func(p *peer) bool {
@@ -125,7 +125,7 @@ func (e *Elector) ownerUnreachable(a *address, now time.Time) bool {
 	})
 }
 
-// hasOtherOwner reports whether another node answers for the address, too, the one that leaves it included.
+// hasOtherOwner reports whether a peer also answers for the address, even if it is leaving.
 func (e *Elector) hasOtherOwner(a *address, now time.Time) bool {
 	p, _ := e.owner(a, now)
 	return p != nil

@@ -9,7 +9,7 @@ import (
 )
 
 const (
-	// reportFormat is the first byte of a Report. Releases that do not know it ignore the message.
+	// reportFormat is the first byte of a Report. Legacy nodes ignore the message.
 	reportFormat = 2
 
 	// Limits that keep a Report within one packet.
@@ -21,13 +21,13 @@ const (
 	servesNothing = 1<<16 - 1
 )
 
-// Report says what a node can serve. It is sent together with the Standing, which has no room for it.
+// Report says what a node can serve. It accompanies the Heartbeat, which has no room for it.
 type Report struct {
-	Epoch, Seq uint64 // as in Standing
-	Upgrading  bool   // the process hands over to another one, so the node is silent for a moment
+	Epoch, Seq uint64 // as in Heartbeat
+	Upgrading  bool   // the process is being replaced, so the node will be silent briefly
 	Addresses  []AddressReport
-	Requested  []ServiceID  // services that the node cannot serve and wants the others to probe
-	Reached    []ServiceID  // services that others have asked for, and that have passed a probe since
+	Requested  []ServiceID  // services that the node cannot serve and wants its peers to probe
+	Reached    []ServiceID  // requested services that have passed a probe since the request
 	Hosts      []netip.Addr // automatic witnesses; see witnesses
 }
 
@@ -38,21 +38,21 @@ type AddressReport struct {
 	Connectivity Connectivity
 }
 
-// Connectivity says whether a node reaches other hosts in the network of an address.
+// Connectivity says whether a node reaches other hosts on the network of an address.
 type Connectivity byte
 
 const (
 	// Untested means that the network has no witness.
 	Untested Connectivity = iota
-	// Connected means that a witness answers.
+	// Connected means that a witness replies.
 	Connected
-	// CutOff means that no witness answers.
+	// CutOff means that no witness replies.
 	CutOff
 )
 
 func addressID(ip netip.Addr) uint32 { return uint32(idOf(string(ip.AsSlice()))) }
 
-// penalty orders nodes by their ability to serve an address; lower is better. Contact with the clients comes first.
+// penalty orders nodes by their ability to serve an address; lower is better. Connectivity takes precedence.
 func (r AddressReport) penalty() int {
 	if r.Connectivity == CutOff {
 		return servesNothing + 1 + int(r.Shortfall)
@@ -60,7 +60,7 @@ func (r AddressReport) penalty() int {
 	return int(r.Shortfall)
 }
 
-// peerReport is the last report of another node.
+// peerReport is the last report from a peer.
 type peerReport struct {
 	*Report
 	received time.Time
@@ -68,7 +68,7 @@ type peerReport struct {
 
 func (r peerReport) fresh(now time.Time) bool { return now.Sub(r.received) <= peerTimeout }
 
-// ReceiveReport handles the report of another node.
+// ReceiveReport handles a report from another node.
 func (e *Elector) ReceiveReport(from string, r *Report, now time.Time) {
 	last := e.reports[from]
 	late := last.fresh(now) && (r.Epoch < last.Epoch || r.Epoch == last.Epoch && r.Seq <= last.Seq)
@@ -77,7 +77,7 @@ func (e *Elector) ReceiveReport(from string, r *Report, now time.Time) {
 	}
 }
 
-// reportOf returns the last report of a node, nil if it runs a release that sends none.
+// reportOf returns the last report from a peer, or nil for a legacy node.
 func (e *Elector) reportOf(p *peer) *Report {
 	if r, ok := e.reports[p.name]; ok && r.Epoch >= p.Epoch {
 		return r.Report
@@ -85,7 +85,7 @@ func (e *Elector) reportOf(p *peer) *Report {
 	return nil
 }
 
-// reportOn returns what a node has reported on an address. ok is false if it has not.
+// reportOn returns a peer's report on an address. ok is false if there is none.
 func (e *Elector) reportOn(p *peer, a *address) (_ AddressReport, ok bool) {
 	if r := e.reportOf(p); r != nil {
 		id := addressID(a.IP)
@@ -96,7 +96,7 @@ func (e *Elector) reportOn(p *peer, a *address) (_ AddressReport, ok bool) {
 	return AddressReport{}, false
 }
 
-// proposals returns Report.Hosts of the nodes that are heard.
+// proposals returns Report.Hosts of all live peers.
 func (e *Elector) proposals(now time.Time) (all [][]netip.Addr) {
 	for _, p := range e.live(now) {
 		if r := e.reportOf(p); r != nil {
@@ -106,7 +106,7 @@ func (e *Elector) proposals(now time.Time) (all [][]netip.Addr) {
 	return all
 }
 
-// Report returns the report for the other nodes, without Hosts and Upgrading.
+// Report returns the next report to send, without Hosts and Upgrading.
 func (e *Elector) Report() *Report {
 	e.seq++
 	r := &Report{Epoch: e.epoch, Seq: e.seq, Requested: e.requested}
@@ -119,7 +119,7 @@ func (e *Elector) Report() *Report {
 	return r
 }
 
-// Encode returns the report in the form that DecodeReport reads. A later release may add bytes at the end.
+// Encode returns the wire format of the report. A later release may append bytes.
 func (r *Report) Encode() []byte {
 	b := binary.AppendUvarint(binary.AppendUvarint([]byte{reportFormat}, r.Epoch), r.Seq)
 	flags := byte(0)
@@ -145,7 +145,7 @@ func (r *Report) Encode() []byte {
 
 var errReport = errors.New("malformed report")
 
-// DecodeReport reads a report.
+// DecodeReport parses the result of Report.Encode.
 func DecodeReport(b []byte) (*Report, error) {
 	in := &reader{rest: b}
 	if in.byte() != reportFormat {

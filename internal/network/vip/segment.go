@@ -18,25 +18,25 @@ import (
 )
 
 const (
-	// A question is repeated, in case it gets lost. Neighbours answer within a millisecond.
+	// Queries are retried in case of loss. Neighbors reply within a millisecond.
 	queryRetry    = 40 * time.Millisecond
 	queryAttempts = 3
 	queryTimeout  = queryAttempts * queryRetry
 
 	protocolARP = 0x0806
-	// markOption is the option of neighbour discovery that carries a mark. RFC 4727 reserves it for experiments.
+	// markOption is the NDP option that carries a mark. RFC 4727 reserves it for experiments.
 	markOption = 253
 )
 
-// segment is the network of one interface, with raw sockets for ARP and neighbour discovery.
+// segment is the link of one interface, with raw sockets for ARP and NDP.
 type segment struct {
 	net.Interface
 	mac     net.HardwareAddr
 	observe func(Observation) // must not block
 
 	mu      sync.Mutex
-	arp     net.PacketConn // nil = not open
-	ndp     *ndp.Conn      // nil = not open
+	arp     net.PacketConn // nil if not open
+	ndp     *ndp.Conn      // nil if not open
 	waiting map[netip.Addr]chan struct{}
 	readers sync.WaitGroup
 }
@@ -45,7 +45,7 @@ func newSegment(i net.Interface, observe func(Observation)) *segment {
 	return &segment{Interface: i, mac: i.HardwareAddr, observe: observe, waiting: make(map[netip.Addr]chan struct{})}
 }
 
-// openARP opens the socket for ARP, if that has not been done.
+// openARP returns the ARP socket, and opens it if necessary.
 func (s *segment) openARP() (net.PacketConn, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -61,7 +61,7 @@ func (s *segment) openARP() (net.PacketConn, error) {
 	return conn, nil
 }
 
-// openNDP does the same for neighbour discovery.
+// openNDP returns the NDP socket, and opens it if necessary.
 func (s *segment) openNDP() (*ndp.Conn, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -69,7 +69,7 @@ func (s *segment) openNDP() (*ndp.Conn, error) {
 		return s.ndp, nil
 	}
 	at := s.Interface
-	at.Name = strconv.Itoa(at.Index) // by its name, package net would find an interface of the same name that was deleted up to a minute ago
+	at.Name = strconv.Itoa(at.Index) // package net caches names for a minute, even of deleted interfaces
 	conn, _, err := ndp.Listen(&at, ndp.LinkLocal)
 	if err != nil {
 		return nil, fmt.Errorf("open a socket for neighbour discovery: %w", explainEPERM(err))
@@ -102,14 +102,14 @@ func (s *segment) query(ip netip.Addr, mark macAddr) (bool, error) {
 			return true, nil
 		case <-retry.C:
 		}
-		if time.Since(sent) < 2*queryRetry { // else this process was busy, and may not have read the answer
+		if time.Since(sent) < 2*queryRetry { // otherwise the process was busy and may have missed the reply
 			unanswered++
 		}
 	}
 	return false, nil
 }
 
-// sendQuery asks who has an address, without naming one of this host, which would change what neighbours know. The mark may be zero.
+// sendQuery sends an ARP probe or a neighbor solicitation. It names no virtual IP as the sender, which would update neighbors' caches. The mark may be zero.
 func (s *segment) sendQuery(ip netip.Addr, mark macAddr) error {
 	if ip.Is4() {
 		return s.sendARP(arp.OperationRequest, netip.IPv4Unspecified(), mark[:], ip)
@@ -129,7 +129,7 @@ func (s *segment) sendQuery(ip netip.Addr, mark macAddr) error {
 	return conn.WriteTo(&ndp.NeighborSolicitation{TargetAddress: ip, Options: options}, nil, group)
 }
 
-// announce tells all neighbours that this host has an address.
+// announce sends gratuitous ARP or an unsolicited neighbor advertisement.
 func (s *segment) announce(ip netip.Addr) error {
 	if ip.Is4() {
 		// Some systems learn only from requests, others only from replies.
@@ -145,7 +145,7 @@ func (s *segment) announce(ip netip.Addr) error {
 	}, nil, netip.IPv6LinkLocalAllNodes())
 }
 
-// forwards reports whether this host is a router for IPv6. Hosts drop the routes through a neighbour that says it no longer is one.
+// forwards reports whether this host is an IPv6 router. Hosts drop their routes via a neighbor that clears the flag.
 func (s *segment) forwards() bool {
 	b, err := os.ReadFile("/proc/sys/net/ipv6/conf/" + s.Name + "/forwarding")
 	return err == nil && len(b) > 0 && b[0] != '0'
@@ -187,7 +187,7 @@ func (s *segment) readARP(conn net.PacketConn) {
 	}
 }
 
-// parseARP returns what a frame says about an address. ok is false if that is nothing.
+// parseARP parses an ARP frame. ok is false if it is malformed or an unmarked probe.
 func parseARP(frame []byte) (s Observation, ok bool) {
 	var f ethernet.Frame
 	var p arp.Packet
@@ -202,7 +202,7 @@ func parseARP(frame []byte) (s Observation, ok bool) {
 	return s, markKind(s.Mark) != 0
 }
 
-// parseNDP does the same for a message of neighbour discovery.
+// parseNDP is like parseARP for an NDP message.
 func parseNDP(m ndp.Message) (s Observation, ok bool) {
 	var options []ndp.Option
 	solicits := false
@@ -241,15 +241,15 @@ func (s *segment) readNDP(conn *ndp.Conn) {
 	}
 }
 
-// drop closes a socket that no longer works, such as that of an interface that was down. The next use opens another one.
+// drop closes a socket that has failed, for example because its interface was down. The next use reopens it.
 func (s *segment) drop(forget func(), closeIt func() error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	forget()
-	_ = closeIt() // it has failed already
+	_ = closeIt() // it has already failed
 }
 
-// handle handles a packet about an address.
+// handle passes on another host's packet, and completes a pending query for the address.
 func (s *segment) handle(obs Observation) {
 	order := bytes.Compare(s.mac, obs.From[:])
 	if order == 0 {

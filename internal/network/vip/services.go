@@ -6,26 +6,25 @@ import (
 	"time"
 )
 
-// Nodes notice a failure of a service at different times, up to a whole check interval apart. So an outage counts as a fault of one node
-// only after events in this order:
+// Nodes notice the failure of a service at different times, up to a health check interval apart. An outage therefore counts as one node's fault only after this sequence:
 //
-//  1. The node has no usable server of the service, and asks the others (Report.Asked).
-//  2. Another node probes the service after that, with success (Report.Reached), and keeps probing it.
-//  3. The first node probes all servers after that, and all fail.
+//  1. The node has no usable server for the service, and asks its peers to probe (Report.Requested).
+//  2. A peer then probes the service successfully (Report.Reached), and keeps probing it.
+//  3. The first node then probes all servers, and all fail.
 //  4. Neither result changes for proofDelay.
 //
 // A failure that all nodes see does not pass step 2, and a recovery that all nodes see does not pass step 3.
 
 const (
-	// ProbeInterval is how often the servers of a service are probed while Questions names it.
+	// ProbeInterval is how often the servers of a service are probed while ProbeRequests lists it.
 	ProbeInterval = 500 * time.Millisecond
-	// proofDelay gives the other node time to probe again and to report the result.
+	// proofDelay gives the peer time to probe again and to report the result.
 	proofDelay = 3 * ProbeInterval
-	// requestRotation is how long a node asks for the same services if it has more outages than fit into a report.
+	// requestRotation is how often the requested services rotate if there are more outages than fit into a report.
 	requestRotation = 2 * time.Second
 )
 
-// ServiceID stands for a service in a Report.
+// ServiceID identifies a service in a Report.
 type ServiceID uint32
 
 // IDOfService returns the ID of a service. The key must be the same on all nodes.
@@ -33,28 +32,28 @@ func IDOfService(key string) ServiceID { return ServiceID(idOf(key)) }
 
 // Services is what this node can serve. It is immutable.
 type Services struct {
-	Behind    map[netip.Addr]Coverage // by virtual address
+	Behind    map[netip.Addr]Coverage // by virtual IP
 	Announces bool                    // this node announces addresses by BGP
-	Announced []Outage                // outages behind those addresses
-	Reached   []ServiceID             // services in Questions.Asked that have passed a probe since then
+	Announced []Outage                // outages behind the BGP addresses
+	Reached   []ServiceID             // services in ProbeRequests.Requested that have passed a probe since
 
-	// For the comparison with nodes of earlier releases.
-	Share    uint16        // per mille of the checked servers that are up; 1000 if none is checked, 0 without servers
-	Interval time.Duration // the longest interval of a health check
+	// For comparison with legacy nodes.
+	Share    uint16        // checked servers that are up; 1000 if none is checked, 0 without servers
+	Interval time.Duration // the longest health check interval
 }
 
-// Coverage is the state of the services behind an address. A service that waits for its first health check is neither served nor missing.
+// Coverage is the state of the services behind an address. A service that is waiting for its first health check is neither served nor missing.
 type Coverage struct {
 	Served    int // services with a usable server
 	Missing   []Outage
-	Confirmed bool // a service has passed a probe since the time in Questions.Wanted
+	Confirmed bool // a service has passed a probe since the time in ProbeRequests.Wanted
 }
 
 // Outage is a service without a usable server.
 type Outage struct {
 	ID   ServiceID
 	Name string
-	// Failed is a time since which every server has failed a probe. It is zero if one has passed its last probe.
+	// Failed is a time since which every server has failed a probe. It is zero if any server passed its last probe.
 	Failed time.Time
 }
 
@@ -66,22 +65,22 @@ func (c Coverage) shortfall() uint16 {
 	return uint16(min(len(c.Missing), servesNothing-1))
 }
 
-// Questions is what the elector needs probes for, and what it has concluded from them. It is immutable.
+// Questions lists the probes that the elector needs, and its conclusions from them. It is immutable.
 type Questions struct {
-	Asked    map[ServiceID]time.Time  // services that other nodes cannot serve, and since when they ask
-	Disputed map[ServiceID]bool       // outages of services that another node reaches; true = the fault is proven to be this node's
-	Wanted   map[netip.Addr]time.Time // addresses that this node would take if no other host answered for them, and since when
-	Held     map[netip.Addr]bool      // addresses that this node has
-	Compared bool                     // another node answers such questions
+	Asked    map[ServiceID]time.Time  // services that peers cannot serve, and since when
+	Disputed map[ServiceID]bool       // failed services that a peer reaches; true if proven this node's fault
+	Wanted   map[netip.Addr]time.Time // addresses that this node will take once they are free, and since when
+	Held     map[netip.Addr]bool      // addresses that this node owns
+	Compared bool                     // a peer sends reports
 }
 
-// dispute follows steps 2 to 4 for one outage and one other node.
+// dispute tracks steps 2 to 4 for one outage and one peer.
 type dispute struct {
-	reached time.Time // since when the other node reaches the service
-	failed  time.Time // when this node found that it fails all the same; zero = it has not
+	reached time.Time // since when the peer reaches the service
+	failed  time.Time // when this node found that the service still fails; zero if it has not
 }
 
-// next returns the dispute after another step in which the other node reaches the service. failed is as in Outage.
+// next advances the dispute while the peer reaches the service. failed is Outage.Failed.
 func (d dispute) next(failed, now time.Time) dispute {
 	switch {
 	case d.reached.IsZero():
@@ -103,7 +102,7 @@ type disputeKey struct {
 	service ServiceID
 }
 
-// compareServices advances the disputes, and notes what this node asks and is asked.
+// compareServices advances the disputes, and updates the probe requests from and to this node.
 func (e *Elector) compareServices(now time.Time) {
 	outages := e.outages()
 	disputes, requestedSince := make(map[disputeKey]dispute), make(map[ServiceID]time.Time)
@@ -141,7 +140,7 @@ func (e *Elector) compareServices(now time.Time) {
 	e.disputes, e.requestedSince, e.requested = disputes, requestedSince, requested[:min(len(requested), maxRequested)]
 }
 
-// outages returns Outage.Failed of the missing services that clients come to this node for.
+// outages returns Outage.Failed for the missing services behind owned or announced addresses.
 func (e *Elector) outages() map[ServiceID]time.Time {
 	all := make(map[ServiceID]time.Time)
 	add := func(list []Outage) {
@@ -160,7 +159,7 @@ func (e *Elector) outages() map[ServiceID]time.Time {
 	return all
 }
 
-// ProbeRequests returns what has to be probed.
+// ProbeRequests returns what needs to be probed.
 func (e *Elector) ProbeRequests(now time.Time) *Questions {
 	q := &Questions{Asked: e.requestedSince, Disputed: map[ServiceID]bool{}, Wanted: map[netip.Addr]time.Time{}, Held: map[netip.Addr]bool{}}
 	for key, d := range e.disputes {

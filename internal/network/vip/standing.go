@@ -10,31 +10,31 @@ import (
 )
 
 const (
-	// MaxAddresses is how many virtual addresses a cluster may have: a Standing has to fit into one packet.
+	// MaxAddresses limits the virtual IPs of a cluster, so that a Heartbeat fits into one packet.
 	MaxAddresses = 24
-	// maxPeers is how many nodes a Standing names.
+	// maxPeers limits Heartbeat.Peers.
 	maxPeers = 24
-	// maxDrains is how many addresses it names whose connections the node keeps.
+	// maxDrains limits Heartbeat.Drains.
 	maxDrains = 12
 
 	heartbeatFormat = 1
 )
 
-// Role is what a node is to an address.
+// Role is a node's state for an address.
 type Role byte
 
 const (
-	// Unavailable nodes lack the interface, or it is down.
+	// Unavailable means that the interface is missing or down.
 	Unavailable Role = iota
 	// Standby nodes could take the address.
 	Standby
-	// Owner is the node that has the address.
+	// Owner nodes answer for the address.
 	Owner
-	// Leaving is an owner that waits for its successor.
+	// Leaving nodes own the address and are waiting for their successor.
 	Leaving
 )
 
-// nodeID stands for the name of a node in a Standing; 0 = none.
+// nodeID is a hash of a node name. Zero means no node.
 type nodeID uint32
 
 func idOf(name string) nodeID {
@@ -43,44 +43,43 @@ func idOf(name string) nodeID {
 	return nodeID(max(h.Sum32(), 1))
 }
 
-// Heartbeat is what a node tells the others.
+// Heartbeat is the state that a node periodically sends to its peers.
 type Heartbeat struct {
-	Epoch  uint64      // of its process; a later one has a higher number
-	Seq    uint64      // counts the standings of a run
-	Ready  bool        // it may have addresses
-	Health uint16      // for nodes of earlier releases; see earlier.go
-	View   uint16      // how many nodes it has heard for a while, itself included
-	Peers  []nodeID    // nodes that it hears
-	Claims []Claim     // one for each address in its configuration
-	Move   MoveRequest // of an operator at this node
+	Epoch  uint64      // identifies the process; higher for later processes
+	Seq    uint64      // sequence number within the epoch
+	Ready  bool        // the node may own addresses
+	Health uint16      // for legacy nodes; see legacy.go
+	View   uint16      // number of nodes that the sender has seen for stableAfter, including itself
+	Peers  []nodeID    // nodes whose heartbeats the sender receives
+	Claims []Claim     // one for each configured address
+	Move   MoveRequest // requested by an operator on this node
 	Drains []DrainInfo
 }
 
-// DrainInfo is about connections that outlast the move of an address. The node that has left or is leaving it says where their packets have to go.
-// The owner says where it has sent some from.
+// DrainInfo describes a drain. From the previous or leaving owner, it says where to forward packets. From the new owner, it says where forwarded packets have come from.
 type DrainInfo struct {
 	IP  netip.Addr
 	MAC macAddr
 }
 
-// Claim is what a node is to one address.
+// Claim is a node's state for one address.
 type Claim struct {
 	IP   netip.Addr
 	Role Role
-	Term uint64 // counts the owners of the address
-	// Node is the successor that a Leaving node has chosen, or the owner that another node hears.
+	Term uint64 // incremented by each new owner
+	// Node is the successor of a Leaving node, or the owner that a non-owner sees.
 	Node nodeID
-	Age  time.Duration // since the owner has the address; whole seconds
+	Age  time.Duration // how long the owner has had the address, in whole seconds
 }
 
-// MoveRequest is an order to move an address.
+// MoveRequest is an operator's command to move an address.
 type MoveRequest struct {
-	ID uint32 // 0 = no wish
+	ID uint32 // zero if there is no request
 	IP netip.Addr
 	To nodeID
 }
 
-// claim returns what the node is to an address. ok is false if its configuration does not have it.
+// claim returns the sender's claim for an address, or false if the address is not in its configuration.
 func (hb *Heartbeat) claim(ip netip.Addr) (Claim, bool) {
 	for _, c := range hb.Claims {
 		if c.IP == ip {
@@ -90,7 +89,7 @@ func (hb *Heartbeat) claim(ip netip.Addr) (Claim, bool) {
 	return Claim{}, false
 }
 
-// sees reports whether the node hears another one.
+// sees reports whether the sender receives a node's heartbeats.
 func (hb *Heartbeat) sees(id nodeID) bool {
 	for _, h := range hb.Peers {
 		if h == id {
@@ -100,7 +99,7 @@ func (hb *Heartbeat) sees(id nodeID) bool {
 	return false
 }
 
-// drainMAC returns what the node says in Kept, zero if that is nothing.
+// drainMAC returns the MAC address in the DrainInfo for an address, or zero.
 func (hb *Heartbeat) drainMAC(ip netip.Addr) macAddr {
 	for _, k := range hb.Drains {
 		if k.IP == ip {
@@ -110,8 +109,7 @@ func (hb *Heartbeat) drainMAC(ip netip.Addr) macAddr {
 	return macAddr{}
 }
 
-// Encode returns the standing in the form that Decode reads: the format, numbers as varints, and lists after their length. A later
-// release may add bytes at the end.
+// Encode returns the wire format: a format byte, varints, and length-prefixed lists. A later release may append bytes.
 func (hb *Heartbeat) Encode() []byte {
 	b := binary.AppendUvarint([]byte{heartbeatFormat}, hb.Epoch)
 	b = binary.AppendUvarint(b, hb.Seq)
@@ -137,11 +135,11 @@ func (hb *Heartbeat) Encode() []byte {
 		b = binary.BigEndian.AppendUint32(appendIP(b, hb.Move.IP), uint32(hb.Move.To))
 	}
 	if len(hb.Drains) == 0 {
-		return b // as releases without it
+		return b // the format of releases without drains
 	}
 	b = append(b, byte(len(hb.Drains)))
 	for _, k := range hb.Drains {
-		// The number of the claim takes less room than the address.
+		// The index of the claim is shorter than the address.
 		b = append(append(b, byte(slices.IndexFunc(hb.Claims, func(c Claim) bool { return c.IP == k.IP }))), k.MAC[:]...)
 	}
 	return b
@@ -152,9 +150,9 @@ func appendIP(b []byte, ip netip.Addr) []byte {
 	return append(append(b, byte(len(raw))), raw...)
 }
 
-var errHeartbeat = errors.New("malformed standing")
+var errHeartbeat = errors.New("malformed heartbeat")
 
-// DecodeHeartbeat reads a standing.
+// DecodeHeartbeat parses the result of Heartbeat.Encode.
 func DecodeHeartbeat(b []byte) (*Heartbeat, error) {
 	r := &reader{rest: b}
 	if r.byte() != heartbeatFormat {
@@ -190,7 +188,7 @@ func DecodeHeartbeat(b []byte) (*Heartbeat, error) {
 	return hb, nil
 }
 
-// reader reads from the front of a buffer. After a mistake it returns zero values.
+// reader consumes a buffer. After an error it returns zero values.
 type reader struct {
 	rest []byte
 	bad  bool

@@ -16,27 +16,26 @@ import (
 	"github.com/google/nftables/expr"
 )
 
-// After a planned move, the former node goes on serving the connections that it has. Packets of theirs reach the new one, which sends them on
-// by these rules, and the former node stays silent when somebody asks who has the address. Both have a table for each such address.
+// After a planned move, the previous owner drains its open connections. Their packets reach the new owner, which forwards them with these rules, while the previous owner stops answering ARP. Both nodes have a table for each such address.
 
 const (
-	// maxNewConns is how many connections may begin at the new node while it sends packets on. With more, it no longer does.
+	// maxNewConns is how many new connections the new owner tracks while forwarding. Beyond that, it stops forwarding.
 	maxNewConns = 1 << 18
-	// maxSenders is how many neighbours the former node notes that send it packets for the address.
+	// maxSenders is how many source MAC addresses the previous owner records.
 	maxSenders = 1 << 10
-	// muteTimeout ends the silence of a node whose process was killed.
+	// muteTimeout unmutes ARP on a node whose process was killed.
 	muteTimeout = drainTimeout + time.Minute
-	// reg0 is the first one of 4 bytes.
+	// reg0 is the first 32-bit register, NFT_REG32_00.
 	reg0 = 8
 )
 
-// macAddr is the address of a network interface; zero = none.
+// macAddr is an Ethernet address. Zero means none.
 type macAddr [6]byte
 
 func (h macAddr) String() string { return net.HardwareAddr(h[:]).String() }
 
 func macOf(a net.HardwareAddr) (h macAddr) {
-	if len(a) == len(h) { // others are not Ethernet
+	if len(a) == len(h) { // otherwise the link is not Ethernet
 		copy(h[:], a)
 	}
 	return h
@@ -46,14 +45,14 @@ func tableOf(ip netip.Addr) string {
 	return "weir_address_" + strings.ReplaceAll(ip.String(), ":", "-")
 }
 
-// replaceTable removes the table of an address, and adds another one if fill is not nil.
+// replaceTable deletes the table of an address, and creates a new one unless fill is nil.
 func replaceTable(family nftables.TableFamily, ip netip.Addr, fill func(*nftables.Conn, *nftables.Table) error) error {
 	c, err := nftables.New()
 	if err != nil {
 		return err
 	}
 	t := &nftables.Table{Name: tableOf(ip), Family: family}
-	c.AddTable(t) // so that there is one to delete
+	c.AddTable(t) // so that the delete cannot fail
 	c.DelTable(t)
 	if fill != nil {
 		c.AddTable(t)
@@ -64,21 +63,19 @@ func replaceTable(family nftables.TableFamily, ip netip.Addr, fill func(*nftable
 	return c.Flush()
 }
 
-// unmuteARP ends muteARP.
 func unmuteARP(ip netip.Addr) error { return replaceTable(nftables.TableFamilyARP, ip, nil) }
 
-// removeForwarding ends forwardToPrevious.
+// removeForwarding undoes forwardToPrevious and recordSenders.
 func removeForwarding(ip netip.Addr) error { return replaceTable(nftables.TableFamilyNetdev, ip, nil) }
 
-// muteARP keeps this host from answering ARP requests for an address, and from naming it in its own. The kernel does the same for IPv6,
-// see interfaces.retire.
+// muteARP stops this host from answering ARP requests for an address, and from using it as the sender of its own. IPv6 needs no rules; see interfaces.drain.
 func muteARP(ip netip.Addr) error {
 	return replaceTable(nftables.TableFamilyARP, ip, func(c *nftables.Conn, t *nftables.Table) error {
 		silent := &nftables.Set{Table: t, ID: 1, Name: "silent", KeyType: nftables.TypeIPAddr, HasTimeout: true, Timeout: muteTimeout}
 		if err := c.AddSet(silent, []nftables.SetElement{{Key: ip.AsSlice()}}); err != nil {
 			return err
 		}
-		const sender, target = 14, 24 // where the addresses are
+		const sender, target = 14, 24 // offsets of the IP addresses
 		on := func(name string, hook nftables.ChainHook, offset uint32, then ...expr.Any) {
 			chain := c.AddChain(&nftables.Chain{
 				Name: name, Table: t, Type: nftables.ChainTypeFilter, Hooknum: &hook, Priority: nftables.ChainPriorityFilter,
@@ -94,14 +91,14 @@ func muteARP(ip netip.Addr) error {
 	})
 }
 
-// A table for strays notes hardware addresses: where it has sent some, or where packets for the address have come from.
+// macSetName names the set of MAC addresses that packets were forwarded to, or on the previous owner received from.
 const macSetName = "noted"
 
 func macSet(t *nftables.Table) *nftables.Set {
 	return &nftables.Set{Table: t, ID: 3, Name: macSetName, Dynamic: true, Size: maxSenders, KeyType: nftables.TypeEtherAddr}
 }
 
-// hasRecorded reports whether the table of an address has noted a hardware address.
+// hasRecorded reports whether the table of an address has recorded a MAC address.
 func hasRecorded(ip netip.Addr, h macAddr) (bool, error) {
 	c, err := nftables.New()
 	if err != nil {
@@ -111,7 +108,7 @@ func hasRecorded(ip netip.Addr, h macAddr) (bool, error) {
 	return slices.ContainsFunc(all, func(e nftables.SetElement) bool { return bytes.HasPrefix(e.Key, h[:]) }), err
 }
 
-// recordSenders notes where packets for an address come from, at the former node.
+// recordSenders makes the previous owner record the source MAC addresses of packets for an address.
 func recordSenders(ip netip.Addr, at net.Interface) error {
 	return replaceTable(nftables.TableFamilyNetdev, ip, func(c *nftables.Conn, t *nftables.Table) error {
 		senders := macSet(t)
@@ -125,14 +122,13 @@ func recordSenders(ip netip.Addr, at net.Interface) error {
 	})
 }
 
-// ingressChain adds a chain that all packets pass that arrive at an interface.
 func ingressChain(c *nftables.Conn, t *nftables.Table, at net.Interface) *nftables.Chain {
 	return c.AddChain(&nftables.Chain{
 		Name: "arriving", Table: t, Type: nftables.ChainTypeFilter, Hooknum: nftables.ChainHookIngress, Device: at.Name, Priority: nftables.ChainPriorityFilter,
 	})
 }
 
-// write replaces bytes of a packet.
+// write overwrites bytes of a packet.
 func write(base expr.PayloadBase, offset uint32, data []byte) []expr.Any {
 	return []expr.Any{
 		&expr.Immediate{Register: reg0, Data: data},
@@ -140,13 +136,13 @@ func write(base expr.PayloadBase, offset uint32, data []byte) []expr.Any {
 	}
 }
 
-// client is the other end of a connection to an address of this host.
+// client is the remote end of a connection.
 type client struct {
 	netip.AddrPort
-	port uint16 // of this host
+	port uint16 // the local port
 }
 
-// header says where the addresses are in a packet.
+// header holds the EtherType and header layout of an IP version.
 type header struct {
 	protocol              uint16
 	source, dest, addrLen uint32
@@ -160,7 +156,7 @@ func headerOf(ip netip.Addr) header {
 	return header{syscall.ETH_P_IPV6, 8, 24, 16, nftables.TypeIP6Addr}
 }
 
-// forwardToPrevious lets the kernel send packets for an address on to its former node, unless they belong to connections that have begun here.
+// forwardToPrevious forwards TCP packets for an address to its previous owner, unless their connection started here.
 func forwardToPrevious(ip netip.Addr, at net.Interface, previous macAddr, open []client) error {
 	return replaceTable(nftables.TableFamilyNetdev, ip, func(c *nftables.Conn, t *nftables.Table) error {
 		h := headerOf(ip)
@@ -173,7 +169,7 @@ func forwardToPrevious(ip netip.Addr, at net.Interface, previous macAddr, open [
 		if err := errors.Join(c.AddSet(known, nil), c.AddSet(full, nil), c.AddSet(sent, nil)); err != nil {
 			return err
 		}
-		for chunk := range slices.Chunk(open, 256) { // as many as fit into a message
+		for chunk := range slices.Chunk(open, 256) { // as many as fit into one message
 			elements := make([]nftables.SetElement, len(chunk))
 			for i, b := range chunk {
 				elements[i].Key = binary.BigEndian.AppendUint16(b.Addr().AsSlice(), b.Port())
@@ -191,16 +187,16 @@ func forwardToPrevious(ip netip.Addr, at net.Interface, previous macAddr, open [
 		accept, drop := []expr.Any{&expr.Verdict{Kind: expr.VerdictAccept}}, []expr.Any{&expr.Verdict{Kind: expr.VerdictDrop}}
 		protocol := &expr.Meta{Key: expr.MetaKeyL4PROTO, Register: reg0}
 		rule(isSYN(), h.loadClient(), []expr.Any{&expr.Dynset{SrcRegKey: reg0, SetName: known.Name, SetID: known.ID}}, accept)
-		// The second rule gets such a packet only if there was no room.
+		// A SYN reaches this rule only if the set is full.
 		rule(isSYN(), []expr.Any{protocol, &expr.Dynset{SrcRegKey: reg0, SetName: full.Name, SetID: full.ID}}, accept)
 		rule([]expr.Any{
 			protocol, &expr.Lookup{SourceRegister: reg0, SetName: full.Name, SetID: full.ID, Invert: true},
 			&expr.Payload{DestRegister: reg0, Base: expr.PayloadBaseLLHeader, Offset: 6, Len: 6},
-			&expr.Cmp{Op: expr.CmpOpNeq, Register: reg0, Data: previous[:]}, // what it has sent on itself does not go back
+			&expr.Cmp{Op: expr.CmpOpNeq, Register: reg0, Data: previous[:]}, // never bounce a packet back
 		}, h.loadClient(), []expr.Any{&expr.Lookup{SourceRegister: reg0, SetName: known.Name, SetID: known.ID, Invert: true}},
 			write(expr.PayloadBaseLLHeader, 0, slices.Concat(previous[:], at.HardwareAddr)),
 			[]expr.Any{
-				&expr.Dynset{SrcRegKey: reg0, SetName: sent.Name, SetID: sent.ID}, // the address of the former node is there
+				&expr.Dynset{SrcRegKey: reg0, SetName: sent.Name, SetID: sent.ID}, // reg0 still holds previous
 				&expr.Immediate{Register: reg0, Data: binaryutil.NativeEndian.PutUint32(uint32(at.Index))},
 				&expr.Dup{RegDev: reg0, IsRegDevSet: true},
 			}, drop)
@@ -220,7 +216,6 @@ func (h header) isTCPTo(ip netip.Addr) []expr.Any {
 	}
 }
 
-// isSYN matches the first segment of a connection.
 func isSYN() []expr.Any {
 	const fin, syn, rst, ack = 1, 2, 4, 16
 	return []expr.Any{
@@ -230,7 +225,7 @@ func isSYN() []expr.Any {
 	}
 }
 
-// loadClient loads the address and port of a client, and the port that it connects to.
+// loadClient loads the source address, the source port and the destination port.
 func (h header) loadClient() []expr.Any {
 	next := reg0 + h.addrLen/4
 	return []expr.Any{

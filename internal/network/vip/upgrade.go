@@ -6,10 +6,9 @@ import (
 	"time"
 )
 
-// In an upgrade, the addresses and the rules of nftables stay in the kernel. The new process reads its roles from there, because they may
-// change until the old process stops. A Memo adds what the kernel does not know.
+// During an upgrade, the addresses and nftables rules stay in the kernel. The new process reads its roles from there, because they may change until the old process stops. An AddressState adds what the kernel does not know.
 
-// Memo is what a process knows of an address, for the process that replaces it.
+// Memo is the state of an address that a process passes to its successor.
 type Memo struct {
 	IP          netip.Addr  `json:"ip"`
 	Owner       bool        `json:"owner,omitempty"`
@@ -21,20 +20,20 @@ type Memo struct {
 	Shortfall   uint16      `json:"shortfall,omitempty"`
 }
 
-// kernelState is what an earlier process has left of an address in the kernel.
+// kernelState is what a previous process has left in the kernel for an address.
 type kernelState byte
 
 const (
 	stateNone       kernelState = iota
 	stateOwned                  // this host answers for the address
-	stateForwarding             // the same, and it sends packets of older connections on to the former owner
-	stateDraining               // another host answers for the address, and this one serves older connections
+	stateForwarding             // this host also forwards older connections to the previous owner
+	stateDraining               // another host answers for the address, and this host drains older connections
 )
 
-// unknownNode is the former or the next owner of an adopted address, until a standing shows which node that is.
+// unknownNode stands for the other node in an adopted drain, until a heartbeat identifies it.
 const unknownNode = "\x00"
 
-// ExportState returns what the next process needs to know.
+// ExportState returns the state for the next process.
 func (e *Elector) ExportState() (all []Memo) {
 	for _, a := range e.addrs {
 		all = append(all, Memo{a.IP, a.role != Standby, a.since, a.term, a.pinned, slices.Clone(a.preemptions), a.drainStart, a.shortfall})
@@ -42,7 +41,7 @@ func (e *Elector) ExportState() (all []Memo) {
 	return all
 }
 
-// adopt continues with an address where the previous process has stopped. Without a memo of that process, m has only the IP.
+// adopt resumes an address where the previous process stopped. If that process exported no state, m has only the IP.
 func (e *Elector) adopt(m Memo, state kernelState, now time.Time) {
 	a := e.find(m.IP)
 	if a == nil || a.role != Standby {

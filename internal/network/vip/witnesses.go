@@ -8,9 +8,9 @@ import (
 
 const (
 	witnessInterval = 250 * time.Millisecond
-	// witnessTimeout is after how long without an answer a witness counts as gone: two were lost.
+	// witnessTimeout is when a silent witness is considered down: after two lost replies.
 	witnessTimeout = 700 * time.Millisecond
-	// witnessFallback is after how long without an answer other automatic witnesses are tried.
+	// witnessFallback is how long an automatic witness may be silent before others are tried.
 	witnessFallback = witnessInterval + witnessInterval/2
 	// hostsPerNetwork is how many automatic witnesses a node proposes for a network, and maxCandidates how many it tries.
 	hostsPerNetwork = 4
@@ -20,8 +20,8 @@ const (
 // network is the network of an interface with virtual addresses.
 type network struct {
 	name      string         // of the interface
-	own       []netip.Prefix // addresses of this host in it, without virtual ones
-	neighbors []netip.Addr   // hosts in the kernel's neighbour table, the most recently confirmed first
+	own       []netip.Prefix // this host's addresses, without virtual IPs
+	neighbors []netip.Addr   // from the kernel's neighbor table, most recently confirmed first
 }
 
 func (n network) contains(ip netip.Addr) bool {
@@ -32,14 +32,12 @@ func (n network) isOwn(ip netip.Addr) bool {
 	return slices.ContainsFunc(n.own, func(p netip.Prefix) bool { return p.Addr() == ip })
 }
 
-// witnesses finds out in which networks this node reaches another host. It opens no socket and reads no clock.
+// witnesses determines on which networks this node reaches another host. It uses no sockets and no clock.
 //
-// A network without a configured witness gets automatic ones, unless the cluster's messages use it and so test it anyway. Each node
-// proposes its own address and some neighbours. Normally a node asks only the first other node. If that one is silent, it tries the rest:
-// the node that still reaches one of them is not the one that is cut off.
+// A network without a configured witness gets automatic ones, unless cluster traffic uses it and so tests it anyway. Each node proposes its own address and some neighbors. Normally a node queries only the first peer. If that peer is silent, the node tries the rest: a node that still reaches any of them is not the one that is cut off.
 type witnesses struct {
 	configured []netip.Addr
-	cluster    netip.Addr // where other nodes reach this one
+	cluster    netip.Addr // this node's cluster address
 	lastReply  map[netip.Addr]time.Time
 	networks   map[string]*networkState
 }
@@ -47,11 +45,11 @@ type witnesses struct {
 type networkState struct {
 	network
 	witnesses []netip.Addr
-	since     time.Time // since when it has witnesses
-	lastReply time.Time // when one last answered
+	since     time.Time // since when the network has witnesses
+	lastReply time.Time
 }
 
-// configure replaces the configured witnesses. New ones count as having answered.
+// configure replaces the configured witnesses. New witnesses are treated as having just replied.
 func (w *witnesses) configure(all []netip.Addr, now time.Time) {
 	for _, ip := range all {
 		if !slices.Contains(w.configured, ip) {
@@ -66,7 +64,7 @@ func (w *witnesses) automatic(n network) bool {
 	return !n.isOwn(w.cluster) && !slices.ContainsFunc(w.configured, n.contains)
 }
 
-// round returns the hosts to ask now. proposed has Report.Hosts of the other nodes.
+// round returns the hosts to query now. proposed holds Report.Hosts of all peers.
 func (w *witnesses) round(networks []network, proposed [][]netip.Addr, now time.Time) []netip.Addr {
 	targets, known := slices.Clone(w.configured), slices.Clone(w.configured)
 	next := make(map[string]*networkState)
@@ -97,7 +95,7 @@ func (w *witnesses) round(networks []network, proposed [][]netip.Addr, now time.
 	return targets
 }
 
-// candidates returns the automatic witnesses of a network, the other nodes first. Without other nodes there are none.
+// candidates returns the automatic witnesses of a network, peers first. Without peers there are none.
 func candidates(n network, proposed [][]netip.Addr) (all []netip.Addr) {
 	var nodes, others []netip.Addr
 	for _, hosts := range proposed {
@@ -116,7 +114,6 @@ func candidates(n network, proposed [][]netip.Addr) (all []netip.Addr) {
 	return all
 }
 
-// recordReply notes that a host has answered.
 func (w *witnesses) recordReply(ip netip.Addr, now time.Time) {
 	w.lastReply[ip] = now
 	for _, n := range w.networks {
@@ -126,7 +123,7 @@ func (w *witnesses) recordReply(ip netip.Addr, now time.Time) {
 	}
 }
 
-// reachable reports whether a configured witness answers, or there is none.
+// reachable reports whether a configured witness replies, or none is configured.
 func (w *witnesses) reachable(now time.Time) bool {
 	return len(w.configured) == 0 || slices.ContainsFunc(w.configured, func(ip netip.Addr) bool { return now.Sub(w.lastReply[ip]) <= witnessTimeout })
 }
@@ -143,7 +140,7 @@ func (w *witnesses) connectivity(name string, now time.Time) Connectivity {
 	return Untested
 }
 
-// proposals returns the value for Report.Hosts. For each network it has this node, the witness that answers, and neighbours.
+// proposals returns Report.Hosts: for each network, this node, the witness that replies, and neighbors.
 func (w *witnesses) proposals(now time.Time) (all []netip.Addr) {
 	for _, n := range w.networks {
 		if !w.automatic(n.network) || len(n.own) == 0 {
