@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// bfdPatience is how long a BFD session may take to come up before that is logged.
-const bfdPatience = 10 * time.Second
+// bfdWarnAfter is how long a BFD session may take to come up before that is logged.
+const bfdWarnAfter = 10 * time.Second
 
 // BFDState says how a BFD session is.
 type BFDState struct {
@@ -39,15 +39,15 @@ type bfdPeer struct {
 	done    chan struct{}   // nil until start
 
 	// Only the goroutine run uses these while it runs.
-	session *bfdSession
-	hops    Hops // in use; AnyHops until the peer is heard
-	packets chan receivedBFD
-	local   netip.Addr
-	out     *net.UDPConn // nil = the sockets are not open
-	leave   []func()
-	broken  error // why they are not
-	cause   error // of the last failure, until the peer is heard again
-	warned  bool  // the log says that the session is not up
+	session     *bfdSession
+	hops        Hops // in use; AnyHops until the peer is heard
+	packets     chan receivedBFD
+	local       netip.Addr
+	out         *net.UDPConn // nil = the sockets are not open
+	leave       []func()
+	socketErr   error // why they are not
+	lastFailure error // of the last failure, until the peer is heard again
+	warned      bool  // the log says that the session is not up
 
 	mu    sync.Mutex
 	state BFDState
@@ -87,12 +87,12 @@ func (b *bfdPeer) start() {
 
 // end ends the session, and returns what another process needs to continue it. Without pass, it tells the peer that this is no failure.
 // Further calls do nothing.
-func (b *bfdPeer) end(pass bool) (ids [2]uint32, state BFDState) {
+func (b *bfdPeer) end(handover bool) (ids [2]uint32, state BFDState) {
 	if b.done == nil {
 		return ids, state
 	}
 	select {
-	case b.stop <- pass:
+	case b.stop <- handover:
 		<-b.done
 	case <-b.done:
 	}
@@ -119,7 +119,7 @@ func (b *bfdPeer) run() {
 	check := time.NewTicker(min(max(s.settings.Interval/4, time.Millisecond), slowInterval))
 	defer check.Stop()
 	for {
-		before, wait := s.state, s.wait()
+		before, wait := s.state, s.txInterval()
 		var failure error
 		select {
 		case r := <-b.packets:
@@ -127,19 +127,19 @@ func (b *bfdPeer) run() {
 		case <-send.C:
 			b.openSockets()
 			b.send(false)
-			send.Reset(s.jittered())
+			send.Reset(s.jitteredInterval())
 		case <-check.C:
-			if failure = s.expire(time.Now()); s.peer == 0 {
+			if failure = s.expire(time.Now()); s.remoteID == 0 {
 				b.hops = s.settings.Hops
 			}
-		case pass := <-b.stop:
-			if !pass {
-				s.state = adminDown
+		case handover := <-b.stop:
+			if !handover {
+				s.state = stateAdminDown
 				b.send(false)
 			}
 			return
 		}
-		if s.state != before || s.wait() < wait {
+		if s.state != before || s.txInterval() < wait {
 			send.Reset(0)
 		}
 		b.update(failure, time.Now())
@@ -151,11 +151,11 @@ func (b *bfdPeer) receive(r receivedBFD, now time.Time) error {
 	if b.hops != AnyHops && b.hops != r.hops {
 		return nil
 	}
-	answer, err := b.session.receive(r.packet, now)
-	if b.session.heard.Equal(now) { // it was valid
-		b.hops, b.cause = r.hops, nil
+	reply, err := b.session.receive(r.packet, now)
+	if b.session.lastRx.Equal(now) { // it was valid
+		b.hops, b.lastFailure = r.hops, nil
 	}
-	if answer {
+	if reply {
 		b.send(true)
 	}
 	return err
@@ -182,8 +182,8 @@ func (b *bfdPeer) send(final bool) {
 // openSockets opens the sockets if they are not open. While the session is down, it follows the route to the peer.
 func (b *bfdPeer) openSockets() {
 	local := b.local
-	if b.session.state != up {
-		if local, b.broken = sourceFor(b.peer); b.broken != nil {
+	if b.session.state != stateUp {
+		if local, b.socketErr = sourceFor(b.peer); b.socketErr != nil {
 			b.closeSockets() // the interface may come back with another index
 			return
 		}
@@ -198,11 +198,11 @@ func (b *bfdPeer) openSockets() {
 		if err == nil {
 			b.leave = append(b.leave, leave)
 		} else if i == 0 { // single-hop BFD works without the port for multihop
-			b.broken = err
+			b.socketErr = err
 			return
 		}
 	}
-	b.out, b.broken = openSender(local)
+	b.out, b.socketErr = openSender(local)
 }
 
 func (b *bfdPeer) closeSockets() {
@@ -220,15 +220,15 @@ func (b *bfdPeer) update(failure error, now time.Time) {
 	state := *b.status()
 	if failure != nil {
 		state.Failures++
-		b.cause, b.warned = failure, true
+		b.lastFailure, b.warned = failure, true
 		b.log.Warn("BFD: the session has failed", slog.Any("error", failure))
 		select {
 		case <-b.failed:
 		default:
 		}
-		b.failed <- bfdFailure{failure, b.session.heardUp}
+		b.failed <- bfdFailure{failure, b.session.lastRxUp}
 	}
-	isUp := b.session.state == up
+	isUp := b.session.state == stateUp
 	if isUp != state.Up {
 		state.Up, state.Since = isUp, now
 		if isUp {
@@ -242,10 +242,10 @@ func (b *bfdPeer) update(failure error, now time.Time) {
 	}
 	state.Multihop, state.Error = b.hops == Multihop, ""
 	if !isUp {
-		why := b.whyDown()
-		if state.Error = why.Error(); !b.warned && now.Sub(state.Since) >= bfdPatience {
+		reason := b.downReason()
+		if state.Error = reason.Error(); !b.warned && now.Sub(state.Since) >= bfdWarnAfter {
 			b.warned = true
-			b.log.Warn("BFD: the session is not up, so the peer notices a failure of this node only after the hold time", slog.Any("error", why))
+			b.log.Warn("BFD: the session is not up, so the peer notices a failure of this node only after the hold time", slog.Any("error", reason))
 		}
 	}
 	b.mu.Lock()
@@ -253,16 +253,16 @@ func (b *bfdPeer) update(failure error, now time.Time) {
 	b.state = state
 }
 
-// whyDown returns why the session is not up.
-func (b *bfdPeer) whyDown() error {
+// downReason returns why the session is not up.
+func (b *bfdPeer) downReason() error {
 	switch s := b.session; {
-	case b.broken != nil:
-		return b.broken
-	case b.cause != nil:
-		return b.cause
-	case s.peer != 0 && s.peerState == adminDown:
+	case b.socketErr != nil:
+		return b.socketErr
+	case b.lastFailure != nil:
+		return b.lastFailure
+	case s.remoteID != 0 && s.remoteState == stateAdminDown:
 		return errDisabled
-	case s.peer != 0:
+	case s.remoteID != 0:
 		return errPeerDown
 	case b.hops == AnyHops:
 		return errNoBFD

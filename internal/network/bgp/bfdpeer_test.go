@@ -51,12 +51,12 @@ func TestBFDWithoutBGP(t *testing.T) {
 func TestBFDForgetsASilentPeer(t *testing.T) {
 	settings, now := BFD{Interval: time.Second, Multiplier: 3}, time.Unix(1e9, 0)
 	s, router := newBFDSession(settings), newBFDSession(settings)
-	router.state = adminDown
-	if _, err := s.receive(router.packet(false), now); err != nil || s.peer == 0 {
-		t.Fatalf("%v, discriminator %d", err, s.peer)
+	router.state = stateAdminDown
+	if _, err := s.receive(router.packet(false), now); err != nil || s.remoteID == 0 {
+		t.Fatalf("%v, discriminator %d", err, s.remoteID)
 	}
-	if err := s.expire(now.Add(time.Minute)); err != nil || s.peer != 0 {
-		t.Errorf("%v, discriminator %d", err, s.peer)
+	if err := s.expire(now.Add(time.Minute)); err != nil || s.remoteID != 0 {
+		t.Errorf("%v, discriminator %d", err, s.remoteID)
 	}
 }
 
@@ -66,7 +66,7 @@ func TestSettingsOfEarlierReleases(t *testing.T) {
 		Addr: netip.MustParseAddrPort("10.0.0.1:179"), AS: 64500, BFD: BFD{Interval: 300 * time.Millisecond, Multiplier: 3},
 	}}
 	want := sha256.Sum256([]byte(`64512 invalid IP 9s [] 10.0.0.1:179 64500 invalid IP "" {300ms 3}`))
-	if got := s.settings(); got != fmt.Sprintf("%x", want) {
+	if got := s.fingerprint(); got != fmt.Sprintf("%x", want) {
 		t.Errorf("got %s, want %x", got, want)
 	}
 }

@@ -15,7 +15,7 @@ import (
 const (
 	singleHopPort  = 3784
 	multihopPort   = 4784
-	firstSource    = 49152
+	minSourcePort  = 49152
 	sourceAttempts = 20
 )
 
@@ -56,7 +56,7 @@ func (s *bfdSockets) join(peer, local netip.Addr, hops Hops, packets chan<- rece
 	if socket == nil {
 		conn, err := listenBFD(at)
 		if err != nil {
-			return nil, fmt.Errorf("cannot listen on %s: %w", at, plain(err))
+			return nil, fmt.Errorf("cannot listen on %s: %w", at, rootCause(err))
 		}
 		socket = &bfdSocket{conn, hops, map[netip.Addr]chan<- receivedBFD{}}
 		s.sockets[at] = socket
@@ -123,9 +123,9 @@ func ttl(oob []byte) int {
 		return 0
 	}
 	for _, m := range messages {
-		of4 := m.Header.Level == syscall.IPPROTO_IP && m.Header.Type == syscall.IP_TTL
-		of6 := m.Header.Level == syscall.IPPROTO_IPV6 && m.Header.Type == syscall.IPV6_HOPLIMIT
-		if (of4 || of6) && len(m.Data) >= 4 {
+		isTTL := m.Header.Level == syscall.IPPROTO_IP && m.Header.Type == syscall.IP_TTL
+		isHopLimit := m.Header.Level == syscall.IPPROTO_IPV6 && m.Header.Type == syscall.IPV6_HOPLIMIT
+		if (isTTL || isHopLimit) && len(m.Data) >= 4 {
 			return int(binary.NativeEndian.Uint32(m.Data))
 		}
 	}
@@ -136,13 +136,13 @@ func ttl(oob []byte) int {
 // would make the next write fail.
 func openSender(local netip.Addr) (conn *net.UDPConn, err error) {
 	for range sourceAttempts {
-		port := uint16(firstSource + rand.IntN(1<<16-firstSource))
+		port := uint16(minSourcePort + rand.IntN(1<<16-minSourcePort))
 		if conn, err = net.ListenUDP("udp", net.UDPAddrFromAddrPort(netip.AddrPortFrom(local, port))); err == nil {
 			break
 		}
 	}
 	if err != nil {
-		return nil, fmt.Errorf("no source port: %w", plain(err))
+		return nil, fmt.Errorf("no source port: %w", rootCause(err))
 	}
 	raw, err := conn.SyscallConn()
 	if err == nil {
@@ -162,7 +162,7 @@ func sourceFor(p Peer) (netip.Addr, error) {
 	}
 	conn, err := net.DialUDP("udp", nil, net.UDPAddrFromAddrPort(p.Addr))
 	if err != nil {
-		return netip.Addr{}, fmt.Errorf("no route to the peer: %w", plain(err))
+		return netip.Addr{}, fmt.Errorf("no route to the peer: %w", rootCause(err))
 	}
 	defer conn.Close()
 	return zonedAddr(conn.LocalAddr()), nil

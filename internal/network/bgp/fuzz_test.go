@@ -58,11 +58,11 @@ func FuzzBFD(f *testing.F) {
 		s, now := newBFDSession(BFD{Interval: time.Second, Multiplier: 3}), time.Unix(1e9, 0)
 		for _, b := range [][]byte{first, second, first, second} {
 			was := s.state
-			if _, failed := s.receive(b, now); failed != nil && (was != up || s.state == up) {
+			if _, failed := s.receive(b, now); failed != nil && (was != stateUp || s.state == stateUp) {
 				t.Errorf("%v in state %d, then %d", failed, was, s.state)
 			}
-			if s.detection() < 0 || s.wait() <= 0 || len(s.packet(false)) != bfdPacket {
-				t.Errorf("detection %v, wait %v", s.detection(), s.wait())
+			if s.detectionTime() < 0 || s.txInterval() <= 0 || len(s.packet(false)) != bfdPacketLen {
+				t.Errorf("detection %v, wait %v", s.detectionTime(), s.txInterval())
 			}
 			_ = s.expire(now.Add(time.Minute))
 		}

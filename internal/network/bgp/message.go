@@ -22,9 +22,9 @@ const (
 )
 
 const (
-	headLen    = 19
+	headerLen  = 19
 	maxMessage = 4096
-	transition = 23456 // stands for AS numbers above 65535 (RFC 6793)
+	asTrans    = 23456 // stands for AS numbers above 65535 (RFC 6793)
 
 	afiIPv4     = 1
 	afiIPv6     = 2
@@ -38,7 +38,7 @@ func appendMessage(b []byte, kind byte, body []byte) []byte {
 	for range 16 {
 		b = append(b, 0xff)
 	}
-	b = binary.BigEndian.AppendUint16(b, uint16(headLen+len(body)))
+	b = binary.BigEndian.AppendUint16(b, uint16(headerLen+len(body)))
 	return append(append(b, kind), body...)
 }
 
@@ -53,7 +53,7 @@ func newReader(from io.Reader) *reader { return &reader{from: from, buffer: make
 
 // next reads a message. The body is valid until the next call.
 func (r *reader) next() (kind byte, body []byte, err error) {
-	if err := r.fill(headLen); err != nil {
+	if err := r.fill(headerLen); err != nil {
 		return 0, nil, err
 	}
 	for _, b := range r.buffer[:16] {
@@ -62,14 +62,14 @@ func (r *reader) next() (kind byte, body []byte, err error) {
 		}
 	}
 	n := int(binary.BigEndian.Uint16(r.buffer[16:]))
-	if n < headLen || n > maxMessage {
+	if n < headerLen || n > maxMessage {
 		return 0, nil, fmt.Errorf("%w: a length of %d", errMessage, n)
 	}
 	if err := r.fill(n); err != nil {
 		return 0, nil, err
 	}
 	r.n = 0
-	return r.buffer[18], r.buffer[headLen:n], nil
+	return r.buffer[18], r.buffer[headerLen:n], nil
 }
 
 // fill reads until there are at least n bytes of the next message.
@@ -83,27 +83,27 @@ func (r *reader) fill(n int) error {
 	return nil
 }
 
-// rest returns what has come of the next message.
-func (r *reader) rest() []byte { return r.buffer[:r.n] }
+// partial returns what has come of the next message.
+func (r *reader) partial() []byte { return r.buffer[:r.n] }
 
 // open is the message by which both sides introduce themselves.
 type open struct {
 	as       uint32
-	wide     bool // knows AS numbers above 65535
+	as4      bool // knows AS numbers above 65535
 	holdTime time.Duration
 	id       netip.Addr
 }
 
 // Capabilities (RFC 5492).
 const (
-	capabilityFamily  = 1
+	capabilityMP      = 1
 	capabilityRefresh = 2
-	capabilityWideAS  = 65
+	capabilityAS4     = 65
 )
 
 // body encodes the message. The speaker offers one address family.
 func (o open) body(afi uint16) []byte {
-	short := uint16(transition)
+	short := uint16(asTrans)
 	if o.as <= 0xffff {
 		short = uint16(o.as)
 	}
@@ -111,7 +111,7 @@ func (o open) body(afi uint16) []byte {
 	b = binary.BigEndian.AppendUint16(b, uint16(o.holdTime/time.Second))
 	id := o.id.As4()
 	b = append(b, id[:]...)
-	capabilities := []byte{capabilityFamily, 4, byte(afi >> 8), byte(afi), 0, safiUnicast, capabilityRefresh, 0, capabilityWideAS, 4}
+	capabilities := []byte{capabilityMP, 4, byte(afi >> 8), byte(afi), 0, safiUnicast, capabilityRefresh, 0, capabilityAS4, 4}
 	capabilities = binary.BigEndian.AppendUint32(capabilities, o.as)
 	b = append(b, byte(len(capabilities)+2), 2, byte(len(capabilities)))
 	return append(b, capabilities...)
@@ -129,12 +129,12 @@ func parseOpen(b []byte) (open, error) {
 		as: uint32(binary.BigEndian.Uint16(b[1:])), holdTime: time.Duration(binary.BigEndian.Uint16(b[3:])) * time.Second,
 		id: netip.AddrFrom4([4]byte(b[5:9])),
 	}
-	parameters, wide := b[10:], 1
+	parameters, lenSize := b[10:], 1
 	if len(parameters) >= 3 && parameters[0] == 255 { // RFC 9072
-		parameters, wide = parameters[3:], 2
+		parameters, lenSize = parameters[3:], 2
 	}
 	for len(parameters) > 0 {
-		kind, value, rest, ok := cut(parameters, wide)
+		kind, value, rest, ok := cutTLV(parameters, lenSize)
 		if !ok {
 			return open{}, fmt.Errorf("%w: cut off parameters in OPEN", errMessage)
 		}
@@ -149,27 +149,27 @@ func parseOpen(b []byte) (open, error) {
 
 func (o *open) readCapabilities(b []byte) error {
 	for len(b) > 0 {
-		code, value, rest, ok := cut(b, 1)
+		code, value, rest, ok := cutTLV(b, 1)
 		if !ok {
 			return fmt.Errorf("%w: cut off capabilities in OPEN", errMessage)
 		}
-		if b = rest; code == capabilityWideAS && len(value) == 4 {
-			o.as, o.wide = binary.BigEndian.Uint32(value), true
+		if b = rest; code == capabilityAS4 && len(value) == 4 {
+			o.as, o.as4 = binary.BigEndian.Uint32(value), true
 		}
 	}
 	return nil
 }
 
-// cut takes a type, a length of wide bytes and a value from the front of b.
-func cut(b []byte, wide int) (kind byte, value, rest []byte, ok bool) {
-	if len(b) < 1+wide {
+// cutTLV takes a type, a length of wide bytes and a value from the front of b.
+func cutTLV(b []byte, lenSize int) (kind byte, value, rest []byte, ok bool) {
+	if len(b) < 1+lenSize {
 		return 0, nil, nil, false
 	}
 	n := int(b[1])
-	if wide == 2 {
+	if lenSize == 2 {
 		n = int(binary.BigEndian.Uint16(b[1:]))
 	}
-	kind, b = b[0], b[1+wide:]
+	kind, b = b[0], b[1+lenSize:]
 	if n > len(b) {
 		return 0, nil, nil, false
 	}
@@ -181,7 +181,7 @@ const (
 	openCode        = 2
 	holdTimeCode    = 4
 	ceaseCode       = 6
-	wrongAS         = 2 // of openCode
+	badPeerAS       = 2 // of openCode
 	shutdownSubcode = 2
 	bfdSubcode      = 10
 )
@@ -218,7 +218,7 @@ func (n notification) Error() string {
 }
 
 var notificationNames = map[[2]byte]string{
-	{openCode, wrongAS}:          "it expects another AS number of this node: compare as and the peer's configuration",
+	{openCode, badPeerAS}:        "it expects another AS number of this node: compare as and the peer's configuration",
 	{openCode, 3}:                "it refuses the router ID: set routerID to one that no other node has",
 	{openCode, 6}:                "it refuses the hold time",
 	{openCode, 7}:                "it lacks a capability, such as the address family",

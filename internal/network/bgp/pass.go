@@ -23,25 +23,25 @@ type Passed struct {
 	File     *os.File  `json:"-"` // the connection
 }
 
-// errPassed ends a session that goes on in another process.
-var errPassed = errors.New("another process continues the session")
+// errHandedOver ends a session that goes on in another process.
+var errHandedOver = errors.New("another process continues the session")
 
 // Pass ends the speaker like Close, and returns its sessions for another process. The caller has to close their files.
 func (s *Speaker) Pass() []Passed {
-	close(s.passing)
-	done := time.AfterFunc(passTimeout, s.stop)
+	close(s.handover)
+	done := time.AfterFunc(handoverTimeout, s.stop)
 	s.running.Wait()
 	done.Stop()
 	s.stop()
 	s.bfd.wait()
-	return s.passed
+	return s.handedOver
 }
 
-// passTimeout is how long Pass waits for the sessions. Others end.
-const passTimeout = time.Second
+// handoverTimeout is how long Pass waits for the sessions. Others end.
+const handoverTimeout = time.Second
 
-// settings identifies all that both sides have agreed on by OPEN messages, and what the routes have in common.
-func (s *session) settings() string {
+// fingerprint identifies all that both sides have agreed on by OPEN messages, and what the routes have in common.
+func (s *session) fingerprint() string {
 	o, p := s.speaker.options, s.peer
 	// The text must stay the same in all releases.
 	sum := sha256.Sum256(fmt.Appendf(nil, "%d %v %v %v %v %d %v %q {%v %d}",
@@ -49,17 +49,17 @@ func (s *session) settings() string {
 	return string(fmt.Appendf(nil, "%x", sum))
 }
 
-// pass gives the session to the speaker, for another process. received gets the end of receive.
-func (c *connection) pass(received <-chan error) error {
+// handOver gives the session to the speaker, for another process. received gets the end of receive.
+func (c *connection) handOver(received <-chan error) error {
 	ids, bfd := c.bfd.end(true)
-	c.leaving.Store(true)
+	c.handingOver.Store(true)
 	_ = c.SetReadDeadline(time.Unix(1, 0))
 	if err := <-received; !errors.Is(err, os.ErrDeadlineExceeded) {
 		return err // the session ended at the same time
 	}
 	conn, ok := c.Conn.(*net.TCPConn)
 	if !ok {
-		return errPassed
+		return errHandedOver
 	}
 	file, err := conn.File()
 	if err != nil {
@@ -67,16 +67,16 @@ func (c *connection) pass(received <-chan error) error {
 	}
 	c.speaker.mu.Lock()
 	defer c.speaker.mu.Unlock()
-	c.speaker.passed = append(c.speaker.passed, Passed{c.settings(), c.holdTime, c.path.wide, c.sent, c.reader.rest(), ids, bfd, c.state.Since, file})
-	return errPassed
+	c.speaker.handedOver = append(c.speaker.handedOver, Passed{c.fingerprint(), c.holdTime, c.path.as4, c.sent, c.reader.partial(), ids, bfd, c.state.Since, file})
+	return errHandedOver
 }
 
 // inherited returns the connection of the process before, nil if there is none that can go on.
 func (s *session) inherited() *connection {
-	settings := s.settings()
+	fingerprint := s.fingerprint()
 	for i := range s.speaker.options.Passed {
 		p := &s.speaker.options.Passed[i]
-		if p.Settings != settings || p.File == nil {
+		if p.Settings != fingerprint || p.File == nil {
 			continue
 		}
 		conn, err := net.FileConn(p.File)

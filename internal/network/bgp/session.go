@@ -21,12 +21,12 @@ const (
 	openTimeout = 10 * time.Second
 	minRetry    = 250 * time.Millisecond
 	maxRetry    = 15 * time.Second
-	// lasting is how long a session has to last for the next attempt to come soon.
-	lasting = time.Minute
+	// stableAfter is how long a session has to last for the next attempt to come soon.
+	stableAfter = time.Minute
 )
 
-// errNoAnswer names the password, because the kernel of the peer drops packets with a wrong signature.
-var errNoAnswer = errors.New("the peer does not answer: it is out of reach, or the passwords of both sides (passwordFile) differ")
+// errNoResponse names the password, because the kernel of the peer drops packets with a wrong signature.
+var errNoResponse = errors.New("the peer does not answer: it is out of reach, or the passwords of both sides (passwordFile) differ")
 
 // session is the connection to one peer, again and again.
 type session struct {
@@ -44,7 +44,7 @@ func (s *session) run(ctx context.Context, c *connection) {
 	s.bfd.start()
 	defer s.bfd.end(false)
 	for wait := minRetry; ctx.Err() == nil; wait = min(2*wait, maxRetry) {
-		begun := time.Now()
+		start := time.Now()
 		var err error
 		if c != nil {
 			err = c.serve(ctx)
@@ -52,11 +52,11 @@ func (s *session) run(ctx context.Context, c *connection) {
 		} else {
 			err = s.connect(ctx)
 		}
-		if ctx.Err() != nil || errors.Is(err, errPassed) {
+		if ctx.Err() != nil || errors.Is(err, errHandedOver) {
 			return
 		}
 		s.ended(err)
-		if time.Since(begun) >= lasting {
+		if time.Since(start) >= stableAfter {
 			wait = minRetry
 		}
 		timer := time.NewTimer(wait/2 + rand.N(wait/2))
@@ -67,7 +67,7 @@ func (s *session) run(ctx context.Context, c *connection) {
 			wait = minRetry
 		case <-ctx.Done():
 			timer.Stop()
-		case <-s.speaker.passing:
+		case <-s.speaker.handover:
 			timer.Stop()
 			return
 		}
@@ -76,7 +76,7 @@ func (s *session) run(ctx context.Context, c *connection) {
 
 // ended notes and logs why there is no session.
 func (s *session) ended(err error) {
-	err = plain(err)
+	err = rootCause(err)
 	s.speaker.mu.Lock()
 	was := s.state
 	s.state.Error, s.state.Routes = err.Error(), 0
@@ -89,14 +89,14 @@ func (s *session) ended(err error) {
 	}
 }
 
-// plain returns the reason of a failed read, write or dial, without the ports: they would make each attempt another error.
-func plain(err error) error {
-	var of *net.OpError
+// rootCause returns the reason of a failed read, write or dial, without the ports: they would make each attempt another error.
+func rootCause(err error) error {
+	var opErr *net.OpError
 	switch {
 	case errors.Is(err, io.EOF):
 		return errors.New("the peer has closed the connection")
-	case errors.As(err, &of):
-		return of.Err
+	case errors.As(err, &opErr):
+		return opErr.Err
 	}
 	return err
 }
@@ -110,15 +110,15 @@ func (s *session) connect(ctx context.Context) error {
 	conn, err := dialer.DialContext(ctx, "tcp", s.peer.Addr.String())
 	var timeout net.Error
 	if errors.As(err, &timeout) && timeout.Timeout() {
-		return errNoAnswer
+		return errNoResponse
 	}
 	if err != nil {
 		return err
 	}
 	c := s.newConnection(conn)
-	hurry := context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) })
-	err = c.introduce()
-	if !hurry() || err != nil {
+	stopAbort := context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) })
+	err = c.handshake()
+	if !stopAbort() || err != nil {
 		_ = conn.Close()
 		return cmp.Or(err, ctx.Err())
 	}
@@ -133,24 +133,24 @@ func (s *session) newConnection(conn net.Conn) *connection {
 // path returns what the routes to the peer have in common.
 func (s *session) path(local netip.Addr, wide bool) path {
 	o := s.speaker.options
-	return path{as: o.AS, internal: s.peer.AS == o.AS, wide: wide, nextHop: local, communities: o.Communities}
+	return path{as: o.AS, internal: s.peer.AS == o.AS, as4: wide, nextHop: local, communities: o.Communities}
 }
 
 // connection is one session with a peer.
 type connection struct {
 	*session
 	net.Conn
-	reader   *reader
-	local    netip.Addr
-	path     path
-	holdTime time.Duration // 0 = none
-	sent     map[netip.Addr]Preference
-	since    time.Time   // when an inherited session began; zero = now
-	leaving  atomic.Bool // another process continues it
+	reader      *reader
+	local       netip.Addr
+	path        path
+	holdTime    time.Duration // 0 = none
+	sent        map[netip.Addr]Preference
+	since       time.Time   // when an inherited session began; zero = now
+	handingOver atomic.Bool // another process continues it
 }
 
-// introduce exchanges OPEN messages.
-func (c *connection) introduce() error {
+// handshake exchanges OPEN messages.
+func (c *connection) handshake() error {
 	o := c.speaker.options
 	id := o.ID
 	if !id.IsValid() {
@@ -165,7 +165,7 @@ func (c *connection) introduce() error {
 	kind, body, err := c.reader.next()
 	switch {
 	case err != nil:
-		return fmt.Errorf("no answer to OPEN: %w", plain(err))
+		return fmt.Errorf("no answer to OPEN: %w", rootCause(err))
 	case kind == typeNotification:
 		return parseNotification(body)
 	case kind != typeOpen:
@@ -176,10 +176,10 @@ func (c *connection) introduce() error {
 		return err
 	}
 	if peer.as != c.peer.AS {
-		_ = c.send(typeNotification, []byte{openCode, wrongAS})
+		_ = c.send(typeNotification, []byte{openCode, badPeerAS})
 		return fmt.Errorf("the peer has AS %d, not %d", peer.as, c.peer.AS)
 	}
-	c.path = c.session.path(c.local, peer.wide)
+	c.path = c.session.path(c.local, peer.as4)
 	if c.holdTime = min(o.HoldTime, peer.holdTime); c.holdTime > 0 && c.holdTime < 3*time.Second {
 		_ = c.send(typeNotification, []byte{openCode, 6})
 		return fmt.Errorf("the peer wants a hold time of %v, at least 3s are possible", c.holdTime)
@@ -248,8 +248,8 @@ func (c *connection) serve(ctx context.Context) error {
 			}
 			_ = c.send(typeNotification, []byte{ceaseCode, bfdSubcode})
 			return fmt.Errorf("BFD: %w", f.err)
-		case <-c.speaker.passing:
-			err := c.pass(received)
+		case <-c.speaker.handover:
+			err := c.handOver(received)
 			received <- nil
 			return err
 		case <-ctx.Done():
@@ -287,14 +287,14 @@ func (c *connection) update() error {
 			delete(c.sent, addr)
 		}
 	}
-	for addr, how := range routes {
-		if before, ok := c.sent[addr]; ok && before == how || addr.Is4() != c.local.Is4() {
+	for addr, pref := range routes {
+		if before, ok := c.sent[addr]; ok && before == pref || addr.Is4() != c.local.Is4() {
 			continue
 		}
-		if err := c.send(typeUpdate, c.path.announce(addr, how)); err != nil {
+		if err := c.send(typeUpdate, c.path.announce(addr, pref)); err != nil {
 			return err
 		}
-		c.sent[addr] = how
+		c.sent[addr] = pref
 	}
 	c.speaker.mu.Lock()
 	c.state.Routes = len(c.sent)
@@ -310,14 +310,14 @@ func (c *connection) receive(refresh chan<- struct{}) error {
 			deadline = time.Now().Add(c.holdTime)
 		}
 		_ = c.SetReadDeadline(deadline)
-		if c.leaving.Load() {
+		if c.handingOver.Load() {
 			return os.ErrDeadlineExceeded
 		}
 		kind, body, err := c.reader.next()
 		switch {
 		case errors.Is(err, errMessage):
 			return err
-		case errors.Is(err, os.ErrDeadlineExceeded) && !c.leaving.Load():
+		case errors.Is(err, os.ErrDeadlineExceeded) && !c.handingOver.Load():
 			return fmt.Errorf("the peer has said nothing for %v", c.holdTime)
 		case err != nil:
 			return err

@@ -47,18 +47,18 @@ type Speaker struct {
 	running sync.WaitGroup
 	bfd     *bfdSockets
 
-	passing chan struct{} // closed by Pass
+	handover chan struct{} // closed by Pass
 
-	mu       sync.Mutex
-	passed   []Passed
-	routes   map[netip.Addr]Preference // nil until the first Announce
-	sessions []*session
+	mu         sync.Mutex
+	handedOver []Passed
+	routes     map[netip.Addr]Preference // nil until the first Announce
+	sessions   []*session
 }
 
 // NewSpeaker starts the sessions. The caller has to end it with Close.
 func NewSpeaker(o Options) *Speaker {
 	ctx, stop := context.WithCancel(context.Background())
-	s := &Speaker{options: o, stop: stop, bfd: newBFDSockets(), passing: make(chan struct{})}
+	s := &Speaker{options: o, stop: stop, bfd: newBFDSockets(), handover: make(chan struct{})}
 	inherited := make([]*connection, len(o.Peers))
 	for i, p := range o.Peers {
 		c := &session{

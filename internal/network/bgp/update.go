@@ -7,14 +7,14 @@ import (
 
 // Attributes of routes, with their flags (RFC 4271 section 5, RFC 4760, RFC 1997, RFC 6793).
 const (
-	origin      = 0x40<<8 | 1
-	asPath      = 0x40<<8 | 2
-	nextHop     = 0x40<<8 | 3
-	localPref   = 0x40<<8 | 5
-	communities = 0xc0<<8 | 8
-	reach       = 0x80<<8 | 14
-	unreach     = 0x80<<8 | 15
-	as4Path     = 0xc0<<8 | 17
+	attrOrigin      = 0x40<<8 | 1
+	attrASPath      = 0x40<<8 | 2
+	attrNextHop     = 0x40<<8 | 3
+	attrLocalPref   = 0x40<<8 | 5
+	attrCommunities = 0xc0<<8 | 8
+	attrMPReach     = 0x80<<8 | 14
+	attrMPUnreach   = 0x80<<8 | 15
+	attrAS4Path     = 0xc0<<8 | 17
 )
 
 // shutdownCommunity asks routers to prefer other routes (RFC 8326).
@@ -37,41 +37,41 @@ const (
 // Routers take the shortest AS path, and within an AS the route with the highest local preference.
 const (
 	degradedLength     = 2
-	reserveLength      = 4
+	backupLength       = 4
 	normalPreference   = 100
 	degradedPreference = 75
-	reservePreference  = 50
+	backupPreference   = 50
 )
 
 // path is what the routes to one peer have in common.
 type path struct {
 	as          uint32 // of this node
 	internal    bool   // the peer is in the same AS
-	wide        bool   // the peer knows AS numbers above 65535
+	as4         bool   // the peer knows AS numbers above 65535
 	nextHop     netip.Addr
 	communities []uint32
 }
 
 // announce returns the body of an UPDATE message for one address.
-func (p path) announce(addr netip.Addr, how Preference) []byte {
+func (p path) announce(addr netip.Addr, pref Preference) []byte {
 	length, preference := 1, uint32(normalPreference)
-	switch how {
+	switch pref {
 	case Normal:
 	case Degraded:
 		length, preference = degradedLength, degradedPreference
 	default:
-		length, preference = reserveLength, reservePreference
+		length, preference = backupLength, backupPreference
 	}
-	attributes := appendAttribute(nil, origin, []byte{0})
+	attributes := appendAttribute(nil, attrOrigin, []byte{0})
 	attributes = p.appendASPath(attributes, length)
 	if addr.Is4() {
-		attributes = appendAttribute(attributes, nextHop, p.nextHop.AsSlice())
+		attributes = appendAttribute(attributes, attrNextHop, p.nextHop.AsSlice())
 	}
 	if p.internal {
-		attributes = appendAttribute(attributes, localPref, binary.BigEndian.AppendUint32(nil, preference))
+		attributes = appendAttribute(attributes, attrLocalPref, binary.BigEndian.AppendUint32(nil, preference))
 	}
 	all := p.communities
-	if how == Leaving {
+	if pref == Leaving {
 		all = append([]uint32{shutdownCommunity}, all...)
 	}
 	if len(all) > 0 {
@@ -79,13 +79,13 @@ func (p path) announce(addr netip.Addr, how Preference) []byte {
 		for _, c := range all {
 			value = binary.BigEndian.AppendUint32(value, c)
 		}
-		attributes = appendAttribute(attributes, communities, value)
+		attributes = appendAttribute(attributes, attrCommunities, value)
 	}
 	if addr.Is4() {
 		return append(appendAttributes([]byte{0, 0}, attributes), prefixOf(addr)...)
 	}
 	value := append([]byte{0, afiIPv6, safiUnicast, 16}, p.nextHop.AsSlice()...)
-	attributes = appendAttribute(attributes, reach, append(append(value, 0), prefixOf(addr)...))
+	attributes = appendAttribute(attributes, attrMPReach, append(append(value, 0), prefixOf(addr)...))
 	return appendAttributes([]byte{0, 0}, attributes)
 }
 
@@ -93,24 +93,24 @@ func (p path) announce(addr netip.Addr, how Preference) []byte {
 func (p path) appendASPath(b []byte, length int) []byte {
 	const sequence = 2
 	if p.internal {
-		return appendAttribute(b, asPath, nil)
+		return appendAttribute(b, attrASPath, nil)
 	}
-	wide, short := []byte{sequence, byte(length)}, []byte{sequence, byte(length)}
+	long, short := []byte{sequence, byte(length)}, []byte{sequence, byte(length)}
 	for range length {
-		wide = binary.BigEndian.AppendUint32(wide, p.as)
+		long = binary.BigEndian.AppendUint32(long, p.as)
 		if p.as <= 0xffff {
 			short = binary.BigEndian.AppendUint16(short, uint16(p.as))
 		} else {
-			short = binary.BigEndian.AppendUint16(short, transition)
+			short = binary.BigEndian.AppendUint16(short, asTrans)
 		}
 	}
 	switch {
-	case p.wide:
-		return appendAttribute(b, asPath, wide)
+	case p.as4:
+		return appendAttribute(b, attrASPath, long)
 	case p.as <= 0xffff:
-		return appendAttribute(b, asPath, short)
+		return appendAttribute(b, attrASPath, short)
 	}
-	return appendAttribute(appendAttribute(b, asPath, short), as4Path, wide)
+	return appendAttribute(appendAttribute(b, attrASPath, short), attrAS4Path, long)
 }
 
 // withdraw returns the body of an UPDATE message that takes an address back.
@@ -119,7 +119,7 @@ func withdraw(addr netip.Addr) []byte {
 	if addr.Is4() {
 		return append(append([]byte{0, byte(len(prefix))}, prefix...), 0, 0)
 	}
-	return appendAttributes([]byte{0, 0}, appendAttribute(nil, unreach, append([]byte{0, afiIPv6, safiUnicast}, prefix...)))
+	return appendAttributes([]byte{0, 0}, appendAttribute(nil, attrMPUnreach, append([]byte{0, afiIPv6, safiUnicast}, prefix...)))
 }
 
 // prefixOf returns a single address as a prefix: its length in bits, and its bytes.
