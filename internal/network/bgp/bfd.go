@@ -7,10 +7,10 @@ import (
 	"time"
 )
 
-// BFD are the settings of BFD towards a peer.
+// BFD holds the BFD settings for a peer.
 type BFD struct {
-	Interval   time.Duration // between packets; 0 = no BFD
-	Multiplier int           // so many missing packets are a failure
+	Interval   time.Duration // between packets; zero disables BFD
+	Multiplier int           // number of missed packets that make a failure
 	Hops       Hops
 }
 
@@ -18,15 +18,15 @@ type BFD struct {
 type Hops byte
 
 const (
-	// AnyHops tries both kinds, and uses the one that the peer answers.
+	// AnyHops tries both kinds, and uses the one to which the peer responds.
 	AnyHops Hops = iota
-	// SingleHop is BFD with a neighbour (RFC 5881).
+	// SingleHop is BFD with a directly connected peer (RFC 5881).
 	SingleHop
 	// Multihop is BFD that may cross routers (RFC 5883).
 	Multihop
 )
 
-// States of BFD (RFC 5880 section 4.1).
+// BFD session states (RFC 5880 section 4.1).
 const (
 	stateAdminDown = 0
 	stateDown      = 1
@@ -38,8 +38,8 @@ const (
 	bfdPacketLen     = 24
 	bfdFinal         = 1 << 4
 	bfdPoll          = 1 << 5
-	bfdUnsupported   = 1<<2 | 1 // with authentication, or to several receivers
-	diagTimeExpired  = 1        // diagnostics
+	bfdUnsupported   = 1<<2 | 1 // the authentication and multipoint flags
+	diagTimeExpired  = 1
 	diagNeighborDown = 3
 	// slowInterval is used while the session is not up.
 	slowInterval = time.Second
@@ -51,29 +51,29 @@ var (
 	errDisabled      = errors.New("the peer has disabled the session")
 )
 
-// bfdSession is the state machine of RFC 5880 in asynchronous mode, without sockets and clock.
+// bfdSession is the state machine of RFC 5880 in asynchronous mode. It uses no sockets and no clock.
 type bfdSession struct {
 	settings BFD
-	localID  uint32 // discriminator
+	localID  uint32 // local discriminator
 	state    byte
 	diag     byte
-	polling  bool // until the peer has confirmed the interval
+	polling  bool // a poll sequence is in progress
 
-	// As the peer has said last.
-	remoteID    uint32 // discriminator; 0 = not known
+	// From the peer's last packet.
+	remoteID    uint32 // remote discriminator; zero if unknown
 	remoteState byte
-	remoteMinTx time.Duration // of its packets
-	remoteMinRx time.Duration // shortest interval
+	remoteMinTx time.Duration
+	remoteMinRx time.Duration
 	remoteMult  int
 	lastRx      time.Time
-	lastRxUp    time.Time // when it last said that the session is up
+	lastRxUp    time.Time // when the peer last reported the state Up
 }
 
 func newBFDSession(settings BFD) *bfdSession {
 	return &bfdSession{settings: settings, localID: rand.Uint32() | 1, state: stateDown, remoteState: stateDown, remoteMinRx: time.Microsecond}
 }
 
-// ids returns the discriminators of this node and of the peer if the session is up.
+// ids returns the local and remote discriminators if the session is up.
 func (s *bfdSession) ids() [2]uint32 {
 	if s.state != stateUp {
 		return [2]uint32{}
@@ -81,7 +81,7 @@ func (s *bfdSession) ids() [2]uint32 {
 	return [2]uint32{s.localID, s.remoteID}
 }
 
-// resume continues a session that was up in another process. The rest comes with the next packet of the peer.
+// resume continues a session that was up in another process. The peer's next packet restores the remaining state.
 func (s *bfdSession) resume(ids [2]uint32, now time.Time) {
 	if ids == [2]uint32{} {
 		return
@@ -90,7 +90,7 @@ func (s *bfdSession) resume(ids [2]uint32, now time.Time) {
 	s.remoteMinTx, s.remoteMult, s.lastRx, s.lastRxUp = s.settings.Interval, s.settings.Multiplier, now, now
 }
 
-// receive applies a packet. It reports whether it has to be answered at once, and returns an error if the session has failed by it.
+// receive applies a packet. It reports whether to reply immediately, and returns an error if the session has failed.
 func (s *bfdSession) receive(b []byte, now time.Time) (reply bool, failed error) {
 	if len(b) < bfdPacketLen || b[0]>>5 != 1 || int(b[3]) < bfdPacketLen || int(b[3]) > len(b) || b[2] == 0 || b[1]&bfdUnsupported != 0 {
 		return false, nil
@@ -112,7 +112,7 @@ func (s *bfdSession) receive(b []byte, now time.Time) (reply bool, failed error)
 	case s.state == stateUp && state <= stateDown:
 		s.state, s.diag = stateDown, diagNeighborDown
 		if failed = errPeerDown; state == stateAdminDown {
-			failed = nil // it was switched off there, which is no failure
+			failed = nil // an administrative shutdown is not a failure
 		}
 	case state == stateAdminDown:
 		s.state = stateDown
@@ -142,7 +142,7 @@ func (s *bfdSession) detectionTime() time.Duration {
 	return time.Duration(s.remoteMult) * max(s.settings.Interval, s.remoteMinTx)
 }
 
-// txInterval returns the time until the next packet, without the jitter.
+// txInterval returns the time between packets, without jitter.
 func (s *bfdSession) txInterval() time.Duration { return max(s.desiredMinTx(), s.remoteMinRx) }
 
 // jitteredInterval returns the time until the next packet (RFC 5880 section 6.8.7).
@@ -154,7 +154,6 @@ func (s *bfdSession) jitteredInterval() time.Duration {
 	return wait - minJitter - rand.N(wait/4-minJitter+1)
 }
 
-// desiredMinTx returns the shortest interval of this node's packets.
 func (s *bfdSession) desiredMinTx() time.Duration {
 	if s.state != stateUp {
 		return max(slowInterval, s.settings.Interval)
@@ -162,7 +161,7 @@ func (s *bfdSession) desiredMinTx() time.Duration {
 	return s.settings.Interval
 }
 
-// packet returns the next packet. final answers a poll of the peer.
+// packet returns the next packet. Set final to reply to a poll.
 func (s *bfdSession) packet(final bool) []byte {
 	b := []byte{1<<5 | s.diag, s.state << 6, byte(s.settings.Multiplier), bfdPacketLen}
 	switch {

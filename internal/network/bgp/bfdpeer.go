@@ -10,44 +10,44 @@ import (
 	"time"
 )
 
-// bfdWarnAfter is how long a BFD session may take to come up before that is logged.
+// bfdWarnAfter is how long a BFD session may take to come up before a warning is logged.
 const bfdWarnAfter = 10 * time.Second
 
-// BFDState says how a BFD session is.
+// BFDState is the status of a BFD session.
 type BFDState struct {
 	Up       bool
 	Multihop bool
 	Since    time.Time // last change of Up
-	Failures uint64    // how often it was up and failed
-	Error    string    // why it is not up
+	Failures uint64    // number of failures while up
+	Error    string    // why the session is not up
 }
 
 // bfdFailure is the end of a session that was up.
 type bfdFailure struct {
 	err    error
-	lastUp time.Time // when the peer last said that the session is up
+	lastUp time.Time // when the peer last reported the state Up
 }
 
-// bfdPeer runs the BFD session with one peer, whether or not there is a BGP session. It does nothing if the peer has no BFD.
+// bfdPeer runs the BFD session with one peer, independently of BGP. It does nothing if BFD is not configured.
 type bfdPeer struct {
 	peer    Peer
 	sockets *bfdSockets
 	log     *slog.Logger
-	failed  chan bfdFailure // has the last failure
+	failed  chan bfdFailure // holds the latest failure
 	cameUp  chan struct{}   // capacity 1
-	stop    chan bool       // true = another process continues the session
+	stop    chan bool       // true if another process continues the session
 	done    chan struct{}   // nil until start
 
-	// Only the goroutine run uses these while it runs.
+	// Owned by the goroutine of run while it is running.
 	session     *bfdSession
-	hops        Hops // in use; AnyHops until the peer is heard
+	hops        Hops // the kind in use; AnyHops until the peer responds
 	packets     chan receivedBFD
 	local       netip.Addr
-	out         *net.UDPConn // nil = the sockets are not open
+	out         *net.UDPConn // nil if the sockets are not open
 	leave       []func()
-	socketErr   error // why they are not
-	lastFailure error // of the last failure, until the peer is heard again
-	warned      bool  // the log says that the session is not up
+	socketErr   error // why the sockets are not open
+	lastFailure error // cleared by the peer's next packet
+	warned      bool  // the session has been logged as down
 
 	mu    sync.Mutex
 	state BFDState
@@ -60,7 +60,7 @@ func newBFDPeer(p Peer, sockets *bfdSockets, log *slog.Logger) *bfdPeer {
 	}
 }
 
-// resume continues the session of another process, whose BGP connection has the address local. Call it before start.
+// resume continues the session of another process, whose BGP connection has the given local address. Call it before start.
 func (b *bfdPeer) resume(ids [2]uint32, state BFDState, local net.Addr) {
 	b.state.Failures = state.Failures
 	hops := SingleHop
@@ -85,8 +85,7 @@ func (b *bfdPeer) start() {
 	}
 }
 
-// end ends the session, and returns what another process needs to continue it. Without pass, it tells the peer that this is no failure.
-// Further calls do nothing.
+// end stops the session, and returns what another process needs to continue it. Unless handover is set, it sends AdminDown, so that the peer sees no failure. Further calls do nothing.
 func (b *bfdPeer) end(handover bool) (ids [2]uint32, state BFDState) {
 	if b.done == nil {
 		return ids, state
@@ -99,7 +98,7 @@ func (b *bfdPeer) end(handover bool) (ids [2]uint32, state BFDState) {
 	return b.session.ids(), *b.status()
 }
 
-// status returns the state, nil if the peer has no BFD. It is safe from any goroutine.
+// status returns the state, or nil if BFD is not configured. It is safe for concurrent use.
 func (b *bfdPeer) status() *BFDState {
 	if b.peer.BFD.Interval == 0 {
 		return nil
@@ -146,13 +145,13 @@ func (b *bfdPeer) run() {
 	}
 }
 
-// receive handles a packet. It returns an error if the session has failed by it.
+// receive handles a packet. It returns an error if the session has failed.
 func (b *bfdPeer) receive(r receivedBFD, now time.Time) error {
 	if b.hops != AnyHops && b.hops != r.hops {
 		return nil
 	}
 	reply, err := b.session.receive(r.packet, now)
-	if b.session.lastRx.Equal(now) { // it was valid
+	if b.session.lastRx.Equal(now) { // the packet was valid
 		b.hops, b.lastFailure = r.hops, nil
 	}
 	if reply {
@@ -174,12 +173,12 @@ func (b *bfdPeer) send(final bool) {
 		return
 	}
 	for _, hops := range b.hops.kinds() {
-		// The network may lose packets, too.
+		// A failed write is like a lost packet.
 		_, _ = b.out.WriteToUDPAddrPort(b.session.packet(final), netip.AddrPortFrom(b.peer.Addr.Addr(), hops.port()))
 	}
 }
 
-// openSockets opens the sockets if they are not open. While the session is down, it follows the route to the peer.
+// openSockets opens the sockets if necessary. While the session is down, the source address follows the route to the peer.
 func (b *bfdPeer) openSockets() {
 	local := b.local
 	if b.session.state != stateUp {
@@ -197,7 +196,7 @@ func (b *bfdPeer) openSockets() {
 		leave, err := b.sockets.join(b.peer.Addr.Addr(), local, hops, b.packets)
 		if err == nil {
 			b.leave = append(b.leave, leave)
-		} else if i == 0 { // single-hop BFD works without the port for multihop
+		} else if i == 0 { // single-hop BFD works without the multihop port
 			b.socketErr = err
 			return
 		}
@@ -253,7 +252,6 @@ func (b *bfdPeer) update(failure error, now time.Time) {
 	b.state = state
 }
 
-// downReason returns why the session is not up.
 func (b *bfdPeer) downReason() error {
 	switch s := b.session; {
 	case b.socketErr != nil:

@@ -11,7 +11,7 @@ import (
 	"syscall"
 )
 
-// Ports of BFD (RFC 5881 section 4, RFC 5883 section 5).
+// BFD ports (RFC 5881 section 4, RFC 5883 section 5).
 const (
 	singleHopPort  = 3784
 	multihopPort   = 4784
@@ -26,7 +26,7 @@ func (h Hops) port() uint16 {
 	return singleHopPort
 }
 
-// bfdSockets receives the packets of all BFD sessions: one socket for each address and port of this node, since a port has one owner.
+// bfdSockets receives for all BFD sessions. They share one socket per local address and port, which can be bound once.
 type bfdSockets struct {
 	mu      sync.Mutex
 	running sync.WaitGroup
@@ -39,7 +39,6 @@ type bfdSocket struct {
 	peers map[netip.Addr]chan<- receivedBFD // without zones; guarded by bfdSockets.mu
 }
 
-// receivedBFD is a packet of a peer.
 type receivedBFD struct {
 	packet []byte
 	hops   Hops
@@ -47,7 +46,7 @@ type receivedBFD struct {
 
 func newBFDSockets() *bfdSockets { return &bfdSockets{sockets: map[netip.AddrPort]*bfdSocket{}} }
 
-// join passes on the packets of one kind that a peer sends to an address of this node, until leave is called.
+// join delivers the packets of one kind that a peer sends to a local address, until leave is called.
 func (s *bfdSockets) join(peer, local netip.Addr, hops Hops, packets chan<- receivedBFD) (leave func(), err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -73,7 +72,7 @@ func (s *bfdSockets) join(peer, local netip.Addr, hops Hops, packets chan<- rece
 	}, nil
 }
 
-// listenBFD opens the socket for received packets. It tells how far each has travelled.
+// listenBFD opens a receiving socket that reports each packet's TTL.
 func listenBFD(local netip.AddrPort) (*net.UDPConn, error) {
 	conn, err := net.ListenUDP("udp", net.UDPAddrFromAddrPort(local))
 	if err != nil {
@@ -95,7 +94,7 @@ func listenBFD(local netip.AddrPort) (*net.UDPConn, error) {
 	return conn, nil
 }
 
-// receive passes packets on until the socket is closed. Single-hop ones from beyond the local network are dropped (RFC 5881 section 5).
+// receive delivers packets until the socket is closed. Single-hop packets must have a TTL of 255 (RFC 5881 section 5).
 func (s *bfdSockets) receive(socket *bfdSocket) {
 	b, oob := make([]byte, 128), make([]byte, 128)
 	for {
@@ -111,12 +110,12 @@ func (s *bfdSockets) receive(socket *bfdSocket) {
 		s.mu.Unlock()
 		select {
 		case packets <- receivedBFD{bytes.Clone(b[:n]), socket.hops}:
-		default: // no session, or one that lags behind
+		default: // no session, or its queue is full
 		}
 	}
 }
 
-// ttl returns the time to live in the control messages of a packet, 0 if there is none.
+// ttl returns the TTL or hop limit in a packet's control messages, or zero.
 func ttl(oob []byte) int {
 	messages, err := syscall.ParseSocketControlMessage(oob)
 	if err != nil {
@@ -132,8 +131,7 @@ func ttl(oob []byte) int {
 	return 0
 }
 
-// openSender opens the socket for packets to a peer, with a source port as the protocol wants it. It is not connected: an ICMP error
-// would make the next write fail.
+// openSender opens a sending socket with a source port in the required range. The socket is not connected, because an ICMP error would then make the next write fail.
 func openSender(local netip.Addr) (conn *net.UDPConn, err error) {
 	for range sourceAttempts {
 		port := uint16(minSourcePort + rand.IntN(1<<16-minSourcePort))
@@ -155,7 +153,7 @@ func openSender(local netip.Addr) (conn *net.UDPConn, err error) {
 	return conn, nil
 }
 
-// sourceFor returns the address of this node towards a peer, with the zone of a link-local one. It sends nothing.
+// sourceFor returns the local address used to reach a peer, with its zone if it is link-local. It sends nothing.
 func sourceFor(p Peer) (netip.Addr, error) {
 	if p.Local.IsValid() {
 		return p.Local, nil
@@ -173,5 +171,5 @@ func zonedAddr(a net.Addr) netip.Addr {
 	return addr.Addr().Unmap()
 }
 
-// wait waits until the sockets that the sessions have closed are free.
+// wait waits until the readers of closed sockets have exited.
 func (s *bfdSockets) wait() { s.running.Wait() }

@@ -1,8 +1,4 @@
-// Package bgp announces addresses to routers by BGP (RFC 4271) and detects their failure, and shows its own, by BFD (RFC 5880). It
-// accepts no routes and no connections.
+// Package bgp announces addresses to routers with BGP (RFC 4271), and uses BFD (RFC 5880) so that both sides detect failures quickly. It accepts no routes and no incoming connections.
 //
-//	Speaker ──── one session for each peer: connects, sends what changes, keeps alive
-//	        └─── optionally one BFD session for each peer, whether or not BGP is up, over sockets that all of them share
-//
-// The messages are encoded and parsed by pure functions.
+// A Speaker has one session for each peer, which connects, sends updates and keeps the connection alive. Each peer may also have a BFD session, which runs whether or not BGP is up. All BFD sessions share their receiving sockets.
 package bgp

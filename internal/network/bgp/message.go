@@ -12,7 +12,7 @@ import (
 	"unicode/utf8"
 )
 
-// Types of messages (RFC 4271 section 4.1, RFC 2918).
+// Message types (RFC 4271 section 4.1, RFC 2918).
 const (
 	typeOpen         = 1
 	typeUpdate       = 2
@@ -24,7 +24,7 @@ const (
 const (
 	headerLen  = 19
 	maxMessage = 4096
-	asTrans    = 23456 // stands for AS numbers above 65535 (RFC 6793)
+	asTrans    = 23456 // AS_TRANS, the placeholder for four-octet AS numbers (RFC 6793)
 
 	afiIPv4     = 1
 	afiIPv6     = 2
@@ -33,7 +33,6 @@ const (
 
 var errMessage = errors.New("invalid message")
 
-// appendMessage appends a message with a body.
 func appendMessage(b []byte, kind byte, body []byte) []byte {
 	for range 16 {
 		b = append(b, 0xff)
@@ -42,11 +41,11 @@ func appendMessage(b []byte, kind byte, body []byte) []byte {
 	return append(append(b, kind), body...)
 }
 
-// reader reads messages. If a read fails in the middle of one, the next call goes on there.
+// reader reads messages. If a read fails partway through a message, the next call resumes it.
 type reader struct {
 	from   io.Reader
-	buffer []byte // of maxMessage bytes
-	n      int    // how many it has of the next message
+	buffer []byte // maxMessage bytes
+	n      int    // bytes of the next message read so far
 }
 
 func newReader(from io.Reader) *reader { return &reader{from: from, buffer: make([]byte, maxMessage)} }
@@ -83,13 +82,13 @@ func (r *reader) fill(n int) error {
 	return nil
 }
 
-// partial returns what has come of the next message.
+// partial returns the bytes of the next message read so far.
 func (r *reader) partial() []byte { return r.buffer[:r.n] }
 
-// open is the message by which both sides introduce themselves.
+// open is an OPEN message.
 type open struct {
 	as       uint32
-	as4      bool // knows AS numbers above 65535
+	as4      bool // the sender supports four-octet AS numbers
 	holdTime time.Duration
 	id       netip.Addr
 }
@@ -160,7 +159,7 @@ func (o *open) readCapabilities(b []byte) error {
 	return nil
 }
 
-// cutTLV takes a type, a length of wide bytes and a value from the front of b.
+// cutTLV splits a type, a length of lenSize bytes and a value off the front of b.
 func cutTLV(b []byte, lenSize int) (kind byte, value, rest []byte, ok bool) {
 	if len(b) < 1+lenSize {
 		return 0, nil, nil, false
@@ -176,20 +175,20 @@ func cutTLV(b []byte, lenSize int) (kind byte, value, rest []byte, ok bool) {
 	return kind, b[:n], b[n:], true
 }
 
-// Codes of notifications (RFC 4271 section 4.5) and subcodes of ceaseCode (RFC 4486, RFC 9384).
+// NOTIFICATION error codes (RFC 4271 section 4.5) and Cease subcodes (RFC 4486, RFC 9384).
 const (
 	openCode        = 2
 	holdTimeCode    = 4
 	ceaseCode       = 6
-	badPeerAS       = 2 // of openCode
+	badPeerAS       = 2 // subcode of openCode
 	shutdownSubcode = 2
 	bfdSubcode      = 10
 )
 
-// notification is why a side ends the session.
+// notification is a NOTIFICATION message from the peer, as an error.
 type notification struct {
 	code, subcode byte
-	text          string // only of a shutdown or reset (RFC 9003)
+	text          string // shutdown communication (RFC 9003)
 }
 
 func parseNotification(b []byte) notification {
@@ -205,7 +204,6 @@ func parseNotification(b []byte) notification {
 	return n
 }
 
-// Error implements error.
 func (n notification) Error() string {
 	what := fmt.Sprintf("the peer ended the session: code %d, subcode %d", n.code, n.subcode)
 	if name, ok := notificationNames[[2]byte{n.code, n.subcode}]; ok {

@@ -10,23 +10,22 @@ import (
 	"time"
 )
 
-// Passed is a session that the process after this one continues, so that its routes stay.
+// Passed is a session that the next process continues, so that its routes are not withdrawn. Its field names are JSON keys in the state passed on in an upgrade.
 type Passed struct {
-	Settings string // of the speaker and the peer; only a session with the same ones goes on
+	Settings string // fingerprint; the session continues only if it is unchanged
 	HoldTime time.Duration
-	Wide     bool                      // the peer knows AS numbers above 65535
+	Wide     bool                      // the peer supports four-octet AS numbers
 	Sent     map[netip.Addr]Preference // the routes that the peer has
-	Rest     []byte                    // what has come of the next message
-	BFD      [2]uint32                 // discriminators of this node and of the peer; 0 = BFD is not up
+	Rest     []byte                    // bytes of the next message read so far
+	BFD      [2]uint32                 // local and remote discriminators; zero if BFD is not up
 	BFDState BFDState
-	Since    time.Time // of the session; zero = unknown
+	Since    time.Time // start of the session; zero if unknown
 	File     *os.File  `json:"-"` // the connection
 }
 
-// errHandedOver ends a session that goes on in another process.
 var errHandedOver = errors.New("another process continues the session")
 
-// Pass ends the speaker like Close, and returns its sessions for another process. The caller has to close their files.
+// Pass stops the speaker like Close, but returns its sessions for another process. The caller must close their files.
 func (s *Speaker) Pass() []Passed {
 	close(s.handover)
 	done := time.AfterFunc(handoverTimeout, s.stop)
@@ -37,10 +36,10 @@ func (s *Speaker) Pass() []Passed {
 	return s.handedOver
 }
 
-// handoverTimeout is how long Pass waits for the sessions. Others end.
+// handoverTimeout is how long HandOver waits for sessions. Slower sessions are closed.
 const handoverTimeout = time.Second
 
-// fingerprint identifies all that both sides have agreed on by OPEN messages, and what the routes have in common.
+// fingerprint hashes the settings that OPEN messages negotiate, and the attributes that all routes share.
 func (s *session) fingerprint() string {
 	o, p := s.speaker.options, s.peer
 	// The text must stay the same in all releases.
@@ -49,7 +48,7 @@ func (s *session) fingerprint() string {
 	return string(fmt.Appendf(nil, "%x", sum))
 }
 
-// handOver gives the session to the speaker, for another process. received gets the end of receive.
+// handOver adds the session to the speaker's list for the next process. received delivers the result of receive.
 func (c *connection) handOver(received <-chan error) error {
 	ids, bfd := c.bfd.end(true)
 	c.handingOver.Store(true)
@@ -71,7 +70,7 @@ func (c *connection) handOver(received <-chan error) error {
 	return errHandedOver
 }
 
-// inherited returns the connection of the process before, nil if there is none that can go on.
+// inherited returns the previous process's connection, or nil if there is none that can continue.
 func (s *session) inherited() *connection {
 	fingerprint := s.fingerprint()
 	for i := range s.speaker.options.Passed {

@@ -17,29 +17,29 @@ import (
 
 const (
 	connectTimeout = 5 * time.Second
-	// openTimeout is how long the peer may take to introduce itself.
+	// openTimeout is how long the peer may take to send OPEN.
 	openTimeout = 10 * time.Second
 	minRetry    = 250 * time.Millisecond
 	maxRetry    = 15 * time.Second
-	// stableAfter is how long a session has to last for the next attempt to come soon.
+	// stableAfter is how long a session must last to reset the backoff.
 	stableAfter = time.Minute
 )
 
-// errNoResponse names the password, because the kernel of the peer drops packets with a wrong signature.
+// errNoResponse mentions the password, because the peer's kernel silently drops segments with a wrong signature.
 var errNoResponse = errors.New("the peer does not answer: it is out of reach, or the passwords of both sides (passwordFile) differ")
 
-// session is the connection to one peer, again and again.
+// session maintains a connection to one peer.
 type session struct {
 	speaker *Speaker
 	peer    Peer
 	log     *slog.Logger
-	changed chan struct{} // capacity 1: the routes have changed
+	changed chan struct{} // signals changed routes; capacity 1
 	bfd     *bfdPeer
 
 	state State // guarded by the speaker's lock
 }
 
-// run connects until ctx ends or the session is passed on. The first connection may be inherited.
+// run reconnects until ctx ends or the session is handed over. c is an inherited connection, or nil.
 func (s *session) run(ctx context.Context, c *connection) {
 	s.bfd.start()
 	defer s.bfd.end(false)
@@ -62,7 +62,7 @@ func (s *session) run(ctx context.Context, c *connection) {
 		timer := time.NewTimer(wait/2 + rand.N(wait/2))
 		select {
 		case <-timer.C:
-		case <-s.bfd.cameUp: // a router in strict mode has refused BGP so far
+		case <-s.bfd.cameUp: // a router in strict mode refuses BGP until BFD is up
 			timer.Stop()
 			wait = minRetry
 		case <-ctx.Done():
@@ -74,7 +74,7 @@ func (s *session) run(ctx context.Context, c *connection) {
 	}
 }
 
-// ended notes and logs why there is no session.
+// ended records and logs why the session is down.
 func (s *session) ended(err error) {
 	err = rootCause(err)
 	s.speaker.mu.Lock()
@@ -89,7 +89,7 @@ func (s *session) ended(err error) {
 	}
 }
 
-// rootCause returns the reason of a failed read, write or dial, without the ports: they would make each attempt another error.
+// rootCause strips the addresses from a network error, because the ports would make every attempt's error distinct.
 func rootCause(err error) error {
 	var opErr *net.OpError
 	switch {
@@ -101,7 +101,7 @@ func rootCause(err error) error {
 	return err
 }
 
-// connect has one session with the peer, and returns why it ended.
+// connect runs one connection to the peer, and returns why it ended.
 func (s *session) connect(ctx context.Context) error {
 	dialer := net.Dialer{Timeout: connectTimeout, Control: controlTCP(s.peer)}
 	if s.peer.Local.IsValid() {
@@ -130,26 +130,25 @@ func (s *session) newConnection(conn net.Conn) *connection {
 	return &connection{session: s, Conn: conn, reader: newReader(conn), local: local, sent: map[netip.Addr]Preference{}}
 }
 
-// path returns what the routes to the peer have in common.
 func (s *session) path(local netip.Addr, wide bool) path {
 	o := s.speaker.options
 	return path{as: o.AS, internal: s.peer.AS == o.AS, as4: wide, nextHop: local, communities: o.Communities}
 }
 
-// connection is one session with a peer.
+// connection is one TCP connection of a session.
 type connection struct {
 	*session
 	net.Conn
 	reader      *reader
 	local       netip.Addr
 	path        path
-	holdTime    time.Duration // 0 = none
+	holdTime    time.Duration // zero disables the hold timer
 	sent        map[netip.Addr]Preference
-	since       time.Time   // when an inherited session began; zero = now
-	handingOver atomic.Bool // another process continues it
+	since       time.Time   // when the session was established; zero until then
+	handingOver atomic.Bool // another process will continue the connection
 }
 
-// handshake exchanges OPEN messages.
+// handshake exchanges OPEN and KEEPALIVE messages.
 func (c *connection) handshake() error {
 	o := c.speaker.options
 	id := o.ID
@@ -203,13 +202,12 @@ func familyOf(addr netip.Addr) uint16 {
 	return afiIPv6
 }
 
-// send writes one message.
 func (c *connection) send(kind byte, body []byte) error {
 	_, err := c.Write(appendMessage(nil, kind, body))
 	return err
 }
 
-// serve announces changes and keeps the session alive until it fails, is passed on, or ctx ends. It closes the connection.
+// serve sends updates and keepalives until the session fails, is handed over, or ctx ends. It closes the connection.
 func (c *connection) serve(ctx context.Context) error {
 	received := make(chan error, 1)
 	refresh := make(chan struct{}, 1)
@@ -242,7 +240,7 @@ func (c *connection) serve(ctx context.Context) error {
 			received <- nil
 			return err
 		case f := <-c.bfd.failed:
-			// Routers drop their BFD session together with BGP. That failure belongs to the connection before this one.
+			// Routers drop BFD together with BGP, so this failure belongs to the previous connection.
 			if f.lastUp.Before(c.since) {
 				continue
 			}
@@ -253,14 +251,13 @@ func (c *connection) serve(ctx context.Context) error {
 			received <- nil
 			return err
 		case <-ctx.Done():
-			c.bfd.end(false) // first, or the router takes the end for a failure
-			// Without a notification: routers take the routes back in any case, and BIRD would refuse the next session for a minute.
+			c.bfd.end(false) // first, or the router would see a failure
+			// No NOTIFICATION: routers withdraw the routes anyway, and BIRD would refuse the next session for a minute.
 			return ctx.Err()
 		}
 	}
 }
 
-// established notes that the session is up.
 func (c *connection) established() {
 	if c.since.IsZero() {
 		c.since = time.Now()
@@ -271,13 +268,13 @@ func (c *connection) established() {
 	c.log.Info("BGP: session with the peer", "local", c.local.String(), "hold_time", c.holdTime.String())
 }
 
-// update sends what has changed since the last call.
+// update sends the routes that have changed since the last call.
 func (c *connection) update() error {
 	c.speaker.mu.Lock()
-	routes := c.speaker.routes // a map is never changed once it is there
+	routes := c.speaker.routes // replaced, never changed
 	c.speaker.mu.Unlock()
 	if routes == nil {
-		return nil // the routes of an inherited session stay until this process has its own
+		return nil // an inherited session keeps its routes until the first Announce
 	}
 	for addr := range c.sent {
 		if _, ok := routes[addr]; !ok {
@@ -302,7 +299,7 @@ func (c *connection) update() error {
 	return nil
 }
 
-// receive reads until the session ends. The routes of the peer are ignored.
+// receive reads until the session ends. It ignores the peer's routes.
 func (c *connection) receive(refresh chan<- struct{}) error {
 	for {
 		deadline := time.Time{}

@@ -7,12 +7,11 @@ import (
 	"syscall"
 )
 
-// MaxPassword is how many bytes a password has at most.
+// MaxPassword is the maximum length of a password in bytes.
 const MaxPassword = 80
 
-const (
-	maxTTL = 255 // what peers demand that refuse packets from afar (RFC 5082)
-)
+// maxTTL is required by peers that use GTSM (RFC 5082).
+const maxTTL = 255
 
 // controlTCP returns the function that prepares a socket before it connects to a peer.
 func controlTCP(p Peer) func(network, address string, c syscall.RawConn) error {
@@ -50,8 +49,7 @@ func setTTL(fd int, peer netip.Addr) error {
 // tcpMD5Sig is the socket option TCP_MD5SIG.
 const tcpMD5Sig = 14
 
-// md5Signature returns the struct tcp_md5sig of linux/tcp.h: the address in 128 bytes, two bytes and an interface that stay 0, the length
-// of the key, and the key in 80 bytes.
+// md5Signature returns a struct tcp_md5sig (linux/tcp.h): a 128-byte address, two zero bytes, the key length, a zero interface index, and an 80-byte key.
 func md5Signature(peer netip.Addr, password string) []byte {
 	b := make([]byte, 128+8+MaxPassword)
 	if peer.Is4() {

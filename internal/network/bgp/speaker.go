@@ -12,11 +12,11 @@ import (
 // Options are the settings of a Speaker.
 type Options struct {
 	AS          uint32
-	ID          netip.Addr    // IPv4, unique among the speakers of the routers; invalid = the address of each session, which has to be IPv4 then
-	HoldTime    time.Duration // 3 s or more: without a message for so long, a side considers the other dead
+	ID          netip.Addr    // router ID; if invalid, each session's local address, which must be IPv4
+	HoldTime    time.Duration // at least 3s; how long a side may be silent before it is considered dead
 	Communities []uint32
 	Peers       []Peer
-	Passed      []Passed // sessions of the process before; the speaker closes their files
+	Passed      []Passed // from the previous process; the speaker closes their files
 	Log         *slog.Logger
 }
 
@@ -24,30 +24,30 @@ type Options struct {
 type Peer struct {
 	Addr     netip.AddrPort
 	AS       uint32
-	Local    netip.Addr // of this node towards the peer; invalid = as the routing table says
-	Password string     // for TCP MD5 signatures (RFC 2385); empty = none
+	Local    netip.Addr // source address; if invalid, the routing table decides
+	Password string     // for TCP MD5 signatures (RFC 2385); empty for none
 	BFD      BFD
 }
 
-// State says how a session is.
+// State is the status of a session.
 type State struct {
 	Peer   netip.AddrPort
 	AS     uint32
 	Up     bool
-	Since  time.Time // of Up, or of the first failure since then
-	Routes int       // announced at present
-	Error  string    // why the last attempt failed, or the last session ended; empty while Up
-	BFD    *BFDState // nil = not configured
+	Since  time.Time // last change of Up
+	Routes int       // currently announced
+	Error  string    // why the last attempt failed or the last session ended; empty while Up
+	BFD    *BFDState // nil if not configured
 }
 
-// Speaker announces addresses to all peers. Peers get those of the family of their own address.
+// Speaker announces addresses to all peers. Each peer gets the addresses of its own address family.
 type Speaker struct {
 	options Options
 	stop    context.CancelFunc
 	running sync.WaitGroup
 	bfd     *bfdSockets
 
-	handover chan struct{} // closed by Pass
+	handover chan struct{} // closed by HandOver
 
 	mu         sync.Mutex
 	handedOver []Passed
@@ -55,7 +55,7 @@ type Speaker struct {
 	sessions   []*session
 }
 
-// NewSpeaker starts the sessions. The caller has to end it with Close.
+// NewSpeaker starts the sessions. The caller must call Close or HandOver.
 func NewSpeaker(o Options) *Speaker {
 	ctx, stop := context.WithCancel(context.Background())
 	s := &Speaker{options: o, stop: stop, bfd: newBFDSockets(), handover: make(chan struct{})}
@@ -71,7 +71,7 @@ func NewSpeaker(o Options) *Speaker {
 	}
 	for _, p := range o.Passed {
 		if p.File != nil {
-			_ = p.File.Close() // its peer or the settings are others now
+			_ = p.File.Close() // its peer or settings have changed
 		}
 	}
 	for i, c := range s.sessions {
@@ -80,7 +80,7 @@ func NewSpeaker(o Options) *Speaker {
 	return s
 }
 
-// Announce makes these the addresses that routers may send traffic for. The map must not change afterwards.
+// Announce replaces the announced routes. The caller must not change the map afterwards.
 func (s *Speaker) Announce(routes map[netip.Addr]Preference) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -111,7 +111,7 @@ func (s *Speaker) States() []State {
 	return all
 }
 
-// Close ends all sessions. Routers drop the addresses at once.
+// Close ends all sessions. Routers withdraw the routes immediately.
 func (s *Speaker) Close() {
 	s.stop()
 	s.running.Wait()

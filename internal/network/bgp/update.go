@@ -5,7 +5,7 @@ import (
 	"net/netip"
 )
 
-// Attributes of routes, with their flags (RFC 4271 section 5, RFC 4760, RFC 1997, RFC 6793).
+// Path attributes with their flags (RFC 4271 section 5, RFC 4760, RFC 1997, RFC 6793).
 const (
 	attrOrigin      = 0x40<<8 | 1
 	attrASPath      = 0x40<<8 | 2
@@ -17,24 +17,24 @@ const (
 	attrAS4Path     = 0xc0<<8 | 17
 )
 
-// shutdownCommunity asks routers to prefer other routes (RFC 8326).
+// shutdownCommunity is GRACEFUL_SHUTDOWN, which asks routers to prefer other routes (RFC 8326).
 const shutdownCommunity = 0xffff0000
 
-// Preference says how much routers should like a route of this node.
+// Preference is how strongly routers should prefer a route from this node.
 type Preference byte
 
 const (
-	// Normal routes share the connections with those of other nodes.
+	// Normal routes share traffic with the routes of other nodes.
 	Normal Preference = iota
-	// Reserve routes are for routers that have no other.
+	// Reserve routes are used only by routers that have no better route.
 	Reserve
-	// Leaving routes are for them, too, and end soon.
+	// Leaving routes are backup routes that will soon be withdrawn.
 	Leaving
-	// Degraded routes come between Normal and Reserve. The values are passed between processes, so new ones go last.
+	// Degraded routes rank between Normal and Backup. The values are passed between processes, so add new ones last.
 	Degraded
 )
 
-// Routers take the shortest AS path, and within an AS the route with the highest local preference.
+// Routers prefer the shortest AS path, and within an AS the highest local preference.
 const (
 	degradedLength     = 2
 	backupLength       = 4
@@ -43,11 +43,11 @@ const (
 	backupPreference   = 50
 )
 
-// path is what the routes to one peer have in common.
+// path holds the attributes that all routes to one peer share.
 type path struct {
-	as          uint32 // of this node
-	internal    bool   // the peer is in the same AS
-	as4         bool   // the peer knows AS numbers above 65535
+	as          uint32 // the local AS
+	internal    bool   // iBGP
+	as4         bool   // the peer supports four-octet AS numbers
 	nextHop     netip.Addr
 	communities []uint32
 }
@@ -89,7 +89,7 @@ func (p path) announce(addr netip.Addr, pref Preference) []byte {
 	return appendAttributes([]byte{0, 0}, attributes)
 }
 
-// appendASPath appends a path that has this node's AS several times.
+// appendASPath appends an AS_PATH that repeats the local AS length times.
 func (p path) appendASPath(b []byte, length int) []byte {
 	const sequence = 2
 	if p.internal {
@@ -113,7 +113,7 @@ func (p path) appendASPath(b []byte, length int) []byte {
 	return appendAttribute(appendAttribute(b, attrASPath, short), attrAS4Path, long)
 }
 
-// withdraw returns the body of an UPDATE message that takes an address back.
+// withdraw returns the body of an UPDATE message that withdraws an address.
 func withdraw(addr netip.Addr) []byte {
 	prefix := prefixOf(addr)
 	if addr.Is4() {
@@ -122,7 +122,7 @@ func withdraw(addr netip.Addr) []byte {
 	return appendAttributes([]byte{0, 0}, appendAttribute(nil, attrMPUnreach, append([]byte{0, afiIPv6, safiUnicast}, prefix...)))
 }
 
-// prefixOf returns a single address as a prefix: its length in bits, and its bytes.
+// prefixOf encodes an address as a host prefix.
 func prefixOf(addr netip.Addr) []byte { return append([]byte{byte(addr.BitLen())}, addr.AsSlice()...) }
 
 func appendAttribute(b []byte, flagsAndType uint16, value []byte) []byte {
