@@ -13,6 +13,8 @@ import (
 	"os"
 	"sync/atomic"
 	"time"
+
+	"github.com/weirlb/weir/internal/backoff"
 )
 
 const (
@@ -43,7 +45,7 @@ type session struct {
 func (s *session) run(ctx context.Context, c *connection) {
 	s.bfd.start()
 	defer s.bfd.end(false)
-	for wait := minRetry; ctx.Err() == nil; wait = min(2*wait, maxRetry) {
+	for failures := 1; ctx.Err() == nil; failures++ {
 		start := time.Now()
 		var err error
 		if c != nil {
@@ -57,14 +59,15 @@ func (s *session) run(ctx context.Context, c *connection) {
 		}
 		s.ended(err)
 		if time.Since(start) >= stableAfter {
-			wait = minRetry
+			failures = 1
 		}
+		wait := backoff.Delay(failures, minRetry, maxRetry)
 		timer := time.NewTimer(wait/2 + rand.N(wait/2))
 		select {
 		case <-timer.C:
 		case <-s.bfd.cameUp: // a router in strict mode refuses BGP until BFD is up
 			timer.Stop()
-			wait = minRetry
+			failures = 1
 		case <-ctx.Done():
 			timer.Stop()
 		case <-s.speaker.handover:
