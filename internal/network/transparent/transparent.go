@@ -18,33 +18,33 @@ import (
 type Lack struct{ Text, Mend string }
 
 var (
-	lacksRight = Lack{"this process may not use the addresses of clients (keepClientAddress)",
+	noCapability = Lack{"this process may not use the addresses of clients (keepClientAddress)",
 		"add CAP_NET_RAW to AmbientCapabilities and CapabilityBoundingSet, by systemctl edit weir"}
-	lacksRoute = Lack{"responses to clients are not delivered to weir (keepClientAddress): no rule with a mark leads to a local default route",
+	noLocalRoute = Lack{"responses to clients are not delivered to weir (keepClientAddress): no rule with a mark leads to a local default route",
 		"ip rule add fwmark 1 lookup 100 && ip route add local default dev lo table 100"}
-	lacksMark = Lack{"no rule of nftables marks the responses to clients (keepClientAddress)",
+	noMarkRule = Lack{"no rule of nftables marks the responses to clients (keepClientAddress)",
 		"socket transparent 1 meta mark set 1, in a chain at the hook prerouting"}
-	dropsMarked = Lack{"the kernel drops the responses to clients (keepClientAddress), because their mark counts for the way back, too",
+	srcValidMark = Lack{"the kernel drops the responses to clients (keepClientAddress), because their mark counts for the way back, too",
 		"sysctl -w net.ipv4.conf.all.src_valid_mark=0"}
 )
 
 // Missing returns what the machine lacks. What it does not let this process see counts as there.
 func Missing() (all []Lack) {
-	found := func(missing bool, l Lack) {
+	add := func(missing bool, problem Lack) {
 		if missing {
-			all = append(all, l)
+			all = append(all, problem)
 		}
 	}
-	found(!allowed(), lacksRight)
-	found(!delivers(unix.AF_INET) && !delivers(unix.AF_INET6), lacksRoute)
-	found(!marks(), lacksMark)
+	add(!canBindTransparent(), noCapability)
+	add(!hasLocalRoute(unix.AF_INET) && !hasLocalRoute(unix.AF_INET6), noLocalRoute)
+	add(!hasSocketRule(), noMarkRule)
 	text, _ := os.ReadFile("/proc/sys/net/ipv4/conf/all/src_valid_mark")
-	found(strings.TrimSpace(string(text)) == "1", dropsMarked)
+	add(strings.TrimSpace(string(text)) == "1", srcValidMark)
 	return all
 }
 
-// allowed reports whether the process may bind sockets to others' addresses.
-func allowed() bool {
+// canBindTransparent reports whether the process may bind sockets to others' addresses.
+func canBindTransparent() bool {
 	fd, err := unix.Socket(unix.AF_INET, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)
 	if err != nil {
 		return true
@@ -53,8 +53,8 @@ func allowed() bool {
 	return !errors.Is(unix.SetsockoptInt(fd, unix.SOL_IP, unix.IP_TRANSPARENT, 1), unix.EPERM)
 }
 
-// delivers reports whether packets with some mark are delivered to this machine, whatever their destination.
-func delivers(family int) bool {
+// hasLocalRoute reports whether packets with some mark are delivered to this machine, whatever their destination.
+func hasLocalRoute(family int) bool {
 	rules, err := rtnetlink.RuleList(family)
 	if err != nil {
 		return true
@@ -74,8 +74,8 @@ func delivers(family int) bool {
 	})
 }
 
-// marks reports whether a rule of nftables looks for the socket that a packet belongs to. iptables writes such rules, too.
-func marks() bool {
+// hasSocketRule reports whether a rule of nftables looks for the socket that a packet belongs to. iptables writes such rules, too.
+func hasSocketRule() bool {
 	conn, err := netlink.Dial(unix.NETLINK_NETFILTER, nil)
 	if err != nil {
 		return true
