@@ -1,5 +1,4 @@
-// Package transparent finds out whether this machine lets weir connect to servers from the addresses of its clients, and gets their
-// responses.
+// Package transparent checks whether this host lets weir connect to servers from its clients' addresses, and receive the replies.
 package transparent
 
 import (
@@ -14,7 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// A Lack is something that the machine does not have or allow, and the command or setting that changes it.
+// Lack is a property of this host that prevents transparent proxying, and the command or setting that fixes it.
 type Lack struct{ Text, Mend string }
 
 var (
@@ -28,7 +27,7 @@ var (
 		"sysctl -w net.ipv4.conf.all.src_valid_mark=0"}
 )
 
-// Missing returns what the machine lacks. What it does not let this process see counts as there.
+// Missing returns the host's problems. Anything that this process may not inspect is assumed to be correct.
 func Missing() (all []Lack) {
 	add := func(missing bool, problem Lack) {
 		if missing {
@@ -43,7 +42,7 @@ func Missing() (all []Lack) {
 	return all
 }
 
-// canBindTransparent reports whether the process may bind sockets to others' addresses.
+// canBindTransparent reports whether the process may bind sockets to non-local addresses.
 func canBindTransparent() bool {
 	fd, err := unix.Socket(unix.AF_INET, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)
 	if err != nil {
@@ -53,7 +52,7 @@ func canBindTransparent() bool {
 	return !errors.Is(unix.SetsockoptInt(fd, unix.SOL_IP, unix.IP_TRANSPARENT, 1), unix.EPERM)
 }
 
-// hasLocalRoute reports whether packets with some mark are delivered to this machine, whatever their destination.
+// hasLocalRoute reports whether a fwmark rule leads to a local default route.
 func hasLocalRoute(family int) bool {
 	rules, err := rtnetlink.RuleList(family)
 	if err != nil {
@@ -74,7 +73,7 @@ func hasLocalRoute(family int) bool {
 	})
 }
 
-// hasSocketRule reports whether a rule of nftables looks for the socket that a packet belongs to. iptables writes such rules, too.
+// hasSocketRule reports whether an nftables rule, including any written by iptables, uses a socket match.
 func hasSocketRule() bool {
 	conn, err := netlink.Dial(unix.NETLINK_NETFILTER, nil)
 	if err != nil {
@@ -83,7 +82,7 @@ func hasSocketRule() bool {
 	defer conn.Close()
 	rules, err := conn.Execute(netlink.Message{
 		Header: netlink.Header{Type: unix.NFNL_SUBSYS_NFTABLES<<8 | unix.NFT_MSG_GETRULE, Flags: netlink.Request | netlink.Dump},
-		Data:   make([]byte, 4), // of all families
+		Data:   make([]byte, 4), // all families
 	})
 	return err != nil || slices.ContainsFunc(rules, func(m netlink.Message) bool { return bytes.Contains(m.Data, []byte("socket\x00")) })
 }
