@@ -265,7 +265,7 @@ func (b *bfdPeer) downReason() error {
 	case b.hops == AnyHops:
 		return errNoBFD
 	}
-	return fmt.Errorf("no answer at UDP port %d: enable BFD without authentication at the router, and check bfd.hops and firewalls", b.hops.port())
+	return fmt.Errorf("no response on UDP port %d: enable BFD without authentication at the router, and check bfd.hops and firewalls", b.hops.port())
 }
 
-var errNoBFD = errors.New("no answer at UDP port 3784 or 4784: enable BFD without authentication at the router, and check firewalls")
+var errNoBFD = errors.New("no response on UDP port 3784 or 4784: enable BFD without authentication at the router, and check firewalls")

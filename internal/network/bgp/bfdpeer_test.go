@@ -33,7 +33,7 @@ func TestBFDWithoutBGP(t *testing.T) {
 		a, b := loopback(byte(2*i+1)), loopback(byte(2*i+2))
 		node := bfdOnly(t, a, b, tt.node)
 		state := func() *BFDState { return node.States()[0].BFD }
-		weirtest.Eventually(t, time.Minute, func() bool { return strings.Contains(state().Error, "no answer") }, "the state says that nobody answers")
+		weirtest.Eventually(t, time.Minute, func() bool { return strings.Contains(state().Error, "no response") }, "the state says that nobody answers")
 		router := bfdOnly(t, b, a, tt.router)
 		weirtest.Eventually(t, time.Minute, func() bool { return state().Up }, "BFD is up")
 		if got := state(); got.Multihop != (tt.router == Multihop) || got.Error != "" || node.States()[0].Up {

@@ -28,7 +28,7 @@ const (
 )
 
 // errNoResponse mentions the password, because the peer's kernel silently drops segments with a wrong signature.
-var errNoResponse = errors.New("the peer does not answer: it is out of reach, or the passwords of both sides (passwordFile) differ")
+var errNoResponse = errors.New("the peer does not respond: it is unreachable, or the passwords (passwordFile) differ")
 
 // session maintains a connection to one peer.
 type session struct {
@@ -167,7 +167,7 @@ func (c *connection) handshake() error {
 	kind, body, err := c.reader.next()
 	switch {
 	case err != nil:
-		return fmt.Errorf("no answer to OPEN: %w", rootCause(err))
+		return fmt.Errorf("no response to OPEN: %w", rootCause(err))
 	case kind == typeNotification:
 		return parseNotification(body)
 	case kind != typeOpen:

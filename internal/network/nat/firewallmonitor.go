@@ -169,7 +169,7 @@ func (m *firewallMonitor) warnFromRuleset(all []Service, err error) {
 	if suspected := inspectRuleset(all); !slices.Equal(suspected, m.suspected) {
 		m.suspected = suspected
 		for _, g := range suspected {
-			m.log.Warn(g.Text+"; connections get no answer unless one of its rules accepts them", "mend", g.Mend)
+			m.log.Warn(g.Text+"; connections get no response unless one of its rules accepts them", "mend", g.Mend)
 		}
 	}
 }

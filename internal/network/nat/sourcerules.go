@@ -27,7 +27,7 @@ func Rerouted(entrypoints []netip.Addr) (all []Lack) {
 				return !e.IsValid() || e == addr || e.IsUnspecified() && e.Is4() == addr.Is4()
 			}) {
 				all = append(all, Lack{
-					fmt.Sprintf("answers to clients that connect to %v do not take the routing table %d, which a rule names for this address", addr, r.table),
+					fmt.Sprintf("replies to clients that connect to %v do not take the routing table %d, which a rule names for this address", addr, r.table),
 					fmt.Sprintf("forwarding: relay at the entrypoint, or ip rule add from SERVER lookup %d", r.table),
 				})
 			}

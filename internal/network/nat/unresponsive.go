@@ -44,7 +44,7 @@ func (f *Forwarder) endHalfOpen(now time.Time) (wait time.Duration) {
 		err = deleteFlows(unanswered)
 	}
 	if err != nil {
-		f.logError(fmt.Errorf("cannot lead clients away from servers that do not answer: %w", err))
+		f.logError(fmt.Errorf("cannot move clients away from unresponsive servers: %w", err))
 	}
 	return wait
 }

@@ -23,7 +23,7 @@ var (
 		"ip rule add fwmark 1 lookup 100 && ip route add local default dev lo table 100"}
 	noMarkRule = Lack{"no rule of nftables marks the responses to clients (keepClientAddress)",
 		"socket transparent 1 meta mark set 1, in a chain at the hook prerouting"}
-	srcValidMark = Lack{"the kernel drops the responses to clients (keepClientAddress), because their mark counts for the way back, too",
+	srcValidMark = Lack{"the kernel drops the responses to clients (keepClientAddress), because the reverse path check also uses their mark",
 		"sysctl -w net.ipv4.conf.all.src_valid_mark=0"}
 )
 

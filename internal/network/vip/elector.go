@@ -324,12 +324,12 @@ func (e *Elector) ReleaseAll(reason string, now time.Time) {
 func (e *Elector) Move(ip netip.Addr, to string, now time.Time) error {
 	a := e.find(ip)
 	if a == nil {
-		return fmt.Errorf("%s is not among the virtual addresses of this node", ip)
+		return fmt.Errorf("%s is not among the virtual IPs of this node", ip)
 	}
 	if to != e.self {
 		p := e.peers[to]
 		if p == nil || !p.fresh(now) {
-			return fmt.Errorf("node %s does not answer, or has no virtual addresses in its configuration", to)
+			return fmt.Errorf("node %s does not respond, or has no virtual IPs in its configuration", to)
 		}
 		c, ok := p.claim(a.IP)
 		switch {

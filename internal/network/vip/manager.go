@@ -174,7 +174,7 @@ func (m *Manager) Set(all []Address, adopt bool, states []Memo) {
 				continue
 			}
 			if err := m.host.prepare(a); err != nil {
-				m.options.Log.Warn("open connections through a virtual address will end when it moves: this host cannot pass them on by nftables",
+				m.options.Log.Warn("open connections through a virtual IP will end when it moves: this host cannot pass them on by nftables",
 					"address", a.IP.String(), "error", err)
 			}
 		}
@@ -556,7 +556,7 @@ func (m *Manager) release(a Address, limit time.Duration) {
 func (m *Manager) logError(what string, a Address, err error) {
 	key := what + " " + a.IP.String()
 	if err != nil && !m.failing[key] {
-		m.options.Log.Error("cannot "+what+" virtual address", "address", a.IP.String(), "error", err)
+		m.options.Log.Error("cannot "+what+" virtual IP", "address", a.IP.String(), "error", err)
 	}
 	m.failing[key] = err != nil
 }
