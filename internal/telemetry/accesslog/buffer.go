@@ -15,9 +15,9 @@ type chunk struct {
 // Buffer collects the lines of one event loop. Only the loop's goroutine may use it. Its methods never block. A nil Buffer
 // discards everything.
 type Buffer struct {
-	w      *Writer
-	open   chunk // used by the loop only
-	limits [NumReasons]failureLimit
+	w       *Writer
+	current chunk // used by the loop only
+	limits  [NumReasons]failureLimit
 }
 
 // NewBuffer returns a buffer for one loop.
@@ -61,20 +61,20 @@ func (b *Buffer) Append(r *Record) {
 	if !set.filter.selects(r) {
 		return
 	}
-	if len(b.open.lines) >= chunkSize && !b.enqueue() {
+	if len(b.current.lines) >= chunkSize && !b.enqueue() {
 		b.w.dropped.Add(1)
 		return
 	}
-	if b.open.lines == nil {
-		b.open.lines = b.w.spare()
+	if b.current.lines == nil {
+		b.current.lines = b.w.spare()
 	}
-	b.open.lines = encode(b.open.lines, r)
+	b.current.lines = encode(b.current.lines, r)
 	if set.format == JSON && len(r.Headers) > 0 {
 		const end = "}\n"
-		b.open.lines = append(append(b.open.lines[:len(b.open.lines)-len(end)], r.Headers...), end...)
+		b.current.lines = append(append(b.current.lines[:len(b.current.lines)-len(end)], r.Headers...), end...)
 	}
-	b.open.records++
-	if len(b.open.lines) >= chunkSize {
+	b.current.records++
+	if len(b.current.lines) >= chunkSize {
 		b.enqueue()
 	}
 }
@@ -82,13 +82,13 @@ func (b *Buffer) Append(r *Record) {
 // Flush queues the collected lines for the writer, and reports whether the buffer is empty. A loop calls it about every 100
 // ms while there are records, and when it stops. If the queue is full, the lines stay in the buffer until the next call.
 func (b *Buffer) Flush() (done bool) {
-	return b == nil || b.open.records == 0 || b.enqueue()
+	return b == nil || b.current.records == 0 || b.enqueue()
 }
 
 func (b *Buffer) enqueue() bool {
 	select {
-	case b.w.queue <- b.open:
-		b.open = chunk{}
+	case b.w.queue <- b.current:
+		b.current = chunk{}
 		return true
 	default:
 		return false

@@ -14,7 +14,7 @@ const (
 	maxClientString = 255                             // the longest DNS name, and the longest ALPN protocol
 	maxHost         = maxClientString + len(":65535") // a name with a port
 	maxTarget       = 2048
-	maxWord         = 32 // a method or a protocol name
+	maxToken        = 32 // a method or a protocol name
 )
 
 const hexDigits = "0123456789abcdef"
@@ -128,7 +128,7 @@ func AppendCommon(dst []byte, r *Record) []byte {
 	case HTTP:
 		return appendCommonRequest(dst, r)
 	}
-	dst = appendCommonWhere(dst, r)
+	dst = appendCommonPrefix(dst, r)
 	for i, d := range [...]time.Duration{r.Route, r.Queue, r.Connect, r.Total} {
 		dst = append(dst, " ///"[i])
 		dst = appendMillis(dst, d)
@@ -151,8 +151,8 @@ func AppendCommon(dst []byte, r *Record) []byte {
 	return append(dst, '\n')
 }
 
-// appendCommonWhere appends the first fields of connections and flows, up to the backend.
-func appendCommonWhere(dst []byte, r *Record) []byte {
+// appendCommonPrefix appends the first fields of connections and flows, up to the backend.
+func appendCommonPrefix(dst []byte, r *Record) []byte {
 	dst = appendFieldAddr(dst, r.Client)
 	dst = append(dst, " ["...)
 	dst = appendStart(dst, r.Start)
@@ -263,7 +263,7 @@ func appendHost(dst []byte, a netip.Addr) []byte {
 
 func appendZone(dst []byte, zone string) []byte {
 	for i := range len(zone) {
-		if c := zone[i]; plain(c) {
+		if c := zone[i]; isPlain(c) {
 			dst = append(dst, c)
 		} else {
 			dst = append(dst, '_')
@@ -279,9 +279,9 @@ func appendFieldAddr(dst []byte, a netip.AddrPort) []byte {
 	return appendAddrPort(dst, a)
 }
 
-// plain reports whether c needs neither quotes in a field nor an escape in a string: visible ASCII without the double quote
+// isPlain reports whether c needs neither quotes in a field nor an escape in a string: visible ASCII without the double quote
 // and the backslash.
-func plain(c byte) bool { return c > ' ' && c < 0x7f && c != '"' && c != '\\' }
+func isPlain(c byte) bool { return c > ' ' && c < 0x7f && c != '"' && c != '\\' }
 
 // appendField writes s as one field of a common line.
 func appendField(dst []byte, s string) []byte {
@@ -296,7 +296,7 @@ func appendField(dst []byte, s string) []byte {
 
 func allPlain(s string) bool {
 	for i := range len(s) {
-		if !plain(s[i]) {
+		if !isPlain(s[i]) {
 			return false
 		}
 	}
@@ -317,7 +317,7 @@ func appendEscaped(dst []byte, s string) []byte {
 		switch c := s[i]; {
 		case c == '"' || c == '\\':
 			dst = append(dst, '\\', c)
-		case plain(c):
+		case isPlain(c):
 			dst = append(dst, c)
 		default:
 			dst = appendHex(dst, c)
@@ -337,7 +337,7 @@ func appendJSONString(dst []byte, s string) []byte {
 	for i := 0; i < len(s); {
 		c := s[i]
 		switch {
-		case plain(c) || c == ' ':
+		case isPlain(c) || c == ' ':
 			dst = append(dst, c)
 			i++
 		case c == '"' || c == '\\':

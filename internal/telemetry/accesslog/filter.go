@@ -13,8 +13,8 @@ type Filter struct {
 	OmitOwn     bool          // except requests for what weir serves itself
 }
 
-// ownServices are the names of what weir serves itself.
-var ownServices = []string{"api@internal", "dashboard@internal", "ping@internal", "prometheus@internal", "noop@internal"}
+// internalServices are the names of what weir serves itself.
+var internalServices = []string{"api@internal", "dashboard@internal", "ping@internal", "prometheus@internal", "noop@internal"}
 
 // StatusSet is a set of HTTP statuses from 100 to 599, with a bit for each.
 type StatusSet [8]uint64
@@ -34,7 +34,7 @@ func (s *StatusSet) Has(status int) bool {
 }
 
 func (f *Filter) selects(r *Record) bool {
-	if f.OmitOwn && r.Protocol == HTTP && slices.Contains(ownServices, r.Service) {
+	if f.OmitOwn && r.Protocol == HTTP && slices.Contains(internalServices, r.Service) {
 		return false
 	}
 	if *f == (Filter{OmitOwn: f.OmitOwn}) {

@@ -19,7 +19,7 @@ func appendJSONFlow(dst []byte, r *Record) []byte {
 // It has 14 fields. The first twelve are at the same positions as in the line of a connection, which has retries in place
 // of moves, and Tt as the last of four timers.
 func appendCommonFlow(dst []byte, r *Record) []byte {
-	dst = appendCommonWhere(dst, r)
+	dst = appendCommonPrefix(dst, r)
 	dst = append(dst, ' ')
 	dst = appendMillis(dst, r.Total)
 	dst = appendCommonTraffic(dst, r)

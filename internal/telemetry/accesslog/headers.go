@@ -31,8 +31,8 @@ const (
 
 // headerRules are Headers that are looked up without allocating.
 type headerRules struct {
-	byDefault HeaderMode
-	named     []headerRule
+	defaultMode HeaderMode
+	named       []headerRule
 }
 
 type headerRule struct {
@@ -44,7 +44,7 @@ type headerRule struct {
 var credentials = [...]string{"Authorization", "Proxy-Authorization", "Cookie", "Set-Cookie"}
 
 func newHeaderRules(h Headers) headerRules {
-	rules := headerRules{byDefault: h.Default}
+	rules := headerRules{defaultMode: h.Default}
 	for name, mode := range h.Names {
 		rules.named = append(rules.named, headerRule{textproto.CanonicalMIMEHeaderKey(name), mode})
 	}
@@ -57,14 +57,14 @@ func newHeaderRules(h Headers) headerRules {
 	return rules
 }
 
-// any reports whether any header is shown.
-func (h *headerRules) any() bool {
+// logsAny reports whether any header is shown.
+func (h *headerRules) logsAny() bool {
 	for _, r := range h.named {
 		if r.mode != DropHeader {
 			return true
 		}
 	}
-	return h.byDefault != DropHeader
+	return h.defaultMode != DropHeader
 }
 
 // only returns the rules for some headers.
@@ -77,7 +77,7 @@ func (h *headerRules) only(names ...string) headerRules {
 }
 
 func (h *headerRules) mode(name []byte) HeaderMode {
-	mode := h.byDefault
+	mode := h.defaultMode
 	for i := range h.named {
 		if equalFold(h.named[i].name, name) {
 			mode = h.named[i].mode
@@ -111,7 +111,7 @@ func (h *headerRules) append(dst []byte, from HeaderSource, name, value []byte) 
 	if mode == RedactHeader {
 		return append(dst, `"REDACTED"`...)
 	}
-	return appendJSONString(dst, view(value[:min(len(value), maxHeaderValue)]))
+	return appendJSONString(dst, unsafeString(value[:min(len(value), maxHeaderValue)]))
 }
 
 // appendRequestHeader appends the value of a request header in headers, which AppendHeader has made, between quotes. "-" stands for none.
@@ -158,7 +158,7 @@ func appendCanonical(dst, name []byte) []byte {
 		if start && c >= 'a' && c <= 'z' {
 			c &^= 0x20
 		}
-		if !plain(c) {
+		if !isPlain(c) {
 			c = '_'
 		}
 		dst = append(dst, c)
@@ -167,5 +167,5 @@ func appendCanonical(dst, name []byte) []byte {
 	return dst
 }
 
-// view returns b as a string without a copy, for use while it is encoded.
-func view(b []byte) string { return unsafe.String(unsafe.SliceData(b), len(b)) }
+// unsafeString returns b as a string without a copy, for use while it is encoded.
+func unsafeString(b []byte) string { return unsafe.String(unsafe.SliceData(b), len(b)) }

@@ -7,15 +7,15 @@ import (
 	"time"
 )
 
-// retryAfter is how long the writer waits before it repeats a failed write.
-const retryAfter = time.Second
+// retryDelay is how long the writer waits before it repeats a failed write.
+const retryDelay = time.Second
 
 // output is the state of the writer goroutine: the sink and the chunk that it is writing.
 type output struct {
 	w       *Writer
 	to      io.WriteCloser // nil if there is none
 	current chunk
-	taken   int // bytes of current.lines that were written
+	offset  int // bytes of current.lines that were written
 	counted int // records of current that are counted as written
 	failing bool
 }
@@ -37,10 +37,10 @@ func (o *output) step() bool {
 	return true
 }
 
-// stepFailing waits for a new sink or for retryAfter, then writes what is left of the chunk. Meanwhile the loops' chunks
+// stepFailing waits for a new sink or for retryDelay, then writes what is left of the chunk. Meanwhile the loops' chunks
 // queue up, and once the queue is full the loops drop records.
 func (o *output) stepFailing() bool {
-	timer := time.NewTimer(retryAfter)
+	timer := time.NewTimer(retryDelay)
 	defer timer.Stop()
 	select {
 	case s := <-o.w.next:
@@ -49,7 +49,7 @@ func (o *output) stepFailing() bool {
 	case <-o.w.quit:
 		return false
 	}
-	o.push()
+	o.writeRest()
 	return true
 }
 
@@ -64,25 +64,25 @@ func (o *output) catchUp() {
 }
 
 func (o *output) write(c chunk) {
-	o.current, o.taken, o.counted = c, 0, 0
-	o.push()
+	o.current, o.offset, o.counted = c, 0, 0
+	o.writeRest()
 }
 
-// push writes the rest of the current chunk.
-func (o *output) push() {
-	if o.to == nil && !o.firstSink() {
+// writeRest writes the rest of the current chunk.
+func (o *output) writeRest() {
+	if o.to == nil && !o.takePendingSink() {
 		o.drop()
 		return
 	}
-	n, err := o.to.Write(o.current.lines[o.taken:])
-	o.taken += n
+	n, err := o.to.Write(o.current.lines[o.offset:])
+	o.offset += n
 	if err != nil {
 		o.w.errors.Add(1)
 		if !o.failing {
 			o.w.onError(fmt.Errorf("access log: write: %w", err))
 		}
 		o.failing = true
-		o.count(bytes.Count(o.current.lines[:o.taken], []byte{'\n'}))
+		o.count(bytes.Count(o.current.lines[:o.offset], []byte{'\n'}))
 		return
 	}
 	o.failing = false
@@ -90,9 +90,9 @@ func (o *output) push() {
 	o.release()
 }
 
-// firstSink takes the sink that was configured before the current chunk was queued: select may have picked the chunk first.
+// takePendingSink takes the sink that was configured before the current chunk was queued: select may have picked the chunk first.
 // It returns false if there is none.
-func (o *output) firstSink() bool {
+func (o *output) takePendingSink() bool {
 	select {
 	case o.to = <-o.w.next:
 		return o.to != nil
@@ -116,14 +116,14 @@ func (o *output) drop() {
 
 func (o *output) release() {
 	o.w.recycle(o.current.lines)
-	o.current, o.taken, o.counted = chunk{}, 0, 0
+	o.current, o.offset, o.counted = chunk{}, 0, 0
 }
 
 // swap replaces the sink. A line that was written in part is written to the new sink from its start.
 func (o *output) swap(s io.WriteCloser) {
 	o.close()
 	o.to = s
-	o.taken = bytes.LastIndexByte(o.current.lines[:o.taken], '\n') + 1
+	o.offset = bytes.LastIndexByte(o.current.lines[:o.offset], '\n') + 1
 }
 
 // finish writes everything that is left, without repeating a failed write, and closes the sink.
@@ -137,7 +137,7 @@ func (o *output) finish() {
 	default:
 	}
 	if o.failing {
-		o.push()
+		o.writeRest()
 	}
 	for !o.failing {
 		select {

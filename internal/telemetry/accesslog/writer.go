@@ -62,10 +62,10 @@ type Writer struct {
 
 	failures failures
 
-	onError func(error)                          // called on the writer goroutine for the first error of a series
-	openAt  func(string) (io.WriteCloser, error) // opens a path
-	current Options                              // used by the caller of Configure only
-	closed  bool                                 // used by the caller of Close only
+	onError  func(error)                          // called on the writer goroutine for the first error of a series
+	openPath func(string) (io.WriteCloser, error) // opens a path
+	current  Options                              // used by the caller of Configure only
+	closed   bool                                 // used by the caller of Close only
 }
 
 // New returns a running Writer whose format is Off until Configure is called. onError may be nil. It is called when writing
@@ -74,18 +74,18 @@ func New(onError func(error)) *Writer {
 	return newWriter(onError, openSink)
 }
 
-func newWriter(onError func(error), openAt func(string) (io.WriteCloser, error)) *Writer {
+func newWriter(onError func(error), openPath func(string) (io.WriteCloser, error)) *Writer {
 	if onError == nil {
 		onError = func(error) {}
 	}
 	w := &Writer{
-		queue:   make(chan chunk, maxQueued),
-		free:    make(chan []byte, maxQueued),
-		next:    make(chan io.WriteCloser, 1),
-		quit:    make(chan struct{}),
-		done:    make(chan struct{}),
-		onError: onError,
-		openAt:  openAt,
+		queue:    make(chan chunk, maxQueued),
+		free:     make(chan []byte, maxQueued),
+		next:     make(chan io.WriteCloser, 1),
+		quit:     make(chan struct{}),
+		done:     make(chan struct{}),
+		onError:  onError,
+		openPath: openPath,
 	}
 	w.settings.Store(&settings{})
 	go w.run()
@@ -113,7 +113,7 @@ func (w *Writer) Configure(o Options) error {
 	case o.Format == Off:
 		w.replace(nil)
 	case o.Path != w.current.Path || o.Syslog != w.current.Syslog || w.current.Format == Off:
-		if err := w.use(o); err != nil {
+		if err := w.switchSink(o); err != nil {
 			return err
 		}
 	}
@@ -122,7 +122,7 @@ func (w *Writer) Configure(o Options) error {
 	if o.Format == Common {
 		rules = rules.only("Referer", "User-Agent")
 	}
-	w.settings.Store(&settings{o.Format, o.Filter, rules, o.Format != Off && rules.any()})
+	w.settings.Store(&settings{o.Format, o.Filter, rules, o.Format != Off && rules.logsAny()})
 	return nil
 }
 
@@ -135,16 +135,16 @@ func (w *Writer) Reopen() error {
 	case w.current.Format == Off:
 		return nil
 	}
-	return w.use(w.current)
+	return w.switchSink(w.current)
 }
 
-// use replaces the sink by that of o.
-func (w *Writer) use(o Options) error {
+// switchSink replaces the sink by that of o.
+func (w *Writer) switchSink(o Options) error {
 	if o.Syslog != (Syslog{}) {
 		w.replace(newSyslogSink(o.Syslog))
 		return nil
 	}
-	s, err := w.openAt(o.Path)
+	s, err := w.openPath(o.Path)
 	if err != nil {
 		return fmt.Errorf("access log: %w", err)
 	}

@@ -181,7 +181,7 @@ func TestRotation(t *testing.T) {
 		b := w.NewBuffer()
 		wg.Go(func() {
 			defer func() {
-				for b.open.records > 0 {
+				for b.current.records > 0 {
 					b.Flush()
 				}
 			}()
@@ -246,15 +246,15 @@ func TestLaggingSink(t *testing.T) {
 	for w.Stats().Dropped < 100 {
 		numbered(b, 0, int(appended))
 		appended++
-		if len(b.open.lines) > chunkSize+4<<10 {
-			t.Fatalf("the buffer grew to %d bytes", len(b.open.lines))
+		if len(b.current.lines) > chunkSize+4<<10 {
+			t.Fatalf("the buffer grew to %d bytes", len(b.current.lines))
 		}
 	}
 	if len(w.queue) != maxQueued {
 		t.Errorf("%d chunks queued when the first record was dropped, want %d", len(w.queue), maxQueued)
 	}
 	close(m.gate)
-	for b.open.records > 0 {
+	for b.current.records > 0 {
 		b.Flush()
 	}
 	closeNow(t, w)
@@ -282,12 +282,12 @@ func TestFailedWriteIsTriedAgain(t *testing.T) {
 		if got := w.Stats(); got != (Stats{Written: 1, Errors: 1}) {
 			t.Errorf("after the failure: %+v", got)
 		}
-		time.Sleep(3*retryAfter + retryAfter/2)
+		time.Sleep(3*retryDelay + retryDelay/2)
 		if got := w.Stats(); got != (Stats{Written: 1, Errors: 4}) {
 			t.Errorf("after three more tries: %+v", got)
 		}
 		m.setAccept(-1)
-		time.Sleep(retryAfter)
+		time.Sleep(retryDelay)
 		synctest.Wait()
 		if diff := cmp.Diff([]string{"0-0", "0-1", "0-2"}, entrypoints(t, m.String())); diff != "" {
 			t.Errorf("log (-want +got):\n%s", diff)

@@ -15,9 +15,9 @@ import (
 // Field numbers, by message.
 const (
 	requestSpans                    = 1 // ExportTraceServiceRequest.resource_spans
-	ofResource, ofScope             = 1, 2
+	resourceField, scopeSpansField  = 1, 2
 	resourceAttributes              = 1
-	scopeItself                     = 1
+	scopeField                      = 1
 	scopeName, scopeVersion         = 1, 2
 	pairKey, pairValue, valueString = 1, 2, 1
 	responsePartial                 = 1 // ExportTraceServiceResponse.partial_success
@@ -37,9 +37,9 @@ func newEnvelope(o Options) (f envelope) {
 		pair := appendField(appendField(nil, pairKey, []byte(key)), pairValue, value)
 		attributes = appendField(attributes, resourceAttributes, pair)
 	}
-	f.resource = appendField(nil, ofResource, attributes)
+	f.resource = appendField(nil, resourceField, attributes)
 	scope := appendField(nil, scopeName, []byte("github.com/weirlb/weir"))
-	f.scope = appendField(nil, scopeItself, appendField(scope, scopeVersion, []byte(o.Version)))
+	f.scope = appendField(nil, scopeField, appendField(scope, scopeVersion, []byte(o.Version)))
 	return f
 }
 
@@ -53,11 +53,11 @@ func (f *envelope) encode(chunks []span.Chunk) []byte {
 	for _, c := range chunks {
 		size += len(c.Spans)
 	}
-	all := len(f.resource) + protowire.SizeTag(ofScope) + protowire.SizeBytes(size)
+	all := len(f.resource) + protowire.SizeTag(scopeSpansField) + protowire.SizeBytes(size)
 	body := make([]byte, 0, all+16)
 	body = protowire.AppendVarint(protowire.AppendTag(body, requestSpans, protowire.BytesType), uint64(all))
 	body = append(body, f.resource...)
-	body = protowire.AppendVarint(protowire.AppendTag(body, ofScope, protowire.BytesType), uint64(size))
+	body = protowire.AppendVarint(protowire.AppendTag(body, scopeSpansField, protowire.BytesType), uint64(size))
 	body = append(body, f.scope...)
 	for _, c := range chunks {
 		body = append(body, c.Spans...)

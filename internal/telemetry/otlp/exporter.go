@@ -17,13 +17,13 @@ import (
 const Included = true
 
 const (
-	batchChunks  = 8                      // chunks of 64 KiB in one request
-	batchWait    = time.Second            // how long to wait for further chunks after the first
-	sendTimeout  = 10 * time.Second       // for one attempt
-	maxAttempts  = 4                      // for one batch
-	firstPause   = 500 * time.Millisecond // before the second attempt; doubles with each further one
-	longestPause = 30 * time.Second       // longest pause that a collector may request
-	logEvery     = time.Minute            // between warnings about lost spans
+	batchChunks = 8                      // chunks of 64 KiB in one request
+	batchWait   = time.Second            // how long to wait for further chunks after the first
+	sendTimeout = 10 * time.Second       // for one attempt
+	maxAttempts = 4                      // for one batch
+	firstDelay  = 500 * time.Millisecond // before the second attempt; doubles with each further one
+	maxDelay    = 30 * time.Second       // longest pause that a collector may request
+	logInterval = time.Minute            // between warnings about lost spans
 )
 
 // Exporter sends the chunks of a queue to one collector. End it with either Retire or Finish.
@@ -38,7 +38,7 @@ type Exporter struct {
 	quit     chan struct{} // closed by Retire and Finish
 	done     chan struct{} // closed when the goroutine has ended
 
-	batchWait, firstPause time.Duration
+	batchWait, firstDelay time.Duration
 
 	// Everything below is used by the goroutine only.
 	failing bool      // the last batch was lost
@@ -55,7 +55,7 @@ type sender interface {
 type sendError struct {
 	error
 	final bool          // do not retry
-	pause time.Duration // requested by the collector; 0 = none
+	delay time.Duration // requested by the collector; 0 = none
 }
 
 func (r sendError) Unwrap() error { return r.error }
@@ -64,7 +64,7 @@ func (r sendError) Unwrap() error { return r.error }
 func Start(o Options, q *span.Queue, log *slog.Logger) *Exporter {
 	e := &Exporter{
 		queue: q, log: log.With("collector", o.URL), envelope: newEnvelope(o), quit: make(chan struct{}), done: make(chan struct{}),
-		batchWait: cmp.Or(o.batchWait, batchWait), firstPause: cmp.Or(o.firstPause, firstPause),
+		batchWait: cmp.Or(o.batchWait, batchWait), firstDelay: cmp.Or(o.firstDelay, firstDelay),
 	}
 	e.sender = newHTTPSender(o)
 	if o.GRPC {
@@ -101,7 +101,7 @@ func (e *Exporter) run() {
 	for {
 		select {
 		case <-e.quit:
-			e.empty()
+			e.drainQueue()
 			return
 		case c := <-e.queue.Next():
 			e.deliver(e.collect(c))
@@ -109,8 +109,8 @@ func (e *Exporter) run() {
 	}
 }
 
-// empty sends what is left in the queue after Finish.
-func (e *Exporter) empty() {
+// drainQueue sends what is left in the queue after Finish.
+func (e *Exporter) drainQueue() {
 	for e.drain.Load() {
 		select {
 		case c := <-e.queue.Next():
@@ -156,7 +156,7 @@ func (e *Exporter) collect(first span.Chunk) batch {
 
 // deliver sends a batch and retries if that can help. Once the exporter is to end, it makes one more attempt.
 func (e *Exporter) deliver(b batch) {
-	pause, last := e.firstPause, false
+	delay, last := e.firstDelay, false
 	for attempt := 1; ; attempt++ {
 		ctx, cancel := context.WithTimeout(e.ctx, sendTimeout)
 		rejected, err := e.sender.send(ctx, b.body)
@@ -166,21 +166,21 @@ func (e *Exporter) deliver(b batch) {
 			return
 		}
 		var r sendError
-		if errors.As(err, &r) && r.pause > 0 {
-			pause = min(r.pause, longestPause)
+		if errors.As(err, &r) && r.delay > 0 {
+			delay = min(r.delay, maxDelay)
 		}
 		if r.final || last || attempt == maxAttempts {
 			e.failed(b.spans, err)
 			return
 		}
-		last = !e.wait(pause)
-		pause *= 2
+		last = !e.wait(delay)
+		delay *= 2
 	}
 }
 
 // wait waits before the next attempt. It returns false if the exporter is to end.
-func (e *Exporter) wait(pause time.Duration) bool {
-	timer := time.NewTimer(pause)
+func (e *Exporter) wait(delay time.Duration) bool {
+	timer := time.NewTimer(delay)
 	defer timer.Stop()
 	select {
 	case <-timer.C:
@@ -210,11 +210,11 @@ func (e *Exporter) failed(spans int, err error) {
 	e.logLoss(spans, err)
 }
 
-// logLoss logs lost spans, at most once per logEvery.
+// logLoss logs lost spans, at most once per logInterval.
 func (e *Exporter) logLoss(spans int, err error) {
 	e.failing = true
 	e.lost += spans
-	if now := time.Now(); now.Sub(e.logged) >= logEvery {
+	if now := time.Now(); now.Sub(e.logged) >= logInterval {
 		e.log.Warn("trace export failed, spans dropped", "spans", e.lost, "error", err)
 		e.lost, e.logged = 0, now
 	}

@@ -69,11 +69,11 @@ func callError(resp *http.Response) error {
 	case err != nil:
 		return sendError{error: fmt.Errorf("the collector's response is not gRPC: grpc-status %q", text), final: true}
 	case code != 0:
-		said := resp.Trailer.Get("Grpc-Message") + resp.Header.Get("Grpc-Message")
-		pause, again := retryInfo(resp.Trailer.Get("Grpc-Status-Details-Bin") + resp.Header.Get("Grpc-Status-Details-Bin"))
+		message := resp.Trailer.Get("Grpc-Message") + resp.Header.Get("Grpc-Message")
+		pause, hasDelay := retryInfo(resp.Trailer.Get("Grpc-Status-Details-Bin") + resp.Header.Get("Grpc-Status-Details-Bin"))
 		return sendError{
-			error: fmt.Errorf("the collector returned code %d: %.200q", code, said), pause: pause,
-			final: !slices.Contains(retryable, code) && !(code == resourceExhausted && again),
+			error: fmt.Errorf("the collector returned code %d: %.200q", code, message), delay: pause,
+			final: !slices.Contains(retryable, code) && !(code == resourceExhausted && hasDelay),
 		}
 	}
 	return nil

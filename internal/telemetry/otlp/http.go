@@ -83,6 +83,6 @@ var retryableStatus = []int{http.StatusTooManyRequests, http.StatusBadGateway, h
 func statusError(resp *http.Response) sendError {
 	return sendError{
 		error: fmt.Errorf("the collector returned status %d", resp.StatusCode), final: !slices.Contains(retryableStatus, resp.StatusCode),
-		pause: retryAfter(resp.Header.Get("Retry-After"), time.Now()),
+		delay: retryAfter(resp.Header.Get("Retry-After"), time.Now()),
 	}
 }

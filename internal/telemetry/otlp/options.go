@@ -14,5 +14,5 @@ type Options struct {
 	Resource map[string]string // resource attributes
 	Version  string            // version of weir
 
-	batchWait, firstPause time.Duration // for tests; 0 = the constant of that name
+	batchWait, firstDelay time.Duration // for tests; 0 = the constant of that name
 }

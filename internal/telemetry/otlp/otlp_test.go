@@ -169,7 +169,7 @@ func start(t *testing.T, kind, url string, config *tls.Config, q *span.Queue, l 
 	return Start(Options{
 		URL: url, GRPC: kind == "grpc", TLS: config, Headers: map[string]string{"Authorization": "Bearer x"}, Version: "1.2.3",
 		Resource:  map[string]string{"service.name": "weir", "a": "b"},
-		batchWait: time.Millisecond, firstPause: time.Millisecond,
+		batchWait: time.Millisecond, firstDelay: time.Millisecond,
 	}, q, slog.New(slog.NewTextHandler(l, nil)))
 }
 
@@ -276,7 +276,7 @@ func TestAnswersOfCollectors(t *testing.T) {
 	}
 }
 
-// TestDeadCollectorIsLoggedOnce checks that lost spans are logged at most once per logEvery, and the recovery once.
+// TestDeadCollectorIsLoggedOnce checks that lost spans are logged at most once per logInterval, and the recovery once.
 func TestDeadCollectorIsLoggedOnce(t *testing.T) {
 	l := new(log)
 	e := &Exporter{queue: span.NewQueue(), log: slog.New(slog.NewTextHandler(l, nil))}
@@ -286,7 +286,7 @@ func TestDeadCollectorIsLoggedOnce(t *testing.T) {
 	if n := strings.Count(l.String(), "\n"); n != 1 || !strings.Contains(l.String(), "spans=10") {
 		t.Errorf("%d lines:\n%s", n, l)
 	}
-	e.logged = e.logged.Add(-2 * logEvery)
+	e.logged = e.logged.Add(-2 * logInterval)
 	e.failed(10, io.ErrUnexpectedEOF)
 	if n := strings.Count(l.String(), "\n"); n != 2 || !strings.Contains(l.String(), "spans=1000") {
 		t.Errorf("%d lines:\n%s", n, l)
@@ -401,7 +401,7 @@ func TestDefaultDelays(t *testing.T) {
 		fill(q, 1)
 		time.Sleep(time.Minute)
 		finish(t.Context(), e)
-		want := []time.Duration{batchWait, batchWait + firstPause, batchWait + 3*firstPause, batchWait + 7*firstPause}
+		want := []time.Duration{batchWait, batchWait + firstDelay, batchWait + 3*firstDelay, batchWait + 7*firstDelay}
 		if !slices.Equal(attempts, want) || q.Stats().Failed != 2 {
 			t.Errorf("attempts after %v, want %v; %+v", attempts, want, q.Stats())
 		}

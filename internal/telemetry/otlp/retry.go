@@ -14,10 +14,10 @@ import (
 
 // Field numbers, by message: google.rpc.Status, google.protobuf.Any, google.rpc.RetryInfo, google.protobuf.Duration.
 const (
-	statusDetails         = 3
-	anyURL, anyValue      = 1, 2
-	retryDelay            = 1
-	durationSeconds, nano = 1, 2
+	statusDetails                  = 3
+	anyURL, anyValue               = 1, 2
+	retryDelay                     = 1
+	durationSeconds, durationNanos = 1, 2
 )
 
 // retryAfter returns the delay of a Retry-After header, in seconds or as a date (RFC 9110, section 10.2.3); 0 if it is
@@ -47,7 +47,7 @@ func retryInfo(details string) (pause time.Duration, ok bool) {
 		}
 		info, _ := protowire.ConsumeBytes(field(detail, anyValue, protowire.BytesType))
 		delay, _ := protowire.ConsumeBytes(field(info, retryDelay, protowire.BytesType))
-		seconds, nanos := number(delay, durationSeconds), number(delay, nano)
+		seconds, nanos := number(delay, durationSeconds), number(delay, durationNanos)
 		return time.Duration(min(seconds, uint64(time.Hour/time.Second)))*time.Second + time.Duration(min(nanos, uint64(time.Second))), true
 	}
 	return 0, false

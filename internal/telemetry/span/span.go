@@ -49,7 +49,7 @@ const (
 
 const (
 	codeError   = 2      // Status.code for an error
-	knowsRemote = 1 << 8 // span flag: isRemote is valid
+	hasIsRemote = 1 << 8 // span flag: isRemote is valid
 	isRemote    = 1 << 9 // span flag: the parent belongs to another program
 	scopeSpans  = 2      // ScopeSpans.spans
 )
@@ -61,7 +61,7 @@ func appendSpan(dst []byte, s *Span, attributes []byte) []byte {
 	if s.State != "" {
 		dst = appendText(dst, spanState, s.State, maxState)
 	}
-	flags := uint32(s.Flags) | knowsRemote
+	flags := uint32(s.Flags) | hasIsRemote
 	if s.Parent != (trace.SpanID{}) {
 		dst = appendBytes(dst, spanParent, s.Parent[:])
 		if s.Remote {

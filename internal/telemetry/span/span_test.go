@@ -127,8 +127,8 @@ func TestFullQueueDropsSpans(t *testing.T) {
 		t.Error("what nobody takes is handed over")
 	}
 	dropped := q.Stats().Dropped
-	if len(b.open.Spans) > chunkSize+maxAttributes || dropped == 0 {
-		t.Errorf("the buffer holds %d bytes, %d are dropped", len(b.open.Spans), dropped)
+	if len(b.current.Spans) > chunkSize+maxAttributes || dropped == 0 {
+		t.Errorf("the buffer holds %d bytes, %d are dropped", len(b.current.Spans), dropped)
 	}
 	taken := 0
 	for !b.Flush() {

@@ -28,20 +28,20 @@ type Context struct {
 }
 
 const (
-	parentSize = len("00-0123456789abcdef0123456789abcdef-0123456789abcdef-01")
-	traceAt    = len("00-")
-	spanAt     = traceAt + 2*len(ID{}) + 1
-	flagsAt    = spanAt + 2*len(SpanID{}) + 1
+	parentSize  = len("00-0123456789abcdef0123456789abcdef-0123456789abcdef-01")
+	traceOffset = len("00-")
+	spanOffset  = traceOffset + 2*len(ID{}) + 1
+	flagsOffset = spanOffset + 2*len(SpanID{}) + 1
 )
 
 // ParseParent reads a traceparent. A later version may be longer: only the part known here is read, as section 3.2.4
 // requires. Version ff, upper-case digits and all-zero ids are invalid.
 func ParseParent(b []byte) (c Context, ok bool) {
-	if len(b) < parentSize || b[traceAt-1] != '-' || b[spanAt-1] != '-' || b[flagsAt-1] != '-' {
+	if len(b) < parentSize || b[traceOffset-1] != '-' || b[spanOffset-1] != '-' || b[flagsOffset-1] != '-' {
 		return Context{}, false
 	}
 	var version, flags [1]byte
-	ok = unhex(version[:], b) && unhex(c.Trace[:], b[traceAt:]) && unhex(c.Span[:], b[spanAt:]) && unhex(flags[:], b[flagsAt:])
+	ok = unhex(version[:], b) && unhex(c.Trace[:], b[traceOffset:]) && unhex(c.Span[:], b[spanOffset:]) && unhex(flags[:], b[flagsOffset:])
 	switch {
 	case !ok, version[0] == 0xff, c.Trace == ID{}, c.Span == SpanID{}:
 		return Context{}, false

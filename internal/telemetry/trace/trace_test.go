@@ -175,7 +175,7 @@ func FuzzParent(f *testing.F) {
 		if again, ok := ParseParent(out); !ok || again != c || len(out) != parentSize {
 			t.Errorf("%q is sent on as %q, which is %v %v", in, out, ok, again)
 		}
-		if !bytes.Equal(in[2:flagsAt], out[2:flagsAt]) {
+		if !bytes.Equal(in[2:flagsOffset], out[2:flagsOffset]) {
 			t.Errorf("%q is sent on as %q", in, out)
 		}
 	})
