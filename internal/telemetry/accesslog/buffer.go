@@ -6,7 +6,7 @@ const (
 	maxQueued = 64       // chunks that may wait for the writer: about 2 MiB of log when the disk is slow
 )
 
-// chunk is a number of whole lines for the sink.
+// chunk holds whole lines for the sink.
 type chunk struct {
 	lines   []byte
 	records int
@@ -31,10 +31,10 @@ func (w *Writer) NewBuffer() *Buffer {
 // Enabled reports whether records are written. If not, a loop need not fill in a Record.
 func (b *Buffer) Enabled() bool { return b != nil && b.w.Format() != Off }
 
-// WantsHeaders reports whether AppendHeader has an effect.
+// WantsHeaders reports whether any headers are logged.
 func (b *Buffer) WantsHeaders() bool { return b != nil && b.w.settings.Load().withHeaders }
 
-// AppendHeader appends a header to dst as Record.Headers needs it, if it is to be logged.
+// AppendHeader appends a header to dst in the format of Record.Headers, if the header is logged.
 func (b *Buffer) AppendHeader(dst []byte, from HeaderSource, name, value []byte) []byte {
 	return b.w.settings.Load().headers.append(dst, from, name, value)
 }
@@ -79,8 +79,7 @@ func (b *Buffer) Append(r *Record) {
 	}
 }
 
-// Flush queues the collected lines for the writer, and reports whether the buffer is empty. A loop calls it about every 100
-// ms while there are records, and when it stops. If the queue is full, the lines stay in the buffer until the next call.
+// Flush queues the collected lines for the writer, and reports whether the buffer is empty. A loop calls it about every 100 ms while there are records, and when it stops. If the queue is full, the lines stay buffered.
 func (b *Buffer) Flush() (done bool) {
 	return b == nil || b.current.records == 0 || b.enqueue()
 }
@@ -95,7 +94,7 @@ func (b *Buffer) enqueue() bool {
 	}
 }
 
-// spare returns an empty buffer, if possible a recycled one.
+// spare returns an empty buffer, recycled if possible.
 func (w *Writer) spare() []byte {
 	select {
 	case b := <-w.free:
@@ -105,7 +104,6 @@ func (w *Writer) spare() []byte {
 	}
 }
 
-// recycle makes a written buffer available to spare.
 func (w *Writer) recycle(b []byte) {
 	select {
 	case w.free <- b:

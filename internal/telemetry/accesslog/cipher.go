@@ -2,8 +2,7 @@ package accesslog
 
 import "crypto/tls"
 
-// ciphers holds the names of all cipher suites that crypto/tls can negotiate. tls.CipherSuiteName builds its lists in every
-// call, which is too slow for each record. A test compares the two.
+// ciphers names all cipher suites that crypto/tls can negotiate. tls.CipherSuiteName rebuilds its lists on every call, which is too slow for each record. A test compares the two.
 var ciphers = map[uint16]string{
 	tls.TLS_AES_128_GCM_SHA256:                        "TLS_AES_128_GCM_SHA256",
 	tls.TLS_AES_256_GCM_SHA384:                        "TLS_AES_256_GCM_SHA384",

@@ -19,10 +19,7 @@ const (
 
 const hexDigits = "0123456789abcdef"
 
-// AppendJSON appends r as one JSON object and a newline. Keys are those of Traefik's access log where it has an equivalent.
-// Durations are nanoseconds, or -1 for a phase that was not reached. Keys without a value (no router, no SNI, no status,
-// ...) are omitted. A request has keys of its own in place of BytesIn and BytesOut; a flow has some in place of those for
-// TLS, phases and retries. It allocates only to grow dst.
+// AppendJSON appends r as a JSON object and a newline. It uses Traefik's keys where they exist, and omits keys without a value. Durations are nanoseconds, or -1 for a phase that was not reached. A request has its own keys instead of BytesIn and BytesOut, and a flow instead of the TLS, phase and retry keys. It allocates only to grow dst.
 func AppendJSON(dst []byte, r *Record) []byte {
 	dst = append(dst, `{"StartUTC":"`...)
 	dst = appendStart(dst, r.Start)
@@ -113,14 +110,11 @@ func appendJSONInt(dst []byte, key string, n int64) []byte {
 	return strconv.AppendInt(dst, n, 10)
 }
 
-// AppendCommon appends r as one line for humans, and for tools that split at spaces. For the line of a request see
-// appendCommonRequest, for that of a flow appendCommonFlow. The line of a connection is:
+// AppendCommon appends r as one line for humans, and for tools that split at spaces. Requests and flows are described at appendCommonRequest and appendCommonFlow. The line for a connection is:
 //
 //	client [start] entrypoint router service/backend Tw/Tq/Tc/Tt in out state by reason retries sni alpn tls peer
 //
-// The four timers are milliseconds, or -1 for a phase that was not reached; "-" stands for an unknown value. A field with
-// anything but visible ASCII characters is written in double quotes with escapes, so the number of fields is always the
-// same. It allocates only to grow dst.
+// The four timers are milliseconds, or -1 for a phase that was not reached, and "-" is an unknown value. A field that is not all visible ASCII is quoted and escaped, so the number of fields is constant. It allocates only to grow dst.
 func AppendCommon(dst []byte, r *Record) []byte {
 	switch r.Protocol {
 	case UDP:
@@ -231,8 +225,7 @@ func clip(s string, limit int) string {
 // isUnix reports whether a is the address of a Unix socket, whose zone is an absolute path.
 func isUnix(a netip.AddrPort) bool { return strings.HasPrefix(a.Addr().Zone(), "/") }
 
-// appendAddrPort writes 192.0.2.1:80, [2001:db8::1]:80 or unix:/run/app.sock. IPv4-mapped IPv6 addresses are written as
-// IPv4.
+// appendAddrPort writes 192.0.2.1:80, [2001:db8::1]:80 or unix:/run/app.sock. It unmaps IPv4-mapped addresses.
 func appendAddrPort(dst []byte, a netip.AddrPort) []byte {
 	addr := a.Addr().Unmap()
 	if isUnix(a) {
@@ -249,8 +242,7 @@ func appendAddrPort(dst []byte, a netip.AddrPort) []byte {
 	return strconv.AppendUint(dst, uint64(a.Port()), 10)
 }
 
-// appendHost writes an address. A zone is the name of an interface, which may hold any byte except a slash and a space;
-// characters that are not plain become underscores.
+// appendHost writes an address. Its zone is an interface name, which may contain any byte except a slash and a space, so characters that are not plain become underscores.
 func appendHost(dst []byte, a netip.Addr) []byte {
 	a = a.Unmap()
 	dst = a.WithZone("").AppendTo(dst)
@@ -279,8 +271,7 @@ func appendFieldAddr(dst []byte, a netip.AddrPort) []byte {
 	return appendAddrPort(dst, a)
 }
 
-// isPlain reports whether c needs neither quotes in a field nor an escape in a string: visible ASCII without the double quote
-// and the backslash.
+// isPlain reports whether c needs neither quoting nor escaping: visible ASCII except the double quote and backslash.
 func isPlain(c byte) bool { return c > ' ' && c < 0x7f && c != '"' && c != '\\' }
 
 // appendField writes s as one field of a common line.
@@ -303,7 +294,6 @@ func allPlain(s string) bool {
 	return true
 }
 
-// appendQuoted writes s in double quotes.
 func appendQuoted(dst []byte, s string) []byte {
 	dst = append(dst, '"')
 	dst = appendEscaped(dst, s)

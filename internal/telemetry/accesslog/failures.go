@@ -7,44 +7,41 @@ import (
 )
 
 const (
-	// maxFailures is how many failures are kept.
 	maxFailures = 200
-	// failureInterval is how often a loop keeps a failure of the same reason, so that a flood costs little and does not
-	// replace all others.
+	// failureInterval is the minimum time between two failures that a loop keeps for one reason, so that a flood is cheap and does not evict other failures.
 	failureInterval = time.Second
 )
 
-// Failure is a connection, flow or request that ended badly.
+// Failure is a connection, flow or request that failed.
 type Failure struct {
-	ID       uint64 // rises by one for each, from 1
+	ID       uint64 // sequential, starting at 1
 	Time     time.Time
 	Protocol Protocol
 	Reason   Reason
 	By       Side
 	Client   netip.AddrPort
-	Backend  netip.AddrPort // invalid = none
+	Backend  netip.AddrPort // invalid if none
 
 	Entrypoint, Service string
-	Status              int    // HTTP; 0 = none
+	Status              int    // HTTP status; zero if none
 	Line                []byte // the record as JSON, as in the access log
-	Skipped             uint64 // failures of this reason that the loop has not kept since the one before
+	Skipped             uint64 // failures with this reason that the loop skipped since the previous one
 }
 
-// failures are the latest failures of all loops.
+// failures holds the latest failures of all loops.
 type failures struct {
 	mu   sync.Mutex
 	ring [maxFailures]Failure
-	last uint64 // ID of the latest; 0 = none
+	last uint64 // latest ID; zero if none
 }
 
 // failureLimit limits how often a loop keeps failures of one reason.
 type failureLimit struct {
-	next    time.Time // when another one may be kept
+	next    time.Time // when the next failure may be kept
 	skipped uint64
 }
 
-// isFailure reports whether something that ended for this reason ended badly: neither as intended, nor because the client
-// left or an operator ended it.
+// isFailure reports whether a reason is an error, as opposed to a normal end, a client abort or an operator's action.
 func (r Reason) isFailure() bool {
 	switch r {
 	case Done, Answered, ClientAbort, IdleTimeout, Drain, Shutdown:
@@ -53,16 +50,15 @@ func (r Reason) isFailure() bool {
 	return true
 }
 
-// Needs reports whether Append must be called for something that has ended for this reason and with this HTTP status, for
-// the access log or for Writer.Failures.
+// Needs reports whether a record with this reason and HTTP status must be appended, for the log or for Writer.Failures.
 func (b *Buffer) Needs(r Reason, status int) bool {
 	return b != nil && (r.isFailure() || status >= 500 || b.Enabled())
 }
 
-// keepFailure keeps r for Writer.Failures, unless the loop has just kept another one of this reason.
+// keepFailure stores r for Writer.Failures, unless the loop has just stored a failure with the same reason.
 func (b *Buffer) keepFailure(r *Record) {
 	limit, now := &b.limits[r.Reason], r.Start.Add(max(r.Total, 0))
-	if now.Before(limit.next) && limit.next.Sub(now) <= failureInterval { // if it is longer, the clock was set back
+	if now.Before(limit.next) && limit.next.Sub(now) <= failureInterval { // a longer wait means the clock was set back
 		limit.skipped++
 		return
 	}
@@ -81,8 +77,7 @@ func (f *failures) add(next Failure) {
 	f.ring[next.ID%maxFailures] = next
 }
 
-// Failures returns the latest connections, flows and requests that ended badly, the newest first. It is safe from any
-// goroutine.
+// Failures returns the latest failures, newest first. It is safe for concurrent use.
 func (w *Writer) Failures() []Failure {
 	f := &w.failures
 	f.mu.Lock()

@@ -7,13 +7,12 @@ import (
 
 // Filter selects records. A record is written if any of the conditions holds. The zero value selects all.
 type Filter struct {
-	Statuses    StatusSet     // of HTTP requests; connections and flows have none: those that failed are selected
-	Retries     bool          // there were attempts beyond the first
-	MinDuration time.Duration // it took longer; 0 = no condition
-	OmitOwn     bool          // except requests for what weir serves itself
+	Statuses    StatusSet     // HTTP statuses; if not empty, also selects failed connections and flows
+	Retries     bool          // selects records with more than one attempt
+	MinDuration time.Duration // selects records that took longer; zero disables the condition
+	OmitOwn     bool          // excludes requests to weir's internal services
 }
 
-// internalServices are the names of what weir serves itself.
 var internalServices = []string{"api@internal", "dashboard@internal", "ping@internal", "prometheus@internal", "noop@internal"}
 
 // StatusSet is a set of HTTP statuses from 100 to 599, with a bit for each.

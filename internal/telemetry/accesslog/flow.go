@@ -16,8 +16,7 @@ func appendJSONFlow(dst []byte, r *Record) []byte {
 //
 //	client [start] entrypoint router service/backend Tt in out state by reason moves datagramsIn datagramsOut
 //
-// It has 14 fields. The first twelve are at the same positions as in the line of a connection, which has retries in place
-// of moves, and Tt as the last of four timers.
+// The first 12 of the 14 fields are where they are for a connection, which has four timers and retries instead of moves.
 func appendCommonFlow(dst []byte, r *Record) []byte {
 	dst = appendCommonPrefix(dst, r)
 	dst = append(dst, ' ')
@@ -32,9 +31,7 @@ func appendCommonFlow(dst []byte, r *Record) []byte {
 	return append(dst, '\n')
 }
 
-// flowTermination is Termination for a UDP flow, whose reason has the code t. A flow with a backend is in the data phase
-// from its first datagram on. An idle timeout is a normal end, even without responses, because UDP has no other end and
-// some protocols send none.
+// flowTermination is Termination for a UDP flow. A flow with a backend is in the data phase from its first datagram. An idle timeout is a normal end even without responses, because UDP has no close and some protocols never respond.
 func (r *Record) flowTermination(t terminationCode) (who, phase byte) {
 	switch {
 	case r.Reason == IdleTimeout || t.who == '-':

@@ -7,7 +7,7 @@ import (
 	"unsafe"
 )
 
-// HeaderMode says what the log shows of a header.
+// HeaderMode selects how a header is logged.
 type HeaderMode uint8
 
 // The modes.
@@ -17,7 +17,7 @@ const (
 	RedactHeader                   // REDACTED instead of the value
 )
 
-// Headers says which headers are shown: all in the format JSON, Referer and User-Agent in the format Common. Names are case-insensitive.
+// Headers selects the logged headers by case-insensitive name. The Common format has only Referer and User-Agent.
 type Headers struct {
 	Default HeaderMode
 	Names   map[string]HeaderMode
@@ -29,7 +29,7 @@ const (
 	maxHeaderBytes = 16 << 10 // of all headers of a request and its response, encoded
 )
 
-// headerRules are Headers that are looked up without allocating.
+// headerRules is a form of Headers that can be searched without allocating.
 type headerRules struct {
 	defaultMode HeaderMode
 	named       []headerRule
@@ -40,7 +40,7 @@ type headerRule struct {
 	mode HeaderMode
 }
 
-// credentials are headers that are redacted unless they are named.
+// credentials lists the headers that are redacted unless they are configured by name.
 var credentials = [...]string{"Authorization", "Proxy-Authorization", "Cookie", "Set-Cookie"}
 
 func newHeaderRules(h Headers) headerRules {
@@ -57,7 +57,6 @@ func newHeaderRules(h Headers) headerRules {
 	return rules
 }
 
-// logsAny reports whether any header is shown.
 func (h *headerRules) logsAny() bool {
 	for _, r := range h.named {
 		if r.mode != DropHeader {
@@ -67,7 +66,7 @@ func (h *headerRules) logsAny() bool {
 	return h.defaultMode != DropHeader
 }
 
-// only returns the rules for some headers.
+// only returns the rules for the named headers.
 func (h *headerRules) only(names ...string) headerRules {
 	var rules headerRules
 	for _, name := range names {
@@ -86,7 +85,7 @@ func (h *headerRules) mode(name []byte) HeaderMode {
 	return mode
 }
 
-// HeaderSource is where a header is: the first part of its key in the log, as in Traefik.
+// HeaderSource is the prefix of a header's key in the log, as in Traefik.
 type HeaderSource string
 
 // The sources of headers.
@@ -96,7 +95,7 @@ const (
 	DownstreamHeader HeaderSource = `,"downstream_` // to the client
 )
 
-// append appends a header as a member of a JSON object if it is to be shown, and is not there yet. It does not allocate.
+// append appends a header as a JSON member, unless it is dropped or already present. It does not allocate.
 func (h *headerRules) append(dst []byte, from HeaderSource, name, value []byte) []byte {
 	mode := h.mode(name)
 	if mode == DropHeader || len(dst) > maxHeaderBytes {
@@ -105,7 +104,7 @@ func (h *headerRules) append(dst []byte, from HeaderSource, name, value []byte) 
 	before := len(dst)
 	dst = append(dst, from...)
 	dst = append(appendCanonical(dst, name), '"', ':')
-	if bytes.Contains(dst[:before], dst[before:]) { // a repeated header: the first counts
+	if bytes.Contains(dst[:before], dst[before:]) { // only the first of repeated headers is logged
 		return dst[:before]
 	}
 	if mode == RedactHeader {
@@ -114,7 +113,7 @@ func (h *headerRules) append(dst []byte, from HeaderSource, name, value []byte) 
 	return appendJSONString(dst, unsafeString(value[:min(len(value), maxHeaderValue)]))
 }
 
-// appendRequestHeader appends the value of a request header in headers, which AppendHeader has made, between quotes. "-" stands for none.
+// appendRequestHeader appends the quoted value of a request header from the output of AppendHeader, or "-".
 func appendRequestHeader(dst, headers []byte, name string) []byte {
 	_, rest, _ := bytes.Cut(headers, []byte(`,"request_`+name+`":"`)) // no value contains this, as quotes are escaped
 	end := 0
@@ -150,7 +149,7 @@ func lower(c byte) byte {
 	return c
 }
 
-// appendCanonical appends a header name as User-Agent, whatever its letter case is.
+// appendCanonical appends a header name in canonical case, such as User-Agent.
 func appendCanonical(dst, name []byte) []byte {
 	start := true
 	for _, c := range name {
@@ -167,5 +166,5 @@ func appendCanonical(dst, name []byte) []byte {
 	return dst
 }
 
-// unsafeString returns b as a string without a copy, for use while it is encoded.
+// unsafeString returns b as a string without copying. The result must not outlive the encoding of the record.
 func unsafeString(b []byte) string { return unsafe.String(unsafe.SliceData(b), len(b)) }

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// retryDelay is how long the writer waits before it repeats a failed write.
+// retryDelay is how long the writer waits before it retries a failed write.
 const retryDelay = time.Second
 
 // output is the state of the writer goroutine: the sink and the chunk that it is writing.
@@ -37,8 +37,7 @@ func (o *output) step() bool {
 	return true
 }
 
-// stepFailing waits for a new sink or for retryDelay, then writes what is left of the chunk. Meanwhile the loops' chunks
-// queue up, and once the queue is full the loops drop records.
+// stepFailing waits for a new sink or for retryDelay, and then writes the rest of the chunk. Meanwhile chunks queue up, and once the queue is full the loops drop records.
 func (o *output) stepFailing() bool {
 	timer := time.NewTimer(retryDelay)
 	defer timer.Stop()
@@ -68,7 +67,6 @@ func (o *output) write(c chunk) {
 	o.writeRest()
 }
 
-// writeRest writes the rest of the current chunk.
 func (o *output) writeRest() {
 	if o.to == nil && !o.takePendingSink() {
 		o.drop()
@@ -90,8 +88,7 @@ func (o *output) writeRest() {
 	o.release()
 }
 
-// takePendingSink takes the sink that was configured before the current chunk was queued: select may have picked the chunk first.
-// It returns false if there is none.
+// takePendingSink takes a sink that was configured before the current chunk was queued, because select may have picked the chunk first. It returns false if there is none.
 func (o *output) takePendingSink() bool {
 	select {
 	case o.to = <-o.w.next:
@@ -119,14 +116,14 @@ func (o *output) release() {
 	o.current, o.offset, o.counted = chunk{}, 0, 0
 }
 
-// swap replaces the sink. A line that was written in part is written to the new sink from its start.
+// swap replaces the sink. A partly written line is written again in full to the new sink.
 func (o *output) swap(s io.WriteCloser) {
 	o.close()
 	o.to = s
 	o.offset = bytes.LastIndexByte(o.current.lines[:o.offset], '\n') + 1
 }
 
-// finish writes everything that is left, without repeating a failed write, and closes the sink.
+// finish writes everything that is left, without waiting to retry failed writes, and closes the sink.
 func (o *output) finish() {
 	select {
 	case s := <-o.w.next:

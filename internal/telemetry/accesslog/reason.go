@@ -2,8 +2,7 @@ package accesslog
 
 import "strings"
 
-// Reason tells why a connection, flow or request ended. The set is small and fixed, so it can be a metric label and the
-// index of an array of counters.
+// Reason is why a connection, flow or request ended. The set is small and fixed, so a Reason can be a metric label or an array index.
 type Reason uint8
 
 // The reasons, in the order in which they can occur.
@@ -15,7 +14,7 @@ const (
 	MalformedPostgres               // the PostgreSQL start-up packet is invalid
 	SniffTimeout                    // the client did not send what routing needs in time
 	TLSHandshake                    // the TLS handshake with the client failed
-	BadRequest                      // HTTP: the head or the body of the request is invalid, or the head is too large
+	BadRequest                      // HTTP: the request is invalid, or its headers are too large
 	RequestTimeout                  // HTTP: the request was not received in time
 	Misdirected                     // HTTP: the TLS connection is not valid for the requested host
 	NoRoute                         // no router matched
@@ -23,7 +22,7 @@ const (
 	RateLimited                     // the source opened connections or flows too fast
 	CircuitOpen                     // HTTP: a circuit breaker is open
 	BodyTooLarge                    // HTTP: the request's body exceeds the limit
-	Answered                        // HTTP: a middleware or a redirection responded; a normal end
+	Answered                        // HTTP: a middleware or a redirect responded; a normal end
 	NoBackend                       // the service has no usable backend
 	QueueFull                       // every backend was at its limit and the queue was full; not for UDP
 	QueueTimeout                    // no backend had a free slot within the queue timeout
@@ -31,7 +30,7 @@ const (
 	ConnectTimeout                  // no backend tried accepted the connection in time
 	ConnectFailed                   // connecting failed for another reason (unreachable, no local port, ...)
 	BadResponse                     // HTTP: the backend's response is invalid
-	ResponseTimeout                 // HTTP: the backend sent no response head in time
+	ResponseTimeout                 // HTTP: the backend sent no response headers in time
 	Done                            // both sides have finished; UDP: all expected responses were received
 	ClientAbort                     // the client reset the connection, or closed it before it was served
 	BackendAbort                    // the backend reset the connection
@@ -46,8 +45,7 @@ const (
 // NumReasons is the length of an array of counters indexed by Reason.
 const NumReasons = int(reasonEnd)
 
-// terminationCode is the part of the termination state that follows from a reason. If phase is 0, it is the phase in which
-// the connection ended.
+// terminationCode is the termination state for a reason. A zero phase means the phase in which the connection ended.
 type terminationCode struct{ who, phase byte }
 
 var reasons = [NumReasons]struct {
@@ -96,14 +94,13 @@ func (r Reason) String() string {
 	return reasons[r].word
 }
 
-// Label returns the reason as a metric label, such as "client_abort". It allocates, so it is not for use with each record.
+// Label returns the reason as a metric label, such as "client_abort". It allocates, so do not call it for each record.
 func (r Reason) Label() string { return strings.ReplaceAll(r.String(), "-", "_") }
 
-// Rejected reports whether r means that the entrypoint rejected the connection or request, normally before it reached a
-// backend. Only a request whose body was found invalid, late or too large may have been forwarded in part.
+// Rejected reports whether r means that the entrypoint rejected the connection or request, normally before it reached a backend. Only a request with an invalid, late or oversized body may have been partly forwarded.
 func (r Reason) Rejected() bool { return r >= Limit && r <= BodyTooLarge }
 
-// Side tells who ended a connection.
+// Side is the party that ended a connection.
 type Side uint8
 
 // The sides. Weir is the zero value.

@@ -29,10 +29,10 @@ func (p Protocol) String() string {
 	return "tcp"
 }
 
-// TLSMode tells how weir handled the TLS of a connection.
+// TLSMode is how weir handled a connection's TLS.
 type TLSMode uint8
 
-// The TLS modes. NoTLS also means that weir did not look for TLS.
+// The TLS modes. NoTLS also means that weir did not check for TLS.
 const (
 	NoTLS TLSMode = iota
 	Passthrough
@@ -50,10 +50,9 @@ func (m TLSMode) String() string {
 	return ""
 }
 
-// Record describes a connection, flow or request that has ended. The encoders only read it, and keep no reference to its
-// strings.
+// Record describes a connection, flow or request that has ended. The encoders neither modify nor retain it.
 type Record struct {
-	Start    time.Time // when the connection was accepted, or the first byte of a request or datagram of a flow arrived
+	Start    time.Time // when the connection was accepted, or the first request byte or datagram arrived
 	Protocol Protocol
 	By       Side   // who ended it
 	Reason   Reason // why it ended
@@ -70,10 +69,10 @@ type Record struct {
 	// TLS, for connections and requests.
 
 	ServerName string // SNI as the client sent it, not validated; up to 255 bytes are written
-	ALPN       string // the negotiated protocol, or with passthrough the first one offered, not validated; up to 255 bytes are written
+	ALPN       string // negotiated, or with passthrough the first offered; not validated; up to 255 bytes are written
 	TLS        TLSMode
-	TLSVersion uint16 // as in crypto/tls; 0 = unknown, as with passthrough
-	TLSCipher  uint16 // as in crypto/tls; 0 = unknown
+	TLSVersion uint16 // as in crypto/tls; zero if unknown, as with passthrough
+	TLSCipher  uint16 // as in crypto/tls; zero if unknown
 
 	In  int64 // bytes from the client to the backend; not written for requests
 	Out int64 // bytes from the backend to the client; not written for requests
@@ -84,10 +83,10 @@ type Record struct {
 	DatagramsOut int64 // from the backend to the client
 	Moves        int   // how often it was moved to another backend
 
-	// The phases. NotReached if the connection or request did not complete the phase. A flow has Total only.
-	Route   time.Duration // from Start to the routing decision: PROXY header, peeked bytes, TLS handshake, head of the request
-	Queue   time.Duration // waiting for a backend slot; 0 = did not wait
-	Connect time.Duration // connecting to the backend, all attempts together; 0 = an open connection was reused
+	// Phase durations, or NotReached for a phase that was not completed. A flow has only Total.
+	Route   time.Duration // from Start to the routing decision: PROXY header, peeking, TLS handshake, request headers
+	Queue   time.Duration // waiting for a backend slot; zero without a wait
+	Connect time.Duration // all connection attempts together; zero if a connection was reused
 	Total   time.Duration // from Start to the end
 
 	Retries int // connection attempts after the first; for flows see Moves
@@ -101,15 +100,15 @@ type Record struct {
 	Scheme    string   // "http" or "https"; up to 32 bytes are written
 	User      string   // the authenticated user; up to 255 bytes are written
 	RequestID string   // the request's id; up to 128 bytes are written, in JSON only
-	TraceID   [16]byte // W3C trace id; in JSON only; zero = none
-	SpanID    [8]byte  // id of weir's own span in the trace; in JSON only; zero = none
+	TraceID   [16]byte // W3C trace ID; in JSON only; zero if none
+	SpanID    [8]byte  // ID of weir's own span; in JSON only; zero if none
 	Detail    string   // more about Reason, such as "bad-length"; up to 255 bytes are written
 
 	Headers []byte // from Buffer.AppendHeader
 
-	Status       int // sent to the client; 0 = none
-	OriginStatus int // from the backend; 0 = none
-	GRPC         int // gRPC status plus one; 0 = not a gRPC call, or no status was received
+	Status       int // sent to the client; zero if none
+	OriginStatus int // from the backend; zero if none
+	GRPC         int // gRPC status plus one; zero if the call is not gRPC or had no status
 
 	RequestSize  int64  // bytes of content from the client
 	ResponseSize int64  // bytes of content to the client
@@ -117,16 +116,12 @@ type Record struct {
 	OriginScheme string // protocol used with the backend: http or https
 	RequestCount int    // number of the request on its connection, starting at 1
 
-	FirstByte time.Duration // from Start to the backend's response head; NotReached if there was none
+	FirstByte time.Duration // from Start to the backend's response headers; NotReached if there were none
 	Origin    time.Duration // from sending the request to the end of the backend's response; NotReached if it did not end
 	Reused    bool          // an open connection to the backend was reused
 }
 
-// Termination returns two letters similar to HAProxy's termination state. The first tells who or what ended the connection:
-// C client, S backend, c client-side timeout, s server-side timeout, P rejected by weir (rule, limit, invalid syntax), D
-// backend went down, K stopped by the operator, I internal error, - normal end. The second tells the phase: R before the
-// routing decision, Q in the queue, C connecting, H waiting for the backend's response head (HTTP only), D transferring
-// data, - normal end. A flow with a backend is always in phase D, and an idle timeout is its normal end.
+// Termination returns two letters similar to HAProxy's termination state. The first is the cause: C client, S backend, c client timeout, s server timeout, P rejected by weir (rule, limit, invalid syntax), D backend down, K stopped by an operator, I internal error, - normal end. The second is the phase: R before routing, Q queued, C connecting, H waiting for HTTP response headers, D transferring data, - normal end. A flow with a backend is always in phase D, and an idle timeout is its normal end.
 func (r *Record) Termination() (who, phase byte) {
 	reason := r.Reason
 	if reason >= reasonEnd {

@@ -10,8 +10,7 @@ import (
 // maxRequestID is how many bytes of a request id are written.
 const maxRequestID = 128
 
-// appendJSONRequest appends the keys of an HTTP request. ServiceURL has no scheme (RFC 3986, section 4.2) unless
-// OriginScheme is known; Scheme is that of the client.
+// appendJSONRequest appends the keys of an HTTP request. ServiceURL has no scheme (RFC 3986, section 4.2) unless OriginScheme is known, because Scheme is the client's.
 func appendJSONRequest(dst []byte, r *Record) []byte {
 	if r.Backend.IsValid() {
 		dst = append(dst, `,"ServiceURL":"`...)
@@ -62,18 +61,12 @@ func appendJSONStatus(dst []byte, key string, status int) []byte {
 	return appendJSONInt(dst, key, int64(status))
 }
 
-// appendCommonRequest appends a request in Traefik's common format, which is the Common Log Format with additional fields,
-// followed by fields of weir:
+// appendCommonRequest appends a request as one line in Traefik's extended Common Log Format, followed by weir's fields:
 //
 //	client - user [start] "method target proto" status size "referrer" "agent" count "router" "url" Nms
 //	Tw/Tq/Tc/Tf/Tt state by reason detail retries
 //
-// as one line. Client is an address without a port, start has whole seconds in UTC, size is the bytes of content sent to
-// the client, count the number of the request on its connection, and url the backend's address. Nms is the total duration.
-// The five timers are milliseconds as well, or -1 for a phase that was not reached: routing decision, queue, connect, the
-// backend's response head (from the start of the request), total. "-" stands for an unknown value; a "-" sent by a client
-// is escaped or quoted. Spaces are escaped, except in referrer and agent, which are "-" unless Headers shows them: without
-// them, the line always splits at spaces into the same 22 fields.
+// Client has no port, start is whole seconds in UTC, size is the content bytes sent to the client, count is the request's number on its connection, url is the backend's address, and Nms is the total duration. The timers are milliseconds, or -1 if not reached: routing, queue, connect, response headers (from the start of the request), and total. "-" is an unknown value; a "-" from a client is escaped or quoted. Spaces are escaped except in referrer and agent, which are "-" unless Headers selects them. Without these two, the line always splits at spaces into the same 22 fields.
 func appendCommonRequest(dst []byte, r *Record) []byte {
 	if r.Client.IsValid() {
 		dst = appendHost(dst, r.Client.Addr())
@@ -137,8 +130,7 @@ func appendWord(dst []byte, s string) []byte {
 	return appendEscaped(dst, s)
 }
 
-// appendURL writes http://192.0.2.1:80, //192.0.2.1:80 if the scheme is unknown, or the address of a Unix socket. The
-// address must be valid.
+// appendURL writes http://192.0.2.1:80, //192.0.2.1:80 without a scheme, or a Unix address. r.Backend must be valid.
 func appendURL(dst []byte, r *Record) []byte {
 	if isUnix(r.Backend) {
 		return appendAddrPort(dst, r.Backend)
@@ -149,8 +141,7 @@ func appendURL(dst []byte, r *Record) []byte {
 	return appendAddrPort(append(dst, "//"...), r.Backend)
 }
 
-// splitHost splits name:port, 192.0.2.1:port or [2001:db8::1]:port. The host is returned without brackets. The port is
-// empty if there is none or if s has another form.
+// splitHost splits name:port, 192.0.2.1:port or [2001:db8::1]:port, and removes the brackets. The port is empty if there is none or if s has another form.
 func splitHost(s string) (host, port string) {
 	if strings.HasPrefix(s, "[") {
 		host, rest, closed := strings.Cut(s[1:], "]")

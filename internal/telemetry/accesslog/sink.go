@@ -25,8 +25,7 @@ func openSink(path string) (io.WriteCloser, error) {
 	return os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_APPEND|syscall.O_NONBLOCK, 0o640)
 }
 
-// duplicate opens a standard stream a second time. Closing the sink then leaves the stream open, and a broken pipe causes
-// an error: for descriptors 1 and 2 the runtime would raise SIGPIPE.
+// duplicate opens a standard stream a second time. Closing the sink then leaves the stream open, and a broken pipe is an error, whereas on descriptors 1 and 2 the runtime would raise SIGPIPE.
 func duplicate(f *os.File) (io.WriteCloser, error) {
 	syscall.ForkLock.RLock()
 	fd, err := syscall.Dup(int(f.Fd()))

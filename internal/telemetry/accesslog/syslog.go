@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// Syslog says where a syslog server is. The zero value is none.
+// Syslog is the address of a syslog server. The zero value means none.
 type Syslog struct {
 	Network  string // unixgram, udp or tcp
 	Address  string
@@ -27,12 +27,11 @@ const (
 	syslogTimeout     = 5 * time.Second
 )
 
-// syslogSink sends each line as a message. It connects when there is something to send, so that a missing server delays
-// neither start nor reload.
+// syslogSink sends each line as a message. It connects lazily, so that a missing server delays no start or reload.
 type syslogSink struct {
 	to      Syslog
 	host    string
-	conn    net.Conn // nil = not connected
+	conn    net.Conn // nil if not connected
 	message []byte
 }
 
@@ -56,7 +55,7 @@ func (s *syslogSink) Write(lines []byte) (int, error) {
 	return sent, nil
 }
 
-// send sends a line. A connection that the server has closed meanwhile, for example for a restart, is opened again at once.
+// send sends a line. If the server has closed the connection, for example to restart, it reconnects immediately.
 func (s *syslogSink) send(line []byte) error {
 	s.message = s.appendMessage(s.message[:0], bytes.TrimSuffix(line, []byte{'\n'}), time.Now())
 	if s.conn != nil {
@@ -93,8 +92,7 @@ func (s *syslogSink) disconnect() {
 	s.conn = nil
 }
 
-// closedByPeer reports whether the server has closed the connection. Without this check, the first message after that would be
-// lost: the kernel accepts it.
+// closedByPeer reports whether the server has closed the connection. The kernel would otherwise accept the next message and lose it.
 func closedByPeer(conn net.Conn) bool {
 	raw, err := conn.(syscall.Conn).SyscallConn()
 	if err != nil {
@@ -103,15 +101,14 @@ func closedByPeer(conn net.Conn) bool {
 	closed := false
 	err = raw.Read(func(fd uintptr) bool {
 		var b [64]byte
-		n, _, err := syscall.Recvfrom(int(fd), b[:], syscall.MSG_DONTWAIT) // servers send nothing; if one does, it is dropped
+		n, _, err := syscall.Recvfrom(int(fd), b[:], syscall.MSG_DONTWAIT) // discards any data
 		closed = n == 0 && err == nil || err != nil && !errors.Is(err, syscall.EAGAIN) && !errors.Is(err, syscall.EINTR)
 		return true
 	})
 	return err != nil || closed
 }
 
-// appendMessage appends a line as a message: for the local socket in the traditional format (RFC 3164), as syslog(3) sends it,
-// else by RFC 5424. Messages over TCP end with a newline.
+// appendMessage formats a line as syslog(3) does (RFC 3164) for the local socket, and otherwise as in RFC 5424. Messages over TCP end with a newline.
 func (s *syslogSink) appendMessage(dst, line []byte, now time.Time) []byte {
 	dst = append(dst, '<')
 	dst = strconv.AppendInt(dst, int64(s.to.Facility<<3|severityInfo), 10)
@@ -143,7 +140,7 @@ func (s *syslogSink) Close() error {
 	return s.conn.Close()
 }
 
-// Facility returns the number of a syslog facility by its name, -1 if there is none.
+// Facility returns the number of a named syslog facility, or -1.
 func Facility(name string) int {
 	if n, ok := strings.CutPrefix(name, "local"); ok && len(n) == 1 && n[0] >= '0' && n[0] <= '7' {
 		return 16 + int(n[0]-'0')

@@ -28,7 +28,7 @@ type Options struct {
 	Headers Headers
 }
 
-// settings are the Options that loops read.
+// settings holds the options that the loops read.
 type settings struct {
 	format      Format
 	filter      Filter
@@ -46,8 +46,7 @@ type Stats struct {
 // ErrClosed is returned by Configure and Reopen after Close.
 var ErrClosed = errors.New("access log: closed")
 
-// Writer writes the lines of all loops to one sink, on a goroutine of its own. Configure, Reopen and Close must not be
-// called at the same time. Stats is safe from any goroutine.
+// Writer writes the lines of all loops to one sink, on its own goroutine. Configure, Reopen and Close must not be called concurrently. Stats is safe for concurrent use.
 type Writer struct {
 	queue chan chunk          // from the loops
 	free  chan []byte         // written buffers for reuse by the loops
@@ -68,8 +67,7 @@ type Writer struct {
 	closed   bool                                 // used by the caller of Close only
 }
 
-// New returns a running Writer whose format is Off until Configure is called. onError may be nil. It is called when writing
-// starts to fail, not for each repeated failure. It runs on the writer's goroutine and must not block.
+// New returns a running Writer whose format is Off until Configure is called. onError, which may be nil, is called once when writes start to fail. It runs on the writer's goroutine and must not block.
 func New(onError func(error)) *Writer {
 	return newWriter(onError, openSink)
 }
@@ -138,7 +136,7 @@ func (w *Writer) Reopen() error {
 	return w.switchSink(w.current)
 }
 
-// switchSink replaces the sink by that of o.
+// switchSink opens the sink that o describes, and makes it the current one.
 func (w *Writer) switchSink(o Options) error {
 	if o.Syslog != (Syslog{}) {
 		w.replace(newSyslogSink(o.Syslog))
@@ -180,7 +178,6 @@ func (w *Writer) Close(ctx context.Context) error {
 	}
 }
 
-// run is the writer goroutine.
 func (w *Writer) run() {
 	defer close(w.done)
 	o := output{w: w}

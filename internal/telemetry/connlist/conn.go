@@ -25,7 +25,7 @@ var kindNames = map[Kind]string{Connection: "connection", Flow: "flow", Request:
 // String returns the name that the admin API uses.
 func (k Kind) String() string { return kindNames[k] }
 
-// ParseKind returns the kind with a name, 0 if there is none.
+// ParseKind returns the named kind, or zero.
 func ParseKind(name string) Kind {
 	for kind, text := range kindNames {
 		if text == name {
@@ -35,11 +35,11 @@ func ParseKind(name string) Kind {
 	return 0
 }
 
-// ID identifies an open connection, flow or request. It is not used again for another one.
+// ID identifies an open connection, flow or request. IDs are not reused.
 type ID struct {
 	Kind Kind
 	Loop int
-	Key  uint64 // unique among those of the loop
+	Key  uint64 // unique within the loop
 }
 
 // String returns the form that ParseID reads, such as t0-3q2k9x.
@@ -60,12 +60,12 @@ func ParseID(text string) (ID, error) {
 	return ID{}, fmt.Errorf("%q is not the id of a connection", text)
 }
 
-// Conn is an open connection, flow or request. Names that a client sent may be any bytes.
+// Conn is an open connection, flow or request. Strings from the client may contain any bytes.
 type Conn struct {
 	ID         ID
 	Protocol   string // tcp, udp or http
 	Client     netip.AddrPort
-	Backend    netip.AddrPort // invalid = none
+	Backend    netip.AddrPort // invalid if none
 	Entrypoint string
 	Service    string
 	ServerName string // SNI
@@ -85,7 +85,7 @@ type Filter struct {
 	Protocol   string // as in Conn
 	Backend    netip.AddrPort
 	Entrypoint string
-	Before     time.Time // that began before
+	Before     time.Time // selects only what started before this time
 }
 
 // Matches reports whether c is selected.

@@ -1,2 +1,2 @@
-// Package connlist describes open connections, flows and requests, selects them, and keeps the first ones of an order.
+// Package connlist describes open connections, flows and requests, filters them, and keeps the top N in a sort order.
 package connlist

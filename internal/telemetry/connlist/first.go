@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// First keeps the first connections that match a filter. One event loop uses it.
+// First keeps the top connections, in a sort order, that match a filter. It belongs to one event loop.
 type First struct {
 	filter   *Filter
 	order    Order
@@ -53,19 +53,17 @@ func Merge(all []*First) (first []Conn, matching int) {
 	return first[:min(len(first), all[0].limit)], matching
 }
 
-// firstHeap has the last connection of the list at the top.
+// firstHeap implements heap.Interface, with the connection that sorts last at the top.
 type firstHeap struct {
 	order Order
 	list  []Conn
 }
 
-// The methods of heap.Interface.
 func (h *firstHeap) Len() int           { return len(h.list) }
 func (h *firstHeap) Less(i, j int) bool { return h.order.Compare(h.list[i], h.list[j]) > 0 }
 func (h *firstHeap) Swap(i, j int)      { h.list[i], h.list[j] = h.list[j], h.list[i] }
 func (h *firstHeap) Push(c any)         { h.list = append(h.list, c.(Conn)) }
 
-// Pop removes the last element; heap.Pop moves the top there first.
 func (h *firstHeap) Pop() any {
 	last := len(h.list) - 1
 	c := h.list[last]

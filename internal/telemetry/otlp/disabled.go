@@ -15,7 +15,7 @@ const Included = false
 // Exporter sends nothing.
 type Exporter struct{}
 
-// Start is only here to compile: callers check Included first.
+// Start exists only so that callers compile. They check Included first.
 func Start(Options, *span.Queue, *slog.Logger) *Exporter { return new(Exporter) }
 
 // Retire does nothing.

@@ -65,7 +65,7 @@ func (f *envelope) encode(chunks []span.Chunk) []byte {
 	return body
 }
 
-// rejectedSpans returns how many spans the collector has rejected according to its response, 0 if that is malformed.
+// rejectedSpans returns the number of rejected spans in a collector's response, or zero if it is malformed.
 func rejectedSpans(response []byte) int {
 	partial := field(response, responsePartial, protowire.BytesType)
 	message, _ := protowire.ConsumeBytes(partial)
@@ -76,7 +76,7 @@ func rejectedSpans(response []byte) int {
 	return int(n)
 }
 
-// field finds the last field with the given number and type, and returns the message from its value on.
+// field returns the rest of the message from the value of the last field with the given number and type.
 func field(message []byte, number protowire.Number, kind protowire.Type) (value []byte) {
 	for v := range fields(message, number, kind) {
 		value = v

@@ -22,7 +22,7 @@ const (
 	sendTimeout = 10 * time.Second       // for one attempt
 	maxAttempts = 4                      // for one batch
 	firstDelay  = 500 * time.Millisecond // before the second attempt; doubles with each further one
-	maxDelay    = 30 * time.Second       // longest pause that a collector may request
+	maxDelay    = 30 * time.Second       // the longest delay that a collector may request
 	logInterval = time.Minute            // between warnings about lost spans
 )
 
@@ -40,7 +40,7 @@ type Exporter struct {
 
 	batchWait, firstDelay time.Duration
 
-	// Everything below is used by the goroutine only.
+	// Owned by the goroutine of run.
 	failing bool      // the last batch was lost
 	lost    int       // spans lost since the last warning
 	logged  time.Time // time of the last warning
@@ -51,16 +51,16 @@ type sender interface {
 	send(ctx context.Context, body []byte) (rejected int, err error)
 }
 
-// sendError is the reason why an attempt has failed.
+// sendError is why an attempt failed.
 type sendError struct {
 	error
 	final bool          // do not retry
-	delay time.Duration // requested by the collector; 0 = none
+	delay time.Duration // requested by the collector; zero if none
 }
 
 func (r sendError) Unwrap() error { return r.error }
 
-// Start starts to export the spans of a queue.
+// Start starts exporting the spans of a queue.
 func Start(o Options, q *span.Queue, log *slog.Logger) *Exporter {
 	e := &Exporter{
 		queue: q, log: log.With("collector", o.URL), envelope: newEnvelope(o), quit: make(chan struct{}), done: make(chan struct{}),
@@ -125,13 +125,13 @@ func (e *Exporter) drainQueue() {
 	}
 }
 
-// batch is a request that can be sent.
+// batch is an encoded request.
 type batch struct {
 	body  []byte
 	spans int
 }
 
-// collect combines the first chunk and those that follow within batchWait to a batch.
+// collect combines the first chunk and any that arrive within batchWait into a batch.
 func (e *Exporter) collect(first span.Chunk) batch {
 	chunks := []span.Chunk{first}
 	timer := time.NewTimer(e.batchWait)
@@ -154,7 +154,7 @@ func (e *Exporter) collect(first span.Chunk) batch {
 	return b
 }
 
-// deliver sends a batch and retries if that can help. Once the exporter is to end, it makes one more attempt.
+// deliver sends a batch, and retries if that can help. Once the exporter is stopping, it makes one more attempt.
 func (e *Exporter) deliver(b batch) {
 	delay, last := e.firstDelay, false
 	for attempt := 1; ; attempt++ {
@@ -178,7 +178,7 @@ func (e *Exporter) deliver(b batch) {
 	}
 }
 
-// wait waits before the next attempt. It returns false if the exporter is to end.
+// wait waits before the next attempt. It returns false if the exporter is stopping.
 func (e *Exporter) wait(delay time.Duration) bool {
 	timer := time.NewTimer(delay)
 	defer timer.Stop()

@@ -51,14 +51,12 @@ func (s *grpcSender) send(ctx context.Context, body []byte) (rejected int, err e
 	return rejectedSpans(text[grpcPrefix:]), nil
 }
 
-// retryable holds the codes after which OTLP allows a retry: cancelled, deadline exceeded, aborted, out of range,
-// unavailable, data loss. After resourceExhausted it allows one only if the collector sends a delay.
+// retryable holds the codes after which OTLP allows a retry: cancelled, deadline exceeded, aborted, out of range, unavailable and data loss. resourceExhausted is retryable only if the collector sends a delay.
 var retryable = []int{1, 4, 10, 11, 14, 15}
 
 const resourceExhausted = 8
 
-// callError returns the error of a gRPC call, or nil. A call that fails at once has its status in the header, not the
-// trailer.
+// callError returns the error of a gRPC call, or nil. A call that fails immediately has its status in the headers.
 func callError(resp *http.Response) error {
 	text := resp.Trailer.Get("Grpc-Status")
 	if text == "" {

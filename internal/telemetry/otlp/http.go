@@ -37,7 +37,7 @@ func newClient(o Options, protocols *http.Protocols) *http.Client {
 	}
 }
 
-// requestHeaders returns the headers of each request. Configured ones can replace User-Agent, but not Content-Type.
+// requestHeaders returns the headers for each request. Configured headers can replace User-Agent, but not Content-Type.
 func requestHeaders(o Options, contentType string) map[string]string {
 	all := map[string]string{"User-Agent": "weir/" + o.Version}
 	for name, value := range o.Headers {

@@ -20,8 +20,7 @@ const (
 	durationSeconds, durationNanos = 1, 2
 )
 
-// retryAfter returns the delay of a Retry-After header, in seconds or as a date (RFC 9110, section 10.2.3); 0 if it is
-// invalid.
+// retryAfter parses a Retry-After header, in seconds or as a date (RFC 9110, section 10.2.3). It returns 0 if invalid.
 func retryAfter(value string, now time.Time) time.Duration {
 	if seconds, err := strconv.ParseUint(value, 10, 31); err == nil {
 		return time.Duration(seconds) * time.Second
@@ -53,7 +52,7 @@ func retryInfo(details string) (pause time.Duration, ok bool) {
 	return 0, false
 }
 
-// number returns a non-negative integer field; 0 if there is none.
+// number returns a non-negative integer field, or zero.
 func number(message []byte, n protowire.Number) uint64 {
 	v, size := protowire.ConsumeVarint(field(message, n, protowire.VarintType))
 	if size < 0 || int64(v) < 0 {

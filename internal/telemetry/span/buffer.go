@@ -14,7 +14,7 @@ const (
 	maxItems      = 8 << 10  // bytes for the items of one list; further ones are omitted
 )
 
-// Chunk is a number of whole spans.
+// Chunk holds whole spans.
 type Chunk struct {
 	Spans []byte // encoded as the spans fields of a ScopeSpans message
 	Count int
@@ -26,7 +26,7 @@ type Buffer struct {
 	current     Chunk
 	attributes  []byte // attributes for the next span
 	items       []byte // items for the next list
-	value, item []byte // reused memory
+	value, item []byte // scratch buffers
 }
 
 // Text adds an attribute to the next span given to Add. key must be a constant or come from the configuration. value may
@@ -73,8 +73,7 @@ func (b *Buffer) addAttribute(key string) {
 	}
 }
 
-// Add adds a span with the attributes given since the last one. If the buffer and the queue are full, the span is dropped
-// and counted.
+// Add adds a span with the attributes given since the last span. If the buffer and the queue are full, it drops and counts the span.
 func (b *Buffer) Add(s *Span) {
 	defer func() { b.attributes = b.attributes[:0] }()
 	if len(b.current.Spans) >= chunkSize && !b.enqueue() {
@@ -92,8 +91,7 @@ func (b *Buffer) Add(s *Span) {
 	}
 }
 
-// Flush queues the collected spans for the exporter, and reports whether the buffer is empty. A loop calls it about every
-// 100 ms while there are spans, and when it stops. If the queue is full, the spans stay in the buffer until the next call.
+// Flush queues the collected spans for the exporter, and reports whether the buffer is empty. A loop calls it about every 100 ms while there are spans, and when it stops. If the queue is full, the spans stay buffered.
 func (b *Buffer) Flush() (done bool) { return b.current.Count == 0 || b.enqueue() }
 
 func (b *Buffer) enqueue() bool {

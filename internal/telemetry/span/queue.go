@@ -2,7 +2,7 @@ package span
 
 import "sync/atomic"
 
-// Queue passes spans from the loops to an exporter, and counts them. It stays when the exporter is replaced.
+// Queue passes spans from the loops to an exporter, and counts them. It outlives a replaced exporter.
 type Queue struct {
 	full chan Chunk  // chunks from the loops
 	free chan []byte // memory for reuse by the loops
@@ -27,8 +27,7 @@ func NewQueue() *Queue {
 // NewBuffer returns a buffer for one loop.
 func (q *Queue) NewBuffer() *Buffer { return &Buffer{queue: q} }
 
-// Next returns the channel of chunks. The receiver passes each chunk to Recycle, and counts its spans with Export, Fail or
-// Drop.
+// Next returns the chunks. The receiver must Recycle each chunk, and count its spans with Export, Fail or Drop.
 func (q *Queue) Next() <-chan Chunk { return q.full }
 
 // Recycle makes the memory of a chunk available again.
@@ -39,7 +38,7 @@ func (q *Queue) Recycle(c Chunk) {
 	}
 }
 
-// spare returns an empty buffer, if possible a recycled one.
+// spare returns an empty buffer, recycled if possible.
 func (q *Queue) spare() []byte {
 	select {
 	case b := <-q.free:
@@ -49,7 +48,7 @@ func (q *Queue) spare() []byte {
 	}
 }
 
-// Export counts spans that a collector has accepted. Safe from any goroutine, as are Fail and Drop.
+// Export counts spans that a collector has accepted. Like Fail and Drop, it is safe for concurrent use.
 func (q *Queue) Export(n int) { q.exported.Add(uint64(n)) }
 
 // Fail counts spans that a collector has rejected or not received.

@@ -9,7 +9,7 @@ import (
 	"github.com/weirlb/weir/internal/telemetry/trace"
 )
 
-// Kind tells whether a span is about a received or a sent request.
+// Kind says whether a span describes a received or a sent request.
 type Kind uint8
 
 // The kinds, with their numbers in OTLP.
@@ -21,11 +21,11 @@ const (
 // Span is a span without its attributes.
 type Span struct {
 	trace.Context              // trace id and id of the span
-	Parent        trace.SpanID // parent span; zero = none
+	Parent        trace.SpanID // zero for a root span
 	Remote        bool         // the parent belongs to another program
 	State         string       // tracestate; up to 512 bytes are written
 	Kind          Kind
-	Name          string // one of few names: it must not contain text from clients
+	Name          string // must have low cardinality, and contain no text from clients
 	Start, End    time.Time
 	Failed        bool
 }

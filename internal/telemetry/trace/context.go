@@ -5,10 +5,10 @@ import (
 	"math/rand/v2"
 )
 
-// ID is a trace id; zero = none.
+// ID is a trace ID. Zero means none.
 type ID [16]byte
 
-// SpanID is the id of a span; zero = none.
+// SpanID identifies a span. Zero means none.
 type SpanID [8]byte
 
 // Flags are the trace flags of a traceparent.
@@ -55,7 +55,7 @@ func ParseParent(b []byte) (c Context, ok bool) {
 	return c, true
 }
 
-// unhex fills dst with decoded hexadecimal digits, of which there are enough.
+// unhex decodes hexadecimal digits into dst. The caller must pass enough digits.
 func unhex(dst, digits []byte) bool {
 	for i := range dst {
 		high, low := nibble(digits[2*i]), nibble(digits[2*i+1])

@@ -35,7 +35,7 @@ func CleanState(joined []byte) (state []byte, ok bool) {
 	return shorten(state), true
 }
 
-// isKey reports whether b is a valid key of a member. It follows Level 2, which has no separate rule for multi-tenant keys.
+// isKey reports whether b is a valid member key. It follows Level 2, which has no separate rule for multi-tenant keys.
 func isKey(b []byte) bool {
 	if len(b) == 0 || len(b) > maxKey || !isLowerOrDigit(b[0]) {
 		return false
