@@ -10,6 +10,8 @@ import (
 	"net/http"
 	"slices"
 	"time"
+
+	"github.com/weirlb/weir/internal/httpclient"
 )
 
 // maxResponse limits how much of a response is read, in bytes. It is normally empty or a short message.
@@ -28,13 +30,9 @@ func newHTTPSender(o Options) *httpSender {
 
 // newClient returns a client that does not follow redirects, because the request's headers may contain credentials.
 func newClient(o Options, protocols *http.Protocols) *http.Client {
-	return &http.Client{
-		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
-		Transport: &http.Transport{
-			TLSClientConfig: o.TLS, Protocols: protocols, ForceAttemptHTTP2: protocols == nil, DisableCompression: true,
-			IdleConnTimeout: time.Minute, MaxResponseHeaderBytes: maxResponse, TLSHandshakeTimeout: sendTimeout,
-		},
-	}
+	return httpclient.New(&http.Transport{
+		TLSClientConfig: o.TLS, Protocols: protocols, ForceAttemptHTTP2: protocols == nil, DisableCompression: true,
+	})
 }
 
 // requestHeaders returns the headers for each request. Configured headers can replace User-Agent, but not Content-Type.
