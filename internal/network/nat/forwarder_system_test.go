@@ -290,3 +290,84 @@ func TestEndOver(t *testing.T) {
 	f.EndOver(service.Name, serverA, time.Time{})
 	at(100*time.Minute, 2)
 }
+
+// TestEvents checks the books with connections that the kernel forwards.
+func TestEvents(t *testing.T) {
+	t.Parallel()
+	s := newScene(t)
+	f, service := s.forwarder("weir_test"), serviceTo("tcp", serverA)
+	account := &recordingCounters{}
+	f.Count(map[Server]Account{{"tcp", serverA}: account}, func() bool { return false })
+	f.Set([]Service{service})
+	s.step(f)
+	s.host.Do(f.startReader)
+	defer f.stopReader()
+	s.connect(f, service, s.host.Addr, serverA)
+	f.End("tcp", serverA)
+	s.step(f)
+	weirtest.Eventually(t, time.Minute, func() bool { return !f.flows.hasFlows() && len(recorded(f, account)) >= 3 }, "the flow is in the books")
+	if got := recorded(f, account); len(got) != 3 || got[0] != "begin false" || got[1] != "end 6" {
+		t.Errorf("%q", got)
+	}
+}
+
+func recorded(f *Forwarder, n *recordingCounters) []string {
+	f.flows.mu.Lock()
+	defer f.flows.mu.Unlock()
+	return slices.Clone(n.lines)
+}
+
+// TestFormerAddresses checks that datagrams for an address that an entrypoint no longer has do not reach its servers.
+func TestFormerAddresses(t *testing.T) {
+	t.Parallel()
+	s := newScene(t)
+	service := serviceTo("udp", serverA)
+	open := func(f *Forwarder, want int, addrs ...netip.AddrPort) {
+		t.Helper()
+		service.Addrs = addrs
+		f.Set([]Service{service})
+		s.step(f)
+		if n := s.open(f, service, serverA); n != want {
+			t.Errorf("%d flows are left with %v, want %d", n, addrs, want)
+		}
+	}
+	f := s.forwarder("weir_test")
+	open(f, 0, addr("10.99.0.1:80"), addr("10.99.0.1:81"))
+	s.connect(f, service, s.host.Addr, serverA) // to port 80
+	open(f, 1, addr("0.0.0.0:80"))
+	open(f, 0, addr("10.99.0.1:81"))
+	s.connect(f, service, s.host.Addr, serverA)
+	open(s.forwarder("weir_test"), 0, addr("10.99.0.1:82")) // the next process
+}
+
+// TestUnresponsiveServers checks that clients whose connections a server has not accepted when it is taken out get another one a little later.
+func TestUnresponsiveServers(t *testing.T) {
+	t.Parallel()
+	s := newScene(t)
+	f, both := s.forwarder("weir_test"), serviceTo("tcp", serverA, serverB)
+	down := serviceTo("tcp", serverB)
+	down.Kept, down.Down = []netip.AddrPort{serverA}, []netip.AddrPort{serverA}
+	for _, tt := range []struct {
+		service Service
+		left    [2]int // connections to the first server, at once and later
+	}{
+		{down, [2]int{2, 1}},
+		{both, [2]int{2, 2}}, // it is up again
+		{serviceTo("tcp", serverB), [2]int{3, 1}},
+	} {
+		now := time.Now()
+		s.unanswered = true
+		s.connect(f, both, s.host.Addr, serverA)
+		if s.last == 1 {
+			s.unanswered = false
+			s.connect(f, both, s.host.Addr, serverA)
+		}
+		f.Set([]Service{tt.service})
+		for i, after := range []time.Duration{0, 2 * time.Second} {
+			s.host.Do(func() { f.step(now.Add(after)) })
+			if n := s.open(f, both, serverA); n != tt.left[i] {
+				t.Errorf("%d connections are left after %v of %+v, want %d", n, after, tt.service, tt.left[i])
+			}
+		}
+	}
+}

@@ -1,10 +1,13 @@
 package nat
 
 import (
+	"cmp"
 	"encoding/binary"
 	"net/netip"
 	"slices"
+	"time"
 
+	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
 )
 
@@ -73,4 +76,173 @@ func internetChecksum(b []byte) uint16 {
 		sum += uint32(binary.BigEndian.Uint16(b))
 	}
 	return ^uint16(sum % 0xffff)
+}
+
+// blockage describes what a firewall drops. The zero value means nothing.
+type blockage struct {
+	server   netip.AddrPort // an affected server
+	newFlows bool           // false if only flows that fail over from another node are dropped
+}
+
+type probeResult struct {
+	blockage
+	tested bool       // the host has routes for some probes
+	client netip.Addr // a client that the firewall accepted; invalid if none
+}
+
+// probeService probes the paths from clients to servers. A server counts as blocked only if the firewall drops the probes of all clients, because rules against individual clients are intentional.
+func (p *prober) probeService(s Service, clients []netip.Addr, servers []netip.AddrPort, timeout time.Duration) (e probeResult, err error) {
+	var opening, continuing [][]probe
+	for _, server := range servers {
+		var open, byClient, byServer []probe
+		for _, client := range clients {
+			first, ok := p.firstPacket(s, client, server)
+			if !ok {
+				continue
+			}
+			open = append(open, first)
+			if first.flags = tcpACK; first.protocol == unix.IPPROTO_TCP {
+				byClient = append(byClient, first)
+			}
+			if back, ok := p.route(server.Addr(), nil); ok && p.forwards(back.LinkIndex, server.Addr(), client) {
+				byServer = append(byServer, probe{link: back.LinkIndex, protocol: first.protocol, flags: tcpACK, from: first.server, to: first.from})
+			}
+		}
+		opening, continuing = append(opening, open), append(continuing, byClient, byServer)
+	}
+	isEmpty := func(group []probe) bool { return len(group) == 0 }
+	opening, continuing = slices.DeleteFunc(opening, isEmpty), slices.DeleteFunc(continuing, isEmpty)
+	if e.tested = len(opening) > 0; !e.tested {
+		return e, nil
+	}
+	outcomes, err := p.sendGroups(opening, timeout)
+	for i, o := range outcomes {
+		if o.dropped() {
+			e.blockage = blockage{opening[i][0].server, true}
+		} else if o.passed != nil {
+			e.client = o.passed.from.Addr()
+		}
+	}
+	if err != nil || e.newFlows || !s.canFailOver() || len(continuing) == 0 {
+		return e, err
+	}
+	outcomes, err = p.sendGroups(continuing, timeout)
+	if i := slices.IndexFunc(outcomes, outcome.dropped); i >= 0 {
+		e.server = cmp.Or(continuing[i][0].server, continuing[i][0].from)
+	}
+	return e, err
+}
+
+// firstPacket returns the probe for a new flow, or false if routing would drop it regardless of the firewall.
+func (p *prober) firstPacket(s Service, client netip.Addr, server netip.AddrPort) (probe, bool) {
+	at, listens := s.addressFor(familyOf(client))
+	back, routed := p.route(client, nil)
+	if !listens || !routed || !p.forwards(back.LinkIndex, client, server.Addr()) {
+		return probe{}, false
+	}
+	if !at.Addr().IsValid() || at.Addr().IsUnspecified() {
+		own, ok := netip.AddrFromSlice(back.Src)
+		if !ok {
+			return probe{}, false
+		}
+		at = netip.AddrPortFrom(own.Unmap(), at.Port())
+	}
+	return probe{
+		link: back.LinkIndex, protocol: protocolOf(s.Network), flags: tcpSYN,
+		from: netip.AddrPortFrom(client, probePort), to: at, server: s.destination(Target{Addr: server}, at),
+	}, true
+}
+
+// addressFor returns the first address of the service that clients of a family can use.
+func (s Service) addressFor(f family) (netip.AddrPort, bool) {
+	for _, a := range s.Addrs {
+		if !a.Addr().IsValid() || f.has(a.Addr()) {
+			return a, true
+		}
+	}
+	return netip.AddrPort{}, false
+}
+
+// route returns the route to another host.
+func (p *prober) route(to netip.Addr, o *netlink.RouteGetOptions) (netlink.Route, bool) {
+	routes, err := p.routes.RouteGetWithOptions(to.AsSlice(), o)
+	if err != nil || len(routes) == 0 {
+		return netlink.Route{}, false
+	}
+	return routes[0], routes[0].Type == unix.RTN_UNICAST
+}
+
+// forwards reports whether routing, including the reverse path filter, forwards a packet from an ingress interface.
+func (p *prober) forwards(link int, from, to netip.Addr) bool {
+	_, ok := p.route(to, &netlink.RouteGetOptions{IifIndex: link, SrcAddr: from.AsSlice()})
+	return ok
+}
+
+type subnet struct {
+	prefix netip.Prefix // with the host's address
+	link   int
+}
+
+// subnets returns the subnets of this host that have room for other hosts.
+func (p *prober) subnets() (all []subnet) {
+	addrs, _ := p.routes.AddrList(nil, netlink.FAMILY_ALL) // an incomplete list is better than none
+	for _, a := range addrs {
+		ip, ok := netip.AddrFromSlice(a.IP)
+		ip = ip.Unmap()
+		if bits, size := a.Mask.Size(); ok && ip.IsGlobalUnicast() && size-bits >= 2 && a.LinkIndex != loopbackIndex {
+			all = append(all, subnet{netip.PrefixFrom(ip, bits), a.LinkIndex})
+		}
+	}
+	return all
+}
+
+// maxLikelyClients limits the probes on a host with many networks.
+const maxLikelyClients = 4
+
+// likelyClients returns plausible client addresses for a service. It tries, in order: the subnet of the service's address, the direction of the default route, subnets without its servers, and any subnet.
+func (p *prober) likelyClients(s Service, f family, subnets []subnet, servers []netip.AddrPort) []netip.Addr {
+	neighbors := func(of func(subnet) bool) (all []netip.Addr) {
+		for _, n := range subnets {
+			if !f.has(n.prefix.Addr()) || !of(n) || len(all) == maxLikelyClients {
+				continue
+			}
+			b := n.prefix.Masked().Addr().AsSlice()
+			b[len(b)-1] |= byte(1<<min(8, len(b)*8-n.prefix.Bits()) - 2)
+			addr, _ := netip.AddrFromSlice(b)
+			if addr == n.prefix.Addr() {
+				addr = addr.Prev()
+			}
+			all = append(all, addr)
+		}
+		return all
+	}
+	at, _ := s.addressFor(f)
+	if all := neighbors(func(n subnet) bool { return n.prefix.Contains(at.Addr()) }); len(all) > 0 {
+		return all
+	}
+	if r, ok := p.route(f.remoteAddr(), nil); ok {
+		return append(neighbors(func(n subnet) bool { return n.link == r.LinkIndex }), f.remoteAddr())
+	}
+	if all := neighbors(func(n subnet) bool { return !n.prefix.Contains(servers[0].Addr()) }); len(all) > 0 {
+		return all
+	}
+	return neighbors(func(subnet) bool { return true })
+}
+
+// probedServers returns a service's targets of one family, or its inactive servers if it has no targets. It returns nil if the kernel could not forward to them.
+func (s Service) probedServers(f family) (all []netip.AddrPort) {
+	if _, listens := s.addressFor(f); s.Direct || !listens {
+		return nil
+	}
+	for _, t := range s.Targets {
+		all = append(all, t.Addr)
+	}
+	if len(all) == 0 {
+		all = slices.Clone(s.Kept)
+	}
+	all = slices.DeleteFunc(all, func(a netip.AddrPort) bool { return !f.has(a.Addr()) })
+	if len(Missing(all)) > 0 {
+		return nil
+	}
+	return all
 }

@@ -1,10 +1,12 @@
 package nat
 
 import (
+	"errors"
 	"net/netip"
 	"slices"
 	"time"
 
+	"github.com/ti-mo/conntrack"
 	"golang.org/x/sys/unix"
 )
 
@@ -112,4 +114,64 @@ func (f *Forwarder) sendResets(limit time.Duration) (wait time.Duration) {
 	}
 	f.resets, f.sent = nil, nil
 	return checkInterval
+}
+
+// Close ends flows, and returns how many of them were still open.
+func (f *Forwarder) Close(flows []Flow) (closed int, err error) {
+	conn, err := conntrack.Dial(nil)
+	if err != nil {
+		return 0, err
+	}
+	defer conn.Close()
+	var errs []error
+	var resets []reset
+	for _, fl := range flows {
+		protocol := byte(unix.IPPROTO_TCP)
+		if fl.UDP {
+			protocol = unix.IPPROTO_UDP
+		}
+		f.flows.expectDeletion(fl.number, time.Now())
+		err := conn.Delete(conntrackFlow(protocol, fl.Client, fl.Local))
+		if err == nil && fl.keepClient && !fl.UDP {
+			err = reject(conn, fl.Client, fl.Local)
+		}
+		switch {
+		case err == nil:
+			closed++
+			for _, r := range fl.resets {
+				r.deleteEntry = r.deleteEntry && !fl.keepClient // the entry belongs to reject
+				resets = append(resets, r)
+			}
+		case !errors.Is(err, unix.ENOENT):
+			errs = append(errs, err)
+		}
+	}
+	f.mu.Lock()
+	f.newResets = append(f.newResets, resets...)
+	f.mu.Unlock()
+	f.signal()
+	return closed, errors.Join(errs...)
+}
+
+// rejectTimeout is how long the client of a closed connection may be idle and still get a reset.
+const rejectTimeout = time.Hour
+
+// reject makes this host receive the client's next segment of a deleted connection, and so reply with a reset. Otherwise the rules for KeepClient, which pick up connections midstream, would send the client to the same server.
+func reject(conn *conntrack.Conn, client, local netip.AddrPort) (err error) {
+	f := conntrackFlow(unix.IPPROTO_TCP, client, local)
+	f.Status, f.Timeout = conntrack.StatusConfirmed|conntrack.StatusAssured, uint32(rejectTimeout/time.Second)
+	f.ProtoInfo.TCP = &conntrack.ProtoInfoTCP{State: established}
+	for range 10 {
+		if err = conn.Create(f); !errors.Is(err, unix.EEXIST) {
+			return err
+		}
+		if err := conn.Delete(f); err != nil && !errors.Is(err, unix.ENOENT) { // the client's packet came first
+			return err
+		}
+	}
+	return err
+}
+
+func conntrackFlow(protocol byte, from, to netip.AddrPort) conntrack.Flow {
+	return conntrack.NewFlow(protocol, 0, from.Addr(), to.Addr(), from.Port(), to.Port(), 1, 0)
 }

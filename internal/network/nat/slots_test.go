@@ -118,3 +118,5 @@ func TestWarnPortExhaustion(t *testing.T) {
 		t.Errorf("want two lines: %s", log.String())
 	}
 }
+
+func addr(text string) netip.AddrPort { return netip.MustParseAddrPort(text) }

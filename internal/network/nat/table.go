@@ -25,9 +25,6 @@ const (
 // hashSeed is fixed, so that all hosts compute the same hash.
 const hashSeed = 0x77656972
 
-// reg0 is the first 32-bit register, NFT_REG32_00. The others follow consecutively.
-const reg0 = 8
-
 // maxElements is how many set elements fit into one message.
 const maxElements = 256
 
@@ -332,15 +329,6 @@ func (b *batch) balance(chain *nftables.Chain, s Service, f family) error {
 	return nil
 }
 
-// markOf returns the mark of new flows from a service to a server.
-func (b *batch) markOf(s Service, t Target) uint32 {
-	mark := b.marks.of(server{encode(s.Name), t.Addr})
-	if s.KeepClient {
-		mark |= keepClientFlag
-	}
-	return mark
-}
-
 // serverMap returns a map from marks to servers.
 func (b *batch) serverMap(f family, name string) *nftables.Set {
 	return &nftables.Set{
@@ -352,33 +340,6 @@ func (b *batch) serverMap(f family, name string) *nftables.Set {
 func serverElement(mark []byte, a netip.AddrPort) nftables.SetElement {
 	return nftables.SetElement{Key: mark, Val: append(a.Addr().AsSlice(), portBytes(a)...)}
 }
-
-// saveInactiveMarks stores the marks of servers that are not targets but may have open flows, for the next process.
-func (b *batch) saveInactiveMarks(services []Service) error {
-	targets := make(map[server]bool)
-	for _, s := range services {
-		for _, t := range s.Targets {
-			targets[server{encode(s.Name), t.Addr}] = true
-		}
-	}
-	for _, f := range families {
-		inactive := make(map[string][]nftables.SetElement) // by service
-		for s, n := range b.marks.numbers {
-			if f.has(s.addr.Addr()) && !targets[s] {
-				inactive[s.service] = append(inactive[s.service], serverElement(native32(markOwner|n), s.addr))
-			}
-		}
-		for service, elements := range inactive {
-			if err := b.addSet(b.serverMap(f, f.inactivePrefix()+service), elements); err != nil {
-				return err
-			}
-		}
-	}
-	return nil
-}
-
-// portBytes returns a port as a register holds it.
-func portBytes(a netip.AddrPort) []byte { return []byte{byte(a.Port() >> 8), byte(a.Port()), 0, 0} }
 
 // loadSlot loads a slot number into reg0.
 func loadSlot(h Hash, f family, slots uint32) []expr.Any {
@@ -399,51 +360,6 @@ func loadHashedSlot(h Hash, f family, slots uint32, base expr.PayloadBase, addr,
 	return append(load, &expr.Hash{
 		SourceRegister: reg0, DestRegister: reg0, Length: length, Modulus: slots, Seed: hashSeed, Type: expr.HashTypeJenkins,
 	})
-}
-
-// TCP flags.
-const (
-	tcpFIN = 1
-	tcpSYN = 2
-	tcpRST = 4
-	tcpACK = 16
-)
-
-// isSYN matches the first packet of a TCP connection.
-func isSYN() []expr.Any { return hasFlags(tcpFIN|tcpSYN|tcpRST|tcpACK, tcpSYN) }
-
-// hasFlags matches TCP segments whose masked flags equal want.
-func hasFlags(of, want byte) []expr.Any {
-	return []expr.Any{
-		loadL4(reg0, 13, 1),
-		&expr.Bitwise{SourceRegister: reg0, DestRegister: reg0, Len: 1, Mask: []byte{of}, Xor: []byte{0}},
-		&expr.Cmp{Op: expr.CmpOpEq, Register: reg0, Data: []byte{want}},
-	}
-}
-
-// hasMark matches flows whose mark has the given owner and keepClientFlag.
-func hasMark(want uint32) []expr.Any {
-	return masked(loadCT(expr.CtKeyMARK), ownerMask|keepClientFlag, expr.CmpOpEq, want)
-}
-
-// masqueradeHairpin masquerades flows from a server to itself, because a host drops packets from its own address.
-func (b *batch) masqueradeHairpin(postrouting *nftables.Chain, services []Service) error {
-	for _, f := range families {
-		var elements []nftables.SetElement
-		for addr := range serverAddrs(f, services, func(s Service) bool { return s.KeepClient }) {
-			elements = append(elements, nftables.SetElement{Key: slices.Concat(addr.AsSlice(), addr.AsSlice())})
-		}
-		if len(elements) == 0 {
-			continue
-		}
-		set := &nftables.Set{Table: b.table, Name: "themselves_" + f.name, Concatenation: true, KeyType: concatType(f.addr, f.addr)}
-		if err := b.addSet(set, elements); err != nil {
-			return err
-		}
-		b.rule(postrouting, f.match(), hasMark(markOwner|keepClientFlag),
-			[]expr.Any{loadL3(reg0, f.source, 2*f.addrBytes), inSet(set), &expr.Masq{FullyRandom: true}})
-	}
-	return nil
 }
 
 // serverAddrs returns the target addresses of the selected services.
@@ -480,42 +396,6 @@ func tableExists(name string) (bool, error) {
 	return slices.ContainsFunc(tables, func(t *nftables.Table) bool { return t.Name == name }), err
 }
 
-// readMarks restores the marks from a previous process's table.
-func readMarks(name string, m *marks) error {
-	conn, err := dialNftables()
-	if err != nil {
-		return err
-	}
-	sets, err := conn.GetSets(tableOf(name))
-	if err != nil {
-		return err
-	}
-	for _, set := range sets {
-		for _, f := range families {
-			service, ok := strings.CutPrefix(set.Name, f.serversPrefix())
-			if !ok {
-				service, ok = strings.CutPrefix(set.Name, f.inactivePrefix())
-			}
-			if !ok {
-				continue
-			}
-			elements, err := conn.GetSetElements(set)
-			if err != nil {
-				return err
-			}
-			for _, e := range elements {
-				if len(e.Key) != 4 || len(e.Val) != int(f.addrBytes)+4 {
-					continue // written by another version
-				}
-				addr, _ := netip.AddrFromSlice(e.Val[:f.addrBytes])
-				port := uint16(e.Val[f.addrBytes])<<8 | uint16(e.Val[f.addrBytes+1])
-				m.restore(server{service, netip.AddrPortFrom(addr, port)}, binaryutil.NativeEndian.Uint32(e.Key))
-			}
-		}
-	}
-	return nil
-}
-
 // The name of a map from marks to servers is one of these prefixes, followed by the encoded service name.
 func (f family) serversPrefix() string  { return "servers_" + f.name + "_" }
 func (f family) inactivePrefix() string { return "former_" + f.name + "_" }
@@ -539,4 +419,39 @@ func encode(name string) string {
 	h := fnv.New128a()
 	_, _ = h.Write([]byte(name)) // never fails
 	return fmt.Sprintf("%s_%x", b.String()[:maxLen/2], h.Sum(nil))
+}
+
+func (b *batch) filterChain(name string, at *nftables.ChainHook) *nftables.Chain {
+	return b.filterChainAt(name, at, 0)
+}
+
+func (b *batch) filterChainAt(name string, at *nftables.ChainHook, priority nftables.ChainPriority) *nftables.Chain {
+	policy := nftables.ChainPolicyAccept
+	return b.conn.AddChain(&nftables.Chain{
+		Name: name, Table: b.table, Type: nftables.ChainTypeFilter, Hooknum: at, Priority: &priority, Policy: &policy,
+	})
+}
+
+// watchTables calls changed whenever an nftables table is created or deleted, until stop is called. Restarting the nftables service, for example, deletes all tables, and connections survive only if the rules are restored promptly.
+func watchTables(changed func()) (stop func()) {
+	conn, err := dialNftables()
+	if err != nil {
+		return func() {}
+	}
+	m := nftables.NewMonitor(nftables.WithMonitorAction(nftables.MonitorActionAny), nftables.WithMonitorObject(nftables.MonitorObjectTables))
+	events, err := conn.AddMonitor(m)
+	if err != nil {
+		return func() {}
+	}
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		for range events {
+			changed()
+		}
+	}()
+	return func() {
+		_ = m.Close() // the channel is closed in any case
+		<-done
+	}
 }

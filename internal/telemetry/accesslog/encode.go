@@ -358,3 +358,85 @@ func appendUnicode(dst []byte, r rune) []byte {
 func appendUnit(dst []byte, u uint16) []byte {
 	return append(dst, '\\', 'u', hexDigits[u>>12], hexDigits[u>>8&15], hexDigits[u>>4&15], hexDigits[u&15])
 }
+
+// appendJSONFlow appends the keys of a UDP flow between the backend and the reason.
+func appendJSONFlow(dst []byte, r *Record) []byte {
+	dst = appendJSONInt(dst, `,"BytesIn":`, r.In)
+	dst = appendJSONInt(dst, `,"BytesOut":`, r.Out)
+	dst = appendJSONInt(dst, `,"DatagramsIn":`, r.DatagramsIn)
+	dst = appendJSONInt(dst, `,"DatagramsOut":`, r.DatagramsOut)
+	dst = appendJSONInt(dst, `,"Moves":`, int64(r.Moves))
+	return appendJSONInt(dst, `,"Duration":`, int64(phase(r.Total)))
+}
+
+// appendCommonFlow appends a flow as one line:
+//
+//	client [start] entrypoint router service/backend Tt in out state by reason moves datagramsIn datagramsOut
+//
+// The first 12 of the 14 fields are where they are for a connection, which has four timers and retries instead of moves.
+func appendCommonFlow(dst []byte, r *Record) []byte {
+	dst = appendCommonPrefix(dst, r)
+	dst = append(dst, ' ')
+	dst = appendMillis(dst, r.Total)
+	dst = appendCommonTraffic(dst, r)
+	dst = append(dst, ' ')
+	dst = strconv.AppendInt(dst, int64(r.Moves), 10)
+	dst = append(dst, ' ')
+	dst = strconv.AppendInt(dst, r.DatagramsIn, 10)
+	dst = append(dst, ' ')
+	dst = strconv.AppendInt(dst, r.DatagramsOut, 10)
+	return append(dst, '\n')
+}
+
+// flowTermination is Termination for a UDP flow. A flow with a backend is in the data phase from its first datagram. An idle timeout is a normal end even without responses, because UDP has no close and some protocols never respond.
+func (r *Record) flowTermination(t terminationCode) (who, phase byte) {
+	switch {
+	case r.Reason == IdleTimeout || t.who == '-':
+		return '-', '-'
+	case r.Backend.IsValid():
+		return t.who, 'D'
+	case t.phase != 0:
+		return t.who, t.phase
+	}
+	return t.who, 'R'
+}
+
+// ciphers names all cipher suites that crypto/tls can negotiate. tls.CipherSuiteName rebuilds its lists on every call, which is too slow for each record. A test compares the two.
+var ciphers = map[uint16]string{
+	tls.TLS_AES_128_GCM_SHA256:                        "TLS_AES_128_GCM_SHA256",
+	tls.TLS_AES_256_GCM_SHA384:                        "TLS_AES_256_GCM_SHA384",
+	tls.TLS_CHACHA20_POLY1305_SHA256:                  "TLS_CHACHA20_POLY1305_SHA256",
+	tls.TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA:          "TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA",
+	tls.TLS_ECDHE_ECDSA_WITH_AES_256_CBC_SHA:          "TLS_ECDHE_ECDSA_WITH_AES_256_CBC_SHA",
+	tls.TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA:            "TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA",
+	tls.TLS_ECDHE_RSA_WITH_AES_256_CBC_SHA:            "TLS_ECDHE_RSA_WITH_AES_256_CBC_SHA",
+	tls.TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256:       "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256",
+	tls.TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384:       "TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384",
+	tls.TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256:         "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256",
+	tls.TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384:         "TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384",
+	tls.TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256:   "TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256",
+	tls.TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256: "TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256",
+	tls.TLS_RSA_WITH_RC4_128_SHA:                      "TLS_RSA_WITH_RC4_128_SHA",
+	tls.TLS_RSA_WITH_3DES_EDE_CBC_SHA:                 "TLS_RSA_WITH_3DES_EDE_CBC_SHA",
+	tls.TLS_RSA_WITH_AES_128_CBC_SHA:                  "TLS_RSA_WITH_AES_128_CBC_SHA",
+	tls.TLS_RSA_WITH_AES_256_CBC_SHA:                  "TLS_RSA_WITH_AES_256_CBC_SHA",
+	tls.TLS_RSA_WITH_AES_128_CBC_SHA256:               "TLS_RSA_WITH_AES_128_CBC_SHA256",
+	tls.TLS_RSA_WITH_AES_128_GCM_SHA256:               "TLS_RSA_WITH_AES_128_GCM_SHA256",
+	tls.TLS_RSA_WITH_AES_256_GCM_SHA384:               "TLS_RSA_WITH_AES_256_GCM_SHA384",
+	tls.TLS_ECDHE_ECDSA_WITH_RC4_128_SHA:              "TLS_ECDHE_ECDSA_WITH_RC4_128_SHA",
+	tls.TLS_ECDHE_RSA_WITH_RC4_128_SHA:                "TLS_ECDHE_RSA_WITH_RC4_128_SHA",
+	tls.TLS_ECDHE_RSA_WITH_3DES_EDE_CBC_SHA:           "TLS_ECDHE_RSA_WITH_3DES_EDE_CBC_SHA",
+	tls.TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA256:       "TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA256",
+	tls.TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA256:         "TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA256",
+}
+
+// cipherName returns the name of a cipher suite as in Traefik's log: its constant in crypto/tls.
+func cipherName(id uint16) string {
+	if id == 0 {
+		return ""
+	}
+	if name, known := ciphers[id]; known {
+		return name
+	}
+	return "unknown"
+}

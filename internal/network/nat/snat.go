@@ -2,6 +2,7 @@ package nat
 
 import (
 	"net/netip"
+	"slices"
 	"time"
 
 	"github.com/google/nftables"
@@ -107,5 +108,25 @@ func (b *batch) masquerade(postrouting *nftables.Chain, services []Service) erro
 		})
 	}
 	b.rule(postrouting, hasMark(markOwner), []expr.Any{&expr.Masq{FullyRandom: true}})
+	return nil
+}
+
+// masqueradeHairpin masquerades flows from a server to itself, because a host drops packets from its own address.
+func (b *batch) masqueradeHairpin(postrouting *nftables.Chain, services []Service) error {
+	for _, f := range families {
+		var elements []nftables.SetElement
+		for addr := range serverAddrs(f, services, func(s Service) bool { return s.KeepClient }) {
+			elements = append(elements, nftables.SetElement{Key: slices.Concat(addr.AsSlice(), addr.AsSlice())})
+		}
+		if len(elements) == 0 {
+			continue
+		}
+		set := &nftables.Set{Table: b.table, Name: "themselves_" + f.name, Concatenation: true, KeyType: concatType(f.addr, f.addr)}
+		if err := b.addSet(set, elements); err != nil {
+			return err
+		}
+		b.rule(postrouting, f.match(), hasMark(markOwner|keepClientFlag),
+			[]expr.Any{loadL3(reg0, f.source, 2*f.addrBytes), inSet(set), &expr.Masq{FullyRandom: true}})
+	}
 	return nil
 }

@@ -1,11 +1,9 @@
 package nat
 
 import (
-	"errors"
 	"net/netip"
 	"time"
 
-	"github.com/ti-mo/conntrack"
 	"golang.org/x/sys/unix"
 )
 
@@ -124,62 +122,33 @@ func earliest(a, b time.Time) time.Time {
 	return b
 }
 
-// Close ends flows, and returns how many of them were still open.
-func (f *Forwarder) Close(flows []Flow) (closed int, err error) {
-	conn, err := conntrack.Dial(nil)
-	if err != nil {
-		return 0, err
+// snatPorts is the number of source ports available for SNAT to one address and port of a server.
+const snatPorts = 65536 - 1024
+
+// portCount counts the SNAT ports in use, by server.
+type portCount map[portKey]int
+
+type portKey struct {
+	protocol byte
+	server   netip.AddrPort
+}
+
+func (c portCount) add(f *flow) {
+	if f.mark&keepClientFlag == 0 && (f.protocol != unix.IPPROTO_TCP || f.state < timeWait) { // ports of closed connections are reused
+		c[portKey{f.protocol, f.server}]++
 	}
-	defer conn.Close()
-	var errs []error
-	var resets []reset
-	for _, fl := range flows {
-		protocol := byte(unix.IPPROTO_TCP)
-		if fl.UDP {
-			protocol = unix.IPPROTO_UDP
-		}
-		f.flows.expectDeletion(fl.number, time.Now())
-		err := conn.Delete(conntrackFlow(protocol, fl.Client, fl.Local))
-		if err == nil && fl.keepClient && !fl.UDP {
-			err = reject(conn, fl.Client, fl.Local)
-		}
+}
+
+// warnPortExhaustion logs once for each server whose SNAT ports are nearly exhausted.
+func (f *Forwarder) warnPortExhaustion(c portCount) {
+	for key, n := range c {
 		switch {
-		case err == nil:
-			closed++
-			for _, r := range fl.resets {
-				r.deleteEntry = r.deleteEntry && !fl.keepClient // the entry belongs to reject
-				resets = append(resets, r)
-			}
-		case !errors.Is(err, unix.ENOENT):
-			errs = append(errs, err)
+		case n < snatPorts*7/10:
+			delete(f.portsWarned, key)
+		case n > snatPorts*8/10 && !f.portsWarned[key]:
+			f.portsWarned[key] = true
+			f.log.Warn("flows to a server use most ports that the kernel has for them; new ones are lost when none is left", "server", key.server,
+				"ports", n, "of", snatPorts, "mend", "keepClientAddress: true at the entrypoint, or further addresses or ports of the server")
 		}
 	}
-	f.mu.Lock()
-	f.newResets = append(f.newResets, resets...)
-	f.mu.Unlock()
-	f.signal()
-	return closed, errors.Join(errs...)
-}
-
-// rejectTimeout is how long the client of a closed connection may be idle and still get a reset.
-const rejectTimeout = time.Hour
-
-// reject makes this host receive the client's next segment of a deleted connection, and so reply with a reset. Otherwise the rules for KeepClient, which pick up connections midstream, would send the client to the same server.
-func reject(conn *conntrack.Conn, client, local netip.AddrPort) (err error) {
-	f := conntrackFlow(unix.IPPROTO_TCP, client, local)
-	f.Status, f.Timeout = conntrack.StatusConfirmed|conntrack.StatusAssured, uint32(rejectTimeout/time.Second)
-	f.ProtoInfo.TCP = &conntrack.ProtoInfoTCP{State: established}
-	for range 10 {
-		if err = conn.Create(f); !errors.Is(err, unix.EEXIST) {
-			return err
-		}
-		if err := conn.Delete(f); err != nil && !errors.Is(err, unix.ENOENT) { // the client's packet came first
-			return err
-		}
-	}
-	return err
-}
-
-func conntrackFlow(protocol byte, from, to netip.AddrPort) conntrack.Flow {
-	return conntrack.NewFlow(protocol, 0, from.Addr(), to.Addr(), from.Port(), to.Port(), 1, 0)
 }

@@ -62,17 +62,6 @@ func (b *batch) midstreamChain() *nftables.Chain {
 	return b.midstream
 }
 
-func (b *batch) filterChain(name string, at *nftables.ChainHook) *nftables.Chain {
-	return b.filterChainAt(name, at, 0)
-}
-
-func (b *batch) filterChainAt(name string, at *nftables.ChainHook, priority nftables.ChainPriority) *nftables.Chain {
-	policy := nftables.ChainPolicyAccept
-	return b.conn.AddChain(&nftables.Chain{
-		Name: name, Table: b.table, Type: nftables.ChainTypeFilter, Hooknum: at, Priority: &priority, Policy: &policy,
-	})
-}
-
 func isInvalidTCP() []expr.Any {
 	invalid := masked(loadCT(expr.CtKeySTATE), expr.CtStateBitINVALID, expr.CmpOpNeq, 0)
 	return append(invalid, isProtocol(unix.IPPROTO_TCP)...)

@@ -1,0 +1,124 @@
+package nat
+
+import (
+	"net/netip"
+	"slices"
+
+	"github.com/google/nftables"
+	"github.com/google/nftables/binaryutil"
+	"github.com/google/nftables/expr"
+	"golang.org/x/sys/unix"
+)
+
+func (b *batch) rule(chain *nftables.Chain, parts ...[]expr.Any) {
+	b.conn.AddRule(&nftables.Rule{Table: b.table, Chain: chain, Exprs: slices.Concat(parts...)})
+}
+
+func verdict(kind expr.VerdictKind) []expr.Any { return []expr.Any{&expr.Verdict{Kind: kind}} }
+
+func goTo(chain *nftables.Chain) []expr.Any {
+	return []expr.Any{&expr.Verdict{Kind: expr.VerdictGoto, Chain: chain.Name}}
+}
+
+// equals matches if load, which writes reg0, yields want.
+func equals(load expr.Any, want ...byte) []expr.Any {
+	return []expr.Any{load, &expr.Cmp{Op: expr.CmpOpEq, Register: reg0, Data: want}}
+}
+
+// masked compares the masked 32-bit value that load writes to reg0.
+func masked(load expr.Any, mask uint32, op expr.CmpOp, want uint32) []expr.Any {
+	return []expr.Any{
+		load,
+		&expr.Bitwise{SourceRegister: reg0, DestRegister: reg0, Len: 4, Mask: native32(mask), Xor: make([]byte, 4)},
+		&expr.Cmp{Op: op, Register: reg0, Data: native32(want)},
+	}
+}
+
+func isProtocol(protocol byte) []expr.Any {
+	return equals(loadProtocol(reg0), protocol)
+}
+
+// isForwarded matches the packets of flows that have a mark of this package.
+func isForwarded() []expr.Any {
+	return masked(loadCT(expr.CtKeyMARK), ownerMask, expr.CmpOpEq, markOwner)
+}
+
+// hasStatus matches the packets of flows that have any of the given status bits.
+func hasStatus(bits uint32) []expr.Any {
+	return masked(loadCT(expr.CtKeySTATUS), bits, expr.CmpOpNeq, 0)
+}
+
+// lookUp replaces the key at reg0 by its value in a map. The rule does not match if the key is missing.
+func lookUp(set *nftables.Set) []expr.Any {
+	return []expr.Any{&expr.Lookup{SourceRegister: reg0, DestRegister: reg0, IsDestRegSet: true, SetName: set.Name, SetID: set.ID}}
+}
+
+// setMark copies reg0 to the connection mark.
+func setMark() []expr.Any {
+	return []expr.Any{&expr.Ct{Key: expr.CtKeyMARK, Register: reg0, SourceRegister: true}}
+}
+
+// inSet matches if the key at reg0 is in a set.
+func inSet(set *nftables.Set) expr.Any {
+	return &expr.Lookup{SourceRegister: reg0, SetName: set.Name, SetID: set.ID}
+}
+
+// addTo adds the key at reg0 to a dynamic set.
+func addTo(set *nftables.Set) expr.Any {
+	return &expr.Dynset{SrcRegKey: reg0, SetName: set.Name, SetID: set.ID, Operation: unix.NFT_DYNSET_OP_ADD}
+}
+
+func native32(n uint32) []byte { return binaryutil.NativeEndian.PutUint32(n) }
+func concatType(types ...nftables.SetDatatype) nftables.SetDatatype {
+	return nftables.MustConcatSetType(types...)
+}
+
+var protocolType, portType = nftables.TypeInetProto, nftables.TypeInetService
+
+func loadCT(key expr.CtKey) expr.Any { return &expr.Ct{Key: key, Register: reg0} }
+func loadProtocol(register uint32) expr.Any {
+	return &expr.Meta{Key: expr.MetaKeyL4PROTO, Register: register}
+}
+func (f family) loadSource() expr.Any { return loadL3(reg0, f.source, f.addrBytes) }
+func (f family) loadDest() expr.Any   { return loadL3(reg0, f.dest, f.addrBytes) }
+
+// loadL3 loads bytes at an offset from the start of the network header.
+func loadL3(register, offset, size uint32) expr.Any {
+	return &expr.Payload{DestRegister: register, Base: expr.PayloadBaseNetworkHeader, Offset: offset, Len: size}
+}
+
+// loadL4 loads bytes at an offset from the start of the transport header.
+func loadL4(register, offset, size uint32) expr.Any {
+	return &expr.Payload{DestRegister: register, Base: expr.PayloadBaseTransportHeader, Offset: offset, Len: size}
+}
+
+// TCP flags.
+const (
+	tcpFIN = 1
+	tcpSYN = 2
+	tcpRST = 4
+	tcpACK = 16
+)
+
+// isSYN matches the first packet of a TCP connection.
+func isSYN() []expr.Any { return hasFlags(tcpFIN|tcpSYN|tcpRST|tcpACK, tcpSYN) }
+
+// hasFlags matches TCP segments whose masked flags equal want.
+func hasFlags(of, want byte) []expr.Any {
+	return []expr.Any{
+		loadL4(reg0, 13, 1),
+		&expr.Bitwise{SourceRegister: reg0, DestRegister: reg0, Len: 1, Mask: []byte{of}, Xor: []byte{0}},
+		&expr.Cmp{Op: expr.CmpOpEq, Register: reg0, Data: []byte{want}},
+	}
+}
+
+// hasMark matches flows whose mark has the given owner and keepClientFlag.
+func hasMark(want uint32) []expr.Any {
+	return masked(loadCT(expr.CtKeyMARK), ownerMask|keepClientFlag, expr.CmpOpEq, want)
+}
+
+// reg0 is the first 32-bit register, NFT_REG32_00. The others follow consecutively.
+const reg0 = 8
+
+// portBytes returns a port as a register holds it.
+func portBytes(a netip.AddrPort) []byte { return []byte{byte(a.Port() >> 8), byte(a.Port()), 0, 0} }
