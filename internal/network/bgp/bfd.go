@@ -70,7 +70,10 @@ type bfdSession struct {
 }
 
 func newBFDSession(settings BFD) *bfdSession {
-	return &bfdSession{settings: settings, localID: rand.Uint32() | 1, state: stateDown, remoteState: stateDown, remoteMinRx: time.Microsecond}
+	return &bfdSession{
+		settings: settings, localID: rand.Uint32() | 1, state: stateDown, remoteState: stateDown,
+		remoteMinRx: time.Microsecond,
+	}
 }
 
 // ids returns the local and remote discriminators if the session is up.
@@ -92,7 +95,8 @@ func (s *bfdSession) resume(ids [2]uint32, now time.Time) {
 
 // receive applies a packet. It reports whether to reply immediately, and returns an error if the session has failed.
 func (s *bfdSession) receive(b []byte, now time.Time) (reply bool, failed error) {
-	if len(b) < bfdPacketLen || b[0]>>5 != 1 || int(b[3]) < bfdPacketLen || int(b[3]) > len(b) || b[2] == 0 || b[1]&bfdUnsupported != 0 {
+	if len(b) < bfdPacketLen || b[0]>>5 != 1 || int(b[3]) < bfdPacketLen || int(b[3]) > len(b) || b[2] == 0 ||
+		b[1]&bfdUnsupported != 0 {
 		return false, nil
 	}
 	from, to, state := binary.BigEndian.Uint32(b[4:]), binary.BigEndian.Uint32(b[8:]), b[1]>>6

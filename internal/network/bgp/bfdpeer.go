@@ -55,12 +55,13 @@ type bfdPeer struct {
 
 func newBFDPeer(p Peer, sockets *bfdSockets, log *slog.Logger) *bfdPeer {
 	return &bfdPeer{
-		peer: p, sockets: sockets, log: log, failed: make(chan bfdFailure, 1), cameUp: make(chan struct{}, 1), stop: make(chan bool),
-		session: newBFDSession(p.BFD), hops: p.BFD.Hops, packets: make(chan receivedBFD, 16), state: BFDState{Since: time.Now(), Error: "starting"},
+		peer: p, sockets: sockets, log: log, failed: make(chan bfdFailure, 1), cameUp: make(chan struct{}, 1),
+		stop: make(chan bool), session: newBFDSession(p.BFD), hops: p.BFD.Hops, packets: make(chan receivedBFD, 16),
+		state: BFDState{Since: time.Now(), Error: "starting"},
 	}
 }
 
-// resume continues the session of another process, whose BGP connection has the given local address. Call it before start.
+// resume continues another process's session, whose BGP connection has the given local address. Call it before start.
 func (b *bfdPeer) resume(ids [2]uint32, state BFDState, local net.Addr) {
 	b.state.Failures = state.Failures
 	hops := SingleHop
@@ -85,7 +86,8 @@ func (b *bfdPeer) start() {
 	}
 }
 
-// end stops the session, and returns what another process needs to continue it. Unless handover is set, it sends AdminDown, so that the peer sees no failure. Further calls do nothing.
+// end stops the session, and returns what another process needs to continue it. Unless handover is set, it sends
+// AdminDown, so that the peer sees no failure. Further calls do nothing.
 func (b *bfdPeer) end(handover bool) (ids [2]uint32, state BFDState) {
 	if b.done == nil {
 		return ids, state
@@ -178,7 +180,7 @@ func (b *bfdPeer) send(final bool) {
 	}
 }
 
-// openSockets opens the sockets if necessary. While the session is down, the source address follows the route to the peer.
+// openSockets opens the sockets if necessary. While the session is down, the source address follows the route.
 func (b *bfdPeer) openSockets() {
 	local := b.local
 	if b.session.state != stateUp {
@@ -244,7 +246,8 @@ func (b *bfdPeer) update(failure error, now time.Time) {
 		reason := b.downReason()
 		if state.Error = reason.Error(); !b.warned && now.Sub(state.Since) >= bfdWarnAfter {
 			b.warned = true
-			b.log.Warn("BFD: the session is not up, so the peer notices a failure of this node only after the hold time", slog.Any("error", reason))
+			b.log.Warn("BFD: the session is not up, so the peer notices a failure of this node "+
+				"only after the hold time", slog.Any("error", reason))
 		}
 	}
 	b.mu.Lock()
@@ -265,7 +268,9 @@ func (b *bfdPeer) downReason() error {
 	case b.hops == AnyHops:
 		return errNoBFD
 	}
-	return fmt.Errorf("no response on UDP port %d: enable BFD without authentication at the router, and check bfd.hops and firewalls", b.hops.port())
+	return fmt.Errorf("no response on UDP port %d: enable BFD without authentication at the router, and check "+
+		"bfd.hops and firewalls", b.hops.port())
 }
 
-var errNoBFD = errors.New("no response on UDP port 3784 or 4784: enable BFD without authentication at the router, and check firewalls")
+var errNoBFD = errors.New("no response on UDP port 3784 or 4784: enable BFD without authentication at the router, " +
+	"and check firewalls")

@@ -131,7 +131,8 @@ func ttl(oob []byte) int {
 	return 0
 }
 
-// openSender opens a sending socket with a source port in the required range. The socket is not connected, because an ICMP error would then make the next write fail.
+// openSender opens a sending socket with a source port in the required range. The socket is not connected, because an
+// ICMP error would then make the next write fail.
 func openSender(local netip.Addr) (conn *net.UDPConn, err error) {
 	for range sourceAttempts {
 		port := uint16(minSourcePort + rand.IntN(1<<16-minSourcePort))

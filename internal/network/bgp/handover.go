@@ -10,7 +10,8 @@ import (
 	"time"
 )
 
-// Passed is a session that the next process continues, so that its routes are not withdrawn. Its field names are JSON keys in the state passed on in an upgrade.
+// Passed is a session that the next process continues, so that its routes are not withdrawn. Its field names are JSON
+// keys in the state passed on in an upgrade.
 type Passed struct {
 	Settings string // fingerprint; the session continues only if it is unchanged
 	HoldTime time.Duration
@@ -66,7 +67,8 @@ func (c *connection) handOver(received <-chan error) error {
 	}
 	c.speaker.mu.Lock()
 	defer c.speaker.mu.Unlock()
-	c.speaker.handedOver = append(c.speaker.handedOver, Passed{c.fingerprint(), c.holdTime, c.path.as4, c.sent, c.reader.partial(), ids, bfd, c.state.Since, file})
+	c.speaker.handedOver = append(c.speaker.handedOver,
+		Passed{c.fingerprint(), c.holdTime, c.path.as4, c.sent, c.reader.partial(), ids, bfd, c.state.Since, file})
 	return errHandedOver
 }
 

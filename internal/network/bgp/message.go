@@ -110,7 +110,9 @@ func (o open) body(afi uint16) []byte {
 	b = binary.BigEndian.AppendUint16(b, uint16(o.holdTime/time.Second))
 	id := o.id.As4()
 	b = append(b, id[:]...)
-	capabilities := []byte{capabilityMP, 4, byte(afi >> 8), byte(afi), 0, safiUnicast, capabilityRefresh, 0, capabilityAS4, 4}
+	capabilities := []byte{
+		capabilityMP, 4, byte(afi >> 8), byte(afi), 0, safiUnicast, capabilityRefresh, 0, capabilityAS4, 4,
+	}
 	capabilities = binary.BigEndian.AppendUint32(capabilities, o.as)
 	b = append(b, byte(len(capabilities)+2), 2, byte(len(capabilities)))
 	return append(b, capabilities...)
@@ -125,8 +127,9 @@ func parseOpen(b []byte) (open, error) {
 		return open{}, fmt.Errorf("version %d of BGP, only 4 is possible", b[0])
 	}
 	o := open{
-		as: uint32(binary.BigEndian.Uint16(b[1:])), holdTime: time.Duration(binary.BigEndian.Uint16(b[3:])) * time.Second,
-		id: netip.AddrFrom4([4]byte(b[5:9])),
+		as:       uint32(binary.BigEndian.Uint16(b[1:])),
+		holdTime: time.Duration(binary.BigEndian.Uint16(b[3:])) * time.Second,
+		id:       netip.AddrFrom4([4]byte(b[5:9])),
 	}
 	parameters, lenSize := b[10:], 1
 	if len(parameters) >= 3 && parameters[0] == 255 { // RFC 9072
@@ -197,7 +200,8 @@ func parseNotification(b []byte) notification {
 	}
 	n := notification{code: b[0], subcode: b[1]}
 	if n.code == ceaseCode && len(b) > 3 && int(b[2]) <= len(b)-3 {
-		if text := string(b[3 : 3+int(b[2])]); utf8.ValidString(text) && !strings.ContainsFunc(text, unicode.IsControl) {
+		text := string(b[3 : 3+int(b[2])])
+		if utf8.ValidString(text) && !strings.ContainsFunc(text, unicode.IsControl) {
 			n.text = text
 		}
 	}

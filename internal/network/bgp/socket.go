@@ -23,7 +23,8 @@ func controlTCP(p Peer) func(network, address string, c syscall.RawConn) error {
 			if p.Password == "" {
 				return nil
 			}
-			if err := syscall.SetsockoptString(fd, syscall.IPPROTO_TCP, tcpMD5Sig, string(md5Signature(p.Addr.Addr(), p.Password))); err != nil {
+			signature := string(md5Signature(p.Addr.Addr(), p.Password))
+			if err := syscall.SetsockoptString(fd, syscall.IPPROTO_TCP, tcpMD5Sig, signature); err != nil {
 				return fmt.Errorf("set the password of the session (TCP MD5): %w", err)
 			}
 			return nil
@@ -49,7 +50,8 @@ func setTTL(fd int, peer netip.Addr) error {
 // tcpMD5Sig is the socket option TCP_MD5SIG.
 const tcpMD5Sig = 14
 
-// md5Signature returns a struct tcp_md5sig (linux/tcp.h): a 128-byte address, two zero bytes, the key length, a zero interface index, and an 80-byte key.
+// md5Signature returns a struct tcp_md5sig (linux/tcp.h): a 128-byte address, two zero bytes, the key length, a zero
+// interface index, and an 80-byte key.
 func md5Signature(peer netip.Addr, password string) []byte {
 	b := make([]byte, 128+8+MaxPassword)
 	if peer.Is4() {

@@ -119,7 +119,8 @@ func withdraw(addr netip.Addr) []byte {
 	if addr.Is4() {
 		return append(append([]byte{0, byte(len(prefix))}, prefix...), 0, 0)
 	}
-	return appendAttributes([]byte{0, 0}, appendAttribute(nil, attrMPUnreach, append([]byte{0, afiIPv6, safiUnicast}, prefix...)))
+	return appendAttributes([]byte{0, 0},
+		appendAttribute(nil, attrMPUnreach, append([]byte{0, afiIPv6, safiUnicast}, prefix...)))
 }
 
 // prefixOf encodes an address as a host prefix.

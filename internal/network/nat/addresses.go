@@ -74,7 +74,7 @@ func (f *Forwarder) onAddressAdded(addr netip.Addr) {
 	f.signal()
 }
 
-// purgeIfDue purges flows to addresses that were just added, or removed purgeDelay ago. It returns the time until the next call.
+// purgeIfDue purges flows to addresses just added, or removed purgeDelay ago. It returns the time until the next call.
 func (f *Forwarder) purgeIfDue(now time.Time, added map[netip.Addr]time.Time) (wait time.Duration) {
 	wait = checkInterval
 	removed := !f.purgeAt.IsZero() && !now.Before(f.purgeAt)
@@ -91,7 +91,8 @@ func (f *Forwarder) purgeIfDue(now time.Time, added map[netip.Addr]time.Time) (w
 	return wait
 }
 
-// purgeMovedFlows deletes flows to addresses that have moved to another host, where the flows can continue, or have just moved back. Conntrack has missed the packets in between, so it would consider further ones invalid.
+// purgeMovedFlows deletes flows to addresses that have moved to another host, where the flows can continue, or have
+// just moved back. Conntrack has missed the packets in between, so it would consider further ones invalid.
 func (f *Forwarder) purgeMovedFlows(removed bool, added map[netip.Addr]time.Time) error {
 	local, err := localAddrs()
 	if err != nil {
@@ -101,7 +102,8 @@ func (f *Forwarder) purgeMovedFlows(removed bool, added map[netip.Addr]time.Time
 	var moved []tuple
 	err = eachFlow(func(fl *flow) {
 		at, readded := added[fl.local.Addr()]
-		if fl.mark&keepClientFlag != 0 && f.marks.has(fl.mark) && (readded && !f.flows.startedAfter(fl, at) || removed && !local[fl.local.Addr()]) {
+		if fl.mark&keepClientFlag != 0 && f.marks.has(fl.mark) &&
+			(readded && !f.flows.startedAfter(fl, at) || removed && !local[fl.local.Addr()]) {
 			moved = append(moved, fl.tuple())
 		}
 	})
@@ -145,7 +147,8 @@ func (a addrSet) has(local netip.AddrPort) bool {
 	return a[local] || a[netip.AddrPortFrom(all, local.Port())] || a[netip.AddrPortFrom(netip.Addr{}, local.Port())]
 }
 
-// endFlowsToOldAddrs deletes UDP flows to addresses that their services no longer have, which active clients would keep alive forever. The first load checks all services, because the addresses of a previous process are unknown.
+// endFlowsToOldAddrs deletes UDP flows to addresses that their services no longer have, which active clients would keep
+// alive forever. The first load checks all services, because the addresses of a previous process are unknown.
 func (f *Forwarder) endFlowsToOldAddrs(services []Service) error {
 	changed := make(map[string]addrSet)
 	for _, s := range services {

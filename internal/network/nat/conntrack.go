@@ -135,7 +135,8 @@ func (f *flow) tuple() tuple { return tuple{f.protocol, f.client, f.local} }
 // deleteBatchSize is how many bytes of messages are sent in one system call.
 const deleteBatchSize = 32 << 10
 
-// deleteFlows deletes conntrack entries, some of which may be gone already. It does not wait for acknowledgments, because that would delay thousands of other clients.
+// deleteFlows deletes conntrack entries, some of which may be gone already. It does not wait for acknowledgments,
+// because that would delay thousands of other clients.
 func deleteFlows(all []tuple) error {
 	if len(all) == 0 {
 		return nil

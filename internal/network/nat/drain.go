@@ -22,7 +22,8 @@ type drainRequest struct {
 	until  time.Time
 }
 
-// EndOver gradually closes the TCP connections from a service to a server until a deadline. A zero deadline cancels the drain, as does making the server a target again.
+// EndOver gradually closes the TCP connections from a service to a server until a deadline. A zero deadline cancels the
+// drain, as does making the server a target again.
 func (f *Forwarder) EndOver(service string, addr netip.AddrPort, until time.Time) {
 	f.mu.Lock()
 	f.drainRequests = append(f.drainRequests, drainRequest{server{encode(service), addr}, until})
@@ -44,7 +45,8 @@ const dumpPauseFactor = 10
 // minDrainInterval limits the rate of drain steps, which rises towards the deadline.
 const minDrainInterval = 50 * time.Millisecond
 
-// drainStep closes the connections that are due, and returns the time until the next step. It does not close the connections that remain at the deadline.
+// drainStep closes the connections that are due, and returns the time until the next step. It does not close the
+// connections that remain at the deadline.
 func (f *Forwarder) drainStep(now time.Time) (wait time.Duration) {
 	wait = checkInterval
 	if err := f.dumpDraining(now); err != nil {
@@ -116,7 +118,8 @@ func (f *Forwarder) markUnresponsive(s server, now time.Time) {
 	}
 }
 
-// endHalfOpen deletes connections that unresponsive servers have not accepted, and returns the time until the next call. Clients retransmit a SYN for minutes, and the next one then reaches another server.
+// endHalfOpen deletes connections that unresponsive servers have not accepted, and returns the time until the next
+// call. Clients retransmit a SYN for minutes, and the next one then reaches another server.
 func (f *Forwarder) endHalfOpen(now time.Time) (wait time.Duration) {
 	wait = checkInterval
 	due := make(map[uint32]bool) // by server number

@@ -38,7 +38,9 @@ type rangeDispatch struct {
 	to *expr.Verdict
 }
 
-// addDSRRules implements direct server return. The rules duplicate each datagram to a server and drop the original, because dup needs no route for the destination, which is a local address. ICMP errors about replies go to the server that sent the reply. The table must be of the family ip or ip6, because inet does not support dup.
+// addDSRRules implements direct server return. The rules duplicate each datagram to a server and drop the original,
+// because dup needs no route for the destination, which is a local address. ICMP errors about replies go to the server
+// that sent the reply. The table must be of the family ip or ip6, because inet does not support dup.
 func (b *batch) addDSRRules(f family, icmp icmpLayout, services []Service) error {
 	var datagrams, icmpErrors dsrDispatch
 	hasTable := false
@@ -99,7 +101,8 @@ func (d *dsrDispatch) add(f family, s Service, to *expr.Verdict) {
 // dsrSlots adds a map from slots to servers.
 func (b *batch) dsrSlots(s Service, f family, targets []Target) (set *nftables.Set, n uint32, err error) {
 	set = &nftables.Set{
-		Table: b.table, Name: "slots_" + encode(s.Name), IsMap: true, KeyType: nftables.TypeInteger, KeyByteOrder: binaryutil.NativeEndian, DataType: f.addr,
+		Table: b.table, Name: "slots_" + encode(s.Name), IsMap: true, KeyType: nftables.TypeInteger,
+		KeyByteOrder: binaryutil.NativeEndian, DataType: f.addr,
 	}
 	chosen := slotsOf(targets, s.dsrHash())
 	elements := make([]nftables.SetElement, len(chosen))
@@ -113,8 +116,7 @@ func (b *batch) dsrSlots(s Service, f family, targets []Target) (set *nftables.S
 func (b *batch) dispatchICMP(from *nftables.Chain, f family, icmp icmpLayout, d dsrDispatch) error {
 	set := &nftables.Set{
 		Table: b.table, Name: "senders", IsMap: true, Concatenation: true,
-		KeyType:  concatType(f.addr, protocolType, portType),
-		DataType: nftables.TypeVerdict,
+		KeyType: concatType(f.addr, protocolType, portType), DataType: nftables.TypeVerdict,
 	}
 	if err := b.addSet(set, d.elements); err != nil {
 		return err
@@ -149,7 +151,8 @@ func (s Service) dsrProblem() Lack {
 	}
 	var servers []netip.AddrPort
 	for _, t := range s.Targets {
-		if !s.KeepPort && slices.ContainsFunc(s.Addrs, func(a netip.AddrPort) bool { return a.Port() != t.Addr.Port() }) {
+		otherPort := func(a netip.AddrPort) bool { return a.Port() != t.Addr.Port() }
+		if !s.KeepPort && slices.ContainsFunc(s.Addrs, otherPort) {
 			return dsrPortMismatch
 		}
 		servers = append(servers, t.Addr)

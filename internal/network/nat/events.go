@@ -11,7 +11,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// eventSocket receives conntrack events for this package's flows: creation, TCP close and destruction. One goroutine reads it. It is not registered with the runtime's poller, which would wake the process for every event.
+// eventSocket receives conntrack events for this package's flows: creation, TCP close and destruction. One goroutine
+// reads it. It is not registered with the runtime's poller, which would wake the process for every event.
 type eventSocket struct {
 	fd     int
 	stop   int // eventfd, readable after Close
@@ -20,7 +21,7 @@ type eventSocket struct {
 	flow   flow // reused for each event
 }
 
-// eventBufferSize holds the events of 100,000 connections a minute while the process is busy. The next reconciliation makes up for an overflow.
+// eventBufferSize holds events while weir is busy, at 100,000 connections a minute. Reconciliation repairs an overflow.
 const eventBufferSize = 8 << 20
 
 // Patience is how long events accumulate before they are read. A wakeup costs as much as dozens of events.
@@ -30,7 +31,8 @@ const Patience = 20 * time.Millisecond
 const urgentEventDelay = time.Millisecond
 
 func openEventSocket() (*eventSocket, error) {
-	fd, err := netfilterSocket(1<<(unix.NFNLGRP_CONNTRACK_NEW-1) | 1<<(unix.NFNLGRP_CONNTRACK_UPDATE-1) | 1<<(unix.NFNLGRP_CONNTRACK_DESTROY-1))
+	fd, err := netfilterSocket(1<<(unix.NFNLGRP_CONNTRACK_NEW-1) | 1<<(unix.NFNLGRP_CONNTRACK_UPDATE-1) |
+		1<<(unix.NFNLGRP_CONNTRACK_DESTROY-1))
 	if err != nil {
 		return nil, err
 	}
@@ -91,7 +93,8 @@ func (e *eventSocket) wait(until time.Time) {
 	_, _ = unix.Poll(fds, timeout) // fails on EINTR
 }
 
-// setEventMask selects the events of a new flow, which would have none if net.netfilter.nf_conntrack_events is 0. With the default of 2, the flow still has none unless some process on the host is listening for events.
+// setEventMask selects the events of a new flow, which would have none if net.netfilter.nf_conntrack_events is 0. With
+// the default of 2, the flow still has none unless some process on the host is listening for events.
 func setEventMask(s Service) []expr.Any {
 	const isNew, destroyed, stateOfTCP = 1 << 0, 1 << 2, 1 << 5 // from linux/netfilter/nf_conntrack_common.h
 	wanted := uint32(isNew | destroyed | stateOfTCP)
@@ -237,7 +240,8 @@ func newEventBatch() *eventBatch {
 
 // receive returns the number of events received. It does not block.
 func (b *eventBatch) receive(fd int) (n int, err error) {
-	got, _, errno := syscall.RawSyscall6(unix.SYS_RECVMMSG, uintptr(fd), uintptr(unsafe.Pointer(&b.headers[0])), eventBatchSize, unix.MSG_DONTWAIT, 0, 0)
+	got, _, errno := syscall.RawSyscall6(unix.SYS_RECVMMSG, uintptr(fd), uintptr(unsafe.Pointer(&b.headers[0])),
+		eventBatchSize, unix.MSG_DONTWAIT, 0, 0)
 	if errno != 0 {
 		return 0, errno
 	}

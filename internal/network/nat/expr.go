@@ -50,7 +50,8 @@ func hasStatus(bits uint32) []expr.Any {
 
 // lookUp replaces the key at reg0 by its value in a map. The rule does not match if the key is missing.
 func lookUp(set *nftables.Set) []expr.Any {
-	return []expr.Any{&expr.Lookup{SourceRegister: reg0, DestRegister: reg0, IsDestRegSet: true, SetName: set.Name, SetID: set.ID}}
+	e := &expr.Lookup{SourceRegister: reg0, DestRegister: reg0, IsDestRegSet: true, SetName: set.Name, SetID: set.ID}
+	return []expr.Any{e}
 }
 
 // setMark copies reg0 to the connection mark.
@@ -69,18 +70,14 @@ func addTo(set *nftables.Set) expr.Any {
 }
 
 func native32(n uint32) []byte { return binaryutil.NativeEndian.PutUint32(n) }
-func concatType(types ...nftables.SetDatatype) nftables.SetDatatype {
-	return nftables.MustConcatSetType(types...)
-}
 
-var protocolType, portType = nftables.TypeInetProto, nftables.TypeInetService
+// Short names for the key and data types of sets.
+var concatType, protocolType, portType = nftables.MustConcatSetType, nftables.TypeInetProto, nftables.TypeInetService
 
-func loadCT(key expr.CtKey) expr.Any { return &expr.Ct{Key: key, Register: reg0} }
-func loadProtocol(register uint32) expr.Any {
-	return &expr.Meta{Key: expr.MetaKeyL4PROTO, Register: register}
-}
-func (f family) loadSource() expr.Any { return loadL3(reg0, f.source, f.addrBytes) }
-func (f family) loadDest() expr.Any   { return loadL3(reg0, f.dest, f.addrBytes) }
+func loadCT(key expr.CtKey) expr.Any   { return &expr.Ct{Key: key, Register: reg0} }
+func loadProtocol(reg uint32) expr.Any { return &expr.Meta{Key: expr.MetaKeyL4PROTO, Register: reg} }
+func (f family) loadSource() expr.Any  { return loadL3(reg0, f.source, f.addrBytes) }
+func (f family) loadDest() expr.Any    { return loadL3(reg0, f.dest, f.addrBytes) }
 
 // loadL3 loads bytes at an offset from the start of the network header.
 func loadL3(register, offset, size uint32) expr.Any {

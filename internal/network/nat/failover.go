@@ -11,7 +11,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// udpFailoverWindow is how long after an address is added a UDP server may be the first to send in a migrated flow. Later, such a datagram starts an unrelated flow: the server's own query, or a reply to a client that bypassed weir.
+// udpFailoverWindow is how long after an address is added a UDP server may be the first to send in a migrated flow.
+// Later, such a datagram starts an unrelated flow: the server's own query, or a reply to a client that bypassed weir.
 const udpFailoverWindow = 3 * time.Minute
 
 // bypassTimeout is how long the kernel remembers an idle connection whose client bypassed this host.
@@ -19,7 +20,8 @@ const bypassTimeout = 24 * time.Hour
 
 const maxBypassed = 1 << 16
 
-// failoverAddrs returns the addresses of a service that may have moved here with their flows, and for how long servers may still send first in these flows. Zero means indefinitely.
+// failoverAddrs returns the addresses of a service that may have moved here with their flows, and for how long servers
+// may still send first in these flows. Zero means indefinitely.
 func (s Service) failoverAddrs(now time.Time) (addrs []netip.AddrPort, left time.Duration) {
 	if !s.Continued || !s.KeepClient || len(s.Addrs) != 1 && !s.KeepPort {
 		return nil, 0
@@ -32,7 +34,9 @@ func (s Service) failoverAddrs(now time.Time) (addrs []netip.AddrPort, left time
 	return s.Addrs, left
 }
 
-// addFailoverRules handles flows taken over from another host in which the server sends first, so that conntrack sees it as the originator. The rules translate the source to the address that the client knows, which requires a service with a single address. They also mark the flow before the firewall sees it, because it has no DNAT status to match.
+// addFailoverRules handles flows taken over from another host in which the server sends first, so that conntrack sees
+// it as the originator. The rules translate the source to the address that the client knows, which requires a service
+// with a single address. They also mark the flow before the firewall sees it, because it has no DNAT status to match.
 func (b *batch) addFailoverRules(postrouting *nftables.Chain, services []Service) error {
 	now := time.Now()
 	for _, f := range families {
@@ -67,8 +71,7 @@ func (b *batch) addFailoverRules(postrouting *nftables.Chain, services []Service
 		}
 		set := &nftables.Set{
 			Table: b.table, Name: "addresses_" + f.name, IsMap: true, Concatenation: true, HasTimeout: true,
-			KeyType:  concatType(f.addr, protocolType, portType),
-			DataType: concatType(f.addr, portType),
+			KeyType: concatType(f.addr, protocolType, portType), DataType: concatType(f.addr, portType),
 		}
 		marks := &nftables.Set{
 			Table: b.table, Name: "continued_" + f.name, IsMap: true, Concatenation: true, HasTimeout: true,
@@ -88,14 +91,17 @@ func (b *batch) addFailoverRules(postrouting *nftables.Chain, services []Service
 }
 
 // addFailoverRanges is addFailoverRules for the long port ranges of a service with KeepPort.
-func (b *batch) addFailoverRanges(postrouting *nftables.Chain, s Service, f family, ranges []portRange, left time.Duration) error {
+func (b *batch) addFailoverRanges(postrouting *nftables.Chain, s Service, f family, ranges []portRange,
+	left time.Duration) error {
 	ranges = slices.DeleteFunc(ranges, func(r portRange) bool { return !f.has(r.addr) || r.addr.IsUnspecified() })
-	servers := slices.CompactFunc(f.targets(s.Targets), func(a, b Target) bool { return a.Addr.Addr() == b.Addr.Addr() })
+	sameHost := func(a, b Target) bool { return a.Addr.Addr() == b.Addr.Addr() }
+	servers := slices.CompactFunc(f.targets(s.Targets), sameHost)
 	if len(ranges) == 0 || len(servers) == 0 {
 		return nil
 	}
 	set := &nftables.Set{
-		Table: b.table, Name: "behind_" + f.name + "_" + encode(s.Name), IsMap: true, KeyType: f.addr, DataType: nftables.TypeMark, HasTimeout: true,
+		Table: b.table, Name: "behind_" + f.name + "_" + encode(s.Name), IsMap: true, KeyType: f.addr,
+		DataType: nftables.TypeMark, HasTimeout: true,
 	}
 	var elements []nftables.SetElement
 	for _, t := range servers {
@@ -109,23 +115,24 @@ func (b *batch) addFailoverRanges(postrouting *nftables.Chain, s Service, f fami
 		sender := slices.Concat(f.match(), r.match(s.Network, 0), []expr.Any{f.loadSource()})
 		b.rule(b.midstreamChain(), sender, lookUp(set), setMark())
 		b.rule(postrouting, sender, []expr.Any{
-			inSet(set),
-			&expr.Immediate{Register: reg0, Data: r.addr.AsSlice()},
+			inSet(set), &expr.Immediate{Register: reg0, Data: r.addr.AsSlice()},
 			&expr.NAT{Type: expr.NATTypeSourceNAT, Family: uint32(f.protocol), RegAddrMin: reg0},
 		})
 	}
 	return nil
 }
 
-// trackBypassed exempts connections that clients open directly to a server whose replies are routed through this host. Their SYN-ACK distinguishes them from connections that have failed over.
+// trackBypassed exempts connections that clients open directly to a server whose replies are routed through this host.
+// Their SYN-ACK distinguishes them from connections that have failed over.
 func (b *batch) trackBypassed(postrouting *nftables.Chain, f family, services []Service) error {
-	servers := serverAddrs(f, services, func(s Service) bool { return s.Continued && s.KeepClient && s.Network == "tcp" })
+	floating := func(s Service) bool { return s.Continued && s.KeepClient && s.Network == "tcp" }
+	servers := serverAddrs(f, services, floating)
 	if len(servers) == 0 {
 		return nil
 	}
 	set := &nftables.Set{
-		Table: b.table, Name: "answered_" + f.name, Concatenation: true, Dynamic: true, HasTimeout: true, Timeout: bypassTimeout, Size: maxBypassed,
-		KeyType: concatType(f.addr, f.addr, portType, portType),
+		Table: b.table, Name: "answered_" + f.name, Concatenation: true, Dynamic: true, HasTimeout: true,
+		Timeout: bypassTimeout, Size: maxBypassed, KeyType: concatType(f.addr, f.addr, portType, portType),
 	}
 	if err := b.addSet(set, nil); err != nil {
 		return err

@@ -13,7 +13,9 @@ import (
 )
 
 // familyNames has the keywords of nft(8).
-var familyNames = map[nftables.TableFamily]string{nftables.TableFamilyIPv4: "ip", nftables.TableFamilyIPv6: "ip6", nftables.TableFamilyINet: "inet"}
+var familyNames = map[nftables.TableFamily]string{
+	nftables.TableFamilyIPv4: "ip", nftables.TableFamilyIPv6: "ip6", nftables.TableFamilyINet: "inet",
+}
 
 var cannotProbe = Lack{
 	"weir cannot probe whether forwarded packets are filtered, so it does not fall back to the relay if they are",
@@ -36,7 +38,8 @@ func forwardChains(conn *nftables.Conn, f family) (all []forwardChain) {
 	tables, _ := conn.ListTables()
 	for _, t := range tables {
 		const dormant = 0x01000000 | 1 // the library does not convert the byte order
-		if t.Flags&dormant != 0 || strings.HasPrefix(t.Name, "weir_") || t.Family != nftables.TableFamilyINet && t.Family != f.table("").Family {
+		if t.Flags&dormant != 0 || strings.HasPrefix(t.Name, "weir_") ||
+			t.Family != nftables.TableFamilyINet && t.Family != f.table("").Family {
 			continue
 		}
 		siblings := slices.DeleteFunc(slices.Clone(chains), func(c *nftables.Chain) bool {
@@ -81,13 +84,16 @@ func fixCommands(s Service, b blockage) string {
 
 func (f family) iptables() string { return [...]string{"iptables", "ip6tables"}[f.index()] }
 
-// acceptCommands returns the commands that make the chain accept forwarded flows. Failover needs a second rule, because a flow in which the server sends first has no DNAT status.
+// acceptCommands returns the commands that make the chain accept forwarded flows. Failover needs a second rule, because
+// a flow in which the server sends first has no DNAT status.
 func (c forwardChain) acceptCommands(f family, failover, legacy bool) []string {
-	if c.Name != "FORWARD" || c.Table.Family == nftables.TableFamilyINet || !slices.Contains([]string{"filter", "mangle", "security"}, c.Table.Name) {
+	if c.Name != "FORWARD" || c.Table.Family == nftables.TableFamilyINet ||
+		!slices.Contains([]string{"filter", "mangle", "security"}, c.Table.Name) {
 		insert := fmt.Sprintf("nft insert rule %s %s %s", familyNames[c.Table.Family], c.Table.Name, c.Name)
 		commands := []string{insert + " ct status dnat accept"}
 		if failover {
-			commands = append(commands, fmt.Sprintf("%s ct mark and %#x == %#x accept", insert, uint32(ownerMask), markOwner))
+			commands = append(commands,
+				fmt.Sprintf("%s ct mark and %#x == %#x accept", insert, uint32(ownerMask), markOwner))
 		}
 		return commands
 	}
@@ -107,12 +113,14 @@ func (c forwardChain) acceptCommands(f family, failover, legacy bool) []string {
 func iptablesAccept(insert string, failover bool) []string {
 	commands := []string{insert + " -m conntrack --ctstate DNAT -j ACCEPT"}
 	if failover {
-		commands = append(commands, fmt.Sprintf("%s -m connmark --mark %#x/%#x -j ACCEPT", insert, markOwner, uint32(ownerMask)))
+		commands = append(commands,
+			fmt.Sprintf("%s -m connmark --mark %#x/%#x -j ACCEPT", insert, markOwner, uint32(ownerMask)))
 	}
 	return commands
 }
 
-// firewalldPolicy returns the commands that let a service's servers send first. firewalld accepts DNAT flows by default, cannot match marks, and may own its table.
+// firewalldPolicy returns the commands that let a service's servers send first. firewalld accepts DNAT flows by
+// default, cannot match marks, and may own its table.
 func firewalldPolicy(s Service, f family) []string {
 	const policy = "firewall-cmd --permanent --policy weir"
 	at, _ := s.addressFor(f)
@@ -122,16 +130,17 @@ func firewalldPolicy(s Service, f family) []string {
 		if s.KeepPort && len(s.Addrs) > 1 {
 			port += fmt.Sprintf("-%d", s.Addrs[len(s.Addrs)-1].Port())
 		}
-		rules += fmt.Sprintf(" --add-rich-rule 'rule family=%s source address=%v source-port port=%s protocol=%s accept'",
-			[...]string{"ipv4", "ipv6"}[f.index()], server.Addr(), port, s.Network)
+		const rule = " --add-rich-rule 'rule family=%s source address=%v source-port port=%s protocol=%s accept'"
+		rules += fmt.Sprintf(rule, [...]string{"ipv4", "ipv6"}[f.index()], server.Addr(), port, s.Network)
 	}
 	return []string{
-		"{ firewall-cmd --permanent --new-policy weir || true; }", policy + " --add-ingress-zone ANY", policy + " --add-egress-zone ANY",
-		rules, "firewall-cmd --reload",
+		"{ firewall-cmd --permanent --new-policy weir || true; }", policy + " --add-ingress-zone ANY",
+		policy + " --add-egress-zone ANY", rules, "firewall-cmd --reload",
 	}
 }
 
-// inspectRuleset reports forward chains with a drop policy and no rule for DNAT flows. It is the fallback for hosts that cannot be probed, and does not recognize rules that accept by address.
+// inspectRuleset reports forward chains with a drop policy and no rule for DNAT flows. It is the fallback for hosts
+// that cannot be probed, and does not recognize rules that accept by address.
 func inspectRuleset(services []Service) (all []Lack) {
 	conn, err := dialNftables()
 	if err != nil {

@@ -100,10 +100,11 @@ func (m *firewallMonitor) problem(service string) string {
 
 func (b blockage) text(service string) string {
 	if b.newFlows {
-		return fmt.Sprintf("the firewall blocks forwarding from the entrypoint %s to %v; weir relays new connections itself", service, b.server)
+		return fmt.Sprintf("the firewall blocks forwarding from the entrypoint %s to %v; weir relays new "+
+			"connections itself", service, b.server)
 	}
-	return fmt.Sprintf("the firewall blocks open connections between the entrypoint %s and %v that this node takes over; "+
-		"they would hang after a failover", service, b.server)
+	return fmt.Sprintf("the firewall blocks open connections between the entrypoint %s and %v that this node "+
+		"takes over; they would hang after a failover", service, b.server)
 }
 
 func (m *firewallMonitor) run(ctx context.Context) {
@@ -264,7 +265,8 @@ func (m *firewallMonitor) recentClients(s Service, f family) (all []netip.Addr) 
 	if err != nil {
 		return nil
 	}
-	elements, _ := conn.GetSetElements(&nftables.Set{Table: tableOf(m.table), Name: f.clientsName(s)}) // the set is missing before the first ruleset
+	set := &nftables.Set{Table: tableOf(m.table), Name: f.clientsName(s)}
+	elements, _ := conn.GetSetElements(set) // missing before the first ruleset
 	for _, e := range elements {
 		if addr, ok := netip.AddrFromSlice(e.Key); ok {
 			all = append(all, addr)
@@ -278,7 +280,8 @@ func servedClients(s Service, f family) (all []netip.Addr) {
 	addrs := addrSetOf(s)
 	_ = eachFlow(func(fl *flow) { // after an error, new clients are sampled instead
 		client := fl.client.Addr()
-		if len(all) < sampledClients && f.has(client) && fl.status&statusSeenReply != 0 && addrs.has(fl.local) && !slices.Contains(all, client) {
+		if len(all) < sampledClients && f.has(client) && fl.status&statusSeenReply != 0 && addrs.has(fl.local) &&
+			!slices.Contains(all, client) {
 			all = append(all, client)
 		}
 	})
@@ -339,7 +342,8 @@ func (f family) clientsName(s Service) string { return "clients_" + f.name + "_"
 // sampleClients records some recent clients of a service, so that probes can use their addresses.
 func (b *batch) sampleClients(chain *nftables.Chain, s Service, f family) error {
 	set := &nftables.Set{
-		Table: b.table, Name: f.clientsName(s), KeyType: f.addr, Dynamic: true, HasTimeout: true, Timeout: 3 * probeInterval, Size: sampledClients,
+		Table: b.table, Name: f.clientsName(s), KeyType: f.addr, Dynamic: true, HasTimeout: true,
+		Timeout: 3 * probeInterval, Size: sampledClients,
 	}
 	if err := b.addSet(set, nil); err != nil {
 		return err

@@ -24,7 +24,8 @@ type Account interface {
 	RefusedDatagrams(n int)
 	// HandOver reverts Begin, because another process counts the flow from now on.
 	HandOver()
-	// Record logs a flow that has ended. The kernel reports the final traffic only when it destroys the entry, two minutes after a TCP close. The record is valid only during the call.
+	// Record logs a flow that has ended. The kernel reports the final traffic only when it destroys the entry, two
+	// minutes after a TCP close. The record is valid only during the call.
 	Record(*Record)
 }
 
@@ -71,7 +72,8 @@ type flowTable struct {
 	record     Record               // reused for each call of Counters.Record
 }
 
-// flowKey includes the client port, because conntrack IDs collide among many thousand flows. A client that reuses its port may get the same key, so a new flow replaces an ended entry whose last event was lost.
+// flowKey includes the client port, because conntrack IDs collide among many thousand flows. A client that reuses its
+// port may get the same key, so a new flow replaces an ended entry whose last event was lost.
 type flowKey struct {
 	id   uint32
 	port uint16
@@ -89,7 +91,10 @@ type flowEntry struct {
 }
 
 func newFlowTable() *flowTable {
-	return &flowTable{entries: make(map[flowKey]*flowEntry), deleted: make(map[uint32]time.Time), paused: true, urgent: func() bool { return false }}
+	return &flowTable{
+		entries: make(map[flowKey]*flowEntry), deleted: make(map[uint32]time.Time), paused: true,
+		urgent: func() bool { return false },
+	}
 }
 
 func (t *flowTable) setServers(servers map[uint32]server) {
@@ -147,7 +152,10 @@ func (t *flowTable) handle(kind eventKind, f *flow, now time.Time) {
 // remove writes the record of a flow that has ended, and frees its entry.
 func (t *flowTable) remove(key flowKey, e *flowEntry) {
 	delete(t.entries, key)
-	t.record = Record{Client: e.client, Local: e.local, Start: time.Unix(0, e.start), End: time.Unix(0, e.end), In: e.in, Out: e.out, Why: e.reason}
+	t.record = Record{
+		Client: e.client, Local: e.local, Start: time.Unix(0, e.start), End: time.Unix(0, e.end),
+		In: e.in, Out: e.out, Why: e.reason,
+	}
 	e.counters.Record(&t.record)
 	freelist.Push(&t.free, e)
 }
@@ -230,7 +238,8 @@ func (e *flowEntry) addTraffic(f *flow) {
 // unansweredAfter is when a connection without a reply counts as unanswered. The client has sent three SYNs by then.
 const unansweredAfter = 4 * time.Second
 
-// beginDump starts a reconciliation: call dumped for each conntrack entry, then endDump. This finds flows that predate this process or whose events were lost, and counts the traffic of long-lived flows.
+// beginDump starts a reconciliation: call dumped for each conntrack entry, then endDump. This finds flows that predate
+// this process or whose events were lost, and counts the traffic of long-lived flows.
 func (t *flowTable) beginDump() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -261,7 +270,8 @@ func (t *flowTable) dumped(f *flow, now time.Time) {
 	}
 }
 
-// endDump ends the flows that vanished without an event, with their last known traffic. Either the event was lost, or the flow had no events because no process on the host was listening when it started.
+// endDump ends the flows that vanished without an event, with their last known traffic. Either the event was lost, or
+// the flow had no events because no process on the host was listening when it started.
 func (t *flowTable) endDump(now time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -323,9 +333,10 @@ func (t *flowTable) describe(f *flow) (out Flow, ok bool) {
 		return out, false
 	}
 	out = Flow{
-		ID: uint64(f.id)<<16 | uint64(f.client.Port()), Account: e.counters, Client: f.client, Local: f.local, Start: time.Unix(0, e.start),
-		UDP: f.protocol == unix.IPPROTO_UDP, Connected: f.state != synSent && f.state != synReceived, number: f.mark & numberMask,
-		keepClient: f.mark&keepClientFlag != 0, resets: f.resets(nil),
+		ID: uint64(f.id)<<16 | uint64(f.client.Port()), Account: e.counters, Client: f.client, Local: f.local,
+		Start: time.Unix(0, e.start), UDP: f.protocol == unix.IPPROTO_UDP, number: f.mark & numberMask,
+		Connected: f.state != synSent && f.state != synReceived, keepClient: f.mark&keepClientFlag != 0,
+		resets: f.resets(nil),
 	}
 	out.In, out.Out = f.payload()
 	return out, true

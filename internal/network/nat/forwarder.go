@@ -35,7 +35,8 @@ type Hooks struct {
 	Notify    func(problem bool, text string) // reports that a firewall problem has begun or ended
 }
 
-// Forwarder keeps an nftables table in sync with the services passed to Set. Run does the work, so that most other methods do not wait for the kernel.
+// Forwarder keeps an nftables table in sync with the services passed to Set. Run does the work, so that most other
+// methods do not wait for the kernel.
 type Forwarder struct {
 	table       string
 	log         *slog.Logger
@@ -104,7 +105,9 @@ func New(table string, log *slog.Logger) *Forwarder {
 		pins: newPins(), pinTable: pinTable{prefix: table + "_flows"},
 		table: table, log: log, wake: make(chan struct{}, 1), removed: make(chan struct{}), done: make(chan struct{}),
 		flows: newFlowTable(), flush: func() {}, stopReader: func() {},
-		newAddrs: make(map[netip.Addr]time.Time), marks: newMarks(table), expiring: make(map[server]time.Time), portsWarned: make(map[portKey]bool), drains: make(map[server]drain), unresponsive: make(map[server]time.Time), addrAdded: make(map[netip.Addr]time.Time), addrRemoved: make(chan struct{}, 1),
+		newAddrs: make(map[netip.Addr]time.Time), marks: newMarks(table), expiring: make(map[server]time.Time),
+		portsWarned: make(map[portKey]bool), drains: make(map[server]drain), unresponsive: make(map[server]time.Time),
+		addrAdded: make(map[netip.Addr]time.Time), addrRemoved: make(chan struct{}, 1),
 	}
 	f.firewall = firewallMonitor{
 		table: table, log: log, wake: make(chan struct{}, 1), changed: f.signal,
@@ -139,7 +142,8 @@ func (f *Forwarder) Trial(until time.Time) {
 	f.mu.Unlock()
 }
 
-// Count sets the counters of all servers. Open flows keep their current counters. New flows are counted within milliseconds while urgent returns true, and otherwise after EventDelay.
+// Count sets the counters of all servers. Open flows keep their current counters. New flows are counted within
+// milliseconds while urgent returns true, and otherwise after EventDelay.
 func (f *Forwarder) Count(counters map[Server]Account, urgent func() bool) {
 	known := make(map[server]Account, len(counters))
 	for s, a := range counters {
@@ -178,7 +182,7 @@ func (f *Forwarder) End(service string, addr netip.AddrPort) {
 	f.signal()
 }
 
-// Flows returns the number of forwarded TCP connections. The first call returns 1, and starts a count that is refreshed about once a second.
+// Flows returns the number of forwarded TCP connections, counted about once a second after the first call returns 1.
 func (f *Forwarder) Flows() int {
 	f.mu.Lock()
 	first := !f.counting
@@ -296,7 +300,8 @@ func (f *Forwarder) step(now time.Time) (wait time.Duration) {
 	if err := f.endFlows(toEnd); err != nil {
 		f.logError(fmt.Errorf("cannot end flows to servers that are down or removed: %w", err))
 	}
-	wait = min(wait, f.drainStep(now), f.reconcile(now), f.endHalfOpen(now), f.readRefusals(now), f.sendResets(resetTimeSlice), f.repeatRelease(now))
+	wait = min(wait, f.drainStep(now), f.reconcile(now), f.endHalfOpen(now), f.readRefusals(now),
+		f.sendResets(resetTimeSlice), f.repeatRelease(now))
 	if counting {
 		wait = min(wait, time.Second)
 		f.connections.Store(int64(countEstablished(f.marks.servers)))
@@ -336,7 +341,8 @@ func (f *Forwarder) checkRoutes(all []Service, now time.Time) {
 	}
 }
 
-// newlyBlocked returns the UDP servers that the firewall has begun to block. Their flows must end, or clients that keep sending would never reach the relay.
+// newlyBlocked returns the UDP servers that the firewall has begun to block. Their flows must end, or clients that keep
+// sending would never reach the relay.
 func (f *Forwarder) newlyBlocked(want []Service) (all []server) {
 	for _, s := range want {
 		for _, t := range s.Targets {
@@ -468,7 +474,8 @@ func (f *Forwarder) Established() int {
 	return countEstablished(known)
 }
 
-// countEstablished counts the established TCP connections to known servers. It skips connections whose address has moved to another host, because this host no longer receives their clients' packets.
+// countEstablished counts the established TCP connections to known servers. It skips connections whose address has
+// moved to another host, because this host no longer receives their clients' packets.
 func countEstablished(known map[uint32]server) (n int) {
 	local, failed := localAddrs()
 	_ = eachFlow(func(fl *flow) { // a process that may not dump flows has none
@@ -480,7 +487,8 @@ func countEstablished(known map[uint32]server) (n int) {
 	return n
 }
 
-// Remove stops Run, deletes the table and ends all open flows. They would otherwise continue without rules as long as another program, such as Docker, uses NAT.
+// Remove stops Run, deletes the table and ends all open flows. They would otherwise continue without rules as long as
+// another program, such as Docker, uses NAT.
 func (f *Forwarder) Remove() error {
 	close(f.removed)
 	<-f.done

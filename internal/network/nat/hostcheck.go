@@ -17,7 +17,8 @@ import (
 func errorHint(err error) string {
 	switch {
 	case errors.Is(err, syscall.EPERM):
-		return "; weir needs the capability CAP_NET_ADMIN: in the systemd unit, add it to AmbientCapabilities and CapabilityBoundingSet"
+		return "; weir needs the capability CAP_NET_ADMIN: in the systemd unit, add it to AmbientCapabilities and " +
+			"CapabilityBoundingSet"
 	case errors.Is(err, syscall.EOPNOTSUPP), errors.Is(err, syscall.EPROTONOSUPPORT), errors.Is(err, syscall.ENOENT):
 		return "; the kernel needs nftables with NAT for the family inet, which Linux has from 5.2 on"
 	}
@@ -33,9 +34,14 @@ type Lack struct {
 var (
 	noIPv4Forwarding = Lack{"the kernel forwards no packets of IPv4", "sysctl -w net.ipv4.ip_forward=1"}
 	noIPv6Forwarding = Lack{"the kernel forwards no packets of IPv6", "sysctl -w net.ipv6.conf.all.forwarding=1"}
-	dsrPortMismatch  = Lack{"the kernel cannot send to another port than that of the client with direct server return", "use the same port, or keepPort"}
-	dsrOffLink       = Lack{"a server with direct server return is in no network of this machine", "connect both to the same one"}
-	unroutableServer = Lack{"the kernel cannot forward to a loopback or link-local address of a server", "give the server another address"}
+	dsrPortMismatch  = Lack{"the kernel cannot send to another port than that of the client with direct server return",
+		"use the same port, or keepPort"}
+	dsrOffLink = Lack{"a server with direct server return is in no network of this machine",
+		"connect both to the same one"}
+	unroutableServer = Lack{"the kernel cannot forward to a loopback or link-local address of a server",
+		"give the server another address"}
+	noTCPPickup = Lack{"the kernel does not pick up open connections, so they end at a failover",
+		"sysctl -w net.netfilter.nf_conntrack_tcp_loose=1"}
 )
 
 // Missing returns what prevents this host from forwarding to the servers.
@@ -58,7 +64,7 @@ func Missing(servers []netip.AddrPort) (all []Lack) {
 func MissingForFailover(all []Service) []Lack {
 	tcpFailover := func(s Service) bool { return s.canFailOver() && s.Network == "tcp" }
 	if slices.ContainsFunc(all, tcpFailover) && sysctlOff("net/netfilter/nf_conntrack_tcp_loose") {
-		return []Lack{{"the kernel does not pick up open connections, so they end at a failover", "sysctl -w net.netfilter.nf_conntrack_tcp_loose=1"}}
+		return []Lack{noTCPPickup}
 	}
 	return nil
 }
@@ -68,17 +74,17 @@ func isUnroutable(a netip.AddrPort) bool {
 	return a.Addr().IsLoopback() || a.Addr().Is6() && a.Addr().IsLinkLocalUnicast()
 }
 
-func sysctlOff(file string) bool {
-	text, err := os.ReadFile("/proc/sys/" + file)
-	return err == nil && strings.TrimSpace(string(text)) == "0"
+func sysctlOff(name string) bool { return sysctl(name) == "0" }
+func sysctlOn(name string) bool  { return sysctl(name) == "1" }
+
+// sysctl returns the value of a kernel setting, or the empty string if it cannot be read.
+func sysctl(name string) string {
+	text, _ := os.ReadFile("/proc/sys/" + name)
+	return strings.TrimSpace(string(text))
 }
 
-func sysctlOn(file string) bool {
-	text, err := os.ReadFile("/proc/sys/" + file)
-	return err == nil && strings.TrimSpace(string(text)) == "1"
-}
-
-// forwardable returns the services without the targets that the kernel cannot reach, and the reasons. A service with an unroutable target loses all targets, so that the relay gives that target its share.
+// forwardable returns the services without the targets that the kernel cannot reach, and the reasons. A service with an
+// unroutable target loses all targets, so that the relay gives that target its share.
 func forwardable(all []Service) (usable []Service, problems []Lack) {
 	var servers []netip.AddrPort
 	for _, s := range all {
@@ -106,7 +112,8 @@ func forwardable(all []Service) (usable []Service, problems []Lack) {
 		}
 		if len(problems) > 0 {
 			usable[i].Targets = slices.DeleteFunc(slices.Clone(s.Targets), func(t Target) bool {
-				return slices.Contains(problems, noIPv6Forwarding) && t.Addr.Addr().Is6() || slices.Contains(problems, noIPv4Forwarding) && t.Addr.Addr().Is4()
+				return slices.Contains(problems, noIPv6Forwarding) && t.Addr.Addr().Is6() ||
+					slices.Contains(problems, noIPv4Forwarding) && t.Addr.Addr().Is4()
 			})
 		}
 	}
@@ -119,7 +126,8 @@ type sourceRule struct {
 	table int
 }
 
-// Rerouted reports entrypoint addresses whose source routing rules would not apply to forwarded replies. The kernel routes a reply while it still has the server's address. An invalid or unspecified address means all local addresses.
+// Rerouted reports entrypoint addresses whose source routing rules would not apply to forwarded replies. The kernel
+// routes a reply while it still has the server's address. An invalid or unspecified address means all local addresses.
 func Rerouted(entrypoints []netip.Addr) (all []Lack) {
 	local, err := localAddrs()
 	if err != nil {
@@ -131,7 +139,8 @@ func Rerouted(entrypoints []netip.Addr) (all []Lack) {
 				return !e.IsValid() || e == addr || e.IsUnspecified() && e.Is4() == addr.Is4()
 			}) {
 				all = append(all, Lack{
-					fmt.Sprintf("replies to clients that connect to %v do not take the routing table %d, which a rule names for this address", addr, r.table),
+					fmt.Sprintf("replies to clients that connect to %v do not take the routing table %d, which a "+
+						"rule names for this address", addr, r.table),
 					fmt.Sprintf("forwarding: relay at the entrypoint, or ip rule add from SERVER lookup %d", r.table),
 				})
 			}

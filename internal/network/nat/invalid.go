@@ -8,7 +8,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// dropInvalid drops packets that conntrack considers invalid, such as very late retransmissions. They are not translated, so the recipient, this host or a client, would reply with a reset that ends the connection.
+// dropInvalid drops packets that conntrack considers invalid, such as very late retransmissions. They are not
+// translated, so the recipient, this host or a client, would reply with a reset that ends the connection.
 func (b *batch) dropInvalid(services []Service) error {
 	var ports [2][]portRange // source ports of servers, and destination ports of entrypoints
 	for _, s := range services {
@@ -41,13 +42,15 @@ func (b *batch) dropInvalid(services []Service) error {
 // beforeFirewall is the priority of the forward chain, which sets marks that firewalls may match.
 const beforeFirewall = -140
 
-// invalidChain returns the chain for invalid forwarded packets. Even an empty base chain adds a tenth to the cost of NAT, so there is only one, with one rule, and it is created on demand.
+// invalidChain returns the chain for invalid forwarded packets. Even an empty base chain adds a tenth to the cost of
+// NAT, so there is only one, with one rule, and it is created on demand.
 func (b *batch) invalidChain() *nftables.Chain {
 	if b.invalid == nil {
 		b.invalid = b.conn.AddChain(&nftables.Chain{Name: "passing_strays", Table: b.table})
 		b.midstream = b.conn.AddChain(&nftables.Chain{Name: "passing_firsts", Table: b.table})
 		b.rule(b.filterChainAt("passing", nftables.ChainHookForward, beforeFirewall),
-			masked(loadCT(expr.CtKeySTATE), expr.CtStateBitINVALID|expr.CtStateBitNEW, expr.CmpOpNeq, 0), goTo(b.midstream))
+			masked(loadCT(expr.CtKeySTATE), expr.CtStateBitINVALID|expr.CtStateBitNEW, expr.CmpOpNeq, 0),
+			goTo(b.midstream))
 		b.rule(b.midstream, isInvalidTCP(), goTo(b.invalid))
 		b.rule(b.midstream, hasStatus(statusConfirmed|statusDNAT), verdict(expr.VerdictReturn))
 		b.rule(b.midstream, isForwarded(), verdict(expr.VerdictReturn))
@@ -67,7 +70,8 @@ func isInvalidTCP() []expr.Any {
 	return append(invalid, isProtocol(unix.IPPROTO_TCP)...)
 }
 
-// dropForwardedInvalid drops invalid packets from servers that see client addresses; no other servers send to clients. It passes a SYN-ACK, which may be the first packet seen of a connection whose client bypassed this host.
+// dropForwardedInvalid drops invalid packets from servers that see client addresses; no other servers send to clients.
+// It passes a SYN-ACK, which may be the first packet seen of a connection whose client bypassed this host.
 func (b *batch) dropForwardedInvalid(f family, services []Service) error {
 	addrs := serverAddrs(f, services, func(s Service) bool { return s.KeepClient && s.Network == "tcp" })
 	if len(addrs) == 0 {

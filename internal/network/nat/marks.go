@@ -73,7 +73,9 @@ func (m *marks) has(mark uint32) bool {
 	return ok && mark&ownerMask == markOwner
 }
 
-// restoreMarks restores the mark of a new flow if another rule has overwritten it, as multi-uplink rules that save every packet's mark do. Otherwise the flow would not be masqueraded, and the forwarder would not recognize it. The server and the original destination port identify the mark.
+// restoreMarks restores the mark of a new flow if another rule has overwritten it, as multi-uplink rules that save
+// every packet's mark do. Otherwise the flow would not be masqueraded, and the forwarder would not recognize it. The
+// server and the original destination port identify the mark.
 func (b *batch) restoreMarks(postrouting *nftables.Chain, services []Service) error {
 	for _, f := range families {
 		var elements []nftables.SetElement
@@ -176,9 +178,8 @@ func readMarks(name string, m *marks) error {
 				if len(e.Key) != 4 || len(e.Val) != int(f.addrBytes)+4 {
 					continue // written by another version
 				}
-				addr, _ := netip.AddrFromSlice(e.Val[:f.addrBytes])
-				port := uint16(e.Val[f.addrBytes])<<8 | uint16(e.Val[f.addrBytes+1])
-				m.restore(server{service, netip.AddrPortFrom(addr, port)}, binaryutil.NativeEndian.Uint32(e.Key))
+				addr := addrPortAt(e.Val, e.Val[f.addrBytes:], int(f.addrBytes))
+				m.restore(server{service, addr}, binaryutil.NativeEndian.Uint32(e.Key))
 			}
 		}
 	}

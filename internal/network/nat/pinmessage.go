@@ -9,9 +9,11 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// A pin message is a header followed by records. The header is pinMessageKind, the version, and zeros. Releases without pins parse it as a rate-limit message of an unknown version, with the zeros as its sender, and ignore the rest.
+// A pin message is a header followed by records. The header is pinMessageKind, the version, and zeros. Releases without
+// pins parse it as a rate-limit message of an unknown version, with the zeros as its sender, and ignore the rest.
 //
-// A record is a flags byte, the lifetime in seconds (4 bytes; zero if the flow has ended), and the address and port of the client, the entrypoint and the server. Integers are big-endian.
+// A record is a flags byte, the lifetime in seconds (4 bytes; zero if the flow has ended), and the address and port of
+// the client, the entrypoint and the server. Integers are big-endian.
 const (
 	pinMessageKind    = 'f'
 	pinMessageVersion = 1

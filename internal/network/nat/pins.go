@@ -9,9 +9,12 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// A pin binds a flow to its server. A node that takes over an address finds the server of most flows by hashing. Pins cover the rest: flows that predate a change of servers, and flows whose server was chosen at random.
+// A pin binds a flow to its server. A node that takes over an address finds the server of most flows by hashing. Pins
+// cover the rest: flows that predate a change of servers, and flows whose server was chosen at random.
 //
-// The node that forwards a flow announces the pin when it is created and when the flow ends. It also repeats all pins in rounds, which repairs message loss and informs new nodes. If a pin is no longer repeated, because its node has failed and the flow is idle, the other nodes repeat it until it expires.
+// The node that forwards a flow announces the pin when it is created and when the flow ends. It also repeats all pins
+// in rounds, which repairs message loss and informs new nodes. If a pin is no longer repeated, because its node has
+// failed and the flow is idle, the other nodes repeat it until it expires.
 
 const (
 	maxPins = 1 << 16
@@ -67,8 +70,8 @@ type pins struct {
 
 func newPins() *pins {
 	return &pins{
-		wake: make(chan struct{}, 1), all: make(map[tuple]pin), dirty: make(map[tuple]bool), updates: make(map[tuple]bool),
-		tombstones: [2]map[tuple]bool{{}, {}},
+		wake: make(chan struct{}, 1), all: make(map[tuple]pin), dirty: make(map[tuple]bool),
+		updates: make(map[tuple]bool), tombstones: [2]map[tuple]bool{{}, {}},
 	}
 }
 
@@ -204,7 +207,8 @@ func (p *pins) markDirty(flow tuple) {
 
 // makeRoom reports whether another pin fits. It may evict a pin whose flow no node has confirmed for a minute.
 func (p *pins) makeRoom(flow tuple, now time.Time) bool {
-	if len(p.all) < maxPins/2 || len(p.all) < maxPins && flow.protocol == unix.IPPROTO_TCP { // UDP must not crowd out TCP
+	// UDP must not crowd out TCP
+	if len(p.all) < maxPins/2 || len(p.all) < maxPins && flow.protocol == unix.IPPROTO_TCP {
 		return true
 	}
 	tries := 8
@@ -236,7 +240,8 @@ func (p *pins) receive(records []pinRecord, now time.Time) {
 				p.drop(r.flow)
 			}
 			continue
-		case !r.live && (pinned && e.server != r.server || !pinned && (p.tombstones[0][r.flow] || p.tombstones[1][r.flow] || len(p.all) >= maxPins)):
+		case !r.live && (pinned && e.server != r.server ||
+			!pinned && (p.tombstones[0][r.flow] || p.tombstones[1][r.flow] || len(p.all) >= maxPins)):
 			continue
 		case !pinned && !p.makeRoom(r.flow, now):
 			continue
@@ -317,7 +322,7 @@ func (p *pins) record(flow tuple, now time.Time) pinRecord {
 	return pinRecord{flow: flow, server: e.server, lifetime: pinLifetime(flow), live: true}
 }
 
-// route returns the route for a flow that conntrack does not know. A local pin has none, so that a flow that weir has ended stays ended.
+// route returns the route for a flow that conntrack does not know. Local pins have none, so ended flows stay ended.
 func (p *pins) route(flow tuple) pinRoute {
 	if e, pinned := p.all[flow]; pinned && !e.local {
 		for _, s := range p.services {

@@ -33,7 +33,8 @@ func (s Service) canFailOver() bool {
 }
 
 // pinServicesOf returns the services that can fail over, and their servers by number. It reuses slots from before.
-func pinServicesOf(all []Service, m *marks, before []*pinService) (services []*pinService, servers map[uint32]pinServer) {
+func pinServicesOf(all []Service, m *marks,
+	before []*pinService) (services []*pinService, servers map[uint32]pinServer) {
 	servers = make(map[uint32]pinServer)
 	used := make(map[tuple]bool) // servers of earlier services
 	for _, s := range all {
@@ -78,7 +79,8 @@ func (p *pinService) serverKey(addr netip.AddrPort) netip.AddrPort {
 
 func (p *pinService) fillSlots(before []*pinService) {
 	for _, b := range before {
-		if b.name == p.name && b.hash == p.hash && slices.Equal(b.targets, p.targets) && slices.Equal(b.nominal, p.nominal) {
+		if b.name == p.name && b.hash == p.hash && slices.Equal(b.targets, p.targets) &&
+			slices.Equal(b.nominal, p.nominal) {
 			p.slots = b.slots
 			return
 		}

@@ -13,7 +13,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// pinTable is a process-owned table with two purposes. It holds the pins of other nodes, which change too often for the main table. It also keeps NAT and conntrack enabled while the main table is missing, as after "nft flush ruleset": open flows need no rules, but the kernel stops translating them when the last NAT chain is deleted.
+// pinTable is a process-owned table with two purposes. It holds the pins of other nodes, which change too often for the
+// main table. It also keeps NAT and conntrack enabled while the main table is missing, as after "nft flush ruleset":
+// open flows need no rules, but the kernel stops translating them when the last NAT chain is deleted.
 //
 // The main table has no owner, because it must outlive the process, and be replaceable even if the process hangs.
 type pinTable struct {
@@ -94,8 +96,8 @@ func (t *pinTable) addRules(b *batch) error {
 		for direction := range t.maps[i] {
 			newMap := func(kind string, data nftables.SetDatatype) *nftables.Set {
 				return &nftables.Set{
-					Table: b.table, Name: pinMapName(kind, f, direction), IsMap: true, Concatenation: true, DataType: data,
-					KeyType: concatType(f.addr, f.addr, protocolType, portType, portType),
+					Table: b.table, Name: pinMapName(kind, f, direction), IsMap: true, Concatenation: true,
+					DataType: data, KeyType: concatType(f.addr, f.addr, protocolType, portType, portType),
 				}
 			}
 			m := pinMaps{newMap("marks", nftables.TypeMark), newMap("addresses", concatType(f.addr, portType))}
@@ -110,7 +112,8 @@ func (t *pinTable) addRules(b *batch) error {
 			loadProtocol(protocol), loadL4(protocol+1, 0, 2), loadL4(protocol+2, 2, 2),
 		}
 		translate := func(kind expr.NATType) []expr.Any {
-			return []expr.Any{&expr.NAT{Type: kind, Family: uint32(f.protocol), RegAddrMin: reg0, RegProtoMin: reg0 + f.words()}}
+			nat := &expr.NAT{Type: kind, Family: uint32(f.protocol), RegAddrMin: reg0, RegProtoMin: reg0 + f.words()}
+			return []expr.Any{nat}
 		}
 		client, server := t.maps[i][fromClient], t.maps[i][fromServer]
 		b.rule(prerouting, f.match(), key, lookUp(client.marks), setMark(), setEventMask(Service{}),
@@ -121,18 +124,20 @@ func (t *pinTable) addRules(b *batch) error {
 	return nil
 }
 
-// pinWait is how long a connection from another node waits for its pin before it gets a random server, which most likely resets it.
+// pinWait is how long another node's connection waits for its pin. Then it gets a random server, and probably a reset.
 const pinWait = 500 * time.Millisecond
 
-// awaitPins drops packets of unknown connections for pinWait. If a connection started just before the address moved, its pin may still be in flight.
+// awaitPins drops packets of unknown connections for pinWait. If a connection started just before the address moved,
+// its pin may still be in flight.
 func (b *batch) awaitPins(chain *nftables.Chain, s Service, f family) error {
 	newSet := func(name string, timeout time.Duration) *nftables.Set {
 		return &nftables.Set{
-			Table: b.table, Name: name + f.name + "_" + encode(s.Name), Concatenation: true, Dynamic: true, HasTimeout: true, Timeout: timeout,
-			Size: maxPins, KeyType: concatType(f.addr, portType),
+			Table: b.table, Name: name + f.name + "_" + encode(s.Name), Concatenation: true, Dynamic: true,
+			HasTimeout: true, Timeout: timeout, Size: maxPins, KeyType: concatType(f.addr, portType),
 		}
 	}
-	seen, waiting := newSet("unpinned_", 5*time.Minute), newSet("waiting_", pinWait) // seen outlasts retransmission gaps
+	// seen outlasts retransmission gaps
+	seen, waiting := newSet("unpinned_", 5*time.Minute), newSet("waiting_", pinWait)
 	client := slices.Concat(f.match(), hasFlags(tcpSYN, 0), []expr.Any{f.loadSource(), loadL4(reg0+f.words(), 0, 2)})
 	if err := errors.Join(b.addSet(seen, nil), b.addSet(waiting, nil)); err != nil {
 		return err
@@ -146,7 +151,8 @@ func (b *batch) awaitPins(chain *nftables.Chain, s Service, f family) error {
 }
 
 func (e tuple) pinKey() []byte {
-	return slices.Concat(e.from.Addr().AsSlice(), e.to.Addr().AsSlice(), []byte{e.protocol, 0, 0, 0}, portBytes(e.from), portBytes(e.to))
+	return slices.Concat(e.from.Addr().AsSlice(), e.to.Addr().AsSlice(), []byte{e.protocol, 0, 0, 0}, portBytes(e.from),
+		portBytes(e.to))
 }
 
 // update applies changed routes to the maps.
@@ -248,15 +254,16 @@ func (f *Forwarder) runPins(ctx context.Context) {
 		if !now.Before(retry) {
 			if err := f.pinTable.load(f.pins); err != nil {
 				if err.Error() != failure && !errors.Is(err, unix.EPERM) { // EPERM is logged for the main table
-					f.log.Error("cannot load nftables rules; connections may be reset by a failover or by a reload of the ruleset", "error", err)
+					f.log.Error("cannot load nftables rules; connections may be reset by a failover or by a reload "+
+						"of the ruleset", "error", err)
 				}
 				failure, retry = err.Error(), now.Add(checkInterval)
 			}
 		}
 		if f.pins.overflowed() && now.Sub(warned) >= time.Minute {
 			warned = now
-			f.log.Warn("too many flows to replicate to the other nodes; some would not survive a failover", "limit", maxPins,
-				"mend", "strategy: maglev or hrw at the service, and an IP address at the entrypoint")
+			f.log.Warn("too many flows to replicate to the other nodes; some would not survive a failover",
+				"limit", maxPins, "mend", "strategy: maglev or hrw at the service, and an IP address at the entrypoint")
 		}
 		select {
 		case <-ctx.Done():

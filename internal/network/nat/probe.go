@@ -58,18 +58,20 @@ func (r probe) frame(secret [8]byte, id uint32) []byte {
 		binary.BigEndian.PutUint16(body[probeServerPort:], r.server.Port())
 	}
 	addrs := slices.Concat(r.from.Addr().AsSlice(), r.to.Addr().AsSlice())
-	binary.BigEndian.PutUint16(body[sumAt:], internetChecksum(slices.Concat(addrs, []byte{0, r.protocol, 0, probeSize}, body)))
+	binary.BigEndian.PutUint16(body[sumAt:],
+		internetChecksum(slices.Concat(addrs, []byte{0, r.protocol, 0, probeSize}, body)))
 
 	const hops = 64
 	if r.from.Addr().Is6() {
-		return slices.Concat(probeMAC, macOf(r.link), []byte{0x86, 0xdd, 0x60, 0, 0, 0, 0, probeSize, r.protocol, hops}, addrs, body)
+		return slices.Concat(probeMAC, macOf(r.link), []byte{0x86, 0xdd, 0x60, 0, 0, 0, 0, probeSize, r.protocol, hops},
+			addrs, body)
 	}
 	header := append([]byte{0x45, 0, 0, 20 + probeSize, 0, 0, 0x40, 0, hops, r.protocol, 0, 0}, addrs...)
 	binary.BigEndian.PutUint16(header[10:], internetChecksum(header))
 	return slices.Concat(probeMAC, macOf(r.link), []byte{0x08, 0x00}, header, body)
 }
 
-// internetChecksum is the Internet checksum (RFC 1071) of an even number of bytes. It is never 0, which means "none" in UDP.
+// internetChecksum implements RFC 1071 for an even number of bytes. It never returns 0, which means "none" in UDP.
 func internetChecksum(b []byte) uint16 {
 	sum := uint32(0)
 	for ; len(b) > 0; b = b[2:] {
@@ -90,8 +92,10 @@ type probeResult struct {
 	client netip.Addr // a client that the firewall accepted; invalid if none
 }
 
-// probeService probes the paths from clients to servers. A server counts as blocked only if the firewall drops the probes of all clients, because rules against individual clients are intentional.
-func (p *prober) probeService(s Service, clients []netip.Addr, servers []netip.AddrPort, timeout time.Duration) (e probeResult, err error) {
+// probeService probes the paths from clients to servers. A server counts as blocked only if the firewall drops the
+// probes of all clients, because rules against individual clients are intentional.
+func (p *prober) probeService(s Service, clients []netip.Addr, servers []netip.AddrPort,
+	timeout time.Duration) (e probeResult, err error) {
 	var opening, continuing [][]probe
 	for _, server := range servers {
 		var open, byClient, byServer []probe
@@ -105,7 +109,9 @@ func (p *prober) probeService(s Service, clients []netip.Addr, servers []netip.A
 				byClient = append(byClient, first)
 			}
 			if back, ok := p.route(server.Addr(), nil); ok && p.forwards(back.LinkIndex, server.Addr(), client) {
-				byServer = append(byServer, probe{link: back.LinkIndex, protocol: first.protocol, flags: tcpACK, from: first.server, to: first.from})
+				byServer = append(byServer, probe{
+					link: back.LinkIndex, protocol: first.protocol, flags: tcpACK, from: first.server, to: first.from,
+				})
 			}
 		}
 		opening, continuing = append(opening, open), append(continuing, byClient, byServer)
@@ -199,7 +205,8 @@ func (p *prober) subnets() (all []subnet) {
 // maxLikelyClients limits the probes on a host with many networks.
 const maxLikelyClients = 4
 
-// likelyClients returns plausible client addresses for a service. It tries, in order: the subnet of the service's address, the direction of the default route, subnets without its servers, and any subnet.
+// likelyClients returns plausible client addresses for a service. It tries, in order: the subnet of the service's
+// address, the direction of the default route, subnets without its servers, and any subnet.
 func (p *prober) likelyClients(s Service, f family, subnets []subnet, servers []netip.AddrPort) []netip.Addr {
 	neighbors := func(of func(subnet) bool) (all []netip.Addr) {
 		for _, n := range subnets {
@@ -229,7 +236,8 @@ func (p *prober) likelyClients(s Service, f family, subnets []subnet, servers []
 	return neighbors(func(subnet) bool { return true })
 }
 
-// probedServers returns a service's targets of one family, or its inactive servers if it has no targets. It returns nil if the kernel could not forward to them.
+// probedServers returns a service's targets of one family, or its inactive servers if it has no targets. It returns nil
+// if the kernel could not forward to them.
 func (s Service) probedServers(f family) (all []netip.AddrPort) {
 	if _, listens := s.addressFor(f); s.Direct || !listens {
 		return nil

@@ -27,7 +27,10 @@ var probeLinkName = regexp.MustCompile(`^weir([0-9a-f]{8})a$`)
 // probeMAC is the address of the receiving end.
 var probeMAC = net.HardwareAddr{2, 'w', 'e', 'i', 'r', 0}
 
-// prober tests whether the host's firewall forwards a packet. It sends the packet into a veth pair, where a tc filter redirects it to the ingress of the interface that real traffic uses. The prober's table translates and marks the packet as usual, and drops it after the firewall, along with any error that the firewall sends in reply. The table is process-owned, so it exists for as long as any probe does.
+// prober tests whether the host's firewall forwards a packet. It sends the packet into a veth pair, where a tc filter
+// redirects it to the ingress of the interface that real traffic uses. The prober's table translates and marks the
+// packet as usual, and drops it after the firewall, along with any error that the firewall sends in reply. The table is
+// process-owned, so it exists for as long as any probe does.
 type prober struct {
 	routes     *netlink.Handle
 	table      *processTable
@@ -130,7 +133,10 @@ func (p *prober) addRules(b *batch) error {
 	hasSecret := func(offset uint32) []expr.Any { return equals(loadL4(reg0, offset, 8), p.secret[:]...) }
 	record := make(map[string][]expr.Any)
 	for _, name := range []string{enteredSet, passedSet} {
-		set := &nftables.Set{Table: b.table, Name: name, KeyType: nftables.TypeMark, Dynamic: true, HasTimeout: true, Timeout: 2 * time.Second}
+		set := &nftables.Set{
+			Table: b.table, Name: name, KeyType: nftables.TypeMark, Dynamic: true, HasTimeout: true,
+			Timeout: 2 * time.Second,
+		}
 		if err := b.addSet(set, nil); err != nil {
 			return err
 		}
@@ -145,10 +151,13 @@ func (p *prober) addRules(b *batch) error {
 	for _, f := range families {
 		b.rule(arrived, f.match(), equals(loadL4(reg0, probeTranslate, 1), 1), []expr.Any{
 			loadL4(reg0, probeServer, f.addrBytes), loadL4(reg0+f.words(), probeServerPort, 2),
-			&expr.NAT{Type: expr.NATTypeDestNAT, Family: uint32(f.protocol), RegAddrMin: reg0, RegProtoMin: reg0 + f.words()},
+			&expr.NAT{
+				Type: expr.NATTypeDestNAT, Family: uint32(f.protocol), RegAddrMin: reg0, RegProtoMin: reg0 + f.words(),
+			},
 		})
 	}
-	b.rule(b.filterChainAt("leaving", nftables.ChainHookPostrouting, beforeSNAT-2), hasSecret(probeSecret), goTo(passed))
+	postrouting := b.filterChainAt("leaving", nftables.ChainHookPostrouting, beforeSNAT-2)
+	b.rule(postrouting, hasSecret(probeSecret), goTo(passed))
 	b.rule(passed, record[passedSet])
 	b.rule(passed, drop)
 	b.rule(b.filterChainAt("local", nftables.ChainHookInput, beforeConntrack), hasSecret(probeSecret), drop)
@@ -187,7 +196,8 @@ func (p *prober) redirect(link int) error {
 	err := p.routes.FilterAdd(&netlink.U32{
 		FilterAttrs: netlink.FilterAttrs{LinkIndex: in, Parent: ingress, Priority: 1, Protocol: unix.ETH_P_ALL},
 		Sel: &netlink.TcU32Sel{
-			Flags: nl.TC_U32_TERMINAL, Keys: []netlink.TcU32Key{{Off: sourceMAC, Mask: 0xffffffff, Val: binary.BigEndian.Uint32(macOf(link))}},
+			Flags: nl.TC_U32_TERMINAL,
+			Keys:  []netlink.TcU32Key{{Off: sourceMAC, Mask: 0xffffffff, Val: binary.BigEndian.Uint32(macOf(link))}},
 		},
 		Actions: []netlink.Action{action},
 	})
@@ -206,7 +216,8 @@ type outcome struct {
 
 func (o outcome) dropped() bool { return o.entered && o.passed == nil }
 
-// sendGroups sends groups of probes, and waits until one probe of each group has passed or the timeout expires. It retries the failed groups once.
+// sendGroups sends groups of probes, and waits until one probe of each group has passed or the timeout expires. It
+// retries the failed groups once.
 func (p *prober) sendGroups(groups [][]probe, timeout time.Duration) ([]outcome, error) {
 	type place struct{ group, index int }
 	outcomes, sent := make([]outcome, len(groups)), make(map[uint32]place)
@@ -255,9 +266,11 @@ func (p *prober) send(r probe) error {
 	return nil
 }
 
-// addDummySubnet gives the veth pair a subnet in place of one that the host does not have yet, and returns a client in it. That client's packets get a default route if the host has no route for them.
+// addDummySubnet gives the veth pair a subnet in place of one that the host does not have yet, and returns a client in
+// it. That client's packets get a default route if the host has no route for them.
 func (p *prober) addDummySubnet(f family) (client netip.Addr, err error) {
-	const table, priority = replyRoutes + 1, 57000                                             // after the rule for the main table
+	const table, priority = replyRoutes + 1, 57000 // after the rule for the main table
+
 	own := netip.MustParsePrefix([...]string{"198.18.87.1/30", "2001:2::5701/126"}[f.index()]) // benchmarking ranges
 	mask := net.CIDRMask(own.Bits(), own.Addr().BitLen())
 	addr := &netlink.Addr{IPNet: &net.IPNet{IP: own.Addr().AsSlice(), Mask: mask}, Flags: unix.IFA_F_NODAD}

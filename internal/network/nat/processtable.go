@@ -17,7 +17,9 @@ import (
 // ownerFlag is NFT_TABLE_F_OWNER, available since Linux 5.12.
 const ownerFlag = 2
 
-// processTable is an nftables table owned by one process. The kernel protects it from other processes, even from "nft flush ruleset", and deletes it when the process exits. Older kernels do neither, so there the name includes the process ID, which lets the next process delete the table.
+// processTable is an nftables table owned by one process. The kernel protects it from other processes, even from "nft
+// flush ruleset", and deletes it when the process exits. Older kernels do neither, so there the name includes the
+// process ID, which lets the next process delete the table.
 type processTable struct {
 	conn  *nftables.Conn // the owner
 	table *nftables.Table
@@ -27,10 +29,11 @@ type processTable struct {
 // openProcessTable creates an empty table whose name begins with prefix. flag is ownerFlag, except in tests.
 func openProcessTable(prefix string, flag uint32) (*processTable, error) {
 	var socket *netlink.Conn
-	conn, err := nftables.New(nftables.AsLasting(), nftables.WithSockOptions(enlargeBuffers, func(c *netlink.Conn) error {
+	saveSocket := func(c *netlink.Conn) error {
 		socket = c
 		return nil
-	}))
+	}
+	conn, err := nftables.New(nftables.AsLasting(), nftables.WithSockOptions(enlargeBuffers, saveSocket))
 	if err != nil {
 		return nil, err
 	}
@@ -53,12 +56,14 @@ func openProcessTable(prefix string, flag uint32) (*processTable, error) {
 // createTable creates a table with flags, which package nftables does not send.
 func createTable(socket *netlink.Conn, name string, flags uint32) error {
 	boundary := func(kind netlink.HeaderType) netlink.Message {
-		return netlink.Message{Header: netlink.Header{Type: kind, Flags: netlink.Request}, Data: []byte{0, 0, 0, unix.NFNL_SUBSYS_NFTABLES}}
+		header := netlink.Header{Type: kind, Flags: netlink.Request}
+		return netlink.Message{Header: header, Data: []byte{0, 0, 0, unix.NFNL_SUBSYS_NFTABLES}}
 	}
 	data := appendAttribute([]byte{unix.NFPROTO_INET, 0, 0, 0}, unix.NFTA_TABLE_NAME, []byte(name+"\x00"))
 	create := netlink.Message{
 		Header: netlink.Header{
-			Type: unix.NFNL_SUBSYS_NFTABLES<<8 | unix.NFT_MSG_NEWTABLE, Flags: netlink.Request | netlink.Acknowledge | netlink.Create,
+			Type:  unix.NFNL_SUBSYS_NFTABLES<<8 | unix.NFT_MSG_NEWTABLE,
+			Flags: netlink.Request | netlink.Acknowledge | netlink.Create,
 		},
 		Data: appendAttribute(data, unix.NFTA_TABLE_FLAGS, binaryutil.BigEndian.PutUint32(flags)),
 	}

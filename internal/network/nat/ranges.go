@@ -17,14 +17,16 @@ type portRange struct {
 	first, last uint16
 }
 
-// maxMapPorts is the longest range that is expanded into map elements. A longer range gets its own rule, which adds a small cost to every new connection.
+// maxMapPorts is the longest range that is expanded into map elements. A longer range gets its own rule, which adds a
+// small cost to every new connection.
 const maxMapPorts = 32
 
 // rangesOf splits addresses into single ports and ranges longer than maxMapPorts.
 func rangesOf(all []netip.AddrPort) (single []netip.AddrPort, long []portRange) {
 	for start := 0; start < len(all); {
 		end := start + 1
-		for end < len(all) && all[end].Addr() == all[start].Addr() && all[end].Port() == all[end-1].Port()+1 && all[end].Port() != 0 {
+		for end < len(all) && all[end].Addr() == all[start].Addr() && all[end].Port() == all[end-1].Port()+1 &&
+			all[end].Port() != 0 {
 			end++
 		}
 		if end-start > maxMapPorts {

@@ -7,7 +7,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// reconcileInterval is the minimum time between regular reconciliations of the flow table with conntrack. The interval grows if dumps are slow: conntrack keeps connections for two minutes after they close.
+// reconcileInterval is the minimum time between regular reconciliations of the flow table with conntrack. The interval
+// grows if dumps are slow: conntrack keeps connections for two minutes after they close.
 const reconcileInterval = 10 * time.Second
 
 // reconcileCPUShare is the largest fraction of a CPU that regular reconciliation may use.
@@ -110,7 +111,8 @@ func (f *Forwarder) flushRecords() {
 func (f *Forwarder) warnLostEvents(now time.Time) {
 	if now.Sub(f.lossWarned) >= time.Minute {
 		f.lossWarned = now
-		f.log.Warn("the kernel reports connections faster than weir reads; all are forwarded, but the access log and the metrics lack some",
+		f.log.Warn("the kernel reports connections faster than weir reads; all are forwarded, but the access log "+
+			"and the metrics lack some",
 			"mend", "more CPU time for weir, or conntrackEvents: false at the entrypoint")
 	}
 }
@@ -134,7 +136,8 @@ type portKey struct {
 }
 
 func (c portCount) add(f *flow) {
-	if f.mark&keepClientFlag == 0 && (f.protocol != unix.IPPROTO_TCP || f.state < timeWait) { // ports of closed connections are reused
+	// ports of closed connections are reused
+	if f.mark&keepClientFlag == 0 && (f.protocol != unix.IPPROTO_TCP || f.state < timeWait) {
 		c[portKey{f.protocol, f.server}]++
 	}
 }
@@ -147,8 +150,9 @@ func (f *Forwarder) warnPortExhaustion(c portCount) {
 			delete(f.portsWarned, key)
 		case n > snatPorts*8/10 && !f.portsWarned[key]:
 			f.portsWarned[key] = true
-			f.log.Warn("flows to a server use most ports that the kernel has for them; new ones are lost when none is left", "server", key.server,
-				"ports", n, "of", snatPorts, "mend", "keepClientAddress: true at the entrypoint, or further addresses or ports of the server")
+			f.log.Warn("flows to a server use most ports that the kernel has for them; new ones are lost when none "+
+				"is left", "server", key.server, "ports", n, "of", snatPorts,
+				"mend", "keepClientAddress: true at the entrypoint, or further addresses or ports of the server")
 		}
 	}
 }

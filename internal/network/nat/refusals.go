@@ -24,13 +24,18 @@ const refusalsSet = "refusals"
 // fragmentationNeeded is the ICMP code for a datagram that exceeds the path MTU.
 const fragmentationNeeded = 4
 
-// countRefusals counts the ICMP errors with which UDP servers refuse datagrams. Errors from clients that have closed their ports do not count. Every packet passes this rule, so it is in the family's own table, at a hook that NAT uses anyway, and begins with a comparison that the kernel inlines.
+// countRefusals counts the ICMP errors with which UDP servers refuse datagrams. Errors from clients that have closed
+// their ports do not count. Every packet passes this rule, so it is in the family's own table, at a hook that NAT uses
+// anyway, and begins with a comparison that the kernel inlines.
 func (b *batch) countRefusals(f family, icmp icmpLayout, services []Service) error {
 	if !f.countsRefusals(services) {
 		return nil
 	}
 	b.conn.AddTable(b.table)
-	set := &nftables.Set{Table: b.table, Name: refusalsSet, KeyType: nftables.TypeMark, KeyByteOrder: binaryutil.NativeEndian, Dynamic: true}
+	set := &nftables.Set{
+		Table: b.table, Name: refusalsSet, KeyType: nftables.TypeMark, KeyByteOrder: binaryutil.NativeEndian,
+		Dynamic: true,
+	}
 	if err := b.addSet(set, nil); err != nil {
 		return err
 	}
@@ -56,7 +61,8 @@ func (b *batch) countRefusals(f family, icmp icmpLayout, services []Service) err
 // countsRefusals reports whether any server of the family needs countRefusals.
 func (f family) countsRefusals(services []Service) bool {
 	return slices.ContainsFunc(services, func(s Service) bool {
-		return s.Network == "udp" && !s.Direct && !s.NoEvents && slices.ContainsFunc(s.Targets, func(t Target) bool { return f.has(t.Addr.Addr()) })
+		inFamily := func(t Target) bool { return f.has(t.Addr.Addr()) }
+		return s.Network == "udp" && !s.Direct && !s.NoEvents && slices.ContainsFunc(s.Targets, inFamily)
 	})
 }
 

@@ -21,7 +21,10 @@ const (
 	loopbackIndex    = 1
 )
 
-// ReplyRouting delivers packets that belong to a transparent socket to this host, although they are addressed to clients. A relay that keeps client addresses needs this for the servers' replies. A process-owned table marks the packets, and routing rules, shared by all weir processes on the host, send them to a local default route. The zero value has installed nothing. It is not safe for concurrent use.
+// ReplyRouting delivers packets that belong to a transparent socket to this host, although they are addressed to
+// clients. A relay that keeps client addresses needs this for the servers' replies. A process-owned table marks the
+// packets, and routing rules, shared by all weir processes on the host, send them to a local default route. The zero
+// value has installed nothing. It is not safe for concurrent use.
 type ReplyRouting struct {
 	table *processTable
 	rules replyRules // currently loaded in table
@@ -43,7 +46,8 @@ type foreignMark struct {
 // Installed reports whether Install has loaded the table, and Remove has not been called since.
 func (r *ReplyRouting) Installed() bool { return r.table != nil }
 
-// Install adds what is missing. Call it regularly, because network managers delete routing rules. Set forwards if the kernel also forwards flows on this host: their packets are then exempted, which requires conntrack.
+// Install adds what is missing. Call it regularly, because network managers delete routing rules. Set forwards if the
+// kernel also forwards flows on this host: their packets are then exempted, which requires conntrack.
 func (r *ReplyRouting) Install(forwards bool) error {
 	h, err := netlink.NewHandle(unix.NETLINK_ROUTE)
 	if err != nil {
@@ -63,7 +67,8 @@ func (r *ReplyRouting) Install(forwards bool) error {
 	}
 	for i, f := range families {
 		err := routeReplies(h, f, existing[i])
-		if err != nil && (f.protocol == unix.NFPROTO_IPV4 || sysctlOff("net/ipv6/conf/lo/disable_ipv6")) { // the file is missing without IPv6
+		// the file is missing without IPv6
+		if err != nil && (f.protocol == unix.NFPROTO_IPV4 || sysctlOff("net/ipv6/conf/lo/disable_ipv6")) {
 			return fmt.Errorf("add the routing table %d and its rules: %w", replyRoutes, err)
 		}
 	}
@@ -89,7 +94,8 @@ func (r *ReplyRouting) load(want replyRules) error {
 	return nil
 }
 
-// markReplies marks packets as late as possible: after other chains have restored marks, translated addresses and checked the reverse path. Kernels with owned tables can also exempt the wildcard listeners of other transparent proxies.
+// markReplies marks packets as late as possible: after other chains have restored marks, applied NAT and checked the
+// reverse path. Kernels with owned tables can also exempt the wildcard listeners of other transparent proxies.
 func (b *batch) markReplies(want replyRules, knowsWildcards bool) {
 	socket := func(key expr.SocketKey) []expr.Any { return equals(&expr.Socket{Key: key, Register: reg0}, 1) }
 	prerouting := b.filterChainAt("arriving", nftables.ChainHookPrerouting, math.MaxInt32-1)
@@ -102,8 +108,8 @@ func (b *batch) markReplies(want replyRules, knowsWildcards bool) {
 		b.rule(replies, socket(expr.SocketKeyWildcard), verdict(expr.VerdictAccept))
 	}
 	for _, m := range want.foreign {
-		b.rule(replies, m.family.match(), masked(&expr.Meta{Key: expr.MetaKeyMARK, Register: reg0}, m.mask, expr.CmpOpEq, m.mark&m.mask),
-			verdict(expr.VerdictAccept))
+		marked := masked(&expr.Meta{Key: expr.MetaKeyMARK, Register: reg0}, m.mask, expr.CmpOpEq, m.mark&m.mask)
+		b.rule(replies, m.family.match(), marked, verdict(expr.VerdictAccept))
 	}
 	b.rule(replies, []expr.Any{
 		&expr.Immediate{Register: reg0, Data: native32(replyMark)},
@@ -133,7 +139,7 @@ func foreignMarks(h *netlink.Handle, f family, rules []netlink.Rule) (all []fore
 	return all
 }
 
-// replyRouting returns a family's route and routing rules. systemd-networkd deletes foreign ones unless their protocol is "kernel".
+// replyRouting returns a family's route and rules. They use the protocol "kernel", or systemd-networkd deletes them.
 func (f family) replyRouting() (*netlink.Route, []*netlink.Rule) {
 	rule := func(priority, table int, iif string) *netlink.Rule {
 		r := netlink.NewRule()
@@ -143,7 +149,8 @@ func (f family) replyRouting() (*netlink.Route, []*netlink.Rule) {
 	}
 	rules := []*netlink.Rule{rule(replyPriority+1, replyRoutes, "")}
 	if f.protocol == unix.NFPROTO_IPV4 {
-		// With src_valid_mark, which WireGuard and Tailscale set, the reverse path lookup uses the mark too. It must not find the local route.
+		// With src_valid_mark, which WireGuard and Tailscale set, the reverse path lookup uses the mark too. It must
+		// not find the local route.
 		rules = append(rules, rule(replyPriority, unix.RT_TABLE_MAIN, "lo"))
 	}
 	return &netlink.Route{
@@ -173,10 +180,12 @@ func routeReplies(h *netlink.Handle, f family, existing []netlink.Rule) error {
 }
 
 func hasRule(all []netlink.Rule, r *netlink.Rule) bool {
-	return slices.ContainsFunc(all, func(e netlink.Rule) bool { return e.Priority == r.Priority && e.Mark == r.Mark && e.Table == r.Table })
+	return slices.ContainsFunc(all, func(e netlink.Rule) bool {
+		return e.Priority == r.Priority && e.Mark == r.Mark && e.Table == r.Table
+	})
 }
 
-// Remove deletes this process's table, and the routing rules unless another process needs them. That includes rules left by a killed process.
+// Remove deletes this process's table, and the routing rules, even a killed process's, unless another needs them.
 func (r *ReplyRouting) Remove() error {
 	r.table.close()
 	r.table = nil

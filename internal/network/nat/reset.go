@@ -10,9 +10,12 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Neither client nor server notices that a conntrack entry was deleted. A peer that is waiting for the other would hang for hours, so weir sends it a reset.
+// Neither client nor server notices that a conntrack entry was deleted. A peer that is waiting for the other would hang
+// for hours, so weir sends it a reset.
 //
-// A reset needs the sequence number, which conntrack does not expose. But a host replies to a SYN on an open connection with a challenge ACK (RFC 5961, section 4), and this host, which has no such connection, replies to that with a reset.
+// A reset needs the sequence number, which conntrack does not expose. But a host replies to a SYN on an open connection
+// with a challenge ACK (RFC 5961, section 4), and this host, which has no such connection, replies to that with a
+// reset.
 
 // reset is one side of a deleted connection.
 type reset struct {
@@ -20,7 +23,8 @@ type reset struct {
 	deleteEntry bool // the SYN's conntrack entry would keep a client from reusing its port
 }
 
-// resets appends the sides of a flow that may be waiting. It skips a server that sees the client's address, because that server would not send its ACK to this host.
+// resets appends the sides of a flow that may be waiting. It skips a server that sees the client's address, because
+// that server would not send its ACK to this host.
 func (f *flow) resets(to []reset) []reset {
 	if f.protocol != unix.IPPROTO_TCP || f.state < established || f.state >= timeWait {
 		return to
@@ -52,7 +56,8 @@ func (f *Forwarder) queueResets(servers []server) error {
 	})
 }
 
-// send sends the SYN. It fails if the address has moved to another host, where the connection may continue. After any failure, the peer gets a reset in reply to its next packet.
+// send sends the SYN. It fails if the address has moved to another host, where the connection may continue. After any
+// failure, the peer gets a reset in reply to its next packet.
 func (r reset) send() {
 	domain := unix.AF_INET
 	if r.local.Addr().Is6() {
@@ -156,7 +161,8 @@ func (f *Forwarder) Close(flows []Flow) (closed int, err error) {
 // rejectTimeout is how long the client of a closed connection may be idle and still get a reset.
 const rejectTimeout = time.Hour
 
-// reject makes this host receive the client's next segment of a deleted connection, and so reply with a reset. Otherwise the rules for KeepClient, which pick up connections midstream, would send the client to the same server.
+// reject makes this host receive the client's next segment of a deleted connection, and so reply with a reset.
+// Otherwise the rules for KeepClient, which pick up connections midstream, would send the client to the same server.
 func reject(conn *conntrack.Conn, client, local netip.AddrPort) (err error) {
 	f := conntrackFlow(unix.IPPROTO_TCP, client, local)
 	f.Status, f.Timeout = conntrack.StatusConfirmed|conntrack.StatusAssured, uint32(rejectTimeout/time.Second)

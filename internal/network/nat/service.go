@@ -11,12 +11,13 @@ import (
 type Service struct {
 	Name    string // unique; identifies the service's flows across restarts
 	Network string // tcp or udp
-	// Addrs is where clients connect. 0.0.0.0 and :: match all local addresses of their family, and an invalid address matches both families. Without addresses, only open flows continue.
+	// Addrs is where clients connect. 0.0.0.0 and :: match all local addresses of their family, and an invalid address
+	// matches both families. Without addresses, only open flows continue.
 	Addrs   []netip.AddrPort
 	Targets []Target         // get new flows; if empty, new flows reach the process's own listener
 	Kept    []netip.AddrPort // servers that keep their flows but get no new ones
 	Down    []netip.AddrPort // the Inactive servers that may not respond; half-open connections are deleted
-	// Usual is the targets once all servers are back at full weight, as another node may already see them. It is empty if unknown.
+	// Usual is the targets with all servers at full weight, as another node may already see them; empty if unknown.
 	Usual []Target
 	Grace time.Duration // how long TCP connections to removed servers may continue; UDP flows end at once
 	Hash  Hash
@@ -37,7 +38,8 @@ type Service struct {
 
 	blocked [2]bool // by family: the firewall drops new flows, so the process relays them
 
-	// Direct selects direct server return: datagrams are sent unchanged to servers that also have the service's address and reply directly to clients. The kernel tracks no flows. A Hash of Random means SourcePort.
+	// Direct selects direct server return: datagrams are sent unchanged to servers that also have the service's address
+	// and reply directly to clients. The kernel tracks no flows. A Hash of Random means SourcePort.
 	Direct bool
 }
 

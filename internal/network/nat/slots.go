@@ -11,7 +11,8 @@ import (
 	"slices"
 )
 
-// hashSlots is the number of slots for hashing. It is fixed, because a change would move most clients. It is enough for a thousand weighted servers, and loads in milliseconds.
+// hashSlots is the number of slots for hashing. It is fixed, because a change would move most clients. It is enough for
+// a thousand weighted servers, and loads in milliseconds.
 const hashSlots = 4096
 
 // slotsOf returns the index of a target for each slot. New flows are spread evenly over the slots.
@@ -50,7 +51,8 @@ func gcd(a, b int) int {
 	return a
 }
 
-// rendezvousSlots gives each slot to the target with the highest score for it, so that adding or removing a target moves only that target's share. The order of the targets does not matter.
+// rendezvousSlots gives each slot to the target with the highest score for it, so that adding or removing a target
+// moves only that target's share. The order of the targets does not matter.
 func rendezvousSlots(targets []Target) []int {
 	hashes := make([]uint64, len(targets))
 	equals := make(map[int][]int) // targets by weight; only the best of each weight needs a logarithm

@@ -42,7 +42,7 @@ func (f *Forwarder) updateSources(all []Service, now time.Time) (changed bool) {
 
 func usesSNAT(s Service) bool { return !s.KeepClient && !s.Direct }
 
-// routedSources looks up the source address that a local connection to each server would use. A route may specify it, but masquerading ignores that.
+// routedSources looks up the source address of the route to each server, which masquerading would ignore.
 func routedSources(servers []netip.Addr) sources {
 	found := make(sources, len(servers))
 	h, err := netlink.NewHandle(unix.NETLINK_ROUTE)
@@ -65,14 +65,16 @@ func routedSources(servers []netip.Addr) sources {
 			next = gateway.Unmap()
 		}
 		source, ok := netip.AddrFromSlice(routes[0].Src)
-		if source = source.Unmap(); ok && source != server && source != masqueradeAddr(addrs, routes[0].LinkIndex, next) {
+		source = source.Unmap()
+		if ok && source != server && source != masqueradeAddr(addrs, routes[0].LinkIndex, next) {
 			found[server] = source
 		}
 	}
 	return found
 }
 
-// masqueradeAddr returns the address that masquerading chooses for a next hop: the link's first address in the same subnet, or else its first address.
+// masqueradeAddr returns the address that masquerading chooses for a next hop: the link's first address in the same
+// subnet, or else its first address.
 func masqueradeAddr(addrs []netlink.Addr, link int, next netip.Addr) (first netip.Addr) {
 	for _, a := range addrs {
 		addr, ok := netip.AddrFromSlice(a.IP)
@@ -121,7 +123,9 @@ func (b *batch) masqueradeHairpin(postrouting *nftables.Chain, services []Servic
 		if len(elements) == 0 {
 			continue
 		}
-		set := &nftables.Set{Table: b.table, Name: "themselves_" + f.name, Concatenation: true, KeyType: concatType(f.addr, f.addr)}
+		set := &nftables.Set{
+			Table: b.table, Name: "themselves_" + f.name, Concatenation: true, KeyType: concatType(f.addr, f.addr),
+		}
 		if err := b.addSet(set, elements); err != nil {
 			return err
 		}

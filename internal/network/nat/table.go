@@ -91,7 +91,8 @@ func dialNftables() (*nftables.Conn, error) {
 }
 
 func enlargeBuffers(c *netlink.Conn) error {
-	return errors.Join(c.SetWriteBuffer(sendBuffer), c.SetReadBuffer(sendBuffer)) // the kernel acknowledges each message
+	// the kernel acknowledges each message
+	return errors.Join(c.SetWriteBuffer(sendBuffer), c.SetReadBuffer(sendBuffer))
 }
 
 func tableOf(name string) *nftables.Table {
@@ -128,7 +129,9 @@ func replaceTable(name string, services []Service, m *marks, from sources) error
 		single := &batch{conn: conn, table: f.table(name), marks: m}
 		conn.AddTable(single.table)
 		conn.DelTable(single.table)
-		if err := errors.Join(single.addDSRRules(f, icmpLayouts[i], services), single.countRefusals(f, icmpLayouts[i], services)); err != nil {
+		icmp := icmpLayouts[i]
+		err := errors.Join(single.addDSRRules(f, icmp, services), single.countRefusals(f, icmp, services))
+		if err != nil {
 			return err
 		}
 	}
@@ -190,7 +193,8 @@ func (b *batch) fill(services []Service) error {
 	if err := errors.Join(b.restoreMarks(postrouting, services), b.masquerade(postrouting, services)); err != nil {
 		return err
 	}
-	return errors.Join(b.masqueradeHairpin(postrouting, services), b.addFailoverRules(postrouting, services), b.saveInactiveMarks(services), b.dropInvalid(services))
+	return errors.Join(b.masqueradeHairpin(postrouting, services), b.addFailoverRules(postrouting, services),
+		b.saveInactiveMarks(services), b.dropInvalid(services))
 }
 
 // enableAccounting adds an unreachable rule. The kernel tracks flows and counts bytes while any rule refers to them.
@@ -245,13 +249,15 @@ func (b *batch) dispatchRanges(from *nftables.Chain, load []expr.Any, ranges [][
 }
 
 // dispatch adds a verdict map, and a rule that looks up the address that load puts at reg0, the protocol and the port.
-func (b *batch) dispatch(from *nftables.Chain, load []expr.Any, words uint32, name string, addr nftables.SetDatatype, entries []nftables.SetElement) error {
+func (b *batch) dispatch(from *nftables.Chain, load []expr.Any, words uint32, name string, addr nftables.SetDatatype,
+	entries []nftables.SetElement) error {
 	types := []nftables.SetDatatype{protocolType, portType}
 	if words > 0 {
 		types = slices.Insert(types, 0, addr)
 	}
 	set := &nftables.Set{
-		Table: b.table, Name: name, IsMap: true, Concatenation: true, KeyType: concatType(types...), DataType: nftables.TypeVerdict,
+		Table: b.table, Name: name, IsMap: true, Concatenation: true, KeyType: concatType(types...),
+		DataType: nftables.TypeVerdict,
 	}
 	if err := b.addSet(set, entries); err != nil {
 		return err
@@ -281,7 +287,8 @@ func (f family) match() []expr.Any {
 	return equals(&expr.Meta{Key: expr.MetaKeyNFPROTO, Register: reg0}, f.protocol)
 }
 
-// balance adds the rule that chooses a server of one family: a slot maps to a mark, and the mark to a server. If the family has no servers, its clients reach the relay.
+// balance adds the rule that chooses a server of one family: a slot maps to a mark, and the mark to a server. If the
+// family has no servers, its clients reach the relay.
 func (b *batch) balance(chain *nftables.Chain, s Service, f family) error {
 	targets := f.targets(s.Targets)
 	if len(targets) == 0 {
@@ -303,7 +310,8 @@ func (b *batch) balance(chain *nftables.Chain, s Service, f family) error {
 	for slot, i := range chosen {
 		shares[slot] = nftables.SetElement{Key: native32(uint32(slot)), Val: marked[i]}
 	}
-	if err := errors.Join(b.addSet(servers, elements), b.addSet(slots, shares), b.sampleClients(chain, s, f)); err != nil {
+	err := errors.Join(b.addSet(servers, elements), b.addSet(slots, shares), b.sampleClients(chain, s, f))
+	if err != nil {
 		return err
 	}
 	if s.canFailOver() && s.Network == "tcp" && s.Hash == Random && len(targets) > 1 {
@@ -358,7 +366,8 @@ func loadHashedSlot(h Hash, f family, slots uint32, base expr.PayloadBase, addr,
 		length += 4
 	}
 	return append(load, &expr.Hash{
-		SourceRegister: reg0, DestRegister: reg0, Length: length, Modulus: slots, Seed: hashSeed, Type: expr.HashTypeJenkins,
+		SourceRegister: reg0, DestRegister: reg0, Length: length, Modulus: slots, Seed: hashSeed,
+		Type: expr.HashTypeJenkins,
 	})
 }
 
@@ -432,13 +441,15 @@ func (b *batch) filterChainAt(name string, at *nftables.ChainHook, priority nfta
 	})
 }
 
-// watchTables calls changed whenever an nftables table is created or deleted, until stop is called. Restarting the nftables service, for example, deletes all tables, and connections survive only if the rules are restored promptly.
+// watchTables calls changed whenever an nftables table is created or deleted, until stop is called. Restarting the
+// nftables service, for example, deletes all tables, and connections survive only if the rules are restored promptly.
 func watchTables(changed func()) (stop func()) {
 	conn, err := dialNftables()
 	if err != nil {
 		return func() {}
 	}
-	m := nftables.NewMonitor(nftables.WithMonitorAction(nftables.MonitorActionAny), nftables.WithMonitorObject(nftables.MonitorObjectTables))
+	m := nftables.NewMonitor(nftables.WithMonitorAction(nftables.MonitorActionAny),
+		nftables.WithMonitorObject(nftables.MonitorObjectTables))
 	events, err := conn.AddMonitor(m)
 	if err != nil {
 		return func() {}

@@ -14,9 +14,12 @@ type Relayed struct{ Client, Local netip.AddrPort }
 // secondReleaseDelay is how long queued datagrams may take to reopen released flows in the relay.
 const secondReleaseDelay = 200 * time.Millisecond
 
-// takeOverUnreplied moves unreplied UDP flows, which reached the relay while no server was usable, to the kernel. NAT rules do not apply to existing flows, and one-way flows, such as logs and metrics, never expire.
+// takeOverUnreplied moves unreplied UDP flows, which reached the relay while no server was usable, to the kernel. NAT
+// rules do not apply to existing flows, and one-way flows, such as logs and metrics, never expire.
 //
-// With KeepClient, the relay must close its sockets for these flows: they are bound to the client's address and port, and the kernel does not forward a packet that matches a local socket. Their conntrack entries are deleted too, or the server would see a different client port.
+// With KeepClient, the relay must close its sockets for these flows: they are bound to the client's address and port,
+// and the kernel does not forward a packet that matches a local socket. Their conntrack entries are deleted too, or the
+// server would see a different client port.
 func (f *Forwarder) takeOverUnreplied(all []Service, now time.Time) error {
 	var taken []Service
 	var addrs []addrSet

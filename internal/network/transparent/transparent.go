@@ -1,4 +1,4 @@
-// Package transparent checks whether this host lets weir connect to servers from its clients' addresses, and receive the replies.
+// Package transparent checks whether this host lets weir connect to servers from client addresses and get the replies.
 package transparent
 
 import (
@@ -19,11 +19,13 @@ type Lack struct{ Text, Mend string }
 var (
 	noCapability = Lack{"this process may not use the addresses of clients (keepClientAddress)",
 		"add CAP_NET_RAW to AmbientCapabilities and CapabilityBoundingSet, by systemctl edit weir"}
-	noLocalRoute = Lack{"responses to clients are not delivered to weir (keepClientAddress): no rule with a mark leads to a local default route",
+	noLocalRoute = Lack{"responses to clients are not delivered to weir (keepClientAddress): no rule with a mark " +
+		"leads to a local default route",
 		"ip rule add fwmark 1 lookup 100 && ip route add local default dev lo table 100"}
 	noMarkRule = Lack{"no rule of nftables marks the responses to clients (keepClientAddress)",
 		"socket transparent 1 meta mark set 1, in a chain at the hook prerouting"}
-	srcValidMark = Lack{"the kernel drops the responses to clients (keepClientAddress), because the reverse path check also uses their mark",
+	srcValidMark = Lack{"the kernel drops the responses to clients (keepClientAddress), because the reverse path " +
+		"check also uses their mark",
 		"sysctl -w net.ipv4.conf.all.src_valid_mark=0"}
 )
 
@@ -62,7 +64,8 @@ func hasLocalRoute(family int) bool {
 		if r.Mark == 0 {
 			return false
 		}
-		routes, err := rtnetlink.RouteListFiltered(family, &rtnetlink.Route{Table: r.Table, Type: unix.RTN_LOCAL}, rtnetlink.RT_FILTER_TABLE|rtnetlink.RT_FILTER_TYPE)
+		routes, err := rtnetlink.RouteListFiltered(family, &rtnetlink.Route{Table: r.Table, Type: unix.RTN_LOCAL},
+			rtnetlink.RT_FILTER_TABLE|rtnetlink.RT_FILTER_TYPE)
 		return err != nil || slices.ContainsFunc(routes, func(r rtnetlink.Route) bool {
 			if r.Dst == nil {
 				return true
@@ -81,8 +84,11 @@ func hasSocketRule() bool {
 	}
 	defer conn.Close()
 	rules, err := conn.Execute(netlink.Message{
-		Header: netlink.Header{Type: unix.NFNL_SUBSYS_NFTABLES<<8 | unix.NFT_MSG_GETRULE, Flags: netlink.Request | netlink.Dump},
-		Data:   make([]byte, 4), // all families
+		Header: netlink.Header{
+			Type: unix.NFNL_SUBSYS_NFTABLES<<8 | unix.NFT_MSG_GETRULE, Flags: netlink.Request | netlink.Dump,
+		},
+		Data: make([]byte, 4), // all families
 	})
-	return err != nil || slices.ContainsFunc(rules, func(m netlink.Message) bool { return bytes.Contains(m.Data, []byte("socket\x00")) })
+	hasSocket := func(m netlink.Message) bool { return bytes.Contains(m.Data, []byte("socket\x00")) }
+	return err != nil || slices.ContainsFunc(rules, hasSocket)
 }

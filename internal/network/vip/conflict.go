@@ -8,7 +8,8 @@ import (
 	"time"
 )
 
-// Nodes that share a network but cannot exchange heartbeats, for example because of a firewall, resolve ownership by ARP and NDP. While a peer is missing, an owner probes for its own address, and a mark in the probe identifies the sender.
+// Nodes that share a network but get no heartbeats from each other, as behind a firewall, resolve ownership by ARP and
+// NDP. While a peer is missing, an owner probes for its own address, and a mark in the probe identifies the sender.
 
 const (
 	// An owner probes every slowProbeInterval, or every fastProbeInterval at the start of a conflict.
@@ -16,7 +17,7 @@ const (
 	fastProbeInterval = 100 * time.Millisecond
 	// conflictTimeout is how long the other host must be silent for a conflict to end.
 	conflictTimeout = 600 * time.Millisecond
-	// An owner yields to a host that answers without marks after yieldFirst, or after yieldLast if the owner has the higher MAC address.
+	// An owner yields to an unmarked host after yieldFirst, or after yieldLast if the owner's MAC address is higher.
 	yieldFirst = 350 * time.Millisecond
 	yieldLast  = 600 * time.Millisecond
 	// duplicateAfter is how long a conflict lasts before it is reported.
@@ -130,12 +131,14 @@ func (e *Elector) detectConflict(a *address, now time.Time) string {
 	case !c.reported && c.lastReply.Sub(c.first) >= duplicateAfter:
 		c.reported = true
 		a.announcements, a.nextAnnounce = 0, now
-		e.events = append(e.events, Event{a.IP, Duplicate, "", "another host, at " + c.from.String() + ", answers for it too"})
+		e.events = append(e.events,
+			Event{a.IP, Duplicate, "", "another host, at " + c.from.String() + ", answers for it too"})
 	}
 	return ""
 }
 
-// outbid reports whether this node serves nothing behind an address, while a node that gets no heartbeats from it provably can. That happens when the owner loses the server and cluster networks, but keeps the client network.
+// outbid reports whether this node serves nothing behind an address, while a node that gets no heartbeats from it
+// provably can. That happens when the owner loses the server and cluster networks, but keeps the client network.
 func (e *Elector) outbid(a *address, now time.Time) bool {
 	missing := a.coverage.Missing
 	if a.role != Owner || a.coverage.Served > 0 || len(missing) == 0 || now.Sub(a.lastBid) > bidTimeout {

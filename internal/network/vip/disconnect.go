@@ -51,7 +51,8 @@ func (c connection) client() client {
 	return client{netip.AddrPortFrom(addr.Unmap(), c.id.DestinationPort), c.id.SourcePort}
 }
 
-// disconnect resets the TCP connections to a local address before it is removed. Their clients would otherwise notice only when they next send. It does nothing if the kernel lacks INET_DIAG_DESTROY.
+// disconnect resets the TCP connections to a local address before it is removed. Their clients would otherwise notice
+// only when they next send. It does nothing if the kernel lacks INET_DIAG_DESTROY.
 func disconnect(ip netip.Addr, limit time.Duration) error {
 	end := time.Now().Add(limit)
 	all, err := connectionsTo(ip)

@@ -1,20 +1,30 @@
 // Package vip elects an owner for each virtual IP among the nodes of a cluster, and configures the address there.
 //
-// Elector makes the decisions, without sockets or a clock. Its inputs are heartbeats, ARP and NDP results and the time, and its outputs are Actions. Manager runs an Elector on this host's interfaces.
+// Elector makes the decisions, without sockets or a clock. Its inputs are heartbeats, ARP and NDP results and the time,
+// and its outputs are Actions. Manager runs an Elector on this host's interfaces.
 //
 // # Election
 //
-// Every node sends a Heartbeat several times a second, with the addresses that it owns and whether it can take more. When a node falls silent, all others choose the same new owner for each of its addresses: the first preferred node, or else the node with the fewest addresses. Before that node takes an address, it checks that no host still answers for it.
+// Every node sends a Heartbeat several times a second, with the addresses that it owns and whether it can take more.
+// When a node falls silent, all others choose the same new owner for each of its addresses: the first preferred node,
+// or else the node with the fewest addresses. Before that node takes an address, it checks that no host still answers
+// for it.
 //
 // # Health
 //
-// Each node also sends a Report: how many services behind each address it cannot serve, and whether it reaches a witness on the address's network. An owner gives up an address only if the fault is proven to be its own (services.go).
+// Each node also sends a Report: how many services behind each address it cannot serve, and whether it reaches a
+// witness on the address's network. An owner gives up an address only if the fault is proven to be its own
+// (services.go).
 //
 // # Split brain
 //
-// The kernel removes an address after Lease unless the node renews it, so a killed or paused process cannot keep it. If a partition has produced two owners, they see each other's heartbeats as soon as it heals. The owner that saw fewer nodes, or else has owned the address longer, yields, and the other announces the address again. Owners that cannot exchange heartbeats detect each other by ARP or NDP (conflict.go).
+// The kernel removes an address after Lease unless the node renews it, so a killed or paused process cannot keep it. If
+// a partition has produced two owners, they see each other's heartbeats as soon as it heals. The owner that saw fewer
+// nodes, or else has owned the address longer, yields, and the other announces the address again. Owners that cannot
+// exchange heartbeats detect each other by ARP or NDP (conflict.go).
 //
 // # Planned moves
 //
-// The owner names a successor, and keeps serving until the successor has announced the address. It then drains its open connections, whose packets the successor forwards to it (drain.go, forwarding.go).
+// The owner names a successor, and keeps serving until the successor has announced the address. It then drains its open
+// connections, whose packets the successor forwards to it (drain.go, forwarding.go).
 package vip

@@ -23,7 +23,8 @@ func (e *Elector) maintainDrain(a *address, now time.Time) {
 	}
 	// A silent successor may be upgrading. If it has failed, another node takes the address.
 	switch {
-	case owner != nil && owner.name != a.successor || !a.usable || now.Sub(a.drainStart) > drainTimeout || now.Sub(a.renewed) > lateRenewal:
+	case owner != nil && owner.name != a.successor || !a.usable || now.Sub(a.drainStart) > drainTimeout ||
+		now.Sub(a.renewed) > lateRenewal:
 		e.endDrain(a)
 		return
 	case now.Sub(a.renewed) >= renewInterval:
@@ -60,7 +61,8 @@ func (e *Elector) endDrain(a *address) {
 func (e *Elector) maintainForwarding(a *address, now time.Time) {
 	if a.previous == unknownNode {
 		live := e.live(now)
-		if i := slices.IndexFunc(live, func(p *peer) bool { return e.drainMACOf(a, p.name, now) != macAddr{} }); i >= 0 {
+		draining := func(p *peer) bool { return e.drainMACOf(a, p.name, now) != macAddr{} }
+		if i := slices.IndexFunc(live, draining); i >= 0 {
 			a.previous = live[i].name
 		} else if now.Sub(a.forwardChecked) < findPreviousTimeout {
 			return

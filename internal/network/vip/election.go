@@ -25,7 +25,8 @@ func (e *Elector) preemptTarget(a *address, now time.Time) string {
 	loads[e.self]--
 	to := e.choose(a, loads, now, "")
 	p := e.peers[to]
-	if p == nil || p.readySince.IsZero() || now.Sub(p.readySince) < preemptDelay || now.Sub(a.comparisons[to].worse) < preemptDelay {
+	if p == nil || p.readySince.IsZero() || now.Sub(p.readySince) < preemptDelay ||
+		now.Sub(a.comparisons[to].worse) < preemptDelay {
 		return ""
 	}
 	if a.shortfall == servesNothing && len(a.coverage.Missing) > 0 {
@@ -67,7 +68,8 @@ func (e *Elector) compare(a *address, loads map[string]int, x, y string, now tim
 	)
 }
 
-// penalty returns how badly a node would serve an address. The legacy rule applies while a legacy node is present, or two nodes could each leave a free address to the other.
+// penalty returns how badly a node would serve an address. The legacy rule applies while a legacy node is present, or
+// two nodes could each leave a free address to the other.
 func (e *Elector) penalty(a *address, name string, now time.Time) int {
 	r, health := a.report(), e.legacyHealth(now)
 	if p := e.peers[name]; p != nil {
@@ -204,8 +206,8 @@ func (e *Elector) takeOver(a *address, now time.Time) {
 
 // moveRequested reports whether an operator has just asked to move the address to this node.
 func (e *Elector) moveRequested(a *address, now time.Time) bool {
-	return e.move.IP == a.IP && e.move.To == e.id && now.Before(e.moveUntil) ||
-		slices.ContainsFunc(e.live(now), func(p *peer) bool { return p.Move.ID != 0 && p.Move.IP == a.IP && p.Move.To == e.id })
+	byPeer := func(p *peer) bool { return p.Move.ID != 0 && p.Move.IP == a.IP && p.Move.To == e.id }
+	return e.move.IP == a.IP && e.move.To == e.id && now.Before(e.moveUntil) || slices.ContainsFunc(e.live(now), byPeer)
 }
 
 // Failed records that this node cannot own an address for now: adding it has failed, or capabilities are missing.

@@ -10,7 +10,8 @@ import (
 const (
 	// Lease is how long the kernel keeps an address that is not renewed.
 	Lease = 2 * time.Second
-	// renewInterval is how often the owner renews the lease. After lateRenewal it has probably been paused, so it releases the address and queries before taking it again.
+	// renewInterval is how often the owner renews the lease. After lateRenewal it has probably been paused, so it
+	// releases the address and queries before taking it again.
 	renewInterval = 500 * time.Millisecond
 	lateRenewal   = Lease - 300*time.Millisecond
 
@@ -20,18 +21,20 @@ const (
 	peerTimeout = 700 * time.Millisecond
 	// startupDelay is how long a node listens for heartbeats before it takes an address that seems free.
 	startupDelay = time.Second
-	// While another host answers for a wanted address, queries are repeated every queryInterval, and after slowQueryAfter every slowQueryInterval.
+	// While another host answers for a wanted address, queries are repeated every queryInterval, and after
+	// slowQueryAfter every slowQueryInterval.
 	queryInterval     = 50 * time.Millisecond
 	slowQueryAfter    = 5 * time.Second
 	slowQueryInterval = 500 * time.Millisecond
 
-	// overlap is how long the previous owner keeps an address after its successor's announcement, for packets in flight.
+	// overlap is how long an owner keeps an address after its successor's announcement, for packets in flight.
 	overlap = 100 * time.Millisecond
 	// drainTimeout is how long the previous owner then drains its connections, if it can.
 	drainTimeout = time.Minute
 	// staleNeighborTime is how long neighbors may still send new connections to the previous owner.
 	staleNeighborTime = 3 * overlap
-	// forwardCheckInterval is how often the new owner checks whether it has forwarded packets. The previous owner expects them to arrive within this time.
+	// forwardCheckInterval is how often the new owner checks whether it has forwarded packets. The previous owner
+	// expects them to arrive within this time.
 	forwardCheckInterval = 500 * time.Millisecond
 	// findPreviousTimeout is how long a new process waits for a heartbeat from the node that it is forwarding to.
 	findPreviousTimeout = 5 * time.Second
@@ -46,13 +49,16 @@ const (
 
 	// preemptDelay is how long a node must be ready before it preempts the owner.
 	preemptDelay = 10 * time.Second
-	// An address is preempted at most maxPreemptions times per preemptWindow, because switches ignore flapping addresses.
+	// At most maxPreemptions are allowed per address in preemptWindow, because switches ignore flapping addresses.
 	preemptWindow  = 3 * time.Minute
 	maxPreemptions = 2
 )
 
-// announceSchedule is when a new owner announces an address; afterwards it does so every announceInterval. The second announcement corrects neighbors that got replies from both owners during the move.
-var announceSchedule = [...]time.Duration{0, overlap, 1100 * time.Millisecond, 3 * time.Second, 5 * time.Second, 10 * time.Second}
+// announceSchedule is when a new owner announces an address; afterwards it does so every announceInterval. The second
+// announcement corrects neighbors that got replies from both owners during the move.
+var announceSchedule = [...]time.Duration{
+	0, overlap, 1100 * time.Millisecond, 3 * time.Second, 5 * time.Second, 10 * time.Second,
+}
 
 const announceInterval = time.Minute
 
@@ -131,8 +137,9 @@ type Elector struct {
 // NewElector returns an Elector without addresses. epoch must be higher than in this node's previous processes.
 func NewElector(self string, epoch uint64, now time.Time) *Elector {
 	return &Elector{
-		self: self, id: idOf(self), epoch: epoch, listenStart: now, peers: make(map[string]*peer), reports: make(map[string]peerReport),
-		move: MoveRequest{ID: uint32(epoch) >> 1}, // peers remember the previous process's last ID
+		self: self, id: idOf(self), epoch: epoch, listenStart: now, peers: make(map[string]*peer),
+		reports: make(map[string]peerReport),
+		move:    MoveRequest{ID: uint32(epoch) >> 1}, // peers remember the previous process's last ID
 	}
 }
 
@@ -239,7 +246,9 @@ func (e *Elector) Flush() (actions []Action, events []Event, changed bool) {
 // Heartbeat returns the next heartbeat to send.
 func (e *Elector) Heartbeat(now time.Time) *Heartbeat {
 	e.seq++
-	hb := &Heartbeat{Epoch: e.epoch, Seq: e.seq, Ready: e.status.Ready, Health: e.legacyHealth(now), View: uint16(e.view(now))}
+	hb := &Heartbeat{
+		Epoch: e.epoch, Seq: e.seq, Ready: e.status.Ready, Health: e.legacyHealth(now), View: uint16(e.view(now)),
+	}
 	for _, p := range e.live(now) {
 		if len(hb.Peers) < maxPeers {
 			hb.Peers = append(hb.Peers, p.id)
@@ -262,7 +271,8 @@ func (e *Elector) Heartbeat(now time.Time) *Heartbeat {
 			}
 		}
 		hb.Claims = append(hb.Claims, c)
-		if (a.role == Leaving || !a.drainStart.IsZero() || a.previous != "" && a.forwarded) && a.drainMAC() != (macAddr{}) && len(hb.Drains) < maxDrains {
+		if (a.role == Leaving || !a.drainStart.IsZero() || a.previous != "" && a.forwarded) &&
+			a.drainMAC() != (macAddr{}) && len(hb.Drains) < maxDrains {
 			hb.Drains = append(hb.Drains, DrainInfo{a.IP, a.mac})
 		}
 	}
@@ -300,7 +310,8 @@ func (e *Elector) Renewed(ip netip.Addr, now time.Time) {
 // NeedsHandover reports whether this node owns an address that a peer could take, or that neighbors still send here.
 func (e *Elector) NeedsHandover(now time.Time) bool {
 	return slices.ContainsFunc(e.addrs, func(a *address) bool {
-		return a.role == Leaving || !a.drainStart.IsZero() && now.Sub(a.drainStart) < staleNeighborTime || a.role == Owner && e.choose(a, e.loads(now), now, e.self) != ""
+		return a.role == Leaving || !a.drainStart.IsZero() && now.Sub(a.drainStart) < staleNeighborTime ||
+			a.role == Owner && e.choose(a, e.loads(now), now, e.self) != ""
 	})
 }
 
@@ -444,7 +455,8 @@ func (e *Elector) considerHandover(a *address, now time.Time) {
 		return
 	}
 	if to := e.preemptTarget(a, now); to != "" {
-		a.preemptions = append(slices.DeleteFunc(a.preemptions, func(t time.Time) bool { return now.Sub(t) > preemptWindow }), now)
+		expired := func(t time.Time) bool { return now.Sub(t) > preemptWindow }
+		a.preemptions = append(slices.DeleteFunc(a.preemptions, expired), now)
 		e.handOver(a, to, "it prefers that node", now)
 	}
 }

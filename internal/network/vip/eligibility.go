@@ -6,7 +6,8 @@ import (
 )
 
 const (
-	// cutOffDelay is how long a peer must reach a witness while the owner does not. It gives the peer time to notice and report a failure of the witness itself.
+	// cutOffDelay is how long a peer must reach a witness while the owner does not. It gives the peer time to notice
+	// and report a failure of the witness itself.
 	cutOffDelay = 800 * time.Millisecond
 	// unprovenDelay, plus a health check interval, stands in for proof where probes cannot provide it.
 	unprovenDelay = 5 * time.Second
@@ -89,7 +90,8 @@ func (e *Elector) compareNodes(a *address, now time.Time) {
 	a.comparisons = leads
 }
 
-// healthierNode returns a peer that should take over because it can serve what this node cannot, and the reason. Both are empty if the address should stay.
+// healthierNode returns a peer that should take over because it can serve what this node cannot, and the reason. Both
+// are empty if the address should stay.
 func (e *Elector) healthierNode(a *address, now time.Time) (to, why string) {
 	if e.status.Services == nil {
 		return "", ""
@@ -119,7 +121,8 @@ func (e *Elector) advantage(a *address, p *peer, now time.Time) string {
 	if !heldFor(c.better, proofDelay, now) {
 		return ""
 	}
-	if i := slices.IndexFunc(missing, func(o Outage) bool { return e.disputes[disputeKey{p.name, o.ID}].proven(now) }); i >= 0 {
+	proven := func(o Outage) bool { return e.disputes[disputeKey{p.name, o.ID}].proven(now) }
+	if i := slices.IndexFunc(missing, proven); i >= 0 {
 		return "this node has no usable server of service " + missing[i].Name + ", and that node has"
 	}
 	switch {

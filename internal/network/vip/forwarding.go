@@ -16,7 +16,8 @@ import (
 	"github.com/google/nftables/expr"
 )
 
-// After a planned move, the previous owner drains its open connections. Their packets reach the new owner, which forwards them with these rules, while the previous owner stops answering ARP. Both nodes have a table for each such address.
+// After a planned move, the previous owner drains its open connections. Their packets reach the new owner, which
+// forwards them with these rules, while the previous owner mutes ARP. Both nodes have a table for each such address.
 
 const (
 	// maxNewConns is how many new connections the new owner tracks while forwarding. Beyond that, it stops forwarding.
@@ -68,17 +69,21 @@ func unmuteARP(ip netip.Addr) error { return replaceTable(nftables.TableFamilyAR
 // removeForwarding undoes forwardToPrevious and recordSenders.
 func removeForwarding(ip netip.Addr) error { return replaceTable(nftables.TableFamilyNetdev, ip, nil) }
 
-// muteARP stops this host from answering ARP requests for an address, and from using it as the sender of its own. IPv6 needs no rules; see interfaces.drain.
+// muteARP stops this host from answering ARP requests for an address, and from using it as the sender of its own. IPv6
+// needs no rules; see interfaces.drain.
 func muteARP(ip netip.Addr) error {
 	return replaceTable(nftables.TableFamilyARP, ip, func(c *nftables.Conn, t *nftables.Table) error {
-		silent := &nftables.Set{Table: t, ID: 1, Name: "silent", KeyType: nftables.TypeIPAddr, HasTimeout: true, Timeout: muteTimeout}
+		silent := &nftables.Set{
+			Table: t, ID: 1, Name: "silent", KeyType: nftables.TypeIPAddr, HasTimeout: true, Timeout: muteTimeout,
+		}
 		if err := c.AddSet(silent, []nftables.SetElement{{Key: ip.AsSlice()}}); err != nil {
 			return err
 		}
 		const sender, target = 14, 24 // offsets of the IP addresses
 		on := func(name string, hook nftables.ChainHook, offset uint32, then ...expr.Any) {
 			chain := c.AddChain(&nftables.Chain{
-				Name: name, Table: t, Type: nftables.ChainTypeFilter, Hooknum: &hook, Priority: nftables.ChainPriorityFilter,
+				Name: name, Table: t, Type: nftables.ChainTypeFilter, Hooknum: &hook,
+				Priority: nftables.ChainPriorityFilter,
 			})
 			c.AddRule(&nftables.Rule{Table: t, Chain: chain, Exprs: slices.Concat([]expr.Any{
 				&expr.Payload{DestRegister: reg0, Base: expr.PayloadBaseNetworkHeader, Offset: offset, Len: 4},
@@ -95,7 +100,9 @@ func muteARP(ip netip.Addr) error {
 const macSetName = "noted"
 
 func macSet(t *nftables.Table) *nftables.Set {
-	return &nftables.Set{Table: t, ID: 3, Name: macSetName, Dynamic: true, Size: maxSenders, KeyType: nftables.TypeEtherAddr}
+	return &nftables.Set{
+		Table: t, ID: 3, Name: macSetName, Dynamic: true, Size: maxSenders, KeyType: nftables.TypeEtherAddr,
+	}
 }
 
 // hasRecorded reports whether the table of an address has recorded a MAC address.
@@ -124,7 +131,8 @@ func recordSenders(ip netip.Addr, at net.Interface) error {
 
 func ingressChain(c *nftables.Conn, t *nftables.Table, at net.Interface) *nftables.Chain {
 	return c.AddChain(&nftables.Chain{
-		Name: "arriving", Table: t, Type: nftables.ChainTypeFilter, Hooknum: nftables.ChainHookIngress, Device: at.Name, Priority: nftables.ChainPriorityFilter,
+		Name: "arriving", Table: t, Type: nftables.ChainTypeFilter, Hooknum: nftables.ChainHookIngress, Device: at.Name,
+		Priority: nftables.ChainPriorityFilter,
 	})
 }
 
@@ -132,7 +140,9 @@ func ingressChain(c *nftables.Conn, t *nftables.Table, at net.Interface) *nftabl
 func write(base expr.PayloadBase, offset uint32, data []byte) []expr.Any {
 	return []expr.Any{
 		&expr.Immediate{Register: reg0, Data: data},
-		&expr.Payload{OperationType: expr.PayloadWrite, SourceRegister: reg0, Base: base, Offset: offset, Len: uint32(len(data))},
+		&expr.Payload{
+			OperationType: expr.PayloadWrite, SourceRegister: reg0, Base: base, Offset: offset, Len: uint32(len(data)),
+		},
 	}
 }
 
@@ -182,18 +192,21 @@ func forwardToPrevious(ip netip.Addr, at net.Interface, previous macAddr, open [
 		}
 		chain := ingressChain(c, t, at)
 		rule := func(parts ...[]expr.Any) {
-			c.AddRule(&nftables.Rule{Table: t, Chain: chain, Exprs: slices.Concat(append([][]expr.Any{h.isTCPTo(ip)}, parts...)...)})
+			c.AddRule(&nftables.Rule{Table: t, Chain: chain, Exprs: append(h.isTCPTo(ip), slices.Concat(parts...)...)})
 		}
-		accept, drop := []expr.Any{&expr.Verdict{Kind: expr.VerdictAccept}}, []expr.Any{&expr.Verdict{Kind: expr.VerdictDrop}}
+		accept := []expr.Any{&expr.Verdict{Kind: expr.VerdictAccept}}
+		drop := []expr.Any{&expr.Verdict{Kind: expr.VerdictDrop}}
 		protocol := &expr.Meta{Key: expr.MetaKeyL4PROTO, Register: reg0}
-		rule(isSYN(), h.loadClient(), []expr.Any{&expr.Dynset{SrcRegKey: reg0, SetName: known.Name, SetID: known.ID}}, accept)
+		rule(isSYN(), h.loadClient(), []expr.Any{&expr.Dynset{SrcRegKey: reg0, SetName: known.Name, SetID: known.ID}},
+			accept)
 		// A SYN reaches this rule only if the set is full.
 		rule(isSYN(), []expr.Any{protocol, &expr.Dynset{SrcRegKey: reg0, SetName: full.Name, SetID: full.ID}}, accept)
 		rule([]expr.Any{
 			protocol, &expr.Lookup{SourceRegister: reg0, SetName: full.Name, SetID: full.ID, Invert: true},
 			&expr.Payload{DestRegister: reg0, Base: expr.PayloadBaseLLHeader, Offset: 6, Len: 6},
 			&expr.Cmp{Op: expr.CmpOpNeq, Register: reg0, Data: previous[:]}, // never bounce a packet back
-		}, h.loadClient(), []expr.Any{&expr.Lookup{SourceRegister: reg0, SetName: known.Name, SetID: known.ID, Invert: true}},
+		}, h.loadClient(),
+			[]expr.Any{&expr.Lookup{SourceRegister: reg0, SetName: known.Name, SetID: known.ID, Invert: true}},
 			write(expr.PayloadBaseLLHeader, 0, slices.Concat(previous[:], at.HardwareAddr)),
 			[]expr.Any{
 				&expr.Dynset{SrcRegKey: reg0, SetName: sent.Name, SetID: sent.ID}, // reg0 still holds previous
@@ -218,9 +231,10 @@ func (h header) isTCPTo(ip netip.Addr) []expr.Any {
 
 func isSYN() []expr.Any {
 	const fin, syn, rst, ack = 1, 2, 4, 16
+	mask := []byte{fin | syn | rst | ack}
 	return []expr.Any{
 		&expr.Payload{DestRegister: reg0, Base: expr.PayloadBaseTransportHeader, Offset: 13, Len: 1},
-		&expr.Bitwise{SourceRegister: reg0, DestRegister: reg0, Len: 1, Mask: []byte{fin | syn | rst | ack}, Xor: []byte{0}},
+		&expr.Bitwise{SourceRegister: reg0, DestRegister: reg0, Len: 1, Mask: mask, Xor: []byte{0}},
 		&expr.Cmp{Op: expr.CmpOpEq, Register: reg0, Data: []byte{syn}},
 	}
 }

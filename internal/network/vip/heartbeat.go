@@ -56,7 +56,8 @@ type Heartbeat struct {
 	Drains []DrainInfo
 }
 
-// DrainInfo describes a drain. From the previous or leaving owner, it says where to forward packets. From the new owner, it says where forwarded packets have come from.
+// DrainInfo describes a drain. From the previous or leaving owner, it says where to forward packets. From the new
+// owner, it says where forwarded packets have come from.
 type DrainInfo struct {
 	IP  netip.Addr
 	MAC macAddr
@@ -90,14 +91,7 @@ func (hb *Heartbeat) claim(ip netip.Addr) (Claim, bool) {
 }
 
 // sees reports whether the sender receives a node's heartbeats.
-func (hb *Heartbeat) sees(id nodeID) bool {
-	for _, h := range hb.Peers {
-		if h == id {
-			return true
-		}
-	}
-	return false
-}
+func (hb *Heartbeat) sees(id nodeID) bool { return slices.Contains(hb.Peers, id) }
 
 // drainMAC returns the MAC address in the DrainInfo for an address, or zero.
 func (hb *Heartbeat) drainMAC(ip netip.Addr) macAddr {
@@ -140,7 +134,8 @@ func (hb *Heartbeat) Encode() []byte {
 	b = append(b, byte(len(hb.Drains)))
 	for _, k := range hb.Drains {
 		// The index of the claim is shorter than the address.
-		b = append(append(b, byte(slices.IndexFunc(hb.Claims, func(c Claim) bool { return c.IP == k.IP }))), k.MAC[:]...)
+		i := slices.IndexFunc(hb.Claims, func(c Claim) bool { return c.IP == k.IP })
+		b = append(append(b, byte(i)), k.MAC[:]...)
 	}
 	return b
 }
@@ -158,12 +153,18 @@ func DecodeHeartbeat(b []byte) (*Heartbeat, error) {
 	if r.byte() != heartbeatFormat {
 		return nil, errHeartbeat
 	}
-	hb := &Heartbeat{Epoch: r.uvarint(1 << 62), Seq: r.uvarint(1 << 62), Ready: r.byte() == 1, Health: uint16(r.uvarint(1000)), View: uint16(r.uvarint(1 << 15))}
+	hb := &Heartbeat{
+		Epoch: r.uvarint(1 << 62), Seq: r.uvarint(1 << 62), Ready: r.byte() == 1, Health: uint16(r.uvarint(1000)),
+		View: uint16(r.uvarint(1 << 15)),
+	}
 	for range r.count(maxPeers) {
 		hb.Peers = append(hb.Peers, r.id())
 	}
 	for range r.count(MaxAddresses) {
-		c := Claim{IP: r.ip(), Role: Role(r.byte()), Term: r.uvarint(1 << 62), Node: r.id(), Age: time.Duration(r.uvarint(1<<32)) * time.Second}
+		c := Claim{
+			IP: r.ip(), Role: Role(r.byte()), Term: r.uvarint(1 << 62), Node: r.id(),
+			Age: time.Duration(r.uvarint(1<<32)) * time.Second,
+		}
 		if c.Role > Leaving {
 			r.bad = true
 		}

@@ -48,7 +48,10 @@ type link struct {
 }
 
 func newInterfaces(log *slog.Logger) host {
-	n := &interfaces{log: log, observed: make(chan Observation, maxQueued), segments: make(map[int]*segment), drains: make(map[netip.Addr]*drainState)}
+	n := &interfaces{
+		log: log, observed: make(chan Observation, maxQueued), segments: make(map[int]*segment),
+		drains: make(map[netip.Addr]*drainState),
+	}
 	n.watched.Store(new(map[netip.Addr]bool))
 	return n
 }
@@ -129,7 +132,8 @@ func (n *interfaces) usable(a Address) error {
 	case l.Flags&net.FlagUp == 0 || l.Flags&net.FlagRunning == 0:
 		return fmt.Errorf("the interface %s is down", l.Name)
 	case present && !leased:
-		return errors.New("this host has it from its network settings or by DHCP: delete it there, or from cluster.addresses")
+		return errors.New("this host has it from its network settings or by DHCP: delete it there, or from " +
+			"cluster.addresses")
 	}
 	return nil
 }
@@ -157,7 +161,7 @@ func isLeased(a netlink.Addr) bool {
 	return a.Flags&syscall.IFA_F_PERMANENT == 0 && a.ValidLft <= int(replacementLease/time.Second)
 }
 
-// RemoveLeft removes the addresses that a dead weir process has left on this host, so that other nodes need not wait for the leases to expire.
+// RemoveLeft removes a dead weir process's addresses, so that other nodes need not wait for the leases to expire.
 func RemoveLeft() error {
 	all, err := netlink.AddrList(nil, netlink.FAMILY_ALL)
 	if err != nil && !errors.Is(err, netlink.ErrDumpInterrupted) {
@@ -168,14 +172,15 @@ func RemoveLeft() error {
 		if ones, bits := a.Mask.Size(); ones < bits || !isLeased(a) || a.Flags&noPrefixRoute == 0 {
 			continue
 		}
-		if err := netlink.AddrDel(nil, &netlink.Addr{IPNet: a.IPNet, LinkIndex: a.LinkIndex}); err != nil && !errors.Is(err, syscall.EADDRNOTAVAIL) {
+		err := netlink.AddrDel(nil, &netlink.Addr{IPNet: a.IPNet, LinkIndex: a.LinkIndex})
+		if err != nil && !errors.Is(err, syscall.EADDRNOTAVAIL) {
 			failed = errors.Join(failed, explainEPERM(err))
 		}
 	}
 	return failed
 }
 
-// netlinkAddr returns a leased address. Its preferred lifetime is zero, so the host uses it as a source address only if it has no other.
+// netlinkAddr returns a leased address. It is deprecated, so the host uses it as a source only if it has no other.
 func netlinkAddr(ip netip.Addr, lease time.Duration) *netlink.Addr {
 	return &netlink.Addr{
 		IPNet:    &net.IPNet{IP: ip.AsSlice(), Mask: net.CIDRMask(ip.BitLen(), ip.BitLen())},
@@ -191,10 +196,7 @@ func (n *interfaces) assign(a Address, lease time.Duration) error {
 	}
 	addr := netlinkAddr(a.IP, lease)
 	addr.LinkIndex = index
-	if err := netlink.AddrReplace(nil, addr); err != nil {
-		return explainEPERM(err)
-	}
-	return nil
+	return explainEPERM(netlink.AddrReplace(nil, addr))
 }
 
 // explainEPERM adds the required capabilities to a permission error.
@@ -247,7 +249,8 @@ func (n *interfaces) resume(a Address) kernelState {
 		n.drains[a.IP] = &drainState{draining: true, hasRules: true}
 		return stateDraining
 	case err == nil:
-		_ = errors.Join(removeForwarding(a.IP), (&drainState{draining: true}).endDrain(a.IP)) // the new configuration does not need the rules
+		// the new configuration does not need the rules
+		_ = errors.Join(removeForwarding(a.IP), (&drainState{draining: true}).endDrain(a.IP))
 	}
 	if answers {
 		return stateOwned
@@ -364,7 +367,8 @@ func (n *interfaces) remove(a Address, from func(index int) bool) error {
 		if !b.IP.Equal(a.IP.AsSlice()) || !isLeased(b) || !from(b.LinkIndex) {
 			continue
 		}
-		if err := netlink.AddrDel(nil, &netlink.Addr{IPNet: b.IPNet, LinkIndex: b.LinkIndex}); err != nil && !errors.Is(err, syscall.EADDRNOTAVAIL) {
+		err := netlink.AddrDel(nil, &netlink.Addr{IPNet: b.IPNet, LinkIndex: b.LinkIndex})
+		if err != nil && !errors.Is(err, syscall.EADDRNOTAVAIL) {
 			return err
 		}
 	}
@@ -373,7 +377,8 @@ func (n *interfaces) remove(a Address, from func(index int) bool) error {
 
 func (n *interfaces) disconnect(a Address, limit time.Duration) error { return disconnect(a.IP, limit) }
 
-var errNoInterface = errors.New("no interface of this host has a network with this address: set cluster.addresses.interface")
+var errNoInterface = errors.New("no interface of this host has a network with this address: set " +
+	"cluster.addresses.interface")
 
 func (n *interfaces) index(a Address) (int, error) {
 	n.mu.Lock()
@@ -502,7 +507,8 @@ func (n *interfaces) neighbors(of network) (found []netip.Addr) {
 	for _, e := range all {
 		const resolved = netlink.NUD_REACHABLE | netlink.NUD_STALE | netlink.NUD_DELAY | netlink.NUD_PROBE
 		ip, _ := netip.AddrFromSlice(e.IP)
-		if ip = ip.Unmap(); e.State&resolved != 0 && of.contains(ip) && !(*n.watched.Load())[ip] && len(found) < hostsPerNetwork {
+		ip = ip.Unmap()
+		if e.State&resolved != 0 && of.contains(ip) && !(*n.watched.Load())[ip] && len(found) < hostsPerNetwork {
 			found = append(found, ip)
 		}
 	}

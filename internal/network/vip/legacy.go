@@ -5,7 +5,9 @@ import (
 	"time"
 )
 
-// Legacy nodes run a release that sends no Report. They compare Heartbeat.Health, which to them is the share of servers that are up. A node below poorHealth gives up its addresses immediately, and takes none, if another node has at least poorHealth and twice its value.
+// Legacy nodes run a release that sends no Report. They compare Heartbeat.Health, which to them is the share of servers
+// that are up. A node below poorHealth gives up its addresses immediately, and takes none, if another node has at least
+// poorHealth and twice its value.
 
 const (
 	poorHealth = 500
@@ -33,7 +35,8 @@ func (e *Elector) legacyHealth(now time.Time) uint16 {
 func (e *Elector) trackStranded(now time.Time) {
 	e.stranded = trueSince(e.stranded, slices.ContainsFunc(e.addrs, func(a *address) bool {
 		p, _ := e.owner(a, now)
-		return p != nil && e.reportOf(p) == nil && p.Health == 0 && a.coverage.Served > 0 && e.status.Services != nil && e.status.Services.Share > 0
+		return p != nil && e.reportOf(p) == nil && p.Health == 0 && a.coverage.Served > 0 && e.status.Services != nil &&
+			e.status.Services.Share > 0
 	}), now)
 }
 

@@ -53,11 +53,12 @@ type host interface {
 	assign(a Address, lease time.Duration) error
 	// prepare removes a previous process's rules for an address. After an error, the address cannot be drained.
 	prepare(a Address) error
-	// resume returns what a previous process left in the kernel. For stateForwarding and stateDraining it replaces prepare.
+	// resume returns what a previous process left in the kernel. In an ongoing drain, it replaces prepare.
 	resume(a Address) kernelState
 	// mac returns the MAC address at which this host can drain an address, or zero.
 	mac(a Address) macAddr
-	// take makes this host answer for an address that it is about to assign. Packets of older connections are forwarded to previous, unless that is zero.
+	// take makes this host answer for an address that it is about to assign. Packets of older connections are forwarded
+	// to previous, unless that is zero.
 	take(a Address, previous macAddr) error
 	// stopForwarding stops forwarding packets to the previous owner.
 	stopForwarding(a Address) error
@@ -69,13 +70,13 @@ type host interface {
 	// disconnect resets as many connections to an address as it can within the limit.
 	disconnect(a Address, limit time.Duration) error
 	announce(a Address) error
-	// solicit sends an ARP request or neighbor solicitation, so that a node and this host resolve each other immediately.
+	// solicit sends an ARP or NDP request, so that a node and this host resolve each other immediately.
 	solicit(node netip.Addr) error
 	// query reports whether another host answers for the address.
 	query(a Address, mark macAddr) (answered bool, err error)
 	// probe sends one query, and does not wait for a reply.
 	probe(a Address, mark macAddr) error
-	// observations delivers packets about the addresses passed to refresh, from interfaces that have announced an address.
+	// observations delivers packets about the addresses of refresh, from interfaces that have announced an address.
 	observations() <-chan Observation
 	// isOwn reports whether a MAC address belongs to this host.
 	isOwn(h macAddr) bool
@@ -139,9 +140,10 @@ func New(o Options) *Manager {
 	}
 	ctx, stop := context.WithCancel(context.Background())
 	m := &Manager{
-		options: o, started: now, calls: make(chan func(time.Time)), inbox: make(chan message, maxQueued), stop: stop, ctx: ctx,
-		elector: NewElector(o.Self, uint64(now.UnixMicro()), now), host: o.host(o.Log), failing: make(map[string]bool),
-		witnesses: witnesses{cluster: o.Addr, lastReply: make(map[netip.Addr]time.Time)}, neighbors: make(map[string][]netip.Addr),
+		options: o, started: now, calls: make(chan func(time.Time)), inbox: make(chan message, maxQueued), stop: stop,
+		ctx: ctx, elector: NewElector(o.Self, uint64(now.UnixMicro()), now), host: o.host(o.Log),
+		failing: make(map[string]bool), neighbors: make(map[string][]netip.Addr),
+		witnesses: witnesses{cluster: o.Addr, lastReply: make(map[netip.Addr]time.Time)},
 	}
 	m.requests.Store(new(Questions))
 	m.assignments.Store(&o.Known)
@@ -149,7 +151,8 @@ func New(o Options) *Manager {
 	return m
 }
 
-// Set replaces the addresses. If adopt is set, addresses that are already on an interface are taken over from the previous process, along with their exported state. Otherwise they are removed, because another node may own them.
+// Set replaces the addresses. If adopt is set, addresses that are already on an interface are taken over from the
+// previous process, along with their exported state. Otherwise they are removed, because another node may own them.
 func (m *Manager) Set(all []Address, adopt bool, states []Memo) {
 	m.call(func(now time.Time) {
 		before := m.addrs
@@ -174,8 +177,8 @@ func (m *Manager) Set(all []Address, adopt bool, states []Memo) {
 				continue
 			}
 			if err := m.host.prepare(a); err != nil {
-				m.options.Log.Warn("open connections through a virtual IP will end when it moves: this host cannot pass them on by nftables",
-					"address", a.IP.String(), "error", err)
+				m.options.Log.Warn("open connections through a virtual IP will end when it moves: this host cannot "+
+					"pass them on by nftables", "address", a.IP.String(), "error", err)
 			}
 		}
 		m.refresh(now)
@@ -237,7 +240,8 @@ func (m *Manager) probeWitnesses(now time.Time) {
 	}
 }
 
-// solicitLost resolves lost peers. The kernel retries an unresponsive neighbor only once a second, which would keep two owners from seeing each other for that long after a partition heals.
+// solicitLost resolves lost peers. The kernel retries an unresponsive neighbor only once a second, which would keep two
+// owners from seeing each other for that long after a partition heals.
 func (m *Manager) solicitLost(now time.Time) {
 	if now.Sub(m.solicited) < solicitInterval || !m.elector.HasLostPeers(now) || m.soliciting.Swap(true) {
 		return
@@ -419,7 +423,8 @@ func (m *Manager) apply(now time.Time) {
 	if changed || now.Sub(m.sent) == 0 {
 		assignments := m.elector.Assignments(now)
 		for i, p := range assignments {
-			if j := slices.IndexFunc(m.options.Known, func(k Place) bool { return k.IP == p.IP }); j >= 0 && p.Node == "" && now.Sub(m.started) < peerTimeout {
+			j := slices.IndexFunc(m.options.Known, func(k Place) bool { return k.IP == p.IP })
+			if j >= 0 && p.Node == "" && now.Sub(m.started) < peerTimeout {
 				assignments[i] = m.options.Known[j]
 			}
 		}

@@ -128,7 +128,8 @@ func (r *Report) Encode() []byte {
 	}
 	b = append(b, flags, byte(len(r.Addresses)))
 	for _, a := range r.Addresses {
-		b = append(binary.AppendUvarint(binary.BigEndian.AppendUint32(b, a.ID), uint64(a.Shortfall)), byte(a.Connectivity))
+		b = append(binary.AppendUvarint(binary.BigEndian.AppendUint32(b, a.ID), uint64(a.Shortfall)),
+			byte(a.Connectivity))
 	}
 	for _, list := range [][]ServiceID{r.Requested, r.Reached} {
 		b = append(b, byte(len(list)))
@@ -153,7 +154,8 @@ func DecodeReport(b []byte) (*Report, error) {
 	}
 	r := &Report{Epoch: in.uvarint(1 << 62), Seq: in.uvarint(1 << 62), Upgrading: in.byte()&1 != 0}
 	for range in.count(MaxAddresses) {
-		r.Addresses = append(r.Addresses, AddressReport{uint32(in.id()), uint16(in.uvarint(servesNothing)), Connectivity(in.uvarint(uint64(CutOff)))})
+		r.Addresses = append(r.Addresses,
+			AddressReport{uint32(in.id()), uint16(in.uvarint(servesNothing)), Connectivity(in.uvarint(uint64(CutOff)))})
 	}
 	for range in.count(maxRequested) {
 		r.Requested = append(r.Requested, ServiceID(in.id()))

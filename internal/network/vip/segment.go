@@ -109,7 +109,8 @@ func (s *segment) query(ip netip.Addr, mark macAddr) (bool, error) {
 	return false, nil
 }
 
-// sendQuery sends an ARP probe or a neighbor solicitation. It names no virtual IP as the sender, which would update neighbors' caches. The mark may be zero.
+// sendQuery sends an ARP probe or a neighbor solicitation. It names no virtual IP as the sender, which would update
+// neighbors' caches. The mark may be zero.
 func (s *segment) sendQuery(ip netip.Addr, mark macAddr) error {
 	if ip.Is4() {
 		return s.sendARP(arp.OperationRequest, netip.IPv4Unspecified(), mark[:], ip)
@@ -133,7 +134,8 @@ func (s *segment) sendQuery(ip netip.Addr, mark macAddr) error {
 func (s *segment) announce(ip netip.Addr) error {
 	if ip.Is4() {
 		// Some systems learn only from requests, others only from replies.
-		return errors.Join(s.sendARP(arp.OperationRequest, ip, make(net.HardwareAddr, 6), ip), s.sendARP(arp.OperationReply, ip, ethernet.Broadcast, ip))
+		return errors.Join(s.sendARP(arp.OperationRequest, ip, make(net.HardwareAddr, 6), ip),
+			s.sendARP(arp.OperationReply, ip, ethernet.Broadcast, ip))
 	}
 	conn, err := s.openNDP()
 	if err != nil {
@@ -164,7 +166,9 @@ func (s *segment) sendARP(what arp.Operation, from netip.Addr, to net.HardwareAd
 	if err != nil {
 		return err
 	}
-	frame, err := (&ethernet.Frame{Destination: ethernet.Broadcast, Source: s.mac, EtherType: ethernet.EtherTypeARP, Payload: payload}).MarshalBinary()
+	frame, err := (&ethernet.Frame{
+		Destination: ethernet.Broadcast, Source: s.mac, EtherType: ethernet.EtherTypeARP, Payload: payload,
+	}).MarshalBinary()
 	if err != nil {
 		return err
 	}

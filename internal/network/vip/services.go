@@ -6,7 +6,8 @@ import (
 	"time"
 )
 
-// Nodes notice the failure of a service at different times, up to a health check interval apart. An outage therefore counts as one node's fault only after this sequence:
+// Nodes notice the failure of a service at different times, up to a health check interval apart. An outage therefore
+// counts as one node's fault only after this sequence:
 //
 //  1. The node has no usable server for the service, and asks its peers to probe (Report.Requested).
 //  2. A peer then probes the service successfully (Report.Reached), and keeps probing it.
@@ -42,7 +43,7 @@ type Services struct {
 	Interval time.Duration // the longest health check interval
 }
 
-// Coverage is the state of the services behind an address. A service that is waiting for its first health check is neither served nor missing.
+// Coverage is the state of the services behind an address. It omits services that await their first health check.
 type Coverage struct {
 	Served    int // services with a usable server
 	Missing   []Outage
@@ -161,7 +162,10 @@ func (e *Elector) outages() map[ServiceID]time.Time {
 
 // ProbeRequests returns what needs to be probed.
 func (e *Elector) ProbeRequests(now time.Time) *Questions {
-	q := &Questions{Asked: e.requestedSince, Disputed: map[ServiceID]bool{}, Wanted: map[netip.Addr]time.Time{}, Held: map[netip.Addr]bool{}}
+	q := &Questions{
+		Asked: e.requestedSince, Disputed: map[ServiceID]bool{}, Wanted: map[netip.Addr]time.Time{},
+		Held: map[netip.Addr]bool{},
+	}
 	for key, d := range e.disputes {
 		q.Disputed[key.service] = q.Disputed[key.service] || d.proven(now)
 	}

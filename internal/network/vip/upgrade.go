@@ -6,7 +6,8 @@ import (
 	"time"
 )
 
-// During an upgrade, the addresses and nftables rules stay in the kernel. The new process reads its roles from there, because they may change until the old process stops. An AddressState adds what the kernel does not know.
+// During an upgrade, the addresses and nftables rules stay in the kernel. The new process reads its roles from there,
+// because they may change until the old process stops. An AddressState adds what the kernel does not know.
 
 // Memo is the state of an address that a process passes to its successor.
 type Memo struct {
@@ -36,7 +37,9 @@ const unknownNode = "\x00"
 // ExportState returns the state for the next process.
 func (e *Elector) ExportState() (all []Memo) {
 	for _, a := range e.addrs {
-		all = append(all, Memo{a.IP, a.role != Standby, a.since, a.term, a.pinned, slices.Clone(a.preemptions), a.drainStart, a.shortfall})
+		all = append(all, Memo{
+			a.IP, a.role != Standby, a.since, a.term, a.pinned, slices.Clone(a.preemptions), a.drainStart, a.shortfall,
+		})
 	}
 	return all
 }

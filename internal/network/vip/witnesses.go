@@ -12,12 +12,12 @@ const (
 	witnessTimeout = 700 * time.Millisecond
 	// witnessFallback is how long an automatic witness may be silent before others are tried.
 	witnessFallback = witnessInterval + witnessInterval/2
-	// hostsPerNetwork is how many automatic witnesses a node proposes for a network, and maxCandidates how many it tries.
+	// Per network, a node proposes hostsPerNetwork automatic witnesses, and tries at most maxCandidates.
 	hostsPerNetwork = 4
 	maxCandidates   = 16
 )
 
-// network is the network of an interface with virtual addresses.
+// network is the network of an interface with virtual IPs.
 type network struct {
 	name      string         // of the interface
 	own       []netip.Prefix // this host's addresses, without virtual IPs
@@ -34,7 +34,9 @@ func (n network) isOwn(ip netip.Addr) bool {
 
 // witnesses determines on which networks this node reaches another host. It uses no sockets and no clock.
 //
-// A network without a configured witness gets automatic ones, unless cluster traffic uses it and so tests it anyway. Each node proposes its own address and some neighbors. Normally a node queries only the first peer. If that peer is silent, the node tries the rest: a node that still reaches any of them is not the one that is cut off.
+// A network without a configured witness gets automatic ones, unless cluster traffic uses it and so tests it anyway.
+// Each node proposes its own address and some neighbors. Normally a node queries only the first peer. If that peer is
+// silent, the node tries the rest: a node that still reaches any of them is not the one that is cut off.
 type witnesses struct {
 	configured []netip.Addr
 	cluster    netip.Addr // this node's cluster address
@@ -76,13 +78,14 @@ func (w *witnesses) round(networks []network, proposed [][]netip.Addr, now time.
 		next[n.name], state.network = state, n
 		if w.automatic(n) {
 			state.witnesses = candidates(n, proposed)
-			last := slices.IndexFunc(state.witnesses, func(ip netip.Addr) bool { return now.Sub(w.lastReply[ip]) <= witnessFallback })
+			last := w.firstReplying(state.witnesses, witnessFallback, now)
 			if last < 0 {
 				last = len(state.witnesses) - 1
 			}
 			targets, known = append(targets, state.witnesses[:last+1]...), append(known, state.witnesses...)
 		} else {
-			state.witnesses = slices.DeleteFunc(slices.Clone(w.configured), func(ip netip.Addr) bool { return !n.contains(ip) })
+			outside := func(ip netip.Addr) bool { return !n.contains(ip) }
+			state.witnesses = slices.DeleteFunc(slices.Clone(w.configured), outside)
 		}
 		state.since = trueSince(state.since, len(state.witnesses) > 0, now)
 	}
@@ -106,7 +109,8 @@ func candidates(n network, proposed [][]netip.Addr) (all []netip.Addr) {
 	if len(nodes) == 0 {
 		return nil
 	}
-	for _, ip := range slices.Concat(nodes[:min(len(nodes), maxCandidates/2)], n.neighbors[:min(len(n.neighbors), hostsPerNetwork)], others) {
+	nodes, neighbors := nodes[:min(len(nodes), maxCandidates/2)], n.neighbors[:min(len(n.neighbors), hostsPerNetwork)]
+	for _, ip := range slices.Concat(nodes, neighbors, others) {
 		if n.contains(ip) && !n.isOwn(ip) && !slices.Contains(all, ip) && len(all) < maxCandidates {
 			all = append(all, ip)
 		}
@@ -125,7 +129,12 @@ func (w *witnesses) recordReply(ip netip.Addr, now time.Time) {
 
 // reachable reports whether a configured witness replies, or none is configured.
 func (w *witnesses) reachable(now time.Time) bool {
-	return len(w.configured) == 0 || slices.ContainsFunc(w.configured, func(ip netip.Addr) bool { return now.Sub(w.lastReply[ip]) <= witnessTimeout })
+	return len(w.configured) == 0 || w.firstReplying(w.configured, witnessTimeout, now) >= 0
+}
+
+// firstReplying returns the index of the first host that has replied within d, or -1.
+func (w *witnesses) firstReplying(hosts []netip.Addr, d time.Duration, now time.Time) int {
+	return slices.IndexFunc(hosts, func(ip netip.Addr) bool { return now.Sub(w.lastReply[ip]) <= d })
 }
 
 // connectivity returns whether this node reaches a witness through an interface.
@@ -147,7 +156,7 @@ func (w *witnesses) proposals(now time.Time) (all []netip.Addr) {
 			continue
 		}
 		hosts := []netip.Addr{n.own[0].Addr()}
-		if i := slices.IndexFunc(n.witnesses, func(ip netip.Addr) bool { return now.Sub(w.lastReply[ip]) <= witnessTimeout }); i >= 0 {
+		if i := w.firstReplying(n.witnesses, witnessTimeout, now); i >= 0 {
 			hosts = append(hosts, n.witnesses[i])
 		}
 		for _, ip := range n.neighbors {

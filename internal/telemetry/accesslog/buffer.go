@@ -12,8 +12,7 @@ type chunk struct {
 	records int
 }
 
-// Buffer collects the lines of one event loop. Only the loop's goroutine may use it. Its methods never block. A nil Buffer
-// discards everything.
+// Buffer collects the lines of one event loop, on its goroutine only. It never blocks. A nil Buffer discards all lines.
 type Buffer struct {
 	w       *Writer
 	current chunk // used by the loop only
@@ -39,8 +38,8 @@ func (b *Buffer) AppendHeader(dst []byte, from HeaderSource, name, value []byte)
 	return b.w.settings.Load().headers.append(dst, from, name, value)
 }
 
-// Append encodes r if the filter selects it. If the buffer and the writer's queue are full, r is dropped and counted. Failures are also kept for
-// Writer.Failures.
+// Append encodes r if the filter selects it. If the buffer and the writer's queue are full, r is dropped and counted.
+// Failures are also kept for Writer.Failures.
 func (b *Buffer) Append(r *Record) {
 	if b == nil {
 		return
@@ -79,7 +78,8 @@ func (b *Buffer) Append(r *Record) {
 	}
 }
 
-// Flush queues the collected lines for the writer, and reports whether the buffer is empty. A loop calls it about every 100 ms while there are records, and when it stops. If the queue is full, the lines stay buffered.
+// Flush queues the collected lines for the writer, and reports whether the buffer is empty. A loop calls it about every
+// 100 ms while there are records, and when it stops. If the queue is full, the lines stay buffered.
 func (b *Buffer) Flush() (done bool) {
 	return b == nil || b.current.records == 0 || b.enqueue()
 }

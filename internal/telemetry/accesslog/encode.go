@@ -19,7 +19,9 @@ const (
 
 const hexDigits = "0123456789abcdef"
 
-// AppendJSON appends r as a JSON object and a newline. It uses Traefik's keys where they exist, and omits keys without a value. Durations are nanoseconds, or -1 for a phase that was not reached. A request has its own keys instead of BytesIn and BytesOut, and a flow instead of the TLS, phase and retry keys. It allocates only to grow dst.
+// AppendJSON appends r as a JSON object and a newline. It uses Traefik's keys where they exist, and omits keys without
+// a value. Durations are nanoseconds, or -1 for a phase that was not reached. A request has its own keys instead of
+// BytesIn and BytesOut, and a flow instead of the TLS, phase and retry keys. It allocates only to grow dst.
 func AppendJSON(dst []byte, r *Record) []byte {
 	dst = append(dst, `{"StartUTC":"`...)
 	dst = appendStart(dst, r.Start)
@@ -110,11 +112,13 @@ func appendJSONInt(dst []byte, key string, n int64) []byte {
 	return strconv.AppendInt(dst, n, 10)
 }
 
-// AppendCommon appends r as one line for humans, and for tools that split at spaces. Requests and flows are described at appendCommonRequest and appendCommonFlow. The line for a connection is:
+// AppendCommon appends r as one line for humans, and for tools that split at spaces. Requests and flows are described
+// at appendCommonRequest and appendCommonFlow. The line for a connection is:
 //
 //	client [start] entrypoint router service/backend Tw/Tq/Tc/Tt in out state by reason retries sni alpn tls peer
 //
-// The four timers are milliseconds, or -1 for a phase that was not reached, and "-" is an unknown value. A field that is not all visible ASCII is quoted and escaped, so the number of fields is constant. It allocates only to grow dst.
+// The four timers are milliseconds, or -1 for a phase that was not reached, and "-" is an unknown value. A field that
+// is not all visible ASCII is quoted and escaped, so the number of fields is constant. It allocates only to grow dst.
 func AppendCommon(dst []byte, r *Record) []byte {
 	switch r.Protocol {
 	case UDP:
@@ -242,7 +246,8 @@ func appendAddrPort(dst []byte, a netip.AddrPort) []byte {
 	return strconv.AppendUint(dst, uint64(a.Port()), 10)
 }
 
-// appendHost writes an address. Its zone is an interface name, which may contain any byte except a slash and a space, so characters that are not plain become underscores.
+// appendHost writes an address. Its zone is an interface name, which may contain any byte except a slash and a space,
+// so characters that are not plain become underscores.
 func appendHost(dst []byte, a netip.Addr) []byte {
 	a = a.Unmap()
 	dst = a.WithZone("").AppendTo(dst)
@@ -300,8 +305,8 @@ func appendQuoted(dst []byte, s string) []byte {
 	return append(dst, '"')
 }
 
-// appendEscaped writes s for use between double quotes, with every byte that is not visible ASCII as \xNN. A space becomes
-// \x20, so that a line always splits at spaces into the same fields.
+// appendEscaped writes s for use between double quotes, with every byte that is not visible ASCII as \xNN. A space
+// becomes \x20, so that a line always splits at spaces into the same fields.
 func appendEscaped(dst []byte, s string) []byte {
 	for i := range len(s) {
 		switch c := s[i]; {
@@ -320,8 +325,8 @@ func appendHex(dst []byte, c byte) []byte {
 	return append(dst, '\\', 'x', hexDigits[c>>4], hexDigits[c&15])
 }
 
-// appendJSONString writes s as a JSON string (RFC 8259) in ASCII only. Control characters, quotes and non-ASCII characters
-// are escaped, so that the log cannot send control sequences to a terminal. Bytes that are not UTF-8 become U+FFFD.
+// appendJSONString writes s as an ASCII-only JSON string (RFC 8259). It escapes control characters, quotes and
+// non-ASCII characters, so that the log cannot send control sequences to a terminal. Invalid UTF-8 becomes U+FFFD.
 func appendJSONString(dst []byte, s string) []byte {
 	dst = append(dst, '"')
 	for i := 0; i < len(s); {
@@ -373,7 +378,8 @@ func appendJSONFlow(dst []byte, r *Record) []byte {
 //
 //	client [start] entrypoint router service/backend Tt in out state by reason moves datagramsIn datagramsOut
 //
-// The first 12 of the 14 fields are where they are for a connection, which has four timers and retries instead of moves.
+// The first 12 of the 14 fields are where they are for a connection, which has four timers and retries instead of
+// moves.
 func appendCommonFlow(dst []byte, r *Record) []byte {
 	dst = appendCommonPrefix(dst, r)
 	dst = append(dst, ' ')
@@ -388,7 +394,8 @@ func appendCommonFlow(dst []byte, r *Record) []byte {
 	return append(dst, '\n')
 }
 
-// flowTermination is Termination for a UDP flow. A flow with a backend is in the data phase from its first datagram. An idle timeout is a normal end even without responses, because UDP has no close and some protocols never respond.
+// flowTermination is Termination for a UDP flow. A flow with a backend is in the data phase from its first datagram. An
+// idle timeout is a normal end even without responses, because UDP has no close and some protocols never respond.
 func (r *Record) flowTermination(t terminationCode) (who, phase byte) {
 	switch {
 	case r.Reason == IdleTimeout || t.who == '-':
@@ -401,7 +408,8 @@ func (r *Record) flowTermination(t terminationCode) (who, phase byte) {
 	return t.who, 'R'
 }
 
-// ciphers names all cipher suites that crypto/tls can negotiate. tls.CipherSuiteName rebuilds its lists on every call, which is too slow for each record. A test compares the two.
+// ciphers names all cipher suites that crypto/tls can negotiate. tls.CipherSuiteName rebuilds its lists on every call,
+// which is too slow for each record. A test compares the two.
 var ciphers = map[uint16]string{
 	tls.TLS_AES_128_GCM_SHA256:                        "TLS_AES_128_GCM_SHA256",
 	tls.TLS_AES_256_GCM_SHA384:                        "TLS_AES_256_GCM_SHA384",

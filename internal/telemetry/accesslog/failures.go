@@ -8,7 +8,8 @@ import (
 
 const (
 	maxFailures = 200
-	// failureInterval is the minimum time between two failures that a loop keeps for one reason, so that a flood is cheap and does not evict other failures.
+	// failureInterval is the minimum time between two failures that a loop keeps for one reason, so that a flood is
+	// cheap and does not evict other failures.
 	failureInterval = time.Second
 )
 
@@ -64,7 +65,8 @@ func (b *Buffer) keepFailure(r *Record) {
 	}
 	b.w.failures.add(Failure{
 		Time: now, Protocol: r.Protocol, Reason: r.Reason, By: r.By, Client: r.Client, Backend: r.Backend,
-		Entrypoint: r.Entrypoint, Service: r.Service, Status: r.Status, Line: AppendJSON(nil, r), Skipped: limit.skipped,
+		Entrypoint: r.Entrypoint, Service: r.Service, Status: r.Status, Line: AppendJSON(nil, r),
+		Skipped: limit.skipped,
 	})
 	*limit = failureLimit{next: now.Add(failureInterval)}
 }

@@ -13,7 +13,9 @@ type Filter struct {
 	OmitOwn     bool          // excludes requests to weir's internal services
 }
 
-var internalServices = []string{"api@internal", "dashboard@internal", "ping@internal", "prometheus@internal", "noop@internal"}
+var internalServices = []string{
+	"api@internal", "dashboard@internal", "ping@internal", "prometheus@internal", "noop@internal",
+}
 
 // StatusSet is a set of HTTP statuses from 100 to 599, with a bit for each.
 type StatusSet [8]uint64

@@ -40,7 +40,8 @@ func (o *output) step() bool {
 	return true
 }
 
-// stepFailing waits for a new sink or for retryDelay, and then writes the rest of the chunk. Meanwhile chunks queue up, and once the queue is full the loops drop records.
+// stepFailing waits for a new sink or for retryDelay, and then writes the rest of the chunk. Meanwhile chunks queue up,
+// and once the queue is full the loops drop records.
 func (o *output) stepFailing() bool {
 	timer := time.NewTimer(retryDelay)
 	defer timer.Stop()
@@ -91,7 +92,8 @@ func (o *output) writeRest() {
 	o.release()
 }
 
-// takePendingSink takes a sink that was configured before the current chunk was queued, because select may have picked the chunk first. It returns false if there is none.
+// takePendingSink takes a sink that was configured before the current chunk was queued, because select may have picked
+// the chunk first. It returns false if there is none.
 func (o *output) takePendingSink() bool {
 	select {
 	case o.to = <-o.w.next:
@@ -195,7 +197,8 @@ func openSink(path string) (io.WriteCloser, error) {
 	return os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_APPEND|syscall.O_NONBLOCK, 0o640)
 }
 
-// duplicate opens a standard stream a second time. Closing the sink then leaves the stream open, and a broken pipe is an error, whereas on descriptors 1 and 2 the runtime would raise SIGPIPE.
+// duplicate opens a standard stream a second time. Closing the sink then leaves the stream open, and a broken pipe is
+// an error, whereas on descriptors 1 and 2 the runtime would raise SIGPIPE.
 func duplicate(f *os.File) (io.WriteCloser, error) {
 	syscall.ForkLock.RLock()
 	fd, err := syscall.Dup(int(f.Fd()))

@@ -2,7 +2,7 @@ package accesslog
 
 import "strings"
 
-// Reason is why a connection, flow or request ended. The set is small and fixed, so a Reason can be a metric label or an array index.
+// Reason is why a connection, flow or request ended. The set is small and fixed, for metric labels and array indexes.
 type Reason uint8
 
 // The reasons, in the order in which they can occur.
@@ -97,7 +97,8 @@ func (r Reason) String() string {
 // Label returns the reason as a metric label, such as "client_abort". It allocates, so do not call it for each record.
 func (r Reason) Label() string { return strings.ReplaceAll(r.String(), "-", "_") }
 
-// Rejected reports whether r means that the entrypoint rejected the connection or request, normally before it reached a backend. Only a request with an invalid, late or oversized body may have been partly forwarded.
+// Rejected reports whether r means that the entrypoint rejected the connection or request, normally before it reached a
+// backend. Only a request with an invalid, late or oversized body may have been partly forwarded.
 func (r Reason) Rejected() bool { return r >= Limit && r <= BodyTooLarge }
 
 // Side is the party that ended a connection.

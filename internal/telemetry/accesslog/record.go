@@ -117,11 +117,15 @@ type Record struct {
 	RequestCount int    // number of the request on its connection, starting at 1
 
 	FirstByte time.Duration // from Start to the backend's response headers; NotReached if there were none
-	Origin    time.Duration // from sending the request to the end of the backend's response; NotReached if it did not end
+	Origin    time.Duration // from sending the request to the end of the response; NotReached if it did not end
 	Reused    bool          // an open connection to the backend was reused
 }
 
-// Termination returns two letters similar to HAProxy's termination state. The first is the cause: C client, S backend, c client timeout, s server timeout, P rejected by weir (rule, limit, invalid syntax), D backend down, K stopped by an operator, I internal error, - normal end. The second is the phase: R before routing, Q queued, C connecting, H waiting for HTTP response headers, D transferring data, - normal end. A flow with a backend is always in phase D, and an idle timeout is its normal end.
+// Termination returns two letters similar to HAProxy's termination state. The first is the cause: C client, S backend,
+// c client timeout, s server timeout, P rejected by weir (rule, limit, invalid syntax), D backend down, K stopped by an
+// operator, I internal error, - normal end. The second is the phase: R before routing, Q queued, C connecting, H
+// waiting for HTTP response headers, D transferring data, - normal end. A flow with a backend is always in phase D, and
+// an idle timeout is its normal end.
 func (r *Record) Termination() (who, phase byte) {
 	reason := r.Reason
 	if reason >= reasonEnd {

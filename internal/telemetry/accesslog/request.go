@@ -10,7 +10,8 @@ import (
 // maxRequestID is how many bytes of a request id are written.
 const maxRequestID = 128
 
-// appendJSONRequest appends the keys of an HTTP request. ServiceURL has no scheme (RFC 3986, section 4.2) unless OriginScheme is known, because Scheme is the client's.
+// appendJSONRequest appends the keys of an HTTP request. ServiceURL has no scheme (RFC 3986, section 4.2) unless
+// OriginScheme is known, because Scheme is the client's.
 func appendJSONRequest(dst []byte, r *Record) []byte {
 	if r.Backend.IsValid() {
 		dst = append(dst, `,"ServiceURL":"`...)
@@ -66,7 +67,12 @@ func appendJSONStatus(dst []byte, key string, status int) []byte {
 //	client - user [start] "method target proto" status size "referrer" "agent" count "router" "url" Nms
 //	Tw/Tq/Tc/Tf/Tt state by reason detail retries
 //
-// Client has no port, start is whole seconds in UTC, size is the content bytes sent to the client, count is the request's number on its connection, url is the backend's address, and Nms is the total duration. The timers are milliseconds, or -1 if not reached: routing, queue, connect, response headers (from the start of the request), and total. "-" is an unknown value; a "-" from a client is escaped or quoted. Spaces are escaped except in referrer and agent, which are "-" unless Headers selects them. Without these two, the line always splits at spaces into the same 22 fields.
+// Client has no port, start is whole seconds in UTC, size is the content bytes sent to the client, count is the
+// request's number on its connection, url is the backend's address, and Nms is the total duration. The timers are
+// milliseconds, or -1 if not reached: routing, queue, connect, response headers (from the start of the request), and
+// total. "-" is an unknown value; a "-" from a client is escaped or quoted. Spaces are escaped except in referrer and
+// agent, which are "-" unless Headers selects them. Without these two, the line always splits at spaces into the same
+// 22 fields.
 func appendCommonRequest(dst []byte, r *Record) []byte {
 	if r.Client.IsValid() {
 		dst = appendHost(dst, r.Client.Addr())
@@ -141,7 +147,8 @@ func appendURL(dst []byte, r *Record) []byte {
 	return appendAddrPort(append(dst, "//"...), r.Backend)
 }
 
-// splitHost splits name:port, 192.0.2.1:port or [2001:db8::1]:port, and removes the brackets. The port is empty if there is none or if s has another form.
+// splitHost splits name:port, 192.0.2.1:port or [2001:db8::1]:port, and removes the brackets. The port is empty if
+// there is none or if s has another form.
 func splitHost(s string) (host, port string) {
 	if strings.HasPrefix(s, "[") {
 		host, rest, closed := strings.Cut(s[1:], "]")

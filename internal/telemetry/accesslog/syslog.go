@@ -92,7 +92,7 @@ func (s *syslogSink) disconnect() {
 	s.conn = nil
 }
 
-// closedByPeer reports whether the server has closed the connection. The kernel would otherwise accept the next message and lose it.
+// closedByPeer reports whether the server has closed the connection, in which case the next write would be lost.
 func closedByPeer(conn net.Conn) bool {
 	raw, err := conn.(syscall.Conn).SyscallConn()
 	if err != nil {
@@ -108,7 +108,8 @@ func closedByPeer(conn net.Conn) bool {
 	return err != nil || closed
 }
 
-// appendMessage formats a line as syslog(3) does (RFC 3164) for the local socket, and otherwise as in RFC 5424. Messages over TCP end with a newline.
+// appendMessage formats a line as syslog(3) does (RFC 3164) for the local socket, and otherwise as in RFC 5424.
+// Messages over TCP end with a newline.
 func (s *syslogSink) appendMessage(dst, line []byte, now time.Time) []byte {
 	dst = append(dst, '<')
 	dst = strconv.AppendInt(dst, int64(s.to.Facility<<3|severityInfo), 10)

@@ -46,7 +46,8 @@ type Stats struct {
 // ErrClosed is returned by Configure and Reopen after Close.
 var ErrClosed = errors.New("access log: closed")
 
-// Writer writes the lines of all loops to one sink, on its own goroutine. Configure, Reopen and Close must not be called concurrently. Stats is safe for concurrent use.
+// Writer writes the lines of all loops to one sink, on its own goroutine. Configure, Reopen and Close must not be
+// called concurrently. Stats is safe for concurrent use.
 type Writer struct {
 	queue chan chunk          // from the loops
 	free  chan []byte         // written buffers for reuse by the loops
@@ -67,7 +68,8 @@ type Writer struct {
 	closed   bool                                 // used by the caller of Close only
 }
 
-// New returns a running Writer whose format is Off until Configure is called. onError, which may be nil, is called once when writes start to fail. It runs on the writer's goroutine and must not block.
+// New returns a running Writer whose format is Off until Configure is called. onError, which may be nil, is called once
+// when writes start to fail. It runs on the writer's goroutine and must not block.
 func New(onError func(error)) *Writer {
 	return newWriter(onError, openSink)
 }
@@ -98,8 +100,8 @@ func (w *Writer) Stats() Stats {
 	return Stats{Written: w.written.Load(), Dropped: w.dropped.Load(), Errors: w.errors.Load()}
 }
 
-// Configure sets the format and the sink. Lines that loops have already encoded go to the new sink in their old format. If
-// the sink cannot be opened, it returns an error and changes nothing.
+// Configure sets the format and the sink. Lines that loops have already encoded go to the new sink in their old format.
+// If the sink cannot be opened, it returns an error and changes nothing.
 func (w *Writer) Configure(o Options) error {
 	if w.closed {
 		return ErrClosed
@@ -124,8 +126,8 @@ func (w *Writer) Configure(o Options) error {
 	return nil
 }
 
-// Reopen opens the sink's path again, for example on SIGUSR1 after log rotation. Each line is written whole to either the
-// old or the new file. On an error the old file stays in use.
+// Reopen opens the sink's path again, for example on SIGUSR1 after log rotation. Each line is written whole to either
+// the old or the new file. On an error the old file stays in use.
 func (w *Writer) Reopen() error {
 	switch {
 	case w.closed:
@@ -162,8 +164,8 @@ func (w *Writer) replace(s io.WriteCloser) {
 	w.next <- s // cannot block: there is no other sender, and next was just emptied
 }
 
-// Close writes all flushed lines and closes the sink. The loops must have stopped appending. If the sink is too slow, it
-// returns ctx's error, and the writer goroutine continues on its own.
+// Close writes all flushed lines and closes the sink. The loops must have stopped appending. If the sink is too slow,
+// it returns ctx's error, and the writer goroutine continues on its own.
 func (w *Writer) Close(ctx context.Context) error {
 	if !w.closed {
 		w.closed = true

@@ -63,8 +63,9 @@ func (r sendError) Unwrap() error { return r.error }
 // Start starts exporting the spans of a queue.
 func Start(o Options, q *span.Queue, log *slog.Logger) *Exporter {
 	e := &Exporter{
-		queue: q, log: log.With("collector", o.URL), envelope: newEnvelope(o), quit: make(chan struct{}), done: make(chan struct{}),
-		batchWait: cmp.Or(o.batchWait, batchWait), firstDelay: cmp.Or(o.firstDelay, firstDelay),
+		queue: q, log: log.With("collector", o.URL), envelope: newEnvelope(o), quit: make(chan struct{}),
+		done: make(chan struct{}), batchWait: cmp.Or(o.batchWait, batchWait),
+		firstDelay: cmp.Or(o.firstDelay, firstDelay),
 	}
 	e.sender = newHTTPSender(o)
 	if o.GRPC {

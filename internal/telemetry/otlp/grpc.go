@@ -51,7 +51,8 @@ func (s *grpcSender) send(ctx context.Context, body []byte) (rejected int, err e
 	return rejectedSpans(text[grpcPrefix:]), nil
 }
 
-// retryable holds the codes after which OTLP allows a retry: cancelled, deadline exceeded, aborted, out of range, unavailable and data loss. resourceExhausted is retryable only if the collector sends a delay.
+// retryable holds the codes after which OTLP allows a retry: cancelled, deadline exceeded, aborted, out of range,
+// unavailable and data loss. resourceExhausted is retryable only if the collector sends a delay.
 var retryable = []int{1, 4, 10, 11, 14, 15}
 
 const resourceExhausted = 8
@@ -68,9 +69,10 @@ func callError(resp *http.Response) error {
 		return sendError{error: fmt.Errorf("the collector's response is not gRPC: grpc-status %q", text), final: true}
 	case code != 0:
 		message := resp.Trailer.Get("Grpc-Message") + resp.Header.Get("Grpc-Message")
-		pause, hasDelay := retryInfo(resp.Trailer.Get("Grpc-Status-Details-Bin") + resp.Header.Get("Grpc-Status-Details-Bin"))
+		const details = "Grpc-Status-Details-Bin"
+		delay, hasDelay := retryInfo(resp.Trailer.Get(details) + resp.Header.Get(details))
 		return sendError{
-			error: fmt.Errorf("the collector returned code %d: %.200q", code, message), delay: pause,
+			error: fmt.Errorf("the collector returned code %d: %.200q", code, message), delay: delay,
 			final: !slices.Contains(retryable, code) && !(code == resourceExhausted && hasDelay),
 		}
 	}

@@ -46,7 +46,8 @@ func requestHeaders(o Options, contentType string) map[string]string {
 }
 
 // post sends a body and returns the response with its body and trailers.
-func post(ctx context.Context, c *http.Client, url string, headers map[string]string, body []byte) (*http.Response, []byte, error) {
+func post(ctx context.Context, c *http.Client, url string, headers map[string]string,
+	body []byte) (*http.Response, []byte, error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, url, bytes.NewReader(body))
 	if err != nil {
 		return nil, nil, sendError{error: err, final: true}
@@ -75,12 +76,15 @@ func (s *httpSender) send(ctx context.Context, body []byte) (rejected int, err e
 }
 
 // retryableStatus holds the statuses after which OTLP allows a retry.
-var retryableStatus = []int{http.StatusTooManyRequests, http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout}
+var retryableStatus = []int{
+	http.StatusTooManyRequests, http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout,
+}
 
 // statusError returns the error for a response with a status other than 2xx.
 func statusError(resp *http.Response) sendError {
 	return sendError{
-		error: fmt.Errorf("the collector returned status %d", resp.StatusCode), final: !slices.Contains(retryableStatus, resp.StatusCode),
+		error: fmt.Errorf("the collector returned status %d", resp.StatusCode),
+		final: !slices.Contains(retryableStatus, resp.StatusCode),
 		delay: retryAfter(resp.Header.Get("Retry-After"), time.Now()),
 	}
 }

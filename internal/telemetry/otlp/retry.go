@@ -47,7 +47,8 @@ func retryInfo(details string) (pause time.Duration, ok bool) {
 		info, _ := protowire.ConsumeBytes(field(detail, anyValue, protowire.BytesType))
 		delay, _ := protowire.ConsumeBytes(field(info, retryDelay, protowire.BytesType))
 		seconds, nanos := number(delay, durationSeconds), number(delay, durationNanos)
-		return time.Duration(min(seconds, uint64(time.Hour/time.Second)))*time.Second + time.Duration(min(nanos, uint64(time.Second))), true
+		return time.Duration(min(seconds, uint64(time.Hour/time.Second)))*time.Second +
+			time.Duration(min(nanos, uint64(time.Second))), true
 	}
 	return 0, false
 }

@@ -29,8 +29,8 @@ type Buffer struct {
 	value, item []byte // scratch buffers
 }
 
-// Text adds an attribute to the next span given to Add. key must be a constant or come from the configuration. value may
-// come from a client; up to 2048 bytes of it are written.
+// Text adds an attribute to the next span given to Add. key must be a constant or come from the configuration. value
+// may come from a client; up to 2048 bytes of it are written.
 func (b *Buffer) Text(key, value string) {
 	b.value = appendText(b.value[:0], anyString, value, maxText)
 	b.addAttribute(key)
@@ -73,7 +73,7 @@ func (b *Buffer) addAttribute(key string) {
 	}
 }
 
-// Add adds a span with the attributes given since the last span. If the buffer and the queue are full, it drops and counts the span.
+// Add adds a span with the attributes given since the last span. If there is no room, it drops and counts the span.
 func (b *Buffer) Add(s *Span) {
 	defer func() { b.attributes = b.attributes[:0] }()
 	if len(b.current.Spans) >= chunkSize && !b.enqueue() {
@@ -91,7 +91,8 @@ func (b *Buffer) Add(s *Span) {
 	}
 }
 
-// Flush queues the collected spans for the exporter, and reports whether the buffer is empty. A loop calls it about every 100 ms while there are spans, and when it stops. If the queue is full, the spans stay buffered.
+// Flush queues the collected spans for the exporter, and reports whether the buffer is empty. A loop calls it about
+// every 100 ms while there are spans, and when it stops. If the queue is full, the spans stay buffered.
 func (b *Buffer) Flush() (done bool) { return b.current.Count == 0 || b.enqueue() }
 
 func (b *Buffer) enqueue() bool {

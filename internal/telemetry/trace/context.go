@@ -43,7 +43,8 @@ func ParseParent(b []byte) (c Context, ok bool) {
 		return Context{}, false
 	}
 	var version, flags [1]byte
-	ok = unhex(version[:], b) && unhex(c.Trace[:], b[traceOffset:]) && unhex(c.Span[:], b[spanOffset:]) && unhex(flags[:], b[flagsOffset:])
+	ok = unhex(version[:], b) && unhex(c.Trace[:], b[traceOffset:]) && unhex(c.Span[:], b[spanOffset:]) &&
+		unhex(flags[:], b[flagsOffset:])
 	switch {
 	case !ok, version[0] == 0xff, c.Trace == ID{}, c.Span == SpanID{}:
 		return Context{}, false

@@ -12,8 +12,8 @@ const (
 )
 
 // CleanState returns a valid tracestate from the comma-joined values of a request's tracestate headers. If ok is false,
-// they are invalid and must not be passed on. It works in place. A tracestate over 512 bytes is shortened by whole members:
-// first the long ones, then from the end, where the oldest are.
+// they are invalid and must not be passed on. It works in place. A tracestate over 512 bytes is shortened by whole
+// members: first the long ones, then from the end, where the oldest are.
 func CleanState(joined []byte) (state []byte, ok bool) {
 	n := 0
 	for member := range bytes.SplitSeq(joined, []byte{','}) {
@@ -78,7 +78,8 @@ func shorten(b []byte) []byte {
 		for end := len(b); len(b) > maxState && end > 0; {
 			from := 1 + bytes.LastIndexByte(b[:end], ',')
 			if end-from > longer {
-				b = append(b[:max(from-1, 0)], b[min(end+1-min(from, 1), len(b)):]...) // with the comma before the member, or after the first one
+				// with the comma before the member, or after the first one
+				b = append(b[:max(from-1, 0)], b[min(end+1-min(from, 1), len(b)):]...)
 			}
 			end = from - 1
 		}
