@@ -162,7 +162,6 @@ func (b *bfdPeer) receive(r receivedBFD, now time.Time) error {
 	return err
 }
 
-// kinds returns the kinds of session that h allows.
 func (h Hops) kinds() []Hops {
 	if h == AnyHops {
 		return []Hops{SingleHop, Multihop}

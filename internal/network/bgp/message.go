@@ -85,7 +85,6 @@ func (r *reader) fill(n int) error {
 // partial returns the bytes of the next message read so far.
 func (r *reader) partial() []byte { return r.buffer[:r.n] }
 
-// open is an OPEN message.
 type open struct {
 	as       uint32
 	as4      bool // the sender supports four-octet AS numbers
@@ -118,7 +117,6 @@ func (o open) body(afi uint16) []byte {
 	return append(b, capabilities...)
 }
 
-// parseOpen reads the body of an OPEN message.
 func parseOpen(b []byte) (open, error) {
 	if len(b) < 10 {
 		return open{}, fmt.Errorf("%w: OPEN of %d bytes", errMessage, len(b))

@@ -19,10 +19,9 @@ import (
 
 const (
 	connectTimeout = 5 * time.Second
-	// openTimeout is how long the peer may take to send OPEN.
-	openTimeout = 10 * time.Second
-	minRetry    = 250 * time.Millisecond
-	maxRetry    = 15 * time.Second
+	openTimeout    = 10 * time.Second
+	minRetry       = 250 * time.Millisecond
+	maxRetry       = 15 * time.Second
 	// stableAfter is how long a session must last to reset the backoff.
 	stableAfter = time.Minute
 )

@@ -192,7 +192,6 @@ func appendNested(b []byte, kind uint16, inner func([]byte) []byte) []byte {
 	return b
 }
 
-// appendAttribute appends a netlink attribute with its padding.
 func appendAttribute(b []byte, kind uint16, value []byte) []byte {
 	b = binary.NativeEndian.AppendUint16(b, uint16(4+len(value)))
 	b = append(binary.NativeEndian.AppendUint16(b, kind), value...)

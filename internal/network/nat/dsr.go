@@ -98,7 +98,6 @@ func (d *dsrDispatch) add(f family, s Service, to *expr.Verdict) {
 	}
 }
 
-// dsrSlots adds a map from slots to servers.
 func (b *batch) dsrSlots(s Service, f family, targets []Target) (set *nftables.Set, n uint32, err error) {
 	set = &nftables.Set{
 		Table: b.table, Name: "slots_" + encode(s.Name), IsMap: true, KeyType: nftables.TypeInteger,

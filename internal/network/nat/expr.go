@@ -43,7 +43,6 @@ func isForwarded() []expr.Any {
 	return masked(loadCT(expr.CtKeyMARK), ownerMask, expr.CmpOpEq, markOwner)
 }
 
-// hasStatus matches the packets of flows that have any of the given status bits.
 func hasStatus(bits uint32) []expr.Any {
 	return masked(loadCT(expr.CtKeySTATUS), bits, expr.CmpOpNeq, 0)
 }
@@ -64,7 +63,6 @@ func inSet(set *nftables.Set) expr.Any {
 	return &expr.Lookup{SourceRegister: reg0, SetName: set.Name, SetID: set.ID}
 }
 
-// addTo adds the key at reg0 to a dynamic set.
 func addTo(set *nftables.Set) expr.Any {
 	return &expr.Dynset{SrcRegKey: reg0, SetName: set.Name, SetID: set.ID, Operation: unix.NFT_DYNSET_OP_ADD}
 }
@@ -97,7 +95,6 @@ const (
 	tcpACK = 16
 )
 
-// isSYN matches the first packet of a TCP connection.
 func isSYN() []expr.Any { return hasFlags(tcpFIN|tcpSYN|tcpRST|tcpACK, tcpSYN) }
 
 // hasFlags matches TCP segments whose masked flags equal want.

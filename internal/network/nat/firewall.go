@@ -164,7 +164,6 @@ func inspectRuleset(services []Service) (all []Lack) {
 	return all
 }
 
-// hasDNATMatch reports whether any rule of a table matches the DNAT status.
 func hasDNATMatch(conn *nftables.Conn, t *nftables.Table, chains []*nftables.Chain) bool {
 	for _, c := range chains {
 		if *c.Table != *t {

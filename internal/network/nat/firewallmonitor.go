@@ -51,7 +51,6 @@ type firewallMonitor struct {
 	suspected []Lack
 }
 
-// probedPath identifies a service and an address family.
 type probedPath struct {
 	service string
 	family  int
@@ -193,7 +192,6 @@ func (m *firewallMonitor) probeAll(all []Service) (err error) {
 	return nil
 }
 
-// probe probes one path and publishes the result.
 func (m *firewallMonitor) probe(s Service, f family, subnets []subnet) error {
 	path, all := probedPath{s.Name, f.index()}, s.probedServers(f)
 	if len(all) == 0 {

@@ -152,7 +152,6 @@ func parseUint(b []byte) (n uint64) {
 	return n
 }
 
-// attributes iterates over the netlink attributes in b.
 func attributes(b []byte) func(yield func(kind uint16, value []byte) bool) {
 	return func(yield func(uint16, []byte) bool) {
 		for len(b) >= unix.SizeofNlAttr {

@@ -103,14 +103,12 @@ func (t *flowTable) setServers(servers map[uint32]server) {
 	t.servers = servers
 }
 
-// expectDeletion records that flows to a server are about to be deleted.
 func (t *flowTable) expectDeletion(number uint32, now time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.deleted[number] = now
 }
 
-// countersOf returns the counters of a flow's server, or nil.
 func (t *flowTable) countersOf(f *flow) Account {
 	if f.mark&ownerMask != markOwner {
 		return nil
@@ -126,7 +124,6 @@ const (
 	eventDestroy
 )
 
-// handle applies a conntrack event.
 func (t *flowTable) handle(kind eventKind, f *flow, now time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -176,7 +173,6 @@ func (t *flowTable) add(key flowKey, f *flow, now time.Time, adopted bool) *flow
 	return e
 }
 
-// startedAfter reports whether a flow is known to have started after a time.
 func (t *flowTable) startedAfter(f *flow, at time.Time) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -24,7 +24,6 @@ type server struct {
 	addr    netip.AddrPort
 }
 
-// marks assigns a number to each server.
 type marks struct {
 	numbers map[server]uint32
 	servers map[uint32]server // the inverse of numbers
@@ -118,7 +117,6 @@ func (b *batch) restoreMarks(postrouting *nftables.Chain, services []Service) er
 	return nil
 }
 
-// markOf returns the mark of new flows from a service to a server.
 func (b *batch) markOf(s Service, t Target) uint32 {
 	mark := b.marks.of(server{encode(s.Name), t.Addr})
 	if s.KeepClient {

@@ -48,7 +48,6 @@ type pinWriter struct {
 	limit    int
 }
 
-// fits reports whether the last message has room for a record.
 func (w *pinWriter) fits() bool {
 	return len(w.messages) > 0 && len(w.messages[len(w.messages)-1])+maxRecord <= MaxPinMessage
 }

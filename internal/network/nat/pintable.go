@@ -155,7 +155,6 @@ func (e tuple) pinKey() []byte {
 		portBytes(e.to))
 }
 
-// update applies changed routes to the maps.
 func (t *pinTable) update(b *batch, routes map[tuple]pinRoute) error {
 	deleted, added := make(map[*nftables.Set][]nftables.SetElement), make(map[*nftables.Set][]nftables.SetElement)
 	del := func(direction int, packet tuple) {
@@ -241,7 +240,6 @@ func (f *Forwarder) ReceivePins(b []byte) error {
 	return err
 }
 
-// runPins announces and loads pins until the context ends.
 func (f *Forwarder) runPins(ctx context.Context) {
 	var failure string
 	var retry, warned time.Time

@@ -37,7 +37,6 @@ const probePort = 61957
 // macOf returns the source MAC address that redirects a frame to an interface.
 func macOf(link int) []byte { return []byte{2, byte(link >> 16), byte(link >> 8), byte(link), 0, 0} }
 
-// frame returns the probe as an Ethernet frame.
 func (r probe) frame(secret [8]byte, id uint32) []byte {
 	body := make([]byte, probeSize)
 	binary.BigEndian.PutUint16(body, r.from.Port())

@@ -208,7 +208,6 @@ func (p *prober) redirect(link int) error {
 	return nil
 }
 
-// outcome is the result for a group of probes.
 type outcome struct {
 	passed  *probe // a probe that the firewall accepted, or nil
 	entered bool   // a probe reached the firewall

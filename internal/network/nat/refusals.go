@@ -58,7 +58,6 @@ func (b *batch) countRefusals(f family, icmp icmpLayout, services []Service) err
 	return nil
 }
 
-// countsRefusals reports whether any server of the family needs countRefusals.
 func (f family) countsRefusals(services []Service) bool {
 	return slices.ContainsFunc(services, func(s Service) bool {
 		inFamily := func(t Target) bool { return f.has(t.Addr.Addr()) }

@@ -56,7 +56,6 @@ func familyOf(a netip.Addr) family {
 	return families[1]
 }
 
-// index is the family's position in families.
 func (f family) index() int { return int(f.addrBytes / 16) }
 
 // domain is the address family in the socket API.
@@ -67,7 +66,6 @@ func (f family) remoteAddr() netip.Addr {
 	return netip.MustParseAddr([...]string{"203.0.113.254", "2001:db8:ffff:ffff::57"}[f.index()])
 }
 
-// targets returns the targets of the family, sorted.
 func (f family) targets(all []Target) []Target {
 	return sorted(slices.DeleteFunc(slices.Clone(all), func(t Target) bool { return !f.has(t.Addr.Addr()) }))
 }
@@ -241,7 +239,6 @@ func (f family) matchDest(a netip.Addr) []expr.Any {
 	return equals(f.loadDest(), a.AsSlice()...)
 }
 
-// dispatchRanges adds the rules for long port ranges.
 func (b *batch) dispatchRanges(from *nftables.Chain, load []expr.Any, ranges [][]expr.Any) {
 	for _, r := range ranges {
 		b.rule(from, load, r)
@@ -282,7 +279,6 @@ func (b *batch) addSet(set *nftables.Set, elements []nftables.SetElement) error 
 	return nil
 }
 
-// match matches packets of the family.
 func (f family) match() []expr.Any {
 	return equals(&expr.Meta{Key: expr.MetaKeyNFPROTO, Register: reg0}, f.protocol)
 }

@@ -26,7 +26,6 @@ type connection struct {
 	id     netlink.SocketID
 }
 
-// connectionsTo returns the TCP connections to a local address.
 func connectionsTo(ip netip.Addr) (found []connection, err error) {
 	families := []uint8{syscall.AF_INET6}
 	if ip.Is4() {

@@ -85,7 +85,6 @@ func (e *Elector) penalty(a *address, name string, now time.Time) int {
 	return 0
 }
 
-// rank returns a node's position in the preference list.
 func rank(a *address, name string) int {
 	if i := slices.Index(a.Prefer, name); i >= 0 {
 		return i

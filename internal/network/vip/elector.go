@@ -38,8 +38,7 @@ const (
 	forwardCheckInterval = 500 * time.Millisecond
 	// findPreviousTimeout is how long a new process waits for a heartbeat from the node that it is forwarding to.
 	findPreviousTimeout = 5 * time.Second
-	// successorTimeout is how long an owner waits for its successor.
-	successorTimeout = time.Second
+	successorTimeout    = time.Second
 	// stableAfter is how long a peer must be up without interruption to count in a view.
 	stableAfter = 2 * time.Second
 	// oneWayTimeout is when an owner yields to another owner that does not receive its heartbeats.
@@ -435,7 +434,6 @@ func (e *Elector) maintain(a *address, now time.Time) {
 	}
 }
 
-// considerHandover decides whether this node should give up an address.
 func (e *Elector) considerHandover(a *address, now time.Time) {
 	if a.role == Leaving {
 		if !a.replaced.IsZero() || now.Before(a.giveUpAt) {
@@ -489,7 +487,6 @@ func (e *Elector) yieldToUnknown(a *address, reason string, now time.Time) {
 	e.events[len(e.events)-1].Kind = Yielded
 }
 
-// release makes this node a standby.
 func (e *Elector) release(a *address, to, reason string, now time.Time) {
 	a.role, a.since, a.wantedSince, a.successor, a.previous = Standby, now, time.Time{}, "", ""
 	e.emit(Release, a)

@@ -105,7 +105,6 @@ func macSet(t *nftables.Table) *nftables.Set {
 	}
 }
 
-// hasRecorded reports whether the table of an address has recorded a MAC address.
 func hasRecorded(ip netip.Addr, h macAddr) (bool, error) {
 	c, err := nftables.New()
 	if err != nil {
@@ -217,7 +216,6 @@ func forwardToPrevious(ip netip.Addr, at net.Interface, previous macAddr, open [
 	})
 }
 
-// isTCPTo matches TCP segments to an address.
 func (h header) isTCPTo(ip netip.Addr) []expr.Any {
 	return []expr.Any{
 		&expr.Meta{Key: expr.MetaKeyPROTOCOL, Register: reg0},

@@ -12,10 +12,8 @@ import (
 const (
 	// MaxAddresses limits the virtual IPs of a cluster, so that a Heartbeat fits into one packet.
 	MaxAddresses = 24
-	// maxPeers limits Heartbeat.Peers.
-	maxPeers = 24
-	// maxDrains limits Heartbeat.Drains.
-	maxDrains = 12
+	maxPeers     = 24
+	maxDrains    = 12
 
 	heartbeatFormat = 1
 )

@@ -41,7 +41,6 @@ type drainState struct {
 	hasRules bool // the address has a forwarding table
 }
 
-// link is an interface with its addresses.
 type link struct {
 	net.Interface
 	addrs []netlink.Addr
@@ -199,7 +198,6 @@ func (n *interfaces) assign(a Address, lease time.Duration) error {
 	return explainEPERM(netlink.AddrReplace(nil, addr))
 }
 
-// explainEPERM adds the required capabilities to a permission error.
 func explainEPERM(err error) error {
 	if errors.Is(err, syscall.EPERM) {
 		return fmt.Errorf("%w: weir needs CAP_NET_ADMIN and CAP_NET_RAW, see weir check --host", err)

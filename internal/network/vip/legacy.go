@@ -20,7 +20,6 @@ func (e *Elector) hasLegacyPeer(now time.Time) bool {
 	return slices.ContainsFunc(e.live(now), func(p *peer) bool { return e.reportOf(p) == nil })
 }
 
-// legacyHealth returns the value for Heartbeat.Health.
 func (e *Elector) legacyHealth(now time.Time) uint16 {
 	switch {
 	case !slices.ContainsFunc(e.addrs, func(a *address) bool { return a.shortfall != servesNothing }):

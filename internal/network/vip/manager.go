@@ -18,8 +18,7 @@ const (
 	decisionTimeout = 300 * time.Millisecond
 	// replacementLease is how long addresses outlive this process during an upgrade.
 	replacementLease = 15 * time.Second
-	// refreshInterval is how often the interfaces are read.
-	refreshInterval = 500 * time.Millisecond
+	refreshInterval  = 500 * time.Millisecond
 	// maxQueued limits the queues of received messages. Further messages are dropped, as they could be on the network.
 	maxQueued = 256
 
@@ -60,7 +59,6 @@ type host interface {
 	// take makes this host answer for an address that it is about to assign. Packets of older connections are forwarded
 	// to previous, unless that is zero.
 	take(a Address, previous macAddr) error
-	// stopForwarding stops forwarding packets to the previous owner.
 	stopForwarding(a Address) error
 	// drain stops answering for an address, but keeps serving its open connections while the lease lasts.
 	drain(a Address) error
@@ -78,7 +76,6 @@ type host interface {
 	probe(a Address, mark macAddr) error
 	// observations delivers packets about the addresses of refresh, from interfaces that have announced an address.
 	observations() <-chan Observation
-	// isOwn reports whether a MAC address belongs to this host.
 	isOwn(h macAddr) bool
 	// network returns the network of an address, without neighbors. ok is false if the address has no interface.
 	network(a Address) (n network, ok bool)

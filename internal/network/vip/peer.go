@@ -6,7 +6,6 @@ import (
 	"time"
 )
 
-// peer is another node.
 type peer struct {
 	*Heartbeat
 	name       string
@@ -19,7 +18,6 @@ type peer struct {
 
 func (p *peer) fresh(now time.Time) bool { return now.Sub(p.lastSeen) <= peerTimeout }
 
-// canTake reports whether the peer could own an address.
 func (p *peer) canTake(a *address) bool {
 	c, ok := p.claim(a.IP)
 	return ok && c.Role != Unavailable && p.Ready

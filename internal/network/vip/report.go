@@ -60,7 +60,6 @@ func (r AddressReport) penalty() int {
 	return int(r.Shortfall)
 }
 
-// peerReport is the last report from a peer.
 type peerReport struct {
 	*Report
 	received time.Time

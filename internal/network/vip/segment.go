@@ -45,7 +45,6 @@ func newSegment(i net.Interface, observe func(Observation)) *segment {
 	return &segment{Interface: i, mac: i.HardwareAddr, observe: observe, waiting: make(map[netip.Addr]chan struct{})}
 }
 
-// openARP returns the ARP socket, and opens it if necessary.
 func (s *segment) openARP() (net.PacketConn, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -61,7 +60,6 @@ func (s *segment) openARP() (net.PacketConn, error) {
 	return conn, nil
 }
 
-// openNDP returns the NDP socket, and opens it if necessary.
 func (s *segment) openNDP() (*ndp.Conn, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -58,7 +58,6 @@ type Outage struct {
 	Failed time.Time
 }
 
-// shortfall returns the value for AddressReport.Shortfall.
 func (c Coverage) shortfall() uint16 {
 	if c.Served == 0 {
 		return servesNothing

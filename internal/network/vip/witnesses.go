@@ -61,7 +61,6 @@ func (w *witnesses) configure(all []netip.Addr, now time.Time) {
 	w.configured = all
 }
 
-// automatic reports whether a network needs automatic witnesses.
 func (w *witnesses) automatic(n network) bool {
 	return !n.isOwn(w.cluster) && !slices.ContainsFunc(w.configured, n.contains)
 }

@@ -36,7 +36,6 @@ type failures struct {
 	last uint64 // latest ID; zero if none
 }
 
-// failureLimit limits how often a loop keeps failures of one reason.
 type failureLimit struct {
 	next    time.Time // when the next failure may be kept
 	skipped uint64

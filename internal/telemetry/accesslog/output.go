@@ -10,7 +10,6 @@ import (
 	"time"
 )
 
-// retryDelay is how long the writer waits before it retries a failed write.
 const retryDelay = time.Second
 
 // output is the state of the writer goroutine: the sink and the chunk that it is writing.
@@ -109,7 +108,6 @@ func (o *output) count(n int) {
 	o.counted = n
 }
 
-// drop discards the rest of the current chunk.
 func (o *output) drop() {
 	o.w.dropped.Add(uint64(o.current.records - o.counted))
 	o.failing = false

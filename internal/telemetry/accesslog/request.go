@@ -7,7 +7,6 @@ import (
 	"time"
 )
 
-// maxRequestID is how many bytes of a request id are written.
 const maxRequestID = 128
 
 // appendJSONRequest appends the keys of an HTTP request. ServiceURL has no scheme (RFC 3986, section 4.2) unless

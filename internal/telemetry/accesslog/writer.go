@@ -138,7 +138,6 @@ func (w *Writer) Reopen() error {
 	return w.switchSink(w.current)
 }
 
-// switchSink opens the sink that o describes, and makes it the current one.
 func (w *Writer) switchSink(o Options) error {
 	if o.Syslog != (Syslog{}) {
 		w.replace(newSyslogSink(o.Syslog))

@@ -47,7 +47,6 @@ func appendField(dst []byte, field protowire.Number, b []byte) []byte {
 	return protowire.AppendBytes(protowire.AppendTag(dst, field, protowire.BytesType), b)
 }
 
-// encode returns a request with the spans of chunks.
 func (f *envelope) encode(chunks []span.Chunk) []byte {
 	size := len(f.scope)
 	for _, c := range chunks {

@@ -51,7 +51,6 @@ type sender interface {
 	send(ctx context.Context, body []byte) (rejected int, err error)
 }
 
-// sendError is why an attempt failed.
 type sendError struct {
 	error
 	final bool          // do not retry
@@ -211,7 +210,6 @@ func (e *Exporter) failed(spans int, err error) {
 	e.logLoss(spans, err)
 }
 
-// logLoss logs lost spans, at most once per logInterval.
 func (e *Exporter) logLoss(spans int, err error) {
 	e.failing = true
 	e.lost += spans

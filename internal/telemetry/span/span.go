@@ -54,7 +54,6 @@ const (
 	scopeSpans  = 2      // ScopeSpans.spans
 )
 
-// appendSpan appends a span with its encoded attributes.
 func appendSpan(dst []byte, s *Span, attributes []byte) []byte {
 	dst = appendBytes(dst, spanTrace, s.Trace[:])
 	dst = appendBytes(dst, spanID, s.Span[:])
@@ -108,7 +107,6 @@ func appendText(dst []byte, field protowire.Number, s string, limit int) []byte 
 	return dst
 }
 
-// appendPair appends an attribute with an encoded value.
 func appendPair(dst []byte, key string, value []byte) []byte {
 	size := sizeOf(pairKey, len(key)) + sizeOf(pairValue, len(value))
 	dst = appendSize(dst, spanAttributes, size)

@@ -60,7 +60,6 @@ func isValue(b []byte) bool {
 	return len(b) > 0 && len(b) <= maxValue
 }
 
-// hasMember reports whether a valid list has a member with the key.
 func hasMember(list, key []byte) bool {
 	for len(list) > 0 {
 		member, rest, _ := bytes.Cut(list, []byte{','})
@@ -72,7 +71,6 @@ func hasMember(list, key []byte) bool {
 	return false
 }
 
-// shorten removes members until the list has at most maxState bytes.
 func shorten(b []byte) []byte {
 	for _, longer := range [...]int{longMember, 0} {
 		for end := len(b); len(b) > maxState && end > 0; {
