@@ -9,6 +9,7 @@ import (
 	"io"
 	"net/http"
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/weirlb/weir/internal/httpclient"
@@ -87,4 +88,16 @@ func statusError(resp *http.Response) sendError {
 		final: !slices.Contains(retryableStatus, resp.StatusCode),
 		delay: retryAfter(resp.Header.Get("Retry-After"), time.Now()),
 	}
+}
+
+// retryAfter parses a Retry-After header, in seconds or as a date (RFC 9110, section 10.2.3). It returns 0 if invalid.
+func retryAfter(value string, now time.Time) time.Duration {
+	if seconds, err := strconv.ParseUint(value, 10, 31); err == nil {
+		return time.Duration(seconds) * time.Second
+	}
+	date, err := http.ParseTime(value)
+	if err != nil {
+		return 0
+	}
+	return max(date.Sub(now), 0)
 }
