@@ -26,7 +26,7 @@ type Passed struct {
 
 var errHandedOver = errors.New("another process continues the session")
 
-// Pass stops the speaker like Close, but returns its sessions for another process. The caller must close their files.
+// Pass is like Close, but returns the sessions for another process. The caller must close their files.
 func (s *Speaker) Pass() []Passed {
 	close(s.handover)
 	done := time.AfterFunc(handoverTimeout, s.stop)

@@ -182,7 +182,7 @@ func (f *Forwarder) End(service string, addr netip.AddrPort) {
 	f.signal()
 }
 
-// Flows returns the number of forwarded TCP connections, counted about once a second after the first call returns 1.
+// Flows counts forwarded TCP connections about once a second. The first call starts that, and returns 1.
 func (f *Forwarder) Flows() int {
 	f.mu.Lock()
 	first := !f.counting

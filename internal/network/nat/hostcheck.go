@@ -34,8 +34,8 @@ type Lack struct {
 var (
 	noIPv4Forwarding = Lack{"the kernel forwards no packets of IPv4", "sysctl -w net.ipv4.ip_forward=1"}
 	noIPv6Forwarding = Lack{"the kernel forwards no packets of IPv6", "sysctl -w net.ipv6.conf.all.forwarding=1"}
-	dsrPortMismatch  = Lack{"the kernel cannot send to another port than that of the client with direct server return",
-		"use the same port, or keepPort"}
+	dsrPortMismatch  = Lack{"the kernel cannot send to another port than that of the client with direct server " +
+		"return", "use the same port, or keepPort"}
 	dsrOffLink = Lack{"a server with direct server return is in no network of this machine",
 		"connect both to the same one"}
 	unroutableServer = Lack{"the kernel cannot forward to a loopback or link-local address of a server",
@@ -126,8 +126,8 @@ type sourceRule struct {
 	table int
 }
 
-// Rerouted reports entrypoint addresses whose source routing rules would not apply to forwarded replies. The kernel
-// routes a reply while it still has the server's address. An invalid or unspecified address means all local addresses.
+// Rerouted reports entrypoint addresses whose routing rules would not apply to forwarded replies, which
+// the kernel routes while they have the server's address. An invalid or unspecified address means all local addresses.
 func Rerouted(entrypoints []netip.Addr) (all []Lack) {
 	local, err := localAddrs()
 	if err != nil {

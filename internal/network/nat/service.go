@@ -85,8 +85,8 @@ func equalServices(a, b []Service) bool {
 }
 
 func (s Service) equal(o Service) bool {
-	lists := slices.Equal(s.Addrs, o.Addrs) && slices.Equal(s.Targets, o.Targets) && slices.Equal(s.Kept, o.Kept) &&
-		slices.Equal(s.Down, o.Down) && slices.Equal(s.Usual, o.Usual)
+	lists := slices.Equal(s.Addrs, o.Addrs) && slices.Equal(s.Targets, o.Targets) &&
+		slices.Equal(s.Kept, o.Kept) && slices.Equal(s.Down, o.Down) && slices.Equal(s.Usual, o.Usual)
 	// Reflection would be slow for lists with thousands of ports.
 	s.Addrs, s.Targets, s.Kept, s.Down, s.Usual = o.Addrs, o.Targets, o.Kept, o.Down, o.Usual
 	return lists && reflect.DeepEqual(s, o)
