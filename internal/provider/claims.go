@@ -10,15 +10,14 @@ import (
 	"time"
 )
 
-// claim is what a router asks for: all requests that its rule matches, with a priority. Of several routers with the same one, only the first would
-// ever get any.
+// claim describes the requests that a router matches. Of routers with equal claims, only one gets requests.
 type claim struct {
-	traffic  string    // protocol, entrypoints, TLS and rule; empty = the router has no rule
-	priority int       // by its label, or as weir computes it from the rule
-	since    time.Time // creation of the oldest object that defines the router
+	traffic  string    // protocol, entrypoints, TLS and rule; empty if the router has no rule
+	priority int       // from the label, or the default for the rule
+	since    time.Time // creation time of the oldest object that defines the router
 }
 
-// claimOf returns what the router under a path claims.
+// claimOf returns the claim of a router, or the zero claim for any other kind of object.
 func claimOf(path string, value any, defined []*definition) claim {
 	protocol, rest, _ := strings.Cut(path, ".")
 	router, _ := value.(map[string]any)
@@ -56,10 +55,9 @@ func claimOf(path string, value any, defined []*definition) claim {
 	return c
 }
 
-// settleClaims gives each router whose requests an older one claims, too, a lower priority: whoever starts a container later does not take the
-// requests of another one. It returns which routers that concerns.
+// settleClaims lowers the priority of each router that has the same claim as an older one, so that a new container cannot take over the requests of another. It returns a refusal for each such router.
 func settleClaims(items []Item, claims []claim) (refused []Refusal) {
-	first := make(map[string]int, len(items)) // by traffic: index of a router, or of the first one of several
+	first := make(map[string]int, len(items)) // index of the first router with each priority and traffic
 	rivals := make(map[string][]int)
 	for i, c := range claims {
 		if c.traffic == "" {
@@ -90,9 +88,8 @@ func settleClaims(items []Item, claims []claim) (refused []Refusal) {
 	return refused
 }
 
-// lowered returns a router with another priority.
 func lowered(router Item, priority int) Item {
-	if priority == 0 { // that would mean the length of the rule
+	if priority == 0 { // zero would select the default, the length of the rule
 		priority = -1
 	}
 	value, _ := router.Value.(map[string]any)

@@ -14,14 +14,14 @@ type Constraint struct {
 	matches func(labels map[string]string) bool
 }
 
-// ParseConstraint reads a constraint, whose syntax is a part of Go's.
+// ParseConstraint parses a constraint on labels. The syntax is a subset of Go's expressions.
 func ParseConstraint(text string) (*Constraint, error) {
 	return functions{"Label", "LabelRegex", "Label(`tier`, `web`)", 2, func(labels map[string]string, args []string, fits func(string) bool) bool {
 		return fits(labels[args[0]])
 	}}.parse(text)
 }
 
-// ParseTagConstraint reads a constraint on tags, such as Tag(`web`) && !TagRegex(`^test`). Its function gets a map whose keys are the tags.
+// ParseTagConstraint parses a constraint such as Tag(`web`) && !TagRegex(`^test`). The result takes a set of tags.
 func ParseTagConstraint(text string) (func(tags map[string]string) bool, error) {
 	c, err := functions{"Tag", "TagRegex", "Tag(`web`)", 1, func(tags map[string]string, _ []string, fits func(string) bool) bool {
 		for tag := range tags {
@@ -37,12 +37,12 @@ func ParseTagConstraint(text string) (func(tags map[string]string) bool, error) 
 	return c.matches, nil
 }
 
-// functions are the two that a constraint can call: one compares, the other takes a regular expression.
+// functions describes the two functions of a constraint: an exact comparison and a regular expression match.
 type functions struct {
 	equal, regex string
 	example      string
 	args         int
-	// any applies a test of the last argument.
+	// any reports whether a selected label or tag passes fits, the test that the last argument describes.
 	any func(of map[string]string, args []string, fits func(string) bool) bool
 }
 

@@ -17,13 +17,12 @@ type definer struct {
 	Options
 	object  *Object
 	labels  *tree
-	unread  []string // labels without effect that may be about any router
+	unread  []string // invalid labels that may have been meant for any router
 	defined []*definition
 	refused []Refusal
 }
 
-// define returns what an object defines, and what is wrong with its labels. Each router and service stands alone: a mistake in one leaves
-// the others.
+// define returns an object's definitions and the errors in its labels. An error affects only its router or service.
 func define(o *Object, options Options) ([]*definition, []Refusal) {
 	if o.Fault != "" {
 		return nil, []Refusal{{Path: o.Base, From: o.Name, Reason: o.Fault}}
@@ -51,8 +50,7 @@ func define(o *Object, options Options) ([]*definition, []Refusal) {
 	return d.defined, d.refused
 }
 
-// refuseUnread sees to it that labels without effect let nobody in: one of them may be what demands a login. They become a key of what they are about,
-// or of all routers if that is unknown, and config refuses what has an unknown key.
+// refuseUnread makes invalid labels fail closed, because one of them may have been meant to require a login. Each label becomes an unknown key, which package config rejects, of the object that it names, or else of every router.
 func (d *definer) refuseUnread(wrong []Refusal) {
 	kinds := []string{"routers", "services", "middlewares", "serversTransports"}
 	for _, protocol := range protocols {
@@ -63,7 +61,7 @@ func (d *definer) refuseUnread(wrong []Refusal) {
 		}
 	}
 	for _, w := range wrong {
-		parts := strings.FieldsFunc(w.Path, func(r rune) bool { return strings.ContainsRune(".[]", r) }) // such as traefik, http, routers, shop, middlewares, x
+		parts := strings.FieldsFunc(w.Path, func(r rune) bool { return strings.ContainsRune(".[]", r) }) // such as traefik, http, routers, shop, rule
 		if len(parts) > 3 && known(protocols, parts[1]) != "" && known(kinds[:3], parts[2]) != "" {
 			d.labels.add(parts[1:4]).add([]string{w.Path})
 			continue
@@ -83,7 +81,7 @@ func (d *definer) add(path string, value any, server map[string]any) {
 	d.defined = append(d.defined, &definition{path: path, object: d.object, value: value, server: server})
 }
 
-// own returns the path of an object of this provider. ok is false if labels name another one.
+// own returns the path of a named object of this provider. If the name is invalid, it records a refusal.
 func (d *definer) own(section, name string) (path string, ok bool) {
 	if reason := nameFault(name); reason != "" {
 		d.refuse(section+name, "%s", reason)
@@ -125,7 +123,7 @@ func (d *definer) services(protocol string, t *tree) (names []string) {
 	return names
 }
 
-// routers defines the routers of a protocol. Without any, automatic says whether there is one nevertheless.
+// routers defines the routers of a protocol. If automatic is set, a default router replaces those of the labels, unless there are several services.
 func (d *definer) routers(protocol string, t *tree, services []string, automatic bool) {
 	routers := t.get("routers").list()
 	if automatic && len(services) <= 1 {
@@ -150,7 +148,7 @@ func (d *definer) routers(protocol string, t *tree, services []string, automatic
 			value["service"] = services[0]
 		case known(services, r.name) != "":
 			value["service"] = known(services, r.name)
-		default: // config refuses a router without service, and sees to it that its requests reach no other one
+		default: // package config rejects the router, and keeps its requests from other routers
 			d.refuse(path, "the labels define several services: name one by %s.routers.%s.service", protocol, r.name)
 		}
 		if protocol == "http" && r.text("rule") == "" {
@@ -166,7 +164,6 @@ func (d *definer) routers(protocol string, t *tree, services []string, automatic
 	}
 }
 
-// needsService reports whether a router names no service.
 func (d *definer) needsService(routers []*tree) bool {
 	for _, r := range routers {
 		if r.get("service") == nil {
@@ -220,7 +217,6 @@ func (d *definer) service(protocol string, t *tree) {
 	d.add(path, value, server)
 }
 
-// remove deletes a key, whatever its case.
 func remove(m map[string]any, key string) {
 	maps.DeleteFunc(m, func(k string, _ any) bool { return strings.EqualFold(k, key) })
 }
@@ -259,13 +255,13 @@ func (d *definer) server(protocol string, t *tree) (map[string]any, error) {
 	return server, nil
 }
 
-// schemeOf returns the scheme that the labels of a server name.
+// schemeOf returns the scheme in the labels of a server, by default http.
 func schemeOf(t *tree) string {
 	scheme, _, _ := strings.Cut(t.text("url"), "://")
 	return cmp.Or(scheme, t.text("scheme"), "http")
 }
 
-// address returns where the object is reached, with the port. It is empty if the object has no address, as when it is about to stop.
+// address returns the object's host and port, or "" if it has no address, such as while it stops.
 func (d *definer) address(protocol, label string) (string, error) {
 	port, err := d.object.port(protocol == "udp", label)
 	if err != nil {
@@ -275,7 +271,7 @@ func (d *definer) address(protocol, label string) (string, error) {
 		return host.String(), nil
 	}
 	networks := d.object.Networks
-	for _, name := range []string{d.Network, d.labels.text("docker", "network")} { // the last one found comes first
+	for _, name := range []string{d.Network, d.labels.text("docker", "network")} { // the label takes precedence
 		for i, n := range networks {
 			if n.Name == name {
 				networks = append([]Network{n}, append(networks[:i:i], networks[i+1:]...)...)
@@ -297,7 +293,7 @@ func (d *definer) address(protocol, label string) (string, error) {
 	return "", nil
 }
 
-// port returns the port that a label names, else the lowest one of the protocol.
+// port returns the port that a label names, or else the lowest port of the protocol.
 func (o *Object) port(udp bool, label string) (found Port, err error) {
 	if label != "" {
 		addr, err := netip.ParseAddrPort("0.0.0.0:" + label)

@@ -6,23 +6,23 @@ import (
 	"strings"
 )
 
-// definition is what one object says about a router, service or middleware.
+// definition is a router, service or middleware as the labels of one object define it.
 type definition struct {
 	path   string // such as http.routers.shop@docker
 	object *Object
 	value  any
-	server map[string]any // the object itself as a server of a service; nil = not now
+	server map[string]any // for a service: the object as its server; nil if it is not ready
 
 	// Set by link.
-	references []string      // paths of the objects that it refers to
-	uses       []*definition // the middlewares and routers among them that the same object defines
-	routes     []string      // of a service: the entrypoints and rule of each of the object's routers that leads to it
-	guarded    bool          // of a service: one of these routers may restrict access
+	references []string      // paths of the objects that the value refers to
+	uses       []*definition // referenced middlewares and routers that the same object defines
+	routes     []string      // for a service: entrypoints and rule of each router of the object that uses it
+	guarded    bool          // for a service: a router of the object that uses it may restrict access
 
 	textSum, meaningSum string // cached
 }
 
-// labelReferences are the keys by which objects of a kind refer to others that labels can define.
+// labelReferences lists, by kind, the keys that refer to objects that labels can define.
 var labelReferences = map[string][]struct {
 	kind string
 	keys []string
@@ -31,7 +31,7 @@ var labelReferences = map[string][]struct {
 	"middlewares": {{"middlewares", []string{"chain", "middlewares"}}, {"services", []string{"errors", "service"}}},
 }
 
-// mapReferences returns a copy of d's value in which each reference leads to the path that change returns.
+// mapReferences returns a copy of value in which change has replaced the path of each reference.
 func (d *definition) mapReferences(value any, change func(path string) string) any {
 	protocol, _, _ := strings.Cut(d.path, ".")
 	_, provider, _ := strings.Cut(d.path, "@")
@@ -89,10 +89,10 @@ func (d *definition) text() string {
 	return d.textSum
 }
 
-// meaning returns a checksum that is equal for definitions with the same effect. Two equal chains differ if their members do.
+// meaning returns a checksum of the value and of the definitions that it uses, such as the members of a chain.
 func (d *definition) meaning() string {
 	if d.meaningSum == "" {
-		d.meaningSum = d.text() // ends cycles
+		d.meaningSum = d.text() // breaks cycles
 		parts := []byte(d.text())
 		for _, used := range d.uses {
 			parts = append(parts, used.meaning()...)

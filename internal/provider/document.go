@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// section is a section of a document with the kinds of objects that it has.
+// section is a top-level key of a document, with the kinds of objects that it may contain.
 type section struct {
 	name  string
 	kinds []string
@@ -19,10 +19,9 @@ func documentSections() []section {
 	return []section{{"http", objects}, {"tcp", objects}, {"udp", objects[:2]}, {"tls", []string{"options", "stores", "certificates"}}}
 }
 
-// Document returns what a document in the language of the configuration files defines, sorted by path, and what is left out. Each object
-// stands alone: a mistake in one leaves the others. Names of other objects get the provider, unless they name one.
+// Document converts a document in the format of the configuration files to items, sorted by path. An error affects only its own object. References that name no provider get the given one.
 //
-// from says for messages where an object is from, by its path in the document, such as [http routers shop].
+// from describes an object's origin for messages. Its argument is a path such as [http routers shop].
 func Document(provider string, document map[string]any, from func(path ...string) string) ([]Item, []Refusal) {
 	d := documentReader{provider: provider, from: from}
 	for _, name := range slices.Sorted(maps.Keys(document)) {
@@ -33,8 +32,7 @@ func Document(provider string, document map[string]any, from func(path ...string
 	return d.items, d.refused
 }
 
-// Configures reports whether a document says anything about objects, even if it is that there are none: {http: {routers: {}}}. Others come
-// from the wrong place, or from a server that does not know its own data yet.
+// Configures reports whether a document has a known kind of objects, even an empty one: {http: {routers: {}}}. Any other document comes from a wrong URL, or from a server that has not loaded its data yet.
 func Configures(document map[string]any) bool {
 	for name, kinds := range document {
 		i := slices.IndexFunc(documentSections(), func(s section) bool { return strings.EqualFold(s.name, name) })
@@ -81,7 +79,7 @@ func (d *documentReader) section(name string, kinds any) {
 	}
 }
 
-// known returns the word that a key means, whatever its letter case, or "".
+// known returns the word that equals key without regard to case, or "".
 func known(words []string, key string) string {
 	if i := slices.IndexFunc(words, func(word string) bool { return strings.EqualFold(word, key) }); i >= 0 {
 		return words[i]
@@ -89,7 +87,7 @@ func known(words []string, key string) string {
 	return ""
 }
 
-// objects reads the objects of one kind. Those of a list, such as certificates, are named by their index.
+// objects reads the objects of one kind. Objects in a list, such as certificates, are named by their index.
 func (d *documentReader) objects(section, kind string, objects any, at ...string) {
 	switch all := objects.(type) {
 	case map[string]any:
@@ -118,7 +116,7 @@ func (d *documentReader) object(section, kind, name string, value any, at ...str
 	d.items = append(d.items, Item{Path: path, From: d.from(at...), Value: value})
 }
 
-// nameFault returns why an object cannot have a name, or "". Names appear in log lines, metrics and URLs.
+// nameFault returns why a name is invalid, or "". Names appear in log lines, metrics and URLs.
 func nameFault(name string) string {
 	const maxLen = 200 // bytes, without the provider
 	switch {
@@ -134,7 +132,7 @@ func nameFault(name string) string {
 	return ""
 }
 
-// references returns the keys of a kind of object that name others. Lists on the way are not in the path.
+// references returns the paths of the keys that refer to other objects. The paths omit list indexes.
 func references(kind string) [][]string {
 	switch kind {
 	case "routers":
@@ -150,7 +148,7 @@ func references(kind string) [][]string {
 	return nil
 }
 
-// withProvider returns an object of a kind in which names of others have a provider, unless they name one.
+// withProvider adds the provider to each reference of an object that names none.
 func withProvider(provider, kind string, value any) any {
 	for _, path := range references(kind) {
 		value = qualified(value, provider, path...)
@@ -158,10 +156,10 @@ func withProvider(provider, kind string, value any) any {
 	return value
 }
 
-// qualified returns a copy of a value in which the names at a path have a provider.
+// qualified returns a copy of value in which the names at path include a provider.
 func qualified(value any, provider string, path ...string) any {
 	return mapNames(value, path, func(name string) string {
-		if name == "default" && path[len(path)-1] == "options" { // there is one for all providers
+		if name == "default" && path[len(path)-1] == "options" { // all providers share the default TLS options
 			return name
 		}
 		return qualify(name, provider)
@@ -175,7 +173,7 @@ func qualify(name, provider string) string {
 	return name + "@" + provider
 }
 
-// mapNames returns a copy of a value in which the names at a path are replaced. Lists on the way are not in the path.
+// mapNames returns a copy of value in which change has replaced the names at path. The path omits list indexes.
 func mapNames(value any, path []string, change func(name string) string) any {
 	switch v := value.(type) {
 	case map[string]any:
@@ -210,7 +208,7 @@ func mapNames(value any, path []string, change func(name string) string) any {
 	return value
 }
 
-// withServerList returns a service whose load balancer lists each address once. One without servers gets an empty list: requests get 503, not 404.
+// withServerList removes duplicate servers from a service. It adds a missing list, so that requests get 503, not 404.
 func withServerList(value any) any {
 	service, _ := value.(map[string]any)
 	for kind, inner := range service {
@@ -233,14 +231,13 @@ func withServerList(value any) any {
 	return value
 }
 
-// distinctServers returns the servers of a load balancer, each address once.
 func distinctServers(value any) any {
 	list, ok := value.([]any)
 	if !ok && value != nil && value != "" {
-		return value // config says what is wrong
+		return value // package config reports the error
 	}
 	seen := make(map[string]bool)
-	servers := []any{} // not nil: the service exists, even without servers
+	servers := []any{} // not nil: the service exists even without servers
 	for _, server := range list {
 		m, _ := server.(map[string]any)
 		address, _ := valueOf(m, "url").(string)

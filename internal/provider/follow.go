@@ -7,39 +7,36 @@ import (
 	"time"
 )
 
-// System is a connection to a system whose objects are read as a whole.
+// System is a connection to a system that lists all its objects at once.
 type System interface {
-	// List returns all objects. An error means that nothing is known.
+	// List returns all objects. After an error, the state of the system is unknown.
 	List(ctx context.Context) ([]Object, error)
-	// Watch subscribes to changes. When it returns, no later change is missed: the channel gets nil after each one, then the error that ends
-	// the subscription. Without a channel, the system is only asked regularly.
+	// Watch subscribes to all changes after its return. The channel receives nil after each change, and finally the error that ends the subscription. If the channel is nil, the system is only polled.
 	Watch(ctx context.Context) (<-chan error, error)
 	Close()
 }
 
-// Schedule says how often a system is asked for its objects.
+// Schedule controls how often a system is listed.
 type Schedule struct {
-	Every time.Duration // without a change; 0 = only until the first answer
-	Gap   time.Duration // shortest time between two lists; they may have to be further apart
-	// Forgetful says that the system may lose its objects, and learn them again little by little. Those that are missing all at once, or when it
-	// answers again, stay for some minutes.
+	Every time.Duration // polling interval; zero means that Follow returns after the first list
+	Gap   time.Duration // minimum time between two lists
+	// Forgetful is set if the system may lose its objects and relearn them gradually. Objects that disappear all at once, or across a reconnect, then stay in use for some minutes.
 	Forgetful bool
-	// Pause waits for some time before the next attempt to connect, or returns true earlier, when the system is there again. nil = it always waits.
+	// Pause replaces the sleep before a reconnect, unless it is nil. It may return true early if the system is back.
 	Pause func(context.Context, time.Duration) bool
 }
 
 const (
 	minGap     = 20 * time.Millisecond
 	maxGap     = 2 * time.Second
-	firstPause = 500 * time.Millisecond // after a failure, then twice as long each time
+	firstPause = 500 * time.Millisecond
 	maxPause   = 15 * time.Second
 
-	several = 5               // objects; fewer may well end together
-	lossFor = 5 * time.Minute // before missing objects count as ended
+	several = 5               // fewer objects than this may plausibly stop together
+	lossFor = 5 * time.Minute // how long lost objects stay in use
 )
 
-// Follow calls emit with the objects of a system, first at once and then after each change, until ctx ends. When something fails, it calls emit with
-// the error, and connects anew after a pause.
+// Follow calls emit with a system's objects, at once and after each change, until ctx ends. After a failure, it calls emit with the error and reconnects with backoff.
 func Follow(ctx context.Context, s Schedule, connect func() (System, error), emit func([]Object, error)) {
 	f := follower{Schedule: s, emit: emit}
 	if s.Pause == nil {
@@ -69,9 +66,9 @@ type follower struct {
 	Schedule
 	emit func([]Object, error)
 
-	known     []Object  // the last list that counted
-	doubtful  bool      // the system may have lost objects since
-	lostSince time.Time // zero = nothing is missing
+	known     []Object  // the last accepted list
+	doubtful  bool      // there has been a reconnect since the last accepted list
+	lostSince time.Time // zero if no objects are lost
 }
 
 // follow uses one connection until it fails.
@@ -82,7 +79,7 @@ func (f *follower) follow(ctx context.Context, connect func() (System, error)) e
 	}
 	defer system.Close()
 	ctx, cancel := context.WithCancel(ctx)
-	defer cancel() // before Close
+	defer cancel() // must run before Close
 	f.doubtful = f.known != nil
 	changed, err := system.Watch(ctx)
 	if err != nil {
@@ -95,13 +92,13 @@ func (f *follower) follow(ctx context.Context, connect func() (System, error)) e
 			return err
 		}
 		if objects == nil {
-			objects = []Object{} // it is known that there are none
+			objects = []Object{} // nil would mean unknown
 		}
 		f.emit(f.complete(objects))
 		if f.Every == 0 {
 			return nil
 		}
-		// If something changes all the time, a tenth of the time at most goes into lists, unless they take very long.
+		// Spend at most a tenth of the time on listing, unless a list takes very long.
 		sleep(ctx, max(f.Gap, min(10*time.Since(began), maxGap), minGap))
 		select {
 		case err := <-changed:
@@ -115,7 +112,7 @@ func (f *follower) follow(ctx context.Context, connect func() (System, error)) e
 	}
 }
 
-// complete adds to a list what the system seems to have lost, with an error that says so.
+// complete adds the objects that the system seems to have lost. If there are any, it also returns an error.
 func (f *follower) complete(list []Object) ([]Object, error) {
 	missing := f.missing(list)
 	few := 2*len(list) < len(f.known) && (f.doubtful || len(list) == 0 && len(f.known) >= several)
@@ -131,7 +128,6 @@ func (f *follower) complete(list []Object) ([]Object, error) {
 	return list, nil
 }
 
-// missing returns the known objects that are not in a list.
 func (f *follower) missing(list []Object) (all []Object) {
 	there := make(map[string]bool, len(list))
 	for i := range list {

@@ -8,31 +8,27 @@ import (
 	"strings"
 )
 
-// Join returns what all objects of a provider define, sorted by path, and what is left out. The result depends only on the objects, not on
-// their order.
+// Join converts the labels of all objects of a provider to items, sorted by path. The order of objects is irrelevant.
 //
-// Objects that define the same service become its servers. If objects define a name differently, the routers of each object use that object's own
-// definition: see variants.go.
+// Objects that define the same service become its servers. If objects define a name differently, each object's routers use that object's own definition: see variants.go.
 func Join(objects []Object, options Options) ([]Item, []Refusal) {
 	return (&Joiner{Options: options}).Join(objects)
 }
 
-// Joiner does what Join does, again and again. It remembers the last objects, so that few that have changed among many cost little. Items must
-// not be changed: the next result may have them, too.
+// Joiner is an incremental [Join]: it caches the work for objects that have not changed. Callers must not modify the items, because later results share them.
 type Joiner struct {
 	Options
 	objects map[string]*joinedObject // by name
 	paths   map[string]*joinedPath
 }
 
-// joinedObject is an object with what it defines.
 type joinedObject struct {
 	object  Object
 	defined []*definition
 	refused []Refusal
 }
 
-// Join is like the function Join. If it is not known which objects there are, objects is nil, and so is the result.
+// Join is like the function [Join]. If objects is nil, which means unknown, the results are nil too.
 func (j *Joiner) Join(objects []Object) ([]Item, []Refusal) {
 	if objects == nil {
 		return nil, nil
@@ -81,7 +77,7 @@ func (j *Joiner) Join(objects []Object) ([]Item, []Refusal) {
 	return items, refused
 }
 
-// idle says why a service has no server now. o is the first of its objects.
+// idle explains why a service currently has no server. o is its first object.
 func idle(path string, o *Object) Refusal {
 	reason := "it has no address: connect it to a network"
 	if !o.Ready {
@@ -97,8 +93,7 @@ func kindOf(path string) string {
 	return kind
 }
 
-// rank groups the definitions of one application that are equal. The group with the most ready objects comes first, then the newer one: during a
-// rolling update, the new definition takes over when half of the objects have it.
+// rank groups the equal definitions of one application. The group with the most ready objects comes first, and the newer one breaks a tie. In a rolling update, a new definition thus takes over once half of the objects have it.
 func rank(all []*definition) [][]*definition {
 	if len(all) == 1 {
 		return [][]*definition{all}
@@ -134,8 +129,7 @@ func groupBy[T any](all []T, key func(T) string) (groups [][]T) {
 	return groups
 }
 
-// balancer returns a service's load balancer with the servers of all its definitions, each address once. Those with another scheme than
-// the definition that is used have to wait until they agree.
+// balancer returns the load balancer of used with the servers of all definitions, without duplicates. It omits servers whose scheme differs from that of used.
 func balancer(used *definition, all []*definition) map[string]any {
 	m, _ := used.value.(map[string]any)
 	m = maps.Clone(m)
@@ -154,7 +148,7 @@ func balancer(used *definition, all []*definition) map[string]any {
 	return m
 }
 
-// names lists the objects behind a definition.
+// names lists the objects of some definitions for a message.
 func names(all []*definition) string {
 	const shown = 3
 	var list []string

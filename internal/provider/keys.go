@@ -6,21 +6,19 @@ import (
 	"strings"
 )
 
-// Keys returns what the keys of a store define, such as http/routers/shop/rule, and what is left out. The keys are below root, which is for
-// messages only. See [Document].
+// Keys is like [Document] for the keys of a key-value store, such as http/routers/shop/rule. The keys are relative to root, which is used only in messages.
 //
-// A list is one value with commas, or has a key for each entry: its index. Letter case counts in names only.
+// A list is either one comma-separated value or one key per index. Only the names of objects are case-sensitive.
 func Keys(provider, root string, pairs map[string]string) ([]Item, []Refusal) {
 	return Document(provider, documentOf(pairs), func(path ...string) string {
 		return "key " + strings.Join(append([]string{root}, path...), "/")
 	})
 }
 
-// documentOf returns the document that keys describe.
 func documentOf(pairs map[string]string) map[string]any {
 	document := make(map[string]any)
 	for _, section := range treeOf(pairs).children {
-		if len(section.children) == 0 { // such as enable, which other providers have
+		if len(section.children) == 0 { // such as enable, which only labels use
 			continue
 		}
 		kinds := make(map[string]any)
@@ -29,7 +27,7 @@ func documentOf(pairs map[string]string) map[string]any {
 			objects := make(map[string]any)
 			kinds[kind.name] = objects
 			for _, object := range kind.children {
-				object.has = object.has && len(object.children) == 0 // some stores have a value for each directory
+				object.has = object.has && len(object.children) == 0 // some stores give directories a value
 				object.number()
 				objects[object.name] = object.data()
 			}
@@ -38,18 +36,18 @@ func documentOf(pairs map[string]string) map[string]any {
 	return document
 }
 
-// treeOf returns the keys as a tree. Keys that differ only in letter case are one; the first in byte order gives the spelling.
+// treeOf returns the keys as a tree. It merges keys that differ only in case; the first in byte order sets the spelling.
 func treeOf(pairs map[string]string) *tree {
 	root := new(tree)
-	nodes := make(map[string]*tree, len(pairs)) // by path in lower case
+	nodes := make(map[string]*tree, len(pairs)) // by lowercase path
 	for _, key := range slices.Sorted(maps.Keys(pairs)) {
-		if strings.HasSuffix(key, "/") { // a directory in the user interface of Consul
+		if strings.HasSuffix(key, "/") { // a directory created in Consul's web UI
 			continue
 		}
 		t, parent, at := root, root, ""
 		parts := strings.FieldsFunc(key, func(r rune) bool { return r == '/' })
 		if len(parts) > maxDepth {
-			parts = parts[:maxDepth] // config refuses what is there
+			parts = parts[:maxDepth] // package config rejects the truncated key
 		}
 		for _, part := range parts {
 			at += "/" + strings.ToLower(part)
@@ -71,7 +69,7 @@ func treeOf(pairs map[string]string) *tree {
 	return root
 }
 
-// number marks the children of t as entries of a list if their names are numbers, also below t.
+// number recursively marks children as list entries if all their names are numbers.
 func (t *tree) number() {
 	lists := len(t.children) > 0 && !hasNumbers(t.name)
 	for _, c := range t.children {
@@ -85,7 +83,7 @@ func (t *tree) number() {
 	}
 }
 
-// hasNumbers reports whether the keys of a map may be numbers, such as the status 404.
+// hasNumbers reports whether the map with this name may have numeric keys, such as the status 404.
 func hasNumbers(name string) bool {
 	name = strings.ToLower(name)
 	return name == "statusrewrites" || strings.HasSuffix(name, "headers")

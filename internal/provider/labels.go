@@ -9,26 +9,25 @@ import (
 	"strings"
 )
 
-// maxDepth is the largest number of parts in the name of a label. Traefik's longest one has 9.
+// maxDepth limits the parts of a label's name. Traefik's longest label has 9.
 const maxDepth = 16
 
-// tree is a label's value, or what labels with a common beginning define. Names are compared without their case.
+// tree is a node in the tree of label names. Names are case-insensitive.
 type tree struct {
 	name     string
 	value    string
-	has      bool // there is a label with this very name
+	has      bool // a label has exactly this name
 	children []*tree
 }
 
-// sections are the beginnings of labels that define something. For other labels, such as those of Traefik 1, see adoptMisplaced.
+// sections are the prefixes of labels that define something. adoptMisplaced handles the others, such as Traefik 1's.
 var sections = []string{"http", "tcp", "udp", "tls", "enable", "docker."}
 
-// inSection reports whether the name of a label, without its prefix, starts with one of the sections.
 func inSection(name string) bool {
 	return slices.ContainsFunc(sections, func(section string) bool { return hasPrefixFold(name, section) })
 }
 
-// parseLabels reads labels in Traefik's language. Those that begin with weir instead of traefik override the others.
+// parseLabels parses labels in Traefik's format. Labels with the prefix weir override those with the prefix traefik.
 func parseLabels(labels map[string]string) (*tree, []Refusal) {
 	root := new(tree)
 	var wrong []Refusal
@@ -55,7 +54,6 @@ func parseLabels(labels map[string]string) (*tree, []Refusal) {
 	return root, wrong
 }
 
-// set adds a label.
 func (t *tree) set(name, value string, override bool) error {
 	parts := strings.Split(strings.ReplaceAll(name, "[", ".["), ".")
 	if len(parts) > maxDepth {
@@ -80,7 +78,7 @@ func (t *tree) set(name, value string, override bool) error {
 	return nil
 }
 
-// add returns what is below a path of names, which it creates if necessary.
+// add returns the node at path, and creates it if necessary.
 func (t *tree) add(path []string) *tree {
 	for _, name := range path {
 		next := t.get(name)
@@ -93,7 +91,7 @@ func (t *tree) add(path []string) *tree {
 	return t
 }
 
-// get returns what is below a path of names, or nil. t may be nil.
+// get returns the node at path, or nil. t may be nil.
 func (t *tree) get(path ...string) *tree {
 	for _, name := range path {
 		if t == nil {
@@ -108,7 +106,7 @@ func (t *tree) get(path ...string) *tree {
 	return t
 }
 
-// text returns the value of a label below t without surrounding spaces, or "".
+// text returns the trimmed value at path, or "".
 func (t *tree) text(path ...string) string {
 	if t = t.get(path...); t == nil {
 		return ""
@@ -124,10 +122,10 @@ func (t *tree) list() []*tree {
 	return t.children
 }
 
-// switches are the objects that a label without value turns on.
+// switches are the objects that a label with an empty value enables.
 var switches = []string{"tls", "sticky", "cookie", "compress", "contenttype", "healthcheck", "proxyprotocol"}
 
-// data returns t as maps, lists and texts; nil if it is turned off.
+// data converts t to maps, lists and strings. It returns nil if t is disabled.
 func (t *tree) data() any {
 	if len(t.children) == 0 {
 		if t.value == "" && slices.Contains(switches, strings.ToLower(t.name)) {
@@ -137,9 +135,9 @@ func (t *tree) data() any {
 	}
 	on, err := isTrue(t.value)
 	switch own := t.has && t.value != ""; {
-	case own && err != nil: // such as middlewares=a beside middlewares[0]=b
+	case own && err != nil: // such as both middlewares=a and middlewares[0]=b
 		m := t.fields()
-		m[""] = t.value // config refuses this key; to ignore one of the two could let everybody in
+		m[""] = t.value // package config rejects this key; ignoring either label could lift a restriction
 		return m
 	case own && !on:
 		return nil
@@ -149,7 +147,6 @@ func (t *tree) data() any {
 	return t.fields()
 }
 
-// fields returns the children of t by their names.
 func (t *tree) fields() map[string]any {
 	m := make(map[string]any, len(t.children))
 	for _, c := range t.children {
@@ -160,7 +157,6 @@ func (t *tree) fields() map[string]any {
 	return m
 }
 
-// isTrue returns what a switch is set to.
 func isTrue(text string) (bool, error) {
 	return strconv.ParseBool(strings.ToLower(strings.TrimSpace(text)))
 }
@@ -168,7 +164,7 @@ func isTrue(text string) (bool, error) {
 // items returns the children of a list in the order of their indexes.
 func (t *tree) items() []any {
 	index := func(c *tree) int {
-		n, _ := strconv.Atoi(strings.Trim(c.name, "[]")) // set has checked it
+		n, _ := strconv.Atoi(strings.Trim(c.name, "[]")) // validated by set
 		return n
 	}
 	var list []any

@@ -10,10 +10,9 @@ import (
 	"github.com/weirlb/weir/internal/spelling"
 )
 
-// A label or key with a wrong section or name has no effect, although it may be the one that adds a login. This file moves such keys to the
-// router that they were meant for, and adds a key that package config does not know. Package config then blocks the router's requests.
+// A label or key with a wrong section or name would have no effect, although it may be the one that requires a login. This file moves such keys to the intended router and adds an unknown key, so that package config blocks its requests.
 
-// FaultKey is a key that makes an object invalid. Its value is the reason. Unlike an unknown key, it does not suggest that the object restricts access.
+// FaultKey marks an object as invalid; its value is the reason. Unlike an unknown key, it implies no access control.
 const FaultKey = "!fault"
 
 // MayRestrict reports whether the name of a label or key suggests that it restricts access, even if it is misspelled.
@@ -23,7 +22,7 @@ func MayRestrict(name string) bool {
 		func(part string) bool { return strings.Contains(name, part) })
 }
 
-// hasRestrictingKey reports whether MayRestrict holds for any key in a value.
+// hasRestrictingKey reports whether MayRestrict is true for a key at any depth of value.
 func hasRestrictingKey(value any) bool {
 	m, _ := value.(map[string]any)
 	for key, inner := range m {
@@ -36,8 +35,7 @@ func hasRestrictingKey(value any) bool {
 
 var protocols = []string{"http", "tcp", "udp"}
 
-// misplacedRouter returns the router that a path such as [htp routers shop rule] was meant for, and the rest of the path. ok is false if the
-// path is correct, or is not about a router.
+// misplacedRouter returns the router that a path such as [htp routers shop rule] was meant for, and the rest of the path. ok is false if the path is correct or does not refer to a router.
 func misplacedRouter(path []string) (protocol, name string, rest []string, ok bool) {
 	i := slices.IndexFunc(path[:min(2, len(path))], func(part string) bool { return spelling.IsMisspelling(part, "routers") })
 	if i < 0 || i+1 == len(path) {
@@ -54,8 +52,7 @@ func misplacedRouter(path []string) (protocol, name string, rest []string, ok bo
 	return protocol, name, path[i+2:], !correct
 }
 
-// ownLabel returns a label's name without its prefix. misspelled reports that the prefix is not quite traefik or weir. ok is false for the labels
-// of other programs, and for those that somebody has disabled by a prefix such as xtraefik.
+// ownLabel returns a label's name without its prefix, and whether the prefix is a misspelling of traefik. ok is false for the labels of other programs, and for labels that were disabled with a prefix such as xtraefik.
 func ownLabel(label string) (rest string, misspelled, ok bool) {
 	prefix, rest, _ := strings.Cut(strings.ToLower(label), ".")
 	if rest == "" {
@@ -69,8 +66,7 @@ func ownLabel(label string) (rest string, misspelled, ok bool) {
 	return rest, true, prefix == "traefik" || !strings.Contains(prefix, "traefik") && spelling.IsMisspelling(prefix, "traefik")
 }
 
-// adoptMisplaced handles the labels that are outside the known sections, or belong to a router with an invalid name. They are ignored, as in
-// Traefik, unless some label of the object may restrict access.
+// adoptMisplaced handles labels that are outside the known sections or have an invalid router name. As in Traefik, they are ignored, unless any label of the object may restrict access.
 func (d *definer) adoptMisplaced() {
 	var own []string
 	restricts := false
@@ -89,7 +85,7 @@ func (d *definer) adoptMisplaced() {
 		protocol, name, key, misplaced := misplacedRouter(path)
 		switch {
 		case len(key) > 0 && (misplaced || misspelled):
-			// The router is blocked even if the key is invalid or has a value already.
+			// The router is blocked even if the key is invalid or already set.
 			_ = d.labels.set(strings.Join(append([]string{protocol, "routers", name}, key...), "."), d.object.Labels[label], false)
 			d.labels.add([]string{protocol, "routers", name, label})
 		case MayRestrict(rest) && (misspelled || !inSection(rest) || hasPrefixFold(rest, "tls.")):
@@ -101,7 +97,7 @@ func (d *definer) adoptMisplaced() {
 
 // adoptMisplaced handles the routers of a document that are in an unknown section or have an invalid name.
 func (d *documentReader) adoptMisplaced(document map[string]any) {
-	var index map[string]int // of the items, by path
+	var index map[string]int // of d.items, by path
 	adopt := func(value any, at ...string) {
 		protocol, name, _, misplaced := misplacedRouter(at)
 		keys, isMap := withProvider(d.provider, "routers", value).(map[string]any)
@@ -141,7 +137,7 @@ func (d *documentReader) adoptMisplaced(document map[string]any) {
 	})
 }
 
-// eachKey calls do for the entries of a map, in the order of their keys. It does nothing for other values.
+// eachKey calls do for each entry of a map, sorted by key. It ignores other values.
 func eachKey(value any, do func(key string, value any)) {
 	m, _ := value.(map[string]any)
 	for _, key := range slices.Sorted(maps.Keys(m)) {

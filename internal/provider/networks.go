@@ -6,8 +6,7 @@ import (
 	"strings"
 )
 
-// MissingNetwork returns the network that the labels name although the object is not connected to it; empty = none. weir then uses another one, on
-// which it may not reach the object.
+// MissingNetwork returns the network that the labels name if the object is not connected to it, and "" otherwise. weir falls back to another network, on which the object may be unreachable.
 func (o *Object) MissingNetwork() string {
 	var names [2]string
 	for label, value := range o.Labels {

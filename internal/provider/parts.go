@@ -7,23 +7,21 @@ import (
 )
 
 const (
-	readers   = 8 // parts that are read at a time
-	maxFaults = 8 // more than that are a failure of the system
+	readers   = 8 // concurrent reads
+	maxFaults = 8 // this many failed reads mean that the whole system has failed
 )
 
-// Parts reads the objects of a system that are found one service after the other. What cannot be read keeps the objects that it had. The zero value
-// is ready to use, by one goroutine at a time.
+// Parts lists a system service by service. A service that cannot be read keeps its previous objects. The zero value is ready to use. It is not safe for concurrent use.
 type Parts struct {
 	known map[string][]Object
 }
 
-// part is what has been read of one service.
 type part[T any] struct {
 	value T
 	err   error
 }
 
-// Read returns the objects of all services. If some cannot be read, there is an object with a Fault for each; if none or too many, it fails.
+// Read returns the objects of all services, plus an object with a Fault for each service that cannot be read. It fails if no service can be read, or if too many cannot.
 func (p *Parts) Read(ctx context.Context, services []string, read func(ctx context.Context, service string) ([]Object, error)) ([]Object, error) {
 	parts, err := readAll(ctx, services, maxFaults, read)
 	if err != nil {
@@ -43,7 +41,7 @@ func (p *Parts) Read(ctx context.Context, services []string, read func(ctx conte
 	return all, nil
 }
 
-// Set returns the objects of all services that were read in another way. Read knows them, too.
+// Set replaces the cached objects, which are keyed by service, and returns all of them.
 func (p *Parts) Set(known map[string][]Object) (all []Object) {
 	for _, objects := range known {
 		all = append(all, objects...)
@@ -52,13 +50,13 @@ func (p *Parts) Set(known map[string][]Object) (all []Object) {
 	return all
 }
 
-// Known returns the objects of a service that were read last. Read may call it while it reads.
+// Known returns the cached objects of a service. The callback of Read may call it.
 func (p *Parts) Known(service string) (objects []Object, ok bool) {
 	objects, ok = p.known[service]
 	return objects, ok
 }
 
-// ReadAll reads what has these names, several at a time, until there is an error.
+// ReadAll calls read for each name, concurrently. It stops at the first error.
 func ReadAll[T any](ctx context.Context, names []string, read func(ctx context.Context, name string) (T, error)) ([]T, error) {
 	parts, err := readAll(ctx, names, 1, read)
 	if err != nil {
@@ -71,7 +69,7 @@ func ReadAll[T any](ctx context.Context, names []string, read func(ctx context.C
 	return all, nil
 }
 
-// readAll fails if nothing can be read, or if there is a number of errors.
+// readAll is like ReadAll, but fails only if all reads fail or the errors reach faults.
 func readAll[T any](ctx context.Context, names []string, faults int64, read func(context.Context, string) (T, error)) ([]part[T], error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)

@@ -5,15 +5,13 @@ import (
 	"strconv"
 )
 
-// separatePools groups the definitions of a service. As in Traefik, all of them usually form one pool. But applications whose routers have no
-// rule in common get a pool each if their settings differ, or if a router may restrict access: otherwise the open router of one application would
-// lead to the protected servers of another. Objects without a router for the service join the oldest pool.
+// separatePools groups the definitions of a service. As in Traefik, they usually form one pool. Applications whose routers share no rule get separate pools if their settings differ or a router may restrict access. Otherwise, one application's open router would reach another's protected servers. Objects without a router join the oldest pool.
 func separatePools(oldestFirst []*definition) [][]*definition {
 	whole := [][]*definition{oldestFirst}
 	if len(oldestFirst) == 1 || !slices.ContainsFunc(oldestFirst, func(d *definition) bool { return d.guarded || d.meaning() != oldestFirst[0].meaning() }) {
 		return whole
 	}
-	// Union-find over the keys of the definitions.
+	// Union-find over applications and routes.
 	parents := make(map[string]string)
 	var root func(string) string
 	root = func(key string) string {
@@ -45,7 +43,7 @@ func separatePools(oldestFirst []*definition) [][]*definition {
 	return pools
 }
 
-// poolKey identifies a pool while its members come and go. It is empty if no router leads to the pool.
+// poolKey identifies a pool independently of its current members. It is empty if no router uses the pool.
 func poolKey(pool []*definition) (key string) {
 	for _, d := range pool {
 		for _, route := range d.routes {

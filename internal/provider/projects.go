@@ -14,8 +14,7 @@ func (o *Object) project() string {
 	return cmp.Or(o.Labels[ComposeProject], o.Labels["com.docker.stack.namespace"])
 }
 
-// JoinedProjects returns the services of the last Join, such as http.services.web, whose servers belong to several Compose projects, with these
-// projects. Their containers get each other's requests, which is often a mistake.
+// JoinedProjects returns the services of the last Join whose servers belong to several Compose projects, mapped to those projects. Keys look like http.services.web. Such containers get each other's requests, often unintentionally.
 func (j *Joiner) JoinedProjects() map[string][]string {
 	joined := make(map[string][]string)
 	for path, p := range j.paths {

@@ -10,20 +10,20 @@ import (
 	"unicode"
 )
 
-// Tags says how the tags of services are read. PREFIX.KEY=VALUE stands for the label traefik.KEY.
+// Tags converts the tags of services to labels. The tag PREFIX.KEY=VALUE becomes the label traefik.KEY.
 type Tags struct {
-	Provider        string // its own labels begin so, such as nomad.canary
+	Provider        string // prefix of the provider's own labels, such as nomad in nomad.canary
 	Prefix          string
-	Constraint      func(tags map[string]string) bool // see ParseTagConstraint; nil = all services are used
-	HiddenByDefault bool                              // only services with the tag PREFIX.enable=true are used
+	Constraint      func(tags map[string]string) bool // see ParseTagConstraint; nil selects all services
+	HiddenByDefault bool                              // use only services with the tag PREFIX.enable=true
 }
 
-// MayUse reports whether instances of a service can be of use. tags are those of all its instances.
+// MayUse reports whether any instance of a service may be selected, given the tags of all its instances.
 func (t *Tags) MayUse(tags []string) bool {
 	return !t.HiddenByDefault || textOf(t.labels(tags), "enable") != ""
 }
 
-// Object returns an instance of a service without its address, or false if the constraint leaves it out.
+// Object returns an instance of a service without its address. ok is false if the constraint excludes it.
 func (t *Tags) Object(service string, tags []string) (o Object, ok bool) {
 	if t.Constraint != nil {
 		set := make(map[string]string, len(tags))
@@ -35,7 +35,7 @@ func (t *Tags) Object(service string, tags []string) (o Object, ok bool) {
 		}
 	}
 	o = Object{Base: Normalized(service), Labels: t.labels(tags)}
-	// The tags of a canary usually differ, so without a name it must not share the routers of the others.
+	// A canary's tags usually differ, so it must not share the default router of the other instances.
 	if t.Flag(&o, "canary", false) {
 		sum := fnv.New64()
 		for _, tag := range slices.Sorted(slices.Values(tags)) {
@@ -52,14 +52,14 @@ func (t *Tags) Flag(o *Object, name string, otherwise bool) bool {
 	return on || err != nil && otherwise
 }
 
-// labels returns the labels that tags stand for. Tags of others are ignored.
+// labels converts tags to labels. It ignores the tags of other programs.
 func (t *Tags) labels(tags []string) map[string]string {
 	labels := make(map[string]string)
 	for _, tag := range tags {
 		name, value, ok := strings.Cut(tag, "=")
 		name = strings.TrimSpace(name)
 		if end := strings.IndexAny(name+" ", " :"); !ok && MayRestrict(name[:end]) {
-			name, ok = name[:end]+" (without =)", true // an unknown key, which blocks the routers; the rest may be secret
+			name, ok = name[:end]+" (without =)", true // an unknown key blocks the routers; the rest may be secret
 		}
 		switch {
 		case !ok:
@@ -72,7 +72,7 @@ func (t *Tags) labels(tags []string) map[string]string {
 	return labels
 }
 
-// textOf returns a label without the beginning traefik or weir, in any letter case.
+// textOf returns the value of the label weir.NAME, or else traefik.NAME, without regard to case.
 func textOf(labels map[string]string, name string) string {
 	for _, prefix := range []string{"weir.", "traefik."} {
 		for label, value := range labels {
@@ -88,12 +88,12 @@ func hasPrefixFold(s, prefix string) bool {
 	return len(s) >= len(prefix) && strings.EqualFold(s[:len(prefix)], prefix)
 }
 
-// Normalized replaces what is neither letter nor number by hyphens, as Traefik does in the names of services.
+// Normalized replaces each run of characters other than letters and digits with a hyphen, as Traefik does in names.
 func Normalized(name string) string {
 	return strings.Join(strings.FieldsFunc(name, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsNumber(r) }), "-")
 }
 
-// SetAddress sets where an instance is reached: at an IP address or a host name, and a port that counts for TCP and UDP; 0 = none is known.
+// SetAddress sets an instance's IP address or host name, and its port for both TCP and UDP. Port 0 means unknown.
 func (o *Object) SetAddress(host string, port int) {
 	addr, err := netip.ParseAddr(strings.Trim(host, "[]"))
 	switch {

@@ -1,6 +1,6 @@
 package provider
 
-// Uses reports whether an object is used, by its labels and the options.
+// Uses reports whether the options and the object's labels select the object.
 func (options Options) Uses(o *Object) bool {
 	labels, _ := parseLabels(o.Labels)
 	return options.uses(o, labels)

@@ -8,17 +8,15 @@ import (
 	"strings"
 )
 
-// Unrelated objects often use the same name, such as auth or web. Each different definition of a name then becomes a variant, such as
-// auth.3fa2c1d09b77@docker. Labels cannot define such a name, because it has a dot. An object's references lead to its own variant, or to that of
-// its project. All other references get the plain name, which belongs to the oldest object.
+// Unrelated objects often use the same name, such as auth or web. Each distinct definition then becomes a variant, such as auth.3fa2c1d09b77@docker. Labels cannot define such a name, because it has a dot. An object's references resolve to its own variant, or else to its project's. All other references get the plain name, which the oldest object owns.
 
-// joinedPath is what objects define under one path, and what has become of it.
+// joinedPath holds all definitions of one path and the variants that result from them.
 type joinedPath struct {
 	defined  []*definition
 	variants []*variant
 	refused  []Refusal
 
-	// The paths of the variants. Both are nil if there is only one.
+	// The paths of the variants. Both maps are nil if there is only one variant.
 	byObject  map[*Object]string
 	byProject map[string]string
 }
@@ -27,13 +25,13 @@ type variant struct {
 	item    Item
 	claim   claim
 	members []*definition
-	sources []*definition // of the item, and of each of its alternatives
+	sources []*definition // the definitions of the item and of each alternative
 }
 
-// maxAlternatives is how many different definitions of one variant are tried. The limit keeps the cost in proportion to the number of objects.
+// maxAlternatives limits the definitions of a variant that are tried, so that the cost stays linear.
 const maxAlternatives = 4
 
-// joinPath decides between the definitions of a path.
+// joinPath groups the definitions of a path into variants.
 func joinPath(path string, all []*definition) *joinedPath {
 	j := &joinedPath{defined: all}
 	oldestFirst := slices.SortedFunc(slices.Values(all), byAge)
@@ -77,13 +75,12 @@ func variantPath(path, key string) string {
 // nameIn returns the name in a path such as http.routers.shop@docker.
 func nameIn(path string) string { return strings.SplitN(path, ".", 3)[2] }
 
-// separateRouters groups the definitions of a router. Different ones stay together only in a rolling update, where they belong to one
-// application and claim the same requests.
+// separateRouters groups the definitions of a router. Different definitions share a group only during a rolling update, when they belong to one application and match the same requests.
 func separateRouters(oldestFirst []*definition) (groups [][]*definition) {
 	if len(oldestFirst) == 1 {
 		return [][]*definition{oldestFirst}
 	}
-	// Replicas often share a router whose middlewares only some of them define. That is no conflict: the oldest one decides.
+	// Replicas often share a router whose middlewares only some of them define. The oldest replica then decides.
 	var distinct []*definition
 	for _, same := range groupBy(oldestFirst, (*definition).text) {
 		defines := len(same[0].uses) > 0
@@ -98,8 +95,7 @@ func separateRouters(oldestFirst []*definition) (groups [][]*definition) {
 	return groups
 }
 
-// addVariant adds the best of some definitions. The others are its alternatives, unless it may restrict access: then a mistake in it has to block
-// requests, not bring back an earlier definition.
+// addVariant adds the highest-ranked definition, with the others as alternatives. A definition that may restrict access gets no further alternative: an error in it must block requests, not revive an earlier definition.
 func (j *joinedPath) addVariant(path string, members []*definition) {
 	ranked := rank(members)
 	for _, d := range slices.Concat(ranked[1:]...) {
@@ -138,8 +134,7 @@ func (j *joinedPath) indexVariants(path string) {
 	}
 	delete(j.byProject, "")
 	if first := j.variants[0].item; first.Path != path {
-		// The plain name of a service has no servers of its own. Servers change without a reload, so they could otherwise move to another owner
-		// while the routers of the previous one are still active.
+		// The plain name is only an alias. Servers change without a reload, so they could otherwise move to a new owner while the previous owner's routers are still active.
 		alias := map[string]any{"weighted": map[string]any{"services": []any{map[string]any{"name": nameIn(first.Path)}}}}
 		j.variants = append(j.variants, &variant{item: Item{Path: path, From: first.From, Value: alias}})
 	}
@@ -148,7 +143,7 @@ func (j *joinedPath) indexVariants(path string) {
 // conflicts are the paths that have several variants.
 type conflicts map[string]*joinedPath
 
-// resolve returns an item whose references lead to the right variants. sources are the definitions of the item and of its alternatives.
+// resolve points an item's references to the right variants. sources defines the item and its alternatives.
 func (c conflicts) resolve(item Item, sources []*definition) Item {
 	if len(c) == 0 || len(sources) == 0 {
 		return item

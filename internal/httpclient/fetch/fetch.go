@@ -1,4 +1,4 @@
-// Package fetch reads a document from a URL again and again. The server need not send it anew while it is the same.
+// Package fetch polls a document at a URL with conditional requests.
 package fetch
 
 import (
@@ -13,32 +13,31 @@ import (
 )
 
 const (
-	maxRedirects = 3        // for one request
+	maxRedirects = 3        // per request
 	maxHead      = 64 << 10 // bytes of response header
-	maxValidator = 1 << 10  // bytes of an ETag or Last-Modified that is used
+	maxValidator = 1 << 10  // bytes; a longer ETag or Last-Modified is ignored
 )
 
-// Options say which document is read.
+// Options configure a [Fetcher].
 type Options struct {
 	URL      *url.URL      // http or https
-	Content  string        // what the document is, for messages, such as "a list of endpoints"
-	Headers  http.Header   // sent to the host of URL only; Host sets that of the requests
-	TLS      *tls.Config   // for https; nil = the system's certificate authorities
-	MaxBytes int64         // of the document; of a longer one, one byte more is read
-	Idle     time.Duration // how long the connection is kept without a request
+	Content  string        // describes the document in messages, such as "a list of endpoints"
+	Headers  http.Header   // sent only to the host of URL; Host overrides the Host header
+	TLS      *tls.Config   // for https; nil means the system's CAs
+	MaxBytes int64         // a longer document is truncated to MaxBytes+1, so that the caller can detect it
+	Idle     time.Duration // how long an idle connection stays open
 }
 
-// Fetcher reads one document. It is used by one goroutine.
+// Fetcher fetches one document. It is not safe for concurrent use.
 //
-// It sends the ETag and Last-Modified of the last good response, so that the server can reply with 304. Redirects must not change the scheme.
-// Proxies are not used.
+// It sends the ETag and Last-Modified of the last accepted response, so that the server can respond with 304. Redirects must not change the scheme. Proxies are not used.
 type Fetcher struct {
 	options Options
 	client  *http.Client
-	last    validators // of the last response; zero after a failure, to get a full response
+	last    validators // from the last response; reset after a failure to force a full response
 }
 
-// validators are the validators of a response (RFC 9110, section 8.8). They are valid for its URL only.
+// validators are the validators of a response (RFC 9110, section 8.8). They apply only to its URL.
 type validators struct {
 	url           string
 	etag, changed string // ETag and Last-Modified; may be empty
@@ -60,8 +59,7 @@ func New(o Options) *Fetcher {
 // Close closes idle connections.
 func (f *Fetcher) Close() { f.client.CloseIdleConnections() }
 
-// Get sends a request and passes the document to use, unless it is still the one that use has accepted last. Any status other than 200 and 304,
-// and a response that is late or incomplete, is an error, as is what use returns.
+// Get fetches the document and passes it to use, unless it has not changed since use last accepted it. It fails if use fails, if the status is neither 200 nor 304, or if the response is late or incomplete.
 func (f *Fetcher) Get(ctx context.Context, timeout time.Duration, use func(document []byte) error) error {
 	err := f.get(ctx, timeout, use)
 	if err != nil {
@@ -104,7 +102,7 @@ func (f *Fetcher) get(ctx context.Context, timeout time.Duration, use func(docum
 	return nil
 }
 
-// validator returns a header field; empty if it is so long that a server could reject requests with it.
+// validator returns a header's value, or "" if it is so long that a server might reject a request with it.
 func validator(h http.Header, name string) string {
 	v := h.Get(name)
 	if len(v) > maxValidator {
@@ -118,8 +116,7 @@ func (s validators) appliesTo(req *http.Request) bool {
 	return (s.etag != "" || s.changed != "") && s.url == req.URL.String()
 }
 
-// setHeaders sets the request's headers. Configured ones may contain credentials, so only the configured host gets them.
-// Validators are sent only to the URL that they came from.
+// setHeaders sets the request's headers. The configured headers may contain credentials, so only the configured host gets them. Validators are sent only to the URL that they came from.
 func (f *Fetcher) setHeaders(req *http.Request) {
 	req.Header = http.Header{"User-Agent": {"weir"}, "Accept": {"application/json, application/yaml"}}
 	if req.URL.Host == f.options.URL.Host {
@@ -138,7 +135,7 @@ func (f *Fetcher) setHeaders(req *http.Request) {
 	}
 }
 
-// redirect checks a redirect to req. via are the requests before it.
+// redirect implements http.Client.CheckRedirect.
 func (f *Fetcher) redirect(req *http.Request, via []*http.Request) error {
 	if len(via) > maxRedirects {
 		return fmt.Errorf("more than %d redirects: configure the final URL", maxRedirects)

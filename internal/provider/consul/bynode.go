@@ -9,21 +9,18 @@ import (
 	"github.com/weirlb/weir/internal/provider"
 )
 
-// fewServices are always read one by one.
+// fewServices is the number of services up to which they are always read one by one.
 const fewServices = 16
 
 var errByService = errors.New("it takes fewer requests to read the services one by one")
 
-// registrationID names an instance.
 type registrationID struct{ node, id string }
 
 func (i *instance) id() registrationID { return registrationID{i.Node.Node, i.Service.ID} }
 
-// byNode returns the instances of services by the name of the service. It takes one request for each node and two more: a catalog usually has far more
-// services than nodes. After an error, the services have to be read one by one.
+// byNode returns the instances of each service. It takes one request per node plus two, and a catalog usually has far fewer nodes than services. After an error, the caller must read the services one by one.
 func (c *catalog) byNode(ctx context.Context, services []string) (map[string][]instance, error) {
-	// The agent only caches single services, and other namespaces do not show the checks of nodes. Stale answers come from different servers: one may
-	// know an instance, and the next one not its checks yet.
+	// The agent caches only single services, and other namespaces hide node checks. Stale responses come from different servers, so one may list an instance whose checks the next does not have yet.
 	if len(services) <= fewServices || c.Cached || c.Namespace != "" || c.Mode == "stale" {
 		return nil, errByService
 	}
@@ -42,7 +39,7 @@ func (c *catalog) byNode(ctx context.Context, services []string) (map[string][]i
 	if err != nil {
 		return nil, err
 	}
-	// Checks come last. Otherwise an instance that has just been registered would seem to have none, and so be healthy.
+	// Read the checks last. Otherwise, a newly registered instance would have no checks and appear healthy.
 	var checks []check
 	if err := c.client.Get(ctx, "/v1/health/state/any", c.query, &checks); err != nil {
 		return nil, err
@@ -65,7 +62,7 @@ func (c *catalog) byNode(ctx context.Context, services []string) (map[string][]i
 			}
 			i.Checks = slices.Concat(byInstance[i.id()], byInstance[registrationID{node: i.Node.Node}])
 			found[service] = append(found[service], i)
-			// If a critical instance ends between these requests, its checks are gone. It must not seem to be healthy.
+			// A critical instance that is deregistered between these requests loses its checks. It must not appear healthy.
 			doubtful[service] = doubtful[service] || len(i.Checks) < c.checks[i.id()]
 		}
 	}
@@ -81,7 +78,7 @@ func (c *catalog) byNode(ctx context.Context, services []string) (map[string][]i
 	return found, nil
 }
 
-// readAgain reads some of the services one by one.
+// readAgain reads the wanted services one by one.
 func (c *catalog) readAgain(ctx context.Context, found map[string][]instance, wanted map[string]bool) error {
 	var services []string
 	for service, doubtful := range wanted {
@@ -102,7 +99,7 @@ func (c *catalog) onNode(ctx context.Context, name string) (all []instance, err 
 		Node     node
 		Services map[string]registration
 	}
-	if err := c.client.Get(ctx, "/v1/catalog/node/"+url.PathEscape(name), c.query, &answer); err != nil || answer == nil { // null = the node has just ended
+	if err := c.client.Get(ctx, "/v1/catalog/node/"+url.PathEscape(name), c.query, &answer); err != nil || answer == nil { // null means that the node has just left
 		return nil, err
 	}
 	for _, r := range answer.Services {

@@ -1,4 +1,4 @@
-// Package consul finds the services in Consul's catalog and follows their changes.
+// Package consul discovers and watches the services in Consul's catalog.
 package consul
 
 import (
@@ -15,27 +15,26 @@ import (
 	"github.com/weirlb/weir/internal/provider/longpoll"
 )
 
-// Options say where Consul is, and which services count.
+// Options configure the connection to Consul and select services.
 type Options struct {
 	API        longpoll.Options
-	Token      string // empty = none
-	Datacenter string // empty = that of the agent
-	Namespace  string // empty = that of the token
-	Mode       string // of consistency: stale or consistent; empty = default
-	Cached     bool   // the agent may answer from its cache
+	Token      string // optional
+	Datacenter string // empty means the agent's datacenter
+	Namespace  string // empty means the token's namespace
+	Mode       string // consistency mode: stale, consistent, or empty for the default
+	Cached     bool   // the agent may respond from its cache
 
 	Tags    provider.Tags
-	Healthy []string      // states of an instance that gets requests, such as passing
-	Every   time.Duration // time between two requests for everything
-	Watch   bool          // follow changes in the meantime
+	Healthy []string      // check states in which an instance gets requests, such as passing
+	Every   time.Duration // polling interval
+	Watch   bool          // also watch for changes between polls
 
 	ConnectByDefault bool // instances without the tag consulcatalog.connect use Consul Connect
 
-	pause func(context.Context, time.Duration) bool // as in provider.Schedule
+	pause func(context.Context, time.Duration) bool // see provider.Schedule; set by tests
 }
 
-// Follow calls emit with the instances of all services, first at once and then after each change, until ctx ends. It calls emit with an error
-// whenever Consul cannot be read, and goes on trying.
+// Follow calls emit with the instances of all services, at once and after each change, until ctx ends. Whenever Consul cannot be read, it calls emit with the error and retries.
 func Follow(ctx context.Context, o Options, emit func([]provider.Object, error)) {
 	var parts provider.Parts
 	provider.Follow(ctx, provider.Schedule{Every: o.Every, Forgetful: true, Pause: o.pause}, func() (provider.System, error) { return o.connect(&parts) }, func(all []provider.Object, err error) {
@@ -47,10 +46,10 @@ func Follow(ctx context.Context, o Options, emit func([]provider.Object, error))
 type catalog struct {
 	Options
 	client *longpoll.Client
-	query  url.Values // of all requests
+	query  url.Values // sent with every request
 	parts  *provider.Parts
-	seen   atomic.Int64           // instances in the last list, used or not
-	checks map[registrationID]int // of each instance in the last list that was read by node; see byNode
+	seen   atomic.Int64           // instances in the last list, including unselected ones
+	checks map[registrationID]int // number of checks per instance in the last result of byNode
 }
 
 func (o Options) connect(parts *provider.Parts) (provider.System, error) {
@@ -78,7 +77,7 @@ func (o Options) connect(parts *provider.Parts) (provider.System, error) {
 
 func (c *catalog) Close() { c.client.Close() }
 
-// Watch waits for changes of services and of their health. Those of nodes are found by the regular requests.
+// Watch subscribes to changes of services and their health. Only polling finds changes of nodes.
 func (c *catalog) Watch(ctx context.Context) (<-chan error, error) {
 	if !c.Options.Watch {
 		return nil, nil
@@ -86,11 +85,11 @@ func (c *catalog) Watch(ctx context.Context) (<-chan error, error) {
 	sick := url.Values{"filter": {`Status != "passing"`}}
 	maps.Copy(sick, c.query)
 	services, checks := c.client.Query("/v1/catalog/services", c.query), c.client.Query("/v1/health/state/any", sick)
-	checks.Compare = true // the index also grows when only the output of a check is another one
+	checks.Compare = true // the index also grows when only the output of a check changes
 	return longpoll.Watch(ctx, services, checks)
 }
 
-// List reads the instances of all services that may be of use.
+// List reads the instances of all services that may be selected.
 func (c *catalog) List(ctx context.Context) ([]provider.Object, error) {
 	var tags map[string][]string // by service
 	if err := c.client.Get(ctx, "/v1/catalog/services", c.query, &tags); err != nil {
@@ -113,7 +112,7 @@ func (c *catalog) List(ctx context.Context) ([]provider.Object, error) {
 	return objects, err
 }
 
-// read reads the instances of services in the way that takes fewer requests.
+// read reads the instances by node or by service, whichever takes fewer requests.
 func (c *catalog) read(ctx context.Context, services []string) ([]provider.Object, error) {
 	if found, err := c.byNode(ctx, services); err == nil {
 		known := make(map[string][]provider.Object, len(services))
@@ -128,7 +127,6 @@ func (c *catalog) read(ctx context.Context, services []string) ([]provider.Objec
 	})
 }
 
-// instances reads the instances of one service.
 func (c *catalog) instances(ctx context.Context, service string) (list []instance, err error) {
 	err = c.client.Get(ctx, "/v1/health/service/"+url.PathEscape(service), c.query, &list)
 	if err != nil && !errors.Is(err, longpoll.ErrNotFound) {
@@ -147,7 +145,7 @@ func (c *catalog) objects(service string, list []instance) (all []provider.Objec
 	return all
 }
 
-// explained adds to an error what mends it.
+// explained adds a hint to a permission error.
 func explained(err error) error {
 	status := new(longpoll.StatusError)
 	if errors.Is(err, longpoll.ErrFiltered) || errors.As(err, &status) && status.Code == http.StatusForbidden {

@@ -10,7 +10,7 @@ import (
 	"github.com/weirlb/weir/internal/provider"
 )
 
-// instance is what Consul says about one instance of a service.
+// instance is an instance of a service, as Consul's API returns it.
 type instance struct {
 	Node    node
 	Service registration
@@ -25,8 +25,8 @@ type node struct {
 type registration struct {
 	Service string // its name
 	Kind    string
-	ID      string // unique on its node only
-	Address string // empty = that of the node
+	ID      string // unique only within its node
+	Address string // empty means the node's address
 	Tags    []string
 	Port    int
 	Ports   []struct {
@@ -38,14 +38,14 @@ type registration struct {
 
 type check struct {
 	Node      string
-	ServiceID string // empty = the check is one of the node
+	ServiceID string // empty for a node check
 	CheckID   string
 	Status    string
 }
 
-// object returns the instance as an object, or false if it is not used.
+// object converts the instance. It returns false if the instance is not selected.
 func (i *instance) object(service string, options *Options) (provider.Object, bool) {
-	// These speak only Connect's TLS. A sidecar has the tags of its service, too.
+	// These kinds accept only Connect's mTLS, and a sidecar inherits the tags of its service.
 	if slices.Contains([]string{"connect-proxy", "mesh-gateway", "terminating-gateway"}, i.Service.Kind) {
 		return provider.Object{}, false
 	}
@@ -63,7 +63,7 @@ func (i *instance) object(service string, options *Options) (provider.Object, bo
 		// A direct connection would bypass the intentions and the encryption of Connect.
 		o.Ready, o.Waiting = false, "it uses Consul Connect, which weir does not support"
 	}
-	o.Created = time.Unix(int64(i.Service.CreateIndex), 0) // only the order counts
+	o.Created = time.Unix(int64(i.Service.CreateIndex), 0) // only the order matters
 	o.SetAddress(cmp.Or(i.Service.Address, i.Node.Address), i.port())
 	return o, true
 }
@@ -77,10 +77,10 @@ func (i *instance) port() int {
 	return i.Service.Port
 }
 
-// states are those of checks, from the best to the worst.
+// states lists the states of a check, from best to worst.
 var states = []string{"passing", "warning", "critical", "maintenance"}
 
-// worst returns the worst state of all checks. One that is not known is the worst.
+// worst returns the worst state of the checks. An unknown state is worse than any other.
 func worst(checks []check) string {
 	state := states[0]
 	for _, c := range checks {

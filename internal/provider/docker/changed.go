@@ -6,16 +6,16 @@ import (
 	"sync"
 )
 
-// maxChanged is how many containers are listed by their IDs. Beyond that, a list of all costs less.
+// maxChanged limits the containers that are listed by ID. Beyond it, a full list is cheaper.
 const maxChanged = 32
 
-// changed is the containers that events have named. The zero value is ready to use.
+// changed is the set of containers that events have named. The zero value is ready to use.
 type changed struct {
 	mu  sync.Mutex
 	ids map[string]bool
 }
 
-// note adds a container; an empty ID means that any may have changed.
+// note adds a container. An empty ID means that any container may have changed.
 func (c *changed) note(id string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -25,7 +25,7 @@ func (c *changed) note(id string) {
 	c.ids[id] = true
 }
 
-// recent returns the containers since the last call with settled, or nil if all are to be listed.
+// recent returns the changed containers, or nil if a full list is needed. If settled is true, it also clears the set.
 func (c *changed) recent(settled bool) []string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -39,7 +39,7 @@ func (c *changed) recent(settled bool) []string {
 	return ids
 }
 
-// replace returns a list of all containers after those with the given IDs (nil = all) were listed anew. Those that are not in fresh have ended.
+// replace merges a fresh list of the given IDs into all, and drops those that it lacks. Nil ids means a full list.
 func replace(all []container, ids []string, fresh []container) []container {
 	if ids == nil {
 		return fresh

@@ -106,7 +106,7 @@ func (c *client) negotiate(ctx context.Context) error {
 	ping, err := c.api.Ping(x.attach(ctx), moby.PingOptions{NegotiateAPIVersion: true})
 	switch {
 	case err == nil:
-		c.unversioned = ping.APIVersion == "" // a server that names no version may not accept one
+		c.unversioned = ping.APIVersion == "" // a server that reports no version may not accept one
 		return nil
 	case ctx.Err() != nil:
 		return c.failure(x, ctx.Err())

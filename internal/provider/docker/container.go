@@ -72,7 +72,7 @@ func (c *container) expose(number uint16, protocol string) {
 	}
 }
 
-// counts reports whether a container has a part in the routing: it runs, or its routers stay when it does not.
+// counts reports whether a container takes part in routing: it runs, or it keeps its routers while stopped.
 func (c *container) counts() bool {
 	switch c.State {
 	case "created", "configured", "initialized", "exited", "stopped", "dead", "removing":
@@ -81,7 +81,7 @@ func (c *container) counts() bool {
 	return true
 }
 
-// keepsRouters reports whether a label says that the routers stay when the container does not run.
+// keepsRouters reports whether the container has the label docker.allowNonRunning.
 func (c *container) keepsRouters() bool {
 	for label, value := range c.Labels {
 		prefix, rest, _ := strings.Cut(label, ".")
@@ -94,7 +94,7 @@ func (c *container) keepsRouters() bool {
 	return false
 }
 
-// waiting returns why the container gets no requests; empty = it does.
+// waiting returns why the container is not ready, or "" if it is.
 func (c *container) waiting() string {
 	switch {
 	case c.State != "running":
@@ -107,10 +107,10 @@ func (c *container) waiting() string {
 	return ""
 }
 
-// place is where this process runs.
+// place describes the network location of this process.
 type place struct {
-	networks map[string]bool // of its container; empty if it runs in none
-	host     netip.Addr      // at which it reaches what the machine itself listens on
+	networks map[string]bool // networks of its container; empty outside a container
+	host     netip.Addr      // the address at which it reaches the host machine
 }
 
 var localhost = netip.AddrFrom4([4]byte{127, 0, 0, 1})
@@ -129,7 +129,6 @@ func placeOf(self *container, machine netip.Addr) place {
 	return p
 }
 
-// objects converts a list of containers.
 func objects(list []container, id *identity) []provider.Object {
 	byID := indexByID(list)
 	self := id.find(list)
@@ -152,7 +151,7 @@ func indexByID(list []container) map[string]*container {
 	return byID
 }
 
-// networkNames returns the networks that a container is in; c may be nil.
+// networkNames returns the container's networks. c may be nil.
 func (c *container) networkNames() map[string]bool {
 	names := make(map[string]bool)
 	if c != nil {
@@ -185,7 +184,7 @@ func (c *container) object(byID map[string]*container, here place) provider.Obje
 	return o
 }
 
-// networkSource returns the container whose network c uses, which is usually c itself. c may be nil. Docker allows no longer chains.
+// networkSource returns the container whose network c uses, usually c itself. c may be nil. Docker allows no chains.
 func (c *container) networkSource(byID map[string]*container) *container {
 	if c == nil {
 		return nil
@@ -209,7 +208,7 @@ func (c *container) ports() (all []provider.Port) {
 	return all
 }
 
-// name returns the name of the container without the slash; further names are links from others.
+// name returns the container's name without the leading slash. Its other names are links from other containers.
 func (c *container) name() string {
 	if len(c.Names) == 0 {
 		return c.shortID()
@@ -220,7 +219,7 @@ func (c *container) name() string {
 	return strings.TrimPrefix(shortest, "/")
 }
 
-// networks returns where the container is reached: networks that this process shares first, then by name.
+// networks returns the container's addresses in order of preference.
 func (c *container) networks(here place) (all []provider.Network) {
 	if c.HostConfig.NetworkMode == "host" {
 		return []provider.Network{{Name: "host", Addr: here.host}}
@@ -234,7 +233,7 @@ func (c *container) networks(here place) (all []provider.Network) {
 	return all
 }
 
-// sortNetworks orders networks: those that this process shares first, then by name.
+// sortNetworks puts the networks that this process is connected to first, and then sorts by name.
 func sortNetworks(networks []provider.Network, own map[string]bool) {
 	slices.SortFunc(networks, func(a, b provider.Network) int {
 		if own[a.Name] != own[b.Name] {

@@ -23,9 +23,9 @@ type Options struct {
 	Username, Password string
 	Timeout            time.Duration               // per request; 0 means defaultTimeout
 	TLS                func() (*tls.Config, error) // called on every reconnect; if nil, the environment decides
-	Once               bool                        // do not follow changes
+	Once               bool                        // list once, and do not watch for changes
 
-	identity *identity // replaces that of the process in tests
+	identity *identity // overrides the identity of the process in tests
 }
 
 func (o Options) timeout() time.Duration { return cmp.Or(o.Timeout, defaultTimeout) }

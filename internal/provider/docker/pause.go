@@ -7,18 +7,17 @@ import (
 	"time"
 )
 
-// lookEvery is how often a pause looks for the socket of a daemon that has ended.
+// lookEvery is how often the socket of a stopped daemon is probed.
 const lookEvery = 100 * time.Millisecond
 
-// pause waits before the next attempt to connect. It returns true earlier, when a daemon that had ended accepts connections again: that one may give the
-// address of a container that has ended to another one, which would get its requests until weir knows.
+// pause waits before a reconnect. It returns true early when a stopped daemon is back, because that daemon may give a stopped container's address to another container, which would get the wrong requests until the next list.
 func (o Options) pause(ctx context.Context, limit time.Duration) bool {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	return awaitReturn(ctx, func() bool { return o.accepts(ctx) })
 }
 
-// accepts reports whether a daemon listens. Those that are not on this machine are not asked.
+// accepts reports whether the daemon accepts connections. It assumes that a remote daemon does.
 func (o Options) accepts(ctx context.Context) bool {
 	path, local := strings.CutPrefix(o.Endpoint, "unix://")
 	if !local {
@@ -31,8 +30,7 @@ func (o Options) accepts(ctx context.Context) bool {
 	return err == nil
 }
 
-// awaitReturn waits until a daemon that does not accept connections accepts them again, and returns true. If it accepts them from the beginning, or until
-// the context ends, it returns false then.
+// awaitReturn returns true as soon as a daemon that was down at first is up. Otherwise, it waits for ctx to end.
 func awaitReturn(ctx context.Context, accepts func() bool) bool {
 	if !accepts() {
 		for ctx.Err() == nil {

@@ -6,17 +6,15 @@ import (
 	"time"
 )
 
-// stopped is the containers that have just stopped. The daemon tells of that before its lists show it, and a container that has stopped must get no
-// further request. The zero value is ready to use.
+// stopped is the set of containers that have just stopped. They must get no more requests, but the daemon sends the event before its lists reflect it. The zero value is ready to use.
 type stopped struct {
 	mu    sync.Mutex
 	since map[string]time.Time // by ID
 }
 
-// stoppedFor is how long that counts. After it, the lists are right, even if the event of a new start was lost.
+// stoppedFor is how long an event overrides the lists. It expires in case the event of a restart is lost.
 const stoppedFor = 5 * time.Second
 
-// note handles an event of a container.
 func (s *stopped) note(id, action string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -31,7 +29,7 @@ func (s *stopped) note(id, action string) {
 	}
 }
 
-// without removes the stopped containers from a list, but for those whose routers stay.
+// without removes the stopped containers from a list, except those that keep their routers.
 func (s *stopped) without(list []container) []container {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -13,18 +13,17 @@ import (
 )
 
 const (
-	// The daemon tells when a service changes, but not when its tasks do. So they are asked for often for some time.
+	// The daemon sends events for services but not for tasks, so tasks are polled frequently after each event.
 	oftenEvery = time.Second
 	oftenFor   = 30 * time.Second
 )
 
-// FollowSwarm calls emit with the tasks of all services of a Swarm, first at once and then after each change, until ctx ends. The daemon must be that
-// of a manager. With Once in the options, it ends after the first answer. every is the time between two requests while nothing seems to change.
+// FollowSwarm calls emit with the tasks of all Swarm services, at once and after each change, until ctx ends. The daemon must be a manager. every is the polling interval. With Options.Once, it returns after the first list.
 func FollowSwarm(ctx context.Context, o Options, every time.Duration, emit func([]provider.Object, error)) {
 	if o.Once {
 		every = 0
 	}
-	var healthy bool // the last result was a list
+	var healthy bool // the last result was not an error
 	provider.Follow(ctx, provider.Schedule{Every: every, Pause: o.pause}, func() (provider.System, error) {
 		c, err := connect(ctx, o)
 		if err != nil {
@@ -48,11 +47,11 @@ type swarm struct {
 
 func (s *swarm) Close() { s.close() }
 
-// swarmEvents selects events after which tasks may change. Those of containers come from this node only.
+// swarmEvents selects the events after which tasks may change. Container events come only from the manager's node.
 var swarmEvents = moby.Filters{}.Add("type", "service", "node", "container").
 	Add("event", "create", "update", "remove", "start", "kill", "die", "health_status")
 
-// Watch tells of each event, and then for some time regularly.
+// Watch signals each event, and then keeps signaling periodically for a while.
 func (s *swarm) Watch(ctx context.Context) (<-chan error, error) {
 	if s.options.Once {
 		return nil, nil
@@ -69,7 +68,7 @@ func (s *swarm) Watch(ctx context.Context) (<-chan error, error) {
 func (s *swarm) hint(ctx context.Context, stream *subscription, changed chan<- error) {
 	often := time.NewTicker(oftenEvery)
 	defer often.Stop()
-	last := time.Now() // event; what was before the first list may still go on
+	last := time.Now() // time of the last event; an update may already be in progress
 	for {
 		select {
 		case _, more := <-stream.happened:
@@ -90,12 +89,11 @@ func (s *swarm) hint(ctx context.Context, stream *subscription, changed chan<- e
 		}
 		select {
 		case changed <- nil:
-		default: // the next list shows this, too
+		default: // a signal is already pending
 		}
 	}
 }
 
-// List reads services, tasks, nodes and networks.
 func (s *swarm) List(ctx context.Context) ([]provider.Object, error) {
 	var c cluster
 	var err error

@@ -12,14 +12,14 @@ import (
 	"github.com/weirlb/weir/internal/provider"
 )
 
-// cluster is what a manager says about a Swarm.
+// cluster is the state of a Swarm, as a manager reports it.
 type cluster struct {
 	services   []service
-	tasks      []task // those that are to run
+	tasks      []task // tasks whose desired state is running
 	nodes      []node
 	networks   []network
 	containers []container     // on the manager's node
-	own        map[string]bool // names of the networks that this process is in
+	own        map[string]bool // names of the networks that this process is connected to
 }
 
 type service struct {
@@ -39,7 +39,7 @@ type service struct {
 type publishedPort struct {
 	Protocol                  string
 	TargetPort, PublishedPort uint16
-	PublishMode               string // ingress: on every node; host: on that of the task
+	PublishMode               string // "ingress" for every node, "host" for the task's node
 }
 
 type task struct {
@@ -58,7 +58,7 @@ type task struct {
 				Ingress bool
 			}
 		}
-		Addresses []string // with the length of the prefix
+		Addresses []string // in CIDR notation
 	}
 }
 
@@ -74,7 +74,7 @@ type network struct {
 	Ingress bool
 }
 
-// networksOf returns the names of the networks that a process is in. It may run in a container on the manager's node, or as a task on any node.
+// networksOf returns the networks of a process that runs in a container on the manager's node, or as a task anywhere.
 func (c cluster) networksOf(id *identity) map[string]bool {
 	names := id.find(c.containers).networkSource(indexByID(c.containers)).networkNames()
 	for _, t := range c.tasks {
@@ -112,7 +112,7 @@ func (c cluster) faults() (all []provider.Object) {
 	return all
 }
 
-// objects returns the running tasks as objects. A service without one is there, too, but gets no requests.
+// objects converts the running tasks. A service without any becomes an object that is not ready.
 func (c cluster) objects() (all []provider.Object) {
 	running := make(map[string][]*task) // by service
 	for i := range c.tasks {
@@ -146,7 +146,7 @@ func (s service) updating() bool {
 	return slices.Contains([]string{"updating", "rollback_started"}, s.UpdateStatus.State)
 }
 
-// starting reports whether a task is on its way. One that is pending may wait for a node for ever.
+// starting reports whether a task is about to run. A pending task is not, because it may wait for a node forever.
 func (t task) starting() bool {
 	return slices.Contains([]string{"assigned", "accepted", "preparing", "ready", "starting"}, t.Status.State)
 }
@@ -156,7 +156,7 @@ func (s *service) object() provider.Object {
 	return provider.Object{Name: "service " + s.Spec.Name, Base: provider.Normalized(s.Spec.Name), Labels: s.labels(), Created: s.CreatedAt}
 }
 
-// labels returns the labels with those of Swarm's own under the names that they have for containers.
+// labels returns the service's labels, with swarm.network copied to docker.network.
 func (s *service) labels() map[string]string {
 	labels := maps.Clone(s.Spec.Labels)
 	for name, value := range s.Spec.Labels {
@@ -167,7 +167,7 @@ func (s *service) labels() map[string]string {
 	return labels
 }
 
-// virtual returns the virtual addresses of a service if its labels ask for them. With the endpoint mode dnsrr, there are none.
+// virtual returns a service's virtual IPs if the label lbswarm is set. The endpoint mode dnsrr has none.
 func (c cluster) virtual(s *service) (all []provider.Network) {
 	asks := false
 	for name, value := range s.Spec.Labels {
@@ -196,7 +196,7 @@ func (c cluster) object(s *service, t *task) provider.Object {
 		if name == "host" {
 			o.Networks = append(o.Networks, provider.Network{Name: name, Addr: host})
 		}
-		if a.Network.Spec.Ingress { // only the nodes themselves reach it there
+		if a.Network.Spec.Ingress { // only the nodes themselves can reach the ingress network
 			continue
 		}
 		for _, text := range a.Addresses {
@@ -215,7 +215,7 @@ func (c cluster) object(s *service, t *task) provider.Object {
 	return o
 }
 
-// host returns the address of a node. Some managers know only 0.0.0.0 of themselves, and the right one as that of the manager.
+// host returns the address of a node. Some managers report 0.0.0.0, and have the real address in their manager status.
 func (c cluster) host(id string) netip.Addr {
 	for _, n := range c.nodes {
 		if n.ID != id {

@@ -1,4 +1,4 @@
-// Package docker finds the containers of a Docker daemon and follows their changes.
+// Package docker discovers and watches the containers of a Docker daemon and the tasks of a Swarm.
 package docker
 
 import (
@@ -14,11 +14,11 @@ import (
 )
 
 const (
-	compareEvery = time.Minute            // the daemon drops events silently if it is busy
-	minPause     = 20 * time.Millisecond  // between two lists
-	maxPause     = 2 * time.Second        //
-	settleTime   = time.Second            // the daemon tells of some changes, such as a pause, before its lists show them
-	firstRetry   = 500 * time.Millisecond // after a failure, then twice as long each time
+	compareEvery = time.Minute           // interval of full lists: a busy daemon drops events silently
+	minPause     = 20 * time.Millisecond // minimum time between two lists
+	maxPause     = 2 * time.Second
+	settleTime   = time.Second // some events, such as pause, arrive before lists reflect them
+	firstRetry   = 500 * time.Millisecond
 	maxRetry     = 15 * time.Second
 )
 
@@ -35,8 +35,7 @@ func containerOf(event events.Message) string {
 	return event.Actor.ID
 }
 
-// Watch calls emit with all running containers, first at once, then whenever something has changed, and at least every minute, until ctx ends. If the
-// daemon cannot be reached, it calls emit with an error each time, and goes on trying.
+// Watch calls emit with all running containers: at once, after each change, and at least every minute, until ctx ends. While the daemon is unreachable, it calls emit with each error and retries.
 func Watch(ctx context.Context, o Options, emit func([]provider.Object, error)) {
 	retry := firstRetry
 	for ctx.Err() == nil {
@@ -47,7 +46,7 @@ func Watch(ctx context.Context, o Options, emit func([]provider.Object, error)) 
 		if err == nil || ctx.Err() != nil {
 			return
 		}
-		if err != errEnded || retry > firstRetry { // a daemon that restarts is no failure yet
+		if err != errEnded || retry > firstRetry { // a restart of the daemon is not yet a failure
 			emit(nil, err)
 		}
 		if o.pause(ctx, retry) {
@@ -58,8 +57,7 @@ func Watch(ctx context.Context, o Options, emit func([]provider.Object, error)) 
 	}
 }
 
-// follow connects to the daemon and emits lists until something fails. It subscribes first: a container that starts before the list is in it, one
-// that starts later has an event.
+// follow connects and emits lists until something fails. It subscribes before it lists, so that it misses no change.
 func follow(ctx context.Context, o Options, emit func([]provider.Object)) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -80,12 +78,12 @@ func follow(ctx context.Context, o Options, emit func([]provider.Object)) error 
 		}
 	}
 	var all []container
-	var ids []string // to list; nil = all
+	var ids []string // the containers to list; nil means all
 	var last []provider.Object
 	compare := time.NewTicker(compareEvery)
 	defer compare.Stop()
 	var settled <-chan time.Time
-	for due := true; ; { // due: the list is emitted even if it has not changed, so that its age is known
+	for due := true; ; { // if due, even an unchanged list is emitted, to show that it is current
 		began := time.Now()
 		list, err := c.list(ctx, ids...)
 		if err != nil {
@@ -100,7 +98,7 @@ func follow(ctx context.Context, o Options, emit func([]provider.Object)) error 
 			return nil
 		}
 		due = false
-		// Of many containers that restart all the time, a tenth of the time at most goes into lists.
+		// Spend at most a tenth of the time on listing, even if containers restart constantly.
 		sleep(ctx, min(max(10*time.Since(began), minPause), maxPause))
 		select {
 		case _, more := <-stream.happened:

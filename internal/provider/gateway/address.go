@@ -7,8 +7,7 @@ import (
 	"strconv"
 )
 
-// assign gives each gateway an address of the pool: the one that it asks for, else the one that it had before, else the first that is free. Its
-// status may not say yet which one it had.
+// assign gives each gateway an address from the pool: the requested one, or else its previous one, or else the first free one. The previous address comes from the status, or from the last result if the status lags behind.
 func (t *translator) assign(all []*gateway) {
 	taken := make(map[netip.Addr]bool)
 	take := func(g *gateway, a netip.Addr) bool {
@@ -60,7 +59,7 @@ func (t *translator) assign(all []*gateway) {
 	}
 }
 
-// free returns a function that returns the addresses of the pool, one after the other.
+// free returns a function that iterates over the addresses of the pool.
 func (t *translator) free() func() (netip.Addr, bool) {
 	pool, next := t.Pool, netip.Addr{}
 	return func() (netip.Addr, bool) {
@@ -79,7 +78,7 @@ func (t *translator) free() func() (netip.Addr, bool) {
 	}
 }
 
-// open defines the entrypoint of a listener of a gateway that has an address of its own.
+// open defines the entrypoint for a listener whose gateway has its own address.
 func (t *translator) open(l *listener) {
 	address := net.JoinHostPort(l.gateway.address.String(), strconv.Itoa(l.Port))
 	if l.port().udp {

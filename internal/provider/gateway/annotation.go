@@ -15,15 +15,15 @@ import (
 	"github.com/weirlb/weir/internal/rule"
 )
 
-// Note says what an annotation of an ingress amounts to.
+// Note reports how an annotation of an Ingress was handled.
 type Note struct {
 	Ingress    *Ingress
-	Annotation string // or another part, such as tls
+	Annotation string // or another part of the Ingress, such as tls
 	Effect     Effect
-	Text       string // why, or what to do
+	Text       string // the reason, or how to fix it
 }
 
-// Effect is what becomes of an annotation.
+// Effect is the outcome of translating an annotation.
 type Effect string
 
 // Effects of annotations.
@@ -38,49 +38,49 @@ func refusal(n Note) provider.Refusal {
 	return provider.Refusal{Path: n.Annotation, From: n.Ingress.String(), Reason: strings.TrimSuffix(string(n.Effect)+": "+n.Text, ": ")}
 }
 
-// settings are what the annotations of an ingress amount to.
+// settings are the result of an Ingress's annotations.
 type settings struct {
-	passwords   map[string]*Password // nil = unknown
+	passwords   map[string]*Password // nil if the Secrets are unknown
 	options     *Options
 	ingress     *Ingress
 	middlewares []middleware
-	balancer    map[string]any // of its services, beside their servers
+	balancer    map[string]any // settings for its services, without servers
 	transport   map[string]any
 	scheme      string
-	listensOn   []string // entrypoints; none = the default ones
+	listensOn   []string // entrypoints; empty means the default ones
 	aliases     []string
 	regex       bool   // paths are regular expressions
-	rewrite     string // new path of requests, which can refer to groups of the expression; empty = they keep theirs
-	tls         bool   // it is served over TLS only
-	tlsOptions  string // name of TLS settings; empty = the default ones
-	priority    int    // 0 = by the rule
-	pathMatcher string // for paths of the type ImplementationSpecific; empty = PathPrefix
+	rewrite     string // replacement for the path, which may refer to capture groups; empty means none
+	tls         bool   // it is served only over TLS
+	tlsOptions  string // name of the TLS options; empty means the default ones
+	priority    int    // zero means that the rule decides
+	pathMatcher string // for ImplementationSpecific paths; empty means PathPrefix
 	ruleSyntax  string // v2, v3 or empty
 
-	closed       bool // all requests are refused, because a restriction cannot be translated
-	refusesHosts bool // so are those for other ingresses of the same hosts
-	foreignPaths bool // that restriction is for a controller whose path matching is unknown
+	closed       bool // all requests are denied, because a restriction cannot be translated
+	refusesHosts bool // requests for other Ingresses with the same hosts are denied too
+	foreignPaths bool // the path matching of the intended controller is unknown
 
-	redirects, alwaysRedirects bool // plain requests, to https
+	redirects, alwaysRedirects bool // redirect HTTP to HTTPS: if the host has TLS, or always
 	canary                     *canary
 }
 
-// middleware is a middleware of an ingress. Those with a lower order run first.
+// middleware is a middleware of an Ingress. Those with a lower order run first.
 type middleware struct {
 	order int
 	kind  string
 	value map[string]any
-	name  string // of one that exists; empty = kind and value define it
+	name  string // refers to an existing middleware instead of value
 }
 
-// value returns another annotation of ingress-nginx.
+// value returns the value of an ingress-nginx annotation.
 func (s *settings) value(name string) string { return s.ingress.Metadata.Annotations[nginx+name] }
 
 func (s *settings) use(order int, kind string, value map[string]any) {
 	s.middlewares = append(s.middlewares, middleware{order: order, kind: kind, value: value})
 }
 
-// Order of middlewares, which is that of ingress-nginx.
+// Middlewares run in the same order as in ingress-nginx.
 const (
 	orderClosed = iota
 	orderAccess
@@ -91,7 +91,7 @@ const (
 	orderHeaders
 )
 
-// read applies the annotations of an ingress, and says what becomes of each.
+// read applies the annotations of an Ingress and returns a note for each.
 func read(t *translator, i *Ingress) (*settings, []Note) {
 	s := &settings{passwords: t.passwords, options: &t.Options, ingress: i, balancer: make(map[string]any), transport: make(map[string]any), redirects: true}
 	var notes []Note
@@ -125,7 +125,7 @@ func read(t *translator, i *Ingress) (*settings, []Note) {
 	return s, notes
 }
 
-// readNginx applies an annotation of ingress-nginx. lost reports that it restricts access and cannot be translated.
+// readNginx applies an ingress-nginx annotation. lost reports that it restricts access and cannot be translated.
 func (s *settings) readNginx(name, value string) (effect Effect, text string, lost bool) {
 	apply, known := nginxAnnotations[name]
 	switch {
@@ -144,7 +144,7 @@ func (s *settings) readNginx(name, value string) (effect Effect, text string, lo
 	return Unsupported, text, restricts(nginx+name, value)
 }
 
-// define defines the middlewares of an ingress and returns their names, in order.
+// define defines the middlewares of an Ingress and returns their names in order.
 func (i *ingress) define() (names []string) {
 	slices.SortStableFunc(i.middlewares, func(a, b middleware) int { return cmp.Compare(a.order, b.order) })
 	for n, m := range i.middlewares {
@@ -156,10 +156,10 @@ func (i *ingress) define() (names []string) {
 	return names
 }
 
-// Parts of other annotations, which need none of their own.
+// part accepts an annotation that the handler of another annotation reads.
 func part(*settings, string) error { return nil }
 
-// partOf is for a part of a login. Without the main annotation, the login that was meant would be missing.
+// partOf accepts an authentication option only with its main annotation, without which there would be no login.
 func partOf(main string) func(*settings, string) error {
 	return func(s *settings, value string) error {
 		if value != "" && s.value(main) == "" {
@@ -202,7 +202,6 @@ func split(value string) (all []string) {
 	return all
 }
 
-// timeouts returns the timeouts of the servers.
 func (s *settings) timeouts() map[string]any {
 	all, _ := s.transport["forwardingTimeouts"].(map[string]any)
 	if all == nil {
@@ -212,15 +211,15 @@ func (s *settings) timeouts() map[string]any {
 	return all
 }
 
-// redirect answers all requests whose URL matches with another one.
+// redirect redirects all requests whose URL matches expression.
 func (s *settings) redirect(expression, to, status string) {
 	s.use(orderRedirect, "redirectRegex", map[string]any{"regex": expression, "replacement": to, "statusCode": status})
 }
 
-// variables are those of nginx in a URL.
+// variables matches nginx variables.
 var variables = regexp.MustCompile(`\$\w*`)
 
-// redirectTo answers all requests with another URL. Some variables in it stand for parts of the requested one.
+// redirectTo redirects all requests to a URL, which may contain variables for parts of the requested URL.
 func (s *settings) redirectTo(to, status string) error {
 	parts := map[string]string{"$scheme": "${1}", "$host": "${2}", "$request_uri": "${3}"}
 	for _, name := range variables.FindAllString(to, -1) {
@@ -233,7 +232,7 @@ func (s *settings) redirectTo(to, status string) error {
 	return nil
 }
 
-// unneeded are annotations of ingress-nginx about what weir does by itself, or does not need.
+// unneeded lists the ingress-nginx annotations for things that weir does automatically or does not need.
 var unneeded = []string{
 	"affinity-mode", "client-body-buffer-size", "connection-proxy-header", "enable-access-log", "enable-opentelemetry", "enable-opentracing", "enable-rewrite-log",
 	"proxy-buffer-size", "proxy-buffering", "proxy-buffers-number", "proxy-busy-buffers-size", "proxy-http-version", "proxy-max-temp-file-size", "proxy-next-upstream",
@@ -241,7 +240,7 @@ var unneeded = []string{
 	"proxy-ssl-protocols", "proxy-ssl-server-name", "service-upstream", "session-cookie-change-on-failure", "session-cookie-expires", "ssl-ciphers", "ssl-prefer-server-ciphers",
 }
 
-// nginxAnnotations are those of ingress-nginx that weir translates.
+// nginxAnnotations has a handler for each ingress-nginx annotation that weir translates.
 var nginxAnnotations = map[string]func(s *settings, value string) error{
 	"ssl-redirect":       flag(func(s *settings, on bool) { s.redirects = on }),
 	"force-ssl-redirect": flag(func(s *settings, on bool) { s.alwaysRedirects = on }),
@@ -299,15 +298,15 @@ func serverAlias(s *settings, value string) (err error) {
 	return err
 }
 
-// references are the groups in a target, such as $2.
+// references matches references to capture groups, such as $2.
 var references = regexp.MustCompile(`\$([0-9])`)
 
-// rewriteTarget sets the new path of requests. As in ingress-nginx, it has no effect on a path that equals the target.
+// rewriteTarget sets the replacement path. As in ingress-nginx, it has no effect on a path that equals the target.
 func rewriteTarget(s *settings, value string) error {
 	for _, r := range s.ingress.Spec.Rules {
 		s.regex = s.regex || value != "" && slices.ContainsFunc(r.HTTP.Paths, func(p IngressPath) bool { return cmp.Or(p.Path, "/") != value })
 	}
-	if strings.HasPrefix(value, "http://") || strings.HasPrefix(value, "https://") { // as nginx has it
+	if strings.HasPrefix(value, "http://") || strings.HasPrefix(value, "https://") { // nginx redirects to an absolute URL
 		s.redirect("^.*$", literal(value), "302")
 		return nil
 	}
@@ -315,8 +314,7 @@ func rewriteTarget(s *settings, value string) error {
 	return nil
 }
 
-// rewriter returns a function that defines the middleware for the new path of requests for a path, and returns its name; none = they keep theirs. It
-// runs after all others.
+// rewriter returns a function that defines the rewrite middleware for a path and returns its name, if the path needs one. That middleware runs last.
 func (i *ingress) rewriter() func(path string) []string {
 	defined := make(map[string][]string)
 	return func(path string) []string {
@@ -329,7 +327,7 @@ func (i *ingress) rewriter() func(path string) []string {
 	}
 }
 
-// bodySize limits request bodies. Sizes are those of nginx, such as 8m; 0 means no limit.
+// bodySize limits request bodies. Sizes use nginx's notation, such as 8m; 0 means no limit.
 func bodySize(s *settings, value string) error {
 	factor := map[byte]int{'k': 1 << 10, 'm': 1 << 20, 'g': 1 << 30}[strings.ToLower(value + " ")[max(0, len(value)-1)]]
 	n, err := strconv.Atoi(strings.TrimRight(value, "kKmMgG"))
@@ -422,7 +420,7 @@ func cors(s *settings, value string) error {
 		AllowHeaders: split(cmp.Or(s.value("cors-allow-headers"), headers)), ExposeHeaders: split(s.value("cors-expose-headers")),
 		AllowCredentials: s.value("cors-allow-credentials") != "false", MaxAge: 1728000,
 	}
-	if slices.Contains(c.AllowOrigins, "*") { // ingress-nginx answers *, with which browsers send no cookies; weir would name the origin
+	if slices.Contains(c.AllowOrigins, "*") { // ingress-nginx responds with *, so browsers send no cookies; weir would echo the origin
 		c.AllowOrigins, c.AllowCredentials = []string{"*"}, false
 	}
 	if age, err := strconv.Atoi(s.value("cors-max-age")); err == nil {
@@ -450,7 +448,7 @@ func authURL(s *settings, value string) error {
 	return nil
 }
 
-// authType demands a user name and password, which are in a Secret.
+// authType requires a user name and password from a Secret.
 func authType(s *settings, value string) error {
 	kind := map[string]string{"basic": "basicAuth", "digest": "digestAuth"}[value]
 	if kind == "" {

@@ -8,8 +8,7 @@ import (
 	"strings"
 )
 
-// readTraefik applies an annotation of Traefik, whose name is in lower case. lost reports that it may restrict access and cannot be translated.
-// Traefik does not serve an ingress with an invalid or unknown router annotation.
+// readTraefik applies a Traefik annotation, whose name must be lowercase. lost reports that it may restrict access and cannot be translated. Traefik does not serve an Ingress with an invalid or unknown router annotation.
 func (s *settings) readTraefik(name, value string) (effect Effect, text string, lost bool) {
 	apply, known := traefikAnnotations[name]
 	switch {
@@ -29,7 +28,7 @@ func (s *settings) readTraefik(name, value string) (effect Effect, text string, 
 	return Unsupported, "", restricts(traefik+name, value)
 }
 
-// traefikAnnotations are those of Traefik that weir translates.
+// traefikAnnotations has a handler for each Traefik annotation that weir translates.
 var traefikAnnotations = map[string]func(s *settings, value string) error{
 	"router.entrypoints": func(s *settings, value string) error { s.listensOn = split(value); return nil },
 	"router.tls": func(s *settings, value string) error {

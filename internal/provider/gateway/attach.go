@@ -6,22 +6,22 @@ import (
 	"strings"
 )
 
-// parent is a gateway that a route refers to, with the listeners that take it.
+// parent is a parentRef of a route, with the listeners that accept the route.
 type parent struct {
 	ref       ParentReference
 	listeners []attachment
 	accepted  verdict
 	resolved  verdict
-	partly    string // which rules are not served as they are written
+	partly    string // message of the PartiallyInvalid condition
 }
 
-// attachment is a listener that takes a route, for some hosts. An empty host means all.
+// attachment is a listener that accepts a route for some hosts. The empty host means all hosts.
 type attachment struct {
 	*listener
 	hosts []string
 }
 
-// attach finds the listeners that take a route. It returns the gateways of the route that weir serves.
+// attach attaches a route to its listeners. It returns the parents that weir serves.
 func (t *translator) attach(r *Route) (parents []*parent) {
 	for _, ref := range r.Spec.ParentRefs {
 		own := t.parent(r, ref)
@@ -48,7 +48,7 @@ func (t *translator) attach(r *Route) (parents []*parent) {
 	return parents
 }
 
-// parent returns the object that a route refers to; nil = weir does not serve it.
+// parent returns the object that a parentRef refers to, or nil if weir does not serve it.
 func (t *translator) parent(r *Route, ref ParentReference) *holder {
 	at := or(ref.Namespace, r.Metadata.Namespace) + "/" + ref.Name
 	if or(ref.Group, group) != group {
@@ -67,7 +67,7 @@ func (t *translator) parent(r *Route, ref ParentReference) *holder {
 	return nil
 }
 
-// choose finds the listeners of an object that take a route.
+// choose finds the listeners of a parent that accept a route.
 func (t *translator) choose(r *Route, p *parent, own *holder) {
 	named, allowed := false, false
 	for _, l := range own.listeners {
@@ -101,7 +101,7 @@ func (t *translator) choose(r *Route, p *parent, own *holder) {
 	}
 }
 
-// taken returns a host that an older route of the other HTTP kind has at the listener, and that route. The Gateway API accepts only one of them.
+// taken returns an older route of the other HTTP kind that shares a host, which the Gateway API forbids.
 func (l *listener) taken(r *Route, hosts []string) (string, *Route) {
 	others := l.routes[map[string]string{"HTTPRoute": "GRPCRoute", "GRPCRoute": "HTTPRoute"}[r.Kind]]
 	if others == nil {
@@ -115,12 +115,12 @@ func (l *listener) taken(r *Route, hosts []string) (string, *Route) {
 	return "", nil
 }
 
-// allows reports whether a listener takes routes of a namespace.
+// allows reports whether a listener accepts routes from a namespace.
 func (t *translator) allows(l *listener, namespace string) bool {
 	return t.selects(l.AllowedRoutes.Namespaces, "Same", l.holder.Metadata.Namespace, namespace)
 }
 
-// selects reports whether an object in the namespace own admits those of another one. otherwise is what an empty filter means.
+// selects reports whether the filter of an object in own selects namespace. otherwise is the default for f.From.
 func (t *translator) selects(f NamespaceFilter, otherwise, own, namespace string) bool {
 	switch cmp.Or(f.From, otherwise) {
 	case "All":
@@ -134,7 +134,7 @@ func (t *translator) selects(f NamespaceFilter, otherwise, own, namespace string
 	return false
 }
 
-// commonHosts returns the hosts that both a listener and a route have. The empty host is all hosts.
+// commonHosts intersects the hosts of a listener and a route. The empty host means all hosts.
 func commonHosts(listener string, route []string) (hosts []string) {
 	if len(route) == 0 {
 		return []string{strings.ToLower(listener)}
@@ -151,7 +151,7 @@ func commonHosts(listener string, route []string) (hosts []string) {
 	return slices.Compact(hosts)
 }
 
-// covers reports whether a pattern such as *.example.com covers a host or another pattern. The star stands for one or more labels.
+// covers reports whether a pattern such as *.example.com covers a host or pattern. The * matches one or more labels.
 func covers(pattern, host string) bool {
 	pattern, host = strings.ToLower(pattern), strings.ToLower(host)
 	suffix, wild := strings.CutPrefix(pattern, "*")

@@ -10,12 +10,12 @@ import (
 	"strings"
 )
 
-// maxWeight is that of weir's configuration. The Gateway API has a million.
+// maxWeight is the largest weight in weir's configuration. The Gateway API allows a million.
 const maxWeight = 65535
 
 func (p *ServicePort) udp() bool { return p.Protocol == "UDP" }
 
-// number returns the port of the endpoints for a port of their service; 0 = they do not have it.
+// number returns the endpoints' port for a port of their Service, or 0 if they have none.
 func (s *EndpointSlice) number(of ServicePort) int {
 	for _, p := range s.Ports {
 		if p.Name == of.Name && cmp.Or(p.Protocol, "TCP") == cmp.Or(of.Protocol, "TCP") {
@@ -25,7 +25,7 @@ func (s *EndpointSlice) number(of ServicePort) int {
 	return 0
 }
 
-// backend defines the service that a route refers to and returns its name. The verdict says why it cannot be used.
+// backend defines the service for a backendRef and returns its name, or a verdict that explains why it is invalid.
 func (t *translator) backend(r *Route, ref *BackendReference, parents []*parent) (name string, v verdict) {
 	namespace := or(ref.Namespace, r.Metadata.Namespace)
 	at := namespace + "/" + ref.Name
@@ -59,7 +59,7 @@ func (t *translator) backend(r *Route, ref *BackendReference, parents []*parent)
 		return t.failing(), v
 	case tls != nil:
 		name, transport := name+"/https", tls.transport()
-		if own := parents[0].shown(); own != nil { // all parents have the same
+		if own := parents[0].shown(); own != nil { // all parents have the same certificate
 			name += "/as/" + own.Metadata.Namespace + "/" + own.Metadata.Name
 			transport["certificates"] = []any{map[string]any{"certFile": string(own.Data.Certificate), "keyFile": string(own.Data.Key)}}
 		}
@@ -76,20 +76,19 @@ func (t *translator) backend(r *Route, ref *BackendReference, parents []*parent)
 	return t.pool("http.services."+name, s, port, scheme, nil), v
 }
 
-// failing defines the service that answers in place of those that cannot be used, and returns its name.
+// failing defines the service that replaces invalid backends, and returns its name.
 func (t *translator) failing() string { return t.reply("500") }
 
-// reply defines a service that answers by itself, and returns its name.
+// reply defines a service that responds with a fixed status, and returns its name.
 func (t *translator) reply(status string) string {
 	return t.add("http.services."+status, "the provider", map[string]any{"reply": map[string]any{"status": status}})
 }
 
-// sectionOf returns the section of the configuration that a route belongs to.
 func sectionOf(r *Route) string {
 	return map[string]string{"HTTPRoute": "http", "GRPCRoute": "http", "TLSRoute": "tcp", "TCPRoute": "tcp", "UDPRoute": "udp"}[r.Kind]
 }
 
-// pool defines a service with the endpoints of a port and further settings. An empty scheme means TCP or UDP.
+// pool defines a service with the endpoints of a port, and returns its name.
 func (t *translator) pool(path string, s *Service, p ServicePort, scheme string, more map[string]any) string {
 	from := "Service " + s.Metadata.Namespace + "/" + s.Metadata.Name
 	if t.has(path) {
@@ -100,12 +99,12 @@ func (t *translator) pool(path string, s *Service, p ServicePort, scheme string,
 	return t.add(path, from, t.loadBalancer(&one))
 }
 
-// loadBalancer returns the settings of a service with the endpoints that it has now.
+// loadBalancer returns a pool as a service with its current endpoints.
 func (t *translator) loadBalancer(p *pool) map[string]any {
 	key, prefix := "address", ""
 	balancer := make(map[string]any)
 	maps.Copy(balancer, p.more)
-	secure := take[string](balancer, "tls") // of a TCP service
+	secure := take[string](balancer, "tls") // from an IngressRouteTCP
 	if p.scheme != "" {
 		key, prefix = "url", p.scheme+"://"
 		balancer["scheme"] = p.scheme
@@ -116,7 +115,7 @@ func (t *translator) loadBalancer(p *pool) map[string]any {
 		if secure != "" {
 			server["tls"] = secure
 		}
-		if e.stopping { // it keeps the connections that it has
+		if e.stopping { // it keeps its existing connections
 			server["weight"] = "0"
 		}
 		if e.remote {
@@ -128,14 +127,13 @@ func (t *translator) loadBalancer(p *pool) map[string]any {
 	return map[string]any{"loadBalancer": balancer}
 }
 
-// endpoint is a server of a service.
 type endpoint struct {
 	address  string
-	stopping bool // it is about to stop, but still answers
-	remote   bool // it is for other zones, unless nothing else works
+	stopping bool // it is terminating, but still serving
+	remote   bool // it is hinted for other zones, and is used only as a fallback
 }
 
-// endpoints returns the endpoints that get connections, and those that are about to stop. If there are no others, these get connections, too.
+// endpoints returns the ready and the terminating endpoints. If none is ready, the terminating ones count as ready.
 func (t *translator) endpoints(s *Service, p ServicePort) (all []endpoint) {
 	if s.Spec.Type == externalName {
 		name := strings.TrimSuffix(s.Spec.ExternalName, ".")
@@ -145,7 +143,7 @@ func (t *translator) endpoints(s *Service, p ServicePort) (all []endpoint) {
 		return []endpoint{{address: net.JoinHostPort(name, strconv.Itoa(p.Port))}}
 	}
 	own := t.slices[s.Metadata.Namespace+"/"+s.Metadata.Name]
-	family := "IPv6" // a pod with two addresses is one server
+	family := "IPv6" // a dual-stack pod counts as one server
 	if len(s.Spec.IPFamilies) > 0 {
 		family = s.Spec.IPFamilies[0]
 	} else if slices.ContainsFunc(own, func(e *EndpointSlice) bool { return e.AddressType == "IPv4" }) {
@@ -162,7 +160,7 @@ func (t *translator) endpoints(s *Service, p ServicePort) (all []endpoint) {
 			if len(e.Addresses) == 0 || !e.ready() && !e.stopping() {
 				continue
 			}
-			one := endpoint{net.JoinHostPort(e.Addresses[0], strconv.Itoa(number)), !e.ready(), !e.isFor(t.zone)} // other addresses are the same server
+			one := endpoint{net.JoinHostPort(e.Addresses[0], strconv.Itoa(number)), !e.ready(), !e.isFor(t.zone)} // further addresses belong to the same server
 			all = append(all, one)
 			if e.ready() {
 				ready++
@@ -173,7 +171,7 @@ func (t *translator) endpoints(s *Service, p ServicePort) (all []endpoint) {
 			}
 		}
 	}
-	// Endpoints are in two slices while they move.
+	// An endpoint appears in two slices while it moves between them.
 	slices.SortFunc(all, func(a, b endpoint) int {
 		return cmp.Or(cmp.Compare(a.address, b.address), cmp.Compare(fmt.Sprint(a.stopping), fmt.Sprint(b.stopping)))
 	})
@@ -185,14 +183,14 @@ func (t *translator) endpoints(s *Service, p ServicePort) (all []endpoint) {
 	return all
 }
 
-// share is a service with its weight in a rule, and what the rule does to its requests alone.
+// share is a backend of a rule, with its weight and its own filters.
 type share struct {
 	name    string
 	weight  int
 	filters []Filter
 }
 
-// shares returns the services of a rule that get requests, and the weight of those that cannot be used.
+// shares returns the backends of a rule that get requests, and the total weight of the invalid ones.
 func (t *translator) shares(r *Route, rule int, parents []*parent) (all []share, invalid int) {
 	for i := range r.Spec.Rules[rule].BackendRefs {
 		ref := &r.Spec.Rules[rule].BackendRefs[i]
@@ -214,7 +212,7 @@ func (t *translator) shares(r *Route, rule int, parents []*parent) (all []share,
 	return all, invalid
 }
 
-// weighted returns the services with weights that weir's configuration can have.
+// weighted returns a weighted service, with the weights scaled down to maxWeight.
 func weighted(all []share) map[string]any {
 	most := 0
 	for _, s := range all {

@@ -8,24 +8,24 @@ import (
 	"github.com/weirlb/weir/internal/rule"
 )
 
-// canary is an ingress that gets a part of the requests for the same path of another one.
+// canary is a path of an Ingress that gets a share of the requests for the same path of another Ingress.
 type canary struct {
 	weight, total        int
 	header, value, regex string
 	cookie               string
 
 	of      *ingress
-	path    string // with its host, for people
+	path    string // host and path, for messages
 	backend ingressBackend
-	used    bool // an ingress has the same path
+	used    bool // another Ingress has the same path
 }
 
-// canaryKey identifies a path. It has the namespace, so that a canary cannot take requests from another one.
+// canaryKey identifies a path. It includes the namespace, so that a canary cannot take another namespace's requests.
 func (i *ingress) canaryKey(host string, p *IngressPath) string {
 	return i.Metadata.Namespace + " " + hostName(host) + " " + p.PathType + " " + p.Path
 }
 
-// addCanary adds a canary for each path of an ingress, and returns them.
+// addCanary adds a canary for each path of an Ingress and returns them.
 func (i *ingress) addCanary() (added []*canary) {
 	for _, r := range i.Spec.Rules {
 		for n := range r.HTTP.Paths {
@@ -38,15 +38,13 @@ func (i *ingress) addCanary() (added []*canary) {
 	return added
 }
 
-// reportUnused notes a canary that gets no requests.
 func (c *canary) reportUnused() {
 	if !c.used {
 		c.of.note("canary "+c.path, Wrong, "it gets no requests: no Ingress in its namespace has the same host, path and pathType")
 	}
 }
 
-// serviceFor returns the service for the canary's share of a route. Those requests pass only the route's middlewares, so they are refused if
-// the canary has restrictions that the route lacks.
+// serviceFor returns the service for the canary's share of a route. Those requests pass only the route's middlewares, so they are denied if the canary has restrictions that the route lacks.
 func (c *canary) serviceFor(r *ingressRoute) string {
 	lacks := func(name string) bool { return !slices.Contains(r.middlewares, name) }
 	first := !c.used
@@ -60,7 +58,7 @@ func (c *canary) serviceFor(r *ingressRoute) string {
 	return c.backend.service
 }
 
-// split gives the canary its share of a route, and adds routes for the requests whose header or cookie decides.
+// split gives the canary its share of a route, and adds routes for requests that a header or cookie selects.
 func (c *canary) split(r *ingressRoute, name string) {
 	i, service := r.from, c.serviceFor(r)
 	route := func(suffix, to string, condition rule.Expr) {

@@ -8,8 +8,7 @@ import (
 	"github.com/weirlb/weir/internal/provider/kubernetes"
 )
 
-// claim is an entry of tls.claims: the hosts that an object serves over TLS, and its certificates. The server compares the claims of all
-// providers, and gives each host the certificate of the oldest one.
+// claim is an entry of tls.claims: the hosts that an object serves over TLS, and its certificates. The server compares the claims of all providers, and gives each host the certificate of the oldest claim.
 type claim struct {
 	hosts        []string // the empty host is ignored
 	certificates []string // paths in the configuration

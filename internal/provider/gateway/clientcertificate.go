@@ -11,7 +11,7 @@ import (
 
 const insecureFallback = "AllowInsecureFallback"
 
-// validation returns which certificates the clients of a port need; nil = none.
+// validation returns the client certificate validation for a port, or nil if there is none.
 func (g *Gateway) validation(port int) *Validation {
 	for _, p := range g.Spec.TLS.Frontend.PerPort {
 		if p.Port == port {
@@ -21,7 +21,7 @@ func (g *Gateway) validation(port int) *Validation {
 	return g.Spec.TLS.Frontend.Default.Validation
 }
 
-// admitsAnybody reports whether the clients of some ports are asked for certificates that nobody verifies.
+// admitsAnybody reports whether any port requests client certificates without verifying them.
 func (g *Gateway) admitsAnybody() bool {
 	f := &g.Spec.TLS.Frontend
 	all := []*Validation{f.Default.Validation}
@@ -31,8 +31,7 @@ func (g *Gateway) admitsAnybody() bool {
 	return slices.ContainsFunc(all, func(v *Validation) bool { return v != nil && v.Mode == insecureFallback })
 }
 
-// clientCertificates defines the TLS settings of a listener whose clients need certificates. If weir cannot verify what the listener demands, it is
-// closed.
+// clientCertificates defines the TLS options of a listener that requires client certificates. It closes the listener if weir cannot enforce the requirement.
 func (t *translator) clientCertificates(l *listener) {
 	v, from, kind := l.gateway.validation(l.Port), l.gateway.Metadata.Namespace, "Gateway"
 	if l.TLS != nil {
@@ -63,12 +62,12 @@ func (t *translator) clientCertificates(l *listener) {
 		options = make(map[string]any)
 	}
 	options["clientAuth"] = map[string]any{"caFiles": texts(authorities...), "clientAuthType": mode}
-	// Gateways that share addresses may have the same listener. Then it has the same settings, too, unless they demand something else.
+	// Gateways that share addresses may have the same listener. Equal requirements must then yield the same name.
 	sum := sha256.Sum256([]byte(mode + strings.Join(authorities, "\x00")))
 	l.tlsOptions = t.add("tls.options.clients/"+hex.EncodeToString(sum[:16]), l.gateway.String(), options)
 }
 
-// clientAuthorities returns the certificates of the CAs that clients need. kind and from are those of the object that names them, and its namespace.
+// clientAuthorities returns the CA certificates for clients. kind and from (a namespace) identify the referrer.
 func (t *translator) clientAuthorities(l *listener, v *Validation, kind, from string) (all []string) {
 	for _, ref := range v.CACertificateRefs {
 		namespace := or(ref.Namespace, from)
@@ -90,7 +89,7 @@ func (t *translator) clientAuthorities(l *listener, v *Validation, kind, from st
 	return all
 }
 
-// authority returns the certificate of a CA in a ConfigMap; empty = there is none.
+// authority returns the CA certificate in a ConfigMap, or "" if there is none.
 func (t *translator) authority(at string) string {
 	m := t.configMaps[at]
 	if m == nil || !x509.NewCertPool().AppendCertsFromPEM([]byte(m.Data.CA)) {
@@ -99,7 +98,6 @@ func (t *translator) authority(at string) string {
 	return m.Data.CA
 }
 
-// tls returns the TLS settings of the routers of a listener.
 func (l *listener) tls() map[string]any {
 	if l.tlsOptions == "" {
 		return map[string]any{}
@@ -107,7 +105,7 @@ func (l *listener) tls() map[string]any {
 	return map[string]any{"options": l.tlsOptions}
 }
 
-// showCertificate finds the certificate that a gateway shows to servers.
+// showCertificate resolves the client certificate that a gateway presents to servers.
 func (t *translator) showCertificate(g *gateway) {
 	ref := g.Spec.TLS.Backend.ClientCertificateRef
 	if ref == nil {
@@ -129,7 +127,7 @@ func (t *translator) showCertificate(g *gateway) {
 	}
 }
 
-// shown returns the certificate that the gateway of a parent shows to servers; nil = none.
+// shown returns the client certificate that the parent's gateway presents to servers, or nil.
 func (p *parent) shown() *Secret {
 	if len(p.listeners) == 0 {
 		return nil
@@ -137,7 +135,7 @@ func (p *parent) shown() *Secret {
 	return p.listeners[0].gateway.shows
 }
 
-// byCertificate groups the parents of a route by the certificate that their gateways show to servers. The group without one is the first.
+// byCertificate groups a route's parents by their client certificate. The first group, which may be empty, has none.
 func byCertificate(parents []*parent) (groups [][]*parent) {
 	at := map[*Secret]int{nil: 0}
 	groups = make([][]*parent, 1)

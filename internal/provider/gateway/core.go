@@ -9,7 +9,7 @@ import (
 	"github.com/weirlb/weir/internal/provider/kubernetes"
 )
 
-// Namespace is a namespace. Listeners select some by their labels.
+// Namespace is a Kubernetes namespace. Listeners select namespaces by label.
 type Namespace struct{ kubernetes.Base }
 
 // Trim keeps the labels.
@@ -38,8 +38,7 @@ func (s *Service) Trim() {
 	s.Metadata.Labels, s.Metadata.Annotations = nil, controllerAnnotations(s.Metadata.Annotations)
 }
 
-// port returns the port that accept takes, nil if there is none. A service that stands for a name outside of the cluster need not list any: it has the
-// one that is wanted.
+// port returns the first port that accept approves, or nil. An ExternalName Service without ports has every port.
 func (s *Service) port(wanted string, udp bool, accept func(*ServicePort) bool) *ServicePort {
 	for i := range s.Spec.Ports {
 		if p := &s.Spec.Ports[i]; p.udp() == udp && accept(p) {
@@ -63,7 +62,7 @@ type ServicePort struct {
 	AppProtocol string `json:"appProtocol"`
 }
 
-// EndpointSlice has some of the endpoints of a service.
+// EndpointSlice holds some of the endpoints of a Service.
 type EndpointSlice struct {
 	kubernetes.Base
 	Service     string     `json:"-"`
@@ -94,13 +93,12 @@ type Endpoint struct {
 	} `json:"conditions"`
 }
 
-// ready reports whether the endpoint wants new connections.
 func (e *Endpoint) ready() bool { return isTrue(e.Conditions.Ready) }
 
-// stopping reports whether the endpoint is about to stop, but still answers.
+// stopping reports whether the endpoint is terminating, but still serving.
 func (e *Endpoint) stopping() bool { return e.Conditions.Terminating && isTrue(e.Conditions.Serving) }
 
-// zoneOf returns the zone of a pod; empty = it has none, or is not in the slice.
+// zoneOf returns the zone of a pod, or "" if the pod has none or is not in the slice.
 func (s *EndpointSlice) zoneOf(namespace, pod string) string {
 	for i := range s.Endpoints {
 		if e := &s.Endpoints[i]; s.Metadata.Namespace == namespace && e.TargetRef.Kind == "Pod" && e.TargetRef.Name == pod {
@@ -110,7 +108,7 @@ func (s *EndpointSlice) zoneOf(namespace, pod string) string {
 	return ""
 }
 
-// isFor reports whether clients in a zone should use the endpoint.
+// isFor reports whether the endpoint is hinted for a zone.
 func (e *Endpoint) isFor(zone string) bool {
 	for _, z := range e.Hints.ForZones {
 		if z.Name == zone {
@@ -120,16 +118,16 @@ func (e *Endpoint) isFor(zone string) bool {
 	return false
 }
 
-// isTrue returns true for nil: an unknown condition holds.
+// isTrue evaluates an endpoint condition. An unknown condition counts as true.
 func isTrue(b *bool) bool { return b == nil || *b }
 
-// Trim keeps the name of the service only.
+// Trim keeps only the name of the Service.
 func (s *EndpointSlice) Trim() {
 	s.Service = s.Metadata.Labels["kubernetes.io/service-name"]
 	s.Metadata.Labels, s.Metadata.Annotations = nil, nil
 }
 
-// Secret is a certificate and its key.
+// Secret is a TLS Secret: a certificate and its private key.
 type Secret struct {
 	kubernetes.Base
 	Type string `json:"type"`
@@ -143,7 +141,7 @@ type Secret struct {
 	err     error
 }
 
-// check returns what is wrong with the certificate. Only one goroutine may call it.
+// check validates the key pair and caches the result. It is not safe for concurrent use.
 func (s *Secret) check() error {
 	if !s.checked {
 		_, s.err = tls.X509KeyPair(s.Data.Certificate, s.Data.Key)
@@ -152,8 +150,7 @@ func (s *Secret) check() error {
 	return s.err
 }
 
-// Password is a Secret with users, as lines of a file of htpasswd: Auth are those of an ingress, Users those of a Middleware. It may also have the
-// certificate of a CA. Others have nothing that is kept.
+// Password is an opaque Secret. Only the keys for CA certificates and htpasswd lines are kept: Ingresses use Auth, and Middlewares prefer Users.
 type Password struct {
 	kubernetes.Base
 	Data struct {
@@ -164,7 +161,7 @@ type Password struct {
 	} `json:"data"`
 }
 
-// ConfigMap has the certificate of a CA. Others have nothing that is kept.
+// ConfigMap is a ConfigMap, of which only the CA certificate is kept.
 type ConfigMap struct {
 	kubernetes.Base
 	Data struct {
@@ -177,7 +174,7 @@ const (
 	tlsSecret = "kubernetes.io/tls"
 )
 
-// Kinds are the objects of a cluster that [Translate] needs.
+// Kinds are the resources that a translation needs.
 type Kinds struct {
 	classes, gateways, http, grpc, tls, tcp, udp, grants *kubernetes.Kind
 	sets, policies                                       *kubernetes.Kind
@@ -186,7 +183,7 @@ type Kinds struct {
 	customs                                              []*kubernetes.Kind
 }
 
-// NewKinds returns the kinds. classes selects gateway classes by their labels; empty = all.
+// NewKinds returns the kinds for [Translate]. classes is an optional label selector for GatewayClasses.
 func NewKinds(classes string) *Kinds {
 	of := func(resource string, optional bool, make func() kubernetes.Object, versions ...string) *kubernetes.Kind {
 		return &kubernetes.Kind{Group: group, Versions: versions, Resource: resource, Optional: optional, New: make}
@@ -216,7 +213,7 @@ func NewKinds(classes string) *Kinds {
 	return k
 }
 
-// NewIngressKinds returns the kinds that [TranslateIngresses] needs. labels selects ingresses; empty = all.
+// NewIngressKinds returns the kinds for [TranslateIngresses]. labels is an optional label selector for Ingresses.
 func NewIngressKinds(labels string) *Kinds {
 	of := func(resource string, global bool, make func() kubernetes.Object) *kubernetes.Kind {
 		return &kubernetes.Kind{Group: "networking.k8s.io", Versions: []string{"v1"}, Resource: resource, Optional: global, Global: global, New: make}
@@ -235,7 +232,7 @@ func passwordKind() *kubernetes.Kind {
 	return &kubernetes.Kind{Versions: []string{"v1"}, Resource: "secrets", Optional: true, Fields: "type=Opaque", New: func() kubernetes.Object { return new(Password) }}
 }
 
-// NewCustomKinds returns the kinds that [TranslateCustoms] needs. labels selects routes; empty = all.
+// NewCustomKinds returns the kinds for [TranslateCustoms]. labels is an optional label selector for routes.
 func NewCustomKinds(labels string) *Kinds {
 	k := &Kinds{passwords: passwordKind(), configMaps: configMapKind()}
 	for _, kind := range customKinds {
@@ -256,26 +253,26 @@ func configMapKind() *kubernetes.Kind {
 	return &kubernetes.Kind{Versions: []string{"v1"}, Resource: "configmaps", Optional: true, New: func() kubernetes.Object { return new(ConfigMap) }}
 }
 
-// addCore adds the kinds that all need.
+// addCore adds the kinds that every translation needs.
 func (k *Kinds) addCore() {
 	k.services = &kubernetes.Kind{Versions: []string{"v1"}, Resource: "services", New: func() kubernetes.Object { return new(Service) }}
 	k.slices = &kubernetes.Kind{
 		Group: "discovery.k8s.io", Versions: []string{"v1"}, Resource: "endpointslices", New: func() kubernetes.Object { return new(EndpointSlice) },
 	}
-	// Without the field, the Secrets of Helm would fill the memory.
+	// Without the field selector, Helm's release Secrets would fill the memory.
 	k.secrets = &kubernetes.Kind{
 		Versions: []string{"v1"}, Resource: "secrets", Optional: true, Fields: "type=" + tlsSecret, New: func() kubernetes.Object { return new(Secret) },
 	}
 }
 
-// All returns the kinds in a list.
+// All returns the kinds as a list.
 func (k *Kinds) All() []*kubernetes.Kind {
 	all := []*kubernetes.Kind{k.classes, k.gateways, k.http, k.grpc, k.tls, k.tcp, k.udp, k.grants, k.sets, k.policies, k.services, k.slices, k.secrets, k.configMaps, k.namespaces, k.ingresses, k.ingressClasses, k.passwords}
 	all = append(all, k.customs...)
 	return slices.DeleteFunc(all, func(k *kubernetes.Kind) bool { return k == nil })
 }
 
-// Statuses returns what has to be written for updates that come from a snapshot.
+// Statuses converts the updates that were derived from a snapshot for the status writer.
 func (k *Kinds) Statuses(s *kubernetes.Snapshot, updates []Update) []kubernetes.Status {
 	all := make([]kubernetes.Status, 0, len(updates))
 	for _, u := range updates {
@@ -305,7 +302,7 @@ func (k *Kinds) Cluster(s *kubernetes.Snapshot) *Cluster {
 	return c
 }
 
-// Cluster has the objects of a cluster, those of each kind by namespace and name. They are not changed.
+// Cluster holds the objects of a cluster, each kind sorted by namespace and name. The objects are immutable.
 type Cluster struct {
 	Classes    []*GatewayClass
 	Gateways   []*Gateway

@@ -11,22 +11,21 @@ import (
 	"github.com/weirlb/weir/internal/provider/kubernetes"
 )
 
-// CustomProvider is the name after the @ of objects that Traefik's own kinds define.
+// CustomProvider is the provider name for Traefik's custom resources (CRDs).
 const CustomProvider = "kubernetescrd"
 
-// customKinds are Traefik's own kinds.
 var customKinds = []string{
 	"IngressRoute", "IngressRouteTCP", "IngressRouteUDP", "Middleware", "MiddlewareTCP", "ServersTransport", "ServersTransportTCP", "TLSOption", "TLSStore", "TraefikService",
 }
 
-// Custom is an object of one of these kinds. Its spec is nearly what weir's configuration has.
+// Custom is one of Traefik's custom resources. Its spec closely resembles weir's configuration.
 type Custom struct {
 	kubernetes.Base
 	Kind string         `json:"-"`
 	Spec map[string]any `json:"spec"`
 }
 
-// Trim keeps the class.
+// Trim keeps the ingress class.
 func (c *Custom) Trim() {
 	class := c.Metadata.Annotations[classAnnotation]
 	c.Metadata.Labels, c.Metadata.Annotations = nil, nil
@@ -35,29 +34,29 @@ func (c *Custom) Trim() {
 	}
 }
 
-// String returns the kind and name, for people.
+// String returns the kind and name for messages.
 func (c *Custom) String() string {
 	return c.Kind + " " + c.Metadata.Namespace + "/" + c.Metadata.Name
 }
 
-// CustomOptions are what the translation of Traefik's own kinds needs to know, too.
+// CustomOptions are the additional options of [TranslateCustoms].
 type CustomOptions struct {
-	Class          string // of the routes; empty = those without a class
-	CrossNamespace bool   // objects may refer to those of other namespaces
-	SafeNaming     bool   // see assignNames
-	TLSNamespace   string // of the TLSOption and the TLSStore that are for all routes; empty = any
+	Class          string // ingress class of the routes; empty selects "traefik" and routes without a class
+	CrossNamespace bool   // objects may refer to other namespaces
+	SafeNaming     bool   // see safeName
+	TLSNamespace   string // namespace of the default TLSOption and TLSStore; empty means any
 }
 
-// customs translates Traefik's own kinds.
+// customs holds the state of a translation of custom resources.
 type customs struct {
 	*translator
 	CustomOptions
 	names   customNames
-	counts  map[string]int  // of the routes in an IngressRoute that is served, by its namespace and name
-	parents map[string]bool // names of routers that others have in parentRefs
+	counts  map[string]int  // number of routes in each served IngressRoute, by namespace and name
+	parents map[string]bool // names of the routers that a parentRefs refers to
 }
 
-// TranslateCustoms returns the configuration that the objects of Traefik's own kinds amount to.
+// TranslateCustoms translates Traefik's custom resources.
 func TranslateCustoms(c *Cluster, own CustomOptions, o Options) *Result {
 	x := &customs{translator: newTranslator(c, o, CustomProvider), CustomOptions: own, counts: make(map[string]int), parents: make(map[string]bool)}
 	all := slices.Clone(c.Customs)
@@ -86,19 +85,19 @@ func TranslateCustoms(c *Cluster, own CustomOptions, o Options) *Result {
 	return r
 }
 
-// serves reports whether a route has the class of those to serve.
+// serves reports whether a route has the selected ingress class.
 func (x *customs) serves(o *Custom) bool {
 	class := cmp.Or(textOf(o.Spec, "ingressClassName"), o.Metadata.Annotations[classAnnotation])
 	return class == x.Class || x.Class == "" && class == "traefik"
 }
 
-// sections are where objects of a kind are in the configuration, if others refer to them.
+// sections maps the kinds that can be referenced to their sections of the configuration.
 var sections = map[string]string{
 	"Middleware": "http.middlewares.", "MiddlewareTCP": "tcp.middlewares.", "ServersTransport": "http.serversTransports.", "ServersTransportTCP": "tcp.serversTransports.",
 	"TLSOption": "tls.options.", "TraefikService": "http.services.",
 }
 
-// translate adds what an object defines. After an error, what refers to it cannot be used.
+// translate adds an object's definitions. After an error, references to the object are invalid.
 func (x *customs) translate(o *Custom) error {
 	spec, _ := textual(o.Spec).(map[string]any)
 	if spec == nil {
@@ -137,7 +136,7 @@ func (x *customs) translate(o *Custom) error {
 	switch {
 	case err == nil:
 		x.add(sections[o.Kind]+name, o.String(), spec)
-	case collides: // references must find this object and fail, not find the other one
+	case collides: // references must find this object and fail, instead of finding the other one
 		x.add(sections[o.Kind]+name, o.String(), invalid(err))
 	}
 	return err
@@ -203,11 +202,10 @@ func listOf(value any) (all []map[string]any) {
 	return all
 }
 
-// invalid returns the value for an object that cannot be used. config refuses its key, and so everything that refers to the object.
+// invalid returns a placeholder for an invalid object. Package config rejects it, and everything that refers to it.
 func invalid(err error) map[string]any { return map[string]any{"error": err.Error()} }
 
-// onlyFields returns an error for a field that Traefik's schema does not have at that place. An API server passes such fields on if the
-// definitions of the kinds have no schema. They may be misspelt restrictions, or keys of weir's configuration.
+// onlyFields rejects fields that Traefik's schema does not have here. The API server passes them on if the CRDs have no schema. They may be misspelled restrictions, or keys of weir's configuration.
 func onlyFields(object map[string]any, what string, fields ...string) error {
 	for _, key := range slices.Sorted(maps.Keys(object)) {
 		if !slices.Contains(fields, key) {

@@ -10,14 +10,14 @@ import (
 	"github.com/weirlb/weir/internal/provider"
 )
 
-// refuse notes that a part of an object has no effect.
+// refuse records that a part of the object has no effect.
 func (c *custom) refuse(err error) {
 	c.refused = append(c.refused, provider.Refusal{Path: "spec", From: c.object.String(), Reason: err.Error()})
 }
 
-// middleware replaces the references in a Middleware by what they refer to.
+// middleware resolves the references in a Middleware.
 func (c *custom) middleware(spec map[string]any) (err error) {
-	for key := range spec { // config ignores letter case, so the references in Chain would go unchecked
+	for key := range spec { // package config ignores case, so the references in "Chain" would go unchecked
 		if key != "chain" && key != "errors" && (strings.EqualFold(key, "chain") || strings.EqualFold(key, "errors")) {
 			return fmt.Errorf("the spec has the unknown field %q: write %s", key, strings.ToLower(key))
 		}
@@ -58,11 +58,11 @@ func (c *custom) middleware(spec map[string]any) (err error) {
 	return nil
 }
 
-// users returns the lines of a Secret.
+// users returns the htpasswd lines in a Secret.
 func (c *custom) users(name string) ([]any, error) {
 	var all []any
 	if s := c.passwords[c.object.Metadata.Namespace+"/"+name]; s != nil {
-		for line := range strings.Lines(cmp.Or(string(s.Data.Users), string(s.Data.Auth))) { // in Traefik, any key does
+		for line := range strings.Lines(cmp.Or(string(s.Data.Users), string(s.Data.Auth))) { // Traefik accepts any key
 			if line = strings.TrimSpace(line); line != "" && !strings.HasPrefix(line, "#") {
 				all = append(all, line)
 			}
@@ -74,7 +74,7 @@ func (c *custom) users(name string) ([]any, error) {
 	return all, nil
 }
 
-// ca returns the certificate of a CA in a Secret.
+// ca returns the CA certificate in a Secret.
 func (c *custom) ca(name string) (string, error) {
 	at := c.object.Metadata.Namespace + "/" + name
 	var texts [][]byte
@@ -92,7 +92,7 @@ func (c *custom) ca(name string) (string, error) {
 	return "", fmt.Errorf("there is no Secret %s with the certificate of a CA in ca.crt or tls.ca", name)
 }
 
-// certificate returns a Secret with a certificate and its key.
+// certificate returns a TLS Secret with a valid key pair.
 func (c *custom) certificate(name string) (*Secret, error) {
 	s := c.secrets[c.object.Metadata.Namespace+"/"+name]
 	if s == nil || s.check() != nil {
@@ -111,7 +111,7 @@ func (c *custom) offer(claim *claim, name string) {
 	claim.certificates = append(claim.certificates, c.addCertificate(s))
 }
 
-// certificatesOf replaces the references in the settings of connections to servers by certificates.
+// certificatesOf replaces the references in a servers transport with the certificates.
 func (c *custom) certificatesOf(settings map[string]any) error {
 	var authorities, certificates []any
 	names := take[[]any](settings, "rootCAsSecrets")
@@ -150,7 +150,7 @@ func (c *custom) certificatesOf(settings map[string]any) error {
 	return nil
 }
 
-// tlsOption replaces the references in a TLSOption by the certificates of CAs.
+// tlsOption replaces the references in a TLSOption with the CA certificates.
 func (c *custom) tlsOption(spec map[string]any) error {
 	auth, ok := spec["clientAuth"].(map[string]any)
 	if !ok {
@@ -171,8 +171,7 @@ func (c *custom) tlsOption(spec map[string]any) error {
 	return nil
 }
 
-// defaultOptions makes the oldest TLSOption called default that of the routes that name none, also at entrypoints that terminate TLS for them. If it
-// cannot be used, neither can they: it may demand certificates of clients.
+// defaultOptions applies the oldest TLSOption named default to all routes that name none, even if their entrypoint terminates TLS. If it is invalid, so are those routes, because it may require client certificates.
 func (c *custom) defaultOptions(spec map[string]any, err error) {
 	if !c.mayBeDefault() {
 		return
@@ -187,7 +186,7 @@ func (c *custom) defaultOptions(spec map[string]any, err error) {
 	c.add("tls.options.default", c.object.String(), spec)
 }
 
-// mayBeDefault reports whether an object called default may be for all routes, and says so if not.
+// mayBeDefault reports whether an object named default may apply to all routes, and records a refusal if not.
 func (c *custom) mayBeDefault() bool {
 	if c.TLSNamespace == "" || c.object.Metadata.Namespace == c.TLSNamespace {
 		return true
@@ -196,7 +195,7 @@ func (c *custom) mayBeDefault() bool {
 	return false
 }
 
-// store defines the certificates of a TLSStore. Those of the one called default are for clients whose server name matches no other, too.
+// store defines the certificates of the TLSStore named default, including the fallback for unknown server names.
 func (c *custom) store(spec map[string]any) error {
 	if c.object.Metadata.Name != "default" {
 		return errors.New("weir has only the store default")

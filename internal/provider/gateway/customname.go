@@ -7,19 +7,19 @@ import (
 	"strings"
 )
 
-// joinedName is Traefik's name for an object. Objects of different namespaces can have the same one.
+// joinedName is Traefik's name for an object. Objects in different namespaces can collide.
 func joinedName(namespace, name string) string { return namespace + "-" + name }
 
-// safeName is the name with safeNaming. It is unique, because a namespace has no underscore.
+// safeName is the name with safeNaming. It is unique, because a namespace cannot contain an underscore.
 func safeName(namespace, name string) string { return namespace + "_" + name }
 
 // customNames gives objects their names in the configuration.
 type customNames struct {
 	safe    bool
-	holders map[string][]string // namespaces that have an object, the oldest object first, by kind and joined name
+	holders map[string][]string // by kind and joined name: the namespaces that have such an object, oldest first
 }
 
-// assignNames returns the names for objects, which are sorted by age within each kind.
+// assignNames assigns names to objects, which must be sorted by age within each kind.
 func assignNames(all []*Custom, safe bool) customNames {
 	n := customNames{safe, make(map[string][]string)}
 	for _, o := range all {
@@ -29,17 +29,16 @@ func assignNames(all []*Custom, safe bool) customNames {
 	return n
 }
 
-// of returns the name of an object, which need not exist. It is never the name of an object in another namespace: the oldest object keeps a
-// joined name, and the others get safe names.
+// of returns the name of an object, which need not exist. It never returns the name of an object in another namespace: the oldest object keeps the joined name, and the others get safe names.
 func (n customNames) of(kind, namespace, name string) string {
 	holders := n.holders[kind+" "+joinedName(namespace, name)]
-	if n.safe || len(holders) > 0 && holders[0] != namespace || strings.Contains(name, "/") { // generated names begin with NAMESPACE/
+	if n.safe || len(holders) > 0 && holders[0] != namespace || strings.Contains(name, "/") { // generated names start with NAMESPACE/
 		return safeName(namespace, name)
 	}
 	return joinedName(namespace, name)
 }
 
-// collides reports whether several objects would have the name of this one.
+// collides reports whether several objects have the same joined name as this one.
 func (n customNames) collides(kind, namespace, name string) bool {
 	return !n.safe && len(n.holders[kind+" "+joinedName(namespace, name)]) > 1
 }
@@ -62,7 +61,7 @@ func (c *custom) namespaceOf(ref map[string]any) (string, error) {
 	return namespace, nil
 }
 
-// named returns the name in the configuration of an object that another one refers to. Those of files and other providers have an @.
+// named resolves a reference to a name in the configuration. A name with an @ belongs to a file or another provider.
 func (c *custom) named(kind string, ref map[string]any) (string, error) {
 	name := textOf(ref, "name")
 	_, provider, foreign := strings.Cut(name, "@")
@@ -78,7 +77,7 @@ func (c *custom) named(kind string, ref map[string]any) (string, error) {
 	return c.names.of(kind, namespace, name) + "@" + CustomProvider, err
 }
 
-// allNamed returns the names in the configuration of middlewares that an object refers to.
+// allNamed resolves a list of references to middlewares.
 func (c *custom) allNamed(value any) ([]any, error) {
 	var names []any
 	for _, ref := range listOf(value) {

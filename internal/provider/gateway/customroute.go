@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// protocols are the sections of the configuration for kinds of routes.
+// protocols maps kinds to their sections of the configuration.
 var protocols = map[string]string{"IngressRoute": "http", "IngressRouteTCP": "tcp", "IngressRouteUDP": "udp", "TraefikService": "http", "Middleware": "http"}
 
 // routes adds a router for each route of an IngressRoute, IngressRouteTCP or IngressRouteUDP.
@@ -51,18 +51,17 @@ func (c *custom) routes(spec map[string]any) {
 		service, noService := c.services(name, refs)
 		err := errors.Join(wrong, noService, noMiddleware, onlyFields(route, "a route", "match", "kind", "priority", "syntax", "services", "middlewares", "observability"))
 		if err != nil {
-			c.refuse(fmt.Errorf("nobody gets in: %w", err)) // without the router, another one might let everybody in
+			c.refuse(fmt.Errorf("nobody gets in: %w", err)) // keep the router: another one might serve its requests unprotected
 			service = c.closed()
 		}
-		if err != nil || len(refs) > 0 || !c.parents[name+"@"+CustomProvider] { // otherwise the routes below it have the services
+		if err != nil || len(refs) > 0 || !c.parents[name+"@"+CustomProvider] { // otherwise, its children have the services
 			router["service"] = service
 		}
 		c.add(protocol+".routers."+name, c.object.String(), router)
 	}
 }
 
-// above returns the names of the parent routers of an IngressRoute. For a parent that is missing or forbidden it returns a name that no router
-// has, so that the routes are treated like any other router with an unknown parent.
+// above returns the names of an IngressRoute's parent routers. For a missing or forbidden parent, it returns a name that no router has, so that the routes are treated like any other router with an unknown parent.
 func (c *custom) above(spec map[string]any) (names []string, unusable error) {
 	for _, ref := range listOf(spec["parentRefs"]) {
 		namespace, err := c.namespaceOf(ref)
@@ -109,7 +108,7 @@ func (c *custom) closed() string {
 	return c.add(protocol+".services.none", "the provider", map[string]any{"loadBalancer": map[string]any{"servers": []any{}}})
 }
 
-// routerTLS returns the TLS settings of the routers; nil = none. After an error they are empty, so that the routers still get their TLS requests.
+// routerTLS returns the routers' TLS settings, or nil. After an error they are empty, so that TLS requests still match.
 func (c *custom) routerTLS(spec map[string]any) (map[string]any, error) {
 	if spec["tls"] == nil {
 		return nil, nil
@@ -133,7 +132,7 @@ func (c *custom) routerTLS(spec map[string]any) (map[string]any, error) {
 	return tls, nil
 }
 
-// services returns the name of the service for a list of references. name is that of the route.
+// services returns the service for a list of references. name is the name of the route.
 func (c *custom) services(name string, refs []map[string]any) (string, error) {
 	var all []share
 	for i, ref := range refs {
@@ -157,7 +156,7 @@ func (c *custom) services(name string, refs []map[string]any) (string, error) {
 	return c.add(protocols[c.object.Kind]+".services."+name, c.object.String(), weighted(all)), nil
 }
 
-// Fields of a reference to a service: those that select it, and those that become settings of its load balancer.
+// The fields of a service reference either select the service or configure its load balancer.
 var (
 	referenceFields = []string{"kind", "name", "namespace", "port", "weight", "nativeLB", "nodePortLB", "percent", "mirrors", "mirrorBody", "maxBodySize"}
 	balancerFields  = []string{
@@ -166,7 +165,7 @@ var (
 	}
 )
 
-// service returns the name of the service for a reference to a Service or TraefikService. name is for the case that it needs settings of its own.
+// service resolves a reference to a Service or TraefikService. name is used if the reference has its own settings.
 func (c *custom) service(name string, ref map[string]any) (string, error) {
 	if ref["middlewares"] != nil {
 		return "", fmt.Errorf("the service %s has middlewares, which only works if it is the only one of a route", textOf(ref, "name"))
@@ -199,7 +198,7 @@ func (c *custom) service(name string, ref map[string]any) (string, error) {
 	for _, key := range referenceFields {
 		delete(more, key)
 	}
-	if strings.EqualFold(textOf(more, "strategy"), "RoundRobin") { // the only one of Traefik v2
+	if strings.EqualFold(textOf(more, "strategy"), "RoundRobin") { // the only strategy in Traefik v2
 		delete(more, "strategy")
 	}
 	scheme := take[string](more, "scheme")
@@ -229,7 +228,7 @@ func (c *custom) service(name string, ref map[string]any) (string, error) {
 	return c.pool(path, s, *port, scheme, more), nil
 }
 
-// combined replaces the references in a TraefikService by names.
+// combined replaces the references in a TraefikService with names.
 func (c *custom) combined(spec map[string]any) error {
 	if err := onlyFields(spec, "the spec", "weighted", "highestRandomWeight", "failover", "mirroring"); err != nil {
 		return err

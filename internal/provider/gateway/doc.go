@@ -1,5 +1,4 @@
-// Package gateway translates ingresses and objects of the Kubernetes Gateway API into routers, services and middlewares, and says what their status
-// is.
+// Package gateway translates Kubernetes objects to routers, services and middlewares, and computes their status.
 //
-// It has no connections: [Kinds] are the objects that it needs, and [Translate] and [TranslateIngresses] turn them into configuration.
+// It opens no connections. [Kinds] lists the resources to watch. [Translate] handles the Gateway API, [TranslateIngresses] handles Ingresses, and [TranslateCustoms] handles Traefik's custom resources.
 package gateway

@@ -1,6 +1,6 @@
 package gateway
 
-// supported are the features that the conformance tests of the Gateway API have confirmed, by name.
+// supported lists the features that pass the Gateway API conformance tests, sorted by name.
 var supported = []Feature{
 	{"BackendTLSPolicy"}, {"BackendTLSPolicySANValidation"}, {"GRPCRoute"}, {"GRPCRouteNamedRouteRule"}, {"Gateway"}, {"GatewayAddressEmpty"},
 	{"GatewayBackendClientCertificate"}, {"GatewayFrontendClientCertificateValidation"}, {"GatewayFrontendClientCertificateValidationInsecureFallback"},

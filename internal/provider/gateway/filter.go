@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// limits defines how long requests may take, and how often they are sent again. It returns the names of the middlewares.
+// limits defines the timeout and retry middlewares of a rule and returns their names.
 func (x *httpRule) limits() (names []string) {
 	add := func(name string, value map[string]any) {
 		names = append(names, x.add("http.middlewares."+x.name+"/"+name, x.route.String(), map[string]any{name: value}))
@@ -34,7 +34,7 @@ func (x *httpRule) limits() (names []string) {
 			codes = append(codes, strconv.Itoa(code))
 		}
 		if attempt > 0 && !slices.Contains(r.Codes, 504) {
-			codes = append(codes, "504") // an attempt that took too long
+			codes = append(codes, "504") // retry an attempt that timed out
 		}
 		if len(codes) > 0 {
 			retry["status"] = texts(codes...)
@@ -44,7 +44,7 @@ func (x *httpRule) limits() (names []string) {
 	return names
 }
 
-// positive returns the time that a text such as 10s means; 0 = no limit.
+// positive parses a duration such as 10s. It returns 0, which means no limit, for an invalid or negative one.
 func positive(text string) time.Duration {
 	d, err := time.ParseDuration(text)
 	if err != nil {
@@ -70,7 +70,7 @@ func (f *Filter) unsupported() string {
 	return ""
 }
 
-// middlewares defines what filters do to requests at a listener, and returns the names in order. name begins theirs.
+// middlewares defines the middlewares for filters at a listener and returns their names, which start with name.
 func (x *httpRule) middlewares(name string, filters []Filter, l *listener) (names []string) {
 	for i, f := range filters {
 		path := fmt.Sprintf("http.middlewares.%s/%d", name, i)
@@ -84,7 +84,7 @@ func (x *httpRule) middlewares(name string, filters []Filter, l *listener) (name
 		case "ResponseHeaderModifier":
 			add("headers", f.ResponseHeaderModifier.edits("Response"))
 		case "RequestRedirect":
-			path += "/" + l.place // the new URL depends on it
+			path += "/" + l.place // the new URL depends on the listener
 			add("redirectRegex", f.RequestRedirect.value(l, x.prefix()))
 		case "URLRewrite":
 			if f.URLRewrite.Hostname != "" {
@@ -102,7 +102,7 @@ func (x *httpRule) middlewares(name string, filters []Filter, l *listener) (name
 	return names
 }
 
-// prefix returns the path prefix that the rule matches, without a slash at its end. Rules that replace it have only one match.
+// prefix returns the rule's path prefix without a trailing slash. A rule that replaces its prefix has only one match.
 func (x *httpRule) prefix() string {
 	if len(x.Matches) == 0 {
 		return ""
@@ -132,7 +132,7 @@ func (f *HeaderFilter) edits(direction string) map[string]any {
 	return value
 }
 
-// value returns the settings of the middleware headers. A star in an origin such as https://*.example.com stands for one or more labels.
+// value returns the headers middleware for CORS. The * in https://*.example.com matches one or more labels.
 func (c *CORS) value() map[string]any {
 	var origins, expressions []string
 	for _, origin := range c.AllowOrigins {
@@ -154,10 +154,10 @@ func (c *CORS) value() map[string]any {
 	return value
 }
 
-// literal escapes a text for the replacement of a regular expression.
+// literal escapes text for use in the replacement of a regular expression.
 func literal(text string) string { return strings.ReplaceAll(text, "$", "$$") }
 
-// rewrite returns the middleware that replaces a path. Prefixes are whole elements.
+// rewrite returns the middleware that replaces a path. Prefixes match whole segments.
 func (p *PathModifier) rewrite(prefix string) (kind string, value map[string]any) {
 	if p.Type == "ReplaceFullPath" {
 		return "replacePath", map[string]any{"path": cmp.Or(p.ReplaceFullPath, "/")}
@@ -168,7 +168,7 @@ func (p *PathModifier) rewrite(prefix string) (kind string, value map[string]any
 	}
 }
 
-// value returns the settings of the middleware redirectRegex: its expression takes the URL apart, and the replacement joins the parts that stay.
+// value returns the redirectRegex middleware. The expression splits the URL, and the replacement reassembles it.
 func (r *Redirect) value(l *listener, prefix string) map[string]any {
 	scheme := r.Scheme
 	port := r.Port
@@ -199,7 +199,7 @@ func (r *Redirect) value(l *listener, prefix string) map[string]any {
 	}
 }
 
-// mirrored defines a service in front of another one that sends copies, if filters say so, and returns the name of the first.
+// mirrored wraps a service in a mirroring service if a filter requires one. It returns the name of the outer service.
 func (x *httpRule) mirrored(name, service string, filters []Filter, parents []*parent) string {
 	var all []any
 	for _, f := range filters {
@@ -221,7 +221,7 @@ func (x *httpRule) mirrored(name, service string, filters []Filter, parents []*p
 	return x.add("http.services."+name, x.route.String(), map[string]any{"mirroring": map[string]any{"service": service, "mirrors": all}})
 }
 
-// percent returns the share of the requests that are copied.
+// percent returns the percentage of requests to mirror.
 func (m *Mirror) percent() int {
 	if f := m.Fraction; f != nil {
 		all := max(1, or(f.Denominator, 100))

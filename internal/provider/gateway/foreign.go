@@ -7,17 +7,17 @@ import (
 	"strings"
 )
 
-// controllers are the ingress controllers whose annotations weir does not have, by the text before the slash.
+// controllers maps annotation prefixes to ingress controllers whose annotations weir does not translate.
 var controllers = map[string]string{
 	"haproxy.org": "HAProxy", "haproxy-ingress.github.io": "HAProxy Ingress", "ingress.kubernetes.io": "HAProxy Ingress", "nginx.org": "NGINX Ingress Controller",
 	"nginx.com": "NGINX Ingress Controller", "konghq.com": "Kong", "projectcontour.io": "Contour", "getambassador.io": "Emissary", "k8s.apisix.apache.org": "APISIX",
 	"alb.ingress.kubernetes.io": "AWS Load Balancer Controller", "appgw.ingress.kubernetes.io": "Azure Application Gateway", "ingress.cilium.io": "Cilium",
 }
 
-// controllerDomain matches the text before the slash for further controllers, and for misspelt ones.
+// controllerDomain matches the annotation prefixes of other controllers, and misspelled prefixes.
 var controllerDomain = regexp.MustCompile(`ingress|nginx|traefik|haproxy|kong|^zalando\.org$`)
 
-// controllerOf returns which ingress controller an annotation is for, for people; empty = none.
+// controllerOf names the ingress controller that an annotation is for, or returns "".
 func controllerOf(annotation string) string {
 	domain, name := splitAnnotation(annotation)
 	switch {
@@ -29,7 +29,7 @@ func controllerOf(annotation string) string {
 	return ""
 }
 
-// controllerAnnotations removes the annotations that are not for ingress controllers, and returns the rest; nil = none.
+// controllerAnnotations deletes the annotations that are not for an ingress controller. It returns the rest, or nil.
 func controllerAnnotations(all map[string]string) map[string]string {
 	maps.DeleteFunc(all, func(name, _ string) bool { return name != classAnnotation && controllerOf(name) == "" })
 	if len(all) == 0 {
@@ -38,7 +38,7 @@ func controllerAnnotations(all map[string]string) map[string]string {
 	return all
 }
 
-// readForeign notes that an annotation of another controller has no effect, and closes the ingress if a restriction would be lost.
+// readForeign reports another controller's annotation, and closes the Ingress if a restriction would be lost.
 func (s *settings) readForeign(name, value string) Note {
 	note := Note{Ingress: s.ingress, Annotation: name, Effect: Unsupported, Text: "it is for " + controllerOf(name)}
 	if restricts(name, value) && !s.repeats(name, value) {
@@ -48,10 +48,10 @@ func (s *settings) readForeign(name, value string) Note {
 	return note
 }
 
-// passwordLogin matches the names of annotations for a login by password or authorization server.
+// passwordLogin matches the annotations for basic, digest and forward authentication.
 var passwordLogin = regexp.MustCompile(`^(basic-)?auth-(type|secret|url|signin|response-headers)$`)
 
-// repeats reports whether a translated annotation makes the same restriction, as in charts that support several controllers.
+// repeats reports whether a translated annotation has the same restriction, as in charts for several controllers.
 func (s *settings) repeats(annotation, value string) bool {
 	_, name := splitAnnotation(annotation)
 	same := func(own string) bool { return s.value(own) != "" && slices.Equal(split(s.value(own)), split(value)) }

@@ -19,18 +19,18 @@ var restrictingWords = regexp.MustCompile(strings.Join([]string{
 	`(request|proxy)-set-header|request-headers|^headers(\.|$)|^methods$|^conditions\.|^(request-redirect|redirect-to)$`,
 }, "|"))
 
-// restrictingNames are annotations that restrict access. A name with a few typing errors does too.
+// restrictingNames lists annotations that restrict access. Their misspellings are assumed to do so too.
 var restrictingNames = []string{
 	"auth-url", "auth-type", "auth-secret", "auth-tls-secret", "whitelist-source-range", "allowlist-source-range", "denylist-source-range", "allow-list",
 	"deny-list", "limit-rps", "limit-connections", "permanent-redirect", "temporal-redirect", "ssl-passthrough", "configuration-snippet", "server-snippet",
 	"router.middlewares", "router.entrypoints", "router.tls", "router.tls.options", "service.middlewares",
 }
 
-// harmlessNames matches annotations that only resemble a restriction, or only tune one that another annotation makes.
+// harmlessNames matches annotations that only resemble a restriction, or only tune another annotation's restriction.
 var harmlessNames = regexp.MustCompile(`^(auth-(method|realm|cache-.*|keepalive.*|always-set-cookie|signin-redirect-param|request-redirect|secret-type)|` +
 	`auth-tls-(error-page|verify-depth|pass-certificate-to-upstream)|limit-(whitelist|allowlist|rate|rate-after)|modsecurity-transaction-id|stream-snippet|path-type)$`)
 
-// looksRestricting reports whether an annotation may restrict access, by its name after the slash.
+// looksRestricting reports whether an annotation's name, without its prefix, suggests that it restricts access.
 func looksRestricting(name string) bool {
 	name = strings.ToLower(name)
 	return !harmlessNames.MatchString(name) &&
@@ -45,13 +45,13 @@ func restricts(annotation, value string) bool {
 		return false
 	case strings.Contains(name, "snip") || strings.HasPrefix(name, "config-") && !strings.Contains(domain, "nginx"):
 		return !harmlessSnippet(domain, name, value)
-	case name == "scheme": // of a cloud's load balancer
+	case name == "scheme": // the scheme of a cloud load balancer
 		return value == "internal"
 	}
 	return looksRestricting(name)
 }
 
-// splitAnnotation returns the parts of an annotation's name before and after the slash, in lower case.
+// splitAnnotation returns an annotation's prefix and name in lowercase.
 func splitAnnotation(annotation string) (domain, name string) {
 	domain, name, found := strings.Cut(strings.ToLower(annotation), "/")
 	if !found {
@@ -60,10 +60,10 @@ func splitAnnotation(annotation string) (domain, name string) {
 	return domain, name
 }
 
-// hostWide matches the restrictions that their controllers apply to all ingresses of a host.
+// hostWide matches the restrictions that their controllers apply to all Ingresses of a host.
 var hostWide = regexp.MustCompile(`auth-tls-secret|client-ca|passthrough|server-snip|frontend-config|config-frontend`)
 
-// refuseAll closes the ingress in place of a restriction that cannot be translated, and adds that to the annotation's note.
+// refuseAll closes the Ingress because a restriction cannot be translated, and says so in the note.
 func (s *settings) refuseAll(n *Note) {
 	if !s.closed {
 		s.use(orderClosed, "ipAllowList", nobody())
@@ -76,7 +76,7 @@ func (s *settings) refuseAll(n *Note) {
 	n.Text = strings.TrimPrefix(n.Text+"; it may restrict access, so "+requests+" are refused", "; ")
 }
 
-// protects reports whether the annotations may refuse a request.
+// protects reports whether the annotations may deny a request.
 func (s *settings) protects() bool {
 	return s.tlsOptions != "" || len(s.named()) > 0 ||
 		s.uses("ipAllowList", "ipDenyList", "basicAuth", "digestAuth", "forwardAuth", "rateLimit", "inFlightReq", "redirectRegex")
@@ -100,8 +100,7 @@ func (s *settings) named() (names []string) {
 // nobody returns the settings of the middleware ipAllowList that let nobody in.
 func nobody() map[string]any { return map[string]any{"sourceRange": texts("0.0.0.0/32")} }
 
-// covering returns the condition itself, or if RE2 does not have its expression, one for all paths that the expression may mean. Their requests have to be
-// refused: a route for a shorter path might let everybody in.
+// covering returns p, unless its regular expression is invalid in RE2. It then returns an error, and a match for all paths that p may have meant. Those requests must be denied, because a broader route may be unprotected.
 func (p TypedValue) covering() (TypedValue, error) {
 	if p.Type != regularExpression {
 		return p, nil
@@ -113,7 +112,7 @@ func (p TypedValue) covering() (TypedValue, error) {
 	return TypedValue{regularExpression, "(?i)" + regexp.QuoteMeta(literalPrefix(p.Value))}, err
 }
 
-// literalPrefix returns the text with which everything begins that an expression matches. It may be shorter than possible.
+// literalPrefix returns a prefix of every string that the expression matches, though not always the longest.
 func literalPrefix(expression string) string {
 	expression = strings.TrimPrefix(strings.TrimPrefix(expression, "(?i)"), "^")
 	depth := 0
@@ -123,7 +122,7 @@ func literalPrefix(expression string) string {
 			depth++
 		case c == ')':
 			depth--
-		case c == '|' && depth <= 0: // something else may be at the beginning
+		case c == '|' && depth <= 0: // the alternative may start differently
 			return ""
 		}
 	}
@@ -131,7 +130,7 @@ func literalPrefix(expression string) string {
 	if end < 0 {
 		return expression
 	}
-	if end > 0 && strings.IndexByte("*?{", expression[end]) >= 0 { // the character before may be absent
+	if end > 0 && strings.IndexByte("*?{", expression[end]) >= 0 { // the preceding character is optional
 		_, size := utf8.DecodeLastRuneInString(expression[:end])
 		end -= size
 	}

@@ -2,7 +2,7 @@ package gateway
 
 import "strings"
 
-// patternsFor returns the patterns that cover a host or another pattern, the longest one first: *.b.example, *.example and the empty one, which covers all.
+// patternsFor returns the patterns that cover a host or pattern, longest first: *.b.example, *.example and "".
 func patternsFor(host string) (all []string) {
 	for rest, more := host, host != ""; more; {
 		if _, rest, more = strings.Cut(rest, "."); more && "*."+rest != host {
@@ -15,10 +15,10 @@ func patternsFor(host string) (all []string) {
 	return all
 }
 
-// hostIndex finds a route with a host in common, however many there are.
+// hostIndex finds a route with an overlapping host in constant time.
 type hostIndex struct {
 	at    map[string]hostOwner // by host or pattern
-	below map[string]hostOwner // by pattern: the first one that it covers
+	below map[string]hostOwner // by pattern: the first host that it covers
 }
 
 // hostOwner is the first route that has a host.
@@ -42,7 +42,7 @@ func (x *hostIndex) add(host string, r *Route) {
 	}
 }
 
-// find returns a route that has a host, or a part of the hosts that a pattern covers; its route is nil if there is none.
+// find returns a route whose host overlaps the given host or pattern. The route is nil if there is none.
 func (x *hostIndex) find(host string) hostOwner {
 	if len(x.at) == 0 {
 		return hostOwner{}

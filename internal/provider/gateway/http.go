@@ -11,7 +11,7 @@ import (
 	"github.com/weirlb/weir/internal/rule"
 )
 
-// httpRoute adds the routers of an HTTPRoute or GRPCRoute. Those of gateways that show servers another certificate have services of their own.
+// httpRoute adds the routers of an HTTPRoute or GRPCRoute, with separate services for each client certificate.
 func (t *translator) httpRoute(r *Route, parents []*parent) {
 	name := r.Metadata.Namespace + "/" + r.Metadata.Name
 	if r.Kind == "GRPCRoute" {
@@ -66,12 +66,12 @@ type httpRule struct {
 	*Rule
 	route *Route
 	index int
-	name  string // of its objects
+	name  string // prefix of the names of its objects
 
-	service     string   // for its requests
-	shares      []share  // in place of service, if some have filters of their own
-	above       []string // routers that leave the choice to those of the shares
-	unsupported string   // what weir does not have; such a rule answers with 500
+	service     string   // the service for its requests
+	shares      []share  // replaces service if any backend has its own filters
+	above       []string // the rule's routers, which are the parents of the routers for shares
+	unsupported string   // why the rule cannot be served; it then responds with 500
 }
 
 // build defines the service of the rule.
@@ -100,7 +100,7 @@ func (x *httpRule) build(parents []*parent) {
 	}
 }
 
-// routers adds the routers at a listener.
+// routers adds the rule's routers for a listener.
 func (x *httpRule) routers(l attachment) {
 	matches := x.Matches
 	if len(matches) == 0 {
@@ -118,7 +118,7 @@ func (x *httpRule) routers(l attachment) {
 			terms, key := matches[i].terms(host)
 			condition := joined(terms)
 			if hosts, all := rule.Hosts(condition); len(hosts) == 0 && !all {
-				continue // a match for the header Host that this host does not have
+				continue // the match requires a Host header that contradicts this host
 			}
 			router := map[string]any{"entryPoints": texts(l.entrypoints...), "rule": condition.String()}
 			if x.service != "" {
@@ -139,8 +139,7 @@ func (x *httpRule) routers(l attachment) {
 	}
 }
 
-// split adds a router for each service of a rule, if these have filters of their own. They are below those of the rule, and each gets its share of
-// the requests at random.
+// split adds a child router for each backend if the backends have their own filters. Each gets a random share.
 func (x *httpRule) split(parents []*parent) {
 	if len(x.above) == 0 {
 		return
@@ -177,7 +176,7 @@ func joined(terms []rule.Expr) rule.Expr {
 
 func matcher(name string, args ...string) rule.Expr { return rule.Match{Name: name, Args: args} }
 
-// hostTerms returns the condition for a host. A star at its beginning stands for one or more labels, which are two stars in weir.
+// hostTerms returns the condition for a host. A leading * matches one or more labels, which weir writes as **.
 func hostTerms(host, name string) []rule.Expr {
 	if host == "" {
 		return nil
@@ -205,7 +204,7 @@ func (m *Match) terms(host string) ([]rule.Expr, precedence) {
 	return terms, key
 }
 
-// named returns the conditions for headers or parameters. Of several for the same name, the first one counts.
+// named returns the conditions for headers or query parameters. Only the first match for each name applies.
 func named(matches []NamedMatch, kind string, fold func(string) string) (terms []rule.Expr, n int) {
 	seen := make(map[string]bool)
 	for _, m := range matches {
@@ -215,7 +214,7 @@ func named(matches []NamedMatch, kind string, fold func(string) string) (terms [
 		seen[fold(m.Name)] = true
 		value := m.Value
 		if _, err := regexp.Compile(value); err != nil && m.Type == regularExpression {
-			value = "" // all requests that it may mean are refused
+			value = "" // match all requests that may have been meant, so that they fail
 		}
 		as, args := kind, []string{m.Name, value}
 		if kind == "Header" && strings.EqualFold(m.Name, "Host") {
@@ -250,12 +249,12 @@ func (m *Match) path() TypedValue {
 	return TypedValue{"Exact", "/" + g.Service + "/" + g.Name}
 }
 
-// terms returns the condition for a path; none = all paths match. Prefixes are compared by whole elements: /a is one of /a/b, not of /ab.
+// terms returns the condition for a path, or nil for all paths. The prefix /a matches /a/b, but not /ab.
 func (p TypedValue) terms() []rule.Expr {
 	switch p.Type {
 	case "Exact":
 		return []rule.Expr{matcher("Path", p.Value)}
-	case regularExpression: // it begins where the path does, but need not cover all of it
+	case regularExpression: // anchored only at the start
 		return []rule.Expr{matcher("PathRegexp", "^(?:"+p.Value+")")}
 	}
 	prefix := strings.TrimRight(p.Value, "/")
@@ -265,16 +264,16 @@ func (p TypedValue) terms() []rule.Expr {
 	return []rule.Expr{rule.Or{matcher("Path", prefix), matcher("PathPrefix", prefix+"/")}}
 }
 
-// precedence says which of several matches for a request wins.
+// precedence ranks the matches for a request.
 type precedence struct {
 	host, path int
 	method     bool
 	headers    int
 	parameters int
-	priority   int // replaces all but host, for ingresses with router.priority; 24 bits
+	priority   int // 24 bits; replaces all fields except host, for Ingresses with router.priority
 }
 
-// hostPrecedence returns a higher number for hosts without a star, then for longer ones.
+// hostPrecedence ranks exact hosts above wildcards, and then longer hosts above shorter ones.
 func hostPrecedence(host string) int {
 	suffix, wild := strings.CutPrefix(host, "*")
 	if host == "" || wild {
@@ -283,13 +282,13 @@ func hostPrecedence(host string) int {
 	return 256 + min(len(host), 255)
 }
 
-// precedence returns a higher number for whole paths, then for expressions, then for longer ones.
+// precedence ranks exact paths above expressions, expressions above prefixes, and then longer paths above shorter.
 func (p TypedValue) precedence() int {
 	kind := map[string]int{"Exact": 2, regularExpression: 1}[p.Type]
 	return kind<<11 + min(len(strings.TrimRight(p.Value, "/")), 1<<11-1)
 }
 
-// number returns a larger number for a higher precedence, of 33 bits.
+// number packs the precedence into 33 bits. A higher number wins.
 func (k precedence) number() int {
 	n := k.host<<13 + k.path
 	n = n<<1 + map[bool]int{true: 1}[k.method]
@@ -297,15 +296,14 @@ func (k precedence) number() int {
 	return n<<5 + min(k.parameters, 31) + k.priority
 }
 
-// ranked is a router that waits for its priority.
+// ranked is a router whose priority rank has yet to set.
 type ranked struct {
 	router map[string]any
 	key    precedence
-	among  string // routers with the same value and precedence need an order
+	among  string // routers with equal among and key compete, and need distinct priorities
 }
 
-// rank sets the priorities of all routers. Of equal ones, the first one wins: that of the oldest route, then by its name and rule. The numbers have
-// 49 bits, so that programs that take them for floating-point numbers show them right.
+// rank sets the priorities of all routers. Ties go to the router that was added first: by the route's age, name and rule. Priorities have 49 bits, so that programs that read them as float64 display them exactly.
 func (t *translator) rank() {
 	const ties = 16
 	type equal struct {

@@ -7,10 +7,10 @@ import (
 	"github.com/weirlb/weir/internal/provider/kubernetes"
 )
 
-// IngressProvider is the name after the @ of objects that ingresses define.
+// IngressProvider is the provider name for Ingresses.
 const IngressProvider = "kubernetesingress"
 
-// Ingress has rules for HTTP requests, and annotations that say more.
+// Ingress holds the fields of an Ingress that weir uses.
 type Ingress struct {
 	kubernetes.Base
 	Spec struct {
@@ -39,7 +39,7 @@ func (i *Ingress) Trim() {
 	i.Metadata.Labels, i.Metadata.Annotations = nil, controllerAnnotations(i.Metadata.Annotations)
 }
 
-// IngressPath leads requests to a service.
+// IngressPath routes a path to a Service.
 type IngressPath struct {
 	Path     string         `json:"path"`
 	PathType string         `json:"pathType"`
@@ -57,13 +57,13 @@ type IngressBackend struct {
 	} `json:"service"`
 }
 
-// IngressAddress is where an ingress can be reached.
+// IngressAddress is an address in the status of an Ingress.
 type IngressAddress struct {
 	IP       string `json:"ip,omitempty"`
 	Hostname string `json:"hostname,omitempty"`
 }
 
-// IngressClass says which controller serves its ingresses.
+// IngressClass assigns Ingresses to a controller.
 type IngressClass struct {
 	kubernetes.Base
 	Spec struct {
@@ -81,10 +81,10 @@ const (
 	traefik           = "traefik.ingress.kubernetes.io/"
 )
 
-// IngressOptions are the options that only the translation of ingresses needs.
+// IngressOptions are the options that only [TranslateIngresses] uses.
 type IngressOptions struct {
-	Entrypoints   []IngressEntrypoint // none = unknown: all names are accepted
-	StrictPrefix  bool                // Traefik's prefixes match whole path elements
+	Entrypoints   []IngressEntrypoint // empty if unknown, in which case all names are accepted
+	StrictPrefix  bool                // Traefik's prefixes match whole path segments
 	IgnoreClasses bool                // only the class annotation selects ingresses
 }
 
@@ -98,7 +98,7 @@ type IngressEntrypoint struct {
 // ingresses holds the state of a translation of ingresses.
 type ingresses struct {
 	*translator
-	traefiks    bool // weir replaces Traefik, not ingress-nginx
+	traefiks    bool // weir emulates Traefik instead of ingress-nginx
 	hosts       map[string]*hostSettings
 	secureBelow map[string]bool      // wildcards, and the empty host, that cover a host with TLS
 	canaries    map[string][]*canary // by canaryKey
@@ -116,8 +116,7 @@ type ingress struct {
 	annotated   map[*Service]*serviceSettings
 }
 
-// TranslateIngresses returns the configuration and the statuses of a cluster's ingresses. class is the name of those to serve beside the ones whose
-// IngressClass names weir.
+// TranslateIngresses translates Ingresses. It serves the given class, and every class whose controller is weir.
 func TranslateIngresses(c *Cluster, class string, o Options) *Result {
 	t := newTranslator(c, o, IngressProvider)
 	x := &ingresses{translator: t, traefiks: t.replacesTraefik(class)}
@@ -136,8 +135,7 @@ func TranslateIngresses(c *Cluster, class string, o Options) *Result {
 	return r
 }
 
-// Notes returns what becomes of the annotations and paths of all ingresses. Without any list of passwords, as with manifests, those that ingresses
-// name are taken to be there.
+// Notes reports how the annotations and paths of all Ingresses are translated. If c.Passwords is nil, as with manifests, the Secrets that the Ingresses refer to are assumed to exist.
 func Notes(c *Cluster) []Note {
 	x := &ingresses{translator: newTranslator(c, Options{}, IngressProvider)}
 	if c.Passwords == nil {
@@ -147,7 +145,7 @@ func Notes(c *Cluster) []Note {
 	return x.notes
 }
 
-// plan sorts ingresses by age and finds their routes. It returns those that are not canaries.
+// plan sorts Ingresses by age and builds their routes. It returns the Ingresses that are not canaries.
 func (x *ingresses) plan(all []*Ingress) (served []*ingress) {
 	slices.SortFunc(all, func(a, b *Ingress) int { return older(&a.Base, &b.Base) })
 	x.canaries = make(map[string][]*canary)
@@ -155,7 +153,7 @@ func (x *ingresses) plan(all []*Ingress) (served []*ingress) {
 	for _, spec := range all {
 		s, notes := read(x.translator, spec)
 		x.notes = append(x.notes, notes...)
-		if x.traefiks && s.value("ssl-redirect") == "" { // there, entrypoints redirect
+		if x.traefiks && s.value("ssl-redirect") == "" { // in Traefik, entrypoints do the redirects
 			s.redirects = false
 		}
 		i := &ingress{ingresses: x, Ingress: spec, settings: s, name: spec.Metadata.Namespace + "/" + spec.Metadata.Name}
@@ -189,7 +187,7 @@ func (t *translator) classes() []*IngressClass {
 	return t.IngressClasses
 }
 
-// isServed reports whether an ingress is for weir: by its class, or because it has none and weir's class is the default one.
+// isServed reports whether an Ingress has weir's class, or has none while weir's class is the default.
 func (t *translator) isServed(i *Ingress, class string) bool {
 	if t.ForIngresses.IgnoreClasses && i.Spec.ClassName != nil {
 		return false
@@ -209,19 +207,19 @@ func (t *translator) isServed(i *Ingress, class string) bool {
 	})
 }
 
-// replacesTraefik reports whether ingresses are served as Traefik does: nobody has made a class for weir, and the one that it is told, if any, is Traefik's.
+// replacesTraefik reports whether weir emulates Traefik: no IngressClass names weir, and class is empty or Traefik's.
 func (t *translator) replacesTraefik(class string) bool {
 	return t.isTraefiks(class) && !slices.ContainsFunc(t.classes(), func(c *IngressClass) bool { return c.Spec.Controller == Controller })
 }
 
-// isTraefiks reports whether Traefik serves the ingresses of a class if it is told none.
+// isTraefiks reports whether Traefik serves an ingress class by default.
 func (t *translator) isTraefiks(class string) bool {
 	return class == "" || class == "traefik" || slices.ContainsFunc(t.classes(), func(c *IngressClass) bool {
 		return c.Metadata.Name == class && c.Spec.Controller == "traefik.io/ingress-controller"
 	})
 }
 
-// status returns the addresses of an ingress if they have changed.
+// status returns an update if the addresses of the Ingress have changed.
 func (i *ingress) status() []Update {
 	now := []IngressAddress{}
 	for _, a := range i.addresses() {
@@ -237,5 +235,5 @@ func (i *ingress) status() []Update {
 	return []Update{{"ingresses", i.Ingress, map[string]any{"loadBalancer": map[string]any{"ingress": now}}}}
 }
 
-// String returns the name of an ingress, for people.
+// String returns the kind and name for messages.
 func (i *Ingress) String() string { return "Ingress " + i.Metadata.Namespace + "/" + i.Metadata.Name }

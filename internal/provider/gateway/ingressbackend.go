@@ -10,14 +10,14 @@ import (
 	"strings"
 )
 
-// ingressBackend is where the requests for a path go.
+// ingressBackend is the destination of a path.
 type ingressBackend struct {
 	service     string
 	middlewares []string // from the annotations of the Service
 	closed      bool     // the Service has a restriction that cannot be translated
 }
 
-// serviceSettings are what the annotations of a Service amount to.
+// serviceSettings are the result of a Service's annotations.
 type serviceSettings struct {
 	middlewares []string
 	scheme      string
@@ -47,14 +47,14 @@ func (i *ingress) backend(b *IngressBackend) ingressBackend {
 	name := fmt.Sprintf("%s/%s:%d", s.Metadata.Namespace, s.Metadata.Name, port.Port)
 	scheme, _ := schemeOf(port.AppProtocol)
 	if len(i.balancer) > 0 || i.scheme != "" {
-		name = i.name + "/" + name // its settings are those of this ingress
+		name = i.name + "/" + name // the settings are specific to this Ingress
 	}
 	balancer := maps.Clone(i.balancer)
 	maps.Copy(balancer, own.balancer)
 	return ingressBackend{service: i.pool("http.services."+name, s, *port, cmp.Or(i.scheme, own.scheme, scheme, "http"), balancer), middlewares: own.middlewares}
 }
 
-// readService applies the annotations of a Service, and notes once for the ingress what becomes of each.
+// readService applies the annotations of a Service. It adds their notes once per Ingress.
 func (i *ingress) readService(s *Service) *serviceSettings {
 	if len(s.Metadata.Annotations) == 0 {
 		return new(serviceSettings)

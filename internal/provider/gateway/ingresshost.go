@@ -5,23 +5,21 @@ import (
 	"strings"
 )
 
-// hostSettings are what all ingresses of a host share. The empty host is that of rules without one.
+// hostSettings are shared by all Ingresses of a host. Rules without a host use the empty host.
 type hostSettings struct {
-	owner       *ingress        // the oldest one with a rule for it; nil = only tls names it
-	closedBy    *ingress        // has a restriction for the whole host that cannot be translated; nil = none
+	owner       *ingress        // the oldest Ingress with a rule for the host; nil if only spec.tls names it
+	closedBy    *ingress        // an Ingress with a host-wide restriction that cannot be translated, or nil
 	regex       bool            // paths are regular expressions
 	prioritized bool            // the owner's namespace uses router.priority
-	protected   bool            // a path may refuse requests
-	likeNginx   bool            // an annotation of ingress-nginx protects a path
-	securedBy   map[string]bool // namespaces that have TLS for it
-	tlsOptions  string          // of the owner's namespace
+	protected   bool            // some path may deny requests
+	likeNginx   bool            // an ingress-nginx annotation protects some path
+	securedBy   map[string]bool // namespaces that configure TLS for the host
+	tlsOptions  string          // the TLS options of the owner's namespace
 	aliases     []string
 }
 
-// hostName returns the canonical form of a host.
 func hostName(host string) string { return strings.ToLower(strings.TrimSuffix(host, ".")) }
 
-// host returns the settings of a host.
 func (x *ingresses) host(name string) *hostSettings {
 	if x.hosts[name] == nil {
 		x.hosts[name] = new(hostSettings)
@@ -29,7 +27,7 @@ func (x *ingresses) host(name string) *hostSettings {
 	return x.hosts[name]
 }
 
-// ruleHosts returns the hosts of the rules, sorted and without duplicates. An ingress with only a default backend has the empty host.
+// ruleHosts returns the sorted, distinct hosts of the rules. An Ingress with only a default backend has the empty host.
 func (i *Ingress) ruleHosts() (all []string) {
 	for _, r := range i.Spec.Rules {
 		all = append(all, hostName(r.Host))
@@ -41,7 +39,7 @@ func (i *Ingress) ruleHosts() (all []string) {
 	return slices.Compact(all)
 }
 
-// readHosts finds the settings of the hosts. The ingresses are sorted by age.
+// readHosts computes the settings of all hosts. The Ingresses must be sorted by age.
 func (x *ingresses) readHosts(all []*ingress) {
 	x.hosts, x.secureBelow = make(map[string]*hostSettings), make(map[string]bool)
 	for _, i := range all {
@@ -102,8 +100,7 @@ func (i *ingress) secureHosts() {
 	}
 }
 
-// readAliases gives the hosts their aliases. As in ingress-nginx, an alias has the paths of all ingresses of its host, and a rule for the same
-// name takes precedence, unless that rule is from a newer ingress of another namespace.
+// readAliases assigns aliases to hosts. As in ingress-nginx, an alias gets the paths of all Ingresses of its host. A rule for the same name takes precedence, unless it is from a newer Ingress in another namespace.
 func (x *ingresses) readAliases(all []*ingress) {
 	first := make(map[string]*ingress)
 	for _, i := range all {
@@ -132,16 +129,15 @@ func (x *ingresses) readAliases(all []*ingress) {
 	}
 }
 
-// security says how a route is served over TLS.
+// security holds the TLS settings of a route.
 type security struct {
 	secure     bool   // it is served over TLS
-	redirects  bool   // plain requests are redirected
-	options    string // name of TLS settings; empty = the default ones
-	ownOptions bool   // the ingress names them, so they replace those of an entrypoint
+	redirects  bool   // HTTP requests are redirected to HTTPS
+	options    string // name of the TLS options; empty means the default ones
+	ownOptions bool   // the Ingress names the options, so they override those of the entrypoint
 }
 
-// security returns how the routes of an ingress for a host, or for an alias of it, are served over TLS. They are if a route that overlaps them
-// is: otherwise, that route would get their requests.
+// security returns the TLS settings for a host or one of its aliases. A route is also served over TLS if an overlapping route is, which would otherwise get its requests.
 func (i *ingress) security(host, alias string, protected bool) security {
 	s := security{secure: protected && (i.secureBelow[host] || i.secureBelow[alias]), redirects: i.alwaysRedirects}
 	for _, name := range slices.Concat([]string{host, alias}, patternsFor(host), patternsFor(alias)) {
@@ -160,7 +156,7 @@ func (i *ingress) security(host, alias string, protected bool) security {
 	return s
 }
 
-// claimHosts defines the certificates of an ingress, and claims its hosts if it asks for TLS or is on an entrypoint with TLS.
+// claimHosts defines an Ingress's certificates and claims its hosts, if the Ingress or an entrypoint has TLS.
 func (i *ingress) claimHosts() {
 	if len(i.Spec.TLS) == 0 && !i.tls && !slices.ContainsFunc(i.entrypoints, func(e IngressEntrypoint) bool { return e.TLS }) {
 		return
@@ -172,7 +168,7 @@ func (i *ingress) claimHosts() {
 		}
 		at := i.Metadata.Namespace + "/" + entry.SecretName
 		switch s := i.secrets[at]; {
-		case entry.SecretName == "": // the hosts have a certificate elsewhere
+		case entry.SecretName == "": // the certificate is configured elsewhere
 		case s == nil:
 			i.note("tls", Wrong, "there is no Secret %s of the type %s", at, tlsSecret)
 		case s.check() != nil:

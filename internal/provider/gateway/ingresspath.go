@@ -10,20 +10,19 @@ import (
 	"github.com/weirlb/weir/internal/rule"
 )
 
-// pathRule is the condition for a path of an ingress, with what decides its precedence.
+// pathRule is the condition for an Ingress path, with the inputs to its precedence.
 type pathRule struct {
-	expr    rule.Expr  // nil = all paths
+	expr    rule.Expr  // nil matches all paths
 	key     precedence // as in ingress-nginx, without the host
-	regex   string     // the path if it is an expression of ingress-nginx, which sorts those of equal length by their text
-	traefik string     // Traefik's condition, whose length is the priority there
-	prefix  string     // the same if the path were a prefix
+	regex   string     // set for an ingress-nginx expression; those of equal length are sorted by it
+	traefik string     // Traefik's condition, whose length is Traefik's priority
+	prefix  string     // Traefik's condition if the path were a prefix
 }
 
 // maxPathRule leaves room in a rule for the host and the condition of a canary.
 const maxPathRule = rule.MaxLength / 2
 
-// path returns the condition for a path, as the replaced controller has it. protected says that the route may refuse requests, and named that
-// it has Traefik's middlewares. After an error, the condition covers all requests that the path may mean.
+// path returns the condition that the emulated controller uses for a path. protected is set if the route may deny requests, and named if it has Traefik middlewares. After an error, the condition covers all the path may have meant.
 func (i *ingress) path(h *hostSettings, p *IngressPath, protected, named bool) (r pathRule, err error) {
 	value, exact, own := cmp.Or(p.Path, "/"), p.PathType == "Exact", i.pathMatcher != "" || i.ruleSyntax != ""
 	kind := "PathPrefix"
@@ -34,13 +33,13 @@ func (i *ingress) path(h *hostSettings, p *IngressPath, protected, named bool) (
 		kind = cmp.Or(i.pathMatcher, kind)
 	}
 	r.traefik, r.prefix = i.traefikText(kind, value), i.traefikText("PathPrefix", value)
-	var pattern string // of the paths that nginx matches
+	var pattern string // matches the same paths as nginx
 	switch {
 	case h.regex && !own && (protected || i.regex || !i.traefiks):
 		pattern = r.nginxRegex(value, exact, protected)
 	case i.traefiks || named || own:
 		v2 := i.ruleSyntax == "v2" || i.ruleSyntax != "v3" && protected // v2 may have been Traefik's default
-		// Ingresses without a class may be from ingress-nginx. In doubt, a protected prefix matches more, and an open one less.
+		// Ingresses without a class may be for ingress-nginx. To be safe, protected prefixes match more and open ones less.
 		elements := p.PathType == "Prefix" && (protected && strings.HasSuffix(value, "/") || !protected && h.likeNginx)
 		pattern = r.literal(value, kind == "Path", elements || i.ForIngresses.StrictPrefix)
 		err = r.traefikPattern(kind, value, v2)
@@ -67,7 +66,7 @@ func (i *ingress) traefikText(kind, value string) string {
 	return matcher(kind, value).String()
 }
 
-// literal sets the condition for an exact path, a prefix of whole elements or a prefix of characters. It returns the same as an expression.
+// literal sets the condition for an exact path, a segment prefix or a string prefix, and returns it as an expression.
 func (r *pathRule) literal(value string, exact, elements bool) (pattern string) {
 	trimmed := strings.TrimRight(value, "/")
 	r.key.path = TypedValue{"PathPrefix", value}.precedence()
@@ -80,14 +79,14 @@ func (r *pathRule) literal(value string, exact, elements bool) (pattern string) 
 	case elements:
 		r.expr = TypedValue{"PathPrefix", value}.terms()[0]
 		return "^" + quotePath(trimmed) + "(?:/|$)"
-	case trimmed == value: // it matches more than the prefix of whole elements, so it comes just after that
+	case trimmed == value: // it matches more than the segment prefix, so it ranks just below that
 		r.key.path, r.key.method = r.key.path-1, true
 	}
 	r.expr = matcher("PathPrefix", value)
 	return "^" + quotePath(value)
 }
 
-// traefikPattern replaces the condition if the path is an expression of Traefik: with PathRegexp, or in the braces of the syntax v2.
+// traefikPattern replaces the condition if the path is a Traefik pattern: a PathRegexp, or v2 syntax with braces.
 func (r *pathRule) traefikPattern(kind, value string, v2 bool) error {
 	switch {
 	case kind == "PathRegexp":
@@ -107,22 +106,21 @@ func (r *pathRule) traefikPattern(kind, value string, v2 bool) error {
 	return nil
 }
 
-// nginxRegex sets the condition for a path on a host with expressions, and returns the expression. There, ingress-nginx treats paths of all
-// types as expressions without letter case, the longest first. An exact path stays exact unless it is protected.
+// nginxRegex sets the condition for a path on a host that uses regular expressions. ingress-nginx then treats every path as a case-insensitive expression, longest first. An exact path stays exact unless it is protected.
 func (r *pathRule) nginxRegex(value string, exact, protected bool) (pattern string) {
 	pattern = "(?i)^" + value
 	r.expr, r.regex = matcher("PathRegexp", pattern), value
-	r.key.path = TypedValue{regularExpression, value + "$"}.precedence() // a slash at the end adds to the length
+	r.key.path = TypedValue{regularExpression, value + "$"}.precedence() // a trailing slash counts toward the length
 	switch {
 	case exact && !protected:
 		r.expr, r.key.method = matcher("Path", value), true
-	case protected && regexp.QuoteMeta(value) != value: // another ingress may have turned expressions on
+	case protected && regexp.QuoteMeta(value) != value: // another Ingress may have enabled expressions
 		r.expr = rule.Or{r.expr, matcher("PathPrefix", value)}
 	}
 	return pattern
 }
 
-// checkPathRule returns why a router cannot have a condition.
+// checkPathRule returns an error if a condition is invalid or too long.
 func checkPathRule(e rule.Expr) error {
 	if e == nil {
 		return nil
@@ -138,7 +136,7 @@ func checkPathRule(e rule.Expr) error {
 
 // coveringRule returns a condition for all requests that a path may mean in any syntax.
 func coveringRule(value string, anchored bool) rule.Expr {
-	prefix := literalPrefix(strings.TrimPrefix(value, "/~")) // Kong marks expressions so
+	prefix := literalPrefix(strings.TrimPrefix(value, "/~")) // Kong's marker for expressions
 	prefix = regexp.QuoteMeta(strings.ToValidUTF8(prefix[:min(len(prefix), 256)], ""))
 	if anchored && strings.HasPrefix(prefix, "/") {
 		prefix = "^" + prefix
@@ -152,11 +150,10 @@ var pathEscaper = strings.NewReplacer(":", `\:`, "=", `\=`, ",", `\,`, "!", `\!`
 // quotePath returns an expression for a literal path, in the form that withEncodings needs.
 func quotePath(path string) string { return pathEscaper.Replace(regexp.QuoteMeta(path)) }
 
-// anySlashes matches what nginx decodes and merges to one slash.
+// anySlashes matches what nginx decodes and merges into one slash.
 const anySlashes = `(?:(?:/|%2F)+)`
 
-// withEncodings returns an expression that also matches reserved characters in percent-encoding. nginx decodes them before it compares a path,
-// and weir does not, so /admin%2Fusers would pass by the login for /admin/.
+// withEncodings extends an expression to percent-encoded reserved characters. nginx decodes them before it matches a path and weir does not, so /admin%2Fusers would bypass the login for /admin/.
 func withEncodings(pattern string) string {
 	var b strings.Builder
 	inClass := false

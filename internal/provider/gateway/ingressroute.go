@@ -11,14 +11,14 @@ import (
 type ingressRoute struct {
 	from        *ingress
 	name        string
-	host        string        // of the rule, or an alias of it
-	shared      *hostSettings // of the rule's host
+	host        string        // the rule's host, or an alias of it
+	shared      *hostSettings // settings of the rule's host
 	path        pathRule
-	condition   rule.Expr // of a canary; nil = none
+	condition   rule.Expr // a canary's condition, or nil
 	fallback    bool      // it gets the requests that no path of its host matches
 	service     string
 	middlewares []string
-	protected   bool // it may refuse requests
+	protected   bool // it may deny requests
 	security
 }
 
@@ -41,7 +41,7 @@ func (i *ingress) findEntrypoints() {
 	}
 }
 
-// defaultEntrypoints returns the entrypoints of routers that name none. If they are unknown, one without a name stands for them.
+// defaultEntrypoints returns the entrypoints of routers that name none, or a nameless one if they are unknown.
 func (x *ingresses) defaultEntrypoints() []IngressEntrypoint {
 	if len(x.ForIngresses.Entrypoints) == 0 {
 		return []IngressEntrypoint{{}}
@@ -49,7 +49,6 @@ func (x *ingresses) defaultEntrypoints() []IngressEntrypoint {
 	return slices.DeleteFunc(slices.Clone(x.ForIngresses.Entrypoints), func(e IngressEntrypoint) bool { return !e.Default })
 }
 
-// addRoutes adds the routes of an ingress.
 func (i *ingress) addRoutes() {
 	middlewares, rewrites := i.define(), i.rewriter()
 	for n, r := range i.Spec.Rules {
@@ -72,7 +71,7 @@ func (i *ingress) addRoutes() {
 		switch {
 		case i.Spec.DefaultBackend != nil:
 			i.addPath(name, host, nil, i.backend(i.Spec.DefaultBackend), middlewares, nil)
-		case closedBy == i && host != "": // wildcards and rules without a host must not serve its other paths
+		case closedBy == i && host != "": // wildcards and rules without a host must not serve the host's other paths
 			i.addPath(name, host, nil, ingressBackend{service: i.reply("403")}, middlewares, nil)
 		}
 		if closedBy != nil && !i.refusesHosts {
@@ -116,7 +115,6 @@ func (i *ingress) addPath(name, host string, p *IngressPath, b ingressBackend, b
 	}
 }
 
-// rule returns the rule of the route's routers.
 func (r *ingressRoute) rule() string {
 	var terms []rule.Expr
 	if r.host != "" {

@@ -10,15 +10,14 @@ import (
 	"strings"
 )
 
-// side is an entrypoint with a scheme. Routers compete only with those on the same side.
+// side is an entrypoint with a scheme. Routers compete only with routers on the same side.
 type side struct {
 	entrypoint IngressEntrypoint
 	tls        bool
 }
 
-// addRouters defines the routers of all routes.
 func (x *ingresses) addRouters() {
-	// Of routes with equal precedence, the first one wins.
+	// Among routes with equal precedence, the first one wins.
 	slices.SortStableFunc(x.routes, func(a, b *ingressRoute) int {
 		return cmp.Or(cmp.Compare(bit(a.fallback), bit(b.fallback)), cmp.Compare(b.path.regex, a.path.regex))
 	})
@@ -62,8 +61,7 @@ func (r *ingressRoute) sides() (all []side) {
 	return all
 }
 
-// addRouters defines the routers of a route for some sides. On an entrypoint with TLS settings, a router has none of its own unless the ingress
-// names options: they would replace those of the entrypoint, which may demand client certificates.
+// addRouters defines a route's routers for some sides. On an entrypoint with TLS settings, a router gets its own only if the Ingress names options: they would override the entrypoint's, which may require client certificates.
 func (r *ingressRoute) addRouters(sides []side) {
 	var plain, secure, inherited []IngressEntrypoint
 	for _, s := range sides {
@@ -83,7 +81,7 @@ func (r *ingressRoute) addRouters(sides []side) {
 	r.addRouter(r.name+"/tls", secure, r.middlewares, tls)
 	r.addRouter(r.name+"/entrypoint-tls", inherited, r.middlewares, nil)
 	middlewares := r.middlewares
-	if r.redirects && len(plain) > 0 { // the others stay: a request that a trusted proxy has received over HTTPS is not redirected
+	if r.redirects && len(plain) > 0 { // keep the other middlewares: a request that reached a trusted proxy over HTTPS is not redirected
 		redirect := map[string]any{"redirectScheme": map[string]any{"scheme": "https", "statusCode": "308"}}
 		middlewares = append([]string{r.from.add("http.middlewares.https", "the provider", redirect)}, middlewares...)
 	}
@@ -118,7 +116,7 @@ func (r *ingressRoute) addRouter(name string, entrypoints []IngressEntrypoint, m
 	i.add("http.routers."+name, i.String(), router)
 }
 
-// traefikPriority returns the priority that Traefik gives a route: that of its annotation, or the length of its rule.
+// traefikPriority returns a route's priority in Traefik: the annotation's value, or else the length of the rule.
 func (r *ingressRoute) traefikPriority() int {
 	i, wildcard := r.from, bit(strings.HasPrefix(r.host, "*"))
 	switch {
@@ -128,7 +126,7 @@ func (r *ingressRoute) traefikPriority() int {
 		return i.priority
 	}
 	n := len(r.path.traefik)
-	// By its length, an exact path loses to a slightly shorter prefix. That is kept only where the prefix may be the protected one.
+	// By length, an exact path loses to a slightly shorter prefix. Keep that only if the prefix may be the protected one.
 	if strings.HasPrefix(r.path.traefik, "Path(") && (r.protected || !r.shared.protected) {
 		n = len(r.path.prefix) + 1
 	}
@@ -138,7 +136,7 @@ func (r *ingressRoute) traefikPriority() int {
 	return n
 }
 
-// precedence returns the place of a route where weir does not replace Traefik: by host, then by path.
+// precedence ranks a route by host and then by path. It does not apply if weir emulates Traefik.
 func (r *ingressRoute) precedence() precedence {
 	key := r.path.key
 	key.headers = bit(r.condition != nil)
@@ -157,10 +155,9 @@ func (r *ingressRoute) level() int {
 	return 2*r.precedence().number() + bit(!r.fallback)
 }
 
-// block keeps the requests of a protected route from broader routes on the sides where it is not served itself. They get 404 there, or a
-// redirect if they only lack TLS.
+// block keeps a protected route's requests from broader routes, on the sides where the route itself is not served. The requests get 404 there, or a redirect if they only lack TLS.
 func (x *ingresses) block() {
-	lowest, below := make(map[string]map[side]int), make(map[string]map[side]int) // levels by host, and by the patterns that cover it
+	lowest, below := make(map[string]map[side]int), make(map[string]map[side]int) // by host, and by covering pattern
 	lower := func(index map[string]map[side]int, host string, s side, level int) {
 		if index[host] == nil {
 			index[host] = make(map[side]int)

@@ -15,7 +15,7 @@ import (
 type holder struct {
 	*kubernetes.Base
 	kind      string
-	status    []ListenerStatus // as it is in the cluster
+	status    []ListenerStatus // the current status in the cluster
 	listeners []*listener
 }
 
@@ -24,39 +24,39 @@ type gateway struct {
 	*Gateway
 	own        *holder
 	sets       []*listenerSet
-	listeners  []*listener // its own, then those of the sets: of those that contradict each other, the first one wins
-	address    netip.Addr  // of its own; zero = it shares those of weir
+	listeners  []*listener // its own listeners, then those of its sets; the first wins a conflict
+	address    netip.Addr  // its own address; invalid if it shares weir's entrypoints
 	refused    verdict
 	programmed verdict
-	resolved   verdict           // what the gateway itself refers to
-	shows      *Secret           // certificate for servers; nil = none
-	hostnames  map[portHost]bool // of the listeners, see hides; nil = not known yet
+	resolved   verdict           // the gateway's own references
+	shows      *Secret           // client certificate for servers, or nil
+	hostnames  map[portHost]bool // the listeners' ports and hosts, computed lazily by hides
 }
 
-// listener is a listener of a gateway, and whether it can be used.
+// listener is a Listener with the results of its validation.
 type listener struct {
 	*Listener
 	gateway     *gateway
 	holder      *holder
-	place       string // of its port, in names: those of gateways that share addresses have the same one
+	place       string // identifies its port in names; equal across gateways that share addresses
 	entrypoints []string
-	kinds       []string              // of the routes that it accepts
-	routes      map[string]*hostIndex // that it has accepted, by kind
-	attached    int                   // number of these
+	kinds       []string              // the route kinds that it accepts
+	routes      map[string]*hostIndex // the attached routes, by kind
+	attached    int                   // number of attached routes
 
-	accepted   verdict // the listener itself
-	resolved   verdict // what it refers to
+	accepted   verdict
+	resolved   verdict // its references
 	conflicted bool
-	closed     bool   // its TLS settings cannot be used, so no other listener may serve its hosts
-	tlsOptions string // name of TLS settings; empty = the default ones
+	closed     bool   // its TLS settings are invalid, and no other listener may serve its hosts
+	tlsOptions string // name of the TLS options; empty means the default ones
 }
 
-// verdict is a condition that holds, or does not for a reason. The zero verdict holds.
+// verdict is the outcome of a check. The zero value means success.
 type verdict struct{ reason, message string }
 
 func (v verdict) ok() bool { return v.reason == "" }
 
-// fail sets a verdict. The first reason stays.
+// fail records a failure, unless there is one already.
 func (v *verdict) fail(reason, format string, args ...any) {
 	if v.ok() {
 		*v = verdict{reason, fmt.Sprintf(format, args...)}
@@ -70,15 +70,14 @@ func (l *listener) works() bool {
 
 const invalidKinds = "InvalidRouteKinds"
 
-// passthrough reports whether encrypted connections are forwarded as they are.
 func (l *listener) passthrough() bool { return l.TLS != nil && l.TLS.Mode == "Passthrough" }
 
-// kindsOf are the kinds of routes for each protocol of listeners.
+// kindsOf maps listener protocols to the route kinds that they accept.
 var kindsOf = map[string][]string{
 	"HTTP": {"HTTPRoute", "GRPCRoute"}, "HTTPS": {"HTTPRoute", "GRPCRoute"}, "TLS": {"TLSRoute"}, "TCP": {"TCPRoute"}, "UDP": {"UDPRoute"},
 }
 
-// sharing returns what listeners of a port must have in common.
+// sharing returns the protocol that all listeners of a port must have in common.
 func (l *listener) sharing() string {
 	if l.Protocol == "HTTPS" {
 		return "TLS"
@@ -86,7 +85,6 @@ func (l *listener) sharing() string {
 	return l.Protocol
 }
 
-// port is a port of weir.
 type port struct {
 	udp    bool
 	number int
@@ -94,8 +92,7 @@ type port struct {
 
 func (l *listener) port() port { return port{l.Protocol == "UDP", l.Port} }
 
-// listen checks the listeners of all gateways that weir serves. Of gateways that share weir's addresses and contradict each other, the oldest one
-// gets the port.
+// listen validates the listeners of all served gateways. If gateways conflict on a shared port, the oldest one wins.
 func (t *translator) listen() {
 	served := make(map[string]bool)
 	for _, c := range t.Classes {
@@ -113,7 +110,7 @@ func (t *translator) listen() {
 	if len(t.Pool) > 0 {
 		t.assign(ours)
 	}
-	owner, open := make(map[string]*listener), make(map[string]string) // protocol by place
+	owner, open := make(map[string]*listener), make(map[string]string) // both by place
 	for _, g := range ours {
 		t.gateways[g.Metadata.Namespace+"/"+g.Metadata.Name] = g
 		t.showCertificate(g)
@@ -145,7 +142,7 @@ func (t *translator) listen() {
 	}
 	for _, g := range ours {
 		for _, l := range g.listeners {
-			if l.closed && open[l.place] == l.sharing() { // its hosts are not for others, such as one for *.example.com
+			if l.closed && open[l.place] == l.sharing() { // keep its hosts from wildcard listeners
 				t.listeners = append(t.listeners, l)
 			}
 		}
@@ -157,7 +154,7 @@ func (l *listener) conflict(reason, format string, args ...any) {
 	l.accepted.fail(reason, format, args...)
 }
 
-// hold checks the listeners of an object, each by itself.
+// hold validates each listener of a Gateway or ListenerSet on its own.
 func (t *translator) hold(g *gateway, kind string, o *kubernetes.Base, listeners []Listener, status []ListenerStatus) *holder {
 	h := &holder{Base: o, kind: kind, status: status}
 	for i := range listeners {
@@ -167,8 +164,7 @@ func (t *translator) hold(g *gateway, kind string, o *kubernetes.Base, listeners
 	return h
 }
 
-// findConflicts finds listeners that cannot be told apart. None of those in the gateway itself is used, and of others the first one. Those that
-// cannot be used anyway do not count.
+// findConflicts rejects valid listeners that are not distinct. Among the gateway's own listeners, it rejects all that conflict. A listener of a set is rejected only if it conflicts with an earlier one.
 func (g *gateway) findConflicts() {
 	var own, others []*listener
 	for _, l := range g.listeners {
@@ -180,7 +176,7 @@ func (g *gateway) findConflicts() {
 			others = append(others, l)
 		}
 	}
-	for _, l := range own { // 64 at most
+	for _, l := range own { // at most 64
 		for _, other := range own {
 			if l != other && l.port() == other.port() {
 				l.compare(other)
@@ -191,7 +187,7 @@ func (g *gateway) findConflicts() {
 		port port
 		host string
 	}
-	ports, names := make(map[port]*listener), make(map[name]*listener) // the first ones that are used
+	ports, names := make(map[port]*listener), make(map[name]*listener) // the first accepted listeners
 	for _, l := range slices.Concat(own, others) {
 		at := name{l.port(), l.Hostname}
 		if l.holder != g.own {
@@ -208,7 +204,7 @@ func (g *gateway) findConflicts() {
 	}
 }
 
-// compare refuses a listener if it cannot be told apart from another one of the same port, which may be nil.
+// compare rejects l if it is not distinct from another listener of the same port, which may be nil.
 func (l *listener) compare(other *listener) {
 	switch {
 	case other == nil:
@@ -219,7 +215,7 @@ func (l *listener) compare(other *listener) {
 	}
 }
 
-// listener checks a listener by itself.
+// listener validates a listener on its own.
 func (t *translator) listener(g *gateway, h *holder, spec *Listener) *listener {
 	l := &listener{Listener: spec, gateway: g, holder: h, routes: make(map[string]*hostIndex)}
 	kinds, known := kindsOf[spec.Protocol]
@@ -255,11 +251,11 @@ func (t *translator) listener(g *gateway, h *holder, spec *Listener) *listener {
 	for _, kind := range kinds {
 		l.routes[kind] = new(hostIndex)
 	}
-	l.kinds = l.allowedKinds(kinds) // after the certificates: a listener works without some kinds, and not without a certificate
+	l.kinds = l.allowedKinds(kinds) // after the certificates, whose errors are fatal and must not be masked
 	return l
 }
 
-// allowedKinds returns the kinds of routes that the protocol has and the listener wants.
+// allowedKinds returns the route kinds that both the protocol and the listener allow.
 func (l *listener) allowedKinds(kinds []string) []string {
 	if len(l.AllowedRoutes.Kinds) == 0 {
 		return kinds
@@ -275,7 +271,7 @@ func (l *listener) allowedKinds(kinds []string) []string {
 	return allowed
 }
 
-// entrypointsFor returns the entrypoints by which clients reach a port: through the service of weir if it has that port, else directly.
+// entrypointsFor returns the entrypoints behind a port: via weir's Service if it has the port, or else directly.
 func (t *translator) entrypointsFor(p port) []string {
 	at := t.Address.Namespace + "/" + t.Address.Service
 	if s := t.services[at]; s != nil {
@@ -303,7 +299,6 @@ func (t *translator) entrypoints(p port) (names []string) {
 	return names
 }
 
-// certificates defines the certificates of a listener.
 func (t *translator) certificates(l *listener) {
 	if l.TLS == nil || len(l.TLS.CertificateRefs) == 0 {
 		l.resolved.fail("InvalidCertificateRef", "the listener has no certificate")
@@ -331,7 +326,7 @@ func (t *translator) certificates(l *listener) {
 	t.addClaim(l.holder.kind, from, l.Name, claim)
 }
 
-// permits reports whether objects of one namespace may refer to an object, which may be in another one.
+// permits reports whether an object of fromKind may refer to a core object. Across namespaces, it needs a grant.
 func (t *translator) permits(fromGroup, fromKind, from, toGroup, toKind, to, name string) bool {
 	if from == to {
 		return true
@@ -354,7 +349,7 @@ func (t *translator) permits(fromGroup, fromKind, from, toGroup, toKind, to, nam
 	return false
 }
 
-// hides reports whether a host belongs to another listener of the same port, whose host name is more specific. Only that one serves it.
+// hides reports whether a host belongs to a more specific listener of the same port, which alone may serve it.
 func (l *listener) hides(host string) bool {
 	g := l.gateway
 	if g.hostnames == nil {
@@ -371,14 +366,13 @@ func (l *listener) hides(host string) bool {
 	})
 }
 
-// portHost is what listeners of a gateway differ in.
+// portHost identifies a listener within a gateway.
 type portHost struct {
 	port port
 	host string
 }
 
-// answer adds a router for requests that no route of a listener matches. It keeps them from the routes of other listeners, and TLS needs it for
-// the handshake. Connections that are not terminated are closed.
+// answer adds a catch-all router for a listener. It keeps unmatched requests from the routes of other listeners, and the TLS handshake needs it. On a TLS listener, it closes unmatched connections.
 func (t *translator) answer(l *listener) {
 	if l.Protocol == "TLS" {
 		path, host := "tcp.routers."+l.place, ""

@@ -24,7 +24,7 @@ type ListenerSet struct {
 type listenerSet struct {
 	*ListenerSet
 	own     *holder
-	refused verdict // by the gateway
+	refused verdict // whether the gateway allows the set
 }
 
 // addSets finds the listener sets of all gateways that weir serves.
@@ -50,7 +50,7 @@ func (t *translator) addSets() {
 	}
 }
 
-// working returns how many listeners can be used, and why others cannot.
+// working returns the number of usable listeners, and why the first unusable one fails.
 func (h *holder) working() (n int, problem verdict) {
 	for _, l := range h.listeners {
 		if l.works() {

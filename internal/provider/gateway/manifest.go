@@ -11,7 +11,7 @@ import (
 	"github.com/weirlb/weir/internal/provider/kubernetes"
 )
 
-// ReadManifests adds the ingresses and services in YAML or JSON documents, also those in lists as kubectl writes them. Other objects are ignored.
+// ReadManifests adds the Ingresses and Services in YAML or JSON documents and kubectl's lists. It ignores other kinds.
 func (c *Cluster) ReadManifests(r io.Reader) error {
 	for d := yaml.NewDecoder(r); ; {
 		var document map[string]any

@@ -5,12 +5,12 @@ import (
 	"encoding/json"
 )
 
-// Method is the method of an HTTPRoute, which is a text, or that of a GRPCRoute.
+// Method is the method match of an HTTPRoute, which is a string, or of a GRPCRoute, which is an object.
 type Method struct {
 	HTTP          string
-	GRPC          bool // the match is one of a GRPCRoute that has a method
+	GRPC          bool // the match is the object form
 	Type          string
-	Service, Name string // of gRPC; empty = any
+	Service, Name string // for gRPC; empty matches any
 }
 
 // UnmarshalJSON decodes both forms.

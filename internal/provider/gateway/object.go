@@ -2,9 +2,9 @@ package gateway
 
 import "github.com/weirlb/weir/internal/provider/kubernetes"
 
-// The types below have the fields of the Gateway API that are used. Pointers tell an absent value from a zero one.
+// These types hold the Gateway API fields that weir uses. Pointers distinguish an absent value from a zero value.
 
-// GatewayClass says which controller serves its gateways.
+// GatewayClass assigns Gateways to a controller.
 type GatewayClass struct {
 	kubernetes.Base
 	Spec struct {
@@ -16,12 +16,12 @@ type GatewayClass struct {
 	} `json:"status"`
 }
 
-// Feature is a part of the Gateway API, as its conformance tests name it.
+// Feature is the name of a feature in the conformance tests.
 type Feature struct {
 	Name string `json:"name"`
 }
 
-// Gateway asks for listeners.
+// Gateway declares listeners.
 type Gateway struct {
 	kubernetes.Base
 	Spec struct {
@@ -50,12 +50,12 @@ type Gateway struct {
 	Status GatewayStatus `json:"status"`
 }
 
-// FrontendTLS says whether clients need certificates.
+// FrontendTLS holds the TLS settings for clients.
 type FrontendTLS struct {
 	Validation *Validation `json:"validation"`
 }
 
-// Validation says which certificates clients need.
+// Validation configures the verification of client certificates.
 type Validation struct {
 	Mode              string      `json:"mode"`
 	CACertificateRefs []Reference `json:"caCertificateRefs"`
@@ -69,7 +69,7 @@ type GatewayStatus struct {
 	Sets       int              `json:"attachedListenerSets"`
 }
 
-// Address is where a gateway can be reached.
+// Address is an address of a gateway.
 type Address struct {
 	Type  string `json:"type"`
 	Value string `json:"value"`
@@ -83,13 +83,13 @@ type ListenerStatus struct {
 	Conditions     []Condition `json:"conditions"`
 }
 
-// RouteKind is a kind of routes.
+// RouteKind is a kind of route.
 type RouteKind struct {
 	Group string `json:"group"`
 	Kind  string `json:"kind"`
 }
 
-// Condition is one statement of a status.
+// Condition is a status condition.
 type Condition struct {
 	Type               string `json:"type"`
 	Status             string `json:"status"`
@@ -99,7 +99,7 @@ type Condition struct {
 	Message            string `json:"message"`
 }
 
-// Listener is a port, and the hosts that it serves.
+// Listener declares a port and the hosts that it serves.
 type Listener struct {
 	Name     string `json:"name"`
 	Hostname string `json:"hostname"`
@@ -109,7 +109,7 @@ type Listener struct {
 		Mode               string            `json:"mode"`
 		CertificateRefs    []Reference       `json:"certificateRefs"`
 		Options            map[string]string `json:"options"`
-		FrontendValidation *Validation       `json:"frontendValidation"` // since version 1.4 of the API, the Gateway has it
+		FrontendValidation *Validation       `json:"frontendValidation"` // moved to the Gateway in version 1.4 of the API
 	} `json:"tls"`
 	AllowedRoutes struct {
 		Namespaces NamespaceFilter `json:"namespaces"`
@@ -126,7 +126,7 @@ type NamespaceFilter struct {
 	Selector *Selector `json:"selector"`
 }
 
-// Reference names an object. An absent group, kind or namespace has a default, which depends on the place.
+// Reference refers to an object. The defaults for group, kind and namespace depend on the context.
 type Reference struct {
 	Group     *string `json:"group,omitempty"`
 	Kind      *string `json:"kind,omitempty"`
@@ -134,7 +134,7 @@ type Reference struct {
 	Name      string  `json:"name"`
 }
 
-// ParentReference names the gateway, or a part of it, that a route wants to be served by.
+// ParentReference refers to the gateway or listener that a route attaches to.
 type ParentReference struct {
 	Reference
 	SectionName *string `json:"sectionName,omitempty"`
@@ -180,14 +180,14 @@ type Rule struct {
 	Persistence *struct{}          `json:"sessionPersistence"`
 }
 
-// Retry says when a request is sent again.
+// Retry is the retry policy of a rule.
 type Retry struct {
 	Codes    []int  `json:"codes"`
-	Attempts *int   `json:"attempts"` // after the first one
+	Attempts *int   `json:"attempts"` // retries after the first attempt
 	Backoff  string `json:"backoff"`
 }
 
-// Timeouts limit the time for a request. They are texts such as 10s; 0s means no limit.
+// Timeouts limit the duration of a request. They are strings such as 10s; 0s means no limit.
 type Timeouts struct {
 	Request        string `json:"request"`
 	BackendRequest string `json:"backendRequest"`
@@ -201,13 +201,13 @@ type Match struct {
 	Method      Method       `json:"method"`
 }
 
-// TypedValue is a value and the way to compare it.
+// TypedValue is a value with its match type.
 type TypedValue struct {
 	Type  string `json:"type"`
 	Value string `json:"value"`
 }
 
-// NamedMatch is a condition for a header or parameter.
+// NamedMatch is a condition for a header or query parameter.
 type NamedMatch struct {
 	Name string `json:"name"`
 	TypedValue
@@ -238,7 +238,7 @@ type Header struct {
 	Value string `json:"value"`
 }
 
-// Redirect answers requests with another URL.
+// Redirect redirects requests.
 type Redirect struct {
 	Scheme     string        `json:"scheme"`
 	Hostname   string        `json:"hostname"`
@@ -247,13 +247,13 @@ type Redirect struct {
 	StatusCode int           `json:"statusCode"`
 }
 
-// Rewrite changes host and path of requests.
+// Rewrite changes the host and path of requests.
 type Rewrite struct {
 	Hostname string        `json:"hostname"`
 	Path     *PathModifier `json:"path"`
 }
 
-// PathModifier replaces a path, or the prefix that has matched.
+// PathModifier replaces a whole path or its matched prefix.
 type PathModifier struct {
 	Type               string `json:"type"`
 	ReplaceFullPath    string `json:"replaceFullPath"`
@@ -270,7 +270,7 @@ type Mirror struct {
 	} `json:"fraction"`
 }
 
-// CORS lets scripts of other origins send requests.
+// CORS configures cross-origin resource sharing.
 type CORS struct {
 	AllowOrigins     []string `json:"allowOrigins"`
 	AllowCredentials bool     `json:"allowCredentials"`

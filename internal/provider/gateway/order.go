@@ -6,13 +6,13 @@ import (
 	"github.com/weirlb/weir/internal/provider/kubernetes"
 )
 
-// older sorts objects by their age, then by their names. Of objects that contradict each other, the first one wins.
+// older orders objects by age and then by name. The first object wins a conflict.
 func older(a, b *kubernetes.Base) int {
 	x, y := &a.Metadata, &b.Metadata
 	return cmp.Or(x.CreationTimestamp.Compare(y.CreationTimestamp), cmp.Compare(x.Namespace, y.Namespace), cmp.Compare(x.Name, y.Name))
 }
 
-// byName returns objects by namespace and name.
+// byName indexes objects by namespace and name.
 func byName[T kubernetes.Object](objects []T) map[string]T {
 	m := make(map[string]T, len(objects))
 	for _, o := range objects {
@@ -21,7 +21,7 @@ func byName[T kubernetes.Object](objects []T) map[string]T {
 	return m
 }
 
-// or returns the value of a pointer, or another one for nil.
+// or returns *p, or otherwise if p is nil.
 func or[T any](p *T, otherwise T) T {
 	if p == nil {
 		return otherwise

@@ -9,7 +9,7 @@ import (
 	"github.com/weirlb/weir/internal/provider/kubernetes"
 )
 
-// BackendTLSPolicy says that the pods of a service speak TLS, and how their certificates are verified.
+// BackendTLSPolicy enables TLS to the pods of a Service, and configures how their certificates are verified.
 type BackendTLSPolicy struct {
 	kubernetes.Base
 	Spec struct {
@@ -40,19 +40,19 @@ type AncestorStatus struct {
 	Conditions     []Condition     `json:"conditions"`
 }
 
-// policy is a BackendTLSPolicy, and what it amounts to.
+// policy is a BackendTLSPolicy with the results of its validation.
 type policy struct {
 	*BackendTLSPolicy
 	accepted, resolved verdict
-	authorities        []any      // PEM texts; none = those of the system
-	gateways           []*gateway // that send requests by it
-	others             []*policy  // that are not used because of this one
+	authorities        []any      // PEM certificates; empty means the system's CAs
+	gateways           []*gateway // gateways whose routes use the policy
+	others             []*policy  // newer policies that conflict with this one
 }
 
-// target names what a policy is for: a port of a service, or all of its ports.
+// target identifies the target of a policy: a port of a Service, or all its ports if port is empty.
 func target(namespace, service, port string) string { return namespace + "/" + service + ":" + port }
 
-// readPolicies checks the policies. Of several for the same target, the oldest one counts.
+// readPolicies validates the policies. If several have the same target, the oldest one applies.
 func (t *translator) readPolicies() {
 	t.policies = make(map[string]*policy)
 	all := slices.Clone(t.Cluster.Policies)
@@ -76,7 +76,7 @@ func (t *translator) readPolicies() {
 	}
 }
 
-// authorities finds the certificates of the CAs that a policy names.
+// authorities resolves the CA certificates of a policy.
 func (t *translator) authorities(p *policy) {
 	v := &p.Spec.Validation
 	for _, ref := range v.CACertificateRefs {
@@ -96,7 +96,7 @@ func (t *translator) authorities(p *policy) {
 	}
 }
 
-// policyFor returns the policy for a port of a service, and notes which gateways use it; nil = none.
+// policyFor returns the policy for a port of a Service, or nil. It records the gateways that use the policy.
 func (t *translator) policyFor(s *Service, port ServicePort, parents []*parent) *policy {
 	p := t.policies[target(s.Metadata.Namespace, s.Metadata.Name, port.Name)]
 	if p == nil || port.Name == "" {
@@ -117,7 +117,7 @@ func (t *translator) policyFor(s *Service, port ServicePort, parents []*parent) 
 	return p
 }
 
-// transport returns how servers are verified. Certificates are for hostname, unless there are subjectAltNames: then they have one of these.
+// transport returns the policy as a transport. Certificates must match a subjectAltName, if any, or else the hostname.
 func (p *policy) transport() map[string]any {
 	v := map[string]any{"serverName": p.Spec.Validation.Hostname}
 	if len(p.authorities) > 0 {
@@ -131,7 +131,7 @@ func (p *policy) transport() map[string]any {
 			names = append(names, map[string]any{"type": "DNSName", "value": n.Hostname})
 		}
 	}
-	if len(names) > 0 { // the certificate is still verified, but for the server name
+	if len(names) > 0 { // the chain is still verified, only the server name is not
 		v["peerCertSANs"], v["insecureSkipVerify"] = names, "true"
 	}
 	return v
@@ -167,7 +167,7 @@ func (t *translator) policyStatuses() (updates []Update) {
 	return updates
 }
 
-// schemeOf returns the scheme for the appProtocol of a port; empty = HTTP/1.1 or what the kind of the route needs.
+// schemeOf returns the scheme for a port's appProtocol, or "" if the route's default applies.
 func schemeOf(appProtocol string) (scheme string, encrypted bool) {
 	switch strings.ToLower(appProtocol) {
 	case "kubernetes.io/h2c", "grpc":

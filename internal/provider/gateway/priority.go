@@ -12,8 +12,7 @@ import (
 	"github.com/weirlb/weir/internal/rule"
 )
 
-// Routers have priorities on two scales. Those of the Gateway API, and of ingresses unless weir replaces Traefik, are high numbers that encode
-// a precedence. Those of IngressRoutes, and of ingresses that replace Traefik's, are as low as the lengths of their rules.
+// Routers have priorities on two scales. The Gateway API uses high numbers that encode a precedence, and so do Ingresses unless weir emulates Traefik. IngressRoutes and Traefik's Ingresses use low numbers: the rules' lengths.
 
 // scaledRouter is an HTTP router of a Kubernetes provider.
 type scaledRouter struct {
@@ -23,15 +22,13 @@ type scaledRouter struct {
 	priority int
 }
 
-// scope is a host, which may be a wildcard or empty, with a path prefix that has no slash at its end.
+// scope is a host, which may be a wildcard or empty, and a path prefix without a trailing slash.
 type scope struct{ host, prefix string }
 
-// liftNarrowRouters raises routers on the low scale just above the broader ones on the high scale. Otherwise an open HTTPRoute for / would get
-// the requests of a protected IngressRoute for /admin. IngressRoutes that restrict nothing keep their priority, unless they have to stay above
-// a raised router of their host.
+// liftNarrowRouters raises routers on the low scale just above broader routers on the high scale. Otherwise, an open HTTPRoute for / would get the requests of a protected IngressRoute for /admin. IngressRoutes that restrict nothing keep their priority, unless they must stay above a raised router of their host.
 func liftNarrowRouters(items []provider.Item) {
 	high, low := scaledRouters(items)
-	top, topOpen := make(map[scope]int), make(map[scope]int) // highest priorities
+	top, topOpen := make(map[scope]int), make(map[scope]int) // highest priority of all routers, and of open ones
 	for _, r := range high {
 		prefix, ok := wholePrefix(r.rule)
 		if !ok {
@@ -110,14 +107,14 @@ func parseRouters(all []scaledRouter) (valid []scaledRouter) {
 	return valid
 }
 
-// mayRestrict reports whether a router, or one below it, may refuse requests.
+// mayRestrict reports whether a router or one of its children may deny requests.
 func (r *scaledRouter) mayRestrict() bool {
 	tls, _ := r.value["tls"].(map[string]any)
 	service, _, _ := strings.Cut(textOf(r.value, "service"), "@")
 	return r.value["middlewares"] != nil || tls["options"] != nil || slices.Contains([]string{"", "403", "404", "503"}, service)
 }
 
-// highestBroader returns the highest priority of the scopes that cover another one and differ from it; 0 = there is none.
+// highestBroader returns the highest priority among the scopes that strictly contain of, or 0.
 func highestBroader(top map[scope]int, of scope) (priority int) {
 	for _, host := range append(patternsFor(of.host), of.host) {
 		for n := range min(len(of.prefix), 256) + 1 {
@@ -132,7 +129,7 @@ func highestBroader(top map[scope]int, of scope) (priority int) {
 // parseRule parses a rule in one of Traefik's syntaxes.
 func parseRule(text, syntax string) (rule.Expr, bool) {
 	if strings.EqualFold(syntax, "v2") {
-		text, _ = rule.FromV2(text) // empty, and so invalid, after an error
+		text, _ = rule.FromV2(text) // after an error, text is empty and so invalid
 	}
 	e, err := rule.Parse(text)
 	return e, err == nil
@@ -153,7 +150,7 @@ func hostsOf(e rule.Expr) (hosts []string) {
 	return hosts
 }
 
-// anyRest matches an expression of ingress-nginx that is a literal prefix, which is its first group.
+// anyRest matches an ingress-nginx expression that is equivalent to a literal prefix, and captures the prefix.
 var anyRest = regexp.MustCompile(`^\(\?i\)\^([^\\.+*?()\[\]{}^$|]*)(?:\??\(\.\*\)|\.\*|\(/\|\$\)\(\.\*\))?$`)
 
 // wholePrefix returns the prefix of a generated rule that matches all paths below it.
@@ -175,7 +172,7 @@ func wholePrefix(e rule.Expr) (prefix string, ok bool) {
 	return "", !exact
 }
 
-// commonPrefix returns a text with which all paths begin that a rule matches.
+// commonPrefix returns a prefix of all paths that a rule matches.
 func commonPrefix(e rule.Expr) (prefix string) {
 	switch e := e.(type) {
 	case rule.And:

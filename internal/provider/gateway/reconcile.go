@@ -7,15 +7,13 @@ import (
 	"github.com/weirlb/weir/internal/provider"
 )
 
-// Reconcile settles what depends on several of the Kubernetes providers, which translate separately. items are the objects of all providers.
-// It replaces the values of some, and modifies none.
+// Reconcile resolves dependencies between the Kubernetes providers, which translate separately. items are the objects of all providers. It may replace an item's value, but never modifies a value in place.
 func Reconcile(items []provider.Item) {
 	preferOwnObjects(items)
 	liftNarrowRouters(items)
 }
 
-// preferOwnObjects resolves the names in the annotations of ingresses. If Traefik's name for an object of the ingress's namespace went to an
-// older object of another namespace, the ingress still gets its own.
+// preferOwnObjects resolves the names in Ingress annotations. An Ingress gets the object in its own namespace, even if Traefik's name for that object belongs to an older object in another namespace.
 func preferOwnObjects(items []provider.Item) {
 	defined := make(map[string]bool)
 	for _, item := range items {

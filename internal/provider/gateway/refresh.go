@@ -19,14 +19,13 @@ type pool struct {
 // of returns the namespace and name of its service.
 func (p *pool) of() string { return p.service.Metadata.Namespace + "/" + p.service.Metadata.Name }
 
-// Refresh returns what a cluster amounts to that differs in endpoints only: most changes of a large cluster are such. It returns nil if anything else
-// has changed; r may be nil.
+// Refresh updates a result for a cluster in which only endpoints have changed, the most common change by far. It returns nil if anything else has changed. r may be nil.
 func (r *Result) Refresh(c *Cluster) *Result {
 	if r == nil || len(r.made.Pool) > 0 || !r.made.sameButEndpoints(c) { // an address of the pool may have become usable
 		return nil
 	}
 	changed := changedServices(r.made.Slices, c.Slices)
-	if changed[r.made.Address.Namespace+"/"+r.made.Address.Service] { // it says where entrypoints are reached
+	if changed[r.made.Address.Namespace+"/"+r.made.Address.Service] { // weir's own Service maps ports to entrypoints
 		return nil
 	}
 	t := &translator{Cluster: c, Options: r.made.Options, provider: r.made.provider, pools: r.made.pools}
@@ -49,7 +48,7 @@ func (t *translator) remains() *translator {
 	return &translator{Cluster: t.Cluster, Options: t.Options, provider: t.provider, zone: t.zone, pools: t.pools}
 }
 
-// sameButEndpoints reports whether two clusters have the same objects. These are never changed, only replaced.
+// sameButEndpoints reports whether only the slices differ. Objects are immutable, so it compares pointers.
 func (c *Cluster) sameButEndpoints(o *Cluster) bool {
 	return slices.Equal(c.Classes, o.Classes) && slices.Equal(c.Gateways, o.Gateways) && slices.Equal(c.Routes, o.Routes) && slices.Equal(c.Grants, o.Grants) &&
 		slices.Equal(c.Services, o.Services) && slices.Equal(c.Secrets, o.Secrets) && slices.Equal(c.ConfigMaps, o.ConfigMaps) && slices.Equal(c.Sets, o.Sets) &&

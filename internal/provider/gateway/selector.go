@@ -12,7 +12,6 @@ type Selector struct {
 	} `json:"matchExpressions"`
 }
 
-// matches reports whether labels meet all conditions.
 func (s *Selector) matches(labels map[string]string) bool {
 	for key, value := range s.MatchLabels {
 		if have, ok := labels[key]; !ok || have != value {

@@ -6,8 +6,7 @@ import (
 	"strings"
 )
 
-// harmlessSnippet reports whether leaving out a snippet cannot let a request through that the snippet stops or changes. Only known directives
-// are harmless.
+// harmlessSnippet reports whether a snippet can be ignored without lifting a restriction. Only known directives can.
 func harmlessSnippet(domain, name, text string) bool {
 	switch {
 	case strings.Contains(name, "modsec"):
@@ -39,10 +38,10 @@ func allLines(text string, harmless *regexp.Regexp) bool {
 // or an opening brace.
 var nginxToken = regexp.MustCompile(`(?s)^(?:\s+|#[^\n]*|"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|[;{}]|(?:\$\{|\\.|[^\s;{"'\\])(?:\$\{|\\.|[^\s;{\\])*)`)
 
-// harmlessNginx reports whether text is well-formed and has only harmless directives, which may be in if blocks.
+// harmlessNginx reports whether text is well-formed and has only harmless directives, optionally in if blocks.
 func harmlessNginx(text string) bool {
 	var words []string
-	condition := "" // of the open block; nginx does not nest them
+	condition := "" // of the open if block; nginx does not nest them
 	for text != "" {
 		token := nginxToken.FindString(text)
 		text = text[len(token):]
@@ -91,7 +90,7 @@ var (
 	canonicalURL = regexp.MustCompile(`^\(\$(host|http_host|scheme|http_x_forwarded_proto)[=!~]`)
 )
 
-// harmlessDirective reports whether a directive of nginx restricts nothing. condition is that of its if block, without white space.
+// harmlessDirective reports whether an nginx directive restricts nothing. condition is that of its if block, if any.
 func harmlessDirective(name, arguments, condition string) bool {
 	switch name {
 	case "proxy_set_header":

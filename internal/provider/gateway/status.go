@@ -11,14 +11,14 @@ import (
 	"github.com/weirlb/weir/internal/provider/kubernetes"
 )
 
-// Update is a status that has to be written.
+// Update is a pending change of an object's status.
 type Update struct {
 	Resource string // such as httproutes
 	Object   kubernetes.Object
-	Status   map[string]any // the parts that change
+	Status   map[string]any // a JSON merge patch
 }
 
-// condition returns a condition that holds if all verdicts do, with its own name as reason.
+// condition returns a condition that is true if all verdicts are. Its reason is then its own type.
 func condition(kind string, verdicts ...verdict) Condition {
 	for _, v := range verdicts {
 		if !v.ok() {
@@ -28,7 +28,7 @@ func condition(kind string, verdicts ...verdict) Condition {
 	return Condition{Type: kind, Status: "True", Reason: kind}
 }
 
-// conditions returns new conditions as they are to be written: those that say the same as before keep their time, and those of other kinds stay.
+// conditions merges new conditions with the existing ones. Unchanged conditions keep their transition time. Existing conditions of other types are kept, unless ours lists them.
 func (t *translator) conditions(generation int64, before []Condition, ours []string, now ...Condition) []Condition {
 	for i := range now {
 		c := &now[i]
@@ -54,7 +54,7 @@ func sameConditions(a, b []Condition) bool {
 	return slices.Equal(sorted(a), sorted(b))
 }
 
-// gatewayStatuses returns what has changed of the classes and gateways that weir serves.
+// gatewayStatuses returns the updates for the classes, listener sets and gateways that weir serves.
 func (t *translator) gatewayStatuses() (updates []Update) {
 	for _, c := range t.Classes {
 		if c.Spec.ControllerName != Controller {
@@ -83,7 +83,6 @@ func (t *translator) gatewayStatuses() (updates []Update) {
 	return updates
 }
 
-// same compares statuses without regard to the order of conditions.
 func (s *GatewayStatus) same(other *GatewayStatus) bool {
 	return slices.Equal(s.Addresses, other.Addresses) && sameConditions(s.Conditions, other.Conditions) && s.Sets == other.Sets &&
 		slices.EqualFunc(s.Listeners, other.Listeners, sameListener)
@@ -132,7 +131,7 @@ func (t *translator) gatewayStatus(g *gateway) *GatewayStatus {
 		}
 	}
 	acceptance := condition("Accepted", accepted)
-	if valid > 0 && g.refused.ok() { // the gateway is used without the others
+	if valid > 0 && g.refused.ok() { // the valid listeners are still served
 		acceptance.Status = "True"
 	}
 	now := []Condition{acceptance, condition("Programmed", programmed)}
@@ -146,7 +145,7 @@ func (t *translator) gatewayStatus(g *gateway) *GatewayStatus {
 	return s
 }
 
-// addresses returns where clients reach weir.
+// addresses returns the addresses at which clients reach weir.
 func (t *translator) addresses() []Address {
 	a := t.Address
 	all := []Address{}
@@ -196,8 +195,7 @@ func (t *translator) listenerStatus(l *listener) ListenerStatus {
 	return s
 }
 
-// routeStatus returns the status of a route if it has changed. What other controllers have written stays where it is; what weir has written for a
-// gateway that the route no longer names, or that weir no longer serves, is removed.
+// routeStatus returns an update if a route's status has changed. It keeps the entries of other controllers in place, and removes weir's entries for gateways that the route no longer names or weir no longer serves.
 func (t *translator) routeStatus(r *Route, parents []*parent) []Update {
 	now, written := []ParentStatus{}, make(map[*parent]bool)
 	for _, old := range r.Status.Parents {
@@ -226,7 +224,6 @@ func (t *translator) routeStatus(r *Route, parents []*parent) []Update {
 	return []Update{{strings.ToLower(r.Kind) + "s", r, map[string]any{"parents": now}}}
 }
 
-// parentStatus returns the status of a route for a gateway.
 func (t *translator) parentStatus(r *Route, p *parent, before []Condition) ParentStatus {
 	now := []Condition{condition("Accepted", p.accepted), condition("ResolvedRefs", p.resolved)}
 	if p.partly != "" {

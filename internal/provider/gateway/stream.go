@@ -5,7 +5,7 @@ import (
 	"fmt"
 )
 
-// streamRoute adds the routers of a TLSRoute, TCPRoute or UDPRoute. Their only rule has no conditions.
+// streamRoute adds the routers of a TLSRoute, TCPRoute or UDPRoute, which has one rule without matches.
 func (t *translator) streamRoute(r *Route, parents []*parent) {
 	if len(r.Spec.Rules) == 0 {
 		return
@@ -30,7 +30,7 @@ func (t *translator) streamRoute(r *Route, parents []*parent) {
 	}
 }
 
-// streamService defines the service of a route and returns its name; empty = it has none that can be used.
+// streamService defines a route's service and returns its name. It returns "" for a UDPRoute without a valid backend.
 func (t *translator) streamService(section, name string, r *Route, parents []*parent) string {
 	all, invalid := t.shares(r, 0, parents)
 	if invalid > 0 && len(all) > 0 {
@@ -48,7 +48,7 @@ func (t *translator) streamService(section, name string, r *Route, parents []*pa
 	return t.add(section+".services."+name, r.String(), weighted(all))
 }
 
-// streamRouter adds a router for a listener. Of several routes for the same connections, the first one serves them: all are older than r.
+// streamRouter adds a router for a listener, unless an older route already serves the same connections.
 func (t *translator) streamRouter(section, name string, r *Route, service string, l *listener, host string) {
 	taken := fmt.Sprintf("%s %s %s", section, l.place, host)
 	path := fmt.Sprintf("%s.routers.%s/%s", section, name, l.place)
@@ -72,7 +72,7 @@ func (t *translator) streamRouter(section, name string, r *Route, service string
 	t.add(path, r.String(), router)
 }
 
-// serverNameRule returns the rule for connections whose TLS client names a host; empty = all connections.
+// serverNameRule returns the rule for a TLS server name. The empty host matches all connections.
 func serverNameRule(host string) string {
 	if host == "" {
 		return matcher("HostSNI", "*").String()

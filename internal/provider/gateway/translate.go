@@ -12,27 +12,27 @@ import (
 	"github.com/weirlb/weir/internal/provider"
 )
 
-// Provider is the name after the @ of all objects.
+// Provider is the provider name for the Gateway API.
 const Provider = "kubernetesgateway"
 
 // Controller is the controllerName of the gateway classes that weir serves.
 const Controller = "github.com/weirlb/weir"
 
-// Options are what the translation needs to know of this weir.
+// Options describe this node to a translation.
 type Options struct {
 	Entrypoints []Entrypoint
 	Address     StatusAddress
-	TLS         map[string]any                         // settings of listeners that need some of their own; they have those of the files, too
-	Pool        []netip.Prefix                         // each gateway gets an address of its own from these; none = all share the entrypoints
-	Usable      func(a netip.AddrPort, udp bool) error // returns why weir cannot listen on an address of the pool; port 0 = any
-	Had         map[string]netip.Addr                  // Addresses of the last result
-	Namespace   string                                 // of this weir
-	Host        string                                 // of this weir; its pod has the same name
+	TLS         map[string]any                         // the default TLS options, which listeners with client authentication extend
+	Pool        []netip.Prefix                         // addresses to assign to gateways; if empty, gateways share the entrypoints
+	Usable      func(a netip.AddrPort, udp bool) error // checks that weir can listen at an address; port 0 means any
+	Had         map[string]netip.Addr                  // Addresses of the previous result
+	Namespace   string                                 // the namespace of this process
+	Host        string                                 // the host name, which is also the name of the pod
 	Now         time.Time
 
-	ExternalNames bool // services of the type ExternalName have that name as their server
+	ExternalNames bool // allow Services of the type ExternalName
 
-	CrossProvider []string // namespaces whose objects may refer to those of files and other providers; nil = all
+	CrossProvider []string // namespaces that may refer to files and other providers; nil means all
 	ForIngresses  IngressOptions
 }
 
@@ -51,47 +51,47 @@ type Entrypoint struct {
 	Port int
 }
 
-// StatusAddress is where clients reach weir: an address, a host name or a service. Everything may be empty.
+// StatusAddress is where clients reach weir: an IP address, a host name or a Service. All fields are optional.
 type StatusAddress struct {
 	IP, Hostname       string
 	Namespace, Service string
 }
 
-// Result is what the objects of a cluster amount to.
+// Result is the outcome of a translation.
 type Result struct {
-	Items     []provider.Item       // by path
-	Refused   []provider.Refusal    // what is not used, and why
-	Updates   []Update              // of statuses that have changed
-	Addresses map[string]netip.Addr // of gateways that have one of their own
+	Items     []provider.Item       // sorted by path
+	Refused   []provider.Refusal    // ignored objects, with the reasons
+	Updates   []Update              // statuses that have changed
+	Addresses map[string]netip.Addr // addresses assigned to gateways
 
 	made *translator // see remains
 }
 
-// translator holds what the steps of a translation share.
+// translator holds the state of a translation.
 type translator struct {
 	*Cluster
 	Options
-	provider   string              // after the @ of all objects
+	provider   string              // the suffix of all names
 	services   map[string]*Service // by namespace and name
 	slices     map[string][]*EndpointSlice
 	secrets    map[string]*Secret
 	namespaces map[string]*Namespace
 	configMaps map[string]*ConfigMap
 	passwords  map[string]*Password
-	gateways   map[string]*gateway // those that weir serves
+	gateways   map[string]*gateway // the gateways that weir serves
 	sets       map[string]*listenerSet
-	zone       string             // of this weir; empty = unknown
-	policies   map[string]*policy // by what they are for; see target
+	zone       string             // the zone of this process; empty if unknown
+	policies   map[string]*policy // by target
 	ordered    []*policy
-	listeners  []*listener // of these, those that work, and those that keep everybody out of their hosts
+	listeners  []*listener // usable listeners, and closed ones that block their hosts
 	items      map[string]provider.Item
 	refused    []provider.Refusal
 	pools      []pool
 	routers    []ranked
-	taken      map[string]bool // what TCP, TLS and UDP routes serve already
+	taken      map[string]bool // connections that a TCP, TLS or UDP route already serves
 }
 
-// Translate returns the configuration and the statuses of a cluster. It depends on nothing else, and not on the order of the objects.
+// Translate translates the Gateway API. The result depends only on its arguments, and not on the order of the objects.
 func Translate(c *Cluster, o Options) *Result {
 	t := newTranslator(c, o, Provider)
 	t.readPolicies()
@@ -130,7 +130,7 @@ func newTranslator(c *Cluster, o Options, name string) *translator {
 	return t
 }
 
-// readSlices groups the endpoints by their service, and looks for the zone of this weir.
+// readSlices groups the slices by Service, and finds the zone of this process.
 func (t *translator) readSlices() {
 	t.slices = make(map[string][]*EndpointSlice, len(t.Slices))
 	for _, s := range t.Slices {
@@ -140,7 +140,7 @@ func (t *translator) readSlices() {
 	}
 }
 
-// finish puts what has been defined into the result.
+// finish encodes the defined objects and stores them in the result.
 func (t *translator) finish(r *Result) {
 	for _, at := range slices.Sorted(maps.Keys(t.items)) {
 		r.Items = append(r.Items, t.items[at])
@@ -148,7 +148,6 @@ func (t *translator) finish(r *Result) {
 	r.Refused, r.made = t.refused, t.remains()
 }
 
-// route adds the routers of a route.
 func (t *translator) route(r *Route, parents []*parent) {
 	switch r.Kind {
 	case "HTTPRoute", "GRPCRoute":
@@ -158,7 +157,7 @@ func (t *translator) route(r *Route, parents []*parent) {
 	}
 }
 
-// add defines an object once. Several routes may need the same one.
+// add defines an object, unless its path is taken, and returns its full name. Several routes may need the same one.
 func (t *translator) add(path, from string, value map[string]any) (name string) {
 	section, name, _ := strings.Cut(path, ".")
 	if section != "entryPoints" {
@@ -180,12 +179,11 @@ func (t *translator) refuse(r *Route, rule int, format string, args ...any) {
 	t.refused = append(t.refused, provider.Refusal{Path: fmt.Sprintf("spec.rules[%d]", rule), From: r.String(), Reason: fmt.Sprintf(format, args...)})
 }
 
-// String returns the kind and name of a route, for people.
+// String returns the kind and name for messages.
 func (r *Route) String() string {
 	return r.Kind + " " + r.Metadata.Namespace + "/" + r.Metadata.Name
 }
 
-// String returns the name of a gateway, for people.
 func (g *gateway) String() string { return "Gateway " + g.Metadata.Namespace + "/" + g.Metadata.Name }
 
 // texts returns a list as an Item has it.

@@ -6,27 +6,27 @@ import (
 	"fmt"
 )
 
-// Format is the version of what nodes exchange here. Nodes ignore another one.
+// Format is the version of the messages and records. Nodes ignore other versions.
 const Format = 1
 
-// messageKind is the first byte of a message. Messages about configurations begin with that of gzip.
+// messageKind is the first byte of a message. Messages about configurations start with gzip's magic number instead.
 const messageKind = 'i'
 
-// maxAnswer is how many bytes of pieces one message has. The rest is requested again.
+// maxAnswer limits the bytes of pieces in one message. The receiver requests the rest again.
 const maxAnswer = 4 << 20
 
 var errMalformed = errors.New("malformed message about containers")
 
-// Message is what one node sends to another: a request, or the answer.
+// Message is a request for pieces or the response to one.
 type Message struct {
 	Want   []Sum    // requested pieces
-	Pieces [][]byte // packed
+	Pieces [][]byte // compressed pieces
 }
 
-// IsMessage reports whether data of another node is a message of this package.
+// IsMessage reports whether data from another node is a [Message].
 func IsMessage(b []byte) bool { return len(b) > 0 && b[0] == messageKind }
 
-// Encode returns the message as bytes: kind, format, the number of requested pieces, their checksums, and each piece after its length.
+// Encode returns the wire format: kind, format, number of requested pieces, their checksums, length-prefixed pieces.
 func (m Message) Encode() []byte {
 	b := binary.AppendUvarint([]byte{messageKind, Format}, uint64(len(m.Want)))
 	b = appendSums(b, m.Want)
@@ -36,7 +36,7 @@ func (m Message) Encode() []byte {
 	return b
 }
 
-// Decode reads a message. Its pieces are parts of b.
+// Decode parses a message. Its pieces alias b.
 func Decode(b []byte) (m Message, err error) {
 	if len(b) < 2 || b[0] != messageKind {
 		return Message{}, errMalformed
@@ -61,7 +61,7 @@ func Decode(b []byte) (m Message, err error) {
 	return m, nil
 }
 
-// Answer returns the answer to a request. Pieces that the node no longer has are missing.
+// Answer returns the response to a request. It omits pieces that the node no longer has.
 func (p Pieces) Answer(want []Sum) Message {
 	var m Message
 	size := 0
@@ -74,7 +74,7 @@ func (p Pieces) Answer(want []Sum) Message {
 	return m
 }
 
-// sumSize is how many bytes a checksum takes.
+// sumSize is the size of a checksum in bytes.
 const sumSize = 8
 
 func appendSums(b []byte, sums []Sum) []byte {
@@ -91,10 +91,10 @@ func readSums(b []byte) (sums []Sum) {
 	return sums
 }
 
-// EncodeRecord returns what a node publishes in the cluster: the checksums of its pieces. A node without containers has none.
+// EncodeRecord returns the record that a node publishes in the cluster: the checksums of its pieces, if it has any.
 func EncodeRecord(sums []Sum) []byte { return appendSums([]byte{Format}, sums) }
 
-// parseRecord reads what a node has published. It is not ok if that is nothing, or of another format.
+// parseRecord parses a node's record. ok is false if the record is empty, malformed or in another format.
 func parseRecord(b string) (sums []Sum, ok bool) {
 	if len(b) == 0 || b[0] != Format || len(b)%sumSize != 1 || len(b) > 1+MaxPieces*sumSize {
 		return nil, false

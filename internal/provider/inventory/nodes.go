@@ -10,59 +10,56 @@ import (
 )
 
 const (
-	// retry is how long a node has to answer a request. After an answer that cannot be read, it is asked less often.
+	// retry is how long a node has to respond to a request. faultRetry applies after an invalid response.
 	retry      = 2 * time.Second
 	faultRetry = 30 * time.Second
-	// leftFor is how long the containers of a node that was stopped stay. A restart takes less.
+	// leftFor is how long the containers of a stopped node are kept. It covers a restart.
 	leftFor = time.Minute
-	// goneFor is how long the containers of a silent node stay after the last of them has accepted a connection. Those that accept none get no
-	// requests meanwhile.
+	// goneFor is how long the containers of a silent node are kept after any of them last accepted a connection. Unreachable containers get no requests in that time.
 	goneFor = time.Hour
-	// checkAfter is how long a node is silent before its containers are checked. One that has just started has not asked its Docker yet.
+	// checkAfter delays the checks of a silent node's containers. A node that has just started has no list yet.
 	checkAfter = time.Second
 )
 
-// Member is what the cluster knows of another node.
+// Member is the cluster's view of another node.
 type Member struct {
 	Name  string
 	Alive bool
-	Left  bool   // it was stopped
-	Told  string // what it has published since its start, see EncodeRecord; empty = nothing
+	Left  bool   // it was shut down gracefully
+	Told  string // its record, see EncodeRecord; empty if it has published none since it started
 }
 
-// Nodes is what the other nodes have told of their containers. What a node has told stays while it is silent: it may have failed, be restarting,
-// or have lost its Docker, while its containers run on.
+// Nodes tracks the containers of the other nodes. A node that publishes no record is called silent. Its last list is kept, because its containers may keep running while it has failed, restarts, or cannot reach Docker.
 type Nodes struct {
 	loopback bool // nodes have loopback addresses, as in tests
 	byName   map[string]*node
 	changes  uint64
 }
 
-// node is another node.
 type node struct {
-	sums      []Sum // of all its pieces
+	sums      []Sum // checksums of all its pieces
 	pieces    map[Sum][]provider.Object
-	objects   []provider.Object // of the last complete list
-	complete  bool              // objects is the list that sums describe
+	objects   []provider.Object // the last complete list
+	complete  bool              // objects matches sums
 	changed   time.Time         // when objects last changed
 	requested time.Time
-	fault     error // why its last answer cannot be read
+	fault     error // why its last response was invalid
 
-	silent      time.Time // since when; zero = it tells what it has
-	left        bool      // it is silent because it was stopped
-	reached     time.Time // when a container of a silent node last accepted a connection
+	silent      time.Time // when it became silent; zero if it publishes a record
+	left        bool      // it is silent because it was shut down
+	reached     time.Time // when one of its containers last accepted a connection while it was silent
 	unreachable map[string]bool
 }
 
-// NewNodes returns what a node at an address knows at its start: nothing.
+// NewNodes returns an empty Nodes for the node with the address addr.
 func NewNodes(addr netip.Addr) *Nodes {
 	return &Nodes{loopback: addr.IsLoopback(), byName: make(map[string]*node)}
 }
 
-// Changes returns a number that rises when Objects returns something else.
+// Changes returns a counter that increases whenever the result of Objects changes.
 func (n *Nodes) Changes() uint64 { return n.changes }
 
-// Complete reports whether the lists of all nodes that tell theirs are here.
+// Complete reports whether the lists of all nodes that publish a record have arrived.
 func (n *Nodes) Complete() bool {
 	for _, p := range n.byName {
 		if p.silent.IsZero() && !p.complete {
@@ -72,7 +69,7 @@ func (n *Nodes) Complete() bool {
 	return true
 }
 
-// Follow applies what the cluster knows of its members, and returns which pieces to request from which of them.
+// Follow applies the cluster's member list. It returns the pieces to request from each node.
 func (n *Nodes) Follow(members []Member, now time.Time) map[string][]Sum {
 	requests := make(map[string][]Sum)
 	known := make(map[string]bool)
@@ -107,7 +104,7 @@ func (n *Nodes) Follow(members []Member, now time.Time) map[string][]Sum {
 	return requests
 }
 
-// listen notes which pieces a node has, and returns those to request now.
+// listen records a node's checksums and returns the pieces to request now.
 func (n *Nodes) listen(p *node, sums []Sum, now time.Time) []Sum {
 	if len(p.unreachable) > 0 {
 		n.changes++
@@ -131,7 +128,7 @@ func (n *Nodes) listen(p *node, sums []Sum, now time.Time) []Sum {
 	return slices.DeleteFunc(slices.Clone(p.sums), func(s Sum) bool { _, here := p.pieces[s]; return here })
 }
 
-// finish uses the pieces of a node if all are here.
+// finish replaces a node's list once all its pieces have arrived.
 func (n *Nodes) finish(p *node, now time.Time) {
 	if len(p.pieces) < len(p.sums) {
 		return
@@ -146,7 +143,7 @@ func (n *Nodes) finish(p *node, now time.Time) {
 	p.objects, p.complete, p.changed, p.fault = all, true, now, nil
 }
 
-// Receive takes pieces that a node has sent. The error says why one cannot be read; what the node told before stays.
+// Receive stores pieces from a node. If one is invalid, it returns an error and keeps the node's previous list.
 func (n *Nodes) Receive(from string, pieces [][]byte, now time.Time) error {
 	p := n.byName[from]
 	if p == nil || p.complete {
@@ -173,7 +170,7 @@ func (n *Nodes) Receive(from string, pieces [][]byte, now time.Time) error {
 	return nil
 }
 
-// Restore takes what ByNode has returned before a restart. It stays until the nodes tell something else.
+// Restore loads a result of ByNode from before a restart. The lists are used until the nodes publish new ones.
 func (n *Nodes) Restore(byNode map[string][]provider.Object, now time.Time) {
 	for name, objects := range byNode {
 		n.byName[name] = &node{objects: objects, changed: now, silent: now, reached: now}
@@ -181,7 +178,7 @@ func (n *Nodes) Restore(byNode map[string][]provider.Object, now time.Time) {
 	}
 }
 
-// ByNode returns the containers of the other nodes by the names of these.
+// ByNode returns the containers of the other nodes, by node name.
 func (n *Nodes) ByNode() map[string][]provider.Object {
 	all := make(map[string][]provider.Object)
 	for name, p := range n.byName {
@@ -192,7 +189,7 @@ func (n *Nodes) ByNode() map[string][]provider.Object {
 	return all
 }
 
-// silence notes that a node tells nothing.
+// silence records that a node publishes no record.
 func (p *node) silence(left bool, now time.Time) {
 	if p.silent.IsZero() || left && !p.left {
 		p.silent, p.reached = now, now
@@ -200,7 +197,7 @@ func (p *node) silence(left bool, now time.Time) {
 	p.left = left
 }
 
-// gone reports whether the containers of a silent node are to be forgotten.
+// gone reports whether the containers of a silent node have expired.
 func (p *node) gone(now time.Time) bool {
 	return !p.silent.IsZero() && (p.left && now.Sub(p.silent) >= leftFor || now.Sub(p.reached) >= goneFor)
 }
@@ -217,7 +214,7 @@ func (n *Nodes) Objects() (all []provider.Object) {
 	return all
 }
 
-// Checks returns addresses of containers whose nodes are silent. Whether they accept connections is to be passed to Checked.
+// Checks returns the addresses of the containers of silent nodes. The caller probes them and calls Checked.
 func (n *Nodes) Checks(now time.Time) (addrs []netip.AddrPort) {
 	for _, p := range n.byName {
 		if p.silent.IsZero() || now.Sub(p.silent) < checkAfter {
@@ -232,7 +229,7 @@ func (n *Nodes) Checks(now time.Time) (addrs []netip.AddrPort) {
 	return addrs
 }
 
-// Checked applies which addresses have accepted a connection.
+// Checked records which addresses have accepted a connection.
 func (n *Nodes) Checked(accepted map[netip.AddrPort]bool, now time.Time) {
 	for _, p := range n.byName {
 		if p.silent.IsZero() {
@@ -271,15 +268,15 @@ func checkedAddr(o provider.Object) netip.AddrPort {
 	return netip.AddrPort{}
 }
 
-// Status is what is known of a node's containers, for people.
+// Status summarizes a node's containers for display.
 type Status struct {
 	Node        string
 	Containers  int
-	Unreachable int       // of them, that accept no connection while the node is silent
-	Changed     time.Time // when the list last changed; zero = there is none yet
-	Silent      time.Time // since when; zero = the node tells what it has
+	Unreachable int       // containers that accept no connection while the node is silent
+	Changed     time.Time // when the list last changed; zero if there is none yet
+	Silent      time.Time // when the node became silent; zero if it publishes a record
 	Left        bool
-	Fault       string // why its last answer cannot be read
+	Fault       string // why its last response was invalid
 }
 
 // Status returns the state of all nodes, sorted by name.

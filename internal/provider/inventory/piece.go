@@ -21,19 +21,19 @@ import (
 	"github.com/weirlb/weir/internal/provider"
 )
 
-// A node divides its list into pieces, by a hash of the names. A change of one container costs the transfer of one piece.
+// A node divides its list into pieces by a hash of the names, so that a changed container costs only one piece.
 const (
-	MaxPieces  = 32       // of a node; a record of the cluster has room for their checksums
+	MaxPieces  = 32       // per node; their checksums must fit into a cluster record
 	maxPiece   = 1 << 20  // bytes, uncompressed
 	maxObject  = 64 << 10 // bytes
-	maxObjects = 4096     // in a piece
+	maxObjects = 4096     // per piece
 	maxName    = 512      // bytes
 )
 
 // Sum identifies a piece by its content.
 type Sum uint64
 
-// object is a provider.Object as JSON. Fields may be added; anything else needs another Format.
+// object is the wire format of a provider.Object. Fields may be added; any other change requires a new Format.
 type object struct {
 	Name     string            `json:"name"`
 	Base     string            `json:"base"`
@@ -52,7 +52,7 @@ type network struct {
 type port struct {
 	Number uint16         `json:"number"`
 	UDP    bool           `json:"udp,omitempty"`
-	Host   netip.AddrPort `json:"host,omitzero"` // reached by all nodes
+	Host   netip.AddrPort `json:"host,omitzero"` // reachable from all nodes
 	Shared bool           `json:"shared,omitempty"`
 }
 
@@ -67,7 +67,6 @@ func objectOf(o provider.Object) object {
 	return out
 }
 
-// provided returns the object as a provider finds it.
 func (o object) provided() provider.Object {
 	out := provider.Object{Name: o.Name, Base: o.Base, Labels: o.Labels, Ready: o.Ready, Created: time.Unix(o.Created, 0), Remote: true}
 	for _, n := range o.Networks {
@@ -79,7 +78,7 @@ func (o object) provided() provider.Object {
 	return out
 }
 
-// check returns what keeps other nodes from using the object. Nodes on loopback addresses, as in tests, may have loopback addresses.
+// check returns an error if other nodes cannot use the object. loopback allows loopback addresses, as in tests.
 func (o object) check(loopback bool) error {
 	for _, name := range []string{o.Name, o.Base} {
 		if name == "" || len(name) > maxName || strings.ContainsFunc(name, func(r rune) bool { return !unicode.IsGraphic(r) }) {
@@ -102,7 +101,7 @@ func (o object) check(loopback bool) error {
 	return nil
 }
 
-// checkAddr returns why an address means nothing, or something else, on another machine.
+// checkAddr returns an error if an address is meaningless, or means something else, on another machine.
 func checkAddr(a netip.Addr, loopback bool) error {
 	if !a.IsValid() || a.IsUnspecified() || a.IsMulticast() || a.Zone() != "" || a.Unmap().IsLoopback() && !loopback {
 		return fmt.Errorf("%q is not an address for other machines", a)
@@ -110,11 +109,10 @@ func checkAddr(a netip.Addr, loopback bool) error {
 	return nil
 }
 
-// Pieces are the packed pieces of a list.
+// Pieces are the compressed pieces of a list.
 type Pieces map[Sum][]byte
 
-// Pack divides a list into pieces. before are those of an earlier list, which are used again where nothing has changed. left are the names of
-// objects that do not fit.
+// Pack divides a list into pieces, and reuses the unchanged ones in before. left names invalid or oversized objects.
 func Pack(objects []provider.Object, before Pieces) (pieces Pieces, left []string, err error) {
 	var texts [MaxPieces][]byte
 	var counts [MaxPieces]int
@@ -147,7 +145,6 @@ func Pack(objects []provider.Object, before Pieces) (pieces Pieces, left []strin
 	return pieces, left, nil
 }
 
-// pieceOf returns in which piece an object is.
 func pieceOf(name string) uint32 { return crc32.ChecksumIEEE([]byte(name)) % MaxPieces }
 
 // Sums returns the checksums, sorted.
@@ -169,7 +166,7 @@ func compress(text []byte) ([]byte, error) {
 	return out.Bytes(), err
 }
 
-// unpack reads a piece.
+// unpack decompresses and validates a piece.
 func unpack(packed []byte, loopback bool) (Sum, []provider.Object, error) {
 	zip, err := gzip.NewReader(bytes.NewReader(packed))
 	if err != nil {

@@ -1,5 +1,4 @@
-// Package inventory is about what runs on the nodes of a cluster: what a node tells the others of its containers, and what it knows of
-// theirs. It opens no connections and reads no clock.
+// Package inventory shares the lists of containers between the nodes of a cluster. It does no I/O and reads no clock.
 package inventory
 
 import (
@@ -9,18 +8,17 @@ import (
 	"github.com/weirlb/weir/internal/provider"
 )
 
-// Reach says how the other nodes reach what runs on a node.
+// Reach describes how the other nodes reach a node's containers.
 type Reach struct {
 	Node     string     // name of the node
-	Addr     netip.Addr // of its machine
-	Networks []string   // on which all nodes reach containers; hostNetwork is that of the machine
+	Addr     netip.Addr // address of the node's machine
+	Networks []string   // networks that all nodes can reach; may include hostNetwork
 }
 
-// hostNetwork is the network of containers that use that of their machine.
+// hostNetwork is the network of containers that share their machine's network stack.
 const hostNetwork = "host"
 
-// Share returns an object as its own node uses it and, if shared is true, as the other nodes do. What all nodes reach has one address on all of
-// them: orders, health reports and sticky sessions then mean the same server everywhere.
+// Share returns an object as its own node sees it and, if shared is true, as the other nodes see it. A shared object has the same address on all nodes, so that overrides, health reports and sticky sessions identify the same server.
 func (r Reach) Share(o provider.Object) (here, there provider.Object, shared bool) {
 	here, there = o, o
 	here.Name = nameAt(o.Name, r.Node)
@@ -41,7 +39,7 @@ func (r Reach) Share(o provider.Object) (here, there provider.Object, shared boo
 	return here, there, shared
 }
 
-// nameAt returns the name of an object in messages. It is the same on all nodes, because names decide between objects that contradict each other.
+// nameAt returns an object's name in the cluster. All nodes must agree on it, because names break ties in conflicts.
 func nameAt(name, node string) string { return name + " at " + node }
 
 // common returns the networks on which all nodes reach the object.
@@ -65,7 +63,7 @@ func withoutHosts(ports []provider.Port) []provider.Port {
 	return ports
 }
 
-// publish returns each port once: with the address by which all nodes reach it, if there is one, else as it was.
+// publish removes duplicate ports, and gives each port the address at which all nodes reach it, if there is one.
 func (r Reach) publish(ports []provider.Port) (once []provider.Port) {
 	for _, p := range ports {
 		if host := r.published(p.Host); host.IsValid() {
@@ -82,8 +80,7 @@ func (r Reach) publish(ports []provider.Port) (once []provider.Port) {
 	return once
 }
 
-// published returns the address by which the other nodes reach what the machine listens on at an address. It is invalid if they do not: other
-// addresses of the machine may be those of a bridge, which every machine has.
+// published returns the address at which other nodes reach a listener on this machine, or an invalid one. Only the node's own address qualifies: others may belong to a bridge that exists on every machine.
 func (r Reach) published(at netip.AddrPort) netip.AddrPort {
 	ip := at.Addr().Unmap()
 	if ip == r.Addr || ip.IsUnspecified() && ip.Is4() == r.Addr.Is4() {

@@ -17,17 +17,17 @@ import (
 )
 
 const (
-	timeout  = 30 * time.Second // of an answer that is not a watch
-	maxPage  = 64 << 20         // bytes of a page of a list
-	maxEvent = 16 << 20         // bytes of an event; the API server accepts objects of 3 MiB
+	timeout  = 30 * time.Second // for requests other than lists and watches
+	maxPage  = 64 << 20         // bytes per page of a list
+	maxEvent = 16 << 20         // bytes per event; the API server accepts objects of 3 MiB
 	maxHead  = 64 << 10         // bytes of header
 )
 
-// StatusError is an answer that refuses a request.
+// StatusError is a response with a status other than 2xx.
 type StatusError struct {
 	Code int
 	Path string
-	Text string // of the server
+	Text string // the server's message
 }
 
 func (e *StatusError) Error() string {
@@ -38,7 +38,7 @@ func (e *StatusError) Error() string {
 	return fmt.Sprintf("%s: %d %s", e.Path, e.Code, text)
 }
 
-// codeOf returns the status with which the server refused a request; 0 = another error.
+// codeOf returns the HTTP status behind err, or 0.
 func codeOf(err error) int {
 	var status *StatusError
 	if errors.As(err, &status) {
@@ -47,16 +47,16 @@ func codeOf(err error) int {
 	return 0
 }
 
-// Client sends requests to an API server. Several goroutines can use it.
+// Client sends requests to an API server. It is safe for concurrent use.
 type Client struct {
 	config            *Config
-	longestPause      time.Duration // after failures
-	watchInterval     time.Duration // shortest time between the beginnings of two watches
-	releaseTimeout    time.Duration // of a lease at the end
+	longestPause      time.Duration // maximum backoff
+	watchInterval     time.Duration // minimum time between the starts of two watches
+	releaseTimeout    time.Duration // for releasing a lease
 	maxPage, maxEvent int
 
 	mu   sync.Mutex
-	http *http.Client // nil = read certificates and connect anew
+	http *http.Client // nil if the next request must reload the certificates and reconnect
 }
 
 // New returns a client. It does not connect yet.
@@ -64,7 +64,7 @@ func New(c *Config) *Client {
 	return &Client{config: c, longestPause: longestPause, watchInterval: watchInterval, releaseTimeout: releaseTimeout, maxPage: maxPage, maxEvent: maxEvent}
 }
 
-// client returns the HTTP client. HTTP/1.1 gives each watch a connection of its own, whose end the kernel notices.
+// client returns the HTTP client. With HTTP/1.1, each watch has its own connection, which TCP keep-alive monitors.
 func (c *Client) client() (*http.Client, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -86,7 +86,7 @@ func (c *Client) client() (*http.Client, error) {
 	return c.http, nil
 }
 
-// renew makes the next request read the certificates anew, unless another one has done so already.
+// renew discards a failed client, unless it has been replaced already, so that the certificates are reloaded.
 func (c *Client) renew(failed *http.Client) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -96,7 +96,7 @@ func (c *Client) renew(failed *http.Client) {
 	}
 }
 
-// send returns the answer to a request if its status is 2xx. The caller closes the body.
+// send returns the response to a request if its status is 2xx. The caller must close the body.
 func (c *Client) send(ctx context.Context, method, path string, query url.Values, contentType string, body []byte) (*http.Response, error) {
 	client, err := c.client()
 	if err != nil {
@@ -139,7 +139,7 @@ func (c *Client) send(ctx context.Context, method, path string, query url.Values
 	return resp, nil
 }
 
-// reasonIn returns the message of an answer that refuses a request.
+// reasonIn returns the message in an error response.
 func reasonIn(body io.Reader) string {
 	const maxAnswer, maxReason = 64 << 10, 300
 	text, _ := io.ReadAll(io.LimitReader(body, maxAnswer))
@@ -150,7 +150,7 @@ func reasonIn(body io.Reader) string {
 	return status.Message[:min(len(status.Message), maxReason)]
 }
 
-// call sends an object, nil for none, and decodes the answer into a pointer.
+// call sends an object and decodes the response into a pointer. Either may be nil.
 func (c *Client) call(ctx context.Context, method, path, contentType string, send, into any) error {
 	within, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
@@ -173,8 +173,7 @@ func (c *Client) call(ctx context.Context, method, path, contentType string, sen
 	return json.NewDecoder(io.LimitReader(resp.Body, maxEvent)).Decode(into)
 }
 
-// Patch changes a part of an object, which path names, such as /apis/GROUP/VERSION/namespaces/NAMESPACE/KIND/NAME/status. Lists in the patch replace
-// those that are there.
+// Patch applies a JSON merge patch to the object at path. A list in the patch replaces the whole list.
 func (c *Client) Patch(ctx context.Context, path string, patch any) error {
 	return c.call(ctx, http.MethodPatch, path, "application/merge-patch+json", patch, nil)
 }

@@ -15,18 +15,18 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// Config says how to reach an API server.
+// Config holds the address of an API server and the credentials for it.
 type Config struct {
 	Server    string // such as https://10.96.0.1:443
-	Namespace string // of this process; "default" if it is unknown
+	Namespace string // the namespace of this process; "default" if it is unknown
 	token     func() (string, error)
 	tls       func() (*tls.Config, error)
 }
 
-// account is where a pod finds its service account.
+// account is the directory of a pod's service account.
 const account = "/var/run/secrets/kubernetes.io/serviceaccount"
 
-// InCluster returns the configuration of a pod, by the environment and files that Kubernetes gives it. ok is false outside of pods.
+// InCluster returns the configuration that Kubernetes provides to a pod. ok is false outside a pod.
 func InCluster() (c *Config, ok bool) {
 	host, port := os.Getenv("KUBERNETES_SERVICE_HOST"), os.Getenv("KUBERNETES_SERVICE_PORT")
 	if host == "" || port == "" {
@@ -36,7 +36,7 @@ func InCluster() (c *Config, ok bool) {
 }
 
 func inCluster(dir, address string) *Config {
-	namespace, _ := os.ReadFile(filepath.Join(dir, "namespace")) // without it, only status updates need one
+	namespace, _ := os.ReadFile(filepath.Join(dir, "namespace")) // if it is missing, "default" applies
 	return &Config{
 		Server: "https://" + address, Namespace: cmp.Or(strings.TrimSpace(string(namespace)), "default"),
 		token: fileText(filepath.Join(dir, "token")),
@@ -44,7 +44,7 @@ func inCluster(dir, address string) *Config {
 	}
 }
 
-// fileText returns a function that reads a file anew each time: tokens are replaced before they expire.
+// fileText returns a function that rereads a file on each call, because tokens are rotated.
 func fileText(name string) func() (string, error) {
 	return func() (string, error) {
 		text, err := os.ReadFile(name)
@@ -52,7 +52,7 @@ func fileText(name string) func() (string, error) {
 	}
 }
 
-// Override returns the configuration with another server, token or file with CAs; empty = the same. The token may be the path of a file.
+// Override returns a copy in which each non-empty argument replaces its setting. token may be an absolute file path.
 func (c *Config) Override(server, token, caFile string) *Config {
 	o := *c
 	o.Server, o.Namespace = cmp.Or(strings.TrimRight(server, "/"), c.Server), cmp.Or(c.Namespace, "default")
@@ -68,17 +68,17 @@ func (c *Config) Override(server, token, caFile string) *Config {
 	return &o
 }
 
-// authority says how the server's certificate is verified, and how the client identifies itself.
+// authority holds the TLS settings for the API server: the trusted CAs and the client certificate.
 type authority struct {
-	file          string // with CAs; empty = data, or those of the system
+	file          string // CA file, used if data is empty; without either, the system's CAs apply
 	data          []byte
-	name          string // of the server; empty = its host
+	name          string // server name; empty means the host of the URL
 	insecure      bool
-	cert, certKey string // files
+	cert, certKey string // files of the client certificate, used if pair is empty
 	pair          [2][]byte
 }
 
-// client reads the files anew each time: CAs and certificates are renewed.
+// client rereads the files on each call, because CAs and certificates are rotated.
 func (a authority) client() (*tls.Config, error) {
 	c := &tls.Config{ServerName: a.name, InsecureSkipVerify: a.insecure}
 	pem, err := dataOrFile(a.data, a.file)
@@ -103,7 +103,7 @@ func (a authority) client() (*tls.Config, error) {
 	return c, err
 }
 
-// dataOrFile returns data, else the content of a file, else nothing.
+// dataOrFile returns data if there is any, or else the content of file if one is named.
 func dataOrFile(data []byte, file string) ([]byte, error) {
 	if len(data) > 0 || file == "" {
 		return data, nil
@@ -111,7 +111,7 @@ func dataOrFile(data []byte, file string) ([]byte, error) {
 	return os.ReadFile(file)
 }
 
-// kubeconfig is the part of kubectl's configuration file that is used.
+// kubeconfig holds the fields of a kubeconfig file that weir uses.
 type kubeconfig struct {
 	Current  string `yaml:"current-context"`
 	Contexts []struct {
@@ -142,7 +142,7 @@ type kubeconfig struct {
 	}
 }
 
-// FromFile reads kubectl's configuration file and returns its current context.
+// FromFile returns the current context of a kubeconfig file.
 func FromFile(name string) (*Config, error) {
 	text, err := os.ReadFile(name)
 	if err != nil {
@@ -159,7 +159,7 @@ func FromFile(name string) (*Config, error) {
 	return c, nil
 }
 
-// current returns the current context. Relative file names begin in dir.
+// current returns the current context. Relative paths are resolved against dir.
 func (k *kubeconfig) current(dir string) (*Config, error) {
 	file := func(name string) string {
 		if name == "" || filepath.IsAbs(name) {

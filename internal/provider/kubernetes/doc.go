@@ -1,4 +1,4 @@
-// Package kubernetes follows the objects of a Kubernetes cluster through its HTTP API, and writes their status.
+// Package kubernetes watches the objects of a Kubernetes cluster through its HTTP API, and writes their status.
 //
-// It has no informers of client-go, which would double the size of weir and need ten times the memory.
+// It avoids client-go's informers, which would double the size of the binary and use ten times the memory.
 package kubernetes

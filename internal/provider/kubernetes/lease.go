@@ -6,15 +6,15 @@ import (
 	"time"
 )
 
-// A lease that has not been renewed for leaseTime is free.
+// A lease expires if it is not renewed for leaseTime.
 const (
 	leaseTime  = 30 * time.Second
 	leaseRenew = 10 * time.Second
 
-	releaseTimeout = time.Second // the end of a provider, such as by a reload, waits for this
+	releaseTimeout = time.Second // stopping a provider, as in a reload, may take this long
 )
 
-// lease is an object by which processes agree on who of them writes.
+// lease is the object with which processes elect a leader.
 type lease struct {
 	APIVersion string        `json:"apiVersion"`
 	Kind       string        `json:"kind"`
@@ -33,18 +33,18 @@ type leaseSpec struct {
 	Renewed string `json:"renewTime"`
 }
 
-// candidate is a process that wants to hold a lease.
+// candidate is a process that takes part in the election.
 type candidate struct {
 	client *Client
-	path   string // of all leases in the namespace
+	path   string // path of the namespace's leases
 	name   string
 	holder string
 
-	seen   string // revision of another one's lease
+	seen   string // the last revision seen while another process held the lease
 	seenAt time.Time
 }
 
-// Lead tells report now and then whether this process holds a lease, until the context ends. holder is unique among the processes.
+// Lead periodically reports whether this process holds the lease, until ctx ends. holder must be unique.
 func (c *Client) Lead(ctx context.Context, name, holder string, report func(leads bool, err error)) {
 	l := &candidate{client: c, path: "/apis/coordination.k8s.io/v1/namespaces/" + c.config.Namespace + "/leases", name: name, holder: holder}
 	for {
@@ -53,7 +53,7 @@ func (c *Client) Lead(ctx context.Context, name, holder string, report func(lead
 			report(leads, err)
 		}
 		if !sleep(ctx, leaseRenew) {
-			if leads || err != nil { // a renewal without an answer may have taken it
+			if leads || err != nil { // a renewal that got no response may have succeeded
 				l.release()
 			}
 			return
@@ -61,7 +61,7 @@ func (c *Client) Lead(ctx context.Context, name, holder string, report func(lead
 	}
 }
 
-// renew takes the lease if it is free, and renews it if it is ours.
+// renew acquires the lease if it is free, or renews it if this process holds it.
 func (l *candidate) renew(ctx context.Context, now time.Time) (leads bool, err error) {
 	var have lease
 	err = l.client.call(ctx, http.MethodGet, l.path+"/"+l.name, "", nil, &have)
@@ -75,13 +75,13 @@ func (l *candidate) renew(ctx context.Context, now time.Time) (leads bool, err e
 	default:
 		return false, nil
 	}
-	if codeOf(err) == http.StatusConflict { // another one was faster
+	if codeOf(err) == http.StatusConflict { // another process was faster
 		return false, nil
 	}
 	return err == nil, err
 }
 
-// expired reports whether the lease of another one has not changed for too long. Clocks of machines differ, so only this one's counts.
+// expired reports whether another holder has not renewed the lease in time. It uses only the local clock.
 func (l *candidate) expired(have *lease, now time.Time) bool {
 	if have.Metadata.ResourceVersion != l.seen {
 		l.seen, l.seenAt = have.Metadata.ResourceVersion, now
@@ -90,7 +90,7 @@ func (l *candidate) expired(have *lease, now time.Time) bool {
 	return now.Sub(l.seenAt) > max(leaseTime, time.Duration(have.Spec.Seconds)*time.Second)
 }
 
-// next returns the lease as it is to be.
+// next returns the lease with this process as its holder.
 func (l *candidate) next(revision string, now time.Time) *lease {
 	const micro = "2006-01-02T15:04:05.000000Z07:00"
 	return &lease{
@@ -99,7 +99,7 @@ func (l *candidate) next(revision string, now time.Time) *lease {
 	}
 }
 
-// release lets another one take the lease at once.
+// release lets another process acquire the lease at once.
 func (l *candidate) release() {
 	ctx, cancel := context.WithTimeout(context.Background(), l.client.releaseTimeout)
 	defer cancel()
@@ -107,6 +107,6 @@ func (l *candidate) release() {
 	if l.client.call(ctx, http.MethodGet, l.path+"/"+l.name, "", nil, &have) == nil && have.Spec.Holder == l.holder {
 		free := l.next(have.Metadata.ResourceVersion, time.Now())
 		free.Spec.Holder = ""
-		_ = l.client.call(ctx, http.MethodPut, l.path+"/"+l.name, "application/json", free, nil) // else it expires
+		_ = l.client.call(ctx, http.MethodPut, l.path+"/"+l.name, "application/json", free, nil) // on failure, it expires
 	}
 }

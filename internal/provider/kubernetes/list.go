@@ -14,14 +14,14 @@ import (
 )
 
 const (
-	pageSize    = 500              // objects in a page of a list, as client-go has it
+	pageSize    = 500              // objects per page, as in client-go
 	pageTimeout = 70 * time.Second // the API server gives up after a minute
 )
 
-// errEnded means that a watch has worked and ended: the next one continues where it was.
+// errEnded reports that a watch has ended normally.
 var errEnded = errors.New("the watch has ended")
 
-// list reads all objects of a follower, unless a watch can continue.
+// list reads all objects of a follower, unless its watch can resume.
 func (w *watcher) list(ctx context.Context, f *follower) error {
 	if f.revision != "" {
 		return nil
@@ -46,7 +46,7 @@ func (w *watcher) list(ctx context.Context, f *follower) error {
 	return err
 }
 
-// pages adds all objects and returns the revision of the list.
+// pages reads all pages into objects and returns the revision of the list.
 func (w *watcher) pages(ctx context.Context, f *follower, version string, objects map[string]Object) (revision string, err error) {
 	for next := ""; ; {
 		query := f.query()
@@ -60,7 +60,7 @@ func (w *watcher) pages(ctx context.Context, f *follower, version string, object
 	}
 }
 
-// query returns what selects the objects.
+// query returns the field and label selectors.
 func (f *follower) query() url.Values {
 	query := make(url.Values)
 	if f.kind.Fields != "" {
@@ -99,11 +99,11 @@ func (w *watcher) page(ctx context.Context, f *follower, version string, query u
 	if err != nil {
 		return "", "", fmt.Errorf("%s: the answer is not a list: %w", path, err)
 	}
-	_, _ = io.Copy(io.Discard, body) // the connection can be used again
+	_, _ = io.Copy(io.Discard, body) // allows reuse of the connection
 	return meta.ResourceVersion, meta.Continue, nil
 }
 
-// members calls read for each key of an object, which reads the value.
+// members calls read for each key of a JSON object. read must consume the value.
 func members(d *json.Decoder, read func(key string) error) error {
 	if t, err := d.Token(); err != nil || t != json.Delim('{') {
 		return errors.Join(errors.New("it is not an object"), err)
@@ -122,7 +122,7 @@ func members(d *json.Decoder, read func(key string) error) error {
 	return err
 }
 
-// items decodes a list of objects one by one, so that its text need not fit into memory.
+// items decodes a JSON array object by object, so that its text is never in memory as a whole.
 func items(d *json.Decoder, k *Kind, objects map[string]Object) error {
 	switch t, err := d.Token(); {
 	case err != nil || t == nil: // null is an empty list
@@ -144,7 +144,7 @@ func items(d *json.Decoder, k *Kind, objects map[string]Object) error {
 
 func keyOf(o Object) string { return o.Head().Namespace + "/" + o.Head().Name }
 
-// meter fails when more bytes are read than are left.
+// meter is a reader that fails after left bytes.
 type meter struct {
 	io.Reader
 	left int
@@ -159,15 +159,15 @@ func (m *meter) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// event is what a watch sends. An ERROR has a status in place of an object.
+// event is a watch event. For the type ERROR, Object is a status.
 type event struct {
 	Type   string
 	Object json.RawMessage
 }
 
-// watch applies changes until the watch ends. The error is errEnded if it can go on from there.
+// watch applies events until the watch ends. It returns errEnded if the next watch can start without backoff.
 func (w *watcher) watch(ctx context.Context, f *follower) error {
-	lasts := 4*time.Minute + rand.N(4*time.Minute) // not all at once, and before load balancers lose patience
+	lasts := 4*time.Minute + rand.N(4*time.Minute) // spreads reconnects, and stays below the timeouts of load balancers
 	within, cancel := context.WithTimeout(ctx, lasts+timeout)
 	defer cancel()
 	query := f.query()
@@ -201,7 +201,7 @@ func (w *watcher) watch(ctx context.Context, f *follower) error {
 	}
 }
 
-// apply applies an event. An error means that the objects have to be listed anew.
+// apply applies an event. After an error, the objects must be listed again.
 func (w *watcher) apply(f *follower, e event) error {
 	if e.Type == "ERROR" {
 		f.revision = ""
@@ -209,7 +209,7 @@ func (w *watcher) apply(f *follower, e event) error {
 			Code    int
 			Message string
 		}
-		_ = json.Unmarshal(e.Object, &status) // without a code, it is an error like any other
+		_ = json.Unmarshal(e.Object, &status) // a status without a code is treated like any other error
 		if status.Code == http.StatusGone {
 			return errEnded
 		}

@@ -2,14 +2,14 @@ package kubernetes
 
 import "time"
 
-// Object is an object of a cluster. Those that a [Watcher] returns are not changed.
+// Object is a Kubernetes object. The objects in a [Snapshot] are immutable.
 type Object interface {
 	Head() *Metadata
-	// Trim is called once after decoding. It forgets what nobody reads.
+	// Trim is called once after decoding. It drops unused data to save memory.
 	Trim()
 }
 
-// Metadata is what all objects have.
+// Metadata is the metadata of an object.
 type Metadata struct {
 	Name              string            `json:"name"`
 	Namespace         string            `json:"namespace"`
@@ -20,7 +20,7 @@ type Metadata struct {
 	Annotations       map[string]string `json:"annotations"`
 }
 
-// Base is embedded in the types of objects.
+// Base is embedded in every object type.
 type Base struct {
 	Metadata Metadata `json:"metadata"`
 }
@@ -28,22 +28,22 @@ type Base struct {
 // Head returns the metadata.
 func (b *Base) Head() *Metadata { return &b.Metadata }
 
-// Trim forgets labels and annotations.
+// Trim drops the labels and annotations.
 func (b *Base) Trim() { b.Metadata.Labels, b.Metadata.Annotations = nil, nil }
 
-// Kind is a kind of objects.
+// Kind describes a resource to watch.
 type Kind struct {
-	Group    string   // empty = the core API
-	Versions []string // whose objects New understands, the best one first
+	Group    string   // empty for the core API
+	Versions []string // the versions that New can decode, in order of preference
 	Resource string   // such as httproutes
-	Optional bool     // the cluster may not have it, or not let us read it
-	Global   bool     // its objects are in no namespace
-	Fields   string   // selects objects, such as type=kubernetes.io/tls; empty = all
-	Labels   string   // likewise, by labels
+	Optional bool     // the resource may be missing or forbidden
+	Global   bool     // the resource is cluster-scoped
+	Fields   string   // optional field selector, such as type=kubernetes.io/tls
+	Labels   string   // optional label selector
 	New      func() Object
 }
 
-// path returns the path of the objects in a namespace; empty = all.
+// path returns the path of the objects in a namespace, or in all namespaces if it is empty.
 func (k *Kind) path(version, namespace string) string {
 	at := "/apis/" + k.Group + "/" + version
 	if k.Group == "" {

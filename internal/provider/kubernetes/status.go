@@ -12,48 +12,47 @@ import (
 	"time"
 )
 
-// Pauses of a StatusWriter.
 const (
-	writeSettle = 250 * time.Millisecond // changes within this time are written together
+	writeSettle = 250 * time.Millisecond // changes within this time are batched
 	writePause  = 20 * time.Millisecond  // between two objects
 	writeRetry  = 15 * time.Second
 )
 
-// Status is a status that has to be written.
+// Status is a pending status update.
 type Status struct {
 	path     string
 	revision string
 	value    any
 }
 
-// NewStatus returns a change of an object's status. It is not written if the object has changed since the snapshot.
+// NewStatus returns an update of an object's status. It has no effect if the object has changed since the snapshot.
 func (s *Snapshot) NewStatus(k *Kind, o Object, value any) Status {
 	m := o.Head()
 	return Status{k.path(s.served[k], m.Namespace) + "/" + m.Name + "/status", m.ResourceVersion, value}
 }
 
-// StatusWriter writes statuses. Of all processes that share a lease, one does.
+// StatusWriter writes statuses while this process holds a lease.
 type StatusWriter struct {
 	client  *Client
 	lease   string
-	changed chan struct{} // has an element if there may be something to do
+	changed chan struct{} // signals that there may be work
 
 	mu                 sync.Mutex
 	leads              bool
 	pending            []Status
-	written            map[string]Status // last ones, by path
+	written            map[string]Status // the last status written to each path
 	leaseErr, writeErr error
 }
 
-// NewStatusWriter returns a writer. Run makes it work. lease is the name of the lease.
+// NewStatusWriter returns a writer that uses the named lease. The caller must call Run.
 func NewStatusWriter(c *Client, lease string) *StatusWriter {
 	return &StatusWriter{client: c, lease: lease, written: make(map[string]Status), changed: make(chan struct{}, 1)}
 }
 
-// Set replaces what has to be written. Those who have lost the lease or a race do nothing: the next snapshot shows what is left to do.
+// Set replaces the pending updates. Updates that lose a race are dropped: the next snapshot shows what remains.
 func (w *StatusWriter) Set(all []Status) {
 	w.update(func() {
-		// An older version of an API drops fields that it does not know, so the object stays as it was. Such a status would be written for ever.
+		// An older API version drops unknown fields and leaves the object unchanged. Do not rewrite such a status forever.
 		written := make(map[string]Status)
 		w.pending = nil
 		for _, s := range all {
@@ -109,7 +108,7 @@ func (w *StatusWriter) Run(ctx context.Context) {
 	}
 }
 
-// next returns a status that has to be written, if this process is the one to do so.
+// next returns the next pending update if this process is the leader.
 func (w *StatusWriter) next() (s Status, ok bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -127,7 +126,7 @@ func (w *StatusWriter) done(s Status) {
 	w.written[s.path] = s
 }
 
-// write writes what is pending, one after the other.
+// write writes the pending updates one at a time.
 func (w *StatusWriter) write(ctx context.Context) error {
 	for {
 		s, ok := w.next()
@@ -135,10 +134,10 @@ func (w *StatusWriter) write(ctx context.Context) error {
 			return nil
 		}
 		err := w.client.Patch(ctx, s.path, map[string]any{"metadata": map[string]any{"resourceVersion": s.revision}, "status": s.value})
-		if code := codeOf(err); code == http.StatusConflict || code == http.StatusNotFound { // it has changed, so there is a new snapshot
+		if code := codeOf(err); code == http.StatusConflict || code == http.StatusNotFound { // a new snapshot follows
 			err = nil
 		}
-		if err != nil && ctx.Err() != nil { // nobody waits for the answer any more
+		if err != nil && ctx.Err() != nil { // the writer is stopping
 			return nil
 		}
 		if err != nil {

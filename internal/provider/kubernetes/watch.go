@@ -13,26 +13,26 @@ import (
 	"time"
 )
 
-// Pauses after failures, and others that bound the load on both sides.
+// These delays limit the load on both weir and the API server.
 const (
 	firstPause    = 250 * time.Millisecond
-	longestPause  = 15 * time.Second      // also between two looks for a kind that the cluster does not have
-	watchInterval = time.Second           // shortest time between the beginnings of two watches
+	longestPause  = 15 * time.Second      // also the interval of checks for a missing resource
+	watchInterval = time.Second           // minimum time between the starts of two watches
 	settle        = 50 * time.Millisecond // changes within this time are reported together
-	share         = 4                     // a fifth of the time is spent on reports at most,
-	longestWait   = time.Second / 2       // unless they take long: endpoints that have ended would stay in use for as long as this and a report
+	share         = 4                     // wait this many times as long as the last report took
+	longestWait   = time.Second / 2       // limits the wait, during which removed endpoints stay in use
 )
 
-// Snapshot is what is known of a cluster.
+// Snapshot is the known state of a cluster.
 type Snapshot struct {
-	Complete bool    // each kind has been read at least once, or the cluster does not have it
-	Err      error   // why some kind cannot be read now; what is known of it stays
-	Denied   []error // why optional kinds cannot be read
+	Complete bool    // every kind has been listed at least once, or is optional and missing
+	Err      error   // why a kind currently cannot be read; its last objects are kept
+	Denied   []error // errors for optional kinds that are forbidden
 	objects  map[*Kind][]Object
-	served   map[*Kind]string // version of the API
+	served   map[*Kind]string // the API version in use
 }
 
-// Objects returns all objects of a kind, by namespace and name. T is the type that its New returns.
+// Objects returns all objects of a kind, sorted by namespace and name. T is the type that the kind's New returns.
 func Objects[T Object](s *Snapshot, k *Kind) []T {
 	all := make([]T, len(s.objects[k]))
 	for i, o := range s.objects[k] {
@@ -41,27 +41,27 @@ func Objects[T Object](s *Snapshot, k *Kind) []T {
 	return all
 }
 
-// follower keeps the objects of a kind up to date, those of one namespace or of all.
+// follower holds the objects of one kind in one namespace, or in all namespaces.
 type follower struct {
 	kind      *Kind
 	namespace string
-	revision  string // of the state in objects; empty = it has to be listed
+	revision  string // resource version of objects; empty if they must be listed
 
-	// The others are guarded by the watcher. Only the follower's goroutine changes them.
-	served  string            // version of the API that the server has; empty = unknown
-	objects map[string]Object // by namespace and name; nil = not known
-	missing bool              // the cluster does not have the kind, or it may not be read
-	err     error             // of the last attempt
+	// watcher.mu guards the following fields. Only the follower's goroutine writes them.
+	served  string            // the API version that the server offers; empty if unknown
+	objects map[string]Object // by namespace and name; nil before the first list
+	missing bool              // the kind is optional, and missing or forbidden
+	err     error             // the error of the last attempt
 }
 
 type watcher struct {
 	client    *Client
 	followers []*follower
 	mu        sync.Mutex
-	changed   chan struct{} // has an element if a report is due
+	changed   chan struct{} // signals that a report is due
 }
 
-// Watch reports what is known of some kinds, at first and after each change, until the context ends. No namespaces mean all.
+// Watch calls report with a snapshot after each change, until ctx ends. An empty list of namespaces means all.
 func (c *Client) Watch(ctx context.Context, kinds []*Kind, namespaces []string, report func(*Snapshot)) {
 	w := &watcher{client: c, changed: make(chan struct{}, 1)}
 	for _, k := range kinds {
@@ -109,7 +109,6 @@ func sleep(ctx context.Context, d time.Duration) bool {
 	}
 }
 
-// snapshot returns what is known.
 func (w *watcher) snapshot() *Snapshot {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -134,7 +133,7 @@ func (w *watcher) snapshot() *Snapshot {
 	return s
 }
 
-// update changes a follower and makes a report due.
+// update calls change with the lock held, and schedules a report.
 func (w *watcher) update(change func()) {
 	w.mu.Lock()
 	change()
@@ -156,7 +155,7 @@ func (w *watcher) follow(ctx context.Context, f *follower) {
 		if ctx.Err() != nil {
 			return
 		}
-		wait := pause/2 + rand.N(pause) // not all at once after a failure of the server
+		wait := pause/2 + rand.N(pause) // jitter spreads the retries after a server failure
 		switch {
 		case err == nil || errors.Is(err, errEnded):
 			pause = firstPause
@@ -174,18 +173,18 @@ func (w *watcher) follow(ctx context.Context, f *follower) {
 	}
 }
 
-// failed notes why a kind cannot be read.
+// failed records why a kind cannot be read.
 func (w *watcher) failed(f *follower, err error) {
 	code := codeOf(err)
 	if code != 0 && code != http.StatusUnauthorized && code != http.StatusTooManyRequests {
-		f.revision = "" // it may be too old, or one of a database that has been replaced
+		f.revision = "" // it may be too old, or come from a database that has been replaced
 	}
 	if code == http.StatusNotFound && !f.kind.Optional {
 		err = fmt.Errorf("the cluster has no %s of %s: install their definitions (CRDs)", f.kind.Resource, cmp.Or(f.kind.Group, "the core API"))
 	}
 	w.update(func() {
 		f.err = err
-		// Kinds are missing for a moment while the server starts. Had one been removed, its objects would have been removed before.
+		// Kinds are briefly missing while the server starts. A kind that was really removed would have no objects left.
 		f.missing = f.kind.Optional && len(f.objects) == 0 && (code == http.StatusNotFound || code == http.StatusForbidden)
 	})
 }

@@ -1,4 +1,4 @@
-// Package longpoll asks HTTP APIs that can wait for a change before they answer: those of Consul and Nomad, which call this blocking queries.
+// Package longpoll is a client for the blocking queries of Consul and Nomad, which respond when something changes.
 package longpoll
 
 import (
@@ -16,44 +16,44 @@ import (
 	"time"
 )
 
-// Options say where the API is.
+// Options configure a [Client].
 type Options struct {
 	Address            string                      // http://HOST:PORT, https://HOST:PORT or unix:///PATH
-	Headers            http.Header                 // of each request, such as X-Consul-Token
-	Username, Password string                      // for basic authentication; empty = none
-	TLS                func() (*tls.Config, error) // called for each new client; nil = the defaults
-	Wait               time.Duration               // longest time that a Query waits for a change; 0 = a minute
-	Pace               time.Duration               // shortest average time between the requests of a Query; 0 = a second
+	Headers            http.Header                 // sent with every request, such as X-Consul-Token
+	Username, Password string                      // optional, for basic authentication
+	TLS                func() (*tls.Config, error) // called for each new client; nil means the defaults
+	Wait               time.Duration               // maximum time that a Query blocks; zero means a minute
+	Pace               time.Duration               // minimum average time between requests; zero means a second
 }
 
 const (
 	defaultWait = time.Minute
-	timeout     = 30 * time.Second // of an answer that does not wait for a change
+	timeout     = 30 * time.Second // for a request that does not block
 	maxAnswer   = 64 << 20         // bytes
 	maxHead     = 64 << 10         // bytes of header
-	maxReason   = 200              // bytes of an error's text
-	maxConns    = 16               // Consul accepts 200 from an address, those of other programs included
-	empty       = 5                // bytes of an answer without content, such as [] or null, at most
+	maxReason   = 200              // bytes of an error message
+	maxConns    = 16               // Consul accepts 200 per address, shared with other programs
+	empty       = 5                // maximum bytes of an empty result, such as [] or null
 )
 
-// ErrNotFound is the answer that there is nothing at a path. It comes from the API itself: its header has an index.
+// ErrNotFound reports a 404 response with an index, which shows that it comes from the API and not from a proxy.
 var ErrNotFound = errors.New("not found")
 
-// ErrFiltered is the answer that there is nothing at a path that the token may read, but something else.
+// ErrFiltered reports that ACLs have removed all results from a response.
 var ErrFiltered = errors.New("the token may not read any of it")
 
-// StatusError is an answer with another status than 200.
+// StatusError is a response with a status other than 200.
 type StatusError struct {
 	Code int
 	Path string
-	Text string // of the server
+	Text string // the server's message
 }
 
 func (e *StatusError) Error() string {
 	return fmt.Sprintf("the answer to %s is %d: %s", e.Path, e.Code, cmp.Or(e.Text, http.StatusText(e.Code)))
 }
 
-// Client sends requests to one API. It can be used by several goroutines.
+// Client sends requests to one API. It is safe for concurrent use.
 type Client struct {
 	http    *http.Client
 	base    string
@@ -85,16 +85,16 @@ func New(o Options) (*Client, error) {
 	return c, nil
 }
 
-// Close closes the connections that are not in use.
+// Close closes idle connections.
 func (c *Client) Close() { c.http.CloseIdleConnections() }
 
-// Get decodes the JSON at a path, whose parts are escaped, into a pointer. With nil, only the status counts.
+// Get decodes the JSON at an escaped path into a pointer. If into is nil, it only checks the status.
 func (c *Client) Get(ctx context.Context, path string, query url.Values, into any) error {
 	_, err := c.get(ctx, path, query, timeout, into)
 	return err
 }
 
-// get also returns the header with the index; empty = none.
+// get is like Get, and also returns the index header, if there is one.
 func (c *Client) get(ctx context.Context, path string, query url.Values, limit time.Duration, into any) (index string, err error) {
 	within, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
@@ -130,7 +130,7 @@ func (c *Client) request(ctx context.Context, path string, query url.Values) (*h
 	return req, nil
 }
 
-// read returns what an answer says.
+// read checks and decodes a response.
 func read(resp *http.Response, path string, into any) (index string, err error) {
 	index = cmp.Or(resp.Header.Get("X-Consul-Index"), resp.Header.Get("X-Nomad-Index"))
 	filtered := resp.Header.Get("X-Consul-Results-Filtered-By-ACLs") == "true"
@@ -150,7 +150,7 @@ func read(resp *http.Response, path string, into any) (index string, err error) 
 		err = json.NewDecoder(body).Decode(into)
 	}
 	if err == nil {
-		_, err = io.Copy(io.Discard, body) // the connection can be used again
+		_, err = io.Copy(io.Discard, body) // allows reuse of the connection
 	}
 	switch {
 	case body.N == 0:

@@ -12,39 +12,37 @@ import (
 	"time"
 )
 
-// Answers may come quickly one after the other, but not for long.
+// A token bucket limits the request rate of a query.
 const (
 	burst       = 3
 	defaultPace = time.Second
 )
 
-// recheck is how long the first request after a change waits for the next one. If the servers have restarted between the two without their data, they
-// count from 1 again, and would not answer before their index is higher than that of weir.
+// recheck limits how long the first request after a change blocks. Servers that have just restarted without their data count from 1 again, and would not respond until their index exceeds weir's.
 const recheck = 2 * time.Second
 
-// Query waits for changes of what is at one path. One goroutine uses it.
+// Query waits for changes at one path. It is not safe for concurrent use.
 type Query struct {
-	Compare bool // for Watch: an answer that is the same as the last one is no change
+	Compare bool // Watch ignores a response that equals the previous one
 
 	client *Client
 	path   string
 	values url.Values
-	index  uint64    // of the last answer; 0 = the next one comes at once
-	moved  bool      // the last answer had another index than the one before
-	free   time.Time // when the next request would be sent if there were no bursts
-	last   []byte    // answer, with Compare
+	index  uint64    // of the last response; if zero, the next request does not block
+	moved  bool      // the last response changed the index
+	free   time.Time // when the rate limit would allow the next request without a burst
+	last   []byte    // the last response, if Compare is set
 }
 
-// Query returns a query for a path, whose parts are escaped.
+// Query returns a query for an escaped path.
 func (c *Client) Query(path string, values url.Values) *Query {
 	return &Query{client: c, path: path, values: values}
 }
 
-// Index returns the index of the last answer; 0 = the next one comes at once.
+// Index returns the index of the last response. If it is zero, the next request does not block.
 func (q *Query) Index() uint64 { return q.index }
 
-// Next is like [Client.Get], but waits until something may have changed since the last call, or for the time in the options. The first call
-// does not wait. After ErrNotFound and ErrFiltered, the next call waits for a change; after another error, it begins anew.
+// Next is like [Client.Get], but blocks until something may have changed since the last call, or for Options.Wait. The first call does not block, nor does a call after an error other than ErrNotFound and ErrFiltered.
 func (q *Query) Next(ctx context.Context, into any) error {
 	if err := q.delay(ctx); err != nil {
 		return err
@@ -60,7 +58,7 @@ func (q *Query) Next(ctx context.Context, into any) error {
 		}
 		values.Set("index", strconv.FormatUint(q.index, 10))
 		values.Set("wait", wait.String())
-		limit += wait + wait/16 // the server adds so much at random
+		limit += wait + wait/16 // the server adds up to this much jitter
 	}
 	text, err := q.client.get(ctx, q.path, values, limit, into)
 	if err != nil && !errors.Is(err, ErrNotFound) && !errors.Is(err, ErrFiltered) {
@@ -72,9 +70,9 @@ func (q *Query) Next(ctx context.Context, into any) error {
 	switch {
 	case wrong != nil:
 		return fmt.Errorf("the answer to %s has no index: it comes from neither Consul nor Nomad", q.path)
-	case index == 0: // a mistake of some servers; 1 waits, too
+	case index == 0: // a bug in some servers; 1 makes the next request block
 		q.index = 1
-	case index < q.index: // the servers have an older state, and later changes may have lower numbers
+	case index < q.index: // the servers have rolled back, so later changes may have lower indexes
 		q.index = 0
 	default:
 		q.index = index
@@ -83,7 +81,7 @@ func (q *Query) Next(ctx context.Context, into any) error {
 	return err
 }
 
-// delay waits if there have been many answers of late.
+// delay enforces the rate limit.
 func (q *Query) delay(ctx context.Context) error {
 	now, pace := time.Now(), q.client.options.Pace
 	if earliest := now.Add(-burst * pace); q.free.Before(earliest) {
@@ -103,7 +101,7 @@ func (q *Query) delay(ctx context.Context) error {
 	}
 }
 
-// Watch sends nil after each change of what the queries ask for, then the error that ends it. When it returns, no later change is missed.
+// Watch reports all changes after its return. The channel receives nil after each change, and finally an error.
 func Watch(ctx context.Context, queries ...*Query) (<-chan error, error) {
 	for _, q := range queries {
 		if _, err := q.changed(ctx); err != nil {
@@ -132,7 +130,7 @@ func Watch(ctx context.Context, queries ...*Query) (<-chan error, error) {
 	return changes, nil
 }
 
-// changed waits for the next answer and reports whether there is a change.
+// changed waits for the next response and reports whether it shows a change.
 func (q *Query) changed(ctx context.Context) (changed bool, err error) {
 	last, answer := q.index, json.RawMessage(nil)
 	if q.Compare {
@@ -141,10 +139,10 @@ func (q *Query) changed(ctx context.Context) (changed bool, err error) {
 		q.last = answer
 	} else {
 		err = q.Next(ctx, nil)
-		changed = q.index != last || last <= 1 // the lowest ones may come from a server that counts wrongly
+		changed = q.index != last || last <= 1 // the lowest indexes may come from a faulty server
 	}
 	if errors.Is(err, ErrFiltered) {
-		err = nil // what the token may read can still change
+		err = nil // the readable results can still change
 	}
 	return changed, err
 }

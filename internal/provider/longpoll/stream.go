@@ -11,10 +11,10 @@ import (
 	"time"
 )
 
-// silence is how long a stream may send nothing. Nomad sends {} every few seconds.
+// silence is the idle timeout of a stream. Nomad sends {} every few seconds.
 const silence = 2 * time.Minute
 
-// Stream calls each with every JSON value of an answer that goes on for ever. It returns the error that ends the stream.
+// Stream calls each for every JSON value of a streaming response. It returns the error that ends the stream.
 func (c *Client) Stream(ctx context.Context, path string, query url.Values, each func(json.RawMessage) error) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)

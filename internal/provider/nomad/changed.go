@@ -9,10 +9,10 @@ import (
 	"time"
 )
 
-// subscribed is how long Nomad has to answer a subscription. Old versions say nothing before the first event.
+// subscribed limits the wait for a response to a subscription. Old versions send nothing before the first event.
 const subscribed = 2 * time.Second
 
-// changed are the services that events have named.
+// changed is the set of services that events have named.
 type changed struct {
 	mu       sync.Mutex
 	services map[string]bool
@@ -36,8 +36,7 @@ func (c *changed) take() map[string]bool {
 	return services
 }
 
-// subscribe follows the events that name the services that change, so that the others need not be read. It returns nil if there are no events: the
-// servers may have them off. With stale answers they are of no use, because another server may not know of the change yet.
+// subscribe watches the event stream, so that only changed services need to be read. It returns nil if the servers have events disabled, or if stale reads are allowed: another server may not have seen the change yet.
 func (s *services) subscribe(ctx context.Context) <-chan error {
 	present := s.client.Query("/v1/services", s.query)
 	if s.Stale || present.Next(ctx, nil) != nil {
@@ -56,7 +55,7 @@ func (s *services) subscribe(ctx context.Context) <-chan error {
 			if named {
 				select {
 				case changes <- nil:
-				default: // the last change has not been read yet
+				default: // a signal is already pending
 				}
 			}
 			return err
@@ -80,7 +79,7 @@ func (s *services) subscribe(ctx context.Context) <-chan error {
 	return nil
 }
 
-// noteEvents notes the services that a part of the stream names, if any. It begins with events from before the subscription, up to the index since.
+// noteEvents records the services that a batch of events names. It skips replayed events up to the index since.
 func (s *services) noteEvents(value json.RawMessage, since uint64) (named bool, err error) {
 	var part struct {
 		Index  uint64

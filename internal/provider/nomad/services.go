@@ -1,4 +1,4 @@
-// Package nomad finds the services that are registered in Nomad and follows their changes.
+// Package nomad discovers and watches the services that are registered in Nomad.
 package nomad
 
 import (
@@ -14,25 +14,24 @@ import (
 	"github.com/weirlb/weir/internal/provider/longpoll"
 )
 
-// Options say where Nomad is, and which services count.
+// Options configure the connection to Nomad and select services.
 type Options struct {
 	API       longpoll.Options
-	Token     string // empty = none
-	Region    string // empty = that of the agent
-	Namespace string // empty = default
-	Stale     bool   // servers other than the leader may answer
+	Token     string // optional
+	Region    string // empty means the agent's region
+	Namespace string // empty means the default namespace
+	Stale     bool   // servers other than the leader may respond
 
 	Tags  provider.Tags
-	Every time.Duration // time between two requests for everything
-	Gap   time.Duration // shortest time between them
-	Watch bool          // follow changes in the meantime
+	Every time.Duration // polling interval
+	Gap   time.Duration // minimum time between two lists
+	Watch bool          // also watch for changes between polls
 
-	subscribeTimeout time.Duration                             // 0 = subscribed
-	pause            func(context.Context, time.Duration) bool // as in provider.Schedule
+	subscribeTimeout time.Duration                             // zero means the default; set by tests
+	pause            func(context.Context, time.Duration) bool // see provider.Schedule; set by tests
 }
 
-// Follow calls emit with the instances of all services, first at once and then after each change, until ctx ends. It calls emit with an error
-// whenever Nomad cannot be read, and goes on trying.
+// Follow calls emit with the instances of all services, at once and after each change, until ctx ends. Whenever Nomad cannot be read, it calls emit with the error and retries.
 func Follow(ctx context.Context, o Options, emit func([]provider.Object, error)) {
 	var parts provider.Parts
 	provider.Follow(ctx, provider.Schedule{Every: o.Every, Gap: o.Gap, Forgetful: true, Pause: o.pause}, func() (provider.System, error) { return o.connect(&parts) }, func(all []provider.Object, err error) {
@@ -44,11 +43,11 @@ func Follow(ctx context.Context, o Options, emit func([]provider.Object, error))
 type services struct {
 	Options
 	client *longpoll.Client
-	query  url.Values // of all requests
+	query  url.Values // sent with every request
 	parts  *provider.Parts
 
 	changed changed
-	read    time.Time // when all services were read; zero = not by this connection
+	read    time.Time // when this connection last read all services; zero if never
 }
 
 func (o Options) connect(parts *provider.Parts) (provider.System, error) {
@@ -83,7 +82,7 @@ func (s *services) Watch(ctx context.Context) (<-chan error, error) {
 	return longpoll.Watch(ctx, s.client.Query("/v1/services", s.query))
 }
 
-// List reads the instances of all services that may be of use, or of those that have changed.
+// List returns the instances of all services that may be selected. Between polls, it rereads only changed services.
 func (s *services) List(ctx context.Context) ([]provider.Object, error) {
 	changed, began := s.changed.take(), time.Now()
 	if len(changed) == 0 || began.Sub(s.read) >= s.Every {
@@ -121,7 +120,6 @@ func (s *services) List(ctx context.Context) ([]provider.Object, error) {
 	})
 }
 
-// instances reads the instances of a service.
 func (s *services) instances(ctx context.Context, service string) (all []provider.Object, err error) {
 	var list []struct {
 		ID, AllocID, Address string
@@ -139,15 +137,15 @@ func (s *services) instances(ctx context.Context, service string) (all []provide
 			continue
 		}
 		o.Name = fmt.Sprintf("service %s in allocation %.8s", service, i.AllocID)
-		o.Ready = true                                 // Nomad does not say here whether it is healthy
-		o.Created = time.Unix(int64(i.CreateIndex), 0) // only the order counts
+		o.Ready = true                                 // this API does not report health
+		o.Created = time.Unix(int64(i.CreateIndex), 0) // only the order matters
 		o.SetAddress(i.Address, i.Port)
 		all = append(all, o)
 	}
 	return all, nil
 }
 
-// explained adds to an error what mends it.
+// explained adds a hint to a permission error.
 func (o *Options) explained(err error) error {
 	if status := (*longpoll.StatusError)(nil); errors.As(err, &status) && status.Code == http.StatusForbidden {
 		return fmt.Errorf("%w; the token must be valid and have the capability read-job in the namespace %s", err, cmp.Or(o.Namespace, "default"))

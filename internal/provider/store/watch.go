@@ -1,4 +1,4 @@
-// Package store follows systems that hold a whole configuration, such as etcd. Each of the packages below it reads one kind of system.
+// Package store watches systems that hold a whole configuration, such as etcd. Each subpackage reads one system.
 package store
 
 import (
@@ -12,26 +12,25 @@ import (
 	"github.com/weirlb/weir/internal/provider"
 )
 
-// CompareEvery is how often everything is read although nothing seems to have changed: notifications get lost, and some changes have none.
-// Only tests change it.
+// CompareEvery is the interval of full reads, since notifications can be lost or missing. Only tests change it.
 var CompareEvery = 30 * time.Second
 
 const (
 	readTimeout = 30 * time.Second
-	// DialTimeout is how long a server may take to accept a connection, before the next one is tried.
+	// DialTimeout is how long a server may take to accept a connection before the next one is tried.
 	DialTimeout = 5 * time.Second
-	gather      = 200 * time.Millisecond // the keys of an object are written one after the other, so a change counts when none has followed for so long
-	settleFor   = 2 * time.Second        // or when this has passed
-	maxPause    = 30 * time.Second       // between two reads of a store that takes long
-	emptyFor    = 5 * time.Second        // until it is believed that nothing is left: some writers delete everything first
-	firstRetry  = 500 * time.Millisecond // after a failure, then twice as long each time
+	gather      = 200 * time.Millisecond // quiet time that ends a change: an object is written key by key
+	settleFor   = 2 * time.Second        // maximum wait for that quiet time
+	maxPause    = 30 * time.Second       // maximum time between two reads of a slow store
+	emptyFor    = 5 * time.Second        // delay before an empty store is accepted: some writers delete first
+	firstRetry  = 500 * time.Millisecond
 	maxRetry    = 15 * time.Second
 )
 
-// Content is everything that a system holds.
+// Content is the data of a system: either keys or a document.
 type Content struct {
-	Keys     map[string]string // below the root key, such as http/routers/shop/rule
-	Document map[string]any    // in place of keys. A Content with the same document is the same pointer
+	Keys     map[string]string // relative to the root key, such as http/routers/shop/rule
+	Document map[string]any    // while the document is unchanged, Read must return the same *Content
 
 	size int // bytes of keys and values
 }
@@ -39,7 +38,7 @@ type Content struct {
 // maxSize bounds the keys and values of a system in bytes. 5,000 services have about 3 MB.
 const maxSize = 64 << 20
 
-// Put adds a key. It returns an error if that is more than weir reads.
+// Put adds a key. It returns an error if the content exceeds the size limit.
 func (c *Content) Put(key, value string) error {
 	if c.Keys == nil {
 		c.Keys = make(map[string]string)
@@ -55,33 +54,31 @@ func (c *Content) equal(other *Content) bool {
 	return c == other || other != nil && c.Document == nil && other.Document == nil && maps.Equal(c.Keys, other.Keys)
 }
 
-// System is a connection to a system.
+// System is a connection to a store.
 type System interface {
-	// Read returns everything.
+	// Read returns all data.
 	Read(ctx context.Context) (*Content, error)
-	// Wait returns when something may have changed since the last Read began, and after [CompareEvery] at the latest. After an error, the
-	// connection is closed.
+	// Wait returns when something may have changed since the last Read began, or after [CompareEvery]. After an error, the caller closes the connection.
 	Wait(ctx context.Context) error
 	Close()
 }
 
-// Options say what is followed.
+// Options configure [Watch].
 type Options struct {
-	Provider  string   // name after the @ of all objects, such as etcd
-	Root      string   // the key that all others are below
-	Endpoints []string // one after the other is tried until one answers
+	Provider  string   // the suffix of all names, such as etcd
+	Root      string   // the root key
+	Endpoints []string // tried in turn until one responds
 	// Open connects to an endpoint. The context lasts as long as the connection.
 	Open func(ctx context.Context, endpoint string) (System, error)
-	// From says for messages where an object of a document is from.
+	// From describes the origin of an object in a document, for messages.
 	From func(path ...string) string
-	// Known says that something from before is in use. Then a system without any data has lost them.
+	// Known is set if an earlier result is in use. An empty store has then lost its data.
 	Known bool
-	// Polled says that Wait only lets time pass, so that there is nothing to gather.
+	// Polled is set if Wait only sleeps, so that there is no burst of changes to wait out.
 	Polled bool
 }
 
-// Watch calls emit with everything that a system defines, first at once and then whenever it has been read, until ctx ends. If no endpoint
-// answers, it calls emit with an error each time, and goes on trying.
+// Watch calls emit with all items of a store, at once and after each read, until ctx ends. While no endpoint responds, it calls emit with each error and retries.
 func Watch(ctx context.Context, o Options, emit func([]provider.Item, []provider.Refusal, error)) {
 	w := watcher{Options: o, emit: emit, retry: firstRetry}
 	for i := 0; ctx.Err() == nil; i++ {
@@ -90,7 +87,7 @@ func Watch(ctx context.Context, o Options, emit func([]provider.Item, []provider
 				emit(nil, nil, err)
 			}
 			if w.failed%len(o.Endpoints) != 0 {
-				continue // the next one may answer
+				continue // try the next endpoint at once
 			}
 		}
 		_ = Pause(ctx, w.retry)
@@ -98,19 +95,18 @@ func Watch(ctx context.Context, o Options, emit func([]provider.Item, []provider
 	}
 }
 
-// watcher is the state of Watch.
 type watcher struct {
 	Options
 	emit   func([]provider.Item, []provider.Refusal, error)
 	retry  time.Duration // pause after the next failure
-	failed int           // endpoints since the last answer
+	failed int           // failed endpoints since the last successful read
 
-	content *Content // the last one in use; nil = none
+	content *Content // the active content; nil before the first read
 	items   []provider.Item
 	refused []provider.Refusal
 }
 
-// follow reads from one endpoint until that fails. If it has answered before, that is no error yet: it may have closed an idle connection.
+// follow reads from one endpoint until that fails. It returns nil if a read has succeeded before, because the endpoint may only have closed an idle connection.
 func (w *watcher) follow(ctx context.Context, endpoint string) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -124,7 +120,7 @@ func (w *watcher) follow(ctx context.Context, endpoint string) error {
 		if err != nil && !answered {
 			return err
 		}
-		if err != nil || Pause(ctx, min(10*took, maxPause)) != nil || s.Wait(ctx) != nil { // a tenth of the time at most goes into reading
+		if err != nil || Pause(ctx, min(10*took, maxPause)) != nil || s.Wait(ctx) != nil { // Spend at most a tenth of the time on reading.
 			return nil
 		}
 		if w.retry = firstRetry; !w.Polled {
@@ -133,8 +129,7 @@ func (w *watcher) follow(ctx context.Context, endpoint string) error {
 	}
 }
 
-// read emits what the system defines. In the middle of a change, and if nothing is left, it reads again first. answered says that the connection
-// has answered before. took is the time of one read, unless the system is polled anyway.
+// read emits the store's items. It first rereads a store that is being changed or has become empty. answered is set if a read on this connection has succeeded. took is the duration of one read, or zero for a polled store.
 func (w *watcher) read(ctx context.Context, s System, answered bool) (took time.Duration, err error) {
 	began, last := time.Now(), w.content
 	for {
@@ -167,7 +162,7 @@ func (w *watcher) read(ctx context.Context, s System, answered bool) (took time.
 	}
 }
 
-// halfWritten reports whether there is a new router that has no service or rule yet.
+// halfWritten reports whether a new router still lacks its service or rule.
 func (w *watcher) halfWritten(items []provider.Item) bool {
 	for _, i := range items {
 		protocol, rest, _ := strings.Cut(i.Path, ".")
@@ -192,10 +187,9 @@ func has(object any, key string) bool {
 	return false
 }
 
-// lost reports whether a system that has just been connected to has lost its data, such as a Redis that has started without a copy on disk. If
-// somebody deletes everything, that is seen by a connection that lasts.
+// lost reports whether a newly connected store has lost its data, like a Redis that restarted without persistence. A deliberate deletion is observed on an established connection instead.
 func (w *watcher) lost(now *Content) bool {
-	if now.Document != nil || len(now.Keys) > 0 { // it says itself that there is nothing
+	if now.Document != nil || len(now.Keys) > 0 { // the store is explicitly empty
 		return false
 	}
 	return len(w.items) > 0 || w.content == nil && w.Known

@@ -1,4 +1,4 @@
-// Package consul reads the keys of Consul.
+// Package consul reads Consul's key-value store.
 package consul
 
 import (
@@ -14,32 +14,30 @@ import (
 	"github.com/weirlb/weir/internal/provider/store"
 )
 
-// Options say what is read.
+// Options configure [Open].
 type Options struct {
-	Root      string // the keys are below it
+	Root      string // the root key
 	Token     string
-	Namespace string                      // of Consul Enterprise; empty = that of the token
-	TLS       func() (*tls.Config, error) // nil = none, unless the endpoint is https://HOST:PORT
+	Namespace string                      // for Consul Enterprise; empty means the token's namespace
+	TLS       func() (*tls.Config, error) // nil means no TLS, unless the endpoint is an https URL
 }
 
-// client is a session with an agent.
 type client struct {
 	root    string
 	path    string
 	values  url.Values
 	http    *longpoll.Client
 	changes *longpoll.Query
-	waited  *store.Content // what Wait has received; nil = nothing new
-	index   uint64         // of the last answer with keys; the next change has a higher one
+	waited  *store.Content // the content that Wait has received; nil once Read has returned it
+	index   uint64         // index of the last response with keys; any change has a higher one
 }
 
-// pair is a key with its value.
 type pair struct {
 	Key   string
 	Value []byte
 }
 
-// Open prepares reading from HOST:PORT, or from the URL of an agent.
+// Open returns a client for HOST:PORT or the URL of an agent. It does not connect yet.
 func Open(endpoint string, o Options) (store.System, error) {
 	options := longpoll.Options{Address: strings.TrimSuffix(endpoint, "/"), TLS: o.TLS, Wait: store.CompareEvery}
 	switch {
@@ -71,7 +69,7 @@ func (c *client) Close() { c.http.Close() }
 
 func (c *client) Read(ctx context.Context) (*store.Content, error) {
 	if c.waited == nil && c.changes.Index() == 0 {
-		if err := c.Wait(ctx); err != nil { // the first answer comes at once
+		if err := c.Wait(ctx); err != nil { // the first query does not block
 			return nil, err
 		}
 	}
@@ -85,7 +83,7 @@ func (c *client) Read(ctx context.Context) (*store.Content, error) {
 	return c.content(pairs, now.Index(), err)
 }
 
-// Wait keeps the answer for the next Read.
+// Wait keeps the response for the next Read.
 func (c *client) Wait(ctx context.Context) error {
 	var pairs []pair
 	err := c.changes.Next(ctx, &pairs)
@@ -93,12 +91,12 @@ func (c *client) Wait(ctx context.Context) error {
 	return err
 }
 
-// content converts an answer. That there is no such key is one, too.
+// content converts a response. A missing root key means empty content.
 func (c *client) content(pairs []pair, index uint64, err error) (*store.Content, error) {
 	if err != nil && !errors.Is(err, longpoll.ErrNotFound) {
 		return nil, c.explained(err)
 	}
-	// Before Consul 1.11, this is all that shows that a token has lost its rights.
+	// Before Consul 1.11, this is the only sign that a token has lost its permissions.
 	if len(pairs) == 0 && index > 0 && index <= c.index {
 		return nil, c.explained(longpoll.ErrFiltered)
 	}
@@ -114,7 +112,7 @@ func (c *client) content(pairs []pair, index uint64, err error) (*store.Content,
 	return content, nil
 }
 
-// explained adds how to mend it.
+// explained adds a hint to a permission error.
 func (c *client) explained(err error) error {
 	if status, ok := errors.AsType[*longpoll.StatusError](err); ok && status.Code == http.StatusForbidden || errors.Is(err, longpoll.ErrFiltered) {
 		return fmt.Errorf("%w (the token needs key_prefix %q with policy read)", err, c.root)

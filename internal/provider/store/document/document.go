@@ -1,4 +1,4 @@
-// Package document reads a whole configuration from a URL.
+// Package document polls a URL for a whole configuration.
 package document
 
 import (
@@ -17,27 +17,26 @@ import (
 	"github.com/weirlb/weir/internal/provider/store"
 )
 
-// Options say how the document is read.
+// Options configure [Open].
 type Options struct {
-	Interval time.Duration               // between two requests, varied by 10 %
-	Timeout  time.Duration               // of a request
-	Headers  http.Header                 // Host sets that of the requests
-	MaxBytes int64                       // of the document
-	TLS      func() (*tls.Config, error) // for https; nil = the system's certificate authorities
-	// Parse returns what the text means. The name is for messages.
+	Interval time.Duration               // polling interval, with 10% jitter
+	Timeout  time.Duration               // per request
+	Headers  http.Header                 // Host overrides the host of the URL
+	MaxBytes int64                       // size limit of the document
+	TLS      func() (*tls.Config, error) // for https; nil means the system's CAs
+	// Parse parses the document. name is for error messages.
 	Parse func(name string, text []byte) (map[string]any, error)
 }
 
-// document is a URL that is polled.
 type document struct {
 	Options
 	name    string
 	fetcher *fetch.Fetcher
 	text    []byte
-	content *store.Content // what text means
+	content *store.Content // the parsed text
 }
 
-// Open prepares reading from a URL.
+// Open returns a client for a URL. It does not connect yet.
 func Open(endpoint string, o Options) (store.System, error) {
 	u, err := url.Parse(endpoint)
 	if err != nil {
@@ -76,7 +75,7 @@ func (d *document) Read(ctx context.Context) (*store.Content, error) {
 }
 
 func (d *document) Wait(ctx context.Context) error {
-	const jitter = 0.1 // so that nodes do not send requests at the same time
+	const jitter = 0.1 // keeps nodes from polling at the same time
 	return store.Pause(ctx, time.Duration((1+jitter*(2*rand.Float64()-1))*float64(d.Interval)))
 }
 

@@ -1,4 +1,4 @@
-// Package etcd reads the keys of etcd, by the JSON form of its API, which servers have from version 3.4 on.
+// Package etcd reads keys from etcd through its JSON gateway, which requires version 3.4 or later.
 package etcd
 
 import (
@@ -18,21 +18,21 @@ import (
 	"github.com/weirlb/weir/internal/provider/store"
 )
 
-// Options say what is read.
+// Options configure [Open].
 type Options struct {
-	Root               string // the keys are below it
+	Root               string // the root key
 	Username, Password string
-	TLS                func() (*tls.Config, error) // nil = none, unless the endpoint is https://HOST:PORT
+	TLS                func() (*tls.Config, error) // nil means no TLS, unless the endpoint is an https URL
 }
 
-const maxAnswer = 256 << 20 // bytes of JSON, in which keys and values are a third longer
+const maxAnswer = 256 << 20 // bytes of JSON, in which base64 makes keys and values a third longer
 
 // client is a session with one member of the cluster.
 type client struct {
 	options  Options
 	http     *http.Client
 	base     string
-	token    string // of the user; valid until the server restarts or the rights change
+	token    string // valid until the server restarts or the user's permissions change
 	revision int64  // of the last Read
 }
 
@@ -43,15 +43,14 @@ type prefix struct {
 }
 
 func (c *client) prefix() prefix {
-	return prefix{[]byte(c.options.Root + "/"), []byte(c.options.Root + "0")} // 0 follows the slash
+	return prefix{[]byte(c.options.Root + "/"), []byte(c.options.Root + "0")} // '0' is the byte after '/'
 }
 
-// header is in each answer.
 type header struct {
 	Revision int64 `json:"revision,string"`
 }
 
-// Open prepares reading from HOST:PORT, or from the URL of a member.
+// Open returns a client for HOST:PORT or the URL of a member. It does not connect yet.
 func Open(endpoint string, o Options) (store.System, error) {
 	transport := &http.Transport{
 		DialContext: (&net.Dialer{Timeout: store.DialTimeout}).DialContext, TLSHandshakeTimeout: store.DialTimeout,
@@ -76,7 +75,7 @@ func Open(endpoint string, o Options) (store.System, error) {
 	return c, nil
 }
 
-// login gets a token for the user, if there is one.
+// login obtains a token if a user is configured.
 func (c *client) login(ctx context.Context) error {
 	if c.options.Username == "" || c.token != "" {
 		return nil
@@ -84,14 +83,14 @@ func (c *client) login(ctx context.Context) error {
 	var answer struct{ Token string }
 	err := c.ask(ctx, "auth/authenticate", map[string]string{"name": c.options.Username, "password": c.options.Password}, &answer)
 	if c.token = answer.Token; err != nil && strings.Contains(err.Error(), "authentication is not enabled") {
-		return nil // everybody may read
+		return nil // the keys are readable without a token
 	}
 	return err
 }
 
 func (c *client) Close() { c.http.CloseIdleConnections() }
 
-// post sends a request. The caller closes the answer.
+// post sends a request and returns the response body, which the caller must close.
 func (c *client) post(ctx context.Context, path string, request any) (io.ReadCloser, error) {
 	body, err := json.Marshal(request)
 	if err != nil {
@@ -119,7 +118,7 @@ func (c *client) post(ctx context.Context, path string, request any) (io.ReadClo
 	return resp.Body, nil
 }
 
-// reason returns why the server has refused a request.
+// reason returns the server's reason for rejecting a request.
 func reason(resp *http.Response) string {
 	if resp.StatusCode == http.StatusNotFound {
 		return "its API has no JSON form: weir needs etcd 3.4 or later, without --enable-grpc-gateway=false"
@@ -168,7 +167,7 @@ func (c *client) Read(ctx context.Context) (*store.Content, error) {
 	return content, nil
 }
 
-// Wait watches from the revision after the last Read, so that no change is missed. If that revision has been compacted, the server says so at once.
+// Wait watches from the revision after the last Read, so it misses no change. It returns at once after a compaction.
 func (c *client) Wait(ctx context.Context) error {
 	within, cancel := context.WithTimeout(ctx, store.CompareEvery)
 	defer cancel()
@@ -187,7 +186,7 @@ func (c *client) Wait(ctx context.Context) error {
 	return err
 }
 
-// changed reads the answers of a watch until one tells of a change.
+// changed reads the responses of a watch until one reports a change.
 func changed(answers *json.Decoder) error {
 	for {
 		var answer struct {

@@ -16,23 +16,23 @@ import (
 
 const (
 	dialTimeout = store.DialTimeout
-	maxAnswer   = 64 << 20 // bytes; an entry of a list counts as 16
-	maxDepth    = 8        // of lists in lists
+	maxAnswer   = 64 << 20 // bytes; each array element counts as 16
+	maxDepth    = 8        // nesting of arrays
 )
 
-// conn is a connection that speaks the protocol of Redis (RESP, version 2).
+// conn is a connection that uses RESP2, the Redis protocol.
 type conn struct {
 	net.Conn
 	in   *bufio.Reader
-	left int64 // of maxAnswer
+	left int64 // bytes that the current reply may still use
 }
 
-// serverError is an answer that a command has failed.
+// serverError is an error reply.
 type serverError string
 
 func (e serverError) Error() string { return string(e) }
 
-// dial connects and logs in. The connection is closed when ctx ends.
+// dial connects and authenticates. The connection is closed when ctx ends.
 func dial(ctx context.Context, addr string, encryption func() (*tls.Config, error), username, password string) (*conn, error) {
 	within, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
@@ -80,7 +80,7 @@ func encrypted(ctx context.Context, raw net.Conn, addr string, encryption func()
 	return secure, nil
 }
 
-// do sends a command and returns its answer: a string, an int64, a []any, or nil.
+// do sends a command and returns its reply: a string, an int64, a []any, or nil.
 func (c *conn) do(ctx context.Context, command ...string) (any, error) {
 	if err := c.send(ctx, command...); err != nil {
 		return nil, err
@@ -90,7 +90,7 @@ func (c *conn) do(ctx context.Context, command ...string) (any, error) {
 
 // send sends a command. The connection gets the deadline of ctx.
 func (c *conn) send(ctx context.Context, command ...string) error {
-	deadline, _ := ctx.Deadline() // zero = none
+	deadline, _ := ctx.Deadline() // zero means no deadline
 	if err := c.SetDeadline(deadline); err != nil {
 		return err
 	}

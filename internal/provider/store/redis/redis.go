@@ -1,4 +1,4 @@
-// Package redis reads the keys of Redis, or of a server that speaks its protocol.
+// Package redis reads keys from Redis or a compatible server.
 package redis
 
 import (
@@ -15,26 +15,25 @@ import (
 	"github.com/weirlb/weir/internal/provider/store"
 )
 
-// Options say what is read.
+// Options configure [Open].
 type Options struct {
-	Root               string // the keys are below it
+	Root               string // the root key
 	Username, Password string
 	DB                 int
-	TLS                func() (*tls.Config, error) // nil = none
-	Sentinel           *Sentinel                   // asked for the server; nil = the endpoint is the server
+	TLS                func() (*tls.Config, error) // nil means no TLS
+	Sentinel           *Sentinel                   // if set, the endpoint is a Sentinel that names the server
 }
 
-// pollEvery is how often keys are read if the server does not tell of changes.
+// pollEvery is the polling interval for servers that send no keyspace notifications.
 const pollEvery = 5 * time.Second
 
-// client is a session with a server.
 type client struct {
 	options  Options
 	endpoint string
-	addr     string // of the server
+	addr     string // the server's address
 	commands *conn
-	events   *conn         // tells of changes
-	every    time.Duration // between two reads
+	events   *conn         // receives keyspace notifications
+	every    time.Duration // maximum time between two reads
 }
 
 // Open connects to HOST:PORT. The connection is closed when ctx ends.
@@ -72,7 +71,7 @@ func (c *client) dial(ctx context.Context) (*conn, error) {
 	return conn, nil
 }
 
-// subscribe asks for events of the keys. A server that does not send them, or refuses to, is polled.
+// subscribe subscribes to keyspace notifications, or falls back to polling if they are disabled or forbidden.
 func (c *client) subscribe(ctx context.Context) (err error) {
 	if c.events, err = c.dial(ctx); err != nil {
 		return err
@@ -91,7 +90,7 @@ func (c *client) subscribe(ctx context.Context) (err error) {
 	return err
 }
 
-// notifies reports whether the server is set to send all events that matter. If it does not say, it is taken for one that does not.
+// notifies reports whether the server sends all relevant notifications. It returns false if CONFIG GET fails.
 func (c *client) notifies(ctx context.Context) bool {
 	answer, _ := c.commands.do(ctx, "CONFIG", "GET", "notify-keyspace-events")
 	pair, _ := answer.([]any)
@@ -143,7 +142,7 @@ func (c *client) Read(ctx context.Context) (*store.Content, error) {
 	}
 }
 
-// values adds the values of keys. Those that have gone meanwhile, and other things than texts, have none.
+// values adds the values of keys to content. It skips keys that have been deleted or do not hold a string.
 func (c *client) values(ctx context.Context, content *store.Content, keys any) error {
 	list, _ := keys.([]any)
 	if len(list) == 0 {
@@ -169,7 +168,7 @@ func (c *client) values(ctx context.Context, content *store.Content, keys any) e
 	return nil
 }
 
-// stillServer asks Sentinel whether the server is still the one to ask. An old one may not know yet that it has been replaced.
+// stillServer asks Sentinel whether the server is still the master. A replaced master may not know it yet.
 func (c *client) stillServer(ctx context.Context) error {
 	s := c.options.Sentinel
 	if s == nil || s.Replica {
@@ -179,10 +178,10 @@ func (c *client) stillServer(ctx context.Context) error {
 	if err == nil && addr != c.addr {
 		return fmt.Errorf("%s has been replaced by %s", c.addr, addr)
 	}
-	return nil // without Sentinel, the server may still answer
+	return nil // the server may still work while Sentinel is unreachable
 }
 
-// forgetEvents drops the events so far, which the next read covers. If they do not stop, some are left: they only cause a further read.
+// forgetEvents discards pending events, which the next read covers. Any that remain only cause another read.
 func (c *client) forgetEvents() error {
 	for range 10_000 {
 		if happened, err := c.event(time.Millisecond); !happened || err != nil {
@@ -200,7 +199,7 @@ func (c *client) Wait(ctx context.Context) error {
 	return err
 }
 
-// event waits for an event, which it then drops.
+// event waits for an event and discards it.
 func (c *client) event(within time.Duration) (bool, error) {
 	if err := c.events.SetDeadline(time.Now().Add(within)); err != nil {
 		return false, err

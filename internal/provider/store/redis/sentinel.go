@@ -9,15 +9,15 @@ import (
 	"strings"
 )
 
-// Sentinel says which server a Sentinel is asked for.
+// Sentinel configures the discovery of the server through Redis Sentinel.
 type Sentinel struct {
-	Master             string // name that Sentinel has for the servers
-	Username, Password string // of Sentinel itself
-	Replica            bool   // read from any server, not from the master
-	Disconnected       bool   // also from replicas that have lost the master
+	Master             string // the name of the master in Sentinel
+	Username, Password string // credentials for Sentinel itself
+	Replica            bool   // prefer a replica to the master
+	Disconnected       bool   // also use replicas that have lost their link to the master
 }
 
-// server returns the address of a server that is to be read.
+// server returns the address of the server to read from.
 func (s *Sentinel) server(ctx context.Context, endpoint string, encryption func() (*tls.Config, error)) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
@@ -41,9 +41,9 @@ func (s *Sentinel) server(ctx context.Context, endpoint string, encryption func(
 	return "", fmt.Errorf("Sentinel %s knows no master %q", endpoint, s.Master)
 }
 
-// replica returns the address of a replica that works, or "" if there is none.
+// replica returns the address of a healthy replica, or "" if there is none.
 func (s *Sentinel) replica(ctx context.Context, c *conn) string {
-	answer, _ := c.do(ctx, "SENTINEL", "replicas", s.Master) // without the right to ask, the master will do
+	answer, _ := c.do(ctx, "SENTINEL", "replicas", s.Master) // on an error, fall back to the master
 	all, _ := answer.([]any)
 	for _, i := range rand.Perm(len(all)) {
 		known := make(map[string]string)

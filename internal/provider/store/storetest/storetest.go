@@ -1,4 +1,4 @@
-// Package storetest has the steps that the tests of all stores share.
+// Package storetest has helpers for the tests of all stores.
 package storetest
 
 import (
@@ -9,7 +9,7 @@ import (
 	"github.com/weirlb/weir/internal/provider/store"
 )
 
-// Opened closes s at the end of the test, which fails now if err is not nil.
+// Opened fails the test if err is not nil. Otherwise, it closes s at the end of the test.
 func Opened(t *testing.T, s store.System, err error) store.System {
 	t.Helper()
 	if err != nil {
@@ -31,10 +31,10 @@ func Read(t *testing.T, s store.System) *store.Content {
 	return c
 }
 
-// The periodic comparison must not end a wait, or Notices could not tell it from a notification.
+// Notices could not distinguish a periodic read from a notification.
 func init() { store.CompareEvery = time.Hour }
 
-// Notices checks that a change ends a wait, and returns what is read then.
+// Notices checks that a change ends a Wait, and returns the new content.
 func Notices(t *testing.T, s store.System, what string, change func()) *store.Content {
 	t.Helper()
 	ended := make(chan error, 1)

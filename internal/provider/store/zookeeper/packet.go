@@ -16,7 +16,7 @@ func (p packet) bool(v bool) packet {
 	return append(p, 0)
 }
 
-// reader reads an answer. bad is set if it is too short; all values are then zero.
+// reader decodes a response. If the response is too short, bad is set and all further values are zero.
 type reader struct {
 	rest []byte
 	bad  bool
@@ -46,7 +46,7 @@ func (r *reader) readInt64() int64 {
 	return 0
 }
 
-// readText reads a text; the length -1 means that there is none.
+// readText reads a string. The length -1 encodes null.
 func (r *reader) readText() string {
 	if n := r.readInt32(); n > 0 {
 		return string(r.take(int(n)))

@@ -16,11 +16,11 @@ import (
 
 const (
 	dialTimeout    = store.DialTimeout
-	sessionTimeout = 30 * time.Second // the server ends the session if it hears nothing for so long
-	maxPacket      = 64 << 20         // bytes; a node has 1 MiB at most, unless the server is set otherwise
+	sessionTimeout = 30 * time.Second // the server ends a session that is idle for this long
+	maxPacket      = 64 << 20         // bytes; by default, a node holds at most 1 MiB
 )
 
-// Kinds of requests, and numbers of packets that have none of their own.
+// Opcodes, and the reserved transaction IDs (xid) of special packets.
 const (
 	opExists      = 3
 	opGetData     = 4
@@ -33,7 +33,7 @@ const (
 	authPacket  = -4
 )
 
-// errorCode is the code with which a server refuses a request.
+// errorCode is the error in a response.
 type errorCode int32
 
 const (
@@ -54,12 +54,12 @@ func (e errorCode) Error() string {
 	return fmt.Sprintf("ZooKeeper refuses it with error %d", int32(e))
 }
 
-// session speaks the protocol of ZooKeeper. It is used by one goroutine.
+// session implements the ZooKeeper protocol. It is not safe for concurrent use.
 type session struct {
 	conn    net.Conn
 	in      *bufio.Reader
-	sent    int32 // number of the last request
-	changed bool  // an event has come
+	sent    int32 // xid of the last request
+	changed bool  // a watch event has arrived
 }
 
 // connect starts a session. The connection is closed when ctx ends.
@@ -126,7 +126,7 @@ func (s *session) packet() (*reader, error) {
 	return &reader{rest: body}, err
 }
 
-// answer returns the answer with a number. It notes events on the way.
+// answer returns the response with the given xid. It records any watch events that precede it.
 func (s *session) answer(number int32) (*reader, error) {
 	for {
 		r, err := s.packet()
@@ -134,7 +134,7 @@ func (s *session) answer(number int32) (*reader, error) {
 			return nil, err
 		}
 		of := r.readInt32()
-		r.readInt64() // number of the last change
+		r.readInt64() // zxid
 		code := r.readInt32()
 		switch {
 		case r.bad:
@@ -149,15 +149,15 @@ func (s *session) answer(number int32) (*reader, error) {
 	}
 }
 
-// request is a question about a node. The server sends an event when the answer changes.
+// request is a read of a node. It also sets a watch on the node.
 type request struct {
 	kind int32
 	path string
 }
 
-// ask sends requests and passes their answers on, in the same order.
+// ask pipelines requests and calls use with each response, in order.
 func (s *session) ask(requests []request, use func(asked request, r *reader, err error) error) error {
-	const together = 200 // requests that are sent before their answers are read
+	const together = 200 // requests in flight
 	for len(requests) > 0 {
 		now := requests[:min(len(requests), together)]
 		var packets []packet
@@ -182,7 +182,7 @@ func (s *session) ask(requests []request, use func(asked request, r *reader, err
 	return nil
 }
 
-// wait returns after an event, or after d. It keeps the session alive meanwhile.
+// wait returns after a watch event or after d, and sends pings to keep the session alive.
 func (s *session) wait(d time.Duration) error {
 	for end := time.Now().Add(d); !s.changed && time.Now().Before(end); {
 		if err := s.conn.SetDeadline(time.Now().Add(min(time.Until(end), sessionTimeout/6))); err != nil {
@@ -197,7 +197,7 @@ func (s *session) wait(d time.Duration) error {
 		if err := s.write(packet{}.int32(pingPacket).int32(opPing)); err != nil {
 			return err
 		}
-		if _, err := s.answer(pingPacket); err != nil { // events come before it
+		if _, err := s.answer(pingPacket); err != nil { // events precede the response
 			return err
 		}
 	}

@@ -1,7 +1,6 @@
-// Package zookeeper reads a tree of nodes of ZooKeeper.
+// Package zookeeper reads a tree of nodes from ZooKeeper.
 //
-// It speaks the protocol itself. The client github.com/go-zookeeper/zk (v1.0.4) trusts the lengths in answers: one of 20 bytes makes it reserve
-// 64 GB, which ends the process. It also keeps each watch of a node that is read again.
+// It implements the protocol itself. github.com/go-zookeeper/zk (v1.0.4) trusts the lengths in responses: 20 bytes can make it allocate 64 GB and crash the process. It also leaks a watch each time a node is read again.
 package zookeeper
 
 import (
@@ -14,22 +13,22 @@ import (
 	"github.com/weirlb/weir/internal/provider/store"
 )
 
-// Options say what is read.
+// Options configure [Open].
 type Options struct {
-	Root               string // name of the node that the others are below
-	Username, Password string // for the scheme digest
+	Root               string // name of the root node
+	Username, Password string // for digest authentication
 }
 
 const (
 	maxDepth = 32      // levels below the root
-	maxLevel = 1 << 20 // nodes of one level
+	maxLevel = 1 << 20 // nodes per level
 )
 
 // client reads nodes, and watches each of them.
 type client struct {
 	*session
 	endpoint string
-	root     string // path
+	root     string // path of the root node
 }
 
 // Open connects to HOST:PORT. The connection is closed when ctx ends.
@@ -78,7 +77,7 @@ func (c *client) Read(ctx context.Context) (*store.Content, error) {
 	return content, nil
 }
 
-// level reads nodes, and returns the paths of those directly below them.
+// level reads nodes into content and returns the paths of their children.
 func (c *client) level(paths []string, content *store.Content) (below []string, err error) {
 	requests := make([]request, 0, 2*len(paths))
 	for _, path := range paths {
@@ -87,7 +86,7 @@ func (c *client) level(paths []string, content *store.Content) (below []string, 
 	var value string
 	err = c.ask(requests, func(asked request, r *reader, err error) error {
 		switch {
-		case errors.Is(err, noNode): // deleted meanwhile, or the root does not exist yet
+		case errors.Is(err, noNode): // the node has just been deleted, or the root does not exist yet
 			value = ""
 			return nil
 		case err != nil:
@@ -97,7 +96,7 @@ func (c *client) level(paths []string, content *store.Content) (below []string, 
 			return nil
 		}
 		n := r.readInt32()
-		// A node with others below it often has a value without meaning.
+		// Nodes with children often have a meaningless value.
 		if asked.path != c.root && (n == 0 || strings.EqualFold(value, "false")) {
 			if err := content.Put(strings.TrimPrefix(asked.path, c.root+"/"), value); err != nil {
 				return err
@@ -114,7 +113,7 @@ func (c *client) level(paths []string, content *store.Content) (below []string, 
 	return below, err
 }
 
-// awaitRoot asks for an event when the root is created. Other requests get none for a node that does not exist.
+// awaitRoot sets a watch for the creation of the root. Only an exists request can watch a missing node.
 func (c *client) awaitRoot() error {
 	return c.ask([]request{{opExists, c.root}}, func(_ request, _ *reader, err error) error {
 		if errors.Is(err, noNode) {
