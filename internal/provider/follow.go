@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/weirlb/weir/internal/backoff"
 )
 
 // System is a connection to a system that lists all its objects at once.
@@ -40,10 +42,9 @@ const (
 func Follow(ctx context.Context, s Schedule, connect func() (System, error), emit func([]Object, error)) {
 	f := follower{Schedule: s, emit: emit}
 	if s.Pause == nil {
-		s.Pause = func(ctx context.Context, d time.Duration) bool { sleep(ctx, d); return false }
+		s.Pause = func(ctx context.Context, d time.Duration) bool { _ = backoff.Sleep(ctx, d); return false }
 	}
-	pause := firstPause
-	for {
+	for failures := 1; ; failures++ {
 		began := time.Now()
 		err := f.follow(ctx, connect)
 		if err == nil || ctx.Err() != nil {
@@ -51,12 +52,10 @@ func Follow(ctx context.Context, s Schedule, connect func() (System, error), emi
 		}
 		emit(nil, err)
 		if time.Since(began) > maxPause {
-			pause = firstPause
+			failures = 1
 		}
-		if s.Pause(ctx, pause) {
-			pause = firstPause
-		} else {
-			pause = min(2*pause, maxPause)
+		if s.Pause(ctx, backoff.Delay(failures, firstPause, maxPause)) {
+			failures = 0
 		}
 	}
 }
@@ -99,7 +98,7 @@ func (f *follower) follow(ctx context.Context, connect func() (System, error)) e
 			return nil
 		}
 		// Spend at most a tenth of the time on listing, unless a list takes very long.
-		sleep(ctx, max(f.Gap, min(10*time.Since(began), maxGap), minGap))
+		_ = backoff.Sleep(ctx, max(f.Gap, min(10*time.Since(began), maxGap), minGap))
 		select {
 		case err := <-changed:
 			if err != nil {
@@ -139,13 +138,4 @@ func (f *follower) missing(list []Object) (all []Object) {
 		}
 	}
 	return all
-}
-
-func sleep(ctx context.Context, d time.Duration) {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-	case <-ctx.Done():
-	}
 }

@@ -10,12 +10,13 @@ import (
 	"net/http"
 	"net/url"
 	"time"
+
+	"github.com/weirlb/weir/internal/httpclient"
 )
 
 const (
-	maxRedirects = 3        // per request
-	maxHead      = 64 << 10 // bytes of response header
-	maxValidator = 1 << 10  // bytes; a longer ETag or Last-Modified is ignored
+	maxRedirects = 3       // per request
+	maxValidator = 1 << 10 // bytes; a longer ETag or Last-Modified is ignored
 )
 
 // Options configure a [Fetcher].
@@ -45,14 +46,13 @@ type validators struct {
 
 // New returns a Fetcher. It does not connect yet.
 func New(o Options) *Fetcher {
-	f := &Fetcher{options: o}
 	transport := &http.Transport{
-		TLSClientConfig: o.TLS.Clone(), MaxResponseHeaderBytes: maxHead,
-		MaxIdleConns: 1 + maxRedirects, IdleConnTimeout: o.Idle,
+		TLSClientConfig: o.TLS.Clone(), MaxIdleConns: 1 + maxRedirects, IdleConnTimeout: o.Idle,
 		Protocols: new(http.Protocols),
 	}
 	transport.Protocols.SetHTTP1(true)
-	f.client = &http.Client{Transport: transport, CheckRedirect: f.redirect}
+	f := &Fetcher{options: o, client: httpclient.New(transport)}
+	f.client.CheckRedirect = f.redirect
 	return f
 }
 

@@ -14,6 +14,8 @@ import (
 	"github.com/docker/go-connections/sockets"
 	moby "github.com/moby/moby/client"
 	"github.com/moby/moby/client/pkg/versions"
+
+	"github.com/weirlb/weir/internal/httpclient"
 )
 
 // client is a connection to a daemon. Every reconnect creates a new client, which negotiates the API version again.
@@ -67,9 +69,11 @@ func newClient(o Options) (*client, error) {
 		return nil, err
 	}
 	c.transport.Proxy = nil // Docker passes HTTP_PROXY to containers, but that proxy cannot reach a socket proxy next to weir
+	httpClient := httpclient.FollowingRedirects(c.transport)
+	httpClient.Transport = interceptor{c.transport}
 	c.settings = []moby.Opt{
 		moby.WithHost(network + "://" + address), // accepts only an http.Transport, so it must precede WithHTTPClient
-		moby.WithHTTPClient(&http.Client{Transport: interceptor{c.transport}}),
+		moby.WithHTTPClient(httpClient),
 		moby.WithScheme(scheme),
 	}
 	if o.Username != "" {

@@ -5,6 +5,8 @@ import (
 	"net"
 	"strings"
 	"time"
+
+	"github.com/weirlb/weir/internal/backoff"
 )
 
 // lookEvery is how often the socket of a stopped daemon is probed.
@@ -34,7 +36,7 @@ func (o Options) accepts(ctx context.Context) bool {
 func awaitReturn(ctx context.Context, accepts func() bool) bool {
 	if !accepts() {
 		for ctx.Err() == nil {
-			sleep(ctx, lookEvery)
+			_ = backoff.Sleep(ctx, lookEvery)
 			if accepts() {
 				return true
 			}

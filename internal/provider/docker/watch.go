@@ -10,6 +10,7 @@ import (
 	"github.com/moby/moby/api/types/events"
 	moby "github.com/moby/moby/client"
 
+	"github.com/weirlb/weir/internal/backoff"
 	"github.com/weirlb/weir/internal/provider"
 )
 
@@ -37,22 +38,20 @@ func containerOf(event events.Message) string {
 
 // Watch calls emit with all running containers: at once, after each change, and at least every minute, until ctx ends. While the daemon is unreachable, it calls emit with each error and retries.
 func Watch(ctx context.Context, o Options, emit func([]provider.Object, error)) {
-	retry := firstRetry
+	failures := 0
 	for ctx.Err() == nil {
 		err := follow(ctx, o, func(all []provider.Object) {
-			retry = firstRetry
+			failures = 0
 			emit(all, nil)
 		})
 		if err == nil || ctx.Err() != nil {
 			return
 		}
-		if err != errEnded || retry > firstRetry { // a restart of the daemon is not yet a failure
+		if failures++; err != errEnded || failures > 1 { // a restart of the daemon is not yet a failure
 			emit(nil, err)
 		}
-		if o.pause(ctx, retry) {
-			retry = firstRetry
-		} else {
-			retry = min(2*retry, maxRetry)
+		if o.pause(ctx, backoff.Delay(failures, firstRetry, maxRetry)) {
+			failures = 0
 		}
 	}
 }
@@ -99,7 +98,7 @@ func follow(ctx context.Context, o Options, emit func([]provider.Object)) error 
 		}
 		due = false
 		// Spend at most a tenth of the time on listing, even if containers restart constantly.
-		sleep(ctx, min(max(10*time.Since(began), minPause), maxPause))
+		_ = backoff.Sleep(ctx, min(max(10*time.Since(began), minPause), maxPause))
 		select {
 		case _, more := <-stream.happened:
 			if !more {
@@ -114,14 +113,5 @@ func follow(ctx context.Context, o Options, emit func([]provider.Object)) error 
 		case <-ctx.Done():
 			return ctx.Err()
 		}
-	}
-}
-
-func sleep(ctx context.Context, d time.Duration) {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-	case <-ctx.Done():
 	}
 }

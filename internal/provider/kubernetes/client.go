@@ -14,13 +14,15 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/weirlb/weir/internal/httpclient"
 )
 
 const (
 	timeout  = 30 * time.Second // for requests other than lists and watches
 	maxPage  = 64 << 20         // bytes per page of a list
 	maxEvent = 16 << 20         // bytes per event; the API server accepts objects of 3 MiB
-	maxHead  = 64 << 10         // bytes of header
+
 )
 
 // StatusError is a response with a status other than 2xx.
@@ -75,14 +77,12 @@ func (c *Client) client() (*http.Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	dialer := &net.Dialer{Timeout: 10 * time.Second, KeepAliveConfig: net.KeepAliveConfig{Enable: true, Idle: 15 * time.Second, Interval: 15 * time.Second, Count: 3}}
-	c.http = &http.Client{
-		Transport: &http.Transport{
-			TLSClientConfig: config, DialContext: dialer.DialContext, Proxy: http.ProxyFromEnvironment, TLSHandshakeTimeout: 10 * time.Second,
-			MaxIdleConnsPerHost: 4, IdleConnTimeout: time.Minute, MaxResponseHeaderBytes: maxHead,
-		},
-		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }, // it could lead the token elsewhere
-	}
+	keepAlive := net.KeepAliveConfig{Enable: true, Idle: 15 * time.Second, Interval: 15 * time.Second, Count: 3}
+	dialer := &net.Dialer{Timeout: 10 * time.Second, KeepAliveConfig: keepAlive}
+	c.http = httpclient.New(&http.Transport{
+		TLSClientConfig: config, DialContext: dialer.DialContext, Proxy: http.ProxyFromEnvironment,
+		MaxIdleConnsPerHost: 4,
+	})
 	return c.http, nil
 }
 

@@ -13,6 +13,8 @@ import (
 	"strings"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/weirlb/weir/internal/file/textfile"
 )
 
 // Config holds the address of an API server and the credentials for it.
@@ -36,9 +38,9 @@ func InCluster() (c *Config, ok bool) {
 }
 
 func inCluster(dir, address string) *Config {
-	namespace, _ := os.ReadFile(filepath.Join(dir, "namespace")) // if it is missing, "default" applies
+	namespace, _ := fileText(filepath.Join(dir, "namespace"))() // if it is missing, "default" applies
 	return &Config{
-		Server: "https://" + address, Namespace: cmp.Or(strings.TrimSpace(string(namespace)), "default"),
+		Server: "https://" + address, Namespace: cmp.Or(namespace, "default"),
 		token: fileText(filepath.Join(dir, "token")),
 		tls:   authority{file: filepath.Join(dir, "ca.crt")}.client,
 	}
@@ -47,7 +49,7 @@ func inCluster(dir, address string) *Config {
 // fileText returns a function that rereads a file on each call, because tokens are rotated.
 func fileText(name string) func() (string, error) {
 	return func() (string, error) {
-		text, err := os.ReadFile(name)
+		text, err := textfile.Read(name, textfile.MaxSize)
 		return strings.TrimSpace(string(text)), err
 	}
 }
@@ -108,7 +110,7 @@ func dataOrFile(data []byte, file string) ([]byte, error) {
 	if len(data) > 0 || file == "" {
 		return data, nil
 	}
-	return os.ReadFile(file)
+	return textfile.Read(file, textfile.MaxSize)
 }
 
 // kubeconfig holds the fields of a kubeconfig file that weir uses.
@@ -144,7 +146,7 @@ type kubeconfig struct {
 
 // FromFile returns the current context of a kubeconfig file.
 func FromFile(name string) (*Config, error) {
-	text, err := os.ReadFile(name)
+	text, err := textfile.Read(name, textfile.MaxSize)
 	if err != nil {
 		return nil, err
 	}

@@ -4,6 +4,8 @@ import (
 	"context"
 	"net/http"
 	"time"
+
+	"github.com/weirlb/weir/internal/backoff"
 )
 
 // A lease expires if it is not renewed for leaseTime.
@@ -52,7 +54,7 @@ func (c *Client) Lead(ctx context.Context, name, holder string, report func(lead
 		if ctx.Err() == nil {
 			report(leads, err)
 		}
-		if !sleep(ctx, leaseRenew) {
+		if backoff.Sleep(ctx, leaseRenew) != nil {
 			if leads || err != nil { // a renewal that got no response may have succeeded
 				l.release()
 			}

@@ -10,6 +10,8 @@ import (
 	"reflect"
 	"sync"
 	"time"
+
+	"github.com/weirlb/weir/internal/backoff"
 )
 
 const (
@@ -99,10 +101,10 @@ func (w *StatusWriter) Run(ctx context.Context) {
 			return
 		case <-w.changed:
 		}
-		if !sleep(ctx, writeSettle) {
+		if backoff.Sleep(ctx, writeSettle) != nil {
 			return
 		}
-		if err := w.write(ctx); err != nil && !sleep(ctx, writeRetry) {
+		if err := w.write(ctx); err != nil && backoff.Sleep(ctx, writeRetry) != nil {
 			return
 		}
 	}
@@ -145,7 +147,7 @@ func (w *StatusWriter) write(ctx context.Context) error {
 			return err
 		}
 		w.done(s)
-		if !sleep(ctx, writePause) {
+		if backoff.Sleep(ctx, writePause) != nil {
 			return nil
 		}
 	}

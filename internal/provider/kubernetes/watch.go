@@ -11,6 +11,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/weirlb/weir/internal/backoff"
 )
 
 // These delays limit the load on both weir and the API server.
@@ -84,7 +86,7 @@ func (c *Client) Watch(ctx context.Context, kinds []*Kind, namespaces []string, 
 			return
 		case <-w.changed:
 		}
-		if !sleep(ctx, wait) {
+		if backoff.Sleep(ctx, wait) != nil {
 			return
 		}
 		select {
@@ -94,18 +96,6 @@ func (c *Client) Watch(ctx context.Context, kinds []*Kind, namespaces []string, 
 		began := time.Now()
 		report(w.snapshot())
 		wait = max(settle, min(share*time.Since(began), longestWait))
-	}
-}
-
-// sleep returns false if the context has ended.
-func sleep(ctx context.Context, d time.Duration) bool {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return true
-	case <-ctx.Done():
-		return false
 	}
 }
 
@@ -146,7 +136,7 @@ func (w *watcher) update(change func()) {
 
 // follow keeps a follower up to date until the context ends.
 func (w *watcher) follow(ctx context.Context, f *follower) {
-	for pause := firstPause; ; {
+	for failures := 0; ; {
 		began := time.Now()
 		err := w.list(ctx, f)
 		if err == nil {
@@ -155,19 +145,21 @@ func (w *watcher) follow(ctx context.Context, f *follower) {
 		if ctx.Err() != nil {
 			return
 		}
-		wait := pause/2 + rand.N(pause) // jitter spreads the retries after a server failure
+		var wait time.Duration
 		switch {
 		case err == nil || errors.Is(err, errEnded):
-			pause = firstPause
+			failures = 0
 			wait = max(0, w.client.watchInterval-time.Since(began)) // the server may end each watch at once
 		default:
 			w.failed(f, err)
-			pause = min(2*pause, w.client.longestPause)
+			failures++
+			delay := backoff.Delay(failures, firstPause, w.client.longestPause)
+			wait = delay/2 + rand.N(delay) // jitter spreads the retries after a server failure
 			if f.missing {
 				wait = w.client.longestPause
 			}
 		}
-		if !sleep(ctx, wait) {
+		if backoff.Sleep(ctx, wait) != nil {
 			return
 		}
 	}

@@ -14,6 +14,8 @@ import (
 	"net/url"
 	"strings"
 	"time"
+
+	"github.com/weirlb/weir/internal/httpclient"
 )
 
 // Options configure a [Client].
@@ -30,7 +32,6 @@ const (
 	defaultWait = time.Minute
 	timeout     = 30 * time.Second // for a request that does not block
 	maxAnswer   = 64 << 20         // bytes
-	maxHead     = 64 << 10         // bytes of header
 	maxReason   = 200              // bytes of an error message
 	maxConns    = 16               // Consul accepts 200 per address, shared with other programs
 	empty       = 5                // maximum bytes of an empty result, such as [] or null
@@ -66,7 +67,7 @@ func New(o Options) (*Client, error) {
 	if err != nil || u.Host == "" && (u.Scheme != "unix" || u.Path == "") {
 		return nil, errors.New("the address is not one such as http://127.0.0.1:8500")
 	}
-	transport := &http.Transport{MaxConnsPerHost: maxConns, MaxIdleConnsPerHost: maxConns, IdleConnTimeout: 2 * time.Minute, MaxResponseHeaderBytes: maxHead}
+	transport := &http.Transport{MaxConnsPerHost: maxConns, MaxIdleConnsPerHost: maxConns, IdleConnTimeout: 2 * time.Minute}
 	if o.TLS != nil {
 		if transport.TLSClientConfig, err = o.TLS(); err != nil {
 			return nil, err
@@ -80,8 +81,7 @@ func New(o Options) (*Client, error) {
 		}
 	}
 	c.options.Wait, c.options.Pace = cmp.Or(o.Wait, defaultWait), cmp.Or(o.Pace, defaultPace)
-	// A redirect could lead the token to another server.
-	c.http = &http.Client{Transport: transport, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
+	c.http = httpclient.New(transport)
 	return c, nil
 }
 

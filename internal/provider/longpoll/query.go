@@ -10,6 +10,8 @@ import (
 	"net/url"
 	"strconv"
 	"time"
+
+	"github.com/weirlb/weir/internal/backoff"
 )
 
 // A token bucket limits the request rate of a query.
@@ -91,14 +93,7 @@ func (q *Query) delay(ctx context.Context) error {
 	if !q.free.After(now) {
 		return ctx.Err()
 	}
-	timer := time.NewTimer(q.free.Sub(now))
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
+	return backoff.Sleep(ctx, q.free.Sub(now))
 }
 
 // Watch reports all changes after its return. The channel receives nil after each change, and finally an error.

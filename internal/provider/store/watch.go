@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/weirlb/weir/internal/backoff"
 	"github.com/weirlb/weir/internal/provider"
 )
 
@@ -80,7 +81,7 @@ type Options struct {
 
 // Watch calls emit with all items of a store, at once and after each read, until ctx ends. While no endpoint responds, it calls emit with each error and retries.
 func Watch(ctx context.Context, o Options, emit func([]provider.Item, []provider.Refusal, error)) {
-	w := watcher{Options: o, emit: emit, retry: firstRetry}
+	w := watcher{Options: o, emit: emit}
 	for i := 0; ctx.Err() == nil; i++ {
 		if err := w.follow(ctx, o.Endpoints[i%len(o.Endpoints)]); err != nil && ctx.Err() == nil {
 			if w.failed++; w.failed >= len(o.Endpoints) {
@@ -90,16 +91,16 @@ func Watch(ctx context.Context, o Options, emit func([]provider.Item, []provider
 				continue // try the next endpoint at once
 			}
 		}
-		_ = Pause(ctx, w.retry)
-		w.retry = min(2*w.retry, maxRetry)
+		w.retries++
+		_ = backoff.Sleep(ctx, backoff.Delay(w.retries, firstRetry, maxRetry))
 	}
 }
 
 type watcher struct {
 	Options
-	emit   func([]provider.Item, []provider.Refusal, error)
-	retry  time.Duration // pause after the next failure
-	failed int           // failed endpoints since the last successful read
+	emit    func([]provider.Item, []provider.Refusal, error)
+	retries int // delays since the last successful wait
+	failed  int // failed endpoints since the last successful read
 
 	content *Content // the active content; nil before the first read
 	items   []provider.Item
@@ -120,11 +121,12 @@ func (w *watcher) follow(ctx context.Context, endpoint string) error {
 		if err != nil && !answered {
 			return err
 		}
-		if err != nil || Pause(ctx, min(10*took, maxPause)) != nil || s.Wait(ctx) != nil { // Spend at most a tenth of the time on reading.
+		// Spend at most a tenth of the time on reading.
+		if err != nil || backoff.Sleep(ctx, min(10*took, maxPause)) != nil || s.Wait(ctx) != nil {
 			return nil
 		}
-		if w.retry = firstRetry; !w.Polled {
-			_ = Pause(ctx, gather)
+		if w.retries = 0; !w.Polled {
+			_ = backoff.Sleep(ctx, gather)
 		}
 	}
 }
@@ -156,7 +158,7 @@ func (w *watcher) read(ctx context.Context, s System, answered bool) (took time.
 			return took, nil
 		}
 		last = now
-		if err := Pause(ctx, pause); err != nil {
+		if err := backoff.Sleep(ctx, pause); err != nil {
 			return 0, err
 		}
 	}
@@ -203,16 +205,4 @@ func (w *watcher) define(c *Content) ([]provider.Item, []provider.Refusal) {
 		return provider.Document(w.Provider, c.Document, w.From)
 	}
 	return provider.Keys(w.Provider, w.Root, c.Keys)
-}
-
-// Pause waits for d, or until ctx ends, whose error it then returns.
-func Pause(ctx context.Context, d time.Duration) error {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
 }

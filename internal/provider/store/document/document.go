@@ -12,6 +12,7 @@ import (
 	"net/url"
 	"time"
 
+	"github.com/weirlb/weir/internal/backoff"
 	"github.com/weirlb/weir/internal/httpclient/fetch"
 	"github.com/weirlb/weir/internal/provider"
 	"github.com/weirlb/weir/internal/provider/store"
@@ -76,7 +77,7 @@ func (d *document) Read(ctx context.Context) (*store.Content, error) {
 
 func (d *document) Wait(ctx context.Context) error {
 	const jitter = 0.1 // keeps nodes from polling at the same time
-	return store.Pause(ctx, time.Duration((1+jitter*(2*rand.Float64()-1))*float64(d.Interval)))
+	return backoff.Sleep(ctx, time.Duration((1+jitter*(2*rand.Float64()-1))*float64(d.Interval)))
 }
 
 func (d *document) Close() { d.fetcher.Close() }

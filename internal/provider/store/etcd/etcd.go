@@ -15,6 +15,7 @@ import (
 	"net/url"
 	"strings"
 
+	"github.com/weirlb/weir/internal/httpclient"
 	"github.com/weirlb/weir/internal/provider/store"
 )
 
@@ -54,7 +55,7 @@ type header struct {
 func Open(endpoint string, o Options) (store.System, error) {
 	transport := &http.Transport{
 		DialContext: (&net.Dialer{Timeout: store.DialTimeout}).DialContext, TLSHandshakeTimeout: store.DialTimeout,
-		MaxResponseHeaderBytes: 64 << 10, IdleConnTimeout: 2 * store.CompareEvery,
+		IdleConnTimeout: 2 * store.CompareEvery,
 	}
 	if o.TLS != nil {
 		encryption, err := o.TLS()
@@ -64,7 +65,7 @@ func Open(endpoint string, o Options) (store.System, error) {
 		transport.TLSClientConfig = encryption
 	}
 	o.Root = strings.TrimRight(o.Root, "/")
-	c := &client{options: o, http: &http.Client{Transport: transport}, base: strings.TrimRight(endpoint, "/")}
+	c := &client{options: o, http: httpclient.FollowingRedirects(transport), base: strings.TrimRight(endpoint, "/")}
 	switch {
 	case strings.Contains(endpoint, "://"):
 	case o.TLS != nil:
