@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/weirlb/weir/internal/provider/dynamic"
 )
 
 // claim describes the requests that a router matches. Of routers with equal claims, only one gets requests.
@@ -20,12 +22,11 @@ type claim struct {
 // claimOf returns the claim of a router, or the zero claim for any other kind of object.
 func claimOf(path string, value any, defined []*definition) claim {
 	protocol, rest, _ := strings.Cut(path, ".")
-	router, _ := value.(map[string]any)
 	if !strings.HasPrefix(rest, "routers.") {
 		return claim{}
 	}
 	var rule, entryPoints, priority, tls string
-	for key, v := range router {
+	for key, v := range dynamic.AsTree(value) {
 		switch text, _ := v.(string); strings.ToLower(key) {
 		case "rule":
 			rule = strings.TrimSpace(text)
@@ -92,10 +93,9 @@ func lowered(router Item, priority int) Item {
 	if priority == 0 { // zero would select the default, the length of the rule
 		priority = -1
 	}
-	value, _ := router.Value.(map[string]any)
-	value = maps.Clone(value)
-	remove(value, "priority")
+	value := maps.Clone(dynamic.AsTree(router.Value))
+	value.DeleteFold("priority")
 	value["priority"] = strconv.Itoa(priority)
-	router.Value = value
+	router.Value = value.Plain()
 	return router
 }

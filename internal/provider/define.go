@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/weirlb/weir/internal/provider/dynamic"
 )
 
 // definer collects the definitions of one object.
@@ -77,7 +79,7 @@ func (d *definer) refuse(path, format string, args ...any) {
 	d.refused = append(d.refused, Refusal{Path: path, Reason: fmt.Sprintf(format, args...)})
 }
 
-func (d *definer) add(path string, value any, server map[string]any) {
+func (d *definer) add(path string, value any, server *dynamic.Server) {
 	d.defined = append(d.defined, &definition{path: path, object: d.object, value: value, server: server})
 }
 
@@ -157,10 +159,10 @@ func (d *definer) routers(protocol string, t *tree, services []string, automatic
 				d.refuse(path, "defaultRule: %v", err)
 				continue
 			}
-			remove(value, "rule")
+			value.DeleteFold("rule")
 			value["rule"] = rule
 		}
-		d.add(path, withProvider(d.Provider, "routers", value), nil)
+		d.add(path, withProvider(d.Provider, "routers", value.Plain()), nil)
 	}
 }
 
@@ -179,12 +181,10 @@ func (d *definer) service(protocol string, t *tree) {
 	if !ok {
 		return
 	}
-	value := make(map[string]any)
+	value := make(dynamic.Tree)
 	balancer := t.get("loadbalancer")
 	if balancer != nil {
-		if m, ok := balancer.data().(map[string]any); ok {
-			value = m
-		}
+		maps.Copy(value, dynamic.AsTree(balancer.data()))
 	}
 	for _, kind := range t.children {
 		switch {
@@ -205,42 +205,33 @@ func (d *definer) service(protocol string, t *tree) {
 		d.refuse(path, "%v", err)
 		return
 	}
-	remove(value, "server")
-	value, _ = qualified(value, d.Provider, "serversTransport").(map[string]any)
+	value.DeleteFold("server")
 	if protocol == "http" {
-		remove(value, "scheme")
+		value.DeleteFold("scheme")
 		value["scheme"] = schemeOf(balancer.get("server"))
 	}
 	if !d.object.Ready {
 		server = nil
 	}
-	d.add(path, value, server)
-}
-
-func remove(m map[string]any, key string) {
-	maps.DeleteFunc(m, func(k string, _ any) bool { return strings.EqualFold(k, key) })
+	d.add(path, qualified(value.Plain(), d.Provider, "serversTransport"), server)
 }
 
 // server returns the object as a server, or nil if it has no address.
-func (d *definer) server(protocol string, t *tree) (map[string]any, error) {
+func (d *definer) server(protocol string, t *tree) (*dynamic.Server, error) {
 	if scheme := schemeOf(t); protocol == "http" && !slices.Contains([]string{"http", "https", "h2c"}, scheme) {
 		return nil, fmt.Errorf("%q is not a scheme for containers: write http, https or h2c", scheme)
 	}
-	server := make(map[string]any)
-	if t != nil {
-		for _, option := range t.children {
-			switch strings.ToLower(option.name) {
-			case "port", "scheme", "url":
-			default:
-				server[option.name] = option.data()
-			}
+	server := &dynamic.Server{Extra: make(dynamic.Tree)}
+	for _, option := range t.list() {
+		if known([]string{"port", "scheme", "url"}, option.name) == "" {
+			server.Extra[option.name] = option.data()
 		}
 	}
 	if url := t.text("url"); url != "" && protocol == "http" {
 		if t.get("port") != nil || t.get("scheme") != nil {
 			return nil, errors.New("server.url excludes server.port and server.scheme")
 		}
-		server["url"] = url
+		server.URL = url
 		return server, nil
 	}
 	addr, err := d.address(protocol, t.text("port"))
@@ -248,10 +239,10 @@ func (d *definer) server(protocol string, t *tree) (map[string]any, error) {
 		return nil, err
 	}
 	if protocol != "http" {
-		server["address"] = addr
+		server.Address = addr
 		return server, nil
 	}
-	server["url"] = schemeOf(t) + "://" + addr
+	server.URL = schemeOf(t) + "://" + addr
 	return server, nil
 }
 

@@ -4,6 +4,8 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"strings"
+
+	"github.com/weirlb/weir/internal/provider/dynamic"
 )
 
 // definition is a router, service or middleware as the labels of one object define it.
@@ -11,7 +13,7 @@ type definition struct {
 	path   string // such as http.routers.shop@docker
 	object *Object
 	value  any
-	server map[string]any // for a service: the object as its server; nil if it is not ready
+	server *dynamic.Server // for a service: the object as its server; nil if it is not ready
 
 	// Set by link.
 	references []string      // paths of the objects that the value refers to
@@ -61,23 +63,14 @@ func link(defined []*definition) {
 			case kindOf(path) != "services":
 				d.uses = append(d.uses, target)
 			case kindOf(d.path) == "routers":
-				router, _ := d.value.(map[string]any)
-				target.routes = append(target.routes, fmt.Sprint("route ", valueOf(router, "entryPoints"), " ", valueOf(router, "rule")))
+				router := dynamic.AsTree(d.value)
+				route := fmt.Sprint("route ", router.GetFold("entryPoints"), " ", router.GetFold("rule"))
+				target.routes = append(target.routes, route)
 				target.guarded = target.guarded || hasRestrictingKey(router)
 			}
 			return path
 		})
 	}
-}
-
-// valueOf returns the value of a key in any letter case.
-func valueOf(m map[string]any, key string) any {
-	for k, value := range m {
-		if strings.EqualFold(k, key) {
-			return value
-		}
-	}
-	return nil
 }
 
 // text returns a checksum of the value.

@@ -1,11 +1,14 @@
 package provider
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/weirlb/weir/internal/provider/dynamic"
 )
 
 // section is a top-level key of a document, with the kinds of objects that it may contain.
@@ -22,7 +25,7 @@ func documentSections() []section {
 // Document converts a document in the format of the configuration files to items, sorted by path. An error affects only its own object. References that name no provider get the given one.
 //
 // from describes an object's origin for messages. Its argument is a path such as [http routers shop].
-func Document(provider string, document map[string]any, from func(path ...string) string) ([]Item, []Refusal) {
+func Document(provider string, document dynamic.Tree, from func(path ...string) string) ([]Item, []Refusal) {
 	d := documentReader{provider: provider, from: from}
 	for _, name := range slices.Sorted(maps.Keys(document)) {
 		d.section(name, document[name])
@@ -33,11 +36,10 @@ func Document(provider string, document map[string]any, from func(path ...string
 }
 
 // Configures reports whether a document has a known kind of objects, even an empty one: {http: {routers: {}}}. Any other document comes from a wrong URL, or from a server that has not loaded its data yet.
-func Configures(document map[string]any) bool {
+func Configures(document dynamic.Tree) bool {
 	for name, kinds := range document {
 		i := slices.IndexFunc(documentSections(), func(s section) bool { return strings.EqualFold(s.name, name) })
-		kinds, _ := kinds.(map[string]any)
-		for kind := range kinds {
+		for kind := range dynamic.AsTree(kinds) {
 			if i >= 0 && known(documentSections()[i].kinds, kind) != "" {
 				return true
 			}
@@ -64,8 +66,8 @@ func (d *documentReader) section(name string, kinds any) {
 		d.refuse(name, "unknown section: http, tcp, udp and tls are known", name)
 		return
 	}
-	m, ok := kinds.(map[string]any)
-	if !ok {
+	m := dynamic.AsTree(kinds)
+	if m == nil {
 		d.refuse(name, "expected a map of "+strings.Join(all[i].kinds, ", "), name)
 		return
 	}
@@ -210,23 +212,16 @@ func mapNames(value any, path []string, change func(name string) string) any {
 
 // withServerList removes duplicate servers from a service. It adds a missing list, so that requests get 503, not 404.
 func withServerList(value any) any {
-	service, _ := value.(map[string]any)
-	for kind, inner := range service {
-		balancer, ok := inner.(map[string]any)
-		if !ok || !strings.EqualFold(kind, "loadBalancer") {
+	service := maps.Clone(dynamic.AsTree(value))
+	for kind := range service {
+		balancer := maps.Clone(service.Child(kind))
+		if balancer == nil || !strings.EqualFold(kind, "loadBalancer") {
 			continue
 		}
-		balancer = maps.Clone(balancer)
-		servers := "servers"
-		for key := range balancer {
-			if strings.EqualFold(key, "servers") {
-				servers = key
-			}
-		}
+		servers := cmp.Or(known(slices.Collect(maps.Keys(balancer)), "servers"), "servers")
 		balancer[servers] = distinctServers(balancer[servers])
-		service = maps.Clone(service)
-		service[kind] = balancer
-		return service
+		service[kind] = balancer.Plain()
+		return service.Plain()
 	}
 	return value
 }
@@ -239,10 +234,9 @@ func distinctServers(value any) any {
 	seen := make(map[string]bool)
 	servers := []any{} // not nil: the service exists even without servers
 	for _, server := range list {
-		m, _ := server.(map[string]any)
-		address, _ := valueOf(m, "url").(string)
+		address, _ := dynamic.AsTree(server).GetFold("url").(string)
 		if address == "" {
-			address, _ = valueOf(m, "address").(string)
+			address, _ = dynamic.AsTree(server).GetFold("address").(string)
 		}
 		if address == "" || !seen[address] {
 			seen[address], servers = true, append(servers, server)

@@ -6,6 +6,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/weirlb/weir/internal/provider/dynamic"
 )
 
 // Join converts the labels of all objects of a provider to items, sorted by path. The order of objects is irrelevant.
@@ -130,22 +132,18 @@ func groupBy[T any](all []T, key func(T) string) (groups [][]T) {
 }
 
 // balancer returns the load balancer of used with the servers of all definitions, without duplicates. It omits servers whose scheme differs from that of used.
-func balancer(used *definition, all []*definition) map[string]any {
-	m, _ := used.value.(map[string]any)
-	m = maps.Clone(m)
-	byAddress := make(map[string]map[string]any)
+func balancer(used *definition, all []*definition) dynamic.Service {
+	b := &dynamic.LoadBalancer{Extra: dynamic.AsTree(used.value)}
+	byAddress := make(map[string]*dynamic.Server)
 	for _, d := range all {
-		url, isURL := d.server["url"].(string)
-		if d.server != nil && (!isURL || strings.HasPrefix(url, fmt.Sprint(m["scheme"], "://"))) {
-			byAddress[fmt.Sprint(d.server["url"], d.server["address"])] = d.server
+		if s := d.server; s != nil && (s.URL == "" || strings.HasPrefix(s.URL, b.Extra.Text("scheme")+"://")) {
+			byAddress[s.URL+";"+s.Address] = s
 		}
 	}
-	servers := []any{} // not nil: the service exists, even without servers
 	for _, address := range slices.Sorted(maps.Keys(byAddress)) {
-		servers = append(servers, byAddress[address])
+		b.Servers = append(b.Servers, *byAddress[address])
 	}
-	m["servers"] = servers
-	return m
+	return dynamic.Service{LoadBalancer: b}
 }
 
 // names lists the objects of some definitions for a message.

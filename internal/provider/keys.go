@@ -4,6 +4,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/weirlb/weir/internal/provider/dynamic"
 )
 
 // Keys is like [Document] for the keys of a key-value store, such as http/routers/shop/rule. The keys are relative to root, which is used only in messages.
@@ -15,17 +17,17 @@ func Keys(provider, root string, pairs map[string]string) ([]Item, []Refusal) {
 	})
 }
 
-func documentOf(pairs map[string]string) map[string]any {
-	document := make(map[string]any)
+func documentOf(pairs map[string]string) dynamic.Tree {
+	document := make(dynamic.Tree)
 	for _, section := range treeOf(pairs).children {
 		if len(section.children) == 0 { // such as enable, which only labels use
 			continue
 		}
-		kinds := make(map[string]any)
-		document[section.name] = kinds
+		kinds := make(dynamic.Tree)
+		document[section.name] = kinds.Plain()
 		for _, kind := range section.children {
-			objects := make(map[string]any)
-			kinds[kind.name] = objects
+			objects := make(dynamic.Tree)
+			kinds[kind.name] = objects.Plain()
 			for _, object := range kind.children {
 				object.has = object.has && len(object.children) == 0 // some stores give directories a value
 				object.number()

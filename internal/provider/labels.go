@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/weirlb/weir/internal/provider/dynamic"
 )
 
 // maxDepth limits the parts of a label's name. Traefik's longest label has 9.
@@ -138,17 +140,17 @@ func (t *tree) data() any {
 	case own && err != nil: // such as both middlewares=a and middlewares[0]=b
 		m := t.fields()
 		m[""] = t.value // package config rejects this key; ignoring either label could lift a restriction
-		return m
+		return m.Plain()
 	case own && !on:
 		return nil
 	case strings.HasPrefix(t.children[0].name, "["):
 		return t.items()
 	}
-	return t.fields()
+	return t.fields().Plain()
 }
 
-func (t *tree) fields() map[string]any {
-	m := make(map[string]any, len(t.children))
+func (t *tree) fields() dynamic.Tree {
+	m := make(dynamic.Tree, len(t.children))
 	for _, c := range t.children {
 		if v := c.data(); v != nil {
 			m[c.name] = v

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weirlb/weir/internal/provider/dynamic"
 	"github.com/weirlb/weir/internal/spelling"
 )
 
@@ -24,8 +25,7 @@ func MayRestrict(name string) bool {
 
 // hasRestrictingKey reports whether MayRestrict is true for a key at any depth of value.
 func hasRestrictingKey(value any) bool {
-	m, _ := value.(map[string]any)
-	for key, inner := range m {
+	for key, inner := range dynamic.AsTree(value) {
 		if MayRestrict(key) || hasRestrictingKey(inner) {
 			return true
 		}
@@ -96,12 +96,12 @@ func (d *definer) adoptMisplaced() {
 }
 
 // adoptMisplaced handles the routers of a document that are in an unknown section or have an invalid name.
-func (d *documentReader) adoptMisplaced(document map[string]any) {
+func (d *documentReader) adoptMisplaced(document dynamic.Tree) {
 	var index map[string]int // of d.items, by path
 	adopt := func(value any, at ...string) {
 		protocol, name, _, misplaced := misplacedRouter(at)
-		keys, isMap := withProvider(d.provider, "routers", value).(map[string]any)
-		if !misplaced || !isMap {
+		keys := dynamic.AsTree(withProvider(d.provider, "routers", value))
+		if !misplaced || keys == nil {
 			return
 		}
 		if index == nil {
@@ -114,13 +114,12 @@ func (d *documentReader) adoptMisplaced(document map[string]any) {
 		router := maps.Clone(keys)
 		i, exists := index[item.Path]
 		if exists {
-			placed, _ := d.items[i].Value.(map[string]any)
-			maps.Copy(router, placed)
+			maps.Copy(router, dynamic.AsTree(d.items[i].Value))
 		}
 		if !hasRestrictingKey(router) {
 			return
 		}
-		if router[strings.Join(at, ".")], item.Value = "", router; exists {
+		if router[strings.Join(at, ".")], item.Value = "", router.Plain(); exists {
 			d.items[i] = item
 			return
 		}
@@ -139,7 +138,7 @@ func (d *documentReader) adoptMisplaced(document map[string]any) {
 
 // eachKey calls do for each entry of a map, sorted by key. It ignores other values.
 func eachKey(value any, do func(key string, value any)) {
-	m, _ := value.(map[string]any)
+	m := dynamic.AsTree(value)
 	for _, key := range slices.Sorted(maps.Keys(m)) {
 		do(key, m[key])
 	}

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/weirlb/weir/internal/provider/dynamic"
 )
 
 // Unrelated objects often use the same name, such as auth or web. Each distinct definition then becomes a variant, such as auth.3fa2c1d09b77@docker. Labels cannot define such a name, because it has a dot. An object's references resolve to its own variant, or else to its project's. All other references get the plain name, which the oldest object owns.
@@ -114,7 +116,7 @@ func (j *joinedPath) addVariant(path string, members []*definition) {
 		}
 		*next = Item{Path: path, From: names(equal), Value: equal[0].value}
 		if kindOf(path) == "services" {
-			next.Value = map[string]any{"loadBalancer": balancer(equal[0], members)}
+			next.Value = dynamic.Encode(balancer(equal[0], members))
 		}
 		v.sources = append(v.sources, slices.MinFunc(equal, byAge))
 	}
@@ -135,7 +137,8 @@ func (j *joinedPath) indexVariants(path string) {
 	delete(j.byProject, "")
 	if first := j.variants[0].item; first.Path != path {
 		// The plain name is only an alias. Servers change without a reload, so they could otherwise move to a new owner while the previous owner's routers are still active.
-		alias := map[string]any{"weighted": map[string]any{"services": []any{map[string]any{"name": nameIn(first.Path)}}}}
+		target := []dynamic.WeightedService{{Name: nameIn(first.Path)}}
+		alias := dynamic.Encode(dynamic.Service{Weighted: &dynamic.Weighted{Services: target}})
 		j.variants = append(j.variants, &variant{item: Item{Path: path, From: first.From, Value: alias}})
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/weirlb/weir/internal/provider"
+	"github.com/weirlb/weir/internal/provider/dynamic"
 	"github.com/weirlb/weir/internal/rule"
 	"github.com/weirlb/weir/l7/route"
 )
@@ -346,3 +347,5 @@ func TestNotesNameClosedNeighbours(t *testing.T) {
 		t.Errorf("got %q, want %s", got, want)
 	}
 }
+
+func textOf(m dynamic.Tree, key string) string { return m.Text(key) }

@@ -5,6 +5,8 @@ import (
 	"net/netip"
 	"slices"
 	"strconv"
+
+	"github.com/weirlb/weir/internal/provider/dynamic"
 )
 
 // assign gives each gateway an address from the pool: the requested one, or else its previous one, or else the first free one. The previous address comes from the status, or from the last result if the status lags behind.
@@ -84,5 +86,5 @@ func (t *translator) open(l *listener) {
 	if l.port().udp {
 		address += "/udp"
 	}
-	t.add("entryPoints."+l.place, l.gateway.String(), map[string]any{"address": address})
+	t.add("entryPoints."+l.place, l.gateway.String(), dynamic.EntryPoint{Address: address})
 }

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/weirlb/weir/internal/provider"
+	"github.com/weirlb/weir/internal/provider/dynamic"
 	"github.com/weirlb/weir/internal/rule"
 )
 
@@ -44,10 +45,8 @@ type settings struct {
 	options     *Options
 	ingress     *Ingress
 	middlewares []middleware
-	balancer    map[string]any // settings for its services, without servers
-	transport   map[string]any
-	scheme      string
-	listensOn   []string // entrypoints; empty means the default ones
+	balancer    dynamic.LoadBalancer // settings for its services, without servers
+	listensOn   []string             // entrypoints; empty means the default ones
 	aliases     []string
 	regex       bool   // paths are regular expressions
 	rewrite     string // replacement for the path, which may refer to capture groups; empty means none
@@ -68,16 +67,15 @@ type settings struct {
 // middleware is a middleware of an Ingress. Those with a lower order run first.
 type middleware struct {
 	order int
-	kind  string
-	value map[string]any
+	value dynamic.Middleware
 	name  string // refers to an existing middleware instead of value
 }
 
 // value returns the value of an ingress-nginx annotation.
 func (s *settings) value(name string) string { return s.ingress.Metadata.Annotations[nginx+name] }
 
-func (s *settings) use(order int, kind string, value map[string]any) {
-	s.middlewares = append(s.middlewares, middleware{order: order, kind: kind, value: value})
+func (s *settings) use(order int, m dynamic.Middleware) {
+	s.middlewares = append(s.middlewares, middleware{order: order, value: m})
 }
 
 // Middlewares run in the same order as in ingress-nginx.
@@ -93,7 +91,7 @@ const (
 
 // read applies the annotations of an Ingress and returns a note for each.
 func read(t *translator, i *Ingress) (*settings, []Note) {
-	s := &settings{passwords: t.passwords, options: &t.Options, ingress: i, balancer: make(map[string]any), transport: make(map[string]any), redirects: true}
+	s := &settings{passwords: t.passwords, options: &t.Options, ingress: i, redirects: true}
 	var notes []Note
 	var foreign []string
 	for _, name := range slices.Sorted(maps.Keys(i.Metadata.Annotations)) {
@@ -118,9 +116,6 @@ func read(t *translator, i *Ingress) (*settings, []Note) {
 	}
 	for _, name := range foreign {
 		notes = append(notes, s.readForeign(name, strings.TrimSpace(i.Metadata.Annotations[name])))
-	}
-	if len(s.transport) > 0 {
-		s.balancer["serversTransport"] = s.transport
 	}
 	return s, notes
 }
@@ -149,7 +144,7 @@ func (i *ingress) define() (names []string) {
 	slices.SortStableFunc(i.middlewares, func(a, b middleware) int { return cmp.Compare(a.order, b.order) })
 	for n, m := range i.middlewares {
 		if m.name == "" {
-			m.name = i.add(fmt.Sprintf("http.middlewares.%s/%d", i.name, n), i.String(), map[string]any{m.kind: m.value})
+			m.name = i.add(fmt.Sprintf("http.middlewares.%s/%d", i.name, n), i.String(), m.value)
 		}
 		names = append(names, m.name)
 	}
@@ -202,18 +197,18 @@ func split(value string) (all []string) {
 	return all
 }
 
-func (s *settings) timeouts() map[string]any {
-	all, _ := s.transport["forwardingTimeouts"].(map[string]any)
-	if all == nil {
-		all = make(map[string]any)
-		s.transport["forwardingTimeouts"] = all
+// transport returns the transport of the Ingress's services, and creates it if necessary.
+func (s *settings) transport() *dynamic.Transport {
+	if s.balancer.Transport == nil {
+		s.balancer.Transport = new(dynamic.Transport)
 	}
-	return all
+	return s.balancer.Transport
 }
 
 // redirect redirects all requests whose URL matches expression.
 func (s *settings) redirect(expression, to, status string) {
-	s.use(orderRedirect, "redirectRegex", map[string]any{"regex": expression, "replacement": to, "statusCode": status})
+	r := &dynamic.RedirectRegex{Regex: expression, Replacement: to, StatusCode: status}
+	s.use(orderRedirect, dynamic.Middleware{RedirectRegex: r})
 }
 
 // variables matches nginx variables.
@@ -257,18 +252,22 @@ var nginxAnnotations = map[string]func(s *settings, value string) error{
 	"permanent-redirect-code": part,
 	"temporal-redirect":       func(s *settings, value string) error { return s.redirectTo(value, "302") },
 	"proxy-body-size":         bodySize,
-	"proxy-connect-timeout":   number(func(s *settings, n int) { s.timeouts()["dialTimeout"] = fmt.Sprintf("%ds", n) }),
-	"proxy-read-timeout":      number(func(s *settings, n int) { s.timeouts()["responseHeaderTimeout"] = fmt.Sprintf("%ds", n) }),
-	"backend-protocol":        backendProtocol,
-	"proxy-ssl-verify":        part,
-	"proxy-ssl-name":          func(s *settings, value string) error { s.transport["serverName"] = value; return nil },
-	"affinity":                affinity,
-	"session-cookie-name":     part, "session-cookie-path": part, "session-cookie-domain": part, "session-cookie-samesite": part, "session-cookie-secure": part, "session-cookie-max-age": part,
+	"proxy-connect-timeout": number(func(s *settings, n int) {
+		s.transport().ForwardingTimeouts.DialTimeout = fmt.Sprintf("%ds", n)
+	}),
+	"proxy-read-timeout": number(func(s *settings, n int) {
+		s.transport().ForwardingTimeouts.ResponseHeaderTimeout = fmt.Sprintf("%ds", n)
+	}),
+	"backend-protocol":    backendProtocol,
+	"proxy-ssl-verify":    part,
+	"proxy-ssl-name":      func(s *settings, value string) error { s.transport().ServerName = &value; return nil },
+	"affinity":            affinity,
+	"session-cookie-name": part, "session-cookie-path": part, "session-cookie-domain": part, "session-cookie-samesite": part, "session-cookie-secure": part, "session-cookie-max-age": part,
 	"load-balance":           loadBalance,
 	"upstream-hash-by":       hashBy,
-	"whitelist-source-range": sourceRange("ipAllowList"),
-	"allowlist-source-range": sourceRange("ipAllowList"),
-	"denylist-source-range":  sourceRange("ipDenyList"),
+	"whitelist-source-range": allowList,
+	"allowlist-source-range": allowList,
+	"denylist-source-range":  denyList,
 	"enable-cors":            cors,
 	"cors-allow-origin":      part, "cors-allow-methods": part, "cors-allow-headers": part, "cors-allow-credentials": part, "cors-expose-headers": part, "cors-max-age": part,
 	"auth-url":    authURL,
@@ -279,7 +278,7 @@ var nginxAnnotations = map[string]func(s *settings, value string) error{
 	"limit-rpm":              number(func(s *settings, n int) { s.limit(n, "1m") }),
 	"limit-burst-multiplier": part,
 	"limit-connections": number(func(s *settings, n int) {
-		s.use(orderLimit, "inFlightReq", map[string]any{"amount": strconv.Itoa(n), "sourceCriterion": map[string]any{"ipStrategy": realClient()}})
+		s.use(orderLimit, dynamic.Middleware{InFlightReq: &dynamic.InFlightReq{Amount: n, SourceCriterion: byClient}})
 	}),
 	"upstream-vhost":     requestHeader("Host"),
 	"x-forwarded-prefix": requestHeader("X-Forwarded-Prefix"),
@@ -319,9 +318,9 @@ func (i *ingress) rewriter() func(path string) []string {
 	defined := make(map[string][]string)
 	return func(path string) []string {
 		if i.rewrite != "" && i.rewrite != cmp.Or(path, "/") && defined[path] == nil {
-			defined[path] = []string{i.add(fmt.Sprintf("http.middlewares.%s/%d", i.name, len(i.middlewares)+len(defined)), i.String(), map[string]any{
-				"replacePathRegex": map[string]any{"regex": "(?i)^" + cmp.Or(path, "/") + ".*$", "replacement": i.rewrite},
-			})}
+			r := &dynamic.ReplacePathRegex{Regex: "(?i)^" + cmp.Or(path, "/") + ".*$", Replacement: i.rewrite}
+			at := fmt.Sprintf("http.middlewares.%s/%d", i.name, len(i.middlewares)+len(defined))
+			defined[path] = []string{i.add(at, i.String(), dynamic.Middleware{ReplacePathRegex: r})}
 		}
 		return defined[path]
 	}
@@ -335,7 +334,8 @@ func bodySize(s *settings, value string) error {
 		return errors.New("it is not a size such as 8m")
 	}
 	if n > 0 {
-		s.use(orderLimit, "buffering", map[string]any{"maxRequestBodyBytes": strconv.Itoa(n * max(1, factor)), "requestsOnly": "true"})
+		limit := &dynamic.Buffering{MaxRequestBodyBytes: n * max(1, factor), RequestsOnly: true}
+		s.use(orderLimit, dynamic.Middleware{Buffering: limit})
 	}
 	return nil
 }
@@ -343,13 +343,13 @@ func bodySize(s *settings, value string) error {
 func backendProtocol(s *settings, value string) error {
 	switch strings.ToUpper(value) {
 	case "HTTP", "AUTO_HTTP":
-		s.scheme = "http"
+		s.balancer.Scheme = "http"
 	case "GRPC":
-		s.scheme = "h2c"
+		s.balancer.Scheme = "h2c"
 	case "HTTPS", "GRPCS":
-		s.scheme = "https"
+		s.balancer.Scheme = "https"
 		if s.value("proxy-ssl-verify") != "on" { // as in ingress-nginx
-			s.transport["insecureSkipVerify"] = "true"
+			s.transport().InsecureSkipVerify = true
 		}
 	default:
 		return fmt.Errorf("weir does not have the protocol %s", value)
@@ -361,16 +361,12 @@ func affinity(s *settings, value string) error {
 	if value != "cookie" {
 		return errors.New("weir has the affinity cookie only")
 	}
-	cookie := map[string]any{"name": cmp.Or(s.value("session-cookie-name"), "INGRESSCOOKIE"), "httpOnly": "true"}
-	for key, name := range map[string]string{"path": "path", "domain": "domain", "sameSite": "samesite", "secure": "secure", "maxAge": "max-age"} {
-		if v := s.value("session-cookie-" + name); v != "" {
-			cookie[key] = strings.ToLower(v)
-			if key == "path" {
-				cookie[key] = v
-			}
-		}
-	}
-	s.balancer["sticky"] = map[string]any{"cookie": cookie}
+	lower := func(name string) string { return strings.ToLower(s.value("session-cookie-" + name)) }
+	s.balancer.Sticky = &dynamic.Sticky{Cookie: dynamic.Cookie{
+		Name: cmp.Or(s.value("session-cookie-name"), "INGRESSCOOKIE"), Path: s.value("session-cookie-path"),
+		Domain: lower("domain"), SameSite: lower("samesite"), Secure: lower("secure"), MaxAge: lower("max-age"),
+		HTTPOnly: true,
+	}}
 	return nil
 }
 
@@ -379,7 +375,7 @@ func loadBalance(s *settings, value string) error {
 	if strategy == "" {
 		return errors.New("it is neither round_robin nor ewma")
 	}
-	s.balancer["strategy"] = strategy
+	s.balancer.Strategy = strategy
 	return nil
 }
 
@@ -387,29 +383,41 @@ func hashBy(s *settings, value string) error {
 	if value != "$remote_addr" && value != "$binary_remote_addr" {
 		return errors.New("weir hashes client addresses only: $remote_addr")
 	}
-	s.balancer["strategy"], s.balancer["hashKey"] = "maglev", "sourceIP"
+	s.balancer.Strategy, s.balancer.HashKey = "maglev", "sourceIP"
 	return nil
 }
 
-// realClient returns the ipStrategy that finds the client behind the entrypoint's trusted proxies.
-func realClient() map[string]any { return map[string]any{"trustedProxies": "true"} }
+// byClient finds the client behind the entrypoint's trusted proxies.
+var byClient = dynamic.SourceCriterion{IPStrategy: dynamic.IPStrategy{TrustedProxies: true}}
 
-func sourceRange(kind string) func(*settings, string) error {
-	return func(s *settings, value string) error {
-		ranges := split(value)
-		if len(ranges) == 0 {
-			return errors.New("it has no address")
-		}
-		for _, r := range ranges {
-			if _, err := rule.ParsePrefix(r); err != nil {
-				return fmt.Errorf("%w, such as 192.0.2.0/24", err)
-			}
-		}
-		s.use(orderAccess, kind, map[string]any{"sourceRange": texts(ranges...), "ipStrategy": realClient()})
-		return nil
+func allowList(s *settings, value string) error {
+	list, err := parseIPList(value)
+	if err == nil {
+		s.use(orderAccess, dynamic.Middleware{IPAllowList: list})
 	}
+	return err
 }
 
+func denyList(s *settings, value string) error {
+	list, err := parseIPList(value)
+	if err == nil {
+		s.use(orderAccess, dynamic.Middleware{IPDenyList: list})
+	}
+	return err
+}
+
+func parseIPList(value string) (*dynamic.IPList, error) {
+	ranges := split(value)
+	if len(ranges) == 0 {
+		return nil, errors.New("it has no address")
+	}
+	for _, r := range ranges {
+		if _, err := rule.ParsePrefix(r); err != nil {
+			return nil, fmt.Errorf("%w, such as 192.0.2.0/24", err)
+		}
+	}
+	return &dynamic.IPList{SourceRange: ranges, IPStrategy: byClient.IPStrategy}, nil
+}
 func cors(s *settings, value string) error {
 	if value != "true" {
 		return nil
@@ -426,7 +434,7 @@ func cors(s *settings, value string) error {
 	if age, err := strconv.Atoi(s.value("cors-max-age")); err == nil {
 		c.MaxAge = age
 	}
-	s.use(orderCORS, "headers", c.value())
+	s.use(orderCORS, c.value())
 	return nil
 }
 
@@ -434,14 +442,10 @@ func authURL(s *settings, value string) error {
 	if strings.Contains(value, "$") || strings.Contains(s.value("auth-signin"), "$") {
 		return errors.New("variables of nginx in URLs cannot be translated")
 	}
-	auth := map[string]any{"address": value}
-	if headers := split(s.value("auth-response-headers")); len(headers) > 0 {
-		auth["authResponseHeaders"] = texts(headers...)
-	}
-	if to := s.value("auth-signin"); to != "" {
-		auth["authSigninURL"] = to
-	}
-	s.use(orderAuth, "forwardAuth", auth)
+	s.use(orderAuth, dynamic.Middleware{ForwardAuth: &dynamic.ForwardAuth{
+		Address: value, AuthResponseHeaders: split(s.value("auth-response-headers")),
+		AuthSigninURL: s.value("auth-signin"),
+	}})
 	if u, err := url.Parse(value); err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
 		return errors.New("it is not a URL such as https://login.example.com/verify")
 	}
@@ -450,8 +454,9 @@ func authURL(s *settings, value string) error {
 
 // authType requires a user name and password from a Secret.
 func authType(s *settings, value string) error {
-	kind := map[string]string{"basic": "basicAuth", "digest": "digestAuth"}[value]
-	if kind == "" {
+	auth := &dynamic.Auth{Realm: s.value("auth-realm")}
+	m, known := map[string]dynamic.Middleware{"basic": {BasicAuth: auth}, "digest": {DigestAuth: auth}}[value]
+	if !known {
 		return errors.New("it is neither basic nor digest")
 	}
 	at := s.value("auth-secret")
@@ -459,22 +464,17 @@ func authType(s *settings, value string) error {
 		at = s.ingress.Metadata.Namespace + "/" + at
 	}
 	namespace, _, _ := strings.Cut(at, "/")
-	var users []string
 	if secret := s.passwords[at]; secret != nil && namespace == s.ingress.Metadata.Namespace {
 		for line := range strings.Lines(string(secret.Data.Auth)) {
 			if line = strings.TrimSpace(line); line != "" {
-				users = append(users, line)
+				auth.Users = append(auth.Users, line)
 			}
 		}
 	}
-	if len(users) == 0 && s.passwords != nil {
+	if len(auth.Users) == 0 && s.passwords != nil {
 		return fmt.Errorf("there is no Secret %s with users under the key auth", at)
 	}
-	auth := map[string]any{"users": texts(users...)}
-	if realm := s.value("auth-realm"); realm != "" {
-		auth["realm"] = realm
-	}
-	s.use(orderAuth, kind, auth)
+	s.use(orderAuth, m)
 	return nil
 }
 
@@ -483,14 +483,12 @@ func (s *settings) limit(n int, period string) {
 	if err != nil || factor < 1 {
 		factor = 5
 	}
-	s.use(orderLimit, "rateLimit", map[string]any{
-		"average": strconv.Itoa(n), "burst": strconv.Itoa(n * factor), "period": period, "sourceCriterion": map[string]any{"ipStrategy": realClient()},
-	})
+	limit := &dynamic.RateLimit{Average: n, Burst: n * factor, Period: period, SourceCriterion: byClient}
+	s.use(orderLimit, dynamic.Middleware{RateLimit: limit})
 }
-
 func requestHeader(name string) func(*settings, string) error {
 	return func(s *settings, value string) error {
-		s.use(orderHeaders, "headers", map[string]any{"customRequestHeaders": map[string]any{name: value}})
+		s.use(orderHeaders, setRequestHeader(name, value))
 		return nil
 	}
 }

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/weirlb/weir/internal/provider/dynamic"
 )
 
 // maxWeight is the largest weight in weir's configuration. The Gateway API allows a million.
@@ -50,7 +52,7 @@ func (t *translator) backend(r *Route, ref *BackendReference, parents []*parent)
 	port := s.Spec.Ports[i]
 	name = fmt.Sprintf("%s:%d", at, ref.Port)
 	if section := sectionOf(r); section != "http" {
-		return t.pool(section+".services."+name, s, port, "", nil), v
+		return t.pool(section+".services."+name, s, port, dynamic.LoadBalancer{}), v
 	}
 	scheme, encrypted := schemeOf(port.AppProtocol)
 	tls := t.policyFor(s, port, parents)
@@ -61,9 +63,9 @@ func (t *translator) backend(r *Route, ref *BackendReference, parents []*parent)
 		name, transport := name+"/https", tls.transport()
 		if own := parents[0].shown(); own != nil { // all parents have the same certificate
 			name += "/as/" + own.Metadata.Namespace + "/" + own.Metadata.Name
-			transport["certificates"] = []any{map[string]any{"certFile": string(own.Data.Certificate), "keyFile": string(own.Data.Key)}}
+			transport.Certificates = []dynamic.KeyPair{own.keyPair()}
 		}
-		return t.pool("http.services."+name, s, port, "https", map[string]any{"serversTransport": transport}), v
+		return t.pool("http.services."+name, s, port, dynamic.LoadBalancer{Scheme: "https", Transport: transport}), v
 	case encrypted:
 		v.fail("UnsupportedProtocol", "port %d of the Service %s has the appProtocol %s, and no BackendTLSPolicy", ref.Port, at, port.AppProtocol)
 		return "", v
@@ -73,7 +75,7 @@ func (t *translator) backend(r *Route, ref *BackendReference, parents []*parent)
 	if scheme = cmp.Or(scheme, "http"); scheme != "http" {
 		name += "/" + scheme
 	}
-	return t.pool("http.services."+name, s, port, scheme, nil), v
+	return t.pool("http.services."+name, s, port, dynamic.LoadBalancer{Scheme: scheme}), v
 }
 
 // failing defines the service that replaces invalid backends, and returns its name.
@@ -81,7 +83,7 @@ func (t *translator) failing() string { return t.reply("500") }
 
 // reply defines a service that responds with a fixed status, and returns its name.
 func (t *translator) reply(status string) string {
-	return t.add("http.services."+status, "the provider", map[string]any{"reply": map[string]any{"status": status}})
+	return t.add("http.services."+status, "the provider", dynamic.Service{Reply: &dynamic.Reply{Status: status}})
 }
 
 func sectionOf(r *Route) string {
@@ -89,42 +91,33 @@ func sectionOf(r *Route) string {
 }
 
 // pool defines a service with the endpoints of a port, and returns its name.
-func (t *translator) pool(path string, s *Service, p ServicePort, scheme string, more map[string]any) string {
+func (t *translator) pool(path string, s *Service, p ServicePort, settings dynamic.LoadBalancer) string {
 	from := "Service " + s.Metadata.Namespace + "/" + s.Metadata.Name
 	if t.has(path) {
 		return t.add(path, from, nil)
 	}
-	one := pool{path, s, p, scheme, more}
+	one := pool{path, s, p, settings}
 	t.pools = append(t.pools, one)
 	return t.add(path, from, t.loadBalancer(&one))
 }
 
 // loadBalancer returns a pool as a service with its current endpoints.
-func (t *translator) loadBalancer(p *pool) map[string]any {
-	key, prefix := "address", ""
-	balancer := make(map[string]any)
-	maps.Copy(balancer, p.more)
-	secure := take[string](balancer, "tls") // from an IngressRouteTCP
-	if p.scheme != "" {
-		key, prefix = "url", p.scheme+"://"
-		balancer["scheme"] = p.scheme
-	}
-	servers := []any{}
+func (t *translator) loadBalancer(p *pool) dynamic.Service {
+	b := p.settings
+	b.Extra = maps.Clone(b.Extra)
+	perServer := b.Extra.Pick("tls") // an IngressRouteTCP sets it for the service
+	dynamic.Take[string](b.Extra, "tls")
 	for _, e := range t.endpoints(p.service, p.port) {
-		server := map[string]any{key: prefix + e.address}
-		if secure != "" {
-			server["tls"] = secure
+		server := dynamic.Server{Extra: perServer, Address: e.address, Priority: bit(e.remote)}
+		if b.Scheme != "" {
+			server.Address, server.URL = "", b.Scheme+"://"+e.address
 		}
 		if e.stopping { // it keeps its existing connections
-			server["weight"] = "0"
+			server.Weight = new(0)
 		}
-		if e.remote {
-			server["priority"] = "1"
-		}
-		servers = append(servers, server)
+		b.Servers = append(b.Servers, server)
 	}
-	balancer["servers"] = servers
-	return map[string]any{"loadBalancer": balancer}
+	return dynamic.Service{LoadBalancer: &b}
 }
 
 type endpoint struct {
@@ -213,15 +206,15 @@ func (t *translator) shares(r *Route, rule int, parents []*parent) (all []share,
 }
 
 // weighted returns a weighted service, with the weights scaled down to maxWeight.
-func weighted(all []share) map[string]any {
+func weighted(all []share) dynamic.Service {
 	most := 0
 	for _, s := range all {
 		most = max(most, s.weight)
 	}
 	divisor := (most + maxWeight - 1) / maxWeight
-	services := make([]any, len(all))
+	services := make([]dynamic.WeightedService, len(all))
 	for i, s := range all {
-		services[i] = map[string]any{"name": s.name, "weight": strconv.Itoa(max(1, s.weight/max(1, divisor)))}
+		services[i] = dynamic.WeightedService{Name: s.name, Weight: max(1, s.weight/max(1, divisor))}
 	}
-	return map[string]any{"weighted": map[string]any{"services": services}}
+	return dynamic.Service{Weighted: &dynamic.Weighted{Services: services}}
 }

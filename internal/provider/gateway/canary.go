@@ -3,8 +3,8 @@ package gateway
 import (
 	"regexp"
 	"slices"
-	"strconv"
 
+	"github.com/weirlb/weir/internal/provider/dynamic"
 	"github.com/weirlb/weir/internal/rule"
 )
 
@@ -87,8 +87,7 @@ func (c *canary) split(r *ingressRoute, name string) {
 	case c.weight >= c.total:
 		r.service = service
 	default:
-		r.service = i.add("http.services."+name, i.String(), map[string]any{"weighted": map[string]any{"services": []any{
-			map[string]any{"name": r.service, "weight": strconv.Itoa(c.total - c.weight)}, map[string]any{"name": service, "weight": strconv.Itoa(c.weight)},
-		}}})
+		both := []dynamic.WeightedService{{Name: r.service, Weight: c.total - c.weight}, {Name: service, Weight: c.weight}}
+		r.service = i.add("http.services."+name, i.String(), dynamic.Service{Weighted: &dynamic.Weighted{Services: both}})
 	}
 }

@@ -2,9 +2,9 @@ package gateway
 
 import (
 	"slices"
-	"strconv"
 	"strings"
 
+	"github.com/weirlb/weir/internal/provider/dynamic"
 	"github.com/weirlb/weir/internal/provider/kubernetes"
 )
 
@@ -21,7 +21,7 @@ const allNames = "*"
 // addCertificate defines the certificate of a Secret and returns its path.
 func (t *translator) addCertificate(s *Secret) string {
 	at := s.Metadata.Namespace + "/" + s.Metadata.Name
-	return "tls.certificates." + t.add("tls.certificates."+at, "Secret "+at, map[string]any{"certFile": string(s.Data.Certificate), "keyFile": string(s.Data.Key)})
+	return "tls.certificates." + t.add("tls.certificates."+at, "Secret "+at, s.keyPair())
 }
 
 // addClaim defines the claim of an object, or of a named part of it. An object whose rules name no host claims the names in its certificates.
@@ -36,15 +36,9 @@ func (t *translator) addClaim(kind string, m *kubernetes.Metadata, part string, 
 	if len(c.certificates) == 0 && !slices.ContainsFunc(hosts, func(host string) bool { return !strings.HasPrefix(host, "*") }) {
 		return
 	}
-	value := map[string]any{"namespace": m.Namespace, "created": strconv.FormatInt(max(0, m.CreationTimestamp.Unix()), 10)}
-	if len(hosts) > 0 {
-		value["hosts"] = texts(hosts...)
-	}
-	if len(c.certificates) > 0 {
-		value["certificates"] = texts(c.certificates...)
-	}
-	if c.shared {
-		value["shared"] = "true"
+	value := dynamic.TLSClaim{
+		Namespace: m.Namespace, Created: max(0, m.CreationTimestamp.Unix()),
+		Hosts: hosts, Certificates: c.certificates, Shared: c.shared,
 	}
 	at := m.Namespace + "/" + m.Name
 	t.add(strings.TrimSuffix("tls.claims."+at+"/"+kind+"/"+part, "/"), kind+" "+at, value)

@@ -7,6 +7,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/weirlb/weir/internal/provider/dynamic"
 )
 
 const insecureFallback = "AllowInsecureFallback"
@@ -57,11 +59,7 @@ func (t *translator) clientCertificates(l *listener) {
 	if v.Mode == insecureFallback {
 		mode = "RequestClientCert"
 	}
-	options := maps.Clone(t.TLS)
-	if options == nil {
-		options = make(map[string]any)
-	}
-	options["clientAuth"] = map[string]any{"caFiles": texts(authorities...), "clientAuthType": mode}
+	options := dynamic.TLSOptions{Extra: t.TLS, ClientAuth: dynamic.ClientAuth{CAFiles: authorities, ClientAuthType: mode}}
 	// Gateways that share addresses may have the same listener. Equal requirements must then yield the same name.
 	sum := sha256.Sum256([]byte(mode + strings.Join(authorities, "\x00")))
 	l.tlsOptions = t.add("tls.options.clients/"+hex.EncodeToString(sum[:16]), l.gateway.String(), options)
@@ -96,13 +94,6 @@ func (t *translator) authority(at string) string {
 		return ""
 	}
 	return m.Data.CA
-}
-
-func (l *listener) tls() map[string]any {
-	if l.tlsOptions == "" {
-		return map[string]any{}
-	}
-	return map[string]any{"options": l.tlsOptions}
 }
 
 // showCertificate resolves the client certificate that a gateway presents to servers.

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/weirlb/weir/internal/provider/dynamic"
 	"github.com/weirlb/weir/internal/provider/kubernetes"
 )
 
@@ -148,6 +149,10 @@ func (s *Secret) check() error {
 		s.checked = true
 	}
 	return s.err
+}
+
+func (s *Secret) keyPair() dynamic.KeyPair {
+	return dynamic.KeyPair{CertFile: string(s.Data.Certificate), KeyFile: string(s.Data.Key)}
 }
 
 // Password is an opaque Secret. Only the keys for CA certificates and htpasswd lines are kept: Ingresses use Auth, and Middlewares prefer Users.

@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
 
 	"github.com/weirlb/weir/internal/provider"
+	"github.com/weirlb/weir/internal/provider/dynamic"
 	"github.com/weirlb/weir/internal/provider/kubernetes"
 )
 
@@ -21,8 +21,8 @@ var customKinds = []string{
 // Custom is one of Traefik's custom resources. Its spec closely resembles weir's configuration.
 type Custom struct {
 	kubernetes.Base
-	Kind string         `json:"-"`
-	Spec map[string]any `json:"spec"`
+	Kind string       `json:"-"`
+	Spec dynamic.Tree `json:"spec"`
 }
 
 // Trim keeps the ingress class.
@@ -64,7 +64,7 @@ func TranslateCustoms(c *Cluster, own CustomOptions, o Options) *Result {
 	x.names = assignNames(all, own.SafeNaming)
 	for _, o := range all {
 		if o.Kind == "IngressRoute" && x.serves(o) {
-			x.counts[o.Metadata.Namespace+"/"+o.Metadata.Name] = len(listOf(o.Spec["routes"]))
+			x.counts[o.Metadata.Namespace+"/"+o.Metadata.Name] = len(o.Spec.Children("routes"))
 		}
 	}
 	for _, o := range all {
@@ -87,7 +87,7 @@ func TranslateCustoms(c *Cluster, own CustomOptions, o Options) *Result {
 
 // serves reports whether a route has the selected ingress class.
 func (x *customs) serves(o *Custom) bool {
-	class := cmp.Or(textOf(o.Spec, "ingressClassName"), o.Metadata.Annotations[classAnnotation])
+	class := cmp.Or(o.Spec.Text("ingressClassName"), o.Metadata.Annotations[classAnnotation])
 	return class == x.Class || x.Class == "" && class == "traefik"
 }
 
@@ -99,10 +99,7 @@ var sections = map[string]string{
 
 // translate adds an object's definitions. After an error, references to the object are invalid.
 func (x *customs) translate(o *Custom) error {
-	spec, _ := textual(o.Spec).(map[string]any)
-	if spec == nil {
-		spec = make(map[string]any)
-	}
+	spec := dynamic.AsTree(dynamic.Encode(o.Spec)) // a copy, which the translation modifies
 	c := &custom{customs: x, object: o}
 	var err error
 	switch o.Kind {
@@ -118,9 +115,7 @@ func (x *customs) translate(o *Custom) error {
 	case "ServersTransport":
 		err = c.certificatesOf(spec)
 	case "ServersTransportTCP":
-		if tls, ok := spec["tls"].(map[string]any); ok {
-			err = c.certificatesOf(tls)
-		}
+		err = c.certificatesOf(spec.Child("tls"))
 	case "TLSOption":
 		if err = c.tlsOption(spec); o.Metadata.Name == "default" {
 			c.defaultOptions(spec, err)
@@ -148,65 +143,11 @@ type custom struct {
 	object *Custom
 }
 
-// textual returns a value of JSON with texts in place of numbers and truth values, as items have them. Nothing is changed.
-func textual(value any) any {
-	switch v := value.(type) {
-	case map[string]any:
-		all := make(map[string]any, len(v))
-		for key, inner := range v {
-			if inner != nil {
-				all[key] = textual(inner)
-			}
-		}
-		return all
-	case []any:
-		all := make([]any, len(v))
-		for i, inner := range v {
-			all[i] = textual(inner)
-		}
-		return all
-	case bool:
-		return strconv.FormatBool(v)
-	case float64:
-		return strconv.FormatFloat(v, 'f', -1, 64)
-	case nil:
-		return ""
-	}
-	return value
-}
-
-func textOf(m map[string]any, key string) string {
-	text, _ := m[key].(string)
-	return text
-}
-
-// take removes a key and returns its value. One of another type stays, and config refuses it: to ignore it could let everybody in.
-func take[T any](m map[string]any, key string) T {
-	value, ok := m[key].(T)
-	if ok {
-		delete(m, key)
-	}
-	return value
-}
-
-// listOf returns the objects in a list, or the only one without a list. What is no object counts as one without any key.
-func listOf(value any) (all []map[string]any) {
-	list, ok := value.([]any)
-	if !ok && value != nil {
-		list = []any{value}
-	}
-	for _, v := range list {
-		m, _ := v.(map[string]any)
-		all = append(all, m)
-	}
-	return all
-}
-
 // invalid returns a placeholder for an invalid object. Package config rejects it, and everything that refers to it.
-func invalid(err error) map[string]any { return map[string]any{"error": err.Error()} }
+func invalid(err error) dynamic.Tree { return dynamic.Tree{"error": err.Error()} }
 
 // onlyFields rejects fields that Traefik's schema does not have here. The API server passes them on if the CRDs have no schema. They may be misspelled restrictions, or keys of weir's configuration.
-func onlyFields(object map[string]any, what string, fields ...string) error {
+func onlyFields(object dynamic.Tree, what string, fields ...string) error {
 	for _, key := range slices.Sorted(maps.Keys(object)) {
 		if !slices.Contains(fields, key) {
 			return fmt.Errorf("%s has the unknown field %q: correct or remove it", what, key)

@@ -5,9 +5,11 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"maps"
 	"strings"
 
 	"github.com/weirlb/weir/internal/provider"
+	"github.com/weirlb/weir/internal/provider/dynamic"
 )
 
 // refuse records that a part of the object has no effect.
@@ -16,51 +18,48 @@ func (c *custom) refuse(err error) {
 }
 
 // middleware resolves the references in a Middleware.
-func (c *custom) middleware(spec map[string]any) (err error) {
+func (c *custom) middleware(spec dynamic.Tree) (err error) {
 	for key := range spec { // package config ignores case, so the references in "Chain" would go unchecked
 		if key != "chain" && key != "errors" && (strings.EqualFold(key, "chain") || strings.EqualFold(key, "errors")) {
 			return fmt.Errorf("the spec has the unknown field %q: write %s", key, strings.ToLower(key))
 		}
 	}
 	for _, kind := range []string{"basicAuth", "digestAuth"} {
-		if auth, ok := spec[kind].(map[string]any); ok {
-			if auth["users"], err = c.users(take[string](auth, "secret")); err != nil {
+		if auth := spec.Child(kind); auth != nil {
+			if auth["users"], err = c.users(dynamic.Take[string](auth, "secret")); err != nil {
 				return err
 			}
 		}
 	}
-	if chain, ok := spec["chain"].(map[string]any); ok {
-		if chain["middlewares"], err = c.allNamed(chain["middlewares"]); err != nil {
+	if chain := spec.Child("chain"); chain != nil {
+		if chain["middlewares"], err = c.allNamed(chain); err != nil {
 			return err
 		}
 	}
-	if page, ok := spec["errors"].(map[string]any); ok {
-		ref, _ := page["service"].(map[string]any)
-		if page["service"], err = c.service(c.object.Metadata.Namespace+"/"+c.object.Metadata.Name+"/page", ref); err != nil {
+	if page := spec.Child("errors"); page != nil {
+		name := c.object.Metadata.Namespace + "/" + c.object.Metadata.Name + "/page"
+		if page["service"], err = c.service(name, page.Child("service")); err != nil {
 			return err
 		}
 	}
-	auth, _ := spec["forwardAuth"].(map[string]any)
-	if tls, ok := auth["tls"].(map[string]any); ok {
-		if name := take[string](tls, "caSecret"); name != "" {
-			if tls["ca"], err = c.ca(name); err != nil {
-				return err
-			}
+	tls := spec.Child("forwardAuth").Child("tls")
+	if name := dynamic.Take[string](tls, "caSecret"); name != "" {
+		if tls["ca"], err = c.ca(name); err != nil {
+			return err
 		}
-		if name := take[string](tls, "certSecret"); name != "" {
-			s, err := c.certificate(name)
-			if err != nil {
-				return err
-			}
-			tls["cert"], tls["key"] = string(s.Data.Certificate), string(s.Data.Key)
+	}
+	if name := dynamic.Take[string](tls, "certSecret"); name != "" {
+		s, err := c.certificate(name)
+		if err != nil {
+			return err
 		}
+		tls["cert"], tls["key"] = string(s.Data.Certificate), string(s.Data.Key)
 	}
 	return nil
 }
 
 // users returns the htpasswd lines in a Secret.
-func (c *custom) users(name string) ([]any, error) {
-	var all []any
+func (c *custom) users(name string) (all []string, err error) {
 	if s := c.passwords[c.object.Metadata.Namespace+"/"+name]; s != nil {
 		for line := range strings.Lines(cmp.Or(string(s.Data.Users), string(s.Data.Auth))) { // Traefik accepts any key
 			if line = strings.TrimSpace(line); line != "" && !strings.HasPrefix(line, "#") {
@@ -112,67 +111,61 @@ func (c *custom) offer(claim *claim, name string) {
 }
 
 // certificatesOf replaces the references in a servers transport with the certificates.
-func (c *custom) certificatesOf(settings map[string]any) error {
-	var authorities, certificates []any
-	names := take[[]any](settings, "rootCAsSecrets")
-	for _, ref := range listOf(take[[]any](settings, "rootCAs")) {
-		if name := textOf(ref, "configMap"); name != "" {
-			ca := c.authority(c.object.Metadata.Namespace + "/" + name)
-			if ca == "" {
-				return fmt.Errorf("there is no ConfigMap %s with a certificate in ca.crt", name)
-			}
-			authorities = append(authorities, ca)
+func (c *custom) certificatesOf(settings dynamic.Tree) error {
+	var resolved dynamic.Transport
+	names := dynamic.Take[[]any](settings, "rootCAsSecrets")
+	for _, value := range dynamic.Take[[]any](settings, "rootCAs") {
+		name := dynamic.AsTree(value).Text("configMap")
+		if name == "" {
+			names = append(names, dynamic.AsTree(value).Text("secret"))
 			continue
 		}
-		names = append(names, textOf(ref, "secret"))
-	}
-	for _, name := range names {
-		text, _ := name.(string)
-		ca, err := c.ca(text)
-		if err != nil {
-			return err
+		ca := c.authority(c.object.Metadata.Namespace + "/" + name)
+		if ca == "" {
+			return fmt.Errorf("there is no ConfigMap %s with a certificate in ca.crt", name)
 		}
-		authorities = append(authorities, ca)
+		resolved.RootCAs = append(resolved.RootCAs, ca)
 	}
-	for _, name := range take[[]any](settings, "certificatesSecrets") {
+	fromSecrets, err := c.cas(names)
+	if err != nil {
+		return err
+	}
+	resolved.RootCAs = append(resolved.RootCAs, fromSecrets...)
+	for _, name := range dynamic.Take[[]any](settings, "certificatesSecrets") {
 		text, _ := name.(string)
 		s, err := c.certificate(text)
 		if err != nil {
 			return err
 		}
-		certificates = append(certificates, map[string]any{"certFile": string(s.Data.Certificate), "keyFile": string(s.Data.Key)})
+		resolved.Certificates = append(resolved.Certificates, s.keyPair())
 	}
-	for key, list := range map[string][]any{"rootCAs": authorities, "certificates": certificates} {
-		if len(list) > 0 {
-			settings[key] = list
-		}
-	}
+	maps.Copy(settings, dynamic.AsTree(dynamic.Encode(resolved)))
 	return nil
 }
 
-// tlsOption replaces the references in a TLSOption with the CA certificates.
-func (c *custom) tlsOption(spec map[string]any) error {
-	auth, ok := spec["clientAuth"].(map[string]any)
-	if !ok {
-		return nil
-	}
-	var authorities []any
-	for _, name := range take[[]any](auth, "secretNames") {
+// cas returns the CA certificates in the Secrets with the given names.
+func (c *custom) cas(names []any) (all []string, err error) {
+	for _, name := range names {
 		text, _ := name.(string)
 		ca, err := c.ca(text)
 		if err != nil {
-			return err
+			return nil, err
 		}
-		authorities = append(authorities, ca)
+		all = append(all, ca)
 	}
-	if len(authorities) > 0 {
-		auth["caFiles"] = authorities
-	}
-	return nil
+	return all, nil
+}
+
+// tlsOption replaces the references in a TLSOption with the CA certificates.
+func (c *custom) tlsOption(spec dynamic.Tree) error {
+	auth := spec.Child("clientAuth")
+	authorities, err := c.cas(dynamic.Take[[]any](auth, "secretNames"))
+	maps.Copy(auth, dynamic.AsTree(dynamic.Encode(dynamic.ClientAuth{CAFiles: authorities})))
+	return err
 }
 
 // defaultOptions applies the oldest TLSOption named default to all routes that name none, even if their entrypoint terminates TLS. If it is invalid, so are those routes, because it may require client certificates.
-func (c *custom) defaultOptions(spec map[string]any, err error) {
+func (c *custom) defaultOptions(spec dynamic.Tree, err error) {
 	if !c.mayBeDefault() {
 		return
 	}
@@ -196,7 +189,7 @@ func (c *custom) mayBeDefault() bool {
 }
 
 // store defines the certificates of the TLSStore named default, including the fallback for unknown server names.
-func (c *custom) store(spec map[string]any) error {
+func (c *custom) store(spec dynamic.Tree) error {
 	if c.object.Metadata.Name != "default" {
 		return errors.New("weir has only the store default")
 	}
@@ -204,23 +197,23 @@ func (c *custom) store(spec map[string]any) error {
 		return nil
 	}
 	listed := claim{hosts: []string{allNames}, shared: true}
-	for _, ref := range listOf(spec["certificates"]) {
-		c.offer(&listed, textOf(ref, "secretName"))
+	for _, ref := range spec.Children("certificates") {
+		c.offer(&listed, ref.Text("secretName"))
 	}
 	c.addClaim(c.object.Kind, &c.object.Metadata, "", listed)
 	if spec["defaultGeneratedCert"] != nil {
 		c.refuse(errors.New("defaultGeneratedCert has no effect: set it in tls.stores.default of a file"))
 	}
-	first, _ := spec["defaultCertificate"].(map[string]any)
+	first := spec.Child("defaultCertificate")
 	if first == nil {
 		return nil
 	}
 	if c.has("tls.stores.default") {
 		return errors.New("an older TLSStore has a default certificate, too")
 	}
-	s, err := c.certificate(textOf(first, "secretName"))
+	s, err := c.certificate(first.Text("secretName"))
 	if err == nil {
-		c.add("tls.stores.default", c.object.String(), map[string]any{"defaultCertificate": map[string]any{"certFile": string(s.Data.Certificate), "keyFile": string(s.Data.Key)}})
+		c.add("tls.stores.default", c.object.String(), dynamic.TLSStore{DefaultCertificate: s.keyPair()})
 		fallback := claim{certificates: []string{"tls.stores.default@" + CustomProvider + ".defaultCertificate"}, shared: true}
 		c.addClaim(c.object.Kind, &c.object.Metadata, "defaultCertificate", fallback)
 	}

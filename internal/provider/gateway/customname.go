@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+
+	"github.com/weirlb/weir/internal/provider/dynamic"
 )
 
 // joinedName is Traefik's name for an object. Objects in different namespaces can collide.
@@ -52,18 +54,18 @@ func (c *custom) kindFor(kind string) string {
 }
 
 // namespaceOf returns the namespace of a reference.
-func (c *custom) namespaceOf(ref map[string]any) (string, error) {
+func (c *custom) namespaceOf(ref dynamic.Tree) (string, error) {
 	own := c.object.Metadata.Namespace
-	namespace := cmp.Or(textOf(ref, "namespace"), own)
+	namespace := cmp.Or(ref.Text("namespace"), own)
 	if namespace != own && !c.CrossNamespace {
-		return "", fmt.Errorf("%s is in another namespace: that needs allowCrossNamespace", textOf(ref, "name"))
+		return "", fmt.Errorf("%s is in another namespace: that needs allowCrossNamespace", ref.Text("name"))
 	}
 	return namespace, nil
 }
 
 // named resolves a reference to a name in the configuration. A name with an @ belongs to a file or another provider.
-func (c *custom) named(kind string, ref map[string]any) (string, error) {
-	name := textOf(ref, "name")
+func (c *custom) named(kind string, ref dynamic.Tree) (string, error) {
+	name := ref.Text("name")
 	_, provider, foreign := strings.Cut(name, "@")
 	switch {
 	case name == "":
@@ -77,10 +79,9 @@ func (c *custom) named(kind string, ref map[string]any) (string, error) {
 	return c.names.of(kind, namespace, name) + "@" + CustomProvider, err
 }
 
-// allNamed resolves a list of references to middlewares.
-func (c *custom) allNamed(value any) ([]any, error) {
-	var names []any
-	for _, ref := range listOf(value) {
+// allNamed resolves the references under the key middlewares.
+func (c *custom) allNamed(of dynamic.Tree) (names []string, err error) {
+	for _, ref := range of.Children("middlewares") {
 		name, err := c.named(c.kindFor("Middleware"), ref)
 		if err != nil {
 			return nil, err

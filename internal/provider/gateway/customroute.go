@@ -1,19 +1,22 @@
 package gateway
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/weirlb/weir/internal/provider/dynamic"
 )
 
 // protocols maps kinds to their sections of the configuration.
 var protocols = map[string]string{"IngressRoute": "http", "IngressRouteTCP": "tcp", "IngressRouteUDP": "udp", "TraefikService": "http", "Middleware": "http"}
 
 // routes adds a router for each route of an IngressRoute, IngressRouteTCP or IngressRouteUDP.
-func (c *custom) routes(spec map[string]any) {
+func (c *custom) routes(spec dynamic.Tree) {
 	protocol, m := protocols[c.object.Kind], &c.object.Metadata
 	above, unusable := c.above(spec)
 	if unusable != nil {
@@ -22,32 +25,21 @@ func (c *custom) routes(spec map[string]any) {
 	c.claimHosts(spec)
 	tls, wrong := c.routerTLS(spec)
 	wrong = errors.Join(wrong, onlyFields(spec, "the spec", "routes", "entryPoints", "tls", "parentRefs", "ingressClassName"))
-	for i, route := range listOf(spec["routes"]) {
+	for i, route := range spec.Children("routes") {
 		name := fmt.Sprintf("%s/%s/%d", m.Namespace, m.Name, i)
-		router := make(map[string]any)
-		for to, from := range map[string]string{"rule": "match", "ruleSyntax": "syntax", "priority": "priority"} {
-			if text := textOf(route, from); text != "" {
-				router[to] = text
-			}
+		router := dynamic.Router{
+			Extra: route.Pick("priority"), Rule: route.Text("match"), RuleSyntax: route.Text("syntax"),
+			ParentRefs: above, TLS: tls,
 		}
-		if entrypoints := spec["entryPoints"]; entrypoints != nil {
-			router["entryPoints"] = entrypoints
-		}
-		if len(above) > 0 {
-			router["parentRefs"] = texts(above...)
-		}
-		if tls != nil {
-			router["tls"] = maps.Clone(tls)
-		}
-		refs := listOf(route["services"])
-		middlewares, noMiddleware := c.allNamed(route["middlewares"])
+		router.Extra["entryPoints"] = spec["entryPoints"]
+		refs := route.Children("services")
+		middlewares, noMiddleware := c.allNamed(route)
 		if len(refs) == 1 {
-			own, err := c.allNamed(take[any](refs[0], "middlewares"))
+			own, err := c.allNamed(refs[0])
 			middlewares, noMiddleware = append(middlewares, own...), errors.Join(noMiddleware, err)
+			delete(refs[0], "middlewares")
 		}
-		if len(middlewares) > 0 {
-			router["middlewares"] = middlewares
-		}
+		router.Middlewares = middlewares
 		service, noService := c.services(name, refs)
 		err := errors.Join(wrong, noService, noMiddleware, onlyFields(route, "a route", "match", "kind", "priority", "syntax", "services", "middlewares", "observability"))
 		if err != nil {
@@ -55,17 +47,17 @@ func (c *custom) routes(spec map[string]any) {
 			service = c.closed()
 		}
 		if err != nil || len(refs) > 0 || !c.parents[name+"@"+CustomProvider] { // otherwise, its children have the services
-			router["service"] = service
+			router.Service = service
 		}
 		c.add(protocol+".routers."+name, c.object.String(), router)
 	}
 }
 
 // above returns the names of an IngressRoute's parent routers. For a missing or forbidden parent, it returns a name that no router has, so that the routes are treated like any other router with an unknown parent.
-func (c *custom) above(spec map[string]any) (names []string, unusable error) {
-	for _, ref := range listOf(spec["parentRefs"]) {
+func (c *custom) above(spec dynamic.Tree) (names []string, unusable error) {
+	for _, ref := range spec.Children("parentRefs") {
 		namespace, err := c.namespaceOf(ref)
-		at := namespace + "/" + textOf(ref, "name")
+		at := namespace + "/" + ref.Text("name")
 		if err == nil && c.counts[at] == 0 {
 			err = fmt.Errorf("there is no IngressRoute %s with a route, which parentRefs names", at)
 		}
@@ -82,17 +74,17 @@ func (c *custom) above(spec map[string]any) (names []string, unusable error) {
 
 // claimHosts defines the certificate of a route and claims the hosts of its rules. An IngressRoute without tls claims them too, because its
 // entrypoints may terminate TLS.
-func (c *custom) claimHosts(spec map[string]any) {
-	tls, _ := spec["tls"].(map[string]any)
+func (c *custom) claimHosts(spec dynamic.Tree) {
+	tls := spec.Child("tls")
 	if tls == nil && c.object.Kind != "IngressRoute" {
 		return
 	}
 	var claim claim
-	if name := textOf(tls, "secretName"); name != "" {
+	if name := tls.Text("secretName"); name != "" {
 		c.offer(&claim, name)
 	}
-	for _, route := range listOf(spec["routes"]) {
-		if e, ok := parseRule(textOf(route, "match"), textOf(route, "syntax")); ok {
+	for _, route := range spec.Children("routes") {
+		if e, ok := parseRule(route.Text("match"), route.Text("syntax")); ok {
 			claim.hosts = append(claim.hosts, hostsOf(e)...)
 		}
 	}
@@ -105,42 +97,40 @@ func (c *custom) closed() string {
 	if protocol == "http" {
 		return c.reply("503")
 	}
-	return c.add(protocol+".services.none", "the provider", map[string]any{"loadBalancer": map[string]any{"servers": []any{}}})
+	return c.nowhere(protocol)
 }
 
 // routerTLS returns the routers' TLS settings, or nil. After an error they are empty, so that TLS requests still match.
-func (c *custom) routerTLS(spec map[string]any) (map[string]any, error) {
+func (c *custom) routerTLS(spec dynamic.Tree) (*dynamic.RouterTLS, error) {
 	if spec["tls"] == nil {
 		return nil, nil
 	}
-	tls, ok := spec["tls"].(map[string]any)
-	options, named := tls["options"].(map[string]any)
-	if !ok || !named && tls["options"] != nil {
-		return map[string]any{}, errors.New("tls and tls.options must be objects, such as tls: { options: { name: mutual } }")
+	tls, options := spec.Child("tls"), spec.Child("tls").Child("options")
+	if tls == nil || options == nil && tls["options"] != nil {
+		const example = "tls: { options: { name: mutual } }"
+		return new(dynamic.RouterTLS), errors.New("tls and tls.options must be objects, such as " + example)
 	}
 	name, err := c.named("TLSOption", options)
-	err = errors.Join(err, onlyFields(options, "tls.options", "name", "namespace"), onlyFields(tls, "tls", "secretName", "options", "store", "certResolver", "domains", "passthrough"))
+	err = errors.Join(err, onlyFields(options, "tls.options", "name", "namespace"),
+		onlyFields(tls, "tls", "secretName", "options", "store", "certResolver", "domains", "passthrough"))
 	if err != nil {
-		return map[string]any{}, err
+		return new(dynamic.RouterTLS), err
 	}
 	for _, key := range []string{"secretName", "options", "store"} {
 		delete(tls, key)
 	}
-	if name != "" {
-		tls["options"] = name
-	}
-	return tls, nil
+	return &dynamic.RouterTLS{Extra: tls, Options: name}, nil
 }
 
 // services returns the service for a list of references. name is the name of the route.
-func (c *custom) services(name string, refs []map[string]any) (string, error) {
+func (c *custom) services(name string, refs []dynamic.Tree) (string, error) {
 	var all []share
 	for i, ref := range refs {
 		service, err := c.service(fmt.Sprintf("%s/%d", name, i), ref)
 		if err != nil {
 			return "", err
 		}
-		weight, err := strconv.Atoi(textOf(ref, "weight"))
+		weight, err := strconv.Atoi(ref.Text("weight"))
 		if err != nil {
 			weight = 1
 		}
@@ -166,14 +156,14 @@ var (
 )
 
 // service resolves a reference to a Service or TraefikService. name is used if the reference has its own settings.
-func (c *custom) service(name string, ref map[string]any) (string, error) {
+func (c *custom) service(name string, ref dynamic.Tree) (string, error) {
 	if ref["middlewares"] != nil {
-		return "", fmt.Errorf("the service %s has middlewares, which only works if it is the only one of a route", textOf(ref, "name"))
+		return "", fmt.Errorf("the service %s has middlewares, which only works if it is the only one of a route", ref.Text("name"))
 	}
-	if err := onlyFields(ref, "the service "+textOf(ref, "name"), slices.Concat(referenceFields, balancerFields)...); err != nil {
+	if err := onlyFields(ref, "the service "+ref.Text("name"), slices.Concat(referenceFields, balancerFields)...); err != nil {
 		return "", err
 	}
-	if textOf(ref, "kind") == "TraefikService" {
+	if ref.Text("kind") == "TraefikService" {
 		return c.named("TraefikService", ref)
 	}
 	namespace, err := c.namespaceOf(ref)
@@ -181,7 +171,7 @@ func (c *custom) service(name string, ref map[string]any) (string, error) {
 		return "", err
 	}
 	protocol := protocols[c.object.Kind]
-	at, wanted := namespace+"/"+textOf(ref, "name"), textOf(ref, "port")
+	at, wanted := namespace+"/"+ref.Text("name"), ref.Text("port")
 	s := c.translator.services[at]
 	var port *ServicePort
 	if s != nil {
@@ -198,98 +188,75 @@ func (c *custom) service(name string, ref map[string]any) (string, error) {
 	for _, key := range referenceFields {
 		delete(more, key)
 	}
-	if strings.EqualFold(textOf(more, "strategy"), "RoundRobin") { // the only strategy in Traefik v2
+	if strings.EqualFold(more.Text("strategy"), "RoundRobin") { // the only strategy in Traefik v2
 		delete(more, "strategy")
 	}
-	scheme := take[string](more, "scheme")
-	if protocol != "http" {
-		scheme = ""
-	} else if scheme == "" {
-		scheme = map[bool]string{true: "https"}[port.Port == 443 || strings.HasPrefix(port.Name, "https")]
-		if scheme == "" {
-			scheme = "http"
-		}
+	settings := dynamic.LoadBalancer{Extra: more, Scheme: dynamic.Take[string](more, "scheme")}
+	switch {
+	case protocol != "http":
+		settings.Scheme = ""
+	case port.Port == 443 || strings.HasPrefix(port.Name, "https"):
+		settings.Scheme = cmp.Or(settings.Scheme, "https")
+	default:
+		settings.Scheme = cmp.Or(settings.Scheme, "http")
 	}
-	transport := take[string](more, "serversTransport")
+	transport := dynamic.Tree{"name": dynamic.Take[string](more, "serversTransport")}
 	if more["serversTransport"] != nil {
 		return "", fmt.Errorf("serversTransport of the service %s must be a name", at)
 	}
-	if transport != "" {
-		if more["serversTransport"], err = c.named(c.kindFor("ServersTransport"), map[string]any{"name": transport}); err != nil {
-			return "", err
-		}
+	if settings.TransportName, err = c.named(c.kindFor("ServersTransport"), transport); err != nil {
+		return "", err
 	}
 	path := fmt.Sprintf("%s.services.%s:%d", protocol, at, port.Port)
-	if len(more) > 0 {
+	if len(more) > 0 || settings.TransportName != "" {
 		path = protocol + ".services." + name
-	} else if scheme != "" && scheme != "http" {
-		path += "/" + scheme
+	} else if settings.Scheme != "" && settings.Scheme != "http" {
+		path += "/" + settings.Scheme
 	}
-	return c.pool(path, s, *port, scheme, more), nil
+	return c.pool(path, s, *port, settings), nil
 }
 
 // combined replaces the references in a TraefikService with names.
-func (c *custom) combined(spec map[string]any) error {
+func (c *custom) combined(spec dynamic.Tree) (err error) {
 	if err := onlyFields(spec, "the spec", "weighted", "highestRandomWeight", "failover", "mirroring"); err != nil {
 		return err
 	}
 	name := c.object.Metadata.Namespace + "/" + c.object.Metadata.Name
-	for _, kind := range []string{"weighted", "highestRandomWeight"} {
-		settings, _ := spec[kind].(map[string]any)
-		if settings == nil {
-			continue
-		}
-		var all []any
-		for i, ref := range listOf(settings["services"]) {
+	for _, settings := range []dynamic.Tree{spec.Child("weighted"), spec.Child("highestRandomWeight")} {
+		var all []dynamic.WeightedService
+		for i, ref := range settings.Children("services") {
 			service, err := c.service(fmt.Sprintf("%s/%d", name, i), ref)
 			if err != nil {
 				return err
 			}
-			one := map[string]any{"name": service}
-			if weight := textOf(ref, "weight"); weight != "" {
-				one["weight"] = weight
-			}
-			all = append(all, one)
+			all = append(all, dynamic.WeightedService{Extra: ref.Pick("weight"), Name: service})
 		}
-		settings["services"] = all
+		if settings != nil {
+			settings["services"] = all
+		}
 	}
-	if failover, ok := spec["failover"].(map[string]any); ok {
+	if failover := spec.Child("failover"); failover != nil {
 		for _, part := range []string{"service", "fallback"} {
-			ref, _ := failover[part].(map[string]any)
-			service, err := c.service(name+"/"+part, ref)
-			if err != nil {
+			if failover[part], err = c.service(name+"/"+part, failover.Child(part)); err != nil {
 				return err
 			}
-			failover[part] = service
 		}
 	}
-	mirroring, _ := spec["mirroring"].(map[string]any)
+	mirroring := spec.Child("mirroring")
 	if mirroring == nil {
 		return nil
 	}
-	main, err := c.service(name+"/main", mirroring)
-	if err != nil {
+	resolved := dynamic.Mirroring{Extra: mirroring.Pick("mirrorBody", "maxBodySize")}
+	if resolved.Service, err = c.service(name+"/main", mirroring); err != nil {
 		return err
 	}
-	settings := map[string]any{"service": main}
-	for _, key := range []string{"mirrorBody", "maxBodySize"} {
-		if text := textOf(mirroring, key); text != "" {
-			settings[key] = text
-		}
-	}
-	var mirrors []any
-	for i, ref := range listOf(mirroring["mirrors"]) {
+	for i, ref := range mirroring.Children("mirrors") {
 		service, err := c.service(fmt.Sprintf("%s/mirror/%d", name, i), ref)
 		if err != nil {
 			return err
 		}
-		mirror := map[string]any{"name": service}
-		if percent := textOf(ref, "percent"); percent != "" {
-			mirror["percent"] = percent
-		}
-		mirrors = append(mirrors, mirror)
+		resolved.Mirrors = append(resolved.Mirrors, dynamic.Mirror{Extra: ref.Pick("percent"), Name: service})
 	}
-	settings["mirrors"] = mirrors
-	spec["mirroring"] = settings
+	spec["mirroring"] = resolved
 	return nil
 }

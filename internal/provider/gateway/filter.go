@@ -8,39 +8,34 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/weirlb/weir/internal/provider/dynamic"
 )
 
 // limits defines the timeout and retry middlewares of a rule and returns their names.
 func (x *httpRule) limits() (names []string) {
-	add := func(name string, value map[string]any) {
-		names = append(names, x.add("http.middlewares."+x.name+"/"+name, x.route.String(), map[string]any{name: value}))
+	add := func(name string, m dynamic.Middleware) {
+		names = append(names, x.add("http.middlewares."+x.name+"/"+name, x.route.String(), m))
 	}
 	if positive(x.Timeouts.Request) > 0 {
-		add("timeout", map[string]any{"total": x.Timeouts.Request})
+		add("timeout", dynamic.Middleware{Timeout: &dynamic.Timeout{Total: x.Timeouts.Request}})
 	}
 	attempt := positive(x.Timeouts.BackendRequest)
 	if x.Retry == nil && attempt == 0 {
 		return names
 	}
-	retry := map[string]any{"attempts": "1"}
+	retry := &dynamic.Retry{Attempts: 1}
 	if attempt > 0 {
-		retry["attemptTimeout"] = x.Timeouts.BackendRequest
+		retry.AttemptTimeout = x.Timeouts.BackendRequest
 	}
 	if r := x.Retry; r != nil {
-		retry["attempts"] = strconv.Itoa(min(1+max(0, or(r.Attempts, 1)), 100))
-		retry["initialInterval"] = min(positive(r.Backoff), time.Hour).String()
-		var codes []string
-		for _, code := range r.Codes {
-			codes = append(codes, strconv.Itoa(code))
-		}
+		retry.Attempts, retry.Status = min(1+max(0, or(r.Attempts, 1)), 100), slices.Clone(r.Codes)
+		retry.InitialInterval = min(positive(r.Backoff), time.Hour).String()
 		if attempt > 0 && !slices.Contains(r.Codes, 504) {
-			codes = append(codes, "504") // retry an attempt that timed out
-		}
-		if len(codes) > 0 {
-			retry["status"] = texts(codes...)
+			retry.Status = append(retry.Status, 504) // retry an attempt that timed out
 		}
 	}
-	add("retry", retry)
+	add("retry", dynamic.Middleware{Retry: retry})
 	return names
 }
 
@@ -74,27 +69,29 @@ func (f *Filter) unsupported() string {
 func (x *httpRule) middlewares(name string, filters []Filter, l *listener) (names []string) {
 	for i, f := range filters {
 		path := fmt.Sprintf("http.middlewares.%s/%d", name, i)
-		add := func(kind string, value map[string]any) {
-			names = append(names, x.add(path, x.route.String(), map[string]any{kind: value}))
+		add := func(m dynamic.Middleware) {
+			names = append(names, x.add(path, x.route.String(), m))
 			path += "/path"
 		}
 		switch f.Type {
 		case "RequestHeaderModifier":
-			add("headers", f.RequestHeaderModifier.edits("Request"))
+			set, added := f.RequestHeaderModifier.edits()
+			add(dynamic.Middleware{Headers: &dynamic.Headers{CustomRequestHeaders: set, AddRequestHeaders: added}})
 		case "ResponseHeaderModifier":
-			add("headers", f.ResponseHeaderModifier.edits("Response"))
+			set, added := f.ResponseHeaderModifier.edits()
+			add(dynamic.Middleware{Headers: &dynamic.Headers{CustomResponseHeaders: set, AddResponseHeaders: added}})
 		case "RequestRedirect":
 			path += "/" + l.place // the new URL depends on the listener
-			add("redirectRegex", f.RequestRedirect.value(l, x.prefix()))
+			add(f.RequestRedirect.value(l, x.prefix()))
 		case "URLRewrite":
 			if f.URLRewrite.Hostname != "" {
-				add("headers", map[string]any{"customRequestHeaders": map[string]any{"Host": f.URLRewrite.Hostname}})
+				add(setRequestHeader("Host", f.URLRewrite.Hostname))
 			}
 			if p := f.URLRewrite.Path; p != nil {
 				add(p.rewrite(x.prefix()))
 			}
 		case "CORS":
-			add("headers", f.CORS.value())
+			add(f.CORS.value())
 		case "ExtensionRef":
 			names = append(names, f.ExtensionRef.Name+"@file")
 		}
@@ -110,9 +107,9 @@ func (x *httpRule) prefix() string {
 	return strings.TrimRight(x.Matches[0].path().Value, "/")
 }
 
-// edits returns the settings of the middleware headers. direction is Request or Response.
-func (f *HeaderFilter) edits(direction string) map[string]any {
-	set, add := make(map[string]any), make(map[string]any)
+// edits returns the headers to set and to add. Setting an empty value removes a header.
+func (f *HeaderFilter) edits() (set, add map[string]string) {
+	set, add = make(map[string]string), make(map[string]string)
 	for _, name := range f.Remove {
 		set[name] = ""
 	}
@@ -122,56 +119,47 @@ func (f *HeaderFilter) edits(direction string) map[string]any {
 	for _, h := range f.Add {
 		add[h.Name] = h.Value
 	}
-	value := make(map[string]any)
-	if len(set) > 0 {
-		value["custom"+direction+"Headers"] = set
-	}
-	if len(add) > 0 {
-		value["add"+direction+"Headers"] = add
-	}
-	return value
+	return set, add
+}
+
+func setRequestHeader(name, value string) dynamic.Middleware {
+	return dynamic.Middleware{Headers: &dynamic.Headers{CustomRequestHeaders: map[string]string{name: value}}}
 }
 
 // value returns the headers middleware for CORS. The * in https://*.example.com matches one or more labels.
-func (c *CORS) value() map[string]any {
-	var origins, expressions []string
+func (c *CORS) value() dynamic.Middleware {
+	h := &dynamic.Headers{
+		AllowMethods: c.AllowMethods, AllowHeaders: c.AllowHeaders, ExposeHeaders: c.ExposeHeaders,
+		AllowCredentials: &c.AllowCredentials, MaxAge: &c.MaxAge, AddVaryHeader: true,
+	}
 	for _, origin := range c.AllowOrigins {
 		if before, after, wild := strings.Cut(origin, "*"); wild && origin != "*" {
-			expressions = append(expressions, "^"+regexp.QuoteMeta(before)+".+"+regexp.QuoteMeta(after)+"$")
+			expression := "^" + regexp.QuoteMeta(before) + ".+" + regexp.QuoteMeta(after) + "$"
+			h.AllowOriginsRegex = append(h.AllowOriginsRegex, expression)
 		} else {
-			origins = append(origins, origin)
+			h.AllowOrigins = append(h.AllowOrigins, origin)
 		}
 	}
-	value := map[string]any{"accessControlAllowCredentials": strconv.FormatBool(c.AllowCredentials), "accessControlMaxAge": strconv.Itoa(c.MaxAge), "addVaryHeader": "true"}
-	for key, list := range map[string][]string{
-		"accessControlAllowOriginList": origins, "accessControlAllowOriginListRegex": expressions, "accessControlAllowMethods": c.AllowMethods,
-		"accessControlAllowHeaders": c.AllowHeaders, "accessControlExposeHeaders": c.ExposeHeaders,
-	} {
-		if len(list) > 0 {
-			value[key] = texts(list...)
-		}
-	}
-	return value
+	return dynamic.Middleware{Headers: h}
 }
 
 // literal escapes text for use in the replacement of a regular expression.
 func literal(text string) string { return strings.ReplaceAll(text, "$", "$$") }
 
 // rewrite returns the middleware that replaces a path. Prefixes match whole segments.
-func (p *PathModifier) rewrite(prefix string) (kind string, value map[string]any) {
+func (p *PathModifier) rewrite(prefix string) dynamic.Middleware {
 	if p.Type == "ReplaceFullPath" {
-		return "replacePath", map[string]any{"path": cmp.Or(p.ReplaceFullPath, "/")}
+		return dynamic.Middleware{ReplacePath: &dynamic.ReplacePath{Path: cmp.Or(p.ReplaceFullPath, "/")}}
 	}
-	return "replacePathRegex", map[string]any{
-		"regex":       "^" + regexp.QuoteMeta(prefix) + "(/.*)?$",
-		"replacement": literal(strings.TrimRight(p.ReplacePrefixMatch, "/")) + "${1}",
-	}
+	return dynamic.Middleware{ReplacePathRegex: &dynamic.ReplacePathRegex{
+		Regex:       "^" + regexp.QuoteMeta(prefix) + "(/.*)?$",
+		Replacement: literal(strings.TrimRight(p.ReplacePrefixMatch, "/")) + "${1}",
+	}}
 }
 
 // value returns the redirectRegex middleware. The expression splits the URL, and the replacement reassembles it.
-func (r *Redirect) value(l *listener, prefix string) map[string]any {
-	scheme := r.Scheme
-	port := r.Port
+func (r *Redirect) value(l *listener, prefix string) dynamic.Middleware {
+	scheme, port := r.Scheme, r.Port
 	if scheme == "" {
 		scheme = map[string]string{"HTTPS": "https"}[l.Protocol]
 		scheme, port = cmp.Or(scheme, "http"), cmp.Or(port, l.Port)
@@ -191,17 +179,16 @@ func (r *Redirect) value(l *listener, prefix string) map[string]any {
 	default:
 		path, replaced = regexp.QuoteMeta(prefix)+`(/[^?]*)?`, literal(strings.TrimRight(p.ReplacePrefixMatch, "/"))+"${2}"
 	}
-	return map[string]any{
-		"regex":       `^[a-z]+://(\[[^\]]*\]|[^/:?]*)(?::[0-9]*)?` + path + `(\?.*)?$`,
-		"replacement": scheme + "://" + authority + replaced + "${3}",
-		"statusCode":  strconv.Itoa(cmp.Or(r.StatusCode, 302)),
-		"sameURL":     "true",
-	}
+	return dynamic.Middleware{RedirectRegex: &dynamic.RedirectRegex{
+		Regex:       `^[a-z]+://(\[[^\]]*\]|[^/:?]*)(?::[0-9]*)?` + path + `(\?.*)?$`,
+		Replacement: scheme + "://" + authority + replaced + "${3}",
+		StatusCode:  strconv.Itoa(cmp.Or(r.StatusCode, 302)), SameURL: true,
+	}}
 }
 
 // mirrored wraps a service in a mirroring service if a filter requires one. It returns the name of the outer service.
 func (x *httpRule) mirrored(name, service string, filters []Filter, parents []*parent) string {
-	var all []any
+	m := &dynamic.Mirroring{Service: service}
 	for _, f := range filters {
 		if f.Type != "RequestMirror" {
 			continue
@@ -213,12 +200,12 @@ func (x *httpRule) mirrored(name, service string, filters []Filter, parents []*p
 			}
 			continue
 		}
-		all = append(all, map[string]any{"name": to, "percent": strconv.Itoa(f.RequestMirror.percent())})
+		m.Mirrors = append(m.Mirrors, dynamic.Mirror{Name: to, Percent: new(f.RequestMirror.percent())})
 	}
-	if len(all) == 0 {
+	if len(m.Mirrors) == 0 {
 		return service
 	}
-	return x.add("http.services."+name, x.route.String(), map[string]any{"mirroring": map[string]any{"service": service, "mirrors": all}})
+	return x.add("http.services."+name, x.route.String(), dynamic.Service{Mirroring: m})
 }
 
 // percent returns the percentage of requests to mirror.

@@ -4,11 +4,22 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/weirlb/weir/internal/provider/dynamic"
 )
 
+// kindAndValue returns the only entry of an encoded middleware.
+func kindAndValue(m dynamic.Middleware) (string, dynamic.Tree) {
+	for kind, value := range dynamic.AsTree(dynamic.Encode(m)) {
+		return kind, dynamic.AsTree(value)
+	}
+	return "", nil
+}
+
 // replaced applies a middleware with a regular expression as weir does.
-func replaced(t *testing.T, value map[string]any, text string) string {
+func replaced(t *testing.T, m dynamic.Middleware, text string) string {
 	t.Helper()
+	_, value := kindAndValue(m)
 	expression, err := regexp.Compile(value["regex"].(string))
 	if err != nil {
 		t.Fatal(err)
@@ -52,7 +63,8 @@ func TestRewrites(t *testing.T) {
 	for _, tt := range []struct{ prefix, with, path, want string }{
 		{"/old", "/new", "/old/a", "/new/a"}, {"/old", "/new/", "/old", "/new"}, {"/old", "/", "/old/a", "/a"}, {"", "/new", "/a", "/new/a"}, {"", "/new/", "/a", "/new/a"}, {"/a.b", "/$x", "/a.b/c", "/$x/c"},
 	} {
-		kind, value := (&PathModifier{Type: "ReplacePrefixMatch", ReplacePrefixMatch: tt.with}).rewrite(tt.prefix)
+		value := (&PathModifier{Type: "ReplacePrefixMatch", ReplacePrefixMatch: tt.with}).rewrite(tt.prefix)
+		kind, _ := kindAndValue(value)
 		if got := replaced(t, value, tt.path); kind != "replacePathRegex" || got != tt.want {
 			t.Errorf("%s with %s in place of %s: %s, want %s", tt.path, tt.with, tt.prefix, got, tt.want)
 		}

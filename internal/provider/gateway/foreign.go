@@ -57,7 +57,7 @@ func (s *settings) repeats(annotation, value string) bool {
 	same := func(own string) bool { return s.value(own) != "" && slices.Equal(split(s.value(own)), split(value)) }
 	switch {
 	case passwordLogin.MatchString(name):
-		return s.uses("basicAuth", "digestAuth", "forwardAuth")
+		return slices.ContainsFunc(s.middlewares, middleware.authenticates)
 	case strings.Contains(name, "deny") || strings.Contains(name, "black") || strings.Contains(name, "block"):
 		return same("denylist-source-range")
 	}

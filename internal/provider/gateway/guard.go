@@ -6,6 +6,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"github.com/weirlb/weir/internal/provider/dynamic"
 	"github.com/weirlb/weir/internal/spelling"
 )
 
@@ -66,7 +67,7 @@ var hostWide = regexp.MustCompile(`auth-tls-secret|client-ca|passthrough|server-
 // refuseAll closes the Ingress because a restriction cannot be translated, and says so in the note.
 func (s *settings) refuseAll(n *Note) {
 	if !s.closed {
-		s.use(orderClosed, "ipAllowList", nobody())
+		s.use(orderClosed, nobody())
 	}
 	s.closed = true
 	requests := "all requests"
@@ -78,13 +79,15 @@ func (s *settings) refuseAll(n *Note) {
 
 // protects reports whether the annotations may deny a request.
 func (s *settings) protects() bool {
-	return s.tlsOptions != "" || len(s.named()) > 0 ||
-		s.uses("ipAllowList", "ipDenyList", "basicAuth", "digestAuth", "forwardAuth", "rateLimit", "inFlightReq", "redirectRegex")
+	return s.tlsOptions != "" || slices.ContainsFunc(s.middlewares, func(m middleware) bool {
+		v := &m.value
+		return m.name != "" || m.authenticates() || v.IPAllowList != nil || v.IPDenyList != nil ||
+			v.RateLimit != nil || v.InFlightReq != nil || v.RedirectRegex != nil
+	})
 }
 
-// uses reports whether the annotations define a middleware of one of the kinds.
-func (s *settings) uses(kinds ...string) bool {
-	return slices.ContainsFunc(s.middlewares, func(m middleware) bool { return slices.Contains(kinds, m.kind) })
+func (m middleware) authenticates() bool {
+	return m.value.BasicAuth != nil || m.value.DigestAuth != nil || m.value.ForwardAuth != nil
 }
 
 // named returns the middlewares that the annotations refer to.
@@ -97,8 +100,10 @@ func (s *settings) named() (names []string) {
 	return names
 }
 
-// nobody returns the settings of the middleware ipAllowList that let nobody in.
-func nobody() map[string]any { return map[string]any{"sourceRange": texts("0.0.0.0/32")} }
+// nobody returns a middleware that denies all requests.
+func nobody() dynamic.Middleware {
+	return dynamic.Middleware{IPAllowList: &dynamic.IPList{SourceRange: []string{"0.0.0.0/32"}}}
+}
 
 // covering returns p, unless its regular expression is invalid in RE2. It then returns an error, and a match for all paths that p may have meant. Those requests must be denied, because a broader route may be unprotected.
 func (p TypedValue) covering() (TypedValue, error) {

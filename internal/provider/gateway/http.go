@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/weirlb/weir/internal/provider/dynamic"
 	"github.com/weirlb/weir/internal/rule"
 )
 
@@ -120,16 +121,8 @@ func (x *httpRule) routers(l attachment) {
 			if hosts, all := rule.Hosts(condition); len(hosts) == 0 && !all {
 				continue // the match requires a Host header that contradicts this host
 			}
-			router := map[string]any{"entryPoints": texts(l.entrypoints...), "rule": condition.String()}
-			if x.service != "" {
-				router["service"] = x.service
-			}
-			if len(middlewares) > 0 {
-				router["middlewares"] = texts(middlewares...)
-			}
-			if l.Protocol == "HTTPS" {
-				router["tls"] = l.tls()
-			}
+			router := l.router(condition.String(), x.service)
+			router.Middlewares = middlewares
 			path := fmt.Sprintf("http.routers.%s/%d/%s/%s", x.name, i, l.place, cmp.Or(host, "*"))
 			if !x.has(path) {
 				x.above = append(x.above, x.add(path, x.route.String(), router))
@@ -156,14 +149,12 @@ func (x *httpRule) split(parents []*parent) {
 		left -= s.weight
 		name := fmt.Sprintf("%s/backend/%d", x.name, i)
 		service := x.mirrored(name+"/mirror", s.name, slices.Concat(x.Filters, s.filters), parents)
-		router := map[string]any{"parentRefs": texts(x.above...), "rule": condition.String(), "priority": strconv.Itoa(len(x.shares) - i), "service": service}
-		if middlewares := x.middlewares(name, s.filters, nil); len(middlewares) > 0 {
-			router["middlewares"] = texts(middlewares...)
-		}
-		x.add("http.routers."+name, x.route.String(), router)
+		x.add("http.routers."+name, x.route.String(), dynamic.Router{
+			ParentRefs: x.above, Rule: condition.String(), Priority: len(x.shares) - i,
+			Middlewares: x.middlewares(name, s.filters, nil), Service: service,
+		})
 	}
 }
-
 func joined(terms []rule.Expr) rule.Expr {
 	switch len(terms) {
 	case 0:
@@ -298,7 +289,7 @@ func (k precedence) number() int {
 
 // ranked is a router whose priority rank has yet to set.
 type ranked struct {
-	router map[string]any
+	router *dynamic.Router
 	key    precedence
 	among  string // routers with equal among and key compete, and need distinct priorities
 }
@@ -313,7 +304,7 @@ func (t *translator) rank() {
 	before := make(map[equal]int)
 	for _, r := range t.routers {
 		e := equal{r.key.number(), r.among}
-		r.router["priority"] = strconv.Itoa((e.key+1)<<ties - 1 - min(before[e], 1<<ties-1))
+		r.router.Priority = (e.key+1)<<ties - 1 - min(before[e], 1<<ties-1)
 		before[e]++
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"reflect"
 	"slices"
 	"strconv"
 	"strings"
@@ -21,7 +22,8 @@ type ingressBackend struct {
 type serviceSettings struct {
 	middlewares []string
 	scheme      string
-	balancer    map[string]any
+	transport   string
+	passHost    *bool
 	closed      bool
 }
 
@@ -46,12 +48,13 @@ func (i *ingress) backend(b *IngressBackend) ingressBackend {
 	}
 	name := fmt.Sprintf("%s/%s:%d", s.Metadata.Namespace, s.Metadata.Name, port.Port)
 	scheme, _ := schemeOf(port.AppProtocol)
-	if len(i.balancer) > 0 || i.scheme != "" {
+	if !reflect.ValueOf(i.balancer).IsZero() {
 		name = i.name + "/" + name // the settings are specific to this Ingress
 	}
-	balancer := maps.Clone(i.balancer)
-	maps.Copy(balancer, own.balancer)
-	return ingressBackend{service: i.pool("http.services."+name, s, *port, cmp.Or(i.scheme, own.scheme, scheme, "http"), balancer), middlewares: own.middlewares}
+	settings := i.balancer
+	settings.Scheme = cmp.Or(settings.Scheme, own.scheme, scheme, "http")
+	settings.TransportName, settings.PassHostHeader = own.transport, own.passHost
+	return ingressBackend{service: i.pool("http.services."+name, s, *port, settings), middlewares: own.middlewares}
 }
 
 // readService applies the annotations of a Service. It adds their notes once per Ingress.
@@ -62,7 +65,7 @@ func (i *ingress) readService(s *Service) *serviceSettings {
 	if own := i.annotated[s]; own != nil {
 		return own
 	}
-	own := &serviceSettings{balancer: make(map[string]any)}
+	own := new(serviceSettings)
 	for _, name := range slices.Sorted(maps.Keys(s.Metadata.Annotations)) {
 		value, part := strings.TrimSpace(s.Metadata.Annotations[name]), name+" of Service "+s.Metadata.Name
 		known, err := own.apply(i.settings, name, value)
@@ -96,7 +99,7 @@ func (own *serviceSettings) apply(s *settings, annotation, value string) (known 
 	case traefik + "service.serverstransport":
 		names, err := s.annotatedNames(value)
 		if len(names) > 0 {
-			own.balancer["serversTransport"] = value
+			own.transport = value
 		}
 		return true, err
 	case traefik + "service.serversscheme":
@@ -108,7 +111,7 @@ func (own *serviceSettings) apply(s *settings, annotation, value string) (known 
 		if err != nil {
 			return true, errors.New("it is neither true nor false")
 		}
-		own.balancer["passHostHeader"] = strconv.FormatBool(on)
+		own.passHost = &on
 	default:
 		return false, nil
 	}

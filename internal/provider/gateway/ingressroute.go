@@ -90,7 +90,7 @@ func (i *ingress) addPath(name, host string, p *IngressPath, b ingressBackend, b
 	}
 	h.protected = h.protected || route.protected
 	if h.closedBy != nil && !i.closed {
-		route.middlewares = []string{i.add("http.middlewares.nobody", "the provider", map[string]any{"ipAllowList": nobody()})}
+		route.middlewares = []string{i.add("http.middlewares.nobody", "the provider", nobody())}
 	}
 	var canaries []*canary
 	if p != nil {

@@ -6,8 +6,9 @@ import (
 	"maps"
 	"math"
 	"slices"
-	"strconv"
 	"strings"
+
+	"github.com/weirlb/weir/internal/provider/dynamic"
 )
 
 // side is an entrypoint with a scheme. Routers compete only with routers on the same side.
@@ -74,42 +75,30 @@ func (r *ingressRoute) addRouters(sides []side) {
 			secure = append(secure, s.entrypoint)
 		}
 	}
-	tls := make(map[string]any)
-	if r.options != "" {
-		tls["options"] = r.options
-	}
-	r.addRouter(r.name+"/tls", secure, r.middlewares, tls)
+	r.addRouter(r.name+"/tls", secure, r.middlewares, &dynamic.RouterTLS{Options: r.options})
 	r.addRouter(r.name+"/entrypoint-tls", inherited, r.middlewares, nil)
 	middlewares := r.middlewares
 	if r.redirects && len(plain) > 0 { // keep the other middlewares: a request that reached a trusted proxy over HTTPS is not redirected
-		redirect := map[string]any{"redirectScheme": map[string]any{"scheme": "https", "statusCode": "308"}}
+		redirect := dynamic.Middleware{RedirectScheme: &dynamic.RedirectScheme{Scheme: "https", StatusCode: 308}}
 		middlewares = append([]string{r.from.add("http.middlewares.https", "the provider", redirect)}, middlewares...)
 	}
 	r.addRouter(r.name, plain, middlewares, nil)
 }
 
 // addRouter defines a router, unless it has no entrypoint.
-func (r *ingressRoute) addRouter(name string, entrypoints []IngressEntrypoint, middlewares []string, tls map[string]any) {
+func (r *ingressRoute) addRouter(name string, entrypoints []IngressEntrypoint, middlewares []string, tls *dynamic.RouterTLS) {
 	if len(entrypoints) == 0 {
 		return
 	}
 	i := r.from
-	router := map[string]any{"rule": r.rule(), "service": r.service}
+	router := &dynamic.Router{Rule: r.rule(), Service: r.service, Middlewares: middlewares, TLS: tls}
 	if !slices.Equal(entrypoints, i.defaultEntrypoints()) {
-		var names []string
 		for _, e := range entrypoints {
-			names = append(names, e.Name)
+			router.EntryPoints = append(router.EntryPoints, e.Name)
 		}
-		router["entryPoints"] = texts(names...)
-	}
-	if len(middlewares) > 0 {
-		router["middlewares"] = texts(middlewares...)
-	}
-	if tls != nil {
-		router["tls"] = tls
 	}
 	if i.traefiks { // Reconcile recognizes Traefik's priorities by ruleSyntax
-		router["priority"], router["ruleSyntax"] = strconv.Itoa(r.traefikPriority()), "v3"
+		router.Priority, router.RuleSyntax = r.traefikPriority(), "v3"
 	} else {
 		i.routers = append(i.routers, ranked{router, r.precedence(), r.host})
 	}

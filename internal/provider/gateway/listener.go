@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/weirlb/weir/internal/provider/dynamic"
 	"github.com/weirlb/weir/internal/provider/kubernetes"
 )
 
@@ -374,33 +375,32 @@ type portHost struct {
 
 // answer adds a catch-all router for a listener. It keeps unmatched requests from the routes of other listeners, and the TLS handshake needs it. On a TLS listener, it closes unmatched connections.
 func (t *translator) answer(l *listener) {
-	if l.Protocol == "TLS" {
-		path, host := "tcp.routers."+l.place, ""
-		if l.closed && l.Hostname != "" {
-			path, host = path+"/"+l.Hostname, l.Hostname
+	var router *dynamic.Router
+	section, name, host := "http", l.place+"/"+cmp.Or(l.Hostname, "*"), l.Hostname
+	switch {
+	case l.Protocol == "TLS":
+		if section = "tcp"; !l.closed || host == "" {
+			name, host = l.place, ""
 		}
-		router := map[string]any{
-			"entryPoints": texts(l.entrypoints...), "rule": serverNameRule(host), "tls": map[string]any{"passthrough": "true"}, "service": t.nowhere(),
-		}
-		if !t.has(path) {
-			t.add(path, l.gateway.String(), router)
-			t.routers = append(t.routers, ranked{router, precedence{host: hostPrecedence(host)}, fmt.Sprintf("tcp %s %s", l.place, host)})
-		}
+		router = l.router(serverNameRule(host), t.nowhere("tcp"))
+		router.TLS = &dynamic.RouterTLS{Passthrough: new(true)}
+	case l.Protocol == "HTTPS", l.Protocol == "HTTP" && host != "":
+		router = l.router(joined(hostTerms(host, "Host")).String(), t.reply("404"))
+	default:
 		return
 	}
-	if l.Protocol != "HTTPS" && (l.Protocol != "HTTP" || l.Hostname == "") {
-		return
-	}
-	router := map[string]any{
-		"entryPoints": texts(l.entrypoints...), "rule": joined(hostTerms(l.Hostname, "Host")).String(),
-		"service": t.reply("404"),
-	}
-	if l.Protocol == "HTTPS" {
-		router["tls"] = l.tls()
-	}
-	path := fmt.Sprintf("http.routers.%s/%s", l.place, cmp.Or(l.Hostname, "*"))
-	if !t.has(path) { // gateways that share addresses may have the same listener
+	if path := section + ".routers." + name; !t.has(path) { // gateways that share addresses may have the same listener
 		t.add(path, l.gateway.String(), router)
-		t.routers = append(t.routers, ranked{router, precedence{host: hostPrecedence(l.Hostname)}, fmt.Sprintf("http %s %s", l.place, l.Hostname)})
+		among := fmt.Sprintf("%s %s %s", section, l.place, host)
+		t.routers = append(t.routers, ranked{router, precedence{host: hostPrecedence(host)}, among})
 	}
+}
+
+// router returns a router with the entrypoints of the listener, and with its TLS options if it uses HTTPS.
+func (l *listener) router(rule, service string) *dynamic.Router {
+	r := &dynamic.Router{EntryPoints: l.entrypoints, Rule: rule, Service: service}
+	if l.Protocol == "HTTPS" {
+		r.TLS = &dynamic.RouterTLS{Options: l.tlsOptions}
+	}
+	return r
 }

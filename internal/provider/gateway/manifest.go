@@ -8,13 +8,14 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/weirlb/weir/internal/provider/dynamic"
 	"github.com/weirlb/weir/internal/provider/kubernetes"
 )
 
 // ReadManifests adds the Ingresses and Services in YAML or JSON documents and kubectl's lists. It ignores other kinds.
 func (c *Cluster) ReadManifests(r io.Reader) error {
 	for d := yaml.NewDecoder(r); ; {
-		var document map[string]any
+		var document dynamic.Tree
 		if err := d.Decode(&document); errors.Is(err, io.EOF) {
 			return nil
 		} else if err != nil {
@@ -26,7 +27,7 @@ func (c *Cluster) ReadManifests(r io.Reader) error {
 		}
 		for _, item := range items {
 			var object kubernetes.Object
-			switch o, _ := item.(map[string]any); {
+			switch o := dynamic.AsTree(item); {
 			case o["kind"] == "Ingress":
 				i := new(Ingress)
 				object, c.Ingresses = i, append(c.Ingresses, i)

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weirlb/weir/internal/provider/dynamic"
 	"github.com/weirlb/weir/internal/provider/kubernetes"
 )
 
@@ -44,7 +45,7 @@ type AncestorStatus struct {
 type policy struct {
 	*BackendTLSPolicy
 	accepted, resolved verdict
-	authorities        []any      // PEM certificates; empty means the system's CAs
+	authorities        []string   // PEM certificates; empty means the system's CAs
 	gateways           []*gateway // gateways whose routes use the policy
 	others             []*policy  // newer policies that conflict with this one
 }
@@ -118,23 +119,17 @@ func (t *translator) policyFor(s *Service, port ServicePort, parents []*parent) 
 }
 
 // transport returns the policy as a transport. Certificates must match a subjectAltName, if any, or else the hostname.
-func (p *policy) transport() map[string]any {
-	v := map[string]any{"serverName": p.Spec.Validation.Hostname}
-	if len(p.authorities) > 0 {
-		v["rootCAs"] = p.authorities
-	}
-	var names []any
+func (p *policy) transport() *dynamic.Transport {
+	t := &dynamic.Transport{ServerName: &p.Spec.Validation.Hostname, RootCAs: p.authorities}
 	for _, n := range p.Spec.Validation.SubjectAltNames {
+		san := dynamic.SAN{Type: "DNSName", Value: n.Hostname}
 		if n.Type == "URI" {
-			names = append(names, map[string]any{"type": "URI", "value": n.URI})
-		} else {
-			names = append(names, map[string]any{"type": "DNSName", "value": n.Hostname})
+			san = dynamic.SAN{Type: "URI", Value: n.URI}
 		}
+		t.PeerCertSANs = append(t.PeerCertSANs, san)
+		t.InsecureSkipVerify = true // with PeerCertSANs, this skips only the server name, not the chain
 	}
-	if len(names) > 0 { // the chain is still verified, only the server name is not
-		v["peerCertSANs"], v["insecureSkipVerify"] = names, "true"
-	}
-	return v
+	return t
 }
 
 // policyStatuses returns the statuses that have changed. There is one for each gateway that uses a policy.

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/weirlb/weir/internal/provider"
+	"github.com/weirlb/weir/internal/provider/dynamic"
 	"github.com/weirlb/weir/internal/rule"
 )
 
@@ -17,7 +18,7 @@ import (
 // scaledRouter is an HTTP router of a Kubernetes provider.
 type scaledRouter struct {
 	item     *provider.Item
-	value    map[string]any
+	value    dynamic.Tree
 	rule     rule.Expr
 	priority int
 }
@@ -69,14 +70,14 @@ func liftNarrowRouters(items []provider.Item) {
 		}
 		value := maps.Clone(r.value)
 		value["priority"] = strconv.Itoa(priority)
-		r.item.Value = value
+		r.item.Value = value.Plain()
 	}
 }
 
 // scaledRouters returns the routers on each scale, or none if one scale is unused.
 func scaledRouters(items []provider.Item) (high, low []scaledRouter) {
 	for n := range items {
-		value, _ := items[n].Value.(map[string]any)
+		value := dynamic.AsTree(items[n].Value)
 		if !strings.HasPrefix(items[n].Path, "http.routers.") || value == nil || value["parentRefs"] != nil {
 			continue
 		}
@@ -97,9 +98,9 @@ func scaledRouters(items []provider.Item) (high, low []scaledRouter) {
 // parseRouters returns the routers whose rule is valid, with that rule and their priority.
 func parseRouters(all []scaledRouter) (valid []scaledRouter) {
 	for _, r := range all {
-		text, ok := textOf(r.value, "rule"), false
-		if r.rule, ok = parseRule(text, textOf(r.value, "ruleSyntax")); ok {
-			written, _ := strconv.Atoi(textOf(r.value, "priority"))
+		text, ok := r.value.Text("rule"), false
+		if r.rule, ok = parseRule(text, r.value.Text("ruleSyntax")); ok {
+			written, _ := strconv.Atoi(r.value.Text("priority"))
 			r.priority = cmp.Or(written, len(text))
 			valid = append(valid, r)
 		}
@@ -109,8 +110,8 @@ func parseRouters(all []scaledRouter) (valid []scaledRouter) {
 
 // mayRestrict reports whether a router or one of its children may deny requests.
 func (r *scaledRouter) mayRestrict() bool {
-	tls, _ := r.value["tls"].(map[string]any)
-	service, _, _ := strings.Cut(textOf(r.value, "service"), "@")
+	tls := r.value.Child("tls")
+	service, _, _ := strings.Cut(r.value.Text("service"), "@")
 	return r.value["middlewares"] != nil || tls["options"] != nil || slices.Contains([]string{"", "403", "404", "503"}, service)
 }
 

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/weirlb/weir/internal/provider"
+	"github.com/weirlb/weir/internal/provider/dynamic"
 )
 
 // Reconcile resolves dependencies between the Kubernetes providers, which translate separately. items are the objects of all providers. It may replace an item's value, but never modifies a value in place.
@@ -22,7 +23,7 @@ func preferOwnObjects(items []provider.Item) {
 		}
 	}
 	for n, item := range items {
-		value, _ := item.Value.(map[string]any)
+		value := dynamic.AsTree(item.Value)
 		if len(defined) == 0 || value == nil || !strings.HasSuffix(item.Path, "@"+IngressProvider) {
 			continue
 		}
@@ -46,14 +47,13 @@ func preferOwnObjects(items []provider.Item) {
 			value["middlewares"] = resolved
 		}
 		for _, at := range [][3]string{{"tls", "options", "TLSOption"}, {"loadBalancer", "serversTransport", "ServersTransport"}} {
-			if inner, _ := value[at[0]].(map[string]any); inner[at[1]] != nil {
-				inner = maps.Clone(inner)
+			if inner := maps.Clone(value.Child(at[0])); inner[at[1]] != nil {
 				inner[at[1]] = resolve(at[2], inner[at[1]])
-				value[at[0]] = inner
+				value[at[0]] = inner.Plain()
 			}
 		}
 		if changed {
-			items[n].Value = value
+			items[n].Value = value.Plain()
 		}
 	}
 }

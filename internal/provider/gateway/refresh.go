@@ -5,15 +5,15 @@ import (
 	"strings"
 
 	"github.com/weirlb/weir/internal/provider"
+	"github.com/weirlb/weir/internal/provider/dynamic"
 )
 
 // pool is a service whose servers are the endpoints of a port.
 type pool struct {
-	path    string
-	service *Service
-	port    ServicePort
-	scheme  string         // empty = TCP or UDP
-	more    map[string]any // further settings
+	path     string
+	service  *Service
+	port     ServicePort
+	settings dynamic.LoadBalancer // without servers; Scheme is empty for TCP and UDP
 }
 
 // of returns the namespace and name of its service.
@@ -37,7 +37,7 @@ func (r *Result) Refresh(c *Cluster) *Result {
 	for i := range t.pools {
 		if p := &t.pools[i]; changed[p.of()] {
 			at, _ := slices.BinarySearchFunc(next.Items, p.path+"@"+t.provider, func(i provider.Item, path string) int { return strings.Compare(i.Path, path) })
-			next.Items[at].Value = t.loadBalancer(p)
+			next.Items[at].Value = dynamic.Encode(t.loadBalancer(p))
 		}
 	}
 	return &next

@@ -3,6 +3,8 @@ package gateway
 import (
 	"cmp"
 	"fmt"
+
+	"github.com/weirlb/weir/internal/provider/dynamic"
 )
 
 // streamRoute adds the routers of a TLSRoute, TCPRoute or UDPRoute, which has one rule without matches.
@@ -39,7 +41,7 @@ func (t *translator) streamService(section, name string, r *Route, parents []*pa
 	switch len(all) {
 	case 0:
 		if section == "tcp" {
-			return t.nowhere()
+			return t.nowhere(section)
 		}
 		return ""
 	case 1:
@@ -59,14 +61,12 @@ func (t *translator) streamRouter(section, name string, r *Route, service string
 		return
 	}
 	t.taken[taken] = true
-	router := map[string]any{"entryPoints": texts(l.entrypoints...), "service": service}
+	router := l.router("", service)
 	if section == "tcp" {
-		router["rule"] = serverNameRule(host)
+		router.Rule = serverNameRule(host)
 	}
 	if r.Kind == "TLSRoute" {
-		tls := l.tls()
-		tls["passthrough"] = fmt.Sprint(l.passthrough())
-		router["tls"] = tls
+		router.TLS = &dynamic.RouterTLS{Options: l.tlsOptions, Passthrough: new(l.passthrough())}
 		t.routers = append(t.routers, ranked{router, precedence{host: hostPrecedence(host)}, taken})
 	}
 	t.add(path, r.String(), router)
@@ -81,6 +81,6 @@ func serverNameRule(host string) string {
 }
 
 // nowhere defines a service without servers, which closes connections, and returns its name.
-func (t *translator) nowhere() string {
-	return t.add("tcp.services.none", "the provider", map[string]any{"loadBalancer": map[string]any{"servers": []any{}}})
+func (t *translator) nowhere(section string) string {
+	return t.add(section+".services.none", "the provider", dynamic.Service{LoadBalancer: new(dynamic.LoadBalancer)})
 }

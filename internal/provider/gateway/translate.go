@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/internal/provider"
+	"github.com/weirlb/weir/internal/provider/dynamic"
 )
 
 // Provider is the provider name for the Gateway API.
@@ -22,7 +23,7 @@ const Controller = "github.com/weirlb/weir"
 type Options struct {
 	Entrypoints []Entrypoint
 	Address     StatusAddress
-	TLS         map[string]any                         // the default TLS options, which listeners with client authentication extend
+	TLS         dynamic.Tree                           // the default TLS options, which listeners with client authentication extend
 	Pool        []netip.Prefix                         // addresses to assign to gateways; if empty, gateways share the entrypoints
 	Usable      func(a netip.AddrPort, udp bool) error // checks that weir can listen at an address; port 0 means any
 	Had         map[string]netip.Addr                  // Addresses of the previous result
@@ -83,8 +84,8 @@ type translator struct {
 	zone       string             // the zone of this process; empty if unknown
 	policies   map[string]*policy // by target
 	ordered    []*policy
-	listeners  []*listener // usable listeners, and closed ones that block their hosts
-	items      map[string]provider.Item
+	listeners  []*listener              // usable listeners, and closed ones that block their hosts
+	items      map[string]provider.Item // by path; the values are types of package dynamic until finish
 	refused    []provider.Refusal
 	pools      []pool
 	routers    []ranked
@@ -143,7 +144,9 @@ func (t *translator) readSlices() {
 // finish encodes the defined objects and stores them in the result.
 func (t *translator) finish(r *Result) {
 	for _, at := range slices.Sorted(maps.Keys(t.items)) {
-		r.Items = append(r.Items, t.items[at])
+		item := t.items[at]
+		item.Value = dynamic.Encode(item.Value)
+		r.Items = append(r.Items, item)
 	}
 	r.Refused, r.made = t.refused, t.remains()
 }
@@ -158,7 +161,7 @@ func (t *translator) route(r *Route, parents []*parent) {
 }
 
 // add defines an object, unless its path is taken, and returns its full name. Several routes may need the same one.
-func (t *translator) add(path, from string, value map[string]any) (name string) {
+func (t *translator) add(path, from string, value any) (name string) {
 	section, name, _ := strings.Cut(path, ".")
 	if section != "entryPoints" {
 		_, name, _ = strings.Cut(name, ".")
@@ -185,12 +188,3 @@ func (r *Route) String() string {
 }
 
 func (g *gateway) String() string { return "Gateway " + g.Metadata.Namespace + "/" + g.Metadata.Name }
-
-// texts returns a list as an Item has it.
-func texts(list ...string) []any {
-	all := make([]any, len(list))
-	for i, s := range list {
-		all[i] = s
-	}
-	return all
-}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/weirlb/weir/internal/backoff"
 	"github.com/weirlb/weir/internal/provider"
+	"github.com/weirlb/weir/internal/provider/dynamic"
 )
 
 // CompareEvery is the interval of full reads, since notifications can be lost or missing. Only tests change it.
@@ -31,7 +32,7 @@ const (
 // Content is the data of a system: either keys or a document.
 type Content struct {
 	Keys     map[string]string // relative to the root key, such as http/routers/shop/rule
-	Document map[string]any    // while the document is unchanged, Read must return the same *Content
+	Document dynamic.Tree      // while the document is unchanged, Read must return the same *Content
 
 	size int // bytes of keys and values
 }
@@ -168,21 +169,11 @@ func (w *watcher) read(ctx context.Context, s System, answered bool) (took time.
 func (w *watcher) halfWritten(items []provider.Item) bool {
 	for _, i := range items {
 		protocol, rest, _ := strings.Cut(i.Path, ".")
-		if !strings.HasPrefix(rest, "routers.") || has(i.Value, "service") && (protocol == "udp" || has(i.Value, "rule")) {
+		has := func(key string) bool { return dynamic.AsTree(i.Value).GetFold(key) != nil }
+		if !strings.HasPrefix(rest, "routers.") || has("service") && (protocol == "udp" || has("rule")) {
 			continue
 		}
 		if _, known := slices.BinarySearchFunc(w.items, i.Path, func(i provider.Item, path string) int { return strings.Compare(i.Path, path) }); !known {
-			return true
-		}
-	}
-	return false
-}
-
-// has reports whether an object has a key, whatever its letter case.
-func has(object any, key string) bool {
-	m, _ := object.(map[string]any)
-	for k := range m {
-		if strings.EqualFold(k, key) {
 			return true
 		}
 	}
