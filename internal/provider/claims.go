@@ -58,22 +58,12 @@ func claimOf(path string, value any, defined []*definition) claim {
 
 // settleClaims lowers the priority of each router that has the same claim as an older one, so that a new container cannot take over the requests of another. It returns a refusal for each such router.
 func settleClaims(items []Item, claims []claim) (refused []Refusal) {
-	first := make(map[string]int, len(items)) // index of the first router with each priority and traffic
-	rivals := make(map[string][]int)
+	rivals := make(map[string][]int) // indexes of the routers, by priority and traffic
 	for i, c := range claims {
-		if c.traffic == "" {
-			continue
+		if c.traffic != "" {
+			key := fmt.Sprint(c.priority, " ", c.traffic)
+			rivals[key] = append(rivals[key], i)
 		}
-		key := fmt.Sprint(c.priority, " ", c.traffic)
-		other, taken := first[key]
-		if !taken {
-			first[key] = i
-			continue
-		}
-		if rivals[key] == nil {
-			rivals[key] = []int{other}
-		}
-		rivals[key] = append(rivals[key], i)
 	}
 	for _, all := range rivals {
 		slices.SortFunc(all, func(a, b int) int {

@@ -5,7 +5,9 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
+	"maps"
 	"regexp"
+	"slices"
 	"strconv"
 )
 
@@ -16,25 +18,22 @@ type Constraint struct {
 
 // ParseConstraint parses a constraint on labels. The syntax is a subset of Go's expressions.
 func ParseConstraint(text string) (*Constraint, error) {
-	return functions{"Label", "LabelRegex", "Label(`tier`, `web`)", 2, func(labels map[string]string, args []string, fits func(string) bool) bool {
+	test := func(labels map[string]string, args []string, fits func(string) bool) bool {
 		return fits(labels[args[0]])
-	}}.parse(text)
+	}
+	matches, err := functions{"Label", "LabelRegex", "Label(`tier`, `web`)", 2, test}.parse(text)
+	if err != nil {
+		return nil, err
+	}
+	return &Constraint{matches}, nil
 }
 
 // ParseTagConstraint parses a constraint such as Tag(`web`) && !TagRegex(`^test`). The result takes a set of tags.
 func ParseTagConstraint(text string) (func(tags map[string]string) bool, error) {
-	c, err := functions{"Tag", "TagRegex", "Tag(`web`)", 1, func(tags map[string]string, _ []string, fits func(string) bool) bool {
-		for tag := range tags {
-			if fits(tag) {
-				return true
-			}
-		}
-		return false
-	}}.parse(text)
-	if err != nil {
-		return nil, err
+	test := func(tags map[string]string, _ []string, fits func(string) bool) bool {
+		return slices.ContainsFunc(slices.Collect(maps.Keys(tags)), fits)
 	}
-	return c.matches, nil
+	return functions{"Tag", "TagRegex", "Tag(`web`)", 1, test}.parse(text)
 }
 
 // functions describes the two functions of a constraint: an exact comparison and a regular expression match.
@@ -46,16 +45,12 @@ type functions struct {
 	any func(of map[string]string, args []string, fits func(string) bool) bool
 }
 
-func (f functions) parse(text string) (*Constraint, error) {
+func (f functions) parse(text string) (func(map[string]string) bool, error) {
 	e, err := parser.ParseExpr(text)
 	if err != nil {
 		return nil, fmt.Errorf("not an expression such as %s", f.example)
 	}
-	matches, err := f.compile(e)
-	if err != nil {
-		return nil, err
-	}
-	return &Constraint{matches}, nil
+	return f.compile(e)
 }
 
 func (f functions) compile(e ast.Expr) (func(map[string]string) bool, error) {

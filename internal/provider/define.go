@@ -54,7 +54,7 @@ func define(o *Object, options Options) ([]*definition, []Refusal) {
 
 // refuseUnread makes invalid labels fail closed, because one of them may have been meant to require a login. Each label becomes an unknown key, which package config rejects, of the object that it names, or else of every router.
 func (d *definer) refuseUnread(wrong []Refusal) {
-	kinds := []string{"routers", "services", "middlewares", "serversTransports"}
+	kinds := objectKinds
 	for _, protocol := range protocols {
 		for _, kind := range d.labels.get(protocol).list() {
 			if known(kinds, kind.name) == "" {
@@ -98,7 +98,7 @@ func (d *definer) http(t *tree) {
 			d.add(path, withProvider(d.Provider, "middlewares", m.data()), nil)
 		}
 	}
-	d.routers("http", t, d.services("http", t), len(t.get("routers").list()) == 0)
+	d.routers("http", t, len(t.get("routers").list()) == 0)
 }
 
 // streams defines the routers, services and middlewares of TCP or UDP. It returns false if there are none.
@@ -112,26 +112,22 @@ func (d *definer) streams(protocol string) bool {
 			d.add(path, m.data(), nil)
 		}
 	}
-	d.routers(protocol, t, d.services(protocol, t), false)
+	d.routers(protocol, t, false)
 	return true
 }
 
-// services defines the services of a protocol and returns their names.
-func (d *definer) services(protocol string, t *tree) (names []string) {
+// routers defines a protocol's services and routers. automatic adds a default router, unless there are several services.
+func (d *definer) routers(protocol string, t *tree, automatic bool) {
+	var services []string
 	for _, s := range t.get("services").list() {
-		names = append(names, s.name)
+		services = append(services, s.name)
 		d.service(protocol, s)
 	}
-	return names
-}
-
-// routers defines the routers of a protocol. If automatic is set, a default router replaces those of the labels, unless there are several services.
-func (d *definer) routers(protocol string, t *tree, services []string, automatic bool) {
 	routers := t.get("routers").list()
 	if automatic && len(services) <= 1 {
 		routers = []*tree{{name: d.object.Base}}
 	}
-	if len(services) == 0 && d.needsService(routers) {
+	if len(services) == 0 && slices.ContainsFunc(routers, func(r *tree) bool { return r.get("service") == nil }) {
 		services = []string{d.object.Base}
 		d.service(protocol, &tree{name: d.object.Base})
 	}
@@ -164,15 +160,6 @@ func (d *definer) routers(protocol string, t *tree, services []string, automatic
 		}
 		d.add(path, withProvider(d.Provider, "routers", value.Plain()), nil)
 	}
-}
-
-func (d *definer) needsService(routers []*tree) bool {
-	for _, r := range routers {
-		if r.get("service") == nil {
-			return true
-		}
-	}
-	return false
 }
 
 // service defines a service with the object as its server.
@@ -263,11 +250,8 @@ func (d *definer) address(protocol, label string) (string, error) {
 	}
 	networks := d.object.Networks
 	for _, name := range []string{d.Network, d.labels.text("docker", "network")} { // the label takes precedence
-		for i, n := range networks {
-			if n.Name == name {
-				networks = append([]Network{n}, append(networks[:i:i], networks[i+1:]...)...)
-				break
-			}
+		if i := slices.IndexFunc(networks, func(n Network) bool { return n.Name == name }); i >= 0 {
+			networks = slices.Concat(networks[i:i+1], networks[:i], networks[i+1:])
 		}
 	}
 	for _, n := range networks {

@@ -11,15 +11,11 @@ import (
 	"github.com/weirlb/weir/internal/provider/dynamic"
 )
 
-// section is a top-level key of a document, with the kinds of objects that it may contain.
-type section struct {
-	name  string
-	kinds []string
-}
+var objectKinds = []string{"routers", "services", "middlewares", "serversTransports"}
 
-func documentSections() []section {
-	objects := []string{"routers", "services", "middlewares", "serversTransports"}
-	return []section{{"http", objects}, {"tcp", objects}, {"udp", objects[:2]}, {"tls", []string{"options", "stores", "certificates"}}}
+// documentKinds maps the sections of a document to the kinds of objects that they may contain.
+var documentKinds = map[string][]string{
+	"http": objectKinds, "tcp": objectKinds, "udp": objectKinds[:2], "tls": {"options", "stores", "certificates"},
 }
 
 // Document converts a document in the format of the configuration files to items, sorted by path. An error affects only its own object. References that name no provider get the given one.
@@ -27,9 +23,7 @@ func documentSections() []section {
 // from describes an object's origin for messages. Its argument is a path such as [http routers shop].
 func Document(provider string, document dynamic.Tree, from func(path ...string) string) ([]Item, []Refusal) {
 	d := documentReader{provider: provider, from: from}
-	for _, name := range slices.Sorted(maps.Keys(document)) {
-		d.section(name, document[name])
-	}
+	eachKey(document, d.section)
 	d.adoptMisplaced(document)
 	slices.SortStableFunc(d.items, func(a, b Item) int { return strings.Compare(a.Path, b.Path) })
 	return d.items, d.refused
@@ -38,9 +32,8 @@ func Document(provider string, document dynamic.Tree, from func(path ...string) 
 // Configures reports whether a document has a known kind of objects, even an empty one: {http: {routers: {}}}. Any other document comes from a wrong URL, or from a server that has not loaded its data yet.
 func Configures(document dynamic.Tree) bool {
 	for name, kinds := range document {
-		i := slices.IndexFunc(documentSections(), func(s section) bool { return strings.EqualFold(s.name, name) })
 		for kind := range dynamic.AsTree(kinds) {
-			if i >= 0 && known(documentSections()[i].kinds, kind) != "" {
+			if known(documentKinds[strings.ToLower(name)], kind) != "" {
 				return true
 			}
 		}
@@ -59,25 +52,22 @@ func (d *documentReader) refuse(path, reason string, at ...string) {
 	d.refused = append(d.refused, Refusal{Path: path, From: d.from(at...), Reason: reason})
 }
 
-func (d *documentReader) section(name string, kinds any) {
-	all := documentSections()
-	i := slices.IndexFunc(all, func(s section) bool { return strings.EqualFold(s.name, name) })
-	if i < 0 {
+func (d *documentReader) section(name string, value any) {
+	section := strings.ToLower(name)
+	kinds := documentKinds[section]
+	switch {
+	case kinds == nil:
 		d.refuse(name, "unknown section: http, tcp, udp and tls are known", name)
-		return
-	}
-	m := dynamic.AsTree(kinds)
-	if m == nil {
-		d.refuse(name, "expected a map of "+strings.Join(all[i].kinds, ", "), name)
-		return
-	}
-	for _, written := range slices.Sorted(maps.Keys(m)) {
-		kind := known(all[i].kinds, written)
-		if kind == "" {
-			d.refuse(name+"."+written, "unknown key: "+strings.Join(all[i].kinds, ", ")+" are known", name, written)
-			continue
-		}
-		d.objects(all[i].name, kind, m[written], name, written)
+	case dynamic.AsTree(value) == nil:
+		d.refuse(name, "expected a map of "+strings.Join(kinds, ", "), name)
+	default:
+		eachKey(value, func(written string, objects any) {
+			if kind := known(kinds, written); kind != "" {
+				d.objects(section, kind, objects, name, written)
+			} else {
+				d.refuse(name+"."+written, "unknown key: "+strings.Join(kinds, ", ")+" are known", name, written)
+			}
+		})
 	}
 }
 
@@ -93,9 +83,7 @@ func known(words []string, key string) string {
 func (d *documentReader) objects(section, kind string, objects any, at ...string) {
 	switch all := objects.(type) {
 	case map[string]any:
-		for _, name := range slices.Sorted(maps.Keys(all)) {
-			d.object(section, kind, name, all[name], append(slices.Clip(at), name)...)
-		}
+		eachKey(all, func(name string, v any) { d.object(section, kind, name, v, append(slices.Clip(at), name)...) })
 	case []any:
 		for i, value := range all {
 			d.object(section, kind, strconv.Itoa(i), value, append(slices.Clip(at), strconv.Itoa(i))...)
@@ -134,25 +122,20 @@ func nameFault(name string) string {
 	return ""
 }
 
-// references returns the paths of the keys that refer to other objects. The paths omit list indexes.
-func references(kind string) [][]string {
-	switch kind {
-	case "routers":
-		return [][]string{{"service"}, {"middlewares"}, {"tls", "options"}}
-	case "middlewares":
-		return [][]string{{"chain", "middlewares"}, {"errors", "service"}}
-	case "services":
-		return [][]string{
-			{"loadBalancer", "serversTransport"}, {"weighted", "services", "name"}, {"highestRandomWeight", "services", "name"},
-			{"failover", "service"}, {"failover", "fallback"}, {"mirroring", "service"}, {"mirroring", "mirrors", "name"},
-		}
-	}
-	return nil
+// references lists, by kind, the paths of the keys that refer to other objects. The paths omit list indexes.
+var references = map[string][][]string{
+	"routers":     {{"service"}, {"middlewares"}, {"tls", "options"}},
+	"middlewares": {{"chain", "middlewares"}, {"errors", "service"}},
+	"services": {
+		{"loadBalancer", "serversTransport"}, {"failover", "service"}, {"failover", "fallback"},
+		{"weighted", "services", "name"}, {"highestRandomWeight", "services", "name"},
+		{"mirroring", "service"}, {"mirroring", "mirrors", "name"},
+	},
 }
 
 // withProvider adds the provider to each reference of an object that names none.
 func withProvider(provider, kind string, value any) any {
-	for _, path := range references(kind) {
+	for _, path := range references[kind] {
 		value = qualified(value, provider, path...)
 	}
 	return value

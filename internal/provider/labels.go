@@ -35,10 +35,7 @@ func parseLabels(labels map[string]string) (*tree, []Refusal) {
 	var wrong []Refusal
 	for _, prefix := range []string{"traefik.", "weir."} {
 		for _, label := range slices.Sorted(maps.Keys(labels)) {
-			if len(label) <= len(prefix) || !strings.EqualFold(label[:len(prefix)], prefix) {
-				continue
-			}
-			if !inSection(label[len(prefix):]) {
+			if !hasPrefixFold(label, prefix) || !inSection(label[len(prefix):]) {
 				continue
 			}
 			if err := root.set(label[len(prefix):], labels[label], prefix == "weir."); err != nil {

@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"reflect"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -64,6 +65,11 @@ type Item struct {
 	From  string `json:"from"`           // the objects that define it
 	Value any    `json:"value"`          // a map[string]any, []any or string, with keys in any letter case
 	Else  *Item  `json:"else,omitempty"` // another definition, used if this one is invalid; may be nil
+}
+
+// Find returns the index of a path in items, which must be sorted by path.
+func Find(items []Item, path string) (index int, found bool) {
+	return slices.BinarySearchFunc(items, path, func(i Item, path string) int { return strings.Compare(i.Path, path) })
 }
 
 // Refusal explains why a part of the configuration is not used.

@@ -53,7 +53,7 @@ func (c *catalog) byNode(ctx context.Context, services []string) (map[string][]i
 	for _, service := range services {
 		found[service] = nil
 	}
-	doubtful := make(map[string]bool)
+	var doubtful []string
 	for _, list := range registered {
 		for _, i := range list {
 			service := i.Service.Service
@@ -63,11 +63,18 @@ func (c *catalog) byNode(ctx context.Context, services []string) (map[string][]i
 			i.Checks = slices.Concat(byInstance[i.id()], byInstance[registrationID{node: i.Node.Node}])
 			found[service] = append(found[service], i)
 			// A critical instance that is deregistered between these requests loses its checks. It must not appear healthy.
-			doubtful[service] = doubtful[service] || len(i.Checks) < c.checks[i.id()]
+			if len(i.Checks) < c.checks[i.id()] {
+				doubtful = append(doubtful, service)
+			}
 		}
 	}
-	if err := c.readAgain(ctx, found, doubtful); err != nil {
+	doubtful = slices.Compact(slices.Sorted(slices.Values(doubtful)))
+	reread, err := provider.ReadAll(ctx, doubtful, c.instances)
+	if err != nil {
 		return nil, err
+	}
+	for i, service := range doubtful {
+		found[service] = reread[i]
 	}
 	c.checks = make(map[registrationID]int)
 	for _, list := range found {
@@ -76,21 +83,6 @@ func (c *catalog) byNode(ctx context.Context, services []string) (map[string][]i
 		}
 	}
 	return found, nil
-}
-
-// readAgain reads the wanted services one by one.
-func (c *catalog) readAgain(ctx context.Context, found map[string][]instance, wanted map[string]bool) error {
-	var services []string
-	for service, doubtful := range wanted {
-		if doubtful {
-			services = append(services, service)
-		}
-	}
-	lists, err := provider.ReadAll(ctx, services, c.instances)
-	for i := range lists {
-		found[services[i]] = lists[i]
-	}
-	return err
 }
 
 // onNode returns the instances on a node, without their checks.

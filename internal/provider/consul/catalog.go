@@ -37,9 +37,9 @@ type Options struct {
 // Follow calls emit with the instances of all services, at once and after each change, until ctx ends. Whenever Consul cannot be read, it calls emit with the error and retries.
 func Follow(ctx context.Context, o Options, emit func([]provider.Object, error)) {
 	var parts provider.Parts
-	provider.Follow(ctx, provider.Schedule{Every: o.Every, Forgetful: true, Pause: o.pause}, func() (provider.System, error) { return o.connect(&parts) }, func(all []provider.Object, err error) {
-		emit(all, explained(err))
-	})
+	provider.Follow(ctx, provider.Schedule{Every: o.Every, Forgetful: true, Pause: o.pause},
+		func() (provider.System, error) { return o.connect(&parts) },
+		func(all []provider.Object, err error) { emit(all, explained(err)) })
 }
 
 // catalog is a connection to an agent.
@@ -60,21 +60,10 @@ func (o Options) connect(parts *provider.Parts) (provider.System, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &catalog{Options: o, client: client, query: make(url.Values), parts: parts}
-	for name, value := range map[string]string{"dc": o.Datacenter, "ns": o.Namespace} {
-		if value != "" {
-			c.query.Set(name, value)
-		}
-	}
-	if o.Mode != "" {
-		c.query.Set(o.Mode, "")
-	}
-	if o.Cached {
-		c.query.Set("cached", "")
-	}
-	return c, nil
+	flags := map[string]bool{o.Mode: o.Mode != "", "cached": o.Cached}
+	query := longpoll.Params(map[string]string{"dc": o.Datacenter, "ns": o.Namespace}, flags)
+	return &catalog{Options: o, client: client, query: query, parts: parts}, nil
 }
-
 func (c *catalog) Close() { c.client.Close() }
 
 // Watch subscribes to changes of services and their health. Only polling finds changes of nodes.
@@ -147,8 +136,7 @@ func (c *catalog) objects(service string, list []instance) (all []provider.Objec
 
 // explained adds a hint to a permission error.
 func explained(err error) error {
-	status := new(longpoll.StatusError)
-	if errors.Is(err, longpoll.ErrFiltered) || errors.As(err, &status) && status.Code == http.StatusForbidden {
+	if errors.Is(err, longpoll.ErrFiltered) || longpoll.Forbidden(err) {
 		return fmt.Errorf("%w; the token must be valid and have service:read and node:read", err)
 	}
 	return err

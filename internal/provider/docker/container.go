@@ -172,7 +172,8 @@ func (c *container) object(byID map[string]*container, here place) provider.Obje
 		Waiting: c.waiting(),
 	}
 	o.Ready = o.Waiting == ""
-	if service, project := c.Labels["com.docker.compose.service"], c.Labels["com.docker.compose.project"]; service != "" && project != "" {
+	service, project := c.Labels["com.docker.compose.service"], c.Labels[provider.ComposeProject]
+	if service != "" && project != "" {
 		o.Base = provider.Normalized(service + "_" + project)
 	}
 	of := c.networkSource(byID)
@@ -235,13 +236,8 @@ func (c *container) networks(here place) (all []provider.Network) {
 
 // sortNetworks puts the networks that this process is connected to first, and then sorts by name.
 func sortNetworks(networks []provider.Network, own map[string]bool) {
+	rank := map[bool]int{true: 0, false: 1}
 	slices.SortFunc(networks, func(a, b provider.Network) int {
-		if own[a.Name] != own[b.Name] {
-			if own[a.Name] {
-				return -1
-			}
-			return 1
-		}
-		return cmp.Compare(a.Name, b.Name)
+		return cmp.Or(rank[own[a.Name]]-rank[own[b.Name]], cmp.Compare(a.Name, b.Name))
 	})
 }

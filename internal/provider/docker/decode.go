@@ -38,9 +38,15 @@ type listed[T any] interface {
 	common() *entry
 }
 
-// readList requests a list by calling call, and decodes it with decodeList.
-func readList[T any, P listed[T]](ctx context.Context, c *client, call func(context.Context) error) (list []T, err error) {
-	err = c.read(ctx, call, func(r io.Reader) (err error) {
+// readList calls a list method of the client library, and decodes the response with decodeList. method is a pointer
+// into c.api, because a change of the API version replaces the methods.
+func readList[T any, P listed[T], O, R any](
+	ctx context.Context, c *client, method *func(context.Context, O) (R, error), options O,
+) (list []T, err error) {
+	err = c.read(ctx, func(ctx context.Context) error {
+		_, err := (*method)(ctx, options)
+		return err
+	}, func(r io.Reader) (err error) {
 		list, err = decodeList[T, P](r)
 		return err
 	})

@@ -19,10 +19,7 @@ func (c *client) list(ctx context.Context, ids ...string) ([]container, error) {
 	if len(ids) > 0 {
 		options.Filters = moby.Filters{}.Add("id", ids...)
 	}
-	all, err := readList[container](ctx, c, func(ctx context.Context) error {
-		_, err := c.api.ContainerList(ctx, options)
-		return err
-	})
+	all, err := readList[container](ctx, c, &c.api.ContainerList, options)
 	if err != nil {
 		return nil, err
 	}

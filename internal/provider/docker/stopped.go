@@ -1,6 +1,7 @@
 package docker
 
 import (
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -33,11 +34,7 @@ func (s *stopped) note(id, action string) {
 func (s *stopped) without(list []container) []container {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for id, at := range s.since {
-		if time.Since(at) > stoppedFor {
-			delete(s.since, id)
-		}
-	}
+	maps.DeleteFunc(s.since, func(_ string, at time.Time) bool { return time.Since(at) > stoppedFor })
 	for i := range list {
 		if _, gone := s.since[list[i].ID]; gone {
 			list[i].State = "exited"

@@ -97,28 +97,17 @@ func (s *swarm) hint(ctx context.Context, stream *subscription, changed chan<- e
 func (s *swarm) List(ctx context.Context) ([]provider.Object, error) {
 	var c cluster
 	var err error
-	if c.services, err = readList[service](ctx, s.client, func(ctx context.Context) error {
-		_, err := s.api.ServiceList(ctx, moby.ServiceListOptions{})
-		return err
-	}); err != nil {
+	if c.services, err = readList[service](ctx, s.client, &s.api.ServiceList, moby.ServiceListOptions{}); err != nil {
 		return nil, err
 	}
-	if c.tasks, err = readList[task](ctx, s.client, func(ctx context.Context) error {
-		_, err := s.api.TaskList(ctx, moby.TaskListOptions{Filters: moby.Filters{}.Add("desired-state", "running")})
-		return err
-	}); err != nil {
+	running := moby.TaskListOptions{Filters: moby.Filters{}.Add("desired-state", "running")}
+	if c.tasks, err = readList[task](ctx, s.client, &s.api.TaskList, running); err != nil {
 		return nil, err
 	}
-	if c.nodes, err = readList[node](ctx, s.client, func(ctx context.Context) error {
-		_, err := s.api.NodeList(ctx, moby.NodeListOptions{})
-		return err
-	}); err != nil {
+	if c.nodes, err = readList[node](ctx, s.client, &s.api.NodeList, moby.NodeListOptions{}); err != nil {
 		return nil, err
 	}
-	if c.networks, err = readList[network](ctx, s.client, func(ctx context.Context) error {
-		_, err := s.api.NetworkList(ctx, moby.NetworkListOptions{})
-		return err
-	}); err != nil {
+	if c.networks, err = readList[network](ctx, s.client, &s.api.NetworkList, moby.NetworkListOptions{}); err != nil {
 		return nil, err
 	}
 	// Containers only show which networks weir is in, so a socket proxy need not allow the list.

@@ -27,15 +27,20 @@ func (s *EndpointSlice) number(of ServicePort) int {
 	return 0
 }
 
-// backend defines the service for a backendRef and returns its name, or a verdict that explains why it is invalid.
+// backend defines the service for a backendRef and returns its name, or a verdict that explains why it is invalid. It also records that verdict in the parents.
 func (t *translator) backend(r *Route, ref *BackendReference, parents []*parent) (name string, v verdict) {
+	defer func() {
+		for _, p := range parents {
+			p.resolved = cmp.Or(p.resolved, v)
+		}
+	}()
 	namespace := or(ref.Namespace, r.Metadata.Namespace)
 	at := namespace + "/" + ref.Name
-	if or(ref.Group, "") != "" || or(ref.Kind, "Service") != "Service" {
+	if !ref.isCore("Service") {
 		v.fail("InvalidKind", "%s %s is not a Service", or(ref.Kind, "Service"), at)
 		return "", v
 	}
-	if !t.permits(group, r.Kind, r.Metadata.Namespace, "", "Service", namespace, ref.Name) {
+	if !t.permits(r.Kind, r.Metadata.Namespace, "Service", namespace, ref.Name) {
 		v.fail("RefNotPermitted", "no ReferenceGrant lets a %s of %s use the Service %s", r.Kind, r.Metadata.Namespace, at)
 		return "", v
 	}
@@ -51,7 +56,7 @@ func (t *translator) backend(r *Route, ref *BackendReference, parents []*parent)
 	}
 	port := s.Spec.Ports[i]
 	name = fmt.Sprintf("%s:%d", at, ref.Port)
-	if section := sectionOf(r); section != "http" {
+	if section := sectionOf[r.Kind]; section != "http" {
 		return t.pool(section+".services."+name, s, port, dynamic.LoadBalancer{}), v
 	}
 	scheme, encrypted := schemeOf(port.AppProtocol)
@@ -62,7 +67,7 @@ func (t *translator) backend(r *Route, ref *BackendReference, parents []*parent)
 	case tls != nil:
 		name, transport := name+"/https", tls.transport()
 		if own := parents[0].shown(); own != nil { // all parents have the same certificate
-			name += "/as/" + own.Metadata.Namespace + "/" + own.Metadata.Name
+			name += "/as/" + own.Metadata.Key()
 			transport.Certificates = []dynamic.KeyPair{own.keyPair()}
 		}
 		return t.pool("http.services."+name, s, port, dynamic.LoadBalancer{Scheme: "https", Transport: transport}), v
@@ -86,13 +91,14 @@ func (t *translator) reply(status string) string {
 	return t.add("http.services."+status, "the provider", dynamic.Service{Reply: &dynamic.Reply{Status: status}})
 }
 
-func sectionOf(r *Route) string {
-	return map[string]string{"HTTPRoute": "http", "GRPCRoute": "http", "TLSRoute": "tcp", "TCPRoute": "tcp", "UDPRoute": "udp"}[r.Kind]
+// sectionOf maps the kinds of routes to their sections of the configuration.
+var sectionOf = map[string]string{
+	"HTTPRoute": "http", "GRPCRoute": "http", "TLSRoute": "tcp", "TCPRoute": "tcp", "UDPRoute": "udp",
 }
 
 // pool defines a service with the endpoints of a port, and returns its name.
 func (t *translator) pool(path string, s *Service, p ServicePort, settings dynamic.LoadBalancer) string {
-	from := "Service " + s.Metadata.Namespace + "/" + s.Metadata.Name
+	from := "Service " + s.Metadata.Key()
 	if t.has(path) {
 		return t.add(path, from, nil)
 	}
@@ -135,7 +141,7 @@ func (t *translator) endpoints(s *Service, p ServicePort) (all []endpoint) {
 		}
 		return []endpoint{{address: net.JoinHostPort(name, strconv.Itoa(p.Port))}}
 	}
-	own := t.slices[s.Metadata.Namespace+"/"+s.Metadata.Name]
+	own := t.slices[s.Metadata.Key()]
 	family := "IPv6" // a dual-stack pod counts as one server
 	if len(s.Spec.IPFamilies) > 0 {
 		family = s.Spec.IPFamilies[0]
@@ -166,7 +172,7 @@ func (t *translator) endpoints(s *Service, p ServicePort) (all []endpoint) {
 	}
 	// An endpoint appears in two slices while it moves between them.
 	slices.SortFunc(all, func(a, b endpoint) int {
-		return cmp.Or(cmp.Compare(a.address, b.address), cmp.Compare(fmt.Sprint(a.stopping), fmt.Sprint(b.stopping)))
+		return cmp.Or(cmp.Compare(a.address, b.address), bit(a.stopping)-bit(b.stopping))
 	})
 	all = slices.CompactFunc(all, func(a, b endpoint) bool { return a.address == b.address })
 	for i := range all {
@@ -189,11 +195,6 @@ func (t *translator) shares(r *Route, rule int, parents []*parent) (all []share,
 		ref := &r.Spec.Rules[rule].BackendRefs[i]
 		weight := or(ref.Weight, 1)
 		name, problem := t.backend(r, ref, parents)
-		if !problem.ok() {
-			for _, p := range parents {
-				p.resolved.fail(problem.reason, "%s", problem.message)
-			}
-		}
 		switch {
 		case weight == 0:
 		case !problem.ok():

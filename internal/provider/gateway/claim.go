@@ -20,7 +20,7 @@ const allNames = "*"
 
 // addCertificate defines the certificate of a Secret and returns its path.
 func (t *translator) addCertificate(s *Secret) string {
-	at := s.Metadata.Namespace + "/" + s.Metadata.Name
+	at := s.Metadata.Key()
 	return "tls.certificates." + t.add("tls.certificates."+at, "Secret "+at, s.keyPair())
 }
 
@@ -40,6 +40,6 @@ func (t *translator) addClaim(kind string, m *kubernetes.Metadata, part string, 
 		Namespace: m.Namespace, Created: max(0, m.CreationTimestamp.Unix()),
 		Hosts: hosts, Certificates: c.certificates, Shared: c.shared,
 	}
-	at := m.Namespace + "/" + m.Name
+	at := m.Key()
 	t.add(strings.TrimSuffix("tls.claims."+at+"/"+kind+"/"+part, "/"), kind+" "+at, value)
 }

@@ -70,11 +70,11 @@ func (t *translator) clientAuthorities(l *listener, v *Validation, kind, from st
 	for _, ref := range v.CACertificateRefs {
 		namespace := or(ref.Namespace, from)
 		at := namespace + "/" + ref.Name
-		if or(ref.Group, "") != "" || or(ref.Kind, "ConfigMap") != "ConfigMap" {
+		if !ref.isCore("ConfigMap") {
 			l.resolved.fail("InvalidCACertificateKind", "%s is not a ConfigMap", at)
 			continue
 		}
-		if !t.permits(group, kind, from, "", "ConfigMap", namespace, ref.Name) {
+		if !t.permits(kind, from, "ConfigMap", namespace, ref.Name) {
 			l.resolved.fail("RefNotPermitted", "no ReferenceGrant lets a %s of %s use the ConfigMap %s", kind, from, at)
 			continue
 		}
@@ -107,9 +107,9 @@ func (t *translator) showCertificate(g *gateway) {
 	at := namespace + "/" + ref.Name
 	s := t.secrets[at]
 	switch {
-	case or(ref.Group, "") != "" || or(ref.Kind, "Secret") != "Secret":
+	case !ref.isCore("Secret"):
 		g.resolved.fail("InvalidClientCertificateRef", "%s is not a Secret", at)
-	case !t.permits(group, "Gateway", from, "", "Secret", namespace, ref.Name):
+	case !t.permits("Gateway", from, "Secret", namespace, ref.Name):
 		g.resolved.fail("RefNotPermitted", "no ReferenceGrant lets a Gateway of %s use the Secret %s", from, at)
 	case s == nil || s.check() != nil:
 		g.resolved.fail("InvalidClientCertificateRef", "there is no Secret %s with a certificate and its key", at)

@@ -50,8 +50,10 @@ func (s *Service) port(wanted string, udp bool, accept func(*ServicePort) bool) 
 	if err != nil || number == 0 || len(s.Spec.Ports) > 0 || s.Spec.Type != externalName {
 		return nil
 	}
-	return &ServicePort{Port: int(number), Protocol: map[bool]string{true: "UDP", false: "TCP"}[udp]}
+	return &ServicePort{Port: int(number), Protocol: protocolOf(udp)}
 }
+
+func protocolOf(udp bool) string { return map[bool]string{true: "UDP", false: "TCP"}[udp] }
 
 const externalName = "ExternalName"
 
@@ -111,12 +113,7 @@ func (s *EndpointSlice) zoneOf(namespace, pod string) string {
 
 // isFor reports whether the endpoint is hinted for a zone.
 func (e *Endpoint) isFor(zone string) bool {
-	for _, z := range e.Hints.ForZones {
-		if z.Name == zone {
-			return true
-		}
-	}
-	return false
+	return slices.Contains(e.Hints.ForZones, struct{ Name string }{zone})
 }
 
 // isTrue evaluates an endpoint condition. An unknown condition counts as true.
@@ -181,99 +178,84 @@ const (
 
 // Kinds are the resources that a translation needs.
 type Kinds struct {
-	classes, gateways, http, grpc, tls, tcp, udp, grants *kubernetes.Kind
-	sets, policies                                       *kubernetes.Kind
-	services, slices, secrets, configMaps, namespaces    *kubernetes.Kind
-	ingresses, ingressClasses, passwords                 *kubernetes.Kind
-	customs                                              []*kubernetes.Kind
+	classes, gateways, grants, sets, policies         *kubernetes.Kind
+	services, slices, secrets, configMaps, namespaces *kubernetes.Kind
+	ingresses, ingressClasses, passwords              *kubernetes.Kind
+	routes, customs                                   []*kubernetes.Kind
 }
 
 // NewKinds returns the kinds for [Translate]. classes is an optional label selector for GatewayClasses.
 func NewKinds(classes string) *Kinds {
-	of := func(resource string, optional bool, make func() kubernetes.Object, versions ...string) *kubernetes.Kind {
-		return &kubernetes.Kind{Group: group, Versions: versions, Resource: resource, Optional: optional, New: make}
+	route := func(name string, versions ...string) *kubernetes.Kind {
+		k := kindOf[Route](group, strings.ToLower(name)+"s", name != "HTTPRoute", versions...)
+		k.New = func() kubernetes.Object { return &Route{Kind: name} }
+		return k
 	}
-	route := func(resource, kind string, optional bool, versions ...string) *kubernetes.Kind {
-		return of(resource, optional, func() kubernetes.Object { return &Route{Kind: kind} }, versions...)
+	k := coreKinds()
+	k.classes = kindOf[GatewayClass](group, "gatewayclasses", required, "v1")
+	k.gateways = kindOf[Gateway](group, "gateways", required, "v1")
+	k.routes = []*kubernetes.Kind{
+		route("HTTPRoute", "v1"), route("GRPCRoute", "v1"), route("TLSRoute", "v1", "v1alpha3", "v1alpha2"),
+		route("TCPRoute", "v1", "v1alpha2"), route("UDPRoute", "v1", "v1alpha2"),
 	}
-	k := &Kinds{
-		classes:  of("gatewayclasses", false, func() kubernetes.Object { return new(GatewayClass) }, "v1"),
-		gateways: of("gateways", false, func() kubernetes.Object { return new(Gateway) }, "v1"),
-		http:     route("httproutes", "HTTPRoute", false, "v1"),
-		grpc:     route("grpcroutes", "GRPCRoute", true, "v1"),
-		tls:      route("tlsroutes", "TLSRoute", true, "v1", "v1alpha3", "v1alpha2"),
-		tcp:      route("tcproutes", "TCPRoute", true, "v1", "v1alpha2"),
-		udp:      route("udproutes", "UDPRoute", true, "v1", "v1alpha2"),
-		grants:   of("referencegrants", true, func() kubernetes.Object { return new(ReferenceGrant) }, "v1", "v1beta1"),
-
-		sets:       of("listenersets", true, func() kubernetes.Object { return new(ListenerSet) }, "v1"),
-		policies:   of("backendtlspolicies", true, func() kubernetes.Object { return new(BackendTLSPolicy) }, "v1", "v1alpha3"),
-		configMaps: configMapKind(),
-		namespaces: &kubernetes.Kind{
-			Versions: []string{"v1"}, Resource: "namespaces", Optional: true, Global: true, New: func() kubernetes.Object { return new(Namespace) },
-		},
-	}
-	k.classes.Global, k.classes.Labels = true, classes
-	k.addCore()
+	k.grants = kindOf[ReferenceGrant](group, "referencegrants", optional, "v1", "v1beta1")
+	k.sets = kindOf[ListenerSet](group, "listenersets", optional, "v1")
+	k.policies = kindOf[BackendTLSPolicy](group, "backendtlspolicies", optional, "v1", "v1alpha3")
+	k.namespaces = kindOf[Namespace]("", "namespaces", optional, "v1")
+	k.classes.Labels, k.classes.Global, k.namespaces.Global, k.passwords = classes, true, true, nil
 	return k
 }
 
 // NewIngressKinds returns the kinds for [TranslateIngresses]. labels is an optional label selector for Ingresses.
 func NewIngressKinds(labels string) *Kinds {
-	of := func(resource string, global bool, make func() kubernetes.Object) *kubernetes.Kind {
-		return &kubernetes.Kind{Group: "networking.k8s.io", Versions: []string{"v1"}, Resource: resource, Optional: global, Global: global, New: make}
-	}
-	k := &Kinds{
-		ingresses:      of("ingresses", false, func() kubernetes.Object { return new(Ingress) }),
-		ingressClasses: of("ingressclasses", true, func() kubernetes.Object { return new(IngressClass) }),
-		passwords:      passwordKind(),
-	}
-	k.ingresses.Labels = labels
-	k.addCore()
+	k := coreKinds()
+	k.ingresses = kindOf[Ingress]("networking.k8s.io", "ingresses", required, "v1")
+	k.ingressClasses = kindOf[IngressClass]("networking.k8s.io", "ingressclasses", optional, "v1")
+	k.ingresses.Labels, k.ingressClasses.Global, k.configMaps = labels, true, nil
 	return k
-}
-
-func passwordKind() *kubernetes.Kind {
-	return &kubernetes.Kind{Versions: []string{"v1"}, Resource: "secrets", Optional: true, Fields: "type=Opaque", New: func() kubernetes.Object { return new(Password) }}
 }
 
 // NewCustomKinds returns the kinds for [TranslateCustoms]. labels is an optional label selector for routes.
 func NewCustomKinds(labels string) *Kinds {
-	k := &Kinds{passwords: passwordKind(), configMaps: configMapKind()}
-	for _, kind := range customKinds {
-		own := &kubernetes.Kind{
-			Group: "traefik.io", Versions: []string{"v1alpha1"}, Resource: strings.ToLower(kind) + "s", Optional: kind != "IngressRoute",
-			New: func() kubernetes.Object { return &Custom{Kind: kind} },
-		}
-		if strings.HasPrefix(kind, "IngressRoute") {
+	k := coreKinds()
+	for _, name := range customKinds {
+		own := kindOf[Custom]("traefik.io", strings.ToLower(name)+"s", name != "IngressRoute", "v1alpha1")
+		own.New = func() kubernetes.Object { return &Custom{Kind: name} }
+		if strings.HasPrefix(name, "IngressRoute") {
 			own.Labels = labels
 		}
 		k.customs = append(k.customs, own)
 	}
-	k.addCore()
 	return k
 }
 
-func configMapKind() *kubernetes.Kind {
-	return &kubernetes.Kind{Versions: []string{"v1"}, Resource: "configmaps", Optional: true, New: func() kubernetes.Object { return new(ConfigMap) }}
+// coreKinds returns the kinds that several translations need.
+func coreKinds() *Kinds {
+	k := &Kinds{
+		services:   kindOf[Service]("", "services", required, "v1"),
+		slices:     kindOf[EndpointSlice]("discovery.k8s.io", "endpointslices", required, "v1"),
+		secrets:    kindOf[Secret]("", "secrets", optional, "v1"),
+		passwords:  kindOf[Password]("", "secrets", optional, "v1"),
+		configMaps: kindOf[ConfigMap]("", "configmaps", optional, "v1"),
+	}
+	k.secrets.Fields, k.passwords.Fields = "type="+tlsSecret, "type=Opaque" // Helm's Secrets would fill the memory
+	return k
 }
 
-// addCore adds the kinds that every translation needs.
-func (k *Kinds) addCore() {
-	k.services = &kubernetes.Kind{Versions: []string{"v1"}, Resource: "services", New: func() kubernetes.Object { return new(Service) }}
-	k.slices = &kubernetes.Kind{
-		Group: "discovery.k8s.io", Versions: []string{"v1"}, Resource: "endpointslices", New: func() kubernetes.Object { return new(EndpointSlice) },
-	}
-	// Without the field selector, Helm's release Secrets would fill the memory.
-	k.secrets = &kubernetes.Kind{
-		Versions: []string{"v1"}, Resource: "secrets", Optional: true, Fields: "type=" + tlsSecret, New: func() kubernetes.Object { return new(Secret) },
-	}
+const required, optional = false, true
+
+// kindOf returns a kind whose objects have the type *T.
+func kindOf[T any](group, resource string, optional bool, versions ...string) *kubernetes.Kind {
+	create := func() kubernetes.Object { return any(new(T)).(kubernetes.Object) }
+	return &kubernetes.Kind{Group: group, Versions: versions, Resource: resource, Optional: optional, New: create}
 }
 
 // All returns the kinds as a list.
 func (k *Kinds) All() []*kubernetes.Kind {
-	all := []*kubernetes.Kind{k.classes, k.gateways, k.http, k.grpc, k.tls, k.tcp, k.udp, k.grants, k.sets, k.policies, k.services, k.slices, k.secrets, k.configMaps, k.namespaces, k.ingresses, k.ingressClasses, k.passwords}
-	all = append(all, k.customs...)
+	all := slices.Concat([]*kubernetes.Kind{k.classes, k.gateways}, k.routes, []*kubernetes.Kind{
+		k.grants, k.sets, k.policies, k.services, k.slices, k.secrets, k.configMaps, k.namespaces,
+		k.ingresses, k.ingressClasses, k.passwords,
+	}, k.customs)
 	return slices.DeleteFunc(all, func(k *kubernetes.Kind) bool { return k == nil })
 }
 
@@ -289,22 +271,23 @@ func (k *Kinds) Statuses(s *kubernetes.Snapshot, updates []Update) []kubernetes.
 
 // Cluster returns the objects of a snapshot.
 func (k *Kinds) Cluster(s *kubernetes.Snapshot) *Cluster {
-	c := &Cluster{
-		Classes: kubernetes.Objects[*GatewayClass](s, k.classes), Gateways: kubernetes.Objects[*Gateway](s, k.gateways),
-		Grants: kubernetes.Objects[*ReferenceGrant](s, k.grants), Services: kubernetes.Objects[*Service](s, k.services),
-		Slices: kubernetes.Objects[*EndpointSlice](s, k.slices), Secrets: kubernetes.Objects[*Secret](s, k.secrets),
-		Namespaces: kubernetes.Objects[*Namespace](s, k.namespaces), ConfigMaps: kubernetes.Objects[*ConfigMap](s, k.configMaps),
-		Sets: kubernetes.Objects[*ListenerSet](s, k.sets), Policies: kubernetes.Objects[*BackendTLSPolicy](s, k.policies),
+	return &Cluster{
+		Classes:        kubernetes.Objects[*GatewayClass](s, k.classes),
+		Gateways:       kubernetes.Objects[*Gateway](s, k.gateways),
+		Routes:         kubernetes.Objects[*Route](s, k.routes...),
+		Grants:         kubernetes.Objects[*ReferenceGrant](s, k.grants),
+		Services:       kubernetes.Objects[*Service](s, k.services),
+		Slices:         kubernetes.Objects[*EndpointSlice](s, k.slices),
+		Secrets:        kubernetes.Objects[*Secret](s, k.secrets),
+		ConfigMaps:     kubernetes.Objects[*ConfigMap](s, k.configMaps),
+		Sets:           kubernetes.Objects[*ListenerSet](s, k.sets),
+		Policies:       kubernetes.Objects[*BackendTLSPolicy](s, k.policies),
+		Namespaces:     kubernetes.Objects[*Namespace](s, k.namespaces),
+		Ingresses:      kubernetes.Objects[*Ingress](s, k.ingresses),
+		IngressClasses: kubernetes.Objects[*IngressClass](s, k.ingressClasses),
+		Passwords:      kubernetes.Objects[*Password](s, k.passwords),
+		Customs:        kubernetes.Objects[*Custom](s, k.customs...),
 	}
-	c.Ingresses, c.IngressClasses = kubernetes.Objects[*Ingress](s, k.ingresses), kubernetes.Objects[*IngressClass](s, k.ingressClasses)
-	c.Passwords = kubernetes.Objects[*Password](s, k.passwords)
-	for _, customs := range k.customs {
-		c.Customs = append(c.Customs, kubernetes.Objects[*Custom](s, customs)...)
-	}
-	for _, routes := range []*kubernetes.Kind{k.http, k.grpc, k.tls, k.tcp, k.udp} {
-		c.Routes = append(c.Routes, kubernetes.Objects[*Route](s, routes)...)
-	}
-	return c
 }
 
 // Cluster holds the objects of a cluster, each kind sorted by namespace and name. The objects are immutable.

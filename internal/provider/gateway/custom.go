@@ -6,7 +6,6 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/weirlb/weir/internal/provider"
 	"github.com/weirlb/weir/internal/provider/dynamic"
 	"github.com/weirlb/weir/internal/provider/kubernetes"
 )
@@ -35,9 +34,7 @@ func (c *Custom) Trim() {
 }
 
 // String returns the kind and name for messages.
-func (c *Custom) String() string {
-	return c.Kind + " " + c.Metadata.Namespace + "/" + c.Metadata.Name
-}
+func (c *Custom) String() string { return c.Kind + " " + c.Metadata.Key() }
 
 // CustomOptions are the additional options of [TranslateCustoms].
 type CustomOptions struct {
@@ -60,11 +57,11 @@ type customs struct {
 func TranslateCustoms(c *Cluster, own CustomOptions, o Options) *Result {
 	x := &customs{translator: newTranslator(c, o, CustomProvider), CustomOptions: own, counts: make(map[string]int), parents: make(map[string]bool)}
 	all := slices.Clone(c.Customs)
-	slices.SortFunc(all, func(a, b *Custom) int { return cmp.Or(cmp.Compare(a.Kind, b.Kind), older(&a.Base, &b.Base)) })
+	slices.SortFunc(all, func(a, b *Custom) int { return cmp.Or(cmp.Compare(a.Kind, b.Kind), older(a, b)) })
 	x.names = assignNames(all, own.SafeNaming)
 	for _, o := range all {
 		if o.Kind == "IngressRoute" && x.serves(o) {
-			x.counts[o.Metadata.Namespace+"/"+o.Metadata.Name] = len(o.Spec.Children("routes"))
+			x.counts[o.Metadata.Key()] = len(o.Spec.Children("routes"))
 		}
 	}
 	for _, o := range all {
@@ -77,7 +74,7 @@ func TranslateCustoms(c *Cluster, own CustomOptions, o Options) *Result {
 	}
 	for _, o := range all {
 		if err := x.translate(o); err != nil {
-			x.refused = append(x.refused, provider.Refusal{Path: "spec", From: o.String(), Reason: err.Error()})
+			(&custom{x, o}).refuse(err)
 		}
 	}
 	r := new(Result)

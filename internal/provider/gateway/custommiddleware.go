@@ -37,7 +37,7 @@ func (c *custom) middleware(spec dynamic.Tree) (err error) {
 		}
 	}
 	if page := spec.Child("errors"); page != nil {
-		name := c.object.Metadata.Namespace + "/" + c.object.Metadata.Name + "/page"
+		name := c.object.Metadata.Key() + "/page"
 		if page["service"], err = c.service(name, page.Child("service")); err != nil {
 			return err
 		}

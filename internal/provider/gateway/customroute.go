@@ -221,7 +221,7 @@ func (c *custom) combined(spec dynamic.Tree) (err error) {
 	if err := onlyFields(spec, "the spec", "weighted", "highestRandomWeight", "failover", "mirroring"); err != nil {
 		return err
 	}
-	name := c.object.Metadata.Namespace + "/" + c.object.Metadata.Name
+	name := c.object.Metadata.Key()
 	for _, settings := range []dynamic.Tree{spec.Child("weighted"), spec.Child("highestRandomWeight")} {
 		var all []dynamic.WeightedService
 		for i, ref := range settings.Children("services") {

@@ -193,14 +193,9 @@ func (x *httpRule) mirrored(name, service string, filters []Filter, parents []*p
 		if f.Type != "RequestMirror" {
 			continue
 		}
-		to, problem := x.backend(x.route, &f.RequestMirror.BackendRef, parents)
-		if !problem.ok() {
-			for _, p := range parents {
-				p.resolved.fail(problem.reason, "%s", problem.message)
-			}
-			continue
+		if to, problem := x.backend(x.route, &f.RequestMirror.BackendRef, parents); problem.ok() {
+			m.Mirrors = append(m.Mirrors, dynamic.Mirror{Name: to, Percent: new(f.RequestMirror.percent())})
 		}
-		m.Mirrors = append(m.Mirrors, dynamic.Mirror{Name: to, Percent: new(f.RequestMirror.percent())})
 	}
 	if len(m.Mirrors) == 0 {
 		return service

@@ -14,7 +14,7 @@ import (
 
 // httpRoute adds the routers of an HTTPRoute or GRPCRoute, with separate services for each client certificate.
 func (t *translator) httpRoute(r *Route, parents []*parent) {
-	name := r.Metadata.Namespace + "/" + r.Metadata.Name
+	name := r.Metadata.Key()
 	if r.Kind == "GRPCRoute" {
 		name += "/grpc"
 	}
@@ -23,7 +23,7 @@ func (t *translator) httpRoute(r *Route, parents []*parent) {
 			continue
 		}
 		if s := group[0].shown(); s != nil {
-			t.httpRules(r, fmt.Sprintf("%s/as/%s/%s", name, s.Metadata.Namespace, s.Metadata.Name), group)
+			t.httpRules(r, name+"/as/"+s.Metadata.Key(), group)
 		} else {
 			t.httpRules(r, name, group)
 		}
@@ -282,7 +282,7 @@ func (p TypedValue) precedence() int {
 // number packs the precedence into 33 bits. A higher number wins.
 func (k precedence) number() int {
 	n := k.host<<13 + k.path
-	n = n<<1 + map[bool]int{true: 1}[k.method]
+	n = n<<1 + bit(k.method)
 	n = n<<5 + min(k.headers, 31)
 	return n<<5 + min(k.parameters, 31) + k.priority
 }

@@ -121,7 +121,8 @@ func TranslateIngresses(c *Cluster, class string, o Options) *Result {
 	t := newTranslator(c, o, IngressProvider)
 	x := &ingresses{translator: t, traefiks: t.replacesTraefik(class)}
 	r := new(Result)
-	for _, i := range x.plan(slices.DeleteFunc(slices.Clone(c.Ingresses), func(i *Ingress) bool { return !t.isServed(i, class) })) {
+	served := slices.DeleteFunc(slices.Clone(c.Ingresses), func(i *Ingress) bool { return !t.isServed(i, class) })
+	for _, i := range x.plan(served) {
 		i.claimHosts()
 		r.Updates = append(r.Updates, i.status()...)
 	}
@@ -141,22 +142,21 @@ func Notes(c *Cluster) []Note {
 	if c.Passwords == nil {
 		x.passwords = nil
 	}
-	x.plan(slices.Clone(c.Ingresses))
+	x.plan(c.Ingresses)
 	return x.notes
 }
 
 // plan sorts Ingresses by age and builds their routes. It returns the Ingresses that are not canaries.
 func (x *ingresses) plan(all []*Ingress) (served []*ingress) {
-	slices.SortFunc(all, func(a, b *Ingress) int { return older(&a.Base, &b.Base) })
 	x.canaries = make(map[string][]*canary)
 	var canaries []*canary
-	for _, spec := range all {
+	for _, spec := range oldestFirst(all) {
 		s, notes := read(x.translator, spec)
 		x.notes = append(x.notes, notes...)
 		if x.traefiks && s.value("ssl-redirect") == "" { // in Traefik, entrypoints do the redirects
 			s.redirects = false
 		}
-		i := &ingress{ingresses: x, Ingress: spec, settings: s, name: spec.Metadata.Namespace + "/" + spec.Metadata.Name}
+		i := &ingress{ingresses: x, Ingress: spec, settings: s, name: spec.Metadata.Key()}
 		if s.canary != nil {
 			canaries = append(canaries, i.addCanary()...)
 			continue
@@ -236,4 +236,4 @@ func (i *ingress) status() []Update {
 }
 
 // String returns the kind and name for messages.
-func (i *Ingress) String() string { return "Ingress " + i.Metadata.Namespace + "/" + i.Metadata.Name }
+func (i *Ingress) String() string { return "Ingress " + i.Metadata.Key() }

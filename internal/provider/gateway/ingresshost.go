@@ -112,7 +112,7 @@ func (x *ingresses) readAliases(all []*ingress) {
 			h := x.hosts[alias]
 			switch {
 			case h != nil && i.owns(h):
-			case h != nil && h.owner != nil && older(&h.owner.Base, &i.Base) < 0:
+			case h != nil && h.owner != nil && older(h.owner.Ingress, i.Ingress) < 0:
 				i.note(nginx+"server-alias", Wrong, "%s is ignored: it is a host of the older %s", alias, h.owner)
 			case first[alias].Metadata.Namespace != i.Metadata.Namespace:
 				i.note(nginx+"server-alias", Wrong, "%s is ignored: it is an alias of the older %s", alias, first[alias])

@@ -99,11 +99,9 @@ func (t *translator) listen() {
 	for _, c := range t.Classes {
 		served[c.Metadata.Name] = c.Spec.ControllerName == Controller
 	}
-	all := slices.Clone(t.Cluster.Gateways)
-	slices.SortFunc(all, func(a, b *Gateway) int { return older(&a.Base, &b.Base) })
 	t.gateways = make(map[string]*gateway)
 	var ours []*gateway
-	for _, g := range all {
+	for _, g := range oldestFirst(t.Cluster.Gateways) {
 		if served[g.Spec.GatewayClassName] {
 			ours = append(ours, &gateway{Gateway: g})
 		}
@@ -113,7 +111,7 @@ func (t *translator) listen() {
 	}
 	owner, open := make(map[string]*listener), make(map[string]string) // both by place
 	for _, g := range ours {
-		t.gateways[g.Metadata.Namespace+"/"+g.Metadata.Name] = g
+		t.gateways[g.Metadata.Key()] = g
 		t.showCertificate(g)
 		g.own = t.hold(g, "Gateway", &g.Base, g.Spec.Listeners, g.Status.Listeners)
 	}
@@ -127,7 +125,7 @@ func (t *translator) listen() {
 			if first := owner[l.place]; first == nil {
 				owner[l.place] = l
 			} else if first.sharing() != l.sharing() {
-				l.conflict("ProtocolConflict", "port %d is used for %s by gateway %s/%s", l.Port, first.Protocol, first.gateway.Metadata.Namespace, first.gateway.Metadata.Name)
+				l.conflict("ProtocolConflict", "port %d is used for %s by gateway %s", l.Port, first.Protocol, first.gateway.Metadata.Key())
 			}
 		}
 		for _, l := range g.listeners {
@@ -184,13 +182,9 @@ func (g *gateway) findConflicts() {
 			}
 		}
 	}
-	type name struct {
-		port port
-		host string
-	}
-	ports, names := make(map[port]*listener), make(map[name]*listener) // the first accepted listeners
+	ports, names := make(map[port]*listener), make(map[portHost]*listener) // the first accepted listeners
 	for _, l := range slices.Concat(own, others) {
-		at := name{l.port(), l.Hostname}
+		at := portHost{l.port(), l.Hostname}
 		if l.holder != g.own {
 			l.compare(ports[at.port])
 			l.compare(names[at])
@@ -232,7 +226,7 @@ func (t *translator) listener(g *gateway, h *holder, spec *Listener) *listener {
 		l.place += "/udp"
 	}
 	if len(t.Pool) > 0 {
-		l.place = fmt.Sprintf("%s/%s:%s", g.Metadata.Namespace, g.Metadata.Name, l.place)
+		l.place = g.Metadata.Key() + ":" + l.place
 		if g.address.IsValid() {
 			l.entrypoints = []string{l.place + "@" + Provider}
 			if t.Usable != nil {
@@ -242,7 +236,7 @@ func (t *translator) listener(g *gateway, h *holder, spec *Listener) *listener {
 			}
 		}
 	} else if l.entrypoints = t.entrypointsFor(l.port()); len(l.entrypoints) == 0 {
-		l.accepted.fail("PortUnavailable", "weir has no entrypoint with port %d for %s", l.Port, cmp.Or(map[bool]string{true: "UDP"}[l.port().udp], "TCP"))
+		l.accepted.fail("PortUnavailable", "weir has no entrypoint with port %d for %s", l.Port, protocolOf(l.port().udp))
 	}
 	if spec.Protocol == "HTTPS" || spec.Protocol == "TLS" && !l.passthrough() {
 		t.clientCertificates(l)
@@ -312,9 +306,9 @@ func (t *translator) certificates(l *listener) {
 		at := namespace + "/" + ref.Name
 		s := t.secrets[at]
 		switch {
-		case or(ref.Group, "") != "" || or(ref.Kind, "Secret") != "Secret":
+		case !ref.isCore("Secret"):
 			l.resolved.fail("InvalidCertificateRef", "%s is not a Secret", at)
-		case !t.permits(group, l.holder.kind, from.Namespace, "", "Secret", namespace, ref.Name):
+		case !t.permits(l.holder.kind, from.Namespace, "Secret", namespace, ref.Name):
 			l.resolved.fail("RefNotPermitted", "no ReferenceGrant lets a %s of %s use the Secret %s", l.holder.kind, from.Namespace, at)
 		case s == nil:
 			l.resolved.fail("InvalidCertificateRef", "there is no Secret %s of the type %s", at, tlsSecret)
@@ -328,26 +322,12 @@ func (t *translator) certificates(l *listener) {
 }
 
 // permits reports whether an object of fromKind may refer to a core object. Across namespaces, it needs a grant.
-func (t *translator) permits(fromGroup, fromKind, from, toGroup, toKind, to, name string) bool {
-	if from == to {
-		return true
-	}
-	for _, g := range t.Grants {
-		if g.Metadata.Namespace != to {
-			continue
-		}
-		for _, f := range g.Spec.From {
-			if f.Group != fromGroup || f.Kind != fromKind || f.Namespace != from {
-				continue
-			}
-			for _, t := range g.Spec.To {
-				if t.Group == toGroup && t.Kind == toKind && (or(t.Name, "") == "" || *t.Name == name) {
-					return true
-				}
-			}
-		}
-	}
-	return false
+func (t *translator) permits(fromKind, from, toKind, to, name string) bool {
+	return from == to || slices.ContainsFunc(t.Grants, func(g *ReferenceGrant) bool {
+		return g.Metadata.Namespace == to && slices.Contains(g.Spec.From, GrantSource{group, fromKind, from}) &&
+			(slices.Contains(g.Spec.To, GrantTarget{"", toKind, ""}) ||
+				slices.Contains(g.Spec.To, GrantTarget{"", toKind, name}))
+	})
 }
 
 // hides reports whether a host belongs to a more specific listener of the same port, which alone may serve it.

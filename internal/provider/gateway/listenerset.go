@@ -30,9 +30,7 @@ type listenerSet struct {
 // addSets finds the listener sets of all gateways that weir serves.
 func (t *translator) addSets() {
 	t.sets = make(map[string]*listenerSet)
-	all := slices.Clone(t.Sets)
-	slices.SortFunc(all, func(a, b *ListenerSet) int { return older(&a.Base, &b.Base) })
-	for _, spec := range all {
+	for _, spec := range oldestFirst(t.Sets) {
 		ref, m := spec.Spec.ParentRef, &spec.Metadata
 		g := t.gateways[or(ref.Namespace, m.Namespace)+"/"+ref.Name]
 		if g == nil || or(ref.Group, group) != group || or(ref.Kind, "Gateway") != "Gateway" {
@@ -46,7 +44,7 @@ func (t *translator) addSets() {
 		}
 		s.own = t.hold(g, "ListenerSet", &spec.Base, listeners, spec.Status.Listeners)
 		g.sets = append(g.sets, s)
-		t.sets[m.Namespace+"/"+m.Name] = s
+		t.sets[m.Key()] = s
 	}
 }
 

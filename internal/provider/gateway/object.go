@@ -134,6 +134,11 @@ type Reference struct {
 	Name      string  `json:"name"`
 }
 
+// isCore reports whether r refers to a kind of the core API, which is also the default.
+func (r *Reference) isCore(kind string) bool {
+	return or(r.Group, "") == "" && or(r.Kind, kind) == kind
+}
+
 // ParentReference refers to the gateway or listener that a route attaches to.
 type ParentReference struct {
 	Reference
@@ -284,10 +289,13 @@ type CORS struct {
 type ReferenceGrant struct {
 	kubernetes.Base
 	Spec struct {
-		From []struct{ Group, Kind, Namespace string } `json:"from"`
-		To   []struct {
-			Group, Kind string
-			Name        *string
-		} `json:"to"`
+		From []GrantSource `json:"from"`
+		To   []GrantTarget `json:"to"`
 	} `json:"spec"`
 }
+
+// GrantSource selects the objects that may refer to a [GrantTarget].
+type GrantSource struct{ Group, Kind, Namespace string }
+
+// GrantTarget selects the objects that may be referred to. An empty name selects all objects of the kind.
+type GrantTarget struct{ Group, Kind, Name string }

@@ -2,21 +2,26 @@ package gateway
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/weirlb/weir/internal/provider/kubernetes"
 )
 
 // older orders objects by age and then by name. The first object wins a conflict.
-func older(a, b *kubernetes.Base) int {
-	x, y := &a.Metadata, &b.Metadata
+func older[T kubernetes.Object](a, b T) int {
+	x, y := a.Head(), b.Head()
 	return cmp.Or(x.CreationTimestamp.Compare(y.CreationTimestamp), cmp.Compare(x.Namespace, y.Namespace), cmp.Compare(x.Name, y.Name))
+}
+
+func oldestFirst[T kubernetes.Object](objects []T) []T {
+	return slices.SortedFunc(slices.Values(objects), older)
 }
 
 // byName indexes objects by namespace and name.
 func byName[T kubernetes.Object](objects []T) map[string]T {
 	m := make(map[string]T, len(objects))
 	for _, o := range objects {
-		m[o.Head().Namespace+"/"+o.Head().Name] = o
+		m[o.Head().Key()] = o
 	}
 	return m
 }

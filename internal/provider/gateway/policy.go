@@ -56,14 +56,12 @@ func target(namespace, service, port string) string { return namespace + "/" + s
 // readPolicies validates the policies. If several have the same target, the oldest one applies.
 func (t *translator) readPolicies() {
 	t.policies = make(map[string]*policy)
-	all := slices.Clone(t.Cluster.Policies)
-	slices.SortFunc(all, func(a, b *BackendTLSPolicy) int { return older(&a.Base, &b.Base) })
-	for _, spec := range all {
+	for _, spec := range oldestFirst(t.Cluster.Policies) {
 		p := &policy{BackendTLSPolicy: spec}
 		t.authorities(p)
 		t.ordered = append(t.ordered, p)
 		for _, ref := range spec.Spec.TargetRefs {
-			if or(ref.Group, "") != "" || or(ref.Kind, "Service") != "Service" {
+			if !ref.isCore("Service") {
 				continue
 			}
 			at := target(spec.Metadata.Namespace, ref.Name, or(ref.SectionName, ""))
@@ -135,23 +133,20 @@ func (p *policy) transport() *dynamic.Transport {
 // policyStatuses returns the statuses that have changed. There is one for each gateway that uses a policy.
 func (t *translator) policyStatuses() (updates []Update) {
 	for _, p := range t.ordered {
-		now := []AncestorStatus{}
-		for _, old := range p.Status.Ancestors {
-			if old.ControllerName != Controller {
-				now = append(now, old)
-			}
-		}
+		ours := func(a AncestorStatus) bool { return a.ControllerName == Controller }
+		now := slices.DeleteFunc(append([]AncestorStatus{}, p.Status.Ancestors...), ours)
 		slices.SortFunc(p.gateways, func(a, b *gateway) int { return cmp.Compare(a.String(), b.String()) })
 		for _, g := range p.gateways {
-			group, kind := group, "Gateway"
-			ref := ParentReference{Reference: Reference{Group: &group, Kind: &kind, Namespace: &g.Metadata.Namespace, Name: g.Metadata.Name}}
+			ref := ParentReference{Reference: Reference{new(group), new("Gateway"), &g.Metadata.Namespace, g.Metadata.Name}}
 			var before []Condition
 			if i := slices.IndexFunc(p.Status.Ancestors, func(a AncestorStatus) bool {
-				return a.ControllerName == Controller && reflect.DeepEqual(a.AncestorRef, ref)
+				return ours(a) && reflect.DeepEqual(a.AncestorRef, ref)
 			}); i >= 0 {
 				before = p.Status.Ancestors[i].Conditions
 			}
-			now = append(now, AncestorStatus{ref, Controller, t.conditions(p.Metadata.Generation, before, nil, condition("Accepted", p.accepted), condition("ResolvedRefs", p.resolved))})
+			conditions := []Condition{condition("Accepted", p.accepted), condition("ResolvedRefs", p.resolved)}
+			conditions = t.conditions(p.Metadata.Generation, before, nil, conditions...)
+			now = append(now, AncestorStatus{ref, Controller, conditions})
 		}
 		if !slices.EqualFunc(now, p.Status.Ancestors, func(a, b AncestorStatus) bool {
 			return a.ControllerName == b.ControllerName && reflect.DeepEqual(a.AncestorRef, b.AncestorRef) && sameConditions(a.Conditions, b.Conditions)

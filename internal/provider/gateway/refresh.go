@@ -2,7 +2,6 @@ package gateway
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/weirlb/weir/internal/provider"
 	"github.com/weirlb/weir/internal/provider/dynamic"
@@ -15,9 +14,6 @@ type pool struct {
 	port     ServicePort
 	settings dynamic.LoadBalancer // without servers; Scheme is empty for TCP and UDP
 }
-
-// of returns the namespace and name of its service.
-func (p *pool) of() string { return p.service.Metadata.Namespace + "/" + p.service.Metadata.Name }
 
 // Refresh updates a result for a cluster in which only endpoints have changed, the most common change by far. It returns nil if anything else has changed. r may be nil.
 func (r *Result) Refresh(c *Cluster) *Result {
@@ -35,8 +31,8 @@ func (r *Result) Refresh(c *Cluster) *Result {
 	next := *r
 	next.Items, next.made = slices.Clone(r.Items), t.remains()
 	for i := range t.pools {
-		if p := &t.pools[i]; changed[p.of()] {
-			at, _ := slices.BinarySearchFunc(next.Items, p.path+"@"+t.provider, func(i provider.Item, path string) int { return strings.Compare(i.Path, path) })
+		if p := &t.pools[i]; changed[p.service.Metadata.Key()] {
+			at, _ := provider.Find(next.Items, p.path+"@"+t.provider)
 			next.Items[at].Value = dynamic.Encode(t.loadBalancer(p))
 		}
 	}

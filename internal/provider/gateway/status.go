@@ -69,7 +69,7 @@ func (t *translator) gatewayStatuses() (updates []Update) {
 		updates = append(updates, t.setStatus(t.sets[at])...)
 	}
 	for _, g := range t.Cluster.Gateways {
-		served := t.gateways[g.Metadata.Namespace+"/"+g.Metadata.Name]
+		served := t.gateways[g.Metadata.Key()]
 		if served == nil {
 			continue
 		}

@@ -12,7 +12,7 @@ func (t *translator) streamRoute(r *Route, parents []*parent) {
 	if len(r.Spec.Rules) == 0 {
 		return
 	}
-	section, name := sectionOf(r), r.Metadata.Namespace+"/"+r.Metadata.Name
+	section, name := sectionOf[r.Kind], r.Metadata.Key()
 	service := t.streamService(section, name, r, parents)
 	if service == "" {
 		return // datagrams are dropped

@@ -98,12 +98,16 @@ func Translate(c *Cluster, o Options) *Result {
 	t.readPolicies()
 	t.listen()
 	routes := slices.Clone(c.Routes)
-	slices.SortStableFunc(routes, func(a, b *Route) int { return cmp.Or(older(&a.Base, &b.Base), cmp.Compare(a.Kind, b.Kind)) })
+	slices.SortStableFunc(routes, func(a, b *Route) int { return cmp.Or(older(a, b), cmp.Compare(a.Kind, b.Kind)) })
 	r := new(Result)
 	for _, route := range routes {
 		parents := t.attach(route)
-		if len(parents) > 0 {
-			t.route(route, parents)
+		switch {
+		case len(parents) == 0:
+		case sectionOf[route.Kind] == "http":
+			t.httpRoute(route, parents)
+		default:
+			t.streamRoute(route, parents)
 		}
 		r.Updates = append(r.Updates, t.routeStatus(route, parents)...)
 	}
@@ -151,15 +155,6 @@ func (t *translator) finish(r *Result) {
 	r.Refused, r.made = t.refused, t.remains()
 }
 
-func (t *translator) route(r *Route, parents []*parent) {
-	switch r.Kind {
-	case "HTTPRoute", "GRPCRoute":
-		t.httpRoute(r, parents)
-	default:
-		t.streamRoute(r, parents)
-	}
-}
-
 // add defines an object, unless its path is taken, and returns its full name. Several routes may need the same one.
 func (t *translator) add(path, from string, value any) (name string) {
 	section, name, _ := strings.Cut(path, ".")
@@ -183,8 +178,6 @@ func (t *translator) refuse(r *Route, rule int, format string, args ...any) {
 }
 
 // String returns the kind and name for messages.
-func (r *Route) String() string {
-	return r.Kind + " " + r.Metadata.Namespace + "/" + r.Metadata.Name
-}
+func (r *Route) String() string { return r.Kind + " " + r.Metadata.Key() }
 
-func (g *gateway) String() string { return "Gateway " + g.Metadata.Namespace + "/" + g.Metadata.Name }
+func (g *gateway) String() string { return "Gateway " + g.Metadata.Key() }

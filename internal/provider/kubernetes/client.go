@@ -42,8 +42,7 @@ func (e *StatusError) Error() string {
 
 // codeOf returns the HTTP status behind err, or 0.
 func codeOf(err error) int {
-	var status *StatusError
-	if errors.As(err, &status) {
+	if status, ok := errors.AsType[*StatusError](err); ok {
 		return status.Code
 	}
 	return 0

@@ -136,13 +136,11 @@ func items(d *json.Decoder, k *Kind, objects map[string]Object) error {
 			return err
 		}
 		o.Trim()
-		objects[keyOf(o)] = o
+		objects[o.Head().Key()] = o
 	}
 	_, err := d.Token()
 	return err
 }
-
-func keyOf(o Object) string { return o.Head().Namespace + "/" + o.Head().Name }
 
 // meter is a reader that fails after left bytes.
 type meter struct {
@@ -224,9 +222,9 @@ func (w *watcher) apply(f *follower, e event) error {
 	switch e.Type {
 	case "ADDED", "MODIFIED":
 		o.Trim()
-		w.update(func() { f.objects[keyOf(o)] = o })
+		w.update(func() { f.objects[o.Head().Key()] = o })
 	case "DELETED":
-		w.update(func() { delete(f.objects, keyOf(o)) })
+		w.update(func() { delete(f.objects, o.Head().Key()) })
 	}
 	return nil
 }

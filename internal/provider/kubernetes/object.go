@@ -20,6 +20,9 @@ type Metadata struct {
 	Annotations       map[string]string `json:"annotations"`
 }
 
+// Key returns NAMESPACE/NAME.
+func (m *Metadata) Key() string { return m.Namespace + "/" + m.Name }
+
 // Base is embedded in every object type.
 type Base struct {
 	Metadata Metadata `json:"metadata"`

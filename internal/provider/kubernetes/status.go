@@ -75,15 +75,7 @@ func (w *StatusWriter) Err() error {
 	return cmp.Or(w.leaseErr, w.writeErr)
 }
 
-func (w *StatusWriter) update(change func()) {
-	w.mu.Lock()
-	change()
-	w.mu.Unlock()
-	select {
-	case w.changed <- struct{}{}:
-	default:
-	}
-}
+func (w *StatusWriter) update(change func()) { updateAndSignal(&w.mu, change, w.changed) }
 
 // Run writes until the context ends.
 func (w *StatusWriter) Run(ctx context.Context) {
@@ -95,15 +87,7 @@ func (w *StatusWriter) Run(ctx context.Context) {
 			w.update(func() { w.leads, w.leaseErr = leads, err })
 		})
 	})
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-w.changed:
-		}
-		if backoff.Sleep(ctx, writeSettle) != nil {
-			return
-		}
+	for awaitSignal(ctx, w.changed, writeSettle) {
 		if err := w.write(ctx); err != nil && backoff.Sleep(ctx, writeRetry) != nil {
 			return
 		}

@@ -34,11 +34,13 @@ type Snapshot struct {
 	served   map[*Kind]string // the API version in use
 }
 
-// Objects returns all objects of a kind, sorted by namespace and name. T is the type that the kind's New returns.
-func Objects[T Object](s *Snapshot, k *Kind) []T {
-	all := make([]T, len(s.objects[k]))
-	for i, o := range s.objects[k] {
-		all[i], _ = o.(T)
+// Objects returns the objects of some kinds, each kind sorted by namespace and name. T is the type that New returns.
+func Objects[T Object](s *Snapshot, kinds ...*Kind) []T {
+	all := []T{}
+	for _, k := range kinds {
+		for _, o := range s.objects[k] {
+			all = append(all, o.(T))
+		}
 	}
 	return all
 }
@@ -80,15 +82,7 @@ func (c *Client) Watch(ctx context.Context, kinds []*Kind, namespaces []string, 
 	for _, f := range w.followers {
 		all.Go(func() { w.follow(ctx, f) })
 	}
-	for wait := settle; ; {
-		select {
-		case <-ctx.Done():
-			return
-		case <-w.changed:
-		}
-		if backoff.Sleep(ctx, wait) != nil {
-			return
-		}
+	for wait := settle; awaitSignal(ctx, w.changed, wait); {
 		select {
 		case <-w.changed:
 		default:
@@ -124,13 +118,26 @@ func (w *watcher) snapshot() *Snapshot {
 }
 
 // update calls change with the lock held, and schedules a report.
-func (w *watcher) update(change func()) {
-	w.mu.Lock()
+func (w *watcher) update(change func()) { updateAndSignal(&w.mu, change, w.changed) }
+
+// updateAndSignal calls change with mu held, and then signals changed unless a signal is already pending.
+func updateAndSignal(mu *sync.Mutex, change func(), changed chan<- struct{}) {
+	mu.Lock()
 	change()
-	w.mu.Unlock()
+	mu.Unlock()
 	select {
-	case w.changed <- struct{}{}:
+	case changed <- struct{}{}:
 	default:
+	}
+}
+
+// awaitSignal waits for a signal and then for d, so that changes are batched. It returns false if ctx ends first.
+func awaitSignal(ctx context.Context, changed <-chan struct{}, d time.Duration) bool {
+	select {
+	case <-ctx.Done():
+		return false
+	case <-changed:
+		return backoff.Sleep(ctx, d) == nil
 	}
 }
 

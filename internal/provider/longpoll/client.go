@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net"
 	"net/http"
 	"net/url"
@@ -52,6 +53,28 @@ type StatusError struct {
 
 func (e *StatusError) Error() string {
 	return fmt.Sprintf("the answer to %s is %d: %s", e.Path, e.Code, cmp.Or(e.Text, http.StatusText(e.Code)))
+}
+
+// Forbidden reports whether err is a response with the status 403.
+func Forbidden(err error) bool {
+	status, ok := errors.AsType[*StatusError](err)
+	return ok && status.Code == http.StatusForbidden
+}
+
+// Params returns the query parameters whose value is not empty, and the flags that are set.
+func Params(values map[string]string, flags map[string]bool) url.Values {
+	query := make(url.Values)
+	for name, value := range values {
+		if value != "" {
+			query.Set(name, value)
+		}
+	}
+	for name, set := range flags {
+		if set {
+			query.Set(name, "")
+		}
+	}
+	return query
 }
 
 // Client sends requests to one API. It is safe for concurrent use.
@@ -121,9 +144,7 @@ func (c *Client) request(ctx context.Context, path string, query url.Values) (*h
 	if err != nil {
 		return nil, err
 	}
-	for name, values := range c.options.Headers {
-		req.Header[name] = values
-	}
+	maps.Copy(req.Header, c.options.Headers)
 	if c.options.Username != "" {
 		req.SetBasicAuth(c.options.Username, c.options.Password)
 	}

@@ -49,11 +49,9 @@ func (q *Query) Next(ctx context.Context, into any) error {
 	if err := q.delay(ctx); err != nil {
 		return err
 	}
-	values, limit := maps.Clone(q.values), timeout
+	values, limit := make(url.Values), timeout
+	maps.Copy(values, q.values)
 	if q.index > 0 {
-		if values == nil {
-			values = make(url.Values)
-		}
 		wait := q.client.options.Wait
 		if q.moved {
 			wait = min(wait, recheck)

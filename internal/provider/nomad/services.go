@@ -34,9 +34,9 @@ type Options struct {
 // Follow calls emit with the instances of all services, at once and after each change, until ctx ends. Whenever Nomad cannot be read, it calls emit with the error and retries.
 func Follow(ctx context.Context, o Options, emit func([]provider.Object, error)) {
 	var parts provider.Parts
-	provider.Follow(ctx, provider.Schedule{Every: o.Every, Gap: o.Gap, Forgetful: true, Pause: o.pause}, func() (provider.System, error) { return o.connect(&parts) }, func(all []provider.Object, err error) {
-		emit(all, o.explained(err))
-	})
+	provider.Follow(ctx, provider.Schedule{Every: o.Every, Gap: o.Gap, Forgetful: true, Pause: o.pause},
+		func() (provider.System, error) { return o.connect(&parts) },
+		func(all []provider.Object, err error) { emit(all, o.explained(err)) })
 }
 
 // services is a connection to an agent.
@@ -58,18 +58,10 @@ func (o Options) connect(parts *provider.Parts) (provider.System, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &services{Options: o, client: client, query: make(url.Values), parts: parts}
-	for name, value := range map[string]string{"region": o.Region, "namespace": o.Namespace} {
-		if value != "" {
-			s.query.Set(name, value)
-		}
-	}
-	if o.Stale {
-		s.query.Set("stale", "")
-	}
-	return s, nil
+	flags := map[string]bool{"stale": o.Stale}
+	query := longpoll.Params(map[string]string{"region": o.Region, "namespace": o.Namespace}, flags)
+	return &services{Options: o, client: client, query: query, parts: parts}, nil
 }
-
 func (s *services) Close() { s.client.Close() }
 
 func (s *services) Watch(ctx context.Context) (<-chan error, error) {
@@ -147,7 +139,7 @@ func (s *services) instances(ctx context.Context, service string) (all []provide
 
 // explained adds a hint to a permission error.
 func (o *Options) explained(err error) error {
-	if status := (*longpoll.StatusError)(nil); errors.As(err, &status) && status.Code == http.StatusForbidden {
+	if longpoll.Forbidden(err) {
 		return fmt.Errorf("%w; the token must be valid and have the capability read-job in the namespace %s", err, cmp.Or(o.Namespace, "default"))
 	}
 	return err

@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"slices"
 	"strings"
 	"time"
 
@@ -63,6 +62,14 @@ type System interface {
 	// Wait returns when something may have changed since the last Read began, or after [CompareEvery]. After an error, the caller closes the connection.
 	Wait(ctx context.Context) error
 	Close()
+}
+
+// BaseURL returns an endpoint as a URL without a trailing slash. secure selects the scheme if it has none.
+func BaseURL(endpoint string, secure bool) string {
+	if !strings.Contains(endpoint, "://") {
+		endpoint = map[bool]string{false: "http://", true: "https://"}[secure] + endpoint
+	}
+	return strings.TrimRight(endpoint, "/")
 }
 
 // Options configure [Watch].
@@ -173,7 +180,7 @@ func (w *watcher) halfWritten(items []provider.Item) bool {
 		if !strings.HasPrefix(rest, "routers.") || has("service") && (protocol == "udp" || has("rule")) {
 			continue
 		}
-		if _, known := slices.BinarySearchFunc(w.items, i.Path, func(i provider.Item, path string) int { return strings.Compare(i.Path, path) }); !known {
+		if _, known := provider.Find(w.items, i.Path); !known {
 			return true
 		}
 	}

@@ -39,23 +39,14 @@ type pair struct {
 
 // Open returns a client for HOST:PORT or the URL of an agent. It does not connect yet.
 func Open(endpoint string, o Options) (store.System, error) {
-	options := longpoll.Options{Address: strings.TrimSuffix(endpoint, "/"), TLS: o.TLS, Wait: store.CompareEvery}
-	switch {
-	case strings.Contains(endpoint, "://"):
-	case o.TLS != nil:
-		options.Address = "https://" + options.Address
-	default:
-		options.Address = "http://" + options.Address
-	}
+	options := longpoll.Options{Address: store.BaseURL(endpoint, o.TLS != nil), TLS: o.TLS, Wait: store.CompareEvery}
 	if o.Token != "" {
 		options.Headers = http.Header{"X-Consul-Token": {o.Token}}
 	}
-	c := &client{root: strings.Trim(o.Root, "/") + "/", path: "/v1/kv/", values: url.Values{"recurse": {""}}}
+	values := longpoll.Params(map[string]string{"ns": o.Namespace}, map[string]bool{"recurse": true})
+	c := &client{root: strings.Trim(o.Root, "/") + "/", path: "/v1/kv/", values: values}
 	for part := range strings.SplitSeq(strings.Trim(o.Root, "/"), "/") {
 		c.path += url.PathEscape(part) + "/"
-	}
-	if o.Namespace != "" {
-		c.values.Set("ns", o.Namespace)
 	}
 	var err error
 	if c.http, err = longpoll.New(options); err != nil {
@@ -114,7 +105,7 @@ func (c *client) content(pairs []pair, index uint64, err error) (*store.Content,
 
 // explained adds a hint to a permission error.
 func (c *client) explained(err error) error {
-	if status, ok := errors.AsType[*longpoll.StatusError](err); ok && status.Code == http.StatusForbidden || errors.Is(err, longpoll.ErrFiltered) {
+	if longpoll.Forbidden(err) || errors.Is(err, longpoll.ErrFiltered) {
 		return fmt.Errorf("%w (the token needs key_prefix %q with policy read)", err, c.root)
 	}
 	return err

@@ -65,15 +65,8 @@ func Open(endpoint string, o Options) (store.System, error) {
 		transport.TLSClientConfig = encryption
 	}
 	o.Root = strings.TrimRight(o.Root, "/")
-	c := &client{options: o, http: httpclient.FollowingRedirects(transport), base: strings.TrimRight(endpoint, "/")}
-	switch {
-	case strings.Contains(endpoint, "://"):
-	case o.TLS != nil:
-		c.base = "https://" + c.base
-	default:
-		c.base = "http://" + c.base
-	}
-	return c, nil
+	base := store.BaseURL(endpoint, o.TLS != nil)
+	return &client{options: o, http: httpclient.FollowingRedirects(transport), base: base}, nil
 }
 
 // login obtains a token if a user is configured.

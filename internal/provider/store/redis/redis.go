@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -40,13 +39,12 @@ type client struct {
 func Open(ctx context.Context, endpoint string, o Options) (store.System, error) {
 	o.Root = strings.TrimRight(o.Root, "/")
 	c := &client{options: o, endpoint: endpoint, addr: endpoint, every: store.CompareEvery}
+	var err error
 	if o.Sentinel != nil {
-		var err error
 		if c.addr, err = o.Sentinel.server(ctx, endpoint, o.TLS); err != nil {
 			return nil, err
 		}
 	}
-	var err error
 	if c.commands, err = c.dial(ctx); err != nil {
 		return nil, err
 	}
@@ -78,12 +76,11 @@ func (c *client) subscribe(ctx context.Context) (err error) {
 	}
 	within, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
-	switch {
-	case !c.notifies(within):
+	if !c.notifies(within) {
 		c.every = pollEvery
-	default:
-		_, err = c.events.do(within, "PSUBSCRIBE", fmt.Sprintf("__keyspace@%d__:%s", c.options.DB, c.pattern()))
+		return nil
 	}
+	_, err = c.events.do(within, "PSUBSCRIBE", fmt.Sprintf("__keyspace@%d__:%s", c.options.DB, c.pattern()))
 	if _, refused := errors.AsType[serverError](err); refused {
 		c.every, err = pollEvery, nil
 	}
@@ -93,15 +90,9 @@ func (c *client) subscribe(ctx context.Context) (err error) {
 // notifies reports whether the server sends all relevant notifications. It returns false if CONFIG GET fails.
 func (c *client) notifies(ctx context.Context) bool {
 	answer, _ := c.commands.do(ctx, "CONFIG", "GET", "notify-keyspace-events")
-	pair, _ := answer.([]any)
-	if len(pair) != 2 {
-		return false
-	}
-	flags, _ := pair[1].(string)
-	if !strings.Contains(flags, "K") {
-		return false
-	}
-	return strings.Contains(flags, "A") || !slices.ContainsFunc([]string{"g", "$", "x", "e"}, func(f string) bool { return !strings.Contains(flags, f) })
+	pair := fields(answer)
+	has := func(flag string) bool { return len(pair) == 2 && strings.Contains(pair[1], flag) }
+	return has("K") && (has("A") || has("g") && has("$") && has("x") && has("e"))
 }
 
 // pattern matches all keys below the root.
@@ -144,14 +135,9 @@ func (c *client) Read(ctx context.Context) (*store.Content, error) {
 
 // values adds the values of keys to content. It skips keys that have been deleted or do not hold a string.
 func (c *client) values(ctx context.Context, content *store.Content, keys any) error {
-	list, _ := keys.([]any)
-	if len(list) == 0 {
+	command := append([]string{"MGET"}, fields(keys)...)
+	if len(command) == 1 {
 		return nil
-	}
-	command := []string{"MGET"}
-	for _, key := range list {
-		text, _ := key.(string)
-		command = append(command, text)
 	}
 	answer, err := c.commands.do(ctx, command...)
 	if err != nil {

@@ -9,6 +9,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"slices"
 	"time"
 
 	"github.com/weirlb/weir/internal/provider/store"
@@ -158,8 +159,7 @@ type request struct {
 // ask pipelines requests and calls use with each response, in order.
 func (s *session) ask(requests []request, use func(asked request, r *reader, err error) error) error {
 	const together = 200 // requests in flight
-	for len(requests) > 0 {
-		now := requests[:min(len(requests), together)]
+	for now := range slices.Chunk(requests, together) {
 		var packets []packet
 		for i, r := range now {
 			packets = append(packets, packet{}.int32(s.sent+int32(i)+1).int32(r.kind).text(r.path).bool(true))
@@ -177,7 +177,6 @@ func (s *session) ask(requests []request, use func(asked request, r *reader, err
 				return err
 			}
 		}
-		requests = requests[len(now):]
 	}
 	return nil
 }
