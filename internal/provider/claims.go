@@ -56,8 +56,8 @@ func claimOf(path string, value any, defined []*definition) claim {
 	return c
 }
 
-// settleClaims lowers the priority of each router that has the same claim as an older one, so that a new container cannot take over the requests of another. It returns a refusal for each such router.
-func settleClaims(items []Item, claims []claim) (refused []Refusal) {
+// demoteDuplicates lowers the priority of each router that has the same claim as an older one, so that a new container cannot take over the requests of another. It returns a refusal for each such router.
+func demoteDuplicates(items []Item, claims []claim) (refused []Refusal) {
 	rivals := make(map[string][]int) // indexes of the routers, by priority and traffic
 	for i, c := range claims {
 		if c.traffic != "" {
@@ -71,7 +71,7 @@ func settleClaims(items []Item, claims []claim) (refused []Refusal) {
 		})
 		winner := items[all[0]]
 		for n, i := range all[1:] {
-			items[i] = lowered(items[i], claims[i].priority-n-1)
+			items[i] = withPriority(items[i], claims[i].priority-n-1)
 			refused = append(refused, Refusal{Path: items[i].Path, From: items[i].From, Reason: fmt.Sprintf(
 				"%s of %s has the same rule and is older, so it gets the requests: change a rule or a priority", winner.Path, winner.From)})
 		}
@@ -79,7 +79,7 @@ func settleClaims(items []Item, claims []claim) (refused []Refusal) {
 	return refused
 }
 
-func lowered(router Item, priority int) Item {
+func withPriority(router Item, priority int) Item {
 	if priority == 0 { // zero would select the default, the length of the rule
 		priority = -1
 	}

@@ -19,7 +19,7 @@ type definer struct {
 	Options
 	object  *Object
 	labels  *tree
-	unread  []string // invalid labels that may have been meant for any router
+	invalid []string // invalid labels that may have been meant for any router
 	defined []*definition
 	refused []Refusal
 }
@@ -29,7 +29,7 @@ func define(o *Object, options Options) ([]*definition, []Refusal) {
 	if o.Fault != "" {
 		return nil, []Refusal{{Path: o.Base, From: o.Name, Reason: o.Fault}}
 	}
-	labels, wrong := parseLabels(o.Labels)
+	labels, invalid := parseLabels(o.Labels)
 	if enable := labels.text("enable"); enable != "" {
 		if _, err := isTrue(enable); err != nil {
 			return nil, []Refusal{{Path: "traefik.enable", From: o.Name, Reason: fmt.Sprintf("%.50q is neither true nor false, so nothing of it is served", enable)}}
@@ -39,7 +39,7 @@ func define(o *Object, options Options) ([]*definition, []Refusal) {
 		return nil, nil
 	}
 	d := &definer{Options: options, object: o, labels: labels}
-	d.refuseUnread(wrong)
+	d.blockInvalid(invalid)
 	d.adoptMisplaced()
 	tcp := d.streams("tcp")
 	udp := d.streams("udp")
@@ -52,17 +52,17 @@ func define(o *Object, options Options) ([]*definition, []Refusal) {
 	return d.defined, d.refused
 }
 
-// refuseUnread makes invalid labels fail closed, because one of them may have been meant to require a login. Each label becomes an unknown key, which package config rejects, of the object that it names, or else of every router.
-func (d *definer) refuseUnread(wrong []Refusal) {
+// blockInvalid makes invalid labels fail closed, because one of them may have been meant to require a login. Each label becomes an unknown key, which package config rejects, of the object that it names, or else of every router.
+func (d *definer) blockInvalid(invalid []Refusal) {
 	kinds := objectKinds
 	for _, protocol := range protocols {
 		for _, kind := range d.labels.get(protocol).list() {
 			if known(kinds, kind.name) == "" {
-				wrong = append(wrong, Refusal{Path: "traefik." + protocol + "." + kind.name, Reason: "unknown label: " + strings.Join(kinds, ", ") + " are known"})
+				invalid = append(invalid, Refusal{Path: "traefik." + protocol + "." + kind.name, Reason: "unknown label: " + strings.Join(kinds, ", ") + " are known"})
 			}
 		}
 	}
-	for _, w := range wrong {
+	for _, w := range invalid {
 		parts := strings.FieldsFunc(w.Path, func(r rune) bool { return strings.ContainsRune(".[]", r) }) // such as traefik, http, routers, shop, rule
 		if len(parts) > 3 && known(protocols, parts[1]) != "" && known(kinds[:3], parts[2]) != "" {
 			d.labels.add(parts[1:4]).add([]string{w.Path})
@@ -70,7 +70,7 @@ func (d *definer) refuseUnread(wrong []Refusal) {
 		}
 		d.refused = append(d.refused, w)
 		if !hasPrefixFold(w.Path, "traefik.tls") {
-			d.unread = append(d.unread, w.Path)
+			d.invalid = append(d.invalid, w.Path)
 		}
 	}
 }
@@ -83,8 +83,8 @@ func (d *definer) add(path string, value any, server *dynamic.Server) {
 	d.defined = append(d.defined, &definition{path: path, object: d.object, value: value, server: server})
 }
 
-// own returns the path of a named object of this provider. If the name is invalid, it records a refusal.
-func (d *definer) own(section, name string) (path string, ok bool) {
+// pathOf returns the path of a named object of this provider. If the name is invalid, it records a refusal.
+func (d *definer) pathOf(section, name string) (path string, ok bool) {
 	if reason := nameFault(name); reason != "" {
 		d.refuse(section+name, "%s", reason)
 		return "", false
@@ -94,7 +94,7 @@ func (d *definer) own(section, name string) (path string, ok bool) {
 
 func (d *definer) http(t *tree) {
 	for _, m := range t.get("middlewares").list() {
-		if path, ok := d.own("http.middlewares.", m.name); ok {
+		if path, ok := d.pathOf("http.middlewares.", m.name); ok {
 			d.add(path, withProvider(d.Provider, "middlewares", m.data()), nil)
 		}
 	}
@@ -108,7 +108,7 @@ func (d *definer) streams(protocol string) bool {
 		return false
 	}
 	for _, m := range t.get("middlewares").list() {
-		if path, ok := d.own(protocol+".middlewares.", m.name); ok {
+		if path, ok := d.pathOf(protocol+".middlewares.", m.name); ok {
 			d.add(path, m.data(), nil)
 		}
 	}
@@ -132,12 +132,12 @@ func (d *definer) routers(protocol string, t *tree, automatic bool) {
 		d.service(protocol, &tree{name: d.object.Base})
 	}
 	for _, r := range routers {
-		path, ok := d.own(protocol+".routers.", r.name)
+		path, ok := d.pathOf(protocol+".routers.", r.name)
 		if !ok {
 			continue
 		}
 		value := r.fields()
-		for _, label := range d.unread {
+		for _, label := range d.invalid {
 			value[label] = ""
 		}
 		switch {
@@ -164,7 +164,7 @@ func (d *definer) routers(protocol string, t *tree, automatic bool) {
 
 // service defines a service with the object as its server.
 func (d *definer) service(protocol string, t *tree) {
-	path, ok := d.own(protocol+".services.", t.name)
+	path, ok := d.pathOf(protocol+".services.", t.name)
 	if !ok {
 		return
 	}

@@ -19,9 +19,9 @@ type definition struct {
 	references []string      // paths of the objects that the value refers to
 	uses       []*definition // referenced middlewares and routers that the same object defines
 	routes     []string      // for a service: entrypoints and rule of each router of the object that uses it
-	guarded    bool          // for a service: a router of the object that uses it may restrict access
+	restricted bool          // for a service: a router of the object that uses it may restrict access
 
-	textSum, meaningSum string // cached
+	cachedSum, cachedDeepSum string // cached
 }
 
 // labelReferences lists, by kind, the keys that refer to objects that labels can define.
@@ -66,32 +66,32 @@ func link(defined []*definition) {
 				router := dynamic.AsTree(d.value)
 				route := fmt.Sprint("route ", router.GetFold("entryPoints"), " ", router.GetFold("rule"))
 				target.routes = append(target.routes, route)
-				target.guarded = target.guarded || hasRestrictingKey(router)
+				target.restricted = target.restricted || hasRestrictingKey(router)
 			}
 			return path
 		})
 	}
 }
 
-// text returns a checksum of the value.
-func (d *definition) text() string {
-	if d.textSum == "" {
+// sum returns a checksum of the value.
+func (d *definition) sum() string {
+	if d.cachedSum == "" {
 		sum := sha256.Sum256(fmt.Appendf(nil, "%#v", d.value)) // with sorted keys
-		d.textSum = string(sum[:])
+		d.cachedSum = string(sum[:])
 	}
-	return d.textSum
+	return d.cachedSum
 }
 
-// meaning returns a checksum of the value and of the definitions that it uses, such as the members of a chain.
-func (d *definition) meaning() string {
-	if d.meaningSum == "" {
-		d.meaningSum = d.text() // breaks cycles
-		parts := []byte(d.text())
+// deepSum returns a checksum of the value and of the definitions that it uses, such as the members of a chain.
+func (d *definition) deepSum() string {
+	if d.cachedDeepSum == "" {
+		d.cachedDeepSum = d.sum() // breaks cycles
+		parts := []byte(d.sum())
 		for _, used := range d.uses {
-			parts = append(parts, used.meaning()...)
+			parts = append(parts, used.deepSum()...)
 		}
 		sum := sha256.Sum256(parts)
-		d.meaningSum = string(sum[:])
+		d.cachedDeepSum = string(sum[:])
 	}
-	return d.meaningSum
+	return d.cachedDeepSum
 }

@@ -24,25 +24,25 @@ type Schedule struct {
 	Gap   time.Duration // minimum time between two lists
 	// Forgetful is set if the system may lose its objects and relearn them gradually. Objects that disappear all at once, or across a reconnect, then stay in use for some minutes.
 	Forgetful bool
-	// Pause replaces the sleep before a reconnect, unless it is nil. It may return true early if the system is back.
-	Pause func(context.Context, time.Duration) bool
+	// Wait replaces the sleep before a reconnect, unless it is nil. It may return true early if the system is back.
+	Wait func(context.Context, time.Duration) bool
 }
 
 const (
 	minGap     = 20 * time.Millisecond
 	maxGap     = 2 * time.Second
-	firstPause = 500 * time.Millisecond
-	maxPause   = 15 * time.Second
+	minBackoff = 500 * time.Millisecond
+	maxBackoff = 15 * time.Second
 
-	several = 5               // fewer objects than this may plausibly stop together
-	lossFor = 5 * time.Minute // how long lost objects stay in use
+	minLost   = 5               // fewer objects than this may plausibly stop together
+	lostGrace = 5 * time.Minute // how long lost objects stay in use
 )
 
 // Follow calls emit with a system's objects, at once and after each change, until ctx ends. After a failure, it calls emit with the error and reconnects with backoff.
 func Follow(ctx context.Context, s Schedule, connect func() (System, error), emit func([]Object, error)) {
 	f := follower{Schedule: s, emit: emit}
-	if s.Pause == nil {
-		s.Pause = func(ctx context.Context, d time.Duration) bool { _ = backoff.Sleep(ctx, d); return false }
+	if s.Wait == nil {
+		s.Wait = func(ctx context.Context, d time.Duration) bool { _ = backoff.Sleep(ctx, d); return false }
 	}
 	for failures := 1; ; failures++ {
 		began := time.Now()
@@ -51,10 +51,10 @@ func Follow(ctx context.Context, s Schedule, connect func() (System, error), emi
 			return
 		}
 		emit(nil, err)
-		if time.Since(began) > maxPause {
+		if time.Since(began) > maxBackoff {
 			failures = 1
 		}
-		if s.Pause(ctx, backoff.Delay(failures, firstPause, maxPause)) {
+		if s.Wait(ctx, backoff.Delay(failures, minBackoff, maxBackoff)) {
 			failures = 0
 		}
 	}
@@ -65,9 +65,9 @@ type follower struct {
 	Schedule
 	emit func([]Object, error)
 
-	known     []Object  // the last accepted list
-	doubtful  bool      // there has been a reconnect since the last accepted list
-	lostSince time.Time // zero if no objects are lost
+	known       []Object  // the last accepted list
+	reconnected bool      // there has been a reconnect since the last accepted list
+	lostSince   time.Time // zero if no objects are lost
 }
 
 // follow uses one connection until it fails.
@@ -79,7 +79,7 @@ func (f *follower) follow(ctx context.Context, connect func() (System, error)) e
 	defer system.Close()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel() // must run before Close
-	f.doubtful = f.known != nil
+	f.reconnected = f.known != nil
 	changed, err := system.Watch(ctx)
 	if err != nil {
 		return err
@@ -93,7 +93,7 @@ func (f *follower) follow(ctx context.Context, connect func() (System, error)) e
 		if objects == nil {
 			objects = []Object{} // nil would mean unknown
 		}
-		f.emit(f.complete(objects))
+		f.emit(f.keepLost(objects))
 		if f.Every == 0 {
 			return nil
 		}
@@ -111,19 +111,19 @@ func (f *follower) follow(ctx context.Context, connect func() (System, error)) e
 	}
 }
 
-// complete adds the objects that the system seems to have lost. If there are any, it also returns an error.
-func (f *follower) complete(list []Object) ([]Object, error) {
+// keepLost adds the objects that the system seems to have lost. If there are any, it also returns an error.
+func (f *follower) keepLost(list []Object) ([]Object, error) {
 	missing := f.missing(list)
-	few := 2*len(list) < len(f.known) && (f.doubtful || len(list) == 0 && len(f.known) >= several)
+	few := 2*len(list) < len(f.known) && (f.reconnected || len(list) == 0 && len(f.known) >= minLost)
 	if f.Forgetful && len(missing) > 0 && (few || !f.lostSince.IsZero()) {
 		if f.lostSince.IsZero() {
 			f.lostSince = time.Now()
 		}
-		if left := lossFor - time.Since(f.lostSince); left > 0 {
+		if left := lostGrace - time.Since(f.lostSince); left > 0 {
 			return slices.Concat(list, missing), fmt.Errorf("%d of %d instances are missing all at once; they stay in use for %s, unless they are listed again", len(missing), len(f.known), left.Round(time.Second))
 		}
 	}
-	f.known, f.doubtful, f.lostSince = list, false, time.Time{}
+	f.known, f.reconnected, f.lostSince = list, false, time.Time{}
 	return list, nil
 }
 

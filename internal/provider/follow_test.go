@@ -73,7 +73,7 @@ func TestFollow(t *testing.T) {
 			t.Errorf("after a minute without an answer: %s, %d lists, closed %d times", got, lists, closed)
 		}
 		s.objects.Store(3)
-		time.Sleep(maxPause + time.Second)
+		time.Sleep(maxBackoff + time.Second)
 		if got := last(); got != "3" {
 			t.Errorf("when it answers again: %s", got)
 		}
@@ -83,7 +83,7 @@ func TestFollow(t *testing.T) {
 		if got := last(); !strings.Contains(got, "subscription") {
 			t.Errorf("at the end of a subscription: %s", got)
 		}
-		time.Sleep(maxPause + time.Second)
+		time.Sleep(maxBackoff + time.Second)
 		if got := last(); got != "3" || s.closed.Load() != closed+1 {
 			t.Errorf("after the end of a subscription: %s, closed %d times more", got, s.closed.Load()-closed)
 		}
@@ -100,7 +100,7 @@ func TestObjectsThatASystemHasLost(t *testing.T) {
 				t.Errorf("%s: %s, want %s", when, got, want)
 			}
 		}
-		expect("at first", several, time.Minute, "5")
+		expect("at first", minLost, time.Minute, "5")
 		expect("all vanish", 0, time.Minute, "5: 5 of 5 instances are missing")
 		expect("most are back", 4, time.Minute, "5: 1 of 5 instances are missing")
 		expect("all are back", 5, time.Minute, "5")
@@ -110,6 +110,6 @@ func TestObjectsThatASystemHasLost(t *testing.T) {
 		expect("two start", 2, time.Minute, "2")
 		expect("the system is away for ten minutes", -1, 10*time.Minute, "broken")
 		expect("it comes back empty", 0, time.Minute, "2: 2 of 2 instances are missing")
-		expect("it stays so", 0, lossFor, "0")
+		expect("it stays so", 0, lostGrace, "0")
 	})
 }

@@ -71,7 +71,7 @@ func (j *Joiner) Join(objects []Object) ([]Item, []Refusal) {
 	for i, v := range variants {
 		items[i], claims[i] = conflicts.resolve(v.item, v.sources), v.claim
 	}
-	refused = append(refused, settleClaims(items, claims)...)
+	refused = append(refused, demoteDuplicates(items, claims)...)
 	j.objects, j.paths = known, paths
 	slices.SortFunc(refused, func(a, b Refusal) int {
 		return cmp.Or(cmp.Compare(a.Path, b.Path), cmp.Compare(a.From, b.From), cmp.Compare(a.Reason, b.Reason))
@@ -103,7 +103,7 @@ func rank(all []*definition) [][]*definition {
 	newestFirst := slices.SortedFunc(slices.Values(all), func(a, b *definition) int {
 		return cmp.Or(b.object.Created.Compare(a.object.Created), cmp.Compare(a.object.Name, b.object.Name))
 	})
-	groups := groupBy(newestFirst, (*definition).meaning)
+	groups := groupBy(newestFirst, (*definition).deepSum)
 	ready := make(map[*definition]int) // by the first definition of a group
 	for _, group := range groups {
 		for _, d := range group {
@@ -146,8 +146,8 @@ func balancer(used *definition, all []*definition) dynamic.Service {
 	return dynamic.Service{LoadBalancer: b}
 }
 
-// names lists the objects of some definitions for a message.
-func names(all []*definition) string {
+// objectNames lists the objects of some definitions for a message.
+func objectNames(all []*definition) string {
 	const shown = 3
 	var list []string
 	for _, d := range all {

@@ -29,8 +29,8 @@ func documentOf(pairs map[string]string) dynamic.Tree {
 			objects := make(dynamic.Tree)
 			kinds[kind.name] = objects.Plain()
 			for _, object := range kind.children {
-				object.has = object.has && len(object.children) == 0 // some stores give directories a value
-				object.number()
+				object.hasValue = object.hasValue && len(object.children) == 0 // some stores give directories a value
+				object.markLists()
 				objects[object.name] = object.data()
 			}
 		}
@@ -62,8 +62,8 @@ func treeOf(pairs map[string]string) *tree {
 			t, parent = next, t
 		}
 		switch value := pairs[key]; {
-		case !t.has:
-			t.value, t.has = value, true
+		case !t.hasValue:
+			t.value, t.hasValue = value, true
 		case value != t.value && MayRestrict(key):
 			parent.children = append(parent.children, &tree{name: key}) // package config rejects this key
 		}
@@ -71,11 +71,11 @@ func treeOf(pairs map[string]string) *tree {
 	return root
 }
 
-// number recursively marks children as list entries if all their names are numbers.
-func (t *tree) number() {
+// markLists recursively marks children as list entries if all their names are numbers.
+func (t *tree) markLists() {
 	lists := len(t.children) > 0 && !hasNumbers(t.name)
 	for _, c := range t.children {
-		c.number()
+		c.markLists()
 		lists = lists && strings.Trim(c.name, "0123456789") == ""
 	}
 	for _, c := range t.children {

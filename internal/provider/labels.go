@@ -18,7 +18,7 @@ const maxDepth = 16
 type tree struct {
 	name     string
 	value    string
-	has      bool // a label has exactly this name
+	hasValue bool // a label has exactly this name
 	children []*tree
 }
 
@@ -32,14 +32,14 @@ func inSection(name string) bool {
 // parseLabels parses labels in Traefik's format. Labels with the prefix weir override those with the prefix traefik.
 func parseLabels(labels map[string]string) (*tree, []Refusal) {
 	root := new(tree)
-	var wrong []Refusal
+	var invalid []Refusal
 	for _, prefix := range []string{"traefik.", "weir."} {
 		for _, label := range slices.Sorted(maps.Keys(labels)) {
 			if !hasPrefixFold(label, prefix) || !inSection(label[len(prefix):]) {
 				continue
 			}
 			if err := root.set(label[len(prefix):], labels[label], prefix == "weir."); err != nil {
-				wrong = append(wrong, Refusal{Path: label, Reason: err.Error()})
+				invalid = append(invalid, Refusal{Path: label, Reason: err.Error()})
 			}
 		}
 	}
@@ -47,10 +47,10 @@ func parseLabels(labels map[string]string) (*tree, []Refusal) {
 		switch strings.ToLower(t.name) {
 		case "http", "tcp", "udp", "enable", "docker":
 		default:
-			wrong = append(wrong, Refusal{Path: "traefik." + t.name, Reason: "unknown label"})
+			invalid = append(invalid, Refusal{Path: "traefik." + t.name, Reason: "unknown label"})
 		}
 	}
-	return root, wrong
+	return root, invalid
 }
 
 func (t *tree) set(name, value string, override bool) error {
@@ -70,10 +70,10 @@ func (t *tree) set(name, value string, override bool) error {
 			return fmt.Errorf("%q is not the name of a label", name)
 		}
 	}
-	if t = t.add(parts); t.has && !override && t.value != value {
+	if t = t.add(parts); t.hasValue && !override && t.value != value {
 		return errors.New("another label has the same name in different letter case")
 	}
-	t.value, t.has = value, true
+	t.value, t.hasValue = value, true
 	return nil
 }
 
@@ -133,7 +133,7 @@ func (t *tree) data() any {
 		return t.value
 	}
 	on, err := isTrue(t.value)
-	switch own := t.has && t.value != ""; {
+	switch own := t.hasValue && t.value != ""; {
 	case own && err != nil: // such as both middlewares=a and middlewares[0]=b
 		m := t.fields()
 		m[""] = t.value // package config rejects this key; ignoring either label could lift a restriction

@@ -90,7 +90,7 @@ func (d *definer) adoptMisplaced() {
 			d.labels.add([]string{protocol, "routers", name, label})
 		case MayRestrict(rest) && (misspelled || !inSection(rest) || hasPrefixFold(rest, "tls.")):
 			d.refuse(label, "unknown label that may restrict access: correct or remove it")
-			d.unread = append(d.unread, label)
+			d.invalid = append(d.invalid, label)
 		}
 	}
 }

@@ -7,22 +7,22 @@ import (
 )
 
 const (
-	readers   = 8 // concurrent reads
-	maxFaults = 8 // this many failed reads mean that the whole system has failed
+	maxReaders = 8 // concurrent reads
+	maxFaults  = 8 // this many failed reads mean that the whole system has failed
 )
 
-// Parts lists a system service by service. A service that cannot be read keeps its previous objects. The zero value is ready to use. It is not safe for concurrent use.
-type Parts struct {
+// ServiceCache lists a system service by service. A service that cannot be read keeps its previous objects. The zero value is ready to use. It is not safe for concurrent use.
+type ServiceCache struct {
 	known map[string][]Object
 }
 
-type part[T any] struct {
+type readResult[T any] struct {
 	value T
 	err   error
 }
 
 // Read returns the objects of all services, plus an object with a Fault for each service that cannot be read. It fails if no service can be read, or if too many cannot.
-func (p *Parts) Read(ctx context.Context, services []string, read func(ctx context.Context, service string) ([]Object, error)) ([]Object, error) {
+func (p *ServiceCache) Read(ctx context.Context, services []string, read func(ctx context.Context, service string) ([]Object, error)) ([]Object, error) {
 	parts, err := readAll(ctx, services, maxFaults, read)
 	if err != nil {
 		return nil, err
@@ -42,7 +42,7 @@ func (p *Parts) Read(ctx context.Context, services []string, read func(ctx conte
 }
 
 // Set replaces the cached objects, which are keyed by service, and returns all of them.
-func (p *Parts) Set(known map[string][]Object) (all []Object) {
+func (p *ServiceCache) Set(known map[string][]Object) (all []Object) {
 	for _, objects := range known {
 		all = append(all, objects...)
 	}
@@ -51,7 +51,7 @@ func (p *Parts) Set(known map[string][]Object) (all []Object) {
 }
 
 // Known returns the cached objects of a service. The callback of Read may call it.
-func (p *Parts) Known(service string) (objects []Object, ok bool) {
+func (p *ServiceCache) Known(service string) (objects []Object, ok bool) {
 	objects, ok = p.known[service]
 	return objects, ok
 }
@@ -70,13 +70,13 @@ func ReadAll[T any](ctx context.Context, names []string, read func(ctx context.C
 }
 
 // readAll is like ReadAll, but fails only if all reads fail or the errors reach faults.
-func readAll[T any](ctx context.Context, names []string, faults int64, read func(context.Context, string) (T, error)) ([]part[T], error) {
+func readAll[T any](ctx context.Context, names []string, faults int64, read func(context.Context, string) (T, error)) ([]readResult[T], error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	parts := make([]part[T], len(names))
+	parts := make([]readResult[T], len(names))
 	var next, failed atomic.Int64
 	var running sync.WaitGroup
-	for range min(readers, len(names)) {
+	for range min(maxReaders, len(names)) {
 		running.Go(func() {
 			for ctx.Err() == nil {
 				i := int(next.Add(1)) - 1
@@ -84,7 +84,7 @@ func readAll[T any](ctx context.Context, names []string, faults int64, read func
 					return
 				}
 				value, err := read(ctx, names[i])
-				parts[i] = part[T]{value, err}
+				parts[i] = readResult[T]{value, err}
 				if err != nil && failed.Add(1) >= min(faults, int64(len(names))) {
 					cancel(err)
 				}

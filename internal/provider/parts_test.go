@@ -9,7 +9,7 @@ import (
 )
 
 func TestParts(t *testing.T) {
-	var parts Parts
+	var parts ServiceCache
 	broken := map[string]bool{}
 	read := func(_ context.Context, name string) ([]Object, error) {
 		if broken[name] {

@@ -8,7 +8,7 @@ import (
 // separatePools groups the definitions of a service. As in Traefik, they usually form one pool. Applications whose routers share no rule get separate pools if their settings differ or a router may restrict access. Otherwise, one application's open router would reach another's protected servers. Objects without a router join the oldest pool.
 func separatePools(oldestFirst []*definition) [][]*definition {
 	whole := [][]*definition{oldestFirst}
-	if len(oldestFirst) == 1 || !slices.ContainsFunc(oldestFirst, func(d *definition) bool { return d.guarded || d.meaning() != oldestFirst[0].meaning() }) {
+	if len(oldestFirst) == 1 || !slices.ContainsFunc(oldestFirst, func(d *definition) bool { return d.restricted || d.deepSum() != oldestFirst[0].deepSum() }) {
 		return whole
 	}
 	// Union-find over applications and routes.

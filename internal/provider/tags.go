@@ -20,7 +20,7 @@ type Tags struct {
 
 // MayUse reports whether any instance of a service may be selected, given the tags of all its instances.
 func (t *Tags) MayUse(tags []string) bool {
-	return !t.HiddenByDefault || textOf(t.labels(tags), "enable") != ""
+	return !t.HiddenByDefault || labelValue(t.labels(tags), "enable") != ""
 }
 
 // Object returns an instance of a service without its address. ok is false if the constraint excludes it.
@@ -48,7 +48,7 @@ func (t *Tags) Object(service string, tags []string) (o Object, ok bool) {
 
 // Flag returns the value of one of the provider's own tags, such as traefik.nomad.canary.
 func (t *Tags) Flag(o *Object, name string, otherwise bool) bool {
-	on, err := isTrue(textOf(o.Labels, t.Provider+"."+name))
+	on, err := isTrue(labelValue(o.Labels, t.Provider+"."+name))
 	return on || err != nil && otherwise
 }
 
@@ -72,8 +72,8 @@ func (t *Tags) labels(tags []string) map[string]string {
 	return labels
 }
 
-// textOf returns the value of the label weir.NAME, or else traefik.NAME, without regard to case.
-func textOf(labels map[string]string, name string) string {
+// labelValue returns the value of the label weir.NAME, or else traefik.NAME, without regard to case.
+func labelValue(labels map[string]string, name string) string {
 	for _, prefix := range []string{"weir.", "traefik."} {
 		for label, value := range labels {
 			if strings.EqualFold(label, prefix+name) {

@@ -44,18 +44,18 @@ func joinPath(path string, all []*definition) *joinedPath {
 	case "routers":
 		groups = separateRouters(oldestFirst)
 	default:
-		groups = groupBy(oldestFirst, (*definition).meaning)
+		groups = groupBy(oldestFirst, (*definition).deepSum)
 	}
 	for i, members := range groups {
 		own := path
 		if kindOf(path) == "services" && len(groups) > 1 {
 			own = variantPath(path, poolKey(members))
 		} else if i > 0 {
-			own = variantPath(path, members[0].meaning())
+			own = variantPath(path, members[0].deepSum())
 		}
 		j.addVariant(own, members)
 		if i > 0 {
-			j.refused = append(j.refused, Refusal{Path: path, From: names(members), Reason: fmt.Sprintf(
+			j.refused = append(j.refused, Refusal{Path: path, From: objectNames(members), Reason: fmt.Sprintf(
 				"%s has another definition of this name; this one is served as %s: rename one of them", groups[0][0].object.Name, nameIn(own))})
 		}
 	}
@@ -84,11 +84,11 @@ func separateRouters(oldestFirst []*definition) (groups [][]*definition) {
 	}
 	// Replicas often share a router whose middlewares only some of them define. The oldest replica then decides.
 	var distinct []*definition
-	for _, same := range groupBy(oldestFirst, (*definition).text) {
+	for _, same := range groupBy(oldestFirst, (*definition).sum) {
 		defines := len(same[0].uses) > 0
 		distinct = append(distinct, slices.DeleteFunc(same, func(d *definition) bool { return len(d.uses) > 0 != defines })...)
 	}
-	for _, same := range groupBy(groupBy(distinct, (*definition).meaning), func(equal []*definition) string {
+	for _, same := range groupBy(groupBy(distinct, (*definition).deepSum), func(equal []*definition) string {
 		c := claimOf(equal[0].path, equal[0].value, nil)
 		return fmt.Sprint(equal[0].object.Base, "\n", c.priority, "\n", c.traffic)
 	}) {
@@ -114,7 +114,7 @@ func (j *joinedPath) addVariant(path string, members []*definition) {
 			next.Else = new(Item)
 			next = next.Else
 		}
-		*next = Item{Path: path, From: names(equal), Value: equal[0].value}
+		*next = Item{Path: path, From: objectNames(equal), Value: equal[0].value}
 		if kindOf(path) == "services" {
 			next.Value = dynamic.Encode(balancer(equal[0], members))
 		}

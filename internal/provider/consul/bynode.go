@@ -53,7 +53,7 @@ func (c *catalog) byNode(ctx context.Context, services []string) (map[string][]i
 	for _, service := range services {
 		found[service] = nil
 	}
-	var doubtful []string
+	var suspect []string
 	for _, list := range registered {
 		for _, i := range list {
 			service := i.Service.Service
@@ -64,16 +64,16 @@ func (c *catalog) byNode(ctx context.Context, services []string) (map[string][]i
 			found[service] = append(found[service], i)
 			// A critical instance that is deregistered between these requests loses its checks. It must not appear healthy.
 			if len(i.Checks) < c.checks[i.id()] {
-				doubtful = append(doubtful, service)
+				suspect = append(suspect, service)
 			}
 		}
 	}
-	doubtful = slices.Compact(slices.Sorted(slices.Values(doubtful)))
-	reread, err := provider.ReadAll(ctx, doubtful, c.instances)
+	suspect = slices.Compact(slices.Sorted(slices.Values(suspect)))
+	reread, err := provider.ReadAll(ctx, suspect, c.instances)
 	if err != nil {
 		return nil, err
 	}
-	for i, service := range doubtful {
+	for i, service := range suspect {
 		found[service] = reread[i]
 	}
 	c.checks = make(map[registrationID]int)
@@ -87,15 +87,15 @@ func (c *catalog) byNode(ctx context.Context, services []string) (map[string][]i
 
 // onNode returns the instances on a node, without their checks.
 func (c *catalog) onNode(ctx context.Context, name string) (all []instance, err error) {
-	var answer *struct {
+	var response *struct {
 		Node     node
 		Services map[string]registration
 	}
-	if err := c.client.Get(ctx, "/v1/catalog/node/"+url.PathEscape(name), c.query, &answer); err != nil || answer == nil { // null means that the node has just left
+	if err := c.client.Get(ctx, "/v1/catalog/node/"+url.PathEscape(name), c.query, &response); err != nil || response == nil { // null means that the node has just left
 		return nil, err
 	}
-	for _, r := range answer.Services {
-		all = append(all, instance{Node: answer.Node, Service: r})
+	for _, r := range response.Services {
+		all = append(all, instance{Node: response.Node, Service: r})
 	}
 	return all, nil
 }

@@ -31,15 +31,15 @@ type Options struct {
 
 	ConnectByDefault bool // instances without the tag consulcatalog.connect use Consul Connect
 
-	pause func(context.Context, time.Duration) bool // see provider.Schedule; set by tests
+	wait func(context.Context, time.Duration) bool // see provider.Schedule; set by tests
 }
 
 // Follow calls emit with the instances of all services, at once and after each change, until ctx ends. Whenever Consul cannot be read, it calls emit with the error and retries.
 func Follow(ctx context.Context, o Options, emit func([]provider.Object, error)) {
-	var parts provider.Parts
-	provider.Follow(ctx, provider.Schedule{Every: o.Every, Forgetful: true, Pause: o.pause},
+	var parts provider.ServiceCache
+	provider.Follow(ctx, provider.Schedule{Every: o.Every, Forgetful: true, Wait: o.wait},
 		func() (provider.System, error) { return o.connect(&parts) },
-		func(all []provider.Object, err error) { emit(all, explained(err)) })
+		func(all []provider.Object, err error) { emit(all, withHint(err)) })
 }
 
 // catalog is a connection to an agent.
@@ -47,12 +47,12 @@ type catalog struct {
 	Options
 	client *longpoll.Client
 	query  url.Values // sent with every request
-	parts  *provider.Parts
+	parts  *provider.ServiceCache
 	seen   atomic.Int64           // instances in the last list, including unselected ones
 	checks map[registrationID]int // number of checks per instance in the last result of byNode
 }
 
-func (o Options) connect(parts *provider.Parts) (provider.System, error) {
+func (o Options) connect(parts *provider.ServiceCache) (provider.System, error) {
 	if o.Token != "" {
 		o.API.Headers = http.Header{"X-Consul-Token": {o.Token}}
 	}
@@ -71,9 +71,9 @@ func (c *catalog) Watch(ctx context.Context) (<-chan error, error) {
 	if !c.Options.Watch {
 		return nil, nil
 	}
-	sick := url.Values{"filter": {`Status != "passing"`}}
-	maps.Copy(sick, c.query)
-	services, checks := c.client.Query("/v1/catalog/services", c.query), c.client.Query("/v1/health/state/any", sick)
+	failing := url.Values{"filter": {`Status != "passing"`}}
+	maps.Copy(failing, c.query)
+	services, checks := c.client.Query("/v1/catalog/services", c.query), c.client.Query("/v1/health/state/any", failing)
 	checks.Compare = true // the index also grows when only the output of a check changes
 	return longpoll.Watch(ctx, services, checks)
 }
@@ -134,8 +134,8 @@ func (c *catalog) objects(service string, list []instance) (all []provider.Objec
 	return all
 }
 
-// explained adds a hint to a permission error.
-func explained(err error) error {
+// withHint adds a hint to a permission error.
+func withHint(err error) error {
 	if errors.Is(err, longpoll.ErrFiltered) || longpoll.Forbidden(err) {
 		return fmt.Errorf("%w; the token must be valid and have service:read and node:read", err)
 	}

@@ -27,7 +27,7 @@ func follow(t *testing.T, c *weirtest.ConsulCatalog, change func(*Options)) <-ch
 	o := Options{
 		API: longpoll.Options{Address: "http://" + c.Address, Pace: 10 * time.Millisecond}, Tags: provider.Tags{Provider: "consulcatalog", Prefix: "traefik"},
 		Healthy: []string{"passing", "warning"}, Every: time.Hour, Watch: true,
-		pause: func(context.Context, time.Duration) bool { time.Sleep(10 * time.Millisecond); return false },
+		wait: func(context.Context, time.Duration) bool { time.Sleep(10 * time.Millisecond); return false },
 	}
 	if change != nil {
 		change(&o)

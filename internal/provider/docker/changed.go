@@ -15,8 +15,8 @@ type changed struct {
 	ids map[string]bool
 }
 
-// note adds a container. An empty ID means that any container may have changed.
-func (c *changed) note(id string) {
+// add adds a container. An empty ID means that any container may have changed.
+func (c *changed) add(id string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.ids == nil {

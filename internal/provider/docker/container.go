@@ -72,8 +72,8 @@ func (c *container) expose(number uint16, protocol string) {
 	}
 }
 
-// counts reports whether a container takes part in routing: it runs, or it keeps its routers while stopped.
-func (c *container) counts() bool {
+// routable reports whether a container takes part in routing: it runs, or it keeps its routers while stopped.
+func (c *container) routable() bool {
 	switch c.State {
 	case "created", "configured", "initialized", "exited", "stopped", "dead", "removing":
 		return c.keepsRouters()
@@ -94,8 +94,8 @@ func (c *container) keepsRouters() bool {
 	return false
 }
 
-// waiting returns why the container is not ready, or "" if it is.
-func (c *container) waiting() string {
+// whyNotReady returns why the container is not ready, or "" if it is.
+func (c *container) whyNotReady() string {
 	switch {
 	case c.State != "running":
 		return "it is " + c.State
@@ -107,18 +107,18 @@ func (c *container) waiting() string {
 	return ""
 }
 
-// place describes the network location of this process.
-type place struct {
+// location describes the network location of this process.
+type location struct {
 	networks map[string]bool // networks of its container; empty outside a container
 	host     netip.Addr      // the address at which it reaches the host machine
 }
 
 var localhost = netip.AddrFrom4([4]byte{127, 0, 0, 1})
 
-// placeOf returns the place of a process that uses the network of the container self, which is nil outside a container.
+// locationOf returns the place of a process that uses the network of the container self, which is nil outside a container.
 // machine is the address of host.docker.internal, if known.
-func placeOf(self *container, machine netip.Addr) place {
-	p := place{networks: self.networkNames(), host: localhost}
+func locationOf(self *container, machine netip.Addr) location {
+	p := location{networks: self.networkNames(), host: localhost}
 	if self == nil || self.HostConfig.NetworkMode == "host" {
 		return p
 	}
@@ -132,7 +132,7 @@ func placeOf(self *container, machine netip.Addr) place {
 func objects(list []container, id *identity) []provider.Object {
 	byID := indexByID(list)
 	self := id.find(list)
-	here := placeOf(self.networkSource(byID), id.machine)
+	here := locationOf(self.networkSource(byID), id.machine)
 	var all []provider.Object
 	for i := range list {
 		o := list[i].object(byID, here)
@@ -162,14 +162,14 @@ func (c *container) networkNames() map[string]bool {
 	return names
 }
 
-func (c *container) object(byID map[string]*container, here place) provider.Object {
+func (c *container) object(byID map[string]*container, here location) provider.Object {
 	name := c.name()
 	if c.fault != "" {
 		return c.report("container", name)
 	}
 	o := provider.Object{
 		Name: "container " + name, Base: provider.Normalized(name), Labels: c.Labels, Created: time.Unix(c.Created, 0),
-		Waiting: c.waiting(),
+		Waiting: c.whyNotReady(),
 	}
 	o.Ready = o.Waiting == ""
 	service, project := c.Labels["com.docker.compose.service"], c.Labels[provider.ComposeProject]
@@ -221,7 +221,7 @@ func (c *container) name() string {
 }
 
 // networks returns the container's addresses in order of preference.
-func (c *container) networks(here place) (all []provider.Network) {
+func (c *container) networks(here location) (all []provider.Network) {
 	if c.HostConfig.NetworkMode == "host" {
 		return []provider.Network{{Name: "host", Addr: here.host}}
 	}

@@ -33,7 +33,7 @@ func TestNetworksOfContainers(t *testing.T) {
 			list[i].Names = []string{"/name"}
 			byID[list[i].ID] = &list[i]
 		}
-		o := list[len(list)-1].object(byID, placeOf(nil, netip.Addr{}))
+		o := list[len(list)-1].object(byID, locationOf(nil, netip.Addr{}))
 		var parts []string
 		for _, n := range o.Networks {
 			parts = append(parts, fmt.Sprint(n.Name, " ", n.Addr))
@@ -60,11 +60,11 @@ func TestPlaceOf(t *testing.T) {
 	if err := json.Unmarshal([]byte(`{"NetworkSettings": {"Networks": {"a": {"Gateway": ""}, "b": {"Gateway": "172.18.0.1"}}}}`), &self); err != nil {
 		t.Fatal(err)
 	}
-	if p := placeOf(&self, netip.Addr{}); p.host != netip.MustParseAddr("172.18.0.1") || !p.networks["a"] || !p.networks["b"] {
+	if p := locationOf(&self, netip.Addr{}); p.host != netip.MustParseAddr("172.18.0.1") || !p.networks["a"] || !p.networks["b"] {
 		t.Errorf("got %+v", p)
 	}
 	self.HostConfig.NetworkMode = "host"
-	if p := placeOf(&self, netip.Addr{}); !p.host.IsLoopback() {
+	if p := locationOf(&self, netip.Addr{}); !p.host.IsLoopback() {
 		t.Errorf("in the network of the machine: %+v", p)
 	}
 }

@@ -13,8 +13,8 @@ import (
 
 // subscription is a stream of events.
 type subscription struct {
-	happened chan struct{} // receives a value after each burst of events, and is closed when the stream ends
-	err      error         // why the stream has ended; valid once happened is closed
+	signal chan struct{} // receives a value after each burst of events, and is closed when the stream ends
+	err    error         // why the stream has ended; valid once happened is closed
 }
 
 // subscribe returns once the daemon has accepted a subscription to the events that match filters. It lasts until ctx ends.
@@ -39,17 +39,17 @@ func (c *client) subscribe(ctx context.Context, filters moby.Filters, note func(
 		cancel(nil)
 		return nil, err
 	}
-	s := &subscription{happened: make(chan struct{}, 1)}
+	s := &subscription{signal: make(chan struct{}, 1)}
 	go func() {
 		defer cancel(nil)
-		defer close(s.happened)
+		defer close(s.signal)
 		for {
 			select {
 			case event := <-stream.Messages:
 				x.body.reset()
 				note(event)
 				select {
-				case s.happened <- struct{}{}:
+				case s.signal <- struct{}{}:
 				default: // the pending signal covers this event too
 				}
 			case err := <-stream.Err:

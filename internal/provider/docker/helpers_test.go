@@ -84,7 +84,7 @@ func followSwarm(t *testing.T, o Options) results {
 func (r results) until(t *testing.T, ok func(result) bool) result {
 	t.Helper()
 	var last result
-	for late := time.After(compareEvery - 5*time.Second); ; {
+	for late := time.After(resyncInterval - 5*time.Second); ; {
 		select {
 		case last = <-r:
 			if ok(last) {

@@ -23,7 +23,7 @@ func (c *client) list(ctx context.Context, ids ...string) ([]container, error) {
 	if err != nil {
 		return nil, err
 	}
-	all = slices.DeleteFunc(all, func(c container) bool { return !c.counts() })
+	all = slices.DeleteFunc(all, func(c container) bool { return !c.routable() })
 	for i := range all {
 		if err := c.complete(ctx, &all[i]); err != nil {
 			return nil, err

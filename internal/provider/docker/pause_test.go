@@ -24,8 +24,8 @@ func TestAwaitReturn(t *testing.T) {
 			began := time.Now()
 			ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
 			defer cancel()
-			got := awaitReturn(ctx, func() bool { d := time.Since(began); return d < tt.from || d >= tt.to })
-			if took := time.Since(began); got != tt.want || got && took > tt.to+lookEvery || !got && took != time.Hour {
+			got := awaitRestart(ctx, func() bool { d := time.Since(began); return d < tt.from || d >= tt.to })
+			if took := time.Since(began); got != tt.want || got && took > tt.to+probeInterval || !got && took != time.Hour {
 				t.Errorf("%s: %v after %v", tt.name, got, took)
 			}
 		})

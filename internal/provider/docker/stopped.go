@@ -16,7 +16,7 @@ type stopped struct {
 // stoppedFor is how long an event overrides the lists. It expires in case the event of a restart is lost.
 const stoppedFor = 5 * time.Second
 
-func (s *stopped) note(id, action string) {
+func (s *stopped) record(id, action string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	switch action {
@@ -40,5 +40,5 @@ func (s *stopped) without(list []container) []container {
 			list[i].State = "exited"
 		}
 	}
-	return slices.DeleteFunc(list, func(c container) bool { return !c.counts() })
+	return slices.DeleteFunc(list, func(c container) bool { return !c.routable() })
 }

@@ -14,8 +14,8 @@ import (
 
 const (
 	// The daemon sends events for services but not for tasks, so tasks are polled frequently after each event.
-	oftenEvery = time.Second
-	oftenFor   = 30 * time.Second
+	fastPollInterval = time.Second
+	fastPollPeriod   = 30 * time.Second
 )
 
 // FollowSwarm calls emit with the tasks of all Swarm services, at once and after each change, until ctx ends. The daemon must be a manager. every is the polling interval. With Options.Once, it returns after the first list.
@@ -24,7 +24,7 @@ func FollowSwarm(ctx context.Context, o Options, every time.Duration, emit func(
 		every = 0
 	}
 	var healthy bool // the last result was not an error
-	provider.Follow(ctx, provider.Schedule{Every: every, Pause: o.pause}, func() (provider.System, error) {
+	provider.Follow(ctx, provider.Schedule{Every: every, Wait: o.waitToReconnect}, func() (provider.System, error) {
 		c, err := connect(ctx, o)
 		if err != nil {
 			return nil, err
@@ -42,7 +42,7 @@ func FollowSwarm(ctx context.Context, o Options, every time.Duration, emit func(
 // swarm is a connection to the daemon of a manager.
 type swarm struct {
 	*client
-	moving atomic.Bool // a service is being updated, or a task is about to run
+	converging atomic.Bool // a service is being updated, or a task is about to run
 }
 
 func (s *swarm) Close() { s.close() }
@@ -61,17 +61,17 @@ func (s *swarm) Watch(ctx context.Context) (<-chan error, error) {
 		return nil, err
 	}
 	changed := make(chan error, 1)
-	go s.hint(ctx, stream, changed)
+	go s.notify(ctx, stream, changed)
 	return changed, nil
 }
 
-func (s *swarm) hint(ctx context.Context, stream *subscription, changed chan<- error) {
-	often := time.NewTicker(oftenEvery)
+func (s *swarm) notify(ctx context.Context, stream *subscription, changed chan<- error) {
+	often := time.NewTicker(fastPollInterval)
 	defer often.Stop()
 	last := time.Now() // time of the last event; an update may already be in progress
 	for {
 		select {
-		case _, more := <-stream.happened:
+		case _, more := <-stream.signal:
 			if !more {
 				select {
 				case changed <- stream.err:
@@ -81,7 +81,7 @@ func (s *swarm) hint(ctx context.Context, stream *subscription, changed chan<- e
 			}
 			last = time.Now()
 		case <-often.C:
-			if time.Since(last) > oftenFor && !s.moving.Load() {
+			if time.Since(last) > fastPollPeriod && !s.converging.Load() {
 				continue
 			}
 		case <-ctx.Done():
@@ -115,6 +115,6 @@ func (s *swarm) List(ctx context.Context) ([]provider.Object, error) {
 		return nil, err
 	}
 	c.own = c.networksOf(s.identity)
-	s.moving.Store(slices.ContainsFunc(c.services, service.updating) || slices.ContainsFunc(c.tasks, task.starting))
+	s.converging.Store(slices.ContainsFunc(c.services, service.updating) || slices.ContainsFunc(c.tasks, task.starting))
 	return append(c.objects(), c.faults()...), nil
 }

@@ -15,12 +15,12 @@ import (
 )
 
 const (
-	compareEvery = time.Minute           // interval of full lists: a busy daemon drops events silently
-	minPause     = 20 * time.Millisecond // minimum time between two lists
-	maxPause     = 2 * time.Second
-	settleTime   = time.Second // some events, such as pause, arrive before lists reflect them
-	firstRetry   = 500 * time.Millisecond
-	maxRetry     = 15 * time.Second
+	resyncInterval = time.Minute           // interval of full lists: a busy daemon drops events silently
+	minGap         = 20 * time.Millisecond // minimum time between two lists
+	maxGap         = 2 * time.Second
+	settleTime     = time.Second // some events, such as pause, arrive before lists reflect them
+	minBackoff     = 500 * time.Millisecond
+	maxBackoff     = 15 * time.Second
 )
 
 // containerEvents selects the events that may change the list of containers. Podman sends remove where Docker sends destroy.
@@ -50,7 +50,7 @@ func Watch(ctx context.Context, o Options, emit func([]provider.Object, error)) 
 		if failures++; err != errEnded || failures > 1 { // a restart of the daemon is not yet a failure
 			emit(nil, err)
 		}
-		if o.pause(ctx, backoff.Delay(failures, firstRetry, maxRetry)) {
+		if o.waitToReconnect(ctx, backoff.Delay(failures, minBackoff, maxBackoff)) {
 			failures = 0
 		}
 	}
@@ -70,8 +70,8 @@ func follow(ctx context.Context, o Options, emit func([]provider.Object)) error 
 	var changed changed
 	if !o.Once {
 		if stream, err = c.subscribe(ctx, containerEvents, func(event events.Message) {
-			stopped.note(containerOf(event), string(event.Action))
-			changed.note(containerOf(event))
+			stopped.record(containerOf(event), string(event.Action))
+			changed.add(containerOf(event))
 		}); err != nil {
 			return err
 		}
@@ -79,7 +79,7 @@ func follow(ctx context.Context, o Options, emit func([]provider.Object)) error 
 	var all []container
 	var ids []string // the containers to list; nil means all
 	var last []provider.Object
-	compare := time.NewTicker(compareEvery)
+	compare := time.NewTicker(resyncInterval)
 	defer compare.Stop()
 	var settled <-chan time.Time
 	for due := true; ; { // if due, even an unchanged list is emitted, to show that it is current
@@ -98,9 +98,9 @@ func follow(ctx context.Context, o Options, emit func([]provider.Object)) error 
 		}
 		due = false
 		// Spend at most a tenth of the time on listing, even if containers restart constantly.
-		_ = backoff.Sleep(ctx, min(max(10*time.Since(began), minPause), maxPause))
+		_ = backoff.Sleep(ctx, min(max(10*time.Since(began), minGap), maxGap))
 		select {
-		case _, more := <-stream.happened:
+		case _, more := <-stream.signal:
 			if !more {
 				return stream.err
 			}

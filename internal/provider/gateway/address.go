@@ -9,8 +9,8 @@ import (
 	"github.com/weirlb/weir/internal/provider/dynamic"
 )
 
-// assign gives each gateway an address from the pool: the requested one, or else its previous one, or else the first free one. The previous address comes from the status, or from the last result if the status lags behind.
-func (t *translator) assign(all []*gateway) {
+// assignAddresses gives each gateway an address from the pool: the requested one, or else its previous one, or else the first free one. The previous address comes from the status, or from the last result if the status lags behind.
+func (t *translator) assignAddresses(all []*gateway) {
 	taken := make(map[netip.Addr]bool)
 	take := func(g *gateway, a netip.Addr) bool {
 		if g.address.IsValid() || taken[a] || !slices.ContainsFunc(t.Pool, func(p netip.Prefix) bool { return p.Contains(a) }) {
@@ -80,8 +80,8 @@ func (t *translator) free() func() (netip.Addr, bool) {
 	}
 }
 
-// open defines the entrypoint for a listener whose gateway has its own address.
-func (t *translator) open(l *listener) {
+// addEntrypoint defines the entrypoint for a listener whose gateway has its own address.
+func (t *translator) addEntrypoint(l *listener) {
 	address := net.JoinHostPort(l.gateway.address.String(), strconv.Itoa(l.Port))
 	if l.port().udp {
 		address += "/udp"

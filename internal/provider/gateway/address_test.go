@@ -63,7 +63,7 @@ func TestAddressesThatCannotBeUsed(t *testing.T) {
 				return nil
 			}
 			for _, u := range Translate(parse(t, tt.manifests), o).Updates {
-				if conditions, ok := u.Status["conditions"].([]Condition); ok && u.Object.Head().Name == "edge" && short(conditions) != tt.want {
+				if conditions, ok := u.Status["conditions"].([]Condition); ok && u.Object.Meta().Name == "edge" && short(conditions) != tt.want {
 					t.Errorf("got %s, want %s", short(conditions), tt.want)
 				}
 			}

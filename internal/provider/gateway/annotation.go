@@ -41,23 +41,23 @@ func refusal(n Note) provider.Refusal {
 
 // settings are the result of an Ingress's annotations.
 type settings struct {
-	passwords   map[string]*Password // nil if the Secrets are unknown
-	options     *Options
-	ingress     *Ingress
-	middlewares []middleware
-	balancer    dynamic.LoadBalancer // settings for its services, without servers
-	listensOn   []string             // entrypoints; empty means the default ones
-	aliases     []string
-	regex       bool   // paths are regular expressions
-	rewrite     string // replacement for the path, which may refer to capture groups; empty means none
-	tls         bool   // it is served only over TLS
-	tlsOptions  string // name of the TLS options; empty means the default ones
-	priority    int    // zero means that the rule decides
-	pathMatcher string // for ImplementationSpecific paths; empty means PathPrefix
-	ruleSyntax  string // v2, v3 or empty
+	passwords       map[string]*OpaqueSecret // nil if the Secrets are unknown
+	options         *Options
+	ingress         *Ingress
+	middlewares     []middleware
+	balancer        dynamic.LoadBalancer // settings for its services, without servers
+	entrypointNames []string             // entrypoints; empty means the default ones
+	aliases         []string
+	regex           bool   // paths are regular expressions
+	rewrite         string // replacement for the path, which may refer to capture groups; empty means none
+	tls             bool   // it is served only over TLS
+	tlsOptions      string // name of the TLS options; empty means the default ones
+	priority        int    // zero means that the rule decides
+	pathMatcher     string // for ImplementationSpecific paths; empty means PathPrefix
+	ruleSyntax      string // v2, v3 or empty
 
 	closed       bool // all requests are denied, because a restriction cannot be translated
-	refusesHosts bool // requests for other Ingresses with the same hosts are denied too
+	closesHosts  bool // requests for other Ingresses with the same hosts are denied too
 	foreignPaths bool // the path matching of the intended controller is unknown
 
 	redirects, alwaysRedirects bool // redirect HTTP to HTTPS: if the host has TLS, or always
@@ -89,8 +89,8 @@ const (
 	orderHeaders
 )
 
-// read applies the annotations of an Ingress and returns a note for each.
-func read(t *translator, i *Ingress) (*settings, []Note) {
+// readAnnotations applies the annotations of an Ingress and returns a note for each.
+func readAnnotations(t *translator, i *Ingress) (*settings, []Note) {
 	s := &settings{passwords: t.passwords, options: &t.Options, ingress: i, redirects: true}
 	var notes []Note
 	var foreign []string
@@ -110,7 +110,7 @@ func read(t *translator, i *Ingress) (*settings, []Note) {
 			continue
 		}
 		if restricts {
-			s.refuseAll(&note)
+			s.failClosed(&note)
 		}
 		notes = append(notes, note)
 	}
@@ -290,7 +290,7 @@ var nginxAnnotations = map[string]func(s *settings, value string) error{
 
 func serverAlias(s *settings, value string) (err error) {
 	for _, alias := range split(value) {
-		if p, wrong := rule.ParseHost(alias); wrong != nil || p.Kind != rule.Exact && p.Kind != rule.Wildcard {
+		if p, invalid := rule.ParseHost(alias); invalid != nil || p.Kind != rule.Exact && p.Kind != rule.Wildcard {
 			err = fmt.Errorf("%q is not served: write a host name, or a wildcard such as *.example.com", alias)
 		} else {
 			s.aliases = append(s.aliases, p.Name)

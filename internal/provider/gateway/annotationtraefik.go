@@ -30,7 +30,7 @@ func (s *settings) readTraefik(name, value string) (effect Effect, text string, 
 
 // traefikAnnotations has a handler for each Traefik annotation that weir translates.
 var traefikAnnotations = map[string]func(s *settings, value string) error{
-	"router.entrypoints": func(s *settings, value string) error { s.listensOn = split(value); return nil },
+	"router.entrypoints": func(s *settings, value string) error { s.entrypointNames = split(value); return nil },
 	"router.tls": func(s *settings, value string) error {
 		on, err := strconv.ParseBool(value)
 		if s.tls = s.tls || on || err != nil; err != nil && value != "" {

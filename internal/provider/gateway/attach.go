@@ -8,11 +8,11 @@ import (
 
 // parent is a parentRef of a route, with the listeners that accept the route.
 type parent struct {
-	ref       ParentReference
-	listeners []attachment
-	accepted  verdict
-	resolved  verdict
-	partly    string // message of the PartiallyInvalid condition
+	ref              ParentReference
+	listeners        []attachment
+	accepted         verdict
+	resolved         verdict
+	partiallyInvalid string // message of the PartiallyInvalid condition
 }
 
 // attachment is a listener that accepts a route for some hosts. The empty host means all hosts.

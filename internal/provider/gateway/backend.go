@@ -63,10 +63,10 @@ func (t *translator) backend(r *Route, ref *BackendReference, parents []*parent)
 	tls := t.policyFor(s, port, parents)
 	switch {
 	case tls != nil && !tls.accepted.ok():
-		return t.failing(), v
+		return t.invalidBackend(), v
 	case tls != nil:
 		name, transport := name+"/https", tls.transport()
-		if own := parents[0].shown(); own != nil { // all parents have the same certificate
+		if own := parents[0].clientCert(); own != nil { // all parents have the same certificate
 			name += "/as/" + own.Metadata.Key()
 			transport.Certificates = []dynamic.KeyPair{own.keyPair()}
 		}
@@ -83,8 +83,8 @@ func (t *translator) backend(r *Route, ref *BackendReference, parents []*parent)
 	return t.pool("http.services."+name, s, port, dynamic.LoadBalancer{Scheme: scheme}), v
 }
 
-// failing defines the service that replaces invalid backends, and returns its name.
-func (t *translator) failing() string { return t.reply("500") }
+// invalidBackend defines the service that replaces invalid backends, and returns its name.
+func (t *translator) invalidBackend() string { return t.reply("500") }
 
 // reply defines a service that responds with a fixed status, and returns its name.
 func (t *translator) reply(status string) string {
@@ -118,7 +118,7 @@ func (t *translator) loadBalancer(p *pool) dynamic.Service {
 		if b.Scheme != "" {
 			server.Address, server.URL = "", b.Scheme+"://"+e.address
 		}
-		if e.stopping { // it keeps its existing connections
+		if e.terminating { // it keeps its existing connections
 			server.Weight = new(0)
 		}
 		b.Servers = append(b.Servers, server)
@@ -127,9 +127,9 @@ func (t *translator) loadBalancer(p *pool) dynamic.Service {
 }
 
 type endpoint struct {
-	address  string
-	stopping bool // it is terminating, but still serving
-	remote   bool // it is hinted for other zones, and is used only as a fallback
+	address     string
+	terminating bool // it is terminating, but still serving
+	remote      bool // it is hinted for other zones, and is used only as a fallback
 }
 
 // endpoints returns the ready and the terminating endpoints. If none is ready, the terminating ones count as ready.
@@ -156,7 +156,7 @@ func (t *translator) endpoints(s *Service, p ServicePort) (all []endpoint) {
 		}
 		for i := range slice.Endpoints {
 			e := &slice.Endpoints[i]
-			if len(e.Addresses) == 0 || !e.ready() && !e.stopping() {
+			if len(e.Addresses) == 0 || !e.ready() && !e.terminating() {
 				continue
 			}
 			one := endpoint{net.JoinHostPort(e.Addresses[0], strconv.Itoa(number)), !e.ready(), !e.isFor(t.zone)} // further addresses belong to the same server
@@ -172,11 +172,11 @@ func (t *translator) endpoints(s *Service, p ServicePort) (all []endpoint) {
 	}
 	// An endpoint appears in two slices while it moves between them.
 	slices.SortFunc(all, func(a, b endpoint) int {
-		return cmp.Or(cmp.Compare(a.address, b.address), bit(a.stopping)-bit(b.stopping))
+		return cmp.Or(cmp.Compare(a.address, b.address), bit(a.terminating)-bit(b.terminating))
 	})
 	all = slices.CompactFunc(all, func(a, b endpoint) bool { return a.address == b.address })
 	for i := range all {
-		all[i].stopping = all[i].stopping && ready > 0
+		all[i].terminating = all[i].terminating && ready > 0
 		all[i].remote = all[i].remote && hinted && near > 0
 	}
 	return all

@@ -62,8 +62,8 @@ func (c *canary) serviceFor(r *ingressRoute) string {
 func (c *canary) split(r *ingressRoute, name string) {
 	i, service := r.from, c.serviceFor(r)
 	route := func(suffix, to string, condition rule.Expr) {
-		if wrong := rule.Check(condition, rule.HTTP); len(wrong) > 0 {
-			c.of.note("canary "+c.path, Wrong, "its condition is ignored: %s", wrong[0].Message)
+		if invalid := rule.Check(condition, rule.HTTP); len(invalid) > 0 {
+			c.of.note("canary "+c.path, Wrong, "its condition is ignored: %s", invalid[0].Message)
 			return
 		}
 		own := *r

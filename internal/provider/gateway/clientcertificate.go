@@ -23,8 +23,8 @@ func (g *Gateway) validation(port int) *Validation {
 	return g.Spec.TLS.Frontend.Default.Validation
 }
 
-// admitsAnybody reports whether any port requests client certificates without verifying them.
-func (g *Gateway) admitsAnybody() bool {
+// skipsVerification reports whether any port requests client certificates without verifying them.
+func (g *Gateway) skipsVerification() bool {
 	f := &g.Spec.TLS.Frontend
 	all := []*Validation{f.Default.Validation}
 	for _, p := range f.PerPort {
@@ -49,7 +49,7 @@ func (t *translator) clientCertificates(l *listener) {
 	if v == nil {
 		return
 	}
-	authorities := t.clientAuthorities(l, v, kind, from)
+	authorities := t.clientCAs(l, v, kind, from)
 	if !l.resolved.ok() || len(authorities) == 0 {
 		l.accepted.fail("NoValidCACertificate", "clients need certificates, and not all CAs can be used: %s", l.resolved.message)
 		l.closed = true
@@ -65,8 +65,8 @@ func (t *translator) clientCertificates(l *listener) {
 	l.tlsOptions = t.add("tls.options.clients/"+hex.EncodeToString(sum[:16]), l.gateway.String(), options)
 }
 
-// clientAuthorities returns the CA certificates for clients. kind and from (a namespace) identify the referrer.
-func (t *translator) clientAuthorities(l *listener, v *Validation, kind, from string) (all []string) {
+// clientCAs returns the CA certificates for clients. kind and from (a namespace) identify the referrer.
+func (t *translator) clientCAs(l *listener, v *Validation, kind, from string) (all []string) {
 	for _, ref := range v.CACertificateRefs {
 		namespace := or(ref.Namespace, from)
 		at := namespace + "/" + ref.Name
@@ -78,7 +78,7 @@ func (t *translator) clientAuthorities(l *listener, v *Validation, kind, from st
 			l.resolved.fail("RefNotPermitted", "no ReferenceGrant lets a %s of %s use the ConfigMap %s", kind, from, at)
 			continue
 		}
-		if ca := t.authority(at); ca != "" {
+		if ca := t.configMapCA(at); ca != "" {
 			all = append(all, ca)
 		} else {
 			l.resolved.fail("InvalidCACertificateRef", "there is no ConfigMap %s with a certificate in ca.crt", at)
@@ -87,8 +87,8 @@ func (t *translator) clientAuthorities(l *listener, v *Validation, kind, from st
 	return all
 }
 
-// authority returns the CA certificate in a ConfigMap, or "" if there is none.
-func (t *translator) authority(at string) string {
+// configMapCA returns the CA certificate in a ConfigMap, or "" if there is none.
+func (t *translator) configMapCA(at string) string {
 	m := t.configMaps[at]
 	if m == nil || !x509.NewCertPool().AppendCertsFromPEM([]byte(m.Data.CA)) {
 		return ""
@@ -96,8 +96,8 @@ func (t *translator) authority(at string) string {
 	return m.Data.CA
 }
 
-// showCertificate resolves the client certificate that a gateway presents to servers.
-func (t *translator) showCertificate(g *gateway) {
+// resolveClientCert resolves the client certificate that a gateway presents to servers.
+func (t *translator) resolveClientCert(g *gateway) {
 	ref := g.Spec.TLS.Backend.ClientCertificateRef
 	if ref == nil {
 		return
@@ -114,16 +114,16 @@ func (t *translator) showCertificate(g *gateway) {
 	case s == nil || s.check() != nil:
 		g.resolved.fail("InvalidClientCertificateRef", "there is no Secret %s with a certificate and its key", at)
 	default:
-		g.shows = s
+		g.clientCert = s
 	}
 }
 
-// shown returns the client certificate that the parent's gateway presents to servers, or nil.
-func (p *parent) shown() *Secret {
+// clientCert returns the client certificate that the parent's gateway presents to servers, or nil.
+func (p *parent) clientCert() *Secret {
 	if len(p.listeners) == 0 {
 		return nil
 	}
-	return p.listeners[0].gateway.shows
+	return p.listeners[0].gateway.clientCert
 }
 
 // byCertificate groups a route's parents by their client certificate. The first group, which may be empty, has none.
@@ -131,10 +131,10 @@ func byCertificate(parents []*parent) (groups [][]*parent) {
 	at := map[*Secret]int{nil: 0}
 	groups = make([][]*parent, 1)
 	for _, p := range parents {
-		i, has := at[p.shown()]
+		i, has := at[p.clientCert()]
 		if !has {
 			i = len(groups)
-			at[p.shown()], groups = i, append(groups, nil)
+			at[p.clientCert()], groups = i, append(groups, nil)
 		}
 		groups[i] = append(groups[i], p)
 	}

@@ -98,8 +98,10 @@ type Endpoint struct {
 
 func (e *Endpoint) ready() bool { return isTrue(e.Conditions.Ready) }
 
-// stopping reports whether the endpoint is terminating, but still serving.
-func (e *Endpoint) stopping() bool { return e.Conditions.Terminating && isTrue(e.Conditions.Serving) }
+// terminating reports whether the endpoint is terminating, but still serving.
+func (e *Endpoint) terminating() bool {
+	return e.Conditions.Terminating && isTrue(e.Conditions.Serving)
+}
 
 // zoneOf returns the zone of a pod, or "" if the pod has none or is not in the slice.
 func (s *EndpointSlice) zoneOf(namespace, pod string) string {
@@ -152,8 +154,8 @@ func (s *Secret) keyPair() dynamic.KeyPair {
 	return dynamic.KeyPair{CertFile: string(s.Data.Certificate), KeyFile: string(s.Data.Key)}
 }
 
-// Password is an opaque Secret. Only the keys for CA certificates and htpasswd lines are kept: Ingresses use Auth, and Middlewares prefer Users.
-type Password struct {
+// OpaqueSecret is an opaque Secret. Only the keys for CA certificates and htpasswd lines are kept: Ingresses use Auth, and Middlewares prefer Users.
+type OpaqueSecret struct {
 	kubernetes.Base
 	Data struct {
 		Auth  []byte `json:"auth"`
@@ -235,7 +237,7 @@ func coreKinds() *Kinds {
 		services:   kindOf[Service]("", "services", required, "v1"),
 		slices:     kindOf[EndpointSlice]("discovery.k8s.io", "endpointslices", required, "v1"),
 		secrets:    kindOf[Secret]("", "secrets", optional, "v1"),
-		passwords:  kindOf[Password]("", "secrets", optional, "v1"),
+		passwords:  kindOf[OpaqueSecret]("", "secrets", optional, "v1"),
 		configMaps: kindOf[ConfigMap]("", "configmaps", optional, "v1"),
 	}
 	k.secrets.Fields, k.passwords.Fields = "type="+tlsSecret, "type=Opaque" // Helm's Secrets would fill the memory
@@ -285,7 +287,7 @@ func (k *Kinds) Cluster(s *kubernetes.Snapshot) *Cluster {
 		Namespaces:     kubernetes.Objects[*Namespace](s, k.namespaces),
 		Ingresses:      kubernetes.Objects[*Ingress](s, k.ingresses),
 		IngressClasses: kubernetes.Objects[*IngressClass](s, k.ingressClasses),
-		Passwords:      kubernetes.Objects[*Password](s, k.passwords),
+		Passwords:      kubernetes.Objects[*OpaqueSecret](s, k.passwords),
 		Customs:        kubernetes.Objects[*Custom](s, k.customs...),
 	}
 }
@@ -306,7 +308,7 @@ type Cluster struct {
 
 	Ingresses      []*Ingress
 	IngressClasses []*IngressClass
-	Passwords      []*Password
+	Passwords      []*OpaqueSecret
 
 	Customs []*Custom
 }

@@ -66,7 +66,7 @@ func TranslateCustoms(c *Cluster, own CustomOptions, o Options) *Result {
 	}
 	for _, o := range all {
 		if o.Kind == "IngressRoute" && x.serves(o) {
-			above, _ := (&custom{x, o}).above(o.Spec) // errors are reported with the route
+			above, _ := (&custom{x, o}).parentRouters(o.Spec) // errors are reported with the route
 			for _, name := range above {
 				x.parents[name] = true
 			}
@@ -118,7 +118,7 @@ func (x *customs) translate(o *Custom) error {
 			c.defaultOptions(spec, err)
 		}
 	case "TraefikService":
-		err = c.combined(spec)
+		err = c.traefikService(spec)
 	}
 	m := &o.Metadata
 	name, collides := x.names.of(o.Kind, m.Namespace, m.Name), x.names.collides(o.Kind, m.Namespace, m.Name)

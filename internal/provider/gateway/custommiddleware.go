@@ -100,8 +100,8 @@ func (c *custom) certificate(name string) (*Secret, error) {
 	return s, nil
 }
 
-// offer defines the certificate of a Secret and adds it to a claim.
-func (c *custom) offer(claim *claim, name string) {
+// claimCertificate defines the certificate of a Secret and adds it to a claim.
+func (c *custom) claimCertificate(claim *claim, name string) {
 	s, err := c.certificate(name)
 	if err != nil {
 		c.refuse(err)
@@ -120,7 +120,7 @@ func (c *custom) certificatesOf(settings dynamic.Tree) error {
 			names = append(names, dynamic.AsTree(value).Text("secret"))
 			continue
 		}
-		ca := c.authority(c.object.Metadata.Namespace + "/" + name)
+		ca := c.configMapCA(c.object.Metadata.Namespace + "/" + name)
 		if ca == "" {
 			return fmt.Errorf("there is no ConfigMap %s with a certificate in ca.crt", name)
 		}
@@ -198,7 +198,7 @@ func (c *custom) store(spec dynamic.Tree) error {
 	}
 	listed := claim{hosts: []string{allNames}, shared: true}
 	for _, ref := range spec.Children("certificates") {
-		c.offer(&listed, ref.Text("secretName"))
+		c.claimCertificate(&listed, ref.Text("secretName"))
 	}
 	c.addClaim(c.object.Kind, &c.object.Metadata, "", listed)
 	if spec["defaultGeneratedCert"] != nil {

@@ -18,13 +18,13 @@ var protocols = map[string]string{"IngressRoute": "http", "IngressRouteTCP": "tc
 // routes adds a router for each route of an IngressRoute, IngressRouteTCP or IngressRouteUDP.
 func (c *custom) routes(spec dynamic.Tree) {
 	protocol, m := protocols[c.object.Kind], &c.object.Metadata
-	above, unusable := c.above(spec)
+	above, unusable := c.parentRouters(spec)
 	if unusable != nil {
 		c.refuse(unusable)
 	}
 	c.claimHosts(spec)
-	tls, wrong := c.routerTLS(spec)
-	wrong = errors.Join(wrong, onlyFields(spec, "the spec", "routes", "entryPoints", "tls", "parentRefs", "ingressClassName"))
+	tls, invalid := c.routerTLS(spec)
+	invalid = errors.Join(invalid, onlyFields(spec, "the spec", "routes", "entryPoints", "tls", "parentRefs", "ingressClassName"))
 	for i, route := range spec.Children("routes") {
 		name := fmt.Sprintf("%s/%s/%d", m.Namespace, m.Name, i)
 		router := dynamic.Router{
@@ -41,10 +41,10 @@ func (c *custom) routes(spec dynamic.Tree) {
 		}
 		router.Middlewares = middlewares
 		service, noService := c.services(name, refs)
-		err := errors.Join(wrong, noService, noMiddleware, onlyFields(route, "a route", "match", "kind", "priority", "syntax", "services", "middlewares", "observability"))
+		err := errors.Join(invalid, noService, noMiddleware, onlyFields(route, "a route", "match", "kind", "priority", "syntax", "services", "middlewares", "observability"))
 		if err != nil {
 			c.refuse(fmt.Errorf("nobody gets in: %w", err)) // keep the router: another one might serve its requests unprotected
-			service = c.closed()
+			service = c.unavailable()
 		}
 		if err != nil || len(refs) > 0 || !c.parents[name+"@"+CustomProvider] { // otherwise, its children have the services
 			router.Service = service
@@ -53,8 +53,8 @@ func (c *custom) routes(spec dynamic.Tree) {
 	}
 }
 
-// above returns the names of an IngressRoute's parent routers. For a missing or forbidden parent, it returns a name that no router has, so that the routes are treated like any other router with an unknown parent.
-func (c *custom) above(spec dynamic.Tree) (names []string, unusable error) {
+// parentRouters returns the names of an IngressRoute's parent routers. For a missing or forbidden parent, it returns a name that no router has, so that the routes are treated like any other router with an unknown parent.
+func (c *custom) parentRouters(spec dynamic.Tree) (names []string, unusable error) {
 	for _, ref := range spec.Children("parentRefs") {
 		namespace, err := c.namespaceOf(ref)
 		at := namespace + "/" + ref.Text("name")
@@ -81,7 +81,7 @@ func (c *custom) claimHosts(spec dynamic.Tree) {
 	}
 	var claim claim
 	if name := tls.Text("secretName"); name != "" {
-		c.offer(&claim, name)
+		c.claimCertificate(&claim, name)
 	}
 	for _, route := range spec.Children("routes") {
 		if e, ok := parseRule(route.Text("match"), route.Text("syntax")); ok {
@@ -91,13 +91,13 @@ func (c *custom) claimHosts(spec dynamic.Tree) {
 	c.addClaim(c.object.Kind, &c.object.Metadata, "", claim)
 }
 
-// closed defines a service without servers and returns its name.
-func (c *custom) closed() string {
+// unavailable defines a service without servers and returns its name.
+func (c *custom) unavailable() string {
 	protocol := protocols[c.object.Kind]
 	if protocol == "http" {
 		return c.reply("503")
 	}
-	return c.nowhere(protocol)
+	return c.emptyService(protocol)
 }
 
 // routerTLS returns the routers' TLS settings, or nil. After an error they are empty, so that TLS requests still match.
@@ -141,7 +141,7 @@ func (c *custom) services(name string, refs []dynamic.Tree) (string, error) {
 	}
 	all = slices.DeleteFunc(all, func(s share) bool { return s.weight == 0 })
 	if len(all) == 0 {
-		return c.closed(), nil
+		return c.unavailable(), nil
 	}
 	return c.add(protocols[c.object.Kind]+".services."+name, c.object.String(), weighted(all)), nil
 }
@@ -182,7 +182,7 @@ func (c *custom) service(name string, ref dynamic.Tree) (string, error) {
 	}
 	if port == nil {
 		c.refuse(fmt.Errorf("there is no Service %s with the port %s", at, wanted))
-		return c.closed(), nil
+		return c.unavailable(), nil
 	}
 	more := maps.Clone(ref)
 	for _, key := range referenceFields {
@@ -216,8 +216,8 @@ func (c *custom) service(name string, ref dynamic.Tree) (string, error) {
 	return c.pool(path, s, *port, settings), nil
 }
 
-// combined replaces the references in a TraefikService with names.
-func (c *custom) combined(spec dynamic.Tree) (err error) {
+// traefikService replaces the references in a TraefikService with names.
+func (c *custom) traefikService(spec dynamic.Tree) (err error) {
 	if err := onlyFields(spec, "the spec", "weighted", "highestRandomWeight", "failover", "mirroring"); err != nil {
 		return err
 	}

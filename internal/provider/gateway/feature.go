@@ -1,7 +1,7 @@
 package gateway
 
-// supported lists the features that pass the Gateway API conformance tests, sorted by name.
-var supported = []Feature{
+// supportedFeatures lists the features that pass the Gateway API conformance tests, sorted by name.
+var supportedFeatures = []Feature{
 	{"BackendTLSPolicy"}, {"BackendTLSPolicySANValidation"}, {"GRPCRoute"}, {"GRPCRouteNamedRouteRule"}, {"Gateway"}, {"GatewayAddressEmpty"},
 	{"GatewayBackendClientCertificate"}, {"GatewayFrontendClientCertificateValidation"}, {"GatewayFrontendClientCertificateValidationInsecureFallback"},
 	{"GatewayHTTPListenerIsolation"}, {"GatewayPort8080"}, {"GatewayStaticAddresses"}, {"HTTPRoute"}, {"HTTPRoute303RedirectStatusCode"},

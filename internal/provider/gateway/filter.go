@@ -17,10 +17,10 @@ func (x *httpRule) limits() (names []string) {
 	add := func(name string, m dynamic.Middleware) {
 		names = append(names, x.add("http.middlewares."+x.name+"/"+name, x.route.String(), m))
 	}
-	if positive(x.Timeouts.Request) > 0 {
+	if parseTimeout(x.Timeouts.Request) > 0 {
 		add("timeout", dynamic.Middleware{Timeout: &dynamic.Timeout{Total: x.Timeouts.Request}})
 	}
-	attempt := positive(x.Timeouts.BackendRequest)
+	attempt := parseTimeout(x.Timeouts.BackendRequest)
 	if x.Retry == nil && attempt == 0 {
 		return names
 	}
@@ -30,7 +30,7 @@ func (x *httpRule) limits() (names []string) {
 	}
 	if r := x.Retry; r != nil {
 		retry.Attempts, retry.Status = min(1+max(0, or(r.Attempts, 1)), 100), slices.Clone(r.Codes)
-		retry.InitialInterval = min(positive(r.Backoff), time.Hour).String()
+		retry.InitialInterval = min(parseTimeout(r.Backoff), time.Hour).String()
 		if attempt > 0 && !slices.Contains(r.Codes, 504) {
 			retry.Status = append(retry.Status, 504) // retry an attempt that timed out
 		}
@@ -39,8 +39,8 @@ func (x *httpRule) limits() (names []string) {
 	return names
 }
 
-// positive parses a duration such as 10s. It returns 0, which means no limit, for an invalid or negative one.
-func positive(text string) time.Duration {
+// parseTimeout parses a duration such as 10s. It returns 0, which means no limit, for an invalid or negative one.
+func parseTimeout(text string) time.Duration {
 	d, err := time.ParseDuration(text)
 	if err != nil {
 		return 0

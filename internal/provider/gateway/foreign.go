@@ -42,7 +42,7 @@ func controllerAnnotations(all map[string]string) map[string]string {
 func (s *settings) readForeign(name, value string) Note {
 	note := Note{Ingress: s.ingress, Annotation: name, Effect: Unsupported, Text: "it is for " + controllerOf(name)}
 	if restricts(name, value) && !s.repeats(name, value) {
-		s.refuseAll(&note)
+		s.failClosed(&note)
 		s.foreignPaths = true
 	}
 	return note

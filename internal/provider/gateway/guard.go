@@ -64,15 +64,15 @@ func splitAnnotation(annotation string) (domain, name string) {
 // hostWide matches the restrictions that their controllers apply to all Ingresses of a host.
 var hostWide = regexp.MustCompile(`auth-tls-secret|client-ca|passthrough|server-snip|frontend-config|config-frontend`)
 
-// refuseAll closes the Ingress because a restriction cannot be translated, and says so in the note.
-func (s *settings) refuseAll(n *Note) {
+// failClosed closes the Ingress because a restriction cannot be translated, and says so in the note.
+func (s *settings) failClosed(n *Note) {
 	if !s.closed {
-		s.use(orderClosed, nobody())
+		s.use(orderClosed, denyAll())
 	}
 	s.closed = true
 	requests := "all requests"
 	if _, name := splitAnnotation(n.Annotation); hostWide.MatchString(name) {
-		s.refusesHosts, requests = true, "all requests for its hosts"
+		s.closesHosts, requests = true, "all requests for its hosts"
 	}
 	n.Text = strings.TrimPrefix(n.Text+"; it may restrict access, so "+requests+" are refused", "; ")
 }
@@ -100,8 +100,8 @@ func (s *settings) named() (names []string) {
 	return names
 }
 
-// nobody returns a middleware that denies all requests.
-func nobody() dynamic.Middleware {
+// denyAll returns a middleware that denies all requests.
+func denyAll() dynamic.Middleware {
 	return dynamic.Middleware{IPAllowList: &dynamic.IPList{SourceRange: []string{"0.0.0.0/32"}}}
 }
 

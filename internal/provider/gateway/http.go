@@ -22,7 +22,7 @@ func (t *translator) httpRoute(r *Route, parents []*parent) {
 		if len(group) == 0 {
 			continue
 		}
-		if s := group[0].shown(); s != nil {
+		if s := group[0].clientCert(); s != nil {
 			t.httpRules(r, name+"/as/"+s.Metadata.Key(), group)
 		} else {
 			t.httpRules(r, name, group)
@@ -42,7 +42,7 @@ func (t *translator) httpRules(r *Route, name string, parents []*parent) {
 		}
 		for _, p := range parents {
 			for _, l := range p.listeners {
-				if l.works() {
+				if l.usable() {
 					x.routers(l)
 				}
 			}
@@ -56,7 +56,7 @@ func (t *translator) httpRules(r *Route, name string, parents []*parent) {
 		if len(dropped) == len(r.Spec.Rules) {
 			p.accepted.fail("UnsupportedValue", "no rule can be served: %s", strings.Join(dropped, "; "))
 		} else {
-			p.partly = "Dropped Rule " + strings.Join(dropped, "; ")
+			p.partiallyInvalid = "Dropped Rule " + strings.Join(dropped, "; ")
 		}
 	}
 }
@@ -71,7 +71,7 @@ type httpRule struct {
 
 	service     string   // the service for its requests
 	shares      []share  // replaces service if any backend has its own filters
-	above       []string // the rule's routers, which are the parents of the routers for shares
+	routerNames []string // the rule's routers, which are the parents of the routers for shares
 	unsupported string   // why the rule cannot be served; it then responds with 500
 }
 
@@ -86,7 +86,7 @@ func (x *httpRule) build(parents []*parent) {
 		if x.unsupported != "" {
 			all = nil
 		}
-		all = append(all, share{name: x.failing(), weight: max(1, invalid)})
+		all = append(all, share{name: x.invalidBackend(), weight: max(1, invalid)})
 	}
 	if slices.ContainsFunc(all, func(s share) bool { return len(s.filters) > 0 }) {
 		x.shares = all
@@ -113,7 +113,7 @@ func (x *httpRule) routers(l attachment) {
 	}
 	for i := range matches {
 		for _, host := range l.hosts {
-			if l.hides(host) {
+			if l.shadowed(host) {
 				continue
 			}
 			terms, key := matches[i].terms(host)
@@ -125,7 +125,7 @@ func (x *httpRule) routers(l attachment) {
 			router.Middlewares = middlewares
 			path := fmt.Sprintf("http.routers.%s/%d/%s/%s", x.name, i, l.place, cmp.Or(host, "*"))
 			if !x.has(path) {
-				x.above = append(x.above, x.add(path, x.route.String(), router))
+				x.routerNames = append(x.routerNames, x.add(path, x.route.String(), router))
 				x.translator.routers = append(x.translator.routers, ranked{router, key, fmt.Sprintf("http %s %s", l.place, host)})
 			}
 		}
@@ -134,7 +134,7 @@ func (x *httpRule) routers(l attachment) {
 
 // split adds a child router for each backend if the backends have their own filters. Each gets a random share.
 func (x *httpRule) split(parents []*parent) {
-	if len(x.above) == 0 {
+	if len(x.routerNames) == 0 {
 		return
 	}
 	left := 0
@@ -150,7 +150,7 @@ func (x *httpRule) split(parents []*parent) {
 		name := fmt.Sprintf("%s/backend/%d", x.name, i)
 		service := x.mirrored(name+"/mirror", s.name, slices.Concat(x.Filters, s.filters), parents)
 		x.add("http.routers."+name, x.route.String(), dynamic.Router{
-			ParentRefs: x.above, Rule: condition.String(), Priority: len(x.shares) - i,
+			ParentRefs: x.routerNames, Rule: condition.String(), Priority: len(x.shares) - i,
 			Middlewares: x.middlewares(name, s.filters, nil), Service: service,
 		})
 	}
@@ -291,7 +291,7 @@ func (k precedence) number() int {
 type ranked struct {
 	router *dynamic.Router
 	key    precedence
-	among  string // routers with equal among and key compete, and need distinct priorities
+	group  string // routers with equal group and key compete, and need distinct priorities
 }
 
 // rank sets the priorities of all routers. Ties go to the router that was added first: by the route's age, name and rule. Priorities have 49 bits, so that programs that read them as float64 display them exactly.
@@ -303,7 +303,7 @@ func (t *translator) rank() {
 	}
 	before := make(map[equal]int)
 	for _, r := range t.routers {
-		e := equal{r.key.number(), r.among}
+		e := equal{r.key.number(), r.group}
 		r.router.Priority = (e.key+1)<<ties - 1 - min(before[e], 1<<ties-1)
 		before[e]++
 	}

@@ -98,7 +98,7 @@ type IngressEntrypoint struct {
 // ingresses holds the state of a translation of ingresses.
 type ingresses struct {
 	*translator
-	traefiks    bool // weir emulates Traefik instead of ingress-nginx
+	asTraefik   bool // weir emulates Traefik instead of ingress-nginx
 	hosts       map[string]*hostSettings
 	secureBelow map[string]bool      // wildcards, and the empty host, that cover a host with TLS
 	canaries    map[string][]*canary // by canaryKey
@@ -119,7 +119,7 @@ type ingress struct {
 // TranslateIngresses translates Ingresses. It serves the given class, and every class whose controller is weir.
 func TranslateIngresses(c *Cluster, class string, o Options) *Result {
 	t := newTranslator(c, o, IngressProvider)
-	x := &ingresses{translator: t, traefiks: t.replacesTraefik(class)}
+	x := &ingresses{translator: t, asTraefik: t.replacesTraefik(class)}
 	r := new(Result)
 	served := slices.DeleteFunc(slices.Clone(c.Ingresses), func(i *Ingress) bool { return !t.isServed(i, class) })
 	for _, i := range x.plan(served) {
@@ -151,9 +151,9 @@ func (x *ingresses) plan(all []*Ingress) (served []*ingress) {
 	x.canaries = make(map[string][]*canary)
 	var canaries []*canary
 	for _, spec := range oldestFirst(all) {
-		s, notes := read(x.translator, spec)
+		s, notes := readAnnotations(x.translator, spec)
 		x.notes = append(x.notes, notes...)
-		if x.traefiks && s.value("ssl-redirect") == "" { // in Traefik, entrypoints do the redirects
+		if x.asTraefik && s.value("ssl-redirect") == "" { // in Traefik, entrypoints do the redirects
 			s.redirects = false
 		}
 		i := &ingress{ingresses: x, Ingress: spec, settings: s, name: spec.Metadata.Key()}
@@ -197,7 +197,7 @@ func (t *translator) isServed(i *Ingress, class string) bool {
 		return true
 	}
 	if class == "" && t.replacesTraefik("") {
-		return t.isTraefiks(name)
+		return t.isTraefikClass(name)
 	}
 	return slices.ContainsFunc(t.classes(), func(c *IngressClass) bool {
 		if c.Spec.Controller != Controller && c.Metadata.Name != class {
@@ -209,11 +209,11 @@ func (t *translator) isServed(i *Ingress, class string) bool {
 
 // replacesTraefik reports whether weir emulates Traefik: no IngressClass names weir, and class is empty or Traefik's.
 func (t *translator) replacesTraefik(class string) bool {
-	return t.isTraefiks(class) && !slices.ContainsFunc(t.classes(), func(c *IngressClass) bool { return c.Spec.Controller == Controller })
+	return t.isTraefikClass(class) && !slices.ContainsFunc(t.classes(), func(c *IngressClass) bool { return c.Spec.Controller == Controller })
 }
 
-// isTraefiks reports whether Traefik serves an ingress class by default.
-func (t *translator) isTraefiks(class string) bool {
+// isTraefikClass reports whether Traefik serves an ingress class by default.
+func (t *translator) isTraefikClass(class string) bool {
 	return class == "" || class == "traefik" || slices.ContainsFunc(t.classes(), func(c *IngressClass) bool {
 		return c.Metadata.Name == class && c.Spec.Controller == "traefik.io/ingress-controller"
 	})

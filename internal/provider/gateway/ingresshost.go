@@ -48,7 +48,7 @@ func (x *ingresses) readHosts(all []*ingress) {
 			if h.owner == nil {
 				h.owner = i
 			}
-			if h.closedBy == nil && i.refusesHosts {
+			if h.closedBy == nil && i.closesHosts {
 				h.closedBy = i
 			}
 			h.regex = h.regex || i.regex
@@ -59,7 +59,7 @@ func (x *ingresses) readHosts(all []*ingress) {
 				if h.tlsOptions == "" {
 					h.tlsOptions = i.tlsOptions
 				}
-			case i.priority != 0 && !x.traefiks:
+			case i.priority != 0 && !x.asTraefik:
 				i.note(traefik+"router.priority", Unsupported, "it is ignored for %q, a host of the older %s", name, h.owner)
 			}
 		}

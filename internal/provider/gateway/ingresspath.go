@@ -35,9 +35,9 @@ func (i *ingress) path(h *hostSettings, p *IngressPath, protected, named bool) (
 	r.traefik, r.prefix = i.traefikText(kind, value), i.traefikText("PathPrefix", value)
 	var pattern string // matches the same paths as nginx
 	switch {
-	case h.regex && !own && (protected || i.regex || !i.traefiks):
+	case h.regex && !own && (protected || i.regex || !i.asTraefik):
 		pattern = r.nginxRegex(value, exact, protected)
-	case i.traefiks || named || own:
+	case i.asTraefik || named || own:
 		v2 := i.ruleSyntax == "v2" || i.ruleSyntax != "v3" && protected // v2 may have been Traefik's default
 		// Ingresses without a class may be for ingress-nginx. To be safe, protected prefixes match more and open ones less.
 		elements := p.PathType == "Prefix" && (protected && strings.HasSuffix(value, "/") || !protected && h.likeNginx)
@@ -50,7 +50,7 @@ func (i *ingress) path(h *hostSettings, p *IngressPath, protected, named bool) (
 		r.expr = coveringRule(value, kind != "PathRegexp")
 		return r, err
 	}
-	if protected && r.expr != nil && !(i.traefiks && named) && kind != "PathRegexp" {
+	if protected && r.expr != nil && !(i.asTraefik && named) && kind != "PathRegexp" {
 		if wide := (rule.Or{r.expr, matcher("PathRegexp", withEncodings(pattern))}); checkPathRule(wide) == nil {
 			r.expr = wide
 		}
@@ -128,8 +128,8 @@ func checkPathRule(e rule.Expr) error {
 	if len(e.String()) > maxPathRule {
 		return fmt.Errorf("its rule is longer than %d bytes", maxPathRule)
 	}
-	if wrong := rule.Check(e, rule.HTTP); len(wrong) > 0 {
-		return errors.New(wrong[0].Message)
+	if invalid := rule.Check(e, rule.HTTP); len(invalid) > 0 {
+		return errors.New(invalid[0].Message)
 	}
 	return nil
 }

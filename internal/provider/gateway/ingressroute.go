@@ -24,12 +24,12 @@ type ingressRoute struct {
 
 // findEntrypoints finds the entrypoints of an ingress. Unknown ones are skipped, as in Traefik.
 func (i *ingress) findEntrypoints() {
-	if len(i.listensOn) == 0 {
+	if len(i.entrypointNames) == 0 {
 		i.entrypoints = i.defaultEntrypoints()
 		return
 	}
 	known := i.ForIngresses.Entrypoints
-	for _, name := range slices.Compact(slices.Sorted(slices.Values(i.listensOn))) {
+	for _, name := range slices.Compact(slices.Sorted(slices.Values(i.entrypointNames))) {
 		switch n := slices.IndexFunc(known, func(e IngressEntrypoint) bool { return e.Name == name }); {
 		case n >= 0:
 			i.entrypoints = append(i.entrypoints, known[n])
@@ -74,7 +74,7 @@ func (i *ingress) addRoutes() {
 		case closedBy == i && host != "": // wildcards and rules without a host must not serve the host's other paths
 			i.addPath(name, host, nil, ingressBackend{service: i.reply("403")}, middlewares, nil)
 		}
-		if closedBy != nil && !i.refusesHosts {
+		if closedBy != nil && !i.closesHosts {
 			i.note("host "+host, Unsupported, "all requests are refused: %s has a restriction for the whole host that cannot be translated", closedBy)
 		}
 	}
@@ -90,7 +90,7 @@ func (i *ingress) addPath(name, host string, p *IngressPath, b ingressBackend, b
 	}
 	h.protected = h.protected || route.protected
 	if h.closedBy != nil && !i.closed {
-		route.middlewares = []string{i.add("http.middlewares.nobody", "the provider", nobody())}
+		route.middlewares = []string{i.add("http.middlewares.nobody", "the provider", denyAll())}
 	}
 	var canaries []*canary
 	if p != nil {

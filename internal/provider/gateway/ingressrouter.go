@@ -29,7 +29,7 @@ func (x *ingresses) addRouters() {
 	taken := make(map[duplicate]bool)
 	for _, r := range x.routes {
 		sides := r.sides()
-		if x.traefiks { // Traefik's priorities have no room to prefer the older route
+		if x.asTraefik { // Traefik's priorities have no room to prefer the older route
 			same := fmt.Sprint(r.host, " ", r.path.traefik, " ", r.condition, " ", r.traefikPriority())
 			sides = slices.DeleteFunc(sides, func(s side) bool { return taken[duplicate{same, s}] })
 			for _, s := range sides {
@@ -38,7 +38,7 @@ func (x *ingresses) addRouters() {
 		}
 		r.addRouters(sides)
 	}
-	x.block()
+	x.addBlockers()
 	x.rank()
 }
 
@@ -97,7 +97,7 @@ func (r *ingressRoute) addRouter(name string, entrypoints []IngressEntrypoint, m
 			router.EntryPoints = append(router.EntryPoints, e.Name)
 		}
 	}
-	if i.traefiks { // Reconcile recognizes Traefik's priorities by ruleSyntax
+	if i.asTraefik { // Reconcile recognizes Traefik's priorities by ruleSyntax
 		router.Priority, router.RuleSyntax = r.traefikPriority(), "v3"
 	} else {
 		i.routers = append(i.routers, ranked{router, r.precedence(), r.host})
@@ -111,7 +111,7 @@ func (r *ingressRoute) traefikPriority() int {
 	switch {
 	case r.fallback:
 		return math.MinInt32 + 2*bit(r.host != "") - wildcard
-	case i.priority != 0 && (i.traefiks || i.owns(r.shared)):
+	case i.priority != 0 && (i.asTraefik || i.owns(r.shared)):
 		return i.priority
 	}
 	n := len(r.path.traefik)
@@ -138,14 +138,14 @@ func (r *ingressRoute) precedence() precedence {
 
 // level returns a number that is higher for a route that is tried earlier.
 func (r *ingressRoute) level() int {
-	if r.from.traefiks {
+	if r.from.asTraefik {
 		return r.traefikPriority()
 	}
 	return 2*r.precedence().number() + bit(!r.fallback)
 }
 
-// block keeps a protected route's requests from broader routes, on the sides where the route itself is not served. The requests get 404 there, or a redirect if they only lack TLS.
-func (x *ingresses) block() {
+// addBlockers keeps a protected route's requests from broader routes, on the sides where the route itself is not served. The requests get 404 there, or a redirect if they only lack TLS.
+func (x *ingresses) addBlockers() {
 	lowest, below := make(map[string]map[side]int), make(map[string]map[side]int) // by host, and by covering pattern
 	lower := func(index map[string]map[side]int, host string, s side, level int) {
 		if index[host] == nil {

@@ -30,8 +30,8 @@ type gateway struct {
 	refused    verdict
 	programmed verdict
 	resolved   verdict           // the gateway's own references
-	shows      *Secret           // client certificate for servers, or nil
-	hostnames  map[portHost]bool // the listeners' ports and hosts, computed lazily by hides
+	clientCert *Secret           // client certificate for servers, or nil
+	hostnames  map[portHost]bool // the listeners' ports and hosts, computed lazily by shadowed
 }
 
 // listener is a Listener with the results of its validation.
@@ -64,8 +64,8 @@ func (v *verdict) fail(reason, format string, args ...any) {
 	}
 }
 
-// works reports whether requests reach routes through the listener.
-func (l *listener) works() bool {
+// usable reports whether requests reach routes through the listener.
+func (l *listener) usable() bool {
 	return len(l.entrypoints) > 0 && l.accepted.ok() && (l.resolved.ok() || l.resolved.reason == invalidKinds)
 }
 
@@ -78,8 +78,8 @@ var kindsOf = map[string][]string{
 	"HTTP": {"HTTPRoute", "GRPCRoute"}, "HTTPS": {"HTTPRoute", "GRPCRoute"}, "TLS": {"TLSRoute"}, "TCP": {"TCPRoute"}, "UDP": {"UDPRoute"},
 }
 
-// sharing returns the protocol that all listeners of a port must have in common.
-func (l *listener) sharing() string {
+// portProtocol returns the protocol that all listeners of a port must have in common.
+func (l *listener) portProtocol() string {
 	if l.Protocol == "HTTPS" {
 		return "TLS"
 	}
@@ -93,8 +93,8 @@ type port struct {
 
 func (l *listener) port() port { return port{l.Protocol == "UDP", l.Port} }
 
-// listen validates the listeners of all served gateways. If gateways conflict on a shared port, the oldest one wins.
-func (t *translator) listen() {
+// readGateways validates the listeners of all served gateways. If gateways conflict on a shared port, the oldest one wins.
+func (t *translator) readGateways() {
 	served := make(map[string]bool)
 	for _, c := range t.Classes {
 		served[c.Metadata.Name] = c.Spec.ControllerName == Controller
@@ -107,13 +107,13 @@ func (t *translator) listen() {
 		}
 	}
 	if len(t.Pool) > 0 {
-		t.assign(ours)
+		t.assignAddresses(ours)
 	}
 	owner, open := make(map[string]*listener), make(map[string]string) // both by place
 	for _, g := range ours {
 		t.gateways[g.Metadata.Key()] = g
-		t.showCertificate(g)
-		g.own = t.hold(g, "Gateway", &g.Base, g.Spec.Listeners, g.Status.Listeners)
+		t.resolveClientCert(g)
+		g.own = t.addListeners(g, "Gateway", &g.Base, g.Spec.Listeners, g.Status.Listeners)
 	}
 	t.addSets()
 	for _, g := range ours {
@@ -124,24 +124,24 @@ func (t *translator) listen() {
 			}
 			if first := owner[l.place]; first == nil {
 				owner[l.place] = l
-			} else if first.sharing() != l.sharing() {
+			} else if first.portProtocol() != l.portProtocol() {
 				l.conflict("ProtocolConflict", "port %d is used for %s by gateway %s", l.Port, first.Protocol, first.gateway.Metadata.Key())
 			}
 		}
 		for _, l := range g.listeners {
-			if !l.works() {
+			if !l.usable() {
 				continue
 			}
 			t.listeners = append(t.listeners, l)
-			open[l.place] = l.sharing()
+			open[l.place] = l.portProtocol()
 			if g.address.IsValid() {
-				t.open(l)
+				t.addEntrypoint(l)
 			}
 		}
 	}
 	for _, g := range ours {
 		for _, l := range g.listeners {
-			if l.closed && open[l.place] == l.sharing() { // keep its hosts from wildcard listeners
+			if l.closed && open[l.place] == l.portProtocol() { // keep its hosts from wildcard listeners
 				t.listeners = append(t.listeners, l)
 			}
 		}
@@ -153,8 +153,8 @@ func (l *listener) conflict(reason, format string, args ...any) {
 	l.accepted.fail(reason, format, args...)
 }
 
-// hold validates each listener of a Gateway or ListenerSet on its own.
-func (t *translator) hold(g *gateway, kind string, o *kubernetes.Base, listeners []Listener, status []ListenerStatus) *holder {
+// addListeners validates each listener of a Gateway or ListenerSet on its own.
+func (t *translator) addListeners(g *gateway, kind string, o *kubernetes.Base, listeners []Listener, status []ListenerStatus) *holder {
 	h := &holder{Base: o, kind: kind, status: status}
 	for i := range listeners {
 		h.listeners = append(h.listeners, t.listener(g, h, &listeners[i]))
@@ -203,7 +203,7 @@ func (g *gateway) findConflicts() {
 func (l *listener) compare(other *listener) {
 	switch {
 	case other == nil:
-	case l.sharing() != other.sharing():
+	case l.portProtocol() != other.portProtocol():
 		l.conflict("ProtocolConflict", "listener %s uses port %d for %s", other.Name, l.Port, other.Protocol)
 	case l.Hostname == other.Hostname:
 		l.conflict("HostnameConflict", "listener %s has the same port and host name", other.Name)
@@ -330,8 +330,8 @@ func (t *translator) permits(fromKind, from, toKind, to, name string) bool {
 	})
 }
 
-// hides reports whether a host belongs to a more specific listener of the same port, which alone may serve it.
-func (l *listener) hides(host string) bool {
+// shadowed reports whether a host belongs to a more specific listener of the same port, which alone may serve it.
+func (l *listener) shadowed(host string) bool {
 	g := l.gateway
 	if g.hostnames == nil {
 		g.hostnames = make(map[portHost]bool)
@@ -353,8 +353,8 @@ type portHost struct {
 	host string
 }
 
-// answer adds a catch-all router for a listener. It keeps unmatched requests from the routes of other listeners, and the TLS handshake needs it. On a TLS listener, it closes unmatched connections.
-func (t *translator) answer(l *listener) {
+// addCatchAll adds a catch-all router for a listener. It keeps unmatched requests from the routes of other listeners, and the TLS handshake needs it. On a TLS listener, it closes unmatched connections.
+func (t *translator) addCatchAll(l *listener) {
 	var router *dynamic.Router
 	section, name, host := "http", l.place+"/"+cmp.Or(l.Hostname, "*"), l.Hostname
 	switch {
@@ -362,7 +362,7 @@ func (t *translator) answer(l *listener) {
 		if section = "tcp"; !l.closed || host == "" {
 			name, host = l.place, ""
 		}
-		router = l.router(serverNameRule(host), t.nowhere("tcp"))
+		router = l.router(serverNameRule(host), t.emptyService("tcp"))
 		router.TLS = &dynamic.RouterTLS{Passthrough: new(true)}
 	case l.Protocol == "HTTPS", l.Protocol == "HTTP" && host != "":
 		router = l.router(joined(hostTerms(host, "Host")).String(), t.reply("404"))
@@ -371,8 +371,8 @@ func (t *translator) answer(l *listener) {
 	}
 	if path := section + ".routers." + name; !t.has(path) { // gateways that share addresses may have the same listener
 		t.add(path, l.gateway.String(), router)
-		among := fmt.Sprintf("%s %s %s", section, l.place, host)
-		t.routers = append(t.routers, ranked{router, precedence{host: hostPrecedence(host)}, among})
+		competitors := fmt.Sprintf("%s %s %s", section, l.place, host)
+		t.routers = append(t.routers, ranked{router, precedence{host: hostPrecedence(host)}, competitors})
 	}
 }
 

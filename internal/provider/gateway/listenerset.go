@@ -42,16 +42,16 @@ func (t *translator) addSets() {
 			s.refused.fail("NotAllowed", "the gateway takes no listener sets of the namespace %s", m.Namespace)
 			listeners = nil
 		}
-		s.own = t.hold(g, "ListenerSet", &spec.Base, listeners, spec.Status.Listeners)
+		s.own = t.addListeners(g, "ListenerSet", &spec.Base, listeners, spec.Status.Listeners)
 		g.sets = append(g.sets, s)
 		t.sets[m.Key()] = s
 	}
 }
 
-// working returns the number of usable listeners, and why the first unusable one fails.
-func (h *holder) working() (n int, problem verdict) {
+// countUsable returns the number of usable listeners, and why the first unusable one fails.
+func (h *holder) countUsable() (n int, problem verdict) {
 	for _, l := range h.listeners {
-		if l.works() {
+		if l.usable() {
 			n++
 		} else {
 			problem.fail("ListenersNotValid", "listener %s: %s", l.Name, cmp.Or(l.accepted.message, l.resolved.message))
@@ -62,7 +62,7 @@ func (h *holder) working() (n int, problem verdict) {
 
 // setStatus returns the status of a listener set if it has changed.
 func (t *translator) setStatus(s *listenerSet) []Update {
-	n, problem := s.own.working()
+	n, problem := s.own.countUsable()
 	if !s.refused.ok() {
 		problem = s.refused
 	}

@@ -9,7 +9,7 @@ import (
 
 // older orders objects by age and then by name. The first object wins a conflict.
 func older[T kubernetes.Object](a, b T) int {
-	x, y := a.Head(), b.Head()
+	x, y := a.Meta(), b.Meta()
 	return cmp.Or(x.CreationTimestamp.Compare(y.CreationTimestamp), cmp.Compare(x.Namespace, y.Namespace), cmp.Compare(x.Name, y.Name))
 }
 
@@ -21,7 +21,7 @@ func oldestFirst[T kubernetes.Object](objects []T) []T {
 func byName[T kubernetes.Object](objects []T) map[string]T {
 	m := make(map[string]T, len(objects))
 	for _, o := range objects {
-		m[o.Head().Key()] = o
+		m[o.Meta().Key()] = o
 	}
 	return m
 }

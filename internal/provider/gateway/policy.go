@@ -58,7 +58,7 @@ func (t *translator) readPolicies() {
 	t.policies = make(map[string]*policy)
 	for _, spec := range oldestFirst(t.Cluster.Policies) {
 		p := &policy{BackendTLSPolicy: spec}
-		t.authorities(p)
+		t.resolveCAs(p)
 		t.ordered = append(t.ordered, p)
 		for _, ref := range spec.Spec.TargetRefs {
 			if !ref.isCore("Service") {
@@ -75,15 +75,15 @@ func (t *translator) readPolicies() {
 	}
 }
 
-// authorities resolves the CA certificates of a policy.
-func (t *translator) authorities(p *policy) {
+// resolveCAs resolves the CA certificates of a policy.
+func (t *translator) resolveCAs(p *policy) {
 	v := &p.Spec.Validation
 	for _, ref := range v.CACertificateRefs {
 		if or(ref.Group, "") != "" || or(ref.Kind, "") != "ConfigMap" {
 			p.resolved.fail("InvalidKind", "%s %s is not a ConfigMap", or(ref.Kind, ""), ref.Name)
 			continue
 		}
-		ca := t.authority(p.Metadata.Namespace + "/" + ref.Name)
+		ca := t.configMapCA(p.Metadata.Namespace + "/" + ref.Name)
 		if ca == "" {
 			p.resolved.fail("InvalidCACertificateRef", "there is no ConfigMap %s with a certificate in ca.crt", ref.Name)
 			continue

@@ -17,19 +17,19 @@ type pool struct {
 
 // Refresh updates a result for a cluster in which only endpoints have changed, the most common change by far. It returns nil if anything else has changed. r may be nil.
 func (r *Result) Refresh(c *Cluster) *Result {
-	if r == nil || len(r.made.Pool) > 0 || !r.made.sameButEndpoints(c) { // an address of the pool may have become usable
+	if r == nil || len(r.state.Pool) > 0 || !r.state.sameButEndpoints(c) { // an address of the pool may have become usable
 		return nil
 	}
-	changed := changedServices(r.made.Slices, c.Slices)
-	if changed[r.made.Address.Namespace+"/"+r.made.Address.Service] { // weir's own Service maps ports to entrypoints
+	changed := changedServices(r.state.Slices, c.Slices)
+	if changed[r.state.Address.Namespace+"/"+r.state.Address.Service] { // weir's own Service maps ports to entrypoints
 		return nil
 	}
-	t := &translator{Cluster: c, Options: r.made.Options, provider: r.made.provider, pools: r.made.pools}
-	if t.readSlices(); t.zone != r.made.zone {
+	t := &translator{Cluster: c, Options: r.state.Options, provider: r.state.provider, pools: r.state.pools}
+	if t.readSlices(); t.zone != r.state.zone {
 		return nil
 	}
 	next := *r
-	next.Items, next.made = slices.Clone(r.Items), t.remains()
+	next.Items, next.state = slices.Clone(r.Items), t.refreshState()
 	for i := range t.pools {
 		if p := &t.pools[i]; changed[p.service.Metadata.Key()] {
 			at, _ := provider.Find(next.Items, p.path+"@"+t.provider)
@@ -39,8 +39,8 @@ func (r *Result) Refresh(c *Cluster) *Result {
 	return &next
 }
 
-// remains returns the part of a translator that Refresh needs.
-func (t *translator) remains() *translator {
+// refreshState returns the part of a translator that Refresh needs.
+func (t *translator) refreshState() *translator {
 	return &translator{Cluster: t.Cluster, Options: t.Options, provider: t.provider, zone: t.zone, pools: t.pools}
 }
 

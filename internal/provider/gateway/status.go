@@ -61,8 +61,8 @@ func (t *translator) gatewayStatuses() (updates []Update) {
 			continue
 		}
 		now := t.conditions(c.Metadata.Generation, c.Status.Conditions, nil, condition("Accepted"))
-		if !sameConditions(now, c.Status.Conditions) || !slices.Equal(c.Status.SupportedFeatures, supported) {
-			updates = append(updates, Update{"gatewayclasses", c, map[string]any{"conditions": now, "supportedFeatures": supported}})
+		if !sameConditions(now, c.Status.Conditions) || !slices.Equal(c.Status.SupportedFeatures, supportedFeatures) {
+			updates = append(updates, Update{"gatewayclasses", c, map[string]any{"conditions": now, "supportedFeatures": supportedFeatures}})
 		}
 	}
 	for _, at := range slices.Sorted(maps.Keys(t.sets)) {
@@ -103,7 +103,7 @@ func (t *translator) gatewayStatus(g *gateway) *GatewayStatus {
 	}
 	valid, working := 0, 0
 	for _, set := range g.sets {
-		if n, _ := set.own.working(); n > 0 {
+		if n, _ := set.own.countUsable(); n > 0 {
 			s.Sets++
 			working += n
 		}
@@ -115,7 +115,7 @@ func (t *translator) gatewayStatus(g *gateway) *GatewayStatus {
 		} else {
 			accepted.fail("ListenersNotValid", "listener %s: %s", l.Name, l.accepted.message)
 		}
-		if l.works() {
+		if l.usable() {
 			working++
 		}
 	}
@@ -138,7 +138,7 @@ func (t *translator) gatewayStatus(g *gateway) *GatewayStatus {
 	if g.Spec.TLS.Backend.ClientCertificateRef != nil {
 		now = append(now, condition("ResolvedRefs", g.resolved))
 	}
-	if g.admitsAnybody() {
+	if g.skipsVerification() {
 		now = append(now, Condition{Type: "InsecureFrontendValidationMode", Status: "True", Reason: "ConfigurationChanged", Message: "clients get in whatever their certificate"})
 	}
 	s.Conditions = t.conditions(g.Metadata.Generation, g.Status.Conditions, []string{"ResolvedRefs", "InsecureFrontendValidationMode"}, now...)
@@ -178,7 +178,7 @@ func (t *translator) listenerStatus(l *listener) ListenerStatus {
 	programmed := verdict{}
 	if l.conflicted {
 		programmed = l.accepted
-	} else if !l.works() {
+	} else if !l.usable() {
 		programmed.fail("Invalid", "%s", cmp.Or(l.accepted.message, l.resolved.message))
 	}
 	now := []Condition{condition("Accepted", l.accepted), condition("Programmed", programmed), condition("ResolvedRefs", l.resolved)}
@@ -226,8 +226,8 @@ func (t *translator) routeStatus(r *Route, parents []*parent) []Update {
 
 func (t *translator) parentStatus(r *Route, p *parent, before []Condition) ParentStatus {
 	now := []Condition{condition("Accepted", p.accepted), condition("ResolvedRefs", p.resolved)}
-	if p.partly != "" {
-		now = append(now, Condition{Type: "PartiallyInvalid", Status: "True", Reason: "UnsupportedValue", Message: p.partly})
+	if p.partiallyInvalid != "" {
+		now = append(now, Condition{Type: "PartiallyInvalid", Status: "True", Reason: "UnsupportedValue", Message: p.partiallyInvalid})
 	}
 	return ParentStatus{p.ref, Controller, t.conditions(r.Metadata.Generation, before, []string{"PartiallyInvalid"}, now...)}
 }

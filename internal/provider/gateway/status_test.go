@@ -46,7 +46,7 @@ func short(all []Condition) string {
 func shortUpdates(updates []Update) string {
 	var lines []string
 	for _, u := range updates {
-		name := u.Resource + " " + u.Object.Head().Name + ": "
+		name := u.Resource + " " + u.Object.Meta().Name + ": "
 		if conditions, ok := u.Status["conditions"].([]Condition); ok {
 			lines = append(lines, name+short(conditions))
 		}

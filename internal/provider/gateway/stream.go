@@ -19,11 +19,11 @@ func (t *translator) streamRoute(r *Route, parents []*parent) {
 	}
 	for _, p := range parents {
 		for _, l := range p.listeners {
-			if !l.works() {
+			if !l.usable() {
 				continue
 			}
 			for _, host := range l.hosts {
-				if r.Kind == "TLSRoute" && l.hides(host) {
+				if r.Kind == "TLSRoute" && l.shadowed(host) {
 					continue
 				}
 				t.streamRouter(section, name, r, service, l.listener, host)
@@ -41,7 +41,7 @@ func (t *translator) streamService(section, name string, r *Route, parents []*pa
 	switch len(all) {
 	case 0:
 		if section == "tcp" {
-			return t.nowhere(section)
+			return t.emptyService(section)
 		}
 		return ""
 	case 1:
@@ -80,7 +80,7 @@ func serverNameRule(host string) string {
 	return joined(hostTerms(host, "HostSNI")).String()
 }
 
-// nowhere defines a service without servers, which closes connections, and returns its name.
-func (t *translator) nowhere(section string) string {
+// emptyService defines a service without servers, which closes connections, and returns its name.
+func (t *translator) emptyService(section string) string {
 	return t.add(section+".services.none", "the provider", dynamic.Service{LoadBalancer: new(dynamic.LoadBalancer)})
 }

@@ -78,7 +78,7 @@ func TestEndpoints(t *testing.T) {
 				if s.Metadata.Name == "api" {
 					var words []string
 					for _, e := range tr.endpoints(s, s.Spec.Ports[0]) {
-						if e.stopping {
+						if e.terminating {
 							e.address += " stops"
 						}
 						if e.remote {

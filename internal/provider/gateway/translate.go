@@ -65,7 +65,7 @@ type Result struct {
 	Updates   []Update              // statuses that have changed
 	Addresses map[string]netip.Addr // addresses assigned to gateways
 
-	made *translator // see remains
+	state *translator // see refreshState
 }
 
 // translator holds the state of a translation.
@@ -78,7 +78,7 @@ type translator struct {
 	secrets    map[string]*Secret
 	namespaces map[string]*Namespace
 	configMaps map[string]*ConfigMap
-	passwords  map[string]*Password
+	passwords  map[string]*OpaqueSecret
 	gateways   map[string]*gateway // the gateways that weir serves
 	sets       map[string]*listenerSet
 	zone       string             // the zone of this process; empty if unknown
@@ -96,7 +96,7 @@ type translator struct {
 func Translate(c *Cluster, o Options) *Result {
 	t := newTranslator(c, o, Provider)
 	t.readPolicies()
-	t.listen()
+	t.readGateways()
 	routes := slices.Clone(c.Routes)
 	slices.SortStableFunc(routes, func(a, b *Route) int { return cmp.Or(older(a, b), cmp.Compare(a.Kind, b.Kind)) })
 	r := new(Result)
@@ -112,7 +112,7 @@ func Translate(c *Cluster, o Options) *Result {
 		r.Updates = append(r.Updates, t.routeStatus(route, parents)...)
 	}
 	for _, l := range t.listeners {
-		t.answer(l)
+		t.addCatchAll(l)
 	}
 	t.rank()
 	r.Updates = slices.Concat(t.gatewayStatuses(), r.Updates, t.policyStatuses())
@@ -152,7 +152,7 @@ func (t *translator) finish(r *Result) {
 		item.Value = dynamic.Encode(item.Value)
 		r.Items = append(r.Items, item)
 	}
-	r.Refused, r.made = t.refused, t.remains()
+	r.Refused, r.state = t.refused, t.refreshState()
 }
 
 // add defines an object, unless its path is taken, and returns its full name. Several routes may need the same one.

@@ -80,7 +80,7 @@ func (c *Cluster) put(o kubernetes.Object) {
 		c.Ingresses = slices.Insert(c.Ingresses, 0, o)
 	case *IngressClass:
 		c.IngressClasses = slices.Insert(c.IngressClasses, 0, o)
-	case *Password:
+	case *OpaqueSecret:
 		c.Passwords = slices.Insert(c.Passwords, 0, o)
 	case *ConfigMap:
 		c.ConfigMaps = slices.Insert(c.ConfigMaps, 0, o)

@@ -12,8 +12,8 @@ const Format = 1
 // messageKind is the first byte of a message. Messages about configurations start with gzip's magic number instead.
 const messageKind = 'i'
 
-// maxAnswer limits the bytes of pieces in one message. The receiver requests the rest again.
-const maxAnswer = 4 << 20
+// maxResponse limits the bytes of pieces in one message. The receiver requests the rest again.
+const maxResponse = 4 << 20
 
 var errMalformed = errors.New("malformed message about containers")
 
@@ -66,7 +66,7 @@ func (p Pieces) Answer(want []Sum) Message {
 	var m Message
 	size := 0
 	for _, sum := range want {
-		if piece := p[sum]; piece != nil && (size == 0 || size+len(piece) <= maxAnswer) {
+		if piece := p[sum]; piece != nil && (size == 0 || size+len(piece) <= maxResponse) {
 			m.Pieces = append(m.Pieces, piece)
 			size += len(piece)
 		}

@@ -13,10 +13,10 @@ const (
 	// retry is how long a node has to respond to a request. faultRetry applies after an invalid response.
 	retry      = 2 * time.Second
 	faultRetry = 30 * time.Second
-	// leftFor is how long the containers of a stopped node are kept. It covers a restart.
-	leftFor = time.Minute
-	// goneFor is how long the containers of a silent node are kept after any of them last accepted a connection. Unreachable containers get no requests in that time.
-	goneFor = time.Hour
+	// leftTTL is how long the containers of a stopped node are kept. It covers a restart.
+	leftTTL = time.Minute
+	// silentTTL is how long the containers of a silent node are kept after any of them last accepted a connection. Unreachable containers get no requests in that time.
+	silentTTL = time.Hour
 	// checkAfter delays the checks of a silent node's containers. A node that has just started has no list yet.
 	checkAfter = time.Second
 )
@@ -85,18 +85,18 @@ func (n *Nodes) Follow(members []Member, now time.Time) map[string][]Sum {
 				p = new(node)
 				n.byName[m.Name] = p
 			}
-			if missing := n.listen(p, sums, now); len(missing) > 0 {
+			if missing := n.applyRecord(p, sums, now); len(missing) > 0 {
 				requests[m.Name] = missing
 			}
 		case p != nil:
-			p.silence(m.Left && !m.Alive, now)
+			p.markSilent(m.Left && !m.Alive, now)
 		}
 	}
 	for name, p := range n.byName {
 		if !known[name] {
-			p.silence(false, now)
+			p.markSilent(false, now)
 		}
-		if p.gone(now) {
+		if p.expired(now) {
 			delete(n.byName, name)
 			n.changes++
 		}
@@ -104,8 +104,8 @@ func (n *Nodes) Follow(members []Member, now time.Time) map[string][]Sum {
 	return requests
 }
 
-// listen records a node's checksums and returns the pieces to request now.
-func (n *Nodes) listen(p *node, sums []Sum, now time.Time) []Sum {
+// applyRecord records a node's checksums and returns the pieces to request now.
+func (n *Nodes) applyRecord(p *node, sums []Sum, now time.Time) []Sum {
 	if len(p.unreachable) > 0 {
 		n.changes++
 	}
@@ -189,17 +189,17 @@ func (n *Nodes) ByNode() map[string][]provider.Object {
 	return all
 }
 
-// silence records that a node publishes no record.
-func (p *node) silence(left bool, now time.Time) {
+// markSilent records that a node publishes no record.
+func (p *node) markSilent(left bool, now time.Time) {
 	if p.silent.IsZero() || left && !p.left {
 		p.silent, p.reached = now, now
 	}
 	p.left = left
 }
 
-// gone reports whether the containers of a silent node have expired.
-func (p *node) gone(now time.Time) bool {
-	return !p.silent.IsZero() && (p.left && now.Sub(p.silent) >= leftFor || now.Sub(p.reached) >= goneFor)
+// expired reports whether the containers of a silent node have expired.
+func (p *node) expired(now time.Time) bool {
+	return !p.silent.IsZero() && (p.left && now.Sub(p.silent) >= leftTTL || now.Sub(p.reached) >= silentTTL)
 }
 
 // Objects returns the containers of all other nodes.

@@ -137,7 +137,7 @@ func TestSilentNode(t *testing.T) {
 		p := start(t)
 		p.other.Alive, p.other.Left, p.other.Told = false, true, ""
 		p.follow(0)
-		p.follow(leftFor - 1)
+		p.follow(leftTTL - 1)
 		p.want("just before the time of a restart is over", "up down")
 		p.follow(1)
 		p.want("after it", "")
@@ -151,7 +151,7 @@ func TestSilentNode(t *testing.T) {
 		check(p, map[netip.AddrPort]bool{up: true, down: false})
 		p.want("one container accepts no connection", "up (down)")
 		for range 100 {
-			p.follow(goneFor / 2)
+			p.follow(silentTTL / 2)
 			check(p, map[netip.AddrPort]bool{up: true, down: false})
 		}
 		p.want("long after", "up (down)")
@@ -164,7 +164,7 @@ func TestSilentNode(t *testing.T) {
 		p.follow(checkAfter)
 		check(p, map[netip.AddrPort]bool{up: false, down: false})
 		p.want("the machine is gone", "(up) (down)")
-		p.Follow(nil, p.now.Add(goneFor)) // the cluster has forgotten it, too
+		p.Follow(nil, p.now.Add(silentTTL)) // the cluster has forgotten it, too
 		p.want("long after", "")
 	})
 }

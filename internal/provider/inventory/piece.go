@@ -67,7 +67,7 @@ func objectOf(o provider.Object) object {
 	return out
 }
 
-func (o object) provided() provider.Object {
+func (o object) toProvider() provider.Object {
 	out := provider.Object{Name: o.Name, Base: o.Base, Labels: o.Labels, Ready: o.Ready, Created: time.Unix(o.Created, 0), Remote: true}
 	for _, n := range o.Networks {
 		out.Networks = append(out.Networks, provider.Network{Name: n.Name, Addr: n.Addr})
@@ -195,6 +195,6 @@ func unpack(packed []byte, loopback bool) (Sum, []provider.Object, error) {
 		if err != nil {
 			return 0, nil, err
 		}
-		all = append(all, o.provided())
+		all = append(all, o.toProvider())
 	}
 }

@@ -51,7 +51,7 @@ func codeOf(err error) int {
 // Client sends requests to an API server. It is safe for concurrent use.
 type Client struct {
 	config            *Config
-	longestPause      time.Duration // maximum backoff
+	maxBackoff        time.Duration // maximum backoff
 	watchInterval     time.Duration // minimum time between the starts of two watches
 	releaseTimeout    time.Duration // for releasing a lease
 	maxPage, maxEvent int
@@ -62,7 +62,7 @@ type Client struct {
 
 // New returns a client. It does not connect yet.
 func New(c *Config) *Client {
-	return &Client{config: c, longestPause: longestPause, watchInterval: watchInterval, releaseTimeout: releaseTimeout, maxPage: maxPage, maxEvent: maxEvent}
+	return &Client{config: c, maxBackoff: maxBackoff, watchInterval: watchInterval, releaseTimeout: releaseTimeout, maxPage: maxPage, maxEvent: maxEvent}
 }
 
 // client returns the HTTP client. With HTTP/1.1, each watch has its own connection, which TCP keep-alive monitors.
@@ -85,8 +85,8 @@ func (c *Client) client() (*http.Client, error) {
 	return c.http, nil
 }
 
-// renew discards a failed client, unless it has been replaced already, so that the certificates are reloaded.
-func (c *Client) renew(failed *http.Client) {
+// discard discards a failed client, unless it has been replaced already, so that the certificates are reloaded.
+func (c *Client) discard(failed *http.Client) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.http == failed && failed != nil {
@@ -125,7 +125,7 @@ func (c *Client) send(ctx context.Context, method, path string, query url.Values
 	}
 	resp, err := client.Do(req)
 	if err != nil {
-		c.renew(client)
+		c.discard(client)
 		if wrapped := new(url.Error); errors.As(err, &wrapped) {
 			err = wrapped.Err // without the URL
 		}
@@ -140,8 +140,8 @@ func (c *Client) send(ctx context.Context, method, path string, query url.Values
 
 // reasonIn returns the message in an error response.
 func reasonIn(body io.Reader) string {
-	const maxAnswer, maxReason = 64 << 10, 300
-	text, _ := io.ReadAll(io.LimitReader(body, maxAnswer))
+	const maxBody, maxReason = 64 << 10, 300
+	text, _ := io.ReadAll(io.LimitReader(body, maxBody))
 	var status struct{ Message string }
 	if json.Unmarshal(text, &status) != nil || status.Message == "" {
 		status.Message = strings.TrimSpace(string(text))

@@ -38,16 +38,16 @@ func InCluster() (c *Config, ok bool) {
 }
 
 func inCluster(dir, address string) *Config {
-	namespace, _ := fileText(filepath.Join(dir, "namespace"))() // if it is missing, "default" applies
+	namespace, _ := fileReader(filepath.Join(dir, "namespace"))() // if it is missing, "default" applies
 	return &Config{
 		Server: "https://" + address, Namespace: cmp.Or(namespace, "default"),
-		token: fileText(filepath.Join(dir, "token")),
-		tls:   authority{file: filepath.Join(dir, "ca.crt")}.client,
+		token: fileReader(filepath.Join(dir, "token")),
+		tls:   tlsSettings{file: filepath.Join(dir, "ca.crt")}.client,
 	}
 }
 
-// fileText returns a function that rereads a file on each call, because tokens are rotated.
-func fileText(name string) func() (string, error) {
+// fileReader returns a function that rereads a file on each call, because tokens are rotated.
+func fileReader(name string) func() (string, error) {
 	return func() (string, error) {
 		text, err := textfile.Read(name, textfile.MaxSize)
 		return strings.TrimSpace(string(text)), err
@@ -60,18 +60,18 @@ func (c *Config) Override(server, token, caFile string) *Config {
 	o.Server, o.Namespace = cmp.Or(strings.TrimRight(server, "/"), c.Server), cmp.Or(c.Namespace, "default")
 	switch {
 	case strings.HasPrefix(token, "/"):
-		o.token = fileText(token)
+		o.token = fileReader(token)
 	case token != "":
 		o.token = func() (string, error) { return token, nil }
 	}
 	if caFile != "" || c.tls == nil {
-		o.tls = authority{file: caFile}.client
+		o.tls = tlsSettings{file: caFile}.client
 	}
 	return &o
 }
 
-// authority holds the TLS settings for the API server: the trusted CAs and the client certificate.
-type authority struct {
+// tlsSettings holds the TLS settings for the API server: the trusted CAs and the client certificate.
+type tlsSettings struct {
 	file          string // CA file, used if data is empty; without either, the system's CAs apply
 	data          []byte
 	name          string // server name; empty means the host of the URL
@@ -81,7 +81,7 @@ type authority struct {
 }
 
 // client rereads the files on each call, because CAs and certificates are rotated.
-func (a authority) client() (*tls.Config, error) {
+func (a tlsSettings) client() (*tls.Config, error) {
 	c := &tls.Config{ServerName: a.name, InsecureSkipVerify: a.insecure}
 	pem, err := dataOrFile(a.data, a.file)
 	if err != nil {
@@ -176,11 +176,11 @@ func (k *kubeconfig) current(dir string) (*Config, error) {
 			cluster, user, c.Namespace = x.Context.Cluster, x.Context.User, cmp.Or(x.Context.Namespace, "default")
 		}
 	}
-	var a authority
+	var a tlsSettings
 	var err error
 	decoded := func(text string) []byte {
-		data, wrong := base64.StdEncoding.DecodeString(text)
-		err = cmp.Or(err, wrong)
+		data, invalid := base64.StdEncoding.DecodeString(text)
+		err = cmp.Or(err, invalid)
 		return data
 	}
 	for _, x := range k.Clusters {
@@ -202,7 +202,7 @@ func (k *kubeconfig) current(dir string) (*Config, error) {
 		}
 		a.cert, a.certKey, a.pair = file(u.Cert), file(u.Key), [2][]byte{decoded(u.CertData), decoded(u.KeyData)}
 		if u.TokenFile != "" {
-			c.token = fileText(file(u.TokenFile))
+			c.token = fileReader(file(u.TokenFile))
 		} else if u.Token != "" {
 			c.token = func() (string, error) { return u.Token, nil }
 		}

@@ -81,7 +81,7 @@ func (w *watcher) page(ctx context.Context, f *follower, version string, query u
 		return "", "", err
 	}
 	defer resp.Body.Close()
-	body := &meter{resp.Body, w.client.maxPage}
+	body := &limitedReader{resp.Body, w.client.maxPage}
 	d := json.NewDecoder(body)
 	var meta struct{ ResourceVersion, Continue string }
 	err = members(d, func(key string) error {
@@ -136,19 +136,19 @@ func items(d *json.Decoder, k *Kind, objects map[string]Object) error {
 			return err
 		}
 		o.Trim()
-		objects[o.Head().Key()] = o
+		objects[o.Meta().Key()] = o
 	}
 	_, err := d.Token()
 	return err
 }
 
-// meter is a reader that fails after left bytes.
-type meter struct {
+// limitedReader is a reader that fails after left bytes.
+type limitedReader struct {
 	io.Reader
 	left int
 }
 
-func (m *meter) Read(p []byte) (int, error) {
+func (m *limitedReader) Read(p []byte) (int, error) {
 	if m.left <= 0 {
 		return 0, errors.New("it is too long")
 	}
@@ -165,14 +165,14 @@ type event struct {
 
 // watch applies events until the watch ends. It returns errEnded if the next watch can start without backoff.
 func (w *watcher) watch(ctx context.Context, f *follower) error {
-	lasts := 4*time.Minute + rand.N(4*time.Minute) // spreads reconnects, and stays below the timeouts of load balancers
-	within, cancel := context.WithTimeout(ctx, lasts+timeout)
+	duration := 4*time.Minute + rand.N(4*time.Minute) // spreads reconnects, and stays below the timeouts of load balancers
+	within, cancel := context.WithTimeout(ctx, duration+timeout)
 	defer cancel()
 	query := f.query()
 	query.Set("watch", "1")
 	query.Set("allowWatchBookmarks", "true")
 	query.Set("resourceVersion", f.revision)
-	query.Set("timeoutSeconds", strconv.Itoa(int(lasts.Seconds())))
+	query.Set("timeoutSeconds", strconv.Itoa(int(duration.Seconds())))
 	path := f.kind.path(f.served, f.namespace)
 	resp, err := w.client.send(within, http.MethodGet, path, query, "", nil)
 	if err != nil {
@@ -182,7 +182,7 @@ func (w *watcher) watch(ctx context.Context, f *follower) error {
 	if f.err != nil {
 		w.update(func() { f.err = nil })
 	}
-	body := &meter{resp.Body, 0}
+	body := &limitedReader{resp.Body, 0}
 	for d := json.NewDecoder(body); ; {
 		var e event
 		body.left = w.client.maxEvent
@@ -214,17 +214,17 @@ func (w *watcher) apply(f *follower, e event) error {
 		return fmt.Errorf("the watch has failed: %d %s", status.Code, status.Message)
 	}
 	o := f.kind.New()
-	if err := json.Unmarshal(e.Object, o); err != nil || o.Head().ResourceVersion == "" {
+	if err := json.Unmarshal(e.Object, o); err != nil || o.Meta().ResourceVersion == "" {
 		f.revision = ""
 		return errors.Join(fmt.Errorf("the watch has sent an event %q that is not valid", e.Type), err)
 	}
-	f.revision = o.Head().ResourceVersion
+	f.revision = o.Meta().ResourceVersion
 	switch e.Type {
 	case "ADDED", "MODIFIED":
 		o.Trim()
-		w.update(func() { f.objects[o.Head().Key()] = o })
+		w.update(func() { f.objects[o.Meta().Key()] = o })
 	case "DELETED":
-		w.update(func() { delete(f.objects, o.Head().Key()) })
+		w.update(func() { delete(f.objects, o.Meta().Key()) })
 	}
 	return nil
 }

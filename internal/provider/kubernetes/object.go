@@ -4,7 +4,7 @@ import "time"
 
 // Object is a Kubernetes object. The objects in a [Snapshot] are immutable.
 type Object interface {
-	Head() *Metadata
+	Meta() *Metadata
 	// Trim is called once after decoding. It drops unused data to save memory.
 	Trim()
 }
@@ -28,8 +28,8 @@ type Base struct {
 	Metadata Metadata `json:"metadata"`
 }
 
-// Head returns the metadata.
-func (b *Base) Head() *Metadata { return &b.Metadata }
+// Meta returns the metadata.
+func (b *Base) Meta() *Metadata { return &b.Metadata }
 
 // Trim drops the labels and annotations.
 func (b *Base) Trim() { b.Metadata.Labels, b.Metadata.Annotations = nil, nil }

@@ -29,7 +29,7 @@ type Status struct {
 
 // NewStatus returns an update of an object's status. It has no effect if the object has changed since the snapshot.
 func (s *Snapshot) NewStatus(k *Kind, o Object, value any) Status {
-	m := o.Head()
+	m := o.Meta()
 	return Status{k.path(s.served[k], m.Namespace) + "/" + m.Name + "/status", m.ResourceVersion, value}
 }
 

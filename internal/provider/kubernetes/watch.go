@@ -17,12 +17,12 @@ import (
 
 // These delays limit the load on both weir and the API server.
 const (
-	firstPause    = 250 * time.Millisecond
-	longestPause  = 15 * time.Second      // also the interval of checks for a missing resource
+	minBackoff    = 250 * time.Millisecond
+	maxBackoff    = 15 * time.Second      // also the interval of checks for a missing resource
 	watchInterval = time.Second           // minimum time between the starts of two watches
 	settle        = 50 * time.Millisecond // changes within this time are reported together
-	share         = 4                     // wait this many times as long as the last report took
-	longestWait   = time.Second / 2       // limits the wait, during which removed endpoints stay in use
+	waitFactor    = 4                     // wait this many times as long as the last report took
+	maxWait       = time.Second / 2       // limits the wait, during which removed endpoints stay in use
 )
 
 // Snapshot is the known state of a cluster.
@@ -89,7 +89,7 @@ func (c *Client) Watch(ctx context.Context, kinds []*Kind, namespaces []string, 
 		}
 		began := time.Now()
 		report(w.snapshot())
-		wait = max(settle, min(share*time.Since(began), longestWait))
+		wait = max(settle, min(waitFactor*time.Since(began), maxWait))
 	}
 }
 
@@ -111,7 +111,7 @@ func (w *watcher) snapshot() *Snapshot {
 	}
 	for _, objects := range s.objects {
 		slices.SortFunc(objects, func(a, b Object) int {
-			return cmp.Or(cmp.Compare(a.Head().Namespace, b.Head().Namespace), cmp.Compare(a.Head().Name, b.Head().Name))
+			return cmp.Or(cmp.Compare(a.Meta().Namespace, b.Meta().Namespace), cmp.Compare(a.Meta().Name, b.Meta().Name))
 		})
 	}
 	return s
@@ -160,10 +160,10 @@ func (w *watcher) follow(ctx context.Context, f *follower) {
 		default:
 			w.failed(f, err)
 			failures++
-			delay := backoff.Delay(failures, firstPause, w.client.longestPause)
+			delay := backoff.Delay(failures, minBackoff, w.client.maxBackoff)
 			wait = delay/2 + rand.N(delay) // jitter spreads the retries after a server failure
 			if f.missing {
-				wait = w.client.longestPause
+				wait = w.client.maxBackoff
 			}
 		}
 		if backoff.Sleep(ctx, wait) != nil {

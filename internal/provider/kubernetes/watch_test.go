@@ -32,7 +32,7 @@ func manifest(name, colour string) string {
 // follow watches kinds and returns a function that waits until a snapshot fulfils a condition.
 func follow(t *testing.T, c *Client, kinds ...*Kind) func(what string, holds func(*Snapshot) bool) {
 	t.Helper()
-	c.longestPause, c.watchInterval = 50*time.Millisecond, 10*time.Millisecond
+	c.maxBackoff, c.watchInterval = 50*time.Millisecond, 10*time.Millisecond
 	snapshots, ended := make(chan *Snapshot, 1000), make(chan struct{})
 	go func() {
 		defer close(ended)

@@ -30,12 +30,12 @@ type Options struct {
 }
 
 const (
-	defaultWait = time.Minute
-	timeout     = 30 * time.Second // for a request that does not block
-	maxAnswer   = 64 << 20         // bytes
-	maxReason   = 200              // bytes of an error message
-	maxConns    = 16               // Consul accepts 200 per address, shared with other programs
-	empty       = 5                // maximum bytes of an empty result, such as [] or null
+	defaultWait  = time.Minute
+	timeout      = 30 * time.Second // for a request that does not block
+	maxResponse  = 64 << 20         // bytes
+	maxReason    = 200              // bytes of an error message
+	maxConns     = 16               // Consul accepts 200 per address, shared with other programs
+	maxEmptySize = 5                // maximum bytes of an empty result, such as [] or null
 )
 
 // ErrNotFound reports a 404 response with an index, which shows that it comes from the API and not from a proxy.
@@ -166,7 +166,7 @@ func read(resp *http.Response, path string, into any) (index string, err error) 
 	case cmp.Or(resp.Header.Get("X-Consul-KnownLeader"), resp.Header.Get("X-Nomad-KnownLeader")) == "false":
 		return "", errors.New("the servers have no leader, so their answer may be old")
 	}
-	body := &io.LimitedReader{R: resp.Body, N: maxAnswer}
+	body := &io.LimitedReader{R: resp.Body, N: maxResponse}
 	if into != nil {
 		err = json.NewDecoder(body).Decode(into)
 	}
@@ -175,10 +175,10 @@ func read(resp *http.Response, path string, into any) (index string, err error) 
 	}
 	switch {
 	case body.N == 0:
-		return "", fmt.Errorf("the answer to %s has more than %d MiB", path, maxAnswer>>20)
+		return "", fmt.Errorf("the answer to %s has more than %d MiB", path, maxResponse>>20)
 	case err != nil:
 		return "", fmt.Errorf("the answer to %s is not valid: %w", path, err)
-	case filtered && maxAnswer-body.N <= empty:
+	case filtered && maxResponse-body.N <= maxEmptySize:
 		return index, ErrFiltered
 	}
 	return index, nil

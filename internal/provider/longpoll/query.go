@@ -27,13 +27,13 @@ const recheck = 2 * time.Second
 type Query struct {
 	Compare bool // Watch ignores a response that equals the previous one
 
-	client *Client
-	path   string
-	values url.Values
-	index  uint64    // of the last response; if zero, the next request does not block
-	moved  bool      // the last response changed the index
-	free   time.Time // when the rate limit would allow the next request without a burst
-	last   []byte    // the last response, if Compare is set
+	client      *Client
+	path        string
+	values      url.Values
+	index       uint64    // of the last response; if zero, the next request does not block
+	advanced    bool      // the last response changed the index
+	nextAllowed time.Time // when the rate limit would allow the next request without a burst
+	last        []byte    // the last response, if Compare is set
 }
 
 // Query returns a query for an escaped path.
@@ -53,7 +53,7 @@ func (q *Query) Next(ctx context.Context, into any) error {
 	maps.Copy(values, q.values)
 	if q.index > 0 {
 		wait := q.client.options.Wait
-		if q.moved {
+		if q.advanced {
 			wait = min(wait, recheck)
 		}
 		values.Set("index", strconv.FormatUint(q.index, 10))
@@ -65,10 +65,10 @@ func (q *Query) Next(ctx context.Context, into any) error {
 		q.index = 0
 		return err
 	}
-	index, wrong := strconv.ParseUint(text, 10, 64)
+	index, invalid := strconv.ParseUint(text, 10, 64)
 	last := q.index
 	switch {
-	case wrong != nil:
+	case invalid != nil:
 		return fmt.Errorf("the answer to %s has no index: it comes from neither Consul nor Nomad", q.path)
 	case index == 0: // a bug in some servers; 1 makes the next request block
 		q.index = 1
@@ -77,21 +77,21 @@ func (q *Query) Next(ctx context.Context, into any) error {
 	default:
 		q.index = index
 	}
-	q.moved = q.index != last
+	q.advanced = q.index != last
 	return err
 }
 
 // delay enforces the rate limit.
 func (q *Query) delay(ctx context.Context) error {
 	now, pace := time.Now(), q.client.options.Pace
-	if earliest := now.Add(-burst * pace); q.free.Before(earliest) {
-		q.free = earliest
+	if earliest := now.Add(-burst * pace); q.nextAllowed.Before(earliest) {
+		q.nextAllowed = earliest
 	}
-	q.free = q.free.Add(pace)
-	if !q.free.After(now) {
+	q.nextAllowed = q.nextAllowed.Add(pace)
+	if !q.nextAllowed.After(now) {
 		return ctx.Err()
 	}
-	return backoff.Sleep(ctx, q.free.Sub(now))
+	return backoff.Sleep(ctx, q.nextAllowed.Sub(now))
 }
 
 // Watch reports all changes after its return. The channel receives nil after each change, and finally an error.
@@ -125,11 +125,11 @@ func Watch(ctx context.Context, queries ...*Query) (<-chan error, error) {
 
 // changed waits for the next response and reports whether it shows a change.
 func (q *Query) changed(ctx context.Context) (changed bool, err error) {
-	last, answer := q.index, json.RawMessage(nil)
+	last, response := q.index, json.RawMessage(nil)
 	if q.Compare {
-		err = q.Next(ctx, &answer)
-		changed = !bytes.Equal(answer, q.last)
-		q.last = answer
+		err = q.Next(ctx, &response)
+		changed = !bytes.Equal(response, q.last)
+		q.last = response
 	} else {
 		err = q.Next(ctx, nil)
 		changed = q.index != last || last <= 1 // the lowest indexes may come from a faulty server

@@ -44,7 +44,7 @@ func TestIndexes(t *testing.T) {
 	})
 	q := c.Query("/v1/x", nil)
 	for i := range answers {
-		q.free = time.Time{} // without limiting the rate
+		q.nextAllowed = time.Time{} // without limiting the rate
 		var got []string
 		err := q.Next(t.Context(), &got)
 		if last := i == len(answers)-1; last != errors.Is(err, ErrNotFound) || !last && (err != nil || len(got) != 1) {
@@ -117,7 +117,7 @@ func TestAnswersAreBounded(t *testing.T) {
 	c := client(t, func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("X-Consul-Index", "1")
 		text := []byte(strings.Repeat("a", 1<<20))
-		for range maxAnswer>>20 + 1 {
+		for range maxResponse>>20 + 1 {
 			if _, err := w.Write(text); err != nil {
 				return
 			}

@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// subscribed limits the wait for a response to a subscription. Old versions send nothing before the first event.
-const subscribed = 2 * time.Second
+// subscribeLimit limits the wait for a response to a subscription. Old versions send nothing before the first event.
+const subscribeLimit = 2 * time.Second
 
 // changed is the set of services that events have named.
 type changed struct {
@@ -18,7 +18,7 @@ type changed struct {
 	services map[string]bool
 }
 
-func (c *changed) note(service string) {
+func (c *changed) add(service string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.services == nil {
@@ -66,7 +66,7 @@ func (s *services) subscribe(ctx context.Context) <-chan error {
 		case <-ctx.Done():
 		}
 	}()
-	late := time.NewTimer(cmp.Or(s.subscribeTimeout, subscribed))
+	late := time.NewTimer(cmp.Or(s.subscribeTimeout, subscribeLimit))
 	defer late.Stop()
 	select {
 	case ok := <-began:
@@ -93,7 +93,7 @@ func (s *services) noteEvents(value json.RawMessage, since uint64) (named bool, 
 		return false, err
 	}
 	for _, e := range part.Events {
-		s.changed.note(e.Payload.Service.ServiceName)
+		s.changed.add(e.Payload.Service.ServiceName)
 	}
 	return len(part.Events) > 0, nil
 }

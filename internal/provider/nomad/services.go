@@ -28,15 +28,15 @@ type Options struct {
 	Watch bool          // also watch for changes between polls
 
 	subscribeTimeout time.Duration                             // zero means the default; set by tests
-	pause            func(context.Context, time.Duration) bool // see provider.Schedule; set by tests
+	wait             func(context.Context, time.Duration) bool // see provider.Schedule; set by tests
 }
 
 // Follow calls emit with the instances of all services, at once and after each change, until ctx ends. Whenever Nomad cannot be read, it calls emit with the error and retries.
 func Follow(ctx context.Context, o Options, emit func([]provider.Object, error)) {
-	var parts provider.Parts
-	provider.Follow(ctx, provider.Schedule{Every: o.Every, Gap: o.Gap, Forgetful: true, Pause: o.pause},
+	var parts provider.ServiceCache
+	provider.Follow(ctx, provider.Schedule{Every: o.Every, Gap: o.Gap, Forgetful: true, Wait: o.wait},
 		func() (provider.System, error) { return o.connect(&parts) },
-		func(all []provider.Object, err error) { emit(all, o.explained(err)) })
+		func(all []provider.Object, err error) { emit(all, o.withHint(err)) })
 }
 
 // services is a connection to an agent.
@@ -44,13 +44,13 @@ type services struct {
 	Options
 	client *longpoll.Client
 	query  url.Values // sent with every request
-	parts  *provider.Parts
+	parts  *provider.ServiceCache
 
 	changed changed
 	read    time.Time // when this connection last read all services; zero if never
 }
 
-func (o Options) connect(parts *provider.Parts) (provider.System, error) {
+func (o Options) connect(parts *provider.ServiceCache) (provider.System, error) {
 	if o.Token != "" {
 		o.API.Headers = http.Header{"X-Nomad-Token": {o.Token}}
 	}
@@ -106,7 +106,7 @@ func (s *services) List(ctx context.Context) ([]provider.Object, error) {
 		}
 		objects, err := s.instances(ctx, service)
 		if err != nil {
-			s.changed.note(service)
+			s.changed.add(service)
 		}
 		return objects, err
 	})
@@ -137,8 +137,8 @@ func (s *services) instances(ctx context.Context, service string) (all []provide
 	return all, nil
 }
 
-// explained adds a hint to a permission error.
-func (o *Options) explained(err error) error {
+// withHint adds a hint to a permission error.
+func (o *Options) withHint(err error) error {
 	if longpoll.Forbidden(err) {
 		return fmt.Errorf("%w; the token must be valid and have the capability read-job in the namespace %s", err, cmp.Or(o.Namespace, "default"))
 	}

@@ -19,7 +19,7 @@ func follow(t *testing.T, n *weirtest.Nomad, change func(*Options)) <-chan strin
 	o := Options{
 		API: longpoll.Options{Address: "http://" + n.Address, Pace: 10 * time.Millisecond}, Tags: provider.Tags{Provider: "nomad", Prefix: "traefik"},
 		Every: time.Hour, Watch: true, subscribeTimeout: time.Minute,
-		pause: func(context.Context, time.Duration) bool { time.Sleep(10 * time.Millisecond); return false },
+		wait: func(context.Context, time.Duration) bool { time.Sleep(10 * time.Millisecond); return false },
 	}
 	if change != nil {
 		change(&o)

@@ -13,19 +13,19 @@ import (
 	"github.com/weirlb/weir/internal/provider/dynamic"
 )
 
-// CompareEvery is the interval of full reads, since notifications can be lost or missing. Only tests change it.
-var CompareEvery = 30 * time.Second
+// ResyncInterval is the interval of full reads, since notifications can be lost or missing. Only tests change it.
+var ResyncInterval = 30 * time.Second
 
 const (
 	readTimeout = 30 * time.Second
 	// DialTimeout is how long a server may take to accept a connection before the next one is tried.
 	DialTimeout = 5 * time.Second
-	gather      = 200 * time.Millisecond // quiet time that ends a change: an object is written key by key
-	settleFor   = 2 * time.Second        // maximum wait for that quiet time
-	maxPause    = 30 * time.Second       // maximum time between two reads of a slow store
-	emptyFor    = 5 * time.Second        // delay before an empty store is accepted: some writers delete first
-	firstRetry  = 500 * time.Millisecond
-	maxRetry    = 15 * time.Second
+	debounce    = 200 * time.Millisecond // quiet time that ends a change: an object is written key by key
+	maxDebounce = 2 * time.Second        // maximum wait for that quiet time
+	maxGap      = 30 * time.Second       // maximum time between two reads of a slow store
+	emptyGrace  = 5 * time.Second        // delay before an empty store is accepted: some writers delete first
+	minBackoff  = 500 * time.Millisecond
+	maxBackoff  = 15 * time.Second
 )
 
 // Content is the data of a system: either keys or a document.
@@ -59,7 +59,7 @@ func (c *Content) equal(other *Content) bool {
 type System interface {
 	// Read returns all data.
 	Read(ctx context.Context) (*Content, error)
-	// Wait returns when something may have changed since the last Read began, or after [CompareEvery]. After an error, the caller closes the connection.
+	// Wait returns when something may have changed since the last Read began, or after [ResyncInterval]. After an error, the caller closes the connection.
 	Wait(ctx context.Context) error
 	Close()
 }
@@ -100,7 +100,7 @@ func Watch(ctx context.Context, o Options, emit func([]provider.Item, []provider
 			}
 		}
 		w.retries++
-		_ = backoff.Sleep(ctx, backoff.Delay(w.retries, firstRetry, maxRetry))
+		_ = backoff.Sleep(ctx, backoff.Delay(w.retries, minBackoff, maxBackoff))
 	}
 }
 
@@ -124,23 +124,23 @@ func (w *watcher) follow(ctx context.Context, endpoint string) error {
 		return err
 	}
 	defer s.Close()
-	for answered := false; ; answered = true {
-		took, err := w.read(ctx, s, answered)
-		if err != nil && !answered {
+	for succeeded := false; ; succeeded = true {
+		took, err := w.read(ctx, s, succeeded)
+		if err != nil && !succeeded {
 			return err
 		}
 		// Spend at most a tenth of the time on reading.
-		if err != nil || backoff.Sleep(ctx, min(10*took, maxPause)) != nil || s.Wait(ctx) != nil {
+		if err != nil || backoff.Sleep(ctx, min(10*took, maxGap)) != nil || s.Wait(ctx) != nil {
 			return nil
 		}
 		if w.retries = 0; !w.Polled {
-			_ = backoff.Sleep(ctx, gather)
+			_ = backoff.Sleep(ctx, debounce)
 		}
 	}
 }
 
-// read emits the store's items. It first rereads a store that is being changed or has become empty. answered is set if a read on this connection has succeeded. took is the duration of one read, or zero for a polled store.
-func (w *watcher) read(ctx context.Context, s System, answered bool) (took time.Duration, err error) {
+// read emits the store's items. It first rereads a store that is being changed or has become empty. succeeded is set if a read on this connection has succeeded. took is the duration of one read, or zero for a polled store.
+func (w *watcher) read(ctx context.Context, s System, succeeded bool) (took time.Duration, err error) {
 	began, last := time.Now(), w.content
 	for {
 		asked := time.Now()
@@ -154,13 +154,13 @@ func (w *watcher) read(ctx context.Context, s System, answered bool) (took time.
 			took = time.Since(asked)
 		}
 		items, refused := w.define(now)
-		gone, pause := len(items)+len(refused) == 0 && len(w.items) > 0, gather
+		gone, pause := len(items)+len(refused) == 0 && len(w.items) > 0, debounce
 		switch since := time.Since(began); {
-		case !answered && len(items)+len(refused) == 0 && w.lost(now):
+		case !succeeded && len(items)+len(refused) == 0 && w.lostData(now):
 			return 0, fmt.Errorf("it has lost its data: there is nothing below %s any more. Restore them, or write the key %[1]s/http if that is right", w.Root)
-		case gone && since < emptyFor:
-			pause = emptyFor - since
-		case gone || !answered || w.Polled || now.equal(last) && !w.halfWritten(items) || since > settleFor:
+		case gone && since < emptyGrace:
+			pause = emptyGrace - since
+		case gone || !succeeded || w.Polled || now.equal(last) && !w.halfWritten(items) || since > maxDebounce:
 			w.failed, w.content, w.items, w.refused = 0, now, items, refused
 			w.emit(items, refused, nil)
 			return took, nil
@@ -187,8 +187,8 @@ func (w *watcher) halfWritten(items []provider.Item) bool {
 	return false
 }
 
-// lost reports whether a newly connected store has lost its data, like a Redis that restarted without persistence. A deliberate deletion is observed on an established connection instead.
-func (w *watcher) lost(now *Content) bool {
+// lostData reports whether a newly connected store has lost its data, like a Redis that restarted without persistence. A deliberate deletion is observed on an established connection instead.
+func (w *watcher) lostData(now *Content) bool {
 	if now.Document != nil || len(now.Keys) > 0 { // the store is explicitly empty
 		return false
 	}

@@ -51,7 +51,7 @@ func (m *memory) Wait(ctx context.Context) error {
 	if lost {
 		return errors.New("broken")
 	}
-	t := time.NewTimer(CompareEvery)
+	t := time.NewTimer(ResyncInterval)
 	defer t.Stop()
 	select {
 	case <-m.changed:
@@ -135,7 +135,7 @@ func TestWatch(t *testing.T) {
 			t.Errorf("a change is noticed after %v", took)
 		}
 		m.set(false, func() { m.Keys = routers("c") })
-		if took := expect(t, told, "c"); took > CompareEvery+time.Second {
+		if took := expect(t, told, "c"); took > ResyncInterval+time.Second {
 			t.Errorf("a change without a notification is noticed after %v", took)
 		}
 	})
@@ -160,7 +160,7 @@ func TestEmpty(t *testing.T) {
 				told := follow(t, false, map[string]*memory{"1": m}, "1")
 				expect(t, told, "a")
 				m.set(true, func() { tt.change(m) })
-				if took := expect(t, told, tt.want); took < emptyFor && tt.want == "" {
+				if took := expect(t, told, tt.want); took < emptyGrace && tt.want == "" {
 					t.Errorf("believed after %v", took)
 				}
 				m.set(false, func() { m.down, m.Keys = nil, routers("b") })

@@ -39,7 +39,7 @@ type pair struct {
 
 // Open returns a client for HOST:PORT or the URL of an agent. It does not connect yet.
 func Open(endpoint string, o Options) (store.System, error) {
-	options := longpoll.Options{Address: store.BaseURL(endpoint, o.TLS != nil), TLS: o.TLS, Wait: store.CompareEvery}
+	options := longpoll.Options{Address: store.BaseURL(endpoint, o.TLS != nil), TLS: o.TLS, Wait: store.ResyncInterval}
 	if o.Token != "" {
 		options.Headers = http.Header{"X-Consul-Token": {o.Token}}
 	}
@@ -85,11 +85,11 @@ func (c *client) Wait(ctx context.Context) error {
 // content converts a response. A missing root key means empty content.
 func (c *client) content(pairs []pair, index uint64, err error) (*store.Content, error) {
 	if err != nil && !errors.Is(err, longpoll.ErrNotFound) {
-		return nil, c.explained(err)
+		return nil, c.withHint(err)
 	}
 	// Before Consul 1.11, this is the only sign that a token has lost its permissions.
 	if len(pairs) == 0 && index > 0 && index <= c.index {
-		return nil, c.explained(longpoll.ErrFiltered)
+		return nil, c.withHint(longpoll.ErrFiltered)
 	}
 	if len(pairs) > 0 {
 		c.index = index
@@ -103,8 +103,8 @@ func (c *client) content(pairs []pair, index uint64, err error) (*store.Content,
 	return content, nil
 }
 
-// explained adds a hint to a permission error.
-func (c *client) explained(err error) error {
+// withHint adds a hint to a permission error.
+func (c *client) withHint(err error) error {
 	if longpoll.Forbidden(err) || errors.Is(err, longpoll.ErrFiltered) {
 		return fmt.Errorf("%w (the token needs key_prefix %q with policy read)", err, c.root)
 	}

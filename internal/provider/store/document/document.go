@@ -43,14 +43,14 @@ func Open(endpoint string, o Options) (store.System, error) {
 	if err != nil {
 		return nil, errors.New("the endpoint is not a URL")
 	}
-	var encryption *tls.Config
+	var tlsConfig *tls.Config
 	if o.TLS != nil {
-		if encryption, err = o.TLS(); err != nil {
+		if tlsConfig, err = o.TLS(); err != nil {
 			return nil, err
 		}
 	}
 	return &document{Options: o, name: fetch.Name(u), fetcher: fetch.New(fetch.Options{
-		URL: u, Content: "a configuration", Headers: o.Headers, TLS: encryption, MaxBytes: o.MaxBytes, Idle: 2 * o.Interval,
+		URL: u, Content: "a configuration", Headers: o.Headers, TLS: tlsConfig, MaxBytes: o.MaxBytes, Idle: 2 * o.Interval,
 	})}, nil
 }
 

@@ -26,7 +26,7 @@ type Options struct {
 	TLS                func() (*tls.Config, error) // nil means no TLS, unless the endpoint is an https URL
 }
 
-const maxAnswer = 256 << 20 // bytes of JSON, in which base64 makes keys and values a third longer
+const maxResponse = 256 << 20 // bytes of JSON, in which base64 makes keys and values a third longer
 
 // client is a session with one member of the cluster.
 type client struct {
@@ -55,14 +55,14 @@ type header struct {
 func Open(endpoint string, o Options) (store.System, error) {
 	transport := &http.Transport{
 		DialContext: (&net.Dialer{Timeout: store.DialTimeout}).DialContext, TLSHandshakeTimeout: store.DialTimeout,
-		IdleConnTimeout: 2 * store.CompareEvery,
+		IdleConnTimeout: 2 * store.ResyncInterval,
 	}
 	if o.TLS != nil {
-		encryption, err := o.TLS()
+		tlsConfig, err := o.TLS()
 		if err != nil {
 			return nil, err
 		}
-		transport.TLSClientConfig = encryption
+		transport.TLSClientConfig = tlsConfig
 	}
 	o.Root = strings.TrimRight(o.Root, "/")
 	base := store.BaseURL(endpoint, o.TLS != nil)
@@ -74,9 +74,9 @@ func (c *client) login(ctx context.Context) error {
 	if c.options.Username == "" || c.token != "" {
 		return nil
 	}
-	var answer struct{ Token string }
-	err := c.ask(ctx, "auth/authenticate", map[string]string{"name": c.options.Username, "password": c.options.Password}, &answer)
-	if c.token = answer.Token; err != nil && strings.Contains(err.Error(), "authentication is not enabled") {
+	var response struct{ Token string }
+	err := c.call(ctx, "auth/authenticate", map[string]string{"name": c.options.Username, "password": c.options.Password}, &response)
+	if c.token = response.Token; err != nil && strings.Contains(err.Error(), "authentication is not enabled") {
 		return nil // the keys are readable without a token
 	}
 	return err
@@ -118,20 +118,20 @@ func reason(resp *http.Response) string {
 		return "its API has no JSON form: weir needs etcd 3.4 or later, without --enable-grpc-gateway=false"
 	}
 	text, _ := io.ReadAll(io.LimitReader(resp.Body, 1000))
-	var said struct{ Message, Error string }
-	if json.Unmarshal(text, &said) == nil {
-		return cmp.Or(said.Message, said.Error)
+	var status struct{ Message, Error string }
+	if json.Unmarshal(text, &status) == nil {
+		return cmp.Or(status.Message, status.Error)
 	}
 	return strings.TrimSpace(string(text))
 }
 
-func (c *client) ask(ctx context.Context, path string, request, answer any) error {
+func (c *client) call(ctx context.Context, path string, request, response any) error {
 	body, err := c.post(ctx, path, request)
 	if err != nil {
 		return err
 	}
 	defer body.Close()
-	if err := json.NewDecoder(io.LimitReader(body, maxAnswer)).Decode(answer); err != nil {
+	if err := json.NewDecoder(io.LimitReader(body, maxResponse)).Decode(response); err != nil {
 		return fmt.Errorf("%s: the answer is not valid: %w", c.base, err)
 	}
 	return nil
@@ -141,19 +141,19 @@ func (c *client) Read(ctx context.Context) (*store.Content, error) {
 	if err := c.login(ctx); err != nil {
 		return nil, err
 	}
-	var answer struct {
+	var response struct {
 		Header header
 		Kvs    []struct{ Key, Value []byte }
 	}
-	if err := c.ask(ctx, "kv/range", c.prefix(), &answer); err != nil {
+	if err := c.call(ctx, "kv/range", c.prefix(), &response); err != nil {
 		return nil, err
 	}
-	if answer.Header.Revision == 0 {
+	if response.Header.Revision == 0 {
 		return nil, fmt.Errorf("%s: the answer is not that of etcd", c.base)
 	}
-	c.revision = answer.Header.Revision
+	c.revision = response.Header.Revision
 	content := new(store.Content)
-	for _, pair := range answer.Kvs {
+	for _, pair := range response.Kvs {
 		if err := content.Put(strings.TrimPrefix(string(pair.Key), c.options.Root+"/"), string(pair.Value)); err != nil {
 			return nil, fmt.Errorf("%s: %w", c.base, err)
 		}
@@ -163,7 +163,7 @@ func (c *client) Read(ctx context.Context) (*store.Content, error) {
 
 // Wait watches from the revision after the last Read, so it misses no change. It returns at once after a compaction.
 func (c *client) Wait(ctx context.Context) error {
-	within, cancel := context.WithTimeout(ctx, store.CompareEvery)
+	within, cancel := context.WithTimeout(ctx, store.ResyncInterval)
 	defer cancel()
 	type create struct {
 		prefix
@@ -181,9 +181,9 @@ func (c *client) Wait(ctx context.Context) error {
 }
 
 // changed reads the responses of a watch until one reports a change.
-func changed(answers *json.Decoder) error {
+func changed(responses *json.Decoder) error {
 	for {
-		var answer struct {
+		var response struct {
 			Result struct {
 				Events    []struct{}
 				Canceled  bool
@@ -192,15 +192,15 @@ func changed(answers *json.Decoder) error {
 			}
 			Error *struct{ Message string }
 		}
-		switch err := answers.Decode(&answer); {
+		switch err := responses.Decode(&response); {
 		case err != nil:
 			return err
-		case answer.Error != nil:
-			return errors.New(answer.Error.Message)
-		case len(answer.Result.Events) > 0, answer.Result.Compacted != "":
+		case response.Error != nil:
+			return errors.New(response.Error.Message)
+		case len(response.Result.Events) > 0, response.Result.Compacted != "":
 			return nil
-		case answer.Result.Canceled:
-			return errors.New(answer.Result.Reason)
+		case response.Result.Canceled:
+			return errors.New(response.Result.Reason)
 		}
 	}
 }

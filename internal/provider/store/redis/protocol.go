@@ -16,7 +16,7 @@ import (
 
 const (
 	dialTimeout = store.DialTimeout
-	maxAnswer   = 64 << 20 // bytes; each array element counts as 16
+	maxReply    = 64 << 20 // bytes; each array element counts as 16
 	maxDepth    = 8        // nesting of arrays
 )
 
@@ -33,15 +33,15 @@ type serverError string
 func (e serverError) Error() string { return string(e) }
 
 // dial connects and authenticates. The connection is closed when ctx ends.
-func dial(ctx context.Context, addr string, encryption func() (*tls.Config, error), username, password string) (*conn, error) {
+func dial(ctx context.Context, addr string, tlsConfig func() (*tls.Config, error), username, password string) (*conn, error) {
 	within, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
 	raw, err := new(net.Dialer).DialContext(within, "tcp", addr)
 	if err != nil {
 		return nil, err
 	}
-	if encryption != nil {
-		if raw, err = encrypted(within, raw, addr, encryption); err != nil {
+	if tlsConfig != nil {
+		if raw, err = handshake(within, raw, addr, tlsConfig); err != nil {
 			return nil, fmt.Errorf("%s: %w", addr, err)
 		}
 	}
@@ -60,8 +60,8 @@ func dial(ctx context.Context, addr string, encryption func() (*tls.Config, erro
 	return c, nil
 }
 
-func encrypted(ctx context.Context, raw net.Conn, addr string, encryption func() (*tls.Config, error)) (net.Conn, error) {
-	config, err := encryption()
+func handshake(ctx context.Context, raw net.Conn, addr string, tlsConfig func() (*tls.Config, error)) (net.Conn, error) {
+	config, err := tlsConfig()
 	if err != nil {
 		raw.Close()
 		return nil, err
@@ -104,7 +104,7 @@ func (c *conn) send(ctx context.Context, command ...string) error {
 }
 
 func (c *conn) receive() (any, error) {
-	c.left = maxAnswer
+	c.left = maxReply
 	return c.value(0)
 }
 
@@ -133,7 +133,7 @@ func (c *conn) value(depth int) (any, error) {
 	case n < 0:
 		return nil, nil
 	case n > c.left:
-		return nil, fmt.Errorf("the answer has more than %d MiB", maxAnswer>>20)
+		return nil, fmt.Errorf("the answer has more than %d MiB", maxReply>>20)
 	case line[0] == '$':
 		c.left -= n
 		text := make([]byte, n+2)
@@ -149,7 +149,7 @@ func (c *conn) list(n, depth int) (any, error) {
 	var all []any
 	for range n {
 		if c.left -= 16; c.left < 0 {
-			return nil, fmt.Errorf("the answer has more than %d MiB", maxAnswer>>20)
+			return nil, fmt.Errorf("the answer has more than %d MiB", maxReply>>20)
 		}
 		v, err := c.value(depth + 1)
 		if _, refused := errors.AsType[serverError](err); err != nil && !refused {

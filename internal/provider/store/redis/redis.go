@@ -38,7 +38,7 @@ type client struct {
 // Open connects to HOST:PORT. The connection is closed when ctx ends.
 func Open(ctx context.Context, endpoint string, o Options) (store.System, error) {
 	o.Root = strings.TrimRight(o.Root, "/")
-	c := &client{options: o, endpoint: endpoint, addr: endpoint, every: store.CompareEvery}
+	c := &client{options: o, endpoint: endpoint, addr: endpoint, every: store.ResyncInterval}
 	var err error
 	if o.Sentinel != nil {
 		if c.addr, err = o.Sentinel.server(ctx, endpoint, o.TLS); err != nil {
@@ -89,8 +89,8 @@ func (c *client) subscribe(ctx context.Context) (err error) {
 
 // notifies reports whether the server sends all relevant notifications. It returns false if CONFIG GET fails.
 func (c *client) notifies(ctx context.Context) bool {
-	answer, _ := c.commands.do(ctx, "CONFIG", "GET", "notify-keyspace-events")
-	pair := fields(answer)
+	reply, _ := c.commands.do(ctx, "CONFIG", "GET", "notify-keyspace-events")
+	pair := fields(reply)
 	has := func(flag string) bool { return len(pair) == 2 && strings.Contains(pair[1], flag) }
 	return has("K") && (has("A") || has("g") && has("$") && has("x") && has("e"))
 }
@@ -108,19 +108,19 @@ func (c *client) Close() {
 }
 
 func (c *client) Read(ctx context.Context) (*store.Content, error) {
-	if err := c.stillServer(ctx); err != nil {
+	if err := c.checkMaster(ctx); err != nil {
 		return nil, err
 	}
-	if err := c.forgetEvents(); err != nil {
+	if err := c.drainEvents(); err != nil {
 		return nil, err
 	}
 	content := new(store.Content)
 	for cursor := "0"; ; {
-		answer, err := c.commands.do(ctx, "SCAN", cursor, "MATCH", c.pattern(), "COUNT", "1000")
+		reply, err := c.commands.do(ctx, "SCAN", cursor, "MATCH", c.pattern(), "COUNT", "1000")
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", c.addr, err)
 		}
-		page, _ := answer.([]any)
+		page, _ := reply.([]any)
 		if len(page) != 2 {
 			return nil, fmt.Errorf("%s: the answer is not that of Redis", c.addr)
 		}
@@ -139,11 +139,11 @@ func (c *client) values(ctx context.Context, content *store.Content, keys any) e
 	if len(command) == 1 {
 		return nil
 	}
-	answer, err := c.commands.do(ctx, command...)
+	reply, err := c.commands.do(ctx, command...)
 	if err != nil {
 		return err
 	}
-	values, _ := answer.([]any)
+	values, _ := reply.([]any)
 	for i, value := range values {
 		if text, ok := value.(string); ok && i+1 < len(command) {
 			if err := content.Put(strings.TrimPrefix(command[i+1], c.options.Root+"/"), text); err != nil {
@@ -154,8 +154,8 @@ func (c *client) values(ctx context.Context, content *store.Content, keys any) e
 	return nil
 }
 
-// stillServer asks Sentinel whether the server is still the master. A replaced master may not know it yet.
-func (c *client) stillServer(ctx context.Context) error {
+// checkMaster asks Sentinel whether the server is still the master. A replaced master may not know it yet.
+func (c *client) checkMaster(ctx context.Context) error {
 	s := c.options.Sentinel
 	if s == nil || s.Replica {
 		return nil
@@ -167,8 +167,8 @@ func (c *client) stillServer(ctx context.Context) error {
 	return nil // the server may still work while Sentinel is unreachable
 }
 
-// forgetEvents discards pending events, which the next read covers. Any that remain only cause another read.
-func (c *client) forgetEvents() error {
+// drainEvents discards pending events, which the next read covers. Any that remain only cause another read.
+func (c *client) drainEvents() error {
 	for range 10_000 {
 		if happened, err := c.event(time.Millisecond); !happened || err != nil {
 			return err

@@ -99,7 +99,7 @@ func TestRights(t *testing.T) {
 		username, password string
 		every              time.Duration // 0 = an error
 	}{
-		{"", "secret", store.CompareEvery}, {"reader", "word", store.CompareEvery}, {"narrow", "word", pollEvery}, {"blind", "word", 0}, {"reader", "wrong", 0}, {"", "", 0},
+		{"", "secret", store.ResyncInterval}, {"reader", "word", store.ResyncInterval}, {"narrow", "word", pollEvery}, {"blind", "word", 0}, {"reader", "wrong", 0}, {"", "", 0},
 	} {
 		t.Run(tt.username+" "+tt.password, func(t *testing.T) {
 			var every time.Duration

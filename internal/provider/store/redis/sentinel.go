@@ -18,10 +18,10 @@ type Sentinel struct {
 }
 
 // server returns the address of the server to read from.
-func (s *Sentinel) server(ctx context.Context, endpoint string, encryption func() (*tls.Config, error)) (string, error) {
+func (s *Sentinel) server(ctx context.Context, endpoint string, tlsConfig func() (*tls.Config, error)) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
-	c, err := dial(ctx, endpoint, encryption, s.Username, s.Password)
+	c, err := dial(ctx, endpoint, tlsConfig, s.Username, s.Password)
 	if err != nil {
 		return "", fmt.Errorf("Sentinel: %w", err)
 	}
@@ -31,11 +31,11 @@ func (s *Sentinel) server(ctx context.Context, endpoint string, encryption func(
 			return addr, nil
 		}
 	}
-	answer, err := c.do(ctx, "SENTINEL", "get-master-addr-by-name", s.Master)
+	reply, err := c.do(ctx, "SENTINEL", "get-master-addr-by-name", s.Master)
 	if err != nil {
 		return "", fmt.Errorf("Sentinel %s: %w", endpoint, err)
 	}
-	if addr := address(fields(answer)); addr != "" {
+	if addr := address(fields(reply)); addr != "" {
 		return addr, nil
 	}
 	return "", fmt.Errorf("Sentinel %s knows no master %q", endpoint, s.Master)
@@ -43,8 +43,8 @@ func (s *Sentinel) server(ctx context.Context, endpoint string, encryption func(
 
 // replica returns the address of a healthy replica, or "" if there is none.
 func (s *Sentinel) replica(ctx context.Context, c *conn) string {
-	answer, _ := c.do(ctx, "SENTINEL", "replicas", s.Master) // on an error, fall back to the master
-	all, _ := answer.([]any)
+	reply, _ := c.do(ctx, "SENTINEL", "replicas", s.Master) // on an error, fall back to the master
+	all, _ := reply.([]any)
 	for _, i := range rand.Perm(len(all)) {
 		known := make(map[string]string)
 		pairs := fields(all[i])
@@ -60,8 +60,8 @@ func (s *Sentinel) replica(ctx context.Context, c *conn) string {
 	return ""
 }
 
-func fields(answer any) (all []string) {
-	list, _ := answer.([]any)
+func fields(reply any) (all []string) {
+	list, _ := reply.([]any)
 	for _, value := range list {
 		text, _ := value.(string)
 		all = append(all, text)

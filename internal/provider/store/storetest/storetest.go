@@ -32,7 +32,7 @@ func Read(t *testing.T, s store.System) *store.Content {
 }
 
 // Notices could not distinguish a periodic read from a notification.
-func init() { store.CompareEvery = time.Hour }
+func init() { store.ResyncInterval = time.Hour }
 
 // Notices checks that a change ends a Wait, and returns the new content.
 func Notices(t *testing.T, s store.System, what string, change func()) *store.Content {

@@ -86,11 +86,11 @@ func (s *session) begin(username, password string) error {
 	if err := s.write(hello); err != nil {
 		return err
 	}
-	answer, err := s.packet()
+	response, err := s.packet()
 	if err != nil {
 		return err
 	}
-	if answer.readInt32(); answer.readInt32() <= 0 || answer.bad {
+	if response.readInt32(); response.readInt32() <= 0 || response.bad {
 		return errors.New("the server begins no session")
 	}
 	if username+password == "" {
@@ -99,7 +99,7 @@ func (s *session) begin(username, password string) error {
 	if err := s.write(packet{}.int32(authPacket).int32(opAuth).int32(0).text("digest").text(username + ":" + password)); err != nil {
 		return err
 	}
-	_, err = s.answer(authPacket)
+	_, err = s.response(authPacket)
 	return err
 }
 
@@ -127,8 +127,8 @@ func (s *session) packet() (*reader, error) {
 	return &reader{rest: body}, err
 }
 
-// answer returns the response with the given xid. It records any watch events that precede it.
-func (s *session) answer(number int32) (*reader, error) {
+// response returns the response with the given xid. It records any watch events that precede it.
+func (s *session) response(number int32) (*reader, error) {
 	for {
 		r, err := s.packet()
 		if err != nil {
@@ -156,8 +156,8 @@ type request struct {
 	path string
 }
 
-// ask pipelines requests and calls use with each response, in order.
-func (s *session) ask(requests []request, use func(asked request, r *reader, err error) error) error {
+// pipeline pipelines requests and calls use with each response, in order.
+func (s *session) pipeline(requests []request, use func(asked request, r *reader, err error) error) error {
 	const together = 200 // requests in flight
 	for now := range slices.Chunk(requests, together) {
 		var packets []packet
@@ -169,7 +169,7 @@ func (s *session) ask(requests []request, use func(asked request, r *reader, err
 		}
 		for _, asked := range now {
 			s.sent++
-			r, err := s.answer(s.sent)
+			r, err := s.response(s.sent)
 			if _, refused := errors.AsType[errorCode](err); err != nil && !refused {
 				return err
 			}
@@ -196,7 +196,7 @@ func (s *session) wait(d time.Duration) error {
 		if err := s.write(packet{}.int32(pingPacket).int32(opPing)); err != nil {
 			return err
 		}
-		if _, err := s.answer(pingPacket); err != nil { // events precede the response
+		if _, err := s.response(pingPacket); err != nil { // events precede the response
 			return err
 		}
 	}

@@ -43,7 +43,7 @@ func Open(ctx context.Context, endpoint string, o Options) (store.System, error)
 func (c *client) Close() { c.conn.Close() }
 
 func (c *client) Wait(ctx context.Context) error {
-	err := c.wait(store.CompareEvery)
+	err := c.wait(store.ResyncInterval)
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
@@ -84,7 +84,7 @@ func (c *client) level(paths []string, content *store.Content) (below []string, 
 		requests = append(requests, request{opGetData, path}, request{opGetChildren, path})
 	}
 	var value string
-	err = c.ask(requests, func(asked request, r *reader, err error) error {
+	err = c.pipeline(requests, func(asked request, r *reader, err error) error {
 		switch {
 		case errors.Is(err, noNode): // the node has just been deleted, or the root does not exist yet
 			value = ""
@@ -115,7 +115,7 @@ func (c *client) level(paths []string, content *store.Content) (below []string, 
 
 // awaitRoot sets a watch for the creation of the root. Only an exists request can watch a missing node.
 func (c *client) awaitRoot() error {
-	return c.ask([]request{{opExists, c.root}}, func(_ request, _ *reader, err error) error {
+	return c.pipeline([]request{{opExists, c.root}}, func(_ request, _ *reader, err error) error {
 		if errors.Is(err, noNode) {
 			return nil
 		}
