@@ -5,7 +5,9 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
+	"time"
 
 	"github.com/weirlb/weir/internal/provider/dynamic"
 )
@@ -158,4 +160,114 @@ func objectNames(all []*definition) string {
 		list = append(list[:shown], fmt.Sprintf("%d more", more))
 	}
 	return strings.Join(list, ", ")
+}
+
+// ComposeProject is the label by which Docker Compose marks the containers of a project.
+const ComposeProject = "com.docker.compose.project"
+
+// project returns the Compose project or Swarm stack of an object, or "".
+func (o *Object) project() string {
+	return cmp.Or(o.Labels[ComposeProject], o.Labels["com.docker.stack.namespace"])
+}
+
+// JoinedProjects returns the services of the last Join whose servers belong to several Compose projects, mapped to those projects. Keys look like http.services.web. Such containers get each other's requests, often unintentionally.
+func (j *Joiner) JoinedProjects() map[string][]string {
+	joined := make(map[string][]string)
+	for path, p := range j.paths {
+		if kindOf(path) != "services" || len(p.defined) == 1 {
+			continue
+		}
+		for _, v := range p.variants {
+			var projects []string
+			for _, d := range v.members {
+				if project := d.object.Labels[ComposeProject]; project != "" {
+					projects = append(projects, project)
+				}
+			}
+			slices.Sort(projects)
+			if projects = slices.Compact(projects); len(projects) > 1 {
+				service, _, _ := strings.Cut(v.item.Path, "@")
+				joined[service] = projects
+			}
+		}
+	}
+	return joined
+}
+
+// claim describes the requests that a router matches. Of routers with equal claims, only one gets requests.
+type claim struct {
+	traffic  string    // protocol, entrypoints, TLS and rule; empty if the router has no rule
+	priority int       // from the label, or the default for the rule
+	since    time.Time // creation time of the oldest object that defines the router
+}
+
+// claimOf returns the claim of a router, or the zero claim for any other kind of object.
+func claimOf(path string, value any, defined []*definition) claim {
+	protocol, rest, _ := strings.Cut(path, ".")
+	if !strings.HasPrefix(rest, "routers.") {
+		return claim{}
+	}
+	var rule, entryPoints, priority, tls string
+	for key, v := range dynamic.AsTree(value) {
+		switch text, _ := v.(string); strings.ToLower(key) {
+		case "rule":
+			rule = strings.TrimSpace(text)
+		case "entrypoints":
+			entryPoints = fmt.Sprint(v)
+		case "priority":
+			priority = text
+		case "tls":
+			tls = "tls"
+		}
+	}
+	if rule == "" {
+		return claim{}
+	}
+	c := claim{traffic: strings.Join([]string{protocol, entryPoints, tls, rule}, "\n"), priority: len(rule)}
+	if rule == "HostSNI(`*`)" {
+		c.priority = -1
+	}
+	if n, err := strconv.Atoi(priority); err == nil && n != 0 {
+		c.priority = n
+	}
+	for _, d := range defined {
+		if c.since.IsZero() || d.object.Created.Before(c.since) {
+			c.since = d.object.Created
+		}
+	}
+	return c
+}
+
+// demoteDuplicates lowers the priority of each router that has the same claim as an older one, so that a new container cannot take over the requests of another. It returns a refusal for each such router.
+func demoteDuplicates(items []Item, claims []claim) (refused []Refusal) {
+	rivals := make(map[string][]int) // indexes of the routers, by priority and traffic
+	for i, c := range claims {
+		if c.traffic != "" {
+			key := fmt.Sprint(c.priority, " ", c.traffic)
+			rivals[key] = append(rivals[key], i)
+		}
+	}
+	for _, all := range rivals {
+		slices.SortFunc(all, func(a, b int) int {
+			return cmp.Or(claims[a].since.Compare(claims[b].since), cmp.Compare(items[a].Path, items[b].Path))
+		})
+		winner := items[all[0]]
+		for n, i := range all[1:] {
+			items[i] = withPriority(items[i], claims[i].priority-n-1)
+			refused = append(refused, Refusal{Path: items[i].Path, From: items[i].From, Reason: fmt.Sprintf(
+				"%s of %s has the same rule and is older, so it gets the requests: change a rule or a priority", winner.Path, winner.From)})
+		}
+	}
+	return refused
+}
+
+func withPriority(router Item, priority int) Item {
+	if priority == 0 { // zero would select the default, the length of the rule
+		priority = -1
+	}
+	value := maps.Clone(dynamic.AsTree(router.Value))
+	value.DeleteFold("priority")
+	value["priority"] = strconv.Itoa(priority)
+	router.Value = value.Plain()
+	return router
 }

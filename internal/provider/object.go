@@ -2,6 +2,7 @@
 package provider
 
 import (
+	"cmp"
 	"maps"
 	"net/netip"
 	"reflect"
@@ -76,4 +77,36 @@ func Find(items []Item, path string) (index int, found bool) {
 type Refusal struct {
 	Path, From, Reason string
 	Idle               bool // the refusal is temporary: a service has no server
+}
+
+// MissingNetwork returns the network that the labels name if the object is not connected to it, and "" otherwise. weir falls back to another network, on which the object may be unreachable.
+func (o *Object) MissingNetwork() string {
+	var names [2]string
+	for label, value := range o.Labels {
+		if prefix, rest, _ := strings.Cut(label, "."); strings.EqualFold(rest, "docker.network") {
+			if i := slices.IndexFunc([]string{"weir", "traefik"}, func(p string) bool { return strings.EqualFold(p, prefix) }); i >= 0 {
+				names[i] = value
+			}
+		}
+	}
+	name := cmp.Or(names[0], names[1])
+	published := slices.ContainsFunc(o.Ports, func(p Port) bool { return p.Public })
+	if published || len(o.Networks) == 0 || slices.ContainsFunc(o.Networks, func(n Network) bool { return n.Name == name }) {
+		return ""
+	}
+	return name
+}
+
+// Uses reports whether the options and the object's labels select the object.
+func (options Options) Uses(o *Object) bool {
+	labels, _ := parseLabels(o.Labels)
+	return options.uses(o, labels)
+}
+
+func (options Options) uses(o *Object, labels *tree) bool {
+	enable := labels.text("enable")
+	if on, _ := isTrue(enable); enable == "" && options.HiddenByDefault || enable != "" && !on {
+		return false
+	}
+	return options.Constraint == nil || options.Constraint.matches(o.Labels)
 }

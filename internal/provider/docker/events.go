@@ -4,7 +4,10 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"maps"
 	"net/http"
+	"slices"
+	"sync"
 	"time"
 
 	"github.com/moby/moby/api/types/events"
@@ -69,4 +72,84 @@ func streamError(path string, err error) error {
 		return &decodeError{path: path, err: err}
 	}
 	return errEnded
+}
+
+// maxChanged limits the containers that are listed by ID. Beyond it, a full list is cheaper.
+const maxChanged = 32
+
+// changed is the set of containers that events have named. The zero value is ready to use.
+type changed struct {
+	mu  sync.Mutex
+	ids map[string]bool
+}
+
+// add adds a container. An empty ID means that any container may have changed.
+func (c *changed) add(id string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.ids == nil {
+		c.ids = make(map[string]bool)
+	}
+	c.ids[id] = true
+}
+
+// recent returns the changed containers, or nil if a full list is needed. If settled is true, it also clears the set.
+func (c *changed) recent(settled bool) []string {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	ids := slices.Sorted(maps.Keys(c.ids))
+	if settled {
+		c.ids = nil
+	}
+	if slices.Contains(ids, "") || len(ids) > maxChanged {
+		return nil
+	}
+	return ids
+}
+
+// replace merges a fresh list of the given IDs into all, and drops those that it lacks. Nil ids means a full list.
+func replace(all []container, ids []string, fresh []container) []container {
+	if ids == nil {
+		return fresh
+	}
+	all = slices.DeleteFunc(slices.Clone(all), func(c container) bool {
+		return slices.Contains(ids, c.ID) || slices.ContainsFunc(fresh, func(f container) bool { return f.ID == c.ID })
+	})
+	return append(all, fresh...)
+}
+
+// stopped is the set of containers that have just stopped. They must get no more requests, but the daemon sends the event before its lists reflect it. The zero value is ready to use.
+type stopped struct {
+	mu    sync.Mutex
+	since map[string]time.Time // by ID
+}
+
+// stoppedFor is how long an event overrides the lists. It expires in case the event of a restart is lost.
+const stoppedFor = 5 * time.Second
+
+func (s *stopped) record(id, action string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	switch action {
+	case "start":
+		delete(s.since, id)
+	case "die":
+		if s.since == nil {
+			s.since = make(map[string]time.Time)
+		}
+		s.since[id] = time.Now()
+	}
+}
+
+// without removes the stopped containers from a list, except those that keep their routers.
+func (s *stopped) without(list []container) []container {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	maps.DeleteFunc(s.since, func(_ string, at time.Time) bool { return time.Since(at) > stoppedFor })
+	for i := range list {
+		if _, gone := s.since[list[i].ID]; gone {
+			list[i].State = "exited"
+		}
+	}
+	return slices.DeleteFunc(list, func(c container) bool { return !c.routable() })
 }

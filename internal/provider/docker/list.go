@@ -1,9 +1,11 @@
 package docker
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"net/http"
 	"slices"
@@ -11,6 +13,8 @@ import (
 	"strings"
 
 	moby "github.com/moby/moby/client"
+
+	"github.com/weirlb/weir/internal/provider"
 )
 
 // list returns the containers that take part in routing. If ids is not empty, it lists only those containers.
@@ -79,4 +83,87 @@ func (c *client) inspect(ctx context.Context, of *container) error {
 		}
 	}
 	return nil
+}
+
+// entry holds what all entries of the daemon's lists have in common.
+type entry struct {
+	ID    string // also matches the key "Id"
+	fault string // why the entry could not be decoded, in which case any other field may be missing
+}
+
+func (e *entry) common() *entry { return e }
+
+// fail records that the entry could not be decoded.
+func (e *entry) fail(err error) {
+	e.fault = fmt.Sprintf("cannot decode the daemon's description: %.300v; try another API version with DOCKER_API_VERSION", err)
+}
+
+func (e *entry) shortID() string { return e.ID[:min(len(e.ID), 12)] }
+
+// report returns an object that defines nothing and makes weir report the fault. name may be empty.
+func (e *entry) report(kind, name string) provider.Object {
+	name = cmp.Or(name, e.shortID(), "unnamed")
+	return provider.Object{Name: kind + " " + name, Base: provider.Normalized(name), Fault: e.fault}
+}
+
+// listed is a pointer to a type that embeds entry.
+type listed[T any] interface {
+	*T
+	common() *entry
+}
+
+// readList calls a list method of the client library, and decodes the response with decodeList. method is a pointer
+// into c.api, because a change of the API version replaces the methods.
+func readList[T any, P listed[T], O, R any](
+	ctx context.Context, c *client, method *func(context.Context, O) (R, error), options O,
+) (list []T, err error) {
+	err = c.read(ctx, func(ctx context.Context) error {
+		_, err := (*method)(ctx, options)
+		return err
+	}, func(r io.Reader) (err error) {
+		list, err = decodeList[T, P](r)
+		return err
+	})
+	return list, err
+}
+
+// maxFaults is the number of undecodable entries above which a whole list is rejected. It bounds the memory that a list of tiny
+// entries can take.
+const maxFaults = 1000
+
+// decodeList decodes a JSON array. An entry that cannot be decoded is returned with a fault and does not affect the others.
+func decodeList[T any, P listed[T]](r io.Reader) ([]T, error) {
+	dec := json.NewDecoder(r)
+	if start, err := dec.Token(); err != nil {
+		return nil, err
+	} else if start != json.Delim('[') {
+		return nil, errors.New("it is not a list")
+	}
+	var list []T
+	var raw json.RawMessage
+	var faults int
+	var last error
+	for dec.More() && faults <= maxFaults {
+		if err := dec.Decode(&raw); err != nil {
+			return nil, err
+		}
+		var value T
+		err := json.Unmarshal(raw, &value)
+		e := P(&value).common()
+		if err == nil && e.ID == "" {
+			err = errors.New("the ID is missing")
+		}
+		if err != nil {
+			e.fail(err)
+			faults, last = faults+1, err
+		}
+		list = append(list, value)
+	}
+	if faults > maxFaults {
+		return nil, fmt.Errorf("more than %d entries are invalid: %w", maxFaults, last)
+	}
+	if _, err := dec.Token(); err != nil {
+		return nil, fmt.Errorf("the list is incomplete: %w", err)
+	}
+	return list, nil
 }

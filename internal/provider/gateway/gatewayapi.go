@@ -1,6 +1,12 @@
 package gateway
 
-import "github.com/weirlb/weir/internal/provider/kubernetes"
+import (
+	"bytes"
+	"encoding/json"
+	"slices"
+
+	"github.com/weirlb/weir/internal/provider/kubernetes"
+)
 
 // These types hold the Gateway API fields that weir uses. Pointers distinguish an absent value from a zero value.
 
@@ -299,3 +305,60 @@ type GrantSource struct{ Group, Kind, Namespace string }
 
 // GrantTarget selects the objects that may be referred to. An empty name selects all objects of the kind.
 type GrantTarget struct{ Group, Kind, Name string }
+
+// Method is the method match of an HTTPRoute, which is a string, or of a GRPCRoute, which is an object.
+type Method struct {
+	HTTP          string
+	GRPC          bool // the match is the object form
+	Type          string
+	Service, Name string // for gRPC; empty matches any
+}
+
+// UnmarshalJSON decodes both forms.
+func (m *Method) UnmarshalJSON(text []byte) error {
+	if bytes.HasPrefix(text, []byte(`"`)) {
+		return json.Unmarshal(text, &m.HTTP)
+	}
+	var g *struct{ Type, Service, Method string }
+	err := json.Unmarshal(text, &g)
+	if g != nil {
+		m.GRPC, m.Type, m.Service, m.Name = true, g.Type, g.Service, g.Method
+	}
+	return err
+}
+
+// Selector selects objects by their labels.
+type Selector struct {
+	MatchLabels      map[string]string `json:"matchLabels"`
+	MatchExpressions []struct {
+		Key      string   `json:"key"`
+		Operator string   `json:"operator"`
+		Values   []string `json:"values"`
+	} `json:"matchExpressions"`
+}
+
+func (s *Selector) matches(labels map[string]string) bool {
+	for key, value := range s.MatchLabels {
+		if have, ok := labels[key]; !ok || have != value {
+			return false
+		}
+	}
+	for _, e := range s.MatchExpressions {
+		value, has := labels[e.Key]
+		var ok bool
+		switch e.Operator {
+		case "In":
+			ok = has && slices.Contains(e.Values, value)
+		case "NotIn":
+			ok = !has || !slices.Contains(e.Values, value)
+		case "Exists":
+			ok = has
+		case "DoesNotExist":
+			ok = !has
+		}
+		if !ok {
+			return false
+		}
+	}
+	return true
+}
