@@ -14,7 +14,6 @@ import (
 	"github.com/weirlb/weir/internal/provider/dynamic"
 )
 
-// definer collects the definitions of one object.
 type definer struct {
 	Options
 	object  *Object
@@ -32,7 +31,8 @@ func define(o *Object, options Options) ([]*definition, []Refusal) {
 	labels, invalid := parseLabels(o.Labels)
 	if enable := labels.text("enable"); enable != "" {
 		if _, err := isTrue(enable); err != nil {
-			return nil, []Refusal{{Path: "traefik.enable", From: o.Name, Reason: fmt.Sprintf("%.50q is neither true nor false, so nothing of it is served", enable)}}
+			reason := fmt.Sprintf("%.50q is neither true nor false, so nothing of it is served", enable)
+			return nil, []Refusal{{Path: "traefik.enable", From: o.Name, Reason: reason}}
 		}
 	}
 	if !options.uses(o, labels) {
@@ -52,19 +52,21 @@ func define(o *Object, options Options) ([]*definition, []Refusal) {
 	return d.defined, d.refused
 }
 
-// blockInvalid makes invalid labels fail closed, because one of them may have been meant to require a login. Each label becomes an unknown key, which package config rejects, of the object that it names, or else of every router.
+// blockInvalid makes invalid labels fail closed, because one of them may have been meant to require a login. Each label
+// becomes an unknown key, which package config rejects, of the object that it names, or else of every router.
 func (d *definer) blockInvalid(invalid []Refusal) {
-	kinds := objectKinds
 	for _, protocol := range protocols {
 		for _, kind := range d.labels.get(protocol).list() {
-			if known(kinds, kind.name) == "" {
-				invalid = append(invalid, Refusal{Path: "traefik." + protocol + "." + kind.name, Reason: "unknown label: " + strings.Join(kinds, ", ") + " are known"})
+			if known(objectKinds, kind.name) == "" {
+				reason := "unknown label: " + strings.Join(objectKinds, ", ") + " are known"
+				invalid = append(invalid, Refusal{Path: "traefik." + protocol + "." + kind.name, Reason: reason})
 			}
 		}
 	}
 	for _, w := range invalid {
-		parts := strings.FieldsFunc(w.Path, func(r rune) bool { return strings.ContainsRune(".[]", r) }) // such as traefik, http, routers, shop, rule
-		if len(parts) > 3 && known(protocols, parts[1]) != "" && known(kinds[:3], parts[2]) != "" {
+		// such as traefik, http, routers, shop, rule
+		parts := strings.FieldsFunc(w.Path, func(r rune) bool { return strings.ContainsRune(".[]", r) })
+		if len(parts) > 3 && known(protocols, parts[1]) != "" && known(objectKinds[:3], parts[2]) != "" {
 			d.labels.add(parts[1:4]).add([]string{w.Path})
 			continue
 		}
@@ -116,7 +118,7 @@ func (d *definer) streams(protocol string) bool {
 	return true
 }
 
-// routers defines a protocol's services and routers. automatic adds a default router, unless there are several services.
+// routers defines a protocol's services and routers. automatic adds a default router if there is at most one service.
 func (d *definer) routers(protocol string, t *tree, automatic bool) {
 	var services []string
 	for _, s := range t.get("services").list() {
@@ -184,7 +186,8 @@ func (d *definer) service(protocol string, t *tree) {
 		}
 	}
 	if balancer.get("servers") != nil {
-		d.refuse(path, "labels cannot have loadBalancer.servers: use loadBalancer.server, or define the service in a file")
+		d.refuse(path, "labels cannot have loadBalancer.servers: use loadBalancer.server, or define the service in "+
+			"a file")
 		return
 	}
 	server, err := d.server(protocol, balancer.get("server"))
@@ -263,7 +266,8 @@ func (d *definer) address(protocol, label string) (string, error) {
 		}
 	}
 	if d.object.Remote {
-		return "", fmt.Errorf("only its own node reaches port %d: publish it, or name a network of all nodes in providers.docker.sharedNetworks", port.Number)
+		return "", fmt.Errorf("only its own node reaches port %d: publish it, or name a network of all nodes in "+
+			"providers.docker.sharedNetworks", port.Number)
 	}
 	return "", nil
 }
@@ -278,7 +282,8 @@ func (o *Object) port(udp bool, label string) (found Port, err error) {
 		found.Number = addr.Port()
 	}
 	for _, p := range o.Ports {
-		if p.UDP == udp && (label == "" && !p.Shared && (found.Number == 0 || p.Number < found.Number) || label != "" && p.Number == found.Number) {
+		if p.UDP == udp && (label == "" && !p.Shared && (found.Number == 0 || p.Number < found.Number) ||
+			label != "" && p.Number == found.Number) {
 			found = p
 		}
 	}

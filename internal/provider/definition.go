@@ -29,7 +29,10 @@ var labelReferences = map[string][]struct {
 	kind string
 	keys []string
 }{
-	"routers":     {{"services", []string{"service"}}, {"middlewares", []string{"middlewares"}}, {"routers", []string{"parentRefs"}}},
+	"routers": {
+		{"services", []string{"service"}}, {"middlewares", []string{"middlewares"}},
+		{"routers", []string{"parentRefs"}},
+	},
 	"middlewares": {{"middlewares", []string{"chain", "middlewares"}}, {"services", []string{"errors", "service"}}},
 }
 
@@ -73,7 +76,6 @@ func link(defined []*definition) {
 	}
 }
 
-// sum returns a checksum of the value.
 func (d *definition) sum() string {
 	if d.cachedSum == "" {
 		sum := sha256.Sum256(fmt.Appendf(nil, "%#v", d.value)) // with sorted keys

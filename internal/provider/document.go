@@ -18,7 +18,8 @@ var documentKinds = map[string][]string{
 	"http": objectKinds, "tcp": objectKinds, "udp": objectKinds[:2], "tls": {"options", "stores", "certificates"},
 }
 
-// Document converts a document in the format of the configuration files to items, sorted by path. An error affects only its own object. References that name no provider get the given one.
+// Document converts a document in the format of the configuration files to items, sorted by path. An error affects only
+// its own object. References that name no provider get the given one.
 //
 // from describes an object's origin for messages. Its argument is a path such as [http routers shop].
 func Document(provider string, document dynamic.Tree, from func(path ...string) string) ([]Item, []Refusal) {
@@ -29,7 +30,8 @@ func Document(provider string, document dynamic.Tree, from func(path ...string) 
 	return d.items, d.refused
 }
 
-// Configures reports whether a document has a known kind of objects, even an empty one: {http: {routers: {}}}. Any other document comes from a wrong URL, or from a server that has not loaded its data yet.
+// Configures reports whether a document has a known kind of objects, even an empty one: {http: {routers: {}}}. Any
+// other document comes from a wrong URL, or from a server that has not loaded its data yet.
 func Configures(document dynamic.Tree) bool {
 	for name, kinds := range document {
 		for kind := range dynamic.AsTree(kinds) {

@@ -13,7 +13,8 @@ import (
 type System interface {
 	// List returns all objects. After an error, the state of the system is unknown.
 	List(ctx context.Context) ([]Object, error)
-	// Watch subscribes to all changes after its return. The channel receives nil after each change, and finally the error that ends the subscription. If the channel is nil, the system is only polled.
+	// Watch subscribes to all changes after its return. The channel receives nil after each change, and finally the
+	// error that ends the subscription. If the channel is nil, the system is only polled.
 	Watch(ctx context.Context) (<-chan error, error)
 	Close()
 }
@@ -22,7 +23,8 @@ type System interface {
 type Schedule struct {
 	Every time.Duration // polling interval; zero means that Follow returns after the first list
 	Gap   time.Duration // minimum time between two lists
-	// Forgetful is set if the system may lose its objects and relearn them gradually. Objects that disappear all at once, or across a reconnect, then stay in use for some minutes.
+	// Forgetful is set if the system may lose its objects and relearn them gradually. Objects that disappear all at
+	// once, or across a reconnect, then stay in use for some minutes.
 	Forgetful bool
 	// Wait replaces the sleep before a reconnect, unless it is nil. It may return true early if the system is back.
 	Wait func(context.Context, time.Duration) bool
@@ -38,7 +40,8 @@ const (
 	lostGrace = 5 * time.Minute // how long lost objects stay in use
 )
 
-// Follow calls emit with a system's objects, at once and after each change, until ctx ends. After a failure, it calls emit with the error and reconnects with backoff.
+// Follow calls emit with a system's objects, at once and after each change, until ctx ends. After a failure, it calls
+// emit with the error and reconnects with backoff.
 func Follow(ctx context.Context, s Schedule, connect func() (System, error), emit func([]Object, error)) {
 	f := follower{Schedule: s, emit: emit}
 	if s.Wait == nil {
@@ -60,7 +63,7 @@ func Follow(ctx context.Context, s Schedule, connect func() (System, error), emi
 	}
 }
 
-// follower is the state of Follow that outlives connections.
+// follower is the state of Follow that outlives a connection.
 type follower struct {
 	Schedule
 	emit func([]Object, error)
@@ -70,7 +73,6 @@ type follower struct {
 	lostSince   time.Time // zero if no objects are lost
 }
 
-// follow uses one connection until it fails.
 func (f *follower) follow(ctx context.Context, connect func() (System, error)) error {
 	system, err := connect()
 	if err != nil {
@@ -120,7 +122,9 @@ func (f *follower) keepLost(list []Object) ([]Object, error) {
 			f.lostSince = time.Now()
 		}
 		if left := lostGrace - time.Since(f.lostSince); left > 0 {
-			return slices.Concat(list, missing), fmt.Errorf("%d of %d instances are missing all at once; they stay in use for %s, unless they are listed again", len(missing), len(f.known), left.Round(time.Second))
+			return slices.Concat(list, missing),
+				fmt.Errorf("%d of %d instances are missing all at once; they stay in use for %s, unless they are "+
+					"listed again", len(missing), len(f.known), left.Round(time.Second))
 		}
 	}
 	f.known, f.reconnected, f.lostSince = list, false, time.Time{}

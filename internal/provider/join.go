@@ -14,12 +14,13 @@ import (
 
 // Join converts the labels of all objects of a provider to items, sorted by path. The order of objects is irrelevant.
 //
-// Objects that define the same service become its servers. If objects define a name differently, each object's routers use that object's own definition: see variants.go.
+// Objects that define the same service become its servers. If objects define a name differently, each object's routers
+// use that object's own definition: see variants.go.
 func Join(objects []Object, options Options) ([]Item, []Refusal) {
 	return (&Joiner{Options: options}).Join(objects)
 }
 
-// Joiner is an incremental [Join]: it caches the work for objects that have not changed. Callers must not modify the items, because later results share them.
+// Joiner is a [Join] that caches unchanged objects. Results share their items, so callers must not modify them.
 type Joiner struct {
 	Options
 	objects map[string]*joinedObject // by name
@@ -40,7 +41,7 @@ func (j *Joiner) Join(objects []Object) ([]Item, []Refusal) {
 	var refused []Refusal
 	byPath := make(map[string][]*definition, len(j.paths))
 	known := make(map[string]*joinedObject, len(objects))
-	for _, o := range slices.SortedFunc(slices.Values(objects), func(a, b Object) int { return cmp.Compare(a.Name, b.Name) }) {
+	for _, o := range slices.SortedFunc(slices.Values(objects), ByName) {
 		now := j.objects[o.Name]
 		if now == nil || !now.object.equal(&o) {
 			now = &joinedObject{object: o}
@@ -97,7 +98,8 @@ func kindOf(path string) string {
 	return kind
 }
 
-// rank groups the equal definitions of one application. The group with the most ready objects comes first, and the newer one breaks a tie. In a rolling update, a new definition thus takes over once half of the objects have it.
+// rank groups the equal definitions of one application. The group with the most ready objects comes first, and the
+// newer one breaks a tie. In a rolling update, a new definition thus takes over once half of the objects have it.
 func rank(all []*definition) [][]*definition {
 	if len(all) == 1 {
 		return [][]*definition{all}
@@ -133,7 +135,7 @@ func groupBy[T any](all []T, key func(T) string) (groups [][]T) {
 	return groups
 }
 
-// balancer returns the load balancer of used with the servers of all definitions, without duplicates. It omits servers whose scheme differs from that of used.
+// balancer returns the load balancer of used, with the distinct servers of all definitions that have its scheme.
 func balancer(used *definition, all []*definition) dynamic.Service {
 	b := &dynamic.LoadBalancer{Extra: dynamic.AsTree(used.value)}
 	byAddress := make(map[string]*dynamic.Server)
@@ -170,7 +172,8 @@ func (o *Object) project() string {
 	return cmp.Or(o.Labels[ComposeProject], o.Labels["com.docker.stack.namespace"])
 }
 
-// JoinedProjects returns the services of the last Join whose servers belong to several Compose projects, mapped to those projects. Keys look like http.services.web. Such containers get each other's requests, often unintentionally.
+// JoinedProjects returns the services of the last Join whose servers belong to several Compose projects, mapped to
+// those projects. Keys look like http.services.web. Such containers get each other's requests, often unintentionally.
 func (j *Joiner) JoinedProjects() map[string][]string {
 	joined := make(map[string][]string)
 	for path, p := range j.paths {
@@ -238,7 +241,8 @@ func claimOf(path string, value any, defined []*definition) claim {
 	return c
 }
 
-// demoteDuplicates lowers the priority of each router that has the same claim as an older one, so that a new container cannot take over the requests of another. It returns a refusal for each such router.
+// demoteDuplicates lowers the priority of each router that has the same claim as an older one, so that a new container
+// cannot take over the requests of another. It returns a refusal for each such router.
 func demoteDuplicates(items []Item, claims []claim) (refused []Refusal) {
 	rivals := make(map[string][]int) // indexes of the routers, by priority and traffic
 	for i, c := range claims {
@@ -255,7 +259,8 @@ func demoteDuplicates(items []Item, claims []claim) (refused []Refusal) {
 		for n, i := range all[1:] {
 			items[i] = withPriority(items[i], claims[i].priority-n-1)
 			refused = append(refused, Refusal{Path: items[i].Path, From: items[i].From, Reason: fmt.Sprintf(
-				"%s of %s has the same rule and is older, so it gets the requests: change a rule or a priority", winner.Path, winner.From)})
+				"%s of %s has the same rule and is older, so it gets the requests: change a rule or a priority",
+				winner.Path, winner.From)})
 		}
 	}
 	return refused

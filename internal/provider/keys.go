@@ -8,7 +8,8 @@ import (
 	"github.com/weirlb/weir/internal/provider/dynamic"
 )
 
-// Keys is like [Document] for the keys of a key-value store, such as http/routers/shop/rule. The keys are relative to root, which is used only in messages.
+// Keys is like [Document] for the keys of a key-value store, such as http/routers/shop/rule. The keys are relative to
+// root, which is used only in messages.
 //
 // A list is either one comma-separated value or one key per index. Only the names of objects are case-sensitive.
 func Keys(provider, root string, pairs map[string]string) ([]Item, []Refusal) {
@@ -38,7 +39,7 @@ func documentOf(pairs map[string]string) dynamic.Tree {
 	return document
 }
 
-// treeOf returns the keys as a tree. It merges keys that differ only in case; the first in byte order sets the spelling.
+// treeOf returns the keys as a tree. Keys that differ only in case are merged, with the first one's spelling.
 func treeOf(pairs map[string]string) *tree {
 	root := new(tree)
 	nodes := make(map[string]*tree, len(pairs)) // by lowercase path

@@ -167,7 +167,8 @@ func (t *tree) items() []any {
 		return n
 	}
 	var list []any
-	for _, c := range slices.SortedFunc(slices.Values(t.children), func(a, b *tree) int { return index(a) - index(b) }) {
+	byIndex := func(a, b *tree) int { return index(a) - index(b) }
+	for _, c := range slices.SortedFunc(slices.Values(t.children), byIndex) {
 		if v := c.data(); v != nil {
 			list = append(list, v)
 		}

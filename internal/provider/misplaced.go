@@ -11,7 +11,8 @@ import (
 	"github.com/weirlb/weir/internal/spelling"
 )
 
-// A label or key with a wrong section or name would have no effect, although it may be the one that requires a login. This file moves such keys to the intended router and adds an unknown key, so that package config blocks its requests.
+// A label or key with a wrong section or name would have no effect, although it may be the one that requires a login.
+// This file moves such keys to the intended router and adds an unknown key, so that package config blocks its requests.
 
 // FaultKey marks an object as invalid; its value is the reason. Unlike an unknown key, it implies no access control.
 const FaultKey = "!fault"
@@ -19,8 +20,8 @@ const FaultKey = "!fault"
 // MayRestrict reports whether the name of a label or key suggests that it restricts access, even if it is misspelled.
 func MayRestrict(name string) bool {
 	name = strings.ToLower(name)
-	return slices.ContainsFunc([]string{"middl", "dleware", "auth", "allowlist", "whitelist", "denylist", "option", "parentref"},
-		func(part string) bool { return strings.Contains(name, part) })
+	parts := []string{"middl", "dleware", "auth", "allowlist", "whitelist", "denylist", "option", "parentref"}
+	return slices.ContainsFunc(parts, func(part string) bool { return strings.Contains(name, part) })
 }
 
 // hasRestrictingKey reports whether MayRestrict is true for a key at any depth of value.
@@ -35,9 +36,10 @@ func hasRestrictingKey(value any) bool {
 
 var protocols = []string{"http", "tcp", "udp"}
 
-// misplacedRouter returns the router that a path such as [htp routers shop rule] was meant for, and the rest of the path. ok is false if the path is correct or does not refer to a router.
+// misplacedRouter returns the router that a path such as [htp routers shop rule] was meant for, and the rest of the
+// path. ok is false if the path is correct or does not refer to a router.
 func misplacedRouter(path []string) (protocol, name string, rest []string, ok bool) {
-	i := slices.IndexFunc(path[:min(2, len(path))], func(part string) bool { return spelling.IsMisspelling(part, "routers") })
+	i := slices.IndexFunc(path[:min(2, len(path))], func(s string) bool { return spelling.IsMisspelling(s, "routers") })
 	if i < 0 || i+1 == len(path) {
 		return "", "", nil, false
 	}
@@ -45,14 +47,16 @@ func misplacedRouter(path []string) (protocol, name string, rest []string, ok bo
 	if j := slices.IndexFunc(protocols, func(p string) bool { return spelling.IsMisspelling(path[0], p) }); j >= 0 {
 		protocol = protocols[j]
 	}
-	correct := i == 1 && strings.EqualFold(path[0], protocol) && strings.EqualFold(path[1], "routers") && nameFault(name) == ""
+	correct := i == 1 && strings.EqualFold(path[0], protocol) && strings.EqualFold(path[1], "routers") &&
+		nameFault(name) == ""
 	if name, _, _ = strings.Cut(name, "@"); nameFault(name) != "" {
 		name = fmt.Sprintf("invalid-%.4x", sha256.Sum256([]byte(path[i+1])))
 	}
 	return protocol, name, path[i+2:], !correct
 }
 
-// ownLabel returns a label's name without its prefix, and whether the prefix is a misspelling of traefik. ok is false for the labels of other programs, and for labels that were disabled with a prefix such as xtraefik.
+// ownLabel returns a label's name without its prefix, and whether the prefix is a misspelling of traefik. ok is false
+// for the labels of other programs, and for labels that were disabled with a prefix such as xtraefik.
 func ownLabel(label string) (rest string, misspelled, ok bool) {
 	prefix, rest, _ := strings.Cut(strings.ToLower(label), ".")
 	if rest == "" {
@@ -63,10 +67,12 @@ func ownLabel(label string) (rest string, misspelled, ok bool) {
 		return rest, false, true
 	}
 	prefix = strings.Trim(prefix, " \t\"'")
-	return rest, true, prefix == "traefik" || !strings.Contains(prefix, "traefik") && spelling.IsMisspelling(prefix, "traefik")
+	return rest, true, prefix == "traefik" ||
+		!strings.Contains(prefix, "traefik") && spelling.IsMisspelling(prefix, "traefik")
 }
 
-// adoptMisplaced handles labels that are outside the known sections or have an invalid router name. As in Traefik, they are ignored, unless any label of the object may restrict access.
+// adoptMisplaced handles labels that are outside the known sections or have an invalid router name. As in Traefik, they
+// are ignored, unless any label of the object may restrict access.
 func (d *definer) adoptMisplaced() {
 	var own []string
 	restricts := false
@@ -86,7 +92,7 @@ func (d *definer) adoptMisplaced() {
 		switch {
 		case len(key) > 0 && (misplaced || misspelled):
 			// The router is blocked even if the key is invalid or already set.
-			_ = d.labels.set(strings.Join(append([]string{protocol, "routers", name}, key...), "."), d.object.Labels[label], false)
+			_ = d.labels.set(protocol+".routers."+name+"."+strings.Join(key, "."), d.object.Labels[label], false)
 			d.labels.add([]string{protocol, "routers", name, label})
 		case MayRestrict(rest) && (misspelled || !inSection(rest) || hasPrefixFold(rest, "tls.")):
 			d.refuse(label, "unknown label that may restrict access: correct or remove it")

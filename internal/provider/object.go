@@ -1,4 +1,5 @@
-// Package provider converts Traefik's labels, tags, key-value pairs and documents to routers, services and middlewares. It opens no connections: its subpackages discover the objects, one package per system.
+// Package provider converts Traefik's labels, tags, key-value pairs and documents to routers, services and middlewares.
+// It opens no connections: its subpackages discover the objects, one package per system.
 package provider
 
 import (
@@ -27,11 +28,15 @@ type Object struct {
 	Ports    []Port
 }
 
+// ByName orders objects by name.
+func ByName(a, b Object) int { return cmp.Compare(a.Name, b.Name) }
+
 // equal reports whether two objects are equal. It is much faster than reflect.DeepEqual alone.
 func (o *Object) equal(other *Object) bool {
 	a, b := *o, *other
 	a.Labels, a.Networks, a.Ports, b.Labels, b.Networks, b.Ports = nil, nil, nil, nil, nil, nil
-	return maps.Equal(o.Labels, other.Labels) && slices.Equal(o.Networks, other.Networks) && slices.Equal(o.Ports, other.Ports) && reflect.DeepEqual(a, b)
+	return maps.Equal(o.Labels, other.Labels) && slices.Equal(o.Networks, other.Networks) &&
+		slices.Equal(o.Ports, other.Ports) && reflect.DeepEqual(a, b)
 }
 
 // Network is a network that an object is connected to.
@@ -79,19 +84,21 @@ type Refusal struct {
 	Idle               bool // the refusal is temporary: a service has no server
 }
 
-// MissingNetwork returns the network that the labels name if the object is not connected to it, and "" otherwise. weir falls back to another network, on which the object may be unreachable.
+// MissingNetwork returns the network that the labels name if the object is not connected to it, and "" otherwise. weir
+// falls back to another network, on which the object may be unreachable.
 func (o *Object) MissingNetwork() string {
-	var names [2]string
+	var weir, traefik string
 	for label, value := range o.Labels {
-		if prefix, rest, _ := strings.Cut(label, "."); strings.EqualFold(rest, "docker.network") {
-			if i := slices.IndexFunc([]string{"weir", "traefik"}, func(p string) bool { return strings.EqualFold(p, prefix) }); i >= 0 {
-				names[i] = value
-			}
+		if strings.EqualFold(label, "weir.docker.network") {
+			weir = value
+		} else if strings.EqualFold(label, "traefik.docker.network") {
+			traefik = value
 		}
 	}
-	name := cmp.Or(names[0], names[1])
+	name := cmp.Or(weir, traefik)
 	published := slices.ContainsFunc(o.Ports, func(p Port) bool { return p.Public })
-	if published || len(o.Networks) == 0 || slices.ContainsFunc(o.Networks, func(n Network) bool { return n.Name == name }) {
+	connected := slices.ContainsFunc(o.Networks, func(n Network) bool { return n.Name == name })
+	if published || connected || len(o.Networks) == 0 {
 		return ""
 	}
 	return name

@@ -11,7 +11,8 @@ const (
 	maxFaults  = 8 // this many failed reads mean that the whole system has failed
 )
 
-// ServiceCache lists a system service by service. A service that cannot be read keeps its previous objects. The zero value is ready to use. It is not safe for concurrent use.
+// ServiceCache lists a system service by service. A service that cannot be read keeps its previous objects. The zero
+// value is ready to use. It is not safe for concurrent use.
 type ServiceCache struct {
 	known map[string][]Object
 }
@@ -21,8 +22,10 @@ type readResult[T any] struct {
 	err   error
 }
 
-// Read returns the objects of all services, plus an object with a Fault for each service that cannot be read. It fails if no service can be read, or if too many cannot.
-func (p *ServiceCache) Read(ctx context.Context, services []string, read func(ctx context.Context, service string) ([]Object, error)) ([]Object, error) {
+// Read returns the objects of all services, plus an object with a Fault for each service that cannot be read. It fails
+// if no service can be read, or if too many cannot.
+func (p *ServiceCache) Read(ctx context.Context, services []string,
+	read func(ctx context.Context, service string) ([]Object, error)) ([]Object, error) {
 	parts, err := readAll(ctx, services, maxFaults, read)
 	if err != nil {
 		return nil, err
@@ -57,7 +60,8 @@ func (p *ServiceCache) Known(service string) (objects []Object, ok bool) {
 }
 
 // ReadAll calls read for each name, concurrently. It stops at the first error.
-func ReadAll[T any](ctx context.Context, names []string, read func(ctx context.Context, name string) (T, error)) ([]T, error) {
+func ReadAll[T any](ctx context.Context, names []string,
+	read func(ctx context.Context, name string) (T, error)) ([]T, error) {
 	parts, err := readAll(ctx, names, 1, read)
 	if err != nil {
 		return nil, err
@@ -70,7 +74,8 @@ func ReadAll[T any](ctx context.Context, names []string, read func(ctx context.C
 }
 
 // readAll is like ReadAll, but fails only if all reads fail or the errors reach faults.
-func readAll[T any](ctx context.Context, names []string, faults int64, read func(context.Context, string) (T, error)) ([]readResult[T], error) {
+func readAll[T any](ctx context.Context, names []string, faults int64,
+	read func(context.Context, string) (T, error)) ([]readResult[T], error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	parts := make([]readResult[T], len(names))

@@ -90,7 +90,8 @@ func hasPrefixFold(s, prefix string) bool {
 
 // Normalized replaces each run of characters other than letters and digits with a hyphen, as Traefik does in names.
 func Normalized(name string) string {
-	return strings.Join(strings.FieldsFunc(name, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsNumber(r) }), "-")
+	other := func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsNumber(r) }
+	return strings.Join(strings.FieldsFunc(name, other), "-")
 }
 
 // SetAddress sets an instance's IP address or host name, and its port for both TCP and UDP. Port 0 means unknown.

@@ -11,7 +11,9 @@ import (
 	"github.com/weirlb/weir/internal/provider/dynamic"
 )
 
-// Unrelated objects often use the same name, such as auth or web. Each distinct definition then becomes a variant, such as auth.3fa2c1d09b77@docker. Labels cannot define such a name, because it has a dot. An object's references resolve to its own variant, or else to its project's. All other references get the plain name, which the oldest object owns.
+// Unrelated objects often use the same name, such as auth or web. Each distinct definition then becomes a variant, such
+// as auth.3fa2c1d09b77@docker. Labels cannot define such a name, because it has a dot. An object's references resolve
+// to its own variant, or else to its project's. All other references get the plain name, which the oldest object owns.
 
 // joinedPath holds all definitions of one path and the variants that result from them.
 type joinedPath struct {
@@ -57,7 +59,8 @@ func joinPath(path string, all []*definition) *joinedPath {
 		j.addVariant(own, members)
 		if i > 0 {
 			j.refused = append(j.refused, Refusal{Path: path, From: objectNames(members), Reason: fmt.Sprintf(
-				"%s has another definition of this name; this one is served as %s: rename one of them", groups[0][0].object.Name, nameIn(own))})
+				"%s has another definition of this name; this one is served as %s: rename one of them",
+				groups[0][0].object.Name, nameIn(own))})
 		}
 	}
 	if len(groups) > 1 {
@@ -78,7 +81,8 @@ func variantPath(path, key string) string {
 // nameIn returns the name in a path such as http.routers.shop@docker.
 func nameIn(path string) string { return strings.SplitN(path, ".", 3)[2] }
 
-// separateRouters groups the definitions of a router. Different definitions share a group only during a rolling update, when they belong to one application and match the same requests.
+// separateRouters groups the definitions of a router. Different definitions share a group only during a rolling update,
+// when they belong to one application and match the same requests.
 func separateRouters(oldestFirst []*definition) (groups [][]*definition) {
 	if len(oldestFirst) == 1 {
 		return [][]*definition{oldestFirst}
@@ -87,7 +91,8 @@ func separateRouters(oldestFirst []*definition) (groups [][]*definition) {
 	var distinct []*definition
 	for _, same := range groupBy(oldestFirst, (*definition).sum) {
 		defines := len(same[0].uses) > 0
-		distinct = append(distinct, slices.DeleteFunc(same, func(d *definition) bool { return len(d.uses) > 0 != defines })...)
+		same = slices.DeleteFunc(same, func(d *definition) bool { return len(d.uses) > 0 != defines })
+		distinct = append(distinct, same...)
 	}
 	for _, same := range groupBy(groupBy(distinct, (*definition).deepSum), func(equal []*definition) string {
 		c := claimOf(equal[0].path, equal[0].value, nil)
@@ -98,11 +103,13 @@ func separateRouters(oldestFirst []*definition) (groups [][]*definition) {
 	return groups
 }
 
-// addVariant adds the highest-ranked definition, with the others as alternatives. A definition that may restrict access gets no further alternative: an error in it must block requests, not revive an earlier definition.
+// addVariant adds the highest-ranked definition, with the others as alternatives. A definition that may restrict access
+// gets no further alternative: an error in it must block requests, not revive an earlier definition.
 func (j *joinedPath) addVariant(path string, members []*definition) {
 	ranked := rank(members)
 	for _, d := range slices.Concat(ranked[1:]...) {
-		j.refused = append(j.refused, Refusal{Path: path, From: d.object.Name, Reason: fmt.Sprintf("differs from that of %s, which comes first", ranked[0][0].object.Name)})
+		reason := fmt.Sprintf("differs from that of %s, which comes first", ranked[0][0].object.Name)
+		j.refused = append(j.refused, Refusal{Path: path, From: d.object.Name, Reason: reason})
 	}
 	last := slices.IndexFunc(ranked, func(equal []*definition) bool { return hasRestrictingKey(equal[0].value) })
 	if last < 0 {
@@ -122,7 +129,8 @@ func (j *joinedPath) addVariant(path string, members []*definition) {
 		v.sources = append(v.sources, slices.MinFunc(equal, byAge))
 	}
 	v.claim = claimOf(path, v.item.Value, members)
-	if kindOf(path) == "services" && !slices.ContainsFunc(members, func(d *definition) bool { return d.server != nil }) {
+	if kindOf(path) == "services" &&
+		!slices.ContainsFunc(members, func(d *definition) bool { return d.server != nil }) {
 		j.refused = append(j.refused, idle(path, members[0].object))
 	}
 	j.variants = append(j.variants, v)
@@ -137,14 +145,15 @@ func (j *joinedPath) indexVariants(path string) {
 	}
 	delete(j.byProject, "")
 	if first := j.variants[0].item; first.Path != path {
-		// The plain name is only an alias. Servers change without a reload, so they could otherwise move to a new owner while the previous owner's routers are still active.
+		// The plain name is only an alias. Servers change without a reload, so they could otherwise move to a new owner
+		// while the previous owner's routers are still active.
 		target := []dynamic.WeightedService{{Name: nameIn(first.Path)}}
 		alias := dynamic.Encode(dynamic.Service{Weighted: &dynamic.Weighted{Services: target}})
 		j.variants = append(j.variants, &variant{item: Item{Path: path, From: first.From, Value: alias}})
 	}
 }
 
-// conflicts are the paths that have several variants.
+// conflicts holds the paths that have several variants.
 type conflicts map[string]*joinedPath
 
 // resolve points an item's references to the right variants. sources defines the item and its alternatives.
@@ -167,10 +176,13 @@ func (c conflicts) resolve(item Item, sources []*definition) Item {
 	return item
 }
 
-// separatePools groups the definitions of a service. As in Traefik, they usually form one pool. Applications whose routers share no rule get separate pools if their settings differ or a router may restrict access. Otherwise, one application's open router would reach another's protected servers. Objects without a router join the oldest pool.
+// separatePools groups the definitions of a service. As in Traefik, they usually form one pool. Applications whose
+// routers share no rule get separate pools if their settings differ or a router may restrict access. Otherwise, one
+// application's open router would reach another's protected servers. Objects without a router join the oldest pool.
 func separatePools(oldestFirst []*definition) [][]*definition {
 	whole := [][]*definition{oldestFirst}
-	if len(oldestFirst) == 1 || !slices.ContainsFunc(oldestFirst, func(d *definition) bool { return d.restricted || d.deepSum() != oldestFirst[0].deepSum() }) {
+	separate := func(d *definition) bool { return d.restricted || d.deepSum() != oldestFirst[0].deepSum() }
+	if len(oldestFirst) == 1 || !slices.ContainsFunc(oldestFirst, separate) {
 		return whole
 	}
 	// Union-find over applications and routes.

@@ -31,7 +31,8 @@ type Options struct {
 
 // Fetcher fetches one document. It is not safe for concurrent use.
 //
-// It sends the ETag and Last-Modified of the last accepted response, so that the server can respond with 304. Redirects must not change the scheme. Proxies are not used.
+// It sends the ETag and Last-Modified of the last accepted response, so that the server can respond with 304. Redirects
+// must not change the scheme. Proxies are not used.
 type Fetcher struct {
 	options Options
 	client  *http.Client
@@ -59,7 +60,8 @@ func New(o Options) *Fetcher {
 // Close closes idle connections.
 func (f *Fetcher) Close() { f.client.CloseIdleConnections() }
 
-// Get fetches the document and passes it to use, unless it has not changed since use last accepted it. It fails if use fails, if the status is neither 200 nor 304, or if the response is late or incomplete.
+// Get fetches the document and passes it to use, unless it has not changed since use last accepted it. It fails if use
+// fails, if the status is neither 200 nor 304, or if the response is late or incomplete.
 func (f *Fetcher) Get(ctx context.Context, timeout time.Duration, use func(document []byte) error) error {
 	err := f.get(ctx, timeout, use)
 	if err != nil {
@@ -116,7 +118,8 @@ func (s validators) appliesTo(req *http.Request) bool {
 	return (s.etag != "" || s.changed != "") && s.url == req.URL.String()
 }
 
-// setHeaders sets the request's headers. The configured headers may contain credentials, so only the configured host gets them. Validators are sent only to the URL that they came from.
+// setHeaders sets the request's headers. The configured headers may contain credentials, so only the configured host
+// gets them. Validators are sent only to the URL that they came from.
 func (f *Fetcher) setHeaders(req *http.Request) {
 	req.Header = http.Header{"User-Agent": {"weir"}, "Accept": {"application/json, application/yaml"}}
 	if req.URL.Host == f.options.URL.Host {

@@ -18,9 +18,11 @@ type registrationID struct{ node, id string }
 
 func (i *instance) id() registrationID { return registrationID{i.Node.Node, i.Service.ID} }
 
-// byNode returns the instances of each service. It takes one request per node plus two, and a catalog usually has far fewer nodes than services. After an error, the caller must read the services one by one.
+// byNode returns the instances of each service. It takes one request per node plus two, and a catalog usually has far
+// fewer nodes than services. After an error, the caller must read the services one by one.
 func (c *catalog) byNode(ctx context.Context, services []string) (map[string][]instance, error) {
-	// The agent caches only single services, and other namespaces hide node checks. Stale responses come from different servers, so one may list an instance whose checks the next does not have yet.
+	// The agent caches only single services, and other namespaces hide node checks. Stale responses come from different
+	// servers, so one may list an instance whose checks the next does not have yet.
 	if len(services) <= fewServices || c.Cached || c.Namespace != "" || c.Mode == "stale" {
 		return nil, errByService
 	}
@@ -62,7 +64,7 @@ func (c *catalog) byNode(ctx context.Context, services []string) (map[string][]i
 			}
 			i.Checks = slices.Concat(byInstance[i.id()], byInstance[registrationID{node: i.Node.Node}])
 			found[service] = append(found[service], i)
-			// A critical instance that is deregistered between these requests loses its checks. It must not appear healthy.
+			// A critical instance that is deregistered meanwhile loses its checks, but must not appear healthy.
 			if len(i.Checks) < c.checks[i.id()] {
 				suspect = append(suspect, service)
 			}
@@ -91,7 +93,8 @@ func (c *catalog) onNode(ctx context.Context, name string) (all []instance, err 
 		Node     node
 		Services map[string]registration
 	}
-	if err := c.client.Get(ctx, "/v1/catalog/node/"+url.PathEscape(name), c.query, &response); err != nil || response == nil { // null means that the node has just left
+	err = c.client.Get(ctx, "/v1/catalog/node/"+url.PathEscape(name), c.query, &response)
+	if err != nil || response == nil { // null means that the node has just left
 		return nil, err
 	}
 	for _, r := range response.Services {

@@ -37,7 +37,8 @@ type Options struct {
 	wait func(context.Context, time.Duration) bool // see provider.Schedule; set by tests
 }
 
-// Follow calls emit with the instances of all services, at once and after each change, until ctx ends. Whenever Consul cannot be read, it calls emit with the error and retries.
+// Follow calls emit with the instances of all services, at once and after each change, until ctx ends. Whenever Consul
+// cannot be read, it calls emit with the error and retries.
 func Follow(ctx context.Context, o Options, emit func([]provider.Object, error)) {
 	var parts provider.ServiceCache
 	provider.Follow(ctx, provider.Schedule{Every: o.Every, Forgetful: true, Wait: o.wait},
@@ -45,7 +46,6 @@ func Follow(ctx context.Context, o Options, emit func([]provider.Object, error))
 		func(all []provider.Object, err error) { emit(all, withHint(err)) })
 }
 
-// catalog is a connection to an agent.
 type catalog struct {
 	Options
 	client *longpoll.Client
@@ -88,7 +88,8 @@ func (c *catalog) List(ctx context.Context) ([]provider.Object, error) {
 		return nil, err
 	}
 	if len(tags) == 0 && c.Namespace == "" {
-		return nil, errors.New("there is no service, not even Consul itself: it has lost its data, or the token lacks service:read and node:read")
+		return nil, errors.New("there is no service, not even Consul itself: it has lost its data, or the token " +
+			"lacks service:read and node:read")
 	}
 	var services []string
 	for name, all := range tags {
@@ -99,7 +100,8 @@ func (c *catalog) List(ctx context.Context) ([]provider.Object, error) {
 	c.seen.Store(0)
 	objects, err := c.read(ctx, services)
 	if err == nil && len(services) > 0 && c.seen.Load() == 0 {
-		return nil, errors.New("there are services, but no instance of any; if that stays so, the token lacks node:read")
+		return nil, errors.New("there are services, but no instance of any; if that stays so, " +
+			"the token lacks node:read")
 	}
 	return objects, err
 }
@@ -137,7 +139,6 @@ func (c *catalog) objects(service string, list []instance) (all []provider.Objec
 	return all
 }
 
-// withHint adds a hint to a permission error.
 func withHint(err error) error {
 	if errors.Is(err, longpoll.ErrFiltered) || longpoll.Forbidden(err) {
 		return fmt.Errorf("%w; the token must be valid and have service:read and node:read", err)

@@ -68,7 +68,7 @@ func newClient(o Options) (*client, error) {
 	if err := sockets.ConfigureTransport(c.transport, network, address); err != nil {
 		return nil, err
 	}
-	c.transport.Proxy = nil // Docker passes HTTP_PROXY to containers, but that proxy cannot reach a socket proxy next to weir
+	c.transport.Proxy = nil // Docker gives containers an HTTP_PROXY that cannot reach a local socket proxy
 	httpClient := httpclient.FollowingRedirects(c.transport)
 	httpClient.Transport = interceptor{c.transport}
 	c.settings = []moby.Opt{
@@ -78,7 +78,8 @@ func newClient(o Options) (*client, error) {
 	}
 	if o.Username != "" {
 		credentials := base64.StdEncoding.EncodeToString([]byte(o.Username + ":" + o.Password))
-		c.settings = append(c.settings, moby.WithHTTPHeaders(map[string]string{"Authorization": "Basic " + credentials}))
+		c.settings = append(c.settings,
+			moby.WithHTTPHeaders(map[string]string{"Authorization": "Basic " + credentials}))
 	}
 	version := strings.TrimSpace(os.Getenv(moby.EnvOverrideAPIVersion))
 	c.pinned = version != ""
@@ -120,8 +121,8 @@ func (c *client) negotiate(ctx context.Context) error {
 	return c.use(moby.MaxAPIVersion)
 }
 
-// send performs a request by calling call, and returns the exchange that succeeded. It repeats the request with another API version if
-// the daemon asks for one. Socket proxies allow paths either with or without a version, so it tries both forms until one is accepted.
+// send performs a request through call. It retries with another API version if the daemon asks for one. Socket proxies
+// allow paths either with or without a version, so it tries both forms until one is accepted.
 func (c *client) send(ctx context.Context, call func(context.Context, *exchange) error) (*exchange, error) {
 	var refusal error
 	for renegotiated := false; ; {
@@ -149,7 +150,7 @@ func (c *client) send(ctx context.Context, call func(context.Context, *exchange)
 
 var supportedVersion = regexp.MustCompile(`(?:Minimum|Maximum) supported API version is (\d+\.\d+)`)
 
-// wantedVersion returns a version that the daemon supports if it has rejected the version of the request, and "" otherwise.
+// wantedVersion returns a version that the daemon supports if it has rejected the request's version, or else "".
 func (c *client) wantedVersion(x *exchange, err error) string {
 	if x.status != http.StatusBadRequest || err == nil {
 		return ""
@@ -186,8 +187,8 @@ func (c *client) read(ctx context.Context, call func(context.Context) error, dec
 	return &decodeError{path: x.path, err: err}
 }
 
-// api holds the methods of Docker's client library that weir calls, all of which only read. A field of type *moby.Client would make the
-// linker keep every method of the library.
+// api holds the methods of Docker's client library that weir calls, all of which only read. A field of type
+// *moby.Client would make the linker keep every method of the library.
 type api struct {
 	ClientVersion    func() string
 	Ping             func(context.Context, moby.PingOptions) (moby.PingResult, error)
@@ -202,7 +203,8 @@ type api struct {
 
 func apiOf(c *moby.Client) api {
 	return api{
-		ClientVersion: c.ClientVersion, Ping: c.Ping, Events: c.Events, ContainerList: c.ContainerList, ContainerInspect: c.ContainerInspect,
+		ClientVersion: c.ClientVersion, Ping: c.Ping, Events: c.Events,
+		ContainerList: c.ContainerList, ContainerInspect: c.ContainerInspect,
 		ServiceList: c.ServiceList, TaskList: c.TaskList, NodeList: c.NodeList, NetworkList: c.NetworkList,
 	}
 }

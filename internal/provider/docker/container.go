@@ -51,7 +51,7 @@ func (a attachment) addr() netip.Addr {
 	return cmp.Or(parseAddr(a.IPAddress), parseAddr(a.GlobalIPv6Address))
 }
 
-// parseAddr parses an IP address, which some daemons send with a prefix length. The result is invalid if text is no address.
+// parseAddr parses an IP address, which some daemons send with a prefix length. On an error, the result is invalid.
 func parseAddr(text string) netip.Addr {
 	text, _, _ = strings.Cut(text, "/")
 	addr, _ := netip.ParseAddr(text)
@@ -84,8 +84,8 @@ func (c *container) routable() bool {
 // keepsRouters reports whether the container has the label docker.allowNonRunning.
 func (c *container) keepsRouters() bool {
 	for label, value := range c.Labels {
-		prefix, rest, _ := strings.Cut(label, ".")
-		if strings.EqualFold(rest, "docker.allowNonRunning") && (strings.EqualFold(prefix, "traefik") || strings.EqualFold(prefix, "weir")) {
+		switch strings.ToLower(label) {
+		case "traefik.docker.allownonrunning", "weir.docker.allownonrunning":
 			if keeps, _ := strconv.ParseBool(value); keeps {
 				return true
 			}
@@ -115,7 +115,7 @@ type location struct {
 
 var localhost = netip.AddrFrom4([4]byte{127, 0, 0, 1})
 
-// locationOf returns the place of a process that uses the network of the container self, which is nil outside a container.
+// locationOf returns the location of a process in the network of the container self, which is nil outside a container.
 // machine is the address of host.docker.internal, if known.
 func locationOf(self *container, machine netip.Addr) location {
 	p := location{networks: self.networkNames(), host: localhost}
@@ -139,7 +139,7 @@ func objects(list []container, id *identity) []provider.Object {
 		o.Self = &list[i] == self
 		all = append(all, o)
 	}
-	slices.SortStableFunc(all, func(a, b provider.Object) int { return cmp.Compare(a.Name, b.Name) })
+	slices.SortStableFunc(all, provider.ByName)
 	return all
 }
 
@@ -205,7 +205,9 @@ func (c *container) ports() (all []provider.Port) {
 		}
 		all = append(all, port)
 	}
-	slices.SortFunc(all, func(a, b provider.Port) int { return cmp.Or(cmp.Compare(a.Number, b.Number), a.Host.Compare(b.Host)) })
+	slices.SortFunc(all, func(a, b provider.Port) int {
+		return cmp.Or(cmp.Compare(a.Number, b.Number), a.Host.Compare(b.Host))
+	})
 	return all
 }
 

@@ -35,7 +35,8 @@ func statusOf(err error) int {
 // refused reports whether err is how a socket proxy responds to a path that it does not allow.
 func refused(err error) bool {
 	switch statusOf(err) {
-	case http.StatusUnauthorized, http.StatusForbidden, http.StatusNotFound, http.StatusMethodNotAllowed, http.StatusNotImplemented:
+	case http.StatusUnauthorized, http.StatusForbidden, http.StatusNotFound, http.StatusMethodNotAllowed,
+		http.StatusNotImplemented:
 		return true
 	}
 	return false
@@ -48,7 +49,8 @@ type decodeError struct {
 }
 
 func (e *decodeError) Error() string {
-	return fmt.Sprintf("cannot decode the response to GET %s: %v; check that the endpoint is a Docker API", e.path, e.err)
+	return fmt.Sprintf("cannot decode the response to GET %s: %v; check that the endpoint is a Docker API",
+		e.path, e.err)
 }
 
 func (e *decodeError) Unwrap() error { return e.err }
@@ -56,7 +58,8 @@ func (e *decodeError) Unwrap() error { return e.err }
 // failure explains why an exchange has failed. err is the error from the library.
 func (c *client) failure(x *exchange, err error) error {
 	if errors.Is(err, context.DeadlineExceeded) {
-		return fmt.Errorf("GET %s has timed out after %s; check the daemon, or raise httpClientTimeout", x.path, c.options.timeout())
+		return fmt.Errorf("GET %s has timed out after %s; check the daemon, or raise httpClientTimeout",
+			x.path, c.options.timeout())
 	}
 	if x.status == 0 {
 		err = cmp.Or(x.err, err) // the library's error omits the cause
@@ -72,7 +75,8 @@ func (c *client) failure(x *exchange, err error) error {
 	case c.pinned && c.wantedVersion(x, err) != "":
 		text += "; change or unset DOCKER_API_VERSION"
 	case strings.Contains(text, "not a swarm manager"):
-		text = "the node is not a manager of a Swarm, and only managers know the services; set endpoint to the daemon of a manager"
+		text = "the node is not a manager of a Swarm, and only managers know the services; set endpoint to the " +
+			"daemon of a manager"
 	case strings.Contains(text, "HTTPS"):
 		text += "; " + tlsHint
 	case x.status == http.StatusUnauthorized:
@@ -91,7 +95,8 @@ const tlsHint = "if the daemon requires TLS, set tls, or DOCKER_CERT_PATH and DO
 func (c *client) connectionHint(err error) string {
 	_, unverified := errors.AsType[*tls.CertificateVerificationError](err)
 	_, plaintext := errors.AsType[tls.RecordHeaderError](err)
-	closed := errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) || strings.Contains(err.Error(), "malformed HTTP")
+	closed := errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) ||
+		strings.Contains(err.Error(), "malformed HTTP")
 	switch {
 	case errors.Is(err, fs.ErrPermission):
 		return "add weir's user to the group that owns the socket"

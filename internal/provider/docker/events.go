@@ -14,15 +14,15 @@ import (
 	moby "github.com/moby/moby/client"
 )
 
-// subscription is a stream of events.
 type subscription struct {
 	signal chan struct{} // receives a value after each burst of events, and is closed when the stream ends
 	err    error         // why the stream has ended; valid once happened is closed
 }
 
-// subscribe returns once the daemon has accepted a subscription to the events that match filters. It lasts until ctx ends.
-// note is called from another goroutine for each event, before the subscription signals the event.
-func (c *client) subscribe(ctx context.Context, filters moby.Filters, note func(events.Message)) (*subscription, error) {
+// subscribe returns once the daemon has accepted a subscription to the events that match filters. It lasts until ctx
+// ends. note is called from another goroutine for each event, before the subscription signals the event.
+func (c *client) subscribe(ctx context.Context, filters moby.Filters,
+	note func(events.Message)) (*subscription, error) {
 	// The timeout applies to the response headers only: a stream may be idle for any time.
 	ctx, cancel := context.WithCancelCause(ctx)
 	late := time.AfterFunc(c.options.timeout(), func() { cancel(context.DeadlineExceeded) })
@@ -118,7 +118,8 @@ func replace(all []container, ids []string, fresh []container) []container {
 	return append(all, fresh...)
 }
 
-// stopped is the set of containers that have just stopped. They must get no more requests, but the daemon sends the event before its lists reflect it. The zero value is ready to use.
+// stopped is the set of containers that have just stopped. They must get no more requests, but the daemon sends the
+// event before its lists reflect it. The zero value is ready to use.
 type stopped struct {
 	mu    sync.Mutex
 	since map[string]time.Time // by ID

@@ -10,15 +10,15 @@ import (
 	"sync/atomic"
 )
 
-// maxResponse limits the size of a response, and of each event in a stream. A list of 10,000 containers with many labels has 50 MB.
+// maxResponse limits each response and each event. A list of 10,000 containers with many labels has 50 MB.
 const maxResponse = 256 << 20
 
 var errTooLarge = errors.New("it is larger than 256 MiB")
 
 // exchange gives access to the HTTP request and response behind one call of Docker's client library.
 //
-// The library reads responses of any size, and fails a whole list because of one value that it cannot parse, even in a field that weir
-// does not use. Real daemons send such values, for example a gateway address with a prefix length. So weir decodes lists itself.
+// The library has no size limit, and fails a whole list on one value that it cannot parse, even in an unused field.
+// Real daemons send such values, such as a gateway address with a prefix length, so weir decodes lists itself.
 type exchange struct {
 	unversioned bool // remove the API version from the path
 	keepBody    bool // the caller reads and closes the body of a successful response; the library gets null

@@ -10,8 +10,8 @@ import (
 	"strings"
 )
 
-// identity holds the clues by which this process recognizes the container that it runs in. No single clue is reliable: the host name can be
-// configured, cgroup v2 hides the cgroup path, and users can mount their own files over those of the daemon.
+// identity holds the clues by which this process recognizes its own container. None is reliable alone: the host name is
+// configurable, cgroup v2 hides the cgroup path, and users can mount their own files over the daemon's.
 type identity struct {
 	ids      []string // possible container IDs, the most reliable first
 	hostname string
@@ -34,7 +34,7 @@ func processIdentity() *identity {
 
 var containerID = regexp.MustCompile(`\b[0-9a-f]{64}\b`)
 
-// readIdentity collects the clues in the file system root. addrs are the addresses of the network interfaces.
+// readIdentity collects the clues below root. addrs are the addresses of the network interfaces.
 func readIdentity(root fs.FS, hostname string, addrs []netip.Addr) *identity {
 	read := func(name string) string {
 		text, _ := fs.ReadFile(root, name) // a missing file is a missing clue
@@ -42,7 +42,7 @@ func readIdentity(root fs.FS, hostname string, addrs []netip.Addr) *identity {
 	}
 	id := &identity{hostname: hostname, ids: containerID.FindAllString(read("proc/self/cgroup"), -1)}
 
-	// Docker and Podman mount these files from a directory that is named after the container. Other mounts may belong to other containers.
+	// Docker and Podman mount these files from the container's own directory. Other mounts may name other containers.
 	sources := mountSources(read("proc/self/mountinfo"))
 	for _, file := range []string{"/run/.containerenv", "/etc/hostname", "/etc/hosts", "/etc/resolv.conf"} {
 		id.ids = append(id.ids, containerID.FindAllString(sources[file], -1)...)
@@ -54,7 +54,8 @@ func readIdentity(root fs.FS, hostname string, addrs []netip.Addr) *identity {
 	}
 	// Private addresses repeat across machines, so they are used only if the ID is unknown.
 	if !containerID.MatchString(sources["/etc/hosts"]) {
-		id.addrs = slices.DeleteFunc(slices.Concat(addrs, hosts[hostname]), func(a netip.Addr) bool { return a == localhost || a == netip.IPv6Loopback() })
+		loopback := func(a netip.Addr) bool { return a == localhost || a == netip.IPv6Loopback() }
+		id.addrs = slices.DeleteFunc(slices.Concat(addrs, hosts[hostname]), loopback)
 	}
 	return id
 }
@@ -113,7 +114,6 @@ func (id *identity) namedAfter(container string) bool {
 	return len(id.hostname) >= 12 && strings.HasPrefix(container, id.hostname)
 }
 
-// hasAddressOf reports whether one of c's addresses belongs to this process.
 func (id *identity) hasAddressOf(c *container) bool {
 	for _, n := range c.NetworkSettings.Networks {
 		if slices.Contains(id.addrs, n.addr()) {

@@ -36,8 +36,8 @@ func (c *client) list(ctx context.Context, ids ...string) ([]container, error) {
 	return all, nil
 }
 
-// complete inspects a container if its entry in the list is not enough. Podman's lists may lack the health, the network mode and the exposed
-// ports, and no list has the host name by which weir may have to recognize its own container.
+// complete inspects a container if its entry in the list is not enough. Podman's lists may lack the health, the network
+// mode and the exposed ports, and no list has the host name by which weir may have to recognize its own container.
 func (c *client) complete(ctx context.Context, of *container) error {
 	required := of.HostConfig.NetworkMode == ""
 	if of.fault != "" || !required && !c.podman && !c.identity.hasAddressOf(of) {
@@ -50,7 +50,6 @@ func (c *client) complete(ctx context.Context, of *container) error {
 	return err
 }
 
-// inspect adds the details of a container to its entry.
 func (c *client) inspect(ctx context.Context, of *container) error {
 	var raw json.RawMessage
 	err := c.read(ctx, func(ctx context.Context) error {
@@ -93,9 +92,9 @@ type entry struct {
 
 func (e *entry) common() *entry { return e }
 
-// fail records that the entry could not be decoded.
 func (e *entry) fail(err error) {
-	e.fault = fmt.Sprintf("cannot decode the daemon's description: %.300v; try another API version with DOCKER_API_VERSION", err)
+	e.fault = fmt.Sprintf("cannot decode the daemon's description: %.300v; try another API version with "+
+		"DOCKER_API_VERSION", err)
 }
 
 func (e *entry) shortID() string { return e.ID[:min(len(e.ID), 12)] }
@@ -127,11 +126,10 @@ func readList[T any, P listed[T], O, R any](
 	return list, err
 }
 
-// maxFaults is the number of undecodable entries above which a whole list is rejected. It bounds the memory that a list of tiny
-// entries can take.
+// maxFaults limits the undecodable entries of a list, and thus the memory that a list of tiny entries can take.
 const maxFaults = 1000
 
-// decodeList decodes a JSON array. An entry that cannot be decoded is returned with a fault and does not affect the others.
+// decodeList decodes a JSON array. An undecodable entry gets a fault and does not affect the others.
 func decodeList[T any, P listed[T]](r io.Reader) ([]T, error) {
 	dec := json.NewDecoder(r)
 	if start, err := dec.Token(); err != nil {

@@ -51,13 +51,14 @@ func (o Options) tlsConfig(u *url.URL) (*tls.Config, error) {
 	return nil, nil
 }
 
-// tlsFromEnvironment returns the configuration that DOCKER_CERT_PATH and DOCKER_TLS_VERIFY describe, or nil if neither is set.
+// tlsFromEnvironment applies DOCKER_CERT_PATH and DOCKER_TLS_VERIFY. It returns nil if neither is set.
 func tlsFromEnvironment() (*tls.Config, error) {
 	dir, verify := os.Getenv(moby.EnvOverrideCertPath), os.Getenv(moby.EnvTLSVerify) != ""
 	switch {
 	case dir != "":
 		if _, err := os.Stat(dir); err != nil {
-			return nil, fmt.Errorf("cannot read DOCKER_CERT_PATH: %w; set it to the directory with ca.pem, cert.pem and key.pem", err)
+			return nil, fmt.Errorf("cannot read DOCKER_CERT_PATH: %w; set it to the directory with ca.pem, cert.pem "+
+				"and key.pem", err)
 		}
 	case verify:
 		home, _ := os.UserHomeDir() // a service may have no home directory
@@ -77,7 +78,8 @@ func tlsFromEnvironment() (*tls.Config, error) {
 		ExclusiveRootPools: true, InsecureSkipVerify: !verify,
 	})
 	if err != nil {
-		return nil, fmt.Errorf("cannot load the TLS files in %s: %w; check ca.pem, cert.pem and key.pem, or change DOCKER_CERT_PATH", dir, err)
+		return nil, fmt.Errorf("cannot load the TLS files in %s: %w; check ca.pem, cert.pem and key.pem, or change "+
+			"DOCKER_CERT_PATH", dir, err)
 	}
 	return config, nil
 }

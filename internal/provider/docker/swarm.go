@@ -18,7 +18,8 @@ const (
 	fastPollPeriod   = 30 * time.Second
 )
 
-// FollowSwarm calls emit with the tasks of all Swarm services, at once and after each change, until ctx ends. The daemon must be a manager. every is the polling interval. With Options.Once, it returns after the first list.
+// FollowSwarm calls emit with the tasks of all Swarm services, at once and after each change, until ctx ends. The
+// daemon must be a manager. every is the polling interval. With Options.Once, it returns after the first list.
 func FollowSwarm(ctx context.Context, o Options, every time.Duration, emit func([]provider.Object, error)) {
 	if o.Once {
 		every = 0
@@ -39,7 +40,6 @@ func FollowSwarm(ctx context.Context, o Options, every time.Duration, emit func(
 	})
 }
 
-// swarm is a connection to the daemon of a manager.
 type swarm struct {
 	*client
 	converging atomic.Bool // a service is being updated, or a task is about to run

@@ -153,7 +153,10 @@ func (t task) starting() bool {
 
 // object returns a service without addresses.
 func (s *service) object() provider.Object {
-	return provider.Object{Name: "service " + s.Spec.Name, Base: provider.Normalized(s.Spec.Name), Labels: s.labels(), Created: s.CreatedAt}
+	name := s.Spec.Name
+	return provider.Object{
+		Name: "service " + name, Base: provider.Normalized(name), Labels: s.labels(), Created: s.CreatedAt,
+	}
 }
 
 // labels returns the service's labels, with swarm.network copied to docker.network.
@@ -185,7 +188,6 @@ func (c cluster) virtual(s *service) (all []provider.Network) {
 	return all
 }
 
-// object returns a running task.
 func (c cluster) object(s *service, t *task) provider.Object {
 	o := s.object()
 	o.Name += fmt.Sprintf(" (task %.12s)", t.ID)
@@ -209,7 +211,8 @@ func (c cluster) object(s *service, t *task) provider.Object {
 	sortNetworks(o.Networks, c.own)
 	for _, p := range slices.Concat(s.Endpoint.Ports, t.Status.PortStatus.Ports) {
 		if p.PublishedPort != 0 {
-			o.Ports = append(o.Ports, provider.Port{Number: p.TargetPort, UDP: p.Protocol == "udp", Host: netip.AddrPortFrom(host, p.PublishedPort)})
+			published := netip.AddrPortFrom(host, p.PublishedPort)
+			o.Ports = append(o.Ports, provider.Port{Number: p.TargetPort, UDP: p.Protocol == "udp", Host: published})
 		}
 	}
 	return o

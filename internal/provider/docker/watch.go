@@ -25,10 +25,11 @@ const (
 	maxBackoff     = 15 * time.Second
 )
 
-// containerEvents selects the events that may change the list of containers. Podman sends remove where Docker sends destroy.
-// health_status matches by prefix.
+// containerEvents selects the events that may change the list of containers. Podman sends remove where Docker sends
+// destroy. health_status matches by prefix.
 var containerEvents = moby.Filters{}.Add("type", "container", "network").
-	Add("event", "start", "die", "destroy", "remove", "pause", "unpause", "rename", "update", "health_status", "connect", "disconnect")
+	Add("event", "start", "die", "destroy", "remove", "pause", "unpause", "rename", "update", "health_status",
+		"connect", "disconnect")
 
 // containerOf returns the ID of the container that an event is about, or "" if it names none.
 func containerOf(event events.Message) string {
@@ -38,7 +39,8 @@ func containerOf(event events.Message) string {
 	return event.Actor.ID
 }
 
-// Watch calls emit with all running containers: at once, after each change, and at least every minute, until ctx ends. While the daemon is unreachable, it calls emit with each error and retries.
+// Watch calls emit with all running containers: at once, after each change, and at least every minute, until ctx ends.
+// While the daemon is unreachable, it calls emit with each error and retries.
 func Watch(ctx context.Context, o Options, emit func([]provider.Object, error)) {
 	failures := 0
 	for ctx.Err() == nil {
@@ -121,7 +123,8 @@ func follow(ctx context.Context, o Options, emit func([]provider.Object)) error 
 // probeInterval is how often the socket of a stopped daemon is probed.
 const probeInterval = 100 * time.Millisecond
 
-// waitToReconnect waits before a reconnect. It returns true early when a stopped daemon is back, because that daemon may give a stopped container's address to another container, which would get the wrong requests until the next list.
+// waitToReconnect waits before a reconnect. It returns true early when a stopped daemon is back, because that daemon
+// may give a stopped container's address to another container, which would get the wrong requests until the next list.
 func (o Options) waitToReconnect(ctx context.Context, limit time.Duration) bool {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()

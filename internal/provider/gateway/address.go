@@ -9,11 +9,13 @@ import (
 	"github.com/weirlb/weir/internal/provider/dynamic"
 )
 
-// assignAddresses gives each gateway an address from the pool: the requested one, or else its previous one, or else the first free one. The previous address comes from the status, or from the last result if the status lags behind.
+// assignAddresses gives each gateway an address from the pool: the requested one, or else its previous one, or else the
+// first free one. The previous address comes from the status, or from the last result if the status lags behind.
 func (t *translator) assignAddresses(all []*gateway) {
 	taken := make(map[netip.Addr]bool)
 	take := func(g *gateway, a netip.Addr) bool {
-		if g.address.IsValid() || taken[a] || !slices.ContainsFunc(t.Pool, func(p netip.Prefix) bool { return p.Contains(a) }) {
+		if g.address.IsValid() || taken[a] ||
+			!slices.ContainsFunc(t.Pool, func(p netip.Prefix) bool { return p.Contains(a) }) {
 			return false
 		}
 		g.address, taken[a] = a, true

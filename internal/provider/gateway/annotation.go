@@ -36,7 +36,8 @@ const (
 )
 
 func refusal(n Note) provider.Refusal {
-	return provider.Refusal{Path: n.Annotation, From: n.Ingress.String(), Reason: strings.TrimSuffix(string(n.Effect)+": "+n.Text, ": ")}
+	reason := strings.TrimSuffix(string(n.Effect)+": "+n.Text, ": ")
+	return provider.Refusal{Path: n.Annotation, From: n.Ingress.String(), Reason: reason}
 }
 
 // settings are the result of an Ingress's annotations.
@@ -229,10 +230,12 @@ func (s *settings) redirectTo(to, status string) error {
 
 // unneeded lists the ingress-nginx annotations for things that weir does automatically or does not need.
 var unneeded = []string{
-	"affinity-mode", "client-body-buffer-size", "connection-proxy-header", "enable-access-log", "enable-opentelemetry", "enable-opentracing", "enable-rewrite-log",
-	"proxy-buffer-size", "proxy-buffering", "proxy-buffers-number", "proxy-busy-buffers-size", "proxy-http-version", "proxy-max-temp-file-size", "proxy-next-upstream",
-	"proxy-next-upstream-timeout", "proxy-next-upstream-tries", "proxy-redirect-from", "proxy-redirect-to", "proxy-request-buffering", "proxy-send-timeout",
-	"proxy-ssl-protocols", "proxy-ssl-server-name", "service-upstream", "session-cookie-change-on-failure", "session-cookie-expires", "ssl-ciphers", "ssl-prefer-server-ciphers",
+	"affinity-mode", "client-body-buffer-size", "connection-proxy-header", "enable-access-log", "enable-opentelemetry",
+	"enable-opentracing", "enable-rewrite-log", "proxy-buffer-size", "proxy-buffering", "proxy-buffers-number",
+	"proxy-busy-buffers-size", "proxy-http-version", "proxy-max-temp-file-size", "proxy-next-upstream",
+	"proxy-next-upstream-timeout", "proxy-next-upstream-tries", "proxy-redirect-from", "proxy-redirect-to",
+	"proxy-request-buffering", "proxy-send-timeout", "proxy-ssl-protocols", "proxy-ssl-server-name", "service-upstream",
+	"session-cookie-change-on-failure", "session-cookie-expires", "ssl-ciphers", "ssl-prefer-server-ciphers",
 }
 
 // nginxAnnotations has a handler for each ingress-nginx annotation that weir translates.
@@ -285,7 +288,8 @@ var nginxAnnotations = map[string]func(s *settings, value string) error{
 	"upstream-vhost":     requestHeader("Host"),
 	"x-forwarded-prefix": requestHeader("X-Forwarded-Prefix"),
 	"canary":             flag(func(s *settings, on bool) { s.setCanary(on) }),
-	"canary-weight":      part, "canary-weight-total": part, "canary-by-header": part, "canary-by-header-value": part, "canary-by-header-pattern": part, "canary-by-cookie": part,
+	"canary-weight":      part, "canary-weight-total": part, "canary-by-header": part, "canary-by-header-value": part,
+	"canary-by-header-pattern": part, "canary-by-cookie": part,
 }
 
 func serverAlias(s *settings, value string) (err error) {
@@ -304,10 +308,11 @@ var references = regexp.MustCompile(`\$([0-9])`)
 
 // rewriteTarget sets the replacement path. As in ingress-nginx, it has no effect on a path that equals the target.
 func rewriteTarget(s *settings, value string) error {
+	rewritten := func(p IngressPath) bool { return cmp.Or(p.Path, "/") != value }
 	for _, r := range s.ingress.Spec.Rules {
-		s.regex = s.regex || value != "" && slices.ContainsFunc(r.HTTP.Paths, func(p IngressPath) bool { return cmp.Or(p.Path, "/") != value })
+		s.regex = s.regex || value != "" && slices.ContainsFunc(r.HTTP.Paths, rewritten)
 	}
-	if strings.HasPrefix(value, "http://") || strings.HasPrefix(value, "https://") { // nginx redirects to an absolute URL
+	if strings.HasPrefix(value, "http://") || strings.HasPrefix(value, "https://") { // nginx redirects
 		s.redirect("^.*$", literal(value), "302")
 		return nil
 	}
@@ -315,7 +320,7 @@ func rewriteTarget(s *settings, value string) error {
 	return nil
 }
 
-// rewriter returns a function that defines the rewrite middleware for a path and returns its name, if the path needs one. That middleware runs last.
+// rewriter returns a function that defines a path's rewrite middleware, if any, and returns its name. It runs last.
 func (i *ingress) rewriter() func(path string) []string {
 	defined := make(map[string][]string)
 	return func(path string) []string {
@@ -424,13 +429,17 @@ func cors(s *settings, value string) error {
 	if value != "true" {
 		return nil
 	}
-	const headers = "DNT,Keep-Alive,User-Agent,X-Requested-With,If-Modified-Since,Cache-Control,Content-Type,Range,Authorization"
+	const headers = "DNT,Keep-Alive,User-Agent,X-Requested-With,If-Modified-Since," +
+		"Cache-Control,Content-Type,Range,Authorization"
 	c := &CORS{
-		AllowOrigins: split(cmp.Or(s.value("cors-allow-origin"), "*")), AllowMethods: split(cmp.Or(s.value("cors-allow-methods"), "GET, PUT, POST, DELETE, PATCH, OPTIONS")),
-		AllowHeaders: split(cmp.Or(s.value("cors-allow-headers"), headers)), ExposeHeaders: split(s.value("cors-expose-headers")),
+		AllowOrigins:     split(cmp.Or(s.value("cors-allow-origin"), "*")),
+		AllowMethods:     split(cmp.Or(s.value("cors-allow-methods"), "GET, PUT, POST, DELETE, PATCH, OPTIONS")),
+		AllowHeaders:     split(cmp.Or(s.value("cors-allow-headers"), headers)),
+		ExposeHeaders:    split(s.value("cors-expose-headers")),
 		AllowCredentials: s.value("cors-allow-credentials") != "false", MaxAge: 1728000,
 	}
-	if slices.Contains(c.AllowOrigins, "*") { // ingress-nginx responds with *, so browsers send no cookies; weir would echo the origin
+	// ingress-nginx responds with *, so browsers send no cookies; weir would echo the origin
+	if slices.Contains(c.AllowOrigins, "*") {
 		c.AllowOrigins, c.AllowCredentials = []string{"*"}, false
 	}
 	if age, err := strconv.Atoi(s.value("cors-max-age")); err == nil {
@@ -500,7 +509,8 @@ func (s *settings) setCanary(on bool) {
 		return
 	}
 	s.canary = &canary{
-		total: 100, header: s.value("canary-by-header"), value: s.value("canary-by-header-value"), regex: s.value("canary-by-header-pattern"), cookie: s.value("canary-by-cookie"),
+		total: 100, header: s.value("canary-by-header"), value: s.value("canary-by-header-value"),
+		regex: s.value("canary-by-header-pattern"), cookie: s.value("canary-by-cookie"),
 	}
 	s.canary.weight, _ = strconv.Atoi(s.value("canary-weight"))
 	if total, err := strconv.Atoi(s.value("canary-weight-total")); err == nil && total > 0 {

@@ -8,7 +8,8 @@ import (
 	"strings"
 )
 
-// readTraefik applies a Traefik annotation, whose name must be lowercase. lost reports that it may restrict access and cannot be translated. Traefik does not serve an Ingress with an invalid or unknown router annotation.
+// readTraefik applies a Traefik annotation, whose name must be lowercase. lost reports that it may restrict access and
+// cannot be translated. Traefik does not serve an Ingress with an invalid or unknown router annotation.
 func (s *settings) readTraefik(name, value string) (effect Effect, text string, lost bool) {
 	apply, known := traefikAnnotations[name]
 	switch {
@@ -89,7 +90,8 @@ func (s *settings) annotatedNames(value string) ([]string, error) {
 	names := split(value)
 	for _, name := range names {
 		if !strings.HasSuffix(name, "@file") && !strings.HasSuffix(name, "@"+CustomProvider) {
-			return nil, fmt.Errorf("%q is neither in a file, such as auth@file, nor one of Traefik's kinds, such as shop-auth@%s", name, CustomProvider)
+			return nil, fmt.Errorf("%q is neither in a file, such as auth@file, nor one of Traefik's kinds, such as "+
+				"shop-auth@%s", name, CustomProvider)
 		}
 		if err := s.options.checkCrossProvider(s.ingress.Metadata.Namespace, name); err != nil {
 			return nil, err

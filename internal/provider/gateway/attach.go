@@ -81,7 +81,8 @@ func (t *translator) choose(r *Route, p *parent, own *holder) {
 		allowed = true
 		hosts := commonHosts(l.Hostname, r.Spec.Hostnames)
 		if host, other := l.taken(r, hosts); other != nil {
-			p.accepted.fail("HostnameConflict", "%s has the host name %q already, and a host has either a GRPCRoute or HTTPRoutes", other, cmp.Or(host, "*"))
+			p.accepted.fail("HostnameConflict", "%s has the host name %q already, and a host has either a GRPCRoute "+
+				"or HTTPRoutes", other, cmp.Or(host, "*"))
 			continue
 		}
 		if len(hosts) > 0 {
@@ -95,7 +96,8 @@ func (t *translator) choose(r *Route, p *parent, own *holder) {
 	case !named:
 		p.accepted.fail("NoMatchingParent", "the gateway has no listener with this name and port")
 	case !allowed:
-		p.accepted.fail("NotAllowedByListeners", "no listener takes a %s of the namespace %s", r.Kind, r.Metadata.Namespace)
+		p.accepted.fail("NotAllowedByListeners",
+			"no listener takes a %s of the namespace %s", r.Kind, r.Metadata.Namespace)
 	default:
 		p.accepted.fail("NoMatchingListenerHostname", "no listener has a host name of the route")
 	}
@@ -115,7 +117,6 @@ func (l *listener) taken(r *Route, hosts []string) (string, *Route) {
 	return "", nil
 }
 
-// allows reports whether a listener accepts routes from a namespace.
 func (t *translator) allows(l *listener, namespace string) bool {
 	return t.selects(l.AllowedRoutes.Namespaces, "Same", l.holder.Metadata.Namespace, namespace)
 }

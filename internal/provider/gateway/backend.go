@@ -27,7 +27,7 @@ func (s *EndpointSlice) number(of ServicePort) int {
 	return 0
 }
 
-// backend defines the service for a backendRef and returns its name, or a verdict that explains why it is invalid. It also records that verdict in the parents.
+// backend defines the service for a backendRef and returns its name. A failure is also recorded in the parents.
 func (t *translator) backend(r *Route, ref *BackendReference, parents []*parent) (name string, v verdict) {
 	defer func() {
 		for _, p := range parents {
@@ -41,7 +41,7 @@ func (t *translator) backend(r *Route, ref *BackendReference, parents []*parent)
 		return "", v
 	}
 	if !t.permits(r.Kind, r.Metadata.Namespace, "Service", namespace, ref.Name) {
-		v.fail("RefNotPermitted", "no ReferenceGrant lets a %s of %s use the Service %s", r.Kind, r.Metadata.Namespace, at)
+		v.fail("RefNotPermitted", noGrant, r.Kind, r.Metadata.Namespace, "Service", at)
 		return "", v
 	}
 	s := t.services[at]
@@ -49,7 +49,8 @@ func (t *translator) backend(r *Route, ref *BackendReference, parents []*parent)
 		v.fail("BackendNotFound", "there is no Service %s", at)
 		return "", v
 	}
-	i := slices.IndexFunc(s.Spec.Ports, func(p ServicePort) bool { return p.Port == ref.Port && p.udp() == (r.Kind == "UDPRoute") })
+	udp := r.Kind == "UDPRoute"
+	i := slices.IndexFunc(s.Spec.Ports, func(p ServicePort) bool { return p.Port == ref.Port && p.udp() == udp })
 	if i < 0 {
 		v.fail("BackendNotFound", "the Service %s has no port %d for a %s", at, ref.Port, r.Kind)
 		return "", v
@@ -72,7 +73,8 @@ func (t *translator) backend(r *Route, ref *BackendReference, parents []*parent)
 		}
 		return t.pool("http.services."+name, s, port, dynamic.LoadBalancer{Scheme: "https", Transport: transport}), v
 	case encrypted:
-		v.fail("UnsupportedProtocol", "port %d of the Service %s has the appProtocol %s, and no BackendTLSPolicy", ref.Port, at, port.AppProtocol)
+		v.fail("UnsupportedProtocol",
+			"port %d of the Service %s has the appProtocol %s, and no BackendTLSPolicy", ref.Port, at, port.AppProtocol)
 		return "", v
 	case r.Kind == "GRPCRoute":
 		scheme = "h2c"
@@ -159,7 +161,8 @@ func (t *translator) endpoints(s *Service, p ServicePort) (all []endpoint) {
 			if len(e.Addresses) == 0 || !e.ready() && !e.terminating() {
 				continue
 			}
-			one := endpoint{net.JoinHostPort(e.Addresses[0], strconv.Itoa(number)), !e.ready(), !e.isFor(t.zone)} // further addresses belong to the same server
+			// further addresses belong to the same server
+			one := endpoint{net.JoinHostPort(e.Addresses[0], strconv.Itoa(number)), !e.ready(), !e.isFor(t.zone)}
 			all = append(all, one)
 			if e.ready() {
 				ready++

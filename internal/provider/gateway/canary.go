@@ -40,18 +40,22 @@ func (i *ingress) addCanary() (added []*canary) {
 
 func (c *canary) reportUnused() {
 	if !c.used {
-		c.of.note("canary "+c.path, Wrong, "it gets no requests: no Ingress in its namespace has the same host, path and pathType")
+		c.of.note("canary "+c.path, Wrong,
+			"it gets no requests: no Ingress in its namespace has the same host, path and pathType")
 	}
 }
 
-// serviceFor returns the service for the canary's share of a route. Those requests pass only the route's middlewares, so they are denied if the canary has restrictions that the route lacks.
+// serviceFor returns the service for the canary's share of a route. Those requests pass only the route's middlewares,
+// so they are denied if the canary has restrictions that the route lacks.
 func (c *canary) serviceFor(r *ingressRoute) string {
 	lacks := func(name string) bool { return !slices.Contains(r.middlewares, name) }
 	first := !c.used
 	c.used = true
-	if c.of.closed || c.of.protects() && !r.protected || slices.ContainsFunc(slices.Concat(c.of.named(), c.backend.middlewares), lacks) {
+	if c.of.closed || c.of.protects() && !r.protected ||
+		slices.ContainsFunc(slices.Concat(c.of.named(), c.backend.middlewares), lacks) {
 		if first {
-			c.of.note("canary "+c.path, Wrong, "its requests are refused, because it has restrictions that %s lacks: add them there", r.from)
+			c.of.note("canary "+c.path, Wrong,
+				"its requests are refused, because it has restrictions that %s lacks: add them there", r.from)
 		}
 		return c.of.reply("403")
 	}
@@ -80,14 +84,16 @@ func (c *canary) split(r *ingressRoute, name string) {
 		route("/never", r.service, matcher("Header", c.header, "never"))
 	}
 	if c.cookie != "" {
-		route("/cookie", service, matcher("HeaderRegexp", "Cookie", "(^|; *)"+regexp.QuoteMeta(c.cookie)+"=always(;|$)"))
+		route("/cookie", service,
+			matcher("HeaderRegexp", "Cookie", "(^|; *)"+regexp.QuoteMeta(c.cookie)+"=always(;|$)"))
 	}
 	switch {
 	case c.weight <= 0:
 	case c.weight >= c.total:
 		r.service = service
 	default:
-		both := []dynamic.WeightedService{{Name: r.service, Weight: c.total - c.weight}, {Name: service, Weight: c.weight}}
-		r.service = i.add("http.services."+name, i.String(), dynamic.Service{Weighted: &dynamic.Weighted{Services: both}})
+		main := dynamic.WeightedService{Name: r.service, Weight: c.total - c.weight}
+		both := &dynamic.Weighted{Services: []dynamic.WeightedService{main, {Name: service, Weight: c.weight}}}
+		r.service = i.add("http.services."+name, i.String(), dynamic.Service{Weighted: both})
 	}
 }

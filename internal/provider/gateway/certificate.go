@@ -34,7 +34,7 @@ func (g *Gateway) skipsVerification() bool {
 	return slices.ContainsFunc(all, func(v *Validation) bool { return v != nil && v.Mode == insecureFallback })
 }
 
-// clientCertificates defines the TLS options of a listener that requires client certificates. It closes the listener if weir cannot enforce the requirement.
+// clientCertificates defines a listener's mTLS options, or closes the listener if weir cannot enforce them.
 func (t *translator) clientCertificates(l *listener) {
 	v, from, kind := l.gateway.validation(l.Port), l.gateway.Metadata.Namespace, "Gateway"
 	if l.TLS != nil {
@@ -42,7 +42,8 @@ func (t *translator) clientCertificates(l *listener) {
 			v, from, kind = l.TLS.FrontendValidation, l.holder.Metadata.Namespace, l.holder.kind
 		}
 		if len(l.TLS.Options) > 0 { // such as gateway.istio.io/tls-terminate-mode: MUTUAL
-			l.accepted.fail("UnsupportedValue", "weir does not have the TLS option %s, which may decide who gets in: remove it", slices.Min(slices.Collect(maps.Keys(l.TLS.Options))))
+			l.accepted.fail("UnsupportedValue", "weir does not have the TLS option %s, which may decide who gets "+
+				"in: remove it", slices.Min(slices.Collect(maps.Keys(l.TLS.Options))))
 			l.closed = true
 			return
 		}
@@ -52,7 +53,8 @@ func (t *translator) clientCertificates(l *listener) {
 	}
 	authorities := t.clientCAs(l, v, kind, from)
 	if !l.resolved.ok() || len(authorities) == 0 {
-		l.accepted.fail("NoValidCACertificate", "clients need certificates, and not all CAs can be used: %s", l.resolved.message)
+		l.accepted.fail("NoValidCACertificate",
+			"clients need certificates, and not all CAs can be used: %s", l.resolved.message)
 		l.closed = true
 		return
 	}
@@ -60,7 +62,8 @@ func (t *translator) clientCertificates(l *listener) {
 	if v.Mode == insecureFallback {
 		mode = "RequestClientCert"
 	}
-	options := dynamic.TLSOptions{Extra: t.TLS, ClientAuth: dynamic.ClientAuth{CAFiles: authorities, ClientAuthType: mode}}
+	auth := dynamic.ClientAuth{CAFiles: authorities, ClientAuthType: mode}
+	options := dynamic.TLSOptions{Extra: t.TLS, ClientAuth: auth}
 	// Gateways that share addresses may have the same listener. Equal requirements must then yield the same name.
 	sum := sha256.Sum256([]byte(mode + strings.Join(authorities, "\x00")))
 	l.tlsOptions = t.add("tls.options.clients/"+hex.EncodeToString(sum[:16]), l.gateway.String(), options)
@@ -76,7 +79,7 @@ func (t *translator) clientCAs(l *listener, v *Validation, kind, from string) (a
 			continue
 		}
 		if !t.permits(kind, from, "ConfigMap", namespace, ref.Name) {
-			l.resolved.fail("RefNotPermitted", "no ReferenceGrant lets a %s of %s use the ConfigMap %s", kind, from, at)
+			l.resolved.fail("RefNotPermitted", noGrant, kind, from, "ConfigMap", at)
 			continue
 		}
 		if ca := t.configMapCA(at); ca != "" {
@@ -111,7 +114,7 @@ func (t *translator) resolveClientCert(g *gateway) {
 	case !ref.isCore("Secret"):
 		g.resolved.fail("InvalidClientCertificateRef", "%s is not a Secret", at)
 	case !t.permits("Gateway", from, "Secret", namespace, ref.Name):
-		g.resolved.fail("RefNotPermitted", "no ReferenceGrant lets a Gateway of %s use the Secret %s", from, at)
+		g.resolved.fail("RefNotPermitted", noGrant, "Gateway", from, "Secret", at)
 	case s == nil || s.check() != nil:
 		g.resolved.fail("InvalidClientCertificateRef", "there is no Secret %s with a certificate and its key", at)
 	default:
@@ -142,7 +145,8 @@ func byCertificate(parents []*parent) (groups [][]*parent) {
 	return groups
 }
 
-// claim is an entry of tls.claims: the hosts that an object serves over TLS, and its certificates. The server compares the claims of all providers, and gives each host the certificate of the oldest claim.
+// claim is an entry of tls.claims: the hosts that an object serves over TLS, and its certificates. The server compares
+// the claims of all providers, and gives each host the certificate of the oldest claim.
 type claim struct {
 	hosts        []string // the empty host is ignored
 	certificates []string // paths in the configuration
@@ -158,7 +162,8 @@ func (t *translator) addCertificate(s *Secret) string {
 	return "tls.certificates." + t.add("tls.certificates."+at, "Secret "+at, s.keyPair())
 }
 
-// addClaim defines the claim of an object, or of a named part of it. An object whose rules name no host claims the names in its certificates.
+// addClaim defines the claim of an object, or of a named part of it. An object whose rules name no host claims the
+// names in its certificates.
 func (t *translator) addClaim(kind string, m *kubernetes.Metadata, part string, c claim) {
 	hosts := slices.Compact(slices.Sorted(slices.Values(c.hosts)))
 	switch {
@@ -167,7 +172,8 @@ func (t *translator) addClaim(kind string, m *kubernetes.Metadata, part string, 
 	case slices.Contains(hosts, ""):
 		hosts = hosts[1:]
 	}
-	if len(c.certificates) == 0 && !slices.ContainsFunc(hosts, func(host string) bool { return !strings.HasPrefix(host, "*") }) {
+	if len(c.certificates) == 0 &&
+		!slices.ContainsFunc(hosts, func(host string) bool { return !strings.HasPrefix(host, "*") }) {
 		return
 	}
 	value := dynamic.TLSClaim{

@@ -113,7 +113,8 @@ func (e *Endpoint) terminating() bool {
 // zoneOf returns the zone of a pod, or "" if the pod has none or is not in the slice.
 func (s *EndpointSlice) zoneOf(namespace, pod string) string {
 	for i := range s.Endpoints {
-		if e := &s.Endpoints[i]; s.Metadata.Namespace == namespace && e.TargetRef.Kind == "Pod" && e.TargetRef.Name == pod {
+		e := &s.Endpoints[i]
+		if s.Metadata.Namespace == namespace && e.TargetRef.Kind == "Pod" && e.TargetRef.Name == pod {
 			return e.Zone
 		}
 	}
@@ -161,7 +162,7 @@ func (s *Secret) keyPair() dynamic.KeyPair {
 	return dynamic.KeyPair{CertFile: string(s.Data.Certificate), KeyFile: string(s.Data.Key)}
 }
 
-// OpaqueSecret is an opaque Secret. Only the keys for CA certificates and htpasswd lines are kept: Ingresses use Auth, and Middlewares prefer Users.
+// OpaqueSecret holds a Secret's CA certificates and htpasswd lines. Ingresses use Auth; Middlewares prefer Users.
 type OpaqueSecret struct {
 	kubernetes.Base
 	Data struct {
@@ -323,7 +324,8 @@ type Cluster struct {
 // older orders objects by age and then by name. The first object wins a conflict.
 func older[T kubernetes.Object](a, b T) int {
 	x, y := a.Meta(), b.Meta()
-	return cmp.Or(x.CreationTimestamp.Compare(y.CreationTimestamp), cmp.Compare(x.Namespace, y.Namespace), cmp.Compare(x.Name, y.Name))
+	return cmp.Or(x.CreationTimestamp.Compare(y.CreationTimestamp), cmp.Compare(x.Namespace, y.Namespace),
+		cmp.Compare(x.Name, y.Name))
 }
 
 func oldestFirst[T kubernetes.Object](objects []T) []T {
@@ -390,7 +392,8 @@ func FetchIngresses(ctx context.Context, c *kubernetes.Client, namespaces []stri
 	kinds.services.Optional = true
 	within, done := context.WithCancel(ctx)
 	defer done()
-	c.Watch(within, []*kubernetes.Kind{kinds.ingresses, kinds.services, kinds.passwords}, namespaces, func(s *kubernetes.Snapshot) {
+	needed := []*kubernetes.Kind{kinds.ingresses, kinds.services, kinds.passwords}
+	c.Watch(within, needed, namespaces, func(s *kubernetes.Snapshot) {
 		if s.Complete || s.Err != nil {
 			cluster, err = kinds.Cluster(s), s.Err
 			done()

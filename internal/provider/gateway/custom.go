@@ -16,7 +16,8 @@ import (
 const CustomProvider = "kubernetescrd"
 
 var customKinds = []string{
-	"IngressRoute", "IngressRouteTCP", "IngressRouteUDP", "Middleware", "MiddlewareTCP", "ServersTransport", "ServersTransportTCP", "TLSOption", "TLSStore", "TraefikService",
+	"IngressRoute", "IngressRouteTCP", "IngressRouteUDP", "Middleware", "MiddlewareTCP", "ServersTransport",
+	"ServersTransportTCP", "TLSOption", "TLSStore", "TraefikService",
 }
 
 // Custom is one of Traefik's custom resources. Its spec closely resembles weir's configuration.
@@ -57,7 +58,8 @@ type customs struct {
 
 // TranslateCustoms translates Traefik's custom resources.
 func TranslateCustoms(c *Cluster, own CustomOptions, o Options) *Result {
-	x := &customs{translator: newTranslator(c, o, CustomProvider), CustomOptions: own, counts: make(map[string]int), parents: make(map[string]bool)}
+	x := &customs{translator: newTranslator(c, o, CustomProvider), CustomOptions: own}
+	x.counts, x.parents = make(map[string]int), make(map[string]bool)
 	all := slices.Clone(c.Customs)
 	slices.SortFunc(all, func(a, b *Custom) int { return cmp.Or(cmp.Compare(a.Kind, b.Kind), older(a, b)) })
 	x.names = assignNames(all, own.SafeNaming)
@@ -92,7 +94,8 @@ func (x *customs) serves(o *Custom) bool {
 
 // sections maps the kinds that can be referenced to their sections of the configuration.
 var sections = map[string]string{
-	"Middleware": "http.middlewares.", "MiddlewareTCP": "tcp.middlewares.", "ServersTransport": "http.serversTransports.", "ServersTransportTCP": "tcp.serversTransports.",
+	"Middleware": "http.middlewares.", "MiddlewareTCP": "tcp.middlewares.",
+	"ServersTransport": "http.serversTransports.", "ServersTransportTCP": "tcp.serversTransports.",
 	"TLSOption": "tls.options.", "TraefikService": "http.services.",
 }
 
@@ -125,7 +128,8 @@ func (x *customs) translate(o *Custom) error {
 	m := &o.Metadata
 	name, collides := x.names.of(o.Kind, m.Namespace, m.Name), x.names.collides(o.Kind, m.Namespace, m.Name)
 	if collides && name != joinedName(m.Namespace, m.Name) {
-		c.refuse(fmt.Errorf("an older %s has the name %s, so this one is called %s: rename it, or set safeNaming", o.Kind, joinedName(m.Namespace, m.Name), name))
+		c.refuse(fmt.Errorf("an older %s has the name %s, so this one is called %s: rename it, or set safeNaming",
+			o.Kind, joinedName(m.Namespace, m.Name), name))
 	}
 	switch {
 	case err == nil:
@@ -136,7 +140,7 @@ func (x *customs) translate(o *Custom) error {
 	return err
 }
 
-// custom is the object that is being translated.
+// custom is the resource that is being translated.
 type custom struct {
 	*customs
 	object *Custom
@@ -145,7 +149,8 @@ type custom struct {
 // invalid returns a placeholder for an invalid object. Package config rejects it, and everything that refers to it.
 func invalid(err error) dynamic.Tree { return dynamic.Tree{"error": err.Error()} }
 
-// onlyFields rejects fields that Traefik's schema does not have here. The API server passes them on if the CRDs have no schema. They may be misspelled restrictions, or keys of weir's configuration.
+// onlyFields rejects fields that Traefik's schema does not have here. The API server passes them on if the CRDs have no
+// schema. They may be misspelled restrictions, or keys of weir's configuration.
 func onlyFields(object dynamic.Tree, what string, fields ...string) error {
 	for _, key := range slices.Sorted(maps.Keys(object)) {
 		if !slices.Contains(fields, key) {
@@ -161,7 +166,6 @@ func joinedName(namespace, name string) string { return namespace + "-" + name }
 // safeName is the name with safeNaming. It is unique, because a namespace cannot contain an underscore.
 func safeName(namespace, name string) string { return namespace + "_" + name }
 
-// customNames gives objects their names in the configuration.
 type customNames struct {
 	safe    bool
 	holders map[string][]string // by kind and joined name: the namespaces that have such an object, oldest first
@@ -177,10 +181,12 @@ func assignNames(all []*Custom, safe bool) customNames {
 	return n
 }
 
-// of returns the name of an object, which need not exist. It never returns the name of an object in another namespace: the oldest object keeps the joined name, and the others get safe names.
+// of returns the name of an object, which need not exist. It never returns the name of an object in another namespace:
+// the oldest object keeps the joined name, and the others get safe names.
 func (n customNames) of(kind, namespace, name string) string {
 	holders := n.holders[kind+" "+joinedName(namespace, name)]
-	if n.safe || len(holders) > 0 && holders[0] != namespace || strings.Contains(name, "/") { // generated names start with NAMESPACE/
+	// generated names start with NAMESPACE/
+	if n.safe || len(holders) > 0 && holders[0] != namespace || strings.Contains(name, "/") {
 		return safeName(namespace, name)
 	}
 	return joinedName(namespace, name)
@@ -217,7 +223,8 @@ func (c *custom) named(kind string, ref dynamic.Tree) (string, error) {
 	case name == "":
 		return "", nil
 	case strings.HasPrefix(strings.ToLower(provider), "kubernetes") && !c.CrossNamespace:
-		return "", fmt.Errorf("%s may be in another namespace: write its own name, without the provider, or set allowCrossNamespace", name)
+		return "", fmt.Errorf("%s may be in another namespace: write its own name, without the provider, or set "+
+			"allowCrossNamespace", name)
 	case foreign:
 		return name, c.checkCrossProvider(c.object.Metadata.Namespace, name)
 	}

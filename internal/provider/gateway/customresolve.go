@@ -100,7 +100,6 @@ func (c *custom) certificate(name string) (*Secret, error) {
 	return s, nil
 }
 
-// claimCertificate defines the certificate of a Secret and adds it to a claim.
 func (c *custom) claimCertificate(claim *claim, name string) {
 	s, err := c.certificate(name)
 	if err != nil {
@@ -164,7 +163,8 @@ func (c *custom) tlsOption(spec dynamic.Tree) error {
 	return err
 }
 
-// defaultOptions applies the oldest TLSOption named default to all routes that name none, even if their entrypoint terminates TLS. If it is invalid, so are those routes, because it may require client certificates.
+// defaultOptions applies the oldest TLSOption named default to all routes that name none, even if their entrypoint
+// terminates TLS. If it is invalid, so are those routes, because it may require client certificates.
 func (c *custom) defaultOptions(spec dynamic.Tree, err error) {
 	if !c.mayBeDefault() {
 		return
@@ -184,7 +184,8 @@ func (c *custom) mayBeDefault() bool {
 	if c.TLSNamespace == "" || c.object.Metadata.Namespace == c.TLSNamespace {
 		return true
 	}
-	c.refuse(fmt.Errorf("only that in the namespace %s is for all routes, see defaultTLSResourcesNamespace", c.TLSNamespace))
+	c.refuse(fmt.Errorf("only that in the namespace %s is for all routes, see defaultTLSResourcesNamespace",
+		c.TLSNamespace))
 	return false
 }
 
@@ -214,7 +215,8 @@ func (c *custom) store(spec dynamic.Tree) error {
 	s, err := c.certificate(first.Text("secretName"))
 	if err == nil {
 		c.add("tls.stores.default", c.object.String(), dynamic.TLSStore{DefaultCertificate: s.keyPair()})
-		fallback := claim{certificates: []string{"tls.stores.default@" + CustomProvider + ".defaultCertificate"}, shared: true}
+		const path = "tls.stores.default@" + CustomProvider + ".defaultCertificate"
+		fallback := claim{certificates: []string{path}, shared: true}
 		c.addClaim(c.object.Kind, &c.object.Metadata, "defaultCertificate", fallback)
 	}
 	return err

@@ -13,9 +13,11 @@ import (
 )
 
 // protocols maps kinds to their sections of the configuration.
-var protocols = map[string]string{"IngressRoute": "http", "IngressRouteTCP": "tcp", "IngressRouteUDP": "udp", "TraefikService": "http", "Middleware": "http"}
+var protocols = map[string]string{
+	"IngressRoute": "http", "IngressRouteTCP": "tcp", "IngressRouteUDP": "udp", "TraefikService": "http",
+	"Middleware": "http",
+}
 
-// routes adds a router for each route of an IngressRoute, IngressRouteTCP or IngressRouteUDP.
 func (c *custom) routes(spec dynamic.Tree) {
 	protocol, m := protocols[c.object.Kind], &c.object.Metadata
 	above, unusable := c.parentRouters(spec)
@@ -24,7 +26,8 @@ func (c *custom) routes(spec dynamic.Tree) {
 	}
 	c.claimHosts(spec)
 	tls, invalid := c.routerTLS(spec)
-	invalid = errors.Join(invalid, onlyFields(spec, "the spec", "routes", "entryPoints", "tls", "parentRefs", "ingressClassName"))
+	invalid = errors.Join(invalid,
+		onlyFields(spec, "the spec", "routes", "entryPoints", "tls", "parentRefs", "ingressClassName"))
 	for i, route := range spec.Children("routes") {
 		name := fmt.Sprintf("%s/%s/%d", m.Namespace, m.Name, i)
 		router := dynamic.Router{
@@ -41,19 +44,21 @@ func (c *custom) routes(spec dynamic.Tree) {
 		}
 		router.Middlewares = middlewares
 		service, noService := c.services(name, refs)
-		err := errors.Join(invalid, noService, noMiddleware, onlyFields(route, "a route", "match", "kind", "priority", "syntax", "services", "middlewares", "observability"))
+		err := errors.Join(invalid, noService, noMiddleware, onlyFields(route, "a route", "match", "kind", "priority",
+			"syntax", "services", "middlewares", "observability"))
 		if err != nil {
-			c.refuse(fmt.Errorf("nobody gets in: %w", err)) // keep the router: another one might serve its requests unprotected
+			c.refuse(fmt.Errorf("nobody gets in: %w", err)) // keep the router, or an open one may match
 			service = c.unavailable()
 		}
-		if err != nil || len(refs) > 0 || !c.parents[name+"@"+CustomProvider] { // otherwise, its children have the services
+		if err != nil || len(refs) > 0 || !c.parents[name+"@"+CustomProvider] { // a parent needs no service
 			router.Service = service
 		}
 		c.add(protocol+".routers."+name, c.object.String(), router)
 	}
 }
 
-// parentRouters returns the names of an IngressRoute's parent routers. For a missing or forbidden parent, it returns a name that no router has, so that the routes are treated like any other router with an unknown parent.
+// parentRouters returns the names of an IngressRoute's parent routers. For a missing or forbidden parent, it returns a
+// name that no router has, so that the routes are treated like any other router with an unknown parent.
 func (c *custom) parentRouters(spec dynamic.Tree) (names []string, unusable error) {
 	for _, ref := range spec.Children("parentRefs") {
 		namespace, err := c.namespaceOf(ref)
@@ -72,8 +77,8 @@ func (c *custom) parentRouters(spec dynamic.Tree) (names []string, unusable erro
 	return names, unusable
 }
 
-// claimHosts defines the certificate of a route and claims the hosts of its rules. An IngressRoute without tls claims them too, because its
-// entrypoints may terminate TLS.
+// claimHosts defines the certificate of a route and claims the hosts of its rules. An IngressRoute without tls claims
+// them too, because its entrypoints may terminate TLS.
 func (c *custom) claimHosts(spec dynamic.Tree) {
 	tls := spec.Child("tls")
 	if tls == nil && c.object.Kind != "IngressRoute" {
@@ -148,19 +153,24 @@ func (c *custom) services(name string, refs []dynamic.Tree) (string, error) {
 
 // The fields of a service reference either select the service or configure its load balancer.
 var (
-	referenceFields = []string{"kind", "name", "namespace", "port", "weight", "nativeLB", "nodePortLB", "percent", "mirrors", "mirrorBody", "maxBodySize"}
-	balancerFields  = []string{
-		"scheme", "strategy", "sticky", "passHostHeader", "responseForwarding", "serversTransport", "healthCheck", "passiveHealthCheck",
-		"tls", "proxyProtocol", "terminationDelay",
+	referenceFields = []string{
+		"kind", "name", "namespace", "port", "weight", "nativeLB", "nodePortLB", "percent", "mirrors", "mirrorBody",
+		"maxBodySize",
+	}
+	balancerFields = []string{
+		"scheme", "strategy", "sticky", "passHostHeader", "responseForwarding", "serversTransport", "healthCheck",
+		"passiveHealthCheck", "tls", "proxyProtocol", "terminationDelay",
 	}
 )
 
 // service resolves a reference to a Service or TraefikService. name is used if the reference has its own settings.
 func (c *custom) service(name string, ref dynamic.Tree) (string, error) {
 	if ref["middlewares"] != nil {
-		return "", fmt.Errorf("the service %s has middlewares, which only works if it is the only one of a route", ref.Text("name"))
+		return "", fmt.Errorf("the service %s has middlewares, which only works if it is the only one of a route",
+			ref.Text("name"))
 	}
-	if err := onlyFields(ref, "the service "+ref.Text("name"), slices.Concat(referenceFields, balancerFields)...); err != nil {
+	fields := slices.Concat(referenceFields, balancerFields)
+	if err := onlyFields(ref, "the service "+ref.Text("name"), fields...); err != nil {
 		return "", err
 	}
 	if ref.Text("kind") == "TraefikService" {
@@ -175,7 +185,9 @@ func (c *custom) service(name string, ref dynamic.Tree) (string, error) {
 	s := c.translator.services[at]
 	var port *ServicePort
 	if s != nil {
-		port = s.port(wanted, protocol == "udp", func(p *ServicePort) bool { return strconv.Itoa(p.Port) == wanted || p.Name != "" && p.Name == wanted })
+		port = s.port(wanted, protocol == "udp", func(p *ServicePort) bool {
+			return strconv.Itoa(p.Port) == wanted || p.Name != "" && p.Name == wanted
+		})
 		if wanted == "" && len(s.Spec.Ports) == 1 {
 			port = &s.Spec.Ports[0]
 		}

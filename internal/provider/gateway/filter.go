@@ -51,15 +51,17 @@ func parseTimeout(text string) time.Duration {
 // unsupported returns why weir cannot apply a filter, or "".
 func (f *Filter) unsupported() string {
 	complete, known := map[string]bool{
-		"RequestHeaderModifier": f.RequestHeaderModifier != nil, "ResponseHeaderModifier": f.ResponseHeaderModifier != nil, "RequestRedirect": f.RequestRedirect != nil,
-		"URLRewrite": f.URLRewrite != nil, "RequestMirror": f.RequestMirror != nil, "CORS": f.CORS != nil, "ExtensionRef": f.ExtensionRef != nil,
+		"RequestHeaderModifier": f.RequestHeaderModifier != nil, "RequestRedirect": f.RequestRedirect != nil,
+		"ResponseHeaderModifier": f.ResponseHeaderModifier != nil, "URLRewrite": f.URLRewrite != nil,
+		"RequestMirror": f.RequestMirror != nil, "CORS": f.CORS != nil, "ExtensionRef": f.ExtensionRef != nil,
 	}[f.Type]
 	switch {
 	case !known:
 		return "weir does not have the filter " + f.Type
 	case !complete:
 		return "the filter " + f.Type + " has no settings"
-	case f.Type == "ExtensionRef" && (or(f.ExtensionRef.Group, "") != "weir" || or(f.ExtensionRef.Kind, "") != "Middleware"):
+	case f.Type == "ExtensionRef" &&
+		(or(f.ExtensionRef.Group, "") != "weir" || or(f.ExtensionRef.Kind, "") != "Middleware"):
 		return "weir has extensions of the group weir and kind Middleware only"
 	}
 	return ""
@@ -177,7 +179,8 @@ func (r *Redirect) value(l *listener, prefix string) dynamic.Middleware {
 	case p.Type == "ReplaceFullPath":
 		replaced = literal(p.ReplaceFullPath)
 	default:
-		path, replaced = regexp.QuoteMeta(prefix)+`(/[^?]*)?`, literal(strings.TrimRight(p.ReplacePrefixMatch, "/"))+"${2}"
+		path = regexp.QuoteMeta(prefix) + `(/[^?]*)?`
+		replaced = literal(strings.TrimRight(p.ReplacePrefixMatch, "/")) + "${2}"
 	}
 	return dynamic.Middleware{RedirectRegex: &dynamic.RedirectRegex{
 		Regex:       `^[a-z]+://(\[[^\]]*\]|[^/:?]*)(?::[0-9]*)?` + path + `(\?.*)?$`,

@@ -115,7 +115,7 @@ type Listener struct {
 		Mode               string            `json:"mode"`
 		CertificateRefs    []Reference       `json:"certificateRefs"`
 		Options            map[string]string `json:"options"`
-		FrontendValidation *Validation       `json:"frontendValidation"` // moved to the Gateway in version 1.4 of the API
+		FrontendValidation *Validation       `json:"frontendValidation"` // before API version 1.4
 	} `json:"tls"`
 	AllowedRoutes struct {
 		Namespaces NamespaceFilter `json:"namespaces"`

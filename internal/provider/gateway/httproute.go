@@ -75,7 +75,6 @@ type httpRule struct {
 	unsupported string   // why the rule cannot be served; it then responds with 500
 }
 
-// build defines the service of the rule.
 func (x *httpRule) build(parents []*parent) {
 	x.unsupported = x.findUnsupported()
 	if x.Persistence != nil {
@@ -126,7 +125,8 @@ func (x *httpRule) routers(l attachment) {
 			path := fmt.Sprintf("http.routers.%s/%d/%s/%s", x.name, i, l.place, cmp.Or(host, "*"))
 			if !x.has(path) {
 				x.routerNames = append(x.routerNames, x.add(path, x.route.String(), router))
-				x.translator.routers = append(x.translator.routers, ranked{router, key, fmt.Sprintf("http %s %s", l.place, host)})
+				x.translator.routers = append(x.translator.routers,
+					ranked{router, key, fmt.Sprintf("http %s %s", l.place, host)})
 			}
 		}
 	}
@@ -229,7 +229,8 @@ func (m *Match) path() TypedValue {
 		p := or(m.Path, TypedValue{"PathPrefix", "/"})
 		return TypedValue{cmp.Or(p.Type, "PathPrefix"), cmp.Or(p.Value, "/")}
 	case g.Type == regularExpression:
-		return TypedValue{regularExpression, "^/(?:" + cmp.Or(g.Service, "[^/]+") + ")/(?:" + cmp.Or(g.Name, "[^/]+") + ")$"}
+		service, method := cmp.Or(g.Service, "[^/]+"), cmp.Or(g.Name, "[^/]+")
+		return TypedValue{regularExpression, "^/(?:" + service + ")/(?:" + method + ")$"}
 	case g.Service == "" && g.Name == "":
 		return TypedValue{"PathPrefix", "/"}
 	case g.Service == "":
@@ -294,7 +295,8 @@ type ranked struct {
 	group  string // routers with equal group and key compete, and need distinct priorities
 }
 
-// rank sets the priorities of all routers. Ties go to the router that was added first: by the route's age, name and rule. Priorities have 49 bits, so that programs that read them as float64 display them exactly.
+// rank sets the priorities of all routers. Ties go to the router that was added first: by the route's age, name and
+// rule. Priorities have 49 bits, so that programs that read them as float64 display them exactly.
 func (t *translator) rank() {
 	const ties = 16
 	type equal struct {
@@ -338,7 +340,6 @@ func (x *httpRule) findUnsupported() string {
 	return ""
 }
 
-// unsupported returns why a match cannot be served, or "".
 func (m *Match) unsupported() string {
 	if _, err := m.path().covering(); err != nil {
 		return "the path is not a regular expression of RE2"

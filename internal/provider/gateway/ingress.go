@@ -136,7 +136,8 @@ func TranslateIngresses(c *Cluster, class string, o Options) *Result {
 	return r
 }
 
-// Notes reports how the annotations and paths of all Ingresses are translated. If c.Passwords is nil, as with manifests, the Secrets that the Ingresses refer to are assumed to exist.
+// Notes reports how the annotations and paths of all Ingresses are translated. If c.Passwords is nil, as with
+// manifests, the Secrets that the Ingresses refer to are assumed to exist.
 func Notes(c *Cluster) []Note {
 	x := &ingresses{translator: newTranslator(c, Options{}, IngressProvider)}
 	if c.Passwords == nil {
@@ -174,12 +175,10 @@ func (x *ingresses) plan(all []*Ingress) (served []*ingress) {
 	return served
 }
 
-// note reports a problem with a part of an ingress.
 func (i *ingress) note(part string, effect Effect, format string, args ...any) {
 	i.notes = append(i.notes, Note{i.Ingress, part, effect, fmt.Sprintf(format, args...)})
 }
 
-// classes returns the IngressClasses that select ingresses.
 func (t *translator) classes() []*IngressClass {
 	if t.ForIngresses.IgnoreClasses {
 		return nil
@@ -209,7 +208,8 @@ func (t *translator) isServed(i *Ingress, class string) bool {
 
 // replacesTraefik reports whether weir emulates Traefik: no IngressClass names weir, and class is empty or Traefik's.
 func (t *translator) replacesTraefik(class string) bool {
-	return t.isTraefikClass(class) && !slices.ContainsFunc(t.classes(), func(c *IngressClass) bool { return c.Spec.Controller == Controller })
+	return t.isTraefikClass(class) &&
+		!slices.ContainsFunc(t.classes(), func(c *IngressClass) bool { return c.Spec.Controller == Controller })
 }
 
 // isTraefikClass reports whether Traefik serves an ingress class by default.

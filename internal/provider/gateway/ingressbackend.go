@@ -27,7 +27,6 @@ type serviceSettings struct {
 	closed      bool
 }
 
-// backend defines the service for a port of a Service.
 func (i *ingress) backend(b *IngressBackend) ingressBackend {
 	var s *Service
 	if b.Service != nil {

@@ -60,7 +60,8 @@ func (x *ingresses) readHosts(all []*ingress) {
 					h.tlsOptions = i.tlsOptions
 				}
 			case i.priority != 0 && !x.asTraefik:
-				i.note(traefik+"router.priority", Unsupported, "it is ignored for %q, a host of the older %s", name, h.owner)
+				i.note(traefik+"router.priority", Unsupported,
+					"it is ignored for %q, a host of the older %s", name, h.owner)
 			}
 		}
 		i.secureHosts()
@@ -73,7 +74,6 @@ func (i *ingress) owns(h *hostSettings) bool {
 	return h.owner != nil && h.owner.Metadata.Namespace == i.Metadata.Namespace
 }
 
-// secureHosts marks the hosts for which an ingress has TLS.
 func (i *ingress) secureHosts() {
 	secure := func(name string) {
 		h := i.host(name)
@@ -100,7 +100,8 @@ func (i *ingress) secureHosts() {
 	}
 }
 
-// readAliases assigns aliases to hosts. As in ingress-nginx, an alias gets the paths of all Ingresses of its host. A rule for the same name takes precedence, unless it is from a newer Ingress in another namespace.
+// readAliases assigns aliases to hosts. As in ingress-nginx, an alias gets the paths of all Ingresses of its host. A
+// rule for the same name takes precedence, unless it is from a newer Ingress in another namespace.
 func (x *ingresses) readAliases(all []*ingress) {
 	first := make(map[string]*ingress)
 	for _, i := range all {
@@ -115,7 +116,8 @@ func (x *ingresses) readAliases(all []*ingress) {
 			case h != nil && h.owner != nil && older(h.owner.Ingress, i.Ingress) < 0:
 				i.note(nginx+"server-alias", Wrong, "%s is ignored: it is a host of the older %s", alias, h.owner)
 			case first[alias].Metadata.Namespace != i.Metadata.Namespace:
-				i.note(nginx+"server-alias", Wrong, "%s is ignored: it is an alias of the older %s", alias, first[alias])
+				i.note(nginx+"server-alias", Wrong,
+					"%s is ignored: it is an alias of the older %s", alias, first[alias])
 			default:
 				for _, name := range hosts {
 					x.hosts[name].aliases = append(x.hosts[name].aliases, alias)
@@ -137,7 +139,8 @@ type security struct {
 	ownOptions bool   // the Ingress names the options, so they override those of the entrypoint
 }
 
-// security returns the TLS settings for a host or one of its aliases. A route is also served over TLS if an overlapping route is, which would otherwise get its requests.
+// security returns the TLS settings for a host or one of its aliases. A route is also served over TLS if an overlapping
+// route is, which would otherwise get its requests.
 func (i *ingress) security(host, alias string, protected bool) security {
 	s := security{secure: protected && (i.secureBelow[host] || i.secureBelow[alias]), redirects: i.alwaysRedirects}
 	for _, name := range slices.Concat([]string{host, alias}, patternsFor(host), patternsFor(alias)) {
@@ -151,14 +154,16 @@ func (i *ingress) security(host, alias string, protected bool) security {
 	}
 	// A newer namespace must not force redirects on a host, and an alias may lack a certificate.
 	if h := i.hosts[alias]; h != nil && i.redirects && !i.closed {
-		s.redirects = s.redirects || h.securedBy[i.Metadata.Namespace] || h.owner != nil && h.securedBy[h.owner.Metadata.Namespace]
+		s.redirects = s.redirects || h.securedBy[i.Metadata.Namespace] ||
+			h.owner != nil && h.securedBy[h.owner.Metadata.Namespace]
 	}
 	return s
 }
 
 // claimHosts defines an Ingress's certificates and claims its hosts, if the Ingress or an entrypoint has TLS.
 func (i *ingress) claimHosts() {
-	if len(i.Spec.TLS) == 0 && !i.tls && !slices.ContainsFunc(i.entrypoints, func(e IngressEntrypoint) bool { return e.TLS }) {
+	if len(i.Spec.TLS) == 0 && !i.tls &&
+		!slices.ContainsFunc(i.entrypoints, func(e IngressEntrypoint) bool { return e.TLS }) {
 		return
 	}
 	c := claim{hosts: slices.Concat(i.ruleHosts(), i.aliases)}

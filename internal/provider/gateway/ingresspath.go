@@ -22,7 +22,8 @@ type pathRule struct {
 // maxPathRule leaves room in a rule for the host and the condition of a canary.
 const maxPathRule = rule.MaxLength / 2
 
-// path returns the condition that the emulated controller uses for a path. protected is set if the route may deny requests, and named if it has Traefik middlewares. After an error, the condition covers all the path may have meant.
+// path returns the condition that the emulated controller uses for a path. protected is set if the route may deny
+// requests, and named if it has Traefik middlewares. After an error, the condition covers all the path may have meant.
 func (i *ingress) path(h *hostSettings, p *IngressPath, protected, named bool) (r pathRule, err error) {
 	value, exact, own := cmp.Or(p.Path, "/"), p.PathType == "Exact", i.pathMatcher != "" || i.ruleSyntax != ""
 	kind := "PathPrefix"
@@ -39,7 +40,7 @@ func (i *ingress) path(h *hostSettings, p *IngressPath, protected, named bool) (
 		pattern = r.nginxRegex(value, exact, protected)
 	case i.asTraefik || named || own:
 		v2 := i.ruleSyntax == "v2" || i.ruleSyntax != "v3" && protected // v2 may have been Traefik's default
-		// Ingresses without a class may be for ingress-nginx. To be safe, protected prefixes match more and open ones less.
+		// A classless Ingress may be for ingress-nginx, so protected prefixes match more and open ones less.
 		elements := p.PathType == "Prefix" && (protected && strings.HasSuffix(value, "/") || !protected && h.likeNginx)
 		pattern = r.literal(value, kind == "Path", elements || i.ForIngresses.StrictPrefix)
 		err = r.traefikPattern(kind, value, v2)
@@ -58,7 +59,6 @@ func (i *ingress) path(h *hostSettings, p *IngressPath, protected, named bool) (
 	return r, nil
 }
 
-// traefikText returns the condition that Traefik writes for a path.
 func (i *ingress) traefikText(kind, value string) string {
 	if kind == "PathPrefix" && i.ForIngresses.StrictPrefix && value != "/" {
 		return "(" + joined(TypedValue{"PathPrefix", value}.terms()).String() + ")"
@@ -106,7 +106,8 @@ func (r *pathRule) traefikPattern(kind, value string, v2 bool) error {
 	return nil
 }
 
-// nginxRegex sets the condition for a path on a host that uses regular expressions. ingress-nginx then treats every path as a case-insensitive expression, longest first. An exact path stays exact unless it is protected.
+// nginxRegex sets the condition for a path on a host that uses regular expressions. ingress-nginx then treats every
+// path as a case-insensitive expression, longest first. An exact path stays exact unless it is protected.
 func (r *pathRule) nginxRegex(value string, exact, protected bool) (pattern string) {
 	pattern = "(?i)^" + value
 	r.expr, r.regex = matcher("PathRegexp", pattern), value
@@ -120,7 +121,6 @@ func (r *pathRule) nginxRegex(value string, exact, protected bool) (pattern stri
 	return pattern
 }
 
-// checkPathRule returns an error if a condition is invalid or too long.
 func checkPathRule(e rule.Expr) error {
 	if e == nil {
 		return nil
@@ -153,7 +153,8 @@ func quotePath(path string) string { return pathEscaper.Replace(regexp.QuoteMeta
 // anySlashes matches what nginx decodes and merges into one slash.
 const anySlashes = `(?:(?:/|%2F)+)`
 
-// withEncodings extends an expression to percent-encoded reserved characters. nginx decodes them before it matches a path and weir does not, so /admin%2Fusers would bypass the login for /admin/.
+// withEncodings extends an expression to percent-encoded reserved characters. nginx decodes them before it matches a
+// path and weir does not, so /admin%2Fusers would bypass the login for /admin/.
 func withEncodings(pattern string) string {
 	var b strings.Builder
 	inClass := false

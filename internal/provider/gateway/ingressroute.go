@@ -27,7 +27,7 @@ type ingressRoute struct {
 	security
 }
 
-// findEntrypoints finds the entrypoints of an ingress. Unknown ones are skipped, as in Traefik.
+// findEntrypoints resolves the entrypoints of an Ingress. Unknown ones are skipped, as in Traefik.
 func (i *ingress) findEntrypoints() {
 	if len(i.entrypointNames) == 0 {
 		i.entrypoints = i.defaultEntrypoints()
@@ -41,7 +41,8 @@ func (i *ingress) findEntrypoints() {
 		case len(known) == 0:
 			i.entrypoints = append(i.entrypoints, IngressEntrypoint{Name: name})
 		default:
-			i.note(traefik+"router.entrypoints", Wrong, "%q is skipped: entryPoints has no TCP entrypoint of that name", name)
+			i.note(traefik+"router.entrypoints", Wrong,
+				"%q is skipped: entryPoints has no TCP entrypoint of that name", name)
 		}
 	}
 }
@@ -51,7 +52,8 @@ func (x *ingresses) defaultEntrypoints() []IngressEntrypoint {
 	if len(x.ForIngresses.Entrypoints) == 0 {
 		return []IngressEntrypoint{{}}
 	}
-	return slices.DeleteFunc(slices.Clone(x.ForIngresses.Entrypoints), func(e IngressEntrypoint) bool { return !e.Default })
+	all := slices.Clone(x.ForIngresses.Entrypoints)
+	return slices.DeleteFunc(all, func(e IngressEntrypoint) bool { return !e.Default })
 }
 
 func (i *ingress) addRoutes() {
@@ -64,7 +66,8 @@ func (i *ingress) addRoutes() {
 		}
 		for m := range r.HTTP.Paths {
 			p := &r.HTTP.Paths[m]
-			i.addPath(fmt.Sprintf("%s/%d/%d", i.name, n, m), host, p, i.backend(&p.Backend), middlewares, rewrites(p.Path))
+			i.addPath(fmt.Sprintf("%s/%d/%d", i.name, n, m), host, p, i.backend(&p.Backend), middlewares,
+				rewrites(p.Path))
 		}
 	}
 	for _, host := range i.ruleHosts() {
@@ -80,18 +83,20 @@ func (i *ingress) addRoutes() {
 			i.addPath(name, host, nil, ingressBackend{service: i.reply("403")}, middlewares, nil)
 		}
 		if closedBy != nil && !i.closesHosts {
-			i.note("host "+host, Unsupported, "all requests are refused: %s has a restriction for the whole host that cannot be translated", closedBy)
+			i.note("host "+host, Unsupported,
+				"all requests are refused: %s has a restriction for the whole host that cannot be translated", closedBy)
 		}
 	}
 }
 
-// addPath adds the routes for a path on a host and its aliases. p is nil for a default backend. The middlewares of the Service run between
-// before and after.
+// addPath adds a path's routes for a host and its aliases. p is nil for a default backend. The Service's middlewares
+// run between before and after.
 func (i *ingress) addPath(name, host string, p *IngressPath, b ingressBackend, before, after []string) {
 	h := i.hosts[host]
 	route := ingressRoute{
-		from: i, shared: h, fallback: p == nil, service: b.service, middlewares: slices.Concat(before, b.middlewares, after),
-		protected: i.protects() || b.closed || len(b.middlewares) > 0 || h.closedBy != nil,
+		from: i, shared: h, fallback: p == nil, service: b.service,
+		middlewares: slices.Concat(before, b.middlewares, after),
+		protected:   i.protects() || b.closed || len(b.middlewares) > 0 || h.closedBy != nil,
 	}
 	h.protected = h.protected || route.protected
 	if h.closedBy != nil && !i.closed {
@@ -100,7 +105,8 @@ func (i *ingress) addPath(name, host string, p *IngressPath, b ingressBackend, b
 	var canaries []*canary
 	if p != nil {
 		var err error
-		if route.path, err = i.path(h, p, route.protected, len(i.named())+len(b.middlewares) > 0 || b.closed); err != nil {
+		named := len(i.named())+len(b.middlewares) > 0 || b.closed
+		if route.path, err = i.path(h, p, route.protected, named); err != nil {
 			i.note("path "+p.Path, Wrong, "%v; requests that it may mean get 503", err)
 			route.service = i.reply("503")
 		} else {
@@ -171,7 +177,6 @@ func bit(b bool) int {
 	return 0
 }
 
-// sides returns where a route is served.
 func (r *ingressRoute) sides() (all []side) {
 	for _, e := range r.from.entrypoints {
 		if !e.TLS && (!r.from.tls || r.from.closed) {
@@ -184,7 +189,8 @@ func (r *ingressRoute) sides() (all []side) {
 	return all
 }
 
-// addRouters defines a route's routers for some sides. On an entrypoint with TLS settings, a router gets its own only if the Ingress names options: they would override the entrypoint's, which may require client certificates.
+// addRouters defines a route's routers for some sides. On an entrypoint with TLS settings, a router gets its own only
+// if the Ingress names options: they would override the entrypoint's, which may require client certificates.
 func (r *ingressRoute) addRouters(sides []side) {
 	var plain, secure, inherited []IngressEntrypoint
 	for _, s := range sides {
@@ -200,7 +206,8 @@ func (r *ingressRoute) addRouters(sides []side) {
 	r.addRouter(r.name+"/tls", secure, r.middlewares, &dynamic.RouterTLS{Options: r.options})
 	r.addRouter(r.name+"/entrypoint-tls", inherited, r.middlewares, nil)
 	middlewares := r.middlewares
-	if r.redirects && len(plain) > 0 { // keep the other middlewares: a request that reached a trusted proxy over HTTPS is not redirected
+	// keep the other middlewares: a request that reached a trusted proxy over HTTPS is not redirected
+	if r.redirects && len(plain) > 0 {
 		redirect := dynamic.Middleware{RedirectScheme: &dynamic.RedirectScheme{Scheme: "https", StatusCode: 308}}
 		middlewares = append([]string{r.from.add("http.middlewares.https", "the provider", redirect)}, middlewares...)
 	}
@@ -208,7 +215,8 @@ func (r *ingressRoute) addRouters(sides []side) {
 }
 
 // addRouter defines a router, unless it has no entrypoint.
-func (r *ingressRoute) addRouter(name string, entrypoints []IngressEntrypoint, middlewares []string, tls *dynamic.RouterTLS) {
+func (r *ingressRoute) addRouter(name string, entrypoints []IngressEntrypoint, middlewares []string,
+	tls *dynamic.RouterTLS) {
 	if len(entrypoints) == 0 {
 		return
 	}
@@ -237,7 +245,7 @@ func (r *ingressRoute) traefikPriority() int {
 		return i.priority
 	}
 	n := len(r.path.traefik)
-	// By length, an exact path loses to a slightly shorter prefix. Keep that only if the prefix may be the protected one.
+	// By length, an exact path loses to a slightly shorter prefix. Keep that only if the prefix may be protected.
 	if strings.HasPrefix(r.path.traefik, "Path(") && (r.protected || !r.shared.protected) {
 		n = len(r.path.prefix) + 1
 	}
@@ -266,7 +274,8 @@ func (r *ingressRoute) level() int {
 	return 2*r.precedence().number() + bit(!r.fallback)
 }
 
-// addBlockers keeps a protected route's requests from broader routes, on the sides where the route itself is not served. The requests get 404 there, or a redirect if they only lack TLS.
+// addBlockers keeps a protected route's requests from broader routes, on the sides where the route itself is not
+// served. The requests get 404 there, or a redirect if they only lack TLS.
 func (x *ingresses) addBlockers() {
 	lowest, below := make(map[string]map[side]int), make(map[string]map[side]int) // by host, and by covering pattern
 	lower := func(index map[string]map[side]int, host string, s side, level int) {
@@ -309,6 +318,7 @@ func (x *ingresses) addBlockers() {
 		b.name, b.service, b.middlewares = "~blocked/"+r.name, x.reply("404"), nil
 		b.options, b.ownOptions = r.shared.tlsOptions, false
 		b.redirects = slices.ContainsFunc(own, func(s side) bool { return s.tls })
-		b.addRouters(slices.SortedFunc(maps.Keys(exposed), func(a, b side) int { return cmp.Compare(a.entrypoint.Name, b.entrypoint.Name) }))
+		byEntrypoint := func(a, b side) int { return cmp.Compare(a.entrypoint.Name, b.entrypoint.Name) }
+		b.addRouters(slices.SortedFunc(maps.Keys(exposed), byEntrypoint))
 	}
 }

@@ -69,13 +69,17 @@ func (l *listener) usable() bool {
 	return len(l.entrypoints) > 0 && l.accepted.ok() && (l.resolved.ok() || l.resolved.reason == invalidKinds)
 }
 
-const invalidKinds = "InvalidRouteKinds"
+const (
+	invalidKinds = "InvalidRouteKinds"
+	noGrant      = "no ReferenceGrant lets a %s of %s use the %s %s"
+)
 
 func (l *listener) passthrough() bool { return l.TLS != nil && l.TLS.Mode == "Passthrough" }
 
 // kindsOf maps listener protocols to the route kinds that they accept.
 var kindsOf = map[string][]string{
-	"HTTP": {"HTTPRoute", "GRPCRoute"}, "HTTPS": {"HTTPRoute", "GRPCRoute"}, "TLS": {"TLSRoute"}, "TCP": {"TCPRoute"}, "UDP": {"UDPRoute"},
+	"HTTP": {"HTTPRoute", "GRPCRoute"}, "HTTPS": {"HTTPRoute", "GRPCRoute"}, "TLS": {"TLSRoute"}, "TCP": {"TCPRoute"},
+	"UDP": {"UDPRoute"},
 }
 
 // portProtocol returns the protocol that all listeners of a port must have in common.
@@ -93,7 +97,7 @@ type port struct {
 
 func (l *listener) port() port { return port{l.Protocol == "UDP", l.Port} }
 
-// readGateways validates the listeners of all served gateways. If gateways conflict on a shared port, the oldest one wins.
+// readGateways validates the listeners of all served gateways. The oldest gateway wins a conflict on a shared port.
 func (t *translator) readGateways() {
 	served := make(map[string]bool)
 	for _, c := range t.Classes {
@@ -125,7 +129,8 @@ func (t *translator) readGateways() {
 			if first := owner[l.place]; first == nil {
 				owner[l.place] = l
 			} else if first.portProtocol() != l.portProtocol() {
-				l.conflict("ProtocolConflict", "port %d is used for %s by gateway %s", l.Port, first.Protocol, first.gateway.Metadata.Key())
+				l.conflict("ProtocolConflict",
+					"port %d is used for %s by gateway %s", l.Port, first.Protocol, first.gateway.Metadata.Key())
 			}
 		}
 		for _, l := range g.listeners {
@@ -154,7 +159,8 @@ func (l *listener) conflict(reason, format string, args ...any) {
 }
 
 // addListeners validates each listener of a Gateway or ListenerSet on its own.
-func (t *translator) addListeners(g *gateway, kind string, o *kubernetes.Base, listeners []Listener, status []ListenerStatus) *holder {
+func (t *translator) addListeners(g *gateway, kind string, o *kubernetes.Base, listeners []Listener,
+	status []ListenerStatus) *holder {
 	h := &holder{Base: o, kind: kind, status: status}
 	for i := range listeners {
 		h.listeners = append(h.listeners, t.listener(g, h, &listeners[i]))
@@ -163,7 +169,8 @@ func (t *translator) addListeners(g *gateway, kind string, o *kubernetes.Base, l
 	return h
 }
 
-// findConflicts rejects valid listeners that are not distinct. Among the gateway's own listeners, it rejects all that conflict. A listener of a set is rejected only if it conflicts with an earlier one.
+// findConflicts rejects valid listeners that are not distinct. Among the gateway's own listeners, it rejects all that
+// conflict. A listener of a set is rejected only if it conflicts with an earlier one.
 func (g *gateway) findConflicts() {
 	var own, others []*listener
 	for _, l := range g.listeners {
@@ -236,7 +243,8 @@ func (t *translator) listener(g *gateway, h *holder, spec *Listener) *listener {
 			}
 		}
 	} else if l.entrypoints = t.entrypointsFor(l.port()); len(l.entrypoints) == 0 {
-		l.accepted.fail("PortUnavailable", "weir has no entrypoint with port %d for %s", l.Port, protocolOf(l.port().udp))
+		l.accepted.fail("PortUnavailable",
+			"weir has no entrypoint with port %d for %s", l.Port, protocolOf(l.port().udp))
 	}
 	if spec.Protocol == "HTTPS" || spec.Protocol == "TLS" && !l.passthrough() {
 		t.clientCertificates(l)
@@ -309,11 +317,12 @@ func (t *translator) certificates(l *listener) {
 		case !ref.isCore("Secret"):
 			l.resolved.fail("InvalidCertificateRef", "%s is not a Secret", at)
 		case !t.permits(l.holder.kind, from.Namespace, "Secret", namespace, ref.Name):
-			l.resolved.fail("RefNotPermitted", "no ReferenceGrant lets a %s of %s use the Secret %s", l.holder.kind, from.Namespace, at)
+			l.resolved.fail("RefNotPermitted", noGrant, l.holder.kind, from.Namespace, "Secret", at)
 		case s == nil:
 			l.resolved.fail("InvalidCertificateRef", "there is no Secret %s of the type %s", at, tlsSecret)
 		case s.check() != nil:
-			l.resolved.fail("InvalidCertificateRef", "the Secret %s holds no certificate and its key: %s", at, strings.TrimPrefix(s.check().Error(), "tls: "))
+			l.resolved.fail("InvalidCertificateRef", "the Secret %s holds no certificate and its key: %s", at,
+				strings.TrimPrefix(s.check().Error(), "tls: "))
 		default:
 			claim.certificates = append(claim.certificates, t.addCertificate(s))
 		}
@@ -353,7 +362,8 @@ type portHost struct {
 	host string
 }
 
-// addCatchAll adds a catch-all router for a listener. It keeps unmatched requests from the routes of other listeners, and the TLS handshake needs it. On a TLS listener, it closes unmatched connections.
+// addCatchAll adds a catch-all router for a listener. It keeps unmatched requests from the routes of other listeners,
+// and the TLS handshake needs it. On a TLS listener, it closes unmatched connections.
 func (t *translator) addCatchAll(l *listener) {
 	var router *dynamic.Router
 	section, name, host := "http", l.place+"/"+cmp.Or(l.Hostname, "*"), l.Hostname

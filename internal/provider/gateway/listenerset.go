@@ -27,7 +27,6 @@ type listenerSet struct {
 	refused verdict // whether the gateway allows the set
 }
 
-// addSets finds the listener sets of all gateways that weir serves.
 func (t *translator) addSets() {
 	t.sets = make(map[string]*listenerSet)
 	for _, spec := range oldestFirst(t.Sets) {
@@ -60,7 +59,6 @@ func (h *holder) countUsable() (n int, problem verdict) {
 	return n, problem
 }
 
-// setStatus returns the status of a listener set if it has changed.
 func (t *translator) setStatus(s *listenerSet) []Update {
 	n, problem := s.own.countUsable()
 	if !s.refused.ok() {
@@ -72,11 +70,13 @@ func (t *translator) setStatus(s *listenerSet) []Update {
 	} else {
 		programmed = condition("Programmed", problem)
 	}
-	conditions, listeners := t.conditions(s.Metadata.Generation, s.Status.Conditions, nil, accepted, programmed), []ListenerStatus{}
+	conditions := t.conditions(s.Metadata.Generation, s.Status.Conditions, nil, accepted, programmed)
+	listeners := []ListenerStatus{}
 	for _, l := range s.own.listeners {
 		listeners = append(listeners, t.listenerStatus(l))
 	}
-	if sameConditions(conditions, s.Status.Conditions) && slices.EqualFunc(listeners, s.Status.Listeners, sameListener) {
+	if sameConditions(conditions, s.Status.Conditions) &&
+		slices.EqualFunc(listeners, s.Status.Listeners, sameListener) {
 		return nil
 	}
 	return []Update{{"listenersets", s.ListenerSet, map[string]any{"conditions": conditions, "listeners": listeners}}}

@@ -75,7 +75,6 @@ func (t *translator) readPolicies() {
 	}
 }
 
-// resolveCAs resolves the CA certificates of a policy.
 func (t *translator) resolveCAs(p *policy) {
 	v := &p.Spec.Validation
 	for _, ref := range v.CACertificateRefs {
@@ -85,7 +84,8 @@ func (t *translator) resolveCAs(p *policy) {
 		}
 		ca := t.configMapCA(p.Metadata.Namespace + "/" + ref.Name)
 		if ca == "" {
-			p.resolved.fail("InvalidCACertificateRef", "there is no ConfigMap %s with a certificate in ca.crt", ref.Name)
+			p.resolved.fail("InvalidCACertificateRef",
+				"there is no ConfigMap %s with a certificate in ca.crt", ref.Name)
 			continue
 		}
 		p.authorities = append(p.authorities, ca)
@@ -130,14 +130,15 @@ func (p *policy) transport() *dynamic.Transport {
 	return t
 }
 
-// policyStatuses returns the statuses that have changed. There is one for each gateway that uses a policy.
+// policyStatuses returns the changed statuses. Each has one entry per gateway that uses the policy.
 func (t *translator) policyStatuses() (updates []Update) {
 	for _, p := range t.ordered {
 		ours := func(a AncestorStatus) bool { return a.ControllerName == Controller }
 		now := slices.DeleteFunc(append([]AncestorStatus{}, p.Status.Ancestors...), ours)
 		slices.SortFunc(p.gateways, func(a, b *gateway) int { return cmp.Compare(a.String(), b.String()) })
 		for _, g := range p.gateways {
-			ref := ParentReference{Reference: Reference{new(group), new("Gateway"), &g.Metadata.Namespace, g.Metadata.Name}}
+			var ref ParentReference
+			ref.Reference = Reference{new(group), new("Gateway"), &g.Metadata.Namespace, g.Metadata.Name}
 			var before []Condition
 			if i := slices.IndexFunc(p.Status.Ancestors, func(a AncestorStatus) bool {
 				return ours(a) && reflect.DeepEqual(a.AncestorRef, ref)
@@ -149,9 +150,11 @@ func (t *translator) policyStatuses() (updates []Update) {
 			now = append(now, AncestorStatus{ref, Controller, conditions})
 		}
 		if !slices.EqualFunc(now, p.Status.Ancestors, func(a, b AncestorStatus) bool {
-			return a.ControllerName == b.ControllerName && reflect.DeepEqual(a.AncestorRef, b.AncestorRef) && sameConditions(a.Conditions, b.Conditions)
+			return a.ControllerName == b.ControllerName && reflect.DeepEqual(a.AncestorRef, b.AncestorRef) &&
+				sameConditions(a.Conditions, b.Conditions)
 		}) {
-			updates = append(updates, Update{"backendtlspolicies", p.BackendTLSPolicy, map[string]any{"ancestors": now}})
+			updates = append(updates,
+				Update{"backendtlspolicies", p.BackendTLSPolicy, map[string]any{"ancestors": now}})
 		}
 	}
 	return updates

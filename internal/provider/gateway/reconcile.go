@@ -13,13 +13,15 @@ import (
 	"github.com/weirlb/weir/internal/rule"
 )
 
-// Reconcile resolves dependencies between the Kubernetes providers, which translate separately. items are the objects of all providers. It may replace an item's value, but never modifies a value in place.
+// Reconcile resolves dependencies between the Kubernetes providers, which translate separately. items are the objects
+// of all providers. It may replace an item's value, but never modifies a value in place.
 func Reconcile(items []provider.Item) {
 	preferOwnObjects(items)
 	liftNarrowRouters(items)
 }
 
-// preferOwnObjects resolves the names in Ingress annotations. An Ingress gets the object in its own namespace, even if Traefik's name for that object belongs to an older object in another namespace.
+// preferOwnObjects resolves the names in Ingress annotations. An Ingress gets the object in its own namespace, even if
+// Traefik's name for that object belongs to an older object in another namespace.
 func preferOwnObjects(items []provider.Item) {
 	defined := make(map[string]bool)
 	for _, item := range items {
@@ -37,7 +39,8 @@ func preferOwnObjects(items []provider.Item) {
 		changed := false
 		resolve := func(kind string, reference any) any {
 			name, _ := reference.(string)
-			if rest, own := strings.CutPrefix(name, joinedName(namespace, "")); own && defined[sections[kind]+name] && defined[sections[kind]+safeName(namespace, rest)] {
+			rest, own := strings.CutPrefix(name, joinedName(namespace, ""))
+			if own && defined[sections[kind]+name] && defined[sections[kind]+safeName(namespace, rest)] {
 				changed = true
 				return safeName(namespace, rest)
 			}
@@ -51,7 +54,8 @@ func preferOwnObjects(items []provider.Item) {
 			}
 			value["middlewares"] = resolved
 		}
-		for _, at := range [][3]string{{"tls", "options", "TLSOption"}, {"loadBalancer", "serversTransport", "ServersTransport"}} {
+		nested := [][3]string{{"tls", "options", "TLSOption"}, {"loadBalancer", "serversTransport", "ServersTransport"}}
+		for _, at := range nested {
 			if inner := maps.Clone(value.Child(at[0])); inner[at[1]] != nil {
 				inner[at[1]] = resolve(at[2], inner[at[1]])
 				value[at[0]] = inner.Plain()
@@ -63,9 +67,9 @@ func preferOwnObjects(items []provider.Item) {
 	}
 }
 
-// Routers have priorities on two scales. The Gateway API uses high numbers that encode a precedence, and so do Ingresses unless weir emulates Traefik. IngressRoutes and Traefik's Ingresses use low numbers: the rules' lengths.
+// Routers have priorities on two scales. The Gateway API uses high numbers that encode a precedence, and so do
+// Ingresses unless weir emulates Traefik. IngressRoutes and Traefik's Ingresses use low numbers: the rules' lengths.
 
-// scaledRouter is an HTTP router of a Kubernetes provider.
 type scaledRouter struct {
 	item     *provider.Item
 	value    dynamic.Tree
@@ -76,7 +80,9 @@ type scaledRouter struct {
 // scope is a host, which may be a wildcard or empty, and a path prefix without a trailing slash.
 type scope struct{ host, prefix string }
 
-// liftNarrowRouters raises routers on the low scale just above broader routers on the high scale. Otherwise, an open HTTPRoute for / would get the requests of a protected IngressRoute for /admin. IngressRoutes that restrict nothing keep their priority, unless they must stay above a raised router of their host.
+// liftNarrowRouters raises routers on the low scale just above broader routers on the high scale. Otherwise, an open
+// HTTPRoute for / would get the requests of a protected IngressRoute for /admin. IngressRoutes that restrict nothing
+// keep their priority, unless they must stay above a raised router of their host.
 func liftNarrowRouters(items []provider.Item) {
 	high, low := scaledRouters(items)
 	top, topOpen := make(map[scope]int), make(map[scope]int) // highest priority of all routers, and of open ones
@@ -96,7 +102,8 @@ func liftNarrowRouters(items []provider.Item) {
 	last := make(map[string]raised) // by host
 	slices.SortStableFunc(low, func(a, b scaledRouter) int { return cmp.Compare(a.priority, b.priority) })
 	for _, r := range low {
-		priority, hosts, path, protected := r.priority, hostsOf(r.rule), strings.TrimRight(commonPrefix(r.rule), "/"), r.mayRestrict()
+		priority, protected := r.priority, r.mayRestrict()
+		hosts, path := hostsOf(r.rule), strings.TrimRight(commonPrefix(r.rule), "/")
 		for _, host := range hosts {
 			broader := 0
 			if protected {
@@ -162,7 +169,8 @@ func parseRouters(all []scaledRouter) (valid []scaledRouter) {
 func (r *scaledRouter) mayRestrict() bool {
 	tls := r.value.Child("tls")
 	service, _, _ := strings.Cut(r.value.Text("service"), "@")
-	return r.value["middlewares"] != nil || tls["options"] != nil || slices.Contains([]string{"", "403", "404", "503"}, service)
+	return r.value["middlewares"] != nil || tls["options"] != nil ||
+		slices.Contains([]string{"", "403", "404", "503"}, service)
 }
 
 // highestBroader returns the highest priority among the scopes that strictly contain of, or 0.

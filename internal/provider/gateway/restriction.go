@@ -15,35 +15,42 @@ import (
 var restrictingWords = regexp.MustCompile(strings.Join([]string{
 	`auth|oidc|jwt|saml|login|passw|api-?key`,
 	`client-(ca|cert|crl)|verify-client|mtls|passthrough`,
-	`(allow|deny|white|black|block)(ed)?[-_]?(list|source|range|ip|http-methods|user|group|domain|idp)|source-range|cidrs|security-groups|private-ip`,
+	`(allow|deny|white|black|block)(ed)?[-_]?(list|source|range|ip|http-methods|user|group|domain|idp)`,
+	`source-range|cidrs|security-groups|private-ip`,
 	`policies|^policy$|plugin|middleware|skipper-(filter|predicate|routes)|^config$`,
 	`waf|modsec|owasp|app-protect|rate-?limit|^limit-(r|conn)`,
-	`(request|proxy)-set-header|request-headers|^headers(\.|$)|^methods$|^conditions\.|^(request-redirect|redirect-to)$`,
+	`(request|proxy)-set-header|request-headers|^headers(\.|$)|^methods$|^conditions\.`,
+	`^(request-redirect|redirect-to)$`,
 }, "|"))
 
 // restrictingNames lists annotations that restrict access. Their misspellings are assumed to do so too.
 var restrictingNames = []string{
-	"auth-url", "auth-type", "auth-secret", "auth-tls-secret", "whitelist-source-range", "allowlist-source-range", "denylist-source-range", "allow-list",
-	"deny-list", "limit-rps", "limit-connections", "permanent-redirect", "temporal-redirect", "ssl-passthrough", "configuration-snippet", "server-snippet",
-	"router.middlewares", "router.entrypoints", "router.tls", "router.tls.options", "service.middlewares",
+	"auth-url", "auth-type", "auth-secret", "auth-tls-secret", "whitelist-source-range", "allowlist-source-range",
+	"denylist-source-range", "allow-list", "deny-list", "limit-rps", "limit-connections", "permanent-redirect",
+	"temporal-redirect", "ssl-passthrough", "configuration-snippet", "server-snippet", "router.middlewares",
+	"router.entrypoints", "router.tls", "router.tls.options", "service.middlewares",
 }
 
 // harmlessNames matches annotations that only resemble a restriction, or only tune another annotation's restriction.
-var harmlessNames = regexp.MustCompile(`^(auth-(method|realm|cache-.*|keepalive.*|always-set-cookie|signin-redirect-param|request-redirect|secret-type)|` +
-	`auth-tls-(error-page|verify-depth|pass-certificate-to-upstream)|limit-(whitelist|allowlist|rate|rate-after)|modsecurity-transaction-id|stream-snippet|path-type)$`)
+var harmlessNames = regexp.MustCompile(`^(auth-(method|realm|cache-.*|keepalive.*|always-set-cookie|` +
+	`signin-redirect-param|request-redirect|secret-type)|` +
+	`auth-tls-(error-page|verify-depth|pass-certificate-to-upstream)|` +
+	`limit-(whitelist|allowlist|rate|rate-after)|modsecurity-transaction-id|stream-snippet|path-type)$`)
 
 // looksRestricting reports whether an annotation's name, without its prefix, suggests that it restricts access.
 func looksRestricting(name string) bool {
 	name = strings.ToLower(name)
+	resembles := func(known string) bool { return spelling.Distance(name, known) <= max(2, len(known)/5) }
 	return !harmlessNames.MatchString(name) &&
-		(restrictingWords.MatchString(name) || slices.ContainsFunc(restrictingNames, func(known string) bool { return spelling.Distance(name, known) <= max(2, len(known)/5) }))
+		(restrictingWords.MatchString(name) || slices.ContainsFunc(restrictingNames, resembles))
 }
 
 // restricts reports whether an annotation that weir does not translate may restrict access.
 func restricts(annotation, value string) bool {
 	domain, name := splitAnnotation(annotation)
 	switch {
-	case harmlessNames.MatchString(name) || slices.Contains([]string{"", "none", "false", "off"}, strings.ToLower(value)):
+	case harmlessNames.MatchString(name) ||
+		slices.Contains([]string{"", "none", "false", "off"}, strings.ToLower(value)):
 		return false
 	case strings.Contains(name, "snip") || strings.HasPrefix(name, "config-") && !strings.Contains(domain, "nginx"):
 		return !harmlessSnippet(domain, name, value)
@@ -91,7 +98,7 @@ func (m middleware) authenticates() bool {
 	return m.value.BasicAuth != nil || m.value.DigestAuth != nil || m.value.ForwardAuth != nil
 }
 
-// named returns the middlewares that the annotations refer to.
+// named returns the names of the existing middlewares that the annotations refer to.
 func (s *settings) named() (names []string) {
 	for _, m := range s.middlewares {
 		if m.name != "" {
@@ -106,7 +113,8 @@ func denyAll() dynamic.Middleware {
 	return dynamic.Middleware{IPAllowList: &dynamic.IPList{SourceRange: []string{"0.0.0.0/32"}}}
 }
 
-// covering returns p, unless its regular expression is invalid in RE2. It then returns an error, and a match for all paths that p may have meant. Those requests must be denied, because a broader route may be unprotected.
+// covering returns p, unless its regular expression is invalid in RE2. It then returns an error, and a match for all
+// paths that p may have meant. Those requests must be denied, because a broader route may be unprotected.
 func (p TypedValue) covering() (TypedValue, error) {
 	if p.Type != regularExpression {
 		return p, nil
@@ -145,9 +153,12 @@ func literalPrefix(expression string) string {
 
 // controllers maps annotation prefixes to ingress controllers whose annotations weir does not translate.
 var controllers = map[string]string{
-	"haproxy.org": "HAProxy", "haproxy-ingress.github.io": "HAProxy Ingress", "ingress.kubernetes.io": "HAProxy Ingress", "nginx.org": "NGINX Ingress Controller",
-	"nginx.com": "NGINX Ingress Controller", "konghq.com": "Kong", "projectcontour.io": "Contour", "getambassador.io": "Emissary", "k8s.apisix.apache.org": "APISIX",
-	"alb.ingress.kubernetes.io": "AWS Load Balancer Controller", "appgw.ingress.kubernetes.io": "Azure Application Gateway", "ingress.cilium.io": "Cilium",
+	"haproxy.org": "HAProxy", "haproxy-ingress.github.io": "HAProxy Ingress",
+	"ingress.kubernetes.io": "HAProxy Ingress", "nginx.org": "NGINX Ingress Controller",
+	"nginx.com": "NGINX Ingress Controller", "konghq.com": "Kong", "projectcontour.io": "Contour",
+	"getambassador.io": "Emissary", "k8s.apisix.apache.org": "APISIX",
+	"alb.ingress.kubernetes.io":   "AWS Load Balancer Controller",
+	"appgw.ingress.kubernetes.io": "Azure Application Gateway", "ingress.cilium.io": "Cilium",
 }
 
 // controllerDomain matches the annotation prefixes of other controllers, and misspelled prefixes.
@@ -159,7 +170,8 @@ func controllerOf(annotation string) string {
 	switch {
 	case controllers[domain] != "":
 		return controllers[domain]
-	case controllerDomain.MatchString(domain), domain == "" && strings.HasPrefix(name, "traefik."), slices.Contains(restrictingNames, name):
+	case controllerDomain.MatchString(domain), domain == "" && strings.HasPrefix(name, "traefik."),
+		slices.Contains(restrictingNames, name):
 		return "an unknown controller"
 	}
 	return ""
@@ -197,5 +209,6 @@ func (s *settings) repeats(annotation, value string) bool {
 	case strings.Contains(name, "deny") || strings.Contains(name, "black") || strings.Contains(name, "block"):
 		return same("denylist-source-range")
 	}
-	return same("whitelist-source-range") || same("allowlist-source-range") || nginxAnnotations[name] != nil && same(name)
+	return same("whitelist-source-range") || same("allowlist-source-range") ||
+		nginxAnnotations[name] != nil && same(name)
 }

@@ -18,9 +18,11 @@ func harmlessSnippet(domain, name, text string) bool {
 }
 
 var (
-	harmlessModSecurity = regexp.MustCompile(`(?i)^(SecRuleEngine\s+(Off|DetectionOnly)$|Sec(Audit|Debug|RuleRemove|StatusEngine))`)
-	harmlessHAProxy     = regexp.MustCompile(`^(acl|balance|compression|cookie|default-server|fullconn|hash-type|http-check|http-reuse|log|maxconn|retries|retry-on|timeout|` +
-		`(no\s+)?option\s+(forwardfor|httpchk|httplog|httpclose|http-keep-alive|http-server-close|redispatch|dontlognull|dontlog-normal)|` +
+	harmlessModSecurity = regexp.MustCompile(`(?i)^(SecRuleEngine\s+(Off|DetectionOnly)$|Sec(Audit|Debug|RuleRemove|` +
+		`StatusEngine))`)
+	harmlessHAProxy = regexp.MustCompile(`^(acl|balance|compression|cookie|default-server|fullconn|hash-type|` +
+		`http-check|http-reuse|log|maxconn|retries|retry-on|timeout|(no\s+)?option\s+(forwardfor|httpchk|httplog|` +
+		`httpclose|http-keep-alive|http-server-close|redispatch|dontlognull|dontlog-normal)|` +
 		`http-(after-)?response\s+(add|set|del|replace)-header)(\s|$)`)
 )
 
@@ -34,9 +36,10 @@ func allLines(text string, harmless *regexp.Regexp) bool {
 	return true
 }
 
-// nginxToken matches white space, a comment, a quoted string, a delimiter or a word. As in nginx, a word ends only at white space, a semicolon
-// or an opening brace.
-var nginxToken = regexp.MustCompile(`(?s)^(?:\s+|#[^\n]*|"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|[;{}]|(?:\$\{|\\.|[^\s;{"'\\])(?:\$\{|\\.|[^\s;{\\])*)`)
+// nginxToken matches white space, a comment, a quoted string, a delimiter or a word. As in nginx, a word ends only at
+// white space, a semicolon or an opening brace.
+var nginxToken = regexp.MustCompile(`(?s)^(?:\s+|#[^\n]*|"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|[;{}]|` +
+	`(?:\$\{|\\.|[^\s;{"'\\])(?:\$\{|\\.|[^\s;{\\])*)`)
 
 // harmlessNginx reports whether text is well-formed and has only harmless directives, optionally in if blocks.
 func harmlessNginx(text string) bool {
@@ -74,17 +77,21 @@ func harmlessNginx(text string) bool {
 
 var (
 	// tuningDirectives change responses, logs, buffers and timeouts.
-	tuningDirectives = regexp.MustCompile(`^(add_header|add_trailer|more_(set|clear)_headers|expires|etag|charset|default_type|server_tokens|chunked_transfer_encoding|` +
-		`(gzip|brotli|sub_filter|keepalive|opentelemetry|opentracing)\w*|access_log|error_log|log_not_found|rewrite_log|tcp_no(delay|push)|\w+_timeout|\w+_buffers?(_size)?|` +
-		`client_max_body_size|underscores_in_headers|http2_(push_preload|max_\w+)|ssl_(ciphers|prefer_server_ciphers)|` +
-		`proxy_((hide|pass)_header|(request_)?buffering|max_temp_file_size|http_version|redirect|cookie_\w+|cache\w*|no_cache|ignore_headers|next_upstream\w*|ssl_server_name))$`)
+	tuningDirectives = regexp.MustCompile(`^(add_header|add_trailer|more_(set|clear)_headers|expires|etag|charset|` +
+		`default_type|server_tokens|chunked_transfer_encoding|(gzip|brotli|sub_filter|keepalive|opentelemetry|` +
+		`opentracing)\w*|access_log|error_log|log_not_found|rewrite_log|tcp_no(delay|push)|\w+_timeout|` +
+		`\w+_buffers?(_size)?|client_max_body_size|underscores_in_headers|http2_(push_preload|max_\w+)|` +
+		`ssl_(ciphers|prefer_server_ciphers)|proxy_((hide|pass)_header|(request_)?buffering|max_temp_file_size|` +
+		`http_version|redirect|cookie_\w+|cache\w*|no_cache|ignore_headers|next_upstream\w*|ssl_server_name))$`)
 
 	// usualHeaders are request headers that weir sets in the same way, or that carry no identity.
-	usualHeaders = regexp.MustCompile(`(?i)^((upgrade|connection|accept-encoding) .*|(x-forwarded-)?host \$(http_)?host|x-forwarded-proto \$scheme|` +
-		`x-real-ip \$remote_addr|x-forwarded-for \$proxy_add_x_forwarded_for)$`)
+	usualHeaders = regexp.MustCompile(`(?i)^((upgrade|connection|accept-encoding) .*|` +
+		`(x-forwarded-)?host \$(http_)?host|x-forwarded-proto \$scheme|x-real-ip \$remote_addr|` +
+		`x-forwarded-for \$proxy_add_x_forwarded_for)$`)
 
 	// controllerVariables decide where ingress-nginx sends a request, and with which headers.
-	controllerVariables = regexp.MustCompile(`(?i)^\$\{?(proxy_|pass_|best_|auth|arg|http_|service_|namespace|ingress_|location_|target|limit_)`)
+	controllerVariables = regexp.MustCompile(`(?i)^\$\{?(proxy_|pass_|best_|auth|arg|http_|service_|namespace|` +
+		`ingress_|location_|target|limit_)`)
 
 	// canonicalURL matches the conditions of redirects to the main host name or to HTTPS.
 	canonicalURL = regexp.MustCompile(`^\(\$(host|http_host|scheme|http_x_forwarded_proto)[=!~]`)
@@ -102,7 +109,7 @@ func harmlessDirective(name, arguments, condition string) bool {
 		if slices.Contains([]string{"301", "308"}, status) {
 			return canonicalURL.MatchString(condition) && strings.HasSuffix(target, "$request_uri")
 		}
-		return slices.Contains([]string{"200", "204"}, status) && condition == "($request_method=OPTIONS)" // a CORS preflight
+		return (status == "200" || status == "204") && condition == "($request_method=OPTIONS)" // a CORS preflight
 	}
 	return tuningDirectives.MatchString(name) && !strings.HasPrefix(name, "auth_")
 }

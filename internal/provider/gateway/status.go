@@ -28,17 +28,24 @@ func condition(kind string, verdicts ...verdict) Condition {
 	return Condition{Type: kind, Status: "True", Reason: kind}
 }
 
-// conditions merges new conditions with the existing ones. Unchanged conditions keep their transition time. Existing conditions of other types are kept, unless ours lists them.
+func trueCondition(kind, reason, message string) Condition {
+	return Condition{Type: kind, Status: "True", Reason: reason, Message: message}
+}
+
+// conditions merges new conditions with the existing ones. Unchanged conditions keep their transition time. Existing
+// conditions of other types are kept, unless ours lists them.
 func (t *translator) conditions(generation int64, before []Condition, ours []string, now ...Condition) []Condition {
 	for i := range now {
 		c := &now[i]
 		c.ObservedGeneration, c.LastTransitionTime = generation, t.Now.UTC().Format(time.RFC3339)
-		if old := slices.IndexFunc(before, func(b Condition) bool { return b.Type == c.Type && b.Status == c.Status }); old >= 0 {
+		old := slices.IndexFunc(before, func(b Condition) bool { return b.Type == c.Type && b.Status == c.Status })
+		if old >= 0 {
 			c.LastTransitionTime = before[old].LastTransitionTime
 		}
 	}
 	for _, b := range before {
-		if !slices.Contains(ours, b.Type) && !slices.ContainsFunc(now, func(c Condition) bool { return c.Type == b.Type }) {
+		if !slices.Contains(ours, b.Type) &&
+			!slices.ContainsFunc(now, func(c Condition) bool { return c.Type == b.Type }) {
 			now = append(now, b)
 		}
 	}
@@ -46,7 +53,7 @@ func (t *translator) conditions(generation int64, before []Condition, ours []str
 	return now
 }
 
-// sameConditions compares conditions without regard to their order.
+// sameConditions compares conditions in any order.
 func sameConditions(a, b []Condition) bool {
 	sorted := func(all []Condition) []Condition {
 		return slices.SortedFunc(slices.Values(all), func(a, b Condition) int { return cmp.Compare(a.Type, b.Type) })
@@ -62,7 +69,8 @@ func (t *translator) gatewayStatuses() (updates []Update) {
 		}
 		now := t.conditions(c.Metadata.Generation, c.Status.Conditions, nil, condition("Accepted"))
 		if !sameConditions(now, c.Status.Conditions) || !slices.Equal(c.Status.SupportedFeatures, supportedFeatures) {
-			updates = append(updates, Update{"gatewayclasses", c, map[string]any{"conditions": now, "supportedFeatures": supportedFeatures}})
+			updates = append(updates,
+				Update{"gatewayclasses", c, map[string]any{"conditions": now, "supportedFeatures": supportedFeatures}})
 		}
 	}
 	for _, at := range slices.Sorted(maps.Keys(t.sets)) {
@@ -76,7 +84,8 @@ func (t *translator) gatewayStatuses() (updates []Update) {
 		now := t.gatewayStatus(served)
 		if !now.same(&g.Status) {
 			updates = append(updates, Update{"gateways", g, map[string]any{
-				"addresses": now.Addresses, "conditions": now.Conditions, "listeners": now.Listeners, "attachedListenerSets": now.Sets,
+				"addresses": now.Addresses, "conditions": now.Conditions, "listeners": now.Listeners,
+				"attachedListenerSets": now.Sets,
 			}})
 		}
 	}
@@ -84,12 +93,13 @@ func (t *translator) gatewayStatuses() (updates []Update) {
 }
 
 func (s *GatewayStatus) same(other *GatewayStatus) bool {
-	return slices.Equal(s.Addresses, other.Addresses) && sameConditions(s.Conditions, other.Conditions) && s.Sets == other.Sets &&
-		slices.EqualFunc(s.Listeners, other.Listeners, sameListener)
+	return slices.Equal(s.Addresses, other.Addresses) && sameConditions(s.Conditions, other.Conditions) &&
+		s.Sets == other.Sets && slices.EqualFunc(s.Listeners, other.Listeners, sameListener)
 }
 
 func sameListener(a, b ListenerStatus) bool {
-	return a.Name == b.Name && a.AttachedRoutes == b.AttachedRoutes && slices.Equal(a.SupportedKinds, b.SupportedKinds) && sameConditions(a.Conditions, b.Conditions)
+	return a.Name == b.Name && a.AttachedRoutes == b.AttachedRoutes &&
+		slices.Equal(a.SupportedKinds, b.SupportedKinds) && sameConditions(a.Conditions, b.Conditions)
 }
 
 func (t *translator) gatewayStatus(g *gateway) *GatewayStatus {
@@ -123,10 +133,12 @@ func (t *translator) gatewayStatus(g *gateway) *GatewayStatus {
 		programmed.fail("Invalid", "no listener can be used")
 	}
 	if len(t.Pool) == 0 && t.Address != (StatusAddress{}) && len(s.Addresses) == 0 {
-		programmed.fail("AddressNotAssigned", "the Service %s/%s has no address yet", t.Address.Namespace, t.Address.Service)
+		programmed.fail("AddressNotAssigned",
+			"the Service %s/%s has no address yet", t.Address.Namespace, t.Address.Service)
 	}
 	for _, wanted := range g.Spec.Addresses {
-		if wanted.Value != "" && !slices.ContainsFunc(s.Addresses, func(a Address) bool { return a.Value == wanted.Value }) {
+		if wanted.Value != "" &&
+			!slices.ContainsFunc(s.Addresses, func(a Address) bool { return a.Value == wanted.Value }) {
 			programmed.fail("AddressNotUsable", "weir has other addresses than %s", wanted.Value)
 		}
 	}
@@ -138,10 +150,11 @@ func (t *translator) gatewayStatus(g *gateway) *GatewayStatus {
 	if g.Spec.TLS.Backend.ClientCertificateRef != nil {
 		now = append(now, condition("ResolvedRefs", g.resolved))
 	}
+	const insecure = "InsecureFrontendValidationMode"
 	if g.skipsVerification() {
-		now = append(now, Condition{Type: "InsecureFrontendValidationMode", Status: "True", Reason: "ConfigurationChanged", Message: "clients get in whatever their certificate"})
+		now = append(now, trueCondition(insecure, "ConfigurationChanged", "clients get in whatever their certificate"))
 	}
-	s.Conditions = t.conditions(g.Metadata.Generation, g.Status.Conditions, []string{"ResolvedRefs", "InsecureFrontendValidationMode"}, now...)
+	s.Conditions = t.conditions(g.Metadata.Generation, g.Status.Conditions, []string{"ResolvedRefs", insecure}, now...)
 	return s
 }
 
@@ -181,9 +194,11 @@ func (t *translator) listenerStatus(l *listener) ListenerStatus {
 	} else if !l.usable() {
 		programmed.fail("Invalid", "%s", cmp.Or(l.accepted.message, l.resolved.message))
 	}
-	now := []Condition{condition("Accepted", l.accepted), condition("Programmed", programmed), condition("ResolvedRefs", l.resolved)}
+	now := []Condition{
+		condition("Accepted", l.accepted), condition("Programmed", programmed), condition("ResolvedRefs", l.resolved),
+	}
 	if l.conflicted {
-		now = append(now, Condition{Type: "Conflicted", Status: "True", Reason: l.accepted.reason, Message: l.accepted.message})
+		now = append(now, trueCondition("Conflicted", l.accepted.reason, l.accepted.message))
 	}
 	var before []Condition
 	for _, old := range l.holder.status {
@@ -195,7 +210,8 @@ func (t *translator) listenerStatus(l *listener) ListenerStatus {
 	return s
 }
 
-// routeStatus returns an update if a route's status has changed. It keeps the entries of other controllers in place, and removes weir's entries for gateways that the route no longer names or weir no longer serves.
+// routeStatus returns an update if a route's status has changed. It keeps the entries of other controllers in place,
+// and removes weir's entries for gateways that the route no longer names or weir no longer serves.
 func (t *translator) routeStatus(r *Route, parents []*parent) []Update {
 	now, written := []ParentStatus{}, make(map[*parent]bool)
 	for _, old := range r.Status.Parents {
@@ -217,7 +233,8 @@ func (t *translator) routeStatus(r *Route, parents []*parent) []Update {
 		}
 	}
 	if slices.EqualFunc(now, r.Status.Parents, func(a, b ParentStatus) bool {
-		return a.ControllerName == b.ControllerName && reflect.DeepEqual(a.ParentRef, b.ParentRef) && sameConditions(a.Conditions, b.Conditions)
+		return a.ControllerName == b.ControllerName && reflect.DeepEqual(a.ParentRef, b.ParentRef) &&
+			sameConditions(a.Conditions, b.Conditions)
 	}) {
 		return nil
 	}
@@ -227,21 +244,24 @@ func (t *translator) routeStatus(r *Route, parents []*parent) []Update {
 func (t *translator) parentStatus(r *Route, p *parent, before []Condition) ParentStatus {
 	now := []Condition{condition("Accepted", p.accepted), condition("ResolvedRefs", p.resolved)}
 	if p.partiallyInvalid != "" {
-		now = append(now, Condition{Type: "PartiallyInvalid", Status: "True", Reason: "UnsupportedValue", Message: p.partiallyInvalid})
+		now = append(now, trueCondition("PartiallyInvalid", "UnsupportedValue", p.partiallyInvalid))
 	}
-	return ParentStatus{p.ref, Controller, t.conditions(r.Metadata.Generation, before, []string{"PartiallyInvalid"}, now...)}
+	now = t.conditions(r.Metadata.Generation, before, []string{"PartiallyInvalid"}, now...)
+	return ParentStatus{p.ref, Controller, now}
 }
 
 // supportedFeatures lists the features that pass the Gateway API conformance tests, sorted by name.
 var supportedFeatures = []Feature{
-	{"BackendTLSPolicy"}, {"BackendTLSPolicySANValidation"}, {"GRPCRoute"}, {"GRPCRouteNamedRouteRule"}, {"Gateway"}, {"GatewayAddressEmpty"},
-	{"GatewayBackendClientCertificate"}, {"GatewayFrontendClientCertificateValidation"}, {"GatewayFrontendClientCertificateValidationInsecureFallback"},
-	{"GatewayHTTPListenerIsolation"}, {"GatewayPort8080"}, {"GatewayStaticAddresses"}, {"HTTPRoute"}, {"HTTPRoute303RedirectStatusCode"},
-	{"HTTPRoute307RedirectStatusCode"}, {"HTTPRoute308RedirectStatusCode"}, {"HTTPRouteBackendProtocolH2C"}, {"HTTPRouteBackendProtocolWebSocket"},
-	{"HTTPRouteBackendRequestHeaderModification"}, {"HTTPRouteBackendTimeout"}, {"HTTPRouteCORS"}, {"HTTPRouteDestinationPortMatching"},
-	{"HTTPRouteHostRewrite"}, {"HTTPRouteMethodMatching"}, {"HTTPRouteNamedRouteRule"}, {"HTTPRouteParentRefPort"}, {"HTTPRoutePathRedirect"},
-	{"HTTPRoutePathRewrite"}, {"HTTPRoutePortRedirect"}, {"HTTPRouteQueryParamMatching"}, {"HTTPRouteRequestMirror"},
-	{"HTTPRouteRequestMultipleMirrors"}, {"HTTPRouteRequestPercentageMirror"}, {"HTTPRouteRequestTimeout"}, {"HTTPRouteResponseHeaderModification"},
-	{"HTTPRouteRetry"}, {"HTTPRouteSchemeRedirect"}, {"ListenerSet"}, {"ReferenceGrant"}, {"TCPRoute"}, {"TLSRoute"}, {"TLSRouteModeMixed"},
-	{"TLSRouteModeTerminate"}, {"UDPRoute"},
+	{"BackendTLSPolicy"}, {"BackendTLSPolicySANValidation"}, {"GRPCRoute"}, {"GRPCRouteNamedRouteRule"}, {"Gateway"},
+	{"GatewayAddressEmpty"}, {"GatewayBackendClientCertificate"}, {"GatewayFrontendClientCertificateValidation"},
+	{"GatewayFrontendClientCertificateValidationInsecureFallback"}, {"GatewayHTTPListenerIsolation"},
+	{"GatewayPort8080"}, {"GatewayStaticAddresses"}, {"HTTPRoute"}, {"HTTPRoute303RedirectStatusCode"},
+	{"HTTPRoute307RedirectStatusCode"}, {"HTTPRoute308RedirectStatusCode"}, {"HTTPRouteBackendProtocolH2C"},
+	{"HTTPRouteBackendProtocolWebSocket"}, {"HTTPRouteBackendRequestHeaderModification"}, {"HTTPRouteBackendTimeout"},
+	{"HTTPRouteCORS"}, {"HTTPRouteDestinationPortMatching"}, {"HTTPRouteHostRewrite"}, {"HTTPRouteMethodMatching"},
+	{"HTTPRouteNamedRouteRule"}, {"HTTPRouteParentRefPort"}, {"HTTPRoutePathRedirect"}, {"HTTPRoutePathRewrite"},
+	{"HTTPRoutePortRedirect"}, {"HTTPRouteQueryParamMatching"}, {"HTTPRouteRequestMirror"},
+	{"HTTPRouteRequestMultipleMirrors"}, {"HTTPRouteRequestPercentageMirror"}, {"HTTPRouteRequestTimeout"},
+	{"HTTPRouteResponseHeaderModification"}, {"HTTPRouteRetry"}, {"HTTPRouteSchemeRedirect"}, {"ListenerSet"},
+	{"ReferenceGrant"}, {"TCPRoute"}, {"TLSRoute"}, {"TLSRouteModeMixed"}, {"TLSRouteModeTerminate"}, {"UDPRoute"},
 }

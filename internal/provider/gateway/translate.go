@@ -1,6 +1,7 @@
 // Package gateway translates Kubernetes objects to routers, services and middlewares, and computes their status.
 //
-// It opens no connections. [Kinds] lists the resources to watch. [Translate] handles the Gateway API, [TranslateIngresses] handles Ingresses, and [TranslateCustoms] handles Traefik's custom resources.
+// It opens no connections. [Kinds] lists the resources to watch. [Translate] handles the Gateway API,
+// [TranslateIngresses] handles Ingresses, and [TranslateCustoms] handles Traefik's custom resources.
 package gateway
 
 import (
@@ -26,8 +27,8 @@ const Controller = "github.com/weirlb/weir"
 type Options struct {
 	Entrypoints []Entrypoint
 	Address     StatusAddress
-	TLS         dynamic.Tree                           // the default TLS options, which listeners with client authentication extend
-	Pool        []netip.Prefix                         // addresses to assign to gateways; if empty, gateways share the entrypoints
+	TLS         dynamic.Tree                           // default TLS options, which mTLS listeners extend
+	Pool        []netip.Prefix                         // addresses for gateways; if empty, they share the entrypoints
 	Usable      func(a netip.AddrPort, udp bool) error // checks that weir can listen at an address; port 0 means any
 	Had         map[string]netip.Addr                  // Addresses of the previous result
 	Namespace   string                                 // the namespace of this process
@@ -45,7 +46,8 @@ func (o *Options) checkCrossProvider(namespace, name string) error {
 	if o.CrossProvider == nil || slices.Contains(o.CrossProvider, namespace) {
 		return nil
 	}
-	return fmt.Errorf("%s belongs to another provider: add the namespace %s to crossProviderNamespaces", name, namespace)
+	return fmt.Errorf("%s belongs to another provider: add the namespace %s to crossProviderNamespaces",
+		name, namespace)
 }
 
 // Entrypoint is an entrypoint with one port.
@@ -131,8 +133,9 @@ func Translate(c *Cluster, o Options) *Result {
 
 func newTranslator(c *Cluster, o Options, name string) *translator {
 	t := &translator{
-		Cluster: c, Options: o, provider: name, passwords: byName(c.Passwords), items: make(map[string]provider.Item), taken: make(map[string]bool),
-		services: byName(c.Services), secrets: byName(c.Secrets), namespaces: byName(c.Namespaces), configMaps: byName(c.ConfigMaps),
+		Cluster: c, Options: o, provider: name, items: make(map[string]provider.Item), taken: make(map[string]bool),
+		services: byName(c.Services), secrets: byName(c.Secrets), passwords: byName(c.Passwords),
+		namespaces: byName(c.Namespaces), configMaps: byName(c.ConfigMaps),
 	}
 	t.readSlices()
 	return t
@@ -177,7 +180,8 @@ func (t *translator) has(path string) bool {
 }
 
 func (t *translator) refuse(r *Route, rule int, format string, args ...any) {
-	t.refused = append(t.refused, provider.Refusal{Path: fmt.Sprintf("spec.rules[%d]", rule), From: r.String(), Reason: fmt.Sprintf(format, args...)})
+	path, reason := fmt.Sprintf("spec.rules[%d]", rule), fmt.Sprintf(format, args...)
+	t.refused = append(t.refused, provider.Refusal{Path: path, From: r.String(), Reason: reason})
 }
 
 // String returns the kind and name for messages.
@@ -193,9 +197,11 @@ type pool struct {
 	settings dynamic.LoadBalancer // without servers; Scheme is empty for TCP and UDP
 }
 
-// Refresh updates a result for a cluster in which only endpoints have changed, the most common change by far. It returns nil if anything else has changed. r may be nil.
+// Refresh updates a result for a cluster in which only endpoints have changed, the most common change by far. It
+// returns nil if anything else has changed. r may be nil.
 func (r *Result) Refresh(c *Cluster) *Result {
-	if r == nil || len(r.state.Pool) > 0 || !r.state.sameButEndpoints(c) { // an address of the pool may have become usable
+	// an address of the pool may have become usable
+	if r == nil || len(r.state.Pool) > 0 || !r.state.sameButEndpoints(c) {
 		return nil
 	}
 	changed := changedServices(r.state.Slices, c.Slices)
@@ -224,10 +230,13 @@ func (t *translator) refreshState() *translator {
 
 // sameButEndpoints reports whether only the slices differ. Objects are immutable, so it compares pointers.
 func (c *Cluster) sameButEndpoints(o *Cluster) bool {
-	return slices.Equal(c.Classes, o.Classes) && slices.Equal(c.Gateways, o.Gateways) && slices.Equal(c.Routes, o.Routes) && slices.Equal(c.Grants, o.Grants) &&
-		slices.Equal(c.Services, o.Services) && slices.Equal(c.Secrets, o.Secrets) && slices.Equal(c.ConfigMaps, o.ConfigMaps) && slices.Equal(c.Sets, o.Sets) &&
-		slices.Equal(c.Policies, o.Policies) && slices.Equal(c.Namespaces, o.Namespaces) && slices.Equal(c.Ingresses, o.Ingresses) &&
-		slices.Equal(c.IngressClasses, o.IngressClasses) && slices.Equal(c.Passwords, o.Passwords) && slices.Equal(c.Customs, o.Customs)
+	return slices.Equal(c.Classes, o.Classes) && slices.Equal(c.Gateways, o.Gateways) &&
+		slices.Equal(c.Routes, o.Routes) && slices.Equal(c.Grants, o.Grants) && slices.Equal(c.Sets, o.Sets) &&
+		slices.Equal(c.Services, o.Services) && slices.Equal(c.Secrets, o.Secrets) &&
+		slices.Equal(c.ConfigMaps, o.ConfigMaps) && slices.Equal(c.Policies, o.Policies) &&
+		slices.Equal(c.Namespaces, o.Namespaces) && slices.Equal(c.Passwords, o.Passwords) &&
+		slices.Equal(c.Ingresses, o.Ingresses) && slices.Equal(c.IngressClasses, o.IngressClasses) &&
+		slices.Equal(c.Customs, o.Customs)
 }
 
 // changedServices returns the services, by namespace and name, whose slices differ.

@@ -15,7 +15,8 @@ const (
 	faultRetry = 30 * time.Second
 	// leftTTL is how long the containers of a stopped node are kept. It covers a restart.
 	leftTTL = time.Minute
-	// silentTTL is how long the containers of a silent node are kept after any of them last accepted a connection. Unreachable containers get no requests in that time.
+	// silentTTL is how long the containers of a silent node are kept after any of them last accepted a connection.
+	// Unreachable containers get no requests in that time.
 	silentTTL = time.Hour
 	// checkAfter delays the checks of a silent node's containers. A node that has just started has no list yet.
 	checkAfter = time.Second
@@ -29,7 +30,8 @@ type Member struct {
 	Told  string // its record, see EncodeRecord; empty if it has published none since it started
 }
 
-// Nodes tracks the containers of the other nodes. A node that publishes no record is called silent. Its last list is kept, because its containers may keep running while it has failed, restarts, or cannot reach Docker.
+// Nodes tracks the containers of the other nodes. A node that publishes no record is called silent. Its last list is
+// kept, because its containers may keep running while it has failed, restarts, or cannot reach Docker.
 type Nodes struct {
 	loopback bool // nodes have loopback addresses, as in tests
 	byName   map[string]*node
@@ -189,7 +191,6 @@ func (n *Nodes) ByNode() map[string][]provider.Object {
 	return all
 }
 
-// markSilent records that a node publishes no record.
 func (p *node) markSilent(left bool, now time.Time) {
 	if p.silent.IsZero() || left && !p.left {
 		p.silent, p.reached = now, now
@@ -197,7 +198,6 @@ func (p *node) markSilent(left bool, now time.Time) {
 	p.left = left
 }
 
-// expired reports whether the containers of a silent node have expired.
 func (p *node) expired(now time.Time) bool {
 	return !p.silent.IsZero() && (p.left && now.Sub(p.silent) >= leftTTL || now.Sub(p.reached) >= silentTTL)
 }

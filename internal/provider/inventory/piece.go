@@ -2,7 +2,6 @@ package inventory
 
 import (
 	"bytes"
-	"cmp"
 	"compress/gzip"
 	"crypto/sha256"
 	"encoding/binary"
@@ -68,12 +67,14 @@ func objectOf(o provider.Object) object {
 }
 
 func (o object) toProvider() provider.Object {
-	out := provider.Object{Name: o.Name, Base: o.Base, Labels: o.Labels, Ready: o.Ready, Created: time.Unix(o.Created, 0), Remote: true}
+	created := time.Unix(o.Created, 0)
+	out := provider.Object{Name: o.Name, Base: o.Base, Labels: o.Labels, Ready: o.Ready, Created: created, Remote: true}
 	for _, n := range o.Networks {
 		out.Networks = append(out.Networks, provider.Network{Name: n.Name, Addr: n.Addr})
 	}
 	for _, p := range o.Ports {
-		out.Ports = append(out.Ports, provider.Port{Number: p.Number, UDP: p.UDP, Host: p.Host, Public: p.Host.IsValid(), Shared: p.Shared})
+		out.Ports = append(out.Ports,
+			provider.Port{Number: p.Number, UDP: p.UDP, Host: p.Host, Public: p.Host.IsValid(), Shared: p.Shared})
 	}
 	return out
 }
@@ -81,7 +82,8 @@ func (o object) toProvider() provider.Object {
 // check returns an error if other nodes cannot use the object. loopback allows loopback addresses, as in tests.
 func (o object) check(loopback bool) error {
 	for _, name := range []string{o.Name, o.Base} {
-		if name == "" || len(name) > maxName || strings.ContainsFunc(name, func(r rune) bool { return !unicode.IsGraphic(r) }) {
+		if name == "" || len(name) > maxName ||
+			strings.ContainsFunc(name, func(r rune) bool { return !unicode.IsGraphic(r) }) {
 			return errors.New("a name that is missing, too long or not printable")
 		}
 	}
@@ -116,14 +118,15 @@ type Pieces map[Sum][]byte
 func Pack(objects []provider.Object, before Pieces) (pieces Pieces, left []string, err error) {
 	var texts [MaxPieces][]byte
 	var counts [MaxPieces]int
-	for _, o := range slices.SortedFunc(slices.Values(objects), func(a, b provider.Object) int { return cmp.Compare(a.Name, b.Name) }) {
+	for _, o := range slices.SortedFunc(slices.Values(objects), provider.ByName) {
 		one := objectOf(o)
 		text, err := json.Marshal(one)
 		if err != nil {
 			return nil, nil, err
 		}
 		i := pieceOf(o.Name)
-		if one.check(true) != nil || len(text) > maxObject || len(texts[i])+len(text)+1 > maxPiece || counts[i] == maxObjects {
+		if one.check(true) != nil || len(text) > maxObject || len(texts[i])+len(text)+1 > maxPiece ||
+			counts[i] == maxObjects {
 			left = append(left, o.Name)
 			continue
 		}

@@ -18,7 +18,8 @@ type Reach struct {
 // hostNetwork is the network of containers that share their machine's network stack.
 const hostNetwork = "host"
 
-// Share returns an object as its own node sees it and, if shared is true, as the other nodes see it. A shared object has the same address on all nodes, so that overrides, health reports and sticky sessions identify the same server.
+// Share returns an object as its own node sees it and, if shared is true, as the other nodes see it. A shared object
+// has the same address on all nodes, so that overrides, health reports and sticky sessions identify the same server.
 func (r Reach) Share(o provider.Object) (here, there provider.Object, shared bool) {
 	here, there = o, o
 	here.Name = nameAt(o.Name, r.Node)
@@ -80,7 +81,8 @@ func (r Reach) publish(ports []provider.Port) (once []provider.Port) {
 	return once
 }
 
-// published returns the address at which other nodes reach a listener on this machine, or an invalid one. Only the node's own address qualifies: others may belong to a bridge that exists on every machine.
+// published returns the address at which other nodes reach a listener on this machine, or an invalid one. Only the
+// node's own address qualifies: others may belong to a bridge that exists on every machine.
 func (r Reach) published(at netip.AddrPort) netip.AddrPort {
 	ip := at.Addr().Unmap()
 	if ip == r.Addr || ip.IsUnspecified() && ip.Is4() == r.Addr.Is4() {

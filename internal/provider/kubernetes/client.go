@@ -65,7 +65,10 @@ type Client struct {
 
 // New returns a client. It does not connect yet.
 func New(c *Config) *Client {
-	return &Client{config: c, maxBackoff: maxBackoff, watchInterval: watchInterval, releaseTimeout: releaseTimeout, maxPage: maxPage, maxEvent: maxEvent}
+	return &Client{
+		config: c, maxBackoff: maxBackoff, watchInterval: watchInterval, releaseTimeout: releaseTimeout,
+		maxPage: maxPage, maxEvent: maxEvent,
+	}
 }
 
 // client returns the HTTP client. With HTTP/1.1, each watch has its own connection, which TCP keep-alive monitors.
@@ -99,7 +102,8 @@ func (c *Client) discard(failed *http.Client) {
 }
 
 // send returns the response to a request if its status is 2xx. The caller must close the body.
-func (c *Client) send(ctx context.Context, method, path string, query url.Values, contentType string, body []byte) (*http.Response, error) {
+func (c *Client) send(ctx context.Context, method, path string, query url.Values, contentType string,
+	body []byte) (*http.Response, error) {
 	client, err := c.client()
 	if err != nil {
 		return nil, err

@@ -186,7 +186,8 @@ func (k *kubeconfig) current(dir string) (*Config, error) {
 	for _, x := range k.Clusters {
 		if x.Name == cluster {
 			c.Server = strings.TrimRight(x.Cluster.Server, "/")
-			a.file, a.data, a.name, a.insecure = file(x.Cluster.CA), decoded(x.Cluster.CAData), x.Cluster.Name, x.Cluster.Insecure
+			a.file, a.data = file(x.Cluster.CA), decoded(x.Cluster.CAData)
+			a.name, a.insecure = x.Cluster.Name, x.Cluster.Insecure
 		}
 	}
 	if c.Server == "" {
@@ -198,7 +199,8 @@ func (k *kubeconfig) current(dir string) (*Config, error) {
 		}
 		u := x.User
 		if u.Exec.Kind != 0 {
-			return nil, fmt.Errorf("the user %q logs in by a program, which weir does not start: use the token of a service account", user)
+			return nil, fmt.Errorf("the user %q logs in by a program, which weir does not start: use the token of a "+
+				"service account", user)
 		}
 		a.cert, a.certKey, a.pair = file(u.Cert), file(u.Key), [2][]byte{decoded(u.CertData), decoded(u.KeyData)}
 		if u.TokenFile != "" {

@@ -48,7 +48,8 @@ type candidate struct {
 
 // Lead periodically reports whether this process holds the lease, until ctx ends. holder must be unique.
 func (c *Client) Lead(ctx context.Context, name, holder string, report func(leads bool, err error)) {
-	l := &candidate{client: c, path: "/apis/coordination.k8s.io/v1/namespaces/" + c.config.Namespace + "/leases", name: name, holder: holder}
+	path := "/apis/coordination.k8s.io/v1/namespaces/" + c.config.Namespace + "/leases"
+	l := &candidate{client: c, path: path, name: name, holder: holder}
 	for {
 		leads, err := l.renew(ctx, time.Now())
 		if ctx.Err() == nil {
@@ -73,7 +74,8 @@ func (l *candidate) renew(ctx context.Context, now time.Time) (leads bool, err e
 	case err != nil:
 		return false, err
 	case have.Spec.Holder == l.holder || have.Spec.Holder == "" || l.expired(&have, now):
-		err = l.client.call(ctx, http.MethodPut, l.path+"/"+l.name, "application/json", l.next(have.Metadata.ResourceVersion, now), nil)
+		next := l.next(have.Metadata.ResourceVersion, now)
+		err = l.client.call(ctx, http.MethodPut, l.path+"/"+l.name, "application/json", next, nil)
 	default:
 		return false, nil
 	}
@@ -109,6 +111,6 @@ func (l *candidate) release() {
 	if l.client.call(ctx, http.MethodGet, l.path+"/"+l.name, "", nil, &have) == nil && have.Spec.Holder == l.holder {
 		free := l.next(have.Metadata.ResourceVersion, time.Now())
 		free.Spec.Holder = ""
-		_ = l.client.call(ctx, http.MethodPut, l.path+"/"+l.name, "application/json", free, nil) // on failure, it expires
+		_ = l.client.call(ctx, http.MethodPut, l.path+"/"+l.name, "application/json", free, nil) // or it expires
 	}
 }

@@ -47,7 +47,8 @@ func (w *watcher) list(ctx context.Context, f *follower) error {
 }
 
 // pages reads all pages into objects and returns the revision of the list.
-func (w *watcher) pages(ctx context.Context, f *follower, version string, objects map[string]Object) (revision string, err error) {
+func (w *watcher) pages(ctx context.Context, f *follower, version string,
+	objects map[string]Object) (revision string, err error) {
 	for next := ""; ; {
 		query := f.query()
 		query.Set("limit", strconv.Itoa(pageSize))
@@ -60,7 +61,6 @@ func (w *watcher) pages(ctx context.Context, f *follower, version string, object
 	}
 }
 
-// query returns the field and label selectors.
 func (f *follower) query() url.Values {
 	query := make(url.Values)
 	if f.kind.Fields != "" {
@@ -72,7 +72,8 @@ func (f *follower) query() url.Values {
 	return query
 }
 
-func (w *watcher) page(ctx context.Context, f *follower, version string, query url.Values, objects map[string]Object) (revision, next string, err error) {
+func (w *watcher) page(ctx context.Context, f *follower, version string, query url.Values,
+	objects map[string]Object) (revision, next string, err error) {
 	within, cancel := context.WithTimeout(ctx, pageTimeout)
 	defer cancel()
 	path := f.kind.path(version, f.namespace)
@@ -165,7 +166,7 @@ type event struct {
 
 // watch applies events until the watch ends. It returns errEnded if the next watch can start without backoff.
 func (w *watcher) watch(ctx context.Context, f *follower) error {
-	duration := 4*time.Minute + rand.N(4*time.Minute) // spreads reconnects, and stays below the timeouts of load balancers
+	duration := 4*time.Minute + rand.N(4*time.Minute) // with jitter, and below load balancer timeouts
 	within, cancel := context.WithTimeout(ctx, duration+timeout)
 	defer cancel()
 	query := f.query()

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
-	"fmt"
 	"net/http"
 	"os"
 	"reflect"
@@ -54,7 +53,7 @@ func NewStatusWriter(c *Client, lease string) *StatusWriter {
 // Set replaces the pending updates. Updates that lose a race are dropped: the next snapshot shows what remains.
 func (w *StatusWriter) Set(all []Status) {
 	w.update(func() {
-		// An older API version drops unknown fields and leaves the object unchanged. Do not rewrite such a status forever.
+		// An older API version drops unknown fields, so the object never changes. Do not rewrite it forever.
 		written := make(map[string]Status)
 		w.pending = nil
 		for _, s := range all {
@@ -83,7 +82,7 @@ func (w *StatusWriter) Run(ctx context.Context) {
 	defer leading.Wait()
 	host, _ := os.Hostname()
 	leading.Go(func() {
-		w.client.Lead(ctx, w.lease, fmt.Sprintf("%s %s", cmp.Or(host, "weir"), rand.Text()), func(leads bool, err error) {
+		w.client.Lead(ctx, w.lease, cmp.Or(host, "weir")+" "+rand.Text(), func(leads bool, err error) {
 			w.update(func() { w.leads, w.leaseErr = leads, err })
 		})
 	})
@@ -119,7 +118,8 @@ func (w *StatusWriter) write(ctx context.Context) error {
 		if !ok {
 			return nil
 		}
-		err := w.client.Patch(ctx, s.path, map[string]any{"metadata": map[string]any{"resourceVersion": s.revision}, "status": s.value})
+		err := w.client.Patch(ctx, s.path,
+			map[string]any{"metadata": map[string]any{"resourceVersion": s.revision}, "status": s.value})
 		if code := codeOf(err); code == http.StatusConflict || code == http.StatusNotFound { // a new snapshot follows
 			err = nil
 		}

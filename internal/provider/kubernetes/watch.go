@@ -111,7 +111,8 @@ func (w *watcher) snapshot() *Snapshot {
 	}
 	for _, objects := range s.objects {
 		slices.SortFunc(objects, func(a, b Object) int {
-			return cmp.Or(cmp.Compare(a.Meta().Namespace, b.Meta().Namespace), cmp.Compare(a.Meta().Name, b.Meta().Name))
+			return cmp.Or(cmp.Compare(a.Meta().Namespace, b.Meta().Namespace),
+				cmp.Compare(a.Meta().Name, b.Meta().Name))
 		})
 	}
 	return s
@@ -179,12 +180,14 @@ func (w *watcher) failed(f *follower, err error) {
 		f.revision = "" // it may be too old, or come from a database that has been replaced
 	}
 	if code == http.StatusNotFound && !f.kind.Optional {
-		err = fmt.Errorf("the cluster has no %s of %s: install their definitions (CRDs)", f.kind.Resource, cmp.Or(f.kind.Group, "the core API"))
+		err = fmt.Errorf("the cluster has no %s of %s: install their definitions (CRDs)",
+			f.kind.Resource, cmp.Or(f.kind.Group, "the core API"))
 	}
 	w.update(func() {
 		f.err = err
 		// Kinds are briefly missing while the server starts. A kind that was really removed would have no objects left.
-		f.missing = f.kind.Optional && len(f.objects) == 0 && (code == http.StatusNotFound || code == http.StatusForbidden)
+		f.missing = f.kind.Optional && len(f.objects) == 0 &&
+			(code == http.StatusNotFound || code == http.StatusForbidden)
 	})
 }
 

@@ -90,7 +90,8 @@ func New(o Options) (*Client, error) {
 	if err != nil || u.Host == "" && (u.Scheme != "unix" || u.Path == "") {
 		return nil, errors.New("the address is not one such as http://127.0.0.1:8500")
 	}
-	transport := &http.Transport{MaxConnsPerHost: maxConns, MaxIdleConnsPerHost: maxConns, IdleConnTimeout: 2 * time.Minute}
+	const idle = 2 * time.Minute
+	transport := &http.Transport{MaxConnsPerHost: maxConns, MaxIdleConnsPerHost: maxConns, IdleConnTimeout: idle}
 	if o.TLS != nil {
 		if transport.TLSClientConfig, err = o.TLS(); err != nil {
 			return nil, err
@@ -118,7 +119,8 @@ func (c *Client) Get(ctx context.Context, path string, query url.Values, into an
 }
 
 // get is like Get, and also returns the index header, if there is one.
-func (c *Client) get(ctx context.Context, path string, query url.Values, limit time.Duration, into any) (index string, err error) {
+func (c *Client) get(ctx context.Context, path string, query url.Values, limit time.Duration,
+	into any) (index string, err error) {
 	within, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	req, err := c.request(within, path, query)
@@ -191,7 +193,8 @@ const streamTimeout = 2 * time.Minute
 func (c *Client) Stream(ctx context.Context, path string, query url.Values, each func(json.RawMessage) error) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	silent := time.AfterFunc(streamTimeout, func() { cancel(fmt.Errorf("%s has sent nothing for %s", path, streamTimeout)) })
+	errSilent := fmt.Errorf("%s has sent nothing for %s", path, streamTimeout)
+	silent := time.AfterFunc(streamTimeout, func() { cancel(errSilent) })
 	defer silent.Stop()
 	req, err := c.request(ctx, path, query)
 	if err != nil {

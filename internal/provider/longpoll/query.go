@@ -20,7 +20,8 @@ const (
 	defaultPace = time.Second
 )
 
-// recheck limits how long the first request after a change blocks. Servers that have just restarted without their data count from 1 again, and would not respond until their index exceeds weir's.
+// recheck limits how long the first request after a change blocks. Servers that have just restarted without their data
+// count from 1 again, and would not respond until their index exceeds weir's.
 const recheck = 2 * time.Second
 
 // Query waits for changes at one path. It is not safe for concurrent use.
@@ -44,7 +45,8 @@ func (c *Client) Query(path string, values url.Values) *Query {
 // Index returns the index of the last response. If it is zero, the next request does not block.
 func (q *Query) Index() uint64 { return q.index }
 
-// Next is like [Client.Get], but blocks until something may have changed since the last call, or for Options.Wait. The first call does not block, nor does a call after an error other than ErrNotFound and ErrFiltered.
+// Next is like [Client.Get], but blocks until something may have changed since the last call, or for Options.Wait. The
+// first call does not block, nor does a call after an error other than ErrNotFound and ErrFiltered.
 func (q *Query) Next(ctx context.Context, into any) error {
 	if err := q.delay(ctx); err != nil {
 		return err

@@ -36,7 +36,8 @@ func (c *changed) take() map[string]bool {
 	return services
 }
 
-// subscribe watches the event stream, so that only changed services need to be read. It returns nil if the servers have events disabled, or if stale reads are allowed: another server may not have seen the change yet.
+// subscribe watches the event stream, so that only changed services need to be read. It returns nil if the servers have
+// events disabled, or if stale reads are allowed: another server may not have seen the change yet.
 func (s *services) subscribe(ctx context.Context) <-chan error {
 	present := s.client.Query("/v1/services", s.query)
 	if s.Stale || present.Next(ctx, nil) != nil {

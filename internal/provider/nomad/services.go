@@ -31,7 +31,8 @@ type Options struct {
 	wait             func(context.Context, time.Duration) bool // see provider.Schedule; set by tests
 }
 
-// Follow calls emit with the instances of all services, at once and after each change, until ctx ends. Whenever Nomad cannot be read, it calls emit with the error and retries.
+// Follow calls emit with the instances of all services, at once and after each change, until ctx ends. Whenever Nomad
+// cannot be read, it calls emit with the error and retries.
 func Follow(ctx context.Context, o Options, emit func([]provider.Object, error)) {
 	var parts provider.ServiceCache
 	provider.Follow(ctx, provider.Schedule{Every: o.Every, Gap: o.Gap, Forgetful: true, Wait: o.wait},
@@ -39,7 +40,6 @@ func Follow(ctx context.Context, o Options, emit func([]provider.Object, error))
 		func(all []provider.Object, err error) { emit(all, o.withHint(err)) })
 }
 
-// services is a connection to an agent.
 type services struct {
 	Options
 	client *longpoll.Client
@@ -137,10 +137,10 @@ func (s *services) instances(ctx context.Context, service string) (all []provide
 	return all, nil
 }
 
-// withHint adds a hint to a permission error.
 func (o *Options) withHint(err error) error {
 	if longpoll.Forbidden(err) {
-		return fmt.Errorf("%w; the token must be valid and have the capability read-job in the namespace %s", err, cmp.Or(o.Namespace, "default"))
+		return fmt.Errorf("%w; the token must be valid and have the capability read-job in the namespace %s",
+			err, cmp.Or(o.Namespace, "default"))
 	}
 	return err
 }

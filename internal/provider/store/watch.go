@@ -59,7 +59,7 @@ func (c *Content) equal(other *Content) bool {
 type System interface {
 	// Read returns all data.
 	Read(ctx context.Context) (*Content, error)
-	// Wait returns when something may have changed since the last Read began, or after [ResyncInterval]. After an error, the caller closes the connection.
+	// Wait returns after a possible change since the last Read began, or after [ResyncInterval]. Errors are final.
 	Wait(ctx context.Context) error
 	Close()
 }
@@ -87,7 +87,8 @@ type Options struct {
 	Polled bool
 }
 
-// Watch calls emit with all items of a store, at once and after each read, until ctx ends. While no endpoint responds, it calls emit with each error and retries.
+// Watch calls emit with all items of a store, at once and after each read, until ctx ends. While no endpoint responds,
+// it calls emit with each error and retries.
 func Watch(ctx context.Context, o Options, emit func([]provider.Item, []provider.Refusal, error)) {
 	w := watcher{Options: o, emit: emit}
 	for i := 0; ctx.Err() == nil; i++ {
@@ -115,7 +116,8 @@ type watcher struct {
 	refused []provider.Refusal
 }
 
-// follow reads from one endpoint until that fails. It returns nil if a read has succeeded before, because the endpoint may only have closed an idle connection.
+// follow reads from one endpoint until that fails. It returns nil if a read has succeeded before, because the endpoint
+// may only have closed an idle connection.
 func (w *watcher) follow(ctx context.Context, endpoint string) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -139,7 +141,8 @@ func (w *watcher) follow(ctx context.Context, endpoint string) error {
 	}
 }
 
-// read emits the store's items. It first rereads a store that is being changed or has become empty. succeeded is set if a read on this connection has succeeded. took is the duration of one read, or zero for a polled store.
+// read emits the store's items. It first rereads a store that is being changed or has become empty. succeeded is set if
+// a read on this connection has succeeded. took is the duration of one read, or zero for a polled store.
 func (w *watcher) read(ctx context.Context, s System, succeeded bool) (took time.Duration, err error) {
 	began, last := time.Now(), w.content
 	for {
@@ -157,7 +160,8 @@ func (w *watcher) read(ctx context.Context, s System, succeeded bool) (took time
 		gone, pause := len(items)+len(refused) == 0 && len(w.items) > 0, debounce
 		switch since := time.Since(began); {
 		case !succeeded && len(items)+len(refused) == 0 && w.lostData(now):
-			return 0, fmt.Errorf("it has lost its data: there is nothing below %s any more. Restore them, or write the key %[1]s/http if that is right", w.Root)
+			return 0, fmt.Errorf("it has lost its data: there is nothing below %s any more. Restore them, or write "+
+				"the key %[1]s/http if that is right", w.Root)
 		case gone && since < emptyGrace:
 			pause = emptyGrace - since
 		case gone || !succeeded || w.Polled || now.equal(last) && !w.halfWritten(items) || since > maxDebounce:
@@ -187,7 +191,8 @@ func (w *watcher) halfWritten(items []provider.Item) bool {
 	return false
 }
 
-// lostData reports whether a newly connected store has lost its data, like a Redis that restarted without persistence. A deliberate deletion is observed on an established connection instead.
+// lostData reports whether a newly connected store has lost its data, like a Redis that restarted without persistence.
+// A deliberate deletion is observed on an established connection instead.
 func (w *watcher) lostData(now *Content) bool {
 	if now.Document != nil || len(now.Keys) > 0 { // the store is explicitly empty
 		return false

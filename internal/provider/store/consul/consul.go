@@ -103,7 +103,6 @@ func (c *client) content(pairs []pair, index uint64, err error) (*store.Content,
 	return content, nil
 }
 
-// withHint adds a hint to a permission error.
 func (c *client) withHint(err error) error {
 	if longpoll.Forbidden(err) || errors.Is(err, longpoll.ErrFiltered) {
 		return fmt.Errorf("%w (the token needs key_prefix %q with policy read)", err, c.root)

@@ -50,7 +50,8 @@ func Open(endpoint string, o Options) (store.System, error) {
 		}
 	}
 	return &document{Options: o, name: fetch.Name(u), fetcher: fetch.New(fetch.Options{
-		URL: u, Content: "a configuration", Headers: o.Headers, TLS: tlsConfig, MaxBytes: o.MaxBytes, Idle: 2 * o.Interval,
+		URL: u, Content: "a configuration", Headers: o.Headers, TLS: tlsConfig, MaxBytes: o.MaxBytes,
+		Idle: 2 * o.Interval,
 	})}, nil
 }
 
@@ -67,7 +68,8 @@ func (d *document) Read(ctx context.Context) (*store.Content, error) {
 		case err != nil:
 			return err
 		case !provider.Configures(parsed):
-			return fmt.Errorf(`%s: not a configuration: it has neither http.routers nor similar keys. If there is nothing to serve, it must say so: {"http": {"routers": {}}}`, d.name)
+			return fmt.Errorf(`%s: not a configuration: it has neither http.routers nor similar keys. `+
+				`If there is nothing to serve, it must say so: {"http": {"routers": {}}}`, d.name)
 		}
 		d.text, d.content = text, &store.Content{Document: parsed}
 		return nil

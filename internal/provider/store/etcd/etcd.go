@@ -28,7 +28,7 @@ type Options struct {
 
 const maxResponse = 256 << 20 // bytes of JSON, in which base64 makes keys and values a third longer
 
-// client is a session with one member of the cluster.
+// client is a connection to one member of the cluster.
 type client struct {
 	options  Options
 	http     *http.Client
@@ -69,13 +69,13 @@ func Open(endpoint string, o Options) (store.System, error) {
 	return &client{options: o, http: httpclient.FollowingRedirects(transport), base: base}, nil
 }
 
-// login obtains a token if a user is configured.
 func (c *client) login(ctx context.Context) error {
 	if c.options.Username == "" || c.token != "" {
 		return nil
 	}
 	var response struct{ Token string }
-	err := c.call(ctx, "auth/authenticate", map[string]string{"name": c.options.Username, "password": c.options.Password}, &response)
+	err := c.call(ctx, "auth/authenticate",
+		map[string]string{"name": c.options.Username, "password": c.options.Password}, &response)
 	if c.token = response.Token; err != nil && strings.Contains(err.Error(), "authentication is not enabled") {
 		return nil // the keys are readable without a token
 	}
@@ -154,7 +154,8 @@ func (c *client) Read(ctx context.Context) (*store.Content, error) {
 	c.revision = response.Header.Revision
 	content := new(store.Content)
 	for _, pair := range response.Kvs {
-		if err := content.Put(strings.TrimPrefix(string(pair.Key), c.options.Root+"/"), string(pair.Value)); err != nil {
+		key := strings.TrimPrefix(string(pair.Key), c.options.Root+"/")
+		if err := content.Put(key, string(pair.Value)); err != nil {
 			return nil, fmt.Errorf("%s: %w", c.base, err)
 		}
 	}

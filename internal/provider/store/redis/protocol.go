@@ -33,7 +33,8 @@ type serverError string
 func (e serverError) Error() string { return string(e) }
 
 // dial connects and authenticates. The connection is closed when ctx ends.
-func dial(ctx context.Context, addr string, tlsConfig func() (*tls.Config, error), username, password string) (*conn, error) {
+func dial(ctx context.Context, addr string, tlsConfig func() (*tls.Config, error),
+	username, password string) (*conn, error) {
 	within, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
 	raw, err := new(net.Dialer).DialContext(within, "tcp", addr)
@@ -60,7 +61,8 @@ func dial(ctx context.Context, addr string, tlsConfig func() (*tls.Config, error
 	return c, nil
 }
 
-func handshake(ctx context.Context, raw net.Conn, addr string, tlsConfig func() (*tls.Config, error)) (net.Conn, error) {
+func handshake(ctx context.Context, raw net.Conn, addr string,
+	tlsConfig func() (*tls.Config, error)) (net.Conn, error) {
 	config, err := tlsConfig()
 	if err != nil {
 		raw.Close()
@@ -114,20 +116,14 @@ func (c *conn) value(depth int) (any, error) {
 		return nil, err
 	}
 	line := strings.TrimRight(string(read), "\r\n")
-	if line == "" || depth > maxDepth {
-		return nil, errors.New("the answer is not that of Redis")
-	}
-	rest := line[1:]
-	switch line[0] {
-	case '+':
-		return rest, nil
-	case '-':
-		return nil, serverError(rest)
-	}
-	n, err := strconv.ParseInt(rest, 10, 64)
+	n, err := strconv.ParseInt(line[min(1, len(line)):], 10, 64)
 	switch {
+	case line == "" || depth > maxDepth:
+	case line[0] == '+':
+		return line[1:], nil
+	case line[0] == '-':
+		return nil, serverError(line[1:])
 	case err != nil:
-		return nil, errors.New("the answer is not that of Redis")
 	case line[0] == ':':
 		return n, nil
 	case n < 0:

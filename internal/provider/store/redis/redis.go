@@ -97,7 +97,7 @@ func (c *client) notifies(ctx context.Context) bool {
 	return has("K") && (has("A") || has("g") && has("$") && has("x") && has("e"))
 }
 
-// pattern matches all keys below the root.
+// pattern returns a glob for all keys below the root.
 func (c *client) pattern() string {
 	return strings.NewReplacer(`\`, `\\`, `*`, `\*`, `?`, `\?`, `[`, `\[`).Replace(c.options.Root) + "/*"
 }
@@ -247,7 +247,8 @@ func (s *Sentinel) replica(ctx context.Context, c *conn) string {
 			known[pairs[j]] = pairs[j+1]
 		}
 		flags := known["flags"]
-		down := strings.Contains(flags, "s_down") || strings.Contains(flags, "o_down") || strings.Contains(flags, "disconnected")
+		down := strings.Contains(flags, "s_down") || strings.Contains(flags, "o_down") ||
+			strings.Contains(flags, "disconnected")
 		if !down && (s.Disconnected || known["master-link-status"] == "ok") {
 			return address([]string{known["ip"], known["port"]})
 		}

@@ -82,7 +82,8 @@ func (s *session) begin(username, password string) error {
 	if err := s.conn.SetDeadline(time.Now().Add(dialTimeout)); err != nil {
 		return err
 	}
-	hello := packet{}.int32(0).int64(0).int32(int32(sessionTimeout / time.Millisecond)).int64(0).text(string(make([]byte, 16)))
+	const timeout = int32(sessionTimeout / time.Millisecond)
+	hello := packet{}.int32(0).int64(0).int32(timeout).int64(0).text(string(make([]byte, 16)))
 	if err := s.write(hello); err != nil {
 		return err
 	}
@@ -96,7 +97,8 @@ func (s *session) begin(username, password string) error {
 	if username+password == "" {
 		return nil
 	}
-	if err := s.write(packet{}.int32(authPacket).int32(opAuth).int32(0).text("digest").text(username + ":" + password)); err != nil {
+	if err := s.write(packet{}.int32(authPacket).int32(opAuth).int32(0).text("digest").text(username + ":" +
+		password)); err != nil {
 		return err
 	}
 	_, err = s.response(authPacket)

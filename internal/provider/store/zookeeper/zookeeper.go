@@ -1,6 +1,7 @@
 // Package zookeeper reads a tree of nodes from ZooKeeper.
 //
-// It implements the protocol itself. github.com/go-zookeeper/zk (v1.0.4) trusts the lengths in responses: 20 bytes can make it allocate 64 GB and crash the process. It also leaks a watch each time a node is read again.
+// It implements the protocol itself. github.com/go-zookeeper/zk (v1.0.4) trusts the lengths in responses: 20 bytes can
+// make it allocate 64 GB and crash the process. It also leaks a watch each time a node is read again.
 package zookeeper
 
 import (
@@ -24,7 +25,6 @@ const (
 	maxLevel = 1 << 20 // nodes per level
 )
 
-// client reads nodes, and watches each of them.
 type client struct {
 	*session
 	endpoint string
