@@ -258,3 +258,74 @@ func TestNamesInLabels(t *testing.T) {
 		}
 	}
 }
+
+// A container that starts later does not take the requests of another one by naming the same host.
+func TestOlderClaimWins(t *testing.T) {
+	began := time.Unix(1_800_000_000, 0)
+	object := func(name string, after time.Duration, labels ...string) Object {
+		o := Object{
+			Name: "container " + name, Base: name, Ready: true, Created: began.Add(after), Labels: map[string]string{},
+			Networks: []Network{{Name: "n", Addr: netip.MustParseAddr("10.0.0.1")}}, Ports: []Port{{Number: 80}},
+		}
+		for _, l := range labels {
+			key, value, _ := strings.Cut(l, "=")
+			o.Labels["traefik.http.routers."+name+"."+key] = value
+		}
+		return o
+	}
+	items, refused := Join([]Object{
+		object("old", 0, "rule=Host(`a`)"),
+		object("late", time.Hour, "Rule=Host(`a`)"),
+		object("latest", 2*time.Hour, "rule=Host(`a`)"),
+		object("secure", time.Hour, "rule=Host(`a`)", "tls=true"),
+		object("elsewhere", time.Hour, "rule=Host(`a`)", "entrypoints=web"),
+		object("chosen", time.Hour, "rule=Host(`a`)", "priority=100"),
+	}, Options{Provider: "docker"})
+	want := map[string]any{"old": nil, "late": "8", "latest": "7", "secure": nil, "elsewhere": nil, "chosen": "100"}
+	for _, i := range items {
+		name, ok := strings.CutPrefix(strings.TrimSuffix(i.Path, "@docker"), "http.routers.")
+		if router, _ := i.Value.(map[string]any); ok && router["priority"] != want[name] {
+			t.Errorf("%s has the priority %v, want %v", name, router["priority"], want[name])
+		}
+	}
+	if len(refused) != 2 || refused[0].From != "container late" || !strings.Contains(refused[0].Reason, "http.routers.old@docker of container old") {
+		t.Errorf("got %v", refused)
+	}
+}
+
+func TestJoinedProjects(t *testing.T) {
+	in := func(project, enable string, labels ...string) Object {
+		o := Object{Labels: map[string]string{"traefik.enable": enable}}
+		if project != "" {
+			o.Labels[ComposeProject] = project
+		}
+		for _, label := range labels {
+			o.Labels[label] = "80"
+		}
+		return o
+	}
+	const web = "traefik.http.services.web.loadbalancer.server.port"
+	for _, tt := range []struct {
+		name    string
+		objects []Object
+		want    map[string][]string
+	}{
+		{"one project, scaled", []Object{in("a", "true", web), in("a", "true", web)}, map[string][]string{}},
+		{"two projects", []Object{in("b", "true", web), in("a", "true", "Weir.HTTP.Services.web.loadBalancer.server.port"), in("a", "true", web)},
+			map[string][]string{"http.services.web": {"a", "b"}}},
+		{"other protocols, other names", []Object{in("a", "true", web), in("b", "true", "traefik.tcp.services.web.loadbalancer.server.port", "traefik.http.services.Web.x")}, map[string][]string{}},
+		{"one is hidden, one is of no project", []Object{in("a", "true", web), in("b", "false", web), in("", "true", web)}, map[string][]string{}},
+		{"routers", []Object{in("a", "true", "traefik.http.routers.web.rule"), in("b", "true", "traefik.http.routers.web.rule")}, map[string][]string{}},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			j := Joiner{Options: options()}
+			for i := range tt.objects {
+				tt.objects[i].Name, tt.objects[i].Base = fmt.Sprint("container ", i), fmt.Sprint("c", i)
+			}
+			j.Join(tt.objects)
+			if diff := cmp.Diff(tt.want, j.JoinedProjects()); diff != "" {
+				t.Errorf("(-want +got):\n%s", diff)
+			}
+		})
+	}
+}
