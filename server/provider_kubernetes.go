@@ -88,7 +88,7 @@ func (k *kubernetesSource) watch(ctx context.Context, api *kubernetes.Config, em
 		if r = r.Refresh(cluster); r == nil {
 			options.Now = time.Now()
 			r = k.translate(cluster, options)
-			options.Had = r.Addresses
+			options.Previous = r.Addresses
 		}
 		refused := slices.Clone(r.Refused)
 		for _, denied := range s.Denied {

@@ -76,7 +76,7 @@ func (c *sharedContainers) compare(ctx context.Context, t *clusterNode, now time
 	for _, m := range views {
 		if !m.Self {
 			members = append(members, inventory.Member{
-				Name: m.Name, Alive: m.State == cluster.MemberAlive, Left: m.State == cluster.MemberLeft, Told: m.Inventory,
+				Name: m.Name, Alive: m.State == cluster.MemberAlive, Left: m.State == cluster.MemberLeft, Record: m.Inventory,
 			})
 		}
 	}
@@ -128,7 +128,7 @@ func (c *sharedContainers) receive(d cluster.Data) {
 		c.log.Warn("cluster: cannot read which containers a node has; what it said before stays in use", "node", d.From, "error", err)
 		return
 	}
-	if answer := c.pieces.Answer(m.Want); len(answer.Pieces) > 0 && c.node != nil {
+	if answer := c.pieces.Response(m.Want); len(answer.Pieces) > 0 && c.node != nil {
 		_ = c.node.Send(d.From, answer.Encode()) // requests are repeated
 	}
 }

@@ -115,7 +115,7 @@ func reportNotes(cmd *cobra.Command, c *gateway.Cluster, all bool) error {
 	w := tabwriter.NewWriter(cmd.OutOrStdout(), 0, 0, 2, ' ', 0)
 	for _, n := range gateway.Notes(c) {
 		count[n.Effect]++
-		if !all && n.Effect != gateway.Unsupported && n.Effect != gateway.Wrong {
+		if !all && n.Effect != gateway.Unsupported && n.Effect != gateway.Invalid {
 			continue
 		}
 		if lines++; lines == 1 {
@@ -127,8 +127,8 @@ func reportNotes(cmd *cobra.Command, c *gateway.Cluster, all bool) error {
 		return err
 	}
 	fmt.Fprintf(cmd.OutOrStdout(), "%d ingresses; annotations: %d translated, %d not needed, %d not supported, %d wrong\n",
-		len(c.Ingresses), count[gateway.Translated], count[gateway.Unneeded], count[gateway.Unsupported], count[gateway.Wrong])
-	if count[gateway.Unsupported]+count[gateway.Wrong] > 0 {
+		len(c.Ingresses), count[gateway.Translated], count[gateway.Unneeded], count[gateway.Unsupported], count[gateway.Invalid])
+	if count[gateway.Unsupported]+count[gateway.Invalid] > 0 {
 		return reportedError{}
 	}
 	return nil

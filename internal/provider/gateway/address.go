@@ -40,7 +40,7 @@ func (t *translator) assignAddresses(all []*gateway) {
 		}
 	}
 	for _, g := range all {
-		if a, had := t.Had[g.String()]; had && g.programmed.ok() {
+		if a, had := t.Previous[g.String()]; had && g.programmed.ok() {
 			take(g, a)
 		}
 	}

@@ -28,13 +28,13 @@ spec: { gatewayClassName: weir, listeners: [ { name: a, port: 80, protocol: HTTP
 			t.Errorf("no %s in\n%s", line, got)
 		}
 	}
-	o.Had = r.Addresses
+	o.Previous = r.Addresses
 	first := c.Gateways
 	c.Gateways = c.Gateways[:1] // second
 	if got := flat(Translate(c, o).Items); !strings.Contains(got, "entryPoints.shop/second:80.address=[2001:db8::]:80") {
 		t.Errorf("a gateway without a status has lost its address when another one went:\n%s", got)
 	}
-	c.Gateways, o.Had = first, nil
+	c.Gateways, o.Previous = first, nil
 	apply(c, r.Updates)
 	c.Gateways[1].Metadata.CreationTimestamp = c.Gateways[1].Metadata.CreationTimestamp.AddDate(9, 0, 0)
 	if got := flat(Translate(c, o).Items); !strings.Contains(got, "entryPoints.shop/edge:80.address=192.0.2.7:80") {

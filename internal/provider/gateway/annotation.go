@@ -32,7 +32,7 @@ const (
 	Translated  Effect = "translated"
 	Unneeded    Effect = "not needed"
 	Unsupported Effect = "not supported"
-	Wrong       Effect = "wrong"
+	Invalid     Effect = "wrong"
 )
 
 func refusal(n Note) provider.Refusal {
@@ -129,7 +129,7 @@ func (s *settings) readNginx(name, value string) (effect Effect, text string, lo
 		return Unneeded, "", false
 	case known:
 		if err := apply(s, value); err != nil {
-			return Wrong, err.Error(), looksRestricting(name) && (value != "" || !strings.HasPrefix(name, "limit-"))
+			return Invalid, err.Error(), looksRestricting(name) && (value != "" || !strings.HasPrefix(name, "limit-"))
 		}
 		return Translated, "", false
 	case name == "auth-tls-secret" && s.value("auth-tls-verify-client") == "off":

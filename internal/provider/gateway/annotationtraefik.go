@@ -15,7 +15,7 @@ func (s *settings) readTraefik(name, value string) (effect Effect, text string, 
 	switch {
 	case known:
 		if err := apply(s, value); err != nil {
-			return Wrong, err.Error(), true
+			return Invalid, err.Error(), true
 		}
 		return Translated, "", false
 	case name == "router.tls.certresolver" || strings.HasPrefix(name, "router.tls.domains."):
@@ -24,7 +24,7 @@ func (s *settings) readTraefik(name, value string) (effect Effect, text string, 
 	case strings.HasPrefix(name, "router.observability."):
 		return Unsupported, "", false
 	case strings.HasPrefix(name, "router."):
-		return Wrong, "Traefik has no such annotation: check its spelling", true
+		return Invalid, "Traefik has no such annotation: check its spelling", true
 	}
 	return Unsupported, "", restricts(traefik+name, value)
 }

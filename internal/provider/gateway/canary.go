@@ -40,7 +40,7 @@ func (i *ingress) addCanary() (added []*canary) {
 
 func (c *canary) reportUnused() {
 	if !c.used {
-		c.of.note("canary "+c.path, Wrong,
+		c.of.note("canary "+c.path, Invalid,
 			"it gets no requests: no Ingress in its namespace has the same host, path and pathType")
 	}
 }
@@ -54,7 +54,7 @@ func (c *canary) serviceFor(r *ingressRoute) string {
 	if c.of.closed || c.of.protects() && !r.protected ||
 		slices.ContainsFunc(slices.Concat(c.of.named(), c.backend.middlewares), lacks) {
 		if first {
-			c.of.note("canary "+c.path, Wrong,
+			c.of.note("canary "+c.path, Invalid,
 				"its requests are refused, because it has restrictions that %s lacks: add them there", r.from)
 		}
 		return c.of.reply("403")
@@ -67,7 +67,7 @@ func (c *canary) split(r *ingressRoute, name string) {
 	i, service := r.from, c.serviceFor(r)
 	route := func(suffix, to string, condition rule.Expr) {
 		if invalid := rule.Check(condition, rule.HTTP); len(invalid) > 0 {
-			c.of.note("canary "+c.path, Wrong, "its condition is ignored: %s", invalid[0].Message)
+			c.of.note("canary "+c.path, Invalid, "its condition is ignored: %s", invalid[0].Message)
 			return
 		}
 		own := *r

@@ -128,7 +128,7 @@ func TranslateIngresses(c *Cluster, class string, o Options) *Result {
 	}
 	x.addRouters()
 	for _, n := range x.notes {
-		if n.Effect == Unsupported || n.Effect == Wrong {
+		if n.Effect == Unsupported || n.Effect == Invalid {
 			t.refused = append(t.refused, refusal(n))
 		}
 	}

@@ -71,7 +71,7 @@ func (i *ingress) readService(s *Service) *serviceSettings {
 		switch {
 		case err != nil:
 			own.closed = true
-			i.note(part, Wrong, "%v; all requests for this Service are refused", err)
+			i.note(part, Invalid, "%v; all requests for this Service are refused", err)
 		case known:
 			i.note(part, Translated, "")
 		case restricts(name, value):

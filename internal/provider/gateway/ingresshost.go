@@ -114,9 +114,9 @@ func (x *ingresses) readAliases(all []*ingress) {
 			switch {
 			case h != nil && i.owns(h):
 			case h != nil && h.owner != nil && older(h.owner.Ingress, i.Ingress) < 0:
-				i.note(nginx+"server-alias", Wrong, "%s is ignored: it is a host of the older %s", alias, h.owner)
+				i.note(nginx+"server-alias", Invalid, "%s is ignored: it is a host of the older %s", alias, h.owner)
 			case first[alias].Metadata.Namespace != i.Metadata.Namespace:
-				i.note(nginx+"server-alias", Wrong,
+				i.note(nginx+"server-alias", Invalid,
 					"%s is ignored: it is an alias of the older %s", alias, first[alias])
 			default:
 				for _, name := range hosts {
@@ -175,9 +175,9 @@ func (i *ingress) claimHosts() {
 		switch s := i.secrets[at]; {
 		case entry.SecretName == "": // the certificate is configured elsewhere
 		case s == nil:
-			i.note("tls", Wrong, "there is no Secret %s of the type %s", at, tlsSecret)
+			i.note("tls", Invalid, "there is no Secret %s of the type %s", at, tlsSecret)
 		case s.check() != nil:
-			i.note("tls", Wrong, "the Secret %s holds no certificate and its key", at)
+			i.note("tls", Invalid, "the Secret %s holds no certificate and its key", at)
 		default:
 			c.certificates = append(c.certificates, i.addCertificate(s))
 		}

@@ -41,7 +41,7 @@ func (i *ingress) findEntrypoints() {
 		case len(known) == 0:
 			i.entrypoints = append(i.entrypoints, IngressEntrypoint{Name: name})
 		default:
-			i.note(traefik+"router.entrypoints", Wrong,
+			i.note(traefik+"router.entrypoints", Invalid,
 				"%q is skipped: entryPoints has no TCP entrypoint of that name", name)
 		}
 	}
@@ -107,7 +107,7 @@ func (i *ingress) addPath(name, host string, p *IngressPath, b ingressBackend, b
 		var err error
 		named := len(i.named())+len(b.middlewares) > 0 || b.closed
 		if route.path, err = i.path(h, p, route.protected, named); err != nil {
-			i.note("path "+p.Path, Wrong, "%v; requests that it may mean get 503", err)
+			i.note("path "+p.Path, Invalid, "%v; requests that it may mean get 503", err)
 			route.service = i.reply("503")
 		} else {
 			canaries = i.canaries[i.canaryKey(host, p)]

@@ -30,7 +30,7 @@ type Options struct {
 	TLS         dynamic.Tree                           // default TLS options, which mTLS listeners extend
 	Pool        []netip.Prefix                         // addresses for gateways; if empty, they share the entrypoints
 	Usable      func(a netip.AddrPort, udp bool) error // checks that weir can listen at an address; port 0 means any
-	Had         map[string]netip.Addr                  // Addresses of the previous result
+	Previous    map[string]netip.Addr                  // Addresses of the previous result
 	Namespace   string                                 // the namespace of this process
 	Host        string                                 // the host name, which is also the name of the pod
 	Now         time.Time

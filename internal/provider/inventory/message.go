@@ -61,8 +61,8 @@ func Decode(b []byte) (m Message, err error) {
 	return m, nil
 }
 
-// Answer returns the response to a request. It omits pieces that the node no longer has.
-func (p Pieces) Answer(want []Sum) Message {
+// Response returns the response to a request. It omits pieces that the node no longer has.
+func (p Pieces) Response(want []Sum) Message {
 	var m Message
 	size := 0
 	for _, sum := range want {

@@ -24,10 +24,10 @@ const (
 
 // Member is the cluster's view of another node.
 type Member struct {
-	Name  string
-	Alive bool
-	Left  bool   // it was shut down gracefully
-	Told  string // its record, see EncodeRecord; empty if it has published none since it started
+	Name   string
+	Alive  bool
+	Left   bool   // it was shut down gracefully
+	Record string // its record, see EncodeRecord; empty if it has published none since it started
 }
 
 // Nodes tracks the containers of the other nodes. A node that publishes no record is called silent. Its last list is
@@ -79,7 +79,7 @@ func (n *Nodes) Follow(members []Member, now time.Time) map[string][]Sum {
 		known[m.Name] = true
 		p, sums, tells := n.byName[m.Name], []Sum(nil), false
 		if m.Alive {
-			sums, tells = parseRecord(m.Told)
+			sums, tells = parseRecord(m.Record)
 		}
 		switch {
 		case tells:

@@ -30,7 +30,7 @@ func newPair(t *testing.T) *pair {
 func (p *pair) tell(objects ...provider.Object) {
 	p.t.Helper()
 	p.pieces = pack(p.t, objects...)
-	p.other.Told = string(EncodeRecord(p.pieces.Sums()))
+	p.other.Record = string(EncodeRecord(p.pieces.Sums()))
 }
 
 // follow lets time pass, and has requests answered. It returns how many pieces were requested.
@@ -39,7 +39,7 @@ func (p *pair) follow(d time.Duration) (requested int) {
 	p.now = p.now.Add(d)
 	for want := p.Follow([]Member{p.other}, p.now)["lb-1"]; len(want) > 0; want = p.Follow([]Member{p.other}, p.now)["lb-1"] {
 		requested += len(want)
-		if err := p.Receive("lb-1", p.pieces.Answer(want).Pieces, p.now); err != nil {
+		if err := p.Receive("lb-1", p.pieces.Response(want).Pieces, p.now); err != nil {
 			p.t.Fatal(err)
 		}
 	}
@@ -121,13 +121,13 @@ func TestSilentNode(t *testing.T) {
 	}
 	t.Run("restart", func(t *testing.T) {
 		p := start(t)
-		told := p.other.Told
-		p.other.Alive, p.other.Left, p.other.Told = false, true, ""
+		told := p.other.Record
+		p.other.Alive, p.other.Left, p.other.Record = false, true, ""
 		p.follow(0)
 		p.other.Alive, p.other.Left = true, false
 		p.follow(10 * time.Second)
 		p.want("while it starts", "up down")
-		p.other.Told = told
+		p.other.Record = told
 		if n := p.follow(time.Second); n != 0 || len(p.Checks(p.now)) != 0 {
 			t.Errorf("after a restart without changes, %d pieces are requested", n)
 		}
@@ -135,7 +135,7 @@ func TestSilentNode(t *testing.T) {
 	})
 	t.Run("stopped for good", func(t *testing.T) {
 		p := start(t)
-		p.other.Alive, p.other.Left, p.other.Told = false, true, ""
+		p.other.Alive, p.other.Left, p.other.Record = false, true, ""
 		p.follow(0)
 		p.follow(leftTTL - 1)
 		p.want("just before the time of a restart is over", "up down")
@@ -144,8 +144,8 @@ func TestSilentNode(t *testing.T) {
 	})
 	t.Run("failed, or cut off", func(t *testing.T) {
 		p := start(t)
-		told := p.other.Told
-		p.other.Alive, p.other.Told = false, ""
+		told := p.other.Record
+		p.other.Alive, p.other.Record = false, ""
 		p.follow(0)
 		p.follow(checkAfter)
 		check(p, map[netip.AddrPort]bool{up: true, down: false})
@@ -155,7 +155,7 @@ func TestSilentNode(t *testing.T) {
 			check(p, map[netip.AddrPort]bool{up: true, down: false})
 		}
 		p.want("long after", "up (down)")
-		p.other.Alive, p.other.Told = true, told
+		p.other.Alive, p.other.Record = true, told
 		p.follow(0)
 		p.want("when the node is back", "up down")
 
@@ -175,7 +175,7 @@ func TestNonsense(t *testing.T) {
 	p.tell(container("a"))
 	p.follow(0)
 	for _, told := range []string{"x", string([]byte{Format + 1, 1, 2}), string([]byte{Format, 1}), string(EncodeRecord(make([]Sum, MaxPieces+1)))} {
-		p.other.Told = told
+		p.other.Record = told
 		if n := p.follow(time.Second); n != 0 {
 			t.Errorf("%d pieces are requested after %q", n, told)
 		}
@@ -186,7 +186,7 @@ func TestNonsense(t *testing.T) {
 	if len(want) != 1 {
 		t.Fatalf("requests %v", want)
 	}
-	if err := p.Receive("lb-1", pack(t, container("c")).Answer(pack(t, container("c")).Sums()).Pieces, p.now); err != nil {
+	if err := p.Receive("lb-1", pack(t, container("c")).Response(pack(t, container("c")).Sums()).Pieces, p.now); err != nil {
 		t.Error(err)
 	}
 	p.want("a piece that was not requested", "a")

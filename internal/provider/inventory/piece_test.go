@@ -140,7 +140,7 @@ func TestUnpackRefuses(t *testing.T) {
 func TestMessage(t *testing.T) {
 	pieces := pack(t, container("a"), container("b"))
 	sums := pieces.Sums()
-	for _, m := range []Message{{Want: sums}, pieces.Answer(sums), pieces.Answer([]Sum{1, 2}), {Want: sums, Pieces: [][]byte{{}, {1}}}} {
+	for _, m := range []Message{{Want: sums}, pieces.Response(sums), pieces.Response([]Sum{1, 2}), {Want: sums, Pieces: [][]byte{{}, {1}}}} {
 		got, err := Decode(m.Encode())
 		if diff := cmp.Diff(m, got); diff != "" || err != nil {
 			t.Errorf("%v (-want +got):\n%s", err, diff)
@@ -164,7 +164,7 @@ func FuzzDecode(f *testing.F) {
 		f.Fatal(err)
 	}
 	f.Add(Message{Want: pieces.Sums()}.Encode())
-	f.Add(pieces.Answer(pieces.Sums()).Encode())
+	f.Add(pieces.Response(pieces.Sums()).Encode())
 	f.Add(EncodeRecord(pieces.Sums()))
 	f.Add([]byte(`{"name":"container a","base":"a","networks":[{"name":"x","addr":"10.0.0.1"}]}`))
 	f.Fuzz(func(t *testing.T, b []byte) {
