@@ -3,7 +3,7 @@ package config
 // AccessLog configures the access log: one record for each connection, flow or
 // request. Without it, only failures are logged, see log.failures.
 type AccessLog struct {
-	Path    string            `yaml:"path" need:"true" doc:"stdout, stderr, or the path of a file; SIGUSR1 reopens it."`
+	Path    string            `yaml:"path" need:"true" secret:"no" doc:"stdout, stderr, or the path of a file; SIGUSR1 reopens it."`
 	Format  string            `yaml:"format" enum:"json|common" also:"genericclf=common" doc:"json: one JSON object per line. common: Traefik's common log format."`
 	Syslog  *Syslog           `yaml:"syslog" doc:"Sends the records to a syslog server instead of path."`
 	Filters *AccessLogFilters `yaml:"filters" doc:"Logs only records for which at least one of the conditions holds."`
@@ -30,10 +30,10 @@ func logLikeTraefik(root *node) {
 
 // Syslog is a syslog server.
 type Syslog struct {
-	Address  string `yaml:"address" doc:"host:port, or unix:/path of a local socket."`
+	Address  string `yaml:"address" secret:"url" doc:"host:port, or unix:/path of a local socket."`
 	Protocol string `yaml:"protocol" enum:"udp|tcp" doc:"Protocol for host:port."`
 	Facility string `yaml:"facility" enum:"user|daemon|local0|local1|local2|local3|local4|local5|local6|local7" doc:"Facility of the messages; their severity is info."`
-	Tag      string `yaml:"tag" need:"true" doc:"Name of the program in the messages."`
+	Tag      string `yaml:"tag" need:"true" secret:"no" doc:"Name of the program in the messages."`
 }
 
 func (s *Syslog) setDefaults() {
@@ -55,7 +55,7 @@ type AccessLogFields struct {
 // AccessLogHeaders says which headers are in the access log.
 type AccessLogHeaders struct {
 	DefaultMode string            `yaml:"defaultMode" enum:"drop|keep|redact" doc:"drop: not logged. keep: logged, but credentials and cookies only if names has them. redact: REDACTED in place of the value."`
-	Names       map[string]string `yaml:"names" doc:"The same for single headers, by name."`
+	Names       map[string]string `yaml:"names" secret:"no" doc:"The same for single headers, by name."`
 }
 
 func (h *AccessLogHeaders) setDefaults() { h.DefaultMode = "drop" }

@@ -8,13 +8,13 @@ import (
 
 // Admin is the endpoint for operators and monitoring.
 type Admin struct {
-	Address       string                 `yaml:"address" need:"true" doc:"ip:port the admin endpoint listens on, or unix:/path of a socket that owner and group can use. (restart)"`
+	Address       string                 `yaml:"address" need:"true" secret:"no" doc:"ip:port the admin endpoint listens on, or unix:/path of a socket that owner and group can use. (restart)"`
 	Login         string                 `yaml:"login" enum:"remote|always|never" doc:"Who needs a token or a client certificate. remote: everybody, unless address is on loopback or a Unix socket. always: everybody. never: nobody, even if others can reach the address. Default: remote, but an address that others can reach stays open, with a warning, while there are neither tokens nor client certificates."`
 	Tokens        map[string]*AdminToken `yaml:"tokens" doc:"Tokens that give access, by the name that the audit log shows."`
 	TLS           *AdminTLS              `yaml:"tls" doc:"Serves the endpoint over TLS."`
 	PublicProbes  bool                   `yaml:"publicProbes" doc:"/livez, /healthz and /readyz need no login."`
 	PublicMetrics bool                   `yaml:"publicMetrics" doc:"/metrics needs no login."`
-	AuditLog      string                 `yaml:"auditLog" doc:"File for the audit log, one JSON object per line; default: only the log of weir."`
+	AuditLog      string                 `yaml:"auditLog" secret:"no" doc:"File for the audit log, one JSON object per line; default: only the log of weir."`
 }
 
 func (a *Admin) setDefaults() {
@@ -23,7 +23,7 @@ func (a *Admin) setDefaults() {
 
 // AdminToken gives access to those who know the content of a file.
 type AdminToken struct {
-	File string `yaml:"file" need:"true" doc:"File with the token, at least 16 characters; read again when it changes."`
+	File string `yaml:"file" need:"true" secret:"no" doc:"File with the token, at least 16 characters; read again when it changes."`
 	Role string `yaml:"role" enum:"metrics|readOnly|full" doc:"metrics: only /metrics and the probes. readOnly: everything that changes nothing. full: everything."`
 }
 
@@ -31,10 +31,10 @@ func (t *AdminToken) setDefaults() { t.Role = "readOnly" }
 
 // AdminTLS has the certificate of the admin endpoint, and the client certificates that give access.
 type AdminTLS struct {
-	CertFile string            `yaml:"certFile" need:"true" doc:"PEM file with the certificate and its chain, or its text."`
-	KeyFile  string            `yaml:"keyFile" need:"true" doc:"PEM file with the private key, or its text."`
-	CAFiles  []string          `yaml:"caFiles" doc:"PEM files with the CA certificates that verify client certificates, or their text."`
-	Roles    map[string]string `yaml:"roles" doc:"Roles of client certificates, as for tokens, by common name or subject alternative name; * means all others. Required with caFiles."`
+	CertFile string            `yaml:"certFile" need:"true" secret:"no" doc:"PEM file with the certificate and its chain, or its text."`
+	KeyFile  string            `yaml:"keyFile" need:"true" secret:"no" doc:"PEM file with the private key, or its text."`
+	CAFiles  []string          `yaml:"caFiles" secret:"no" doc:"PEM files with the CA certificates that verify client certificates, or their text."`
+	Roles    map[string]string `yaml:"roles" secret:"no" doc:"Roles of client certificates, as for tokens, by common name or subject alternative name; * means all others. Required with caFiles."`
 }
 
 // adminRoles lists the roles for the admin endpoint.

@@ -11,18 +11,18 @@ import (
 // BGP announces addresses to routers while this node is ready.
 type BGP struct {
 	AS          int       `yaml:"as" need:"true" min:"1" max:"4294967295" doc:"Number of the autonomous system of this node."`
-	RouterID    string    `yaml:"routerID" doc:"IPv4 address that identifies this node to the peers. Default: its own towards the peer."`
+	RouterID    string    `yaml:"routerID" secret:"no" doc:"IPv4 address that identifies this node to the peers. Default: its own towards the peer."`
 	HoldTime    Duration  `yaml:"holdTime" min:"3s" doc:"A side that says nothing for so long is considered dead. The shorter time of both sides applies."`
-	Communities []string  `yaml:"communities" doc:"Communities of the routes, such as 64512:100."`
-	Addresses   []string  `yaml:"addresses" need:"true" doc:"IP addresses to announce. Each host needs them on an interface such as lo."`
+	Communities []string  `yaml:"communities" secret:"no" doc:"Communities of the routes, such as 64512:100."`
+	Addresses   []string  `yaml:"addresses" need:"true" secret:"no" doc:"IP addresses to announce. Each host needs them on an interface such as lo."`
 	Peers       []BGPPeer `yaml:"peers" need:"true" doc:"Routers. Each learns the addresses of the family of its own address."`
 }
 
 // BGPPeer is a router.
 type BGPPeer struct {
-	Address      string `yaml:"address" need:"true" doc:"ip or ip:port. Default port: 179."`
+	Address      string `yaml:"address" need:"true" secret:"no" doc:"ip or ip:port. Default port: 179."`
 	AS           int    `yaml:"as" need:"true" min:"1" max:"4294967295" doc:"Number of the autonomous system of the router."`
-	PasswordFile string `yaml:"passwordFile" doc:"File with the password for TCP MD5 signatures, at most 80 bytes."`
+	PasswordFile string `yaml:"passwordFile" secret:"no" doc:"File with the password for TCP MD5 signatures, at most 80 bytes."`
 	BFD          *BFD   `yaml:"bfd" doc:"Detects failures faster, by BFD; {} uses the defaults."`
 }
 
@@ -34,6 +34,7 @@ type BFD struct {
 }
 
 func (b *BGP) setDefaults() { b.HoldTime = Duration(9 * time.Second) }
+
 func (b *BFD) setDefaults() { *b = BFD{Interval: Duration(300 * time.Millisecond), Multiplier: 3} }
 
 const (

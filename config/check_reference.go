@@ -169,15 +169,15 @@ var standIns = map[string]func(c *checker, name string){
 	"tcp.middlewares":  func(c *checker, name string) { addTo(&c.cfg.TCP.Middlewares, name, new(TCPMiddleware)) },
 	"udp.middlewares":  func(c *checker, name string) { addTo(&c.cfg.UDP.Middlewares, name, new(UDPMiddleware)) },
 	"http.services": func(c *checker, name string) {
-		l := withDefaults[HTTPLoadBalancer](c)
+		l := withDefaults[HTTPLoadBalancer]()
 		l.Scheme, l.Servers = "http", []HTTPServer{}
 		addTo(&c.cfg.HTTP.Services, name, &HTTPService{LoadBalancer: l})
 	},
 	"tcp.services": func(c *checker, name string) {
-		addTo(&c.cfg.TCP.Services, name, &TCPService{LoadBalancer: withDefaults[LoadBalancer](c)})
+		addTo(&c.cfg.TCP.Services, name, &TCPService{LoadBalancer: withDefaults[LoadBalancer]()})
 	},
 	"udp.services": func(c *checker, name string) {
-		l := withDefaults[UDPLoadBalancer](c)
+		l := withDefaults[UDPLoadBalancer]()
 		l.Affinity = "" // unknown
 		addTo(&c.cfg.UDP.Services, name, &UDPService{LoadBalancer: l})
 	},
@@ -205,9 +205,9 @@ func (c *checker) standIns() {
 	}
 }
 
-func withDefaults[T any](c *checker) *T {
+func withDefaults[T any]() *T {
 	v := new(T)
-	c.lang.setDefaults(reflect.ValueOf(v).Elem())
+	setDefaults(reflect.ValueOf(v).Elem())
 	return v
 }
 

@@ -13,10 +13,10 @@ const maxWitnesses = 8
 
 // ClusterAddress is a virtual IP address of the cluster.
 type ClusterAddress struct {
-	Address   string   `yaml:"address" need:"true" doc:"IPv4 or IPv6 address. Entrypoints may listen on it at every node."`
-	With      []string `yaml:"with" doc:"Further addresses that are always on the same node, such as the gateway of the servers."`
-	Interface string   `yaml:"interface" doc:"Network interface for the address. Default: the one whose network contains it."`
-	Prefer    []string `yaml:"prefer" doc:"Names of nodes that should have the address, the first choice first. Default: the node with the fewest addresses."`
+	Address   string   `yaml:"address" need:"true" secret:"no" doc:"IPv4 or IPv6 address. Entrypoints may listen on it at every node."`
+	With      []string `yaml:"with" secret:"no" doc:"Further addresses that are always on the same node, such as the gateway of the servers."`
+	Interface string   `yaml:"interface" secret:"no" doc:"Network interface for the address. Default: the one whose network contains it."`
+	Prefer    []string `yaml:"prefer" secret:"no" doc:"Names of nodes that should have the address, the first choice first. Default: the node with the fewest addresses."`
 	Preempt   bool     `yaml:"preempt" doc:"The address returns to a preferred node, or to one with fewer addresses, ten seconds after that is ready. By default, it stays where it is, because the former node serves open connections for at most a minute after a move."`
 }
 

@@ -5,7 +5,7 @@ package config
 // error is complete, consistent and immutable, and may be shared.
 type Config struct {
 	Log         Log                    `yaml:"log" doc:"Log of the process itself."`
-	AccessLog   *AccessLog             `yaml:"accessLog" doc:"One record for each connection, flow or request. Off by default; failures are in the log of weir, see log.failures."`
+	AccessLog   *AccessLog             `yaml:"accessLog" toggle:"bool" doc:"One record for each connection, flow or request. Off by default; failures are in the log of weir, see log.failures."`
 	Tracing     *Tracing               `yaml:"tracing" doc:"Sends spans of HTTP requests to an OpenTelemetry collector. Off by default."`
 	Admin       Admin                  `yaml:"admin" doc:"The admin endpoint: API, metrics and health of weir itself. (restart)"`
 	Metrics     *Metrics               `yaml:"metrics" doc:"Which metrics the admin endpoint has; default: all."`

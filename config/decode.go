@@ -16,7 +16,6 @@ import (
 // decoder fills the configuration types from a tree. It continues after a problem,
 // so that one run reports all of them.
 type decoder struct {
-	lang     language
 	problems Problems
 	origin   origin
 	broken   map[string]bool // paths whose value was rejected, or is deliberately empty: further checks skip them
@@ -36,12 +35,12 @@ type decoder struct {
 
 // decodeRoot decodes a whole document. Values with a problem keep their default.
 func decodeRoot(root *node) (*Config, *decoder) {
-	d := &decoder{lang: language{}, origin: origin{at: map[string]position{"": root.pos}}, broken: map[string]bool{}}
+	d := &decoder{origin: origin{at: map[string]position{"": root.pos}}, broken: map[string]bool{}}
 	d.root, d.leftOut = root, make(map[string]omission)
 	cfg := new(Config)
 	v := reflect.ValueOf(cfg).Elem()
-	d.lang.setDefaults(v)
-	d.object(path{}, root, v)
+	setDefaults(v)
+	d.object(path{}, field{}, root, v)
 	cfg.origin = d.origin
 	return cfg, d
 }
@@ -91,8 +90,8 @@ func (d *decoder) value(p path, f field, n *node, v reflect.Value) {
 		d.share(p, n, v)
 	case v.Kind() == reflect.Pointer:
 		fresh := reflect.New(v.Type().Elem())
-		d.lang.setDefaults(fresh.Elem())
-		if yes, _ := parseBool(n); yes && boolObjects[v.Type().Elem()] {
+		setDefaults(fresh.Elem())
+		if yes, _ := parseBool(n); yes && f.toggle != "" {
 			n = &node{kind: mapping, pos: n.pos}
 		}
 		d.value(p, f, n, fresh.Elem())
@@ -126,7 +125,7 @@ func (d *decoder) structure(p path, f field, n *node, v reflect.Value) {
 	scalar, object, ok := arms(v.Type())
 	switch {
 	case !ok:
-		d.object(p, n, v)
+		d.object(p, f, n, v)
 	case n.kind == mapping:
 		if n.copyOf != "" {
 			d.copies = append(d.copies, checkedRef{p.text, n.copyOf})
@@ -140,9 +139,9 @@ func (d *decoder) structure(p path, f field, n *node, v reflect.Value) {
 }
 
 // object decodes a mapping with known keys.
-func (d *decoder) object(p path, n *node, v reflect.Value) {
+func (d *decoder) object(p path, f field, n *node, v reflect.Value) {
 	if n.kind != mapping {
-		if n.kind == text && boolObjects[v.Type()] {
+		if n.kind == text && f.toggle != "" {
 			d.report(p, n.pos, "expected a map, found "+n.describe(), "true means {}, false means absent")
 			return
 		}
@@ -150,7 +149,7 @@ func (d *decoder) object(p path, n *node, v reflect.Value) {
 		return
 	}
 	d.duplicates(p, n)
-	fields := d.lang.keysOf(v.Type())
+	fields := keysOf(v.Type())
 	for i := range n.entries {
 		e := &n.entries[i]
 		at := slices.IndexFunc(fields, func(f field) bool { return f.key == e.key })
@@ -158,12 +157,12 @@ func (d *decoder) object(p path, n *node, v reflect.Value) {
 			d.unknown(p, e, fields)
 			continue
 		}
-		if isAbsent(fields[at].typ, e.value) {
+		if isAbsent(fields[at], e.value) {
 			continue
 		}
 		here := p.key(e.key)
 		d.origin.at[here.text] = e.at()
-		if d.provided && !d.admit(here, v.Type(), e) {
+		if d.provided && !d.admit(here, fields[at], e) {
 			continue
 		}
 		d.value(here, fields[at], e.value, v.Field(fields[at].index))
@@ -261,7 +260,7 @@ func (d *decoder) named(p path, n *node, v reflect.Value) {
 		}
 		here := p.name(e.key)
 		d.origin.at[here.text] = e.at()
-		item := d.lang.defaulted(v.Type().Elem())
+		item := defaulted(v.Type().Elem())
 		value := e.value
 		if item.Kind() == reflect.String && item.Type() != rawType {
 			value = plainText(value)
@@ -331,7 +330,7 @@ func (d *decoder) items(p path, f field, n *node, v reflect.Value) {
 	for i, item := range n.items {
 		here := p.item(i)
 		d.origin.at[here.text] = item.pos
-		d.lang.setDefaults(out.Index(i))
+		setDefaults(out.Index(i))
 		d.value(here, field{need: true, also: f.also}, item, out.Index(i))
 	}
 	v.Set(out)
@@ -341,7 +340,7 @@ func (d *decoder) items(p path, f field, n *node, v reflect.Value) {
 // path is that of the list, its shape that of an element.
 func (d *decoder) lone(p path, n *node, v reflect.Value) {
 	out := reflect.MakeSlice(v.Type(), 1, 1)
-	d.lang.setDefaults(out.Index(0))
+	setDefaults(out.Index(0))
 	d.value(path{p.text, p.shape + "[]"}, field{need: true}, n, out.Index(0))
 	v.Set(out)
 }

@@ -2,7 +2,6 @@ package config
 
 import (
 	"math"
-	"reflect"
 	"slices"
 	"strconv"
 	"strings"
@@ -61,44 +60,10 @@ func plainText(n *node) *node {
 	return &node{kind: text, pos: n.pos, value: strings.ToLower(n.value)}
 }
 
-// boolObjects are the objects for which true means "with all defaults" and false
-// means "absent". Objects that do nothing useful with defaults alone, such as
-// clientAuth, are not in the list.
-var boolObjects = map[reflect.Type]bool{
-	reflect.TypeFor[AccessLog]():         true,
-	reflect.TypeFor[Compress]():          true,
-	reflect.TypeFor[ContentType]():       true,
-	reflect.TypeFor[Cookie]():            true,
-	reflect.TypeFor[HTTPRouterTLS]():     true,
-	reflect.TypeFor[HealthCheck]():       true,
-	reflect.TypeFor[IPStrategy]():        true,
-	reflect.TypeFor[EmptyObject]():       true,
-	reflect.TypeFor[PrometheusMetrics](): true,
-	reflect.TypeFor[ProxyProtocol]():     true,
-	reflect.TypeFor[RequestID]():         true,
-	reflect.TypeFor[RouterTLS]():         true,
-	reflect.TypeFor[SendProxyProtocol](): true,
-	reflect.TypeFor[Sticky]():            true,
-	reflect.TypeFor[TLSChallenge]():      true,
-}
-
-// nullObjects are the boolObjects whose key may have no value, as if it were absent. It
-// has only objects whose absence does not let more clients in.
-var nullObjects = map[reflect.Type]bool{
-	reflect.TypeFor[Cookie]():            true,
-	reflect.TypeFor[HealthCheck]():       true,
-	reflect.TypeFor[EmptyObject]():       true,
-	reflect.TypeFor[PrometheusMetrics](): true,
-	reflect.TypeFor[Sticky]():            true,
-}
-
 // isAbsent reports whether the value of a key means that its object is absent.
-func isAbsent(t reflect.Type, n *node) bool {
-	if t.Kind() != reflect.Pointer {
-		return false
-	}
+func isAbsent(f field, n *node) bool {
 	yes, ok := parseBool(n)
-	return ok && !yes && boolObjects[t.Elem()] || n.kind == null && nullObjects[t.Elem()]
+	return ok && !yes && f.toggle != "" || n.kind == null && f.toggle == "null"
 }
 
 // isProcessSetting reports whether a key is a process setting. Traefik has no such

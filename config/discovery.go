@@ -16,8 +16,8 @@ type Source struct {
 
 // DNSSRV finds servers by SRV records.
 type DNSSRV struct {
-	Name          string `yaml:"name" need:"true" doc:"Name of the SRV records, fully qualified."`
-	Resolver      string `yaml:"resolver" doc:"Name of an entry of resolvers; default: default."`
+	Name          string `yaml:"name" need:"true" secret:"no" doc:"Name of the SRV records, fully qualified."`
+	Resolver      string `yaml:"resolver" secret:"no" doc:"Name of an entry of resolvers; default: default."`
 	Family        string `yaml:"family" enum:"both|v4|v6" doc:"Address family to use."`
 	AllowLoopback bool   `yaml:"allowLoopback" doc:"Accept loopback addresses in answers of a resolver that is not itself on loopback."`
 }
@@ -26,9 +26,9 @@ func (s *DNSSRV) setDefaults() { s.Family = "both" }
 
 // DNSHost gets servers from the addresses of a host name, all on one port.
 type DNSHost struct {
-	Name          string `yaml:"name" need:"true" doc:"Host name, fully qualified."`
+	Name          string `yaml:"name" need:"true" secret:"no" doc:"Host name, fully qualified."`
 	Port          int    `yaml:"port" need:"true" min:"1" max:"65535" doc:"Port of the servers."`
-	Resolver      string `yaml:"resolver" doc:"Name of an entry of resolvers; default: default."`
+	Resolver      string `yaml:"resolver" secret:"no" doc:"Name of an entry of resolvers; default: default."`
 	Family        string `yaml:"family" enum:"both|v4|v6" doc:"Address family to use."`
 	Weight        int    `yaml:"weight" min:"0" max:"65535" doc:"Relative share of each server; 0 keeps existing connections and adds none."`
 	Priority      int    `yaml:"priority" min:"0" max:"65535" doc:"Failover tier: servers with a higher number are used only if none with a lower one is usable."`
@@ -40,12 +40,12 @@ func (s *DNSHost) setDefaults() { s.Family, s.Weight = "both", 1 }
 // FileSource gets servers from a file. NamedFiles does not include it: it is read
 // at run time and need not exist when the configuration is loaded.
 type FileSource struct {
-	Path string `yaml:"path" need:"true" doc:"Path of the file. It is read again when it changes, and may be created later."`
+	Path string `yaml:"path" need:"true" secret:"no" doc:"Path of the file. It is read again when it changes, and may be created later."`
 }
 
 // HTTPSource gets servers from a list on an HTTP server.
 type HTTPSource struct {
-	URL      string            `yaml:"url" need:"true" doc:"http:// or https:// URL of the list."`
+	URL      string            `yaml:"url" need:"true" secret:"url" doc:"http:// or https:// URL of the list."`
 	Interval Duration          `yaml:"interval" min:"1s" doc:"Time between two requests."`
 	Timeout  Duration          `yaml:"timeout" min:"1ms" doc:"Deadline of one request."`
 	Headers  map[string]string `yaml:"headers" secret:"all" doc:"Additional request headers."`
@@ -58,9 +58,9 @@ func (s *HTTPSource) setDefaults() {
 
 // SourceTLS is how the certificate of an HTTPSource is verified.
 type SourceTLS struct {
-	RootCAs            []string `yaml:"rootCAs" doc:"PEM files with the CA certificates that verify the server, or their text; default: those of the system."`
+	RootCAs            []string `yaml:"rootCAs" secret:"no" doc:"PEM files with the CA certificates that verify the server, or their text; default: those of the system."`
 	InsecureSkipVerify bool     `yaml:"insecureSkipVerify" doc:"Accept any certificate. For tests only."`
-	ServerName         string   `yaml:"serverName" doc:"Server name (SNI), which is also verified in the certificate; default: the host of the URL."`
+	ServerName         string   `yaml:"serverName" secret:"no" doc:"Server name (SNI), which is also verified in the certificate; default: the host of the URL."`
 }
 
 // placedSource is a discovery source with its path in the configuration.

@@ -15,7 +15,14 @@
 //	default:"json" default, for the schema, of a value that depends on other keys
 //	quoted:"true"  a number that may be quoted, as in Traefik's manual
 //	lone:"true"    a list of objects that may be replaced by a single object
-//	secret:"..."   what a dump hides: all or hash. Text without it is hidden too, unless shown.go lists it
+//	toggle:"bool"  true means the object with its defaults, and false means no object. "null" also accepts an empty
+//	               value for no object; use it only if the absence of the object lets no more clients in
+//
+// Three tags classify keys for security. A key without the tag gets the strictest treatment:
+//
+//	secret:"..."   which part of the text a dump hides: all, hash, url, rule or no. See hide.go
+//	provider:"..." whether providers may set the key: yes, pem, address or no. See decoder.admit
+//	restricts:"no" the middleware never refuses a request, and hides none of its headers from the server
 //
 // viper only decides whether a process setting (log, accessLog, admin, engine)
 // comes from a flag, a WEIR_* variable, the file or the default. The rest passes

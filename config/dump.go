@@ -15,7 +15,7 @@ import (
 // Dump returns the effective configuration as YAML, with defaults, environment
 // variables and flags applied. Zero values are omitted unless the default differs.
 // Loading the dump results in an equal Config.
-func (c *Config) Dump() ([]byte, error) { return encode(c.tree(dumper{language{}, false})) }
+func (c *Config) Dump() ([]byte, error) { return encode(c.tree(dumper{})) }
 
 func encode(tree *yaml.Node) ([]byte, error) {
 	var out bytes.Buffer
@@ -32,7 +32,6 @@ func encode(tree *yaml.Node) ([]byte, error) {
 
 // dumper converts values to YAML.
 type dumper struct {
-	language
 	hides bool // secrets
 }
 
@@ -177,8 +176,8 @@ func (d dumper) yamlStruct(v reflect.Value) *yaml.Node {
 		return d.yamlOf(v.Field(scalar.index))
 	}
 	n := &yaml.Node{Kind: yaml.MappingNode}
-	defaults := d.defaulted(v.Type())
-	for _, f := range d.keysOf(v.Type()) {
+	defaults := defaulted(v.Type())
+	for _, f := range keysOf(v.Type()) {
 		value := v.Field(f.index)
 		if isEmpty(value) && isEmpty(defaults.Field(f.index)) {
 			continue

@@ -7,26 +7,26 @@ import (
 
 // EntryPoint is an address range that weir listens on.
 type EntryPoint struct {
-	Address          string           `yaml:"address" need:"true" doc:"[ip]:port or [ip]:first-last, optionally followed by /tcp or /udp. Without an ip: all IPv4 and IPv6 addresses."`
-	Protocol         string           `yaml:"protocol" enum:"smtp|imap|pop3|ldap|mysql|ftp|xmpp|rdp" doc:"Protocol in which clients ask for TLS before they begin it, as with STARTTLS. weir answers them, and routes by the server name in TLS. Clients without TLS are refused."`
-	AsDefault        bool             `yaml:"asDefault" doc:"TCP and HTTP routers without entryPoints use the entrypoints marked here; if none is, all TCP entrypoints."`
-	ProxyProtocol    *ProxyProtocol   `yaml:"proxyProtocol" doc:"Accept PROXY protocol v1 and v2 from trusted peers."`
-	Transport        Transport        `yaml:"transport" doc:"Timeouts of connections, and graceful shutdown."`
-	ForwardedHeaders ForwardedHeaders `yaml:"forwardedHeaders" doc:"Peers whose X-Forwarded-* headers are trusted; those of other peers are removed."`
-	HTTP             EntryPointHTTP   `yaml:"http" doc:"Settings for all HTTP requests of this entrypoint."`
-	MaxConnections   int              `yaml:"maxConnections" min:"0" doc:"Maximum number of client connections of this entrypoint; 0 means no limit."`
-	HTTP2            EntryPointHTTP2  `yaml:"http2" doc:"Settings of HTTP/2, which clients negotiate over TLS (alpnProtocols) or use directly over plaintext."`
-	HTTP3            *EntryPointHTTP3 `yaml:"http3" doc:"Serve HTTP/3 as well, at the UDP port with the same number. {} for the defaults."`
-	UDP              *UDPSessions     `yaml:"udp" doc:"Limits of a /udp entrypoint. Of the other keys, only forwarding, keepClientAddress, directServerReturn, conntrackEvents and transport.lifeCycle apply to it."`
+	Address          string           `yaml:"address" need:"true" secret:"no" provider:"yes" doc:"[ip]:port or [ip]:first-last, optionally followed by /tcp or /udp. Without an ip: all IPv4 and IPv6 addresses."`
+	Protocol         string           `yaml:"protocol" enum:"smtp|imap|pop3|ldap|mysql|ftp|xmpp|rdp" provider:"no" doc:"Protocol in which clients ask for TLS before they begin it, as with STARTTLS. weir answers them, and routes by the server name in TLS. Clients without TLS are refused."`
+	AsDefault        bool             `yaml:"asDefault" provider:"no" doc:"TCP and HTTP routers without entryPoints use the entrypoints marked here; if none is, all TCP entrypoints."`
+	ProxyProtocol    *ProxyProtocol   `yaml:"proxyProtocol" toggle:"bool" provider:"no" doc:"Accept PROXY protocol v1 and v2 from trusted peers."`
+	Transport        Transport        `yaml:"transport" provider:"no" doc:"Timeouts of connections, and graceful shutdown."`
+	ForwardedHeaders ForwardedHeaders `yaml:"forwardedHeaders" provider:"no" doc:"Peers whose X-Forwarded-* headers are trusted; those of other peers are removed."`
+	HTTP             EntryPointHTTP   `yaml:"http" provider:"no" doc:"Settings for all HTTP requests of this entrypoint."`
+	MaxConnections   int              `yaml:"maxConnections" min:"0" provider:"no" doc:"Maximum number of client connections of this entrypoint; 0 means no limit."`
+	HTTP2            EntryPointHTTP2  `yaml:"http2" provider:"no" doc:"Settings of HTTP/2, which clients negotiate over TLS (alpnProtocols) or use directly over plaintext."`
+	HTTP3            *EntryPointHTTP3 `yaml:"http3" provider:"no" doc:"Serve HTTP/3 as well, at the UDP port with the same number. {} for the defaults."`
+	UDP              *UDPSessions     `yaml:"udp" provider:"no" doc:"Limits of a /udp entrypoint. Of the other keys, only forwarding, keepClientAddress, directServerReturn, conntrackEvents and transport.lifeCycle apply to it."`
 
-	AllowACMEByPass bool `yaml:"allowACMEByPass" doc:"http.redirections leave out paths below /.well-known/acme-challenge/, so that a router can lead them to a server that gets certificates."`
+	AllowACMEByPass bool `yaml:"allowACMEByPass" provider:"no" doc:"http.redirections leave out paths below /.well-known/acme-challenge/, so that a router can lead them to a server that gets certificates."`
 
-	Forwarding        string `yaml:"forwarding" enum:"relay|kernel|auto" default:"\"relay\"" doc:"relay: weir passes on what clients and servers send. kernel: the kernel does, for less CPU time; only for one TCP or UDP router that looks at nothing. auto: the kernel where nothing is lost by that, else a relay; weir check says which. HTTP routers without entryPoints do not use it."`
-	KeepClientAddress bool   `yaml:"keepClientAddress" doc:"TCP and UDP servers see the addresses of clients. Their answers must come back through this machine; weir installs the routing for that if it has CAP_NET_ADMIN."`
+	Forwarding        string `yaml:"forwarding" enum:"relay|kernel|auto" default:"\"relay\"" provider:"no" doc:"relay: weir passes on what clients and servers send. kernel: the kernel does, for less CPU time; only for one TCP or UDP router that looks at nothing. auto: the kernel where nothing is lost by that, else a relay; weir check says which. HTTP routers without entryPoints do not use it."`
+	KeepClientAddress bool   `yaml:"keepClientAddress" provider:"no" doc:"TCP and UDP servers see the addresses of clients. Their answers must come back through this machine; weir installs the routing for that if it has CAP_NET_ADMIN."`
 
-	DirectServerReturn bool `yaml:"directServerReturn" doc:"Only for /udp with forwarding: kernel. Servers have the entrypoint's address, too, and answer clients themselves, past this machine."`
+	DirectServerReturn bool `yaml:"directServerReturn" provider:"no" doc:"Only for /udp with forwarding: kernel. Servers have the entrypoint's address, too, and answer clients themselves, past this machine."`
 
-	ConntrackEvents *bool `yaml:"conntrackEvents" default:"true" doc:"Only with forwarding: kernel. With false, the kernel does not report when connections begin and end. They cost no more than plain NAT then; the access log lacks them, and metrics lack short ones."`
+	ConntrackEvents *bool `yaml:"conntrackEvents" default:"true" provider:"no" doc:"Only with forwarding: kernel. With false, the kernel does not report when connections begin and end. They cost no more than plain NAT then; the access log lacks them, and metrics lack short ones."`
 }
 
 // EntryPointHTTP3 has the settings of HTTP/3. All others are those of HTTPS.

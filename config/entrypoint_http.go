@@ -9,8 +9,8 @@ const maxHeaderBytes = 4 << 20
 // router matches.
 type EntryPointHTTP struct {
 	Redirections        *Redirections     `yaml:"redirections" doc:"Redirects plaintext HTTP requests."`
-	Middlewares         []string          `yaml:"middlewares" doc:"HTTP middlewares that run before those of the router."`
-	TLS                 *HTTPRouterTLS    `yaml:"tls" doc:"TLS settings for routers without tls, which then accept only HTTPS requests."`
+	Middlewares         []string          `yaml:"middlewares" secret:"no" doc:"HTTP middlewares that run before those of the router."`
+	TLS                 *HTTPRouterTLS    `yaml:"tls" toggle:"bool" doc:"TLS settings for routers without tls, which then accept only HTTPS requests."`
 	MaxHeaderBytes      int               `yaml:"maxHeaderBytes" min:"1024" max:"4194304" doc:"Maximum size of the request headers; larger ones get 431."`
 	MaxRequestBodyBytes int               `yaml:"maxRequestBodyBytes" min:"0" doc:"Maximum size of a request body; larger ones get 413. 0 means no limit."`
 	UnderscoreHeaders   string            `yaml:"underscoreHeadersStrategy" enum:"droplookalikes|keep|delete|reject" doc:"Header names with an underscore. droplookalikes: remove those that some servers confuse with a header set by weir. keep or delete: keep or remove all. reject: respond with 400."`
@@ -40,7 +40,7 @@ type Redirections struct {
 // request of its entrypoint that no router with a higher priority matches.
 // [Config.RedirectPort] returns the target port.
 type EntryPointRedirection struct {
-	To        string `yaml:"to" need:"true" doc:"Name of an entrypoint, or a port such as \":443\"."`
+	To        string `yaml:"to" need:"true" secret:"no" doc:"Name of an entrypoint, or a port such as \":443\"."`
 	Scheme    string `yaml:"scheme" enum:"http|https" doc:"Scheme of the new URL."`
 	Permanent bool   `yaml:"permanent" doc:"Use a permanent redirect."`
 	Priority  int    `yaml:"priority" doc:"Priority among the routers of the entrypoint."`

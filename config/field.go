@@ -6,6 +6,7 @@ import (
 	"reflect"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 )
 
@@ -21,12 +22,22 @@ type field struct {
 	also        map[string]string // further names of values, in lower case
 	lone        bool              // a list that may be replaced by a single object
 	secret      secrecy
+	toggle      string
+	provider    string
+	restricts   string
 	index       int
 	typ         reflect.Type
 }
 
-// keysOf returns the keys of a struct type in their order.
+// keyCache maps struct types to their []field. Reading the tags again for each of ten thousand servers would dominate
+// the load time.
+var keyCache sync.Map
+
+// keysOf returns the keys of a struct type in their order. The caller must not modify the result.
 func keysOf(t reflect.Type) []field {
+	if fields, ok := keyCache.Load(t); ok {
+		return fields.([]field)
+	}
 	var fields []field
 	for i := range t.NumField() {
 		f := t.Field(i)
@@ -35,9 +46,10 @@ func keysOf(t reflect.Type) []field {
 			continue
 		}
 		out := fieldOf(f, key, i)
-		out.secret = secrecyOf(t, out)
+		out.secret = secrecyOf(out)
 		fields = append(fields, out)
 	}
+	keyCache.Store(t, fields)
 	return fields
 }
 
@@ -48,7 +60,8 @@ func fieldOf(f reflect.StructField, key string, index int) field {
 		quoted:      f.Tag.Get("quoted") == "true",
 		lone:        f.Tag.Get("lone") == "true",
 		secret:      secrecy(f.Tag.Get("secret")),
-		index:       index, typ: f.Type,
+		toggle:      f.Tag.Get("toggle"), provider: f.Tag.Get("provider"), restricts: f.Tag.Get("restricts"),
+		index: index, typ: f.Type,
 	}
 	if words := f.Tag.Get("enum"); words != "" {
 		out.enum = strings.Split(words, "|")
@@ -111,35 +124,22 @@ var (
 	rawType      = reflect.TypeFor[RawOptions]()
 )
 
-// language caches the keys of types. Reading struct tags again for each of ten
-// thousand servers would dominate load time.
-type language map[reflect.Type][]field
-
-func (l language) keysOf(t reflect.Type) []field {
-	fields, ok := l[t]
-	if !ok {
-		fields = keysOf(t)
-		l[t] = fields
-	}
-	return fields
-}
-
 // defaulted returns an addressable new value of t, with the defaults of nested
 // structs set too.
-func (l language) defaulted(t reflect.Type) reflect.Value {
+func defaulted(t reflect.Type) reflect.Value {
 	v := reflect.New(t).Elem()
-	l.setDefaults(v)
+	setDefaults(v)
 	return v
 }
 
-func (l language) setDefaults(v reflect.Value) {
+func setDefaults(v reflect.Value) {
 	if v.Kind() != reflect.Struct || v.Type() == prefixType || v.Type() == statusType {
 		return
 	}
 	if d, ok := v.Addr().Interface().(interface{ setDefaults() }); ok {
 		d.setDefaults()
 	}
-	for _, f := range l.keysOf(v.Type()) {
-		l.setDefaults(v.Field(f.index))
+	for _, f := range keysOf(v.Type()) {
+		setDefaults(v.Field(f.index))
 	}
 }

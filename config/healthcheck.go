@@ -5,43 +5,43 @@ import "time"
 // HealthCheck is an active health check. Which keys are allowed, apart from those
 // for timing, depends on Type.
 type HealthCheck struct {
-	Type            string            `yaml:"type" enum:"tcp|tls|http|grpc|postgres|mysql|redis|patroni|dns|udp|tftp" doc:"Protocol of the check; default: tcp for a TCP service, udp for a UDP service, http for an HTTP service."`
-	Mode            string            `yaml:"mode" enum:"http|grpc" doc:"HTTP services: Traefik's name for type; set only one of the two."`
-	Interval        Duration          `yaml:"interval" min:"1ms" doc:"Time between two checks of one server."`
-	Timeout         Duration          `yaml:"timeout" min:"1ms" doc:"Timeout of one check."`
-	Fall            int               `yaml:"fall" min:"1" max:"1000" doc:"Consecutive failed checks until a server is down."`
-	Rise            int               `yaml:"rise" min:"1" max:"1000" doc:"Consecutive successful checks until it is up again."`
-	Jitter          int               `yaml:"jitter" min:"0" max:"100" doc:"Random variation of each interval, in percent."`
-	FastInterval    Duration          `yaml:"fastInterval" min:"1ms" doc:"Interval while a server changes between up and down; default: 500ms, or interval if that is shorter."`
-	Unhealthy       Duration          `yaml:"unhealthyInterval" min:"1ms" doc:"Interval while a server is down; default: interval."`
-	Port            int               `yaml:"port" min:"1" max:"65535" doc:"Port to check instead of the server's own; default for patroni: 8008."`
-	Send            string            `yaml:"send" secret:"all" doc:"tcp, tls, udp: data to send; required for udp."`
-	Expect          string            `yaml:"expect" secret:"all" doc:"tcp, tls, udp: what the response must contain, in the same notation as send. Without it, any response to a udp check is a success."`
-	Scheme          string            `yaml:"scheme" enum:"http|https" doc:"http, grpc: scheme of the check; default: that of the servers, or http."`
-	Service         string            `yaml:"service" doc:"grpc: service name to check; default: the server as a whole."`
-	Path            string            `yaml:"path" doc:"http: path of the request. patroni: default: /primary or /replica, by role. tftp: a file that the server must have."`
-	Method          string            `yaml:"method" doc:"http: method of the request."`
-	Status          int               `yaml:"status" min:"100" max:"599" doc:"http: expected status; default: any 2xx or 3xx."`
-	Hostname        string            `yaml:"hostname" doc:"http: Host header. tls, https: server name (SNI)."`
-	Headers         map[string]string `yaml:"headers" secret:"all" doc:"http: additional request headers."`
-	FollowRedirects *bool             `yaml:"followRedirects" default:"true" doc:"http, HTTP services: follow redirects and check the response at the end."`
-	Role            string            `yaml:"role" enum:"primary|replica" doc:"postgres, mysql, redis: the role that a server must have. Needs a user that may log in. patroni: default: primary."`
-	MaxLag          Duration          `yaml:"maxLag" min:"1ms" doc:"role: replica: how far a server may be behind the primary; default: any time."`
-	Sentinel        *Sentinel         `yaml:"sentinel" doc:"redis, with role: the Sentinels that decide which server is the master."`
-	User            string            `yaml:"user" doc:"postgres, mysql: user name to log in with, without a password unless role is set; default: weir. redis, with role: default: the default user."`
-	PasswordFile    string            `yaml:"passwordFile" doc:"role: file with the password of the user, read again when it changes."`
-	Database        string            `yaml:"database" doc:"postgres: database name; default: that of the user, with role: postgres."`
-	Name            string            `yaml:"name" doc:"dns: name to query. NOERROR and NXDOMAIN are successes; SERVFAIL, REFUSED and others are failures."`
-	RecordType      string            `yaml:"recordType" enum:"A|AAAA|SOA|NS|SRV|TXT|MX|PTR|CNAME" default:"\"A\"" doc:"dns: record type to query."`
+	Type            string            `yaml:"type" enum:"tcp|tls|http|grpc|postgres|mysql|redis|patroni|dns|udp|tftp" provider:"yes" doc:"Protocol of the check; default: tcp for a TCP service, udp for a UDP service, http for an HTTP service."`
+	Mode            string            `yaml:"mode" enum:"http|grpc" provider:"yes" doc:"HTTP services: Traefik's name for type; set only one of the two."`
+	Interval        Duration          `yaml:"interval" min:"1ms" provider:"yes" doc:"Time between two checks of one server."`
+	Timeout         Duration          `yaml:"timeout" min:"1ms" provider:"yes" doc:"Timeout of one check."`
+	Fall            int               `yaml:"fall" min:"1" max:"1000" provider:"yes" doc:"Consecutive failed checks until a server is down."`
+	Rise            int               `yaml:"rise" min:"1" max:"1000" provider:"yes" doc:"Consecutive successful checks until it is up again."`
+	Jitter          int               `yaml:"jitter" min:"0" max:"100" provider:"yes" doc:"Random variation of each interval, in percent."`
+	FastInterval    Duration          `yaml:"fastInterval" min:"1ms" provider:"yes" doc:"Interval while a server changes between up and down; default: 500ms, or interval if that is shorter."`
+	Unhealthy       Duration          `yaml:"unhealthyInterval" min:"1ms" provider:"yes" doc:"Interval while a server is down; default: interval."`
+	Port            int               `yaml:"port" min:"1" max:"65535" provider:"yes" doc:"Port to check instead of the server's own; default for patroni: 8008."`
+	Send            string            `yaml:"send" secret:"all" provider:"yes" doc:"tcp, tls, udp: data to send; required for udp."`
+	Expect          string            `yaml:"expect" secret:"all" provider:"yes" doc:"tcp, tls, udp: what the response must contain, in the same notation as send. Without it, any response to a udp check is a success."`
+	Scheme          string            `yaml:"scheme" enum:"http|https" provider:"yes" doc:"http, grpc: scheme of the check; default: that of the servers, or http."`
+	Service         string            `yaml:"service" secret:"no" provider:"yes" doc:"grpc: service name to check; default: the server as a whole."`
+	Path            string            `yaml:"path" secret:"url" provider:"yes" doc:"http: path of the request. patroni: default: /primary or /replica, by role. tftp: a file that the server must have."`
+	Method          string            `yaml:"method" secret:"no" provider:"yes" doc:"http: method of the request."`
+	Status          int               `yaml:"status" min:"100" max:"599" provider:"yes" doc:"http: expected status; default: any 2xx or 3xx."`
+	Hostname        string            `yaml:"hostname" secret:"no" provider:"yes" doc:"http: Host header. tls, https: server name (SNI)."`
+	Headers         map[string]string `yaml:"headers" secret:"all" provider:"yes" doc:"http: additional request headers."`
+	FollowRedirects *bool             `yaml:"followRedirects" default:"true" provider:"yes" doc:"http, HTTP services: follow redirects and check the response at the end."`
+	Role            string            `yaml:"role" enum:"primary|replica" provider:"yes" doc:"postgres, mysql, redis: the role that a server must have. Needs a user that may log in. patroni: default: primary."`
+	MaxLag          Duration          `yaml:"maxLag" min:"1ms" provider:"yes" doc:"role: replica: how far a server may be behind the primary; default: any time."`
+	Sentinel        *Sentinel         `yaml:"sentinel" provider:"yes" doc:"redis, with role: the Sentinels that decide which server is the master."`
+	User            string            `yaml:"user" secret:"no" provider:"yes" doc:"postgres, mysql: user name to log in with, without a password unless role is set; default: weir. redis, with role: default: the default user."`
+	PasswordFile    string            `yaml:"passwordFile" secret:"no" provider:"no" doc:"role: file with the password of the user, read again when it changes."`
+	Database        string            `yaml:"database" secret:"no" provider:"yes" doc:"postgres: database name; default: that of the user, with role: postgres."`
+	Name            string            `yaml:"name" secret:"no" provider:"yes" doc:"dns: name to query. NOERROR and NXDOMAIN are successes; SERVFAIL, REFUSED and others are failures."`
+	RecordType      string            `yaml:"recordType" enum:"A|AAAA|SOA|NS|SRV|TXT|MX|PTR|CNAME" default:"\"A\"" provider:"yes" doc:"dns: record type to query."`
 }
 
 // Sentinel says who decides which Redis server is the master.
 type Sentinel struct {
-	Master       string   `yaml:"master" need:"true" doc:"Name of the master, as in sentinel monitor."`
-	Servers      []string `yaml:"servers" need:"true" doc:"Addresses of the Sentinels: host:port."`
-	User         string   `yaml:"user" doc:"User to log in with at the Sentinels; default: their default user."`
-	PasswordFile string   `yaml:"passwordFile" doc:"File with the password of the Sentinels, if they have one; read again when it changes."`
-	TLS          *bool    `yaml:"tls" doc:"Whether the Sentinels use TLS, with the settings of serversTransport.tls. Default: if the service has these, TLS for each Sentinel that does not respond in plaintext."`
+	Master       string   `yaml:"master" need:"true" secret:"no" provider:"yes" doc:"Name of the master, as in sentinel monitor."`
+	Servers      []string `yaml:"servers" need:"true" secret:"url" provider:"yes" doc:"Addresses of the Sentinels: host:port."`
+	User         string   `yaml:"user" secret:"no" provider:"yes" doc:"User to log in with at the Sentinels; default: their default user."`
+	PasswordFile string   `yaml:"passwordFile" secret:"no" provider:"no" doc:"File with the password of the Sentinels, if they have one; read again when it changes."`
+	TLS          *bool    `yaml:"tls" provider:"yes" doc:"Whether the Sentinels use TLS, with the settings of serversTransport.tls. Default: if the service has these, TLS for each Sentinel that does not respond in plaintext."`
 }
 
 func (h *HealthCheck) setDefaults() {

@@ -18,7 +18,7 @@ const hidden = "(hidden)"
 // DumpHidden is like Dump, with "(hidden)" in place of all text that can be secret: keys,
 // passwords and their hashes, header values, command lines, health-check payloads, plugin
 // options, and the user information and query of URLs.
-func (c *Config) DumpHidden() ([]byte, error) { return encode(c.tree(dumper{language{}, true})) }
+func (c *Config) DumpHidden() ([]byte, error) { return encode(c.tree(dumper{hides: true})) }
 
 // secrecy says which part of a field's text is secret. Keys of maps never are.
 type secrecy string
@@ -26,15 +26,15 @@ type secrecy string
 const (
 	unclassified secrecy = ""     // treated like allSecret; a test rejects it
 	noText       secrecy = "none" // the field has no text, except in fields of its own
-	public       secrecy = "public"
+	public       secrecy = "no"   // names, addresses, patterns and file names; a private key is hidden even here
 	urlSecret    secrecy = "url"  // user information, query and fragment
 	ruleSecret   secrecy = "rule" // values of header and query matchers
 	hashSecret   secrecy = "hash" // the part after the colon in name:hash
 	allSecret    secrecy = "all"
 )
 
-// secrecyOf classifies a field of a struct by its secret tag, or else by shownFields.
-func secrecyOf(owner reflect.Type, f field) secrecy {
+// secrecyOf classifies a field of a struct by its secret tag. Fields without text, and enums, need no tag.
+func secrecyOf(f field) secrecy {
 	t := f.typ
 	for t.Kind() == reflect.Pointer || t.Kind() == reflect.Slice || t.Kind() == reflect.Map {
 		t = t.Elem()
@@ -47,7 +47,7 @@ func secrecyOf(owner reflect.Type, f field) secrecy {
 	case f.enum != nil:
 		return public
 	}
-	return shownFields[fieldName{owner.Name(), f.key}]
+	return unclassified
 }
 
 // hide replaces the secrets in the value of a field.
@@ -134,10 +134,9 @@ func HideURLs(message string) string {
 
 // hideValues hides what the messages quote of secret fields, so that no check has to know which fields these are.
 func (ps Problems) hideValues() {
-	lang := language{}
 	for i := range ps {
 		p := &ps[i]
-		switch s := lang.secrecyAt(reflect.TypeFor[Config](), "."+p.Path); s {
+		switch s := secrecyAt(reflect.TypeFor[Config](), "."+p.Path); s {
 		case public:
 		case ruleSecret:
 			p.Message = rule.Hide(p.Message)
@@ -158,33 +157,33 @@ func (ps Problems) hideValues() {
 
 // secrecyAt returns the secrecy of the field at a path below a type, such as .routers.shop.rule. It is public if the path does not
 // lead to text.
-func (l language) secrecyAt(t reflect.Type, path string) secrecy {
+func secrecyAt(t reflect.Type, path string) secrecy {
 	switch t.Kind() {
 	case reflect.Pointer:
-		return l.secrecyAt(t.Elem(), path)
+		return secrecyAt(t.Elem(), path)
 	case reflect.Slice:
 		if strings.HasPrefix(path, "[") {
 			_, path, _ = strings.Cut(path, "]")
 		}
-		return l.secrecyAt(t.Elem(), path)
+		return secrecyAt(t.Elem(), path)
 	case reflect.Map:
 		for i := 1; i < len(path); i++ { // the name can contain dots
 			if path[i] != '.' {
 				continue
 			}
-			if s := l.secrecyAt(t.Elem(), path[i:]); s != public {
+			if s := secrecyAt(t.Elem(), path[i:]); s != public {
 				return s
 			}
 		}
 	case reflect.Struct:
 		if _, object, ok := arms(t); ok {
-			return l.secrecyAt(object.typ, path)
+			return secrecyAt(object.typ, path)
 		}
-		for _, f := range l.keysOf(t) {
+		for _, f := range keysOf(t) {
 			switch rest, ok := strings.CutPrefix(path, "."+f.key); {
 			case !ok || rest != "" && rest[0] != '.' && rest[0] != '[':
 			case f.secret == noText:
-				return l.secrecyAt(f.typ, rest)
+				return secrecyAt(f.typ, rest)
 			default:
 				return f.secret
 			}

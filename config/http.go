@@ -15,14 +15,14 @@ type HTTP struct {
 // an entrypoint are not merged into it, because it may have several: see
 // [Config.RouterTLS] and [Config.RouterMiddlewares].
 type HTTPRouter struct {
-	EntryPoints []string       `yaml:"entryPoints" doc:"Entrypoints of the router; default: see entryPoints.*.asDefault."`
-	Rule        string         `yaml:"rule" need:"true" doc:"Matchers Host, HostRegexp, Path, PathPrefix, PathRegexp, Method, Header, HeaderRegexp, Query, QueryRegexp, ClientIP and Random, joined by && || ! ( )."`
-	RuleSyntax  string         `yaml:"ruleSyntax" enum:"v3" doc:"Version of the rule syntax. v2 is also accepted, and its rules are converted to v3."`
-	Priority    int            `yaml:"priority" doc:"Routers with a higher priority are tried first; 0 means the length of the rule."`
-	Middlewares []string       `yaml:"middlewares" doc:"HTTP middlewares, in the order in which they process a request."`
-	Service     string         `yaml:"service" doc:"HTTP service for the matching requests. Required, except where other routers name this one in parentRefs."`
-	ParentRefs  []string       `yaml:"parentRefs" doc:"Routers above this one. It gets the requests that they match, after their middlewares, and chooses among them by its own rule."`
-	TLS         *HTTPRouterTLS `yaml:"tls" doc:"The router accepts only HTTPS requests."`
+	EntryPoints []string       `yaml:"entryPoints" secret:"no" provider:"yes" doc:"Entrypoints of the router; default: see entryPoints.*.asDefault."`
+	Rule        string         `yaml:"rule" need:"true" secret:"rule" provider:"yes" doc:"Matchers Host, HostRegexp, Path, PathPrefix, PathRegexp, Method, Header, HeaderRegexp, Query, QueryRegexp, ClientIP and Random, joined by && || ! ( )."`
+	RuleSyntax  string         `yaml:"ruleSyntax" enum:"v3" provider:"yes" doc:"Version of the rule syntax. v2 is also accepted, and its rules are converted to v3."`
+	Priority    int            `yaml:"priority" provider:"yes" doc:"Routers with a higher priority are tried first; 0 means the length of the rule."`
+	Middlewares []string       `yaml:"middlewares" secret:"no" provider:"yes" doc:"HTTP middlewares, in the order in which they process a request."`
+	Service     string         `yaml:"service" secret:"no" provider:"yes" doc:"HTTP service for the matching requests. Required, except where other routers name this one in parentRefs."`
+	ParentRefs  []string       `yaml:"parentRefs" secret:"no" provider:"yes" doc:"Routers above this one. It gets the requests that they match, after their middlewares, and chooses among them by its own rule."`
+	TLS         *HTTPRouterTLS `yaml:"tls" toggle:"bool" provider:"yes" doc:"The router accepts only HTTPS requests."`
 
 	Below []string `yaml:",set"` // set by the loader: routers that have this one in parentRefs, sorted
 
@@ -31,9 +31,9 @@ type HTTPRouter struct {
 
 // HTTPRouterTLS makes a router accept only HTTPS requests.
 type HTTPRouterTLS struct {
-	Options      string      `yaml:"options" doc:"Name of an entry of tls.options; default: default."`
-	CertResolver string      `yaml:"certResolver" doc:"Entry of certificatesResolvers that gets the certificate."`
-	Domains      []TLSDomain `yaml:"domains" doc:"Certificates to get; default: one for the hosts of the rule."`
+	Options      string      `yaml:"options" secret:"no" provider:"yes" doc:"Name of an entry of tls.options; default: default."`
+	CertResolver string      `yaml:"certResolver" secret:"no" provider:"yes" doc:"Entry of certificatesResolvers that gets the certificate."`
+	Domains      []TLSDomain `yaml:"domains" provider:"yes" doc:"Certificates to get; default: one for the hosts of the rule."`
 }
 
 // RouterTLS returns the TLS settings of a router at one of its entrypoints: its own,

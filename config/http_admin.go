@@ -8,7 +8,7 @@ import (
 // AdminPages is a service that answers with what the admin endpoint has. Only routers can name it, because middlewares decide who may see it.
 type AdminPages struct {
 	Serves   string `yaml:"serves" enum:"all|api|dashboard|metrics" doc:"all: the dashboard at /dashboard/, the API at /api/v1/. api and dashboard: one of them. metrics: what /metrics has, at every path."`
-	BasePath string `yaml:"basePath" doc:"Path that all others are below, such as /weir."`
+	BasePath string `yaml:"basePath" secret:"no" doc:"Path that all others are below, such as /weir."`
 }
 
 func (p *AdminPages) setDefaults() { p.Serves = "all" }

@@ -4,11 +4,11 @@ import "time"
 
 // BasicAuth authenticates users by name and password (RFC 7617).
 type BasicAuth struct {
-	Users        []string `yaml:"users" secret:"hash" doc:"Users in htpasswd format, name:hash; the hash is bcrypt, apr1 MD5 or {SHA}."`
-	UsersFile    string   `yaml:"usersFile" doc:"File with such lines, read again when it changes. For users in both places, users takes precedence."`
-	Realm        string   `yaml:"realm" doc:"Realm that browsers show to the user."`
-	HeaderField  string   `yaml:"headerField" doc:"Request header that passes the user name to the server."`
-	RemoveHeader bool     `yaml:"removeHeader" doc:"Remove Authorization from the request."`
+	Users        []string `yaml:"users" secret:"hash" provider:"yes" doc:"Users in htpasswd format, name:hash; the hash is bcrypt, apr1 MD5 or {SHA}."`
+	UsersFile    string   `yaml:"usersFile" secret:"no" provider:"no" doc:"File with such lines, read again when it changes. For users in both places, users takes precedence."`
+	Realm        string   `yaml:"realm" secret:"no" provider:"yes" doc:"Realm that browsers show to the user."`
+	HeaderField  string   `yaml:"headerField" secret:"no" provider:"yes" doc:"Request header that passes the user name to the server."`
+	RemoveHeader bool     `yaml:"removeHeader" provider:"yes" doc:"Remove Authorization from the request."`
 }
 
 func (b *BasicAuth) setDefaults() { b.Realm = "traefik" }
@@ -16,32 +16,32 @@ func (b *BasicAuth) setDefaults() { b.Realm = "traefik" }
 // DigestAuth authenticates users by a challenge, so that the password itself is not
 // sent (RFC 7616, with MD5 and qop auth).
 type DigestAuth struct {
-	Users        []string `yaml:"users" secret:"hash" doc:"Users in htdigest format, name:realm:hash."`
-	UsersFile    string   `yaml:"usersFile" doc:"File with such lines, read again when it changes. For users in both places, users takes precedence."`
-	Realm        string   `yaml:"realm" doc:"Realm that browsers show to the user; only users of this realm are accepted."`
-	HeaderField  string   `yaml:"headerField" doc:"Request header that passes the user name to the server."`
-	RemoveHeader bool     `yaml:"removeHeader" doc:"Remove Authorization from the request."`
+	Users        []string `yaml:"users" secret:"hash" provider:"yes" doc:"Users in htdigest format, name:realm:hash."`
+	UsersFile    string   `yaml:"usersFile" secret:"no" provider:"no" doc:"File with such lines, read again when it changes. For users in both places, users takes precedence."`
+	Realm        string   `yaml:"realm" secret:"no" provider:"yes" doc:"Realm that browsers show to the user; only users of this realm are accepted."`
+	HeaderField  string   `yaml:"headerField" secret:"no" provider:"yes" doc:"Request header that passes the user name to the server."`
+	RemoveHeader bool     `yaml:"removeHeader" provider:"yes" doc:"Remove Authorization from the request."`
 }
 
 func (d *DigestAuth) setDefaults() { d.Realm = "traefik" }
 
 // ForwardAuth lets an external server authorize requests.
 type ForwardAuth struct {
-	Address                  string          `yaml:"address" need:"true" doc:"URL of the authorization server, http or https. A 2xx response allows the request; any other is returned to the client."`
-	TrustForwardHeader       bool            `yaml:"trustForwardHeader" doc:"Send the X-Forwarded-* headers received from trusted proxies, instead of those set by weir."`
-	AuthRequestHeaders       []string        `yaml:"authRequestHeaders" doc:"Request headers to send to the authorization server; default: all."`
-	AuthResponseHeaders      []string        `yaml:"authResponseHeaders" doc:"Headers of its response that replace those of the request."`
-	AuthResponseHeadersRegex string          `yaml:"authResponseHeadersRegex" doc:"Regular expression for further such headers; headers of the client with a matching name are removed."`
-	AddAuthCookiesToResponse []string        `yaml:"addAuthCookiesToResponse" doc:"Cookies of its response to add to the response for the client, in place of the server's."`
-	ForwardBody              bool            `yaml:"forwardBody" doc:"Send the request body too; it is buffered for that."`
-	MaxBodySize              int             `yaml:"maxBodySize" min:"-1" max:"16777216" doc:"Maximum size of that body; larger requests get 401. -1 means the maximum."`
-	HeaderField              string          `yaml:"headerField" doc:"Header of its response with the user name for the access log."`
-	MaxResponseBodySize      int             `yaml:"maxResponseBodySize" min:"-1" max:"16777216" doc:"Maximum size of its response body; a larger one is an error. -1 means the maximum."`
-	PreserveLocationHeader   bool            `yaml:"preserveLocationHeader" doc:"Do not convert Location to an absolute URL."`
-	PreserveRequestMethod    bool            `yaml:"preserveRequestMethod" doc:"Use the method of the request instead of GET."`
-	AuthSigninURL            string          `yaml:"authSigninURL" doc:"URL to redirect clients to if the response is 401."`
-	Timeout                  Duration        `yaml:"timeout" min:"1ms" max:"5m" doc:"Timeout of the authorization request."`
-	TLS                      *ForwardAuthTLS `yaml:"tls" doc:"TLS settings for an https address."`
+	Address                  string          `yaml:"address" need:"true" secret:"url" provider:"yes" doc:"URL of the authorization server, http or https. A 2xx response allows the request; any other is returned to the client."`
+	TrustForwardHeader       bool            `yaml:"trustForwardHeader" provider:"yes" doc:"Send the X-Forwarded-* headers received from trusted proxies, instead of those set by weir."`
+	AuthRequestHeaders       []string        `yaml:"authRequestHeaders" secret:"no" provider:"yes" doc:"Request headers to send to the authorization server; default: all."`
+	AuthResponseHeaders      []string        `yaml:"authResponseHeaders" secret:"no" provider:"yes" doc:"Headers of its response that replace those of the request."`
+	AuthResponseHeadersRegex string          `yaml:"authResponseHeadersRegex" secret:"no" provider:"yes" doc:"Regular expression for further such headers; headers of the client with a matching name are removed."`
+	AddAuthCookiesToResponse []string        `yaml:"addAuthCookiesToResponse" secret:"no" provider:"yes" doc:"Cookies of its response to add to the response for the client, in place of the server's."`
+	ForwardBody              bool            `yaml:"forwardBody" provider:"yes" doc:"Send the request body too; it is buffered for that."`
+	MaxBodySize              int             `yaml:"maxBodySize" min:"-1" max:"16777216" provider:"yes" doc:"Maximum size of that body; larger requests get 401. -1 means the maximum."`
+	HeaderField              string          `yaml:"headerField" secret:"no" provider:"yes" doc:"Header of its response with the user name for the access log."`
+	MaxResponseBodySize      int             `yaml:"maxResponseBodySize" min:"-1" max:"16777216" provider:"yes" doc:"Maximum size of its response body; a larger one is an error. -1 means the maximum."`
+	PreserveLocationHeader   bool            `yaml:"preserveLocationHeader" provider:"yes" doc:"Do not convert Location to an absolute URL."`
+	PreserveRequestMethod    bool            `yaml:"preserveRequestMethod" provider:"yes" doc:"Use the method of the request instead of GET."`
+	AuthSigninURL            string          `yaml:"authSigninURL" secret:"url" provider:"yes" doc:"URL to redirect clients to if the response is 401."`
+	Timeout                  Duration        `yaml:"timeout" min:"1ms" max:"5m" provider:"yes" doc:"Timeout of the authorization request."`
+	TLS                      *ForwardAuthTLS `yaml:"tls" provider:"yes" doc:"TLS settings for an https address."`
 }
 
 func (f *ForwardAuth) setDefaults() {
@@ -50,28 +50,28 @@ func (f *ForwardAuth) setDefaults() {
 
 // ForwardAuthTLS has the TLS settings for the server of ForwardAuth.
 type ForwardAuthTLS struct {
-	CA                 string `yaml:"ca" doc:"PEM file with the CA certificates that verify the server, or their text; default: those of the system."`
-	Cert               string `yaml:"cert" doc:"PEM file with the client certificate, or its text; requires key."`
-	Key                string `yaml:"key" doc:"PEM file with the key of cert, or its text."`
-	InsecureSkipVerify bool   `yaml:"insecureSkipVerify" doc:"Accept any certificate. For tests only."`
+	CA                 string `yaml:"ca" secret:"no" provider:"pem" doc:"PEM file with the CA certificates that verify the server, or their text; default: those of the system."`
+	Cert               string `yaml:"cert" secret:"no" provider:"pem" doc:"PEM file with the client certificate, or its text; requires key."`
+	Key                string `yaml:"key" secret:"no" provider:"pem" doc:"PEM file with the key of cert, or its text."`
+	InsecureSkipVerify bool   `yaml:"insecureSkipVerify" provider:"yes" doc:"Accept any certificate. For tests only."`
 }
 
 // JWT accepts requests with a valid signed token (RFC 7519).
 type JWT struct {
-	Keys           []JWTKey          `yaml:"keys" doc:"Keys for verifying signatures."`
-	JWKSURL        string            `yaml:"jwksUrl" doc:"URL of a JSON Web Key Set (RFC 7517), https or http. It is fetched when the first token arrives, and cached."`
-	JWKSRefresh    Duration          `yaml:"jwksRefresh" min:"1s" doc:"Age after which the key set is fetched again; the old one is used meanwhile."`
-	Algorithms     []string          `yaml:"algorithms" doc:"Accepted algorithms; default: those that fit the keys, without HS* for a key set."`
-	Issuer         string            `yaml:"issuer" doc:"Required value of the iss claim; default: any."`
-	Audience       []string          `yaml:"audience" doc:"Accepted values of the aud claim; default: any."`
-	Leeway         Duration          `yaml:"leeway" max:"1h" doc:"Tolerated clock difference for exp and nbf."`
-	AllowNoExpiry  bool              `yaml:"allowNoExpiry" doc:"Accept tokens without exp, which never expire."`
-	RequiredClaims map[string]string `yaml:"requiredClaims" doc:"Claims that a token must have, with their values; a list must contain the value."`
-	ForwardHeaders map[string]string `yaml:"forwardHeaders" doc:"Request headers that pass claims to the server, by header name. Headers of the client with these names are removed."`
-	Header         string            `yaml:"header" doc:"Header with the token, optionally after Bearer."`
-	Cookie         string            `yaml:"cookie" doc:"Cookie with the token, used if the header is missing."`
-	Query          string            `yaml:"query" doc:"Query parameter with the token, used if header and cookie are missing."`
-	RemoveToken    bool              `yaml:"removeToken" doc:"Remove the header from the request."`
+	Keys           []JWTKey          `yaml:"keys" provider:"yes" doc:"Keys for verifying signatures."`
+	JWKSURL        string            `yaml:"jwksUrl" secret:"url" provider:"yes" doc:"URL of a JSON Web Key Set (RFC 7517), https or http. It is fetched when the first token arrives, and cached."`
+	JWKSRefresh    Duration          `yaml:"jwksRefresh" min:"1s" provider:"yes" doc:"Age after which the key set is fetched again; the old one is used meanwhile."`
+	Algorithms     []string          `yaml:"algorithms" secret:"no" provider:"yes" doc:"Accepted algorithms; default: those that fit the keys, without HS* for a key set."`
+	Issuer         string            `yaml:"issuer" secret:"no" provider:"yes" doc:"Required value of the iss claim; default: any."`
+	Audience       []string          `yaml:"audience" secret:"no" provider:"yes" doc:"Accepted values of the aud claim; default: any."`
+	Leeway         Duration          `yaml:"leeway" max:"1h" provider:"yes" doc:"Tolerated clock difference for exp and nbf."`
+	AllowNoExpiry  bool              `yaml:"allowNoExpiry" provider:"yes" doc:"Accept tokens without exp, which never expire."`
+	RequiredClaims map[string]string `yaml:"requiredClaims" secret:"no" provider:"yes" doc:"Claims that a token must have, with their values; a list must contain the value."`
+	ForwardHeaders map[string]string `yaml:"forwardHeaders" secret:"no" provider:"yes" doc:"Request headers that pass claims to the server, by header name. Headers of the client with these names are removed."`
+	Header         string            `yaml:"header" secret:"no" provider:"yes" doc:"Header with the token, optionally after Bearer."`
+	Cookie         string            `yaml:"cookie" secret:"no" provider:"yes" doc:"Cookie with the token, used if the header is missing."`
+	Query          string            `yaml:"query" secret:"no" provider:"yes" doc:"Query parameter with the token, used if header and cookie are missing."`
+	RemoveToken    bool              `yaml:"removeToken" provider:"yes" doc:"Remove the header from the request."`
 }
 
 func (j *JWT) setDefaults() {
@@ -80,8 +80,8 @@ func (j *JWT) setDefaults() {
 
 // JWTKey is a key: exactly one of File, Secret and SecretFile is set.
 type JWTKey struct {
-	File       string `yaml:"file" doc:"PEM file with a public key or a certificate, or its text: RSA, ECDSA or Ed25519."`
-	Secret     string `yaml:"secret" secret:"all" doc:"Secret for HS256, HS384 and HS512; at least 32 bytes."`
-	SecretFile string `yaml:"secretFile" doc:"File with such a secret; surrounding white space is ignored."`
-	ID         string `yaml:"id" doc:"Key ID: use this key only for tokens with this kid; default: for all tokens."`
+	File       string `yaml:"file" secret:"no" provider:"pem" doc:"PEM file with a public key or a certificate, or its text: RSA, ECDSA or Ed25519."`
+	Secret     string `yaml:"secret" secret:"all" provider:"yes" doc:"Secret for HS256, HS384 and HS512; at least 32 bytes."`
+	SecretFile string `yaml:"secretFile" secret:"no" provider:"no" doc:"File with such a secret; surrounding white space is ignored."`
+	ID         string `yaml:"id" secret:"no" provider:"yes" doc:"Key ID: use this key only for tokens with this kid; default: for all tokens."`
 }

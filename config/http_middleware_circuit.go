@@ -8,11 +8,11 @@ import (
 
 // CircuitBreaker rejects requests for a while when its expression is true.
 type CircuitBreaker struct {
-	Expression       string   `yaml:"expression" need:"true" doc:"When to open the circuit: NetworkErrorRatio(), ResponseCodeRatio(from, to, dividedByFrom, dividedByTo) and LatencyAtQuantileMS(quantile), compared with numbers, combined by && || ! ( )."`
-	CheckPeriod      Duration `yaml:"checkPeriod" min:"1ms" max:"1h" doc:"Interval at which the expression is evaluated."`
-	FallbackDuration Duration `yaml:"fallbackDuration" min:"1ms" max:"24h" doc:"How long all requests are rejected."`
-	RecoveryDuration Duration `yaml:"recoveryDuration" min:"1ms" max:"24h" doc:"How long the share of accepted requests then grows, from none to half."`
-	ResponseCode     int      `yaml:"responseCode" min:"200" max:"599" doc:"Status for rejected requests."`
+	Expression       string   `yaml:"expression" need:"true" secret:"no" provider:"yes" doc:"When to open the circuit: NetworkErrorRatio(), ResponseCodeRatio(from, to, dividedByFrom, dividedByTo) and LatencyAtQuantileMS(quantile), compared with numbers, combined by && || ! ( )."`
+	CheckPeriod      Duration `yaml:"checkPeriod" min:"1ms" max:"1h" provider:"yes" doc:"Interval at which the expression is evaluated."`
+	FallbackDuration Duration `yaml:"fallbackDuration" min:"1ms" max:"24h" provider:"yes" doc:"How long all requests are rejected."`
+	RecoveryDuration Duration `yaml:"recoveryDuration" min:"1ms" max:"24h" provider:"yes" doc:"How long the share of accepted requests then grows, from none to half."`
+	ResponseCode     int      `yaml:"responseCode" min:"200" max:"599" provider:"yes" doc:"Status for rejected requests."`
 }
 
 func (b *CircuitBreaker) setDefaults() {

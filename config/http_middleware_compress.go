@@ -10,11 +10,11 @@ import (
 // Compress compresses response bodies. In a loaded Config media types are in lower
 // case and have no parameters.
 type Compress struct {
-	ExcludedContentTypes []string `yaml:"excludedContentTypes" doc:"Media types of responses that are not compressed, and of requests whose responses are not."`
-	IncludedContentTypes []string `yaml:"includedContentTypes" doc:"Media types to compress; default: all that are neither excluded nor already compressed formats."`
-	MinResponseBodyBytes int      `yaml:"minResponseBodyBytes" min:"0" max:"1073741824" doc:"Minimum size of a body to compress, if its length is known. 0 means the default."`
-	DefaultEncoding      string   `yaml:"defaultEncoding" enum:"gzip|br|zstd" doc:"Encoding for clients that send no Accept-Encoding, or *. Without it, the former get no compression."`
-	Encodings            []string `yaml:"encodings" default:"[\"gzip\",\"br\",\"zstd\"]" doc:"Supported encodings; the first is used if a client has no preference."`
+	ExcludedContentTypes []string `yaml:"excludedContentTypes" secret:"no" provider:"yes" doc:"Media types of responses that are not compressed, and of requests whose responses are not."`
+	IncludedContentTypes []string `yaml:"includedContentTypes" secret:"no" provider:"yes" doc:"Media types to compress; default: all that are neither excluded nor already compressed formats."`
+	MinResponseBodyBytes int      `yaml:"minResponseBodyBytes" min:"0" max:"1073741824" provider:"yes" doc:"Minimum size of a body to compress, if its length is known. 0 means the default."`
+	DefaultEncoding      string   `yaml:"defaultEncoding" enum:"gzip|br|zstd" provider:"yes" doc:"Encoding for clients that send no Accept-Encoding, or *. Without it, the former get no compression."`
+	Encodings            []string `yaml:"encodings" default:"[\"gzip\",\"br\",\"zstd\"]" secret:"no" provider:"yes" doc:"Supported encodings; the first is used if a client has no preference."`
 }
 
 const defaultMinCompress = 1024

@@ -8,7 +8,7 @@ import (
 
 // GRPCWeb converts gRPC-Web calls to gRPC.
 type GRPCWeb struct {
-	AllowOrigins []string `yaml:"allowOrigins" doc:"Origins allowed to call; * means all, without credentials. Default: the same origin only."`
+	AllowOrigins []string `yaml:"allowOrigins" secret:"no" provider:"yes" doc:"Origins allowed to call; * means all, without credentials. Default: the same origin only."`
 }
 
 func (c *checker) grpcWeb(at string, g *GRPCWeb) {

@@ -3,32 +3,32 @@ package config
 // StripPrefixRegex removes the match of the first expression that matches at the
 // start of the path.
 type StripPrefixRegex struct {
-	Regex []string `yaml:"regex" need:"true" doc:"Regular expressions; the first match at the start of the path is removed and sent to the server in X-Forwarded-Prefix."`
+	Regex []string `yaml:"regex" need:"true" secret:"no" provider:"yes" doc:"Regular expressions; the first match at the start of the path is removed and sent to the server in X-Forwarded-Prefix."`
 }
 
 // ReplacePath replaces the path.
 type ReplacePath struct {
-	Path string `yaml:"path" need:"true" doc:"The new path; the old one is sent to the server in X-Replaced-Path."`
+	Path string `yaml:"path" need:"true" secret:"url" provider:"yes" doc:"The new path; the old one is sent to the server in X-Replaced-Path."`
 }
 
 // ReplacePathRegex replaces matches of an expression in the path.
 type ReplacePathRegex struct {
-	Regex       string `yaml:"regex" need:"true" doc:"Regular expression to search for in the path."`
-	Replacement string `yaml:"replacement" doc:"Replacement; $1 and ${1} stand for the first group. The old path is sent to the server in X-Replaced-Path."`
+	Regex       string `yaml:"regex" need:"true" secret:"no" provider:"yes" doc:"Regular expression to search for in the path."`
+	Replacement string `yaml:"replacement" secret:"url" provider:"yes" doc:"Replacement; $1 and ${1} stand for the first group. The old path is sent to the server in X-Replaced-Path."`
 }
 
 // RedirectRegex redirects requests whose URL matches an expression.
 type RedirectRegex struct {
-	Regex       string `yaml:"regex" need:"true" doc:"Regular expression to search for in the URL, including scheme, host and query."`
-	Replacement string `yaml:"replacement" need:"true" doc:"Replacement that makes the new URL; $1 and ${1} stand for the first group."`
-	Permanent   bool   `yaml:"permanent" doc:"Use a permanent redirect."`
-	StatusCode  int    `yaml:"statusCode" min:"300" max:"399" doc:"Status for all redirects: 301, 302, 303, 307 or 308; default: by permanent and the method."`
-	SameURL     bool   `yaml:"sameURL" doc:"Redirect even if the new URL is that of the request, such as a POST by 303. Otherwise, such requests go on."`
+	Regex       string `yaml:"regex" need:"true" secret:"no" provider:"yes" doc:"Regular expression to search for in the URL, including scheme, host and query."`
+	Replacement string `yaml:"replacement" need:"true" secret:"url" provider:"yes" doc:"Replacement that makes the new URL; $1 and ${1} stand for the first group."`
+	Permanent   bool   `yaml:"permanent" provider:"yes" doc:"Use a permanent redirect."`
+	StatusCode  int    `yaml:"statusCode" min:"300" max:"399" provider:"yes" doc:"Status for all redirects: 301, 302, 303, 307 or 308; default: by permanent and the method."`
+	SameURL     bool   `yaml:"sameURL" provider:"yes" doc:"Redirect even if the new URL is that of the request, such as a POST by 303. Otherwise, such requests go on."`
 }
 
 // Chain combines other middlewares, in the order in which they process a request.
 type Chain struct {
-	Middlewares []string `yaml:"middlewares" need:"true" doc:"HTTP middlewares, in the order in which they process a request; may include other chains."`
+	Middlewares []string `yaml:"middlewares" need:"true" secret:"no" provider:"yes" doc:"HTTP middlewares, in the order in which they process a request; may include other chains."`
 }
 
 // Unchained returns the names with chains replaced by their middlewares.
@@ -47,11 +47,11 @@ func (h *HTTP) Unchained(names []string) []string {
 // PathCharacters is EncodedCharacters as a middleware. Unlike there, no character is
 // allowed by default.
 type PathCharacters struct {
-	AllowEncodedSlash         bool `yaml:"allowEncodedSlash" doc:"%2F."`
-	AllowEncodedBackSlash     bool `yaml:"allowEncodedBackSlash" doc:"%5C."`
-	AllowEncodedNullCharacter bool `yaml:"allowEncodedNullCharacter" doc:"%00; always false."`
-	AllowEncodedSemicolon     bool `yaml:"allowEncodedSemicolon" doc:"%3B."`
-	AllowEncodedPercent       bool `yaml:"allowEncodedPercent" doc:"%25."`
-	AllowEncodedQuestionMark  bool `yaml:"allowEncodedQuestionMark" doc:"%3F."`
-	AllowEncodedHash          bool `yaml:"allowEncodedHash" doc:"%23."`
+	AllowEncodedSlash         bool `yaml:"allowEncodedSlash" provider:"yes" doc:"%2F."`
+	AllowEncodedBackSlash     bool `yaml:"allowEncodedBackSlash" provider:"yes" doc:"%5C."`
+	AllowEncodedNullCharacter bool `yaml:"allowEncodedNullCharacter" provider:"yes" doc:"%00; always false."`
+	AllowEncodedSemicolon     bool `yaml:"allowEncodedSemicolon" provider:"yes" doc:"%3B."`
+	AllowEncodedPercent       bool `yaml:"allowEncodedPercent" provider:"yes" doc:"%25."`
+	AllowEncodedQuestionMark  bool `yaml:"allowEncodedQuestionMark" provider:"yes" doc:"%3F."`
+	AllowEncodedHash          bool `yaml:"allowEncodedHash" provider:"yes" doc:"%23."`
 }

@@ -11,12 +11,12 @@ import (
 
 // HTTPServer is one server of an HTTP service.
 type HTTPServer struct {
-	URL            string `yaml:"url" need:"true" doc:"http://, https://, or h2c:// for HTTP/2 without TLS, then ip:port, or name:port, which adds a server for each address of the name. Default port: 80 or 443. Or unix:// and the path of a socket."`
-	Weight         int    `yaml:"weight" min:"0" max:"65535" doc:"Relative share; 0 keeps existing connections and adds none."`
-	PreservePath   bool   `yaml:"preservePath" doc:"Put the path of the URL in front of the path of every request."`
-	Priority       int    `yaml:"priority" min:"0" max:"65535" doc:"Failover tier: servers with a higher number are used only if none with a lower one is usable."`
-	MaxConnections int    `yaml:"maxConnections" min:"0" doc:"Maximum number of concurrent requests; further ones wait in the queue. 0 means no limit."`
-	CheckPort      int    `yaml:"checkPort" min:"1" max:"65535" doc:"Port of this server for health checks; default: healthCheck.port, or that of the URL."`
+	URL            string `yaml:"url" need:"true" secret:"url" provider:"address" doc:"http://, https://, or h2c:// for HTTP/2 without TLS, then ip:port, or name:port, which adds a server for each address of the name. Default port: 80 or 443. Or unix:// and the path of a socket."`
+	Weight         int    `yaml:"weight" min:"0" max:"65535" provider:"yes" doc:"Relative share; 0 keeps existing connections and adds none."`
+	PreservePath   bool   `yaml:"preservePath" provider:"yes" doc:"Put the path of the URL in front of the path of every request."`
+	Priority       int    `yaml:"priority" min:"0" max:"65535" provider:"yes" doc:"Failover tier: servers with a higher number are used only if none with a lower one is usable."`
+	MaxConnections int    `yaml:"maxConnections" min:"0" provider:"yes" doc:"Maximum number of concurrent requests; further ones wait in the queue. 0 means no limit."`
+	CheckPort      int    `yaml:"checkPort" min:"1" max:"65535" provider:"yes" doc:"Port of this server for health checks; default: healthCheck.port, or that of the URL."`
 }
 
 func (s *HTTPServer) setDefaults() { s.Weight = 1 }

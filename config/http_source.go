@@ -4,36 +4,36 @@ import "net/netip"
 
 // IPStrategy determines the client address behind proxies.
 type IPStrategy struct {
-	Depth       int            `yaml:"depth" min:"0" doc:"Use the address at this position of X-Forwarded-For, counted from the end. 1 is the last address."`
-	ExcludedIPs []netip.Prefix `yaml:"excludedIPs" doc:"Use the last address of X-Forwarded-For that is not in this list. No effect with depth."`
-	IPv6Subnet  int            `yaml:"ipv6Subnet" min:"0" max:"128" doc:"Prefix length to which IPv6 addresses are reduced; 0 means 64 for limits, and the whole address for access lists."`
+	Depth       int            `yaml:"depth" min:"0" provider:"yes" doc:"Use the address at this position of X-Forwarded-For, counted from the end. 1 is the last address."`
+	ExcludedIPs []netip.Prefix `yaml:"excludedIPs" provider:"yes" doc:"Use the last address of X-Forwarded-For that is not in this list. No effect with depth."`
+	IPv6Subnet  int            `yaml:"ipv6Subnet" min:"0" max:"128" provider:"yes" doc:"Prefix length to which IPv6 addresses are reduced; 0 means 64 for limits, and the whole address for access lists."`
 
-	TrustedProxies bool `yaml:"trustedProxies" doc:"Use the last address of X-Forwarded-For that is not in forwardedHeaders.trustedIPs of the entrypoint, or the peer address if the peer is not trusted. Overrides depth and excludedIPs."`
+	TrustedProxies bool `yaml:"trustedProxies" provider:"yes" doc:"Use the last address of X-Forwarded-For that is not in forwardedHeaders.trustedIPs of the entrypoint, or the peer address if the peer is not trusted. Overrides depth and excludedIPs."`
 }
 
 // SourceCriterion is how clients are distinguished: one member is set.
 type SourceCriterion struct {
-	IPStrategy        *IPStrategy `yaml:"ipStrategy" doc:"By client address."`
-	RequestHeaderName string      `yaml:"requestHeaderName" doc:"By the value of a request header."`
-	RequestHost       bool        `yaml:"requestHost" doc:"By the host of the request."`
+	IPStrategy        *IPStrategy `yaml:"ipStrategy" toggle:"bool" provider:"yes" doc:"By client address."`
+	RequestHeaderName string      `yaml:"requestHeaderName" secret:"no" provider:"yes" doc:"By the value of a request header."`
+	RequestHost       bool        `yaml:"requestHost" provider:"yes" doc:"By the host of the request."`
 }
 
 // InFlightReq limits the concurrent requests of each client.
 type InFlightReq struct {
-	Amount          int              `yaml:"amount" need:"true" min:"1" max:"16777215" doc:"Maximum number of concurrent requests; further ones get 429."`
-	Scope           string           `yaml:"scope" enum:"node|cluster" doc:"Whose requests count: those of this node, or of all nodes of the cluster together."`
-	SourceCriterion *SourceCriterion `yaml:"sourceCriterion" doc:"How clients are distinguished; default: by the host of the request."`
+	Amount          int              `yaml:"amount" need:"true" min:"1" max:"16777215" provider:"yes" doc:"Maximum number of concurrent requests; further ones get 429."`
+	Scope           string           `yaml:"scope" enum:"node|cluster" provider:"yes" doc:"Whose requests count: those of this node, or of all nodes of the cluster together."`
+	SourceCriterion *SourceCriterion `yaml:"sourceCriterion" provider:"yes" doc:"How clients are distinguished; default: by the host of the request."`
 }
 
 func (r *InFlightReq) setDefaults() { r.Scope = ScopeNode }
 
 // HTTPRateLimit is like RateLimit, with a configurable way to distinguish clients.
 type HTTPRateLimit struct {
-	Average         int              `yaml:"average" need:"true" min:"1" doc:"Average number of requests per period."`
-	Burst           int              `yaml:"burst" min:"1" doc:"Number of requests allowed at once."`
-	Period          Duration         `yaml:"period" min:"1ms" doc:"Period of average."`
-	Scope           string           `yaml:"scope" enum:"node|cluster" doc:"Whose requests count: those of this node, or of all nodes of the cluster together."`
-	SourceCriterion *SourceCriterion `yaml:"sourceCriterion" doc:"How clients are distinguished; default: by address."`
+	Average         int              `yaml:"average" need:"true" min:"1" provider:"yes" doc:"Average number of requests per period."`
+	Burst           int              `yaml:"burst" min:"1" provider:"yes" doc:"Number of requests allowed at once."`
+	Period          Duration         `yaml:"period" min:"1ms" provider:"yes" doc:"Period of average."`
+	Scope           string           `yaml:"scope" enum:"node|cluster" provider:"yes" doc:"Whose requests count: those of this node, or of all nodes of the cluster together."`
+	SourceCriterion *SourceCriterion `yaml:"sourceCriterion" provider:"yes" doc:"How clients are distinguished; default: by address."`
 }
 
 func (r *HTTPRateLimit) setDefaults() {
@@ -44,9 +44,9 @@ func (r *HTTPRateLimit) setDefaults() {
 
 // HTTPIPDenyList rejects requests from the listed networks.
 type HTTPIPDenyList struct {
-	SourceRange      []netip.Prefix `yaml:"sourceRange" need:"true" doc:"Rejected addresses or networks."`
-	IPStrategy       *IPStrategy    `yaml:"ipStrategy" doc:"How to determine the client address; default: the peer address of the connection. Requests without one are rejected."`
-	RejectStatusCode int            `yaml:"rejectStatusCode" min:"200" max:"599" doc:"Status for rejected requests."`
+	SourceRange      []netip.Prefix `yaml:"sourceRange" need:"true" provider:"yes" doc:"Rejected addresses or networks."`
+	IPStrategy       *IPStrategy    `yaml:"ipStrategy" toggle:"bool" provider:"yes" doc:"How to determine the client address; default: the peer address of the connection. Requests without one are rejected."`
+	RejectStatusCode int            `yaml:"rejectStatusCode" min:"200" max:"599" provider:"yes" doc:"Status for rejected requests."`
 }
 
 func (l *HTTPIPDenyList) setDefaults() { l.RejectStatusCode = 403 }

@@ -12,7 +12,6 @@ import (
 // types. As in Traefik, keys are case-insensitive. Names chosen by the user are kept.
 type keyReader struct {
 	*builder
-	lang language
 }
 
 // canonical converts the keys of a tree, and replaces empty values of sections by an
@@ -23,7 +22,7 @@ func (b *builder) canonical(root *node) *node {
 		return root
 	}
 	root.spell("serversTransport", "tcpServersTransport")
-	r := keyReader{b, language{}}
+	r := keyReader{b}
 	r.value("", root, reflect.TypeFor[Config]())
 	r.section(root, "providers", reflect.TypeFor[fileProviders]())
 	r.section(root, "serversTransport", reflect.TypeFor[HTTPServersTransport]())
@@ -75,7 +74,7 @@ func (r keyReader) object(at string, n *node, t reflect.Type) {
 		r.value(at, n, object.typ)
 		return
 	}
-	fields := r.lang.keysOf(t)
+	fields := keysOf(t)
 	r.rename(at, n, fields)
 	for _, e := range n.entries {
 		f := fieldByKey(fields, e.key)

@@ -140,7 +140,7 @@ func wrongFor(shape string, f field) []any {
 		return []any{5, true, []any{}, nil}
 	}
 	wrong := []any{5, "x", []any{}}
-	if !boolObjects[t] {
+	if f.toggle == "" {
 		wrong = append(wrong, true, false, "true", "false")
 	}
 	if !mayBeEmpty(shape, f.typ) {
@@ -176,7 +176,7 @@ func TestEveryKeyIsDescribed(t *testing.T) {
 
 func TestEveryDefaultIsAllowed(t *testing.T) {
 	for _, p := range places() {
-		defaults := language{}.defaulted(p.typ)
+		defaults := defaulted(p.typ)
 		for _, f := range keysOf(p.typ) {
 			v := defaults.Field(f.index)
 			if v.IsZero() {

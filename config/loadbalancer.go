@@ -4,22 +4,22 @@ import "time"
 
 // LoadBalancer is a TCP service that has servers.
 type LoadBalancer struct {
-	Strategy           string              `yaml:"strategy" enum:"wrr|leastconn|p2c|maglev|hrw|random" doc:"Load balancing algorithm."`
-	HashKey            string              `yaml:"hashKey" enum:"sourceIP|sourceIPPort|sni" doc:"Input of the hash for maglev and hrw."`
-	Servers            []Server            `yaml:"servers" doc:"The servers."`
-	KeepPort           bool                `yaml:"keepPort" doc:"Connect to the port that the client used, not to that of the server's address, which stays for health checks. For entrypoints with a range of ports."`
-	Discovery          Discovery           `yaml:"discovery" lone:"true" doc:"Source of further servers at run time, or a list of sources. Used in addition to servers."`
-	HealthCheck        *HealthCheck        `yaml:"healthCheck" doc:"Active health checks of every server."`
-	PassiveHealthCheck PassiveHealthCheck  `yaml:"passiveHealthCheck" doc:"Ejects servers after failed connections."`
-	OnUnhealthy        string              `yaml:"onUnhealthy" enum:"keep|close" doc:"What happens to open connections of a server that goes down; default with a health check that has a role: close."`
-	SlowStart          Duration            `yaml:"slowStart" min:"0s" doc:"Time in which a new or recovered server reaches its full share; 0 means immediately."`
-	Rebalance          Duration            `yaml:"rebalance" min:"0s" max:"24h" doc:"Time in which connections move to a server that joins or recovers: those that the others have too many of end one after the other. Set it only if clients connect anew by themselves; 0 means that connections stay."`
-	PanicThreshold     int                 `yaml:"panicThreshold" min:"0" max:"100" doc:"If fewer than this percentage of servers are usable, health is ignored; 0 means never."`
-	Connect            Connect             `yaml:"connect" doc:"Connecting to servers."`
-	Queue              Queue               `yaml:"queue" doc:"Connections that wait while all servers are at maxConnections."`
-	HoldFor            Duration            `yaml:"holdFor" min:"0s" max:"1h" doc:"How long new connections wait in the queue while no server is usable, such as during its restart; 0 means that they fail. Default with a health check that has a role: 10s."`
-	OnDemand           *OnDemand           `yaml:"onDemand" doc:"Starts a sleeping server when clients wait because none is usable. Needs holdFor."`
-	ServersTransport   ServersTransportRef `yaml:"serversTransport" doc:"Name of an entry of tcp.serversTransports, or the settings themselves."`
+	Strategy           string              `yaml:"strategy" enum:"wrr|leastconn|p2c|maglev|hrw|random" provider:"yes" doc:"Load balancing algorithm."`
+	HashKey            string              `yaml:"hashKey" enum:"sourceIP|sourceIPPort|sni" provider:"yes" doc:"Input of the hash for maglev and hrw."`
+	Servers            []Server            `yaml:"servers" provider:"yes" doc:"The servers."`
+	KeepPort           bool                `yaml:"keepPort" provider:"no" doc:"Connect to the port that the client used, not to that of the server's address, which stays for health checks. For entrypoints with a range of ports."`
+	Discovery          Discovery           `yaml:"discovery" lone:"true" provider:"no" doc:"Source of further servers at run time, or a list of sources. Used in addition to servers."`
+	HealthCheck        *HealthCheck        `yaml:"healthCheck" toggle:"null" provider:"yes" doc:"Active health checks of every server."`
+	PassiveHealthCheck PassiveHealthCheck  `yaml:"passiveHealthCheck" provider:"yes" doc:"Ejects servers after failed connections."`
+	OnUnhealthy        string              `yaml:"onUnhealthy" enum:"keep|close" provider:"yes" doc:"What happens to open connections of a server that goes down; default with a health check that has a role: close."`
+	SlowStart          Duration            `yaml:"slowStart" min:"0s" provider:"yes" doc:"Time in which a new or recovered server reaches its full share; 0 means immediately."`
+	Rebalance          Duration            `yaml:"rebalance" min:"0s" max:"24h" provider:"yes" doc:"Time in which connections move to a server that joins or recovers: those that the others have too many of end one after the other. Set it only if clients connect anew by themselves; 0 means that connections stay."`
+	PanicThreshold     int                 `yaml:"panicThreshold" min:"0" max:"100" provider:"yes" doc:"If fewer than this percentage of servers are usable, health is ignored; 0 means never."`
+	Connect            Connect             `yaml:"connect" provider:"yes" doc:"Connecting to servers."`
+	Queue              Queue               `yaml:"queue" provider:"no" doc:"Connections that wait while all servers are at maxConnections."`
+	HoldFor            Duration            `yaml:"holdFor" min:"0s" max:"1h" provider:"no" doc:"How long new connections wait in the queue while no server is usable, such as during its restart; 0 means that they fail. Default with a health check that has a role: 10s."`
+	OnDemand           *OnDemand           `yaml:"onDemand" provider:"no" doc:"Starts a sleeping server when clients wait because none is usable. Needs holdFor."`
+	ServersTransport   ServersTransportRef `yaml:"serversTransport" provider:"yes" doc:"Name of an entry of tcp.serversTransports, or the settings themselves."`
 }
 
 func (l *LoadBalancer) setDefaults() {
@@ -31,8 +31,8 @@ func (l *LoadBalancer) setDefaults() {
 
 // Connect has the limits for connecting to a server.
 type Connect struct {
-	Timeout Duration `yaml:"timeout" min:"1ms" doc:"Timeout of one attempt."`
-	Retries int      `yaml:"retries" min:"0" max:"16" doc:"Further attempts, each with another server."`
+	Timeout Duration `yaml:"timeout" min:"1ms" provider:"yes" doc:"Timeout of one attempt."`
+	Retries int      `yaml:"retries" min:"0" max:"16" provider:"yes" doc:"Further attempts, each with another server."`
 }
 
 func (c *Connect) setDefaults() { *c = Connect{Timeout: Duration(3 * time.Second), Retries: 2} }
@@ -48,11 +48,11 @@ func (q *Queue) setDefaults() { *q = Queue{Limit: 1024, Timeout: Duration(time.S
 
 // PassiveHealthCheck ejects a server for a while after failures.
 type PassiveHealthCheck struct {
-	MaxFailedAttempts  int      `yaml:"maxFailedAttempts" min:"0" doc:"Consecutive failures until a server is ejected; 0 disables passive checks."`
-	FailureWindow      Duration `yaml:"failureWindow" min:"1ms" doc:"Maximum time between failures that are counted together."`
-	EjectionTime       Duration `yaml:"ejectionTime" min:"1ms" doc:"Duration of the first ejection; further ones are longer."`
-	MaxEjectionPercent int      `yaml:"maxEjectionPercent" min:"0" max:"100" doc:"Maximum percentage of servers ejected at the same time; one always can be."`
-	EjectLast          bool     `yaml:"ejectLast" doc:"Ejects any number of servers, even the last usable one; nobody is served then."`
+	MaxFailedAttempts  int      `yaml:"maxFailedAttempts" min:"0" provider:"yes" doc:"Consecutive failures until a server is ejected; 0 disables passive checks."`
+	FailureWindow      Duration `yaml:"failureWindow" min:"1ms" provider:"yes" doc:"Maximum time between failures that are counted together."`
+	EjectionTime       Duration `yaml:"ejectionTime" min:"1ms" provider:"yes" doc:"Duration of the first ejection; further ones are longer."`
+	MaxEjectionPercent int      `yaml:"maxEjectionPercent" min:"0" max:"100" provider:"yes" doc:"Maximum percentage of servers ejected at the same time; one always can be."`
+	EjectLast          bool     `yaml:"ejectLast" provider:"yes" doc:"Ejects any number of servers, even the last usable one; nobody is served then."`
 }
 
 func (p *PassiveHealthCheck) setDefaults() {
@@ -71,13 +71,13 @@ type ServersTransportRef struct {
 
 // TCPServersTransport has the connection settings for TCP servers.
 type TCPServersTransport struct {
-	ProxyProtocol *SendProxyProtocol `yaml:"proxyProtocol" doc:"Send a PROXY protocol header with the client address."`
-	TLS           *ServerTLS         `yaml:"tls" doc:"Connect to the servers with TLS."`
+	ProxyProtocol *SendProxyProtocol `yaml:"proxyProtocol" toggle:"bool" provider:"yes" doc:"Send a PROXY protocol header with the client address."`
+	TLS           *ServerTLS         `yaml:"tls" provider:"yes" doc:"Connect to the servers with TLS."`
 }
 
 // SendProxyProtocol configures the PROXY protocol header sent to servers.
 type SendProxyProtocol struct {
-	Version int `yaml:"version" min:"1" max:"2" doc:"Version of the header."`
+	Version int `yaml:"version" min:"1" max:"2" provider:"yes" doc:"Version of the header."`
 }
 
 func (p *SendProxyProtocol) setDefaults() { p.Version = 2 }

@@ -5,7 +5,7 @@ type Log struct {
 	Level    string `yaml:"level" enum:"debug|info|warn|error" also:"trace=debug|fatal=error|panic=error" doc:"Minimum level to log."`
 	Format   string `yaml:"format" enum:"text|json" also:"common=text" doc:"text: key=value pairs. json: one JSON object per line."`
 	Failures bool   `yaml:"failures" doc:"Log requests, connections and flows that weir or a server failed to serve, at most ten per second. Only without accessLog."`
-	Path     string `yaml:"path" doc:"File to write the log to; SIGUSR1 reopens it. Default: standard error, which also gets what happens before the configuration is read."`
+	Path     string `yaml:"path" secret:"no" doc:"File to write the log to; SIGUSR1 reopens it. Default: standard error, which also gets what happens before the configuration is read."`
 }
 
 func (l *Log) setDefaults() { *l = Log{Level: "info", Format: "text", Failures: true} }

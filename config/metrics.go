@@ -2,7 +2,7 @@ package config
 
 // Metrics selects the metrics of the admin endpoint.
 type Metrics struct {
-	Prometheus *PrometheusMetrics `yaml:"prometheus" doc:"What /metrics has."`
+	Prometheus *PrometheusMetrics `yaml:"prometheus" toggle:"null" doc:"What /metrics has."`
 }
 
 // PrometheusMetrics leaves out metrics, which makes /metrics smaller for large configurations. The keys are Traefik's, except

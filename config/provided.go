@@ -90,7 +90,7 @@ const entryPoints = "entryPoints"
 func (b *builder) addCertificate(cfg *Config, d *decoder, o Provided) {
 	pos := position{file: o.From}
 	value := nodeOf(o.Value, pos)
-	keyReader{b, d.lang}.value(o.Path, value, reflect.TypeFor[Certificate]())
+	keyReader{b}.value(o.Path, value, reflect.TypeFor[Certificate]())
 	var certificate Certificate
 	d.origin.at[o.Path] = pos
 	d.untrusted(path{o.Path, "tls.certificates[]"}, value, reflect.ValueOf(&certificate).Elem())

@@ -2,8 +2,8 @@ package config
 
 import "reflect"
 
-// ServerReader reads servers of services that providers have found. The zero value is ready to use, by one goroutine at a time.
-type ServerReader struct{ lang language }
+// ServerReader reads servers of services that providers have found. The zero value is ready to use.
+type ServerReader struct{}
 
 // HTTP reads a server of an HTTP service. ok is false unless it has an address and all its options are valid. Others are left to With, which
 // looks up host names and explains problems.
@@ -22,13 +22,17 @@ func (r *ServerReader) Stream(value any) (s Server, ok bool) {
 
 // read decodes a value as With does. It returns false if there is a problem.
 func (r *ServerReader) read(value, server any) bool {
-	if r.lang == nil {
-		r.lang = language{}
-	}
+
 	b, n, v := &builder{}, nodeOf(value, position{}), reflect.ValueOf(server).Elem()
-	keyReader{b, r.lang}.value("", n, v.Type())
-	d := &decoder{lang: r.lang, origin: origin{at: make(map[string]position)}, broken: make(map[string]bool), provided: true}
-	r.lang.setDefaults(v)
+
+	keyReader{b}.value("", n, v.Type())
+
+	d := &decoder{origin: origin{at: make(map[string]position)}, broken: make(map[string]bool), provided: true}
+
+	setDefaults(v)
+
 	d.value(path{}, field{need: true}, n, v)
+
 	return len(b.problems)+len(d.problems) == 0
+
 }

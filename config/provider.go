@@ -51,7 +51,7 @@ func takeProviders(root *node) (named *providedPath, warnings, problems Problems
 		root.put(entry{key: "providers", pos: n.pos, value: kept})
 	}
 	at := path{}.key("providers")
-	d := &decoder{lang: language{}, origin: origin{at: map[string]position{at.text: n.pos}}, broken: map[string]bool{}}
+	d := &decoder{origin: origin{at: map[string]position{at.text: n.pos}}, broken: map[string]bool{}}
 	if n.kind == mapping {
 		for _, e := range slices.Clone(n.entries) {
 			if e.key != "file" {

@@ -12,7 +12,7 @@ import (
 
 // ProviderAuth is a user for basic authentication.
 type ProviderAuth struct {
-	Username string `yaml:"username" need:"true" doc:"User."`
+	Username string `yaml:"username" need:"true" secret:"no" doc:"User."`
 	Password string `yaml:"password" secret:"all" doc:"Password."`
 }
 

@@ -4,10 +4,10 @@ import "strings"
 
 // ConsulProvider reads the keys of Consul. The keys of its own are those of Traefik.
 type ConsulProvider struct {
-	Endpoints  []string     `yaml:"endpoints" doc:"Agents as host:port or URL; one after the other is tried. Default: 127.0.0.1:8500."`
-	RootKey    string       `yaml:"rootKey" doc:"The key that all others are below."`
+	Endpoints  []string     `yaml:"endpoints" secret:"url" doc:"Agents as host:port or URL; one after the other is tried. Default: 127.0.0.1:8500."`
+	RootKey    string       `yaml:"rootKey" secret:"no" doc:"The key that all others are below."`
 	Token      string       `yaml:"token" secret:"all" doc:"ACL token with key_prefix read for rootKey."`
-	Namespaces []string     `yaml:"namespaces" doc:"Namespaces of Consul Enterprise. Each is a provider of its own, such as consul-team for the namespace team."`
+	Namespaces []string     `yaml:"namespaces" secret:"no" doc:"Namespaces of Consul Enterprise. Each is a provider of its own, such as consul-team for the namespace team."`
 	TLS        *ProviderTLS `yaml:"tls" doc:"TLS settings."`
 }
 

@@ -9,20 +9,20 @@ import (
 
 // DockerProvider finds containers and reads their labels. The keys are those of Traefik.
 type DockerProvider struct {
-	Endpoint           string       `yaml:"endpoint" need:"true" doc:"Address of the daemon: unix:///PATH, tcp://HOST:PORT, http://HOST:PORT or https://HOST:PORT. If this key is absent, DOCKER_HOST overrides the default."`
-	Username           string       `yaml:"username" doc:"User for basic authentication."`
+	Endpoint           string       `yaml:"endpoint" need:"true" secret:"url" doc:"Address of the daemon: unix:///PATH, tcp://HOST:PORT, http://HOST:PORT or https://HOST:PORT. If this key is absent, DOCKER_HOST overrides the default."`
+	Username           string       `yaml:"username" secret:"no" doc:"User for basic authentication."`
 	Password           string       `yaml:"password" secret:"all" doc:"Password for basic authentication."`
 	HTTPClientTimeout  Duration     `yaml:"httpClientTimeout" doc:"Deadline of one request; 0 means 30 seconds."`
 	Watch              bool         `yaml:"watch" doc:"Follow changes."`
 	ExposedByDefault   bool         `yaml:"exposedByDefault" doc:"Use containers without the label traefik.enable."`
-	Constraints        string       `yaml:"constraints" doc:"Condition that the labels of a container must meet."`
-	DefaultRule        string       `yaml:"defaultRule" doc:"Template of the rule of HTTP routers that have none; default: Host with the container's name."`
-	Network            string       `yaml:"network" doc:"Network on which containers are reached, unless the label traefik.docker.network names one."`
+	Constraints        string       `yaml:"constraints" secret:"no" doc:"Condition that the labels of a container must meet."`
+	DefaultRule        string       `yaml:"defaultRule" secret:"rule" doc:"Template of the rule of HTTP routers that have none; default: Host with the container's name."`
+	Network            string       `yaml:"network" secret:"no" doc:"Network on which containers are reached, unless the label traefik.docker.network names one."`
 	UseBindPortIP      bool         `yaml:"useBindPortIP" doc:"Reach containers by the address that their port is published at."`
 	AllowEmptyServices bool         `yaml:"allowEmptyServices" doc:"No effect: a service whose containers are all unhealthy stays and answers 503."`
 	TLS                *ProviderTLS `yaml:"tls" doc:"TLS settings for the daemon. If this key is absent, DOCKER_CERT_PATH and DOCKER_TLS_VERIFY apply."`
 	Share              bool         `yaml:"share" doc:"In a cluster, serve the containers of all nodes."`
-	SharedNetworks     []string     `yaml:"sharedNetworks" doc:"Networks on which all nodes of a cluster reach containers, such as overlay and macvlan networks; host is that of containers without one."`
+	SharedNetworks     []string     `yaml:"sharedNetworks" secret:"no" doc:"Networks on which all nodes of a cluster reach containers, such as overlay and macvlan networks; host is that of containers without one."`
 }
 
 func (p *DockerProvider) setDefaults() {

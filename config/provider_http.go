@@ -4,7 +4,7 @@ import "time"
 
 // HTTPProvider reads a whole configuration from a URL. The keys are those of Traefik.
 type HTTPProvider struct {
-	Endpoint            string            `yaml:"endpoint" need:"true" doc:"http:// or https:// URL of the configuration, in YAML or JSON."`
+	Endpoint            string            `yaml:"endpoint" need:"true" secret:"url" doc:"http:// or https:// URL of the configuration, in YAML or JSON."`
 	PollInterval        Duration          `yaml:"pollInterval" min:"100ms" doc:"Time between two requests."`
 	PollTimeout         Duration          `yaml:"pollTimeout" min:"1ms" max:"30s" doc:"Deadline of one request."`
 	Headers             map[string]string `yaml:"headers" secret:"all" doc:"Additional request headers; Host sets the host of the requests."`

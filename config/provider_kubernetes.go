@@ -10,8 +10,8 @@ type KubernetesAPI struct {
 
 // KubernetesService names a service.
 type KubernetesService struct {
-	Name      string `yaml:"name" need:"true" doc:"Name of the service."`
-	Namespace string `yaml:"namespace" doc:"Its namespace; default: that of weir."`
+	Name      string `yaml:"name" need:"true" secret:"no" doc:"Name of the service."`
+	Namespace string `yaml:"namespace" secret:"no" doc:"Its namespace; default: that of weir."`
 }
 
 func (c *checker) kubernetesAPI(at string, p KubernetesAPI) {

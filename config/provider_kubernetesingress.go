@@ -7,14 +7,14 @@ import (
 
 // KubernetesIngressProvider serves the ingresses of a Kubernetes cluster. The keys are those of Traefik.
 type KubernetesIngressProvider struct {
-	Endpoint                     string           `yaml:"endpoint" doc:"URL of the API server; default: that of the cluster weir runs in, or of the file that KUBECONFIG names."`
+	Endpoint                     string           `yaml:"endpoint" secret:"url" doc:"URL of the API server; default: that of the cluster weir runs in, or of the file that KUBECONFIG names."`
 	Token                        string           `yaml:"token" secret:"all" doc:"Token for the API server, or the path of a file that has it; default: that of the pod's service account."`
-	CertAuthFilePath             string           `yaml:"certAuthFilePath" doc:"PEM file with the CA of the API server; default: that of the service account."`
-	Namespaces                   []string         `yaml:"namespaces" doc:"Namespaces whose objects are used; default: all."`
-	LabelSelector                string           `yaml:"labelSelector" doc:"Labels that an Ingress must have, such as tier=edge."`
-	IngressClass                 string           `yaml:"ingressClass" doc:"Name of a class whose ingresses are served, such as nginx, beside those whose IngressClass has the controller github.com/weirlb/weir. Without either, weir serves what Traefik does: ingresses without a class, and those of Traefik's."`
+	CertAuthFilePath             string           `yaml:"certAuthFilePath" secret:"no" doc:"PEM file with the CA of the API server; default: that of the service account."`
+	Namespaces                   []string         `yaml:"namespaces" secret:"no" doc:"Namespaces whose objects are used; default: all."`
+	LabelSelector                string           `yaml:"labelSelector" secret:"no" doc:"Labels that an Ingress must have, such as tier=edge."`
+	IngressClass                 string           `yaml:"ingressClass" secret:"no" doc:"Name of a class whose ingresses are served, such as nginx, beside those whose IngressClass has the controller github.com/weirlb/weir. Without either, weir serves what Traefik does: ingresses without a class, and those of Traefik's."`
 	IngressEndpoint              *IngressEndpoint `yaml:"ingressEndpoint" doc:"Where clients reach weir: the address in the status of ingresses."`
-	CrossProviderNamespaces      []string         `yaml:"crossProviderNamespaces" doc:"Namespaces whose ingresses and Services may name middlewares, TLS options and transports in annotations, such as auth@file; an empty list means none. Default: all."`
+	CrossProviderNamespaces      []string         `yaml:"crossProviderNamespaces" secret:"no" doc:"Namespaces whose ingresses and Services may name middlewares, TLS options and transports in annotations, such as auth@file; an empty list means none. Default: all."`
 	ThrottleDuration             Duration         `yaml:"throttleDuration" doc:"No effect: see providersThrottleDuration."`
 	AllowEmptyServices           bool             `yaml:"allowEmptyServices" doc:"No effect: services without pods answer 503."`
 	AllowExternalNameServices    bool             `yaml:"allowExternalNameServices" doc:"Services of the type ExternalName have that name as their server; without it, they answer 503. Who may create one can then reach whatever weir reaches."`
@@ -35,9 +35,9 @@ type IngressEntryPoint struct {
 
 // IngressEndpoint says where clients reach weir.
 type IngressEndpoint struct {
-	IP               string `yaml:"ip" doc:"An IP address."`
-	Hostname         string `yaml:"hostname" doc:"A host name."`
-	PublishedService string `yaml:"publishedService" doc:"The service in front of weir, as NAMESPACE/NAME."`
+	IP               string `yaml:"ip" secret:"no" doc:"An IP address."`
+	Hostname         string `yaml:"hostname" secret:"no" doc:"A host name."`
+	PublishedService string `yaml:"publishedService" secret:"no" doc:"The service in front of weir, as NAMESPACE/NAME."`
 }
 
 func (c *checker) kubernetesIngress(at string, p *KubernetesIngressProvider) {

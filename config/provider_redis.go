@@ -2,9 +2,9 @@ package config
 
 // RedisProvider reads the keys of Redis. The keys of its own are those of Traefik.
 type RedisProvider struct {
-	Endpoints []string       `yaml:"endpoints" doc:"The server as host:port; with sentinel, the Sentinels. Default: 127.0.0.1:6379."`
-	RootKey   string         `yaml:"rootKey" doc:"The key that all others are below."`
-	Username  string         `yaml:"username" doc:"User; empty = the default one."`
+	Endpoints []string       `yaml:"endpoints" secret:"url" doc:"The server as host:port; with sentinel, the Sentinels. Default: 127.0.0.1:6379."`
+	RootKey   string         `yaml:"rootKey" secret:"no" doc:"The key that all others are below."`
+	Username  string         `yaml:"username" secret:"no" doc:"User; empty = the default one."`
 	Password  string         `yaml:"password" secret:"all" doc:"Password of the user."`
 	DB        int            `yaml:"db" min:"0" doc:"Number of the database."`
 	TLS       *ProviderTLS   `yaml:"tls" doc:"TLS settings, for Sentinels, too."`
@@ -17,8 +17,8 @@ func (p *RedisProvider) setDefaults() {
 
 // RedisSentinel says which server Sentinels are asked for.
 type RedisSentinel struct {
-	MasterName              string `yaml:"masterName" need:"true" doc:"Name of the master."`
-	Username                string `yaml:"username" doc:"User of the Sentinels."`
+	MasterName              string `yaml:"masterName" need:"true" secret:"no" doc:"Name of the master."`
+	Username                string `yaml:"username" secret:"no" doc:"User of the Sentinels."`
 	Password                string `yaml:"password" secret:"all" doc:"Password of that user."`
 	LatencyStrategy         bool   `yaml:"latencyStrategy" doc:"Accepted for compatibility with Traefik; like replicaStrategy."`
 	RandomStrategy          bool   `yaml:"randomStrategy" doc:"Accepted for compatibility with Traefik; like replicaStrategy."`

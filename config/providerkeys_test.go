@@ -6,9 +6,9 @@ import (
 	"testing"
 )
 
-// TestProviderKeysAreClassified fails for a new key that providers can reach. Decide in providerKeys whether they may set it.
+// TestProviderKeysAreClassified fails for a new key that providers can reach. Decide in its provider tag whether they may set it.
 func TestProviderKeysAreClassified(t *testing.T) {
-	seen := make(map[typeAndKey]bool)
+	seen := make(map[fieldName]bool)
 	var walk func(reflect.Type)
 	walk = func(typ reflect.Type) {
 		if kind := typ.Kind(); kind == reflect.Pointer || kind == reflect.Slice || kind == reflect.Map {
@@ -23,14 +23,14 @@ func TestProviderKeysAreClassified(t *testing.T) {
 			return
 		}
 		for _, f := range keysOf(typ) {
-			key := typeAndKey{typ, f.key}
-			seen[key] = true
-			switch classOfKey()[key] {
-			case unclassifiedKey:
-				t.Errorf("providerKeys does not classify the key %s of %s", f.key, typ)
+			seen[fieldName{typ.Name(), f.key}] = true
+			switch f.provider {
+			default:
+				t.Errorf("the key %s of %s has no valid provider tag", f.key, typ)
+			case pemKey, addressKey, forbiddenKey:
 			case allowedKey:
 				if name := strings.ToLower(f.key); strings.HasSuffix(name, "file") || strings.HasSuffix(name, "files") || name == "command" {
-					t.Errorf("providerKeys allows the key %s of %s, which names a file or a program", f.key, typ)
+					t.Errorf("providers may set the key %s of %s, which names a file or a program", f.key, typ)
 				}
 				walk(f.typ)
 			}
@@ -42,10 +42,24 @@ func TestProviderKeysAreClassified(t *testing.T) {
 		}
 	}
 	walk(reflect.TypeFor[EntryPoint]())
-	for key := range classOfKey() {
-		if !seen[key] {
-			t.Errorf("providerKeys has the key %s of %s, which no provider can reach", key.key, key.typ)
+	eachField(reflect.TypeFor[Config](), make(map[reflect.Type]bool), func(name fieldName, f field) {
+		if f.provider != "" && !seen[name] {
+			t.Errorf("the key %s of %s has a provider tag, but no provider can reach it", name.key, name.owner)
 		}
+	})
+}
+
+func TestUnclassifiedKeysAreRefused(t *testing.T) {
+	var added struct {
+		Untagged string `yaml:"untagged"`
+		Mistyped string `yaml:"mistyped" provider:"true"`
+		Allowed  string `yaml:"allowed" provider:"yes"`
+	}
+	if new(ServerReader).read(map[string]any{"untagged": "x", "mistyped": "x", "allowed": "x"}, &added) {
+		t.Error("no problem is reported")
+	}
+	if added.Untagged != "" || added.Mistyped != "" || added.Allowed != "x" {
+		t.Errorf("decoded %+v", added)
 	}
 }
 

@@ -23,7 +23,7 @@ type Providers struct {
 	KubernetesIngress *KubernetesIngressProvider `yaml:"kubernetesIngress" doc:"The ingresses of a Kubernetes cluster."`
 	KubernetesCRD     *KubernetesCRDProvider     `yaml:"kubernetesCRD" doc:"The routes in a Kubernetes cluster that are written in Traefik's own kinds, such as IngressRoute."`
 
-	Precedence  []string                `yaml:"precedence" doc:"Of routers with equal priorities, those of the provider that comes first here are tried first; file stands for the files. Default: Traefik's order, in which kubernetesGateway, kubernetesCRD, kubernetes, swarm and docker come before file, and all others after it."`
+	Precedence  []string                `yaml:"precedence" secret:"no" doc:"Of routers with equal priorities, those of the provider that comes first here are tried first; file stands for the files. Default: Traefik's order, in which kubernetesGateway, kubernetesCRD, kubernetes, swarm and docker come before file, and all others after it."`
 	Confinement map[string]*Confinement `yaml:"confinement" doc:"Limits for the objects of a provider, by its name, such as docker, kubernetesCRD or nomad-prod. Default: none."`
 
 	SnapshotMaxAge   Duration `yaml:"snapshotMaxAge" min:"0s" doc:"Maximum age of a provider's saved result that weir serves after a restart, until the provider responds."`
@@ -36,9 +36,9 @@ func (p *Providers) setDefaults() {
 
 // ProviderTLS are the TLS settings of a provider.
 type ProviderTLS struct {
-	CA                 string `yaml:"ca" doc:"PEM file with the certificates of CAs, or their text; default: those of the system."`
-	Cert               string `yaml:"cert" doc:"PEM file with the client certificate, or its text."`
-	Key                string `yaml:"key" doc:"PEM file with its key, or its text."`
+	CA                 string `yaml:"ca" secret:"no" doc:"PEM file with the certificates of CAs, or their text; default: those of the system."`
+	Cert               string `yaml:"cert" secret:"no" doc:"PEM file with the client certificate, or its text."`
+	Key                string `yaml:"key" secret:"no" doc:"PEM file with its key, or its text."`
 	InsecureSkipVerify bool   `yaml:"insecureSkipVerify" doc:"Accept any certificate."`
 }
 

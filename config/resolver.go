@@ -4,9 +4,9 @@ import "time"
 
 // Resolver is a set of DNS servers for discovery.
 type Resolver struct {
-	Nameservers  []string `yaml:"nameservers" doc:"Up to 8 DNS servers as ip:port, or ip for port 53 (853 with transport tls). Default: those of /etc/resolv.conf, which is read again when it changes."`
+	Nameservers  []string `yaml:"nameservers" secret:"no" doc:"Up to 8 DNS servers as ip:port, or ip for port 53 (853 with transport tls). Default: those of /etc/resolv.conf, which is read again when it changes."`
 	Transport    string   `yaml:"transport" enum:"udp|tcp|tls" doc:"Transport of the queries."`
-	ServerName   string   `yaml:"serverName" doc:"transport tls: name to verify in the certificates of the DNS servers; default: the address of each."`
+	ServerName   string   `yaml:"serverName" secret:"no" doc:"transport tls: name to verify in the certificates of the DNS servers; default: the address of each."`
 	Search       bool     `yaml:"search" doc:"Also try the search list of resolv.conf for names without a final dot."`
 	Timeout      Duration `yaml:"timeout" min:"10ms" doc:"Timeout of one query to one DNS server."`
 	Attempts     int      `yaml:"attempts" min:"1" max:"10" doc:"Maximum number of queries to each DNS server until a lookup fails."`

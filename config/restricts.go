@@ -1,6 +1,7 @@
 package config
 
 import (
+	"reflect"
 	"slices"
 	"strings"
 
@@ -37,11 +38,6 @@ func (r *restrictions) router(at string, w *writtenRouter) bool {
 	return r.service(protocol, w.service) || slices.ContainsFunc(w.middlewares, func(name string) bool { return r.middleware(protocol, name) })
 }
 
-// harmlessMiddlewares are the kinds of HTTP middlewares that never refuse a request, nor hide one of its headers from the server.
-var harmlessMiddlewares = []string{
-	"addPrefix", "circuitBreaker", "compress", "contentType", "errors", "grpcWeb", "requestID", "retry", "stripPrefix", "stripPrefixRegex", "timeout",
-}
-
 func (r *restrictions) middleware(protocol, name string) bool {
 	if strings.HasPrefix(name, timeoutPrefix) && providerOf(name) == "internal" {
 		return false
@@ -72,7 +68,8 @@ func (r *restrictions) middlewareKind(e entry) bool {
 			return meantKey(option.key, []string{"allowedHosts", "customRequestHeaders"}) != ""
 		})
 	}
-	return !slices.ContainsFunc(harmlessMiddlewares, func(kind string) bool { return strings.EqualFold(kind, e.key) })
+	f := fieldByKey(keysOf(reflect.TypeFor[HTTPMiddleware]()), e.key)
+	return f == nil || f.restricts != "no"
 }
 
 // service reports whether a service has middlewares, or responds by itself in order to keep requests from other routers.

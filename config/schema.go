@@ -150,7 +150,7 @@ func (s *schemas) reference(t reflect.Type) map[string]any {
 func (s *schemas) object(t reflect.Type) map[string]any {
 	properties := map[string]any{}
 	var required []string
-	defaults := language{}.defaulted(t)
+	defaults := defaulted(t)
 	for _, f := range keysOf(t) {
 		property := described(s.of(f.typ, f), f.doc)
 		if value := defaults.Field(f.index); !value.IsZero() && isScalar(f.typ) {

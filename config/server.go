@@ -4,11 +4,11 @@ import "net/netip"
 
 // Server is a server of a TCP or UDP service.
 type Server struct {
-	Address        string `yaml:"address" need:"true" doc:"ip:port, or name:port, which adds a server for each address of the name. TCP: or unix:// and the path of a socket."`
-	Weight         int    `yaml:"weight" min:"0" max:"65535" doc:"Relative share; 0 keeps existing connections and adds none."`
-	Priority       int    `yaml:"priority" min:"0" max:"65535" doc:"Failover tier: servers with a higher number are used only if none with a lower one is usable."`
-	MaxConnections int    `yaml:"maxConnections" min:"0" doc:"Maximum number of connections; further ones wait in the queue. UDP: of flows; further ones use other servers. 0 means no limit."`
-	CheckPort      int    `yaml:"checkPort" min:"1" max:"65535" doc:"Port of this server for health checks; default: healthCheck.port, or that of the address."`
+	Address        string `yaml:"address" need:"true" secret:"url" provider:"address" doc:"ip:port, or name:port, which adds a server for each address of the name. TCP: or unix:// and the path of a socket."`
+	Weight         int    `yaml:"weight" min:"0" max:"65535" provider:"yes" doc:"Relative share; 0 keeps existing connections and adds none."`
+	Priority       int    `yaml:"priority" min:"0" max:"65535" provider:"yes" doc:"Failover tier: servers with a higher number are used only if none with a lower one is usable."`
+	MaxConnections int    `yaml:"maxConnections" min:"0" provider:"yes" doc:"Maximum number of connections; further ones wait in the queue. UDP: of flows; further ones use other servers. 0 means no limit."`
+	CheckPort      int    `yaml:"checkPort" min:"1" max:"65535" provider:"yes" doc:"Port of this server for health checks; default: healthCheck.port, or that of the address."`
 }
 
 func (s *Server) setDefaults() { s.Weight = 1 }

@@ -7,18 +7,18 @@ import (
 
 // ServerTLS has the TLS settings for TCP servers. {} verifies their certificates for the name or address in the list of servers.
 type ServerTLS struct {
-	ServerName         string            `yaml:"serverName" doc:"Server name (SNI), which is also verified in the certificate; default: the name or address of the server."`
-	InsecureSkipVerify bool              `yaml:"insecureSkipVerify" doc:"Accept any certificate. For tests only."`
-	RootCAs            []string          `yaml:"rootCAs" doc:"PEM files with the CA certificates that verify servers, or their text; default: those of the system."`
-	Certificates       []KeyPair         `yaml:"certificates" doc:"Client certificates for servers that request one."`
-	PeerCertURI        string            `yaml:"peerCertURI" doc:"URI that the certificate must have, too."`
-	PeerCertSANs       []CertificateName `yaml:"peerCertSANs" doc:"Names of which the certificate must have one, too."`
+	ServerName         string            `yaml:"serverName" secret:"no" provider:"yes" doc:"Server name (SNI), which is also verified in the certificate; default: the name or address of the server."`
+	InsecureSkipVerify bool              `yaml:"insecureSkipVerify" provider:"yes" doc:"Accept any certificate. For tests only."`
+	RootCAs            []string          `yaml:"rootCAs" secret:"no" provider:"pem" doc:"PEM files with the CA certificates that verify servers, or their text; default: those of the system."`
+	Certificates       []KeyPair         `yaml:"certificates" provider:"yes" doc:"Client certificates for servers that request one."`
+	PeerCertURI        string            `yaml:"peerCertURI" secret:"no" provider:"yes" doc:"URI that the certificate must have, too."`
+	PeerCertSANs       []CertificateName `yaml:"peerCertSANs" provider:"yes" doc:"Names of which the certificate must have one, too."`
 }
 
 // CertificateName is a subject alternative name of a certificate.
 type CertificateName struct {
-	Type  string `yaml:"type" need:"true" enum:"DNSName|URI" doc:"Kind of the name."`
-	Value string `yaml:"value" need:"true" doc:"The name."`
+	Type  string `yaml:"type" need:"true" enum:"DNSName|URI" provider:"yes" doc:"Kind of the name."`
+	Value string `yaml:"value" need:"true" secret:"no" provider:"yes" doc:"The name."`
 }
 
 // serverTLS has TLS settings for TCP servers with their path in the configuration.

@@ -108,7 +108,7 @@ func (d *decoder) override(cfg *Config, v *viper.Viper, flags *pflag.FlagSet) {
 		if target.Kind() == reflect.Pointer {
 			if target.IsNil() {
 				target.Set(reflect.New(target.Type().Elem()))
-				d.lang.setDefaults(target.Elem())
+				setDefaults(target.Elem())
 			}
 			target = target.Elem()
 		}

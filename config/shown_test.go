@@ -6,6 +6,9 @@ import (
 	"testing"
 )
 
+// fieldName is a key of a type.
+type fieldName struct{ owner, key string }
+
 // eachField calls visit for the fields of all types of the configuration.
 func eachField(t reflect.Type, seen map[reflect.Type]bool, visit func(fieldName, field)) {
 	for t.Kind() == reflect.Pointer || t.Kind() == reflect.Slice || t.Kind() == reflect.Map {
@@ -26,21 +29,19 @@ func eachField(t reflect.Type, seen map[reflect.Type]bool, visit func(fieldName,
 }
 
 func TestEveryTextFieldIsClassified(t *testing.T) {
-	used := make(map[fieldName]bool)
 	eachField(reflect.TypeFor[Config](), make(map[reflect.Type]bool), func(name fieldName, f field) {
-		switch f.secret {
-		case public, urlSecret, ruleSecret:
-			used[name] = shownFields[name] == f.secret
-		case noText, allSecret, hashSecret:
-		default:
-			t.Errorf(`key %s of %s is not classified: tag it with secret:"all", or list it in shown.go`, name.key, name.owner)
+		untagged := f
+		untagged.secret = unclassified
+		switch implied := secrecyOf(untagged); {
+		case f.secret == allSecret, f.secret == hashSecret:
+		case implied != unclassified:
+			if f.secret != implied {
+				t.Errorf("key %s of %s has a secret tag, but no free text", name.key, name.owner)
+			}
+		case f.secret != public && f.secret != urlSecret && f.secret != ruleSecret:
+			t.Errorf(`key %s of %s is not classified: tag it with secret:"all" or secret:"no"`, name.key, name.owner)
 		}
 	})
-	for name := range shownFields {
-		if !used[name] {
-			t.Errorf("shown.go lists key %s of %s, which does not exist or has a tag", name.key, name.owner)
-		}
-	}
 }
 
 func TestUnclassifiedTextIsHidden(t *testing.T) {
@@ -49,7 +50,7 @@ func TestUnclassifiedTextIsHidden(t *testing.T) {
 		Lists map[string][]string `yaml:"lists"`
 		Count int                 `yaml:"count"`
 	}
-	text, err := encode(dumper{language{}, true}.yamlOf(reflect.ValueOf(added{"SECRET", map[string][]string{"a": {"SECRET"}}, 7})))
+	text, err := encode(dumper{hides: true}.yamlOf(reflect.ValueOf(added{"SECRET", map[string][]string{"a": {"SECRET"}}, 7})))
 	if err != nil || strings.Contains(string(text), "SECRET") || !strings.Contains(string(text), "count: 7") {
 		t.Errorf("%v:\n%s", err, text)
 	}

@@ -13,7 +13,7 @@ import (
 // writing the text for ten thousand services takes seconds and a gigabyte.
 func (c *Config) Sum() (sum [sha256.Size]byte) {
 	h := sha256.New()
-	addNode(h, c.tree(dumper{language{}, false}))
+	addNode(h, c.tree(dumper{}))
 	h.Sum(sum[:0])
 	return sum
 }

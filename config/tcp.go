@@ -16,40 +16,40 @@ type TCP struct {
 // TCPRouter routes the connections that its rule matches to a service. In a loaded Config
 // EntryPoints is never empty, and names have no "@file" suffix.
 type TCPRouter struct {
-	EntryPoints []string   `yaml:"entryPoints" doc:"Entrypoints of the router; default: see entryPoints.*.asDefault."`
-	Rule        string     `yaml:"rule" need:"true" doc:"Matchers HostSNI, HostSNIRegexp, ClientIP and ALPN, combined by && || ! ( )."`
-	RuleSyntax  string     `yaml:"ruleSyntax" enum:"v3" doc:"Version of the rule syntax. v2 is also accepted, and its rules are converted to v3."`
-	Priority    int        `yaml:"priority" doc:"Routers with a higher priority are tried first; 0 means the length of the rule."`
-	Middlewares []string   `yaml:"middlewares" doc:"TCP middlewares, in the order in which they run."`
-	Service     string     `yaml:"service" need:"true" doc:"TCP service for the matching connections."`
-	TLS         *RouterTLS `yaml:"tls" doc:"The router accepts only TLS connections. {} terminates TLS."`
+	EntryPoints []string   `yaml:"entryPoints" secret:"no" provider:"yes" doc:"Entrypoints of the router; default: see entryPoints.*.asDefault."`
+	Rule        string     `yaml:"rule" need:"true" secret:"rule" provider:"yes" doc:"Matchers HostSNI, HostSNIRegexp, ClientIP and ALPN, combined by && || ! ( )."`
+	RuleSyntax  string     `yaml:"ruleSyntax" enum:"v3" provider:"yes" doc:"Version of the rule syntax. v2 is also accepted, and its rules are converted to v3."`
+	Priority    int        `yaml:"priority" provider:"yes" doc:"Routers with a higher priority are tried first; 0 means the length of the rule."`
+	Middlewares []string   `yaml:"middlewares" secret:"no" provider:"yes" doc:"TCP middlewares, in the order in which they run."`
+	Service     string     `yaml:"service" need:"true" secret:"no" provider:"yes" doc:"TCP service for the matching connections."`
+	TLS         *RouterTLS `yaml:"tls" toggle:"bool" provider:"yes" doc:"The router accepts only TLS connections. {} terminates TLS."`
 }
 
 // RouterTLS makes a router accept only TLS connections. TLS is terminated unless
 // Passthrough is set.
 type RouterTLS struct {
-	Passthrough  bool        `yaml:"passthrough" doc:"Forward the encrypted connection instead of terminating TLS."`
-	Options      string      `yaml:"options" doc:"Name of an entry of tls.options; default: default."`
-	CertResolver string      `yaml:"certResolver" doc:"Entry of certificatesResolvers that gets the certificate."`
-	Domains      []TLSDomain `yaml:"domains" doc:"Certificates to get; default: one for the hosts of the rule."`
+	Passthrough  bool        `yaml:"passthrough" provider:"yes" doc:"Forward the encrypted connection instead of terminating TLS."`
+	Options      string      `yaml:"options" secret:"no" provider:"yes" doc:"Name of an entry of tls.options; default: default."`
+	CertResolver string      `yaml:"certResolver" secret:"no" provider:"yes" doc:"Entry of certificatesResolvers that gets the certificate."`
+	Domains      []TLSDomain `yaml:"domains" provider:"yes" doc:"Certificates to get; default: one for the hosts of the rule."`
 }
 
 // TCPMiddleware has exactly one member set.
 type TCPMiddleware struct {
-	IPAllowList  *IPAllowList  `yaml:"ipAllowList" doc:"Accepts only the listed client addresses."`
-	InFlightConn *InFlightConn `yaml:"inFlightConn" doc:"Limits the open connections of each client address."`
-	RateLimit    *RateLimit    `yaml:"rateLimit" doc:"Limits the new connections of each client address."`
+	IPAllowList  *IPAllowList  `yaml:"ipAllowList" provider:"yes" doc:"Accepts only the listed client addresses."`
+	InFlightConn *InFlightConn `yaml:"inFlightConn" provider:"yes" doc:"Limits the open connections of each client address."`
+	RateLimit    *RateLimit    `yaml:"rateLimit" provider:"yes" doc:"Limits the new connections of each client address."`
 }
 
 // IPAllowList accepts only clients from the listed networks.
 type IPAllowList struct {
-	SourceRange []netip.Prefix `yaml:"sourceRange" need:"true" doc:"Accepted addresses or networks."`
+	SourceRange []netip.Prefix `yaml:"sourceRange" need:"true" provider:"yes" doc:"Accepted addresses or networks."`
 }
 
 // InFlightConn limits the open connections of each client address.
 type InFlightConn struct {
-	Amount int    `yaml:"amount" need:"true" min:"1" doc:"Maximum number of open connections per client address."`
-	Scope  string `yaml:"scope" enum:"node|cluster" doc:"Whose connections count: those of this node, or of all nodes of the cluster together."`
+	Amount int    `yaml:"amount" need:"true" min:"1" provider:"yes" doc:"Maximum number of open connections per client address."`
+	Scope  string `yaml:"scope" enum:"node|cluster" provider:"yes" doc:"Whose connections count: those of this node, or of all nodes of the cluster together."`
 }
 
 func (l *InFlightConn) setDefaults() { l.Scope = ScopeNode }
@@ -57,10 +57,10 @@ func (l *InFlightConn) setDefaults() { l.Scope = ScopeNode }
 // RateLimit is a token bucket for each client address. It allows Average new connections,
 // datagrams or requests per Period, and Burst at once.
 type RateLimit struct {
-	Average int      `yaml:"average" need:"true" min:"1" doc:"Average number of new connections, datagrams or requests per period."`
-	Burst   int      `yaml:"burst" min:"1" doc:"Number allowed at once."`
-	Period  Duration `yaml:"period" min:"1ms" doc:"Period of average."`
-	Scope   string   `yaml:"scope" enum:"node|cluster" doc:"What counts: that of this node, or of all nodes of the cluster together."`
+	Average int      `yaml:"average" need:"true" min:"1" provider:"yes" doc:"Average number of new connections, datagrams or requests per period."`
+	Burst   int      `yaml:"burst" min:"1" provider:"yes" doc:"Number allowed at once."`
+	Period  Duration `yaml:"period" min:"1ms" provider:"yes" doc:"Period of average."`
+	Scope   string   `yaml:"scope" enum:"node|cluster" provider:"yes" doc:"What counts: that of this node, or of all nodes of the cluster together."`
 }
 
 func (r *RateLimit) setDefaults() {
@@ -70,30 +70,30 @@ func (r *RateLimit) setDefaults() {
 // TCPService has exactly one member set. Weighted and Failover refer to other services and
 // nest without cycles.
 type TCPService struct {
-	LoadBalancer *LoadBalancer `yaml:"loadBalancer" doc:"Servers that handle the connections."`
-	Weighted     *Weighted     `yaml:"weighted" doc:"Distributes connections over other services by weight."`
-	Failover     *Failover     `yaml:"failover" doc:"A primary service, and a fallback for when it has no usable server."`
+	LoadBalancer *LoadBalancer `yaml:"loadBalancer" provider:"yes" doc:"Servers that handle the connections."`
+	Weighted     *Weighted     `yaml:"weighted" provider:"yes" doc:"Distributes connections over other services by weight."`
+	Failover     *Failover     `yaml:"failover" provider:"yes" doc:"A primary service, and a fallback for when it has no usable server."`
 }
 
 // Weighted distributes traffic over other services.
 type Weighted struct {
-	Services    []WeightedService `yaml:"services" need:"true" doc:"The services and their weights."`
-	HealthCheck *EmptyObject      `yaml:"healthCheck" doc:"Accepted for compatibility with Traefik: services without a usable server are always skipped."`
+	Services    []WeightedService `yaml:"services" need:"true" provider:"yes" doc:"The services and their weights."`
+	HealthCheck *EmptyObject      `yaml:"healthCheck" toggle:"null" provider:"yes" doc:"Accepted for compatibility with Traefik: services without a usable server are always skipped."`
 }
 
 // WeightedService is an entry of a list of weighted services.
 type WeightedService struct {
-	Name   string `yaml:"name" need:"true" doc:"Name of a service."`
-	Weight int    `yaml:"weight" min:"0" max:"65535" doc:"Relative share; 0 means none."`
+	Name   string `yaml:"name" need:"true" secret:"no" provider:"yes" doc:"Name of a service."`
+	Weight int    `yaml:"weight" min:"0" max:"65535" provider:"yes" doc:"Relative share; 0 means none."`
 }
 
 func (w *WeightedService) setDefaults() { w.Weight = 1 }
 
 // Failover uses Fallback while Service has no usable server.
 type Failover struct {
-	Service     string       `yaml:"service" need:"true" doc:"Primary service."`
-	Fallback    string       `yaml:"fallback" need:"true" doc:"Service to use if the primary one has no usable server."`
-	HealthCheck *EmptyObject `yaml:"healthCheck" doc:"Accepted for compatibility with Traefik: the health of nested services is always considered."`
+	Service     string       `yaml:"service" need:"true" secret:"no" provider:"yes" doc:"Primary service."`
+	Fallback    string       `yaml:"fallback" need:"true" secret:"no" provider:"yes" doc:"Service to use if the primary one has no usable server."`
+	HealthCheck *EmptyObject `yaml:"healthCheck" toggle:"null" provider:"yes" doc:"Accepted for compatibility with Traefik: the health of nested services is always considered."`
 }
 
 // EmptyObject is the value of Traefik's healthCheck: {} for services that refer to others.

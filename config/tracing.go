@@ -2,12 +2,12 @@ package config
 
 // Tracing sends spans of requests to a collector.
 type Tracing struct {
-	ServiceName             string            `yaml:"serviceName" need:"true" doc:"Service name in traces."`
+	ServiceName             string            `yaml:"serviceName" need:"true" secret:"no" doc:"Service name in traces."`
 	SampleRate              Share             `yaml:"sampleRate" doc:"Fraction of requests to record, from 0 to 1. For requests with a traceparent header, the flag in it decides."`
 	ResourceAttributes      map[string]string `yaml:"resourceAttributes" secret:"all" doc:"Resource attributes by name, such as deployment.environment.name."`
-	CapturedRequestHeaders  []string          `yaml:"capturedRequestHeaders" doc:"Request headers to record in spans."`
-	CapturedResponseHeaders []string          `yaml:"capturedResponseHeaders" doc:"Response headers to record in spans."`
-	SafeQueryParams         []string          `yaml:"safeQueryParams" doc:"Query parameters whose values are recorded in spans; other values are replaced by REDACTED."`
+	CapturedRequestHeaders  []string          `yaml:"capturedRequestHeaders" secret:"no" doc:"Request headers to record in spans."`
+	CapturedResponseHeaders []string          `yaml:"capturedResponseHeaders" secret:"no" doc:"Response headers to record in spans."`
+	SafeQueryParams         []string          `yaml:"safeQueryParams" secret:"no" doc:"Query parameters whose values are recorded in spans; other values are replaced by REDACTED."`
 	OTLP                    *OTLP             `yaml:"otlp" need:"true" doc:"The collector: exactly one of http and grpc."`
 }
 
@@ -21,7 +21,7 @@ type OTLP struct {
 
 // OTLPHTTP is a collector for OTLP over HTTP.
 type OTLPHTTP struct {
-	Endpoint string            `yaml:"endpoint" need:"true" doc:"URL to post spans to; http or https."`
+	Endpoint string            `yaml:"endpoint" need:"true" secret:"url" doc:"URL to post spans to; http or https."`
 	Headers  map[string]string `yaml:"headers" secret:"all" doc:"Additional request headers, such as Authorization."`
 	TLS      *OTLPTLS          `yaml:"tls" doc:"TLS settings for an https endpoint."`
 }
@@ -30,7 +30,7 @@ func (o *OTLPHTTP) setDefaults() { o.Endpoint = "https://localhost:4318/v1/trace
 
 // OTLPGRPC is a collector for OTLP over gRPC.
 type OTLPGRPC struct {
-	Endpoint string            `yaml:"endpoint" need:"true" doc:"host:port of the collector."`
+	Endpoint string            `yaml:"endpoint" need:"true" secret:"url" doc:"host:port of the collector."`
 	Insecure bool              `yaml:"insecure" doc:"Connect without TLS."`
 	Headers  map[string]string `yaml:"headers" secret:"all" doc:"Additional metadata, such as authorization."`
 	TLS      *OTLPTLS          `yaml:"tls" doc:"TLS settings."`
@@ -40,9 +40,9 @@ func (o *OTLPGRPC) setDefaults() { o.Endpoint = "localhost:4317" }
 
 // OTLPTLS has the TLS settings for a collector.
 type OTLPTLS struct {
-	CA                 string `yaml:"ca" doc:"PEM file with the CA certificates that verify the collector, or their text; default: those of the system."`
-	Cert               string `yaml:"cert" doc:"PEM file with the client certificate, or its text; requires key."`
-	Key                string `yaml:"key" doc:"PEM file with the key of cert, or its text."`
+	CA                 string `yaml:"ca" secret:"no" doc:"PEM file with the CA certificates that verify the collector, or their text; default: those of the system."`
+	Cert               string `yaml:"cert" secret:"no" doc:"PEM file with the client certificate, or its text; requires key."`
+	Key                string `yaml:"key" secret:"no" doc:"PEM file with the key of cert, or its text."`
 	InsecureSkipVerify bool   `yaml:"insecureSkipVerify" doc:"Accept any certificate. For tests only."`
 }
 
