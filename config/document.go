@@ -5,8 +5,8 @@ import "encoding/json"
 // Document reads a YAML or JSON text that comes from elsewhere, and returns it as maps, lists and texts for [Provided]. It is not rendered as
 // a template, because that could show the environment and files of this machine. name is for messages.
 func Document(name string, data []byte) (map[string]any, error) {
-	data = toUTF8(data)
-	if problem := unreadable("", data); problem != "" {
+	data, problem := decodeText("", data)
+	if problem != "" {
 		return nil, Problems{{File: name, Message: problem}}
 	}
 	b := newBuilder(name, data)

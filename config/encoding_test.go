@@ -42,3 +42,11 @@ func TestOtherSyntax(t *testing.T) {
 		}
 	}
 }
+
+// The loader reads one byte beyond the limit. Decoding must not make such a truncated file acceptable.
+func TestSizeLimitAppliesBeforeDecoding(t *testing.T) {
+	text := "log: {}\r\n" + strings.Repeat("# a comment\r\n", maxDocument/13)
+	if _, err := Parse("x.yaml", []byte(text)); err == nil || !strings.Contains(err.Error(), "longer than 16 MiB") {
+		t.Errorf("%d bytes give %v", len(text), err)
+	}
+}

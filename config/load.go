@@ -13,6 +13,8 @@ import (
 
 	"github.com/spf13/pflag"
 	"github.com/spf13/viper"
+
+	"github.com/weirlb/weir/internal/file/textfile"
 )
 
 // Loader reads a configuration from files, the environment and flags.
@@ -242,7 +244,7 @@ func (s *sources) extend(named *providedPath) Problems {
 
 // keepEmptied replaces the content of the files of providers.file that have become empty by their previous content, and returns a warning for each.
 func (s *sources) keepEmptied(previous func(file string) []byte) (warnings Problems) {
-	isEmpty := func(data []byte) bool { return len(bytes.TrimSpace(toUTF8(data))) == 0 }
+	isEmpty := func(data []byte) bool { return len(bytes.TrimSpace(textfile.Decode(data))) == 0 }
 	for i, now := range s.fresh {
 		if previous == nil || !isEmpty(now.data) || isEmpty(previous(now.file)) {
 			continue

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/weirlb/weir/internal/file/textfile"
 )
 
 // formats maps file name extensions to formats. Without an extension, as for a pipe,
@@ -41,8 +43,8 @@ func Parse(name string, data []byte) (*Config, error) {
 // parseDocument parses a document into a tree, which is empty if the document has only
 // comments. The tree is usable only if there are no problems.
 func parseDocument(name string, data []byte) (*node, Problems) {
-	data = toUTF8(data)
-	if problem := unreadable(name, data); problem != "" {
+	data, problem := decodeText(name, data)
+	if problem != "" {
 		return nil, Problems{{File: name, Line: 1, Col: 1, Message: problem}}
 	}
 	b := newBuilder(name, data)
@@ -106,17 +108,17 @@ func isNothing(root *node) bool {
 	return root == nil || root.kind == null || root.kind == mapping && len(root.entries) == 0
 }
 
-// unreadable returns why a document is not parsed at all, or "".
-func unreadable(name string, data []byte) string {
-	switch {
+// decodeText converts a document to UTF-8 with LF line endings, or returns why the document cannot be parsed.
+func decodeText(name string, raw []byte) (data []byte, problem string) {
+	switch data = textfile.Decode(raw); {
 	case formatOf(name) == "":
-		return "unsupported file name: use .yaml, .yml, .toml or .json"
-	case len(data) > maxDocument:
-		return "longer than 16 MiB"
+		return nil, "unsupported file name: use .yaml, .yml, .toml or .json"
+	case max(len(raw), len(data)) > maxDocument: // raw may be truncated, and decoding may shorten it
+		return nil, "longer than 16 MiB"
 	case len(bytes.TrimSpace(data)) == 0:
-		return "the document is empty"
+		return nil, "the document is empty"
 	}
-	return ""
+	return data, ""
 }
 
 // invalidUTF8 returns the offset of the first byte that is not valid UTF-8, or -1.
