@@ -14,20 +14,6 @@ type AccessLog struct {
 
 func (a *AccessLog) setDefaults() { *a = AccessLog{Path: "stdout", Format: "json", AddInternals: true} }
 
-// logLikeTraefik gives the access log the defaults that it has in Traefik.
-func logLikeTraefik(root *node) {
-	log := root.get("accessLog")
-	if log == nil || log.kind != mapping {
-		return
-	}
-	log.spell("addInternals", "format")
-	for key, value := range map[string]string{"addInternals": "false", "format": "common"} {
-		if log.get(key) == nil {
-			log.put(entry{key: key, pos: log.pos, value: &node{kind: text, pos: log.pos, value: value}})
-		}
-	}
-}
-
 // Syslog is a syslog server.
 type Syslog struct {
 	Address  string `yaml:"address" secret:"url" doc:"host:port, or unix:/path of a local socket."`

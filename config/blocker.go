@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/weirlb/weir/config/internal/tree"
 	"github.com/weirlb/weir/internal/rule"
 )
 
@@ -114,7 +115,7 @@ func (b *blocking) replace(at string, o omission) {
 		})
 		ruleMissing := len(w.rules) == 0 && w.unknownKey && b.protocol != "udp"
 		if i == 0 && !isProvided(at) && (b.added == before && (unreadable || ruleMissing) || inKernel) {
-			b.report(path{text: o.Path}, position{o.File, o.Line, o.Col},
+			b.report(tree.Path{Text: o.Path}, tree.Position{File: o.File, Line: o.Line, Col: o.Col},
 				o.Message+"; onError cannot skip this router: it may restrict access, and weir cannot block its requests", o.Hint)
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weirlb/weir/config/internal/tree"
 	"github.com/weirlb/weir/internal/rule"
 	"github.com/weirlb/weir/internal/spelling"
 )
@@ -16,7 +17,7 @@ func (b *blocking) place(at string, w *writtenRouter, e rule.Expr, priority int)
 		declared, guessed = nil, b.usableEntryPoints(at, sortedKeys(b.cfg.EntryPoints))
 	}
 	tls := w.tls != nil || b.protocol == "tcp" && needsTLS(e)
-	tlsUnknown := len(w.parents) > 0 || w.tls != nil && w.tls.kind != mapping && !strings.EqualFold(w.tls.value, "true")
+	tlsUnknown := len(w.parents) > 0 || w.tls != nil && w.tls.Kind != tree.Mapping && !strings.EqualFold(w.tls.Value, "true")
 	for _, secure := range []bool{tls, !tls} {
 		view := routerView{priority: priority, tls: secure}
 		candidates := guessed

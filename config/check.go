@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"reflect"
 	"strings"
+
+	"github.com/weirlb/weir/config/internal/tree"
 )
 
 // checker does the checks that need more than one value: references, conflicts,
@@ -53,7 +55,7 @@ func validate(cfg *Config, d *decoder) (*Config, error) {
 	c.standIns()
 	c.applyDefaultTLS()
 	cfg.warnings = append(cfg.warnings, d.warnings...)
-	if err := d.problems.orNil(); err != nil {
+	if err := asError(d.problems); err != nil {
 		return nil, err
 	}
 	return cfg, nil
@@ -65,12 +67,12 @@ func (c *checker) fail(at, message, hint string) {
 	if c.brokenAt(at) {
 		return
 	}
-	c.report(path{text: at}, c.positionOf(at), message, hint)
+	c.report(tree.Path{Text: at}, c.positionOf(at), message, hint)
 }
 
-func (c *checker) positionOf(at string) position {
+func (c *checker) positionOf(at string) tree.Position {
 	file, line, col := c.cfg.Position(at)
-	return position{file, line, col}
+	return tree.Position{File: file, Line: line, Col: col}
 }
 
 func (c *checker) failf(at, format string, args ...any) {

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/weirlb/weir/config/internal/tree"
 )
 
 // routerEntryPoints checks the entrypoints of the router at a path, and sets the default ones if it names none. Routers of providers, and those
@@ -76,7 +78,7 @@ func (c *checker) useDefaultEntryPoints(at string, names *[]string, network stri
 	if network == "udp" {
 		hint += `, with an address that ends in /udp`
 	}
-	c.report(path{text: at}, c.positionOf(at), "there is no "+strings.ToUpper(network)+" entrypoint to listen on", hint)
+	c.report(tree.Path{Text: at}, c.positionOf(at), "there is no "+strings.ToUpper(network)+" entrypoint to listen on", hint)
 }
 
 // defaultEntryPointsOf returns the default entrypoints that the router at a path may use. If confinement allows none of them, it returns the

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"regexp"
 
+	"github.com/weirlb/weir/config/internal/tree"
 	"github.com/weirlb/weir/internal/rule"
 )
 
@@ -62,7 +63,6 @@ func (c *checker) formerSyntax(at string, expr rule.Expr) {
 // ruleProblem reports a problem in a rule. Unlike fail, it reports several for one
 // value.
 func (c *checker) ruleProblem(at string, wrong *rule.Error) {
-	file, line, col := c.cfg.Position(at)
-	c.report(path{text: at}, position{file, line, col},
+	c.report(tree.Path{Text: at}, c.positionOf(at),
 		fmt.Sprintf("%s, at character %d of the rule", wrong.Message, wrong.Offset+1), wrong.Hint)
 }

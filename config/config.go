@@ -1,5 +1,7 @@
 package config
 
+import "github.com/weirlb/weir/config/internal/traefik"
+
 // Config is the effective configuration: the files, overridden by environment
 // variables and flags, with defaults for the rest. A Config returned without an
 // error is complete, consistent and immutable, and may be shared.
@@ -39,4 +41,12 @@ type Config struct {
 	texts        []Text    // see Texts
 	base         *base     // see With; nil without providers
 	assembly     *assembly // see Without; nil if onError is not skip
+}
+
+// likeTraefik reports whether Traefik's defaults hold where weir's differ.
+func (c *Config) likeTraefik() bool { return c.Defaults == traefik.Defaults }
+
+// TakenForTraefiks reports whether the files do not say whose defaults hold, and get Traefik's.
+func (c *Config) TakenForTraefiks() bool {
+	return c.likeTraefik() && c.origin.at["defaults"].Line == 0
 }

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/weirlb/weir/config/internal/traefik"
+	"github.com/weirlb/weir/config/internal/tree"
 	"github.com/weirlb/weir/internal/provider"
 	"github.com/weirlb/weir/internal/rule"
 )
@@ -24,8 +26,8 @@ type decoder struct {
 	provided bool         // the current value is from a provider, see admit
 
 	// What the checker needs to know of the loader's work.
-	root              *node               // the decoded tree
-	files             *node               // the tree of the files before anything was left out
+	root              *tree.Node          // the decoded tree
+	files             *tree.Node          // the tree of the files before anything was left out
 	leftOut           map[string]omission // by path, such as http.routers.shop
 	skips             bool                // objects of the files with a problem are left out
 	internals         map[string]bool     // internal services that the files enable
@@ -34,49 +36,47 @@ type decoder struct {
 }
 
 // decodeRoot decodes a whole document. Values with a problem keep their default.
-func decodeRoot(root *node) (*Config, *decoder) {
-	d := &decoder{origin: origin{at: map[string]position{"": root.pos}}, broken: map[string]bool{}}
+func decodeRoot(root *tree.Node) (*Config, *decoder) {
+	d := &decoder{origin: origin{at: map[string]tree.Position{"": root.Pos}}, broken: map[string]bool{}}
 	d.root, d.leftOut = root, make(map[string]omission)
 	cfg := new(Config)
 	v := reflect.ValueOf(cfg).Elem()
 	setDefaults(v)
-	d.object(path{}, field{}, root, v)
+	d.object(tree.Path{}, field{}, root, v)
 	cfg.origin = d.origin
 	return cfg, d
 }
 
 // report adds a problem and marks the value at the path as unusable.
-func (d *decoder) report(p path, at position, message, hint string) {
-	d.broken[p.text] = true
+func (d *decoder) report(p tree.Path, at tree.Position, message, hint string) {
+	d.broken[p.Text] = true
 	d.note(p, at, message, hint)
 }
 
 // note adds a problem with a value that stays usable, so that the checks that
 // depend on it still run.
-func (d *decoder) note(p path, at position, message, hint string) {
-	d.problems = append(d.problems, Problem{
-		File: at.file, Line: at.line, Col: at.col, Path: p.text, Message: message, Hint: hint,
-	})
+func (d *decoder) note(p tree.Path, at tree.Position, message, hint string) {
+	d.problems = append(d.problems, at.Problem(p.Text, message, hint))
 }
 
-func (d *decoder) wrongType(p path, n *node, expected string) {
+func (d *decoder) wrongType(p tree.Path, n *tree.Node, expected string) {
 	hint := ""
 	switch {
-	case n.kind == null:
+	case n.Kind == tree.Null:
 		hint = "remove the key, or give it a value"
 		if expected == "a map" {
 			hint = "remove the key, or write {} for the defaults"
 		}
-	case expected == "text" && n.kind != list && n.kind != mapping:
+	case expected == "text" && n.Kind != tree.List && n.Kind != tree.Mapping:
 		hint = "put it in quotes"
-	case expected == "a whole number" && wholeNumber(n).kind == integer:
+	case expected == "a whole number" && n.AsInteger().Kind == tree.Integer:
 		hint = "remove the quotes"
 	}
-	d.report(p, n.pos, fmt.Sprintf("expected %s, found %s", expected, n.describe()), hint)
+	d.report(p, n.Pos, fmt.Sprintf("expected %s, found %s", expected, n.Describe()), hint)
 }
 
 // value decodes n into v, which already contains its default.
-func (d *decoder) value(p path, f field, n *node, v reflect.Value) {
+func (d *decoder) value(p tree.Path, f field, n *tree.Node, v reflect.Value) {
 	switch {
 	case v.Type() == durationType:
 		d.duration(p, f, n, v)
@@ -91,8 +91,8 @@ func (d *decoder) value(p path, f field, n *node, v reflect.Value) {
 	case v.Kind() == reflect.Pointer:
 		fresh := reflect.New(v.Type().Elem())
 		setDefaults(fresh.Elem())
-		if yes, _ := parseBool(n); yes && f.toggle != "" {
-			n = &node{kind: mapping, pos: n.pos}
+		if yes, _ := n.Bool(); yes && f.toggle != "" {
+			n = &tree.Node{Kind: tree.Mapping, Pos: n.Pos}
 		}
 		d.value(p, f, n, fresh.Elem())
 		v.Set(fresh)
@@ -109,29 +109,29 @@ func (d *decoder) value(p path, f field, n *node, v reflect.Value) {
 	case v.Kind() == reflect.Int:
 		d.number(p, f, n, v)
 	default:
-		panic(fmt.Sprintf("config: no decoder for %s at %s", v.Type(), p.shape))
+		panic(fmt.Sprintf("config: no decoder for %s at %s", v.Type(), p.Shape))
 	}
 }
 
 // untrusted decodes a value that a provider defines.
-func (d *decoder) untrusted(p path, n *node, v reflect.Value) {
+func (d *decoder) untrusted(p tree.Path, n *tree.Node, v reflect.Value) {
 	d.provided = true
 	d.value(p, field{}, n, v)
 	d.provided = false
 }
 
 // structure decodes an object, or one member of a name-or-object type.
-func (d *decoder) structure(p path, f field, n *node, v reflect.Value) {
+func (d *decoder) structure(p tree.Path, f field, n *tree.Node, v reflect.Value) {
 	scalar, object, ok := arms(v.Type())
 	switch {
 	case !ok:
 		d.object(p, f, n, v)
-	case n.kind == mapping:
-		if n.copyOf != "" {
-			d.copies = append(d.copies, checkedRef{p.text, n.copyOf})
+	case n.Kind == tree.Mapping:
+		if n.CopyOf != "" {
+			d.copies = append(d.copies, checkedRef{p.Text, n.CopyOf})
 		}
 		d.value(p, object, n, v.Field(object.index))
-	case n.kind == text:
+	case n.Kind == tree.Text:
 		d.value(p, scalar, n, v.Field(scalar.index))
 	default:
 		d.wrongType(p, n, "a name or a map")
@@ -139,10 +139,10 @@ func (d *decoder) structure(p path, f field, n *node, v reflect.Value) {
 }
 
 // object decodes a mapping with known keys.
-func (d *decoder) object(p path, f field, n *node, v reflect.Value) {
-	if n.kind != mapping {
-		if n.kind == text && f.toggle != "" {
-			d.report(p, n.pos, "expected a map, found "+n.describe(), "true means {}, false means absent")
+func (d *decoder) object(p tree.Path, f field, n *tree.Node, v reflect.Value) {
+	if n.Kind != tree.Mapping {
+		if n.Kind == tree.Text && f.toggle != "" {
+			d.report(p, n.Pos, "expected a map, found "+n.Describe(), "true means {}, false means absent")
 			return
 		}
 		d.wrongType(p, n, "a map")
@@ -150,91 +150,87 @@ func (d *decoder) object(p path, f field, n *node, v reflect.Value) {
 	}
 	d.duplicates(p, n)
 	fields := keysOf(v.Type())
-	for i := range n.entries {
-		e := &n.entries[i]
-		at := slices.IndexFunc(fields, func(f field) bool { return f.key == e.key })
+	for _, e := range n.Entries() {
+		at := slices.IndexFunc(fields, func(f field) bool { return f.key == e.Key })
 		if at < 0 {
 			d.unknown(p, e, fields)
 			continue
 		}
-		if isAbsent(fields[at], e.value) {
+		if isAbsent(fields[at], e.Value) {
 			continue
 		}
-		here := p.key(e.key)
-		d.origin.at[here.text] = e.at()
+		here := p.Key(e.Key)
+		d.origin.at[here.Text] = e.ProblemPos()
 		if d.provided && !d.admit(here, fields[at], e) {
 			continue
 		}
-		d.value(here, fields[at], e.value, v.Field(fields[at].index))
+		d.value(here, fields[at], e.Value, v.Field(fields[at].index))
 		d.emptyRestriction(here, e, v.Field(fields[at].index))
-		if what, ok := notImplemented[here.shape]; ok {
-			d.note(here, e.pos, notImplementedMessage, what)
+		if what, ok := notImplemented[here.Shape]; ok {
+			d.note(here, e.Pos, notImplementedMessage, what)
 		}
 	}
 	for _, f := range fields {
-		if f.need && n.get(f.key) == nil && v.Field(f.index).IsZero() {
-			d.report(p.key(f.key), d.origin.at[p.text], "missing", strings.TrimSuffix(f.doc, " (restart)"))
+		if f.need && n.Get(f.key) == nil && v.Field(f.index).IsZero() {
+			d.report(p.Key(f.key), d.origin.at[p.Text], "missing", strings.TrimSuffix(f.doc, " (restart)"))
 		}
 	}
 }
 
 // emptyRestriction warns of a key that restricts access and is empty. That is the result of an unset variable.
-func (d *decoder) emptyRestriction(p path, e *entry, v reflect.Value) {
-	restricts := e.key == "middlewares" && v.Kind() == reflect.Slice || e.key == "options" && v.Kind() == reflect.String ||
-		e.key == entryPoints && strings.HasSuffix(p.shape, ".routers.*.entryPoints") && e.value.kind == text
-	if at := e.at(); restricts && v.Len() == 0 {
-		d.warnings = append(d.warnings, Problem{
-			File: at.file, Line: at.line, Col: at.col, Path: p.text,
-			Message: "is empty, so it restricts nothing", Hint: "check for an unset variable, or remove the key",
-		})
+func (d *decoder) emptyRestriction(p tree.Path, e tree.Entry, v reflect.Value) {
+	restricts := e.Key == "middlewares" && v.Kind() == reflect.Slice || e.Key == "options" && v.Kind() == reflect.String ||
+		e.Key == entryPoints && strings.HasSuffix(p.Shape, ".routers.*.entryPoints") && e.Value.Kind == tree.Text
+	if at := e.ProblemPos(); restricts && v.Len() == 0 {
+		d.warnings = append(d.warnings, at.Problem(p.Text, "is empty, so it restricts nothing", "check for an unset variable, or remove the key"))
 	}
 }
 
 // duplicates reports duplicate keys of a mapping. The first one is used.
-func (d *decoder) duplicates(p path, n *node) {
-	for _, e := range n.duplicates {
-		first := n.entries[n.index[e.key]].pos
-		d.note(path{text: joined(p.text, abbreviated(e.key))}, e.pos, fmt.Sprintf("duplicate key, first given on line %d", first.line), "")
+func (d *decoder) duplicates(p tree.Path, n *tree.Node) {
+	for _, e := range n.Duplicates() {
+		first, _ := n.Lookup(e.Key)
+		d.note(tree.Path{Text: tree.JoinPath(p.Text, abbreviated(e.Key))}, e.Pos, fmt.Sprintf("duplicate key, first given on line %d", first.Pos.Line), "")
 	}
 }
 
 // unknown reports an unknown key: one that is not implemented yet, one of Traefik,
 // or a typing error.
-func (d *decoder) unknown(p path, e *entry, fields []field) {
-	if d.provided && e.key == provider.FaultKey {
-		d.note(p, e.pos, e.value.value, "")
+func (d *decoder) unknown(p tree.Path, e tree.Entry, fields []field) {
+	if d.provided && e.Key == provider.FaultKey {
+		d.note(p, e.Pos, e.Value.Value, "")
 		return
 	}
-	if key, what, ok := listedKey(notImplemented, p, e.key); ok {
-		d.report(p.key(key), e.pos, notImplementedMessage, what)
+	if key, what, ok := listedKey(notImplemented, p, e.Key); ok {
+		d.report(p.Key(key), e.Pos, notImplementedMessage, what)
 		return
 	}
-	if key, what, ok := listedKey(traefikOnly, p, e.key); ok {
-		d.report(p.key(key), e.pos, unsupportedMessage, what)
+	if key, what, ok := listedKey(traefik.Unsupported, p, e.Key); ok {
+		d.report(p.Key(key), e.Pos, unsupportedMessage, what)
 		return
 	}
 	keys := make([]string, len(fields))
 	for i, f := range fields {
 		keys[i] = f.key
 	}
-	hint := suggestion(e.key, keys)
-	if p.text == "" && slices.Contains([]string{"routers", "services", "middlewares"}, strings.ToLower(e.key)) {
+	hint := suggestion(e.Key, keys)
+	if p.Text == "" && slices.Contains([]string{"routers", "services", "middlewares"}, strings.ToLower(e.Key)) {
 		hint = "it belongs to http, tcp or udp: indent it, and write that above it"
 	}
 	if hint == "" && len(keys) > 0 {
 		hint = "known here: " + strings.Join(keys, ", ")
 	}
-	d.report(path{text: joined(p.text, abbreviated(e.key))}, e.pos, "unknown key", hint)
+	d.report(tree.Path{Text: tree.JoinPath(p.Text, abbreviated(e.Key))}, e.Pos, "unknown key", hint)
 }
 
 // listedKey looks up a key of the object at a path in a table of shapes. Letter
 // case is ignored.
-func listedKey(table map[string]string, p path, written string) (key, what string, ok bool) {
-	if what, ok := table[p.key(written).shape]; ok {
+func listedKey(table map[string]string, p tree.Path, written string) (key, what string, ok bool) {
+	if what, ok := table[p.Key(written).Shape]; ok {
 		return written, what, true
 	}
 	for shape, what := range table {
-		if strings.EqualFold(shape, p.key(written).shape) {
+		if strings.EqualFold(shape, p.Key(written).Shape) {
 			return shape[strings.LastIndexByte(shape, '.')+1:], what, true
 		}
 	}
@@ -242,35 +238,34 @@ func listedKey(table map[string]string, p path, written string) (key, what strin
 }
 
 // named decodes a mapping whose keys are names chosen by the user.
-func (d *decoder) named(p path, n *node, v reflect.Value) {
-	if n.kind != mapping {
+func (d *decoder) named(p tree.Path, n *tree.Node, v reflect.Value) {
+	if n.Kind != tree.Mapping {
 		d.wrongType(p, n, "a map")
 		return
 	}
 	d.duplicates(p, n)
-	if len(n.entries) == 0 {
+	if len(n.Entries()) == 0 {
 		return
 	}
-	out := reflect.MakeMapWithSize(v.Type(), len(n.entries))
-	for i := range n.entries {
-		e := &n.entries[i]
-		if wrong := nameError(e.key, isNamed(v.Type()) && !e.provided); wrong != nil {
-			d.report(p, e.pos, wrong.message, wrong.hint)
+	out := reflect.MakeMapWithSize(v.Type(), len(n.Entries()))
+	for _, e := range n.Entries() {
+		if wrong := nameError(e.Key, isNamed(v.Type()) && !e.Provided); wrong != nil {
+			d.report(p, e.Pos, wrong.message, wrong.hint)
 			continue
 		}
-		here := p.name(e.key)
-		d.origin.at[here.text] = e.at()
+		here := p.Name(e.Key)
+		d.origin.at[here.Text] = e.ProblemPos()
 		item := defaulted(v.Type().Elem())
-		value := e.value
+		value := e.Value
 		if item.Kind() == reflect.String && item.Type() != rawType {
-			value = plainText(value)
+			value = value.AsText()
 		}
-		if e.provided && providerOf(e.key) != "internal" {
+		if e.Provided && providerOf(e.Key) != "internal" {
 			d.untrusted(here, value, item)
 		} else {
 			d.value(here, field{}, value, item)
 		}
-		out.SetMapIndex(reflect.ValueOf(e.key), item)
+		out.SetMapIndex(reflect.ValueOf(e.Key), item)
 	}
 	v.Set(out)
 }
@@ -297,39 +292,39 @@ func nameError(name string, object bool) *valueError {
 	return nil
 }
 
-func (d *decoder) items(p path, f field, n *node, v reflect.Value) {
+func (d *decoder) items(p tree.Path, f field, n *tree.Node, v reflect.Value) {
 	switch {
-	case f.lone && n.kind == mapping:
+	case f.lone && n.Kind == tree.Mapping:
 		d.lone(p, n, v)
 		return
-	case f.lone && n.kind != list:
+	case f.lone && n.Kind != tree.List:
 		d.wrongType(p, n, "a map or a list of maps")
 		return
-	case isObject(v.Type().Elem()) && n.kind == mapping && len(n.entries) == 0: // no items
-	case n.provided && n.kind == text && n.value == "": // a label without value
-	case n.kind == text && !isObject(v.Type().Elem()), n.kind == integer && v.Type().Elem() == statusType:
-		n = listed(n)
-	case n.kind != list:
+	case isObject(v.Type().Elem()) && n.Kind == tree.Mapping && len(n.Entries()) == 0: // no items
+	case n.Provided && n.Kind == tree.Text && n.Value == "": // a label without value
+	case n.Kind == tree.Text && !isObject(v.Type().Elem()), n.Kind == tree.Integer && v.Type().Elem() == statusType:
+		n = n.AsList()
+	case n.Kind != tree.List:
 		d.wrongType(p, n, "a list")
 		return
 	}
-	if len(n.items) == 0 {
+	if len(n.Items) == 0 {
 		v.SetZero()
 		switch {
 		case f.need:
-			d.report(p, n.pos, "must not be empty", f.doc)
+			d.report(p, n.Pos, "must not be empty", f.doc)
 		case v.Type() == reflect.TypeFor[[]HTTPServer](): // explicitly empty: every request gets 503
 			v.Set(reflect.MakeSlice(v.Type(), 0, 0))
-			d.broken[p.text] = true
-		case n.provided: // the service has no server at present
-			d.broken[p.text] = true
+			d.broken[p.Text] = true
+		case n.Provided: // the service has no server at present
+			d.broken[p.Text] = true
 		}
 		return
 	}
-	out := reflect.MakeSlice(v.Type(), len(n.items), len(n.items))
-	for i, item := range n.items {
-		here := p.item(i)
-		d.origin.at[here.text] = item.pos
+	out := reflect.MakeSlice(v.Type(), len(n.Items), len(n.Items))
+	for i, item := range n.Items {
+		here := p.Item(i)
+		d.origin.at[here.Text] = item.Pos
 		setDefaults(out.Index(i))
 		d.value(here, field{need: true, also: f.also}, item, out.Index(i))
 	}
@@ -338,36 +333,36 @@ func (d *decoder) items(p path, f field, n *node, v reflect.Value) {
 
 // lone decodes an object written in place of a list with that object alone. Its
 // path is that of the list, its shape that of an element.
-func (d *decoder) lone(p path, n *node, v reflect.Value) {
+func (d *decoder) lone(p tree.Path, n *tree.Node, v reflect.Value) {
 	out := reflect.MakeSlice(v.Type(), 1, 1)
 	setDefaults(out.Index(0))
-	d.value(path{p.text, p.shape + "[]"}, field{need: true}, n, out.Index(0))
+	d.value(tree.Path{Text: p.Text, Shape: p.Shape + "[]"}, field{need: true}, n, out.Index(0))
 	v.Set(out)
 }
 
-func (d *decoder) word(p path, f field, n *node, v reflect.Value) {
-	if name, ok := f.also[strings.ToLower(n.value)]; ok && n.kind == text {
+func (d *decoder) word(p tree.Path, f field, n *tree.Node, v reflect.Value) {
+	if name, ok := f.also[strings.ToLower(n.Value)]; ok && n.Kind == tree.Text {
 		v.SetString(name)
 		return
 	}
-	value := n.value
+	value := n.Value
 	if i := slices.IndexFunc(f.enum, func(word string) bool { return strings.EqualFold(word, value) }); i >= 0 {
 		value = f.enum[i]
 	}
 	switch {
-	case n.kind != text:
+	case n.Kind != tree.Text:
 		d.wrongType(p, n, "text")
-	case strings.HasSuffix(n.value, hidden):
-		d.report(p, n.pos, "is the placeholder for a secret in a dump", "use weir config dump --secrets")
-	case n.value == "" && f.enum != nil && !f.need: // the default, as for Traefik
-	case n.value == "" && f.need:
-		d.report(p, n.pos, "must not be empty", f.doc)
+	case strings.HasSuffix(n.Value, hidden):
+		d.report(p, n.Pos, "is the placeholder for a secret in a dump", "use weir config dump --secrets")
+	case n.Value == "" && f.enum != nil && !f.need: // the default, as for Traefik
+	case n.Value == "" && f.need:
+		d.report(p, n.Pos, "must not be empty", f.doc)
 	case f.enum != nil && !slices.Contains(f.enum, value):
-		hint := suggestion(n.value, f.enum)
+		hint := suggestion(n.Value, f.enum)
 		if hint == "" {
 			hint = "one of " + strings.Join(f.enum, ", ")
 		}
-		d.report(p, n.pos, fmt.Sprintf("unknown value %q", abbreviated(n.value)), hint)
+		d.report(p, n.Pos, fmt.Sprintf("unknown value %q", abbreviated(n.Value)), hint)
 	default:
 		v.SetString(value)
 		d.single(p, n, value)
@@ -375,17 +370,17 @@ func (d *decoder) word(p path, f field, n *node, v reflect.Value) {
 }
 
 // single reports a value that is not supported, of a key that is.
-func (d *decoder) single(p path, n *node, value string) {
-	if what, ok := notImplemented[p.shape+"="+value]; ok {
-		d.note(p, n.pos, fmt.Sprintf("%s is %s", value, notImplementedMessage), what)
+func (d *decoder) single(p tree.Path, n *tree.Node, value string) {
+	if what, ok := notImplemented[p.Shape+"="+value]; ok {
+		d.note(p, n.Pos, fmt.Sprintf("%s is %s", value, notImplementedMessage), what)
 	}
-	if what, ok := traefikOnly[p.shape+"="+value]; ok {
-		d.note(p, n.pos, fmt.Sprintf("%s is %s", value, unsupportedMessage), what)
+	if what, ok := traefik.Unsupported[p.Shape+"="+value]; ok {
+		d.note(p, n.Pos, fmt.Sprintf("%s is %s", value, unsupportedMessage), what)
 	}
 }
 
-func (d *decoder) boolean(p path, n *node, v reflect.Value) {
-	yes, ok := parseBool(n)
+func (d *decoder) boolean(p tree.Path, n *tree.Node, v reflect.Value) {
+	yes, ok := n.Bool()
 	if !ok {
 		d.wrongType(p, n, "true or false")
 		return
@@ -394,31 +389,31 @@ func (d *decoder) boolean(p path, n *node, v reflect.Value) {
 	d.single(p, n, strconv.FormatBool(yes))
 }
 
-func (d *decoder) number(p path, f field, n *node, v reflect.Value) {
+func (d *decoder) number(p tree.Path, f field, n *tree.Node, v reflect.Value) {
 	if !isProcessSetting(p) {
-		n = wholeNumber(n)
+		n = n.AsInteger()
 	}
-	if n.kind == text && isSize(f.key) && wholeNumber(n).kind == text {
-		bytes, ok := parseSize(n.value)
+	if n.Kind == tree.Text && isSize(f.key) && n.AsInteger().Kind == tree.Text {
+		bytes, ok := parseSize(n.Value)
 		if !ok {
-			d.report(p, n.pos, fmt.Sprintf("%q is not a size", abbreviated(n.value)), `write a number of bytes, or a unit as in "10 MB" or "10 MiB"`)
+			d.report(p, n.Pos, fmt.Sprintf("%q is not a size", abbreviated(n.Value)), `write a number of bytes, or a unit as in "10 MB" or "10 MiB"`)
 		} else if d.within(p, f, n, bytes, func(i int64) string { return strconv.FormatInt(i, 10) }) {
 			v.SetInt(bytes)
 		}
 		return
 	}
-	if n.kind != integer {
+	if n.Kind != tree.Integer {
 		d.wrongType(p, n, "a whole number")
 		return
 	}
-	digits := strings.TrimLeft(n.value, "+-")
+	digits := strings.TrimLeft(n.Value, "+-")
 	if len(digits) > 1 && digits[0] == '0' && digits[1] >= '0' && digits[1] <= '9' {
-		d.report(p, n.pos, fmt.Sprintf("the number %s starts with a zero", abbreviated(n.value)), "some parsers read it as octal; remove the zero")
+		d.report(p, n.Pos, fmt.Sprintf("the number %s starts with a zero", abbreviated(n.Value)), "some parsers read it as octal; remove the zero")
 		return
 	}
-	i, err := strconv.ParseInt(strings.TrimPrefix(n.value, "+"), 0, strconv.IntSize)
+	i, err := strconv.ParseInt(strings.TrimPrefix(n.Value, "+"), 0, strconv.IntSize)
 	if err != nil {
-		d.report(p, n.pos, fmt.Sprintf("the number %s is out of range", abbreviated(n.value)), "")
+		d.report(p, n.Pos, fmt.Sprintf("the number %s is out of range", abbreviated(n.Value)), "")
 		return
 	}
 	show := func(i int64) string { return strconv.FormatInt(i, 10) }
@@ -428,33 +423,33 @@ func (d *decoder) number(p path, f field, n *node, v reflect.Value) {
 }
 
 // within reports whether a number is in the range of its key, and a problem if not.
-func (d *decoder) within(p path, f field, n *node, i int64, show func(int64) string) bool {
+func (d *decoder) within(p tree.Path, f field, n *tree.Node, i int64, show func(int64) string) bool {
 	switch {
 	case f.min != nil && i < *f.min:
-		d.report(p, n.pos, fmt.Sprintf("%s is below the minimum of %s", show(i), show(*f.min)), "")
+		d.report(p, n.Pos, fmt.Sprintf("%s is below the minimum of %s", show(i), show(*f.min)), "")
 	case f.max != nil && i > *f.max:
-		d.report(p, n.pos, fmt.Sprintf("%s is above the maximum of %s", show(i), show(*f.max)), "")
+		d.report(p, n.Pos, fmt.Sprintf("%s is above the maximum of %s", show(i), show(*f.max)), "")
 	default:
 		return true
 	}
 	return false
 }
 
-func (d *decoder) duration(p path, f field, n *node, v reflect.Value) {
+func (d *decoder) duration(p tree.Path, f field, n *tree.Node, v reflect.Value) {
 	const form = `write it like "1m30s" or "500ms"`
 	var length time.Duration
-	n = wholeNumber(n)
-	switch n.kind {
-	case text:
+	n = n.AsInteger()
+	switch n.Kind {
+	case tree.Text:
 		var err error
-		if length, err = time.ParseDuration(n.value); err != nil {
-			d.report(p, n.pos, fmt.Sprintf("%q is not a duration", abbreviated(n.value)), form)
+		if length, err = time.ParseDuration(n.Value); err != nil {
+			d.report(p, n.Pos, fmt.Sprintf("%q is not a duration", abbreviated(n.Value)), form)
 			return
 		}
-	case integer:
-		seconds, err := strconv.ParseInt(n.value, 10, 64)
+	case tree.Integer:
+		seconds, err := strconv.ParseInt(n.Value, 10, 64)
 		if err != nil || seconds > int64(maxDuration/time.Second) || seconds < -int64(maxDuration/time.Second) {
-			d.report(p, n.pos, fmt.Sprintf("%s seconds is out of range", abbreviated(n.value)), form)
+			d.report(p, n.Pos, fmt.Sprintf("%s seconds is out of range", abbreviated(n.Value)), form)
 			return
 		}
 		length = time.Duration(seconds) * time.Second
@@ -464,9 +459,9 @@ func (d *decoder) duration(p path, f field, n *node, v reflect.Value) {
 	}
 	switch {
 	case length < 0 && (f.min == nil || *f.min >= 0):
-		d.report(p, n.pos, fmt.Sprintf("the duration %s is negative", length), "")
+		d.report(p, n.Pos, fmt.Sprintf("the duration %s is negative", length), "")
 	case length > maxDuration:
-		d.report(p, n.pos, fmt.Sprintf("the duration %s is longer than a year", length), "")
+		d.report(p, n.Pos, fmt.Sprintf("the duration %s is longer than a year", length), "")
 	case d.within(p, f, n, int64(length), func(i int64) string { return time.Duration(i).String() }):
 		v.SetInt(int64(length))
 	}
@@ -475,40 +470,40 @@ func (d *decoder) duration(p path, f field, n *node, v reflect.Value) {
 // maxDuration keeps sums and products of configured durations from overflowing.
 const maxDuration = 366 * 24 * time.Hour
 
-func (d *decoder) share(p path, n *node, v reflect.Value) {
-	share, err := strconv.ParseFloat(n.value, 64)
-	if n.kind != integer && n.kind != float && (n.kind != text || err != nil) {
+func (d *decoder) share(p tree.Path, n *tree.Node, v reflect.Value) {
+	share, err := strconv.ParseFloat(n.Value, 64)
+	if n.Kind != tree.Integer && n.Kind != tree.Float && (n.Kind != tree.Text || err != nil) {
 		d.wrongType(p, n, "a number from 0 to 1")
 		return
 	}
 	if err != nil || !(share >= 0 && share <= 1) { // false for NaN
-		d.report(p, n.pos, fmt.Sprintf("%s is not a number from 0 to 1", abbreviated(n.value)), "")
+		d.report(p, n.Pos, fmt.Sprintf("%s is not a number from 0 to 1", abbreviated(n.Value)), "")
 		return
 	}
 	v.SetFloat(share)
 }
 
-func (d *decoder) prefix(p path, n *node, v reflect.Value) {
-	if n.kind != text {
+func (d *decoder) prefix(p tree.Path, n *tree.Node, v reflect.Value) {
+	if n.Kind != tree.Text {
 		d.wrongType(p, n, "text")
 		return
 	}
-	prefix, err := rule.ParsePrefix(n.value)
+	prefix, err := rule.ParsePrefix(n.Value)
 	if err != nil {
-		d.report(p, n.pos, abbreviated(err.Error()), `write an address or a network such as "10.0.0.0/8"`)
+		d.report(p, n.Pos, abbreviated(err.Error()), `write an address or a network such as "10.0.0.0/8"`)
 		return
 	}
 	v.Set(reflect.ValueOf(prefix))
 }
 
-func (d *decoder) status(p path, n *node, v reflect.Value) {
-	if n.kind != text && n.kind != integer {
+func (d *decoder) status(p tree.Path, n *tree.Node, v reflect.Value) {
+	if n.Kind != tree.Text && n.Kind != tree.Integer {
 		d.wrongType(p, n, "a status or a range of them")
 		return
 	}
-	status, err := ParseStatusRange(n.value)
+	status, err := ParseStatusRange(n.Value)
 	if err != nil {
-		d.report(p, n.pos, err.Error(), `write it like "404" or "500-504"`)
+		d.report(p, n.Pos, err.Error(), `write it like "404" or "500-504"`)
 		return
 	}
 	v.Set(reflect.ValueOf(status))

@@ -6,6 +6,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+
+	"github.com/weirlb/weir/config/internal/tree"
 )
 
 // Limits of the files of one configuration. In practice, only a symbolic link that
@@ -131,7 +133,7 @@ func (s *search) fail(path, message, hint string) {
 
 // isConfigName reports whether a file in a directory belongs to the configuration.
 func isConfigName(name string) bool {
-	return !isHidden(name) && filepath.Ext(name) != "" && formatOf(name) != ""
+	return !isHidden(name) && filepath.Ext(name) != "" && tree.Format(name) != ""
 }
 
 // isHidden reports whether a name in a directory is skipped: editors use such names

@@ -10,6 +10,8 @@ import (
 	"strings"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/weirlb/weir/config/internal/tree"
 )
 
 // Dump returns the effective configuration as YAML, with defaults, environment
@@ -17,17 +19,17 @@ import (
 // Loading the dump results in an equal Config.
 func (c *Config) Dump() ([]byte, error) { return encode(c.tree(dumper{})) }
 
-func encode(tree *yaml.Node) ([]byte, error) {
+func encode(root *yaml.Node) ([]byte, error) {
 	var out bytes.Buffer
 	enc := yaml.NewEncoder(&out)
 	enc.SetIndent(2)
-	if err := enc.Encode(tree); err != nil {
+	if err := enc.Encode(root); err != nil {
 		return nil, fmt.Errorf("dump configuration: %w", err)
 	}
 	if err := enc.Close(); err != nil {
 		return nil, fmt.Errorf("dump configuration: %w", err)
 	}
-	return asTemplate(out.Bytes()), nil
+	return tree.EscapeTemplate(out.Bytes()), nil
 }
 
 // dumper converts values to YAML.

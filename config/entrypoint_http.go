@@ -2,9 +2,6 @@ package config
 
 import "math"
 
-// maxHeaderBytes is the maximum of that key.
-const maxHeaderBytes = 4 << 20
-
 // EntryPointHTTP has the settings for all HTTP requests of an entrypoint, whichever
 // router matches.
 type EntryPointHTTP struct {

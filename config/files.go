@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+
+	"github.com/weirlb/weir/config/internal/tree"
 )
 
 // Files returns all files of the configuration without duplicates: those read, then
@@ -41,7 +43,7 @@ func (c *Config) secrets() []string {
 	for _, list := range c.revocationLists() {
 		files = append(files, list.File)
 	}
-	return slices.Compact(slices.DeleteFunc(files, isPEM))
+	return slices.Compact(slices.DeleteFunc(files, tree.IsPEM))
 }
 
 // revocationLists returns the lists of revoked client certificates.
@@ -245,5 +247,5 @@ func (c *Config) CheckFiles() error {
 			}
 		}
 	}
-	return problems.orNil()
+	return asError(problems)
 }

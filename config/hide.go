@@ -8,12 +8,11 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/weirlb/weir/config/internal/tree"
 	"github.com/weirlb/weir/internal/rule"
 )
 
-// hidden replaces secrets in a dump. The loader rejects it, so that it is never used
-// as a password.
-const hidden = "(hidden)"
+const hidden = tree.Hidden
 
 // DumpHidden is like Dump, with "(hidden)" in place of all text that can be secret: keys,
 // passwords and their hashes, header values, command lines, health-check payloads, plugin
@@ -71,12 +70,12 @@ func (s secrecy) hideText(text string) string {
 	switch {
 	case text == "":
 		return ""
-	case isPEM(text) && strings.Contains(text, "PRIVATE KEY"): // in any field, since many take a file name or its content
+	case tree.IsPEM(text) && strings.Contains(text, "PRIVATE KEY"): // in any field, since many take a file name or its content
 		return hidden
 	case s == public:
 		return text
 	case s == urlSecret:
-		return hideURL(text)
+		return tree.HideURL(text)
 	case s == ruleSecret:
 		return rule.Hide(text)
 	case s == hashSecret && strings.Contains(text, ":"):
@@ -86,9 +85,6 @@ func (s secrecy) hideText(text string) string {
 }
 
 var (
-	urlScheme = regexp.MustCompile(`^[^:/?#@]*:/+`)
-	// urlLike matches values that have a scheme, a password or a query.
-	urlLike = regexp.MustCompile(`(?s)^\s*[A-Za-z][\w+.-]*:/|:.*@|\?[\w.%-]+=`)
 	// urlInText matches a URL. Only in quotes can it contain spaces.
 	urlInText = regexp.MustCompile(`"[A-Za-z][\w+.-]*://(?:\\.|[^"\\])*"|[A-Za-z][\w+.-]*://[^\s"]*[^\s":,]`)
 	// quotedText matches the output of %q.
@@ -97,28 +93,6 @@ var (
 	foundValue = regexp.MustCompile(`(the (?:number|date)) \S+`)
 )
 
-// hideURL hides the user information, query and fragment of a URL or path. The URL may be invalid, for example because its password
-// contains a slash or a question mark, so this hides more where it is in doubt.
-func hideURL(text string) string {
-	scheme := urlScheme.FindString(text)
-	rest, query := text[len(scheme):], ""
-	if i := strings.IndexAny(rest, "?#"); i >= 0 && i < len(rest)-1 {
-		if strings.Contains(rest[i:], "@") && couldBeUser(scheme, rest[:i]) {
-			return scheme + hidden
-		}
-		rest, query = rest[:i], rest[i:i+1]+hidden
-	}
-	if i := strings.LastIndexByte(rest, '@'); i >= 0 && couldBeUser(scheme, rest[:i]) {
-		rest = hidden + rest[i:]
-	}
-	return scheme + rest + query
-}
-
-// couldBeUser reports whether the text after a scheme could be user information, as opposed to a host and a path.
-func couldBeUser(scheme, text string) bool {
-	return strings.ContainsAny(text, ":@") || !strings.Contains(text, "/") && !strings.HasSuffix(scheme, "///")
-}
-
 // HideURLs returns a message with "(hidden)" in place of the user information, query and fragment of each URL in it.
 func HideURLs(message string) string {
 	if !strings.Contains(message, "://") {
@@ -126,14 +100,14 @@ func HideURLs(message string) string {
 	}
 	return urlInText.ReplaceAllStringFunc(message, func(match string) string {
 		if match[0] == '"' {
-			return `"` + hideURL(match[1:len(match)-1]) + `"`
+			return `"` + tree.HideURL(match[1:len(match)-1]) + `"`
 		}
-		return hideURL(match)
+		return tree.HideURL(match)
 	})
 }
 
 // hideValues hides what the messages quote of secret fields, so that no check has to know which fields these are.
-func (ps Problems) hideValues() {
+func hideValues(ps Problems) {
 	for i := range ps {
 		p := &ps[i]
 		switch s := secrecyAt(reflect.TypeFor[Config](), "."+p.Path); s {

@@ -3,6 +3,8 @@ package config
 import (
 	"strings"
 	"testing"
+
+	"github.com/weirlb/weir/config/internal/tree"
 )
 
 const withSecrets = `
@@ -81,8 +83,8 @@ func TestHideURL(t *testing.T) {
 		"u:s@example.com:5432":               "(hidden)@example.com:5432",
 		"example.com/?next=https://s/?key=s": "example.com/?(hidden)",
 	} {
-		if got := hideURL(text); got != want || hideURL(got) != want {
-			t.Errorf("%s: %s, and then %s; want %s", text, got, hideURL(got), want)
+		if got := tree.HideURL(text); got != want || tree.HideURL(got) != want {
+			t.Errorf("%s: %s, and then %s; want %s", text, got, tree.HideURL(got), want)
 		}
 	}
 	const message = `Get "http://u:***@a/?k=s s": refused, see https://b/c?k=s: and https://d/e`

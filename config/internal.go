@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/weirlb/weir/config/internal/traefik"
 )
 
 // internalServices are the services that Traefik has itself, by name. Redirections in its files refer to noop@internal, whose response nobody
@@ -15,26 +17,6 @@ var internalServices = map[string]HTTPService{
 	"api@internal":        {Admin: &AdminPages{Serves: "all"}},
 	"dashboard@internal":  {Admin: &AdminPages{Serves: "dashboard"}},
 	"prometheus@internal": {Admin: &AdminPages{Serves: "metrics"}},
-}
-
-// enabledInternals returns the internal services that the files enable for providers. It must run before fromTraefik removes these sections.
-func enabledInternals(root *node) map[string]bool {
-	on := func(n *node) bool {
-		if n == nil {
-			return false
-		}
-		yes, isBool := parseBool(n)
-		return yes || !isBool
-	}
-	api, metrics := root.get("api"), root.get("metrics")
-	dashboard := on(api)
-	root.each(path{}, "api.dashboard", func(_ *node, _ path, e entry) { dashboard = on(e.value) })
-	return map[string]bool{
-		"api@internal":        on(api),
-		"dashboard@internal":  dashboard,
-		"prometheus@internal": metrics != nil && on(metrics.get("prometheus")),
-		"ping@internal":       on(root.get("ping")) || root.get("http").mentions("ping@internal"),
-	}
 }
 
 // internalDisabled returns how to enable an internal service that an object of a provider must not use, or "". provider is empty for the files.
@@ -90,16 +72,13 @@ func (c *checker) answerLikeTraefik() {
 	}
 }
 
-// timeoutPrefix begins the names of middlewares that limit the time of requests, such as timeout-30s@internal.
-const timeoutPrefix = "timeout-"
-
 // internalObject adds what Traefik has by that name itself, and reports whether there is something.
 func (c *checker) internalObject(name, section string) bool {
 	if name == unavailable && (strings.HasSuffix(section, ".services") || section == "tls.options") {
 		c.cfg.missing = append(c.cfg.missing, Missing{object: section + "." + name})
 		return true
 	}
-	if limit, ok := strings.CutPrefix(strings.TrimSuffix(name, "@internal"), timeoutPrefix); ok && section == "http.middlewares" {
+	if limit, ok := strings.CutPrefix(strings.TrimSuffix(name, "@internal"), traefik.TimeoutPrefix); ok && section == "http.middlewares" {
 		total, err := time.ParseDuration(limit)
 		if err == nil && total > 0 && c.cfg.HTTP != nil { // without HTTP routers, nothing needs it
 			addTo(&c.cfg.HTTP.Middlewares, name, &HTTPMiddleware{Timeout: &RequestTimeout{Total: Duration(total)}})

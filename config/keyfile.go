@@ -54,7 +54,7 @@ func ParseClusterKeys(file string, text []byte) ([][]byte, error) {
 	if len(keys) == 0 && len(problems) == 0 {
 		fail(max(number, 1), 1, "holds no key", keyHint)
 	}
-	if err := problems.orNil(); err != nil {
+	if err := asError(problems); err != nil {
 		return nil, err
 	}
 	return keys, nil

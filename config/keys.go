@@ -3,126 +3,93 @@ package config
 import (
 	"fmt"
 	"reflect"
-	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/weirlb/weir/config/internal/tree"
 )
 
 // keyReader converts the keys of a document to the letter case of the configuration
 // types. As in Traefik, keys are case-insensitive. Names chosen by the user are kept.
-type keyReader struct {
-	*builder
-}
+type keyReader struct{ problems Problems }
 
-// canonical converts the keys of a tree, and replaces empty values of sections by an
+// normalizeKeys converts the keys of a tree, and replaces empty values of sections by an
 // empty map or list. It runs before documents are merged, because merging compares
 // keys.
-func (b *builder) canonical(root *node) *node {
-	if root == nil || root.kind != mapping {
-		return root
+func normalizeKeys(root *tree.Node) Problems {
+	if root == nil || root.Kind != tree.Mapping {
+		return nil
 	}
-	root.spell("serversTransport", "tcpServersTransport")
-	r := keyReader{b}
+	root.FixCase("serversTransport", "tcpServersTransport")
+	var r keyReader
 	r.value("", root, reflect.TypeFor[Config]())
 	r.section(root, "providers", reflect.TypeFor[fileProviders]())
 	r.section(root, "serversTransport", reflect.TypeFor[HTTPServersTransport]())
-	return root
+	return r.problems
 }
 
-// spell gives keys of a mapping their usual letter case.
-func (n *node) spell(keys ...string) {
-	for i := range n.entries {
-		e := &n.entries[i]
-		for _, key := range keys {
-			if _, both := n.index[key]; !both && strings.EqualFold(e.key, key) {
-				delete(n.index, e.key)
-				e.key, n.index[key] = key, i
-			}
-		}
-	}
-}
-
-func (r keyReader) section(root *node, key string, t reflect.Type) {
-	if n := root.get(key); n != nil {
+func (r *keyReader) section(root *tree.Node, key string, t reflect.Type) {
+	if n := root.Get(key); n != nil {
 		r.value(key, n, t)
 	}
 }
 
 // value processes the value at a path, which has the type t.
-func (r keyReader) value(at string, n *node, t reflect.Type) {
+func (r *keyReader) value(at string, n *tree.Node, t reflect.Type) {
 	switch {
 	case t.Kind() == reflect.Pointer:
 		r.value(at, n, t.Elem())
-	case t.Kind() == reflect.Slice && n.kind == list:
-		for i, item := range n.items {
+	case t.Kind() == reflect.Slice && n.Kind == tree.List:
+		for i, item := range n.Items {
 			r.value(at+"["+strconv.Itoa(i)+"]", item, t.Elem())
 		}
 	case t.Kind() == reflect.Slice: // a single object in place of a list
 		r.value(at, n, t.Elem())
-	case n.kind != mapping:
+	case n.Kind != tree.Mapping:
 	case t.Kind() == reflect.Map:
-		for _, e := range n.entries {
-			r.value(joined(at, e.key), e.value, t.Elem())
+		for _, e := range n.Entries() {
+			r.value(tree.JoinPath(at, e.Key), e.Value, t.Elem())
 		}
 	case isObject(t):
 		r.object(at, n, t)
 	}
 }
 
-func (r keyReader) object(at string, n *node, t reflect.Type) {
+func (r *keyReader) object(at string, n *tree.Node, t reflect.Type) {
 	if _, object, ok := arms(t); ok {
 		r.value(at, n, object.typ)
 		return
 	}
 	fields := keysOf(t)
 	r.rename(at, n, fields)
-	for _, e := range n.entries {
-		f := fieldByKey(fields, e.key)
+	for _, e := range n.Entries() {
+		f := fieldByKey(fields, e.Key)
 		if f == nil {
 			continue
 		}
-		here := joined(at, e.key)
-		if e.value.kind == null && (joinable[here] || isSection(f.typ)) {
-			e.value.kind = mapping
+		here := tree.JoinPath(at, e.Key)
+		if e.Value.Kind == tree.Null && (tree.IsRouting(here) || isSection(f.typ)) {
+			e.Value.Kind = tree.Mapping
 			if f.typ.Kind() == reflect.Slice {
-				e.value.kind = list
+				e.Value.Kind = tree.List
 			}
 		}
-		r.value(here, e.value, f.typ)
+		r.value(here, e.Value, f.typ)
 	}
 }
 
-// rename converts the keys of an object. Two keys that differ only in case are a
-// problem.
-func (r keyReader) rename(at string, n *node, fields []field) {
+// rename converts the keys of an object. Two keys that differ only in case are a problem.
+func (r *keyReader) rename(at string, n *tree.Node, fields []field) {
 	known := func(key string) string {
 		if f := fieldByKey(fields, key); f != nil {
 			return f.key
 		}
 		return key
 	}
-	if !slices.ContainsFunc(n.entries, func(e entry) bool { return known(e.key) != e.key }) {
-		return
-	}
-	written := n.entries
-	first := make(map[string]entry, len(written))
-	n.entries, n.index = make([]entry, 0, len(written)), nil
-	for _, e := range written {
-		key := known(e.key)
-		if other, twice := first[key]; twice {
-			r.problems = append(r.problems, Problem{
-				File: e.pos.file, Line: e.pos.line, Col: e.pos.col, Path: joined(at, key),
-				Message: fmt.Sprintf("%q and %q on line %d are the same key", e.key, other.key, other.pos.line),
-				Hint:    "keys are case-insensitive; remove one of them",
-			})
-			continue
-		}
-		first[key] = e
-		n.put(entry{key: key, pos: e.pos, value: e.value, provided: e.provided})
-	}
-	for i := range n.duplicates {
-		n.duplicates[i].key = known(n.duplicates[i].key)
-	}
+	n.RenameKeys(known, func(e, first tree.Entry) {
+		message := fmt.Sprintf("%q and %q on line %d are the same key", e.Key, first.Key, first.Pos.Line)
+		r.problems = append(r.problems, e.Pos.Problem(tree.JoinPath(at, known(e.Key)), message, "keys are case-insensitive; remove one of them"))
+	})
 }
 
 // formerKeys are keys that Traefik still accepts, in lower case, with those that have replaced them.

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/weirlb/weir/config/internal/traefik"
+	"github.com/weirlb/weir/config/internal/tree"
 	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
@@ -27,7 +29,7 @@ func places() []place {
 		case t.Kind() == reflect.Pointer:
 			walk(shape, t.Elem())
 		case t.Kind() == reflect.Map:
-			walk(joined(shape, "*"), t.Elem())
+			walk(tree.JoinPath(shape, "*"), t.Elem())
 		case t.Kind() == reflect.Slice:
 			walk(shape+"[]", t.Elem())
 		case t.Kind() == reflect.Struct:
@@ -37,7 +39,7 @@ func places() []place {
 			}
 			out = append(out, place{shape, t})
 			for _, f := range keysOf(t) {
-				walk(joined(shape, f.key), f.typ)
+				walk(tree.JoinPath(shape, f.key), f.typ)
 			}
 		}
 	}
@@ -74,7 +76,7 @@ func TestEveryObjectRefusesUnknownKeys(t *testing.T) {
 		t.Run(p.typ.Name()+" at "+p.shape, func(t *testing.T) {
 			document, at := documentWith(t, p.shape, map[string]any{"bogusKey": 1})
 			_, err := Parse("x.json", document)
-			want := joined(at, "bogusKey") + ": unknown key"
+			want := tree.JoinPath(at, "bogusKey") + ": unknown key"
 			if err == nil || !strings.Contains(err.Error(), want) {
 				t.Errorf("%s\ngives\n%v\nwant a line with %q", document, err, want)
 			}
@@ -90,13 +92,13 @@ func TestEveryKeyRefusesWrongTypes(t *testing.T) {
 		n := seen[p.typ]
 		seen[p.typ]++
 		for _, f := range keysOf(p.typ) {
-			t.Run(joined(p.shape, f.key), func(t *testing.T) {
+			t.Run(tree.JoinPath(p.shape, f.key), func(t *testing.T) {
 				values := wrongFor(p.shape, f)
 				if n > 0 && !weirtest.Soak() {
 					values = []any{values[n%len(values)]}
 				}
 				for _, wrong := range values {
-					document, at := documentWith(t, joined(p.shape, f.key), wrong)
+					document, at := documentWith(t, tree.JoinPath(p.shape, f.key), wrong)
 					_, err := Parse("x.json", document)
 					want := at + ": expected "
 					if err == nil || !strings.Contains(err.Error(), want) {
@@ -185,11 +187,11 @@ func TestEveryDefaultIsAllowed(t *testing.T) {
 			switch v.Kind() {
 			case reflect.String:
 				if f.enum != nil && !slices.Contains(f.enum, v.String()) {
-					t.Errorf("%s: the default %q is not one of %q", joined(p.shape, f.key), v, f.enum)
+					t.Errorf("%s: the default %q is not one of %q", tree.JoinPath(p.shape, f.key), v, f.enum)
 				}
 			case reflect.Int, reflect.Int64:
 				if f.min != nil && v.Int() < *f.min || f.max != nil && v.Int() > *f.max {
-					t.Errorf("%s: the default %d is out of bounds", joined(p.shape, f.key), v.Int())
+					t.Errorf("%s: the default %d is out of bounds", tree.JoinPath(p.shape, f.key), v.Int())
 				}
 			}
 		}
@@ -208,7 +210,7 @@ func TestTablesNameRealPlaces(t *testing.T) {
 		i := strings.LastIndexByte(shape, '.')
 		return shape[:max(i, 0)], shape[i+1:]
 	}
-	for shape := range traefikOnly {
+	for shape := range traefik.Unsupported {
 		bare, _, valued := strings.Cut(shape, "=")
 		object, key := parent(bare)
 		if keys, ok := objects[object]; !ok || slices.Contains(keys, key) != valued {
@@ -226,7 +228,7 @@ func TestTablesNameRealPlaces(t *testing.T) {
 }
 
 func TestUnsupportedKeysAreNamed(t *testing.T) {
-	for shape := range traefikOnly {
+	for shape := range traefik.Unsupported {
 		t.Run(shape, func(t *testing.T) {
 			bare, value, valued := strings.Cut(shape, "=")
 			var written any = map[string]any{}

@@ -7,11 +7,14 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/weirlb/weir/config/internal/traefik"
+	"github.com/weirlb/weir/config/internal/tree"
 )
 
 // assembly is what a Config is made of: the merged tree of all files, and what belongs to it.
 type assembly struct {
-	root     *node
+	root     *tree.Node
 	installs bool // it names providers, so that it is what Traefik starts with
 	strict   bool // see Loader.Strict
 	starts   bool // see Loader.Starts
@@ -23,21 +26,21 @@ type assembly struct {
 
 // omission is an object that is left out.
 type omission struct {
-	Problem           // why
-	written     *node // the object
-	unblockable bool  // it is a router of a provider, and its blocker has a problem, too
+	Problem                // why
+	written     *tree.Node // the object
+	unblockable bool       // it is a router of a provider, and its blocker has a problem, too
 }
 
 // assemble converts the tree of all files to a Config. With onError: skip, objects with a problem are left out.
 func (a assembly) assemble() (*Config, error) {
 	if a.installs {
-		a.warnings = slices.Concat(a.warnings, chooseDefaults(a.root))
+		a.warnings = slices.Concat(a.warnings, traefik.ChooseDefaults(a.root))
 	}
-	if mode := a.root.get("onError"); a.strict || mode == nil || !strings.EqualFold(mode.value, "skip") {
+	if mode := a.root.Get("onError"); a.strict || mode == nil || !strings.EqualFold(mode.Value, "skip") {
 		return a.once(a.root, false)
 	}
 	for {
-		cfg, err := a.once(a.root.clone(), true)
+		cfg, err := a.once(a.root.Clone(), true)
 		if err == nil {
 			cfg.assembly = &a
 			return cfg, nil
@@ -91,7 +94,7 @@ func (a *assembly) leaveOut(err error) (progress bool) {
 			protocol, kind, name := splitObject(object)
 			o := omission{Problem: p}
 			if !strings.HasPrefix(object, certificatesOf) {
-				o.written = a.root.get(protocol).get(kind).get(name)
+				o.written = a.root.Get(protocol).Get(kind).Get(name)
 			}
 			a.leftOut[object], progress = o, true
 		}
@@ -106,15 +109,15 @@ func (a *assembly) removable(at string) string {
 	if protocol == "tls" && kind != "options" && (kind != "stores" || !a.starts) {
 		return ""
 	}
-	section := a.root.get(protocol)
-	if section == nil || section.get(kind) == nil || !joinable[protocol] {
+	section := a.root.Get(protocol)
+	if section == nil || section.Get(kind) == nil || !tree.IsRouting(protocol) {
 		return ""
 	}
-	for section = section.get(kind); name != ""; name = name[:max(strings.LastIndexAny(name, ".["), 0)] {
-		if slices.ContainsFunc(section.duplicates, func(e entry) bool { return e.key == name }) {
+	for section = section.Get(kind); name != ""; name = name[:max(strings.LastIndexAny(name, ".["), 0)] {
+		if slices.ContainsFunc(section.Duplicates(), func(e tree.Entry) bool { return e.Key == name }) {
 			return ""
 		}
-		if section.get(name) != nil {
+		if section.Get(name) != nil {
 			return protocol + "." + kind + "." + name
 		}
 	}
@@ -145,46 +148,46 @@ func (a *assembly) certificate(at string, before map[string]omission) string {
 }
 
 // dropCertificates removes the entries of tls.certificates that are left out.
-func (a *assembly) dropCertificates(root *node) {
-	section := root.get("tls")
-	if section == nil || section.get("certificates") == nil {
+func (a *assembly) dropCertificates(root *tree.Node) {
+	section := root.Get("tls")
+	if section == nil || section.Get("certificates") == nil {
 		return
 	}
-	var rest []*node
-	all := section.get("certificates")
-	for i, item := range all.items {
+	var rest []*tree.Node
+	all := section.Get("certificates")
+	for i, item := range all.Items {
 		if _, out := a.leftOut[certificatesOf+strconv.Itoa(i)+"]"]; !out {
 			rest = append(rest, item)
 		}
 	}
-	if len(rest) < len(all.items) {
-		all.items = rest
+	if len(rest) < len(all.Items) {
+		all.Items = rest
 	}
 }
 
 // once converts the tree, without what is left out. Services, middlewares and TLS options are replaced by objects that let nothing through, so
 // that no request gets past a broken middleware. The checker replaces routers, see blocker.go.
-func (a *assembly) once(root *node, skips bool) (*Config, error) {
-	missing, leftOut, internals := slices.Clone(a.missing), a.leftOut, enabledInternals(root)
+func (a *assembly) once(root *tree.Node, skips bool) (*Config, error) {
+	missing, leftOut, internals := slices.Clone(a.missing), a.leftOut, traefik.EnabledInternals(root)
 	syntax := ""
-	root.each(path{}, "core.defaultRuleSyntax", func(_ *node, _ path, e entry) { syntax = e.value.value })
+	root.Each("core.defaultRuleSyntax", func(_ *tree.Node, _ tree.Path, e tree.Entry) { syntax = e.Value.Value })
 	a.dropCertificates(root)
 	for _, object := range slices.Sorted(maps.Keys(a.leftOut)) {
 		problem := a.leftOut[object].Problem
 		protocol, kind, name := splitObject(object)
-		switch section := root.get(protocol).get(kind); {
+		switch section := root.Get(protocol).Get(kind); {
 		case strings.HasPrefix(object, certificatesOf): // dropped above
 		case kind == "routers", kind == "serversTransports", kind == "stores":
-			section.drop(name)
+			section.Drop(name)
 		default:
-			section.set(name, nodeOf(placeholders[protocol+"."+kind], position{problem.File, problem.Line, problem.Col}))
+			section.Set(name, tree.FromValue(placeholders[protocol+"."+kind], tree.Position{File: problem.File, Line: problem.Line, Col: problem.Col}))
 		}
 		problem.Message = "left out: " + problem.Message
 		problem.Path = cmp.Or(problem.Path, object)
 		missing = append(missing, Missing{Problem: problem, object: object})
 	}
-	warnings := slices.Concat(a.warnings, fromTraefik(root, a.installs), removeIgnored(root))
-	addTraefikDefaults(root)
+	warnings := slices.Concat(a.warnings, traefik.Convert(root, a.installs))
+	traefik.ApplyDefaults(root)
 	return constructWith(root, warnings, func(cfg *Config, d *decoder) {
 		a.override(cfg, d)
 		cfg.missing = append(cfg.missing, missing...)
@@ -204,29 +207,17 @@ var placeholders = map[string]any{
 	"tls.options":      map[string]any{},
 }
 
-// set replaces the value of a key.
-func (n *node) set(key string, value *node) {
-	if i, ok := n.index[key]; ok {
-		n.entries[i].value = value
+// constructWith converts the merged tree of all files, without ignored keys, to a Config with
+// the warnings about them. override may change it before the final checks.
+func constructWith(root *tree.Node, warnings Problems, override func(*Config, *decoder)) (*Config, error) {
+	traefik.ConvertLog(root)
+	traefik.ConvertAccessLog(root)
+	transport := traefik.ConvertServersTransport(root)
+	cfg, d := decodeRoot(root)
+	cfg.warnings = warnings
+	override(cfg, d)
+	if cfg.Providers != nil {
+		cfg.base = &base{root, warnings, override, transport}
 	}
-}
-
-// clone returns a deep copy.
-func (n *node) clone() *node {
-	c := *n
-	c.index = maps.Clone(n.index)
-	c.items = slices.Clone(n.items)
-	for i, item := range c.items {
-		c.items[i] = item.clone()
-	}
-	c.entries, c.duplicates = cloned(n.entries), cloned(n.duplicates)
-	return &c
-}
-
-func cloned(entries []entry) []entry {
-	entries = slices.Clone(entries)
-	for i := range entries {
-		entries[i].value = entries[i].value.clone()
-	}
-	return entries
+	return validate(cfg, d)
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/pflag"
 	"github.com/spf13/viper"
 
+	"github.com/weirlb/weir/config/internal/tree"
 	"github.com/weirlb/weir/internal/file/textfile"
 )
 
@@ -49,7 +50,7 @@ func (l Loader) StartsInPart() bool {
 func (l Loader) Load() (*Config, error) {
 	docs := &documents{skips: l.Starts && !l.Strict && !l.skips}
 	if l.skips {
-		docs.root = nodeOf(map[string]any{"onError": "skip"}, position{})
+		docs.root = tree.FromValue(map[string]any{"onError": "skip"}, tree.Position{})
 	}
 	v := viper.NewWithOptions(viper.WithDecoderRegistry(docs))
 	if err := bindSettings(v, l.Flags); err != nil {
@@ -60,12 +61,12 @@ func (l Loader) Load() (*Config, error) {
 		problems = docs.merge(v, files.all)
 	}
 	if len(problems) > 0 {
-		return nil, problems.orNil()
+		return nil, asError(problems)
 	}
-	if isNothing(docs.root) {
+	if docs.root.IsEmpty() {
 		return nil, Problems{{File: strings.Join(l.Paths, ", "), Message: "the configuration is empty"}}
 	}
-	installs := docs.root.get("providers") != nil
+	installs := docs.root.Get("providers") != nil
 	named, warnings, problems := takeProviders(docs.root)
 	if named != nil && len(problems) == 0 {
 		problems = docs.skipPath(named, files.extend(named))
@@ -76,7 +77,7 @@ func (l Loader) Load() (*Config, error) {
 		problems = docs.merge(v, files.fresh)
 	}
 	if len(problems) > 0 {
-		return nil, problems.orNil()
+		return nil, asError(problems)
 	}
 	cfg, err := assembly{
 		root: docs.root, installs: installs, strict: l.Strict, starts: l.Starts, warnings: warnings, missing: docs.missing,
@@ -96,7 +97,7 @@ const routingKey = "routing"
 // trees. viper itself gets only the process settings.
 type documents struct {
 	file     string // name of the file to decode next
-	root     *node
+	root     *tree.Node
 	problems Problems
 
 	provided bool // the next files are those that providers.file names: they may be empty
@@ -110,7 +111,7 @@ type documents struct {
 func (d *documents) merge(v *viper.Viper, sources []source) Problems {
 	for _, s := range sources {
 		d.file = s.file
-		v.SetConfigType(cmp.Or(formatOf(s.file), "yaml")) // the codec rejects other formats
+		v.SetConfigType(cmp.Or(tree.Format(s.file), "yaml")) // the codec rejects other formats
 		if err := v.MergeConfig(bytes.NewReader(s.data)); err != nil {
 			d.problems = append(d.problems, Problem{File: s.file, Line: 1, Col: 1, Message: err.Error()})
 		}
@@ -143,8 +144,8 @@ func (d *documents) skipsErrors() bool {
 	if !d.skips || d.root == nil {
 		return false
 	}
-	mode := d.root.get("onError")
-	return mode != nil && strings.EqualFold(mode.value, "skip")
+	mode := d.root.Get("onError")
+	return mode != nil && strings.EqualFold(mode.Value, "skip")
 }
 
 // skipPath removes the problem that there is nothing at the path of providers.file: weir starts without it, as Traefik does.
@@ -165,7 +166,7 @@ func (d *documents) skipPath(named *providedPath, problems Problems) Problems {
 // mayGuard reports whether a document that cannot be parsed may have something that keeps strangers out. What is not plain text may have anything.
 func mayGuard(data []byte) bool {
 	text := strings.ToLower(string(data))
-	return !utf8.ValidString(text) || strings.Contains(text, "\x00") || isTemplate(data) ||
+	return !utf8.ValidString(text) || strings.Contains(text, "\x00") || tree.IsTemplate(data) ||
 		containsAny(text, []string{"middl", "dleware", "options", "parentrefs", "reply", "noop@internal"})
 }
 
@@ -177,7 +178,7 @@ func (d *documents) Decode(data []byte, out map[string]any) error {
 	if d.provided && len(bytes.TrimSpace(data)) == 0 {
 		return nil
 	}
-	tree, problems := parseDocument(d.file, data)
+	root, problems := tree.Parse(d.file, data, normalizeKeys)
 	if len(problems) > 0 {
 		d.problems = append(d.problems, problems...)
 		if d.skips {
@@ -188,20 +189,20 @@ func (d *documents) Decode(data []byte, out map[string]any) error {
 	settings := make(map[string]map[string]any)
 	for _, s := range Settings() {
 		section, key, _ := strings.Cut(s.Path, ".")
-		values := tree.get(section)
-		if values == nil || values.get(key) == nil {
+		values := root.Get(section)
+		if values == nil || values.Get(key) == nil {
 			continue
 		}
 		if settings[section] == nil {
 			settings[section] = make(map[string]any)
 			out[section] = settings[section]
 		}
-		settings[section][key] = values.get(key)
+		settings[section][key] = values.Get(key)
 	}
 	if d.root == nil {
-		d.root = tree
+		d.root = root
 	} else {
-		d.problems = append(d.problems, join(d.root, tree)...)
+		d.problems = append(d.problems, tree.Merge(d.root, root)...)
 	}
 	out[routingKey] = d.root
 	return nil
@@ -287,7 +288,7 @@ func readBounded(file string) ([]byte, error) {
 		return nil, err
 	}
 	defer f.Close()
-	return io.ReadAll(io.LimitReader(f, maxDocument+1))
+	return io.ReadAll(io.LimitReader(f, tree.MaxSize+1))
 }
 
 // reason returns the message of a system error without the file name.

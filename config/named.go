@@ -1,6 +1,10 @@
 package config
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/weirlb/weir/config/internal/tree"
+)
 
 // NamedFile is a file that the configuration names, and the path of the value that
 // names it.
@@ -20,5 +24,5 @@ func (c *Config) NamedFiles() []NamedFile {
 		all = append(all, NamedFile{"cluster.keyFile", c.Cluster.KeyFile})
 	}
 	all = slices.Concat(all, c.revocationLists(), c.cookieKeys(), c.accessFiles())
-	return slices.DeleteFunc(all, func(f NamedFile) bool { return isPEM(f.File) })
+	return slices.DeleteFunc(all, func(f NamedFile) bool { return tree.IsPEM(f.File) })
 }

@@ -3,17 +3,13 @@ package config
 import (
 	"fmt"
 	"strings"
-)
 
-// position is a place in a file.
-type position struct {
-	file      string
-	line, col int
-}
+	"github.com/weirlb/weir/config/internal/tree"
+)
 
 // origin maps the values of a Config to positions in files.
 type origin struct {
-	at map[string]position // by path
+	at map[string]tree.Position // by path
 }
 
 // Position returns where the value at path is written, such as
@@ -23,12 +19,12 @@ type origin struct {
 func (c *Config) Position(path string) (file string, line, col int) {
 	for path != "" {
 		if p, ok := c.origin.at[path]; ok {
-			return p.file, p.line, p.col
+			return p.File, p.Line, p.Col
 		}
 		path = path[:max(strings.LastIndexAny(path, ".["), 0)]
 	}
 	p := c.origin.at[""]
-	return p.file, p.line, p.col
+	return p.File, p.Line, p.Col
 }
 
 // item returns the path of element i of a list, or that of the list itself if it was

@@ -8,16 +8,15 @@ import (
 	"errors"
 	"fmt"
 	"strings"
-)
 
-// Keys for certificates, their keys and CAs take the name of a file, or the text itself in PEM form, which begins so.
-const pemBegin = "-----BEGIN"
+	"github.com/weirlb/weir/config/internal/tree"
+)
 
 // PEM returns the PEM text in a value or file. ok is false if there is none, so that a value is the name of a file. Line ends and indentation
 // are mended: text gets through YAML, environment variables and key-value stores in many forms.
 func PEM(text string) (blocks []byte, ok bool) {
-	const begin, end, dashes = pemBegin + " ", "-----END ", "-----"
-	ok = isPEM(text)
+	const begin, end, dashes = tree.PEMBegin + " ", "-----END ", "-----"
+	ok = tree.IsPEM(text)
 	text = strings.ReplaceAll(text, `\n`, "\n") // neither base64 nor headers have a backslash
 	for {
 		_, rest, found := strings.Cut(text, begin)
@@ -39,13 +38,11 @@ func PEM(text string) (blocks []byte, ok bool) {
 // FileName returns the value of a key that takes the name of a file or PEM text, for people. The text may be secret: instead is returned in its
 // place.
 func FileName(value, instead string) string {
-	if isPEM(value) {
+	if tree.IsPEM(value) {
 		return instead
 	}
 	return value
 }
-
-func isPEM(value string) bool { return strings.Contains(value, pemBegin) }
 
 // ParseKeyPair parses a certificate chain and its key in PEM form. Leaf is set. The error says what is wrong with which of them, and repeats
 // neither.
@@ -127,10 +124,10 @@ func (c *checker) fileOrPEM(at, value string) {
 		}
 		return
 	}
-	const form = "PEM text begins with " + pemBegin
+	const form = "PEM text begins with " + tree.PEMBegin
 	raw, err := base64.StdEncoding.DecodeString(strings.Join(strings.Fields(value), ""))
 	switch {
-	case err == nil && isPEM(string(raw)):
+	case err == nil && tree.IsPEM(string(raw)):
 		c.fail(at, "is PEM text in base64", "decode it first, as with base64 -d")
 	case err == nil && len(raw) > 40 && raw[0] == 0x30: // how each certificate and key begins
 		c.fail(at, "is a certificate or key without its first and last line", form)
@@ -141,7 +138,7 @@ func (c *checker) fileOrPEM(at, value string) {
 
 // inlineKeyPair checks a certificate and its key if both are PEM text. The server checks those in files.
 func (c *checker) inlineKeyPair(p keyPair) {
-	if !isPEM(p.cert) || !isPEM(p.key) || c.brokenWithin(p.at) {
+	if !tree.IsPEM(p.cert) || !tree.IsPEM(p.key) || c.brokenWithin(p.at) {
 		return
 	}
 	if _, err := ParseKeyPair([]byte(p.cert), []byte(p.key)); err != nil {
@@ -151,7 +148,7 @@ func (c *checker) inlineKeyPair(p keyPair) {
 
 // inlineAuthority checks the certificates of CAs if they are PEM text.
 func (c *checker) inlineAuthority(at, value string) {
-	if _, err := authoritiesIn([]byte(value)); err != nil && isPEM(value) {
+	if _, err := authoritiesIn([]byte(value)); err != nil && tree.IsPEM(value) {
 		c.fail(at, err.Error(), "")
 	}
 }

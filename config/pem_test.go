@@ -7,6 +7,8 @@ import (
 	"encoding/pem"
 	"strings"
 	"testing"
+
+	"github.com/weirlb/weir/config/internal/tree"
 )
 
 // inOneCertificate returns a configuration with one certificate and key.
@@ -109,7 +111,7 @@ func FuzzPEM(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		blocks, ok := PEM(text)
 		again, _ := PEM(string(blocks))
-		if ok != isPEM(text) || !bytes.Equal(again, blocks) {
+		if ok != tree.IsPEM(text) || !bytes.Equal(again, blocks) {
 			t.Errorf("%q becomes %q, then %q", text, blocks, again)
 		}
 		if strings.Contains(text, `\n`) || strings.Count(text, "-----") != 4*strings.Count(text, "-----BEGIN ") {

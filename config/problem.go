@@ -2,67 +2,41 @@ package config
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
-	"strings"
+
+	"github.com/weirlb/weir/config/internal/tree"
 )
 
-// Problem is one error or warning about a configuration.
-type Problem struct {
-	File    string `json:"file"`           // file name, or the flag or environment variable that has the value
-	Line    int    `json:"line"`           // from 1; 0 if File is not a file
-	Col     int    `json:"col"`            // from 1, in characters; 0 if File is not a file
-	Path    string `json:"path"`           // the key, such as tcp.routers.x.rule; empty for the document as a whole
-	Message string `json:"message"`        // what is wrong
-	Hint    string `json:"hint,omitempty"` // how to fix it; may be empty
-}
+// Problem is one error or warning about a configuration. Its fields are:
+//
+//   - File: the file name, or the flag or environment variable that has the value
+//   - Line and Col: the position in characters, from 1; 0 if File is not a file
+//   - Path: the key, such as tcp.routers.shop.rule; empty for the document as a whole
+//   - Message: what is wrong
+//   - Hint: how to fix it; may be empty
+type Problem = tree.Problem
 
-// Error returns the problem on one line: file:line:col: path: message (hint).
-func (p Problem) Error() string {
-	var b strings.Builder
-	b.WriteString(p.File)
-	if p.Line > 0 {
-		fmt.Fprintf(&b, ":%d:%d", p.Line, p.Col)
-	}
-	b.WriteString(": ")
-	if p.Path != "" {
-		b.WriteString(p.Path)
-		b.WriteString(": ")
-	}
-	b.WriteString(p.Message)
-	if p.Hint != "" {
-		fmt.Fprintf(&b, " (%s)", p.Hint)
-	}
-	return b.String()
-}
+// Problems lists everything that is wrong with a configuration, sorted by file and position. As an error it is never
+// empty, and has one line for each problem.
+type Problems = tree.Problems
 
-// Problems lists everything that is wrong with a configuration, sorted by file and
-// position. As an error it is never empty.
-type Problems []Problem
-
-// Error returns one line for each problem.
-func (ps Problems) Error() string {
-	lines := make([]string, len(ps))
-	for i, p := range ps {
-		lines[i] = p.Error()
-	}
-	return strings.Join(lines, "\n")
-}
+// abbreviated prepares a value for an error message.
+func abbreviated(value string) string { return tree.Abbreviate(value) }
 
 // maxProblems limits the number of reported problems.
 const maxProblems = 200
 
-// orNil returns the sorted problems as an error, or nil if there are none.
-func (ps Problems) orNil() error {
+// asError returns the sorted problems as an error, or nil if there are none.
+func asError(ps Problems) error {
 	if len(ps) == 0 {
 		return nil
 	}
-	return ps.sorted()
+	return sortedProblems(ps)
 }
 
-// sorted returns the problems sorted by position, without duplicates, at most
+// sortedProblems returns the problems sorted by position, without duplicates, at most
 // maxProblems, and without the secrets that their messages quote.
-func (ps Problems) sorted() Problems {
+func sortedProblems(ps Problems) Problems {
 	sorted := slices.Clone(ps)
 	slices.SortStableFunc(sorted, func(a, b Problem) int {
 		return cmp.Or(cmp.Compare(a.File, b.File), cmp.Compare(a.Line, b.Line), cmp.Compare(a.Col, b.Col))
@@ -71,6 +45,6 @@ func (ps Problems) sorted() Problems {
 	if len(sorted) > maxProblems {
 		sorted = sorted[:maxProblems]
 	}
-	sorted.hideValues()
+	hideValues(sorted)
 	return sorted
 }

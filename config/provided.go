@@ -1,11 +1,13 @@
 package config
 
 import (
-	"fmt"
 	"maps"
 	"reflect"
 	"slices"
 	"strings"
+
+	"github.com/weirlb/weir/config/internal/traefik"
+	"github.com/weirlb/weir/config/internal/tree"
 )
 
 // Provided is an object that a provider has found: an entry of tls.certificates or entryPoints, or of any section that has names.
@@ -18,7 +20,7 @@ type Provided struct {
 
 // base is what a configuration was made from.
 type base struct {
-	root      *node
+	root      *tree.Node
 	warnings  Problems
 	override  func(*Config, *decoder)
 	transport string // of HTTP services that name none; empty = that with the defaults
@@ -26,50 +28,49 @@ type base struct {
 
 // merge adds objects to the configuration. leftOut has the objects that cannot be used. The problems are not limited to maxProblems.
 func (c *Config) merge(objects map[string]Provided, leftOut map[string]omission) (*Config, Problems) {
-	root := c.base.root.copied()
-	b := &builder{}
+	root := c.base.root.ShallowClone()
 	var certificates []Provided
 	for _, at := range slices.Sorted(maps.Keys(objects)) {
 		o := objects[at]
-		pos := position{file: o.From}
+		pos := tree.Position{File: o.From}
 		protocol, kind, name := splitObject(at)
 		if protocol == "tls" && kind == "certificates" { // a list
 			certificates = append(certificates, o)
 			continue
 		}
-		section := root.ownSection(protocol, pos)
+		section := root.ProvidedSection(protocol, pos)
 		if protocol == entryPoints {
 			name = strings.TrimPrefix(at, entryPoints+".")
 		} else {
-			section = section.ownSection(kind, pos)
+			section = section.ProvidedSection(kind, pos)
 		}
-		section.put(entry{key: name, pos: pos, value: nodeOf(o.Value, pos), provided: true})
+		section.Put(tree.Entry{Key: name, Pos: pos, Value: tree.FromValue(o.Value, pos), Provided: true})
 	}
 	for at := range leftOut {
 		if protocol, kind, _ := splitObject(at); kind == "routers" { // for its blockers
-			root.ownSection(protocol, position{})
+			root.ProvidedSection(protocol, tree.Position{})
 		}
 	}
-	b.canonical(root)
+	keys := keyReader{normalizeKeys(root)}
 	if transport := c.base.transport; transport != "" {
 		for at := range objects {
 			if protocol, kind, name := splitObject(at); protocol == "http" && kind == "services" {
-				root.get(protocol).get(kind).get(name).setTransport(transport, position{file: objects[at].From})
+				traefik.SetTransport(root.Get(protocol).Get(kind).Get(name), transport, tree.Position{File: objects[at].From})
 			}
 		}
 	}
-	warnings := slices.Concat(c.base.warnings, fromTraefik(root, false), removeIgnored(root))
-	addTraefikDefaults(root)
+	warnings := slices.Concat(c.base.warnings, traefik.Convert(root, false))
+	traefik.ApplyDefaults(root)
 	var used *decoder
 	merged, _ := constructWith(root, warnings, func(cfg *Config, d *decoder) {
 		c.base.override(cfg, d)
 		used, d.defaultTransport = d, c.base.transport
 		maps.Copy(d.leftOut, leftOut)
 		for _, o := range certificates {
-			b.addCertificate(cfg, d, o)
+			d.addCertificate(cfg, &keys, o)
 		}
 	})
-	if problems := slices.Concat(used.problems, b.problems); len(problems) > 0 {
+	if problems := slices.Concat(used.problems, keys.problems); len(problems) > 0 {
 		return nil, problems
 	}
 	whole := *c // its other sections may be those of this node, and not of the files
@@ -87,13 +88,13 @@ func (c *Config) merge(objects map[string]Provided, leftOut map[string]omission)
 const entryPoints = "entryPoints"
 
 // addCertificate decodes a certificate and adds it to those of the files.
-func (b *builder) addCertificate(cfg *Config, d *decoder, o Provided) {
-	pos := position{file: o.From}
-	value := nodeOf(o.Value, pos)
-	keyReader{b}.value(o.Path, value, reflect.TypeFor[Certificate]())
+func (d *decoder) addCertificate(cfg *Config, keys *keyReader, o Provided) {
+	pos := tree.Position{File: o.From}
+	value := tree.FromValue(o.Value, pos)
+	keys.value(o.Path, value, reflect.TypeFor[Certificate]())
 	var certificate Certificate
 	d.origin.at[o.Path] = pos
-	d.untrusted(path{o.Path, "tls.certificates[]"}, value, reflect.ValueOf(&certificate).Elem())
+	d.untrusted(tree.Path{Text: o.Path, Shape: "tls.certificates[]"}, value, reflect.ValueOf(&certificate).Elem())
 	cfg.TLS.Certificates = append(cfg.TLS.Certificates, certificate)
 	cfg.certificates = append(cfg.certificates, o.Path)
 }
@@ -112,44 +113,4 @@ func providerOf(at string) string {
 		return provider[:end]
 	}
 	return provider
-}
-
-// copied returns a copy of a mapping whose entries can be replaced.
-func (n *node) copied() *node {
-	c := *n
-	c.entries, c.index = slices.Clone(n.entries), maps.Clone(n.index)
-	return &c
-}
-
-// ownSection returns a copy of the mapping at a key, which is from now on there, and creates it if necessary.
-func (n *node) ownSection(key string, pos position) *node {
-	i, ok := n.index[key]
-	if !ok {
-		n.put(entry{key: key, pos: pos, value: &node{kind: mapping, pos: pos, provided: true}})
-		return n.get(key)
-	}
-	if !n.entries[i].value.provided {
-		n.entries[i].value = n.entries[i].value.copied()
-		n.entries[i].value.provided = true
-	}
-	return n.entries[i].value
-}
-
-// nodeOf converts a value of Provided to a tree.
-func nodeOf(value any, pos position) *node {
-	switch v := value.(type) {
-	case map[string]any:
-		n := &node{kind: mapping, pos: pos}
-		for _, key := range slices.Sorted(maps.Keys(v)) {
-			n.put(entry{key: key, pos: pos, value: nodeOf(v[key], pos)})
-		}
-		return n
-	case []any:
-		n := &node{kind: list, pos: pos, provided: true}
-		for _, item := range v {
-			n.items = append(n.items, nodeOf(item, pos))
-		}
-		return n
-	}
-	return &node{kind: text, pos: pos, value: fmt.Sprint(value), provided: true}
 }

@@ -1,6 +1,10 @@
 package config
 
-import "reflect"
+import (
+	"reflect"
+
+	"github.com/weirlb/weir/config/internal/tree"
+)
 
 // ServerReader reads servers of services that providers have found. The zero value is ready to use.
 type ServerReader struct{}
@@ -23,16 +27,16 @@ func (r *ServerReader) Stream(value any) (s Server, ok bool) {
 // read decodes a value as With does. It returns false if there is a problem.
 func (r *ServerReader) read(value, server any) bool {
 
-	b, n, v := &builder{}, nodeOf(value, position{}), reflect.ValueOf(server).Elem()
+	keys, n, v := new(keyReader), tree.FromValue(value, tree.Position{}), reflect.ValueOf(server).Elem()
 
-	keyReader{b}.value("", n, v.Type())
+	keys.value("", n, v.Type())
 
-	d := &decoder{origin: origin{at: make(map[string]position)}, broken: make(map[string]bool), provided: true}
+	d := &decoder{origin: origin{at: make(map[string]tree.Position)}, broken: make(map[string]bool), provided: true}
 
 	setDefaults(v)
 
-	d.value(path{}, field{need: true}, n, v)
+	d.value(tree.Path{}, field{need: true}, n, v)
 
-	return len(b.problems)+len(d.problems) == 0
+	return len(keys.problems)+len(d.problems) == 0
 
 }

@@ -3,6 +3,8 @@ package config
 import (
 	"reflect"
 	"slices"
+
+	"github.com/weirlb/weir/config/internal/tree"
 )
 
 // fileProviders is the part of the section providers that names further files.
@@ -24,64 +26,60 @@ func (f *fileProvider) setDefaults() { f.Watch = true }
 type providedPath struct {
 	path    string
 	at      string // the key that names it
-	pos     position
+	pos     tree.Position
 	watched bool
 }
 
 // takeProviders removes providers.file from a tree and returns the path it names, or nil. It warns of providers that weir does not have: what
 // refers to their objects is an error.
-func takeProviders(root *node) (named *providedPath, warnings, problems Problems) {
-	n := root.get("providers")
+func takeProviders(root *tree.Node) (named *providedPath, warnings, problems Problems) {
+	n := root.Get("providers")
 	if n == nil {
 		return nil, nil, nil
 	}
-	root.drop("providers")
-	kept, known, used := &node{kind: mapping, pos: n.pos}, "file", false
+	root.Drop("providers")
+	kept, known, used := &tree.Node{Kind: tree.Mapping, Pos: n.Pos}, "file", false
 	for _, f := range keysOf(reflect.TypeFor[Providers]()) {
 		if f.isProvider() {
 			known += ", " + f.key
 		}
-		if i, ok := n.index[f.key]; ok {
-			kept.put(n.entries[i])
+		if e, ok := n.Lookup(f.key); ok {
+			kept.Put(e)
 			used = used || f.isProvider()
-			n.drop(f.key)
+			n.Drop(f.key)
 		}
 	}
 	if used {
-		root.put(entry{key: "providers", pos: n.pos, value: kept})
+		root.Put(tree.Entry{Key: "providers", Pos: n.Pos, Value: kept})
 	}
-	at := path{}.key("providers")
-	d := &decoder{origin: origin{at: map[string]position{at.text: n.pos}}, broken: map[string]bool{}}
-	if n.kind == mapping {
-		for _, e := range slices.Clone(n.entries) {
-			if e.key != "file" {
-				warnings = append(warnings, Problem{
-					File: e.pos.file, Line: e.pos.line, Col: e.pos.col, Path: at.key(abbreviated(e.key)).text,
-					Message: unsupportedMessage + ": nothing that it would find is served",
-					Hint:    "weir has " + known + "; loadBalancer.discovery finds the servers of a service",
-				})
-				n.drop(e.key)
+	at := tree.Path{}.Key("providers")
+	d := &decoder{origin: origin{at: map[string]tree.Position{at.Text: n.Pos}}, broken: map[string]bool{}}
+	if n.Kind == tree.Mapping {
+		for _, e := range slices.Clone(n.Entries()) {
+			if e.Key != "file" {
+				warnings = append(warnings, e.Pos.Problem(at.Key(abbreviated(e.Key)).Text, unsupportedMessage+": nothing that it would find is served", "weir has "+known+"; loadBalancer.discovery finds the servers of a service"))
+				n.Drop(e.Key)
 			}
 		}
 	}
 	var p fileProviders
 	d.value(at, field{}, n, reflect.ValueOf(&p).Elem())
-	at = at.key("file")
+	at = at.Key("file")
 	if p.File == nil || len(d.problems) > 0 {
 		return nil, warnings, d.problems
 	}
-	if root.get("onError") == nil { // as Traefik does with its files
-		root.put(entry{key: "onError", pos: n.pos, value: &node{kind: text, pos: n.pos, value: "skip"}})
+	if root.Get("onError") == nil { // as Traefik does with its files
+		root.PutText("onError", "skip", n.Pos)
 	}
-	s := &providedPath{path: p.File.Directory, at: at.key("directory").text, watched: p.File.Watch}
+	s := &providedPath{path: p.File.Directory, at: at.Key("directory").Text, watched: p.File.Watch}
 	switch {
 	case p.File.Directory == "" && p.File.Filename == "":
-		d.report(at, d.origin.at[at.text], "names no file", "write filename or directory")
+		d.report(at, d.origin.at[at.Text], "names no file", "write filename or directory")
 	case p.File.Directory != "" && p.File.Filename != "":
-		pos := d.origin.at[at.text]
-		warnings = append(warnings, Problem{File: pos.file, Line: pos.line, Col: pos.col, Path: at.text, Message: "has both filename and directory: only the directory is read, as in Traefik", Hint: "remove one of them"})
+		pos := d.origin.at[at.Text]
+		warnings = append(warnings, pos.Problem(at.Text, "has both filename and directory: only the directory is read, as in Traefik", "remove one of them"))
 	case p.File.Directory == "":
-		s.path, s.at = p.File.Filename, at.key("filename").text
+		s.path, s.at = p.File.Filename, at.Key("filename").Text
 	}
 	s.pos = d.origin.at[s.at]
 	return s, warnings, d.problems
@@ -91,7 +89,7 @@ func takeProviders(root *node) (named *providedPath, warnings, problems Problems
 func (s *providedPath) explain(problems Problems) Problems {
 	for i := range problems {
 		if p := &problems[i]; p.File == s.path {
-			*p = Problem{File: s.pos.file, Line: s.pos.line, Col: s.pos.col, Path: s.at, Message: p.File + ": " + p.Message, Hint: p.Hint}
+			*p = s.pos.Problem(s.at, p.File+": "+p.Message, p.Hint)
 		}
 	}
 	return problems

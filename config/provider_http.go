@@ -1,6 +1,10 @@
 package config
 
-import "time"
+import (
+	"time"
+
+	"github.com/weirlb/weir/config/internal/tree"
+)
 
 // HTTPProvider reads a whole configuration from a URL. The keys are those of Traefik.
 type HTTPProvider struct {
@@ -19,9 +23,9 @@ func (p *HTTPProvider) setDefaults() {
 // MaxBytes returns the maximum size of the configuration.
 func (p *HTTPProvider) MaxBytes() int64 {
 	if p.MaxResponseBodySize < 0 {
-		return maxDocument
+		return tree.MaxSize
 	}
-	return min(int64(p.MaxResponseBodySize), maxDocument)
+	return min(int64(p.MaxResponseBodySize), tree.MaxSize)
 }
 
 func (c *checker) httpProvider(at string, p *HTTPProvider) {

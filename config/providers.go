@@ -5,6 +5,7 @@ import (
 	"text/template"
 	"time"
 
+	"github.com/weirlb/weir/config/internal/tree"
 	"github.com/weirlb/weir/internal/provider"
 )
 
@@ -109,7 +110,7 @@ func (c *checker) labels(at, constraints, defaultRule string) {
 
 // ruleOf returns the rule of a router that has none in its labels. name is that of its service, container that of the container.
 func ruleOf(defaultRule, name, container string, labels map[string]string) (string, error) {
-	t, err := template.New("defaultRule").Funcs(templateFuncs()).Parse(orDefault(defaultRule, "Host(`{{ normalize .Name }}`)"))
+	t, err := template.New("defaultRule").Funcs(tree.TemplateFuncs()).Parse(orDefault(defaultRule, "Host(`{{ normalize .Name }}`)"))
 	if err != nil {
 		return "", err
 	}

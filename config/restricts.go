@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weirlb/weir/config/internal/traefik"
+	"github.com/weirlb/weir/config/internal/tree"
 	"github.com/weirlb/weir/internal/provider"
 )
 
@@ -30,7 +32,7 @@ func (r *restrictions) router(at string, w *writtenRouter) bool {
 	switch {
 	case w.unknownKey, r.defaultTLS && protocol != "udp", protocol == "http" && w.service == "" && r.namedAsParent[name]:
 		return true
-	case w.tls != nil && !w.tls.onlyKeys("certResolver", "domains", "passthrough"):
+	case w.tls != nil && !onlyKeys(w.tls, "certResolver", "domains", "passthrough"):
 		return true
 	case slices.ContainsFunc(w.parents, func(parent string) bool { return r.asWritten("http.routers", r.parentName(at, parent)) == nil }):
 		return true // the unknown parent may have the login
@@ -39,36 +41,36 @@ func (r *restrictions) router(at string, w *writtenRouter) bool {
 }
 
 func (r *restrictions) middleware(protocol, name string) bool {
-	if strings.HasPrefix(name, timeoutPrefix) && providerOf(name) == "internal" {
+	if strings.HasPrefix(name, traefik.TimeoutPrefix) && providerOf(name) == "internal" {
 		return false
 	}
 	n := r.asWritten("http.middlewares", name)
-	if protocol != "http" || n == nil || len(n.entries) == 0 {
+	if protocol != "http" || n == nil || len(n.Entries()) == 0 {
 		return true
 	}
 	if restricts, known := r.middlewares[name]; known {
 		return restricts
 	}
 	r.middlewares[name] = true // for cycles
-	r.middlewares[name] = slices.ContainsFunc(slices.Concat(n.entries, n.duplicates), r.middlewareKind)
+	r.middlewares[name] = slices.ContainsFunc(slices.Concat(n.Entries(), n.Duplicates()), r.middlewareKind)
 	return r.middlewares[name]
 }
 
-func (r *restrictions) middlewareKind(e entry) bool {
+func (r *restrictions) middlewareKind(e tree.Entry) bool {
 	switch {
-	case e.key == provider.FaultKey:
+	case e.Key == provider.FaultKey:
 		return false
-	case strings.EqualFold(e.key, "chain"):
-		names := e.value.names()
+	case strings.EqualFold(e.Key, "chain"):
+		names := writtenNames(e.Value)
 		return len(names) == 0 || slices.ContainsFunc(names, func(list string) bool {
 			return slices.ContainsFunc(strings.Split(list, ","), func(name string) bool { return r.middleware("http", strings.TrimSpace(name)) })
 		})
-	case strings.EqualFold(e.key, "headers"):
-		return slices.ContainsFunc(e.value.entries, func(option entry) bool {
-			return meantKey(option.key, []string{"allowedHosts", "customRequestHeaders"}) != ""
+	case strings.EqualFold(e.Key, "headers"):
+		return slices.ContainsFunc(e.Value.Entries(), func(option tree.Entry) bool {
+			return meantKey(option.Key, []string{"allowedHosts", "customRequestHeaders"}) != ""
 		})
 	}
-	f := fieldByKey(keysOf(reflect.TypeFor[HTTPMiddleware]()), e.key)
+	f := fieldByKey(keysOf(reflect.TypeFor[HTTPMiddleware]()), e.Key)
 	return f == nil || f.restricts != "no"
 }
 
@@ -78,9 +80,9 @@ func (r *restrictions) service(protocol, name string) bool {
 		return true
 	}
 	n := r.asWritten(protocol+".services", name)
-	return n != nil && (!n.onlyKeys("loadBalancer", "weighted", "highestRandomWeight", "failover", "mirroring", "admin") ||
-		slices.ContainsFunc(n.entries, func(kind entry) bool {
-			return slices.ContainsFunc(kind.value.entries, func(e entry) bool { return provider.MayRestrict(e.key) })
+	return n != nil && (!onlyKeys(n, "loadBalancer", "weighted", "highestRandomWeight", "failover", "mirroring", "admin") ||
+		slices.ContainsFunc(n.Entries(), func(kind tree.Entry) bool {
+			return slices.ContainsFunc(kind.Value.Entries(), func(e tree.Entry) bool { return provider.MayRestrict(e.Key) })
 		}))
 }
 
@@ -88,7 +90,7 @@ func (r *restrictions) service(protocol, name string) bool {
 func (c *checker) tlsOptionsRestrict(name string) bool {
 	name = strings.TrimSuffix(name, "@file")
 	if o, leftOut := c.leftOut["tls.options."+name]; leftOut {
-		return !o.written.onlyKeys("minVersion", "maxVersion", "cipherSuites", "curvePreferences", "sniStrict", "alpnProtocols",
+		return !onlyKeys(o.written, "minVersion", "maxVersion", "cipherSuites", "curvePreferences", "sniStrict", "alpnProtocols",
 			"disableSessionTickets", "preferServerCipherSuites")
 	}
 	o := c.cfg.TLS.Options[name]
@@ -100,17 +102,17 @@ func (c *checker) tlsOptionsRestrict(name string) bool {
 }
 
 // asWritten returns an object before it was left out, or nil if there is none. section is a path such as http.services.
-func (c *checker) asWritten(section, name string) *node {
+func (c *checker) asWritten(section, name string) *tree.Node {
 	name = strings.TrimSuffix(name, "@file")
 	if o, ok := c.leftOut[section+"."+name]; ok {
 		return o.written
 	}
 	protocol, kind, _ := strings.Cut(section, ".")
-	for _, root := range []*node{c.files, c.root} {
-		if root == nil || root.get(protocol) == nil || root.get(protocol).get(kind) == nil {
+	for _, root := range []*tree.Node{c.files, c.root} {
+		if root == nil || root.Get(protocol) == nil || root.Get(protocol).Get(kind) == nil {
 			continue
 		}
-		if n := root.get(protocol).get(kind).get(name); n != nil {
+		if n := root.Get(protocol).Get(kind).Get(name); n != nil {
 			return n
 		}
 	}

@@ -11,6 +11,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/weirlb/weir/config/internal/tree"
 )
 
 // schemaOf returns the generated schema as a JSON tree.
@@ -36,7 +38,7 @@ type validator struct {
 
 var annotations = []string{"$schema", "$defs", "title", "description", "default"}
 
-func (v *validator) check(at string, schema map[string]any, n *node) {
+func (v *validator) check(at string, schema map[string]any, n *tree.Node) {
 	for _, keyword := range slices.Sorted(maps.Keys(schema)) {
 		if !slices.Contains(annotations, keyword) && !v.keyword(at, keyword, schema, n) {
 			v.errs = append(v.errs, at+": "+keyword)
@@ -44,28 +46,28 @@ func (v *validator) check(at string, schema map[string]any, n *node) {
 	}
 }
 
-func (v *validator) keyword(at, keyword string, schema map[string]any, n *node) bool {
+func (v *validator) keyword(at, keyword string, schema map[string]any, n *tree.Node) bool {
 	want := schema[keyword]
 	switch keyword {
 	case "$ref":
 		v.check(at, v.defs[strings.TrimPrefix(want.(string), "#/$defs/")].(map[string]any), n)
 		return true
 	case "type":
-		return want == "number" && n.kind == integer || want == map[kind]string{text: "string", integer: "integer", float: "number", boolean: "boolean", list: "array", mapping: "object"}[n.kind]
+		return want == "number" && n.Kind == tree.Integer || want == map[tree.Kind]string{tree.Text: "string", tree.Integer: "integer", tree.Float: "number", tree.Boolean: "boolean", tree.List: "array", tree.Mapping: "object"}[n.Kind]
 	case "enum":
-		return slices.Contains(want.([]any), any(n.value))
+		return slices.Contains(want.([]any), any(n.Value))
 	case "pattern":
-		return n.kind != text || regexp.MustCompile(want.(string)).MatchString(n.value)
+		return n.Kind != tree.Text || regexp.MustCompile(want.(string)).MatchString(n.Value)
 	case "minLength":
-		return n.kind != text || utf8.RuneCountInString(n.value) >= int(want.(float64))
+		return n.Kind != tree.Text || utf8.RuneCountInString(n.Value) >= int(want.(float64))
 	case "maxLength":
-		return n.kind != text || utf8.RuneCountInString(n.value) <= int(want.(float64))
+		return n.Kind != tree.Text || utf8.RuneCountInString(n.Value) <= int(want.(float64))
 	case "minimum", "maximum":
 		var number float64
-		if n.kind != integer && n.kind != float {
+		if n.Kind != tree.Integer && n.Kind != tree.Float {
 			return true
 		}
-		if err := json.Unmarshal([]byte(n.value), &number); err != nil {
+		if err := json.Unmarshal([]byte(n.Value), &number); err != nil {
 			return false
 		}
 		return number == want.(float64) || number < want.(float64) == (keyword == "maximum")
@@ -76,44 +78,44 @@ func (v *validator) keyword(at, keyword string, schema map[string]any, n *node) 
 			return len(try.errs) == 0
 		})
 	case "minItems":
-		return n.kind != list || len(n.items) >= int(want.(float64))
+		return n.Kind != tree.List || len(n.Items) >= int(want.(float64))
 	case "minProperties":
-		return n.kind != mapping || len(n.entries) >= int(want.(float64))
+		return n.Kind != tree.Mapping || len(n.Entries()) >= int(want.(float64))
 	case "items":
-		for i, item := range n.items {
+		for i, item := range n.Items {
 			v.check(fmt.Sprintf("%s[%d]", at, i), want.(map[string]any), item)
 		}
 		return true
 	case "required":
 		for _, key := range want.([]any) {
-			if n.kind == mapping && n.get(key.(string)) == nil {
+			if n.Kind == tree.Mapping && n.Get(key.(string)) == nil {
 				return false
 			}
 		}
 		return true
 	case "propertyNames":
-		for _, e := range n.entries {
-			v.check(at, want.(map[string]any), &node{kind: text, value: e.key})
+		for _, e := range n.Entries() {
+			v.check(at, want.(map[string]any), &tree.Node{Kind: tree.Text, Value: e.Key})
 		}
 		return true
 	case "properties":
 		for key, s := range want.(map[string]any) {
-			if value := n.get(key); value != nil {
-				v.check(joined(at, key), s.(map[string]any), value)
+			if value := n.Get(key); value != nil {
+				v.check(tree.JoinPath(at, key), s.(map[string]any), value)
 			}
 		}
 		return true
 	case "additionalProperties":
 		known, _ := schema["properties"].(map[string]any)
-		for _, e := range n.entries {
-			if _, ok := known[e.key]; ok {
+		for _, e := range n.Entries() {
+			if _, ok := known[e.Key]; ok {
 				continue
 			}
 			s, ok := want.(map[string]any)
 			if !ok {
 				return false
 			}
-			v.check(joined(at, e.key), s, e.value)
+			v.check(tree.JoinPath(at, e.Key), s, e.Value)
 		}
 		return true
 	}
@@ -123,7 +125,7 @@ func (v *validator) keyword(at, keyword string, schema map[string]any, n *node) 
 // schemaErrors returns the errors that the schema finds in a document.
 func schemaErrors(t *testing.T, schema map[string]any, name, document string) []string {
 	t.Helper()
-	root, problems := parseDocument(name, []byte(document))
+	root, problems := tree.Parse(name, []byte(document), normalizeKeys)
 	if len(problems) > 0 {
 		t.Fatal(problems)
 	}

@@ -7,6 +7,8 @@ import (
 
 	"github.com/spf13/pflag"
 	"github.com/spf13/viper"
+
+	"github.com/weirlb/weir/config/internal/tree"
 )
 
 // Setting is a process setting: a value that a flag or an environment variable can
@@ -95,14 +97,14 @@ func changedFlag(flags *pflag.FlagSet, name string) *pflag.Flag {
 func (d *decoder) override(cfg *Config, v *viper.Viper, flags *pflag.FlagSet) {
 	root := reflect.ValueOf(cfg).Elem()
 	eachSetting(root.Type(), func(section, f field) {
-		p := path{}.key(section.key).key(f.key)
-		written, ok := v.Get(p.text).(string)
+		p := tree.Path{}.Key(section.key).Key(f.key)
+		written, ok := v.Get(p.Text).(string)
 		if !ok {
 			return
 		}
-		from := position{file: "environment variable WEIR_" + strings.ToUpper(strings.ReplaceAll(p.text, ".", "_"))}
-		if changedFlag(flags, p.text) != nil {
-			from.file = "flag --" + p.text
+		from := tree.Position{File: "environment variable WEIR_" + strings.ToUpper(strings.ReplaceAll(p.Text, ".", "_"))}
+		if changedFlag(flags, p.Text) != nil {
+			from.File = "flag --" + p.Text
 		}
 		target := root.Field(section.index)
 		if target.Kind() == reflect.Pointer {
@@ -112,22 +114,22 @@ func (d *decoder) override(cfg *Config, v *viper.Viper, flags *pflag.FlagSet) {
 			}
 			target = target.Elem()
 		}
-		d.origin.at[p.text] = from
+		d.origin.at[p.Text] = from
 		d.value(p, f, scalarNode(f.typ, written, from), target.Field(f.index))
 	})
 }
 
 // scalarNode converts text to a node, of the kind that t expects if possible.
-func scalarNode(t reflect.Type, written string, from position) *node {
-	n := &node{kind: text, pos: from, value: written}
+func scalarNode(t reflect.Type, written string, from tree.Position) *tree.Node {
+	n := &tree.Node{Kind: tree.Text, Pos: from, Value: written}
 	switch t.Kind() {
 	case reflect.Int:
 		if _, err := strconv.ParseInt(written, 0, 64); err == nil {
-			n.kind = integer
+			n.Kind = tree.Integer
 		}
 	case reflect.Bool:
 		if written == "true" || written == "false" {
-			n.kind = boolean
+			n.Kind = tree.Boolean
 		}
 	}
 	return n

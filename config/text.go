@@ -1,6 +1,10 @@
 package config
 
-import "bytes"
+import (
+	"bytes"
+
+	"github.com/weirlb/weir/config/internal/tree"
+)
 
 // Text is the content of a configuration file.
 type Text struct {
@@ -14,38 +18,38 @@ func (c *Config) Texts() []Text { return c.texts }
 // LoadTexts is like [Load], but takes the contents of the files as arguments, and ignores flags and environment variables. Files that
 // providers.file names must be among them.
 func LoadTexts(texts []Text) (*Config, error) {
-	root := &documents{}
+	docs := &documents{}
 	var empty Problems
 	for _, t := range texts {
 		if len(bytes.TrimSpace(t.Data)) == 0 {
 			empty = append(empty, Problem{File: t.File, Line: 1, Col: 1, Message: "the document is empty"})
 			continue
 		}
-		tree, problems := parseDocument(t.File, t.Data)
-		root.problems = append(root.problems, problems...)
+		root, problems := tree.Parse(t.File, t.Data, normalizeKeys)
+		docs.problems = append(docs.problems, problems...)
 		switch {
 		case len(problems) > 0:
-		case root.root == nil:
-			root.root = tree
+		case docs.root == nil:
+			docs.root = root
 		default:
-			root.problems = append(root.problems, join(root.root, tree)...)
+			docs.problems = append(docs.problems, tree.Merge(docs.root, root)...)
 		}
 	}
-	if len(root.problems) > 0 {
-		return nil, root.problems.orNil()
+	if len(docs.problems) > 0 {
+		return nil, asError(docs.problems)
 	}
-	if isNothing(root.root) {
+	if docs.root.IsEmpty() {
 		return nil, Problems{{Message: "the configuration is empty"}}
 	}
-	installs := root.root.get("providers") != nil
-	named, warnings, problems := takeProviders(root.root)
+	installs := docs.root.Get("providers") != nil
+	named, warnings, problems := takeProviders(docs.root)
 	if named == nil { // only files that providers.file names may be empty
 		problems = append(problems, empty...)
 	}
 	if len(problems) > 0 {
-		return nil, problems.orNil()
+		return nil, asError(problems)
 	}
-	cfg, err := assembly{root: root.root, installs: installs, warnings: warnings, override: func(*Config, *decoder) {}}.assemble()
+	cfg, err := assembly{root: docs.root, installs: installs, warnings: warnings, override: func(*Config, *decoder) {}}.assemble()
 	if err != nil {
 		return nil, err
 	}

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"sort"
 	"strings"
+
+	"github.com/weirlb/weir/config/internal/tree"
 )
 
 // With returns the configuration together with what providers have found. Objects with a problem are left out, as are those that need them;
@@ -84,7 +86,7 @@ func (s *selection) settle(c *Config, check func(*Config) error) (*Config, Probl
 func (s *selection) leaveOut(problems Problems) (changed bool) {
 	done := make(map[string]bool)
 	problems = slices.Clone(problems)
-	problems.hideValues()
+	hideValues(problems)
 	for _, p := range problems {
 		if at, ok := ownerIn(s.leftOut, p.Path); ok {
 			if o := s.leftOut[at]; !done[at] && !o.unblockable { // a problem of the router that blocks in its place
@@ -105,7 +107,7 @@ func (s *selection) leaveOut(problems Problems) (changed bool) {
 			continue
 		}
 		delete(s.used, at)
-		s.leftOut[at] = omission{Problem: p, written: nodeOf(o.Value, position{file: o.From})}
+		s.leftOut[at] = omission{Problem: p, written: tree.FromValue(o.Value, tree.Position{File: o.From})}
 	}
 	return changed
 }

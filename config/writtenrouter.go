@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weirlb/weir/config/internal/tree"
 	"github.com/weirlb/weir/internal/provider"
 	"github.com/weirlb/weir/internal/spelling"
 )
@@ -13,7 +14,7 @@ type writtenRouter struct {
 	rules                             []string // more than one if a key is misspelled or repeated
 	syntax, priority, service         string
 	entryPoints, parents, middlewares []string
-	tls                               *node // nil = plaintext
+	tls                               *tree.Node // nil = plaintext
 	unknownKey                        bool
 }
 
@@ -22,37 +23,37 @@ var routerKeys = []string{
 }
 
 // readRouters returns the router in n, followed by any that are nested in it: a dot in a name turns the rest of the name into a key.
-func readRouters(n *node) []writtenRouter {
+func readRouters(n *tree.Node) []writtenRouter {
 	var r writtenRouter
 	var nested []writtenRouter
-	for _, e := range slices.Concat(n.entries, n.duplicates) {
-		switch meantKey(e.key, routerKeys) {
+	for _, e := range slices.Concat(n.Entries(), n.Duplicates()) {
+		switch meantKey(e.Key, routerKeys) {
 		case "rule":
-			r.rules = append(r.rules, e.value.texts()...)
+			r.rules = append(r.rules, e.Value.Scalars()...)
 		case "ruleSyntax":
-			r.syntax = e.value.value
+			r.syntax = e.Value.Value
 		case "priority":
-			r.priority = strings.Join(e.value.texts(), " ")
+			r.priority = strings.Join(e.Value.Scalars(), " ")
 		case "service":
-			r.service = e.value.value
+			r.service = e.Value.Value
 		case "entryPoints":
-			r.entryPoints = append(r.entryPoints, e.value.names()...)
+			r.entryPoints = append(r.entryPoints, writtenNames(e.Value)...)
 		case "parentRefs":
-			r.parents = append(r.parents, e.value.names()...)
+			r.parents = append(r.parents, writtenNames(e.Value)...)
 		case "middlewares":
-			r.middlewares = append(r.middlewares, e.value.names()...)
-			r.unknownKey = r.unknownKey || e.value.kind != text && e.value.kind != list
+			r.middlewares = append(r.middlewares, writtenNames(e.Value)...)
+			r.unknownKey = r.unknownKey || e.Value.Kind != tree.Text && e.Value.Kind != tree.List
 		case "tls":
-			if on, ok := parseBool(e.value); on || !ok {
-				r.tls = e.value
+			if on, ok := e.Value.Bool(); on || !ok {
+				r.tls = e.Value
 			}
 		case "":
-			if e.key == provider.FaultKey {
+			if e.Key == provider.FaultKey {
 				continue
 			}
 			r.unknownKey = true
-			if e.value.kind == mapping {
-				nested = append(nested, readRouters(e.value)...)
+			if e.Value.Kind == tree.Mapping {
+				nested = append(nested, readRouters(e.Value)...)
 			}
 		}
 	}
@@ -62,27 +63,13 @@ func readRouters(n *node) []writtenRouter {
 	return append([]writtenRouter{r}, nested...)
 }
 
-// texts returns all scalars in a tree. Null counts as empty text.
-func (n *node) texts() (all []string) {
-	if n.kind != list && n.kind != mapping {
-		return []string{n.value}
-	}
-	for _, item := range n.items {
-		all = append(all, item.texts()...)
-	}
-	for _, e := range n.entries {
-		all = append(all, e.value.texts()...)
-	}
-	return all
-}
-
-// names returns the names in a list, or in text with commas.
-func (n *node) names() (all []string) {
-	if n.kind == text && strings.TrimSpace(n.value) == "" {
+// writtenNames returns the names in a list, or in text with commas.
+func writtenNames(n *tree.Node) (all []string) {
+	if n.Kind == tree.Text && strings.TrimSpace(n.Value) == "" {
 		return nil
 	}
-	for _, item := range namesIn(n) {
-		all = append(all, item.texts()...)
+	for _, item := range n.Elements() {
+		all = append(all, item.Scalars()...)
 	}
 	return all
 }
@@ -99,6 +86,6 @@ func meantKey(written string, known []string) string {
 }
 
 // onlyKeys reports whether all keys of n are among the given ones, apart from typing errors.
-func (n *node) onlyKeys(keys ...string) bool {
-	return !slices.ContainsFunc(n.entries, func(e entry) bool { return e.key != provider.FaultKey && meantKey(e.key, keys) == "" })
+func onlyKeys(n *tree.Node, keys ...string) bool {
+	return !slices.ContainsFunc(n.Entries(), func(e tree.Entry) bool { return e.Key != provider.FaultKey && meantKey(e.Key, keys) == "" })
 }

@@ -21,7 +21,9 @@ var mayImport = map[string][]string{
 	".":                                 {},
 	"cmd/weir":                          {"config", "server", "admin", "cmd/weir/internal/demo", "internal/provider/gateway", "internal/provider/kubernetes", "internal/reference"},
 	"cmd/weir/internal/demo":            {"config", "server", "admin"},
-	"config":                            {"internal/rule/expression", "internal/provider", "internal/rule", "internal/spelling", "internal/file/symlink"},
+	"config":                            {"config/internal/traefik", "config/internal/tree", "internal/rule/expression", "internal/provider", "internal/rule", "internal/spelling", "internal/file/symlink"},
+	"config/internal/traefik":           {"config/internal/tree", "internal/rule"},
+	"config/internal/tree":              {},
 	"server":                            {"config", "l4", "l4/flow", "l4/peek", "l7/exchange", "l7/middleware", "l7/http1", "l7/route", "discovery", "health", "cluster", "upstream", "sni", "admin", "internal/telemetry/accesslog", "internal/acme", "internal/network/bgp", "internal/telemetry/connlist", "internal/provider/consul", "internal/provider/docker", "internal/eventloop", "internal/httpclient/fetch", "internal/provider/gateway", "server/internal/upgrade/handover", "internal/http3", "internal/provider/inventory", "internal/provider/kubernetes", "internal/limit", "internal/provider/longpoll", "internal/network/nat", "internal/provider/nomad", "internal/telemetry/otlp", "internal/provider", "internal/quic", "internal/rule", "internal/telemetry/span", "internal/provider/store", "internal/provider/store/consul", "internal/provider/store/document", "internal/provider/store/etcd", "internal/provider/store/redis", "internal/provider/store/zookeeper", "internal/network/transparent", "internal/network/vip"},
 	"l4":                                {"internal/attempt", "internal/eventloop", "internal/telemetry/accesslog", "internal/telemetry/connlist", "internal/limit", "internal/quic", "internal/rule", "l4/flow", "l4/peek", "upstream", "sni"},
 	"l4/flow":                           {"upstream"},
@@ -118,6 +120,9 @@ var testsMayImport = map[string][]string{
 	"internal/provider/store/etcd":      {"internal/provider/store/storetest"},
 	"internal/provider/store/redis":     {"internal/provider/store/storetest"},
 	"internal/provider/store/zookeeper": {"internal/provider/store/storetest"},
+	// Parsers and conversions are tested with the loader that uses them.
+	"config/internal/traefik": {"config"},
+	"config/internal/tree":    {"config"},
 	// Routes are tested with the routing that serves them.
 	"internal/provider/gateway": {"l7/route"},
 	// Cluster tests add a member that reports wrong health.
@@ -129,7 +134,7 @@ var testsMayImport = map[string][]string{
 var owners = map[string][]string{
 	"github.com/spf13/viper":            {"config"},
 	"github.com/spf13/viper/...":        {"config"},
-	"github.com/Masterminds/sprig/v3":   {"config"},
+	"github.com/Masterminds/sprig/v3":   {"config/internal/tree"},
 	"github.com/panjf2000/gnet/v2/...":  {"internal/eventloop"},
 	"github.com/panjf2000/gnet/v2":      {"internal/eventloop"},
 	"golang.org/x/sys/...":              {"internal/eventloop", "internal/network/nat", "internal/network/transparent", "internal/test/weirtest", "bench/..."},

@@ -1,4 +1,4 @@
-package config
+package tree
 
 import (
 	"bytes"
@@ -16,9 +16,9 @@ type tomlReader struct {
 	parser unstable.Parser
 }
 
-func (b *builder) toml() *node {
+func (b *builder) toml() *Node {
 	if deeplyBracketed(b.data) {
-		b.report(position{b.file, 1, 1}, "nested too deeply")
+		b.report(Position{b.file, 1, 1}, "nested too deeply")
 		return nil
 	}
 	// Unmarshal first: only it rejects tables that are defined twice.
@@ -29,7 +29,7 @@ func (b *builder) toml() *node {
 	}
 	r := &tomlReader{builder: b}
 	r.parser.Reset(b.data)
-	root := &node{kind: mapping, pos: position{b.file, 1, 1}}
+	root := &Node{Kind: Mapping, Pos: Position{b.file, 1, 1}}
 	table := root
 	for r.parser.NextExpression() {
 		expr := r.parser.Expression()
@@ -45,7 +45,7 @@ func (b *builder) toml() *node {
 	if err := r.parser.Error(); err != nil {
 		b.tomlError(err)
 	}
-	return b.canonical(root)
+	return root
 }
 
 // deeplyBracketed rejects documents that would overflow the stack of the recursive parser. It
@@ -68,13 +68,13 @@ func deeplyBracketed(data []byte) bool {
 }
 
 func (b *builder) tomlError(err error) {
-	at := position{b.file, 1, 1}
+	at := Position{b.file, 1, 1}
 	var decode *toml.DecodeError
 	if errors.As(err, &decode) {
 		line, col := decode.Position()
-		at = position{b.file, max(line, 1), max(col, 1)}
+		at = Position{b.file, max(line, 1), max(col, 1)}
 	}
-	switch rest := b.data[b.offset(at.line, at.col):]; {
+	switch rest := b.data[b.offset(at.Line, at.Col):]; {
 	case bytes.HasPrefix(rest, []byte("```")):
 		b.report(at, "a Markdown code fence: remove this line and the one at the end")
 	case bytes.HasPrefix(rest, []byte("\u00a0")):
@@ -84,18 +84,18 @@ func (b *builder) tomlError(err error) {
 	}
 }
 
-func (r *tomlReader) at(raw unstable.Range) position {
+func (r *tomlReader) at(raw unstable.Range) Position {
 	return r.locate(int(raw.Offset))
 }
 
 // table finds or creates the table that a header names. In an array of tables it is the last
 // element, or a new one for a [[header]].
-func (r *tomlReader) table(root *node, expr *unstable.Node) *node {
+func (r *tomlReader) table(root *Node, expr *unstable.Node) *Node {
 	here, depth := root, 0
 	for it := expr.Key(); it.Next(); depth++ {
 		key := it.Node()
 		pos := r.at(key.Raw)
-		if depth > maxDepth {
+		if depth > MaxDepth {
 			r.report(pos, "nested too deeply")
 			return nil
 		}
@@ -110,49 +110,49 @@ func (r *tomlReader) table(root *node, expr *unstable.Node) *node {
 }
 
 // child returns the table at a key and creates it if necessary.
-func (r *tomlReader) child(n *node, key string, pos position) *node {
-	found := n.get(key)
+func (r *tomlReader) child(n *Node, key string, pos Position) *Node {
+	found := n.Get(key)
 	if found == nil {
-		found = &node{kind: mapping, pos: pos}
-		n.put(entry{key: key, pos: pos, value: found})
+		found = &Node{Kind: Mapping, Pos: pos}
+		n.Put(Entry{Key: key, Pos: pos, Value: found})
 	}
-	if found.kind == list && len(found.items) > 0 {
-		found = found.items[len(found.items)-1]
+	if found.Kind == List && len(found.Items) > 0 {
+		found = found.Items[len(found.Items)-1]
 	}
-	if found.kind != mapping {
-		r.report(pos, "key %q is not a table", abbreviated(key))
+	if found.Kind != Mapping {
+		r.report(pos, "key %q is not a table", Abbreviate(key))
 		return nil
 	}
 	return found
 }
 
 // element appends an element to an array of tables.
-func (r *tomlReader) element(n *node, key string, pos position) *node {
-	array := n.get(key)
+func (r *tomlReader) element(n *Node, key string, pos Position) *Node {
+	array := n.Get(key)
 	if array == nil {
-		array = &node{kind: list, pos: pos}
-		n.put(entry{key: key, pos: pos, value: array})
+		array = &Node{Kind: List, Pos: pos}
+		n.Put(Entry{Key: key, Pos: pos, Value: array})
 	}
-	if array.kind != list {
-		r.report(pos, "key %q is not an array of tables", abbreviated(key))
+	if array.Kind != List {
+		r.report(pos, "key %q is not an array of tables", Abbreviate(key))
 		return nil
 	}
-	item := &node{kind: mapping, pos: pos}
-	array.items = append(array.items, item)
+	item := &Node{Kind: Mapping, Pos: pos}
+	array.Items = append(array.Items, item)
 	return item
 }
 
 // keyValue adds a value. Dots in its key create tables.
-func (r *tomlReader) keyValue(n *node, expr *unstable.Node, depth int) {
+func (r *tomlReader) keyValue(n *Node, expr *unstable.Node, depth int) {
 	for it := expr.Key(); it.Next(); depth++ {
 		key := it.Node()
 		pos := r.at(key.Raw)
-		if depth > maxDepth {
+		if depth > MaxDepth {
 			r.report(pos, "nested too deeply")
 			return
 		}
 		if it.IsLast() {
-			n.add(entry{key: string(key.Data), pos: pos, value: r.value(expr.Value(), pos, depth)})
+			n.add(Entry{Key: string(key.Data), Pos: pos, Value: r.value(expr.Value(), pos, depth)})
 			return
 		}
 		if n = r.child(n, string(key.Data), pos); n == nil {
@@ -162,36 +162,36 @@ func (r *tomlReader) keyValue(n *node, expr *unstable.Node, depth int) {
 }
 
 // value converts a value. pos is the position of its key, for nodes without a position.
-func (r *tomlReader) value(v *unstable.Node, pos position, depth int) *node {
-	n := &node{pos: pos, value: string(v.Data)}
+func (r *tomlReader) value(v *unstable.Node, pos Position, depth int) *Node {
+	n := &Node{Pos: pos, Value: string(v.Data)}
 	if v.Raw.Length > 0 {
-		n.pos = r.at(v.Raw)
+		n.Pos = r.at(v.Raw)
 	}
-	if depth > maxDepth {
-		r.report(n.pos, "nested too deeply")
+	if depth > MaxDepth {
+		r.report(n.Pos, "nested too deeply")
 		return n
 	}
 	switch v.Kind {
 	case unstable.String:
-		n.kind = text
+		n.Kind = Text
 	case unstable.Integer:
-		n.kind = integer
+		n.Kind = Integer
 	case unstable.Float:
-		n.kind = float
+		n.Kind = Float
 	case unstable.Bool:
-		n.kind, n.pos = boolean, r.at(r.parser.Range(v.Data))
+		n.Kind, n.Pos = Boolean, r.at(r.parser.Range(v.Data))
 	case unstable.Array:
-		n.kind = list
+		n.Kind = List
 		for it := v.Children(); it.Next(); {
-			n.items = append(n.items, r.value(it.Node(), n.pos, depth+1))
+			n.Items = append(n.Items, r.value(it.Node(), n.Pos, depth+1))
 		}
 	case unstable.InlineTable:
-		n.kind = mapping
+		n.Kind = Mapping
 		for it := v.Children(); it.Next(); {
 			r.keyValue(n, it.Node(), depth+1)
 		}
 	default:
-		n.kind = timestamp
+		n.Kind = Timestamp
 	}
 	return n
 }

@@ -1,4 +1,4 @@
-package config
+package tree
 
 import (
 	"bytes"
@@ -15,7 +15,6 @@ import (
 	"text/template/parse"
 	"time"
 	"unicode"
-	"unicode/utf8"
 
 	"github.com/Masterminds/sprig/v3"
 )
@@ -31,11 +30,11 @@ const (
 	actionAsText = "{{`{{`}}" // the same as literal text in a template
 )
 
-// isTemplate reports whether a document must be rendered before it is parsed.
-func isTemplate(data []byte) bool { return bytes.Contains(hideLater(data), []byte(actionStart)) }
+// IsTemplate reports whether a document must be rendered before it is parsed.
+func IsTemplate(data []byte) bool { return bytes.Contains(hideLater(data), []byte(actionStart)) }
 
-// asTemplate escapes a document so that rendering it returns the original.
-func asTemplate(data []byte) []byte {
+// EscapeTemplate escapes a document so that rendering it returns the original.
+func EscapeTemplate(data []byte) []byte {
 	return bytes.ReplaceAll(data, []byte(actionStart), []byte(actionAsText))
 }
 
@@ -64,7 +63,7 @@ type mark struct {
 // render executes a document as a template, like Traefik's file provider: text/template with
 // the functions of sprig.
 func render(name string, data []byte) (*rendering, *Problem) {
-	funcs := templateFuncs()
+	funcs := TemplateFuncs()
 	t, err := template.New("file").Funcs(funcs).Parse(string(data))
 	if err != nil {
 		return nil, templateProblem(name, data, err, 0)
@@ -82,7 +81,7 @@ func render(name string, data []byte) (*rendering, *Problem) {
 
 // Write appends output of the template.
 func (r *rendering) Write(p []byte) (int, error) {
-	if r.text.Len()+len(p) > maxDocument {
+	if r.text.Len()+len(p) > MaxSize {
 		return 0, stopped("more than 16 MiB of text")
 	}
 	return r.text.Write(p)
@@ -166,9 +165,9 @@ func (r *rendering) sourceOf(offset int) int {
 	return p.mark.offset + offset - p.offset
 }
 
-// templateFuncs returns the functions for templates: those of sprig with Traefik's changes,
+// TemplateFuncs returns the functions for templates: those of sprig with Traefik's changes,
 // without DNS lookups.
-func templateFuncs() template.FuncMap {
+func TemplateFuncs() template.FuncMap {
 	funcs := sprig.TxtFuncMap()
 	funcs["split"] = strings.Split
 	funcs["normalize"] = func(name string) string {
@@ -214,7 +213,7 @@ var templateError = regexp.MustCompile(`^template: file:(\d+)(?::(\d+))?: (?:exe
 // templateProblem converts an error of text/template. at is the offset for errors without a
 // position.
 func templateProblem(name string, data []byte, err error, at int) *Problem {
-	b := newBuilder(name, data)
+	b := newBuilder(name, data, nil)
 	message := err.Error()
 	if why := stopped(""); errors.As(err, &why) {
 		message = why.Error()
@@ -224,7 +223,7 @@ func templateProblem(name string, data []byte, err error, at int) *Problem {
 		at, message = b.lines[min(max(line, 1), len(b.lines))-1]+col, m[3]
 	}
 	pos := b.locate(at)
-	return &Problem{File: name, Line: pos.line, Col: pos.col, Message: "the template cannot be rendered: " + message, Hint: templateHint(message)}
+	return &Problem{File: name, Line: pos.Line, Col: pos.Col, Message: "the template cannot be rendered: " + message, Hint: templateHint(message)}
 }
 
 // templateHint returns a hint for common mistakes.
@@ -240,18 +239,18 @@ func templateHint(message string) string {
 
 // rendered renders the document as a template and parses the result. Positions are those in the
 // template.
-func (b *builder) rendered() *node {
+func (b *builder) rendered() *Node {
 	r, problem := render(b.file, hideLater(b.data))
 	if problem != nil {
 		b.problems = append(b.problems, *problem)
 		return nil
 	}
-	made := newBuilder(b.file, showLater(r.text.Bytes()))
+	made := newBuilder(b.file, showLater(r.text.Bytes()), b.normalize)
 	root := made.parse()
-	back := func(line, col int) position { return b.locate(r.sourceOf(made.offset(line, col))) }
+	back := func(line, col int) Position { return b.locate(r.sourceOf(made.offset(line, col))) }
 	for _, p := range made.problems {
 		at := back(p.Line, p.Col)
-		p.Line, p.Col = at.line, at.col
+		p.Line, p.Col = at.Line, at.Col
 		p.Message += ", in the output of the template"
 		b.problems = append(b.problems, p)
 	}
@@ -261,26 +260,44 @@ func (b *builder) rendered() *node {
 	return root
 }
 
-// offset is the inverse of locate.
-func (b *builder) offset(line, col int) int {
-	at := b.lines[min(max(line, 1), len(b.lines))-1]
-	for ; col > 1 && at < len(b.data); col-- {
-		_, size := utf8.DecodeRune(b.data[at:])
-		at += size
-	}
-	return at
-}
-
 // relocate replaces all positions in a tree.
-func (n *node) relocate(to func(line, col int) position) {
-	n.pos = to(n.pos.line, n.pos.col)
-	for _, item := range n.items {
+func (n *Node) relocate(to func(line, col int) Position) {
+	n.Pos = to(n.Pos.Line, n.Pos.Col)
+	for _, item := range n.Items {
 		item.relocate(to)
 	}
-	for _, entries := range [][]entry{n.entries, n.duplicates} {
+	for _, entries := range [][]Entry{n.entries, n.duplicates} {
 		for i := range entries {
-			entries[i].pos = to(entries[i].pos.line, entries[i].pos.col)
-			entries[i].value.relocate(to)
+			entries[i].Pos = to(entries[i].Pos.Line, entries[i].Pos.Col)
+			entries[i].Value.relocate(to)
 		}
 	}
+}
+
+// laterTemplate matches the value of defaultRule: quoted, in the lines after > or |, or up to the end of the line. It is a template of its own, which providers render for
+// each container or service.
+var laterTemplate = regexp.MustCompile(`(?i)\bdefaultRule["']?[ \t]*[:=][ \t]*(?:"""(?s:.*?)"""|"(?:[^"\\]|\\.)*"|'(?:[^']|'')*'|[|>][^\n]*(?:\n[^\n:]*\{\{[^\n]*)+|[^\n]*)`)
+
+// escapedStart matches braces that are written as text, such as {{ "{{" }}.
+var escapedStart = regexp.MustCompile("\\{\\{-?[ \t]*[\"`]\\{\\{")
+
+// laterStart stands for the opening braces of such a value while the file is rendered. It is as long as they are, so that positions stay right.
+const laterStart = "\u0091"
+
+// hideLater returns a document whose defaultRules survive rendering as they are, unless their braces are escaped.
+func hideLater(data []byte) []byte {
+	if !bytes.Contains(data, []byte(actionStart)) || bytes.Contains(data, []byte(laterStart)) {
+		return data
+	}
+	return laterTemplate.ReplaceAllFunc(data, func(value []byte) []byte {
+		if escapedStart.Match(value) {
+			return value
+		}
+		return bytes.ReplaceAll(value, []byte(actionStart), []byte(laterStart))
+	})
+}
+
+// showLater is the inverse of hideLater.
+func showLater(text []byte) []byte {
+	return bytes.ReplaceAll(text, []byte(laterStart), []byte(actionStart))
 }

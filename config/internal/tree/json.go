@@ -1,4 +1,4 @@
-package config
+package tree
 
 import (
 	"bytes"
@@ -15,7 +15,7 @@ type jsonReader struct {
 	dec *json.Decoder
 }
 
-func (b *builder) json() *node {
+func (b *builder) json() *Node {
 	r := &jsonReader{b, json.NewDecoder(bytes.NewReader(b.data))}
 	r.dec.UseNumber()
 	root := r.next(0)
@@ -27,69 +27,69 @@ func (b *builder) json() *node {
 		r.report(after, "something follows the document")
 		return nil
 	}
-	return b.canonical(root)
+	return root
 }
 
 // here returns the position of the next token.
-func (r *jsonReader) here() position {
+func (r *jsonReader) here() Position {
 	at := int(r.dec.InputOffset())
 	at += len(r.data[at:]) - len(bytes.TrimLeft(r.data[at:], " \t\r\n,:"))
 	return r.locate(at)
 }
 
 // next reads one value. It returns nil after a problem; nothing can be read after that.
-func (r *jsonReader) next(depth int) *node {
-	n := &node{pos: r.here()}
+func (r *jsonReader) next(depth int) *Node {
+	n := &Node{Pos: r.here()}
 	token, err := r.dec.Token()
 	switch {
 	case err != nil:
 		r.failed(err)
 		return nil
-	case depth > maxDepth:
-		r.report(n.pos, "nested too deeply")
+	case depth > MaxDepth:
+		r.report(n.Pos, "nested too deeply")
 		return nil
 	}
 	switch t := token.(type) {
 	case json.Delim:
 		return r.container(n, t, depth)
 	case string:
-		n.kind, n.value = text, t
+		n.Kind, n.Value = Text, t
 	case json.Number:
-		n.kind, n.value = integer, t.String()
-		if strings.ContainsAny(n.value, ".eE") {
-			n.kind = float
+		n.Kind, n.Value = Integer, t.String()
+		if strings.ContainsAny(n.Value, ".eE") {
+			n.Kind = Float
 		}
 	case bool:
-		n.kind, n.value = boolean, "false"
+		n.Kind, n.Value = Boolean, "false"
 		if t {
-			n.value = "true"
+			n.Value = "true"
 		}
 	}
 	return n
 }
 
-func (r *jsonReader) container(n *node, open json.Delim, depth int) *node {
-	n.kind = list
+func (r *jsonReader) container(n *Node, open json.Delim, depth int) *Node {
+	n.Kind = List
 	if open == '{' {
-		n.kind = mapping
+		n.Kind = Mapping
 	}
 	for r.dec.More() {
-		e := entry{pos: r.here()}
-		if n.kind == mapping {
+		e := Entry{Pos: r.here()}
+		if n.Kind == Mapping {
 			token, err := r.dec.Token()
 			if err != nil {
 				r.failed(err)
 				return nil
 			}
-			e.key, _ = token.(string)
+			e.Key, _ = token.(string)
 		}
-		if e.value = r.next(depth + 1); e.value == nil {
+		if e.Value = r.next(depth + 1); e.Value == nil {
 			return nil
 		}
-		if n.kind == mapping {
+		if n.Kind == Mapping {
 			n.add(e)
 		} else {
-			n.items = append(n.items, e.value)
+			n.Items = append(n.Items, e.Value)
 		}
 	}
 	if _, err := r.dec.Token(); err != nil {

@@ -1,9 +1,11 @@
-package config
+package traefik
 
 import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/weirlb/weir/config/internal/tree"
 )
 
 // ignoredKeys lists keys of Traefik that weir ignores with a warning, by shape of path, with
@@ -55,6 +57,7 @@ var ignoredKeys = []struct{ shape, instead string }{
 }
 
 const (
+	noPushedMetrics     = "weir does not push metrics; Prometheus reads them at the admin endpoint, see admin"
 	noMetricsEntryPoint = "weir serves /metrics at the admin endpoint, see admin"
 
 	noRotation = "weir does not rotate its log: let logrotate do it, and send SIGUSR1"
@@ -66,35 +69,20 @@ const (
 	noNull      = "paths with %00 are always refused: only attacks use it"
 )
 
-// constructWith converts the merged tree of all files, without ignored keys, to a Config with
-// the warnings about them. override may change it before the final checks.
-func constructWith(root *node, warnings Problems, override func(*Config, *decoder)) (*Config, error) {
-	convertLogFile(root)
-	convertAccessLog(root)
-	transport := convertServersTransport(root)
-	cfg, d := decodeRoot(root)
-	cfg.warnings = warnings
-	override(cfg, d)
-	if cfg.Providers != nil {
-		cfg.base = &base{root, warnings, override, transport}
-	}
-	return validate(cfg, d)
-}
-
 // removeIgnored removes the ignored keys from a tree. It returns one warning for each
 // explanation, at the first key.
-func removeIgnored(root *node) Problems {
-	var warnings Problems
+func removeIgnored(root *tree.Node) tree.Problems {
+	var warnings tree.Problems
 	more := make(map[string]int) // further keys with the same explanation
 	for _, key := range ignoredKeys {
 		shape, value, _ := strings.Cut(key.shape, "=")
-		root.removeKeys(path{}, strings.Split(shape, "."), value, func(p path, e entry) {
+		removeKeys(root, tree.Path{}, strings.Split(shape, "."), value, func(p tree.Path, e tree.Entry) {
 			if n, said := more[key.instead]; said {
 				more[key.instead] = n + 1
 				return
 			}
 			more[key.instead] = 0
-			warnings = append(warnings, Problem{File: e.pos.file, Line: e.pos.line, Col: e.pos.col, Path: p.text, Message: key.instead})
+			warnings = append(warnings, e.Pos.Problem(p.Text, key.instead, ""))
 		})
 	}
 	for i := range warnings {
@@ -113,114 +101,57 @@ func removeIgnored(root *node) Problems {
 
 // removeKeys removes the keys of a shape, and objects that weir does not support if they
 // are empty afterwards. If value is not empty, only keys with that value are meant.
-func (n *node) removeKeys(p path, shape []string, value string, taken func(path, entry)) {
-	for _, e := range slices.Clone(n.entries) {
-		if shape[0] != "*" && !strings.EqualFold(shape[0], e.key) {
+func removeKeys(n *tree.Node, p tree.Path, shape []string, value string, taken func(tree.Path, tree.Entry)) {
+	for _, e := range slices.Clone(n.Entries()) {
+		if shape[0] != "*" && !strings.EqualFold(shape[0], e.Key) {
 			continue
 		}
-		here := p.key(e.key)
+		here := p.Key(e.Key)
 		switch {
-		case len(shape) == 1 && value != "" && !strings.EqualFold(e.value.value, value):
+		case len(shape) == 1 && value != "" && !strings.EqualFold(e.Value.Value, value):
 		case len(shape) == 1:
-			n.drop(e.key)
+			n.Drop(e.Key)
 			taken(here, e)
-		case e.value.kind == mapping && len(e.value.entries) > 0:
-			e.value.removeKeys(here, shape[1:], value, taken)
-			if _, unknown := traefikOnly[here.shape]; unknown && len(e.value.entries) == 0 {
-				n.drop(e.key)
+		case e.Value.Kind == tree.Mapping && len(e.Value.Entries()) > 0:
+			removeKeys(e.Value, here, shape[1:], value, taken)
+			if _, unknown := Unsupported[here.Shape]; unknown && len(e.Value.Entries()) == 0 {
+				n.Drop(e.Key)
 			}
 		}
 	}
 }
 
-// drop removes a key.
-func (n *node) drop(key string) {
-	entries := slices.DeleteFunc(slices.Clone(n.entries), func(e entry) bool { return e.key == key })
-	n.entries, n.index = nil, nil
-	for _, e := range entries {
-		n.put(e)
-	}
-}
+// Unsupported lists keys of Traefik v3 that weir does not support, by shape of path, each with a hint
+// that may be empty. "=value" at the end means one value of a supported key.
+var Unsupported = map[string]string{
+	// Traefik's static configuration.
+	"core.defaultRuleSyntax": "use v2 or v3",
+	"providers.file":         "only the files given at start can name further files",
+	"tcpServersTransport":    "only its timeouts hold for all services: write serversTransport at the services",
 
-// section returns the mapping at a key and creates it if necessary. It returns nil if
-// the key has a value of another kind.
-func (n *node) section(key string, pos position) *node {
-	if n.get(key) == nil {
-		n.put(entry{key: key, pos: pos, value: &node{kind: mapping, pos: pos}})
-	}
-	if inner := n.get(key); inner.kind == mapping {
-		return inner
-	}
-	return nil
-}
+	"tcp.models":                         "",
+	"tcp.middlewares.*.plugin":           "",
+	"tcp.services.*.mirroring":           "",
+	"tcp.services.*.highestRandomWeight": "write loadBalancer with strategy: hrw",
+	"tcp.services.*.loadBalancer.sticky": "write strategy: maglev, which keeps a client at its server",
+	"tcp.services.*.failover.errors":     "",
 
-// convertLogFile converts Traefik's log.filePath to path.
-func convertLogFile(root *node) {
-	log := root.get("log")
-	if log != nil && log.kind == mapping {
-		log.spell("filePath")
-	}
-	if log == nil || log.kind != mapping || log.get("path") != nil || log.get("filePath") == nil {
-		return
-	}
-	e := log.entries[log.index["filePath"]]
-	log.drop(e.key)
-	log.put(entry{key: "path", pos: e.pos, value: e.value})
-}
+	"tcp.services.*.loadBalancer.servers[].tls": "either all servers of a service have it or none: make two services and combine them with weighted",
 
-// convertAccessLog converts Traefik's accessLog.filePath to path. The default format is
-// then Traefik's.
-func convertAccessLog(root *node) {
-	log := root.get("accessLog")
-	if log != nil && log.kind == mapping {
-		log.spell("filePath")
-	}
-	if log == nil || log.get("path") != nil || log.get("filePath") == nil {
-		return
-	}
-	e := log.entries[log.index["filePath"]]
-	log.drop(e.key)
-	log.put(entry{key: "path", pos: e.pos, value: e.value})
-	if log.get("format") == nil {
-		log.put(entry{key: "format", pos: e.pos, value: &node{kind: text, pos: e.pos, value: "common"}})
-	}
-}
+	"udp.models": "",
 
-// convertServersTransport converts Traefik's global serversTransport to an entry of
-// http.serversTransports, for the services that have none. It returns the name of that entry, or "".
-func convertServersTransport(root *node) string {
-	i, ok := root.index["serversTransport"]
-	if !ok {
-		return ""
-	}
-	e := root.entries[i]
-	http := root.section("http", e.pos)
-	if http == nil {
-		return ""
-	}
-	transports := http.section("serversTransports", e.pos)
-	if transports == nil {
-		return ""
-	}
-	name := "default"
-	for transports.get(name) != nil {
-		name += "-of-all"
-	}
-	root.drop(e.key)
-	transports.put(entry{key: name, pos: e.pos, value: e.value})
-	services := http.get("services")
-	if services == nil {
-		return name
-	}
-	for _, s := range services.entries {
-		s.value.setTransport(name, e.pos)
-	}
-	return name
-}
+	"http.models":                                     "",
+	"http.routers.*.tls.passthrough":                  "passthrough belongs to a router in tcp.routers",
+	"http.middlewares.*.headers.sslForceHost":         "write a redirectRegex",
+	"http.middlewares.*.headers.sslHost":              "write a redirectRegex",
+	"http.middlewares.*.headers.sslRedirect":          "write redirections of the entrypoint, or redirectScheme",
+	"http.middlewares.*.headers.sslTemporaryRedirect": "write redirections of the entrypoint, or redirectScheme",
+	"http.services.*.middlewares":                     "the service is used by others, or by labels: write the middlewares at the routers",
+	"http.services.*.loadBalancer.middlewares":        "write the middlewares at the routers",
 
-// setTransport sets the serversTransport of an HTTP service that has none.
-func (n *node) setTransport(name string, pos position) {
-	if lb := n.get("loadBalancer"); lb != nil && lb.kind == mapping && lb.get("serversTransport") == nil {
-		lb.put(entry{key: "serversTransport", pos: pos, value: &node{kind: text, pos: pos, value: name}})
-	}
+	"tcp.serversTransports.*.tls.spiffe":                      "",
+	"tcp.services.*.loadBalancer.serversTransport.tls.spiffe": "",
+	"http.serversTransports.*.spiffe":                         "",
+
+	"http.services.*.loadBalancer.serversTransport.spiffe": "",
 }

@@ -1,12 +1,15 @@
-package config
+package tree_test
 
 import (
 	"bytes"
+	"maps"
+	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/weirlb/weir/config"
 )
 
 func TestTemplateIsRendered(t *testing.T) {
@@ -27,7 +30,7 @@ func TestTemplateIsRendered(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			cfg := mustParse(t, tt.file, tt.document)
 			var got []string
-			for _, name := range sortedKeys(cfg.EntryPoints) {
+			for _, name := range slices.Sorted(maps.Keys(cfg.EntryPoints)) {
 				got = append(got, name+" "+cfg.EntryPoints[name].Address)
 			}
 			if strings.Join(got, ", ") != tt.want {
@@ -67,7 +70,7 @@ func TestTemplateProblems(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			_, err := Parse("x.yaml", []byte(tt.document))
+			_, err := config.Parse("x.yaml", []byte(tt.document))
 			if got := problemsOf(t, err)[0].Error(); got != tt.want {
 				t.Errorf("got  %s\nwant %s", got, tt.want)
 			}
@@ -78,22 +81,12 @@ func TestTemplateProblems(t *testing.T) {
 // Which of the two limits comes first depends on the machine.
 func TestTemplateWithoutEnd(t *testing.T) {
 	t.Parallel()
-	_, err := Parse("x.yaml", []byte("a:\n{{ range 1000000000 }}{{ end }}"))
+	_, err := config.Parse("x.yaml", []byte("a:\n{{ range 1000000000 }}{{ end }}"))
 	got := problemsOf(t, err)[0].Error()
 	reason, ok := strings.CutPrefix(got, "x.yaml:2:23: the template cannot be rendered: ")
 	if !ok || reason != "more than a million steps: check for an infinite loop" && reason != "longer than 30s" {
 		t.Error(got)
 	}
-}
-
-func TestTemplateEndsInTime(t *testing.T) {
-	r := &rendering{marks: make([]mark, 1), end: time.Now()}
-	for range 1000 {
-		if _, err := r.step(0); err != nil {
-			return
-		}
-	}
-	t.Error("the template was not stopped")
 }
 
 func TestSecretsOfTheEnvironmentAreHidden(t *testing.T) {
@@ -114,5 +107,38 @@ entryPoints: { web: { address: ":80" } }
 	}
 	if bytes.Contains(dump, []byte("hunter2")) || !bytes.Contains(dump, []byte("X-Site: (hidden)")) {
 		t.Errorf("the dump:\n%s", dump)
+	}
+}
+
+// TestDefaultRuleIsATemplateOfItsOwn has the forms in which Traefik's users write it.
+func TestDefaultRuleIsATemplateOfItsOwn(t *testing.T) {
+	t.Setenv("WEIRTEST_ZONE", "lan")
+	const want = "Host(`{{ normalize .Name }}.{{ index .Labels \"zone\" }}`)"
+	tests := []struct{ name, file, document, want string }{
+		{"double quotes", "x.yaml", "providers:\n  docker:\n    defaultRule: \"Host(`{{ normalize .Name }}.{{ index .Labels \\\"zone\\\" }}`)\"\n", want},
+		{"no quotes", "x.yaml", "providers:\n  docker:\n    defaultrule: Host(`{{ normalize .Name }}.{{ index .Labels \"zone\" }}`)\n", want},
+		{"lines of their own", "x.yaml", "providers:\n  docker:\n    defaultRule: >-\n      Host(`{{ normalize .Name }}.{{ index .Labels \"zone\" }}`)\n    network: '{{ env \"WEIRTEST_ZONE\" }}'\n", want},
+		{"TOML", "x.toml", "[providers.docker]\ndefaultRule = \"Host(`{{ normalize .Name }}.{{ index .Labels \\\"zone\\\" }}`)\"\n", want},
+		{"JSON", "x.json", "{\"providers\": {\"docker\": {\"defaultRule\": \"Host(`{{ normalize .Name }}.{{ index .Labels \\\"zone\\\" }}`)\"}}}", want},
+		{"escaped braces", "x.yaml", "providers:\n  docker:\n    defaultRule: 'Host(`{{ \"{{\" }} normalize .Name }}.{{ env \"WEIRTEST_ZONE\" }}`)'\n", "Host(`{{ normalize .Name }}.lan`)"},
+		{"beside a template", "x.yaml", "providers: { docker: { defaultRule: 'Host(`{{ .Name }}`)', network: '{{ env \"WEIRTEST_ZONE\" }}' } }\n", "Host(`{{ .Name }}`)"},
+	}
+	for _, tt := range tests {
+		t.Run(tt.name, func(t *testing.T) {
+			cfg := mustParse(t, tt.file, tt.document)
+			if got := cfg.Providers.Docker.DefaultRule; got != tt.want {
+				t.Errorf("got %s, want %s", got, tt.want)
+			}
+			if network := cfg.Providers.Docker.Network; strings.Contains(tt.document, "network") && network != "lan" {
+				t.Errorf("the network is %q", network)
+			}
+			dump, err := cfg.Dump()
+			if err != nil {
+				t.Fatal(err)
+			}
+			if again := mustParse(t, "dump.yaml", string(dump)); again.Providers.Docker.DefaultRule != tt.want {
+				t.Errorf("the dump has %s", again.Providers.Docker.DefaultRule)
+			}
+		})
 	}
 }

@@ -1,0 +1,147 @@
+package traefik
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/weirlb/weir/config/internal/tree"
+)
+
+// sameServers gives a TCP or UDP server that a service lists several times that weight: Traefik has no other way to say it.
+func (t *traefikForm) sameServers() {
+	merge := func(_ *tree.Node, _ tree.Path, e tree.Entry) {
+		first, counts := make(map[string]*tree.Node), make(map[*tree.Node]int)
+		e.Value.Items = slices.DeleteFunc(slices.Clone(e.Value.Items), func(server *tree.Node) bool {
+			address := server.Get("address")
+			if address == nil || len(server.Entries()) > 1 {
+				return false
+			}
+			same := first[address.Value]
+			if same == nil {
+				first[address.Value] = server
+				return false
+			}
+			counts[same] = max(counts[same], 1) + 1
+			return true
+		})
+		for server, n := range counts {
+			server.Put(tree.Entry{Key: "weight", Pos: server.Pos, Value: &tree.Node{Kind: tree.Integer, Pos: server.Pos, Value: strconv.Itoa(n)}})
+		}
+	}
+	t.root.Each("tcp.services.*.loadBalancer.servers", merge)
+	t.root.Each("udp.services.*.loadBalancer.servers", merge)
+}
+
+// tcpServers converts the settings for connections to TCP servers: the timeout is one of the service in weir.
+func (t *traefikForm) tcpServers() {
+	const noEffect = "has no effect: "
+	transports := make(map[string]*tree.Node) // dialTimeout by the name of a transport
+	take := func(parent *tree.Node, p tree.Path, name string) {
+		for _, e := range slices.Clone(parent.Entries()) {
+			switch {
+			case strings.EqualFold(e.Key, "dialTimeout"):
+				transports[name] = e.Value
+			case strings.EqualFold(e.Key, "terminationDelay"):
+				t.warn(p.Key(e.Key), e.Pos, noEffect+"each direction of a connection is closed separately", "")
+			case strings.EqualFold(e.Key, "dialKeepAlive"):
+				t.warn(p.Key(e.Key), e.Pos, noEffect+"the keep-alive of weir finds a vanished server within a minute", "")
+			default:
+				continue
+			}
+			parent.Drop(e.Key)
+		}
+	}
+	t.root.Each("tcpServersTransport", func(_ *tree.Node, p tree.Path, e tree.Entry) {
+		given := len(e.Value.Entries())
+		if take(e.Value, p, ""); given > 0 && len(e.Value.Entries()) == 0 {
+			t.root.Drop(e.Key)
+		}
+	})
+	t.root.Each("tcp.serversTransports.*", func(_ *tree.Node, p tree.Path, e tree.Entry) { take(e.Value, p, e.Key) })
+	t.root.Each("tcp.services.*.loadBalancer", func(_ *tree.Node, p tree.Path, e tree.Entry) {
+		balancer := e.Value
+		if balancer.Kind != tree.Mapping {
+			return
+		}
+		take(balancer, p, p.Text) // terminationDelay of Traefik v2
+		name, transport := "", balancer.Get("serversTransport")
+		switch {
+		case transport == nil:
+		case transport.Kind == tree.Mapping:
+			name = p.Text
+			take(transport, p.Key("serversTransport"), name)
+		default:
+			name = strings.TrimSuffix(transport.Value, "@file")
+		}
+		if allSecure(balancer.Get("servers")) {
+			t.addToTransport(balancer, tree.Entry{Key: "tls", Pos: e.Pos, Value: &tree.Node{Kind: tree.Mapping, Pos: e.Pos}})
+		}
+		balancer.FixCase("proxyProtocol")
+		if header, ok := balancer.Lookup("proxyProtocol"); ok && t.addToTransport(balancer, header) {
+			balancer.Drop(header.Key)
+		}
+		if limit := cmp.Or(transports[p.Text], transports[name]); limit != nil && balancer.Get("connect") == nil {
+			connect := &tree.Node{Kind: tree.Mapping, Pos: limit.Pos}
+			connect.Put(tree.Entry{Key: "timeout", Pos: limit.Pos, Value: limit})
+			balancer.Put(tree.Entry{Key: "connect", Pos: limit.Pos, Value: connect})
+		}
+	})
+}
+
+// addToTransport adds a setting to the serversTransport of a TCP service, and reports whether it was missing there. A transport with a name stays as it
+// is, because other services may use it: the service gets a copy.
+func (t *traefikForm) addToTransport(balancer *tree.Node, setting tree.Entry) (added bool) {
+	own := balancer.Get("serversTransport")
+	if own == nil {
+		own = &tree.Node{Kind: tree.Mapping, Pos: setting.Pos}
+		balancer.Put(tree.Entry{Key: "serversTransport", Pos: setting.Pos, Value: own})
+	}
+	if own.Kind == tree.Text {
+		var named *tree.Node
+		t.root.Each("tcp.serversTransports", func(_ *tree.Node, _ tree.Path, e tree.Entry) {
+			named = e.Value.Get(strings.TrimSuffix(own.Value, "@file"))
+		})
+		if named == nil || named.Kind != tree.Mapping || named.Get(setting.Key) != nil {
+			return false // if there is none, the reference is an error
+		}
+		name := own.Value
+		own = named.Clone()
+		own.CopyOf = name
+		balancer.Set("serversTransport", own)
+	}
+	if own.Kind != tree.Mapping || own.Get(setting.Key) != nil {
+		return false
+	}
+	own.Put(setting)
+	return true
+}
+
+// allSecure reports whether all servers of a list have tls: true, and then removes that. It also removes tls: false.
+func allSecure(servers *tree.Node) bool {
+	if servers == nil || len(servers.Items) == 0 {
+		return false
+	}
+	secure := 0
+	for _, server := range servers.Items {
+		server.FixCase("tls")
+		flag := server.Get("tls")
+		if flag == nil {
+			continue
+		}
+		switch yes, ok := flag.Bool(); {
+		case yes:
+			secure++
+		case ok:
+			server.Drop("tls")
+		}
+	}
+	if secure < len(servers.Items) {
+		return false
+	}
+	for _, server := range servers.Items {
+		server.Drop("tls")
+	}
+	return true
+}

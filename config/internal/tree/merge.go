@@ -1,0 +1,42 @@
+package tree
+
+import "fmt"
+
+// IsRouting reports whether a top-level section consists of maps of named objects. Several files may contribute to such a section.
+func IsRouting(section string) bool {
+	return section == "tcp" || section == "udp" || section == "http" || section == "tls"
+}
+
+// Merge merges src, the tree of another file, into dst. A name in both is a problem: no
+// file has precedence.
+func Merge(dst, src *Node) Problems {
+	var problems Problems
+	dst.duplicates = append(dst.duplicates, src.duplicates...)
+	for _, e := range src.entries {
+		problems = append(problems, joinEntry(Path{}, dst, e)...)
+	}
+	return problems
+}
+
+func joinEntry(p Path, dst *Node, e Entry) Problems {
+	here := p.Key(e.Key)
+	i, found := dst.index[e.Key]
+	if !found {
+		dst.Put(e)
+		return nil
+	}
+	first := &dst.entries[i]
+	switch {
+	case here.Text == "tls.certificates" && first.Value.Kind == List && e.Value.Kind == List:
+		first.Value.Items = append(first.Value.Items, e.Value.Items...)
+		return nil
+	case (p.Text == "" || IsRouting(p.Text)) && first.Value.Kind == Mapping && e.Value.Kind == Mapping:
+		var problems Problems
+		first.Value.duplicates = append(first.Value.duplicates, e.Value.duplicates...)
+		for _, inner := range e.Value.entries {
+			problems = append(problems, joinEntry(here, first.Value, inner)...)
+		}
+		return problems
+	}
+	return Problems{e.Pos.Problem(here.Text, fmt.Sprintf("defined twice, first at %s:%d:%d", first.Pos.File, first.Pos.Line, first.Pos.Col), "")}
+}

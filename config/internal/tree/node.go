@@ -1,0 +1,226 @@
+// Package tree parses YAML, TOML and JSON documents, and Go templates of them, into one tree whose nodes know their file, line and column.
+//
+// [Parse] reads a configuration file, [ParsePlain] a document from a provider, and [FromValue] a Go value. [Merge] combines the trees of several files. Package traefik then edits the tree through the methods of [Node], and package config decodes it. All three report errors as [Problems].
+package tree
+
+import (
+	"maps"
+	"slices"
+	"strings"
+)
+
+// Kind is the type of a node.
+type Kind uint8
+
+const (
+	Null Kind = iota
+	Text
+	Integer
+	Float
+	Boolean
+	Timestamp // a TOML or YAML date or time, which no key takes
+	List
+	Mapping
+)
+
+// Node is a value in a document, independent of its format.
+type Node struct {
+	Kind    Kind
+	Pos     Position
+	Value   string  // of a scalar, without quotes and escapes
+	Items   []*Node // of a list
+	entries []Entry // of a mapping, in file order, without duplicates
+
+	Provided   bool           // from labels, see With; a list may then be empty
+	CopyOf     string         // name of the object that this mapping is a copy of
+	index      map[string]int // index in entries by key
+	duplicates []Entry        // entries with a duplicate key, which are ignored
+}
+
+// Entry is one key of a mapping.
+type Entry struct {
+	Key   string
+	Pos   Position // of the key
+	Value *Node
+
+	Provided bool // see With; the name has an @
+}
+
+// Get returns the value of a key, or nil.
+func (n *Node) Get(key string) *Node {
+	if i, ok := n.index[key]; ok {
+		return n.entries[i].Value
+	}
+	return nil
+}
+
+// Entries returns the entries of a mapping in file order, without duplicates. The caller must not modify the slice, and must clone it in order to add or drop keys during an iteration.
+func (n *Node) Entries() []Entry { return n.entries }
+
+// Duplicates returns the entries of a mapping that repeat an earlier key.
+func (n *Node) Duplicates() []Entry { return n.duplicates }
+
+// Lookup returns the entry with a key.
+func (n *Node) Lookup(key string) (e Entry, ok bool) {
+	if i, ok := n.index[key]; ok {
+		return n.entries[i], true
+	}
+	return Entry{}, false
+}
+
+// Put adds an entry. The key must not exist yet.
+func (n *Node) Put(e Entry) {
+	if n.index == nil {
+		n.index = make(map[string]int)
+	}
+	n.index[e.Key] = len(n.entries)
+	n.entries = append(n.entries, e)
+}
+
+// PutText adds an entry whose value is text. The key must not exist yet.
+func (n *Node) PutText(key, value string, pos Position) {
+	n.Put(Entry{Key: key, Pos: pos, Value: &Node{Kind: Text, Pos: pos, Value: value}})
+}
+
+// ProblemPos returns the position at which problems with the entry are reported: that of the
+// value, or that of the key for a list or mapping.
+func (e Entry) ProblemPos() Position {
+	if e.Value.Kind == List || e.Value.Kind == Mapping || e.Value.Pos.Line == 0 {
+		return e.Pos
+	}
+	return e.Value.Pos
+}
+
+// add adds an entry to a mapping. Duplicate keys are kept for the decoder to report, because it knows their path.
+func (n *Node) add(e Entry) {
+	if _, ok := n.index[e.Key]; ok {
+		n.duplicates = append(n.duplicates, e)
+		return
+	}
+	n.Put(e)
+}
+
+// Set replaces the value of a key.
+func (n *Node) Set(key string, value *Node) {
+	if i, ok := n.index[key]; ok {
+		n.entries[i].Value = value
+	}
+}
+
+// Drop removes a key.
+func (n *Node) Drop(key string) {
+	entries := slices.DeleteFunc(slices.Clone(n.entries), func(e Entry) bool { return e.Key == key })
+	n.entries, n.index = nil, nil
+	for _, e := range entries {
+		n.Put(e)
+	}
+}
+
+// Section returns the mapping at a key and creates it if necessary. It returns nil if
+// the key has a value of another kind.
+func (n *Node) Section(key string, pos Position) *Node {
+	if n.Get(key) == nil {
+		n.Put(Entry{Key: key, Pos: pos, Value: &Node{Kind: Mapping, Pos: pos}})
+	}
+	if inner := n.Get(key); inner.Kind == Mapping {
+		return inner
+	}
+	return nil
+}
+
+// ProvidedSection returns a copy of the mapping at a key, which is from now on there, and creates it if necessary.
+func (n *Node) ProvidedSection(key string, pos Position) *Node {
+	i, ok := n.index[key]
+	if !ok {
+		n.Put(Entry{Key: key, Pos: pos, Value: &Node{Kind: Mapping, Pos: pos, Provided: true}})
+		return n.Get(key)
+	}
+	if !n.entries[i].Value.Provided {
+		n.entries[i].Value = n.entries[i].Value.ShallowClone()
+		n.entries[i].Value.Provided = true
+	}
+	return n.entries[i].Value
+}
+
+// FixCase gives keys of a mapping their usual letter case.
+func (n *Node) FixCase(keys ...string) {
+	for i := range n.entries {
+		e := &n.entries[i]
+		for _, key := range keys {
+			if _, both := n.index[key]; !both && strings.EqualFold(e.Key, key) {
+				delete(n.index, e.Key)
+				e.Key, n.index[key] = key, i
+			}
+		}
+	}
+}
+
+// RenameKeys replaces each key of a mapping by rename(key). If two keys become equal, it removes the later entry and calls conflict with both entries as they were written.
+func (n *Node) RenameKeys(rename func(string) string, conflict func(e, first Entry)) {
+	if !slices.ContainsFunc(n.entries, func(e Entry) bool { return rename(e.Key) != e.Key }) {
+		return
+	}
+	written := n.entries
+	first := make(map[string]Entry, len(written))
+	n.entries, n.index = make([]Entry, 0, len(written)), nil
+	for _, e := range written {
+		key := rename(e.Key)
+		if other, twice := first[key]; twice {
+			conflict(e, other)
+			continue
+		}
+		first[key], e.Key = e, key
+		n.Put(e)
+	}
+	for i := range n.duplicates {
+		n.duplicates[i].Key = rename(n.duplicates[i].Key)
+	}
+}
+
+// Each calls do for the entries at a shape of path, such as http.routers.*.rule, with the mapping that has them.
+func (n *Node) Each(shape string, do func(parent *Node, p Path, e Entry)) {
+	n.eachBelow(Path{}, shape, do)
+}
+
+func (n *Node) eachBelow(p Path, shape string, do func(parent *Node, p Path, e Entry)) {
+	key, rest, deeper := strings.Cut(shape, ".")
+	for _, e := range slices.Clone(n.entries) {
+		if key != "*" && !strings.EqualFold(key, e.Key) {
+			continue
+		}
+		here := p.Key(e.Key)
+		switch {
+		case !deeper:
+			do(n, here, e)
+		case e.Value.Kind == Mapping:
+			e.Value.eachBelow(here, rest, do)
+		}
+	}
+}
+
+// Clone returns a deep copy.
+func (n *Node) Clone() *Node {
+	c := *n
+	c.index = maps.Clone(n.index)
+	c.Items = slices.Clone(n.Items)
+	for i, item := range c.Items {
+		c.Items[i] = item.Clone()
+	}
+	c.entries, c.duplicates = cloned(n.entries), cloned(n.duplicates)
+	return &c
+}
+
+func cloned(entries []Entry) []Entry {
+	entries = slices.Clone(entries)
+	for i := range entries {
+		entries[i].Value = entries[i].Value.Clone()
+	}
+	return entries
+}
+
+// ShallowClone returns a copy of a mapping whose entries can be replaced.
+func (n *Node) ShallowClone() *Node {
+	c := *n
+	c.entries, c.index = slices.Clone(n.entries), maps.Clone(n.index)
+	return &c
+}
