@@ -1,10 +1,12 @@
-// Package traefik rewrites a configuration tree from Traefik's dialect to weir's, and lists the Traefik keys that weir ignores or rejects.
+// Package traefik rewrites a configuration tree from Traefik's dialect to weir's, and lists the Traefik keys that weir
+// ignores or rejects.
 //
-// The loader calls [ChooseDefaults], [EnabledInternals], [Convert], [ApplyDefaults], [ConvertLog], [ConvertAccessLog] and [ConvertServersTransport], in this order, before it decodes the tree. A value that cannot be converted stays in the tree, so that the decoder reports it. [ParseFlags], [FlagsFromEnv] and [SavePages] serve weir import.
+// The loader calls [ChooseDefaults], [EnabledInternals], [Convert], [ApplyDefaults], [ConvertLog], [ConvertAccessLog]
+// and [ConvertServersTransport], in this order, before it decodes the tree. A value that cannot be converted stays in
+// the tree, so that the decoder reports it. [ParseFlags], [FlagsFromEnv] and [SavePages] serve weir import.
 package traefik
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
@@ -12,139 +14,147 @@ import (
 	"github.com/weirlb/weir/internal/rule"
 )
 
-// Convert converts what Traefik writes in another form than weir, in the merged tree of all files. It returns warnings about what has
-// another meaning. It may run again on a tree that has got further objects.
-func Convert(root *tree.Node, installs bool) tree.Problems {
-	t := &traefikForm{root: root, installs: installs}
-	if installs {
-		t.defaultAddress()
+// Convert rewrites Traefik's forms in the merged tree of all files, and removes the keys that weir ignores. It returns
+// warnings about settings that behave differently in weir. static is true if the tree has the section providers, as
+// Traefik's static configuration does. Convert may run again after objects were added to the tree.
+func Convert(root *tree.Node, static bool) tree.Problems {
+	c := &converter{root: root, static: static}
+	if static {
+		c.addDefaultEntryPoint()
 	}
-	t.asWeir()
-	t.rules()
-	t.noTransport()
-	t.sameServers()
-	t.tcpServers()
-	t.collector()
-	t.forwardAuth()
-	t.api()
-	t.ping()
-	t.metrics()
-	t.serviceMiddlewares()
-	t.roundTrips()
-	t.semicolons()
-	t.sharedRateLimits()
-	return append(t.warnings, removeIgnored(root)...)
+	c.dropRedundant()
+	c.v2Rules()
+	c.dropDefaultTransport()
+	c.repeatedServers()
+	c.tcpServers()
+	c.addDefaultCollector()
+	c.forwardAuth()
+	c.api()
+	c.ping()
+	c.metrics()
+	c.serviceMiddlewares()
+	c.roundTripTimeouts()
+	c.semicolons()
+	c.sharedRateLimits()
+	return append(c.warnings, removeIgnored(root)...)
 }
 
-type traefikForm struct {
+// converter holds the state of one conversion.
+type converter struct {
 	root     *tree.Node
-	installs bool // see assembly
+	static   bool // see Convert
 	warnings tree.Problems
 }
 
-func (t *traefikForm) warn(p tree.Path, at tree.Position, message, hint string) {
-	t.warnings = append(t.warnings, at.Problem(p.Text, message, hint))
+func (c *converter) warn(p tree.Path, at tree.Position, message, hint string) {
+	c.warnings = append(c.warnings, at.Problem(p.Text, message, hint))
 }
 
-// asWeir removes settings that say what weir does anyway, and those that nobody could notice, so that the log has only what matters.
-func (t *traefikForm) asWeir() {
+// dropRedundant removes settings that describe what weir does anyway, or that have no visible effect, so that they
+// cause no warnings.
+func (c *converter) dropRedundant() {
 	drop := func(section *tree.Node, _ tree.Path, e tree.Entry) { section.Drop(e.Key) }
-	t.root.Each("global", drop) // new versions, usage data
-	t.root.Each("accessLog.bufferingSize", drop)
-	t.root.Each("log.noColor", func(section *tree.Node, p tree.Path, e tree.Entry) {
+	c.root.Each("global", drop) // version checks and usage statistics
+	c.root.Each("accessLog.bufferingSize", drop)
+	c.root.Each("log.noColor", func(section *tree.Node, p tree.Path, e tree.Entry) {
 		if is, ok := e.Value.Bool(); ok && is {
 			drop(section, p, e)
 		}
 	})
 }
 
-// defaultAddress adds the entrypoint that Traefik has if none is configured.
-func (t *traefikForm) defaultAddress() {
-	if t.root.Get("entryPoints") != nil {
+// addDefaultEntryPoint adds Traefik's default entrypoint if none is configured.
+func (c *converter) addDefaultEntryPoint() {
+	if c.root.Get("entryPoints") != nil {
 		return
 	}
-	pos := tree.Position{File: t.root.Pos.File, Line: 1, Col: 1}
-	t.root.Put(tree.Entry{Key: "entryPoints", Pos: pos, Value: tree.FromValue(map[string]any{"http": map[string]any{"address": ":80"}}, pos)})
-	t.warn(tree.Path{}.Key("entryPoints"), pos, "there are none, so weir listens on :80, as Traefik does", "")
+	pos := tree.Position{File: c.root.Pos.File, Line: 1, Col: 1}
+	value := tree.FromValue(map[string]any{"http": map[string]any{"address": ":80"}}, pos)
+	c.root.Put(tree.Entry{Key: "entryPoints", Pos: pos, Value: value})
+	c.warn(tree.Path{}.Key("entryPoints"), pos, "there are none, so weir listens on :80, as Traefik does", "")
 }
 
-// rules converts the rules of routers with ruleSyntax v2. Their priority stays the length of what was written.
-func (t *traefikForm) rules() {
+// v2Rules converts the rules of routers with ruleSyntax v2. Their default priority remains the length of the original
+// rule.
+func (c *converter) v2Rules() {
 	standard := "v3"
-	t.root.Each("core.defaultRuleSyntax", func(core *tree.Node, _ tree.Path, e tree.Entry) {
+	c.root.Each("core.defaultRuleSyntax", func(core *tree.Node, _ tree.Path, e tree.Entry) {
 		if standard = strings.ToLower(e.Value.Value); standard == "v2" || standard == "v3" {
 			if core.Drop(e.Key); len(core.Entries()) == 0 {
-				t.root.Drop("core")
+				c.root.Drop("core")
 			}
 		}
 	})
 	for _, protocol := range []string{"http", "tcp"} {
-		t.root.Each(protocol+".routers.*", func(_ *tree.Node, p tree.Path, e tree.Entry) {
+		c.root.Each(protocol+".routers.*", func(_ *tree.Node, p tree.Path, e tree.Entry) {
 			router := e.Value
 			syntax, written := standard, router.Get("rule")
 			if own := router.Get("ruleSyntax"); own != nil {
 				syntax = own.Value
 			}
-			if router.Kind != tree.Mapping || !strings.EqualFold(syntax, "v2") || written == nil || written.Kind != tree.Text {
+			if !strings.EqualFold(syntax, "v2") || written == nil || written.Kind != tree.Text {
 				return
 			}
 			router.Drop("ruleSyntax")
 			converted, err := rule.FromV2(written.Value)
 			if err != nil {
-				return // the check of the rule says what is wrong
+				return // the rule check reports the error
 			}
 			if priority := router.Get("priority"); priority == nil || priority.Value == "0" {
 				router.Drop("priority")
-				router.Put(tree.Entry{Key: "priority", Pos: e.Pos, Value: &tree.Node{Kind: tree.Integer, Pos: e.Pos, Value: fmt.Sprint(len(written.Value))}})
+				router.PutInteger("priority", len(written.Value), e.Pos)
 			}
 			*written = tree.Node{Kind: tree.Text, Pos: written.Pos, Value: converted}
 		})
 	}
 }
 
-// noTransport removes default@internal, which is the same as no serversTransport.
-func (t *traefikForm) noTransport() {
+// dropDefaultTransport removes references to default@internal, which is the same as no serversTransport.
+func (c *converter) dropDefaultTransport() {
 	for _, protocol := range []string{"http", "tcp"} {
-		t.root.Each(protocol+".services.*.loadBalancer.serversTransport", func(balancer *tree.Node, _ tree.Path, e tree.Entry) {
-			if e.Value.Value == "default@internal" {
-				balancer.Drop(e.Key)
-			}
-		})
+		c.root.Each(protocol+".services.*.loadBalancer.serversTransport",
+			func(balancer *tree.Node, _ tree.Path, e tree.Entry) {
+				if e.Value.Value == "default@internal" {
+					balancer.Drop(e.Key)
+				}
+			})
 	}
 }
 
-// forwardAuth removes what has no effect at a server that is asked for permission.
-func (t *traefikForm) forwardAuth() {
-	t.root.Each("http.middlewares.*.forwardAuth", func(_ *tree.Node, p tree.Path, e tree.Entry) {
+// forwardAuth removes the settings of forwardAuth middlewares that have no effect.
+func (c *converter) forwardAuth() {
+	c.root.Each("http.middlewares.*.forwardAuth", func(_ *tree.Node, p tree.Path, e tree.Entry) {
 		address := e.Value.Get("address")
 		if address == nil || address.Kind != tree.Text {
 			return
 		}
 		if url, _, found := strings.Cut(address.Value, "#"); found {
 			address.Value = url
-			t.warn(p.Key("address"), address.Pos, "what follows the # is not sent", "write %23 if the server needs it")
+			c.warn(p.Key("address"), address.Pos, "what follows the # is not sent", "write %23 if the server needs it")
 		}
 		if tls := e.Value.Get("tls"); tls != nil && strings.HasPrefix(address.Value, "http://") {
 			e.Value.Drop("tls")
-			t.warn(p.Key("tls"), tls.Pos, "has no effect: the address is not https", "")
+			c.warn(p.Key("tls"), tls.Pos, "has no effect: the address is not https", "")
 		}
 	})
 }
 
-// sharedRateLimits converts rateLimit.redis. The nodes of a cluster count together without Redis.
-func (t *traefikForm) sharedRateLimits() {
-	t.root.Each("http.middlewares.*.rateLimit.redis", func(limit *tree.Node, p tree.Path, e tree.Entry) {
+// sharedRateLimits converts rateLimit.redis to scope: cluster. The nodes of a cluster share their counters without
+// Redis.
+func (c *converter) sharedRateLimits() {
+	c.root.Each("http.middlewares.*.rateLimit.redis", func(limit *tree.Node, p tree.Path, e tree.Entry) {
 		limit.Drop(e.Key)
 		if limit.Get("scope") == nil {
 			limit.PutText("scope", "cluster", e.Pos)
 		}
-		t.warn(p, e.Pos, "weir does not use Redis: the nodes of its cluster count together", "replace it by scope: cluster")
+		c.warn(p, e.Pos, "weir does not use Redis: the nodes of its cluster count together",
+			"replace it by scope: cluster")
 	})
 }
 
-// collector adds the collector that Traefik has if tracing names none.
-func (t *traefikForm) collector() {
-	tracing := t.root.Get("tracing")
+// addDefaultCollector adds Traefik's default collector if tracing names none.
+func (c *converter) addDefaultCollector() {
+	tracing := c.root.Get("tracing")
 	if tracing == nil || tracing.Kind != tree.Mapping {
 		return
 	}
@@ -154,9 +164,10 @@ func (t *traefikForm) collector() {
 	}
 }
 
-// roundTrips converts the time limit of a router to a middleware, which is the first.
-func (t *traefikForm) roundTrips() {
-	t.root.Each("http.routers.*", func(_ *tree.Node, _ tree.Path, e tree.Entry) {
+// roundTripTimeouts converts a router's roundTrip timeout to a middleware, which runs before the router's other
+// middlewares.
+func (c *converter) roundTripTimeouts() {
+	c.root.Each("http.routers.*", func(_ *tree.Node, _ tree.Path, e tree.Entry) {
 		timeouts := e.Value.Get("respondingTimeouts")
 		if timeouts == nil || timeouts.Get("roundTrip") == nil {
 			return
@@ -170,37 +181,42 @@ func (t *traefikForm) roundTrips() {
 			return
 		}
 		first := &tree.Node{Kind: tree.Text, Pos: limit.Pos, Value: TimeoutPrefix + limit.Value + "@internal"}
-		names := &tree.Node{Kind: tree.List, Pos: limit.Pos, Items: append([]*tree.Node{first}, e.Value.Get("middlewares").Elements()...)}
+		items := append([]*tree.Node{first}, e.Value.Get("middlewares").Elements()...)
+		names := &tree.Node{Kind: tree.List, Pos: limit.Pos, Items: items}
 		e.Value.Drop("middlewares")
 		e.Value.Put(tree.Entry{Key: "middlewares", Pos: limit.Pos, Value: names})
 	})
 }
 
-// serviceMiddlewares moves the middlewares of services to the routers that use them. Those of services that others may use stay, which is an
-// error: they could be passed by.
-func (t *traefikForm) serviceMiddlewares() {
-	if t.root.Get("providers") != nil {
+// serviceMiddlewares moves the middlewares of a service to the routers that use the service. If providers, services or
+// middlewares may also use the service, their requests would bypass the middlewares. The key then stays, and the
+// decoder rejects it.
+func (c *converter) serviceMiddlewares() {
+	if c.root.Get("providers") != nil {
 		return
 	}
-	t.root.Each("http.services.*", func(_ *tree.Node, _ tree.Path, e tree.Entry) {
+	c.root.Each("http.services.*", func(_ *tree.Node, _ tree.Path, e tree.Entry) {
 		own := e.Value.Get("middlewares")
-		http := t.root.Get("http")
-		if own == nil || own.Kind == tree.Mapping || mentions(http.Get("services"), e.Key) || mentions(http.Get("middlewares"), e.Key) {
+		http := c.root.Get("http")
+		if own == nil || own.Kind == tree.Mapping || mentions(http.Get("services"), e.Key) ||
+			mentions(http.Get("middlewares"), e.Key) {
 			return
 		}
 		e.Value.Drop("middlewares")
-		t.root.Each("http.routers.*", func(_ *tree.Node, _ tree.Path, r tree.Entry) {
-			if service := r.Value.Get("service"); service == nil || strings.TrimSuffix(service.Value, "@file") != e.Key {
+		c.root.Each("http.routers.*", func(_ *tree.Node, _ tree.Path, r tree.Entry) {
+			service := r.Value.Get("service")
+			if service == nil || strings.TrimSuffix(service.Value, "@file") != e.Key {
 				return
 			}
-			all := &tree.Node{Kind: tree.List, Pos: own.Pos, Items: slices.Concat(r.Value.Get("middlewares").Elements(), own.Elements())}
+			items := slices.Concat(r.Value.Get("middlewares").Elements(), own.Elements())
+			all := &tree.Node{Kind: tree.List, Pos: own.Pos, Items: items}
 			r.Value.Drop("middlewares")
 			r.Value.Put(tree.Entry{Key: "middlewares", Pos: own.Pos, Value: all})
 		})
 	})
 }
 
-// mentions reports whether a name is a value in the tree, which may be nil.
+// mentions reports whether a name occurs as a value in a tree. n may be nil.
 func mentions(n *tree.Node, name string) bool {
 	if n == nil {
 		return false
@@ -213,17 +229,17 @@ func mentions(n *tree.Node, name string) bool {
 }
 
 // semicolons converts encodeQuerySemicolons.
-func (t *traefikForm) semicolons() {
-	t.root.Each("entryPoints.*.http.encodeQuerySemicolons", func(http *tree.Node, _ tree.Path, e tree.Entry) {
+func (c *converter) semicolons() {
+	c.root.Each("entryPoints.*.http.encodeQuerySemicolons", func(http *tree.Node, _ tree.Path, e tree.Entry) {
 		if encode, ok := e.Value.Bool(); ok {
 			if http.Drop(e.Key); encode {
-				replaceSemicolons(http, "encode")
+				defaultSemicolons(http, "encode")
 			}
 		}
 	})
 }
 
-// TimeoutPrefix begins the names of middlewares that limit the time of requests, such as timeout-30s@internal.
+// TimeoutPrefix starts the names of the built-in request timeout middlewares, such as timeout-30s@internal.
 const TimeoutPrefix = "timeout-"
 
 // ConvertLog converts Traefik's log.filePath to path.
@@ -243,8 +259,8 @@ func renameFilePath(log *tree.Node) (e tree.Entry, renamed bool) {
 	return e, true
 }
 
-// ConvertAccessLog converts Traefik's accessLog.filePath to path. The default format is
-// then Traefik's.
+// ConvertAccessLog converts Traefik's accessLog.filePath to path. With that key, the format defaults to common, as in
+// Traefik.
 func ConvertAccessLog(root *tree.Node) {
 	log := root.Get("accessLog")
 	if e, renamed := renameFilePath(log); renamed && log.Get("format") == nil {

@@ -9,34 +9,37 @@ import (
 	"github.com/weirlb/weir/config/internal/tree"
 )
 
-// Defaults is the value of defaults for those who come from Traefik.
+// Defaults is the value of the key defaults that selects Traefik's defaults.
 const Defaults = "traefik"
 
-// ownSections are what Traefik's files never have.
-var ownSections = []string{"admin", "bgp", "cluster", "engine", "resolvers", "rollout"}
+// weirSections are the sections that only weir has.
+var weirSections = []string{"admin", "bgp", "cluster", "engine", "resolvers", "rollout"}
 
-// ChooseDefaults decides whose defaults hold in a file with providers that does not say so.
+// ChooseDefaults selects Traefik's defaults for a configuration with providers, unless it has the key defaults or a
+// section that only weir has.
 func ChooseDefaults(root *tree.Node) (warnings tree.Problems) {
-	if root.Get("defaults") != nil || slices.ContainsFunc(ownSections, func(key string) bool { return root.Get(key) != nil }) {
+	if root.Get("defaults") != nil ||
+		slices.ContainsFunc(weirSections, func(key string) bool { return root.Get(key) != nil }) {
 		return nil
 	}
 	root.Put(tree.Entry{Key: "defaults", Value: &tree.Node{Kind: tree.Text, Value: Defaults}})
-	t := &traefikForm{root: root}
-	t.longHeads()
-	return t.warnings
+	c := &converter{root: root}
+	c.raiseHeaderLimits()
+	return c.warnings
 }
 
-// ApplyDefaults writes Traefik's defaults into the tree, if they hold.
+// ApplyDefaults writes Traefik's defaults into the tree if the key defaults selects them.
 func ApplyDefaults(root *tree.Node) {
 	if defaults := root.Get("defaults"); defaults != nil && strings.EqualFold(defaults.Value, Defaults) {
-		clientsLikeTraefik(root)
-		logLikeTraefik(root)
-		passiveLikeTraefik(root)
+		clientDefaults(root)
+		accessLogDefaults(root)
+		passiveCheckDefaults(root)
 	}
 }
 
-// passiveLikeTraefik gives passive health checks the defaults that they have in Traefik: one failure takes any server out, for the failureWindow.
-func passiveLikeTraefik(root *tree.Node) {
+// passiveCheckDefaults adds Traefik's defaults to passive health checks: a single failure ejects any server for the
+// length of failureWindow.
+func passiveCheckDefaults(root *tree.Node) {
 	root.Each("http.services.*.loadBalancer.passiveHealthCheck", func(_ *tree.Node, _ tree.Path, e tree.Entry) {
 		check := e.Value
 		if check.Kind != tree.Mapping {
@@ -54,15 +57,15 @@ func passiveLikeTraefik(root *tree.Node) {
 	})
 }
 
-// replaceSemicolons sets querySemicolons of an entrypoint, unless the file does.
-func replaceSemicolons(n *tree.Node, how string) {
+// defaultSemicolons sets querySemicolons in an entrypoint's http section, unless the key is already set.
+func defaultSemicolons(n *tree.Node, how string) {
 	if n.FixCase("querySemicolons"); n.Get("querySemicolons") == nil {
 		n.PutText("querySemicolons", how, n.Pos)
 	}
 }
 
-// logLikeTraefik gives the access log the defaults that it has in Traefik.
-func logLikeTraefik(root *tree.Node) {
+// accessLogDefaults adds Traefik's defaults to the access log.
+func accessLogDefaults(root *tree.Node) {
 	log := root.Get("accessLog")
 	if log == nil || log.Kind != tree.Mapping {
 		return
@@ -75,9 +78,9 @@ func logLikeTraefik(root *tree.Node) {
 	}
 }
 
-// clientsLikeTraefik adds Traefik's defaults where weir's would make clients see something else: one health check decides, the head of a request
-// may be longer, and an unknown server name gets a self-signed certificate.
-func clientsLikeTraefik(root *tree.Node) {
+// clientDefaults adds the Traefik defaults that clients can notice: a single health check changes a server's state,
+// request headers may be larger, and an unknown server name gets a self-signed certificate.
+func clientDefaults(root *tree.Node) {
 	add := func(n *tree.Node, key, value string) {
 		if n.FixCase(key); n.Get(key) == nil {
 			n.PutText(key, value, n.Pos)
@@ -99,15 +102,15 @@ func clientsLikeTraefik(root *tree.Node) {
 		e.Value.FixCase("http")
 		if http := e.Value.Section("http", e.Pos); http != nil {
 			add(http, "maxHeaderBytes", strconv.Itoa(64<<10))
-			replaceSemicolons(http, "separate")
+			defaultSemicolons(http, "separate")
 			add(http, "otherHost", "ignore")
 		}
 	})
-	selfSigned(root)
+	storeDefaults(root)
 }
 
-// selfSigned adds the default of the TLS store.
-func selfSigned(root *tree.Node) {
+// storeDefaults enables storeDefaults in the default TLS store, unless the key is already set.
+func storeDefaults(root *tree.Node) {
 	tls := root.Section("tls", root.Pos)
 	if tls == nil {
 		return
@@ -120,18 +123,19 @@ func selfSigned(root *tree.Node) {
 	}
 }
 
-// maxHeaderBytes is the maximum of that key.
+// maxHeaderBytes is the largest value that weir accepts for the key of that name.
 const maxHeaderBytes = 4 << 20
 
-// longHeads adds what Traefik allows beyond maxHeaderBytes, and limits that to what weir takes.
-func (t *traefikForm) longHeads() {
-	t.root.Each("entryPoints.*.http.maxHeaderBytes", func(_ *tree.Node, p tree.Path, e tree.Entry) {
+// raiseHeaderLimits raises maxHeaderBytes by the 4 KiB that Traefik tolerates beyond it, up to weir's maximum.
+func (c *converter) raiseHeaderLimits() {
+	c.root.Each("entryPoints.*.http.maxHeaderBytes", func(_ *tree.Node, p tree.Path, e tree.Entry) {
 		n, err := strconv.Atoi(e.Value.Value)
 		if err != nil || n <= 0 {
 			return
 		}
 		if n += 4 << 10; n > maxHeaderBytes {
-			t.warn(p, e.Pos, fmt.Sprintf("is %d in weir, its maximum: requests with larger headers get 431", maxHeaderBytes), "")
+			const format = "is %d in weir, its maximum: requests with larger headers get 431"
+			c.warn(p, e.Pos, fmt.Sprintf(format, maxHeaderBytes), "")
 			n = maxHeaderBytes
 		}
 		e.Value.Value = strconv.Itoa(n)

@@ -4,7 +4,7 @@ package traefik
 func IgnoredKeys() map[string]string {
 	all := make(map[string]string)
 	for _, key := range ignoredKeys {
-		all[key.shape] = key.instead
+		all[key.shape] = key.reason
 	}
 	return all
 }

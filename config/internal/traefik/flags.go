@@ -9,7 +9,8 @@ import (
 	"github.com/weirlb/weir/config/internal/tree"
 )
 
-// FlagsFromEnv converts environment variables to flags. Traefik's names have no underscore, so each separates two keys.
+// FlagsFromEnv converts TRAEFIK_ environment variables to flags. Traefik's keys contain no underscores, so every
+// underscore separates two keys.
 func FlagsFromEnv(environ []string) (flags []string) {
 	for _, v := range environ {
 		name, value, _ := strings.Cut(v, "=")
@@ -28,10 +29,12 @@ func ParseFlags(flags []string) (*tree.Node, tree.Problems) {
 		name, value, given := strings.Cut(strings.TrimLeft(flags[i], "-"), "=")
 		pos := tree.Position{File: "flag --" + name}
 		if !strings.HasPrefix(flags[i], "-") || name == "" {
-			return nil, tree.Problems{{File: "command line", Message: fmt.Sprintf("%q is not a flag of Traefik", tree.Abbreviate(flags[i]))}}
+			message := fmt.Sprintf("%q is not a flag of Traefik", tree.Abbreviate(flags[i]))
+			return nil, tree.Problems{{File: "command line", Message: message}}
 		}
 		if strings.EqualFold(name, "configFile") {
-			return nil, tree.Problems{{File: pos.File, Message: "Traefik ignores all other flags beside this one", Hint: "write weir import " + value}}
+			const message = "Traefik ignores all other flags beside this one"
+			return nil, tree.Problems{pos.Problem("", message, "write weir import "+value)}
 		}
 		if !given {
 			value = "true"
@@ -48,7 +51,7 @@ func ParseFlags(flags []string) (*tree.Node, tree.Problems) {
 	return root, nil
 }
 
-// assign sets the value at a path of keys, some of which may be indexes of lists.
+// assign sets the value at a path of keys and list indexes. It returns false if the path conflicts with the tree.
 func assign(n *tree.Node, keys []string, value *tree.Node) bool {
 	if len(keys) > tree.MaxDepth || keys[0] == "" {
 		return false

@@ -8,10 +8,10 @@ import (
 	"github.com/weirlb/weir/config/internal/tree"
 )
 
-// ignoredKeys lists keys of Traefik that weir ignores with a warning, by shape of path, with
-// an explanation. "=value" at the end means one value of a supported key. It must not contain
-// keys for access control.
-var ignoredKeys = []struct{ shape, instead string }{
+// ignoredKeys lists the Traefik keys that weir ignores with a warning, by the shape of their path, each with an
+// explanation. A shape that ends in "=value" means one value of a supported key. The list must not contain keys for
+// access control.
+var ignoredKeys = []struct{ shape, reason string }{
 	{"ping", "weir answers /livez and /readyz at the admin endpoint, see admin"},
 	{"metrics.prometheus.entryPoint", noMetricsEntryPoint},
 	{"metrics.prometheus.manualRouting", noMetricsEntryPoint},
@@ -24,7 +24,10 @@ var ignoredKeys = []struct{ shape, instead string }{
 	{"log.maxAge", noRotation},
 	{"log.compress", noRotation},
 	{"log.noColor", "the log has no colours"},
-	{"experimental", "weir has no such features; middlewares of your own are compiled in, see docs/development/writing-middleware.md"},
+	{
+		"experimental", "weir has no such features; middlewares of your own are compiled in, see " +
+			"docs/development/writing-middleware.md",
+	},
 	{"hostResolver", "rules match the host name of the request, not that of which it is an alias"},
 	{"ocsp", "weir staples no OCSP responses"},
 	{"spiffe", "weir has no SPIFFE identity"},
@@ -77,12 +80,12 @@ func removeIgnored(root *tree.Node) tree.Problems {
 	for _, key := range ignoredKeys {
 		shape, value, _ := strings.Cut(key.shape, "=")
 		removeKeys(root, tree.Path{}, strings.Split(shape, "."), value, func(p tree.Path, e tree.Entry) {
-			if n, said := more[key.instead]; said {
-				more[key.instead] = n + 1
+			if n, said := more[key.reason]; said {
+				more[key.reason] = n + 1
 				return
 			}
-			more[key.instead] = 0
-			warnings = append(warnings, e.Pos.Problem(p.Text, key.instead, ""))
+			more[key.reason] = 0
+			warnings = append(warnings, e.Pos.Problem(p.Text, key.reason, ""))
 		})
 	}
 	for i := range warnings {
@@ -99,8 +102,8 @@ func removeIgnored(root *tree.Node) tree.Problems {
 	return warnings
 }
 
-// removeKeys removes the keys of a shape, and objects that weir does not support if they
-// are empty afterwards. If value is not empty, only keys with that value are meant.
+// removeKeys removes the keys that match a shape and calls taken for each. It also removes unsupported objects that
+// become empty. If value is not empty, it removes only keys with that value.
 func removeKeys(n *tree.Node, p tree.Path, shape []string, value string, taken func(tree.Path, tree.Entry)) {
 	for _, e := range slices.Clone(n.Entries()) {
 		if shape[0] != "*" && !strings.EqualFold(shape[0], e.Key) {
@@ -121,8 +124,8 @@ func removeKeys(n *tree.Node, p tree.Path, shape []string, value string, taken f
 	}
 }
 
-// Unsupported lists keys of Traefik v3 that weir does not support, by shape of path, each with a hint
-// that may be empty. "=value" at the end means one value of a supported key.
+// Unsupported lists the Traefik v3 keys that weir rejects, by the shape of their path, each with a hint that may be
+// empty. A shape that ends in "=value" means one value of a supported key.
 var Unsupported = map[string]string{
 	// Traefik's static configuration.
 	"core.defaultRuleSyntax": "use v2 or v3",
@@ -136,7 +139,8 @@ var Unsupported = map[string]string{
 	"tcp.services.*.loadBalancer.sticky": "write strategy: maglev, which keeps a client at its server",
 	"tcp.services.*.failover.errors":     "",
 
-	"tcp.services.*.loadBalancer.servers[].tls": "either all servers of a service have it or none: make two services and combine them with weighted",
+	"tcp.services.*.loadBalancer.servers[].tls": "either all servers of a service have it or none: make two " +
+		"services and combine them with weighted",
 
 	"udp.models": "",
 
@@ -146,8 +150,9 @@ var Unsupported = map[string]string{
 	"http.middlewares.*.headers.sslHost":              "write a redirectRegex",
 	"http.middlewares.*.headers.sslRedirect":          "write redirections of the entrypoint, or redirectScheme",
 	"http.middlewares.*.headers.sslTemporaryRedirect": "write redirections of the entrypoint, or redirectScheme",
-	"http.services.*.middlewares":                     "the service is used by others, or by labels: write the middlewares at the routers",
-	"http.services.*.loadBalancer.middlewares":        "write the middlewares at the routers",
+	"http.services.*.middlewares": "the service is used by others, or by labels: write the " +
+		"middlewares at the routers",
+	"http.services.*.loadBalancer.middlewares": "write the middlewares at the routers",
 
 	"tcp.serversTransports.*.tls.spiffe":                      "",
 	"tcp.services.*.loadBalancer.serversTransport.tls.spiffe": "",

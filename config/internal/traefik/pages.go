@@ -7,12 +7,12 @@ import (
 	"github.com/weirlb/weir/config/internal/tree"
 )
 
-// ownEntryPoint is the name of the entrypoint that Traefik has for its own pages, at port 8080 unless a file says more.
-const ownEntryPoint = "traefik"
+// pagesEntryPoint is the entrypoint on which Traefik serves its built-in pages. Its default port is 8080.
+const pagesEntryPoint = "traefik"
 
-// api converts the section api: the paths of the pages, and the entrypoint and the router that insecure stands for.
-func (t *traefikForm) api() {
-	api := t.switched("api")
+// api converts the section api: the base path of the pages, and the entrypoint and routers that insecure implies.
+func (c *converter) api() {
+	api := c.enabledSection("api")
 	if api == nil {
 		return
 	}
@@ -25,34 +25,38 @@ func (t *traefikForm) api() {
 		api.Drop("basePath")
 	}
 	if takeFlag(api, "debug", false) {
-		t.warn(tree.Path{}.Key("api").Key("debug"), api.Pos, "has no effect: the profiles are at the admin endpoint", "see admin")
+		c.warn(tree.Path{}.Key("api").Key("debug"), api.Pos,
+			"has no effect: the profiles are at the admin endpoint", "see admin")
 	}
 	if api.Get("dashboardName") != nil {
 		api.Drop("dashboardName")
-		t.warn(tree.Path{}.Key("api").Key("dashboardName"), api.Pos, "has no effect: the dashboard shows the name of the node", "")
+		c.warn(tree.Path{}.Key("api").Key("dashboardName"), api.Pos,
+			"has no effect: the dashboard shows the name of the node", "")
 	}
 	if len(api.Entries()) == 0 {
-		t.root.Drop("api")
+		c.root.Drop("api")
 	}
 	if !dashboard || base != "" {
 		pages := map[string]any{"serves": "all", "basePath": base}
 		if !dashboard {
 			pages["serves"] = "api"
 		}
-		t.own("services", "api@internal", map[string]any{"admin": pages}, api.Pos)
-		t.own("services", "dashboard@internal", map[string]any{"admin": map[string]any{"serves": "dashboard", "basePath": base}}, api.Pos)
+		c.addBuiltIn("services", "api@internal", map[string]any{"admin": pages}, api.Pos)
+		c.addBuiltIn("services", "dashboard@internal",
+			map[string]any{"admin": map[string]any{"serves": "dashboard", "basePath": base}}, api.Pos)
 	}
-	if insecure && t.opens(ownEntryPoint, true, api.Pos) {
-		t.route("api@internal", ownEntryPoint, "PathPrefix(`"+base+"/api`)", "2147483645", api.Pos)
+	if insecure && c.hasEntryPoint(pagesEntryPoint, true, api.Pos) {
+		c.addRouter("api@internal", pagesEntryPoint, "PathPrefix(`"+base+"/api`)", "2147483645", api.Pos)
 		if dashboard {
-			t.route("dashboard@internal", ownEntryPoint, "PathPrefix(`"+base+"/`)", "2147483644", api.Pos)
+			c.addRouter("dashboard@internal", pagesEntryPoint, "PathPrefix(`"+base+"/`)", "2147483644", api.Pos)
 		}
 	}
 }
 
-// switched returns a section that is also switched on by true or by its key alone, nil if it is missing or switched off.
-func (t *traefikForm) switched(key string) *tree.Node {
-	section := t.root.Get(key)
+// enabledSection returns a section that can also be enabled by true or by an empty value. It returns nil if the section
+// is missing or disabled.
+func (c *converter) enabledSection(key string) *tree.Node {
+	section := c.root.Get(key)
 	if section == nil || section.Kind == tree.Mapping {
 		return section
 	}
@@ -61,12 +65,13 @@ func (t *traefikForm) switched(key string) *tree.Node {
 		*section = tree.Node{Kind: tree.Mapping, Pos: section.Pos}
 		return section
 	case flag:
-		t.root.Drop(key)
+		c.root.Drop(key)
 	}
 	return nil
 }
 
-// takeFlag removes a key and returns its value. A value that is neither true nor false stays, and is an error later.
+// takeFlag removes a boolean key and returns its value. A value that is not a boolean stays in the tree for the decoder
+// to reject.
 func takeFlag(n *tree.Node, key string, otherwise bool) bool {
 	value := n.Get(key)
 	if value == nil {
@@ -80,90 +85,97 @@ func takeFlag(n *tree.Node, key string, otherwise bool) bool {
 	return yes
 }
 
-// opens reports whether there is an entrypoint for a page. If create is set, the one that Traefik opens by itself is added.
-func (t *traefikForm) opens(name string, create bool, pos tree.Position) bool {
-	entries := t.root.Get("entryPoints")
+// hasEntryPoint reports whether an entrypoint for a built-in page exists. If create is true, it adds Traefik's own
+// entrypoint when that is missing.
+func (c *converter) hasEntryPoint(name string, create bool, pos tree.Position) bool {
+	entries := c.root.Get("entryPoints")
 	if entries != nil && entries.Get(name) != nil {
 		return true
 	}
-	if name != ownEntryPoint || !create {
+	if name != pagesEntryPoint || !create {
 		return false
 	}
-	if entries = t.root.Section("entryPoints", pos); entries == nil {
+	if entries = c.root.Section("entryPoints", pos); entries == nil {
 		return false
 	}
 	entries.Put(tree.Entry{Key: name, Pos: pos, Value: tree.FromValue(map[string]any{"address": ":8080"}, pos)})
 	return true
 }
 
-// own adds an HTTP object that Traefik has by itself.
-func (t *traefikForm) own(kind, name string, value map[string]any, pos tree.Position) {
-	http := t.root.Section("http", pos)
+// addBuiltIn adds one of Traefik's built-in HTTP objects.
+func (c *converter) addBuiltIn(kind, name string, value map[string]any, pos tree.Position) {
+	http := c.root.Section("http", pos)
 	if http == nil {
-		return // an error later
+		return // the decoder reports the section
 	}
 	if section := http.Section(kind, pos); section != nil {
 		section.Put(tree.Entry{Key: name, Pos: pos, Value: tree.FromValue(value, pos), Provided: true})
 	}
 }
 
-// route adds the router for a page that Traefik has by itself. Both have the same name.
-func (t *traefikForm) route(service, entryPoint, rule, priority string, pos tree.Position) {
-	t.own("routers", service, map[string]any{"entryPoints": []any{entryPoint}, "rule": rule, "priority": priority, "service": service}, pos)
+// addRouter adds the router for a built-in service, with the name of that service.
+func (c *converter) addRouter(service, entryPoint, rule, priority string, pos tree.Position) {
+	c.addBuiltIn("routers", service,
+		map[string]any{"entryPoints": []any{entryPoint}, "rule": rule, "priority": priority, "service": service}, pos)
 }
 
-// ping adds the router that Traefik has for /ping.
-func (t *traefikForm) ping() {
-	ping := t.switched("ping")
+// ping adds Traefik's router for /ping.
+func (c *converter) ping() {
+	ping := c.enabledSection("ping")
 	if ping == nil {
 		return
 	}
 	ping.FixCase("entryPoint", "manualRouting", "terminatingStatusCode")
 	if code := ping.Get("terminatingStatusCode"); code != nil {
-		t.own("services", "ping@internal", map[string]any{"reply": map[string]any{"status": "200", "body": "OK", "terminatingStatus": code.Value}}, code.Pos)
+		c.addBuiltIn("services", "ping@internal", map[string]any{
+			"reply": map[string]any{"status": "200", "body": "OK", "terminatingStatus": code.Value},
+		}, code.Pos)
 	}
 	if takeFlag(ping, "manualRouting", false) {
-		t.root.Drop("ping")
+		c.root.Drop("ping")
 		return
 	}
-	name := ownEntryPoint
+	name := pagesEntryPoint
 	if own := ping.Get("entryPoint"); own != nil {
 		name = own.Value
 	}
-	if t.opens(name, t.installs, ping.Pos) {
-		t.root.Drop("ping")
-		t.route("ping@internal", name, "Path(`/ping`)", "2147483646", ping.Pos)
+	if c.hasEntryPoint(name, c.static, ping.Pos) {
+		c.root.Drop("ping")
+		c.addRouter("ping@internal", name, "Path(`/ping`)", "2147483646", ping.Pos)
 	}
 }
 
-// metrics adds the router that Traefik has for /metrics. Files of weir have this section, too, and mean the admin endpoint.
-func (t *traefikForm) metrics() {
+// metrics adds Traefik's router for /metrics. It adds none for a file that was written for weir, where the section
+// refers to the admin endpoint.
+func (c *converter) metrics() {
 	p := tree.Path{}.Key("metrics").Key("prometheus")
-	metrics := t.root.Get("metrics")
+	metrics := c.root.Get("metrics")
 	if metrics == nil || metrics.Get("prometheus") == nil || metrics.Get("prometheus").Kind != tree.Mapping {
 		return
 	}
 	prometheus := metrics.Get("prometheus")
 	prometheus.FixCase("entryPoint", "manualRouting")
 	written := prometheus.Get("entryPoint")
-	if written == nil && (!t.installs || t.root.Get("admin") != nil || prometheus.Get("addServersLabels") != nil) {
+	if written == nil && (!c.static || c.root.Get("admin") != nil || prometheus.Get("addServersLabels") != nil) {
 		return
 	}
-	name := ownEntryPoint
+	name := pagesEntryPoint
 	if written != nil {
 		name = written.Value
 	}
 	if manual := takeFlag(prometheus, "manualRouting", false); !manual {
-		if !t.opens(name, t.installs, prometheus.Pos) {
+		if !c.hasEntryPoint(name, c.static, prometheus.Pos) {
 			return
 		}
-		t.route("prometheus@internal", name, "Path(`/metrics`)", "2147483646", prometheus.Pos)
+		c.addRouter("prometheus@internal", name, "Path(`/metrics`)", "2147483646", prometheus.Pos)
 	}
 	prometheus.Drop("entryPoint")
-	t.warn(p, prometheus.Pos, "/metrics has the metrics of weir, whose names begin with weir_", "see docs/reference/metrics.md")
+	c.warn(p, prometheus.Pos,
+		"/metrics has the metrics of weir, whose names begin with weir_", "see docs/reference/metrics.md")
 }
 
-// EnabledInternals returns the internal services that the files enable for providers. It must run before Convert removes these sections.
+// EnabledInternals reports for each optional built-in service whether the files enable it. It must run before Convert,
+// which removes the sections that it reads.
 func EnabledInternals(root *tree.Node) map[string]bool {
 	on := func(n *tree.Node) bool {
 		if n == nil {
@@ -183,9 +195,11 @@ func EnabledInternals(root *tree.Node) map[string]bool {
 	}
 }
 
-// Pages are the sections of which weir makes routers and services of its own when it starts. A file keeps the sections.
+// Pages are the sections api, ping and metrics as they were written. Convert turns them into built-in routers and
+// services, which a file cannot define, so an imported file keeps the original sections.
 type Pages []tree.Entry
 
+// SavePages copies the sections of the built-in pages. It must run before Convert.
 func SavePages(root *tree.Node) (pages Pages) {
 	for _, key := range []string{"api", "ping", "metrics"} {
 		if section := root.Get(key); section != nil {
@@ -195,7 +209,7 @@ func SavePages(root *tree.Node) (pages Pages) {
 	return pages
 }
 
-// Restore restores the sections in the place of what they were converted to, if that is anything.
+// Restore replaces the built-in routers and services that Convert added, if any, by the original sections.
 func (pages Pages) Restore(root *tree.Node) {
 	http, made := root.Get("http"), false
 	if http == nil {
@@ -219,9 +233,10 @@ func (pages Pages) Restore(root *tree.Node) {
 		if !made {
 			return
 		}
-		if p := page.Value.Get("prometheus"); p != nil && p.Kind == tree.Mapping { // only where there are providers, weir knows the entrypoint itself
+		// Without providers, weir does not assume Traefik's default entrypoint.
+		if p := page.Value.Get("prometheus"); p != nil && p.Kind == tree.Mapping {
 			if p.FixCase("entryPoint"); p.Get("entryPoint") == nil {
-				p.PutText("entryPoint", ownEntryPoint, p.Pos)
+				p.PutText("entryPoint", pagesEntryPoint, p.Pos)
 			}
 		}
 		root.Drop(page.Key)

@@ -3,14 +3,14 @@ package traefik
 import (
 	"cmp"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/weirlb/weir/config/internal/tree"
 )
 
-// sameServers gives a TCP or UDP server that a service lists several times that weight: Traefik has no other way to say it.
-func (t *traefikForm) sameServers() {
+// repeatedServers converts a TCP or UDP server that is listed n times to one server with weight n. Repetition is the
+// only way to weight such servers in Traefik.
+func (c *converter) repeatedServers() {
 	merge := func(_ *tree.Node, _ tree.Path, e tree.Entry) {
 		first, counts := make(map[string]*tree.Node), make(map[*tree.Node]int)
 		e.Value.Items = slices.DeleteFunc(slices.Clone(e.Value.Items), func(server *tree.Node) bool {
@@ -27,15 +27,15 @@ func (t *traefikForm) sameServers() {
 			return true
 		})
 		for server, n := range counts {
-			server.Put(tree.Entry{Key: "weight", Pos: server.Pos, Value: &tree.Node{Kind: tree.Integer, Pos: server.Pos, Value: strconv.Itoa(n)}})
+			server.PutInteger("weight", n, server.Pos)
 		}
 	}
-	t.root.Each("tcp.services.*.loadBalancer.servers", merge)
-	t.root.Each("udp.services.*.loadBalancer.servers", merge)
+	c.root.Each("tcp.services.*.loadBalancer.servers", merge)
+	c.root.Each("udp.services.*.loadBalancer.servers", merge)
 }
 
-// tcpServers converts the settings for connections to TCP servers: the timeout is one of the service in weir.
-func (t *traefikForm) tcpServers() {
+// tcpServers converts the settings for connections to TCP servers. In weir, the dial timeout belongs to the service.
+func (c *converter) tcpServers() {
 	const noEffect = "has no effect: "
 	transports := make(map[string]*tree.Node) // dialTimeout by the name of a transport
 	take := func(parent *tree.Node, p tree.Path, name string) {
@@ -44,23 +44,24 @@ func (t *traefikForm) tcpServers() {
 			case strings.EqualFold(e.Key, "dialTimeout"):
 				transports[name] = e.Value
 			case strings.EqualFold(e.Key, "terminationDelay"):
-				t.warn(p.Key(e.Key), e.Pos, noEffect+"each direction of a connection is closed separately", "")
+				c.warn(p.Key(e.Key), e.Pos, noEffect+"each direction of a connection is closed separately", "")
 			case strings.EqualFold(e.Key, "dialKeepAlive"):
-				t.warn(p.Key(e.Key), e.Pos, noEffect+"the keep-alive of weir finds a vanished server within a minute", "")
+				c.warn(p.Key(e.Key), e.Pos,
+					noEffect+"the keep-alive of weir finds a vanished server within a minute", "")
 			default:
 				continue
 			}
 			parent.Drop(e.Key)
 		}
 	}
-	t.root.Each("tcpServersTransport", func(_ *tree.Node, p tree.Path, e tree.Entry) {
+	c.root.Each("tcpServersTransport", func(_ *tree.Node, p tree.Path, e tree.Entry) {
 		given := len(e.Value.Entries())
 		if take(e.Value, p, ""); given > 0 && len(e.Value.Entries()) == 0 {
-			t.root.Drop(e.Key)
+			c.root.Drop(e.Key)
 		}
 	})
-	t.root.Each("tcp.serversTransports.*", func(_ *tree.Node, p tree.Path, e tree.Entry) { take(e.Value, p, e.Key) })
-	t.root.Each("tcp.services.*.loadBalancer", func(_ *tree.Node, p tree.Path, e tree.Entry) {
+	c.root.Each("tcp.serversTransports.*", func(_ *tree.Node, p tree.Path, e tree.Entry) { take(e.Value, p, e.Key) })
+	c.root.Each("tcp.services.*.loadBalancer", func(_ *tree.Node, p tree.Path, e tree.Entry) {
 		balancer := e.Value
 		if balancer.Kind != tree.Mapping {
 			return
@@ -75,11 +76,12 @@ func (t *traefikForm) tcpServers() {
 		default:
 			name = strings.TrimSuffix(transport.Value, "@file")
 		}
-		if allSecure(balancer.Get("servers")) {
-			t.addToTransport(balancer, tree.Entry{Key: "tls", Pos: e.Pos, Value: &tree.Node{Kind: tree.Mapping, Pos: e.Pos}})
+		if takeServerTLS(balancer.Get("servers")) {
+			c.addToTransport(balancer,
+				tree.Entry{Key: "tls", Pos: e.Pos, Value: &tree.Node{Kind: tree.Mapping, Pos: e.Pos}})
 		}
 		balancer.FixCase("proxyProtocol")
-		if header, ok := balancer.Lookup("proxyProtocol"); ok && t.addToTransport(balancer, header) {
+		if header, ok := balancer.Lookup("proxyProtocol"); ok && c.addToTransport(balancer, header) {
 			balancer.Drop(header.Key)
 		}
 		if limit := cmp.Or(transports[p.Text], transports[name]); limit != nil && balancer.Get("connect") == nil {
@@ -90,9 +92,9 @@ func (t *traefikForm) tcpServers() {
 	})
 }
 
-// addToTransport adds a setting to the serversTransport of a TCP service, and reports whether it was missing there. A transport with a name stays as it
-// is, because other services may use it: the service gets a copy.
-func (t *traefikForm) addToTransport(balancer *tree.Node, setting tree.Entry) (added bool) {
+// addToTransport adds a setting to the serversTransport of a TCP service if it is missing there, and reports whether it
+// did. Other services may share a named transport, so the service gets a modified copy.
+func (c *converter) addToTransport(balancer *tree.Node, setting tree.Entry) (added bool) {
 	own := balancer.Get("serversTransport")
 	if own == nil {
 		own = &tree.Node{Kind: tree.Mapping, Pos: setting.Pos}
@@ -100,11 +102,11 @@ func (t *traefikForm) addToTransport(balancer *tree.Node, setting tree.Entry) (a
 	}
 	if own.Kind == tree.Text {
 		var named *tree.Node
-		t.root.Each("tcp.serversTransports", func(_ *tree.Node, _ tree.Path, e tree.Entry) {
+		c.root.Each("tcp.serversTransports", func(_ *tree.Node, _ tree.Path, e tree.Entry) {
 			named = e.Value.Get(strings.TrimSuffix(own.Value, "@file"))
 		})
 		if named == nil || named.Kind != tree.Mapping || named.Get(setting.Key) != nil {
-			return false // if there is none, the reference is an error
+			return false // the checker reports a missing transport
 		}
 		name := own.Value
 		own = named.Clone()
@@ -118,8 +120,9 @@ func (t *traefikForm) addToTransport(balancer *tree.Node, setting tree.Entry) (a
 	return true
 }
 
-// allSecure reports whether all servers of a list have tls: true, and then removes that. It also removes tls: false.
-func allSecure(servers *tree.Node) bool {
+// takeServerTLS reports whether all servers of a list have tls: true, and removes the key if so. It always removes tls:
+// false.
+func takeServerTLS(servers *tree.Node) bool {
 	if servers == nil || len(servers.Items) == 0 {
 		return false
 	}

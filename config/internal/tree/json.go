@@ -8,15 +8,15 @@ import (
 	"strings"
 )
 
-// jsonReader reads a JSON document token by token. The YAML parser does not accept
-// tabs and some escapes, and accepts much that is not JSON.
+// jsonReader reads a JSON document token by token. The YAML parser cannot be used for JSON: it rejects tabs and some
+// escapes, and accepts much that is not JSON.
 type jsonReader struct {
-	*builder
+	*parser
 	dec *json.Decoder
 }
 
-func (b *builder) json() *Node {
-	r := &jsonReader{b, json.NewDecoder(bytes.NewReader(b.data))}
+func (p *parser) json() *Node {
+	r := &jsonReader{p, json.NewDecoder(bytes.NewReader(p.data))}
 	r.dec.UseNumber()
 	root := r.next(0)
 	if root == nil {
@@ -108,8 +108,8 @@ func (r *jsonReader) failed(err error) {
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
 		message = "the document ends too early"
 	}
-	for _, at := range [...]int{at - 1, at} { // the offset is that of the character, or the one behind it
-		if cause := foreign(r.data, at); cause != "" {
+	for _, at := range [...]int{at - 1, at} { // the offset points at the character or just after it
+		if cause := explainForeignSyntax(r.data, at); cause != "" {
 			r.report(r.locate(at), "%s", cause)
 			return
 		}
@@ -117,8 +117,9 @@ func (r *jsonReader) failed(err error) {
 	r.report(r.locate(at), "not JSON: %s", message)
 }
 
-// foreign explains a character that people write in JSON because other formats have it; "" = it is none.
-func foreign(data []byte, at int) string {
+// explainForeignSyntax explains a character that is valid in other formats but not in JSON. It returns "" for any other
+// character.
+func explainForeignSyntax(data []byte, at int) string {
 	if at < 0 || at >= len(data) {
 		return ""
 	}

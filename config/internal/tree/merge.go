@@ -2,23 +2,24 @@ package tree
 
 import "fmt"
 
-// IsRouting reports whether a top-level section consists of maps of named objects. Several files may contribute to such a section.
+// IsRouting reports whether a top-level section consists of maps of named objects. Several files may contribute to such
+// a section.
 func IsRouting(section string) bool {
 	return section == "tcp" || section == "udp" || section == "http" || section == "tls"
 }
 
-// Merge merges src, the tree of another file, into dst. A name in both is a problem: no
-// file has precedence.
+// Merge adds src, the tree of another file, to dst. A name that both trees define is an error, because no file takes
+// precedence.
 func Merge(dst, src *Node) Problems {
 	var problems Problems
 	dst.duplicates = append(dst.duplicates, src.duplicates...)
 	for _, e := range src.entries {
-		problems = append(problems, joinEntry(Path{}, dst, e)...)
+		problems = append(problems, mergeEntry(Path{}, dst, e)...)
 	}
 	return problems
 }
 
-func joinEntry(p Path, dst *Node, e Entry) Problems {
+func mergeEntry(p Path, dst *Node, e Entry) Problems {
 	here := p.Key(e.Key)
 	i, found := dst.index[e.Key]
 	if !found {
@@ -34,9 +35,10 @@ func joinEntry(p Path, dst *Node, e Entry) Problems {
 		var problems Problems
 		first.Value.duplicates = append(first.Value.duplicates, e.Value.duplicates...)
 		for _, inner := range e.Value.entries {
-			problems = append(problems, joinEntry(here, first.Value, inner)...)
+			problems = append(problems, mergeEntry(here, first.Value, inner)...)
 		}
 		return problems
 	}
-	return Problems{e.Pos.Problem(here.Text, fmt.Sprintf("defined twice, first at %s:%d:%d", first.Pos.File, first.Pos.Line, first.Pos.Col), "")}
+	message := fmt.Sprintf("defined twice, first at %s:%d:%d", first.Pos.File, first.Pos.Line, first.Pos.Col)
+	return Problems{e.Pos.Problem(here.Text, message, "")}
 }

@@ -1,49 +1,55 @@
-// Package tree parses YAML, TOML and JSON documents, and Go templates of them, into one tree whose nodes know their file, line and column.
+// Package tree parses YAML, TOML and JSON documents, and Go templates of them, into one tree whose nodes know their
+// file, line and column.
 //
-// [Parse] reads a configuration file, [ParsePlain] a document from a provider, and [FromValue] a Go value. [Merge] combines the trees of several files. Package traefik then edits the tree through the methods of [Node], and package config decodes it. All three report errors as [Problems].
+// [Parse] reads a configuration file, [ParsePlain] a document from a provider, and [FromValue] a Go value. [Merge]
+// combines the trees of several files. Package traefik then edits the tree through the methods of [Node], and package
+// config decodes it. All three report errors as [Problems].
 package tree
 
 import (
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 )
 
 // Kind is the type of a node.
 type Kind uint8
 
+// The kinds of nodes.
 const (
 	Null Kind = iota
 	Text
 	Integer
 	Float
 	Boolean
-	Timestamp // a TOML or YAML date or time, which no key takes
+	Timestamp // a TOML or YAML date or time, which no key accepts
 	List
 	Mapping
 )
 
-// Node is a value in a document, independent of its format.
+// Node is a value in a document, independent of the document's format. Methods do not accept a nil Node unless their
+// comment says so.
 type Node struct {
 	Kind    Kind
 	Pos     Position
-	Value   string  // of a scalar, without quotes and escapes
-	Items   []*Node // of a list
-	entries []Entry // of a mapping, in file order, without duplicates
+	Value   string  // a scalar's text, without quotes and escapes
+	Items   []*Node // a list's elements
+	entries []Entry // a mapping's entries in file order, without duplicates
 
-	Provided   bool           // from labels, see With; a list may then be empty
-	CopyOf     string         // name of the object that this mapping is a copy of
-	index      map[string]int // index in entries by key
-	duplicates []Entry        // entries with a duplicate key, which are ignored
+	Provided   bool           // a provider defined the value, so a list may be empty
+	CopyOf     string         // name of the object that this mapping was copied from
+	index      map[string]int // position in entries by key
+	duplicates []Entry        // entries that repeat an earlier key
 }
 
 // Entry is one key of a mapping.
 type Entry struct {
 	Key   string
-	Pos   Position // of the key
+	Pos   Position // position of the key
 	Value *Node
 
-	Provided bool // see With; the name has an @
+	Provided bool // a provider defined the entry, so its key contains an @
 }
 
 // Get returns the value of a key, or nil.
@@ -54,7 +60,8 @@ func (n *Node) Get(key string) *Node {
 	return nil
 }
 
-// Entries returns the entries of a mapping in file order, without duplicates. The caller must not modify the slice, and must clone it in order to add or drop keys during an iteration.
+// Entries returns the entries of a mapping in file order, without duplicates. The caller must not modify the slice, and
+// must clone it in order to add or drop keys during an iteration.
 func (n *Node) Entries() []Entry { return n.entries }
 
 // Duplicates returns the entries of a mapping that repeat an earlier key.
@@ -82,6 +89,11 @@ func (n *Node) PutText(key, value string, pos Position) {
 	n.Put(Entry{Key: key, Pos: pos, Value: &Node{Kind: Text, Pos: pos, Value: value}})
 }
 
+// PutInteger adds an entry whose value is an integer. The key must not exist yet.
+func (n *Node) PutInteger(key string, value int, pos Position) {
+	n.Put(Entry{Key: key, Pos: pos, Value: &Node{Kind: Integer, Pos: pos, Value: strconv.Itoa(value)}})
+}
+
 // ProblemPos returns the position at which problems with the entry are reported: that of the
 // value, or that of the key for a list or mapping.
 func (e Entry) ProblemPos() Position {
@@ -91,7 +103,8 @@ func (e Entry) ProblemPos() Position {
 	return e.Value.Pos
 }
 
-// add adds an entry to a mapping. Duplicate keys are kept for the decoder to report, because it knows their path.
+// add adds an entry to a mapping. It keeps duplicate keys for the decoder to report, because the decoder knows their
+// path.
 func (n *Node) add(e Entry) {
 	if _, ok := n.index[e.Key]; ok {
 		n.duplicates = append(n.duplicates, e)
@@ -100,7 +113,7 @@ func (n *Node) add(e Entry) {
 	n.Put(e)
 }
 
-// Set replaces the value of a key.
+// Set replaces the value of a key, if the key exists.
 func (n *Node) Set(key string, value *Node) {
 	if i, ok := n.index[key]; ok {
 		n.entries[i].Value = value
@@ -128,7 +141,8 @@ func (n *Node) Section(key string, pos Position) *Node {
 	return nil
 }
 
-// ProvidedSection returns a copy of the mapping at a key, which is from now on there, and creates it if necessary.
+// ProvidedSection returns the mapping at a key, ready to receive objects from providers. It creates a missing mapping,
+// and replaces a mapping from the files by a shallow clone so that the original is not modified.
 func (n *Node) ProvidedSection(key string, pos Position) *Node {
 	i, ok := n.index[key]
 	if !ok {
@@ -142,7 +156,7 @@ func (n *Node) ProvidedSection(key string, pos Position) *Node {
 	return n.entries[i].Value
 }
 
-// FixCase gives keys of a mapping their usual letter case.
+// FixCase changes the keys of a mapping that match one of keys case-insensitively to that spelling.
 func (n *Node) FixCase(keys ...string) {
 	for i := range n.entries {
 		e := &n.entries[i]
@@ -155,7 +169,8 @@ func (n *Node) FixCase(keys ...string) {
 	}
 }
 
-// RenameKeys replaces each key of a mapping by rename(key). If two keys become equal, it removes the later entry and calls conflict with both entries as they were written.
+// RenameKeys replaces each key of a mapping by rename(key). If two keys become equal, it removes the later entry and
+// calls conflict with both entries as they were written.
 func (n *Node) RenameKeys(rename func(string) string, conflict func(e, first Entry)) {
 	if !slices.ContainsFunc(n.entries, func(e Entry) bool { return rename(e.Key) != e.Key }) {
 		return
@@ -177,7 +192,8 @@ func (n *Node) RenameKeys(rename func(string) string, conflict func(e, first Ent
 	}
 }
 
-// Each calls do for the entries at a shape of path, such as http.routers.*.rule, with the mapping that has them.
+// Each calls do for every entry whose path matches a shape, such as http.routers.*.rule, ignoring case. do also gets
+// the mapping that contains the entry, and may modify that mapping.
 func (n *Node) Each(shape string, do func(parent *Node, p Path, e Entry)) {
 	n.eachBelow(Path{}, shape, do)
 }
@@ -206,11 +222,11 @@ func (n *Node) Clone() *Node {
 	for i, item := range c.Items {
 		c.Items[i] = item.Clone()
 	}
-	c.entries, c.duplicates = cloned(n.entries), cloned(n.duplicates)
+	c.entries, c.duplicates = cloneEntries(n.entries), cloneEntries(n.duplicates)
 	return &c
 }
 
-func cloned(entries []Entry) []Entry {
+func cloneEntries(entries []Entry) []Entry {
 	entries = slices.Clone(entries)
 	for i := range entries {
 		entries[i].Value = entries[i].Value.Clone()

@@ -13,16 +13,15 @@ import (
 	"github.com/weirlb/weir/internal/file/textfile"
 )
 
-// Limits of one document. They are far above any real configuration and protect the
-// process from hostile or broken files.
+// Limits of one document. They are far above any real configuration, and protect the process from malicious or broken
+// files.
 const (
 	MaxSize    = 16 << 20 // bytes
 	MaxDepth   = 64       // nesting depth; the configuration needs 9
 	maxAliased = 100_000  // nodes reached through YAML aliases
 )
 
-// formats maps file name extensions to formats. Without an extension, as for a pipe,
-// the format is YAML.
+// formats maps file name extensions to formats. A file without an extension, such as a pipe, is YAML.
 var formats = map[string]string{
 	".yaml": "yaml", ".yml": "yaml", "": "yaml",
 	".toml": "toml",
@@ -34,40 +33,42 @@ func Format(name string) string {
 	return formats[strings.ToLower(filepath.Ext(name))]
 }
 
-// A Normalizer converts the keys of a parsed document to their canonical spelling. It runs before the positions in the output of a template are mapped back to the template.
+// A Normalizer converts the keys of a parsed document to their canonical spelling. It runs before the positions in the
+// output of a template are mapped back to the template.
 type Normalizer func(root *Node) Problems
 
-// Parse parses a document into a tree, which is empty if the document has only
-// comments. The tree is usable only if there are no problems.
+// Parse parses a configuration file, after rendering it if it is a template. The extension of name determines the
+// format. The tree is empty if the document has only comments, and is usable only if there are no problems.
 func Parse(name string, data []byte, normalize Normalizer) (*Node, Problems) {
 	data, problem := decodeText(name, data)
 	if problem != "" {
 		return nil, Problems{{File: name, Line: 1, Col: 1, Message: problem}}
 	}
-	b := newBuilder(name, data, normalize)
+	p := newParser(name, data, normalize)
 	var root *Node
 	if IsTemplate(data) {
-		root = b.rendered()
-		if len(b.problems) > 0 { // Traefik renders no file that it starts with
-			literal := newBuilder(name, data, normalize)
-			if plain := literal.parse(); len(literal.problems) == 0 && plain != nil && plain.startsTraefik() {
+		root = p.parseTemplate()
+		if len(p.problems) > 0 { // Traefik does not render its static configuration
+			literal := newParser(name, data, normalize)
+			if plain := literal.parse(); len(literal.problems) == 0 && plain != nil && plain.isStaticConfig() {
 				return plain, nil
 			}
 		}
 	} else {
-		root = b.parse()
+		root = p.parse()
 	}
 	if root.IsEmpty() {
-		return &Node{Kind: Mapping, Pos: Position{name, 1, 1}}, b.problems
+		return &Node{Kind: Mapping, Pos: Position{name, 1, 1}}, p.problems
 	}
-	if len(b.problems) == 0 && root.Kind != Mapping {
-		b.report(root.Pos, "expected a map of sections, found %s", root.Describe())
+	if len(p.problems) == 0 && root.Kind != Mapping {
+		p.report(root.Pos, "expected a map of sections, found %s", root.Describe())
 	}
-	return root, b.problems
+	return root, p.problems
 }
 
-// startsTraefik reports whether a file names providers, and has no braces in what reaches clients and servers.
-func (n *Node) startsTraefik() bool {
+// isStaticConfig reports whether a file could be Traefik's static configuration: it has the section providers, and no
+// template braces in its routing sections.
+func (n *Node) isStaticConfig() bool {
 	named := false
 	for _, e := range n.entries {
 		named = named || strings.EqualFold(e.Key, "providers")
@@ -80,53 +81,57 @@ func (n *Node) startsTraefik() bool {
 
 func (n *Node) hasBraces() bool {
 	in := func(entries []Entry) bool {
-		return slices.ContainsFunc(entries, func(e Entry) bool { return strings.Contains(e.Key, actionStart) || e.Value.hasBraces() })
+		return slices.ContainsFunc(entries, func(e Entry) bool {
+			return strings.Contains(e.Key, actionStart) || e.Value.hasBraces()
+		})
 	}
-	return strings.Contains(n.Value, actionStart) || slices.ContainsFunc(n.Items, (*Node).hasBraces) || in(n.entries) || in(n.duplicates)
+	return strings.Contains(n.Value, actionStart) || slices.ContainsFunc(n.Items, (*Node).hasBraces) || in(n.entries) ||
+		in(n.duplicates)
 }
 
-// ParsePlain is like Parse for YAML or JSON from an untrusted source, which it never renders as a template. It returns maps, lists and strings.
+// ParsePlain is like Parse for YAML or JSON from an untrusted source, which it never renders as a template. It returns
+// maps, lists and strings.
 func ParsePlain(name string, data []byte, normalize Normalizer) (map[string]any, Problems) {
 	data, problem := decodeText("", data)
 	if problem != "" {
 		return nil, Problems{{File: name, Message: problem}}
 	}
-	b := newBuilder(name, data, normalize)
+	p := newParser(name, data, normalize)
 	var root *Node
 	isJSON := json.Valid(data)
 	if at := invalidUTF8(data); at >= 0 {
-		b.report(b.locate(at), "not UTF-8 text")
+		p.report(p.locate(at), "not UTF-8 text")
 	} else if isJSON {
-		root = b.parseAs("json")
+		root = p.parseAs("json")
 	} else {
-		root = b.parseAs("yaml")
+		root = p.parseAs("yaml")
 	}
 	if root != nil && root.Kind != Mapping {
-		b.report(root.Pos, "expected a map of sections, found %s", root.Describe())
+		p.report(root.Pos, "expected a map of sections, found %s", root.Describe())
 	}
-	if root == nil || len(b.problems) > 0 {
-		return nil, b.problems
+	if root == nil || len(p.problems) > 0 {
+		return nil, p.problems
 	}
-	document, _ := b.plain(root, isJSON).(map[string]any)
-	if len(b.problems) > 0 {
-		return nil, b.problems
+	document, _ := p.plain(root, isJSON).(map[string]any)
+	if len(p.problems) > 0 {
+		return nil, p.problems
 	}
 	return document, nil
 }
 
-// plain returns a node as maps, lists and texts. Keys whose value is null are left out. In YAML, no value at all is an empty text: it is
-// more often a mistake.
-func (b *builder) plain(n *Node, isJSON bool) any {
+// plain converts a node to maps, lists and strings. It omits null values. In YAML, a key without any value becomes an
+// empty string instead, because it is more likely an error than a deliberate null.
+func (p *parser) plain(n *Node, isJSON bool) any {
 	absent := func(n *Node) bool { return n.Kind == Null && (isJSON || n.Value != "") }
 	switch n.Kind {
 	case Mapping:
 		for _, e := range n.duplicates {
-			b.report(e.Pos, "duplicate key %s", Abbreviate(e.Key))
+			p.report(e.Pos, "duplicate key %s", Abbreviate(e.Key))
 		}
 		m := make(map[string]any, len(n.entries))
 		for _, e := range n.entries {
 			if !absent(e.Value) {
-				m[e.Key] = b.plain(e.Value, isJSON)
+				m[e.Key] = p.plain(e.Value, isJSON)
 			}
 		}
 		return m
@@ -134,7 +139,7 @@ func (b *builder) plain(n *Node, isJSON bool) any {
 		all := make([]any, 0, len(n.Items))
 		for _, item := range n.Items {
 			if !absent(item) {
-				all = append(all, b.plain(item, isJSON))
+				all = append(all, p.plain(item, isJSON))
 			}
 		}
 		return all
@@ -170,74 +175,75 @@ func invalidUTF8(data []byte) int {
 	return -1
 }
 
-// builder parses one document into a tree and collects the problems.
-type builder struct {
+// parser parses one document into a tree and collects the problems.
+type parser struct {
 	file      string
 	data      []byte
 	lines     []int                     // start offset of each line
-	located   struct{ offset, col int } // the last position
+	located   struct{ offset, col int } // the most recent result of locate
 	problems  Problems
 	aliased   int
 	normalize Normalizer
 }
 
-func newBuilder(file string, data []byte, normalize Normalizer) *builder {
-	b := &builder{file: file, data: data, lines: []int{0}, normalize: normalize}
-	b.located.col = 1
+func newParser(file string, data []byte, normalize Normalizer) *parser {
+	p := &parser{file: file, data: data, lines: []int{0}, normalize: normalize}
+	p.located.col = 1
 	for i, c := range data {
 		if c == '\n' {
-			b.lines = append(b.lines, i+1)
+			p.lines = append(p.lines, i+1)
 		}
 	}
-	return b
+	return p
 }
 
-// parse parses the text of the builder. It returns nil if there is nothing in it.
-func (b *builder) parse() *Node {
-	if at := invalidUTF8(b.data); at >= 0 {
-		b.report(b.locate(at), "not UTF-8 text: save the file as UTF-8")
+// parse parses the document in the format of its file name. It returns nil if the document is empty or invalid.
+func (p *parser) parse() *Node {
+	if at := invalidUTF8(p.data); at >= 0 {
+		p.report(p.locate(at), "not UTF-8 text: save the file as UTF-8")
 		return nil
 	}
-	return b.parseAs(Format(b.file))
+	return p.parseAs(Format(p.file))
 }
 
-func (b *builder) parseAs(format string) (root *Node) {
+func (p *parser) parseAs(format string) (root *Node) {
 	switch format {
 	case "toml":
-		root = b.toml()
+		root = p.toml()
 	case "json":
-		root = b.json()
+		root = p.json()
 	default:
-		root = b.yaml()
+		root = p.yaml()
 	}
 	if root != nil {
-		b.problems = append(b.problems, b.normalize(root)...)
+		p.problems = append(p.problems, p.normalize(root)...)
 	}
 	return root
 }
 
 // locate converts a byte offset to a line and a column in characters.
-func (b *builder) locate(offset int) Position {
-	offset = min(max(offset, 0), len(b.data))
-	line := sort.SearchInts(b.lines, offset+1) // number of lines that start at or before offset
-	from, col := b.lines[line-1], 1
-	if last := b.located; last.offset >= from && last.offset <= offset { // programs write JSON in one line, which must not be counted from its start each time
+func (p *parser) locate(offset int) Position {
+	offset = min(max(offset, 0), len(p.data))
+	line := sort.SearchInts(p.lines, offset+1) // number of lines that start at or before offset
+	from, col := p.lines[line-1], 1
+	// Continue from the previous position, so that a very long line takes linear time.
+	if last := p.located; last.offset >= from && last.offset <= offset {
 		from, col = last.offset, last.col
 	}
-	b.located.offset, b.located.col = offset, col+utf8.RuneCount(b.data[from:offset])
-	return Position{b.file, line, b.located.col}
+	p.located.offset, p.located.col = offset, col+utf8.RuneCount(p.data[from:offset])
+	return Position{p.file, line, p.located.col}
 }
 
 // offset is the inverse of locate.
-func (b *builder) offset(line, col int) int {
-	at := b.lines[min(max(line, 1), len(b.lines))-1]
-	for ; col > 1 && at < len(b.data); col-- {
-		_, size := utf8.DecodeRune(b.data[at:])
+func (p *parser) offset(line, col int) int {
+	at := p.lines[min(max(line, 1), len(p.lines))-1]
+	for ; col > 1 && at < len(p.data); col-- {
+		_, size := utf8.DecodeRune(p.data[at:])
 		at += size
 	}
 	return at
 }
 
-func (b *builder) report(p Position, format string, args ...any) {
-	b.problems = append(b.problems, p.Problem("", fmt.Sprintf(format, args...), ""))
+func (p *parser) report(pos Position, format string, args ...any) {
+	p.problems = append(p.problems, pos.Problem("", fmt.Sprintf(format, args...), ""))
 }

@@ -60,23 +60,26 @@ func (p Position) Problem(path, message, hint string) Problem {
 	return Problem{File: p.File, Line: p.Line, Col: p.Col, Path: path, Message: message, Hint: hint}
 }
 
-// Path is the location of a value in the configuration: text for messages, with the
-// names chosen by the user, and shape for lookups, with * for each name and [] for each
-// index.
+// Path is the location of a value in the configuration. Text is for messages, and has the names that the user chose.
+// Shape is for lookups, and has * for each name and [] for each index.
 type Path struct{ Text, Shape string }
 
+// Key returns the path of a fixed key below p.
 func (p Path) Key(k string) Path {
 	return Path{JoinPath(p.Text, k), JoinPath(p.Shape, k)}
 }
 
+// Name returns the path of an object below p whose name the user chose.
 func (p Path) Name(n string) Path {
 	return Path{JoinPath(p.Text, n), JoinPath(p.Shape, "*")}
 }
 
+// Item returns the path of an element of the list at p.
 func (p Path) Item(i int) Path {
 	return Path{p.Text + "[" + strconv.Itoa(i) + "]", p.Shape + "[]"}
 }
 
+// JoinPath appends the key b to the path a, which may be empty.
 func JoinPath(a, b string) string {
 	if a == "" {
 		return b
@@ -88,12 +91,14 @@ func JoinPath(a, b string) string {
 // as a password.
 const Hidden = "(hidden)"
 
-// Keys for certificates, their keys and CAs take the name of a file, or the text itself in PEM form, which begins so.
+// PEMBegin starts every PEM block. Keys for certificates and private keys accept either a file name or PEM text.
 const PEMBegin = "-----BEGIN"
 
+// IsPEM reports whether a value is PEM text and not a file name.
 func IsPEM(value string) bool { return strings.Contains(value, PEMBegin) }
 
-// Abbreviate limits the length of a value in an error message, and hides PEM text, which may be a key.
+// Abbreviate prepares a value for an error message. It limits the length, and hides credentials in URLs as well as PEM
+// text, which may be a private key.
 func Abbreviate(s string) string {
 	const maxLen = 80
 	if IsPEM(s) {
@@ -114,8 +119,8 @@ var (
 	urlLike = regexp.MustCompile(`(?s)^\s*[A-Za-z][\w+.-]*:/|:.*@|\?[\w.%-]+=`)
 )
 
-// HideURL hides the user information, query and fragment of a URL or path. The URL may be invalid, for example because its password
-// contains a slash or a question mark, so this hides more where it is in doubt.
+// HideURL hides the user information, query and fragment of a URL or path. The URL may be invalid, for example because
+// its password contains a slash or a question mark, so HideURL hides more if the URL is ambiguous.
 func HideURL(text string) string {
 	scheme := urlScheme.FindString(text)
 	rest, query := text[len(scheme):], ""

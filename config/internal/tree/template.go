@@ -27,28 +27,30 @@ const (
 
 const (
 	actionStart  = "{{"
-	actionAsText = "{{`{{`}}" // the same as literal text in a template
+	actionAsText = "{{`{{`}}" // renders as actionStart
 )
 
 // IsTemplate reports whether a document must be rendered before it is parsed.
-func IsTemplate(data []byte) bool { return bytes.Contains(hideLater(data), []byte(actionStart)) }
+func IsTemplate(data []byte) bool {
+	return bytes.Contains(protectDefaultRules(data), []byte(actionStart))
+}
 
 // EscapeTemplate escapes a document so that rendering it returns the original.
 func EscapeTemplate(data []byte) []byte {
 	return bytes.ReplaceAll(data, []byte(actionStart), []byte(actionAsText))
 }
 
-// rendering is the output of a template. It records which node of the template wrote which
-// part, so that positions in the output can be traced back.
+// rendering is the output of a template. It records which template node wrote each part, so that positions in the
+// output can be mapped back to the template.
 type rendering struct {
 	text   bytes.Buffer
-	pieces []piece // parts of the text, in order
-	marks  []mark  // nodes of the template, by the argument of step
+	pieces []piece // parts of text, in order
+	marks  []mark  // template nodes, indexed by the argument of step
 	steps  int
 	end    time.Time
 }
 
-// piece is a part of the text: it starts at offset and was written by one node.
+// piece is a part of the output that starts at offset and was written by one template node.
 type piece struct {
 	offset int
 	mark
@@ -82,7 +84,7 @@ func render(name string, data []byte) (*rendering, *Problem) {
 // Write appends output of the template.
 func (r *rendering) Write(p []byte) (int, error) {
 	if r.text.Len()+len(p) > MaxSize {
-		return 0, stopped("more than 16 MiB of text")
+		return 0, limitError("more than 16 MiB of text")
 	}
 	return r.text.Write(p)
 }
@@ -96,9 +98,9 @@ func (r *rendering) step(number int) (string, error) {
 	r.steps++
 	switch {
 	case r.steps > maxTemplateSteps:
-		return "", stopped("more than a million steps: check for an infinite loop")
+		return "", limitError("more than a million steps: check for an infinite loop")
 	case r.steps%1000 == 0 && time.Now().After(r.end):
-		return "", stopped(fmt.Sprintf("longer than %s", maxTemplateTime))
+		return "", limitError(fmt.Sprintf("longer than %s", maxTemplateTime))
 	}
 	p := piece{r.text.Len(), r.marks[number]}
 	if last := len(r.pieces) - 1; last >= 0 && r.pieces[last].offset == p.offset {
@@ -109,13 +111,13 @@ func (r *rendering) step(number int) (string, error) {
 	return "", nil
 }
 
-// stopped is the reason why a template was stopped.
-type stopped string
+// limitError is the reason why a template was stopped.
+type limitError string
 
-func (s stopped) Error() string { return string(s) }
+func (s limitError) Error() string { return string(s) }
 
-// instrument inserts a call of step before every node of a list. Empty lists get one too, because
-// they may be the body of a loop.
+// instrument inserts a call of step before every node of a list. An empty list also gets a call, because it may be the
+// body of a loop.
 func (r *rendering) instrument(list *parse.ListNode) {
 	if list == nil {
 		return
@@ -144,7 +146,10 @@ func (r *rendering) call(n parse.Node) parse.Node {
 	r.marks = append(r.marks, mark{int(n.Position()), n.Type() == parse.NodeText})
 	args := []parse.Node{
 		parse.NewIdentifier(stepName).SetPos(n.Position()),
-		&parse.NumberNode{NodeType: parse.NodeNumber, Pos: n.Position(), IsInt: true, Int64: int64(number), Text: strconv.Itoa(number)},
+		&parse.NumberNode{
+			NodeType: parse.NodeNumber, Pos: n.Position(), IsInt: true, Int64: int64(number),
+			Text: strconv.Itoa(number),
+		},
 	}
 	return &parse.ActionNode{NodeType: parse.NodeAction, Pos: n.Position(), Pipe: &parse.PipeNode{
 		NodeType: parse.NodePipe, Pos: n.Position(),
@@ -171,18 +176,23 @@ func TemplateFuncs() template.FuncMap {
 	funcs := sprig.TxtFuncMap()
 	funcs["split"] = strings.Split
 	funcs["normalize"] = func(name string) string {
-		return strings.Join(strings.FieldsFunc(name, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsNumber(r) }), "-")
+		return strings.Join(strings.FieldsFunc(name, func(r rune) bool {
+			return !unicode.IsLetter(r) && !unicode.IsNumber(r)
+		}), "-")
 	}
 	funcs["getHostByName"] = func(string) (string, error) {
 		return "", errors.New("not supported in templates: write the host name, weir resolves it")
 	}
-	for _, name := range []string{"until", "untilStep", "seq", "repeat", "indent", "nindent", "randAlphaNum", "randAlpha", "randAscii", "randNumeric", "randBytes"} {
+	for _, name := range []string{
+		"until", "untilStep", "seq", "repeat", "indent", "nindent", "randAlphaNum", "randAlpha", "randAscii",
+		"randNumeric", "randBytes",
+	} {
 		funcs[name] = limited(funcs[name])
 	}
 	return funcs
 }
 
-// limited wraps a function whose output grows with its numeric arguments, and limits these.
+// limited wraps a function whose output grows with its numeric arguments, and rejects large arguments.
 func limited(function any) any {
 	f := reflect.ValueOf(function)
 	tooMuch := func(v reflect.Value) bool {
@@ -199,7 +209,7 @@ func limited(function any) any {
 			}
 		}
 		if slices.ContainsFunc(numbers, tooMuch) {
-			panic(stopped("a number is above a million")) // the template returns it as an error
+			panic(limitError("a number is above a million")) // the template returns it as an error
 		}
 		return call(args)
 	}).Interface()
@@ -213,49 +223,52 @@ var templateError = regexp.MustCompile(`^template: file:(\d+)(?::(\d+))?: (?:exe
 // templateProblem converts an error of text/template. at is the offset for errors without a
 // position.
 func templateProblem(name string, data []byte, err error, at int) *Problem {
-	b := newBuilder(name, data, nil)
+	p := newParser(name, data, nil)
 	message := err.Error()
-	if why := stopped(""); errors.As(err, &why) {
+	if why := limitError(""); errors.As(err, &why) {
 		message = why.Error()
 	} else if m := templateError.FindStringSubmatch(message); m != nil {
 		line, _ := strconv.Atoi(cmp.Or(m[4], m[1]))
 		col, _ := strconv.Atoi(m[2]) // syntax errors have none
-		at, message = b.lines[min(max(line, 1), len(b.lines))-1]+col, m[3]
+		at, message = p.lines[min(max(line, 1), len(p.lines))-1]+col, m[3]
 	}
-	pos := b.locate(at)
-	return &Problem{File: name, Line: pos.Line, Col: pos.Col, Message: "the template cannot be rendered: " + message, Hint: templateHint(message)}
+	pos := p.locate(at)
+	return &Problem{
+		File: name, Line: pos.Line, Col: pos.Col, Message: "the template cannot be rendered: " + message,
+		Hint: templateHint(message),
+	}
 }
 
-// templateHint returns a hint for common mistakes.
+// templateHint returns a hint for common errors, or "".
 func templateHint(message string) string {
 	switch {
 	case strings.HasPrefix(message, `unexpected "\\"`):
 		return `templates are rendered before YAML, TOML or JSON is parsed: write {{ env "X" }} without \`
-	case strings.HasSuffix(message, "not defined"), strings.HasPrefix(message, "un"), strings.Contains(message, "can't evaluate field"):
+	case strings.HasSuffix(message, "not defined"), strings.HasPrefix(message, "un"),
+		strings.Contains(message, "can't evaluate field"):
 		return "for literal braces, write " + actionAsText + " instead of the opening two"
 	}
 	return ""
 }
 
-// rendered renders the document as a template and parses the result. Positions are those in the
-// template.
-func (b *builder) rendered() *Node {
-	r, problem := render(b.file, hideLater(b.data))
+// parseTemplate renders the document as a template and parses the output. All positions refer to the template.
+func (p *parser) parseTemplate() *Node {
+	r, problem := render(p.file, protectDefaultRules(p.data))
 	if problem != nil {
-		b.problems = append(b.problems, *problem)
+		p.problems = append(p.problems, *problem)
 		return nil
 	}
-	made := newBuilder(b.file, showLater(r.text.Bytes()), b.normalize)
-	root := made.parse()
-	back := func(line, col int) Position { return b.locate(r.sourceOf(made.offset(line, col))) }
-	for _, p := range made.problems {
-		at := back(p.Line, p.Col)
-		p.Line, p.Col = at.Line, at.Col
-		p.Message += ", in the output of the template"
-		b.problems = append(b.problems, p)
+	output := newParser(p.file, restoreDefaultRules(r.text.Bytes()), p.normalize)
+	root := output.parse()
+	toTemplate := func(line, col int) Position { return p.locate(r.sourceOf(output.offset(line, col))) }
+	for _, problem := range output.problems {
+		at := toTemplate(problem.Line, problem.Col)
+		problem.Line, problem.Col = at.Line, at.Col
+		problem.Message += ", in the output of the template"
+		p.problems = append(p.problems, problem)
 	}
 	if root != nil {
-		root.relocate(back)
+		root.relocate(toTemplate)
 	}
 	return root
 }
@@ -274,30 +287,32 @@ func (n *Node) relocate(to func(line, col int) Position) {
 	}
 }
 
-// laterTemplate matches the value of defaultRule: quoted, in the lines after > or |, or up to the end of the line. It is a template of its own, which providers render for
-// each container or service.
-var laterTemplate = regexp.MustCompile(`(?i)\bdefaultRule["']?[ \t]*[:=][ \t]*(?:"""(?s:.*?)"""|"(?:[^"\\]|\\.)*"|'(?:[^']|'')*'|[|>][^\n]*(?:\n[^\n:]*\{\{[^\n]*)+|[^\n]*)`)
+// defaultRuleValue matches the value of defaultRule: quoted, in the lines after > or |, or up to the end of the line.
+// That value is a separate template, which providers render for each container or service.
+var defaultRuleValue = regexp.MustCompile(`(?i)\bdefaultRule["']?[ \t]*[:=][ \t]*(?:"""(?s:.*?)"""|"(?:[^"\\]|\\.)*"|'(?:[^']|'')*'|[|>][^\n]*(?:\n[^\n:]*\{\{[^\n]*)+|[^\n]*)`)
 
 // escapedStart matches braces that are written as text, such as {{ "{{" }}.
 var escapedStart = regexp.MustCompile("\\{\\{-?[ \t]*[\"`]\\{\\{")
 
-// laterStart stands for the opening braces of such a value while the file is rendered. It is as long as they are, so that positions stay right.
-const laterStart = "\u0091"
+// protectedStart replaces the opening braces in a defaultRule while the file is rendered. It has the same length in
+// bytes, so that positions do not change.
+const protectedStart = "\u0091"
 
-// hideLater returns a document whose defaultRules survive rendering as they are, unless their braces are escaped.
-func hideLater(data []byte) []byte {
-	if !bytes.Contains(data, []byte(actionStart)) || bytes.Contains(data, []byte(laterStart)) {
+// protectDefaultRules protects the defaultRule values of a document from rendering, unless their braces are already
+// escaped.
+func protectDefaultRules(data []byte) []byte {
+	if !bytes.Contains(data, []byte(actionStart)) || bytes.Contains(data, []byte(protectedStart)) {
 		return data
 	}
-	return laterTemplate.ReplaceAllFunc(data, func(value []byte) []byte {
+	return defaultRuleValue.ReplaceAllFunc(data, func(value []byte) []byte {
 		if escapedStart.Match(value) {
 			return value
 		}
-		return bytes.ReplaceAll(value, []byte(actionStart), []byte(laterStart))
+		return bytes.ReplaceAll(value, []byte(actionStart), []byte(protectedStart))
 	})
 }
 
-// showLater is the inverse of hideLater.
-func showLater(text []byte) []byte {
-	return bytes.ReplaceAll(text, []byte(laterStart), []byte(actionStart))
+// restoreDefaultRules is the inverse of protectDefaultRules.
+func restoreDefaultRules(text []byte) []byte {
+	return bytes.ReplaceAll(text, []byte(protectedStart), []byte(actionStart))
 }

@@ -9,30 +9,29 @@ import (
 	"github.com/pelletier/go-toml/v2/unstable"
 )
 
-// tomlReader builds the tree from the syntax tree of go-toml, the only API of that library with
-// positions.
+// tomlReader builds the tree from go-toml's syntax tree, which is that library's only API with positions.
 type tomlReader struct {
-	*builder
-	parser unstable.Parser
+	*parser
+	syntax unstable.Parser
 }
 
-func (b *builder) toml() *Node {
-	if deeplyBracketed(b.data) {
-		b.report(Position{b.file, 1, 1}, "nested too deeply")
+func (p *parser) toml() *Node {
+	if deeplyBracketed(p.data) {
+		p.report(Position{p.file, 1, 1}, "nested too deeply")
 		return nil
 	}
-	// Unmarshal first: only it rejects tables that are defined twice.
+	// Unmarshal first, because the syntax parser accepts tables that are defined twice.
 	var whole map[string]any
-	if err := toml.Unmarshal(b.data, &whole); err != nil {
-		b.tomlError(err)
+	if err := toml.Unmarshal(p.data, &whole); err != nil {
+		p.tomlError(err)
 		return nil
 	}
-	r := &tomlReader{builder: b}
-	r.parser.Reset(b.data)
-	root := &Node{Kind: Mapping, Pos: Position{b.file, 1, 1}}
+	r := &tomlReader{parser: p}
+	r.syntax.Reset(p.data)
+	root := &Node{Kind: Mapping, Pos: Position{p.file, 1, 1}}
 	table := root
-	for r.parser.NextExpression() {
-		expr := r.parser.Expression()
+	for r.syntax.NextExpression() {
+		expr := r.syntax.Expression()
 		switch expr.Kind {
 		case unstable.Table, unstable.ArrayTable:
 			if table = r.table(root, expr); table == nil {
@@ -42,8 +41,8 @@ func (b *builder) toml() *Node {
 			r.keyValue(table, expr, 0)
 		}
 	}
-	if err := r.parser.Error(); err != nil {
-		b.tomlError(err)
+	if err := r.syntax.Error(); err != nil {
+		p.tomlError(err)
 	}
 	return root
 }
@@ -67,20 +66,20 @@ func deeplyBracketed(data []byte) bool {
 	return false
 }
 
-func (b *builder) tomlError(err error) {
-	at := Position{b.file, 1, 1}
+func (p *parser) tomlError(err error) {
+	at := Position{p.file, 1, 1}
 	var decode *toml.DecodeError
 	if errors.As(err, &decode) {
 		line, col := decode.Position()
-		at = Position{b.file, max(line, 1), max(col, 1)}
+		at = Position{p.file, max(line, 1), max(col, 1)}
 	}
-	switch rest := b.data[b.offset(at.Line, at.Col):]; {
+	switch rest := p.data[p.offset(at.Line, at.Col):]; {
 	case bytes.HasPrefix(rest, []byte("```")):
-		b.report(at, "a Markdown code fence: remove this line and the one at the end")
+		p.report(at, "a Markdown code fence: remove this line and the one at the end")
 	case bytes.HasPrefix(rest, []byte("\u00a0")):
-		b.report(at, "a no-break space, which looks like a space but is none: replace it by one")
+		p.report(at, "a no-break space, which looks like a space but is none: replace it by one")
 	default:
-		b.report(at, "not TOML: %s", strings.TrimPrefix(err.Error(), "toml: "))
+		p.report(at, "not TOML: %s", strings.TrimPrefix(err.Error(), "toml: "))
 	}
 }
 
@@ -88,8 +87,8 @@ func (r *tomlReader) at(raw unstable.Range) Position {
 	return r.locate(int(raw.Offset))
 }
 
-// table finds or creates the table that a header names. In an array of tables it is the last
-// element, or a new one for a [[header]].
+// table finds or creates the table that a header names. In an array of tables, it returns the last element, or a new
+// element for a [[header]].
 func (r *tomlReader) table(root *Node, expr *unstable.Node) *Node {
 	here, depth := root, 0
 	for it := expr.Key(); it.Next(); depth++ {
@@ -179,7 +178,7 @@ func (r *tomlReader) value(v *unstable.Node, pos Position, depth int) *Node {
 	case unstable.Float:
 		n.Kind = Float
 	case unstable.Bool:
-		n.Kind, n.Pos = Boolean, r.at(r.parser.Range(v.Data))
+		n.Kind, n.Pos = Boolean, r.at(r.syntax.Range(v.Data))
 	case unstable.Array:
 		n.Kind = List
 		for it := v.Children(); it.Next(); {

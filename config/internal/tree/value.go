@@ -28,7 +28,7 @@ func (n *Node) Describe() string {
 	return "nothing"
 }
 
-// IsEmpty reports whether a document has no content, for example only comments.
+// IsEmpty reports whether a document has no content, for example only comments. n may be nil.
 func (n *Node) IsEmpty() bool {
 	return n == nil || n.Kind == Null || n.Kind == Mapping && len(n.entries) == 0
 }
@@ -43,7 +43,8 @@ func (n *Node) Bool() (yes, ok bool) {
 	return yes, yes || strings.EqualFold(n.Value, "false")
 }
 
-// AsInteger converts text with digits, and floats such as 1e9, to an integer.
+// AsInteger converts text with digits, and floats such as 1e9, to an integer, as Traefik does. Like the other As
+// methods, it does not modify n.
 func (n *Node) AsInteger() *Node {
 	const exact = 1 << 53 // float64 represents all integers up to here exactly
 	switch {
@@ -60,8 +61,8 @@ func (n *Node) AsInteger() *Node {
 
 func isDigits(s string) bool { return s != "" && strings.Trim(s, "0123456789") == "" }
 
-// AsText converts a number or boolean to text as written. Numbers that YAML
-// allows in several notations are excluded.
+// AsText converts a boolean or a plain decimal integer to text. It returns other nodes unchanged, including numbers
+// whose notation is ambiguous in YAML.
 func (n *Node) AsText() *Node {
 	digits := strings.TrimPrefix(n.Value, "-")
 	switch {
@@ -73,7 +74,7 @@ func (n *Node) AsText() *Node {
 	return &Node{Kind: Text, Pos: n.Pos, Value: strings.ToLower(n.Value)}
 }
 
-// AsList converts text with commas to a list. Elements of a list are not split.
+// AsList splits a scalar at its commas.
 func (n *Node) AsList() *Node {
 	out := &Node{Kind: List, Pos: n.Pos}
 	for item := range strings.SplitSeq(n.Value, ",") {
@@ -82,8 +83,9 @@ func (n *Node) AsList() *Node {
 	return out
 }
 
-// Elements returns the elements of a list, which may be text with commas. n may be nil. What is no list is returned as the only element, so that it
-// is an error later: it may stand for a middleware that keeps strangers out.
+// Elements returns the elements of a list, which may be written as comma-separated text. n may be nil. Any other value
+// is returned as the only element so that the decoder rejects it: it may be meant as a middleware that restricts
+// access.
 func (n *Node) Elements() []*Node {
 	switch {
 	case n == nil:
@@ -110,7 +112,7 @@ func (n *Node) Scalars() (all []string) {
 	return all
 }
 
-// FromValue converts a value of Provided to a tree.
+// FromValue converts a provider's maps, lists and strings to a tree in which every node has the position pos.
 func FromValue(value any, pos Position) *Node {
 	switch v := value.(type) {
 	case map[string]any:

@@ -15,12 +15,12 @@ import (
 
 // yaml parses a YAML document into a tree. Aliases, merge keys and duplicate keys are handled here,
 // where positions are known.
-func (b *builder) yaml() *Node {
-	dec := yaml.NewDecoder(bytes.NewReader(b.data))
+func (p *parser) yaml() *Node {
+	dec := yaml.NewDecoder(bytes.NewReader(p.data))
 	var first, second yaml.Node
 	if err := dec.Decode(&first); err != nil {
 		if !errors.Is(err, io.EOF) {
-			b.yamlError(err)
+			p.yamlError(err)
 		}
 		return nil
 	}
@@ -30,89 +30,90 @@ func (b *builder) yaml() *Node {
 		if len(second.Content) > 0 {
 			at = second.Content[0]
 		}
-		b.report(Position{b.file, max(at.Line, 1), max(at.Column, 1)}, "a second YAML document starts here; only one per file is supported")
+		p.report(Position{p.file, max(at.Line, 1), max(at.Column, 1)},
+			"a second YAML document starts here; only one per file is supported")
 		return nil
 	case !errors.Is(err, io.EOF):
-		b.yamlError(err)
+		p.yamlError(err)
 		return nil
 	}
 	if len(first.Content) == 0 {
 		return nil
 	}
-	return b.yamlNode(first.Content[0], 0, false)
+	return p.yamlNode(first.Content[0], 0, false)
 }
 
-// yamlErrorLine extracts the line from a message of the parser, which provides it nowhere else.
+// yamlErrorLine extracts the line number from a parser error, which has it only in its message.
 var yamlErrorLine = regexp.MustCompile(`^(?:yaml: )?(?:line (\d+): )?(?s:(.*))$`)
 
-func (b *builder) yamlError(err error) {
+func (p *parser) yamlError(err error) {
 	line, message := 0, err.Error()
 	if m := yamlErrorLine.FindStringSubmatch(message); m != nil {
 		message = m[2]
 		line, _ = strconv.Atoi(m[1]) // 0 if there is none
 	}
-	line, col, text := explainYAML(b.data, line, message)
-	b.report(Position{b.file, line, col}, "%s", text)
+	line, col, text := explainYAML(p.data, line, message)
+	p.report(Position{p.file, line, col}, "%s", text)
 }
 
-// yamlNode converts a node. aliased is true for nodes reached through an alias, whose number is
-// limited: a small file can create exponentially many.
-func (b *builder) yamlNode(y *yaml.Node, depth int, aliased bool) *Node {
-	n := &Node{Pos: Position{b.file, max(y.Line, 1), max(y.Column, 1)}}
+// yamlNode converts a node. aliased is true for nodes reached through an alias. Their number is limited, because a
+// small file can expand to exponentially many.
+func (p *parser) yamlNode(y *yaml.Node, depth int, aliased bool) *Node {
+	n := &Node{Pos: Position{p.file, max(y.Line, 1), max(y.Column, 1)}}
 	if aliased {
-		b.aliased++
+		p.aliased++
 	}
-	if depth > MaxDepth || b.aliased > maxAliased {
-		if len(b.problems) == 0 {
-			b.report(n.Pos, "nested too deeply, or aliases that repeat too much")
+	if depth > MaxDepth || p.aliased > maxAliased {
+		if len(p.problems) == 0 {
+			p.report(n.Pos, "nested too deeply, or aliases that repeat too much")
 		}
 		return n
 	}
 	switch y.Kind {
 	case yaml.AliasNode:
-		return b.yamlNode(y.Alias, depth+1, true)
+		return p.yamlNode(y.Alias, depth+1, true)
 	case yaml.SequenceNode:
 		n.Kind = List
 		for _, item := range y.Content {
-			n.Items = append(n.Items, b.yamlNode(item, depth+1, aliased))
+			n.Items = append(n.Items, p.yamlNode(item, depth+1, aliased))
 		}
 	case yaml.MappingNode:
 		n.Kind = Mapping
-		b.yamlEntries(n, y, depth, aliased)
+		p.yamlEntries(n, y, depth, aliased)
 	case yaml.ScalarNode:
-		b.yamlScalar(n, y)
+		p.yamlScalar(n, y)
 	}
 	return n
 }
 
-// yamlEntries fills a mapping: first with its own keys, then with missing ones from merge keys.
-func (b *builder) yamlEntries(n *Node, y *yaml.Node, depth int, aliased bool) {
+// yamlEntries fills a mapping with its own keys first, and then adds the missing keys from merge keys.
+func (p *parser) yamlEntries(n *Node, y *yaml.Node, depth int, aliased bool) {
 	var merges []*yaml.Node
 	for i := 0; i+1 < len(y.Content); i += 2 {
 		key, value := y.Content[i], y.Content[i+1]
-		pos := Position{b.file, max(key.Line, 1), max(key.Column, 1)}
+		pos := Position{p.file, max(key.Line, 1), max(key.Column, 1)}
 		switch {
 		case key.Kind == yaml.ScalarNode && key.ShortTag() == "!!merge":
 			merges = append(merges, value)
 		case key.Kind != yaml.ScalarNode || key.ShortTag() == "!!null":
-			b.report(pos, "expected a key")
+			p.report(pos, "expected a key")
 		default:
-			n.add(Entry{Key: key.Value, Pos: pos, Value: b.yamlNode(value, depth+1, aliased)})
+			n.add(Entry{Key: key.Value, Pos: pos, Value: p.yamlNode(value, depth+1, aliased)})
 		}
 	}
 	for _, m := range merges {
-		b.yamlMerge(n, m, depth)
+		p.yamlMerge(n, m, depth)
 	}
 }
 
-func (b *builder) yamlMerge(n *Node, y *yaml.Node, depth int) {
-	sources := []*Node{b.yamlNode(y, depth+1, true)}
+func (p *parser) yamlMerge(n *Node, y *yaml.Node, depth int) {
+	sources := []*Node{p.yamlNode(y, depth+1, true)}
 	if sources[0].Kind == List {
 		sources = sources[0].Items
 	}
 	for _, source := range sources {
 		if source.Kind != Mapping {
-			b.report(source.Pos, "<< takes a map or a list of maps, found %s", source.Describe())
+			p.report(source.Pos, "<< takes a map or a list of maps, found %s", source.Describe())
 			continue
 		}
 		for _, e := range source.entries {
@@ -123,7 +124,7 @@ func (b *builder) yamlMerge(n *Node, y *yaml.Node, depth int) {
 	}
 }
 
-func (b *builder) yamlScalar(n *Node, y *yaml.Node) {
+func (p *parser) yamlScalar(n *Node, y *yaml.Node) {
 	n.Value = y.Value
 	switch tag := y.ShortTag(); tag {
 	case "!!str":
@@ -144,14 +145,16 @@ func (b *builder) yamlScalar(n *Node, y *yaml.Node) {
 	case "!!merge":
 		n.Kind = Text
 	default:
-		b.report(n.Pos, "the tag %s is not supported", Abbreviate(tag))
+		p.report(n.Pos, "the tag %s is not supported", Abbreviate(tag))
 	}
 }
 
 // zeroBasedErrors are the messages of yaml.v3 in which lines count from 0 instead of 1.
 var zeroBasedErrors = []string{
-	"did not find expected <stream-start>", "did not find expected <document start>", "did not find expected node content",
-	"did not find expected key", "did not find expected '-' indicator", "did not find expected ',' or ']'", "did not find expected ',' or '}'",
+	"did not find expected <stream-start>", "did not find expected <document start>",
+	"did not find expected node content",
+	"did not find expected key", "did not find expected '-' indicator", "did not find expected ',' or ']'",
+	"did not find expected ',' or '}'",
 }
 
 // explainYAML returns the position and a plain description of a syntax error, derived from the line that
@@ -173,11 +176,15 @@ func explainYAML(data []byte, line int, message string) (at int, col int, text s
 	case strings.HasPrefix(written, "```"):
 		return line, 1, "a Markdown code fence: remove this line and the one at the end"
 	case strings.HasPrefix(value, "`"):
-		return line, strings.IndexByte(written, '`') + 1, "a value cannot begin with a backtick: put it in double quotes, as in \"Host(`shop.example.com`)\""
+		return line, strings.IndexByte(written, '`') + 1,
+			"a value cannot begin with a backtick: put it in double quotes, as in \"Host(`shop.example.com`)\""
 	case message == "did not find expected key":
-		return line, indented + 1, fmt.Sprintf("not YAML: inconsistent indentation: the keys of a map must start in the same column, here column %d", indented+1)
+		return line, indented + 1,
+			fmt.Sprintf("not YAML: inconsistent indentation: the keys of a map must start in the same column, here "+
+				"column %d", indented+1)
 	case message == "mapping values are not allowed in this context":
-		return line, indented + 1, "not YAML: a second colon on the line, or the line is indented further than the one above: put the value in quotes, or align the keys"
+		return line, indented + 1, "not YAML: a second colon on the line, or the line is indented further than the " +
+			"one above: put the value in quotes, or align the keys"
 	}
 	return line, 1, "not YAML: " + strings.ReplaceAll(message, "\n", " ")
 }
