@@ -46,8 +46,7 @@ const (
 	bgpGrace = Duration(2 * time.Second)
 )
 
-func (c *checker) bgp() {
-	b := c.cfg.BGP
+func (b *BGP) check(c *checker) {
 	if b == nil {
 		return
 	}
@@ -65,7 +64,8 @@ func (c *checker) bgp() {
 	if len(b.Peers) > maxBGPPeers {
 		c.failf(fmt.Sprintf("bgp.peers[%d]", maxBGPPeers), "more than %d peers", maxBGPPeers)
 	}
-	c.bgpAddresses(b, c.bgpPeers(b))
+	families := b.checkPeers(c)
+	b.checkAddresses(c, families)
 	for _, e := range c.cfg.EntryPoints {
 		if t := &e.Transport.LifeCycle.RequestAcceptGraceTimeout; *t == 0 {
 			*t = bgpGrace
@@ -73,8 +73,8 @@ func (c *checker) bgp() {
 	}
 }
 
-// bgpPeers checks the peers and returns which address families they have: 4 and 6.
-func (c *checker) bgpPeers(b *BGP) map[int]bool {
+// checkPeers checks the peers and returns which address families they have: 4 and 6.
+func (b *BGP) checkPeers(c *checker) map[int]bool {
 	families, first := map[int]bool{}, map[netip.Addr]int{}
 	for i, p := range b.Peers {
 		at := fmt.Sprintf("bgp.peers[%d]", i)
@@ -96,7 +96,7 @@ func (c *checker) bgpPeers(b *BGP) map[int]bool {
 	return families
 }
 
-func (c *checker) bgpAddresses(b *BGP, families map[int]bool) {
+func (b *BGP) checkAddresses(c *checker, families map[int]bool) {
 	first := map[netip.Addr]int{}
 	for i, written := range b.Addresses {
 		at := fmt.Sprintf("bgp.addresses[%d]", i)

@@ -2,6 +2,7 @@ package config
 
 import (
 	"fmt"
+	"iter"
 	"reflect"
 	"strings"
 
@@ -28,31 +29,30 @@ type checker struct {
 // validate checks a decoded Config. The error lists every problem.
 func validate(cfg *Config, d *decoder) (*Config, error) {
 	c := &checker{decoder: d, cfg: cfg}
-	c.confinements()
+	cfg.Providers.checkConfinement(c)
 	c.chooseDefaultTLS()
-	c.entryPoints()
-	c.admin()
-	c.accessLog()
-	c.tracing()
-	c.tcp()
-	c.udp()
-	c.quicLB()
-	c.http()
-	c.confinedHosts()
-	c.copiedTransports()
+	checkEntryPoints(c)
+	cfg.Admin.check(c)
+	cfg.AccessLog.check(c)
+	cfg.Tracing.check(c)
+	cfg.TCP.check(c)
+	cfg.UDP.check(c)
+	cfg.UDP.checkQUICLB(c)
+	cfg.HTTP.check(c)
+	checkConfinedHosts(c)
+	checkCopiedTransports(c)
 	c.blockers()
-	c.kernelForwarding()
-	c.certificatesResolvers()
-	c.tls()
-	c.resolvers()
-	c.cluster()
-	c.bgp()
-	c.scopes()
-	c.providers()
+	checkForwarding(c)
+	checkCertificatesResolvers(c)
+	cfg.TLS.check(c)
+	checkResolvers(c)
+	cfg.Cluster.check(c)
+	cfg.BGP.check(c)
+	cfg.Providers.check(c)
 	if cfg.ConflictTLSOptions() != "" {
 		c.internalObject(unavailable, "tls.options")
 	}
-	c.standIns()
+	addStandIns(c)
 	c.applyDefaultTLS()
 	cfg.warnings = append(cfg.warnings, d.warnings...)
 	if err := asError(d.problems); err != nil {
@@ -143,6 +143,28 @@ func (c *checker) oneOf(at string, choice any, hint string) {
 		c.fail(at, "is empty", "write one of "+strings.Join(all, ", "))
 	case len(given) > 1:
 		c.fail(at, strings.Join(given, " and ")+" are mutually exclusive", hint)
+	}
+}
+
+// members returns the members of an object that are set and implement I, with their keys.
+func members[I any](object any) iter.Seq2[string, I] {
+	return func(yield func(string, I) bool) {
+		v := reflect.ValueOf(object).Elem()
+		for _, f := range keysOf(v.Type()) {
+			if member := v.Field(f.index); member.Kind() == reflect.Pointer && !member.IsNil() {
+				if m, ok := member.Interface().(I); ok && !yield(f.key, m) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// checkMembers checks the members of a middleware or of the section providers. A member needs no registration: it is
+// checked if its type has a check method.
+func (c *checker) checkMembers(at string, object any) {
+	for key, member := range members[interface{ check(c *checker, at string) }](object) {
+		member.check(c, at+"."+key)
 	}
 }
 

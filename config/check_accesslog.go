@@ -11,9 +11,8 @@ import (
 // headerModes lists what the access log can do with a header.
 var headerModes = [...]string{"drop", "keep", "redact"}
 
-// accessLog checks the access log.
-func (c *checker) accessLog() {
-	a := c.cfg.AccessLog
+// check checks the access log.
+func (a *AccessLog) check(c *checker) {
 	if a == nil {
 		return
 	}
@@ -21,17 +20,17 @@ func (c *checker) accessLog() {
 		if a.Path != "stdout" {
 			c.fail("accessLog.syslog", "and path are mutually exclusive", "remove one of them")
 		}
-		c.syslog(a.Syslog)
+		a.Syslog.check(c)
 	}
 	if a.Fields != nil && a.Fields.Headers != nil {
 		if a.Format != "json" {
 			c.warn("accessLog.fields.headers", "has no effect: the format "+a.Format+" has no headers", "write format: json")
 		}
-		c.headerNames(a.Fields.Headers.Names)
+		a.Fields.Headers.check(c)
 	}
 }
 
-func (c *checker) syslog(s *Syslog) {
+func (s *Syslog) check(c *checker) {
 	const at = "accessLog.syslog"
 	if path, isUnix := strings.CutPrefix(s.Address, "unix:"); isUnix {
 		if !filepath.IsAbs(path) {
@@ -45,13 +44,13 @@ func (c *checker) syslog(s *Syslog) {
 	}
 }
 
-func (c *checker) headerNames(names map[string]string) {
-	for _, name := range sortedKeys(names) {
-		i := slices.IndexFunc(headerModes[:], func(mode string) bool { return strings.EqualFold(mode, names[name]) })
+func (h *AccessLogHeaders) check(c *checker) {
+	for _, name := range sortedKeys(h.Names) {
+		i := slices.IndexFunc(headerModes[:], func(mode string) bool { return strings.EqualFold(mode, h.Names[name]) })
 		if i < 0 {
-			c.fail("accessLog.fields.headers.names."+name, fmt.Sprintf("unknown value %q", abbreviated(names[name])), "one of "+strings.Join(headerModes[:], ", "))
+			c.fail("accessLog.fields.headers.names."+name, fmt.Sprintf("unknown value %q", abbreviated(h.Names[name])), "one of "+strings.Join(headerModes[:], ", "))
 			continue
 		}
-		names[name] = headerModes[i]
+		h.Names[name] = headerModes[i]
 	}
 }

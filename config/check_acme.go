@@ -7,9 +7,9 @@ import (
 	"strings"
 )
 
-// certificatesResolvers checks the resolvers of certificates. Their certificates are no reason to refuse a router: without them, its
+// checkCertificatesResolvers checks the resolvers of certificates. Their certificates are no reason to refuse a router: without them, its
 // clients get the default one.
-func (c *checker) certificatesResolvers() {
+func checkCertificatesResolvers(c *checker) {
 	for _, name := range sortedKeys(c.cfg.CertificatesResolvers) {
 		a, at := c.cfg.CertificatesResolvers[name].ACME, "certificatesResolvers."+name+".acme"
 		if a == nil {
@@ -20,13 +20,13 @@ func (c *checker) certificatesResolvers() {
 			c.fail(at+".caServer", fmt.Sprintf("%q is not an https URL", abbreviated(a.CAServer)), "ACME needs https")
 		}
 		if a.HTTPChallenge != nil {
-			c.challengeEntryPoint(at+".httpChallenge.entryPoint", &a.HTTPChallenge.EntryPoint)
+			checkChallengeEntryPoint(c, at+".httpChallenge.entryPoint", &a.HTTPChallenge.EntryPoint)
 		}
 		if !a.proves() && !c.brokenWithin(at) {
 			c.warn(at, "has no challenge, so no CA gives it a certificate", "write httpChallenge, tlsChallenge or dnsChallenge")
 		}
 		if a.OnDemand != nil {
-			c.acmeOnDemand(at+".onDemand", a.OnDemand)
+			a.OnDemand.check(c, at+".onDemand")
 		}
 		if d := a.DNSChallenge; d != nil {
 			for i, written := range d.Resolvers {
@@ -38,23 +38,23 @@ func (c *checker) certificatesResolvers() {
 	}
 	for _, t := range c.cfg.resolvedTLS() {
 		for i, d := range t.domains {
-			c.certificateNames(fmt.Sprintf("%s.domains[%d]", t.at, i), d)
+			d.check(c, fmt.Sprintf("%s.domains[%d]", t.at, i))
 		}
-		c.certificatesResolver(t.at+".certResolver", t.resolver)
+		checkResolverName(c, t.at+".certResolver", t.resolver)
 	}
 	for _, name := range sortedKeys(c.cfg.TLS.Stores) {
 		if g, at := c.cfg.TLS.Stores[name].DefaultGeneratedCert, "tls.stores."+name+".defaultGeneratedCert"; g != nil {
 			if len(g.Domain.Names()) == 0 {
 				c.fail(at+".domain", "has no name", "write main")
 			}
-			c.certificateNames(at+".domain", g.Domain)
-			c.certificatesResolver(at+".resolver", &g.Resolver)
+			g.Domain.check(c, at+".domain")
+			checkResolverName(c, at+".resolver", &g.Resolver)
 		}
 	}
 }
 
-// acmeOnDemand refuses to get certificates for any name that a stranger thinks of.
-func (c *checker) acmeOnDemand(at string, o *ACMEOnDemand) {
+// check refuses to get certificates for any name that a stranger thinks of.
+func (o *ACMEOnDemand) check(c *checker, at string) {
 	if len(o.Names) == 0 && o.URL == "" {
 		c.fail(at, "allows no name", "write names, or the url of a server that knows them")
 	}
@@ -82,7 +82,7 @@ func (a *ACME) proves() bool {
 	return a.HTTPChallenge != nil || a.TLSChallenge != nil || a.DNSChallenge != nil
 }
 
-func (c *checker) challengeEntryPoint(at string, name *string) {
+func checkChallengeEntryPoint(c *checker, at string, name *string) {
 	checkReference(c, at, name, "entryPoints", c.cfg.EntryPoints)
 	e := c.cfg.EntryPoints[*name]
 	if e == nil {
@@ -122,7 +122,7 @@ func (c *Config) resolvedTLS() (all []resolvedTLS) {
 	return all
 }
 
-func (c *checker) certificateNames(at string, d TLSDomain) {
+func (d TLSDomain) check(c *checker, at string) {
 	for _, name := range d.Names() {
 		if !isCertificateName(name) {
 			c.failf(at, "%q is not a name for a certificate", abbreviated(name))
@@ -130,8 +130,8 @@ func (c *checker) certificateNames(at string, d TLSDomain) {
 	}
 }
 
-// certificatesResolver checks a reference to a resolver of certificates, which may be empty.
-func (c *checker) certificatesResolver(at string, name *string) {
+// checkResolverName checks a reference to a resolver of certificates, which may be empty.
+func checkResolverName(c *checker, at string, name *string) {
 	if plain, ok := strings.CutSuffix(*name, "@file"); ok {
 		*name = plain
 	}

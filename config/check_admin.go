@@ -8,43 +8,43 @@ import (
 	"strings"
 )
 
-// admin checks the admin endpoint.
-func (c *checker) admin() {
-	if c.adminAddress() {
-		c.adminTLS()
-		c.adminLogin()
+// check checks the admin endpoint.
+func (a *Admin) check(c *checker) {
+	if a.checkAddress(c) {
+		a.checkTLS(c)
+		a.checkLogin(c)
 	}
 }
 
-// adminAddress checks the address and reports whether it is valid.
-func (c *checker) adminAddress() bool {
+// checkAddress checks the address and reports whether it is valid.
+func (a *Admin) checkAddress(c *checker) bool {
 	const at = "admin.address"
-	if path, isUnix := strings.CutPrefix(c.cfg.Admin.Address, "unix:"); isUnix {
+	if path, isUnix := strings.CutPrefix(a.Address, "unix:"); isUnix {
 		if !filepath.IsAbs(path) {
 			c.fail(at, "the path of the socket is not absolute", `write it like "unix:/run/weir/admin.sock"`)
 		}
 		return filepath.IsAbs(path)
 	}
-	l, err := ParseListen(c.cfg.Admin.Address)
+	l, err := ParseListen(a.Address)
 	switch {
-	case c.cfg.Admin.Address == "":
+	case a.Address == "":
 		return false
 	case err != nil:
 		c.fail(at, err.Error(), "")
 		return false
 	case l.Network != "tcp" || l.First != l.Last:
-		c.failf(at, "%s: the admin endpoint listens on one TCP port", c.cfg.Admin.Address)
+		c.failf(at, "%s: the admin endpoint listens on one TCP port", a.Address)
 		return false
 	}
 	return true
 }
 
-func (c *checker) adminTLS() {
-	t := c.cfg.Admin.TLS
+func (a *Admin) checkTLS(c *checker) {
+	t := a.TLS
 	if t == nil {
 		return
 	}
-	if strings.HasPrefix(c.cfg.Admin.Address, "unix:") {
+	if strings.HasPrefix(a.Address, "unix:") {
 		c.fail("admin.tls", "is not possible on a Unix socket", "remove it; the permissions of the socket file protect it")
 	}
 	switch {
@@ -63,11 +63,10 @@ func (c *checker) adminTLS() {
 	}
 }
 
-// adminLogin checks who needs a login. Releases without login accepted every address, so a configuration that says nothing
+// checkLogin checks who needs a login. Releases without login accepted every address, so a configuration that says nothing
 // about access stays valid and open, with a warning. One that does must say so if the endpoint is to be open.
-func (c *checker) adminLogin() {
+func (a *Admin) checkLogin(c *checker) {
 	const at = "admin.address"
-	a := &c.cfg.Admin
 	open := fmt.Sprintf("anyone who can connect to %s can control weir: the admin endpoint has no login", a.Address)
 	remedy := "add admin.tokens or admin.tls.caFiles, or listen on this host only: "
 	if l, err := ParseListen(a.Address); err == nil {
@@ -79,7 +78,7 @@ func (c *checker) adminLogin() {
 	case a.Login == "never":
 	case a.Login == "always" && !a.hasLogin():
 		c.fail("admin.login", "nobody could log in", "add admin.tokens or admin.tls.caFiles")
-	case a.isLocal() && a.hasLogin() && a.Login != "always" && !c.routesAdmin():
+	case a.isLocal() && a.hasLogin() && a.Login != "always" && !routesAdmin(c):
 		c.warnf("admin.login", "write login: always, or remove the tokens and caFiles",
 			"nobody needs to log in at %s, because only this host can reach it", a.Address)
 	case a.isLocal():

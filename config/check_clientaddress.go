@@ -2,13 +2,13 @@ package config
 
 import "slices"
 
-// clientAddress reports where a relay cannot keep the addresses of clients.
-func (c *checker) clientAddress(entrypoint string) {
+// checkClientAddress reports where a relay cannot keep the addresses of clients.
+func (c *forwardingCheck) checkClientAddress() {
 	if c.cfg.UDP != nil {
 		for _, name := range sortedKeys(c.cfg.UDP.Routers) {
 			r := c.cfg.UDP.Routers[name]
-			if s := c.cfg.UDP.Services[r.Service]; slices.Contains(r.EntryPoints, entrypoint) && s != nil && s.LoadBalancer != nil && s.LoadBalancer.Affinity == "none" {
-				c.fail("entryPoints."+entrypoint+".keepClientAddress", "cannot be used with affinity: none, which sends the datagrams of all clients from one address",
+			if s := c.cfg.UDP.Services[r.Service]; slices.Contains(r.EntryPoints, c.entrypoint) && s != nil && s.LoadBalancer != nil && s.LoadBalancer.Affinity == "none" {
+				c.fail("entryPoints."+c.entrypoint+".keepClientAddress", "cannot be used with affinity: none, which sends the datagrams of all clients from one address",
 					"write affinity: source at udp.services."+r.Service+", or remove the key")
 			}
 		}
@@ -17,8 +17,8 @@ func (c *checker) clientAddress(entrypoint string) {
 		return
 	}
 	for _, name := range sortedKeys(c.cfg.HTTP.Routers) {
-		if slices.Contains(c.cfg.HTTP.Routers[name].EntryPoints, entrypoint) {
-			c.warn("entryPoints."+entrypoint+".keepClientAddress", "has no effect for http.routers."+name,
+		if slices.Contains(c.cfg.HTTP.Routers[name].EntryPoints, c.entrypoint) {
+			c.warn("entryPoints."+c.entrypoint+".keepClientAddress", "has no effect for http.routers."+name,
 				"HTTP servers find the address in X-Forwarded-For, or in a PROXY header with serversTransport.proxyProtocol")
 			return
 		}

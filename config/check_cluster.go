@@ -18,25 +18,24 @@ const (
 	maxPeers    = 128 // in cluster.join
 )
 
-func (c *checker) cluster() {
-	n := c.cfg.Cluster
+func (n *Cluster) check(c *checker) {
 	if n == nil {
 		return
 	}
-	c.printableName("cluster.name", n.Name, MaxClusterName)
-	c.printableName("cluster.node", n.Node, MaxNodeName)
-	c.clusterAddresses(n)
-	c.peers(n.Join)
-	c.virtualAddresses(n.Addresses)
-	c.witnesses(n)
+	checkPrintableName(c, "cluster.name", n.Name, MaxClusterName)
+	checkPrintableName(c, "cluster.node", n.Node, MaxNodeName)
+	n.checkBind(c)
+	n.checkJoin(c)
+	n.checkAddresses(c)
+	n.checkWitnesses(c)
 	c.notContent("cluster.keyFile", n.KeyFile)
 	if info, err := os.Stat(n.KeyFile); err == nil && info.Mode().Perm()&0o004 != 0 {
 		c.warn("cluster.keyFile", "everybody on this host can read "+n.KeyFile+", and so join the cluster", "chmod o= "+n.KeyFile)
 	}
 }
 
-// printableName checks the length of a name and that it is printable.
-func (c *checker) printableName(at, name string, maxLen int) {
+// checkPrintableName checks the length of a name and that it is printable.
+func checkPrintableName(c *checker, at, name string, maxLen int) {
 	switch {
 	case len(name) > maxLen:
 		c.failf(at, "has more than %d bytes", maxLen)
@@ -45,9 +44,9 @@ func (c *checker) printableName(at, name string, maxLen int) {
 	}
 }
 
-// clusterAddresses checks the addresses of this node, and that a key file is set
+// checkBind checks the addresses of this node, and that a key file is set
 // unless all traffic between nodes stays on loopback.
-func (c *checker) clusterAddresses(n *Cluster) {
+func (n *Cluster) checkBind(c *checker) {
 	socket, err := netip.ParseAddrPort(n.Bind)
 	bind, bound := socket.Addr().Unmap(), err == nil
 	if n.Bind != "" && !bound {
@@ -83,13 +82,13 @@ func parseAdvertise(s string) (netip.Addr, bool) {
 	return addr.Unmap(), err == nil
 }
 
-func (c *checker) peers(join []string) {
-	if len(join) > maxPeers {
+func (n *Cluster) checkJoin(c *checker) {
+	if len(n.Join) > maxPeers {
 		c.fail(fmt.Sprintf("cluster.join[%d]", maxPeers), fmt.Sprintf("more than %d nodes", maxPeers),
 			"a few are enough: they know the other nodes")
 	}
 	first := map[Peer]int{}
-	for i, written := range join {
+	for i, written := range n.Join {
 		at := fmt.Sprintf("cluster.join[%d]", i)
 		if written == "" {
 			continue // reported as empty

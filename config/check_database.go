@@ -20,8 +20,8 @@ var databases = []struct {
 	{[]string{"5432"}, []string{"postgres"}, "postgres", "PostgreSQL writes a line to its log for every connection without a login", false},
 }
 
-// plainCheck warns if a check only connects and the ports or names suggest that the server is a database.
-func (c *checker) plainCheck(at string, h *HealthCheck) {
+// warnIfDatabase warns if a check only connects and the ports or names suggest that the server is a database.
+func (h *HealthCheck) warnIfDatabase(c *checker, at string) {
 	name := strings.TrimSuffix(strings.TrimPrefix(at, "tcp.services."), ".loadBalancer.healthCheck")
 	s := c.cfg.TCP.Services[name]
 	if h.Type != "tcp" || h.Port != 0 || s == nil || s.LoadBalancer == nil {

@@ -6,9 +6,9 @@ import (
 	"slices"
 )
 
-// directEntrypoint reports what cannot be had if servers answer clients themselves: packets reach them unchanged, and this machine sees no answers.
-func (c *checker) directEntrypoint(name string, e *EntryPoint) {
-	at, l := "entryPoints."+name, e.Listen()
+// checkDirectReturn reports what cannot be had if servers answer clients themselves: packets reach them unchanged, and this machine sees no answers.
+func (c *forwardingCheck) checkDirectReturn(e *EntryPoint) {
+	at, l := "entryPoints."+c.entrypoint, e.Listen()
 	if l.Network != "udp" {
 		c.fail(at+".directServerReturn", "is for entrypoints of UDP", "remove it")
 		return
@@ -24,17 +24,17 @@ func (c *checker) directEntrypoint(name string, e *EntryPoint) {
 	}
 	for _, router := range sortedKeys(c.cfg.UDP.Routers) {
 		r := c.cfg.UDP.Routers[router]
-		if s := c.cfg.UDP.Services[r.Service]; s != nil && s.LoadBalancer != nil && slices.Contains(r.EntryPoints, name) {
-			c.directService("udp.services."+r.Service+".loadBalancer", s.LoadBalancer, name, l)
+		if s := c.cfg.UDP.Services[r.Service]; s != nil && s.LoadBalancer != nil && slices.Contains(r.EntryPoints, c.entrypoint) {
+			c.checkDirectService("udp.services."+r.Service+".loadBalancer", s.LoadBalancer, l)
 		}
 	}
 }
 
-func (c *checker) directService(at string, b *UDPLoadBalancer, entrypoint string, l Listen) {
+func (c *forwardingCheck) checkDirectService(at string, b *UDPLoadBalancer, l Listen) {
 	for i, s := range b.Servers {
 		addr, err := netip.ParseAddrPort(s.Address)
 		if err == nil && !b.KeepPort && (addr.Port() != l.First || l.First != l.Last) {
-			c.fail(fmt.Sprintf("%s.servers[%d].address", at, i), fmt.Sprintf("has another port than entryPoints.%s, and directServerReturn cannot change ports", entrypoint),
+			c.fail(fmt.Sprintf("%s.servers[%d].address", at, i), fmt.Sprintf("has another port than entryPoints.%s, and directServerReturn cannot change ports", c.entrypoint),
 				"use the same port, or keepPort: true if the port is only for health checks")
 		}
 	}

@@ -10,36 +10,36 @@ import (
 	"strings"
 )
 
-// discovery checks the sources of a service's servers. Duplicates are errors: they
+// check checks the sources of a service's servers. Duplicates are errors: they
 // would repeat every lookup.
-func (c *checker) discovery(at string, sources Discovery) {
+func (sources Discovery) check(c *checker, at string) {
 	for i, s := range sources {
 		here := c.cfg.item(at, i)
 		c.oneOf(here, s, "write a list with an entry for each")
-		c.source(here, s)
+		s.check(c, here)
 		if j := slices.IndexFunc(sources[:i], s.equal); j >= 0 && !c.brokenWithin(here) {
 			c.failf(here, "duplicates discovery[%d]", j)
 		}
 	}
 }
 
-func (c *checker) source(at string, s *Source) {
+func (s *Source) check(c *checker, at string) {
 	if s.DNSSRV != nil {
-		c.lookup(at+".dnsSRV", s.DNSSRV.Name, &s.DNSSRV.Resolver)
+		checkLookup(c, at+".dnsSRV", s.DNSSRV.Name, &s.DNSSRV.Resolver)
 	}
 	if s.DNS != nil {
-		c.lookup(at+".dns", s.DNS.Name, &s.DNS.Resolver)
+		checkLookup(c, at+".dns", s.DNS.Name, &s.DNS.Resolver)
 	}
 	if s.File != nil && strings.ContainsRune(s.File.Path, 0) {
 		c.fail(at+".file.path", "a path must not contain a zero byte", "")
 	}
 	if s.HTTP != nil {
-		c.httpSource(at+".http", s.HTTP)
+		s.HTTP.check(c, at+".http")
 	}
 }
 
-// lookup checks the name to look up and the resolver.
-func (c *checker) lookup(at, name string, resolver *string) {
+// checkLookup checks the name to look up and the resolver.
+func checkLookup(c *checker, at, name string, resolver *string) {
 	_, err := netip.ParseAddr(name)
 	switch {
 	case name == "": // reported as missing
@@ -54,7 +54,7 @@ func (c *checker) lookup(at, name string, resolver *string) {
 	}
 }
 
-func (c *checker) httpSource(at string, s *HTTPSource) {
+func (s *HTTPSource) check(c *checker, at string) {
 	c.headers(at+".headers", s.Headers)
 	for _, name := range sortedKeys(s.Headers) {
 		if strings.EqualFold(name, "Host") {

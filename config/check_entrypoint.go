@@ -1,6 +1,6 @@
 package config
 
-func (c *checker) entryPoints() {
+func checkEntryPoints(c *checker) {
 	names := filesFirst(c.cfg.EntryPoints)
 	listens := make(map[string]Listen, len(names))
 	for _, name := range names {
@@ -8,38 +8,35 @@ func (c *checker) entryPoints() {
 		at := "entryPoints." + name
 		if l, err := ParseListen(e.Address); err == nil {
 			listens[name] = l
-			c.networkKeys(at, e, l.Network)
+			e.checkNetwork(c, at, l.Network)
 		} else if e.Address != "" {
 			c.fail(at+".address", err.Error(), "")
 		}
 		if e.ProxyProtocol != nil {
-			c.proxyProtocol(at+".proxyProtocol", e.ProxyProtocol)
+			e.ProxyProtocol.check(c, at+".proxyProtocol")
 		}
-		c.entryPointHTTP(at+".http", &e.HTTP)
+		e.HTTP.check(c, at+".http")
 	}
-	c.clashes(names, listens)
-	c.http3(names, listens)
-	c.redirections(names)
+	checkPortClashes(c, names, listens)
+	checkHTTP3Ports(c, names, listens)
+	checkRedirections(c, names)
 }
 
-// inKernel reports whether the kernel may forward what an entrypoint gets. Its rules know no order of addresses.
-func (c *checker) inKernel(entrypoint string) bool {
-	f := c.cfg.EntryPoints[entrypoint].Forwarding
-	return f == "kernel" || f == "auto"
-}
+// mayUseKernel reports whether the kernel may forward for the entrypoint. Kernel rules do not prefer specific addresses.
+func (e *EntryPoint) mayUseKernel() bool { return e.Forwarding == "kernel" || e.Forwarding == "auto" }
 
-func (c *checker) proxyProtocol(at string, p *ProxyProtocol) {
+func (p *ProxyProtocol) check(c *checker, at string) {
 	if len(p.TrustedIPs) == 0 && !p.Insecure && !c.brokenWithin(at) {
 		c.fail(at, "has no trusted proxies, so every PROXY header is ignored", "list the proxies in trustedIPs")
 	}
 }
 
-// clashes reports entrypoints that share a port with each other or with the
+// checkPortClashes reports entrypoints that share a port with each other or with the
 // admin endpoint. The kernel would accept that, because the event loops listen
 // with SO_REUSEPORT, and would distribute connections between them at random.
 // Of a TCP entrypoint with an address and one without, the first gets those to
 // its address.
-func (c *checker) clashes(names []string, listens map[string]Listen) {
+func checkPortClashes(c *checker, names []string, listens map[string]Listen) {
 	for i, name := range names {
 		l, ok := listens[name]
 		if !ok {
@@ -47,7 +44,7 @@ func (c *checker) clashes(names []string, listens map[string]Listen) {
 		}
 		at := "entryPoints." + name + ".address"
 		for _, other := range names[:i] {
-			if m, ok := listens[other]; ok && l.overlaps(m) && !(l.within(m) && !c.inKernel(name) && !c.inKernel(other)) {
+			if m, ok := listens[other]; ok && l.overlaps(m) && !(l.within(m) && !c.cfg.EntryPoints[name].mayUseKernel() && !c.cfg.EntryPoints[other].mayUseKernel()) {
 				file, line, col := c.cfg.Position("entryPoints." + other + ".address")
 				c.failf(at, "%s clashes with %s of entryPoints.%s at %s:%d:%d",
 					c.cfg.EntryPoints[name].Address, c.cfg.EntryPoints[other].Address, other, file, line, col)
@@ -59,8 +56,8 @@ func (c *checker) clashes(names []string, listens map[string]Listen) {
 	}
 }
 
-// http3 checks that the UDP ports of HTTP/3 are free.
-func (c *checker) http3(names []string, listens map[string]Listen) {
+// checkHTTP3Ports checks that the UDP ports of HTTP/3 are free.
+func checkHTTP3Ports(c *checker, names []string, listens map[string]Listen) {
 	for _, name := range names {
 		l, ok := listens[name]
 		if !ok || c.cfg.EntryPoints[name].HTTP3 == nil {

@@ -34,8 +34,8 @@ var healthKeys = map[string][]string{
 	"recordType":      {"dns"},
 }
 
-func (c *checker) healthCheck(at string, h *HealthCheck, family string) {
-	c.healthMode(at, h, family)
+func (h *HealthCheck) check(c *checker, at, family string) {
+	h.checkMode(c, at, family)
 	if h.Type == "" {
 		h.Type = healthTypes[family][0]
 	}
@@ -59,16 +59,16 @@ func (c *checker) healthCheck(at string, h *HealthCheck, family string) {
 			c.fail(at+"."+key, fmt.Sprintf("has no effect for type %s", h.Type), "only for type "+strings.Join(fits, ", "))
 		}
 	}
-	c.healthValues(at, h)
+	h.checkValues(c, at)
 	h.normalize(family)
 	if family == "TCP" {
-		c.plainCheck(at, h)
+		h.warnIfDatabase(c, at)
 	}
 }
 
-// healthMode replaces Traefik's mode by type. Only HTTP services have mode and
+// checkMode replaces Traefik's mode by type. Only HTTP services have mode and
 // followRedirects.
-func (c *checker) healthMode(at string, h *HealthCheck, family string) {
+func (h *HealthCheck) checkMode(c *checker, at, family string) {
 	switch {
 	case family != "HTTP":
 		if h.Mode != "" {
@@ -85,8 +85,8 @@ func (c *checker) healthMode(at string, h *HealthCheck, family string) {
 	}
 }
 
-// healthValues checks the values of keys of one check type.
-func (c *checker) healthValues(at string, h *HealthCheck) {
+// checkValues checks the values of keys of one check type.
+func (h *HealthCheck) checkValues(c *checker, at string) {
 	const maxPayload, maxService = 4096, 1024
 	switch {
 	case len(h.Send) > maxPayload:

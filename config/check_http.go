@@ -2,46 +2,29 @@ package config
 
 import (
 	"fmt"
-	"slices"
 	"strings"
-
-	"github.com/weirlb/weir/internal/rule"
 )
 
-func (c *checker) http() {
-	h := c.cfg.HTTP
+func (h *HTTP) check(c *checker) {
 	if h == nil {
 		return
 	}
-	c.layers(h)
+	h.checkLayers(c)
 	for _, name := range sortedKeys(h.Routers) {
-		r, at := h.Routers[name], "http.routers."+name
-		if len(r.ParentRefs) == 0 {
-			c.routerEntryPoints(at, &r.EntryPoints, "tcp")
-		}
-		c.rule(at+".rule", r.Rule, rule.HTTP, r.TLS != nil)
-		checkReference(c, at+".service", &r.Service, "http.services", h.Services)
-		c.middlewareNames(at+".middlewares", r.Middlewares)
-		switch {
-		case r.TLS != nil:
-			c.tlsOptionsName(at+".tls.options", &r.TLS.Options)
-		case slices.ContainsFunc(r.EntryPoints, func(name string) bool { return c.cfg.RouterTLS(r, name) != nil }):
-			c.tlsOptionsName(at+".tls.options", &r.DefaultOptions)
-		}
-		c.openAdminPages(at, r)
+		h.Routers[name].check(c, "http.routers."+name)
 	}
 	c.sameRules("http")
 	for _, name := range sortedKeys(h.Middlewares) {
-		c.httpMiddleware("http.middlewares."+name, h.Middlewares[name])
+		h.Middlewares[name].check(c, "http.middlewares."+name)
 	}
-	c.chains(h)
+	h.checkChains(c)
 	for _, t := range c.cfg.httpTransports() {
 		t.MaxIdleConnsPerHost = max(t.MaxIdleConnsPerHost, 0)
 		if strings.ContainsFunc(t.ServerName, notVisible) {
 			c.failf(t.at+".serverName", "%q is not a host name", abbreviated(t.ServerName))
 		}
 	}
-	c.httpServices(h)
+	h.checkServices(c)
 }
 
 // middlewareNames checks the names of HTTP middlewares.
@@ -55,17 +38,17 @@ func (c *checker) middlewareNames(at string, names []string) {
 	}
 }
 
-// entryPointHTTP checks the settings for all HTTP requests of an entrypoint.
-func (c *checker) entryPointHTTP(at string, h *EntryPointHTTP) {
+// check checks the settings for all HTTP requests of an entrypoint.
+func (h *EntryPointHTTP) check(c *checker, at string) {
 	c.middlewareNames(at+".middlewares", h.Middlewares)
 	if h.TLS != nil {
 		c.tlsOptionsName(at+".tls.options", &h.TLS.Options)
 	}
 }
 
-// redirections checks the targets of redirections and that they form no loop.
+// checkRedirections checks the targets of redirections and that they form no loop.
 // Redirects to https cannot loop: only plain HTTP requests are redirected.
-func (c *checker) redirections(names []string) {
+func checkRedirections(c *checker, names []string) {
 	next := map[string][]checkedRef{}
 	for _, name := range names {
 		r := c.cfg.EntryPoints[name].HTTP.Redirections
@@ -73,7 +56,7 @@ func (c *checker) redirections(names []string) {
 			continue
 		}
 		at := "entryPoints." + name + ".http.redirections.entryPoint.to"
-		c.redirectionTarget(at, r.EntryPoint)
+		r.EntryPoint.check(c, at)
 		if c.cfg.EntryPoints[r.EntryPoint.To] != nil && r.EntryPoint.Scheme == "http" {
 			next[name] = []checkedRef{{at, r.EntryPoint.To}}
 		}
@@ -81,7 +64,7 @@ func (c *checker) redirections(names []string) {
 	c.cycles(names, func(name string) []checkedRef { return next[name] })
 }
 
-func (c *checker) redirectionTarget(at string, r *EntryPointRedirection) {
+func (r *EntryPointRedirection) check(c *checker, at string) {
 	if strings.HasPrefix(r.To, ":") {
 		if _, ok := redirectPort(r.To); !ok {
 			c.fail(at, fmt.Sprintf("%q is not a port", abbreviated(r.To)), `write it like ":443"`)

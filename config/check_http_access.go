@@ -7,56 +7,8 @@ import (
 	"strings"
 )
 
-// httpAccess checks the middlewares for authentication, access control and
-// headers.
-func (c *checker) httpAccess(at string, m *HTTPMiddleware) {
-	if b := m.BasicAuth; b != nil {
-		c.users(at+".basicAuth", b.Users, b.UsersFile, 2, "name:hash, as htpasswd writes it")
-		c.realm(at+".basicAuth.realm", b.Realm)
-		c.settableHeader(at+".basicAuth.headerField", b.HeaderField)
-	}
-	if d := m.DigestAuth; d != nil {
-		c.users(at+".digestAuth", d.Users, d.UsersFile, 3, "name:realm:hash, as htdigest writes it")
-		c.realm(at+".digestAuth.realm", d.Realm)
-		c.settableHeader(at+".digestAuth.headerField", d.HeaderField)
-	}
-	if f := m.ForwardAuth; f != nil {
-		c.forwardAuth(at+".forwardAuth", f)
-	}
-	if r := m.InFlightReq; r != nil {
-		c.sourceCriterion(at+".inFlightReq.sourceCriterion", r.SourceCriterion)
-	}
-	if r := m.RateLimit; r != nil {
-		c.sourceCriterion(at+".rateLimit.sourceCriterion", r.SourceCriterion)
-	}
-	if l := m.IPAllowList; l != nil {
-		c.ipStrategy(at+".ipAllowList.ipStrategy", l.IPStrategy)
-	}
-	if l := m.IPDenyList; l != nil {
-		c.ipStrategy(at+".ipDenyList.ipStrategy", l.IPStrategy)
-	}
-	if j := m.JWT; j != nil {
-		c.jwt(at+".jwt", j)
-	}
-	if r := m.RequestID; r != nil {
-		c.settableHeader(at+".requestID.headerName", r.HeaderName)
-		if r.HeaderName == "" {
-			c.fail(at+".requestID.headerName", "must not be empty", "leave it out for X-Request-Id")
-		}
-	}
-	if p := m.PassTLSClientCert; p != nil && !p.PEM && p.Info == nil {
-		c.fail(at+".passTLSClientCert", "sends nothing", "write pem: true or info")
-	}
-	if g := m.GRPCWeb; g != nil {
-		c.grpcWeb(at+".grpcWeb", g)
-	}
-	if h := m.Headers; h != nil {
-		c.headersMiddleware(at+".headers", h)
-	}
-}
-
-// users checks password entries in the configuration.
-func (c *checker) users(at string, users []string, file string, parts int, form string) {
+// checkUsers checks password entries in the configuration.
+func checkUsers(c *checker, at string, users []string, file string, parts int, form string) {
 	if len(users) == 0 && file == "" && !c.brokenWithin(at) {
 		c.fail(at, "has no users", "write users or usersFile")
 	}
@@ -70,8 +22,8 @@ func (c *checker) users(at string, users []string, file string, parts int, form 
 	}
 }
 
-// realm rejects values that would need escaping in a quoted string.
-func (c *checker) realm(at, realm string) {
+// checkRealm rejects values that would need escaping in a quoted string.
+func checkRealm(c *checker, at, realm string) {
 	if realm == "" || strings.ContainsFunc(realm, func(r rune) bool { return r < ' ' || r >= 0x7f || r == '"' || r == '\\' }) {
 		c.failf(at, "%q is not a valid realm: use printable ASCII without quotes and backslashes", abbreviated(realm))
 	}
@@ -108,7 +60,7 @@ func (c *checker) webURL(at, text string) {
 	}
 }
 
-func (c *checker) forwardAuth(at string, f *ForwardAuth) {
+func (f *ForwardAuth) check(c *checker, at string) {
 	c.webURL(at+".address", f.Address)
 	for i, name := range f.AuthRequestHeaders {
 		if !isToken(name) && name != "" {
@@ -147,15 +99,22 @@ func (c *checker) forwardAuth(at string, f *ForwardAuth) {
 	}
 }
 
-// sourceCriterion checks the property by which clients are distinguished.
-func (c *checker) sourceCriterion(at string, s *SourceCriterion) {
+func (f *ForwardAuth) files(at string) []NamedFile {
+	if f.TLS == nil {
+		return nil
+	}
+	return []NamedFile{{at + ".tls.ca", f.TLS.CA}, {at + ".tls.cert", f.TLS.Cert}, {at + ".tls.key", f.TLS.Key}}
+}
+
+// check checks the property by which clients are distinguished.
+func (s *SourceCriterion) check(c *checker, at string) {
 	if s == nil {
 		return
 	}
 	var given []string
 	if s.IPStrategy != nil {
 		given = append(given, "ipStrategy")
-		c.ipStrategy(at+".ipStrategy", s.IPStrategy)
+		s.IPStrategy.check(c, at+".ipStrategy")
 	}
 	if s.RequestHeaderName != "" {
 		given = append(given, "requestHeaderName")
@@ -171,7 +130,7 @@ func (c *checker) sourceCriterion(at string, s *SourceCriterion) {
 	}
 }
 
-func (c *checker) ipStrategy(at string, s *IPStrategy) {
+func (s *IPStrategy) check(c *checker, at string) {
 	if s != nil && s.Depth > 0 && len(s.ExcludedIPs) > 0 {
 		c.fail(at+".excludedIPs", "has no effect with depth", "keep one of them")
 	}
@@ -182,7 +141,7 @@ var jwtAlgorithms = []string{
 	"HS256", "HS384", "HS512", "RS256", "RS384", "RS512", "PS256", "PS384", "PS512", "ES256", "ES384", "ES512", "EdDSA", "Ed25519",
 }
 
-func (c *checker) jwt(at string, j *JWT) {
+func (j *JWT) check(c *checker, at string) {
 	if len(j.Keys) == 0 && j.JWKSURL == "" && !c.brokenWithin(at) {
 		c.fail(at, "has no keys", "write keys or jwksUrl")
 	}
@@ -202,7 +161,7 @@ func (c *checker) jwt(at string, j *JWT) {
 		c.fileOrPEM(here+".file", k.File)
 		c.notContent(here+".secretFile", k.SecretFile)
 		if k.Secret != "" {
-			c.jwtSecret(here+".secret", k.Secret)
+			checkJwtSecret(c, here+".secret", k.Secret)
 		}
 		secrets = secrets || k.File == ""
 	}
@@ -232,9 +191,17 @@ func (c *checker) jwt(at string, j *JWT) {
 	}
 }
 
-// jwtSecret rejects secrets that are too short (RFC 7518 section 3.2), without
+func (j *JWT) files(at string) (all []NamedFile) {
+	for i, k := range j.Keys {
+		here := fmt.Sprintf("%s.keys[%d]", at, i)
+		all = append(all, NamedFile{here + ".file", k.File}, NamedFile{here + ".secretFile", k.SecretFile})
+	}
+	return all
+}
+
+// checkJwtSecret rejects secrets that are too short (RFC 7518 section 3.2), without
 // repeating them.
-func (c *checker) jwtSecret(at, secret string) {
+func checkJwtSecret(c *checker, at, secret string) {
 	if len(secret) < 32 {
 		c.fail(at, fmt.Sprintf("has %d bytes, fewer than 32", len(secret)), "openssl rand -base64 32 makes a good one")
 	}
@@ -267,26 +234,12 @@ func (c *Config) accessFiles() []NamedFile {
 		return all
 	}
 	for _, name := range sortedKeys(c.HTTP.Middlewares) {
-		m, at := c.HTTP.Middlewares[name], "http.middlewares."+name
-		if m == nil {
+		if c.HTTP.Middlewares[name] == nil {
 			continue
 		}
-		if m.BasicAuth != nil {
-			add(at+".basicAuth.usersFile", m.BasicAuth.UsersFile)
-		}
-		if m.DigestAuth != nil {
-			add(at+".digestAuth.usersFile", m.DigestAuth.UsersFile)
-		}
-		if f := m.ForwardAuth; f != nil && f.TLS != nil {
-			add(at+".forwardAuth.tls.ca", f.TLS.CA)
-			add(at+".forwardAuth.tls.cert", f.TLS.Cert)
-			add(at+".forwardAuth.tls.key", f.TLS.Key)
-		}
-		if m.JWT != nil {
-			for i, k := range m.JWT.Keys {
-				here := fmt.Sprintf("%s.jwt.keys[%d]", at, i)
-				add(here+".file", k.File)
-				add(here+".secretFile", k.SecretFile)
+		for key, m := range members[interface{ files(at string) []NamedFile }](c.HTTP.Middlewares[name]) {
+			for _, f := range m.files("http.middlewares." + name + "." + key) {
+				add(f.At, f.File)
 			}
 		}
 	}

@@ -6,11 +6,11 @@ import (
 	"strings"
 )
 
-func (c *checker) headersMiddleware(at string, h *Headers) {
-	c.headerEdits(at+".customRequestHeaders", h.CustomRequestHeaders)
-	c.headerEdits(at+".customResponseHeaders", h.CustomResponseHeaders)
-	c.addedHeaders(at+".addRequestHeaders", h.AddRequestHeaders)
-	c.addedHeaders(at+".addResponseHeaders", h.AddResponseHeaders)
+func (h *Headers) check(c *checker, at string) {
+	checkHeaderEdits(c, at+".customRequestHeaders", h.CustomRequestHeaders)
+	checkHeaderEdits(c, at+".customResponseHeaders", h.CustomResponseHeaders)
+	checkAddedHeaders(c, at+".addRequestHeaders", h.AddRequestHeaders)
+	checkAddedHeaders(c, at+".addResponseHeaders", h.AddResponseHeaders)
 	if _, ok := h.CustomResponseHeaders["Host"]; ok {
 		c.failf(at+".customResponseHeaders.Host", "responses have no Host header")
 	}
@@ -32,20 +32,20 @@ func (c *checker) headersMiddleware(at string, h *Headers) {
 		}
 	}
 	for i, origin := range h.AccessControlAllowOriginList {
-		c.value(fmt.Sprintf("%s.accessControlAllowOriginList[%d]", at, i), origin)
+		checkHeaderValue(c, fmt.Sprintf("%s.accessControlAllowOriginList[%d]", at, i), origin)
 	}
 	for _, v := range []struct{ key, value string }{
 		{"contentSecurityPolicy", h.ContentSecurityPolicy}, {"contentSecurityPolicyReportOnly", h.ContentSecurityPolicyReportOnly},
 		{"customBrowserXSSValue", h.CustomBrowserXSSValue}, {"customFrameOptionsValue", h.CustomFrameOptionsValue},
 		{"permissionsPolicy", h.PermissionsPolicy}, {"publicKey", h.PublicKey}, {"referrerPolicy", h.ReferrerPolicy},
 	} {
-		c.value(at+"."+v.key, v.value)
+		checkHeaderValue(c, at+"."+v.key, v.value)
 	}
 }
 
-// addedHeaders checks headers to add to others of the same name.
-func (c *checker) addedHeaders(at string, added map[string]string) {
-	c.headerEdits(at, added)
+// checkAddedHeaders checks headers to add to others of the same name.
+func checkAddedHeaders(c *checker, at string, added map[string]string) {
+	checkHeaderEdits(c, at, added)
 	for _, name := range sortedKeys(added) {
 		switch {
 		case strings.EqualFold(name, "host"):
@@ -56,13 +56,13 @@ func (c *checker) addedHeaders(at string, added map[string]string) {
 	}
 }
 
-// headerEdits checks headers to set, or to remove if the value is empty.
-func (c *checker) headerEdits(at string, edits map[string]string) {
+// checkHeaderEdits checks headers to set, or to remove if the value is empty.
+func checkHeaderEdits(c *checker, at string, edits map[string]string) {
 	c.headers(at, edits)
 	seen := map[string]string{}
 	for _, name := range sortedKeys(edits) {
 		value, low := edits[name], strings.ToLower(name)
-		c.value(at+"."+name, value)
+		checkHeaderValue(c, at+"."+name, value)
 		switch {
 		case slices.Contains(connectionHeaders, low):
 			c.fail(at+"."+name, "is connection-specific or frames the message", "weir sets it")
@@ -75,8 +75,8 @@ func (c *checker) headerEdits(at string, edits map[string]string) {
 	}
 }
 
-// value rejects what is not valid in a header value.
-func (c *checker) value(at, value string) {
+// checkHeaderValue rejects what is not valid in a header value.
+func checkHeaderValue(c *checker, at, value string) {
 	switch {
 	case len(value) > 16<<10:
 		c.failf(at, "is longer than 16384 bytes")

@@ -3,36 +3,12 @@ package config
 import (
 	"fmt"
 	"strings"
-
-	"github.com/weirlb/weir/internal/rule/expression"
 )
 
-// bodyMiddleware checks the middlewares that buffer, retry, compress or replace
-// bodies.
-func (c *checker) bodyMiddleware(at string, m *HTTPMiddleware) {
-	if b := m.Buffering; b != nil {
-		b.normalize()
-		c.condition(at+".buffering.retryExpression", b.RetryExpression, expression.Retry())
-	}
-	if b := m.CircuitBreaker; b != nil {
-		c.condition(at+".circuitBreaker.expression", b.Expression, expression.Breaker())
-	}
-	if p := m.Compress; p != nil {
-		c.compress(at+".compress", p)
-	}
-	if e := m.Errors; e != nil {
-		c.errorPages(at+".errors", e)
-	}
-	if r := m.Retry; r != nil {
-		limitBodyCopy(&r.MaxRequestBodyBytes)
-		c.finalStatuses(at+".retry.status", r.Status)
-	}
-}
-
-func (c *checker) errorPages(at string, e *ErrorPages) {
+func (e *ErrorPages) check(c *checker, at string) {
 	checkReference(c, at+".service", &e.Service, "http.services", c.cfg.HTTP.Services)
 	c.onlyRouted(at+".service", e.Service)
-	c.finalStatuses(at+".status", e.Status)
+	checkFinalStatuses(c, at+".status", e.Status)
 	for _, key := range sortedKeys(e.StatusRewrites) {
 		here := at + ".statusRewrites." + key
 		if _, err := ParseStatusRange(key); err != nil {
@@ -56,8 +32,8 @@ func (c *checker) errorPages(at string, e *ErrorPages) {
 	}
 }
 
-// finalStatuses rejects informational statuses (1xx).
-func (c *checker) finalStatuses(at string, list []StatusRange) {
+// checkFinalStatuses rejects informational statuses (1xx).
+func checkFinalStatuses(c *checker, at string, list []StatusRange) {
 	for i, r := range list {
 		if r.First != 0 && r.First < 200 {
 			c.fail(fmt.Sprintf("%s[%d]", at, i), fmt.Sprintf("%s is not the status of a final response: those start at 200", r), "")

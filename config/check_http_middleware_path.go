@@ -12,33 +12,8 @@ import (
 // are expanded. Nesting could otherwise use up all memory.
 const maxChained = 256
 
-// pathMiddleware checks the middlewares that change the path or redirect.
-func (c *checker) pathMiddleware(at string, m *HTTPMiddleware) {
-	if s := m.StripPrefixRegex; s != nil {
-		for i, expression := range s.Regex {
-			c.regexp(fmt.Sprintf("%s.stripPrefixRegex.regex[%d]", at, i), expression)
-		}
-	}
-	if r := m.ReplacePath; r != nil && r.Path != "" {
-		if !strings.HasPrefix(r.Path, "/") {
-			r.Path = "/" + r.Path
-		}
-		c.pathPrefix(at+".replacePath.path", r.Path)
-	}
-	if r := m.ReplacePathRegex; r != nil {
-		c.replacement(at+".replacePathRegex", r.Regex, r.Replacement, c.fail)
-	}
-	if r := m.RedirectRegex; r != nil {
-		c.replacement(at+".redirectRegex", r.Regex, r.Replacement, c.warn)
-		c.redirectStatus(at+".redirectRegex", r.StatusCode)
-	}
-	if r := m.RedirectScheme; r != nil {
-		c.redirectStatus(at+".redirectScheme", r.StatusCode)
-	}
-}
-
-// redirectStatus rejects statuses that clients do not follow.
-func (c *checker) redirectStatus(at string, status int) {
+// checkRedirectStatus rejects statuses that clients do not follow.
+func checkRedirectStatus(c *checker, at string, status int) {
 	switch status {
 	case 0, 301, 302, 303, 307, 308:
 	default:
@@ -61,10 +36,10 @@ func (c *checker) regexp(at, expression string) *regexp.Regexp {
 	return e
 }
 
-// replacement checks a regular expression and its replacement. References to
+// checkReplacement checks a regular expression and its replacement. References to
 // groups that do not exist are replaced by nothing. report decides whether that is
 // an error or, for URLs, where it occurs in working configurations, a warning.
-func (c *checker) replacement(at, expression, with string, report func(at, message, hint string)) {
+func checkReplacement(c *checker, at, expression, with string, report func(at, message, hint string)) {
 	e := c.regexp(at+".regex", expression)
 	if e == nil {
 		return
@@ -91,14 +66,14 @@ func groupsIn(replacement string) (names []string) {
 	return names
 }
 
-// chains checks that the middlewares of chains exist, and that chains have no
+// checkChains checks that the middlewares of chains exist, and that chains have no
 // cycles and are not too long.
-func (c *checker) chains(h *HTTP) {
+func (h *HTTP) checkChains(c *checker) {
 	next := make(map[string][]checkedRef)
 	names := sortedKeys(h.Middlewares)
 	for _, name := range names {
 		if chain := h.Middlewares[name].Chain; chain != nil {
-			next[name] = c.chained("http.middlewares."+name+".chain.middlewares", chain, h)
+			next[name] = chain.references(c, "http.middlewares."+name+".chain.middlewares", h)
 		}
 	}
 	before := len(c.problems)
@@ -114,7 +89,7 @@ func (c *checker) chains(h *HTTP) {
 	}
 }
 
-func (c *checker) chained(at string, chain *Chain, h *HTTP) []checkedRef {
+func (chain *Chain) references(c *checker, at string, h *HTTP) []checkedRef {
 	var named []uncheckedRef
 	for i := range chain.Middlewares {
 		named = append(named, uncheckedRef{fmt.Sprintf("%s[%d]", at, i), &chain.Middlewares[i]})

@@ -6,16 +6,16 @@ import (
 	"strings"
 )
 
-func (c *checker) httpServices(h *HTTP) {
+func (h *HTTP) checkServices(c *checker) {
 	next := make(map[string][]checkedRef, len(h.Services))
 	for _, name := range sortedKeys(h.Services) {
 		s, at := h.Services[name], "http.services."+name
 		c.one(at, s)
 		if s.LoadBalancer != nil {
-			c.httpLoadBalancer(at+".loadBalancer", s.LoadBalancer)
+			s.LoadBalancer.check(c, at+".loadBalancer")
 		}
 		if s.Weighted != nil {
-			c.sticky(at+".weighted.sticky", s.Weighted.Sticky)
+			s.Weighted.Sticky.check(c, at+".weighted.sticky")
 		}
 		if s.Failover != nil && s.Failover.Errors != nil {
 			limitBodyCopy(&s.Failover.Errors.MaxRequestBodyBytes)
@@ -24,25 +24,25 @@ func (c *checker) httpServices(h *HTTP) {
 			limitBodyCopy(&s.Mirroring.MaxBodySize)
 		}
 		if s.Reply != nil {
-			c.reply(at+".reply", s.Reply)
+			s.Reply.check(c, at+".reply")
 		}
 		if s.Admin != nil {
-			c.adminPages(at+".admin", s.Admin)
+			s.Admin.check(c, at+".admin")
 		}
 		next[name] = checkReferences(c, "http.services", h.Services, s.serviceRefs(at))
 		for _, r := range next[name] {
 			c.onlyRouted(r.at, r.name)
 		}
 		if s.Weighted != nil && c.cfg.likeTraefik() {
-			c.weightedLikeTraefik(at+".weighted", s.Weighted)
+			s.Weighted.applyTraefikDefaults(c, at+".weighted")
 		}
 	}
 	c.cycles(sortedKeys(h.Services), func(name string) []checkedRef { return next[name] })
 }
 
-// weightedLikeTraefik gives a service the meaning that healthCheck has in Traefik, if all services below it are of the files: without it, their health
+// applyTraefikDefaults gives a service the meaning that healthCheck has in Traefik, if all services below it are of the files: without it, their health
 // does not matter; with it, they need one too.
-func (c *checker) weightedLikeTraefik(at string, w *HTTPWeighted) {
+func (w *HTTPWeighted) applyTraefikDefaults(c *checker, at string) {
 	provided := func(s WeightedService) bool { return strings.Contains(s.Name, "@") }
 	switch {
 	case slices.ContainsFunc(w.Services, provided):
@@ -75,7 +75,7 @@ func (s *HTTPService) reportsHealth() bool {
 	return true
 }
 
-func (c *checker) reply(at string, r *Reply) {
+func (r *Reply) check(c *checker, at string) {
 	const maxBody = 64 << 10
 	if len(r.Body) > maxBody {
 		c.failf(at+".body", "longer than %d bytes", maxBody)
@@ -106,19 +106,21 @@ func (s *HTTPService) serviceRefs(at string) []uncheckedRef {
 	return out
 }
 
-func (c *checker) httpLoadBalancer(at string, l *HTTPLoadBalancer) {
-	c.discovery(at+".discovery", l.Discovery)
-	repeated := c.httpServers(at, l)
-	c.onDemand(at, l.OnDemand, l.HoldFor, l.Queue)
-	c.rebalance(at, l.Rebalance, l.Sticky)
-	c.scheme(at, l)
-	c.noSharedProxyProtocol(at, l)
+func (l *HTTPLoadBalancer) check(c *checker, at string) {
+	l.Discovery.check(c, at+".discovery")
+	repeated := l.checkServers(c, at)
+	l.OnDemand.check(c, at, l.HoldFor, l.Queue)
+	if l.Rebalance > 0 && l.Sticky != nil {
+		c.fail(at+".rebalance", "has no effect with sticky, because clients come back to the same server", "remove one of them")
+	}
+	l.checkScheme(c, at)
+	l.checkProxyProtocol(c, at)
 	for _, i := range slices.Backward(repeated) {
 		l.Servers = slices.Delete(l.Servers, i, i+1)
 	}
-	c.sticky(at+".sticky", l.Sticky)
+	l.Sticky.check(c, at+".sticky")
 	if l.HealthCheck != nil {
-		c.healthCheck(at+".healthCheck", l.HealthCheck, "HTTP")
+		l.HealthCheck.check(c, at+".healthCheck", "HTTP")
 	}
 	ref := &l.ServersTransport
 	checkReference(c, at+".serversTransport", &ref.Name, "http.serversTransports", c.cfg.HTTP.ServersTransports)
@@ -127,9 +129,9 @@ func (c *checker) httpLoadBalancer(at string, l *HTTPLoadBalancer) {
 	}
 }
 
-// httpServers checks the URLs of a service's servers. It returns those that repeat
+// checkServers checks the URLs of a service's servers. It returns those that repeat
 // the address of another: a server has one health state and one connection count.
-func (c *checker) httpServers(at string, l *HTTPLoadBalancer) (repeated []int) {
+func (l *HTTPLoadBalancer) checkServers(c *checker, at string) (repeated []int) {
 	if len(l.Servers) == 0 && len(l.Discovery) == 0 && !c.cfg.likeTraefik() && !c.brokenWithin(at) {
 		c.fail(at+".servers", "the service has no servers", `add one, such as { url: "http://10.0.0.9:8080" }, or write discovery`)
 	}
@@ -158,14 +160,14 @@ func (c *checker) httpServers(at string, l *HTTPLoadBalancer) (repeated []int) {
 			continue
 		}
 		first[u.where()] = i
-		c.checkPort(fmt.Sprintf("%s.servers[%d].checkPort", at, i), s.CheckPort, u.socket != "", l.HealthCheck != nil)
+		checkHealthPort(c, fmt.Sprintf("%s.servers[%d].checkPort", at, i), s.CheckPort, u.socket != "", l.HealthCheck != nil)
 	}
 	return repeated
 }
 
-// scheme checks that all servers of a service use the same protocol, and makes it
+// checkScheme checks that all servers of a service use the same protocol, and makes it
 // the protocol of discovered servers.
-func (c *checker) scheme(at string, l *HTTPLoadBalancer) {
+func (l *HTTPLoadBalancer) checkScheme(c *checker, at string) {
 	for i := range l.Servers {
 		u, wrong := parseServerURL(l.Servers[i].URL)
 		if wrong != nil {
@@ -190,18 +192,18 @@ func (c *checker) scheme(at string, l *HTTPLoadBalancer) {
 	l.Scheme = orDefault(l.Scheme, "http")
 }
 
-// noSharedProxyProtocol rejects PROXY protocol over h2c: a connection carries requests of many clients, and the header
+// checkProxyProtocol rejects PROXY protocol over h2c: a connection carries requests of many clients, and the header
 // names one.
-func (c *checker) noSharedProxyProtocol(at string, l *HTTPLoadBalancer) {
+func (l *HTTPLoadBalancer) checkProxyProtocol(c *checker, at string) {
 	if l.Scheme == "h2c" && c.cfg.HTTP.Transport(l).ProxyProtocol != nil {
 		c.fail(at+".serversTransport", "proxyProtocol needs one client per connection, but clients share h2c connections",
 			"remove proxyProtocol: servers read X-Forwarded-For; or write http instead of h2c")
 	}
 }
 
-// sticky checks that the cookie can be written into a Set-Cookie header
+// check checks that the cookie can be written into a Set-Cookie header
 // (RFC 6265 section 4.1.1).
-func (c *checker) sticky(at string, s *Sticky) {
+func (s *Sticky) check(c *checker, at string) {
 	if s == nil || s.Cookie == nil {
 		return
 	}

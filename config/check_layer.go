@@ -13,9 +13,9 @@ const (
 	maxWays   = 100_000
 )
 
-// layers checks parentRefs, and sets the routers below each.
-func (c *checker) layers(h *HTTP) {
-	c.resolveParents(h)
+// checkLayers checks parentRefs, and sets the routers below each.
+func (h *HTTP) checkLayers(c *checker) {
+	h.resolveParents(c)
 	above := make(map[string][]checkedRef)
 	names := filesFirst(h.Routers)
 	for _, name := range names {
@@ -44,7 +44,7 @@ func (c *checker) layers(h *HTTP) {
 	before := len(c.problems)
 	c.cycles(names, func(name string) []checkedRef { return above[name] })
 	for _, name := range names {
-		c.layer("http.routers."+name, h.Routers[name])
+		h.Routers[name].checkLayer(c, "http.routers."+name)
 	}
 	if len(c.problems) > before {
 		return
@@ -82,7 +82,7 @@ func (c *checker) layers(h *HTTP) {
 }
 
 // resolveParents resolves the names in parentRefs, and removes the routers whose parents are all left out. The blockers of the parents cover them.
-func (c *checker) resolveParents(h *HTTP) {
+func (h *HTTP) resolveParents(c *checker) {
 	c.namedAsParent, c.hasLeftOutChild = make(map[string]bool), make(map[string]bool)
 	for at, o := range c.leftOut {
 		if strings.HasPrefix(at, "http.routers.") {
@@ -133,8 +133,8 @@ func (c *checker) parentName(at, name string) string {
 	return strings.TrimSuffix(name, "@file")
 }
 
-// layer checks that a router has what its place needs: the first layer decides on connections, the last on services.
-func (c *checker) layer(at string, r *HTTPRouter) {
+// checkLayer checks that a router has what its place needs: the first layer decides on connections, the last on services.
+func (r *HTTPRouter) checkLayer(c *checker, at string) {
 	switch {
 	case r.Service == "" && len(r.Below) == 0:
 		c.fail(at+".service", "missing", "HTTP service for the matching requests")

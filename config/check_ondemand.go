@@ -2,8 +2,8 @@ package config
 
 import "strings"
 
-// onDemand checks the hook of a load balancer at a path.
-func (c *checker) onDemand(at string, o *OnDemand, holdFor Duration, queue Queue) {
+// check checks the hook of a load balancer at a path.
+func (o *OnDemand) check(c *checker, at string, holdFor Duration, queue Queue) {
 	if holdFor > 0 && queue.Limit == 0 {
 		c.fail(at+".holdFor", "has no effect without a queue", "remove queue.limit: 0")
 	}

@@ -45,8 +45,8 @@ func (c *checker) mayReference(at, name, section string) bool {
 	return false
 }
 
-// copiedTransports checks the references to TCP transports that the loader has replaced by a copy.
-func (c *checker) copiedTransports() {
+// checkCopiedTransports checks the references to TCP transports that the loader has replaced by a copy.
+func checkCopiedTransports(c *checker) {
 	for _, r := range c.copies {
 		c.mayReference(r.at, r.name, "tcp.serversTransports")
 	}
@@ -189,8 +189,8 @@ var standIns = map[string]func(c *checker, name string){
 	},
 }
 
-// standIns completes a checked configuration.
-func (c *checker) standIns() {
+// addStandIns completes a checked configuration.
+func addStandIns(c *checker) {
 	for _, m := range c.cfg.missing {
 		protocol, kind, name := splitObject(m.object)
 		if protocol == "http" && c.cfg.HTTP == nil { // an entrypoint without HTTP routers names a middleware
@@ -201,7 +201,7 @@ func (c *checker) standIns() {
 		}
 	}
 	if c.cfg.likeTraefik() && c.cfg.HTTP != nil {
-		c.answerLikeTraefik()
+		respondLikeTraefik(c)
 	}
 }
 

@@ -5,11 +5,11 @@ import (
 	"net/netip"
 )
 
-func (c *checker) resolvers() {
+func checkResolvers(c *checker) {
 	for _, name := range sortedKeys(c.cfg.Resolvers) {
 		r, at := c.cfg.Resolvers[name], "resolvers."+name
-		c.nameservers(at+".nameservers", r)
-		c.resolverName(at, r)
+		r.checkNameservers(c, at+".nameservers")
+		r.checkServerName(c, at)
 		if r.MinTTL > r.MaxTTL && !c.brokenAt(at+".maxTTL") {
 			c.failf(at+".minTTL", "%s is more than maxTTL %s", r.MinTTL, r.MaxTTL)
 		}
@@ -20,8 +20,8 @@ func (c *checker) resolvers() {
 // until a lookup fails.
 const maxNameservers = 8
 
-// nameservers checks the addresses of DNS servers.
-func (c *checker) nameservers(at string, r *Resolver) {
+// checkNameservers checks the addresses of DNS servers.
+func (r *Resolver) checkNameservers(c *checker, at string) {
 	if len(r.Nameservers) > maxNameservers {
 		c.failf(fmt.Sprintf("%s[%d]", at, maxNameservers), "more than %d DNS servers", maxNameservers)
 	}
@@ -44,8 +44,8 @@ func (c *checker) nameservers(at string, r *Resolver) {
 	}
 }
 
-// resolverName checks the name expected in the certificates of DNS servers.
-func (c *checker) resolverName(at string, r *Resolver) {
+// checkServerName checks the name expected in the certificates of DNS servers.
+func (r *Resolver) checkServerName(c *checker, at string) {
 	at, transport := at+".serverName", at+".transport"
 	switch _, notAddress := netip.ParseAddr(r.ServerName); {
 	case r.ServerName == "":

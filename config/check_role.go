@@ -8,9 +8,9 @@ const roleHold = Duration(10 * time.Second)
 // hasRole reports whether the servers must have a role.
 func (l *LoadBalancer) hasRole() bool { return l.HealthCheck != nil && l.HealthCheck.Role != "" }
 
-// role sets the defaults of a load balancer whose servers must have a role: connections leave a server that has lost it, and wait until
+// checkRole sets the defaults of a load balancer whose servers must have a role: connections leave a server that has lost it, and wait until
 // another one has it. Servers without it must not get any.
-func (c *checker) role(at string, l *LoadBalancer) {
+func (l *LoadBalancer) checkRole(c *checker, at string) {
 	if !l.hasRole() {
 		return
 	}

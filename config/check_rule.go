@@ -20,13 +20,13 @@ func (c *checker) rule(at, written string, family rule.Family, tls bool) {
 		if !errors.As(err, &wrong) {
 			wrong = &rule.Error{Message: err.Error()}
 		}
-		c.ruleProblem(at, wrong)
+		reportRuleError(c, at, wrong)
 		return
 	}
 	for _, wrong := range rule.Check(expr, family) {
-		c.ruleProblem(at, wrong)
+		reportRuleError(c, at, wrong)
 	}
-	c.formerSyntax(at, expr)
+	warnOfV2Syntax(c, at, expr)
 	if family != rule.TCP || tls {
 		return
 	}
@@ -34,7 +34,7 @@ func (c *checker) rule(at, written string, family rule.Family, tls bool) {
 		if m.Name == "ClientIP" || m.Name == "HostSNI" && len(m.Args) == 1 && m.Args[0] == "*" {
 			continue
 		}
-		c.ruleProblem(at, &rule.Error{
+		reportRuleError(c, at, &rule.Error{
 			Offset:  m.Offset,
 			Message: m.String() + " matches only TLS connections, which this router does not accept",
 			Hint:    "add tls: {} to terminate TLS, or tls: { passthrough: true }",
@@ -46,8 +46,8 @@ func (c *checker) rule(at, written string, family rule.Family, tls bool) {
 // inBraces is how arguments had expressions in Traefik v2, such as {id:[0-9]+}.
 var inBraces = regexp.MustCompile(`\{[A-Za-z_]\w*(:[^}]*)?\}`)
 
-// formerSyntax warns of such arguments: they match only the braces themselves.
-func (c *checker) formerSyntax(at string, expr rule.Expr) {
+// warnOfV2Syntax warns of such arguments: they match only the braces themselves.
+func warnOfV2Syntax(c *checker, at string, expr rule.Expr) {
 	for m := range rule.Matches(expr) {
 		switch m.Name {
 		case "Path", "PathPrefix", "HostRegexp", "HostSNIRegexp":
@@ -60,9 +60,9 @@ func (c *checker) formerSyntax(at string, expr rule.Expr) {
 	}
 }
 
-// ruleProblem reports a problem in a rule. Unlike fail, it reports several for one
+// reportRuleError reports a problem in a rule. Unlike fail, it reports several for one
 // value.
-func (c *checker) ruleProblem(at string, wrong *rule.Error) {
+func reportRuleError(c *checker, at string, wrong *rule.Error) {
 	c.report(tree.Path{Text: at}, c.positionOf(at),
 		fmt.Sprintf("%s, at character %d of the rule", wrong.Message, wrong.Offset+1), wrong.Hint)
 }

@@ -4,64 +4,51 @@ import (
 	"fmt"
 	"net/netip"
 	"strconv"
-
-	"github.com/weirlb/weir/internal/rule"
 )
 
-func (c *checker) tcp() {
-	t := &c.cfg.TCP
+func (t *TCP) check(c *checker) {
 	for _, name := range sortedKeys(t.Routers) {
-		r, at := t.Routers[name], "tcp.routers."+name
-		c.routerEntryPoints(at, &r.EntryPoints, "tcp")
-		c.rule(at+".rule", r.Rule, rule.TCP, r.TLS != nil || c.brokenAt(at+".tls"))
-		checkReference(c, at+".service", &r.Service, "tcp.services", t.Services)
-		for i := range r.Middlewares {
-			checkReference(c, fmt.Sprintf("%s.middlewares[%d]", at, i), &r.Middlewares[i], "tcp.middlewares", t.Middlewares)
-		}
-		if r.TLS != nil && (r.TLS.Options != "" || !r.TLS.Passthrough) {
-			c.tlsOptionsName(at+".tls.options", &r.TLS.Options)
-		}
-		c.startTLS(at, r)
-		c.passthroughOptions(at, r.TLS)
+		t.Routers[name].check(c, "tcp.routers."+name)
 	}
 	c.sameRules("tcp")
-	c.serverNames()
+	checkServerNames(c)
 	for _, name := range sortedKeys(t.Middlewares) {
 		c.one("tcp.middlewares."+name, t.Middlewares[name])
+		c.checkMembers("tcp.middlewares."+name, t.Middlewares[name])
 	}
 	next := make(map[string][]checkedRef, len(t.Services))
 	for _, name := range sortedKeys(t.Services) {
 		s, at := t.Services[name], "tcp.services."+name
 		c.one(at, s)
 		if s.LoadBalancer != nil {
-			c.loadBalancer(at+".loadBalancer", s.LoadBalancer)
+			s.LoadBalancer.check(c, at+".loadBalancer")
 		}
-		c.mysqlStickiness(at, name, s)
+		s.checkMySQL(c, at, name)
 		next[name] = checkReferences(c, "tcp.services", t.Services, serviceRefs(at, s.Weighted, s.Failover))
 	}
 	c.cycles(sortedKeys(t.Services), func(name string) []checkedRef { return next[name] })
 }
 
-// passthroughOptions rejects client certificates for a router that does not terminate TLS, and so cannot check them.
-func (c *checker) passthroughOptions(at string, t *RouterTLS) {
+// checkPassthrough rejects client certificates for a router that does not terminate TLS, and so cannot check them.
+func (t *RouterTLS) checkPassthrough(c *checker, at string) {
 	if t != nil && t.Passthrough && t.Options != "" && t.Options != "default" && c.cfg.TLS.Options[t.Options] != nil && c.tlsOptionsRestrict(t.Options) {
 		c.fail(at+".tls.options", "requires client certificates, which weir cannot check with passthrough", "remove passthrough, or let the server check them and remove this key")
 	}
 }
 
-func (c *checker) loadBalancer(at string, l *LoadBalancer) {
-	c.servers(at, l.Servers, l.Discovery, l.HealthCheck != nil)
+func (l *LoadBalancer) check(c *checker, at string) {
+	checkServers(c, at, l.Servers, l.Discovery, l.HealthCheck != nil)
 	if l.HealthCheck != nil {
-		c.healthCheck(at+".healthCheck", l.HealthCheck, "TCP")
-		c.role(at, l)
+		l.HealthCheck.check(c, at+".healthCheck", "TCP")
+		l.checkRole(c, at)
 	}
-	c.onDemand(at, l.OnDemand, l.HoldFor, l.Queue)
+	l.OnDemand.check(c, at, l.HoldFor, l.Queue)
 	ref := &l.ServersTransport
 	checkReference(c, at+".serversTransport", &ref.Name, "tcp.serversTransports", c.cfg.TCP.ServersTransports)
 }
 
-// startTLS checks that a router fits the protocols of its entrypoints.
-func (c *checker) startTLS(at string, r *TCPRouter) {
+// checkStartTLS checks that a router fits the protocols of its entrypoints.
+func (r *TCPRouter) checkStartTLS(c *checker, at string) {
 	for _, name := range r.EntryPoints {
 		e := c.cfg.EntryPoints[name]
 		switch {
@@ -76,9 +63,9 @@ func (c *checker) startTLS(at string, r *TCPRouter) {
 	}
 }
 
-// servers checks the servers of a service and its discovery sources.
-func (c *checker) servers(at string, servers []Server, discovery Discovery, checked bool) {
-	c.discovery(at+".discovery", discovery)
+// checkServers checks the servers of a service and its discovery sources.
+func checkServers(c *checker, at string, servers []Server, discovery Discovery, checked bool) {
+	discovery.check(c, at+".discovery")
 	if len(servers) == 0 && len(discovery) == 0 && !c.cfg.likeTraefik() && !c.brokenWithin(at) {
 		c.fail(at+".servers", "the service has no servers", `add one, such as { address: "10.0.0.1:5432" }, or write discovery`)
 	}
@@ -98,12 +85,12 @@ func (c *checker) servers(at string, servers []Server, discovery Discovery, chec
 			continue
 		}
 		first[p.String()] = i
-		c.checkPort(fmt.Sprintf("%s.servers[%d].checkPort", at, i), servers[i].CheckPort, p.path != "", checked)
+		checkHealthPort(c, fmt.Sprintf("%s.servers[%d].checkPort", at, i), servers[i].CheckPort, p.path != "", checked)
 	}
 }
 
-// checkPort checks the port for health checks of one server. checked says whether its service has any.
-func (c *checker) checkPort(at string, port int, socket, checked bool) {
+// checkHealthPort checks the port for health checks of one server. checked says whether its service has any.
+func checkHealthPort(c *checker, at string, port int, socket, checked bool) {
 	switch {
 	case port == 0:
 	case socket:

@@ -11,42 +11,41 @@ import (
 // curves are the supported key exchanges, by Traefik's names.
 var curves = []string{"X25519MLKEM768", "X25519", "CurveP256", "CurveP384", "CurveP521"}
 
-func (c *checker) tls() {
-	for i, cert := range c.cfg.TLS.Certificates {
+func (t *TLS) check(c *checker) {
+	for i, cert := range t.Certificates {
 		for j, store := range cert.Stores {
-			c.onlyStore(fmt.Sprintf("%s.stores[%d]", c.cfg.CertificatePath(i), j), store)
+			checkStoreName(c, fmt.Sprintf("%s.stores[%d]", c.cfg.CertificatePath(i), j), store)
 		}
 	}
-	for _, name := range sortedKeys(c.cfg.TLS.Stores) {
+	for _, name := range sortedKeys(t.Stores) {
 		plain, _, _ := strings.Cut(name, "@")
-		c.onlyStore("tls.stores."+name, plain)
+		checkStoreName(c, "tls.stores."+name, plain)
 	}
-	c.oneDefaultCertificate()
+	t.checkDefaultCertificate(c)
 	for _, pair := range c.cfg.keyPairs() {
 		c.fileOrPEM(pair.at+".certFile", pair.cert)
 		c.fileOrPEM(pair.at+".keyFile", pair.key)
-		c.inlineKeyPair(pair)
+		checkInlineKeyPair(c, pair)
 	}
 	for _, ca := range c.cfg.authorities() {
 		c.fileOrPEM(ca.at, ca.file)
-		c.inlineAuthority(ca.at, ca.file)
+		checkInlineAuthority(c, ca.at, ca.file)
 	}
-	if len(c.cfg.TLS.Certificates) == 0 && c.cfg.TLS.DefaultCertificate() == nil {
-		c.selfSigned()
+	if len(t.Certificates) == 0 && t.DefaultCertificate() == nil {
+		t.warnIfSelfSigned(c)
 	}
 	suites := cipherSuites()
-	for _, name := range sortedKeys(c.cfg.TLS.Options) {
-		c.tlsOptions("tls.options."+name, c.cfg.TLS.Options[name], suites)
+	for _, name := range sortedKeys(t.Options) {
+		t.Options[name].check(c, "tls.options."+name, suites)
 	}
 	for _, t := range c.cfg.httpTransports() {
-		c.tlsVersions(t.at, t.MinVersion, t.MaxVersion)
+		checkTLSVersions(c, t.at, t.MinVersion, t.MaxVersion)
 		c.listed(t.at+".cipherSuites", t.CipherSuites, suites, "cipher suite")
 	}
 }
 
-// oneDefaultCertificate rejects further default certificates: that of the files counts, else that of the first provider by name.
-func (c *checker) oneDefaultCertificate() {
-	t := &c.cfg.TLS
+// checkDefaultCertificate rejects further default certificates: that of the files counts, else that of the first provider by name.
+func (t *TLS) checkDefaultCertificate(c *checker) {
 	first, _ := t.DefaultStore()
 	for _, name := range sortedKeys(t.Stores) {
 		if name != first && t.Stores[name].DefaultCertificate != nil {
@@ -55,12 +54,12 @@ func (c *checker) oneDefaultCertificate() {
 	}
 }
 
-// selfSigned warns if TLS is terminated, no certificate is configured, and none will be got.
-func (c *checker) selfSigned() {
-	if _, g := c.cfg.TLS.DefaultGenerated(); g != nil && c.resolves(g.Resolver) {
+// warnIfSelfSigned warns if TLS is terminated, no certificate is configured, and none will be got.
+func (t *TLS) warnIfSelfSigned(c *checker) {
+	if _, g := t.DefaultGenerated(); g != nil && c.resolves(g.Resolver) {
 		return
 	}
-	if at := c.terminatesTLS(); at != "" {
+	if at := terminatesTLS(c); at != "" {
 		c.warn(at, "terminates TLS, but tls.certificates is empty: clients get a self-signed certificate, which they reject",
 			"add certFile and keyFile to tls.certificates")
 	}
@@ -70,7 +69,7 @@ func (c *checker) selfSigned() {
 func (c *checker) resolves(name string) bool { return c.cfg.CertificatesResolvers[name] != nil }
 
 // terminatesTLS returns the path of the first setting that terminates TLS without a resolver of certificates, "" if there is none.
-func (c *checker) terminatesTLS() string {
+func terminatesTLS(c *checker) string {
 	for _, name := range sortedKeys(c.cfg.TCP.Routers) {
 		if t := c.cfg.TCP.Routers[name].TLS; t != nil && !t.Passthrough && !c.resolves(t.CertResolver) {
 			return "tcp.routers." + name + ".tls"
@@ -92,15 +91,15 @@ func (c *checker) terminatesTLS() string {
 	return ""
 }
 
-// onlyStore rejects certificate stores other than default.
-func (c *checker) onlyStore(at, name string) {
+// checkStoreName rejects certificate stores other than default.
+func checkStoreName(c *checker, at, name string) {
 	if name != "default" {
 		c.fail(at, fmt.Sprintf("no store %q", abbreviated(name)), "only default exists")
 	}
 }
 
-// tlsVersions checks that the minimum is not above the maximum.
-func (c *checker) tlsVersions(at, minVersion, maxVersion string) {
+// checkTLSVersions checks that the minimum is not above the maximum.
+func checkTLSVersions(c *checker, at, minVersion, maxVersion string) {
 	// The names of the versions sort as the versions do.
 	if maxVersion != "" && maxVersion < minVersion {
 		c.failf(at+".maxVersion", "%s is lower than minVersion %s", maxVersion, minVersion)
@@ -125,8 +124,8 @@ func cipherSuites() []string {
 	return names
 }
 
-func (c *checker) tlsOptions(at string, o *TLSOptions, suites []string) {
-	c.tlsVersions(at, o.MinVersion, o.MaxVersion)
+func (o *TLSOptions) check(c *checker, at string, suites []string) {
+	checkTLSVersions(c, at, o.MinVersion, o.MaxVersion)
 	c.listed(at+".cipherSuites", o.CipherSuites, suites, "cipher suite")
 	c.listed(at+".curvePreferences", o.CurvePreferences, curves, "curve")
 	for i, protocol := range o.ALPNProtocols {
@@ -135,7 +134,7 @@ func (c *checker) tlsOptions(at string, o *TLSOptions, suites []string) {
 		}
 	}
 	if o.ClientAuth != nil {
-		c.clientAuth(at+".clientAuth", o.ClientAuth)
+		o.ClientAuth.check(c, at+".clientAuth")
 	}
 }
 
@@ -148,7 +147,7 @@ func (c *checker) listed(at string, written, known []string, noun string) {
 	}
 }
 
-func (c *checker) clientAuth(at string, a *ClientAuth) {
+func (a *ClientAuth) check(c *checker, at string) {
 	a.normalize()
 	verifies := a.ClientAuthType == "VerifyClientCertIfGiven" || a.ClientAuthType == "RequireAndVerifyClientCert"
 	if verifies && len(a.CAFiles) == 0 && !c.brokenWithin(at) {

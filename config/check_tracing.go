@@ -7,13 +7,12 @@ import (
 	"strings"
 )
 
-func (c *checker) tracing() {
-	t := c.cfg.Tracing
+func (t *Tracing) check(c *checker) {
 	if t == nil {
 		return
 	}
-	c.capturedHeaders("tracing.capturedRequestHeaders", t.CapturedRequestHeaders)
-	c.capturedHeaders("tracing.capturedResponseHeaders", t.CapturedResponseHeaders)
+	checkCapturedHeaders(c, "tracing.capturedRequestHeaders", t.CapturedRequestHeaders)
+	checkCapturedHeaders(c, "tracing.capturedResponseHeaders", t.CapturedResponseHeaders)
 	for _, key := range sortedKeys(t.ResourceAttributes) {
 		if key == "service.name" {
 			c.fail("tracing.resourceAttributes."+key, "duplicates serviceName", "use serviceName")
@@ -26,7 +25,7 @@ func (c *checker) tracing() {
 	c.oneOf("tracing.otlp", o, "only one collector is supported; it can forward spans")
 	if h := o.HTTP; h != nil {
 		c.webURL("tracing.otlp.http.endpoint", h.Endpoint)
-		c.sentHeaders("tracing.otlp.http.headers", h.Headers)
+		checkSentHeaders(c, "tracing.otlp.http.headers", h.Headers)
 		if h.TLS != nil {
 			c.clientTLS("tracing.otlp.http.tls", h.TLS.CA, h.TLS.Cert, h.TLS.Key)
 			if strings.HasPrefix(h.Endpoint, "http://") {
@@ -36,7 +35,7 @@ func (c *checker) tracing() {
 	}
 	if g := o.GRPC; g != nil {
 		c.hostPort("tracing.otlp.grpc.endpoint", g.Endpoint)
-		c.sentHeaders("tracing.otlp.grpc.headers", g.Headers)
+		checkSentHeaders(c, "tracing.otlp.grpc.headers", g.Headers)
 		if g.TLS != nil {
 			c.clientTLS("tracing.otlp.grpc.tls", g.TLS.CA, g.TLS.Cert, g.TLS.Key)
 			if g.Insecure {
@@ -46,8 +45,8 @@ func (c *checker) tracing() {
 	}
 }
 
-// capturedHeaders checks names of headers recorded in spans.
-func (c *checker) capturedHeaders(at string, names []string) {
+// checkCapturedHeaders checks names of headers recorded in spans.
+func checkCapturedHeaders(c *checker, at string, names []string) {
 	for i, name := range names {
 		if !isToken(name) && name != "" {
 			c.failf(fmt.Sprintf("%s[%d]", at, i), "%q is not a header name", abbreviated(name))
@@ -55,8 +54,8 @@ func (c *checker) capturedHeaders(at string, names []string) {
 	}
 }
 
-// sentHeaders checks headers that are sent to a trace collector.
-func (c *checker) sentHeaders(at string, headers map[string]string) {
+// checkSentHeaders checks headers that are sent to a trace collector.
+func checkSentHeaders(c *checker, at string, headers map[string]string) {
 	for _, name := range sortedKeys(headers) {
 		switch {
 		case !isToken(name):
@@ -81,8 +80,8 @@ func (c *checker) clientTLS(at, ca, cert, key string) {
 	c.fileOrPEM(at+".ca", ca)
 	c.fileOrPEM(at+".cert", cert)
 	c.fileOrPEM(at+".key", key)
-	c.inlineAuthority(at+".ca", ca)
-	c.inlineKeyPair(keyPair{at, cert, key})
+	checkInlineAuthority(c, at+".ca", ca)
+	checkInlineKeyPair(c, keyPair{at, cert, key})
 	if (cert == "") != (key == "") {
 		c.fail(at, "cert and key go together", "")
 	}

@@ -4,71 +4,59 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-
-	"github.com/weirlb/weir/internal/rule"
 )
 
-func (c *checker) udp() {
-	u := c.cfg.UDP
+func (u *UDP) check(c *checker) {
 	if u == nil {
 		return
 	}
 	for _, name := range sortedKeys(u.Routers) {
-		r, at := u.Routers[name], "udp.routers."+name
-		c.routerEntryPoints(at, &r.EntryPoints, "udp")
-		if r.Rule != "" {
-			c.rule(at+".rule", r.Rule, rule.TCP, true)
-		} else if r.Priority != 0 {
-			c.fail(at+".priority", "has no effect without a rule", "the router gets what no other one of its entrypoints matches; remove the key")
-		}
-		checkReference(c, at+".service", &r.Service, "udp.services", u.Services)
-		for i := range r.Middlewares {
-			checkReference(c, fmt.Sprintf("%s.middlewares[%d]", at, i), &r.Middlewares[i], "udp.middlewares", u.Middlewares)
-		}
+		u.Routers[name].check(c, "udp.routers."+name)
 	}
 	c.sameRules("udp")
 	for _, name := range sortedKeys(u.Middlewares) {
 		c.one("udp.middlewares."+name, u.Middlewares[name])
+		c.checkMembers("udp.middlewares."+name, u.Middlewares[name])
 	}
 	for _, name := range sortedKeys(u.ServersTransports) {
-		c.udpTransport("udp.serversTransports."+name, u.ServersTransports[name])
+		u.ServersTransports[name].check(c, "udp.serversTransports."+name)
 	}
 	next := make(map[string][]checkedRef, len(u.Services))
 	for _, name := range sortedKeys(u.Services) {
 		s, at := u.Services[name], "udp.services."+name
 		c.one(at, s)
 		if s.LoadBalancer != nil {
-			c.udpLoadBalancer(at+".loadBalancer", s.LoadBalancer)
+			s.LoadBalancer.check(c, at+".loadBalancer")
 		}
 		next[name] = checkReferences(c, "udp.services", u.Services, serviceRefs(at, s.Weighted, s.Failover))
 	}
 	c.cycles(sortedKeys(u.Services), func(name string) []checkedRef { return next[name] })
-	c.oneRouterPerEntrypoint()
-	leaders := c.sameUDPMode(next)
-	c.noFlowLimits(leaders)
-	c.rulesNeedFlows(leaders)
-	c.defaultUDPResponses(next)
+	u.checkDefaultRouters(c)
+	leaders := u.checkModes(c, next)
+	u.checkFlowLimits(c, leaders)
+	u.checkRulesHaveFlows(c, leaders)
+	u.setDefaultResponses(c, next)
 }
 
-func (c *checker) udpLoadBalancer(at string, l *UDPLoadBalancer) {
-	c.servers(at, l.Servers, l.Discovery, l.HealthCheck != nil)
+func (l *UDPLoadBalancer) check(c *checker, at string) {
+	checkServers(c, at, l.Servers, l.Discovery, l.HealthCheck != nil)
 	for i := range l.Servers {
 		if l.Servers[i].Socket() != "" {
 			c.fail(fmt.Sprintf("%s.servers[%d].address", at, i), "is a Unix socket, which only TCP servers can have", "")
 		}
 	}
 	if l.HealthCheck != nil {
-		c.healthCheck(at+".healthCheck", l.HealthCheck, "UDP")
+		l.HealthCheck.check(c, at+".healthCheck", "UDP")
 	}
 	ref := &l.ServersTransport
 	checkReference(c, at+".serversTransport", &ref.Name, "udp.serversTransports", c.cfg.UDP.ServersTransports)
-	c.udpTransport(at+".serversTransport", ref.Inline)
-	c.affinity(at, l)
+	ref.Inline.check(c, at+".serversTransport")
+	l.checkAffinity(c, at)
 	l.normalize()
 }
 
-// affinity checks the keys that apply only with, or only without, flows.
-func (c *checker) affinity(at string, l *UDPLoadBalancer) {
+// checkAffinity checks the keys that apply only with, or only without, flows.
+func (l *UDPLoadBalancer) checkAffinity(c *checker, at string) {
 	switch {
 	case c.brokenAt(at + ".affinity"): // the allowed keys depend on it
 	case l.Affinity == "none" && l.Protocol == "tftp":
@@ -99,11 +87,10 @@ func (c *checker) affinity(at string, l *UDPLoadBalancer) {
 
 const dnsPort = 53
 
-// defaultUDPResponses sets the default of responses to 1 for DNS. Resolvers use a new
+// setDefaultResponses sets the default of responses to 1 for DNS. Resolvers use a new
 // source port for each query; if flows stayed open after the response, a resolver
 // would soon reach the limit of flows per source.
-func (c *checker) defaultUDPResponses(next map[string][]checkedRef) {
-	u := c.cfg.UDP
+func (u *UDP) setDefaultResponses(c *checker, next map[string][]checkedRef) {
 	dns, others := map[string]bool{}, map[string]bool{} // services reached through port 53, and through other ports
 	for _, r := range u.Routers {
 		for _, name := range r.EntryPoints {
@@ -148,22 +135,22 @@ func (l *UDPLoadBalancer) servesDNS() bool {
 	return len(l.Servers) > 0 && !slices.ContainsFunc(l.Servers, other)
 }
 
-// udpTransport checks the transport settings; t may be nil.
-func (c *checker) udpTransport(at string, t *UDPServersTransport) {
+// check checks the transport settings; t may be nil.
+func (t *UDPServersTransport) check(c *checker, at string) {
 	if t != nil && t.ProxyProtocol != nil && t.ProxyProtocol.Version == 1 {
 		c.fail(at+".proxyProtocol.version", "version 1 has no header for datagrams", "write 2, or remove the key")
 	}
 }
 
-// oneRouterPerEntrypoint reports UDP entrypoints with several routers without a rule.
-func (c *checker) oneRouterPerEntrypoint() {
+// checkDefaultRouters reports UDP entrypoints with several routers without a rule.
+func (u *UDP) checkDefaultRouters(c *checker) {
 	owner := map[string]string{} // of each entrypoint, its first router
-	for _, name := range filesFirst(c.cfg.UDP.Routers) {
-		if c.cfg.UDP.Routers[name].Rule != "" {
+	for _, name := range filesFirst(u.Routers) {
+		if u.Routers[name].Rule != "" {
 			continue
 		}
 		at := "udp.routers." + name + ".entryPoints"
-		for i, e := range c.cfg.UDP.Routers[name].EntryPoints {
+		for i, e := range u.Routers[name].EntryPoints {
 			other, taken := owner[e]
 			switch {
 			case !taken:
@@ -181,10 +168,9 @@ func (c *checker) oneRouterPerEntrypoint() {
 	}
 }
 
-// rulesNeedFlows reports services without flows at entrypoints whose routers have rules: only the first datagrams of a
+// checkRulesHaveFlows reports services without flows at entrypoints whose routers have rules: only the first datagrams of a
 // connection have what a rule is about.
-func (c *checker) rulesNeedFlows(leaders map[string]string) {
-	u := c.cfg.UDP
+func (u *UDP) checkRulesHaveFlows(c *checker, leaders map[string]string) {
 	ruled := map[string]string{} // for each entrypoint, its first router with a rule
 	for _, name := range filesFirst(u.Routers) {
 		for _, e := range u.Routers[name].EntryPoints {
@@ -230,11 +216,11 @@ func (m udpMode) String() string {
 	return strings.Join(words, ", ")
 }
 
-// sameUDPMode reports load balancers below one service whose modes differ. It
+// checkModes reports load balancers below one service whose modes differ. It
 // returns for each service the first valid load balancer at or below it, or "".
 // next holds the references of each service.
-func (c *checker) sameUDPMode(next map[string][]checkedRef) map[string]string {
-	services := c.cfg.UDP.Services
+func (u *UDP) checkModes(c *checker, next map[string][]checkedRef) map[string]string {
+	services := u.Services
 	leaders := make(map[string]string, len(services))
 	var visit func(string) string
 	visit = func(name string) string {
@@ -242,7 +228,7 @@ func (c *checker) sameUDPMode(next map[string][]checkedRef) map[string]string {
 			return leader
 		}
 		leaders[name] = "" // ends cycles, which are reported elsewhere
-		if services[name].LoadBalancer != nil && c.modeKnown(name) {
+		if services[name].LoadBalancer != nil && modeKnown(c, name) {
 			leaders[name] = name
 		}
 		for _, r := range next[name] {
@@ -266,15 +252,14 @@ func (c *checker) sameUDPMode(next map[string][]checkedRef) map[string]string {
 }
 
 // modeKnown reports whether the keys that make up the mode are valid.
-func (c *checker) modeKnown(service string) bool {
+func modeKnown(c *checker, service string) bool {
 	at := "udp.services." + service + ".loadBalancer"
 	return !c.brokenAt(at+".affinity") && !c.brokenAt(at+".protocol") && !c.brokenAt(at+".queryTimeout")
 }
 
-// noFlowLimits reports flow limits on the way to a service without flows. They would
+// checkFlowLimits reports flow limits on the way to a service without flows. They would
 // have no effect, which could go unnoticed.
-func (c *checker) noFlowLimits(leaders map[string]string) {
-	u := c.cfg.UDP
+func (u *UDP) checkFlowLimits(c *checker, leaders map[string]string) {
 	for _, name := range sortedKeys(u.Routers) {
 		r := u.Routers[name]
 		leader := leaders[r.Service]

@@ -20,15 +20,15 @@ type ClusterAddress struct {
 	Preempt   bool     `yaml:"preempt" doc:"The address returns to a preferred node, or to one with fewer addresses, ten seconds after that is ready. By default, it stays where it is, because the former node serves open connections for at most a minute after a move."`
 }
 
-// virtualAddresses checks the virtual addresses.
-func (c *checker) virtualAddresses(all []ClusterAddress) {
+// checkAddresses checks the virtual addresses.
+func (n *Cluster) checkAddresses(c *checker) {
 	first, total := make(map[netip.Addr]int), 0
-	for i, a := range all {
+	for i, a := range n.Addresses {
 		total += 1 + len(a.With)
 		at := fmt.Sprintf("cluster.addresses[%d]", i)
-		c.virtualAddress(at+".address", a.Address, i, first)
+		checkVirtualAddress(c, at+".address", a.Address, i, first)
 		for j, with := range a.With {
-			c.virtualAddress(fmt.Sprintf("%s.with[%d]", at, j), with, i, first)
+			checkVirtualAddress(c, fmt.Sprintf("%s.with[%d]", at, j), with, i, first)
 		}
 	}
 	if total > MaxClusterAddresses {
@@ -36,13 +36,14 @@ func (c *checker) virtualAddresses(all []ClusterAddress) {
 	}
 }
 
-// virtualAddress checks one address. first has the number of the entry for those before it.
-func (c *checker) virtualAddress(at, written string, entry int, first map[netip.Addr]int) {
+// checkVirtualAddress checks one address. first has the number of the entry for those before it.
+func checkVirtualAddress(c *checker, at, written string, entry int, first map[netip.Addr]int) {
 	if written == "" {
 		return // reported as missing
 	}
 	ip, err := netip.ParseAddr(written)
 	ip = ip.Unmap()
+	bind, _ := netip.ParseAddrPort(c.cfg.Cluster.Bind)
 	j, twice := first[ip]
 	switch {
 	case err != nil || ip.Zone() != "":
@@ -51,15 +52,15 @@ func (c *checker) virtualAddress(at, written string, entry int, first map[netip.
 		c.failf(at, "%s cannot move between hosts", ip)
 	case twice:
 		c.failf(at, "%s duplicates addresses[%d]", ip, j)
-	case ip == c.ownClusterAddress():
+	case ip == bind.Addr().Unmap():
 		c.fail(at, fmt.Sprintf("%s is where the other nodes reach this one", ip), "a virtual address is one more address, which no host has of its own")
 	default:
 		first[ip] = entry
 	}
 }
 
-// witnesses checks the addresses that decide for a node on its own.
-func (c *checker) witnesses(n *Cluster) {
+// checkWitnesses checks the addresses that decide for a node on its own.
+func (n *Cluster) checkWitnesses(c *checker) {
 	if len(n.Witness) > maxWitnesses {
 		c.failf("cluster.witness", "more than %d addresses", maxWitnesses)
 	}
@@ -77,10 +78,4 @@ func (c *checker) witnesses(n *Cluster) {
 			c.fail(at, fmt.Sprintf("%s is a virtual address of the nodes themselves", ip), "name one that answers whatever happens to them")
 		}
 	}
-}
-
-// ownClusterAddress returns the address of cluster.bind.
-func (c *checker) ownClusterAddress() netip.Addr {
-	bind, _ := netip.ParseAddrPort(c.cfg.Cluster.Bind)
-	return bind.Addr().Unmap()
 }

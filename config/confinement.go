@@ -38,9 +38,8 @@ func (c *checker) confinementAt(at string) *Confinement {
 	return c.cfg.Providers.confinement(providerOf(at))
 }
 
-// confinements checks providers.confinement. It runs before the checks that enforce it.
-func (c *checker) confinements() {
-	p := c.cfg.Providers
+// checkConfinement checks providers.confinement. It runs before the checks that enforce it.
+func (p *Providers) checkConfinement(c *checker) {
 	if p == nil {
 		return
 	}
@@ -72,8 +71,8 @@ func (c *checker) confinements() {
 	}
 }
 
-// confinedHosts checks the host names of the routers and certificates of confined providers.
-func (c *checker) confinedHosts() {
+// checkConfinedHosts checks the host names of the routers and certificates of confined providers.
+func checkConfinedHosts(c *checker) {
 	if p := c.cfg.Providers; p == nil || len(p.Confinement) == 0 {
 		return
 	}
@@ -88,12 +87,12 @@ func (c *checker) confinedHosts() {
 	}
 	for _, t := range c.cfg.resolvedTLS() {
 		for _, domain := range t.domains {
-			c.confinedNames(t.at+".domains", domain.Names())
+			checkConfinedNames(c, t.at+".domains", domain.Names())
 		}
 	}
 	for i, cert := range c.cfg.TLS.Certificates {
 		if at := c.cfg.CertificatePath(i); c.confinementAt(at) != nil {
-			c.confinedNames(at, certificateHosts(cert.CertFile))
+			checkConfinedNames(c, at, certificateHosts(cert.CertFile))
 		}
 	}
 	for _, name := range sortedKeys(c.cfg.TLS.Stores) {
@@ -103,7 +102,7 @@ func (c *checker) confinedHosts() {
 	}
 }
 
-func (c *checker) confinedNames(at string, names []string) {
+func checkConfinedNames(c *checker, at string, names []string) {
 	limits := c.confinementAt(at)
 	for _, name := range names {
 		if p, _ := rule.ParseHTTPHost(name); !limits.allowsHost(p) {

@@ -49,10 +49,10 @@ func (l *LoadBalancer) runs(name string, d database) bool {
 		slices.ContainsFunc(d.names, func(part string) bool { return strings.Contains(strings.ToLower(name), part) })
 }
 
-// mysqlStickiness warns of services that distribute the connections of one client
+// checkMySQL warns of services that distribute the connections of one client
 // over several MySQL servers. A client cancels a query on a new connection, by a
 // connection number that each server assigns by itself.
-func (c *checker) mysqlStickiness(at, name string, s *TCPService) {
+func (s *TCPService) checkMySQL(c *checker, at, name string) {
 	const (
 		danger = "MySQL clients cancel a query on a new connection, by a number that is not unique: " +
 			"on another server, it can end a query of another client"

@@ -15,24 +15,24 @@ type ForwardingChoice struct {
 // ForwardingChoices returns the choices for all entrypoints with forwarding: auto.
 func (c *Config) ForwardingChoices() []ForwardingChoice { return c.forwardingChoices }
 
-// chooseForwarding lets the kernel forward at an entrypoint if nothing is lost by that.
-func (c *checker) chooseForwarding(name string, e *EntryPoint) {
+// choose lets the kernel forward at an entrypoint if nothing is lost by that.
+func (c *forwardingCheck) choose(e *EntryPoint) {
 	d := *c.decoder
 	d.problems, d.broken = nil, maps.Clone(d.broken)
-	trial := &checker{decoder: &d, cfg: c.cfg}
+	trial := &forwardingCheck{&checker{decoder: &d, cfg: c.cfg}, c.entrypoint}
 	entrypoints := make(map[*HTTPRouter][]string) // the checks change them
 	if c.cfg.HTTP != nil {
 		for _, r := range c.cfg.HTTP.Routers {
 			entrypoints[r] = slices.Clone(r.EntryPoints)
 		}
 	}
-	trial.kernelEntrypoint(name, e)
-	trial.kernelRetries(name)
-	trial.kernelCancels(name, trial.fail)
+	trial.checkEntryPoint(e)
+	trial.checkRetries()
+	trial.checkCancels(trial.fail)
 	for r, all := range entrypoints {
 		r.EntryPoints = all
 	}
-	choice := ForwardingChoice{EntryPoint: name, Kernel: len(d.problems) == 0}
+	choice := ForwardingChoice{EntryPoint: c.entrypoint, Kernel: len(d.problems) == 0}
 	if !choice.Kernel {
 		choice.Why = d.problems[0].Path + ": " + d.problems[0].Message
 	}
@@ -43,11 +43,11 @@ func (c *checker) chooseForwarding(name string, e *EntryPoint) {
 	c.cfg.forwardingChoices = append(c.cfg.forwardingChoices, choice)
 }
 
-// kernelRetries reports a service whose clients would notice a server that is down.
-func (c *checker) kernelRetries(entrypoint string) {
+// checkRetries reports a service whose clients would notice a server that is down.
+func (c *forwardingCheck) checkRetries() {
 	routed := false
 	need := func(entrypoints []string, at string, check *HealthCheck) {
-		if !slices.Contains(entrypoints, entrypoint) {
+		if !slices.Contains(entrypoints, c.entrypoint) {
 			return
 		}
 		routed = true
@@ -68,6 +68,6 @@ func (c *checker) kernelRetries(entrypoint string) {
 		}
 	}
 	if !routed {
-		c.fail("entryPoints."+entrypoint, "has no TCP or UDP router with a loadBalancer", "")
+		c.fail("entryPoints."+c.entrypoint, "has no TCP or UDP router with a loadBalancer", "")
 	}
 }

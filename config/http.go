@@ -1,6 +1,10 @@
 package config
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/weirlb/weir/internal/rule"
+)
 
 // HTTP is the routing of HTTP requests.
 type HTTP struct {
@@ -27,6 +31,22 @@ type HTTPRouter struct {
 	Below []string `yaml:",set"` // set by the loader: routers that have this one in parentRefs, sorted
 
 	DefaultOptions string `yaml:",set"` // set by the loader: name of tls.options for entrypoints that terminate TLS and name none; empty = default
+}
+
+func (r *HTTPRouter) check(c *checker, at string) {
+	if len(r.ParentRefs) == 0 {
+		c.routerEntryPoints(at, &r.EntryPoints, "tcp")
+	}
+	c.rule(at+".rule", r.Rule, rule.HTTP, r.TLS != nil)
+	checkReference(c, at+".service", &r.Service, "http.services", c.cfg.HTTP.Services)
+	c.middlewareNames(at+".middlewares", r.Middlewares)
+	switch {
+	case r.TLS != nil:
+		c.tlsOptionsName(at+".tls.options", &r.TLS.Options)
+	case slices.ContainsFunc(r.EntryPoints, func(name string) bool { return c.cfg.RouterTLS(r, name) != nil }):
+		c.tlsOptionsName(at+".tls.options", &r.DefaultOptions)
+	}
+	r.checkAdminAccess(c, at)
 }
 
 // HTTPRouterTLS makes a router accept only HTTPS requests.

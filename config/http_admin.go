@@ -13,15 +13,15 @@ type AdminPages struct {
 
 func (p *AdminPages) setDefaults() { p.Serves = "all" }
 
-// adminPages checks a service of that kind.
-func (c *checker) adminPages(at string, p *AdminPages) {
+// check checks a service of that kind.
+func (p *AdminPages) check(c *checker, at string) {
 	if p.BasePath = strings.TrimRight(p.BasePath, "/"); p.BasePath != "" && (p.BasePath[0] != '/' || strings.ContainsFunc(p.BasePath, notVisible)) {
 		c.fail(at+".basePath", "is not a path", "it starts with /")
 	}
 }
 
 // routesAdmin reports whether a router leads to the admin endpoint.
-func (c *checker) routesAdmin() bool {
+func routesAdmin(c *checker) bool {
 	if c.cfg.HTTP == nil {
 		return false
 	}
@@ -40,8 +40,8 @@ func (c *checker) onlyRouted(at, service string) {
 	}
 }
 
-// openAdminPages warns of a router that shows everybody what weir does.
-func (c *checker) openAdminPages(at string, r *HTTPRouter) {
+// checkAdminAccess warns of a router that shows everybody what weir does.
+func (r *HTTPRouter) checkAdminAccess(c *checker, at string) {
 	s := c.cfg.HTTP.Services[r.Service]
 	if s == nil || s.Admin == nil || s.Admin.Serves == "metrics" || s.Admin.Serves == "dashboard" || c.cfg.Admin.Login == "never" || c.cfg.Admin.NeedsRoutedLogin() || len(r.ParentRefs) > 0 {
 		return

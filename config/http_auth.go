@@ -13,6 +13,16 @@ type BasicAuth struct {
 
 func (b *BasicAuth) setDefaults() { b.Realm = "traefik" }
 
+func (b *BasicAuth) check(c *checker, at string) {
+	checkUsers(c, at, b.Users, b.UsersFile, 2, "name:hash, as htpasswd writes it")
+	checkRealm(c, at+".realm", b.Realm)
+	c.settableHeader(at+".headerField", b.HeaderField)
+}
+
+func (b *BasicAuth) files(at string) []NamedFile {
+	return []NamedFile{{at + ".usersFile", b.UsersFile}}
+}
+
 // DigestAuth authenticates users by a challenge, so that the password itself is not
 // sent (RFC 7616, with MD5 and qop auth).
 type DigestAuth struct {
@@ -24,6 +34,16 @@ type DigestAuth struct {
 }
 
 func (d *DigestAuth) setDefaults() { d.Realm = "traefik" }
+
+func (d *DigestAuth) check(c *checker, at string) {
+	checkUsers(c, at, d.Users, d.UsersFile, 3, "name:realm:hash, as htdigest writes it")
+	checkRealm(c, at+".realm", d.Realm)
+	c.settableHeader(at+".headerField", d.HeaderField)
+}
+
+func (d *DigestAuth) files(at string) []NamedFile {
+	return []NamedFile{{at + ".usersFile", d.UsersFile}}
+}
 
 // ForwardAuth lets an external server authorize requests.
 type ForwardAuth struct {

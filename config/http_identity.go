@@ -13,6 +13,12 @@ type PassTLSClientCert struct {
 	Info *TLSClientCertInfo `yaml:"info" provider:"yes" doc:"Certificate fields to send in X-Forwarded-Tls-Client-Cert-Info, URL-encoded."`
 }
 
+func (p *PassTLSClientCert) check(c *checker, at string) {
+	if !p.PEM && p.Info == nil {
+		c.fail(at, "sends nothing", "write pem: true or info")
+	}
+}
+
 // TLSClientCertInfo selects fields of a certificate.
 type TLSClientCertInfo struct {
 	NotAfter     bool                  `yaml:"notAfter" provider:"yes" doc:"End of validity, as Unix time."`
@@ -53,3 +59,10 @@ type RequestID struct {
 }
 
 func (r *RequestID) setDefaults() { r.HeaderName = "X-Request-Id" }
+
+func (r *RequestID) check(c *checker, at string) {
+	c.settableHeader(at+".headerName", r.HeaderName)
+	if r.HeaderName == "" {
+		c.fail(at+".headerName", "must not be empty", "leave it out for X-Request-Id")
+	}
+}

@@ -1,6 +1,10 @@
 package config
 
-import "net/netip"
+import (
+	"fmt"
+	"net/netip"
+	"strings"
+)
 
 // HTTPMiddleware has exactly one member set.
 type HTTPMiddleware struct {
@@ -42,6 +46,8 @@ type AddPrefix struct {
 	Prefix string `yaml:"prefix" need:"true" secret:"no" provider:"yes" doc:"The prefix; a missing / at its start is added."`
 }
 
+func (p *AddPrefix) check(c *checker, at string) { checkAbsolutePath(c, at+".prefix", &p.Prefix) }
+
 // StripPrefix removes the first matching prefix from the path.
 type StripPrefix struct {
 	Prefixes   []string `yaml:"prefixes" need:"true" secret:"no" provider:"yes" doc:"Prefixes; the first that matches is removed and sent to the server in X-Forwarded-Prefix."`
@@ -49,6 +55,19 @@ type StripPrefix struct {
 }
 
 func (s *StripPrefix) setDefaults() { s.ForceSlash = true }
+
+func (s *StripPrefix) check(c *checker, at string) {
+	for i, prefix := range s.Prefixes {
+		here := fmt.Sprintf("%s.prefixes[%d]", at, i)
+		prefix = strings.TrimSpace(prefix)
+		s.Prefixes[i] = prefix
+		if prefix != "" && !strings.HasPrefix(prefix, "/") {
+			c.warn(here, fmt.Sprintf("has no effect: no path starts with %q", abbreviated(prefix)), fmt.Sprintf("write %q", "/"+abbreviated(prefix)))
+			continue
+		}
+		checkPathPrefix(c, here, prefix)
+	}
+}
 
 // RedirectScheme redirects a request to the same URL with another scheme or port,
 // unless it used them already.
@@ -60,6 +79,8 @@ type RedirectScheme struct {
 	StatusCode int `yaml:"statusCode" min:"300" max:"399" provider:"yes" doc:"Status for all redirects: 301, 302, 303, 307 or 308; default: by permanent and the method."`
 }
 
+func (r *RedirectScheme) check(c *checker, at string) { checkRedirectStatus(c, at, r.StatusCode) }
+
 // HTTPIPAllowList accepts only requests from the listed networks.
 type HTTPIPAllowList struct {
 	SourceRange      []netip.Prefix `yaml:"sourceRange" need:"true" provider:"yes" doc:"Accepted addresses or networks."`
@@ -68,3 +89,5 @@ type HTTPIPAllowList struct {
 }
 
 func (l *HTTPIPAllowList) setDefaults() { l.RejectStatusCode = 403 }
+
+func (l *HTTPIPAllowList) check(c *checker, at string) { l.IPStrategy.check(c, at+".ipStrategy") }

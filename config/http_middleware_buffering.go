@@ -1,5 +1,11 @@
 package config
 
+import (
+	"cmp"
+
+	"github.com/weirlb/weir/internal/rule/expression"
+)
+
 // Buffering buffers the bodies of requests and responses in memory. In a loaded
 // Config the two Mem sizes are not 0.
 type Buffering struct {
@@ -17,10 +23,8 @@ func (b *Buffering) setDefaults() {
 	b.MemRequestBodyBytes, b.MemResponseBodyBytes = defaultBufferBytes, defaultBufferBytes
 }
 
-func (b *Buffering) normalize() {
-	for _, size := range [...]*int{&b.MemRequestBodyBytes, &b.MemResponseBodyBytes} {
-		if *size == 0 {
-			*size = defaultBufferBytes
-		}
-	}
+func (b *Buffering) check(c *checker, at string) {
+	b.MemRequestBodyBytes = cmp.Or(b.MemRequestBodyBytes, defaultBufferBytes)
+	b.MemResponseBodyBytes = cmp.Or(b.MemResponseBodyBytes, defaultBufferBytes)
+	checkCondition(c, at+".retryExpression", b.RetryExpression, expression.Retry())
 }

@@ -22,8 +22,12 @@ func (b *CircuitBreaker) setDefaults() {
 	b.ResponseCode = 503
 }
 
-// condition checks an expression in the syntax of package expression.
-func (c *checker) condition(at, text string, functions []expression.Function) {
+func (b *CircuitBreaker) check(c *checker, at string) {
+	checkCondition(c, at+".expression", b.Expression, expression.Breaker())
+}
+
+// checkCondition checks an expression in the syntax of package expression.
+func checkCondition(c *checker, at, text string, functions []expression.Function) {
 	if text == "" {
 		return // a required one is reported as missing elsewhere
 	}

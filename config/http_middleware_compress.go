@@ -21,15 +21,15 @@ const defaultMinCompress = 1024
 
 func (c *Compress) setDefaults() { c.MinResponseBodyBytes = defaultMinCompress }
 
-func (c *checker) compress(at string, m *Compress) {
+func (m *Compress) check(c *checker, at string) {
 	if len(m.ExcludedContentTypes) > 0 && len(m.IncludedContentTypes) > 0 {
 		c.fail(at+".includedContentTypes", "cannot be combined with excludedContentTypes", "keep one of them")
 	}
 	if m.MinResponseBodyBytes == 0 {
 		m.MinResponseBodyBytes = defaultMinCompress
 	}
-	c.mediaTypes(at+".excludedContentTypes", m.ExcludedContentTypes)
-	c.mediaTypes(at+".includedContentTypes", m.IncludedContentTypes)
+	checkMediaTypes(c, at+".excludedContentTypes", m.ExcludedContentTypes)
+	checkMediaTypes(c, at+".includedContentTypes", m.IncludedContentTypes)
 	known := []string{"gzip", "br", "zstd"}
 	switch {
 	case len(m.Encodings) > 0:
@@ -44,8 +44,8 @@ func (c *checker) compress(at string, m *Compress) {
 	}
 }
 
-// mediaTypes checks a list of media types and removes their parameters.
-func (c *checker) mediaTypes(at string, list []string) {
+// checkMediaTypes checks a list of media types and removes their parameters.
+func checkMediaTypes(c *checker, at string, list []string) {
 	for i, written := range list {
 		media, _, err := mime.ParseMediaType(written)
 		if err != nil || !strings.Contains(media, "/") {

@@ -11,7 +11,7 @@ type GRPCWeb struct {
 	AllowOrigins []string `yaml:"allowOrigins" secret:"no" provider:"yes" doc:"Origins allowed to call; * means all, without credentials. Default: the same origin only."`
 }
 
-func (c *checker) grpcWeb(at string, g *GRPCWeb) {
+func (g *GRPCWeb) check(c *checker, at string) {
 	for i, origin := range g.AllowOrigins {
 		if origin == "*" || origin == "null" {
 			continue

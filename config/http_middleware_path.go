@@ -1,9 +1,17 @@
 package config
 
+import "fmt"
+
 // StripPrefixRegex removes the match of the first expression that matches at the
 // start of the path.
 type StripPrefixRegex struct {
 	Regex []string `yaml:"regex" need:"true" secret:"no" provider:"yes" doc:"Regular expressions; the first match at the start of the path is removed and sent to the server in X-Forwarded-Prefix."`
+}
+
+func (s *StripPrefixRegex) check(c *checker, at string) {
+	for i, expression := range s.Regex {
+		c.regexp(fmt.Sprintf("%s.regex[%d]", at, i), expression)
+	}
 }
 
 // ReplacePath replaces the path.
@@ -11,10 +19,16 @@ type ReplacePath struct {
 	Path string `yaml:"path" need:"true" secret:"url" provider:"yes" doc:"The new path; the old one is sent to the server in X-Replaced-Path."`
 }
 
+func (r *ReplacePath) check(c *checker, at string) { checkAbsolutePath(c, at+".path", &r.Path) }
+
 // ReplacePathRegex replaces matches of an expression in the path.
 type ReplacePathRegex struct {
 	Regex       string `yaml:"regex" need:"true" secret:"no" provider:"yes" doc:"Regular expression to search for in the path."`
 	Replacement string `yaml:"replacement" secret:"url" provider:"yes" doc:"Replacement; $1 and ${1} stand for the first group. The old path is sent to the server in X-Replaced-Path."`
+}
+
+func (r *ReplacePathRegex) check(c *checker, at string) {
+	checkReplacement(c, at, r.Regex, r.Replacement, c.fail)
 }
 
 // RedirectRegex redirects requests whose URL matches an expression.
@@ -24,6 +38,11 @@ type RedirectRegex struct {
 	Permanent   bool   `yaml:"permanent" provider:"yes" doc:"Use a permanent redirect."`
 	StatusCode  int    `yaml:"statusCode" min:"300" max:"399" provider:"yes" doc:"Status for all redirects: 301, 302, 303, 307 or 308; default: by permanent and the method."`
 	SameURL     bool   `yaml:"sameURL" provider:"yes" doc:"Redirect even if the new URL is that of the request, such as a POST by 303. Otherwise, such requests go on."`
+}
+
+func (r *RedirectRegex) check(c *checker, at string) {
+	checkReplacement(c, at, r.Regex, r.Replacement, c.warn)
+	checkRedirectStatus(c, at, r.StatusCode)
 }
 
 // Chain combines other middlewares, in the order in which they process a request.

@@ -15,6 +15,11 @@ type Retry struct {
 
 func (r *Retry) setDefaults() { r.MaxRequestBodyBytes = defaultBodyCopy }
 
+func (r *Retry) check(c *checker, at string) {
+	limitBodyCopy(&r.MaxRequestBodyBytes)
+	checkFinalStatuses(c, at+".status", r.Status)
+}
+
 // ErrorPages replaces responses by pages of another service.
 type ErrorPages struct {
 	Status              []StatusRange  `yaml:"status" need:"true" provider:"yes" doc:"Statuses, and ranges of them, of responses to replace."`

@@ -27,6 +27,11 @@ type InFlightReq struct {
 
 func (r *InFlightReq) setDefaults() { r.Scope = ScopeNode }
 
+func (r *InFlightReq) check(c *checker, at string) {
+	r.SourceCriterion.check(c, at+".sourceCriterion")
+	c.scope(at, r.Scope)
+}
+
 // HTTPRateLimit is like RateLimit, with a configurable way to distinguish clients.
 type HTTPRateLimit struct {
 	Average         int              `yaml:"average" need:"true" min:"1" provider:"yes" doc:"Average number of requests per period."`
@@ -42,6 +47,11 @@ func (r *HTTPRateLimit) setDefaults() {
 	r.Burst, r.Period, r.Scope = defaults.Burst, defaults.Period, defaults.Scope
 }
 
+func (r *HTTPRateLimit) check(c *checker, at string) {
+	r.SourceCriterion.check(c, at+".sourceCriterion")
+	c.scope(at, r.Scope)
+}
+
 // HTTPIPDenyList rejects requests from the listed networks.
 type HTTPIPDenyList struct {
 	SourceRange      []netip.Prefix `yaml:"sourceRange" need:"true" provider:"yes" doc:"Rejected addresses or networks."`
@@ -50,3 +60,5 @@ type HTTPIPDenyList struct {
 }
 
 func (l *HTTPIPDenyList) setDefaults() { l.RejectStatusCode = 403 }
+
+func (l *HTTPIPDenyList) check(c *checker, at string) { l.IPStrategy.check(c, at+".ipStrategy") }

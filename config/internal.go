@@ -41,9 +41,9 @@ const plainText8 = "text/plain; charset=utf-8"
 // unreachable is the name of the service that stands for one with a server that nobody can connect to.
 const unreachable = "unreachable@internal"
 
-// answerLikeTraefik gives blockers, and the remaining routers of objects that are left out, Traefik's responses: 404, because Traefik has no such
+// respondLikeTraefik gives blockers, and the remaining routers of objects that are left out, Traefik's responses: 404, because Traefik has no such
 // router, or 502 if the address of a server is wrong. Their requests still reach no other router.
-func (c *checker) answerLikeTraefik() {
+func respondLikeTraefik(c *checker) {
 	leftOut := make(map[string]string) // the service that answers instead, by object
 	for _, m := range c.cfg.missing {
 		switch {

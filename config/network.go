@@ -18,9 +18,9 @@ var tcpKeys = map[string]string{
 	"transport.maxConnectionAge":     "",
 }
 
-// networkKeys checks that the keys of an entrypoint fit its network, and sets the
+// checkNetwork checks that the keys of an entrypoint fit its network, and sets the
 // limits of UDP entrypoints.
-func (c *checker) networkKeys(at string, e *EntryPoint, network string) {
+func (e *EntryPoint) checkNetwork(c *checker, at, network string) {
 	if network == "tcp" {
 		if e.UDP != nil {
 			c.failf(at+".udp", "only for an address that ends in /udp")

@@ -136,8 +136,8 @@ func (c *checker) fileOrPEM(at, value string) {
 	}
 }
 
-// inlineKeyPair checks a certificate and its key if both are PEM text. The server checks those in files.
-func (c *checker) inlineKeyPair(p keyPair) {
+// checkInlineKeyPair checks a certificate and its key if both are PEM text. The server checks those in files.
+func checkInlineKeyPair(c *checker, p keyPair) {
 	if !tree.IsPEM(p.cert) || !tree.IsPEM(p.key) || c.brokenWithin(p.at) {
 		return
 	}
@@ -146,8 +146,8 @@ func (c *checker) inlineKeyPair(p keyPair) {
 	}
 }
 
-// inlineAuthority checks the certificates of CAs if they are PEM text.
-func (c *checker) inlineAuthority(at, value string) {
+// checkInlineAuthority checks the certificates of CAs if they are PEM text.
+func checkInlineAuthority(c *checker, at, value string) {
 	if _, err := authoritiesIn([]byte(value)); err != nil && tree.IsPEM(value) {
 		c.fail(at, err.Error(), "")
 	}

@@ -41,8 +41,8 @@ func precedenceName(provider string) string {
 	return provider
 }
 
-func (c *checker) precedence(names []string) {
-	for i, name := range names {
+func (p *Providers) checkPrecedence(c *checker) {
+	for i, name := range p.Precedence {
 		if at := fmt.Sprintf("providers.precedence[%d]", i); !slices.Contains(providerOrder, precedenceName(name)) {
 			c.fail(at, fmt.Sprintf("%q is not the name of a provider", abbreviated(name)), "there are "+strings.Join(providerOrder, ", "))
 		}

@@ -29,9 +29,9 @@ func apiURL(address, scheme string, t *ProviderTLS) string {
 	return scheme + "://" + address
 }
 
-// api checks how an HTTP API is reached; address may be empty.
-func (c *checker) api(at, address string, t *ProviderTLS) {
-	c.providerTLS(at, t)
+// checkAPI checks how an HTTP API is reached; address may be empty.
+func checkAPI(c *checker, at, address string, t *ProviderTLS) {
+	t.check(c, at)
 	u, err := url.Parse(address)
 	const form = "write only scheme, host and port, such as https://10.0.0.1:8501"
 	switch {
@@ -45,20 +45,20 @@ func (c *checker) api(at, address string, t *ProviderTLS) {
 	}
 }
 
-// tags checks the options that all providers with tags have.
-func (c *checker) tags(at, constraints, defaultRule string) {
+// checkTags checks the options that all providers with tags have.
+func checkTags(c *checker, at, constraints, defaultRule string) {
 	if constraints != "" {
 		if _, err := provider.ParseTagConstraint(constraints); err != nil {
 			c.fail(at+".constraints", err.Error(), "write it like Tag(`web`) && !TagRegex(`^test`)")
 		}
 	}
-	c.labels(at, "", defaultRule)
+	checkLabels(c, at, "", defaultRule)
 }
 
 // namespaceForm is what names of namespaces consist of. They become a part of the names of routers and services.
 var namespaceForm = regexp.MustCompile(`^[A-Za-z0-9_-]{1,128}$`)
 
-func (c *checker) namespaces(at string, names []string) {
+func checkNamespaces(c *checker, at string, names []string) {
 	for i, name := range names {
 		here := fmt.Sprintf("%s.namespaces[%d]", at, i)
 		switch {

@@ -15,9 +15,9 @@ func (p *ConsulProvider) setDefaults() {
 	*p = ConsulProvider{Endpoints: []string{"127.0.0.1:8500"}, RootKey: "traefik"}
 }
 
-func (c *checker) consulProvider(at string, p *ConsulProvider) {
-	c.keyStore(at, withoutScheme(p.Endpoints), p.RootKey)
-	c.providerTLS(at, p.TLS)
+func (p *ConsulProvider) check(c *checker, at string) {
+	checkKeyStore(c, at, withoutScheme(p.Endpoints), p.RootKey)
+	p.TLS.check(c, at)
 	for _, name := range p.Namespaces {
 		if name == "" || strings.ContainsAny(name, "@.[/ ") {
 			c.failf(at+".namespaces", "%q is not a namespace", abbreviated(name))

@@ -56,10 +56,10 @@ func (p *ConsulCatalogProvider) RuleOf(name, instance string, labels map[string]
 	return ruleOf(p.DefaultRule, name, instance, labels)
 }
 
-func (c *checker) consulCatalog(at string, p *ConsulCatalogProvider) {
-	c.api(at+".endpoint", p.Endpoint.URL(), p.Endpoint.TLS)
-	c.tags(at, p.Constraints, p.DefaultRule)
-	c.namespaces(at, p.Namespaces)
+func (p *ConsulCatalogProvider) check(c *checker, at string) {
+	checkAPI(c, at+".endpoint", p.Endpoint.URL(), p.Endpoint.TLS)
+	checkTags(c, at, p.Constraints, p.DefaultRule)
+	checkNamespaces(c, at, p.Namespaces)
 	known := []string{"passing", "warning", "critical", "maintenance"}
 	for i, state := range p.StrictChecks {
 		if !slices.Contains(known, state) {

@@ -34,14 +34,14 @@ func (p *DockerProvider) RuleOf(name, container string, labels map[string]string
 	return ruleOf(p.DefaultRule, name, container, labels)
 }
 
-func (c *checker) docker(at string, p *DockerProvider) {
-	c.daemon(at, &p.Endpoint)
-	c.providerTLS(at, p.TLS)
-	c.labels(at, p.Constraints, p.DefaultRule)
+func (p *DockerProvider) check(c *checker, at string) {
+	checkDaemon(c, at, &p.Endpoint)
+	p.TLS.check(c, at)
+	checkLabels(c, at, p.Constraints, p.DefaultRule)
 }
 
-// daemon checks the endpoint of a Docker daemon. If the configuration has none, it takes the endpoint from DOCKER_HOST.
-func (c *checker) daemon(at string, endpoint *string) {
+// checkDaemon checks the endpoint of a Docker daemon. If the configuration has none, it takes the endpoint from DOCKER_HOST.
+func checkDaemon(c *checker, at string, endpoint *string) {
 	at += ".endpoint"
 	var source string
 	if host := os.Getenv("DOCKER_HOST"); host != "" && !c.cfg.Written(at) {

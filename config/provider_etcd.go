@@ -13,7 +13,7 @@ func (p *EtcdProvider) setDefaults() {
 	*p = EtcdProvider{Endpoints: []string{"127.0.0.1:2379"}, RootKey: "traefik"}
 }
 
-func (c *checker) etcdProvider(at string, p *EtcdProvider) {
-	c.keyStore(at, withoutScheme(p.Endpoints), p.RootKey)
-	c.providerTLS(at, p.TLS)
+func (p *EtcdProvider) check(c *checker, at string) {
+	checkKeyStore(c, at, withoutScheme(p.Endpoints), p.RootKey)
+	p.TLS.check(c, at)
 }

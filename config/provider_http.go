@@ -28,9 +28,9 @@ func (p *HTTPProvider) MaxBytes() int64 {
 	return min(int64(p.MaxResponseBodySize), tree.MaxSize)
 }
 
-func (c *checker) httpProvider(at string, p *HTTPProvider) {
+func (p *HTTPProvider) check(c *checker, at string) {
 	c.headers(at+".headers", p.Headers)
-	c.providerTLS(at, p.TLS)
+	p.TLS.check(c, at)
 	if p.Endpoint == "" {
 		return // reported as missing
 	}

@@ -2,8 +2,8 @@ package config
 
 import "strings"
 
-// keyStore checks what all providers that read the keys of a store have.
-func (c *checker) keyStore(at string, endpoints []string, rootKey string) {
+// checkKeyStore checks what all providers that read the keys of a store have.
+func checkKeyStore(c *checker, at string, endpoints []string, rootKey string) {
 	if len(endpoints) == 0 {
 		c.fail(at+".endpoints", "names no server", "remove the key for the default, or write a list of host:port")
 	}

@@ -23,3 +23,10 @@ type KubernetesCRDProvider struct {
 func (p *KubernetesCRDProvider) API() KubernetesAPI {
 	return KubernetesAPI{p.Endpoint, p.Token, p.CertAuthFilePath, p.Namespaces}
 }
+
+func (p *KubernetesCRDProvider) check(c *checker, at string) {
+	p.API().check(c, at)
+	if p.CrossProviderNamespaces == nil && c.written(at+".crossProviderNamespaces") {
+		p.CrossProviderNamespaces = []string{} // an empty list allows no namespace, an absent one all
+	}
+}

@@ -28,3 +28,5 @@ type KubernetesStatusAddress struct {
 func (p *KubernetesGatewayProvider) API() KubernetesAPI {
 	return KubernetesAPI{p.Endpoint, p.Token, p.CertAuthFilePath, p.Namespaces}
 }
+
+func (p *KubernetesGatewayProvider) check(c *checker, at string) { p.API().check(c, at) }

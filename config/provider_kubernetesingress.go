@@ -40,8 +40,8 @@ type IngressEndpoint struct {
 	PublishedService string `yaml:"publishedService" secret:"no" doc:"The service in front of weir, as NAMESPACE/NAME."`
 }
 
-func (c *checker) kubernetesIngress(at string, p *KubernetesIngressProvider) {
-	c.kubernetesAPI(at, p.API())
+func (p *KubernetesIngressProvider) check(c *checker, at string) {
+	p.API().check(c, at)
 	if p.CrossProviderNamespaces == nil && c.cfg.Written(at+".crossProviderNamespaces") {
 		p.CrossProviderNamespaces = []string{} // an empty list allows no namespace, an absent one all
 	}

@@ -43,8 +43,8 @@ func (p *NomadProvider) RuleOf(name, instance string, labels map[string]string) 
 	return ruleOf(p.DefaultRule, name, instance, labels)
 }
 
-func (c *checker) nomad(at string, p *NomadProvider) {
-	c.api(at+".endpoint", p.Endpoint.URL(), p.Endpoint.TLS)
-	c.tags(at, p.Constraints, p.DefaultRule)
-	c.namespaces(at, p.Namespaces)
+func (p *NomadProvider) check(c *checker, at string) {
+	checkAPI(c, at+".endpoint", p.Endpoint.URL(), p.Endpoint.TLS)
+	checkTags(c, at, p.Constraints, p.DefaultRule)
+	checkNamespaces(c, at, p.Namespaces)
 }

@@ -26,9 +26,9 @@ type RedisSentinel struct {
 	UseDisconnectedReplicas bool   `yaml:"useDisconnectedReplicas" doc:"Also read from replicas that have lost their master."`
 }
 
-func (c *checker) redisProvider(at string, p *RedisProvider) {
-	c.keyStore(at, p.Endpoints, p.RootKey)
-	c.providerTLS(at, p.TLS)
+func (p *RedisProvider) check(c *checker, at string) {
+	checkKeyStore(c, at, p.Endpoints, p.RootKey)
+	p.TLS.check(c, at)
 	if p.Sentinel == nil {
 		if len(p.Endpoints) > 1 {
 			c.fail(at+".endpoints", "several servers need sentinel", "name one, or add sentinel: { masterName: NAME } and list the Sentinels")

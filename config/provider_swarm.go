@@ -28,8 +28,8 @@ func (p *SwarmProvider) RuleOf(name string, labels map[string]string) (string, e
 	return ruleOf(p.DefaultRule, name, name, labels)
 }
 
-func (c *checker) swarm(at string, p *SwarmProvider) {
-	c.daemon(at, &p.Endpoint)
-	c.providerTLS(at, p.TLS)
-	c.labels(at, p.Constraints, p.DefaultRule)
+func (p *SwarmProvider) check(c *checker, at string) {
+	checkDaemon(c, at, &p.Endpoint)
+	p.TLS.check(c, at)
+	checkLabels(c, at, p.Constraints, p.DefaultRule)
 }

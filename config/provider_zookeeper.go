@@ -12,6 +12,6 @@ func (p *ZooKeeperProvider) setDefaults() {
 	*p = ZooKeeperProvider{Endpoints: []string{"127.0.0.1:2181"}, RootKey: "traefik"}
 }
 
-func (c *checker) zooKeeperProvider(at string, p *ZooKeeperProvider) {
-	c.keyStore(at, p.Endpoints, p.RootKey)
+func (p *ZooKeeperProvider) check(c *checker, at string) {
+	checkKeyStore(c, at, p.Endpoints, p.RootKey)
 }

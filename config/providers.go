@@ -43,61 +43,21 @@ type ProviderTLS struct {
 	InsecureSkipVerify bool   `yaml:"insecureSkipVerify" doc:"Accept any certificate."`
 }
 
-func (c *checker) providers() {
-	p := c.cfg.Providers
-	if p == nil {
-		return
-	}
-	c.precedence(p.Precedence)
-	if p.Docker != nil {
-		c.docker("providers.docker", p.Docker)
-	}
-	if p.Swarm != nil {
-		c.swarm("providers.swarm", p.Swarm)
-	}
-	if p.HTTP != nil {
-		c.httpProvider("providers.http", p.HTTP)
-	}
-	if p.Etcd != nil {
-		c.etcdProvider("providers.etcd", p.Etcd)
-	}
-	if p.Redis != nil {
-		c.redisProvider("providers.redis", p.Redis)
-	}
-	if p.ZooKeeper != nil {
-		c.zooKeeperProvider("providers.zooKeeper", p.ZooKeeper)
-	}
-	if p.Consul != nil {
-		c.consulProvider("providers.consul", p.Consul)
-	}
-	if p.ConsulCatalog != nil {
-		c.consulCatalog("providers.consulCatalog", p.ConsulCatalog)
-	}
-	if p.Nomad != nil {
-		c.nomad("providers.nomad", p.Nomad)
-	}
-	if p.KubernetesGateway != nil {
-		c.kubernetesAPI("providers.kubernetesGateway", p.KubernetesGateway.API())
-	}
-	if p.KubernetesIngress != nil {
-		c.kubernetesIngress("providers.kubernetesIngress", p.KubernetesIngress)
-	}
-	if p.KubernetesCRD != nil {
-		c.kubernetesAPI("providers.kubernetesCRD", p.KubernetesCRD.API())
-		if own := p.KubernetesCRD; own.CrossProviderNamespaces == nil && c.cfg.Written("providers.kubernetesCRD.crossProviderNamespaces") {
-			own.CrossProviderNamespaces = []string{} // an empty list is not the same as none
-		}
+func (p *Providers) check(c *checker) {
+	if p != nil {
+		p.checkPrecedence(c)
+		c.checkMembers("providers", p)
 	}
 }
 
-func (c *checker) providerTLS(at string, t *ProviderTLS) {
+func (t *ProviderTLS) check(c *checker, at string) {
 	if t != nil {
 		c.clientTLS(at+".tls", t.CA, t.Cert, t.Key)
 	}
 }
 
-// labels checks the options that all providers with labels have.
-func (c *checker) labels(at, constraints, defaultRule string) {
+// checkLabels checks the options that all providers with labels have.
+func checkLabels(c *checker, at, constraints, defaultRule string) {
 	if constraints != "" {
 		if _, err := provider.ParseConstraint(constraints); err != nil {
 			c.fail(at+".constraints", err.Error(), "write it like Label(`tier`, `web`) && !LabelRegex(`name`, `^test`)")

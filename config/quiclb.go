@@ -10,13 +10,13 @@ import (
 // maxQUICLB is how many bytes a server's ID and a nonce may have together.
 const maxQUICLB = 19
 
-// quicLB checks the keys of this name.
-func (c *checker) quicLB() {
-	if c.cfg.UDP == nil {
+// checkQUICLB checks the keys of this name.
+func (u *UDP) checkQUICLB(c *checker) {
+	if u == nil {
 		return
 	}
-	for _, name := range sortedKeys(c.cfg.UDP.Services) {
-		l, at := c.cfg.UDP.Services[name].LoadBalancer, "udp.services."+name+".loadBalancer.quicLB"
+	for _, name := range sortedKeys(u.Services) {
+		l, at := u.Services[name].LoadBalancer, "udp.services."+name+".loadBalancer.quicLB"
 		if l == nil || len(l.QUICLB) == 0 {
 			continue
 		}
@@ -31,12 +31,12 @@ func (c *checker) quicLB() {
 			if j := slices.IndexFunc(l.QUICLB[:i], func(other *QUICLB) bool { return other.ConfigID == q.ConfigID }); j >= 0 {
 				c.failf(here+".configID", "is that of quicLB[%d] too", j)
 			}
-			c.serverIDs(here+".serverIDs", l, q)
+			q.checkServerIDs(c, here+".serverIDs", l)
 		}
 	}
 }
 
-func (c *checker) serverIDs(at string, l *UDPLoadBalancer, q *QUICLB) {
+func (q *QUICLB) checkServerIDs(c *checker, at string, l *UDPLoadBalancer) {
 	size := 0
 	for _, id := range sortedKeys(q.ServerIDs) {
 		here := at + "." + id

@@ -42,8 +42,8 @@ func (c *Config) serverTLS() (all []serverTLS) {
 	return all
 }
 
-// serverNames checks the names for which TCP servers are asked.
-func (c *checker) serverNames() {
+// checkServerNames checks the names for which TCP servers are asked.
+func checkServerNames(c *checker) {
 	for _, t := range c.cfg.serverTLS() {
 		if strings.ContainsFunc(t.ServerName, notVisible) {
 			c.failf(t.at+".serverName", "%q is not a host name", abbreviated(t.ServerName))

@@ -1,8 +1,11 @@
 package config
 
 import (
+	"fmt"
 	"net/netip"
 	"time"
+
+	"github.com/weirlb/weir/internal/rule"
 )
 
 // TCP is the routing of TCP connections.
@@ -23,6 +26,20 @@ type TCPRouter struct {
 	Middlewares []string   `yaml:"middlewares" secret:"no" provider:"yes" doc:"TCP middlewares, in the order in which they run."`
 	Service     string     `yaml:"service" need:"true" secret:"no" provider:"yes" doc:"TCP service for the matching connections."`
 	TLS         *RouterTLS `yaml:"tls" toggle:"bool" provider:"yes" doc:"The router accepts only TLS connections. {} terminates TLS."`
+}
+
+func (r *TCPRouter) check(c *checker, at string) {
+	c.routerEntryPoints(at, &r.EntryPoints, "tcp")
+	c.rule(at+".rule", r.Rule, rule.TCP, r.TLS != nil || c.brokenAt(at+".tls"))
+	checkReference(c, at+".service", &r.Service, "tcp.services", c.cfg.TCP.Services)
+	for i := range r.Middlewares {
+		checkReference(c, fmt.Sprintf("%s.middlewares[%d]", at, i), &r.Middlewares[i], "tcp.middlewares", c.cfg.TCP.Middlewares)
+	}
+	if r.TLS != nil && (r.TLS.Options != "" || !r.TLS.Passthrough) {
+		c.tlsOptionsName(at+".tls.options", &r.TLS.Options)
+	}
+	r.checkStartTLS(c, at)
+	r.TLS.checkPassthrough(c, at)
 }
 
 // RouterTLS makes a router accept only TLS connections. TLS is terminated unless
@@ -54,6 +71,8 @@ type InFlightConn struct {
 
 func (l *InFlightConn) setDefaults() { l.Scope = ScopeNode }
 
+func (l *InFlightConn) check(c *checker, at string) { c.scope(at, l.Scope) }
+
 // RateLimit is a token bucket for each client address. It allows Average new connections,
 // datagrams or requests per Period, and Burst at once.
 type RateLimit struct {
@@ -66,6 +85,8 @@ type RateLimit struct {
 func (r *RateLimit) setDefaults() {
 	*r = RateLimit{Burst: 1, Period: Duration(time.Second), Scope: ScopeNode}
 }
+
+func (r *RateLimit) check(c *checker, at string) { c.scope(at, r.Scope) }
 
 // TCPService has exactly one member set. Weighted and Failover refer to other services and
 // nest without cycles.

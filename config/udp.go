@@ -1,6 +1,11 @@
 package config
 
-import "time"
+import (
+	"fmt"
+	"time"
+
+	"github.com/weirlb/weir/internal/rule"
+)
 
 // UDP is the routing of UDP datagrams.
 type UDP struct {
@@ -18,6 +23,19 @@ type UDPRouter struct {
 	Priority    int      `yaml:"priority" provider:"yes" doc:"Routers with a higher priority are tried first; 0 means the length of the rule."`
 	Middlewares []string `yaml:"middlewares" secret:"no" provider:"yes" doc:"UDP middlewares, in the order in which they run."`
 	Service     string   `yaml:"service" need:"true" secret:"no" provider:"yes" doc:"UDP service for the datagrams."`
+}
+
+func (r *UDPRouter) check(c *checker, at string) {
+	c.routerEntryPoints(at, &r.EntryPoints, "udp")
+	if r.Rule != "" {
+		c.rule(at+".rule", r.Rule, rule.TCP, true)
+	} else if r.Priority != 0 {
+		c.fail(at+".priority", "has no effect without a rule", "the router gets what no other one of its entrypoints matches; remove the key")
+	}
+	checkReference(c, at+".service", &r.Service, "udp.services", c.cfg.UDP.Services)
+	for i := range r.Middlewares {
+		checkReference(c, fmt.Sprintf("%s.middlewares[%d]", at, i), &r.Middlewares[i], "udp.middlewares", c.cfg.UDP.Middlewares)
+	}
 }
 
 // UDPMiddleware has exactly one member set.
