@@ -35,17 +35,6 @@ type BFD struct {
 
 func (b *BGP) setDefaults() { b.HoldTime = Duration(9 * time.Second) }
 
-func (b *BFD) setDefaults() { *b = BFD{Interval: Duration(300 * time.Millisecond), Multiplier: 3} }
-
-const (
-	maxBGPPeers     = 32
-	maxBGPAddresses = 256
-	bgpPort         = 179
-	// bgpGrace is how long entrypoints accept connections after a stop has begun, unless their configuration says otherwise: until the
-	// routers send them elsewhere.
-	bgpGrace = Duration(2 * time.Second)
-)
-
 func (b *BGP) check(c *checker) {
 	if b == nil {
 		return
@@ -120,6 +109,17 @@ func (b *BGP) checkAddresses(c *checker, families map[int]bool) {
 		}
 	}
 }
+
+func (b *BFD) setDefaults() { *b = BFD{Interval: Duration(300 * time.Millisecond), Multiplier: 3} }
+
+const (
+	maxBGPPeers     = 32
+	maxBGPAddresses = 256
+	bgpPort         = 179
+	// bgpGrace is how long entrypoints accept connections after a stop has begun, unless their configuration says otherwise: until the
+	// routers send them elsewhere.
+	bgpGrace = Duration(2 * time.Second)
+)
 
 func familyOf(ip netip.Addr) int {
 	if ip.Is4() {

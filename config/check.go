@@ -79,51 +79,6 @@ func (c *checker) failf(at, format string, args ...any) {
 	c.fail(at, fmt.Sprintf(format, args...), "")
 }
 
-// checkReference checks that a section has an entry of that name, and removes
-// Traefik's "@file" suffix from the name.
-func checkReference[V any](c *checker, at string, name *string, section string, known map[string]V) {
-	if *name == "" || c.brokenAt(section) || !c.mayReference(at, *name, section) {
-		return
-	}
-	if _, ok := known[*name]; ok {
-		return
-	}
-	plain, provider, qualified := strings.Cut(*name, "@")
-	if _, ok := known[plain]; ok && provider == "file" {
-		*name = plain
-		return
-	}
-	// Hints compare all names, so thousands of missing references would take quadratic time.
-	names := func() []string {
-		if c.hints++; c.hints > maxProblems {
-			return nil
-		}
-		return sortedKeys(known)
-	}
-	if qualified && provider != "file" {
-		c.referenceToProvider(at, *name, section, names)
-		return
-	}
-	hint := ""
-	if all := names(); all != nil || len(known) == 0 {
-		hint = missingHint(plain, section, all)
-	}
-	c.fail(at, fmt.Sprintf("no %q in %s", abbreviated(*name), section), hint)
-}
-
-// missingHint returns the hint for a name that a section does not have.
-func missingHint(name, section string, names []string) string {
-	switch hint := suggestion(name, names); {
-	case hint != "":
-		return hint
-	case len(names) == 0:
-		return section + " is empty"
-	case len(names) <= 8:
-		return "there are " + strings.Join(names, ", ")
-	}
-	return ""
-}
-
 // one checks that exactly one member of an object with a name is set.
 func (c *checker) one(at string, choice any) { c.oneOf(at, choice, "give each its own name") }
 
@@ -182,88 +137,25 @@ func (c *checker) brokenWithin(at string) bool {
 	return false
 }
 
-// cycles reports objects that refer to themselves through others. next returns
-// the references of an object.
-func (c *checker) cycles(names []string, next func(string) []checkedRef) {
-	const (
-		entered = 1
-		left    = 2
-	)
-	state := map[string]int{}
-	var trail, by []string // names, and the paths of the references to them
-	var visit func(name, at string)
-	visit = func(name, at string) {
-		state[name] = entered
-		trail, by = append(trail, name), append(by, at)
-		for _, r := range next(name) {
-			switch state[r.name] {
-			case 0:
-				visit(r.name, r.at)
-			case entered:
-				from := len(trail) - 1
-				for trail[from] != r.name {
-					from--
-				}
-				c.failf(blamed(r.at, by[from+1:]...), "reference cycle: %s", strings.Join(append(trail[from:len(trail):len(trail)], r.name), " -> "))
-			}
-		}
-		trail, by = trail[:len(trail)-1], by[:len(by)-1]
-		state[name] = left
-	}
-	for _, name := range names {
-		if state[name] == 0 {
-			visit(name, "")
-		}
-	}
-}
-
-// checkedRef is a reference to an object that exists, and the path where it is
-// written.
-type checkedRef struct{ at, name string }
-
-// uncheckedRef is a reference as written in the file, and its path.
-type uncheckedRef struct {
-	at   string
-	name *string
-}
-
-// serviceRefs returns the references of a weighted and of a failover service.
-// Either may be nil.
-func serviceRefs(at string, w *Weighted, f *Failover) []uncheckedRef {
-	var out []uncheckedRef
-	if w != nil {
-		out = append(out, weightedRefs(at+".weighted", w.Services)...)
-	}
-	if f != nil {
-		out = append(out, uncheckedRef{at + ".failover.service", &f.Service}, uncheckedRef{at + ".failover.fallback", &f.Fallback})
-	}
-	return out
-}
-
-func weightedRefs(at string, services []WeightedService) []uncheckedRef {
-	var out []uncheckedRef
-	for i := range services {
-		out = append(out, uncheckedRef{fmt.Sprintf("%s.services[%d].name", at, i), &services[i].Name})
-	}
-	return out
-}
-
-// checkReferences reports references to objects that do not exist and returns
-// the others.
-func checkReferences[V any](c *checker, section string, known map[string]V, named []uncheckedRef) []checkedRef {
-	var out []checkedRef
-	for _, m := range named {
-		checkReference(c, m.at, m.name, section, known)
-		if _, ok := known[*m.name]; ok {
-			out = append(out, checkedRef{m.at, *m.name})
-		}
-	}
-	return out
-}
-
 // written reports whether the value at the path comes from a file, not from a
 // default.
 func (c *checker) written(at string) bool {
 	_, ok := c.cfg.origin.at[at]
 	return ok
+}
+
+// Warnings returns problems that do not prevent the configuration from taking effect, sorted by
+// position.
+func (c *Config) Warnings() Problems { return sortedProblems(c.warnings) }
+
+// warn adds a warning about the value at a path. The hint may be empty.
+func (c *checker) warn(at, message, hint string) {
+	if c.brokenAt(at) {
+		return
+	}
+	c.cfg.warnings = append(c.cfg.warnings, c.positionOf(at).Problem(at, message, hint))
+}
+
+func (c *checker) warnf(at, hint, format string, args ...any) {
+	c.warn(at, fmt.Sprintf(format, args...), hint)
 }

@@ -1,5 +1,15 @@
 package config
 
+import (
+	"fmt"
+	"net/netip"
+	"os"
+	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+)
+
 // Cluster makes this process a node of a cluster.
 type Cluster struct {
 	Name      string   `yaml:"name" need:"true" secret:"no" doc:"Name of the cluster; nodes with another cluster name are rejected. (restart)"`
@@ -16,3 +26,174 @@ type Cluster struct {
 }
 
 func (c *Cluster) setDefaults() { c.Profile = "lan" }
+
+func (n *Cluster) check(c *checker) {
+	if n == nil {
+		return
+	}
+	checkPrintableName(c, "cluster.name", n.Name, MaxClusterName)
+	checkPrintableName(c, "cluster.node", n.Node, MaxNodeName)
+	n.checkBind(c)
+	n.checkJoin(c)
+	n.checkAddresses(c)
+	n.checkWitnesses(c)
+	c.notContent("cluster.keyFile", n.KeyFile)
+	if info, err := os.Stat(n.KeyFile); err == nil && info.Mode().Perm()&0o004 != 0 {
+		c.warn("cluster.keyFile", "everybody on this host can read "+n.KeyFile+", and so join the cluster", "chmod o= "+n.KeyFile)
+	}
+}
+
+// checkBind checks the addresses of this node, and that a key file is set
+// unless all traffic between nodes stays on loopback.
+func (n *Cluster) checkBind(c *checker) {
+	socket, err := netip.ParseAddrPort(n.Bind)
+	bind, bound := socket.Addr().Unmap(), err == nil
+	if n.Bind != "" && !bound {
+		c.fail("cluster.bind", fmt.Sprintf("%q is not ip:port", abbreviated(n.Bind)), `write it like "10.0.0.11:7946"`)
+	}
+	advertise, written := parseAdvertise(n.Advertise)
+	switch {
+	case n.Advertise == "" && bound && bind.IsUnspecified():
+		c.fail("cluster.advertise", "missing", "bind is "+bind.String()+", which other nodes cannot connect to")
+	case n.Advertise == "":
+		advertise = bind
+	case !written:
+		c.fail("cluster.advertise", fmt.Sprintf("%q is neither ip:port nor ip", abbreviated(n.Advertise)), `write it like "10.0.0.11:7946"`)
+	case advertise.IsUnspecified() || advertise.IsMulticast():
+		c.failf("cluster.advertise", "%q is not an address at which the other nodes reach this one", abbreviated(n.Advertise))
+	}
+	switch {
+	case !bound || n.KeyFile != "":
+	case bind.IsLoopback() && advertise.IsLoopback():
+		c.warn("cluster.keyFile", "missing, so every user of this host can join the cluster and run programs as weir's user",
+			"create a key with `openssl rand -base64 32` and name its file here")
+	default:
+		c.fail("cluster.keyFile", "missing", "traffic between nodes must be encrypted unless it stays on loopback")
+	}
+}
+
+func (n *Cluster) checkJoin(c *checker) {
+	if len(n.Join) > maxPeers {
+		c.fail(fmt.Sprintf("cluster.join[%d]", maxPeers), fmt.Sprintf("more than %d nodes", maxPeers),
+			"a few are enough: they know the other nodes")
+	}
+	first := map[Peer]int{}
+	for i, written := range n.Join {
+		at := fmt.Sprintf("cluster.join[%d]", i)
+		if written == "" {
+			continue // reported as empty
+		}
+		peer, wrong := parsePeer(written)
+		if wrong != nil {
+			c.fail(at, wrong.message, wrong.hint)
+			continue
+		}
+		if j, twice := first[peer.folded()]; twice {
+			c.failf(at, "%s duplicates join[%d]", written, j)
+			continue
+		}
+		first[peer.folded()] = i
+	}
+}
+
+// checkAddresses checks the virtual addresses.
+func (n *Cluster) checkAddresses(c *checker) {
+	first, total := make(map[netip.Addr]int), 0
+	for i, a := range n.Addresses {
+		total += 1 + len(a.With)
+		at := fmt.Sprintf("cluster.addresses[%d]", i)
+		checkVirtualAddress(c, at+".address", a.Address, i, first)
+		for j, with := range a.With {
+			checkVirtualAddress(c, fmt.Sprintf("%s.with[%d]", at, j), with, i, first)
+		}
+	}
+	if total > MaxClusterAddresses {
+		c.failf("cluster.addresses", "more than %d virtual addresses", MaxClusterAddresses)
+	}
+}
+
+// checkWitnesses checks the addresses that decide for a node on its own.
+func (n *Cluster) checkWitnesses(c *checker) {
+	if len(n.Witness) > maxWitnesses {
+		c.failf("cluster.witness", "more than %d addresses", maxWitnesses)
+	}
+	for i, written := range n.Witness {
+		at := fmt.Sprintf("cluster.witness[%d]", i)
+		ip, err := netip.ParseAddr(written)
+		same := func(other string) bool {
+			o, err := netip.ParseAddr(other)
+			return err == nil && o.Unmap() == ip.Unmap()
+		}
+		switch {
+		case err != nil || ip.Zone() != "" || ip.IsUnspecified() || ip.IsMulticast() || ip.IsLoopback():
+			c.fail(at, fmt.Sprintf("%q is not the IP address of another host", abbreviated(written)), `write it like "192.0.2.1"`)
+		case slices.ContainsFunc(n.Addresses, func(a ClusterAddress) bool { return same(a.Address) || slices.ContainsFunc(a.With, same) }):
+			c.fail(at, fmt.Sprintf("%s is a virtual address of the nodes themselves", ip), "name one that answers whatever happens to them")
+		}
+	}
+}
+
+// Limits of package cluster; a test in package server compares them.
+const (
+	MaxClusterName = 128 // bytes
+	MaxNodeName    = 255 // bytes
+
+	clusterPort = 7946
+	maxPeers    = 128 // in cluster.join
+)
+
+// checkPrintableName checks the length of a name and that it is printable.
+func checkPrintableName(c *checker, at, name string, maxLen int) {
+	switch {
+	case len(name) > maxLen:
+		c.failf(at, "has more than %d bytes", maxLen)
+	case !utf8.ValidString(name) || strings.ContainsFunc(name, func(r rune) bool { return !unicode.IsGraphic(r) }):
+		c.failf(at, "%q has characters that cannot be printed", abbreviated(name))
+	}
+}
+
+// parseAdvertise parses ip:port or ip.
+func parseAdvertise(s string) (netip.Addr, bool) {
+	if full, err := netip.ParseAddrPort(s); err == nil {
+		return full.Addr().Unmap(), full.Port() != 0
+	}
+	addr, err := netip.ParseAddr(s)
+	return addr.Unmap(), err == nil
+}
+
+// MaxClusterAddresses is how many virtual addresses a cluster may have; a test in package server compares it with that of package vip.
+const MaxClusterAddresses = 24
+
+const maxWitnesses = 8
+
+// ClusterAddress is a virtual IP address of the cluster.
+type ClusterAddress struct {
+	Address   string   `yaml:"address" need:"true" secret:"no" doc:"IPv4 or IPv6 address. Entrypoints may listen on it at every node."`
+	With      []string `yaml:"with" secret:"no" doc:"Further addresses that are always on the same node, such as the gateway of the servers."`
+	Interface string   `yaml:"interface" secret:"no" doc:"Network interface for the address. Default: the one whose network contains it."`
+	Prefer    []string `yaml:"prefer" secret:"no" doc:"Names of nodes that should have the address, the first choice first. Default: the node with the fewest addresses."`
+	Preempt   bool     `yaml:"preempt" doc:"The address returns to a preferred node, or to one with fewer addresses, ten seconds after that is ready. By default, it stays where it is, because the former node serves open connections for at most a minute after a move."`
+}
+
+// checkVirtualAddress checks one address. first has the number of the entry for those before it.
+func checkVirtualAddress(c *checker, at, written string, entry int, first map[netip.Addr]int) {
+	if written == "" {
+		return // reported as missing
+	}
+	ip, err := netip.ParseAddr(written)
+	ip = ip.Unmap()
+	bind, _ := netip.ParseAddrPort(c.cfg.Cluster.Bind)
+	j, twice := first[ip]
+	switch {
+	case err != nil || ip.Zone() != "":
+		c.fail(at, fmt.Sprintf("%q is not an IP address", abbreviated(written)), `write it like "192.0.2.10", without a port or the length of a network`)
+	case ip.IsUnspecified() || ip.IsLoopback() || ip.IsMulticast() || ip.IsLinkLocalUnicast() || ip == netip.AddrFrom4([4]byte{255, 255, 255, 255}):
+		c.failf(at, "%s cannot move between hosts", ip)
+	case twice:
+		c.failf(at, "%s duplicates addresses[%d]", ip, j)
+	case ip == bind.Addr().Unmap():
+		c.fail(at, fmt.Sprintf("%s is where the other nodes reach this one", ip), "a virtual address is one more address, which no host has of its own")
+	default:
+		first[ip] = entry
+	}
+}

@@ -1,6 +1,10 @@
 package config
 
-import "github.com/weirlb/weir/config/internal/traefik"
+import (
+	"time"
+
+	"github.com/weirlb/weir/config/internal/traefik"
+)
 
 // Config is the effective configuration: the files, overridden by environment
 // variables and flags, with defaults for the rest. A Config returned without an
@@ -49,4 +53,48 @@ func (c *Config) likeTraefik() bool { return c.Defaults == traefik.Defaults }
 // TakenForTraefiks reports whether the files do not say whose defaults hold, and get Traefik's.
 func (c *Config) TakenForTraefiks() bool {
 	return c.likeTraefik() && c.origin.at["defaults"].Line == 0
+}
+
+// Log configures the log of the process.
+type Log struct {
+	Level    string `yaml:"level" enum:"debug|info|warn|error" also:"trace=debug|fatal=error|panic=error" doc:"Minimum level to log."`
+	Format   string `yaml:"format" enum:"text|json" also:"common=text" doc:"text: key=value pairs. json: one JSON object per line."`
+	Failures bool   `yaml:"failures" doc:"Log requests, connections and flows that weir or a server failed to serve, at most ten per second. Only without accessLog."`
+	Path     string `yaml:"path" secret:"no" doc:"File to write the log to; SIGUSR1 reopens it. Default: standard error, which also gets what happens before the configuration is read."`
+}
+
+func (l *Log) setDefaults() { *l = Log{Level: "info", Format: "text", Failures: true} }
+
+// Engine configures the event loops.
+type Engine struct {
+	Loops          int `yaml:"loops" min:"0" max:"1024" doc:"Number of event loops; 0 means one per CPU. (restart)"`
+	MaxConnections int `yaml:"maxConnections" min:"0" doc:"Maximum number of client connections of the process; 0 means as many as the file descriptor limit allows. (restart)"`
+
+	UpgradeDrainTimeout Duration `yaml:"upgradeDrainTimeout" min:"0s" doc:"How long open connections may go on in the old process after weir upgrade; 0 means until they end."`
+}
+
+func (e *Engine) setDefaults() { e.UpgradeDrainTimeout = Duration(time.Hour) }
+
+// Rollout says how a new configuration replaces the one in force.
+type Rollout struct {
+	Trial        Duration `yaml:"trial" min:"0s" max:"10m" doc:"How long one node tries changed files, as weir apply does, before all nodes take them or none. 0 means that each node applies its files at once."`
+	AllowRemoval bool     `yaml:"allowRemoval" doc:"Apply this configuration even if it takes away most of what runs, without weir reload --yes. Default: false, or true with a warning if defaults is traefik."`
+}
+
+// Core has the keys of Traefik's section core that remain after loading.
+type Core struct {
+	StrictTLSOptions bool `yaml:"strictTLSOptions" doc:"If HTTP routers have different tls.options for one host, refuse all TLS connections to that host instead of using the default options."`
+}
+
+// AllowsRemoval reports whether this configuration takes effect even if it takes away most of what runs.
+func (c *Config) AllowsRemoval() bool {
+	return c.Rollout.AllowRemoval || c.likeTraefik() && !c.Written("rollout.allowRemoval")
+}
+
+// ConflictTLSOptions returns the name of the TLS options for a host whose routers disagree. It is empty for the default options.
+func (c *Config) ConflictTLSOptions() string {
+	if c.Core != nil && c.Core.StrictTLSOptions {
+		return unavailable
+	}
+	return ""
 }

@@ -2,8 +2,10 @@ package config
 
 import (
 	"fmt"
+	"net"
 	"slices"
 	"strings"
+	"time"
 )
 
 // database describes how to recognize services with servers of a database.
@@ -101,3 +103,69 @@ func (l *LoadBalancer) spreads() bool {
 // SpeaksMySQL reports whether the servers are MySQL or MariaDB, as far as health check
 // type or port 3306 show.
 func (l *LoadBalancer) SpeaksMySQL() bool { return l.runs("", mysql) }
+
+// databases log or punish connections without a login. Each entry has what identifies the database, what it does, and
+// the check type to use.
+var databases = []struct {
+	ports, names []string
+	kind, effect string
+	always       bool // even if the check sends something
+}{
+	{
+		[]string{"3306", "33060"}, []string{"mysql", "mariadb"}, "mysql",
+		"MySQL and MariaDB block weir's address after max_connect_errors connections without a login", true,
+	},
+	{[]string{"5432"}, []string{"postgres"}, "postgres", "PostgreSQL writes a line to its log for every connection without a login", false},
+}
+
+// warnIfDatabase warns if a check only connects and the ports or names suggest that the server is a database.
+func (h *HealthCheck) warnIfDatabase(c *checker, at string) {
+	name := strings.TrimSuffix(strings.TrimPrefix(at, "tcp.services."), ".loadBalancer.healthCheck")
+	s := c.cfg.TCP.Services[name]
+	if h.Type != "tcp" || h.Port != 0 || s == nil || s.LoadBalancer == nil {
+		return
+	}
+	if slices.ContainsFunc(s.LoadBalancer.Servers, func(s Server) bool { return s.CheckPort != 0 }) {
+		return
+	}
+	for _, d := range databases {
+		if !d.always && h.Send != "" {
+			continue
+		}
+		is := containsAny(name, d.names)
+		for i := range s.LoadBalancer.Servers {
+			host, port, _ := net.SplitHostPort(s.LoadBalancer.Servers[i].Address)
+			for _, known := range d.ports {
+				is = is || port == known
+			}
+			is = is || containsAny(host, d.names)
+		}
+		if is {
+			c.warn(at, d.effect, "write type: "+d.kind)
+			return
+		}
+	}
+}
+
+// roleHold is the default of holdFor with a role check. Most clients wait longer for a login.
+const roleHold = Duration(10 * time.Second)
+
+// hasRole reports whether the servers must have a role.
+func (l *LoadBalancer) hasRole() bool { return l.HealthCheck != nil && l.HealthCheck.Role != "" }
+
+// checkRole sets the defaults of a load balancer whose servers must have a role: connections leave a server that has lost it, and wait until
+// another one has it. Servers without it must not get any.
+func (l *LoadBalancer) checkRole(c *checker, at string) {
+	if !l.hasRole() {
+		return
+	}
+	if l.PanicThreshold > 0 {
+		c.fail(at+".panicThreshold", "sends connections to servers that do not have the role of the health check", "remove it")
+	}
+	if !c.cfg.Written(at + ".onUnhealthy") {
+		l.OnUnhealthy = "close"
+	}
+	if !c.cfg.Written(at+".holdFor") && l.Queue.Limit > 0 {
+		l.HoldFor = roleHold
+	}
+}

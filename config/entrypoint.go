@@ -29,6 +29,32 @@ type EntryPoint struct {
 	ConntrackEvents *bool `yaml:"conntrackEvents" default:"true" provider:"no" doc:"Only with forwarding: kernel. With false, the kernel does not report when connections begin and end. They cost no more than plain NAT then; the access log lacks them, and metrics lack short ones."`
 }
 
+// checkNetwork checks that the keys of an entrypoint fit its network, and sets the
+// limits of UDP entrypoints.
+func (e *EntryPoint) checkNetwork(c *checker, at, network string) {
+	if network == "tcp" {
+		if e.UDP != nil {
+			c.failf(at+".udp", "only for an address that ends in /udp")
+		}
+		if t := &e.Transport; c.written(at+".transport.idleTimeout") && !c.written(at+".transport.respondingTimeouts.streamIdleTimeout") {
+			t.RespondingTimeouts.StreamIdleTimeout = t.IdleTimeout
+		}
+		if t := &e.Transport; t.RespondingTimeouts.ReadTimeout > 0 && !c.written(at+".transport.sniffTimeout") {
+			t.SniffTimeout = min(t.SniffTimeout, t.RespondingTimeouts.ReadTimeout)
+		}
+		return
+	}
+	for _, key := range sortedKeys(tcpKeys) {
+		if c.written(at + "." + key) {
+			c.fail(at+"."+key, "has no effect for a UDP entrypoint", tcpKeys[key])
+		}
+	}
+	if e.UDP == nil {
+		e.UDP = new(UDPSessions)
+		e.UDP.setDefaults()
+	}
+}
+
 // EntryPointHTTP3 has the settings of HTTP/3. All others are those of HTTPS.
 type EntryPointHTTP3 struct {
 	AdvertisedPort int  `yaml:"advertisedPort" min:"0" max:"65535" doc:"Port that clients are told, if they reach the entrypoint at another one; 0 means that of the entrypoint."`
@@ -55,6 +81,12 @@ type ProxyProtocol struct {
 	TrustedIPs []netip.Prefix `yaml:"trustedIPs" doc:"Addresses or networks of the peers whose header is trusted."`
 	Insecure   bool           `yaml:"insecure" doc:"Trust all peers. For tests only."`
 	Require    bool           `yaml:"require" doc:"Reject connections without a header, and those of untrusted peers."`
+}
+
+func (p *ProxyProtocol) check(c *checker, at string) {
+	if len(p.TrustedIPs) == 0 && !p.Insecure && !c.brokenWithin(at) {
+		c.fail(at, "has no trusted proxies, so every PROXY header is ignored", "list the proxies in trustedIPs")
+	}
 }
 
 // ForwardedHeaders lists the peers whose X-Forwarded-* headers are trusted. Those of
@@ -116,4 +148,96 @@ type UDPSessions struct {
 
 func (u *UDPSessions) setDefaults() {
 	*u = UDPSessions{Timeout: Duration(60 * time.Second), MaxSessions: 65536, MaxSessionsPerSource: 4096}
+}
+
+func checkEntryPoints(c *checker) {
+	names := filesFirst(c.cfg.EntryPoints)
+	listens := make(map[string]Listen, len(names))
+	for _, name := range names {
+		e := c.cfg.EntryPoints[name]
+		at := "entryPoints." + name
+		if l, err := ParseListen(e.Address); err == nil {
+			listens[name] = l
+			e.checkNetwork(c, at, l.Network)
+		} else if e.Address != "" {
+			c.fail(at+".address", err.Error(), "")
+		}
+		if e.ProxyProtocol != nil {
+			e.ProxyProtocol.check(c, at+".proxyProtocol")
+		}
+		e.HTTP.check(c, at+".http")
+	}
+	checkPortClashes(c, names, listens)
+	checkHTTP3Ports(c, names, listens)
+	checkRedirections(c, names)
+}
+
+// mayUseKernel reports whether the kernel may forward for the entrypoint. Kernel rules do not prefer specific addresses.
+func (e *EntryPoint) mayUseKernel() bool { return e.Forwarding == "kernel" || e.Forwarding == "auto" }
+
+// checkPortClashes reports entrypoints that share a port with each other or with the
+// admin endpoint. The kernel would accept that, because the event loops listen
+// with SO_REUSEPORT, and would distribute connections between them at random.
+// Of a TCP entrypoint with an address and one without, the first gets those to
+// its address.
+func checkPortClashes(c *checker, names []string, listens map[string]Listen) {
+	for i, name := range names {
+		l, ok := listens[name]
+		if !ok {
+			continue
+		}
+		at := "entryPoints." + name + ".address"
+		for _, other := range names[:i] {
+			if m, ok := listens[other]; ok && l.overlaps(m) && !(l.within(m) && !c.cfg.EntryPoints[name].mayUseKernel() && !c.cfg.EntryPoints[other].mayUseKernel()) {
+				file, line, col := c.cfg.Position("entryPoints." + other + ".address")
+				c.failf(at, "%s clashes with %s of entryPoints.%s at %s:%d:%d",
+					c.cfg.EntryPoints[name].Address, c.cfg.EntryPoints[other].Address, other, file, line, col)
+			}
+		}
+		if admin, err := ParseListen(c.cfg.Admin.Address); err == nil && l.overlaps(admin) {
+			c.failf(at, "%s clashes with the admin endpoint at %s", c.cfg.EntryPoints[name].Address, c.cfg.Admin.Address)
+		}
+	}
+}
+
+// checkHTTP3Ports checks that the UDP ports of HTTP/3 are free.
+func checkHTTP3Ports(c *checker, names []string, listens map[string]Listen) {
+	for _, name := range names {
+		l, ok := listens[name]
+		if !ok || c.cfg.EntryPoints[name].HTTP3 == nil {
+			continue
+		}
+		at := "entryPoints." + name + ".http3"
+		if l.Network == "udp" {
+			c.fail(at, "has no effect for a UDP entrypoint", "write it at the entrypoint for HTTPS")
+			continue
+		}
+		if l.First != l.Last {
+			c.fail(at, "needs an entrypoint with a single port", "")
+		}
+		l.Network = "udp"
+		for _, other := range names {
+			if m, ok := listens[other]; ok && l.overlaps(m) {
+				c.failf(at, "the UDP port belongs to entryPoints.%s", other)
+			}
+		}
+	}
+}
+
+// tcpKeys lists the keys of an entrypoint that do not apply to UDP, each with a hint
+// that may be empty.
+var tcpKeys = map[string]string{
+	"asDefault":                      "a UDP router without entryPoints takes all UDP entrypoints",
+	"protocol":                       "",
+	"proxyProtocol":                  "",
+	"forwardedHeaders":               "",
+	"http":                           "",
+	"http2":                          "",
+	"maxConnections":                 "write udp.maxSessions",
+	"transport.sniffTimeout":         "",
+	"transport.idleTimeout":          "write udp.timeout",
+	"transport.respondingTimeouts":   "",
+	"transport.keepAliveMaxRequests": "",
+	"transport.keepAliveMaxTime":     "",
+	"transport.maxConnectionAge":     "",
 }

@@ -1,6 +1,10 @@
 package config
 
-import "math"
+import (
+	"fmt"
+	"math"
+	"strings"
+)
 
 // EntryPointHTTP has the settings for all HTTP requests of an entrypoint, whichever
 // router matches.
@@ -19,6 +23,14 @@ type EntryPointHTTP struct {
 
 func (h *EntryPointHTTP) setDefaults() {
 	*h = EntryPointHTTP{MaxHeaderBytes: 32 << 10, UnderscoreHeaders: "droplookalikes", QuerySemicolons: "keep", OtherHost: "refuse", SanitizePath: true}
+}
+
+// check checks the settings for all HTTP requests of an entrypoint.
+func (h *EntryPointHTTP) check(c *checker, at string) {
+	c.middlewareNames(at+".middlewares", h.Middlewares)
+	if h.TLS != nil {
+		c.tlsOptionsName(at+".tls.options", &h.TLS.Options)
+	}
 }
 
 // EntryPointHTTP2 has the settings of HTTP/2 connections.
@@ -45,6 +57,28 @@ type EntryPointRedirection struct {
 
 func (r *EntryPointRedirection) setDefaults() {
 	*r = EntryPointRedirection{Scheme: "https", Permanent: true, Priority: math.MaxInt32 - 1}
+}
+
+func (r *EntryPointRedirection) check(c *checker, at string) {
+	if strings.HasPrefix(r.To, ":") {
+		if _, ok := redirectPort(r.To); !ok {
+			c.fail(at, fmt.Sprintf("%q is not a port", abbreviated(r.To)), `write it like ":443"`)
+		}
+		return
+	}
+	checkReference(c, at, &r.To, "entryPoints", c.cfg.EntryPoints)
+	e := c.cfg.EntryPoints[r.To]
+	if e == nil {
+		return
+	}
+	l, err := ParseListen(e.Address)
+	switch {
+	case err != nil: // reported there
+	case l.Network != "tcp":
+		c.failf(at, "%q listens on %s and HTTP is for tcp", r.To, l.Network)
+	case l.First != l.Last || l.First == 0:
+		c.fail(at, fmt.Sprintf("%q listens on %s, which is not one port to send clients to", r.To, e.Address), `write the port, like ":443"`)
+	}
 }
 
 // EncodedCharacters lists percent-encoded characters that servers interpret
@@ -83,4 +117,22 @@ func redirectPort(to string) (port uint16, ok bool) {
 	}
 	port, err := parsePort(to[1:])
 	return port, err == nil && port != 0
+}
+
+// checkRedirections checks the targets of redirections and that they form no loop.
+// Redirects to https cannot loop: only plain HTTP requests are redirected.
+func checkRedirections(c *checker, names []string) {
+	next := map[string][]checkedRef{}
+	for _, name := range names {
+		r := c.cfg.EntryPoints[name].HTTP.Redirections
+		if r == nil || r.EntryPoint == nil {
+			continue
+		}
+		at := "entryPoints." + name + ".http.redirections.entryPoint.to"
+		r.EntryPoint.check(c, at)
+		if c.cfg.EntryPoints[r.EntryPoint.To] != nil && r.EntryPoint.Scheme == "http" {
+			next[name] = []checkedRef{{at, r.EntryPoint.To}}
+		}
+	}
+	c.cycles(names, func(name string) []checkedRef { return next[name] })
 }

@@ -9,6 +9,27 @@ import (
 	"github.com/weirlb/weir/config/internal/tree"
 )
 
+// NamedFile is a file that the configuration names, and the path of the value that
+// names it.
+type NamedFile struct{ At, File string }
+
+// NamedFiles returns the certificate, key, CA and secret files. A file that is named
+// twice occurs twice, PEM text in place of a name does not.
+func (c *Config) NamedFiles() []NamedFile {
+	var all []NamedFile
+	for _, pair := range c.keyPairs() {
+		all = append(all, NamedFile{pair.at + ".certFile", pair.cert}, NamedFile{pair.at + ".keyFile", pair.key})
+	}
+	for _, ca := range c.authorities() {
+		all = append(all, NamedFile{ca.at, ca.file})
+	}
+	if c.Cluster != nil && c.Cluster.KeyFile != "" {
+		all = append(all, NamedFile{"cluster.keyFile", c.Cluster.KeyFile})
+	}
+	all = slices.Concat(all, c.revocationLists(), c.cookieKeys(), c.accessFiles())
+	return slices.DeleteFunc(all, func(f NamedFile) bool { return tree.IsPEM(f.File) })
+}
+
 // Files returns all files of the configuration without duplicates: those read, then
 // the certificates, keys and CA files that they name.
 func (c *Config) Files() []string {
@@ -248,4 +269,43 @@ func (c *Config) CheckFiles() error {
 		}
 	}
 	return asError(problems)
+}
+
+// accessFiles returns the files with users, secrets, certificates and keys that the admin endpoint, middlewares and tracing use.
+func (c *Config) accessFiles() []NamedFile {
+	all := c.Admin.tokenFiles()
+	add := func(at, file string) {
+		if file != "" {
+			all = append(all, NamedFile{at, file})
+		}
+	}
+	if c.Tracing != nil && c.Tracing.OTLP != nil {
+		if at, t := c.Tracing.OTLP.TLSOf(); t != nil {
+			add(at+".ca", t.CA)
+			add(at+".cert", t.Cert)
+			add(at+".key", t.Key)
+		}
+	}
+	for _, name := range sortedKeys(c.TCP.Services) {
+		if l := c.TCP.Services[name].LoadBalancer; l != nil && l.HealthCheck != nil {
+			add("tcp.services."+name+".loadBalancer.healthCheck.passwordFile", l.HealthCheck.PasswordFile)
+			if s := l.HealthCheck.Sentinel; s != nil {
+				add("tcp.services."+name+".loadBalancer.healthCheck.sentinel.passwordFile", s.PasswordFile)
+			}
+		}
+	}
+	if c.HTTP == nil {
+		return all
+	}
+	for _, name := range sortedKeys(c.HTTP.Middlewares) {
+		if c.HTTP.Middlewares[name] == nil {
+			continue
+		}
+		for key, m := range members[interface{ files(at string) []NamedFile }](c.HTTP.Middlewares[name]) {
+			for _, f := range m.files("http.middlewares." + name + "." + key) {
+				add(f.At, f.File)
+			}
+		}
+	}
+	return all
 }

@@ -1,7 +1,9 @@
 package config
 
 import (
+	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/weirlb/weir/internal/rule"
 )
@@ -12,6 +14,28 @@ type HTTP struct {
 	Middlewares       map[string]*HTTPMiddleware       `yaml:"middlewares" doc:"Processing of requests and responses, by name."`
 	Services          map[string]*HTTPService          `yaml:"services" doc:"Targets of requests, by name."`
 	ServersTransports map[string]*HTTPServersTransport `yaml:"serversTransports" doc:"Connection settings for servers, by name."`
+}
+
+func (h *HTTP) check(c *checker) {
+	if h == nil {
+		return
+	}
+	h.checkLayers(c)
+	for _, name := range sortedKeys(h.Routers) {
+		h.Routers[name].check(c, "http.routers."+name)
+	}
+	c.sameRules("http")
+	for _, name := range sortedKeys(h.Middlewares) {
+		h.Middlewares[name].check(c, "http.middlewares."+name)
+	}
+	h.checkChains(c)
+	for _, t := range c.cfg.httpTransports() {
+		t.MaxIdleConnsPerHost = max(t.MaxIdleConnsPerHost, 0)
+		if strings.ContainsFunc(t.ServerName, notVisible) {
+			c.failf(t.at+".serverName", "%q is not a host name", abbreviated(t.ServerName))
+		}
+	}
+	h.checkServices(c)
 }
 
 // HTTPRouter routes the requests that its rule matches to a service. In a loaded
@@ -79,4 +103,15 @@ func (c *Config) RouterMiddlewares(r *HTTPRouter, entryPoint string) []string {
 		return slices.Concat(e.HTTP.Middlewares, r.Middlewares)
 	}
 	return slices.Clone(r.Middlewares)
+}
+
+// middlewareNames checks the names of HTTP middlewares.
+func (c *checker) middlewareNames(at string, names []string) {
+	var known map[string]*HTTPMiddleware
+	if c.cfg.HTTP != nil {
+		known = c.cfg.HTTP.Middlewares
+	}
+	for i := range names {
+		checkReference(c, fmt.Sprintf("%s[%d]", at, i), &names[i], "http.middlewares", known)
+	}
 }

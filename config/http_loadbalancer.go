@@ -1,6 +1,11 @@
 package config
 
-import "time"
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+)
 
 // HTTPLoadBalancer is an HTTP service that has servers. In a loaded Config Scheme is
 // never empty.
@@ -33,6 +38,101 @@ func (l *HTTPLoadBalancer) setDefaults() {
 	}
 }
 
+func (l *HTTPLoadBalancer) check(c *checker, at string) {
+	l.Discovery.check(c, at+".discovery")
+	repeated := l.checkServers(c, at)
+	l.OnDemand.check(c, at, l.HoldFor, l.Queue)
+	if l.Rebalance > 0 && l.Sticky != nil {
+		c.fail(at+".rebalance", "has no effect with sticky, because clients come back to the same server", "remove one of them")
+	}
+	l.checkScheme(c, at)
+	l.checkProxyProtocol(c, at)
+	for _, i := range slices.Backward(repeated) {
+		l.Servers = slices.Delete(l.Servers, i, i+1)
+	}
+	l.Sticky.check(c, at+".sticky")
+	if l.HealthCheck != nil {
+		l.HealthCheck.check(c, at+".healthCheck", "HTTP")
+	}
+	ref := &l.ServersTransport
+	checkReference(c, at+".serversTransport", &ref.Name, "http.serversTransports", c.cfg.HTTP.ServersTransports)
+	if dial := c.cfg.HTTP.Transport(l).ForwardingTimeouts.DialTimeout; dial > 0 && !c.written(at+".connect.timeout") {
+		l.Connect.Timeout = dial
+	}
+}
+
+// checkServers checks the URLs of a service's servers. It returns those that repeat
+// the address of another: a server has one health state and one connection count.
+func (l *HTTPLoadBalancer) checkServers(c *checker, at string) (repeated []int) {
+	if len(l.Servers) == 0 && len(l.Discovery) == 0 && !c.cfg.likeTraefik() && !c.brokenWithin(at) {
+		c.fail(at+".servers", "the service has no servers", `add one, such as { url: "http://10.0.0.9:8080" }, or write discovery`)
+	}
+	first := map[string]int{}
+	for i := range l.Servers {
+		s, here := &l.Servers[i], fmt.Sprintf("%s.servers[%d].url", at, i)
+		if s.URL == "" {
+			continue // reported as missing
+		}
+		u, wrong := parseServerURL(s.URL)
+		if wrong != nil {
+			c.fail(here, wrong.message, wrong.hint)
+			continue
+		}
+		if u.unsent != nil {
+			c.warn(here, u.unsent.message, u.unsent.hint)
+			s.URL = withoutUnsent(s.URL)
+		}
+		if u.path != "" && !s.PreservePath {
+			c.warn(here, fmt.Sprintf("the path %q is not used", abbreviated(u.path)),
+				"write preservePath: true to put it before the path of every request, or remove it")
+		}
+		if j, twice := first[u.where()]; twice {
+			c.warnf(here, "write weight for a larger share", "has no effect: %s duplicates servers[%d]", abbreviated(u.where()), j)
+			repeated = append(repeated, i)
+			continue
+		}
+		first[u.where()] = i
+		checkHealthPort(c, fmt.Sprintf("%s.servers[%d].checkPort", at, i), s.CheckPort, u.socket != "", l.HealthCheck != nil)
+	}
+	return repeated
+}
+
+// checkScheme checks that all servers of a service use the same protocol, and makes it
+// the protocol of discovered servers.
+func (l *HTTPLoadBalancer) checkScheme(c *checker, at string) {
+	for i := range l.Servers {
+		u, wrong := parseServerURL(l.Servers[i].URL)
+		if wrong != nil {
+			continue // reported there
+		}
+		if u.scheme == "unix" {
+			if u.scheme = "http"; l.Scheme == "h2c" {
+				u.scheme = "h2c"
+			}
+		}
+		const hint = "make two services and combine them with weighted"
+		l.Scheme = orDefault(l.Scheme, u.scheme)
+		switch {
+		case l.Scheme == u.scheme:
+		case c.written(at + ".scheme"):
+			c.fail(at+".scheme", fmt.Sprintf("servers[%d] uses %s", i, u.scheme), hint)
+			return
+		default:
+			c.fail(fmt.Sprintf("%s.servers[%d].url", at, i), fmt.Sprintf("%s and %s servers in one service are not supported by weir", min(l.Scheme, u.scheme), max(l.Scheme, u.scheme)), hint)
+		}
+	}
+	l.Scheme = orDefault(l.Scheme, "http")
+}
+
+// checkProxyProtocol rejects PROXY protocol over h2c: a connection carries requests of many clients, and the header
+// names one.
+func (l *HTTPLoadBalancer) checkProxyProtocol(c *checker, at string) {
+	if l.Scheme == "h2c" && c.cfg.HTTP.Transport(l).ProxyProtocol != nil {
+		c.fail(at+".serversTransport", "proxyProtocol needs one client per connection, but clients share h2c connections",
+			"remove proxyProtocol: servers read X-Forwarded-For; or write http instead of h2c")
+	}
+}
+
 // ResponseForwarding is accepted for compatibility with Traefik: weir does not delay
 // responses.
 type ResponseForwarding struct {
@@ -42,6 +142,27 @@ type ResponseForwarding struct {
 // Sticky keeps a client on one server by a cookie.
 type Sticky struct {
 	Cookie *Cookie `yaml:"cookie" need:"true" toggle:"null" provider:"yes" doc:"The cookie."`
+}
+
+// check checks that the cookie can be written into a Set-Cookie header
+// (RFC 6265 section 4.1.1).
+func (s *Sticky) check(c *checker, at string) {
+	if s == nil || s.Cookie == nil {
+		return
+	}
+	at += ".cookie"
+	if name := s.Cookie.Name; name != "" && !isToken(name) {
+		c.failf(at+".name", "%q is not the name of a cookie", abbreviated(name))
+	}
+	if path := s.Cookie.Path; !strings.HasPrefix(path, "/") || strings.ContainsFunc(path, notInCookie) {
+		c.fail(at+".path", fmt.Sprintf("%q is not the path of a cookie", abbreviated(path)), "it starts with /")
+	}
+	if strings.ContainsFunc(s.Cookie.Domain, notInCookie) {
+		c.failf(at+".domain", "%q is not a domain", abbreviated(s.Cookie.Domain))
+	}
+	if s.Cookie.SameSite == "none" && !s.Cookie.Secure {
+		c.fail(at+".sameSite", "none requires secure: browsers reject the cookie otherwise", "add secure: true, or write lax")
+	}
 }
 
 // Cookie is the cookie of a sticky service (RFC 6265).
@@ -57,3 +178,6 @@ type Cookie struct {
 }
 
 func (c *Cookie) setDefaults() { c.Path = "/" }
+
+// notInCookie reports whether r is not allowed in a cookie attribute.
+func notInCookie(r rune) bool { return notVisible(r) || r > '~' || r == ';' || r == ',' }

@@ -2,7 +2,7 @@ package config
 
 import (
 	"fmt"
-	"net/netip"
+	"net/url"
 	"strings"
 )
 
@@ -41,53 +41,123 @@ type HTTPMiddleware struct {
 	StripPrefixRegex *StripPrefixRegex `yaml:"stripPrefixRegex" provider:"yes" restricts:"no" doc:"Removes a prefix that matches a regular expression from the path."`
 }
 
-// AddPrefix adds a prefix to the path of a request.
-type AddPrefix struct {
-	Prefix string `yaml:"prefix" need:"true" secret:"no" provider:"yes" doc:"The prefix; a missing / at its start is added."`
+func (m *HTTPMiddleware) check(c *checker, at string) {
+	c.one(at, m)
+	if m.Plugin != nil && len(m.Plugin) != 1 {
+		c.fail(at+".plugin", fmt.Sprintf("has %d kinds", len(m.Plugin)), "write one: plugin: { KIND: { ... } }")
+	}
+	c.checkMembers(at, m)
 }
 
-func (p *AddPrefix) check(c *checker, at string) { checkAbsolutePath(c, at+".prefix", &p.Prefix) }
-
-// StripPrefix removes the first matching prefix from the path.
-type StripPrefix struct {
-	Prefixes   []string `yaml:"prefixes" need:"true" secret:"no" provider:"yes" doc:"Prefixes; the first that matches is removed and sent to the server in X-Forwarded-Prefix."`
-	ForceSlash bool     `yaml:"forceSlash" provider:"yes" doc:"Accepted for compatibility with Traefik; always true: the remaining path starts with a /."`
+// Chain combines other middlewares, in the order in which they process a request.
+type Chain struct {
+	Middlewares []string `yaml:"middlewares" need:"true" secret:"no" provider:"yes" doc:"HTTP middlewares, in the order in which they process a request; may include other chains."`
 }
 
-func (s *StripPrefix) setDefaults() { s.ForceSlash = true }
+func (chain *Chain) references(c *checker, at string, h *HTTP) []checkedRef {
+	var named []uncheckedRef
+	for i := range chain.Middlewares {
+		named = append(named, uncheckedRef{fmt.Sprintf("%s[%d]", at, i), &chain.Middlewares[i]})
+	}
+	return checkReferences(c, "http.middlewares", h.Middlewares, named)
+}
 
-func (s *StripPrefix) check(c *checker, at string) {
-	for i, prefix := range s.Prefixes {
-		here := fmt.Sprintf("%s.prefixes[%d]", at, i)
-		prefix = strings.TrimSpace(prefix)
-		s.Prefixes[i] = prefix
-		if prefix != "" && !strings.HasPrefix(prefix, "/") {
-			c.warn(here, fmt.Sprintf("has no effect: no path starts with %q", abbreviated(prefix)), fmt.Sprintf("write %q", "/"+abbreviated(prefix)))
+// Unchained returns the names with chains replaced by their middlewares.
+func (h *HTTP) Unchained(names []string) []string {
+	var out []string
+	for _, name := range names {
+		if m := h.Middlewares[name]; m != nil && m.Chain != nil {
+			out = append(out, h.Unchained(m.Chain.Middlewares)...)
 			continue
 		}
-		checkPathPrefix(c, here, prefix)
+		out = append(out, name)
+	}
+	return out
+}
+
+// maxChained is the maximum number of middlewares in a chain after nested chains
+// are expanded. Nesting could otherwise use up all memory.
+const maxChained = 256
+
+// checkChains checks that the middlewares of chains exist, and that chains have no
+// cycles and are not too long.
+func (h *HTTP) checkChains(c *checker) {
+	next := make(map[string][]checkedRef)
+	names := sortedKeys(h.Middlewares)
+	for _, name := range names {
+		if chain := h.Middlewares[name].Chain; chain != nil {
+			next[name] = chain.references(c, "http.middlewares."+name+".chain.middlewares", h)
+		}
+	}
+	before := len(c.problems)
+	c.cycles(names, func(name string) []checkedRef { return next[name] })
+	if len(c.problems) > before {
+		return // sizes are infinite
+	}
+	sizes := make(map[string]int)
+	for _, name := range names {
+		if n := chainSize(sizes, next, name); n > maxChained && len(next[name]) > 0 {
+			c.failf("http.middlewares."+name+".chain", "has more than %d middlewares after expansion", maxChained)
+		}
 	}
 }
 
-// RedirectScheme redirects a request to the same URL with another scheme or port,
-// unless it used them already.
-type RedirectScheme struct {
-	Scheme    string `yaml:"scheme" need:"true" enum:"http|https" provider:"yes" doc:"Scheme of the new URL."`
-	Port      int    `yaml:"port" quoted:"true" min:"1" max:"65535" provider:"yes" doc:"Port of the new URL; default: that of the scheme."`
-	Permanent bool   `yaml:"permanent" provider:"yes" doc:"Use a permanent redirect."`
-
-	StatusCode int `yaml:"statusCode" min:"300" max:"399" provider:"yes" doc:"Status for all redirects: 301, 302, 303, 307 or 308; default: by permanent and the method."`
+// chainSize returns the number of middlewares after expansion, at most
+// maxChained+1. sizes caches the results.
+func chainSize(sizes map[string]int, next map[string][]checkedRef, name string) int {
+	if n, ok := sizes[name]; ok {
+		return n
+	}
+	if len(next[name]) == 0 {
+		return 1
+	}
+	n := 0
+	for _, r := range next[name] {
+		n = min(n+chainSize(sizes, next, r.name), maxChained+1)
+	}
+	sizes[name] = n
+	return n
 }
 
-func (r *RedirectScheme) check(c *checker, at string) { checkRedirectStatus(c, at, r.StatusCode) }
-
-// HTTPIPAllowList accepts only requests from the listed networks.
-type HTTPIPAllowList struct {
-	SourceRange      []netip.Prefix `yaml:"sourceRange" need:"true" provider:"yes" doc:"Accepted addresses or networks."`
-	IPStrategy       *IPStrategy    `yaml:"ipStrategy" toggle:"bool" provider:"yes" doc:"How to determine the client address; default: the peer address of the connection. Requests without one are rejected."`
-	RejectStatusCode int            `yaml:"rejectStatusCode" min:"200" max:"599" provider:"yes" doc:"Status for rejected requests."`
+// RequestID gives every request a unique ID.
+type RequestID struct {
+	HeaderName  string `yaml:"headerName" secret:"no" provider:"yes" doc:"Header of request and response with the ID."`
+	TrustClient bool   `yaml:"trustClient" provider:"yes" doc:"Keep an ID sent by the client if it has 1 to 128 letters, digits and characters of - _ . : / + = @."`
 }
 
-func (l *HTTPIPAllowList) setDefaults() { l.RejectStatusCode = 403 }
+func (r *RequestID) setDefaults() { r.HeaderName = "X-Request-Id" }
 
-func (l *HTTPIPAllowList) check(c *checker, at string) { l.IPStrategy.check(c, at+".ipStrategy") }
+func (r *RequestID) check(c *checker, at string) {
+	c.settableHeader(at+".headerName", r.HeaderName)
+	if r.HeaderName == "" {
+		c.fail(at+".headerName", "must not be empty", "leave it out for X-Request-Id")
+	}
+}
+
+// RequestTimeout limits the time of whole requests.
+type RequestTimeout struct {
+	Total Duration `yaml:"total" need:"true" min:"1ms" provider:"yes" doc:"Maximum time from the head of a request to the end of its response, further attempts included; 504 if there is no response then."`
+}
+
+// ContentType sets the Content-Type of responses without one.
+type ContentType struct {
+	AutoDetect bool `yaml:"autoDetect" provider:"yes" doc:"Accepted for compatibility with Traefik; false disables the middleware."`
+}
+
+func (t *ContentType) setDefaults() { t.AutoDetect = true }
+
+// GRPCWeb converts gRPC-Web calls to gRPC.
+type GRPCWeb struct {
+	AllowOrigins []string `yaml:"allowOrigins" secret:"no" provider:"yes" doc:"Origins allowed to call; * means all, without credentials. Default: the same origin only."`
+}
+
+func (g *GRPCWeb) check(c *checker, at string) {
+	for i, origin := range g.AllowOrigins {
+		if origin == "*" || origin == "null" {
+			continue
+		}
+		if u, err := url.Parse(origin); err != nil || u.Scheme == "" || u.Host == "" || origin != u.Scheme+"://"+u.Host || strings.Contains(u.Host, "*") {
+			c.fail(fmt.Sprintf("%s.allowOrigins[%d]", at, i), fmt.Sprintf("%q is not an origin", abbreviated(origin)), `write it like "https://www.example.com", without a path, or "*"`)
+		}
+	}
+}

@@ -1,6 +1,53 @@
 package config
 
-import "fmt"
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode"
+)
+
+// AddPrefix adds a prefix to the path of a request.
+type AddPrefix struct {
+	Prefix string `yaml:"prefix" need:"true" secret:"no" provider:"yes" doc:"The prefix; a missing / at its start is added."`
+}
+
+func (p *AddPrefix) check(c *checker, at string) { checkAbsolutePath(c, at+".prefix", &p.Prefix) }
+
+// StripPrefix removes the first matching prefix from the path.
+type StripPrefix struct {
+	Prefixes   []string `yaml:"prefixes" need:"true" secret:"no" provider:"yes" doc:"Prefixes; the first that matches is removed and sent to the server in X-Forwarded-Prefix."`
+	ForceSlash bool     `yaml:"forceSlash" provider:"yes" doc:"Accepted for compatibility with Traefik; always true: the remaining path starts with a /."`
+}
+
+func (s *StripPrefix) setDefaults() { s.ForceSlash = true }
+
+func (s *StripPrefix) check(c *checker, at string) {
+	for i, prefix := range s.Prefixes {
+		here := fmt.Sprintf("%s.prefixes[%d]", at, i)
+		prefix = strings.TrimSpace(prefix)
+		s.Prefixes[i] = prefix
+		if prefix != "" && !strings.HasPrefix(prefix, "/") {
+			c.warn(here, fmt.Sprintf("has no effect: no path starts with %q", abbreviated(prefix)), fmt.Sprintf("write %q", "/"+abbreviated(prefix)))
+			continue
+		}
+		checkPathPrefix(c, here, prefix)
+	}
+}
+
+// RedirectScheme redirects a request to the same URL with another scheme or port,
+// unless it used them already.
+type RedirectScheme struct {
+	Scheme    string `yaml:"scheme" need:"true" enum:"http|https" provider:"yes" doc:"Scheme of the new URL."`
+	Port      int    `yaml:"port" quoted:"true" min:"1" max:"65535" provider:"yes" doc:"Port of the new URL; default: that of the scheme."`
+	Permanent bool   `yaml:"permanent" provider:"yes" doc:"Use a permanent redirect."`
+
+	StatusCode int `yaml:"statusCode" min:"300" max:"399" provider:"yes" doc:"Status for all redirects: 301, 302, 303, 307 or 308; default: by permanent and the method."`
+}
+
+func (r *RedirectScheme) check(c *checker, at string) { checkRedirectStatus(c, at, r.StatusCode) }
 
 // StripPrefixRegex removes the match of the first expression that matches at the
 // start of the path.
@@ -45,24 +92,6 @@ func (r *RedirectRegex) check(c *checker, at string) {
 	checkRedirectStatus(c, at, r.StatusCode)
 }
 
-// Chain combines other middlewares, in the order in which they process a request.
-type Chain struct {
-	Middlewares []string `yaml:"middlewares" need:"true" secret:"no" provider:"yes" doc:"HTTP middlewares, in the order in which they process a request; may include other chains."`
-}
-
-// Unchained returns the names with chains replaced by their middlewares.
-func (h *HTTP) Unchained(names []string) []string {
-	var out []string
-	for _, name := range names {
-		if m := h.Middlewares[name]; m != nil && m.Chain != nil {
-			out = append(out, h.Unchained(m.Chain.Middlewares)...)
-			continue
-		}
-		out = append(out, name)
-	}
-	return out
-}
-
 // PathCharacters is EncodedCharacters as a middleware. Unlike there, no character is
 // allowed by default.
 type PathCharacters struct {
@@ -73,4 +102,58 @@ type PathCharacters struct {
 	AllowEncodedPercent       bool `yaml:"allowEncodedPercent" provider:"yes" doc:"%25."`
 	AllowEncodedQuestionMark  bool `yaml:"allowEncodedQuestionMark" provider:"yes" doc:"%3F."`
 	AllowEncodedHash          bool `yaml:"allowEncodedHash" provider:"yes" doc:"%23."`
+}
+
+// checkPathPrefix rejects characters that no path has, or that would end it. Spaces are encoded later.
+func checkPathPrefix(c *checker, at, prefix string) {
+	if strings.ContainsAny(prefix, "?#") || strings.ContainsFunc(prefix, unicode.IsControl) {
+		c.fail(at, fmt.Sprintf("%q is not a path: it must not contain control characters, ? or #", abbreviated(prefix)), "percent-encode special characters")
+	}
+}
+
+// checkAbsolutePath checks a path, and adds a missing slash at its start.
+func checkAbsolutePath(c *checker, at string, path *string) {
+	if *path != "" && !strings.HasPrefix(*path, "/") {
+		*path = "/" + *path
+	}
+	checkPathPrefix(c, at, *path)
+}
+
+// checkRedirectStatus rejects statuses that clients do not follow.
+func checkRedirectStatus(c *checker, at string, status int) {
+	switch status {
+	case 0, 301, 302, 303, 307, 308:
+	default:
+		c.fail(at+".statusCode", fmt.Sprintf("%d is not the status of a redirect", status), "one of 301, 302, 303, 307, 308")
+	}
+}
+
+// checkReplacement checks a regular expression and its replacement. References to
+// groups that do not exist are replaced by nothing. report decides whether that is
+// an error or, for URLs, where it occurs in working configurations, a warning.
+func checkReplacement(c *checker, at, expression, with string, report func(at, message, hint string)) {
+	e := c.regexp(at+".regex", expression)
+	if e == nil {
+		return
+	}
+	for _, name := range groupsIn(with) {
+		n, err := strconv.Atoi(name)
+		if err == nil && n <= e.NumSubexp() || err != nil && slices.Contains(e.SubexpNames(), name) {
+			continue
+		}
+		report(at+".replacement", fmt.Sprintf("the expression has no group %q", abbreviated(name)), "write ${1} where a letter, digit or _ follows, and $$ for a dollar sign")
+	}
+}
+
+var groupName = regexp.MustCompile(`\$\$|\$\{(\w+)\}|\$(\w+)`)
+
+// groupsIn returns the names of the groups that a replacement refers to, in the
+// syntax of [regexp.Regexp.Expand].
+func groupsIn(replacement string) (names []string) {
+	for _, m := range groupName.FindAllStringSubmatch(replacement, -1) {
+		if name := m[1] + m[2]; name != "" {
+			names = append(names, name)
+		}
+	}
+	return names
 }

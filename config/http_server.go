@@ -72,9 +72,6 @@ func (u *serverURL) where() string {
 	return u.location.String()
 }
 
-// valueError is a problem with a value; the hint may be empty.
-type valueError struct{ message, hint string }
-
 // serverURLForm is how a server's URL is written.
 const serverURLForm = `write it like "http://10.0.0.9:8080"`
 

@@ -1,5 +1,11 @@
 package config
 
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
 // HTTPService has exactly one member set. All but LoadBalancer, Reply and Admin refer to other
 // services and nest without cycles.
 type HTTPService struct {
@@ -23,12 +29,40 @@ type Reply struct {
 
 func (r *Reply) setDefaults() { r.ContentType = "text/plain; charset=utf-8" }
 
+func (r *Reply) check(c *checker, at string) {
+	const maxBody = 64 << 10
+	if len(r.Body) > maxBody {
+		c.failf(at+".body", "longer than %d bytes", maxBody)
+	}
+	if strings.ContainsFunc(r.ContentType, func(r rune) bool { return r < ' ' || r > '~' }) {
+		c.failf(at+".contentType", "%q is not a content type", abbreviated(r.ContentType))
+	}
+}
+
 // HTTPWeighted distributes requests over other services.
 type HTTPWeighted struct {
 	Services    []WeightedService `yaml:"services" need:"true" provider:"yes" doc:"The services and their weights."`
 	Sticky      *Sticky           `yaml:"sticky" toggle:"null" provider:"yes" doc:"Keeps a client on the service that handled its first request."`
 	KeepShares  bool              `yaml:"keepShares" provider:"yes" doc:"Services without a usable server keep their share of the requests, which get 503. If defaults is traefik, that is the default without healthCheck."`
 	HealthCheck *EmptyObject      `yaml:"healthCheck" toggle:"null" provider:"yes" doc:"Skip services without a usable server. Only needed if defaults is traefik."`
+}
+
+// applyTraefikDefaults gives a service the meaning that healthCheck has in Traefik, if all services below it are of the files: without it, their health
+// does not matter; with it, they need one too.
+func (w *HTTPWeighted) applyTraefikDefaults(c *checker, at string) {
+	provided := func(s WeightedService) bool { return strings.Contains(s.Name, "@") }
+	switch {
+	case slices.ContainsFunc(w.Services, provided):
+	case w.HealthCheck == nil:
+		w.KeepShares = w.KeepShares || !c.written(at+".keepShares")
+	case c.cfg.OnError == "skip":
+		for _, s := range w.Services {
+			if below := c.cfg.HTTP.Services[s.Name]; below != nil && !below.reportsHealth() {
+				c.fail(at+".healthCheck", fmt.Sprintf("service %s has no healthCheck, so Traefik refuses this one", abbreviated(s.Name)), "add one there, or remove this one")
+				return
+			}
+		}
+	}
 }
 
 // HighestRandomWeight distributes clients over other services by rendezvous hashing:
@@ -85,5 +119,123 @@ const (
 func limitBodyCopy(size *int) {
 	if *size < 0 {
 		*size = maxBodyCopy
+	}
+}
+
+func (h *HTTP) checkServices(c *checker) {
+	next := make(map[string][]checkedRef, len(h.Services))
+	for _, name := range sortedKeys(h.Services) {
+		s, at := h.Services[name], "http.services."+name
+		c.one(at, s)
+		if s.LoadBalancer != nil {
+			s.LoadBalancer.check(c, at+".loadBalancer")
+		}
+		if s.Weighted != nil {
+			s.Weighted.Sticky.check(c, at+".weighted.sticky")
+		}
+		if s.Failover != nil && s.Failover.Errors != nil {
+			limitBodyCopy(&s.Failover.Errors.MaxRequestBodyBytes)
+		}
+		if s.Mirroring != nil {
+			limitBodyCopy(&s.Mirroring.MaxBodySize)
+		}
+		if s.Reply != nil {
+			s.Reply.check(c, at+".reply")
+		}
+		if s.Admin != nil {
+			s.Admin.check(c, at+".admin")
+		}
+		next[name] = checkReferences(c, "http.services", h.Services, s.serviceRefs(at))
+		for _, r := range next[name] {
+			c.onlyRouted(r.at, r.name)
+		}
+		if s.Weighted != nil && c.cfg.likeTraefik() {
+			s.Weighted.applyTraefikDefaults(c, at+".weighted")
+		}
+	}
+	c.cycles(sortedKeys(h.Services), func(name string) []checkedRef { return next[name] })
+}
+
+// reportsHealth reports whether Traefik accepts s below a service with a healthCheck.
+func (s *HTTPService) reportsHealth() bool {
+	switch {
+	case s.LoadBalancer != nil:
+		return s.LoadBalancer.HealthCheck != nil
+	case s.Weighted != nil:
+		return s.Weighted.HealthCheck != nil
+	case s.HighestRandomWeight != nil:
+		return s.HighestRandomWeight.HealthCheck != nil
+	case s.Failover != nil:
+		return s.Failover.HealthCheck != nil
+	case s.Mirroring != nil:
+		return s.Mirroring.HealthCheck != nil
+	}
+	return true
+}
+
+// serviceRefs returns the references of s to other services.
+func (s *HTTPService) serviceRefs(at string) []uncheckedRef {
+	var out []uncheckedRef
+	if w := s.Weighted; w != nil {
+		out = append(out, weightedRefs(at+".weighted", w.Services)...)
+	}
+	if w := s.HighestRandomWeight; w != nil {
+		out = append(out, weightedRefs(at+".highestRandomWeight", w.Services)...)
+	}
+	if f := s.Failover; f != nil {
+		out = append(out, uncheckedRef{at + ".failover.service", &f.Service}, uncheckedRef{at + ".failover.fallback", &f.Fallback})
+	}
+	if m := s.Mirroring; m != nil {
+		out = append(out, uncheckedRef{at + ".mirroring.service", &m.Service})
+		for i := range m.Mirrors {
+			out = append(out, uncheckedRef{fmt.Sprintf("%s.mirroring.mirrors[%d].name", at, i), &m.Mirrors[i].Name})
+		}
+	}
+	return out
+}
+
+// AdminPages is a service that answers with what the admin endpoint has. Only routers can name it, because middlewares decide who may see it.
+type AdminPages struct {
+	Serves   string `yaml:"serves" enum:"all|api|dashboard|metrics" doc:"all: the dashboard at /dashboard/, the API at /api/v1/. api and dashboard: one of them. metrics: what /metrics has, at every path."`
+	BasePath string `yaml:"basePath" secret:"no" doc:"Path that all others are below, such as /weir."`
+}
+
+func (p *AdminPages) setDefaults() { p.Serves = "all" }
+
+// check checks a service of that kind.
+func (p *AdminPages) check(c *checker, at string) {
+	if p.BasePath = strings.TrimRight(p.BasePath, "/"); p.BasePath != "" && (p.BasePath[0] != '/' || strings.ContainsFunc(p.BasePath, notVisible)) {
+		c.fail(at+".basePath", "is not a path", "it starts with /")
+	}
+}
+
+// routesAdmin reports whether a router leads to the admin endpoint.
+func routesAdmin(c *checker) bool {
+	if c.cfg.HTTP == nil {
+		return false
+	}
+	for _, r := range c.cfg.HTTP.Routers {
+		if s := c.cfg.HTTP.Services[strings.TrimSuffix(r.Service, "@file")]; s != nil && s.Admin != nil || internalServices[r.Service].Admin != nil {
+			return true
+		}
+	}
+	return false
+}
+
+// onlyRouted reports a reference to such a service from something else than a router.
+func (c *checker) onlyRouted(at, service string) {
+	if s := c.cfg.HTTP.Services[service]; s != nil && s.Admin != nil {
+		c.fail(at, "only routers can use a service of the kind admin", "make a router for its paths, such as PathPrefix(`/dashboard`) || PathPrefix(`/api`)")
+	}
+}
+
+// checkAdminAccess warns of a router that shows everybody what weir does.
+func (r *HTTPRouter) checkAdminAccess(c *checker, at string) {
+	s := c.cfg.HTTP.Services[r.Service]
+	if s == nil || s.Admin == nil || s.Admin.Serves == "metrics" || s.Admin.Serves == "dashboard" || c.cfg.Admin.Login == "never" || c.cfg.Admin.NeedsRoutedLogin() || len(r.ParentRefs) > 0 {
+		return
+	}
+	if slices.ContainsFunc(r.EntryPoints, func(name string) bool { return len(c.cfg.RouterMiddlewares(r, name)) == 0 }) {
+		c.warn(at, "everybody who can reach this router can read weir's configuration and traffic", "add a middleware such as basicAuth, or admin.tokens")
 	}
 }

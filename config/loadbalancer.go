@@ -1,6 +1,9 @@
 package config
 
-import "time"
+import (
+	"strings"
+	"time"
+)
 
 // LoadBalancer is a TCP service that has servers.
 type LoadBalancer struct {
@@ -27,6 +30,17 @@ func (l *LoadBalancer) setDefaults() {
 		Strategy: "wrr", HashKey: "sourceIP", OnUnhealthy: "keep",
 		SlowStart: Duration(10 * time.Second),
 	}
+}
+
+func (l *LoadBalancer) check(c *checker, at string) {
+	checkServers(c, at, l.Servers, l.Discovery, l.HealthCheck != nil)
+	if l.HealthCheck != nil {
+		l.HealthCheck.check(c, at+".healthCheck", "TCP")
+		l.checkRole(c, at)
+	}
+	l.OnDemand.check(c, at, l.HoldFor, l.Queue)
+	ref := &l.ServersTransport
+	checkReference(c, at+".serversTransport", &ref.Name, "tcp.serversTransports", c.cfg.TCP.ServersTransports)
 }
 
 // Connect has the limits for connecting to a server.
@@ -92,4 +106,37 @@ func (t *TCP) Transport(lb *LoadBalancer) *TCPServersTransport {
 		return named
 	}
 	return &TCPServersTransport{}
+}
+
+// OnDemand starts sleeping servers: exactly one of URL and Command is set.
+type OnDemand struct {
+	URL      string   `yaml:"url" secret:"url" doc:"URL that gets a POST request without a body. Any status but 2xx is a failure."`
+	Command  []string `yaml:"command" secret:"all" doc:"Program with its arguments, such as [systemctl, start, shop]. It runs without a shell, and must end."`
+	Timeout  Duration `yaml:"timeout" min:"1ms" doc:"Maximum duration of a request or command."`
+	Interval Duration `yaml:"interval" min:"1s" doc:"Minimum time from the start of one to that of the next."`
+}
+
+func (o *OnDemand) setDefaults() {
+	*o = OnDemand{Timeout: Duration(30 * time.Second), Interval: Duration(10 * time.Second)}
+}
+
+// check checks the hook of a load balancer at a path.
+func (o *OnDemand) check(c *checker, at string, holdFor Duration, queue Queue) {
+	if holdFor > 0 && queue.Limit == 0 {
+		c.fail(at+".holdFor", "has no effect without a queue", "remove queue.limit: 0")
+	}
+	if o == nil {
+		return
+	}
+	at += ".onDemand"
+	c.webURL(at+".url", o.URL)
+	switch {
+	case (o.URL == "") == (len(o.Command) == 0):
+		c.fail(at, "is not exactly one of url and command", "write one of them")
+	case len(o.Command) > 0 && strings.TrimSpace(o.Command[0]) == "":
+		c.fail(at+".command", "has no program", "write one such as [systemctl, start, shop]")
+	}
+	if holdFor <= 0 {
+		c.fail(at, "needs holdFor, which makes clients wait for the server", "add holdFor: 30s to the load balancer")
+	}
 }

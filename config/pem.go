@@ -153,41 +153,6 @@ func checkInlineAuthority(c *checker, at, value string) {
 	}
 }
 
-// Client returns the TLS settings for a connection to a provider's server. Files are read anew each time, because they may have been renewed. t may
-// be nil, and so is the result then.
-func (t *ProviderTLS) Client() (*tls.Config, error) {
-	if t == nil {
-		return nil, nil
-	}
-	c := &tls.Config{InsecureSkipVerify: t.InsecureSkipVerify}
-	if t.CA != "" {
-		text, err := readPEM(t.CA)
-		if err != nil {
-			return nil, err
-		}
-		if c.RootCAs, err = authoritiesIn(text); err != nil {
-			return nil, fmt.Errorf("%s %w", FileName(t.CA, "tls.ca"), err)
-		}
-	}
-	if t.Cert == "" {
-		return c, nil
-	}
-	chain, err := readPEM(t.Cert)
-	if err != nil {
-		return nil, err
-	}
-	key, err := readPEM(t.Key)
-	if err != nil {
-		return nil, err
-	}
-	own, err := ParseKeyPair(chain, key)
-	if err != nil {
-		return nil, fmt.Errorf("%s and %s are not a certificate and its key: %w", FileName(t.Cert, "tls.cert"), FileName(t.Key, "tls.key"), err)
-	}
-	c.Certificates = []tls.Certificate{*own}
-	return c, nil
-}
-
 // readPEM returns PEM text, or the content of the file that is named in its place.
 func readPEM(value string) ([]byte, error) {
 	if text, inline := PEM(value); inline {
@@ -198,4 +163,16 @@ func readPEM(value string) ([]byte, error) {
 		return nil, fmt.Errorf("%s cannot be read: %s", value, reason(err))
 	}
 	return data, nil
+}
+
+// clientTLS checks the TLS files for connections that weir opens by itself.
+func (c *checker) clientTLS(at, ca, cert, key string) {
+	c.fileOrPEM(at+".ca", ca)
+	c.fileOrPEM(at+".cert", cert)
+	c.fileOrPEM(at+".key", key)
+	checkInlineAuthority(c, at+".ca", ca)
+	checkInlineKeyPair(c, keyPair{at, cert, key})
+	if (cert == "") != (key == "") {
+		c.fail(at, "cert and key go together", "")
+	}
 }

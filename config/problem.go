@@ -2,9 +2,12 @@ package config
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/weirlb/weir/config/internal/tree"
+	"github.com/weirlb/weir/internal/spelling"
 )
 
 // Problem is one error or warning about a configuration. Its fields are:
@@ -47,4 +50,76 @@ func sortedProblems(ps Problems) Problems {
 	}
 	hideValues(sorted)
 	return sorted
+}
+
+// origin maps the values of a Config to positions in files.
+type origin struct {
+	at map[string]tree.Position // by path
+}
+
+// Position returns where the value at path is written, such as
+// "tcp.routers.orders.rule" or "tcp.services.orders.loadBalancer.servers[0]". For a
+// default value it returns the position of the nearest object around it that is
+// written in a file; line and col are 0 if there is none.
+func (c *Config) Position(path string) (file string, line, col int) {
+	for path != "" {
+		if p, ok := c.origin.at[path]; ok {
+			return p.File, p.Line, p.Col
+		}
+		path = path[:max(strings.LastIndexAny(path, ".["), 0)]
+	}
+	p := c.origin.at[""]
+	return p.File, p.Line, p.Col
+}
+
+// item returns the path of element i of a list, or that of the list itself if it was
+// written as a single object.
+func (c *Config) item(list string, i int) string {
+	if at := fmt.Sprintf("%s[%d]", list, i); c.Written(at) {
+		return at
+	}
+	return list
+}
+
+// Written reports whether the value at path, or a part of it, comes from a file and
+// not from a default.
+func (c *Config) Written(path string) bool {
+	_, ok := c.origin.at[path]
+	return ok
+}
+
+// suggestion returns a hint with the candidate most similar to what was written, or "" if
+// none is similar enough.
+func suggestion(written string, candidates []string) string {
+	best, distance := "", 1+max(1, len(written)/3)
+	for _, c := range candidates {
+		d := spelling.Distance(strings.ToLower(written), strings.ToLower(c))
+		if d < distance || d == distance && best != "" && c < best {
+			best, distance = c, d
+		}
+	}
+	if best == "" {
+		best = onlyOneWith(written, candidates)
+	}
+	if best == "" {
+		return ""
+	}
+	return fmt.Sprintf("did you mean %q?", best)
+}
+
+// onlyOneWith returns the only candidate that contains what was written, such as
+// VersionTLS12 for TLS12, or "".
+func onlyOneWith(written string, candidates []string) string {
+	const minLen = 3
+	found := ""
+	for _, c := range candidates {
+		if len(written) < minLen || !strings.Contains(strings.ToLower(c), strings.ToLower(written)) {
+			continue
+		}
+		if found != "" {
+			return ""
+		}
+		found = c
+	}
+	return found
 }

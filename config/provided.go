@@ -114,3 +114,74 @@ func providerOf(at string) string {
 	}
 	return provider
 }
+
+// Values of the provider tag, which is the allow list for everything that providers define. A provider cannot set a
+// key without the tag, and TestProviderKeysAreClassified fails if a provider can reach such a key.
+//
+// Forbid a key if it starts a program, names a file or socket of this machine, or changes how weir treats the traffic
+// of others.
+const (
+	allowedKey   = "yes"
+	pemKey       = "pem"     // allowed with PEM text, but not with a file name
+	addressKey   = "address" // allowed with a network address, but not with a Unix socket
+	forbiddenKey = "no"
+)
+
+// admit reports whether a provider may set the key f to its value, and reports a problem if not. The decoder calls it for every key
+// of every provider, after all conversions of Traefik's forms.
+func (d *decoder) admit(p tree.Path, f field, e tree.Entry) bool {
+	const instead = "define the object in a file, and refer to it as NAME@file"
+	switch f.provider {
+	case allowedKey:
+		return true
+	case pemKey:
+		isOnePEM := tree.IsPEM(e.Value.Value) && f.typ.Kind() == reflect.String // only lists are split at commas
+		if isOnePEM || !slices.ContainsFunc(e.Value.Elements(), func(n *tree.Node) bool { return n.Value != "" && !tree.IsPEM(n.Value) }) {
+			return true
+		}
+		d.report(p, e.Pos, "a provider cannot name files of this machine", "use the PEM text, or "+instead)
+	case addressKey:
+		if scheme, _, _ := strings.Cut(strings.TrimSpace(e.Value.Value), ":/"); !strings.EqualFold(scheme, "unix") {
+			return true
+		}
+		d.report(p, e.Pos, "a provider cannot name sockets of this machine", instead)
+	default:
+		d.report(p, e.Pos, "a provider cannot set this key", instead)
+	}
+	return false
+}
+
+// ServerReader reads servers of services that providers have found. The zero value is ready to use.
+type ServerReader struct{}
+
+// HTTP reads a server of an HTTP service. ok is false unless it has an address and all its options are valid. Others are left to With, which
+// looks up host names and explains problems.
+func (r *ServerReader) HTTP(value any) (s HTTPServer, ok bool) {
+	valid := r.read(value, &s)
+	u, wrong := parseServerURL(s.URL)
+	return s, valid && wrong == nil && u.addr.IsValid() && u.unsent == nil && (u.path == "" || s.PreservePath)
+}
+
+// Stream reads a server of a TCP or UDP service in the same way.
+func (r *ServerReader) Stream(value any) (s Server, ok bool) {
+	valid := r.read(value, &s)
+	l, wrong := parseServerAddress(s.Address)
+	return s, valid && wrong == nil && l.addr.IsValid()
+}
+
+// read decodes a value as With does. It returns false if there is a problem.
+func (r *ServerReader) read(value, server any) bool {
+
+	keys, n, v := new(keyReader), tree.FromValue(value, tree.Position{}), reflect.ValueOf(server).Elem()
+
+	keys.value("", n, v.Type())
+
+	d := &decoder{origin: origin{at: make(map[string]tree.Position)}, broken: make(map[string]bool), provided: true}
+
+	setDefaults(v)
+
+	d.value(tree.Path{}, field{need: true}, n, v)
+
+	return len(keys.problems)+len(d.problems) == 0
+
+}

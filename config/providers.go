@@ -2,6 +2,13 @@ package config
 
 import (
 	"bytes"
+	"crypto/tls"
+	"fmt"
+	"net/url"
+	"reflect"
+	"regexp"
+	"slices"
+	"strings"
 	"text/template"
 	"time"
 
@@ -35,6 +42,89 @@ func (p *Providers) setDefaults() {
 	p.ThrottleDuration, p.SnapshotMaxAge = Duration(2*time.Second), Duration(24*time.Hour)
 }
 
+func (p *Providers) check(c *checker) {
+	if p != nil {
+		p.checkPrecedence(c)
+		c.checkMembers("providers", p)
+	}
+}
+
+func (p *Providers) checkPrecedence(c *checker) {
+	for i, name := range p.Precedence {
+		if at := fmt.Sprintf("providers.precedence[%d]", i); !slices.Contains(providerOrder, precedenceName(name)) {
+			c.fail(at, fmt.Sprintf("%q is not the name of a provider", abbreviated(name)), "there are "+strings.Join(providerOrder, ", "))
+		}
+	}
+}
+
+// Rank returns the place of a router's provider in the order of precedence. Of routers with equal priorities, that with the lowest rank is tried first.
+func (p *Providers) Rank(router string) int {
+	if p == nil {
+		return 0
+	}
+	_, provider, found := strings.Cut(router, "@")
+	if !found || provider == "weir" || provider == "internal" {
+		provider = "file"
+	}
+	provider, _, _ = strings.Cut(provider, "-") // of providers with namespaces
+	order := p.Precedence
+	if len(order) == 0 {
+		order = providerOrder
+	}
+	if rank := slices.IndexFunc(order, func(name string) bool { return precedenceName(name) == precedenceName(provider) }); rank >= 0 {
+		return rank
+	}
+	return len(order)
+}
+
+// find returns the key of a provider by the name that its objects have, and whether the configuration has it. Providers with namespaces have one
+// name for each, such as nomad-prod.
+func (p *Providers) find(name string) (key string, used bool) {
+	for _, f := range keysOf(reflect.TypeFor[Providers]()) {
+		own := strings.ToLower(f.key)
+		if f.typ.Kind() != reflect.Pointer || name != own && !strings.HasPrefix(name, own+"-") {
+			continue
+		}
+		return f.key, p != nil && !reflect.ValueOf(p).Elem().Field(f.index).IsNil()
+	}
+	return "", false
+}
+
+// names returns the names that the objects of the configured providers have after the @, and the names of the providers themselves.
+func (p *Providers) names() (all []string) {
+	for _, f := range keysOf(reflect.TypeFor[Providers]()) {
+		settings := reflect.ValueOf(p).Elem().Field(f.index)
+		if !f.isProvider() || settings.IsNil() {
+			continue
+		}
+		name := strings.ToLower(f.key)
+		all = append(all, name)
+		if namespaces := settings.Elem().FieldByName("Namespaces"); namespaces.IsValid() && !strings.HasPrefix(name, "kubernetes") {
+			for _, namespace := range namespaces.Interface().([]string) {
+				all = append(all, name+"-"+strings.ToLower(namespace))
+			}
+		}
+	}
+	return all
+}
+
+// providerOrder is the default of providers.precedence, that of Traefik. It has providers that weir lacks, because files may name them.
+var providerOrder = []string{
+	"kubernetesgateway", "kubernetescrd", "kubernetes", "kubernetesingressnginx", "swarm", "docker", "file", "redis", "knative",
+	"consul", "consulcatalog", "nomad", "etcd", "ecs", "http", "zookeeper", "rest",
+}
+
+// precedenceName returns the name of a provider in providerOrder. That of the ingresses has another one in weir.
+func precedenceName(provider string) string {
+	if provider = strings.ToLower(provider); provider == "kubernetesingress" {
+		return "kubernetes"
+	}
+	return provider
+}
+
+// isProvider reports whether a key of the section providers is one, and not a setting for all.
+func (f *field) isProvider() bool { return f.typ.Kind() == reflect.Pointer }
+
 // ProviderTLS are the TLS settings of a provider.
 type ProviderTLS struct {
 	CA                 string `yaml:"ca" secret:"no" doc:"PEM file with the certificates of CAs, or their text; default: those of the system."`
@@ -43,17 +133,45 @@ type ProviderTLS struct {
 	InsecureSkipVerify bool   `yaml:"insecureSkipVerify" doc:"Accept any certificate."`
 }
 
-func (p *Providers) check(c *checker) {
-	if p != nil {
-		p.checkPrecedence(c)
-		c.checkMembers("providers", p)
-	}
-}
-
 func (t *ProviderTLS) check(c *checker, at string) {
 	if t != nil {
 		c.clientTLS(at+".tls", t.CA, t.Cert, t.Key)
 	}
+}
+
+// Client returns the TLS settings for a connection to a provider's server. Files are read anew each time, because they may have been renewed. t may
+// be nil, and so is the result then.
+func (t *ProviderTLS) Client() (*tls.Config, error) {
+	if t == nil {
+		return nil, nil
+	}
+	c := &tls.Config{InsecureSkipVerify: t.InsecureSkipVerify}
+	if t.CA != "" {
+		text, err := readPEM(t.CA)
+		if err != nil {
+			return nil, err
+		}
+		if c.RootCAs, err = authoritiesIn(text); err != nil {
+			return nil, fmt.Errorf("%s %w", FileName(t.CA, "tls.ca"), err)
+		}
+	}
+	if t.Cert == "" {
+		return c, nil
+	}
+	chain, err := readPEM(t.Cert)
+	if err != nil {
+		return nil, err
+	}
+	key, err := readPEM(t.Key)
+	if err != nil {
+		return nil, err
+	}
+	own, err := ParseKeyPair(chain, key)
+	if err != nil {
+		return nil, fmt.Errorf("%s and %s are not a certificate and its key: %w", FileName(t.Cert, "tls.cert"), FileName(t.Key, "tls.key"), err)
+	}
+	c.Certificates = []tls.Certificate{*own}
+	return c, nil
 }
 
 // checkLabels checks the options that all providers with labels have.
@@ -80,4 +198,182 @@ func ruleOf(defaultRule, name, container string, labels map[string]string) (stri
 		Labels              map[string]string
 	}{name, container, labels})
 	return rule.String(), err
+}
+
+// ConsulCatalogProvider finds the services in Consul's catalog and reads their tags. The keys are those of Traefik.
+type ConsulCatalogProvider struct {
+	Endpoint          ConsulEndpoint `yaml:"endpoint" doc:"The agent that is asked."`
+	Prefix            string         `yaml:"prefix" need:"true" secret:"no" doc:"Beginning of the tags, in the place of traefik."`
+	Watch             bool           `yaml:"watch" doc:"Follow changes as they happen."`
+	RefreshInterval   Duration       `yaml:"refreshInterval" min:"100ms" doc:"Time between two requests for all services; with watch, it is a minute."`
+	ExposedByDefault  bool           `yaml:"exposedByDefault" doc:"Use services without the tag traefik.enable=true."`
+	Constraints       string         `yaml:"constraints" secret:"no" doc:"Condition that the tags of an instance must meet."`
+	DefaultRule       string         `yaml:"defaultRule" secret:"rule" doc:"Template of the rule of HTTP routers that have none; default: Host with the name of the service."`
+	StrictChecks      []string       `yaml:"strictChecks" secret:"no" doc:"States of instances that get requests: passing, warning, critical, maintenance; default: the first two. The worst check of the instance and its node counts."`
+	Namespaces        []string       `yaml:"namespaces" secret:"no" doc:"Namespaces of Consul Enterprise. What is found in one has its name, as in shop@consulcatalog-NAMESPACE."`
+	Stale             bool           `yaml:"stale" doc:"Accept answers of servers that are not the leader."`
+	RequireConsistent bool           `yaml:"requireConsistent" doc:"Have the leader confirm each answer."`
+	Cache             bool           `yaml:"cache" doc:"Accept answers from the agent's cache."`
+	ConnectAware      bool           `yaml:"connectAware" doc:"weir does not support Consul Connect. Instances that use it get no requests, so that none bypasses its intentions."`
+	ConnectByDefault  bool           `yaml:"connectByDefault" doc:"Treat instances without the tag consulcatalog.connect as using Consul Connect."`
+	ServiceName       string         `yaml:"serviceName" secret:"no" doc:"No effect: the name for Consul Connect."`
+}
+
+// ConsulEndpoint is the HTTP API of an agent.
+type ConsulEndpoint struct {
+	Address    string        `yaml:"address" need:"true" secret:"url" doc:"host:port, or a URL such as https://consul.internal:8501 or unix:///run/consul.sock."`
+	Scheme     string        `yaml:"scheme" enum:"http|https" doc:"Scheme if address has none; default: https with tls, otherwise http."`
+	Datacenter string        `yaml:"datacenter" secret:"no" doc:"Datacenter; default: that of the agent."`
+	Token      string        `yaml:"token" secret:"all" doc:"ACL token with service:read and node:read; default: the environment variable CONSUL_HTTP_TOKEN."`
+	WaitTime   Duration      `yaml:"endpointWaitTime" min:"0" max:"10m" doc:"Longest time that a request waits for a change; 0 means a minute."`
+	HTTPAuth   *ProviderAuth `yaml:"httpAuth" doc:"Basic authentication."`
+	TLS        *ProviderTLS  `yaml:"tls" doc:"TLS settings."`
+}
+
+func (p *ConsulCatalogProvider) setDefaults() {
+	*p = ConsulCatalogProvider{
+		Prefix: "traefik", RefreshInterval: Duration(15 * time.Second), ExposedByDefault: true, StrictChecks: []string{"passing", "warning"},
+		ServiceName: "traefik",
+	}
+}
+
+func (p *ConsulCatalogProvider) check(c *checker, at string) {
+	checkAPI(c, at+".endpoint", p.Endpoint.URL(), p.Endpoint.TLS)
+	checkTags(c, at, p.Constraints, p.DefaultRule)
+	checkNamespaces(c, at, p.Namespaces)
+	known := []string{"passing", "warning", "critical", "maintenance"}
+	for i, state := range p.StrictChecks {
+		if !slices.Contains(known, state) {
+			c.fail(fmt.Sprintf("%s.strictChecks[%d]", at, i), fmt.Sprintf("%q is not the state of a check", abbreviated(state)), "write "+strings.Join(known, ", ")+" or several of them")
+		}
+	}
+	if p.Stale && p.RequireConsistent {
+		c.fail(at+".requireConsistent", "excludes stale", "")
+	}
+	for key, on := range map[string]bool{"connectAware": p.ConnectAware, "connectByDefault": p.ConnectByDefault} {
+		if on {
+			c.warn(at+"."+key, "has no effect: weir does not take part in Consul Connect", "let services that weir must reach listen without it, too")
+		}
+	}
+}
+
+func (e *ConsulEndpoint) setDefaults() {
+	*e = ConsulEndpoint{Address: "127.0.0.1:8500"}
+}
+
+// URL returns the address with its scheme.
+func (e *ConsulEndpoint) URL() string { return apiURL(e.Address, e.Scheme, e.TLS) }
+
+// RuleOf returns the rule of a router without one. name is that of its service, instance that of the instance whose tags these labels are.
+func (p *ConsulCatalogProvider) RuleOf(name, instance string, labels map[string]string) (string, error) {
+	return ruleOf(p.DefaultRule, name, instance, labels)
+}
+
+// NomadProvider finds the services that are registered in Nomad and reads their tags. The keys are those of Traefik.
+type NomadProvider struct {
+	Endpoint           NomadEndpoint `yaml:"endpoint" doc:"The agent that is asked."`
+	Prefix             string        `yaml:"prefix" need:"true" secret:"no" doc:"Beginning of the tags, in the place of traefik."`
+	Watch              bool          `yaml:"watch" doc:"Follow changes as they happen."`
+	RefreshInterval    Duration      `yaml:"refreshInterval" min:"100ms" doc:"Time between two requests for all services; with watch, it is a minute."`
+	ThrottleDuration   Duration      `yaml:"throttleDuration" min:"0" doc:"Shortest time between two requests for all services."`
+	ExposedByDefault   bool          `yaml:"exposedByDefault" doc:"Use services without the tag traefik.enable=true."`
+	Constraints        string        `yaml:"constraints" secret:"no" doc:"Condition that the tags of an instance must meet."`
+	DefaultRule        string        `yaml:"defaultRule" secret:"rule" doc:"Template of the rule of HTTP routers that have none; default: Host with the name of the service."`
+	Namespaces         []string      `yaml:"namespaces" secret:"no" doc:"Namespaces; default: the environment variable NOMAD_NAMESPACE, or default. What is found in one that is listed here has its name, as in shop@nomad-NAMESPACE."`
+	Stale              bool          `yaml:"stale" doc:"Accept answers of servers that are not the leader."`
+	AllowEmptyServices bool          `yaml:"allowEmptyServices" doc:"No effect: Nomad lists no services without instances."`
+}
+
+// NomadEndpoint is the HTTP API of an agent.
+type NomadEndpoint struct {
+	Address  string       `yaml:"address" secret:"url" doc:"URL or host:port; default: the environment variable NOMAD_ADDR, or http://127.0.0.1:4646."`
+	Region   string       `yaml:"region" secret:"no" doc:"Region; default: the environment variable NOMAD_REGION, or that of the agent."`
+	Token    string       `yaml:"token" secret:"all" doc:"ACL token with the capability read-job; default: the environment variable NOMAD_TOKEN."`
+	WaitTime Duration     `yaml:"endpointWaitTime" min:"0" max:"10m" doc:"Longest time that a request waits for a change; 0 means a minute."`
+	TLS      *ProviderTLS `yaml:"tls" doc:"TLS settings; default: the environment variables NOMAD_CACERT, NOMAD_CLIENT_CERT, NOMAD_CLIENT_KEY and NOMAD_SKIP_VERIFY."`
+}
+
+func (p *NomadProvider) setDefaults() {
+	*p = NomadProvider{Prefix: "traefik", RefreshInterval: Duration(15 * time.Second), ExposedByDefault: true}
+}
+
+func (p *NomadProvider) check(c *checker, at string) {
+	checkAPI(c, at+".endpoint", p.Endpoint.URL(), p.Endpoint.TLS)
+	checkTags(c, at, p.Constraints, p.DefaultRule)
+	checkNamespaces(c, at, p.Namespaces)
+}
+
+// URL returns the address with its scheme, or "" if there is none.
+func (e *NomadEndpoint) URL() string {
+	if e.Address == "" {
+		return ""
+	}
+	return apiURL(e.Address, "", e.TLS)
+}
+
+// RuleOf returns the rule of a router without one. name is that of its service, instance that of the instance whose tags these labels are.
+func (p *NomadProvider) RuleOf(name, instance string, labels map[string]string) (string, error) {
+	return ruleOf(p.DefaultRule, name, instance, labels)
+}
+
+// ProviderAuth is a user for basic authentication.
+type ProviderAuth struct {
+	Username string `yaml:"username" need:"true" secret:"no" doc:"User."`
+	Password string `yaml:"password" secret:"all" doc:"Password."`
+}
+
+// apiURL returns the URL of an HTTP API. address may be one already.
+func apiURL(address, scheme string, t *ProviderTLS) string {
+	switch {
+	case strings.Contains(address, "://"):
+		return address
+	case scheme == "" && t != nil:
+		scheme = "https"
+	case scheme == "":
+		scheme = "http"
+	}
+	return scheme + "://" + address
+}
+
+// checkAPI checks how an HTTP API is reached; address may be empty.
+func checkAPI(c *checker, at, address string, t *ProviderTLS) {
+	t.check(c, at)
+	u, err := url.Parse(address)
+	const form = "write only scheme, host and port, such as https://10.0.0.1:8501"
+	switch {
+	case address == "":
+	case err != nil, u.Scheme == "unix" && u.Path == "", u.Scheme != "unix" && u.Hostname() == "", !slices.Contains([]string{"http", "https", "unix"}, u.Scheme):
+		c.fail(at+".address", "not the address of an HTTP API", form)
+	case u.User != nil, u.RawQuery != "", u.Scheme != "unix" && strings.Trim(u.Path, "/") != "":
+		c.fail(at+".address", "has a user, path or query, which would not be sent", form)
+	case u.Scheme == "http" && t != nil:
+		c.fail(at+".tls", "is not used with http", "write https")
+	}
+}
+
+// checkTags checks the options that all providers with tags have.
+func checkTags(c *checker, at, constraints, defaultRule string) {
+	if constraints != "" {
+		if _, err := provider.ParseTagConstraint(constraints); err != nil {
+			c.fail(at+".constraints", err.Error(), "write it like Tag(`web`) && !TagRegex(`^test`)")
+		}
+	}
+	checkLabels(c, at, "", defaultRule)
+}
+
+// namespaceForm is what names of namespaces consist of. They become a part of the names of routers and services.
+var namespaceForm = regexp.MustCompile(`^[A-Za-z0-9_-]{1,128}$`)
+
+func checkNamespaces(c *checker, at string, names []string) {
+	for i, name := range names {
+		here := fmt.Sprintf("%s.namespaces[%d]", at, i)
+		switch {
+		case name == "*":
+			c.fail(here, "a provider cannot read all namespaces at once", "list them")
+		case !namespaceForm.MatchString(name):
+			c.fail(here, fmt.Sprintf("%q is not the name of a namespace", abbreviated(name)), "")
+		case slices.Contains(names[:i], name):
+			c.fail(here, fmt.Sprintf("has %s twice", name), "")
+		}
+	}
 }

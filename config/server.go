@@ -1,6 +1,13 @@
 package config
 
-import "net/netip"
+import (
+	"fmt"
+	"net"
+	"net/netip"
+	"net/url"
+	"strconv"
+	"strings"
+)
 
 // Server is a server of a TCP or UDP service.
 type Server struct {
@@ -31,4 +38,166 @@ func (s *Server) Socket() string {
 func (s *Server) HostPort() (name string, port uint16) {
 	p, _ := parseServerAddress(s.Address)
 	return p.name, p.port
+}
+
+// checkServers checks the servers of a service and its discovery sources.
+func checkServers(c *checker, at string, servers []Server, discovery Discovery, checked bool) {
+	discovery.check(c, at+".discovery")
+	if len(servers) == 0 && len(discovery) == 0 && !c.cfg.likeTraefik() && !c.brokenWithin(at) {
+		c.fail(at+".servers", "the service has no servers", `add one, such as { address: "10.0.0.1:5432" }, or write discovery`)
+	}
+	first := map[string]int{}
+	for i := range servers {
+		here := fmt.Sprintf("%s.servers[%d].address", at, i)
+		if servers[i].Address == "" {
+			continue // reported as missing
+		}
+		p, wrong := parseServerAddress(servers[i].Address)
+		if wrong != nil {
+			c.fail(here, wrong.message, wrong.hint)
+			continue
+		}
+		if j, twice := first[p.String()]; twice {
+			c.failf(here, "%s duplicates servers[%d]", servers[i].Address, j)
+			continue
+		}
+		first[p.String()] = i
+		checkHealthPort(c, fmt.Sprintf("%s.servers[%d].checkPort", at, i), servers[i].CheckPort, p.path != "", checked)
+	}
+}
+
+// checkHealthPort checks the port for health checks of one server. checked says whether its service has any.
+func checkHealthPort(c *checker, at string, port int, socket, checked bool) {
+	switch {
+	case port == 0:
+	case socket:
+		c.fail(at, "a Unix socket has no port", "remove the key")
+	case !checked && !c.brokenWithin(at):
+		c.warn(at, "has no effect: the service has no health check", "add healthCheck: {}")
+	}
+}
+
+// location is the address of a server, or its host name and port, or the path of a Unix socket.
+type location struct {
+	addr netip.AddrPort // zero if there is a name or path
+	name string         // host name as written
+	port uint16         // port for name
+	path string
+}
+
+// String returns the location in canonical form, for comparison. DNS names are case-insensitive; a final dot is kept,
+// because without it a search list may apply.
+func (l location) String() string {
+	if l.path != "" {
+		return "unix:" + l.path
+	}
+	if l.name != "" {
+		return net.JoinHostPort(strings.ToLower(l.name), strconv.Itoa(int(l.port)))
+	}
+	return l.addr.String()
+}
+
+// locationOf parses a host, which is an address or a name, and a port. form is the hint for errors.
+func locationOf(host, port, form string) (location, *valueError) {
+	n, err := parsePort(port)
+	switch {
+	case err != nil:
+		return location{}, &valueError{err.Error(), form}
+	case n == 0:
+		return location{}, &valueError{"port 0 cannot be connected to", form}
+	}
+	ip, err := netip.ParseAddr(host)
+	switch {
+	case err == nil:
+		return location{addr: netip.AddrPortFrom(ip.Unmap(), n)}, zoneError(ip)
+	case !isHostName(host) || looksLikeAddress(host):
+		return location{}, &valueError{
+			fmt.Sprintf("%q is neither an address nor the name of a host", abbreviated(host)),
+			"a name consists of labels with letters, digits, - and _, separated by dots; write international names in their xn-- form",
+		}
+	}
+	return location{name: host, port: n}, nil
+}
+
+const addressForm = `write ip:port or name:port, such as "10.0.0.1:5432" or "db.internal:5432"`
+
+// parseServerAddress parses the address of a TCP or UDP server.
+func parseServerAddress(written string) (location, *valueError) {
+	if addr, err := netip.ParseAddrPort(written); err == nil && addr.Port() != 0 {
+		return location{addr: netip.AddrPortFrom(addr.Addr().Unmap(), addr.Port())}, zoneError(addr.Addr())
+	}
+	if u, err := url.Parse(written); err == nil && u.Scheme == "unix" {
+		socket, wrong := socketURL(u)
+		return location{path: socket.socket}, wrong
+	}
+	host, port, err := net.SplitHostPort(written)
+	if err != nil || host == "" || strings.HasPrefix(written, "[") != strings.Contains(host, ":") {
+		return location{}, &valueError{fmt.Sprintf("%q is not ip:port or name:port", abbreviated(written)), addressForm}
+	}
+	return locationOf(host, port, addressForm)
+}
+
+// zoneError returns an error if the zone of a server's address cannot be used.
+// Only interface numbers are supported: weir passes them to the kernel and does
+// not look up names.
+func zoneError(ip netip.Addr) *valueError {
+	zone := ip.Zone()
+	number, err := strconv.ParseUint(zone, 10, 32)
+	switch {
+	case zone == "":
+		return nil
+	case !ip.IsLinkLocalUnicast():
+		message := fmt.Sprintf("%q has a zone, which only a link-local address has", abbreviated(ip.String()))
+		return &valueError{message, "remove the % and what follows it"}
+	case err != nil || number == 0 || strconv.FormatUint(number, 10) != zone:
+		message := fmt.Sprintf("the zone %q is not the number of an interface", abbreviated(zone))
+		return &valueError{message, "write its number, which ip link shows"}
+	}
+	return nil
+}
+
+// ServerTLS has the TLS settings for TCP servers. {} verifies their certificates for the name or address in the list of servers.
+type ServerTLS struct {
+	ServerName         string            `yaml:"serverName" secret:"no" provider:"yes" doc:"Server name (SNI), which is also verified in the certificate; default: the name or address of the server."`
+	InsecureSkipVerify bool              `yaml:"insecureSkipVerify" provider:"yes" doc:"Accept any certificate. For tests only."`
+	RootCAs            []string          `yaml:"rootCAs" secret:"no" provider:"pem" doc:"PEM files with the CA certificates that verify servers, or their text; default: those of the system."`
+	Certificates       []KeyPair         `yaml:"certificates" provider:"yes" doc:"Client certificates for servers that request one."`
+	PeerCertURI        string            `yaml:"peerCertURI" secret:"no" provider:"yes" doc:"URI that the certificate must have, too."`
+	PeerCertSANs       []CertificateName `yaml:"peerCertSANs" provider:"yes" doc:"Names of which the certificate must have one, too."`
+}
+
+// CertificateName is a subject alternative name of a certificate.
+type CertificateName struct {
+	Type  string `yaml:"type" need:"true" enum:"DNSName|URI" provider:"yes" doc:"Kind of the name."`
+	Value string `yaml:"value" need:"true" secret:"no" provider:"yes" doc:"The name."`
+}
+
+// serverTLS has TLS settings for TCP servers with their path in the configuration.
+type serverTLS struct {
+	at string
+	*ServerTLS
+}
+
+// serverTLS returns all of them: those of named transports, then those inside services.
+func (c *Config) serverTLS() (all []serverTLS) {
+	for _, name := range sortedKeys(c.TCP.ServersTransports) {
+		if t := c.TCP.ServersTransports[name].TLS; t != nil {
+			all = append(all, serverTLS{"tcp.serversTransports." + name + ".tls", t})
+		}
+	}
+	for _, name := range sortedKeys(c.TCP.Services) {
+		if l := c.TCP.Services[name].LoadBalancer; l != nil && l.ServersTransport.Inline != nil && l.ServersTransport.Inline.TLS != nil {
+			all = append(all, serverTLS{fmt.Sprintf("tcp.services.%s.loadBalancer.serversTransport.tls", name), l.ServersTransport.Inline.TLS})
+		}
+	}
+	return all
+}
+
+// checkServerNames checks the names for which TCP servers are asked.
+func checkServerNames(c *checker) {
+	for _, t := range c.cfg.serverTLS() {
+		if strings.ContainsFunc(t.ServerName, notVisible) {
+			c.failf(t.at+".serverName", "%q is not a host name", abbreviated(t.ServerName))
+		}
+	}
 }

@@ -16,6 +16,29 @@ type TCP struct {
 	ServersTransports map[string]*TCPServersTransport `yaml:"serversTransports" doc:"Connection settings for servers, by name."`
 }
 
+func (t *TCP) check(c *checker) {
+	for _, name := range sortedKeys(t.Routers) {
+		t.Routers[name].check(c, "tcp.routers."+name)
+	}
+	c.sameRules("tcp")
+	checkServerNames(c)
+	for _, name := range sortedKeys(t.Middlewares) {
+		c.one("tcp.middlewares."+name, t.Middlewares[name])
+		c.checkMembers("tcp.middlewares."+name, t.Middlewares[name])
+	}
+	next := make(map[string][]checkedRef, len(t.Services))
+	for _, name := range sortedKeys(t.Services) {
+		s, at := t.Services[name], "tcp.services."+name
+		c.one(at, s)
+		if s.LoadBalancer != nil {
+			s.LoadBalancer.check(c, at+".loadBalancer")
+		}
+		s.checkMySQL(c, at, name)
+		next[name] = checkReferences(c, "tcp.services", t.Services, serviceRefs(at, s.Weighted, s.Failover))
+	}
+	c.cycles(sortedKeys(t.Services), func(name string) []checkedRef { return next[name] })
+}
+
 // TCPRouter routes the connections that its rule matches to a service. In a loaded Config
 // EntryPoints is never empty, and names have no "@file" suffix.
 type TCPRouter struct {
@@ -42,6 +65,22 @@ func (r *TCPRouter) check(c *checker, at string) {
 	r.TLS.checkPassthrough(c, at)
 }
 
+// checkStartTLS checks that a router fits the protocols of its entrypoints.
+func (r *TCPRouter) checkStartTLS(c *checker, at string) {
+	for _, name := range r.EntryPoints {
+		e := c.cfg.EntryPoints[name]
+		switch {
+		case e == nil || e.Protocol == "":
+		case r.TLS == nil:
+			c.failf(at+".tls", "missing: with protocol: %s, all connections of entryPoints.%s use TLS", e.Protocol, name)
+		case e.Protocol == "rdp" && !r.TLS.Passthrough:
+			c.fail(at+".tls", "cannot end the TLS of RDP, to which the login is bound", "write passthrough: true")
+		case e.Protocol == "ftp" && !r.TLS.Passthrough:
+			c.fail(at+".tls", "cannot end the TLS of FTP, whose transfers the server has to encrypt, too", "write passthrough: true")
+		}
+	}
+}
+
 // RouterTLS makes a router accept only TLS connections. TLS is terminated unless
 // Passthrough is set.
 type RouterTLS struct {
@@ -49,6 +88,13 @@ type RouterTLS struct {
 	Options      string      `yaml:"options" secret:"no" provider:"yes" doc:"Name of an entry of tls.options; default: default."`
 	CertResolver string      `yaml:"certResolver" secret:"no" provider:"yes" doc:"Entry of certificatesResolvers that gets the certificate."`
 	Domains      []TLSDomain `yaml:"domains" provider:"yes" doc:"Certificates to get; default: one for the hosts of the rule."`
+}
+
+// checkPassthrough rejects client certificates for a router that does not terminate TLS, and so cannot check them.
+func (t *RouterTLS) checkPassthrough(c *checker, at string) {
+	if t != nil && t.Passthrough && t.Options != "" && t.Options != "default" && c.cfg.TLS.Options[t.Options] != nil && c.tlsOptionsRestrict(t.Options) {
+		c.fail(at+".tls.options", "requires client certificates, which weir cannot check with passthrough", "remove passthrough, or let the server check them and remove this key")
+	}
 }
 
 // TCPMiddleware has exactly one member set.
@@ -120,3 +166,24 @@ type Failover struct {
 // EmptyObject is the value of Traefik's healthCheck: {} for services that refer to others.
 // It has no effect, because weir always considers the health of nested services.
 type EmptyObject struct{}
+
+// serviceRefs returns the references of a weighted and of a failover service.
+// Either may be nil.
+func serviceRefs(at string, w *Weighted, f *Failover) []uncheckedRef {
+	var out []uncheckedRef
+	if w != nil {
+		out = append(out, weightedRefs(at+".weighted", w.Services)...)
+	}
+	if f != nil {
+		out = append(out, uncheckedRef{at + ".failover.service", &f.Service}, uncheckedRef{at + ".failover.fallback", &f.Fallback})
+	}
+	return out
+}
+
+func weightedRefs(at string, services []WeightedService) []uncheckedRef {
+	var out []uncheckedRef
+	for i := range services {
+		out = append(out, uncheckedRef{fmt.Sprintf("%s.services[%d].name", at, i), &services[i].Name})
+	}
+	return out
+}

@@ -56,3 +56,27 @@ func LoadTexts(texts []Text) (*Config, error) {
 	cfg.texts = texts
 	return cfg, nil
 }
+
+// Parse parses one document. The extension of name determines the format: YAML, TOML
+// or JSON. Flags and environment variables are ignored. The error is a [Problems].
+func Parse(name string, data []byte) (*Config, error) {
+	root, problems := tree.Parse(name, data, normalizeKeys)
+	if len(problems) == 0 && root.IsEmpty() {
+		problems = Problems{{File: name, Line: 1, Col: 1, Message: "the document is empty"}}
+	}
+	if len(problems) > 0 {
+		return nil, asError(problems)
+	}
+	cfg, err := assembly{root: root, installs: root.Get("providers") != nil, override: func(*Config, *decoder) {}}.assemble()
+	if err == nil {
+		cfg.texts = []Text{{name, data}}
+	}
+	return cfg, err
+}
+
+// Document reads a YAML or JSON text that comes from elsewhere, and returns it as maps, lists and texts for [Provided]. It is not rendered as
+// a template, because that could show the environment and files of this machine. name is for messages.
+func Document(name string, data []byte) (map[string]any, error) {
+	document, problems := tree.ParsePlain(name, data, normalizeKeys)
+	return document, asError(problems)
+}

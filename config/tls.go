@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 )
@@ -11,6 +12,60 @@ type TLS struct {
 	Stores       map[string]*TLSStore   `yaml:"stores" doc:"Only the store default is supported."`
 	Options      map[string]*TLSOptions `yaml:"options" doc:"TLS settings by name; default is used if a router names none."`
 	Claims       map[string]*TLSClaim   `yaml:"claims" doc:"Host names that belong to Kubernetes namespaces, by any name. The Kubernetes providers add one for each object that serves TLS."`
+}
+
+func (t *TLS) check(c *checker) {
+	for i, cert := range t.Certificates {
+		for j, store := range cert.Stores {
+			checkStoreName(c, fmt.Sprintf("%s.stores[%d]", c.cfg.CertificatePath(i), j), store)
+		}
+	}
+	for _, name := range sortedKeys(t.Stores) {
+		plain, _, _ := strings.Cut(name, "@")
+		checkStoreName(c, "tls.stores."+name, plain)
+	}
+	t.checkDefaultCertificate(c)
+	for _, pair := range c.cfg.keyPairs() {
+		c.fileOrPEM(pair.at+".certFile", pair.cert)
+		c.fileOrPEM(pair.at+".keyFile", pair.key)
+		checkInlineKeyPair(c, pair)
+	}
+	for _, ca := range c.cfg.authorities() {
+		c.fileOrPEM(ca.at, ca.file)
+		checkInlineAuthority(c, ca.at, ca.file)
+	}
+	if len(t.Certificates) == 0 && t.DefaultCertificate() == nil {
+		t.warnIfSelfSigned(c)
+	}
+	suites := cipherSuites()
+	for _, name := range sortedKeys(t.Options) {
+		t.Options[name].check(c, "tls.options."+name, suites)
+	}
+	for _, t := range c.cfg.httpTransports() {
+		checkTLSVersions(c, t.at, t.MinVersion, t.MaxVersion)
+		c.listed(t.at+".cipherSuites", t.CipherSuites, suites, "cipher suite")
+	}
+}
+
+// checkDefaultCertificate rejects further default certificates: that of the files counts, else that of the first provider by name.
+func (t *TLS) checkDefaultCertificate(c *checker) {
+	first, _ := t.DefaultStore()
+	for _, name := range sortedKeys(t.Stores) {
+		if name != first && t.Stores[name].DefaultCertificate != nil {
+			c.fail("tls.stores."+name, "the default certificate is that of tls.stores."+cmp.Or(first, "default"), "")
+		}
+	}
+}
+
+// warnIfSelfSigned warns if TLS is terminated, no certificate is configured, and none will be got.
+func (t *TLS) warnIfSelfSigned(c *checker) {
+	if _, g := t.DefaultGenerated(); g != nil && c.resolves(g.Resolver) {
+		return
+	}
+	if at := terminatesTLS(c); at != "" {
+		c.warn(at, "terminates TLS, but tls.certificates is empty: clients get a self-signed certificate, which they reject",
+			"add certFile and keyFile to tls.certificates")
+	}
 }
 
 // TLSClaim reserves host names for the certificates of a Kubernetes namespace. The oldest claim on a name wins.
@@ -102,35 +157,35 @@ func (c *Config) CertificatePath(i int) string {
 	return fmt.Sprintf("tls.certificates[%d]", i)
 }
 
-// TLSOptions are the settings for terminating TLS.
-type TLSOptions struct {
-	MinVersion               string      `yaml:"minVersion" enum:"VersionTLS10|VersionTLS11|VersionTLS12|VersionTLS13" provider:"yes" doc:"Minimum TLS version."`
-	MaxVersion               string      `yaml:"maxVersion" enum:"VersionTLS10|VersionTLS11|VersionTLS12|VersionTLS13" provider:"yes" doc:"Maximum TLS version; default: the latest."`
-	CipherSuites             []string    `yaml:"cipherSuites" secret:"no" provider:"yes" doc:"Cipher suites up to TLS 1.2, by IANA name."`
-	CurvePreferences         []string    `yaml:"curvePreferences" also:"x25519=X25519|x25519mlkem768=X25519MLKEM768|secp256r1=CurveP256|secp384r1=CurveP384|secp521r1=CurveP521" secret:"no" provider:"yes" doc:"Key exchanges: X25519MLKEM768, X25519, CurveP256, CurveP384, CurveP521, or by their names in RFC 8446: secp256r1, secp384r1, secp521r1."`
-	ClientAuth               *ClientAuth `yaml:"clientAuth" provider:"yes" doc:"Client certificates."`
-	SniStrict                bool        `yaml:"sniStrict" provider:"yes" doc:"Reject clients for which only the default certificate is left."`
-	ALPNProtocols            []string    `yaml:"alpnProtocols" secret:"no" provider:"yes" doc:"Supported application protocols, in order of preference; clients that offer only others are rejected. Default: h2 and http/1.1 for HTTP; for TCP, protocols that clients of databases, mail and so on require, such as postgresql, and no client is rejected."`
-	DisableSessionTickets    bool        `yaml:"disableSessionTickets" provider:"yes" doc:"Disable session resumption by tickets (RFC 5077)."`
-	PreferServerCipherSuites bool        `yaml:"preferServerCipherSuites" provider:"yes" doc:"Accepted for compatibility with Traefik; no effect: weir chooses the order by the hardware support on both sides."`
+// resolves reports whether there is a resolver of certificates with that name.
+func (c *checker) resolves(name string) bool { return c.cfg.CertificatesResolvers[name] != nil }
+
+// terminatesTLS returns the path of the first setting that terminates TLS without a resolver of certificates, "" if there is none.
+func terminatesTLS(c *checker) string {
+	for _, name := range sortedKeys(c.cfg.TCP.Routers) {
+		if t := c.cfg.TCP.Routers[name].TLS; t != nil && !t.Passthrough && !c.resolves(t.CertResolver) {
+			return "tcp.routers." + name + ".tls"
+		}
+	}
+	if c.cfg.HTTP == nil {
+		return ""
+	}
+	for _, name := range sortedKeys(c.cfg.HTTP.Routers) {
+		if t := c.cfg.HTTP.Routers[name].TLS; t != nil && !c.resolves(t.CertResolver) {
+			return "http.routers." + name + ".tls"
+		}
+	}
+	for _, name := range sortedKeys(c.cfg.EntryPoints) {
+		if t := c.cfg.EntryPoints[name].HTTP.TLS; t != nil && !c.resolves(t.CertResolver) && len(c.cfg.HTTP.Routers) > 0 {
+			return "entryPoints." + name + ".http.tls"
+		}
+	}
+	return ""
 }
 
-func (o *TLSOptions) setDefaults() { o.MinVersion = "VersionTLS12" }
-
-// ClientAuth says whether clients must present a certificate, and which CAs are trusted.
-type ClientAuth struct {
-	CAFiles        []string `yaml:"caFiles" secret:"no" provider:"pem" doc:"PEM files with the CA certificates that verify client certificates, or their text."`
-	CRLFiles       []string `yaml:"crlFiles" secret:"no" provider:"pem" doc:"PEM files with revocation lists of these CAs, or DER files with one each. Clients whose certificate is on one are refused. A change of a file is noticed."`
-	ClientAuthType string   `yaml:"clientAuthType" enum:"NoClientCert|RequestClientCert|RequireAnyClientCert|VerifyClientCertIfGiven|RequireAndVerifyClientCert" provider:"yes" doc:"Whether a client certificate is requested, required and verified; default: RequireAndVerifyClientCert if there are caFiles, else NoClientCert."`
-}
-
-// normalize sets the default that depends on caFiles.
-func (a *ClientAuth) normalize() {
-	switch {
-	case a.ClientAuthType != "":
-	case len(a.CAFiles) > 0:
-		a.ClientAuthType = "RequireAndVerifyClientCert"
-	default:
-		a.ClientAuthType = "NoClientCert"
+// checkStoreName rejects certificate stores other than default.
+func checkStoreName(c *checker, at, name string) {
+	if name != "default" {
+		c.fail(at, fmt.Sprintf("no store %q", abbreviated(name)), "only default exists")
 	}
 }

@@ -1,5 +1,10 @@
 package config
 
+import (
+	"fmt"
+	"strings"
+)
+
 // Tracing sends spans of requests to a collector.
 type Tracing struct {
 	ServiceName             string            `yaml:"serviceName" need:"true" secret:"no" doc:"Service name in traces."`
@@ -12,6 +17,44 @@ type Tracing struct {
 }
 
 func (t *Tracing) setDefaults() { *t = Tracing{ServiceName: "weir", SampleRate: 1} }
+
+func (t *Tracing) check(c *checker) {
+	if t == nil {
+		return
+	}
+	checkCapturedHeaders(c, "tracing.capturedRequestHeaders", t.CapturedRequestHeaders)
+	checkCapturedHeaders(c, "tracing.capturedResponseHeaders", t.CapturedResponseHeaders)
+	for _, key := range sortedKeys(t.ResourceAttributes) {
+		if key == "service.name" {
+			c.fail("tracing.resourceAttributes."+key, "duplicates serviceName", "use serviceName")
+		}
+	}
+	o := t.OTLP
+	if o == nil {
+		return
+	}
+	c.oneOf("tracing.otlp", o, "only one collector is supported; it can forward spans")
+	if h := o.HTTP; h != nil {
+		c.webURL("tracing.otlp.http.endpoint", h.Endpoint)
+		checkSentHeaders(c, "tracing.otlp.http.headers", h.Headers)
+		if h.TLS != nil {
+			c.clientTLS("tracing.otlp.http.tls", h.TLS.CA, h.TLS.Cert, h.TLS.Key)
+			if strings.HasPrefix(h.Endpoint, "http://") {
+				c.fail("tracing.otlp.http.tls", "the endpoint is not https", "write https:// or remove tls")
+			}
+		}
+	}
+	if g := o.GRPC; g != nil {
+		c.hostPort("tracing.otlp.grpc.endpoint", g.Endpoint)
+		checkSentHeaders(c, "tracing.otlp.grpc.headers", g.Headers)
+		if g.TLS != nil {
+			c.clientTLS("tracing.otlp.grpc.tls", g.TLS.CA, g.TLS.Cert, g.TLS.Key)
+			if g.Insecure {
+				c.fail("tracing.otlp.grpc.tls", "has no effect with insecure: true", "remove one of them")
+			}
+		}
+	}
+}
 
 // OTLP is an OpenTelemetry collector: exactly one member is set.
 type OTLP struct {
@@ -52,4 +95,25 @@ func (o *OTLP) TLSOf() (at string, t *OTLPTLS) {
 		return "tracing.otlp.grpc.tls", o.GRPC.TLS
 	}
 	return "tracing.otlp.http.tls", o.HTTP.TLS
+}
+
+// checkCapturedHeaders checks names of headers recorded in spans.
+func checkCapturedHeaders(c *checker, at string, names []string) {
+	for i, name := range names {
+		if !isToken(name) && name != "" {
+			c.failf(fmt.Sprintf("%s[%d]", at, i), "%q is not a header name", abbreviated(name))
+		}
+	}
+}
+
+// checkSentHeaders checks headers that are sent to a trace collector.
+func checkSentHeaders(c *checker, at string, headers map[string]string) {
+	for _, name := range sortedKeys(headers) {
+		switch {
+		case !isToken(name):
+			c.failf(at+"."+name, "%q is not a header name", abbreviated(name))
+		case strings.ContainsFunc(headers[name], func(r rune) bool { return r < ' ' || r == 0x7f }):
+			c.fail(at+"."+name, "the value has a control character", "")
+		}
+	}
 }

@@ -2,7 +2,6 @@ package config
 
 import (
 	"fmt"
-	"time"
 
 	"github.com/weirlb/weir/internal/rule"
 )
@@ -13,6 +12,117 @@ type UDP struct {
 	Middlewares       map[string]*UDPMiddleware       `yaml:"middlewares" doc:"Checks before a datagram is forwarded, by name."`
 	Services          map[string]*UDPService          `yaml:"services" doc:"Targets of datagrams, by name."`
 	ServersTransports map[string]*UDPServersTransport `yaml:"serversTransports" doc:"Connection settings for servers, by name."`
+}
+
+func (u *UDP) check(c *checker) {
+	if u == nil {
+		return
+	}
+	for _, name := range sortedKeys(u.Routers) {
+		u.Routers[name].check(c, "udp.routers."+name)
+	}
+	c.sameRules("udp")
+	for _, name := range sortedKeys(u.Middlewares) {
+		c.one("udp.middlewares."+name, u.Middlewares[name])
+		c.checkMembers("udp.middlewares."+name, u.Middlewares[name])
+	}
+	for _, name := range sortedKeys(u.ServersTransports) {
+		u.ServersTransports[name].check(c, "udp.serversTransports."+name)
+	}
+	next := make(map[string][]checkedRef, len(u.Services))
+	for _, name := range sortedKeys(u.Services) {
+		s, at := u.Services[name], "udp.services."+name
+		c.one(at, s)
+		if s.LoadBalancer != nil {
+			s.LoadBalancer.check(c, at+".loadBalancer")
+		}
+		next[name] = checkReferences(c, "udp.services", u.Services, serviceRefs(at, s.Weighted, s.Failover))
+	}
+	c.cycles(sortedKeys(u.Services), func(name string) []checkedRef { return next[name] })
+	u.checkDefaultRouters(c)
+	leaders := u.checkModes(c, next)
+	u.checkFlowLimits(c, leaders)
+	u.checkRulesHaveFlows(c, leaders)
+	u.setDefaultResponses(c, next)
+}
+
+// checkDefaultRouters reports UDP entrypoints with several routers without a rule.
+func (u *UDP) checkDefaultRouters(c *checker) {
+	owner := map[string]string{} // of each entrypoint, its first router
+	for _, name := range filesFirst(u.Routers) {
+		if u.Routers[name].Rule != "" {
+			continue
+		}
+		at := "udp.routers." + name + ".entryPoints"
+		for i, e := range u.Routers[name].EntryPoints {
+			other, taken := owner[e]
+			switch {
+			case !taken:
+				owner[e] = name
+			case other != name:
+				here := at
+				if c.written(at) {
+					here = fmt.Sprintf("%s[%d]", at, i)
+				}
+				file, line, col := c.cfg.Position("udp.routers." + other)
+				c.fail(here, fmt.Sprintf("%q has a router already, udp.routers.%s at %s:%d:%d", e, other, file, line, col),
+					"use separate entrypoints for each router; QUIC connections can also be told apart by a rule with HostSNI")
+			}
+		}
+	}
+}
+
+// checkRulesHaveFlows reports services without flows at entrypoints whose routers have rules: only the first datagrams of a
+// connection have what a rule is about.
+func (u *UDP) checkRulesHaveFlows(c *checker, leaders map[string]string) {
+	ruled := map[string]string{} // for each entrypoint, its first router with a rule
+	for _, name := range filesFirst(u.Routers) {
+		for _, e := range u.Routers[name].EntryPoints {
+			if u.Routers[name].Rule != "" && ruled[e] == "" {
+				ruled[e] = name
+			}
+		}
+	}
+	for _, name := range sortedKeys(u.Routers) {
+		r := u.Routers[name]
+		leader := leaders[r.Service]
+		if leader == "" || u.Services[leader].LoadBalancer.Affinity != "none" {
+			continue
+		}
+		for _, e := range r.EntryPoints {
+			if addTo(&c.flowless, e, true); ruled[e] != "" {
+				c.fail(blamed("udp.routers."+name+".service", "udp.routers."+ruled[e]+".rule", "udp.services."+leader+".loadBalancer"),
+					fmt.Sprintf("udp.services.%s has no flows (affinity none), but udp.routers.%s has a rule at the same entrypoint, %s", leader, ruled[e], e),
+					"write affinity: source, or use another entrypoint")
+				break
+			}
+		}
+	}
+}
+
+// checkFlowLimits reports flow limits on the way to a service without flows. They would
+// have no effect, which could go unnoticed.
+func (u *UDP) checkFlowLimits(c *checker, leaders map[string]string) {
+	for _, name := range sortedKeys(u.Routers) {
+		r := u.Routers[name]
+		leader := leaders[r.Service]
+		if leader == "" || u.Services[leader].LoadBalancer.Affinity != "none" {
+			continue
+		}
+		for i, m := range r.Middlewares {
+			if m := u.Middlewares[m]; m != nil && m.MaxSessionsPerSource != nil {
+				c.fail(blamed(fmt.Sprintf("udp.routers.%s.middlewares[%d]", name, i), "udp.services."+leader+".loadBalancer"),
+					fmt.Sprintf("limits flows, but udp.services.%s has none (affinity none)", leader), "write a rateLimit, which counts datagrams")
+			}
+		}
+		for _, listens := range r.EntryPoints {
+			if e := c.cfg.EntryPoints[listens]; e != nil && e.UDP != nil && e.UDP.MaxAmplification > 0 {
+				c.fail(blamed("entryPoints."+listens+".udp.maxAmplification", "udp.services."+leader+".loadBalancer", "udp.routers."+name),
+					fmt.Sprintf("limits flows, but udp.services.%s has none (affinity none)", leader),
+					"have the servers limit their responses, or write affinity: source there")
+			}
+		}
+	}
 }
 
 // UDPRouter routes datagrams of its entrypoints to a service. In a loaded Config EntryPoints is never
@@ -59,54 +169,6 @@ type UDPService struct {
 	Failover     *Failover        `yaml:"failover" provider:"yes" doc:"A primary service, and a fallback for when it has no usable server."`
 }
 
-// UDPLoadBalancer is a UDP service that has servers. Flows of a server that goes down always move
-// to another one.
-type UDPLoadBalancer struct {
-	Strategy           string                 `yaml:"strategy" enum:"wrr|leastconn|p2c|maglev|hrw|random" provider:"yes" doc:"Load balancing algorithm."`
-	HashKey            string                 `yaml:"hashKey" enum:"sourceIP|sourceIPPort" provider:"yes" doc:"Input of the hash for maglev and hrw."`
-	Affinity           string                 `yaml:"affinity" enum:"source|none" provider:"no" doc:"source: all datagrams of a client are one flow, which stays on its server. none: each datagram is distributed separately, over sockets shared by all clients."`
-	Protocol           string                 `yaml:"protocol" enum:"auto|dns|oneWay|tftp" default:"\"auto\"" provider:"no" doc:"tftp: servers answer from a port of their choice, which weir follows. The others are for affinity none. dns: queries get responses. oneWay: there are no responses (syslog, statsd). auto: DNS queries are handled like dns, all else like oneWay."`
-	QueryTimeout       Duration               `yaml:"queryTimeout" min:"1ms" default:"\"5s\"" provider:"no" doc:"Only with affinity none, and not with protocol oneWay: how long a query waits for its response."`
-	Servers            []Server               `yaml:"servers" provider:"yes" doc:"The servers."`
-	KeepPort           bool                   `yaml:"keepPort" provider:"no" doc:"Send to the port that the client used, not to that of the server's address, which stays for health checks. For entrypoints with a range of ports."`
-	Discovery          Discovery              `yaml:"discovery" lone:"true" provider:"no" doc:"Source of further servers at run time, or a list of sources. Used in addition to servers."`
-	QUICLB             []*QUICLB              `yaml:"quicLB" lone:"true" provider:"no" doc:"QUIC servers that write their IDs into connection IDs, as QUIC-LB has it. Clients that change their address keep their server then, on every node. A list while a new key is introduced. Not with affinity none."`
-	HealthCheck        *HealthCheck           `yaml:"healthCheck" toggle:"null" provider:"yes" doc:"Active health checks of every server."`
-	PassiveHealthCheck PassiveHealthCheck     `yaml:"passiveHealthCheck" provider:"yes" doc:"Ejects servers after datagrams that they refused."`
-	SlowStart          Duration               `yaml:"slowStart" min:"0s" provider:"yes" doc:"Time in which a new or recovered server reaches its full share; 0 means immediately."`
-	PanicThreshold     int                    `yaml:"panicThreshold" min:"0" max:"100" provider:"yes" doc:"If fewer than this percentage of servers are usable, health is ignored; 0 means never."`
-	Responses          int                    `yaml:"responses" min:"0" provider:"no" doc:"Responses to each datagram of the client after which a flow ends; 0 means that only the idle timeout ends it. Default: 1 for DNS, else 0. Not with affinity none."`
-	Retries            int                    `yaml:"retries" min:"0" max:"3" provider:"yes" doc:"Further servers to try for a flow after a server refused its datagrams."`
-	ServersTransport   UDPServersTransportRef `yaml:"serversTransport" provider:"yes" doc:"Name of an entry of udp.serversTransports, or the settings themselves."`
-}
-
-// QUICLB has the settings of draft-ietf-quic-load-balancers that servers and load balancers share.
-type QUICLB struct {
-	ConfigID    int               `yaml:"configID" min:"0" max:"6" doc:"Number of these settings, which connection IDs begin with. If several services of an entrypoint have the same one, their servers need different IDs."`
-	NonceLength int               `yaml:"nonceLength" need:"true" min:"4" max:"18" doc:"Bytes after the server's ID."`
-	Key         string            `yaml:"key" secret:"all" doc:"Key of 16 bytes, as 32 hexadecimal digits. Without one, connection IDs are not encrypted, and anybody can see which server a client has."`
-	ServerIDs   map[string]string `yaml:"serverIDs" need:"true" secret:"no" doc:"Addresses of the servers by their IDs, which are hexadecimal and equally long."`
-}
-
-func (l *UDPLoadBalancer) setDefaults() {
-	*l = UDPLoadBalancer{
-		Strategy: "wrr", HashKey: "sourceIP", Affinity: "source",
-		SlowStart: Duration(10 * time.Second), Retries: 2,
-	}
-}
-
-// normalize sets defaults that apply only with affinity none. Otherwise Protocol and QueryTimeout stay
-// empty.
-func (l *UDPLoadBalancer) normalize() {
-	if l.Affinity != "none" {
-		return
-	}
-	l.Protocol = orDefault(l.Protocol, "auto")
-	if l.Protocol != "oneWay" && l.QueryTimeout == 0 {
-		l.QueryTimeout = Duration(5 * time.Second)
-	}
-}
-
 // UDPServersTransportRef is the name of an entry of udp.serversTransports, or the settings
 // themselves; UDP.Transport resolves it. The zero value is neither.
 type UDPServersTransportRef struct {
@@ -117,6 +179,13 @@ type UDPServersTransportRef struct {
 // UDPServersTransport has the settings for datagrams to servers.
 type UDPServersTransport struct {
 	ProxyProtocol *SendProxyProtocol `yaml:"proxyProtocol" toggle:"bool" provider:"yes" doc:"Send a PROXY protocol header with the client address before each datagram. Requires version 2."`
+}
+
+// check checks the transport settings; t may be nil.
+func (t *UDPServersTransport) check(c *checker, at string) {
+	if t != nil && t.ProxyProtocol != nil && t.ProxyProtocol.Version == 1 {
+		c.fail(at+".proxyProtocol.version", "version 1 has no header for datagrams", "write 2, or remove the key")
+	}
 }
 
 // Transport returns the connection settings for the servers of lb, with references resolved. In a

@@ -1,0 +1,151 @@
+package config
+
+import (
+	"fmt"
+	"net"
+	"net/url"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// headers checks headers of requests that weir sends by itself.
+func (c *checker) headers(at string, headers map[string]string) {
+	for _, name := range sortedKeys(headers) {
+		value := headers[name]
+		switch {
+		case !isToken(name):
+			c.failf(at+"."+name, "%q is not a header name", abbreviated(name))
+		case strings.ContainsFunc(value, func(r rune) bool { return r < ' ' && r != '\t' || r == 0x7f }):
+			c.failf(at+"."+name, "%q has a control character", abbreviated(value))
+		}
+	}
+}
+
+// settableHeader checks the name of a header that weir sets. An empty name is allowed.
+func (c *checker) settableHeader(at, name string) {
+	switch {
+	case name == "":
+	case !isToken(name):
+		c.failf(at, "%q is not a header name", abbreviated(name))
+	case strings.EqualFold(name, "host"), slices.Contains(connectionHeaders, strings.ToLower(name)):
+		c.failf(at, "%s cannot be set here", name)
+	}
+}
+
+// connectionHeaders are connection-specific or frame the message. They cannot be
+// configured.
+var connectionHeaders = []string{"connection", "content-length", "http2-settings", "keep-alive", "proxy-connection", "te", "transfer-encoding", "upgrade"}
+
+// webURL checks the URL of a server that weir sends requests to.
+func (c *checker) webURL(at, text string) {
+	if text == "" {
+		return
+	}
+	u, err := url.Parse(text)
+	switch {
+	case err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "":
+		c.fail(at, fmt.Sprintf("%q is not an http or https URL", abbreviated(text)), `write it like "https://auth.example.com/verify"`)
+	case u.Fragment != "":
+		c.fail(at, "a fragment in the URL would not be sent", "remove what follows the #")
+	case u.User.Username() == hidden:
+		c.fail(at, "has the placeholder for a secret in a dump", "use weir config dump --secrets")
+	}
+}
+
+// hostPort checks an address of the form host:port.
+func (c *checker) hostPort(at, s string) {
+	host, port, err := net.SplitHostPort(s)
+	n, bad := strconv.ParseUint(port, 10, 16)
+	if err != nil || bad != nil || n == 0 || host == "" || strings.ContainsFunc(s, notVisible) || strings.ContainsAny(s, "/?#@") {
+		c.fail(at, fmt.Sprintf("%q is not host:port", abbreviated(s)), `write it like "collector.example.com:4317", without a scheme`)
+	}
+}
+
+// regexp compiles a regular expression. It reports an invalid one and returns nil.
+func (c *checker) regexp(at, expression string) *regexp.Regexp {
+	const maxLen = 4096
+	if len(expression) > maxLen {
+		c.failf(at, "the regular expression is longer than %d bytes", maxLen)
+		return nil
+	}
+	e, err := regexp.Compile(expression)
+	if err != nil {
+		c.fail(at, fmt.Sprintf("%q is not a regular expression: %s", abbreviated(expression), abbreviated(strings.TrimPrefix(err.Error(), "error parsing regexp: "))),
+			"the syntax is that of RE2, without lookaround and backreferences")
+	}
+	return e
+}
+
+func (c *checker) listed(at string, written, known []string, noun string) {
+	for i, name := range written {
+		if slices.Contains(known, name) || name == "" {
+			continue
+		}
+		c.fail(fmt.Sprintf("%s[%d]", at, i), fmt.Sprintf("unknown %s %q", noun, abbreviated(name)), suggestion(name, known))
+	}
+}
+
+// notContent rejects PEM text instead of a file name. Traefik accepts both.
+func (c *checker) notContent(at, file string) {
+	if strings.Contains(file, "-----BEGIN") {
+		c.fail(at, "PEM text instead of a file name: not supported by weir", "write it to a file and set its path")
+	}
+}
+
+// isHostName reports whether s is the name of a host or of a service: a domain
+// name of letters, digits, hyphens and underscores.
+func isHostName(s string) bool {
+	return s != "." && isDomainName(s) && !strings.ContainsFunc(s, func(r rune) bool {
+		return r != '.' && r != '-' && r != '_' && (r < '0' || r > '9') && (r < 'a' || r > 'z') && (r < 'A' || r > 'Z')
+	})
+}
+
+// isDomainName reports whether s is a valid domain name: labels of 1 to 63 bytes,
+// 253 bytes in total without the final dot (RFC 1035 section 2.3.4), or "." for
+// the root.
+func isDomainName(s string) bool {
+	if s == "." {
+		return true
+	}
+	bare := strings.TrimSuffix(s, ".")
+	if len(bare) > 253 || strings.ContainsFunc(bare, func(r rune) bool { return notVisible(r) || r > '~' }) {
+		return false
+	}
+	for label := range strings.SplitSeq(bare, ".") {
+		if label == "" || len(label) > 63 {
+			return false
+		}
+	}
+	return true
+}
+
+// notVisible reports whether r is a space or control character.
+func notVisible(r rune) bool { return r <= ' ' || r == 0x7f }
+
+// isToken reports whether s is a token of RFC 9110 section 5.6.2.
+func isToken(s string) bool {
+	return s != "" && !strings.ContainsFunc(s, func(r rune) bool {
+		return r <= ' ' || r >= 0x7f || strings.ContainsRune("\"(),/:;<=>?@[\\]{}", r)
+	})
+}
+
+// valueError is a problem with a value; the hint may be empty.
+type valueError struct{ message, hint string }
+
+func orDefault(value, otherwise string) string {
+	if value == "" {
+		return otherwise
+	}
+	return value
+}
+
+func containsAny(s string, words []string) bool {
+	for _, w := range words {
+		if strings.Contains(strings.ToLower(s), w) {
+			return true
+		}
+	}
+	return false
+}

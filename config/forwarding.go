@@ -1,0 +1,414 @@
+package config
+
+import (
+	"fmt"
+	"maps"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"github.com/weirlb/weir/internal/rule"
+)
+
+// ForwardingChoice says who forwards at an entrypoint with forwarding: auto.
+type ForwardingChoice struct {
+	EntryPoint string `json:"entryPoint"`
+	Kernel     bool   `json:"kernel"`
+	Why        string `json:"why,omitempty"` // a relay is needed
+}
+
+// ForwardingChoices returns the choices for all entrypoints with forwarding: auto.
+func (c *Config) ForwardingChoices() []ForwardingChoice { return c.forwardingChoices }
+
+// choose lets the kernel forward at an entrypoint if nothing is lost by that.
+func (c *forwardingCheck) choose(e *EntryPoint) {
+	d := *c.decoder
+	d.problems, d.broken = nil, maps.Clone(d.broken)
+	trial := &forwardingCheck{&checker{decoder: &d, cfg: c.cfg}, c.entrypoint}
+	entrypoints := make(map[*HTTPRouter][]string) // the checks change them
+	if c.cfg.HTTP != nil {
+		for _, r := range c.cfg.HTTP.Routers {
+			entrypoints[r] = slices.Clone(r.EntryPoints)
+		}
+	}
+	trial.checkEntryPoint(e)
+	trial.checkRetries()
+	trial.checkCancels(trial.fail)
+	for r, all := range entrypoints {
+		r.EntryPoints = all
+	}
+	choice := ForwardingChoice{EntryPoint: c.entrypoint, Kernel: len(d.problems) == 0}
+	if !choice.Kernel {
+		choice.Why = d.problems[0].Path + ": " + d.problems[0].Message
+	}
+	e.Forwarding = "relay"
+	if choice.Kernel {
+		e.Forwarding = "kernel"
+	}
+	c.cfg.forwardingChoices = append(c.cfg.forwardingChoices, choice)
+}
+
+// checkRetries reports a service whose clients would notice a server that is down.
+func (c *forwardingCheck) checkRetries() {
+	routed := false
+	need := func(entrypoints []string, at string, check *HealthCheck) {
+		if !slices.Contains(entrypoints, c.entrypoint) {
+			return
+		}
+		routed = true
+		if check == nil {
+			c.fail(at, "has no healthCheck, and the kernel tries no other server if one refuses", "")
+		}
+	}
+	for _, r := range c.cfg.TCP.Routers {
+		if s := c.cfg.TCP.Services[r.Service]; s != nil && s.LoadBalancer != nil {
+			need(r.EntryPoints, "tcp.services."+r.Service+".loadBalancer", s.LoadBalancer.HealthCheck)
+		}
+	}
+	if c.cfg.UDP != nil {
+		for _, r := range c.cfg.UDP.Routers {
+			if s := c.cfg.UDP.Services[r.Service]; s != nil && s.LoadBalancer != nil {
+				need(r.EntryPoints, "udp.services."+r.Service+".loadBalancer", s.LoadBalancer.HealthCheck)
+			}
+		}
+	}
+	if !routed {
+		c.fail("entryPoints."+c.entrypoint, "has no TCP or UDP router with a loadBalancer", "")
+	}
+}
+
+// checkForwarding reports what the kernel cannot do at entrypoints with forwarding: kernel. It sees addresses and ports, not what is sent.
+func checkForwarding(c *checker) {
+	for _, choice := range c.cfg.forwardingChoices { // of the check before, which knew fewer routers
+		if e := c.cfg.EntryPoints[choice.EntryPoint]; e != nil {
+			e.Forwarding = "auto"
+		}
+	}
+	c.cfg.forwardingChoices = nil
+	for _, name := range sortedKeys(c.cfg.EntryPoints) {
+		(&forwardingCheck{c, name}).run(c.cfg.EntryPoints[name])
+	}
+}
+
+// forwardingCheck checks the forwarding of one entrypoint.
+type forwardingCheck struct {
+	*checker
+	entrypoint string
+}
+
+func (c *forwardingCheck) run(e *EntryPoint) {
+	if e.Forwarding == "auto" {
+		c.choose(e)
+	}
+	if !e.ForwardsInKernel() {
+		if e.KeepClientAddress {
+			c.checkClientAddress()
+		}
+		if e.DirectServerReturn {
+			c.needsKernel("directServerReturn")
+		}
+		if !e.HasConntrackEvents() {
+			c.needsKernel("conntrackEvents")
+		}
+		return
+	}
+	c.checkEntryPoint(e)
+	c.checkCancels(c.warn)
+	c.checkFailover(e)
+}
+
+func (c *forwardingCheck) needsKernel(key string) {
+	c.fail("entryPoints."+c.entrypoint+"."+key, "needs a kernel that forwards", "write forwarding: kernel at the entrypoint")
+}
+
+// checkCancels reports services of PostgreSQL whose clients cannot cancel queries. They do so on a new connection, which a relay sends to all
+// servers, and the kernel to any of them.
+func (c *forwardingCheck) checkCancels(report func(at, message, hint string)) {
+	for _, name := range sortedKeys(c.cfg.TCP.Routers) {
+		r := c.cfg.TCP.Routers[name]
+		s := c.cfg.TCP.Services[r.Service]
+		if !slices.Contains(r.EntryPoints, c.entrypoint) || s == nil || s.LoadBalancer == nil {
+			continue
+		}
+		l := s.LoadBalancer
+		onePrimary := l.HealthCheck != nil && l.HealthCheck.Role == "primary"
+		if l.runs(r.Service, postgres) && l.spreads() && !l.sticks() && !onePrimary {
+			report("tcp.services."+r.Service+".loadBalancer",
+				fmt.Sprintf("PostgreSQL clients cancel a query on a new connection, which the kernel at entryPoints.%s may send to another server", c.entrypoint),
+				"write strategy: hrw, which always uses the same server for a client address, or forwarding: relay at the entrypoint")
+		}
+	}
+}
+
+// checkFailover warns of TCP entrypoints at a virtual address whose connections cannot continue on the next node.
+func (c *forwardingCheck) checkFailover(e *EntryPoint) {
+	at, l := "entryPoints."+c.entrypoint, e.Listen()
+	if l.Network != "tcp" || c.cfg.Cluster == nil || !slices.ContainsFunc(c.cfg.Cluster.Addresses, func(a ClusterAddress) bool {
+		addr, err := netip.ParseAddr(a.Address)
+		return err == nil && (!l.Addr.IsValid() || l.Addr.IsUnspecified() || l.Addr.Unmap() == addr.Unmap())
+	}) {
+		return
+	}
+	switch {
+	case !e.KeepClientAddress && !c.written(at+".keepClientAddress"):
+		c.warn(at+".forwarding", "open connections are reset when the virtual address moves, because the servers see the address of the node",
+			"write keepClientAddress: true and route the servers' replies through a virtual address, or keepClientAddress: false to accept the resets")
+	case e.KeepClientAddress && !e.HasConntrackEvents() && c.choosesRandomly():
+		c.warn(at+".conntrackEvents",
+			"connections younger than about ten seconds are reset at a failover, because the other nodes do not know their servers yet",
+			"remove the key, or write strategy: maglev at the service")
+	}
+}
+
+// choosesRandomly reports whether the server of a TCP connection to an entrypoint does not follow from the client's address.
+func (c *forwardingCheck) choosesRandomly() bool {
+	for _, r := range c.cfg.TCP.Routers {
+		if s := c.cfg.TCP.Services[r.Service]; s != nil && s.LoadBalancer != nil && slices.Contains(r.EntryPoints, c.entrypoint) {
+			l := s.LoadBalancer
+			onePrimary := l.HealthCheck != nil && l.HealthCheck.Role == "primary"
+			return l.Strategy != "maglev" && l.Strategy != "hrw" && l.spreads() && !onePrimary
+		}
+	}
+	return false
+}
+
+func (c *forwardingCheck) checkEntryPoint(e *EntryPoint) {
+	at := "entryPoints." + c.entrypoint
+	for _, key := range []string{"proxyProtocol", "maxConnections", "transport.idleTimeout", "transport.maxConnectionAge", "udp", "http3"} {
+		if c.written(at + "." + key) {
+			c.relayOnly(at + "." + key)
+		}
+	}
+	if e.DirectServerReturn {
+		c.checkDirectReturn(e)
+	}
+	if e.Listen().Network == "udp" {
+		c.checkUDP()
+	} else {
+		c.checkTCP()
+	}
+}
+
+// relayOnly reports a setting that the kernel does not have.
+func (c *forwardingCheck) relayOnly(at string) {
+	c.needsRelay(at, "this setting", "remove it")
+}
+
+// needsRelay words the problem so that it also explains the choice of forwarding: auto.
+func (c *forwardingCheck) needsRelay(at, what, mend string) {
+	c.fail(at, fmt.Sprintf("%s needs the relay, so the kernel cannot forward at entryPoints.%s", what, c.entrypoint),
+		mend+", or write forwarding: relay at the entrypoint")
+}
+
+func (c *forwardingCheck) checkTCP() {
+	h := c.cfg.HTTP
+	if h == nil {
+		h = &HTTP{}
+	}
+	for _, name := range sortedKeys(h.Routers) {
+		r, at := h.Routers[name], "http.routers."+name+".entryPoints"
+		if !c.written(at) && len(r.EntryPoints) > 1 { // it uses all others
+			r.EntryPoints = slices.DeleteFunc(r.EntryPoints, func(e string) bool { return e == c.entrypoint })
+		}
+		if slices.Contains(r.EntryPoints, c.entrypoint) {
+			c.needsRelay(at, "HTTP", "name other entrypoints")
+		}
+	}
+	first := ""
+	for _, name := range filesFirst(c.cfg.TCP.Routers) {
+		r, at := c.cfg.TCP.Routers[name], "tcp.routers."+name
+		if !slices.Contains(r.EntryPoints, c.entrypoint) {
+			continue
+		}
+		if first != "" {
+			c.fail(at+".entryPoints", fmt.Sprintf("entryPoints.%s has the router %s already, and the kernel knows one only", c.entrypoint, first),
+				"name other entrypoints, or write forwarding: relay there")
+			continue
+		}
+		first = name
+		if expr, err := rule.Parse(r.Rule); err == nil && rule.Priority(r.Rule, expr) >= 0 {
+			c.needsRelay(at+".rule", "a rule other than HostSNI(`*`)", "write that rule")
+		}
+		if r.TLS != nil {
+			c.relayOnly(at + ".tls")
+		}
+		if len(r.Middlewares) > 0 {
+			c.relayOnly(at + ".middlewares")
+		}
+		c.blameRouter(at, func() { c.checkTCPService(r.Service, at) })
+	}
+}
+
+func (c *forwardingCheck) checkTCPService(name, router string) {
+	s := c.cfg.TCP.Services[name]
+	if s == nil {
+		return
+	}
+	at := "tcp.services." + name
+	if s.LoadBalancer == nil {
+		c.needsServers(router)
+		return
+	}
+	l := s.LoadBalancer
+	if t := c.cfg.TCP.Transport(l); t.TLS != nil || t.ProxyProtocol != nil {
+		c.relayOnly(at + ".loadBalancer.serversTransport")
+	}
+	if l.Rebalance > 0 {
+		c.relayOnly(at + ".loadBalancer.rebalance")
+	}
+	c.checkServers(at+".loadBalancer", l.Servers, l.HashKey)
+	c.checkCounts(at+".loadBalancer", l.Strategy, l.Servers)
+}
+
+func (c *forwardingCheck) checkUDP() {
+	if c.cfg.UDP == nil {
+		return
+	}
+	for _, name := range sortedKeys(c.cfg.UDP.Routers) {
+		r, at := c.cfg.UDP.Routers[name], "udp.routers."+name
+		if !slices.Contains(r.EntryPoints, c.entrypoint) {
+			continue
+		}
+		if r.Rule != "" {
+			c.relayOnly(at + ".rule")
+		}
+		if len(r.Middlewares) > 0 {
+			c.relayOnly(at + ".middlewares")
+		}
+		c.blameRouter(at, func() { c.checkUDPService(r.Service, at) })
+	}
+}
+
+func (c *forwardingCheck) checkUDPService(name, router string) {
+	s := c.cfg.UDP.Services[name]
+	if s == nil {
+		return
+	}
+	if s.LoadBalancer == nil {
+		c.needsServers(router)
+		return
+	}
+	l, at := s.LoadBalancer, "udp.services."+name+".loadBalancer"
+	if l.Affinity == "none" {
+		c.relayOnly(at + ".affinity")
+	}
+	if l.Protocol == "tftp" {
+		c.relayOnly(at + ".protocol")
+	}
+	if c.cfg.UDP.Transport(l).ProxyProtocol != nil {
+		c.relayOnly(at + ".serversTransport")
+	}
+	c.checkServers(at, l.Servers, l.HashKey)
+	c.checkCounts(at, l.Strategy, l.Servers)
+}
+
+func (c *forwardingCheck) needsServers(router string) {
+	c.needsRelay(router+".service", "a service without a loadBalancer", "name another service")
+}
+
+func (c *forwardingCheck) checkServers(at string, servers []Server, hashKey string) {
+	if strings.EqualFold(hashKey, "sni") {
+		c.relayOnly(at + ".hashKey")
+	}
+	for i, s := range servers {
+		if s.Socket() != "" {
+			c.relayOnly(fmt.Sprintf("%s.servers[%d].address", at, i))
+		}
+	}
+}
+
+// checkCounts reports what needs to know when connections begin and end, at entrypoints where weir does not.
+func (c *forwardingCheck) checkCounts(at, strategy string, servers []Server) {
+	var setting, lacks string
+	switch e := c.cfg.EntryPoints[c.entrypoint]; {
+	case e.DirectServerReturn:
+		setting, lacks = "directServerReturn", "neither answers nor the end of a flow"
+	case !e.HasConntrackEvents():
+		setting, lacks = "conntrackEvents: false", "neither the start nor the end of a connection"
+	default:
+		return
+	}
+	unseen := func(key string) {
+		c.fail(at+key, fmt.Sprintf("cannot be used at entryPoints.%s: with %s, weir sees %s", c.entrypoint, setting, lacks), "remove it, or "+setting)
+	}
+	if strategy == "leastconn" || strategy == "p2c" {
+		unseen(".strategy")
+	}
+	if c.written(at + ".passiveHealthCheck") {
+		unseen(".passiveHealthCheck")
+	}
+	for i, s := range servers {
+		if s.MaxConnections > 0 {
+			unseen(fmt.Sprintf(".servers[%d].maxConnections", i))
+		}
+	}
+}
+
+// checkDirectReturn reports what cannot be had if servers answer clients themselves: packets reach them unchanged, and this machine sees no answers.
+func (c *forwardingCheck) checkDirectReturn(e *EntryPoint) {
+	at, l := "entryPoints."+c.entrypoint, e.Listen()
+	if l.Network != "udp" {
+		c.fail(at+".directServerReturn", "is for entrypoints of UDP", "remove it")
+		return
+	}
+	if !l.Addr.IsValid() || l.Addr.IsUnspecified() {
+		c.fail(at+".address", "has no IP address, and with directServerReturn the servers need to have the same one", "name an address that is for this purpose")
+	}
+	if c.written(at+".keepClientAddress") && !e.KeepClientAddress {
+		c.fail(at+".keepClientAddress", "cannot be false with directServerReturn: servers need the address of the client to answer", "remove it")
+	}
+	if c.cfg.UDP == nil {
+		return
+	}
+	for _, router := range sortedKeys(c.cfg.UDP.Routers) {
+		r := c.cfg.UDP.Routers[router]
+		if s := c.cfg.UDP.Services[r.Service]; s != nil && s.LoadBalancer != nil && slices.Contains(r.EntryPoints, c.entrypoint) {
+			c.checkDirectService("udp.services."+r.Service+".loadBalancer", s.LoadBalancer, l)
+		}
+	}
+}
+
+func (c *forwardingCheck) checkDirectService(at string, b *UDPLoadBalancer, l Listen) {
+	for i, s := range b.Servers {
+		addr, err := netip.ParseAddrPort(s.Address)
+		if err == nil && !b.KeepPort && (addr.Port() != l.First || l.First != l.Last) {
+			c.fail(fmt.Sprintf("%s.servers[%d].address", at, i), fmt.Sprintf("has another port than entryPoints.%s, and directServerReturn cannot change ports", c.entrypoint),
+				"use the same port, or keepPort: true if the port is only for health checks")
+		}
+	}
+}
+
+// checkClientAddress reports where a relay cannot keep the addresses of clients.
+func (c *forwardingCheck) checkClientAddress() {
+	if c.cfg.UDP != nil {
+		for _, name := range sortedKeys(c.cfg.UDP.Routers) {
+			r := c.cfg.UDP.Routers[name]
+			if s := c.cfg.UDP.Services[r.Service]; slices.Contains(r.EntryPoints, c.entrypoint) && s != nil && s.LoadBalancer != nil && s.LoadBalancer.Affinity == "none" {
+				c.fail("entryPoints."+c.entrypoint+".keepClientAddress", "cannot be used with affinity: none, which sends the datagrams of all clients from one address",
+					"write affinity: source at udp.services."+r.Service+", or remove the key")
+			}
+		}
+	}
+	if c.cfg.HTTP == nil {
+		return
+	}
+	for _, name := range sortedKeys(c.cfg.HTTP.Routers) {
+		if slices.Contains(c.cfg.HTTP.Routers[name].EntryPoints, c.entrypoint) {
+			c.warn("entryPoints."+c.entrypoint+".keepClientAddress", "has no effect for http.routers."+name,
+				"HTTP servers find the address in X-Forwarded-For, or in a PROXY header with serversTransport.proxyProtocol")
+			return
+		}
+	}
+}
+
+// blameRouter runs checks of the objects that a router uses. If the router is from a provider, it gets their problems: other routers can still
+// use these objects.
+func (c *checker) blameRouter(router string, check func()) {
+	before := len(c.problems)
+	check()
+	for i := before; i < len(c.problems) && isProvided(router); i++ {
+		if p := &c.problems[i]; !strings.HasPrefix(p.Path, router+".") {
+			p.Path, p.Message = router+".service", p.Path+": "+p.Message
+		}
+	}
+}

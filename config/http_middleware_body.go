@@ -1,0 +1,83 @@
+package config
+
+import (
+	"cmp"
+	"fmt"
+	"mime"
+	"slices"
+	"strings"
+
+	"github.com/weirlb/weir/internal/rule/expression"
+)
+
+// Buffering buffers the bodies of requests and responses in memory. In a loaded
+// Config the two Mem sizes are not 0.
+type Buffering struct {
+	MaxRequestBodyBytes  int    `yaml:"maxRequestBodyBytes" min:"0" provider:"yes" doc:"Maximum size of a request body; 0 = no limit."`
+	MemRequestBodyBytes  int    `yaml:"memRequestBodyBytes" min:"0" max:"16777216" provider:"yes" doc:"Bytes of a request body to buffer; larger bodies are streamed. 0 means the default."`
+	MaxResponseBodyBytes int    `yaml:"maxResponseBodyBytes" min:"0" provider:"yes" doc:"Maximum size of a response body; 0 = no limit."`
+	MemResponseBodyBytes int    `yaml:"memResponseBodyBytes" min:"0" max:"16777216" provider:"yes" doc:"Bytes of a response body to buffer; larger bodies are streamed. 0 means the default."`
+	RequestsOnly         bool   `yaml:"requestsOnly" provider:"yes" doc:"Buffer only request bodies, and stream responses."`
+	RetryExpression      string `yaml:"retryExpression" secret:"no" provider:"yes" doc:"When to send a request again: Attempts(), ResponseCode(), IsNetworkError() and RequestMethod(), compared with numbers and text, combined by && || ! ( )."`
+}
+
+const defaultBufferBytes = 1 << 20
+
+func (b *Buffering) setDefaults() {
+	b.MemRequestBodyBytes, b.MemResponseBodyBytes = defaultBufferBytes, defaultBufferBytes
+}
+
+func (b *Buffering) check(c *checker, at string) {
+	b.MemRequestBodyBytes = cmp.Or(b.MemRequestBodyBytes, defaultBufferBytes)
+	b.MemResponseBodyBytes = cmp.Or(b.MemResponseBodyBytes, defaultBufferBytes)
+	checkCondition(c, at+".retryExpression", b.RetryExpression, expression.Retry())
+}
+
+// Compress compresses response bodies. In a loaded Config media types are in lower
+// case and have no parameters.
+type Compress struct {
+	ExcludedContentTypes []string `yaml:"excludedContentTypes" secret:"no" provider:"yes" doc:"Media types of responses that are not compressed, and of requests whose responses are not."`
+	IncludedContentTypes []string `yaml:"includedContentTypes" secret:"no" provider:"yes" doc:"Media types to compress; default: all that are neither excluded nor already compressed formats."`
+	MinResponseBodyBytes int      `yaml:"minResponseBodyBytes" min:"0" max:"1073741824" provider:"yes" doc:"Minimum size of a body to compress, if its length is known. 0 means the default."`
+	DefaultEncoding      string   `yaml:"defaultEncoding" enum:"gzip|br|zstd" provider:"yes" doc:"Encoding for clients that send no Accept-Encoding, or *. Without it, the former get no compression."`
+	Encodings            []string `yaml:"encodings" default:"[\"gzip\",\"br\",\"zstd\"]" secret:"no" provider:"yes" doc:"Supported encodings; the first is used if a client has no preference."`
+}
+
+const defaultMinCompress = 1024
+
+func (c *Compress) setDefaults() { c.MinResponseBodyBytes = defaultMinCompress }
+
+func (m *Compress) check(c *checker, at string) {
+	if len(m.ExcludedContentTypes) > 0 && len(m.IncludedContentTypes) > 0 {
+		c.fail(at+".includedContentTypes", "cannot be combined with excludedContentTypes", "keep one of them")
+	}
+	if m.MinResponseBodyBytes == 0 {
+		m.MinResponseBodyBytes = defaultMinCompress
+	}
+	checkMediaTypes(c, at+".excludedContentTypes", m.ExcludedContentTypes)
+	checkMediaTypes(c, at+".includedContentTypes", m.IncludedContentTypes)
+	known := []string{"gzip", "br", "zstd"}
+	switch {
+	case len(m.Encodings) > 0:
+		c.listed(at+".encodings", m.Encodings, known, "encoding")
+	case c.written(at + ".encodings"):
+		c.fail(at+".encodings", "must not be empty", "without the key, all are offered")
+	default:
+		m.Encodings = known
+	}
+	if d := m.DefaultEncoding; d != "" && !slices.Contains(m.Encodings, d) {
+		c.failf(at+".defaultEncoding", "%s is not among the encodings", d)
+	}
+}
+
+// checkMediaTypes checks a list of media types and removes their parameters.
+func checkMediaTypes(c *checker, at string, list []string) {
+	for i, written := range list {
+		media, _, err := mime.ParseMediaType(written)
+		if err != nil || !strings.Contains(media, "/") {
+			c.fail(fmt.Sprintf("%s[%d]", at, i), fmt.Sprintf("%q is not a media type", abbreviated(written)), `write it like "text/html"`)
+			continue
+		}
+		list[i] = media
+	}
+}

@@ -1,0 +1,121 @@
+package config
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/weirlb/weir/internal/rule/expression"
+)
+
+// Retry sends failed requests again. In a loaded Config MaxRequestBodyBytes is from
+// 0 to 1 MiB.
+type Retry struct {
+	Attempts                   int           `yaml:"attempts" need:"true" min:"1" max:"100" provider:"yes" doc:"Maximum number of attempts, including the first."`
+	InitialInterval            Duration      `yaml:"initialInterval" max:"1h" provider:"yes" doc:"Delay before the second attempt, varied by half at random; it grows to twice that. 0 = none."`
+	Timeout                    Duration      `yaml:"timeout" max:"24h" provider:"yes" doc:"Time after the start of the request in which attempts may start. 0 = no limit."`
+	AttemptTimeout             Duration      `yaml:"attemptTimeout" max:"24h" provider:"yes" doc:"Maximum time of each attempt, from the end of the request to that of its response; 504 if there is no response then. 0 = no limit."`
+	MaxRequestBodyBytes        int           `yaml:"maxRequestBodyBytes" min:"-1" max:"1048576" provider:"yes" doc:"Bytes of a request body that are kept for another attempt; requests with more are not retried. -1 means the maximum, 1 MiB."`
+	Status                     []StatusRange `yaml:"status" provider:"yes" doc:"Response statuses, and ranges of them, to retry after, in addition to connection failures."`
+	DisableRetryOnNetworkError bool          `yaml:"disableRetryOnNetworkError" provider:"yes" doc:"Do not retry after connection failures."`
+	RetryNonIdempotentMethod   bool          `yaml:"retryNonIdempotentMethod" provider:"yes" doc:"Also retry requests that may have had an effect, such as POST."`
+}
+
+func (r *Retry) setDefaults() { r.MaxRequestBodyBytes = defaultBodyCopy }
+
+func (r *Retry) check(c *checker, at string) {
+	limitBodyCopy(&r.MaxRequestBodyBytes)
+	checkFinalStatuses(c, at+".status", r.Status)
+}
+
+// ErrorPages replaces responses by pages of another service.
+type ErrorPages struct {
+	Status              []StatusRange  `yaml:"status" need:"true" provider:"yes" doc:"Statuses, and ranges of them, of responses to replace."`
+	StatusRewrites      map[string]int `yaml:"statusRewrites" provider:"yes" doc:"Statuses to send to the client instead, by original status or range; the narrowest match is used."`
+	Service             string         `yaml:"service" need:"true" secret:"no" provider:"yes" doc:"HTTP service with the pages."`
+	Query               string         `yaml:"query" secret:"url" provider:"yes" doc:"Path of the page. {status} is the status sent to the client, {originalStatus} the one before statusRewrites, {url} the URL of the request. Default: the path of the request."`
+	ErrorRequestHeaders []string       `yaml:"errorRequestHeaders" secret:"no" provider:"yes" doc:"Request headers to send to the service of the pages; default: all. With an empty list, only those that identify the client."`
+}
+
+func (e *ErrorPages) check(c *checker, at string) {
+	checkReference(c, at+".service", &e.Service, "http.services", c.cfg.HTTP.Services)
+	c.onlyRouted(at+".service", e.Service)
+	checkFinalStatuses(c, at+".status", e.Status)
+	for _, key := range sortedKeys(e.StatusRewrites) {
+		here := at + ".statusRewrites." + key
+		if _, err := ParseStatusRange(key); err != nil {
+			c.fail(here, err.Error(), `write it like "404" or "500-504"`)
+		}
+		if to := e.StatusRewrites[key]; to < 200 || to > 599 || to == 204 || to == 205 || to == 304 {
+			c.failf(here, "%d is not the status of a response with a body", to)
+		}
+	}
+	query := strings.NewReplacer("{status}", "", "{originalStatus}", "", "{url}", "").Replace(e.Query)
+	if strings.ContainsAny(query, "{}\\#") || strings.ContainsFunc(query, notVisible) || strings.ContainsFunc(query, func(r rune) bool { return r > '~' }) {
+		c.fail(at+".query", fmt.Sprintf("%q is not a path, with {status}, {originalStatus} and {url} in it", abbreviated(e.Query)), "percent-encode special characters")
+	}
+	if c.written(at+".errorRequestHeaders") && e.ErrorRequestHeaders == nil {
+		e.ErrorRequestHeaders = []string{} // an empty list means no headers, nil means all
+	}
+	for i, name := range e.ErrorRequestHeaders {
+		if !isToken(name) {
+			c.failf(fmt.Sprintf("%s.errorRequestHeaders[%d]", at, i), "%q is not the name of a header", abbreviated(name))
+		}
+	}
+}
+
+// Rewrites returns the status rewrites, sorted by range.
+func (e *ErrorPages) Rewrites() []StatusRewrite {
+	var out []StatusRewrite
+	for _, key := range sortedKeys(e.StatusRewrites) {
+		if r, err := ParseStatusRange(key); err == nil {
+			out = append(out, StatusRewrite{r, e.StatusRewrites[key]})
+		}
+	}
+	return out
+}
+
+// StatusRewrite replaces the status of a response.
+type StatusRewrite struct {
+	From StatusRange
+	To   int
+}
+
+// checkFinalStatuses rejects informational statuses (1xx).
+func checkFinalStatuses(c *checker, at string, list []StatusRange) {
+	for i, r := range list {
+		if r.First != 0 && r.First < 200 {
+			c.fail(fmt.Sprintf("%s[%d]", at, i), fmt.Sprintf("%s is not the status of a final response: those start at 200", r), "")
+		}
+	}
+}
+
+// CircuitBreaker rejects requests for a while when its expression is true.
+type CircuitBreaker struct {
+	Expression       string   `yaml:"expression" need:"true" secret:"no" provider:"yes" doc:"When to open the circuit: NetworkErrorRatio(), ResponseCodeRatio(from, to, dividedByFrom, dividedByTo) and LatencyAtQuantileMS(quantile), compared with numbers, combined by && || ! ( )."`
+	CheckPeriod      Duration `yaml:"checkPeriod" min:"1ms" max:"1h" provider:"yes" doc:"Interval at which the expression is evaluated."`
+	FallbackDuration Duration `yaml:"fallbackDuration" min:"1ms" max:"24h" provider:"yes" doc:"How long all requests are rejected."`
+	RecoveryDuration Duration `yaml:"recoveryDuration" min:"1ms" max:"24h" provider:"yes" doc:"How long the share of accepted requests then grows, from none to half."`
+	ResponseCode     int      `yaml:"responseCode" min:"200" max:"599" provider:"yes" doc:"Status for rejected requests."`
+}
+
+func (b *CircuitBreaker) setDefaults() {
+	b.CheckPeriod = Duration(100 * time.Millisecond)
+	b.FallbackDuration = Duration(10 * time.Second)
+	b.RecoveryDuration = Duration(10 * time.Second)
+	b.ResponseCode = 503
+}
+
+func (b *CircuitBreaker) check(c *checker, at string) {
+	checkCondition(c, at+".expression", b.Expression, expression.Breaker())
+}
+
+// checkCondition checks an expression in the syntax of package expression.
+func checkCondition(c *checker, at, text string, functions []expression.Function) {
+	if text == "" {
+		return // a required one is reported as missing elsewhere
+	}
+	if _, err := expression.Parse(text, functions); err != nil {
+		c.fail(at, err.Error(), "")
+	}
+}

@@ -1,0 +1,121 @@
+package config
+
+import (
+	"net/netip"
+	"strings"
+)
+
+// HTTPIPAllowList accepts only requests from the listed networks.
+type HTTPIPAllowList struct {
+	SourceRange      []netip.Prefix `yaml:"sourceRange" need:"true" provider:"yes" doc:"Accepted addresses or networks."`
+	IPStrategy       *IPStrategy    `yaml:"ipStrategy" toggle:"bool" provider:"yes" doc:"How to determine the client address; default: the peer address of the connection. Requests without one are rejected."`
+	RejectStatusCode int            `yaml:"rejectStatusCode" min:"200" max:"599" provider:"yes" doc:"Status for rejected requests."`
+}
+
+func (l *HTTPIPAllowList) setDefaults() { l.RejectStatusCode = 403 }
+
+func (l *HTTPIPAllowList) check(c *checker, at string) { l.IPStrategy.check(c, at+".ipStrategy") }
+
+// HTTPIPDenyList rejects requests from the listed networks.
+type HTTPIPDenyList struct {
+	SourceRange      []netip.Prefix `yaml:"sourceRange" need:"true" provider:"yes" doc:"Rejected addresses or networks."`
+	IPStrategy       *IPStrategy    `yaml:"ipStrategy" toggle:"bool" provider:"yes" doc:"How to determine the client address; default: the peer address of the connection. Requests without one are rejected."`
+	RejectStatusCode int            `yaml:"rejectStatusCode" min:"200" max:"599" provider:"yes" doc:"Status for rejected requests."`
+}
+
+func (l *HTTPIPDenyList) setDefaults() { l.RejectStatusCode = 403 }
+
+func (l *HTTPIPDenyList) check(c *checker, at string) { l.IPStrategy.check(c, at+".ipStrategy") }
+
+// InFlightReq limits the concurrent requests of each client.
+type InFlightReq struct {
+	Amount          int              `yaml:"amount" need:"true" min:"1" max:"16777215" provider:"yes" doc:"Maximum number of concurrent requests; further ones get 429."`
+	Scope           string           `yaml:"scope" enum:"node|cluster" provider:"yes" doc:"Whose requests count: those of this node, or of all nodes of the cluster together."`
+	SourceCriterion *SourceCriterion `yaml:"sourceCriterion" provider:"yes" doc:"How clients are distinguished; default: by the host of the request."`
+}
+
+func (r *InFlightReq) setDefaults() { r.Scope = ScopeNode }
+
+func (r *InFlightReq) check(c *checker, at string) {
+	r.SourceCriterion.check(c, at+".sourceCriterion")
+	c.scope(at, r.Scope)
+}
+
+// HTTPRateLimit is like RateLimit, with a configurable way to distinguish clients.
+type HTTPRateLimit struct {
+	Average         int              `yaml:"average" need:"true" min:"1" provider:"yes" doc:"Average number of requests per period."`
+	Burst           int              `yaml:"burst" min:"1" provider:"yes" doc:"Number of requests allowed at once."`
+	Period          Duration         `yaml:"period" min:"1ms" provider:"yes" doc:"Period of average."`
+	Scope           string           `yaml:"scope" enum:"node|cluster" provider:"yes" doc:"Whose requests count: those of this node, or of all nodes of the cluster together."`
+	SourceCriterion *SourceCriterion `yaml:"sourceCriterion" provider:"yes" doc:"How clients are distinguished; default: by address."`
+}
+
+func (r *HTTPRateLimit) setDefaults() {
+	var defaults RateLimit
+	defaults.setDefaults()
+	r.Burst, r.Period, r.Scope = defaults.Burst, defaults.Period, defaults.Scope
+}
+
+func (r *HTTPRateLimit) check(c *checker, at string) {
+	r.SourceCriterion.check(c, at+".sourceCriterion")
+	c.scope(at, r.Scope)
+}
+
+// SourceCriterion is how clients are distinguished: one member is set.
+type SourceCriterion struct {
+	IPStrategy        *IPStrategy `yaml:"ipStrategy" toggle:"bool" provider:"yes" doc:"By client address."`
+	RequestHeaderName string      `yaml:"requestHeaderName" secret:"no" provider:"yes" doc:"By the value of a request header."`
+	RequestHost       bool        `yaml:"requestHost" provider:"yes" doc:"By the host of the request."`
+}
+
+// check checks the property by which clients are distinguished.
+func (s *SourceCriterion) check(c *checker, at string) {
+	if s == nil {
+		return
+	}
+	var given []string
+	if s.IPStrategy != nil {
+		given = append(given, "ipStrategy")
+		s.IPStrategy.check(c, at+".ipStrategy")
+	}
+	if s.RequestHeaderName != "" {
+		given = append(given, "requestHeaderName")
+		if !isToken(s.RequestHeaderName) {
+			c.failf(at+".requestHeaderName", "%q is not a header name", abbreviated(s.RequestHeaderName))
+		}
+	}
+	if s.RequestHost {
+		given = append(given, "requestHost")
+	}
+	if len(given) > 1 {
+		c.fail(at, strings.Join(given, " and ")+" are mutually exclusive", "keep one of them")
+	}
+}
+
+// IPStrategy determines the client address behind proxies.
+type IPStrategy struct {
+	Depth       int            `yaml:"depth" min:"0" provider:"yes" doc:"Use the address at this position of X-Forwarded-For, counted from the end. 1 is the last address."`
+	ExcludedIPs []netip.Prefix `yaml:"excludedIPs" provider:"yes" doc:"Use the last address of X-Forwarded-For that is not in this list. No effect with depth."`
+	IPv6Subnet  int            `yaml:"ipv6Subnet" min:"0" max:"128" provider:"yes" doc:"Prefix length to which IPv6 addresses are reduced; 0 means 64 for limits, and the whole address for access lists."`
+
+	TrustedProxies bool `yaml:"trustedProxies" provider:"yes" doc:"Use the last address of X-Forwarded-For that is not in forwardedHeaders.trustedIPs of the entrypoint, or the peer address if the peer is not trusted. Overrides depth and excludedIPs."`
+}
+
+func (s *IPStrategy) check(c *checker, at string) {
+	if s != nil && s.Depth > 0 && len(s.ExcludedIPs) > 0 {
+		c.fail(at+".excludedIPs", "has no effect with depth", "keep one of them")
+	}
+}
+
+// Scopes of limits.
+const (
+	ScopeNode    = "node"
+	ScopeCluster = "cluster"
+)
+
+// scope warns about a cluster-wide limit if there is no cluster.
+func (c *checker) scope(at, scope string) {
+	if scope == ScopeCluster && c.cfg.Cluster == nil {
+		c.warn(at+".scope", "this weir is in no cluster, so it counts for itself", "write the section cluster on every node")
+	}
+}

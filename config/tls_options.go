@@ -1,0 +1,140 @@
+package config
+
+import (
+	"cmp"
+	"crypto/tls"
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// TLSOptions are the settings for terminating TLS.
+type TLSOptions struct {
+	MinVersion               string      `yaml:"minVersion" enum:"VersionTLS10|VersionTLS11|VersionTLS12|VersionTLS13" provider:"yes" doc:"Minimum TLS version."`
+	MaxVersion               string      `yaml:"maxVersion" enum:"VersionTLS10|VersionTLS11|VersionTLS12|VersionTLS13" provider:"yes" doc:"Maximum TLS version; default: the latest."`
+	CipherSuites             []string    `yaml:"cipherSuites" secret:"no" provider:"yes" doc:"Cipher suites up to TLS 1.2, by IANA name."`
+	CurvePreferences         []string    `yaml:"curvePreferences" also:"x25519=X25519|x25519mlkem768=X25519MLKEM768|secp256r1=CurveP256|secp384r1=CurveP384|secp521r1=CurveP521" secret:"no" provider:"yes" doc:"Key exchanges: X25519MLKEM768, X25519, CurveP256, CurveP384, CurveP521, or by their names in RFC 8446: secp256r1, secp384r1, secp521r1."`
+	ClientAuth               *ClientAuth `yaml:"clientAuth" provider:"yes" doc:"Client certificates."`
+	SniStrict                bool        `yaml:"sniStrict" provider:"yes" doc:"Reject clients for which only the default certificate is left."`
+	ALPNProtocols            []string    `yaml:"alpnProtocols" secret:"no" provider:"yes" doc:"Supported application protocols, in order of preference; clients that offer only others are rejected. Default: h2 and http/1.1 for HTTP; for TCP, protocols that clients of databases, mail and so on require, such as postgresql, and no client is rejected."`
+	DisableSessionTickets    bool        `yaml:"disableSessionTickets" provider:"yes" doc:"Disable session resumption by tickets (RFC 5077)."`
+	PreferServerCipherSuites bool        `yaml:"preferServerCipherSuites" provider:"yes" doc:"Accepted for compatibility with Traefik; no effect: weir chooses the order by the hardware support on both sides."`
+}
+
+func (o *TLSOptions) setDefaults() { o.MinVersion = "VersionTLS12" }
+
+func (o *TLSOptions) check(c *checker, at string, suites []string) {
+	checkTLSVersions(c, at, o.MinVersion, o.MaxVersion)
+	c.listed(at+".cipherSuites", o.CipherSuites, suites, "cipher suite")
+	c.listed(at+".curvePreferences", o.CurvePreferences, curves, "curve")
+	for i, protocol := range o.ALPNProtocols {
+		if len(protocol) > 255 {
+			c.failf(fmt.Sprintf("%s.alpnProtocols[%d]", at, i), "a protocol name has 1 to 255 bytes")
+		}
+	}
+	if o.ClientAuth != nil {
+		o.ClientAuth.check(c, at+".clientAuth")
+	}
+}
+
+// ClientAuth says whether clients must present a certificate, and which CAs are trusted.
+type ClientAuth struct {
+	CAFiles        []string `yaml:"caFiles" secret:"no" provider:"pem" doc:"PEM files with the CA certificates that verify client certificates, or their text."`
+	CRLFiles       []string `yaml:"crlFiles" secret:"no" provider:"pem" doc:"PEM files with revocation lists of these CAs, or DER files with one each. Clients whose certificate is on one are refused. A change of a file is noticed."`
+	ClientAuthType string   `yaml:"clientAuthType" enum:"NoClientCert|RequestClientCert|RequireAnyClientCert|VerifyClientCertIfGiven|RequireAndVerifyClientCert" provider:"yes" doc:"Whether a client certificate is requested, required and verified; default: RequireAndVerifyClientCert if there are caFiles, else NoClientCert."`
+}
+
+func (a *ClientAuth) check(c *checker, at string) {
+	a.normalize()
+	verifies := a.ClientAuthType == "VerifyClientCertIfGiven" || a.ClientAuthType == "RequireAndVerifyClientCert"
+	if verifies && len(a.CAFiles) == 0 && !c.brokenWithin(at) {
+		c.fail(at+".caFiles", "missing", a.ClientAuthType+" needs CA certificates")
+	}
+}
+
+// normalize sets the default that depends on caFiles.
+func (a *ClientAuth) normalize() {
+	switch {
+	case a.ClientAuthType != "":
+	case len(a.CAFiles) > 0:
+		a.ClientAuthType = "RequireAndVerifyClientCert"
+	default:
+		a.ClientAuthType = "NoClientCert"
+	}
+}
+
+// curves are the supported key exchanges, by Traefik's names.
+var curves = []string{"X25519MLKEM768", "X25519", "CurveP256", "CurveP384", "CurveP521"}
+
+func cipherSuites() []string {
+	var names []string
+	for _, s := range tls.CipherSuites() {
+		names = append(names, s.Name)
+	}
+	for _, s := range tls.InsecureCipherSuites() {
+		names = append(names, s.Name)
+	}
+	return names
+}
+
+// checkTLSVersions checks that the minimum is not above the maximum.
+func checkTLSVersions(c *checker, at, minVersion, maxVersion string) {
+	// The names of the versions sort as the versions do.
+	if maxVersion != "" && maxVersion < minVersion {
+		c.failf(at+".maxVersion", "%s is lower than minVersion %s", maxVersion, minVersion)
+	}
+}
+
+// defaultTLS are the TLS options for routers that name none.
+type defaultTLS struct {
+	name      string // default, default@PROVIDER, or "" if there are none
+	restricts bool   // they may require client certificates
+}
+
+// chooseDefaultTLS chooses among the TLS options called default. Options that require client certificates come first, so that no other source
+// can remove the requirement; then those of the files; then those of the providers by precedence. Confined providers take no part.
+func (c *checker) chooseDefaultTLS() {
+	var names []string
+	for name := range c.cfg.TLS.Options {
+		names = append(names, name)
+	}
+	for at := range c.leftOut {
+		// Broken options of a provider that may require client certificates are replaced by options that no client can meet.
+		if name, ok := strings.CutPrefix(at, "tls.options."); ok && strings.HasPrefix(name, "default@") && c.tlsOptionsRestrict(name) {
+			names = append(names, name)
+			c.cfg.missing = append(c.cfg.missing, Missing{object: at})
+		}
+	}
+	names = slices.DeleteFunc(names, func(name string) bool {
+		return name != "default" && (!strings.HasPrefix(name, "default@") || c.confinementAt(name) != nil)
+	})
+	slices.SortFunc(names, func(a, b string) int {
+		return cmp.Or(strings.Count(a, "@")-strings.Count(b, "@"), c.cfg.Providers.Rank(a)-c.cfg.Providers.Rank(b), strings.Compare(a, b))
+	})
+	if i := slices.IndexFunc(names, c.tlsOptionsRestrict); i >= 0 {
+		c.defaultTLS = defaultTLS{names[i], true}
+	} else if len(names) > 0 {
+		c.defaultTLS.name = names[0]
+	}
+}
+
+// applyDefaultTLS makes the chosen options the default. It runs after the stand-ins are added.
+func (c *checker) applyDefaultTLS() {
+	if o := c.cfg.TLS.Options[c.defaultTLS.name]; o != nil {
+		c.cfg.TLS.Options["default"] = o
+	}
+}
+
+// tlsOptionsName checks a reference to TLS options. A router that names none gets the default of its own provider, unless only the common
+// default requires client certificates.
+func (c *checker) tlsOptionsName(at string, name *string) {
+	if *name != "" && *name != "default" {
+		checkReference(c, at, name, "tls.options", c.cfg.TLS.Options)
+		return
+	}
+	own := "default@" + providerOf(at)
+	_, leftOut := c.leftOut["tls.options."+own]
+	if works := c.cfg.TLS.Options[own] != nil; (works || leftOut) && c.tlsOptionsRestrict(own) || works && !c.defaultTLS.restricts {
+		*name = own
+	}
+}
