@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"net"
 	"path/filepath"
-	"slices"
 	"strings"
 )
 
@@ -22,7 +21,6 @@ type AccessLog struct {
 
 func (a *AccessLog) setDefaults() { *a = AccessLog{Path: "stdout", Format: "json", AddInternals: true} }
 
-// check checks the access log.
 func (a *AccessLog) check(c *checker) {
 	if a == nil {
 		return
@@ -37,7 +35,7 @@ func (a *AccessLog) check(c *checker) {
 		if a.Format != "json" {
 			c.warn("accessLog.fields.headers", "has no effect: the format "+a.Format+" has no headers", "write format: json")
 		}
-		a.Fields.Headers.check(c)
+		c.enumValues("accessLog.fields.headers.names", a.Fields.Headers.Names, []string{"drop", "keep", "redact"}, "value")
 	}
 }
 
@@ -86,17 +84,3 @@ type AccessLogHeaders struct {
 }
 
 func (h *AccessLogHeaders) setDefaults() { h.DefaultMode = "drop" }
-
-func (h *AccessLogHeaders) check(c *checker) {
-	for _, name := range sortedKeys(h.Names) {
-		i := slices.IndexFunc(headerModes[:], func(mode string) bool { return strings.EqualFold(mode, h.Names[name]) })
-		if i < 0 {
-			c.fail("accessLog.fields.headers.names."+name, fmt.Sprintf("unknown value %q", abbreviated(h.Names[name])), "one of "+strings.Join(headerModes[:], ", "))
-			continue
-		}
-		h.Names[name] = headerModes[i]
-	}
-}
-
-// headerModes lists what the access log can do with a header.
-var headerModes = [...]string{"drop", "keep", "redact"}

@@ -221,11 +221,9 @@ func (c *Config) resolvedTLS() (all []resolvedTLS) {
 			all = append(all, resolvedTLS{"entryPoints." + name + ".http.tls", &t.CertResolver, t.Domains})
 		}
 	}
-	if c.HTTP != nil {
-		for _, name := range sortedKeys(c.HTTP.Routers) {
-			if t := c.HTTP.Routers[name].TLS; t != nil {
-				all = append(all, resolvedTLS{"http.routers." + name + ".tls", &t.CertResolver, t.Domains})
-			}
+	for _, name := range sortedKeys(c.http().Routers) {
+		if t := c.http().Routers[name].TLS; t != nil {
+			all = append(all, resolvedTLS{"http.routers." + name + ".tls", &t.CertResolver, t.Domains})
 		}
 	}
 	for _, name := range sortedKeys(c.TCP.Routers) {

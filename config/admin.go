@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 )
@@ -24,7 +23,6 @@ func (a *Admin) setDefaults() {
 	*a = Admin{Address: "127.0.0.1:9901", PublicProbes: true}
 }
 
-// check checks the admin endpoint.
 func (a *Admin) check(c *checker) {
 	if a.checkAddress(c) {
 		a.checkTLS(c)
@@ -69,14 +67,7 @@ func (a *Admin) checkTLS(c *checker) {
 	case len(t.CAFiles) == 0 && len(t.Roles) > 0:
 		c.fail("admin.tls.roles", "has no effect without caFiles", "name the CA of the client certificates in caFiles")
 	}
-	for _, name := range sortedKeys(t.Roles) {
-		i := slices.IndexFunc(adminRoles[:], func(role string) bool { return strings.EqualFold(role, t.Roles[name]) })
-		if i < 0 {
-			c.fail("admin.tls.roles."+name, fmt.Sprintf("unknown role %q", abbreviated(t.Roles[name])), "one of "+strings.Join(adminRoles[:], ", "))
-			continue
-		}
-		t.Roles[name] = adminRoles[i]
-	}
+	c.enumValues("admin.tls.roles", t.Roles, []string{"metrics", "readOnly", "full"}, "role")
 }
 
 // checkLogin checks who needs a login. Releases without login accepted every address, so a configuration that says nothing
@@ -122,9 +113,6 @@ type AdminTLS struct {
 	CAFiles  []string          `yaml:"caFiles" secret:"no" doc:"PEM files with the CA certificates that verify client certificates, or their text."`
 	Roles    map[string]string `yaml:"roles" secret:"no" doc:"Roles of client certificates, as for tokens, by common name or subject alternative name; * means all others. Required with caFiles."`
 }
-
-// adminRoles lists the roles for the admin endpoint.
-var adminRoles = [...]string{"metrics", "readOnly", "full"}
 
 // hasLogin reports whether somebody can log in.
 func (a *Admin) hasLogin() bool { return len(a.Tokens) > 0 || a.TLS != nil && len(a.TLS.CAFiles) > 0 }

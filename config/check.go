@@ -37,7 +37,6 @@ func validate(cfg *Config, d *decoder) (*Config, error) {
 	cfg.Tracing.check(c)
 	cfg.TCP.check(c)
 	cfg.UDP.check(c)
-	cfg.UDP.checkQUICLB(c)
 	cfg.HTTP.check(c)
 	checkConfinedHosts(c)
 	checkCopiedTransports(c)
@@ -67,12 +66,7 @@ func (c *checker) fail(at, message, hint string) {
 	if c.brokenAt(at) {
 		return
 	}
-	c.report(tree.Path{Text: at}, c.positionOf(at), message, hint)
-}
-
-func (c *checker) positionOf(at string) tree.Position {
-	file, line, col := c.cfg.Position(at)
-	return tree.Position{File: file, Line: line, Col: col}
+	c.report(tree.Path{Text: at}, c.cfg.positionOf(at), message, hint)
 }
 
 func (c *checker) failf(at, format string, args ...any) {
@@ -105,6 +99,9 @@ func (c *checker) oneOf(at string, choice any, hint string) {
 func members[I any](object any) iter.Seq2[string, I] {
 	return func(yield func(string, I) bool) {
 		v := reflect.ValueOf(object).Elem()
+		if !v.IsValid() {
+			return
+		}
 		for _, f := range keysOf(v.Type()) {
 			if member := v.Field(f.index); member.Kind() == reflect.Pointer && !member.IsNil() {
 				if m, ok := member.Interface().(I); ok && !yield(f.key, m) {
@@ -137,13 +134,6 @@ func (c *checker) brokenWithin(at string) bool {
 	return false
 }
 
-// written reports whether the value at the path comes from a file, not from a
-// default.
-func (c *checker) written(at string) bool {
-	_, ok := c.cfg.origin.at[at]
-	return ok
-}
-
 // Warnings returns problems that do not prevent the configuration from taking effect, sorted by
 // position.
 func (c *Config) Warnings() Problems { return sortedProblems(c.warnings) }
@@ -153,7 +143,7 @@ func (c *checker) warn(at, message, hint string) {
 	if c.brokenAt(at) {
 		return
 	}
-	c.cfg.warnings = append(c.cfg.warnings, c.positionOf(at).Problem(at, message, hint))
+	c.cfg.warnings = append(c.cfg.warnings, c.cfg.positionOf(at).Problem(at, message, hint))
 }
 
 func (c *checker) warnf(at, hint, format string, args ...any) {

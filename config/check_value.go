@@ -12,8 +12,7 @@ import (
 
 // headers checks headers of requests that weir sends by itself.
 func (c *checker) headers(at string, headers map[string]string) {
-	for _, name := range sortedKeys(headers) {
-		value := headers[name]
+	for name, value := range sorted(headers) {
 		switch {
 		case !isToken(name):
 			c.failf(at+"."+name, "%q is not a header name", abbreviated(name))
@@ -36,7 +35,10 @@ func (c *checker) settableHeader(at, name string) {
 
 // connectionHeaders are connection-specific or frame the message. They cannot be
 // configured.
-var connectionHeaders = []string{"connection", "content-length", "http2-settings", "keep-alive", "proxy-connection", "te", "transfer-encoding", "upgrade"}
+var connectionHeaders = []string{
+	"connection", "content-length", "http2-settings", "keep-alive", "proxy-connection", "te", "transfer-encoding",
+	"upgrade",
+}
 
 // webURL checks the URL of a server that weir sends requests to.
 func (c *checker) webURL(at, text string) {
@@ -46,7 +48,8 @@ func (c *checker) webURL(at, text string) {
 	u, err := url.Parse(text)
 	switch {
 	case err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "":
-		c.fail(at, fmt.Sprintf("%q is not an http or https URL", abbreviated(text)), `write it like "https://auth.example.com/verify"`)
+		c.fail(at, fmt.Sprintf("%q is not an http or https URL", abbreviated(text)),
+			`write it like "https://auth.example.com/verify"`)
 	case u.Fragment != "":
 		c.fail(at, "a fragment in the URL would not be sent", "remove what follows the #")
 	case u.User.Username() == hidden:
@@ -58,8 +61,10 @@ func (c *checker) webURL(at, text string) {
 func (c *checker) hostPort(at, s string) {
 	host, port, err := net.SplitHostPort(s)
 	n, bad := strconv.ParseUint(port, 10, 16)
-	if err != nil || bad != nil || n == 0 || host == "" || strings.ContainsFunc(s, notVisible) || strings.ContainsAny(s, "/?#@") {
-		c.fail(at, fmt.Sprintf("%q is not host:port", abbreviated(s)), `write it like "collector.example.com:4317", without a scheme`)
+	if err != nil || bad != nil || n == 0 || host == "" || strings.ContainsFunc(s, notVisible) ||
+		strings.ContainsAny(s, "/?#@") {
+		c.fail(at, fmt.Sprintf("%q is not host:port", abbreviated(s)),
+			`write it like "collector.example.com:4317", without a scheme`)
 	}
 }
 
@@ -72,7 +77,8 @@ func (c *checker) regexp(at, expression string) *regexp.Regexp {
 	}
 	e, err := regexp.Compile(expression)
 	if err != nil {
-		c.fail(at, fmt.Sprintf("%q is not a regular expression: %s", abbreviated(expression), abbreviated(strings.TrimPrefix(err.Error(), "error parsing regexp: "))),
+		c.fail(at, fmt.Sprintf("%q is not a regular expression: %s",
+			abbreviated(expression), abbreviated(strings.TrimPrefix(err.Error(), "error parsing regexp: "))),
 			"the syntax is that of RE2, without lookaround and backreferences")
 	}
 	return e
@@ -83,7 +89,58 @@ func (c *checker) listed(at string, written, known []string, noun string) {
 		if slices.Contains(known, name) || name == "" {
 			continue
 		}
-		c.fail(fmt.Sprintf("%s[%d]", at, i), fmt.Sprintf("unknown %s %q", noun, abbreviated(name)), suggestion(name, known))
+		c.fail(fmt.Sprintf("%s[%d]", at, i), fmt.Sprintf("unknown %s %q", noun, abbreviated(name)),
+			suggestion(name, known))
+	}
+}
+
+// token checks an optional HTTP token. noun says what it is, such as "a header name".
+func (c *checker) token(at, value, noun string) {
+	if value != "" && !isToken(value) {
+		c.failf(at, "%q is not %s", abbreviated(value), noun)
+	}
+}
+
+func (c *checker) tokens(at string, values []string, noun string) {
+	for i, value := range values {
+		c.token(fmt.Sprintf("%s[%d]", at, i), value, noun)
+	}
+}
+
+// serverName checks a name that weir sends to a server.
+func (c *checker) serverName(at, name string) {
+	if strings.ContainsFunc(name, notVisible) {
+		c.failf(at, "%q is not a host name", abbreviated(name))
+	}
+}
+
+// enumValues checks that the values of a map are known words, and converts them to the known spelling.
+func (c *checker) enumValues(at string, values map[string]string, known []string, noun string) {
+	for key, value := range sorted(values) {
+		if i := slices.IndexFunc(known, func(word string) bool { return strings.EqualFold(word, value) }); i >= 0 {
+			values[key] = known[i]
+		} else {
+			c.fail(at+"."+key, fmt.Sprintf("unknown %s %q", noun, abbreviated(value)),
+				"one of "+strings.Join(known, ", "))
+		}
+	}
+}
+
+// checkDistinct parses the elements of the list at a path, and reports those that are invalid or repeated.
+func checkDistinct[K comparable](c *checker, at string, list []string, parse func(string) (K, *valueError)) {
+	first := map[K]int{}
+	for i, written := range list {
+		here := fmt.Sprintf("%s[%d]", at, i)
+		value, wrong := parse(written)
+		switch j, repeated := first[value]; {
+		case written == "": // reported as empty
+		case wrong != nil:
+			c.fail(here, wrong.message, wrong.hint)
+		case repeated:
+			c.failf(here, "%s duplicates %s[%d]", written, at[strings.LastIndexByte(at, '.')+1:], j)
+		default:
+			first[value] = i
+		}
 	}
 }
 
@@ -134,18 +191,6 @@ func isToken(s string) bool {
 // valueError is a problem with a value; the hint may be empty.
 type valueError struct{ message, hint string }
 
-func orDefault(value, otherwise string) string {
-	if value == "" {
-		return otherwise
-	}
-	return value
-}
-
 func containsAny(s string, words []string) bool {
-	for _, w := range words {
-		if strings.Contains(strings.ToLower(s), w) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(words, func(w string) bool { return strings.Contains(strings.ToLower(s), w) })
 }

@@ -77,23 +77,10 @@ func (n *Cluster) checkJoin(c *checker) {
 		c.fail(fmt.Sprintf("cluster.join[%d]", maxPeers), fmt.Sprintf("more than %d nodes", maxPeers),
 			"a few are enough: they know the other nodes")
 	}
-	first := map[Peer]int{}
-	for i, written := range n.Join {
-		at := fmt.Sprintf("cluster.join[%d]", i)
-		if written == "" {
-			continue // reported as empty
-		}
+	checkDistinct(c, "cluster.join", n.Join, func(written string) (Peer, *valueError) {
 		peer, wrong := parsePeer(written)
-		if wrong != nil {
-			c.fail(at, wrong.message, wrong.hint)
-			continue
-		}
-		if j, twice := first[peer.folded()]; twice {
-			c.failf(at, "%s duplicates join[%d]", written, j)
-			continue
-		}
-		first[peer.folded()] = i
-	}
+		return peer.folded(), wrong
+	})
 }
 
 // checkAddresses checks the virtual addresses.

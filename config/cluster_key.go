@@ -5,6 +5,7 @@ import (
 	"encoding/base64"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"unicode/utf8"
 )
@@ -37,14 +38,15 @@ func ParseClusterKeys(file string, text []byte) ([][]byte, error) {
 		}
 		col := 1 + utf8.RuneCount(raw[:bytes.Index(raw, line)])
 		key, err := decodeKey(string(line))
+		same := slices.IndexFunc(keys, func(k []byte) bool { return bytes.Equal(k, key) })
 		var corrupt base64.CorruptInputError
 		switch {
 		case errors.As(err, &corrupt):
 			fail(number, col+int(corrupt), "not base64", keyHint)
 		case len(key) < MinClusterKey:
 			fail(number, col, fmt.Sprintf("a key of %d bytes, at least %d are needed", len(key), MinClusterKey), keyHint)
-		case twice(keys, key) >= 0:
-			fail(number, col, fmt.Sprintf("the same key as in line %d", lines[twice(keys, key)]), "remove one of them")
+		case same >= 0:
+			fail(number, col, fmt.Sprintf("the same key as in line %d", lines[same]), "remove one of them")
 		case len(keys) == MaxClusterKeys:
 			fail(number, col, fmt.Sprintf("more than %d keys", MaxClusterKeys), "remove those that are no longer used for encryption")
 		default:
@@ -63,14 +65,4 @@ func ParseClusterKeys(file string, text []byte) ([][]byte, error) {
 // decodeKey decodes standard base64, with or without the padding.
 func decodeKey(s string) ([]byte, error) {
 	return base64.RawStdEncoding.Strict().DecodeString(strings.TrimRight(s, "="))
-}
-
-// twice returns the index of a key in a list, or -1.
-func twice(keys [][]byte, key []byte) int {
-	for i, k := range keys {
-		if bytes.Equal(k, key) {
-			return i
-		}
-	}
-	return -1
 }

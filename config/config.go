@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/weirlb/weir/config/internal/traefik"
@@ -47,12 +48,18 @@ type Config struct {
 	assembly     *assembly // see Without; nil if onError is not skip
 }
 
+// http returns the section http, or an empty section if there is none. The result is for reading only.
+func (c *Config) http() *HTTP { return cmp.Or(c.HTTP, &HTTP{}) }
+
+// udp is like http for the section udp.
+func (c *Config) udp() *UDP { return cmp.Or(c.UDP, &UDP{}) }
+
 // likeTraefik reports whether Traefik's defaults hold where weir's differ.
 func (c *Config) likeTraefik() bool { return c.Defaults == traefik.Defaults }
 
 // TakenForTraefiks reports whether the files do not say whose defaults hold, and get Traefik's.
 func (c *Config) TakenForTraefiks() bool {
-	return c.likeTraefik() && c.origin.at["defaults"].Line == 0
+	return c.likeTraefik() && c.origin["defaults"].Line == 0
 }
 
 // Log configures the log of the process.

@@ -51,7 +51,7 @@ func (p *Providers) checkConfinement(c *checker) {
 		}
 		seen[lower] = true
 		for key, list := range map[string]*[]string{"hosts": &limits.Hosts, "entryPoints": &limits.EntryPoints, "references": &limits.References} {
-			if *list == nil && c.written(at+"."+key) {
+			if *list == nil && c.cfg.Written(at+"."+key) {
 				*list = []string{}
 			}
 		}
@@ -60,9 +60,7 @@ func (p *Providers) checkConfinement(c *checker) {
 				c.fail(fmt.Sprintf("%s.hosts[%d]", at, i), err.Error(), "")
 			}
 		}
-		for i := range limits.EntryPoints {
-			checkReference(c, fmt.Sprintf("%s.entryPoints[%d]", at, i), &limits.EntryPoints[i], entryPoints, c.cfg.EntryPoints)
-		}
+		checkNames(c, at+".entryPoints", limits.EntryPoints, entryPoints, c.cfg.EntryPoints)
 		for i, pattern := range limits.References {
 			if strings.Count(pattern, "@") != 1 || strings.Count(pattern, "*") > 1 {
 				c.fail(fmt.Sprintf("%s.references[%d]", at, i), fmt.Sprintf("%q is not NAME@PROVIDER with at most one *", abbreviated(pattern)), "for example, auth@file or *@file")

@@ -1,6 +1,7 @@
 package config
 
 import (
+	stdcmp "cmp"
 	"fmt"
 	"strings"
 	"testing"
@@ -139,7 +140,7 @@ func TestDefaultTLSOptionsOfProviders(t *testing.T) {
 		}
 		cfg, _ := mustParse(t, "a.yaml", text).With(providedBy(t, "etcd", "http: { routers: { r: "+route+" } }\ntls: { options: { default: "+tt.provider+" } }"))
 		describe := func(router string) string {
-			switch o := cfg.TLS.Options[orDefault(cfg.HTTP.Routers[router].TLS.Options, "default")]; {
+			switch o := cfg.TLS.Options[stdcmp.Or(cfg.HTTP.Routers[router].TLS.Options, "default")]; {
 			case o != nil && o.MaxVersion != "":
 				return "closed"
 			case o != nil && o.ClientAuth != nil:

@@ -135,10 +135,7 @@ func (h *HealthCheck) warnIfDatabase(c *checker, at string) {
 		is := containsAny(name, d.names)
 		for i := range s.LoadBalancer.Servers {
 			host, port, _ := net.SplitHostPort(s.LoadBalancer.Servers[i].Address)
-			for _, known := range d.ports {
-				is = is || port == known
-			}
-			is = is || containsAny(host, d.names)
+			is = is || slices.Contains(d.ports, port) || containsAny(host, d.names)
 		}
 		if is {
 			c.warn(at, d.effect, "write type: "+d.kind)

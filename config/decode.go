@@ -2,6 +2,7 @@ package config
 
 import (
 	"fmt"
+	"iter"
 	"maps"
 	"reflect"
 	"slices"
@@ -34,7 +35,7 @@ type decoder struct {
 
 // decodeRoot decodes a whole document. Values with a problem keep their default.
 func decodeRoot(root *tree.Node) (*Config, *decoder) {
-	d := &decoder{origin: origin{at: map[string]tree.Position{"": root.Pos}}, broken: map[string]bool{}}
+	d := &decoder{origin: origin{"": root.Pos}, broken: map[string]bool{}}
 	d.root, d.leftOut = root, make(map[string]omission)
 	cfg := new(Config)
 	v := reflect.ValueOf(cfg).Elem()
@@ -157,7 +158,7 @@ func (d *decoder) object(p tree.Path, f field, n *tree.Node, v reflect.Value) {
 			continue
 		}
 		here := p.Key(e.Key)
-		d.origin.at[here.Text] = e.ProblemPos()
+		d.origin[here.Text] = e.ProblemPos()
 		if d.provided && !d.admit(here, fields[at], e) {
 			continue
 		}
@@ -169,7 +170,7 @@ func (d *decoder) object(p tree.Path, f field, n *tree.Node, v reflect.Value) {
 	}
 	for _, f := range fields {
 		if f.need && n.Get(f.key) == nil && v.Field(f.index).IsZero() {
-			d.report(p.Key(f.key), d.origin.at[p.Text], "missing", strings.TrimSuffix(f.doc, " (restart)"))
+			d.report(p.Key(f.key), d.origin[p.Text], "missing", strings.TrimSuffix(f.doc, " (restart)"))
 		}
 	}
 }
@@ -251,7 +252,7 @@ func (d *decoder) named(p tree.Path, n *tree.Node, v reflect.Value) {
 			continue
 		}
 		here := p.Name(e.Key)
-		d.origin.at[here.Text] = e.ProblemPos()
+		d.origin[here.Text] = e.ProblemPos()
 		item := defaulted(v.Type().Elem())
 		value := e.Value
 		if item.Kind() == reflect.String && item.Type() != rawType {
@@ -321,7 +322,7 @@ func (d *decoder) items(p tree.Path, f field, n *tree.Node, v reflect.Value) {
 	out := reflect.MakeSlice(v.Type(), len(n.Items), len(n.Items))
 	for i, item := range n.Items {
 		here := p.Item(i)
-		d.origin.at[here.Text] = item.Pos
+		d.origin[here.Text] = item.Pos
 		setDefaults(out.Index(i))
 		d.value(here, field{need: true, also: f.also}, item, out.Index(i))
 	}
@@ -340,19 +341,25 @@ func (d *decoder) lone(p tree.Path, n *tree.Node, v reflect.Value) {
 // brokenAt reports whether the value at the path, or one that contains it, was
 // rejected. Further checks would only repeat the problem.
 func (d *decoder) brokenAt(at string) bool {
-	for at != "" {
-		if d.broken[at] {
-			return true
-		}
-		at = at[:max(strings.LastIndexAny(at, ".["), 0)]
-	}
-	return false
+	_, broken := ownerIn(d.broken, at)
+	return broken
 }
 
 // sortedKeys returns the names of a map in order, so that problems are reported in
 // the same order on every run.
 func sortedKeys[V any](m map[string]V) []string {
 	return slices.Sorted(maps.Keys(m))
+}
+
+// sorted returns the entries of a map in the order of their keys.
+func sorted[V any](m map[string]V) iter.Seq2[string, V] {
+	return func(yield func(string, V) bool) {
+		for _, key := range sortedKeys(m) {
+			if !yield(key, m[key]) {
+				return
+			}
+		}
+	}
 }
 
 // Traefik accepts some values in several forms. The functions here convert them to

@@ -72,7 +72,7 @@ func (d *decoder) number(p tree.Path, f field, n *tree.Node, v reflect.Value) {
 		bytes, ok := parseSize(n.Value)
 		if !ok {
 			d.report(p, n.Pos, fmt.Sprintf("%q is not a size", abbreviated(n.Value)), `write a number of bytes, or a unit as in "10 MB" or "10 MiB"`)
-		} else if d.within(p, f, n, bytes, func(i int64) string { return strconv.FormatInt(i, 10) }) {
+		} else if d.within(p, f, n, bytes, decimal) {
 			v.SetInt(bytes)
 		}
 		return
@@ -91,11 +91,12 @@ func (d *decoder) number(p tree.Path, f field, n *tree.Node, v reflect.Value) {
 		d.report(p, n.Pos, fmt.Sprintf("the number %s is out of range", abbreviated(n.Value)), "")
 		return
 	}
-	show := func(i int64) string { return strconv.FormatInt(i, 10) }
-	if d.within(p, f, n, i, show) {
+	if d.within(p, f, n, i, decimal) {
 		v.SetInt(i)
 	}
 }
+
+func decimal(i int64) string { return strconv.FormatInt(i, 10) }
 
 // within reports whether a number is in the range of its key, and a problem if not.
 func (d *decoder) within(p tree.Path, f field, n *tree.Node, i int64, show func(int64) string) bool {

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 	"net/netip"
 	"net/url"
@@ -100,17 +101,19 @@ func (s *HTTPSource) check(c *checker, at string) {
 			c.fail(at+".headers."+name, "cannot be set: it is always the host of the URL", "change the URL")
 		}
 	}
-	if s.TLS != nil && strings.ContainsFunc(s.TLS.ServerName, notVisible) {
-		c.failf(at+".tls.serverName", "%q is not a host name", abbreviated(s.TLS.ServerName))
+	if s.TLS != nil {
+		c.serverName(at+".tls.serverName", s.TLS.ServerName)
 	}
-	if s.URL == "" {
-		return // reported as missing
-	}
-	u, wrong := parseListURL(s.URL)
-	switch {
+	checkListURL(c, at, "url", s.URL, s.TLS != nil)
+}
+
+// checkListURL checks the URL that the object at a path polls. key is the key of the URL.
+func checkListURL(c *checker, at, key, written string, hasTLS bool) {
+	switch u, wrong := parseListURL(written); {
+	case written == "": // reported as missing
 	case wrong != nil:
-		c.fail(at+".url", wrong.message, wrong.hint)
-	case u.Scheme != "https" && s.TLS != nil:
+		c.fail(at+"."+key, wrong.message, wrong.hint)
+	case u.Scheme != "https" && hasTLS:
 		c.fail(at+".tls", "has no effect for an http URL", "write https:// or remove the key")
 	}
 }
@@ -122,18 +125,12 @@ type SourceTLS struct {
 	ServerName         string   `yaml:"serverName" secret:"no" doc:"Server name (SNI), which is also verified in the certificate; default: the host of the URL."`
 }
 
-// placedSource is a discovery source with its path in the configuration.
-type placedSource struct {
-	at string
-	*Source
-}
-
 // discoverySources returns the discovery sources of all services.
-func (c *Config) discoverySources() []placedSource {
-	var all []placedSource
+func (c *Config) discoverySources() []placed[Source] {
+	var all []placed[Source]
 	add := func(service string, d Discovery) {
 		for i, s := range d {
-			all = append(all, placedSource{c.item(service+".loadBalancer.discovery", i), s})
+			all = append(all, placed[Source]{c.item(service+".loadBalancer.discovery", i), s})
 		}
 	}
 	for _, name := range sortedKeys(c.TCP.Services) {
@@ -141,18 +138,14 @@ func (c *Config) discoverySources() []placedSource {
 			add("tcp.services."+name, l.Discovery)
 		}
 	}
-	if c.UDP != nil {
-		for _, name := range sortedKeys(c.UDP.Services) {
-			if l := c.UDP.Services[name].LoadBalancer; l != nil {
-				add("udp.services."+name, l.Discovery)
-			}
+	for _, name := range sortedKeys(c.udp().Services) {
+		if l := c.udp().Services[name].LoadBalancer; l != nil {
+			add("udp.services."+name, l.Discovery)
 		}
 	}
-	if c.HTTP != nil {
-		for _, name := range sortedKeys(c.HTTP.Services) {
-			if l := c.HTTP.Services[name].LoadBalancer; l != nil {
-				add("http.services."+name, l.Discovery)
-			}
+	for _, name := range sortedKeys(c.http().Services) {
+		if l := c.http().Services[name].LoadBalancer; l != nil {
+			add("http.services."+name, l.Discovery)
 		}
 	}
 	return all
@@ -212,12 +205,12 @@ func (s *Source) folded() Source {
 	out := *s
 	if s.DNSSRV != nil {
 		srv := *s.DNSSRV
-		srv.Name, srv.Resolver = strings.ToLower(srv.Name), orDefault(srv.Resolver, defaultResolver)
+		srv.Name, srv.Resolver = strings.ToLower(srv.Name), cmp.Or(srv.Resolver, defaultResolver)
 		out.DNSSRV = &srv
 	}
 	if s.DNS != nil {
 		host := *s.DNS
-		host.Name, host.Resolver = strings.ToLower(host.Name), orDefault(host.Resolver, defaultResolver)
+		host.Name, host.Resolver = strings.ToLower(host.Name), cmp.Or(host.Resolver, defaultResolver)
 		out.DNS = &host
 	}
 	if s.File != nil {

@@ -76,10 +76,7 @@ func (c *Config) writeOtherDefaults(root *yaml.Node) {
 		}
 		write("allowRemoval", "rollout")
 	}
-	if c.HTTP == nil {
-		return
-	}
-	for name, s := range c.HTTP.Services {
+	for name, s := range c.http().Services {
 		switch at := []string{"http", "services", name}; {
 		case isProvided(name):
 		case s.LoadBalancer != nil && !s.LoadBalancer.PassiveHealthCheck.EjectLast:
@@ -134,11 +131,14 @@ func (d dumper) yamlOf(v reflect.Value) *yaml.Node {
 		return d.yamlStruct(v)
 	case reflect.Map:
 		n := &yaml.Node{Kind: yaml.MappingNode}
-		for _, name := range sortedNames(v) {
+		names := v.MapKeys()
+		slices.SortFunc(names, func(a, b reflect.Value) int { return strings.Compare(a.String(), b.String()) })
+		for _, key := range names {
+			name := key.String()
 			if isNamed(v.Type()) && isProvided(name) {
 				continue // not in a file
 			}
-			n.Content = append(n.Content, yamlText(name), d.yamlOf(v.MapIndex(reflect.ValueOf(name))))
+			n.Content = append(n.Content, yamlText(name), d.yamlOf(v.MapIndex(key)))
 		}
 		return n
 	case reflect.Slice:
@@ -205,15 +205,6 @@ func isEmpty(v reflect.Value) bool {
 		return v.Len() == 0
 	}
 	return v.IsZero()
-}
-
-// sortedNames returns the keys of a map in order.
-func sortedNames(v reflect.Value) []string {
-	names := make(map[string]struct{}, v.Len())
-	for _, key := range v.MapKeys() {
-		names[key.String()] = struct{}{}
-	}
-	return sortedKeys(names)
 }
 
 // Sum returns a checksum of the effective configuration, which is equal if Dump is equal. It hashes the tree, because

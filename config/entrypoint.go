@@ -36,22 +36,21 @@ func (e *EntryPoint) checkNetwork(c *checker, at, network string) {
 		if e.UDP != nil {
 			c.failf(at+".udp", "only for an address that ends in /udp")
 		}
-		if t := &e.Transport; c.written(at+".transport.idleTimeout") && !c.written(at+".transport.respondingTimeouts.streamIdleTimeout") {
+		if t := &e.Transport; c.cfg.Written(at+".transport.idleTimeout") && !c.cfg.Written(at+".transport.respondingTimeouts.streamIdleTimeout") {
 			t.RespondingTimeouts.StreamIdleTimeout = t.IdleTimeout
 		}
-		if t := &e.Transport; t.RespondingTimeouts.ReadTimeout > 0 && !c.written(at+".transport.sniffTimeout") {
+		if t := &e.Transport; t.RespondingTimeouts.ReadTimeout > 0 && !c.cfg.Written(at+".transport.sniffTimeout") {
 			t.SniffTimeout = min(t.SniffTimeout, t.RespondingTimeouts.ReadTimeout)
 		}
 		return
 	}
 	for _, key := range sortedKeys(tcpKeys) {
-		if c.written(at + "." + key) {
+		if c.cfg.Written(at + "." + key) {
 			c.fail(at+"."+key, "has no effect for a UDP entrypoint", tcpKeys[key])
 		}
 	}
 	if e.UDP == nil {
-		e.UDP = new(UDPSessions)
-		e.UDP.setDefaults()
+		e.UDP = withDefaults[UDPSessions]()
 	}
 }
 

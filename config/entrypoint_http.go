@@ -25,9 +25,8 @@ func (h *EntryPointHTTP) setDefaults() {
 	*h = EntryPointHTTP{MaxHeaderBytes: 32 << 10, UnderscoreHeaders: "droplookalikes", QuerySemicolons: "keep", OtherHost: "refuse", SanitizePath: true}
 }
 
-// check checks the settings for all HTTP requests of an entrypoint.
 func (h *EntryPointHTTP) check(c *checker, at string) {
-	c.middlewareNames(at+".middlewares", h.Middlewares)
+	checkNames(c, at+".middlewares", h.Middlewares, "http.middlewares", c.cfg.http().Middlewares)
 	if h.TLS != nil {
 		c.tlsOptionsName(at+".tls.options", &h.TLS.Options)
 	}

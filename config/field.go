@@ -143,3 +143,9 @@ func setDefaults(v reflect.Value) {
 		setDefaults(v.Field(f.index))
 	}
 }
+
+func withDefaults[T any]() *T {
+	v := new(T)
+	setDefaults(reflect.ValueOf(v).Elem())
+	return v
+}

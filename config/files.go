@@ -20,9 +20,7 @@ func (c *Config) NamedFiles() []NamedFile {
 	for _, pair := range c.keyPairs() {
 		all = append(all, NamedFile{pair.at + ".certFile", pair.cert}, NamedFile{pair.at + ".keyFile", pair.key})
 	}
-	for _, ca := range c.authorities() {
-		all = append(all, NamedFile{ca.at, ca.file})
-	}
+	all = append(all, c.authorities()...)
 	if c.Cluster != nil && c.Cluster.KeyFile != "" {
 		all = append(all, NamedFile{"cluster.keyFile", c.Cluster.KeyFile})
 	}
@@ -42,38 +40,19 @@ func (c *Config) Files() []string {
 	return files
 }
 
-// secrets returns the files that the configuration names: certificates, keys, CAs,
-// users and secrets.
-func (c *Config) secrets() []string {
-	var files []string
-	for _, pair := range c.keyPairs() {
-		files = append(files, pair.cert, pair.key)
-	}
-	for _, ca := range c.authorities() {
-		files = append(files, ca.file)
-	}
-	for _, named := range c.accessFiles() {
+// secrets returns the files that the configuration names: certificates, keys, CAs, users and secrets.
+func (c *Config) secrets() (files []string) {
+	for _, named := range c.NamedFiles() {
 		files = append(files, named.File)
 	}
-	for _, key := range c.cookieKeys() {
-		files = append(files, key.File)
-	}
-	if c.Cluster != nil && c.Cluster.KeyFile != "" {
-		files = append(files, c.Cluster.KeyFile)
-	}
-	for _, list := range c.revocationLists() {
-		files = append(files, list.File)
-	}
-	return slices.Compact(slices.DeleteFunc(files, tree.IsPEM))
+	return slices.Compact(files)
 }
 
 // revocationLists returns the lists of revoked client certificates.
 func (c *Config) revocationLists() (all []NamedFile) {
 	for _, name := range sortedKeys(c.TLS.Options) {
 		if auth := c.TLS.Options[name].ClientAuth; auth != nil {
-			for i, file := range auth.CRLFiles {
-				all = append(all, NamedFile{fmt.Sprintf("tls.options.%s.clientAuth.crlFiles[%d]", name, i), file})
-			}
+			all = appendFiles(all, "tls.options."+name+".clientAuth.crlFiles", auth.CRLFiles)
 		}
 	}
 	return all
@@ -81,17 +60,14 @@ func (c *Config) revocationLists() (all []NamedFile) {
 
 // cookieKeys returns the files with the keys of sticky cookies.
 func (c *Config) cookieKeys() []NamedFile {
-	if c.HTTP == nil {
-		return nil
-	}
 	var all []NamedFile
 	add := func(at string, s *Sticky) {
 		if s != nil && s.Cookie != nil && s.Cookie.KeyFile != "" {
 			all = append(all, NamedFile{at + ".sticky.cookie.keyFile", s.Cookie.KeyFile})
 		}
 	}
-	for _, name := range sortedKeys(c.HTTP.Services) {
-		s, at := c.HTTP.Services[name], "http.services."+name
+	for _, name := range sortedKeys(c.http().Services) {
+		s, at := c.http().Services[name], "http.services."+name
 		if s.LoadBalancer != nil {
 			add(at+".loadBalancer", s.LoadBalancer.Sticky)
 		}
@@ -120,61 +96,51 @@ func (c *Config) keyPairs() []keyPair {
 		pairs = append(pairs, keyPair{"admin.tls", t.CertFile, t.KeyFile})
 	}
 	for _, t := range c.httpTransports() {
-		for i, cert := range t.Certificates {
+		for i, cert := range t.value.Certificates {
 			pairs = append(pairs, keyPair{fmt.Sprintf("%s.certificates[%d]", t.at, i), cert.CertFile, cert.KeyFile})
 		}
 	}
 	for _, t := range c.serverTLS() {
-		for i, cert := range t.Certificates {
+		for i, cert := range t.value.Certificates {
 			pairs = append(pairs, keyPair{fmt.Sprintf("%s.certificates[%d]", t.at, i), cert.CertFile, cert.KeyFile})
 		}
 	}
 	return pairs
 }
 
-// authority is a file with CA certificates, with the path in the configuration.
-type authority struct{ at, file string }
-
-// authorities returns the CA files for client certificates, then those for servers,
-// then those for lists of servers.
-func (c *Config) authorities() []authority {
-	var all []authority
-	for _, name := range sortedKeys(c.TLS.Options) {
-		if auth := c.TLS.Options[name].ClientAuth; auth != nil {
-			for i, file := range auth.CAFiles {
-				all = append(all, authority{fmt.Sprintf("tls.options.%s.clientAuth.caFiles[%d]", name, i), file})
-			}
+// authorities returns the CA files for client certificates, then those for servers, then those for lists of servers.
+func (c *Config) authorities() (all []NamedFile) {
+	for name, o := range sorted(c.TLS.Options) {
+		if o.ClientAuth != nil {
+			all = appendFiles(all, "tls.options."+name+".clientAuth.caFiles", o.ClientAuth.CAFiles)
 		}
 	}
-	for _, name := range sortedKeys(c.CertificatesResolvers) {
-		if a := c.CertificatesResolvers[name].ACME; a != nil {
-			for i, file := range a.CACertificates {
-				all = append(all, authority{fmt.Sprintf("certificatesResolvers.%s.acme.caCertificates[%d]", name, i), file})
-			}
+	for name, r := range sorted(c.CertificatesResolvers) {
+		if r.ACME != nil {
+			all = appendFiles(all, "certificatesResolvers."+name+".acme.caCertificates", r.ACME.CACertificates)
 		}
 	}
 	if t := c.Admin.TLS; t != nil {
-		for i, file := range t.CAFiles {
-			all = append(all, authority{fmt.Sprintf("admin.tls.caFiles[%d]", i), file})
-		}
+		all = appendFiles(all, "admin.tls.caFiles", t.CAFiles)
 	}
 	for _, t := range c.httpTransports() {
-		for i, file := range t.RootCAs {
-			all = append(all, authority{fmt.Sprintf("%s.rootCAs[%d]", t.at, i), file})
-		}
+		all = appendFiles(all, t.at+".rootCAs", t.value.RootCAs)
 	}
 	for _, t := range c.serverTLS() {
-		for i, file := range t.RootCAs {
-			all = append(all, authority{fmt.Sprintf("%s.rootCAs[%d]", t.at, i), file})
-		}
+		all = appendFiles(all, t.at+".rootCAs", t.value.RootCAs)
 	}
 	for _, s := range c.discoverySources() {
-		if s.HTTP == nil || s.HTTP.TLS == nil {
-			continue
+		if list := s.value.HTTP; list != nil && list.TLS != nil {
+			all = appendFiles(all, s.at+".http.tls.rootCAs", list.TLS.RootCAs)
 		}
-		for i, file := range s.HTTP.TLS.RootCAs {
-			all = append(all, authority{fmt.Sprintf("%s.http.tls.rootCAs[%d]", s.at, i), file})
-		}
+	}
+	return all
+}
+
+// appendFiles appends the elements of the list at a path.
+func appendFiles(all []NamedFile, at string, files []string) []NamedFile {
+	for i, file := range files {
+		all = append(all, NamedFile{fmt.Sprintf("%s[%d]", at, i), file})
 	}
 	return all
 }
@@ -226,17 +192,12 @@ func (d *digester) sum() digest { return sha256.Sum256(d.all) }
 func (c *Config) CheckFiles() error {
 	var problems Problems
 	fail := func(at, message, hint string) {
-		file, line, col := c.Position(at)
-		problems = append(problems, Problem{File: file, Line: line, Col: col, Path: at, Message: message, Hint: hint})
+		problems = append(problems, c.positionOf(at).Problem(at, message, hint))
 	}
 	read := func(at, file string) []byte {
-		if text, inline := PEM(file); inline {
-			return text
-		}
-		data, err := readBounded(file)
+		data, err := readPEM(file)
 		if err != nil {
-			fail(at, fmt.Sprintf("%s cannot be read: %s", file, reason(err)), "")
-			return nil
+			fail(at, err.Error(), "")
 		}
 		return data
 	}
@@ -250,9 +211,9 @@ func (c *Config) CheckFiles() error {
 		}
 	}
 	for _, ca := range c.authorities() {
-		if data := read(ca.at, ca.file); data != nil {
+		if data := read(ca.At, ca.File); data != nil {
 			if _, err := authoritiesIn(data); err != nil {
-				fail(ca.at, FileName(ca.file, "the text")+" "+err.Error(), "it must be PEM")
+				fail(ca.At, FileName(ca.File, "the text")+" "+err.Error(), "it must be PEM")
 			}
 		}
 	}
@@ -294,14 +255,8 @@ func (c *Config) accessFiles() []NamedFile {
 			}
 		}
 	}
-	if c.HTTP == nil {
-		return all
-	}
-	for _, name := range sortedKeys(c.HTTP.Middlewares) {
-		if c.HTTP.Middlewares[name] == nil {
-			continue
-		}
-		for key, m := range members[interface{ files(at string) []NamedFile }](c.HTTP.Middlewares[name]) {
+	for name, middleware := range sorted(c.http().Middlewares) {
+		for key, m := range members[interface{ files(at string) []NamedFile }](middleware) {
 			for _, f := range m.files("http.middlewares." + name + "." + key) {
 				add(f.At, f.File)
 			}

@@ -26,10 +26,8 @@ func (c *forwardingCheck) choose(e *EntryPoint) {
 	d.problems, d.broken = nil, maps.Clone(d.broken)
 	trial := &forwardingCheck{&checker{decoder: &d, cfg: c.cfg}, c.entrypoint}
 	entrypoints := make(map[*HTTPRouter][]string) // the checks change them
-	if c.cfg.HTTP != nil {
-		for _, r := range c.cfg.HTTP.Routers {
-			entrypoints[r] = slices.Clone(r.EntryPoints)
-		}
+	for _, r := range c.cfg.http().Routers {
+		entrypoints[r] = slices.Clone(r.EntryPoints)
 	}
 	trial.checkEntryPoint(e)
 	trial.checkRetries()
@@ -65,11 +63,9 @@ func (c *forwardingCheck) checkRetries() {
 			need(r.EntryPoints, "tcp.services."+r.Service+".loadBalancer", s.LoadBalancer.HealthCheck)
 		}
 	}
-	if c.cfg.UDP != nil {
-		for _, r := range c.cfg.UDP.Routers {
-			if s := c.cfg.UDP.Services[r.Service]; s != nil && s.LoadBalancer != nil {
-				need(r.EntryPoints, "udp.services."+r.Service+".loadBalancer", s.LoadBalancer.HealthCheck)
-			}
+	for _, r := range c.cfg.udp().Routers {
+		if s := c.cfg.udp().Services[r.Service]; s != nil && s.LoadBalancer != nil {
+			need(r.EntryPoints, "udp.services."+r.Service+".loadBalancer", s.LoadBalancer.HealthCheck)
 		}
 	}
 	if !routed {
@@ -124,8 +120,7 @@ func (c *forwardingCheck) needsKernel(key string) {
 // checkCancels reports services of PostgreSQL whose clients cannot cancel queries. They do so on a new connection, which a relay sends to all
 // servers, and the kernel to any of them.
 func (c *forwardingCheck) checkCancels(report func(at, message, hint string)) {
-	for _, name := range sortedKeys(c.cfg.TCP.Routers) {
-		r := c.cfg.TCP.Routers[name]
+	for _, r := range sorted(c.cfg.TCP.Routers) {
 		s := c.cfg.TCP.Services[r.Service]
 		if !slices.Contains(r.EntryPoints, c.entrypoint) || s == nil || s.LoadBalancer == nil {
 			continue
@@ -150,7 +145,7 @@ func (c *forwardingCheck) checkFailover(e *EntryPoint) {
 		return
 	}
 	switch {
-	case !e.KeepClientAddress && !c.written(at+".keepClientAddress"):
+	case !e.KeepClientAddress && !c.cfg.Written(at+".keepClientAddress"):
 		c.warn(at+".forwarding", "open connections are reset when the virtual address moves, because the servers see the address of the node",
 			"write keepClientAddress: true and route the servers' replies through a virtual address, or keepClientAddress: false to accept the resets")
 	case e.KeepClientAddress && !e.HasConntrackEvents() && c.choosesRandomly():
@@ -175,7 +170,7 @@ func (c *forwardingCheck) choosesRandomly() bool {
 func (c *forwardingCheck) checkEntryPoint(e *EntryPoint) {
 	at := "entryPoints." + c.entrypoint
 	for _, key := range []string{"proxyProtocol", "maxConnections", "transport.idleTimeout", "transport.maxConnectionAge", "udp", "http3"} {
-		if c.written(at + "." + key) {
+		if c.cfg.Written(at + "." + key) {
 			c.relayOnly(at + "." + key)
 		}
 	}
@@ -201,13 +196,9 @@ func (c *forwardingCheck) needsRelay(at, what, mend string) {
 }
 
 func (c *forwardingCheck) checkTCP() {
-	h := c.cfg.HTTP
-	if h == nil {
-		h = &HTTP{}
-	}
-	for _, name := range sortedKeys(h.Routers) {
-		r, at := h.Routers[name], "http.routers."+name+".entryPoints"
-		if !c.written(at) && len(r.EntryPoints) > 1 { // it uses all others
+	for _, name := range sortedKeys(c.cfg.http().Routers) {
+		r, at := c.cfg.http().Routers[name], "http.routers."+name+".entryPoints"
+		if !c.cfg.Written(at) && len(r.EntryPoints) > 1 { // it uses all others
 			r.EntryPoints = slices.DeleteFunc(r.EntryPoints, func(e string) bool { return e == c.entrypoint })
 		}
 		if slices.Contains(r.EntryPoints, c.entrypoint) {
@@ -261,11 +252,8 @@ func (c *forwardingCheck) checkTCPService(name, router string) {
 }
 
 func (c *forwardingCheck) checkUDP() {
-	if c.cfg.UDP == nil {
-		return
-	}
-	for _, name := range sortedKeys(c.cfg.UDP.Routers) {
-		r, at := c.cfg.UDP.Routers[name], "udp.routers."+name
+	for _, name := range sortedKeys(c.cfg.udp().Routers) {
+		r, at := c.cfg.udp().Routers[name], "udp.routers."+name
 		if !slices.Contains(r.EntryPoints, c.entrypoint) {
 			continue
 		}
@@ -334,7 +322,7 @@ func (c *forwardingCheck) checkCounts(at, strategy string, servers []Server) {
 	if strategy == "leastconn" || strategy == "p2c" {
 		unseen(".strategy")
 	}
-	if c.written(at + ".passiveHealthCheck") {
+	if c.cfg.Written(at + ".passiveHealthCheck") {
 		unseen(".passiveHealthCheck")
 	}
 	for i, s := range servers {
@@ -354,15 +342,12 @@ func (c *forwardingCheck) checkDirectReturn(e *EntryPoint) {
 	if !l.Addr.IsValid() || l.Addr.IsUnspecified() {
 		c.fail(at+".address", "has no IP address, and with directServerReturn the servers need to have the same one", "name an address that is for this purpose")
 	}
-	if c.written(at+".keepClientAddress") && !e.KeepClientAddress {
+	if c.cfg.Written(at+".keepClientAddress") && !e.KeepClientAddress {
 		c.fail(at+".keepClientAddress", "cannot be false with directServerReturn: servers need the address of the client to answer", "remove it")
 	}
-	if c.cfg.UDP == nil {
-		return
-	}
-	for _, router := range sortedKeys(c.cfg.UDP.Routers) {
-		r := c.cfg.UDP.Routers[router]
-		if s := c.cfg.UDP.Services[r.Service]; s != nil && s.LoadBalancer != nil && slices.Contains(r.EntryPoints, c.entrypoint) {
+	for _, router := range sortedKeys(c.cfg.udp().Routers) {
+		r := c.cfg.udp().Routers[router]
+		if s := c.cfg.udp().Services[r.Service]; s != nil && s.LoadBalancer != nil && slices.Contains(r.EntryPoints, c.entrypoint) {
 			c.checkDirectService("udp.services."+r.Service+".loadBalancer", s.LoadBalancer, l)
 		}
 	}
@@ -380,20 +365,14 @@ func (c *forwardingCheck) checkDirectService(at string, b *UDPLoadBalancer, l Li
 
 // checkClientAddress reports where a relay cannot keep the addresses of clients.
 func (c *forwardingCheck) checkClientAddress() {
-	if c.cfg.UDP != nil {
-		for _, name := range sortedKeys(c.cfg.UDP.Routers) {
-			r := c.cfg.UDP.Routers[name]
-			if s := c.cfg.UDP.Services[r.Service]; slices.Contains(r.EntryPoints, c.entrypoint) && s != nil && s.LoadBalancer != nil && s.LoadBalancer.Affinity == "none" {
-				c.fail("entryPoints."+c.entrypoint+".keepClientAddress", "cannot be used with affinity: none, which sends the datagrams of all clients from one address",
-					"write affinity: source at udp.services."+r.Service+", or remove the key")
-			}
+	for _, r := range sorted(c.cfg.udp().Routers) {
+		if s := c.cfg.udp().Services[r.Service]; slices.Contains(r.EntryPoints, c.entrypoint) && s != nil && s.LoadBalancer != nil && s.LoadBalancer.Affinity == "none" {
+			c.fail("entryPoints."+c.entrypoint+".keepClientAddress", "cannot be used with affinity: none, which sends the datagrams of all clients from one address",
+				"write affinity: source at udp.services."+r.Service+", or remove the key")
 		}
 	}
-	if c.cfg.HTTP == nil {
-		return
-	}
-	for _, name := range sortedKeys(c.cfg.HTTP.Routers) {
-		if slices.Contains(c.cfg.HTTP.Routers[name].EntryPoints, c.entrypoint) {
+	for _, name := range sortedKeys(c.cfg.http().Routers) {
+		if slices.Contains(c.cfg.http().Routers[name].EntryPoints, c.entrypoint) {
 			c.warn("entryPoints."+c.entrypoint+".keepClientAddress", "has no effect for http.routers."+name,
 				"HTTP servers find the address in X-Forwarded-For, or in a PROXY header with serversTransport.proxyProtocol")
 			return

@@ -1,7 +1,9 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 	"time"
@@ -69,15 +71,12 @@ func (h *HealthCheck) check(c *checker, at, family string) {
 	if c.brokenAt(at+".type") || family == "HTTP" && c.brokenAt(at+".mode") {
 		return // the allowed keys depend on the type
 	}
-	given := map[string]bool{
-		"send": h.Send != "", "expect": h.Expect != "", "scheme": h.Scheme != "", "service": h.Service != "", "path": h.Path != "",
-		"method": h.Method != "", "status": h.Status != 0, "headers": h.Headers != nil,
-		"followRedirects": h.FollowRedirects != nil,
-		"hostname":        h.Hostname != "", "role": h.Role != "", "sentinel": h.Sentinel != nil, "user": h.User != "" && (h.Type != "redis" || h.Role == ""), "database": h.Database != "", "name": h.Name != "",
-		"recordType": h.RecordType != "",
-	}
-	for _, key := range sortedKeys(healthKeys) {
-		if fits := healthKeys[key]; given[key] && !slices.Contains(fits, h.Type) {
+	for _, f := range keysOf(reflect.TypeFor[HealthCheck]()) {
+		key, given := f.key, !reflect.ValueOf(h).Elem().Field(f.index).IsZero()
+		if key == "user" && h.Type == "redis" && h.Role != "" {
+			continue
+		}
+		if fits := healthKeys[key]; given && fits != nil && !slices.Contains(fits, h.Type) {
 			c.fail(at+"."+key, fmt.Sprintf("has no effect for type %s", h.Type), "only for type "+strings.Join(fits, ", "))
 		}
 	}
@@ -140,12 +139,8 @@ func (h *HealthCheck) checkValues(c *checker, at string) {
 	if h.Path != "" && h.Type != "tftp" && (!strings.HasPrefix(h.Path, "/") || strings.ContainsFunc(h.Path, notVisible)) {
 		c.failf(at+".path", "%q is not the path of a request: it must start with / and have no spaces", abbreviated(h.Path))
 	}
-	if h.Method != "" && !isToken(h.Method) {
-		c.failf(at+".method", "%q is not a method", abbreviated(h.Method))
-	}
-	if strings.ContainsFunc(h.Hostname, notVisible) {
-		c.failf(at+".hostname", "%q is not a host name", abbreviated(h.Hostname))
-	}
+	c.token(at+".method", h.Method, "a method")
+	c.serverName(at+".hostname", h.Hostname)
 	c.headers(at+".headers", h.Headers)
 	if h.Sentinel != nil {
 		if h.Sentinel.User != "" && h.Sentinel.PasswordFile == "" {
@@ -162,29 +157,23 @@ func (h *HealthCheck) checkValues(c *checker, at string) {
 // normalize sets the defaults that depend on other keys. family is TCP, UDP or HTTP;
 // for HTTP, the scheme stays empty because the servers determine it.
 func (h *HealthCheck) normalize(family string) {
-	if h.FastInterval == 0 {
-		h.FastInterval = min(h.Interval, Duration(500*time.Millisecond))
-	}
-	if h.Unhealthy == 0 {
-		h.Unhealthy = h.Interval
-	}
+	h.FastInterval = cmp.Or(h.FastInterval, min(h.Interval, Duration(500*time.Millisecond)))
+	h.Unhealthy = cmp.Or(h.Unhealthy, h.Interval)
 	if h.Type == "dns" {
-		h.RecordType = orDefault(h.RecordType, "A")
+		h.RecordType = cmp.Or(h.RecordType, "A")
 	}
 	if h.Type == "patroni" {
-		h.Role = orDefault(h.Role, "primary")
-		if h.Port == 0 {
-			h.Port = 8008
-		}
-		h.Scheme = orDefault(h.Scheme, "http")
+		h.Role = cmp.Or(h.Role, "primary")
+		h.Port = cmp.Or(h.Port, 8008)
+		h.Scheme = cmp.Or(h.Scheme, "http")
 	}
 	if h.Type != "http" {
 		return
 	}
-	h.Path = orDefault(h.Path, "/")
-	h.Method = orDefault(h.Method, "GET")
+	h.Path = cmp.Or(h.Path, "/")
+	h.Method = cmp.Or(h.Method, "GET")
 	if family != "HTTP" {
-		h.Scheme = orDefault(h.Scheme, "http")
+		h.Scheme = cmp.Or(h.Scheme, "http")
 		return
 	}
 	if h.FollowRedirects == nil {

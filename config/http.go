@@ -1,9 +1,7 @@
 package config
 
 import (
-	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/weirlb/weir/internal/rule"
 )
@@ -30,10 +28,8 @@ func (h *HTTP) check(c *checker) {
 	}
 	h.checkChains(c)
 	for _, t := range c.cfg.httpTransports() {
-		t.MaxIdleConnsPerHost = max(t.MaxIdleConnsPerHost, 0)
-		if strings.ContainsFunc(t.ServerName, notVisible) {
-			c.failf(t.at+".serverName", "%q is not a host name", abbreviated(t.ServerName))
-		}
+		t.value.MaxIdleConnsPerHost = max(t.value.MaxIdleConnsPerHost, 0)
+		c.serverName(t.at+".serverName", t.value.ServerName)
 	}
 	h.checkServices(c)
 }
@@ -63,7 +59,7 @@ func (r *HTTPRouter) check(c *checker, at string) {
 	}
 	c.rule(at+".rule", r.Rule, rule.HTTP, r.TLS != nil)
 	checkReference(c, at+".service", &r.Service, "http.services", c.cfg.HTTP.Services)
-	c.middlewareNames(at+".middlewares", r.Middlewares)
+	checkNames(c, at+".middlewares", r.Middlewares, "http.middlewares", c.cfg.http().Middlewares)
 	switch {
 	case r.TLS != nil:
 		c.tlsOptionsName(at+".tls.options", &r.TLS.Options)
@@ -103,15 +99,4 @@ func (c *Config) RouterMiddlewares(r *HTTPRouter, entryPoint string) []string {
 		return slices.Concat(e.HTTP.Middlewares, r.Middlewares)
 	}
 	return slices.Clone(r.Middlewares)
-}
-
-// middlewareNames checks the names of HTTP middlewares.
-func (c *checker) middlewareNames(at string, names []string) {
-	var known map[string]*HTTPMiddleware
-	if c.cfg.HTTP != nil {
-		known = c.cfg.HTTP.Middlewares
-	}
-	for i := range names {
-		checkReference(c, fmt.Sprintf("%s[%d]", at, i), &names[i], "http.middlewares", known)
-	}
 }

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -56,7 +57,7 @@ func (l *HTTPLoadBalancer) check(c *checker, at string) {
 	}
 	ref := &l.ServersTransport
 	checkReference(c, at+".serversTransport", &ref.Name, "http.serversTransports", c.cfg.HTTP.ServersTransports)
-	if dial := c.cfg.HTTP.Transport(l).ForwardingTimeouts.DialTimeout; dial > 0 && !c.written(at+".connect.timeout") {
+	if dial := c.cfg.HTTP.Transport(l).ForwardingTimeouts.DialTimeout; dial > 0 && !c.cfg.Written(at+".connect.timeout") {
 		l.Connect.Timeout = dial
 	}
 }
@@ -111,17 +112,17 @@ func (l *HTTPLoadBalancer) checkScheme(c *checker, at string) {
 			}
 		}
 		const hint = "make two services and combine them with weighted"
-		l.Scheme = orDefault(l.Scheme, u.scheme)
+		l.Scheme = cmp.Or(l.Scheme, u.scheme)
 		switch {
 		case l.Scheme == u.scheme:
-		case c.written(at + ".scheme"):
+		case c.cfg.Written(at + ".scheme"):
 			c.fail(at+".scheme", fmt.Sprintf("servers[%d] uses %s", i, u.scheme), hint)
 			return
 		default:
 			c.fail(fmt.Sprintf("%s.servers[%d].url", at, i), fmt.Sprintf("%s and %s servers in one service are not supported by weir", min(l.Scheme, u.scheme), max(l.Scheme, u.scheme)), hint)
 		}
 	}
-	l.Scheme = orDefault(l.Scheme, "http")
+	l.Scheme = cmp.Or(l.Scheme, "http")
 }
 
 // checkProxyProtocol rejects PROXY protocol over h2c: a connection carries requests of many clients, and the header
@@ -151,9 +152,7 @@ func (s *Sticky) check(c *checker, at string) {
 		return
 	}
 	at += ".cookie"
-	if name := s.Cookie.Name; name != "" && !isToken(name) {
-		c.failf(at+".name", "%q is not the name of a cookie", abbreviated(name))
-	}
+	c.token(at+".name", s.Cookie.Name, "the name of a cookie")
 	if path := s.Cookie.Path; !strings.HasPrefix(path, "/") || strings.ContainsFunc(path, notInCookie) {
 		c.fail(at+".path", fmt.Sprintf("%q is not the path of a cookie", abbreviated(path)), "it starts with /")
 	}

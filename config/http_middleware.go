@@ -41,6 +41,9 @@ type HTTPMiddleware struct {
 	StripPrefixRegex *StripPrefixRegex `yaml:"stripPrefixRegex" provider:"yes" restricts:"no" doc:"Removes a prefix that matches a regular expression from the path."`
 }
 
+// To add a middleware, add its field above and its type below. The package comment describes the tags. The type may
+// have the methods setDefaults, check (see checkMembers) and files (see accessFiles).
+
 func (m *HTTPMiddleware) check(c *checker, at string) {
 	c.one(at, m)
 	if m.Plugin != nil && len(m.Plugin) != 1 {

@@ -98,25 +98,15 @@ func (f *ForwardAuth) setDefaults() {
 
 func (f *ForwardAuth) check(c *checker, at string) {
 	c.webURL(at+".address", f.Address)
-	for i, name := range f.AuthRequestHeaders {
-		if !isToken(name) && name != "" {
-			c.failf(fmt.Sprintf("%s.authRequestHeaders[%d]", at, i), "%q is not a header name", abbreviated(name))
-		}
-	}
+	c.tokens(at+".authRequestHeaders", f.AuthRequestHeaders, "a header name")
 	for i, name := range f.AuthResponseHeaders {
 		c.settableHeader(fmt.Sprintf("%s.authResponseHeaders[%d]", at, i), name)
 	}
-	for i, name := range f.AddAuthCookiesToResponse {
-		if !isToken(name) && name != "" {
-			c.failf(fmt.Sprintf("%s.addAuthCookiesToResponse[%d]", at, i), "%q is not the name of a cookie", abbreviated(name))
-		}
-	}
+	c.tokens(at+".addAuthCookiesToResponse", f.AddAuthCookiesToResponse, "the name of a cookie")
 	if f.AuthResponseHeadersRegex != "" {
 		c.regexp(at+".authResponseHeadersRegex", f.AuthResponseHeadersRegex)
 	}
-	if f.HeaderField != "" && !isToken(f.HeaderField) {
-		c.failf(at+".headerField", "%q is not a header name", abbreviated(f.HeaderField))
-	}
+	c.token(at+".headerField", f.HeaderField, "a header name")
 	if s := f.AuthSigninURL; s != "" {
 		if u, err := url.Parse(s); err != nil || strings.ContainsFunc(s, notVisible) || u.Scheme != "" && u.Scheme != "http" && u.Scheme != "https" {
 			c.failf(at+".authSigninURL", "%q is not a URL", abbreviated(s))
@@ -191,8 +181,8 @@ func (j *JWT) check(c *checker, at string) {
 		}
 		c.fileOrPEM(here+".file", k.File)
 		c.notContent(here+".secretFile", k.SecretFile)
-		if k.Secret != "" {
-			checkJWTSecret(c, here+".secret", k.Secret)
+		if n := len(k.Secret); n > 0 && n < 32 { // RFC 7518 section 3.2
+			c.fail(here+".secret", fmt.Sprintf("has %d bytes, fewer than 32", n), "openssl rand -base64 32 makes a good one")
 		}
 		secrets = secrets || k.File == ""
 	}
@@ -208,12 +198,8 @@ func (j *JWT) check(c *checker, at string) {
 			c.failf(at+".forwardHeaders."+name, "must not be empty")
 		}
 	}
-	if j.Header != "" && !isToken(j.Header) {
-		c.failf(at+".header", "%q is not a header name", abbreviated(j.Header))
-	}
-	if j.Cookie != "" && !isToken(j.Cookie) {
-		c.failf(at+".cookie", "%q is not the name of a cookie", abbreviated(j.Cookie))
-	}
+	c.token(at+".header", j.Header, "a header name")
+	c.token(at+".cookie", j.Cookie, "the name of a cookie")
 	if j.RemoveToken {
 		c.settableHeader(at+".header", j.Header)
 	}
@@ -241,12 +227,4 @@ type JWTKey struct {
 // jwtAlgorithms are the supported algorithms. "none" is not supported.
 var jwtAlgorithms = []string{
 	"HS256", "HS384", "HS512", "RS256", "RS384", "RS512", "PS256", "PS384", "PS512", "ES256", "ES384", "ES512", "EdDSA", "Ed25519",
-}
-
-// checkJWTSecret rejects secrets that are too short (RFC 7518 section 3.2), without
-// repeating them.
-func checkJWTSecret(c *checker, at, secret string) {
-	if len(secret) < 32 {
-		c.fail(at, fmt.Sprintf("has %d bytes, fewer than 32", len(secret)), "openssl rand -base64 32 makes a good one")
-	}
 }

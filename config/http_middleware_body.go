@@ -51,16 +51,14 @@ func (m *Compress) check(c *checker, at string) {
 	if len(m.ExcludedContentTypes) > 0 && len(m.IncludedContentTypes) > 0 {
 		c.fail(at+".includedContentTypes", "cannot be combined with excludedContentTypes", "keep one of them")
 	}
-	if m.MinResponseBodyBytes == 0 {
-		m.MinResponseBodyBytes = defaultMinCompress
-	}
+	m.MinResponseBodyBytes = cmp.Or(m.MinResponseBodyBytes, defaultMinCompress)
 	checkMediaTypes(c, at+".excludedContentTypes", m.ExcludedContentTypes)
 	checkMediaTypes(c, at+".includedContentTypes", m.IncludedContentTypes)
 	known := []string{"gzip", "br", "zstd"}
 	switch {
 	case len(m.Encodings) > 0:
 		c.listed(at+".encodings", m.Encodings, known, "encoding")
-	case c.written(at + ".encodings"):
+	case c.cfg.Written(at + ".encodings"):
 		c.fail(at+".encodings", "must not be empty", "without the key, all are offered")
 	default:
 		m.Encodings = known

@@ -54,14 +54,10 @@ func (e *ErrorPages) check(c *checker, at string) {
 	if strings.ContainsAny(query, "{}\\#") || strings.ContainsFunc(query, notVisible) || strings.ContainsFunc(query, func(r rune) bool { return r > '~' }) {
 		c.fail(at+".query", fmt.Sprintf("%q is not a path, with {status}, {originalStatus} and {url} in it", abbreviated(e.Query)), "percent-encode special characters")
 	}
-	if c.written(at+".errorRequestHeaders") && e.ErrorRequestHeaders == nil {
+	if c.cfg.Written(at+".errorRequestHeaders") && e.ErrorRequestHeaders == nil {
 		e.ErrorRequestHeaders = []string{} // an empty list means no headers, nil means all
 	}
-	for i, name := range e.ErrorRequestHeaders {
-		if !isToken(name) {
-			c.failf(fmt.Sprintf("%s.errorRequestHeaders[%d]", at, i), "%q is not the name of a header", abbreviated(name))
-		}
-	}
+	c.tokens(at+".errorRequestHeaders", e.ErrorRequestHeaders, "the name of a header")
 }
 
 // Rewrites returns the status rewrites, sorted by range.

@@ -58,19 +58,10 @@ func (h *Headers) check(c *checker, at string) {
 	for i, text := range h.AccessControlAllowOriginListRegex {
 		c.regexp(fmt.Sprintf("%s.accessControlAllowOriginListRegex[%d]", at, i), text)
 	}
-	for _, list := range []struct {
-		key    string
-		tokens []string
-	}{
-		{"accessControlAllowHeaders", h.AccessControlAllowHeaders}, {"accessControlAllowMethods", h.AccessControlAllowMethods},
-		{"accessControlExposeHeaders", h.AccessControlExposeHeaders}, {"hostsProxyHeaders", h.HostsProxyHeaders},
-	} {
-		for i, name := range list.tokens {
-			if name != "" && !isToken(name) {
-				c.failf(fmt.Sprintf("%s.%s[%d]", at, list.key, i), "%q is not a token", abbreviated(name))
-			}
-		}
-	}
+	c.tokens(at+".accessControlAllowHeaders", h.AccessControlAllowHeaders, "a token")
+	c.tokens(at+".accessControlAllowMethods", h.AccessControlAllowMethods, "a token")
+	c.tokens(at+".accessControlExposeHeaders", h.AccessControlExposeHeaders, "a token")
+	c.tokens(at+".hostsProxyHeaders", h.HostsProxyHeaders, "a token")
 	for i, origin := range h.AccessControlAllowOriginList {
 		checkHeaderValue(c, fmt.Sprintf("%s.accessControlAllowOriginList[%d]", at, i), origin)
 	}

@@ -68,7 +68,6 @@ type SourceCriterion struct {
 	RequestHost       bool        `yaml:"requestHost" provider:"yes" doc:"By the host of the request."`
 }
 
-// check checks the property by which clients are distinguished.
 func (s *SourceCriterion) check(c *checker, at string) {
 	if s == nil {
 		return
@@ -80,9 +79,7 @@ func (s *SourceCriterion) check(c *checker, at string) {
 	}
 	if s.RequestHeaderName != "" {
 		given = append(given, "requestHeaderName")
-		if !isToken(s.RequestHeaderName) {
-			c.failf(at+".requestHeaderName", "%q is not a header name", abbreviated(s.RequestHeaderName))
-		}
+		c.token(at+".requestHeaderName", s.RequestHeaderName, "a header name")
 	}
 	if s.RequestHost {
 		given = append(given, "requestHost")

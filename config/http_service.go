@@ -54,7 +54,7 @@ func (w *HTTPWeighted) applyTraefikDefaults(c *checker, at string) {
 	switch {
 	case slices.ContainsFunc(w.Services, provided):
 	case w.HealthCheck == nil:
-		w.KeepShares = w.KeepShares || !c.written(at+".keepShares")
+		w.KeepShares = w.KeepShares || !c.cfg.Written(at+".keepShares")
 	case c.cfg.OnError == "skip":
 		for _, s := range w.Services {
 			if below := c.cfg.HTTP.Services[s.Name]; below != nil && !below.reportsHealth() {
@@ -202,7 +202,6 @@ type AdminPages struct {
 
 func (p *AdminPages) setDefaults() { p.Serves = "all" }
 
-// check checks a service of that kind.
 func (p *AdminPages) check(c *checker, at string) {
 	if p.BasePath = strings.TrimRight(p.BasePath, "/"); p.BasePath != "" && (p.BasePath[0] != '/' || strings.ContainsFunc(p.BasePath, notVisible)) {
 		c.fail(at+".basePath", "is not a path", "it starts with /")
@@ -211,11 +210,8 @@ func (p *AdminPages) check(c *checker, at string) {
 
 // routesAdmin reports whether a router leads to the admin endpoint.
 func routesAdmin(c *checker) bool {
-	if c.cfg.HTTP == nil {
-		return false
-	}
-	for _, r := range c.cfg.HTTP.Routers {
-		if s := c.cfg.HTTP.Services[strings.TrimSuffix(r.Service, "@file")]; s != nil && s.Admin != nil || internalServices[r.Service].Admin != nil {
+	for _, r := range c.cfg.http().Routers {
+		if s := c.cfg.http().Services[strings.TrimSuffix(r.Service, "@file")]; s != nil && s.Admin != nil || internalServices[r.Service].Admin != nil {
 			return true
 		}
 	}

@@ -58,32 +58,20 @@ func (h *HTTP) Transport(lb *HTTPLoadBalancer) *HTTPServersTransport {
 	if named := h.ServersTransports[lb.ServersTransport.Name]; named != nil {
 		return named
 	}
-	defaults := new(HTTPServersTransport)
-	defaults.setDefaults()
-	defaults.ForwardingTimeouts.setDefaults()
-	return defaults
-}
-
-// httpTransport has connection settings with their path in the configuration.
-type httpTransport struct {
-	at string
-	*HTTPServersTransport
+	return withDefaults[HTTPServersTransport]()
 }
 
 // httpTransports returns all connection settings: the named ones, then those inside
 // services.
-func (c *Config) httpTransports() []httpTransport {
-	if c.HTTP == nil {
-		return nil
+func (c *Config) httpTransports() []placed[HTTPServersTransport] {
+	var all []placed[HTTPServersTransport]
+	for _, name := range sortedKeys(c.http().ServersTransports) {
+		all = append(all, placed[HTTPServersTransport]{"http.serversTransports." + name, c.http().ServersTransports[name]})
 	}
-	var all []httpTransport
-	for _, name := range sortedKeys(c.HTTP.ServersTransports) {
-		all = append(all, httpTransport{"http.serversTransports." + name, c.HTTP.ServersTransports[name]})
-	}
-	for _, name := range sortedKeys(c.HTTP.Services) {
-		if l := c.HTTP.Services[name].LoadBalancer; l != nil && l.ServersTransport.Inline != nil {
+	for _, name := range sortedKeys(c.http().Services) {
+		if l := c.http().Services[name].LoadBalancer; l != nil && l.ServersTransport.Inline != nil {
 			at := fmt.Sprintf("http.services.%s.loadBalancer.serversTransport", name)
-			all = append(all, httpTransport{at, l.ServersTransport.Inline})
+			all = append(all, placed[HTTPServersTransport]{at, l.ServersTransport.Inline})
 		}
 	}
 	return all

@@ -44,11 +44,9 @@ func Import(file string, flags, environ []string) (text []byte, err error) {
 
 func importTree(root *tree.Node) ([]byte, error) {
 	enabled(root, reflect.TypeFor[Config]())
-	if providers := root.Get("providers"); providers != nil {
-		enabled(providers, reflect.TypeFor[Providers]())
-	}
 	var files *tree.Node
 	if providers := root.Get("providers"); providers != nil {
+		enabled(providers, reflect.TypeFor[Providers]())
 		files = providers.Get("file")
 	}
 	pages := traefik.SavePages(root)
@@ -68,10 +66,9 @@ func importTree(root *tree.Node) ([]byte, error) {
 		return nil, err
 	}
 	var text strings.Builder
-	for _, list := range []Problems{problems, warnings} {
-		for _, p := range list {
-			fmt.Fprintf(&text, "# %s: %s\n", cmp.Or(p.Path, p.File), strings.ReplaceAll(p.Message+hintInBrackets(p.Hint), "\n", " "))
-		}
+	for _, p := range slices.Concat(problems, warnings) {
+		line := Problem{File: cmp.Or(p.Path, p.File), Message: p.Message, Hint: p.Hint}.Error()
+		fmt.Fprintf(&text, "# %s\n", strings.ReplaceAll(line, "\n", " "))
 	}
 	text.Write(body)
 	return []byte(text.String()), asError(problems)
@@ -81,13 +78,6 @@ func importTree(root *tree.Node) ([]byte, error) {
 func namesItself(n *tree.Node) bool {
 	name := n.Get("filename")
 	return name != nil && realPath(name.Value) == realPath(n.Pos.File)
-}
-
-func hintInBrackets(hint string) string {
-	if hint == "" {
-		return ""
-	}
-	return " (" + hint + ")"
 }
 
 // enabled replaces true, by which flags enable an object, by an empty object, and removes those that are false.

@@ -100,9 +100,6 @@ func (l Listen) everywhere() bool { return !l.Addr.IsValid() || l.Addr.IsUnspeci
 
 // Listen returns the parsed Address; it is valid in a loaded Config.
 func (e *EntryPoint) Listen() Listen {
-	l, err := ParseListen(e.Address)
-	if err != nil {
-		return Listen{}
-	}
+	l, _ := ParseListen(e.Address)
 	return l
 }

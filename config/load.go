@@ -199,13 +199,18 @@ func (d *documents) Decode(data []byte, out map[string]any) error {
 		}
 		settings[section][key] = values.Get(key)
 	}
+	d.add(root)
+	out[routingKey] = d.root
+	return nil
+}
+
+// add merges the tree of a file into the tree of all files.
+func (d *documents) add(root *tree.Node) {
 	if d.root == nil {
 		d.root = root
 	} else {
 		d.problems = append(d.problems, tree.Merge(d.root, root)...)
 	}
-	out[routingKey] = d.root
-	return nil
 }
 
 // source is a file and its content at load time.

@@ -120,7 +120,6 @@ func (o *OnDemand) setDefaults() {
 	*o = OnDemand{Timeout: Duration(30 * time.Second), Interval: Duration(10 * time.Second)}
 }
 
-// check checks the hook of a load balancer at a path.
 func (o *OnDemand) check(c *checker, at string, holdFor Duration, queue Queue) {
 	if holdFor > 0 && queue.Limit == 0 {
 		c.fail(at+".holdFor", "has no effect without a queue", "remove queue.limit: 0")

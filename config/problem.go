@@ -52,24 +52,21 @@ func sortedProblems(ps Problems) Problems {
 	return sorted
 }
 
-// origin maps the values of a Config to positions in files.
-type origin struct {
-	at map[string]tree.Position // by path
-}
+// origin maps the paths of the values of a Config to their positions in files.
+type origin map[string]tree.Position
 
 // Position returns where the value at path is written, such as
 // "tcp.routers.orders.rule" or "tcp.services.orders.loadBalancer.servers[0]". For a
 // default value it returns the position of the nearest object around it that is
 // written in a file; line and col are 0 if there is none.
 func (c *Config) Position(path string) (file string, line, col int) {
-	for path != "" {
-		if p, ok := c.origin.at[path]; ok {
-			return p.File, p.Line, p.Col
-		}
-		path = path[:max(strings.LastIndexAny(path, ".["), 0)]
-	}
-	p := c.origin.at[""]
+	p := c.positionOf(path)
 	return p.File, p.Line, p.Col
+}
+
+func (c *Config) positionOf(path string) tree.Position {
+	path, _ = ownerIn(c.origin, path)
+	return c.origin[path]
 }
 
 // item returns the path of element i of a list, or that of the list itself if it was
@@ -84,7 +81,7 @@ func (c *Config) item(list string, i int) string {
 // Written reports whether the value at path, or a part of it, comes from a file and
 // not from a default.
 func (c *Config) Written(path string) bool {
-	_, ok := c.origin.at[path]
+	_, ok := c.origin[path]
 	return ok
 }
 
@@ -122,4 +119,21 @@ func onlyOneWith(written string, candidates []string) string {
 		found = c
 	}
 	return found
+}
+
+// ownerIn returns the longest key of objects that is the path at, or the path of something that contains at.
+func ownerIn[V any](objects map[string]V, at string) (string, bool) {
+	for at != "" {
+		if _, ok := objects[at]; ok {
+			return at, true
+		}
+		at = at[:max(strings.LastIndexAny(at, ".["), 0)]
+	}
+	return "", false
+}
+
+// placed is a part of the configuration with its path.
+type placed[T any] struct {
+	at    string
+	value *T
 }

@@ -93,7 +93,7 @@ func (d *decoder) addCertificate(cfg *Config, keys *keyReader, o Provided) {
 	value := tree.FromValue(o.Value, pos)
 	keys.value(o.Path, value, reflect.TypeFor[Certificate]())
 	var certificate Certificate
-	d.origin.at[o.Path] = pos
+	d.origin[o.Path] = pos
 	d.untrusted(tree.Path{Text: o.Path, Shape: "tls.certificates[]"}, value, reflect.ValueOf(&certificate).Elem())
 	cfg.TLS.Certificates = append(cfg.TLS.Certificates, certificate)
 	cfg.certificates = append(cfg.certificates, o.Path)
@@ -176,7 +176,7 @@ func (r *ServerReader) read(value, server any) bool {
 
 	keys.value("", n, v.Type())
 
-	d := &decoder{origin: origin{at: make(map[string]tree.Position)}, broken: make(map[string]bool), provided: true}
+	d := &decoder{origin: origin{}, broken: make(map[string]bool), provided: true}
 
 	setDefaults(v)
 

@@ -132,7 +132,7 @@ type KubernetesCRDProvider struct {
 
 func (p *KubernetesCRDProvider) check(c *checker, at string) {
 	p.API().check(c, at)
-	if p.CrossProviderNamespaces == nil && c.written(at+".crossProviderNamespaces") {
+	if p.CrossProviderNamespaces == nil && c.cfg.Written(at+".crossProviderNamespaces") {
 		p.CrossProviderNamespaces = []string{} // an empty list allows no namespace, an absent one all
 	}
 }

@@ -24,16 +24,7 @@ func (p *HTTPProvider) setDefaults() {
 func (p *HTTPProvider) check(c *checker, at string) {
 	c.headers(at+".headers", p.Headers)
 	p.TLS.check(c, at)
-	if p.Endpoint == "" {
-		return // reported as missing
-	}
-	u, wrong := parseListURL(p.Endpoint)
-	switch {
-	case wrong != nil:
-		c.fail(at+".endpoint", wrong.message, wrong.hint)
-	case u.Scheme != "https" && p.TLS != nil:
-		c.fail(at+".tls", "has no effect for an http URL", "write https:// or remove the key")
-	}
+	checkListURL(c, at, "endpoint", p.Endpoint, p.TLS != nil)
 }
 
 // MaxBytes returns the maximum size of the configuration.

@@ -2,6 +2,7 @@ package config
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/tls"
 	"fmt"
 	"net/url"
@@ -188,7 +189,7 @@ func checkLabels(c *checker, at, constraints, defaultRule string) {
 
 // ruleOf returns the rule of a router that has none in its labels. name is that of its service, container that of the container.
 func ruleOf(defaultRule, name, container string, labels map[string]string) (string, error) {
-	t, err := template.New("defaultRule").Funcs(tree.TemplateFuncs()).Parse(orDefault(defaultRule, "Host(`{{ normalize .Name }}`)"))
+	t, err := template.New("defaultRule").Funcs(tree.TemplateFuncs()).Parse(cmp.Or(defaultRule, "Host(`{{ normalize .Name }}`)"))
 	if err != nil {
 		return "", err
 	}

@@ -3,7 +3,6 @@ package config
 import (
 	"cmp"
 	"fmt"
-	"reflect"
 	"slices"
 	"strings"
 )
@@ -38,6 +37,13 @@ func checkReference[V any](c *checker, at string, name *string, section string, 
 		hint = missingHint(plain, section, all)
 	}
 	c.fail(at, fmt.Sprintf("no %q in %s", abbreviated(*name), section), hint)
+}
+
+// checkNames checks a list of references to the entries of a section.
+func checkNames[V any](c *checker, at string, names []string, section string, known map[string]V) {
+	for i := range names {
+		checkReference(c, fmt.Sprintf("%s[%d]", at, i), &names[i], section, known)
+	}
 }
 
 // missingHint returns the hint for a name that a section does not have.
@@ -176,11 +182,8 @@ func (c *checker) referenceToProvider(at, name, section string, known func() []s
 	case isProvided(at):
 		c.fail(at, fmt.Sprintf("no %q in %s", abbreviated(name), section), similar(plain, provider, known()))
 	case !c.brokenAt(at):
-		file, line, col := c.cfg.Position(at)
-		p := Problem{
-			File: file, Line: line, Col: col, Path: at, Message: fmt.Sprintf("waits for %s to define %q", provider, abbreviated(name)),
-			Hint: cmp.Or(similar(plain, provider, known()), "until then, requests that need it get 503, and connections are closed"),
-		}
+		hint := cmp.Or(similar(plain, provider, known()), "until then, requests that need it get 503, and connections are closed")
+		p := c.cfg.positionOf(at).Problem(at, fmt.Sprintf("waits for %s to define %q", provider, abbreviated(name)), hint)
 		c.cfg.warnings = append(c.cfg.warnings, p)
 		c.cfg.missing = append(c.cfg.missing, Missing{provider, p, section + "." + name})
 	}
@@ -263,12 +266,6 @@ func addStandIns(c *checker) {
 	if c.cfg.likeTraefik() && c.cfg.HTTP != nil {
 		respondLikeTraefik(c)
 	}
-}
-
-func withDefaults[T any]() *T {
-	v := new(T)
-	setDefaults(reflect.ValueOf(v).Elem())
-	return v
 }
 
 func addTo[K comparable, V any](m *map[K]V, name K, v V) {

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 	"net/netip"
 	"time"
@@ -32,23 +33,7 @@ func (r *Resolver) checkNameservers(c *checker, at string) {
 	if len(r.Nameservers) > maxNameservers {
 		c.failf(fmt.Sprintf("%s[%d]", at, maxNameservers), "more than %d DNS servers", maxNameservers)
 	}
-	first := map[netip.AddrPort]int{}
-	for i, written := range r.Nameservers {
-		here := fmt.Sprintf("%s[%d]", at, i)
-		if written == "" {
-			continue // reported as empty
-		}
-		addr, wrong := parseNameserver(written, r.Transport)
-		if wrong != nil {
-			c.fail(here, wrong.message, wrong.hint)
-			continue
-		}
-		if j, twice := first[addr]; twice {
-			c.failf(here, "%s duplicates nameservers[%d]", written, j)
-			continue
-		}
-		first[addr] = i
-	}
+	checkDistinct(c, at, r.Nameservers, func(s string) (netip.AddrPort, *valueError) { return parseNameserver(s, r.Transport) })
 }
 
 // checkServerName checks the name expected in the certificates of DNS servers.
@@ -70,12 +55,10 @@ const defaultResolver = "default"
 // not defined, it has default values and uses the servers of /etc/resolv.conf. Resolver
 // never returns nil.
 func (c *Config) Resolver(name string) *Resolver {
-	if r := c.Resolvers[orDefault(name, defaultResolver)]; r != nil {
+	if r := c.Resolvers[cmp.Or(name, defaultResolver)]; r != nil {
 		return r
 	}
-	system := new(Resolver)
-	system.setDefaults()
-	return system
+	return withDefaults[Resolver]()
 }
 
 func checkResolvers(c *checker) {

@@ -40,18 +40,15 @@ type routerView struct {
 func (c *checker) routersOf(protocol string) (all []routerView) {
 	switch cfg := c.cfg; {
 	case protocol == "http" && cfg.HTTP != nil:
-		for _, name := range sortedKeys(cfg.HTTP.Routers) {
-			r := cfg.HTTP.Routers[name]
+		for name, r := range sorted(cfg.HTTP.Routers) {
 			all = append(all, routerView{name, r.Rule, r.Service, r.Priority, r.EntryPoints, r.ParentRefs, r.Middlewares, r.TLS != nil})
 		}
 	case protocol == "tcp":
-		for _, name := range sortedKeys(cfg.TCP.Routers) {
-			r := cfg.TCP.Routers[name]
+		for name, r := range sorted(cfg.TCP.Routers) {
 			all = append(all, routerView{name, r.Rule, r.Service, r.Priority, r.EntryPoints, nil, r.Middlewares, r.TLS != nil})
 		}
 	case protocol == "udp" && cfg.UDP != nil:
-		for _, name := range sortedKeys(cfg.UDP.Routers) {
-			r := cfg.UDP.Routers[name]
+		for name, r := range sorted(cfg.UDP.Routers) {
 			all = append(all, routerView{name, r.Rule, r.Service, r.Priority, r.EntryPoints, nil, r.Middlewares, false})
 		}
 	}
@@ -164,7 +161,7 @@ func (c *checker) useDefaultEntryPoints(at string, names *[]string, network stri
 	if network == "udp" {
 		hint += `, with an address that ends in /udp`
 	}
-	c.report(tree.Path{Text: at}, c.positionOf(at), "there is no "+strings.ToUpper(network)+" entrypoint to listen on", hint)
+	c.report(tree.Path{Text: at}, c.cfg.positionOf(at), "there is no "+strings.ToUpper(network)+" entrypoint to listen on", hint)
 }
 
 // defaultEntryPointsOf returns the default entrypoints that the router at a path may use. If confinement allows none of them, it returns the
@@ -188,8 +185,7 @@ func (c *checker) defaultEntryPointsOf(router, network string) []string {
 // dashboard. Those of providers are for their own routers.
 func (c *checker) defaultEntryPoints(network string) []string {
 	var marked, all []string
-	for _, name := range sortedKeys(c.cfg.EntryPoints) {
-		e := c.cfg.EntryPoints[name]
+	for name, e := range sorted(c.cfg.EntryPoints) {
 		if e.Listen().Network != network || isProvided(name) {
 			continue
 		}
@@ -261,7 +257,7 @@ func warnOfV2Syntax(c *checker, at string, expr rule.Expr) {
 // reportRuleError reports a problem in a rule. Unlike fail, it reports several for one
 // value.
 func reportRuleError(c *checker, at string, wrong *rule.Error) {
-	c.report(tree.Path{Text: at}, c.positionOf(at),
+	c.report(tree.Path{Text: at}, c.cfg.positionOf(at),
 		fmt.Sprintf("%s, at character %d of the rule", wrong.Message, wrong.Offset+1), wrong.Hint)
 }
 

@@ -172,32 +172,17 @@ type CertificateName struct {
 	Value string `yaml:"value" need:"true" secret:"no" provider:"yes" doc:"The name."`
 }
 
-// serverTLS has TLS settings for TCP servers with their path in the configuration.
-type serverTLS struct {
-	at string
-	*ServerTLS
-}
-
-// serverTLS returns all of them: those of named transports, then those inside services.
-func (c *Config) serverTLS() (all []serverTLS) {
+// serverTLS returns the TLS settings for TCP servers: those of named transports, then those inside services.
+func (c *Config) serverTLS() (all []placed[ServerTLS]) {
 	for _, name := range sortedKeys(c.TCP.ServersTransports) {
 		if t := c.TCP.ServersTransports[name].TLS; t != nil {
-			all = append(all, serverTLS{"tcp.serversTransports." + name + ".tls", t})
+			all = append(all, placed[ServerTLS]{"tcp.serversTransports." + name + ".tls", t})
 		}
 	}
 	for _, name := range sortedKeys(c.TCP.Services) {
 		if l := c.TCP.Services[name].LoadBalancer; l != nil && l.ServersTransport.Inline != nil && l.ServersTransport.Inline.TLS != nil {
-			all = append(all, serverTLS{fmt.Sprintf("tcp.services.%s.loadBalancer.serversTransport.tls", name), l.ServersTransport.Inline.TLS})
+			all = append(all, placed[ServerTLS]{fmt.Sprintf("tcp.services.%s.loadBalancer.serversTransport.tls", name), l.ServersTransport.Inline.TLS})
 		}
 	}
 	return all
-}
-
-// checkServerNames checks the names for which TCP servers are asked.
-func checkServerNames(c *checker) {
-	for _, t := range c.cfg.serverTLS() {
-		if strings.ContainsFunc(t.ServerName, notVisible) {
-			c.failf(t.at+".serverName", "%q is not a host name", abbreviated(t.ServerName))
-		}
-	}
 }

@@ -40,18 +40,14 @@ func Settings() []Setting {
 // eachSetting calls yield for every key of every process section that has a single value.
 func eachSetting(config reflect.Type, yield func(section, key field)) {
 	for _, name := range processSections {
-		for _, section := range keysOf(config) {
-			if section.key != name {
-				continue
-			}
-			t := section.typ
-			if t.Kind() == reflect.Pointer {
-				t = t.Elem()
-			}
-			for _, f := range keysOf(t) {
-				if isScalar(f.typ) {
-					yield(section, f)
-				}
+		section := *fieldByKey(keysOf(config), name)
+		t := section.typ
+		if t.Kind() == reflect.Pointer {
+			t = t.Elem()
+		}
+		for _, f := range keysOf(t) {
+			if isScalar(f.typ) {
+				yield(section, f)
 			}
 		}
 	}
@@ -114,7 +110,7 @@ func (d *decoder) override(cfg *Config, v *viper.Viper, flags *pflag.FlagSet) {
 			}
 			target = target.Elem()
 		}
-		d.origin.at[p.Text] = from
+		d.origin[p.Text] = from
 		d.value(p, f, scalarNode(f.typ, written, from), target.Field(f.index))
 	})
 }
@@ -122,15 +118,8 @@ func (d *decoder) override(cfg *Config, v *viper.Viper, flags *pflag.FlagSet) {
 // scalarNode converts text to a node, of the kind that t expects if possible.
 func scalarNode(t reflect.Type, written string, from tree.Position) *tree.Node {
 	n := &tree.Node{Kind: tree.Text, Pos: from, Value: written}
-	switch t.Kind() {
-	case reflect.Int:
-		if _, err := strconv.ParseInt(written, 0, 64); err == nil {
-			n.Kind = tree.Integer
-		}
-	case reflect.Bool:
-		if written == "true" || written == "false" {
-			n.Kind = tree.Boolean
-		}
+	if _, err := strconv.ParseInt(written, 0, 64); err == nil && t.Kind() == reflect.Int {
+		n.Kind = tree.Integer
 	}
 	return n
 }

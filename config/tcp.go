@@ -21,7 +21,9 @@ func (t *TCP) check(c *checker) {
 		t.Routers[name].check(c, "tcp.routers."+name)
 	}
 	c.sameRules("tcp")
-	checkServerNames(c)
+	for _, s := range c.cfg.serverTLS() {
+		c.serverName(s.at+".serverName", s.value.ServerName)
+	}
 	for _, name := range sortedKeys(t.Middlewares) {
 		c.one("tcp.middlewares."+name, t.Middlewares[name])
 		c.checkMembers("tcp.middlewares."+name, t.Middlewares[name])
@@ -55,9 +57,7 @@ func (r *TCPRouter) check(c *checker, at string) {
 	c.routerEntryPoints(at, &r.EntryPoints, "tcp")
 	c.rule(at+".rule", r.Rule, rule.TCP, r.TLS != nil || c.brokenAt(at+".tls"))
 	checkReference(c, at+".service", &r.Service, "tcp.services", c.cfg.TCP.Services)
-	for i := range r.Middlewares {
-		checkReference(c, fmt.Sprintf("%s.middlewares[%d]", at, i), &r.Middlewares[i], "tcp.middlewares", c.cfg.TCP.Middlewares)
-	}
+	checkNames(c, at+".middlewares", r.Middlewares, "tcp.middlewares", c.cfg.TCP.Middlewares)
 	if r.TLS != nil && (r.TLS.Options != "" || !r.TLS.Passthrough) {
 		c.tlsOptionsName(at+".tls.options", &r.TLS.Options)
 	}

@@ -26,13 +26,8 @@ func LoadTexts(texts []Text) (*Config, error) {
 			continue
 		}
 		root, problems := tree.Parse(t.File, t.Data, normalizeKeys)
-		docs.problems = append(docs.problems, problems...)
-		switch {
-		case len(problems) > 0:
-		case docs.root == nil:
-			docs.root = root
-		default:
-			docs.problems = append(docs.problems, tree.Merge(docs.root, root)...)
+		if docs.problems = append(docs.problems, problems...); len(problems) == 0 {
+			docs.add(root)
 		}
 	}
 	if len(docs.problems) > 0 {

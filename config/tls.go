@@ -31,8 +31,8 @@ func (t *TLS) check(c *checker) {
 		checkInlineKeyPair(c, pair)
 	}
 	for _, ca := range c.cfg.authorities() {
-		c.fileOrPEM(ca.at, ca.file)
-		checkInlineAuthority(c, ca.at, ca.file)
+		c.fileOrPEM(ca.At, ca.File)
+		checkInlineAuthority(c, ca.At, ca.File)
 	}
 	if len(t.Certificates) == 0 && t.DefaultCertificate() == nil {
 		t.warnIfSelfSigned(c)
@@ -42,8 +42,8 @@ func (t *TLS) check(c *checker) {
 		t.Options[name].check(c, "tls.options."+name, suites)
 	}
 	for _, t := range c.cfg.httpTransports() {
-		checkTLSVersions(c, t.at, t.MinVersion, t.MaxVersion)
-		c.listed(t.at+".cipherSuites", t.CipherSuites, suites, "cipher suite")
+		checkTLSVersions(c, t.at, t.value.MinVersion, t.value.MaxVersion)
+		c.listed(t.at+".cipherSuites", t.value.CipherSuites, suites, "cipher suite")
 	}
 }
 
@@ -167,16 +167,13 @@ func terminatesTLS(c *checker) string {
 			return "tcp.routers." + name + ".tls"
 		}
 	}
-	if c.cfg.HTTP == nil {
-		return ""
-	}
-	for _, name := range sortedKeys(c.cfg.HTTP.Routers) {
-		if t := c.cfg.HTTP.Routers[name].TLS; t != nil && !c.resolves(t.CertResolver) {
+	for _, name := range sortedKeys(c.cfg.http().Routers) {
+		if t := c.cfg.http().Routers[name].TLS; t != nil && !c.resolves(t.CertResolver) {
 			return "http.routers." + name + ".tls"
 		}
 	}
 	for _, name := range sortedKeys(c.cfg.EntryPoints) {
-		if t := c.cfg.EntryPoints[name].HTTP.TLS; t != nil && !c.resolves(t.CertResolver) && len(c.cfg.HTTP.Routers) > 0 {
+		if t := c.cfg.EntryPoints[name].HTTP.TLS; t != nil && !c.resolves(t.CertResolver) && len(c.cfg.http().Routers) > 0 {
 			return "entryPoints." + name + ".http.tls"
 		}
 	}

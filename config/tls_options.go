@@ -45,21 +45,13 @@ type ClientAuth struct {
 }
 
 func (a *ClientAuth) check(c *checker, at string) {
-	a.normalize()
+	if len(a.CAFiles) > 0 {
+		a.ClientAuthType = cmp.Or(a.ClientAuthType, "RequireAndVerifyClientCert")
+	}
+	a.ClientAuthType = cmp.Or(a.ClientAuthType, "NoClientCert")
 	verifies := a.ClientAuthType == "VerifyClientCertIfGiven" || a.ClientAuthType == "RequireAndVerifyClientCert"
 	if verifies && len(a.CAFiles) == 0 && !c.brokenWithin(at) {
 		c.fail(at+".caFiles", "missing", a.ClientAuthType+" needs CA certificates")
-	}
-}
-
-// normalize sets the default that depends on caFiles.
-func (a *ClientAuth) normalize() {
-	switch {
-	case a.ClientAuthType != "":
-	case len(a.CAFiles) > 0:
-		a.ClientAuthType = "RequireAndVerifyClientCert"
-	default:
-		a.ClientAuthType = "NoClientCert"
 	}
 }
 

@@ -1,9 +1,6 @@
 package config
 
-import (
-	"fmt"
-	"strings"
-)
+import "strings"
 
 // Tracing sends spans of requests to a collector.
 type Tracing struct {
@@ -22,8 +19,8 @@ func (t *Tracing) check(c *checker) {
 	if t == nil {
 		return
 	}
-	checkCapturedHeaders(c, "tracing.capturedRequestHeaders", t.CapturedRequestHeaders)
-	checkCapturedHeaders(c, "tracing.capturedResponseHeaders", t.CapturedResponseHeaders)
+	c.tokens("tracing.capturedRequestHeaders", t.CapturedRequestHeaders, "a header name")
+	c.tokens("tracing.capturedResponseHeaders", t.CapturedResponseHeaders, "a header name")
 	for _, key := range sortedKeys(t.ResourceAttributes) {
 		if key == "service.name" {
 			c.fail("tracing.resourceAttributes."+key, "duplicates serviceName", "use serviceName")
@@ -95,15 +92,6 @@ func (o *OTLP) TLSOf() (at string, t *OTLPTLS) {
 		return "tracing.otlp.grpc.tls", o.GRPC.TLS
 	}
 	return "tracing.otlp.http.tls", o.HTTP.TLS
-}
-
-// checkCapturedHeaders checks names of headers recorded in spans.
-func checkCapturedHeaders(c *checker, at string, names []string) {
-	for i, name := range names {
-		if !isToken(name) && name != "" {
-			c.failf(fmt.Sprintf("%s[%d]", at, i), "%q is not a header name", abbreviated(name))
-		}
-	}
 }
 
 // checkSentHeaders checks headers that are sent to a trace collector.

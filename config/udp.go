@@ -44,6 +44,7 @@ func (u *UDP) check(c *checker) {
 	u.checkFlowLimits(c, leaders)
 	u.checkRulesHaveFlows(c, leaders)
 	u.setDefaultResponses(c, next)
+	u.checkQUICLB(c)
 }
 
 // checkDefaultRouters reports UDP entrypoints with several routers without a rule.
@@ -61,7 +62,7 @@ func (u *UDP) checkDefaultRouters(c *checker) {
 				owner[e] = name
 			case other != name:
 				here := at
-				if c.written(at) {
+				if c.cfg.Written(at) {
 					here = fmt.Sprintf("%s[%d]", at, i)
 				}
 				file, line, col := c.cfg.Position("udp.routers." + other)
@@ -83,8 +84,7 @@ func (u *UDP) checkRulesHaveFlows(c *checker, leaders map[string]string) {
 			}
 		}
 	}
-	for _, name := range sortedKeys(u.Routers) {
-		r := u.Routers[name]
+	for name, r := range sorted(u.Routers) {
 		leader := leaders[r.Service]
 		if leader == "" || u.Services[leader].LoadBalancer.Affinity != "none" {
 			continue
@@ -103,8 +103,7 @@ func (u *UDP) checkRulesHaveFlows(c *checker, leaders map[string]string) {
 // checkFlowLimits reports flow limits on the way to a service without flows. They would
 // have no effect, which could go unnoticed.
 func (u *UDP) checkFlowLimits(c *checker, leaders map[string]string) {
-	for _, name := range sortedKeys(u.Routers) {
-		r := u.Routers[name]
+	for name, r := range sorted(u.Routers) {
 		leader := leaders[r.Service]
 		if leader == "" || u.Services[leader].LoadBalancer.Affinity != "none" {
 			continue
@@ -143,9 +142,7 @@ func (r *UDPRouter) check(c *checker, at string) {
 		c.fail(at+".priority", "has no effect without a rule", "the router gets what no other one of its entrypoints matches; remove the key")
 	}
 	checkReference(c, at+".service", &r.Service, "udp.services", c.cfg.UDP.Services)
-	for i := range r.Middlewares {
-		checkReference(c, fmt.Sprintf("%s.middlewares[%d]", at, i), &r.Middlewares[i], "udp.middlewares", c.cfg.UDP.Middlewares)
-	}
+	checkNames(c, at+".middlewares", r.Middlewares, "udp.middlewares", c.cfg.UDP.Middlewares)
 }
 
 // UDPMiddleware has exactly one member set.
@@ -181,7 +178,6 @@ type UDPServersTransport struct {
 	ProxyProtocol *SendProxyProtocol `yaml:"proxyProtocol" toggle:"bool" provider:"yes" doc:"Send a PROXY protocol header with the client address before each datagram. Requires version 2."`
 }
 
-// check checks the transport settings; t may be nil.
 func (t *UDPServersTransport) check(c *checker, at string) {
 	if t != nil && t.ProxyProtocol != nil && t.ProxyProtocol.Version == 1 {
 		c.fail(at+".proxyProtocol.version", "version 1 has no header for datagrams", "write 2, or remove the key")

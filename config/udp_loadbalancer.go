@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"encoding/hex"
 	"fmt"
 	"net/netip"
@@ -51,7 +52,11 @@ func (l *UDPLoadBalancer) check(c *checker, at string) {
 	checkReference(c, at+".serversTransport", &ref.Name, "udp.serversTransports", c.cfg.UDP.ServersTransports)
 	ref.Inline.check(c, at+".serversTransport")
 	l.checkAffinity(c, at)
-	l.normalize()
+	if l.Affinity == "none" { // otherwise Protocol and QueryTimeout have no default
+		if l.Protocol = cmp.Or(l.Protocol, "auto"); l.Protocol != "oneWay" {
+			l.QueryTimeout = cmp.Or(l.QueryTimeout, Duration(5*time.Second))
+		}
+	}
 }
 
 // checkAffinity checks the keys that apply only with, or only without, flows.
@@ -94,18 +99,6 @@ func (l *UDPLoadBalancer) servesDNS() bool {
 }
 
 func (l *UDPLoadBalancer) mode() udpMode { return udpMode{l.Affinity, l.Protocol, l.QueryTimeout} }
-
-// normalize sets defaults that apply only with affinity none. Otherwise Protocol and QueryTimeout stay
-// empty.
-func (l *UDPLoadBalancer) normalize() {
-	if l.Affinity != "none" {
-		return
-	}
-	l.Protocol = orDefault(l.Protocol, "auto")
-	if l.Protocol != "oneWay" && l.QueryTimeout == 0 {
-		l.QueryTimeout = Duration(5 * time.Second)
-	}
-}
 
 // QUICLB has the settings of draft-ietf-quic-load-balancers that servers and load balancers share.
 type QUICLB struct {
@@ -163,11 +156,7 @@ func (m udpMode) String() string {
 // maxQUICLB is how many bytes a server's ID and a nonce may have together.
 const maxQUICLB = 19
 
-// checkQUICLB checks the keys of this name.
 func (u *UDP) checkQUICLB(c *checker) {
-	if u == nil {
-		return
-	}
 	for _, name := range sortedKeys(u.Services) {
 		l, at := u.Services[name].LoadBalancer, "udp.services."+name+".loadBalancer.quicLB"
 		if l == nil || len(l.QUICLB) == 0 {
@@ -208,7 +197,7 @@ func (u *UDP) checkModes(c *checker, next map[string][]checkedRef) map[string]st
 			first, other := leaders[name], visit(r.name)
 			switch {
 			case first == "" || other == "":
-				leaders[name] = orDefault(first, other)
+				leaders[name] = cmp.Or(first, other)
 			case services[first].LoadBalancer.mode() != services[other].LoadBalancer.mode():
 				at := blamed(r.at, "udp.services."+other+".loadBalancer", "udp.services."+first+".loadBalancer")
 				c.fail(at, fmt.Sprintf("udp.services.%s has %s, but udp.services.%s has %s", other,
@@ -251,7 +240,7 @@ func (u *UDP) setDefaultResponses(c *checker, next map[string][]checkedRef) {
 		if l == nil || l.Affinity == "none" || !(dns[name] && !others[name] || l.servesDNS()) {
 			continue
 		}
-		if !c.written(at) {
+		if !c.cfg.Written(at) {
 			l.Responses = 1
 		} else if l.Responses == 0 {
 			c.warn(at, "keeps a flow for each query until udp.timeout: resolvers use a new port for each query and soon reach udp.maxSessionsPerSource",

@@ -149,14 +149,3 @@ func isRouter(at string) bool {
 	_, kind, _ := splitObject(at)
 	return kind == "routers"
 }
-
-// ownerIn returns the path of the object that a path is in.
-func ownerIn[V any](objects map[string]V, at string) (string, bool) {
-	for at != "" {
-		if _, ok := objects[at]; ok {
-			return at, true
-		}
-		at = at[:max(strings.LastIndexAny(at, ".["), 0)]
-	}
-	return "", false
-}

@@ -233,7 +233,7 @@ func (c *converter) semicolons() {
 	c.root.Each("entryPoints.*.http.encodeQuerySemicolons", func(http *tree.Node, _ tree.Path, e tree.Entry) {
 		if encode, ok := e.Value.Bool(); ok {
 			if http.Drop(e.Key); encode {
-				defaultSemicolons(http, "encode")
+				setDefault(http, "querySemicolons", "encode")
 			}
 		}
 	})

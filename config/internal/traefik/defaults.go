@@ -57,40 +57,29 @@ func passiveCheckDefaults(root *tree.Node) {
 	})
 }
 
-// defaultSemicolons sets querySemicolons in an entrypoint's http section, unless the key is already set.
-func defaultSemicolons(n *tree.Node, how string) {
-	if n.FixCase("querySemicolons"); n.Get("querySemicolons") == nil {
-		n.PutText("querySemicolons", how, n.Pos)
+// setDefault adds a key with a text value to a mapping, unless the mapping has the key in any letter case.
+func setDefault(n *tree.Node, key, value string) {
+	if n.FixCase(key); n.Get(key) == nil {
+		n.PutText(key, value, n.Pos)
 	}
 }
 
 // accessLogDefaults adds Traefik's defaults to the access log.
 func accessLogDefaults(root *tree.Node) {
-	log := root.Get("accessLog")
-	if log == nil || log.Kind != tree.Mapping {
-		return
-	}
-	log.FixCase("addInternals", "format")
-	for key, value := range map[string]string{"addInternals": "false", "format": "common"} {
-		if log.Get(key) == nil {
-			log.PutText(key, value, log.Pos)
-		}
+	if log := root.Get("accessLog"); log != nil && log.Kind == tree.Mapping {
+		setDefault(log, "addInternals", "false")
+		setDefault(log, "format", "common")
 	}
 }
 
 // clientDefaults adds the Traefik defaults that clients can notice: a single health check changes a server's state,
 // request headers may be larger, and an unknown server name gets a self-signed certificate.
 func clientDefaults(root *tree.Node) {
-	add := func(n *tree.Node, key, value string) {
-		if n.FixCase(key); n.Get(key) == nil {
-			n.PutText(key, value, n.Pos)
-		}
-	}
 	for _, protocol := range []string{"http", "tcp"} {
 		root.Each(protocol+".services.*.loadBalancer.healthCheck", func(_ *tree.Node, _ tree.Path, e tree.Entry) {
 			if e.Value.Kind == tree.Mapping {
-				add(e.Value, "fall", "1")
-				add(e.Value, "rise", "1")
+				setDefault(e.Value, "fall", "1")
+				setDefault(e.Value, "rise", "1")
 			}
 		})
 	}
@@ -101,9 +90,9 @@ func clientDefaults(root *tree.Node) {
 		}
 		e.Value.FixCase("http")
 		if http := e.Value.Section("http", e.Pos); http != nil {
-			add(http, "maxHeaderBytes", strconv.Itoa(64<<10))
-			defaultSemicolons(http, "separate")
-			add(http, "otherHost", "ignore")
+			setDefault(http, "maxHeaderBytes", strconv.Itoa(64<<10))
+			setDefault(http, "querySemicolons", "separate")
+			setDefault(http, "otherHost", "ignore")
 		}
 	})
 	storeDefaults(root)
