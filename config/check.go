@@ -23,6 +23,7 @@ type checker struct {
 	ways               map[string]int      // number of ways to each HTTP router, see maxWays
 	waysLeft           int
 	flowless           map[string]bool // UDP entrypoints with a service that has no flows
+	listeners          *listeners      // nil until a server is checked
 	hints              int             // computed so far for missing references
 }
 
@@ -51,6 +52,11 @@ func validate(cfg *Config, d *decoder) (*Config, error) {
 	if cfg.ConflictTLSOptions() != "" {
 		c.internalObject(unavailable, "tls.options")
 	}
+	if len(c.problems) == 0 {
+		warnOfPlaintextHTTPS(c)
+		warnOfUnusedAccessControl(c)
+	}
+	c.reportSuspicions()
 	addStandIns(c)
 	c.applyDefaultTLS()
 	cfg.warnings = append(cfg.warnings, d.warnings...)
@@ -133,10 +139,6 @@ func (c *checker) brokenWithin(at string) bool {
 	}
 	return false
 }
-
-// Warnings returns problems that do not prevent the configuration from taking effect, sorted by
-// position.
-func (c *Config) Warnings() Problems { return sortedProblems(c.warnings) }
 
 // warn adds a warning about the value at a path. The hint may be empty.
 func (c *checker) warn(at, message, hint string) {

@@ -393,7 +393,7 @@ func TestManyProblemsAreBounded(t *testing.T) {
 }
 
 func TestWarnings(t *testing.T) {
-	const web = "entryPoints: { web: { address: \":80\" }, secure: { address: \":443\" } }\n"
+	const web = "entryPoints: { web: { address: \":80\" }, secure: { address: \":8443\" } }\n"
 	const services = "  services: { s: { loadBalancer: { servers: [ { url: \"http://10.0.0.1\" } ] } } }\n"
 	db := func(name, address, check string) string {
 		return "tcp:\n  routers: { a: { rule: \"HostSNI(`*`)\", service: " + name + " } }\n  services:\n    " + name +
@@ -478,6 +478,9 @@ func TestAdminPagesAreForRouters(t *testing.T) {
 		guard, admin string
 		warns        int
 	}{{"", "", 1}, {", middlewares: own", "", 0}, {"", "admin: { login: never }", 0}, {"", "admin: { tokens: { a: { file: a.token } } }", 0}} {
+		if tt.guard == "" {
+			tt.warns++ // no router uses the middleware
+		}
 		if cfg := mustParse(t, "x.yaml", fmt.Sprintf(routed, tt.guard, tt.admin)); len(cfg.Warnings()) != tt.warns {
 			t.Errorf("%+v: %v", tt, cfg.Warnings())
 		}

@@ -16,12 +16,13 @@ import (
 // decoder fills the configuration types from a tree. It continues after a problem,
 // so that one run reports all of them.
 type decoder struct {
-	problems Problems
-	origin   origin
-	broken   map[string]bool // paths whose value was rejected, or is deliberately empty: further checks skip them
-	warnings Problems
-	copies   []checkedRef // references that the loader has replaced by a copy of the object
-	provided bool         // the current value is from a provider, see admit
+	problems   Problems
+	origin     origin
+	broken     map[string]bool // paths whose value was rejected, or is deliberately empty: further checks skip them
+	warnings   Problems
+	suspicions map[string]Problem // by path, see reportSuspicions
+	copies     []checkedRef       // references that the loader has replaced by a copy of the object
+	provided   bool               // the current value is from a provider, see admit
 
 	// What the checker needs to know of the loader's work.
 	root              *tree.Node          // the decoded tree
@@ -75,6 +76,9 @@ func (d *decoder) wrongType(p tree.Path, n *tree.Node, expected string) {
 
 // value decodes n into v, which already contains its default.
 func (d *decoder) value(p tree.Path, f field, n *tree.Node, v reflect.Value) {
+	if v.Kind() != reflect.Slice { // its elements come here too
+		d.suspectVariable(p, f, n)
+	}
 	switch {
 	case v.Type() == durationType:
 		d.duration(p, f, n, v)

@@ -128,6 +128,7 @@ func (d *decoder) duration(p tree.Path, f field, n *tree.Node, v reflect.Value) 
 			d.report(p, n.Pos, fmt.Sprintf("%s seconds is out of range", abbreviated(n.Value)), form)
 			return
 		}
+		d.suspectMilliseconds(p, n, seconds, time.Duration(v.Int()))
 		length = time.Duration(seconds) * time.Second
 	default:
 		d.wrongType(p, n, "a duration")
@@ -239,6 +240,7 @@ func (d *decoder) plain(p tree.Path, n *tree.Node) (value any, ok bool) {
 	case tree.Null:
 		return nil, true
 	}
+	d.suspectVariable(p, field{}, n)
 	return n.Value, true
 }
 

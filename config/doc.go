@@ -22,7 +22,8 @@
 //
 //	secret:"..."   which part of the text a dump hides: all, hash, url, rule or no. See hide.go
 //	provider:"..." whether providers may set the key: yes, pem, address or no. See decoder.admit
-//	restricts:"no" the middleware never refuses a request, and hides none of its headers from the server
+//	restricts:"no" the middleware never refuses a request, and hides none of its headers from the server.
+//	               "yes" marks access control, which causes a warning if no router uses it
 //
 // viper only decides whether a process setting (log, accessLog, admin, engine)
 // comes from a flag, a WEIR_* variable, the file or the default. The rest passes

@@ -93,6 +93,7 @@ func (l *HTTPLoadBalancer) checkServers(c *checker, at string) (repeated []int) 
 			continue
 		}
 		first[u.where()] = i
+		warnOfLoop(c, here, "tcp", u.location)
 		checkHealthPort(c, fmt.Sprintf("%s.servers[%d].checkPort", at, i), s.CheckPort, u.socket != "", l.HealthCheck != nil)
 	}
 	return repeated

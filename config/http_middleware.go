@@ -9,16 +9,16 @@ import (
 // HTTPMiddleware has exactly one member set.
 type HTTPMiddleware struct {
 	AddPrefix         *AddPrefix            `yaml:"addPrefix" provider:"yes" restricts:"no" doc:"Adds a prefix to the path."`
-	BasicAuth         *BasicAuth            `yaml:"basicAuth" provider:"yes" doc:"Authenticates users by name and password."`
+	BasicAuth         *BasicAuth            `yaml:"basicAuth" provider:"yes" restricts:"yes" doc:"Authenticates users by name and password."`
 	ContentType       *ContentType          `yaml:"contentType" toggle:"bool" provider:"yes" restricts:"no" doc:"Sets a missing Content-Type of responses, detected from the first bytes of the body."`
-	DigestAuth        *DigestAuth           `yaml:"digestAuth" provider:"yes" doc:"Authenticates users by password with digest authentication."`
+	DigestAuth        *DigestAuth           `yaml:"digestAuth" provider:"yes" restricts:"yes" doc:"Authenticates users by password with digest authentication."`
 	EncodedCharacters *PathCharacters       `yaml:"encodedCharacters" provider:"yes" doc:"Rejects paths with certain percent-encoded characters with 400."`
-	ForwardAuth       *ForwardAuth          `yaml:"forwardAuth" provider:"yes" doc:"Lets an external server authorize requests."`
+	ForwardAuth       *ForwardAuth          `yaml:"forwardAuth" provider:"yes" restricts:"yes" doc:"Lets an external server authorize requests."`
 	GRPCWeb           *GRPCWeb              `yaml:"grpcWeb" provider:"yes" restricts:"no" doc:"Converts gRPC-Web calls of browsers to gRPC."`
 	Headers           *Headers              `yaml:"headers" provider:"yes" doc:"Edits headers, and sets CORS and security headers."`
 	InFlightReq       *InFlightReq          `yaml:"inFlightReq" provider:"yes" doc:"Limits the number of concurrent requests."`
-	IPDenyList        *HTTPIPDenyList       `yaml:"ipDenyList" provider:"yes" doc:"Rejects requests from the listed client addresses."`
-	JWT               *JWT                  `yaml:"jwt" provider:"yes" doc:"Authenticates requests by a signed token."`
+	IPDenyList        *HTTPIPDenyList       `yaml:"ipDenyList" provider:"yes" restricts:"yes" doc:"Rejects requests from the listed client addresses."`
+	JWT               *JWT                  `yaml:"jwt" provider:"yes" restricts:"yes" doc:"Authenticates requests by a signed token."`
 	Plugin            map[string]RawOptions `yaml:"plugin" secret:"all" provider:"yes" doc:"A middleware that was compiled in, by its kind, with its own options; see docs/development/writing-middleware.md."`
 	PassTLSClientCert *PassTLSClientCert    `yaml:"passTLSClientCert" provider:"yes" doc:"Passes the client certificate to the server."`
 	RequestID         *RequestID            `yaml:"requestID" toggle:"bool" provider:"yes" restricts:"no" doc:"Gives every request a unique ID."`
@@ -26,7 +26,7 @@ type HTTPMiddleware struct {
 
 	StripPrefix    *StripPrefix     `yaml:"stripPrefix" provider:"yes" restricts:"no" doc:"Removes a prefix from the path."`
 	RedirectScheme *RedirectScheme  `yaml:"redirectScheme" provider:"yes" doc:"Redirects requests with another scheme or port."`
-	IPAllowList    *HTTPIPAllowList `yaml:"ipAllowList" provider:"yes" doc:"Accepts only requests from the listed client addresses."`
+	IPAllowList    *HTTPIPAllowList `yaml:"ipAllowList" provider:"yes" restricts:"yes" doc:"Accepts only requests from the listed client addresses."`
 	RateLimit      *HTTPRateLimit   `yaml:"rateLimit" provider:"yes" doc:"Limits the request rate of each client."`
 
 	Buffering        *Buffering        `yaml:"buffering" provider:"yes" doc:"Buffers bodies before they are forwarded."`

@@ -141,7 +141,11 @@ func checkReplacement(c *checker, at, expression, with string, report func(at, m
 		if err == nil && n <= e.NumSubexp() || err != nil && slices.Contains(e.SubexpNames(), name) {
 			continue
 		}
-		report(at+".replacement", fmt.Sprintf("the expression has no group %q", abbreviated(name)), "write ${1} where a letter, digit or _ follows, and $$ for a dollar sign")
+		hint := "write ${1} where a letter, digit or _ follows, and $$ for a dollar sign"
+		if envName.MatchString(name) {
+			hint = envHint(name)
+		}
+		report(at+".replacement", fmt.Sprintf("the expression has no group %q", abbreviated(name)), hint)
 	}
 }
 

@@ -33,7 +33,7 @@ func (l *LoadBalancer) setDefaults() {
 }
 
 func (l *LoadBalancer) check(c *checker, at string) {
-	checkServers(c, at, l.Servers, l.Discovery, l.HealthCheck != nil)
+	checkServers(c, at, "tcp", l.Servers, l.Discovery, l.HealthCheck != nil)
 	if l.HealthCheck != nil {
 		l.HealthCheck.check(c, at+".healthCheck", "TCP")
 		l.checkRole(c, at)

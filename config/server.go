@@ -41,7 +41,7 @@ func (s *Server) HostPort() (name string, port uint16) {
 }
 
 // checkServers checks the servers of a service and its discovery sources.
-func checkServers(c *checker, at string, servers []Server, discovery Discovery, checked bool) {
+func checkServers(c *checker, at, network string, servers []Server, discovery Discovery, checked bool) {
 	discovery.check(c, at+".discovery")
 	if len(servers) == 0 && len(discovery) == 0 && !c.cfg.likeTraefik() && !c.brokenWithin(at) {
 		c.fail(at+".servers", "the service has no servers", `add one, such as { address: "10.0.0.1:5432" }, or write discovery`)
@@ -62,6 +62,7 @@ func checkServers(c *checker, at string, servers []Server, discovery Discovery, 
 			continue
 		}
 		first[p.String()] = i
+		warnOfLoop(c, here, network, p)
 		checkHealthPort(c, fmt.Sprintf("%s.servers[%d].checkPort", at, i), servers[i].CheckPort, p.path != "", checked)
 	}
 }

@@ -99,7 +99,7 @@ func (t *RouterTLS) checkPassthrough(c *checker, at string) {
 
 // TCPMiddleware has exactly one member set.
 type TCPMiddleware struct {
-	IPAllowList  *IPAllowList  `yaml:"ipAllowList" provider:"yes" doc:"Accepts only the listed client addresses."`
+	IPAllowList  *IPAllowList  `yaml:"ipAllowList" provider:"yes" restricts:"yes" doc:"Accepts only the listed client addresses."`
 	InFlightConn *InFlightConn `yaml:"inFlightConn" provider:"yes" doc:"Limits the open connections of each client address."`
 	RateLimit    *RateLimit    `yaml:"rateLimit" provider:"yes" doc:"Limits the new connections of each client address."`
 }

@@ -62,6 +62,11 @@ func (t *TLS) warnIfSelfSigned(c *checker) {
 	if _, g := t.DefaultGenerated(); g != nil && c.resolves(g.Resolver) {
 		return
 	}
+	for _, r := range c.cfg.CertificatesResolvers {
+		if r.ACME != nil && r.ACME.OnDemand != nil { // applies to routers without a certResolver too
+			return
+		}
+	}
 	if at := terminatesTLS(c); at != "" {
 		c.warn(at, "terminates TLS, but tls.certificates is empty: clients get a self-signed certificate, which they reject",
 			"add certFile and keyFile to tls.certificates")

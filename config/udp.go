@@ -147,7 +147,7 @@ func (r *UDPRouter) check(c *checker, at string) {
 
 // UDPMiddleware has exactly one member set.
 type UDPMiddleware struct {
-	IPAllowList          *IPAllowList          `yaml:"ipAllowList" provider:"yes" doc:"Accepts only the listed client addresses."`
+	IPAllowList          *IPAllowList          `yaml:"ipAllowList" provider:"yes" restricts:"yes" doc:"Accepts only the listed client addresses."`
 	RateLimit            *RateLimit            `yaml:"rateLimit" provider:"yes" doc:"Limits the datagrams of each client address."`
 	MaxSessionsPerSource *MaxSessionsPerSource `yaml:"maxSessionsPerSource" provider:"yes" doc:"Limits the flows of each client address. Not for services with affinity none."`
 }

@@ -39,7 +39,7 @@ func (l *UDPLoadBalancer) setDefaults() {
 }
 
 func (l *UDPLoadBalancer) check(c *checker, at string) {
-	checkServers(c, at, l.Servers, l.Discovery, l.HealthCheck != nil)
+	checkServers(c, at, "udp", l.Servers, l.Discovery, l.HealthCheck != nil)
 	for i := range l.Servers {
 		if l.Servers[i].Socket() != "" {
 			c.fail(fmt.Sprintf("%s.servers[%d].address", at, i), "is a Unix socket, which only TCP servers can have", "")

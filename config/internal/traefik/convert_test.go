@@ -18,10 +18,11 @@ func TestTraefikForm(t *testing.T) {
 	}{
 		{"the list of clients by its former name",
 			"http: { middlewares: { inside: { ipWhiteList: { sourcerange: [ 10.1.0.0/16 ] } } } }\ntcp: { middlewares: { inside: { ipwhitelist: { sourceRange: [ 10.1.0.0/16 ] } } } }",
-			"http: { middlewares: { inside: { ipAllowList: { sourceRange: [ 10.1.0.0/16 ] } } } }\ntcp: { middlewares: { inside: { ipAllowList: { sourceRange: [ 10.1.0.0/16 ] } } } }", nil},
+			"http: { middlewares: { inside: { ipAllowList: { sourceRange: [ 10.1.0.0/16 ] } } } }\ntcp: { middlewares: { inside: { ipAllowList: { sourceRange: [ 10.1.0.0/16 ] } } } }",
+			[]string{"http.middlewares.inside: no router uses", "tcp.middlewares.inside: no router uses"}},
 		{"an address with a fragment",
 			"http: { middlewares: { a: { forwardAuth: { address: \"http://10.0.0.1/verify?rd=https://login.test/#/\", tls: { insecureSkipVerify: true } } } } }",
-			"http: { middlewares: { a: { forwardAuth: { address: \"http://10.0.0.1/verify?rd=https://login.test/\" } } } }", []string{"what follows the # is not sent", "the address is not https"}},
+			"http: { middlewares: { a: { forwardAuth: { address: \"http://10.0.0.1/verify?rd=https://login.test/\" } } } }", []string{"no router uses", "what follows the # is not sent", "the address is not https"}},
 		{"a server twice, with a path",
 			"http: { services: { s: { loadBalancer: { servers: [ { url: \"http://10.0.0.1/a\" }, { url: \"http://10.0.0.2\" }, { url: \"http://10.0.0.1:80/\" }, { url: \"http://10.0.0.2/\" } ] } } } }",
 			"http: { services: { s: { loadBalancer: { servers: [ { url: \"http://10.0.0.1/a\" }, { url: \"http://10.0.0.2\" } ] } } } }",
