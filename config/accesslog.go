@@ -10,13 +10,13 @@ import (
 // AccessLog configures the access log: one record for each connection, flow or
 // request. Without it, only failures are logged, see log.failures.
 type AccessLog struct {
-	Path    string            `yaml:"path" need:"true" secret:"no" doc:"stdout, stderr, or the path of a file; SIGUSR1 reopens it."`
-	Format  string            `yaml:"format" enum:"json|common" also:"genericclf=common" doc:"json: one JSON object per line. common: Traefik's common log format."`
-	Syslog  *Syslog           `yaml:"syslog" doc:"Sends the records to a syslog server instead of path."`
-	Filters *AccessLogFilters `yaml:"filters" doc:"Logs only records for which at least one of the conditions holds."`
-	Fields  *AccessLogFields  `yaml:"fields" doc:"Optional fields."`
+	Path    string            `yaml:"path" need:"true" secret:"no" doc:"Destination of the access log: stdout, stderr or the path of a file. SIGUSR1 reopens the file."`
+	Format  string            `yaml:"format" enum:"json|common" also:"genericclf=common" doc:"Record format. json writes one JSON object per line. common writes Traefik's common log format."`
+	Syslog  *Syslog           `yaml:"syslog" doc:"Sends the records to a syslog server. Cannot be combined with path."`
+	Filters *AccessLogFilters `yaml:"filters" doc:"Logs a record only if it matches at least one of these filters."`
+	Fields  *AccessLogFields  `yaml:"fields" doc:"Optional fields to add to the records."`
 
-	AddInternals bool `yaml:"addInternals" doc:"Also logs requests for services that weir has itself, such as ping@internal."`
+	AddInternals bool `yaml:"addInternals" doc:"Also logs requests to built-in services, such as ping@internal. With Traefik's defaults, the default is false."`
 }
 
 func (a *AccessLog) setDefaults() { *a = AccessLog{Path: "stdout", Format: "json", AddInternals: true} }
@@ -41,10 +41,10 @@ func (a *AccessLog) check(c *checker) {
 
 // Syslog is a syslog server.
 type Syslog struct {
-	Address  string `yaml:"address" secret:"url" doc:"host:port, or unix:/path of a local socket."`
-	Protocol string `yaml:"protocol" enum:"udp|tcp" doc:"Protocol for host:port."`
-	Facility string `yaml:"facility" enum:"user|daemon|local0|local1|local2|local3|local4|local5|local6|local7" doc:"Facility of the messages; their severity is info."`
-	Tag      string `yaml:"tag" need:"true" secret:"no" doc:"Name of the program in the messages."`
+	Address  string `yaml:"address" secret:"url" doc:"Address of the syslog server: host:port, or unix:/path for a local socket."`
+	Protocol string `yaml:"protocol" enum:"udp|tcp" doc:"Transport protocol, if address is host:port."`
+	Facility string `yaml:"facility" enum:"user|daemon|local0|local1|local2|local3|local4|local5|local6|local7" doc:"Syslog facility of the messages. Their severity is always info."`
+	Tag      string `yaml:"tag" need:"true" secret:"no" doc:"Program name in the syslog messages."`
 }
 
 func (s *Syslog) setDefaults() {
@@ -67,20 +67,20 @@ func (s *Syslog) check(c *checker) {
 
 // AccessLogFilters selects the records of the access log.
 type AccessLogFilters struct {
-	StatusCodes   []StatusRange `yaml:"statusCodes" doc:"Requests with these statuses, such as 404 or 500-599. Connections and flows, which have no status, if they failed."`
-	RetryAttempts bool          `yaml:"retryAttempts" doc:"Whatever needed more than one attempt."`
-	MinDuration   Duration      `yaml:"minDuration" doc:"Whatever took longer."`
+	StatusCodes   []StatusRange `yaml:"statusCodes" doc:"Matches requests with these status codes or ranges, such as 404 or 500-599. Connections and flows have no status code, and match if they failed."`
+	RetryAttempts bool          `yaml:"retryAttempts" doc:"Matches requests, connections and flows that needed more than one attempt."`
+	MinDuration   Duration      `yaml:"minDuration" doc:"Matches requests, connections and flows that lasted longer than this duration."`
 }
 
 // AccessLogFields selects optional fields of the access log.
 type AccessLogFields struct {
-	Headers *AccessLogHeaders `yaml:"headers" doc:"Headers of requests and responses; in the format common, Referer and User-Agent alone."`
+	Headers *AccessLogHeaders `yaml:"headers" doc:"Request and response headers to log. The format common has only Referer and User-Agent."`
 }
 
 // AccessLogHeaders says which headers are in the access log.
 type AccessLogHeaders struct {
-	DefaultMode string            `yaml:"defaultMode" enum:"drop|keep|redact" doc:"drop: not logged. keep: logged, but credentials and cookies only if names has them. redact: REDACTED in place of the value."`
-	Names       map[string]string `yaml:"names" secret:"no" doc:"The same for single headers, by name."`
+	DefaultMode string            `yaml:"defaultMode" enum:"drop|keep|redact" doc:"How headers are logged. drop omits them. keep logs them, except for credentials and cookies that names does not list. redact logs REDACTED instead of the value."`
+	Names       map[string]string `yaml:"names" secret:"no" doc:"Mode for individual headers, by header name: drop, keep or redact. Takes precedence over defaultMode."`
 }
 
 func (h *AccessLogHeaders) setDefaults() { h.DefaultMode = "drop" }

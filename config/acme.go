@@ -10,33 +10,33 @@ import (
 
 // CertificatesResolver gets certificates for the routers that name it.
 type CertificatesResolver struct {
-	ACME *ACME `yaml:"acme" doc:"Certificates from a CA that speaks ACME, such as Let's Encrypt."`
+	ACME *ACME `yaml:"acme" doc:"Obtains certificates from an ACME certificate authority (CA), such as Let's Encrypt."`
 }
 
 // ACME says which CA certificates come from, and how to prove control of their names.
 type ACME struct {
-	Email                string   `yaml:"email" secret:"no" doc:"Contact address for the CA."`
-	CAServer             string   `yaml:"caServer" secret:"url" doc:"URL of the CA's directory."`
-	Storage              string   `yaml:"storage" secret:"no" doc:"Directory for certificates, keys and accounts. If the name ends in .json, the directory is that without .json, and Traefik's file of that name is taken over. Default: certificates in $STATE_DIRECTORY, else in /var/lib/weir for root, else in weir below $XDG_STATE_HOME or ~/.local/state."`
-	KeyType              string   `yaml:"keyType" enum:"EC256|EC384|RSA2048|RSA3072|RSA4096|RSA8192" doc:"Type of the keys. A change takes effect at the next renewal."`
-	Profile              string   `yaml:"profile" secret:"no" doc:"Profile of the certificates, such as shortlived; default: that of the CA. A change takes effect at the next renewal."`
-	PreferredChain       string   `yaml:"preferredChain" secret:"no" doc:"Common name of the issuer at the end of the chain, if the CA offers several chains."`
-	EAB                  *EAB     `yaml:"eab" doc:"Binds the account to one that the CA knows otherwise."`
-	CertificatesDuration int      `yaml:"certificatesDuration" min:"1" doc:"Accepted for compatibility with Traefik: the CA and the certificate's own life decide when it is renewed."`
-	EmailAddresses       []string `yaml:"emailAddresses" secret:"no" doc:"Accepted for compatibility with Traefik: certificates for servers have no email addresses."`
-	DisableCommonName    bool     `yaml:"disableCommonName" doc:"Accepted for compatibility with Traefik: requests never have a common name."`
+	Email                string   `yaml:"email" secret:"no" doc:"Contact email address for the CA account."`
+	CAServer             string   `yaml:"caServer" secret:"url" doc:"URL of the CA's ACME directory."`
+	Storage              string   `yaml:"storage" secret:"no" doc:"Directory for certificates, private keys and accounts. If the path ends in .json, weir uses the path without .json as the directory, and imports Traefik's file of that name. Default: the directory certificates in $STATE_DIRECTORY, or else in /var/lib/weir for root, or else in $XDG_STATE_HOME/weir or ~/.local/state/weir."`
+	KeyType              string   `yaml:"keyType" enum:"EC256|EC384|RSA2048|RSA3072|RSA4096|RSA8192" doc:"Type of the certificates' private keys. A change takes effect at the next renewal."`
+	Profile              string   `yaml:"profile" secret:"no" doc:"Certificate profile to request, such as shortlived. A change takes effect at the next renewal. Default: the CA's default profile."`
+	PreferredChain       string   `yaml:"preferredChain" secret:"no" doc:"Common name of the root issuer to prefer if the CA offers several certificate chains."`
+	EAB                  *EAB     `yaml:"eab" doc:"External account binding, which links the ACME account to an existing account at the CA."`
+	CertificatesDuration int      `yaml:"certificatesDuration" min:"1" doc:"Accepted for compatibility with Traefik, and has no effect. The CA and the certificate's lifetime determine when weir renews it."`
+	EmailAddresses       []string `yaml:"emailAddresses" secret:"no" doc:"Accepted for compatibility with Traefik, and has no effect. Server certificates contain no email addresses."`
+	DisableCommonName    bool     `yaml:"disableCommonName" doc:"Accepted for compatibility with Traefik, and has no effect. Certificate requests never have a common name."`
 
-	ClientTimeout               Duration `yaml:"clientTimeout" min:"1s" doc:"Maximum time of a request to the CA."`
-	CertificateTimeout          int      `yaml:"certificateTimeout" doc:"No effect: an order is given five minutes or more."`
-	ClientResponseHeaderTimeout Duration `yaml:"clientResponseHeaderTimeout" min:"1s" doc:"Maximum time until the CA begins a response."`
-	CACertificates              []string `yaml:"caCertificates" secret:"no" doc:"PEM files with the CA certificates that verify the directory's server; default: those of the system."`
-	CASystemCertPool            bool     `yaml:"caSystemCertPool" doc:"With caCertificates: also trust those of the system."`
-	CAServerName                string   `yaml:"caServerName" secret:"no" doc:"Name to verify in the certificate of the directory's server; default: the host of caServer."`
+	ClientTimeout               Duration `yaml:"clientTimeout" min:"1s" doc:"Timeout of one request to the CA."`
+	CertificateTimeout          int      `yaml:"certificateTimeout" doc:"Accepted for compatibility with Traefik, and has no effect. weir allows at least five minutes for an ACME order."`
+	ClientResponseHeaderTimeout Duration `yaml:"clientResponseHeaderTimeout" min:"1s" doc:"Maximum time to wait for the CA's response headers."`
+	CACertificates              []string `yaml:"caCertificates" secret:"no" doc:"CA certificates that verify the ACME server, as PEM files. Default: the system's CA certificates."`
+	CASystemCertPool            bool     `yaml:"caSystemCertPool" doc:"Trusts the system's CA certificates in addition to caCertificates."`
+	CAServerName                string   `yaml:"caServerName" secret:"no" doc:"Name to verify in the ACME server's certificate. Default: the host of caServer."`
 
-	HTTPChallenge *HTTPChallenge `yaml:"httpChallenge" doc:"HTTP-01: the CA asks at port 80 of each name."`
-	TLSChallenge  *TLSChallenge  `yaml:"tlsChallenge" toggle:"bool" doc:"TLS-ALPN-01: the CA connects to port 443 of each name."`
-	OnDemand      *ACMEOnDemand  `yaml:"onDemand" doc:"Also get certificates for names that clients ask for."`
-	DNSChallenge  *DNSChallenge  `yaml:"dnsChallenge" doc:"DNS-01: the CA looks up a TXT record below each name. The only way to wildcards."`
+	HTTPChallenge *HTTPChallenge `yaml:"httpChallenge" doc:"Enables the HTTP-01 challenge, in which the CA sends a request to port 80 of each name."`
+	TLSChallenge  *TLSChallenge  `yaml:"tlsChallenge" toggle:"bool" doc:"Enables the TLS-ALPN-01 challenge, in which the CA connects to port 443 of each name."`
+	OnDemand      *ACMEOnDemand  `yaml:"onDemand" doc:"Also obtains a certificate when a client first requests an allowed name."`
+	DNSChallenge  *DNSChallenge  `yaml:"dnsChallenge" doc:"Enables the DNS-01 challenge, in which the CA looks up a TXT record for each name. Wildcard certificates require this challenge."`
 }
 
 // letsEncrypt is the directory of Let's Encrypt.
@@ -51,14 +51,14 @@ func (a *ACME) setDefaults() {
 
 // EAB binds an account to one that the CA knows otherwise.
 type EAB struct {
-	KID         string `yaml:"kid" need:"true" secret:"no" doc:"Key ID that the CA has given."`
-	HMACEncoded string `yaml:"hmacEncoded" need:"true" secret:"all" doc:"Its key, in base64url."`
+	KID         string `yaml:"kid" need:"true" secret:"no" doc:"Key ID that the CA issued for the external account binding."`
+	HMACEncoded string `yaml:"hmacEncoded" need:"true" secret:"all" doc:"HMAC key that the CA issued for the external account binding, in base64url."`
 }
 
 // ACMEOnDemand says for which names that clients ask for there are certificates, beside those of the configuration.
 type ACMEOnDemand struct {
-	Names []string `yaml:"names" secret:"no" doc:"Names that are allowed. *.example.com allows all with one more label."`
-	URL   string   `yaml:"url" secret:"url" doc:"Server that is asked about other names, by GET with ?domain=NAME. Only the status 200 allows a name."`
+	Names []string `yaml:"names" secret:"no" doc:"Names for which weir may obtain a certificate on demand. *.example.com allows every name with exactly one more label."`
+	URL   string   `yaml:"url" secret:"url" doc:"URL that weir queries for names that are not in names, with GET and ?domain=NAME. Only the status 200 allows the name."`
 }
 
 // check refuses to get certificates for any name that a stranger thinks of.
@@ -78,37 +78,37 @@ func (o *ACMEOnDemand) check(c *checker, at string) {
 
 // HTTPChallenge answers the CA on the HTTP entrypoints.
 type HTTPChallenge struct {
-	EntryPoint string   `yaml:"entryPoint" secret:"no" doc:"Entrypoint that the CA reaches at port 80. It answers even if no HTTP router is there; all others with HTTP routers answer too."`
-	Delay      Duration `yaml:"delay" min:"0s" doc:"Wait before the CA is told to ask."`
+	EntryPoint string   `yaml:"entryPoint" secret:"no" doc:"Entrypoint that the CA reaches on port 80. It responds to challenges even without an HTTP router. All other entrypoints with HTTP routers also respond."`
+	Delay      Duration `yaml:"delay" min:"0s" doc:"Time to wait before weir asks the CA to validate the challenge."`
 }
 
 // TLSChallenge answers the CA on the entrypoints with TLS.
 type TLSChallenge struct {
-	Delay Duration `yaml:"delay" min:"0s" doc:"Wait before the CA is told to connect."`
+	Delay Duration `yaml:"delay" min:"0s" doc:"Time to wait before weir asks the CA to validate the challenge."`
 }
 
 // DNSChallenge changes TXT records by a provider, which environment variables configure.
 type DNSChallenge struct {
-	Provider    string         `yaml:"provider" need:"true" secret:"no" doc:"Who changes the records: acme-dns, azuredns, cloudflare, digitalocean, exec, gandiv5, gcloud, hetzner, httpreq, ovh, rfc2136 or route53."`
-	Resolvers   []string       `yaml:"resolvers" secret:"no" doc:"DNS servers for looking at the records, as ip:port or ip; default: those of /etc/resolv.conf."`
-	Propagation DNSPropagation `yaml:"propagation" doc:"How weir makes sure that the CA can see the records."`
+	Provider    string         `yaml:"provider" need:"true" secret:"no" doc:"DNS provider that manages the TXT records: acme-dns, azuredns, cloudflare, digitalocean, exec, gandiv5, gcloud, hetzner, httpreq, ovh, rfc2136 or route53."`
+	Resolvers   []string       `yaml:"resolvers" secret:"no" doc:"DNS servers that weir uses to check the TXT records, as ip:port or ip. Default: the servers in /etc/resolv.conf."`
+	Propagation DNSPropagation `yaml:"propagation" doc:"How weir checks that the TXT records have propagated before the CA validates them."`
 
-	DelayBeforeCheck        Duration `yaml:"delayBeforeCheck" min:"0s" doc:"Traefik's older name of propagation.delayBeforeChecks."`
-	DisablePropagationCheck bool     `yaml:"disablePropagationCheck" doc:"Traefik's older name of propagation.disableChecks."`
+	DelayBeforeCheck        Duration `yaml:"delayBeforeCheck" min:"0s" doc:"Traefik's older name for propagation.delayBeforeChecks."`
+	DisablePropagationCheck bool     `yaml:"disablePropagationCheck" doc:"Traefik's older name for propagation.disableChecks."`
 }
 
 // DNSPropagation says how records are checked before the CA is told to look.
 type DNSPropagation struct {
-	DelayBeforeChecks Duration `yaml:"delayBeforeChecks" min:"0s" doc:"Wait before the first check."`
-	DisableChecks     bool     `yaml:"disableChecks" doc:"Only wait."`
-	DisableANSChecks  bool     `yaml:"disableANSChecks" doc:"Ask the DNS servers in resolvers, not those of the zone."`
-	RequireAllRNS     bool     `yaml:"requireAllRNS" doc:"Accepted for compatibility with Traefik: all DNS servers that are asked must have the records."`
+	DelayBeforeChecks Duration `yaml:"delayBeforeChecks" min:"0s" doc:"Time to wait before the first propagation check."`
+	DisableChecks     bool     `yaml:"disableChecks" doc:"Skips the propagation checks, and only waits for delayBeforeChecks."`
+	DisableANSChecks  bool     `yaml:"disableANSChecks" doc:"Checks propagation on the DNS servers in resolvers instead of the zone's authoritative servers."`
+	RequireAllRNS     bool     `yaml:"requireAllRNS" doc:"Accepted for compatibility with Traefik, and has no effect. Every DNS server that weir queries must always have the records."`
 }
 
 // TLSDomain is a certificate that a router wants.
 type TLSDomain struct {
-	Main string   `yaml:"main" secret:"no" provider:"yes" doc:"A name of the certificate, or a wildcard such as *.example.com."`
-	SANs []string `yaml:"sans" secret:"no" provider:"yes" doc:"Further names of the same certificate."`
+	Main string   `yaml:"main" secret:"no" provider:"yes" doc:"Main name of the certificate. It may be a wildcard, such as *.example.com."`
+	SANs []string `yaml:"sans" secret:"no" provider:"yes" doc:"Additional names of the same certificate (subject alternative names)."`
 }
 
 func (d TLSDomain) check(c *checker, at string) {

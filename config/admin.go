@@ -10,13 +10,13 @@ import (
 
 // Admin is the endpoint for operators and monitoring.
 type Admin struct {
-	Address       string                 `yaml:"address" need:"true" secret:"no" doc:"ip:port the admin endpoint listens on, or unix:/path of a socket that owner and group can use. (restart)"`
-	Login         string                 `yaml:"login" enum:"remote|always|never" doc:"Who needs a token or a client certificate. remote: everybody, unless address is on loopback or a Unix socket. always: everybody. never: nobody, even if others can reach the address. Default: remote, but an address that others can reach stays open, with a warning, while there are neither tokens nor client certificates."`
-	Tokens        map[string]*AdminToken `yaml:"tokens" doc:"Tokens that give access, by the name that the audit log shows."`
-	TLS           *AdminTLS              `yaml:"tls" doc:"Serves the endpoint over TLS."`
-	PublicProbes  bool                   `yaml:"publicProbes" doc:"/livez, /healthz and /readyz need no login."`
-	PublicMetrics bool                   `yaml:"publicMetrics" doc:"/metrics needs no login."`
-	AuditLog      string                 `yaml:"auditLog" secret:"no" doc:"File for the audit log, one JSON object per line; default: only the log of weir."`
+	Address       string                 `yaml:"address" need:"true" secret:"no" doc:"Address of the admin endpoint: ip:port, or unix:/path for a socket that its owner and group can use. A change requires a restart."`
+	Login         string                 `yaml:"login" enum:"remote|always|never" doc:"Which clients need a token or a client certificate. remote requires one unless address is a loopback address or a Unix socket. always requires one from every client. never requires none, even on a public address. Default: remote, except that an endpoint without tokens and client certificates stays open, with a warning."`
+	Tokens        map[string]*AdminToken `yaml:"tokens" doc:"Access tokens, by the name that appears in the audit log."`
+	TLS           *AdminTLS              `yaml:"tls" doc:"Serves the admin endpoint over TLS, optionally with client certificates (mTLS)."`
+	PublicProbes  bool                   `yaml:"publicProbes" doc:"Serves /livez, /healthz and /readyz without authentication."`
+	PublicMetrics bool                   `yaml:"publicMetrics" doc:"Serves /metrics without authentication."`
+	AuditLog      string                 `yaml:"auditLog" secret:"no" doc:"File for the audit log, with one JSON object per line. Default: audit records go only to weir's log."`
 }
 
 func (a *Admin) setDefaults() {
@@ -63,7 +63,7 @@ func (a *Admin) checkTLS(c *checker) {
 	}
 	switch {
 	case len(t.CAFiles) > 0 && len(t.Roles) == 0:
-		c.fail("admin.tls.caFiles", "gives no role to anybody, because roles is missing", `write roles: { "*": readOnly, NAME: full }`)
+		c.fail("admin.tls.caFiles", "gives no client a role, because roles is missing", `write roles: { "*": readOnly, NAME: full }`)
 	case len(t.CAFiles) == 0 && len(t.Roles) > 0:
 		c.fail("admin.tls.roles", "has no effect without caFiles", "name the CA of the client certificates in caFiles")
 	}
@@ -81,13 +81,13 @@ func (a *Admin) checkLogin(c *checker) {
 	}
 	switch {
 	case a.Login == "never" && a.hasLogin():
-		c.warn("admin.login", "never lets clients read and drain without the tokens and client certificates", "remove login, or the tokens and caFiles")
+		c.warn("admin.login", "with login: never, clients can read and drain without the tokens and client certificates", "remove login, or the tokens and caFiles")
 	case a.Login == "never":
 	case a.Login == "always" && !a.hasLogin():
-		c.fail("admin.login", "nobody could log in", "add admin.tokens or admin.tls.caFiles")
+		c.fail("admin.login", "no client could log in", "add admin.tokens or admin.tls.caFiles")
 	case a.isLocal() && a.hasLogin() && a.Login != "always" && !routesAdmin(c):
 		c.warnf("admin.login", "write login: always, or remove the tokens and caFiles",
-			"nobody needs to log in at %s, because only this host can reach it", a.Address)
+			"clients do not need to log in at %s, because only this host can reach it", a.Address)
 	case a.isLocal():
 	case !a.hasLogin() && (a.TLS != nil || a.Login != ""):
 		c.fail(at, open, remedy+". If it must be open, write admin.login: never")
@@ -100,18 +100,18 @@ func (a *Admin) checkLogin(c *checker) {
 
 // AdminToken gives access to those who know the content of a file.
 type AdminToken struct {
-	File string `yaml:"file" need:"true" secret:"no" doc:"File with the token, at least 16 characters; read again when it changes."`
-	Role string `yaml:"role" enum:"metrics|readOnly|full" doc:"metrics: only /metrics and the probes. readOnly: everything that changes nothing. full: everything."`
+	File string `yaml:"file" need:"true" secret:"no" doc:"File that contains the token, which must have at least 16 characters. weir reads the file again when it changes."`
+	Role string `yaml:"role" enum:"metrics|readOnly|full" doc:"Permissions of the token. metrics allows only /metrics and the probes. readOnly allows every request that changes nothing. full allows everything."`
 }
 
 func (t *AdminToken) setDefaults() { t.Role = "readOnly" }
 
 // AdminTLS has the certificate of the admin endpoint, and the client certificates that give access.
 type AdminTLS struct {
-	CertFile string            `yaml:"certFile" need:"true" secret:"no" doc:"PEM file with the certificate and its chain, or its text."`
-	KeyFile  string            `yaml:"keyFile" need:"true" secret:"no" doc:"PEM file with the private key, or its text."`
-	CAFiles  []string          `yaml:"caFiles" secret:"no" doc:"PEM files with the CA certificates that verify client certificates, or their text."`
-	Roles    map[string]string `yaml:"roles" secret:"no" doc:"Roles of client certificates, as for tokens, by common name or subject alternative name; * means all others. Required with caFiles."`
+	CertFile string            `yaml:"certFile" need:"true" secret:"no" doc:"Certificate and its chain, as a PEM file or PEM text."`
+	KeyFile  string            `yaml:"keyFile" need:"true" secret:"no" doc:"Private key of the certificate, as a PEM file or PEM text."`
+	CAFiles  []string          `yaml:"caFiles" secret:"no" doc:"CA certificates that verify client certificates, as PEM files or PEM text."`
+	Roles    map[string]string `yaml:"roles" secret:"no" doc:"Role of each client certificate (metrics, readOnly or full), by common name or subject alternative name. The name * matches all other certificates. Required with caFiles."`
 }
 
 // hasLogin reports whether somebody can log in.
@@ -159,7 +159,7 @@ func ParseAdminToken(content []byte) (string, error) {
 	token := strings.TrimSpace(string(content))
 	switch {
 	case len(token) < minAdminToken:
-		return "", fmt.Errorf("holds a token of %d characters, at least %d are needed", len(token), minAdminToken)
+		return "", fmt.Errorf("holds a token of %s, at least %d are needed", plural(len(token), "character"), minAdminToken)
 	case len(token) > maxAdminToken:
 		return "", fmt.Errorf("is longer than %d characters", maxAdminToken)
 	case strings.ContainsFunc(token, func(r rune) bool { return r <= ' ' || r > '~' }):
@@ -170,16 +170,16 @@ func ParseAdminToken(content []byte) (string, error) {
 
 // Metrics selects the metrics of the admin endpoint.
 type Metrics struct {
-	Prometheus *PrometheusMetrics `yaml:"prometheus" toggle:"null" doc:"What /metrics has."`
+	Prometheus *PrometheusMetrics `yaml:"prometheus" toggle:"null" doc:"Selects the metrics that /metrics exports."`
 }
 
 // PrometheusMetrics leaves out metrics, which makes /metrics smaller for large configurations. The keys are Traefik's, except
 // AddServersLabels.
 type PrometheusMetrics struct {
-	AddEntryPointsLabels bool `yaml:"addEntryPointsLabels" doc:"Metrics of entrypoints."`
-	AddRoutersLabels     bool `yaml:"addRoutersLabels" doc:"Metrics of routers."`
-	AddServicesLabels    bool `yaml:"addServicesLabels" doc:"Metrics of services, their servers and their discovery."`
-	AddServersLabels     bool `yaml:"addServersLabels" doc:"Metrics of servers."`
+	AddEntryPointsLabels bool `yaml:"addEntryPointsLabels" doc:"Exports metrics for each entrypoint."`
+	AddRoutersLabels     bool `yaml:"addRoutersLabels" doc:"Exports metrics for each router."`
+	AddServicesLabels    bool `yaml:"addServicesLabels" doc:"Exports metrics for each service, including its servers and its discovery."`
+	AddServersLabels     bool `yaml:"addServersLabels" doc:"Exports metrics for each server."`
 }
 
 func (p *PrometheusMetrics) setDefaults() { *p = PrometheusMetrics{true, true, true, true} }

@@ -10,27 +10,27 @@ import (
 
 // BGP announces addresses to routers while this node is ready.
 type BGP struct {
-	AS          int       `yaml:"as" need:"true" min:"1" max:"4294967295" doc:"Number of the autonomous system of this node."`
-	RouterID    string    `yaml:"routerID" secret:"no" doc:"IPv4 address that identifies this node to the peers. Default: its own towards the peer."`
-	HoldTime    Duration  `yaml:"holdTime" min:"3s" doc:"A side that says nothing for so long is considered dead. The shorter time of both sides applies."`
-	Communities []string  `yaml:"communities" secret:"no" doc:"Communities of the routes, such as 64512:100."`
-	Addresses   []string  `yaml:"addresses" need:"true" secret:"no" doc:"IP addresses to announce. Each host needs them on an interface such as lo."`
-	Peers       []BGPPeer `yaml:"peers" need:"true" doc:"Routers. Each learns the addresses of the family of its own address."`
+	AS          int       `yaml:"as" need:"true" min:"1" max:"4294967295" doc:"Autonomous system number of this node."`
+	RouterID    string    `yaml:"routerID" secret:"no" doc:"IPv4 address that identifies this node to its BGP peers. Default: the local address of the connection to the peer."`
+	HoldTime    Duration  `yaml:"holdTime" min:"3s" doc:"Time without a message after which a BGP session fails. The shorter hold time of the two sides applies."`
+	Communities []string  `yaml:"communities" secret:"no" doc:"BGP communities to attach to the routes, such as 64512:100."`
+	Addresses   []string  `yaml:"addresses" need:"true" secret:"no" doc:"IP addresses to announce. Each host must have these addresses on an interface, such as lo."`
+	Peers       []BGPPeer `yaml:"peers" need:"true" doc:"BGP peers. Each peer receives the addresses of its own address family."`
 }
 
 // BGPPeer is a router.
 type BGPPeer struct {
-	Address      string `yaml:"address" need:"true" secret:"no" doc:"ip or ip:port. Default port: 179."`
-	AS           int    `yaml:"as" need:"true" min:"1" max:"4294967295" doc:"Number of the autonomous system of the router."`
-	PasswordFile string `yaml:"passwordFile" secret:"no" doc:"File with the password for TCP MD5 signatures, at most 80 bytes."`
-	BFD          *BFD   `yaml:"bfd" doc:"Detects failures faster, by BFD; {} uses the defaults."`
+	Address      string `yaml:"address" need:"true" secret:"no" doc:"Address of the BGP peer, as ip or ip:port. The default port is 179."`
+	AS           int    `yaml:"as" need:"true" min:"1" max:"4294967295" doc:"Autonomous system number of the peer."`
+	PasswordFile string `yaml:"passwordFile" secret:"no" doc:"File that contains the password for TCP MD5 signatures, at most 80 bytes long."`
+	BFD          *BFD   `yaml:"bfd" doc:"Enables BFD, which detects failures faster than the hold time. {} uses the defaults."`
 }
 
 // BFD is how the peers watch each other.
 type BFD struct {
-	Interval   Duration `yaml:"interval" min:"10ms" max:"1m" doc:"Time between packets."`
-	Multiplier int      `yaml:"multiplier" min:"1" max:"255" doc:"Number of missing packets that is a failure."`
-	Hops       string   `yaml:"hops" enum:"auto|single|multi" default:"\"auto\"" doc:"Single-hop or multihop BFD; auto: whichever the router answers."`
+	Interval   Duration `yaml:"interval" min:"10ms" max:"1m" doc:"Time between BFD packets."`
+	Multiplier int      `yaml:"multiplier" min:"1" max:"255" doc:"Number of consecutive missing BFD packets after which the session fails."`
+	Hops       string   `yaml:"hops" enum:"auto|single|multi" default:"\"auto\"" doc:"Selects single-hop or multihop BFD. auto uses the kind to which the peer responds."`
 }
 
 func (b *BGP) setDefaults() { b.HoldTime = Duration(9 * time.Second) }

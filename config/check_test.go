@@ -46,7 +46,7 @@ entryPoints: {a: {address: "80"}, b: {address: "db:80"}, c: {address: ":80/sctp"
 			`3:71: entryPoints.c.address: unknown network "sctp": write /tcp, /udp or nothing`,
 			`3:97: entryPoints.d.address: 9-8 is not a range of ports`,
 			`3:119: entryPoints.e.address: "70000" is not a port: write a number from 0 to 65535`,
-			`3:130: entryPoints.f.address: missing ([ip]:port or [ip]:first-last, optionally followed by /tcp or /udp. Without an ip: all IPv4 and IPv6 addresses.)`,
+			`3:130: entryPoints.f.address: missing (write it like address: ":8080")`,
 		}},
 		{"PROXY protocol without trusted peers", `
 entryPoints: {a: {address: ":80", proxyProtocol: {require: true}}}
@@ -135,13 +135,13 @@ tcp:
   middlewares: {a: {ipAllowList: {}}, b: {inFlightConn: {amount: 0}}, c: {rateLimit: {}}}
   routers: {r: {rule: ""}}
 `, []string{
-			`7:30: tcp.services.w.weighted.services: must not be empty (The services and their weights.)`,
-			`8:9: tcp.services.f.failover.fallback: missing (Service to use if the primary one has no usable server.)`,
-			`9:21: tcp.middlewares.a.ipAllowList.sourceRange: missing (Accepted addresses or networks.)`,
+			`7:30: tcp.services.w.weighted.services: must not be empty (Services that share the traffic, with their weights)`,
+			`8:9: tcp.services.f.failover.fallback: missing (Name of the service to use while the primary service has no usable server)`,
+			`9:21: tcp.middlewares.a.ipAllowList.sourceRange: missing (Client addresses or networks to accept)`,
 			`9:66: tcp.middlewares.b.inFlightConn.amount: 0 is below the minimum of 1`,
-			`9:75: tcp.middlewares.c.rateLimit.average: missing (Average number of new connections, datagrams or requests per period.)`,
-			`10:13: tcp.routers.r.service: missing (TCP service for the matching connections.)`,
-			"10:23: tcp.routers.r.rule: must not be empty (Matchers HostSNI, HostSNIRegexp, ClientIP and ALPN, combined by && || ! ( ).)",
+			`9:75: tcp.middlewares.c.rateLimit.average: missing (Average number of new connections or datagrams allowed per period and client address)`,
+			`10:13: tcp.routers.r.service: missing (Name of the TCP service for the matching connections)`,
+			"10:23: tcp.routers.r.rule: must not be empty (write it like rule: HostSNI(`*`))",
 		}},
 		{"servers", `
 tcp:
@@ -156,7 +156,7 @@ tcp:
 			`4:98: tcp.services.a.loadBalancer.servers[2].address: port 0 cannot be connected to (write ip:port or name:port, such as "10.0.0.1:5432" or "db.internal:5432")`,
 			`4:145: tcp.services.a.loadBalancer.servers[3].weight: -1 is below the minimum of 0`,
 			`4:160: tcp.services.a.loadBalancer.servers[4].address: [::ffff:10.0.0.1]:1 duplicates servers[3]`,
-			`4:184: tcp.services.a.loadBalancer.servers[5].address: missing (ip:port, or name:port, which adds a server for each address of the name. TCP: or unix:// and the path of a socket.)`,
+			`4:184: tcp.services.a.loadBalancer.servers[5].address: missing (write it like address: "10.0.0.1:5432")`,
 			`5:24: tcp.services.b.loadBalancer.servers: the service has no servers (add one, such as { address: "10.0.0.1:5432" }, or write discovery)`,
 			`6:9: tcp.services.c.loadBalancer.servers: the service has no servers (add one, such as { address: "10.0.0.1:5432" }, or write discovery)`,
 			`7:78: tcp.services.d.loadBalancer.servers[0].checkPort: a Unix socket has no port (remove the key)`,
@@ -212,7 +212,7 @@ http: {middlewares: {x: {ipWhiteList: {}}}}
 providers: {file: {}}
 `, []string{
 			`9:21: tcp.middlewares.m.plugin: not supported by weir`,
-			`10:26: http.middlewares.x.ipAllowList.sourceRange: missing (Accepted addresses or networks.)`,
+			`10:26: http.middlewares.x.ipAllowList.sourceRange: missing (Client addresses or networks to accept)`,
 			`11:13: providers.file: not supported by weir (only the files given at start can name further files)`,
 		}},
 		{"TLS to servers", `
@@ -237,12 +237,12 @@ tls:
 `, []string{
 			`3:29: tls.certificates[0].certFile: the PEM text is cut off (it ends with a line such as -----END CERTIFICATE-----)`,
 			`3:81: tls.certificates[0].stores[0]: no store "other" (only default exists)`,
-			`3:90: tls.certificates[1].certFile: missing (PEM file with the certificate and its chain, or its text.)`,
-			`3:90: tls.certificates[1].keyFile: missing (PEM file with the private key, or its text.)`,
+			`3:90: tls.certificates[1].certFile: missing (Certificate and its chain, as a PEM file or PEM text)`,
+			`3:90: tls.certificates[1].keyFile: missing (Private key of the certificate, as a PEM file or PEM text)`,
 			`4:12: tls.stores.other: no store "other" (only default exists)`,
-			`4:33: tls.stores.default.defaultCertificate.keyFile: missing (PEM file with the private key, or its text.)`,
+			`4:33: tls.stores.default.defaultCertificate.keyFile: missing (Private key of the certificate, as a PEM file or PEM text)`,
 			`4:64: tls.stores.default.defaultCertificate.certFile: the PEM text is cut off (it ends with a line such as -----END CERTIFICATE-----)`,
-			`4:96: tls.stores.default.defaultGeneratedCert.resolver: missing (Name of one of certificatesResolvers.)`,
+			`4:96: tls.stores.default.defaultGeneratedCert.resolver: missing (Name of the entry of certificatesResolvers that obtains the certificate)`,
 			`4:119: tls.stores.default.defaultGeneratedCert.domain: "a b" is not a name for a certificate`,
 			`6:47: tls.options.a.maxVersion: VersionTLS12 is lower than minVersion VersionTLS13`,
 			`6:76: tls.options.a.cipherSuites[0]: unknown cipher suite "TLS_RSA_WITH_AES_128_CBC_SHAA" (did you mean "TLS_RSA_WITH_AES_128_CBC_SHA"?)`,
@@ -267,7 +267,7 @@ http:
 cluster: {name: a, bind: "10.0.0.1:7946", join: [pe er]}
 `, []string{
 			`4:23: http.routers.r.rule: RULE`,
-			`4:45: http.routers.r.service: no "nope" in http.services (there are s)`,
+			`4:45: http.routers.r.service: no "nope" in http.services (there is only s)`,
 			`5:49: http.services.s.loadBalancer.servers[0].url: "ftp://a" is not the URL of a server (write it like "http://10.0.0.9:8080")`,
 			`5:82: http.services.s.loadBalancer.healthCheck.send: has no effect for type http (only for type tcp, tls, udp)`,
 			`6:1: cluster.keyFile: missing (traffic between nodes must be encrypted unless it stays on loopback)`,

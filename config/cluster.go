@@ -12,17 +12,17 @@ import (
 
 // Cluster makes this process a node of a cluster.
 type Cluster struct {
-	Name      string   `yaml:"name" need:"true" secret:"no" doc:"Name of the cluster; nodes with another cluster name are rejected. (restart)"`
-	Node      string   `yaml:"node" secret:"no" doc:"Name of this node, unique in the cluster; default: the host name. (restart)"`
-	Bind      string   `yaml:"bind" need:"true" secret:"no" doc:"ip:port for traffic between nodes, TCP and UDP. (restart)"`
-	Advertise string   `yaml:"advertise" secret:"no" doc:"ip:port or ip at which the other nodes reach this one; default: bind. Required if bind is 0.0.0.0 or [::]. (restart)"`
-	Join      []string `yaml:"join" secret:"no" doc:"Nodes to contact at start; one that answers is enough. ip:port, ip, host:port, host, or srv+NAME for an SRV record that lists them. Default port: 7946. (restart)"`
-	KeyFile   string   `yaml:"keyFile" secret:"no" doc:"File with base64 keys of at least 16 bytes, one per line, up to 4; the first encrypts. Required unless all addresses are loopback. (restart)"`
-	Profile   string   `yaml:"profile" enum:"lan|wan" doc:"How fast a failed node is detected. lan: within one or two seconds; wan: after about fifteen seconds, for links with high latency. (restart)"`
-	StateFile string   `yaml:"stateFile" secret:"no" doc:"File that keeps the other nodes, operator orders and changed keys across restarts. Default: cluster-NAME-NODE.json in $STATE_DIRECTORY, else in /var/lib/weir for root, else in weir below $XDG_STATE_HOME or ~/.local/state. (restart)"`
+	Name      string   `yaml:"name" need:"true" secret:"no" doc:"Name of the cluster. Nodes with a different cluster name are rejected. A change requires a restart."`
+	Node      string   `yaml:"node" secret:"no" doc:"Name of this node, which must be unique in the cluster. Default: the host name. A change requires a restart."`
+	Bind      string   `yaml:"bind" need:"true" secret:"no" doc:"Address for TCP and UDP traffic between nodes, as ip:port. A change requires a restart."`
+	Advertise string   `yaml:"advertise" secret:"no" doc:"Address at which other nodes reach this node, as ip:port or ip. Required if bind is 0.0.0.0 or [::]. Default: bind. A change requires a restart."`
+	Join      []string `yaml:"join" secret:"no" doc:"Nodes to contact at startup; one reachable node is enough. Each entry is ip:port, ip, host:port, host, or srv+NAME for an SRV record. The default port is 7946. A change requires a restart."`
+	KeyFile   string   `yaml:"keyFile" secret:"no" doc:"File with up to 4 cluster keys in base64, one per line, each at least 16 bytes long. The first key encrypts. Required unless all addresses are loopback addresses. A change requires a restart."`
+	Profile   string   `yaml:"profile" enum:"lan|wan" doc:"Speed of failure detection. lan detects a failed node within one or two seconds. wan takes about fifteen seconds, and suits links with high latency. A change requires a restart."`
+	StateFile string   `yaml:"stateFile" secret:"no" doc:"File that stores the known nodes, overrides and rotated cluster keys across restarts. Default: cluster-NAME-NODE.json in $STATE_DIRECTORY, or else in /var/lib/weir for root, or else in $XDG_STATE_HOME/weir or ~/.local/state/weir. A change requires a restart."`
 
-	Addresses []ClusterAddress `yaml:"addresses" doc:"Virtual IP addresses: each is on one node at a time, and moves to another when that one fails or stops. All nodes need the same list."`
-	Witness   []string         `yaml:"witness" secret:"no" doc:"Addresses in the network of the clients, such as the gateway. A node that gets no answer from them gives its virtual addresses to one that does, and has none if it hears no other node either."`
+	Addresses []ClusterAddress `yaml:"addresses" doc:"Virtual IPs. Each is on one node at a time, and moves to another node when that node fails or stops. All nodes need the same list."`
+	Witness   []string         `yaml:"witness" secret:"no" doc:"IP addresses in the clients' network, such as the gateway. A node that cannot reach them passes its virtual IPs to a node that can. If it cannot reach another node either, it releases its virtual IPs."`
 }
 
 func (c *Cluster) setDefaults() { c.Profile = "lan" }
@@ -39,7 +39,7 @@ func (n *Cluster) check(c *checker) {
 	n.checkWitnesses(c)
 	c.notContent("cluster.keyFile", n.KeyFile)
 	if info, err := os.Stat(n.KeyFile); err == nil && info.Mode().Perm()&0o004 != 0 {
-		c.warn("cluster.keyFile", "everybody on this host can read "+n.KeyFile+", and so join the cluster", "chmod o= "+n.KeyFile)
+		c.warn("cluster.keyFile", "every user on this host can read "+n.KeyFile+", and so join the cluster", "chmod o= "+n.KeyFile)
 	}
 }
 
@@ -60,7 +60,7 @@ func (n *Cluster) checkBind(c *checker) {
 	case !written:
 		c.fail("cluster.advertise", fmt.Sprintf("%q is neither ip:port nor ip", abbreviated(n.Advertise)), `write it like "10.0.0.11:7946"`)
 	case advertise.IsUnspecified() || advertise.IsMulticast():
-		c.failf("cluster.advertise", "%q is not an address at which the other nodes reach this one", abbreviated(n.Advertise))
+		c.failf("cluster.advertise", "%q is not an address at which other nodes can reach this node", abbreviated(n.Advertise))
 	}
 	switch {
 	case !bound || n.KeyFile != "":
@@ -95,7 +95,7 @@ func (n *Cluster) checkAddresses(c *checker) {
 		}
 	}
 	if total > MaxClusterAddresses {
-		c.failf("cluster.addresses", "more than %d virtual addresses", MaxClusterAddresses)
+		c.failf("cluster.addresses", "more than %d virtual IPs", MaxClusterAddresses)
 	}
 }
 
@@ -115,7 +115,7 @@ func (n *Cluster) checkWitnesses(c *checker) {
 		case err != nil || ip.Zone() != "" || ip.IsUnspecified() || ip.IsMulticast() || ip.IsLoopback():
 			c.fail(at, fmt.Sprintf("%q is not the IP address of another host", abbreviated(written)), `write it like "192.0.2.1"`)
 		case slices.ContainsFunc(n.Addresses, func(a ClusterAddress) bool { return same(a.Address) || slices.ContainsFunc(a.With, same) }):
-			c.fail(at, fmt.Sprintf("%s is a virtual address of the nodes themselves", ip), "name one that answers whatever happens to them")
+			c.fail(at, fmt.Sprintf("%s is one of the cluster's virtual IPs", ip), "use an address that responds even if all nodes fail")
 		}
 	}
 }
@@ -155,11 +155,11 @@ const maxWitnesses = 8
 
 // ClusterAddress is a virtual IP address of the cluster.
 type ClusterAddress struct {
-	Address   string   `yaml:"address" need:"true" secret:"no" doc:"IPv4 or IPv6 address. Entrypoints may listen on it at every node."`
-	With      []string `yaml:"with" secret:"no" doc:"Further addresses that are always on the same node, such as the gateway of the servers."`
-	Interface string   `yaml:"interface" secret:"no" doc:"Network interface for the address. Default: the one whose network contains it."`
-	Prefer    []string `yaml:"prefer" secret:"no" doc:"Names of nodes that should have the address, the first choice first. Default: the node with the fewest addresses."`
-	Preempt   bool     `yaml:"preempt" doc:"The address returns to a preferred node, or to one with fewer addresses, ten seconds after that is ready. By default, it stays where it is, because the former node serves open connections for at most a minute after a move."`
+	Address   string   `yaml:"address" need:"true" secret:"no" doc:"The virtual IP, IPv4 or IPv6. Entrypoints on every node may listen on it."`
+	With      []string `yaml:"with" secret:"no" doc:"Additional virtual IPs that always stay on the same node as address, such as the servers' gateway address."`
+	Interface string   `yaml:"interface" secret:"no" doc:"Network interface for the virtual IP. Default: the interface whose subnet contains the address."`
+	Prefer    []string `yaml:"prefer" secret:"no" doc:"Names of the nodes that should have the virtual IP, in order of preference. Default: the node with the fewest virtual IPs."`
+	Preempt   bool     `yaml:"preempt" doc:"Moves the virtual IP back to a preferred node, or to a node with fewer virtual IPs, ten seconds after that node is ready. By default the virtual IP stays, because the previous node serves open connections for at most a minute after a move."`
 }
 
 // checkVirtualAddress checks one address. first has the number of the entry for those before it.
@@ -179,7 +179,7 @@ func checkVirtualAddress(c *checker, at, written string, entry int, first map[ne
 	case twice:
 		c.failf(at, "%s duplicates addresses[%d]", ip, j)
 	case ip == bind.Addr().Unmap():
-		c.fail(at, fmt.Sprintf("%s is where the other nodes reach this one", ip), "a virtual address is one more address, which no host has of its own")
+		c.fail(at, fmt.Sprintf("%s is this node's cluster.bind address", ip), "use an additional address that is not assigned to any host")
 	default:
 		first[ip] = entry
 	}

@@ -44,7 +44,7 @@ func ParseClusterKeys(file string, text []byte) ([][]byte, error) {
 		case errors.As(err, &corrupt):
 			fail(number, col+int(corrupt), "not base64", keyHint)
 		case len(key) < MinClusterKey:
-			fail(number, col, fmt.Sprintf("a key of %d bytes, at least %d are needed", len(key), MinClusterKey), keyHint)
+			fail(number, col, fmt.Sprintf("a key of %s, at least %d are needed", plural(len(key), "byte"), MinClusterKey), keyHint)
 		case same >= 0:
 			fail(number, col, fmt.Sprintf("the same key as in line %d", lines[same]), "remove one of them")
 		case len(keys) == MaxClusterKeys:

@@ -37,7 +37,7 @@ func TestClusterIsChecked(t *testing.T) {
 		{"wide area", `bind: "127.0.0.1:7946", profile: wan`, nil},
 		{"itself among all nodes", `bind: "127.0.0.1:7946", join: ["127.0.0.1:7946", "127.0.0.2:7946"]`, nil},
 
-		{"no bind", `node: a`, []string{`cluster.bind: missing (ip:port for traffic between nodes, TCP and UDP.)`}},
+		{"no bind", `node: a`, []string{`cluster.bind: missing (Address for TCP and UDP traffic between nodes, as ip:port)`}},
 		{"a host to bind to", `bind: "lb-1:7946"`, []string{`cluster.bind: "lb-1:7946" is not ip:port (write it like "10.0.0.11:7946")`}},
 		{"unknown profile", `bind: "127.0.0.1:1", profile: vpn`, []string{`cluster.profile: unknown value "vpn" (one of lan, wan)`}},
 		{"no key", `bind: "10.0.0.1:7946"`, []string{`cluster.keyFile: missing (traffic between nodes must be encrypted unless it stays on loopback)`}},
@@ -54,7 +54,7 @@ func TestClusterIsChecked(t *testing.T) {
 		{"advertises port 0", `bind: "0.0.0.0:1", keyFile: k, advertise: "10.0.0.1:0"`,
 			[]string{`cluster.advertise: "10.0.0.1:0" is neither ip:port nor ip (write it like "10.0.0.11:7946")`}},
 		{"advertises an unspecified address", `bind: "0.0.0.0:1", keyFile: k, advertise: "[::]:7946"`,
-			[]string{`cluster.advertise: "[::]:7946" is not an address at which the other nodes reach this one`}},
+			[]string{`cluster.advertise: "[::]:7946" is not an address at which other nodes can reach this node`}},
 
 		{"names", `bind: "127.0.0.1:1", node: "a\tb"`, []string{`cluster.node: "a\tb" has characters that cannot be printed`}},
 		{"long name", `bind: "127.0.0.1:1", node: ` + strings.Repeat("n", 256), []string{`cluster.node: has more than 255 bytes`}},
@@ -249,12 +249,12 @@ func TestClusterAddresses(t *testing.T) {
 		`{ address: 127.0.0.1 }`:                                                                               "cannot move between hosts",
 		`{ address: 0.0.0.0 }`:                                                                                 "cannot move between hosts",
 		`{ address: 192.0.2.10 }, { address: "::ffff:192.0.2.10" }`:                                            "duplicates addresses[0]",
-		`{ address: 10.0.0.11 }`:                                                                               "is where the other nodes reach this one",
+		`{ address: 10.0.0.11 }`:                                                                               "is this node's cluster.bind address",
 		`{ prefer: [a] }`:                                                                                      "cluster.addresses[0].address",
 		strings.Repeat("{ address: 192.0.2.10 }, ", MaxClusterAddresses) + "{ address: 192.0.2.11 }": "more than 24",
 		`{ address: 192.0.2.10 } ], witness: [ 192.0.2.1, "2001:db8::1"`:                             "",
 		`{ address: 192.0.2.10 } ], witness: [ gateway`:                                              `cluster.witness[0]: "gateway" is not the IP address`,
-		`{ address: 192.0.2.10, with: 10.0.0.1 } ], witness: [ 10.0.0.2, 10.0.0.1`:                   "cluster.witness[1]: 10.0.0.1 is a virtual address",
+		`{ address: 192.0.2.10, with: 10.0.0.1 } ], witness: [ 10.0.0.2, 10.0.0.1`:                   "cluster.witness[1]: 10.0.0.1 is one of the cluster's virtual IPs",
 	} {
 		_, err := Parse("x.yaml", []byte(`cluster: { name: c, bind: "10.0.0.11:7946", keyFile: k, addresses: [ `+written+` ] }`))
 		switch {

@@ -11,27 +11,27 @@ import (
 // variables and flags, with defaults for the rest. A Config returned without an
 // error is complete, consistent and immutable, and may be shared.
 type Config struct {
-	Log         Log                    `yaml:"log" doc:"Log of the process itself."`
-	AccessLog   *AccessLog             `yaml:"accessLog" toggle:"bool" doc:"One record for each connection, flow or request. Off by default; failures are in the log of weir, see log.failures."`
-	Tracing     *Tracing               `yaml:"tracing" doc:"Sends spans of HTTP requests to an OpenTelemetry collector. Off by default."`
-	Admin       Admin                  `yaml:"admin" doc:"The admin endpoint: API, metrics and health of weir itself. (restart)"`
-	Metrics     *Metrics               `yaml:"metrics" doc:"Which metrics the admin endpoint has; default: all."`
-	Engine      Engine                 `yaml:"engine" doc:"The event loops. (restart)"`
+	Log         Log                    `yaml:"log" doc:"Settings of weir's own log."`
+	AccessLog   *AccessLog             `yaml:"accessLog" toggle:"bool" doc:"Logs one record for each connection, flow or request. Disabled by default; failures then appear in weir's own log, see log.failures."`
+	Tracing     *Tracing               `yaml:"tracing" doc:"Sends spans of HTTP requests to an OpenTelemetry collector. Disabled by default."`
+	Admin       Admin                  `yaml:"admin" doc:"The admin endpoint, which serves the API, the dashboard, metrics and weir's own health probes."`
+	Metrics     *Metrics               `yaml:"metrics" doc:"Selects the metrics that the admin endpoint exports. Default: all metrics."`
+	Engine      Engine                 `yaml:"engine" doc:"Settings of the event loops and of the process."`
 	EntryPoints map[string]*EntryPoint `yaml:"entryPoints" doc:"Addresses that weir listens on, by name."`
 	TCP         TCP                    `yaml:"tcp" doc:"Routing of TCP connections."`
 	UDP         *UDP                   `yaml:"udp" doc:"Routing of UDP datagrams."`
 	HTTP        *HTTP                  `yaml:"http" doc:"Routing of HTTP requests."`
-	TLS         TLS                    `yaml:"tls" doc:"Certificates and TLS settings."`
-	Resolvers   map[string]*Resolver   `yaml:"resolvers" doc:"DNS servers for discovery, by name. default is used by sources that name no resolver; if it is not defined, it uses the servers of /etc/resolv.conf."`
-	Providers   *Providers             `yaml:"providers" doc:"Systems whose services define routers and services by their labels."`
-	Cluster     *Cluster               `yaml:"cluster" doc:"Membership in a cluster of weir nodes."`
-	BGP         *BGP                   `yaml:"bgp" doc:"Announces IP addresses to routers while this node is ready."`
-	Rollout     Rollout                `yaml:"rollout" doc:"How a new configuration replaces the one in force."`
-	Core        *Core                  `yaml:"core" doc:"Traefik's general settings. defaultRuleSyntax is also accepted."`
-	Defaults    string                 `yaml:"defaults" enum:"weir|traefik" doc:"Whose defaults hold where they differ, and what clients get who reach no server. Default: traefik in a file with providers and without admin, bgp, cluster, engine, resolvers and rollout, which only weir has; otherwise weir."`
-	OnError     string                 `yaml:"onError" enum:"refuse|skip" doc:"What happens if a router, service, middleware or entry of tls.options has a problem. refuse: the configuration does not take effect. skip: everything else works; a broken router is left out, or refuses its requests if it may restrict access. Default: refuse, or skip with providers.file, as in Traefik."`
+	TLS         TLS                    `yaml:"tls" doc:"Certificates and TLS options."`
+	Resolvers   map[string]*Resolver   `yaml:"resolvers" doc:"DNS resolvers for service discovery, by name. Sources that name no resolver use the resolver default. If that is not defined, it uses the servers in /etc/resolv.conf."`
+	Providers   *Providers             `yaml:"providers" doc:"External systems that define routers and services, such as Docker, Kubernetes and Consul."`
+	Cluster     *Cluster               `yaml:"cluster" doc:"Makes this process a node of a weir cluster."`
+	BGP         *BGP                   `yaml:"bgp" doc:"Announces IP addresses over BGP while this node is ready."`
+	Rollout     Rollout                `yaml:"rollout" doc:"How a new configuration replaces the active configuration."`
+	Core        *Core                  `yaml:"core" doc:"Traefik's general settings. The key defaultRuleSyntax is also accepted."`
+	Defaults    string                 `yaml:"defaults" enum:"weir|traefik" doc:"Selects weir's or Traefik's defaults where they differ, including the response to clients that reach no server. Default: traefik if the configuration has providers and none of the sections that only weir has (admin, bgp, cluster, engine, resolvers and rollout); otherwise weir."`
+	OnError     string                 `yaml:"onError" enum:"refuse|skip" doc:"Effect of an error in a router, service, middleware or entry of tls.options. refuse rejects the whole configuration. skip disables only the broken object; a broken router that may restrict access refuses its requests. Default: refuse, or skip with providers.file, as in Traefik."`
 
-	CertificatesResolvers map[string]*CertificatesResolver `yaml:"certificatesResolvers" doc:"Where weir gets certificates itself, by name."`
+	CertificatesResolvers map[string]*CertificatesResolver `yaml:"certificatesResolvers" doc:"Certificate resolvers, which obtain certificates automatically, by name."`
 
 	origin   origin
 	warnings Problems // see Warnings
@@ -64,33 +64,33 @@ func (c *Config) TakenForTraefiks() bool {
 
 // Log configures the log of the process.
 type Log struct {
-	Level    string `yaml:"level" enum:"debug|info|warn|error" also:"trace=debug|fatal=error|panic=error" doc:"Minimum level to log."`
-	Format   string `yaml:"format" enum:"text|json" also:"common=text" doc:"text: key=value pairs. json: one JSON object per line."`
-	Failures bool   `yaml:"failures" doc:"Log requests, connections and flows that weir or a server failed to serve, at most ten per second. Only without accessLog."`
-	Path     string `yaml:"path" secret:"no" doc:"File to write the log to; SIGUSR1 reopens it. Default: standard error, which also gets what happens before the configuration is read."`
+	Level    string `yaml:"level" enum:"debug|info|warn|error" also:"trace=debug|fatal=error|panic=error" doc:"Minimum level of the messages to log."`
+	Format   string `yaml:"format" enum:"text|json" also:"common=text" doc:"Log format. text writes key=value pairs. json writes one JSON object per line."`
+	Failures bool   `yaml:"failures" doc:"Logs requests, connections and flows that weir or a server failed to serve, at most ten per second. Applies only if accessLog is not set."`
+	Path     string `yaml:"path" secret:"no" doc:"File to write the log to. SIGUSR1 reopens the file. Default: standard error, which also receives the messages from before the configuration is read."`
 }
 
 func (l *Log) setDefaults() { *l = Log{Level: "info", Format: "text", Failures: true} }
 
 // Engine configures the event loops.
 type Engine struct {
-	Loops          int `yaml:"loops" min:"0" max:"1024" doc:"Number of event loops; 0 means one per CPU. (restart)"`
-	MaxConnections int `yaml:"maxConnections" min:"0" doc:"Maximum number of client connections of the process; 0 means as many as the file descriptor limit allows. (restart)"`
+	Loops          int `yaml:"loops" min:"0" max:"1024" doc:"Number of event loops. 0 means one per CPU. A change requires a restart."`
+	MaxConnections int `yaml:"maxConnections" min:"0" doc:"Maximum number of client connections of the process. 0 means as many as the file descriptor limit allows. A change requires a restart."`
 
-	UpgradeDrainTimeout Duration `yaml:"upgradeDrainTimeout" min:"0s" doc:"How long open connections may go on in the old process after weir upgrade; 0 means until they end."`
+	UpgradeDrainTimeout Duration `yaml:"upgradeDrainTimeout" min:"0s" doc:"How long connections may stay open in the old process after weir upgrade. 0 means no limit."`
 }
 
 func (e *Engine) setDefaults() { e.UpgradeDrainTimeout = Duration(time.Hour) }
 
 // Rollout says how a new configuration replaces the one in force.
 type Rollout struct {
-	Trial        Duration `yaml:"trial" min:"0s" max:"10m" doc:"How long one node tries changed files, as weir apply does, before all nodes take them or none. 0 means that each node applies its files at once."`
-	AllowRemoval bool     `yaml:"allowRemoval" doc:"Apply this configuration even if it takes away most of what runs, without weir reload --yes. Default: false, or true with a warning if defaults is traefik."`
+	Trial        Duration `yaml:"trial" min:"0s" max:"10m" doc:"How long one node tests changed files, as weir apply does, before all nodes activate them or none does. 0 means that each node activates its files immediately."`
+	AllowRemoval bool     `yaml:"allowRemoval" doc:"Activates this configuration without weir reload --yes even if it removes most of the active configuration. Default: false, or true with a warning if defaults is traefik."`
 }
 
 // Core has the keys of Traefik's section core that remain after loading.
 type Core struct {
-	StrictTLSOptions bool `yaml:"strictTLSOptions" doc:"If HTTP routers have different tls.options for one host, refuse all TLS connections to that host instead of using the default options."`
+	StrictTLSOptions bool `yaml:"strictTLSOptions" doc:"If HTTP routers have different tls.options for one host, refuses all TLS connections to that host instead of using the default options."`
 }
 
 // AllowsRemoval reports whether this configuration takes effect even if it takes away most of what runs.

@@ -11,9 +11,9 @@ import (
 
 // Confinement limits what the objects of one provider may use. A nil list sets no limit; an empty list allows nothing.
 type Confinement struct {
-	Hosts       []string `yaml:"hosts" secret:"no" doc:"Host names that its routers and certificates may have: shop.example.com, *.example.com for one label, or **.example.com for any number. Default: all."`
-	EntryPoints []string `yaml:"entryPoints" secret:"no" doc:"Entrypoints that its routers may use. Default: all."`
-	References  []string `yaml:"references" secret:"no" doc:"Objects of the files and of other providers that it may refer to, such as auth@file, public-*@file or api@internal. Default: all."`
+	Hosts       []string `yaml:"hosts" secret:"no" doc:"Host names that the provider's routers and certificates may use: shop.example.com, *.example.com for one label, or **.example.com for any number of labels. Default: all hosts."`
+	EntryPoints []string `yaml:"entryPoints" secret:"no" doc:"Entrypoints that the provider's routers may use. Default: all entrypoints."`
+	References  []string `yaml:"references" secret:"no" doc:"Objects in the files and in other providers that the provider may refer to, such as auth@file, public-*@file or api@internal. Default: all objects."`
 }
 
 // confinement returns the limits of a provider, or nil. An entry for nomad also applies to nomad-prod, unless that has its own.

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 	"iter"
 	"maps"
@@ -66,6 +67,10 @@ func (d *decoder) wrongType(p tree.Path, n *tree.Node, expected string) {
 		if expected == "a map" {
 			hint = "remove the key, or write {} for the defaults"
 		}
+	case n.Kind == tree.Integer && p.Shape == "entryPoints.*.address":
+		hint = fmt.Sprintf(`write ":%s" to listen on that port`, abbreviated(n.Value))
+	case exampleValues[p.Shape] != "":
+		hint = "write it like " + exampleValues[p.Shape]
 	case expected == "text" && n.Kind != tree.List && n.Kind != tree.Mapping:
 		hint = "put it in quotes"
 	case expected == "a whole number" && n.AsInteger().Kind == tree.Integer:
@@ -155,7 +160,7 @@ func (d *decoder) object(p tree.Path, f field, n *tree.Node, v reflect.Value) {
 	for _, e := range n.Entries() {
 		at := slices.IndexFunc(fields, func(f field) bool { return f.key == e.Key })
 		if at < 0 {
-			d.unknown(p, e, fields)
+			d.unknown(p, n, e, fields)
 			continue
 		}
 		if isAbsent(fields[at], e.Value) {
@@ -174,7 +179,7 @@ func (d *decoder) object(p tree.Path, f field, n *tree.Node, v reflect.Value) {
 	}
 	for _, f := range fields {
 		if f.need && n.Get(f.key) == nil && v.Field(f.index).IsZero() {
-			d.report(p.Key(f.key), d.origin[p.Text], "missing", strings.TrimSuffix(f.doc, " (restart)"))
+			d.report(p.Key(f.key), d.origin[p.Text], "missing", requiredHint(p.Key(f.key), f))
 		}
 	}
 }
@@ -198,7 +203,7 @@ func (d *decoder) duplicates(p tree.Path, n *tree.Node) {
 
 // unknown reports an unknown key: one that is not implemented yet, one of Traefik,
 // or a typing error.
-func (d *decoder) unknown(p tree.Path, e tree.Entry, fields []field) {
+func (d *decoder) unknown(p tree.Path, n *tree.Node, e tree.Entry, fields []field) {
 	if d.provided && e.Key == provider.FaultKey {
 		d.note(p, e.Pos, e.Value.Value, "")
 		return
@@ -215,7 +220,7 @@ func (d *decoder) unknown(p tree.Path, e tree.Entry, fields []field) {
 	for i, f := range fields {
 		keys[i] = f.key
 	}
-	hint := suggestion(e.Key, keys)
+	hint := cmp.Or(misplacedHint(n, fields, e.Key), suggestion(e.Key, keys))
 	if p.Text == "" && slices.Contains([]string{"routers", "services", "middlewares"}, strings.ToLower(e.Key)) {
 		hint = "it belongs to http, tcp or udp: indent it, and write that above it"
 	}
@@ -314,7 +319,7 @@ func (d *decoder) items(p tree.Path, f field, n *tree.Node, v reflect.Value) {
 		v.SetZero()
 		switch {
 		case f.need:
-			d.report(p, n.Pos, "must not be empty", f.doc)
+			d.report(p, n.Pos, "must not be empty", requiredHint(p, f))
 		case v.Type() == reflect.TypeFor[[]HTTPServer](): // explicitly empty: every request gets 503
 			v.Set(reflect.MakeSlice(v.Type(), 0, 0))
 			d.broken[p.Text] = true

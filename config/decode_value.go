@@ -31,13 +31,9 @@ func (d *decoder) word(p tree.Path, f field, n *tree.Node, v reflect.Value) {
 		d.report(p, n.Pos, "is the placeholder for a secret in a dump", "use weir config dump --secrets")
 	case n.Value == "" && f.enum != nil && !f.need: // the default, as for Traefik
 	case n.Value == "" && f.need:
-		d.report(p, n.Pos, "must not be empty", f.doc)
+		d.report(p, n.Pos, "must not be empty", requiredHint(p, f))
 	case f.enum != nil && !slices.Contains(f.enum, value):
-		hint := suggestion(n.Value, f.enum)
-		if hint == "" {
-			hint = "one of " + strings.Join(f.enum, ", ")
-		}
-		d.report(p, n.Pos, fmt.Sprintf("unknown value %q", abbreviated(n.Value)), hint)
+		d.report(p, n.Pos, fmt.Sprintf("unknown value %q", abbreviated(n.Value)), enumHint(f, n.Value))
 	default:
 		v.SetString(value)
 		d.single(p, n, value)

@@ -31,10 +31,10 @@ func (sources Discovery) check(c *checker, at string) {
 
 // Source is a discovery source: exactly one member is set.
 type Source struct {
-	DNSSRV *DNSSRV     `yaml:"dnsSRV" doc:"The SRV records of a name, with their ports, weights and priorities."`
-	DNS    *DNSHost    `yaml:"dns" doc:"The addresses of a name."`
-	File   *FileSource `yaml:"file" doc:"A file that lists servers."`
-	HTTP   *HTTPSource `yaml:"http" doc:"A list of servers, fetched periodically."`
+	DNSSRV *DNSSRV     `yaml:"dnsSRV" doc:"Discovers servers from DNS SRV records, with their ports, weights and priorities."`
+	DNS    *DNSHost    `yaml:"dns" doc:"Discovers servers from the A and AAAA records of a host name."`
+	File   *FileSource `yaml:"file" doc:"Reads the servers from a file."`
+	HTTP   *HTTPSource `yaml:"http" doc:"Polls a URL for a list of servers."`
 }
 
 func (s *Source) check(c *checker, at string) {
@@ -54,23 +54,23 @@ func (s *Source) check(c *checker, at string) {
 
 // DNSSRV finds servers by SRV records.
 type DNSSRV struct {
-	Name          string `yaml:"name" need:"true" secret:"no" doc:"Name of the SRV records, fully qualified."`
-	Resolver      string `yaml:"resolver" secret:"no" doc:"Name of an entry of resolvers; default: default."`
-	Family        string `yaml:"family" enum:"both|v4|v6" doc:"Address family to use."`
-	AllowLoopback bool   `yaml:"allowLoopback" doc:"Accept loopback addresses in answers of a resolver that is not itself on loopback."`
+	Name          string `yaml:"name" need:"true" secret:"no" doc:"Fully qualified name of the SRV records."`
+	Resolver      string `yaml:"resolver" secret:"no" doc:"Name of the entry of resolvers to use. Default: the resolver named default."`
+	Family        string `yaml:"family" enum:"both|v4|v6" doc:"Address family of the servers: IPv4, IPv6 or both."`
+	AllowLoopback bool   `yaml:"allowLoopback" doc:"Accepts loopback addresses from a DNS server that is not itself on a loopback address."`
 }
 
 func (s *DNSSRV) setDefaults() { s.Family = "both" }
 
 // DNSHost gets servers from the addresses of a host name, all on one port.
 type DNSHost struct {
-	Name          string `yaml:"name" need:"true" secret:"no" doc:"Host name, fully qualified."`
-	Port          int    `yaml:"port" need:"true" min:"1" max:"65535" doc:"Port of the servers."`
-	Resolver      string `yaml:"resolver" secret:"no" doc:"Name of an entry of resolvers; default: default."`
-	Family        string `yaml:"family" enum:"both|v4|v6" doc:"Address family to use."`
-	Weight        int    `yaml:"weight" min:"0" max:"65535" doc:"Relative share of each server; 0 keeps existing connections and adds none."`
-	Priority      int    `yaml:"priority" min:"0" max:"65535" doc:"Failover tier: servers with a higher number are used only if none with a lower one is usable."`
-	AllowLoopback bool   `yaml:"allowLoopback" doc:"Accept loopback addresses in answers of a resolver that is not itself on loopback."`
+	Name          string `yaml:"name" need:"true" secret:"no" doc:"Fully qualified host name to resolve."`
+	Port          int    `yaml:"port" need:"true" min:"1" max:"65535" doc:"Port of the discovered servers."`
+	Resolver      string `yaml:"resolver" secret:"no" doc:"Name of the entry of resolvers to use. Default: the resolver named default."`
+	Family        string `yaml:"family" enum:"both|v4|v6" doc:"Address family of the servers: IPv4, IPv6 or both."`
+	Weight        int    `yaml:"weight" min:"0" max:"65535" doc:"Relative weight of each discovered server. With 0, the servers keep their open connections but get no new ones."`
+	Priority      int    `yaml:"priority" min:"0" max:"65535" doc:"Failover tier. Servers with a higher number are used only if no server with a lower number is usable."`
+	AllowLoopback bool   `yaml:"allowLoopback" doc:"Accepts loopback addresses from a DNS server that is not itself on a loopback address."`
 }
 
 func (s *DNSHost) setDefaults() { s.Family, s.Weight = "both", 1 }
@@ -78,16 +78,16 @@ func (s *DNSHost) setDefaults() { s.Family, s.Weight = "both", 1 }
 // FileSource gets servers from a file. NamedFiles does not include it: it is read
 // at run time and need not exist when the configuration is loaded.
 type FileSource struct {
-	Path string `yaml:"path" need:"true" secret:"no" doc:"Path of the file. It is read again when it changes, and may be created later."`
+	Path string `yaml:"path" need:"true" secret:"no" doc:"Path of the file that lists the servers. weir reads the file again when it changes. The file may be created later."`
 }
 
 // HTTPSource gets servers from a list on an HTTP server.
 type HTTPSource struct {
-	URL      string            `yaml:"url" need:"true" secret:"url" doc:"http:// or https:// URL of the list."`
-	Interval Duration          `yaml:"interval" min:"1s" doc:"Time between two requests."`
-	Timeout  Duration          `yaml:"timeout" min:"1ms" doc:"Deadline of one request."`
-	Headers  map[string]string `yaml:"headers" secret:"all" doc:"Additional request headers."`
-	TLS      *SourceTLS        `yaml:"tls" doc:"TLS settings; only for an https URL."`
+	URL      string            `yaml:"url" need:"true" secret:"url" doc:"http:// or https:// URL of the server list."`
+	Interval Duration          `yaml:"interval" min:"1s" doc:"Time between requests for the server list."`
+	Timeout  Duration          `yaml:"timeout" min:"1ms" doc:"Timeout of one request for the server list."`
+	Headers  map[string]string `yaml:"headers" secret:"all" doc:"Additional headers for the requests."`
+	TLS      *SourceTLS        `yaml:"tls" doc:"TLS settings for an https URL."`
 }
 
 func (s *HTTPSource) setDefaults() {
@@ -120,9 +120,9 @@ func checkListURL(c *checker, at, key, written string, hasTLS bool) {
 
 // SourceTLS is how the certificate of an HTTPSource is verified.
 type SourceTLS struct {
-	RootCAs            []string `yaml:"rootCAs" secret:"no" doc:"PEM files with the CA certificates that verify the server, or their text; default: those of the system."`
-	InsecureSkipVerify bool     `yaml:"insecureSkipVerify" doc:"Accept any certificate. For tests only."`
-	ServerName         string   `yaml:"serverName" secret:"no" doc:"Server name (SNI), which is also verified in the certificate; default: the host of the URL."`
+	RootCAs            []string `yaml:"rootCAs" secret:"no" doc:"CA certificates that verify the server's certificate, as PEM files or PEM text. Default: the system's CA certificates."`
+	InsecureSkipVerify bool     `yaml:"insecureSkipVerify" doc:"Disables verification of the server's certificate. Use it only for tests."`
+	ServerName         string   `yaml:"serverName" secret:"no" doc:"Server name to send (SNI) and to verify in the certificate. Default: the host of the URL."`
 }
 
 // discoverySources returns the discovery sources of all services.

@@ -66,16 +66,16 @@ http:
 			`6:74: tcp.services.b.loadBalancer.discovery.dns.resolver: "corp@docker" names the provider "docker", which is not in use (add providers.docker; for an object of the files, remove the @ suffix)`,
 			`6:95: tcp.services.b.loadBalancer.discovery.dns.weight: -1 is below the minimum of 0`,
 			`6:109: tcp.services.b.loadBalancer.discovery.dns.priority: 65536 is above the maximum of 65535`,
-			`7:37: tcp.services.c.loadBalancer.discovery[0].dnsSRV.name: missing (Name of the SRV records, fully qualified.)`,
-			`7:51: tcp.services.c.loadBalancer.discovery[1].dns.name: missing (Host name, fully qualified.)`,
-			`7:51: tcp.services.c.loadBalancer.discovery[1].dns.port: missing (Port of the servers.)`,
+			`7:37: tcp.services.c.loadBalancer.discovery[0].dnsSRV.name: missing (Fully qualified name of the SRV records)`,
+			`7:51: tcp.services.c.loadBalancer.discovery[1].dns.name: missing (Fully qualified host name to resolve)`,
+			`7:51: tcp.services.c.loadBalancer.discovery[1].dns.port: missing (Port of the discovered servers)`,
 			`7:74: tcp.services.c.loadBalancer.discovery[2].dns.name: "a..b" is not a valid DNS name (use labels of 1 to 63 letters, digits, - and _, separated by dots, 253 bytes in total)`,
 			`7:86: tcp.services.c.loadBalancer.discovery[2].dns.port: 65536 is above the maximum of 65535`,
 			`7:108: tcp.services.c.loadBalancer.discovery[3].dns.name: "db:5432" is not a valid DNS name (use labels of 1 to 63 letters, digits, - and _, separated by dots, 253 bytes in total)`,
 			`7:149: tcp.services.c.loadBalancer.discovery[4].dnsSRV.name: "." is not a valid DNS name (use labels of 1 to 63 letters, digits, - and _, separated by dots, 253 bytes in total)`,
 			`10:51: udp.services.a.loadBalancer.discovery.dnsSRV.name: "a b" is not a valid DNS name (use labels of 1 to 63 letters, digits, - and _, separated by dots, 253 bytes in total)`,
 			`13:48: http.services.a.loadBalancer.discovery.dns.name: "bücher.example" is not a valid DNS name (use labels of 1 to 63 letters, digits, - and _, separated by dots, 253 bytes in total)`,
-			`13:84: http.services.a.loadBalancer.discovery.dns.resolver: no "x" in resolvers (there are corp)`,
+			`13:84: http.services.a.loadBalancer.discovery.dns.resolver: no "x" in resolvers (there is only corp)`,
 		}},
 		{"lists", `
 tcp:
@@ -96,7 +96,7 @@ tcp:
           - http: {url: "http:///x"}
           - http: {}
 `, []string{
-			`4:49: tcp.services.a.loadBalancer.discovery.file.path: must not be empty (Path of the file. It is read again when it changes, and may be created later.)`,
+			`4:49: tcp.services.a.loadBalancer.discovery.file.path: must not be empty (Path of the file that lists the servers)`,
 			`5:49: tcp.services.b.loadBalancer.discovery.file.path: a path must not contain a zero byte`,
 			`9:25: tcp.services.c.loadBalancer.discovery[0].http.url: "ftp://(hidden)@x/y" is not an http or https URL (write it like "https://inventory.internal/servers.json")`,
 			`9:58: tcp.services.c.loadBalancer.discovery[0].http.interval: 500ms is below the minimum of 1s`,
@@ -114,7 +114,7 @@ tcp:
 			`16:68: tcp.services.c.loadBalancer.discovery[7].http.tls.rootCAs[1]: must not be empty`,
 			`16:85: tcp.services.c.loadBalancer.discovery[7].http.tls.serverName: "a b" is not a host name`,
 			`17:25: tcp.services.c.loadBalancer.discovery[8].http.url: "http:///x" is not an http or https URL (write it like "https://inventory.internal/servers.json")`,
-			`18:13: tcp.services.c.loadBalancer.discovery[9].http.url: missing (http:// or https:// URL of the list.)`,
+			`18:13: tcp.services.c.loadBalancer.discovery[9].http.url: missing (http:// or https:// URL of the server list)`,
 		}},
 		{"one source twice", `
 tcp:

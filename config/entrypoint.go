@@ -7,26 +7,26 @@ import (
 
 // EntryPoint is an address range that weir listens on.
 type EntryPoint struct {
-	Address          string           `yaml:"address" need:"true" secret:"no" provider:"yes" doc:"[ip]:port or [ip]:first-last, optionally followed by /tcp or /udp. Without an ip: all IPv4 and IPv6 addresses."`
-	Protocol         string           `yaml:"protocol" enum:"smtp|imap|pop3|ldap|mysql|ftp|xmpp|rdp" provider:"no" doc:"Protocol in which clients ask for TLS before they begin it, as with STARTTLS. weir answers them, and routes by the server name in TLS. Clients without TLS are refused."`
-	AsDefault        bool             `yaml:"asDefault" provider:"no" doc:"TCP and HTTP routers without entryPoints use the entrypoints marked here; if none is, all TCP entrypoints."`
-	ProxyProtocol    *ProxyProtocol   `yaml:"proxyProtocol" toggle:"bool" provider:"no" doc:"Accept PROXY protocol v1 and v2 from trusted peers."`
-	Transport        Transport        `yaml:"transport" provider:"no" doc:"Timeouts of connections, and graceful shutdown."`
-	ForwardedHeaders ForwardedHeaders `yaml:"forwardedHeaders" provider:"no" doc:"Peers whose X-Forwarded-* headers are trusted; those of other peers are removed."`
-	HTTP             EntryPointHTTP   `yaml:"http" provider:"no" doc:"Settings for all HTTP requests of this entrypoint."`
-	MaxConnections   int              `yaml:"maxConnections" min:"0" provider:"no" doc:"Maximum number of client connections of this entrypoint; 0 means no limit."`
-	HTTP2            EntryPointHTTP2  `yaml:"http2" provider:"no" doc:"Settings of HTTP/2, which clients negotiate over TLS (alpnProtocols) or use directly over plaintext."`
-	HTTP3            *EntryPointHTTP3 `yaml:"http3" provider:"no" doc:"Serve HTTP/3 as well, at the UDP port with the same number. {} for the defaults."`
-	UDP              *UDPSessions     `yaml:"udp" provider:"no" doc:"Limits of a /udp entrypoint. Of the other keys, only forwarding, keepClientAddress, directServerReturn, conntrackEvents and transport.lifeCycle apply to it."`
+	Address          string           `yaml:"address" need:"true" secret:"no" provider:"yes" doc:"Address to listen on: [ip]:port or [ip]:first-last, optionally followed by /tcp or /udp. Without an IP address, weir listens on all IPv4 and IPv6 addresses."`
+	Protocol         string           `yaml:"protocol" enum:"smtp|imap|pop3|ldap|mysql|ftp|xmpp|rdp" provider:"no" doc:"Protocol in which clients negotiate TLS before the handshake, as with STARTTLS. weir performs the negotiation, and then routes by the TLS server name. Clients that do not start TLS are refused."`
+	AsDefault        bool             `yaml:"asDefault" provider:"no" doc:"Makes this a default entrypoint for TCP and HTTP routers without entryPoints. If no entrypoint has this key, such routers use all TCP entrypoints."`
+	ProxyProtocol    *ProxyProtocol   `yaml:"proxyProtocol" toggle:"bool" provider:"no" doc:"Accepts PROXY protocol v1 and v2 headers from trusted peers."`
+	Transport        Transport        `yaml:"transport" provider:"no" doc:"Connection timeouts and graceful shutdown."`
+	ForwardedHeaders ForwardedHeaders `yaml:"forwardedHeaders" provider:"no" doc:"Peers whose X-Forwarded-* headers are trusted. weir removes these headers from the requests of other peers."`
+	HTTP             EntryPointHTTP   `yaml:"http" provider:"no" doc:"Settings for all HTTP requests on this entrypoint."`
+	MaxConnections   int              `yaml:"maxConnections" min:"0" provider:"no" doc:"Maximum number of client connections on this entrypoint. 0 means no limit."`
+	HTTP2            EntryPointHTTP2  `yaml:"http2" provider:"no" doc:"HTTP/2 settings. Clients negotiate HTTP/2 over TLS (see alpnProtocols), or use it with prior knowledge over plaintext."`
+	HTTP3            *EntryPointHTTP3 `yaml:"http3" provider:"no" doc:"Also serves HTTP/3, on the UDP port with the same number. {} uses the defaults."`
+	UDP              *UDPSessions     `yaml:"udp" provider:"no" doc:"Limits of a UDP entrypoint. The only other keys that apply to a UDP entrypoint are address, forwarding, keepClientAddress, directServerReturn, conntrackEvents and transport.lifeCycle."`
 
-	AllowACMEByPass bool `yaml:"allowACMEByPass" provider:"no" doc:"http.redirections leave out paths below /.well-known/acme-challenge/, so that a router can lead them to a server that gets certificates."`
+	AllowACMEByPass bool `yaml:"allowACMEByPass" provider:"no" doc:"Exempts paths below /.well-known/acme-challenge/ from http.redirections, so that a router can forward them to a server that obtains its own certificates."`
 
-	Forwarding        string `yaml:"forwarding" enum:"relay|kernel|auto" default:"\"relay\"" provider:"no" doc:"relay: weir passes on what clients and servers send. kernel: the kernel does, for less CPU time; only for one TCP or UDP router that looks at nothing. auto: the kernel where nothing is lost by that, else a relay; weir check says which. HTTP routers without entryPoints do not use it."`
-	KeepClientAddress bool   `yaml:"keepClientAddress" provider:"no" doc:"TCP and UDP servers see the addresses of clients. Their answers must come back through this machine; weir installs the routing for that if it has CAP_NET_ADMIN."`
+	Forwarding        string `yaml:"forwarding" enum:"relay|kernel|auto" default:"\"relay\"" provider:"no" doc:"How traffic is forwarded. With relay, weir copies the data between client and server. With kernel, the Linux kernel forwards the packets, which uses less CPU time but allows only one TCP or UDP router that does not inspect the traffic. auto uses the kernel if no configured feature needs the relay; weir check prints the choice. HTTP routers without entryPoints do not use a kernel entrypoint."`
+	KeepClientAddress bool   `yaml:"keepClientAddress" provider:"no" doc:"Preserves the client's source address on TCP connections and UDP datagrams to servers (transparent proxying). The servers' responses must be routed through this host. weir installs the local routing rules if it has CAP_NET_ADMIN."`
 
-	DirectServerReturn bool `yaml:"directServerReturn" provider:"no" doc:"Only for /udp with forwarding: kernel. Servers have the entrypoint's address, too, and answer clients themselves, past this machine."`
+	DirectServerReturn bool `yaml:"directServerReturn" provider:"no" doc:"Lets servers respond directly to clients, bypassing this host. The servers must also have the entrypoint's IP address. Requires a UDP entrypoint with forwarding: kernel."`
 
-	ConntrackEvents *bool `yaml:"conntrackEvents" default:"true" provider:"no" doc:"Only with forwarding: kernel. With false, the kernel does not report when connections begin and end. They cost no more than plain NAT then; the access log lacks them, and metrics lack short ones."`
+	ConntrackEvents *bool `yaml:"conntrackEvents" default:"true" provider:"no" doc:"Makes the kernel report when connections start and end. With false, connections cost no more than plain NAT, but the access log omits them and metrics miss short connections. Applies only with forwarding: kernel."`
 }
 
 // checkNetwork checks that the keys of an entrypoint fit its network, and sets the
@@ -56,8 +56,8 @@ func (e *EntryPoint) checkNetwork(c *checker, at, network string) {
 
 // EntryPointHTTP3 has the settings of HTTP/3. All others are those of HTTPS.
 type EntryPointHTTP3 struct {
-	AdvertisedPort int  `yaml:"advertisedPort" min:"0" max:"65535" doc:"Port that clients are told, if they reach the entrypoint at another one; 0 means that of the entrypoint."`
-	EarlyData      bool `yaml:"earlyData" doc:"Clients that come back may send requests that change nothing before their handshake has ended (0-RTT). Others wait for that, and get 425 if it does not come. Somebody who has recorded such a request can repeat it."`
+	AdvertisedPort int  `yaml:"advertisedPort" min:"0" max:"65535" doc:"Port to advertise for HTTP/3, if clients reach the entrypoint through a different port. 0 means the entrypoint's port."`
+	EarlyData      bool `yaml:"earlyData" doc:"Accepts safe requests from returning clients before the handshake completes (0-RTT). Other requests wait for the handshake, and get 425 if it does not complete. An attacker who records an early request can replay it."`
 }
 
 // ForwardsInKernel reports whether the kernel forwards what arrives at the entrypoint.
@@ -77,9 +77,9 @@ func (c *Config) PrefersHTTP() bool { return c.likeTraefik() }
 // ProxyProtocol lists the peers whose PROXY protocol header is trusted. Headers of
 // other peers are removed and ignored.
 type ProxyProtocol struct {
-	TrustedIPs []netip.Prefix `yaml:"trustedIPs" doc:"Addresses or networks of the peers whose header is trusted."`
-	Insecure   bool           `yaml:"insecure" doc:"Trust all peers. For tests only."`
-	Require    bool           `yaml:"require" doc:"Reject connections without a header, and those of untrusted peers."`
+	TrustedIPs []netip.Prefix `yaml:"trustedIPs" doc:"Addresses or networks of the peers whose PROXY protocol header is trusted."`
+	Insecure   bool           `yaml:"insecure" doc:"Trusts the PROXY protocol header of every peer. Use it only for tests."`
+	Require    bool           `yaml:"require" doc:"Rejects connections that have no PROXY protocol header or come from an untrusted peer."`
 }
 
 func (p *ProxyProtocol) check(c *checker, at string) {
@@ -91,21 +91,21 @@ func (p *ProxyProtocol) check(c *checker, at string) {
 // ForwardedHeaders lists the peers whose X-Forwarded-* headers are trusted. Those of
 // other peers are removed, because any client can send them.
 type ForwardedHeaders struct {
-	TrustedIPs []netip.Prefix `yaml:"trustedIPs" doc:"Addresses or networks of the peers whose X-Forwarded-* headers are kept and extended."`
-	Insecure   bool           `yaml:"insecure" doc:"Trust all peers. For tests only."`
+	TrustedIPs []netip.Prefix `yaml:"trustedIPs" doc:"Addresses or networks of the peers whose X-Forwarded-* headers weir keeps and extends."`
+	Insecure   bool           `yaml:"insecure" doc:"Trusts the X-Forwarded-* headers of every peer. Use it only for tests."`
 
-	NotAppendXForwardedFor bool `yaml:"notAppendXForwardedFor" doc:"Servers get X-Forwarded-For as a trusted peer has sent it, without the peer's own address, or not at all."`
+	NotAppendXForwardedFor bool `yaml:"notAppendXForwardedFor" doc:"Does not append the peer's address to X-Forwarded-For. Servers get the header as a trusted peer sent it, or not at all."`
 }
 
 // Transport has the timeouts of an entrypoint's connections.
 type Transport struct {
-	SniffTimeout         Duration           `yaml:"sniffTimeout" min:"1ms" doc:"Maximum time from accept to the routing decision; by default not longer than respondingTimeouts.readTimeout."`
-	IdleTimeout          Duration           `yaml:"idleTimeout" min:"0s" doc:"A TCP connection without data in either direction is closed after this time; 0 means never. Vanished peers are detected by TCP keep-alive regardless."`
-	RespondingTimeouts   RespondingTimeouts `yaml:"respondingTimeouts" doc:"Timeouts of HTTP requests."`
-	KeepAliveMaxRequests int                `yaml:"keepAliveMaxRequests" min:"0" doc:"HTTP requests after which a client connection is closed; 0 means no limit."`
-	KeepAliveMaxTime     Duration           `yaml:"keepAliveMaxTime" min:"0s" doc:"Age after which a client's HTTP connection is closed with its next request; for each one, 80 to 100 % of this value. 0 means no limit."`
-	MaxConnectionAge     Duration           `yaml:"maxConnectionAge" min:"0s" doc:"Age at which a client's TCP, HTTP or WebSocket connection is ended, idle or not; requests may finish. Each one ends at 80 to 100 % of it, so that clients do not reconnect at once. 0 means no limit."`
-	LifeCycle            LifeCycle          `yaml:"lifeCycle" doc:"Graceful shutdown."`
+	SniffTimeout         Duration           `yaml:"sniffTimeout" min:"1ms" doc:"Maximum time from accepting a connection to choosing its router. The default is capped at respondingTimeouts.readTimeout."`
+	IdleTimeout          Duration           `yaml:"idleTimeout" min:"0s" doc:"Closes a TCP connection after this time without data in either direction. 0 means never. TCP keep-alive detects unreachable peers regardless of this setting."`
+	RespondingTimeouts   RespondingTimeouts `yaml:"respondingTimeouts" doc:"Timeouts of HTTP requests on the client side."`
+	KeepAliveMaxRequests int                `yaml:"keepAliveMaxRequests" min:"0" doc:"Number of HTTP requests after which weir closes a client connection. 0 means no limit."`
+	KeepAliveMaxTime     Duration           `yaml:"keepAliveMaxTime" min:"0s" doc:"Age after which weir closes a client's HTTP connection with the next request. Each connection gets a random 80 to 100% of this value. 0 means no limit."`
+	MaxConnectionAge     Duration           `yaml:"maxConnectionAge" min:"0s" doc:"Age at which weir closes a client's TCP, HTTP or WebSocket connection, even if it is busy. Requests in flight may finish. Each connection gets a random 80 to 100% of this value, so that clients do not all reconnect together. 0 means no limit."`
+	LifeCycle            LifeCycle          `yaml:"lifeCycle" doc:"Timing of a graceful shutdown."`
 }
 
 func (t *Transport) setDefaults() {
@@ -114,11 +114,11 @@ func (t *Transport) setDefaults() {
 
 // RespondingTimeouts has the timeouts of HTTP requests on the client side.
 type RespondingTimeouts struct {
-	ReadTimeout  Duration `yaml:"readTimeout" min:"0s" doc:"Maximum time from the first byte of a request to the end of its headers, and maximum pause while its body is received; 0 means no limit."`
-	WriteTimeout Duration `yaml:"writeTimeout" min:"0s" doc:"Maximum time from the first byte of the request to the end of the response; 0 means no limit."`
-	IdleTimeout  Duration `yaml:"idleTimeout" min:"0s" doc:"An idle HTTP connection of a client is closed after this time; 0 means never."`
+	ReadTimeout  Duration `yaml:"readTimeout" min:"0s" doc:"Maximum time from the first byte of a request to the end of its headers, and maximum pause while its body is received. 0 means no limit."`
+	WriteTimeout Duration `yaml:"writeTimeout" min:"0s" doc:"Maximum time from the first byte of a request to the end of its response. 0 means no limit."`
+	IdleTimeout  Duration `yaml:"idleTimeout" min:"0s" doc:"Closes a client's idle HTTP keep-alive connection after this time. 0 means never."`
 
-	StreamIdleTimeout Duration `yaml:"streamIdleTimeout" min:"0s" doc:"A request that waits for its server, or a WebSocket, ends after this time without data in either direction; 0 means never. Default: transport.idleTimeout if that is set."`
+	StreamIdleTimeout Duration `yaml:"streamIdleTimeout" min:"0s" doc:"Ends a WebSocket, or a request that is waiting for its server, after this time without data in either direction. 0 means never. If transport.idleTimeout is set, its value is the default."`
 }
 
 func (r *RespondingTimeouts) setDefaults() {
@@ -129,8 +129,8 @@ func (r *RespondingTimeouts) setDefaults() {
 
 // LifeCycle has the durations of the two phases of a graceful shutdown.
 type LifeCycle struct {
-	RequestAcceptGraceTimeout Duration `yaml:"requestAcceptGraceTimeout" min:"0s" doc:"How long connections are still accepted after /readyz starts to fail."`
-	GraceTimeOut              Duration `yaml:"graceTimeOut" min:"0s" doc:"How long open connections may continue after that before they are closed."`
+	RequestAcceptGraceTimeout Duration `yaml:"requestAcceptGraceTimeout" min:"0s" doc:"How long weir still accepts connections during a shutdown, after /readyz starts to fail."`
+	GraceTimeOut              Duration `yaml:"graceTimeOut" min:"0s" doc:"How long connections may stay open during a shutdown, after weir stops accepting new connections."`
 }
 
 func (l *LifeCycle) setDefaults() { l.GraceTimeOut = Duration(30 * time.Second) }
@@ -139,10 +139,10 @@ func (l *LifeCycle) setDefaults() { l.GraceTimeOut = Duration(30 * time.Second) 
 // its service has affinity none. In a loaded Config, UDP entrypoints always have it
 // and others never do.
 type UDPSessions struct {
-	Timeout              Duration `yaml:"timeout" min:"1ms" doc:"A flow without datagrams in either direction ends after this time."`
-	MaxSessions          int      `yaml:"maxSessions" min:"1" doc:"Maximum number of flows; with affinity none, of queries that wait for a response."`
-	MaxSessionsPerSource int      `yaml:"maxSessionsPerSource" min:"1" doc:"Maximum number of flows per client address; no effect with affinity none."`
-	MaxAmplification     int      `yaml:"maxAmplification" min:"0" doc:"Until a client sends again after a response, it gets at most this many times the bytes it has sent; 0 means no limit. Protects spoofed addresses from floods. Not with affinity none."`
+	Timeout              Duration `yaml:"timeout" min:"1ms" doc:"Ends a flow after this time without datagrams in either direction."`
+	MaxSessions          int      `yaml:"maxSessions" min:"1" doc:"Maximum number of flows. With affinity none, it is the maximum number of queries that wait for a response."`
+	MaxSessionsPerSource int      `yaml:"maxSessionsPerSource" min:"1" doc:"Maximum number of flows per client address. Has no effect with affinity none."`
+	MaxAmplification     int      `yaml:"maxAmplification" min:"0" doc:"Limits responses to this multiple of the bytes that a client has sent, until the client sends again after a response. This protects spoofed addresses from amplification attacks. 0 means no limit. Cannot be used with affinity none."`
 }
 
 func (u *UDPSessions) setDefaults() {

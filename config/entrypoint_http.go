@@ -9,16 +9,16 @@ import (
 // EntryPointHTTP has the settings for all HTTP requests of an entrypoint, whichever
 // router matches.
 type EntryPointHTTP struct {
-	Redirections        *Redirections     `yaml:"redirections" doc:"Redirects plaintext HTTP requests."`
-	Middlewares         []string          `yaml:"middlewares" secret:"no" doc:"HTTP middlewares that run before those of the router."`
-	TLS                 *HTTPRouterTLS    `yaml:"tls" toggle:"bool" doc:"TLS settings for routers without tls, which then accept only HTTPS requests."`
-	MaxHeaderBytes      int               `yaml:"maxHeaderBytes" min:"1024" max:"4194304" doc:"Maximum size of the request headers; larger ones get 431."`
-	MaxRequestBodyBytes int               `yaml:"maxRequestBodyBytes" min:"0" doc:"Maximum size of a request body; larger ones get 413. 0 means no limit."`
-	UnderscoreHeaders   string            `yaml:"underscoreHeadersStrategy" enum:"droplookalikes|keep|delete|reject" doc:"Header names with an underscore. droplookalikes: remove those that some servers confuse with a header set by weir. keep or delete: keep or remove all. reject: respond with 400."`
-	QuerySemicolons     string            `yaml:"querySemicolons" enum:"keep|separate|encode" doc:"Semicolons in a query. separate: replace them by &. encode: replace them by %3B."`
-	OtherHost           string            `yaml:"otherHost" enum:"refuse|ignore" doc:"A Host header that differs from the host in the URL of the request line. refuse: respond with 400. ignore: servers get the host of the URL, the default if defaults is traefik."`
-	SanitizePath        bool              `yaml:"sanitizePath" doc:"Servers get the cleaned path that rules see. false: as the client sent it, if routers without middlewares lead both paths to the same service."`
-	EncodedCharacters   EncodedCharacters `yaml:"encodedCharacters" doc:"Percent-encoded characters allowed in a path; requests with others get 400."`
+	Redirections        *Redirections     `yaml:"redirections" doc:"Redirects the plaintext HTTP requests on this entrypoint, usually to HTTPS."`
+	Middlewares         []string          `yaml:"middlewares" secret:"no" doc:"HTTP middlewares that run before the router's middlewares."`
+	TLS                 *HTTPRouterTLS    `yaml:"tls" toggle:"bool" doc:"TLS settings for the HTTP routers on this entrypoint that have no tls key. These routers then accept only HTTPS requests."`
+	MaxHeaderBytes      int               `yaml:"maxHeaderBytes" min:"1024" max:"4194304" doc:"Maximum size of a request's headers. Larger requests get 431."`
+	MaxRequestBodyBytes int               `yaml:"maxRequestBodyBytes" min:"0" doc:"Maximum size of a request body. Larger requests get 413. 0 means no limit."`
+	UnderscoreHeaders   string            `yaml:"underscoreHeadersStrategy" enum:"droplookalikes|keep|delete|reject" doc:"Handling of headers with an underscore in their name. droplookalikes removes headers that some servers confuse with a header that weir sets. keep forwards all such headers, delete removes them all, and reject responds with 400."`
+	QuerySemicolons     string            `yaml:"querySemicolons" enum:"keep|separate|encode" doc:"Handling of semicolons in the query string. keep leaves them unchanged, separate replaces them with &, and encode replaces them with %3B."`
+	OtherHost           string            `yaml:"otherHost" enum:"refuse|ignore" doc:"Handling of a Host header that differs from the host in an absolute request URL. refuse responds with 400. ignore forwards the URL's host, and is the default if defaults is traefik."`
+	SanitizePath        bool              `yaml:"sanitizePath" doc:"Forwards the normalized path that rules match. With false, weir forwards the path as the client sent it, provided that both paths lead to the same service through routers without middlewares."`
+	EncodedCharacters   EncodedCharacters `yaml:"encodedCharacters" doc:"Percent-encoded characters that are allowed in a path. Requests with a disallowed character get 400."`
 }
 
 func (h *EntryPointHTTP) setDefaults() {
@@ -34,24 +34,24 @@ func (h *EntryPointHTTP) check(c *checker, at string) {
 
 // EntryPointHTTP2 has the settings of HTTP/2 connections.
 type EntryPointHTTP2 struct {
-	MaxConcurrentStreams int `yaml:"maxConcurrentStreams" min:"1" max:"10000" doc:"Maximum number of concurrent requests per connection."`
+	MaxConcurrentStreams int `yaml:"maxConcurrentStreams" min:"1" max:"10000" doc:"Maximum number of concurrent requests per HTTP/2 connection."`
 }
 
 func (h *EntryPointHTTP2) setDefaults() { h.MaxConcurrentStreams = 250 }
 
 // Redirections redirects the plaintext HTTP requests of an entrypoint.
 type Redirections struct {
-	EntryPoint *EntryPointRedirection `yaml:"entryPoint" need:"true" doc:"Redirects to another entrypoint."`
+	EntryPoint *EntryPointRedirection `yaml:"entryPoint" need:"true" doc:"Redirects requests to another entrypoint or port."`
 }
 
 // EntryPointRedirection is an implicit router. It matches every plaintext HTTP
 // request of its entrypoint that no router with a higher priority matches.
 // [Config.RedirectPort] returns the target port.
 type EntryPointRedirection struct {
-	To        string `yaml:"to" need:"true" secret:"no" doc:"Name of an entrypoint, or a port such as \":443\"."`
-	Scheme    string `yaml:"scheme" enum:"http|https" doc:"Scheme of the new URL."`
-	Permanent bool   `yaml:"permanent" doc:"Use a permanent redirect."`
-	Priority  int    `yaml:"priority" doc:"Priority among the routers of the entrypoint."`
+	To        string `yaml:"to" need:"true" secret:"no" doc:"Target of the redirect: the name of an entrypoint, or a port such as \":443\"."`
+	Scheme    string `yaml:"scheme" enum:"http|https" doc:"Scheme of the redirect URL."`
+	Permanent bool   `yaml:"permanent" doc:"Sends a permanent redirect instead of a temporary one."`
+	Priority  int    `yaml:"priority" doc:"Priority of the redirect among the entrypoint's routers."`
 }
 
 func (r *EntryPointRedirection) setDefaults() {
@@ -83,13 +83,13 @@ func (r *EntryPointRedirection) check(c *checker, at string) {
 // EncodedCharacters lists percent-encoded characters that servers interpret
 // differently, by Traefik's names.
 type EncodedCharacters struct {
-	AllowEncodedSlash         bool `yaml:"allowEncodedSlash" doc:"%2F."`
-	AllowEncodedBackSlash     bool `yaml:"allowEncodedBackSlash" doc:"%5C."`
-	AllowEncodedNullCharacter bool `yaml:"allowEncodedNullCharacter" doc:"%00; always false."`
-	AllowEncodedSemicolon     bool `yaml:"allowEncodedSemicolon" doc:"%3B."`
-	AllowEncodedPercent       bool `yaml:"allowEncodedPercent" doc:"%25."`
-	AllowEncodedQuestionMark  bool `yaml:"allowEncodedQuestionMark" doc:"%3F."`
-	AllowEncodedHash          bool `yaml:"allowEncodedHash" doc:"%23."`
+	AllowEncodedSlash         bool `yaml:"allowEncodedSlash" doc:"Allows an encoded slash (%2F) in the path."`
+	AllowEncodedBackSlash     bool `yaml:"allowEncodedBackSlash" doc:"Allows an encoded backslash (%5C) in the path."`
+	AllowEncodedNullCharacter bool `yaml:"allowEncodedNullCharacter" doc:"Accepted for compatibility with Traefik, and has no effect. weir always rejects an encoded null character (%00)."`
+	AllowEncodedSemicolon     bool `yaml:"allowEncodedSemicolon" doc:"Allows an encoded semicolon (%3B) in the path."`
+	AllowEncodedPercent       bool `yaml:"allowEncodedPercent" doc:"Allows an encoded percent sign (%25) in the path."`
+	AllowEncodedQuestionMark  bool `yaml:"allowEncodedQuestionMark" doc:"Allows an encoded question mark (%3F) in the path."`
+	AllowEncodedHash          bool `yaml:"allowEncodedHash" doc:"Allows an encoded number sign (%23) in the path."`
 }
 
 func (e *EncodedCharacters) setDefaults() {

@@ -9,15 +9,15 @@ import (
 
 // fileProviders is the part of the section providers that names further files.
 type fileProviders struct {
-	File *fileProvider `yaml:"file" doc:"Further configuration files."`
+	File *fileProvider `yaml:"file" doc:"Additional configuration files."`
 }
 
 // fileProvider names a file or a directory.
 type fileProvider struct {
-	Filename  string `yaml:"filename" doc:"A file."`
-	Directory string `yaml:"directory" doc:"A directory, read recursively."`
-	Watch     bool   `yaml:"watch" doc:"Reload when the files change."`
-	Debug     bool   `yaml:"debugLogGeneratedTemplate" doc:"No effect."`
+	Filename  string `yaml:"filename" doc:"Path of a configuration file."`
+	Directory string `yaml:"directory" doc:"Directory of configuration files, which is read recursively."`
+	Watch     bool   `yaml:"watch" doc:"Reloads the configuration when the files change."`
+	Debug     bool   `yaml:"debugLogGeneratedTemplate" doc:"Accepted for compatibility with Traefik, and has no effect."`
 }
 
 func (f *fileProvider) setDefaults() { f.Watch = true }

@@ -146,8 +146,8 @@ func (c *forwardingCheck) checkFailover(e *EntryPoint) {
 	}
 	switch {
 	case !e.KeepClientAddress && !c.cfg.Written(at+".keepClientAddress"):
-		c.warn(at+".forwarding", "open connections are reset when the virtual address moves, because the servers see the address of the node",
-			"write keepClientAddress: true and route the servers' replies through a virtual address, or keepClientAddress: false to accept the resets")
+		c.warn(at+".forwarding", "open connections are reset when the virtual IP moves, because the servers see the address of the node",
+			"write keepClientAddress: true and route the servers' responses through a virtual IP, or keepClientAddress: false to accept the resets")
 	case e.KeepClientAddress && !e.HasConntrackEvents() && c.choosesRandomly():
 		c.warn(at+".conntrackEvents",
 			"connections younger than about ten seconds are reset at a failover, because the other nodes do not know their servers yet",
@@ -310,7 +310,7 @@ func (c *forwardingCheck) checkCounts(at, strategy string, servers []Server) {
 	var setting, lacks string
 	switch e := c.cfg.EntryPoints[c.entrypoint]; {
 	case e.DirectServerReturn:
-		setting, lacks = "directServerReturn", "neither answers nor the end of a flow"
+		setting, lacks = "directServerReturn", "neither responses nor the end of a flow"
 	case !e.HasConntrackEvents():
 		setting, lacks = "conntrackEvents: false", "neither the start nor the end of a connection"
 	default:
@@ -343,7 +343,7 @@ func (c *forwardingCheck) checkDirectReturn(e *EntryPoint) {
 		c.fail(at+".address", "has no IP address, and with directServerReturn the servers need to have the same one", "name an address that is for this purpose")
 	}
 	if c.cfg.Written(at+".keepClientAddress") && !e.KeepClientAddress {
-		c.fail(at+".keepClientAddress", "cannot be false with directServerReturn: servers need the address of the client to answer", "remove it")
+		c.fail(at+".keepClientAddress", "cannot be false with directServerReturn: servers need the client's address to respond", "remove it")
 	}
 	for _, router := range sortedKeys(c.cfg.udp().Routers) {
 		r := c.cfg.udp().Routers[router]

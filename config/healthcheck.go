@@ -12,43 +12,43 @@ import (
 // HealthCheck is an active health check. Which keys are allowed, apart from those
 // for timing, depends on Type.
 type HealthCheck struct {
-	Type            string            `yaml:"type" enum:"tcp|tls|http|grpc|postgres|mysql|redis|patroni|dns|udp|tftp" provider:"yes" doc:"Protocol of the check; default: tcp for a TCP service, udp for a UDP service, http for an HTTP service."`
-	Mode            string            `yaml:"mode" enum:"http|grpc" provider:"yes" doc:"HTTP services: Traefik's name for type; set only one of the two."`
-	Interval        Duration          `yaml:"interval" min:"1ms" provider:"yes" doc:"Time between two checks of one server."`
+	Type            string            `yaml:"type" enum:"tcp|tls|http|grpc|postgres|mysql|redis|patroni|dns|udp|tftp" provider:"yes" doc:"Protocol of the health check. Default: tcp for a TCP service, udp for a UDP service, and http for an HTTP service."`
+	Mode            string            `yaml:"mode" enum:"http|grpc" provider:"yes" doc:"Traefik's name for type, only for HTTP services. Cannot be combined with type."`
+	Interval        Duration          `yaml:"interval" min:"1ms" provider:"yes" doc:"Time between checks of one server."`
 	Timeout         Duration          `yaml:"timeout" min:"1ms" provider:"yes" doc:"Timeout of one check."`
-	Fall            int               `yaml:"fall" min:"1" max:"1000" provider:"yes" doc:"Consecutive failed checks until a server is down."`
-	Rise            int               `yaml:"rise" min:"1" max:"1000" provider:"yes" doc:"Consecutive successful checks until it is up again."`
+	Fall            int               `yaml:"fall" min:"1" max:"1000" provider:"yes" doc:"Number of consecutive failed checks that mark a server as down."`
+	Rise            int               `yaml:"rise" min:"1" max:"1000" provider:"yes" doc:"Number of consecutive successful checks that mark a server as up again."`
 	Jitter          int               `yaml:"jitter" min:"0" max:"100" provider:"yes" doc:"Random variation of each interval, in percent."`
-	FastInterval    Duration          `yaml:"fastInterval" min:"1ms" provider:"yes" doc:"Interval while a server changes between up and down; default: 500ms, or interval if that is shorter."`
-	Unhealthy       Duration          `yaml:"unhealthyInterval" min:"1ms" provider:"yes" doc:"Interval while a server is down; default: interval."`
-	Port            int               `yaml:"port" min:"1" max:"65535" provider:"yes" doc:"Port to check instead of the server's own; default for patroni: 8008."`
-	Send            string            `yaml:"send" secret:"all" provider:"yes" doc:"tcp, tls, udp: data to send; required for udp."`
-	Expect          string            `yaml:"expect" secret:"all" provider:"yes" doc:"tcp, tls, udp: what the response must contain, in the same notation as send. Without it, any response to a udp check is a success."`
-	Scheme          string            `yaml:"scheme" enum:"http|https" provider:"yes" doc:"http, grpc: scheme of the check; default: that of the servers, or http."`
-	Service         string            `yaml:"service" secret:"no" provider:"yes" doc:"grpc: service name to check; default: the server as a whole."`
-	Path            string            `yaml:"path" secret:"url" provider:"yes" doc:"http: path of the request. patroni: default: /primary or /replica, by role. tftp: a file that the server must have."`
-	Method          string            `yaml:"method" secret:"no" provider:"yes" doc:"http: method of the request."`
-	Status          int               `yaml:"status" min:"100" max:"599" provider:"yes" doc:"http: expected status; default: any 2xx or 3xx."`
-	Hostname        string            `yaml:"hostname" secret:"no" provider:"yes" doc:"http: Host header. tls, https: server name (SNI)."`
-	Headers         map[string]string `yaml:"headers" secret:"all" provider:"yes" doc:"http: additional request headers."`
-	FollowRedirects *bool             `yaml:"followRedirects" default:"true" provider:"yes" doc:"http, HTTP services: follow redirects and check the response at the end."`
-	Role            string            `yaml:"role" enum:"primary|replica" provider:"yes" doc:"postgres, mysql, redis: the role that a server must have. Needs a user that may log in. patroni: default: primary."`
-	MaxLag          Duration          `yaml:"maxLag" min:"1ms" provider:"yes" doc:"role: replica: how far a server may be behind the primary; default: any time."`
-	Sentinel        *Sentinel         `yaml:"sentinel" provider:"yes" doc:"redis, with role: the Sentinels that decide which server is the master."`
-	User            string            `yaml:"user" secret:"no" provider:"yes" doc:"postgres, mysql: user name to log in with, without a password unless role is set; default: weir. redis, with role: default: the default user."`
-	PasswordFile    string            `yaml:"passwordFile" secret:"no" provider:"no" doc:"role: file with the password of the user, read again when it changes."`
-	Database        string            `yaml:"database" secret:"no" provider:"yes" doc:"postgres: database name; default: that of the user, with role: postgres."`
-	Name            string            `yaml:"name" secret:"no" provider:"yes" doc:"dns: name to query. NOERROR and NXDOMAIN are successes; SERVFAIL, REFUSED and others are failures."`
-	RecordType      string            `yaml:"recordType" enum:"A|AAAA|SOA|NS|SRV|TXT|MX|PTR|CNAME" default:"\"A\"" provider:"yes" doc:"dns: record type to query."`
+	FastInterval    Duration          `yaml:"fastInterval" min:"1ms" provider:"yes" doc:"Time between checks while a server is changing between up and down. Default: 500ms, or interval if that is shorter."`
+	Unhealthy       Duration          `yaml:"unhealthyInterval" min:"1ms" provider:"yes" doc:"Time between checks while a server is down. Default: interval."`
+	Port            int               `yaml:"port" min:"1" max:"65535" provider:"yes" doc:"Port to check instead of the server's own port. For the type patroni, the default is 8008."`
+	Send            string            `yaml:"send" secret:"all" provider:"yes" doc:"Data to send, for the types tcp, tls and udp. Required for udp."`
+	Expect          string            `yaml:"expect" secret:"all" provider:"yes" doc:"Data that the response must contain, in the same notation as send, for the types tcp, tls and udp. Without it, any response passes a udp check."`
+	Scheme          string            `yaml:"scheme" enum:"http|https" provider:"yes" doc:"Scheme of the check, for the types http, grpc and patroni. Default: the servers' scheme, or else http."`
+	Service         string            `yaml:"service" secret:"no" provider:"yes" doc:"Service name to check, for the type grpc. Default: the server as a whole."`
+	Path            string            `yaml:"path" secret:"url" provider:"yes" doc:"Request path, for the types http and patroni. The default is / for http, and /primary or /replica for patroni, depending on role. For tftp, it names a file that the server must have."`
+	Method          string            `yaml:"method" secret:"no" provider:"yes" doc:"Request method, for the type http. Default: GET."`
+	Status          int               `yaml:"status" min:"100" max:"599" provider:"yes" doc:"Expected status code, for the type http. Default: any 2xx or 3xx status."`
+	Hostname        string            `yaml:"hostname" secret:"no" provider:"yes" doc:"Host header of an HTTP check, and server name (SNI) of a check over TLS."`
+	Headers         map[string]string `yaml:"headers" secret:"all" provider:"yes" doc:"Additional request headers, for the type http."`
+	FollowRedirects *bool             `yaml:"followRedirects" default:"true" provider:"yes" doc:"Follows redirects and checks the final response. Applies only to the type http in HTTP services."`
+	Role            string            `yaml:"role" enum:"primary|replica" provider:"yes" doc:"Replication role that a server must have, for the types postgres, mysql, redis and patroni. Except for patroni, the check needs a user that can log in. For patroni, the default is primary."`
+	MaxLag          Duration          `yaml:"maxLag" min:"1ms" provider:"yes" doc:"Maximum replication lag of a server. Requires role: replica, and does not apply to patroni. Default: no limit."`
+	Sentinel        *Sentinel         `yaml:"sentinel" provider:"yes" doc:"Redis Sentinels that determine which server is the master. Requires the type redis and a role."`
+	User            string            `yaml:"user" secret:"no" provider:"yes" doc:"User name for the types postgres and mysql, where the default is weir and no password is sent unless role is set. For redis it requires role, and the default is Redis's default user."`
+	PasswordFile    string            `yaml:"passwordFile" secret:"no" provider:"no" doc:"File that contains the user's password. Requires role. weir reads the file again when it changes."`
+	Database        string            `yaml:"database" secret:"no" provider:"yes" doc:"Database name, for the type postgres. Default: the user name, or postgres if role is set."`
+	Name            string            `yaml:"name" secret:"no" provider:"yes" doc:"Name to query, for the type dns. NOERROR and NXDOMAIN pass the check. SERVFAIL, REFUSED and other response codes fail it."`
+	RecordType      string            `yaml:"recordType" enum:"A|AAAA|SOA|NS|SRV|TXT|MX|PTR|CNAME" default:"\"A\"" provider:"yes" doc:"Record type to query, for the type dns."`
 }
 
 // Sentinel says who decides which Redis server is the master.
 type Sentinel struct {
-	Master       string   `yaml:"master" need:"true" secret:"no" provider:"yes" doc:"Name of the master, as in sentinel monitor."`
-	Servers      []string `yaml:"servers" need:"true" secret:"url" provider:"yes" doc:"Addresses of the Sentinels: host:port."`
-	User         string   `yaml:"user" secret:"no" provider:"yes" doc:"User to log in with at the Sentinels; default: their default user."`
-	PasswordFile string   `yaml:"passwordFile" secret:"no" provider:"no" doc:"File with the password of the Sentinels, if they have one; read again when it changes."`
-	TLS          *bool    `yaml:"tls" provider:"yes" doc:"Whether the Sentinels use TLS, with the settings of serversTransport.tls. Default: if the service has these, TLS for each Sentinel that does not respond in plaintext."`
+	Master       string   `yaml:"master" need:"true" secret:"no" provider:"yes" doc:"Name of the master, as in the Sentinels' setting sentinel monitor."`
+	Servers      []string `yaml:"servers" need:"true" secret:"url" provider:"yes" doc:"Addresses of the Sentinels, as host:port."`
+	User         string   `yaml:"user" secret:"no" provider:"yes" doc:"User name for the Sentinels. Default: their default user."`
+	PasswordFile string   `yaml:"passwordFile" secret:"no" provider:"no" doc:"File that contains the Sentinels' password, if they require one. weir reads the file again when it changes."`
+	TLS          *bool    `yaml:"tls" provider:"yes" doc:"Connects to the Sentinels over TLS, with the settings of serversTransport.tls. Default: if the service has these settings, weir uses TLS for each Sentinel that does not respond in plaintext."`
 }
 
 func (h *HealthCheck) setDefaults() {
@@ -121,9 +121,9 @@ func (h *HealthCheck) checkValues(c *checker, at string) {
 	case len(h.Service) > maxService:
 		c.failf(at+".service", "longer than %d bytes", maxService)
 	case h.MaxLag != 0 && h.Type == "patroni":
-		c.fail(at+".maxLag", "has no effect for type patroni", "Patroni counts bytes: write path: /replica?lag=16MB")
+		c.fail(at+".maxLag", "has no effect for type patroni", "Patroni measures lag in bytes: write path: /replica?lag=16MB")
 	case h.PasswordFile != "" && h.Type == "patroni":
-		c.fail(at+".passwordFile", "has no effect for type patroni", "remove it: Patroni answers everybody")
+		c.fail(at+".passwordFile", "has no effect for type patroni", "remove it: Patroni needs no password for health checks")
 	case h.MaxLag != 0 && h.Role != "replica":
 		c.fail(at+".maxLag", "has no effect without role: replica", "")
 	case h.Sentinel != nil && h.Role == "":

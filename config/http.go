@@ -8,10 +8,10 @@ import (
 
 // HTTP is the routing of HTTP requests.
 type HTTP struct {
-	Routers           map[string]*HTTPRouter           `yaml:"routers" doc:"Which requests go to which service, by name."`
-	Middlewares       map[string]*HTTPMiddleware       `yaml:"middlewares" doc:"Processing of requests and responses, by name."`
-	Services          map[string]*HTTPService          `yaml:"services" doc:"Targets of requests, by name."`
-	ServersTransports map[string]*HTTPServersTransport `yaml:"serversTransports" doc:"Connection settings for servers, by name."`
+	Routers           map[string]*HTTPRouter           `yaml:"routers" doc:"HTTP routers by name. A router selects the service for the requests that match its rule."`
+	Middlewares       map[string]*HTTPMiddleware       `yaml:"middlewares" doc:"HTTP middlewares by name. A middleware checks or modifies requests and responses."`
+	Services          map[string]*HTTPService          `yaml:"services" doc:"HTTP services by name. A service handles requests, usually by forwarding them to its servers."`
+	ServersTransports map[string]*HTTPServersTransport `yaml:"serversTransports" doc:"Reusable settings for connections to servers, by name."`
 }
 
 func (h *HTTP) check(c *checker) {
@@ -39,14 +39,14 @@ func (h *HTTP) check(c *checker) {
 // an entrypoint are not merged into it, because it may have several: see
 // [Config.RouterTLS] and [Config.RouterMiddlewares].
 type HTTPRouter struct {
-	EntryPoints []string       `yaml:"entryPoints" secret:"no" provider:"yes" doc:"Entrypoints of the router; default: see entryPoints.*.asDefault."`
-	Rule        string         `yaml:"rule" need:"true" secret:"rule" provider:"yes" doc:"Matchers Host, HostRegexp, Path, PathPrefix, PathRegexp, Method, Header, HeaderRegexp, Query, QueryRegexp, ClientIP and Random, joined by && || ! ( )."`
-	RuleSyntax  string         `yaml:"ruleSyntax" enum:"v3" provider:"yes" doc:"Version of the rule syntax. v2 is also accepted, and its rules are converted to v3."`
-	Priority    int            `yaml:"priority" provider:"yes" doc:"Routers with a higher priority are tried first; 0 means the length of the rule."`
-	Middlewares []string       `yaml:"middlewares" secret:"no" provider:"yes" doc:"HTTP middlewares, in the order in which they process a request."`
-	Service     string         `yaml:"service" secret:"no" provider:"yes" doc:"HTTP service for the matching requests. Required, except where other routers name this one in parentRefs."`
-	ParentRefs  []string       `yaml:"parentRefs" secret:"no" provider:"yes" doc:"Routers above this one. It gets the requests that they match, after their middlewares, and chooses among them by its own rule."`
-	TLS         *HTTPRouterTLS `yaml:"tls" toggle:"bool" provider:"yes" doc:"The router accepts only HTTPS requests."`
+	EntryPoints []string       `yaml:"entryPoints" secret:"no" provider:"yes" doc:"Entrypoints that the router uses. Default: the entrypoints with asDefault, or else all TCP entrypoints."`
+	Rule        string         `yaml:"rule" need:"true" secret:"rule" provider:"yes" doc:"Rule that selects the router's requests. It combines the matchers Host, HostRegexp, Path, PathPrefix, PathRegexp, Method, Header, HeaderRegexp, Query, QueryRegexp, ClientIP and Random with &&, ||, ! and parentheses."`
+	RuleSyntax  string         `yaml:"ruleSyntax" enum:"v3" provider:"yes" doc:"Version of the rule syntax. v2 is also accepted, and weir converts such rules to v3."`
+	Priority    int            `yaml:"priority" provider:"yes" doc:"Routers with a higher priority are tried first. 0 means that the priority is the length of the rule."`
+	Middlewares []string       `yaml:"middlewares" secret:"no" provider:"yes" doc:"Names of HTTP middlewares, in the order in which they process a request."`
+	Service     string         `yaml:"service" secret:"no" provider:"yes" doc:"Name of the HTTP service for the matching requests. Required unless other routers name this router in parentRefs."`
+	ParentRefs  []string       `yaml:"parentRefs" secret:"no" provider:"yes" doc:"Names of parent routers. This router receives the requests that a parent matches, after the parent's middlewares, and applies its own rule to them."`
+	TLS         *HTTPRouterTLS `yaml:"tls" toggle:"bool" provider:"yes" doc:"Terminates TLS, so that the router accepts only HTTPS requests. {} uses the defaults."`
 
 	Below []string `yaml:",set"` // set by the loader: routers that have this one in parentRefs, sorted
 
@@ -71,9 +71,9 @@ func (r *HTTPRouter) check(c *checker, at string) {
 
 // HTTPRouterTLS makes a router accept only HTTPS requests.
 type HTTPRouterTLS struct {
-	Options      string      `yaml:"options" secret:"no" provider:"yes" doc:"Name of an entry of tls.options; default: default."`
-	CertResolver string      `yaml:"certResolver" secret:"no" provider:"yes" doc:"Entry of certificatesResolvers that gets the certificate."`
-	Domains      []TLSDomain `yaml:"domains" provider:"yes" doc:"Certificates to get; default: one for the hosts of the rule."`
+	Options      string      `yaml:"options" secret:"no" provider:"yes" doc:"Name of the entry of tls.options to use. Default: the entry named default."`
+	CertResolver string      `yaml:"certResolver" secret:"no" provider:"yes" doc:"Name of the entry of certificatesResolvers that obtains the certificate."`
+	Domains      []TLSDomain `yaml:"domains" provider:"yes" doc:"Certificates that certResolver obtains. Default: one certificate for the hosts in the rule."`
 }
 
 // RouterTLS returns the TLS settings of a router at one of its entrypoints: its own,

@@ -139,7 +139,7 @@ func (r *HTTPRouter) checkLayer(c *checker, at string) {
 	case r.Service == "" && len(r.Below) == 0:
 		c.fail(at+".service", "missing", "HTTP service for the matching requests")
 	case r.Service != "" && r.Service != unavailable && len(r.Below) > 0:
-		c.fail(at+".service", "would never be used: "+strings.Join(r.Below, ", ")+" have this router in parentRefs", "remove it, and add a router with the lowest priority below")
+		c.fail(at+".service", "would never be used: this router is in the parentRefs of "+strings.Join(r.Below, ", "), "remove it, and add a router with the lowest priority below")
 	}
 	if len(r.ParentRefs) == 0 {
 		return

@@ -34,7 +34,7 @@ func TestLayersOfRouters(t *testing.T) {
 		{"many ways", wide, "parentRefs: too many combinations with the routers above"},
 		{"two layers", "    a: { rule: \"Path(`/`)\" }\n    b: { rule: \"Method(`GET`)\", parentRefs: [ a@file ], service: s }\n", ""},
 		{"no service", "    a: { rule: \"Path(`/`)\" }\n", "http.routers.a.service: missing"},
-		{"a service above", "    a: { rule: \"Path(`/`)\", service: s }\n    b: { rule: \"Path(`/`)\", parentRefs: [ a ], service: s }\n", "a.service: would never be used: b have this"},
+		{"a service above", "    a: { rule: \"Path(`/`)\", service: s }\n    b: { rule: \"Path(`/`)\", parentRefs: [ a ], service: s }\n", "a.service: would never be used: this router is in the parentRefs of b"},
 		{"an entrypoint below", "    a: { rule: \"Path(`/`)\" }\n    b: { rule: \"Path(`/`)\", parentRefs: [ a ], service: s, entryPoints: [ web ] }\n", "b.entryPoints: belongs to"},
 		{"TLS below", "    a: { rule: \"Path(`/`)\" }\n    b: { rule: \"Path(`/`)\", parentRefs: [ a ], service: s, tls: {} }\n", "b.tls: belongs to"},
 		{"nobody above", "    b: { rule: \"Path(`/`)\", parentRefs: [ a ], service: s }\n", "b.parentRefs[0]: no \"a\" in http.routers"},

@@ -8,37 +8,37 @@ import (
 
 // HTTPMiddleware has exactly one member set.
 type HTTPMiddleware struct {
-	AddPrefix         *AddPrefix            `yaml:"addPrefix" provider:"yes" restricts:"no" doc:"Adds a prefix to the path."`
-	BasicAuth         *BasicAuth            `yaml:"basicAuth" provider:"yes" restricts:"yes" doc:"Authenticates users by name and password."`
-	ContentType       *ContentType          `yaml:"contentType" toggle:"bool" provider:"yes" restricts:"no" doc:"Sets a missing Content-Type of responses, detected from the first bytes of the body."`
-	DigestAuth        *DigestAuth           `yaml:"digestAuth" provider:"yes" restricts:"yes" doc:"Authenticates users by password with digest authentication."`
-	EncodedCharacters *PathCharacters       `yaml:"encodedCharacters" provider:"yes" doc:"Rejects paths with certain percent-encoded characters with 400."`
-	ForwardAuth       *ForwardAuth          `yaml:"forwardAuth" provider:"yes" restricts:"yes" doc:"Lets an external server authorize requests."`
-	GRPCWeb           *GRPCWeb              `yaml:"grpcWeb" provider:"yes" restricts:"no" doc:"Converts gRPC-Web calls of browsers to gRPC."`
-	Headers           *Headers              `yaml:"headers" provider:"yes" doc:"Edits headers, and sets CORS and security headers."`
+	AddPrefix         *AddPrefix            `yaml:"addPrefix" provider:"yes" restricts:"no" doc:"Adds a prefix to the request path."`
+	BasicAuth         *BasicAuth            `yaml:"basicAuth" provider:"yes" restricts:"yes" doc:"Authenticates users with HTTP basic authentication."`
+	ContentType       *ContentType          `yaml:"contentType" toggle:"bool" provider:"yes" restricts:"no" doc:"Detects the Content-Type of responses that have none, from the first bytes of the body."`
+	DigestAuth        *DigestAuth           `yaml:"digestAuth" provider:"yes" restricts:"yes" doc:"Authenticates users with HTTP digest authentication."`
+	EncodedCharacters *PathCharacters       `yaml:"encodedCharacters" provider:"yes" doc:"Responds with 400 to requests whose path contains certain percent-encoded characters."`
+	ForwardAuth       *ForwardAuth          `yaml:"forwardAuth" provider:"yes" restricts:"yes" doc:"Delegates the authorization of requests to an external server."`
+	GRPCWeb           *GRPCWeb              `yaml:"grpcWeb" provider:"yes" restricts:"no" doc:"Translates gRPC-Web calls from browsers to gRPC."`
+	Headers           *Headers              `yaml:"headers" provider:"yes" doc:"Modifies request and response headers, and sets CORS and security headers."`
 	InFlightReq       *InFlightReq          `yaml:"inFlightReq" provider:"yes" doc:"Limits the number of concurrent requests."`
 	IPDenyList        *HTTPIPDenyList       `yaml:"ipDenyList" provider:"yes" restricts:"yes" doc:"Rejects requests from the listed client addresses."`
-	JWT               *JWT                  `yaml:"jwt" provider:"yes" restricts:"yes" doc:"Authenticates requests by a signed token."`
-	Plugin            map[string]RawOptions `yaml:"plugin" secret:"all" provider:"yes" doc:"A middleware that was compiled in, by its kind, with its own options; see docs/development/writing-middleware.md."`
-	PassTLSClientCert *PassTLSClientCert    `yaml:"passTLSClientCert" provider:"yes" doc:"Passes the client certificate to the server."`
+	JWT               *JWT                  `yaml:"jwt" provider:"yes" restricts:"yes" doc:"Authenticates requests with a JSON Web Token (JWT)."`
+	Plugin            map[string]RawOptions `yaml:"plugin" secret:"all" provider:"yes" doc:"A custom middleware that was compiled into weir: its kind, with its options. See docs/development/writing-middleware.md."`
+	PassTLSClientCert *PassTLSClientCert    `yaml:"passTLSClientCert" provider:"yes" doc:"Passes the client's TLS certificate to the server in request headers."`
 	RequestID         *RequestID            `yaml:"requestID" toggle:"bool" provider:"yes" restricts:"no" doc:"Gives every request a unique ID."`
-	Timeout           *RequestTimeout       `yaml:"timeout" provider:"yes" restricts:"no" doc:"Limits the time of whole requests."`
+	Timeout           *RequestTimeout       `yaml:"timeout" provider:"yes" restricts:"no" doc:"Limits the total duration of a request."`
 
-	StripPrefix    *StripPrefix     `yaml:"stripPrefix" provider:"yes" restricts:"no" doc:"Removes a prefix from the path."`
-	RedirectScheme *RedirectScheme  `yaml:"redirectScheme" provider:"yes" doc:"Redirects requests with another scheme or port."`
+	StripPrefix    *StripPrefix     `yaml:"stripPrefix" provider:"yes" restricts:"no" doc:"Removes a prefix from the request path."`
+	RedirectScheme *RedirectScheme  `yaml:"redirectScheme" provider:"yes" doc:"Redirects requests to another scheme or port, usually to HTTPS."`
 	IPAllowList    *HTTPIPAllowList `yaml:"ipAllowList" provider:"yes" restricts:"yes" doc:"Accepts only requests from the listed client addresses."`
 	RateLimit      *HTTPRateLimit   `yaml:"rateLimit" provider:"yes" doc:"Limits the request rate of each client."`
 
-	Buffering        *Buffering        `yaml:"buffering" provider:"yes" doc:"Buffers bodies before they are forwarded."`
-	CircuitBreaker   *CircuitBreaker   `yaml:"circuitBreaker" provider:"yes" restricts:"no" doc:"Rejects requests for a while when too many fail or are slow."`
-	Chain            *Chain            `yaml:"chain" provider:"yes" doc:"Combines other middlewares."`
+	Buffering        *Buffering        `yaml:"buffering" provider:"yes" doc:"Buffers request and response bodies before forwarding them."`
+	CircuitBreaker   *CircuitBreaker   `yaml:"circuitBreaker" provider:"yes" restricts:"no" doc:"Temporarily rejects requests when too many requests fail or are slow."`
+	Chain            *Chain            `yaml:"chain" provider:"yes" doc:"Combines several middlewares under one name."`
 	Compress         *Compress         `yaml:"compress" toggle:"bool" provider:"yes" restricts:"no" doc:"Compresses response bodies."`
-	Errors           *ErrorPages       `yaml:"errors" provider:"yes" restricts:"no" doc:"Replaces responses with certain statuses by pages of another service."`
+	Errors           *ErrorPages       `yaml:"errors" provider:"yes" restricts:"no" doc:"Replaces responses that have certain status codes with pages from another service."`
 	RedirectRegex    *RedirectRegex    `yaml:"redirectRegex" provider:"yes" doc:"Redirects requests whose URL matches a regular expression."`
-	ReplacePath      *ReplacePath      `yaml:"replacePath" provider:"yes" doc:"Replaces the path."`
-	ReplacePathRegex *ReplacePathRegex `yaml:"replacePathRegex" provider:"yes" doc:"Replaces matches of a regular expression in the path."`
-	Retry            *Retry            `yaml:"retry" provider:"yes" restricts:"no" doc:"Sends requests again if the service cannot be reached or responds with certain statuses."`
-	StripPrefixRegex *StripPrefixRegex `yaml:"stripPrefixRegex" provider:"yes" restricts:"no" doc:"Removes a prefix that matches a regular expression from the path."`
+	ReplacePath      *ReplacePath      `yaml:"replacePath" provider:"yes" doc:"Replaces the request path."`
+	ReplacePathRegex *ReplacePathRegex `yaml:"replacePathRegex" provider:"yes" doc:"Replaces the matches of a regular expression in the request path."`
+	Retry            *Retry            `yaml:"retry" provider:"yes" restricts:"no" doc:"Retries requests if the service is unreachable or responds with certain status codes."`
+	StripPrefixRegex *StripPrefixRegex `yaml:"stripPrefixRegex" provider:"yes" restricts:"no" doc:"Removes a prefix that matches a regular expression from the request path."`
 }
 
 // To add a middleware, add its field above and its type below. The package comment describes the tags. The type may
@@ -54,7 +54,7 @@ func (m *HTTPMiddleware) check(c *checker, at string) {
 
 // Chain combines other middlewares, in the order in which they process a request.
 type Chain struct {
-	Middlewares []string `yaml:"middlewares" need:"true" secret:"no" provider:"yes" doc:"HTTP middlewares, in the order in which they process a request; may include other chains."`
+	Middlewares []string `yaml:"middlewares" need:"true" secret:"no" provider:"yes" doc:"Names of HTTP middlewares, in the order in which they process a request. They may include other chains."`
 }
 
 func (chain *Chain) references(c *checker, at string, h *HTTP) []checkedRef {
@@ -124,8 +124,8 @@ func chainSize(sizes map[string]int, next map[string][]checkedRef, name string) 
 
 // RequestID gives every request a unique ID.
 type RequestID struct {
-	HeaderName  string `yaml:"headerName" secret:"no" provider:"yes" doc:"Header of request and response with the ID."`
-	TrustClient bool   `yaml:"trustClient" provider:"yes" doc:"Keep an ID sent by the client if it has 1 to 128 letters, digits and characters of - _ . : / + = @."`
+	HeaderName  string `yaml:"headerName" secret:"no" provider:"yes" doc:"Request and response header that contains the request ID."`
+	TrustClient bool   `yaml:"trustClient" provider:"yes" doc:"Keeps a request ID that the client sent, if it consists of 1 to 128 letters, digits and the characters - _ . : / + = @."`
 }
 
 func (r *RequestID) setDefaults() { r.HeaderName = "X-Request-Id" }
@@ -139,19 +139,19 @@ func (r *RequestID) check(c *checker, at string) {
 
 // RequestTimeout limits the time of whole requests.
 type RequestTimeout struct {
-	Total Duration `yaml:"total" need:"true" min:"1ms" provider:"yes" doc:"Maximum time from the head of a request to the end of its response, further attempts included; 504 if there is no response then."`
+	Total Duration `yaml:"total" need:"true" min:"1ms" provider:"yes" doc:"Maximum time from receiving a request's headers to the end of its response, including retries. If there is no response by then, the client gets 504."`
 }
 
 // ContentType sets the Content-Type of responses without one.
 type ContentType struct {
-	AutoDetect bool `yaml:"autoDetect" provider:"yes" doc:"Accepted for compatibility with Traefik; false disables the middleware."`
+	AutoDetect bool `yaml:"autoDetect" provider:"yes" doc:"Accepted for compatibility with Traefik. false disables the middleware."`
 }
 
 func (t *ContentType) setDefaults() { t.AutoDetect = true }
 
 // GRPCWeb converts gRPC-Web calls to gRPC.
 type GRPCWeb struct {
-	AllowOrigins []string `yaml:"allowOrigins" secret:"no" provider:"yes" doc:"Origins allowed to call; * means all, without credentials. Default: the same origin only."`
+	AllowOrigins []string `yaml:"allowOrigins" secret:"no" provider:"yes" doc:"Origins that may make cross-origin calls. * allows all origins, without credentials. Default: only the same origin."`
 }
 
 func (g *GRPCWeb) check(c *checker, at string) {

@@ -10,11 +10,11 @@ import (
 
 // BasicAuth authenticates users by name and password (RFC 7617).
 type BasicAuth struct {
-	Users        []string `yaml:"users" secret:"hash" provider:"yes" doc:"Users in htpasswd format, name:hash; the hash is bcrypt, apr1 MD5 or {SHA}."`
-	UsersFile    string   `yaml:"usersFile" secret:"no" provider:"no" doc:"File with such lines, read again when it changes. For users in both places, users takes precedence."`
+	Users        []string `yaml:"users" secret:"hash" provider:"yes" doc:"Users in htpasswd format, name:hash. The hash is bcrypt, apr1 MD5 or {SHA}. Create an entry with htpasswd -nB NAME."`
+	UsersFile    string   `yaml:"usersFile" secret:"no" provider:"no" doc:"File with users in htpasswd format. weir reads the file again when it changes. If a user is also in users, that entry takes precedence."`
 	Realm        string   `yaml:"realm" secret:"no" provider:"yes" doc:"Realm that browsers show to the user."`
-	HeaderField  string   `yaml:"headerField" secret:"no" provider:"yes" doc:"Request header that passes the user name to the server."`
-	RemoveHeader bool     `yaml:"removeHeader" provider:"yes" doc:"Remove Authorization from the request."`
+	HeaderField  string   `yaml:"headerField" secret:"no" provider:"yes" doc:"Request header in which weir passes the user name to the server."`
+	RemoveHeader bool     `yaml:"removeHeader" provider:"yes" doc:"Removes the Authorization header before the request is forwarded."`
 }
 
 func (b *BasicAuth) setDefaults() { b.Realm = "traefik" }
@@ -33,10 +33,10 @@ func (b *BasicAuth) files(at string) []NamedFile {
 // sent (RFC 7616, with MD5 and qop auth).
 type DigestAuth struct {
 	Users        []string `yaml:"users" secret:"hash" provider:"yes" doc:"Users in htdigest format, name:realm:hash."`
-	UsersFile    string   `yaml:"usersFile" secret:"no" provider:"no" doc:"File with such lines, read again when it changes. For users in both places, users takes precedence."`
-	Realm        string   `yaml:"realm" secret:"no" provider:"yes" doc:"Realm that browsers show to the user; only users of this realm are accepted."`
-	HeaderField  string   `yaml:"headerField" secret:"no" provider:"yes" doc:"Request header that passes the user name to the server."`
-	RemoveHeader bool     `yaml:"removeHeader" provider:"yes" doc:"Remove Authorization from the request."`
+	UsersFile    string   `yaml:"usersFile" secret:"no" provider:"no" doc:"File with users in htdigest format. weir reads the file again when it changes. If a user is also in users, that entry takes precedence."`
+	Realm        string   `yaml:"realm" secret:"no" provider:"yes" doc:"Realm that browsers show to the user. Only users of this realm are accepted."`
+	HeaderField  string   `yaml:"headerField" secret:"no" provider:"yes" doc:"Request header in which weir passes the user name to the server."`
+	RemoveHeader bool     `yaml:"removeHeader" provider:"yes" doc:"Removes the Authorization header before the request is forwarded."`
 }
 
 func (d *DigestAuth) setDefaults() { d.Realm = "traefik" }
@@ -75,19 +75,19 @@ func checkRealm(c *checker, at, realm string) {
 
 // ForwardAuth lets an external server authorize requests.
 type ForwardAuth struct {
-	Address                  string          `yaml:"address" need:"true" secret:"url" provider:"yes" doc:"URL of the authorization server, http or https. A 2xx response allows the request; any other is returned to the client."`
-	TrustForwardHeader       bool            `yaml:"trustForwardHeader" provider:"yes" doc:"Send the X-Forwarded-* headers received from trusted proxies, instead of those set by weir."`
-	AuthRequestHeaders       []string        `yaml:"authRequestHeaders" secret:"no" provider:"yes" doc:"Request headers to send to the authorization server; default: all."`
-	AuthResponseHeaders      []string        `yaml:"authResponseHeaders" secret:"no" provider:"yes" doc:"Headers of its response that replace those of the request."`
-	AuthResponseHeadersRegex string          `yaml:"authResponseHeadersRegex" secret:"no" provider:"yes" doc:"Regular expression for further such headers; headers of the client with a matching name are removed."`
-	AddAuthCookiesToResponse []string        `yaml:"addAuthCookiesToResponse" secret:"no" provider:"yes" doc:"Cookies of its response to add to the response for the client, in place of the server's."`
-	ForwardBody              bool            `yaml:"forwardBody" provider:"yes" doc:"Send the request body too; it is buffered for that."`
-	MaxBodySize              int             `yaml:"maxBodySize" min:"-1" max:"16777216" provider:"yes" doc:"Maximum size of that body; larger requests get 401. -1 means the maximum."`
-	HeaderField              string          `yaml:"headerField" secret:"no" provider:"yes" doc:"Header of its response with the user name for the access log."`
-	MaxResponseBodySize      int             `yaml:"maxResponseBodySize" min:"-1" max:"16777216" provider:"yes" doc:"Maximum size of its response body; a larger one is an error. -1 means the maximum."`
-	PreserveLocationHeader   bool            `yaml:"preserveLocationHeader" provider:"yes" doc:"Do not convert Location to an absolute URL."`
-	PreserveRequestMethod    bool            `yaml:"preserveRequestMethod" provider:"yes" doc:"Use the method of the request instead of GET."`
-	AuthSigninURL            string          `yaml:"authSigninURL" secret:"url" provider:"yes" doc:"URL to redirect clients to if the response is 401."`
+	Address                  string          `yaml:"address" need:"true" secret:"url" provider:"yes" doc:"http or https URL of the authorization server. A 2xx response allows the request. Any other response is returned to the client."`
+	TrustForwardHeader       bool            `yaml:"trustForwardHeader" provider:"yes" doc:"Sends the authorization server the X-Forwarded-* headers from trusted proxies, instead of the headers that weir sets."`
+	AuthRequestHeaders       []string        `yaml:"authRequestHeaders" secret:"no" provider:"yes" doc:"Request headers to send to the authorization server. Default: all headers."`
+	AuthResponseHeaders      []string        `yaml:"authResponseHeaders" secret:"no" provider:"yes" doc:"Headers to copy from the authorization response to the request. They replace request headers of the same name."`
+	AuthResponseHeadersRegex string          `yaml:"authResponseHeadersRegex" secret:"no" provider:"yes" doc:"Regular expression for the names of more headers to copy from the authorization response. The client's headers with a matching name are removed."`
+	AddAuthCookiesToResponse []string        `yaml:"addAuthCookiesToResponse" secret:"no" provider:"yes" doc:"Cookies to copy from the authorization response to the client's response. They replace the server's cookies of the same name."`
+	ForwardBody              bool            `yaml:"forwardBody" provider:"yes" doc:"Also sends the request body to the authorization server, which requires buffering the body."`
+	MaxBodySize              int             `yaml:"maxBodySize" min:"-1" max:"16777216" provider:"yes" doc:"Maximum size of a request body with forwardBody. Larger requests get 401. -1 means 16 MiB."`
+	HeaderField              string          `yaml:"headerField" secret:"no" provider:"yes" doc:"Header of the authorization response that contains the user name for the access log."`
+	MaxResponseBodySize      int             `yaml:"maxResponseBodySize" min:"-1" max:"16777216" provider:"yes" doc:"Maximum body size of the authorization response. A larger body is an error. -1 means 16 MiB."`
+	PreserveLocationHeader   bool            `yaml:"preserveLocationHeader" provider:"yes" doc:"Returns the authorization response's Location header unchanged, instead of converting it to an absolute URL."`
+	PreserveRequestMethod    bool            `yaml:"preserveRequestMethod" provider:"yes" doc:"Sends the authorization request with the original request's method instead of GET."`
+	AuthSigninURL            string          `yaml:"authSigninURL" secret:"url" provider:"yes" doc:"URL to redirect the client to if the authorization server responds with 401."`
 	Timeout                  Duration        `yaml:"timeout" min:"1ms" max:"5m" provider:"yes" doc:"Timeout of the authorization request."`
 	TLS                      *ForwardAuthTLS `yaml:"tls" provider:"yes" doc:"TLS settings for an https address."`
 }
@@ -134,28 +134,28 @@ func (f *ForwardAuth) files(at string) []NamedFile {
 
 // ForwardAuthTLS has the TLS settings for the server of ForwardAuth.
 type ForwardAuthTLS struct {
-	CA                 string `yaml:"ca" secret:"no" provider:"pem" doc:"PEM file with the CA certificates that verify the server, or their text; default: those of the system."`
-	Cert               string `yaml:"cert" secret:"no" provider:"pem" doc:"PEM file with the client certificate, or its text; requires key."`
-	Key                string `yaml:"key" secret:"no" provider:"pem" doc:"PEM file with the key of cert, or its text."`
-	InsecureSkipVerify bool   `yaml:"insecureSkipVerify" provider:"yes" doc:"Accept any certificate. For tests only."`
+	CA                 string `yaml:"ca" secret:"no" provider:"pem" doc:"CA certificates that verify the server's certificate, as a PEM file or PEM text. Default: the system's CA certificates."`
+	Cert               string `yaml:"cert" secret:"no" provider:"pem" doc:"Client certificate for mTLS, as a PEM file or PEM text. Requires key."`
+	Key                string `yaml:"key" secret:"no" provider:"pem" doc:"Private key of the client certificate, as a PEM file or PEM text."`
+	InsecureSkipVerify bool   `yaml:"insecureSkipVerify" provider:"yes" doc:"Disables verification of the server's certificate. Use it only for tests."`
 }
 
 // JWT accepts requests with a valid signed token (RFC 7519).
 type JWT struct {
-	Keys           []JWTKey          `yaml:"keys" provider:"yes" doc:"Keys for verifying signatures."`
-	JWKSURL        string            `yaml:"jwksUrl" secret:"url" provider:"yes" doc:"URL of a JSON Web Key Set (RFC 7517), https or http. It is fetched when the first token arrives, and cached."`
-	JWKSRefresh    Duration          `yaml:"jwksRefresh" min:"1s" provider:"yes" doc:"Age after which the key set is fetched again; the old one is used meanwhile."`
-	Algorithms     []string          `yaml:"algorithms" secret:"no" provider:"yes" doc:"Accepted algorithms; default: those that fit the keys, without HS* for a key set."`
-	Issuer         string            `yaml:"issuer" secret:"no" provider:"yes" doc:"Required value of the iss claim; default: any."`
-	Audience       []string          `yaml:"audience" secret:"no" provider:"yes" doc:"Accepted values of the aud claim; default: any."`
-	Leeway         Duration          `yaml:"leeway" max:"1h" provider:"yes" doc:"Tolerated clock difference for exp and nbf."`
-	AllowNoExpiry  bool              `yaml:"allowNoExpiry" provider:"yes" doc:"Accept tokens without exp, which never expire."`
-	RequiredClaims map[string]string `yaml:"requiredClaims" secret:"no" provider:"yes" doc:"Claims that a token must have, with their values; a list must contain the value."`
-	ForwardHeaders map[string]string `yaml:"forwardHeaders" secret:"no" provider:"yes" doc:"Request headers that pass claims to the server, by header name. Headers of the client with these names are removed."`
-	Header         string            `yaml:"header" secret:"no" provider:"yes" doc:"Header with the token, optionally after Bearer."`
-	Cookie         string            `yaml:"cookie" secret:"no" provider:"yes" doc:"Cookie with the token, used if the header is missing."`
-	Query          string            `yaml:"query" secret:"no" provider:"yes" doc:"Query parameter with the token, used if header and cookie are missing."`
-	RemoveToken    bool              `yaml:"removeToken" provider:"yes" doc:"Remove the header from the request."`
+	Keys           []JWTKey          `yaml:"keys" provider:"yes" doc:"Keys that verify token signatures."`
+	JWKSURL        string            `yaml:"jwksUrl" secret:"url" provider:"yes" doc:"https or http URL of a JSON Web Key Set (RFC 7517). weir fetches the key set when the first token arrives, and caches it."`
+	JWKSRefresh    Duration          `yaml:"jwksRefresh" min:"1s" provider:"yes" doc:"Age after which weir fetches the key set again. The cached key set stays in use during the refresh."`
+	Algorithms     []string          `yaml:"algorithms" secret:"no" provider:"yes" doc:"Accepted signature algorithms. Default: the algorithms that fit the keys, excluding HS256, HS384 and HS512 for a key set."`
+	Issuer         string            `yaml:"issuer" secret:"no" provider:"yes" doc:"Required value of the iss claim. Default: any issuer."`
+	Audience       []string          `yaml:"audience" secret:"no" provider:"yes" doc:"Accepted values of the aud claim. Default: any audience."`
+	Leeway         Duration          `yaml:"leeway" max:"1h" provider:"yes" doc:"Tolerated clock skew for the exp and nbf claims."`
+	AllowNoExpiry  bool              `yaml:"allowNoExpiry" provider:"yes" doc:"Accepts tokens without an exp claim, which never expire."`
+	RequiredClaims map[string]string `yaml:"requiredClaims" secret:"no" provider:"yes" doc:"Required claims and their values. If a claim is a list, it must contain the value."`
+	ForwardHeaders map[string]string `yaml:"forwardHeaders" secret:"no" provider:"yes" doc:"Claims to pass to the server, by the name of the request header. The client's headers with these names are removed."`
+	Header         string            `yaml:"header" secret:"no" provider:"yes" doc:"Request header that contains the token, optionally with the prefix Bearer."`
+	Cookie         string            `yaml:"cookie" secret:"no" provider:"yes" doc:"Cookie that contains the token. Used if the header is missing."`
+	Query          string            `yaml:"query" secret:"no" provider:"yes" doc:"Query parameter that contains the token. Used if the header and the cookie are missing."`
+	RemoveToken    bool              `yaml:"removeToken" provider:"yes" doc:"Removes the header with the token before the request is forwarded."`
 }
 
 func (j *JWT) setDefaults() {
@@ -182,7 +182,7 @@ func (j *JWT) check(c *checker, at string) {
 		c.fileOrPEM(here+".file", k.File)
 		c.notContent(here+".secretFile", k.SecretFile)
 		if n := len(k.Secret); n > 0 && n < 32 { // RFC 7518 section 3.2
-			c.fail(here+".secret", fmt.Sprintf("has %d bytes, fewer than 32", n), "openssl rand -base64 32 makes a good one")
+			c.fail(here+".secret", "has "+plural(n, "byte")+", fewer than 32", "openssl rand -base64 32 makes a good one")
 		}
 		secrets = secrets || k.File == ""
 	}
@@ -218,10 +218,10 @@ func (j *JWT) files(at string) (all []NamedFile) {
 
 // JWTKey is a key: exactly one of File, Secret and SecretFile is set.
 type JWTKey struct {
-	File       string `yaml:"file" secret:"no" provider:"pem" doc:"PEM file with a public key or a certificate, or its text: RSA, ECDSA or Ed25519."`
-	Secret     string `yaml:"secret" secret:"all" provider:"yes" doc:"Secret for HS256, HS384 and HS512; at least 32 bytes."`
-	SecretFile string `yaml:"secretFile" secret:"no" provider:"no" doc:"File with such a secret; surrounding white space is ignored."`
-	ID         string `yaml:"id" secret:"no" provider:"yes" doc:"Key ID: use this key only for tokens with this kid; default: for all tokens."`
+	File       string `yaml:"file" secret:"no" provider:"pem" doc:"RSA, ECDSA or Ed25519 public key or certificate, as a PEM file or PEM text."`
+	Secret     string `yaml:"secret" secret:"all" provider:"yes" doc:"Shared secret for HS256, HS384 and HS512, at least 32 bytes long."`
+	SecretFile string `yaml:"secretFile" secret:"no" provider:"no" doc:"File that contains a shared secret for HS256, HS384 and HS512. Surrounding white space is ignored."`
+	ID         string `yaml:"id" secret:"no" provider:"yes" doc:"Key ID. The key verifies only tokens with this kid. Default: the key verifies all tokens."`
 }
 
 // jwtAlgorithms are the supported algorithms. "none" is not supported.

@@ -13,12 +13,12 @@ import (
 // Buffering buffers the bodies of requests and responses in memory. In a loaded
 // Config the two Mem sizes are not 0.
 type Buffering struct {
-	MaxRequestBodyBytes  int    `yaml:"maxRequestBodyBytes" min:"0" provider:"yes" doc:"Maximum size of a request body; 0 = no limit."`
-	MemRequestBodyBytes  int    `yaml:"memRequestBodyBytes" min:"0" max:"16777216" provider:"yes" doc:"Bytes of a request body to buffer; larger bodies are streamed. 0 means the default."`
-	MaxResponseBodyBytes int    `yaml:"maxResponseBodyBytes" min:"0" provider:"yes" doc:"Maximum size of a response body; 0 = no limit."`
-	MemResponseBodyBytes int    `yaml:"memResponseBodyBytes" min:"0" max:"16777216" provider:"yes" doc:"Bytes of a response body to buffer; larger bodies are streamed. 0 means the default."`
-	RequestsOnly         bool   `yaml:"requestsOnly" provider:"yes" doc:"Buffer only request bodies, and stream responses."`
-	RetryExpression      string `yaml:"retryExpression" secret:"no" provider:"yes" doc:"When to send a request again: Attempts(), ResponseCode(), IsNetworkError() and RequestMethod(), compared with numbers and text, combined by && || ! ( )."`
+	MaxRequestBodyBytes  int    `yaml:"maxRequestBodyBytes" min:"0" provider:"yes" doc:"Maximum size of a request body. 0 means no limit."`
+	MemRequestBodyBytes  int    `yaml:"memRequestBodyBytes" min:"0" max:"16777216" provider:"yes" doc:"Number of bytes of a request body to buffer. Larger bodies are streamed. 0 means the default."`
+	MaxResponseBodyBytes int    `yaml:"maxResponseBodyBytes" min:"0" provider:"yes" doc:"Maximum size of a response body. 0 means no limit."`
+	MemResponseBodyBytes int    `yaml:"memResponseBodyBytes" min:"0" max:"16777216" provider:"yes" doc:"Number of bytes of a response body to buffer. Larger bodies are streamed. 0 means the default."`
+	RequestsOnly         bool   `yaml:"requestsOnly" provider:"yes" doc:"Buffers only request bodies, and streams responses."`
+	RetryExpression      string `yaml:"retryExpression" secret:"no" provider:"yes" doc:"Condition for retrying a request. It compares Attempts(), ResponseCode(), IsNetworkError() and RequestMethod() with numbers and strings, and combines them with &&, ||, ! and parentheses."`
 }
 
 const defaultBufferBytes = 1 << 20
@@ -36,11 +36,11 @@ func (b *Buffering) check(c *checker, at string) {
 // Compress compresses response bodies. In a loaded Config media types are in lower
 // case and have no parameters.
 type Compress struct {
-	ExcludedContentTypes []string `yaml:"excludedContentTypes" secret:"no" provider:"yes" doc:"Media types of responses that are not compressed, and of requests whose responses are not."`
-	IncludedContentTypes []string `yaml:"includedContentTypes" secret:"no" provider:"yes" doc:"Media types to compress; default: all that are neither excluded nor already compressed formats."`
-	MinResponseBodyBytes int      `yaml:"minResponseBodyBytes" min:"0" max:"1073741824" provider:"yes" doc:"Minimum size of a body to compress, if its length is known. 0 means the default."`
-	DefaultEncoding      string   `yaml:"defaultEncoding" enum:"gzip|br|zstd" provider:"yes" doc:"Encoding for clients that send no Accept-Encoding, or *. Without it, the former get no compression."`
-	Encodings            []string `yaml:"encodings" default:"[\"gzip\",\"br\",\"zstd\"]" secret:"no" provider:"yes" doc:"Supported encodings; the first is used if a client has no preference."`
+	ExcludedContentTypes []string `yaml:"excludedContentTypes" secret:"no" provider:"yes" doc:"Media types to exclude. A response is not compressed if it or its request has one of these types."`
+	IncludedContentTypes []string `yaml:"includedContentTypes" secret:"no" provider:"yes" doc:"Media types to compress. Default: all types except excluded types and formats that are already compressed."`
+	MinResponseBodyBytes int      `yaml:"minResponseBodyBytes" min:"0" max:"1073741824" provider:"yes" doc:"Minimum size of a response body to compress, if its length is known. 0 means the default."`
+	DefaultEncoding      string   `yaml:"defaultEncoding" enum:"gzip|br|zstd" provider:"yes" doc:"Encoding for clients that send no Accept-Encoding header, or the value *. Without this key, clients that send no header get uncompressed responses."`
+	Encodings            []string `yaml:"encodings" default:"[\"gzip\",\"br\",\"zstd\"]" secret:"no" provider:"yes" doc:"Encodings to offer. weir uses the first if the client has no preference."`
 }
 
 const defaultMinCompress = 1024

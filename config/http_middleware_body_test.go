@@ -33,7 +33,7 @@ http:
 			`6:38: http.middlewares.c.circuitBreaker.expression: at byte 0: LatencyAtQuantileMS: the quantile is from 0 to 100`,
 			`6:83: http.middlewares.c.circuitBreaker.checkPeriod: 0s is below the minimum of 1ms`,
 			`6:101: http.middlewares.c.circuitBreaker.responseCode: 99 is below the minimum of 200`,
-			`7:9: http.middlewares.d.circuitBreaker.expression: missing (When to open the circuit: NetworkErrorRatio(), ResponseCodeRatio(from, to, dividedByFrom, dividedByTo) and LatencyAtQuantileMS(quantile), compared with numbers, combined by && || ! ( ).)`,
+			`7:9: http.middlewares.d.circuitBreaker.expression: missing (Condition that opens the circuit)`,
 			`8:38: http.middlewares.e.circuitBreaker.expression: at byte 0: unknown function "Latency", known are NetworkErrorRatio, ResponseCodeRatio, LatencyAtQuantileMS`,
 		}},
 		{"compression", `
@@ -56,7 +56,7 @@ http:
     a: {retry: {}}
     b: {retry: {attempts: 0, initialInterval: -1s, status: [500, "101-300", 5xx], maxRequestBodyBytes: 2097152}}
 `, []string{
-			`4:9: http.middlewares.a.retry.attempts: missing (Maximum number of attempts, including the first.)`,
+			`4:9: http.middlewares.a.retry.attempts: missing (Maximum number of attempts, including the first)`,
 			`5:27: http.middlewares.b.retry.attempts: 0 is below the minimum of 1`,
 			`5:47: http.middlewares.b.retry.initialInterval: the duration -1s is negative`,
 			`5:66: http.middlewares.b.retry.status[1]: 101-300 is not the status of a final response: those start at 200`,
@@ -70,9 +70,9 @@ http:
     c: {errors: {status: ["404"], service: s@file, query: "/a b", statusRewrites: {"600": 500, "404": 304}, errorRequestHeaders: []}}
     d: {errors: {status: ["404"], service: s, query: "/{url}?{status}{originalStatus}", statusRewrites: {"500-599": 500}, errorRequestHeaders: ["a b"]}}
 `, []string{
-			`8:9: http.middlewares.a.errors.status: missing (Statuses, and ranges of them, of responses to replace.)`,
-			`8:9: http.middlewares.a.errors.service: missing (HTTP service with the pages.)`,
-			`9:42: http.middlewares.b.errors.service: no "nope" in http.services (there are s)`,
+			`8:9: http.middlewares.a.errors.status: missing (Status codes or ranges of the responses to replace)`,
+			`8:9: http.middlewares.a.errors.service: missing (Name of the HTTP service that serves the error pages)`,
+			`9:42: http.middlewares.b.errors.service: no "nope" in http.services (there is only s)`,
 			`9:55: http.middlewares.b.errors.query: "/{statsu}" is not a path, with {status}, {originalStatus} and {url} in it (percent-encode special characters)`,
 			`10:59: http.middlewares.c.errors.query: "/a b" is not a path, with {status}, {originalStatus} and {url} in it (percent-encode special characters)`,
 			`10:91: http.middlewares.c.errors.statusRewrites.600: "600" is neither a status from 100 to 599 nor a range of them (write it like "404" or "500-504")`,

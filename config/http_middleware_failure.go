@@ -12,13 +12,13 @@ import (
 // 0 to 1 MiB.
 type Retry struct {
 	Attempts                   int           `yaml:"attempts" need:"true" min:"1" max:"100" provider:"yes" doc:"Maximum number of attempts, including the first."`
-	InitialInterval            Duration      `yaml:"initialInterval" max:"1h" provider:"yes" doc:"Delay before the second attempt, varied by half at random; it grows to twice that. 0 = none."`
-	Timeout                    Duration      `yaml:"timeout" max:"24h" provider:"yes" doc:"Time after the start of the request in which attempts may start. 0 = no limit."`
-	AttemptTimeout             Duration      `yaml:"attemptTimeout" max:"24h" provider:"yes" doc:"Maximum time of each attempt, from the end of the request to that of its response; 504 if there is no response then. 0 = no limit."`
-	MaxRequestBodyBytes        int           `yaml:"maxRequestBodyBytes" min:"-1" max:"1048576" provider:"yes" doc:"Bytes of a request body that are kept for another attempt; requests with more are not retried. -1 means the maximum, 1 MiB."`
-	Status                     []StatusRange `yaml:"status" provider:"yes" doc:"Response statuses, and ranges of them, to retry after, in addition to connection failures."`
-	DisableRetryOnNetworkError bool          `yaml:"disableRetryOnNetworkError" provider:"yes" doc:"Do not retry after connection failures."`
-	RetryNonIdempotentMethod   bool          `yaml:"retryNonIdempotentMethod" provider:"yes" doc:"Also retry requests that may have had an effect, such as POST."`
+	InitialInterval            Duration      `yaml:"initialInterval" max:"1h" provider:"yes" doc:"Delay before the second attempt, randomized by 50%. Later delays grow to twice this value. 0 means no delay."`
+	Timeout                    Duration      `yaml:"timeout" max:"24h" provider:"yes" doc:"Time from the start of the request after which no new attempt starts. 0 means no limit."`
+	AttemptTimeout             Duration      `yaml:"attemptTimeout" max:"24h" provider:"yes" doc:"Maximum duration of each attempt, from the end of the request to the end of its response. If there is no response by then, the status is 504. 0 means no limit."`
+	MaxRequestBodyBytes        int           `yaml:"maxRequestBodyBytes" min:"-1" max:"1048576" provider:"yes" doc:"Number of bytes of a request body to keep for another attempt. Requests with a larger body are not retried. -1 means the maximum, 1 MiB."`
+	Status                     []StatusRange `yaml:"status" provider:"yes" doc:"Status codes or ranges that cause a retry, in addition to connection failures."`
+	DisableRetryOnNetworkError bool          `yaml:"disableRetryOnNetworkError" provider:"yes" doc:"Disables retries after connection failures."`
+	RetryNonIdempotentMethod   bool          `yaml:"retryNonIdempotentMethod" provider:"yes" doc:"Also retries non-idempotent requests, such as POST, that the server may already have processed."`
 }
 
 func (r *Retry) setDefaults() { r.MaxRequestBodyBytes = defaultBodyCopy }
@@ -30,11 +30,11 @@ func (r *Retry) check(c *checker, at string) {
 
 // ErrorPages replaces responses by pages of another service.
 type ErrorPages struct {
-	Status              []StatusRange  `yaml:"status" need:"true" provider:"yes" doc:"Statuses, and ranges of them, of responses to replace."`
-	StatusRewrites      map[string]int `yaml:"statusRewrites" provider:"yes" doc:"Statuses to send to the client instead, by original status or range; the narrowest match is used."`
-	Service             string         `yaml:"service" need:"true" secret:"no" provider:"yes" doc:"HTTP service with the pages."`
-	Query               string         `yaml:"query" secret:"url" provider:"yes" doc:"Path of the page. {status} is the status sent to the client, {originalStatus} the one before statusRewrites, {url} the URL of the request. Default: the path of the request."`
-	ErrorRequestHeaders []string       `yaml:"errorRequestHeaders" secret:"no" provider:"yes" doc:"Request headers to send to the service of the pages; default: all. With an empty list, only those that identify the client."`
+	Status              []StatusRange  `yaml:"status" need:"true" provider:"yes" doc:"Status codes or ranges of the responses to replace."`
+	StatusRewrites      map[string]int `yaml:"statusRewrites" provider:"yes" doc:"Status codes to send to the client, by original status code or range. The narrowest matching range applies."`
+	Service             string         `yaml:"service" need:"true" secret:"no" provider:"yes" doc:"Name of the HTTP service that serves the error pages."`
+	Query               string         `yaml:"query" secret:"url" provider:"yes" doc:"Path of the error page. {status} is replaced with the status sent to the client, {originalStatus} with the status before statusRewrites, and {url} with the request URL. Default: the request path."`
+	ErrorRequestHeaders []string       `yaml:"errorRequestHeaders" secret:"no" provider:"yes" doc:"Request headers to send to the error page service. With an empty list, weir sends only the headers that identify the client. Default: all headers."`
 }
 
 func (e *ErrorPages) check(c *checker, at string) {
@@ -88,11 +88,11 @@ func checkFinalStatuses(c *checker, at string, list []StatusRange) {
 
 // CircuitBreaker rejects requests for a while when its expression is true.
 type CircuitBreaker struct {
-	Expression       string   `yaml:"expression" need:"true" secret:"no" provider:"yes" doc:"When to open the circuit: NetworkErrorRatio(), ResponseCodeRatio(from, to, dividedByFrom, dividedByTo) and LatencyAtQuantileMS(quantile), compared with numbers, combined by && || ! ( )."`
-	CheckPeriod      Duration `yaml:"checkPeriod" min:"1ms" max:"1h" provider:"yes" doc:"Interval at which the expression is evaluated."`
-	FallbackDuration Duration `yaml:"fallbackDuration" min:"1ms" max:"24h" provider:"yes" doc:"How long all requests are rejected."`
-	RecoveryDuration Duration `yaml:"recoveryDuration" min:"1ms" max:"24h" provider:"yes" doc:"How long the share of accepted requests then grows, from none to half."`
-	ResponseCode     int      `yaml:"responseCode" min:"200" max:"599" provider:"yes" doc:"Status for rejected requests."`
+	Expression       string   `yaml:"expression" need:"true" secret:"no" provider:"yes" doc:"Condition that opens the circuit. It compares NetworkErrorRatio(), ResponseCodeRatio(from, to, dividedByFrom, dividedByTo) and LatencyAtQuantileMS(quantile) with numbers, and combines them with &&, ||, ! and parentheses."`
+	CheckPeriod      Duration `yaml:"checkPeriod" min:"1ms" max:"1h" provider:"yes" doc:"Time between evaluations of the expression."`
+	FallbackDuration Duration `yaml:"fallbackDuration" min:"1ms" max:"24h" provider:"yes" doc:"How long the open circuit rejects all requests."`
+	RecoveryDuration Duration `yaml:"recoveryDuration" min:"1ms" max:"24h" provider:"yes" doc:"Time after fallbackDuration over which the share of accepted requests grows from none to half."`
+	ResponseCode     int      `yaml:"responseCode" min:"200" max:"599" provider:"yes" doc:"Status code for rejected requests."`
 }
 
 func (b *CircuitBreaker) setDefaults() {

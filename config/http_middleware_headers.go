@@ -9,41 +9,41 @@ import (
 // Headers edits the headers of requests and responses, handles cross-origin requests
 // (CORS), and sets security headers for browsers.
 type Headers struct {
-	CustomRequestHeaders  map[string]string `yaml:"customRequestHeaders" secret:"all" provider:"yes" doc:"Request headers to set; an empty value removes the header."`
-	CustomResponseHeaders map[string]string `yaml:"customResponseHeaders" secret:"all" provider:"yes" doc:"Response headers to set; an empty value removes the header."`
+	CustomRequestHeaders  map[string]string `yaml:"customRequestHeaders" secret:"all" provider:"yes" doc:"Request headers to set. An empty value removes the header."`
+	CustomResponseHeaders map[string]string `yaml:"customResponseHeaders" secret:"all" provider:"yes" doc:"Response headers to set. An empty value removes the header."`
 
-	AddRequestHeaders  map[string]string `yaml:"addRequestHeaders" secret:"all" provider:"yes" doc:"Request headers to add; those of the same name stay."`
-	AddResponseHeaders map[string]string `yaml:"addResponseHeaders" secret:"all" provider:"yes" doc:"Response headers to add; those of the same name stay."`
+	AddRequestHeaders  map[string]string `yaml:"addRequestHeaders" secret:"all" provider:"yes" doc:"Request headers to add. Existing headers of the same name are kept."`
+	AddResponseHeaders map[string]string `yaml:"addResponseHeaders" secret:"all" provider:"yes" doc:"Response headers to add. Existing headers of the same name are kept."`
 
-	AccessControlAllowCredentials     bool     `yaml:"accessControlAllowCredentials" provider:"yes" doc:"Value of Access-Control-Allow-Credentials: allow cross-origin requests with cookies and credentials."`
-	AccessControlAllowHeaders         []string `yaml:"accessControlAllowHeaders" secret:"no" provider:"yes" doc:"Headers allowed in cross-origin requests."`
-	AccessControlAllowMethods         []string `yaml:"accessControlAllowMethods" secret:"no" provider:"yes" doc:"Methods allowed in cross-origin requests."`
-	AccessControlAllowOriginList      []string `yaml:"accessControlAllowOriginList" secret:"no" provider:"yes" doc:"Origins allowed to read responses; * means all."`
-	AccessControlAllowOriginListRegex []string `yaml:"accessControlAllowOriginListRegex" secret:"no" provider:"yes" doc:"Regular expressions for such origins. Use ^ and $: otherwise matching a part of the origin is enough."`
-	AccessControlExposeHeaders        []string `yaml:"accessControlExposeHeaders" secret:"no" provider:"yes" doc:"Response headers that scripts of other origins can read."`
-	AccessControlMaxAge               int      `yaml:"accessControlMaxAge" min:"0" provider:"yes" doc:"Seconds for which browsers cache the response to a preflight request."`
-	AddVaryHeader                     bool     `yaml:"addVaryHeader" provider:"yes" doc:"Add Origin to the Vary header."`
+	AccessControlAllowCredentials     bool     `yaml:"accessControlAllowCredentials" provider:"yes" doc:"Sends Access-Control-Allow-Credentials, which allows cross-origin (CORS) requests with cookies and credentials."`
+	AccessControlAllowHeaders         []string `yaml:"accessControlAllowHeaders" secret:"no" provider:"yes" doc:"Request headers that are allowed in cross-origin requests."`
+	AccessControlAllowMethods         []string `yaml:"accessControlAllowMethods" secret:"no" provider:"yes" doc:"Methods that are allowed in cross-origin requests."`
+	AccessControlAllowOriginList      []string `yaml:"accessControlAllowOriginList" secret:"no" provider:"yes" doc:"Origins that may read responses. * allows all origins."`
+	AccessControlAllowOriginListRegex []string `yaml:"accessControlAllowOriginListRegex" secret:"no" provider:"yes" doc:"Regular expressions for origins that may read responses. Anchor them with ^ and $, because a partial match is enough."`
+	AccessControlExposeHeaders        []string `yaml:"accessControlExposeHeaders" secret:"no" provider:"yes" doc:"Response headers that scripts from other origins may read."`
+	AccessControlMaxAge               int      `yaml:"accessControlMaxAge" min:"0" provider:"yes" doc:"Number of seconds for which browsers may cache a preflight response."`
+	AddVaryHeader                     bool     `yaml:"addVaryHeader" provider:"yes" doc:"Adds Origin to the Vary response header."`
 
-	AllowedHosts      []string          `yaml:"allowedHosts" secret:"no" provider:"yes" doc:"Accepted Host values, with the port if the client sends it; others get 403. Default: all."`
-	HostsProxyHeaders []string          `yaml:"hostsProxyHeaders" secret:"no" provider:"yes" doc:"Request headers that replace Host for this check, if present."`
-	SSLProxyHeaders   map[string]string `yaml:"sslProxyHeaders" secret:"all" provider:"yes" doc:"Headers, with their values, by which a proxy indicates that the client used HTTPS."`
+	AllowedHosts      []string          `yaml:"allowedHosts" secret:"no" provider:"yes" doc:"Accepted values of the Host header, including the port if the client sends one. Other requests get 403. Default: all hosts."`
+	HostsProxyHeaders []string          `yaml:"hostsProxyHeaders" secret:"no" provider:"yes" doc:"Request headers that allowedHosts checks instead of Host, if they are present."`
+	SSLProxyHeaders   map[string]string `yaml:"sslProxyHeaders" secret:"all" provider:"yes" doc:"Request headers and values with which a proxy indicates that the client used HTTPS."`
 
-	STSSeconds           int  `yaml:"stsSeconds" min:"0" provider:"yes" doc:"max-age of Strict-Transport-Security, sent over HTTPS; 0 means that the header is not sent."`
-	STSIncludeSubdomains bool `yaml:"stsIncludeSubdomains" provider:"yes" doc:"Add includeSubDomains to it."`
-	STSPreload           bool `yaml:"stsPreload" provider:"yes" doc:"Add preload to it."`
-	ForceSTSHeader       bool `yaml:"forceSTSHeader" provider:"yes" doc:"Send it over plaintext HTTP too."`
+	STSSeconds           int  `yaml:"stsSeconds" min:"0" provider:"yes" doc:"max-age of the Strict-Transport-Security (HSTS) header, which is sent over HTTPS. 0 disables the header."`
+	STSIncludeSubdomains bool `yaml:"stsIncludeSubdomains" provider:"yes" doc:"Adds includeSubDomains to Strict-Transport-Security."`
+	STSPreload           bool `yaml:"stsPreload" provider:"yes" doc:"Adds preload to Strict-Transport-Security."`
+	ForceSTSHeader       bool `yaml:"forceSTSHeader" provider:"yes" doc:"Also sends Strict-Transport-Security over plaintext HTTP."`
 
-	FrameDeny                       bool   `yaml:"frameDeny" provider:"yes" doc:"Send X-Frame-Options: DENY."`
-	CustomFrameOptionsValue         string `yaml:"customFrameOptionsValue" secret:"all" provider:"yes" doc:"Value of X-Frame-Options instead."`
-	ContentTypeNosniff              bool   `yaml:"contentTypeNosniff" provider:"yes" doc:"Send X-Content-Type-Options: nosniff."`
-	BrowserXSSFilter                bool   `yaml:"browserXssFilter" provider:"yes" doc:"Send X-XSS-Protection: 1; mode=block."`
-	CustomBrowserXSSValue           string `yaml:"customBrowserXSSValue" secret:"all" provider:"yes" doc:"Value of X-XSS-Protection instead."`
+	FrameDeny                       bool   `yaml:"frameDeny" provider:"yes" doc:"Sends X-Frame-Options: DENY."`
+	CustomFrameOptionsValue         string `yaml:"customFrameOptionsValue" secret:"all" provider:"yes" doc:"Value of the X-Frame-Options header. Takes precedence over frameDeny."`
+	ContentTypeNosniff              bool   `yaml:"contentTypeNosniff" provider:"yes" doc:"Sends X-Content-Type-Options: nosniff."`
+	BrowserXSSFilter                bool   `yaml:"browserXssFilter" provider:"yes" doc:"Sends X-XSS-Protection: 1; mode=block."`
+	CustomBrowserXSSValue           string `yaml:"customBrowserXSSValue" secret:"all" provider:"yes" doc:"Value of the X-XSS-Protection header. Takes precedence over browserXssFilter."`
 	ContentSecurityPolicy           string `yaml:"contentSecurityPolicy" secret:"all" provider:"yes" doc:"Value of Content-Security-Policy."`
 	ContentSecurityPolicyReportOnly string `yaml:"contentSecurityPolicyReportOnly" secret:"all" provider:"yes" doc:"Value of Content-Security-Policy-Report-Only."`
 	PublicKey                       string `yaml:"publicKey" secret:"all" provider:"yes" doc:"Value of Public-Key-Pins, which browsers no longer support."`
 	ReferrerPolicy                  string `yaml:"referrerPolicy" secret:"all" provider:"yes" doc:"Value of Referrer-Policy."`
 	PermissionsPolicy               string `yaml:"permissionsPolicy" secret:"all" provider:"yes" doc:"Value of Permissions-Policy."`
-	IsDevelopment                   bool   `yaml:"isDevelopment" provider:"yes" doc:"Disable allowedHosts, sts* and publicKey, for development."`
+	IsDevelopment                   bool   `yaml:"isDevelopment" provider:"yes" doc:"Disables allowedHosts, Strict-Transport-Security and publicKey, for development."`
 }
 
 func (h *Headers) check(c *checker, at string) {
@@ -120,8 +120,8 @@ func checkHeaderValue(c *checker, at, value string) {
 
 // PassTLSClientCert passes the client certificate to servers in request headers.
 type PassTLSClientCert struct {
-	PEM  bool               `yaml:"pem" provider:"yes" doc:"Send the certificates in X-Forwarded-Tls-Client-Cert: PEM without line breaks and delimiters, separated by commas."`
-	Info *TLSClientCertInfo `yaml:"info" provider:"yes" doc:"Certificate fields to send in X-Forwarded-Tls-Client-Cert-Info, URL-encoded."`
+	PEM  bool               `yaml:"pem" provider:"yes" doc:"Sends the client's certificates in X-Forwarded-Tls-Client-Cert, as comma-separated PEM without line breaks and delimiters."`
+	Info *TLSClientCertInfo `yaml:"info" provider:"yes" doc:"Fields of the client certificate to send in X-Forwarded-Tls-Client-Cert-Info, URL-encoded."`
 }
 
 func (p *PassTLSClientCert) check(c *checker, at string) {
@@ -132,33 +132,33 @@ func (p *PassTLSClientCert) check(c *checker, at string) {
 
 // TLSClientCertInfo selects fields of a certificate.
 type TLSClientCertInfo struct {
-	NotAfter     bool                  `yaml:"notAfter" provider:"yes" doc:"End of validity, as Unix time."`
-	NotBefore    bool                  `yaml:"notBefore" provider:"yes" doc:"Start of validity, as Unix time."`
-	Sans         bool                  `yaml:"sans" provider:"yes" doc:"Subject alternative names: DNS names, email addresses, IP addresses and URIs."`
-	SerialNumber bool                  `yaml:"serialNumber" provider:"yes" doc:"Serial number."`
-	Subject      *TLSClientCertSubject `yaml:"subject" provider:"yes" doc:"Fields of the subject."`
-	Issuer       *TLSClientCertIssuer  `yaml:"issuer" provider:"yes" doc:"Fields of the issuer."`
+	NotAfter     bool                  `yaml:"notAfter" provider:"yes" doc:"Includes the end of the validity period, as Unix time."`
+	NotBefore    bool                  `yaml:"notBefore" provider:"yes" doc:"Includes the start of the validity period, as Unix time."`
+	Sans         bool                  `yaml:"sans" provider:"yes" doc:"Includes the subject alternative names: DNS names, email addresses, IP addresses and URIs."`
+	SerialNumber bool                  `yaml:"serialNumber" provider:"yes" doc:"Includes the certificate's serial number."`
+	Subject      *TLSClientCertSubject `yaml:"subject" provider:"yes" doc:"Fields of the certificate's subject to include."`
+	Issuer       *TLSClientCertIssuer  `yaml:"issuer" provider:"yes" doc:"Fields of the certificate's issuer to include."`
 }
 
 // TLSClientCertIssuer selects fields of the issuer name.
 type TLSClientCertIssuer struct {
-	CommonName      bool `yaml:"commonName" provider:"yes" doc:"Common name, CN."`
-	Country         bool `yaml:"country" provider:"yes" doc:"Country, C."`
-	DomainComponent bool `yaml:"domainComponent" provider:"yes" doc:"Domain components, DC."`
-	Locality        bool `yaml:"locality" provider:"yes" doc:"Locality, L."`
-	Organization    bool `yaml:"organization" provider:"yes" doc:"Organization, O."`
-	Province        bool `yaml:"province" provider:"yes" doc:"Province, ST."`
-	SerialNumber    bool `yaml:"serialNumber" provider:"yes" doc:"Serial number, SN."`
+	CommonName      bool `yaml:"commonName" provider:"yes" doc:"Includes the common name (CN)."`
+	Country         bool `yaml:"country" provider:"yes" doc:"Includes the country (C)."`
+	DomainComponent bool `yaml:"domainComponent" provider:"yes" doc:"Includes the domain components (DC)."`
+	Locality        bool `yaml:"locality" provider:"yes" doc:"Includes the locality (L)."`
+	Organization    bool `yaml:"organization" provider:"yes" doc:"Includes the organization (O)."`
+	Province        bool `yaml:"province" provider:"yes" doc:"Includes the state or province (ST)."`
+	SerialNumber    bool `yaml:"serialNumber" provider:"yes" doc:"Includes the serial number attribute (SN)."`
 }
 
 // TLSClientCertSubject selects fields of the subject name.
 type TLSClientCertSubject struct {
-	CommonName         bool `yaml:"commonName" provider:"yes" doc:"Common name, CN."`
-	Country            bool `yaml:"country" provider:"yes" doc:"Country, C."`
-	DomainComponent    bool `yaml:"domainComponent" provider:"yes" doc:"Domain components, DC."`
-	Locality           bool `yaml:"locality" provider:"yes" doc:"Locality, L."`
-	Organization       bool `yaml:"organization" provider:"yes" doc:"Organization, O."`
-	OrganizationalUnit bool `yaml:"organizationalUnit" provider:"yes" doc:"Organizational unit, OU."`
-	Province           bool `yaml:"province" provider:"yes" doc:"Province, ST."`
-	SerialNumber       bool `yaml:"serialNumber" provider:"yes" doc:"Serial number, SN."`
+	CommonName         bool `yaml:"commonName" provider:"yes" doc:"Includes the common name (CN)."`
+	Country            bool `yaml:"country" provider:"yes" doc:"Includes the country (C)."`
+	DomainComponent    bool `yaml:"domainComponent" provider:"yes" doc:"Includes the domain components (DC)."`
+	Locality           bool `yaml:"locality" provider:"yes" doc:"Includes the locality (L)."`
+	Organization       bool `yaml:"organization" provider:"yes" doc:"Includes the organization (O)."`
+	OrganizationalUnit bool `yaml:"organizationalUnit" provider:"yes" doc:"Includes the organizational unit (OU)."`
+	Province           bool `yaml:"province" provider:"yes" doc:"Includes the state or province (ST)."`
+	SerialNumber       bool `yaml:"serialNumber" provider:"yes" doc:"Includes the serial number attribute (SN)."`
 }

@@ -7,9 +7,9 @@ import (
 
 // HTTPIPAllowList accepts only requests from the listed networks.
 type HTTPIPAllowList struct {
-	SourceRange      []netip.Prefix `yaml:"sourceRange" need:"true" provider:"yes" doc:"Accepted addresses or networks."`
-	IPStrategy       *IPStrategy    `yaml:"ipStrategy" toggle:"bool" provider:"yes" doc:"How to determine the client address; default: the peer address of the connection. Requests without one are rejected."`
-	RejectStatusCode int            `yaml:"rejectStatusCode" min:"200" max:"599" provider:"yes" doc:"Status for rejected requests."`
+	SourceRange      []netip.Prefix `yaml:"sourceRange" need:"true" provider:"yes" doc:"Client addresses or networks to accept."`
+	IPStrategy       *IPStrategy    `yaml:"ipStrategy" toggle:"bool" provider:"yes" doc:"How to determine the client address. A request for which it finds no address is rejected. Default: the connection's peer address."`
+	RejectStatusCode int            `yaml:"rejectStatusCode" min:"200" max:"599" provider:"yes" doc:"Status code for rejected requests."`
 }
 
 func (l *HTTPIPAllowList) setDefaults() { l.RejectStatusCode = 403 }
@@ -18,9 +18,9 @@ func (l *HTTPIPAllowList) check(c *checker, at string) { l.IPStrategy.check(c, a
 
 // HTTPIPDenyList rejects requests from the listed networks.
 type HTTPIPDenyList struct {
-	SourceRange      []netip.Prefix `yaml:"sourceRange" need:"true" provider:"yes" doc:"Rejected addresses or networks."`
-	IPStrategy       *IPStrategy    `yaml:"ipStrategy" toggle:"bool" provider:"yes" doc:"How to determine the client address; default: the peer address of the connection. Requests without one are rejected."`
-	RejectStatusCode int            `yaml:"rejectStatusCode" min:"200" max:"599" provider:"yes" doc:"Status for rejected requests."`
+	SourceRange      []netip.Prefix `yaml:"sourceRange" need:"true" provider:"yes" doc:"Client addresses or networks to reject."`
+	IPStrategy       *IPStrategy    `yaml:"ipStrategy" toggle:"bool" provider:"yes" doc:"How to determine the client address. A request for which it finds no address is rejected. Default: the connection's peer address."`
+	RejectStatusCode int            `yaml:"rejectStatusCode" min:"200" max:"599" provider:"yes" doc:"Status code for rejected requests."`
 }
 
 func (l *HTTPIPDenyList) setDefaults() { l.RejectStatusCode = 403 }
@@ -29,9 +29,9 @@ func (l *HTTPIPDenyList) check(c *checker, at string) { l.IPStrategy.check(c, at
 
 // InFlightReq limits the concurrent requests of each client.
 type InFlightReq struct {
-	Amount          int              `yaml:"amount" need:"true" min:"1" max:"16777215" provider:"yes" doc:"Maximum number of concurrent requests; further ones get 429."`
-	Scope           string           `yaml:"scope" enum:"node|cluster" provider:"yes" doc:"Whose requests count: those of this node, or of all nodes of the cluster together."`
-	SourceCriterion *SourceCriterion `yaml:"sourceCriterion" provider:"yes" doc:"How clients are distinguished; default: by the host of the request."`
+	Amount          int              `yaml:"amount" need:"true" min:"1" max:"16777215" provider:"yes" doc:"Maximum number of concurrent requests per group, see sourceCriterion. Additional requests get 429."`
+	Scope           string           `yaml:"scope" enum:"node|cluster" provider:"yes" doc:"Whether the limit applies to each node separately or to the whole cluster."`
+	SourceCriterion *SourceCriterion `yaml:"sourceCriterion" provider:"yes" doc:"How requests are grouped for the limit. Default: by the request's host."`
 }
 
 func (r *InFlightReq) setDefaults() { r.Scope = ScopeNode }
@@ -43,11 +43,11 @@ func (r *InFlightReq) check(c *checker, at string) {
 
 // HTTPRateLimit is like RateLimit, with a configurable way to distinguish clients.
 type HTTPRateLimit struct {
-	Average         int              `yaml:"average" need:"true" min:"1" provider:"yes" doc:"Average number of requests per period."`
-	Burst           int              `yaml:"burst" min:"1" provider:"yes" doc:"Number of requests allowed at once."`
-	Period          Duration         `yaml:"period" min:"1ms" provider:"yes" doc:"Period of average."`
-	Scope           string           `yaml:"scope" enum:"node|cluster" provider:"yes" doc:"Whose requests count: those of this node, or of all nodes of the cluster together."`
-	SourceCriterion *SourceCriterion `yaml:"sourceCriterion" provider:"yes" doc:"How clients are distinguished; default: by address."`
+	Average         int              `yaml:"average" need:"true" min:"1" provider:"yes" doc:"Average number of requests allowed per period."`
+	Burst           int              `yaml:"burst" min:"1" provider:"yes" doc:"Maximum number of requests allowed in a burst."`
+	Period          Duration         `yaml:"period" min:"1ms" provider:"yes" doc:"Time period to which average refers."`
+	Scope           string           `yaml:"scope" enum:"node|cluster" provider:"yes" doc:"Whether the limit applies to each node separately or to the whole cluster."`
+	SourceCriterion *SourceCriterion `yaml:"sourceCriterion" provider:"yes" doc:"How requests are grouped for the limit. Default: by client address."`
 }
 
 func (r *HTTPRateLimit) setDefaults() {
@@ -63,9 +63,9 @@ func (r *HTTPRateLimit) check(c *checker, at string) {
 
 // SourceCriterion is how clients are distinguished: one member is set.
 type SourceCriterion struct {
-	IPStrategy        *IPStrategy `yaml:"ipStrategy" toggle:"bool" provider:"yes" doc:"By client address."`
-	RequestHeaderName string      `yaml:"requestHeaderName" secret:"no" provider:"yes" doc:"By the value of a request header."`
-	RequestHost       bool        `yaml:"requestHost" provider:"yes" doc:"By the host of the request."`
+	IPStrategy        *IPStrategy `yaml:"ipStrategy" toggle:"bool" provider:"yes" doc:"Groups requests by client address, determined by this strategy."`
+	RequestHeaderName string      `yaml:"requestHeaderName" secret:"no" provider:"yes" doc:"Groups requests by the value of this request header."`
+	RequestHost       bool        `yaml:"requestHost" provider:"yes" doc:"Groups requests by their host."`
 }
 
 func (s *SourceCriterion) check(c *checker, at string) {
@@ -91,11 +91,11 @@ func (s *SourceCriterion) check(c *checker, at string) {
 
 // IPStrategy determines the client address behind proxies.
 type IPStrategy struct {
-	Depth       int            `yaml:"depth" min:"0" provider:"yes" doc:"Use the address at this position of X-Forwarded-For, counted from the end. 1 is the last address."`
-	ExcludedIPs []netip.Prefix `yaml:"excludedIPs" provider:"yes" doc:"Use the last address of X-Forwarded-For that is not in this list. No effect with depth."`
-	IPv6Subnet  int            `yaml:"ipv6Subnet" min:"0" max:"128" provider:"yes" doc:"Prefix length to which IPv6 addresses are reduced; 0 means 64 for limits, and the whole address for access lists."`
+	Depth       int            `yaml:"depth" min:"0" provider:"yes" doc:"Uses the address at this position in X-Forwarded-For, counting from the right. 1 is the last address."`
+	ExcludedIPs []netip.Prefix `yaml:"excludedIPs" provider:"yes" doc:"Uses the last address in X-Forwarded-For that is not in this list. Cannot be combined with depth."`
+	IPv6Subnet  int            `yaml:"ipv6Subnet" min:"0" max:"128" provider:"yes" doc:"Prefix length to which IPv6 client addresses are truncated. 0 means 64 for limits, and the whole address for allow lists and deny lists."`
 
-	TrustedProxies bool `yaml:"trustedProxies" provider:"yes" doc:"Use the last address of X-Forwarded-For that is not in forwardedHeaders.trustedIPs of the entrypoint, or the peer address if the peer is not trusted. Overrides depth and excludedIPs."`
+	TrustedProxies bool `yaml:"trustedProxies" provider:"yes" doc:"Uses the last address in X-Forwarded-For that is not in the entrypoint's forwardedHeaders.trustedIPs, or the peer's address if the peer is not trusted. Takes precedence over depth and excludedIPs."`
 }
 
 func (s *IPStrategy) check(c *checker, at string) {
@@ -113,6 +113,6 @@ const (
 // scope warns about a cluster-wide limit if there is no cluster.
 func (c *checker) scope(at, scope string) {
 	if scope == ScopeCluster && c.cfg.Cluster == nil {
-		c.warn(at+".scope", "this weir is in no cluster, so it counts for itself", "write the section cluster on every node")
+		c.warn(at+".scope", "this node is not in a cluster, so the limit applies to this node alone", "add the section cluster on every node")
 	}
 }

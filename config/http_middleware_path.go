@@ -11,15 +11,15 @@ import (
 
 // AddPrefix adds a prefix to the path of a request.
 type AddPrefix struct {
-	Prefix string `yaml:"prefix" need:"true" secret:"no" provider:"yes" doc:"The prefix; a missing / at its start is added."`
+	Prefix string `yaml:"prefix" need:"true" secret:"no" provider:"yes" doc:"Prefix to add to the path. weir adds a leading / if it is missing."`
 }
 
 func (p *AddPrefix) check(c *checker, at string) { checkAbsolutePath(c, at+".prefix", &p.Prefix) }
 
 // StripPrefix removes the first matching prefix from the path.
 type StripPrefix struct {
-	Prefixes   []string `yaml:"prefixes" need:"true" secret:"no" provider:"yes" doc:"Prefixes; the first that matches is removed and sent to the server in X-Forwarded-Prefix."`
-	ForceSlash bool     `yaml:"forceSlash" provider:"yes" doc:"Accepted for compatibility with Traefik; always true: the remaining path starts with a /."`
+	Prefixes   []string `yaml:"prefixes" need:"true" secret:"no" provider:"yes" doc:"Prefixes to remove. weir removes the first prefix that matches, and sends it to the server in X-Forwarded-Prefix."`
+	ForceSlash bool     `yaml:"forceSlash" provider:"yes" doc:"Accepted for compatibility with Traefik, and has no effect. The remaining path always starts with /."`
 }
 
 func (s *StripPrefix) setDefaults() { s.ForceSlash = true }
@@ -40,11 +40,11 @@ func (s *StripPrefix) check(c *checker, at string) {
 // RedirectScheme redirects a request to the same URL with another scheme or port,
 // unless it used them already.
 type RedirectScheme struct {
-	Scheme    string `yaml:"scheme" need:"true" enum:"http|https" provider:"yes" doc:"Scheme of the new URL."`
-	Port      int    `yaml:"port" quoted:"true" min:"1" max:"65535" provider:"yes" doc:"Port of the new URL; default: that of the scheme."`
-	Permanent bool   `yaml:"permanent" provider:"yes" doc:"Use a permanent redirect."`
+	Scheme    string `yaml:"scheme" need:"true" enum:"http|https" provider:"yes" doc:"Scheme of the redirect URL."`
+	Port      int    `yaml:"port" quoted:"true" min:"1" max:"65535" provider:"yes" doc:"Port of the redirect URL. Default: the scheme's standard port."`
+	Permanent bool   `yaml:"permanent" provider:"yes" doc:"Sends a permanent redirect instead of a temporary one."`
 
-	StatusCode int `yaml:"statusCode" min:"300" max:"399" provider:"yes" doc:"Status for all redirects: 301, 302, 303, 307 or 308; default: by permanent and the method."`
+	StatusCode int `yaml:"statusCode" min:"300" max:"399" provider:"yes" doc:"Status code of all redirects: 301, 302, 303, 307 or 308. Default: depends on permanent and on the request method."`
 }
 
 func (r *RedirectScheme) check(c *checker, at string) { checkRedirectStatus(c, at, r.StatusCode) }
@@ -52,7 +52,7 @@ func (r *RedirectScheme) check(c *checker, at string) { checkRedirectStatus(c, a
 // StripPrefixRegex removes the match of the first expression that matches at the
 // start of the path.
 type StripPrefixRegex struct {
-	Regex []string `yaml:"regex" need:"true" secret:"no" provider:"yes" doc:"Regular expressions; the first match at the start of the path is removed and sent to the server in X-Forwarded-Prefix."`
+	Regex []string `yaml:"regex" need:"true" secret:"no" provider:"yes" doc:"Regular expressions for the prefix. weir removes the first match at the start of the path, and sends it to the server in X-Forwarded-Prefix."`
 }
 
 func (s *StripPrefixRegex) check(c *checker, at string) {
@@ -63,15 +63,15 @@ func (s *StripPrefixRegex) check(c *checker, at string) {
 
 // ReplacePath replaces the path.
 type ReplacePath struct {
-	Path string `yaml:"path" need:"true" secret:"url" provider:"yes" doc:"The new path; the old one is sent to the server in X-Replaced-Path."`
+	Path string `yaml:"path" need:"true" secret:"url" provider:"yes" doc:"New request path. weir sends the original path to the server in X-Replaced-Path."`
 }
 
 func (r *ReplacePath) check(c *checker, at string) { checkAbsolutePath(c, at+".path", &r.Path) }
 
 // ReplacePathRegex replaces matches of an expression in the path.
 type ReplacePathRegex struct {
-	Regex       string `yaml:"regex" need:"true" secret:"no" provider:"yes" doc:"Regular expression to search for in the path."`
-	Replacement string `yaml:"replacement" secret:"url" provider:"yes" doc:"Replacement; $1 and ${1} stand for the first group. The old path is sent to the server in X-Replaced-Path."`
+	Regex       string `yaml:"regex" need:"true" secret:"no" provider:"yes" doc:"Regular expression to match in the request path."`
+	Replacement string `yaml:"replacement" secret:"url" provider:"yes" doc:"Replacement for each match. $1 and ${1} refer to the first capture group. weir sends the original path to the server in X-Replaced-Path."`
 }
 
 func (r *ReplacePathRegex) check(c *checker, at string) {
@@ -80,11 +80,11 @@ func (r *ReplacePathRegex) check(c *checker, at string) {
 
 // RedirectRegex redirects requests whose URL matches an expression.
 type RedirectRegex struct {
-	Regex       string `yaml:"regex" need:"true" secret:"no" provider:"yes" doc:"Regular expression to search for in the URL, including scheme, host and query."`
-	Replacement string `yaml:"replacement" need:"true" secret:"url" provider:"yes" doc:"Replacement that makes the new URL; $1 and ${1} stand for the first group."`
-	Permanent   bool   `yaml:"permanent" provider:"yes" doc:"Use a permanent redirect."`
-	StatusCode  int    `yaml:"statusCode" min:"300" max:"399" provider:"yes" doc:"Status for all redirects: 301, 302, 303, 307 or 308; default: by permanent and the method."`
-	SameURL     bool   `yaml:"sameURL" provider:"yes" doc:"Redirect even if the new URL is that of the request, such as a POST by 303. Otherwise, such requests go on."`
+	Regex       string `yaml:"regex" need:"true" secret:"no" provider:"yes" doc:"Regular expression to match in the request URL, which includes the scheme, host and query."`
+	Replacement string `yaml:"replacement" need:"true" secret:"url" provider:"yes" doc:"Replacement that produces the redirect URL. $1 and ${1} refer to the first capture group."`
+	Permanent   bool   `yaml:"permanent" provider:"yes" doc:"Sends a permanent redirect instead of a temporary one."`
+	StatusCode  int    `yaml:"statusCode" min:"300" max:"399" provider:"yes" doc:"Status code of all redirects: 301, 302, 303, 307 or 308. Default: depends on permanent and on the request method."`
+	SameURL     bool   `yaml:"sameURL" provider:"yes" doc:"Redirects even if the redirect URL equals the request URL, for example to turn a POST into a GET with 303. By default, such requests continue to the service."`
 }
 
 func (r *RedirectRegex) check(c *checker, at string) {
@@ -95,13 +95,13 @@ func (r *RedirectRegex) check(c *checker, at string) {
 // PathCharacters is EncodedCharacters as a middleware. Unlike there, no character is
 // allowed by default.
 type PathCharacters struct {
-	AllowEncodedSlash         bool `yaml:"allowEncodedSlash" provider:"yes" doc:"%2F."`
-	AllowEncodedBackSlash     bool `yaml:"allowEncodedBackSlash" provider:"yes" doc:"%5C."`
-	AllowEncodedNullCharacter bool `yaml:"allowEncodedNullCharacter" provider:"yes" doc:"%00; always false."`
-	AllowEncodedSemicolon     bool `yaml:"allowEncodedSemicolon" provider:"yes" doc:"%3B."`
-	AllowEncodedPercent       bool `yaml:"allowEncodedPercent" provider:"yes" doc:"%25."`
-	AllowEncodedQuestionMark  bool `yaml:"allowEncodedQuestionMark" provider:"yes" doc:"%3F."`
-	AllowEncodedHash          bool `yaml:"allowEncodedHash" provider:"yes" doc:"%23."`
+	AllowEncodedSlash         bool `yaml:"allowEncodedSlash" provider:"yes" doc:"Allows an encoded slash (%2F) in the path."`
+	AllowEncodedBackSlash     bool `yaml:"allowEncodedBackSlash" provider:"yes" doc:"Allows an encoded backslash (%5C) in the path."`
+	AllowEncodedNullCharacter bool `yaml:"allowEncodedNullCharacter" provider:"yes" doc:"Accepted for compatibility with Traefik, and has no effect. weir always rejects an encoded null character (%00)."`
+	AllowEncodedSemicolon     bool `yaml:"allowEncodedSemicolon" provider:"yes" doc:"Allows an encoded semicolon (%3B) in the path."`
+	AllowEncodedPercent       bool `yaml:"allowEncodedPercent" provider:"yes" doc:"Allows an encoded percent sign (%25) in the path."`
+	AllowEncodedQuestionMark  bool `yaml:"allowEncodedQuestionMark" provider:"yes" doc:"Allows an encoded question mark (%3F) in the path."`
+	AllowEncodedHash          bool `yaml:"allowEncodedHash" provider:"yes" doc:"Allows an encoded number sign (%23) in the path."`
 }
 
 // checkPathPrefix rejects characters that no path has, or that would end it. Spaces are encoded later.

@@ -58,9 +58,9 @@ http:
 			`5:29: http.middlewares.b.replacePath.path: "/a\tb" is not a path: it must not contain control characters, ? or # (percent-encode special characters)`,
 			`6:35: http.middlewares.c.replacePathRegex.regex: "(?=x)" is not a regular expression: invalid or unsupported Perl syntax: ` + "`(?=`" + ` (the syntax is that of RE2, without lookaround and backreferences)`,
 			`7:55: http.middlewares.i.replacePathRegex.replacement: the expression has no group "1x" (write ${1} where a letter, digit or _ follows, and $$ for a dollar sign)`,
-			`9:9: http.middlewares.e.stripPrefixRegex.regex: missing (Regular expressions; the first match at the start of the path is removed and sent to the server in X-Forwarded-Prefix.)`,
-			`10:9: http.middlewares.f.replacePathRegex.regex: missing (Regular expression to search for in the path.)`,
-			`11:9: http.middlewares.g.redirectRegex.replacement: missing (Replacement that makes the new URL; $1 and ${1} stand for the first group.)`,
+			`9:9: http.middlewares.e.stripPrefixRegex.regex: missing (Regular expressions for the prefix)`,
+			`10:9: http.middlewares.f.replacePathRegex.regex: missing (Regular expression to match in the request path)`,
+			`11:9: http.middlewares.g.redirectRegex.replacement: missing (Replacement that produces the redirect URL)`,
 		}},
 		{"chains", `
 http:
@@ -73,7 +73,7 @@ http:
 `, []string{
 			`4:47: http.middlewares.a.chain.middlewares[3]: no "nope" in http.middlewares (there are a, b, c, d, e)`,
 			`6:31: http.middlewares.c.chain.middlewares[0]: reference cycle: a -> c -> a`,
-			`7:30: http.middlewares.d.chain.middlewares: must not be empty (HTTP middlewares, in the order in which they process a request; may include other chains.)`,
+			`7:30: http.middlewares.d.chain.middlewares: must not be empty (Names of HTTP middlewares, in the order in which they process a request)`,
 		}},
 	})
 }

@@ -11,12 +11,12 @@ import (
 
 // HTTPServer is one server of an HTTP service.
 type HTTPServer struct {
-	URL            string `yaml:"url" need:"true" secret:"url" provider:"address" doc:"http://, https://, or h2c:// for HTTP/2 without TLS, then ip:port, or name:port, which adds a server for each address of the name. Default port: 80 or 443. Or unix:// and the path of a socket."`
-	Weight         int    `yaml:"weight" min:"0" max:"65535" provider:"yes" doc:"Relative share; 0 keeps existing connections and adds none."`
-	PreservePath   bool   `yaml:"preservePath" provider:"yes" doc:"Put the path of the URL in front of the path of every request."`
-	Priority       int    `yaml:"priority" min:"0" max:"65535" provider:"yes" doc:"Failover tier: servers with a higher number are used only if none with a lower one is usable."`
-	MaxConnections int    `yaml:"maxConnections" min:"0" provider:"yes" doc:"Maximum number of concurrent requests; further ones wait in the queue. 0 means no limit."`
-	CheckPort      int    `yaml:"checkPort" min:"1" max:"65535" provider:"yes" doc:"Port of this server for health checks; default: healthCheck.port, or that of the URL."`
+	URL            string `yaml:"url" need:"true" secret:"url" provider:"address" doc:"URL of the server. The scheme is http, https, or h2c for HTTP/2 without TLS, and the default port is 80 or 443. A host name adds one server for each of its addresses. For a Unix socket, use unix:// and the socket's path."`
+	Weight         int    `yaml:"weight" min:"0" max:"65535" provider:"yes" doc:"Relative weight of the server. With 0, the server keeps its open connections but gets no new ones."`
+	PreservePath   bool   `yaml:"preservePath" provider:"yes" doc:"Prepends the URL's path to the path of every request."`
+	Priority       int    `yaml:"priority" min:"0" max:"65535" provider:"yes" doc:"Failover tier. Servers with a higher number are used only if no server with a lower number is usable."`
+	MaxConnections int    `yaml:"maxConnections" min:"0" provider:"yes" doc:"Maximum number of concurrent requests to this server. Additional requests wait in the queue. 0 means no limit."`
+	CheckPort      int    `yaml:"checkPort" min:"1" max:"65535" provider:"yes" doc:"Port for this server's health checks. Default: healthCheck.port, or else the URL's port."`
 }
 
 func (s *HTTPServer) setDefaults() { s.Weight = 1 }

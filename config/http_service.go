@@ -9,22 +9,22 @@ import (
 // HTTPService has exactly one member set. All but LoadBalancer, Reply and Admin refer to other
 // services and nest without cycles.
 type HTTPService struct {
-	LoadBalancer        *HTTPLoadBalancer    `yaml:"loadBalancer" provider:"yes" doc:"Servers that handle the requests."`
-	Weighted            *HTTPWeighted        `yaml:"weighted" provider:"yes" doc:"Distributes requests over other services by weight."`
-	HighestRandomWeight *HighestRandomWeight `yaml:"highestRandomWeight" provider:"yes" doc:"Distributes clients over other services by weight and a hash of their address."`
-	Failover            *HTTPFailover        `yaml:"failover" provider:"yes" doc:"A primary service, and a fallback for when it has no usable server or fails."`
-	Mirroring           *Mirroring           `yaml:"mirroring" provider:"yes" doc:"A service, and others that get copies of its requests."`
-	Reply               *Reply               `yaml:"reply" provider:"yes" doc:"The same response for every request, without a server."`
-	Admin               *AdminPages          `yaml:"admin" provider:"no" doc:"The dashboard, API and metrics of weir, for a router; see docs/how-to/operate/admin-access.md."`
+	LoadBalancer        *HTTPLoadBalancer    `yaml:"loadBalancer" provider:"yes" doc:"Balances requests across servers."`
+	Weighted            *HTTPWeighted        `yaml:"weighted" provider:"yes" doc:"Distributes requests across other services by weight."`
+	HighestRandomWeight *HighestRandomWeight `yaml:"highestRandomWeight" provider:"yes" doc:"Assigns each client to one of several services, by weight and a hash of the client's address."`
+	Failover            *HTTPFailover        `yaml:"failover" provider:"yes" doc:"Uses a fallback service when the primary service has no usable server or responds with an error listed in errors."`
+	Mirroring           *Mirroring           `yaml:"mirroring" provider:"yes" doc:"Forwards requests to one service, and sends copies to other services."`
+	Reply               *Reply               `yaml:"reply" provider:"yes" doc:"Sends a fixed response to every request, without a server."`
+	Admin               *AdminPages          `yaml:"admin" provider:"no" doc:"Serves weir's dashboard, API or metrics through a router. See docs/how-to/operate/admin-access.md."`
 }
 
 // Reply is the response of a service without servers. It is always usable, so it keeps its share in a weighted service.
 type Reply struct {
-	Status      int    `yaml:"status" need:"true" min:"200" max:"599" provider:"yes" doc:"Status of the response."`
+	Status      int    `yaml:"status" need:"true" min:"200" max:"599" provider:"yes" doc:"Status code of the response."`
 	ContentType string `yaml:"contentType" secret:"no" provider:"yes" doc:"Content-Type of the response."`
-	Body        string `yaml:"body" secret:"all" provider:"yes" doc:"Body of the response, at most 64 KiB; default: the text of the status."`
+	Body        string `yaml:"body" secret:"all" provider:"yes" doc:"Body of the response, at most 64 KiB. Default: the status text."`
 
-	TerminatingStatus int `yaml:"terminatingStatus" min:"200" max:"599" provider:"yes" doc:"Status while weir stops but still accepts connections, with its text as the body, so that a load balancer before weir looks elsewhere; default: status."`
+	TerminatingStatus int `yaml:"terminatingStatus" min:"200" max:"599" provider:"yes" doc:"Status code to send while weir is shutting down but still accepts connections, so that a load balancer in front of weir stops using this node. The body is then the status text. Default: status."`
 }
 
 func (r *Reply) setDefaults() { r.ContentType = "text/plain; charset=utf-8" }
@@ -41,10 +41,10 @@ func (r *Reply) check(c *checker, at string) {
 
 // HTTPWeighted distributes requests over other services.
 type HTTPWeighted struct {
-	Services    []WeightedService `yaml:"services" need:"true" provider:"yes" doc:"The services and their weights."`
-	Sticky      *Sticky           `yaml:"sticky" toggle:"null" provider:"yes" doc:"Keeps a client on the service that handled its first request."`
-	KeepShares  bool              `yaml:"keepShares" provider:"yes" doc:"Services without a usable server keep their share of the requests, which get 503. If defaults is traefik, that is the default without healthCheck."`
-	HealthCheck *EmptyObject      `yaml:"healthCheck" toggle:"null" provider:"yes" doc:"Skip services without a usable server. Only needed if defaults is traefik."`
+	Services    []WeightedService `yaml:"services" need:"true" provider:"yes" doc:"Services that share the traffic, with their weights."`
+	Sticky      *Sticky           `yaml:"sticky" toggle:"null" provider:"yes" doc:"Enables sticky sessions, which keep a client on the service that handled its first request."`
+	KeepShares  bool              `yaml:"keepShares" provider:"yes" doc:"Keeps sending a service its share of the requests when it has no usable server; these requests get 503. If defaults is traefik and healthCheck is not set, the default is true."`
+	HealthCheck *EmptyObject      `yaml:"healthCheck" toggle:"null" provider:"yes" doc:"Skips services that have no usable server. Needed only if defaults is traefik."`
 }
 
 // applyTraefikDefaults gives a service the meaning that healthCheck has in Traefik, if all services below it are of the files: without it, their health
@@ -68,24 +68,24 @@ func (w *HTTPWeighted) applyTraefikDefaults(c *checker, at string) {
 // HighestRandomWeight distributes clients over other services by rendezvous hashing:
 // a client stays on its service as long as that is usable.
 type HighestRandomWeight struct {
-	Services    []WeightedService `yaml:"services" need:"true" provider:"yes" doc:"The services and their weights."`
-	HealthCheck *EmptyObject      `yaml:"healthCheck" toggle:"null" provider:"yes" doc:"Accepted for compatibility with Traefik: services without a usable server are always skipped."`
+	Services    []WeightedService `yaml:"services" need:"true" provider:"yes" doc:"Services that share the traffic, with their weights."`
+	HealthCheck *EmptyObject      `yaml:"healthCheck" toggle:"null" provider:"yes" doc:"Accepted for compatibility with Traefik, and has no effect. weir always skips services that have no usable server."`
 }
 
 // HTTPFailover uses Fallback while Service has no usable server, and for requests
 // whose response is listed in Errors.
 type HTTPFailover struct {
-	Service     string          `yaml:"service" need:"true" secret:"no" provider:"yes" doc:"Primary service."`
-	Fallback    string          `yaml:"fallback" need:"true" secret:"no" provider:"yes" doc:"Service to use if the primary one is not usable."`
-	Errors      *FailoverErrors `yaml:"errors" provider:"yes" doc:"Responses of the primary service after which the request is sent to fallback."`
-	HealthCheck *EmptyObject    `yaml:"healthCheck" toggle:"null" provider:"yes" doc:"Accepted for compatibility with Traefik: the health of nested services is always considered."`
+	Service     string          `yaml:"service" need:"true" secret:"no" provider:"yes" doc:"Name of the primary service."`
+	Fallback    string          `yaml:"fallback" need:"true" secret:"no" provider:"yes" doc:"Name of the service to use while the primary service has no usable server."`
+	Errors      *FailoverErrors `yaml:"errors" provider:"yes" doc:"Responses of the primary service that make weir retry the request on the fallback service."`
+	HealthCheck *EmptyObject    `yaml:"healthCheck" toggle:"null" provider:"yes" doc:"Accepted for compatibility with Traefik, and has no effect. weir always considers the health of nested services."`
 }
 
 // FailoverErrors lists the responses that trigger a failover. In a loaded Config
 // MaxRequestBodyBytes is from 0 to 1 MiB.
 type FailoverErrors struct {
-	Status              []StatusRange `yaml:"status" need:"true" provider:"yes" doc:"Statuses, and ranges of them, such as \"500-504\" and \"404\"."`
-	MaxRequestBodyBytes int           `yaml:"maxRequestBodyBytes" min:"-1" max:"1048576" provider:"yes" doc:"Bytes of a request body that are kept for another attempt; requests with more are not sent again. -1 means the maximum, 1 MiB."`
+	Status              []StatusRange `yaml:"status" need:"true" provider:"yes" doc:"Status codes or ranges that cause a failover, such as \"500-504\" and \"404\"."`
+	MaxRequestBodyBytes int           `yaml:"maxRequestBodyBytes" min:"-1" max:"1048576" provider:"yes" doc:"Number of bytes of a request body to keep for another attempt. Requests with a larger body are not retried. -1 means the maximum, 1 MiB."`
 }
 
 func (e *FailoverErrors) setDefaults() { e.MaxRequestBodyBytes = defaultBodyCopy }
@@ -93,18 +93,18 @@ func (e *FailoverErrors) setDefaults() { e.MaxRequestBodyBytes = defaultBodyCopy
 // Mirroring sends requests to Service and copies to mirrors, whose responses are
 // discarded. In a loaded Config MaxBodySize is from 0 to 1 MiB.
 type Mirroring struct {
-	Service     string       `yaml:"service" need:"true" secret:"no" provider:"yes" doc:"Service whose responses are used."`
-	Mirrors     []Mirror     `yaml:"mirrors" provider:"yes" doc:"Services that get copies."`
-	MirrorBody  bool         `yaml:"mirrorBody" provider:"yes" doc:"Copy request bodies too; otherwise, copies have no body."`
-	MaxBodySize int          `yaml:"maxBodySize" min:"-1" max:"1048576" provider:"yes" doc:"Bytes of a body that are kept for copies; requests with more are not mirrored. -1 means the maximum, 1 MiB."`
-	HealthCheck *EmptyObject `yaml:"healthCheck" toggle:"null" provider:"yes" doc:"Accepted for compatibility with Traefik: the health of nested services is always considered."`
+	Service     string       `yaml:"service" need:"true" secret:"no" provider:"yes" doc:"Name of the service whose responses the client receives."`
+	Mirrors     []Mirror     `yaml:"mirrors" provider:"yes" doc:"Services that receive copies of the requests. Their responses are discarded."`
+	MirrorBody  bool         `yaml:"mirrorBody" provider:"yes" doc:"Includes the request body in the copies."`
+	MaxBodySize int          `yaml:"maxBodySize" min:"-1" max:"1048576" provider:"yes" doc:"Number of bytes of a request body to keep for the copies. Requests with a larger body are not mirrored. -1 means the maximum, 1 MiB."`
+	HealthCheck *EmptyObject `yaml:"healthCheck" toggle:"null" provider:"yes" doc:"Accepted for compatibility with Traefik, and has no effect. weir always considers the health of nested services."`
 }
 
 func (m *Mirroring) setDefaults() { m.MirrorBody, m.MaxBodySize = true, defaultBodyCopy }
 
 // Mirror is a service that gets copies.
 type Mirror struct {
-	Name    string `yaml:"name" need:"true" secret:"no" provider:"yes" doc:"Name of a service."`
+	Name    string `yaml:"name" need:"true" secret:"no" provider:"yes" doc:"Name of the service that receives the copies."`
 	Percent int    `yaml:"percent" min:"0" max:"100" provider:"yes" doc:"Percentage of the requests to copy."`
 }
 
@@ -196,8 +196,8 @@ func (s *HTTPService) serviceRefs(at string) []uncheckedRef {
 
 // AdminPages is a service that answers with what the admin endpoint has. Only routers can name it, because middlewares decide who may see it.
 type AdminPages struct {
-	Serves   string `yaml:"serves" enum:"all|api|dashboard|metrics" doc:"all: the dashboard at /dashboard/, the API at /api/v1/. api and dashboard: one of them. metrics: what /metrics has, at every path."`
-	BasePath string `yaml:"basePath" secret:"no" doc:"Path that all others are below, such as /weir."`
+	Serves   string `yaml:"serves" enum:"all|api|dashboard|metrics" doc:"Pages that the service serves. all serves the dashboard at /dashboard/ and the API at /api/v1/. api and dashboard serve only that part. metrics serves the content of /metrics at every path."`
+	BasePath string `yaml:"basePath" secret:"no" doc:"Path prefix of all pages, such as /weir."`
 }
 
 func (p *AdminPages) setDefaults() { p.Serves = "all" }
@@ -232,6 +232,6 @@ func (r *HTTPRouter) checkAdminAccess(c *checker, at string) {
 		return
 	}
 	if slices.ContainsFunc(r.EntryPoints, func(name string) bool { return len(c.cfg.RouterMiddlewares(r, name)) == 0 }) {
-		c.warn(at, "everybody who can reach this router can read weir's configuration and traffic", "add a middleware such as basicAuth, or admin.tokens")
+		c.warn(at, "anyone who can reach this router can read weir's configuration and traffic", "add a middleware such as basicAuth, or admin.tokens")
 	}
 }

@@ -15,20 +15,20 @@ type HTTPServersTransportRef struct {
 // HTTPServersTransport has the connection settings for HTTP servers. The TLS keys
 // apply to https servers.
 type HTTPServersTransport struct {
-	ServerName          string             `yaml:"serverName" secret:"no" provider:"yes" doc:"Server name (SNI), which is also verified in the certificate; default: no SNI, and the server's address is verified."`
-	InsecureSkipVerify  bool               `yaml:"insecureSkipVerify" provider:"yes" doc:"Accept any certificate. For tests only."`
-	RootCAs             []string           `yaml:"rootCAs" secret:"no" provider:"pem" doc:"PEM files with the CA certificates that verify servers, or their text; default: those of the system."`
-	Certificates        []KeyPair          `yaml:"certificates" provider:"yes" doc:"Client certificates for servers that request one."`
-	PeerCertURI         string             `yaml:"peerCertURI" secret:"no" provider:"yes" doc:"URI that the certificate of a server must have, too."`
-	PeerCertSANs        []CertificateName  `yaml:"peerCertSANs" provider:"yes" doc:"Names of which the certificate of a server must have one, too."`
-	CipherSuites        []string           `yaml:"cipherSuites" secret:"no" provider:"yes" doc:"Cipher suites up to TLS 1.2, by IANA name."`
+	ServerName          string             `yaml:"serverName" secret:"no" provider:"yes" doc:"Server name to send (SNI) and to verify in the certificate. Default: the host in the server's URL. An IP address is verified, but not sent."`
+	InsecureSkipVerify  bool               `yaml:"insecureSkipVerify" provider:"yes" doc:"Disables verification of the server's certificate. Use it only for tests."`
+	RootCAs             []string           `yaml:"rootCAs" secret:"no" provider:"pem" doc:"CA certificates that verify the server's certificate, as PEM files or PEM text. Default: the system's CA certificates."`
+	Certificates        []KeyPair          `yaml:"certificates" provider:"yes" doc:"Client certificates for servers that require mTLS."`
+	PeerCertURI         string             `yaml:"peerCertURI" secret:"no" provider:"yes" doc:"URI that the server's certificate must also contain as a subject alternative name."`
+	PeerCertSANs        []CertificateName  `yaml:"peerCertSANs" provider:"yes" doc:"Subject alternative names, of which the server's certificate must also contain at least one."`
+	CipherSuites        []string           `yaml:"cipherSuites" secret:"no" provider:"yes" doc:"Allowed cipher suites for TLS 1.2 and earlier, by IANA name."`
 	MinVersion          string             `yaml:"minVersion" enum:"VersionTLS10|VersionTLS11|VersionTLS12|VersionTLS13" provider:"yes" doc:"Minimum TLS version."`
-	MaxVersion          string             `yaml:"maxVersion" enum:"VersionTLS10|VersionTLS11|VersionTLS12|VersionTLS13" provider:"yes" doc:"Maximum TLS version; default: the latest."`
-	MaxIdleConnsPerHost int                `yaml:"maxIdleConnsPerHost" min:"-1" max:"1000000" provider:"yes" doc:"Idle connections to keep per server; 0 and -1 keep none."`
-	MaxRequestsPerConn  int                `yaml:"maxRequestsPerConn" min:"0" provider:"yes" doc:"Maximum number of requests per connection; 0 means no limit."`
-	DisableHTTP2        bool               `yaml:"disableHTTP2" provider:"yes" doc:"Use only HTTP/1.1 with https servers; default: HTTP/2 if negotiated in the TLS handshake."`
-	ForwardingTimeouts  ForwardingTimeouts `yaml:"forwardingTimeouts" provider:"yes" doc:"Timeouts on the server side."`
-	ProxyProtocol       *SendProxyProtocol `yaml:"proxyProtocol" toggle:"bool" provider:"yes" doc:"Send a PROXY protocol header with the client address; connections are then not shared between clients."`
+	MaxVersion          string             `yaml:"maxVersion" enum:"VersionTLS10|VersionTLS11|VersionTLS12|VersionTLS13" provider:"yes" doc:"Maximum TLS version. Default: the latest version."`
+	MaxIdleConnsPerHost int                `yaml:"maxIdleConnsPerHost" min:"-1" max:"1000000" provider:"yes" doc:"Maximum number of idle connections to keep per server. 0 and -1 disable connection reuse."`
+	MaxRequestsPerConn  int                `yaml:"maxRequestsPerConn" min:"0" provider:"yes" doc:"Maximum number of requests per server connection. 0 means no limit."`
+	DisableHTTP2        bool               `yaml:"disableHTTP2" provider:"yes" doc:"Uses only HTTP/1.1 with https servers. By default, weir uses HTTP/2 if the TLS handshake negotiates it."`
+	ForwardingTimeouts  ForwardingTimeouts `yaml:"forwardingTimeouts" provider:"yes" doc:"Timeouts of connections and requests to servers."`
+	ProxyProtocol       *SendProxyProtocol `yaml:"proxyProtocol" toggle:"bool" provider:"yes" doc:"Sends a PROXY protocol header with the client address. Server connections are then not shared between clients."`
 }
 
 func (t *HTTPServersTransport) setDefaults() {
@@ -38,11 +38,11 @@ func (t *HTTPServersTransport) setDefaults() {
 // ForwardingTimeouts has the timeouts on the server side. The loader copies
 // DialTimeout to Connect.Timeout of the services: use that.
 type ForwardingTimeouts struct {
-	DialTimeout           Duration `yaml:"dialTimeout" min:"0s" provider:"yes" doc:"Timeout of one connection attempt, for services without connect.timeout; 0 means the default of that."`
-	ResponseHeaderTimeout Duration `yaml:"responseHeaderTimeout" min:"0s" provider:"yes" doc:"Maximum time from the end of a request to the response headers. 0 means the entrypoint's streamIdleTimeout for gRPC calls, or if that or transport.idleTimeout is set, else two minutes."`
-	IdleConnTimeout       Duration `yaml:"idleConnTimeout" min:"0s" provider:"yes" doc:"An idle connection is closed after this time; 0 means never."`
-	ReadIdleTimeout       Duration `yaml:"readIdleTimeout" min:"0s" provider:"yes" doc:"HTTP/2: if a server with open requests sends nothing for this time, it is sent a PING; 0 means never. gRPC servers close connections with more than one PING in five minutes."`
-	PingTimeout           Duration `yaml:"pingTimeout" min:"0s" provider:"yes" doc:"HTTP/2: a connection is closed if a PING is not answered in this time; 0 means never."`
+	DialTimeout           Duration `yaml:"dialTimeout" min:"0s" provider:"yes" doc:"Timeout of one connection attempt, for services that do not set connect.timeout. 0 means the default of connect.timeout."`
+	ResponseHeaderTimeout Duration `yaml:"responseHeaderTimeout" min:"0s" provider:"yes" doc:"Maximum time from the end of a request to the response headers. 0 means two minutes. However, the entrypoint's streamIdleTimeout applies instead of 0 to gRPC calls, and to all requests if streamIdleTimeout or transport.idleTimeout is set."`
+	IdleConnTimeout       Duration `yaml:"idleConnTimeout" min:"0s" provider:"yes" doc:"Closes an idle server connection after this time. 0 means never."`
+	ReadIdleTimeout       Duration `yaml:"readIdleTimeout" min:"0s" provider:"yes" doc:"Sends an HTTP/2 PING if a server with requests in flight sends nothing for this time. 0 means never. gRPC servers close connections that get more than one PING in five minutes."`
+	PingTimeout           Duration `yaml:"pingTimeout" min:"0s" provider:"yes" doc:"Closes an HTTP/2 connection if the server does not acknowledge a PING within this time. 0 means never."`
 }
 
 func (t *ForwardingTimeouts) setDefaults() {

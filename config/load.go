@@ -7,6 +7,7 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -133,7 +134,7 @@ func (d *documents) skipFiles() {
 			d.missing = append(d.missing, Missing{Problem: p})
 			continue
 		case broken:
-			p.Message += "; onError cannot skip this file, because others might let in those that its middlewares or tls.options keep out"
+			p.Message += "; onError cannot skip this file, because requests could then bypass the access control in its middlewares or tls.options"
 		}
 		rest = append(rest, p)
 	}
@@ -303,4 +304,13 @@ func reason(err error) string {
 		return path.Err.Error()
 	}
 	return err.Error()
+}
+
+// relativeNote returns a remark for the error message of a file that does not exist, if its path is relative.
+func relativeNote(file string, err error) string {
+	dir, dirErr := os.Getwd()
+	if filepath.IsAbs(file) || !errors.Is(err, fs.ErrNotExist) || dirErr != nil {
+		return ""
+	}
+	return "; a relative path starts at the working directory, " + dir + ", not at the configuration file"
 }

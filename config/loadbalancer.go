@@ -7,22 +7,22 @@ import (
 
 // LoadBalancer is a TCP service that has servers.
 type LoadBalancer struct {
-	Strategy           string              `yaml:"strategy" enum:"wrr|leastconn|p2c|maglev|hrw|random" provider:"yes" doc:"Load balancing algorithm."`
-	HashKey            string              `yaml:"hashKey" enum:"sourceIP|sourceIPPort|sni" provider:"yes" doc:"Input of the hash for maglev and hrw."`
-	Servers            []Server            `yaml:"servers" provider:"yes" doc:"The servers."`
-	KeepPort           bool                `yaml:"keepPort" provider:"no" doc:"Connect to the port that the client used, not to that of the server's address, which stays for health checks. For entrypoints with a range of ports."`
-	Discovery          Discovery           `yaml:"discovery" lone:"true" provider:"no" doc:"Source of further servers at run time, or a list of sources. Used in addition to servers."`
-	HealthCheck        *HealthCheck        `yaml:"healthCheck" toggle:"null" provider:"yes" doc:"Active health checks of every server."`
-	PassiveHealthCheck PassiveHealthCheck  `yaml:"passiveHealthCheck" provider:"yes" doc:"Ejects servers after failed connections."`
-	OnUnhealthy        string              `yaml:"onUnhealthy" enum:"keep|close" provider:"yes" doc:"What happens to open connections of a server that goes down; default with a health check that has a role: close."`
-	SlowStart          Duration            `yaml:"slowStart" min:"0s" provider:"yes" doc:"Time in which a new or recovered server reaches its full share; 0 means immediately."`
-	Rebalance          Duration            `yaml:"rebalance" min:"0s" max:"24h" provider:"yes" doc:"Time in which connections move to a server that joins or recovers: those that the others have too many of end one after the other. Set it only if clients connect anew by themselves; 0 means that connections stay."`
-	PanicThreshold     int                 `yaml:"panicThreshold" min:"0" max:"100" provider:"yes" doc:"If fewer than this percentage of servers are usable, health is ignored; 0 means never."`
-	Connect            Connect             `yaml:"connect" provider:"yes" doc:"Connecting to servers."`
-	Queue              Queue               `yaml:"queue" provider:"no" doc:"Connections that wait while all servers are at maxConnections."`
-	HoldFor            Duration            `yaml:"holdFor" min:"0s" max:"1h" provider:"no" doc:"How long new connections wait in the queue while no server is usable, such as during its restart; 0 means that they fail. Default with a health check that has a role: 10s."`
-	OnDemand           *OnDemand           `yaml:"onDemand" provider:"no" doc:"Starts a sleeping server when clients wait because none is usable. Needs holdFor."`
-	ServersTransport   ServersTransportRef `yaml:"serversTransport" provider:"yes" doc:"Name of an entry of tcp.serversTransports, or the settings themselves."`
+	Strategy           string              `yaml:"strategy" enum:"wrr|leastconn|p2c|maglev|hrw|random" provider:"yes" doc:"Load-balancing algorithm."`
+	HashKey            string              `yaml:"hashKey" enum:"sourceIP|sourceIPPort|sni" provider:"yes" doc:"Value to hash for the strategies maglev and hrw."`
+	Servers            []Server            `yaml:"servers" provider:"yes" doc:"Static list of the service's servers."`
+	KeepPort           bool                `yaml:"keepPort" provider:"no" doc:"Connects to the port that the client connected to, which suits entrypoints with a port range. The port in the server's address is then used only for health checks."`
+	Discovery          Discovery           `yaml:"discovery" lone:"true" provider:"no" doc:"Source, or list of sources, that discovers servers at run time. Discovered servers are used in addition to servers."`
+	HealthCheck        *HealthCheck        `yaml:"healthCheck" toggle:"null" provider:"yes" doc:"Active health check that weir runs against each server."`
+	PassiveHealthCheck PassiveHealthCheck  `yaml:"passiveHealthCheck" provider:"yes" doc:"Ejects a server after failed connection attempts."`
+	OnUnhealthy        string              `yaml:"onUnhealthy" enum:"keep|close" provider:"yes" doc:"Whether to keep or close the open connections of a server that goes down. If the health check has a role, the default is close."`
+	SlowStart          Duration            `yaml:"slowStart" min:"0s" provider:"yes" doc:"Time over which a new or recovered server gradually reaches its full weight. 0 means immediately."`
+	Rebalance          Duration            `yaml:"rebalance" min:"0s" max:"24h" provider:"yes" doc:"Time over which connections move to a new or recovered server. weir gradually closes the excess connections on the other servers, so set this key only if clients reconnect automatically. 0 disables rebalancing."`
+	PanicThreshold     int                 `yaml:"panicThreshold" min:"0" max:"100" provider:"yes" doc:"Ignores server health if less than this percentage of the servers is usable. 0 means never."`
+	Connect            Connect             `yaml:"connect" provider:"yes" doc:"Timeout and retries for connecting to servers."`
+	Queue              Queue               `yaml:"queue" provider:"no" doc:"Queue for connections that wait while all servers are at maxConnections."`
+	HoldFor            Duration            `yaml:"holdFor" min:"0s" max:"1h" provider:"no" doc:"How long new connections wait in the queue while no server is usable, for example during a restart. 0 means that they fail immediately. If the health check has a role, the default is 10s."`
+	OnDemand           *OnDemand           `yaml:"onDemand" provider:"no" doc:"Starts a stopped server when connections are waiting and no server is usable. Requires holdFor."`
+	ServersTransport   ServersTransportRef `yaml:"serversTransport" provider:"yes" doc:"Settings for connections to the servers: the name of an entry of tcp.serversTransports, or inline settings."`
 }
 
 func (l *LoadBalancer) setDefaults() {
@@ -45,28 +45,28 @@ func (l *LoadBalancer) check(c *checker, at string) {
 
 // Connect has the limits for connecting to a server.
 type Connect struct {
-	Timeout Duration `yaml:"timeout" min:"1ms" provider:"yes" doc:"Timeout of one attempt."`
-	Retries int      `yaml:"retries" min:"0" max:"16" provider:"yes" doc:"Further attempts, each with another server."`
+	Timeout Duration `yaml:"timeout" min:"1ms" provider:"yes" doc:"Timeout of one connection attempt."`
+	Retries int      `yaml:"retries" min:"0" max:"16" provider:"yes" doc:"Number of additional connection attempts, each to a different server."`
 }
 
 func (c *Connect) setDefaults() { *c = Connect{Timeout: Duration(3 * time.Second), Retries: 2} }
 
 // Queue has the limits of the queue for servers that are at maxConnections.
 type Queue struct {
-	Limit    int      `yaml:"limit" min:"0" doc:"Maximum length of the queue of the service; 0 disables it."`
-	MaxBytes int      `yaml:"maxBytes" min:"0" doc:"Maximum memory for what the clients in the queue have sent: request heads, buffered bodies, first bytes of connections. 0 means 32 KiB for each client that limit allows."`
-	Timeout  Duration `yaml:"timeout" min:"1ms" doc:"Maximum waiting time."`
+	Limit    int      `yaml:"limit" min:"0" doc:"Maximum length of the service's queue. 0 disables the queue."`
+	MaxBytes int      `yaml:"maxBytes" min:"0" doc:"Maximum memory for the data that queued clients have sent: request headers, buffered bodies and the first bytes of connections. 0 means 32 KiB times limit."`
+	Timeout  Duration `yaml:"timeout" min:"1ms" doc:"Maximum time that a client waits in the queue."`
 }
 
 func (q *Queue) setDefaults() { *q = Queue{Limit: 1024, Timeout: Duration(time.Second)} }
 
 // PassiveHealthCheck ejects a server for a while after failures.
 type PassiveHealthCheck struct {
-	MaxFailedAttempts  int      `yaml:"maxFailedAttempts" min:"0" provider:"yes" doc:"Consecutive failures until a server is ejected; 0 disables passive checks."`
-	FailureWindow      Duration `yaml:"failureWindow" min:"1ms" provider:"yes" doc:"Maximum time between failures that are counted together."`
-	EjectionTime       Duration `yaml:"ejectionTime" min:"1ms" provider:"yes" doc:"Duration of the first ejection; further ones are longer."`
-	MaxEjectionPercent int      `yaml:"maxEjectionPercent" min:"0" max:"100" provider:"yes" doc:"Maximum percentage of servers ejected at the same time; one always can be."`
-	EjectLast          bool     `yaml:"ejectLast" provider:"yes" doc:"Ejects any number of servers, even the last usable one; nobody is served then."`
+	MaxFailedAttempts  int      `yaml:"maxFailedAttempts" min:"0" provider:"yes" doc:"Number of consecutive failures after which a server is ejected. 0 disables passive health checks."`
+	FailureWindow      Duration `yaml:"failureWindow" min:"1ms" provider:"yes" doc:"Maximum time between two failures for them to be considered consecutive."`
+	EjectionTime       Duration `yaml:"ejectionTime" min:"1ms" provider:"yes" doc:"Duration of a server's first ejection. Repeated ejections last longer."`
+	MaxEjectionPercent int      `yaml:"maxEjectionPercent" min:"0" max:"100" provider:"yes" doc:"Maximum percentage of the servers that may be ejected at the same time. One server may be ejected regardless of the percentage."`
+	EjectLast          bool     `yaml:"ejectLast" provider:"yes" doc:"Allows ejecting any number of servers, including the last usable server. The service then serves no clients."`
 }
 
 func (p *PassiveHealthCheck) setDefaults() {
@@ -85,13 +85,13 @@ type ServersTransportRef struct {
 
 // TCPServersTransport has the connection settings for TCP servers.
 type TCPServersTransport struct {
-	ProxyProtocol *SendProxyProtocol `yaml:"proxyProtocol" toggle:"bool" provider:"yes" doc:"Send a PROXY protocol header with the client address."`
-	TLS           *ServerTLS         `yaml:"tls" provider:"yes" doc:"Connect to the servers with TLS."`
+	ProxyProtocol *SendProxyProtocol `yaml:"proxyProtocol" toggle:"bool" provider:"yes" doc:"Sends a PROXY protocol header with the client address."`
+	TLS           *ServerTLS         `yaml:"tls" provider:"yes" doc:"Connects to the servers over TLS."`
 }
 
 // SendProxyProtocol configures the PROXY protocol header sent to servers.
 type SendProxyProtocol struct {
-	Version int `yaml:"version" min:"1" max:"2" provider:"yes" doc:"Version of the header."`
+	Version int `yaml:"version" min:"1" max:"2" provider:"yes" doc:"Version of the PROXY protocol."`
 }
 
 func (p *SendProxyProtocol) setDefaults() { p.Version = 2 }
@@ -110,10 +110,10 @@ func (t *TCP) Transport(lb *LoadBalancer) *TCPServersTransport {
 
 // OnDemand starts sleeping servers: exactly one of URL and Command is set.
 type OnDemand struct {
-	URL      string   `yaml:"url" secret:"url" doc:"URL that gets a POST request without a body. Any status but 2xx is a failure."`
-	Command  []string `yaml:"command" secret:"all" doc:"Program with its arguments, such as [systemctl, start, shop]. It runs without a shell, and must end."`
-	Timeout  Duration `yaml:"timeout" min:"1ms" doc:"Maximum duration of a request or command."`
-	Interval Duration `yaml:"interval" min:"1s" doc:"Minimum time from the start of one to that of the next."`
+	URL      string   `yaml:"url" secret:"url" doc:"URL to which weir sends an empty POST request to start the server. Any status other than 2xx is a failure."`
+	Command  []string `yaml:"command" secret:"all" doc:"Program and arguments that start the server, such as [systemctl, start, shop]. The program runs without a shell, and must exit."`
+	Timeout  Duration `yaml:"timeout" min:"1ms" doc:"Timeout of the request to url, or of the command."`
+	Interval Duration `yaml:"interval" min:"1s" doc:"Minimum time between the starts of two attempts to start the server."`
 }
 
 func (o *OnDemand) setDefaults() {

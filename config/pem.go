@@ -160,7 +160,7 @@ func readPEM(value string) ([]byte, error) {
 	}
 	data, err := readBounded(value)
 	if err != nil {
-		return nil, fmt.Errorf("%s cannot be read: %s", value, reason(err))
+		return nil, fmt.Errorf("%s cannot be read: %s%s", value, reason(err), relativeNote(value, err))
 	}
 	return data, nil
 }

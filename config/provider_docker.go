@@ -10,20 +10,20 @@ import (
 
 // DockerProvider finds containers and reads their labels. The keys are those of Traefik.
 type DockerProvider struct {
-	Endpoint           string       `yaml:"endpoint" need:"true" secret:"url" doc:"Address of the daemon: unix:///PATH, tcp://HOST:PORT, http://HOST:PORT or https://HOST:PORT. If this key is absent, DOCKER_HOST overrides the default."`
-	Username           string       `yaml:"username" secret:"no" doc:"User for basic authentication."`
-	Password           string       `yaml:"password" secret:"all" doc:"Password for basic authentication."`
-	HTTPClientTimeout  Duration     `yaml:"httpClientTimeout" doc:"Deadline of one request; 0 means 30 seconds."`
-	Watch              bool         `yaml:"watch" doc:"Follow changes."`
-	ExposedByDefault   bool         `yaml:"exposedByDefault" doc:"Use containers without the label traefik.enable."`
-	Constraints        string       `yaml:"constraints" secret:"no" doc:"Condition that the labels of a container must meet."`
-	DefaultRule        string       `yaml:"defaultRule" secret:"rule" doc:"Template of the rule of HTTP routers that have none; default: Host with the container's name."`
-	Network            string       `yaml:"network" secret:"no" doc:"Network on which containers are reached, unless the label traefik.docker.network names one."`
-	UseBindPortIP      bool         `yaml:"useBindPortIP" doc:"Reach containers by the address that their port is published at."`
-	AllowEmptyServices bool         `yaml:"allowEmptyServices" doc:"No effect: a service whose containers are all unhealthy stays and answers 503."`
-	TLS                *ProviderTLS `yaml:"tls" doc:"TLS settings for the daemon. If this key is absent, DOCKER_CERT_PATH and DOCKER_TLS_VERIFY apply."`
-	Share              bool         `yaml:"share" doc:"In a cluster, serve the containers of all nodes."`
-	SharedNetworks     []string     `yaml:"sharedNetworks" secret:"no" doc:"Networks on which all nodes of a cluster reach containers, such as overlay and macvlan networks; host is that of containers without one."`
+	Endpoint           string       `yaml:"endpoint" need:"true" secret:"url" doc:"Address of the Docker daemon: unix:///PATH, tcp://HOST:PORT, http://HOST:PORT or https://HOST:PORT. If this key is absent, DOCKER_HOST overrides the default."`
+	Username           string       `yaml:"username" secret:"no" doc:"User name for basic authentication at the Docker daemon."`
+	Password           string       `yaml:"password" secret:"all" doc:"Password for basic authentication at the Docker daemon."`
+	HTTPClientTimeout  Duration     `yaml:"httpClientTimeout" doc:"Timeout of one request to the Docker daemon. 0 means 30 seconds."`
+	Watch              bool         `yaml:"watch" doc:"Watches the Docker daemon for changes."`
+	ExposedByDefault   bool         `yaml:"exposedByDefault" doc:"Also uses containers that do not have the label traefik.enable."`
+	Constraints        string       `yaml:"constraints" secret:"no" doc:"Expression that a container's labels must satisfy for weir to use the container."`
+	DefaultRule        string       `yaml:"defaultRule" secret:"rule" doc:"Template for the rule of HTTP routers that have no rule. Default: a Host matcher with the container's name."`
+	Network            string       `yaml:"network" secret:"no" doc:"Docker network through which weir connects to containers, unless the label traefik.docker.network names another network."`
+	UseBindPortIP      bool         `yaml:"useBindPortIP" doc:"Connects to the host address and port on which a container's port is published."`
+	AllowEmptyServices bool         `yaml:"allowEmptyServices" doc:"Accepted for compatibility with Traefik, and has no effect. A service whose containers are all unhealthy always remains, and responds with 503."`
+	TLS                *ProviderTLS `yaml:"tls" doc:"TLS settings for the Docker daemon. If this key is absent, DOCKER_CERT_PATH and DOCKER_TLS_VERIFY apply."`
+	Share              bool         `yaml:"share" doc:"In a cluster, serves the containers of all nodes."`
+	SharedNetworks     []string     `yaml:"sharedNetworks" secret:"no" doc:"Docker networks through which all nodes of a cluster can reach containers, such as overlay and macvlan networks. The name host means containers that use the host's network."`
 }
 
 func (p *DockerProvider) setDefaults() {
@@ -64,19 +64,19 @@ func checkDaemon(c *checker, at string, endpoint *string) {
 
 // SwarmProvider finds the services of a Docker Swarm and reads their labels. The keys are those of Traefik.
 type SwarmProvider struct {
-	Endpoint           string       `yaml:"endpoint" need:"true" secret:"url" doc:"Address of the daemon of a manager: unix:///PATH, tcp://HOST:PORT, http://HOST:PORT or https://HOST:PORT. If this key is absent, DOCKER_HOST overrides the default."`
-	Username           string       `yaml:"username" secret:"no" doc:"User for basic authentication."`
-	Password           string       `yaml:"password" secret:"all" doc:"Password for basic authentication."`
-	HTTPClientTimeout  Duration     `yaml:"httpClientTimeout" doc:"Deadline of one request; 0 means 30 seconds."`
-	Watch              bool         `yaml:"watch" doc:"Follow changes."`
-	RefreshSeconds     Duration     `yaml:"refreshSeconds" min:"1s" doc:"Time between two requests for all tasks while nothing seems to change."`
-	ExposedByDefault   bool         `yaml:"exposedByDefault" doc:"Use services without the label traefik.enable."`
-	Constraints        string       `yaml:"constraints" secret:"no" doc:"Condition that the labels of a service must meet."`
-	DefaultRule        string       `yaml:"defaultRule" secret:"rule" doc:"Template of the rule of HTTP routers that have none; default: Host with the name of the service."`
-	Network            string       `yaml:"network" secret:"no" doc:"Network on which tasks are reached, unless the label traefik.swarm.network names one."`
-	UseBindPortIP      bool         `yaml:"useBindPortIP" doc:"Reach tasks by the ports that their nodes publish."`
-	AllowEmptyServices bool         `yaml:"allowEmptyServices" doc:"No effect: a service without running tasks stays and answers 503."`
-	TLS                *ProviderTLS `yaml:"tls" doc:"TLS settings for the daemon. If this key is absent, DOCKER_CERT_PATH and DOCKER_TLS_VERIFY apply."`
+	Endpoint           string       `yaml:"endpoint" need:"true" secret:"url" doc:"Address of a Swarm manager's Docker daemon: unix:///PATH, tcp://HOST:PORT, http://HOST:PORT or https://HOST:PORT. If this key is absent, DOCKER_HOST overrides the default."`
+	Username           string       `yaml:"username" secret:"no" doc:"User name for basic authentication at the Docker daemon."`
+	Password           string       `yaml:"password" secret:"all" doc:"Password for basic authentication at the Docker daemon."`
+	HTTPClientTimeout  Duration     `yaml:"httpClientTimeout" doc:"Timeout of one request to the Docker daemon. 0 means 30 seconds."`
+	Watch              bool         `yaml:"watch" doc:"Watches the Docker daemon for changes."`
+	RefreshSeconds     Duration     `yaml:"refreshSeconds" min:"1s" doc:"Time between full refreshes of the task list while weir detects no changes."`
+	ExposedByDefault   bool         `yaml:"exposedByDefault" doc:"Also uses services that do not have the label traefik.enable."`
+	Constraints        string       `yaml:"constraints" secret:"no" doc:"Expression that a service's labels must satisfy for weir to use the service."`
+	DefaultRule        string       `yaml:"defaultRule" secret:"rule" doc:"Template for the rule of HTTP routers that have no rule. Default: a Host matcher with the service's name."`
+	Network            string       `yaml:"network" secret:"no" doc:"Docker network through which weir connects to tasks, unless the label traefik.swarm.network names another network."`
+	UseBindPortIP      bool         `yaml:"useBindPortIP" doc:"Connects to tasks through the ports that their nodes publish."`
+	AllowEmptyServices bool         `yaml:"allowEmptyServices" doc:"Accepted for compatibility with Traefik, and has no effect. A service without running tasks always remains, and responds with 503."`
+	TLS                *ProviderTLS `yaml:"tls" doc:"TLS settings for the Docker daemon. If this key is absent, DOCKER_CERT_PATH and DOCKER_TLS_VERIFY apply."`
 }
 
 func (p *SwarmProvider) setDefaults() {

@@ -21,32 +21,32 @@ func (p KubernetesAPI) check(c *checker, at string) {
 
 // KubernetesService names a service.
 type KubernetesService struct {
-	Name      string `yaml:"name" need:"true" secret:"no" doc:"Name of the service."`
-	Namespace string `yaml:"namespace" secret:"no" doc:"Its namespace; default: that of weir."`
+	Name      string `yaml:"name" need:"true" secret:"no" doc:"Name of the Kubernetes Service."`
+	Namespace string `yaml:"namespace" secret:"no" doc:"Namespace of the Kubernetes Service. Default: weir's own namespace."`
 }
 
 // KubernetesGatewayProvider serves the routes of the Kubernetes Gateway API. The keys are those of Traefik.
 type KubernetesGatewayProvider struct {
-	Endpoint                string                   `yaml:"endpoint" secret:"url" doc:"URL of the API server; default: that of the cluster weir runs in, or of the file that KUBECONFIG names."`
-	Token                   string                   `yaml:"token" secret:"all" doc:"Token for the API server, or the path of a file that has it; default: that of the pod's service account."`
-	CertAuthFilePath        string                   `yaml:"certAuthFilePath" secret:"no" doc:"PEM file with the CA of the API server; default: that of the service account."`
-	Namespaces              []string                 `yaml:"namespaces" secret:"no" doc:"Namespaces whose objects are used; default: all."`
-	LabelSelector           string                   `yaml:"labelSelector" secret:"no" doc:"Labels that a GatewayClass must have, such as tier=edge."`
-	StatusAddress           *KubernetesStatusAddress `yaml:"statusAddress" doc:"Where clients reach weir: the addresses in the status of gateways."`
-	Addresses               []netip.Prefix           `yaml:"addresses" doc:"Addresses or networks of this machine for gateways. Each gateway gets an address of its own, and weir listens there on the ports of its listeners. Default: gateways share the entrypoints of the files."`
-	CrossProviderNamespaces []string                 `yaml:"crossProviderNamespaces" secret:"no" doc:"Namespaces whose routes may use middlewares of the files by ExtensionRef; an empty list means none. Default: all."`
-	ThrottleDuration        Duration                 `yaml:"throttleDuration" doc:"No effect: see providersThrottleDuration."`
-	ExperimentalChannel     bool                     `yaml:"experimentalChannel" doc:"No effect: all kinds of routes that the cluster has are used."`
-	NativeLBByDefault       bool                     `yaml:"nativeLBByDefault" doc:"No effect: weir balances the pods of a service itself."`
+	Endpoint                string                   `yaml:"endpoint" secret:"url" doc:"URL of the Kubernetes API server. Default: the API server of the cluster that weir runs in, or of the file that KUBECONFIG names."`
+	Token                   string                   `yaml:"token" secret:"all" doc:"Bearer token for the API server, or the path of a file that contains it. Default: the token of the pod's service account."`
+	CertAuthFilePath        string                   `yaml:"certAuthFilePath" secret:"no" doc:"PEM file with the CA certificate of the API server. Default: the CA certificate of the pod's service account."`
+	Namespaces              []string                 `yaml:"namespaces" secret:"no" doc:"Namespaces to watch. Default: all namespaces."`
+	LabelSelector           string                   `yaml:"labelSelector" secret:"no" doc:"Label selector that a GatewayClass must match, such as tier=edge."`
+	StatusAddress           *KubernetesStatusAddress `yaml:"statusAddress" doc:"Address at which clients reach weir. weir publishes it in the status of Gateways."`
+	Addresses               []netip.Prefix           `yaml:"addresses" doc:"Addresses or networks of this host to assign to Gateways. Each Gateway gets its own address, on which weir listens at the ports of the Gateway's listeners. Default: Gateways share the entrypoints in the files."`
+	CrossProviderNamespaces []string                 `yaml:"crossProviderNamespaces" secret:"no" doc:"Namespaces whose routes may use middlewares from the files through an ExtensionRef. An empty list allows no namespace. Default: all namespaces."`
+	ThrottleDuration        Duration                 `yaml:"throttleDuration" doc:"Accepted for compatibility with Traefik, and has no effect. Use providersThrottleDuration."`
+	ExperimentalChannel     bool                     `yaml:"experimentalChannel" doc:"Accepted for compatibility with Traefik, and has no effect. weir uses every route kind that the cluster has."`
+	NativeLBByDefault       bool                     `yaml:"nativeLBByDefault" doc:"Accepted for compatibility with Traefik, and has no effect. weir always balances directly across a Service's pods."`
 }
 
 func (p *KubernetesGatewayProvider) check(c *checker, at string) { p.API().check(c, at) }
 
 // KubernetesStatusAddress says where clients reach weir.
 type KubernetesStatusAddress struct {
-	IP       string             `yaml:"ip" secret:"no" doc:"An IP address."`
-	Hostname string             `yaml:"hostname" secret:"no" doc:"A host name."`
-	Service  *KubernetesService `yaml:"service" doc:"The service in front of weir. Listeners then have its ports, and it leads to the entrypoints."`
+	IP       string             `yaml:"ip" secret:"no" doc:"IP address to publish in the status."`
+	Hostname string             `yaml:"hostname" secret:"no" doc:"Host name to publish in the status."`
+	Service  *KubernetesService `yaml:"service" doc:"Kubernetes Service in front of weir. Listeners then use the Service's ports, which the Service maps to the entrypoints."`
 }
 
 // API returns how to reach the API server.
@@ -56,21 +56,21 @@ func (p *KubernetesGatewayProvider) API() KubernetesAPI {
 
 // KubernetesIngressProvider serves the ingresses of a Kubernetes cluster. The keys are those of Traefik.
 type KubernetesIngressProvider struct {
-	Endpoint                     string           `yaml:"endpoint" secret:"url" doc:"URL of the API server; default: that of the cluster weir runs in, or of the file that KUBECONFIG names."`
-	Token                        string           `yaml:"token" secret:"all" doc:"Token for the API server, or the path of a file that has it; default: that of the pod's service account."`
-	CertAuthFilePath             string           `yaml:"certAuthFilePath" secret:"no" doc:"PEM file with the CA of the API server; default: that of the service account."`
-	Namespaces                   []string         `yaml:"namespaces" secret:"no" doc:"Namespaces whose objects are used; default: all."`
-	LabelSelector                string           `yaml:"labelSelector" secret:"no" doc:"Labels that an Ingress must have, such as tier=edge."`
-	IngressClass                 string           `yaml:"ingressClass" secret:"no" doc:"Name of a class whose ingresses are served, such as nginx, beside those whose IngressClass has the controller github.com/weirlb/weir. Without either, weir serves what Traefik does: ingresses without a class, and those of Traefik's."`
-	IngressEndpoint              *IngressEndpoint `yaml:"ingressEndpoint" doc:"Where clients reach weir: the address in the status of ingresses."`
-	CrossProviderNamespaces      []string         `yaml:"crossProviderNamespaces" secret:"no" doc:"Namespaces whose ingresses and Services may name middlewares, TLS options and transports in annotations, such as auth@file; an empty list means none. Default: all."`
-	ThrottleDuration             Duration         `yaml:"throttleDuration" doc:"No effect: see providersThrottleDuration."`
-	AllowEmptyServices           bool             `yaml:"allowEmptyServices" doc:"No effect: services without pods answer 503."`
-	AllowExternalNameServices    bool             `yaml:"allowExternalNameServices" doc:"Services of the type ExternalName have that name as their server; without it, they answer 503. Who may create one can then reach whatever weir reaches."`
-	DisableClusterScopeResources bool             `yaml:"disableClusterScopeResources" doc:"Ignore IngressClasses, and ingresses that have an ingressClassName."`
-	NativeLBByDefault            bool             `yaml:"nativeLBByDefault" doc:"No effect: weir balances the pods of a service itself."`
-	DisableIngressClassLookup    bool             `yaml:"disableIngressClassLookup" doc:"Ignore IngressClasses, and ingresses that have an ingressClassName."`
-	StrictPrefixMatching         bool             `yaml:"strictPrefixMatching" doc:"Where weir matches paths as Traefik does, a prefix matches whole path elements: /a matches /a/b, but not /ab."`
+	Endpoint                     string           `yaml:"endpoint" secret:"url" doc:"URL of the Kubernetes API server. Default: the API server of the cluster that weir runs in, or of the file that KUBECONFIG names."`
+	Token                        string           `yaml:"token" secret:"all" doc:"Bearer token for the API server, or the path of a file that contains it. Default: the token of the pod's service account."`
+	CertAuthFilePath             string           `yaml:"certAuthFilePath" secret:"no" doc:"PEM file with the CA certificate of the API server. Default: the CA certificate of the pod's service account."`
+	Namespaces                   []string         `yaml:"namespaces" secret:"no" doc:"Namespaces to watch. Default: all namespaces."`
+	LabelSelector                string           `yaml:"labelSelector" secret:"no" doc:"Label selector that an Ingress must match, such as tier=edge."`
+	IngressClass                 string           `yaml:"ingressClass" secret:"no" doc:"Name of an ingress class to serve, such as nginx, in addition to the IngressClasses with the controller github.com/weirlb/weir. If there is neither, weir serves the same Ingresses as Traefik: Ingresses without a class, and Ingresses of Traefik's classes."`
+	IngressEndpoint              *IngressEndpoint `yaml:"ingressEndpoint" doc:"Address at which clients reach weir. weir publishes it in the status of Ingresses."`
+	CrossProviderNamespaces      []string         `yaml:"crossProviderNamespaces" secret:"no" doc:"Namespaces whose Ingresses and Services may refer to middlewares, TLS options and transports in annotations, such as auth@file. An empty list allows no namespace. Default: all namespaces."`
+	ThrottleDuration             Duration         `yaml:"throttleDuration" doc:"Accepted for compatibility with Traefik, and has no effect. Use providersThrottleDuration."`
+	AllowEmptyServices           bool             `yaml:"allowEmptyServices" doc:"Accepted for compatibility with Traefik, and has no effect. A Service without pods always responds with 503."`
+	AllowExternalNameServices    bool             `yaml:"allowExternalNameServices" doc:"Uses the external name of an ExternalName Service as its server. Otherwise, such Services respond with 503. Anyone who can create such a Service can then reach every host that weir can reach."`
+	DisableClusterScopeResources bool             `yaml:"disableClusterScopeResources" doc:"Ignores IngressClasses, and Ingresses that have an ingressClassName."`
+	NativeLBByDefault            bool             `yaml:"nativeLBByDefault" doc:"Accepted for compatibility with Traefik, and has no effect. weir always balances directly across a Service's pods."`
+	DisableIngressClassLookup    bool             `yaml:"disableIngressClassLookup" doc:"Ignores IngressClasses, and Ingresses that have an ingressClassName."`
+	StrictPrefixMatching         bool             `yaml:"strictPrefixMatching" doc:"Makes a prefix match only whole path segments where weir matches paths as Traefik does: /a matches /a/b, but not /ab."`
 
 	EntryPoints []IngressEntryPoint `yaml:",set" json:"-"` // set by the loader: the TCP entrypoints of the files, sorted
 }
@@ -101,9 +101,9 @@ type IngressEntryPoint struct {
 
 // IngressEndpoint says where clients reach weir.
 type IngressEndpoint struct {
-	IP               string `yaml:"ip" secret:"no" doc:"An IP address."`
-	Hostname         string `yaml:"hostname" secret:"no" doc:"A host name."`
-	PublishedService string `yaml:"publishedService" secret:"no" doc:"The service in front of weir, as NAMESPACE/NAME."`
+	IP               string `yaml:"ip" secret:"no" doc:"IP address to publish in the status."`
+	Hostname         string `yaml:"hostname" secret:"no" doc:"Host name to publish in the status."`
+	PublishedService string `yaml:"publishedService" secret:"no" doc:"Kubernetes Service in front of weir, as NAMESPACE/NAME. weir publishes its addresses in the status."`
 }
 
 // API returns how to reach the API server.
@@ -113,21 +113,21 @@ func (p *KubernetesIngressProvider) API() KubernetesAPI {
 
 // KubernetesCRDProvider serves the routes that are written in Traefik's own kinds of objects. The keys are those of Traefik.
 type KubernetesCRDProvider struct {
-	Endpoint                     string   `yaml:"endpoint" secret:"url" doc:"URL of the API server; default: that of the cluster weir runs in, or of the file that KUBECONFIG names."`
-	Token                        string   `yaml:"token" secret:"all" doc:"Token for the API server, or the path of a file that has it; default: that of the pod's service account."`
-	CertAuthFilePath             string   `yaml:"certAuthFilePath" secret:"no" doc:"PEM file with the CA of the API server; default: that of the service account."`
-	Namespaces                   []string `yaml:"namespaces" secret:"no" doc:"Namespaces whose objects are used; default: all."`
-	LabelSelector                string   `yaml:"labelSelector" secret:"no" doc:"Labels that a route must have, such as tier=edge."`
-	IngressClass                 string   `yaml:"ingressClass" secret:"no" doc:"ingressClassName of the routes to serve, or their annotation kubernetes.io/ingress.class; default: those without a class, and traefik."`
-	AllowCrossNamespace          bool     `yaml:"allowCrossNamespace" doc:"Let objects refer to those of other namespaces."`
-	CrossProviderNamespaces      []string `yaml:"crossProviderNamespaces" secret:"no" doc:"Namespaces whose objects may refer to those of files and other providers, such as api@internal; an empty list means none. Default: all."`
-	ThrottleDuration             Duration `yaml:"throttleDuration" doc:"No effect: see providersThrottleDuration."`
-	AllowEmptyServices           bool     `yaml:"allowEmptyServices" doc:"No effect: services without pods answer 503."`
-	AllowExternalNameServices    bool     `yaml:"allowExternalNameServices" doc:"Services of the type ExternalName have that name as their server; without it, they answer 503. Who may create one can then reach whatever weir reaches."`
-	NativeLBByDefault            bool     `yaml:"nativeLBByDefault" doc:"No effect: weir balances the pods of a service itself."`
-	SafeNaming                   bool     `yaml:"safeNaming" doc:"Name objects NAMESPACE_NAME instead of NAMESPACE-NAME, so that names of different namespaces cannot collide."`
-	DefaultTLSNamespace          string   `yaml:"defaultTLSResourcesNamespace" secret:"no" doc:"Only the TLSOption and the TLSStore called default in this namespace are for all routes; default: any namespace."`
-	DisableClusterScopeResources bool     `yaml:"disableClusterScopeResources" doc:"No effect: weir needs none."`
+	Endpoint                     string   `yaml:"endpoint" secret:"url" doc:"URL of the Kubernetes API server. Default: the API server of the cluster that weir runs in, or of the file that KUBECONFIG names."`
+	Token                        string   `yaml:"token" secret:"all" doc:"Bearer token for the API server, or the path of a file that contains it. Default: the token of the pod's service account."`
+	CertAuthFilePath             string   `yaml:"certAuthFilePath" secret:"no" doc:"PEM file with the CA certificate of the API server. Default: the CA certificate of the pod's service account."`
+	Namespaces                   []string `yaml:"namespaces" secret:"no" doc:"Namespaces to watch. Default: all namespaces."`
+	LabelSelector                string   `yaml:"labelSelector" secret:"no" doc:"Label selector that a route must match, such as tier=edge."`
+	IngressClass                 string   `yaml:"ingressClass" secret:"no" doc:"Class of the routes to serve, given by their ingressClassName or their annotation kubernetes.io/ingress.class. Default: routes without a class, and routes of the class traefik."`
+	AllowCrossNamespace          bool     `yaml:"allowCrossNamespace" doc:"Allows objects to refer to objects in other namespaces."`
+	CrossProviderNamespaces      []string `yaml:"crossProviderNamespaces" secret:"no" doc:"Namespaces whose objects may refer to objects in the files and in other providers, such as api@internal. An empty list allows no namespace. Default: all namespaces."`
+	ThrottleDuration             Duration `yaml:"throttleDuration" doc:"Accepted for compatibility with Traefik, and has no effect. Use providersThrottleDuration."`
+	AllowEmptyServices           bool     `yaml:"allowEmptyServices" doc:"Accepted for compatibility with Traefik, and has no effect. A Service without pods always responds with 503."`
+	AllowExternalNameServices    bool     `yaml:"allowExternalNameServices" doc:"Uses the external name of an ExternalName Service as its server. Otherwise, such Services respond with 503. Anyone who can create such a Service can then reach every host that weir can reach."`
+	NativeLBByDefault            bool     `yaml:"nativeLBByDefault" doc:"Accepted for compatibility with Traefik, and has no effect. weir always balances directly across a Service's pods."`
+	SafeNaming                   bool     `yaml:"safeNaming" doc:"Names objects NAMESPACE_NAME instead of NAMESPACE-NAME, so that names from different namespaces cannot collide."`
+	DefaultTLSNamespace          string   `yaml:"defaultTLSResourcesNamespace" secret:"no" doc:"The only namespace whose TLSOption and TLSStore named default apply to all routes. Default: any namespace."`
+	DisableClusterScopeResources bool     `yaml:"disableClusterScopeResources" doc:"Accepted for compatibility with Traefik, and has no effect. This provider needs no cluster-scoped resources."`
 }
 
 func (p *KubernetesCRDProvider) check(c *checker, at string) {

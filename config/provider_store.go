@@ -10,11 +10,11 @@ import (
 // HTTPProvider reads a whole configuration from a URL. The keys are those of Traefik.
 type HTTPProvider struct {
 	Endpoint            string            `yaml:"endpoint" need:"true" secret:"url" doc:"http:// or https:// URL of the configuration, in YAML or JSON."`
-	PollInterval        Duration          `yaml:"pollInterval" min:"100ms" doc:"Time between two requests."`
-	PollTimeout         Duration          `yaml:"pollTimeout" min:"1ms" max:"30s" doc:"Deadline of one request."`
-	Headers             map[string]string `yaml:"headers" secret:"all" doc:"Additional request headers; Host sets the host of the requests."`
-	MaxResponseBodySize int               `yaml:"maxResponseBodySize" min:"-1" doc:"Maximum size of the configuration in bytes; -1 means 16 MiB, which is the limit of files, too."`
-	TLS                 *ProviderTLS      `yaml:"tls" doc:"TLS settings; only for an https URL."`
+	PollInterval        Duration          `yaml:"pollInterval" min:"100ms" doc:"Time between requests for the configuration."`
+	PollTimeout         Duration          `yaml:"pollTimeout" min:"1ms" max:"30s" doc:"Timeout of one request for the configuration."`
+	Headers             map[string]string `yaml:"headers" secret:"all" doc:"Additional request headers. A Host entry sets the host of the requests."`
+	MaxResponseBodySize int               `yaml:"maxResponseBodySize" min:"-1" doc:"Maximum size of the configuration in bytes. -1 means 16 MiB, which is also the upper limit."`
+	TLS                 *ProviderTLS      `yaml:"tls" doc:"TLS settings for an https endpoint."`
 }
 
 func (p *HTTPProvider) setDefaults() {
@@ -37,11 +37,11 @@ func (p *HTTPProvider) MaxBytes() int64 {
 
 // EtcdProvider reads the keys of etcd. The keys of its own are those of Traefik.
 type EtcdProvider struct {
-	Endpoints []string     `yaml:"endpoints" secret:"url" doc:"Members of the cluster as host:port or URL; one after the other is tried. Default: 127.0.0.1:2379."`
-	RootKey   string       `yaml:"rootKey" secret:"no" doc:"The key that all others are below."`
-	Username  string       `yaml:"username" secret:"no" doc:"User, who needs the right to read what is below rootKey."`
-	Password  string       `yaml:"password" secret:"all" doc:"Password of the user."`
-	TLS       *ProviderTLS `yaml:"tls" doc:"TLS settings."`
+	Endpoints []string     `yaml:"endpoints" secret:"url" doc:"etcd servers, as host:port or URL. weir tries them in order. Default: 127.0.0.1:2379."`
+	RootKey   string       `yaml:"rootKey" secret:"no" doc:"Common prefix of the configuration's keys."`
+	Username  string       `yaml:"username" secret:"no" doc:"etcd user, who needs read permission for the keys below rootKey."`
+	Password  string       `yaml:"password" secret:"all" doc:"Password of the user that username names."`
+	TLS       *ProviderTLS `yaml:"tls" doc:"TLS settings for connections to etcd."`
 }
 
 func (p *EtcdProvider) setDefaults() {
@@ -55,13 +55,13 @@ func (p *EtcdProvider) check(c *checker, at string) {
 
 // RedisProvider reads the keys of Redis. The keys of its own are those of Traefik.
 type RedisProvider struct {
-	Endpoints []string       `yaml:"endpoints" secret:"url" doc:"The server as host:port; with sentinel, the Sentinels. Default: 127.0.0.1:6379."`
-	RootKey   string         `yaml:"rootKey" secret:"no" doc:"The key that all others are below."`
-	Username  string         `yaml:"username" secret:"no" doc:"User; empty = the default one."`
-	Password  string         `yaml:"password" secret:"all" doc:"Password of the user."`
-	DB        int            `yaml:"db" min:"0" doc:"Number of the database."`
-	TLS       *ProviderTLS   `yaml:"tls" doc:"TLS settings, for Sentinels, too."`
-	Sentinel  *RedisSentinel `yaml:"sentinel" doc:"Ask Sentinels for the server."`
+	Endpoints []string       `yaml:"endpoints" secret:"url" doc:"Redis server as host:port, or the Sentinels if sentinel is set. Default: 127.0.0.1:6379."`
+	RootKey   string         `yaml:"rootKey" secret:"no" doc:"Common prefix of the configuration's keys."`
+	Username  string         `yaml:"username" secret:"no" doc:"Redis user. Default: Redis's default user."`
+	Password  string         `yaml:"password" secret:"all" doc:"Password of the user that username names."`
+	DB        int            `yaml:"db" min:"0" doc:"Number of the Redis database."`
+	TLS       *ProviderTLS   `yaml:"tls" doc:"TLS settings for connections to Redis and to the Sentinels."`
+	Sentinel  *RedisSentinel `yaml:"sentinel" doc:"Finds the Redis server through Sentinels."`
 }
 
 func (p *RedisProvider) setDefaults() {
@@ -90,21 +90,21 @@ func (p *RedisProvider) check(c *checker, at string) {
 
 // RedisSentinel says which server Sentinels are asked for.
 type RedisSentinel struct {
-	MasterName              string `yaml:"masterName" need:"true" secret:"no" doc:"Name of the master."`
-	Username                string `yaml:"username" secret:"no" doc:"User of the Sentinels."`
-	Password                string `yaml:"password" secret:"all" doc:"Password of that user."`
-	LatencyStrategy         bool   `yaml:"latencyStrategy" doc:"Accepted for compatibility with Traefik; like replicaStrategy."`
-	RandomStrategy          bool   `yaml:"randomStrategy" doc:"Accepted for compatibility with Traefik; like replicaStrategy."`
-	ReplicaStrategy         bool   `yaml:"replicaStrategy" doc:"Read from a replica, if there is one."`
-	UseDisconnectedReplicas bool   `yaml:"useDisconnectedReplicas" doc:"Also read from replicas that have lost their master."`
+	MasterName              string `yaml:"masterName" need:"true" secret:"no" doc:"Name of the master that the Sentinels monitor."`
+	Username                string `yaml:"username" secret:"no" doc:"User name for the Sentinels."`
+	Password                string `yaml:"password" secret:"all" doc:"Password for the Sentinels."`
+	LatencyStrategy         bool   `yaml:"latencyStrategy" doc:"Accepted for compatibility with Traefik. Has the same effect as replicaStrategy."`
+	RandomStrategy          bool   `yaml:"randomStrategy" doc:"Accepted for compatibility with Traefik. Has the same effect as replicaStrategy."`
+	ReplicaStrategy         bool   `yaml:"replicaStrategy" doc:"Reads from a replica if one is available."`
+	UseDisconnectedReplicas bool   `yaml:"useDisconnectedReplicas" doc:"Also reads from replicas that are disconnected from their master."`
 }
 
 // ZooKeeperProvider reads the nodes of ZooKeeper. The keys of its own are those of Traefik.
 type ZooKeeperProvider struct {
-	Endpoints []string `yaml:"endpoints" secret:"url" doc:"Servers as host:port; one after the other is tried. Default: 127.0.0.1:2181."`
-	RootKey   string   `yaml:"rootKey" secret:"no" doc:"Name of the node that all others are below."`
-	Username  string   `yaml:"username" secret:"no" doc:"User for the scheme digest."`
-	Password  string   `yaml:"password" secret:"all" doc:"Password of the user."`
+	Endpoints []string `yaml:"endpoints" secret:"url" doc:"ZooKeeper servers, as host:port. weir tries them in order. Default: 127.0.0.1:2181."`
+	RootKey   string   `yaml:"rootKey" secret:"no" doc:"Name of the ZooKeeper node that contains the configuration."`
+	Username  string   `yaml:"username" secret:"no" doc:"User name for ZooKeeper's digest authentication."`
+	Password  string   `yaml:"password" secret:"all" doc:"Password of the user that username names."`
 }
 
 func (p *ZooKeeperProvider) setDefaults() {
@@ -117,11 +117,11 @@ func (p *ZooKeeperProvider) check(c *checker, at string) {
 
 // ConsulProvider reads the keys of Consul. The keys of its own are those of Traefik.
 type ConsulProvider struct {
-	Endpoints  []string     `yaml:"endpoints" secret:"url" doc:"Agents as host:port or URL; one after the other is tried. Default: 127.0.0.1:8500."`
-	RootKey    string       `yaml:"rootKey" secret:"no" doc:"The key that all others are below."`
-	Token      string       `yaml:"token" secret:"all" doc:"ACL token with key_prefix read for rootKey."`
-	Namespaces []string     `yaml:"namespaces" secret:"no" doc:"Namespaces of Consul Enterprise. Each is a provider of its own, such as consul-team for the namespace team."`
-	TLS        *ProviderTLS `yaml:"tls" doc:"TLS settings."`
+	Endpoints  []string     `yaml:"endpoints" secret:"url" doc:"Consul agents, as host:port or URL. weir tries them in order. Default: 127.0.0.1:8500."`
+	RootKey    string       `yaml:"rootKey" secret:"no" doc:"Common prefix of the configuration's keys."`
+	Token      string       `yaml:"token" secret:"all" doc:"ACL token with key_prefix read permission for rootKey."`
+	Namespaces []string     `yaml:"namespaces" secret:"no" doc:"Consul Enterprise namespaces. Each namespace is a separate provider, such as consul-team for the namespace team."`
+	TLS        *ProviderTLS `yaml:"tls" doc:"TLS settings for connections to Consul."`
 }
 
 func (p *ConsulProvider) setDefaults() {

@@ -19,24 +19,24 @@ import (
 
 // Providers are the systems whose services define routers and services themselves. See also providers.file.
 type Providers struct {
-	Docker            *DockerProvider            `yaml:"docker" doc:"The containers of a Docker daemon, by their labels."`
-	Swarm             *SwarmProvider             `yaml:"swarm" doc:"The services of a Docker Swarm, by their labels."`
-	HTTP              *HTTPProvider              `yaml:"http" doc:"A whole configuration from a URL."`
-	Etcd              *EtcdProvider              `yaml:"etcd" doc:"A whole configuration in keys of etcd."`
-	Redis             *RedisProvider             `yaml:"redis" doc:"A whole configuration in keys of Redis."`
-	ZooKeeper         *ZooKeeperProvider         `yaml:"zooKeeper" doc:"A whole configuration in nodes of ZooKeeper."`
-	Consul            *ConsulProvider            `yaml:"consul" doc:"A whole configuration in keys of Consul."`
-	ConsulCatalog     *ConsulCatalogProvider     `yaml:"consulCatalog" doc:"The services in Consul's catalog, by their tags."`
-	Nomad             *NomadProvider             `yaml:"nomad" doc:"The services that are registered in Nomad, by their tags."`
-	KubernetesGateway *KubernetesGatewayProvider `yaml:"kubernetesGateway" doc:"The routes of the Kubernetes Gateway API."`
-	KubernetesIngress *KubernetesIngressProvider `yaml:"kubernetesIngress" doc:"The ingresses of a Kubernetes cluster."`
-	KubernetesCRD     *KubernetesCRDProvider     `yaml:"kubernetesCRD" doc:"The routes in a Kubernetes cluster that are written in Traefik's own kinds, such as IngressRoute."`
+	Docker            *DockerProvider            `yaml:"docker" doc:"Reads routers and services from the labels of Docker containers."`
+	Swarm             *SwarmProvider             `yaml:"swarm" doc:"Reads routers and services from the labels of Docker Swarm services."`
+	HTTP              *HTTPProvider              `yaml:"http" doc:"Polls a URL for a routing configuration."`
+	Etcd              *EtcdProvider              `yaml:"etcd" doc:"Reads a routing configuration from etcd keys."`
+	Redis             *RedisProvider             `yaml:"redis" doc:"Reads a routing configuration from Redis keys."`
+	ZooKeeper         *ZooKeeperProvider         `yaml:"zooKeeper" doc:"Reads a routing configuration from ZooKeeper nodes."`
+	Consul            *ConsulProvider            `yaml:"consul" doc:"Reads a routing configuration from Consul's key-value store."`
+	ConsulCatalog     *ConsulCatalogProvider     `yaml:"consulCatalog" doc:"Reads routers and services from the tags of services in Consul's catalog."`
+	Nomad             *NomadProvider             `yaml:"nomad" doc:"Reads routers and services from the tags of services registered in Nomad."`
+	KubernetesGateway *KubernetesGatewayProvider `yaml:"kubernetesGateway" doc:"Serves the routes of the Kubernetes Gateway API."`
+	KubernetesIngress *KubernetesIngressProvider `yaml:"kubernetesIngress" doc:"Serves Kubernetes Ingress objects."`
+	KubernetesCRD     *KubernetesCRDProvider     `yaml:"kubernetesCRD" doc:"Serves Traefik's Kubernetes custom resources, such as IngressRoute."`
 
-	Precedence  []string                `yaml:"precedence" secret:"no" doc:"Of routers with equal priorities, those of the provider that comes first here are tried first; file stands for the files. Default: Traefik's order, in which kubernetesGateway, kubernetesCRD, kubernetes, swarm and docker come before file, and all others after it."`
-	Confinement map[string]*Confinement `yaml:"confinement" doc:"Limits for the objects of a provider, by its name, such as docker, kubernetesCRD or nomad-prod. Default: none."`
+	Precedence  []string                `yaml:"precedence" secret:"no" doc:"Order of providers for routers with equal priority: routers of an earlier provider are tried first. file means the configuration files. Default: Traefik's order, with kubernetesGateway, kubernetesCRD, kubernetes, swarm and docker before file, and all other providers after file."`
+	Confinement map[string]*Confinement `yaml:"confinement" doc:"Restricts what a provider's objects may use, by provider name, such as docker, kubernetesCRD or nomad-prod. Default: no restrictions."`
 
-	SnapshotMaxAge   Duration `yaml:"snapshotMaxAge" min:"0s" doc:"Maximum age of a provider's saved result that weir serves after a restart, until the provider responds."`
-	ThrottleDuration Duration `yaml:"providersThrottleDuration" doc:"Time between two reloads because of providers, on average: after a quiet time, four may follow each other at once. Servers that come and go need none."`
+	SnapshotMaxAge   Duration `yaml:"snapshotMaxAge" min:"0s" doc:"Maximum age of a provider's saved result. After a restart, weir serves the saved result until the provider responds."`
+	ThrottleDuration Duration `yaml:"providersThrottleDuration" doc:"Minimum average time between reloads that providers cause. After a quiet period, four reloads may happen in immediate succession. Adding or removing servers needs no reload."`
 }
 
 func (p *Providers) setDefaults() {
@@ -128,10 +128,10 @@ func (f *field) isProvider() bool { return f.typ.Kind() == reflect.Pointer }
 
 // ProviderTLS are the TLS settings of a provider.
 type ProviderTLS struct {
-	CA                 string `yaml:"ca" secret:"no" doc:"PEM file with the certificates of CAs, or their text; default: those of the system."`
-	Cert               string `yaml:"cert" secret:"no" doc:"PEM file with the client certificate, or its text."`
-	Key                string `yaml:"key" secret:"no" doc:"PEM file with its key, or its text."`
-	InsecureSkipVerify bool   `yaml:"insecureSkipVerify" doc:"Accept any certificate."`
+	CA                 string `yaml:"ca" secret:"no" doc:"CA certificates that verify the server's certificate, as a PEM file or PEM text. Default: the system's CA certificates."`
+	Cert               string `yaml:"cert" secret:"no" doc:"Client certificate for mTLS, as a PEM file or PEM text. Requires key."`
+	Key                string `yaml:"key" secret:"no" doc:"Private key of the client certificate, as a PEM file or PEM text."`
+	InsecureSkipVerify bool   `yaml:"insecureSkipVerify" doc:"Disables verification of the server's certificate. Use it only for tests."`
 }
 
 func (t *ProviderTLS) check(c *checker, at string) {
@@ -203,32 +203,32 @@ func ruleOf(defaultRule, name, container string, labels map[string]string) (stri
 
 // ConsulCatalogProvider finds the services in Consul's catalog and reads their tags. The keys are those of Traefik.
 type ConsulCatalogProvider struct {
-	Endpoint          ConsulEndpoint `yaml:"endpoint" doc:"The agent that is asked."`
-	Prefix            string         `yaml:"prefix" need:"true" secret:"no" doc:"Beginning of the tags, in the place of traefik."`
-	Watch             bool           `yaml:"watch" doc:"Follow changes as they happen."`
-	RefreshInterval   Duration       `yaml:"refreshInterval" min:"100ms" doc:"Time between two requests for all services; with watch, it is a minute."`
-	ExposedByDefault  bool           `yaml:"exposedByDefault" doc:"Use services without the tag traefik.enable=true."`
-	Constraints       string         `yaml:"constraints" secret:"no" doc:"Condition that the tags of an instance must meet."`
-	DefaultRule       string         `yaml:"defaultRule" secret:"rule" doc:"Template of the rule of HTTP routers that have none; default: Host with the name of the service."`
-	StrictChecks      []string       `yaml:"strictChecks" secret:"no" doc:"States of instances that get requests: passing, warning, critical, maintenance; default: the first two. The worst check of the instance and its node counts."`
-	Namespaces        []string       `yaml:"namespaces" secret:"no" doc:"Namespaces of Consul Enterprise. What is found in one has its name, as in shop@consulcatalog-NAMESPACE."`
-	Stale             bool           `yaml:"stale" doc:"Accept answers of servers that are not the leader."`
-	RequireConsistent bool           `yaml:"requireConsistent" doc:"Have the leader confirm each answer."`
-	Cache             bool           `yaml:"cache" doc:"Accept answers from the agent's cache."`
-	ConnectAware      bool           `yaml:"connectAware" doc:"weir does not support Consul Connect. Instances that use it get no requests, so that none bypasses its intentions."`
-	ConnectByDefault  bool           `yaml:"connectByDefault" doc:"Treat instances without the tag consulcatalog.connect as using Consul Connect."`
-	ServiceName       string         `yaml:"serviceName" secret:"no" doc:"No effect: the name for Consul Connect."`
+	Endpoint          ConsulEndpoint `yaml:"endpoint" doc:"Connection settings for the Consul agent."`
+	Prefix            string         `yaml:"prefix" need:"true" secret:"no" doc:"Prefix of the tags that weir reads."`
+	Watch             bool           `yaml:"watch" doc:"Watches for changes, so that they take effect without waiting for the next refresh."`
+	RefreshInterval   Duration       `yaml:"refreshInterval" min:"100ms" doc:"Time between full refreshes of the service list. With watch, the interval is one minute."`
+	ExposedByDefault  bool           `yaml:"exposedByDefault" doc:"Also uses services that do not have the tag traefik.enable=true."`
+	Constraints       string         `yaml:"constraints" secret:"no" doc:"Expression that an instance's tags must satisfy for weir to use the instance."`
+	DefaultRule       string         `yaml:"defaultRule" secret:"rule" doc:"Template for the rule of HTTP routers that have no rule. Default: a Host matcher with the service's name."`
+	StrictChecks      []string       `yaml:"strictChecks" secret:"no" doc:"Health states in which an instance receives traffic: passing, warning, critical or maintenance. An instance has the worst state among its own checks and its node's checks. Default: passing and warning."`
+	Namespaces        []string       `yaml:"namespaces" secret:"no" doc:"Consul Enterprise namespaces. Object names include the namespace, as in shop@consulcatalog-NAMESPACE."`
+	Stale             bool           `yaml:"stale" doc:"Allows stale reads from servers other than the leader."`
+	RequireConsistent bool           `yaml:"requireConsistent" doc:"Requires consistent reads, which the leader confirms."`
+	Cache             bool           `yaml:"cache" doc:"Allows responses from the agent's cache."`
+	ConnectAware      bool           `yaml:"connectAware" doc:"Has no effect, because weir does not support Consul Connect. Instances that use Connect receive no traffic, so that no request bypasses their intentions."`
+	ConnectByDefault  bool           `yaml:"connectByDefault" doc:"Treats instances without the tag consulcatalog.connect as using Consul Connect."`
+	ServiceName       string         `yaml:"serviceName" secret:"no" doc:"Accepted for compatibility with Traefik, and has no effect. Traefik uses the name for Consul Connect."`
 }
 
 // ConsulEndpoint is the HTTP API of an agent.
 type ConsulEndpoint struct {
-	Address    string        `yaml:"address" need:"true" secret:"url" doc:"host:port, or a URL such as https://consul.internal:8501 or unix:///run/consul.sock."`
-	Scheme     string        `yaml:"scheme" enum:"http|https" doc:"Scheme if address has none; default: https with tls, otherwise http."`
-	Datacenter string        `yaml:"datacenter" secret:"no" doc:"Datacenter; default: that of the agent."`
-	Token      string        `yaml:"token" secret:"all" doc:"ACL token with service:read and node:read; default: the environment variable CONSUL_HTTP_TOKEN."`
-	WaitTime   Duration      `yaml:"endpointWaitTime" min:"0" max:"10m" doc:"Longest time that a request waits for a change; 0 means a minute."`
-	HTTPAuth   *ProviderAuth `yaml:"httpAuth" doc:"Basic authentication."`
-	TLS        *ProviderTLS  `yaml:"tls" doc:"TLS settings."`
+	Address    string        `yaml:"address" need:"true" secret:"url" doc:"Address of the Consul agent: host:port, or a URL such as https://consul.internal:8501 or unix:///run/consul.sock."`
+	Scheme     string        `yaml:"scheme" enum:"http|https" doc:"Scheme to use if address has none. Default: https if tls is set, otherwise http."`
+	Datacenter string        `yaml:"datacenter" secret:"no" doc:"Datacenter to query. Default: the agent's datacenter."`
+	Token      string        `yaml:"token" secret:"all" doc:"ACL token with the permissions service:read and node:read. Default: the environment variable CONSUL_HTTP_TOKEN."`
+	WaitTime   Duration      `yaml:"endpointWaitTime" min:"0" max:"10m" doc:"Maximum time that a blocking query waits for a change. 0 means one minute."`
+	HTTPAuth   *ProviderAuth `yaml:"httpAuth" doc:"Credentials for HTTP basic authentication."`
+	TLS        *ProviderTLS  `yaml:"tls" doc:"TLS settings for connections to Consul."`
 }
 
 func (p *ConsulCatalogProvider) setDefaults() {
@@ -272,26 +272,26 @@ func (p *ConsulCatalogProvider) RuleOf(name, instance string, labels map[string]
 
 // NomadProvider finds the services that are registered in Nomad and reads their tags. The keys are those of Traefik.
 type NomadProvider struct {
-	Endpoint           NomadEndpoint `yaml:"endpoint" doc:"The agent that is asked."`
-	Prefix             string        `yaml:"prefix" need:"true" secret:"no" doc:"Beginning of the tags, in the place of traefik."`
-	Watch              bool          `yaml:"watch" doc:"Follow changes as they happen."`
-	RefreshInterval    Duration      `yaml:"refreshInterval" min:"100ms" doc:"Time between two requests for all services; with watch, it is a minute."`
-	ThrottleDuration   Duration      `yaml:"throttleDuration" min:"0" doc:"Shortest time between two requests for all services."`
-	ExposedByDefault   bool          `yaml:"exposedByDefault" doc:"Use services without the tag traefik.enable=true."`
-	Constraints        string        `yaml:"constraints" secret:"no" doc:"Condition that the tags of an instance must meet."`
-	DefaultRule        string        `yaml:"defaultRule" secret:"rule" doc:"Template of the rule of HTTP routers that have none; default: Host with the name of the service."`
-	Namespaces         []string      `yaml:"namespaces" secret:"no" doc:"Namespaces; default: the environment variable NOMAD_NAMESPACE, or default. What is found in one that is listed here has its name, as in shop@nomad-NAMESPACE."`
-	Stale              bool          `yaml:"stale" doc:"Accept answers of servers that are not the leader."`
-	AllowEmptyServices bool          `yaml:"allowEmptyServices" doc:"No effect: Nomad lists no services without instances."`
+	Endpoint           NomadEndpoint `yaml:"endpoint" doc:"Connection settings for the Nomad agent."`
+	Prefix             string        `yaml:"prefix" need:"true" secret:"no" doc:"Prefix of the tags that weir reads."`
+	Watch              bool          `yaml:"watch" doc:"Watches for changes, so that they take effect without waiting for the next refresh."`
+	RefreshInterval    Duration      `yaml:"refreshInterval" min:"100ms" doc:"Time between full refreshes of the service list. With watch, the interval is one minute."`
+	ThrottleDuration   Duration      `yaml:"throttleDuration" min:"0" doc:"Minimum time between full refreshes of the service list."`
+	ExposedByDefault   bool          `yaml:"exposedByDefault" doc:"Also uses services that do not have the tag traefik.enable=true."`
+	Constraints        string        `yaml:"constraints" secret:"no" doc:"Expression that an instance's tags must satisfy for weir to use the instance."`
+	DefaultRule        string        `yaml:"defaultRule" secret:"rule" doc:"Template for the rule of HTTP routers that have no rule. Default: a Host matcher with the service's name."`
+	Namespaces         []string      `yaml:"namespaces" secret:"no" doc:"Nomad namespaces to read. Object names include a listed namespace, as in shop@nomad-NAMESPACE. Default: the environment variable NOMAD_NAMESPACE, or else the namespace default."`
+	Stale              bool          `yaml:"stale" doc:"Allows stale reads from servers other than the leader."`
+	AllowEmptyServices bool          `yaml:"allowEmptyServices" doc:"Accepted for compatibility with Traefik, and has no effect. Nomad does not list services without instances."`
 }
 
 // NomadEndpoint is the HTTP API of an agent.
 type NomadEndpoint struct {
-	Address  string       `yaml:"address" secret:"url" doc:"URL or host:port; default: the environment variable NOMAD_ADDR, or http://127.0.0.1:4646."`
-	Region   string       `yaml:"region" secret:"no" doc:"Region; default: the environment variable NOMAD_REGION, or that of the agent."`
-	Token    string       `yaml:"token" secret:"all" doc:"ACL token with the capability read-job; default: the environment variable NOMAD_TOKEN."`
-	WaitTime Duration     `yaml:"endpointWaitTime" min:"0" max:"10m" doc:"Longest time that a request waits for a change; 0 means a minute."`
-	TLS      *ProviderTLS `yaml:"tls" doc:"TLS settings; default: the environment variables NOMAD_CACERT, NOMAD_CLIENT_CERT, NOMAD_CLIENT_KEY and NOMAD_SKIP_VERIFY."`
+	Address  string       `yaml:"address" secret:"url" doc:"Address of the Nomad agent, as a URL or host:port. Default: the environment variable NOMAD_ADDR, or else http://127.0.0.1:4646."`
+	Region   string       `yaml:"region" secret:"no" doc:"Region to query. Default: the environment variable NOMAD_REGION, or else the agent's region."`
+	Token    string       `yaml:"token" secret:"all" doc:"ACL token with the capability read-job. Default: the environment variable NOMAD_TOKEN."`
+	WaitTime Duration     `yaml:"endpointWaitTime" min:"0" max:"10m" doc:"Maximum time that a blocking query waits for a change. 0 means one minute."`
+	TLS      *ProviderTLS `yaml:"tls" doc:"TLS settings for connections to Nomad. Default: the environment variables NOMAD_CACERT, NOMAD_CLIENT_CERT, NOMAD_CLIENT_KEY and NOMAD_SKIP_VERIFY."`
 }
 
 func (p *NomadProvider) setDefaults() {
@@ -319,8 +319,8 @@ func (p *NomadProvider) RuleOf(name, instance string, labels map[string]string) 
 
 // ProviderAuth is a user for basic authentication.
 type ProviderAuth struct {
-	Username string `yaml:"username" need:"true" secret:"no" doc:"User."`
-	Password string `yaml:"password" secret:"all" doc:"Password."`
+	Username string `yaml:"username" need:"true" secret:"no" doc:"User name for basic authentication."`
+	Password string `yaml:"password" secret:"all" doc:"Password for basic authentication."`
 }
 
 // apiURL returns the URL of an HTTP API. address may be one already.

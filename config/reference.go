@@ -53,6 +53,8 @@ func missingHint(name, section string, names []string) string {
 		return hint
 	case len(names) == 0:
 		return section + " is empty"
+	case len(names) == 1:
+		return "there is only " + names[0]
 	case len(names) <= 8:
 		return "there are " + strings.Join(names, ", ")
 	}

@@ -81,8 +81,8 @@ func TestReferencesToOtherProviders(t *testing.T) {
 		{"", "a@docker", `names the provider "docker", which is not in use (add providers.docker`},
 		{"providers: { docker: {} }", "a@internal", `names the provider "internal": not supported by weir`},
 		{"providers: { docker: {} }", "a@dokcer", `names the provider "dokcer": not supported by weir`},
-		{"providers: { docker: {} }", "shop", `no "shop" in http.services (there are s)`},
-		{"providers: { docker: {} }", "shop@file", `no "shop@file" in http.services (there are s)`},
+		{"providers: { docker: {} }", "shop", `no "shop" in http.services (there is only s)`},
+		{"providers: { docker: {} }", "shop@file", `no "shop@file" in http.services (there is only s)`},
 		{"providers: { docker: {} }", "s@file", ""},
 	} {
 		_, err := Parse("weir.yaml", []byte(tt.providers+soundHTTP+"  routers: { r: { rule: \"Host(`a`)\", service: "+tt.service+" } }\n"))

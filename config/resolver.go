@@ -9,16 +9,16 @@ import (
 
 // Resolver is a set of DNS servers for discovery.
 type Resolver struct {
-	Nameservers  []string `yaml:"nameservers" secret:"no" doc:"Up to 8 DNS servers as ip:port, or ip for port 53 (853 with transport tls). Default: those of /etc/resolv.conf, which is read again when it changes."`
-	Transport    string   `yaml:"transport" enum:"udp|tcp|tls" doc:"Transport of the queries."`
-	ServerName   string   `yaml:"serverName" secret:"no" doc:"transport tls: name to verify in the certificates of the DNS servers; default: the address of each."`
-	Search       bool     `yaml:"search" doc:"Also try the search list of resolv.conf for names without a final dot."`
+	Nameservers  []string `yaml:"nameservers" secret:"no" doc:"Up to 8 DNS servers, as ip:port or ip. The default port is 53, or 853 with transport tls. Default: the servers in /etc/resolv.conf, which weir reads again when it changes."`
+	Transport    string   `yaml:"transport" enum:"udp|tcp|tls" doc:"Transport protocol of the DNS queries."`
+	ServerName   string   `yaml:"serverName" secret:"no" doc:"Name to verify in the DNS servers' certificates. Requires transport tls. Default: each server's address."`
+	Search       bool     `yaml:"search" doc:"Also tries the search domains of resolv.conf for names without a trailing dot."`
 	Timeout      Duration `yaml:"timeout" min:"10ms" doc:"Timeout of one query to one DNS server."`
-	Attempts     int      `yaml:"attempts" min:"1" max:"10" doc:"Maximum number of queries to each DNS server until a lookup fails."`
-	MinTTL       Duration `yaml:"minTTL" min:"1ms" doc:"Minimum time for which an answer is cached."`
-	MaxTTL       Duration `yaml:"maxTTL" min:"1ms" doc:"Maximum time for which an answer is cached."`
-	HoldObsolete Duration `yaml:"holdObsolete" min:"0s" doc:"How long a server is kept after it vanished from the answers."`
-	MaxStale     Duration `yaml:"maxStale" min:"0s" doc:"How long the last valid answer is used while no DNS server responds; 0 means no limit."`
+	Attempts     int      `yaml:"attempts" min:"1" max:"10" doc:"Maximum number of queries to each DNS server before a lookup fails."`
+	MinTTL       Duration `yaml:"minTTL" min:"1ms" doc:"Minimum time for which a DNS response is cached."`
+	MaxTTL       Duration `yaml:"maxTTL" min:"1ms" doc:"Maximum time for which a DNS response is cached."`
+	HoldObsolete Duration `yaml:"holdObsolete" min:"0s" doc:"How long weir keeps a server after it disappears from the DNS responses."`
+	MaxStale     Duration `yaml:"maxStale" min:"0s" doc:"How long weir uses the last valid DNS response while no DNS server responds. 0 means no limit."`
 }
 
 func (r *Resolver) setDefaults() {

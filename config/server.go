@@ -11,11 +11,11 @@ import (
 
 // Server is a server of a TCP or UDP service.
 type Server struct {
-	Address        string `yaml:"address" need:"true" secret:"url" provider:"address" doc:"ip:port, or name:port, which adds a server for each address of the name. TCP: or unix:// and the path of a socket."`
-	Weight         int    `yaml:"weight" min:"0" max:"65535" provider:"yes" doc:"Relative share; 0 keeps existing connections and adds none."`
-	Priority       int    `yaml:"priority" min:"0" max:"65535" provider:"yes" doc:"Failover tier: servers with a higher number are used only if none with a lower one is usable."`
-	MaxConnections int    `yaml:"maxConnections" min:"0" provider:"yes" doc:"Maximum number of connections; further ones wait in the queue. UDP: of flows; further ones use other servers. 0 means no limit."`
-	CheckPort      int    `yaml:"checkPort" min:"1" max:"65535" provider:"yes" doc:"Port of this server for health checks; default: healthCheck.port, or that of the address."`
+	Address        string `yaml:"address" need:"true" secret:"url" provider:"address" doc:"Address of the server, as ip:port or name:port. A host name adds one server for each of its addresses. A TCP server may also be unix:// and the path of a socket."`
+	Weight         int    `yaml:"weight" min:"0" max:"65535" provider:"yes" doc:"Relative weight of the server. With 0, the server keeps its open connections but gets no new ones."`
+	Priority       int    `yaml:"priority" min:"0" max:"65535" provider:"yes" doc:"Failover tier. Servers with a higher number are used only if no server with a lower number is usable."`
+	MaxConnections int    `yaml:"maxConnections" min:"0" provider:"yes" doc:"Maximum number of TCP connections or UDP flows to this server. Additional connections wait in the queue, and additional flows use other servers. 0 means no limit."`
+	CheckPort      int    `yaml:"checkPort" min:"1" max:"65535" provider:"yes" doc:"Port for this server's health checks. Default: healthCheck.port, or else the port in address."`
 }
 
 func (s *Server) setDefaults() { s.Weight = 1 }
@@ -159,18 +159,18 @@ func zoneError(ip netip.Addr) *valueError {
 
 // ServerTLS has the TLS settings for TCP servers. {} verifies their certificates for the name or address in the list of servers.
 type ServerTLS struct {
-	ServerName         string            `yaml:"serverName" secret:"no" provider:"yes" doc:"Server name (SNI), which is also verified in the certificate; default: the name or address of the server."`
-	InsecureSkipVerify bool              `yaml:"insecureSkipVerify" provider:"yes" doc:"Accept any certificate. For tests only."`
-	RootCAs            []string          `yaml:"rootCAs" secret:"no" provider:"pem" doc:"PEM files with the CA certificates that verify servers, or their text; default: those of the system."`
-	Certificates       []KeyPair         `yaml:"certificates" provider:"yes" doc:"Client certificates for servers that request one."`
-	PeerCertURI        string            `yaml:"peerCertURI" secret:"no" provider:"yes" doc:"URI that the certificate must have, too."`
-	PeerCertSANs       []CertificateName `yaml:"peerCertSANs" provider:"yes" doc:"Names of which the certificate must have one, too."`
+	ServerName         string            `yaml:"serverName" secret:"no" provider:"yes" doc:"Server name to send (SNI) and to verify in the certificate. Default: the server's host name or address."`
+	InsecureSkipVerify bool              `yaml:"insecureSkipVerify" provider:"yes" doc:"Disables verification of the server's certificate. Use it only for tests."`
+	RootCAs            []string          `yaml:"rootCAs" secret:"no" provider:"pem" doc:"CA certificates that verify the server's certificate, as PEM files or PEM text. Default: the system's CA certificates."`
+	Certificates       []KeyPair         `yaml:"certificates" provider:"yes" doc:"Client certificates for servers that require mTLS."`
+	PeerCertURI        string            `yaml:"peerCertURI" secret:"no" provider:"yes" doc:"URI that the server's certificate must also contain as a subject alternative name."`
+	PeerCertSANs       []CertificateName `yaml:"peerCertSANs" provider:"yes" doc:"Subject alternative names, of which the server's certificate must also contain at least one."`
 }
 
 // CertificateName is a subject alternative name of a certificate.
 type CertificateName struct {
-	Type  string `yaml:"type" need:"true" enum:"DNSName|URI" provider:"yes" doc:"Kind of the name."`
-	Value string `yaml:"value" need:"true" secret:"no" provider:"yes" doc:"The name."`
+	Type  string `yaml:"type" need:"true" enum:"DNSName|URI" provider:"yes" doc:"Type of the subject alternative name."`
+	Value string `yaml:"value" need:"true" secret:"no" provider:"yes" doc:"Value of the subject alternative name."`
 }
 
 // serverTLS returns the TLS settings for TCP servers: those of named transports, then those inside services.

@@ -10,10 +10,10 @@ import (
 
 // TCP is the routing of TCP connections.
 type TCP struct {
-	Routers           map[string]*TCPRouter           `yaml:"routers" doc:"Which connections go to which service, by name."`
-	Middlewares       map[string]*TCPMiddleware       `yaml:"middlewares" doc:"Checks before a connection is forwarded, by name."`
-	Services          map[string]*TCPService          `yaml:"services" doc:"Targets of connections, by name."`
-	ServersTransports map[string]*TCPServersTransport `yaml:"serversTransports" doc:"Connection settings for servers, by name."`
+	Routers           map[string]*TCPRouter           `yaml:"routers" doc:"TCP routers by name. A router selects the service for the connections that match its rule."`
+	Middlewares       map[string]*TCPMiddleware       `yaml:"middlewares" doc:"TCP middlewares by name. A middleware checks a connection before it is forwarded."`
+	Services          map[string]*TCPService          `yaml:"services" doc:"TCP services by name. A service forwards connections to its servers or to other services."`
+	ServersTransports map[string]*TCPServersTransport `yaml:"serversTransports" doc:"Reusable settings for connections to servers, by name."`
 }
 
 func (t *TCP) check(c *checker) {
@@ -44,13 +44,13 @@ func (t *TCP) check(c *checker) {
 // TCPRouter routes the connections that its rule matches to a service. In a loaded Config
 // EntryPoints is never empty, and names have no "@file" suffix.
 type TCPRouter struct {
-	EntryPoints []string   `yaml:"entryPoints" secret:"no" provider:"yes" doc:"Entrypoints of the router; default: see entryPoints.*.asDefault."`
-	Rule        string     `yaml:"rule" need:"true" secret:"rule" provider:"yes" doc:"Matchers HostSNI, HostSNIRegexp, ClientIP and ALPN, combined by && || ! ( )."`
-	RuleSyntax  string     `yaml:"ruleSyntax" enum:"v3" provider:"yes" doc:"Version of the rule syntax. v2 is also accepted, and its rules are converted to v3."`
-	Priority    int        `yaml:"priority" provider:"yes" doc:"Routers with a higher priority are tried first; 0 means the length of the rule."`
-	Middlewares []string   `yaml:"middlewares" secret:"no" provider:"yes" doc:"TCP middlewares, in the order in which they run."`
-	Service     string     `yaml:"service" need:"true" secret:"no" provider:"yes" doc:"TCP service for the matching connections."`
-	TLS         *RouterTLS `yaml:"tls" toggle:"bool" provider:"yes" doc:"The router accepts only TLS connections. {} terminates TLS."`
+	EntryPoints []string   `yaml:"entryPoints" secret:"no" provider:"yes" doc:"Entrypoints that the router uses. Default: the entrypoints with asDefault, or else all TCP entrypoints."`
+	Rule        string     `yaml:"rule" need:"true" secret:"rule" provider:"yes" doc:"Rule that selects the router's connections. It combines the matchers HostSNI, HostSNIRegexp, ClientIP and ALPN with &&, ||, ! and parentheses."`
+	RuleSyntax  string     `yaml:"ruleSyntax" enum:"v3" provider:"yes" doc:"Version of the rule syntax. v2 is also accepted, and weir converts such rules to v3."`
+	Priority    int        `yaml:"priority" provider:"yes" doc:"Routers with a higher priority are tried first. 0 means that the priority is the length of the rule."`
+	Middlewares []string   `yaml:"middlewares" secret:"no" provider:"yes" doc:"Names of TCP middlewares, in the order in which they run."`
+	Service     string     `yaml:"service" need:"true" secret:"no" provider:"yes" doc:"Name of the TCP service for the matching connections."`
+	TLS         *RouterTLS `yaml:"tls" toggle:"bool" provider:"yes" doc:"Makes the router accept only TLS connections. weir terminates TLS unless passthrough is set."`
 }
 
 func (r *TCPRouter) check(c *checker, at string) {
@@ -74,9 +74,9 @@ func (r *TCPRouter) checkStartTLS(c *checker, at string) {
 		case r.TLS == nil:
 			c.failf(at+".tls", "missing: with protocol: %s, all connections of entryPoints.%s use TLS", e.Protocol, name)
 		case e.Protocol == "rdp" && !r.TLS.Passthrough:
-			c.fail(at+".tls", "cannot end the TLS of RDP, to which the login is bound", "write passthrough: true")
+			c.fail(at+".tls", "cannot terminate TLS for RDP, because the login is bound to the TLS session", "write passthrough: true")
 		case e.Protocol == "ftp" && !r.TLS.Passthrough:
-			c.fail(at+".tls", "cannot end the TLS of FTP, whose transfers the server has to encrypt, too", "write passthrough: true")
+			c.fail(at+".tls", "cannot terminate TLS for FTP, because the server must also encrypt the data connections", "write passthrough: true")
 		}
 	}
 }
@@ -84,10 +84,10 @@ func (r *TCPRouter) checkStartTLS(c *checker, at string) {
 // RouterTLS makes a router accept only TLS connections. TLS is terminated unless
 // Passthrough is set.
 type RouterTLS struct {
-	Passthrough  bool        `yaml:"passthrough" provider:"yes" doc:"Forward the encrypted connection instead of terminating TLS."`
-	Options      string      `yaml:"options" secret:"no" provider:"yes" doc:"Name of an entry of tls.options; default: default."`
-	CertResolver string      `yaml:"certResolver" secret:"no" provider:"yes" doc:"Entry of certificatesResolvers that gets the certificate."`
-	Domains      []TLSDomain `yaml:"domains" provider:"yes" doc:"Certificates to get; default: one for the hosts of the rule."`
+	Passthrough  bool        `yaml:"passthrough" provider:"yes" doc:"Forwards the encrypted connection to the server instead of terminating TLS."`
+	Options      string      `yaml:"options" secret:"no" provider:"yes" doc:"Name of the entry of tls.options to use. Default: the entry named default."`
+	CertResolver string      `yaml:"certResolver" secret:"no" provider:"yes" doc:"Name of the entry of certificatesResolvers that obtains the certificate."`
+	Domains      []TLSDomain `yaml:"domains" provider:"yes" doc:"Certificates that certResolver obtains. Default: one certificate for the hosts in the rule."`
 }
 
 // checkPassthrough rejects client certificates for a router that does not terminate TLS, and so cannot check them.
@@ -99,20 +99,20 @@ func (t *RouterTLS) checkPassthrough(c *checker, at string) {
 
 // TCPMiddleware has exactly one member set.
 type TCPMiddleware struct {
-	IPAllowList  *IPAllowList  `yaml:"ipAllowList" provider:"yes" restricts:"yes" doc:"Accepts only the listed client addresses."`
-	InFlightConn *InFlightConn `yaml:"inFlightConn" provider:"yes" doc:"Limits the open connections of each client address."`
-	RateLimit    *RateLimit    `yaml:"rateLimit" provider:"yes" doc:"Limits the new connections of each client address."`
+	IPAllowList  *IPAllowList  `yaml:"ipAllowList" provider:"yes" restricts:"yes" doc:"Accepts only connections from the listed client addresses."`
+	InFlightConn *InFlightConn `yaml:"inFlightConn" provider:"yes" doc:"Limits the number of open connections per client address."`
+	RateLimit    *RateLimit    `yaml:"rateLimit" provider:"yes" doc:"Limits the rate of new connections per client address."`
 }
 
 // IPAllowList accepts only clients from the listed networks.
 type IPAllowList struct {
-	SourceRange []netip.Prefix `yaml:"sourceRange" need:"true" provider:"yes" doc:"Accepted addresses or networks."`
+	SourceRange []netip.Prefix `yaml:"sourceRange" need:"true" provider:"yes" doc:"Client addresses or networks to accept."`
 }
 
 // InFlightConn limits the open connections of each client address.
 type InFlightConn struct {
 	Amount int    `yaml:"amount" need:"true" min:"1" provider:"yes" doc:"Maximum number of open connections per client address."`
-	Scope  string `yaml:"scope" enum:"node|cluster" provider:"yes" doc:"Whose connections count: those of this node, or of all nodes of the cluster together."`
+	Scope  string `yaml:"scope" enum:"node|cluster" provider:"yes" doc:"Whether the limit applies to each node separately or to the whole cluster."`
 }
 
 func (l *InFlightConn) setDefaults() { l.Scope = ScopeNode }
@@ -122,10 +122,10 @@ func (l *InFlightConn) check(c *checker, at string) { c.scope(at, l.Scope) }
 // RateLimit is a token bucket for each client address. It allows Average new connections,
 // datagrams or requests per Period, and Burst at once.
 type RateLimit struct {
-	Average int      `yaml:"average" need:"true" min:"1" provider:"yes" doc:"Average number of new connections, datagrams or requests per period."`
-	Burst   int      `yaml:"burst" min:"1" provider:"yes" doc:"Number allowed at once."`
-	Period  Duration `yaml:"period" min:"1ms" provider:"yes" doc:"Period of average."`
-	Scope   string   `yaml:"scope" enum:"node|cluster" provider:"yes" doc:"What counts: that of this node, or of all nodes of the cluster together."`
+	Average int      `yaml:"average" need:"true" min:"1" provider:"yes" doc:"Average number of new connections or datagrams allowed per period and client address."`
+	Burst   int      `yaml:"burst" min:"1" provider:"yes" doc:"Maximum number of new connections or datagrams allowed in a burst."`
+	Period  Duration `yaml:"period" min:"1ms" provider:"yes" doc:"Time period to which average refers."`
+	Scope   string   `yaml:"scope" enum:"node|cluster" provider:"yes" doc:"Whether the limit applies to each node separately or to the whole cluster."`
 }
 
 func (r *RateLimit) setDefaults() {
@@ -137,30 +137,30 @@ func (r *RateLimit) check(c *checker, at string) { c.scope(at, r.Scope) }
 // TCPService has exactly one member set. Weighted and Failover refer to other services and
 // nest without cycles.
 type TCPService struct {
-	LoadBalancer *LoadBalancer `yaml:"loadBalancer" provider:"yes" doc:"Servers that handle the connections."`
-	Weighted     *Weighted     `yaml:"weighted" provider:"yes" doc:"Distributes connections over other services by weight."`
-	Failover     *Failover     `yaml:"failover" provider:"yes" doc:"A primary service, and a fallback for when it has no usable server."`
+	LoadBalancer *LoadBalancer `yaml:"loadBalancer" provider:"yes" doc:"Balances connections across servers."`
+	Weighted     *Weighted     `yaml:"weighted" provider:"yes" doc:"Distributes connections across other services by weight."`
+	Failover     *Failover     `yaml:"failover" provider:"yes" doc:"Uses a fallback service while the primary service has no usable server."`
 }
 
 // Weighted distributes traffic over other services.
 type Weighted struct {
-	Services    []WeightedService `yaml:"services" need:"true" provider:"yes" doc:"The services and their weights."`
-	HealthCheck *EmptyObject      `yaml:"healthCheck" toggle:"null" provider:"yes" doc:"Accepted for compatibility with Traefik: services without a usable server are always skipped."`
+	Services    []WeightedService `yaml:"services" need:"true" provider:"yes" doc:"Services that share the traffic, with their weights."`
+	HealthCheck *EmptyObject      `yaml:"healthCheck" toggle:"null" provider:"yes" doc:"Accepted for compatibility with Traefik, and has no effect. weir always skips services that have no usable server."`
 }
 
 // WeightedService is an entry of a list of weighted services.
 type WeightedService struct {
-	Name   string `yaml:"name" need:"true" secret:"no" provider:"yes" doc:"Name of a service."`
-	Weight int    `yaml:"weight" min:"0" max:"65535" provider:"yes" doc:"Relative share; 0 means none."`
+	Name   string `yaml:"name" need:"true" secret:"no" provider:"yes" doc:"Name of the service."`
+	Weight int    `yaml:"weight" min:"0" max:"65535" provider:"yes" doc:"Relative weight of the service. With 0, the service gets no traffic."`
 }
 
 func (w *WeightedService) setDefaults() { w.Weight = 1 }
 
 // Failover uses Fallback while Service has no usable server.
 type Failover struct {
-	Service     string       `yaml:"service" need:"true" secret:"no" provider:"yes" doc:"Primary service."`
-	Fallback    string       `yaml:"fallback" need:"true" secret:"no" provider:"yes" doc:"Service to use if the primary one has no usable server."`
-	HealthCheck *EmptyObject `yaml:"healthCheck" toggle:"null" provider:"yes" doc:"Accepted for compatibility with Traefik: the health of nested services is always considered."`
+	Service     string       `yaml:"service" need:"true" secret:"no" provider:"yes" doc:"Name of the primary service."`
+	Fallback    string       `yaml:"fallback" need:"true" secret:"no" provider:"yes" doc:"Name of the service to use while the primary service has no usable server."`
+	HealthCheck *EmptyObject `yaml:"healthCheck" toggle:"null" provider:"yes" doc:"Accepted for compatibility with Traefik, and has no effect. weir always considers the health of nested services."`
 }
 
 // EmptyObject is the value of Traefik's healthCheck: {} for services that refer to others.

@@ -8,10 +8,10 @@ import (
 
 // TLS holds certificates and named TLS settings.
 type TLS struct {
-	Certificates []Certificate          `yaml:"certificates" doc:"Certificates, selected by the server name (SNI). The first is the default for clients without SNI, unless a store has one."`
-	Stores       map[string]*TLSStore   `yaml:"stores" doc:"Only the store default is supported."`
-	Options      map[string]*TLSOptions `yaml:"options" doc:"TLS settings by name; default is used if a router names none."`
-	Claims       map[string]*TLSClaim   `yaml:"claims" doc:"Host names that belong to Kubernetes namespaces, by any name. The Kubernetes providers add one for each object that serves TLS."`
+	Certificates []Certificate          `yaml:"certificates" doc:"Certificates for terminating TLS. weir selects one by the client's server name (SNI). Clients without SNI get the first certificate, unless tls.stores sets a default certificate."`
+	Stores       map[string]*TLSStore   `yaml:"stores" doc:"Certificate stores, which set the default certificate. Only the store named default is supported."`
+	Options      map[string]*TLSOptions `yaml:"options" doc:"TLS options by name. The options named default apply to routers that name none."`
+	Claims       map[string]*TLSClaim   `yaml:"claims" doc:"Reserves host names for Kubernetes namespaces. Entries may have any name. The Kubernetes providers add a claim for each object that serves TLS."`
 }
 
 func (t *TLS) check(c *checker) {
@@ -75,39 +75,39 @@ func (t *TLS) warnIfSelfSigned(c *checker) {
 
 // TLSClaim reserves host names for the certificates of a Kubernetes namespace. The oldest claim on a name wins.
 type TLSClaim struct {
-	Namespace    string   `yaml:"namespace" need:"true" secret:"no" provider:"yes" doc:"Namespace whose certificates are used for the hosts."`
-	Hosts        []string `yaml:"hosts" secret:"no" provider:"yes" doc:"Host names. A wildcard, or * for all, claims the matching names in the claim's certificates."`
-	Created      int      `yaml:"created" min:"0" provider:"yes" doc:"Time of the claim in seconds since 1970. The oldest claim on a host wins."`
-	Certificates []string `yaml:"certificates" secret:"no" provider:"yes" doc:"Set by providers: configuration paths of the claim's certificates."`
-	Shared       bool     `yaml:"shared" provider:"yes" doc:"Set by providers: the certificates also serve hosts of namespaces that have no certificate for them."`
+	Namespace    string   `yaml:"namespace" need:"true" secret:"no" provider:"yes" doc:"Namespace whose certificates weir uses for the claimed hosts."`
+	Hosts        []string `yaml:"hosts" secret:"no" provider:"yes" doc:"Host names to claim. A wildcard, or * for all hosts, claims the matching names in the claim's certificates."`
+	Created      int      `yaml:"created" min:"0" provider:"yes" doc:"Time of the claim, in seconds since 1970. The oldest claim on a host takes precedence."`
+	Certificates []string `yaml:"certificates" secret:"no" provider:"yes" doc:"Configuration paths of the claim's certificates. Providers set this key."`
+	Shared       bool     `yaml:"shared" provider:"yes" doc:"Also uses the claim's certificates for hosts of namespaces that have no certificate for them. Providers set this key."`
 }
 
 // Certificate is a certificate chain and its private key, as PEM files or as their text.
 type Certificate struct {
-	CertFile string   `yaml:"certFile" need:"true" secret:"no" provider:"pem" doc:"PEM file with the certificate and its chain, or its text."`
-	KeyFile  string   `yaml:"keyFile" need:"true" secret:"no" provider:"pem" doc:"PEM file with the private key, or its text."`
-	Stores   []string `yaml:"stores" secret:"no" provider:"yes" doc:"Accepted for compatibility with Traefik; only default is supported."`
+	CertFile string   `yaml:"certFile" need:"true" secret:"no" provider:"pem" doc:"Certificate and its chain, as a PEM file or PEM text."`
+	KeyFile  string   `yaml:"keyFile" need:"true" secret:"no" provider:"pem" doc:"Private key of the certificate, as a PEM file or PEM text."`
+	Stores   []string `yaml:"stores" secret:"no" provider:"yes" doc:"Accepted for compatibility with Traefik. Only the store default is supported."`
 }
 
 // KeyPair is a certificate chain and its private key, as PEM files or as their text.
 type KeyPair struct {
-	CertFile string `yaml:"certFile" need:"true" secret:"no" provider:"pem" doc:"PEM file with the certificate and its chain, or its text."`
-	KeyFile  string `yaml:"keyFile" need:"true" secret:"no" provider:"pem" doc:"PEM file with the private key, or its text."`
+	CertFile string `yaml:"certFile" need:"true" secret:"no" provider:"pem" doc:"Certificate and its chain, as a PEM file or PEM text."`
+	KeyFile  string `yaml:"keyFile" need:"true" secret:"no" provider:"pem" doc:"Private key of the certificate, as a PEM file or PEM text."`
 }
 
 // TLSStore is a set of certificates in Traefik. weir has only one.
 type TLSStore struct {
-	DefaultCertificate *KeyPair `yaml:"defaultCertificate" provider:"yes" doc:"Certificate for clients whose server name matches no other, or who send none and connect to an address without a certificate. Default: the first of tls.certificates."`
+	DefaultCertificate *KeyPair `yaml:"defaultCertificate" provider:"yes" doc:"Certificate for clients whose server name matches no other certificate, and for clients without SNI if no certificate matches the address that they connected to. Default: the first entry of tls.certificates."`
 
-	SelfSigned bool `yaml:"selfSigned" provider:"yes" doc:"Without a default certificate of its own, use a self-signed one instead of the first of tls.certificates. So nobody who asks for an unknown name learns yours. Default: false, or true if defaults is traefik."`
+	SelfSigned bool `yaml:"selfSigned" provider:"yes" doc:"Uses a self-signed certificate instead of the first entry of tls.certificates if the store has no default certificate. Clients that request an unknown name then do not learn your host names. Default: false, or true if defaults is traefik."`
 
-	DefaultGeneratedCert *GeneratedCert `yaml:"defaultGeneratedCert" provider:"yes" doc:"Default certificate that weir gets itself, unless there is a defaultCertificate."`
+	DefaultGeneratedCert *GeneratedCert `yaml:"defaultGeneratedCert" provider:"yes" doc:"Default certificate that weir obtains from a certificate resolver, unless defaultCertificate is set."`
 }
 
 // GeneratedCert is a certificate that no router asks for.
 type GeneratedCert struct {
-	Resolver string    `yaml:"resolver" need:"true" secret:"no" provider:"yes" doc:"Name of one of certificatesResolvers."`
-	Domain   TLSDomain `yaml:"domain" provider:"yes" doc:"Names of the certificate."`
+	Resolver string    `yaml:"resolver" need:"true" secret:"no" provider:"yes" doc:"Name of the entry of certificatesResolvers that obtains the certificate."`
+	Domain   TLSDomain `yaml:"domain" provider:"yes" doc:"Host names of the certificate."`
 }
 
 // DefaultGenerated returns the default certificate to order, with its path. nil means that there is none, or that a file takes its place.

@@ -11,14 +11,14 @@ import (
 // TLSOptions are the settings for terminating TLS.
 type TLSOptions struct {
 	MinVersion               string      `yaml:"minVersion" enum:"VersionTLS10|VersionTLS11|VersionTLS12|VersionTLS13" provider:"yes" doc:"Minimum TLS version."`
-	MaxVersion               string      `yaml:"maxVersion" enum:"VersionTLS10|VersionTLS11|VersionTLS12|VersionTLS13" provider:"yes" doc:"Maximum TLS version; default: the latest."`
-	CipherSuites             []string    `yaml:"cipherSuites" secret:"no" provider:"yes" doc:"Cipher suites up to TLS 1.2, by IANA name."`
-	CurvePreferences         []string    `yaml:"curvePreferences" also:"x25519=X25519|x25519mlkem768=X25519MLKEM768|secp256r1=CurveP256|secp384r1=CurveP384|secp521r1=CurveP521" secret:"no" provider:"yes" doc:"Key exchanges: X25519MLKEM768, X25519, CurveP256, CurveP384, CurveP521, or by their names in RFC 8446: secp256r1, secp384r1, secp521r1."`
-	ClientAuth               *ClientAuth `yaml:"clientAuth" provider:"yes" doc:"Client certificates."`
-	SniStrict                bool        `yaml:"sniStrict" provider:"yes" doc:"Reject clients for which only the default certificate is left."`
-	ALPNProtocols            []string    `yaml:"alpnProtocols" secret:"no" provider:"yes" doc:"Supported application protocols, in order of preference; clients that offer only others are rejected. Default: h2 and http/1.1 for HTTP; for TCP, protocols that clients of databases, mail and so on require, such as postgresql, and no client is rejected."`
-	DisableSessionTickets    bool        `yaml:"disableSessionTickets" provider:"yes" doc:"Disable session resumption by tickets (RFC 5077)."`
-	PreferServerCipherSuites bool        `yaml:"preferServerCipherSuites" provider:"yes" doc:"Accepted for compatibility with Traefik; no effect: weir chooses the order by the hardware support on both sides."`
+	MaxVersion               string      `yaml:"maxVersion" enum:"VersionTLS10|VersionTLS11|VersionTLS12|VersionTLS13" provider:"yes" doc:"Maximum TLS version. Default: the latest version."`
+	CipherSuites             []string    `yaml:"cipherSuites" secret:"no" provider:"yes" doc:"Allowed cipher suites for TLS 1.2 and earlier, by IANA name."`
+	CurvePreferences         []string    `yaml:"curvePreferences" also:"x25519=X25519|x25519mlkem768=X25519MLKEM768|secp256r1=CurveP256|secp384r1=CurveP384|secp521r1=CurveP521" secret:"no" provider:"yes" doc:"Allowed key exchanges: X25519MLKEM768, X25519, CurveP256, CurveP384 and CurveP521. The RFC 8446 names secp256r1, secp384r1 and secp521r1 are also accepted."`
+	ClientAuth               *ClientAuth `yaml:"clientAuth" provider:"yes" doc:"Client certificate authentication (mTLS)."`
+	SniStrict                bool        `yaml:"sniStrict" provider:"yes" doc:"Rejects clients that would get the default certificate because no other certificate matches."`
+	ALPNProtocols            []string    `yaml:"alpnProtocols" secret:"no" provider:"yes" doc:"Application protocols (ALPN) in order of preference. Clients that offer only other protocols are rejected. For HTTP, the default is h2 and http/1.1. For TCP, the default accepts every client, and selects the protocols that database, mail and similar clients require, such as postgresql."`
+	DisableSessionTickets    bool        `yaml:"disableSessionTickets" provider:"yes" doc:"Disables TLS session resumption with tickets (RFC 5077)."`
+	PreferServerCipherSuites bool        `yaml:"preferServerCipherSuites" provider:"yes" doc:"Accepted for compatibility with Traefik, and has no effect. weir ranks cipher suites by the hardware support on both sides."`
 }
 
 func (o *TLSOptions) setDefaults() { o.MinVersion = "VersionTLS12" }
@@ -39,9 +39,9 @@ func (o *TLSOptions) check(c *checker, at string, suites []string) {
 
 // ClientAuth says whether clients must present a certificate, and which CAs are trusted.
 type ClientAuth struct {
-	CAFiles        []string `yaml:"caFiles" secret:"no" provider:"pem" doc:"PEM files with the CA certificates that verify client certificates, or their text."`
-	CRLFiles       []string `yaml:"crlFiles" secret:"no" provider:"pem" doc:"PEM files with revocation lists of these CAs, or DER files with one each. Clients whose certificate is on one are refused. A change of a file is noticed."`
-	ClientAuthType string   `yaml:"clientAuthType" enum:"NoClientCert|RequestClientCert|RequireAnyClientCert|VerifyClientCertIfGiven|RequireAndVerifyClientCert" provider:"yes" doc:"Whether a client certificate is requested, required and verified; default: RequireAndVerifyClientCert if there are caFiles, else NoClientCert."`
+	CAFiles        []string `yaml:"caFiles" secret:"no" provider:"pem" doc:"CA certificates that verify client certificates, as PEM files or PEM text."`
+	CRLFiles       []string `yaml:"crlFiles" secret:"no" provider:"pem" doc:"Certificate revocation lists of the CAs, as PEM files, or as DER files with one list each. Clients with a revoked certificate are refused. weir reads a file again when it changes."`
+	ClientAuthType string   `yaml:"clientAuthType" enum:"NoClientCert|RequestClientCert|RequireAnyClientCert|VerifyClientCertIfGiven|RequireAndVerifyClientCert" provider:"yes" doc:"Whether weir requests, requires and verifies a client certificate. Default: RequireAndVerifyClientCert if caFiles is set, otherwise NoClientCert."`
 }
 
 func (a *ClientAuth) check(c *checker, at string) {

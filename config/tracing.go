@@ -4,13 +4,13 @@ import "strings"
 
 // Tracing sends spans of requests to a collector.
 type Tracing struct {
-	ServiceName             string            `yaml:"serviceName" need:"true" secret:"no" doc:"Service name in traces."`
-	SampleRate              Share             `yaml:"sampleRate" doc:"Fraction of requests to record, from 0 to 1. For requests with a traceparent header, the flag in it decides."`
-	ResourceAttributes      map[string]string `yaml:"resourceAttributes" secret:"all" doc:"Resource attributes by name, such as deployment.environment.name."`
+	ServiceName             string            `yaml:"serviceName" need:"true" secret:"no" doc:"Service name that weir reports in traces."`
+	SampleRate              Share             `yaml:"sampleRate" doc:"Fraction of the requests to trace, from 0 to 1. For a request with a traceparent header, the header's sampled flag decides instead."`
+	ResourceAttributes      map[string]string `yaml:"resourceAttributes" secret:"all" doc:"OpenTelemetry resource attributes by name, such as deployment.environment.name."`
 	CapturedRequestHeaders  []string          `yaml:"capturedRequestHeaders" secret:"no" doc:"Request headers to record in spans."`
 	CapturedResponseHeaders []string          `yaml:"capturedResponseHeaders" secret:"no" doc:"Response headers to record in spans."`
-	SafeQueryParams         []string          `yaml:"safeQueryParams" secret:"no" doc:"Query parameters whose values are recorded in spans; other values are replaced by REDACTED."`
-	OTLP                    *OTLP             `yaml:"otlp" need:"true" doc:"The collector: exactly one of http and grpc."`
+	SafeQueryParams         []string          `yaml:"safeQueryParams" secret:"no" doc:"Query parameters whose values are recorded in spans. Other values are replaced with REDACTED."`
+	OTLP                    *OTLP             `yaml:"otlp" need:"true" doc:"OpenTelemetry collector that receives the spans. Set exactly one of http and grpc."`
 }
 
 func (t *Tracing) setDefaults() { *t = Tracing{ServiceName: "weir", SampleRate: 1} }
@@ -55,13 +55,13 @@ func (t *Tracing) check(c *checker) {
 
 // OTLP is an OpenTelemetry collector: exactly one member is set.
 type OTLP struct {
-	HTTP *OTLPHTTP `yaml:"http" doc:"OTLP over HTTP, with protobuf."`
-	GRPC *OTLPGRPC `yaml:"grpc" doc:"OTLP over gRPC."`
+	HTTP *OTLPHTTP `yaml:"http" doc:"Exports spans with OTLP over HTTP, encoded as protobuf."`
+	GRPC *OTLPGRPC `yaml:"grpc" doc:"Exports spans with OTLP over gRPC."`
 }
 
 // OTLPHTTP is a collector for OTLP over HTTP.
 type OTLPHTTP struct {
-	Endpoint string            `yaml:"endpoint" need:"true" secret:"url" doc:"URL to post spans to; http or https."`
+	Endpoint string            `yaml:"endpoint" need:"true" secret:"url" doc:"http or https URL to which weir posts the spans."`
 	Headers  map[string]string `yaml:"headers" secret:"all" doc:"Additional request headers, such as Authorization."`
 	TLS      *OTLPTLS          `yaml:"tls" doc:"TLS settings for an https endpoint."`
 }
@@ -70,20 +70,20 @@ func (o *OTLPHTTP) setDefaults() { o.Endpoint = "https://localhost:4318/v1/trace
 
 // OTLPGRPC is a collector for OTLP over gRPC.
 type OTLPGRPC struct {
-	Endpoint string            `yaml:"endpoint" need:"true" secret:"url" doc:"host:port of the collector."`
-	Insecure bool              `yaml:"insecure" doc:"Connect without TLS."`
-	Headers  map[string]string `yaml:"headers" secret:"all" doc:"Additional metadata, such as authorization."`
-	TLS      *OTLPTLS          `yaml:"tls" doc:"TLS settings."`
+	Endpoint string            `yaml:"endpoint" need:"true" secret:"url" doc:"Address of the collector, as host:port."`
+	Insecure bool              `yaml:"insecure" doc:"Connects to the collector without TLS."`
+	Headers  map[string]string `yaml:"headers" secret:"all" doc:"Additional gRPC metadata, such as authorization."`
+	TLS      *OTLPTLS          `yaml:"tls" doc:"TLS settings for the connection to the collector."`
 }
 
 func (o *OTLPGRPC) setDefaults() { o.Endpoint = "localhost:4317" }
 
 // OTLPTLS has the TLS settings for a collector.
 type OTLPTLS struct {
-	CA                 string `yaml:"ca" secret:"no" doc:"PEM file with the CA certificates that verify the collector, or their text; default: those of the system."`
-	Cert               string `yaml:"cert" secret:"no" doc:"PEM file with the client certificate, or its text; requires key."`
-	Key                string `yaml:"key" secret:"no" doc:"PEM file with the key of cert, or its text."`
-	InsecureSkipVerify bool   `yaml:"insecureSkipVerify" doc:"Accept any certificate. For tests only."`
+	CA                 string `yaml:"ca" secret:"no" doc:"CA certificates that verify the server's certificate, as a PEM file or PEM text. Default: the system's CA certificates."`
+	Cert               string `yaml:"cert" secret:"no" doc:"Client certificate for mTLS, as a PEM file or PEM text. Requires key."`
+	Key                string `yaml:"key" secret:"no" doc:"Private key of the client certificate, as a PEM file or PEM text."`
+	InsecureSkipVerify bool   `yaml:"insecureSkipVerify" doc:"Disables verification of the server's certificate. Use it only for tests."`
 }
 
 // TLSOf returns the TLS settings for the collector and their path; t is nil if there are none.

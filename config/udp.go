@@ -8,10 +8,10 @@ import (
 
 // UDP is the routing of UDP datagrams.
 type UDP struct {
-	Routers           map[string]*UDPRouter           `yaml:"routers" doc:"Which entrypoints go to which service, by name."`
-	Middlewares       map[string]*UDPMiddleware       `yaml:"middlewares" doc:"Checks before a datagram is forwarded, by name."`
-	Services          map[string]*UDPService          `yaml:"services" doc:"Targets of datagrams, by name."`
-	ServersTransports map[string]*UDPServersTransport `yaml:"serversTransports" doc:"Connection settings for servers, by name."`
+	Routers           map[string]*UDPRouter           `yaml:"routers" doc:"UDP routers by name. A router selects the service for the datagrams on its entrypoints."`
+	Middlewares       map[string]*UDPMiddleware       `yaml:"middlewares" doc:"UDP middlewares by name. A middleware checks a datagram before it is forwarded."`
+	Services          map[string]*UDPService          `yaml:"services" doc:"UDP services by name. A service forwards datagrams to its servers or to other services."`
+	ServersTransports map[string]*UDPServersTransport `yaml:"serversTransports" doc:"Reusable settings for connections to servers, by name."`
 }
 
 func (u *UDP) check(c *checker) {
@@ -111,7 +111,7 @@ func (u *UDP) checkFlowLimits(c *checker, leaders map[string]string) {
 		for i, m := range r.Middlewares {
 			if m := u.Middlewares[m]; m != nil && m.MaxSessionsPerSource != nil {
 				c.fail(blamed(fmt.Sprintf("udp.routers.%s.middlewares[%d]", name, i), "udp.services."+leader+".loadBalancer"),
-					fmt.Sprintf("limits flows, but udp.services.%s has none (affinity none)", leader), "write a rateLimit, which counts datagrams")
+					fmt.Sprintf("limits flows, but udp.services.%s has none (affinity none)", leader), "write a rateLimit, which limits datagrams")
 			}
 		}
 		for _, listens := range r.EntryPoints {
@@ -127,11 +127,11 @@ func (u *UDP) checkFlowLimits(c *checker, leaders map[string]string) {
 // UDPRouter routes datagrams of its entrypoints to a service. In a loaded Config EntryPoints is never
 // empty, and an entrypoint has at most one router without a rule.
 type UDPRouter struct {
-	EntryPoints []string `yaml:"entryPoints" secret:"no" provider:"yes" doc:"UDP entrypoints, which no other router without a rule may use; default: all of them."`
-	Rule        string   `yaml:"rule" secret:"rule" provider:"yes" doc:"Which QUIC connections the router is for: HostSNI, HostSNIRegexp, ClientIP and ALPN, combined by && || ! ( ). Without a rule, the router gets what no other one of the entrypoint matches."`
-	Priority    int      `yaml:"priority" provider:"yes" doc:"Routers with a higher priority are tried first; 0 means the length of the rule."`
-	Middlewares []string `yaml:"middlewares" secret:"no" provider:"yes" doc:"UDP middlewares, in the order in which they run."`
-	Service     string   `yaml:"service" need:"true" secret:"no" provider:"yes" doc:"UDP service for the datagrams."`
+	EntryPoints []string `yaml:"entryPoints" secret:"no" provider:"yes" doc:"UDP entrypoints that the router uses. An entrypoint may have only one router without a rule. Default: all UDP entrypoints."`
+	Rule        string   `yaml:"rule" secret:"rule" provider:"yes" doc:"Rule that selects the router's QUIC connections. It combines the matchers HostSNI, HostSNIRegexp, ClientIP and ALPN with &&, ||, ! and parentheses. A router without a rule gets the traffic that no other router on the entrypoint matches."`
+	Priority    int      `yaml:"priority" provider:"yes" doc:"Routers with a higher priority are tried first. 0 means that the priority is the length of the rule."`
+	Middlewares []string `yaml:"middlewares" secret:"no" provider:"yes" doc:"Names of UDP middlewares, in the order in which they run."`
+	Service     string   `yaml:"service" need:"true" secret:"no" provider:"yes" doc:"Name of the UDP service for the datagrams."`
 }
 
 func (r *UDPRouter) check(c *checker, at string) {
@@ -147,9 +147,9 @@ func (r *UDPRouter) check(c *checker, at string) {
 
 // UDPMiddleware has exactly one member set.
 type UDPMiddleware struct {
-	IPAllowList          *IPAllowList          `yaml:"ipAllowList" provider:"yes" restricts:"yes" doc:"Accepts only the listed client addresses."`
-	RateLimit            *RateLimit            `yaml:"rateLimit" provider:"yes" doc:"Limits the datagrams of each client address."`
-	MaxSessionsPerSource *MaxSessionsPerSource `yaml:"maxSessionsPerSource" provider:"yes" doc:"Limits the flows of each client address. Not for services with affinity none."`
+	IPAllowList          *IPAllowList          `yaml:"ipAllowList" provider:"yes" restricts:"yes" doc:"Accepts only datagrams from the listed client addresses."`
+	RateLimit            *RateLimit            `yaml:"rateLimit" provider:"yes" doc:"Limits the rate of datagrams per client address."`
+	MaxSessionsPerSource *MaxSessionsPerSource `yaml:"maxSessionsPerSource" provider:"yes" doc:"Limits the number of flows per client address. Cannot be used for services with affinity none."`
 }
 
 // MaxSessionsPerSource limits the flows of each client address.
@@ -161,9 +161,9 @@ type MaxSessionsPerSource struct {
 // without cycles. All load balancers at or below one service have the same Affinity, Protocol
 // and QueryTimeout.
 type UDPService struct {
-	LoadBalancer *UDPLoadBalancer `yaml:"loadBalancer" provider:"yes" doc:"Servers that handle the datagrams."`
-	Weighted     *Weighted        `yaml:"weighted" provider:"yes" doc:"Distributes datagrams over other services by weight."`
-	Failover     *Failover        `yaml:"failover" provider:"yes" doc:"A primary service, and a fallback for when it has no usable server."`
+	LoadBalancer *UDPLoadBalancer `yaml:"loadBalancer" provider:"yes" doc:"Balances datagrams across servers."`
+	Weighted     *Weighted        `yaml:"weighted" provider:"yes" doc:"Distributes datagrams across other services by weight."`
+	Failover     *Failover        `yaml:"failover" provider:"yes" doc:"Uses a fallback service while the primary service has no usable server."`
 }
 
 // UDPServersTransportRef is the name of an entry of udp.serversTransports, or the settings
@@ -175,7 +175,7 @@ type UDPServersTransportRef struct {
 
 // UDPServersTransport has the settings for datagrams to servers.
 type UDPServersTransport struct {
-	ProxyProtocol *SendProxyProtocol `yaml:"proxyProtocol" toggle:"bool" provider:"yes" doc:"Send a PROXY protocol header with the client address before each datagram. Requires version 2."`
+	ProxyProtocol *SendProxyProtocol `yaml:"proxyProtocol" toggle:"bool" provider:"yes" doc:"Prepends a PROXY protocol header with the client address to each datagram. Requires version 2."`
 }
 
 func (t *UDPServersTransport) check(c *checker, at string) {

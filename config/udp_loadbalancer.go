@@ -13,22 +13,22 @@ import (
 // UDPLoadBalancer is a UDP service that has servers. Flows of a server that goes down always move
 // to another one.
 type UDPLoadBalancer struct {
-	Strategy           string                 `yaml:"strategy" enum:"wrr|leastconn|p2c|maglev|hrw|random" provider:"yes" doc:"Load balancing algorithm."`
-	HashKey            string                 `yaml:"hashKey" enum:"sourceIP|sourceIPPort" provider:"yes" doc:"Input of the hash for maglev and hrw."`
-	Affinity           string                 `yaml:"affinity" enum:"source|none" provider:"no" doc:"source: all datagrams of a client are one flow, which stays on its server. none: each datagram is distributed separately, over sockets shared by all clients."`
-	Protocol           string                 `yaml:"protocol" enum:"auto|dns|oneWay|tftp" default:"\"auto\"" provider:"no" doc:"tftp: servers answer from a port of their choice, which weir follows. The others are for affinity none. dns: queries get responses. oneWay: there are no responses (syslog, statsd). auto: DNS queries are handled like dns, all else like oneWay."`
-	QueryTimeout       Duration               `yaml:"queryTimeout" min:"1ms" default:"\"5s\"" provider:"no" doc:"Only with affinity none, and not with protocol oneWay: how long a query waits for its response."`
-	Servers            []Server               `yaml:"servers" provider:"yes" doc:"The servers."`
-	KeepPort           bool                   `yaml:"keepPort" provider:"no" doc:"Send to the port that the client used, not to that of the server's address, which stays for health checks. For entrypoints with a range of ports."`
-	Discovery          Discovery              `yaml:"discovery" lone:"true" provider:"no" doc:"Source of further servers at run time, or a list of sources. Used in addition to servers."`
-	QUICLB             []*QUICLB              `yaml:"quicLB" lone:"true" provider:"no" doc:"QUIC servers that write their IDs into connection IDs, as QUIC-LB has it. Clients that change their address keep their server then, on every node. A list while a new key is introduced. Not with affinity none."`
-	HealthCheck        *HealthCheck           `yaml:"healthCheck" toggle:"null" provider:"yes" doc:"Active health checks of every server."`
-	PassiveHealthCheck PassiveHealthCheck     `yaml:"passiveHealthCheck" provider:"yes" doc:"Ejects servers after datagrams that they refused."`
-	SlowStart          Duration               `yaml:"slowStart" min:"0s" provider:"yes" doc:"Time in which a new or recovered server reaches its full share; 0 means immediately."`
-	PanicThreshold     int                    `yaml:"panicThreshold" min:"0" max:"100" provider:"yes" doc:"If fewer than this percentage of servers are usable, health is ignored; 0 means never."`
-	Responses          int                    `yaml:"responses" min:"0" provider:"no" doc:"Responses to each datagram of the client after which a flow ends; 0 means that only the idle timeout ends it. Default: 1 for DNS, else 0. Not with affinity none."`
-	Retries            int                    `yaml:"retries" min:"0" max:"3" provider:"yes" doc:"Further servers to try for a flow after a server refused its datagrams."`
-	ServersTransport   UDPServersTransportRef `yaml:"serversTransport" provider:"yes" doc:"Name of an entry of udp.serversTransports, or the settings themselves."`
+	Strategy           string                 `yaml:"strategy" enum:"wrr|leastconn|p2c|maglev|hrw|random" provider:"yes" doc:"Load-balancing algorithm."`
+	HashKey            string                 `yaml:"hashKey" enum:"sourceIP|sourceIPPort" provider:"yes" doc:"Value to hash for the strategies maglev and hrw."`
+	Affinity           string                 `yaml:"affinity" enum:"source|none" provider:"no" doc:"With source, all datagrams of a client form one flow, which stays on its server. With none, each datagram is balanced separately, over sockets that all clients share."`
+	Protocol           string                 `yaml:"protocol" enum:"auto|dns|oneWay|tftp" default:"\"auto\"" provider:"no" doc:"Application protocol. With tftp, weir follows servers that respond from a different port. The other values require affinity none: dns expects a response to each query, oneWay expects none (syslog, statsd), and auto treats DNS queries like dns and everything else like oneWay."`
+	QueryTimeout       Duration               `yaml:"queryTimeout" min:"1ms" default:"\"5s\"" provider:"no" doc:"How long a query waits for its response. Requires affinity none, and cannot be used with protocol oneWay."`
+	Servers            []Server               `yaml:"servers" provider:"yes" doc:"Static list of the service's servers."`
+	KeepPort           bool                   `yaml:"keepPort" provider:"no" doc:"Sends to the port that the client sent to, which suits entrypoints with a port range. The port in the server's address is then used only for health checks."`
+	Discovery          Discovery              `yaml:"discovery" lone:"true" provider:"no" doc:"Source, or list of sources, that discovers servers at run time. Discovered servers are used in addition to servers."`
+	QUICLB             []*QUICLB              `yaml:"quicLB" lone:"true" provider:"no" doc:"Routes by the server IDs that QUIC servers encode in their connection IDs (QUIC-LB). A client whose address changes then keeps its server, on every node. Use a list while you rotate the key. Cannot be used with affinity none."`
+	HealthCheck        *HealthCheck           `yaml:"healthCheck" toggle:"null" provider:"yes" doc:"Active health check that weir runs against each server."`
+	PassiveHealthCheck PassiveHealthCheck     `yaml:"passiveHealthCheck" provider:"yes" doc:"Ejects a server after it refuses datagrams."`
+	SlowStart          Duration               `yaml:"slowStart" min:"0s" provider:"yes" doc:"Time over which a new or recovered server gradually reaches its full weight. 0 means immediately."`
+	PanicThreshold     int                    `yaml:"panicThreshold" min:"0" max:"100" provider:"yes" doc:"Ignores server health if less than this percentage of the servers is usable. 0 means never."`
+	Responses          int                    `yaml:"responses" min:"0" provider:"no" doc:"Number of responses per client datagram after which a flow ends. 0 means that only the idle timeout ends a flow. Cannot be used with affinity none. Default: 1 for DNS, otherwise 0."`
+	Retries            int                    `yaml:"retries" min:"0" max:"3" provider:"yes" doc:"Number of other servers to try for a flow after a server refuses its datagrams."`
+	ServersTransport   UDPServersTransportRef `yaml:"serversTransport" provider:"yes" doc:"Settings for datagrams to the servers: the name of an entry of udp.serversTransports, or inline settings."`
 }
 
 func (l *UDPLoadBalancer) setDefaults() {
@@ -102,10 +102,10 @@ func (l *UDPLoadBalancer) mode() udpMode { return udpMode{l.Affinity, l.Protocol
 
 // QUICLB has the settings of draft-ietf-quic-load-balancers that servers and load balancers share.
 type QUICLB struct {
-	ConfigID    int               `yaml:"configID" min:"0" max:"6" doc:"Number of these settings, which connection IDs begin with. If several services of an entrypoint have the same one, their servers need different IDs."`
-	NonceLength int               `yaml:"nonceLength" need:"true" min:"4" max:"18" doc:"Bytes after the server's ID."`
-	Key         string            `yaml:"key" secret:"all" doc:"Key of 16 bytes, as 32 hexadecimal digits. Without one, connection IDs are not encrypted, and anybody can see which server a client has."`
-	ServerIDs   map[string]string `yaml:"serverIDs" need:"true" secret:"no" doc:"Addresses of the servers by their IDs, which are hexadecimal and equally long."`
+	ConfigID    int               `yaml:"configID" min:"0" max:"6" doc:"QUIC-LB configuration ID, with which connection IDs start. If several services on an entrypoint have the same configID, their servers need different server IDs."`
+	NonceLength int               `yaml:"nonceLength" need:"true" min:"4" max:"18" doc:"Length in bytes of the nonce that follows the server ID."`
+	Key         string            `yaml:"key" secret:"all" doc:"Encryption key of 16 bytes, as 32 hexadecimal digits. Without a key, connection IDs are not encrypted, and observers can see which server a client uses."`
+	ServerIDs   map[string]string `yaml:"serverIDs" need:"true" secret:"no" doc:"Server addresses by server ID. The IDs are hexadecimal, and must all have the same length."`
 }
 
 func (q *QUICLB) checkServerIDs(c *checker, at string, l *UDPLoadBalancer) {

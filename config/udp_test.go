@@ -36,7 +36,7 @@ func TestCheckUDPProblems(t *testing.T) {
 			`9:48: udp.routers.r.service: no "x" in udp.services (did you mean "n"?)`,
 			`9:65: udp.routers.r.middlewares[0]: no "clam" in udp.middlewares (did you mean "calm"?)`,
 			`9:71: udp.routers.r.middlewares[1]: "s@docker" names the provider "docker", which is not in use (add providers.docker; for an object of the files, remove the @ suffix)`,
-			`10:5: udp.routers.q.service: missing (UDP service for the datagrams.)`,
+			`10:5: udp.routers.q.service: missing (Name of the UDP service for the datagrams)`,
 			`13:3: udp.unused: unknown key (known here: routers, middlewares, services, serversTransports)`,
 		}},
 		{"networks do not mix", `
@@ -139,10 +139,10 @@ entryPoints: {a: {address: ":53"}, b: {address: ":50-60/udp"}, c: {address: "10.
 `, []string{
 			`10:5: udp.middlewares.a: is empty (write one of ipAllowList, rateLimit, maxSessionsPerSource)`,
 			`11:5: udp.middlewares.b: ipAllowList and rateLimit are mutually exclusive (give each its own name)`,
-			`11:9: udp.middlewares.b.ipAllowList.sourceRange: missing (Accepted addresses or networks.)`,
-			`11:26: udp.middlewares.b.rateLimit.average: missing (Average number of new connections, datagrams or requests per period.)`,
+			`11:9: udp.middlewares.b.ipAllowList.sourceRange: missing (Client addresses or networks to accept)`,
+			`11:26: udp.middlewares.b.rateLimit.average: missing (Average number of new connections or datagrams allowed per period and client address)`,
 			`11:45: udp.middlewares.b.rateLimit.burst: 0 is below the minimum of 1`,
-			`12:9: udp.middlewares.c.maxSessionsPerSource.amount: missing (Maximum number of flows per client address.)`,
+			`12:9: udp.middlewares.c.maxSessionsPerSource.amount: missing (Maximum number of flows per client address)`,
 			`13:40: udp.middlewares.d.maxSessionsPerSource.amount: 0 is below the minimum of 1`,
 			`14:9: udp.middlewares.e.inFlightConn: unknown key (known here: ipAllowList, rateLimit, maxSessionsPerSource)`,
 			`15:37: udp.middlewares.f.ipAllowList.sourceRange[0]: "10.0.0.0/33" is not a prefix (write an address or a network such as "10.0.0.0/8")`,
@@ -243,7 +243,7 @@ udp:
     s: {loadBalancer: {servers: [{address: "10.0.0.1:1"}]}}
 `, []string{
 			`2:65: entryPoints.dns.udp.maxAmplification: limits flows, but udp.services.n has none (affinity none) (have the servers limit their responses, or write affinity: source there)`,
-			`5:65: udp.routers.dns.middlewares[1]: limits flows, but udp.services.n has none (affinity none) (write a rateLimit, which counts datagrams)`,
+			`5:65: udp.routers.dns.middlewares[1]: limits flows, but udp.services.n has none (affinity none) (write a rateLimit, which limits datagrams)`,
 		}},
 		{"health checks", soundUDP + `
     a: {loadBalancer: &l {servers: [{address: "10.0.0.1:1"}], healthCheck: {}}}

@@ -147,7 +147,7 @@ func (c *converter) sharedRateLimits() {
 		if limit.Get("scope") == nil {
 			limit.PutText("scope", "cluster", e.Pos)
 		}
-		c.warn(p, e.Pos, "weir does not use Redis: the nodes of its cluster count together",
+		c.warn(p, e.Pos, "weir does not use Redis: cluster nodes share their counters",
 			"replace it by scope: cluster")
 	})
 }

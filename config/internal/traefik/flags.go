@@ -33,7 +33,7 @@ func ParseFlags(flags []string) (*tree.Node, tree.Problems) {
 			return nil, tree.Problems{{File: "command line", Message: message}}
 		}
 		if strings.EqualFold(name, "configFile") {
-			const message = "Traefik ignores all other flags beside this one"
+			const message = "Traefik ignores all other flags if this one is set"
 			return nil, tree.Problems{pos.Problem("", message, "write weir import "+value)}
 		}
 		if !given {

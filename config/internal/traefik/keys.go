@@ -12,7 +12,7 @@ import (
 // explanation. A shape that ends in "=value" means one value of a supported key. The list must not contain keys for
 // access control.
 var ignoredKeys = []struct{ shape, reason string }{
-	{"ping", "weir answers /livez and /readyz at the admin endpoint, see admin"},
+	{"ping", "weir serves /livez and /readyz at the admin endpoint, see admin"},
 	{"metrics.prometheus.entryPoint", noMetricsEntryPoint},
 	{"metrics.prometheus.manualRouting", noMetricsEntryPoint},
 	{"metrics.prometheus.buckets", "weir's buckets are fixed"},
@@ -130,7 +130,7 @@ var Unsupported = map[string]string{
 	// Traefik's static configuration.
 	"core.defaultRuleSyntax": "use v2 or v3",
 	"providers.file":         "only the files given at start can name further files",
-	"tcpServersTransport":    "only its timeouts hold for all services: write serversTransport at the services",
+	"tcpServersTransport":    "only its timeouts apply to all services: set serversTransport on each service",
 
 	"tcp.models":                         "",
 	"tcp.middlewares.*.plugin":           "",

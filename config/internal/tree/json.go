@@ -130,7 +130,7 @@ func explainForeignSyntax(data []byte, at int) string {
 		return "JSON has no comments: remove it, or give the file the ending .yaml"
 	case '}', ']':
 		if before := bytes.TrimRight(data[:at], " \t\r\n"); bytes.HasSuffix(before, []byte{','}) {
-			return "JSON has no comma behind the last value: remove the one before this bracket"
+			return "JSON has no comma after the last value: remove the one before this bracket"
 		}
 	}
 	return ""

@@ -80,7 +80,7 @@ func TestParseProblems(t *testing.T) {
 			`x.yaml:2:8: admin: expected a map, found a list`,
 			`x.yaml:3:17: engine.loops: expected a whole number, found the text "many"`,
 			`x.yaml:3:39: engine.maxConnections: expected a whole number, found the text "5" (remove the quotes)`,
-			`x.yaml:4:28: entryPoints.a.address: expected text, found the number 80 (put it in quotes)`,
+			`x.yaml:4:28: entryPoints.a.address: expected text, found the number 80 (write ":80" to listen on that port)`,
 			`x.yaml:4:43: entryPoints.a.asDefault: expected true or false, found the text "maybe"`}},
 		{name: "nothing where something belongs", document: "tcp:\nlog:\n  level:\n", want: []string{
 			`x.yaml:3:9: log.level: expected text, found nothing (remove the key, or give it a value)`}},
@@ -97,7 +97,7 @@ func TestParseProblems(t *testing.T) {
 		{name: "merge of a scalar", document: "log: {<<: 5}\n", want: []string{`x.yaml:1:11: << takes a map or a list of maps, found the number 5`}},
 
 		{name: "JSON cut short", file: "x.json", document: `{"log": {"level": "info"`, want: []string{`x.json:1:25: not JSON: the document ends too early`}},
-		{name: "JSON with a comma", file: "x.json", document: "{\n\t\"log\": {},\n}", want: []string{`x.json:3:1: JSON has no comma behind the last value: remove the one before this bracket`}},
+		{name: "JSON with a comma", file: "x.json", document: "{\n\t\"log\": {},\n}", want: []string{`x.json:3:1: JSON has no comma after the last value: remove the one before this bracket`}},
 		{name: "JSON twice", file: "x.json", document: "{\"log\": {}}\n{}", want: []string{`x.json:2:1: something follows the document`}},
 		{name: "JSON duplicate key", file: "x.json", document: "{\"log\": {},\n \"log\": {}}", want: []string{`x.json:2:2: log: duplicate key, first given on line 1`}},
 		{name: "JSON unknown key", file: "x.json", document: "{\n\t\"log\": {\"levle\": \"info\", \"format\": 5}\n}", want: []string{
@@ -232,7 +232,7 @@ func TestOtherSyntax(t *testing.T) {
 	for text, want := range map[string]string{
 		"```json\n{}\n```\n":                                   "x.json:1:1: a Markdown code fence",
 		"{\n  // the first\n  \"entryPoints\": {}}":            "x.json:2:3: JSON has no comments",
-		"{\"entryPoints\": {\"web\": {},\n}}":                  "x.json:2:1: JSON has no comma behind the last value",
+		"{\"entryPoints\": {\"web\": {},\n}}":                  "x.json:2:1: JSON has no comma after the last value",
 		"```toml\n[entryPoints.web]\naddress = \":80\"\n```\n": "x.toml:1:1: a Markdown code fence",
 		"[entryPoints.web]\naddress =\u00a0\":80\"\n":          "x.toml:2:10: a no-break space",
 		"[entryPoints.web]\r# the first\raddress = :80\r":      "x.toml:3:11: not TOML",
