@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+
+	"github.com/weirlb/weir/internal/file/textfile"
 )
 
 // Admin is the endpoint for operators and monitoring.
@@ -156,7 +158,7 @@ const (
 
 // ParseAdminToken returns the token in the content of a file. White space around it is ignored. The error does not repeat it.
 func ParseAdminToken(content []byte) (string, error) {
-	token := strings.TrimSpace(string(content))
+	token := strings.TrimSpace(string(textfile.Decode(content)))
 	switch {
 	case len(token) < minAdminToken:
 		return "", fmt.Errorf("holds a token of %s, at least %d are needed", plural(len(token), "character"), minAdminToken)

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"unicode/utf8"
+
+	"github.com/weirlb/weir/internal/file/textfile"
 )
 
 // Limits of package cluster.
@@ -30,7 +32,7 @@ func ParseClusterKeys(file string, text []byte) ([][]byte, error) {
 	var keys [][]byte
 	var lines []int // line number of each key
 	number := 0
-	for raw := range bytes.Lines(text) {
+	for raw := range bytes.Lines(textfile.Decode(text)) {
 		number++
 		line := bytes.TrimSpace(raw)
 		if len(line) == 0 || line[0] == '#' {

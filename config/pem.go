@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/weirlb/weir/config/internal/tree"
+	"github.com/weirlb/weir/internal/file/textfile"
 )
 
 // PEM returns the PEM text in a value or file. ok is false if there is none, so that a value is the name of a file. Line ends and indentation
@@ -47,8 +48,8 @@ func FileName(value, instead string) string {
 // ParseKeyPair parses a certificate chain and its key in PEM form. Leaf is set. The error says what is wrong with which of them, and repeats
 // neither.
 func ParseKeyPair(chain, key []byte) (*tls.Certificate, error) {
-	blocks, _ := PEM(string(chain))
-	own, _ := PEM(string(key))
+	blocks, _ := PEM(string(textfile.Decode(chain)))
+	own, _ := PEM(string(textfile.Decode(key)))
 	cert, err := tls.X509KeyPair(blocks, own)
 	if err != nil {
 		return nil, explainKeyPair(blocks, own, err)
@@ -107,7 +108,7 @@ func positionOf(certificates []*pem.Block, key []byte) int {
 
 // authoritiesIn returns the certificates of CAs in PEM text, or an error that does not repeat the text.
 func authoritiesIn(text []byte) (*x509.CertPool, error) {
-	blocks, _ := PEM(string(text))
+	blocks, _ := PEM(string(textfile.Decode(text)))
 	pool := x509.NewCertPool()
 	if !pool.AppendCertsFromPEM(blocks) {
 		return nil, errors.New("holds no certificate")

@@ -151,3 +151,26 @@ func TestProviderTLSClient(t *testing.T) {
 		t.Errorf("without settings: %v, %v", c, err)
 	}
 }
+
+func TestSecretsSavedAsUTF16(t *testing.T) {
+	saved := func(ascii string) []byte {
+		data := []byte{0xff, 0xfe}
+		for _, c := range []byte(strings.ReplaceAll(ascii, "\n", "\r\n")) {
+			data = append(data, c, 0)
+		}
+		return data
+	}
+	if token, err := ParseAdminToken(saved("0123456789abcdef\n")); token != "0123456789abcdef" {
+		t.Errorf("token %q: %v", token, err)
+	}
+	if keys, err := ParseClusterKeys("keys", saved("MDEyMzQ1Njc4OWFiY2RlZg==\n")); err != nil || string(keys[0]) != "0123456789abcdef" {
+		t.Errorf("cluster keys %q: %v", keys, err)
+	}
+	cert, key := makeCertificate(t, "shop.example.com")
+	if _, err := ParseKeyPair(saved(cert), saved(key)); err != nil {
+		t.Errorf("key pair: %v", err)
+	}
+	if _, err := authoritiesIn(saved(cert)); err != nil {
+		t.Errorf("CA: %v", err)
+	}
+}
