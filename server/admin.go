@@ -2,13 +2,14 @@ package server
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
+	"os"
+	"runtime"
+	"strings"
 	"time"
 
-	"go.yaml.in/yaml/v3"
-
 	"github.com/weirlb/weir/admin"
+	"github.com/weirlb/weir/server/internal/plan"
 )
 
 // adminOptions connects the admin endpoint to the server.
@@ -16,56 +17,58 @@ func (s *Server) adminOptions(access admin.Access) admin.Options {
 	return admin.Options{
 		Pprof:  profiling,
 		Weir:   s,
-		Log:    s.log,
-		Config: s.configJSON,
+		Log:    s.loop.Log,
+		Config: s.reload.ConfigJSON,
 		ReloadBy: func(ctx context.Context, o admin.ReloadOptions) error {
-			defer s.acme.Retry()
-			return s.reloadBy(ctx, o)
+			defer s.certs.ACME().Retry()
+			return s.reload.Reload(ctx, o)
 		},
 		SetLogLevel: s.setLogLevel,
 		Access:      access,
 		Upgrade: func(ctx context.Context, timeout, probation time.Duration) (admin.Upgraded, error) {
-			return s.upgrade(ctx, "admin", timeout, probation)
+			return s.upgrade.Upgrade(ctx, "admin", timeout, probation)
 		},
-		Commands:       admin.Commands{Order: s.order, Orders: s.activeOrders, Keys: s.keys, ChangeKeys: s.changeKeys},
-		Holds:          admin.Holds{Hold: s.hold, Held: s.heldServices},
-		Addresses:      admin.Addresses{MoveAddress: s.moveAddress},
-		ConfirmSources: s.confirmSources,
+		Commands:       admin.Commands{Order: s.operator.Override, Orders: s.operator.Overrides, Keys: s.node.Keys, ChangeKeys: s.node.ChangeKeys},
+		Holds:          admin.Holds{Hold: s.operator.Hold, Held: s.operator.HeldServices},
+		Addresses:      admin.Addresses{MoveAddress: s.announce.MoveAddress},
+		ConfirmSources: s.topology.ConfirmSources,
 
-		Configurations: admin.Configurations{Records: s.history.list, Rollback: s.rollback, Apply: s.applyTexts},
+		Configurations: admin.Configurations{Records: s.options.history.List, Rollback: s.rollout.Rollback, Apply: s.rollout.Apply},
 
-		Certificates: func() []admin.Certificate { return hideInCertificates(s.certificateStates()) },
+		Certificates: s.certs.States,
 		Live: admin.Live{
-			Traffic: s.recentTraffic, Clients: s.busiestClients, Events: s.events.list, Failures: s.recentFailures,
-			Connections: s.connections, CloseConnections: s.closeConnections,
+			Traffic: s.status.Traffic, Clients: s.status.Clients, Events: s.loop.Events.List, Failures: s.status.Failures,
+			Connections: s.status.Connections, CloseConnections: s.status.CloseConnections,
 		},
 	}
 }
 
 // setLogLevel sets the level until log.level changes in the configuration.
 func (s *Server) setLogLevel(level string) error {
-	l, ok := levels[level]
+	l, ok := plan.LogLevels[level]
 	if !ok {
 		return fmt.Errorf("unknown log level %q", level)
 	}
 	s.options.Log.level.Set(l)
-	s.log.Info("log level set", "level", level)
+	s.loop.Log.Info("log level set", "level", level)
 	return nil
 }
 
-// configJSON returns the configuration in force, defaults included.
-func (s *Server) configJSON(context.Context) ([]byte, error) {
-	v := s.view.Load()
-	if v.config == nil {
-		return nil, fmt.Errorf("no configuration is in force yet")
+// State implements admin.Weir.
+func (s *Server) State() *admin.State { return s.StateOf(admin.AllParts) }
+
+// StateOf implements admin.Partial.
+func (s *Server) StateOf(parts admin.Part) *admin.State {
+	out := &admin.State{
+		Now: time.Now(), Version: s.options.Build.Version, Commit: s.options.Build.Commit, GoVersion: runtime.Version(),
+		PID: os.Getpid(), Started: s.readiness.started, NotReady: s.NotReady(),
+		LogLevel: strings.ToLower(s.options.Log.level.Level().String()), Ended: map[string]uint64{},
 	}
-	text, err := v.config()
-	if err != nil {
-		return nil, err
-	}
-	var effective map[string]any
-	if err := yaml.Unmarshal(text, &effective); err != nil {
-		return nil, fmt.Errorf("read back the configuration: %w", err)
-	}
-	return json.MarshalIndent(effective, "", "  ")
+	s.status.Fill(out, parts)
+	return out
+}
+
+// SetPrimary implements admin.PrimarySetter.
+func (s *Server) SetPrimary(ctx context.Context, want admin.SetPrimary) (admin.Ordered, error) {
+	return s.operator.SetPrimary(ctx, want)
 }

@@ -49,12 +49,7 @@ func spread(t *testing.T, port int, nodes []string) (asked []*atomic.Int64) {
 
 // knowsOrderer reports whether a node of three knows that one of them orders certificates, and the others do not.
 func knowsOrderer(r *running) bool {
-	r.sharing.mu.Lock()
-	roles := []acme.Role{r.sharing.announced.Role}
-	r.sharing.mu.Unlock()
-	for _, other := range r.sharing.Nodes().Live {
-		roles = append(roles, other.Role)
-	}
+	roles := r.certs.Roles()
 	slices.Sort(roles)
 	return slices.Equal(roles, []acme.Role{acme.Waiting, acme.Waiting, acme.Ordering})
 }
@@ -100,7 +95,7 @@ http:
 			}
 			has := func(r *running) bool {
 				n := 0
-				for _, s := range r.certificateStates() {
+				for _, s := range r.certs.States() {
 					if s.Resolver == "le" && !s.NotAfter.IsZero() {
 						n++
 					}

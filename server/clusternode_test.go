@@ -82,7 +82,7 @@ func (c *testCluster) acknowledged(r *running, but ...string) {
 	c.t.Helper()
 	var node *cluster.Node
 	var orders []cluster.OperatorOrder
-	r.do(c.t.Context(), func() { node, orders = r.cluster.node, r.orders.All() })
+	r.loop.Do(c.t.Context(), func() { node, orders = r.node.Current().Node, r.topology.Overrides().All() })
 	r.eventually(func() bool {
 		return len(orders) > 0 && !slices.ContainsFunc(orders, func(o cluster.OperatorOrder) bool {
 			acks, err := node.Acks(o)
@@ -164,11 +164,11 @@ func TestClusterAppliesOrders(t *testing.T) {
 	text := clusterConfig("", a.Addr, b.Addr)
 	c := startCluster(t, 3, text)
 	yes, no, five := true, false, 5
-	done, err := c.nodes[1].order(t.Context(), admin.Order{Service: "app", Backend: b.Addr, Drain: &yes, By: "the test"})
+	done, err := c.nodes[1].operator.Override(t.Context(), admin.Order{Service: "app", Backend: b.Addr, Drain: &yes, By: "the test"})
 	if err != nil || done.Backends != 1 {
 		t.Fatalf("drain: %+v, %v", done, err)
 	}
-	if _, err := c.nodes[2].order(t.Context(), admin.Order{Service: "app", Protocol: "tcp", Backend: a.Addr, Weight: &five}); err != nil {
+	if _, err := c.nodes[2].operator.Override(t.Context(), admin.Order{Service: "app", Protocol: "tcp", Backend: a.Addr, Weight: &five}); err != nil {
 		t.Fatal(err)
 	}
 	obeyed := func(r *running) bool { return r.backend(b.Addr).Draining && r.backend(a.Addr).Weight == 5 }
@@ -177,7 +177,7 @@ func TestClusterAppliesOrders(t *testing.T) {
 	drain := func(o admin.StandingOrder) bool {
 		return o.Drained && o.Backend == b.Addr && o.By == "the test" && o.Node == "lb-1"
 	}
-	if got := c.nodes[0].activeOrders(); len(got) != 2 || !slices.ContainsFunc(got, drain) {
+	if got := c.nodes[0].operator.Overrides(); len(got) != 2 || !slices.ContainsFunc(got, drain) {
 		t.Errorf("orders: %+v", got)
 	}
 	for i := range c.nodes {
@@ -197,12 +197,12 @@ func TestClusterAppliesOrders(t *testing.T) {
 			}
 		}
 	}
-	if _, err := c.nodes[0].order(t.Context(), admin.Order{Service: "app", Backend: b.Addr, Drain: &no}); err != nil {
+	if _, err := c.nodes[0].operator.Override(t.Context(), admin.Order{Service: "app", Backend: b.Addr, Drain: &no}); err != nil {
 		t.Fatal(err)
 	}
 	c.eventually("b is back", func(r *running) bool { return !r.backend(b.Addr).Draining })
 	c.acknowledged(c.nodes[0])
-	if _, err := c.nodes[0].order(t.Context(), admin.Order{Service: "app", Backend: a.Addr, ResetWeight: true}); err != nil {
+	if _, err := c.nodes[0].operator.Override(t.Context(), admin.Order{Service: "app", Backend: a.Addr, ResetWeight: true}); err != nil {
 		t.Fatal(err)
 	}
 	c.eventually("a has its own weight", func(r *running) bool { return r.backend(a.Addr).Weight == 1 })
@@ -224,11 +224,11 @@ func TestOrdersWithoutCluster(t *testing.T) {
 		{"too heavy", admin.Order{Service: "app", Weight: &heavy}, "weight 1073741824"},
 	}
 	for _, tt := range wrong {
-		if _, err := r.order(t.Context(), tt.o); err == nil || !strings.Contains(err.Error(), tt.want) {
+		if _, err := r.operator.Override(t.Context(), tt.o); err == nil || !strings.Contains(err.Error(), tt.want) {
 			t.Errorf("%s: %v", tt.name, err)
 		}
 	}
-	done, err := r.order(t.Context(), admin.Order{Service: "app", Drain: &yes})
+	done, err := r.operator.Override(t.Context(), admin.Order{Service: "app", Drain: &yes})
 	if err != nil || done.Backends != 2 || len(done.Acked) != 1 {
 		t.Fatalf("%+v, %v", done, err)
 	}
@@ -245,11 +245,11 @@ func TestOrdersWithoutCluster(t *testing.T) {
 		newLineClient(t, conn).waitClosed()
 	}
 	no := false
-	if _, err := r.order(t.Context(), admin.Order{Service: "app", Drain: &no}); err != nil {
+	if _, err := r.operator.Override(t.Context(), admin.Order{Service: "app", Drain: &no}); err != nil {
 		t.Fatal(err)
 	}
 	dial(t, r.addr("web")).say("x")
-	if _, err := r.keys(t.Context()); err == nil || !strings.Contains(err.Error(), "not in a cluster") {
+	if _, err := r.node.Keys(t.Context()); err == nil || !strings.Contains(err.Error(), "not in a cluster") {
 		t.Errorf("keys: %v", err)
 	}
 }
@@ -315,7 +315,7 @@ func TestClusterWithoutDisk(t *testing.T) {
 	for i, r := range c.nodes {
 		on := i%2 == 0
 		orders.Go(func() {
-			if _, err := r.order(t.Context(), admin.Order{Service: "app", Backend: b.Addr, Drain: &on}); err != nil {
+			if _, err := r.operator.Override(t.Context(), admin.Order{Service: "app", Backend: b.Addr, Drain: &on}); err != nil {
 				t.Errorf("an order at lb-%d: %v", i, err)
 			}
 		})
@@ -351,27 +351,5 @@ func TestClusterStartFails(t *testing.T) {
 				t.Error("it runs")
 			}
 		})
-	}
-}
-
-func TestDefaultStateFile(t *testing.T) {
-	env := func(values ...string) func(string) string {
-		return func(key string) string {
-			for i := 0; i < len(values); i += 2 {
-				if values[i] == key {
-					return values[i+1]
-				}
-			}
-			return ""
-		}
-	}
-	if got, want := defaultStateFile("a/b", "n", env("STATE_DIRECTORY", "/s:/t")), "/s/cluster-a%2Fb-n.json"; got != want {
-		t.Errorf("%s, want %s", got, want)
-	}
-}
-
-func TestPeersRefuseBadPorts(t *testing.T) {
-	if got, err := (peers{}).resolve(t.Context(), "host:no"); err == nil {
-		t.Errorf("a port that is none: %v", got)
 	}
 }

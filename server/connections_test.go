@@ -36,7 +36,7 @@ udp:
 	defer flow.Close()
 	newLineClient(t, flow).say("hello")
 
-	list, matching, err := r.connections(admin.ConnectionFilter{Protocol: "tcp"}, false, 3)
+	list, matching, err := r.status.Connections(admin.ConnectionFilter{Protocol: "tcp"}, false, 3)
 	if err != nil || matching != 5 || len(list) != 3 {
 		t.Fatalf("%d of %d connections, %v", len(list), matching, err)
 	}
@@ -45,14 +45,14 @@ udp:
 		biggest.Backend != a.Addr || biggest.Entrypoint != "web" || biggest.State != "relaying" || biggest.Kind != "connection" {
 		t.Errorf("the biggest connection is %+v", biggest)
 	}
-	list, _, err = r.connections(admin.ConnectionFilter{Entrypoint: "dgram"}, true, 10)
+	list, _, err = r.status.Connections(admin.ConnectionFilter{Entrypoint: "dgram"}, true, 10)
 	if err != nil || len(list) != 1 || list[0].Kind != "flow" || list[0].Client != flow.LocalAddr().String() || list[0].BytesIn != 6 || list[0].Service != "app" {
 		t.Errorf("flows: %+v, %v", list, err)
 	}
 
 	closeWhere := func(f admin.ConnectionFilter, want int) {
 		t.Helper()
-		if n, err := r.closeConnections(admin.CloseConnections{ConnectionFilter: f, By: "alice"}); err != nil || n != want {
+		if n, err := r.status.CloseConnections(admin.CloseConnections{ConnectionFilter: f, By: "alice"}); err != nil || n != want {
 			t.Fatalf("%+v: closed %d, %v; want %d", f, n, err, want)
 		}
 	}
@@ -64,8 +64,8 @@ udp:
 		c.waitClosed()
 	}
 	closeWhere(admin.ConnectionFilter{Protocol: "udp"}, 1)
-	r.eventually(func() bool { return r.engine.Flows() == 0 && r.engine.Active() == 0 }, "all are closed")
-	if e := r.events.list()[0]; e.Kind != "order" || e.By != "alice" {
+	r.eventually(func() bool { return r.topology.Engine().Flows() == 0 && r.topology.Engine().Active() == 0 }, "all are closed")
+	if e := r.loop.Events.List()[0]; e.Kind != "order" || e.By != "alice" {
 		t.Errorf("event %+v", e)
 	}
 }
@@ -82,7 +82,7 @@ func TestConnectionFiltersThatMatchNothing(t *testing.T) {
 		{admin.ConnectionFilter{IDs: []string{"1"}}, admin.ErrInvalid},
 		{admin.ConnectionFilter{Service: "app", MinAge: 1}, nil},
 	} {
-		if _, n, err := r.connections(tt.filter, false, 10); !errors.Is(err, tt.want) || n != 0 {
+		if _, n, err := r.status.Connections(tt.filter, false, 10); !errors.Is(err, tt.want) || n != 0 {
 			t.Errorf("%+v: %d, %v; want %v", tt.filter, n, err, tt.want)
 		}
 	}
@@ -107,7 +107,7 @@ http:
 		}
 		clients = append(clients, c)
 	}
-	list, matching, err := r.connections(admin.ConnectionFilter{Kind: "request", Backend: slow.Addr}, true, 10)
+	list, matching, err := r.status.Connections(admin.ConnectionFilter{Kind: "request", Backend: slow.Addr}, true, 10)
 	if err != nil || matching != 3 {
 		t.Fatalf("%d requests, %v", matching, err)
 	}
@@ -116,14 +116,14 @@ http:
 		first.Service != "app" || first.State != "responding" || first.Entrypoint != "web" || first.Protocol != "http" {
 		t.Errorf("the oldest request is %+v", first)
 	}
-	if _, n, _ := r.connections(admin.ConnectionFilter{Protocol: "http"}, true, 10); n != 6 {
+	if _, n, _ := r.status.Connections(admin.ConnectionFilter{Protocol: "http"}, true, 10); n != 6 {
 		t.Errorf("%d HTTP connections and requests, want 6", n)
 	}
 	for _, tt := range []struct {
 		filter admin.ConnectionFilter
 		want   int
 	}{{admin.ConnectionFilter{IDs: []string{first.ID}}, 1}, {admin.ConnectionFilter{Service: "app"}, 2}, {admin.ConnectionFilter{Kind: "request"}, 0}} {
-		if n, err := r.closeConnections(admin.CloseConnections{ConnectionFilter: tt.filter}); err != nil || n != tt.want {
+		if n, err := r.status.CloseConnections(admin.CloseConnections{ConnectionFilter: tt.filter}); err != nil || n != tt.want {
 			t.Errorf("%+v: closed %d, %v; want %d", tt.filter, n, err, tt.want)
 		}
 	}
@@ -132,5 +132,5 @@ http:
 			t.Fatal("a request does not end")
 		}
 	}
-	r.eventually(func() bool { return r.engine.Active() == 0 }, "the connections end")
+	r.eventually(func() bool { return r.topology.Engine().Active() == 0 }, "the connections end")
 }

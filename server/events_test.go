@@ -14,25 +14,6 @@ import (
 	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
-func TestEventsKeepTheLatest(t *testing.T) {
-	var l events
-	if got := l.list(); len(got) != 0 {
-		t.Fatalf("%d events at the start", len(got))
-	}
-	for i := range 2*maxEvents + 7 {
-		l.info(admin.Event{Text: fmt.Sprint(i + 1)})
-	}
-	got := l.list()
-	if len(got) != maxEvents {
-		t.Fatalf("%d events, want %d", len(got), maxEvents)
-	}
-	for i, e := range got {
-		if want := uint64(2*maxEvents + 7 - i); e.ID != want || e.Text != fmt.Sprint(want) {
-			t.Fatalf("event %d has id %d and text %s, want %d", i, e.ID, e.Text, want)
-		}
-	}
-}
-
 // What happens to a running server appears in its events, the oldest first in this test.
 func TestEventsOfAServer(t *testing.T) {
 	a, b := weirtest.Serve(t, weirtest.Echo), weirtest.Serve(t, weirtest.Echo)
@@ -45,7 +26,7 @@ func TestEventsOfAServer(t *testing.T) {
 	a.Refuse()
 	r.eventually(func() bool { return r.backend(a.Addr).Health == "down" }, "a backend is down")
 	drain := true
-	if _, err := r.order(t.Context(), admin.Order{Service: "app", Backend: b.Addr, Drain: &drain, By: "alice"}); err != nil {
+	if _, err := r.operator.Override(t.Context(), admin.Order{Service: "app", Backend: b.Addr, Drain: &drain, By: "alice"}); err != nil {
 		t.Fatal(err)
 	}
 	if r.tryReload("nonsense: 1") == nil {
@@ -55,7 +36,7 @@ func TestEventsOfAServer(t *testing.T) {
 	r.waitForRun()
 
 	var got []string
-	for _, e := range r.events.list() {
+	for _, e := range r.loop.Events.List() {
 		got = append([]string{fmt.Sprintf("%s %s %s %s", e.Level, e.Kind, strings.NewReplacer(a.Addr, "a", b.Addr, "b").Replace(e.Backend), e.By)}, got...)
 	}
 	want := []string{
@@ -67,7 +48,7 @@ func TestEventsOfAServer(t *testing.T) {
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("-want +got:\n%s", diff)
 	}
-	for _, e := range r.events.list() {
+	for _, e := range r.loop.Events.List() {
 		if e.Kind == "backend-down" && !strings.Contains(e.Text, "refused") {
 			t.Errorf("the cause is missing: %q", e.Text)
 		}
@@ -83,9 +64,9 @@ func TestRecentFailures(t *testing.T) {
 			_, _ = io.Copy(io.Discard, c)
 			c.Close()
 		}
-		return len(r.recentFailures()) > 0
+		return len(r.status.Failures()) > 0
 	}, "a failure is kept")
-	got := r.recentFailures()[len(r.recentFailures())-1]
+	got := r.status.Failures()[len(r.status.Failures())-1]
 	if got.ID != 1 || got.Protocol != "tcp" || got.Reason != "refused" || got.By != "backend" || got.Service != "app" || got.Backend != refused {
 		t.Errorf("got %+v", got)
 	}
@@ -108,8 +89,8 @@ http:
 		t.Fatal(err)
 	}
 	resp.Body.Close()
-	r.eventually(func() bool { return len(r.recentFailures()) == 1 }, "the failure is kept")
-	if f := r.recentFailures()[0]; f.Status != 500 || f.Protocol != "http" || f.Backend != b.Addr || !strings.Contains(string(f.Record), `"RequestPath":"/%3Cscript%3E"`) {
+	r.eventually(func() bool { return len(r.status.Failures()) == 1 }, "the failure is kept")
+	if f := r.status.Failures()[0]; f.Status != 500 || f.Protocol != "http" || f.Backend != b.Addr || !strings.Contains(string(f.Record), `"RequestPath":"/%3Cscript%3E"`) {
 		t.Errorf("%+v\n%s", f, f.Record)
 	}
 }

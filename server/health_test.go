@@ -201,11 +201,11 @@ func TestHealthSurvivesReload(t *testing.T) {
 	slow := func(text string) string { return strings.Replace(text, "interval: 20ms", "interval: 1h", 1) }
 	r := start(t, slow(checkedConfig("", a.Addr, b.Addr)))
 	r.eventually(func() bool { return r.backend(b.Addr).Health == "down" && r.backend(a.Addr).Health == "up" }, "the first probes decide")
-	checker := r.pools["app"].backends[1].checker
+	checker := r.topology.Pool("app").Backends()[1].Checker()
 	probes := r.backend(b.Addr).Checks
 
 	r.mustReload(slow(checkedConfig("queue: { limit: 5 }, ", a.Addr, b.Addr)))
-	if r.pools["app"].backends[1].checker != checker {
+	if r.topology.Pool("app").Backends()[1].Checker() != checker {
 		t.Error("a reload that does not concern the check replaces the checker")
 	}
 	if got := r.backend(b.Addr); got.Health != "down" {

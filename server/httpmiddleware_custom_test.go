@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/weirlb/weir/config"
 	"github.com/weirlb/weir/l7/exchange"
 )
 
@@ -41,9 +40,9 @@ func TestCustomMiddleware(t *testing.T) {
 	if status, body := conn.get("/"); status != 299 || body != "one" {
 		t.Errorf("%d %q", status, body)
 	}
-	before := r.http.middlewares["m"]
+	before := object(r.topology, "http", "middlewares", "m")
 	r.mustReload(strings.Replace(text, "slowStart: 0s", "slowStart: 1s", 1))
-	if r.http.middlewares["m"] != before {
+	if object(r.topology, "http", "middlewares", "m") != before {
 		t.Error("a reload that leaves it alone makes it anew")
 	}
 	r.mustReload(strings.Replace(text, "say: one", "say: two", 1))
@@ -55,31 +54,5 @@ func TestCustomMiddleware(t *testing.T) {
 	}
 	if status, body := conn.get("/"); status != 299 || body != "two" {
 		t.Errorf("after a reload that failed: %d %q", status, body)
-	}
-}
-
-// Errors of factories and unknown kinds are reported with the path of the options.
-func TestCustomMiddlewareErrors(t *testing.T) {
-	const at = "http.middlewares.m.plugin."
-	for _, tt := range []struct {
-		text, want string
-		makers     map[string]MiddlewareFactory
-	}{
-		{`{ plugin: { say: { say: hello } } }`, "", testMiddlewares},
-		{`{ plugin: { say: {} } }`, at + "say: say: missing", testMiddlewares},
-		{`{ plugin: { say: { say: 5 } } }`, at + "say: json: cannot unmarshal number", testMiddlewares},
-		{`{ plugin: { say: { say: nothing } } }`, at + "say: factory returned no middleware", testMiddlewares},
-		{`{ plugin: { say: { say: panic } } }`, at + "say: panic: at the disco", testMiddlewares},
-		{`{ plugin: { sya: {} } }`, at + "sya: unknown plugin middleware (available: say)", testMiddlewares},
-		{`{ plugin: { say: {} } }`, at + "say: unknown plugin middleware (this binary has no plugin middlewares; see docs/development/writing-middleware.md)", nil},
-	} {
-		cfg, err := config.Parse("weir.yaml", []byte(withMiddleware(tt.text, "127.0.0.1:1")))
-		if err != nil {
-			t.Fatal(err)
-		}
-		err = CheckWith(tt.makers, cfg)
-		if tt.want == "" && err != nil || tt.want != "" && (err == nil || !strings.Contains(err.Error(), tt.want)) {
-			t.Errorf("%s\ngives\n%v\nwant %q", tt.text, err, tt.want)
-		}
 	}
 }

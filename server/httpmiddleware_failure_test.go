@@ -26,12 +26,12 @@ func TestReloadKeepsCircuitBreakers(t *testing.T) {
 	}
 	want("the server is gone", 502, "Bad Gateway")
 	want("the circuit is open", 500, "a")
-	breaker := r.http.middlewares["breaker"]
+	breaker := object(r.topology, "http", "middlewares", "breaker")
 	r.mustReload(text + "    more: { compress: {} }\n")
 	want("after a reload", 500, "a")
 	r.mustReload(strings.Replace(text, `"/p", statusRewrites: { "503": 500 }`, `"/p"`, 1))
 	want("with another middleware in the chain", 503, "a")
-	if r.http.middlewares["breaker"] != breaker {
+	if object(r.topology, "http", "middlewares", "breaker") != breaker {
 		t.Error("the breaker is another one")
 	}
 	r.mustReload(strings.Replace(text, "fallbackDuration: 1h", "fallbackDuration: 2h", 1))

@@ -14,6 +14,7 @@ import (
 
 	"github.com/weirlb/weir/config"
 	"github.com/weirlb/weir/internal/test/weirtest"
+	"github.com/weirlb/weir/server/internal/parttest"
 )
 
 // withMiddleware is httpConfig with one middleware, m.
@@ -38,7 +39,7 @@ func authorization(userinfo string) string {
 func TestUsersFileIsRead(t *testing.T) {
 	const test = "$apr1$H6uskkkW$IgXLP6ewTrSuBkTrqE8wj/" // of "test"
 	file := filepath.Join(t.TempDir(), "users")
-	write(t, file, "# ours\r\nfile:"+test+"\r\nlisted:{SHA}"+strings.Repeat("A", 27)+"=\r\n")
+	parttest.Write(t, file, "# ours\r\nfile:"+test+"\r\nlisted:{SHA}"+strings.Repeat("A", 27)+"=\r\n")
 	a := serveHTTP(t, "a")
 	text := withMiddleware(`{ basicAuth: { users: ["listed:`+test+`"], usersFile: `+file+` } }`, a.addr)
 	r := start(t, text)
@@ -48,12 +49,12 @@ func TestUsersFileIsRead(t *testing.T) {
 			t.Errorf("%s: status %d, want %d", userinfo, status, want)
 		}
 	}
-	before := r.http.middlewares["m"]
+	before := object(r.topology, "http", "middlewares", "m")
 	r.mustReload(text)
-	if r.http.middlewares["m"] != before {
+	if object(r.topology, "http", "middlewares", "m") != before {
 		t.Error("a reload without a change makes the middleware anew")
 	}
-	write(t, file, "other:"+test+"\n")
+	parttest.Write(t, file, "other:"+test+"\n")
 	r.mustReload(text)
 	if status, _ := conn.with("/", authorization("other:test")); status != 200 {
 		t.Errorf("the new user gets %d", status)
@@ -61,34 +62,13 @@ func TestUsersFileIsRead(t *testing.T) {
 	if status, _ := conn.with("/", authorization("file:test")); status != 401 {
 		t.Errorf("the old user gets %d", status)
 	}
-	write(t, file, "other:secret-in-clear\n")
+	parttest.Write(t, file, "other:secret-in-clear\n")
 	err := r.tryReload(text)
 	if err == nil || !strings.Contains(err.Error(), "usersFile: "+file+": line 1: invalid user") || strings.Contains(err.Error(), "secret-in-clear") {
 		t.Errorf("a bad file gives %v", err)
 	}
 	if status, _ := conn.with("/", authorization("other:test")); status != 200 {
 		t.Errorf("after a reload that failed the user gets %d", status)
-	}
-}
-
-// Middlewares that no router uses are checked, too.
-func TestUnusedMiddlewareIsChecked(t *testing.T) {
-	for text, want := range map[string]string{
-		`{ basicAuth: { users: ["a:plain"] } }`:                                 "http.middlewares.m.basicAuth.users: line 1: invalid user",
-		`{ digestAuth: { users: ["a:b:c"] } }`:                                  "http.middlewares.m.digestAuth.users: line 1: invalid user",
-		`{ jwt: { keys: [ { file: /x } ] } }`:                                   "http.middlewares.m.jwt.keys[0].file: /x: not a public key",
-		`{ jwt: { keys: [ { secretFile: /x } ] } }`:                             "http.middlewares.m.jwt.keys[0].secretFile: /x has 0 bytes",
-		`{ forwardAuth: { address: "https://a", tls: { ca: /x } } }`:            "http.middlewares.m.forwardAuth.tls.ca: /x holds no certificate",
-		`{ forwardAuth: { address: "https://a", tls: { cert: /x, key: /x } } }`: "http.middlewares.m.forwardAuth.tls: ",
-	} {
-		cfg, err := config.Parse("weir.yaml", []byte("http: { middlewares: { m: "+text+" } }\n"))
-		if err != nil {
-			t.Errorf("%s: %v", text, err)
-			continue
-		}
-		if _, err := compile(cfg, nil); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: %v, want %q", text, err, want)
-		}
 	}
 }
 
@@ -139,7 +119,7 @@ func TestEveryMiddlewareIsMade(t *testing.T) {
 	ca := weirtest.CA(t)
 	cert := ca.Client("weir")
 	secret := filepath.Join(t.TempDir(), "secret")
-	write(t, secret, "0123456789abcdef0123456789abcdef\n")
+	parttest.Write(t, secret, "0123456789abcdef0123456789abcdef\n")
 	yes := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	t.Cleanup(yes.Close)
 	r := launchWith(t, httpConfig("", "", a.addr), testMiddlewares)
@@ -181,11 +161,11 @@ func TestEveryMiddlewareIsMade(t *testing.T) {
 		`{ requestID: {} }`: 200,
 	} {
 		r.mustReload(withMiddleware(text, a.addr))
-		if m := r.http.middlewares["m"]; m == nil || m.Name != "m" {
+		if follow(r.topology, "http", "middlewares", "m", "Name").String() != "m" {
 			t.Errorf("%s: there is none", text)
 		}
-		before := r.http.middlewares["m"]
-		if r.mustReload(withMiddleware(text, a.addr)); r.http.middlewares["m"] != before {
+		before := object(r.topology, "http", "middlewares", "m")
+		if r.mustReload(withMiddleware(text, a.addr)); object(r.topology, "http", "middlewares", "m") != before {
 			t.Errorf("%s: it is made anew without a change", text)
 		}
 		if status, _ := conn.get("/"); status != want {
@@ -254,16 +234,5 @@ func TestCompressionIsShown(t *testing.T) {
 	r.mustReload(httpConfig("", "", a.addr))
 	if all := r.State().Compressions; len(all) != 0 {
 		t.Errorf("one that is gone is still shown: %+v", all)
-	}
-}
-
-func TestBufferingOfRequestsOnly(t *testing.T) {
-	b := config.Buffering{MemRequestBodyBytes: 1, MemResponseBodyBytes: 2, MaxResponseBodyBytes: 3}
-	for _, only := range []bool{false, true} {
-		b.RequestsOnly = only
-		o := bufferingPlanOf(&b).options
-		if o.MemRequest != 1 || (o.MemResponse == 0) != only || o.MaxResponse != 3 {
-			t.Errorf("requests only: %v, %+v", only, o)
-		}
 	}
 }

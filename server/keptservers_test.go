@@ -2,45 +2,13 @@ package server
 
 import (
 	"fmt"
-	"net/netip"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/internal/test/weirtest"
-	"github.com/weirlb/weir/upstream"
 )
-
-func TestKeptServers(t *testing.T) {
-	t.Parallel()
-	// A letter is a server, a capital one passes its health check.
-	set := func(letters string) (list []upstream.Endpoint) {
-		for _, l := range strings.ToLower(letters) {
-			list = append(list, upstream.Endpoint{Addr: netip.AddrPortFrom(netip.AddrFrom4([4]byte{10, 0, 0, byte(l)}), 80)})
-		}
-		return list
-	}
-	for _, c := range []struct{ inUse, answer, kept, why string }{
-		{"AB", "", "ab", "none is left"},
-		{"Ab", "", "a", "one is down anyway"},
-		{"ab", "", "", "none passes a health check"},
-		{"ABC", "A", "", "one that works is left, as when a service is scaled down"},
-		{"aBC", "a", "bc", "the one that is left is down"},
-		{"ABC", "e", "abc", "the new one does not work yet"},
-		{"ABC", "E", "", "a new one works"},
-		{"ABC", "ABC", "", "nothing has changed"},
-		{"", "AB", "", "the first answer"},
-		{"", "", "", "still none"},
-	} {
-		works := func(a netip.AddrPort) bool {
-			return strings.ContainsRune(c.inUse+c.answer, rune(a.Addr().As4()[3])-'a'+'A')
-		}
-		if got, want := fmt.Sprint(keptServers(set(c.inUse), set(c.answer), works)), fmt.Sprint(set(c.kept)); got != want {
-			t.Errorf("%s: of %q, %q keeps %s; want %s", c.why, c.inUse, c.answer, got, want)
-		}
-	}
-}
 
 // TestHealthyServersOutliveTheirSource empties a source while its servers work.
 func TestHealthyServersOutliveTheirSource(t *testing.T) {
@@ -85,11 +53,11 @@ func TestHealthyServersOutliveTheirSource(t *testing.T) {
 
 	writeEndpoints(t, path)
 	kept(1)
-	if n, err := r.confirmSources(admin.ConfirmSources{Service: "app"}); n != 1 || err != nil {
+	if n, err := r.topology.ConfirmSources(admin.ConfirmSources{Service: "app"}); n != 1 || err != nil {
 		t.Errorf("confirmed: %d servers are removed, %v", n, err)
 	}
 	r.waitForBackends()
-	if _, err := r.confirmSources(admin.ConfirmSources{Service: "other"}); err == nil {
+	if _, err := r.topology.ConfirmSources(admin.ConfirmSources{Service: "other"}); err == nil {
 		t.Error("a service without sources is confirmed")
 	}
 }

@@ -5,6 +5,9 @@ import (
 	"net/url"
 	"slices"
 	"testing"
+
+	"github.com/weirlb/weir/server/internal/parttest"
+	"github.com/weirlb/weir/server/internal/plan"
 )
 
 // TestLayersOfRouters chooses among routers by what the middlewares of the one above have made of a request.
@@ -47,7 +50,7 @@ http:
 		t.Errorf("with the other role: %d %q", status, body)
 	}
 	target, _ := url.Parse("http://a.test/app/desk")
-	if routes, err := Explain(parse(t, text("staff")), Question{URL: target, Method: "GET"}); err != nil || len(routes) != 1 || !slices.Equal(routes[0].Below, []string{"others", "staff"}) {
+	if routes, err := Explain(parttest.Parse(t, text("staff")), plan.Question{URL: target, Method: "GET"}); err != nil || len(routes) != 1 || !slices.Equal(routes[0].Below, []string{"others", "staff"}) {
 		t.Errorf("explained as %+v (%v)", routes, err)
 	}
 	for _, router := range r.State().Routers {

@@ -8,6 +8,9 @@ import (
 	"sync"
 	"sync/atomic"
 	"syscall"
+
+	"github.com/weirlb/weir/config"
+	"github.com/weirlb/weir/server/internal/plan"
 )
 
 // Log is the program's log. Its level and format can change at any time.
@@ -30,10 +33,10 @@ func NewLog(w io.Writer) *Log {
 	}
 }
 
-func (l *Log) set(p logPlan) {
-	l.level.Set(p.level)
-	l.json.Store(p.format == "json")
-	if err := l.output.open(p.path); err != nil {
+func (l *Log) set(p plan.Log) {
+	l.level.Set(p.Level)
+	l.json.Store(p.Format == "json")
+	if err := l.output.open(p.Path); err != nil {
 		l.Error("cannot open log.path; the log goes on where it was", "error", err)
 	}
 }
@@ -115,4 +118,21 @@ func (f *formats) WithAttrs(attrs []slog.Attr) slog.Handler {
 // WithGroup implements slog.Handler.
 func (f *formats) WithGroup(name string) slog.Handler {
 	return &formats{asJSON: f.asJSON, text: f.text.WithGroup(name), json: f.json.WithGroup(name)}
+}
+
+// hideInLog removes the secrets of URLs from an attribute of the log.
+func hideInLog(_ []string, a slog.Attr) slog.Attr {
+	var text string
+	switch a.Value.Kind() {
+	case slog.KindString:
+		text = a.Value.String()
+	case slog.KindAny:
+		if _, isError := a.Value.Any().(error); isError {
+			text = a.Value.String()
+		}
+	}
+	if shown := config.HideURLs(text); shown != text {
+		a.Value = slog.StringValue(shown)
+	}
+	return a
 }

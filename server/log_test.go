@@ -6,6 +6,8 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"github.com/weirlb/weir/server/internal/plan"
 )
 
 func TestLogChangesWhileItIsUsed(t *testing.T) {
@@ -14,7 +16,7 @@ func TestLogChangesWhileItIsUsed(t *testing.T) {
 	derived := l.With("loop", 3).WithGroup("g")
 	derived.Info("one", "k", "v")
 	derived.Debug("hidden")
-	l.set(logPlan{level: slog.LevelDebug, format: "json"})
+	l.set(plan.Log{Level: slog.LevelDebug, Format: "json"})
 	derived.Debug("two", "k", "v")
 	lines := strings.Split(strings.TrimSpace(out.String()), "\n")
 	if len(lines) != 2 || !strings.Contains(lines[0], "msg=one loop=3 g.k=v") {
@@ -38,7 +40,7 @@ func TestLogFile(t *testing.T) {
 	l := NewLog(&before)
 	l.Info("early")
 	path := t.TempDir() + "/weir.log"
-	file := logPlan{format: "text", path: path}
+	file := plan.Log{Format: "text", Path: path}
 	l.set(file)
 	l.Info("first")
 	if err := os.Rename(path, path+".1"); err != nil {
@@ -49,8 +51,8 @@ func TestLogFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	l.Info("third")
-	l.set(logPlan{format: "text", path: path + "/not/there"})
-	l.set(logPlan{format: "text"})
+	l.set(plan.Log{Format: "text", Path: path + "/not/there"})
+	l.set(plan.Log{Format: "text"})
 	l.Info("last")
 	old, _ := os.ReadFile(path + ".1")
 	now, _ := os.ReadFile(path)

@@ -21,6 +21,7 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/internal/test/weirtest"
+	"github.com/weirlb/weir/server/internal/parttest"
 )
 
 // Wildcards need DNS-01, here by dynamic updates. A name and its wildcard have two records at the same place.
@@ -121,7 +122,7 @@ func TestCertificatesGetThemselves(t *testing.T) {
 			if n := strings.Count(r.log.String(), "ordering a certificate"); n != 2 {
 				t.Errorf("%d orders, want 2", n)
 			}
-			for _, c := range r.certificateStates() {
+			for _, c := range r.certs.States() {
 				if c.Resolver == "le" && (c.NextOrder == nil || time.Until(*c.NextOrder) < 24*time.Hour || c.Error != "" || !strings.HasPrefix(c.File, s.storage)) {
 					t.Errorf("state %+v", c)
 				}
@@ -234,13 +235,13 @@ func TestOrdersThatFail(t *testing.T) {
 	limited.StartTLS()
 	t.Cleanup(limited.Close)
 	s.ca.CAFile = filepath.Join(t.TempDir(), "proxy.pem")
-	writeCertificate(t, s.ca.CAFile, limited.Certificate())
+	parttest.WriteCertificate(t, s.ca.CAFile, limited.Certificate())
 	s.directory = limited.URL + "/dir"
 
 	r := start(t, s.config())
 	failed := func() bool {
 		n := 0
-		for _, c := range r.certificateStates() {
+		for _, c := range r.certs.States() {
 			if c.Resolver == "le" && strings.Contains(c.Error, "too many certificates") && c.NotAfter.IsZero() {
 				n++
 			}
@@ -248,7 +249,7 @@ func TestOrdersThatFail(t *testing.T) {
 		return n == 2
 	}
 	r.eventually(failed, "the failures are not shown")
-	for _, c := range r.certificateStates() {
+	for _, c := range r.certs.States() {
 		if c.Resolver == "le" && time.Until(*c.NextOrder) < 119*time.Minute {
 			t.Errorf("%v: next attempt at %s, against Retry-After", c.Names, c.NextOrder)
 		}
@@ -261,7 +262,7 @@ func TestOrdersThatFail(t *testing.T) {
 	}
 	r.eventually(func() bool {
 		events := 0
-		for _, e := range r.events.list() {
+		for _, e := range r.loop.Events.List() {
 			if e.Kind == "certificate-failed" {
 				events++
 			}

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/admin"
-	"github.com/weirlb/weir/health"
+	"github.com/weirlb/weir/server/internal/topology"
 	"github.com/weirlb/weir/upstream"
 )
 
@@ -75,7 +75,7 @@ func TestTwoMastersAreHeld(t *testing.T) {
 	r := start(t, checkedBy(primaryCheck, a, b))
 	r.eventually(func() bool {
 		return r.hasConflict(a.addr) && r.hasConflict(b.addr) && strings.Contains(r.log.String(), `level=ERROR msg="role conflict"`) &&
-			slices.ContainsFunc(r.events.list(), func(e admin.Event) bool { return e.Kind == "role-conflict" })
+			slices.ContainsFunc(r.loop.Events.List(), func(e admin.Event) bool { return e.Kind == "role-conflict" })
 	}, "the conflict is reported")
 	if _, err := r.SetPrimary(t.Context(), admin.SetPrimary{Service: "app", Backend: b.addr}); err != nil {
 		t.Fatal(err)
@@ -102,7 +102,7 @@ func TestSessionsStayWithoutAnotherPrimary(t *testing.T) {
 	a.role.Store("?\r\n")
 	r.eventually(func() bool { return r.backend(a.addr).Health == "down" }, "the master is down")
 	r.waitForRun()
-	client.staysOpen(2 * graceInterval)
+	client.staysOpen(2 * topology.GraceInterval)
 	b.role.Store(redisMaster)
 	client.waitClosed()
 }
@@ -112,67 +112,18 @@ func TestEvaluatorFollowsPools(t *testing.T) {
 	t.Parallel()
 	a, b := startRoleServer(t, "a", redisMaster), startRoleServer(t, "b", redisReplica)
 	r := startCluster(t, 2, clusterConfig("", a.addr)).nodes[0]
+	larger := mustCompile(t, r.text)
+	for _, s := range larger.Services {
+		s.Pool.Endpoints = append(s.Pool.Endpoints, upstream.Endpoint{Addr: netip.MustParseAddrPort(b.addr), Weight: 1})
+	}
 	var added *upstream.Backend
-	r.do(t.Context(), func() {
-		for name, p := range r.pools {
-			plan, now := r.plan.pool(name), time.Now()
-			r.fill(p, name, plan, append(endpointsOf(p.backends), upstream.Endpoint{Addr: netip.MustParseAddrPort(b.addr), Weight: 1}), now)
-			if err := p.startChecks(plan.check, r.probeCallbacks, now); err != nil {
-				t.Error(err)
-			}
-			added = p.backends[1].live
+	r.loop.Do(t.Context(), func() {
+		if _, err := r.topology.Apply(larger, time.Now()); err != nil { // unlike a reload, this does not notify the node
+			t.Error(err)
+		}
+		for _, p := range r.topology.Pools() {
+			added = p.FindByName(b.addr).Live()
 		}
 	})
 	r.eventually(func() bool { return added.Health() == upstream.Up }, "the new backend is up")
-}
-
-func TestPrimariesFromEarlierRelease(t *testing.T) {
-	old, promoted := netip.MustParseAddrPort("10.0.0.1:6379"), netip.MustParseAddrPort("10.0.0.2:6379")
-	got := primariesFromHealth([]backendState{
-		{Key: upstream.Key{Service: "db", Addr: old}, Error: "says that it is the primary, but so does 10.0.0.2:6379, which was promoted later"},
-		{Key: upstream.Key{Service: "db", Addr: promoted}, Health: upstream.Up},
-		{Key: upstream.Key{Service: "web", Addr: old}, Health: upstream.Up},
-	}, time.Now())
-	if r := got["db"].Record; len(got) != 1 || r.Addr != promoted || r.Fences[0].Addr != old || r.Fences[0].Kind != health.Replaced {
-		t.Errorf("%+v", got)
-	}
-}
-
-func TestPrimariesFile(t *testing.T) {
-	const format1 = `{"format": 1, "services": {"db": {"listed": "10.0.0.2:1", "record": {"address": "10.0.0.2:1", "term": 5,
-		"lineage": {"timeline": 2}, "fences": [{"address": "10.0.0.1:1", "kind": 2, "claim": 7, "version": 5}]}}}}`
-	f := primariesFile{primariesPath(nil, filepath.Join(t.TempDir(), "history")), NewLog(new(safeBuffer)).Logger}
-	write(t, f.path, format1)
-	want := map[string]primaryEntry{"db": {Listed: "10.0.0.2:1", Record: health.PrimaryRecord{
-		Addr: netip.MustParseAddrPort("10.0.0.2:1"), Term: 5, Lineage: health.Lineage{Timeline: 2},
-		Fences: []health.Fence{{Addr: netip.MustParseAddrPort("10.0.0.1:1"), Kind: health.Replaced, Claim: 7, Version: 5}},
-	}}}
-	if got := f.read(); !same(got, want) || f.write(got) != nil || !same(f.read(), want) {
-		t.Errorf("read %+v", got)
-	}
-	write(t, f.path, `{"format": 2}`)
-	got := f.read()
-	if aside, _ := filepath.Glob(f.path + ".unusable-*"); got != nil || len(aside) != 1 {
-		t.Errorf("a later format: read %+v, renamed to %v", got, aside)
-	}
-}
-
-// A provider's servers that stay in use although its last result lacks them are passed to the next process.
-func TestKeptProvidedServersAreInherited(t *testing.T) {
-	t.Parallel()
-	a, b := startRoleServer(t, "a", redisMaster), startRoleServer(t, "b", redisReplica)
-	r := start(t, clusterConfig("", a.addr))
-	kept := []upstream.Endpoint{{Addr: netip.MustParseAddrPort(b.addr), Weight: 1}}
-	r.do(t.Context(), func() {
-		for _, p := range r.pools {
-			from := &source{plan: sourcePlan{provided: &providedPlan{provider: "consul"}}, kept: kept}
-			p.sources = append(p.sources, from)
-			state := r.inheritedState()
-			from.kept = nil
-			r.inheritServers(state)
-			if m := p.find(kept[0].Addr); m == nil || m.checker == nil {
-				t.Errorf("the kept server is not in use and checked: %+v", m)
-			}
-		}
-	})
 }

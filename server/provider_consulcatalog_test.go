@@ -51,16 +51,16 @@ func TestConsulCatalogProvider(t *testing.T) {
 	consul.SetStatus("n", "b", "passing")
 	r.eventually(func() bool { return r.get("/a") == "b" }, "it is well again")
 	consul.Stop()
-	r.eventually(func() bool { return r.status("consulcatalog")[0].Outcome == "failed" }, "Consul is away")
+	r.eventually(func() bool { return r.sourceStatus("consulcatalog")[0].Outcome == "failed" }, "Consul is away")
 	if got := r.get("/a"); got != "b" {
 		t.Errorf("without Consul: %q", got)
 	}
 	consul.Start()
-	r.eventually(func() bool { return r.status("consulcatalog")[0].Outcome == "ok" }, "Consul is back")
+	r.eventually(func() bool { return r.sourceStatus("consulcatalog")[0].Outcome == "ok" }, "Consul is back")
 
 	// A mistake costs what has it. Control characters are no more than text.
 	consul.Set(instanceOf(t, "b", b.addr, "traefik.http.routers.a.rule=PathPrefix(`/a`);traefik.http.routers.bad\n\x1b[2J.rule=Hots(`x`)"))
-	r.eventually(func() bool { return len(r.status("service b on n")) == 1 }, "the mistake is shown")
+	r.eventually(func() bool { return len(r.sourceStatus("service b on n")) == 1 }, "the mistake is shown")
 	if got := r.get("/a"); got != "b" {
 		t.Errorf("beside a mistake: %q", got)
 	}

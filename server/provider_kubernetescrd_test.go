@@ -48,7 +48,7 @@ func TestKubernetesCRD(t *testing.T) {
 			t.Errorf("%s with the password: %s", path, resp.Status)
 		}
 	}
-	if all := r.status("IngressRoute shop/site"); len(all) != 3 || !strings.Contains(all[0].Error, "allowCrossNamespace") {
+	if all := r.sourceStatus("IngressRoute shop/site"); len(all) != 3 || !strings.Contains(all[0].Error, "allowCrossNamespace") {
 		t.Errorf("what is left out: %+v", all)
 	}
 }

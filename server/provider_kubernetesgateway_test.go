@@ -5,7 +5,6 @@ import (
 	"io"
 	"net"
 	"net/http"
-	"net/netip"
 	"strings"
 	"testing"
 
@@ -64,7 +63,7 @@ func TestKubernetesGateway(t *testing.T) {
 
 	// While the API server is away, everything stays. It comes back with another state.
 	api.Refuse("", http.StatusServiceUnavailable)
-	r.eventually(func() bool { all := r.status("kubernetesgateway"); return len(all) == 1 && all[0].Error != "" }, "the failure is shown")
+	r.eventually(func() bool { all := r.sourceStatus("kubernetesgateway"); return len(all) == 1 && all[0].Error != "" }, "the failure is shown")
 	if got := r.get("/a"); got != "a" {
 		t.Errorf("without the API server: %q", got)
 	}
@@ -133,7 +132,7 @@ spec: { ingressClassName: nginx, rules: [ { http: { paths: [ { path: /a/(.*), pa
 	if got := r.get("/a/x") + " " + r.get("/b"); got != "a 404" {
 		t.Errorf("requests get %q", got)
 	}
-	if all := r.status("Ingress shop/site"); len(all) != 1 || !strings.Contains(all[0].Error, "not supported") {
+	if all := r.sourceStatus("Ingress shop/site"); len(all) != 1 || !strings.Contains(all[0].Error, "not supported") {
 		t.Errorf("what is left out: %+v", all)
 	}
 	r.eventually(func() bool {
@@ -178,24 +177,5 @@ spec: { targetRefs: [ { group: "", kind: Service, name: web } ], validation: { h
 	r := start(t, fmt.Sprintf("entryPoints: { web: { address: %q } }\nproviders: { kubernetesGateway: { endpoint: %q } }\n", address, api.URL))
 	if got := r.get("/"); got != "500" {
 		t.Errorf("without the CA of the pods: %q", got)
-	}
-}
-
-func TestPortChecker(t *testing.T) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	taken := netip.MustParseAddrPort(l.Addr().String())
-	c := new(portChecker)
-	if err := c.check(taken, false); err == nil || !strings.Contains(err.Error(), "another program") {
-		t.Errorf("a port of another program: %v", err)
-	}
-	if err := c.check(netip.MustParseAddrPort("192.0.2.1:0"), true); err == nil || !strings.Contains(err.Error(), "does not have") {
-		t.Errorf("an address of another machine: %v", err)
-	}
-	l.Close()
-	if err := c.check(taken, false); err != nil {
-		t.Errorf("a free port: %v", err)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/weirlb/weir/internal/test/weirtest"
+	"github.com/weirlb/weir/server/internal/parttest"
 )
 
 const webService = "{ apiVersion: v1, kind: Service, metadata: { name: web, namespace: shop }, spec: { ports: [ { port: 80 } ] } }\n---\n"
@@ -108,7 +109,7 @@ func TestNamespaceCannotReplaceCertificate(t *testing.T) {
 			c := ca.Server(names...)
 			owners[string(c.TLS.Certificate[0])], secret = namespace, name
 			api.Apply(fmt.Sprintf("{ apiVersion: v1, kind: Secret, %s, type: kubernetes.io/tls, data: { tls.crt: %s, tls.key: %s } }", meta,
-				base64.StdEncoding.EncodeToString(read(t, c.CertFile)), base64.StdEncoding.EncodeToString(read(t, c.KeyFile))))
+				base64.StdEncoding.EncodeToString(parttest.Read(t, c.CertFile)), base64.StdEncoding.EncodeToString(parttest.Read(t, c.KeyFile))))
 		}
 		api.Apply(strings.NewReplacer("META", meta, "HOST", host, "SECRET", secret, "PORT", address[strings.LastIndexByte(address, ':')+1:]).Replace(map[string]string{
 			"Ingress":      "{ apiVersion: networking.k8s.io/v1, kind: Ingress, META, spec: { tls: [ { hosts: [ 'HOST' ], secretName: 'SECRET' } ], rules: [ { host: 'HOST' } ] } }",
@@ -151,7 +152,7 @@ providers: { kubernetesIngress: { endpoint: %[4]q }, kubernetesCRD: { endpoint: 
 		"a.files.test": "files", "none.exact.test": "files", "pinned.test": "files", "unknown.test": "files",
 		"old.test": "old", "a.lent.test": "old", "stored.test": "store", "b.exact.test": "aaa",
 	} {
-		candidates := r.certificates.Load().forName(host, false)
+		candidates := r.topology.TLS().Certificates().ForName(host, false)
 		if len(candidates) == 0 {
 			t.Errorf("%s has no certificate", host)
 		}

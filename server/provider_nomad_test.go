@@ -28,7 +28,7 @@ func TestNomadProvider(t *testing.T) {
 	r.eventually(func() bool { return r.get("/one") == "a" && r.get("/two") == "a" }, "the services of both namespaces are served")
 	nomad.SetToken("other")
 	r.eventually(func() bool {
-		s := r.status("nomad-one")
+		s := r.sourceStatus("nomad-one")
 		return len(s) == 1 && strings.Contains(s[0].Error, "read-job")
 	}, "the missing right is named")
 	if got := r.get("/one"); got != "a" {

@@ -2,7 +2,6 @@ package server
 
 import (
 	"crypto/tls"
-	"crypto/x509"
 	"fmt"
 	"io"
 	"net/http"
@@ -10,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/weirlb/weir/config"
 	"github.com/weirlb/weir/internal/test/weirtest"
+	"github.com/weirlb/weir/server/internal/parttest"
 )
 
 // get returns the status and the body of a response.
@@ -59,7 +58,7 @@ http:
 	if got := state(); got != without {
 		t.Errorf("without containers: %s", got)
 	}
-	if missing := r.status("weir.yaml: "); len(missing) != 3 || !strings.Contains(missing[0].Error, "waits for docker to define") {
+	if missing := r.sourceStatus("weir.yaml: "); len(missing) != 3 || !strings.Contains(missing[0].Error, "waits for docker to define") {
 		t.Errorf("shown as missing: %+v", missing)
 	}
 	if log := r.log.String(); strings.Count(log, "waits for docker") != 3 {
@@ -68,7 +67,7 @@ http:
 	docker.set(a.addr + " rule=Path(`/none`)")
 	r.eventually(func() bool { return strings.HasPrefix(state(), "200 a, 503 Service Unavailable, 200 a") }, "the service is there")
 	r.eventually(func() bool {
-		missing := r.status("weir.yaml: ")
+		missing := r.sourceStatus("weir.yaml: ")
 		return len(missing) == 1 && strings.HasSuffix(missing[0].Source, "http.middlewares.both.chain.middlewares[0]")
 	}, "only the middleware is shown as missing")
 	docker.set()
@@ -123,7 +122,7 @@ func TestCertificatesAsText(t *testing.T) {
 	secure.TLS = &tls.Config{Certificates: []tls.Certificate{ca.Server("backend.example").TLS}, ClientCAs: ca.Pool(), ClientAuth: tls.RequireAndVerifyClientCert}
 	secure.StartTLS()
 	defer secure.Close()
-	text := func(file string) string { return fmt.Sprintf("%q", read(t, file)) }
+	text := func(file string) string { return fmt.Sprintf("%q", parttest.Read(t, file)) }
 	r := start(t, fmt.Sprintf(`
 entryPoints: { web: { address: "127.0.0.1:0" } }
 http:
@@ -138,55 +137,17 @@ tls:
 	if status, body := get(t, browser, "https://"+r.addr("web")+"/"); status != 200 || body != "secure" {
 		t.Errorf("answer %d %q", status, body)
 	}
-	dump, err := r.view.Load().config()
+	dump, err := r.topology.View().Config.Dump()
 	if err != nil {
 		t.Fatal(err)
 	}
 	shown := string(dump) + r.log.String() + fmt.Sprintf("%+v", r.State())
 	for _, c := range []*weirtest.Certificate{cert, client} {
-		if secret := strings.Split(string(read(t, c.KeyFile)), "\n")[1]; strings.Contains(shown, secret) {
+		if secret := strings.Split(string(parttest.Read(t, c.KeyFile)), "\n")[1]; strings.Contains(shown, secret) {
 			t.Error("a private key is shown")
 		}
 	}
-	if all := r.certificateStates(); len(all) != 1 || all[0].File != "tls.certificates[0]" {
+	if all := r.certs.States(); len(all) != 1 || all[0].File != "tls.certificates[0]" {
 		t.Errorf("certificates: %+v", all)
-	}
-}
-
-// TestCertificatesOfProviders checks that a provider's certificates are served beside those of the files, and that a broken one costs itself only.
-func TestCertificatesOfProviders(t *testing.T) {
-	ca := weirtest.CA(t)
-	own, theirs := ca.Server("own.example"), ca.Server("theirs.example")
-	cfg := parse(t, fmt.Sprintf(`
-entryPoints: { web: { address: ":443" } }
-providers: { docker: {} }
-tls: { certificates: [ { certFile: %q, keyFile: %q } ] }
-`, own.CertFile, own.KeyFile))
-	pair := func(cert, key string) map[string]any {
-		return map[string]any{"certFile": string(read(t, cert)), "keyFile": string(read(t, key))}
-	}
-	l := loadResult{cfg: cfg, found: &found{objects: []*config.Provided{
-		{Path: "tls.certificates.0@kv", From: "key 0", Value: pair(theirs.CertFile, own.KeyFile)},
-		{Path: "tls.certificates.1@kv", From: "key 1", Value: pair(theirs.CertFile, theirs.KeyFile)},
-	}}}
-	if err := l.compile(); err != nil {
-		t.Fatal(err)
-	}
-	if len(l.refused) != 1 || l.refused[0].provider != "kv" || l.refused[0].File != "key 0" {
-		t.Errorf("left out: %v", l.refused)
-	}
-	var served []*tls.Certificate
-	for _, p := range l.plan.certificates {
-		c, err := p.load()
-		if err != nil {
-			t.Fatal(err)
-		}
-		served = append(served, c)
-	}
-	index := newCertificates(served)
-	for name, want := range map[string]*x509.Certificate{"own.example": leafOf(t, own), "theirs.example": leafOf(t, theirs), "else.example": leafOf(t, own)} {
-		if got := index.forName(name, false); len(got) != 1 || !got[0].Leaf.Equal(want) {
-			t.Errorf("the certificate for %s is another one", name)
-		}
 	}
 }

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/weirlb/weir/server/internal/providers"
 )
 
 // These tests are failures that users of other proxies have reported: bursts, missed events, restarts and stale state.
@@ -15,7 +17,7 @@ import (
 const webOnly = "entryPoints: { web: { address: \"127.0.0.1:0\" } }\n"
 
 // answers returns how often Docker's answer has changed.
-func (r *running) answers() uint64 { return r.status("docker")[0].Attempts["ok"] }
+func (r *running) answers() uint64 { return r.sourceStatus("docker")[0].Attempts["ok"] }
 
 // A container that ends soon after each start must not cost a reload each time, nor disturb others.
 func TestContainerThatRestartsAllTheTime(t *testing.T) {
@@ -37,7 +39,7 @@ func TestContainerThatRestartsAllTheTime(t *testing.T) {
 			t.Fatalf("got %q of another container in round %d", got, i)
 		}
 	}
-	if n := r.State().Generation - generation; n > 2*flapsAllowed+1 {
+	if n := r.State().Generation - generation; n > 2*providers.FlapsAllowed+1 {
 		t.Errorf("%d reloads for 10 restarts of a container", n)
 	}
 }
@@ -105,8 +107,8 @@ func TestDockerStartsLater(t *testing.T) {
 	docker.set(a.addr + " rule=PathPrefix(`/a`)")
 	r := launch(t, docker.config()+httpConfig("", "", file.addr))
 	r.eventually(func() bool { return slices.Contains(r.NotReady(), "provider docker: waiting for its first answer") }, "weir waits for Docker")
-	if got := r.get("/a"); got != "file" || r.status("docker")[0].Outcome != "failed" {
-		t.Errorf("got %q without Docker, shown as %+v", got, r.status("docker"))
+	if got := r.get("/a"); got != "file" || r.sourceStatus("docker")[0].Outcome != "failed" {
+		t.Errorf("got %q without Docker, shown as %+v", got, r.sourceStatus("docker"))
 	}
 	ln, err := net.Listen("unix", docker.socket)
 	if err != nil {

@@ -2,17 +2,11 @@ package server
 
 import (
 	"fmt"
-	"net/netip"
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
-	"github.com/google/go-cmp/cmp"
-
-	"github.com/weirlb/weir/config"
-	"github.com/weirlb/weir/internal/provider"
-	"github.com/weirlb/weir/upstream"
+	"github.com/weirlb/weir/server/internal/providers"
 )
 
 func TestContainersComeAndGoWithoutReload(t *testing.T) {
@@ -58,13 +52,13 @@ func TestThrottle(t *testing.T) {
 	a, b, docker := serveHTTP(t, "a"), serveHTTP(t, "b"), startDocker(t)
 	docker.set(a.addr + " rule=PathPrefix(`/0`)")
 	r := start(t, strings.Replace(docker.config(), ": 0s", ": 1h", 1)+"entryPoints: { web: { address: \"127.0.0.1:0\" } }\n")
-	for i := range reloadsAtOnce {
+	for i := range providers.ReloadBurst {
 		path := fmt.Sprint("/", i+1)
 		docker.set(a.addr + " rule=PathPrefix(`" + path + "`)")
 		r.eventually(func() bool { return r.get(path) == "a" }, "the first changes are in force at once")
 	}
 	docker.set(b.addr + " rule=PathPrefix(`/late`)")
-	r.eventually(func() bool { return r.get(fmt.Sprint("/", reloadsAtOnce)) == "b" }, "other servers do not wait")
+	r.eventually(func() bool { return r.get(fmt.Sprint("/", providers.ReloadBurst)) == "b" }, "other servers do not wait")
 	if got := r.get("/late"); got != "404" {
 		t.Errorf("got %q: the change of a rule does not wait", got)
 	}
@@ -72,158 +66,5 @@ func TestThrottle(t *testing.T) {
 	r.mustReload(r.text + "log: { level: DEBUG }\n")
 	if got := r.get("/late"); got != "b" {
 		t.Errorf("got %q after a reload of the files", got)
-	}
-}
-
-// TestFlapping checks that a container that ends soon after each start costs a few reloads, not one each time.
-func TestFlapping(t *testing.T) {
-	object := func(name, value string) *config.Provided {
-		return &config.Provided{Path: "http.routers." + name + "@docker", Value: value}
-	}
-	names := func(f *found) string {
-		var list []string
-		for _, o := range f.all() {
-			name, _, _ := strings.Cut(strings.TrimPrefix(o.Path, "http.routers."), "@")
-			list = append(list, name+o.Value.(string))
-		}
-		return strings.Join(list, " ")
-	}
-	now := time.Now()
-	var p flapping
-	step := func(want string, after time.Duration, objects ...*config.Provided) {
-		t.Helper()
-		now = now.Add(after)
-		f, until := p.steady(&found{objects: objects}, now)
-		if got := names(f); got != want {
-			t.Errorf("after %s: got %q, want %q", after, got, want)
-		}
-		if kept := len(f.all()) > len(objects); kept == until.IsZero() {
-			t.Errorf("after %s: the next look is at %s", after, until)
-		}
-	}
-	a, b, c, other := object("a", ""), object("b", ""), object("c", ""), object("b", "2")
-	step("a b c", 0, a, b, c)
-	for range flapsAllowed {
-		step("a c", time.Second, a, c)
-		step("a b c", time.Second, a, object("b", ""), c)
-	}
-	for range 5 {
-		step("a b c", time.Second, a, c)
-		step("a b c", time.Second, a, b, c)
-	}
-	step("a b", time.Second, a, b) // c has gone for the first time
-	step("a b", time.Second, a)
-	step("a b", flapWindow-time.Second, a)
-	step("a", time.Second, a)
-
-	// What is new may be in the place of what has gone.
-	step("a b", time.Second, a, b)
-	for range flapsAllowed {
-		step("a", time.Second, a)
-		step("a b", time.Second, a, b)
-	}
-	step("a b", time.Second, a)
-	step("a d", time.Second, a, object("d", ""))
-	step("a b2 d", time.Second, a, other, object("d", ""))
-}
-
-func TestReloadBudget(t *testing.T) {
-	began := time.Now()
-	var b reloadBudget
-	var got []string
-	for now := began; now.Before(began.Add(10 * time.Second)); now = now.Add(100 * time.Millisecond) {
-		if !now.Before(b.next(2 * time.Second)) {
-			b.take(now, 2*time.Second)
-			got = append(got, now.Sub(began).String())
-		}
-	}
-	if want := "0s 200ms 400ms 600ms 2s 4s 6s 8s"; strings.Join(got, " ") != want {
-		t.Errorf("reloads at %s, want %s", got, want)
-	}
-}
-
-// TestServersOfProviders checks which servers go past the configuration.
-func TestServersOfProviders(t *testing.T) {
-	type options = map[string]any
-	service := func(name string, balancer options) provider.Item {
-		return provider.Item{Path: name + "@etcd", From: "key " + name, Value: options{"loadBalancer": balancer}}
-	}
-	router := func(protocol, name string) provider.Item {
-		value := options{"service": name + "@etcd", "entryPoints": protocol}
-		if protocol == "http" {
-			value["rule"] = "Host(`" + name + "`)"
-		} else {
-			value["rule"] = "HostSNI(`*`)"
-		}
-		return provider.Item{Path: protocol + ".routers." + name + "@etcd", From: "key", Value: value}
-	}
-	cfg := parse(t, `
-entryPoints: { http: { address: ":80" }, tcp: { address: ":5432" } }
-providers: { docker: {} }
-`)
-	plan, servers, refused := compileProvidedItems(t, cfg, "etcd", []provider.Item{
-		router("http", "weighted"), router("http", "named"), router("http", "wrong"), router("http", "mixed"), router("tcp", "db"),
-		service("http.services.weighted", options{"Servers": []any{
-			options{"URL": "https://10.0.0.2:443/base/", "weight": "3", "preservePath": "true"}, options{"url": "https://10.0.0.1"}, options{"url": "https://10.0.0.1:443"},
-		}}),
-		service("http.services.named", options{"servers": []any{options{"url": "http://web.internal:81"}, options{"url": "http://10.0.0.3:81"}}}),
-		service("http.services.wrong", options{"servers": []any{options{"url": "http://10.0.0.4:81", "weight": "heavy"}}}),
-		service("http.services.mixed", options{"servers": []any{options{"url": "http://10.0.0.5:81"}, options{"url": "https://10.0.0.6:81"}}}),
-		service("tcp.services.db", options{"servers": []any{options{"address": "10.0.0.7:5432", "priority": "1"}}}),
-	}, nil)
-	want := []string{"db@etcd 10.0.0.7:5432", "named@etcd 10.0.0.3:81", "weighted@etcd 10.0.0.1:443", "weighted@etcd 10.0.0.2:443"}
-	if diff := cmp.Diff(want, servers); diff != "" {
-		t.Errorf("servers (-want +got):\n%s", diff)
-	}
-	if n := len(plan.http.services["named@etcd"].pool.sources); n != 2 {
-		t.Errorf("the service with a host name has %d sources, want DNS and the provider", n)
-	}
-	var reasons []string
-	for _, r := range refused {
-		reasons = append(reasons, r.Path+": "+r.Message)
-	}
-	text := strings.Join(reasons, "\n")
-	for _, want := range []string{"http.services.wrong@etcd.loadBalancer.servers[0].weight: ", "http.services.mixed@etcd.loadBalancer.s", "http.routers.wrong@etcd"} {
-		if !strings.Contains(text, want) {
-			t.Errorf("%s is not refused, only\n%s", want, text)
-		}
-	}
-	content := newFoundObjects("etcd", []provider.Item{service("http.services.a", options{"servers": []any{
-		options{"url": "http://10.0.0.2:80/base/", "weight": "3", "preservePath": "true", "maxConnections": "7"},
-	}})}, nil, nil)
-	got, known := content.servers(providedPlan{"etcd", "http.services.a@etcd", "http"})
-	server := upstream.Endpoint{Addr: netip.MustParseAddrPort("10.0.0.2:80"), Weight: 3, MaxConnections: 7, Path: "/base"}
-	if !known || len(got) != 1 || got[0] != server {
-		t.Errorf("got %+v, %t", got, known)
-	}
-	if _, known := content.servers(providedPlan{"etcd", "http.services.a@etcd", "https"}); known {
-		t.Error("servers for HTTP are given to a service for HTTPS")
-	}
-}
-
-// TestAnswersThatHaveNotChanged checks that equal answers are recognised, and that only what has changed is converted.
-func TestAnswersThatHaveNotChanged(t *testing.T) {
-	items := func(port int) (all []provider.Item) {
-		for i := range 3 {
-			url := "http://10.0.0.1:80"
-			if i == 1 {
-				url = fmt.Sprintf("http://10.0.0.1:%d", port)
-			}
-			all = append(all, provider.Item{Path: fmt.Sprintf("http.services.s%d@docker", i), From: "container c", Value: map[string]any{
-				"loadBalancer": map[string]any{"scheme": "http", "servers": []any{map[string]any{"url": url}}},
-			}})
-		}
-		return all
-	}
-	first := newFoundObjects("docker", items(80), nil, nil)
-	if newFoundObjects("docker", items(80), nil, first) != first {
-		t.Error("an equal answer counts as another one")
-	}
-	second := newFoundObjects("docker", items(81), nil, first)
-	if second == first || !sameObjects(first.objects, second.objects) {
-		t.Error("another port has changed more than the servers")
-	}
-	if second.objects[0] != first.objects[0] || second.objects[2] != first.objects[2] {
-		t.Error("objects that have not changed are converted again")
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/weirlb/weir/internal/test/weirtest"
+	"github.com/weirlb/weir/server/internal/parttest"
 )
 
 // keyStore is a system that holds a configuration.
@@ -49,7 +50,7 @@ func (k keyStore) follow(t *testing.T) {
 	r.eventually(func() bool { return strings.Contains(r.log.String(), "http.routers.broken@"+k.name) }, "the log names the broken one")
 
 	k.stop()
-	r.eventually(func() bool { return r.status(k.name)[0].Outcome == "failed" }, "the system is away")
+	r.eventually(func() bool { return r.sourceStatus(k.name)[0].Outcome == "failed" }, "the system is away")
 	if got := r.get("/shop"); got != "b" {
 		t.Errorf("without the system: %q", got)
 	}
@@ -63,7 +64,7 @@ func (k keyStore) follow(t *testing.T) {
 		return
 	}
 	k.empty()
-	r.eventually(func() bool { return strings.Contains(r.status(k.name)[0].Error, "lost its data") }, "the system has lost its data")
+	r.eventually(func() bool { return strings.Contains(r.sourceStatus(k.name)[0].Error, "lost its data") }, "the system has lost its data")
 	if got := r.get("/shop"); got != "b" {
 		t.Errorf("after the system has lost its data: %q", got)
 	}
@@ -147,8 +148,8 @@ func TestCertificateOfAStore(t *testing.T) {
 	t.Parallel()
 	agent, app, ca := weirtest.Consul(t, ""), serveHTTP(t, "shop"), weirtest.CA(t)
 	put := func(cert *weirtest.Certificate) {
-		agent.Set("traefik/tls/certificates/0/certFile", string(read(t, cert.CertFile)))
-		agent.Set("traefik/tls/certificates/0/keyFile", string(read(t, cert.KeyFile)))
+		agent.Set("traefik/tls/certificates/0/certFile", string(parttest.Read(t, cert.CertFile)))
+		agent.Set("traefik/tls/certificates/0/keyFile", string(parttest.Read(t, cert.KeyFile)))
 	}
 	first, second := ca.Server("shop.example.com"), ca.Server("shop.example.com")
 	put(first)
@@ -166,9 +167,9 @@ func TestCertificateOfAStore(t *testing.T) {
 		defer conn.Close()
 		return conn.ConnectionState().PeerCertificates[0]
 	}
-	if !served().Equal(leafOf(t, first)) {
+	if !served().Equal(parttest.Leaf(t, first)) {
 		t.Error("the certificate of the store is not served")
 	}
 	put(second)
-	r.eventually(func() bool { return served().Equal(leafOf(t, second)) }, "the renewed certificate is served")
+	r.eventually(func() bool { return served().Equal(parttest.Leaf(t, second)) }, "the renewed certificate is served")
 }

@@ -107,7 +107,7 @@ func (r *running) get(path string) string {
 }
 
 // status returns what is shown of sources whose name begins so.
-func (r *running) status(source string) (all []admin.Source) {
+func (r *running) sourceStatus(source string) (all []admin.Source) {
 	for _, s := range r.State().Sources {
 		if strings.HasPrefix(s.Source, source) {
 			all = append(all, s)
@@ -142,17 +142,17 @@ func TestDockerProvider(t *testing.T) {
 	r.eventually(func() bool { return get("/a")+" "+get("/") == "a b" }, "both changes are in force")
 
 	docker.set(a.addr + " rule=PathPrefix(`/a`) middlewares=none")
-	r.eventually(func() bool { return get("/a") == "503" && len(r.status("container")) == 1 }, "requests for a router with a missing middleware reach no other one")
+	r.eventually(func() bool { return get("/a") == "503" && len(r.sourceStatus("container")) == 1 }, "requests for a router with a missing middleware reach no other one")
 	docker.set(a.addr+" rule=Pth(`/a`)", a.addr+" rule=PathPrefix(`/a`)")
 	r.eventually(func() bool { return get("/a") == "a" }, "of two definitions, the one that works is used")
-	if all := r.status("docker"); len(all) != 1 || all[0].Outcome != "ok" || all[0].Answered.IsZero() {
+	if all := r.sourceStatus("docker"); len(all) != 1 || all[0].Outcome != "ok" || all[0].Answered.IsZero() {
 		t.Errorf("shown of Docker: %+v", all)
 	}
 
 	docker.set(a.addr + " rule=PathPrefix(`/a`)")
-	r.eventually(func() bool { return get("/a") == "a" && len(r.status("container")) == 0 }, "the container is mended")
+	r.eventually(func() bool { return get("/a") == "a" && len(r.sourceStatus("container")) == 0 }, "the container is mended")
 	docker.stop()
-	failures := func() uint64 { return r.status("docker")[0].Attempts["failed"] }
+	failures := func() uint64 { return r.sourceStatus("docker")[0].Attempts["failed"] }
 	r.eventually(func() bool { return failures() > 0 }, "Docker is away")
 	generation := r.State().Generation // that of the last answer, which has been used by now
 	r.eventually(func() bool { return failures() > 1 }, "Docker is still away")
@@ -161,7 +161,7 @@ func TestDockerProvider(t *testing.T) {
 	}
 
 	r.mustReload(httpConfig("", "", file.addr))
-	if got := get("/a"); got != "file" || len(r.status("docker")) != 0 {
-		t.Errorf("without the provider: %q, shown: %v", got, r.status("docker"))
+	if got := get("/a"); got != "file" || len(r.sourceStatus("docker")) != 0 {
+		t.Errorf("without the provider: %q, shown: %v", got, r.sourceStatus("docker"))
 	}
 }

@@ -1,88 +1,76 @@
 package server
 
 import (
+	"sync/atomic"
 	"time"
 
-	"github.com/weirlb/weir/discovery"
+	"github.com/weirlb/weir/server/internal/control"
+	"github.com/weirlb/weir/server/internal/providers"
 )
 
-// checkReady closes ready once notReadyReasons is empty. Traffic that came earlier would find services whose backends are still
-// being looked up, or backends that the other nodes know to be down.
-func (s *Server) checkReady() {
-	if s.isReady || !s.opened || s.stop.begun {
+// readinessCheck decides when the process is ready. Traffic that came earlier would find services whose servers are still
+// being looked up, or servers that the other nodes know to be down.
+type readinessCheck struct {
+	control.Stateless
+	server  *Server
+	started time.Time
+	ready   chan struct{}
+	waiting atomic.Pointer[[]string] // what the start is waiting for
+}
+
+func newReadiness(s *Server) *readinessCheck {
+	r := &readinessCheck{server: s, started: time.Now(), ready: make(chan struct{})}
+	r.waiting.Store(&[]string{"starting: entrypoints are not open yet"})
+	return r
+}
+
+// Reconcile implements control.Reconciler. Any event may be the last one that the start is waiting for.
+func (r *readinessCheck) Reconcile(now time.Time) (next time.Time) {
+	s := r.server
+	if p := s.loop.Phase(); p.Ready() || p.Stopping() {
+		return next
+	}
+	var waiting []string
+	for _, part := range control.Select[control.Waiter](s.parts) {
+		waiting = append(waiting, part.Pending()...)
+	}
+	if len(waiting) > 0 {
+		r.waiting.Store(&waiting)
+		r.checkOverdue(waiting, now)
+		s.upgrade.ReportWaiting(waiting)
+		return next
+	}
+	s.topology.Publish()
+	s.loop.SetStartup(control.Ready)
+	close(r.ready)
+	if !s.loop.Inherited { // otherwise the takeover notifies systemd
+		s.systemd.NotifyReady()
+	}
+	s.upgrade.ReportReady()
+	return next
+}
+
+// checkOverdue tells systemd that the start is complete, although the process is not ready, if it has long been waiting
+// only for providers. Otherwise systemd would kill a process that serves the routers of its files.
+func (r *readinessCheck) checkOverdue(waiting []string, now time.Time) {
+	s := r.server
+	if s.loop.Phase().Startup == control.Overdue || s.loop.Inherited || now.Sub(r.started) < providers.StartupLimit {
 		return
 	}
-	if waiting := s.notReadyReasons(); len(waiting) > 0 {
-		s.checkOverdue(waiting)
-		return
+	if silent := s.providers.Silent(); len(waiting) <= len(silent) {
+		s.loop.SetStartup(control.Overdue)
+		s.loop.Log.Error("weir is not ready, because a provider has no result; its routers are missing", "providers", silent)
+		s.systemd.NotifyReady()
 	}
-	s.isReady = true
-	s.publish()
-	close(s.ready)
-	if s.predecessor == nil { // else takeOver does it
-		s.notifyReady()
-	}
-	s.announce()
-}
-
-// checkOverdue completes the start, although weir is not ready, if it has long been waiting only for providers. Otherwise systemd would kill a
-// process that serves the routes of its files.
-func (s *Server) checkOverdue(waiting []string) {
-	if s.providers.overdue || s.predecessor != nil || time.Since(s.startedAt) < lastAnswer || len(waiting) > len(s.pendingProviders()) {
-		return
-	}
-	s.providers.overdue = true
-	s.log.Error("weir is not ready, because a provider has no result; its routers are missing", "providers", s.pendingProviders())
-	s.notifyReady()
-}
-
-func (s *Server) pendingProviders() []string {
-	if s.predecessor != nil { // the saved results are current
-		return s.providers.pending(time.Now(), 0)
-	}
-	return s.providers.pending(time.Now(), lastAnswer)
-}
-
-// notReadyReasons returns what startup still waits for.
-func (s *Server) notReadyReasons() []string {
-	waiting := s.pendingSources()
-	for _, name := range s.pendingProviders() {
-		waiting = append(waiting, "provider "+name+": waiting for its first answer")
-	}
-	if s.cluster != nil {
-		select {
-		case <-s.cluster.node.Settled():
-		default:
-			waiting = append(waiting, "cluster "+s.cluster.plan.name+": waiting for the state of the other nodes")
-		}
-		if s.sharesContainers() && (!s.containers.complete.Load() || s.providers.merging) {
-			waiting = append(waiting, "cluster "+s.cluster.plan.name+": waiting for the containers of the other nodes")
-		}
-	}
-	if s.cluster != nil && s.predecessor == nil && !s.rollouts.catchUp.compared.Load() {
-		waiting = append(waiting, "cluster "+s.cluster.plan.name+": waiting for the configuration of the other nodes")
-	}
-	if s.cluster != nil && s.predecessor == nil && !s.acme.Complete() {
-		waiting = append(waiting, "cluster "+s.cluster.plan.name+": waiting for the certificates of the other nodes")
-	}
-	return waiting
-}
-
-// pendingSources returns the discovery sources that have not finished their first lookup.
-func (t *topology) pendingSources() (waiting []string) {
-	for _, key := range sortedKeys(t.pools) {
-		name, _ := cutKey(key)
-		for _, s := range t.pools[key].sources {
-			if s.status.Outcome == discovery.NotAttempted && s.cancel != nil {
-				waiting = append(waiting, "service "+name+": waiting for discovery ("+s.plan.name()+")")
-			}
-		}
-	}
-	return waiting
 }
 
 // NotReady implements admin.Readiness.
-func (s *Server) NotReady() []string { return s.view.Load().notReady }
-
-// notReadyStopping is the reason why a stopping process is not ready.
-const notReadyStopping = "stopping"
+func (s *Server) NotReady() []string {
+	switch p := s.loop.Phase(); {
+	case p.Stopping():
+		return []string{"stopping"}
+	case p.Ready():
+		return nil
+	}
+	return *s.readiness.waiting.Load()
+}

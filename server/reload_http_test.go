@@ -13,6 +13,7 @@ import (
 
 	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/internal/test/weirtest"
+	"github.com/weirlb/weir/server/internal/plan"
 	"github.com/weirlb/weir/upstream"
 )
 
@@ -128,7 +129,7 @@ func TestReloadKeepsWhatHTTPDoesNotConcern(t *testing.T) {
 	web := r.addr("web")
 	old := dial(t, web)
 	old.get("/1")
-	pool, transport, conns := r.pools["app@http"], r.http.transports["app"], a.conns.Load()
+	pool, transport, conns := r.topology.Pool("app@http"), object(r.topology, "http", "transports", "app"), a.conns.Load()
 
 	for i, change := range []func(string) string{
 		func(s string) string { return s + "accessLog: { path: " + t.TempDir() + "/access.log }\n" },
@@ -148,7 +149,7 @@ func TestReloadKeepsWhatHTTPDoesNotConcern(t *testing.T) {
 		if status, body := old.get("/again"); status != 200 || body != "a" {
 			t.Errorf("change %d: the open connection is answered %d %q", i, status, body)
 		}
-		if r.pools["app@http"] != pool || r.http.transports["app"] != transport {
+		if r.topology.Pool("app@http") != pool || object(r.topology, "http", "transports", "app") != transport {
 			t.Errorf("change %d: pool or transport is another object", i)
 		}
 	}
@@ -301,13 +302,13 @@ tls:
   options: { mutual: { clientAuth: { caFiles: [ %[5]s ], clientAuthType: RequireAndVerifyClientCert } } }
 `, "`", app.addr, cert.CertFile, cert.KeyFile, ca.File)
 	p := mustCompile(t, text)
-	if len(p.warnings) != 1 || !strings.Contains(p.warnings[0], "different tls.options for a.example at entrypoint web") {
-		t.Errorf("warnings %q", p.warnings)
+	if len(p.Warnings) != 1 || !strings.Contains(p.Warnings[0], "different tls.options for a.example at entrypoint web") {
+		t.Errorf("warnings %q", p.Warnings)
 	}
-	front := p.entrypoints["web"].http
+	front := p.Entrypoints["web"].HTTP
 	got := make(map[string]string)
-	for _, h := range front.hosts {
-		got[h.host.Name] = h.tlsKey
+	for _, h := range front.Hosts {
+		got[h.Host.Name] = h.TLSKey
 	}
 	if len(got) != 3 || got["*"] != "mutual for HTTP" || got["a.example"] != "default for HTTP" || got["b.example"] != "mutual for HTTP" {
 		t.Errorf("TLS is ended as %v", got)
@@ -350,10 +351,10 @@ func TestRemovedBackendIsForgotten(t *testing.T) {
 		t.Fatalf("%d %q", status, body)
 	}
 	var gone *upstream.Backend
-	r.do(t.Context(), func() { gone = r.pools[httpKey("app")].backends[0].live })
-	r.eventually(func() bool { return r.http.server.BackendStats(gone).Requests[2] == 1 }, "the request is counted")
+	r.loop.Do(t.Context(), func() { gone = r.topology.Pool(plan.HTTPKey("app")).Backends()[0].Live() })
+	r.eventually(func() bool { return r.topology.HTTPServer().BackendStats(gone).Requests[2] == 1 }, "the request is counted")
 	r.mustReload(site(two.addr))
-	r.eventually(func() bool { return r.http.server.BackendStats(gone).Requests[2] == 0 }, "nothing is kept of the backend that has left")
+	r.eventually(func() bool { return r.topology.HTTPServer().BackendStats(gone).Requests[2] == 0 }, "nothing is kept of the backend that has left")
 }
 
 // Response heads may be larger than request heads, up to a limit.

@@ -12,6 +12,7 @@ import (
 	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/config"
 	"github.com/weirlb/weir/internal/test/weirtest"
+	"github.com/weirlb/weir/server/internal/parttest"
 )
 
 // The tests here repeat what users of other load balancers and of template tools have reported about reloads.
@@ -19,12 +20,17 @@ import (
 // watched runs a server that watches files.
 func watched(t *testing.T, path string) *running {
 	t.Helper()
-	load := config.Loader{Paths: []string{path}}.Load
+	return watchedBy(t, config.Loader{Paths: []string{path}}.Load)
+}
+
+// watchedBy is watched with a function that loads the files.
+func watchedBy(t *testing.T, load func() (*config.Config, error)) *running {
+	t.Helper()
 	cfg, err := load()
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := &running{t: t, log: new(safeBuffer)}
+	r := &running{t: t, log: new(parttest.Log)}
 	r.Server = New(Options{Config: cfg, Load: load, Watch: true, Log: NewLog(r.log)})
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error, 1)
@@ -48,7 +54,7 @@ func TestFileIsReadWhileItIsWritten(t *testing.T) {
 	a, b := weirtest.Serve(t, weirtest.WhoWhenAsked("a")), weirtest.Serve(t, weirtest.WhoWhenAsked("b"))
 	file := filepath.Join(t.TempDir(), "weir.yaml")
 	text := configHead + tcpConfig("127.0.0.1:0", a.Addr)
-	write(t, file, text)
+	parttest.Write(t, file, text)
 	r := watched(t, file)
 	web := r.addr("web")
 	for _, part := range []string{"", "# generated\n", configHead, text[:strings.Index(text, "tcp:")]} {
@@ -73,12 +79,12 @@ func TestOneBadFileOfADirectory(t *testing.T) {
 	t.Parallel()
 	a := weirtest.Serve(t, weirtest.WhoWhenAsked("a"))
 	dir := t.TempDir()
-	write(t, dir+"/head.yaml", configHead)
-	write(t, dir+"/site.yaml", tcpConfig("127.0.0.1:0", a.Addr))
-	write(t, dir+"/more.yaml", "tcp: { services: { more: { loadBalancer: { servers: [ { address: \""+a.Addr+"\" } ] } } } }\n")
+	parttest.Write(t, dir+"/head.yaml", configHead)
+	parttest.Write(t, dir+"/site.yaml", tcpConfig("127.0.0.1:0", a.Addr))
+	parttest.Write(t, dir+"/more.yaml", "tcp: { services: { more: { loadBalancer: { servers: [ { address: \""+a.Addr+"\" } ] } } } }\n")
 	r := watched(t, dir)
 	web := r.addr("web")
-	write(t, dir+"/more.yaml", "tcp:\n services:\n\t- broken\n")
+	parttest.Write(t, dir+"/more.yaml", "tcp:\n services:\n\t- broken\n")
 	r.eventually(func() bool { return !r.State().Reloads.Last.OK }, "the error is noticed")
 	if err := os.Remove(dir + "/more.yaml"); err != nil {
 		t.Fatal(err)
@@ -97,7 +103,7 @@ func TestOneBadFileOfADirectory(t *testing.T) {
 func TestChangedOptionsKeepDiscoveredServers(t *testing.T) {
 	a := weirtest.Serve(t, weirtest.WhoWhenAsked("a"))
 	file := filepath.Join(t.TempDir(), "servers.json")
-	write(t, file, `[{"targets": ["`+a.Addr+`"]}]`)
+	parttest.Write(t, file, `[{"targets": ["`+a.Addr+`"]}]`)
 	text := func(option string) string {
 		return strings.Replace(tcpConfig("127.0.0.1:0"), "servers: [  ]", "discovery: [ { file: { path: "+file+" } } ], "+option, 1)
 	}
@@ -116,10 +122,10 @@ func TestChangedOptionsKeepDiscoveredServers(t *testing.T) {
 func TestAdminEndpointSurvivesAChangeOfItsAddress(t *testing.T) {
 	a, taken := weirtest.Serve(t, weirtest.WhoWhenAsked("a")), weirtest.Serve(t, weirtest.Echo)
 	file := filepath.Join(t.TempDir(), "weir.yaml")
-	write(t, file, configHead+tcpConfig("127.0.0.1:0", a.Addr))
+	parttest.Write(t, file, configHead+tcpConfig("127.0.0.1:0", a.Addr))
 	r := watched(t, file)
-	at := r.adminListener.Addr().String()
-	write(t, file, strings.Replace(configHead, "127.0.0.1:0", taken.Addr, 1)+tcpConfig("127.0.0.1:0", a.Addr))
+	at := r.endpoint.Listener().Addr().String()
+	parttest.Write(t, file, strings.Replace(configHead, "127.0.0.1:0", taken.Addr, 1)+tcpConfig("127.0.0.1:0", a.Addr))
 	r.eventually(func() bool { return strings.Contains(r.log.String(), "admin.address") }, "the log says that it needs a restart")
 	client, err := admin.NewClient(at)
 	if err != nil {
@@ -158,11 +164,11 @@ func TestDrainedServersStayOutAfterARollback(t *testing.T) {
 	r := start(t, tcpConfig("127.0.0.1:0", a.Addr, b.Addr))
 	web := r.addr("web")
 	drain := true
-	if _, err := r.order(t.Context(), admin.Order{Service: "app", Backend: b.Addr, Drain: &drain}); err != nil {
+	if _, err := r.operator.Override(t.Context(), admin.Order{Service: "app", Backend: b.Addr, Drain: &drain}); err != nil {
 		t.Fatal(err)
 	}
 	r.mustReload(tcpConfig("127.0.0.1:0", a.Addr))
-	if _, err := r.rollback(t.Context(), admin.Rollback{}); err != nil {
+	if _, err := r.rollout.Rollback(t.Context(), admin.Rollback{}); err != nil {
 		t.Fatal(err)
 	}
 	for range 6 {
@@ -180,10 +186,10 @@ func TestCertificateIsRenewedAfterARollback(t *testing.T) {
 		"tls: { certificates: [ { certFile: " + served.CertFile + ", keyFile: " + served.KeyFile + " } ] }\n"
 	r := start(t, text)
 	r.mustReload(strings.Replace(text, echo.Addr, weirtest.FreeAddr(t), 1))
-	if _, err := r.rollback(t.Context(), admin.Rollback{}); err != nil {
+	if _, err := r.rollout.Rollback(t.Context(), admin.Rollback{}); err != nil {
 		t.Fatal(err)
 	}
-	before := r.certificateStates()[0].NotAfter
+	before := r.certs.States()[0].NotAfter
 	next := ca.Server("shop.test")
 	for from, to := range map[string]string{next.CertFile: served.CertFile, next.KeyFile: served.KeyFile} {
 		data, err := os.ReadFile(from)
@@ -194,11 +200,11 @@ func TestCertificateIsRenewedAfterARollback(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	old := r.certificates.Load()
+	old := r.topology.TLS().Certificates()
 	if err := r.Server.Reload(t.Context()); err == nil {
 		t.Error("the files count again")
 	}
-	if r.certificates.Load() == old {
+	if r.topology.TLS().Certificates() == old {
 		t.Errorf("the certificate of %s is still served", before.Format(time.RFC3339))
 	}
 	if _, found := r.lookup(echo.Addr); !found {

@@ -3,12 +3,14 @@ package server
 import (
 	"net"
 	"os"
+	"path/filepath"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
 
 	"github.com/weirlb/weir/internal/test/weirtest"
+	"github.com/weirlb/weir/server/internal/parttest"
 )
 
 func TestReloadKeepsWhatItDoesNotConcern(t *testing.T) {
@@ -20,14 +22,14 @@ func TestReloadKeepsWhatItDoesNotConcern(t *testing.T) {
 	if got := old.say("x"); got != "a" {
 		t.Fatalf("answer %q, want a", got)
 	}
-	pool, member, live := r.pools["app"], r.pools["app"].backends[0], r.entrypoints["web"].live
+	pool, member, live := r.topology.Pool("app"), r.topology.Pool("app").Backends()[0], r.topology.Entrypoint("web").TCP()
 
 	r.mustReload(tcpConfig("127.0.0.1:0", a.Addr, b.Addr) + "accessLog: { path: " + t.TempDir() + "/access.log }\n")
 
 	if got := old.say("y"); got != "a" {
 		t.Errorf("the old connection answers %q", got)
 	}
-	if r.pools["app"] != pool || pool.backends[0] != member || r.entrypoints["web"].live != live {
+	if r.topology.Pool("app") != pool || pool.Backends()[0] != member || r.topology.Entrypoint("web").TCP() != live {
 		t.Error("pool, backend or entrypoint are other objects after the reload")
 	}
 	if got := r.addr("web"); got != web {
@@ -89,9 +91,10 @@ func TestFailedBindLeavesEverythingAsItWas(t *testing.T) {
 	} else {
 		ln.Close()
 	}
-	if len(r.middlewares) != 0 || len(r.pools) != 1 || len(r.services) != 1 || len(r.draining) != 0 || r.accessLog.Format() != 0 {
-		t.Errorf("left behind: %d middlewares, %d pools, %d services, %d leaving, access log %v",
-			len(r.middlewares), len(r.pools), len(r.services), len(r.draining), r.accessLog.Format())
+	count := func(path ...any) int { return follow(r.topology, path...).Len() }
+	left := [...]int{count("middlewares"), count("pools"), count("services"), count("drains", "draining")}
+	if format := r.topology.AccessLog().Format(); left != [...]int{0, 1, 1, 0} || format != 0 {
+		t.Errorf("left behind: %v middlewares, pools, services and draining objects; access log %v", left, format)
 	}
 	r.mustReload(tcpConfig("127.0.0.1:0", a.Addr, b.Addr))
 }
@@ -201,7 +204,7 @@ func TestRemovedServiceServesOldTableAndComesBack(t *testing.T) {
 	first := tcpConfig("127.0.0.1:0", a.Addr)
 	second := strings.ReplaceAll(tcpConfig("127.0.0.1:0", b.Addr), "app", "other")
 	r := start(t, first)
-	pool := r.pools["app"]
+	pool := r.topology.Pool("app")
 	old := dial(t, r.addr("web"))
 	old.say("x")
 	r.mustReload(second)
@@ -212,7 +215,7 @@ func TestRemovedServiceServesOldTableAndComesBack(t *testing.T) {
 		t.Errorf("the connection of the removed service answers %q", got)
 	}
 	r.mustReload(first)
-	if r.pools["app"] != pool {
+	if r.topology.Pool("app") != pool {
 		t.Error("the service that came back has another pool")
 	}
 	if got := r.backend(a.Addr); got.Connections != 1 {
@@ -235,28 +238,17 @@ func TestBrokenConfigurationChangesNothing(t *testing.T) {
 func TestRestartKeysAreNamedAndTheRestApplies(t *testing.T) {
 	a := weirtest.Serve(t, weirtest.WhoWhenAsked("a"))
 	b := weirtest.Serve(t, weirtest.WhoWhenAsked("b"))
-	r := start(t, tcpConfig("127.0.0.1:0", a.Addr))
-	started := r.startOptions
-	now := started
-	now.loops, now.maxConnections, now.admin = 9, 8, "127.0.0.1:7"
-	got := restartKeys(started, now)
-	if strings.Join(got, " ") != "admin.address engine.loops engine.maxConnections" {
-		t.Errorf("keys %v", got)
-	}
-	text := strings.Replace(configHead, "loops: 2", "loops: 5", 1) + tcpConfig("127.0.0.1:0", b.Addr)
-	cfg := parse(t, text)
-	plan, err := compile(cfg, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	r.loadResults <- loadResult{number: r.loadCount.Add(1), origin: "test", watched: true, cfg: cfg, plan: plan, hash: strings.Repeat("0", 64)}
-	r.eventually(func() bool { return r.State().Generation == 2 }, "the configuration is in force")
+	file := filepath.Join(t.TempDir(), "weir.yaml")
+	parttest.Write(t, file, configHead+tcpConfig("127.0.0.1:0", a.Addr))
+	r := watched(t, file)
+	parttest.Write(t, file, "admin: { address: '127.0.0.1:7' }\nengine: { loops: 5, maxConnections: 80 }\n"+tcpConfig("127.0.0.1:0", b.Addr))
+	r.eventually(func() bool { return r.State().Generation == 2 }, "the configuration is active")
 	r.waitForRun()
 	if got := dial(t, r.addr("web")).say("x"); got != "b" {
 		t.Errorf("answer %q", got)
 	}
-	if log := r.log.String(); strings.Count(log, "engine.loops") != 1 {
-		t.Errorf("the log does not name engine.loops once:\n%s", log)
+	if log := r.log.String(); strings.Count(log, "[admin.address engine.loops engine.maxConnections]") != 1 {
+		t.Errorf("the log does not name the keys once:\n%s", log)
 	}
 }
 

@@ -67,7 +67,7 @@ func (d udpClient) ask() string {
 func TestReloadMovesFlows(t *testing.T) {
 	a, b := serveUDPNamed(t, "a"), serveUDPNamed(t, "b")
 	r := start(t, udpConfig("", "", a))
-	c, live := r.dialUDP("e"), r.entrypoints["e"].udp
+	c, live := r.dialUDP("e"), r.topology.Entrypoint("e").UDP()
 	if got := c.ask(); got != "a" {
 		t.Fatalf("answer from %q", got)
 	}
@@ -84,7 +84,7 @@ func TestReloadMovesFlows(t *testing.T) {
 	if got := c.ask(); got != "b" {
 		t.Errorf("a flow stays with %q, which was removed", got)
 	}
-	if r.entrypoints["e"].udp != live {
+	if r.topology.Entrypoint("e").UDP() != live {
 		t.Error("the entrypoint was opened anew")
 	}
 
@@ -160,7 +160,7 @@ func TestStopWaitsForFlows(t *testing.T) {
 	}
 	r.eventually(func() bool { return r.entrypoint("e").UDP.Dropped["stopping"] == 1 }, "a new flow is refused")
 	old.ask()
-	if n, err := r.closeConnections(admin.CloseConnections{ConnectionFilter: admin.ConnectionFilter{Protocol: "udp"}}); n != 1 || err != nil {
+	if n, err := r.status.CloseConnections(admin.CloseConnections{ConnectionFilter: admin.ConnectionFilter{Protocol: "udp"}}); n != 1 || err != nil {
 		t.Errorf("%d flows are closed, %v", n, err)
 	}
 	select {

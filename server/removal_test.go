@@ -1,77 +1,14 @@
 package server
 
 import (
-	"fmt"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/weirlb/weir/admin"
-	"github.com/weirlb/weir/config"
 	"github.com/weirlb/weir/internal/test/weirtest"
+	"github.com/weirlb/weir/server/internal/parttest"
 )
-
-// site returns HTTP routers, each with a service of its own that has some servers.
-func site(routers, serversEach int) string {
-	var r, s strings.Builder
-	for i := range routers {
-		fmt.Fprintf(&r, "    r%d: { rule: \"Path(`/%d`)\", service: s%d }\n", i, i, i)
-		fmt.Fprintf(&s, "    s%d: { loadBalancer: { servers: [", i)
-		for j := range serversEach {
-			fmt.Fprintf(&s, "{ url: \"http://127.0.0.%d:%d\" },", j+1, 1000+i)
-		}
-		s.WriteString("] } }\n")
-	}
-	if routers == 0 {
-		return "entryPoints: { web: { address: \"127.0.0.1:0\" } }\n"
-	}
-	return "entryPoints: { web: { address: \"127.0.0.1:0\" } }\nhttp:\n  routers:\n" + r.String() + "  services:\n" + s.String()
-}
-
-func TestCheckRemoval(t *testing.T) {
-	onlyUDP := "entryPoints: { dns: { address: \"127.0.0.1:0/udp\" } }\nudp:\n  routers: { dns: { service: dns } }\n  services: { dns: { loadBalancer: { servers: [ { address: \"127.0.0.1:53\" } ] } } }\n"
-	for _, test := range []struct {
-		name     string
-		from, to string
-		want     string // part of the error; empty = no error
-	}{
-		{"same", site(3, 1), site(3, 1), ""},
-		{"one of two", site(2, 1), site(1, 1), ""},
-		{"four of five", site(5, 1), site(1, 1), ""},
-		{"half of many", site(20, 1), site(10, 1), ""},
-		{"from nothing", site(0, 0), site(0, 0), ""},
-		{"the only one", site(1, 1), site(0, 0), "1 of 1 routers (r0) and 1 of 1 servers (s0 127.0.0.1:1000)"},
-		{"all", site(7, 2), site(0, 0), "7 of 7 routers (r0, r1, r2, r3, r4 and 2 more) and 14 of 14 servers"},
-		{"most routers", site(20, 1), site(9, 1), "11 of 20 routers"},
-		{"most servers", site(2, 10), site(2, 4), "12 of 20 servers"},
-		{"only udp", onlyUDP, site(0, 0), "1 of 1 routers (dns)"},
-		{"no servers in one service", site(3, 1), strings.Replace(site(3, 1), `{ url: "http://127.0.0.1:1001" },`, "", 1), "all servers of s1;"},
-		{"other names, as many", site(9, 1), strings.ReplaceAll(site(9, 1), "    r", "    other"), ""},
-	} {
-		t.Run(test.name, func(t *testing.T) {
-			err := checkRemoval(planOf(t, test.from), planOf(t, test.to))
-			switch {
-			case test.want == "" && err != nil:
-				t.Errorf("refused: %v", err)
-			case test.want != "" && (err == nil || !strings.Contains(err.Error(), test.want) || !strings.Contains(err.Error(), "weir reload --yes")):
-				t.Errorf("error %v, want %q and how to confirm", err, test.want)
-			}
-		})
-	}
-}
-
-func planOf(t *testing.T, text string) *plan {
-	t.Helper()
-	cfg, err := config.Parse("weir.yaml", []byte(text))
-	if err != nil {
-		t.Fatal(err)
-	}
-	p, err := compile(cfg, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return p
-}
 
 func TestRemovalNeedsConfirmation(t *testing.T) {
 	a := weirtest.Serve(t, weirtest.WhoWhenAsked("a"))
@@ -87,7 +24,7 @@ func TestRemovalNeedsConfirmation(t *testing.T) {
 	if s := r.State(); s.Generation != 1 || s.Reloads.Last.OK {
 		t.Errorf("generation %d, %+v", s.Generation, s.Reloads)
 	}
-	client, err := admin.NewClient(r.adminListener.Addr().String())
+	client, err := admin.NewClient(r.endpoint.Listener().Addr().String())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -109,13 +46,13 @@ func TestRemovalLikeTraefik(t *testing.T) {
 	a := weirtest.Serve(t, weirtest.WhoWhenAsked("a"))
 	const empty = configHead + "defaults: traefik\n"
 	file := filepath.Join(t.TempDir(), "traefik.yaml")
-	write(t, file, empty+tcpConfig("127.0.0.1:0", a.Addr))
+	parttest.Write(t, file, empty+tcpConfig("127.0.0.1:0", a.Addr))
 	r := watched(t, file)
-	write(t, file, empty+"rollout: { allowRemoval: false }\n")
+	parttest.Write(t, file, empty+"rollout: { allowRemoval: false }\n")
 	if err := r.Server.Reload(t.Context()); err == nil || !strings.Contains(err.Error(), "1 of 1 routers") {
 		t.Errorf("a configuration that forbids it: %v", err)
 	}
-	write(t, file, empty)
+	parttest.Write(t, file, empty)
 	if err := r.Server.Reload(t.Context()); err != nil {
 		t.Error(err)
 	}

@@ -19,7 +19,7 @@ import (
 func (c *testCluster) partnersKnown() {
 	c.t.Helper()
 	c.eventually("all nodes take configurations", func(r *running) bool {
-		partners, _ := r.partners()
+		partners, _ := r.rollout.Partners()
 		return len(partners) == len(c.nodes)-1
 	})
 }
@@ -100,7 +100,7 @@ func TestWrongPortReachesOneNodeOnly(t *testing.T) {
 	if got := strings.Join(c.answers(), ""); got != "bbb" {
 		t.Errorf("answers %q after apply", got)
 	}
-	if _, err := c.nodes[1].rollback(t.Context(), admin.Rollback{}); err != nil {
+	if _, err := c.nodes[1].rollout.Rollback(t.Context(), admin.Rollback{}); err != nil {
 		t.Fatal(err)
 	}
 	if got := strings.Join(c.answers(), ""); got != "aaa" {
@@ -120,7 +120,7 @@ func TestTrialRunsWhereTheClientsAre(t *testing.T) {
 	c := startCluster(t, 3, httpConfig("", "", a.addr))
 	c.partnersKnown()
 	defer httpLoad("http://" + c.nodes[2].addr("web") + "/")()
-	c.nodes[2].eventually(func() bool { return c.nodes[2].arrivals()["web"] > 0 }, "the clients have arrived")
+	c.nodes[2].eventually(func() bool { return c.nodes[2].status.Arrivals()["web"] > 0 }, "the clients have arrived")
 	if _, err := c.nodes[0].apply(httpConfig("", "", closed), 60); err == nil || !strings.Contains(err.Error(), "lb-2: taken back") {
 		t.Errorf("apply: %v", err)
 	}
@@ -128,12 +128,12 @@ func TestTrialRunsWhereTheClientsAre(t *testing.T) {
 		t.Errorf("the node without clients is at generation %d", got)
 	}
 	c.awaitAnswers("aaa")
-	c.nodes[2].eventually(func() bool { return !c.nodes[2].rollouts.working() }, "the trial has ended")
+	c.nodes[2].eventually(func() bool { return !c.nodes[2].rollout.Busy() }, "the trial has ended")
 	if done, err := c.nodes[0].apply(httpConfig("", "", b.addr), 0.5); err != nil || done.Nodes[0].Error+done.Nodes[1].Error != "" {
 		t.Fatalf("apply: %+v, %v", done, err)
 	}
-	if got := strings.Join(c.answers(), ""); got != "bbb" || len(c.nodes[2].history.list()) != 2 {
-		t.Errorf("answers %q, history of the trial node %+v", got, c.nodes[2].history.list())
+	if got := strings.Join(c.answers(), ""); got != "bbb" || len(c.nodes[2].reload.History().List()) != 2 {
+		t.Errorf("answers %q, history of the trial node %+v", got, c.nodes[2].reload.History().List())
 	}
 }
 
@@ -152,7 +152,7 @@ func TestNodeDiesDuringItsTrial(t *testing.T) {
 	if _, err := c.nodes[1].apply(httpConfig("", "", b.addr), 0); err == nil || !strings.Contains(err.Error(), "by alice at lb-0") {
 		t.Errorf("a second rollout during the first: %v", err)
 	}
-	if err := c.nodes[0].cluster.node.Close(); err != nil { // as in a crash
+	if err := c.nodes[0].node.Current().Node.Close(); err != nil { // as in a crash
 		t.Fatal(err)
 	}
 	c.nodes[0].cancel()
@@ -207,10 +207,10 @@ func TestNodesThatDoNotTakePart(t *testing.T) {
 	a, b := serveHTTP(t, "a"), serveHTTP(t, "b")
 	c := startCluster(t, 3, httpConfig("", "", a.addr))
 	c.partnersKnown()
-	if err := c.nodes[2].cluster.node.Delete(cluster.Key(cluster.KindData)); err != nil { // as a released version
+	if err := c.nodes[2].node.Current().Node.Delete(cluster.Key(cluster.KindData)); err != nil { // as a released version
 		t.Fatal(err)
 	}
-	c.nodes[0].eventually(func() bool { partners, _ := c.nodes[0].partners(); return len(partners) == 1 }, "the record is gone")
+	c.nodes[0].eventually(func() bool { partners, _ := c.nodes[0].rollout.Partners(); return len(partners) == 1 }, "the record is gone")
 	done, err := c.nodes[0].apply(httpConfig("", "", b.addr), 0)
 	if err != nil || len(done.Nodes) != 2 || done.Nodes[0].Error != "" || !strings.Contains(done.Nodes[1].Error, "its version") {
 		t.Errorf("apply: %+v, %v", done, err)

@@ -14,10 +14,13 @@ import (
 	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/config"
 	"github.com/weirlb/weir/internal/test/weirtest"
+	"github.com/weirlb/weir/server/internal/history"
+	"github.com/weirlb/weir/server/internal/packed"
+	"github.com/weirlb/weir/server/internal/parttest"
 )
 
 func (r *running) apply(text string, trial float64) (*admin.Applied, error) {
-	return r.applyTexts(r.t.Context(), admin.Apply{
+	return r.rollout.Apply(r.t.Context(), admin.Apply{
 		Texts: []admin.ConfigText{{File: "new.yaml", Data: []byte(text)}}, TrialSeconds: &trial, By: "alice",
 	})
 }
@@ -27,14 +30,14 @@ func TestRollback(t *testing.T) {
 	r := start(t, tcpConfig("127.0.0.1:0", a.Addr))
 	web := r.addr("web")
 	r.mustReload(tcpConfig("127.0.0.1:0", b.Addr))
-	done, err := r.rollback(t.Context(), admin.Rollback{By: "alice"})
+	done, err := r.rollout.Rollback(t.Context(), admin.Rollback{By: "alice"})
 	if err != nil || done.Generation != 3 {
 		t.Fatalf("rollback: %+v, %v", done, err)
 	}
 	if got := dial(t, web).say("x"); got != "a" {
 		t.Errorf("answer %q after the rollback", got)
 	}
-	list := r.history.list()
+	list := r.reload.History().List()
 	if len(list) != 3 || !list[0].InForce || list[0].Origin != "rollback to 1" || list[0].By != "alice" || !list[1].TakenBack {
 		t.Errorf("history %+v", list)
 	}
@@ -49,13 +52,13 @@ func TestRollback(t *testing.T) {
 	if got := dial(t, web).say("x"); got != "a" {
 		t.Errorf("answer %q after a reload of the same files", got)
 	}
-	if err := r.reloadBy(t.Context(), admin.ReloadOptions{Confirmed: true}); err != nil {
+	if err := r.reload.Reload(t.Context(), admin.ReloadOptions{Confirmed: true}); err != nil {
 		t.Fatal(err)
 	}
 	if got := dial(t, web).say("x"); got != "b" || r.State().Reloads.IgnoredFiles != "" {
 		t.Errorf("answer %q after a confirmed reload, files ignored: %q", got, r.State().Reloads.IgnoredFiles)
 	}
-	if _, err := r.rollback(t.Context(), admin.Rollback{Number: 99}); !errors.Is(err, admin.ErrNoSuch) {
+	if _, err := r.rollout.Rollback(t.Context(), admin.Rollback{Number: 99}); !errors.Is(err, admin.ErrNoSuch) {
 		t.Errorf("rollback to nothing: %v", err)
 	}
 }
@@ -64,7 +67,7 @@ func TestChangedFilesEndARollback(t *testing.T) {
 	a, b, c := weirtest.Serve(t, weirtest.WhoWhenAsked("a")), weirtest.Serve(t, weirtest.WhoWhenAsked("b")), weirtest.Serve(t, weirtest.WhoWhenAsked("c"))
 	r := start(t, tcpConfig("127.0.0.1:0", a.Addr))
 	r.mustReload(tcpConfig("127.0.0.1:0", b.Addr))
-	if _, err := r.rollback(t.Context(), admin.Rollback{}); err != nil {
+	if _, err := r.rollout.Rollback(t.Context(), admin.Rollback{}); err != nil {
 		t.Fatal(err)
 	}
 	r.mustReload(tcpConfig("127.0.0.1:0", c.Addr))
@@ -84,7 +87,7 @@ func TestRollbackSurvivesARestart(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		r := &running{t: t, log: new(safeBuffer)}
+		r := &running{t: t, log: new(parttest.Log)}
 		r.Server = New(Options{Config: cfg, Load: load, Log: NewLog(r.log), historyFile: history})
 		signals := make(chan os.Signal, 2)
 		r.options.Signals = signals
@@ -99,13 +102,13 @@ func TestRollbackSurvivesARestart(t *testing.T) {
 			}
 		}
 	}
-	write(t, file, configHead+tcpConfig("127.0.0.1:0", a.Addr))
+	parttest.Write(t, file, configHead+tcpConfig("127.0.0.1:0", a.Addr))
 	r, stop := run()
-	write(t, file, configHead+tcpConfig("127.0.0.1:0", b.Addr))
+	parttest.Write(t, file, configHead+tcpConfig("127.0.0.1:0", b.Addr))
 	if err := r.Server.Reload(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := r.rollback(t.Context(), admin.Rollback{}); err != nil {
+	if _, err := r.rollout.Rollback(t.Context(), admin.Rollback{}); err != nil {
 		t.Fatal(err)
 	}
 	stop()
@@ -117,13 +120,13 @@ func TestRollbackSurvivesARestart(t *testing.T) {
 		t.Errorf("answer %q after a restart", got)
 	}
 	stop()
-	write(t, history, "damaged")
+	parttest.Write(t, history, "damaged")
 	cfg, err := config.Load(file)
 	if err != nil {
 		t.Fatal(err)
 	}
 	marker := filepath.Join(dir, "config-override")
-	if err := New(Options{Config: cfg, Log: NewLog(new(safeBuffer)), historyFile: history}).Run(t.Context()); err == nil || !strings.Contains(err.Error(), marker) {
+	if err := New(Options{Config: cfg, Log: NewLog(new(parttest.Log)), historyFile: history}).Run(t.Context()); err == nil || !strings.Contains(err.Error(), marker) {
 		t.Fatalf("start without the history: %v, want an error that names the marker", err)
 	}
 	if err := os.Remove(marker); err != nil {
@@ -138,46 +141,29 @@ func TestRollbackSurvivesARestart(t *testing.T) {
 
 // TestHistoryFormats reads a file of the first format, and sets one of a later format aside.
 func TestHistoryFormats(t *testing.T) {
-	read := func(text string) (h *configHistory, files []string) {
+	read := func(text string) (h *history.History, files []string) {
 		file := filepath.Join(t.TempDir(), "config-history.json.gz")
-		packed, err := pack(json.RawMessage(text))
+		one, err := packed.Marshal(json.RawMessage(text))
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := os.WriteFile(file, packed, 0o600); err != nil {
+		if err := os.WriteFile(file, one, 0o600); err != nil {
 			t.Fatal(err)
 		}
-		h = openHistory(file, NewLog(new(safeBuffer)).Logger)
+		h = history.Open(file, NewLog(new(parttest.Log)).Logger)
 		files, _ = filepath.Glob(file + "*")
 		return h, files
 	}
 	const first = `{"format":1,"records":[{"number":3,"at":"2026-12-23T14:02:11Z","hash":"5f2e","origin":"apply","by":"alice","added":1,"changed":0,"removed":0,
 		"snapshot":{"texts":[{"file":"weir.yaml","data":"e30="}],"addresses":{"web":":81"}}}]}`
 	h, files := read(first)
-	r, err := h.find(3)
+	r, err := h.Find(3)
 	if err != nil || r.By != "alice" || string(r.Snapshot.Texts[0].Data) != "{}" || r.Snapshot.Addresses["web"] != ":81" || len(files) != 1 {
 		t.Errorf("format 1: %+v, %v, %q", r, err, files)
 	}
 	h, files = read(`{"format":2,"records":[]}`)
-	if len(h.list()) != 0 || len(files) != 1 || !strings.Contains(files[0], ".unusable-") {
-		t.Errorf("format 2: %+v, %q", h.list(), files)
-	}
-}
-
-func TestHistoryIsBounded(t *testing.T) {
-	h := openHistory("", NewLog(new(safeBuffer)).Logger)
-	for i := range 3 * maxRecords {
-		h.add(admin.ConfigRecord{Hash: strings.Repeat("x", i+1)}, snapshot{}, false)
-	}
-	if list := h.list(); len(list) != maxRecords || list[0].Number != 3*maxRecords {
-		t.Errorf("%d records, the last is %d", len(list), list[0].Number)
-	}
-	big := snapshot{Texts: []config.Text{{Data: make([]byte, maxRecordBytes)}}}
-	for _, hash := range []string{"one", "two"} {
-		h.add(admin.ConfigRecord{Hash: hash}, big, false)
-	}
-	if list := h.list(); len(list) != 1 || list[0].Hash != "two" {
-		t.Errorf("%d big records", len(list))
+	if len(h.List()) != 0 || len(files) != 1 || !strings.Contains(files[0], ".unusable-") {
+		t.Errorf("format 2: %+v, %q", h.List(), files)
 	}
 }
 
@@ -201,7 +187,7 @@ func TestApplyTakesBackWhatFails(t *testing.T) {
 		return resp.StatusCode == 200
 	}, "the old configuration is in force")
 	t.Logf("%d requests failed: %v", stop(), err)
-	if list := r.history.list(); len(list) != 1 || r.State().Reloads.Last.OK {
+	if list := r.reload.History().List(); len(list) != 1 || r.State().Reloads.Last.OK {
 		t.Errorf("history %+v, last reload %+v", list, r.State().Reloads.Last)
 	}
 	done, err := r.apply(httpConfig("", "", good.addr, closed), 0)
@@ -225,7 +211,7 @@ func TestTrialSparesConnections(t *testing.T) {
 	ended := make(chan error, 1)
 	trial := 60.0
 	go func() {
-		_, err := r.applyTexts(ctx, admin.Apply{Texts: []admin.ConfigText{{File: "new.yaml", Data: []byte(text(b.Addr))}}, TrialSeconds: &trial, Confirmed: true})
+		_, err := r.rollout.Apply(ctx, admin.Apply{Texts: []admin.ConfigText{{File: "new.yaml", Data: []byte(text(b.Addr))}}, TrialSeconds: &trial, Confirmed: true})
 		ended <- err
 	}()
 	r.eventually(func() bool { return r.State().Generation == 2 }, "the trial has begun")
@@ -257,7 +243,7 @@ func TestOutlookNamesReroutedRequests(t *testing.T) {
 	var done *admin.Applied
 	r.eventually(func() (listed bool) {
 		var err error
-		if done, err = r.applyTexts(t.Context(), want); err != nil {
+		if done, err = r.rollout.Apply(t.Context(), want); err != nil {
 			t.Fatal(err)
 		}
 		return len(done.Changes.Rerouted) == 1

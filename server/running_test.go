@@ -3,20 +3,22 @@ package server
 import (
 	"bufio"
 	"context"
+	"fmt"
 	"io"
 	"net"
 	"net/http"
 	"os"
-	"path/filepath"
+	"reflect"
 	"strings"
 	"sync"
 	"testing"
 	"time"
+	"unsafe"
 
 	"github.com/weirlb/weir/admin"
-	"github.com/weirlb/weir/cluster"
 	"github.com/weirlb/weir/config"
 	"github.com/weirlb/weir/internal/test/weirtest"
+	"github.com/weirlb/weir/server/internal/parttest"
 )
 
 // running is a Server in the test's process, with real sockets.
@@ -27,28 +29,10 @@ type running struct {
 	signals chan os.Signal
 	done    chan struct{}
 	err     error // of Run; valid when done is closed
-	log     *safeBuffer
+	log     *parttest.Log
 
 	mu   sync.Mutex
 	text string // the configuration that a reload loads
-}
-
-// safeBuffer collects the log of several goroutines.
-type safeBuffer struct {
-	mu sync.Mutex
-	b  strings.Builder
-}
-
-func (s *safeBuffer) Write(p []byte) (int, error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.b.Write(p)
-}
-
-func (s *safeBuffer) String() string {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.b.String()
 }
 
 // configHead is the beginning of every test configuration.
@@ -85,8 +69,8 @@ func launchWith(t testing.TB, text string, own map[string]MiddlewareFactory) *ru
 // launchAs is launchWith without adding configHead. Reloads add it.
 func launchAs(t testing.TB, text string, own map[string]MiddlewareFactory) *running {
 	t.Helper()
-	r := &running{t: t, text: strings.TrimPrefix(text, configHead), log: new(safeBuffer), done: make(chan struct{}), signals: make(chan os.Signal, 4)}
-	cfg, ctx := parse(t, text), t.Context()
+	r := &running{t: t, text: strings.TrimPrefix(text, configHead), log: new(parttest.Log), done: make(chan struct{}), signals: make(chan os.Signal, 4)}
+	cfg, ctx := parttest.Parse(t, text), t.Context()
 	if cfg.Cluster != nil {
 		ctx = context.WithoutCancel(ctx) // the cleanup closes the node first
 	}
@@ -102,7 +86,7 @@ func launchAs(t testing.TB, text string, own map[string]MiddlewareFactory) *runn
 	}()
 	t.Cleanup(func() {
 		if cfg.Cluster != nil {
-			r.closeNode(ctx)
+			r.closeNode()
 		}
 		cancel()
 		// The second signal closes connections that the test left open. The first may arrive before Run sees the context end.
@@ -121,15 +105,9 @@ func launchAs(t testing.TB, text string, own map[string]MiddlewareFactory) *runn
 }
 
 // closeNode stops the cluster node, if it still runs, without announcing that it leaves. The announcement takes up to a second.
-func (r *running) closeNode(ctx context.Context) {
-	var node *cluster.Node
-	r.do(ctx, func() {
-		if r.cluster != nil {
-			node = r.cluster.node
-		}
-	})
-	if node != nil {
-		_ = node.Close()
+func (r *running) closeNode() {
+	if member := r.node.Current(); member != nil {
+		_ = member.Close()
 	}
 }
 
@@ -193,7 +171,7 @@ func (r *running) lookup(addr string) (admin.Backend, bool) {
 // waitForRun waits until Run has finished its current work: State may show a change before it is complete and logged.
 func (r *running) waitForRun() {
 	r.t.Helper()
-	if !r.do(r.t.Context(), func() {}) {
+	if !r.loop.Do(r.t.Context(), func() {}) {
 		r.t.Fatal("Run has returned")
 	}
 }
@@ -201,11 +179,7 @@ func (r *running) waitForRun() {
 // endDraining ends the grace time of what was removed.
 func (r *running) endDraining() {
 	r.t.Helper()
-	r.do(r.t.Context(), func() {
-		for _, d := range r.draining {
-			d.until = time.Now()
-		}
-	})
+	r.loop.Do(r.t.Context(), func() { r.topology.Tick(time.Now().Add(12 * time.Hour)) })
 }
 
 func (r *running) eventually(cond func() bool, msg string) {
@@ -289,16 +263,28 @@ tcp:
 `
 }
 
-// write replaces a file atomically, because it may be watched.
-func write(t *testing.T, file, text string) {
-	t.Helper()
-	if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
-		t.Fatal(err)
+// object returns the address that a path of unexported fields, map keys and slice indexes leads to, or nil. Tests compare
+// the results to see whether a reload has kept an object.
+func object(root any, path ...any) unsafe.Pointer {
+	if v := follow(root, path...); v.IsValid() {
+		return v.UnsafePointer()
 	}
-	if err := os.WriteFile(file+".next", []byte(text), 0o644); err != nil {
-		t.Fatal(err)
+	return nil
+}
+
+func follow(root any, path ...any) reflect.Value {
+	v := reflect.ValueOf(root)
+	for _, step := range path {
+		switch v = reflect.Indirect(v); v.Kind() {
+		case reflect.Map:
+			v = v.MapIndex(reflect.ValueOf(step))
+		case reflect.Slice:
+			v = v.Index(step.(int))
+		default:
+			if v = v.FieldByName(step.(string)); !v.IsValid() {
+				panic(fmt.Sprintf("no field %s in the path %v", step, path))
+			}
+		}
 	}
-	if err := os.Rename(file+".next", file); err != nil {
-		t.Fatal(err)
-	}
+	return v
 }

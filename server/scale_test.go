@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-
-	"github.com/google/go-cmp/cmp"
 )
 
 // manyRouters returns a configuration with n HTTP routers, each with its own service.
@@ -42,7 +40,7 @@ func BenchmarkTraffic(b *testing.B) {
 			r := start(b, manyRouters(n))
 			b.ReportAllocs()
 			for b.Loop() {
-				r.readTraffic(true)
+				r.status.Sample()
 			}
 		})
 	}
@@ -77,25 +75,5 @@ func BenchmarkReadiness(b *testing.B) {
 	r := start(b, manyRouters(1000))
 	for b.Loop() {
 		r.NotReady()
-	}
-}
-
-func TestRouterEntrypoints(t *testing.T) {
-	p := &plan{entrypoints: map[string]entrypointPlan{
-		"a": {routers: []string{"one", "two"}, http: &httpEntrypointPlan{routes: []httpRoutePlan{
-			{router: "shop", middlewares: []string{"calm"}}, {router: "shop", tlsKey: "default", middlewares: []string{"strict"}}, {router: "pages"},
-		}}},
-		"b": {routers: []string{"two"}, http: &httpEntrypointPlan{routes: []httpRoutePlan{{router: "shop", tlsKey: "default", middlewares: []string{"strict"}}}}},
-	}}
-	got := routerEntrypointsOf(p)
-	if diff := cmp.Diff(map[string][]string{"one": {"a"}, "two": {"a", "b"}}, got.tcp); diff != "" {
-		t.Errorf("TCP: -want +got:\n%s", diff)
-	}
-	want := map[string]*httpRouterEntrypoints{
-		"shop":  {entrypoints: []string{"a", "b"}, middlewares: []string{"strict"}, tls: true},
-		"pages": {entrypoints: []string{"a"}},
-	}
-	if diff := cmp.Diff(want, got.http, cmp.AllowUnexported(httpRouterEntrypoints{})); diff != "" {
-		t.Errorf("HTTP: -want +got:\n%s", diff)
 	}
 }

@@ -1,3 +1,3 @@
 package server
 
-import _ "github.com/weirlb/weir/internal/test/random" // seeds the property tests
+import _ "github.com/weirlb/weir/internal/test/random"

@@ -8,6 +8,9 @@ import (
 	"syscall"
 
 	"github.com/weirlb/weir/config"
+	"github.com/weirlb/weir/server/internal/history"
+	"github.com/weirlb/weir/server/internal/system"
+	"github.com/weirlb/weir/server/internal/upgrade"
 )
 
 // Serve runs weir as the command `weir run` does, until SIGTERM or SIGINT. SIGHUP and changed configuration files reload, SIGUSR1
@@ -17,21 +20,21 @@ import (
 // As the main process of a systemd service with WEIR_RESTART=handover in its environment, Serve does all this in a child process, so
 // that systemctl restart closes no connection.
 func Serve(from config.Loader, o Options) error {
-	parent, err := findSupervisor()
+	parent, err := system.FindSupervisor()
 	if err != nil {
 		return err
 	}
-	if parent == nil && wantsSupervisor() {
-		return supervise()
+	if parent == nil && system.WantsSupervisor() {
+		return system.Supervise()
 	}
 	o.supervisor = parent
-	old, err := findPredecessor()
+	old, err := upgrade.FindPredecessor()
 	if err != nil {
 		return err
 	}
 	o.predecessor, o.restartable = old, true
 	err = serve(from, o)
-	old.fail(err)
+	old.Fail(err)
 	return err
 }
 
@@ -40,9 +43,9 @@ func serve(from config.Loader, o Options) error {
 	signals := make(chan os.Signal, 8)
 	signal.Notify(signals, syscall.SIGHUP, syscall.SIGUSR1, syscall.SIGUSR2, syscall.SIGTERM, syscall.SIGINT)
 	defer signal.Stop(signals)
-	o.historyFile = historyFile(os.Getenv)
-	o.history = openHistory(o.historyFile, o.Log.Logger)
-	from.Previous = o.history.previousContent
+	o.historyFile = history.File(os.Getenv)
+	o.history = history.Open(o.historyFile, o.Log.Logger)
+	from.Previous = o.history.PreviousContent
 	first := from
 	first.Starts = true
 	cfg, err := first.Load()

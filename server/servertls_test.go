@@ -1,13 +1,9 @@
 package server
 
 import (
-	"crypto/tls"
-	"crypto/x509"
 	"fmt"
 	"io"
 	"net"
-	"net/url"
-	"strings"
 	"testing"
 
 	"github.com/weirlb/weir/internal/test/weirtest"
@@ -48,20 +44,5 @@ tcp:
 				t.Errorf("reached: %t, want %t\n%s", got, tt.reached, r.log.String())
 			}
 		})
-	}
-}
-
-// TestPeerURI checks certificates for a URI, such as the identity that a service mesh gives.
-func TestPeerURI(t *testing.T) {
-	c := new(tls.Config)
-	peerNamesOf("spiffe://shop/db", nil).verify(c)
-	leaf := new(x509.Certificate)
-	state := tls.ConnectionState{PeerCertificates: []*x509.Certificate{leaf}}
-	if err := c.VerifyConnection(state); err == nil || !strings.Contains(err.Error(), "peerCertURI") {
-		t.Errorf("without the URI: %v", err)
-	}
-	leaf.URIs = append(leaf.URIs, &url.URL{Scheme: "spiffe", Host: "shop", Path: "/web"}, &url.URL{Scheme: "spiffe", Host: "shop", Path: "/db"})
-	if err := c.VerifyConnection(state); err != nil {
-		t.Error(err)
 	}
 }

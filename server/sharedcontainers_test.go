@@ -12,7 +12,6 @@ import (
 
 	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/cluster"
-	"github.com/weirlb/weir/internal/provider"
 	"github.com/weirlb/weir/internal/provider/inventory"
 	"github.com/weirlb/weir/internal/test/weirtest"
 )
@@ -121,7 +120,7 @@ func TestContainersOfAllNodes(t *testing.T) {
 			return !slices.ContainsFunc(r.State().Cluster.Members, func(m admin.Member) bool { return !m.SameConfig })
 		}, "nodes with other containers have the same configuration")
 		r.eventually(func() bool {
-			all := r.status("docker at")
+			all := r.sourceStatus("docker at")
 			return len(all) == 2 && all[0].Outcome == "ok" && all[1].Outcome == "ok"
 		}, "it shows the containers of both other nodes")
 	}
@@ -160,7 +159,7 @@ func TestOneServiceOnTwoNodes(t *testing.T) {
 		}
 	}
 	yes := true
-	if _, err := c.nodes[1].order(t.Context(), admin.Order{Service: "app@docker", Backend: a.addr, Drain: &yes}); err != nil {
+	if _, err := c.nodes[1].operator.Override(t.Context(), admin.Order{Service: "app@docker", Backend: a.addr, Drain: &yes}); err != nil {
 		t.Fatal(err)
 	}
 	c.acknowledged(c.nodes[1])
@@ -189,7 +188,7 @@ func TestNodesThatDefineOneRouterDifferently(t *testing.T) {
 	c.dockers[0].run(publishing("x", a.addr, "r.rule=PathPrefix(`/a`)"))
 	c.dockers[1].run(publishing("y", b.addr, "r.rule=PathPrefix(`/b`)"))
 	c.eventually("the contradiction is shown", func(r *running) bool {
-		return slices.ContainsFunc(r.status("container "), func(s admin.Source) bool {
+		return slices.ContainsFunc(r.sourceStatus("container "), func(s admin.Source) bool {
 			both := s.Source + s.Error
 			return strings.Contains(both, "container x at lb-0") && strings.Contains(both, "container y at lb-1")
 		})
@@ -223,18 +222,18 @@ func TestContainersOutliveTheirNode(t *testing.T) {
 	c.answering("the node serves again", "/a", "a")
 
 	c.dockers[0].stop()
-	c.nodes[0].eventually(func() bool { return c.nodes[0].status("docker unix")[0].Outcome == "failed" }, "its Docker is away")
+	c.nodes[0].eventually(func() bool { return c.nodes[0].sourceStatus("docker unix")[0].Outcome == "failed" }, "its Docker is away")
 	d := page(t, "d")
 	c.dockers[1].run(publishing("d", d.addr, "d.rule=PathPrefix(`/d`)"))
 	c.answering("a node without Docker still learns from others", "/d", "d")
 	c.answering("and serves what it had", "/a", "a")
 
-	if err := c.nodes[0].cluster.node.Close(); err != nil { // as in a crash, or a split of the cluster
+	if err := c.nodes[0].node.Current().Node.Close(); err != nil { // as in a crash, or a split of the cluster
 		t.Fatal(err)
 	}
 	c.nodes = c.nodes[1:]
 	silent := func(r *running) bool {
-		return slices.ContainsFunc(r.status("docker at lb-0"), func(s admin.Source) bool { return s.Stale && strings.Contains(s.Error, "0 of 2") })
+		return slices.ContainsFunc(r.sourceStatus("docker at lb-0"), func(s admin.Source) bool { return s.Stale && strings.Contains(s.Error, "0 of 2") })
 	}
 	c.eventually("the node is silent", silent)
 	c.answering("its container is served", "/a", "a")
@@ -260,7 +259,7 @@ func TestContainersOutliveARestart(t *testing.T) {
 		t.Errorf("before the restart: %q", got)
 	}
 	stop()
-	if err := c.nodes[0].cluster.node.Close(); err != nil { // as in a crash
+	if err := c.nodes[0].node.Current().Node.Close(); err != nil { // as in a crash
 		t.Fatal(err)
 	}
 	r, stop = startWithState(t, c.text(1), dir)
@@ -277,7 +276,7 @@ func TestFaultyNode(t *testing.T) {
 	c := startDockerCluster(t, 2, "")
 	c.dockers[0].run(publishing("a", a.addr, "a.rule=PathPrefix(`/a`)"))
 	c.answering("all nodes serve it", "/a", "a")
-	bad := c.nodes[0].cluster.node
+	bad := c.nodes[0].node.Current().Node
 	for _, data := range [][]byte{{'i'}, {'i', 1, 255, 255, 255}, append([]byte{'i', 1, 0, 3}, "abc"...), inventory.Message{Want: []inventory.Sum{1, 2, 3}}.Encode()} {
 		if err := bad.Send("lb-1", data); err != nil {
 			t.Fatal(err)
@@ -315,21 +314,6 @@ func TestJoinedProjectsAreLogged(t *testing.T) {
 	for i, r := range c.nodes {
 		if n := strings.Count(r.log.String(), `projects="blog, shop"`); n != 1 {
 			t.Errorf("node %d warns %d times", i, n)
-		}
-	}
-}
-
-func TestIsLocalDocker(t *testing.T) {
-	for _, tt := range []struct {
-		endpoint string
-		self     bool // weir runs in one of the containers
-		want     bool
-	}{
-		{"unix:///var/run/docker.sock", false, true}, {"tcp://127.0.0.1:2375", false, true}, {"http://localhost:2375", false, true},
-		{"tcp://10.0.0.9:2376", false, false}, {"tcp://socket-proxy:2375", false, false}, {"tcp://socket-proxy:2375", true, true},
-	} {
-		if got := isLocalDocker(tt.endpoint, []provider.Object{{Name: "a"}, {Name: "b", Self: tt.self}}); got != tt.want {
-			t.Errorf("%s, weir is in a container: %t: %t", tt.endpoint, tt.self, got)
 		}
 	}
 }

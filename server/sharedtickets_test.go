@@ -4,42 +4,9 @@ import (
 	"crypto/tls"
 	"fmt"
 	"testing"
-	"time"
-
-	"github.com/google/go-cmp/cmp"
 
 	"github.com/weirlb/weir/internal/test/weirtest"
 )
-
-func TestTicketKeysOfOtherNodes(t *testing.T) {
-	now := time.Unix(1_800_000_000, 0)
-	key := func(id byte, age time.Duration) ticketKey {
-		return ticketKey{Secret: append(make([]byte, 31), id), Created: now.Add(-age)}
-	}
-	keys := []ticketKey{key(1, 0), key(2, time.Hour), key(3, 2*time.Hour), key(4, 3*time.Hour), key(5, 4*time.Hour)}
-	told := decodeTicketKeys(encodeTicketKeys(keys))
-	if diff := cmp.Diff(keys[:toldTickets], told); diff != "" {
-		t.Errorf("told (-want +got):\n%s", diff)
-	}
-	for _, b := range [][]byte{nil, {ticketFormat}, {ticketFormat + 1, 1}, append([]byte{ticketFormat}, make([]byte, 39)...)} {
-		if got := decodeTicketKeys(b); len(got) > 0 {
-			t.Errorf("%x: %v", b, got)
-		}
-	}
-	known := mergeTicketKeys([]ticketKey{key(2, time.Hour), key(9, ticketKeyLifetime)}, told, now)
-	if diff := cmp.Diff(keys[:toldTickets], known); diff != "" {
-		t.Errorf("known (-want +got):\n%s", diff)
-	}
-	if ahead := mergeTicketKeys(nil, []ticketKey{key(1, -1000*time.Hour)}, now); len(ahead) != 1 || len(mergeTicketKeys(ahead, nil, now.Add(ticketKeyLifetime))) != 0 {
-		t.Error("a key of a node whose clock is ahead lives longer")
-	}
-	for i := range 200 {
-		known = mergeTicketKeys(known, []ticketKey{key(byte(10+i), time.Duration(i)*time.Second)}, now)
-	}
-	if len(known) != knownTickets {
-		t.Errorf("%d keys", len(known))
-	}
-}
 
 // A client resumes its session at another node.
 func TestSessionsResumeAtAnotherNode(t *testing.T) {

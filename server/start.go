@@ -2,168 +2,82 @@ package server
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"os"
-	"runtime"
-	"runtime/debug"
 	"time"
 
 	"github.com/weirlb/weir/admin"
-	"github.com/weirlb/weir/discovery"
-	"github.com/weirlb/weir/health"
-	"github.com/weirlb/weir/internal/telemetry/accesslog"
-	"github.com/weirlb/weir/internal/telemetry/span"
-	"github.com/weirlb/weir/l4"
-	"github.com/weirlb/weir/l7/exchange"
+	"github.com/weirlb/weir/server/internal/control"
+	"github.com/weirlb/weir/server/internal/plan"
+	"github.com/weirlb/weir/server/internal/system"
+	"github.com/weirlb/weir/server/internal/topology"
 )
 
-// startServing opens the admin endpoint first, so that it can report what startup waits for, then everything else.
-func (s *Server) startServing(background context.Context) error {
-	if err := s.history.checkLostOverride(s.options.Config); err != nil {
-		return err
-	}
-	start := loadResult{origin: "start", custom: s.custom, found: s.awaitProviders(s.options.Config), cfg: s.options.Config}
-	err := start.prepare(s.history)
-	if err != nil && start.ignored != nil {
-		return fmt.Errorf("load the configuration of the %s at %s: %w\nweir does not fall back to the configuration files, which may restrict less: fix the cause, or change the files to start with them",
-			start.ignored.Since.Origin, start.ignored.Since.At.Format(time.RFC3339), err)
-	}
+// start opens the admin endpoint first, so that it can report what the start is waiting for, and then everything else.
+func (s *Server) start() error {
+	first, err := s.reload.LoadFirst(s.options.Config)
 	if err != nil {
 		return err
 	}
-	first, hash := start.plan, start.hash
-	s.options.Log.set(first.log)
-	s.startOptions = first.start
-	loops := s.applyLimits(first)
-	ln, err := s.listenAdmin(first.start.admin)
+	p, log := first.Plan, s.loop.Log
+	s.options.Log.set(p.Log)
+	limits := system.ApplyLimits(p, log)
+	ln, err := s.upgrade.ListenAdmin(p.Start.Admin)
 	if err != nil {
 		return err
 	}
-	s.admin = admin.New(s.adminOptions(first.access.access()))
-	s.serveAdmin(ln)
-	stored := primariesFile{primariesPath(first.start.cluster, s.options.historyFile), s.log}
-	if err := s.joinAndOpen(first, loops, stored.read()); err != nil {
-		_ = s.admin.Close()
+	s.endpoint.Serve(ln, p, s.upgrade.AdminGate())
+	if err := s.open(p, limits); err != nil {
+		s.endpoint.Close()
 		return err
 	}
-	s.reload.current, s.reload.hash, s.reload.generation = start.cfg, hash, 1
-	s.remember(start, changes{})
-	s.setProvided(start)
-	s.reload.last = admin.LastReload{At: time.Now(), OK: true}
-	s.timer = time.NewTimer(time.Hour)
-	s.resetTimer()
-	s.opened = true
-	if s.predecessor != nil {
-		s.inheritServers(s.predecessor.offer.State)
+	s.reload.ActivateFirst(first)
+	for _, part := range control.Select[control.Starter](s.parts) {
+		part.Start()
 	}
-	s.startPrimaries(background, stored)
-	s.publishConfigSum()
-	s.publish()
-	s.logClientAddress(start.cfg)
-	if start.cfg.TakenForTraefiks() {
-		s.log.Info("defaults are those of Traefik, because the configuration has providers", "remedy", "write defaults: traefik to keep them, or defaults: weir")
+	s.systemd.FeedWatchdog(s.topology.Engine().EventLoops())
+	if first.Config.TakenForTraefiks() {
+		log.Info("defaults are those of Traefik, because the configuration has providers", "remedy", "write defaults: traefik to keep them, or defaults: weir")
 	}
-	s.log.Info("serving", "version", s.options.Build.Version, "entrypoints", len(s.entrypoints), "services", len(s.plan.services)+len(s.http.services),
-		"loops", loops, "max_connections", s.maxConnections, "admin", ln.Addr().String(), "config", hash[:12], "generation", 1)
-	s.events.info(admin.Event{Kind: "start", Text: "weir " + s.options.Build.Version + " serves"})
-	s.checkReady()
-	s.announce()
-	if s.predecessor != nil {
-		s.follow(s.predecessor.link, s.handlePredecessor)
-	} else {
-		s.awaitRestart()
-		s.startOrdering()
-	}
-	s.watch(background)
-	s.feedWatchdog(background)
-	s.watchLimits(background)
-	s.background.Go(func() { s.shareLimits(background) })
-	s.background.Go(func() { s.recordTraffic(background) })
-	s.watchFailures(background)
-	s.background.Go(func() { s.keepProviders(background) })
+	log.Info("serving", "version", s.options.Build.Version, "entrypoints", len(p.Entrypoints), "services", len(p.Services)+len(p.HTTP.Services),
+		"loops", limits.Loops, "max_connections", limits.Connections, "admin", ln.Addr().String(), "config", first.Hash[:12], "generation", 1)
+	s.loop.Events.Info(admin.Event{Kind: "start", Text: "weir " + s.options.Build.Version + " serves"})
 	return nil
 }
 
-// applyLimits sets the process-wide limits, which reloads do not change, and returns the number of event loops.
-func (s *Server) applyLimits(first *plan) (loops int) {
-	if limit := setMemoryLimit("/"); limit > 0 {
-		s.log.Info("Go memory limit set from cgroup", "bytes", limit)
-	}
-	s.memoryLimit = debug.SetMemoryLimit(-1)
-	s.shareMemory()
-	descriptors, err := raiseFileLimit()
-	if err != nil {
-		s.log.Warn("cannot raise open file limit", "limit", descriptors, "error", err)
-	}
-	loops = first.start.loops
-	if loops == 0 {
-		loops = runtime.GOMAXPROCS(0)
-	}
-	addSpareProcessor(loops)
-	addrs := 0
-	for _, e := range first.entrypoints {
-		addrs += len(e.addrs)
-	}
-	s.maxFlows = flowLimit(descriptors, addrs*loops)
-	s.maxConnections = first.start.maxConnections
-	if s.maxConnections == 0 {
-		s.maxConnections = connectionLimit(descriptors, addrs*loops)
-	}
-	s.maxUpstreamConns = upstreamConnLimit(descriptors, addrs*loops, s.maxConnections)
-	return loops
-}
-
-// joinAndOpen joins the cluster, if there is one, and opens the entrypoints.
-func (s *Server) joinAndOpen(first *plan, loops int, stored map[string]primaryEntry) error {
-	if err := s.predecessor.takeClusterAddress(); err != nil {
-		return err
-	}
-	if err := s.joinCluster(first.start.cluster); err != nil {
-		return err
-	}
-	if err := s.openTopology(first, loops, stored); err != nil {
-		s.leaveCluster()
-		return err
-	}
-	return nil
-}
-
-// openTopology starts the event loops and applies the first plan.
-func (s *Server) openTopology(first *plan, loops int, stored map[string]primaryEntry) error {
-	accessLog := accesslog.New(func(err error) { s.log.Error("cannot write access log", "error", err) })
-	engine, err := l4.NewServer(l4.Options{Loops: loops, MaxConnections: s.maxConnections, MaxFlows: s.maxFlows, AccessLog: accessLog, Log: s.log, Validation: s.acme.TLS})
-	if err != nil {
-		return errors.Join(err, accessLog.Close(context.Background()))
-	}
-	hostname, err := os.Hostname()
-	if err != nil {
-		s.log.Warn("cannot read host name; X-Forwarded-Server is not sent", "error", err)
-	}
-	spans := span.NewQueue()
-	requests := exchange.NewServer(exchange.Options{
-		Loops: engine.EventLoops(), Hostname: hostname, AccessLog: accessLog, Spans: spans, MaxLinks: s.maxUpstreamConns,
-		Others: engine.Relayed, Log: s.log, Challenge: s.acme.HTTP,
+// open starts the event loops, takes over the predecessor's state, joins the cluster and applies the first plan.
+func (s *Server) open(p *plan.Plan, limits system.Limits) error {
+	err := s.topology.Open(topology.Options{
+		Limits: limits, Version: s.options.Build.Version, PrimariesFile: topology.PrimariesPath(p.Start.Cluster, s.options.stateDir()),
+		ACME: s.certs.ACME(), Admin: &s.endpoint.Routed, Offload: s.kernel, Provided: s.providers.Servers,
+		SetLog: s.options.Log.set, SetAdminAccess: s.endpoint.Configure,
 	})
-	s.topology = newTopology(engine, newHTTPTopology(requests, &s.routedAdmin), accessLog, s.log)
-	s.ordered = s.acme
-	s.tracer = tracer{queue: spans, version: s.options.Build.Version, host: hostname}
-	s.files = &discovery.Watcher{Failed: s.warnPolling("discovery files")}
-	s.probeCallbacks = probeCallbacks{onTransition: s.sendTransition, onWarning: s.logCheckWarning, pace: new(health.Pace)}
-	s.wake, s.setLog, s.onSourceUpdate = s.signalFailure, s.options.Log.set, s.sendSourceUpdate
-	s.setAdminAccess, s.provided = s.applyAdminAccess, s.providers.servers
-	s.primaries.restore(stored)
-	s.primaries.unsettled = s.cluster != nil && s.predecessor == nil
-	if err := s.predecessor.passTo(s.topology); err != nil {
-		engine.Close()
-		return errors.Join(err, accessLog.Close(context.Background()))
+	if err != nil {
+		return err
 	}
-	if s.cluster != nil {
-		s.probeCallbacks.onProbe, s.orders = s.cluster.pending.add, s.cluster.orders()
+	err = s.upgrade.Inherit()
+	if err == nil {
+		err = s.node.Join(p.Start.Cluster)
 	}
-	if _, err := s.apply(first, time.Now()); err != nil {
-		engine.Close()
-		return errors.Join(err, accessLog.Close(context.Background()))
+	if err == nil {
+		_, err = s.topology.Apply(p, time.Now())
 	}
-	return nil
+	if err != nil {
+		s.node.Leave()
+		s.topology.Close()
+		s.topology.CloseLogs(context.Background())
+	}
+	return err
+}
+
+// close closes whatever the graceful shutdown has left open, dependents first.
+func (s *Server) close() {
+	s.announce.Close()
+	s.node.Leave()
+	s.topology.Close()
+	s.kernel.Close() // takes seconds with many flows, so it comes before the deadline starts
+	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
+	defer cancel()
+	s.topology.CloseLogs(ctx)
+	s.endpoint.Shutdown(ctx)
+	s.loop.Log.Info("stopped", "took", fmt.Sprint(time.Since(s.loop.Phase().StopAt).Round(time.Millisecond)))
 }

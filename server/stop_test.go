@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/internal/test/weirtest"
+	"github.com/weirlb/weir/server/internal/parttest"
 )
 
 func withLifeCycle(text, keys string) string {
@@ -163,9 +164,9 @@ func TestReadyzFollowsReadiness(t *testing.T) {
 	a := weirtest.Serve(t, weirtest.WhoWhenAsked("a"))
 	adminAddr := weirtest.FreeAddr(t)
 	text := withLifeCycle(tcpConfig("127.0.0.1:0", a.Addr), "requestAcceptGraceTimeout: 1m")
-	r := &running{t: t, log: new(safeBuffer)}
+	r := &running{t: t, log: new(parttest.Log)}
 	r.Server = New(Options{
-		Config: parse(t, `admin: { address: "`+adminAddr+`" }`+"\n"+text), Log: NewLog(r.log), Build: Build{"test", "none"},
+		Config: parttest.Parse(t, `admin: { address: "`+adminAddr+`" }`+"\n"+text), Log: NewLog(r.log), Build: Build{"test", "none"},
 	})
 	if len(r.State().NotReady) == 0 {
 		t.Error("ready before it runs")
@@ -184,11 +185,11 @@ func TestReadyzFollowsReadiness(t *testing.T) {
 	if got := status(); got != http.StatusOK {
 		t.Errorf("/readyz is %d", got)
 	}
-	r.do(t.Context(), func() { r.beginStop("test") })
+	r.loop.Do(t.Context(), func() { r.beginStop("test") })
 	if got := status(); got != http.StatusServiceUnavailable {
 		t.Errorf("/readyz is %d while stopping", got)
 	}
-	r.do(t.Context(), func() { r.stopNow("test") })
+	r.loop.Do(t.Context(), func() { r.stop.Force("test") })
 	if err := <-signals; err != nil {
 		t.Error(err)
 	}

@@ -21,7 +21,7 @@ func TestClusterDrainsOverATime(t *testing.T) {
 	}
 	yes := true
 	begun := time.Now()
-	if _, err := c.nodes[0].order(t.Context(), admin.Order{Service: "app", Backend: b.Addr, Drain: &yes, Over: time.Second}); err != nil {
+	if _, err := c.nodes[0].operator.Override(t.Context(), admin.Order{Service: "app", Backend: b.Addr, Drain: &yes, Over: time.Second}); err != nil {
 		t.Fatal(err)
 	}
 	for i, client := range clients {
@@ -40,7 +40,7 @@ func TestDrainOverRefusals(t *testing.T) {
 	for _, o := range []admin.Order{
 		{Service: "app", Drain: &yes, Over: -time.Second}, {Service: "app", Drain: &yes, Over: 1000 * time.Hour}, {Service: "app", Drain: &no, Over: time.Second},
 	} {
-		if _, err := r.order(t.Context(), o); err == nil {
+		if _, err := r.operator.Override(t.Context(), o); err == nil {
 			t.Errorf("%+v is obeyed", o)
 		}
 	}

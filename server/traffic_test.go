@@ -13,7 +13,7 @@ import (
 func TestTrafficOfConnections(t *testing.T) {
 	up, refused := weirtest.Serve(t, weirtest.Echo), weirtest.Refused(t)
 	r := start(t, tcpConfig("127.0.0.1:0", up.Addr, refused))
-	r.readTraffic(true) // the sample with which the windows begin
+	r.status.Sample() // the sample with which the windows begin
 	const conns = 20
 	for range conns {
 		c := dial(t, r.addr("web"))
@@ -22,10 +22,10 @@ func TestTrafficOfConnections(t *testing.T) {
 	}
 	var got *admin.TrafficReport
 	r.eventually(func() bool {
-		got = r.readTraffic(true)
+		got = r.status.Sample()
 		return got.Total.Active == 0
 	}, "connections end")
-	got = r.readTraffic(true) // the bytes of the last one may have been read before its end was
+	got = r.status.Sample() // the bytes of the last one may have been read before its end was
 
 	e := got.Entrypoints[0]
 	if n := e.Last10s.Connections * e.Last10s.Seconds; int(n+0.5) != conns {
@@ -59,7 +59,7 @@ http:
   routers: { all: { rule: "PathPrefix(`+"`/`"+`)", service: app } }
   services: { app: { loadBalancer: { servers: [ { url: "http://`+weirtest.Serve(t, weirtest.Answer("HTTP/1.1 200 OK\r\nContent-Length: 5\r\nConnection: close\r\n\r\nhello")).Addr+`" } ] } } }
 `)
-	r.readTraffic(true)
+	r.status.Sample()
 	const requests = 10
 	for range requests {
 		resp, err := http.Get("http://" + r.addr("web") + "/")
@@ -71,11 +71,11 @@ http:
 	}
 	var got *admin.TrafficReport
 	r.eventually(func() bool {
-		got = r.readTraffic(true)
+		got = r.status.Sample()
 		b := &got.Backends[0].Last10s
 		return int(b.Requests*b.Seconds+0.5) == requests
 	}, "all requests are counted")
-	got = r.readTraffic(true) // the others are counted before the backend, but may have been read earlier
+	got = r.status.Sample() // the others are counted before the backend, but may have been read earlier
 	for name, rates := range map[string]*admin.Rates{
 		"entrypoint": &got.Entrypoints[0].Last10s, "total": &got.Total.Last10s, "service": &got.Services[0].Last10s, "backend": &got.Backends[0].Last10s,
 	} {
@@ -83,7 +83,7 @@ http:
 			t.Errorf("%s: %d requests, %+v", name, n, rates)
 		}
 	}
-	if c := r.busiestClients(); len(c) != 1 || c[0].Client != "127.0.0.1" || c[0].Requests == 0 || c[0].BytesOut == 0 {
+	if c := r.status.Clients(); len(c) != 1 || c[0].Client != "127.0.0.1" || c[0].Requests == 0 || c[0].BytesOut == 0 {
 		t.Errorf("clients: %+v", c)
 	}
 }
@@ -101,10 +101,10 @@ func TestNoBurstAfterReload(t *testing.T) {
 		c.Close()
 	}
 	r.mustReload(tcpConfig("127.0.0.1:0", other.Addr))
-	r.readTraffic(true)
+	r.status.Sample()
 	r.mustReload(with)
-	r.readTraffic(true)
-	got := r.readTraffic(true)
+	r.status.Sample()
+	got := r.status.Sample()
 	if b := got.Backends[0]; b.Address != a.Addr || r.backend(a.Addr).Connections < 51 {
 		t.Fatalf("the backend is another one: %+v", b)
 	}

@@ -16,6 +16,11 @@ const MaxSize = 4 << 20
 
 // Read returns the decoded content of a file of at most limit bytes. The error is an *fs.PathError.
 func Read(path string, limit int64) ([]byte, error) {
+	data, err := readBytes(path, limit)
+	return Decode(data), err
+}
+
+func readBytes(path string, limit int64) ([]byte, error) {
 	f, err := os.Open(path)
 	if err != nil {
 		return nil, err
@@ -28,7 +33,7 @@ func Read(path string, limit int64) ([]byte, error) {
 	if int64(len(data)) > limit {
 		return nil, &fs.PathError{Op: "read", Path: path, Err: fmt.Errorf("longer than %d bytes", limit)}
 	}
-	return Decode(data), nil
+	return data, nil
 }
 
 // Decode converts text to UTF-8 with LF line endings and without a byte order mark. It recognizes UTF-16 by its byte
@@ -56,4 +61,13 @@ func fromUTF16(data []byte, order binary.ByteOrder) []byte {
 		units[i] = order.Uint16(data[2*i:])
 	}
 	return []byte(string(utf16.Decode(units)))
+}
+
+// ReadTextOrDER is like Read, but leaves a file in DER encoding, such as a revocation list, unchanged.
+func ReadTextOrDER(path string, limit int64) ([]byte, error) {
+	data, err := readBytes(path, limit)
+	if len(data) > 1 && data[0] == 0x30 && data[1]&0xf8 == 0x80 { // a sequence of 128 bytes or more, which is never UTF-8
+		return data, err
+	}
+	return Decode(data), err
 }

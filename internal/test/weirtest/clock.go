@@ -35,7 +35,7 @@ func SkewedBinary(t testing.TB, ahead time.Duration) string {
 // buildSkewed compiles only the package time anew. The linker accepts it for packages that were compiled with the original, because
 // what it exports is the same.
 func buildSkewed(ahead int64) (string, error) {
-	root, err := moduleRoot()
+	root, err := ModuleRoot()
 	if err != nil {
 		return "", err
 	}

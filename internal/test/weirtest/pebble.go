@@ -20,7 +20,7 @@ import (
 
 // buildPebble compiles Pebble, Let's Encrypt's CA for tests, once per test binary. Its version is in tools/pebble/go.mod.
 var buildPebble = sync.OnceValues(func() (string, error) {
-	root, err := moduleRoot()
+	root, err := ModuleRoot()
 	if err != nil {
 		return "", err
 	}

@@ -35,7 +35,7 @@ func aptPackage(program string) string {
 // alwaysInstalled reports whether tests without the build tag "system" may start a program: go, git, sh, or a binary that
 // was built into bin/.
 func alwaysInstalled(program string) bool {
-	root, err := moduleRoot()
+	root, err := ModuleRoot()
 	built := err == nil && strings.HasPrefix(program, filepath.Join(root, "bin")+"/")
 	return built || slices.Contains([]string{"go", "git", "sh"}, program)
 }

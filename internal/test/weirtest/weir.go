@@ -39,7 +39,7 @@ type buildOptions struct {
 
 // build compiles cmd/weir into a directory under bin/ and returns its path.
 func build(place string, o buildOptions) (string, error) {
-	root, err := moduleRoot()
+	root, err := ModuleRoot()
 	if err != nil {
 		return "", err
 	}
@@ -66,8 +66,8 @@ func build(place string, o buildOptions) (string, error) {
 	return path, nil
 }
 
-// moduleRoot returns the directory of go.mod, above the test's working directory.
-func moduleRoot() (string, error) {
+// ModuleRoot returns the directory of go.mod, above the test's working directory.
+func ModuleRoot() (string, error) {
 	dir, err := os.Getwd()
 	if err != nil {
 		return "", err

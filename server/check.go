@@ -1,0 +1,46 @@
+package server
+
+import (
+	"github.com/weirlb/weir/config"
+	"github.com/weirlb/weir/server/internal/plan"
+	"github.com/weirlb/weir/server/internal/system"
+)
+
+// MiddlewareFactory creates a custom HTTP middleware from its name and its options, which are the value of
+// http.middlewares.NAME.plugin.KIND:
+//
+//	func(name string, options json.RawMessage) (*exchange.Middleware, error)
+//
+// It is called to check a configuration and again to apply it, so it must not start goroutines, open anything or keep
+// state. Its error is shown to the author of the configuration, and should name the option and what is wrong with it.
+type MiddlewareFactory = plan.MiddlewareFactory
+
+// Check is CheckWith without custom middlewares.
+func Check(cfg *config.Config) error { return plan.Check(nil, cfg) }
+
+// CheckWith returns all errors in a loaded configuration, as a config.Problems. It reads the files that the
+// configuration names, and neither binds nor connects.
+func CheckWith(middlewares map[string]MiddlewareFactory, cfg *config.Config) error {
+	return plan.Check(middlewares, cfg)
+}
+
+// HostFinding is a property of this machine that limits a configuration or prevents it from working. Text describes
+// the problem, and Mend is the command or setting that fixes it.
+type HostFinding = system.HostFinding
+
+// CheckHost returns what is wrong with this machine for a valid configuration. It makes no lasting change.
+func CheckHost(cfg *config.Config) []HostFinding { return system.CheckHost(cfg) }
+
+// Question is an HTTP request for Explain: an absolute URL, a Method, a Header, the Client's address, and an optional
+// Entrypoint.
+type Question = plan.Question
+
+// Route is the router, middlewares and service that a request gets at one entrypoint.
+type Route = plan.Route
+
+// RouteVerdict says whether one router matches a request, and why.
+type RouteVerdict = plan.RouteVerdict
+
+// Explain returns which routers match a request, and why. It reads the files that the configuration names, and neither
+// binds nor connects. The error is a config.Problems, or says what is wrong with the question.
+func Explain(cfg *config.Config, q Question) ([]Route, error) { return plan.Explain(cfg, q) }

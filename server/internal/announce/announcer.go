@@ -1,0 +1,92 @@
+// Package announce announces virtual IPs and BGP routes while the node can serve them.
+package announce
+
+import (
+	"log/slog"
+	"sync/atomic"
+	"time"
+
+	"github.com/weirlb/weir/admin"
+	"github.com/weirlb/weir/internal/network/bgp"
+	"github.com/weirlb/weir/internal/network/vip"
+	"github.com/weirlb/weir/server/internal/control"
+	"github.com/weirlb/weir/server/internal/node"
+	"github.com/weirlb/weir/server/internal/topology"
+)
+
+// Announcer attracts clients to this node while it can serve them, with virtual IPs and BGP routes. Only the control
+// goroutine may call its methods, unless a method says otherwise.
+type Announcer struct {
+	loop     *control.Loop
+	log      *slog.Logger
+	topology *topology.Topology
+	node     *node.Node
+	stale    func() string
+
+	virtual   virtualAddresses
+	addresses atomic.Pointer[vip.Manager] // nil unless the running node has virtual or announced addresses
+	coverage  coverage
+	routes    routes
+	speaker   atomic.Pointer[bgp.Speaker] // routes.speaker, for other goroutines
+}
+
+// New returns an announcer. stale returns why this node's configuration is too old to attract clients, or "".
+func New(loop *control.Loop, t *topology.Topology, n *node.Node, stale func() string) *Announcer {
+	a := &Announcer{loop: loop, log: loop.Log, topology: t, node: n, stale: stale}
+	n.Subscribe(node.Subscriber{Signal: a.receiveStanding, Closing: func(leave bool) {
+		if leave {
+			a.releaseAddresses()
+		} else {
+			a.leaveAddresses()
+		}
+	}})
+	return a
+}
+
+// Reconcile implements control.Reconciler.
+func (a *Announcer) Reconcile(now time.Time) (next time.Time) {
+	a.measureCoverage(!now.Before(a.coverage.next), now)
+	a.updateFitness()
+	a.useAddresses()
+	a.announceRoutes(now)
+	if len(a.coverage.fronts) == 0 {
+		return next
+	}
+	return a.coverage.next
+}
+
+// Export implements control.Part.
+func (a *Announcer) Export(p *control.Parcel) {
+	switch p.Stage {
+	case control.Offer:
+		p.Put("addresses", a.addressHandover())
+	case control.Transfer:
+		a.passRoutes(p)
+	}
+}
+
+// Import implements control.Part.
+func (a *Announcer) Import(p *control.Parcel) {
+	switch p.Stage {
+	case control.Offer:
+		var h addressHandover
+		p.Get("addresses", &h)
+		a.virtual.inherit(h)
+	case control.Transfer:
+		a.continueRoutes(p)
+	}
+}
+
+// Report implements status.Reporter.
+func (a *Announcer) Report(out *admin.State, _ *topology.View, _ admin.Part) {
+	out.BGP = a.bgpSessions()
+	if out.Cluster != nil {
+		a.addAddresses(out.Cluster)
+	}
+}
+
+// OwnsAddress reports whether this node owns a virtual IP. It is safe on any goroutine.
+func (a *Announcer) OwnsAddress() bool {
+	m := a.addresses.Load()
+	return m != nil && m.Holds()
+}

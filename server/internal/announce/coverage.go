@@ -1,0 +1,169 @@
+package announce
+
+import (
+	"cmp"
+	"net/netip"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/weirlb/weir/config"
+	"github.com/weirlb/weir/internal/network/vip"
+	"github.com/weirlb/weir/server/internal/control"
+	"github.com/weirlb/weir/server/internal/plan"
+	"github.com/weirlb/weir/server/internal/topology"
+	"github.com/weirlb/weir/upstream"
+)
+
+// coverageInterval is how often the services behind virtual and announced addresses are measured. With many services it is longer, up to
+// maxCoverageInterval, so that measuring takes at most a fiftieth of the time.
+const (
+	coverageInterval    = 200 * time.Millisecond
+	maxCoverageInterval = time.Second
+)
+
+// coverage measures which services behind the virtual addresses and the addresses of BGP this node can serve. Only Run's goroutine
+// uses it.
+type coverage struct {
+	plan     *plan.Plan // of the next three fields
+	routes   *config.BGP
+	fronts   []*front
+	services map[string]*frontService // by key
+
+	next     time.Time     // when the next measurement is due
+	measured *vip.Services // the last result
+}
+
+// front is a set of addresses that have the same entrypoints.
+type front struct {
+	virtual, announced []netip.Addr
+	services           []*frontService
+	coverage           vip.Coverage // as last measured
+}
+
+// follow finds the services behind the addresses. It reports whether the configuration has changed.
+func (c *coverage) follow(p *plan.Plan, routes *config.BGP) bool {
+	if p == c.plan && routes == c.routes {
+		return false
+	}
+	before := c.services
+	c.plan, c.routes, c.fronts, c.services = p, routes, nil, make(map[string]*frontService)
+	byEntrypoints := make(map[string]*front)
+	frontOf := func(addrs ...netip.Addr) *front {
+		names := slices.DeleteFunc(control.SortedKeys(p.Entrypoints), func(name string) bool { return !slices.ContainsFunc(addrs, p.Entrypoints[name].ListensAt) })
+		id := strings.Join(names, "\n")
+		if byEntrypoints[id] == nil {
+			f := new(front)
+			for _, key := range p.ServicesOf(names) {
+				if c.services[key] == nil {
+					c.services[key] = cmp.Or(before[key], newFrontService(key))
+				}
+				f.services = append(f.services, c.services[key])
+			}
+			byEntrypoints[id], c.fronts = f, append(c.fronts, f)
+		}
+		return byEntrypoints[id]
+	}
+	for _, a := range p.Addresses {
+		f := frontOf(append([]netip.Addr{a.IP}, a.With...)...)
+		f.virtual = append(f.virtual, a.IP)
+	}
+	for _, addr := range plan.AnnouncedAddrs(routes) {
+		f := frontOf(addr)
+		f.announced = append(f.announced, addr)
+	}
+	return true
+}
+
+// measure looks at all services, and starts the probes that q asks for.
+func (c *coverage) measure(t *topology.Topology, q *vip.Questions, now time.Time) {
+	out := &vip.Services{Behind: make(map[netip.Addr]vip.Coverage), Announces: c.routes != nil}
+	for key, s := range c.services {
+		s.pools = t.ServingPools(s.pools[:0], key)
+		s.look(now)
+		if since, asked := q.Asked[s.id]; asked && s.confirm(since, now) {
+			out.Reached = append(out.Reached, s.id)
+		}
+		proven, disputed := q.Disputed[s.id]
+		s.recheck(disputed && !proven, now)
+	}
+	slices.Sort(out.Reached)
+	for _, f := range c.fronts {
+		f.measure(q, now)
+		for _, ip := range f.virtual {
+			out.Behind[ip] = f.coverage
+		}
+		if len(f.announced) > 0 {
+			out.Announced = append(out.Announced, f.coverage.Missing...)
+		}
+	}
+	if len(out.Behind) > 0 {
+		out.Share, out.Interval = checkedShare(t)
+	}
+	c.measured = out
+	c.next = time.Now().Add(min(max(coverageInterval, 50*time.Since(now)), maxCoverageInterval))
+}
+
+// measure counts the services of a front.
+func (f *front) measure(q *vip.Questions, now time.Time) {
+	inUse, wanted := len(f.announced) > 0, time.Time{}
+	for _, ip := range f.virtual {
+		inUse, wanted = inUse || q.Held[ip], control.Later(wanted, q.Wanted[ip])
+	}
+	f.coverage = vip.Coverage{}
+	for _, s := range f.services {
+		switch s.state {
+		case serviceServed:
+			if f.coverage.Served++; inUse {
+				s.keepWatch(now)
+			}
+			if !wanted.IsZero() && !f.coverage.Confirmed && f.coverage.Served <= maxProbedAtOnce {
+				f.coverage.Confirmed = s.confirm(wanted, now)
+			}
+		case serviceMissing:
+			f.coverage.Missing = append(f.coverage.Missing, vip.Outage{ID: s.id, Name: s.name, Failed: s.failed})
+		case serviceUndecided:
+		}
+	}
+}
+
+// checkedShare returns how many of the checked servers are up, as in vip.Services.Share, and the longest interval of their checks.
+func checkedShare(t *topology.Topology) (share uint16, interval time.Duration) {
+	servers, checked, up := 0, 0, 0
+	for _, p := range t.Pools() {
+		servers += len(p.Backends())
+		for _, b := range p.Backends() {
+			if b.Checker() == nil {
+				continue
+			}
+			checked++
+			interval = max(interval, b.Check().Options.Interval, b.Check().Options.UnhealthyInterval)
+			if b.Live().Health() == upstream.Up {
+				up++
+			}
+		}
+	}
+	if checked == 0 && servers > 0 {
+		return 1000, 0
+	}
+	return uint16(1000 * up / max(checked, 1)), interval
+}
+
+// measureCoverage measures the services behind the addresses if that is due, or if the plan has changed.
+func (a *Announcer) measureCoverage(due bool, now time.Time) {
+	p := a.topology.Plan()
+	switch changed := a.coverage.follow(p, p.BGP); {
+	case changed || due && len(a.coverage.fronts) > 0 && !a.loop.Phase().Replaced():
+		a.coverage.measure(a.topology, a.questions(), now)
+	case due:
+		a.coverage.next = now.Add(coverageInterval)
+	}
+}
+
+// questions returns what the comparison with the other nodes needs and has found.
+func (a *Announcer) questions() *vip.Questions {
+	if m := a.addresses.Load(); m != nil {
+		return m.Questions()
+	}
+	return new(vip.Questions)
+}

@@ -1,0 +1,63 @@
+package announce
+
+import (
+	"slices"
+	"time"
+
+	"github.com/weirlb/weir/internal/network/bgp"
+	"github.com/weirlb/weir/internal/network/vip"
+)
+
+// Every change of a preference makes routers move connections between nodes, so each has to be due for a while.
+const (
+	// Without other nodes to compare with: how long all services, or some, have to be missing.
+	reserveDelay  = time.Second
+	degradedDelay = 5 * time.Second
+	// sharedOutageDelay is how long all services have to be missing if no other node reaches one either. Routers may know another site.
+	sharedOutageDelay = 10 * time.Second
+	recoveryDelay     = 5 * time.Second
+)
+
+// preferenceOrder lists the preferences that depend on the services, the best first.
+var preferenceOrder = []bgp.Preference{bgp.Normal, bgp.Degraded, bgp.Reserve}
+
+// preferenceOf returns the preference that fits a coverage.
+func preferenceOf(c vip.Coverage) bgp.Preference {
+	switch {
+	case len(c.Missing) == 0:
+		return bgp.Normal
+	case c.Served > 0:
+		return bgp.Degraded
+	}
+	return bgp.Reserve
+}
+
+// routePreference is how much routers should like an address at this node.
+type routePreference struct {
+	current, due bgp.Preference
+	since        time.Time // of due
+}
+
+// follow updates the preference. q has the comparison with the other nodes; clustered says that there are any.
+func (r *routePreference) follow(c vip.Coverage, q *vip.Questions, clustered bool, now time.Time) {
+	due, delay := preferenceOf(c), reserveDelay
+	switch {
+	case slices.ContainsFunc(c.Missing, func(o vip.Outage) bool { return q.Disputed[o.ID] }):
+		delay = 0 // the proof has taken its time
+	case due == bgp.Degraded && clustered:
+		due = bgp.Normal // no other node is known to do better
+	case due == bgp.Degraded:
+		delay = degradedDelay
+	case q.Compared:
+		delay = sharedOutageDelay
+	}
+	if slices.Index(preferenceOrder, due) < slices.Index(preferenceOrder, r.current) {
+		delay = recoveryDelay
+	}
+	if due != r.due || r.since.IsZero() {
+		r.due, r.since = due, now
+	}
+	if now.Sub(r.since) >= delay {
+		r.current = due
+	}
+}

@@ -1,0 +1,212 @@
+package announce
+
+import (
+	"context"
+	"fmt"
+	"net/netip"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/weirlb/weir/admin"
+	"github.com/weirlb/weir/cluster"
+	"github.com/weirlb/weir/internal/network/vip"
+	"github.com/weirlb/weir/server/internal/node"
+	"github.com/weirlb/weir/server/internal/plan"
+)
+
+// addressMoveLimit is how long a stop waits until another node has taken over the virtual addresses of this one.
+const addressMoveLimit = 3 * time.Second
+
+// virtualAddresses is what the server keeps beside the manager of the virtual addresses. Only Run's goroutine uses it, except for taken and
+// fitness.
+type virtualAddresses struct {
+	plan      *plan.Plan      // whose addresses the manager has
+	left      bool            // a process or manager before this one may have left addresses in the kernel
+	inherited addressHandover // of that one
+	taken     atomic.Uint64   // how often this node has taken an address
+	fitness   fitness
+}
+
+// addressHandover is what a process tells the one that replaces it about the virtual addresses.
+type addressHandover struct {
+	Obstacle string      `json:"obstacle,omitempty"` // of addressObstacle
+	Taken    uint64      `json:"taken,omitempty"`
+	Memos    []vip.Memo  `json:"memos,omitempty"`
+	Places   []vip.Place `json:"places,omitempty"`
+}
+
+func (a *Announcer) addressHandover() addressHandover {
+	h := addressHandover{Obstacle: a.addressObstacle(), Taken: a.virtual.taken.Load()}
+	if m := a.addresses.Load(); m != nil {
+		h.Memos, h.Places = m.Memos(), m.Places()
+	}
+	return h
+}
+
+// inherit makes the next manager continue with the addresses of an earlier one.
+func (v *virtualAddresses) inherit(h addressHandover) {
+	v.left, v.inherited = true, h
+	v.taken.Store(h.Taken)
+}
+
+// useAddresses makes the virtual addresses of the present plan the active ones. With BGP alone, the manager has no addresses and only
+// compares the services with the other nodes.
+func (a *Announcer) useAddresses() {
+	v, node := &a.virtual, a.node.Current()
+	if node == nil {
+		return
+	}
+	m := a.addresses.Load()
+	if m == nil && len(a.coverage.fronts) > 0 {
+		m, v.plan = a.newAddressManager(node), nil
+		a.addresses.Store(m)
+	}
+	if m != nil && v.plan != a.topology.Plan() {
+		v.plan = a.topology.Plan()
+		m.SetWitnesses(a.topology.Plan().Witnesses)
+		m.Set(a.topology.Plan().Addresses, v.left, v.inherited.Memos)
+	}
+	v.left = false
+}
+
+func (a *Announcer) newAddressManager(self *node.Member) *vip.Manager {
+	fit := &a.virtual.fitness
+	fit.watchLoops(a.loop, a.topology.Engine().EventLoops())
+	return vip.New(vip.Options{
+		Self: self.Name, Addr: self.Addr().Addr(), Fit: fit.look, Event: a.addressEvent, Log: a.log, Known: a.virtual.inherited.Places,
+		Lost: func() (all []netip.Addr) {
+			members, _ := self.Members()
+			for _, m := range members {
+				if m.State == cluster.MemberFailed {
+					all = append(all, m.Addr.Addr().Unmap())
+				}
+			}
+			return all
+		},
+		Send: func(message []byte) {
+			if err := self.Signal(message); err != nil {
+				a.log.Error("cannot tell the other nodes which virtual addresses this one has", "error", err)
+			}
+		},
+	})
+}
+
+// receiveStanding handles what another node says about the virtual addresses.
+func (a *Announcer) receiveStanding(from string, standing []byte) {
+	if m := a.addresses.Load(); m != nil {
+		m.Receive(from, standing)
+	}
+}
+
+// releaseAddresses removes the virtual addresses from this host.
+func (a *Announcer) releaseAddresses() {
+	if m := a.addresses.Swap(nil); m != nil {
+		m.Close()
+	}
+}
+
+// leaveAddresses leaves them to the process that replaces this one, or to this one again if that fails.
+func (a *Announcer) leaveAddresses() {
+	a.virtual.inherit(a.addressHandover())
+	if m := a.addresses.Swap(nil); m != nil {
+		m.Abandon()
+	}
+}
+
+// AwaitsMove reports whether a stop still has to wait until another node has the virtual addresses of this one.
+func (a *Announcer) AwaitsMove(now time.Time) bool {
+	return a.OwnsAddress() && now.Sub(a.loop.Phase().StopAt) < addressMoveLimit
+}
+
+// addressEvent logs what has happened to a virtual address.
+func (a *Announcer) addressEvent(e vip.Event) {
+	log, text := a.log.With("address", e.IP.String()), "virtual address "+e.IP.String()
+	if e.Node != "" {
+		log = log.With("node", e.Node)
+	}
+	if e.Why != "" {
+		log = log.With("reason", e.Why)
+	}
+	switch e.Kind {
+	case vip.Taken:
+		a.virtual.taken.Add(1)
+		log.Info("virtual address is on this node now")
+		text += " is on this node now"
+	case vip.Moving:
+		log.Info("virtual address moves to another node")
+		text += " moves to " + e.Node
+	case vip.Released:
+		log.Info("virtual address is no longer on this node")
+		text += " is no longer on this node"
+	case vip.Yielded:
+		log.Warn("virtual address is no longer on this node")
+		text += " is no longer on this node"
+	case vip.Duplicate:
+		log.Error("virtual address is in use by a host outside the cluster; remove it there")
+		text += " is in use twice"
+	case vip.InUse:
+		log.Warn("virtual address is on no node")
+		text += " is on no node"
+	case vip.Blocked:
+		log.Warn("connections through virtual address have ended: the network drops their packets when the node that has the address now sends them on; " +
+			"allow its network port to use all source addresses")
+		text += ": connections have ended with its move"
+	}
+	if e.Why != "" {
+		text += ": " + e.Why
+	}
+	a.loop.Events.Info(admin.Event{Kind: "cluster", Text: text})
+}
+
+// addAddresses adds the virtual addresses to the state of the cluster.
+func (a *Announcer) addAddresses(out *admin.Cluster) {
+	m := a.addresses.Load()
+	if m == nil {
+		return
+	}
+	out.VirtualAddressesTaken = a.virtual.taken.Load()
+	for _, p := range m.Places() {
+		out.VirtualAddresses = append(out.VirtualAddresses, admin.VirtualAddress{Address: p.IP.String(), Node: p.Node, Since: p.Since})
+		for i := range out.Members {
+			if out.Members[i].Name == p.Node {
+				out.Members[i].Addresses = append(out.Members[i].Addresses, admin.VirtualAddress{Address: p.IP.String(), Since: p.Since})
+			}
+		}
+	}
+}
+
+// MoveAddress moves a virtual address to another node, by order of an operator.
+func (a *Announcer) MoveAddress(ctx context.Context, o admin.Move) error {
+	m := a.addresses.Load()
+	ip, err := netip.ParseAddr(o.Address)
+	switch {
+	case err != nil:
+		return fmt.Errorf("%w: %q is not an IP address", admin.ErrInvalid, o.Address)
+	case m == nil || len(a.topology.View().Plan.Addresses) == 0:
+		return fmt.Errorf("%w: this weir has no virtual addresses", admin.ErrNoSuch)
+	}
+	ip = ip.Unmap()
+	isThere := func() bool {
+		return slices.ContainsFunc(m.Places(), func(p vip.Place) bool { return p.IP == ip && p.Node == o.Node })
+	}
+	if isThere() {
+		return nil
+	}
+	if err := m.Move(ip, o.Node); err != nil {
+		return fmt.Errorf("%w: %w", admin.ErrInvalid, err)
+	}
+	a.log.Info("operator order", "what", "move virtual address "+ip.String()+" to "+o.Node, "by", o.By)
+	ctx, cancel := context.WithTimeout(ctx, addressMoveLimit)
+	defer cancel()
+	look := time.NewTicker(20 * time.Millisecond)
+	defer look.Stop()
+	for !isThere() {
+		select {
+		case <-look.C:
+		case <-ctx.Done():
+			return fmt.Errorf("%s has not taken %s: see its log", o.Node, ip)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,118 @@
+package control
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+)
+
+// Stage says when in an upgrade a parcel is sent.
+type Stage int
+
+const (
+	Offer    Stage = iota // before the successor applies its first configuration
+	Transfer              // when the successor takes over the clients
+)
+
+// Parcel is the state that a process passes to its successor: JSON values by key, and descriptors. The keys and the order
+// of the descriptors are a protocol between releases.
+type Parcel struct {
+	Stage  Stage
+	Values map[string]json.RawMessage
+	// Files are the descriptors. Import removes the ones that it takes over.
+	Files []int
+
+	attached []*os.File
+	err      error
+}
+
+// Put adds a value.
+func (p *Parcel) Put(key string, value any) {
+	if p.Values == nil {
+		p.Values = make(map[string]json.RawMessage)
+	}
+	text, err := json.Marshal(value)
+	if p.Values[key] = text; err != nil {
+		p.err = fmt.Errorf("encode %s: %w", key, err)
+	}
+}
+
+// Get decodes a value. It leaves the target unchanged if the key is missing.
+func (p *Parcel) Get(key string, target any) {
+	if text, ok := p.Values[key]; ok {
+		if err := json.Unmarshal(text, target); err != nil {
+			p.err = fmt.Errorf("decode %s: %w", key, err)
+		}
+	}
+}
+
+// Err returns an error if a Put or Get has failed.
+func (p *Parcel) Err() error { return p.err }
+
+// Attach adds the descriptor of a file, and reports whether the file has one. Close closes the file.
+func (p *Parcel) Attach(f *os.File) bool {
+	fd, err := DescriptorOf(f)
+	if err == nil {
+		p.Files, p.attached = append(p.Files, fd), append(p.attached, f)
+	}
+	return err == nil
+}
+
+// Take removes and returns the first n descriptors, or nil if there are fewer.
+func (p *Parcel) Take(n int) (files []int) {
+	if n <= len(p.Files) {
+		files, p.Files = p.Files[:n], p.Files[n:]
+	}
+	return files
+}
+
+// Close closes the attached files after the parcel has been sent.
+func (p *Parcel) Close() {
+	for _, f := range p.attached {
+		_ = f.Close()
+	}
+}
+
+// DescriptorOf returns the number of a file's descriptor. Unlike Fd, it does not make the socket blocking, which this
+// process shares with the new one.
+func DescriptorOf(f *os.File) (int, error) {
+	raw, err := f.SyscallConn()
+	if err != nil {
+		return -1, err
+	}
+	number := -1
+	err = raw.Control(func(fd uintptr) { number = int(fd) })
+	return number, err
+}
+
+// Relay passes changes on to the processes that this one has replaced, because they may still have connections that a
+// change affects. Only the control goroutine uses it.
+type Relay struct {
+	sender   func(kind string, value any)
+	handlers map[string]func(decode func(any) error)
+}
+
+// Connect sets how messages reach the replaced processes.
+func (r *Relay) Connect(send func(kind string, value any)) { r.sender = send }
+
+// Send sends a message to all replaced processes. The kinds are a protocol between releases.
+func (r *Relay) Send(kind string, value any) {
+	if r.sender != nil {
+		r.sender(kind, value)
+	}
+}
+
+// Handle sets what this process does with one kind of message once it has been replaced.
+func (r *Relay) Handle(kind string, f func(decode func(any) error)) {
+	if r.handlers == nil {
+		r.handlers = make(map[string]func(func(any) error))
+	}
+	r.handlers[kind] = f
+}
+
+// Deliver passes a message from the successor to its handler. It ignores unknown kinds.
+func (r *Relay) Deliver(kind string, decode func(any) error) {
+	if f := r.handlers[kind]; f != nil {
+		f(decode)
+	}
+}

@@ -1,0 +1,57 @@
+package control
+
+import "time"
+
+// Part is a part of the server. Every part must say what it passes on in an upgrade; a part with nothing to pass on
+// embeds Stateless. A part may also implement Starter, Reconciler, Ticker and Waiter. All methods are called on the
+// control goroutine and must not block.
+type Part interface {
+	// Export adds the part's state to a parcel for the successor.
+	Export(*Parcel)
+	// Import takes the part's state from the predecessor's parcel, which may come from an earlier release.
+	Import(*Parcel)
+}
+
+// Starter is a part with background work.
+type Starter interface {
+	// Start is called once, when the first configuration is active.
+	Start()
+}
+
+// Reconciler is a part that follows the topology and the phase.
+type Reconciler interface {
+	// Reconcile is called after every event. It returns when the part needs the next event, or zero.
+	Reconcile(now time.Time) (next time.Time)
+}
+
+// Ticker is a part with scheduled work.
+type Ticker interface {
+	// Tick is called when the earliest time has come that any Reconcile returned.
+	Tick(now time.Time)
+}
+
+// Waiter is a part that can delay readiness.
+type Waiter interface {
+	// Pending describes what the part is still waiting for.
+	Pending() []string
+}
+
+// Select returns the parts that implement T, in order.
+func Select[T any](parts []Part) (selected []T) {
+	for _, p := range parts {
+		if t, ok := p.(T); ok {
+			selected = append(selected, t)
+		}
+	}
+	return selected
+}
+
+// Stateless marks a part that passes nothing on in an upgrade, because the successor rebuilds its state from files, from
+// the cluster or from the topology.
+type Stateless struct{}
+
+// Export implements Part.
+func (Stateless) Export(*Parcel) {}
+
+// Import implements Part.
+func (Stateless) Import(*Parcel) {}

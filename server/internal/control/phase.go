@@ -1,0 +1,80 @@
+package control
+
+import (
+	"errors"
+	"time"
+)
+
+// Phase is where the process is in its life cycle.
+type Phase struct {
+	Role    Role
+	Startup Startup
+	// StopAt is when the graceful shutdown began, or zero if it has not.
+	StopAt time.Time
+}
+
+// Role is the part that the process plays in an upgrade.
+type Role int
+
+// A process that an upgrade starts goes from Standby to Active. The process that it replaces goes from Active through
+// Upgrading to Replaced, and back to Active if the upgrade fails.
+const (
+	Standby   Role = iota // the previous process still serves the clients
+	Active                // this process serves the clients
+	Upgrading             // this process serves the clients while its successor starts
+	Replaced              // the successor serves new clients
+)
+
+// Startup is the progress of the start.
+type Startup int
+
+const (
+	Waiting Startup = iota // for discovery, providers or the cluster
+	Overdue                // only providers are missing, and the process no longer waits for them
+	Ready
+)
+
+// Ready reports whether the process has become ready. It stays true during a shutdown.
+func (p Phase) Ready() bool { return p.Startup == Ready }
+
+// Stopping reports whether the shutdown has begun.
+func (p Phase) Stopping() bool { return !p.StopAt.IsZero() }
+
+// Serves reports whether new clients reach this process rather than its predecessor or successor.
+func (p Phase) Serves() bool { return p.Role == Active || p.Role == Upgrading }
+
+// Replaced reports whether the successor serves new clients.
+func (p Phase) Replaced() bool { return p.Role == Replaced }
+
+// HandingOver reports whether this process has a successor, starting or serving.
+func (p Phase) HandingOver() bool { return p.Role == Upgrading || p.Role == Replaced }
+
+// Ending reports whether the process is stopping or replaced, and so accepts no new configuration.
+func (p Phase) Ending() bool { return p.Stopping() || p.Replaced() }
+
+// Phase returns the current phase. It is safe on any goroutine.
+func (l *Loop) Phase() Phase { return *l.current.Load() }
+
+// SetRole changes the role. Call it on the control goroutine.
+func (l *Loop) SetRole(r Role) { l.change(func(p *Phase) { p.Role = r }) }
+
+// SetStartup records the progress of the start. Call it on the control goroutine.
+func (l *Loop) SetStartup(s Startup) { l.change(func(p *Phase) { p.Startup = s }) }
+
+// SetStopping records that the shutdown has begun. Call it on the control goroutine.
+func (l *Loop) SetStopping(now time.Time) { l.change(func(p *Phase) { p.StopAt = now }) }
+
+func (l *Loop) change(f func(*Phase)) {
+	p := l.Phase()
+	f(&p)
+	l.current.Store(&p)
+}
+
+// ErrStopping is the error of requests during a stop.
+var ErrStopping = errors.New("weir is stopping")
+
+// ErrSuspended is the error of orders while the node changes from one process to another.
+var ErrSuspended = errors.New("an upgrade is under way: try again when it has ended")
+
+// ErrUpgrading refuses a reload or a second upgrade.
+var ErrUpgrading = errors.New("an upgrade is under way already: wait for its end")

@@ -1,0 +1,360 @@
+// Package kernel keeps the nftables rules of kernel forwarding equal to the pools.
+package kernel
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"log/slog"
+	"math"
+	"net/netip"
+	"path/filepath"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/weirlb/weir/admin"
+	"github.com/weirlb/weir/config"
+	"github.com/weirlb/weir/internal/network/nat"
+	"github.com/weirlb/weir/internal/telemetry/accesslog"
+	"github.com/weirlb/weir/l4/flow"
+	"github.com/weirlb/weir/server/internal/control"
+	"github.com/weirlb/weir/server/internal/node"
+	"github.com/weirlb/weir/server/internal/plan"
+	"github.com/weirlb/weir/server/internal/topology"
+	"github.com/weirlb/weir/upstream"
+)
+
+// Forwarder tells the kernel what to forward. The entrypoints listen all the same: they get connections that the kernel does not take,
+// because no backend is usable or the rules cannot be loaded.
+type Forwarder struct {
+	control.Stateless // the rules and the connections stay in the kernel
+	loop              *control.Loop
+	log               *slog.Logger
+	topology          *topology.Topology
+	node              *node.Node
+	table             string                        // name of the nftables table
+	kernelFlows       atomic.Pointer[nat.Forwarder] // the forwarder, for other goroutines
+	logged            *plan.Plan                    // the last plan whose routing problems were logged
+
+	forwarder *nat.Forwarder // nil = not needed so far
+	told      kernelState
+	ending    []kernelFlows // once new clients get other servers
+	accounts  map[kernelRoute]*kernelAccount
+	records   *accesslog.Buffer // for records of all accounts; nil = not needed so far
+	shares    kernelShares
+	routing   clientRouting
+	changed   atomic.Bool // the connections of a server have changed so much that its share may
+	adjust    *time.Timer // sets changed; nil = not needed so far
+}
+
+// kernelFlows are what the kernel forwards from an entrypoint to a server.
+type kernelFlows struct {
+	entrypoint string
+	server     netip.AddrPort
+	end        func(f *nat.Forwarder, service string, server netip.AddrPort)
+}
+
+// kernelState changes when the kernel has to be told something.
+type kernelState struct {
+	plan     *plan.Plan
+	updates  uint64 // of the pools
+	closed   int    // entrypoints that a stop has closed
+	replaced bool
+}
+
+// TableName returns the name of this server's table of nftables. It is the same after a restart, whatever is in the configuration by then, and
+// another one for a server on the same machine that was started with other files.
+func TableName(paths []string, cfg *config.Config) string {
+	if texts := cfg.Texts(); len(paths) == 0 && len(texts) > 0 {
+		paths = []string{texts[0].File}
+	}
+	sum := sha256.New()
+	for _, path := range paths {
+		if absolute, err := filepath.Abs(path); err == nil {
+			path = absolute
+		}
+		fmt.Fprintf(sum, "%s\n", path)
+	}
+	return "weir_" + hex.EncodeToString(sum.Sum(nil)[:4])
+}
+
+// New returns a forwarder that creates its nftables table only when an entrypoint needs it.
+func New(loop *control.Loop, t *topology.Topology, n *node.Node, table string) *Forwarder {
+	k := &Forwarder{loop: loop, log: loop.Log, topology: t, node: n, table: table}
+	n.Subscribe(node.Subscriber{Datagram: k.receivePins})
+	return k
+}
+
+// Report implements status.Reporter.
+func (k *Forwarder) Report(out *admin.State, v *topology.View, _ admin.Part) {
+	if f := k.kernelFlows.Load(); f != nil {
+		for _, name := range control.SortedKeys(v.Entrypoints) {
+			if problem := f.Problem(name); problem != "" {
+				out.Forwarding = append(out.Forwarding, problem)
+			}
+		}
+	}
+}
+
+// Reconcile implements control.Reconciler. It updates the kernel's rules if something has changed.
+func (k *Forwarder) Reconcile(time.Time) (next time.Time) {
+	k.routeReplies()
+	now := kernelState{plan: k.topology.Plan(), replaced: k.loop.Phase().Replaced()}
+	for name, p := range k.topology.Plan().Entrypoints {
+		e := k.topology.Entrypoint(name)
+		if e != nil && e.Closed() {
+			now.closed++
+		}
+		if p.Kernel != nil && e != nil && k.topology.Pool(p.Kernel.Service) != nil {
+			now.updates += k.topology.Pool(p.Kernel.Service).Updates()
+		}
+	}
+
+	if k.changed.Swap(false) || now != k.told {
+		k.tellKernel(now)
+	}
+	for _, f := range k.ending {
+		f.end(k.forwarder, f.entrypoint, f.server)
+	}
+	k.ending = nil
+	return next
+}
+
+func (k *Forwarder) tellKernel(now kernelState) {
+	services, first := k.kernelServices(time.Now()), k.told == kernelState{}
+	if k.forwarder == nil {
+
+		if len(services) == 0 && (!first || !nat.Exists(k.table)) {
+			k.told = now
+			return
+		}
+		k.forwarder = nat.New(k.table, k.log)
+		k.forwarder.Count(k.kernelAccounts(), k.nearsLimit())
+		k.forwarder.Connect(k.kernelHooks())
+		k.forwarder.Settle(func() { k.records.Flush() })
+		k.kernelFlows.Store(k.forwarder)
+		k.loop.Go(func() { k.forwarder.Run(k.loop.Context()) })
+	}
+	if first && !k.knowsKernelServers() {
+		k.forwarder.Expect(services)
+		return // the rules of the process before know more
+	}
+	k.told = now
+	if now.replaced {
+		k.forwarder.Rest()
+		return
+	}
+	k.forwarder.Count(k.kernelAccounts(), k.nearsLimit())
+	k.forwarder.Trial(k.topology.TrialEnd())
+	k.forwarder.Set(services)
+	k.countUnseen()
+}
+
+// knowsKernelServers reports whether this process serves, and has found and checked the servers to which the kernel forwards.
+func (k *Forwarder) knowsKernelServers() bool {
+	if p := k.loop.Phase(); p.Startup == control.Waiting || !p.Serves() {
+		return false
+	}
+	for _, p := range k.topology.Plan().Entrypoints {
+		if p.Kernel == nil || k.topology.Pool(p.Kernel.Service) == nil {
+			continue
+		}
+		for _, b := range k.topology.Pool(p.Kernel.Service).Backends() {
+			if b.Live().Status().Unproven {
+				return false
+			}
+		}
+	}
+	return true
+}
+
+// kernelServices returns what the kernel is to forward.
+func (k *Forwarder) kernelServices(now time.Time) (all []nat.Service) {
+	if k.shares.full == nil {
+		k.shares = kernelShares{full: make(map[*upstream.Backend]bool), pools: make(map[*topology.Pool]*poolShares)}
+	}
+	changes := false
+	for name, e := range k.topology.Entrypoints() {
+		p := k.topology.Plan().Entrypoints[name]
+		if p.Kernel == nil || k.topology.Pool(p.Kernel.Service) == nil {
+			continue
+		}
+		pool := k.topology.Pool(p.Kernel.Service)
+		service := nat.Service{
+			Name: name, Network: p.Network(), Grace: p.Grace, Hash: kernelHash(pool.Options()), KeepClient: p.Kernel.KeepClient,
+			KeepPort: pool.Options().KeepPort, Direct: p.Kernel.Direct, NoEvents: p.Kernel.NoEvents, Continued: k.topology.Plan().SharesAddress(p),
+		}
+		if !p.Kernel.Former {
+			service.Targets = k.shares.targets(pool, now)
+			changes = changes || adjusts(pool)
+		}
+		if service.Continued && service.KeepClient {
+			service.Usual = usualTargets(pool)
+		}
+		for _, b := range pool.Backends() {
+			if keepsKernelFlows(p.UDP != nil, b.Live().Status()) {
+				service.Kept = append(service.Kept, b.Live().Addr())
+				if b.Live().Status().Health == upstream.Down || b.Live().Status().Ejected() {
+					service.Down = append(service.Down, b.Live().Addr())
+				}
+			}
+		}
+		if !e.Closed() && !p.Kernel.Former {
+			service.Addrs = kernelAddrs(e.Addrs(), p.Addrs)
+		}
+		all = append(all, service)
+	}
+	if changes {
+		k.reviewSharesLater()
+	}
+	return all
+}
+
+// usualTargets returns the servers that get new connections when all are healthy and none is drained, with their configured weights. It is empty
+// if their roles decide that.
+func usualTargets(p *topology.Pool) (all []nat.Target) {
+	best := math.MaxInt
+	for _, b := range p.Backends() {
+		e := b.Live().Endpoint()
+		switch {
+		case b.Check() != nil && b.Check().Params.Role.Want != "":
+			return nil
+		case e.Weight == 0 || e.Priority > best:
+			continue
+		case e.Priority < best:
+			all, best = nil, e.Priority
+		}
+		all = append(all, nat.Target{Addr: e.Addr, Weight: e.Weight})
+	}
+	return all
+}
+
+// reviewSharesLater makes the shares of servers follow their connections.
+func (k *Forwarder) reviewSharesLater() {
+	if k.adjust == nil {
+		k.adjust = time.AfterFunc(adjustEvery, k.reviewShares)
+		return
+	}
+	k.adjust.Reset(adjustEvery)
+}
+
+func (k *Forwarder) reviewShares() {
+	k.changed.Store(true)
+	k.loop.Wake()
+}
+
+// keepsKernelFlows reports whether clients stay with a backend that gets no new ones. As with a relay, those of UDP leave one that is down,
+// drained, or ejected because it refuses datagrams: they would not notice, and go on sending to it.
+func keepsKernelFlows(udp bool, b upstream.Status) bool {
+	return !udp || b.Health != upstream.Down && !b.Draining && !b.Ejected()
+}
+
+// kernelAddrs returns the configured addresses of the entrypoint with the ports that it has: 0 means any. The bound addresses do not tell
+// whether [::] is for IPv4, too.
+func kernelAddrs(bound, configured []netip.AddrPort) []netip.AddrPort {
+	addrs := slices.Clone(bound)
+	for i := range addrs {
+		addrs[i] = netip.AddrPortFrom(configured[i].Addr(), addrs[i].Port())
+	}
+	return addrs
+}
+
+func kernelHash(o upstream.Options) nat.Hash {
+	switch {
+	case !o.Strategy.Hashes():
+		return nat.Random
+	case o.HashKey == upstream.SourceIPPort:
+		return nat.SourcePort
+	}
+	return nat.Source
+}
+
+// EndFlows implements topology.Offload.
+func (k *Forwarder) EndFlows(match topology.FlowFilter, reason accesslog.Reason, deadline time.Time) (cancel func()) {
+	// The flows end in the next Reconcile, once new clients get other servers.
+	schedule := func(end func(f *nat.Forwarder, service string, server netip.AddrPort)) {
+		for r, a := range k.accounts {
+			if match(r.entrypoint, r.backend) && (deadline.IsZero() || !r.udp) {
+				a.ended.Store(uint32(reason))
+				k.ending = append(k.ending, kernelFlows{r.entrypoint, r.backend.Addr(), end})
+			}
+		}
+	}
+	if deadline.IsZero() {
+		schedule((*nat.Forwarder).End)
+		return func() {}
+	}
+	endBy := func(until time.Time) {
+		schedule(func(f *nat.Forwarder, service string, server netip.AddrPort) { f.EndOver(service, server, until) })
+	}
+	endBy(deadline)
+	return func() { endBy(time.Time{}) }
+}
+
+// Flows returns how many connections the kernel forwards, 0 if there is no stop that waits for them.
+func (k *Forwarder) Flows() int64 {
+	if k.forwarder == nil || !k.loop.Phase().Serves() {
+		return 0
+	}
+	return int64(k.forwarder.Flows())
+}
+
+// AllConnections adds those of the kernel to openConnections, for the log. It lists them, which takes time.
+func (k *Forwarder) AllConnections() int64 {
+	if k.forwarder == nil || !k.loop.Phase().Serves() {
+		return k.topology.OpenConnections()
+	}
+	return k.topology.OpenConnections() + int64(k.forwarder.Established())
+}
+
+// Close removes the rules at the end of a process that no other one replaces.
+func (k *Forwarder) Close() {
+	k.routing.close(k.log)
+	if k.forwarder == nil || !k.loop.Phase().Serves() {
+		return
+	}
+	if err := k.forwarder.Remove(); err != nil {
+		k.log.Error("cannot remove the rules of nftables", "error", err)
+	}
+}
+
+// kernelHooks connect the forwarder with the cluster, the relay and the events.
+func (k *Forwarder) kernelHooks() nat.Hooks {
+	engine := k.topology.Engine()
+	return nat.Hooks{
+		Broadcast: func(b []byte) {
+			if node := k.node.Current(); node != nil {
+				_ = node.Broadcast(b) // the forwarder keeps to the size
+			}
+		},
+		Release: func(flows []nat.Relayed) {
+			keys := make(map[flow.Key]bool, len(flows))
+			for _, f := range flows {
+				keys[flow.Key{Client: f.Client, Local: f.Local}] = true
+			}
+			engine.EndFlows(keys)
+		},
+		Notify: func(problem bool, text string) {
+			if e := (admin.Event{Kind: "forwarding", Text: text}); problem {
+				k.loop.Events.Warning(e)
+			} else {
+				k.loop.Events.Info(e)
+			}
+		},
+	}
+}
+
+// receivePins handles a broadcast about the servers of another node's flows, and reports whether b is one. It is safe on
+// any goroutine.
+func (k *Forwarder) receivePins(b []byte) bool {
+	if !nat.IsPinMessage(b) {
+		return false
+	}
+	if f := k.kernelFlows.Load(); f != nil {
+		if err := f.ReceivePins(b); err != nil {
+			k.log.Debug("cluster: invalid message about flows", "error", err)
+		}
+	}
+	return true
+}

@@ -1,0 +1,147 @@
+package kernel
+
+import (
+	"context"
+	"log/slog"
+	"sync"
+	"time"
+
+	"github.com/weirlb/weir/internal/network/nat"
+	"github.com/weirlb/weir/server/internal/plan"
+	"github.com/weirlb/weir/server/internal/system"
+)
+
+const (
+	// routingCheckInterval is how often the routing for keepClientAddress is restored if somebody has deleted it.
+	routingCheckInterval = time.Second
+	// routingRetryInterval applies while the routing cannot be installed, and while it waits for the last connection that needs it.
+	routingRetryInterval = 5 * time.Second
+)
+
+// clientRouting keeps the policy routing installed that the relay needs to connect from the addresses of clients. Entrypoints where the kernel
+// forwards need it, too, because the relay takes the connections that the kernel cannot.
+type clientRouting struct {
+	begun, watched bool // only Run's goroutine uses them
+
+	mu      sync.Mutex
+	need    routingNeed // written by Run's goroutine
+	rules   nat.ReplyRouting
+	failure error // of the last attempt to install them
+}
+
+// routingNeed is what a plan needs.
+type routingNeed struct {
+	wanted   bool
+	forwards bool // the kernel forwards at some entrypoint
+}
+
+func routingNeedOf(p *plan.Plan) (n routingNeed) {
+	for _, e := range p.Entrypoints {
+		n.wanted = n.wanted || e.Options.KeepClientAddress && (e.Kernel == nil || !e.Kernel.Direct)
+		n.forwards = n.forwards || e.Kernel != nil
+	}
+	return n
+}
+
+// Prepare implements topology.Offload. It installs the routing before an entrypoint begins to use it.
+func (k *Forwarder) Prepare(p *plan.Plan, entrypoint string) {
+	if p.Entrypoints[entrypoint].Options.KeepClientAddress && !k.routing.need.wanted {
+		k.routing.set(routingNeedOf(p))
+	}
+}
+
+// set installs the routing at once if it is wanted. maintain removes it.
+func (c *clientRouting) set(n routingNeed) {
+	if n == c.need {
+		return
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.need = n; n.wanted {
+		c.failure = c.rules.Install(n.forwards)
+	}
+}
+
+// maintain restores or removes the routing, and returns when to call it again. inUse reports whether open connections need the routing.
+func (c *clientRouting) maintain(inUse func() bool, log *slog.Logger) time.Duration {
+	c.mu.Lock()
+	leftOver := !c.need.wanted && c.rules.Installed()
+	c.mu.Unlock()
+	unused := leftOver && !inUse()
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	switch {
+	case c.need.wanted || c.rules.Installed() && !unused:
+		err := c.rules.Install(c.need.forwards)
+		if err != nil && c.failure == nil {
+			log.Error("cannot restore the routing for keepClientAddress; relayed connections time out", "error", err)
+		}
+		c.failure = err
+	case unused:
+		c.remove(log)
+	}
+	if c.failure != nil || leftOver {
+		return routingRetryInterval
+	}
+	return routingCheckInterval
+}
+
+func (c *clientRouting) remove(log *slog.Logger) {
+	installed := c.rules.Installed()
+	if err := c.rules.Remove(); err != nil && installed { // rules of other processes may be out of reach
+		log.Error("cannot remove the routing for keepClientAddress", "error", err)
+	}
+}
+
+// close removes the routing at the end of the process.
+func (c *clientRouting) close(log *slog.Logger) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.need = routingNeed{}
+	if c.rules.Installed() {
+		c.remove(log)
+	}
+}
+
+// routeReplies makes the routing follow the active plan.
+func (k *Forwarder) routeReplies() {
+	c := &k.routing
+	c.set(routingNeedOf(k.topology.Plan()))
+	if k.logged != k.topology.Plan() {
+		k.logged = k.topology.Plan()
+		k.logClientAddress()
+	}
+	if !c.begun && !c.need.wanted {
+		c.remove(k.log) // what a killed process has left
+	}
+	if c.begun = true; c.watched || !c.need.wanted {
+		return
+	}
+	c.watched = true
+	inUse := k.topology.Engine().UsesClientAddresses
+	k.loop.Go(func() { c.watch(k.loop.Context(), inUse, k.log) })
+}
+
+func (c *clientRouting) watch(ctx context.Context, inUse func() bool, log *slog.Logger) {
+	for pause := routingCheckInterval; ; pause = c.maintain(inUse, log) {
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(pause):
+		}
+	}
+}
+
+// logClientAddress logs what keeps servers from seeing the addresses of clients.
+func (k *Forwarder) logClientAddress() {
+	c := &k.routing
+	c.mu.Lock()
+	failure := c.failure
+	c.mu.Unlock()
+	if !c.need.wanted || failure == nil {
+		return
+	}
+	for _, f := range system.ManualRoutingFindings() {
+		k.log.Error(f.Text, "mend", f.Mend, "error", failure)
+	}
+}

@@ -1,0 +1,229 @@
+package kernel
+
+import (
+	"errors"
+	"sync/atomic"
+	"time"
+
+	"github.com/weirlb/weir/internal/network/nat"
+	"github.com/weirlb/weir/internal/telemetry/accesslog"
+	"github.com/weirlb/weir/internal/telemetry/connlist"
+	"github.com/weirlb/weir/l4"
+	"github.com/weirlb/weir/l4/flow"
+	"github.com/weirlb/weir/server/internal/plan"
+	"github.com/weirlb/weir/upstream"
+)
+
+// kernelAccount counts what the kernel forwards from an entrypoint to a backend where a relay would, and writes the records.
+type kernelAccount struct {
+	kernelRoute
+	log    *accesslog.Buffer
+	record accesslog.Record
+	ended  atomic.Uint32 // the accesslog.Reason of flows that weir has ended
+	full   func()        // called when the backend is close to its maxConnections
+	out    bool          // the backend is drained or held; only Run's goroutine uses it
+}
+
+// kernelRoute is the way of a flow. A reload that changes it opens another account.
+type kernelRoute struct {
+	entrypoint, router, service string
+	udp, noEvents               bool
+	tallies                     [2]l4.Tally // of entrypoint and service
+	pool                        *upstream.Pool
+	backend                     *upstream.Backend
+}
+
+// kernelAccounts returns the accounts of all backends to which the kernel forwards or has forwarded. Those that exist stay.
+func (k *Forwarder) kernelAccounts() map[nat.Server]nat.Account {
+	if k.records == nil {
+		k.records = k.topology.AccessLog().NewBuffer()
+	}
+	all, accounts := make(map[nat.Server]nat.Account), make(map[kernelRoute]*kernelAccount)
+	for name, e := range k.topology.Entrypoints() {
+		p := k.topology.Plan().Entrypoints[name]
+		if p.Kernel == nil || k.topology.Pool(p.Kernel.Service) == nil {
+			continue
+		}
+		r := kernelRoute{entrypoint: name, router: p.Kernel.Router, udp: e.UDP() != nil, noEvents: p.Kernel.NoEvents, pool: k.topology.Pool(p.Kernel.Service).Live()}
+		r.service, _ = plan.SplitKey(p.Kernel.Service)
+		r.tallies = k.topology.Tallies(name, p.Kernel.Service)
+		add := func(b *upstream.Backend) {
+			r.backend = b
+			a := k.accounts[r]
+			if a == nil {
+				a = &kernelAccount{kernelRoute: r, log: k.records, full: k.reviewShares}
+			}
+			accounts[r], all[nat.Server{Service: name, Addr: b.Addr()}] = a, a
+		}
+		for _, b := range k.topology.Drains().Backends(p.Kernel.Service) {
+			add(b)
+		}
+		for _, b := range k.topology.Pool(p.Kernel.Service).Backends() {
+			add(b.Live())
+		}
+	}
+	k.accounts = accounts
+	return all
+}
+
+// countUnseen counts one more connection for each backend that has just been drained, removed or held, until the real ones are known. The kernel
+// sends it some until it has new rules, and tells of them later. Whoever waits for an idle backend would stop too early.
+func (k *Forwarder) countUnseen() {
+	for r, a := range k.accounts {
+		was := a.out
+		if a.out = r.backend.Status().Draining || r.pool.Held(); a.out && !was {
+			r.pool.Occupy(r.backend)
+			k.forwarder.AfterCount(func() { r.pool.Release(r.backend) })
+		}
+	}
+}
+
+// Begin implements nat.Account.
+func (a *kernelAccount) Begin(adopted bool) {
+	if adopted {
+		a.pool.Occupy(a.backend)
+	} else {
+		a.pool.Connected(a.backend)
+	}
+	for _, t := range a.tallies {
+		t.Open(1)
+	}
+	if limit := int64(a.backend.Endpoint().MaxConnections); limit > 0 && limit-a.backend.Active() <= reserve(limit) {
+		a.full()
+	}
+}
+
+// Pass implements nat.Account.
+func (a *kernelAccount) Pass(in, out nat.Traffic) {
+	a.backend.AddBytes(in.Bytes, out.Bytes)
+	for _, t := range a.tallies {
+		t.Pass(flow.Traffic{Datagrams: uint64(in.Packets), Bytes: uint64(in.Bytes)}, flow.Traffic{Datagrams: uint64(out.Packets), Bytes: uint64(out.Bytes)})
+	}
+}
+
+// Unanswered implements nat.Account.
+func (a *kernelAccount) Unanswered() { a.failed(true) }
+
+// RefusedDatagrams implements nat.Account.
+func (a *kernelAccount) RefusedDatagrams(n int) {
+	for range min(n, 100) { // enough for any passive check
+		a.failed(false)
+	}
+}
+
+func (a *kernelAccount) failed(timedOut bool) {
+	a.backend.AddConnectFailure(timedOut)
+	a.pool.Failed(a.backend, time.Now())
+}
+
+// End implements nat.Account.
+func (a *kernelAccount) End(why nat.End) {
+	switch why {
+	case nat.Refused:
+		a.failed(false)
+	case nat.Finished:
+		a.pool.Succeeded(a.backend, time.Now())
+	}
+	_, reason := a.reason(why)
+	for _, t := range a.tallies {
+		t.End(reason)
+	}
+	a.pool.Release(a.backend)
+}
+
+// HandOver implements nat.Account.
+func (a *kernelAccount) HandOver() {
+	for _, t := range a.tallies {
+		t.Open(-1)
+	}
+	a.pool.Release(a.backend)
+}
+
+// reason translates why a flow has ended.
+func (a *kernelAccount) reason(why nat.End) (accesslog.Side, accesslog.Reason) {
+	switch why {
+	case nat.Refused:
+		return accesslog.Backend, accesslog.Refused
+	case nat.NoAnswer:
+		return accesslog.Backend, accesslog.ConnectTimeout
+	case nat.Abandoned:
+		return accesslog.Client, accesslog.ClientAbort
+	case nat.Reset: // more often by clients
+		return accesslog.Either, accesslog.ClientAbort
+	case nat.Idle:
+		return accesslog.Weir, accesslog.IdleTimeout
+	case nat.Deleted:
+		if reason := accesslog.Reason(a.ended.Load()); reason != accesslog.Unknown {
+			return accesslog.Weir, reason
+		}
+		return accesslog.Weir, accesslog.Drain
+	}
+	return accesslog.Either, accesslog.Done
+}
+
+// Record implements nat.Account.
+func (a *kernelAccount) Record(r *nat.Record) {
+	by, reason := a.reason(r.Why)
+	if a.noEvents || !a.log.Needs(reason, 0) { // without events, it would have only the connections that a listing has found
+		return
+	}
+	a.record = accesslog.Record{
+		Start: r.Start, By: by, Reason: reason, Client: r.Client, Peer: r.Client, Local: r.Local, Backend: a.backend.Addr(),
+		Entrypoint: a.entrypoint, Router: a.router, Service: a.service, In: r.In.Bytes, Out: r.Out.Bytes, Total: r.End.Sub(r.Start),
+	}
+	if a.udp {
+		a.record.Protocol, a.record.DatagramsIn, a.record.DatagramsOut = accesslog.UDP, r.In.Packets, r.Out.Packets
+	} else if reason == accesslog.Refused || reason == accesslog.ConnectTimeout {
+		a.record.Connect = accesslog.NotReached
+	}
+	a.log.Append(&a.record)
+}
+
+// live describes an open flow.
+func (a *kernelAccount) live(f *nat.Flow, loop int) connlist.Conn {
+	c := connlist.Conn{
+		ID: connlist.ID{Kind: connlist.Connection, Loop: loop, Key: f.ID}, Protocol: "tcp", Client: f.Client, Backend: a.backend.Addr(),
+		Entrypoint: a.entrypoint, Service: a.service, Phase: "connecting", Start: f.Start, In: f.In.Bytes, Out: f.Out.Bytes,
+	}
+	if a.udp {
+		c.ID.Kind, c.Protocol = connlist.Flow, "udp"
+	}
+	if f.Connected {
+		c.Phase = "relaying"
+	}
+	return c
+}
+
+// kernelConns calls do for each open flow of the kernel that matches.
+func (k *Forwarder) kernelConns(want *connlist.Filter, do func(connlist.Conn, *nat.Flow)) error {
+	forwarder := k.kernelFlows.Load()
+	if forwarder == nil || want.Kind == connlist.Request {
+		return nil
+	}
+	loop := k.topology.View().Engine.Loops() // the loops have the numbers below
+	return forwarder.Each(func(f nat.Flow) {
+		if c := f.Account.(*kernelAccount).live(&f, loop); want.Matches(&c) {
+			do(c, &f)
+		}
+	})
+}
+
+// List returns the first open flows of the kernel that match.
+func (k *Forwarder) List(want *connlist.Filter, order connlist.Order, limit int) (*connlist.First, error) {
+	first := connlist.NewFirst(want, order, limit)
+	return first, k.kernelConns(want, func(c connlist.Conn, _ *nat.Flow) { first.Add(c) })
+}
+
+// CloseMatching ends the open flows of the kernel that match, and returns their number.
+func (k *Forwarder) CloseMatching(want *connlist.Filter) (int, error) {
+	var flows []nat.Flow
+	err := k.kernelConns(want, func(_ connlist.Conn, f *nat.Flow) { flows = append(flows, *f) })
+	if len(flows) == 0 {
+		return 0, err
+	}
+	for _, f := range flows {
+		f.Account.(*kernelAccount).ended.Store(uint32(accesslog.Drain))
+	}
+	closed, failed := k.kernelFlows.Load().Close(flows)
+	return closed, errors.Join(err, failed)
+}

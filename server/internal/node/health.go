@@ -1,0 +1,256 @@
+package node
+
+import (
+	"math"
+	"sync"
+	"time"
+
+	"github.com/weirlb/weir/cluster"
+	"github.com/weirlb/weir/server/internal/plan"
+	"github.com/weirlb/weir/server/internal/topology"
+	"github.com/weirlb/weir/upstream"
+)
+
+// In a cluster the evaluator decides on the health of every probed backend, from this node's probes and connections and from the
+// reports of the other nodes.
+
+const (
+	// evaluationInterval is the time between two evaluations when nothing has changed.
+	evaluationInterval = 100 * time.Millisecond
+	// failureInterval is the minimum time between two evaluations because of failed connections, of which there may be thousands
+	// a second.
+	failureInterval = 10 * time.Millisecond
+	// minProbeInterval is the shortest probe interval that the evaluator is told. With a shorter one, results would be stale before
+	// they are evaluated.
+	minProbeInterval = 2 * evaluationInterval
+)
+
+// evaluatedBackend is a backend whose health the evaluator decides.
+type evaluatedBackend struct {
+	pool    *topology.Pool
+	backend *topology.Backend
+}
+
+// evaluatedPool is the state of a pool when the evaluator last got its backends.
+type evaluatedPool struct {
+	pool     *topology.Pool
+	revision uint64
+	stale    bool          // something outside the pool has changed
+	keys     []cluster.Key // in clusterNode.backends
+}
+
+// Reevaluate evaluates the backends of all pools now. It is only needed if something outside the pools has changed, such as which
+// containers other nodes can reach: each evaluation finds changed pools by itself.
+func (n *Node) Reevaluate() {
+	if n.cluster == nil {
+		return
+	}
+	for name, known := range n.cluster.pools {
+		known.stale = true
+		n.cluster.pools[name] = known
+	}
+	n.evaluateHealth(nil)
+}
+
+// syncEvaluator gives the evaluator the probed backends of the pools that have changed.
+func (n *Node) syncEvaluator() {
+	t := n.cluster
+	for name, known := range t.pools {
+		p := n.topology.Pool(name)
+		if p == known.pool && p.Revision() == known.revision && !known.stale {
+			continue
+		}
+		for _, key := range known.keys {
+			delete(t.backends, key)
+		}
+		if delete(t.pools, name); p == nil {
+			t.evaluator.SetPool(name, cluster.Options{}, nil)
+		}
+	}
+
+	for name, p := range n.topology.Pools() {
+		if _, ok := t.pools[name]; ok {
+			continue
+		}
+		known := evaluatedPool{pool: p, revision: p.Revision()}
+		var probed []cluster.ProbedBackend
+		if plan := n.topology.Plan().Pool(name); plan != nil && plan.Check != nil {
+			probed = t.probedBackends(p, plan.Check, n.localOnly)
+		}
+		for _, b := range probed {
+			known.keys = append(known.keys, cluster.HealthKey(b.ID, b.Spec))
+		}
+		t.evaluator.SetPool(name, evaluatorOptions(p), probed)
+		t.pools[name] = known
+	}
+}
+
+// probedBackends returns the backends of a pool that have a checker. alone reports whether other nodes mean another server by the address of one.
+func (t *clusterNode) probedBackends(p *topology.Pool, check *plan.HealthCheck, alone func(upstream.Key) bool) []cluster.ProbedBackend {
+	// Where a check only connects, an accepted client connection proves as much as a probe.
+	connectOnly := check.Kind == "tcp" && len(check.Params.Exchange.Expect) == 0 && check.Params.Port == 0
+	var probed []cluster.ProbedBackend
+	for _, b := range p.Backends() {
+		if b.Checker() == nil {
+			continue
+		}
+		id, spec := cluster.IDOf(p.Live().Service(), b.Live().Addr()), check.SpecFor(b.Live().Endpoint())
+		t.backends[cluster.HealthKey(id, spec)] = evaluatedBackend{p, b}
+		probed = append(probed, cluster.ProbedBackend{
+			ID: id, Spec: spec, State: clusterHealth[b.Live().Health()], Look: func() cluster.LocalView { return localView(p, b, connectOnly && b.Live().Endpoint().CheckPort == 0) },
+			Alone: alone(b.Live().Key()) || check.Params.Role.Want != "", // every node hears of the role by itself
+			Last:  b.Decision(), Reset: b.Live().Status().Unproven,
+		})
+	}
+	return probed
+}
+
+var (
+	clusterHealth  = map[upstream.Health]cluster.State{upstream.Unknown: cluster.Unknown, upstream.Up: cluster.Up, upstream.Down: cluster.Down}
+	upstreamHealth = map[cluster.State]upstream.Health{cluster.Unknown: upstream.Unknown, cluster.Up: upstream.Up, cluster.Down: upstream.Down}
+)
+
+func evaluatorOptions(p *topology.Pool) cluster.Options {
+	o := cluster.Options{Failures: p.Options().Passive.MaxFailedAttempts}
+	if o.Failures <= 0 {
+		o.Failures = math.MaxInt // passive checks are off: ignore failed connections
+	}
+	for _, b := range p.Backends() {
+		if b.Check() != nil {
+			c := b.Check().Options
+			o.Interval, o.Timeout, o.Looks = max(c.Interval, minProbeInterval), c.Timeout, c.Fall
+		}
+	}
+	return o
+}
+
+// localView returns what this node knows of a backend. Client connections count as successful probes if connectOnly is set.
+func localView(p *topology.Pool, b *topology.Backend, connectOnly bool) cluster.LocalView {
+	probes, conns, status := b.Checker().Status(), p.Live().ConnResults(b.Live()), b.Live().Status()
+	o := cluster.Observations{
+		Probe: clusterHealth[probes.Health], Since: probes.Since, Probed: probes.Ended(), ProbeFailed: probes.Err != nil, Streak: probes.Streak,
+		Failures: conns.Failures, Failed: conns.Failed,
+	}
+	if connectOnly {
+		o.Served = conns.Served
+	}
+	return cluster.LocalView{
+		Evidence: o, Late: probes.Late, Drained: status.Draining, Out: status.Ejected() || status.Weight == 0,
+	}
+}
+
+// evaluateHealth evaluates the named backends and those that are due, and applies the decisions.
+func (n *Node) evaluateHealth(named []cluster.Key) {
+	t, now := n.cluster, time.Now()
+	t.evaluatedAt = now
+	n.syncEvaluator()
+	result, err := t.node.EvaluateHealth(t.evaluator, named)
+	if err != nil {
+		n.log.Error("cluster: cannot publish health reports", "error", err)
+	}
+	var changes []topology.HealthChange
+	for _, d := range result.Rulings {
+		e, ok := t.backends[d.Key]
+		if !ok {
+			continue
+		}
+		e.backend.Follow(d)
+		if health := upstreamHealth[d.Verdict.State]; health != e.backend.Live().Health() {
+			changes = append(changes, topology.HealthChange{Pool: e.pool, Backend: e.backend, Health: health, Cause: e.cause(d.Verdict, now)})
+		}
+	}
+	n.topology.ApplyHealth(changes, now)
+	if len(changes) > 0 {
+		n.explanations.outdated.Store(true)
+	}
+	if damped := t.dampedBy(changes); len(damped) > 0 {
+		n.evaluateHealth(damped)
+	}
+}
+
+// dampedBy returns the backends that flap damping keeps down in pools that have just lost a backend. They may be needed now, as a new
+// primary is when the former one goes down.
+func (t *clusterNode) dampedBy(changes []topology.HealthChange) (keys []cluster.Key) {
+	seen := make(map[*topology.Pool]bool)
+	for _, c := range changes {
+		if c.Health != upstream.Down || seen[c.Pool] {
+			continue
+		}
+		seen[c.Pool] = true
+		for _, key := range t.pools[c.Pool.Live().Service()].keys {
+			if t.backends[key].backend.Decision().Cause == cluster.FlapDamped {
+				keys = append(keys, key)
+			}
+		}
+	}
+	return keys
+}
+
+// cause returns the reason for a decision, with the error of this node's last probe if the backend is down.
+func (e evaluatedBackend) cause(d cluster.Decision, now time.Time) string {
+	reason := d.Reason(now)
+	if err := e.backend.Checker().Status().Err; err != nil && d.State == cluster.Down {
+		reason += ": " + err.Error()
+	}
+	return reason
+}
+
+// ConnectsFailed implements topology.ClusterDelegate. It evaluates backends to which a connection has failed that worked before. If the last such evaluation was less than
+// failureInterval ago, handleTimer calls it again.
+func (n *Node) ConnectsFailed(now time.Time) {
+	t := n.cluster
+	if t.failuresPending = now.Sub(t.failuresEvaluatedAt) < failureInterval; t.failuresPending {
+		return
+	}
+	pools := make(map[*topology.Pool]bool)
+	for _, p := range n.topology.Pools() {
+		if p.TakeConnectFailure() {
+			pools[p] = true
+		}
+	}
+	if len(pools) == 0 {
+		return
+	}
+	t.failuresEvaluatedAt = now
+	var named []cluster.Key
+	for key, e := range t.backends {
+		if pools[e.pool] && e.pool.Live().ConnResults(e.backend.Live()).Failures > 0 {
+			named = append(named, key)
+		}
+	}
+	n.evaluateHealth(named)
+}
+
+// pendingBackends collects the backends whose health is to be evaluated.
+type pendingBackends struct {
+	wake func() // schedules the evaluation
+
+	mu   sync.Mutex
+	keys map[cluster.Key]struct{}
+}
+
+func newPendingBackends(wake func()) *pendingBackends {
+	return &pendingBackends{wake: wake, keys: make(map[cluster.Key]struct{})}
+}
+
+// ProbeChanged implements topology.ClusterDelegate.
+func (n *Node) ProbeChanged(key cluster.Key) { n.pending.add(key) }
+
+// add never blocks and may be called from any goroutine.
+func (n *pendingBackends) add(key cluster.Key) {
+	n.mu.Lock()
+	n.keys[key] = struct{}{}
+	n.mu.Unlock()
+	n.wake()
+}
+
+func (n *pendingBackends) take() []cluster.Key {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	keys := make([]cluster.Key, 0, len(n.keys))
+	for key := range n.keys {
+		keys = append(keys, key)
+	}
+	clear(n.keys)
+	return keys
+}

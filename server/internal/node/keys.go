@@ -1,0 +1,79 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/weirlb/weir/admin"
+	"github.com/weirlb/weir/cluster"
+	"github.com/weirlb/weir/internal/backoff"
+)
+
+// Keys returns the encryption keys of the cluster. The admin endpoint calls it.
+func (n *Node) Keys(context.Context) (admin.Keys, error) {
+	t := n.Current()
+	if t == nil {
+		return admin.Keys{}, errNoCluster
+	}
+	status, err := t.Keys()
+	return keysState(status, ""), err
+}
+
+// ChangeKeys changes the encryption keys on all nodes. The admin endpoint calls it.
+func (n *Node) ChangeKeys(ctx context.Context, change admin.KeyChange) (admin.Keys, error) {
+	t := n.Current()
+	if t == nil {
+		return admin.Keys{}, errNoCluster
+	}
+	fingerprint := change.Fingerprint
+	var err error
+	switch node := t; change.Do {
+	case "install":
+		fingerprint, err = node.InstallKey(change.Secret)
+	case "use":
+		err = node.UseKey(fingerprint)
+	case "remove":
+		err = node.RemoveKey(fingerprint)
+	default:
+		err = fmt.Errorf("%w: %q is none of install, use, remove", admin.ErrInvalid, change.Do)
+	}
+	if err != nil {
+		return admin.Keys{}, CommandError(err)
+	}
+	ctx, cancel := context.WithTimeout(ctx, AckWait)
+	defer cancel()
+	for {
+		keys, err := n.Keys(ctx)
+		if err != nil || len(keys.Missing) == 0 || backoff.Sleep(ctx, AckPoll) != nil {
+			keys.Changed = fingerprint
+			return keys, err
+		}
+	}
+}
+
+// errNoCluster is the error of requests about a cluster if there is none.
+var errNoCluster = fmt.Errorf("%w: weir is not in a cluster: set cluster in the configuration", admin.ErrNoSuch)
+
+// keysState converts the state of the keys. changed is the fingerprint of the key that was changed, empty if none was.
+func keysState(k cluster.KeyStatus, changed string) admin.Keys {
+	return admin.Keys{
+		Fingerprints: k.Fingerprints, Retiring: k.Retiring, Changed: changed, Acked: k.Acks.Holders, Missing: k.Acks.Missing,
+	}
+}
+
+const (
+	// AckWait is how long a command waits for the acknowledgements of the other nodes.
+	AckWait = 3 * time.Second
+	// AckPoll is how often it checks for them.
+	AckPoll = 20 * time.Millisecond
+)
+
+// CommandError marks errors that the operator can correct as admin.ErrInvalid.
+func CommandError(err error) error {
+	if errors.Is(err, cluster.ErrOrder) || errors.Is(err, cluster.ErrTooMany) || errors.Is(err, cluster.ErrKeyRing) || errors.Is(err, cluster.ErrPlain) {
+		return fmt.Errorf("%w: %w", admin.ErrInvalid, err)
+	}
+	return err
+}

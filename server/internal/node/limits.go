@@ -1,0 +1,50 @@
+package node
+
+import (
+	"context"
+	"log/slog"
+	"slices"
+	"time"
+
+	"github.com/weirlb/weir/internal/limit"
+)
+
+// shareLimits tells the other nodes, until ctx ends, what the limits for the whole cluster have admitted here, and takes in what they
+// tell, also about flows in the kernel.
+func (n *Node) shareLimits(ctx context.Context) {
+	tick := time.NewTicker(limit.TickInterval)
+	defer tick.Stop()
+	var node *Member
+	var datagrams <-chan []byte
+	for {
+		select {
+		case now := <-tick.C:
+			if current := n.Current(); current != node {
+				if node, datagrams = current, nil; node != nil {
+					datagrams = node.Datagrams()
+				}
+			}
+			for _, b := range n.topology.Limits().Tick(now) {
+				if node != nil {
+					_ = node.Broadcast(b) // Tick keeps to the size
+				}
+			}
+		case b := <-datagrams:
+			if slices.ContainsFunc(n.subscribers, func(s Subscriber) bool { return s.Datagram != nil && s.Datagram(b) }) {
+				continue
+			}
+			if err := n.topology.Limits().Receive(b, time.Now()); err != nil {
+				n.log.Debug("cluster: invalid message about limits", slog.Any("error", err))
+			}
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// Start implements control.Starter.
+func (n *Node) Start() {
+	if n.cluster != nil {
+		n.loop.Go(func() { n.shareLimits(n.loop.Context()) })
+	}
+}

@@ -1,0 +1,248 @@
+// Package node connects the topology to the cluster: it shares health, limits, primaries and session ticket keys with
+// the other nodes.
+package node
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"sync/atomic"
+	"time"
+
+	"github.com/weirlb/weir/cluster"
+	"github.com/weirlb/weir/discovery"
+	"github.com/weirlb/weir/server/internal/control"
+	"github.com/weirlb/weir/server/internal/plan"
+	"github.com/weirlb/weir/server/internal/topology"
+	"github.com/weirlb/weir/upstream"
+)
+
+// Node connects the topology to the cluster. Only the control goroutine may call its methods, unless a method says
+// otherwise.
+type Node struct {
+	control.Stateless // the successor rejoins under the same name and gets its state from the other nodes
+	loop              *control.Loop
+	log               *slog.Logger
+	topology          *topology.Topology
+	version           string
+	subscribers       []Subscriber
+	localOnly         func(upstream.Key) bool
+	member            atomic.Pointer[Member]
+	cluster           *clusterNode  // nil unless the node is running
+	suspended         *plan.Cluster // settings of the node while it is closed for a successor
+	pending           *pendingBackends
+	explanations      healthExplanations
+}
+
+// Member is the running cluster node. Its methods are safe on any goroutine, and fail once the node has stopped.
+type Member struct {
+	*cluster.Node
+	Name        string
+	clusterName string
+}
+
+// Subscriber receives what happens in the cluster. Its functions may be nil.
+type Subscriber struct {
+	// Joined is called on the control goroutine when the node has started, or has restarted after a failed upgrade.
+	Joined func()
+	// Closing is called on the control goroutine before the node leaves the cluster or is suspended for a successor.
+	Closing func(leave bool)
+	// Update is called on the control goroutine. Each subscriber picks its own kind of message from Data.
+	Update func(cluster.Update)
+	// MemberGone is called on the control goroutine when another node has failed or left.
+	MemberGone func(name string)
+	// Signal receives another node's heartbeat, on any goroutine.
+	Signal func(from string, data []byte)
+	// Datagram receives a broadcast on any goroutine, and reports whether the broadcast was for this subscriber.
+	Datagram func(data []byte) bool
+}
+
+// New returns a membership that is in no cluster until Join is called.
+func New(loop *control.Loop, t *topology.Topology, version string) *Node {
+	n := &Node{loop: loop, log: loop.Log, topology: t, version: version, localOnly: func(upstream.Key) bool { return false }}
+	n.pending = newPendingBackends(loop.NewSignal(func() {
+		if n.cluster != nil {
+			n.evaluateHealth(n.pending.take())
+		}
+	}))
+	return n
+}
+
+// Subscribe adds a subscriber. Call it before Join.
+func (n *Node) Subscribe(s Subscriber) { n.subscribers = append(n.subscribers, s) }
+
+// SetLocalOnly sets the function that reports whether a server's address means another server on other nodes.
+func (n *Node) SetLocalOnly(f func(upstream.Key) bool) { n.localOnly = f }
+
+// Current returns the running node, or nil if there is no cluster or an upgrade has closed the node. It is safe on any
+// goroutine. Keep the result for the duration of one operation.
+func (n *Node) Current() *Member { return n.member.Load() }
+
+// IsSuspended reports whether the node is closed for a successor.
+func (n *Node) IsSuspended() bool { return n.suspended != nil }
+
+// Pending implements control.Waiter.
+func (n *Node) Pending() []string {
+	if m := n.Current(); m != nil && !m.IsSettled() {
+		return m.WaitingFor("the state")
+	}
+	return nil
+}
+
+// IsSettled reports whether the node has received the state of the other nodes.
+func (m *Member) IsSettled() bool {
+	select {
+	case <-m.Settled():
+		return true
+	default:
+		return false
+	}
+}
+
+// WaitingFor returns the reason for control.Waiter while this node lacks something of the other nodes.
+func (m *Member) WaitingFor(what string) []string {
+	return []string{"cluster " + m.clusterName + ": waiting for " + what + " of the other nodes"}
+}
+
+// clusterNode is the state of one run of the node, from Join until it is closed.
+type clusterNode struct {
+	plan      *plan.Cluster
+	node      *cluster.Node
+	stop      context.CancelFunc // ends the delivery of updates
+	evaluator *cluster.HealthEvaluator
+	backends  map[cluster.Key]evaluatedBackend // whose health the evaluator decides
+	pools     map[string]evaluatedPool         // that the evaluator has
+	primaries map[string][]byte                // as last published, by pool
+
+	evaluatedAt         time.Time
+	failuresEvaluatedAt time.Time                      // when evaluateFailures last ran
+	failuresPending     bool                           // evaluateFailures has to run again
+	driftCheckedAt      time.Time                      // when checkDrift last ran
+	tables              map[string]publishedTable      // as last published, by pool
+	members             map[string]cluster.MemberState // as last logged
+	drift               drift
+}
+
+// Join starts the node, unless p is nil. The first call must come before the first plan is applied.
+func (n *Node) Join(p *plan.Cluster) error {
+	if p == nil {
+		return nil
+	}
+	resolver, err := discovery.NewResolver(p.Resolver)
+	if err != nil {
+		return fmt.Errorf("cluster.join: %w", err)
+	}
+	ctx, stop := context.WithCancel(n.loop.Context())
+	t := &clusterNode{
+		plan: p, stop: stop, evaluator: cluster.NewHealthEvaluator(p.Node),
+		backends: make(map[cluster.Key]evaluatedBackend), pools: make(map[string]evaluatedPool),
+		primaries: make(map[string][]byte), tables: make(map[string]publishedTable), members: make(map[string]cluster.MemberState),
+	}
+	t.node, err = cluster.New(cluster.NodeOptions{
+		Name: p.Name, Node: p.Node, Bind: p.Bind, Advertise: p.Advertise, Version: n.version, Keys: p.Keys, Join: p.Join,
+		Resolve: peers{resolver}.resolve, Profile: p.Profile, StateFile: p.StateFile, Receive: n.receiveSignal, Log: n.log,
+		Watch: func(u cluster.Update) {
+			n.loop.Send(ctx, func() {
+				if n.cluster == t {
+					n.handleClusterUpdate(u)
+				}
+			})
+		},
+	})
+	if err != nil {
+		stop()
+		return err
+	}
+	n.cluster = t
+	n.member.Store(&Member{t.node, p.Node, p.Name})
+	n.loop.Go(func() {
+		select {
+		case <-t.node.Settled():
+			n.loop.Wake()
+		case <-ctx.Done():
+		}
+	})
+	if n.suspended == nil && !n.loop.Inherited {
+		n.topology.Primaries().AwaitPeers()
+	}
+	n.topology.Delegate(n)
+	n.log.Info("cluster node started", "cluster", p.Name, "node", p.Node, "address", t.node.Addr().String(), "encrypted", len(p.Keys) > 0,
+		"state_file", p.StateFile)
+	for _, s := range n.subscribers {
+		if s.Joined != nil {
+			s.Joined()
+		}
+	}
+	return nil
+}
+
+func (n *Node) receiveSignal(from string, data []byte) {
+	for _, s := range n.subscribers {
+		if s.Signal != nil {
+			s.Signal(from, data)
+		}
+	}
+}
+
+// Leave announces that this node leaves, and stops it.
+func (n *Node) Leave() {
+	if n.cluster == nil {
+		return
+	}
+	if err := n.detach(true).Leave(cluster.DefaultLeave); err != nil {
+		n.log.Info("left the cluster; no other node confirmed", "error", err)
+	}
+	if n.loop.Phase().Replaced() { // the process keeps running for its open connections
+		n.topology.ProbeAlone()
+	}
+}
+
+// Suspend stops the node without telling the other nodes, so that a successor can take its address and name before
+// they miss it. From then on this process judges its backends by its own probes, so that its remaining sessions still
+// leave a server that fails or is demoted.
+func (n *Node) Suspend() {
+	if n.cluster == nil {
+		return
+	}
+	n.suspended = n.cluster.plan
+	if err := n.detach(false).Close(); err != nil {
+		n.log.Warn("cluster: cannot close this node properly", "error", err)
+	}
+	n.topology.ProbeAlone()
+}
+
+// detach stops using the node and returns it.
+func (n *Node) detach(leave bool) *cluster.Node {
+	for _, s := range n.subscribers {
+		if s.Closing != nil {
+			s.Closing(leave)
+		}
+	}
+	t := n.cluster
+	n.cluster = nil
+	n.member.Store(nil)
+	t.stop()
+	return t.node
+}
+
+// Resume restarts a suspended node after a failed upgrade.
+func (n *Node) Resume() {
+	if n.suspended == nil {
+		return
+	}
+	err := n.Join(n.suspended)
+	if n.suspended = nil; err != nil {
+		n.log.Error("cannot join the cluster again; this node works alone: restart weir", "error", err)
+		return
+	}
+	n.pending.wake()
+	n.topology.Primaries().Sync()
+}
+
+// Name names this process in orders.
+func (n *Node) Name() string {
+	if n.cluster != nil {
+		return n.cluster.plan.Node
+	}
+	return control.HostName()
+}

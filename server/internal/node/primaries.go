@@ -1,0 +1,64 @@
+package node
+
+import (
+	"bytes"
+	"slices"
+
+	"github.com/weirlb/weir/cluster"
+	"github.com/weirlb/weir/health"
+	"github.com/weirlb/weir/server/internal/plan"
+	"github.com/weirlb/weir/server/internal/topology"
+)
+
+// Every node publishes its merged record of each service. So a record survives as long as one node or disk does, and nodes of earlier
+// releases relay it without knowing it.
+
+// PublishPrimaries implements topology.ClusterDelegate. It sends only the records that have changed.
+func (n *Node) PublishPrimaries(entries map[string]topology.PrimaryEntry) {
+	t := n.cluster
+	for service, e := range entries {
+		value := e.Record.Encode()
+		if bytes.Equal(value, t.primaries[service]) {
+			continue
+		}
+		t.primaries[service] = value
+		if err := t.node.Set(cluster.PrimaryKey(service), value); err != nil {
+			name, _ := plan.SplitKey(service)
+			n.log.Error("cluster: cannot publish the primary", "service", name, "error", err)
+		}
+	}
+	for service := range t.primaries {
+		if _, ok := entries[service]; !ok {
+			delete(t.primaries, service)
+			_ = t.node.Delete(cluster.PrimaryKey(service)) // fails only when the node has stopped
+		}
+	}
+}
+
+// handlePrimaries applies the records in an update of the cluster, and starts the elections once the other nodes have been heard.
+func (n *Node) handlePrimaries(u cluster.Update) {
+	records := u.Cells
+	if u.Missed || u.Settled {
+		records = nil
+		_ = n.cluster.node.Read(func(t *cluster.Store, m cluster.Members, _ *cluster.OperatorOrders) { // fails only when the node has stopped
+			for _, name := range m.Names() {
+				records = slices.AppendSeq(records, t.All(name))
+			}
+		})
+	}
+	for _, r := range records {
+		service, ok := r.Key.PrimaryService()
+		if !ok || r.Gone {
+			continue
+		}
+		record, err := health.DecodePrimaryRecord(r.Value)
+		if err != nil {
+			n.log.Warn("cluster: cannot read the primary that another node has published", "node", r.Observer, "error", err)
+			continue
+		}
+		n.topology.Primaries().Adopt(service, record)
+	}
+	if u.Settled {
+		n.topology.Primaries().PeersArrived()
+	}
+}

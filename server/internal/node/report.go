@@ -1,0 +1,109 @@
+package node
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/weirlb/weir/admin"
+	"github.com/weirlb/weir/cluster"
+	"github.com/weirlb/weir/server/internal/control"
+	"github.com/weirlb/weir/server/internal/plan"
+	"github.com/weirlb/weir/server/internal/topology"
+	"github.com/weirlb/weir/upstream"
+)
+
+// Report implements status.Reporter.
+func (n *Node) Report(out *admin.State, v *topology.View, parts admin.Part) {
+	t := n.Current()
+	if t == nil || parts&(admin.Backends|admin.InCluster) == 0 {
+		return
+	}
+	n.addExplanations(out, v, out.Now)
+	members, err := t.Members()
+	if err != nil {
+		return // the node has stopped
+	}
+	stats, err := t.Stats()
+	if err != nil {
+		return
+	}
+	tables := []admin.Table{}
+	_ = t.Read(func(table *cluster.Store, m cluster.Members, _ *cluster.OperatorOrders) {
+		for _, name := range control.SortedKeys(v.Pools) {
+			if v.Pools[name].Options().Strategy == upstream.Maglev {
+				tables = append(tables, tableState(name, table.Groups(cluster.TableKey(name), m)))
+			}
+		}
+	})
+	out.Cluster = clusterState(t.clusterName, t.Name, members, stats, tables)
+
+}
+
+// clusterState converts the state of the cluster.
+func clusterState(name, node string, members []cluster.MemberView, s cluster.Stats, tables []admin.Table) *admin.Cluster {
+	out := &admin.Cluster{
+		Name: name, Node: node, Settled: s.Settled, Encrypted: s.Encrypted, Awareness: s.Awareness,
+		Members: memberStates(members), Tables: tables,
+		Cells: s.Cells, Orders: s.Commands,
+		GossipQueue: s.GossipQueue, GossipAgeSeconds: s.GossipAge.Seconds(), InboxWaitSeconds: s.InboxWait.Seconds(),
+		Sent:     admin.ClusterSent(s.Sent),
+		Received: admin.ClusterReceived(s.Received),
+		Dropped: map[string]uint64{
+			"inbox-full": s.Dropped.Inbox, "overflow": s.Dropped.Overflow, "slow-member": s.Dropped.Streams,
+			"undelivered": s.Dropped.Undelivered, "unsent": s.Dropped.Unsent, "connections": s.Dropped.Connections, "too-large": s.Dropped.Large,
+		},
+		Refused: map[string]uint64{
+			"wrong-key": s.Refused.WrongKey, "wrong-label": s.Refused.WrongLabel, "malformed": s.Refused.Malformed,
+			"unknown": s.Refused.Unknown, "order": s.Refused.Orders, "node": s.Refused.Nodes,
+		},
+		Saves: s.Saves, SavesFailed: s.SavesFailed,
+	}
+	for _, c := range s.Conflicts {
+		out.Conflicts = append(out.Conflicts, admin.NameConflict{
+			Name: c.Name, Holder: c.Holder.String(), Claimant: c.Claimant.String(), First: c.First, Last: c.Last, Count: c.Count, Alarm: c.Alarm,
+		})
+	}
+	return out
+}
+
+// memberStates converts the members and marks those with this node's configuration.
+func memberStates(views []cluster.MemberView) []admin.Member {
+	var self cluster.MemberView
+	if i := slices.IndexFunc(views, func(v cluster.MemberView) bool { return v.Self }); i >= 0 {
+		self = views[i]
+	}
+	out := make([]admin.Member, 0, len(views))
+	for _, v := range views {
+		m := admin.Member{
+			Name: v.Name, Address: v.Addr.String(), Self: v.Self, State: v.State.String(), Since: v.Since, Version: v.Version,
+			Awareness: v.Awareness, RTTSeconds: v.RTT.Seconds(), DelaySeconds: v.Delay.Seconds(),
+			SameConfig:      v.Configured && self.Configured && v.Config == self.Config,
+			StateUnwritable: v.Unsaved, StateUnusable: v.Unusable,
+		}
+		if !v.Self {
+			m.LastHeard = v.Heard
+		}
+		if v.Doubt != cluster.Sure {
+			m.Doubt = v.Doubt.String()
+		}
+		if v.Configured {
+			m.ConfigHash, m.Generation = fmt.Sprintf("%016x", v.Config)[:12], v.Generation
+		}
+		out = append(out, m)
+	}
+	return out
+}
+
+// tableState converts the hash table checksums of a pool: each group of nodes has the same table.
+func tableState(key string, groups []cluster.Group) admin.Table {
+	service, protocol := plan.SplitKey(key)
+	out := admin.Table{Service: service, Protocol: protocol, Groups: make([]admin.TableGroup, 0, len(groups))}
+	for _, g := range groups {
+		group := admin.TableGroup{Members: g.Members}
+		if g.Known {
+			group.Sum = fmt.Sprintf("%016x", g.Sum)
+		}
+		out.Groups = append(out.Groups, group)
+	}
+	return out
+}

@@ -1,0 +1,118 @@
+package node
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/weirlb/weir/admin"
+	"github.com/weirlb/weir/cluster"
+	"github.com/weirlb/weir/server/internal/control"
+)
+
+// handleClusterUpdate passes an update to the subscribers, and handles its health reports and membership changes.
+func (n *Node) handleClusterUpdate(u cluster.Update) {
+	for _, s := range n.subscribers {
+		if s.Update != nil {
+			s.Update(u)
+		}
+	}
+	t := n.cluster
+	var named []cluster.Key
+	for _, c := range u.Cells {
+		if _, ok := t.backends[c.Key]; ok {
+			named = append(named, c.Key)
+		}
+	}
+	if u.Missed {
+		named = slices.AppendSeq(named, maps.Keys(t.backends))
+	}
+	n.handlePrimaries(u)
+	if len(named) > 0 || u.Members || u.Settled {
+		n.evaluateHealth(named)
+	}
+	if u.Members {
+		n.logMembers()
+	}
+}
+
+// Reconcile implements control.Reconciler. It only computes when Tick is due.
+func (n *Node) Reconcile(time.Time) (next time.Time) {
+	if t := n.cluster; t != nil {
+		if next = t.evaluatedAt.Add(evaluationInterval); t.failuresPending {
+			next = control.Earlier(next, t.failuresEvaluatedAt.Add(failureInterval))
+		}
+	}
+	return next
+}
+
+// HasOtherNodes reports whether another node of the cluster is alive.
+func (n *Node) HasOtherNodes() bool {
+	if n.cluster != nil {
+		for _, state := range n.cluster.members {
+			if state == cluster.MemberAlive {
+				return true
+			}
+		}
+	}
+	return n.suspended != nil
+}
+
+// Tick implements control.Ticker.
+func (n *Node) Tick(now time.Time) {
+	t := n.cluster
+	if t == nil {
+		return
+	}
+	if t.failuresPending {
+		n.ConnectsFailed(now)
+	}
+	if now.Sub(t.evaluatedAt) >= evaluationInterval {
+		n.evaluateHealth(nil)
+	}
+	if now.Sub(t.driftCheckedAt) >= driftInterval {
+		t.driftCheckedAt = now
+		n.shareTicketKeys(now)
+		n.publishTableSums()
+		n.checkDrift(now)
+	}
+}
+
+// logMembers logs which nodes have joined, left or failed.
+func (n *Node) logMembers() {
+	t := n.cluster
+	members, err := t.node.Members()
+	if err != nil {
+		return // the node has stopped
+	}
+	alive := 0
+	for _, m := range members {
+		if m.Self || m.State == cluster.MemberAlive {
+			alive++
+		}
+	}
+	for _, m := range members {
+		before, known := t.members[m.Name]
+		if m.Self || known && before == m.State {
+			continue
+		}
+		t.members[m.Name] = m.State
+		for _, s := range n.subscribers {
+			if s.MemberGone != nil && m.State != cluster.MemberAlive {
+				s.MemberGone(m.Name)
+			}
+		}
+		log := n.log.With("node", m.Name, "address", m.Addr.String(), "members", alive)
+		switch m.State {
+		case cluster.MemberAlive:
+			log.Info("cluster node joined", "version", m.Version)
+			n.loop.Events.Info(admin.Event{Kind: "cluster", Text: "node " + m.Name + " joined"})
+		case cluster.MemberLeft:
+			log.Info("cluster node left")
+			n.loop.Events.Info(admin.Event{Kind: "cluster", Text: "node " + m.Name + " left"})
+		default:
+			log.Warn("cluster node failed")
+			n.loop.Events.Warning(admin.Event{Kind: "cluster", Text: "node " + m.Name + " failed"})
+		}
+	}
+}

@@ -1,0 +1,54 @@
+// Package packed encodes values as compressed JSON, for state files and for messages between nodes.
+package packed
+
+import (
+	"bytes"
+	"compress/gzip"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+
+	"github.com/weirlb/weir/internal/file/statefile"
+)
+
+// Marshal encodes a value as compressed JSON.
+func Marshal(v any) ([]byte, error) {
+	var out bytes.Buffer
+	zip, err := gzip.NewWriterLevel(&out, gzip.BestSpeed)
+	if err != nil {
+		return nil, err
+	}
+	if err := errors.Join(json.NewEncoder(zip).Encode(v), zip.Close()); err != nil {
+		return nil, err
+	}
+	return out.Bytes(), nil
+}
+
+// Unmarshal decodes what pack has encoded, up to limit bytes of JSON.
+func Unmarshal(packed []byte, limit int64, v any) error {
+	zip, err := gzip.NewReader(bytes.NewReader(packed))
+	if err != nil {
+		return err
+	}
+	text, err := io.ReadAll(io.LimitReader(zip, limit+1))
+	if err != nil {
+		return err
+	}
+	if int64(len(text)) > limit {
+		return fmt.Errorf("more than %d bytes", limit)
+	}
+	return json.Unmarshal(text, v)
+}
+
+// WriteFile replaces a file by a packed value.
+func WriteFile(file string, v any) error {
+	packed, err := Marshal(v)
+	if err != nil {
+		return err
+	}
+	return statefile.Write(file, packed)
+}
+
+// Detect reports whether data begins like the result of Pack.
+func Detect(data []byte) bool { return bytes.HasPrefix(data, []byte{0x1f, 0x8b}) }

@@ -1,0 +1,63 @@
+package plan
+
+import (
+	"crypto/x509"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/weirlb/weir/server/internal/parttest"
+)
+
+// A file may have the lists of several CAs, and all of them count.
+func TestSeveralRevocationListsInAFile(t *testing.T) {
+	dir := t.TempDir()
+	var cas, lists []string
+	var clients []*x509.Certificate
+	for i := range 2 {
+		ca, caFile, listFile := parttest.NewClientCA(t), filepath.Join(dir, fmt.Sprint("ca", i)), filepath.Join(dir, fmt.Sprint("list", i))
+		parttest.WriteCertificate(t, caFile, ca.Cert)
+		ca.WriteRevoked(listFile, 1, int64(7+i))
+		text, err := os.ReadFile(listFile)
+		if err != nil {
+			t.Fatal(err)
+		}
+		cas, lists, clients = append(cas, caFile), append(lists, string(text)), append(clients, ca.Client(int64(7+i)).Leaf)
+	}
+	all := filepath.Join(dir, "all")
+	compiled := func(text string) (*Plan, error) {
+		if err := os.WriteFile(all, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		cfg := parttest.Parse(t, fmt.Sprintf(`
+entryPoints: { secure: { address: ":443" } }
+tls: { options: { default: { clientAuth: { caFiles: [ %q, %q ], crlFiles: [ %q ] } } } }
+http:
+  routers: { a: { rule: "Host(%sa.example%s)", service: a, tls: {} } }
+  services: { a: { loadBalancer: { servers: [ { url: "http://127.0.0.1:9" } ] } } }
+`, cas[0], cas[1], all, "`", "`"))
+		contents, err := ReadFiles(cfg)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return compile(cfg, contents)
+	}
+	p, err := compiled(lists[0] + lists[1])
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, options := range p.TLS {
+		for _, client := range clients {
+			if !revokedBy(options.revoked).has([]*x509.Certificate{client}) {
+				t.Errorf("the certificate %s is not refused", client.SerialNumber)
+			}
+		}
+	}
+	for _, text := range []string{lists[0] + lists[1][:len(lists[1])/2], "", "text"} {
+		if _, err := compiled(text); err == nil || !strings.Contains(err.Error(), "no revocation list") {
+			t.Errorf("%.20q...: %v", text, err)
+		}
+	}
+}

@@ -1,0 +1,99 @@
+package status
+
+import (
+	"fmt"
+	"net/netip"
+
+	"github.com/weirlb/weir/admin"
+	"github.com/weirlb/weir/internal/telemetry/accesslog"
+	"github.com/weirlb/weir/l4"
+	"github.com/weirlb/weir/server/internal/plan"
+	"github.com/weirlb/weir/server/internal/topology"
+)
+
+func tcpEntrypointState(v *topology.View, name string, ended map[string]uint64) admin.Entrypoint {
+	e, p := v.Entrypoints[name], v.Plan.Entrypoints[name]
+	stats := e.TCP().Stats()
+	out := admin.Entrypoint{
+		Name: name, Protocol: "tcp", Address: addressOf(e.Addrs(), p.Addrs),
+		Connections: uint64(stats.Opened), Active: stats.Active, Max: int64(p.Options.MaxConnections),
+		BytesIn: uint64(stats.BytesIn), BytesOut: uint64(stats.BytesOut),
+		AcceptErrors: uint64(e.TCP().Pauses()), Rejected: map[string]uint64{},
+	}
+	if f := v.HTTP.Entrypoints[name]; f != nil {
+		http := f.Stats()
+		out.HTTP = httpStats(http)
+		out.HTTP2, out.HTTP3 = http2Stats(f.SessionStats()), http3Stats(v, name)
+		out.BytesIn += uint64(http.In)
+		out.BytesOut += uint64(http.Out)
+	}
+	for i, n := range stats.Ended {
+		if n == 0 {
+			continue
+		}
+		reason := accesslog.Reason(i)
+		ended[reason.String()] += uint64(n)
+		if reason.Rejected() {
+			out.Rejected[reason.String()] = uint64(n)
+		}
+	}
+	return out
+}
+
+// addressOf formats bound addresses as in the configuration, with one range for several ports.
+func addressOf(bound, asked []netip.AddrPort) string {
+	if len(bound) == 0 {
+		return ""
+	}
+	first, last := bound[0], bound[len(bound)-1]
+	text := first.String()
+	if !asked[0].Addr().IsValid() {
+		text = fmt.Sprintf(":%d", first.Port())
+	}
+	if first != last {
+		text += fmt.Sprintf("-%d", last.Port())
+	}
+	return text
+}
+
+func tcpRouterState(v *topology.View, name string) admin.Router {
+	p := v.Plan.Routers[name]
+	service, _ := plan.SplitKey(p.Service)
+	return admin.Router{
+		Name: name, Protocol: "tcp", Rule: p.Text, Priority: p.Priority, TLS: tlsModeNames[p.TLS],
+		Middlewares: p.Middlewares, Service: service, Entrypoints: v.RouterEntrypoints.TCP[name],
+	}
+}
+
+var tlsModeNames = map[l4.TLSMode]string{l4.Passthrough: "passthrough", l4.Terminate: "terminated"}
+
+func tcpServiceState(v *topology.View, key string) admin.Service {
+	p, stats := v.Plan.Services[key], v.Services[key].Stats()
+	name, _ := plan.SplitKey(key)
+	out := admin.Service{
+		Name: name, Protocol: "tcp", Kind: "weighted", Services: plan.ServiceNames(p.Children()),
+		Connections: uint64(stats.Opened), Active: stats.Active,
+		BytesIn: uint64(stats.BytesIn), BytesOut: uint64(stats.BytesOut), Retries: uint64(stats.Retries),
+		Ended: map[string]uint64{},
+	}
+	for i, n := range stats.Ended {
+		if n > 0 {
+			out.Ended[accesslog.Reason(i).String()] = uint64(n)
+		}
+	}
+	switch {
+	case p.Failover != nil:
+		out.Kind = "failover"
+	case p.Pool != nil:
+		addPool(v, &out, key, p.Pool)
+	}
+	return out
+}
+
+// addPool adds the pool of a service.
+func addPool(v *topology.View, out *admin.Service, key string, p *plan.Pool) {
+	pool := v.Pools[key].Stats()
+	out.Kind, out.Strategy = "loadBalancer", string(p.Options.Strategy)
+	out.Backends, out.InUse, out.Tier, out.Panic = pool.Backends, pool.InUse, pool.Tier, pool.Panic
+	out.Waiting, out.QueueOverflows, out.RetriesRefused = pool.Waiting, pool.QueueOverflows, pool.RetriesRefused
+}

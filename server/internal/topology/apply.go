@@ -1,0 +1,197 @@
+package topology
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/weirlb/weir/discovery"
+	"github.com/weirlb/weir/l4"
+	"github.com/weirlb/weir/server/internal/plan"
+	"github.com/weirlb/weir/server/internal/system"
+	"github.com/weirlb/weir/upstream"
+)
+
+// applier applies one plan to a topology. It owns what its steps have created but not yet put into the topology, and lives for one
+// call of topology.apply, on Server.Run's goroutine.
+type applier struct {
+	t   *Topology
+	to  *plan.Plan
+	now time.Time
+
+	replacedChoosers map[string]bool // services that get a new chooser
+	newChoosers      map[string]upstream.Chooser
+	tables           map[string]*table
+	sockets          map[string]*l4.Sockets
+	udpSockets       map[string]*l4.UDPSockets
+	moved            map[string]*Entrypoint // entrypoints replaced by one with the same name and another address
+	removed          map[upstream.Key]*Backend
+	oldCertificates  *plan.CertificateIndex // nil = the certificates have not changed
+}
+
+func newApplier(t *Topology, to *plan.Plan, steps []plan.Step, now time.Time) *applier {
+	a := &applier{
+		t: t, to: to, now: now,
+		replacedChoosers: make(map[string]bool),
+		newChoosers:      make(map[string]upstream.Chooser),
+		tables:           make(map[string]*table),
+		sockets:          make(map[string]*l4.Sockets),
+		udpSockets:       make(map[string]*l4.UDPSockets),
+		moved:            make(map[string]*Entrypoint),
+		removed:          make(map[upstream.Key]*Backend),
+	}
+	for _, s := range steps {
+		if s.Do == plan.MakeService || s.Do == plan.ChooseService {
+			a.replacedChoosers[s.Name] = true
+		}
+	}
+	return a
+}
+
+// run runs the steps. If one fails, it undoes the earlier ones in reverse order.
+func (a *applier) run(steps []plan.Step) error {
+	var undo []func()
+	for _, s := range steps {
+		back, err := a.step(s)
+		if err != nil {
+			for _, f := range slices.Backward(undo) {
+				f()
+			}
+			if s.Do == plan.BindEntrypoint {
+				p := a.to.Entrypoints[s.Name]
+				err = system.ExplainListenError(err, p.Network(), p.Addrs...)
+			}
+			return fmt.Errorf("%s: %w", s, err)
+		}
+		if back != nil {
+			undo = append(undo, back)
+		}
+	}
+	a.drainRemoved()
+	a.renewTLS(steps)
+	return nil
+}
+
+// step runs one step and returns how to undo it. Steps after openEntrypoint neither fail nor need to be undone.
+func (a *applier) step(s plan.Step) (undo func(), err error) {
+	switch s.Do {
+	case plan.MakeTLS:
+		p := a.to.TLS[s.Name]
+		c := plan.NewTLSConfig(p, &a.t.tls.certificates)
+		setTicketKeys(c, s.Name, p, a.t.tls.allTicketKeys())
+		return replace(a.t.tls.tlsConfigs, s.Name, c), nil
+	case plan.MakeResolver:
+		return a.makeResolver(s.Name)
+	case plan.MakeMiddleware:
+		return replace(a.t.middlewares, s.Name, plan.NewMiddleware(s.Name, a.to.Middlewares[s.Name], a.t.limits, a.now)), nil
+	case plan.MakePool:
+		return a.makePool(s.Name), nil
+	case plan.MakeService:
+		return a.makeService(s.Name), nil
+	case plan.MakeHTTPMiddleware:
+		return a.makeHTTPMiddleware(s.Name)
+	case plan.MakeHTTPService:
+		return replace(a.t.http.services, s.Name, a.t.http.server.NewService(s.Name, nil)), nil
+	case plan.FillHTTPService:
+		return a.fillHTTPService(s.Name)
+	case plan.MakeHTTPRouter:
+		return replace(a.t.http.routers, s.Name, a.t.http.server.NewCounters()), nil
+	case plan.MakeTable:
+		return nil, a.makeTable(s.Name)
+	case plan.StoreCertificate:
+		return a.storeCertificates()
+	case plan.SwitchAccessLog:
+		return a.switchAccessLog()
+	case plan.BindEntrypoint:
+		return a.bind(s.Name)
+	case plan.OpenEntrypoint:
+		return a.open(s.Name)
+	}
+	a.commit(s)
+	return nil, nil
+}
+
+// commit runs a step that cannot fail.
+func (a *applier) commit(s plan.Step) {
+	switch s.Do {
+	case plan.SetSources:
+		a.setSources(s.Name)
+	case plan.UpdatePool:
+		a.updatePool(s.Name)
+	case plan.ChooseService:
+		a.chooseService(s.Name)
+	case plan.SetHTTPService:
+		if err := a.setHTTPService(s.Name); err != nil {
+			a.t.log.Error("cannot update service; keeping the previous one", "service", s.Name, "error", err) // not reached: compile has checked the cookie
+		}
+	case plan.SetEntrypoint:
+		a.setEntrypoint(s.Name)
+	case plan.SetChecks:
+		a.setChecks(s.Name)
+	case plan.SetTracing:
+		a.setTracing()
+	case plan.SetOrders:
+		a.t.options.ACME.Set(a.to.ACME)
+		a.t.tls.orderedExpiries = expiriesOfOrdered(a.t.options.ACME.States())
+	case plan.CloseEntrypoint:
+		a.closeEntrypoint(s.Name)
+	case plan.DrainBackend:
+		a.drain(s.Backend)
+	case plan.DrainPool:
+		a.drainPool(s.Name)
+	case plan.DropService:
+		delete(a.t.services, s.Name)
+		delete(a.t.udpServices, s.Name)
+		delete(a.t.choosers, s.Name)
+	case plan.DropMiddleware:
+		delete(a.t.middlewares, s.Name)
+	case plan.DropHTTPService:
+		delete(a.t.http.services, s.Name)
+		delete(a.t.http.transports, s.Name)
+	case plan.DropHTTPRouter:
+		delete(a.t.http.routers, s.Name)
+	case plan.DropHTTPMiddleware:
+		delete(a.t.http.middlewares, s.Name)
+	case plan.DropTLS:
+		delete(a.t.tls.tlsConfigs, s.Name)
+	case plan.DropResolver:
+		delete(a.t.resolvers, s.Name)
+	case plan.SetLog:
+		a.t.options.SetLog(a.to.Log)
+	case plan.SetAdminAccess:
+		a.t.options.SetAdminAccess(a.to)
+	}
+}
+
+// replace sets a key of a map and returns how to undo that.
+func replace[V any](m map[string]V, key string, value V) (undo func()) {
+	old, was := m[key]
+	m[key] = value
+	return func() {
+		if was {
+			m[key] = old
+		} else {
+			delete(m, key)
+		}
+	}
+}
+
+func (a *applier) makeResolver(name string) (undo func(), err error) {
+	r, err := discovery.NewResolver(a.to.Resolvers[name])
+	if err != nil {
+		return nil, err
+	}
+	return replace(a.t.resolvers, name, r), nil
+}
+
+func (a *applier) switchAccessLog() (undo func(), err error) {
+	if err := a.t.accessLog.Configure(a.to.AccessLog); err != nil {
+		return nil, err
+	}
+	old := a.t.plan.AccessLog
+	return func() {
+		if err := a.t.accessLog.Configure(old); err != nil {
+			a.t.log.Error("cannot restore previous access log settings", "error", err)
+		}
+	}, nil
+}

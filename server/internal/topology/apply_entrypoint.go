@@ -1,0 +1,129 @@
+package topology
+
+import (
+	"slices"
+
+	"github.com/weirlb/weir/internal/telemetry/accesslog"
+	"github.com/weirlb/weir/l4"
+	"github.com/weirlb/weir/l7/exchange"
+)
+
+// table is a new routing table with the routes it was built from.
+type table struct {
+	live           *l4.Table
+	routes         []*l4.Route
+	httpEntrypoint *exchange.Entrypoint // nil = no HTTP
+	httpSettings   exchange.EntrypointSettings
+	udp            *l4.UDPRoute // of a UDP entrypoint; nil = no router
+}
+
+func (a *applier) makeTable(name string) error {
+	t := &table{}
+	if p := a.to.Entrypoints[name].UDP; p != nil {
+		var err error
+		t.udp, err = a.udpEntrypointRoute(p.Routers)
+		a.tables[name] = t
+		return err
+	}
+	for _, router := range a.to.Entrypoints[name].Routers {
+		p := a.to.Routers[router]
+		r := &l4.Route{
+			Name: router, Rule: p.Rule, Priority: p.Priority, Rank: p.Rank, TLS: p.TLS,
+			Config: a.t.tls.tlsConfigs[p.TLSKey], Service: a.t.services[p.Service], Postgres: p.Postgres,
+		}
+		for _, m := range p.Middlewares {
+			r.Middlewares = append(r.Middlewares, a.t.middlewares[m])
+		}
+		t.routes = append(t.routes, r)
+	}
+	http, https, err := a.makeHTTPEntrypoint(name, t)
+	if err != nil {
+		return err
+	}
+	if t.live, err = l4.NewTable(t.routes, http, https); err == nil {
+		t.httpSettings.Elsewhere = t.live.Claims()
+	}
+	a.tables[name] = t
+	return err
+}
+
+func (a *applier) bind(name string) (undo func(), err error) {
+	if a.to.Entrypoints[name].UDP != nil {
+		return a.bindUDP(name)
+	}
+	bind := a.t.engine.Bind
+	if a.to.Entrypoints[name].Absent {
+		bind = a.t.engine.BindAbsent
+	}
+	sockets, err := bind(a.t.inherited.addrs.of(name, a.to.Entrypoints[name].Addrs))
+	if err != nil {
+		return nil, err
+	}
+	a.sockets[name] = sockets
+	return func() {
+		if s := a.sockets[name]; s != nil {
+			s.Close()
+		}
+	}, nil
+}
+
+func (a *applier) open(name string) (undo func(), err error) {
+	a.t.options.Offload.Prepare(a.to, name)
+	if a.to.Entrypoints[name].UDP != nil {
+		return a.openUDP(name)
+	}
+	sockets, t := a.sockets[name], a.tables[name]
+	delete(a.sockets, name) // the entrypoint closes them from here on, also if it fails to open
+	bound := slices.Clone(sockets.Addrs())
+	undoFront := a.setHTTPEntrypoint(name, t)
+	live, err := a.t.engine.Open(name, sockets, a.to.Entrypoints[name].Options, t.live)
+	if err != nil {
+		undoFront()
+		return nil, err
+	}
+	if old := a.t.entrypoints[name]; old != nil {
+		a.moved[name] = old
+	}
+	undoOpen := replace(a.t.entrypoints, name, &Entrypoint{live: live, addrs: bound, routes: t.routes})
+	return func() {
+		undoOpen()
+		live.Close()
+		undoFront()
+		a.t.engine.CloseEntrypoint(live, accesslog.Drain)
+	}, nil
+}
+
+// setEntrypoint replaces the options and the routing table of an entrypoint.
+func (a *applier) setEntrypoint(name string) {
+	a.t.options.Offload.Prepare(a.to, name)
+	e, t, p := a.t.entrypoints[name], a.tables[name], a.to.Entrypoints[name]
+	if e.udp != nil {
+		e.udp.Set(p.UDP.Options, t.udp)
+		e.route = t.udp
+		return
+	}
+	a.setHTTPEntrypoint(name, t)
+	e.live.Set(p.Options, t.live)
+	e.routes = t.routes
+}
+
+func (a *applier) closeEntrypoint(name string) {
+	e := a.moved[name]
+	if e == nil {
+		e = a.t.entrypoints[name]
+		delete(a.t.entrypoints, name)
+	}
+	e.Close()
+	grace := a.t.plan.Entrypoints[name].Grace
+	l := a.t.drains.newDraining(&draining{entrypoint: e}, grace, a.now)
+	if f := a.t.http.entrypoints[name]; f != nil {
+		f.RetireOver(grace/2, true)
+		if a.t.entrypoints[name] == nil { // otherwise, those of the new address have it, too
+			l.http = f
+		}
+	}
+	if a.t.entrypoints[name] == nil {
+		delete(a.t.http.entrypoints, name)
+	}
+	a.t.drains.draining = append(a.t.drains.draining, l)
+}

@@ -1,0 +1,150 @@
+package topology
+
+import (
+	"github.com/weirlb/weir/internal/rule"
+	"github.com/weirlb/weir/l4"
+	"github.com/weirlb/weir/l7/exchange"
+	"github.com/weirlb/weir/l7/route"
+	"github.com/weirlb/weir/server/internal/plan"
+	"github.com/weirlb/weir/sni"
+)
+
+// makeHTTPEntrypoint prepares the HTTP side of an entrypoint. It returns the handlers for plaintext and TLS connections, nil if
+// there are no such routers.
+func (a *applier) makeHTTPEntrypoint(name string, t *table) (http l4.Handler, https l4.HostHandler, err error) {
+	p := a.to.Entrypoints[name].HTTP
+	if p == nil {
+		return nil, nil, nil
+	}
+	t.httpSettings = exchange.EntrypointSettings{FrontOptions: p.Options}
+	if t.httpSettings.Table, err = a.httpTable(p.Routes); err != nil {
+		return nil, nil, err
+	}
+	if t.httpEntrypoint = a.t.http.entrypoints[name]; t.httpEntrypoint == nil {
+		t.httpEntrypoint = a.t.http.server.NewEntrypoint(name, t.httpSettings)
+	}
+	if len(p.Hosts) == 0 {
+		return t.httpEntrypoint, nil, nil
+	}
+	if t.httpSettings.Security, err = a.hostTLS(p.Hosts); err != nil {
+		return nil, nil, err
+	}
+	https = tlsHostHandler{t.httpEntrypoint}
+	if p.HostsFirst {
+		https, err = preferNames(tlsHostHandler{t.httpEntrypoint}, p.Hosts)
+	}
+	return t.httpEntrypoint, https, err
+}
+
+func (a *applier) httpRouter(at plan.HTTPRoute, service string) *exchange.Router {
+	r := &exchange.Router{Name: at.Router, Rule: rule.Hide(a.to.HTTP.Routers[at.Router].Text), Service: a.t.http.services[service], Counters: a.t.http.routers[at.Router]}
+	if a.to.TLS[at.TLSKey].RequiresClientCert() {
+		r.Demands = a.t.tls.tlsConfigs[at.TLSKey]
+	}
+	for _, m := range at.Middlewares {
+		r.Middlewares = append(r.Middlewares, a.t.http.middlewares[m])
+	}
+	return r
+}
+
+// hostTLS builds the table of TLS settings by server name.
+func (a *applier) hostTLS(hosts []plan.HostTLS) (*sni.Table[*exchange.HostTLS], error) {
+	b := sni.NewBuilder[*exchange.HostTLS]()
+	made := make(map[string]*exchange.HostTLS)
+	for _, h := range hosts {
+		if made[h.TLSKey] == nil {
+			made[h.TLSKey] = &exchange.HostTLS{Name: h.TLSKey, Config: a.t.tls.tlsConfigs[h.TLSKey]}
+		}
+		slot, err := b.Slot(hostKinds[h.Host.Kind], h.Host.Name)
+		if err != nil {
+			return nil, err
+		}
+		*slot = made[h.TLSKey]
+	}
+	return b.Build(), nil
+}
+
+var hostKinds = map[rule.HostKind]sni.Kind{
+	rule.Exact: sni.Exact, rule.Wildcard: sni.Wildcard, rule.Subdomains: sni.Subdomains, rule.Regexp: sni.Regexp, rule.Any: sni.Default,
+}
+
+// setHTTPEntrypoint puts the HTTP side of an entrypoint in force and returns how to undo that. If the entrypoint has no HTTP
+// routers any more, requests on open connections are answered with 404.
+func (a *applier) setHTTPEntrypoint(name string, t *table) (undo func()) {
+	if t.httpEntrypoint == nil {
+		f := a.t.http.entrypoints[name]
+		if f == nil {
+			return func() {}
+		}
+		before := f.Settings()
+		nothing, _ := route.NewTable[*exchange.Router](nil) // an empty table is valid
+		f.Set(exchange.EntrypointSettings{FrontOptions: before.FrontOptions, Table: nothing})
+		return func() { f.Set(before) }
+	}
+	before := t.httpEntrypoint.Settings()
+	undoMap := replace(a.t.http.entrypoints, name, t.httpEntrypoint)
+	t.httpEntrypoint.Set(t.httpSettings)
+	return func() { undoMap(); t.httpEntrypoint.Set(before) }
+}
+
+// tlsHostHandler adapts an HTTP entrypoint to the TLS side of a routing table.
+type tlsHostHandler struct{ *exchange.Entrypoint }
+
+// HandlerFor implements l4.HostHandler.
+func (n tlsHostHandler) HandlerFor(serverName []byte) l4.Handler {
+	if h, ok := n.Entrypoint.HandlerFor(serverName); ok {
+		return h
+	}
+	return nil
+}
+
+// Unnamed implements l4.UnnamedHandler.
+func (n tlsHostHandler) Unnamed() l4.Handler {
+	if h, ok := n.Entrypoint.Unnamed(); ok {
+		return h
+	}
+	return nil
+}
+
+// preferredHostHandler gets the names that HTTP routers have before TCP routes do.
+type preferredHostHandler struct {
+	tlsHostHandler
+	names *sni.Table[struct{}]
+}
+
+func preferNames(h tlsHostHandler, hosts []plan.HostTLS) (l4.HostHandler, error) {
+	b := sni.NewBuilder[struct{}]()
+	for _, at := range hosts {
+		if at.Host.Kind == rule.Regexp || at.Host.Kind == rule.Any {
+			continue
+		}
+		if _, err := b.Slot(hostKinds[at.Host.Kind], at.Host.Name); err != nil {
+			return nil, err
+		}
+	}
+	return preferredHostHandler{h, b.Build()}, nil
+}
+
+// Prefers implements l4.PreferredHandler.
+func (p preferredHostHandler) Prefers(serverName []byte) bool {
+	_, named := p.names.First(serverName)
+	return named
+}
+
+// httpTable builds a routing table. below is one for the routers below another.
+func (a *applier) httpTable(routes []plan.HTTPRoute) (*exchange.Table, error) {
+	var all []*route.Route[*exchange.Router]
+	for _, at := range routes {
+		r := a.to.HTTP.Routers[at.Router]
+		made := a.httpRouter(at, r.Service)
+		if len(at.Below) > 0 {
+			table, err := a.httpTable(at.Below)
+			if err != nil {
+				return nil, err
+			}
+			made.Below = table
+		}
+		all = append(all, &route.Route[*exchange.Router]{Name: at.Router, Rule: r.Rule, Priority: r.Priority, Rank: r.Rank, TLS: at.TLSKey != "", Value: made})
+	}
+	return route.NewTable(all)
+}

@@ -1,0 +1,158 @@
+package topology
+
+import (
+	"net/netip"
+	"time"
+
+	"github.com/weirlb/weir/l4/peek"
+	"github.com/weirlb/weir/l7/exchange"
+	"github.com/weirlb/weir/l7/http1"
+	"github.com/weirlb/weir/server/internal/control"
+	"github.com/weirlb/weir/server/internal/plan"
+)
+
+// fillHTTPService sets the target of a new service and returns how to undo that.
+func (a *applier) fillHTTPService(name string) (undo func(), err error) {
+	before := a.t.http.transports[name]
+	if err := a.setHTTPService(name); err != nil {
+		return nil, err
+	}
+	return func() {
+		if before == nil {
+			delete(a.t.http.transports, name)
+		} else {
+			a.t.http.transports[name] = before
+		}
+	}, nil
+}
+
+// setHTTPService sets the target of a service as planned.
+func (a *applier) setHTTPService(name string) error {
+	p := a.to.HTTP.Services[name]
+	target, err := a.target(name, p)
+	if err != nil {
+		return err
+	}
+	a.t.http.services[name].Set(target)
+	if p.Pool == nil {
+		delete(a.t.http.transports, name)
+	}
+	return nil
+}
+
+// target creates what a service forwards to.
+func (a *applier) target(name string, p plan.HTTPService) (exchange.Target, error) {
+	switch {
+	case p.Pool != nil:
+		sticky, err := a.sticky(name, p.Balancer.Sticky)
+		return &exchange.LoadBalancer{
+			Pool: a.t.pools[plan.HTTPKey(name)].live, Transport: a.transport(name, p.Balancer.Transport), Sticky: sticky,
+			RewriteHost: p.Balancer.RewriteHost, CountErrors: p.Balancer.CountErrors,
+		}, err
+	case p.Weighted != nil:
+		sticky, err := a.sticky(name, p.Weighted.Sticky)
+		w := a.t.http.server.NewWeighted(a.httpChildren(a.t.weighedChildren(plan.HTTPKey(name), p.Weighted.Children)), sticky)
+		w.KeepShares = p.Weighted.KeepShares
+		return w, err
+	case p.Highest != nil:
+		return exchange.NewHighestRandomWeight(a.httpChildren(p.Highest)), nil
+	case p.Failover != nil:
+		f := &exchange.Failover{Main: a.t.http.services[p.Failover.Service], Fallback: a.t.http.services[p.Failover.Fallback]}
+		if len(p.Failover.Statuses) > 0 {
+			f.Errors = &exchange.Errors{MaxBody: p.Failover.MaxBody}
+			for _, r := range p.Failover.Statuses {
+				f.Errors.Statuses.Add(r.First, r.Last)
+			}
+		}
+		return f, nil
+	case p.Reply != nil:
+		return exchange.NewReply(*p.Reply), nil
+	case p.Admin != nil: // a middleware has answered
+		return exchange.NewReply(exchange.Reply{Status: 404}), nil
+	}
+	m := &exchange.Mirror{Main: a.t.http.services[p.Mirroring.Service], Body: p.Mirroring.Body, MaxBody: p.Mirroring.MaxBody}
+	for _, r := range p.Mirroring.Mirrors {
+		m.Mirrors = append(m.Mirrors, exchange.MirrorTarget{Service: a.t.http.services[r.Service], Percent: r.Percent})
+	}
+	return m, nil
+}
+
+// sticky creates the cookie of a service, nil if it has none.
+func (a *applier) sticky(name string, p *plan.Sticky) (*exchange.Sticky, error) {
+	if p == nil {
+		return nil, nil
+	}
+	key := p.Key
+	if key == nil {
+		key = a.t.http.key
+	}
+	return a.t.http.server.NewSticky(name, key, p.Cookie)
+}
+
+func (a *applier) httpChildren(plans []plan.Child) (children []exchange.Child) {
+	for _, c := range plans {
+		children = append(children, exchange.Child{Service: a.t.http.services[c.Service], Weight: c.Weight})
+	}
+	return children
+}
+
+// reconnectRenamed opens new connections to the backends of an HTTP service after the host name of one has changed: the certificate
+// was verified for the old name.
+func (t *Topology) reconnectRenamed(key string, now time.Time) {
+	name, protocol := plan.SplitKey(key)
+	if protocol != "http" || t.http.transports[name] == nil || t.http.transports[name].TLS == nil {
+		return
+	}
+	delete(t.http.transports, name)
+	if err := newApplier(t, t.plan, nil, now).setHTTPService(name); err != nil {
+		t.log.Error("cannot update service; keeping the previous one", "service", name, "error", err) // not reached: compile has checked the cookie
+	}
+}
+
+// transport returns the transport of a service. It is the same object as long as its plan is, so that idle connections stay in use.
+func (a *applier) transport(name string, p plan.Transport) *exchange.Transport {
+	if old := a.t.plan.HTTP.Services[name].Balancer; old != nil && control.Same(old.Transport, p) && a.t.http.transports[name] != nil {
+		return a.t.http.transports[name]
+	}
+	t := newTransport(p, a.t.engine.Loops())
+	a.t.http.transports[name] = t
+	return t
+}
+
+func newTransport(p plan.Transport, loops int) *exchange.Transport {
+	t := &exchange.Transport{
+		MaxIdle:         (p.MaxIdle + loops - 1) / loops,
+		IdleTimeout:     p.IdleTimeout,
+		MaxRequests:     p.MaxRequests,
+		ResponseTimeout: p.ResponseTimeout,
+		HTTP2:           p.HTTP2,
+		PingAfter:       p.PingAfter,
+		PingTimeout:     p.PingTimeout,
+		ResponseLimits:  http1.Limits{Line: maxResponseHead, Head: maxResponseHead, Fields: 256},
+	}
+	switch p.ProxyProtocol {
+	case 1:
+		t.Greeting = peek.AppendProxyV1
+	case 2:
+		t.Greeting = func(dst []byte, source, destination netip.AddrPort) []byte {
+			return peek.AppendProxyV2(dst, source, destination, false)
+		}
+	}
+	if p.TLS != nil {
+		t.TLS = plan.NewClientTLS(p.TLS)
+	}
+	return t
+}
+
+// maxResponseHead is the maximum size in bytes of a response head, and of a line in it. It is larger than for requests, because
+// servers send long policies and cookies.
+const maxResponseHead = 64 << 10
+
+// makeHTTPMiddleware builds a new or changed middleware. Its counters and limits start from zero.
+func (a *applier) makeHTTPMiddleware(name string) (undo func(), err error) {
+	m, err := a.to.HTTP.Middlewares[name].Build(name, plan.MiddlewareBuild{Server: a.t.http.server, Encoders: a.t.http.encoders, Services: a.t.http.services, Admin: a.t.http.admin, Limits: a.t.limits, Now: a.now})
+	if err != nil {
+		return nil, err
+	}
+	return replace(a.t.http.middlewares, name, m), nil
+}

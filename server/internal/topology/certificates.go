@@ -1,0 +1,150 @@
+package topology
+
+import (
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/rand"
+	"crypto/tls"
+	"crypto/x509"
+	"crypto/x509/pkix"
+	"fmt"
+	"math/big"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/weirlb/weir/admin"
+	"github.com/weirlb/weir/internal/acme"
+	"github.com/weirlb/weir/server/internal/plan"
+)
+
+// TLS holds the certificates, TLS settings and session ticket keys of all entrypoints.
+type TLS struct {
+	topology        *Topology
+	certificates    atomic.Pointer[plan.CertificateIndex] // read by event loops
+	configured      []*tls.Certificate                    // from files; the first is the default
+	selfSigned      *tls.Certificate                      // created when first needed
+	orderedExpiries []admin.CertificateExpiry             // of the certificates from ACME
+	tlsConfigs      map[string]*tls.Config
+	ticketKeys      []TicketKey // this node's keys, the newest first; never empty
+	otherTicketKeys []TicketKey // the other nodes' keys, the newest first
+}
+
+// storeCertificates replaces all certificates. A self-signed one comes first if it is the default, or if none is
+// configured although a router terminates TLS.
+func (a *applier) storeCertificates() (undo func(), err error) {
+	var certs []*tls.Certificate
+	for _, p := range a.to.Certificates {
+		cert, err := p.Load()
+		if err != nil {
+			return nil, err
+		}
+		certs = append(certs, cert)
+	}
+	if (len(certs) == 0 || a.to.SelfSigned) && a.to.Terminates() {
+		if a.t.tls.selfSigned == nil {
+			if a.t.tls.selfSigned, err = newSelfSigned(a.now); err != nil {
+				return nil, err
+			}
+		}
+		certs = slices.Insert(certs, 0, a.t.tls.selfSigned)
+	}
+	before := a.t.tls.configured
+	a.t.tls.configured = certs
+	a.t.options.ACME.Open(a.to.ACME)
+	a.oldCertificates = a.t.tls.certificates.Swap(a.t.tls.withOrdered(a.to))
+	return func() { a.t.tls.configured = before; a.t.tls.certificates.Store(a.oldCertificates) }, nil
+}
+
+// renewTLS closes client connections, spread over some minutes, whose certificate or TLS settings are no longer in force.
+func (a *applier) renewTLS(steps []plan.Step) {
+	if !slices.ContainsFunc(steps, func(s plan.Step) bool {
+		return s.Do == plan.StoreCertificate || s.Do == plan.MakeTLS || s.Do == plan.SetEntrypoint
+	}) {
+		return
+	}
+	a.t.tls.renewClients(a.oldCertificates)
+}
+
+// selfSignedLifetime exceeds the uptime of any process. Clients reject the certificate anyway.
+const selfSignedLifetime = 10 * 365 * 24 * time.Hour
+
+// newSelfSigned creates the certificate that is used while none is configured.
+func newSelfSigned(now time.Time) (*tls.Certificate, error) {
+	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	if err != nil {
+		return nil, fmt.Errorf("make a key: %w", err)
+	}
+	serial, err := rand.Int(rand.Reader, new(big.Int).Lsh(big.NewInt(1), 127))
+	if err != nil {
+		return nil, fmt.Errorf("make a serial number: %w", err)
+	}
+	template := &x509.Certificate{
+		SerialNumber: serial,
+		Subject:      pkix.Name{CommonName: "weir self-signed"},
+		DNSNames:     []string{"weir.invalid"},
+		NotBefore:    now.Add(-time.Hour),
+		NotAfter:     now.Add(selfSignedLifetime),
+		KeyUsage:     x509.KeyUsageDigitalSignature,
+		ExtKeyUsage:  []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth},
+	}
+	der, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
+	if err != nil {
+		return nil, fmt.Errorf("make a certificate: %w", err)
+	}
+	leaf, err := x509.ParseCertificate(der)
+	if err != nil {
+		return nil, fmt.Errorf("parse the certificate made: %w", err)
+	}
+	return &tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key, Leaf: leaf}, nil
+}
+
+// Refresh puts certificates in force that have been received since the last reload.
+func (c *TLS) Refresh() {
+	if c.topology.loop.Phase().Stopping() {
+		return
+	}
+	was := c.certificates.Swap(c.withOrdered(c.topology.plan))
+	c.orderedExpiries = expiriesOfOrdered(c.topology.options.ACME.States())
+	c.renewClients(was)
+	c.topology.Publish()
+}
+
+// withOrdered returns the index of the configured certificates and those that weir gets itself. The default one is of the latter only
+// if the configuration says so: a client that asks for no name must not learn one.
+func (c *TLS) withOrdered(p *plan.Plan) *plan.CertificateIndex {
+	all := plan.NewCertificateIndex(slices.Concat(c.configured, c.topology.options.ACME.Certificates(p.ACME)))
+	if own := all.ForName(p.ACME.Default, true); p.ACME.Default != "" && len(own) > 0 {
+		all.Fallback = own
+	}
+	if slices.ContainsFunc(p.ACME.Resolvers, func(r acme.Resolver) bool { return r.OnDemand != nil }) {
+		all.Missing = c.topology.options.ACME.Demand
+	}
+	return all
+}
+
+// renewClients closes HTTP connections, spread over some minutes, whose clients would get another certificate now.
+func (c *TLS) renewClients(was *plan.CertificateIndex) {
+	is := c.certificates.Load()
+	changed := func(name string) bool { return was != nil && !plan.SameCertificates(was, is, name) }
+	for _, f := range c.topology.http.entrypoints {
+		f.Renew(changed)
+	}
+	for _, l := range c.topology.http3.listeners {
+		l.Renew(changed)
+	}
+}
+
+// expiriesOfOrdered returns when the certificates expire that weir has got itself.
+func expiriesOfOrdered(states []acme.State) (all []admin.CertificateExpiry) {
+	for _, c := range states {
+		if c.Leaf != nil {
+			all = append(all, admin.CertificateExpiry{File: c.File, Name: strings.Join(plan.CertificateNames(c.Leaf), " "), At: c.Leaf.NotAfter})
+		}
+	}
+	return all
+}
+
+// Certificates returns the certificates that are being served. It is safe on any goroutine.
+func (c *TLS) Certificates() *plan.CertificateIndex { return c.certificates.Load() }

@@ -1,0 +1,332 @@
+package topology
+
+import (
+	"errors"
+	"maps"
+	"net/netip"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/weirlb/weir/cluster"
+	"github.com/weirlb/weir/health"
+	"github.com/weirlb/weir/l4"
+	"github.com/weirlb/weir/server/internal/control"
+	"github.com/weirlb/weir/upstream"
+)
+
+// inheritedState is what a new process knows from the start. What is missing starts blank.
+type inheritedState struct {
+	Backends  []backendState          `json:"backends,omitempty"`
+	Sources   []sourceState           `json:"sources,omitempty"`
+	Kept      []sourceState           `json:"kept,omitempty"` // servers that stay in use although their provider no longer lists them
+	Primaries map[string]PrimaryEntry `json:"primaries"`      // nil = the process is of a release without them
+	Orders    []cluster.OperatorOrder `json:"orders,omitempty"`
+	Holds     []heldState             `json:"holds,omitempty"`
+	CookieKey []byte                  `json:"cookieKey,omitempty"`
+	Tickets   []TicketKey             `json:"tickets,omitempty"`
+	ResetKey  []byte                  `json:"resetKey,omitempty"`
+}
+
+// backendState is the health of a backend.
+type backendState struct {
+	Key      upstream.Key    `json:"key"`
+	Health   upstream.Health `json:"health"`
+	Since    time.Time       `json:"since"`
+	At       time.Time       `json:"at"`
+	Duration time.Duration   `json:"duration"`
+	Error    string          `json:"error,omitempty"`
+	Streak   int             `json:"streak"`
+
+	CheckedRole string           `json:"checkedRole,omitempty"` // HealthCheck.role
+	Role        health.Role      `json:"role,omitempty"`
+	Lag         time.Duration    `json:"lag,omitempty"`
+	Conflict    bool             `json:"conflict,omitempty"`
+	Warning     string           `json:"warning,omitempty"`
+	InService   time.Time        `json:"inService,omitzero"` // start of its slow start
+	Decision    cluster.Decision `json:"decision,omitzero"`  // in a cluster
+}
+
+func (t *Topology) inheritedState() inheritedState {
+	state := inheritedState{
+		Sources: t.sourceStates(), Orders: t.orders.All(), Holds: t.holdStates(),
+		Kept: t.keptProvided(), Primaries: t.primaries.collectPrimaries(time.Now()),
+		CookieKey: t.http.key, Tickets: t.tls.ticketKeys, ResetKey: t.http3.resetKey[:],
+	}
+	for _, name := range control.SortedKeys(t.pools) {
+		for _, b := range t.pools[name].backends {
+			known := b.status
+			if b.checker != nil {
+				known = b.checker.Status()
+			}
+			if b.live.Health() == upstream.Unknown {
+				continue
+			}
+			one := backendState{
+				Key: b.live.Key(), Health: b.live.Health(), Since: known.Since, At: known.At, Duration: known.Duration, Streak: known.Streak,
+				CheckedRole: b.checkedRole(), Role: known.Role, Lag: known.Lag, Conflict: known.Conflict, Warning: known.Warning,
+				InService: b.live.Status().Since, Decision: b.decision,
+			}
+			if known.Err != nil {
+				one.Error = known.Err.Error()
+			}
+			state.Backends = append(state.Backends, one)
+		}
+	}
+	return state
+}
+
+// inherit sets what the first plan of a new process is applied to.
+func (t *Topology) inherit(state inheritedState, now time.Time) {
+	t.orders = cluster.NewOperatorOrders("", state.Orders) // a node of a cluster replaces them by those of the cluster
+	t.inherited.holds = state.Holds
+	if len(state.CookieKey) == len(t.http.key) {
+		t.http.key = state.CookieKey
+	}
+	if len(state.Tickets) > 0 {
+		t.tls.ticketKeys = state.Tickets
+	}
+	if len(state.ResetKey) == len(t.http3.resetKey) {
+		copy(t.http3.resetKey[:], state.ResetKey)
+	}
+	for _, b := range state.Backends {
+		status := health.Status{
+			Health: b.Health, Since: b.Since, At: b.At, Duration: b.Duration, Streak: b.Streak,
+			Role: b.Role, Lag: b.Lag, Conflict: b.Conflict, Warning: b.Warning,
+		}
+		if b.Error != "" {
+			status.Err = errors.New(b.Error)
+		}
+		t.retained[b.Key] = retainedHealth{status: status, until: now.Add(retainedHealthTTL), inherited: &b}
+	}
+	if state.Primaries == nil {
+		state.Primaries = primariesFromHealth(state.Backends, now)
+	}
+	t.primaries.restore(state.Primaries)
+}
+
+// primariesFromHealth derives the records for a process of a release that had none. They only matter where that process has rejected a
+// server which claims to be the primary, and it shows that only by the text of the error.
+func primariesFromHealth(backends []backendState, now time.Time) map[string]PrimaryEntry {
+	entries := make(map[string]PrimaryEntry)
+	for _, b := range backends {
+		if !strings.HasPrefix(b.Error, "says that it is the primary, but so does") {
+			continue
+		}
+		fence := health.Fence{Addr: b.Key.Addr, Kind: health.Rival, Version: now.UnixMilli()}
+		if strings.HasSuffix(b.Error, "promoted later") {
+			fence.Kind = health.Replaced
+		}
+		entries[b.Key.Service] = entries[b.Key.Service].merge(health.PrimaryRecord{Fences: []health.Fence{fence}})
+	}
+	for _, b := range backends {
+		if e, ok := entries[b.Key.Service]; ok && b.Health == upstream.Up {
+			entries[b.Key.Service] = e.merge(health.PrimaryRecord{Addr: b.Key.Addr, Since: b.Since.UnixMilli()})
+		}
+	}
+	return entries
+}
+
+// keptProvided returns the servers that stay in use although the last result of their provider lacks them.
+func (t *Topology) keptProvided() (all []sourceState) {
+	for _, key := range control.SortedKeys(t.pools) {
+		for _, from := range t.pools[key].sources {
+			if from.plan.Provided != nil && len(from.kept) > 0 {
+				all = append(all, sourceState{Pool: key, Source: from.plan.Name(), Endpoints: from.kept})
+			}
+		}
+	}
+	return all
+}
+
+// inheritServers gives the pools the discovered and provided servers of the process that this one replaces.
+func (t *Topology) inheritServers(state inheritedState) {
+	t.inheritSources(state.Sources)
+	for _, kept := range state.Kept {
+		p := t.pools[kept.Pool]
+		if p == nil {
+			continue
+		}
+		for _, from := range p.sources {
+			if from.plan.Provided != nil && from.plan.Name() == kept.Source {
+				from.former, from.kept = kept.Endpoints, kept.Endpoints
+				t.refill(kept.Pool, p, from, time.Now())
+			}
+		}
+	}
+	t.scheduleReview()
+}
+
+// inheritOrders applies the operators' orders that have changed while this process started.
+func (t *Topology) inheritOrders(orders []cluster.OperatorOrder) {
+	if t.cluster != nil || slices.Equal(orders, t.orders.All()) {
+		return
+	}
+	t.orders = cluster.NewOperatorOrders("", orders)
+	t.ApplyAllOverrides()
+}
+
+// LiveBackend returns a backend in use and its pool, nil if there is none.
+func (t *Topology) LiveBackend(k upstream.Key) (*upstream.Pool, *upstream.Backend) {
+	if p := t.pools[k.Service]; p != nil {
+		if b := p.find(k.Addr); b != nil {
+			return p.live, b.live
+		}
+	}
+	return nil, nil
+}
+
+// heldState is a service that is held, for a process that replaces this one, or that this one has replaced.
+type heldState struct {
+	Hold  cluster.Hold `json:"hold"`
+	Until time.Time    `json:"until"`
+}
+
+// holdStates returns the services that are held.
+func (t *Topology) holdStates() []heldState {
+	var held []heldState
+	for _, name := range control.SortedKeys(t.pools) {
+		if h := t.pools[name].ordered; !h.Until.IsZero() {
+			held = append(held, heldState{h.Hold, h.Until})
+		}
+	}
+	return held
+}
+
+// holdBefore returns the order for a new pool that the process had which this one replaces. The zero value is none.
+func (t *Topology) holdBefore(pool string) Hold {
+	for _, h := range t.inherited.holds {
+		if h.Hold.Service == pool {
+			return Hold{Hold: h.Hold, Until: h.Until}
+		}
+	}
+	return Hold{}
+}
+
+// inheritHolds applies the holds and releases that were ordered while this process started.
+func (t *Topology) inheritHolds(held []heldState) {
+	t.inherited.holds = held
+	for name, p := range t.pools {
+		if now := t.holdBefore(name); t.cluster == nil && now.Hold != p.ordered.Hold {
+			p.ordered = now
+			p.options.HeldUntil = now.Until
+			p.update(time.Now())
+		}
+	}
+}
+
+// passedAddrs are the addresses of the passed sockets, by entrypoint.
+type passedAddrs map[string][]netip.AddrPort
+
+// of replaces port 0 by the port that the entrypoint had in the other process, so that its address stays the same.
+func (p passedAddrs) of(entrypoint string, configured []netip.AddrPort) []netip.AddrPort {
+	if len(configured) != 1 || configured[0].Port() != 0 {
+		return configured
+	}
+	for _, a := range p[entrypoint] {
+		if ip := configured[0].Addr(); !ip.IsValid() || ip == a.Addr() {
+			return []netip.AddrPort{netip.AddrPortFrom(ip, a.Port())}
+		}
+	}
+	return configured
+}
+
+// inheritance is what a topology keeps of its predecessor's state until it needs it.
+type inheritance struct {
+	state inheritedState // until Start
+	holds []heldState
+	addrs passedAddrs // nil once this process has taken over, or if it has no predecessor
+}
+
+// Export implements control.Part.
+func (t *Topology) Export(p *control.Parcel) {
+	switch p.Stage {
+	case control.Offer:
+		p.Put("state", t.inheritedState())
+	case control.Transfer:
+		p.Put("orders", t.orders.All())
+		p.Put("holds", t.holdStates())
+	}
+}
+
+// Import implements control.Part.
+func (t *Topology) Import(p *control.Parcel) {
+	switch p.Stage {
+	case control.Offer:
+		p.Get("state", &t.inherited.state)
+		t.inherit(t.inherited.state, time.Now())
+	case control.Transfer:
+		var orders []cluster.OperatorOrder
+		var holds []heldState
+		p.Get("orders", &orders)
+		if p.Get("holds", &holds); p.Err() == nil {
+			t.inheritOrders(orders)
+			t.inheritHolds(holds)
+		}
+	}
+}
+
+// InheritSockets gives the predecessor's listening sockets to the entrypoints that the first plan opens. entrypoints has
+// the predecessor's name for each socket. No connection is accepted until EndStandby.
+func (t *Topology) InheritSockets(sockets []l4.PassedSocket, entrypoints []string) error {
+	t.engine.Hold()
+	addrs, err := t.engine.Inherit(sockets)
+	if err != nil {
+		return err
+	}
+	t.inherited.addrs = make(passedAddrs)
+	for i, name := range entrypoints {
+		t.inherited.addrs[name] = append(t.inherited.addrs[name], addrs[i])
+	}
+	return nil
+}
+
+// EndStandby makes entrypoints that are opened from now on accept at once. The open ones need Entrypoint.Resume.
+func (t *Topology) EndStandby() {
+	t.engine.EndHold()
+	t.inherited.addrs = nil
+}
+
+const (
+	retainedHealthTTL = 5 * time.Minute // how long the health of a removed backend is kept
+	maxRetainedHealth = 10_000
+)
+
+// retainedHealth is the health of a removed backend. DNS answers often leave out a server and include it the next time, and a
+// server that was down should still be down then.
+type retainedHealth struct {
+	status health.Status
+	until  time.Time
+
+	inherited *backendState // if it comes from the process that this one replaces
+}
+
+// retainHealth keeps the health of a removed backend.
+func (t *Topology) retainHealth(m *Backend, now time.Time) {
+	if m.status.Health == upstream.Unknown || len(t.retained) >= maxRetainedHealth {
+		return
+	}
+	t.retained[m.live.Key()] = retainedHealth{status: m.status, until: now.Add(retainedHealthTTL)}
+}
+
+// newBackend creates a backend, with the retained health of an earlier one at the same address.
+func (t *Topology) newBackend(k upstream.Key, e upstream.Endpoint, now time.Time) *Backend {
+	m := &Backend{live: upstream.NewBackend(k.Service, e)}
+	if r, ok := t.retained[k]; ok {
+		delete(t.retained, k)
+		if now.Before(r.until) {
+			m.status = r.status
+			m.live.SetHealth(r.status.Health, now)
+		}
+		if b := r.inherited; b != nil && t.inherited.addrs != nil { // after the upgrade it is too old to vouch for a role
+			m.inheritedRole, m.decision = b.CheckedRole, b.Decision
+			m.live.SetInService(b.InService)
+		}
+	}
+	return m
+}
+
+// dropExpiredHealth deletes what is older than retainedHealthTTL.
+func (t *Topology) dropExpiredHealth(now time.Time) {
+	maps.DeleteFunc(t.retained, func(_ upstream.Key, r retainedHealth) bool { return !now.Before(r.until) })
+}

@@ -1,0 +1,234 @@
+package topology
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"os"
+	"slices"
+	"syscall"
+	"time"
+
+	"github.com/weirlb/weir/admin"
+	"github.com/weirlb/weir/cluster"
+	"github.com/weirlb/weir/health"
+	"github.com/weirlb/weir/internal/telemetry/accesslog"
+	"github.com/weirlb/weir/server/internal/control"
+	"github.com/weirlb/weir/server/internal/plan"
+	"github.com/weirlb/weir/upstream"
+)
+
+// HealthChange is the new health of a backend. Every change reaches the pool through applyHealth. Without a cluster, a transition of
+// the backend's checker is the change; in a cluster, checkers only report, and evaluateHealth decides.
+type HealthChange struct {
+	Pool    *Pool
+	Backend *Backend
+	Health  upstream.Health
+	Cause   string // for the log; empty = not logged
+}
+
+// sendTransition passes a checker's transition to the control goroutine.
+func (t *Topology) sendTransition(ctx context.Context, transition health.Transition) {
+	t.loop.Send(ctx, func() { t.handleTransition(transition) })
+}
+
+// handleTransition applies a transition of a checker. In a cluster the evaluator decides instead, until an upgrade closes the node.
+func (t *Topology) handleTransition(transition health.Transition) {
+	p, b := t.findBackend(transition.Backend)
+	if b == nil || t.cluster != nil {
+		return
+	}
+	if transition.Up {
+		t.ApplyHealth([]HealthChange{{p, b, upstream.Up, ""}}, time.Now())
+		return
+	}
+	t.ApplyHealth([]HealthChange{{p, b, upstream.Down, transition.Cause.Error()}}, time.Now())
+}
+
+// ApplyHealth updates the pools of all changes before it closes connections to backends that are down: what is retried must not
+// reach such a backend again.
+func (t *Topology) ApplyHealth(changes []HealthChange, now time.Time) {
+	pools := make(map[*Pool]bool)
+	for _, c := range changes {
+		logHealth(t.backendLog(c.Backend.live), c, c.Backend.live.Health())
+		recordHealthEvent(&t.loop.Events, c, c.Backend.live.Health())
+		c.Backend.live.SetHealth(c.Health, now)
+		pools[c.Pool] = true
+
+	}
+	for p := range pools {
+		p.update(now)
+	}
+	for _, c := range changes {
+		if c.Health == upstream.Down {
+			t.closeDown(c.Pool, c.Backend, now)
+			c.Pool.RefreshSources()
+		}
+	}
+	for p := range pools {
+		t.reviewGrace(p, now)
+	}
+}
+
+// logCheckWarning reports a problem that a check has found. Checkers call it.
+func (t *Topology) logCheckWarning(b *upstream.Backend, status health.Status) {
+	if !status.Conflict {
+		t.backendLog(b).Warn("health check needs attention", "cause", status.Warning)
+		return
+	}
+	t.backendLog(b).Error("role conflict", "cause", status.Warning)
+	t.loop.Events.Warning(backendEvent("role-conflict", b, status.Warning))
+}
+
+func logHealth(log *slog.Logger, c HealthChange, before upstream.Health) {
+	if c.Cause != "" {
+		log = log.With("cause", c.Cause)
+	}
+	switch {
+	case c.Health == upstream.Down:
+		log.Warn("backend is down")
+	case c.Health == upstream.Up || before == upstream.Down:
+		log.Info("backend is up")
+	}
+}
+
+// closeDown closes the connections to a backend that went down if the pool's options say so. HTTP requests leave an unresponsive
+// backend in any case.
+func (t *Topology) closeDown(p *Pool, b *Backend, now time.Time) {
+	if _, protocol := plan.SplitKey(b.live.Key().Service); protocol == "http" && p.unresponsive(b) {
+		b.live.SetSilent()
+		t.http.server.LeaveSilent(b.live)
+	}
+	switch {
+	case !p.options.CloseOnDown || b.stillReplica():
+	case p.keepsSessions(b):
+		p.inGrace, b.graceEnd = append(p.inGrace, b), now.Add(sessionGrace)
+	default:
+		t.closeBackend(b.live, accesslog.BackendDown)
+	}
+}
+
+// stillReplica reports whether a backend that is down serves the sessions that it has, because it was promoted or is behind.
+func (b *Backend) stillReplica() bool {
+	var role *health.RoleError
+	return b.checker != nil && errors.As(b.checker.Status().Err, &role) && role.Serves
+}
+
+// unresponsive reports whether a backend's last probe timed out and no request has been answered since the probe began. A backend
+// that refuses connections or fails its check may be shutting down and still finish its requests.
+func (p *Pool) unresponsive(b *Backend) bool {
+	if b.checker == nil {
+		return false
+	}
+	s := b.checker.Status()
+	return isNoResponse(s.Err) && !p.live.ConnResults(b.live).Served.After(s.At)
+}
+
+// isNoResponse reports whether a probe failed without any reply, not even a refusal.
+func isNoResponse(err error) bool {
+	for _, timeout := range []error{context.DeadlineExceeded, os.ErrDeadlineExceeded, syscall.ETIMEDOUT, syscall.EHOSTUNREACH, syscall.ENETUNREACH} {
+		if errors.Is(err, timeout) {
+			return true
+		}
+	}
+	return false
+}
+
+// backendEvent returns an event about a backend.
+func backendEvent(kind string, b *upstream.Backend, text string) admin.Event {
+	e := admin.Event{Kind: kind, Backend: upstream.Show(b.Addr()), Text: text}
+	e.Service, e.Protocol = plan.SplitKey(b.Key().Service)
+	return e
+}
+
+// recordHealthEvent adds a change of health, as logHealth logs it.
+func recordHealthEvent(l *control.Events, c HealthChange, before upstream.Health) {
+	cause := ""
+	if c.Cause != "" {
+		cause = ": " + c.Cause
+	}
+	switch {
+	case c.Health == upstream.Down:
+		l.Warning(backendEvent("backend-down", c.Backend.live, "backend is down"+cause))
+	case c.Health == upstream.Up || before == upstream.Down:
+		l.Info(backendEvent("backend-up", c.Backend.live, "backend is up"+cause))
+	}
+}
+
+// backendLog returns a logger with the attributes of a backend.
+func (t *Topology) backendLog(b *upstream.Backend) *slog.Logger {
+	k := b.Key()
+	log := t.log.With("service", plan.ServiceName(k), "backend", upstream.Show(k.Addr))
+	if name := b.Endpoint().Name; name != "" {
+		log = log.With("name", name)
+	}
+	return log
+}
+
+// Delegate makes a cluster decide on the health of backends. The first call must come before the first Apply.
+func (t *Topology) Delegate(d ClusterDelegate) {
+	t.cluster, t.probeCallbacks.onProbe = d, d.ProbeChanged
+}
+
+// ProbeAlone undoes Delegate: every checker probes on its own schedule again, and decides alone.
+func (t *Topology) ProbeAlone() {
+	t.cluster = nil
+	var changes []HealthChange
+	for _, p := range t.pools {
+		for _, b := range p.backends {
+			if b.checker == nil {
+				continue
+			}
+			b.assignment = cluster.ProbeAssignment{On: true, Of: 1}
+			b.checker.SetSchedule(health.ProbeSchedule{})
+			// The checker reports only changes, and the evaluator may not have applied the last one.
+			if status := b.checker.Status(); status.Health == upstream.Down && status.Err != nil && b.live.Health() != upstream.Down {
+				changes = append(changes, HealthChange{p, b, upstream.Down, status.Err.Error()})
+			}
+		}
+	}
+	t.ApplyHealth(changes, time.Now())
+}
+
+// A server that stops responding to its role check may still serve its sessions: Patroni restarts, or Redis runs a slow command. Closing
+// them helps only if the clients can go elsewhere, so they stay open for a while as long as no other server has the role.
+
+const (
+	// sessionGrace is the longest time for that. It is the default TTL of Patroni's leader lock.
+	sessionGrace = 30 * time.Second
+	// GraceInterval is how often servers are looked at during that time.
+	GraceInterval = 50 * time.Millisecond
+)
+
+// keepsSessions reports whether the sessions of a backend that is down may stay open.
+func (p *Pool) keepsSessions(b *Backend) bool {
+	if b.check == nil || b.check.Params.Role.Want == "" || errors.As(b.checker.Status().Err, new(*health.RoleError)) {
+		return false
+	}
+	if primary := p.roles.Peers.Primary().Addr; b.check.Params.Role.Want == health.Primary && primary.IsValid() && primary != b.live.Addr() {
+		return false
+	}
+	return !slices.ContainsFunc(p.backends, func(other *Backend) bool { return other.live.Health() == upstream.Up })
+}
+
+// reviewGrace closes the sessions of backends whose grace has ended, and calls itself later while there are others.
+func (t *Topology) reviewGrace(p *Pool, now time.Time) {
+	p.inGrace = slices.DeleteFunc(p.inGrace, func(b *Backend) bool {
+		switch {
+		case b.live.Health() != upstream.Down || b.stillReplica():
+		case now.Before(b.graceEnd) && p.keepsSessions(b):
+			return false
+		default:
+			t.closeBackend(b.live, accesslog.BackendDown)
+		}
+		return true
+	})
+	if len(p.inGrace) > 0 && p.graceTimer == nil {
+		p.graceTimer = time.AfterFunc(GraceInterval, func() {
+			t.loop.Call(func() {
+				p.graceTimer = nil
+				t.reviewGrace(p, time.Now())
+			})
+		})
+	}
+}

@@ -1,0 +1,93 @@
+package topology
+
+import (
+	"context"
+	"sync/atomic"
+	"time"
+
+	"github.com/weirlb/weir/health"
+	"github.com/weirlb/weir/upstream"
+)
+
+const (
+	// holdInterval is how often the servers of a pool are asked whether they are back while clients wait for them.
+	holdInterval = 50 * time.Millisecond
+	// suspendedInterval is the same while no client waits.
+	suspendedInterval = time.Second
+	// ConnectProbeTimeout is for servers without a health check, which are asked by connecting to them.
+	ConnectProbeTimeout = time.Second
+)
+
+// holding is the state of a pool whose clients wait because no server takes them (holdFor).
+type holding struct {
+	starter starter
+	begun   atomic.Bool // a client has begun to wait; set by event loops, cleared when the servers are asked
+	due     time.Time   // when to ask the servers again; zero = nobody waits
+}
+
+// checkHolds asks the servers of all pools that hold clients, if it is time to.
+func (t *Topology) checkHolds(now time.Time) {
+	for name, p := range t.pools {
+		if p.holding.begun.Load() && p.holding.due.IsZero() || !p.holding.due.IsZero() && !now.Before(p.holding.due) {
+			p.checkHold(now)
+			if p.holding.due.IsZero() || p.live.HasUsable() || p.live.Stats().Waiting == 0 {
+				continue
+			}
+			if plan := t.plan.Pool(name); plan != nil {
+				p.holding.starter.start(plan.OnDemand, name, t.log, now)
+			}
+		}
+	}
+}
+
+// checkHold resumes the suspended servers that are back, and asks the others.
+func (p *Pool) checkHold(now time.Time) {
+	p.holding.begun.Store(false) // first, so that a client that comes now is not missed
+	suspended := false
+	for _, m := range p.backends {
+		since := m.live.SuspendedAt()
+		switch {
+		case !since.IsZero() && m.RespondedSince(since):
+			p.live.Resume(m.live)
+		case !since.IsZero() || m.live.Health() == upstream.Down:
+			suspended = suspended || !since.IsZero()
+			m.ProbeNow()
+		}
+	}
+	p.holding.due = time.Time{}
+	switch {
+	case p.live.Stats().Waiting > 0:
+		p.holding.due = now.Add(holdInterval)
+	case suspended:
+		p.holding.due = now.Add(suspendedInterval)
+	}
+}
+
+// RespondedSince reports whether the server has passed its health check, or accepted a connection if it has none, since a time.
+func (m *Backend) RespondedSince(t time.Time) bool {
+	if m.checker == nil {
+		return m.connectedAt.Load() > t.UnixNano()
+	}
+	s := m.checker.Status()
+	return s.Err == nil && s.At.After(t)
+}
+
+// ProbeNow has the server probed at once.
+func (m *Backend) ProbeNow() {
+	if m.checker != nil {
+		m.checker.ProbeSoon(0)
+		return
+	}
+	if m.connecting.Swap(true) {
+		return
+	}
+	go func() {
+		defer m.connecting.Store(false)
+		ctx, cancel := context.WithTimeout(context.Background(), ConnectProbeTimeout)
+		defer cancel()
+		began := time.Now()
+		if p, err := health.New("tcp", health.Params{}); err == nil && p.Probe(ctx, m.live.Addr()) == nil {
+			m.connectedAt.Store(began.UnixNano())
+		}
+	}()
+}

@@ -1,0 +1,215 @@
+package topology
+
+import (
+	"math"
+	"net/netip"
+	"slices"
+	"time"
+
+	"github.com/weirlb/weir/cluster"
+	"github.com/weirlb/weir/server/internal/plan"
+	"github.com/weirlb/weir/upstream"
+)
+
+// Overrides returns the operators' drains and weights.
+func (t *Topology) Overrides() *cluster.OperatorOrders { return t.orders }
+
+// SetOverrides replaces the drains and weights. They take effect with ApplyOverrides or ApplyAllOverrides.
+func (t *Topology) SetOverrides(o *cluster.OperatorOrders) { t.orders = o }
+
+// HasOverride reports whether an order for a backend is in force.
+func (t *Topology) HasOverride(service string, addr netip.AddrPort) bool {
+	return slices.ContainsFunc(t.orders.All(), func(c cluster.OperatorOrder) bool {
+		return c.On && c.Service == service && c.Backend == netip.AddrPortFrom(addr.Addr().Unmap(), addr.Port())
+	})
+}
+
+// ApplyAllOverrides applies the orders in force to all services.
+func (t *Topology) ApplyAllOverrides() {
+	for name := range t.pools {
+		t.ApplyOverrides(name)
+	}
+	t.reweigh(t.plan.WeightedKeys(), time.Now())
+}
+
+// ApplyOverrides applies the orders in force for a service, if it exists: to the backends of its pool, or to its share in a weighted one.
+func (t *Topology) ApplyOverrides(name string) {
+	now := time.Now()
+	if weighted, _, ok := cluster.CutPart(name); ok {
+		if t.plan.WeightedChildren(weighted) != nil {
+			t.reweigh([]string{weighted}, now)
+		}
+		return
+	}
+	p, plan := t.pools[name], t.plan.Pool(name)
+	if p == nil {
+		return
+	}
+	t.fill(p, name, plan, p.endpoints(plan.Endpoints), now) // backends are neither added nor removed
+	t.drains.startTimedDrains(name, now)
+}
+
+// weighedChildren returns the services to which the one with a key distributes, with the weights that operators have ordered.
+func (t *Topology) weighedChildren(key string, children []plan.Child) []plan.Child {
+	endpoints, shares := make([]upstream.Endpoint, len(children)), make([]int, len(children))
+	for i, c := range children {
+		endpoints[i].Weight = c.Weight
+		if o := t.orders.Order(cluster.PartOf(key, plan.ChildName(key, c)), netip.AddrPort{}); o.Weighed {
+			endpoints[i].Weight, shares[i] = o.Weight, o.Share
+		}
+	}
+	applyShares(endpoints, shares)
+	weighed := slices.Clone(children)
+	for i := range weighed {
+		weighed[i].Weight = endpoints[i].Weight
+	}
+	return weighed
+}
+
+// reweigh applies the orders for the weights of some weighted services.
+func (t *Topology) reweigh(keys []string, now time.Time) {
+	var steps []plan.Step
+	for _, user := range t.plan.UsersOf(keys) {
+		steps = append(steps, plan.Step{Do: plan.ChooseService, Name: user})
+	}
+	a := newApplier(t, t.plan, steps, now)
+	for _, s := range steps {
+		a.commit(s)
+	}
+	for _, key := range keys {
+		name, protocol := plan.SplitKey(key)
+		if protocol != "http" {
+			continue
+		}
+		if err := a.setHTTPService(name); err != nil {
+			t.log.Error("cannot update service; keeping the previous one", "service", name, "error", err) // not reached: compile has checked the cookie
+		}
+	}
+}
+
+// ServingPools appends the pools that can get the clients of a service: not mirrors, and not services without weight.
+func (t *Topology) ServingPools(pools []*Pool, key string) []*Pool {
+	if p := t.pools[key]; p != nil {
+		if slices.Contains(pools, p) {
+			return pools
+		}
+		return append(pools, p)
+	}
+	children := t.plan.ChildKeys(key)
+	weights := t.weighedChildren(key, t.plan.WeightedChildren(key))
+	if name, protocol := plan.SplitKey(key); protocol == "http" {
+		switch s := t.plan.HTTP.Services[name]; {
+		case s.Mirroring != nil:
+			children = children[:1]
+		case s.Highest != nil:
+			weights = s.Highest
+		}
+	}
+	for i, child := range children {
+		if len(weights) == 0 || weights[i].Weight > 0 {
+			pools = t.ServingPools(pools, child)
+		}
+	}
+	return pools
+}
+
+// Hold is the last order to hold or release the service of a pool. The zero value is none.
+type Hold struct {
+	cluster.Hold
+	Until     time.Time // by this node's clock
+	CountedAt time.Time // when Open was last counted
+	Published bool      // the other nodes know Open
+}
+
+// Hold returns the last command that held or released the service.
+func (p *Pool) Hold() Hold { return p.ordered }
+
+// SetHold records a hold or release, and applies it if its end has changed.
+func (p *Pool) SetHold(h Hold, now time.Time) {
+	if p.ordered = h; !h.Until.IsZero() && !h.Until.Equal(p.options.HeldUntil) {
+		p.options.HeldUntil = h.Until
+		p.update(now)
+	}
+}
+
+// sharedWeight is the sum of the weights of a tier in which a backend has a share. It is fine enough for half a percent, and fits one
+// round of the weighted round robin.
+const sharedWeight = 8000
+
+// weighed returns the endpoints of a pool with the weights that operators have ordered.
+func (t *Topology) weighed(pool string, endpoints []upstream.Endpoint) []upstream.Endpoint {
+	endpoints = slices.Clone(endpoints)
+	shares := make([]int, len(endpoints))
+	for i := range endpoints {
+		if o := t.orders.Order(pool, endpoints[i].Addr); o.Weighed {
+			endpoints[i].Weight, shares[i] = o.Weight, o.Share
+		}
+	}
+	applyShares(endpoints, shares)
+	return endpoints
+}
+
+// applyShares sets weights so that backends get their share of the traffic of their tier, in hundredths of a percent, and the others the
+// rest in proportion to their weights. Those with share 0 are the others.
+func applyShares(endpoints []upstream.Endpoint, shares []int) {
+	type tier struct{ shares, weights int }
+	tiers := make(map[int]tier)
+	for i, e := range endpoints {
+		t := tiers[e.Priority]
+		if t.shares += shares[i]; shares[i] == 0 {
+			t.weights += max(e.Weight, 0)
+		}
+		tiers[e.Priority] = t
+	}
+	for i := range endpoints {
+		e := &endpoints[i]
+		t := tiers[e.Priority]
+		all := float64(max(t.shares, cluster.MaxShare))
+		switch {
+		case t.shares == 0 || e.Weight <= 0 && shares[i] == 0:
+		case shares[i] > 0:
+			e.Weight = max(int(math.Round(sharedWeight*float64(shares[i])/all)), 1)
+		case t.shares >= cluster.MaxShare:
+			e.Weight = 0
+		default:
+			e.Weight = max(int(math.Round(sharedWeight*(all-float64(t.shares))/all*float64(e.Weight)/float64(t.weights))), 1)
+		}
+	}
+}
+
+// WeightForShare returns the weight that an order with a share has for nodes of releases that know no shares: one with which the backend
+// gets no more than that. They ignore orders for parts of a weighted service.
+func (t *Topology) WeightForShare(o cluster.OperatorOrder) int {
+	p, others, priority := t.pools[o.Service], 0, 0
+	if p == nil {
+		return 1
+	}
+	endpoints := p.endpoints(t.plan.Pool(o.Service).Endpoints)
+	for _, e := range endpoints {
+		if e.Addr == o.Backend {
+			priority = e.Priority
+		}
+	}
+	for _, e := range endpoints {
+		if e.Addr == o.Backend || e.Priority != priority {
+			continue
+		}
+		if by := t.orders.Order(o.Service, e.Addr); by.Weighed {
+			e.Weight = by.Weight
+		}
+		others += max(e.Weight, 0)
+	}
+	return weightBelow(o.Share, others)
+}
+
+// weightBelow returns the greatest weight with which a backend gets no more than a share beside others with a sum of weights, and 1 if
+// there are none.
+func weightBelow(share, others int) int {
+	switch {
+	case others == 0:
+		return 1
+	case share >= cluster.MaxShare:
+		return cluster.MaxWeight
+	}
+	return min(share*others/(cluster.MaxShare-share), cluster.MaxWeight)
+}

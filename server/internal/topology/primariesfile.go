@@ -1,0 +1,115 @@
+package topology
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/weirlb/weir/internal/file/statefile"
+	"github.com/weirlb/weir/server/internal/plan"
+)
+
+const (
+	// primariesFormat is the version of the file. Others are not read.
+	primariesFormat   = 1
+	maxPrimariesFile  = 16 << 20 // bytes
+	primariesRetryGap = time.Second
+)
+
+// savedPrimaries is the content of the file. It is separate from the cluster's state file, because a single node needs it too, and
+// because earlier releases drop what they do not know when they rewrite that file.
+type savedPrimaries struct {
+	Format   int                     `json:"format"`
+	Services map[string]PrimaryEntry `json:"services"`
+}
+
+// primariesFile stores the records of primaries. Without a path it stores nothing.
+type primariesFile struct {
+	path string
+	log  *slog.Logger
+}
+
+// PrimariesPath returns the place of the file: next to the cluster's state file, else next to the history of configurations, else none.
+func PrimariesPath(c *plan.Cluster, stateDir string) string {
+	switch {
+	case c != nil:
+		return strings.TrimSuffix(c.StateFile, ".json") + ".primaries.json"
+	case stateDir != "":
+		return filepath.Join(stateDir, "primaries.json")
+	}
+	return ""
+}
+
+// read returns the stored entries. An unusable file is renamed.
+func (f primariesFile) read() map[string]PrimaryEntry {
+	file, err := os.Open(f.path)
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) {
+		return nil
+	}
+	var saved savedPrimaries
+	if err == nil {
+		defer file.Close()
+		err = json.NewDecoder(io.LimitReader(file, maxPrimariesFile)).Decode(&saved)
+	}
+	if err == nil && saved.Format != primariesFormat {
+		err = fmt.Errorf("its format is %d, not %d", saved.Format, primariesFormat)
+	}
+	if err != nil {
+		aside := f.path + ".unusable-" + time.Now().UTC().Format("20060102T150405")
+		f.log.Error("cannot read the stored primaries; this node relies on the other nodes and on its checks",
+			"file", f.path, "renamed", aside, "error", errors.Join(err, os.Rename(f.path, aside)))
+		return nil
+	}
+	return saved.Services
+}
+
+func (f primariesFile) write(entries map[string]PrimaryEntry) error {
+	if f.path == "" {
+		return nil
+	}
+	text, err := json.MarshalIndent(savedPrimaries{primariesFormat, entries}, "", "  ")
+	if err != nil {
+		return err
+	}
+	if err := os.MkdirAll(filepath.Dir(f.path), 0o700); err != nil {
+		return err
+	}
+	return statefile.Write(f.path, append(text, '\n'))
+}
+
+// keep writes what arrives on unsaved, and repeats failed writes, until ctx ends.
+func (f primariesFile) keep(ctx context.Context, unsaved <-chan map[string]PrimaryEntry) {
+	var entries map[string]PrimaryEntry
+	var retry <-chan time.Time // nil = entries are saved
+	for {
+		select {
+		case entries = <-unsaved:
+		case <-retry:
+		case <-ctx.Done():
+			if len(unsaved) == 0 {
+				return
+			}
+			continue
+		}
+		err := f.write(entries)
+		switch {
+		case err == nil && retry != nil:
+			f.log.Info("the primaries are stored again", "file", f.path)
+		case err != nil && retry == nil:
+			f.log.Error("cannot store the primaries, so a restart would forget which servers were replaced; "+
+				"free disk space or make the directory writable", "file", f.path, "error", err)
+		}
+		if retry = nil; err != nil {
+			retry = time.After(primariesRetryGap)
+		}
+	}
+}

@@ -1,0 +1,127 @@
+package topology
+
+import (
+	"slices"
+	"time"
+
+	"github.com/weirlb/weir/server/internal/control"
+	"github.com/weirlb/weir/server/internal/plan"
+	"github.com/weirlb/weir/upstream"
+)
+
+// rebalancing moves lasting connections of a pool to servers that have joined it, because they are new or back in service.
+type rebalancing struct {
+	due   time.Time           // when to look again although the pool has not changed; zero = never
+	moves *upstream.Rebalance // in progress; nil = none
+	to    []*Backend          // of moves
+	until time.Time           // when moves is over
+	stop  func()              // leaves the remaining connections alone
+}
+
+// rebalance moves connections of all pools that are due.
+func (t *Topology) rebalance(now time.Time) {
+	for name, p := range t.pools {
+		if r := &p.rebalancing; !r.due.IsZero() && !now.Before(r.due) {
+			t.rebalancePool(name, p, now)
+		}
+	}
+}
+
+func (t *Topology) rebalancePool(name string, p *Pool, now time.Time) {
+	r := &p.rebalancing
+	if r.moves != nil && !now.Before(r.until) {
+		t.endRebalance(name, r)
+	}
+	joined, next := p.joined(now)
+	if r.due = next; r.moves != nil {
+		if slices.Equal(joined, r.to) {
+			r.due = control.Earlier(next, r.until)
+			return
+		}
+		stopped := *r
+		p.stopRebalance() // one more has joined, or one is not usable any more
+		t.logRebalance(name, &stopped, "stopped moving connections to new servers")
+	}
+	if len(joined) > 0 && now.Before(t.trialEnd) { // they may be gone soon
+		r.due = control.Earlier(next, t.trialEnd)
+		return
+	}
+	if len(joined) == 0 {
+		return
+	}
+	r.to = joined
+	t.startRebalance(name, p, now)
+	r.due = control.Earlier(next, r.until)
+}
+
+// startRebalance begins to end the surplus of the other servers.
+func (t *Topology) startRebalance(name string, p *Pool, now time.Time) {
+	all, to := make(map[*upstream.Backend]bool), make([]*upstream.Backend, len(p.rebalancing.to))
+	for _, m := range p.backends {
+		all[m.live] = true
+	}
+	r := &p.rebalancing
+	for i, m := range r.to {
+		to[i] = m.live
+	}
+	until := now.Add(p.options.Rebalance)
+	r.moves = p.live.Rebalance(to)
+	_, protocol := plan.SplitKey(name)
+	r.stop = t.endLastingOfBackends(ending{protocol: protocol, backends: all, moves: r.moves}, now, until)
+	r.until = until.Add(lastEnds)
+	if _, surplus := r.moves.Progress(); surplus == 0 {
+		t.endRebalance(name, r)
+		return
+	}
+	t.logRebalance(name, r, "moving connections to new servers")
+}
+
+// endRebalance remembers that the servers have got their share. Clients that have not come back yet still get them.
+func (t *Topology) endRebalance(name string, r *rebalancing) {
+	for _, m := range r.to {
+		m.balanced = m.live.Status().Since
+	}
+	if _, surplus := r.moves.Progress(); surplus > 0 {
+		t.logRebalance(name, r, "moved connections to new servers")
+	}
+	r.moves, r.until = nil, time.Time{}
+}
+
+func (t *Topology) logRebalance(name string, r *rebalancing, text string) {
+	var servers []string
+	for _, m := range r.to {
+		servers = append(servers, upstream.Show(m.live.Addr()))
+	}
+	moved, surplus := r.moves.Progress()
+	service, _ := plan.SplitKey(name)
+	t.log.Info(text, "service", service, "backends", servers, "moved", moved, "surplus", surplus)
+}
+
+// joined returns the servers that have joined, have not got their share yet, and are past their slow start. next is when that of
+// another one ends.
+func (p *Pool) joined(now time.Time) (ready []*Backend, next time.Time) {
+	if p.options.Rebalance <= 0 || p.live.Stats().Panic {
+		return nil, next
+	}
+	for _, m := range p.backends {
+		since := m.live.Status().Since
+		if since.IsZero() || since.Equal(m.balanced) || !p.live.Uses(m.live) {
+			continue
+		}
+		if full := since.Add(p.options.SlowStart); now.Before(full) {
+			next = control.Earlier(next, full)
+			continue
+		}
+		ready = append(ready, m)
+	}
+	return ready, next
+}
+
+// stopRebalance leaves the remaining connections alone.
+func (p *Pool) stopRebalance() {
+	if r := &p.rebalancing; r.moves != nil {
+		r.stop()
+		r.moves.Stop()
+		r.moves = nil
+	}
+}

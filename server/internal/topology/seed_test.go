@@ -1,0 +1,3 @@
+package topology
+
+import _ "github.com/weirlb/weir/internal/test/random"

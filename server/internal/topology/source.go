@@ -1,0 +1,99 @@
+package topology
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"github.com/weirlb/weir/discovery"
+	"github.com/weirlb/weir/server/internal/plan"
+	"github.com/weirlb/weir/upstream"
+)
+
+// source is a running discovery source of a pool. Only Server.Run's goroutine uses it.
+type source struct {
+	plan      plan.Source
+	resolver  *discovery.Resolver // nil = not a DNS source
+	found     []upstream.Endpoint // backends in the last answer
+	former    []upstream.Endpoint // backends in use before answers without one that works; none = the last answer has one
+	kept      []upstream.Endpoint // those of them that stay in use
+	inherited bool                // found comes from sources that this one has replaced
+	exact     bool                // servers that an answer lacks have ended: none is kept
+	status    discovery.Status    // of the last update
+	refresh   func()              // looks up now instead of at the next interval; nil = not supported
+	cancel    context.CancelFunc  // nil = not running; that of a provider runs elsewhere
+	done      chan struct{}
+}
+
+// answered reports whether the source has ever had an answer.
+func (s *source) answered() bool { return !s.status.Answered.IsZero() }
+
+// awaitsFirstLookup reports whether the source runs and has not finished a lookup, successful or not.
+func (s *source) awaitsFirstLookup() bool {
+	return s.cancel != nil && s.status.Outcome == discovery.NotAttempted
+}
+
+// run starts the source. emit is called on another goroutine and must return when its context ends.
+func (s *source) run(p discovery.Provider, emit func(context.Context, *source, discovery.Update)) {
+	ctx, cancel := context.WithCancel(context.Background())
+	s.cancel, s.done = cancel, make(chan struct{})
+	if r, ok := p.(discovery.Refresher); ok {
+		s.refresh = r.Refresh
+	}
+	go func() {
+		defer close(s.done)
+		p.Run(ctx, func(u discovery.Update) { emit(ctx, s, u) })
+	}()
+}
+
+// stop stops the source and keeps found.
+func (s *source) stop() {
+	if s.cancel != nil {
+		s.cancel()
+		<-s.done
+		s.cancel = nil
+	}
+}
+
+// ProvidedServers is what a provider last reported for one service.
+type ProvidedServers struct {
+	Endpoints []upstream.Endpoint
+	Exact     bool      // a server that is missing has certainly stopped
+	Asked     time.Time // when the provider was queried
+}
+
+// UpdateProvidedServers gives all pools the servers that providers have reported. lookup returns false to leave a pool
+// as it is. If a pool has changed, beforePublish is called before the new view is published.
+func (t *Topology) UpdateProvidedServers(lookup func(plan.ProvidedService) (ProvidedServers, bool), now time.Time, beforePublish func()) {
+	var changes []sourceChange
+	for key, p := range t.pools {
+		for _, s := range p.sources {
+			if s.plan.Provided == nil {
+				continue
+			}
+			servers, ok := lookup(*s.plan.Provided)
+			if !ok {
+				continue
+			}
+			if s.exact = servers.Exact; slices.Equal(servers.Endpoints, s.found) {
+				continue
+			}
+			status := discovery.Status{Source: s.plan.Provided.Provider, Outcome: discovery.OK, Asked: servers.Asked, Answered: now}
+			if len(servers.Endpoints) == 0 {
+				status.Outcome = discovery.Empty
+			}
+			changes = append(changes, t.updateSource(key, p, s, discovery.Update{Endpoints: servers.Endpoints, Status: status}, now))
+		}
+	}
+	if len(changes) == 0 {
+		return
+	}
+	slices.SortFunc(changes, func(a, b sourceChange) int { return cmp.Compare(a.key, b.key) })
+	for _, c := range changes {
+		t.logSourceChange(c)
+	}
+	beforePublish()
+	t.Publish()
+	t.scheduleReview()
+}

@@ -1,0 +1,337 @@
+// Package topology owns the running entrypoints, pools and backends.
+//
+// Apply runs the steps between two plans in this order: create what is new, which may fail; replace what has changed;
+// remove what is gone. If a step fails, the earlier steps are rolled back and the old plan stays active. Whatever a
+// reload does not change keeps its object, and with it its connections, health and counters. Backends are identified by
+// service and address, entrypoints by name and address, and everything else by name.
+//
+// Only the control goroutine changes the topology. Other goroutines read an immutable View.
+package topology
+
+import (
+	"context"
+	"crypto/rand"
+	"crypto/tls"
+	"errors"
+	"iter"
+	"log/slog"
+	"maps"
+	"os"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/weirlb/weir/admin"
+	"github.com/weirlb/weir/cluster"
+	"github.com/weirlb/weir/discovery"
+	"github.com/weirlb/weir/health"
+	"github.com/weirlb/weir/internal/acme"
+	"github.com/weirlb/weir/internal/http3"
+	"github.com/weirlb/weir/internal/limit"
+	"github.com/weirlb/weir/internal/telemetry/accesslog"
+	"github.com/weirlb/weir/internal/telemetry/span"
+	"github.com/weirlb/weir/l4"
+	"github.com/weirlb/weir/l7/exchange"
+	"github.com/weirlb/weir/server/internal/control"
+	"github.com/weirlb/weir/server/internal/plan"
+	"github.com/weirlb/weir/server/internal/system"
+	"github.com/weirlb/weir/upstream"
+)
+
+// Topology owns everything that runs because of the active plan: event loops, entrypoints, routing tables, services,
+// pools and their backends. Only the control goroutine may call its methods, unless a method says otherwise. Other
+// goroutines read the View.
+type Topology struct {
+	loop           *control.Loop
+	log            *slog.Logger
+	options        Options
+	engine         *l4.Server
+	accessLog      *accesslog.Writer
+	tracer         tracer
+	probeCallbacks probeCallbacks
+	files          *discovery.Watcher // shared by all file sources
+	primaries      *primaries
+	wake           func()          // schedules handleFailures; event loops call it
+	cluster        ClusterDelegate // nil unless this process is a running cluster node
+
+	plan        *plan.Plan
+	middlewares map[string]l4.Middleware
+	limits      *limit.Cluster // counts for cluster-wide limits
+	pools       map[string]*Pool
+	services    map[string]*l4.Service
+	udpServices map[string]*l4.UDPService
+	choosers    map[string]upstream.Chooser // how each service selects a backend
+	http        httpTopology
+	entrypoints map[string]*Entrypoint
+	retained    map[upstream.Key]retainedHealth
+	orders      *cluster.OperatorOrders // drains and weights
+	inherited   inheritance
+	views       viewPublisher
+	tls         TLS
+	http3       http3State
+	drains      Drainer
+	trialEnd    time.Time
+
+	resolvers map[string]*discovery.Resolver
+	keptTimer *time.Timer // nil unless a review of kept servers is scheduled
+}
+
+// Options connect a topology to the rest of the server.
+type Options struct {
+	Limits        system.Limits
+	Version       string
+	PrimariesFile string                        // where elected primaries are stored; empty if nowhere
+	ACME          *acme.Manager                 // source of automatic certificates
+	Admin         *atomic.Pointer[admin.Server] // for routers that expose the admin API
+	Offload       Offload
+	// Provided returns the servers that a provider last reported for a service.
+	Provided func(plan.ProvidedService) []upstream.Endpoint
+	// SetLog and setAdminAccess apply the parts of a plan that the topology does not own.
+	SetLog         func(plan.Log)
+	SetAdminAccess func(*plan.Plan)
+}
+
+// Offload forwards connections outside this process.
+type Offload interface {
+	// Prepare is called before an entrypoint begins to accept connections under a plan.
+	Prepare(to *plan.Plan, entrypoint string)
+	// EndFlows ends the matching connections. With a zero deadline it ends them at once, UDP flows included. Otherwise it
+	// ends TCP connections gradually until the deadline, and cancel spares the remaining ones.
+	EndFlows(match FlowFilter, reason accesslog.Reason, deadline time.Time) (cancel func())
+}
+
+// FlowFilter selects connections by their entrypoint and backend.
+type FlowFilter func(entrypoint string, backend *upstream.Backend) bool
+
+// ClusterDelegate decides on the health of backends in a cluster, where checkers only report what they see.
+type ClusterDelegate interface {
+	// ProbeChanged is called on a checker's goroutine after a probe that failed or differs from the previous one. It must
+	// not block.
+	ProbeChanged(cluster.Key)
+	// ConnectsFailed is called when connections to backends may have begun to fail; see Pool.TakeConnectFailure.
+	ConnectsFailed(now time.Time)
+	// PublishPrimaries shares this node's records of primaries.
+	PublishPrimaries(map[string]PrimaryEntry)
+}
+
+// New returns an empty topology, whose event loops Open starts.
+func New(loop *control.Loop) *Topology {
+	t := &Topology{
+		loop: loop, log: loop.Log,
+		resolvers:   make(map[string]*discovery.Resolver),
+		files:       &discovery.Watcher{Failed: control.WarnPolling(loop.Log, "discovery files")},
+		plan:        &plan.Plan{},
+		middlewares: make(map[string]l4.Middleware),
+		limits:      limit.NewCluster(cluster.MaxDatagram),
+		pools:       make(map[string]*Pool),
+		services:    make(map[string]*l4.Service),
+		udpServices: make(map[string]*l4.UDPService),
+		choosers:    make(map[string]upstream.Chooser),
+		entrypoints: make(map[string]*Entrypoint),
+		retained:    make(map[upstream.Key]retainedHealth),
+		orders:      cluster.NewOperatorOrders("", nil),
+	}
+	t.wake = loop.NewSignal(t.handleFailures)
+	t.probeCallbacks = probeCallbacks{onTransition: t.sendTransition, onWarning: t.logCheckWarning, pace: new(health.Pace), sessions: new(health.Sessions)}
+	t.primaries = newPrimaries(t)
+	t.views.current.Store(new(View))
+	t.drains = Drainer{topology: t, timedDrains: make(map[string]*timedDrain)}
+	t.http3 = http3State{topology: t, listeners: make(map[string]http3Listener)}
+	_, _ = rand.Read(t.http3.resetKey[:]) // never fails
+	t.tls = TLS{topology: t, tlsConfigs: make(map[string]*tls.Config)}
+	t.tls.certificates.Store(plan.NewCertificateIndex(nil))
+	t.tls.rotateTicketKeys(time.Now())
+	return t
+}
+
+// Open starts the event loops.
+func (t *Topology) Open(o Options) (err error) {
+	t.options = o
+	t.accessLog = accesslog.New(func(err error) { t.log.Error("cannot write access log", "error", err) })
+	t.engine, err = l4.NewServer(l4.Options{
+		Loops: o.Limits.Loops, MaxConnections: o.Limits.Connections, MaxFlows: o.Limits.Flows, AccessLog: t.accessLog,
+		Log: t.log, Validation: o.ACME.TLS,
+	})
+	if err != nil {
+		return errors.Join(err, t.accessLog.Close(context.Background()))
+	}
+	hostname, err := os.Hostname()
+	if err != nil {
+		t.log.Warn("cannot read host name; X-Forwarded-Server is not sent", "error", err)
+	}
+	t.tracer = tracer{queue: span.NewQueue(), version: o.Version, host: hostname}
+	t.http = newHTTPTopology(exchange.NewServer(exchange.Options{
+		Loops: t.engine.EventLoops(), Hostname: hostname, AccessLog: t.accessLog, Spans: t.tracer.queue,
+		MaxLinks: o.Limits.UpstreamConns, Others: t.engine.Relayed, Log: t.log, Challenge: o.ACME.HTTP,
+	}), o.Admin)
+	t.primaries.restore(primariesFile{o.PrimariesFile, t.log}.read())
+	return nil
+}
+
+// Start implements control.Starter.
+func (t *Topology) Start() {
+	t.inheritServers(t.inherited.state)
+	t.inherited.state = inheritedState{}
+	t.primaries.startPrimaries(primariesFile{t.options.PrimariesFile, t.log})
+	t.Publish()
+}
+
+// Apply changes the topology to what the plan asks for. On error the topology is unchanged.
+func (t *Topology) Apply(to *plan.Plan, now time.Time) ([]plan.Step, error) {
+	steps := plan.Diff(t.plan, to)
+	if err := newApplier(t, to, steps, now).run(steps); err != nil {
+		return nil, err
+	}
+	known, missing := t.plan.Warnings, t.plan.Missing
+	to.KeepKernelFlows(t.plan)
+	t.plan = to
+	t.http3.updateHTTP3()
+	t.updateQUICServers()
+	for _, text := range to.Warnings {
+		if !slices.Contains(known, text) {
+			t.log.Warn(text)
+		}
+	}
+	for _, m := range to.Missing {
+		if m.Provider == "" && !slices.Contains(missing, m) {
+			t.log.Error("the configuration has a problem; requests that need this part fail", "error", m.Problem)
+		}
+	}
+	return steps, nil
+}
+
+// findBackend returns a backend in use and its pool, nil if it has been removed.
+func (t *Topology) findBackend(b *upstream.Backend) (*Pool, *Backend) {
+	p := t.pools[b.Key().Service]
+	if p == nil {
+		return nil, nil
+	}
+	if m := p.find(b.Addr()); m != nil && m.live == b {
+		return p, m
+	}
+	return nil, nil
+}
+
+// closeBackend closes all connections and flows to a backend.
+func (t *Topology) closeBackend(b *upstream.Backend, reason accesslog.Reason) {
+	t.options.Offload.EndFlows(func(_ string, other *upstream.Backend) bool { return other == b }, reason, time.Time{})
+	switch _, protocol := plan.SplitKey(b.Key().Service); protocol {
+	case "http":
+		t.http.server.CloseBackend(b, reason)
+	case "udp":
+		t.engine.CloseBackendFlows(b)
+	default:
+		t.engine.CloseBackend(b, reason)
+	}
+}
+
+// Close stops discovery and health checks, closes all sockets and ends the event loops.
+func (t *Topology) Close() {
+	for _, p := range t.pools {
+		p.stopSources()
+		p.stopChecks()
+	}
+	for _, e := range t.entrypoints {
+		e.Close()
+	}
+	t.http3.closeHTTP3()
+	t.engine.CloseAll(accesslog.Shutdown)
+	t.http.server.Flush(time.Second) // waits for the last access-log records
+	t.engine.Close()
+}
+
+// CloseLogs exports the last spans and closes the access log. Call it after Close.
+func (t *Topology) CloseLogs(ctx context.Context) {
+	if e := t.tracer.exporter; e != nil {
+		e.Finish()
+		e.Wait(ctx)
+	}
+	if err := t.accessLog.Close(ctx); err != nil {
+		t.log.Error("cannot close access log", "error", err)
+	}
+}
+
+// Plan returns the active plan.
+func (t *Topology) Plan() *plan.Plan { return t.plan }
+
+// Engine returns the TCP and UDP server. It is safe on any goroutine after Open.
+func (t *Topology) Engine() *l4.Server { return t.engine }
+
+// AccessLog returns the access log.
+func (t *Topology) AccessLog() *accesslog.Writer { return t.accessLog }
+
+// Limits returns the counters of cluster-wide limits. It is safe on any goroutine.
+func (t *Topology) Limits() *limit.Cluster { return t.limits }
+
+// Pool returns the pool of a service, or nil.
+func (t *Topology) Pool(key string) *Pool { return t.pools[key] }
+
+// Pools returns all pools with the keys of their services, in no particular order.
+func (t *Topology) Pools() iter.Seq2[string, *Pool] { return maps.All(t.pools) }
+
+// Entrypoint returns an open entrypoint, or nil.
+func (t *Topology) Entrypoint(name string) *Entrypoint { return t.entrypoints[name] }
+
+// Entrypoints returns the open entrypoints, sorted by name.
+func (t *Topology) Entrypoints() iter.Seq2[string, *Entrypoint] {
+	return func(yield func(string, *Entrypoint) bool) {
+		for _, name := range control.SortedKeys(t.entrypoints) {
+			if !yield(name, t.entrypoints[name]) {
+				return
+			}
+		}
+	}
+}
+
+// Tallies returns the counters that a connection from an entrypoint to a service adds to.
+func (t *Topology) Tallies(entrypoint, service string) [2]l4.Tally {
+	e := t.entrypoints[entrypoint]
+	if e.udp != nil {
+		return [2]l4.Tally{e.udp.Tally(), t.udpServices[service].Tally()}
+	}
+	return [2]l4.Tally{e.live.Tally(), t.services[service].Tally()}
+}
+
+// TLS returns the certificates and session ticket keys.
+func (t *Topology) TLS() *TLS { return &t.tls }
+
+// Drains returns what has been removed from the configuration but may still have connections.
+func (t *Topology) Drains() *Drainer { return &t.drains }
+
+// StopHTTP3 stops the HTTP/3 listener of an entrypoint, if it has one. Requests in flight have the grace period to finish.
+func (t *Topology) StopHTTP3(name string, grace time.Duration) {
+	t.http3.stopHTTP3(name, http3.Shutdown, grace)
+}
+
+// viewInterval is how often the view shows new lookup times when nothing else has changed. With a thousand sources, each lookup
+// would otherwise replace the view.
+const viewInterval = time.Second
+
+// Tick implements control.Ticker. It updates the pools that are due and releases what has drained.
+func (t *Topology) Tick(now time.Time) {
+	before := len(t.drains.draining)
+	for _, p := range t.pools {
+		if !p.next.IsZero() && !now.Before(p.next) {
+			p.update(now)
+		}
+	}
+	t.checkHolds(now)
+	t.rebalance(now)
+	t.drains.releaseDrained(now)
+	t.tls.rotateTicketKeys(now)
+	t.dropExpiredHealth(now)
+	if len(t.drains.draining) != before || t.hasSources() && now.Sub(t.views.publishedAt) >= viewInterval {
+		t.Publish()
+	}
+}
+
+// Reconcile implements control.Reconciler. It only computes when Tick is due.
+func (t *Topology) Reconcile(now time.Time) (next time.Time) {
+	for _, p := range t.pools {
+		next = control.Earlier(control.Earlier(control.Earlier(next, p.next), p.holding.due), p.rebalancing.due)
+	}
+	if t.hasSources() {
+		next = control.Earlier(next, t.views.publishedAt.Add(viewInterval))
+	}
+	return control.Earlier(next, t.drains.nextRelease(now))
+}

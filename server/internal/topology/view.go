@@ -1,0 +1,176 @@
+package topology
+
+import (
+	"maps"
+	"net/netip"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/weirlb/weir/admin"
+	"github.com/weirlb/weir/discovery"
+	"github.com/weirlb/weir/health"
+	"github.com/weirlb/weir/internal/telemetry/accesslog"
+	"github.com/weirlb/weir/internal/telemetry/span"
+	"github.com/weirlb/weir/l4"
+	"github.com/weirlb/weir/l7/exchange"
+	"github.com/weirlb/weir/server/internal/control"
+	"github.com/weirlb/weir/server/internal/plan"
+	"github.com/weirlb/weir/server/internal/system"
+	"github.com/weirlb/weir/upstream"
+)
+
+// View is what other goroutines than Run's see of the server. It is immutable and replaced as a whole after each change. The
+// counters of the objects in it go on.
+type View struct {
+	Plan              *plan.Plan
+	RouterEntrypoints *plan.RouterEntrypoints // of plan
+	Expiries          []admin.CertificateExpiry
+	OrderedExpiries   []admin.CertificateExpiry // of certificates that weir gets itself
+	Config            ConfigState
+	Limits            system.Limits
+	Engine            *l4.Server
+	AccessLog         *accesslog.Writer
+	Spans             *span.Queue
+	Entrypoints       map[string]*Entrypoint
+	Services          map[string]*l4.Service
+	UDPServices       map[string]*l4.UDPService
+	Pools             map[string]*upstream.Pool
+	Backends          []BackendView
+	Sources           []SourceView
+	HTTP              HTTPView
+	HTTP3             HTTP3View
+}
+
+// BackendView is a backend with its health check.
+type BackendView struct {
+	Backend *upstream.Backend
+	Checker *health.Checker // nil = not checked
+}
+
+// ConfigState describes the active configuration. It is part of the view so that readers see it together with the objects
+// that were built from it.
+type ConfigState struct {
+	Generation uint64
+	Hash       string
+	Reloads    admin.Reloads
+	Dump       func() ([]byte, error) // returns the configuration without secrets; nil during the start
+}
+
+// viewPublisher holds the current view and the input for the next one.
+type viewPublisher struct {
+	current     atomic.Pointer[View]
+	config      ConfigState
+	publishedAt time.Time
+}
+
+// View returns the current view. Its Engine is nil until the first configuration is active. It is safe on any goroutine.
+func (t *Topology) View() *View { return t.views.current.Load() }
+
+// SetConfigState sets what the following views say about the configuration.
+func (t *Topology) SetConfigState(c ConfigState) { t.views.config = c }
+
+// Publish replaces the view.
+func (t *Topology) Publish() {
+	v := &View{
+		Plan: t.plan, Config: t.views.config, Limits: t.options.Limits,
+		Engine: t.engine, AccessLog: t.accessLog, Spans: t.tracer.queue,
+		Entrypoints: make(map[string]*Entrypoint),
+		Services:    maps.Clone(t.services),
+		UDPServices: maps.Clone(t.udpServices),
+		Pools:       make(map[string]*upstream.Pool),
+		HTTP:        t.http.view(),
+		HTTP3:       t.http3.http3View(),
+
+		OrderedExpiries: t.tls.orderedExpiries,
+	}
+	if last := t.View(); last.Plan == t.plan {
+		v.RouterEntrypoints, v.Expiries = last.RouterEntrypoints, last.Expiries
+	} else {
+		v.RouterEntrypoints, v.Expiries = plan.RouterEntrypointsOf(t.plan), plan.ExpiriesOf(t.plan)
+	}
+	for name, e := range t.entrypoints {
+		v.Entrypoints[name] = new(*e)
+	}
+	for _, name := range control.SortedKeys(t.pools) {
+		p := t.pools[name]
+		v.Pools[name] = p.live
+		for _, m := range p.backends {
+			v.Backends = append(v.Backends, BackendView{m.live, m.checker})
+		}
+	}
+	v.Sources = t.sourceViews()
+	for _, l := range t.drains.draining {
+		if l.backend != nil {
+			v.Backends = append(v.Backends, BackendView{l.backend.live, nil})
+		}
+	}
+	t.views.current.Store(v)
+	t.views.publishedAt = time.Now()
+}
+
+// SourceView is a discovery source in a view.
+type SourceView struct {
+	Key      string // of the pool
+	Name     string
+	Resolver string
+	Status   discovery.Status
+	Found    []upstream.Endpoint            // immutable
+	Kept     int                            // how many of found the last answer lacks
+	Provided bool                           // the source is a provider
+	Addrs    func() map[netip.AddrPort]bool // the addresses of found
+}
+
+// sourceViews returns the sources of all pools, sorted by pool.
+func (t *Topology) sourceViews() (all []SourceView) {
+	for _, key := range control.SortedKeys(t.pools) {
+		for _, s := range t.pools[key].sources {
+			found := s.endpoints()
+			of := sync.OnceValue(func() map[netip.AddrPort]bool { return plan.AddrSet(found) })
+			all = append(all, SourceView{key, s.plan.Name(), s.plan.Resolver, s.status, found, len(s.kept), s.plan.Provided != nil, of})
+		}
+	}
+	return all
+}
+
+// ChildBackends returns the backends that a part leads to.
+func (v *View) ChildBackends(part string) (all []BackendView) {
+	below := v.Plan.Below(v.Plan.PartKey(part))
+	for _, b := range v.Backends {
+		if key := b.Backend.Key().Service; v.Pools[key] != nil && below[key] {
+			all = append(all, b)
+		}
+	}
+	return all
+}
+
+// SyncCounters updates the byte counters of open connections.
+func (v *View) SyncCounters() {
+	v.Engine.Sync()
+	for _, l := range v.HTTP3.Listeners {
+		l.Sync()
+	}
+}
+
+// HTTPView is the HTTP part of a view.
+type HTTPView struct {
+	Server      *exchange.Server
+	Entrypoints map[string]*exchange.Entrypoint
+	Routers     map[string]*exchange.Counters
+	Services    map[string]*exchange.Service
+
+	Compressions map[string]*exchange.Compression // by middleware
+}
+
+func (w *httpTopology) view() HTTPView {
+	v := HTTPView{
+		Server: w.server, Entrypoints: maps.Clone(w.entrypoints), Routers: maps.Clone(w.routers), Services: maps.Clone(w.services),
+		Compressions: make(map[string]*exchange.Compression),
+	}
+	for name, m := range w.middlewares {
+		if m.Compression != nil {
+			v.Compressions[name] = m.Compression
+		}
+	}
+	return v
+}

@@ -1,0 +1,32 @@
+package upgrade
+
+import (
+	"encoding/json"
+	"os"
+	"testing"
+
+	"github.com/weirlb/weir/server/internal/handover"
+	"github.com/weirlb/weir/server/internal/parttest"
+)
+
+func TestReleasedUpgradeOffer(t *testing.T) {
+	parttest.EnterReleasedState(t)
+	text, err := os.ReadFile("upgrade-offer.json")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var m handover.Message
+	if err := json.Unmarshal(text, &m); err != nil || m.Kind != messageOffer {
+		t.Fatalf("got message %q and error %v, want %q", m.Kind, err, messageOffer)
+	}
+	var got Predecessor
+	if err := got.decodeOffer(&m); err != nil {
+		t.Fatal(err)
+	}
+	parttest.CheckReleased(t, "sockets", []offeredSocket{
+		{Kind: "tcp", Entrypoint: "web"}, {Kind: "tcp", Entrypoint: "web", Loop: 1}, {Kind: "admin", Address: "10.0.0.11:9901"},
+	}, got.sockets)
+	if !got.clustered || got.pid != 29033 {
+		t.Errorf("clustered %t, pid %d", got.clustered, got.pid)
+	}
+}
