@@ -11,7 +11,6 @@ import (
 	"github.com/weirlb/weir/l4"
 	"github.com/weirlb/weir/l7/exchange"
 	"github.com/weirlb/weir/l7/http1"
-	"github.com/weirlb/weir/l7/middleware"
 	"github.com/weirlb/weir/l7/route"
 	"github.com/weirlb/weir/server/internal/control"
 )
@@ -176,9 +175,9 @@ func (c *compiler) redirect(entrypoint string, r *config.EntryPointRedirection, 
 		text = "!PathPrefix(`/.well-known/acme-challenge/`)"
 	}
 	expr, _ := rule.Parse(text) // a valid rule
-	c.plan.HTTP.Middlewares[name] = redirectSchemePlan{
-		middleware.RedirectSchemeOptions{Scheme: r.Scheme, Port: int(c.cfg.RedirectPort(r)), Permanent: r.Permanent},
-	}
+	c.plan.HTTP.Middlewares[name] = HTTPMiddleware{config: config.HTTPMiddleware{
+		RedirectScheme: &config.RedirectScheme{Scheme: r.Scheme, Port: int(c.cfg.RedirectPort(r)), Permanent: r.Permanent},
+	}}
 	c.plan.HTTP.Routers[name] = HTTPRouter{Rule: expr, Text: text, Priority: r.Priority, Rank: c.cfg.Providers.Rank(name)}
 	return HTTPRoute{Router: name, Middlewares: []string{name}}
 }

@@ -30,7 +30,7 @@ func (c *compiler) httpService(name string, s *config.HTTPService) (p HTTPServic
 		p.Reply = &exchange.Reply{Status: s.Reply.Status, ContentType: s.Reply.ContentType, Body: s.Reply.Body, TerminatingStatus: s.Reply.TerminatingStatus}
 	case s.Admin != nil:
 		p.Admin = &admin.Routed{Serves: s.Admin.Serves, BasePath: s.Admin.BasePath}
-		c.plan.HTTP.Middlewares[adminPagesName(name)] = adminPagesPlan{*p.Admin}
+		c.plan.HTTP.Middlewares[adminPagesName(name)] = HTTPMiddleware{admin: p.Admin}
 	case s.Mirroring != nil:
 		m := s.Mirroring
 		p.Mirroring = &Mirroring{Service: m.Service, Body: m.MirrorBody, MaxBody: int64(m.MaxBodySize)}

@@ -3,6 +3,7 @@ package plan
 import (
 	"crypto/tls"
 	"fmt"
+	"reflect"
 	"strings"
 
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
@@ -137,11 +138,10 @@ func describeHTTP(say func(string, ...any), w HTTP) {
 		say("http router %s priority %d: %s to %q", name, r.Priority, r.Text, r.Service)
 	}
 	for _, name := range control.SortedKeys(w.Middlewares) {
-		switch m := w.Middlewares[name].(type) {
-		case ipAllowListPlan:
-			say("http middleware %s %T %v, else %d, by %+v", name, m, m.ranges, m.rejectStatus, m.strategy)
-		default:
-			say("http middleware %s %T %+v", name, m, m)
+		for field, options := range reflect.ValueOf(w.Middlewares[name].config).Fields() {
+			if !options.IsNil() {
+				say("http middleware %s %s %+v", name, field.Tag.Get("yaml"), reflect.Indirect(options))
+			}
 		}
 	}
 	for _, name := range control.SortedKeys(w.Services) {

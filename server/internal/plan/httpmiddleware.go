@@ -1,6 +1,8 @@
 package plan
 
 import (
+	"net/http"
+	"regexp"
 	"sync/atomic"
 	"time"
 
@@ -11,15 +13,20 @@ import (
 	"github.com/weirlb/weir/l7/middleware"
 )
 
-// HTTPMiddleware is an HTTP middleware as configured. A reload builds a middleware again only if its plan has changed, so plans
-// hold values that reflect.DeepEqual can compare: a regular expression is kept as text.
-type HTTPMiddleware interface {
-	// Build neither blocks nor connects.
-	Build(name string, b MiddlewareBuild) (*exchange.Middleware, error)
+// HTTPMiddleware is the configuration of an HTTP middleware together with the contents of its files. A reload rebuilds a
+// middleware only if this value has changed, by reflect.DeepEqual. The zero value stands for a middleware that its
+// provider has not defined yet.
+type HTTPMiddleware struct {
+	config config.HTTPMiddleware
+	users  []string           // lines of the user list of basicAuth or digestAuth
+	keys   []jwtKey           // keys of jwt
+	tls    *ClientTLS         // TLS settings of forwardAuth; nil means the defaults
+	custom *CustomMiddlewares // factories of plugin
+	admin  *admin.Routed      // set instead of config for the middleware that serves an admin service
 }
 
-// MiddlewareBuild is what some middlewares need of the running server.
-type MiddlewareBuild struct {
+// MiddlewareEnv is what some middlewares need from the running server.
+type MiddlewareEnv struct {
 	Server   *exchange.Server
 	Encoders middleware.Encoders
 	Services map[string]*exchange.Service
@@ -28,65 +35,137 @@ type MiddlewareBuild struct {
 	Now      time.Time
 }
 
-// httpMiddleware plans the middleware at a path of the configuration. A chain has no plan: routers list its members.
+// httpMiddleware compiles the middleware at a path of the configuration, and checks what package config cannot check.
 func (c *compiler) httpMiddleware(at string, m *config.HTTPMiddleware) HTTPMiddleware {
+	p := HTTPMiddleware{config: *m}
 	switch {
 	case m.BasicAuth != nil:
-		return c.basicAuth(at+".basicAuth", m.BasicAuth)
-	case m.Buffering != nil:
-		return bufferingPlanOf(m.Buffering)
-	case m.CircuitBreaker != nil:
-		return circuitBreakerPlanOf(m.CircuitBreaker)
-	case m.Compress != nil:
-		return compressPlanOf(m.Compress)
-	case m.ContentType != nil:
-		return contentTypePlan{m.ContentType.AutoDetect}
+		p.users = readUsers(c, at+".basicAuth", m.BasicAuth.Users, m.BasicAuth.UsersFile, middleware.NewBasicUsers)
 	case m.DigestAuth != nil:
-		return c.digestAuth(at+".digestAuth", m.DigestAuth)
-	case m.EncodedCharacters != nil:
-		return encodedCharactersPlan{refusedCharacters(config.EncodedCharacters(*m.EncodedCharacters))}
-	case m.Errors != nil:
-		return errorPagesPlanOf(m.Errors)
-	case m.ForwardAuth != nil:
-		return c.forwardAuth(at+".forwardAuth", m.ForwardAuth)
-	case m.GRPCWeb != nil:
-		return grpcWebPlanOf(m.GRPCWeb)
-	case m.Headers != nil:
-		return headersPlanOf(m.Headers)
-	case m.InFlightReq != nil:
-		return inFlightPlanOf(m.InFlightReq)
-	case m.IPAllowList != nil:
-		return ipAllowListPlanOf(m.IPAllowList)
-	case m.IPDenyList != nil:
-		return ipDenyListPlanOf(m.IPDenyList)
+		p.users = readUsers(c, at+".digestAuth", m.DigestAuth.Users, m.DigestAuth.UsersFile, middleware.NewDigestUsers)
+	case m.ForwardAuth != nil && m.ForwardAuth.TLS != nil:
+		t := m.ForwardAuth.TLS
+		p.tls = c.calloutTLS(at+".forwardAuth.tls", t.CA, t.Cert, t.Key, t.InsecureSkipVerify)
 	case m.JWT != nil:
-		return c.jwt(at+".jwt", m.JWT)
-	case m.PassTLSClientCert != nil:
-		return clientCertPlanOf(m.PassTLSClientCert)
+		p.keys = c.jwtKeys(at+".jwt", m.JWT)
 	case m.Plugin != nil:
-		return c.customMiddleware(at, m.Plugin)
-	case m.RateLimit != nil:
-		return rateLimitPlanOf(m.RateLimit)
-	case m.RedirectRegex != nil:
-		return redirectRegexPlanOf(m.RedirectRegex)
-	case m.RedirectScheme != nil:
-		return redirectSchemePlanOf(m.RedirectScheme)
-	case m.ReplacePath != nil:
-		return replacePathPlan{m.ReplacePath.Path}
-	case m.ReplacePathRegex != nil:
-		return replacePathRegexPlan{m.ReplacePathRegex.Regex, m.ReplacePathRegex.Replacement}
-	case m.RequestID != nil:
-		return requestIDPlan{m.RequestID.HeaderName, m.RequestID.TrustClient}
-	case m.Retry != nil:
-		return retryPlanOf(m.Retry)
-	case m.StripPrefix != nil:
-		return stripPrefixPlanOf(m.StripPrefix)
-	case m.StripPrefixRegex != nil:
-		return stripPrefixRegexPlanOf(m.StripPrefixRegex)
-	case m.Timeout != nil:
-		return timeoutPlan{time.Duration(m.Timeout.Total)}
-	case m.AddPrefix != nil:
-		return addPrefixPlan{m.AddPrefix.Prefix}
+		p.custom = c.custom
+		c.checkPlugin(at, m.Plugin)
 	}
-	return missingPlan{}
+	return p
+}
+
+// Build creates the middleware. It neither blocks nor connects. Its cases are the table of all kinds of middlewares,
+// except chain, whose members are listed in each route.
+func (p HTTPMiddleware) Build(name string, env MiddlewareEnv) (*exchange.Middleware, error) {
+	switch c := p.config; {
+	case c.AddPrefix != nil:
+		return middleware.AddPrefix(name, c.AddPrefix.Prefix), nil
+	case c.BasicAuth != nil:
+		return basicAuth(name, c.BasicAuth, p.users)
+	case c.Buffering != nil:
+		return middleware.Buffering(name, bufferingOptions(c.Buffering))
+	case c.CircuitBreaker != nil:
+		return circuitBreaker(name, c.CircuitBreaker, env)
+	case c.Compress != nil:
+		return env.Encoders.Compress(name, compressOptions(c.Compress)), nil
+	case c.ContentType != nil && c.ContentType.AutoDetect:
+		return middleware.ContentType(name), nil
+	case c.DigestAuth != nil:
+		return digestAuth(name, c.DigestAuth, p.users)
+	case c.EncodedCharacters != nil:
+		return middleware.EncodedCharacters(name, refusedCharacters(config.EncodedCharacters(*c.EncodedCharacters))), nil
+	case c.Errors != nil:
+		return errorPages(name, c.Errors, env), nil
+	case c.ForwardAuth != nil:
+		return forwardAuth(name, c.ForwardAuth, p.tls)
+	case c.GRPCWeb != nil:
+		return middleware.GRPCWeb(name, c.GRPCWeb.AllowOrigins), nil
+	case c.Headers != nil:
+		return headers(name, c.Headers)
+	case c.InFlightReq != nil:
+		return inFlightReq(name, c.InFlightReq, env), nil
+	case c.IPAllowList != nil:
+		l := c.IPAllowList
+		return middleware.IPAllowListBy(name, l.SourceRange, l.RejectStatusCode, ipStrategyOf(l.IPStrategy)), nil
+	case c.IPDenyList != nil:
+		l := c.IPDenyList
+		return middleware.IPDenyList(name, l.SourceRange, l.RejectStatusCode, ipStrategyOf(l.IPStrategy)), nil
+	case c.JWT != nil:
+		return jwt(name, c.JWT, p.keys)
+	case c.PassTLSClientCert != nil:
+		return middleware.PassTLSClientCert(name, clientCertOptions(c.PassTLSClientCert)), nil
+	case c.Plugin != nil:
+		return p.custom.build(name, c.Plugin)
+	case c.RateLimit != nil:
+		return rateLimit(name, c.RateLimit, env), nil
+	case c.RedirectRegex != nil:
+		r := c.RedirectRegex
+		status := middleware.RedirectSchemeOptions{Permanent: r.Permanent, Status: r.StatusCode, SameURL: r.SameURL}
+		return withPatterns([]string{r.Regex}, func(re []*regexp.Regexp) *exchange.Middleware {
+			return middleware.RedirectRegexBy(name, re[0], r.Replacement, status)
+		})
+	case c.RedirectScheme != nil:
+		r := c.RedirectScheme
+		o := middleware.RedirectSchemeOptions{Scheme: r.Scheme, Port: r.Port, Permanent: r.Permanent, Status: r.StatusCode}
+		return middleware.RedirectScheme(name, o), nil
+	case c.ReplacePath != nil && c.ReplacePath.Path != "":
+		return middleware.ReplacePath(name, c.ReplacePath.Path), nil
+	case c.ReplacePathRegex != nil:
+		return withPatterns([]string{c.ReplacePathRegex.Regex}, func(re []*regexp.Regexp) *exchange.Middleware {
+			return middleware.ReplacePathRegex(name, re[0], c.ReplacePathRegex.Replacement)
+		})
+	case c.RequestID != nil:
+		return middleware.RequestID(name, c.RequestID.HeaderName, c.RequestID.TrustClient), nil
+	case c.Retry != nil:
+		return middleware.Retry(name, retryOptions(c.Retry)), nil
+	case c.StripPrefix != nil:
+		return middleware.StripPrefix(name, c.StripPrefix.Prefixes), nil
+	case c.StripPrefixRegex != nil:
+		return withPatterns(c.StripPrefixRegex.Regex, func(re []*regexp.Regexp) *exchange.Middleware {
+			return middleware.StripPrefixRegex(name, re)
+		})
+	case c.Timeout != nil:
+		return middleware.Timeout(name, time.Duration(c.Timeout.Total)), nil
+	case c.ContentType != nil, c.ReplacePath != nil: // as in Traefik, autoDetect: false and an empty path do nothing
+		return &exchange.Middleware{Name: name}, nil
+	case p.admin != nil:
+		return adminPages(name, *p.admin, env), nil
+	}
+	return middleware.Missing(name), nil
+}
+
+// withPatterns compiles regular expressions and builds a middleware with them.
+func withPatterns(texts []string, build func([]*regexp.Regexp) *exchange.Middleware) (*exchange.Middleware, error) {
+	var patterns []*regexp.Regexp
+	for _, text := range texts {
+		p, err := regexp.Compile(text)
+		if err != nil {
+			return nil, err
+		}
+		patterns = append(patterns, p)
+	}
+	return build(patterns), nil
+}
+
+// adminPages returns the last middleware of the routers to an admin service. A middleware serves these requests because
+// serving them may block.
+func adminPages(name string, routed admin.Routed, env MiddlewareEnv) *exchange.Middleware {
+	return middleware.Handler(name, middleware.HandlerOptions{
+		MaxBody: admin.MaxRoutedBody, Timeout: admin.RoutedTimeout,
+		Serve: func(w http.ResponseWriter, r *http.Request, user string) {
+			env.Admin.Load().ServeRouted(w, r, routed, user)
+		},
+	})
+}
+
+// adminPagesName is the name of the middleware for a service. Configured names end before an @.
+func adminPagesName(service string) string { return "service-" + service + "@weir" }
+
+// adminPagesOf returns the middleware that answers for a service, none if the service does so itself.
+func adminPagesOf(h *config.HTTP, service string) []string {
+	if s := h.Services[service]; s == nil || s.Admin == nil {
+		return nil
+	}
+	return []string{adminPagesName(service)}
 }

@@ -1,74 +1,140 @@
 package plan
 
 import (
+	"bytes"
 	"fmt"
+	"net/url"
+	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/weirlb/weir/config"
 	"github.com/weirlb/weir/l7/exchange"
 	"github.com/weirlb/weir/l7/middleware"
 )
 
-type basicAuthPlan struct {
-	users   []string // lines of an htpasswd file
-	options middleware.BasicAuthOptions
-}
-
-func (c *compiler) basicAuth(at string, b *config.BasicAuth) HTTPMiddleware {
-	p := basicAuthPlan{options: middleware.BasicAuthOptions{Realm: b.Realm, HeaderField: b.HeaderField, RemoveHeader: b.RemoveHeader}}
-	p.users = c.users(at, b.Users, b.UsersFile, func(lines []string) error {
-		_, err := middleware.NewBasicUsers(lines)
-		return err
-	})
-	return p
-}
-
-func (p basicAuthPlan) Build(name string, _ MiddlewareBuild) (*exchange.Middleware, error) {
-	users, err := middleware.NewBasicUsers(p.users)
-	if err != nil {
-		return nil, err
-	}
-	p.options.Users = users
-	return middleware.BasicAuth(name, p.options), nil
-}
-
-// users returns the users of usersFile, then the configured ones. Of several lines for one user the last counts.
-func (c *compiler) users(at string, listed []string, file string, check func([]string) error) []string {
-	if err := check(listed); err != nil {
+// readUsers returns the lines of usersFile followed by the listed users. The last line for a user wins.
+func readUsers[T any](c *compiler, at string, listed []string, file string, parse func([]string) (T, error)) []string {
+	if _, err := parse(listed); err != nil {
 		c.fail(at+".users", err.Error(), "")
 		return nil
 	}
 	if file == "" {
-		return slices.Clone(listed)
+		return listed
 	}
 	lines := strings.Split(strings.ReplaceAll(string(c.files[file]), "\r\n", "\n"), "\n")
-	if err := check(lines); err != nil {
+	if _, err := parse(lines); err != nil {
 		c.fail(at+".usersFile", fmt.Sprintf("%s: %v", file, err), "")
 		return nil
 	}
 	return slices.Concat(lines, listed)
 }
 
-type digestAuthPlan struct {
-	users   []string // lines of an htdigest file
-	options middleware.DigestAuthOptions
-}
-
-func (c *compiler) digestAuth(at string, d *config.DigestAuth) HTTPMiddleware {
-	p := digestAuthPlan{options: middleware.DigestAuthOptions{Realm: d.Realm, HeaderField: d.HeaderField, RemoveHeader: d.RemoveHeader}}
-	p.users = c.users(at, d.Users, d.UsersFile, func(lines []string) error {
-		_, err := middleware.NewDigestUsers(lines)
-		return err
-	})
-	return p
-}
-
-func (p digestAuthPlan) Build(name string, _ MiddlewareBuild) (*exchange.Middleware, error) {
-	users, err := middleware.NewDigestUsers(p.users)
+func basicAuth(name string, b *config.BasicAuth, lines []string) (*exchange.Middleware, error) {
+	users, err := middleware.NewBasicUsers(lines)
 	if err != nil {
 		return nil, err
 	}
-	p.options.Users = users
-	return middleware.DigestAuth(name, p.options), nil
+	return middleware.BasicAuth(name, middleware.BasicAuthOptions{
+		Users: users, Realm: b.Realm, HeaderField: b.HeaderField, RemoveHeader: b.RemoveHeader,
+	}), nil
+}
+
+func digestAuth(name string, d *config.DigestAuth, lines []string) (*exchange.Middleware, error) {
+	users, err := middleware.NewDigestUsers(lines)
+	if err != nil {
+		return nil, err
+	}
+	return middleware.DigestAuth(name, middleware.DigestAuthOptions{
+		Users: users, Realm: d.Realm, HeaderField: d.HeaderField, RemoveHeader: d.RemoveHeader,
+	}), nil
+}
+
+func forwardAuth(name string, f *config.ForwardAuth, tls *ClientTLS) (m *exchange.Middleware, err error) {
+	o := middleware.ForwardAuthOptions{
+		Timeout:         time.Duration(f.Timeout),
+		MaxBody:         int64(f.MaxResponseBodySize),
+		TrustForwarded:  f.TrustForwardHeader,
+		RequestHeaders:  f.AuthRequestHeaders,
+		ResponseHeaders: f.AuthResponseHeaders,
+		Cookies:         f.AddAuthCookiesToResponse,
+		UserField:       f.HeaderField,
+		KeepLocation:    f.PreserveLocationHeader,
+		KeepMethod:      f.PreserveRequestMethod,
+		TellBody:        f.ForwardBody,
+		MaxTold:         int64(f.MaxBodySize),
+		Signin:          f.AuthSigninURL,
+	}
+	if o.Address, err = url.Parse(f.Address); err != nil {
+		return nil, err
+	}
+	if f.AuthResponseHeadersRegex != "" {
+		if o.ResponsePattern, err = regexp.Compile(f.AuthResponseHeadersRegex); err != nil {
+			return nil, err
+		}
+	}
+	if tls != nil {
+		o.TLS = NewClientTLS(tls)
+	}
+	return middleware.ForwardAuth(name, o), nil
+}
+
+// minSecret is the minimum length of an HMAC key in bytes (RFC 7518, section 3.2).
+const minSecret = 32
+
+// jwtKey is either a public key in PEM format or a shared secret.
+type jwtKey struct {
+	id          string
+	pem, secret []byte
+}
+
+func (c *compiler) jwtKeys(at string, j *config.JWT) (keys []jwtKey) {
+	for i, k := range j.Keys {
+		here, key := fmt.Sprintf("%s.keys[%d]", at, i), jwtKey{id: k.ID}
+		switch {
+		case k.File != "":
+			key.pem = c.pem(k.File)
+			if _, err := middleware.ParseJWTKey(key.pem); err != nil {
+				c.fail(here+".file", fmt.Sprintf("%s: %v", config.FileName(k.File, "the text"), err), "")
+			}
+		case k.SecretFile != "":
+			if key.secret = bytes.TrimSpace(c.files[k.SecretFile]); len(key.secret) < minSecret {
+				text := fmt.Sprintf("%s has %d bytes; a secret needs at least %d", k.SecretFile, len(key.secret), minSecret)
+				c.fail(here+".secretFile", text, "create a key with: openssl rand -base64 32")
+			}
+		default:
+			key.secret = []byte(k.Secret)
+		}
+		keys = append(keys, key)
+	}
+	return keys
+}
+
+func jwt(name string, j *config.JWT, keys []jwtKey) (m *exchange.Middleware, err error) {
+	o := middleware.JWTOptions{
+		KeySetURL:     j.JWKSURL,
+		Refresh:       time.Duration(j.JWKSRefresh),
+		Algorithms:    j.Algorithms,
+		Issuer:        j.Issuer,
+		Audience:      j.Audience,
+		Leeway:        time.Duration(j.Leeway),
+		AllowNoExpiry: j.AllowNoExpiry,
+		Required:      editsOf(j.RequiredClaims),
+		Forward:       editsOf(j.ForwardHeaders),
+		Header:        j.Header,
+		Cookie:        j.Cookie,
+		Query:         j.Query,
+		RemoveToken:   j.RemoveToken,
+	}
+	for _, k := range keys {
+		key := middleware.JWTKey{ID: k.id, Secret: k.secret}
+		if k.pem != nil {
+			if key.Public, err = middleware.ParseJWTKey(k.pem); err != nil {
+				return nil, err
+			}
+		}
+		o.Keys = append(o.Keys, key)
+	}
+	return middleware.JWT(name, o), nil
 }

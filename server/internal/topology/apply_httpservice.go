@@ -150,7 +150,7 @@ const maxResponseHead = 64 << 10
 
 // makeHTTPMiddleware builds a new or changed middleware. Its counters and limits start from zero.
 func (a *applier) makeHTTPMiddleware(name string) (undo func(), err error) {
-	m, err := a.to.HTTP.Middlewares[name].Build(name, plan.MiddlewareBuild{Server: a.t.http.server, Encoders: a.t.http.encoders, Services: a.t.http.services, Admin: a.t.http.admin, Limits: a.t.limits, Now: a.now})
+	m, err := a.to.HTTP.Middlewares[name].Build(name, plan.MiddlewareEnv{Server: a.t.http.server, Encoders: a.t.http.encoders, Services: a.t.http.services, Admin: a.t.http.admin, Limits: a.t.limits, Now: a.now})
 	if err != nil {
 		return nil, err
 	}
