@@ -48,3 +48,16 @@ func TestRead(t *testing.T) {
 		t.Errorf("over the limit: %v", err)
 	}
 }
+
+func TestReadTextOrDER(t *testing.T) {
+	der := "\x30\x82\x00\x02\r\n"
+	for content, want := range map[string]string{der: der, "\ufeff0 a\r\n": "0 a\n", "0\r\n": "0\n", "": ""} {
+		file := filepath.Join(t.TempDir(), "file")
+		if err := os.WriteFile(file, []byte(content), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if got, err := ReadTextOrDER(file, MaxSize); err != nil || string(got) != want {
+			t.Errorf("%q is read as %q, %v; want %q", content, got, err, want)
+		}
+	}
+}

@@ -24,7 +24,8 @@ var mayImport = map[string][]string{
 	"config":                            {"config/internal/traefik", "config/internal/tree", "internal/rule/expression", "internal/provider", "internal/rule", "internal/spelling", "internal/file/symlink"},
 	"config/internal/traefik":           {"config/internal/tree", "internal/rule"},
 	"config/internal/tree":              {},
-	"server":                            {"config", "l4", "l4/flow", "l4/peek", "l7/exchange", "l7/middleware", "l7/http1", "l7/route", "discovery", "health", "cluster", "upstream", "sni", "admin", "internal/telemetry/accesslog", "internal/acme", "internal/network/bgp", "internal/telemetry/connlist", "internal/provider/consul", "internal/provider/docker", "internal/eventloop", "internal/httpclient/fetch", "internal/provider/gateway", "server/internal/handover", "internal/http3", "internal/provider/inventory", "internal/provider/kubernetes", "internal/limit", "internal/provider/longpoll", "internal/network/nat", "internal/provider/nomad", "internal/telemetry/otlp", "internal/provider", "internal/quic", "internal/rule", "internal/telemetry/span", "internal/provider/store", "internal/provider/store/consul", "internal/provider/store/document", "internal/provider/store/etcd", "internal/provider/store/redis", "internal/provider/store/zookeeper", "internal/network/transparent", "internal/network/vip"},
+	"server":                            {"admin", "config"},
+	"server/internal/parttest":          {"config", "internal/test/weirtest"},
 	"l4":                                {"internal/attempt", "internal/eventloop", "internal/telemetry/accesslog", "internal/telemetry/connlist", "internal/limit", "internal/quic", "internal/rule", "l4/flow", "l4/peek", "upstream", "sni"},
 	"l4/flow":                           {"upstream"},
 	"l4/peek":                           {"sni"},
@@ -59,7 +60,6 @@ var mayImport = map[string][]string{
 	"internal/httpclient/fetch":         {},
 	"internal/eventloop/freelist":       {},
 	"internal/http3":                    {"internal/telemetry/accesslog", "internal/telemetry/connlist", "l7/exchange", "l7/head"},
-	"server/internal/handover":          {},
 	"internal/provider/inventory":       {"internal/provider"},
 	"internal/limit":                    {},
 	"internal/provider/gateway":         {"internal/provider/dynamic", "internal/provider/kubernetes", "internal/provider", "internal/rule", "internal/spelling"},
@@ -102,6 +102,48 @@ var mayImport = map[string][]string{
 	"internal/released/generate": {},
 }
 
+// serverParts lists the packages in server/internal, each with what it may import from outside server. A part may also
+// import the parts before it, and server may import all of them.
+var serverParts = []struct{ name, imports string }{
+	{"control", "admin config"},
+	{"packed", ""},
+	{"handover", ""},
+	{"plan", `admin cluster config discovery health upstream l4 l4/flow l4/peek l7/exchange l7/http1 l7/middleware l7/route
+		internal/acme internal/limit internal/network/vip internal/rule internal/telemetry/accesslog internal/telemetry/otlp`},
+	{"system", "config internal/eventloop internal/network/nat internal/network/transparent internal/network/vip"},
+	{"topology", `admin cluster discovery health sni upstream l4 l4/flow l4/peek l7/exchange l7/http1 l7/middleware l7/route
+		internal/acme internal/http3 internal/limit internal/quic internal/rule
+		internal/telemetry/accesslog internal/telemetry/otlp internal/telemetry/span`},
+	{"node", "admin cluster discovery health upstream internal/limit"},
+	{"providers", `admin cluster config discovery upstream internal/httpclient/fetch internal/provider internal/provider/consul
+		internal/provider/docker internal/provider/gateway internal/provider/inventory internal/provider/kubernetes
+		internal/provider/longpoll internal/provider/nomad internal/provider/store internal/provider/store/consul
+		internal/provider/store/document internal/provider/store/etcd internal/provider/store/redis
+		internal/provider/store/zookeeper`},
+	{"certs", "admin cluster config internal/acme"},
+	{"kernel", "admin config l4 l4/flow upstream internal/network/nat internal/telemetry/accesslog internal/telemetry/connlist"},
+	{"announce", "admin cluster config upstream internal/eventloop internal/network/bgp internal/network/vip"},
+	{"status", "admin config l4 l4/flow l7/exchange upstream internal/rule internal/telemetry/accesslog internal/telemetry/connlist"},
+	{"operator", "admin cluster health upstream"},
+	{"history", "admin cluster config"},
+	{"reload", "admin config l7/exchange"},
+	{"rollout", "admin cluster config"},
+	{"endpoint", "admin"},
+	{"shutdown", "admin upstream internal/telemetry/accesslog"},
+	{"upgrade", "admin l4"},
+}
+
+func init() {
+	var earlier []string
+	for _, part := range serverParts {
+		path := "server/internal/" + part.name
+		mayImport[path] = slices.Concat(earlier, strings.Fields(part.imports))
+		testsMayImport[path] = []string{"server/internal/parttest", "config", "internal/acme"}
+		earlier = append(earlier, path)
+	}
+	mayImport["server"] = append(mayImport["server"], earlier...)
+}
+
 // utilities are packages that import nothing of weir, and that every package may import.
 var utilities = []string{"internal/backoff", "internal/file/statefile", "internal/file/textfile", "internal/httpclient"}
 
@@ -109,6 +151,7 @@ var utilities = []string{"internal/backoff", "internal/file/statefile", "interna
 var testsMayImport = map[string][]string{
 	"*":                        {"internal/test/random", "internal/test/weirtest"},
 	"internal/test/repo":       {"config", "internal/provider/dynamic", "internal/reference"},
+	"server":                   {"server/internal/parttest", "cluster", "l7/exchange", "upstream", "internal/acme", "internal/limit", "internal/network/nat", "internal/network/vip", "internal/provider/inventory", "internal/quic"},
 	"internal/test/e2e":        {"admin", "config"},
 	"internal/test/packaging":  {"internal/test/containertest"},
 	"internal/provider/docker": {"internal/test/containertest"},
@@ -365,6 +408,9 @@ func TestForbidden(t *testing.T) {
 		{"within bench", listed{ImportPath: module + "/bench", Imports: in("bench/proc", "golang.org/x/sys/unix")}, nil},
 		{"bench imports nothing of weir", listed{ImportPath: module + "/bench/proc", Imports: in("config")}, []string{"bench/proc imports config"}},
 		{"no package imports bench", listed{ImportPath: module + "/server", Imports: in("bench/proc")}, []string{"server imports bench/proc"}},
+		{"a part imports an earlier part", listed{ImportPath: module + "/server/internal/node", Imports: in("server/internal/topology")}, nil},
+		{"a part imports a later part", listed{ImportPath: module + "/server/internal/topology", Imports: in("server/internal/node")},
+			[]string{"server/internal/topology imports server/internal/node"}},
 		{"a package that is not listed", listed{ImportPath: module + "/util"}, []string{"util: missing in mayImport of arch_test.go"}},
 		{"an import that only tests may have", listed{ImportPath: module + "/internal/test/repo", XTestImports: in("config"), Imports: in("config")},
 			[]string{"internal/test/repo imports config"}},

@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"crypto/sha256"
 	"crypto/tls"
 	"crypto/x509"
 	"net/url"
@@ -59,5 +60,13 @@ func TestPeerURI(t *testing.T) {
 	leaf.URIs = append(leaf.URIs, &url.URL{Scheme: "spiffe", Host: "shop", Path: "/web"}, &url.URL{Scheme: "spiffe", Host: "shop", Path: "/db"})
 	if err := c.VerifyConnection(state); err != nil {
 		t.Error(err)
+	}
+}
+
+// The hash was computed from this text in earlier releases. If the text changes, no session resumes after an upgrade.
+func TestTicketScopeIsStable(t *testing.T) {
+	const released = "default {min:771 max:0 suites:[] curves:[] auth:0 clientCAs:[] revoked:[] strict:false noTickets:false protocols:[] alpn:0}"
+	if got, ok := (TLS{min: tls.VersionTLS12}).TicketScope("default"); !ok || got != sha256.Sum256([]byte(released)) {
+		t.Errorf("the hash has changed: the settings are now formatted as %+v", TLS{min: tls.VersionTLS12})
 	}
 }
