@@ -14,6 +14,7 @@ import (
 
 	"github.com/weirlb/weir/internal/test/weirtest"
 	"github.com/weirlb/weir/server/internal/parttest"
+	"github.com/weirlb/weir/server/internal/plan"
 )
 
 // discoveryConfig returns a configuration with a TCP service. keys go to its load balancer.
@@ -137,11 +138,11 @@ func TestReloadKeepsWhatWasFound(t *testing.T) {
 	r := start(t, discoveryConfig(fileDiscovery(one)))
 	r.waitForBackends(a.Addr)
 	var before unsafe.Pointer
-	r.loop.Do(t.Context(), func() { before = object(r.topology.Pool("app"), "sources", 0) })
+	r.loop.Do(t.Context(), func() { before = object(r.topology.Pool(plan.TCP.Key("app")), "sources", 0) })
 
 	r.mustReload(discoveryConfig("strategy: leastconn, " + fileDiscovery(one)))
 	var after unsafe.Pointer
-	r.loop.Do(t.Context(), func() { after = object(r.topology.Pool("app"), "sources", 0) })
+	r.loop.Do(t.Context(), func() { after = object(r.topology.Pool(plan.TCP.Key("app")), "sources", 0) })
 	if before != after {
 		t.Error("another source asks after a reload that does not concern it")
 	}

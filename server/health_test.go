@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/internal/test/weirtest"
+	"github.com/weirlb/weir/server/internal/plan"
 )
 
 // checkedConfig is tcpConfig with frequent health checks. keys go to the load balancer.
@@ -201,11 +202,11 @@ func TestHealthSurvivesReload(t *testing.T) {
 	slow := func(text string) string { return strings.Replace(text, "interval: 20ms", "interval: 1h", 1) }
 	r := start(t, slow(checkedConfig("", a.Addr, b.Addr)))
 	r.eventually(func() bool { return r.backend(b.Addr).Health == "down" && r.backend(a.Addr).Health == "up" }, "the first probes decide")
-	checker := r.topology.Pool("app").Backends()[1].Checker()
+	checker := r.topology.Pool(plan.TCP.Key("app")).Backends()[1].Checker()
 	probes := r.backend(b.Addr).Checks
 
 	r.mustReload(slow(checkedConfig("queue: { limit: 5 }, ", a.Addr, b.Addr)))
-	if r.topology.Pool("app").Backends()[1].Checker() != checker {
+	if r.topology.Pool(plan.TCP.Key("app")).Backends()[1].Checker() != checker {
 		t.Error("a reload that does not concern the check replaces the checker")
 	}
 	if got := r.backend(b.Addr); got.Health != "down" {

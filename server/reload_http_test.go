@@ -129,7 +129,7 @@ func TestReloadKeepsWhatHTTPDoesNotConcern(t *testing.T) {
 	web := r.addr("web")
 	old := dial(t, web)
 	old.get("/1")
-	pool, transport, conns := r.topology.Pool("app@http"), object(r.topology, "http", "transports", "app"), a.conns.Load()
+	pool, transport, conns := r.topology.Pool(plan.HTTP.Key("app")), object(r.topology, "http", "transports", "app"), a.conns.Load()
 
 	for i, change := range []func(string) string{
 		func(s string) string { return s + "accessLog: { path: " + t.TempDir() + "/access.log }\n" },
@@ -149,7 +149,7 @@ func TestReloadKeepsWhatHTTPDoesNotConcern(t *testing.T) {
 		if status, body := old.get("/again"); status != 200 || body != "a" {
 			t.Errorf("change %d: the open connection is answered %d %q", i, status, body)
 		}
-		if r.topology.Pool("app@http") != pool || object(r.topology, "http", "transports", "app") != transport {
+		if r.topology.Pool(plan.HTTP.Key("app")) != pool || object(r.topology, "http", "transports", "app") != transport {
 			t.Errorf("change %d: pool or transport is another object", i)
 		}
 	}
@@ -351,7 +351,7 @@ func TestRemovedBackendIsForgotten(t *testing.T) {
 		t.Fatalf("%d %q", status, body)
 	}
 	var gone *upstream.Backend
-	r.loop.Do(t.Context(), func() { gone = r.topology.Pool(plan.HTTPKey("app")).Backends()[0].Live() })
+	r.loop.Do(t.Context(), func() { gone = r.topology.Pool(plan.HTTP.Key("app")).Backends()[0].Live() })
 	r.eventually(func() bool { return r.topology.HTTPServer().BackendStats(gone).Requests[2] == 1 }, "the request is counted")
 	r.mustReload(site(two.addr))
 	r.eventually(func() bool { return r.topology.HTTPServer().BackendStats(gone).Requests[2] == 0 }, "nothing is kept of the backend that has left")

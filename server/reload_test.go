@@ -11,6 +11,7 @@ import (
 
 	"github.com/weirlb/weir/internal/test/weirtest"
 	"github.com/weirlb/weir/server/internal/parttest"
+	"github.com/weirlb/weir/server/internal/plan"
 )
 
 func TestReloadKeepsWhatItDoesNotConcern(t *testing.T) {
@@ -22,14 +23,14 @@ func TestReloadKeepsWhatItDoesNotConcern(t *testing.T) {
 	if got := old.say("x"); got != "a" {
 		t.Fatalf("answer %q, want a", got)
 	}
-	pool, member, live := r.topology.Pool("app"), r.topology.Pool("app").Backends()[0], r.topology.Entrypoint("web").TCP()
+	pool, member, live := r.topology.Pool(plan.TCP.Key("app")), r.topology.Pool(plan.TCP.Key("app")).Backends()[0], r.topology.Entrypoint("web").TCP()
 
 	r.mustReload(tcpConfig("127.0.0.1:0", a.Addr, b.Addr) + "accessLog: { path: " + t.TempDir() + "/access.log }\n")
 
 	if got := old.say("y"); got != "a" {
 		t.Errorf("the old connection answers %q", got)
 	}
-	if r.topology.Pool("app") != pool || pool.Backends()[0] != member || r.topology.Entrypoint("web").TCP() != live {
+	if r.topology.Pool(plan.TCP.Key("app")) != pool || pool.Backends()[0] != member || r.topology.Entrypoint("web").TCP() != live {
 		t.Error("pool, backend or entrypoint are other objects after the reload")
 	}
 	if got := r.addr("web"); got != web {
@@ -204,7 +205,7 @@ func TestRemovedServiceServesOldTableAndComesBack(t *testing.T) {
 	first := tcpConfig("127.0.0.1:0", a.Addr)
 	second := strings.ReplaceAll(tcpConfig("127.0.0.1:0", b.Addr), "app", "other")
 	r := start(t, first)
-	pool := r.topology.Pool("app")
+	pool := r.topology.Pool(plan.TCP.Key("app"))
 	old := dial(t, r.addr("web"))
 	old.say("x")
 	r.mustReload(second)
@@ -215,7 +216,7 @@ func TestRemovedServiceServesOldTableAndComesBack(t *testing.T) {
 		t.Errorf("the connection of the removed service answers %q", got)
 	}
 	r.mustReload(first)
-	if r.topology.Pool("app") != pool {
+	if r.topology.Pool(plan.TCP.Key("app")) != pool {
 		t.Error("the service that came back has another pool")
 	}
 	if got := r.backend(a.Addr); got.Connections != 1 {

@@ -28,7 +28,7 @@ type coverage struct {
 	plan     *plan.Plan // of the next three fields
 	routes   *config.BGP
 	fronts   []*front
-	services map[string]*frontService // by key
+	services map[plan.ServiceKey]*frontService
 
 	next     time.Time     // when the next measurement is due
 	measured *vip.Services // the last result
@@ -47,7 +47,7 @@ func (c *coverage) follow(p *plan.Plan, routes *config.BGP) bool {
 		return false
 	}
 	before := c.services
-	c.plan, c.routes, c.fronts, c.services = p, routes, nil, make(map[string]*frontService)
+	c.plan, c.routes, c.fronts, c.services = p, routes, nil, make(map[plan.ServiceKey]*frontService)
 	byEntrypoints := make(map[string]*front)
 	frontOf := func(addrs ...netip.Addr) *front {
 		names := slices.DeleteFunc(control.SortedKeys(p.Entrypoints), func(name string) bool { return !slices.ContainsFunc(addrs, p.Entrypoints[name].ListensAt) })

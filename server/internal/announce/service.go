@@ -45,9 +45,8 @@ type frontService struct {
 	probed time.Time // when probes were last requested
 }
 
-func newFrontService(key string) *frontService {
-	name, protocol := plan.SplitKey(key)
-	return &frontService{id: vip.IDOfService(key), name: name, udp: protocol == "udp"}
+func newFrontService(key plan.ServiceKey) *frontService {
+	return &frontService{id: vip.IDOfService(key.String()), name: key.Name, udp: key.Protocol == plan.UDP}
 }
 
 // servers returns the servers that would get clients if they were up.

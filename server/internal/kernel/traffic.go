@@ -10,7 +10,6 @@ import (
 	"github.com/weirlb/weir/internal/telemetry/connlist"
 	"github.com/weirlb/weir/l4"
 	"github.com/weirlb/weir/l4/flow"
-	"github.com/weirlb/weir/server/internal/plan"
 	"github.com/weirlb/weir/upstream"
 )
 
@@ -45,8 +44,7 @@ func (k *Forwarder) kernelAccounts() map[nat.Server]nat.Account {
 			continue
 		}
 		r := kernelRoute{entrypoint: name, router: p.Kernel.Router, udp: e.UDP() != nil, noEvents: p.Kernel.NoEvents, pool: k.topology.Pool(p.Kernel.Service).Live()}
-		r.service, _ = plan.SplitKey(p.Kernel.Service)
-		r.tallies = k.topology.Tallies(name, p.Kernel.Service)
+		r.service, r.tallies = p.Kernel.Service.Name, k.topology.Tallies(name, p.Kernel.Service)
 		add := func(b *upstream.Backend) {
 			r.backend = b
 			a := k.accounts[r]

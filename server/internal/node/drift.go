@@ -7,6 +7,7 @@ import (
 
 	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/cluster"
+	"github.com/weirlb/weir/server/internal/plan"
 )
 
 const (
@@ -62,30 +63,30 @@ type publishedTable struct {
 // publishTableSums tells the other nodes the checksums of this node's hash tables.
 func (n *Node) publishTableSums() {
 	t := n.cluster
-	for name, p := range n.topology.Pools() {
-		if p.Updates() == t.tables[name].updates {
+	for service, p := range n.topology.Pools() {
+		if p.Updates() == t.tables[service].updates {
 			continue
 		}
-		old, was := t.tables[name]
+		old, was := t.tables[service]
 		sum, ok := p.Live().TableSum()
-		t.tables[name] = publishedTable{p.Updates(), sum, ok}
+		t.tables[service] = publishedTable{p.Updates(), sum, ok}
 		if was && old.ok == ok && old.sum == sum {
 			continue
 		}
-		n.publishTableSum(name, sum, ok)
+		n.publishTableSum(service, sum, ok)
 	}
-	for name, old := range t.tables {
-		if n.topology.Pool(name) == nil {
-			delete(t.tables, name)
+	for service, old := range t.tables {
+		if n.topology.Pool(service) == nil {
+			delete(t.tables, service)
 			if old.ok {
-				n.publishTableSum(name, 0, false)
+				n.publishTableSum(service, 0, false)
 			}
 		}
 	}
 }
 
-func (n *Node) publishTableSum(name string, sum uint64, ok bool) {
-	key := cluster.TableKey(name)
+func (n *Node) publishTableSum(service plan.ServiceKey, sum uint64, ok bool) {
+	key := cluster.TableKey(service.String())
 	var err error
 	if ok {
 		err = n.cluster.node.Set(key, cluster.AppendSum(nil, sum))
@@ -93,6 +94,6 @@ func (n *Node) publishTableSum(name string, sum uint64, ok bool) {
 		err = n.cluster.node.Delete(key)
 	}
 	if err != nil {
-		n.log.Error("cluster: cannot publish hash table checksum", "service", name, "error", err)
+		n.log.Error("cluster: cannot publish hash table checksum", "service", service.String(), "error", err)
 	}
 }

@@ -2,6 +2,7 @@ package node
 
 import (
 	"math"
+	"net/netip"
 	"sync"
 	"time"
 
@@ -45,9 +46,9 @@ func (n *Node) Reevaluate() {
 	if n.cluster == nil {
 		return
 	}
-	for name, known := range n.cluster.pools {
+	for service, known := range n.cluster.pools {
 		known.stale = true
-		n.cluster.pools[name] = known
+		n.cluster.pools[service] = known
 	}
 	n.evaluateHealth(nil)
 }
@@ -55,38 +56,38 @@ func (n *Node) Reevaluate() {
 // syncEvaluator gives the evaluator the probed backends of the pools that have changed.
 func (n *Node) syncEvaluator() {
 	t := n.cluster
-	for name, known := range t.pools {
-		p := n.topology.Pool(name)
+	for service, known := range t.pools {
+		p := n.topology.Pool(service)
 		if p == known.pool && p.Revision() == known.revision && !known.stale {
 			continue
 		}
 		for _, key := range known.keys {
 			delete(t.backends, key)
 		}
-		if delete(t.pools, name); p == nil {
-			t.evaluator.SetPool(name, cluster.Options{}, nil)
+		if delete(t.pools, service); p == nil {
+			t.evaluator.SetPool(service.String(), cluster.Options{}, nil)
 		}
 	}
 
-	for name, p := range n.topology.Pools() {
-		if _, ok := t.pools[name]; ok {
+	for service, p := range n.topology.Pools() {
+		if _, ok := t.pools[service]; ok {
 			continue
 		}
 		known := evaluatedPool{pool: p, revision: p.Revision()}
 		var probed []cluster.ProbedBackend
-		if plan := n.topology.Plan().Pool(name); plan != nil && plan.Check != nil {
+		if plan := n.topology.Plan().Pool(service); plan != nil && plan.Check != nil {
 			probed = t.probedBackends(p, plan.Check, n.localOnly)
 		}
 		for _, b := range probed {
 			known.keys = append(known.keys, cluster.HealthKey(b.ID, b.Spec))
 		}
-		t.evaluator.SetPool(name, evaluatorOptions(p), probed)
-		t.pools[name] = known
+		t.evaluator.SetPool(service.String(), evaluatorOptions(p), probed)
+		t.pools[service] = known
 	}
 }
 
 // probedBackends returns the backends of a pool that have a checker. alone reports whether other nodes mean another server by the address of one.
-func (t *clusterNode) probedBackends(p *topology.Pool, check *plan.HealthCheck, alone func(upstream.Key) bool) []cluster.ProbedBackend {
+func (t *clusterNode) probedBackends(p *topology.Pool, check *plan.HealthCheck, alone func(plan.ServiceKey, netip.AddrPort) bool) []cluster.ProbedBackend {
 	// Where a check only connects, an accepted client connection proves as much as a probe.
 	connectOnly := check.Kind == "tcp" && len(check.Params.Exchange.Expect) == 0 && check.Params.Port == 0
 	var probed []cluster.ProbedBackend
@@ -98,7 +99,7 @@ func (t *clusterNode) probedBackends(p *topology.Pool, check *plan.HealthCheck, 
 		t.backends[cluster.HealthKey(id, spec)] = evaluatedBackend{p, b}
 		probed = append(probed, cluster.ProbedBackend{
 			ID: id, Spec: spec, State: clusterHealth[b.Live().Health()], Look: func() cluster.LocalView { return localView(p, b, connectOnly && b.Live().Endpoint().CheckPort == 0) },
-			Alone: alone(b.Live().Key()) || check.Params.Role.Want != "", // every node hears of the role by itself
+			Alone: alone(p.Service(), b.Live().Addr()) || check.Params.Role.Want != "", // every node hears of the role by itself
 			Last:  b.Decision(), Reset: b.Live().Status().Unproven,
 		})
 	}
@@ -177,7 +178,7 @@ func (t *clusterNode) dampedBy(changes []topology.HealthChange) (keys []cluster.
 			continue
 		}
 		seen[c.Pool] = true
-		for _, key := range t.pools[c.Pool.Live().Service()].keys {
+		for _, key := range t.pools[c.Pool.Service()].keys {
 			if t.backends[key].backend.Decision().Cause == cluster.FlapDamped {
 				keys = append(keys, key)
 			}

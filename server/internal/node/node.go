@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"net/netip"
 	"sync/atomic"
 	"time"
 
@@ -14,7 +15,6 @@ import (
 	"github.com/weirlb/weir/server/internal/control"
 	"github.com/weirlb/weir/server/internal/plan"
 	"github.com/weirlb/weir/server/internal/topology"
-	"github.com/weirlb/weir/upstream"
 )
 
 // Node connects the topology to the cluster. Only the control goroutine may call its methods, unless a method says
@@ -26,7 +26,7 @@ type Node struct {
 	topology          *topology.Topology
 	version           string
 	subscribers       []Subscriber
-	localOnly         func(upstream.Key) bool
+	localOnly         func(plan.ServiceKey, netip.AddrPort) bool
 	member            atomic.Pointer[Member]
 	cluster           *clusterNode  // nil unless the node is running
 	suspended         *plan.Cluster // settings of the node while it is closed for a successor
@@ -59,7 +59,7 @@ type Subscriber struct {
 
 // New returns a membership that is in no cluster until Join is called.
 func New(loop *control.Loop, t *topology.Topology, version string) *Node {
-	n := &Node{loop: loop, log: loop.Log, topology: t, version: version, localOnly: func(upstream.Key) bool { return false }}
+	n := &Node{loop: loop, log: loop.Log, topology: t, version: version, localOnly: func(plan.ServiceKey, netip.AddrPort) bool { return false }}
 	n.pending = newPendingBackends(loop.NewSignal(func() {
 		if n.cluster != nil {
 			n.evaluateHealth(n.pending.take())
@@ -72,7 +72,7 @@ func New(loop *control.Loop, t *topology.Topology, version string) *Node {
 func (n *Node) Subscribe(s Subscriber) { n.subscribers = append(n.subscribers, s) }
 
 // SetLocalOnly sets the function that reports whether a server's address means another server on other nodes.
-func (n *Node) SetLocalOnly(f func(upstream.Key) bool) { n.localOnly = f }
+func (n *Node) SetLocalOnly(f func(plan.ServiceKey, netip.AddrPort) bool) { n.localOnly = f }
 
 // Current returns the running node, or nil if there is no cluster or an upgrade has closed the node. It is safe on any
 // goroutine. Keep the result for the duration of one operation.
@@ -110,16 +110,16 @@ type clusterNode struct {
 	node      *cluster.Node
 	stop      context.CancelFunc // ends the delivery of updates
 	evaluator *cluster.HealthEvaluator
-	backends  map[cluster.Key]evaluatedBackend // whose health the evaluator decides
-	pools     map[string]evaluatedPool         // that the evaluator has
-	primaries map[string][]byte                // as last published, by pool
+	backends  map[cluster.Key]evaluatedBackend  // whose health the evaluator decides
+	pools     map[plan.ServiceKey]evaluatedPool // that the evaluator has
+	primaries map[plan.ServiceKey][]byte        // as last published, by pool
 
 	evaluatedAt         time.Time
-	failuresEvaluatedAt time.Time                      // when evaluateFailures last ran
-	failuresPending     bool                           // evaluateFailures has to run again
-	driftCheckedAt      time.Time                      // when checkDrift last ran
-	tables              map[string]publishedTable      // as last published, by pool
-	members             map[string]cluster.MemberState // as last logged
+	failuresEvaluatedAt time.Time                          // when evaluateFailures last ran
+	failuresPending     bool                               // evaluateFailures has to run again
+	driftCheckedAt      time.Time                          // when checkDrift last ran
+	tables              map[plan.ServiceKey]publishedTable // as last published, by pool
+	members             map[string]cluster.MemberState     // as last logged
 	drift               drift
 }
 
@@ -135,8 +135,8 @@ func (n *Node) Join(p *plan.Cluster) error {
 	ctx, stop := context.WithCancel(n.loop.Context())
 	t := &clusterNode{
 		plan: p, stop: stop, evaluator: cluster.NewHealthEvaluator(p.Node),
-		backends: make(map[cluster.Key]evaluatedBackend), pools: make(map[string]evaluatedPool),
-		primaries: make(map[string][]byte), tables: make(map[string]publishedTable), members: make(map[string]cluster.MemberState),
+		backends: make(map[cluster.Key]evaluatedBackend), pools: make(map[plan.ServiceKey]evaluatedPool),
+		primaries: make(map[plan.ServiceKey][]byte), tables: make(map[plan.ServiceKey]publishedTable), members: make(map[string]cluster.MemberState),
 	}
 	t.node, err = cluster.New(cluster.NodeOptions{
 		Name: p.Name, Node: p.Node, Bind: p.Bind, Advertise: p.Advertise, Version: n.version, Keys: p.Keys, Join: p.Join,

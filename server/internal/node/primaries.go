@@ -14,7 +14,7 @@ import (
 // releases relay it without knowing it.
 
 // PublishPrimaries implements topology.ClusterDelegate. It sends only the records that have changed.
-func (n *Node) PublishPrimaries(entries map[string]topology.PrimaryEntry) {
+func (n *Node) PublishPrimaries(entries map[plan.ServiceKey]topology.PrimaryEntry) {
 	t := n.cluster
 	for service, e := range entries {
 		value := e.Record.Encode()
@@ -22,15 +22,14 @@ func (n *Node) PublishPrimaries(entries map[string]topology.PrimaryEntry) {
 			continue
 		}
 		t.primaries[service] = value
-		if err := t.node.Set(cluster.PrimaryKey(service), value); err != nil {
-			name, _ := plan.SplitKey(service)
-			n.log.Error("cluster: cannot publish the primary", "service", name, "error", err)
+		if err := t.node.Set(cluster.PrimaryKey(service.String()), value); err != nil {
+			n.log.Error("cluster: cannot publish the primary", "service", service.Name, "error", err)
 		}
 	}
 	for service := range t.primaries {
 		if _, ok := entries[service]; !ok {
 			delete(t.primaries, service)
-			_ = t.node.Delete(cluster.PrimaryKey(service)) // fails only when the node has stopped
+			_ = t.node.Delete(cluster.PrimaryKey(service.String())) // fails only when the node has stopped
 		}
 	}
 }
@@ -56,7 +55,7 @@ func (n *Node) handlePrimaries(u cluster.Update) {
 			n.log.Warn("cluster: cannot read the primary that another node has published", "node", r.Observer, "error", err)
 			continue
 		}
-		n.topology.Primaries().Adopt(service, record)
+		n.topology.Primaries().Adopt(plan.ParseServiceKey(service), record)
 	}
 	if u.Settled {
 		n.topology.Primaries().PeersArrived()

@@ -6,7 +6,6 @@ import (
 
 	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/cluster"
-	"github.com/weirlb/weir/server/internal/control"
 	"github.com/weirlb/weir/server/internal/plan"
 	"github.com/weirlb/weir/server/internal/topology"
 	"github.com/weirlb/weir/upstream"
@@ -29,9 +28,9 @@ func (n *Node) Report(out *admin.State, v *topology.View, parts admin.Part) {
 	}
 	tables := []admin.Table{}
 	_ = t.Read(func(table *cluster.Store, m cluster.Members, _ *cluster.OperatorOrders) {
-		for _, name := range control.SortedKeys(v.Pools) {
-			if v.Pools[name].Options().Strategy == upstream.Maglev {
-				tables = append(tables, tableState(name, table.Groups(cluster.TableKey(name), m)))
+		for _, key := range plan.SortedKeys(v.Pools) {
+			if v.Pools[key].Options().Strategy == upstream.Maglev {
+				tables = append(tables, tableState(key, table.Groups(cluster.TableKey(key.String()), m)))
 			}
 		}
 	})
@@ -95,9 +94,8 @@ func memberStates(views []cluster.MemberView) []admin.Member {
 }
 
 // tableState converts the hash table checksums of a pool: each group of nodes has the same table.
-func tableState(key string, groups []cluster.Group) admin.Table {
-	service, protocol := plan.SplitKey(key)
-	out := admin.Table{Service: service, Protocol: protocol, Groups: make([]admin.TableGroup, 0, len(groups))}
+func tableState(key plan.ServiceKey, groups []cluster.Group) admin.Table {
+	out := admin.Table{Service: key.Name, Protocol: string(key.Protocol), Groups: make([]admin.TableGroup, 0, len(groups))}
 	for _, g := range groups {
 		group := admin.TableGroup{Members: g.Members}
 		if g.Known {

@@ -127,13 +127,14 @@ func TestTableState(t *testing.T) {
 	groups := []cluster.Group{{Sum: 0xaa, Known: true, Members: []string{"lb-1", "lb-2"}}, {Members: []string{"lb-3"}}}
 	shown := []admin.TableGroup{{Sum: "00000000000000aa", Members: []string{"lb-1", "lb-2"}}, {Members: []string{"lb-3"}}}
 	tests := []struct {
-		name, key string
-		groups    []cluster.Group
-		want      admin.Table
+		name   string
+		key    plan.ServiceKey
+		groups []cluster.Group
+		want   admin.Table
 	}{
-		{"tcp", "orders", groups, admin.Table{Service: "orders", Protocol: "tcp", Groups: shown}},
-		{"udp", plan.UDPKey("dns"), groups, admin.Table{Service: "dns", Protocol: "udp", Groups: shown}},
-		{"http", plan.HTTPKey("shop"), nil, admin.Table{Service: "shop", Protocol: "http", Groups: []admin.TableGroup{}}},
+		{"tcp", plan.TCP.Key("orders"), groups, admin.Table{Service: "orders", Protocol: "tcp", Groups: shown}},
+		{"udp", plan.UDP.Key("dns"), groups, admin.Table{Service: "dns", Protocol: "udp", Groups: shown}},
+		{"http", plan.HTTP.Key("shop"), nil, admin.Table{Service: "shop", Protocol: "http", Groups: []admin.TableGroup{}}},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {

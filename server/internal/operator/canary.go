@@ -11,6 +11,7 @@ import (
 	"github.com/weirlb/weir/cluster"
 	"github.com/weirlb/weir/internal/backoff"
 	"github.com/weirlb/weir/server/internal/control"
+	"github.com/weirlb/weir/server/internal/plan"
 	"github.com/weirlb/weir/server/internal/status"
 	"github.com/weirlb/weir/server/internal/topology"
 	"github.com/weirlb/weir/upstream"
@@ -30,6 +31,7 @@ type canary struct {
 	order      admin.Order // with the final share
 	steps      admin.Steps
 	conditions []canaryCondition
+	service    plan.ServiceKey // the service that the order names
 	target     cluster.Target
 	before     admin.Order // gives the target the weight that it had
 }
@@ -62,7 +64,7 @@ func (op *Operator) startCanary(ctx context.Context, o admin.Order) (admin.Order
 // find looks up the target and its order in force, and returns the share that it has. It is called on Run's goroutine.
 func (c *canary) find() (share float64, err error) {
 	op, target := c.operator, cluster.OperatorOrder{}
-	if _, err := op.resolveTarget(&target, c.order); err != nil {
+	if c.service, _, err = op.resolveTarget(&target, c.order); err != nil {
 		return 0, err
 	}
 	c.target = target.Target
@@ -131,10 +133,10 @@ func (c *canary) run(ctx context.Context, share float64) {
 func (c *canary) backends() (all []topology.BackendView) {
 	v := c.operator.topology.View()
 	if !c.target.Backend.IsValid() {
-		return v.ChildBackends(c.target.Service)
+		return v.ChildBackends(c.service, c.order.Backend)
 	}
 	for _, b := range v.Backends {
-		if b.Backend.Key() == (upstream.Key{Service: c.target.Service, Addr: c.target.Backend}) {
+		if b.Service == c.service && b.Backend.Addr() == c.target.Backend {
 			all = append(all, b)
 		}
 	}

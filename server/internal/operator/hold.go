@@ -23,18 +23,18 @@ func (op *Operator) Hold(ctx context.Context, o admin.Hold) (admin.Held, error) 
 	if o.For > cluster.MaxHold {
 		return admin.Held{}, fmt.Errorf("%w: a service is held for at most %v", admin.ErrInvalid, cluster.MaxHold)
 	}
-	var target cluster.OperatorOrder
+	var key plan.ServiceKey
 	var failure error
 	if !op.loop.Do(ctx, func() {
 		if op.node.IsSuspended() {
 			failure = control.ErrSuspended
 			return
 		}
-		if _, failure = op.resolveTarget(&target, admin.Order{Service: o.Service, Protocol: o.Protocol}); failure != nil {
+		if key, _, failure = op.resolveTarget(new(cluster.OperatorOrder), admin.Order{Service: o.Service, Protocol: o.Protocol}); failure != nil {
 			return
 		}
-		h := cluster.Hold{Service: target.Service, For: o.For, By: o.By}
-		op.adoptHold(h.After(op.topology.Pool(h.Service).Hold().Hold, op.node.Name(), time.Now()), time.Now())
+		h := cluster.Hold{Service: key.String(), For: o.For, By: o.By}
+		op.adoptHold(h.After(op.topology.Pool(key).Hold().Hold, op.node.Name(), time.Now()), time.Now())
 	}) {
 		return admin.Held{}, control.ErrStopping
 	}
@@ -44,7 +44,7 @@ func (op *Operator) Hold(ctx context.Context, o admin.Hold) (admin.Held, error) 
 	ctx, cancel := context.WithTimeout(ctx, node.AckWait)
 	defer cancel()
 	for {
-		held := op.heldService(target.Service)
+		held := op.heldService(key)
 		if len(held.Missing) == 0 || backoff.Sleep(ctx, node.AckPoll) != nil {
 			return held, nil
 		}
@@ -53,19 +53,19 @@ func (op *Operator) Hold(ctx context.Context, o admin.Hold) (admin.Held, error) 
 
 // adoptHold follows an order, which this node has got from an operator or from another node.
 func (op *Operator) adoptHold(h cluster.Hold, now time.Time) {
-	p := op.topology.Pool(h.Service)
+	key := plan.ParseServiceKey(h.Service)
+	p := op.topology.Pool(key)
 	if p == nil || !h.Supersedes(p.Hold().Hold) || h.Past(now) {
 		return
 	}
 	h.Open = 0
 
-	service, protocol := plan.SplitKey(h.Service)
-	text := "release service " + service
+	text := "release service " + key.Name
 	if h.For > 0 {
-		text = fmt.Sprintf("hold service %s for %v", service, h.For)
+		text = fmt.Sprintf("hold service %s for %v", key.Name, h.For)
 	}
 	op.log.Info("operator order", "what", text, "by", h.By, "node", h.Stamp.Node)
-	op.loop.Events.Info(admin.Event{Kind: "order", Text: text, By: h.By, Service: service, Protocol: protocol})
+	op.loop.Events.Info(admin.Event{Kind: "order", Text: text, By: h.By, Service: key.Name, Protocol: string(key.Protocol)})
 	p.SetHold(topology.Hold{Hold: h, Until: now.Add(h.For)}, now)
 	op.kernel.Reconcile(now) // before the count, see countUnseen
 	op.countOpen(p, now)
@@ -128,7 +128,7 @@ func (op *Operator) handleHolds(n cluster.Update) {
 	if n.Missed {
 		_ = op.node.Current().Read(func(t *cluster.Store, m cluster.Members, _ *cluster.OperatorOrders) { // fails only when the node has stopped
 			for pool := range op.topology.Pools() {
-				for _, h := range t.Holds(pool, m) {
+				for _, h := range t.Holds(pool.String(), m) {
 					key, value := h.Record()
 					records = append(records, cluster.Record{Key: key, Value: value})
 				}
@@ -149,7 +149,7 @@ func (op *Operator) handleHolds(n cluster.Update) {
 
 // HeldServices returns the services that are held. The admin endpoint calls it.
 func (op *Operator) HeldServices() []admin.Held {
-	var pools []string
+	var pools []plan.ServiceKey
 	op.loop.Do(context.Background(), func() {
 		for key, p := range op.topology.Pools() {
 			if time.Now().Before(p.Hold().Until) {
@@ -157,7 +157,7 @@ func (op *Operator) HeldServices() []admin.Held {
 			}
 		}
 	})
-	slices.Sort(pools)
+	slices.SortFunc(pools, plan.ServiceKey.Compare)
 	var out []admin.Held
 	for _, pool := range pools {
 		out = append(out, op.heldService(pool))
@@ -166,11 +166,10 @@ func (op *Operator) HeldServices() []admin.Held {
 }
 
 // heldService returns what the nodes say about a service.
-func (op *Operator) heldService(pool string) admin.Held {
+func (op *Operator) heldService(pool plan.ServiceKey) admin.Held {
 	var held admin.Held
 	op.loop.Do(context.Background(), func() {
-		held = admin.Held{Nodes: []admin.HeldNode{}, Missing: []string{}}
-		held.Service, held.Protocol = plan.SplitKey(pool)
+		held = admin.Held{Service: pool.Name, Protocol: string(pool.Protocol), Nodes: []admin.HeldNode{}, Missing: []string{}}
 		p := op.topology.Pool(pool)
 		if p == nil {
 			return // removed by a reload
@@ -183,7 +182,7 @@ func (op *Operator) heldService(pool string) admin.Held {
 			return
 		}
 		_ = op.node.Current().Read(func(t *cluster.Store, m cluster.Members, _ *cluster.OperatorOrders) { // fails only when the node has stopped
-			copies := t.Holds(pool, m)
+			copies := t.Holds(pool.String(), m)
 			for _, name := range m.Names() {
 				if c, ok := copies[name]; ok && c.Stamp.Compare(h.Stamp) >= 0 {
 					held.Nodes = append(held.Nodes, admin.HeldNode{Name: name, Open: c.Open})

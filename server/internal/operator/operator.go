@@ -13,6 +13,7 @@ import (
 	"github.com/weirlb/weir/server/internal/control"
 	"github.com/weirlb/weir/server/internal/kernel"
 	"github.com/weirlb/weir/server/internal/node"
+	"github.com/weirlb/weir/server/internal/plan"
 	"github.com/weirlb/weir/server/internal/topology"
 	"github.com/weirlb/weir/upstream"
 )
@@ -57,7 +58,7 @@ func (op *Operator) handleUpdate(u cluster.Update) {
 // SetPrimary makes a server the primary of its service on all nodes.
 func (op *Operator) SetPrimary(ctx context.Context, want admin.SetPrimary) (admin.Ordered, error) {
 	var self *node.Member
-	var service string
+	var service plan.ServiceKey
 	var record health.PrimaryRecord
 	err := control.ErrStopping
 	op.loop.Do(ctx, func() {
@@ -74,36 +75,37 @@ func (op *Operator) SetPrimary(ctx context.Context, want admin.SetPrimary) (admi
 }
 
 // appointPrimary applies an operator's choice of a primary on this node.
-func (op *Operator) appointPrimary(want admin.SetPrimary) (service string, record health.PrimaryRecord, err error) {
+func (op *Operator) appointPrimary(want admin.SetPrimary) (service plan.ServiceKey, record health.PrimaryRecord, err error) {
 	if op.loop.Phase().HandingOver() {
-		return "", record, control.ErrSuspended
+		return service, record, control.ErrSuspended
 	}
 	var target cluster.OperatorOrder
-	if _, err := op.resolveTarget(&target, admin.Order{Service: want.Service, Protocol: "tcp", Backend: want.Backend}); err != nil {
-		return "", record, err
+	service, _, err = op.resolveTarget(&target, admin.Order{Service: want.Service, Protocol: "tcp", Backend: want.Backend})
+	if err != nil {
+		return service, record, err
 	}
-	if !op.topology.Plan().Pool(target.Service).ElectsPrimary() {
-		return "", record, fmt.Errorf("%w: weir does not elect the primary of service %s: that takes a postgres, mysql or redis check "+
+	if !op.topology.Plan().Pool(service).ElectsPrimary() {
+		return service, record, fmt.Errorf("%w: weir does not elect the primary of service %s: that takes a postgres, mysql or redis check "+
 			"with role: primary and without sentinel", admin.ErrInvalid, want.Service)
 	}
-	if record, err = op.topology.Primaries().Appoint(target.Service, target.Backend); err != nil {
-		return "", record, fmt.Errorf("%w: cannot make %s the primary: %w", admin.ErrInvalid, want.Backend, err)
+	if record, err = op.topology.Primaries().Appoint(service, target.Backend); err != nil {
+		return service, record, fmt.Errorf("%w: cannot make %s the primary: %w", admin.ErrInvalid, want.Backend, err)
 	}
 	text := fmt.Sprintf("%s is the primary of service %s", upstream.Show(target.Backend), want.Service)
 	op.log.Info("operator order", "what", text, "by", want.By)
 	op.loop.Events.Info(admin.Event{Kind: "order", Service: want.Service, Protocol: "tcp", Backend: upstream.Show(target.Backend), Text: text, By: want.By})
-	return target.Service, record, nil
+	return service, record, nil
 }
 
 // awaitPrimary waits up to ackWait until all members have published a record that is at least as recent.
-func awaitPrimary(t *node.Member, ctx context.Context, service string, want health.PrimaryRecord) (admin.Ordered, error) {
+func awaitPrimary(t *node.Member, ctx context.Context, service plan.ServiceKey, want health.PrimaryRecord) (admin.Ordered, error) {
 	ctx, cancel := context.WithTimeout(ctx, node.AckWait)
 	defer cancel()
 	for {
 		var acks cluster.Acks
 		err := t.Read(func(store *cluster.Store, m cluster.Members, _ *cluster.OperatorOrders) {
 			for _, name := range m.Names() {
-				r, _ := store.Get(name, cluster.PrimaryKey(service))
+				r, _ := store.Get(name, cluster.PrimaryKey(service.String()))
 				if got, err := health.DecodePrimaryRecord(r.Value); err == nil && got.Term >= want.Term {
 					acks.Holders = append(acks.Holders, name)
 				} else {

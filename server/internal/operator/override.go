@@ -37,11 +37,12 @@ func (op *Operator) Override(ctx context.Context, o admin.Order) (admin.Ordered,
 			return
 		}
 		t = op.node.Current()
-		if affected, failure = op.resolveTarget(&c, o); failure != nil {
+		var key plan.ServiceKey
+		if key, affected, failure = op.resolveTarget(&c, o); failure != nil {
 			return
 		}
 		if c.Share > 0 {
-			c.Value = op.topology.WeightForShare(c)
+			c.Value = op.topology.WeightForShare(key, c)
 		}
 		if t == nil {
 			failure = op.issueLocally(c)
@@ -94,41 +95,47 @@ func operatorOrderOf(o admin.Order) (cluster.OperatorOrder, error) {
 	return c, nil
 }
 
-// resolveTarget sets the target of an order and returns how many backends it affects.
-func (op *Operator) resolveTarget(c *cluster.OperatorOrder, o admin.Order) (affected int, err error) {
-	var keys []string
+// resolveTarget sets the target of an order. It returns the service that the order names, and how many backends
+// the order affects.
+func (op *Operator) resolveTarget(c *cluster.OperatorOrder, o admin.Order) (key plan.ServiceKey, affected int, err error) {
+	var keys []plan.ServiceKey
 	for key := range op.topology.Pools() {
-		if name, protocol := plan.SplitKey(key); name == o.Service && (o.Protocol == "" || o.Protocol == protocol) {
+		if key.Matches(o.Service, o.Protocol) {
 			keys = append(keys, key)
 		}
 	}
 	if len(keys) == 0 {
-		if affected, found, err := op.resolvePart(c, o); found {
-			return affected, err
-		}
+		keys = slices.DeleteFunc(op.topology.Plan().WeightedKeys(), func(key plan.ServiceKey) bool {
+			return !key.Matches(o.Service, o.Protocol)
+		})
 	}
 	switch {
 	case len(keys) == 0:
-		return 0, fmt.Errorf("%w: no %s with servers is named %s", admin.ErrNoSuch,
+		return key, 0, fmt.Errorf("%w: no %s with servers is named %s", admin.ErrNoSuch,
 			strings.TrimSpace(o.Protocol+" service"), o.Service)
 	case len(keys) > 1:
-		return 0, fmt.Errorf("%w: several protocols have a service %s: set protocol", admin.ErrInvalid, o.Service)
+		return key, 0, fmt.Errorf("%w: several protocols have a service %s: set protocol", admin.ErrInvalid, o.Service)
 	}
-	c.Service = keys[0]
-	p := op.topology.Pool(c.Service)
+	key = keys[0]
+	p := op.topology.Pool(key)
+	if p == nil { // a weighted service
+		affected, err = op.resolvePart(key, c, o)
+		return key, affected, err
+	}
+	c.Service = key.String()
 	if o.Backend == "" {
-		return len(p.Backends()), nil
+		return key, len(p.Backends()), nil
 	}
 	if m := p.FindByName(o.Backend); m != nil {
 		c.Backend = m.Live().Addr()
-		return 1, nil
+		return key, 1, nil
 	}
 	addr, err := netip.ParseAddrPort(o.Backend)
 	if err == nil && op.topology.HasOverride(c.Service, addr) { // the backend has been removed, and its order can still be undone
 		c.Backend = addr
-		return 0, nil
+		return key, 0, nil
 	}
-	return 0, fmt.Errorf("%w: service %s has no backend %s; it has %s", admin.ErrNoSuch, o.Service, o.Backend, backendNames(p))
+	return key, 0, fmt.Errorf("%w: service %s has no backend %s; it has %s", admin.ErrNoSuch, o.Service, o.Backend, backendNames(p))
 }
 
 // backendNames lists the backends for an error message.
@@ -216,31 +223,20 @@ func (op *Operator) adoptOrders(decode func(any) error) {
 // shareOf converts a percentage to the unit of orders.
 func shareOf(percent float64) int { return max(int(math.Round(percent*100)), 1) }
 
-// resolvePart sets the target of an order for one of the services of a weighted one, and returns how many backends it affects. found is
-// false if there is no such weighted service.
-func (op *Operator) resolvePart(c *cluster.OperatorOrder, o admin.Order) (affected int, found bool, err error) {
-	keys := slices.DeleteFunc(op.topology.Plan().WeightedKeys(), func(key string) bool {
-		name, protocol := plan.SplitKey(key)
-		return name != o.Service || o.Protocol != "" && o.Protocol != protocol
-	})
-	switch {
-	case len(keys) == 0:
-		return 0, false, nil
-	case len(keys) > 1:
-		return 0, true, fmt.Errorf("%w: several protocols have a service %s: set protocol", admin.ErrInvalid, o.Service)
-	}
+// resolvePart sets the target of an order for one of the services of a weighted one, and returns how many backends it affects.
+func (op *Operator) resolvePart(key plan.ServiceKey, c *cluster.OperatorOrder, o admin.Order) (affected int, err error) {
 	var names []string
-	for _, child := range op.topology.Plan().WeightedChildren(keys[0]) {
-		names = append(names, plan.ChildName(keys[0], child))
+	for _, child := range op.topology.Plan().WeightedChildren(key) {
+		names = append(names, child.Service)
 	}
 	if o.Backend == "" || o.Drain != nil {
-		return 0, true, fmt.Errorf("%w: service %s has no servers, but distributes to others: name one of %s", admin.ErrInvalid, o.Service, strings.Join(names, ", "))
+		return 0, fmt.Errorf("%w: service %s has no servers, but distributes to others: name one of %s", admin.ErrInvalid, o.Service, strings.Join(names, ", "))
 	}
-	part := cluster.PartOf(keys[0], o.Backend)
+	part := cluster.PartOf(key.String(), o.Backend)
 	ordered := op.topology.HasOverride(part, netip.AddrPort{}) // the service may have been removed, and its order can still be undone
 	if !slices.Contains(names, o.Backend) && !ordered {
-		return 0, true, fmt.Errorf("%w: service %s does not distribute to %q, but to %s", admin.ErrNoSuch, o.Service, o.Backend, strings.Join(names, ", "))
+		return 0, fmt.Errorf("%w: service %s does not distribute to %q, but to %s", admin.ErrNoSuch, o.Service, o.Backend, strings.Join(names, ", "))
 	}
 	c.Service = part
-	return len(op.topology.View().ChildBackends(part)), true, nil
+	return len(op.topology.View().ChildBackends(key, o.Backend)), nil
 }

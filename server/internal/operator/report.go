@@ -41,12 +41,12 @@ func standingOrders(commands []cluster.OperatorOrder, now time.Time) []admin.Sta
 // orderTarget returns what an order is about: a service, and one of its backends, or one of the services to which it distributes. target
 // is empty if it is the whole service.
 func orderTarget(c cluster.OperatorOrder) (service, protocol, target string) {
-	key, target, _ := cluster.CutPart(c.Service)
+	text, target, _ := cluster.CutPart(c.Service)
 	if c.Backend.IsValid() {
 		target = upstream.Show(c.Backend)
 	}
-	service, protocol = plan.SplitKey(key)
-	return service, protocol, target
+	key := plan.ParseServiceKey(text)
+	return key.Name, string(key.Protocol), target
 }
 
 // orderedState converts the result of an order that affects a number of backends.

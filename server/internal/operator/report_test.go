@@ -9,7 +9,6 @@ import (
 
 	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/cluster"
-	"github.com/weirlb/weir/server/internal/plan"
 )
 
 var viewed = time.Date(2026, 11, 26, 5, 0, 0, 0, time.UTC)
@@ -22,7 +21,7 @@ func TestStandingOrders(t *testing.T) {
 	commands := []cluster.OperatorOrder{
 		{Target: cluster.Target{Service: "orders", Backend: b}, Aspect: cluster.Drain, On: true, By: "alice", Stamp: by("lb-2", time.Hour)},
 		{Target: cluster.Target{Service: "orders", Backend: a}, Aspect: cluster.Drain, Stamp: by("lb-2", 0)},
-		{Target: cluster.Target{Service: plan.UDPKey("dns")}, Aspect: cluster.Drain, On: true, Stamp: by("lb-1", time.Minute)},
+		{Target: cluster.Target{Service: "dns@udp"}, Aspect: cluster.Drain, On: true, Stamp: by("lb-1", time.Minute)},
 		{Target: cluster.Target{Service: "orders", Backend: b}, Aspect: cluster.Weight, On: true, Value: 5, Stamp: by("lb-1", 0)},
 		{Target: cluster.Target{Service: "orders", Backend: a}, Aspect: cluster.Weight, On: true, Stamp: by("lb-1", 0)},
 		{Target: cluster.Target{Service: "orders"}, Aspect: cluster.Weight, On: true, Value: 2, Stamp: by("lb-3", 0)},

@@ -28,11 +28,10 @@ func ChangesOf(from, to *Plan) Changes {
 	compare(&c, "entrypoint", from.Entrypoints, to.Entrypoints)
 	compare(&c, "router", from.Routers, to.Routers)
 	compare(&c, "udp router", from.UDPRouters, to.UDPRouters)
-	compare(&c, "middleware", from.Middlewares, to.Middlewares)
-	compare(&c, "service", from.Services, to.Services)
-	for _, key := range union(from.Services, to.Services) {
-		name, _ := SplitKey(key)
-		compare(&c, "backend", backendsOf(name, from.Services[key].Pool), backendsOf(name, to.Services[key].Pool))
+	compareByKey(&c, "middleware", from.Middlewares, to.Middlewares)
+	compareByKey(&c, "service", from.Services, to.Services)
+	for _, key := range keyUnion(from.Services, to.Services) {
+		compare(&c, "backend", backendsOf(key.Name, from.Services[key].Pool), backendsOf(key.Name, to.Services[key].Pool))
 	}
 	compare(&c, "http router", from.HTTP.Routers, to.HTTP.Routers)
 	compare(&c, "http middleware", from.HTTP.Middlewares, to.HTTP.Middlewares)
@@ -61,28 +60,31 @@ func ChangesOf(from, to *Plan) Changes {
 
 func compare[V any](c *Changes, noun string, from, to map[string]V) {
 	for _, name := range union(from, to) {
-		old, was := from[name]
-		now, is := to[name]
-		switch what := displayName(noun, name); {
-		case !was:
-			c.Added = append(c.Added, what)
-		case !is:
-			c.Removed = append(c.Removed, what)
-		case !control.Same(old, now):
-			c.Changed = append(c.Changed, what)
-		}
+		compareEntry(c, noun+" "+name, name, from, to)
 	}
 }
 
-// displayName returns the name of something with its type and, for UDP, its protocol.
-func displayName(noun, key string) string {
-	switch name, protocol := SplitKey(key); protocol {
-	case "udp":
-		return "udp " + noun + " " + name
-	case "tcp":
-		return noun + " " + name
+// compareByKey is compare for a map that TCP and UDP share.
+func compareByKey[V any](c *Changes, noun string, from, to map[ServiceKey]V) {
+	for _, key := range keyUnion(from, to) {
+		what := noun + " " + key.Name
+		if key.Protocol == UDP {
+			what = "udp " + what
+		}
+		compareEntry(c, what, key, from, to)
 	}
-	return noun + " " + key
+}
+
+func compareEntry[K comparable, V any](c *Changes, what string, key K, from, to map[K]V) {
+	old, was := from[key]
+	switch now, is := to[key]; {
+	case !was:
+		c.Added = append(c.Added, what)
+	case !is:
+		c.Removed = append(c.Removed, what)
+	case !control.Same(old, now):
+		c.Changed = append(c.Changed, what)
+	}
 }
 
 // backendsOf returns the weights of a pool's listed backends, by their names in the log. pool may be nil.

@@ -40,17 +40,17 @@ func Compile(kinds *CustomMiddlewares, cfg *config.Config, contents Files) (*Pla
 
 		Entrypoints: make(map[string]Entrypoint),
 		Routers:     make(map[string]Router),
-		Middlewares: make(map[string]Middleware),
-		Services:    make(map[string]Service),
+		Middlewares: make(map[MiddlewareKey]Middleware),
+		Services:    make(map[ServiceKey]Service),
 		UDPRouters:  make(map[string]UDPRouter),
 		TLS:         make(map[string]TLS),
 		Resolvers:   make(map[string]discovery.ResolverOptions),
 	}}
 	for _, name := range control.SortedKeys(cfg.TCP.Middlewares) {
-		c.plan.Middlewares[name] = middlewareOf(cfg.TCP.Middlewares[name])
+		c.plan.Middlewares[TCP.Key(name)] = middlewareOf(cfg.TCP.Middlewares[name])
 	}
 	for _, name := range control.SortedKeys(cfg.TCP.Services) {
-		c.plan.Services[tcpKey(name)] = c.service(name)
+		c.plan.Services[TCP.Key(name)] = c.service(name)
 	}
 	for _, name := range control.SortedKeys(cfg.TCP.Routers) {
 		c.plan.Routers[name] = c.router(name)

@@ -48,9 +48,9 @@ func (c *compiler) kernelPlan(p Entrypoint, e *config.EntryPoint) *Kernel {
 	k := &Kernel{KeepClient: e.KeepClientAddress, Direct: e.DirectServerReturn, NoEvents: !e.HasConntrackEvents()}
 	switch {
 	case p.UDP != nil && len(p.UDP.Routers) > 0:
-		k.Router, k.Service = p.UDP.Routers[0], UDPKey(c.udp.Routers[p.UDP.Routers[0]].Service)
+		k.Router, k.Service = p.UDP.Routers[0], UDP.Key(c.udp.Routers[p.UDP.Routers[0]].Service)
 	case len(p.Routers) > 0:
-		k.Router, k.Service = p.Routers[0], tcpKey(c.cfg.TCP.Routers[p.Routers[0]].Service)
+		k.Router, k.Service = p.Routers[0], TCP.Key(c.cfg.TCP.Routers[p.Routers[0]].Service)
 	default:
 		return nil
 	}
@@ -86,12 +86,12 @@ func anyAddress() []netip.Prefix {
 const relayedFlowTimeout = 25 * time.Second
 
 // udpEntrypointState plans the UDP side of an entrypoint, nil if it is one for TCP.
-func (c *compiler) udpEntrypoint(name string) *UDP {
+func (c *compiler) udpEntrypoint(name string) *UDPEntrypoint {
 	e := c.cfg.EntryPoints[name]
 	if e.Listen().Network != "udp" {
 		return nil
 	}
-	p := &UDP{Options: l4.UDPOptions{
+	p := &UDPEntrypoint{Options: l4.UDPOptions{
 		IdleTimeout:       time.Duration(e.UDP.Timeout),
 		MaxFlows:          e.UDP.MaxSessions,
 		MaxFlowsPerSource: e.UDP.MaxSessionsPerSource,

@@ -18,7 +18,7 @@ import (
 // compileHTTP plans the section http and the HTTP side of the entrypoints.
 func (c *compiler) compileHTTP() {
 	w := &c.plan.HTTP
-	*w = HTTP{
+	*w = HTTPSection{
 		Routers:     make(map[string]HTTPRouter),
 		Middlewares: make(map[string]HTTPMiddleware),
 		Services:    make(map[string]HTTPService),

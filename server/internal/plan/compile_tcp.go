@@ -14,7 +14,7 @@ import (
 func (c *compiler) router(name string) Router {
 	r := c.cfg.TCP.Routers[name]
 	at := "tcp.routers." + name
-	p := Router{Text: r.Rule, Priority: r.Priority, Rank: c.cfg.Providers.Rank(name), Middlewares: slices.Clone(r.Middlewares), Service: tcpKey(r.Service),
+	p := Router{Text: r.Rule, Priority: r.Priority, Rank: c.cfg.Providers.Rank(name), Middlewares: slices.Clone(r.Middlewares), Service: TCP.Key(r.Service),
 		Postgres: c.cfg.TCP.HasPostgres(r.Service)}
 	expr, err := rule.Parse(r.Rule)
 	if err != nil {
@@ -43,11 +43,9 @@ func (c *compiler) service(name string) Service {
 	case s.LoadBalancer != nil:
 		p.Pool = c.pool("tcp.services."+name+".loadBalancer", s.LoadBalancer)
 	case s.Weighted != nil:
-		for _, w := range s.Weighted.Services {
-			p.Weighted = append(p.Weighted, Child{tcpKey(w.Name), w.Weight})
-		}
+		p.Weighted = childrenOf(s.Weighted.Services)
 	case s.Failover != nil:
-		p.Failover = &Failover{tcpKey(s.Failover.Service), tcpKey(s.Failover.Fallback)}
+		p.Failover = &Failover{s.Failover.Service, s.Failover.Fallback}
 	}
 	return p
 }
@@ -93,8 +91,12 @@ func rateMiddlewareOf(r *config.RateLimit) Middleware {
 	return Middleware{rate: &ratePlan{r.Average, r.Burst, time.Duration(r.Period)}, cluster: r.Scope == config.ScopeCluster}
 }
 
-// NewMiddleware builds the middleware with a name in the plan.
-func NewMiddleware(name string, p Middleware, c *limit.Cluster, now time.Time) l4.Middleware {
+// NewMiddleware builds the middleware with a key in the plan.
+func NewMiddleware(key MiddlewareKey, p Middleware, c *limit.Cluster, now time.Time) l4.Middleware {
+	name := key.Name // identifies a cluster-wide limit to other nodes, which expect a suffix only for UDP
+	if key.Protocol == UDP {
+		name = key.String()
+	}
 	switch {
 	case p.rate != nil && p.cluster:
 		return l4.NewClusterRateLimit(c, name, p.rate.average, p.rate.burst, p.rate.period, now)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/hex"
 	"net/netip"
+	"slices"
 	"time"
 
 	"github.com/weirlb/weir/config"
@@ -17,18 +18,15 @@ import (
 func (c *compiler) compileUDP() {
 	udp := c.udp
 	for _, name := range control.SortedKeys(udp.Middlewares) {
-		c.plan.Middlewares[UDPKey(name)] = udpMiddlewareOf(udp.Middlewares[name])
+		c.plan.Middlewares[UDP.Key(name)] = udpMiddlewareOf(udp.Middlewares[name])
 	}
 	for _, name := range control.SortedKeys(udp.Services) {
-		c.plan.Services[UDPKey(name)] = c.udpService(name)
+		c.plan.Services[UDP.Key(name)] = c.udpService(name)
 	}
 	for _, name := range control.SortedKeys(udp.Routers) {
 		r := udp.Routers[name]
-		p := UDPRouter{Service: UDPKey(r.Service), Shared: c.sharedSockets(r.Service), QUICLB: quicLBOf(c.udp, r.Service, make(map[string]bool))}
-		for _, m := range r.Middlewares {
-			p.Middlewares = append(p.Middlewares, UDPKey(m))
-		}
-		p.Text, p.Priority = r.Rule, r.Priority
+		p := UDPRouter{Service: UDP.Key(r.Service), Shared: c.sharedSockets(r.Service), QUICLB: quicLBOf(c.udp, r.Service, make(map[string]bool))}
+		p.Text, p.Priority, p.Middlewares = r.Rule, r.Priority, slices.Clone(r.Middlewares)
 		text := cmp.Or(r.Rule, "HostSNI(`*`)")
 		var err error
 		if p.Rule, err = rule.Parse(text); err != nil {
@@ -47,11 +45,9 @@ func (c *compiler) udpService(name string) Service {
 	case s.LoadBalancer != nil:
 		p.Pool = c.udpPool("udp.services."+name+".loadBalancer", s.LoadBalancer)
 	case s.Weighted != nil:
-		for _, w := range s.Weighted.Services {
-			p.Weighted = append(p.Weighted, Child{UDPKey(w.Name), w.Weight})
-		}
+		p.Weighted = childrenOf(s.Weighted.Services)
 	case s.Failover != nil:
-		p.Failover = &Failover{UDPKey(s.Failover.Service), UDPKey(s.Failover.Fallback)}
+		p.Failover = &Failover{s.Failover.Service, s.Failover.Fallback}
 	}
 	return p
 }
@@ -77,7 +73,7 @@ func quicLBOf(udp *config.UDP, name string, seen map[string]bool) (all []QUICLB)
 	seen[name] = true
 	if s.LoadBalancer != nil {
 		for _, q := range s.LoadBalancer.QUICLB {
-			p := QUICLB{Pool: UDPKey(name), Config: q.ConfigID, Nonce: q.NonceLength, Addrs: make(map[string]netip.AddrPort)}
+			p := QUICLB{Pool: UDP.Key(name), Config: q.ConfigID, Nonce: q.NonceLength, Addrs: make(map[string]netip.AddrPort)}
 			if q.Key != "" {
 				p.Key, _ = hex.DecodeString(q.Key) // package config has checked it, as the IDs and addresses
 			}

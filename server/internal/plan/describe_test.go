@@ -46,13 +46,17 @@ func describe(p *Plan) string {
 	}
 	for _, name := range control.SortedKeys(p.UDPRouters) {
 		r := p.UDPRouters[name]
-		say("udp router %s via %v to %s, shared %+v", name, r.Middlewares, r.Service, r.Shared)
+		var middlewares []MiddlewareKey
+		for _, m := range r.Middlewares {
+			middlewares = append(middlewares, UDP.Key(m))
+		}
+		say("udp router %s via %v to %s, shared %+v", name, middlewares, r.Service, r.Shared)
 	}
-	for _, name := range control.SortedKeys(p.Middlewares) {
+	for _, name := range SortedKeys(p.Middlewares) {
 		m := p.Middlewares[name]
 		say("middleware %s allow=%v inFlight=%d rate=%+v", name, m.allow, m.inFlight, m.rate)
 	}
-	for _, name := range control.SortedKeys(p.Services) {
+	for _, name := range SortedKeys(p.Services) {
 		describeService(say, name, p.Services[name])
 	}
 	describeHTTP(say, p.HTTP)
@@ -72,15 +76,15 @@ func describe(p *Plan) string {
 
 var tlsNames = map[l4.TLSMode]string{l4.NoTLS: "plain", l4.Passthrough: "passthrough", l4.Terminate: "terminate"}
 
-func describeService(say func(string, ...any), name string, s Service) {
+func describeService(say func(string, ...any), key ServiceKey, s Service) {
 	for _, c := range s.Weighted {
-		say("service %s leads to %s by %d", name, c.Service, c.Weight)
+		say("service %s leads to %s by %d", key, key.Protocol.Key(c.Service), c.Weight)
 	}
 	if s.Failover != nil {
-		say("service %s leads to %s, else %s", name, s.Failover.Service, s.Failover.Fallback)
+		say("service %s leads to %s, else %s", key, key.Protocol.Key(s.Failover.Service), key.Protocol.Key(s.Failover.Fallback))
 	}
 	if s.Pool != nil {
-		describePool(say, "service "+name, s.Pool)
+		describePool(say, "service "+key.String(), s.Pool)
 	}
 }
 
@@ -132,7 +136,7 @@ func describeHTTPEntrypoint(say func(string, ...any), f *HTTPEntrypoint) {
 }
 
 // describeHTTP writes the HTTP part of a plan.
-func describeHTTP(say func(string, ...any), w HTTP) {
+func describeHTTP(say func(string, ...any), w HTTPSection) {
 	for _, name := range control.SortedKeys(w.Routers) {
 		r := w.Routers[name]
 		say("http router %s priority %d: %s to %q", name, r.Priority, r.Text, r.Service)

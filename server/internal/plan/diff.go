@@ -11,6 +11,7 @@ import (
 type Step struct {
 	Do      StepKind
 	Name    string
+	Key     ServiceKey   // replaces Name for pools, and for TCP and UDP services and middlewares
 	Backend upstream.Key // of drainBackend
 }
 
@@ -103,6 +104,8 @@ func (s Step) String() string {
 	switch {
 	case s.Do == DrainBackend:
 		return verbs[s.Do] + " " + s.Backend.String()
+	case s.Key != ServiceKey{}:
+		return verbs[s.Do] + " " + s.Key.String()
 	case s.Name != "":
 		return verbs[s.Do] + " " + s.Name
 	}
@@ -148,6 +151,10 @@ type differ struct {
 
 func (d *differ) add(do StepKind, name string) { d.steps = append(d.steps, Step{Do: do, Name: name}) }
 
+func (d *differ) addKey(do StepKind, key ServiceKey) {
+	d.steps = append(d.steps, Step{Do: do, Key: key})
+}
+
 func (d *differ) tls() {
 	for _, key := range union(d.from.TLS, d.to.TLS) {
 		old, was := d.from.TLS[key]
@@ -184,83 +191,83 @@ func (d *differ) sourcesDiffer(old, now []Source) bool {
 }
 
 func (d *differ) middlewares() {
-	for _, name := range union(d.from.Middlewares, d.to.Middlewares) {
-		old, was := d.from.Middlewares[name]
-		now, is := d.to.Middlewares[name]
+	for _, key := range keyUnion(d.from.Middlewares, d.to.Middlewares) {
+		old, was := d.from.Middlewares[key]
+		now, is := d.to.Middlewares[key]
 		switch {
 		case is && (!was || !control.Same(old, now)):
-			d.add(MakeMiddleware, name)
+			d.addKey(MakeMiddleware, key)
 		case !is:
-			d.add(DropMiddleware, name)
+			d.addKey(DropMiddleware, key)
 		}
 	}
 }
 
 func (d *differ) services() {
-	for _, name := range union(d.from.Services, d.to.Services) {
-		old, was := d.from.Services[name]
-		now, is := d.to.Services[name]
-		d.pool(name, old.Pool, now.Pool)
+	for _, key := range keyUnion(d.from.Services, d.to.Services) {
+		old, was := d.from.Services[key]
+		now, is := d.to.Services[key]
+		d.pool(key, old.Pool, now.Pool)
 		switch {
 		case !was:
-			d.add(MakeService, name)
+			d.addKey(MakeService, key)
 		case !is:
-			d.add(DropService, name)
-		case d.chooserDiffers(name, map[string]bool{}):
-			d.add(ChooseService, name)
+			d.addKey(DropService, key)
+		case d.chooserDiffers(key, map[ServiceKey]bool{}):
+			d.addKey(ChooseService, key)
 		}
 	}
 }
 
 // pool compares two pools with the same key. Either may be nil.
-func (d *differ) pool(name string, old, now *Pool) {
+func (d *differ) pool(key ServiceKey, old, now *Pool) {
 	switch {
 	case now == nil && old == nil:
 		return
 	case now == nil:
-		d.add(DrainPool, name)
+		d.addKey(DrainPool, key)
 		return
 	case old == nil:
-		d.add(MakePool, name)
+		d.addKey(MakePool, key)
 		if len(now.Sources) > 0 {
-			d.add(SetSources, name)
+			d.addKey(SetSources, key)
 		}
 		if now.Check != nil {
-			d.add(SetChecks, name)
+			d.addKey(SetChecks, key)
 		}
 		return
 	}
 	seeks := d.sourcesDiffer(old.Sources, now.Sources)
 	if seeks {
-		d.add(SetSources, name)
+		d.addKey(SetSources, key)
 	}
 	if seeks || !control.Same(old.Options, now.Options) || !control.Same(old.TLS, now.TLS) || !control.Same(old.Endpoints, now.Endpoints) {
-		d.add(UpdatePool, name)
+		d.addKey(UpdatePool, key)
 	}
 	if !control.Same(old.Check, now.Check) || now.Check != nil && (seeks || !control.Same(checkPorts(old.Endpoints), checkPorts(now.Endpoints))) {
-		d.add(SetChecks, name)
+		d.addKey(SetChecks, key)
 	}
 	kept := AddrSet(now.Endpoints)
 	for _, e := range old.Endpoints {
 		if !kept[e.Addr] {
-			d.steps = append(d.steps, Step{Do: DrainBackend, Name: name, Backend: upstream.Key{Service: name, Addr: e.Addr}})
+			d.steps = append(d.steps, Step{Do: DrainBackend, Key: key, Backend: upstream.Key{Service: key.String(), Addr: e.Addr}})
 		}
 	}
 }
 
 // chooserDiffers reports whether a service needs a new chooser. A composed service holds the choosers of its children, so it needs
 // one if any of them does. Pools keep theirs.
-func (d *differ) chooserDiffers(name string, seen map[string]bool) bool {
-	if seen[name] {
+func (d *differ) chooserDiffers(key ServiceKey, seen map[ServiceKey]bool) bool {
+	if seen[key] {
 		return false
 	}
-	seen[name] = true
-	old, was := d.from.Services[name]
-	now := d.to.Services[name]
+	seen[key] = true
+	old, was := d.from.Services[key]
+	now := d.to.Services[key]
 	if !was || (old.Pool == nil) != (now.Pool == nil) || !control.Same(old.Weighted, now.Weighted) || !control.Same(old.Failover, now.Failover) {
 		return true
 	}
-	return slices.ContainsFunc(now.Children(), func(child string) bool { return d.chooserDiffers(child, seen) })
+	return slices.ContainsFunc(d.to.ChildKeys(key), func(child ServiceKey) bool { return d.chooserDiffers(child, seen) })
 }
 
 func (d *differ) entrypoints() {
@@ -295,6 +302,6 @@ func (d *differ) routeDiffers(name string) bool {
 		return true
 	}
 	return slices.ContainsFunc(now.Middlewares, func(m string) bool {
-		return !control.Same(d.from.Middlewares[m], d.to.Middlewares[m])
+		return !control.Same(d.from.Middlewares[TCP.Key(m)], d.to.Middlewares[TCP.Key(m)])
 	})
 }

@@ -25,7 +25,7 @@ func (d *differ) http() {
 	for _, name := range union(from.Services, to.Services) {
 		old, was := from.Services[name]
 		now, is := to.Services[name]
-		d.pool(HTTPKey(name), old.Pool, now.Pool)
+		d.pool(HTTP.Key(name), old.Pool, now.Pool)
 		switch {
 		case !was:
 			d.add(MakeHTTPService, name)
@@ -79,7 +79,7 @@ func (d *differ) httpRouteDiffers(r HTTPRoute) bool {
 }
 
 // udpRoutersDiffer reports whether the options or the routes of a UDP entrypoint have changed.
-func (d *differ) udpRoutersDiffer(old, now *UDP) bool {
+func (d *differ) udpRoutersDiffer(old, now *UDPEntrypoint) bool {
 	if old == nil || now == nil {
 		return old != now
 	}
@@ -89,18 +89,21 @@ func (d *differ) udpRoutersDiffer(old, now *UDP) bool {
 func (d *differ) udpRouterDiffers(name string) bool {
 	now := d.to.UDPRouters[name]
 	return !control.Same(d.from.UDPRouters[name], now) || slices.ContainsFunc(now.Middlewares, func(m string) bool {
-		return !control.Same(d.from.Middlewares[m], d.to.Middlewares[m])
+		return !control.Same(d.from.Middlewares[UDP.Key(m)], d.to.Middlewares[UDP.Key(m)])
 	})
 }
 
 // union returns the keys of both maps in order.
-func union[V any](a, b map[string]V) []string {
-	all := maps.Clone(b)
-	if all == nil {
-		all = make(map[string]V)
-	}
+func union[V any](a, b map[string]V) []string { return control.SortedKeys(merged(a, b)) }
+
+// keyUnion is union for maps by ServiceKey.
+func keyUnion[V any](a, b map[ServiceKey]V) []ServiceKey { return SortedKeys(merged(a, b)) }
+
+func merged[K comparable, V any](a, b map[K]V) map[K]V {
+	all := make(map[K]V, len(b))
 	maps.Copy(all, a)
-	return control.SortedKeys(all)
+	maps.Copy(all, b)
+	return all
 }
 
 // checkPorts returns the ports that endpoints have for health checks, by address.

@@ -34,10 +34,10 @@ type Plan struct {
 	UpgradeDrain time.Duration // how long open connections may go on after an upgrade; 0 = until they end
 	Entrypoints  map[string]Entrypoint
 	Routers      map[string]Router
-	Middlewares  map[string]Middleware
-	Services     map[string]Service // TCP services by name, UDP services by UDPKey; middlewares likewise
+	Middlewares  map[MiddlewareKey]Middleware
+	Services     map[ServiceKey]Service // TCP and UDP
 	UDPRouters   map[string]UDPRouter
-	HTTP         HTTP
+	HTTP         HTTPSection
 	TLS          map[string]TLS // by Router.tlsKey
 	Resolvers    map[string]discovery.ResolverOptions
 	Certificates []Certificate    // the first is the default, unless selfSigned is set
@@ -77,7 +77,7 @@ type Entrypoint struct {
 	Routers     []string        // TCP routers by name
 	HTTP        *HTTPEntrypoint // nil = no HTTP
 	HTTP3       *HTTP3          // nil = no HTTP/3
-	UDP         *UDP            // nil = TCP
+	UDP         *UDPEntrypoint  // nil = TCP
 	Kernel      *Kernel         // nil = the process relays
 }
 
@@ -90,7 +90,7 @@ type Router struct {
 	TLS         l4.TLSMode
 	TLSKey      string // key in plan.tls; empty unless tls is Terminate
 	Middlewares []string
-	Service     string
+	Service     ServiceKey
 	Postgres    bool // the service has PostgreSQL servers
 }
 
@@ -102,7 +102,7 @@ type Service struct {
 }
 
 type Child struct {
-	Service string
+	Service string // name of a service of the same protocol
 	Weight  int
 }
 
@@ -128,14 +128,14 @@ type HealthCheck struct {
 }
 
 // Pool returns a pool by its key, nil if there is none.
-func (p *Plan) Pool(key string) *Pool {
-	if name, protocol := SplitKey(key); protocol == "http" {
-		return p.HTTP.Services[name].Pool
+func (p *Plan) Pool(key ServiceKey) *Pool {
+	if key.Protocol == HTTP {
+		return p.HTTP.Services[key.Name].Pool
 	}
 	return p.Services[key].Pool
 }
 
-// Children returns the services that this one distributes to, none for a pool.
+// Children returns the names of the services that this one distributes to, none for a pool.
 func (s Service) Children() []string {
 	if s.Failover != nil {
 		return []string{s.Failover.Service, s.Failover.Fallback}

@@ -83,7 +83,7 @@ func (p *Plan) SharesAddress(e Entrypoint) bool {
 // Kernel lets the kernel forward what arrives at an entrypoint.
 type Kernel struct {
 	Router     string
-	Service    string // its key
+	Service    ServiceKey
 	KeepClient bool
 	Direct     bool // servers answer clients themselves
 	NoEvents   bool // the kernel does not report connections

@@ -10,8 +10,8 @@ import (
 	"github.com/weirlb/weir/l7/exchange"
 )
 
-// HTTP is the section http.
-type HTTP struct {
+// HTTPSection is the section http.
+type HTTPSection struct {
 	Routers     map[string]HTTPRouter
 	Middlewares map[string]HTTPMiddleware
 	Services    map[string]HTTPService
@@ -146,7 +146,7 @@ func (s HTTPService) Kind() string {
 
 // UDPRouter is a UDP router.
 type UDPRouter struct {
-	Service     string // its key
+	Service     ServiceKey
 	Middlewares []string
 	Shared      *l4.SharedSockets // nil = each client has a flow
 
@@ -159,14 +159,14 @@ type UDPRouter struct {
 
 // QUICLB says how the servers of a load balancer write their IDs into the IDs of QUIC connections.
 type QUICLB struct {
-	Pool                  string // its key
+	Pool                  ServiceKey
 	Config, Server, Nonce int
 	Key                   []byte                    // nil = not encrypted
 	Addrs                 map[string]netip.AddrPort // of servers, by their IDs
 }
 
-// UDP is the UDP side of an entrypoint.
-type UDP struct {
+// UDPEntrypoint is the UDP side of an entrypoint.
+type UDPEntrypoint struct {
 	Options l4.UDPOptions
 	Routers []string // sorted; none = datagrams are dropped
 }

@@ -4,35 +4,23 @@ import (
 	"net/netip"
 	"slices"
 
-	"github.com/weirlb/weir/cluster"
 	"github.com/weirlb/weir/health"
-	"github.com/weirlb/weir/server/internal/control"
 	"github.com/weirlb/weir/upstream"
 )
 
 // WeightedChildren returns the services to which the one with a key distributes by weight, nil if it is not weighted.
-func (p *Plan) WeightedChildren(key string) []Child {
-	name, protocol := SplitKey(key)
-	if protocol != "http" {
+func (p *Plan) WeightedChildren(key ServiceKey) []Child {
+	if key.Protocol != HTTP {
 		return p.Services[key].Weighted
 	}
-	if w := p.HTTP.Services[name].Weighted; w != nil {
+	if w := p.HTTP.Services[key.Name].Weighted; w != nil {
 		return w.Children
 	}
 	return nil
 }
 
-// ChildName returns the configured name of one of the children of a service.
-func ChildName(key string, c Child) string {
-	if _, protocol := SplitKey(key); protocol == "http" {
-		return c.Service
-	}
-	name, _ := SplitKey(c.Service)
-	return name
-}
-
 // WeightedKeys returns the keys of all weighted services.
-func (p *Plan) WeightedKeys() (keys []string) {
+func (p *Plan) WeightedKeys() (keys []ServiceKey) {
 	for key, s := range p.Services {
 		if s.Weighted != nil {
 			keys = append(keys, key)
@@ -40,31 +28,30 @@ func (p *Plan) WeightedKeys() (keys []string) {
 	}
 	for name, s := range p.HTTP.Services {
 		if s.Weighted != nil {
-			keys = append(keys, HTTPKey(name))
+			keys = append(keys, HTTP.Key(name))
 		}
 	}
-	slices.Sort(keys)
+	slices.SortFunc(keys, ServiceKey.Compare)
 	return keys
 }
 
 // ChildKeys returns the keys of the services to which the one with a key distributes in any way.
-func (p *Plan) ChildKeys(key string) []string {
-	name, protocol := SplitKey(key)
-	if protocol != "http" {
-		return p.Services[key].Children()
+func (p *Plan) ChildKeys(key ServiceKey) (keys []ServiceKey) {
+	names := p.Services[key].Children()
+	if key.Protocol == HTTP {
+		names = p.HTTP.Services[key.Name].Children()
 	}
-	children := p.HTTP.Services[name].Children()
-	for i, child := range children {
-		children[i] = HTTPKey(child)
+	for _, name := range names {
+		keys = append(keys, key.Protocol.Key(name))
 	}
-	return children
+	return keys
 }
 
 // Below returns the key of a service and those of all to which it distributes, directly or not.
-func (p *Plan) Below(key string) map[string]bool {
-	found := make(map[string]bool)
-	var add func(string)
-	add = func(key string) {
+func (p *Plan) Below(key ServiceKey) map[ServiceKey]bool {
+	found := make(map[ServiceKey]bool)
+	var add func(ServiceKey)
+	add = func(key ServiceKey) {
 		if !found[key] {
 			found[key] = true
 			for _, child := range p.ChildKeys(key) {
@@ -77,39 +64,28 @@ func (p *Plan) Below(key string) map[string]bool {
 }
 
 // UsersOf returns the keys of the TCP and UDP services that are among some, or distribute to one of them.
-func (p *Plan) UsersOf(keys []string) []string {
-	uses := make(map[string]bool) // has the services that were looked at
+func (p *Plan) UsersOf(keys []ServiceKey) []ServiceKey {
+	uses := make(map[ServiceKey]bool) // has the services that were looked at
 	for _, key := range keys {
 		uses[key] = true
 	}
-	var isUser func(string) bool
-	isUser = func(key string) bool {
+	var isUser func(ServiceKey) bool
+	isUser = func(key ServiceKey) bool {
 		if _, known := uses[key]; !known {
 			uses[key] = slices.ContainsFunc(p.ChildKeys(key), isUser)
 		}
 		return uses[key]
 	}
-	return slices.DeleteFunc(control.SortedKeys(p.Services), func(key string) bool { return !isUser(key) })
-}
-
-// PartKey returns the key of the service that a part is about, empty if the weighted service no longer distributes to it.
-func (p *Plan) PartKey(part string) string {
-	weighted, name, _ := cluster.CutPart(part)
-	for _, key := range p.ChildKeys(weighted) {
-		if child, _ := SplitKey(key); child == name {
-			return key
-		}
-	}
-	return ""
+	return slices.DeleteFunc(SortedKeys(p.Services), func(key ServiceKey) bool { return !isUser(key) })
 }
 
 // ServicesOf returns the keys of the services that the routers of entrypoints name, sorted.
-func (p *Plan) ServicesOf(entrypoints []string) (keys []string) {
+func (p *Plan) ServicesOf(entrypoints []string) (keys []ServiceKey) {
 	var addHTTP func(routes []HTTPRoute)
 	addHTTP = func(routes []HTTPRoute) {
 		for _, r := range routes {
 			if service := p.HTTP.Routers[r.Router].Service; service != "" {
-				keys = append(keys, HTTPKey(service))
+				keys = append(keys, HTTP.Key(service))
 			}
 			addHTTP(r.Below)
 		}
@@ -128,7 +104,7 @@ func (p *Plan) ServicesOf(entrypoints []string) (keys []string) {
 			}
 		}
 	}
-	slices.Sort(keys)
+	slices.SortFunc(keys, ServiceKey.Compare)
 	return slices.Compact(keys)
 }
 

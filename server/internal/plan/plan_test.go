@@ -71,17 +71,17 @@ func TestRouterEntrypoints(t *testing.T) {
 // Services that many others use are looked at once, not once for each way that leads to them.
 func TestUsersOfSharedServices(t *testing.T) {
 	const levels = 40
-	p := &Plan{Services: map[string]Service{"other": {}}}
+	p := &Plan{Services: map[ServiceKey]Service{TCP.Key("other"): {}}}
 	for i := range levels {
 		next := []Child{{Service: fmt.Sprint("a", i+1), Weight: 1}, {Service: fmt.Sprint("b", i+1), Weight: 1}}
-		p.Services[fmt.Sprint("a", i)], p.Services[fmt.Sprint("b", i)] = Service{Weighted: next}, Service{Weighted: next}
+		p.Services[TCP.Key(fmt.Sprint("a", i))], p.Services[TCP.Key(fmt.Sprint("b", i))] = Service{Weighted: next}, Service{Weighted: next}
 	}
-	last := fmt.Sprint("a", levels)
+	last := TCP.Key(fmt.Sprint("a", levels))
 	p.Services[last] = Service{}
-	if users := p.UsersOf([]string{last}); len(users) != 2*levels+1 {
+	if users := p.UsersOf([]ServiceKey{last}); len(users) != 2*levels+1 {
 		t.Errorf("%d services lead to the last one, not %d", len(users), 2*levels+1)
 	}
-	if below := p.Below("a0"); len(below) != 2*levels+1 || below["b0"] || below["other"] {
+	if below := p.Below(TCP.Key("a0")); len(below) != 2*levels+1 || below[TCP.Key("b0")] || below[TCP.Key("other")] {
 		t.Errorf("%d services are below the first one, not %d", len(below)-1, 2*levels)
 	}
 }

@@ -2,7 +2,6 @@ package plan
 
 import (
 	"fmt"
-	"regexp"
 	"strings"
 
 	"github.com/weirlb/weir/server/internal/control"
@@ -51,9 +50,9 @@ func CheckRemoval(from, to *Plan) error {
 		}
 	}
 	before, now := poolSizes(from), poolSizes(to)
-	for _, key := range control.SortedKeys(before) {
+	for _, key := range SortedKeys(before) {
 		if n, stays := now[key]; stays && n == 0 && before[key] > 0 {
-			r.empty = append(r.empty, key)
+			r.empty = append(r.empty, key.Name)
 		}
 	}
 	if len(r.losses)+len(r.empty) == 0 {
@@ -62,11 +61,12 @@ func CheckRemoval(from, to *Plan) error {
 	return &r
 }
 
-func lossOf(noun string, from, to map[string]bool) loss {
+// lossOf compares two maps from unique IDs to the names that an error shows.
+func lossOf(noun string, from, to map[string]string) loss {
 	l := loss{noun: noun, before: len(from), now: len(to)}
-	for _, name := range control.SortedKeys(from) {
-		if !to[name] {
-			l.names = append(l.names, name)
+	for _, id := range control.SortedKeys(from) {
+		if _, stays := to[id]; !stays {
+			l.names = append(l.names, from[id])
 		}
 	}
 	return l
@@ -89,33 +89,30 @@ func (r *Removal) What() string {
 	return "this configuration takes away " + strings.Join(parts, " and ")
 }
 
-// protocolSuffix matches the protocol at the end of a key, which an address may follow.
-var protocolSuffix = regexp.MustCompile("(?:" + httpSuffix + "|" + udpSuffix + "|" + tcpSuffix + ")([ ,]|$)")
-
-// Summarize joins the first names, without the protocols that are in their keys, and says how many there are beyond.
-func Summarize(keys []string) string {
-	text := strings.Join(keys[:min(len(keys), namesShown)], ", ")
-	if more := len(keys) - namesShown; more > 0 {
+// Summarize joins the first names, and says how many there are beyond.
+func Summarize(names []string) string {
+	text := strings.Join(names[:min(len(names), namesShown)], ", ")
+	if more := len(names) - namesShown; more > 0 {
 		text += fmt.Sprintf(" and %d more", more)
 	}
-	return protocolSuffix.ReplaceAllString(text, "$1")
+	return text
 }
 
 // routersOf returns the routers that an entrypoint uses.
-func routersOf(p *Plan) map[string]bool {
-	used := make(map[string]bool)
+func routersOf(p *Plan) map[string]string {
+	used := make(map[string]string)
 	for _, e := range p.Entrypoints {
 		for _, name := range e.Routers {
-			used[tcpKey(name)] = true
+			used[TCP.Key(name).String()] = name
 		}
 		if e.HTTP != nil {
 			for _, r := range e.HTTP.Routes {
-				used[HTTPKey(r.Router)] = true
+				used[HTTP.Key(r.Router).String()] = r.Router
 			}
 		}
 		if e.UDP != nil {
 			for _, name := range e.UDP.Routers {
-				used[UDPKey(name)] = true
+				used[UDP.Key(name).String()] = name
 			}
 		}
 	}
@@ -123,21 +120,22 @@ func routersOf(p *Plan) map[string]bool {
 }
 
 // serversOf returns the servers of all services. A source of discovery counts as one.
-func serversOf(p *Plan) map[string]bool {
-	all := make(map[string]bool)
+func serversOf(p *Plan) map[string]string {
+	all := make(map[string]string)
 	for key, pool := range PoolsOf(p) {
+		add := func(server string) { all[key.String()+" "+server] = key.Name + " " + server }
 		for _, e := range pool.Endpoints {
-			all[key+" "+upstream.Show(e.Addr)] = true
+			add(upstream.Show(e.Addr))
 		}
 		for i := range pool.Sources {
-			all[fmt.Sprintf("%s discovery %d", key, i+1)] = true
+			add(fmt.Sprintf("discovery %d", i+1))
 		}
 	}
 	return all
 }
 
-func poolSizes(p *Plan) map[string]int {
-	sizes := make(map[string]int)
+func poolSizes(p *Plan) map[ServiceKey]int {
+	sizes := make(map[ServiceKey]int)
 	for key, pool := range PoolsOf(p) {
 		sizes[key] = len(pool.Endpoints) + len(pool.Sources)
 	}
@@ -145,8 +143,8 @@ func poolSizes(p *Plan) map[string]int {
 }
 
 // PoolsOf returns the pools of a plan by their keys.
-func PoolsOf(p *Plan) map[string]*Pool {
-	all := make(map[string]*Pool)
+func PoolsOf(p *Plan) map[ServiceKey]*Pool {
+	all := make(map[ServiceKey]*Pool)
 	for key, s := range p.Services {
 		if s.Pool != nil {
 			all[key] = s.Pool
@@ -154,7 +152,7 @@ func PoolsOf(p *Plan) map[string]*Pool {
 	}
 	for name, s := range p.HTTP.Services {
 		if s.Pool != nil {
-			all[HTTPKey(name)] = s.Pool
+			all[HTTP.Key(name)] = s.Pool
 		}
 	}
 	return all

@@ -1,53 +1,76 @@
 package plan
 
 import (
+	"maps"
+	"slices"
 	"strings"
-
-	"github.com/weirlb/weir/upstream"
 )
 
-// httpSuffix marks HTTP services in the keys of pools, which TCP, UDP and HTTP share. Configured names end before an @.
-const httpSuffix = "@http"
+// Protocol is the section of the configuration that defines a service.
+type Protocol string
 
-func HTTPKey(name string) string { return name + httpSuffix }
+const (
+	TCP  Protocol = "tcp"
+	UDP  Protocol = "udp"
+	HTTP Protocol = "http"
+)
 
-// udpSuffix does the same for UDP, in the keys of services, pools and middlewares.
-const udpSuffix = "@udp"
-
-func UDPKey(name string) string { return name + udpSuffix }
-
-// tcpSuffix marks TCP services whose name ends like a key of another protocol: shop@http is a service of the provider http.
-const tcpSuffix = "@tcp"
-
-func tcpKey(name string) string {
-	if _, protocol := SplitKey(name); protocol != "tcp" || strings.HasSuffix(name, tcpSuffix) {
-		return name + tcpSuffix
-	}
-	return name
+// ServiceKey identifies a service. Services of different protocols may have the same name.
+type ServiceKey struct {
+	Protocol Protocol
+	Name     string // as configured, including the provider: shop@docker
 }
 
-// SplitKey splits a key into name and protocol.
-func SplitKey(key string) (name, protocol string) {
-	if name, ok := strings.CutSuffix(key, httpSuffix); ok {
-		return name, "http"
+// MiddlewareKey identifies a TCP or UDP middleware in the same way.
+type MiddlewareKey = ServiceKey
+
+// Key returns the key of the protocol's service or middleware with the given name.
+func (p Protocol) Key(name string) ServiceKey { return ServiceKey{p, name} }
+
+// String returns the text form, such as shop@http. A TCP service has the suffix only if its name ends like another key:
+// shop@http@tcp comes from the provider http. The text names pools, is stored, and is sent to other nodes and processes,
+// so it must not change.
+func (k ServiceKey) String() string {
+	if k.Protocol == TCP && ParseServiceKey(k.Name) == k {
+		return k.Name
 	}
-	if name, ok := strings.CutSuffix(key, udpSuffix); ok {
-		return name, "udp"
-	}
-	return strings.TrimSuffix(key, tcpSuffix), "tcp"
+	return k.Name + "@" + string(k.Protocol)
 }
 
-// ServiceNames returns the names in keys.
-func ServiceNames(keys []string) (names []string) {
-	for _, key := range keys {
-		name, _ := SplitKey(key)
-		names = append(names, name)
+// ParseServiceKey is the inverse of String. Use it only for text from outside: pools and backends know their keys.
+func ParseServiceKey(text string) ServiceKey {
+	if i := strings.LastIndexByte(text, '@'); i >= 0 {
+		if p := Protocol(text[i+1:]); p == TCP || p == UDP || p == HTTP {
+			return p.Key(text[:i])
+		}
 	}
-	return names
+	return TCP.Key(text)
 }
 
-// ServiceName returns the configured name of a backend's service.
-func ServiceName(k upstream.Key) string {
-	name, _ := SplitKey(k.Service)
-	return name
+// MarshalText implements encoding.TextMarshaler.
+func (k ServiceKey) MarshalText() ([]byte, error) { return []byte(k.String()), nil }
+
+// UnmarshalText implements encoding.TextUnmarshaler.
+func (k *ServiceKey) UnmarshalText(text []byte) error {
+	*k = ParseServiceKey(string(text))
+	return nil
+}
+
+// Matches reports whether a command refers to the service. An empty protocol matches any protocol.
+func (k ServiceKey) Matches(name, protocol string) bool {
+	return k.Name == name && (protocol == "" || k.Protocol == Protocol(protocol))
+}
+
+// Compare orders keys by their text form.
+func (k ServiceKey) Compare(other ServiceKey) int {
+	n := min(len(k.Name), len(other.Name))
+	if c := strings.Compare(k.Name[:n], other.Name[:n]); c != 0 {
+		return c // the usual case needs no allocation
+	}
+	return strings.Compare(k.String(), other.String())
+}
+
+// SortedKeys returns the keys of a map in the order of Compare.
+func SortedKeys[V any](m map[ServiceKey]V) []ServiceKey {
+	return slices.SortedFunc(maps.Keys(m), ServiceKey.Compare)
 }

@@ -193,11 +193,10 @@ func compileProvidedItems(t *testing.T, cfg *config.Config, name string, items [
 	compiled, rejected := mustCompile(t, cfg, all.found.Load())
 	all.refused.Store(&rejected)
 	for key, pool := range plan.PoolsOf(compiled) {
-		service, _ := plan.SplitKey(key)
 		for _, s := range pool.Sources {
 			if s.Provided != nil {
 				for _, e := range all.Servers(*s.Provided) {
-					servers = append(servers, service+" "+upstream.Show(e.Addr))
+					servers = append(servers, key.Name+" "+upstream.Show(e.Addr))
 				}
 			}
 		}

@@ -20,7 +20,6 @@ import (
 	"github.com/weirlb/weir/internal/provider/inventory"
 	"github.com/weirlb/weir/server/internal/node"
 	"github.com/weirlb/weir/server/internal/plan"
-	"github.com/weirlb/weir/upstream"
 )
 
 // Each node of a cluster reads the Docker of its own machine only, and tells the others what runs there:
@@ -245,10 +244,10 @@ func (c *sharedContainers) join() {
 
 // onlyHere reports whether the address of a server means another one on other nodes, such as that of a container on a private network. Any
 // goroutine may call it.
-func (c *sharedContainers) onlyHere(k upstream.Key) bool {
-	if !strings.HasSuffix(plan.ServiceName(k), "@docker") {
+func (c *sharedContainers) onlyHere(service plan.ServiceKey, server netip.AddrPort) bool {
+	if !strings.HasSuffix(service.Name, "@docker") {
 		return false
 	}
 	common := c.common.Load()
-	return common == nil || !(*common)[k.Addr.Addr()]
+	return common == nil || !(*common)[server.Addr()]
 }

@@ -64,7 +64,7 @@ func (r *Reloader) Try(ctx context.Context, l *Candidate, trial time.Duration, d
 }
 
 // watchTrial returns an error as soon as clients fare worse than usual.
-func (r *Reloader) watchTrial(ctx context.Context, l *Candidate, trial time.Duration, usual status.Outcomes, usable map[string]bool, routers map[string]*exchange.Counters) error {
+func (r *Reloader) watchTrial(ctx context.Context, l *Candidate, trial time.Duration, usual status.Outcomes, usable map[plan.ServiceKey]bool, routers map[string]*exchange.Counters) error {
 	start := r.options.Status.CountOutcomes(r.topology.View(), routers)
 	for end := time.Now().Add(trial); ; {
 		if backoff.Sleep(ctx, TrialCheck) != nil {

@@ -1,6 +1,7 @@
 package status
 
 import (
+	"net/netip"
 	"slices"
 	"strings"
 	"time"
@@ -13,10 +14,10 @@ import (
 )
 
 func backendState(b topology.BackendView, v *topology.View, now time.Time) admin.Backend {
-	k, status, stats := b.Backend.Key(), b.Backend.Status(), b.Backend.Stats()
-	service, protocol := plan.SplitKey(k.Service)
+	status, stats := b.Backend.Status(), b.Backend.Stats()
 	out := admin.Backend{
-		Service: service, Protocol: protocol, Address: upstream.Show(k.Addr), Name: status.Name, Health: status.Health.String(),
+		Service: b.Service.Name, Protocol: string(b.Service.Protocol), Address: upstream.Show(b.Backend.Addr()),
+		Name: status.Name, Health: status.Health.String(),
 		Weight: status.Weight, Priority: status.Priority, Active: stats.Active, Max: int64(status.MaxConnections),
 		Connections: stats.Connections, ConnectFailures: stats.ConnectFailures, ConnectTimeouts: stats.ConnectTimeouts,
 		ConnectSeconds: stats.LastConnect.Seconds(), BytesIn: stats.BytesIn, BytesOut: stats.BytesOut,
@@ -30,11 +31,11 @@ func backendState(b topology.BackendView, v *topology.View, now time.Time) admin
 			out.LastCheckError = known.Err.Error()
 		}
 	}
-	out.Sources = sourcesOf(v, k)
-	if protocol == "http" {
+	out.Sources = sourcesOf(v, b.Service, b.Backend.Addr())
+	if b.Service.Protocol == plan.HTTP {
 		out.HTTP = httpStats(v.HTTP.Server.BackendStats(b.Backend))
 	}
-	if pool := v.Plan.Pool(k.Service); pool != nil && !status.Since.IsZero() {
+	if pool := v.Plan.Pool(b.Service); pool != nil && !status.Since.IsZero() {
 		if until := status.Since.Add(pool.Options.SlowStart); until.After(now) {
 			out.SlowStartUntil = until
 		}
@@ -44,19 +45,19 @@ func backendState(b topology.BackendView, v *topology.View, now time.Time) admin
 
 // sourcesOf returns where a backend comes from: the configuration, discovery sources, or both. It is empty if the service has no
 // discovery.
-func sourcesOf(v *topology.View, k upstream.Key) (places []string) {
-	first, seeks := slices.BinarySearchFunc(v.Sources, k.Service, func(s topology.SourceView, key string) int { return strings.Compare(s.Key, key) })
+func sourcesOf(v *topology.View, key plan.ServiceKey, addr netip.AddrPort) (places []string) {
+	first, seeks := slices.BinarySearchFunc(v.Sources, key, func(s topology.SourceView, key plan.ServiceKey) int { return s.Key.Compare(key) })
 	if !seeks {
 		return nil
 	}
-	if plan := v.Plan.Pool(k.Service); plan != nil && slices.ContainsFunc(plan.Endpoints, func(e upstream.Endpoint) bool { return e.Addr == k.Addr }) {
+	if plan := v.Plan.Pool(key); plan != nil && slices.ContainsFunc(plan.Endpoints, func(e upstream.Endpoint) bool { return e.Addr == addr }) {
 		places = append(places, "configuration")
 	}
 	for _, s := range v.Sources[first:] {
-		if s.Key != k.Service {
+		if s.Key != key {
 			break
 		}
-		if s.Addrs()[k.Addr] {
+		if s.Addrs()[addr] {
 			places = append(places, s.Name)
 		}
 	}
@@ -64,10 +65,9 @@ func sourcesOf(v *topology.View, k upstream.Key) (places []string) {
 }
 
 func sourceState(s topology.SourceView) admin.Source {
-	name, protocol := plan.SplitKey(s.Key)
 	resolver, _ := strings.CutSuffix(s.Resolver, plan.ServerNamesSuffix)
 	return admin.Source{
-		Service: name, Protocol: protocol, Source: s.Name, Resolver: resolver,
+		Service: s.Key.Name, Protocol: string(s.Key.Protocol), Source: s.Name, Resolver: resolver,
 		Outcome: s.Status.Outcome.String(), Error: s.Status.Error,
 		Asked: s.Status.Asked, Answered: s.Status.Answered, Next: s.Status.Next, TTLSeconds: s.Status.TTL.Seconds(),
 		Held: s.Status.Held || s.Kept > 0, Stale: s.Status.Stale, Endpoints: len(s.Found), Unconfirmed: s.Kept,

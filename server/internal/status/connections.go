@@ -78,7 +78,7 @@ func connectionState(c *connlist.Conn, now time.Time) admin.Connection {
 		ID: c.ID.String(), Kind: c.ID.Kind.String(), Protocol: c.Protocol, Client: c.Client.String(), Entrypoint: c.Entrypoint,
 		ServerName: c.ServerName, State: c.Phase, Started: c.Start, Seconds: now.Sub(c.Start).Seconds(), BytesIn: c.In, BytesOut: c.Out,
 	}
-	out.Service, _ = plan.SplitKey(c.Service)
+	out.Service = plan.ParseServiceKey(c.Service).Name
 	out.Method, out.Host, out.Path = c.Method, c.Host, hideQuery(c.Path)
 	if c.Backend.IsValid() {
 		out.Backend = upstream.Show(c.Backend)

@@ -34,24 +34,23 @@ func httpServiceState(v *topology.View, name string, used connections) admin.Ser
 	if p.Pool == nil {
 		return out
 	}
-	addPool(v, &out, plan.HTTPKey(name), p.Pool)
+	addPool(v, &out, plan.HTTP.Key(name), p.Pool)
 	out.Active, out.Connections, out.Idle = used.active, used.opened, used.idle
 	return out
 }
 
-// httpConnections sums up the connections to the backends of each HTTP service, by pool.
+// httpConnections sums up the connections to the backends of each HTTP service, by name.
 func httpConnections(v *topology.View) map[string]connections {
 	all := make(map[string]connections, len(v.HTTP.Services))
 	for _, b := range v.Backends {
-		key := b.Backend.Key().Service
-		if _, protocol := plan.SplitKey(key); protocol != "http" {
+		if b.Service.Protocol != plan.HTTP {
 			continue
 		}
-		c, stats := all[key], b.Backend.Stats()
+		c, stats := all[b.Service.Name], b.Backend.Stats()
 		c.active += stats.Active
 		c.opened += stats.Connections
 		c.idle += v.HTTP.Server.Idle(b.Backend)
-		all[key] = c
+		all[b.Service.Name] = c
 	}
 	return all
 }

@@ -82,19 +82,17 @@ func clientOutcomes(v *topology.View, gone map[string]*exchange.Counters) Outcom
 		o["connections to entrypoint "+name+" found no router"] = outcome{uint64(stats.Ended[accesslog.NoRoute]), uint64(stats.Opened)}
 	}
 	o["requests found no router"] = outcome{Increase(requests, routed), requests}
-	for name, s := range v.Services {
+	for key, s := range v.Services {
 		c := totalsOfTCP(s.Stats())
-		o["connections to service "+name+" failed"] = outcome{c.Errors, c.Connections}
+		o["connections to service "+key.String()+" failed"] = outcome{c.Errors, c.Connections}
 	}
 	for key, s := range v.UDPServices {
-		name, _ := plan.SplitKey(key)
 		c := totalsOfUDP(s.Stats())
-		o["flows to service "+name+" failed"] = outcome{c.Errors, c.Connections}
+		o["flows to service "+key.Name+" failed"] = outcome{c.Errors, c.Connections}
 	}
 	for _, b := range v.Backends {
 		stats := b.Backend.Stats()
-		name, protocol := plan.SplitKey(b.Backend.Key().Service)
-		what := "connects to servers of " + protocol + " service " + name + " failed"
+		what := "connects to servers of " + string(b.Service.Protocol) + " service " + b.Service.Name + " failed"
 		sum := o[what]
 		o[what] = outcome{sum.bad + stats.ConnectFailures, sum.all + stats.Connections}
 	}
@@ -110,8 +108,8 @@ func requestsOf(s exchange.Stats) outcome {
 }
 
 // UsableServices returns the pools that have a server for new connections.
-func UsableServices(v *topology.View) map[string]bool {
-	all := make(map[string]bool)
+func UsableServices(v *topology.View) map[plan.ServiceKey]bool {
+	all := make(map[plan.ServiceKey]bool)
 	for key, pool := range v.Pools {
 		if pool.Stats().InUse > 0 {
 			all[key] = true
@@ -120,16 +118,16 @@ func UsableServices(v *topology.View) map[string]bool {
 	return all
 }
 
-// LostServers returns the services that had a usable server before and have none now.
-func LostServers(v *topology.View, before map[string]bool) []string {
-	var keys []string
+// LostServers returns the names of the services that had a usable server before and have none now.
+func LostServers(v *topology.View, before map[plan.ServiceKey]bool) []string {
+	var names []string
 	now := UsableServices(v)
-	for _, key := range control.SortedKeys(before) {
+	for _, key := range plan.SortedKeys(before) {
 		if v.Pools[key] != nil && !now[key] {
-			keys = append(keys, key)
+			names = append(names, key.Name)
 		}
 	}
-	return keys
+	return names
 }
 
 func (s *Reader) CountOutcomes(v *topology.View, gone map[string]*exchange.Counters) Outcomes {

@@ -121,14 +121,14 @@ func addRouters(v *topology.View, out *admin.State) {
 }
 
 func addServices(v *topology.View, out *admin.State) {
-	for _, name := range control.SortedKeys(v.Services) {
-		out.Services = append(out.Services, tcpServiceState(v, name))
+	for _, key := range plan.SortedKeys(v.Services) {
+		out.Services = append(out.Services, tcpServiceState(v, key))
 	}
-	for _, key := range control.SortedKeys(v.UDPServices) {
+	for _, key := range plan.SortedKeys(v.UDPServices) {
 		out.Services = append(out.Services, udpServiceState(v, key))
 	}
 	used := httpConnections(v)
 	for _, name := range control.SortedKeys(v.HTTP.Services) {
-		out.Services = append(out.Services, httpServiceState(v, name, used[plan.HTTPKey(name)]))
+		out.Services = append(out.Services, httpServiceState(v, name, used[name]))
 	}
 }

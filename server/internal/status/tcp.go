@@ -58,20 +58,18 @@ func addressOf(bound, asked []netip.AddrPort) string {
 
 func tcpRouterState(v *topology.View, name string) admin.Router {
 	p := v.Plan.Routers[name]
-	service, _ := plan.SplitKey(p.Service)
 	return admin.Router{
 		Name: name, Protocol: "tcp", Rule: p.Text, Priority: p.Priority, TLS: tlsModeNames[p.TLS],
-		Middlewares: p.Middlewares, Service: service, Entrypoints: v.RouterEntrypoints.TCP[name],
+		Middlewares: p.Middlewares, Service: p.Service.Name, Entrypoints: v.RouterEntrypoints.TCP[name],
 	}
 }
 
 var tlsModeNames = map[l4.TLSMode]string{l4.Passthrough: "passthrough", l4.Terminate: "terminated"}
 
-func tcpServiceState(v *topology.View, key string) admin.Service {
+func tcpServiceState(v *topology.View, key plan.ServiceKey) admin.Service {
 	p, stats := v.Plan.Services[key], v.Services[key].Stats()
-	name, _ := plan.SplitKey(key)
 	out := admin.Service{
-		Name: name, Protocol: "tcp", Kind: "weighted", Services: plan.ServiceNames(p.Children()),
+		Name: key.Name, Protocol: "tcp", Kind: "weighted", Services: p.Children(),
 		Connections: uint64(stats.Opened), Active: stats.Active,
 		BytesIn: uint64(stats.BytesIn), BytesOut: uint64(stats.BytesOut), Retries: uint64(stats.Retries),
 		Ended: map[string]uint64{},
@@ -91,7 +89,7 @@ func tcpServiceState(v *topology.View, key string) admin.Service {
 }
 
 // addPool adds the pool of a service.
-func addPool(v *topology.View, out *admin.Service, key string, p *plan.Pool) {
+func addPool(v *topology.View, out *admin.Service, key plan.ServiceKey, p *plan.Pool) {
 	pool := v.Pools[key].Stats()
 	out.Kind, out.Strategy = "loadBalancer", string(p.Options.Strategy)
 	out.Backends, out.InUse, out.Tier, out.Panic = pool.Backends, pool.InUse, pool.Tier, pool.Panic

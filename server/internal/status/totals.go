@@ -115,13 +115,12 @@ func (c *Totals) addHTTP(s exchange.Stats) {
 func BackendTotals(b topology.BackendView, v *topology.View) Totals {
 	stats := b.Backend.Stats()
 	c := Totals{Connections: stats.Connections, Errors: stats.ConnectFailures, in: stats.BytesIn, out: stats.BytesOut}
-	_, protocol := plan.SplitKey(b.Backend.Key().Service)
-	if protocol == "tcp" {
+	if b.Service.Protocol == plan.TCP {
 		c.Latency = b.Backend.ConnectLatencies()
 	} else {
 		c.Latency = b.Backend.FirstByteLatencies()
 	}
-	if protocol == "http" {
+	if b.Service.Protocol == plan.HTTP {
 		s := v.HTTP.Server.BackendStats(b.Backend)
 		for _, n := range s.Requests {
 			c.Requests += uint64(n)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/admin"
+	"github.com/weirlb/weir/server/internal/plan"
 	"github.com/weirlb/weir/server/internal/topology"
 )
 
@@ -71,7 +72,7 @@ func (t *traffic) report(v *topology.View, now time.Time, sample bool) *admin.Tr
 	if t.times.taken == 0 {
 		t.times.take(now) // all series begin now
 	}
-	r := trafficReport{traffic: t, view: v, windows: t.times.windows(now), services: make(map[string]*serviceTraffic)}
+	r := trafficReport{traffic: t, view: v, windows: t.times.windows(now), services: make(map[plan.ServiceKey]*serviceTraffic)}
 	r.Time = now
 	r.addEntrypoints()
 	r.addBackends()

@@ -16,7 +16,7 @@ type trafficReport struct {
 	*traffic
 	view     *topology.View
 	windows  windows
-	services map[string]*serviceTraffic // by pool
+	services map[plan.ServiceKey]*serviceTraffic // by pool
 }
 
 // serviceTraffic is what the backends of a service add to it.
@@ -112,15 +112,14 @@ func (p points) rates() []admin.TrafficPoint {
 func (r *trafficReport) addBackends() {
 	r.Backends = make([]admin.BackendTraffic, 0, len(r.view.Backends))
 	for _, b := range r.view.Backends {
-		k, status := b.Backend.Key(), b.Backend.Status()
+		status := b.Backend.Status()
 		s := r.series(b.Backend, BackendTotals(b, r.view), r.Time)
 		in := r.counted(s)
 		out := admin.BackendTraffic{
-			Address: upstream.Show(k.Addr), Name: status.Name,
+			Service: b.Service.Name, Protocol: string(b.Service.Protocol), Address: upstream.Show(b.Backend.Addr()), Name: status.Name,
 			Health: status.Health.String(), Ejected: status.Ejected(), Draining: status.Draining, Weight: status.Weight,
 			Active: b.Backend.Active(), Max: int64(status.MaxConnections), Recent: r.recent(&in),
 		}
-		out.Service, out.Protocol = plan.SplitKey(k.Service)
 		out.State, out.Reason = backendCondition(b, &status, &in.minute)
 		out.Since = s.enter(out.State, r.Time)
 		if out.State == "up" {
@@ -128,10 +127,10 @@ func (r *trafficReport) addBackends() {
 		}
 		r.Backends = append(r.Backends, out)
 
-		of := r.services[k.Service]
+		of := r.services[b.Service]
 		if of == nil {
 			of = new(serviceTraffic)
-			r.services[k.Service] = of
+			r.services[b.Service] = of
 		}
 		of.active += out.Active
 		if in.fiveMinutes != (Totals{}) {
@@ -146,11 +145,11 @@ func (r *trafficReport) addBackends() {
 func (r *trafficReport) addServices() {
 	v := r.view
 	r.Services = make([]admin.ServiceTraffic, 0, len(v.Services)+len(v.UDPServices)+len(v.HTTP.Services))
-	for _, name := range control.SortedKeys(v.Services) {
-		stats := v.Services[name].Stats()
-		r.addService(name, v.Services[name], totalsOfTCP(stats), stats.Active)
+	for _, key := range plan.SortedKeys(v.Services) {
+		stats := v.Services[key].Stats()
+		r.addService(key, v.Services[key], totalsOfTCP(stats), stats.Active)
 	}
-	for _, key := range control.SortedKeys(v.UDPServices) {
+	for _, key := range plan.SortedKeys(v.UDPServices) {
 		stats := v.UDPServices[key].Stats()
 		r.addService(key, v.UDPServices[key], totalsOfUDP(stats), int64(stats.Active))
 	}
@@ -158,18 +157,17 @@ func (r *trafficReport) addServices() {
 		var c Totals
 		c.addHTTP(v.HTTP.Services[name].Stats())
 		active := int64(0)
-		if of := r.services[plan.HTTPKey(name)]; of != nil {
+		if of := r.services[plan.HTTP.Key(name)]; of != nil {
 			active = of.active
 		}
-		r.addService(plan.HTTPKey(name), v.HTTP.Services[name], c, active)
+		r.addService(plan.HTTP.Key(name), v.HTTP.Services[name], c, active)
 	}
 }
 
-func (r *trafficReport) addService(key string, object any, c Totals, active int64) {
+func (r *trafficReport) addService(key plan.ServiceKey, object any, c Totals, active int64) {
 	s := r.series(object, c, r.Time)
 	in := r.counted(s)
-	out := admin.ServiceTraffic{Active: active, State: "ok"}
-	out.Service, out.Protocol = plan.SplitKey(key)
+	out := admin.ServiceTraffic{Service: key.Name, Protocol: string(key.Protocol), Active: active, State: "ok"}
 	if of := r.services[key]; of != nil && of.latency != nil {
 		in.addLatencies(of.latency)
 	}

@@ -27,14 +27,9 @@ func udpEntrypointState(v *topology.View, name string) admin.Entrypoint {
 
 func udpRouterState(v *topology.View, name string) admin.Router {
 	p := v.Plan.UDPRouters[name]
-	service, _ := plan.SplitKey(p.Service)
-	out := admin.Router{Name: name, Protocol: "udp", Rule: p.Text, Service: service}
+	out := admin.Router{Name: name, Protocol: "udp", Rule: p.Text, Service: p.Service.Name, Middlewares: p.Middlewares}
 	if p.Text != "" {
 		out.Priority = p.Priority
-	}
-	for _, key := range p.Middlewares {
-		m, _ := plan.SplitKey(key)
-		out.Middlewares = append(out.Middlewares, m)
 	}
 	for _, entrypoint := range control.SortedKeys(v.Plan.Entrypoints) {
 		if udp := v.Plan.Entrypoints[entrypoint].UDP; udp != nil && slices.Contains(udp.Routers, name) {
@@ -44,17 +39,12 @@ func udpRouterState(v *topology.View, name string) admin.Router {
 	return out
 }
 
-func udpServiceState(v *topology.View, key string) admin.Service {
+func udpServiceState(v *topology.View, key plan.ServiceKey) admin.Service {
 	p, stats := v.Plan.Services[key], v.UDPServices[key].Stats()
-	name, _ := plan.SplitKey(key)
 	out := admin.Service{
-		Name: name, Protocol: "udp", Kind: "weighted",
+		Name: key.Name, Protocol: "udp", Kind: "weighted", Services: p.Children(),
 		Connections: stats.Opened, Active: int64(stats.Active), BytesIn: stats.In.Bytes, BytesOut: stats.Out.Bytes,
 		Ended: map[string]uint64{}, UDP: udpStats(stats),
-	}
-	for _, child := range p.Children() {
-		below, _ := plan.SplitKey(child)
-		out.Services = append(out.Services, below)
 	}
 	switch {
 	case p.Failover != nil:

@@ -19,8 +19,8 @@ type applier struct {
 	to  *plan.Plan
 	now time.Time
 
-	replacedChoosers map[string]bool // services that get a new chooser
-	newChoosers      map[string]upstream.Chooser
+	replacedChoosers map[plan.ServiceKey]bool // services that get a new chooser
+	newChoosers      map[plan.ServiceKey]upstream.Chooser
 	tables           map[string]*table
 	sockets          map[string]*l4.Sockets
 	udpSockets       map[string]*l4.UDPSockets
@@ -32,8 +32,8 @@ type applier struct {
 func newApplier(t *Topology, to *plan.Plan, steps []plan.Step, now time.Time) *applier {
 	a := &applier{
 		t: t, to: to, now: now,
-		replacedChoosers: make(map[string]bool),
-		newChoosers:      make(map[string]upstream.Chooser),
+		replacedChoosers: make(map[plan.ServiceKey]bool),
+		newChoosers:      make(map[plan.ServiceKey]upstream.Chooser),
 		tables:           make(map[string]*table),
 		sockets:          make(map[string]*l4.Sockets),
 		udpSockets:       make(map[string]*l4.UDPSockets),
@@ -42,7 +42,7 @@ func newApplier(t *Topology, to *plan.Plan, steps []plan.Step, now time.Time) *a
 	}
 	for _, s := range steps {
 		if s.Do == plan.MakeService || s.Do == plan.ChooseService {
-			a.replacedChoosers[s.Name] = true
+			a.replacedChoosers[s.Key] = true
 		}
 	}
 	return a
@@ -83,11 +83,11 @@ func (a *applier) step(s plan.Step) (undo func(), err error) {
 	case plan.MakeResolver:
 		return a.makeResolver(s.Name)
 	case plan.MakeMiddleware:
-		return replace(a.t.middlewares, s.Name, plan.NewMiddleware(s.Name, a.to.Middlewares[s.Name], a.t.limits, a.now)), nil
+		return replace(a.t.middlewares, s.Key, plan.NewMiddleware(s.Key, a.to.Middlewares[s.Key], a.t.limits, a.now)), nil
 	case plan.MakePool:
-		return a.makePool(s.Name), nil
+		return a.makePool(s.Key), nil
 	case plan.MakeService:
-		return a.makeService(s.Name), nil
+		return a.makeService(s.Key), nil
 	case plan.MakeHTTPMiddleware:
 		return a.makeHTTPMiddleware(s.Name)
 	case plan.MakeHTTPService:
@@ -115,11 +115,11 @@ func (a *applier) step(s plan.Step) (undo func(), err error) {
 func (a *applier) commit(s plan.Step) {
 	switch s.Do {
 	case plan.SetSources:
-		a.setSources(s.Name)
+		a.setSources(s.Key)
 	case plan.UpdatePool:
-		a.updatePool(s.Name)
+		a.updatePool(s.Key)
 	case plan.ChooseService:
-		a.chooseService(s.Name)
+		a.chooseService(s.Key)
 	case plan.SetHTTPService:
 		if err := a.setHTTPService(s.Name); err != nil {
 			a.t.log.Error("cannot update service; keeping the previous one", "service", s.Name, "error", err) // not reached: compile has checked the cookie
@@ -127,7 +127,7 @@ func (a *applier) commit(s plan.Step) {
 	case plan.SetEntrypoint:
 		a.setEntrypoint(s.Name)
 	case plan.SetChecks:
-		a.setChecks(s.Name)
+		a.setChecks(s.Key)
 	case plan.SetTracing:
 		a.setTracing()
 	case plan.SetOrders:
@@ -138,13 +138,13 @@ func (a *applier) commit(s plan.Step) {
 	case plan.DrainBackend:
 		a.drain(s.Backend)
 	case plan.DrainPool:
-		a.drainPool(s.Name)
+		a.drainPool(s.Key)
 	case plan.DropService:
-		delete(a.t.services, s.Name)
-		delete(a.t.udpServices, s.Name)
-		delete(a.t.choosers, s.Name)
+		delete(a.t.services, s.Key)
+		delete(a.t.udpServices, s.Key)
+		delete(a.t.choosers, s.Key)
 	case plan.DropMiddleware:
-		delete(a.t.middlewares, s.Name)
+		delete(a.t.middlewares, s.Key)
 	case plan.DropHTTPService:
 		delete(a.t.http.services, s.Name)
 		delete(a.t.http.transports, s.Name)
@@ -164,7 +164,7 @@ func (a *applier) commit(s plan.Step) {
 }
 
 // replace sets a key of a map and returns how to undo that.
-func replace[V any](m map[string]V, key string, value V) (undo func()) {
+func replace[K comparable, V any](m map[K]V, key K, value V) (undo func()) {
 	old, was := m[key]
 	m[key] = value
 	return func() {

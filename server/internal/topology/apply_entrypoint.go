@@ -6,6 +6,7 @@ import (
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/l4"
 	"github.com/weirlb/weir/l7/exchange"
+	"github.com/weirlb/weir/server/internal/plan"
 )
 
 // table is a new routing table with the routes it was built from.
@@ -32,7 +33,7 @@ func (a *applier) makeTable(name string) error {
 			Config: a.t.tls.tlsConfigs[p.TLSKey], Service: a.t.services[p.Service], Postgres: p.Postgres,
 		}
 		for _, m := range p.Middlewares {
-			r.Middlewares = append(r.Middlewares, a.t.middlewares[m])
+			r.Middlewares = append(r.Middlewares, a.t.middlewares[plan.TCP.Key(m)])
 		}
 		t.routes = append(t.routes, r)
 	}

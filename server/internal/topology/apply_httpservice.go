@@ -46,12 +46,12 @@ func (a *applier) target(name string, p plan.HTTPService) (exchange.Target, erro
 	case p.Pool != nil:
 		sticky, err := a.sticky(name, p.Balancer.Sticky)
 		return &exchange.LoadBalancer{
-			Pool: a.t.pools[plan.HTTPKey(name)].live, Transport: a.transport(name, p.Balancer.Transport), Sticky: sticky,
+			Pool: a.t.pools[plan.HTTP.Key(name)].live, Transport: a.transport(name, p.Balancer.Transport), Sticky: sticky,
 			RewriteHost: p.Balancer.RewriteHost, CountErrors: p.Balancer.CountErrors,
 		}, err
 	case p.Weighted != nil:
 		sticky, err := a.sticky(name, p.Weighted.Sticky)
-		w := a.t.http.server.NewWeighted(a.httpChildren(a.t.weighedChildren(plan.HTTPKey(name), p.Weighted.Children)), sticky)
+		w := a.t.http.server.NewWeighted(a.httpChildren(a.t.weighedChildren(plan.HTTP.Key(name), p.Weighted.Children)), sticky)
 		w.KeepShares = p.Weighted.KeepShares
 		return w, err
 	case p.Highest != nil:
@@ -98,9 +98,9 @@ func (a *applier) httpChildren(plans []plan.Child) (children []exchange.Child) {
 
 // reconnectRenamed opens new connections to the backends of an HTTP service after the host name of one has changed: the certificate
 // was verified for the old name.
-func (t *Topology) reconnectRenamed(key string, now time.Time) {
-	name, protocol := plan.SplitKey(key)
-	if protocol != "http" || t.http.transports[name] == nil || t.http.transports[name].TLS == nil {
+func (t *Topology) reconnectRenamed(key plan.ServiceKey, now time.Time) {
+	name := key.Name
+	if key.Protocol != plan.HTTP || t.http.transports[name] == nil || t.http.transports[name].TLS == nil {
 		return
 	}
 	delete(t.http.transports, name)

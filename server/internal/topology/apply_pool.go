@@ -8,19 +8,19 @@ import (
 )
 
 // makePool creates a pool with its backends, or takes back one that is draining.
-func (a *applier) makePool(name string) (undo func()) {
-	p, back := newPool(name, a.t.wake), a.t.drains.reclaimPool(name)
+func (a *applier) makePool(key plan.ServiceKey) (undo func()) {
+	p, back := newPool(key, a.t.wake), a.t.drains.reclaimPool(key)
 	if back != nil {
 		p = back.pool
 	} else {
 		p.onFirstFailure(a.t.wake, a.t.probeCallbacks.onProbe != nil)
-		p.ordered = a.t.holdBefore(name)
+		p.ordered = a.t.holdBefore(key)
 		p.roles = health.RoleCheck{Sessions: a.t.probeCallbacks.sessions, Peers: new(health.Peers)}
 		p.roles.Peers.OnChange(a.t.primaries.signal)
 	}
 	options, members, endpoints := p.options, p.backends, endpointsOf(p.backends)
-	reclaimed := a.fill(p, name)
-	a.t.pools[name] = p
+	reclaimed := a.fill(p)
+	a.t.pools[key] = p
 	before := len(a.t.drains.draining)
 	for _, m := range members {
 		if p.find(m.live.Addr()) == nil { // the configuration no longer has this backend
@@ -29,7 +29,7 @@ func (a *applier) makePool(name string) (undo func()) {
 		}
 	}
 	return func() {
-		delete(a.t.pools, name)
+		delete(a.t.pools, key)
 		for _, l := range a.t.drains.draining[before:] {
 			l.backend.live.SetDraining(false, a.now)
 		}
@@ -52,34 +52,34 @@ func (a *applier) makePool(name string) (undo func()) {
 }
 
 // fill sets options and backends of a pool as planned, and records the removed backends.
-func (a *applier) fill(p *Pool, name string) (reclaimed []*draining) {
-	want := a.to.Pool(name)
+func (a *applier) fill(p *Pool) (reclaimed []*draining) {
+	want := a.to.Pool(p.service)
 	endpoints := p.endpoints(want.Endpoints)
 	if len(p.sources) == 0 && len(want.Sources) > 0 { // sources start once all entrypoints are open
 		endpoints = discovery.Union(endpoints, a.t.knownEndpoints(want.Sources))
 	}
-	reclaimed, removed := a.t.fill(p, name, want, endpoints, a.now)
+	reclaimed, removed := a.t.fill(p, want, endpoints, a.now)
 	for _, m := range removed {
 		a.removed[m.live.Key()] = m
 	}
 	return reclaimed
 }
 
-func (a *applier) updatePool(name string) { a.fill(a.t.pools[name], name) }
+func (a *applier) updatePool(key plan.ServiceKey) { a.fill(a.t.pools[key]) }
 
-func (a *applier) setSources(name string) {
+func (a *applier) setSources(key plan.ServiceKey) {
 	var listed []upstream.Endpoint
-	if old := a.t.plan.Pool(name); old != nil {
+	if old := a.t.plan.Pool(key); old != nil {
 		listed = old.Endpoints
 	}
-	a.t.updateSources(a.t.pools[name], a.to.Pool(name), listed)
+	a.t.updateSources(a.t.pools[key], a.to.Pool(key), listed)
 }
 
-func (a *applier) setChecks(name string) {
-	a.t.primaries.updateRoles(name, a.t.pools[name], a.to.Pool(name))
-	if err := a.t.pools[name].startChecks(a.to.Pool(name).Check, a.t.probeCallbacks, a.now); err != nil {
+func (a *applier) setChecks(key plan.ServiceKey) {
+	a.t.primaries.updateRoles(a.t.pools[key], a.to.Pool(key))
+	if err := a.t.pools[key].startChecks(a.to.Pool(key).Check, a.t.probeCallbacks, a.now); err != nil {
 		// Not reached: compile has created a prober from the same values.
-		a.t.log.Error("cannot start health check", "service", name, "error", err)
+		a.t.log.Error("cannot start health check", "service", key.String(), "error", err)
 	}
 }
 
@@ -99,59 +99,60 @@ func (a *applier) drainRemoved() {
 }
 
 // drainPool starts to drain a pool that no service uses any more.
-func (a *applier) drainPool(name string) {
-	p := a.t.pools[name]
+func (a *applier) drainPool(key plan.ServiceKey) {
+	p := a.t.pools[key]
 	p.stopSources()
 	p.stopChecks()
 	p.stopRebalance()
 	a.t.primaries.signal()
-	delete(a.t.pools, name)
+	delete(a.t.pools, key)
 	a.t.drains.draining = append(a.t.drains.draining, a.t.drains.newDraining(&draining{pool: p}, a.t.plan.Grace(), a.now))
 }
 
-func (a *applier) makeService(key string) (undo func()) {
+func (a *applier) makeService(key plan.ServiceKey) (undo func()) {
 	chooser := a.chooser(key)
 	undoChooser := replace(a.t.choosers, key, chooser)
 	var undoService func()
-	if name, protocol := plan.SplitKey(key); protocol == "udp" {
-		undoService = replace(a.t.udpServices, key, a.t.engine.NewUDPService(name, chooser))
+	if key.Protocol == plan.UDP {
+		undoService = replace(a.t.udpServices, key, a.t.engine.NewUDPService(key.Name, chooser))
 	} else {
-		undoService = replace(a.t.services, key, a.t.engine.NewService(name, chooser))
+		undoService = replace(a.t.services, key, a.t.engine.NewService(key.Name, chooser))
 	}
 	return func() { undoService(); undoChooser() }
 }
 
-func (a *applier) chooseService(name string) {
-	chooser := a.chooser(name)
-	a.t.choosers[name] = chooser
-	if s := a.t.udpServices[name]; s != nil {
+func (a *applier) chooseService(key plan.ServiceKey) {
+	chooser := a.chooser(key)
+	a.t.choosers[key] = chooser
+	if s := a.t.udpServices[key]; s != nil {
 		s.SetChooser(chooser)
 		return
 	}
-	a.t.services[name].SetChooser(chooser)
+	a.t.services[key].SetChooser(chooser)
 }
 
 // chooser returns the new chooser of a service. Choosers that no step replaces stay, with the state of their weighted round robin.
-func (a *applier) chooser(name string) upstream.Chooser {
-	if !a.replacedChoosers[name] {
-		return a.t.choosers[name]
+func (a *applier) chooser(key plan.ServiceKey) upstream.Chooser {
+	if !a.replacedChoosers[key] {
+		return a.t.choosers[key]
 	}
-	if c, ok := a.newChoosers[name]; ok {
+	if c, ok := a.newChoosers[key]; ok {
 		return c
 	}
+	child := func(name string) upstream.Chooser { return a.chooser(key.Protocol.Key(name)) }
 	var c upstream.Chooser
-	switch p := a.to.Services[name]; {
+	switch p := a.to.Services[key]; {
 	case p.Pool != nil:
-		c = a.t.pools[name].live
+		c = a.t.pools[key].live
 	case p.Failover != nil:
-		c = upstream.Failover{Service: a.chooser(p.Failover.Service), Fallback: a.chooser(p.Failover.Fallback)}
+		c = upstream.Failover{Service: child(p.Failover.Service), Fallback: child(p.Failover.Fallback)}
 	default:
 		var children []upstream.Child
-		for _, w := range a.t.weighedChildren(name, p.Weighted) {
-			children = append(children, upstream.Child{Chooser: a.chooser(w.Service), Weight: w.Weight})
+		for _, w := range a.t.weighedChildren(key, p.Weighted) {
+			children = append(children, upstream.Child{Chooser: child(w.Service), Weight: w.Weight})
 		}
 		c = upstream.NewWeighted(children)
 	}
-	a.newChoosers[name] = c
+	a.newChoosers[key] = c
 	return c
 }

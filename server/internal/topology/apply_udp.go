@@ -6,6 +6,7 @@ import (
 	"github.com/weirlb/weir/internal/quic"
 	"github.com/weirlb/weir/l4"
 	"github.com/weirlb/weir/l4/flow"
+	"github.com/weirlb/weir/server/internal/plan"
 )
 
 // udpEntrypointRoute creates the route of a UDP entrypoint, nil without a router.
@@ -28,7 +29,7 @@ func (a *applier) udpRoute(router string) *l4.UDPRoute {
 	p := a.to.UDPRouters[router]
 	r := &l4.UDPRoute{Name: router, Service: a.t.udpServices[p.Service], Shared: p.Shared}
 	for _, m := range p.Middlewares {
-		r.Middlewares = append(r.Middlewares, a.t.middlewares[m])
+		r.Middlewares = append(r.Middlewares, a.t.middlewares[plan.UDP.Key(m)])
 	}
 	return r
 }

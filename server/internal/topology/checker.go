@@ -14,10 +14,10 @@ import (
 
 // probeCallbacks is what the checkers of all pools share.
 type probeCallbacks struct {
-	sessions     *health.Sessions                         // connections of role checks
-	pace         *health.Pace                             // spreads the first probes over time; nil = no spreading
-	onTransition func(context.Context, health.Transition) // on a change of health; must return when the context ends
-	onWarning    func(*upstream.Backend, health.Status)   // on a new warning of a check; must not block; may be nil
+	sessions     *health.Sessions                                   // connections of role checks
+	pace         *health.Pace                                       // spreads the first probes over time; nil = no spreading
+	onTransition func(context.Context, *Backend, health.Transition) // on a change of health; must return when the context ends
+	onWarning    func(*Backend, health.Status)                      // on a new warning of a check; must not block; may be nil
 	// onProbe is called after a probe that failed or differs from the one before it. It must not block. nil = not in a cluster.
 	onProbe func(cluster.Key)
 }
@@ -26,7 +26,7 @@ type probeCallbacks struct {
 // stopped, and the health of the backends is unknown.
 func (p *Pool) startChecks(c *plan.HealthCheck, callbacks probeCallbacks, now time.Time) error {
 	p.revision++
-	if probed := waitsForFirstCheck(p.live.Service(), c); p.options.Probed != probed {
+	if probed := waitsForFirstCheck(p.service, c); p.options.Probed != probed {
 		p.options.Probed = probed
 		p.update(now)
 	}
@@ -103,9 +103,9 @@ func (m *Backend) startCheck(c *plan.HealthCheck, o health.Options, callbacks pr
 	ctx, cancel := context.WithCancel(context.Background())
 	m.check, m.cancel, m.done, m.assignment = c, cancel, make(chan struct{}), cluster.ProbeAssignment{}
 	m.inheritedRole = ""
-	m.checker = health.NewChecker(m.live, o, func(t health.Transition) { callbacks.onTransition(ctx, t) })
+	m.checker = health.NewChecker(m.live, o, func(t health.Transition) { callbacks.onTransition(ctx, m, t) })
 	if callbacks.onWarning != nil {
-		m.checker.OnWarning(func(s health.Status) { callbacks.onWarning(m.live, s) })
+		m.checker.OnWarning(func(s health.Status) { callbacks.onWarning(m, s) })
 	}
 	if m.evaluated = callbacks.onProbe != nil; m.evaluated {
 		key := cluster.HealthKey(cluster.IDOf(m.live.Key().Service, m.live.Addr()), c.SpecFor(m.live.Endpoint()))

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/discovery"
-	"github.com/weirlb/weir/server/internal/control"
 	"github.com/weirlb/weir/server/internal/plan"
 	"github.com/weirlb/weir/upstream"
 )
@@ -31,7 +30,7 @@ func (t *Topology) finishSourceChange(change sourceChange) {
 
 // sourceChange is the effect of a source's result.
 type sourceChange struct {
-	key            string // of the pool
+	key            plan.ServiceKey // of the pool
 	source         *source
 	before         discovery.Status
 	added, removed []string // addresses of backends
@@ -47,22 +46,22 @@ func (c sourceChange) isVisible() bool {
 
 // applySourceUpdate applies a source's result to its pool. It returns false if the source has been removed.
 func (t *Topology) applySourceUpdate(s *source, u discovery.Update, now time.Time) (c sourceChange, ok bool) {
-	key, p := t.poolOf(s)
+	p := t.poolOf(s)
 	if p == nil {
 		return c, false
 	}
-	return t.updateSource(key, p, s, u, now), true
+	return t.updateSource(p, s, u, now), true
 }
 
 // updateSource applies the result of a source to the pool that has it.
-func (t *Topology) updateSource(key string, p *Pool, s *source, u discovery.Update, now time.Time) (c sourceChange) {
+func (t *Topology) updateSource(p *Pool, s *source, u discovery.Update, now time.Time) (c sourceChange) {
 	p.refreshed = false
 	p.outdated.Store(false)
 	if s.awaitsFirstLookup() { // elections have waited for it, even if it changes nothing
-		defer t.primaries.updateRoles(key, p, t.plan.Pool(key))
+		defer t.primaries.updateRoles(p, t.plan.Pool(p.service))
 	}
 	before := s.status
-	c = sourceChange{key: key, source: s, before: before}
+	c = sourceChange{key: p.service, source: s, before: before}
 	s.status = u.Status
 	if !s.answered() || s.inherited && s.plan.File == "" && u.Status.Outcome == discovery.Empty && u.Status.Counters.Empty < 2 {
 		return c // keep the backends of the replaced source: a single empty answer may be an error. A file gives only one
@@ -78,17 +77,17 @@ func (t *Topology) updateSource(key string, p *Pool, s *source, u discovery.Upda
 	}
 	s.found = set
 	s.updateKept(p, now)
-	c = t.refill(key, p, s, now)
+	c = t.refill(p, s, now)
 	c.before, c.kept = before, first && len(s.kept) > 0
 	return c
 }
 
 // refill gives a pool the backends that its sources have now.
-func (t *Topology) refill(key string, p *Pool, s *source, now time.Time) sourceChange {
-	c := sourceChange{key: key, source: s, before: s.status, changed: true}
-	want := t.plan.Pool(key)
+func (t *Topology) refill(p *Pool, s *source, now time.Time) sourceChange {
+	c := sourceChange{key: p.service, source: s, before: s.status, changed: true}
+	want := t.plan.Pool(p.service)
 	before := plan.AddrSet(endpointsOf(p.backends))
-	_, removed := t.fill(p, key, want, p.endpoints(want.Endpoints), now)
+	_, removed := t.fill(p, want, p.endpoints(want.Endpoints), now)
 	for _, m := range p.backends {
 		if !before[m.live.Addr()] {
 			c.added = append(c.added, upstream.Show(m.live.Addr()))
@@ -100,32 +99,29 @@ func (t *Topology) refill(key string, p *Pool, s *source, now time.Time) sourceC
 	}
 	c.total = len(p.backends)
 	if want.Check != nil {
-		t.primaries.updateRoles(key, p, want)
+		t.primaries.updateRoles(p, want)
 		if err := p.startChecks(want.Check, t.probeCallbacks, now); err != nil {
-			t.log.Error("cannot start health check", "service", key, "error", err)
+			t.log.Error("cannot start health check", "service", p.live.Service(), "error", err)
 		}
 	}
 	return c
 }
 
 // poolOf returns the pool of a source, nil if it has been removed.
-func (t *Topology) poolOf(s *source) (key string, p *Pool) {
-	for key, p := range t.pools {
-		for _, other := range p.sources {
-			if other == s {
-				return key, p
-			}
+func (t *Topology) poolOf(s *source) *Pool {
+	for _, p := range t.pools {
+		if slices.Contains(p.sources, s) {
+			return p
 		}
 	}
-	return "", nil
+	return nil
 }
 
 // logSourceChange logs changed backends, and a source that starts or stops failing, wholly or in part. An answer that is held back
 // because it lacks more than half of the backends is a failure in part.
 func (t *Topology) logSourceChange(c sourceChange) {
-	name, _ := plan.SplitKey(c.key)
 	status := c.source.status
-	log := t.log.With("service", name, "source", c.source.plan.Name())
+	log := t.log.With("service", c.key.Name, "source", c.source.plan.Name())
 	if c.kept {
 		t.logKept(c)
 	}
@@ -270,11 +266,10 @@ func (t *Topology) hasSources() bool {
 
 // Pending implements control.Waiter. It returns the discovery sources that have not finished their first lookup.
 func (t *Topology) Pending() (waiting []string) {
-	for _, key := range control.SortedKeys(t.pools) {
-		name, _ := plan.SplitKey(key)
+	for _, key := range plan.SortedKeys(t.pools) {
 		for _, s := range t.pools[key].sources {
 			if s.status.Outcome == discovery.NotAttempted && s.cancel != nil {
-				waiting = append(waiting, "service "+name+": waiting for discovery ("+s.plan.Name()+")")
+				waiting = append(waiting, "service "+key.Name+": waiting for discovery ("+s.plan.Name()+")")
 			}
 		}
 	}

@@ -25,7 +25,7 @@ func TestRetainedHealthExpires(t *testing.T) {
 	if len(topo.retained) != 1 {
 		t.Fatal("it is forgotten too soon")
 	}
-	if got := topo.newBackend(k, upstream.Endpoint{Addr: k.Addr}, now.Add(retainedHealthTTL)); got.live.Health() != upstream.Unknown {
+	if got := topo.newBackend(plan.TCP.Key("app"), upstream.Endpoint{Addr: k.Addr}, now.Add(retainedHealthTTL)); got.live.Health() != upstream.Unknown {
 		t.Errorf("it is %v by what is too old", got.live.Health())
 	}
 	topo.retainHealth(m, now)
@@ -38,12 +38,12 @@ func TestRetainedHealthExpires(t *testing.T) {
 // A single empty answer of a new source does not remove the backends of the one that it has replaced.
 func TestFirstEmptyAnswerOfNewSource(t *testing.T) {
 	s := &source{inherited: true, found: []upstream.Endpoint{{Addr: netip.MustParseAddrPort("10.0.0.1:1"), Weight: 1}}}
-	p := newPool("app", func() {})
+	p := newPool(plan.TCP.Key("app"), func() {})
 	p.sources = []*source{s}
 	topo := newTopology()
-	topo.plan = &plan.Plan{Services: map[string]plan.Service{"app": {Pool: &plan.Pool{}}}}
-	topo.pools["app"] = p
-	topo.fill(p, "app", &plan.Pool{}, p.endpoints(nil), time.Now())
+	topo.plan = &plan.Plan{Services: map[plan.ServiceKey]plan.Service{p.service: {Pool: &plan.Pool{}}}}
+	topo.pools[p.service] = p
+	topo.fill(p, &plan.Pool{}, p.endpoints(nil), time.Now())
 	update := func(o discovery.Outcome, want int) {
 		t.Helper()
 		u := discovery.Update{Status: s.status}
@@ -63,11 +63,11 @@ func TestFirstEmptyAnswerOfNewSource(t *testing.T) {
 // An answer that changes nothing updates neither the pool nor the view.
 func TestUnchangedAnswerChangesNothing(t *testing.T) {
 	s := new(source)
-	p := newPool("app", func() {})
+	p := newPool(plan.TCP.Key("app"), func() {})
 	p.sources = []*source{s}
 	topo := newTopology()
-	topo.plan = &plan.Plan{Services: map[string]plan.Service{"app": {Pool: &plan.Pool{}}}}
-	topo.pools["app"] = p
+	topo.plan = &plan.Plan{Services: map[plan.ServiceKey]plan.Service{p.service: {Pool: &plan.Pool{}}}}
+	topo.pools[p.service] = p
 	update := func(weight int) sourceChange {
 		t.Helper()
 		u := discovery.Update{Endpoints: []upstream.Endpoint{{Addr: netip.MustParseAddrPort("10.0.0.1:1"), Weight: weight}}}
@@ -98,7 +98,7 @@ func TestSourceFailuresAreLogged(t *testing.T) {
 		before := from.status
 		from.status.Outcome, from.status.Error = o, wrong
 		already := len(log.String())
-		topo.logSourceChange(sourceChange{key: "app", source: from, before: before})
+		topo.logSourceChange(sourceChange{key: plan.TCP.Key("app"), source: from, before: before})
 		return log.String()[already:]
 	}
 	for _, step := range []struct {

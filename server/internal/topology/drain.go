@@ -1,6 +1,7 @@
 package topology
 
 import (
+	"net/netip"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -34,7 +35,7 @@ type draining struct {
 type Drainer struct {
 	topology    *Topology
 	draining    []*draining
-	timedDrains map[string]*timedDrain // by pool
+	timedDrains map[plan.ServiceKey]*timedDrain // by pool
 }
 
 // drainCheckInterval is how often draining objects are checked for remaining connections.
@@ -71,7 +72,7 @@ func (d *Drainer) drain(m *Backend, now time.Time) {
 // end of the time. UDP flows go on.
 func (d *Drainer) endRemoved(now time.Time) {
 	type group struct {
-		protocol string
+		protocol plan.Protocol
 		until    time.Time
 	}
 	groups := make(map[group]map[*upstream.Backend]*draining)
@@ -85,15 +86,14 @@ func (d *Drainer) endRemoved(now time.Time) {
 			d.topology.EndLongLived(l.entrypoint, l.http, accesslog.Drain, now, until)
 		}
 		for _, b := range l.backends() {
-			_, protocol := plan.SplitKey(b.Key().Service)
-			if protocol == "udp" {
+			if b.service.Protocol == plan.UDP {
 				continue
 			}
-			g := group{protocol, until}
+			g := group{b.service.Protocol, until}
 			if groups[g] == nil {
 				groups[g] = make(map[*upstream.Backend]*draining)
 			}
-			groups[g][b] = l
+			groups[g][b.live] = l
 		}
 	}
 	for g, removed := range groups { // one search through all connections for each
@@ -106,16 +106,14 @@ func (d *Drainer) endRemoved(now time.Time) {
 }
 
 // backends returns the backends that are draining, none for an entrypoint.
-func (l *draining) backends() (all []*upstream.Backend) {
+func (l *draining) backends() []*Backend {
 	switch {
 	case l.backend != nil:
-		return []*upstream.Backend{l.backend.live}
+		return []*Backend{l.backend}
 	case l.pool != nil:
-		for _, m := range l.pool.backends {
-			all = append(all, m.live)
-		}
+		return l.pool.backends
 	}
-	return all
+	return nil
 }
 
 // releaseDrained removes what has no connections left and what has reached its deadline.
@@ -154,7 +152,7 @@ func (d *Drainer) forceClose(l *draining, now time.Time) {
 	case l.entrypoint != nil:
 		d.topology.ForceCloseEntrypoint(l.entrypoint, accesslog.Drain)
 	case l.backend != nil:
-		d.topology.closeBackend(l.backend.live, accesslog.Drain)
+		d.topology.closeBackend(l.backend, accesslog.Drain)
 		d.topology.retainHealth(l.backend, now)
 	case l.pool != nil:
 		for _, b := range l.backends() {
@@ -164,13 +162,15 @@ func (d *Drainer) forceClose(l *draining, now time.Time) {
 }
 
 // reclaim removes a backend from the draining ones and returns it, nil if it is not among them.
-func (d *Drainer) reclaim(k upstream.Key) *draining {
-	return d.reclaimWhere(func(l *draining) bool { return l.backend != nil && l.backend.live.Key() == k })
+func (d *Drainer) reclaim(service plan.ServiceKey, addr netip.AddrPort) *draining {
+	return d.reclaimWhere(func(l *draining) bool {
+		return l.backend != nil && l.backend.service == service && l.backend.live.Addr() == addr
+	})
 }
 
 // reclaimPool does the same for a pool.
-func (d *Drainer) reclaimPool(service string) *draining {
-	return d.reclaimWhere(func(l *draining) bool { return l.pool != nil && l.pool.live.Service() == service })
+func (d *Drainer) reclaimPool(service plan.ServiceKey) *draining {
+	return d.reclaimWhere(func(l *draining) bool { return l.pool != nil && l.pool.service == service })
 }
 
 func (d *Drainer) reclaimWhere(wanted func(*draining) bool) *draining {
@@ -185,9 +185,9 @@ func (d *Drainer) reclaimWhere(wanted func(*draining) bool) *draining {
 }
 
 // Backends returns the removed backends of a service that still have connections.
-func (d *Drainer) Backends(service string) (all []*upstream.Backend) {
+func (d *Drainer) Backends(service plan.ServiceKey) (all []*upstream.Backend) {
 	for _, l := range d.draining {
-		if l.backend != nil && l.backend.live.Key().Service == service {
+		if l.backend != nil && l.backend.service == service {
 			all = append(all, l.backend.live)
 		}
 	}
@@ -223,7 +223,7 @@ func (t *Topology) EndLongLived(e *Entrypoint, f *exchange.Entrypoint, reason ac
 
 // ending selects connections to some backends of one protocol.
 type ending struct {
-	protocol string // as SplitKey returns it
+	protocol plan.Protocol
 	backends map[*upstream.Backend]bool
 	moves    *upstream.Rebalance          // end only those that have to move to other backends; nil = all
 	spared   func(*upstream.Backend) bool // its connections are to go on after all; nil = none. Called on loops
@@ -232,7 +232,7 @@ type ending struct {
 // endLastingOfBackends does the same for connections, flows and requests to backends.
 func (t *Topology) endLastingOfBackends(which ending, now, until time.Time) (cancel func()) {
 	from := firstEnd(now, until)
-	if which.protocol == "http" {
+	if which.protocol == plan.HTTP {
 		return t.http.server.EndLasting(exchange.Lasting{
 			Backends: which.backends, Rebalance: which.moves, Spared: which.spared, Reason: accesslog.Drain, From: from, Until: until,
 		})

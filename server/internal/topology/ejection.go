@@ -5,14 +5,13 @@ import (
 
 	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
-	"github.com/weirlb/weir/server/internal/plan"
 	"github.com/weirlb/weir/upstream"
 )
 
 func (t *Topology) handleFailures() {
 	t.refreshOutdated()
 	for _, b := range t.applyEjections(time.Now()) {
-		t.backendLog(b).Warn("backend is ejected after failed connections", "until", b.Status().EjectedUntil)
+		t.backendLog(b).Warn("backend is ejected after failed connections", "until", b.live.Status().EjectedUntil)
 		t.loop.Events.Warning(backendEvent("ejected", b, "backend is ejected after failed connections"))
 	}
 	if t.cluster != nil {
@@ -23,8 +22,8 @@ func (t *Topology) handleFailures() {
 }
 
 // applyEjections updates the pools with backends to eject, and returns the ejected backends.
-func (t *Topology) applyEjections(now time.Time) []*upstream.Backend {
-	var ejected []*upstream.Backend
+func (t *Topology) applyEjections(now time.Time) []*Backend {
+	var ejected []*Backend
 	for _, p := range t.pools {
 		if p.panicEnded {
 			p.panicEnded = false
@@ -37,7 +36,7 @@ func (t *Topology) applyEjections(now time.Time) []*upstream.Backend {
 		p.update(now)
 		for i, n := range p.ejections() {
 			if n > before[i] {
-				ejected = append(ejected, p.backends[i].live)
+				ejected = append(ejected, p.backends[i])
 			}
 		}
 	}
@@ -57,14 +56,14 @@ func (p *Pool) ejections() []int64 {
 func (t *Topology) closeAfterPanic(p *Pool) {
 	for _, m := range p.backends {
 		if p.options.CloseOnDown && m.live.Health() == upstream.Down {
-			t.closeBackend(m.live, accesslog.BackendDown)
+			t.closeBackend(m, accesslog.BackendDown)
 		}
 	}
 }
 
 // logPanics logs pools that have entered or left panic mode.
 func (t *Topology) logPanics() {
-	for name, p := range t.pools {
+	for key, p := range t.pools {
 		stats := p.live.Stats()
 		if stats.Panic == p.inPanic {
 			continue
@@ -74,8 +73,7 @@ func (t *Topology) logPanics() {
 		if p.inPanic {
 			text = "panic mode: health of backends is ignored, fewer than panicThreshold percent are healthy"
 		}
-		service, protocol := plan.SplitKey(name)
-		t.loop.Events.Warning(admin.Event{Kind: "panic-mode", Service: service, Protocol: protocol, Text: text})
-		t.log.Warn(text, "service", service, "healthy", stats.Usable, "servers", stats.Backends, "panic_threshold", p.options.PanicThreshold)
+		t.loop.Events.Warning(admin.Event{Kind: "panic-mode", Service: key.Name, Protocol: string(key.Protocol), Text: text})
+		t.log.Warn(text, "service", key.Name, "healthy", stats.Usable, "servers", stats.Backends, "panic_threshold", p.options.PanicThreshold)
 	}
 }

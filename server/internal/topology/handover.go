@@ -12,20 +12,21 @@ import (
 	"github.com/weirlb/weir/health"
 	"github.com/weirlb/weir/l4"
 	"github.com/weirlb/weir/server/internal/control"
+	"github.com/weirlb/weir/server/internal/plan"
 	"github.com/weirlb/weir/upstream"
 )
 
 // inheritedState is what a new process knows from the start. What is missing starts blank.
 type inheritedState struct {
-	Backends  []backendState          `json:"backends,omitempty"`
-	Sources   []sourceState           `json:"sources,omitempty"`
-	Kept      []sourceState           `json:"kept,omitempty"` // servers that stay in use although their provider no longer lists them
-	Primaries map[string]PrimaryEntry `json:"primaries"`      // nil = the process is of a release without them
-	Orders    []cluster.OperatorOrder `json:"orders,omitempty"`
-	Holds     []heldState             `json:"holds,omitempty"`
-	CookieKey []byte                  `json:"cookieKey,omitempty"`
-	Tickets   []TicketKey             `json:"tickets,omitempty"`
-	ResetKey  []byte                  `json:"resetKey,omitempty"`
+	Backends  []backendState                   `json:"backends,omitempty"`
+	Sources   []sourceState                    `json:"sources,omitempty"`
+	Kept      []sourceState                    `json:"kept,omitempty"` // servers that stay in use although their provider no longer lists them
+	Primaries map[plan.ServiceKey]PrimaryEntry `json:"primaries"`      // nil = the process is of a release without them
+	Orders    []cluster.OperatorOrder          `json:"orders,omitempty"`
+	Holds     []heldState                      `json:"holds,omitempty"`
+	CookieKey []byte                           `json:"cookieKey,omitempty"`
+	Tickets   []TicketKey                      `json:"tickets,omitempty"`
+	ResetKey  []byte                           `json:"resetKey,omitempty"`
 }
 
 // backendState is the health of a backend.
@@ -53,8 +54,8 @@ func (t *Topology) inheritedState() inheritedState {
 		Kept: t.keptProvided(), Primaries: t.primaries.collectPrimaries(time.Now()),
 		CookieKey: t.http.key, Tickets: t.tls.ticketKeys, ResetKey: t.http3.resetKey[:],
 	}
-	for _, name := range control.SortedKeys(t.pools) {
-		for _, b := range t.pools[name].backends {
+	for _, key := range plan.SortedKeys(t.pools) {
+		for _, b := range t.pools[key].backends {
 			known := b.status
 			if b.checker != nil {
 				known = b.checker.Status()
@@ -107,8 +108,8 @@ func (t *Topology) inherit(state inheritedState, now time.Time) {
 
 // primariesFromHealth derives the records for a process of a release that had none. They only matter where that process has rejected a
 // server which claims to be the primary, and it shows that only by the text of the error.
-func primariesFromHealth(backends []backendState, now time.Time) map[string]PrimaryEntry {
-	entries := make(map[string]PrimaryEntry)
+func primariesFromHealth(backends []backendState, now time.Time) map[plan.ServiceKey]PrimaryEntry {
+	entries := make(map[plan.ServiceKey]PrimaryEntry)
 	for _, b := range backends {
 		if !strings.HasPrefix(b.Error, "says that it is the primary, but so does") {
 			continue
@@ -117,11 +118,13 @@ func primariesFromHealth(backends []backendState, now time.Time) map[string]Prim
 		if strings.HasSuffix(b.Error, "promoted later") {
 			fence.Kind = health.Replaced
 		}
-		entries[b.Key.Service] = entries[b.Key.Service].merge(health.PrimaryRecord{Fences: []health.Fence{fence}})
+		key := plan.ParseServiceKey(b.Key.Service)
+		entries[key] = entries[key].merge(health.PrimaryRecord{Fences: []health.Fence{fence}})
 	}
 	for _, b := range backends {
-		if e, ok := entries[b.Key.Service]; ok && b.Health == upstream.Up {
-			entries[b.Key.Service] = e.merge(health.PrimaryRecord{Addr: b.Key.Addr, Since: b.Since.UnixMilli()})
+		key := plan.ParseServiceKey(b.Key.Service)
+		if e, ok := entries[key]; ok && b.Health == upstream.Up {
+			entries[key] = e.merge(health.PrimaryRecord{Addr: b.Key.Addr, Since: b.Since.UnixMilli()})
 		}
 	}
 	return entries
@@ -129,7 +132,7 @@ func primariesFromHealth(backends []backendState, now time.Time) map[string]Prim
 
 // keptProvided returns the servers that stay in use although the last result of their provider lacks them.
 func (t *Topology) keptProvided() (all []sourceState) {
-	for _, key := range control.SortedKeys(t.pools) {
+	for _, key := range plan.SortedKeys(t.pools) {
 		for _, from := range t.pools[key].sources {
 			if from.plan.Provided != nil && len(from.kept) > 0 {
 				all = append(all, sourceState{Pool: key, Source: from.plan.Name(), Endpoints: from.kept})
@@ -150,7 +153,7 @@ func (t *Topology) inheritServers(state inheritedState) {
 		for _, from := range p.sources {
 			if from.plan.Provided != nil && from.plan.Name() == kept.Source {
 				from.former, from.kept = kept.Endpoints, kept.Endpoints
-				t.refill(kept.Pool, p, from, time.Now())
+				t.refill(p, from, time.Now())
 			}
 		}
 	}
@@ -168,7 +171,7 @@ func (t *Topology) inheritOrders(orders []cluster.OperatorOrder) {
 
 // LiveBackend returns a backend in use and its pool, nil if there is none.
 func (t *Topology) LiveBackend(k upstream.Key) (*upstream.Pool, *upstream.Backend) {
-	if p := t.pools[k.Service]; p != nil {
+	if p := t.pools[plan.ParseServiceKey(k.Service)]; p != nil {
 		if b := p.find(k.Addr); b != nil {
 			return p.live, b.live
 		}
@@ -185,8 +188,8 @@ type heldState struct {
 // holdStates returns the services that are held.
 func (t *Topology) holdStates() []heldState {
 	var held []heldState
-	for _, name := range control.SortedKeys(t.pools) {
-		if h := t.pools[name].ordered; !h.Until.IsZero() {
+	for _, key := range plan.SortedKeys(t.pools) {
+		if h := t.pools[key].ordered; !h.Until.IsZero() {
 			held = append(held, heldState{h.Hold, h.Until})
 		}
 	}
@@ -194,9 +197,9 @@ func (t *Topology) holdStates() []heldState {
 }
 
 // holdBefore returns the order for a new pool that the process had which this one replaces. The zero value is none.
-func (t *Topology) holdBefore(pool string) Hold {
+func (t *Topology) holdBefore(pool plan.ServiceKey) Hold {
 	for _, h := range t.inherited.holds {
-		if h.Hold.Service == pool {
+		if h.Hold.Service == pool.String() {
 			return Hold{Hold: h.Hold, Until: h.Until}
 		}
 	}
@@ -206,8 +209,8 @@ func (t *Topology) holdBefore(pool string) Hold {
 // inheritHolds applies the holds and releases that were ordered while this process started.
 func (t *Topology) inheritHolds(held []heldState) {
 	t.inherited.holds = held
-	for name, p := range t.pools {
-		if now := t.holdBefore(name); t.cluster == nil && now.Hold != p.ordered.Hold {
+	for key, p := range t.pools {
+		if now := t.holdBefore(key); t.cluster == nil && now.Hold != p.ordered.Hold {
 			p.ordered = now
 			p.options.HeldUntil = now.Until
 			p.update(time.Now())
@@ -310,8 +313,9 @@ func (t *Topology) retainHealth(m *Backend, now time.Time) {
 }
 
 // newBackend creates a backend, with the retained health of an earlier one at the same address.
-func (t *Topology) newBackend(k upstream.Key, e upstream.Endpoint, now time.Time) *Backend {
-	m := &Backend{live: upstream.NewBackend(k.Service, e)}
+func (t *Topology) newBackend(service plan.ServiceKey, e upstream.Endpoint, now time.Time) *Backend {
+	m := &Backend{service: service, live: upstream.NewBackend(service.String(), e)}
+	k := m.live.Key()
 	if r, ok := t.retained[k]; ok {
 		delete(t.retained, k)
 		if now.Before(r.until) {

@@ -28,14 +28,14 @@ type HealthChange struct {
 }
 
 // sendTransition passes a checker's transition to the control goroutine.
-func (t *Topology) sendTransition(ctx context.Context, transition health.Transition) {
-	t.loop.Send(ctx, func() { t.handleTransition(transition) })
+func (t *Topology) sendTransition(ctx context.Context, b *Backend, transition health.Transition) {
+	t.loop.Send(ctx, func() { t.handleTransition(b, transition) })
 }
 
 // handleTransition applies a transition of a checker. In a cluster the evaluator decides instead, until an upgrade closes the node.
-func (t *Topology) handleTransition(transition health.Transition) {
-	p, b := t.findBackend(transition.Backend)
-	if b == nil || t.cluster != nil {
+func (t *Topology) handleTransition(b *Backend, transition health.Transition) {
+	p := t.pools[b.service]
+	if p == nil || !slices.Contains(p.backends, b) || t.cluster != nil {
 		return
 	}
 	if transition.Up {
@@ -50,7 +50,7 @@ func (t *Topology) handleTransition(transition health.Transition) {
 func (t *Topology) ApplyHealth(changes []HealthChange, now time.Time) {
 	pools := make(map[*Pool]bool)
 	for _, c := range changes {
-		logHealth(t.backendLog(c.Backend.live), c, c.Backend.live.Health())
+		logHealth(t.backendLog(c.Backend), c, c.Backend.live.Health())
 		recordHealthEvent(&t.loop.Events, c, c.Backend.live.Health())
 		c.Backend.live.SetHealth(c.Health, now)
 		pools[c.Pool] = true
@@ -71,7 +71,7 @@ func (t *Topology) ApplyHealth(changes []HealthChange, now time.Time) {
 }
 
 // logCheckWarning reports a problem that a check has found. Checkers call it.
-func (t *Topology) logCheckWarning(b *upstream.Backend, status health.Status) {
+func (t *Topology) logCheckWarning(b *Backend, status health.Status) {
 	if !status.Conflict {
 		t.backendLog(b).Warn("health check needs attention", "cause", status.Warning)
 		return
@@ -95,7 +95,7 @@ func logHealth(log *slog.Logger, c HealthChange, before upstream.Health) {
 // closeDown closes the connections to a backend that went down if the pool's options say so. HTTP requests leave an unresponsive
 // backend in any case.
 func (t *Topology) closeDown(p *Pool, b *Backend, now time.Time) {
-	if _, protocol := plan.SplitKey(b.live.Key().Service); protocol == "http" && p.unresponsive(b) {
+	if b.service.Protocol == plan.HTTP && p.unresponsive(b) {
 		b.live.SetSilent()
 		t.http.server.LeaveSilent(b.live)
 	}
@@ -104,7 +104,7 @@ func (t *Topology) closeDown(p *Pool, b *Backend, now time.Time) {
 	case p.keepsSessions(b):
 		p.inGrace, b.graceEnd = append(p.inGrace, b), now.Add(sessionGrace)
 	default:
-		t.closeBackend(b.live, accesslog.BackendDown)
+		t.closeBackend(b, accesslog.BackendDown)
 	}
 }
 
@@ -135,10 +135,10 @@ func isNoResponse(err error) bool {
 }
 
 // backendEvent returns an event about a backend.
-func backendEvent(kind string, b *upstream.Backend, text string) admin.Event {
-	e := admin.Event{Kind: kind, Backend: upstream.Show(b.Addr()), Text: text}
-	e.Service, e.Protocol = plan.SplitKey(b.Key().Service)
-	return e
+func backendEvent(kind string, b *Backend, text string) admin.Event {
+	return admin.Event{
+		Kind: kind, Service: b.service.Name, Protocol: string(b.service.Protocol), Backend: upstream.Show(b.live.Addr()), Text: text,
+	}
 }
 
 // recordHealthEvent adds a change of health, as logHealth logs it.
@@ -149,17 +149,16 @@ func recordHealthEvent(l *control.Events, c HealthChange, before upstream.Health
 	}
 	switch {
 	case c.Health == upstream.Down:
-		l.Warning(backendEvent("backend-down", c.Backend.live, "backend is down"+cause))
+		l.Warning(backendEvent("backend-down", c.Backend, "backend is down"+cause))
 	case c.Health == upstream.Up || before == upstream.Down:
-		l.Info(backendEvent("backend-up", c.Backend.live, "backend is up"+cause))
+		l.Info(backendEvent("backend-up", c.Backend, "backend is up"+cause))
 	}
 }
 
 // backendLog returns a logger with the attributes of a backend.
-func (t *Topology) backendLog(b *upstream.Backend) *slog.Logger {
-	k := b.Key()
-	log := t.log.With("service", plan.ServiceName(k), "backend", upstream.Show(k.Addr))
-	if name := b.Endpoint().Name; name != "" {
+func (t *Topology) backendLog(b *Backend) *slog.Logger {
+	log := t.log.With("service", b.service.Name, "backend", upstream.Show(b.live.Addr()))
+	if name := b.live.Endpoint().Name; name != "" {
 		log = log.With("name", name)
 	}
 	return log
@@ -219,7 +218,7 @@ func (t *Topology) reviewGrace(p *Pool, now time.Time) {
 		case now.Before(b.graceEnd) && p.keepsSessions(b):
 			return false
 		default:
-			t.closeBackend(b.live, accesslog.BackendDown)
+			t.closeBackend(b, accesslog.BackendDown)
 		}
 		return true
 	})

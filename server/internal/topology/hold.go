@@ -27,14 +27,14 @@ type holding struct {
 
 // checkHolds asks the servers of all pools that hold clients, if it is time to.
 func (t *Topology) checkHolds(now time.Time) {
-	for name, p := range t.pools {
+	for key, p := range t.pools {
 		if p.holding.begun.Load() && p.holding.due.IsZero() || !p.holding.due.IsZero() && !now.Before(p.holding.due) {
 			p.checkHold(now)
 			if p.holding.due.IsZero() || p.live.HasUsable() || p.live.Stats().Waiting == 0 {
 				continue
 			}
-			if plan := t.plan.Pool(name); plan != nil {
-				p.holding.starter.start(plan.OnDemand, name, t.log, now)
+			if plan := t.plan.Pool(key); plan != nil {
+				p.holding.starter.start(plan.OnDemand, key.Name, t.log, now)
 			}
 		}
 	}

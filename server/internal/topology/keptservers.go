@@ -80,7 +80,7 @@ func (b *Backend) downSince(now time.Time) time.Time {
 func (t *Topology) reviewKept() {
 	t.keptTimer = nil
 	now := time.Now()
-	for _, key := range control.SortedKeys(t.pools) {
+	for _, key := range plan.SortedKeys(t.pools) {
 		p := t.pools[key]
 		for _, from := range p.sources {
 			if len(from.former) == 0 {
@@ -88,7 +88,7 @@ func (t *Topology) reviewKept() {
 			}
 			before := from.kept
 			if from.updateKept(p, now); !slices.Equal(before, from.kept) {
-				t.finishSourceChange(t.refill(key, p, from, now))
+				t.finishSourceChange(t.refill(p, from, now))
 			}
 		}
 	}
@@ -113,10 +113,9 @@ func (t *Topology) ConfirmSources(want admin.ConfirmSources) (removed int, err e
 	err = fmt.Errorf("%w: no service with discovery is named %s", admin.ErrNoSuch, want.Service)
 	now := time.Now()
 	done := t.loop.Call(func() {
-		for _, key := range control.SortedKeys(t.pools) {
-			name, protocol := plan.SplitKey(key)
+		for _, key := range plan.SortedKeys(t.pools) {
 			p := t.pools[key]
-			if name != want.Service || want.Protocol != "" && protocol != want.Protocol || len(p.sources) == 0 {
+			if !key.Matches(want.Service, want.Protocol) || len(p.sources) == 0 {
 				continue
 			}
 			err = nil
@@ -125,7 +124,7 @@ func (t *Topology) ConfirmSources(want admin.ConfirmSources) (removed int, err e
 					continue
 				}
 				from.former, from.kept = nil, nil
-				c := t.refill(key, p, from, now)
+				c := t.refill(p, from, now)
 				removed += len(c.removed)
 				t.finishSourceChange(c)
 			}
@@ -143,25 +142,24 @@ func (t *Topology) ConfirmSources(want admin.ConfirmSources) (removed int, err e
 
 // logKept logs that servers stay in use although the last answer lacks them.
 func (t *Topology) logKept(c sourceChange) {
-	name, _ := plan.SplitKey(c.key)
 	var list []string
 	for _, e := range c.source.kept {
 		list = append(list, upstream.Show(e.Addr))
 	}
 	t.log.Warn("discovery names no server that passes its health check; earlier ones that do stay in use until it does, or you confirm",
-		"service", name, "source", c.source.plan.Name(), "kept", list, "confirm", "weir sources --service "+name+" --confirm")
+		"service", c.key.Name, "source", c.source.plan.Name(), "kept", list, "confirm", "weir sources --service "+c.key.Name+" --confirm")
 }
 
 // sourceState is what a new process knows of a source before its first answer.
 type sourceState struct {
-	Pool      string              `json:"pool"`
+	Pool      plan.ServiceKey     `json:"pool"`
 	Source    string              `json:"source"`
 	Resolver  string              `json:"resolver,omitempty"`
 	Endpoints []upstream.Endpoint `json:"endpoints"`
 }
 
 func (t *Topology) sourceStates() (all []sourceState) {
-	for _, key := range control.SortedKeys(t.pools) {
+	for _, key := range plan.SortedKeys(t.pools) {
 		for _, from := range t.pools[key].sources {
 			if list := from.endpoints(); len(list) > 0 && from.plan.Provided == nil {
 				all = append(all, sourceState{key, from.plan.Name(), from.plan.Resolver, list})
@@ -181,7 +179,7 @@ func (t *Topology) inheritSources(states []sourceState) {
 		for _, from := range p.sources {
 			if len(from.found) == 0 && from.plan.Name() == state.Source && from.plan.Resolver == state.Resolver {
 				from.found, from.inherited = state.Endpoints, true
-				t.refill(state.Pool, p, from, time.Now())
+				t.refill(p, from, time.Now())
 			}
 		}
 	}

@@ -57,7 +57,7 @@ func TestKeptProvidedServersAreInherited(t *testing.T) {
 	state := topo.inheritedState()
 	from.kept = nil
 	topo.inheritServers(state)
-	if m := topo.Pool("app").find(kept[0].Addr); m == nil || m.Checker() == nil {
+	if m := topo.Pool(plan.TCP.Key("app")).find(kept[0].Addr); m == nil || m.Checker() == nil {
 		t.Errorf("the kept server is not in use and checked: %+v", m)
 	}
 }

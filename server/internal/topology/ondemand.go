@@ -30,12 +30,11 @@ type starter struct {
 }
 
 // start runs the hook in the background, unless it runs already or has run a moment ago.
-func (s *starter) start(p plan.OnDemand, pool string, log *slog.Logger, now time.Time) {
+func (s *starter) start(p plan.OnDemand, service string, log *slog.Logger, now time.Time) {
 	if p.URL == "" && len(p.Command) == 0 || !s.last.IsZero() && now.Sub(s.last) < p.Interval || s.running.Swap(true) {
 		return
 	}
 	s.last = now
-	service, _ := plan.SplitKey(pool)
 	log = log.With("service", service)
 	log.Info("clients wait, onDemand starts the server")
 	go func() {

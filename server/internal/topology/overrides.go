@@ -26,35 +26,36 @@ func (t *Topology) HasOverride(service string, addr netip.AddrPort) bool {
 
 // ApplyAllOverrides applies the orders in force to all services.
 func (t *Topology) ApplyAllOverrides() {
-	for name := range t.pools {
-		t.ApplyOverrides(name)
+	for _, p := range t.pools {
+		t.applyPoolOverrides(p, time.Now())
 	}
 	t.reweigh(t.plan.WeightedKeys(), time.Now())
 }
 
-// ApplyOverrides applies the orders in force for a service, if it exists: to the backends of its pool, or to its share in a weighted one.
-func (t *Topology) ApplyOverrides(name string) {
-	now := time.Now()
-	if weighted, _, ok := cluster.CutPart(name); ok {
-		if t.plan.WeightedChildren(weighted) != nil {
-			t.reweigh([]string{weighted}, now)
-		}
-		return
+// ApplyOverrides applies the orders in force for the Service of a cluster.Target, if it exists: to the backends of its
+// pool, or to its share in a weighted one.
+func (t *Topology) ApplyOverrides(target string) {
+	service, _, isPart := cluster.CutPart(target)
+	switch key := plan.ParseServiceKey(service); {
+	case isPart && t.plan.WeightedChildren(key) != nil:
+		t.reweigh([]plan.ServiceKey{key}, time.Now())
+	case !isPart && t.pools[key] != nil:
+		t.applyPoolOverrides(t.pools[key], time.Now())
 	}
-	p, plan := t.pools[name], t.plan.Pool(name)
-	if p == nil {
-		return
-	}
-	t.fill(p, name, plan, p.endpoints(plan.Endpoints), now) // backends are neither added nor removed
-	t.drains.startTimedDrains(name, now)
+}
+
+func (t *Topology) applyPoolOverrides(p *Pool, now time.Time) {
+	want := t.plan.Pool(p.service)
+	t.fill(p, want, p.endpoints(want.Endpoints), now) // backends are neither added nor removed
+	t.drains.startTimedDrains(p.service, now)
 }
 
 // weighedChildren returns the services to which the one with a key distributes, with the weights that operators have ordered.
-func (t *Topology) weighedChildren(key string, children []plan.Child) []plan.Child {
+func (t *Topology) weighedChildren(key plan.ServiceKey, children []plan.Child) []plan.Child {
 	endpoints, shares := make([]upstream.Endpoint, len(children)), make([]int, len(children))
 	for i, c := range children {
 		endpoints[i].Weight = c.Weight
-		if o := t.orders.Order(cluster.PartOf(key, plan.ChildName(key, c)), netip.AddrPort{}); o.Weighed {
+		if o := t.orders.Order(cluster.PartOf(key.String(), c.Service), netip.AddrPort{}); o.Weighed {
 			endpoints[i].Weight, shares[i] = o.Weight, o.Share
 		}
 	}
@@ -67,28 +68,27 @@ func (t *Topology) weighedChildren(key string, children []plan.Child) []plan.Chi
 }
 
 // reweigh applies the orders for the weights of some weighted services.
-func (t *Topology) reweigh(keys []string, now time.Time) {
+func (t *Topology) reweigh(keys []plan.ServiceKey, now time.Time) {
 	var steps []plan.Step
 	for _, user := range t.plan.UsersOf(keys) {
-		steps = append(steps, plan.Step{Do: plan.ChooseService, Name: user})
+		steps = append(steps, plan.Step{Do: plan.ChooseService, Key: user})
 	}
 	a := newApplier(t, t.plan, steps, now)
 	for _, s := range steps {
 		a.commit(s)
 	}
 	for _, key := range keys {
-		name, protocol := plan.SplitKey(key)
-		if protocol != "http" {
+		if key.Protocol != plan.HTTP {
 			continue
 		}
-		if err := a.setHTTPService(name); err != nil {
-			t.log.Error("cannot update service; keeping the previous one", "service", name, "error", err) // not reached: compile has checked the cookie
+		if err := a.setHTTPService(key.Name); err != nil {
+			t.log.Error("cannot update service; keeping the previous one", "service", key.Name, "error", err) // not reached: compile has checked the cookie
 		}
 	}
 }
 
 // ServingPools appends the pools that can get the clients of a service: not mirrors, and not services without weight.
-func (t *Topology) ServingPools(pools []*Pool, key string) []*Pool {
+func (t *Topology) ServingPools(pools []*Pool, key plan.ServiceKey) []*Pool {
 	if p := t.pools[key]; p != nil {
 		if slices.Contains(pools, p) {
 			return pools
@@ -97,8 +97,8 @@ func (t *Topology) ServingPools(pools []*Pool, key string) []*Pool {
 	}
 	children := t.plan.ChildKeys(key)
 	weights := t.weighedChildren(key, t.plan.WeightedChildren(key))
-	if name, protocol := plan.SplitKey(key); protocol == "http" {
-		switch s := t.plan.HTTP.Services[name]; {
+	if key.Protocol == plan.HTTP {
+		switch s := t.plan.HTTP.Services[key.Name]; {
 		case s.Mirroring != nil:
 			children = children[:1]
 		case s.Highest != nil:
@@ -137,11 +137,11 @@ func (p *Pool) SetHold(h Hold, now time.Time) {
 const sharedWeight = 8000
 
 // weighed returns the endpoints of a pool with the weights that operators have ordered.
-func (t *Topology) weighed(pool string, endpoints []upstream.Endpoint) []upstream.Endpoint {
+func (t *Topology) weighed(p *Pool, endpoints []upstream.Endpoint) []upstream.Endpoint {
 	endpoints = slices.Clone(endpoints)
 	shares := make([]int, len(endpoints))
 	for i := range endpoints {
-		if o := t.orders.Order(pool, endpoints[i].Addr); o.Weighed {
+		if o := t.orders.Order(p.live.Service(), endpoints[i].Addr); o.Weighed {
 			endpoints[i].Weight, shares[i] = o.Weight, o.Share
 		}
 	}
@@ -179,12 +179,12 @@ func applyShares(endpoints []upstream.Endpoint, shares []int) {
 
 // WeightForShare returns the weight that an order with a share has for nodes of releases that know no shares: one with which the backend
 // gets no more than that. They ignore orders for parts of a weighted service.
-func (t *Topology) WeightForShare(o cluster.OperatorOrder) int {
-	p, others, priority := t.pools[o.Service], 0, 0
+func (t *Topology) WeightForShare(key plan.ServiceKey, o cluster.OperatorOrder) int {
+	p, others, priority := t.pools[key], 0, 0
 	if p == nil {
 		return 1
 	}
-	endpoints := p.endpoints(t.plan.Pool(o.Service).Endpoints)
+	endpoints := p.endpoints(t.plan.Pool(key).Endpoints)
 	for _, e := range endpoints {
 		if e.Addr == o.Backend {
 			priority = e.Priority

@@ -19,6 +19,7 @@ import (
 // Pool owns the backends of a service, their health checks and their discovery sources. Only Server.Run's goroutine writes it,
 // except for the atomic flags, which event loops set. live is the snapshot that event loops select backends from.
 type Pool struct {
+	service     plan.ServiceKey
 	live        *upstream.Pool
 	options     upstream.Options
 	backends    []*Backend
@@ -48,6 +49,7 @@ type Pool struct {
 
 // Backend is a backend of a pool with its health check.
 type Backend struct {
+	service plan.ServiceKey // never changes, so checkers may read it
 	live    *upstream.Backend
 	check   *plan.HealthCheck // nil = not checked
 	checker *health.Checker   // nil = not checked
@@ -71,9 +73,9 @@ type Backend struct {
 }
 
 // newPool returns a pool without backends. Event loops call wake when connections fail, so it must not block.
-func newPool(service string, wake func()) *Pool {
-	p := &Pool{wake: wake}
-	p.live = upstream.NewPool(service, func(*upstream.Backend) {
+func newPool(service plan.ServiceKey, wake func()) *Pool {
+	p := &Pool{service: service, wake: wake}
+	p.live = upstream.NewPool(service.String(), func(*upstream.Backend) {
 		p.ejectionDue.Store(true)
 		wake()
 	})
@@ -97,7 +99,7 @@ func (p *Pool) onFirstFailure(wake func(), clustered bool) {
 }
 
 // upstreamOptions returns the options of the live pool.
-func upstreamOptions(p *plan.Pool, service string) upstream.Options {
+func upstreamOptions(p *plan.Pool, service plan.ServiceKey) upstream.Options {
 	o := p.Options
 	o.Probed = waitsForFirstCheck(service, p.Check)
 	if p.TLS != nil {
@@ -121,9 +123,8 @@ var passwordKey = sync.OnceValue(func() *rsa.PrivateKey {
 
 // waitsForFirstCheck reports whether a new backend gets no connections before its first check has finished. Datagrams cannot be
 // queued that long.
-func waitsForFirstCheck(service string, c *plan.HealthCheck) bool {
-	_, protocol := plan.SplitKey(service)
-	return c != nil && protocol != "udp"
+func waitsForFirstCheck(service plan.ServiceKey, c *plan.HealthCheck) bool {
+	return c != nil && service.Protocol != plan.UDP
 }
 
 // set replaces options and backends.
@@ -163,7 +164,7 @@ func (p *Pool) find(addr netip.AddrPort) *Backend {
 
 // fill sets the options and backends of a pool, with the weights and drains that operators have ordered. Backends that the pool has
 // already stay the same objects. It returns the draining backends that it took back, and the backends that the pool no longer has.
-func (t *Topology) fill(p *Pool, name string, want *plan.Pool, endpoints []upstream.Endpoint, now time.Time) (
+func (t *Topology) fill(p *Pool, want *plan.Pool, endpoints []upstream.Endpoint, now time.Time) (
 	reclaimed []*draining, removed []*Backend) {
 	known := make(map[netip.AddrPort]*Backend, len(p.backends))
 	for _, m := range p.backends {
@@ -171,17 +172,16 @@ func (t *Topology) fill(p *Pool, name string, want *plan.Pool, endpoints []upstr
 	}
 	var members []*Backend
 	renamed := false
-	for _, e := range t.weighed(name, endpoints) {
-		order := t.orders.Order(name, e.Addr)
+	for _, e := range t.weighed(p, endpoints) {
+		order := t.orders.Order(p.live.Service(), e.Addr)
 		m := known[e.Addr]
 		delete(known, e.Addr)
 		if m == nil {
-			k := upstream.Key{Service: name, Addr: e.Addr}
-			if back := t.drains.reclaim(k); back != nil {
+			if back := t.drains.reclaim(p.service, e.Addr); back != nil {
 				m = back.backend
 				reclaimed = append(reclaimed, back)
 			} else {
-				m = t.newBackend(k, e, now)
+				m = t.newBackend(p.service, e, now)
 			}
 		}
 		if old := m.live.Endpoint(); old != e {
@@ -198,11 +198,11 @@ func (t *Topology) fill(p *Pool, name string, want *plan.Pool, endpoints []upstr
 			removed = append(removed, m)
 		}
 	}
-	o := upstreamOptions(want, name)
+	o := upstreamOptions(want, p.service)
 	o.HeldUntil = p.ordered.Until
 	p.set(o, members, now)
 	if renamed {
-		t.reconnectRenamed(name, now)
+		t.reconnectRenamed(p.service, now)
 	}
 	return reclaimed, removed
 }
@@ -214,6 +214,9 @@ func endpointsOf(members []*Backend) []upstream.Endpoint {
 	}
 	return endpoints
 }
+
+// Service returns the key of the pool's service.
+func (p *Pool) Service() plan.ServiceKey { return p.service }
 
 // Live returns the pool that event loops select backends from.
 func (p *Pool) Live() *upstream.Pool { return p.live }

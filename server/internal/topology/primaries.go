@@ -26,13 +26,13 @@ const (
 
 // primaries has the records of all services. Only Run's goroutine uses it, except for the channels.
 type primaries struct {
-	entries   map[string]PrimaryEntry // by pool
-	unsettled bool                    // the records of the other nodes have not arrived yet
+	entries   map[plan.ServiceKey]PrimaryEntry // by pool
+	unsettled bool                             // the records of the other nodes have not arrived yet
 
 	topology *Topology
-	signal   func()                       // schedules sync; safe on any goroutine
-	unsaved  chan map[string]PrimaryEntry // capacity 1: the next content of the file
-	synced   map[string]PrimaryEntry      // as last saved and passed on
+	signal   func()                                // schedules sync; safe on any goroutine
+	unsaved  chan map[plan.ServiceKey]PrimaryEntry // capacity 1: the next content of the file
+	synced   map[plan.ServiceKey]PrimaryEntry      // as last saved and passed on
 }
 
 // PrimaryEntry is the record of a service, with what only applies to this node.
@@ -45,7 +45,7 @@ type PrimaryEntry struct {
 }
 
 func newPrimaries(t *Topology) *primaries {
-	r := &primaries{topology: t, entries: make(map[string]PrimaryEntry), unsaved: make(chan map[string]PrimaryEntry, 1)}
+	r := &primaries{topology: t, entries: make(map[plan.ServiceKey]PrimaryEntry), unsaved: make(chan map[plan.ServiceKey]PrimaryEntry, 1)}
 	r.signal = t.loop.NewSignal(r.Sync)
 	t.loop.Relay.Handle(messagePrimaries, r.adoptPrimaries)
 	return r
@@ -62,13 +62,13 @@ func (r *primaries) PeersArrived() {
 	if t := r.topology; r.unsettled {
 		r.unsettled = false
 		for service, p := range t.pools {
-			t.primaries.updateRoles(service, p, t.plan.Pool(service))
+			t.primaries.updateRoles(p, t.plan.Pool(service))
 		}
 	}
 }
 
 // Appoint makes a server the primary of a service that elects one, and returns the new record.
-func (r *primaries) Appoint(service string, server netip.AddrPort) (health.PrimaryRecord, error) {
+func (r *primaries) Appoint(service plan.ServiceKey, server netip.AddrPort) (health.PrimaryRecord, error) {
 	peers := r.topology.pools[service].roles.Peers
 	if err := peers.Appoint(server); err != nil {
 		return health.PrimaryRecord{}, err
@@ -78,7 +78,7 @@ func (r *primaries) Appoint(service string, server netip.AddrPort) (health.Prima
 }
 
 // merge adds a record to the entry of a service.
-func (r *primaries) merge(service string, record health.PrimaryRecord) {
+func (r *primaries) merge(service plan.ServiceKey, record health.PrimaryRecord) {
 	e, known := r.entries[service]
 	if !known && len(r.entries) >= maxPrimaries {
 		return
@@ -96,15 +96,15 @@ func (e PrimaryEntry) merge(record health.PrimaryRecord) PrimaryEntry {
 }
 
 // restore adds the entries of the file or of the process that this one replaces.
-func (r *primaries) restore(entries map[string]PrimaryEntry) {
+func (r *primaries) restore(entries map[plan.ServiceKey]PrimaryEntry) {
 	for service, e := range entries {
 		r.entries[service] = e.merge(r.entries[service].Record)
 	}
 }
 
 // own returns the entries of the services that this node has or has had.
-func (r *primaries) own() map[string]PrimaryEntry {
-	own := make(map[string]PrimaryEntry)
+func (r *primaries) own() map[plan.ServiceKey]PrimaryEntry {
+	own := make(map[plan.ServiceKey]PrimaryEntry)
 	for service, e := range r.entries {
 		if !e.foreign && !e.Record.Equal(health.PrimaryRecord{}) {
 			own[service] = e
@@ -114,7 +114,7 @@ func (r *primaries) own() map[string]PrimaryEntry {
 }
 
 // updateRoles tells the role checks of a pool about its servers, and gives them the record. Call it when servers or sources have changed.
-func (r *primaries) updateRoles(service string, p *Pool, want *plan.Pool) {
+func (r *primaries) updateRoles(p *Pool, want *plan.Pool) {
 	if want == nil || want.Check == nil || want.Check.Params.Role.Want == "" {
 		return
 	}
@@ -132,7 +132,7 @@ func (r *primaries) updateRoles(service string, p *Pool, want *plan.Pool) {
 		}
 	}
 	if want.ElectsPrimary() {
-		e := r.entries[service]
+		e := r.entries[p.service]
 		if e.Listed != "" && !want.Lists(e.Listed) {
 			m.Removed = e.Record.Addr
 		}
@@ -157,7 +157,7 @@ func (p *Pool) listedAs(addr netip.AddrPort, want *plan.Pool) string {
 }
 
 // Adopt applies a record of another node or process.
-func (r *primaries) Adopt(service string, record health.PrimaryRecord) {
+func (r *primaries) Adopt(service plan.ServiceKey, record health.PrimaryRecord) {
 	r.merge(service, record)
 	if p := r.topology.pools[service]; p != nil && r.topology.plan.Pool(service).ElectsPrimary() {
 		p.roles.Peers.Adopt(record)
@@ -166,7 +166,7 @@ func (r *primaries) Adopt(service string, record health.PrimaryRecord) {
 
 // adoptPrimaries applies the records of the process that has replaced this one.
 func (r *primaries) adoptPrimaries(decode func(any) error) {
-	var entries map[string]PrimaryEntry
+	var entries map[plan.ServiceKey]PrimaryEntry
 	if decode(&entries) != nil {
 		return
 	}
@@ -194,8 +194,7 @@ func (r *primaries) Sync() {
 	}
 	for service, e := range entries {
 		if addr := e.Record.Addr; addr.IsValid() && addr != p.synced[service].Record.Addr {
-			name, _ := plan.SplitKey(service)
-			r.topology.log.Info("primary recorded", "service", name, "backend", upstream.Show(addr))
+			r.topology.log.Info("primary recorded", "service", service.Name, "backend", upstream.Show(addr))
 		}
 	}
 	p.synced = entries
@@ -208,21 +207,21 @@ func (r *primaries) Sync() {
 }
 
 // closeRemovedPrimaries closes the sessions with former primaries that are no longer listed, and so have no check that would.
-func (r *primaries) closeRemovedPrimaries(entries map[string]PrimaryEntry) {
+func (r *primaries) closeRemovedPrimaries(entries map[plan.ServiceKey]PrimaryEntry) {
 	for _, l := range r.topology.drains.draining {
 		if l.backend == nil {
 			continue
 		}
-		k := l.backend.live.Key()
-		plan, primary := r.topology.plan.Pool(k.Service), entries[k.Service].Record.Addr
-		if plan.ElectsPrimary() && plan.Options.CloseOnDown && primary.IsValid() && primary != k.Addr {
-			r.topology.closeBackend(l.backend.live, accesslog.BackendDown)
+		b := l.backend
+		plan, primary := r.topology.plan.Pool(b.service), entries[b.service].Record.Addr
+		if plan.ElectsPrimary() && plan.Options.CloseOnDown && primary.IsValid() && primary != b.live.Addr() {
+			r.topology.closeBackend(b, accesslog.BackendDown)
 		}
 	}
 }
 
 // collectPrimaries updates the entries from the pools, and returns those of this node.
-func (r *primaries) collectPrimaries(now time.Time) map[string]PrimaryEntry {
+func (r *primaries) collectPrimaries(now time.Time) map[plan.ServiceKey]PrimaryEntry {
 	primaries := r
 	for service, e := range primaries.entries {
 		switch {

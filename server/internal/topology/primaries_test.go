@@ -10,6 +10,7 @@ import (
 	"github.com/weirlb/weir/health"
 	"github.com/weirlb/weir/server/internal/control"
 	"github.com/weirlb/weir/server/internal/parttest"
+	"github.com/weirlb/weir/server/internal/plan"
 	"github.com/weirlb/weir/upstream"
 )
 
@@ -20,7 +21,7 @@ func TestPrimariesFromEarlierRelease(t *testing.T) {
 		{Key: upstream.Key{Service: "db", Addr: promoted}, Health: upstream.Up},
 		{Key: upstream.Key{Service: "web", Addr: old}, Health: upstream.Up},
 	}, time.Now())
-	if r := got["db"].Record; len(got) != 1 || r.Addr != promoted || r.Fences[0].Addr != old || r.Fences[0].Kind != health.Replaced {
+	if r := got[plan.TCP.Key("db")].Record; len(got) != 1 || r.Addr != promoted || r.Fences[0].Addr != old || r.Fences[0].Kind != health.Replaced {
 		t.Errorf("%+v", got)
 	}
 }
@@ -30,7 +31,7 @@ func TestPrimariesFile(t *testing.T) {
 		"lineage": {"timeline": 2}, "fences": [{"address": "10.0.0.1:1", "kind": 2, "claim": 7, "version": 5}]}}}}`
 	f := primariesFile{path: PrimariesPath(nil, t.TempDir()), log: slog.New(slog.DiscardHandler)}
 	parttest.Write(t, f.path, format1)
-	want := map[string]PrimaryEntry{"db": {Listed: "10.0.0.2:1", Record: health.PrimaryRecord{
+	want := map[plan.ServiceKey]PrimaryEntry{plan.TCP.Key("db"): {Listed: "10.0.0.2:1", Record: health.PrimaryRecord{
 		Addr: netip.MustParseAddrPort("10.0.0.2:1"), Term: 5, Lineage: health.Lineage{Timeline: 2},
 		Fences: []health.Fence{{Addr: netip.MustParseAddrPort("10.0.0.1:1"), Kind: health.Replaced, Claim: 7, Version: 5}},
 	}}}

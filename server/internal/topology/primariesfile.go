@@ -28,8 +28,8 @@ const (
 // savedPrimaries is the content of the file. It is separate from the cluster's state file, because a single node needs it too, and
 // because earlier releases drop what they do not know when they rewrite that file.
 type savedPrimaries struct {
-	Format   int                     `json:"format"`
-	Services map[string]PrimaryEntry `json:"services"`
+	Format   int                              `json:"format"`
+	Services map[plan.ServiceKey]PrimaryEntry `json:"services"`
 }
 
 // primariesFile stores the records of primaries. Without a path it stores nothing.
@@ -50,7 +50,7 @@ func PrimariesPath(c *plan.Cluster, stateDir string) string {
 }
 
 // read returns the stored entries. An unusable file is renamed.
-func (f primariesFile) read() map[string]PrimaryEntry {
+func (f primariesFile) read() map[plan.ServiceKey]PrimaryEntry {
 	file, err := os.Open(f.path)
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) {
 		return nil
@@ -72,7 +72,7 @@ func (f primariesFile) read() map[string]PrimaryEntry {
 	return saved.Services
 }
 
-func (f primariesFile) write(entries map[string]PrimaryEntry) error {
+func (f primariesFile) write(entries map[plan.ServiceKey]PrimaryEntry) error {
 	if f.path == "" {
 		return nil
 	}
@@ -87,8 +87,8 @@ func (f primariesFile) write(entries map[string]PrimaryEntry) error {
 }
 
 // keep writes what arrives on unsaved, and repeats failed writes, until ctx ends.
-func (f primariesFile) keep(ctx context.Context, unsaved <-chan map[string]PrimaryEntry) {
-	var entries map[string]PrimaryEntry
+func (f primariesFile) keep(ctx context.Context, unsaved <-chan map[plan.ServiceKey]PrimaryEntry) {
+	var entries map[plan.ServiceKey]PrimaryEntry
 	var retry <-chan time.Time // nil = entries are saved
 	for {
 		select {

@@ -183,10 +183,10 @@ func visible(t *rapid.T, topo *Topology) string {
 		b.WriteString("\n")
 		for _, r := range e.routes {
 			fmt.Fprintf(&b, "  %s %s %d %d", r.Name, r.Rule, r.Priority, r.TLS)
-			if r.Service != topo.services[r.Service.Name()] {
+			if r.Service != topo.services[plan.TCP.Key(r.Service.Name())] {
 				t.Fatalf("route %s leads to a service that is not in force", r.Name)
 			}
-			fmt.Fprintf(&b, " to %s by %v", r.Service.Name(), shares(topo.choosers[r.Service.Name()]))
+			fmt.Fprintf(&b, " to %s by %v", r.Service.Name(), shares(topo.choosers[plan.TCP.Key(r.Service.Name())]))
 			for _, m := range r.Middlewares {
 				fmt.Fprintf(&b, " via %s", nameOfMiddleware(t, topo, m))
 			}
@@ -201,10 +201,10 @@ func visible(t *rapid.T, topo *Topology) string {
 	fmt.Fprintf(&b, "http middlewares %v services %v routers %v transports %v\n", control.SortedKeys(topo.http.middlewares), control.SortedKeys(topo.http.services),
 		control.SortedKeys(topo.http.routers), control.SortedKeys(topo.http.transports))
 	fmt.Fprintf(&b, "resolvers %v\n", control.SortedKeys(topo.resolvers))
-	fmt.Fprintf(&b, "udp services %v\n", control.SortedKeys(topo.udpServices))
-	fmt.Fprintf(&b, "middlewares %v services %v tls %v certificates %d\n", control.SortedKeys(topo.middlewares), control.SortedKeys(topo.services),
+	fmt.Fprintf(&b, "udp services %v\n", plan.SortedKeys(topo.udpServices))
+	fmt.Fprintf(&b, "middlewares %v services %v tls %v certificates %d\n", plan.SortedKeys(topo.middlewares), plan.SortedKeys(topo.services),
 		control.SortedKeys(topo.tls.tlsConfigs), len(topo.tls.certificates.Load().Fallback))
-	for _, name := range control.SortedKeys(topo.pools) {
+	for _, name := range plan.SortedKeys(topo.pools) {
 		p := topo.pools[name]
 		fmt.Fprintf(&b, "pool %s %+v\n", name, p.live.Options())
 		for _, s := range p.sources {
@@ -236,7 +236,7 @@ func visibleUDP(t *rapid.T, topo *Topology, e *Entrypoint) string {
 	if r == nil {
 		return "  udp to nobody\n"
 	}
-	key := plan.UDPKey(r.Service.Name())
+	key := plan.UDP.Key(r.Service.Name())
 	if r.Service != topo.udpServices[key] {
 		t.Fatalf("udp router %s leads to a service that is not in force", r.Name)
 	}
@@ -300,7 +300,7 @@ func shares(c upstream.Chooser) map[string]int {
 func nameOfMiddleware(t *rapid.T, topo *Topology, m l4.Middleware) string {
 	for name, known := range topo.middlewares {
 		if known == m {
-			return name
+			return name.String()
 		}
 	}
 	t.Fatal("a route asks a middleware that is not in force")

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/server/internal/control"
-	"github.com/weirlb/weir/server/internal/plan"
 	"github.com/weirlb/weir/upstream"
 )
 
@@ -20,17 +19,17 @@ type rebalancing struct {
 
 // rebalance moves connections of all pools that are due.
 func (t *Topology) rebalance(now time.Time) {
-	for name, p := range t.pools {
+	for _, p := range t.pools {
 		if r := &p.rebalancing; !r.due.IsZero() && !now.Before(r.due) {
-			t.rebalancePool(name, p, now)
+			t.rebalancePool(p, now)
 		}
 	}
 }
 
-func (t *Topology) rebalancePool(name string, p *Pool, now time.Time) {
+func (t *Topology) rebalancePool(p *Pool, now time.Time) {
 	r := &p.rebalancing
 	if r.moves != nil && !now.Before(r.until) {
-		t.endRebalance(name, r)
+		t.endRebalance(p)
 	}
 	joined, next := p.joined(now)
 	if r.due = next; r.moves != nil {
@@ -40,7 +39,7 @@ func (t *Topology) rebalancePool(name string, p *Pool, now time.Time) {
 		}
 		stopped := *r
 		p.stopRebalance() // one more has joined, or one is not usable any more
-		t.logRebalance(name, &stopped, "stopped moving connections to new servers")
+		t.logRebalance(p, &stopped, "stopped moving connections to new servers")
 	}
 	if len(joined) > 0 && now.Before(t.trialEnd) { // they may be gone soon
 		r.due = control.Earlier(next, t.trialEnd)
@@ -50,12 +49,12 @@ func (t *Topology) rebalancePool(name string, p *Pool, now time.Time) {
 		return
 	}
 	r.to = joined
-	t.startRebalance(name, p, now)
+	t.startRebalance(p, now)
 	r.due = control.Earlier(next, r.until)
 }
 
 // startRebalance begins to end the surplus of the other servers.
-func (t *Topology) startRebalance(name string, p *Pool, now time.Time) {
+func (t *Topology) startRebalance(p *Pool, now time.Time) {
 	all, to := make(map[*upstream.Backend]bool), make([]*upstream.Backend, len(p.rebalancing.to))
 	for _, m := range p.backends {
 		all[m.live] = true
@@ -66,35 +65,34 @@ func (t *Topology) startRebalance(name string, p *Pool, now time.Time) {
 	}
 	until := now.Add(p.options.Rebalance)
 	r.moves = p.live.Rebalance(to)
-	_, protocol := plan.SplitKey(name)
-	r.stop = t.endLastingOfBackends(ending{protocol: protocol, backends: all, moves: r.moves}, now, until)
+	r.stop = t.endLastingOfBackends(ending{protocol: p.service.Protocol, backends: all, moves: r.moves}, now, until)
 	r.until = until.Add(lastEnds)
 	if _, surplus := r.moves.Progress(); surplus == 0 {
-		t.endRebalance(name, r)
+		t.endRebalance(p)
 		return
 	}
-	t.logRebalance(name, r, "moving connections to new servers")
+	t.logRebalance(p, r, "moving connections to new servers")
 }
 
 // endRebalance remembers that the servers have got their share. Clients that have not come back yet still get them.
-func (t *Topology) endRebalance(name string, r *rebalancing) {
+func (t *Topology) endRebalance(p *Pool) {
+	r := &p.rebalancing
 	for _, m := range r.to {
 		m.balanced = m.live.Status().Since
 	}
 	if _, surplus := r.moves.Progress(); surplus > 0 {
-		t.logRebalance(name, r, "moved connections to new servers")
+		t.logRebalance(p, r, "moved connections to new servers")
 	}
 	r.moves, r.until = nil, time.Time{}
 }
 
-func (t *Topology) logRebalance(name string, r *rebalancing, text string) {
+func (t *Topology) logRebalance(p *Pool, r *rebalancing, text string) {
 	var servers []string
 	for _, m := range r.to {
 		servers = append(servers, upstream.Show(m.live.Addr()))
 	}
 	moved, surplus := r.moves.Progress()
-	service, _ := plan.SplitKey(name)
-	t.log.Info(text, "service", service, "backends", servers, "moved", moved, "surplus", surplus)
+	t.log.Info(text, "service", p.service.Name, "backends", servers, "moved", moved, "surplus", surplus)
 }
 
 // joined returns the servers that have joined, have not got their share yet, and are past their slow start. next is when that of

@@ -12,6 +12,7 @@ import (
 	"github.com/weirlb/weir/server/internal/control"
 	"github.com/weirlb/weir/server/internal/handover"
 	"github.com/weirlb/weir/server/internal/parttest"
+	"github.com/weirlb/weir/server/internal/plan"
 	"github.com/weirlb/weir/upstream"
 )
 
@@ -50,7 +51,7 @@ func TestReleasedUpgradeOffer(t *testing.T) {
 			},
 		},
 		Sources: []sourceState{
-			{Pool: "files@http", Source: "file servers.json", Endpoints: []upstream.Endpoint{{Addr: down, Weight: 1}, {Addr: up, Weight: 1}}},
+			{Pool: plan.HTTP.Key("files"), Source: "file servers.json", Endpoints: []upstream.Endpoint{{Addr: down, Weight: 1}, {Addr: up, Weight: 1}}},
 		},
 		Orders: []cluster.OperatorOrder{
 			{Target: cluster.Target{Service: "files@http"}, Aspect: cluster.Drain, By: "alice", Stamp: stamp(1798271604788), Over: 1798271604705},

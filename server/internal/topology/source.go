@@ -1,7 +1,6 @@
 package topology
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -67,7 +66,7 @@ type ProvidedServers struct {
 // as it is. If a pool has changed, beforePublish is called before the new view is published.
 func (t *Topology) UpdateProvidedServers(lookup func(plan.ProvidedService) (ProvidedServers, bool), now time.Time, beforePublish func()) {
 	var changes []sourceChange
-	for key, p := range t.pools {
+	for _, p := range t.pools {
 		for _, s := range p.sources {
 			if s.plan.Provided == nil {
 				continue
@@ -83,13 +82,13 @@ func (t *Topology) UpdateProvidedServers(lookup func(plan.ProvidedService) (Prov
 			if len(servers.Endpoints) == 0 {
 				status.Outcome = discovery.Empty
 			}
-			changes = append(changes, t.updateSource(key, p, s, discovery.Update{Endpoints: servers.Endpoints, Status: status}, now))
+			changes = append(changes, t.updateSource(p, s, discovery.Update{Endpoints: servers.Endpoints, Status: status}, now))
 		}
 	}
 	if len(changes) == 0 {
 		return
 	}
-	slices.SortFunc(changes, func(a, b sourceChange) int { return cmp.Compare(a.key, b.key) })
+	slices.SortFunc(changes, func(a, b sourceChange) int { return a.key.Compare(b.key) })
 	for _, c := range changes {
 		t.logSourceChange(c)
 	}

@@ -17,8 +17,8 @@ const lastEnds = 250 * time.Millisecond
 
 // timedDrain has the backends of a pool whose open connections end because an operator has drained them over a time.
 type timedDrain struct {
-	until  map[*upstream.Backend]time.Time // when the last connection ends
-	ended  map[*upstream.Backend]bool      // that time has come
+	until  map[*Backend]time.Time // when the last connection ends
+	ended  map[*Backend]bool      // that time has come
 	cancel []func()
 }
 
@@ -34,18 +34,18 @@ func (e *timedDrain) next() (next time.Time) {
 
 // startTimedDrains makes the connections of a pool's backends end as the orders in force say. Connections that are being ended already keep their
 // schedule.
-func (d *Drainer) startTimedDrains(pool string, now time.Time) {
-	want, drained := make(map[*upstream.Backend]time.Time), make(map[*upstream.Backend]bool)
+func (d *Drainer) startTimedDrains(pool plan.ServiceKey, now time.Time) {
+	want, drained := make(map[*Backend]time.Time), make(map[*upstream.Backend]bool)
 	for _, m := range d.topology.pools[pool].backends {
-		o := d.topology.orders.Order(pool, m.live.Addr())
+		o := d.topology.orders.Order(pool.String(), m.live.Addr())
 		if o.Drained {
 			drained[m.live] = true
 		}
 		if until := timedDrainEnd(o, now); !until.IsZero() {
-			want[m.live] = until
+			want[m] = until
 		}
 	}
-	if _, protocol := plan.SplitKey(pool); protocol == "http" && len(drained) > 0 {
+	if pool.Protocol == plan.HTTP && len(drained) > 0 {
 		d.topology.http.server.CloseIdle(drained)
 	}
 	old := d.timedDrains[pool]
@@ -61,19 +61,18 @@ func (d *Drainer) startTimedDrains(pool string, now time.Time) {
 	if len(want) == 0 {
 		return
 	}
-	e := &timedDrain{until: want, ended: make(map[*upstream.Backend]bool)}
+	e := &timedDrain{until: want, ended: make(map[*Backend]bool)}
 	d.timedDrains[pool] = e
 	together := make(map[time.Time]map[*upstream.Backend]bool)
 	for b, until := range want {
 		if together[until] == nil {
 			together[until] = make(map[*upstream.Backend]bool)
 		}
-		together[until][b] = true
+		together[until][b.live] = true
 	}
-	_, protocol := plan.SplitKey(pool)
 	for until, backends := range together {
 		if until.After(now) {
-			e.cancel = append(e.cancel, d.topology.endLastingOfBackends(ending{protocol: protocol, backends: backends}, now, until))
+			e.cancel = append(e.cancel, d.topology.endLastingOfBackends(ending{protocol: pool.Protocol, backends: backends}, now, until))
 		}
 	}
 }
@@ -100,8 +99,8 @@ func (d *Drainer) endTimedDrains(now time.Time) {
 				continue
 			}
 			e.ended[b] = true
-			if _, protocol := plan.SplitKey(pool); protocol == "http" {
-				d.topology.http.server.EndRequests(b, accesslog.Drain)
+			if pool.Protocol == plan.HTTP {
+				d.topology.http.server.EndRequests(b.live, accesslog.Drain)
 			} else {
 				d.topology.closeBackend(b, accesslog.Drain)
 			}

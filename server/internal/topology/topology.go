@@ -55,12 +55,12 @@ type Topology struct {
 	cluster        ClusterDelegate // nil unless this process is a running cluster node
 
 	plan        *plan.Plan
-	middlewares map[string]l4.Middleware
+	middlewares map[plan.MiddlewareKey]l4.Middleware
 	limits      *limit.Cluster // counts for cluster-wide limits
-	pools       map[string]*Pool
-	services    map[string]*l4.Service
-	udpServices map[string]*l4.UDPService
-	choosers    map[string]upstream.Chooser // how each service selects a backend
+	pools       map[plan.ServiceKey]*Pool
+	services    map[plan.ServiceKey]*l4.Service
+	udpServices map[plan.ServiceKey]*l4.UDPService
+	choosers    map[plan.ServiceKey]upstream.Chooser // how each service selects a backend
 	http        httpTopology
 	entrypoints map[string]*Entrypoint
 	retained    map[upstream.Key]retainedHealth
@@ -111,7 +111,7 @@ type ClusterDelegate interface {
 	// ConnectsFailed is called when connections to backends may have begun to fail; see Pool.TakeConnectFailure.
 	ConnectsFailed(now time.Time)
 	// PublishPrimaries shares this node's records of primaries.
-	PublishPrimaries(map[string]PrimaryEntry)
+	PublishPrimaries(map[plan.ServiceKey]PrimaryEntry)
 }
 
 // New returns an empty topology, whose event loops Open starts.
@@ -121,12 +121,12 @@ func New(loop *control.Loop) *Topology {
 		resolvers:   make(map[string]*discovery.Resolver),
 		files:       &discovery.Watcher{Failed: control.WarnPolling(loop.Log, "discovery files")},
 		plan:        &plan.Plan{},
-		middlewares: make(map[string]l4.Middleware),
+		middlewares: make(map[plan.MiddlewareKey]l4.Middleware),
 		limits:      limit.NewCluster(cluster.MaxDatagram),
-		pools:       make(map[string]*Pool),
-		services:    make(map[string]*l4.Service),
-		udpServices: make(map[string]*l4.UDPService),
-		choosers:    make(map[string]upstream.Chooser),
+		pools:       make(map[plan.ServiceKey]*Pool),
+		services:    make(map[plan.ServiceKey]*l4.Service),
+		udpServices: make(map[plan.ServiceKey]*l4.UDPService),
+		choosers:    make(map[plan.ServiceKey]upstream.Chooser),
 		entrypoints: make(map[string]*Entrypoint),
 		retained:    make(map[upstream.Key]retainedHealth),
 		orders:      cluster.NewOperatorOrders("", nil),
@@ -135,7 +135,7 @@ func New(loop *control.Loop) *Topology {
 	t.probeCallbacks = probeCallbacks{onTransition: t.sendTransition, onWarning: t.logCheckWarning, pace: new(health.Pace), sessions: new(health.Sessions)}
 	t.primaries = newPrimaries(t)
 	t.views.current.Store(new(View))
-	t.drains = Drainer{topology: t, timedDrains: make(map[string]*timedDrain)}
+	t.drains = Drainer{topology: t, timedDrains: make(map[plan.ServiceKey]*timedDrain)}
 	t.http3 = http3State{topology: t, listeners: make(map[string]http3Listener)}
 	_, _ = rand.Read(t.http3.resetKey[:]) // never fails
 	t.tls = TLS{topology: t, tlsConfigs: make(map[string]*tls.Config)}
@@ -200,28 +200,16 @@ func (t *Topology) Apply(to *plan.Plan, now time.Time) ([]plan.Step, error) {
 	return steps, nil
 }
 
-// findBackend returns a backend in use and its pool, nil if it has been removed.
-func (t *Topology) findBackend(b *upstream.Backend) (*Pool, *Backend) {
-	p := t.pools[b.Key().Service]
-	if p == nil {
-		return nil, nil
-	}
-	if m := p.find(b.Addr()); m != nil && m.live == b {
-		return p, m
-	}
-	return nil, nil
-}
-
 // closeBackend closes all connections and flows to a backend.
-func (t *Topology) closeBackend(b *upstream.Backend, reason accesslog.Reason) {
-	t.options.Offload.EndFlows(func(_ string, other *upstream.Backend) bool { return other == b }, reason, time.Time{})
-	switch _, protocol := plan.SplitKey(b.Key().Service); protocol {
-	case "http":
-		t.http.server.CloseBackend(b, reason)
-	case "udp":
-		t.engine.CloseBackendFlows(b)
+func (t *Topology) closeBackend(b *Backend, reason accesslog.Reason) {
+	t.options.Offload.EndFlows(func(_ string, other *upstream.Backend) bool { return other == b.live }, reason, time.Time{})
+	switch b.service.Protocol {
+	case plan.HTTP:
+		t.http.server.CloseBackend(b.live, reason)
+	case plan.UDP:
+		t.engine.CloseBackendFlows(b.live)
 	default:
-		t.engine.CloseBackend(b, reason)
+		t.engine.CloseBackend(b.live, reason)
 	}
 }
 
@@ -264,10 +252,10 @@ func (t *Topology) AccessLog() *accesslog.Writer { return t.accessLog }
 func (t *Topology) Limits() *limit.Cluster { return t.limits }
 
 // Pool returns the pool of a service, or nil.
-func (t *Topology) Pool(key string) *Pool { return t.pools[key] }
+func (t *Topology) Pool(key plan.ServiceKey) *Pool { return t.pools[key] }
 
 // Pools returns all pools with the keys of their services, in no particular order.
-func (t *Topology) Pools() iter.Seq2[string, *Pool] { return maps.All(t.pools) }
+func (t *Topology) Pools() iter.Seq2[plan.ServiceKey, *Pool] { return maps.All(t.pools) }
 
 // Entrypoint returns an open entrypoint, or nil.
 func (t *Topology) Entrypoint(name string) *Entrypoint { return t.entrypoints[name] }
@@ -284,7 +272,7 @@ func (t *Topology) Entrypoints() iter.Seq2[string, *Entrypoint] {
 }
 
 // Tallies returns the counters that a connection from an entrypoint to a service adds to.
-func (t *Topology) Tallies(entrypoint, service string) [2]l4.Tally {
+func (t *Topology) Tallies(entrypoint string, service plan.ServiceKey) [2]l4.Tally {
 	e := t.entrypoints[entrypoint]
 	if e.udp != nil {
 		return [2]l4.Tally{e.udp.Tally(), t.udpServices[service].Tally()}

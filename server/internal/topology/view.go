@@ -3,6 +3,7 @@ package topology
 import (
 	"maps"
 	"net/netip"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -14,7 +15,6 @@ import (
 	"github.com/weirlb/weir/internal/telemetry/span"
 	"github.com/weirlb/weir/l4"
 	"github.com/weirlb/weir/l7/exchange"
-	"github.com/weirlb/weir/server/internal/control"
 	"github.com/weirlb/weir/server/internal/plan"
 	"github.com/weirlb/weir/server/internal/system"
 	"github.com/weirlb/weir/upstream"
@@ -33,9 +33,9 @@ type View struct {
 	AccessLog         *accesslog.Writer
 	Spans             *span.Queue
 	Entrypoints       map[string]*Entrypoint
-	Services          map[string]*l4.Service
-	UDPServices       map[string]*l4.UDPService
-	Pools             map[string]*upstream.Pool
+	Services          map[plan.ServiceKey]*l4.Service
+	UDPServices       map[plan.ServiceKey]*l4.UDPService
+	Pools             map[plan.ServiceKey]*upstream.Pool
 	Backends          []BackendView
 	Sources           []SourceView
 	HTTP              HTTPView
@@ -44,6 +44,7 @@ type View struct {
 
 // BackendView is a backend with its health check.
 type BackendView struct {
+	Service plan.ServiceKey
 	Backend *upstream.Backend
 	Checker *health.Checker // nil = not checked
 }
@@ -78,7 +79,7 @@ func (t *Topology) Publish() {
 		Entrypoints: make(map[string]*Entrypoint),
 		Services:    maps.Clone(t.services),
 		UDPServices: maps.Clone(t.udpServices),
-		Pools:       make(map[string]*upstream.Pool),
+		Pools:       make(map[plan.ServiceKey]*upstream.Pool),
 		HTTP:        t.http.view(),
 		HTTP3:       t.http3.http3View(),
 
@@ -92,17 +93,17 @@ func (t *Topology) Publish() {
 	for name, e := range t.entrypoints {
 		v.Entrypoints[name] = new(*e)
 	}
-	for _, name := range control.SortedKeys(t.pools) {
-		p := t.pools[name]
-		v.Pools[name] = p.live
+	for _, key := range plan.SortedKeys(t.pools) {
+		p := t.pools[key]
+		v.Pools[key] = p.live
 		for _, m := range p.backends {
-			v.Backends = append(v.Backends, BackendView{m.live, m.checker})
+			v.Backends = append(v.Backends, BackendView{key, m.live, m.checker})
 		}
 	}
 	v.Sources = t.sourceViews()
 	for _, l := range t.drains.draining {
 		if l.backend != nil {
-			v.Backends = append(v.Backends, BackendView{l.backend.live, nil})
+			v.Backends = append(v.Backends, BackendView{l.backend.service, l.backend.live, nil})
 		}
 	}
 	t.views.current.Store(v)
@@ -111,7 +112,7 @@ func (t *Topology) Publish() {
 
 // SourceView is a discovery source in a view.
 type SourceView struct {
-	Key      string // of the pool
+	Key      plan.ServiceKey // of the pool
 	Name     string
 	Resolver string
 	Status   discovery.Status
@@ -123,7 +124,7 @@ type SourceView struct {
 
 // sourceViews returns the sources of all pools, sorted by pool.
 func (t *Topology) sourceViews() (all []SourceView) {
-	for _, key := range control.SortedKeys(t.pools) {
+	for _, key := range plan.SortedKeys(t.pools) {
 		for _, s := range t.pools[key].sources {
 			found := s.endpoints()
 			of := sync.OnceValue(func() map[netip.AddrPort]bool { return plan.AddrSet(found) })
@@ -133,11 +134,15 @@ func (t *Topology) sourceViews() (all []SourceView) {
 	return all
 }
 
-// ChildBackends returns the backends that a part leads to.
-func (v *View) ChildBackends(part string) (all []BackendView) {
-	below := v.Plan.Below(v.Plan.PartKey(part))
+// ChildBackends returns the backends that a child of a service leads to, none if the service no longer has that child.
+func (v *View) ChildBackends(parent plan.ServiceKey, child string) (all []BackendView) {
+	key := parent.Protocol.Key(child)
+	if !slices.Contains(v.Plan.ChildKeys(parent), key) {
+		return nil
+	}
+	below := v.Plan.Below(key)
 	for _, b := range v.Backends {
-		if key := b.Backend.Key().Service; v.Pools[key] != nil && below[key] {
+		if v.Pools[b.Service] != nil && below[b.Service] {
 			all = append(all, b)
 		}
 	}
