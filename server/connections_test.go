@@ -4,6 +4,8 @@ import (
 	"errors"
 	"io"
 	"net"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"strings"
 	"testing"
@@ -133,4 +135,34 @@ http:
 		}
 	}
 	r.eventually(func() bool { return r.topology.Engine().Active() == 0 }, "the connections end")
+}
+
+// The names of the provider http end like the keys of HTTP services. They must be shown as they are.
+func TestServiceNamesOfHTTPProvider(t *testing.T) {
+	echo := weirtest.Serve(t, weirtest.Echo)
+	site := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		_, _ = io.WriteString(w, `
+tcp:
+  routers: { all: { rule: "HostSNI(`+"`*`"+`)", service: shop } }
+  services: { shop: { loadBalancer: { servers: [ { address: "`+echo.Addr+`" } ] } } }
+`)
+	}))
+	defer site.Close()
+	r := start(t, `
+entryPoints: { web: { address: "127.0.0.1:0" } }
+providers: { http: { endpoint: "`+site.URL+`" } }
+`)
+	dial(t, r.addr("web")).say("hello")
+
+	list, _, err := r.status.Connections(admin.ConnectionFilter{Service: "shop@http"}, false, 10)
+	if err != nil || len(list) != 1 || list[0].Service != "shop@http" || list[0].Protocol != "tcp" {
+		t.Errorf("connections: %+v, %v", list, err)
+	}
+	outcomes := r.status.CountOutcomes(r.topology.View(), nil)
+	if _, ok := outcomes["connections to service shop@http failed"]; !ok {
+		t.Errorf("a trial reports the service under another name: %v", outcomes)
+	}
+	if b := r.backend(echo.Addr); b.Service != "shop@http" || b.Protocol != "tcp" {
+		t.Errorf("the backend belongs to %s service %s", b.Protocol, b.Service)
+	}
 }

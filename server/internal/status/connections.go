@@ -9,7 +9,6 @@ import (
 
 	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/internal/telemetry/connlist"
-	"github.com/weirlb/weir/server/internal/plan"
 	"github.com/weirlb/weir/server/internal/topology"
 	"github.com/weirlb/weir/upstream"
 )
@@ -78,8 +77,7 @@ func connectionState(c *connlist.Conn, now time.Time) admin.Connection {
 		ID: c.ID.String(), Kind: c.ID.Kind.String(), Protocol: c.Protocol, Client: c.Client.String(), Entrypoint: c.Entrypoint,
 		ServerName: c.ServerName, State: c.Phase, Started: c.Start, Seconds: now.Sub(c.Start).Seconds(), BytesIn: c.In, BytesOut: c.Out,
 	}
-	out.Service = plan.ParseServiceKey(c.Service).Name
-	out.Method, out.Host, out.Path = c.Method, c.Host, hideQuery(c.Path)
+	out.Service, out.Method, out.Host, out.Path = c.Service, c.Method, c.Host, hideQuery(c.Path)
 	if c.Backend.IsValid() {
 		out.Backend = upstream.Show(c.Backend)
 	}

@@ -84,7 +84,7 @@ func clientOutcomes(v *topology.View, gone map[string]*exchange.Counters) Outcom
 	o["requests found no router"] = outcome{Increase(requests, routed), requests}
 	for key, s := range v.Services {
 		c := totalsOfTCP(s.Stats())
-		o["connections to service "+key.String()+" failed"] = outcome{c.Errors, c.Connections}
+		o["connections to service "+key.Name+" failed"] = outcome{c.Errors, c.Connections}
 	}
 	for key, s := range v.UDPServices {
 		c := totalsOfUDP(s.Stats())
