@@ -51,7 +51,7 @@ func spread(t *testing.T, port int, nodes []string) (asked []*atomic.Int64) {
 func knowsOrderer(r *running) bool {
 	roles := r.certs.Roles()
 	slices.Sort(roles)
-	return slices.Equal(roles, []acme.Role{acme.Waiting, acme.Waiting, acme.Ordering})
+	return slices.Equal(roles, []acme.Role{acme.Follower, acme.Follower, acme.Leader})
 }
 
 // Three nodes get each certificate once, whichever of them the CA asks.

@@ -103,9 +103,9 @@ type responder struct {
 	keyAuths sync.Map
 }
 
-// HTTP returns the response to an HTTP-01 request, if weir handles it. host must be lowercase.
+// HTTPChallengeResponse returns the response to an HTTP-01 request, if weir handles it. host must be lowercase.
 // The response is derived from the token, so any node can give it without knowing the order.
-func (r *responder) HTTP(host, path []byte) (keyAuth string, ok bool) {
+func (r *responder) HTTPChallengeResponse(host, path []byte) (keyAuth string, ok bool) {
 	if !bytes.HasPrefix(path, []byte(PathPrefix)) {
 		return "", false
 	}
@@ -133,8 +133,8 @@ func isToken(s string) bool {
 	return len(s) >= 16 && len(s) <= 256 && strings.Trim(s, alphabet) == ""
 }
 
-// TLS returns the configuration for a TLS-ALPN-01 handshake, or nil if the name has no challenge.
-func (r *responder) TLS(serverName []byte) *tls.Config {
+// TLSChallengeConfig returns the configuration for a TLS-ALPN-01 handshake, or nil if the name has no challenge.
+func (r *responder) TLSChallengeConfig(serverName []byte) *tls.Config {
 	names := r.tlsConfigs.Load()
 	if names == nil {
 		return nil

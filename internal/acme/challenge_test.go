@@ -12,7 +12,7 @@ import (
 
 func TestHTTPResponses(t *testing.T) {
 	var a responder
-	if _, ok := a.HTTP([]byte("a.example"), []byte(PathPrefix+"0123456789abcdef")); ok {
+	if _, ok := a.HTTPChallengeResponse([]byte("a.example"), []byte(PathPrefix+"0123456789abcdef")); ok {
 		t.Error("an answer before any certificate is wanted")
 	}
 	a.setThumbprints(map[string]string{"a.example": "print"})
@@ -26,7 +26,7 @@ func TestHTTPResponses(t *testing.T) {
 		{"a.example", PathPrefix + strings.Repeat("a", 300), ""},
 	}
 	for _, tt := range tests {
-		if got, ok := a.HTTP([]byte(tt.host), []byte(tt.path)); got != tt.want || ok != (tt.want != "") {
+		if got, ok := a.HTTPChallengeResponse([]byte(tt.host), []byte(tt.path)); got != tt.want || ok != (tt.want != "") {
 			t.Errorf("%s%s: %q, %v", tt.host, tt.path, got, ok)
 		}
 	}
@@ -34,7 +34,7 @@ func TestHTTPResponses(t *testing.T) {
 
 func TestTLSResponses(t *testing.T) {
 	var a responder
-	if a.TLS([]byte("a.example")) != nil {
+	if a.TLSChallengeConfig([]byte("a.example")) != nil {
 		t.Error("an answer without a challenge")
 	}
 	for _, tt := range []struct{ name, server string }{
@@ -50,11 +50,11 @@ func TestTLSResponses(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		checkValidation(t, a.TLS([]byte(tt.server)), tt.name, "two")
+		checkValidation(t, a.TLSChallengeConfig([]byte(tt.server)), tt.name, "two")
 		second()
-		checkValidation(t, a.TLS([]byte(tt.server)), tt.name, "one")
+		checkValidation(t, a.TLSChallengeConfig([]byte(tt.server)), tt.name, "one")
 		first()
-		if a.TLS([]byte(tt.server)) != nil {
+		if a.TLSChallengeConfig([]byte(tt.server)) != nil {
 			t.Errorf("%s is still answered", tt.name)
 		}
 	}

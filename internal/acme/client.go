@@ -44,8 +44,8 @@ func newClient(r *Resolver, s *store, net Network) *client {
 	t := &http.Transport{
 		Proxy: net.Proxy, DialContext: net.Dial, ForceAttemptHTTP2: true,
 		TLSClientConfig:       &tls.Config{RootCAs: rootCAs(r), ServerName: r.ServerName},
-		TLSHandshakeTimeout:   r.HeadTimeout,
-		ResponseHeaderTimeout: r.HeadTimeout,
+		TLSHandshakeTimeout:   r.HeaderTimeout,
+		ResponseHeaderTimeout: r.HeaderTimeout,
 		IdleConnTimeout:       10 * time.Second,
 	}
 	c := httpclient.FollowingRedirects(t)

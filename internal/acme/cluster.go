@@ -17,23 +17,23 @@ import (
 
 // Peers connects a Manager to the other nodes of a cluster. Its methods must be safe for concurrent use.
 type Peers interface {
-	// Nodes returns the current state of the cluster.
-	Nodes() Nodes
+	// View returns the current state of the cluster.
+	View() ClusterView
 	// Announce publishes this node's status to all nodes.
-	Announce(Standing)
-	// Ask sends a request to a live node, and returns the result of Manager.HandleRequest on that node.
-	Ask(ctx context.Context, node string, request []byte) ([]byte, error)
+	Announce(NodeStatus)
+	// Call sends a request to a live node, and returns the result of Manager.HandleRequest on that node.
+	Call(ctx context.Context, node string, request []byte) ([]byte, error)
 	// Keys returns the keys for stored files, or nil if the cluster is not encrypted.
 	Keys() Keys
 }
 
-// Nodes is the state of a cluster as one node sees it.
-type Nodes struct {
-	Self    string
-	Settled bool                 // whether this node has learned the cluster's state since it started
-	Live    map[string]Standing  // the other live nodes that share certificates
-	Alive   int                  // number of live nodes, including this one
-	Failed  map[string]time.Time // unreachable nodes, with the time of their failure
+// ClusterView is the state of a cluster as one node sees it.
+type ClusterView struct {
+	Self       string
+	Settled    bool                  // whether this node has learned the cluster's state since it started
+	Live       map[string]NodeStatus // the other live nodes that share certificates
+	AliveCount int                   // number of live nodes, including this one
+	Failed     map[string]time.Time  // unreachable nodes, with the time of their failure
 }
 
 const (
@@ -85,8 +85,8 @@ func (c *clusterNode) run(ctx context.Context) {
 		c.tick(ctx)
 		c.wake.wait(ctx, syncInterval)
 	}
-	c.setRole(Learning, false, false)
-	c.peers.Announce(Standing{Learning, c.checksum()})
+	c.setRole(Syncing, false, false)
+	c.peers.Announce(NodeStatus{Syncing, c.checksum()})
 }
 
 // tick syncs files with the other nodes and updates this node's role.
@@ -95,11 +95,11 @@ func (c *clusterNode) tick(ctx context.Context) {
 		return // no resolver is configured
 	}
 	c.reencrypt()
-	n := c.peers.Nodes()
+	n := c.peers.View()
 	now := time.Now()
 	if !n.Settled {
-		c.setRole(Learning, false, false)
-		c.peers.Announce(Standing{Learning, c.checksum()})
+		c.setRole(Syncing, false, false)
+		c.peers.Announce(NodeStatus{Syncing, c.checksum()})
 		return
 	}
 	if c.settledAt.IsZero() {
@@ -113,47 +113,47 @@ func (c *clusterNode) tick(ctx context.Context) {
 	minority := inMinority(n) || !c.minoritySince.IsZero() && !upToDate
 	c.mu.Unlock()
 	c.setRole(role, minority, isEvenSplit(n))
-	c.peers.Announce(Standing{role, sum})
+	c.peers.Announce(NodeStatus{role, sum})
 }
 
 // Role is a node's role in ordering the cluster's certificates. Its values are sent between nodes.
 type Role byte
 
 const (
-	Learning Role = iota // may still lack files of other nodes
-	Waiting              // can become the leader
-	Ordering
+	Syncing  Role = iota // may still lack files of other nodes
+	Follower             // can become the leader
+	Leader
 )
 
-// Standing is what a node announces to the other nodes.
-type Standing struct {
-	Role Role
-	Sum  uint64 // covers the names and versions of the node's files
+// NodeStatus is what a node announces to the other nodes.
+type NodeStatus struct {
+	Role     Role
+	Checksum uint64 // covers the names and versions of the node's files
 }
 
 // nextRole elects the leader. A leader keeps its role; among several leaders or followers, the lowest name wins.
-func nextRole(current Role, synced bool, n Nodes) Role {
+func nextRole(current Role, synced bool, n ClusterView) Role {
 	if !synced {
-		return Learning
+		return Syncing
 	}
 	first := true
 	for name, other := range n.Live {
-		if other.Role == Ordering && (current != Ordering || name < n.Self) {
-			return Waiting
+		if other.Role == Leader && (current != Leader || name < n.Self) {
+			return Follower
 		}
-		first = first && (other.Role != Waiting || n.Self < name)
+		first = first && (other.Role != Follower || n.Self < name)
 	}
-	if current == Ordering || first {
-		return Ordering
+	if current == Leader || first {
+		return Leader
 	}
-	return Waiting
+	return Follower
 }
 
 // inMinority reports whether this node is in a minority partition. In an even split, the half with the lowest node name
 // is the majority.
-func inMinority(n Nodes) bool {
+func inMinority(n ClusterView) bool {
 	if !isEvenSplit(n) {
-		return n.Alive < len(n.Failed)
+		return n.AliveCount < len(n.Failed)
 	}
 	first := n.Self
 	for name := range n.Live {
@@ -162,7 +162,7 @@ func inMinority(n Nodes) bool {
 	return slices.Min(slices.Collect(maps.Keys(n.Failed))) < first
 }
 
-func isEvenSplit(n Nodes) bool { return n.Alive == len(n.Failed) }
+func isEvenSplit(n ClusterView) bool { return n.AliveCount == len(n.Failed) }
 
 func (c *clusterNode) setRole(role Role, minority, evenSplit bool) {
 	c.mu.Lock()
@@ -176,12 +176,12 @@ func (c *clusterNode) setRole(role Role, minority, evenSplit bool) {
 	if c.role = role; role != old {
 		c.roleSince = time.Now()
 		c.stepDown()
-		if role == Ordering {
+		if role == Leader {
 			c.leaderCtx, c.stepDown = context.WithCancel(context.Background())
 		}
 	}
 	c.mu.Unlock()
-	if role != old && role == Ordering {
+	if role != old && role == Leader {
 		c.log.Info("this node orders the certificates of the cluster")
 	}
 	switch {
@@ -208,7 +208,7 @@ func (c *clusterNode) leadership() (context.Context, bool) {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.leaderCtx, c.role == Ordering && time.Since(c.roleSince) >= leaderDelay
+	return c.leaderCtx, c.role == Leader && time.Since(c.roleSince) >= leaderDelay
 }
 
 // mayOrder reports whether this node's partition may order a certificate now. r is nil if there is no record yet.

@@ -40,7 +40,7 @@ type simNode struct {
 	*Manager
 	name    string
 	cluster *simCluster
-	status  Standing
+	status  NodeStatus
 	keys    Keys
 	log     *lockedLog
 	stop    context.CancelFunc
@@ -71,7 +71,7 @@ var simResolver = Resolver{Name: "le", CA: "https://ca.example/dir", KeyType: "E
 func (c *simCluster) start(name, dir string, names ...string) *simNode {
 	n := &simNode{name: name, cluster: c, log: new(lockedLog), done: make(chan struct{})}
 	n.Manager = New(Options{
-		Log: slog.New(slog.NewTextHandler(n.log, nil)), Env: emptyEnv, Changed: func() {}, Ended: func([]string, error) {},
+		Log: slog.New(slog.NewTextHandler(n.log, nil)), Env: emptyEnv, OnChange: func() {}, OnAttemptDone: func([]string, error) {},
 		issuer: func(*Resolver) issuer { return &simIssuer{n} },
 	})
 	n.Join(n)
@@ -79,9 +79,9 @@ func (c *simCluster) start(name, dir string, names ...string) *simNode {
 	r.Storage = dir
 	p := Plan{Resolvers: []Resolver{r}}
 	for _, name := range names {
-		p.Wanted = append(p.Wanted, NewWanted("le", []string{name}))
+		p.Specs = append(p.Specs, NewSpec("le", []string{name}))
 	}
-	n.Set(p)
+	n.Apply(p)
 	c.mu.Lock()
 	c.nodes[name] = n
 	c.mu.Unlock()
@@ -119,17 +119,17 @@ func (c *simCluster) split(part int, names ...string) {
 
 func (n *simNode) Keys() Keys { return n.keys }
 
-func (n *simNode) Nodes() Nodes {
+func (n *simNode) View() ClusterView {
 	c := n.cluster
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	all := Nodes{Self: n.name, Settled: true, Live: make(map[string]Standing), Alive: 1, Failed: make(map[string]time.Time)}
+	all := ClusterView{Self: n.name, Settled: true, Live: make(map[string]NodeStatus), AliveCount: 1, Failed: make(map[string]time.Time)}
 	for name, other := range c.nodes {
 		switch {
 		case name == n.name:
 		case c.reach(n.name, name):
 			all.Live[name] = other.status
-			all.Alive++
+			all.AliveCount++
 		default:
 			all.Failed[name] = c.failed
 		}
@@ -137,13 +137,13 @@ func (n *simNode) Nodes() Nodes {
 	return all
 }
 
-func (n *simNode) Announce(s Standing) {
+func (n *simNode) Announce(s NodeStatus) {
 	n.cluster.mu.Lock()
 	defer n.cluster.mu.Unlock()
 	n.status = s
 }
 
-func (n *simNode) Ask(ctx context.Context, to string, request []byte) ([]byte, error) {
+func (n *simNode) Call(ctx context.Context, to string, request []byte) ([]byte, error) {
 	c := n.cluster
 	c.mu.Lock()
 	other, ok := c.nodes[to], c.reach(n.name, to)
@@ -153,7 +153,7 @@ func (n *simNode) Ask(ctx context.Context, to string, request []byte) ([]byte, e
 		<-ctx.Done()
 		return nil, errors.New("it does not answer")
 	}
-	answer := other.Answer(n.name, request)
+	answer := other.HandleRequest(n.name, request)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.largest = max(c.largest, len(request), len(answer))
@@ -218,7 +218,7 @@ func (i *simIssuer) startValidation(ctx context.Context, url string) error {
 	c.looked[node.name]++
 	c.mu.Unlock()
 	token := "token-of-" + strings.ReplaceAll(name, ".", "-") + "-0123456789"
-	if answer, ok := node.HTTP([]byte(name), []byte(PathPrefix+token)); !ok || !strings.HasPrefix(answer, token+".") {
+	if answer, ok := node.HTTPChallengeResponse([]byte(name), []byte(PathPrefix+token)); !ok || !strings.HasPrefix(answer, token+".") {
 		c.t.Errorf("the node %s has no answer for %s", node.name, name)
 	}
 	_, err := call(i, func(ca *fakeCA) (int, error) { return 0, ca.startValidation(ctx, url) })
@@ -251,7 +251,7 @@ func (c *simCluster) ordering() string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for name, n := range c.nodes {
-		if n.status.Role == Ordering && c.part[name] >= 0 {
+		if n.status.Role == Leader && c.part[name] >= 0 {
 			return name
 		}
 	}
@@ -293,7 +293,7 @@ func TestOneNodeOrdersForAll(t *testing.T) {
 		// One that joins later has all within seconds, and orders nothing.
 		late := c.start("0", t.TempDir(), tenNames()...)
 		c.wait(5 * time.Second)
-		if late.have() != 10 || !late.Complete() || c.placed() != 10 {
+		if late.have() != 10 || !late.Synced() || c.placed() != 10 {
 			t.Errorf("a node that joins has %d certificates after 5 s; %d orders", late.have(), c.placed())
 		}
 		c.end()
@@ -335,10 +335,10 @@ func TestOnDemandAtAnotherNode(t *testing.T) {
 		for _, name := range []string{"a", "b", "c"} {
 			r := simResolver
 			r.Storage, r.OnDemand = t.TempDir(), &OnDemand{Names: []string{"*.example"}}
-			c.start(name, r.Storage).Set(Plan{Resolvers: []Resolver{r}})
+			c.start(name, r.Storage).Apply(Plan{Resolvers: []Resolver{r}})
 		}
 		c.wait(10 * time.Second)
-		c.nodes["c"].Demand("shop.example")
+		c.nodes["c"].RequestOnDemand("shop.example")
 		c.wait(20 * time.Second)
 		for name, n := range c.nodes {
 			if n.have() != 1 {
@@ -357,7 +357,7 @@ func TestSeveralDirectories(t *testing.T) {
 		for _, name := range []string{"a", "b", "c"} {
 			first, second := simResolver, simResolver
 			first.Storage, second.Name, second.Storage = t.TempDir(), "other", t.TempDir()
-			c.start(name, first.Storage).Set(Plan{Resolvers: []Resolver{first, second}, Wanted: []Wanted{spec("le: a.example"), spec("other: b.example")}})
+			c.start(name, first.Storage).Apply(Plan{Resolvers: []Resolver{first, second}, Specs: []Spec{spec("le: a.example"), spec("other: b.example")}})
 		}
 		c.wait(time.Minute)
 		asked := c.asked
@@ -396,7 +396,7 @@ func TestPartition(t *testing.T) {
 		for _, n := range c.nodes {
 			r := simResolver
 			r.Storage = dirs[n.name]
-			n.Set(Plan{Resolvers: []Resolver{r}, Wanted: []Wanted{spec("le: new.example")}})
+			n.Apply(Plan{Resolvers: []Resolver{r}, Specs: []Spec{spec("le: new.example")}})
 		}
 		c.wait(2 * evenSplitDelay)
 		if asked["a"] != 0 || asked["b"]+asked["c"] != 1 || c.nodes["a"].have() != 0 || c.nodes["b"].have() != 1 || c.nodes["c"].have() != 1 {
@@ -433,10 +433,10 @@ func TestMinorityRenewsInTime(t *testing.T) {
 }
 
 func TestInMinority(t *testing.T) {
-	part := func(self, live, failed string) Nodes {
-		n := Nodes{Self: self, Alive: 1 + len(live), Live: make(map[string]Standing), Failed: make(map[string]time.Time)}
+	part := func(self, live, failed string) ClusterView {
+		n := ClusterView{Self: self, AliveCount: 1 + len(live), Live: make(map[string]NodeStatus), Failed: make(map[string]time.Time)}
 		for _, name := range strings.Split(live, "") {
-			n.Live[name] = Standing{}
+			n.Live[name] = NodeStatus{}
 		}
 		for _, name := range strings.Split(failed, "") {
 			n.Failed[name] = time.Time{}
@@ -502,10 +502,10 @@ func TestRepeatedChallengesAreRemoved(t *testing.T) {
 			running.Go(func() { s.addChallenges(a) })
 		}
 		running.Wait()
-		if s.TLS([]byte(name)) == nil {
+		if s.TLSChallengeConfig([]byte(name)) == nil {
 			t.Errorf("%s is not answered", name)
 		}
-		if s.removeChallenges(a); s.TLS([]byte(name)) != nil {
+		if s.removeChallenges(a); s.TLSChallengeConfig([]byte(name)) != nil {
 			t.Errorf("%s is still answered", name)
 		}
 	}
@@ -535,12 +535,12 @@ func TestFilesFollowTheKeysOfTheCluster(t *testing.T) {
 	}
 	c := newSimCluster(t)
 	n := &simNode{name: "a", cluster: c, log: new(lockedLog), keys: plainKeys{id: "one"}}
-	n.Manager = New(Options{Log: slog.New(slog.NewTextHandler(n.log, nil)), Env: emptyEnv, Changed: func() {}, Ended: func([]string, error) {}})
+	n.Manager = New(Options{Log: slog.New(slog.NewTextHandler(n.log, nil)), Env: emptyEnv, OnChange: func() {}, OnAttemptDone: func([]string, error) {}})
 	n.Join(n)
 	file := dir + "/" + r.id() + recordSuffix
 	own := simResolver
 	own.Storage = dir
-	n.Set(Plan{Resolvers: []Resolver{own}})
+	n.Apply(Plan{Resolvers: []Resolver{own}})
 	for _, keys := range []plainKeys{{id: "one"}, {id: "two", old: "one"}} {
 		n.keys = keys
 		n.Manager.cluster.tick(t.Context())
@@ -559,7 +559,7 @@ func TestFilesFollowTheKeysOfTheCluster(t *testing.T) {
 	if err := other.save(r); err != nil {
 		t.Fatal(err)
 	}
-	n.Set(Plan{Resolvers: []Resolver{own, added}})
+	n.Apply(Plan{Resolvers: []Resolver{own, added}})
 	n.Manager.cluster.tick(t.Context())
 	if text := readFile(t, added.Storage+"/"+r.id()+recordSuffix); strings.Contains(text, "PRIVATE KEY") {
 		t.Error("files of a directory that a reload has added are not encrypted")

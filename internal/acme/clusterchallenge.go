@@ -39,7 +39,7 @@ func (c *clusterNode) onAllNodes(challengeType string, present presenter) presen
 		}
 		m := message{Kind: startChallenge, Challenges: []sharedChallenge{ch}}
 		err = c.callAll(ctx, c.liveNodes(), m, func(node string, err error) error {
-			if _, live := c.peers.Nodes().Live[node]; !live {
+			if _, live := c.peers.View().Live[node]; !live {
 				return nil // the CA cannot reach a failed node either
 			}
 			return fmt.Errorf("the node %s has not confirmed the challenge response: %w", node, err)

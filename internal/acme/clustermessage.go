@@ -47,7 +47,7 @@ func (c *clusterNode) call(ctx context.Context, node string, m message) (message
 	if err != nil {
 		return message{}, err
 	}
-	data, err := c.peers.Ask(ctx, node, request)
+	data, err := c.peers.Call(ctx, node, request)
 	if err != nil {
 		return message{}, err
 	}
@@ -76,7 +76,7 @@ func (c *clusterNode) callAll(ctx context.Context, nodes []string, m message, on
 	return errors.Join(errs...)
 }
 
-func (c *clusterNode) liveNodes() []string { return slices.Sorted(maps.Keys(c.peers.Nodes().Live)) }
+func (c *clusterNode) liveNodes() []string { return slices.Sorted(maps.Keys(c.peers.View().Live)) }
 
 // handle returns the response to a request from another node.
 func (c *clusterNode) handle(from string, request []byte) message {

@@ -59,10 +59,10 @@ func (c *clusterNode) reencrypt() {
 }
 
 // pullAll pulls newer files from all nodes, and returns this node's checksum and whether it now has every file.
-func (c *clusterNode) pullAll(ctx context.Context, n Nodes) (mine uint64, upToDate bool) {
+func (c *clusterNode) pullAll(ctx context.Context, n ClusterView) (mine uint64, upToDate bool) {
 	mine, upToDate = c.checksum(), true
 	for _, name := range slices.Sorted(maps.Keys(n.Live)) {
-		theirs := n.Live[name].Sum
+		theirs := n.Live[name].Checksum
 		if mine == theirs || c.reconciled[name] == [2]uint64{mine, theirs} {
 			continue
 		}
@@ -137,7 +137,7 @@ func (c *clusterNode) accept(node string, files []sharedFile) error {
 	}
 	if changed {
 		c.updateThumbprints()
-		c.options.Changed()
+		c.options.OnChange()
 	}
 	return err
 }

@@ -13,7 +13,7 @@ import (
 
 // job is the next work for one certificate: an order, or a check of its renewal information.
 type job struct {
-	Wanted
+	Spec
 	id       string
 	resolver *Resolver
 	onDemand bool // requested only by clients, not by a router
@@ -43,7 +43,7 @@ func (s *scheduler) jobs(now time.Time) (all []job) {
 	configured := make(map[string]bool) // by record ID
 	for i, spec := range slices.Concat(specs, onDemandSpecs(resolvers, records)) {
 		r := resolvers[spec.Resolver]
-		j := job{Wanted: spec, id: recordID(r.CA, spec.Names), resolver: r, onDemand: i >= len(specs)}
+		j := job{Spec: spec, id: recordID(r.CA, spec.Names), resolver: r, onDemand: i >= len(specs)}
 		if j.onDemand && configured[j.id] {
 			continue
 		}
@@ -93,8 +93,8 @@ const fallbackAfterFailures = 3
 
 // fallbackSpecs returns a spec with the remaining names for each spec that keeps failing because of some of its names.
 // A spec that has a certificate needs no fallback until the certificate is about to expire.
-func fallbackSpecs(resolvers map[string]*Resolver, specs []Wanted, records map[string]*Record, now time.Time) []Wanted {
-	var fallbacks []Wanted
+func fallbackSpecs(resolvers map[string]*Resolver, specs []Spec, records map[string]*Record, now time.Time) []Spec {
+	var fallbacks []Spec
 	for _, spec := range specs {
 		r := records[recordID(resolvers[spec.Resolver].CA, spec.Names)]
 		if r == nil || r.Failures < fallbackAfterFailures || len(r.FailedNames) == 0 ||
@@ -103,7 +103,7 @@ func fallbackSpecs(resolvers map[string]*Resolver, specs []Wanted, records map[s
 		}
 		failed := func(name string) bool { return slices.Contains(r.FailedNames, name) }
 		if rest := slices.DeleteFunc(slices.Clone(spec.Names), failed); len(rest) > 0 {
-			fallbacks = append(fallbacks, Wanted{spec.Resolver, rest})
+			fallbacks = append(fallbacks, Spec{spec.Resolver, rest})
 		}
 	}
 	return fallbacks
@@ -177,14 +177,14 @@ func (s *scheduler) obtain(ctx context.Context, j *job, resp *responseInfo) {
 			return // weir is stopping or this node has stepped down; its successor resumes the order
 		}
 		s.recordFailure(a.record, j, resp, err)
-		s.options.Ended(j.Names, err)
+		s.options.OnAttemptDone(j.Names, err)
 		return
 	}
 	leaf := a.record.leaf()
 	log.Info("certificate received", "issuer", leaf.Issuer.String(), "expires", leaf.NotAfter.Format(time.RFC3339),
 		"renewal", a.record.renewAt().Format(time.RFC3339), "took", time.Since(start).Round(time.Millisecond).String())
-	s.options.Changed()
-	s.options.Ended(j.Names, nil)
+	s.options.OnChange()
+	s.options.OnAttemptDone(j.Names, nil)
 }
 
 // prepare sets an attempt's account and solvers. The account key must be saved before the CA sees it.

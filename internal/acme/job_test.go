@@ -27,9 +27,9 @@ func TestANameThatFailsIsLeftOut(t *testing.T) {
 	_, s := newTestScheduler(t, t.TempDir())
 	r, now := &Resolver{Name: "le", CA: "https://ca.example/dir"}, time.Now()
 	both := spec("le: a.example gone.example")
-	p := Plan{Resolvers: []Resolver{*r}, Wanted: []Wanted{both}}
+	p := Plan{Resolvers: []Resolver{*r}, Specs: []Spec{both}}
 	m := &Manager{options: *s.options, schedulers: map[string]*scheduler{s.dir: s}}
-	s.configure(map[string]*Resolver{"le": r}, p.Wanted)
+	s.configure(map[string]*Resolver{"le": r}, p.Specs)
 	ca := newFakeCA(t)
 	fail := func(times int) {
 		t.Helper()

@@ -24,11 +24,11 @@ import (
 
 // Options are the dependencies of a Manager. All exported fields must be set.
 type Options struct {
-	Log     *slog.Logger
-	Network Network
-	Env     func(name string) string        // looks up the environment variables that configure DNS providers
-	Changed func()                          // called when certificates may have changed
-	Ended   func(names []string, err error) // called when an attempt to obtain a certificate succeeds or fails
+	Log           *slog.Logger
+	Network       Network
+	Env           func(name string) string        // looks up the environment variables that configure DNS providers
+	OnChange      func()                          // called when certificates may have changed
+	OnAttemptDone func(names []string, err error) // called when an attempt to obtain a certificate succeeds or fails
 
 	issuer func(*Resolver) issuer // replaces the ACME client in tests
 }
@@ -68,8 +68,8 @@ func (m *Manager) PeersChanged() {
 	}
 }
 
-// Answer returns the response to a request from another node.
-func (m *Manager) Answer(from string, request []byte) []byte {
+// HandleRequest returns the response to a request from another node.
+func (m *Manager) HandleRequest(from string, request []byte) []byte {
 	response := message{Error: "it shares no certificates"}
 	if m.cluster != nil {
 		response = m.cluster.handle(from, request)
@@ -79,8 +79,8 @@ func (m *Manager) Answer(from string, request []byte) []byte {
 	return data
 }
 
-// Complete reports whether the initial sync of certificates from other nodes has finished or timed out.
-func (m *Manager) Complete() bool {
+// Synced reports whether the initial sync of certificates from other nodes has finished or timed out.
+func (m *Manager) Synced() bool {
 	return m.cluster == nil || len(m.allSchedulers()) == 0 || m.cluster.isSynced()
 }
 
@@ -106,8 +106,8 @@ func (m *Manager) Run(ctx context.Context) {
 	running.Wait()
 }
 
-// Open reads a plan's storage directories, so that their certificates are available before weir listens.
-func (m *Manager) Open(p Plan) {
+// Load reads a plan's storage directories, so that their certificates are available before weir listens.
+func (m *Manager) Load(p Plan) {
 	for _, r := range p.Resolvers {
 		m.mu.Lock()
 		s := m.schedulers[r.Storage]
@@ -124,10 +124,10 @@ func (m *Manager) Open(p Plan) {
 	}
 }
 
-// Set activates a plan.
-func (m *Manager) Set(p Plan) {
-	m.Open(p)
-	resolvers, specs := make(map[string]map[string]*Resolver), make(map[string][]Wanted)
+// Apply activates a plan.
+func (m *Manager) Apply(p Plan) {
+	m.Load(p)
+	resolvers, specs := make(map[string]map[string]*Resolver), make(map[string][]Spec)
 	directory := make(map[string]string)
 	for _, r := range p.Resolvers {
 		if resolvers[r.Storage] == nil {
@@ -135,7 +135,7 @@ func (m *Manager) Set(p Plan) {
 		}
 		resolvers[r.Storage][r.Name], directory[r.Name] = &r, r.Storage
 	}
-	for _, spec := range p.Wanted {
+	for _, spec := range p.Specs {
 		specs[directory[spec.Resolver]] = append(specs[directory[spec.Resolver]], spec)
 	}
 	for dir, s := range m.allSchedulers() {
@@ -192,8 +192,8 @@ func (m *Manager) Certificates(p Plan) (all []*tls.Certificate) {
 			all = append(all, r.pair)
 		}
 	}
-	fallbacks := fallbackSpecs(resolvers, p.Wanted, records, time.Now())
-	for _, spec := range slices.Concat(fallbacks, p.Wanted, onDemandSpecs(resolvers, records)) {
+	fallbacks := fallbackSpecs(resolvers, p.Specs, records, time.Now())
+	for _, spec := range slices.Concat(fallbacks, p.Specs, onDemandSpecs(resolvers, records)) {
 		if r := records[recordID(resolvers[spec.Resolver].CA, spec.Names)]; r != nil && r.pair != nil {
 			add(r)
 			continue
@@ -207,24 +207,24 @@ func (m *Manager) Certificates(p Plan) (all []*tls.Certificate) {
 
 // State describes a managed certificate.
 type State struct {
-	Wanted
-	Leaf  *x509.Certificate // nil if not issued yet
-	File  string
-	Next  time.Time // time of the renewal or of the next attempt
-	Error string    // why the last attempt failed
+	Spec
+	Leaf      *x509.Certificate // nil if not issued yet
+	File      string
+	NextOrder time.Time // time of the renewal or of the next attempt
+	Error     string    // why the last attempt failed
 }
 
 // States returns the state of every managed certificate, sorted by the time of its next order.
 func (m *Manager) States() (all []State) {
 	for _, s := range m.allSchedulers() {
 		for _, j := range s.jobs(time.Now()) {
-			state := State{Wanted: j.Wanted, File: filepath.Join(s.dir, j.id+recordSuffix), Next: j.orderAt}
+			state := State{Spec: j.Spec, File: filepath.Join(s.dir, j.id+recordSuffix), NextOrder: j.orderAt}
 			if r := s.record(j.id); r != nil {
 				state.Leaf, state.Error = r.leaf(), r.Error
 			}
 			all = append(all, state)
 		}
 	}
-	slices.SortStableFunc(all, func(a, b State) int { return a.Next.Compare(b.Next) })
+	slices.SortStableFunc(all, func(a, b State) int { return a.NextOrder.Compare(b.NextOrder) })
 	return all
 }

@@ -30,8 +30,8 @@ const (
 	maxNameLength     = 253
 )
 
-// Demand queues a name that has no certificate. It does not block, so the client gets the default.
-func (m *Manager) Demand(name string) {
+// RequestOnDemand queues a name that has no certificate. It does not block, so the client gets the default.
+func (m *Manager) RequestOnDemand(name string) {
 	if !m.hasOnDemand.Load() || len(name) > maxNameLength {
 		return
 	}
@@ -95,7 +95,7 @@ func (s *scheduler) addOnDemand(r *Resolver, name string) error {
 		return err
 	}
 	if rec.leaf() != nil {
-		s.options.Changed()
+		s.options.OnChange()
 	}
 	s.wake.signal()
 	return nil
@@ -105,7 +105,7 @@ func (s *scheduler) addOnDemand(r *Resolver, name string) error {
 func (m *Manager) isConfigured(name string) bool {
 	for _, s := range m.allSchedulers() {
 		_, specs := s.config()
-		if slices.ContainsFunc(specs, func(w Wanted) bool { return slices.Contains(w.Names, name) }) {
+		if slices.ContainsFunc(specs, func(w Spec) bool { return slices.Contains(w.Names, name) }) {
 			return true
 		}
 	}
@@ -198,12 +198,12 @@ func filterOnDemand(resolvers map[string]*Resolver) (enabled []*Resolver) {
 
 // onDemandSpecs returns the certificates that clients have requested. A certificate whose CA is no longer configured
 // moves to another CA. Abandoned and obsolete records are omitted until a client requests the name again.
-func onDemandSpecs(resolvers map[string]*Resolver, records map[string]*Record) (all []Wanted) {
+func onDemandSpecs(resolvers map[string]*Resolver, records map[string]*Record) (all []Spec) {
 	enabled := filterOnDemand(resolvers)
 	if len(enabled) == 0 {
 		return nil
 	}
-	specs := make(map[string]Wanted) // by name
+	specs := make(map[string]Spec) // by name
 	for _, id := range slices.Sorted(maps.Keys(records)) {
 		r := records[id]
 		if !r.OnDemand || r.abandoned() || r.obsolete(time.Now()) {
@@ -211,7 +211,7 @@ func onDemandSpecs(resolvers map[string]*Resolver, records map[string]*Record) (
 		}
 		i := slices.IndexFunc(enabled, func(other *Resolver) bool { return other.CA == r.CA })
 		if _, known := specs[r.Names[0]]; i >= 0 || !known {
-			specs[r.Names[0]] = Wanted{enabled[max(i, 0)].Name, r.Names}
+			specs[r.Names[0]] = Spec{enabled[max(i, 0)].Name, r.Names}
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(specs)) {

@@ -49,7 +49,7 @@ func TestNamesMoveBetweenRoutersAndClients(t *testing.T) {
 	if jobs := s.jobs(now); len(m.Certificates(p)) != 1 || len(jobs) != 1 || !jobs[0].onDemand || jobs[0].orderAt.Before(now.Add(30*oneDay)) {
 		t.Errorf("%d certificates, orders %+v", len(m.Certificates(p)), jobs)
 	}
-	s.configure(map[string]*Resolver{"le": r}, []Wanted{spec("le: shop.example"), spec("le: new.example")})
+	s.configure(map[string]*Resolver{"le": r}, []Spec{spec("le: shop.example"), spec("le: new.example")})
 	m.ask("new.example")
 	if jobs := s.jobs(now); len(jobs) != 2 || jobs[0].onDemand || jobs[1].onDemand {
 		t.Errorf("with routers: %+v", jobs)
@@ -160,7 +160,7 @@ func TestOnDemand(t *testing.T) {
 		t.Errorf("the server was asked %d times about 4 names", got)
 	}
 	for i := range 2000 {
-		m.Demand(fmt.Sprintf("%d.flood", i)) // does not block
+		m.RequestOnDemand(fmt.Sprintf("%d.flood", i)) // does not block
 	}
 	m.ask("other.example")
 	if files, err := os.ReadDir(s.dir); err != nil || len(files) != len(want) {

@@ -14,30 +14,30 @@ import (
 
 // Plan is the ACME part of a configuration, as plain data.
 type Plan struct {
-	Resolvers []Resolver
-	Wanted    []Wanted // each must refer to one of Resolvers
-	Default   string   // a name of the default certificate; empty if ACME does not provide that certificate
+	Resolvers   []Resolver
+	Specs       []Spec // each must refer to one of Resolvers
+	DefaultName string // a name of the default certificate; empty if ACME does not provide that certificate
 }
 
 // Resolver configures how certificates are obtained from one CA. It is plain data. Its JSON encoding must not change,
 // because records store a hash of it.
 type Resolver struct {
-	Name    string
-	CA      string // URL of the ACME directory
-	Storage string // directory for certificates and accounts
-	Traefik string `json:"Traefik"` // path of an acme.json to import; optional
-	Email   string
-	EAB     EAB
+	Name        string
+	CA          string // URL of the ACME directory
+	Storage     string // directory for certificates and accounts
+	TraefikFile string `json:"Traefik"` // path of an acme.json to import; optional
+	Email       string
+	EAB         EAB
 
 	KeyType        string // EC256, EC384, RSA2048, RSA3072, RSA4096 or RSA8192
 	Profile        string // empty means the CA's default
 	PreferredChain string // common name of the chain's topmost issuer; empty means the CA's default chain
 
-	Roots       []byte // PEM roots that verify the ACME server; nil means the system's roots
-	SystemRoots bool   // trust the system's roots in addition to Roots
-	ServerName  string // expected in the ACME server's certificate; empty means the host in CA
-	Timeout     time.Duration
-	HeadTimeout time.Duration `json:"HeadTimeout"`
+	Roots         []byte // PEM roots that verify the ACME server; nil means the system's roots
+	SystemRoots   bool   // trust the system's roots in addition to Roots
+	ServerName    string // expected in the ACME server's certificate; empty means the host in CA
+	Timeout       time.Duration
+	HeaderTimeout time.Duration `json:"HeadTimeout"`
 
 	HTTP    *Challenge // each challenge is nil if it is not used
 	TLSALPN *Challenge
@@ -67,8 +67,8 @@ func (r *Resolver) settingsHash() string {
 	return hex.EncodeToString(sum[:8])
 }
 
-// Wildcards reports whether the resolver can obtain wildcard certificates, which require DNS-01.
-func (r *Resolver) Wildcards() bool { return r.DNS != nil }
+// SupportsWildcards reports whether the resolver can obtain wildcard certificates, which require DNS-01.
+func (r *Resolver) SupportsWildcards() bool { return r.DNS != nil }
 
 // MaxNames returns how many names a certificate may have. Let's Encrypt allows fewer in its newer profiles.
 func (r *Resolver) MaxNames() int {
@@ -78,21 +78,21 @@ func (r *Resolver) MaxNames() int {
 	return 100
 }
 
-// Wanted specifies a certificate to obtain.
-type Wanted struct {
+// Spec specifies a certificate to obtain.
+type Spec struct {
 	Resolver string
 	Names    []string // lowercase and sorted
 }
 
-// NewWanted returns a Spec with normalized names.
-func NewWanted(resolver string, names []string) Wanted {
-	return Wanted{resolver, normalizeNames(names)}
+// NewSpec returns a Spec with normalized names.
+func NewSpec(resolver string, names []string) Spec {
+	return Spec{resolver, normalizeNames(names)}
 }
 
-// Fewest reduces the certificates that routers need to those worth ordering. It drops names that are covered by a
+// Consolidate reduces the certificates that routers need to those worth ordering. It drops names that are covered by a
 // configured certificate or by a wildcard in specs, and then each spec that is a subset of another with the same
 // resolver.
-func Fewest(specs []Wanted, isConfigured func(name string) bool) (result []Wanted) {
+func Consolidate(specs []Spec, isConfigured func(name string) bool) (result []Spec) {
 	wildcards := make(map[string]bool)
 	for _, w := range specs {
 		for _, name := range w.Names {
@@ -100,13 +100,13 @@ func Fewest(specs []Wanted, isConfigured func(name string) bool) (result []Wante
 		}
 	}
 	covered := func(name string) bool { return wildcards[wildcardOf(name)] || isConfigured(name) }
-	var uncovered []Wanted
+	var uncovered []Spec
 	for _, w := range specs {
 		if w.Names = slices.DeleteFunc(slices.Clone(w.Names), covered); len(w.Names) > 0 {
 			uncovered = append(uncovered, w)
 		}
 	}
-	slices.SortStableFunc(uncovered, func(a, b Wanted) int {
+	slices.SortStableFunc(uncovered, func(a, b Spec) int {
 		return cmp.Or(cmp.Compare(len(b.Names), len(a.Names)), cmp.Compare(a.Resolver, b.Resolver),
 			slices.Compare(a.Names, b.Names))
 	})

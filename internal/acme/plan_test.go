@@ -11,12 +11,12 @@ import (
 )
 
 // spec writes a certificate as "RESOLVER: NAME NAME".
-func spec(text string) Wanted {
+func spec(text string) Spec {
 	resolver, names, _ := strings.Cut(text, ": ")
-	return NewWanted(resolver, strings.Fields(names))
+	return NewSpec(resolver, strings.Fields(names))
 }
 
-func TestFewest(t *testing.T) {
+func TestConsolidate(t *testing.T) {
 	tests := []struct{ name, wanted, want string }{
 		{"the same names in several routers", "le: b.example a.example; le: A.example. b.example", "le: a.example b.example"},
 		{"a part of another one", "le: a.example; le: b.example a.example; le: c.example", "le: a.example b.example; le: c.example"},
@@ -28,12 +28,12 @@ func TestFewest(t *testing.T) {
 		{"an address", "le: 192.0.2.1; dns: *.0.2.1", "dns: *.0.2.1; le: 192.0.2.1"},
 	}
 	for _, tt := range tests {
-		var wanted []Wanted
+		var wanted []Spec
 		for part := range strings.SplitSeq(tt.wanted, "; ") {
 			wanted = append(wanted, spec(part))
 		}
 		var got []string
-		for _, w := range Fewest(wanted, func(name string) bool { return name == "file.example" }) {
+		for _, w := range Consolidate(wanted, func(name string) bool { return name == "file.example" }) {
 			got = append(got, w.Resolver+": "+strings.Join(w.Names, " "))
 		}
 		if diff := cmp.Diff(tt.want, strings.Join(got, "; ")); diff != "" {

@@ -29,7 +29,7 @@ type scheduler struct {
 
 	mu             sync.Mutex
 	resolvers      map[string]*Resolver
-	specs          []Wanted
+	specs          []Spec
 	runCtx         context.Context      // the context passed to run
 	clients        map[string]*client   // by settings hash; their connections close when runCtx ends
 	busy           map[string]bool      // IDs of the records whose job is running
@@ -50,7 +50,7 @@ func newScheduler(dir string, m *Manager) *scheduler {
 	}
 }
 
-func (s *scheduler) configure(resolvers map[string]*Resolver, specs []Wanted) {
+func (s *scheduler) configure(resolvers map[string]*Resolver, specs []Spec) {
 	used := make(map[string]bool)
 	for _, r := range resolvers {
 		used[r.settingsHash()] = true
@@ -120,7 +120,7 @@ func lockMessage(err error) string {
 func (s *scheduler) reload() {
 	s.load()
 	s.updateThumbprints()
-	s.options.Changed()
+	s.options.OnChange()
 }
 
 func (s *scheduler) saveImports() {
@@ -210,7 +210,7 @@ func (s *scheduler) release(id string) {
 }
 
 // config returns the arguments of the last call to configure. The caller must not modify them.
-func (s *scheduler) config() (map[string]*Resolver, []Wanted) {
+func (s *scheduler) config() (map[string]*Resolver, []Spec) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.resolvers, s.specs

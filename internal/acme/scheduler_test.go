@@ -19,7 +19,7 @@ func emptyEnv(string) string { return "" }
 func newTestScheduler(t *testing.T, dir string) (*strings.Builder, *scheduler) {
 	t.Helper()
 	log := new(strings.Builder)
-	m := New(Options{Log: slog.New(slog.NewTextHandler(log, nil)), Network: Network{Dial: weirtest.DialLocalCA}, Env: emptyEnv, Changed: func() {}, Ended: func([]string, error) {}})
+	m := New(Options{Log: slog.New(slog.NewTextHandler(log, nil)), Network: Network{Dial: weirtest.DialLocalCA}, Env: emptyEnv, OnChange: func() {}, OnAttemptDone: func([]string, error) {}})
 	s := newScheduler(dir, m)
 	s.load()
 	return log, s
@@ -34,7 +34,7 @@ func TestFailuresSurviveARestart(t *testing.T) {
 		t.Fatal(err)
 	}
 	set := func(s *scheduler, r *Resolver) {
-		s.configure(map[string]*Resolver{"le": r}, []Wanted{spec("le: limited.example"), spec("le: refused.example"), spec("le: fine.example")})
+		s.configure(map[string]*Resolver{"le": r}, []Spec{spec("le: limited.example"), spec("le: refused.example"), spec("le: fine.example")})
 	}
 	set(s, r)
 	for _, j := range s.jobs(time.Now()) {
@@ -85,7 +85,7 @@ func TestDirectoryThatCannotBeWritten(t *testing.T) {
 func TestManyReloadsCauseFewOrders(t *testing.T) {
 	_, s := newTestScheduler(t, t.TempDir())
 	r := &Resolver{Name: "le", CA: "https://ca.example/dir"}
-	s.configure(map[string]*Resolver{"le": r}, []Wanted{spec("le: refused.example")})
+	s.configure(map[string]*Resolver{"le": r}, []Spec{spec("le: refused.example")})
 	m := &Manager{options: *s.options, schedulers: map[string]*scheduler{s.dir: s}}
 	record, orders := &Record{Format: 1, CA: r.CA, Names: []string{"refused.example"}}, 0
 	for range 20 {
@@ -110,7 +110,7 @@ func TestABusyCAIsLeftAlone(t *testing.T) {
 	if err := s.saveAccount(&account{Format: 1, CA: r.CA, Key: mustKey(t), URL: "u"}); err != nil {
 		t.Fatal(err)
 	}
-	s.configure(map[string]*Resolver{"le": r}, []Wanted{spec("le: a.example"), spec("le: b.example")})
+	s.configure(map[string]*Resolver{"le": r}, []Spec{spec("le: a.example"), spec("le: b.example")})
 	j := s.jobs(time.Now())[0]
 	s.recordFailure(&Record{Format: 1, CA: r.CA, Names: j.Names}, &j, &responseInfo{status: 503, retryAfter: time.Hour}, errors.New("busy"))
 	for _, j := range s.jobs(time.Now()) {
@@ -124,7 +124,7 @@ func TestABusyCAIsLeftAlone(t *testing.T) {
 func TestACAThatIsDownIsAskedAgain(t *testing.T) {
 	_, s := newTestScheduler(t, t.TempDir())
 	r := &Resolver{Name: "le", CA: "https://ca.example/dir"}
-	s.configure(map[string]*Resolver{"le": r}, []Wanted{spec("le: a.example")})
+	s.configure(map[string]*Resolver{"le": r}, []Spec{spec("le: a.example")})
 	record := &Record{Format: 1, CA: r.CA, Names: []string{"a.example"}}
 	for range 5 {
 		j := s.jobs(time.Now())[0]

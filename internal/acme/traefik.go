@@ -146,16 +146,16 @@ func (a *traefikAccount) account(r *Resolver) (*account, error) {
 
 // importTraefik imports a resolver's certificates and account from Traefik's file, once. It never writes to that file.
 func (s *scheduler) importTraefik(r *Resolver) {
-	key := r.Name + "\n" + r.Traefik
+	key := r.Name + "\n" + r.TraefikFile
 	s.mu.Lock()
 	done := s.imported[key]
 	s.imported[key] = true
 	s.mu.Unlock()
-	if r.Traefik == "" || done {
+	if r.TraefikFile == "" || done {
 		return
 	}
-	log := s.log.With("file", r.Traefik, "resolver", r.Name)
-	data, err := os.ReadFile(r.Traefik)
+	log := s.log.With("file", r.TraefikFile, "resolver", r.Name)
+	data, err := os.ReadFile(r.TraefikFile)
 	if errors.Is(err, fs.ErrNotExist) {
 		return
 	}

@@ -53,7 +53,7 @@ func TestTraefikFilesAreImported(t *testing.T) {
 			writeFile(t, file, text)
 			for _, name := range []string{"le", "renamed"} {
 				log, s := newTestScheduler(t, filepath.Join(dir, name))
-				r := &Resolver{Name: name, CA: "https://ca.example/dir", Traefik: file}
+				r := &Resolver{Name: name, CA: "https://ca.example/dir", TraefikFile: file}
 				s.importTraefik(r)
 				own := s.record(recordID(r.CA, []string{"old.example", "www.old.example"}))
 				account := s.account(accountID(r))
@@ -66,7 +66,7 @@ func TestTraefikFilesAreImported(t *testing.T) {
 					t.Errorf("%s: %d certificates and %d accounts are saved", name, len(again.records), len(again.accounts))
 				}
 				// Nothing is ordered on the day of the move, whatever the names of the routers are grouped by.
-				s.configure(map[string]*Resolver{name: r}, []Wanted{spec(name + ": old.example"), spec(name + ": old.example www.old.example")})
+				s.configure(map[string]*Resolver{name: r}, []Spec{spec(name + ": old.example"), spec(name + ": old.example www.old.example")})
 				for _, j := range s.jobs(now) {
 					if j.orderAt.Before(now.Add(30 * oneDay)) {
 						t.Errorf("%s: %v is ordered at %s", name, j.Names, j.orderAt)
@@ -95,7 +95,7 @@ func TestUnusableTraefikFiles(t *testing.T) {
 		file := filepath.Join(dir, "acme.json")
 		writeFile(t, file, tt.text)
 		log, s := newTestScheduler(t, filepath.Join(dir, "own"))
-		s.importTraefik(&Resolver{Name: "le", CA: "https://ca.example/dir", Traefik: file})
+		s.importTraefik(&Resolver{Name: "le", CA: "https://ca.example/dir", TraefikFile: file})
 		if len(s.all()) > 0 || tt.log == "" && log.Len() > 0 || !strings.Contains(log.String(), tt.log) {
 			t.Errorf("%s: %d certificates, log %q", tt.name, len(s.all()), log)
 		}

@@ -23,7 +23,7 @@ type Challenge struct {
 	Resolvers []string      // recursive resolvers as ip:port; empty means the system's resolvers
 	Delay     time.Duration // wait before the first propagation check
 
-	Unchecked         bool `json:"Unchecked"` // skip the propagation checks
+	SkipChecks        bool `json:"Unchecked"` // skip the propagation checks
 	SkipAuthoritative bool // check propagation at Resolvers, not at the zone's name servers
 }
 
@@ -110,7 +110,7 @@ func (s *Solver) Wait(ctx context.Context) error {
 	if backoff.Sleep(ctx, s.Delay) != nil {
 		return context.Cause(ctx)
 	}
-	if s.Unchecked {
+	if s.SkipChecks {
 		return nil
 	}
 	for _, r := range s.added {

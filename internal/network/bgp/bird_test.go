@@ -47,7 +47,7 @@ func speak(text string) {
 	for sig := range signals {
 		switch sig {
 		case syscall.SIGUSR1:
-			s.Announce(all(Leaving))
+			s.Announce(all(Draining))
 		case syscall.SIGUSR2:
 			s.Announce(nil)
 		default:

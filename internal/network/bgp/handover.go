@@ -10,9 +10,9 @@ import (
 	"time"
 )
 
-// Passed is a session that the next process continues, so that its routes are not withdrawn. Its field names are JSON
+// Handover is a session that the next process continues, so that its routes are not withdrawn. Its field names are JSON
 // keys in the state passed on in an upgrade.
-type Passed struct {
+type Handover struct {
 	Settings string // fingerprint; the session continues only if it is unchanged
 	HoldTime time.Duration
 	Wide     bool                      // the peer supports four-octet AS numbers
@@ -26,8 +26,8 @@ type Passed struct {
 
 var errHandedOver = errors.New("another process continues the session")
 
-// Pass is like Close, but returns the sessions for another process. The caller must close their files.
-func (s *Speaker) Pass() []Passed {
+// HandOver is like Close, but returns the sessions for another process. The caller must close their files.
+func (s *Speaker) HandOver() []Handover {
 	close(s.handover)
 	done := time.AfterFunc(handoverTimeout, s.stop)
 	s.running.Wait()
@@ -68,15 +68,15 @@ func (c *connection) handOver(received <-chan error) error {
 	c.speaker.mu.Lock()
 	defer c.speaker.mu.Unlock()
 	c.speaker.handedOver = append(c.speaker.handedOver,
-		Passed{c.fingerprint(), c.holdTime, c.path.as4, c.sent, c.reader.partial(), ids, bfd, c.state.Since, file})
+		Handover{c.fingerprint(), c.holdTime, c.path.as4, c.sent, c.reader.partial(), ids, bfd, c.state.Since, file})
 	return errHandedOver
 }
 
 // inherited returns the previous process's connection, or nil if there is none that can continue.
 func (s *session) inherited() *connection {
 	fingerprint := s.fingerprint()
-	for i := range s.speaker.options.Passed {
-		p := &s.speaker.options.Passed[i]
+	for i := range s.speaker.options.Inherited {
+		p := &s.speaker.options.Inherited[i]
 		if p.Settings != fingerprint || p.File == nil {
 			continue
 		}

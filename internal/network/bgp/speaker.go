@@ -16,7 +16,7 @@ type Options struct {
 	HoldTime    time.Duration // at least 3s; how long a side may be silent before it is considered dead
 	Communities []uint32
 	Peers       []Peer
-	Passed      []Passed // from the previous process; the speaker closes their files
+	Inherited   []Handover // from the previous process; the speaker closes their files
 	Log         *slog.Logger
 }
 
@@ -50,7 +50,7 @@ type Speaker struct {
 	handover chan struct{} // closed by HandOver
 
 	mu         sync.Mutex
-	handedOver []Passed
+	handedOver []Handover
 	routes     map[netip.Addr]Preference // nil until the first Announce
 	sessions   []*session
 }
@@ -69,7 +69,7 @@ func NewSpeaker(o Options) *Speaker {
 		s.sessions = append(s.sessions, c)
 		inherited[i] = c.inherited()
 	}
-	for _, p := range o.Passed {
+	for _, p := range o.Inherited {
 		if p.File != nil {
 			_ = p.File.Close() // its peer or settings have changed
 		}

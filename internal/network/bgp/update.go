@@ -26,10 +26,10 @@ type Preference byte
 const (
 	// Normal routes share traffic with the routes of other nodes.
 	Normal Preference = iota
-	// Reserve routes are used only by routers that have no better route.
-	Reserve
-	// Leaving routes are backup routes that will soon be withdrawn.
-	Leaving
+	// Backup routes are used only by routers that have no better route.
+	Backup
+	// Draining routes are backup routes that will soon be withdrawn.
+	Draining
 	// Degraded routes rank between Normal and Backup. The values are passed between processes, so add new ones last.
 	Degraded
 )
@@ -71,7 +71,7 @@ func (p path) announce(addr netip.Addr, pref Preference) []byte {
 		attributes = appendAttribute(attributes, attrLocalPref, binary.BigEndian.AppendUint32(nil, preference))
 	}
 	all := p.communities
-	if pref == Leaving {
+	if pref == Draining {
 		all = append([]uint32{shutdownCommunity}, all...)
 	}
 	if len(all) > 0 {

@@ -22,9 +22,9 @@ type drainRequest struct {
 	until  time.Time
 }
 
-// EndOver gradually closes the TCP connections from a service to a server until a deadline. A zero deadline cancels the
+// Drain gradually closes the TCP connections from a service to a server until a deadline. A zero deadline cancels the
 // drain, as does making the server a target again.
-func (f *Forwarder) EndOver(service string, addr netip.AddrPort, until time.Time) {
+func (f *Forwarder) Drain(service string, addr netip.AddrPort, until time.Time) {
 	f.mu.Lock()
 	f.drainRequests = append(f.drainRequests, drainRequest{server{encode(service), addr}, until})
 	f.mu.Unlock()

@@ -144,9 +144,9 @@ func (s Service) dsrHash() Hash {
 	return s.Hash
 }
 
-func (s Service) dsrProblem() Lack {
+func (s Service) dsrProblem() Problem {
 	if !s.Direct {
-		return Lack{}
+		return Problem{}
 	}
 	var servers []netip.AddrPort
 	for _, t := range s.Targets {
@@ -156,11 +156,11 @@ func (s Service) dsrProblem() Lack {
 		}
 		servers = append(servers, t.Addr)
 	}
-	return MissingDirect(servers)
+	return CheckDSR(servers)
 }
 
-// MissingDirect returns what prevents direct server return to the servers, or the zero value.
-func MissingDirect(servers []netip.AddrPort) Lack {
+// CheckDSR returns what prevents direct server return to the servers, or the zero value.
+func CheckDSR(servers []netip.AddrPort) Problem {
 	addrs, err := net.InterfaceAddrs()
 	if err == nil && slices.ContainsFunc(servers, func(s netip.AddrPort) bool {
 		return !s.Addr().IsUnspecified() && !slices.ContainsFunc(addrs, func(a net.Addr) bool {
@@ -170,5 +170,5 @@ func MissingDirect(servers []netip.AddrPort) Lack {
 	}) {
 		return dsrOffLink
 	}
-	return Lack{}
+	return Problem{}
 }

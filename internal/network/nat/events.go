@@ -24,8 +24,8 @@ type eventSocket struct {
 // eventBufferSize holds events while weir is busy, at 100,000 connections a minute. Reconciliation repairs an overflow.
 const eventBufferSize = 8 << 20
 
-// Patience is how long events accumulate before they are read. A wakeup costs as much as dozens of events.
-const Patience = 20 * time.Millisecond
+// EventDelay is how long events accumulate before they are read. A wakeup costs as much as dozens of events.
+const EventDelay = 20 * time.Millisecond
 
 // urgentEventDelay replaces EventDelay while a server is close to its connection limit.
 const urgentEventDelay = time.Millisecond
@@ -206,7 +206,7 @@ func (t *flowTable) eventDelay() time.Duration {
 	if urgent() {
 		return urgentEventDelay
 	}
-	return Patience
+	return EventDelay
 }
 
 // flushDelay is how long records may stay buffered.

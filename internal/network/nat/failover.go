@@ -23,7 +23,7 @@ const maxBypassed = 1 << 16
 // failoverAddrs returns the addresses of a service that may have moved here with their flows, and for how long servers
 // may still send first in these flows. Zero means indefinitely.
 func (s Service) failoverAddrs(now time.Time) (addrs []netip.AddrPort, left time.Duration) {
-	if !s.Continued || !s.KeepClient || len(s.Addrs) != 1 && !s.KeepPort {
+	if !s.Floating || !s.KeepClient || len(s.Addrs) != 1 && !s.KeepPort {
 		return nil, 0
 	}
 	if s.Network == "udp" {
@@ -125,7 +125,7 @@ func (b *batch) addFailoverRanges(postrouting *nftables.Chain, s Service, f fami
 // trackBypassed exempts connections that clients open directly to a server whose replies are routed through this host.
 // Their SYN-ACK distinguishes them from connections that have failed over.
 func (b *batch) trackBypassed(postrouting *nftables.Chain, f family, services []Service) error {
-	floating := func(s Service) bool { return s.Continued && s.KeepClient && s.Network == "tcp" }
+	floating := func(s Service) bool { return s.Floating && s.KeepClient && s.Network == "tcp" }
 	servers := serverAddrs(f, services, floating)
 	if len(servers) == 0 {
 		return nil

@@ -28,7 +28,7 @@ func TestContinue(t *testing.T) {
 	virtual := addr("10.99.0.100:82")
 	var services []Service
 	for _, network := range []string{"tcp", "udp"} {
-		services = append(services, Service{Name: network, Network: network, Addrs: []netip.AddrPort{virtual}, Targets: []Target{{addr("10.99.0.2:80"), 1}}, KeepClient: true, Continued: true})
+		services = append(services, Service{Name: network, Network: network, Addrs: []netip.AddrPort{virtual}, Targets: []Target{{addr("10.99.0.2:80"), 1}}, KeepClient: true, Floating: true})
 	}
 	step := func() {
 		f.Set(services)
@@ -73,7 +73,7 @@ func TestContinue(t *testing.T) {
 	awaitEcho(t, conn, 10)
 	var closed int
 	balancer.Do(func() {
-		closed, err = f.Close([]Flow{{Client: netip.MustParseAddrPort(conn.LocalAddr().String()), Local: virtual, keepClient: true}})
+		closed, err = f.CloseFlows([]Flow{{Client: netip.MustParseAddrPort(conn.LocalAddr().String()), Local: virtual, keepClient: true}})
 	})
 	if closed != 1 || err != nil {
 		t.Errorf("closed %d connections, %v", closed, err)

@@ -17,7 +17,7 @@ var familyNames = map[nftables.TableFamily]string{
 	nftables.TableFamilyIPv4: "ip", nftables.TableFamilyIPv6: "ip6", nftables.TableFamilyINet: "inet",
 }
 
-var cannotProbe = Lack{
+var cannotProbe = Problem{
 	"weir cannot probe whether forwarded packets are filtered, so it does not fall back to the relay if they are",
 	"run weir on Linux 5.12 or later, with CAP_NET_ADMIN, CAP_NET_RAW and the address family AF_PACKET",
 }
@@ -141,7 +141,7 @@ func firewalldPolicy(s Service, f family) []string {
 
 // inspectRuleset reports forward chains with a drop policy and no rule for DNAT flows. It is the fallback for hosts
 // that cannot be probed, and does not recognize rules that accept by address.
-func inspectRuleset(services []Service) (all []Lack) {
+func inspectRuleset(services []Service) (all []Problem) {
 	conn, err := dialNftables()
 	if err != nil {
 		return nil
@@ -151,7 +151,7 @@ func inspectRuleset(services []Service) (all []Lack) {
 			continue
 		}
 		for _, c := range forwardChains(conn, f) {
-			problem := Lack{
+			problem := Problem{
 				fmt.Sprintf("the firewall drops forwarded packets by default, in the chain %s of the table %s %s",
 					c.Name, familyNames[c.Table.Family], c.Table.Name),
 				strings.Join(c.acceptCommands(f, slices.ContainsFunc(services, Service.canFailOver), false), " && "),

@@ -40,13 +40,13 @@ func TestProbes(t *testing.T) {
 				services = append(services, a.service(Source), udp)
 			}
 			s.load(services[0], services[2])
-			var lacks []Lack
+			var lacks []Problem
 			s.balancer.Do(func() { lacks = CheckFirewall(services) })
 			if (len(lacks) == 0) != (tt.want == "") {
 				t.Fatalf("findings: %v", lacks)
 			}
 			for _, l := range lacks {
-				if s.sh(s.balancer, l.Mend); !strings.Contains(l.Text, tt.want) {
+				if s.sh(s.balancer, l.Fix); !strings.Contains(l.Text, tt.want) {
 					t.Errorf("finding %q, want %q", l.Text, tt.want)
 				}
 			}
@@ -68,14 +68,14 @@ func TestFirewallThatChanges(t *testing.T) {
 	s, a := newTier(t), tierFamilies[0]
 	serveEcho(t, s.balancer, a.virtual.String()) // the relay
 	service := a.service(Source)
-	service.Continued = false
+	service.Floating = false
 	f := s.load(service)
 	defer s.balancer.Do(f.firewall.closeProber)
 	probe := func(firewall string, blocked bool) {
 		t.Helper()
 		s.sh(s.balancer, "nft flush ruleset;"+firewall)
 		s.balancer.Do(func() { f.firewall.round(time.Now()); f.step(time.Now()) })
-		if problem := f.Problem(service.Name); (problem != "") != blocked {
+		if problem := f.FirewallProblem(service.Name); (problem != "") != blocked {
 			t.Fatalf("with %s, the problem is %q", firewall, problem)
 		}
 	}
@@ -92,6 +92,6 @@ func TestFirewallThatChanges(t *testing.T) {
 	weirtest.Eventually(t, time.Minute, func() bool {
 		echoes(t, s.client, "tcp", a.virtual.String(), 10)
 		s.balancer.Do(func() { f.firewall.round(time.Now()) })
-		return f.Problem(service.Name) == ""
+		return f.FirewallProblem(service.Name) == ""
 	}, "the probes use the address of a real client")
 }

@@ -48,7 +48,7 @@ type firewallMonitor struct {
 	clients   map[probedPath]netip.Addr // the last client that the firewall accepted
 	retry     time.Time                 // when to try opening the prober again
 	failure   string                    // why probing is not possible
-	suspected []Lack
+	suspected []Problem
 }
 
 type probedPath struct {
@@ -164,12 +164,12 @@ func (m *firewallMonitor) round(now time.Time) {
 func (m *firewallMonitor) warnFromRuleset(all []Service, err error) {
 	if err.Error() != m.failure {
 		m.failure = err.Error()
-		m.log.Warn(cannotProbe.Text, "error", err, "mend", cannotProbe.Mend)
+		m.log.Warn(cannotProbe.Text, "error", err, "mend", cannotProbe.Fix)
 	}
 	if suspected := inspectRuleset(all); !slices.Equal(suspected, m.suspected) {
 		m.suspected = suspected
 		for _, g := range suspected {
-			m.log.Warn(g.Text+"; connections get no response unless one of its rules accepts them", "mend", g.Mend)
+			m.log.Warn(g.Text+"; connections get no response unless one of its rules accepts them", "mend", g.Fix)
 		}
 	}
 }
@@ -287,7 +287,7 @@ func servedClients(s Service, f family) (all []netip.Addr) {
 }
 
 // CheckFirewall returns what the host's firewall blocks. It sends probes if it can, and otherwise inspects the ruleset.
-func CheckFirewall(all []Service) (problems []Lack) {
+func CheckFirewall(all []Service) (problems []Problem) {
 	if len(all) == 0 {
 		return nil
 	}
@@ -298,13 +298,13 @@ func CheckFirewall(all []Service) (problems []Lack) {
 		problems, err = p.check(all)
 	}
 	if err != nil {
-		return append(inspectRuleset(all), Lack{fmt.Sprintf("%s: %v", cannotProbe.Text, err), cannotProbe.Mend})
+		return append(inspectRuleset(all), Problem{fmt.Sprintf("%s: %v", cannotProbe.Text, err), cannotProbe.Fix})
 	}
 	return problems
 }
 
 // check probes all servers, and returns one problem for each distinct fix.
-func (p *prober) check(all []Service) (problems []Lack, err error) {
+func (p *prober) check(all []Service) (problems []Problem, err error) {
 	subnets := p.subnets()
 	for _, s := range all {
 		for _, f := range families {
@@ -326,8 +326,8 @@ func (p *prober) check(all []Service) (problems []Lack, err error) {
 			if !e.server.IsValid() {
 				continue
 			}
-			problem := Lack{e.text(s.Name), fixCommands(s, e.blockage)}
-			if !slices.ContainsFunc(problems, func(o Lack) bool { return o.Mend == problem.Mend }) {
+			problem := Problem{e.text(s.Name), fixCommands(s, e.blockage)}
+			if !slices.ContainsFunc(problems, func(o Problem) bool { return o.Fix == problem.Fix }) {
 				problems = append(problems, problem)
 			}
 		}

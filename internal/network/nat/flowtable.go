@@ -10,14 +10,14 @@ import (
 	"github.com/weirlb/weir/internal/eventloop/freelist"
 )
 
-// Account counts the flows to one server of a service. Calls are serialized across all Counters.
-type Account interface {
+// Counters counts the flows to one server of a service. Calls are serialized across all Counters.
+type Counters interface {
 	// Begin counts a new flow. An adopted flow is older than this process.
 	Begin(adopted bool)
-	// Pass counts the traffic since the last call.
-	Pass(in, out Traffic)
+	// AddTraffic counts the traffic since the last call.
+	AddTraffic(in, out Traffic)
 	// End counts a flow that has ended.
-	End(End)
+	End(EndReason)
 	// Unanswered counts a connection that the server neither accepts nor refuses. End follows later.
 	Unanswered()
 	// RefusedDatagrams counts datagrams that the server's host has refused by ICMP.
@@ -40,27 +40,27 @@ type Record struct {
 	Client, Local netip.AddrPort // the two ends as the client sees them
 	Start, End    time.Time
 	In, Out       Traffic
-	Why           End
+	Reason        EndReason
 }
 
-// End is why a flow has ended, as far as conntrack knows.
-type End byte
+// EndReason is why a flow has ended, as far as conntrack knows.
+type EndReason byte
 
 // The values of EndReason.
 const (
-	Finished  End = iota // both sides have closed
-	Refused              // the server has refused it
-	NoAnswer             // the server has not answered
-	Abandoned            // the client has not completed the handshake
-	Reset                // one side has reset it
-	Idle                 // the conntrack entry has expired
-	Deleted              // by EndFlows, because its server is down or removed, or manually
+	Finished  EndReason = iota // both sides have closed
+	Refused                    // the server has refused it
+	NoAnswer                   // the server has not answered
+	Abandoned                  // the client has not completed the handshake
+	Reset                      // one side has reset it
+	Idle                       // the conntrack entry has expired
+	Deleted                    // by EndFlows, because its server is down or removed, or manually
 )
 
 // flowTable mirrors the conntrack entries of this package, and updates their counters. It does no I/O.
 type flowTable struct {
 	mu         sync.Mutex
-	counters   map[server]Account
+	counters   map[server]Counters
 	servers    map[uint32]server // by server number
 	entries    map[flowKey]*flowEntry
 	deleted    map[uint32]time.Time // when flows to each server were last deleted
@@ -80,12 +80,12 @@ type flowKey struct {
 }
 
 type flowEntry struct {
-	counters      Account
+	counters      Counters
 	client, local netip.AddrPort
 	start         int64 // Unix nanoseconds
 	end           int64 // Unix nanoseconds; zero while the flow is open
 	in, out       Traffic
-	reason        End
+	reason        EndReason
 	generation    int  // the last dump that included the flow
 	timedOut      bool // Unanswered has been called
 }
@@ -109,7 +109,7 @@ func (t *flowTable) expectDeletion(number uint32, now time.Time) {
 	t.deleted[number] = now
 }
 
-func (t *flowTable) countersOf(f *flow) Account {
+func (t *flowTable) countersOf(f *flow) Counters {
 	if f.mark&ownerMask != markOwner {
 		return nil
 	}
@@ -151,7 +151,7 @@ func (t *flowTable) remove(key flowKey, e *flowEntry) {
 	delete(t.entries, key)
 	t.record = Record{
 		Client: e.client, Local: e.local, Start: time.Unix(0, e.start), End: time.Unix(0, e.end),
-		In: e.in, Out: e.out, Why: e.reason,
+		In: e.in, Out: e.out, Reason: e.reason,
 	}
 	e.counters.Record(&t.record)
 	freelist.Push(&t.free, e)
@@ -198,7 +198,7 @@ func (e *flowEntry) unanswered() {
 	}
 }
 
-func (t *flowTable) reason(f *flow, now time.Time) End {
+func (t *flowTable) reason(f *flow, now time.Time) EndReason {
 	// The event for a deleted entry arrives promptly.
 	wasDeleted := now.Sub(t.deleted[f.mark&numberMask]) < time.Second
 	switch {
@@ -227,7 +227,7 @@ func (e *flowEntry) addTraffic(f *flow) {
 	if in.Packets < e.in.Packets || out.Packets < e.out.Packets || in == e.in && out == e.out {
 		return
 	}
-	e.counters.Pass(in.sub(e.in), out.sub(e.out))
+	e.counters.AddTraffic(in.sub(e.in), out.sub(e.out))
 	e.in, e.out = in, out
 }
 
@@ -329,7 +329,7 @@ func (t *flowTable) describe(f *flow) (out Flow, ok bool) {
 		return out, false
 	}
 	out = Flow{
-		ID: uint64(f.id)<<16 | uint64(f.client.Port()), Account: e.counters, Client: f.client, Local: f.local,
+		ID: uint64(f.id)<<16 | uint64(f.client.Port()), Counters: e.counters, Client: f.client, Local: f.local,
 		Start: time.Unix(0, e.start), UDP: f.protocol == unix.IPPROTO_UDP, number: f.mark & numberMask,
 		Connected: f.state != synSent && f.state != synReceived, keepClient: f.mark&keepClientFlag != 0,
 		resets: f.resets(nil),
@@ -341,7 +341,7 @@ func (t *flowTable) describe(f *flow) (out Flow, ok bool) {
 // Flow is an open flow.
 type Flow struct {
 	ID            uint64 // unique among open flows
-	Account       Account
+	Counters      Counters
 	Client, Local netip.AddrPort // the two ends as the client sees them
 	Start         time.Time
 	In, Out       Traffic

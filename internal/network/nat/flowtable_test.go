@@ -16,12 +16,12 @@ type recordingCounters struct{ lines []string }
 func (n *recordingCounters) add(format string, args ...any) {
 	n.lines = append(n.lines, fmt.Sprintf(format, args...))
 }
-func (n *recordingCounters) Begin(adopted bool)   { n.add("begin %t", adopted) }
-func (n *recordingCounters) Pass(in, out Traffic) { n.add("pass %d %d", in.Bytes, out.Bytes) }
-func (n *recordingCounters) End(why End)          { n.add("end %d", why) }
-func (n *recordingCounters) Unanswered()          { n.add("unanswered") }
-func (n *recordingCounters) RefusedDatagrams(int) { n.add("refused") }
-func (n *recordingCounters) HandOver()            { n.add("hand over") }
+func (n *recordingCounters) Begin(adopted bool)         { n.add("begin %t", adopted) }
+func (n *recordingCounters) AddTraffic(in, out Traffic) { n.add("pass %d %d", in.Bytes, out.Bytes) }
+func (n *recordingCounters) End(why EndReason)          { n.add("end %d", why) }
+func (n *recordingCounters) Unanswered()                { n.add("unanswered") }
+func (n *recordingCounters) RefusedDatagrams(int)       { n.add("refused") }
+func (n *recordingCounters) HandOver()                  { n.add("hand over") }
 func (n *recordingCounters) Record(r *Record) {
 	n.add("record %v %v %v %d %d", r.Client, r.Local, r.End.Sub(r.Start), r.In.Bytes, r.Out.Bytes)
 }
@@ -132,7 +132,7 @@ func TestFlowTable(t *testing.T) {
 	} {
 		l, account := newFlowTable(), &recordingCounters{}
 		db := server{"db", netip.AddrPort{}}
-		l.counters = map[server]Account{db: account}
+		l.counters = map[server]Counters{db: account}
 		l.setServers(map[uint32]server{7: db})
 		l.beginDump()
 		if tt.do(l); !slices.Equal(account.lines, tt.want) {

@@ -31,7 +31,7 @@ const unknownGrace = 30 * time.Second
 // Hooks connect a Forwarder to the rest of the process. They are called on the Forwarder's goroutines.
 type Hooks struct {
 	Broadcast func([]byte)                    // sends a message to ReceivePins on the other nodes
-	Release   func([]Relayed)                 // ends relayed flows and waits until their sockets are closed
+	Release   func([]RelayedFlow)             // ends relayed flows and waits until their sockets are closed
 	Notify    func(problem bool, text string) // reports that a firewall problem has begun or ended
 }
 
@@ -75,8 +75,8 @@ type Forwarder struct {
 	unresponsive   map[server]time.Time // when half-open connections are deleted; zero once done
 	nextDrainDump  time.Time            // earliest time of the next dump for drains
 	loggedErrors   []string             // since the rules were last loaded
-	hostProblems   []Lack
-	routeProblems  []Lack
+	hostProblems   []Problem
+	routeProblems  []Problem
 	sources        sources
 	sourcesChecked time.Time                // when all sources were last looked up
 	routesChecked  time.Time                // when the routing rules were last read
@@ -93,7 +93,7 @@ type Forwarder struct {
 	portsWarned    map[portKey]bool // servers that warnPortExhaustion has logged
 	needsDump      bool             // open flows may need pins
 	suspendedAt    time.Time        // zero unless suspended
-	released       []Relayed        // see repeatRelease
+	released       []RelayedFlow    // see repeatRelease
 	releaseAt      time.Time
 
 	addrRemoved chan struct{} // signaled when this host loses an address; capacity 1
@@ -113,39 +113,39 @@ func New(table string, log *slog.Logger) *Forwarder {
 		table: table, log: log, wake: make(chan struct{}, 1), changed: f.signal,
 		blocked: make(map[probedPath]blockage), clients: make(map[probedPath]netip.Addr),
 	}
-	f.Connect(Hooks{Broadcast: func([]byte) {}, Release: func([]Relayed) {}, Notify: func(bool, string) {}})
+	f.SetHooks(Hooks{Broadcast: func([]byte) {}, Release: func([]RelayedFlow) {}, Notify: func(bool, string) {}})
 	return f
 }
 
-// Connect sets all hooks. Call it before Run.
-func (f *Forwarder) Connect(h Hooks) { f.hooks, f.firewall.notify = h, h.Notify }
+// SetHooks sets all hooks. Call it before Run.
+func (f *Forwarder) SetHooks(h Hooks) { f.hooks, f.firewall.notify = h, h.Notify }
 
-// Expect starts probing the firewall for services that will be passed to Set later.
-func (f *Forwarder) Expect(all []Service) { f.firewall.set(all, time.Now()) }
+// StartProbing starts probing the firewall for services that will be passed to Set later.
+func (f *Forwarder) StartProbing(all []Service) { f.firewall.set(all, time.Now()) }
 
-// Problem describes how the firewall affects a service. It is empty if probes have found no problem.
-func (f *Forwarder) Problem(service string) string { return f.firewall.problem(service) }
+// FirewallProblem describes how the firewall affects a service. It is empty if probes have found no problem.
+func (f *Forwarder) FirewallProblem(service string) string { return f.firewall.problem(service) }
 
 // Set replaces the services that the kernel forwards.
 func (f *Forwarder) Set(all []Service) {
 	f.mu.Lock()
 	f.want, f.suspended = append([]Service{}, all...), false // non-nil, so that a previous process's rules are removed
 	f.mu.Unlock()
-	f.Expect(slices.Clone(all))
+	f.StartProbing(slices.Clone(all))
 	f.signal()
 }
 
-// Trial sets until when the next Set may be rolled back. The grace period of removed servers starts then.
-func (f *Forwarder) Trial(until time.Time) {
+// SetRollbackDeadline sets until when the next Set may be rolled back. The grace period of removed servers starts then.
+func (f *Forwarder) SetRollbackDeadline(until time.Time) {
 	f.mu.Lock()
 	f.rollbackUntil = until
 	f.mu.Unlock()
 }
 
-// Count sets the counters of all servers. Open flows keep their current counters. New flows are counted within
+// SetCounters sets the counters of all servers. Open flows keep their current counters. New flows are counted within
 // milliseconds while urgent returns true, and otherwise after EventDelay.
-func (f *Forwarder) Count(counters map[Server]Account, urgent func() bool) {
-	known := make(map[server]Account, len(counters))
+func (f *Forwarder) SetCounters(counters map[Server]Counters, urgent func() bool) {
+	known := make(map[server]Counters, len(counters))
 	for s, a := range counters {
 		known[server{encode(s.Service), s.Addr}] = a
 	}
@@ -154,11 +154,11 @@ func (f *Forwarder) Count(counters map[Server]Account, urgent func() bool) {
 	f.flows.mu.Unlock()
 }
 
-// Settle sets a function to call soon after Counters.Record. Call it before Run.
-func (f *Forwarder) Settle(fn func()) { f.flush = fn }
+// SetFlush sets a function to call soon after Counters.Record. Call it before Run.
+func (f *Forwarder) SetFlush(fn func()) { f.flush = fn }
 
-// Each calls fn for each open flow.
-func (f *Forwarder) Each(fn func(Flow)) error {
+// EachFlow calls fn for each open flow.
+func (f *Forwarder) EachFlow(fn func(Flow)) error {
 	return eachFlow(func(fl *flow) {
 		if known, ok := f.flows.describe(fl); ok {
 			fn(known)
@@ -166,24 +166,24 @@ func (f *Forwarder) Each(fn func(Flow)) error {
 	})
 }
 
-// Rest suspends changes to the kernel until the next Set, because another process has taken over the table.
-func (f *Forwarder) Rest() {
+// Suspend suspends changes to the kernel until the next Set, because another process has taken over the table.
+func (f *Forwarder) Suspend() {
 	f.mu.Lock()
 	f.suspended, f.foreign = true, true
 	f.mu.Unlock()
-	f.Expect(nil)
+	f.StartProbing(nil)
 }
 
-// End ends all flows from a service to one of its servers.
-func (f *Forwarder) End(service string, addr netip.AddrPort) {
+// EndFlows ends all flows from a service to one of its servers.
+func (f *Forwarder) EndFlows(service string, addr netip.AddrPort) {
 	f.mu.Lock()
 	f.toEnd = append(f.toEnd, server{encode(service), addr})
 	f.mu.Unlock()
 	f.signal()
 }
 
-// Flows counts forwarded TCP connections about once a second. The first call starts that, and returns 1.
-func (f *Forwarder) Flows() int {
+// Connections counts forwarded TCP connections about once a second. The first call starts that, and returns 1.
+func (f *Forwarder) Connections() int {
 	f.mu.Lock()
 	first := !f.counting
 	f.counting = true
@@ -268,14 +268,14 @@ func (f *Forwarder) step(now time.Time) (wait time.Duration) {
 	want, problems := forwardable(want)
 	maps.Copy(f.addrAdded, added)
 	for i, s := range want {
-		if s.Continued && s.Network == "udp" && len(s.Addrs) > 0 {
+		if s.Floating && s.Network == "udp" && len(s.Addrs) > 0 {
 			want[i].addedAt = f.addrAdded[s.Addrs[0].Addr()]
 		}
 	}
 	if !slices.Equal(problems, f.hostProblems) {
 		f.hostProblems = problems
 		for _, m := range problems {
-			f.log.Error(m.Text+"; weir relays new connections itself", "mend", m.Mend)
+			f.log.Error(m.Text+"; weir relays new connections itself", "mend", m.Fix)
 		}
 	}
 	probing := f.loaded == nil && f.firewall.pending(now) // meanwhile weir relays, or its predecessor's rules apply
@@ -311,7 +311,7 @@ func (f *Forwarder) step(now time.Time) (wait time.Duration) {
 
 // adoptMarks reads the marks from a table that another process has left.
 func (f *Forwarder) adoptMarks() {
-	if f.loaded != nil || !Exists(f.table) {
+	if f.loaded != nil || !TableExists(f.table) {
 		return
 	}
 	if err := readMarks(f.table, f.marks); err != nil {
@@ -333,10 +333,10 @@ func (f *Forwarder) checkRoutes(all []Service, now time.Time) {
 		return
 	}
 	f.routesChecked = now
-	if problems := Rerouted(entrypoints); !slices.Equal(problems, f.routeProblems) {
+	if problems := CheckSourceRouting(entrypoints); !slices.Equal(problems, f.routeProblems) {
 		f.routeProblems = problems
 		for _, r := range problems {
-			f.log.Warn(r.Text+"; they may be lost", "mend", r.Mend)
+			f.log.Warn(r.Text+"; they may be lost", "mend", r.Fix)
 		}
 	}
 }
@@ -400,7 +400,7 @@ func (f *Forwarder) loadRules(want []Service, now, rollbackUntil time.Time) {
 				delete(f.drains, server{name, t.Addr})
 			}
 		}
-		for _, addr := range s.Kept {
+		for _, addr := range s.Inactive {
 			stays[server{name, addr}] = true
 		}
 		for _, addr := range s.Down {
@@ -466,8 +466,8 @@ func (f *Forwarder) endFlows(servers []server) error {
 	return errors.Join(errs...)
 }
 
-// Established is like Connections, but counts them now.
-func (f *Forwarder) Established() int {
+// CountConnections is like Connections, but counts them now.
+func (f *Forwarder) CountConnections() int {
 	f.flows.mu.Lock()
 	known := f.flows.servers // replaced, never changed
 	f.flows.mu.Unlock()
@@ -493,7 +493,7 @@ func (f *Forwarder) Remove() error {
 	close(f.removed)
 	<-f.done
 	f.pinTable.close()
-	if !Exists(f.table) {
+	if !TableExists(f.table) {
 		return nil
 	}
 	f.adoptMarks()
@@ -508,8 +508,8 @@ func (f *Forwarder) Remove() error {
 	return err
 }
 
-// Exists reports whether the named table exists. It returns false if this process may not check.
-func Exists(table string) bool {
+// TableExists reports whether the named table exists. It returns false if this process may not check.
+func TableExists(table string) bool {
 	exists, err := tableExists(table)
 	return err == nil && exists
 }

@@ -117,12 +117,12 @@ func TestTwoForwarders(t *testing.T) {
 		s.step(f)
 		s.connect(f, service, s.host.Addr, serverA)
 	}
-	one.Flows()
+	one.Connections()
 	s.step(one)
-	if n := one.Flows(); n != 1 {
+	if n := one.Connections(); n != 1 {
 		t.Errorf("a forwarder counts %d flows, and has 1", n)
 	}
-	one.End(service.Name, serverA)
+	one.EndFlows(service.Name, serverA)
 	s.step(one)
 	if mine, others := s.open(one, service, serverA), s.open(two, service, serverA); mine != 0 || others != 1 {
 		t.Errorf("when one ends its flows, %d of its own and %d of the other's are left", mine, others)
@@ -137,9 +137,9 @@ func TestAddressThatHasMoved(t *testing.T) {
 	for _, to := range []netip.Addr{s.host.Addr, netip.MustParseAddr("10.99.0.200")} {
 		s.connect(f, service, to, serverA)
 	}
-	f.Flows()
+	f.Connections()
 	s.step(f)
-	if n := f.Flows(); n != 1 {
+	if n := f.Connections(); n != 1 {
 		t.Errorf("%d connections count, want the one through an address of this host", n)
 	}
 }
@@ -217,7 +217,7 @@ func TestNearServers(t *testing.T) {
 	s := newScene(t)
 	services := []Service{serviceTo("tcp", serverA, addr("127.0.0.1:80")), serviceTo("tcp", serverA, addr("[fe80::1%2]:80")), serviceTo("udp", serverA, addr("169.254.0.1:80"))}
 	var left []Service
-	var missing []Lack
+	var missing []Problem
 	s.host.Do(func() { left, missing = forwardable(services) })
 	if len(left[0].Targets) != 0 || len(left[1].Targets) != 0 || len(left[2].Targets) != 2 || !slices.Contains(missing, unroutableServer) {
 		t.Errorf("the kernel forwards %+v, and lacks %v", left, missing)
@@ -251,7 +251,7 @@ func TestTableOfAnotherProcess(t *testing.T) {
 	if next.marks.numbers[server{"tcp", serverA}] != old.marks.numbers[server{"tcp", serverA}] {
 		t.Error("the next process cannot end the connections of the one before")
 	}
-	old.Rest()
+	old.Suspend()
 	old.Set([]Service{service}) // the next process has failed
 	s.step(old)
 	if !forwards() {
@@ -259,8 +259,8 @@ func TestTableOfAnotherProcess(t *testing.T) {
 	}
 }
 
-// TestEndOver checks that connections end one after the other, and go on if their server gets new ones again.
-func TestEndOver(t *testing.T) {
+// TestDrain checks that connections end one after the other, and go on if their server gets new ones again.
+func TestDrain(t *testing.T) {
 	t.Parallel()
 	s := newScene(t)
 	f, service := s.forwarder("weir_test"), serviceTo("tcp", serverA, serverB)
@@ -284,10 +284,10 @@ func TestEndOver(t *testing.T) {
 	at(45*time.Minute, 4)
 	service.Addrs = nil // a stop
 	f.Set([]Service{service})
-	f.EndOver(service.Name, serverA, now.Add(2*time.Hour))
+	f.Drain(service.Name, serverA, now.Add(2*time.Hour))
 	at(time.Hour, 4)
 	at(90*time.Minute, 2)
-	f.EndOver(service.Name, serverA, time.Time{})
+	f.Drain(service.Name, serverA, time.Time{})
 	at(100*time.Minute, 2)
 }
 
@@ -297,13 +297,13 @@ func TestEvents(t *testing.T) {
 	s := newScene(t)
 	f, service := s.forwarder("weir_test"), serviceTo("tcp", serverA)
 	account := &recordingCounters{}
-	f.Count(map[Server]Account{{"tcp", serverA}: account}, func() bool { return false })
+	f.SetCounters(map[Server]Counters{{"tcp", serverA}: account}, func() bool { return false })
 	f.Set([]Service{service})
 	s.step(f)
 	s.host.Do(f.startReader)
 	defer f.stopReader()
 	s.connect(f, service, s.host.Addr, serverA)
-	f.End("tcp", serverA)
+	f.EndFlows("tcp", serverA)
 	s.step(f)
 	weirtest.Eventually(t, time.Minute, func() bool { return !f.flows.hasFlows() && len(recorded(f, account)) >= 3 }, "the flow is in the books")
 	if got := recorded(f, account); len(got) != 3 || got[0] != "begin false" || got[1] != "end 6" {
@@ -346,7 +346,7 @@ func TestUnresponsiveServers(t *testing.T) {
 	s := newScene(t)
 	f, both := s.forwarder("weir_test"), serviceTo("tcp", serverA, serverB)
 	down := serviceTo("tcp", serverB)
-	down.Kept, down.Down = []netip.AddrPort{serverA}, []netip.AddrPort{serverA}
+	down.Inactive, down.Down = []netip.AddrPort{serverA}, []netip.AddrPort{serverA}
 	for _, tt := range []struct {
 		service Service
 		left    [2]int // connections to the first server, at once and later

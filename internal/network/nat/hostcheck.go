@@ -25,27 +25,27 @@ func errorHint(err error) string {
 	return ""
 }
 
-// Lack is a property of this host that prevents forwarding.
-type Lack struct {
+// Problem is a property of this host that prevents forwarding.
+type Problem struct {
 	Text string
-	Mend string // the command or setting that fixes it
+	Fix  string // the command or setting that fixes it
 }
 
 var (
-	noIPv4Forwarding = Lack{"the kernel forwards no packets of IPv4", "sysctl -w net.ipv4.ip_forward=1"}
-	noIPv6Forwarding = Lack{"the kernel forwards no packets of IPv6", "sysctl -w net.ipv6.conf.all.forwarding=1"}
-	dsrPortMismatch  = Lack{"the kernel cannot send to another port than that of the client with direct server " +
+	noIPv4Forwarding = Problem{"the kernel forwards no packets of IPv4", "sysctl -w net.ipv4.ip_forward=1"}
+	noIPv6Forwarding = Problem{"the kernel forwards no packets of IPv6", "sysctl -w net.ipv6.conf.all.forwarding=1"}
+	dsrPortMismatch  = Problem{"the kernel cannot send to another port than that of the client with direct server " +
 		"return", "use the same port, or keepPort"}
-	dsrOffLink = Lack{"a server with direct server return is in no network of this machine",
+	dsrOffLink = Problem{"a server with direct server return is in no network of this machine",
 		"connect both to the same one"}
-	unroutableServer = Lack{"the kernel cannot forward to a loopback or link-local address of a server",
+	unroutableServer = Problem{"the kernel cannot forward to a loopback or link-local address of a server",
 		"give the server another address"}
-	noTCPPickup = Lack{"the kernel does not pick up open connections, so they end at a failover",
+	noTCPPickup = Problem{"the kernel does not pick up open connections, so they end at a failover",
 		"sysctl -w net.netfilter.nf_conntrack_tcp_loose=1"}
 )
 
-// Missing returns what prevents this host from forwarding to the servers.
-func Missing(servers []netip.AddrPort) (all []Lack) {
+// CheckForwarding returns what prevents this host from forwarding to the servers.
+func CheckForwarding(servers []netip.AddrPort) (all []Problem) {
 	is4 := func(a netip.AddrPort) bool { return !a.Addr().Is6() }
 	is6 := func(a netip.AddrPort) bool { return a.Addr().Is6() }
 	if slices.ContainsFunc(servers, is6) && sysctlOff("net/ipv6/conf/all/forwarding") {
@@ -60,11 +60,11 @@ func Missing(servers []netip.AddrPort) (all []Lack) {
 	return all
 }
 
-// MissingForFailover returns what prevents this host from taking over the TCP connections of other nodes.
-func MissingForFailover(all []Service) []Lack {
+// CheckFailover returns what prevents this host from taking over the TCP connections of other nodes.
+func CheckFailover(all []Service) []Problem {
 	tcpFailover := func(s Service) bool { return s.canFailOver() && s.Network == "tcp" }
 	if slices.ContainsFunc(all, tcpFailover) && sysctlOff("net/netfilter/nf_conntrack_tcp_loose") {
-		return []Lack{noTCPPickup}
+		return []Problem{noTCPPickup}
 	}
 	return nil
 }
@@ -85,7 +85,7 @@ func sysctl(name string) string {
 
 // forwardable returns the services without the targets that the kernel cannot reach, and the reasons. A service with an
 // unroutable target loses all targets, so that the relay gives that target its share.
-func forwardable(all []Service) (usable []Service, problems []Lack) {
+func forwardable(all []Service) (usable []Service, problems []Problem) {
 	var servers []netip.AddrPort
 	for _, s := range all {
 		for _, t := range s.Targets {
@@ -94,11 +94,11 @@ func forwardable(all []Service) (usable []Service, problems []Lack) {
 			}
 		}
 	}
-	problems = Missing(servers)
+	problems = CheckForwarding(servers)
 	usable = slices.Clone(all)
 	for i, s := range usable {
 		if s.Direct {
-			if problem := s.dsrProblem(); problem != (Lack{}) {
+			if problem := s.dsrProblem(); problem != (Problem{}) {
 				usable[i].Targets = nil
 				if !slices.Contains(problems, problem) {
 					problems = append(problems, problem)
@@ -126,9 +126,9 @@ type sourceRule struct {
 	table int
 }
 
-// Rerouted reports entrypoint addresses whose routing rules would not apply to forwarded replies, which
+// CheckSourceRouting reports entrypoint addresses whose routing rules would not apply to forwarded replies, which
 // the kernel routes while they have the server's address. An invalid or unspecified address means all local addresses.
-func Rerouted(entrypoints []netip.Addr) (all []Lack) {
+func CheckSourceRouting(entrypoints []netip.Addr) (all []Problem) {
 	local, err := localAddrs()
 	if err != nil {
 		return nil
@@ -138,7 +138,7 @@ func Rerouted(entrypoints []netip.Addr) (all []Lack) {
 			if r.from.Contains(addr) && slices.ContainsFunc(entrypoints, func(e netip.Addr) bool {
 				return !e.IsValid() || e == addr || e.IsUnspecified() && e.Is4() == addr.Is4()
 			}) {
-				all = append(all, Lack{
+				all = append(all, Problem{
 					fmt.Sprintf("replies to clients that connect to %v do not take the routing table %d, which a "+
 						"rule names for this address", addr, r.table),
 					fmt.Sprintf("forwarding: relay at the entrypoint, or ip rule add from SERVER lookup %d", r.table),
@@ -146,7 +146,7 @@ func Rerouted(entrypoints []netip.Addr) (all []Lack) {
 			}
 		}
 	}
-	slices.SortFunc(all, func(a, b Lack) int { return slices.Compare([]byte(a.Text), []byte(b.Text)) })
+	slices.SortFunc(all, func(a, b Problem) int { return slices.Compare([]byte(a.Text), []byte(b.Text)) })
 	return all
 }
 

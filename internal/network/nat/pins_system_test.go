@@ -60,7 +60,7 @@ func (s *tier) sh(h *weirtest.Host, commands string) string {
 func (a tierAddrs) service(h Hash) Service {
 	return Service{
 		Name: familyOf(a.client.Addr()).name, Network: "tcp", Addrs: []netip.AddrPort{a.virtual}, Targets: a.servers, Hash: h,
-		KeepClient: true, Continued: true,
+		KeepClient: true, Floating: true,
 	}
 }
 
@@ -157,12 +157,12 @@ func TestFlowsContinueBehindAFirewall(t *testing.T) {
 	for _, a := range tierFamilies {
 		service := a.service(Source)
 		service.Targets = a.servers[:1]
-		var lacks []Lack
+		var lacks []Problem
 		s.balancer.Do(func() { lacks = CheckFirewall([]Service{service}) })
 		if len(lacks) != 1 {
 			t.Fatalf("findings: %v", lacks)
 		}
-		s.sh(s.balancer, lacks[0].Mend)
+		s.sh(s.balancer, lacks[0].Fix)
 		f := s.load(service)
 		ends := s.connections(a, 2)
 		resume := func() {
@@ -184,7 +184,7 @@ func TestFlowsContinueBehindAFirewall(t *testing.T) {
 		}
 		resume()
 
-		service.Targets, service.Kept = a.servers[1:], []netip.AddrPort{a.servers[0].Addr} // drained
+		service.Targets, service.Inactive = a.servers[1:], []netip.AddrPort{a.servers[0].Addr} // drained
 		var flows []tuple
 		for _, pair := range ends {
 			flows = append(flows, tuple{unix.IPPROTO_TCP, addrOfEnd(pair[0].LocalAddr()), a.virtual})
@@ -207,7 +207,7 @@ func TestFlowsContinueBehindAFirewall(t *testing.T) {
 			t.Fatal(err)
 		}
 		resume()
-		f.End(service.Name, a.servers[0].Addr)
+		f.EndFlows(service.Name, a.servers[0].Addr)
 		s.balancer.Do(func() { f.step(time.Now()); err = f.pinTable.load(f.pins) })
 		if err != nil || len(f.pinTable.loaded) != 0 {
 			t.Errorf("%d pins are left after the flows of their server have ended, %v", len(f.pinTable.loaded), err)
@@ -223,7 +223,7 @@ func TestUnknownConnectionsWaitForTheirPins(t *testing.T) {
 	service := a.service(Random)
 	f := s.load(service)
 	client := s.connections(a, 1)[0][0]
-	service.Kept = []netip.AddrPort{a.servers[0].Addr, a.servers[1].Addr}
+	service.Inactive = []netip.AddrPort{a.servers[0].Addr, a.servers[1].Addr}
 	service.Targets = []Target{{addr("10.0.0.2:81"), 1}, {addr("10.0.0.3:81"), 1}}
 	f.Set([]Service{service})
 	s.balancer.Do(func() { f.step(time.Now()) })

@@ -39,9 +39,9 @@ func newPinCluster(t *testing.T, nodes int, s Service) *pinCluster {
 }
 
 func movableService(h Hash, to ...Target) Service {
-	s := Service{Name: "db", Network: "tcp", Addrs: []netip.AddrPort{pinnedAt}, Targets: to, Hash: h, KeepClient: true, Continued: true}
+	s := Service{Name: "db", Network: "tcp", Addrs: []netip.AddrPort{pinnedAt}, Targets: to, Hash: h, KeepClient: true, Floating: true}
 	for _, t := range three {
-		s.Kept = append(s.Kept, t.Addr)
+		s.Inactive = append(s.Inactive, t.Addr)
 	}
 	return s
 }
@@ -142,7 +142,7 @@ func TestOnlyFlowsThatDifferFromTheHashAreReplicated(t *testing.T) {
 func TestPinsAnticipateAServerThatOnlyTheOwnerCannotReach(t *testing.T) {
 	t.Parallel()
 	s := movableService(Source, three[:2]...)
-	s.Usual = three
+	s.Nominal = three
 	c := newPinCluster(t, 1, s)
 	standby, flows := c.join(movableService(Source, three...)), c.open(c.nodes[0], 300, three[:2])
 	if c.run(pinTick); standby.wrong(flows) != 0 {

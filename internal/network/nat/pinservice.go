@@ -29,7 +29,7 @@ type pinServer struct {
 
 // canFailOver reports whether the flows of a service can continue on another node.
 func (s Service) canFailOver() bool {
-	return s.Continued && s.KeepClient && !s.Direct && len(s.Addrs) > 0
+	return s.Floating && s.KeepClient && !s.Direct && len(s.Addrs) > 0
 }
 
 // pinServicesOf returns the services that can fail over, and their servers by number. It reuses slots from before.
@@ -43,7 +43,7 @@ func pinServicesOf(all []Service, m *marks,
 		}
 		p := &pinService{
 			name: s.Name, protocol: protocolOf(s.Network), addrs: addrSetOf(s), hash: s.Hash, keepPort: s.KeepPort,
-			marks: make(map[netip.AddrPort]uint32), targets: s.Targets, nominal: s.Usual,
+			marks: make(map[netip.AddrPort]uint32), targets: s.Targets, nominal: s.Nominal,
 		}
 		p.fillSlots(before)
 		at := s.Addrs[0]
@@ -62,7 +62,7 @@ func pinServicesOf(all []Service, m *marks,
 		for _, t := range s.Targets {
 			add(t.Addr, true)
 		}
-		for _, addr := range s.Kept {
+		for _, addr := range s.Inactive {
 			add(addr, !slices.Contains(s.Down, addr))
 		}
 		services = append(services, p)

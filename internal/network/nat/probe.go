@@ -245,10 +245,10 @@ func (s Service) probedServers(f family) (all []netip.AddrPort) {
 		all = append(all, t.Addr)
 	}
 	if len(all) == 0 {
-		all = slices.Clone(s.Kept)
+		all = slices.Clone(s.Inactive)
 	}
 	all = slices.DeleteFunc(all, func(a netip.AddrPort) bool { return !f.has(a.Addr()) })
-	if len(Missing(all)) > 0 {
+	if len(CheckForwarding(all)) > 0 {
 		return nil
 	}
 	return all

@@ -86,7 +86,7 @@ func (t *processTable) change(fill func(*batch) error) error {
 	return t.conn.Flush()
 }
 
-func (t *processTable) present() bool { return t != nil && (t.owned || Exists(t.table.Name)) }
+func (t *processTable) present() bool { return t != nil && (t.owned || TableExists(t.table.Name)) }
 
 // close deletes the table. It does nothing on nil.
 func (t *processTable) close() {

@@ -36,7 +36,7 @@ func TestPortRanges(t *testing.T) {
 	var services []Service
 	for _, network := range []string{"tcp", "udp"} {
 		services = append(services,
-			Service{Name: network, Network: network, Addrs: portsOf(balancer.Addr, first, last), Targets: targets, KeepPort: true, KeepClient: true, Continued: true},
+			Service{Name: network, Network: network, Addrs: portsOf(balancer.Addr, first, last), Targets: targets, KeepPort: true, KeepClient: true, Floating: true},
 			Service{Name: network + "-any", Network: network, Addrs: portsOf(netip.Addr{}, 3000, 3099), Targets: targets, KeepPort: true})
 	}
 	f := New("weir_test", slog.New(slog.NewTextHandler(t.Output(), nil)))

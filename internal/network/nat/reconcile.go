@@ -45,8 +45,8 @@ func (f *Forwarder) finishReader() {
 	}
 }
 
-// AfterCount calls fn once the rules of the last Set are loaded and the counters include all earlier flows.
-func (f *Forwarder) AfterCount(fn func()) {
+// AfterReconcile calls fn once the rules of the last Set are loaded and the counters include all earlier flows.
+func (f *Forwarder) AfterReconcile(fn func()) {
 	f.mu.Lock()
 	f.newCallbacks = append(f.newCallbacks, fn)
 	f.mu.Unlock()

@@ -24,7 +24,7 @@ func TestRefusals(t *testing.T) {
 	weirtest.Run(balancer.T(t), "sysctl", "-w", "net.ipv4.ip_forward=1")
 	f := New("weir_test", slog.New(slog.NewTextHandler(t.Output(), nil)))
 	account, now := new(recordingCounters), time.Now()
-	f.Count(map[Server]Account{{"dns", addr("10.99.0.2:80")}: account}, func() bool { return false })
+	f.SetCounters(map[Server]Counters{{"dns", addr("10.99.0.2:80")}: account}, func() bool { return false })
 	f.Set([]Service{{Name: "dns", Network: "udp", Addrs: addrs("10.99.0.1:81"), Targets: []Target{{addr("10.99.0.2:80"), 1}}}})
 	refused := func() (n int) {
 		now = now.Add(refusalInterval)

@@ -114,8 +114,8 @@ func TestRelayReleasesFlows(t *testing.T) {
 		t.Fatal(err)
 	}
 	serveEcho(t, s.server, a.servers[0].Addr.String())
-	f.hooks.Release = func(flows []Relayed) {
-		if slices.Contains(flows, Relayed{from, a.virtual}) {
+	f.hooks.Release = func(flows []RelayedFlow) {
+		if slices.Contains(flows, RelayedFlow{from, a.virtual}) {
 			relay.Close()
 		}
 	}

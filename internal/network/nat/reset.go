@@ -121,8 +121,8 @@ func (f *Forwarder) sendResets(limit time.Duration) (wait time.Duration) {
 	return checkInterval
 }
 
-// Close ends flows, and returns how many of them were still open.
-func (f *Forwarder) Close(flows []Flow) (closed int, err error) {
+// CloseFlows ends flows, and returns how many of them were still open.
+func (f *Forwarder) CloseFlows(flows []Flow) (closed int, err error) {
 	conn, err := conntrack.Dial(nil)
 	if err != nil {
 		return 0, err

@@ -33,19 +33,19 @@ func TestResets(t *testing.T) {
 	}
 	defer l.Close()
 	ends := map[string]func(*Forwarder, Service){
-		"at once":   func(f *Forwarder, s Service) { f.End(s.Name, s.Targets[0].Addr) },
-		"gradually": func(f *Forwarder, s Service) { f.EndOver(s.Name, s.Targets[0].Addr, time.Now().Add(time.Hour)) },
+		"at once":   func(f *Forwarder, s Service) { f.EndFlows(s.Name, s.Targets[0].Addr) },
+		"gradually": func(f *Forwarder, s Service) { f.Drain(s.Name, s.Targets[0].Addr, time.Now().Add(time.Hour)) },
 		"gradually, right after a count": func(f *Forwarder, s Service) {
 			now := time.Now()
-			f.AfterCount(func() {})
-			f.EndOver(s.Name, s.Targets[0].Addr, now.Add(4*time.Nanosecond))
+			f.AfterReconcile(func() {})
+			f.Drain(s.Name, s.Targets[0].Addr, now.Add(4*time.Nanosecond))
 			f.step(now)
 			f.step(now.Add(3 * time.Nanosecond))
 		},
 		"by hand": func(f *Forwarder, _ Service) {
 			var all []Flow
-			err := f.Each(func(each Flow) { all = append(all, each) })
-			if n, failed := f.Close(all); n != 1 || errors.Join(err, failed) != nil {
+			err := f.EachFlow(func(each Flow) { all = append(all, each) })
+			if n, failed := f.CloseFlows(all); n != 1 || errors.Join(err, failed) != nil {
 				t.Errorf("%d are closed, %v, %v", n, err, failed)
 			}
 		},
@@ -57,7 +57,7 @@ func TestResets(t *testing.T) {
 	} {
 		for how, end := range ends {
 			f := New("weir_test", slog.New(slog.NewTextHandler(t.Output(), nil)))
-			f.Count(map[Server]Account{{s.Name, s.Targets[0].Addr}: new(recordingCounters)}, func() bool { return false })
+			f.SetCounters(map[Server]Counters{{s.Name, s.Targets[0].Addr}: new(recordingCounters)}, func() bool { return false })
 			f.Set([]Service{s})
 			balancer.Do(func() { f.step(time.Now()) })
 			sides := silentConnection(t, client, s.Addrs[0].String(), l)

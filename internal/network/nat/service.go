@@ -13,14 +13,14 @@ type Service struct {
 	Network string // tcp or udp
 	// Addrs is where clients connect. 0.0.0.0 and :: match all local addresses of their family, and an invalid address
 	// matches both families. Without addresses, only open flows continue.
-	Addrs   []netip.AddrPort
-	Targets []Target         // get new flows; if empty, new flows reach the process's own listener
-	Kept    []netip.AddrPort // servers that keep their flows but get no new ones
-	Down    []netip.AddrPort // the Inactive servers that may not respond; half-open connections are deleted
-	// Usual is the targets with all servers at full weight, as another node may already see them; empty if unknown.
-	Usual []Target
-	Grace time.Duration // how long TCP connections to removed servers may continue; UDP flows end at once
-	Hash  Hash
+	Addrs    []netip.AddrPort
+	Targets  []Target         // get new flows; if empty, new flows reach the process's own listener
+	Inactive []netip.AddrPort // servers that keep their flows but get no new ones
+	Down     []netip.AddrPort // the Inactive servers that may not respond; half-open connections are deleted
+	// Nominal is the targets with all servers at full weight, as another node may already see them; empty if unknown.
+	Nominal []Target
+	Grace   time.Duration // how long TCP connections to removed servers may continue; UDP flows end at once
+	Hash    Hash
 
 	// KeepPort sends flows to the port that the client used, and ignores the server's port.
 	KeepPort bool
@@ -28,8 +28,8 @@ type Service struct {
 	// KeepClient disables SNAT, so servers see client addresses. Replies must be routed back through this host.
 	KeepClient bool
 
-	// Continued means that Addrs may move here from another host, together with their flows. It requires KeepClient.
-	Continued bool
+	// Floating means that Addrs may move here from another host, together with their flows. It requires KeepClient.
+	Floating bool
 
 	// NoEvents avoids the cost of conntrack events. Counters then see only the flows in a dump, and get no records.
 	NoEvents bool
@@ -86,8 +86,8 @@ func equalServices(a, b []Service) bool {
 
 func (s Service) equal(o Service) bool {
 	lists := slices.Equal(s.Addrs, o.Addrs) && slices.Equal(s.Targets, o.Targets) &&
-		slices.Equal(s.Kept, o.Kept) && slices.Equal(s.Down, o.Down) && slices.Equal(s.Usual, o.Usual)
+		slices.Equal(s.Inactive, o.Inactive) && slices.Equal(s.Down, o.Down) && slices.Equal(s.Nominal, o.Nominal)
 	// Reflection would be slow for lists with thousands of ports.
-	s.Addrs, s.Targets, s.Kept, s.Down, s.Usual = o.Addrs, o.Targets, o.Kept, o.Down, o.Usual
+	s.Addrs, s.Targets, s.Inactive, s.Down, s.Nominal = o.Addrs, o.Targets, o.Inactive, o.Down, o.Nominal
 	return lists && reflect.DeepEqual(s, o)
 }

@@ -75,8 +75,8 @@ func TestRestoreMarks(t *testing.T) {
 	}
 }
 
-// TestRerouted checks that a routing table for the address of an entrypoint is named, and others are not.
-func TestRerouted(t *testing.T) {
+// TestCheckSourceRouting checks that a routing table for the address of an entrypoint is named, and others are not.
+func TestCheckSourceRouting(t *testing.T) {
 	t.Parallel()
 	host := weirtest.NewNetwork(t).Host()
 	for _, rule := range []string{"from 10.99.0.1 lookup 1007", "from 10.99.0.2 lookup 8", "from 10.99.0.1 fwmark 1 lookup 9", "from 10.99.0.0/24 lookup main"} {
@@ -92,8 +92,8 @@ func TestRerouted(t *testing.T) {
 		{host.Addr, 1},
 		{netip.MustParseAddr("10.99.0.2"), 0}, // of another host
 	} {
-		var all []Lack
-		host.Do(func() { all = Rerouted([]netip.Addr{tt.entrypoint}) })
+		var all []Problem
+		host.Do(func() { all = CheckSourceRouting([]netip.Addr{tt.entrypoint}) })
 		if len(all) != tt.want || tt.want > 0 && !strings.Contains(all[0].Text, "10.99.0.1 do not take the routing table 1007") {
 			t.Errorf("%v: %v", tt.entrypoint, all)
 		}

@@ -31,7 +31,7 @@ func TestTable(t *testing.T) {
 		{Name: "dns-1", Network: "udp", Addrs: []netip.AddrPort{addr("10.99.0.1:53")}, Targets: []Target{{addr("10.0.0.3:5353"), 1}, {addr("10.0.0.4:5353"), 1}}, Hash: Source, KeepClient: true},
 		{Name: "four", Network: "tcp", Addrs: []netip.AddrPort{addr("0.0.0.0:7")}, Targets: []Target{{addr("10.0.0.5:7"), 1}}},
 		{Name: "six", Network: "tcp", Addrs: []netip.AddrPort{addr("[::]:7")}, Targets: []Target{{addr("[2001:db8::5]:7"), 1}}},
-		{Name: "ends", Network: "tcp", Kept: []netip.AddrPort{addr("10.0.0.4:1")}},
+		{Name: "ends", Network: "tcp", Inactive: []netip.AddrPort{addr("10.0.0.4:1")}},
 	}
 	before, after := newMarks("weir_test"), newMarks("weir_test")
 	var err error

@@ -8,8 +8,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Relayed identifies a UDP flow that the process relays.
-type Relayed struct{ Client, Local netip.AddrPort }
+// RelayedFlow identifies a UDP flow that the process relays.
+type RelayedFlow struct{ Client, Local netip.AddrPort }
 
 // secondReleaseDelay is how long queued datagrams may take to reopen released flows in the relay.
 const secondReleaseDelay = 200 * time.Millisecond
@@ -33,7 +33,7 @@ func (f *Forwarder) takeOverUnreplied(all []Service, now time.Time) error {
 		return nil
 	}
 	var flows, others []tuple
-	var released []Relayed
+	var released []RelayedFlow
 	services := make(map[netip.AddrPort]int) // index in taken, by released client
 	keepClient := slices.ContainsFunc(taken, func(s Service) bool { return s.KeepClient })
 	err := eachMarked(0, func(fl *flow) {
@@ -48,7 +48,7 @@ func (f *Forwarder) takeOverUnreplied(all []Service, now time.Time) error {
 			return
 		}
 		if flows = append(flows, fl.tuple()); taken[i].KeepClient {
-			released, services[fl.client] = append(released, Relayed{fl.client, fl.local}), i
+			released, services[fl.client] = append(released, RelayedFlow{fl.client, fl.local}), i
 		}
 	})
 	if err != nil {

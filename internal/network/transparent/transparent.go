@@ -13,25 +13,25 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Lack is a property of this host that prevents transparent proxying, and the command or setting that fixes it.
-type Lack struct{ Text, Mend string }
+// Problem is a property of this host that prevents transparent proxying, and the command or setting that fixes it.
+type Problem struct{ Text, Fix string }
 
 var (
-	noCapability = Lack{"this process may not use the addresses of clients (keepClientAddress)",
+	noCapability = Problem{"this process may not use the addresses of clients (keepClientAddress)",
 		"add CAP_NET_RAW to AmbientCapabilities and CapabilityBoundingSet, by systemctl edit weir"}
-	noLocalRoute = Lack{"responses to clients are not delivered to weir (keepClientAddress): no rule with a mark " +
+	noLocalRoute = Problem{"responses to clients are not delivered to weir (keepClientAddress): no rule with a mark " +
 		"leads to a local default route",
 		"ip rule add fwmark 1 lookup 100 && ip route add local default dev lo table 100"}
-	noMarkRule = Lack{"no rule of nftables marks the responses to clients (keepClientAddress)",
+	noMarkRule = Problem{"no rule of nftables marks the responses to clients (keepClientAddress)",
 		"socket transparent 1 meta mark set 1, in a chain at the hook prerouting"}
-	srcValidMark = Lack{"the kernel drops the responses to clients (keepClientAddress), because the reverse path " +
+	srcValidMark = Problem{"the kernel drops the responses to clients (keepClientAddress), because the reverse path " +
 		"check also uses their mark",
 		"sysctl -w net.ipv4.conf.all.src_valid_mark=0"}
 )
 
-// Missing returns the host's problems. Anything that this process may not inspect is assumed to be correct.
-func Missing() (all []Lack) {
-	add := func(missing bool, problem Lack) {
+// Check returns the host's problems. Anything that this process may not inspect is assumed to be correct.
+func Check() (all []Problem) {
+	add := func(missing bool, problem Problem) {
 		if missing {
 			all = append(all, problem)
 		}

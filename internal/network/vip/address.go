@@ -8,21 +8,21 @@ import (
 
 // Address is a configured virtual IP.
 type Address struct {
-	IP        netip.Addr
-	With      []netip.Addr // move with IP, each on the interface whose subnet contains it
-	Interface string       // for IP; empty means the interface whose subnet contains it
-	Prefer    []string     // node names, most preferred first
-	Preempt   bool         // move back to a preferred node that is ready again, or to a node with fewer addresses
-	Continued bool         // the next owner takes over open flows, so the previous owner must not drain them
+	IP            netip.Addr
+	Secondary     []netip.Addr // move with IP, each on the interface whose subnet contains it
+	Interface     string       // for IP; empty means the interface whose subnet contains it
+	Prefer        []string     // node names, most preferred first
+	Preempt       bool         // move back to a preferred node that is ready again, or to a node with fewer addresses
+	FlowsFailOver bool         // the next owner takes over open flows, so the previous owner must not drain them
 }
 
 // Has reports whether ip is the address or one of its secondary addresses.
-func (a *Address) Has(ip netip.Addr) bool { return a.IP == ip || slices.Contains(a.With, ip) }
+func (a *Address) Has(ip netip.Addr) bool { return a.IP == ip || slices.Contains(a.Secondary, ip) }
 
 // group returns the address and its secondary addresses as separate entries.
 func (a *Address) group() []Address {
 	all := []Address{{IP: a.IP, Interface: a.Interface}}
-	for _, ip := range a.With {
+	for _, ip := range a.Secondary {
 		all = append(all, Address{IP: ip})
 	}
 	return all
@@ -89,8 +89,8 @@ func (a *address) available(now time.Time) bool {
 // During an upgrade, the addresses and nftables rules stay in the kernel. The new process reads its roles from there,
 // because they may change until the old process stops. An AddressState adds what the kernel does not know.
 
-// Memo is the state of an address that a process passes to its successor.
-type Memo struct {
+// AddressState is the state of an address that a process passes to its successor.
+type AddressState struct {
 	IP          netip.Addr  `json:"ip"`
 	Owner       bool        `json:"owner,omitempty"`
 	Since       time.Time   `json:"since"`
@@ -115,9 +115,9 @@ const (
 const unknownNode = "\x00"
 
 // ExportState returns the state for the next process.
-func (e *Elector) ExportState() (all []Memo) {
+func (e *Elector) ExportState() (all []AddressState) {
 	for _, a := range e.addrs {
-		all = append(all, Memo{
+		all = append(all, AddressState{
 			a.IP, a.role != Standby, a.since, a.term, a.pinned, slices.Clone(a.preemptions), a.drainStart, a.shortfall,
 		})
 	}
@@ -125,7 +125,7 @@ func (e *Elector) ExportState() (all []Memo) {
 }
 
 // adopt resumes an address where the previous process stopped. If that process exported no state, m has only the IP.
-func (e *Elector) adopt(m Memo, state kernelState, now time.Time) {
+func (e *Elector) adopt(m AddressState, state kernelState, now time.Time) {
 	a := e.find(m.IP)
 	if a == nil || a.role != Standby {
 		return

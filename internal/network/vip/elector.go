@@ -86,10 +86,10 @@ type Action struct {
 
 // Event is a change that is of interest to operators.
 type Event struct {
-	IP   netip.Addr
-	Kind EventKind
-	Node string // the other node involved, if any
-	Why  string
+	IP     netip.Addr
+	Kind   EventKind
+	Node   string // the other node involved, if any
+	Reason string
 }
 
 // EventKind says what has happened to an address.
@@ -110,7 +110,7 @@ type Elector struct {
 	self        string
 	id          nodeID
 	epoch, seq  uint64
-	status      Fitness
+	status      Eligibility
 	listenStart time.Time // when this node began to listen for heartbeats
 	ticked      time.Time // last Tick
 	noWitness   bool      // witnesses are configured, and none replies
@@ -166,13 +166,13 @@ func (e *Elector) Set(all []Address, now time.Time) {
 }
 
 func (e *Elector) reconfigure(a *address, c Address, now time.Time) {
-	before := a.With
+	before := a.Secondary
 	a.Address = c
-	if a.role == Standby || slices.Equal(before, c.With) {
+	if a.role == Standby || slices.Equal(before, c.Secondary) {
 		return
 	}
 	for _, ip := range before {
-		if !slices.Contains(c.With, ip) {
+		if !slices.Contains(c.Secondary, ip) {
 			e.actions = append(e.actions, Action{Kind: Release, Address: Address{IP: ip}})
 		}
 	}
@@ -282,17 +282,17 @@ func (e *Elector) Heartbeat(now time.Time) *Heartbeat {
 }
 
 // Assignments returns the owner of each address.
-func (e *Elector) Assignments(now time.Time) []Place {
-	all := make([]Place, 0, len(e.addrs))
+func (e *Elector) Assignments(now time.Time) []Assignment {
+	all := make([]Assignment, 0, len(e.addrs))
 	for _, a := range e.addrs {
-		entry := Place{IP: a.IP}
+		entry := Assignment{IP: a.IP}
 		if a.role != Standby {
 			entry.Node, entry.Since = e.self, a.since
 		} else if p, c := e.owner(a, now); p != nil {
 			entry.Node, entry.Since = p.name, now.Add(-c.Age)
 		}
 		all = append(all, entry)
-		for _, entry.IP = range a.With {
+		for _, entry.IP = range a.Secondary {
 			all = append(all, entry)
 		}
 	}

@@ -13,22 +13,22 @@ const (
 	unprovenDelay = 5 * time.Second
 )
 
-// Fitness says whether this node may own addresses, and what it can serve.
-type Fitness struct {
+// Eligibility says whether this node may own addresses, and what it can serve.
+type Eligibility struct {
 	Ready    bool
-	Why      string    // why the node is not ready
+	Reason   string    // why the node is not ready
 	Services *Services // nil while another process serves; the last reported values then remain
 }
 
 // SetEligibility sets whether this node may own addresses.
-func (e *Elector) SetEligibility(f Fitness) {
+func (e *Elector) SetEligibility(f Eligibility) {
 	e.changed = e.changed || f.Ready != e.status.Ready
 	e.status = f
 	if f.Services == nil {
 		return
 	}
 	for _, a := range e.addrs {
-		c := f.Services.Behind[a.IP]
+		c := f.Services.ByAddress[a.IP]
 		e.changed = e.changed || c.shortfall() != a.shortfall
 		a.coverage, a.shortfall = c, c.shortfall()
 	}
@@ -37,8 +37,8 @@ func (e *Elector) SetEligibility(f Fitness) {
 // ineligible returns why this node should own no addresses, or the empty string.
 func (e *Elector) ineligible(now time.Time) string {
 	switch {
-	case !e.status.Ready && e.status.Why != "":
-		return e.status.Why
+	case !e.status.Ready && e.status.Reason != "":
+		return e.status.Reason
 	case !e.status.Ready:
 		return "this node is not ready"
 	case e.isolated(now):

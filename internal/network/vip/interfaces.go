@@ -160,8 +160,8 @@ func isLeased(a netlink.Addr) bool {
 	return a.Flags&syscall.IFA_F_PERMANENT == 0 && a.ValidLft <= int(replacementLease/time.Second)
 }
 
-// RemoveLeft removes a dead weir process's addresses, so that other nodes need not wait for the leases to expire.
-func RemoveLeft() error {
+// RemoveStale removes a dead weir process's addresses, so that other nodes need not wait for the leases to expire.
+func RemoveStale() error {
 	all, err := netlink.AddrList(nil, netlink.FAMILY_ALL)
 	if err != nil && !errors.Is(err, netlink.ErrDumpInterrupted) {
 		return err
@@ -206,7 +206,7 @@ func explainEPERM(err error) error {
 }
 
 func (n *interfaces) prepare(a Address) error {
-	if a.Continued || len(a.With) > 0 {
+	if a.FlowsFailOver || len(a.Secondary) > 0 {
 		return nil
 	}
 	n.mu.Lock()
@@ -239,7 +239,7 @@ func (n *interfaces) resume(a Address) kernelState {
 	}
 	answers := slices.ContainsFunc(l.addrs, func(b netlink.Addr) bool { return b.IP.Equal(a.IP.AsSlice()) })
 	_, err := hasRecorded(a.IP, macAddr{}) // fails if the address has no table
-	switch canDrain := err == nil && !a.Continued && len(a.With) == 0; {
+	switch canDrain := err == nil && !a.FlowsFailOver && len(a.Secondary) == 0; {
 	case canDrain && answers:
 		n.drains[a.IP] = &drainState{hasRules: true}
 		return stateForwarding
@@ -259,7 +259,7 @@ func (n *interfaces) resume(a Address) kernelState {
 func (n *interfaces) mac(a Address) macAddr {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if l := n.linkOf(a); l != nil && n.drains[a.IP] != nil && !a.Continued && len(a.With) == 0 {
+	if l := n.linkOf(a); l != nil && n.drains[a.IP] != nil && !a.FlowsFailOver && len(a.Secondary) == 0 {
 		return macOf(l.HardwareAddr)
 	}
 	return macAddr{}

@@ -72,8 +72,8 @@ func TestReplacedInterface(t *testing.T) {
 	n.close()
 }
 
-// TestRemoveLeft removes what a dead process has left, and nothing else.
-func TestRemoveLeft(t *testing.T) {
+// TestRemoveStale removes what a dead process has left, and nothing else.
+func TestRemoveStale(t *testing.T) {
 	t.Parallel()
 	h := weirtest.NewNetwork(t).Host()
 	if out, err := h.Command("ip", "address", "add", "10.99.0.201/32", "dev", "eth0", "valid_lft", "15", "preferred_lft", "15").CombinedOutput(); err != nil {
@@ -83,7 +83,7 @@ func TestRemoveLeft(t *testing.T) {
 		n := newInterfaces(slog.New(slog.DiscardHandler))
 		n.refresh(nil)
 		err := n.assign(Address{IP: netip.MustParseAddr("10.99.0.200")}, Lease)
-		if err = errors.Join(err, RemoveLeft()); err != nil {
+		if err = errors.Join(err, RemoveStale()); err != nil {
 			t.Error(err)
 		}
 		n.refresh(nil)

@@ -35,7 +35,7 @@ func (e *Elector) trackStranded(now time.Time) {
 	e.stranded = trueSince(e.stranded, slices.ContainsFunc(e.addrs, func(a *address) bool {
 		p, _ := e.owner(a, now)
 		return p != nil && e.reportOf(p) == nil && p.Health == 0 && a.coverage.Served > 0 && e.status.Services != nil &&
-			e.status.Services.Share > 0
+			e.status.Services.UpPerMille > 0
 	}), now)
 }
 
@@ -57,9 +57,9 @@ func (e *Elector) legacyUnfit(health uint16, now time.Time) bool {
 func (e *Elector) compareByShare(a *address, p *peer) int {
 	switch s := e.status.Services; {
 	case s == nil:
-	case len(a.coverage.Missing) > 0 && p.Health > s.Share:
+	case len(a.coverage.Missing) > 0 && p.Health > s.UpPerMille:
 		return -1
-	case p.Health < s.Share:
+	case p.Health < s.UpPerMille:
 		return 1
 	}
 	return 0

@@ -29,15 +29,15 @@ const (
 
 // Options configure a Manager.
 type Options struct {
-	Self  string                  // name of this node
-	Addr  netip.Addr              // this node's cluster address
-	Send  func(message []byte)    // sends to all other nodes, unreliably
-	Fit   func() Fitness          // must not block
-	Event func(Event)             // must not block
-	Lost  func() []netip.Addr     // addresses of nodes that have failed or are partitioned
-	Log   *slog.Logger            // for errors
-	Known []Place                 // from the previous process; shown until heartbeats arrive
-	host  func(*slog.Logger) host // for tests; nil means this host's interfaces
+	Self        string                  // name of this node
+	Addr        netip.Addr              // this node's cluster address
+	Send        func(message []byte)    // sends to all other nodes, unreliably
+	Eligibility func() Eligibility      // must not block
+	Event       func(Event)             // must not block
+	LostNodes   func() []netip.Addr     // addresses of nodes that have failed or are partitioned
+	Log         *slog.Logger            // for errors
+	Inherited   []Assignment            // from the previous process; shown until heartbeats arrive
+	host        func(*slog.Logger) host // for tests; nil means this host's interfaces
 }
 
 // host configures addresses on the local machine. Only query blocks for long.
@@ -83,8 +83,8 @@ type host interface {
 	close()
 }
 
-// Place names the owner of an address. Its field names are JSON keys in the state passed on in an upgrade.
-type Place struct {
+// Assignment names the owner of an address. Its field names are JSON keys in the state passed on in an upgrade.
+type Assignment struct {
 	IP    netip.Addr
 	Node  string // empty if no owner is known
 	Since time.Time
@@ -96,9 +96,9 @@ type Manager struct {
 	started       time.Time
 	calls         chan func(now time.Time)
 	inbox         chan message
-	assignments   atomic.Pointer[[]Place]
+	assignments   atomic.Pointer[[]Assignment]
 	needsHandover atomic.Bool
-	requests      atomic.Pointer[Questions]
+	requests      atomic.Pointer[ProbeRequests]
 	stop          context.CancelFunc
 	running       sync.WaitGroup
 
@@ -142,20 +142,20 @@ func New(o Options) *Manager {
 		failing: make(map[string]bool), neighbors: make(map[string][]netip.Addr),
 		witnesses: witnesses{cluster: o.Addr, lastReply: make(map[netip.Addr]time.Time)},
 	}
-	m.requests.Store(new(Questions))
-	m.assignments.Store(&o.Known)
+	m.requests.Store(new(ProbeRequests))
+	m.assignments.Store(&o.Inherited)
 	m.running.Go(m.run)
 	return m
 }
 
 // Set replaces the addresses. If adopt is set, addresses that are already on an interface are taken over from the
 // previous process, along with their exported state. Otherwise they are removed, because another node may own them.
-func (m *Manager) Set(all []Address, adopt bool, states []Memo) {
+func (m *Manager) Set(all []Address, adopt bool, states []AddressState) {
 	m.call(func(now time.Time) {
 		before := m.addrs
 		m.addrs = all
 		m.elector.Set(all, now)
-		m.elector.SetEligibility(m.options.Fit()) // before any heartbeat is sent or acted on
+		m.elector.SetEligibility(m.options.Eligibility()) // before any heartbeat is sent or acted on
 		m.host.refresh(all)
 		for _, a := range all {
 			if slices.ContainsFunc(before, func(b Address) bool { return b.IP == a.IP }) {
@@ -164,8 +164,8 @@ func (m *Manager) Set(all []Address, adopt bool, states []Memo) {
 			state := stateNone
 			if adopt {
 				state = m.host.resume(a)
-				saved := Memo{IP: a.IP}
-				if i := slices.IndexFunc(states, func(m Memo) bool { return m.IP == a.IP }); i >= 0 {
+				saved := AddressState{IP: a.IP}
+				if i := slices.IndexFunc(states, func(m AddressState) bool { return m.IP == a.IP }); i >= 0 {
 					saved = states[i]
 				}
 				m.elector.adopt(saved, state, now)
@@ -246,7 +246,7 @@ func (m *Manager) solicitLost(now time.Time) {
 	m.solicited = now
 	m.running.Go(func() {
 		defer m.soliciting.Store(false)
-		for _, node := range m.options.Lost() {
+		for _, node := range m.options.LostNodes() {
 			_ = m.host.solicit(node) // the kernel also retries
 		}
 	})
@@ -281,11 +281,11 @@ func (m *Manager) Move(ip netip.Addr, to string) (err error) {
 	return err
 }
 
-// Holds reports whether this node owns addresses that another node could take.
-func (m *Manager) Holds() bool { return m.needsHandover.Load() }
+// NeedsHandover reports whether this node owns addresses that another node could take.
+func (m *Manager) NeedsHandover() bool { return m.needsHandover.Load() }
 
-// Places returns the owner of each address, in configuration order.
-func (m *Manager) Places() []Place { return *m.assignments.Load() }
+// Assignments returns the owner of each address, in configuration order.
+func (m *Manager) Assignments() []Assignment { return *m.assignments.Load() }
 
 // Close stops the Manager and removes the addresses from this host.
 func (m *Manager) Close() {
@@ -296,17 +296,17 @@ func (m *Manager) Close() {
 	m.shutdown()
 }
 
-// Questions returns which services to probe, and the conclusions from earlier probes.
-func (m *Manager) Questions() *Questions { return m.requests.Load() }
+// ProbeRequests returns which services to probe, and the conclusions from earlier probes.
+func (m *Manager) ProbeRequests() *ProbeRequests { return m.requests.Load() }
 
-// Memos returns the state for the process that replaces this one.
-func (m *Manager) Memos() (all []Memo) {
+// ExportState returns the state for the process that replaces this one.
+func (m *Manager) ExportState() (all []AddressState) {
 	m.call(func(time.Time) { all = m.elector.ExportState() })
 	return all
 }
 
-// Abandon stops the Manager, but leaves the addresses and nftables rules in the kernel for the next process.
-func (m *Manager) Abandon() {
+// Detach stops the Manager, but leaves the addresses and nftables rules in the kernel for the next process.
+func (m *Manager) Detach() {
 	m.call(func(now time.Time) {
 		m.closing, m.detached = true, true
 		for _, a := range m.addrs {
@@ -373,7 +373,7 @@ func (m *Manager) tick(now time.Time) {
 		m.probeWitnesses(now)
 		m.solicitLost(now)
 	}
-	m.elector.SetEligibility(m.options.Fit())
+	m.elector.SetEligibility(m.options.Eligibility())
 	m.elector.Tick(now)
 	m.apply(now)
 	m.needsHandover.Store(m.elector.NeedsHandover(now))
@@ -420,9 +420,9 @@ func (m *Manager) apply(now time.Time) {
 	if changed || now.Sub(m.sent) == 0 {
 		assignments := m.elector.Assignments(now)
 		for i, p := range assignments {
-			j := slices.IndexFunc(m.options.Known, func(k Place) bool { return k.IP == p.IP })
+			j := slices.IndexFunc(m.options.Inherited, func(k Assignment) bool { return k.IP == p.IP })
 			if j >= 0 && p.Node == "" && now.Sub(m.started) < peerTimeout {
-				assignments[i] = m.options.Known[j]
+				assignments[i] = m.options.Inherited[j]
 			}
 		}
 		m.assignments.Store(&assignments)

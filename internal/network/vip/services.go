@@ -28,19 +28,19 @@ const (
 // ServiceID identifies a service in a Report.
 type ServiceID uint32
 
-// IDOfService returns the ID of a service. The key must be the same on all nodes.
-func IDOfService(key string) ServiceID { return ServiceID(idOf(key)) }
+// NewServiceID returns the ID of a service. The key must be the same on all nodes.
+func NewServiceID(key string) ServiceID { return ServiceID(idOf(key)) }
 
 // Services is what this node can serve. It is immutable.
 type Services struct {
-	Behind    map[netip.Addr]Coverage // by virtual IP
+	ByAddress map[netip.Addr]Coverage // by virtual IP
 	Announces bool                    // this node announces addresses by BGP
 	Announced []Outage                // outages behind the BGP addresses
 	Reached   []ServiceID             // services in ProbeRequests.Requested that have passed a probe since
 
 	// For comparison with legacy nodes.
-	Share    uint16        // checked servers that are up; 1000 if none is checked, 0 without servers
-	Interval time.Duration // the longest health check interval
+	UpPerMille uint16        // checked servers that are up; 1000 if none is checked, 0 without servers
+	Interval   time.Duration // the longest health check interval
 }
 
 // Coverage is the state of the services behind an address. It omits services that await their first health check.
@@ -65,13 +65,13 @@ func (c Coverage) shortfall() uint16 {
 	return uint16(min(len(c.Missing), servesNothing-1))
 }
 
-// Questions lists the probes that the elector needs, and its conclusions from them. It is immutable.
-type Questions struct {
-	Asked    map[ServiceID]time.Time  // services that peers cannot serve, and since when
-	Disputed map[ServiceID]bool       // failed services that a peer reaches; true if proven this node's fault
-	Wanted   map[netip.Addr]time.Time // addresses that this node will take once they are free, and since when
-	Held     map[netip.Addr]bool      // addresses that this node owns
-	Compared bool                     // a peer sends reports
+// ProbeRequests lists the probes that the elector needs, and its conclusions from them. It is immutable.
+type ProbeRequests struct {
+	Requested map[ServiceID]time.Time  // services that peers cannot serve, and since when
+	Disputed  map[ServiceID]bool       // failed services that a peer reaches; true if proven this node's fault
+	Wanted    map[netip.Addr]time.Time // addresses that this node will take once they are free, and since when
+	Owned     map[netip.Addr]bool      // addresses that this node owns
+	HasPeers  bool                     // a peer sends reports
 }
 
 // dispute tracks steps 2 to 4 for one outage and one peer.
@@ -160,16 +160,16 @@ func (e *Elector) outages() map[ServiceID]time.Time {
 }
 
 // ProbeRequests returns what needs to be probed.
-func (e *Elector) ProbeRequests(now time.Time) *Questions {
-	q := &Questions{
-		Asked: e.requestedSince, Disputed: map[ServiceID]bool{}, Wanted: map[netip.Addr]time.Time{},
-		Held: map[netip.Addr]bool{},
+func (e *Elector) ProbeRequests(now time.Time) *ProbeRequests {
+	q := &ProbeRequests{
+		Requested: e.requestedSince, Disputed: map[ServiceID]bool{}, Wanted: map[netip.Addr]time.Time{},
+		Owned: map[netip.Addr]bool{},
 	}
 	for key, d := range e.disputes {
 		q.Disputed[key.service] = q.Disputed[key.service] || d.proven(now)
 	}
 	for _, a := range e.addrs {
-		q.Held[a.IP] = a.role != Standby
+		q.Owned[a.IP] = a.role != Standby
 		if !a.wantedSince.IsZero() {
 			q.Wanted[a.IP] = a.wantedSince
 		}
@@ -180,7 +180,7 @@ func (e *Elector) ProbeRequests(now time.Time) *Questions {
 		}
 	}
 	for _, r := range e.reports {
-		q.Compared = q.Compared || r.fresh(now)
+		q.HasPeers = q.HasPeers || r.fresh(now)
 	}
 	return q
 }

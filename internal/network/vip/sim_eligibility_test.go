@@ -48,11 +48,11 @@ func (v *simService) probe(s *sim, n *simNode, urgent bool) {
 
 // measure returns what a node can serve. All services are behind all addresses.
 func (s *sim) measure(n *simNode) *Services {
-	q, out := n.ProbeRequests(s.now), &Services{Behind: map[netip.Addr]Coverage{}}
+	q, out := n.ProbeRequests(s.now), &Services{ByAddress: map[netip.Addr]Coverage{}}
 	var c Coverage
 	for _, v := range n.services {
-		id := IDOfService(v.name)
-		asked, isAsked := q.Asked[id]
+		id := NewServiceID(v.name)
+		asked, isAsked := q.Requested[id]
 		wanted, isWanted := q.Wanted[ip1]
 		_, disputed := q.Disputed[id]
 		v.probe(s, n, v.up && (isAsked || isWanted) || disputed)
@@ -67,7 +67,7 @@ func (s *sim) measure(n *simNode) *Services {
 		}
 	}
 	for _, a := range s.addrs {
-		out.Behind[a.IP] = c
+		out.ByAddress[a.IP] = c
 	}
 	return out
 }
@@ -268,7 +268,7 @@ func TestUnmarkedConflict(t *testing.T) {
 
 // upgrade replaces the process of a node. The new one starts after a pause, with memos unless the old one is of an earlier release.
 func (s *sim) upgrade(n *simNode, pause time.Duration, withMemos bool) {
-	a, memo, left := n.find(ip1), Memo{IP: ip1}, stateNone
+	a, memo, left := n.find(ip1), AddressState{IP: ip1}, stateNone
 	if withMemos {
 		memo = n.ExportState()[0]
 	}
@@ -293,7 +293,7 @@ func (s *sim) upgrade(n *simNode, pause time.Duration, withMemos bool) {
 	leases := n.leases
 	s.start(n)
 	n.leases = leases
-	n.SetEligibility(Fitness{Ready: true})
+	n.SetEligibility(Eligibility{Ready: true})
 	n.SetUsable(ip1, true)
 	n.SetMAC(ip1, n.at)
 	n.adopt(memo, left, s.now)
@@ -350,10 +350,10 @@ func TestEarlierRelease(t *testing.T) {
 		e := NewElector("new", 1, now)
 		e.Set([]Address{{IP: ip1}}, now)
 		e.SetUsable(ip1, true)
-		services := &Services{Behind: map[netip.Addr]Coverage{ip1: tt.coverage}, Share: tt.share, Interval: 2 * time.Second}
-		e.SetEligibility(Fitness{Ready: true, Services: services})
+		services := &Services{ByAddress: map[netip.Addr]Coverage{ip1: tt.coverage}, UpPerMille: tt.share, Interval: 2 * time.Second}
+		e.SetEligibility(Eligibility{Ready: true, Services: services})
 		if tt.role == Standby {
-			e.adopt(Memo{IP: ip1}, stateOwned, now)
+			e.adopt(AddressState{IP: ip1}, stateOwned, now)
 		}
 		poor, leaves := false, false
 		for seq := range uint64(tt.lasts / HeartbeatInterval) {

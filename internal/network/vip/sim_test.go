@@ -39,7 +39,7 @@ type simNode struct {
 	dead   bool // the process is killed
 	gone   bool // the host is off
 	paused bool
-	fit    Fitness
+	fit    Eligibility
 	usable bool
 	at     macAddr
 	leases map[netip.Addr]time.Time // until when the kernel has an address
@@ -70,7 +70,7 @@ func newSim(t *testing.T, seed uint64, nodes int, addrs ...Address) *sim {
 	s := &sim{t: t, rng: rand.New(rand.NewPCG(seed, 1)), now: time.Unix(1e9, 0), cut: make(map[[2]string]bool), addrs: addrs}
 	s.down, s.check = make(map[string]bool), simCheck{interval: 2 * time.Second, fall: 3}
 	for i := range nodes {
-		n := &simNode{name: fmt.Sprintf("lb-%d", i+1), fit: Fitness{Ready: true}, usable: true, blind: make(map[string]bool)}
+		n := &simNode{name: fmt.Sprintf("lb-%d", i+1), fit: Eligibility{Ready: true}, usable: true, blind: make(map[string]bool)}
 		if seed%2 == 1 { // else connections end with a move
 			n.at = macAddr{byte(i + 1)}
 		}
@@ -208,7 +208,7 @@ func (s *sim) apply(n *simNode) {
 			s.moves++
 		}
 		if testing.Verbose() {
-			s.t.Logf("%s %s: %s %d %s %s", s.now.Format("05.00"), n.name, e.IP, e.Kind, e.Node, e.Why)
+			s.t.Logf("%s %s: %s %d %s %s", s.now.Format("05.00"), n.name, e.IP, e.Kind, e.Node, e.Reason)
 		}
 	}
 	if news || s.now.Sub(n.sent) >= HeartbeatInterval {
@@ -367,7 +367,7 @@ func TestPlannedMoveHasNoGap(t *testing.T) {
 		s := newSim(t, seed, 3, Address{IP: ip1})
 		s.run(3*time.Second, nil)
 		old := s.node(s.settled()[0])
-		old.fit = Fitness{Why: "stopping"}
+		old.fit = Eligibility{Reason: "stopping"}
 		none, several := s.outage(ip1, 2*time.Second)
 		if got := s.settled()[0]; got == old.name || none > 0 {
 			t.Errorf("seed %d: %s has it, no owner for %s", seed, got, none)
@@ -437,10 +437,10 @@ func TestOperatorMoves(t *testing.T) {
 
 // TestAddressesTogether changes what moves with an address, and moves it by the name of that.
 func TestAddressesTogether(t *testing.T) {
-	s := newSim(t, 1, 2, Address{IP: ip1, With: []netip.Addr{ip2}})
+	s := newSim(t, 1, 2, Address{IP: ip1, Secondary: []netip.Addr{ip2}})
 	s.run(3*time.Second, nil)
 	old := s.node(s.settled()[0])
-	want := []Place{{ip1, old.name, old.Assignments(s.now)[0].Since}, {ip2, old.name, old.Assignments(s.now)[0].Since}}
+	want := []Assignment{{ip1, old.name, old.Assignments(s.now)[0].Since}, {ip2, old.name, old.Assignments(s.now)[0].Since}}
 	if got := old.Assignments(s.now); !slices.Equal(got, want) {
 		t.Errorf("places %v, want %v", got, want)
 	}
@@ -455,11 +455,11 @@ func TestAddressesTogether(t *testing.T) {
 	if got := s.settled()[0]; got != other.name {
 		t.Errorf("%s has the address, want %s", got, other.name)
 	}
-	other.Set([]Address{{IP: ip1, With: []netip.Addr{ip6}}}, s.now)
+	other.Set([]Address{{IP: ip1, Secondary: []netip.Addr{ip6}}}, s.now)
 	actions, _, _ := other.Elector.Flush()
 	var did []string
 	for _, a := range actions {
-		did = append(did, fmt.Sprint(a.Kind, a.IP, a.With))
+		did = append(did, fmt.Sprint(a.Kind, a.IP, a.Secondary))
 	}
 	if got, want := strings.Join(did, ", "), fmt.Sprintf("%d %s [], %d %s [%s]", Release, ip2, Renew, ip1, ip6); got != want {
 		t.Errorf("after the change: %s, want %s", got, want)
@@ -579,7 +579,7 @@ func TestAddressInUse(t *testing.T) {
 	now := time.Unix(1e9, 0)
 	e := NewElector("lb-1", 1, now)
 	e.Set([]Address{{IP: ip1}}, now)
-	e.SetEligibility(Fitness{Ready: true})
+	e.SetEligibility(Eligibility{Ready: true})
 	e.SetUsable(ip1, true)
 	var all []Event
 	for range 1000 {

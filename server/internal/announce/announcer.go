@@ -88,5 +88,5 @@ func (a *Announcer) Report(out *admin.State, _ *topology.View, _ admin.Part) {
 // OwnsAddress reports whether this node owns a virtual IP. It is safe on any goroutine.
 func (a *Announcer) OwnsAddress() bool {
 	m := a.addresses.Load()
-	return m != nil && m.Holds()
+	return m != nil && m.NeedsHandover()
 }

@@ -23,10 +23,10 @@ const routeWithdrawal = time.Second
 
 // routes announces the addresses of the section bgp. Only Run's goroutine uses it.
 type routes struct {
-	config  *config.BGP  // in force
-	speaker *bgp.Speaker // nil = none
-	options bgp.Options  // of speaker, without the log
-	passed  []bgp.Passed // sessions of the process before, until the first speaker
+	config  *config.BGP    // in force
+	speaker *bgp.Speaker   // nil = none
+	options bgp.Options    // of speaker, without the log
+	passed  []bgp.Handover // sessions of the process before, until the first speaker
 
 	preferences map[netip.Addr]*routePreference
 	told        map[netip.Addr]bgp.Preference
@@ -60,12 +60,12 @@ func (a *Announcer) announceRoutes(now time.Time) {
 			p.follow(f.coverage, q, clustered, now)
 			switch {
 			case !a.loop.Phase().Stopping() && a.stale() != "": // followRollouts logs it
-				routes[addr] = bgp.Reserve
+				routes[addr] = bgp.Backup
 			case !a.loop.Phase().Stopping():
 				routes[addr] = p.current
 				a.logPreference(addr, r.told[addr], p.current, f.coverage)
 			case now.Sub(a.loop.Phase().StopAt) < routeWithdrawal:
-				routes[addr] = bgp.Leaving
+				routes[addr] = bgp.Draining
 			}
 		}
 	}
@@ -77,7 +77,7 @@ func (a *Announcer) announceRoutes(now time.Time) {
 func (a *Announcer) logPreference(addr netip.Addr, before, now bgp.Preference, c vip.Coverage) {
 	switch {
 	case now == before:
-	case now == bgp.Reserve:
+	case now == bgp.Backup:
 		a.log.Warn("BGP: no server behind the address is usable, so routers are asked to prefer other nodes", "address", addr.String())
 	case now == bgp.Normal:
 		a.log.Info("BGP: servers behind the address are usable again", "address", addr.String())
@@ -93,8 +93,8 @@ func (a *Announcer) passRoutes(p *control.Parcel) {
 		return
 	}
 	a.speaker.Store(nil)
-	var passed []bgp.Passed
-	for _, session := range a.routes.speaker.Pass() {
+	var passed []bgp.Handover
+	for _, session := range a.routes.speaker.HandOver() {
 		if p.Attach(session.File) {
 			passed = append(passed, session)
 		}
@@ -105,7 +105,7 @@ func (a *Announcer) passRoutes(p *control.Parcel) {
 
 // continueRoutes takes over the predecessor's BGP sessions.
 func (a *Announcer) continueRoutes(from *control.Parcel) {
-	var passed []bgp.Passed
+	var passed []bgp.Handover
 	from.Get("routes", &passed)
 	files := from.Take(len(passed))
 	if len(files) < len(passed) {
@@ -148,7 +148,7 @@ func (a *Announcer) changeRoutes(wanted *config.BGP) {
 	}
 	if wanted != nil {
 		r.options = o
-		o.Log, o.Passed, r.passed = a.log, r.passed, nil
+		o.Log, o.Inherited, r.passed = a.log, r.passed, nil
 		r.speaker = bgp.NewSpeaker(o)
 		a.speaker.Store(r.speaker)
 	}

@@ -65,7 +65,7 @@ func (c *coverage) follow(p *plan.Plan, routes *config.BGP) bool {
 		return byEntrypoints[id]
 	}
 	for _, a := range p.Addresses {
-		f := frontOf(append([]netip.Addr{a.IP}, a.With...)...)
+		f := frontOf(append([]netip.Addr{a.IP}, a.Secondary...)...)
 		f.virtual = append(f.virtual, a.IP)
 	}
 	for _, addr := range plan.AnnouncedAddrs(routes) {
@@ -76,12 +76,12 @@ func (c *coverage) follow(p *plan.Plan, routes *config.BGP) bool {
 }
 
 // measure looks at all services, and starts the probes that q asks for.
-func (c *coverage) measure(t *topology.Topology, q *vip.Questions, now time.Time) {
-	out := &vip.Services{Behind: make(map[netip.Addr]vip.Coverage), Announces: c.routes != nil}
+func (c *coverage) measure(t *topology.Topology, q *vip.ProbeRequests, now time.Time) {
+	out := &vip.Services{ByAddress: make(map[netip.Addr]vip.Coverage), Announces: c.routes != nil}
 	for key, s := range c.services {
 		s.pools = t.ServingPools(s.pools[:0], key)
 		s.look(now)
-		if since, asked := q.Asked[s.id]; asked && s.confirm(since, now) {
+		if since, asked := q.Requested[s.id]; asked && s.confirm(since, now) {
 			out.Reached = append(out.Reached, s.id)
 		}
 		proven, disputed := q.Disputed[s.id]
@@ -91,24 +91,24 @@ func (c *coverage) measure(t *topology.Topology, q *vip.Questions, now time.Time
 	for _, f := range c.fronts {
 		f.measure(q, now)
 		for _, ip := range f.virtual {
-			out.Behind[ip] = f.coverage
+			out.ByAddress[ip] = f.coverage
 		}
 		if len(f.announced) > 0 {
 			out.Announced = append(out.Announced, f.coverage.Missing...)
 		}
 	}
-	if len(out.Behind) > 0 {
-		out.Share, out.Interval = checkedShare(t)
+	if len(out.ByAddress) > 0 {
+		out.UpPerMille, out.Interval = checkedShare(t)
 	}
 	c.measured = out
 	c.next = time.Now().Add(min(max(coverageInterval, 50*time.Since(now)), maxCoverageInterval))
 }
 
 // measure counts the services of a front.
-func (f *front) measure(q *vip.Questions, now time.Time) {
+func (f *front) measure(q *vip.ProbeRequests, now time.Time) {
 	inUse, wanted := len(f.announced) > 0, time.Time{}
 	for _, ip := range f.virtual {
-		inUse, wanted = inUse || q.Held[ip], control.Later(wanted, q.Wanted[ip])
+		inUse, wanted = inUse || q.Owned[ip], control.Later(wanted, q.Wanted[ip])
 	}
 	f.coverage = vip.Coverage{}
 	for _, s := range f.services {
@@ -161,9 +161,9 @@ func (a *Announcer) measureCoverage(due bool, now time.Time) {
 }
 
 // questions returns what the comparison with the other nodes needs and has found.
-func (a *Announcer) questions() *vip.Questions {
+func (a *Announcer) questions() *vip.ProbeRequests {
 	if m := a.addresses.Load(); m != nil {
-		return m.Questions()
+		return m.ProbeRequests()
 	}
-	return new(vip.Questions)
+	return new(vip.ProbeRequests)
 }

@@ -27,26 +27,26 @@ import (
 func TestRoutePreference(t *testing.T) {
 	missing := []vip.Outage{{ID: 1}}
 	all, some, none := vip.Coverage{Served: 2}, vip.Coverage{Served: 1, Missing: missing}, vip.Coverage{Missing: missing}
-	alone, shared, own := &vip.Questions{}, &vip.Questions{Compared: true}, &vip.Questions{Compared: true, Disputed: map[vip.ServiceID]bool{1: true}}
+	alone, shared, own := &vip.ProbeRequests{}, &vip.ProbeRequests{HasPeers: true}, &vip.ProbeRequests{HasPeers: true, Disputed: map[vip.ServiceID]bool{1: true}}
 	for _, tt := range []struct {
 		name     string
 		from, to bgp.Preference
 		coverage vip.Coverage
-		q        *vip.Questions
+		q        *vip.ProbeRequests
 		after    time.Duration
 	}{
 		{"alone, one service", bgp.Normal, bgp.Degraded, some, alone, degradedDelay},
-		{"alone, all services", bgp.Normal, bgp.Reserve, none, alone, reserveDelay},
+		{"alone, all services", bgp.Normal, bgp.Backup, none, alone, reserveDelay},
 		{"one service at this node", bgp.Normal, bgp.Degraded, some, own, 0},
-		{"all services at this node", bgp.Normal, bgp.Reserve, none, own, 0},
+		{"all services at this node", bgp.Normal, bgp.Backup, none, own, 0},
 		{"one service at all nodes", bgp.Normal, bgp.Normal, some, shared, time.Minute},
-		{"all services at all nodes", bgp.Normal, bgp.Reserve, none, shared, sharedOutageDelay},
-		{"recovery", bgp.Reserve, bgp.Normal, all, shared, recoveryDelay},
-		{"partial recovery", bgp.Reserve, bgp.Degraded, some, own, recoveryDelay},
+		{"all services at all nodes", bgp.Normal, bgp.Backup, none, shared, sharedOutageDelay},
+		{"recovery", bgp.Backup, bgp.Normal, all, shared, recoveryDelay},
+		{"partial recovery", bgp.Backup, bgp.Degraded, some, own, recoveryDelay},
 	} {
 		p, elapsed := routePreference{current: tt.from}, time.Duration(0)
 		for ; elapsed < time.Minute; elapsed += time.Second {
-			if p.follow(tt.coverage, tt.q, tt.q.Compared, time.Unix(1e9, 0).Add(elapsed)); p.current != tt.from {
+			if p.follow(tt.coverage, tt.q, tt.q.HasPeers, time.Unix(1e9, 0).Add(elapsed)); p.current != tt.from {
 				break
 			}
 		}
@@ -89,7 +89,7 @@ http:
     mirrored: { mirroring: { service: dead, mirrors: [ { name: alive, percent: 10 } ] } }
 bgp: { as: 64512, addresses: [ 192.0.2.10 ], peers: [ { address: "DOWN", as: 64500 } ] }
 `))
-	q := &vip.Questions{Asked: map[vip.ServiceID]time.Time{}}
+	q := &vip.ProbeRequests{Requested: map[vip.ServiceID]time.Time{}}
 	measure := func() (c vip.Coverage, reached []vip.ServiceID) {
 		r.loop.Do(t.Context(), func() {
 			r.coverage.follow(r.topology.Plan(), r.topology.Plan().BGP)
@@ -112,8 +112,8 @@ bgp: { as: 64512, addresses: [ 192.0.2.10 ], peers: [ { address: "DOWN", as: 645
 
 	var want []vip.ServiceID
 	for _, key := range []string{"few", "unchecked", "weighted"} {
-		q.Asked[vip.IDOfService(key)] = time.Now()
-		want = append(want, vip.IDOfService(key))
+		q.Requested[vip.NewServiceID(key)] = time.Now()
+		want = append(want, vip.NewServiceID(key))
 	}
 	want = slices.Sorted(slices.Values(want[:2]))
 	if _, reached := measure(); len(reached) > 0 {
@@ -129,7 +129,7 @@ func TestFitnessDuringAnUpgrade(t *testing.T) {
 		s.coverage.measured = new(vip.Services)
 		s.virtual.inherit(addressHandover{Obstacle: obstacle})
 		s.updateFitness()
-		if got, want := s.virtual.fitness.look(), (vip.Fitness{Ready: obstacle == "", Why: obstacle}); got != want {
+		if got, want := s.virtual.fitness.look(), (vip.Eligibility{Ready: obstacle == "", Reason: obstacle}); got != want {
 			t.Errorf("got %+v, want %+v", got, want)
 		}
 	}

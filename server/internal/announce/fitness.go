@@ -31,8 +31,8 @@ func (a *Announcer) addressObstacle() string {
 
 // updateFitness publishes whether this node may have addresses, and what it can serve.
 func (a *Announcer) updateFitness() {
-	f := vip.Fitness{Why: a.addressObstacle()}
-	f.Ready = f.Why == ""
+	f := vip.Eligibility{Reason: a.addressObstacle()}
+	f.Ready = f.Reason == ""
 	if a.loop.Phase().Serves() {
 		f.Services = a.coverage.measured
 	}
@@ -43,16 +43,16 @@ func (a *Announcer) updateFitness() {
 
 // fitness passes the fitness of this node from Run's goroutine to that of the virtual addresses.
 type fitness struct {
-	published atomic.Pointer[vip.Fitness]
+	published atomic.Pointer[vip.Eligibility]
 	asked     []atomic.Int64 // by event loop: since when it has not answered, in ns; 0 = it has
 }
 
 // look returns the published fitness, unless an event loop hangs. It is safe from any goroutine.
-func (f *fitness) look() vip.Fitness {
+func (f *fitness) look() vip.Eligibility {
 	fit := *f.published.Load()
 	for i := range f.asked {
 		if since := f.asked[i].Load(); since != 0 && time.Now().UnixNano()-since > int64(loopStall) {
-			fit.Ready, fit.Why = false, "an event loop does not respond"
+			fit.Ready, fit.Reason = false, "an event loop does not respond"
 		}
 	}
 	return fit

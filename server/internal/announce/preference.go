@@ -19,7 +19,7 @@ const (
 )
 
 // preferenceOrder lists the preferences that depend on the services, the best first.
-var preferenceOrder = []bgp.Preference{bgp.Normal, bgp.Degraded, bgp.Reserve}
+var preferenceOrder = []bgp.Preference{bgp.Normal, bgp.Degraded, bgp.Backup}
 
 // preferenceOf returns the preference that fits a coverage.
 func preferenceOf(c vip.Coverage) bgp.Preference {
@@ -29,7 +29,7 @@ func preferenceOf(c vip.Coverage) bgp.Preference {
 	case c.Served > 0:
 		return bgp.Degraded
 	}
-	return bgp.Reserve
+	return bgp.Backup
 }
 
 // routePreference is how much routers should like an address at this node.
@@ -39,7 +39,7 @@ type routePreference struct {
 }
 
 // follow updates the preference. q has the comparison with the other nodes; clustered says that there are any.
-func (r *routePreference) follow(c vip.Coverage, q *vip.Questions, clustered bool, now time.Time) {
+func (r *routePreference) follow(c vip.Coverage, q *vip.ProbeRequests, clustered bool, now time.Time) {
 	due, delay := preferenceOf(c), reserveDelay
 	switch {
 	case slices.ContainsFunc(c.Missing, func(o vip.Outage) bool { return q.Disputed[o.ID] }):
@@ -48,7 +48,7 @@ func (r *routePreference) follow(c vip.Coverage, q *vip.Questions, clustered boo
 		due = bgp.Normal // no other node is known to do better
 	case due == bgp.Degraded:
 		delay = degradedDelay
-	case q.Compared:
+	case q.HasPeers:
 		delay = sharedOutageDelay
 	}
 	if slices.Index(preferenceOrder, due) < slices.Index(preferenceOrder, r.current) {

@@ -46,7 +46,7 @@ type frontService struct {
 }
 
 func newFrontService(key plan.ServiceKey) *frontService {
-	return &frontService{id: vip.IDOfService(key.String()), name: key.Name, udp: key.Protocol == plan.UDP}
+	return &frontService{id: vip.NewServiceID(key.String()), name: key.Name, udp: key.Protocol == plan.UDP}
 }
 
 // servers returns the servers that would get clients if they were up.

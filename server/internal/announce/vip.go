@@ -30,16 +30,16 @@ type virtualAddresses struct {
 
 // addressHandover is what a process tells the one that replaces it about the virtual addresses.
 type addressHandover struct {
-	Obstacle string      `json:"obstacle,omitempty"` // of addressObstacle
-	Taken    uint64      `json:"taken,omitempty"`
-	Memos    []vip.Memo  `json:"memos,omitempty"`
-	Places   []vip.Place `json:"places,omitempty"`
+	Obstacle string             `json:"obstacle,omitempty"` // of addressObstacle
+	Taken    uint64             `json:"taken,omitempty"`
+	Memos    []vip.AddressState `json:"memos,omitempty"`
+	Places   []vip.Assignment   `json:"places,omitempty"`
 }
 
 func (a *Announcer) addressHandover() addressHandover {
 	h := addressHandover{Obstacle: a.addressObstacle(), Taken: a.virtual.taken.Load()}
 	if m := a.addresses.Load(); m != nil {
-		h.Memos, h.Places = m.Memos(), m.Places()
+		h.Memos, h.Places = m.ExportState(), m.Assignments()
 	}
 	return h
 }
@@ -74,8 +74,8 @@ func (a *Announcer) newAddressManager(self *node.Member) *vip.Manager {
 	fit := &a.virtual.fitness
 	fit.watchLoops(a.loop, a.topology.Engine().EventLoops())
 	return vip.New(vip.Options{
-		Self: self.Name, Addr: self.Addr().Addr(), Fit: fit.look, Event: a.addressEvent, Log: a.log, Known: a.virtual.inherited.Places,
-		Lost: func() (all []netip.Addr) {
+		Self: self.Name, Addr: self.Addr().Addr(), Eligibility: fit.look, Event: a.addressEvent, Log: a.log, Inherited: a.virtual.inherited.Places,
+		LostNodes: func() (all []netip.Addr) {
 			members, _ := self.Members()
 			for _, m := range members {
 				if m.State == cluster.MemberFailed {
@@ -110,7 +110,7 @@ func (a *Announcer) releaseAddresses() {
 func (a *Announcer) leaveAddresses() {
 	a.virtual.inherit(a.addressHandover())
 	if m := a.addresses.Swap(nil); m != nil {
-		m.Abandon()
+		m.Detach()
 	}
 }
 
@@ -125,8 +125,8 @@ func (a *Announcer) addressEvent(e vip.Event) {
 	if e.Node != "" {
 		log = log.With("node", e.Node)
 	}
-	if e.Why != "" {
-		log = log.With("reason", e.Why)
+	if e.Reason != "" {
+		log = log.With("reason", e.Reason)
 	}
 	switch e.Kind {
 	case vip.Taken:
@@ -153,8 +153,8 @@ func (a *Announcer) addressEvent(e vip.Event) {
 			"allow its network port to use all source addresses")
 		text += ": connections have ended with its move"
 	}
-	if e.Why != "" {
-		text += ": " + e.Why
+	if e.Reason != "" {
+		text += ": " + e.Reason
 	}
 	a.loop.Events.Info(admin.Event{Kind: "cluster", Text: text})
 }
@@ -166,7 +166,7 @@ func (a *Announcer) addAddresses(out *admin.Cluster) {
 		return
 	}
 	out.VirtualAddressesTaken = a.virtual.taken.Load()
-	for _, p := range m.Places() {
+	for _, p := range m.Assignments() {
 		out.VirtualAddresses = append(out.VirtualAddresses, admin.VirtualAddress{Address: p.IP.String(), Node: p.Node, Since: p.Since})
 		for i := range out.Members {
 			if out.Members[i].Name == p.Node {
@@ -188,7 +188,7 @@ func (a *Announcer) MoveAddress(ctx context.Context, o admin.Move) error {
 	}
 	ip = ip.Unmap()
 	isThere := func() bool {
-		return slices.ContainsFunc(m.Places(), func(p vip.Place) bool { return p.IP == ip && p.Node == o.Node })
+		return slices.ContainsFunc(m.Assignments(), func(p vip.Assignment) bool { return p.IP == ip && p.Node == o.Node })
 	}
 	if isThere() {
 		return nil

@@ -39,8 +39,8 @@ func New(loop *control.Loop, t *topology.Topology, n *node.Node, dial func(ctx c
 	}
 	m.acme = acme.New(acme.Options{
 		Log: loop.Log, Network: network, Env: os.Getenv,
-		Changed: func() { loop.Call(t.TLS().Refresh) },
-		Ended:   m.orderEnded,
+		OnChange:      func() { loop.Call(t.TLS().Refresh) },
+		OnAttemptDone: m.orderEnded,
 	})
 	n.Subscribe(node.Subscriber{Joined: func() { m.acme.Join(&m.sharing) }, Update: m.receiveCertificates})
 	return m
@@ -67,7 +67,7 @@ func (m *Manager) Reconcile(time.Time) (next time.Time) {
 
 // Pending implements control.Waiter.
 func (m *Manager) Pending() []string {
-	if node := m.sharing.node.Current(); node != nil && !m.loop.Inherited && !m.acme.Complete() {
+	if node := m.sharing.node.Current(); node != nil && !m.loop.Inherited && !m.acme.Synced() {
 		return node.WaitingFor("the certificates")
 	}
 	return nil
@@ -90,7 +90,7 @@ func addOrders(all []admin.Certificate, certs []*tls.Certificate, states []acme.
 	}
 	var missing []admin.Certificate
 	for _, c := range states {
-		own := admin.Certificate{Resolver: c.Resolver, NextOrder: &c.Next, Error: c.Error}
+		own := admin.Certificate{Resolver: c.Resolver, NextOrder: &c.NextOrder, Error: c.Error}
 		i, found := 0, false
 		if c.Leaf != nil {
 			i, found = places[string(c.Leaf.Raw)]

@@ -34,15 +34,15 @@ type certificatePeers struct {
 	mu        sync.Mutex
 	last      uint64 // number of a request
 	waiting   map[uint64]chan []byte
-	announced acme.Standing
+	announced acme.NodeStatus
 	by        *node.Member // that has published announced
 	keys      acme.Keys
 	keysAt    time.Time
 }
 
-// Nodes implements acme.Peers.
-func (p *certificatePeers) Nodes() acme.Nodes {
-	all := acme.Nodes{Live: make(map[string]acme.Standing), Failed: make(map[string]time.Time)}
+// View implements acme.Peers.
+func (p *certificatePeers) View() acme.ClusterView {
+	all := acme.ClusterView{Live: make(map[string]acme.NodeStatus), Failed: make(map[string]time.Time)}
 	node := p.node.Current()
 	if node == nil {
 		return all
@@ -55,9 +55,9 @@ func (p *certificatePeers) Nodes() acme.Nodes {
 		switch {
 		case v.Self:
 			all.Self = v.Name
-			all.Alive++
+			all.AliveCount++
 		case v.State == cluster.MemberAlive:
-			all.Alive++
+			all.AliveCount++
 		case v.State == cluster.MemberFailed:
 			all.Failed[v.Name] = v.Since
 		}
@@ -66,7 +66,7 @@ func (p *certificatePeers) Nodes() acme.Nodes {
 		for name, member := range m {
 			r, ok := t.Get(name, cluster.Key(cluster.KindCertificates))
 			if ok && name != all.Self && r.Boot == member.Boot && len(r.Value) >= certificateHead && r.Value[0] == standingFormat {
-				all.Live[name] = acme.Standing{Role: acme.Role(r.Value[1]), Sum: binary.BigEndian.Uint64(r.Value[2:])}
+				all.Live[name] = acme.NodeStatus{Role: acme.Role(r.Value[1]), Checksum: binary.BigEndian.Uint64(r.Value[2:])}
 			}
 		}
 	})
@@ -75,14 +75,14 @@ func (p *certificatePeers) Nodes() acme.Nodes {
 }
 
 // Announce implements acme.Peers.
-func (p *certificatePeers) Announce(s acme.Standing) {
+func (p *certificatePeers) Announce(s acme.NodeStatus) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	node := p.node.Current()
 	if node == nil || node == p.by && s == p.announced {
 		return
 	}
-	value := binary.BigEndian.AppendUint64([]byte{standingFormat, byte(s.Role)}, s.Sum)
+	value := binary.BigEndian.AppendUint64([]byte{standingFormat, byte(s.Role)}, s.Checksum)
 	if node.Set(cluster.Key(cluster.KindCertificates), value) == nil {
 		p.announced, p.by = s, node
 	}
@@ -104,8 +104,8 @@ func (p *certificatePeers) Keys() acme.Keys {
 	return p.keys
 }
 
-// Ask implements acme.Peers.
-func (p *certificatePeers) Ask(ctx context.Context, to string, request []byte) ([]byte, error) {
+// Call implements acme.Peers.
+func (p *certificatePeers) Call(ctx context.Context, to string, request []byte) ([]byte, error) {
 	answer := make(chan []byte, 1)
 	p.mu.Lock()
 	p.last++
@@ -159,7 +159,7 @@ func (m *Manager) receiveCertificates(u cluster.Update) {
 			continue
 		}
 		m.loop.Go(func() {
-			_ = m.sharing.send(d.From, certificateAnswer, id, m.acme.Answer(d.From, text)) // requests are repeated
+			_ = m.sharing.send(d.From, certificateAnswer, id, m.acme.HandleRequest(d.From, text)) // requests are repeated
 		})
 	}
 }
@@ -178,7 +178,7 @@ func (m *Manager) Roles() []acme.Role {
 	m.sharing.mu.Lock()
 	roles := []acme.Role{m.sharing.announced.Role}
 	m.sharing.mu.Unlock()
-	for _, other := range m.sharing.Nodes().Live {
+	for _, other := range m.sharing.View().Live {
 		roles = append(roles, other.Role)
 	}
 	return roles

@@ -90,7 +90,7 @@ func New(loop *control.Loop, t *topology.Topology, n *node.Node, table string) *
 func (k *Forwarder) Report(out *admin.State, v *topology.View, _ admin.Part) {
 	if f := k.kernelFlows.Load(); f != nil {
 		for _, name := range control.SortedKeys(v.Entrypoints) {
-			if problem := f.Problem(name); problem != "" {
+			if problem := f.FirewallProblem(name); problem != "" {
 				out.Forwarding = append(out.Forwarding, problem)
 			}
 		}
@@ -125,28 +125,28 @@ func (k *Forwarder) tellKernel(now kernelState) {
 	services, first := k.kernelServices(time.Now()), k.told == kernelState{}
 	if k.forwarder == nil {
 
-		if len(services) == 0 && (!first || !nat.Exists(k.table)) {
+		if len(services) == 0 && (!first || !nat.TableExists(k.table)) {
 			k.told = now
 			return
 		}
 		k.forwarder = nat.New(k.table, k.log)
-		k.forwarder.Count(k.kernelAccounts(), k.nearsLimit())
-		k.forwarder.Connect(k.kernelHooks())
-		k.forwarder.Settle(func() { k.records.Flush() })
+		k.forwarder.SetCounters(k.kernelAccounts(), k.nearsLimit())
+		k.forwarder.SetHooks(k.kernelHooks())
+		k.forwarder.SetFlush(func() { k.records.Flush() })
 		k.kernelFlows.Store(k.forwarder)
 		k.loop.Go(func() { k.forwarder.Run(k.loop.Context()) })
 	}
 	if first && !k.knowsKernelServers() {
-		k.forwarder.Expect(services)
+		k.forwarder.StartProbing(services)
 		return // the rules of the process before know more
 	}
 	k.told = now
 	if now.replaced {
-		k.forwarder.Rest()
+		k.forwarder.Suspend()
 		return
 	}
-	k.forwarder.Count(k.kernelAccounts(), k.nearsLimit())
-	k.forwarder.Trial(k.topology.TrialEnd())
+	k.forwarder.SetCounters(k.kernelAccounts(), k.nearsLimit())
+	k.forwarder.SetRollbackDeadline(k.topology.TrialEnd())
 	k.forwarder.Set(services)
 	k.countUnseen()
 }
@@ -183,18 +183,18 @@ func (k *Forwarder) kernelServices(now time.Time) (all []nat.Service) {
 		pool := k.topology.Pool(p.Kernel.Service)
 		service := nat.Service{
 			Name: name, Network: p.Network(), Grace: p.Grace, Hash: kernelHash(pool.Options()), KeepClient: p.Kernel.KeepClient,
-			KeepPort: pool.Options().KeepPort, Direct: p.Kernel.Direct, NoEvents: p.Kernel.NoEvents, Continued: k.topology.Plan().SharesAddress(p),
+			KeepPort: pool.Options().KeepPort, Direct: p.Kernel.Direct, NoEvents: p.Kernel.NoEvents, Floating: k.topology.Plan().SharesAddress(p),
 		}
 		if !p.Kernel.Former {
 			service.Targets = k.shares.targets(pool, now)
 			changes = changes || adjusts(pool)
 		}
-		if service.Continued && service.KeepClient {
-			service.Usual = usualTargets(pool)
+		if service.Floating && service.KeepClient {
+			service.Nominal = usualTargets(pool)
 		}
 		for _, b := range pool.Backends() {
 			if keepsKernelFlows(p.UDP != nil, b.Live().Status()) {
-				service.Kept = append(service.Kept, b.Live().Addr())
+				service.Inactive = append(service.Inactive, b.Live().Addr())
 				if b.Live().Status().Health == upstream.Down || b.Live().Status().Ejected() {
 					service.Down = append(service.Down, b.Live().Addr())
 				}
@@ -282,11 +282,11 @@ func (k *Forwarder) EndFlows(match topology.FlowFilter, reason accesslog.Reason,
 		}
 	}
 	if deadline.IsZero() {
-		schedule((*nat.Forwarder).End)
+		schedule((*nat.Forwarder).EndFlows)
 		return func() {}
 	}
 	endBy := func(until time.Time) {
-		schedule(func(f *nat.Forwarder, service string, server netip.AddrPort) { f.EndOver(service, server, until) })
+		schedule(func(f *nat.Forwarder, service string, server netip.AddrPort) { f.Drain(service, server, until) })
 	}
 	endBy(deadline)
 	return func() { endBy(time.Time{}) }
@@ -297,7 +297,7 @@ func (k *Forwarder) Flows() int64 {
 	if k.forwarder == nil || !k.loop.Phase().Serves() {
 		return 0
 	}
-	return int64(k.forwarder.Flows())
+	return int64(k.forwarder.Connections())
 }
 
 // AllConnections adds those of the kernel to openConnections, for the log. It lists them, which takes time.
@@ -305,7 +305,7 @@ func (k *Forwarder) AllConnections() int64 {
 	if k.forwarder == nil || !k.loop.Phase().Serves() {
 		return k.topology.OpenConnections()
 	}
-	return k.topology.OpenConnections() + int64(k.forwarder.Established())
+	return k.topology.OpenConnections() + int64(k.forwarder.CountConnections())
 }
 
 // Close removes the rules at the end of a process that no other one replaces.
@@ -328,7 +328,7 @@ func (k *Forwarder) kernelHooks() nat.Hooks {
 				_ = node.Broadcast(b) // the forwarder keeps to the size
 			}
 		},
-		Release: func(flows []nat.Relayed) {
+		Release: func(flows []nat.RelayedFlow) {
 			keys := make(map[flow.Key]bool, len(flows))
 			for _, f := range flows {
 				keys[flow.Key{Client: f.Client, Local: f.Local}] = true

@@ -33,11 +33,11 @@ type kernelRoute struct {
 }
 
 // kernelAccounts returns the accounts of all backends to which the kernel forwards or has forwarded. Those that exist stay.
-func (k *Forwarder) kernelAccounts() map[nat.Server]nat.Account {
+func (k *Forwarder) kernelAccounts() map[nat.Server]nat.Counters {
 	if k.records == nil {
 		k.records = k.topology.AccessLog().NewBuffer()
 	}
-	all, accounts := make(map[nat.Server]nat.Account), make(map[kernelRoute]*kernelAccount)
+	all, accounts := make(map[nat.Server]nat.Counters), make(map[kernelRoute]*kernelAccount)
 	for name, e := range k.topology.Entrypoints() {
 		p := k.topology.Plan().Entrypoints[name]
 		if p.Kernel == nil || k.topology.Pool(p.Kernel.Service) == nil {
@@ -71,7 +71,7 @@ func (k *Forwarder) countUnseen() {
 		was := a.out
 		if a.out = r.backend.Status().Draining || r.pool.Held(); a.out && !was {
 			r.pool.Occupy(r.backend)
-			k.forwarder.AfterCount(func() { r.pool.Release(r.backend) })
+			k.forwarder.AfterReconcile(func() { r.pool.Release(r.backend) })
 		}
 	}
 }
@@ -91,8 +91,8 @@ func (a *kernelAccount) Begin(adopted bool) {
 	}
 }
 
-// Pass implements nat.Account.
-func (a *kernelAccount) Pass(in, out nat.Traffic) {
+// AddTraffic implements nat.Account.
+func (a *kernelAccount) AddTraffic(in, out nat.Traffic) {
 	a.backend.AddBytes(in.Bytes, out.Bytes)
 	for _, t := range a.tallies {
 		t.Pass(flow.Traffic{Datagrams: uint64(in.Packets), Bytes: uint64(in.Bytes)}, flow.Traffic{Datagrams: uint64(out.Packets), Bytes: uint64(out.Bytes)})
@@ -115,7 +115,7 @@ func (a *kernelAccount) failed(timedOut bool) {
 }
 
 // End implements nat.Account.
-func (a *kernelAccount) End(why nat.End) {
+func (a *kernelAccount) End(why nat.EndReason) {
 	switch why {
 	case nat.Refused:
 		a.failed(false)
@@ -138,7 +138,7 @@ func (a *kernelAccount) HandOver() {
 }
 
 // reason translates why a flow has ended.
-func (a *kernelAccount) reason(why nat.End) (accesslog.Side, accesslog.Reason) {
+func (a *kernelAccount) reason(why nat.EndReason) (accesslog.Side, accesslog.Reason) {
 	switch why {
 	case nat.Refused:
 		return accesslog.Backend, accesslog.Refused
@@ -161,7 +161,7 @@ func (a *kernelAccount) reason(why nat.End) (accesslog.Side, accesslog.Reason) {
 
 // Record implements nat.Account.
 func (a *kernelAccount) Record(r *nat.Record) {
-	by, reason := a.reason(r.Why)
+	by, reason := a.reason(r.Reason)
 	if a.noEvents || !a.log.Needs(reason, 0) { // without events, it would have only the connections that a listing has found
 		return
 	}
@@ -199,8 +199,8 @@ func (k *Forwarder) kernelConns(want *connlist.Filter, do func(connlist.Conn, *n
 		return nil
 	}
 	loop := k.topology.View().Engine.Loops() // the loops have the numbers below
-	return forwarder.Each(func(f nat.Flow) {
-		if c := f.Account.(*kernelAccount).live(&f, loop); want.Matches(&c) {
+	return forwarder.EachFlow(func(f nat.Flow) {
+		if c := f.Counters.(*kernelAccount).live(&f, loop); want.Matches(&c) {
 			do(c, &f)
 		}
 	})
@@ -220,8 +220,8 @@ func (k *Forwarder) CloseMatching(want *connlist.Filter) (int, error) {
 		return 0, err
 	}
 	for _, f := range flows {
-		f.Account.(*kernelAccount).ended.Store(uint32(accesslog.Drain))
+		f.Counters.(*kernelAccount).ended.Store(uint32(accesslog.Drain))
 	}
-	closed, failed := k.kernelFlows.Load().Close(flows)
+	closed, failed := k.kernelFlows.Load().CloseFlows(flows)
 	return closed, errors.Join(err, failed)
 }

@@ -35,9 +35,9 @@ func (c *compiler) acme() (p acme.Plan) {
 	}
 	index := NewCertificateIndex(configured)
 	if _, g := c.cfg.TLS.DefaultGenerated(); g != nil {
-		p.Default = strings.ToLower(g.Domain.Names()[0])
+		p.DefaultName = strings.ToLower(g.Domain.Names()[0])
 	}
-	p.Wanted = acme.Fewest(c.wantedCertificates(p.Resolvers), func(name string) bool { return len(index.ForName(name, true)) > 0 })
+	p.Specs = acme.Consolidate(c.wantedCertificates(p.Resolvers), func(name string) bool { return len(index.ForName(name, true)) > 0 })
 	return p
 }
 
@@ -46,9 +46,9 @@ func (c *compiler) certificatesResolver(name string, a *config.ACME) acme.Resolv
 	r := acme.Resolver{
 		Name: name, CA: a.CAServer, Email: a.Email, KeyType: a.KeyType, Profile: a.Profile, PreferredChain: a.PreferredChain,
 		SystemRoots: a.CASystemCertPool, ServerName: a.CAServerName,
-		Timeout: time.Duration(a.ClientTimeout), HeadTimeout: time.Duration(a.ClientResponseHeaderTimeout),
+		Timeout: time.Duration(a.ClientTimeout), HeaderTimeout: time.Duration(a.ClientResponseHeaderTimeout),
 	}
-	r.Storage, r.Traefik = a.Directory()
+	r.Storage, r.TraefikFile = a.Directory()
 	if r.Storage == "" {
 		r.Storage = filepath.Join(stateDirectory(os.Getenv), "certificates")
 	}
@@ -73,7 +73,7 @@ func (c *compiler) certificatesResolver(name string, a *config.ACME) acme.Resolv
 	if d := a.DNSChallenge; d != nil {
 		r.DNS = &acme.DNSChallenge{
 			Provider: d.Provider, Resolvers: d.Servers(), Delay: time.Duration(max(d.Propagation.DelayBeforeChecks, d.DelayBeforeCheck)),
-			Unchecked: d.Propagation.DisableChecks || d.DisablePropagationCheck, SkipAuthoritative: d.Propagation.DisableANSChecks,
+			SkipChecks: d.Propagation.DisableChecks || d.DisablePropagationCheck, SkipAuthoritative: d.Propagation.DisableANSChecks,
 		}
 		if known := acme.DNSProviders(); !slices.Contains(known, d.Provider) {
 			c.fail(at+".dnsChallenge.provider", fmt.Sprintf("weir has no DNS provider %q", d.Provider), "there are "+strings.Join(known, ", ")+"; exec runs a program of yours, and go build -tags alldns adds those of lego")
@@ -83,7 +83,7 @@ func (c *compiler) certificatesResolver(name string, a *config.ACME) acme.Resolv
 }
 
 // wantedCertificates returns what routers and entrypoints ask for, and the default certificate.
-func (c *compiler) wantedCertificates(resolvers []acme.Resolver) (all []acme.Wanted) {
+func (c *compiler) wantedCertificates(resolvers []acme.Resolver) (all []acme.Spec) {
 	add := func(at, resolver string, domains []config.TLSDomain, e rule.Expr) {
 		i := slices.IndexFunc(resolvers, func(r acme.Resolver) bool { return r.Name == resolver })
 		if i < 0 {
@@ -100,11 +100,11 @@ func (c *compiler) wantedCertificates(resolvers []acme.Resolver) (all []acme.Wan
 			}
 		}
 		for _, names := range sets {
-			if wild := slices.IndexFunc(names, func(n string) bool { return strings.HasPrefix(n, "*.") }); wild >= 0 && !resolvers[i].Wildcards() {
+			if wild := slices.IndexFunc(names, func(n string) bool { return strings.HasPrefix(n, "*.") }); wild >= 0 && !resolvers[i].SupportsWildcards() {
 				c.warn(fmt.Sprintf("%s: no certificate is ordered for %s", at, names[wild]), "CAs give wildcards only for dnsChallenge, which the resolver "+resolver+" does not have")
 				continue
 			}
-			all = append(all, acme.NewWanted(resolver, names))
+			all = append(all, acme.NewSpec(resolver, names))
 		}
 	}
 	if at, g := c.cfg.TLS.DefaultGenerated(); g != nil {

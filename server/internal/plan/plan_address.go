@@ -19,7 +19,7 @@ func VirtualIPs(c *config.Cluster) (all []vip.Address) {
 		plan.IP = ip.Unmap()
 		for _, with := range a.With {
 			ip, _ := netip.ParseAddr(with)
-			plan.With = append(plan.With, ip.Unmap())
+			plan.Secondary = append(plan.Secondary, ip.Unmap())
 		}
 		all = append(all, plan)
 	}
@@ -31,7 +31,7 @@ func (c *compiler) addresses() []vip.Address {
 	all := VirtualIPs(c.cfg.Cluster)
 	for i := range all {
 		for _, p := range c.plan.Entrypoints {
-			all[i].Continued = all[i].Continued || p.Kernel != nil && p.ListensAt(all[i].IP)
+			all[i].FlowsFailOver = all[i].FlowsFailOver || p.Kernel != nil && p.ListensAt(all[i].IP)
 		}
 	}
 	return all

@@ -57,8 +57,8 @@ func CheckHost(cfg *config.Config) (all []HostFinding) {
 	if needs.kernel {
 		servers := kernelServers(cfg, func(e *config.EntryPoint) bool { return !e.DirectServerReturn })
 		services := probedServices(cfg)
-		lacks := slices.Concat(nat.Missing(servers), nat.CheckFirewall(services), nat.MissingForFailover(services))
-		if lack := nat.MissingDirect(kernelServers(cfg, func(e *config.EntryPoint) bool { return e.DirectServerReturn })); lack != (nat.Lack{}) {
+		lacks := slices.Concat(nat.CheckForwarding(servers), nat.CheckFirewall(services), nat.CheckFailover(services))
+		if lack := nat.CheckDSR(kernelServers(cfg, func(e *config.EntryPoint) bool { return e.DirectServerReturn })); lack != (nat.Problem{}) {
 			lacks = append(lacks, lack)
 		}
 		var entrypoints []netip.Addr
@@ -67,8 +67,8 @@ func CheckHost(cfg *config.Config) (all []HostFinding) {
 				entrypoints = append(entrypoints, e.Listen().Addr)
 			}
 		}
-		for _, lack := range append(lacks, nat.Rerouted(entrypoints)...) {
-			all = append(all, HostFinding{lack.Text, lack.Mend})
+		for _, lack := range append(lacks, nat.CheckSourceRouting(entrypoints)...) {
+			all = append(all, HostFinding{lack.Text, lack.Fix})
 		}
 	}
 	return slices.Concat(all, clientAddressFindings(cfg), rightFindings(cfg, needs.kernel))
@@ -86,14 +86,14 @@ func probedServices(cfg *config.Config) (all []nat.Service) {
 		}
 		addrs := plan.AddressesOf(e.Listen())
 		s := nat.Service{Name: name, Network: e.Listen().Network, Addrs: addrs, KeepClient: e.KeepClientAddress}
-		s.Continued = (&plan.Plan{Addresses: plan.VirtualIPs(cfg.Cluster), BGP: cfg.BGP}).SharesAddress(plan.Entrypoint{Addrs: addrs})
+		s.Floating = (&plan.Plan{Addresses: plan.VirtualIPs(cfg.Cluster), BGP: cfg.BGP}).SharesAddress(plan.Entrypoint{Addrs: addrs})
 		for _, addr := range kernelServers(cfg, func(other *config.EntryPoint) bool { return other == e }) {
 			if !addr.Addr().IsUnspecified() {
-				s.Kept = append(s.Kept, addr)
+				s.Inactive = append(s.Inactive, addr)
 			}
 		}
-		if len(s.Kept) == 0 {
-			s.Kept = append(s.Kept, netip.AddrPortFrom(unknownServer, addrs[0].Port()))
+		if len(s.Inactive) == 0 {
+			s.Inactive = append(s.Inactive, netip.AddrPortFrom(unknownServer, addrs[0].Port()))
 		}
 		all = append(all, s)
 	}
@@ -228,8 +228,8 @@ func clientAddressFindings(cfg *config.Config) []HostFinding {
 
 // ManualRoutingFindings returns what the host lacks if weir cannot install the routing itself.
 func ManualRoutingFindings() (all []HostFinding) {
-	for _, missing := range transparent.Missing() {
-		all = append(all, HostFinding{missing.Text, "give weir CAP_NET_ADMIN, or: " + missing.Mend})
+	for _, missing := range transparent.Check() {
+		all = append(all, HostFinding{missing.Text, "give weir CAP_NET_ADMIN, or: " + missing.Fix})
 	}
 	return all
 }

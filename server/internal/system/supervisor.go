@@ -90,7 +90,7 @@ func Supervise() error {
 	for {
 		select {
 		case <-ended:
-			left := vip.RemoveLeft()
+			left := vip.RemoveStale()
 			if pid := int(serving.Load()); pid != cmd.Process.Pid {
 				return errors.Join(fmt.Errorf("process %d has ended", pid), left)
 			}

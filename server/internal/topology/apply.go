@@ -131,7 +131,7 @@ func (a *applier) commit(s plan.Step) {
 	case plan.SetTracing:
 		a.setTracing()
 	case plan.SetOrders:
-		a.t.options.ACME.Set(a.to.ACME)
+		a.t.options.ACME.Apply(a.to.ACME)
 		a.t.tls.orderedExpiries = expiriesOfOrdered(a.t.options.ACME.States())
 	case plan.CloseEntrypoint:
 		a.closeEntrypoint(s.Name)

@@ -52,7 +52,7 @@ func (a *applier) storeCertificates() (undo func(), err error) {
 	}
 	before := a.t.tls.configured
 	a.t.tls.configured = certs
-	a.t.options.ACME.Open(a.to.ACME)
+	a.t.options.ACME.Load(a.to.ACME)
 	a.oldCertificates = a.t.tls.certificates.Swap(a.t.tls.withOrdered(a.to))
 	return func() { a.t.tls.configured = before; a.t.tls.certificates.Store(a.oldCertificates) }, nil
 }
@@ -115,11 +115,11 @@ func (c *TLS) Refresh() {
 // if the configuration says so: a client that asks for no name must not learn one.
 func (c *TLS) withOrdered(p *plan.Plan) *plan.CertificateIndex {
 	all := plan.NewCertificateIndex(slices.Concat(c.configured, c.topology.options.ACME.Certificates(p.ACME)))
-	if own := all.ForName(p.ACME.Default, true); p.ACME.Default != "" && len(own) > 0 {
+	if own := all.ForName(p.ACME.DefaultName, true); p.ACME.DefaultName != "" && len(own) > 0 {
 		all.Fallback = own
 	}
 	if slices.ContainsFunc(p.ACME.Resolvers, func(r acme.Resolver) bool { return r.OnDemand != nil }) {
-		all.Missing = c.topology.options.ACME.Demand
+		all.Missing = c.topology.options.ACME.RequestOnDemand
 	}
 	return all
 }

@@ -150,7 +150,7 @@ func (t *Topology) Open(o Options) (err error) {
 	t.accessLog = accesslog.New(func(err error) { t.log.Error("cannot write access log", "error", err) })
 	t.engine, err = l4.NewServer(l4.Options{
 		Loops: o.Limits.Loops, MaxConnections: o.Limits.Connections, MaxFlows: o.Limits.Flows, AccessLog: t.accessLog,
-		Log: t.log, Validation: o.ACME.TLS,
+		Log: t.log, Validation: o.ACME.TLSChallengeConfig,
 	})
 	if err != nil {
 		return errors.Join(err, t.accessLog.Close(context.Background()))
@@ -162,7 +162,7 @@ func (t *Topology) Open(o Options) (err error) {
 	t.tracer = tracer{queue: span.NewQueue(), version: o.Version, host: hostname}
 	t.http = newHTTPTopology(exchange.NewServer(exchange.Options{
 		Loops: t.engine.EventLoops(), Hostname: hostname, AccessLog: t.accessLog, Spans: t.tracer.queue,
-		MaxLinks: o.Limits.UpstreamConns, Others: t.engine.Relayed, Log: t.log, Challenge: o.ACME.HTTP,
+		MaxLinks: o.Limits.UpstreamConns, Others: t.engine.Relayed, Log: t.log, Challenge: o.ACME.HTTPChallengeResponse,
 	}), o.Admin)
 	t.primaries.restore(primariesFile{o.PrimariesFile, t.log}.read())
 	return nil
