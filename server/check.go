@@ -28,11 +28,11 @@ func CheckWith(middlewares map[string]MiddlewareFactory, cfg *config.Config) err
 // the problem, and Mend is the command or setting that fixes it.
 type HostFinding = system.HostFinding
 
-// CheckHost returns what is wrong with this machine for a valid configuration. It makes no lasting change.
+// CheckHost returns the problems of this machine for a valid configuration. It makes no permanent changes.
 func CheckHost(cfg *config.Config) []HostFinding { return system.CheckHost(cfg) }
 
-// Question is an HTTP request for Explain: an absolute URL, a Method, a Header, the Client's address, and an optional
-// Entrypoint.
+// Question is the HTTP request that Explain routes. It has an absolute URL, a Method, a Header, the Client's address,
+// and an optional Entrypoint.
 type Question = plan.Question
 
 // Route is the router, middlewares and service that a request gets at one entrypoint.

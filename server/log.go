@@ -17,67 +17,61 @@ import (
 type Log struct {
 	*slog.Logger
 	level  *slog.LevelVar
-	json   *atomic.Bool
 	output *logOutput
 }
 
-// NewLog returns a log that writes to w, initially as text and from level info.
+// NewLog returns a log that writes to w, initially as text at level info.
 func NewLog(w io.Writer) *Log {
-	level, asJSON, out := new(slog.LevelVar), new(atomic.Bool), &logOutput{otherwise: w}
-	o := &slog.HandlerOptions{Level: level, ReplaceAttr: hideInLog}
-	return &Log{
-		Logger: slog.New(&formats{asJSON: asJSON, text: slog.NewTextHandler(out, o), json: slog.NewJSONHandler(out, o)}),
-		level:  level,
-		json:   asJSON,
-		output: out,
-	}
+	level, out := new(slog.LevelVar), &logOutput{fallback: w}
+	o := &slog.HandlerOptions{Level: level, ReplaceAttr: redactURLs}
+	handler := &formatSwitch{&out.asJSON, slog.NewTextHandler(out, o), slog.NewJSONHandler(out, o)}
+	return &Log{Logger: slog.New(handler), level: level, output: out}
 }
 
 func (l *Log) set(p plan.Log) {
 	l.level.Set(p.Level)
-	l.json.Store(p.Format == "json")
+	l.output.asJSON.Store(p.Format == "json")
 	if err := l.output.open(p.Path); err != nil {
-		l.Error("cannot open log.path; the log goes on where it was", "error", err)
+		l.Error("cannot open log.path; still writing to the previous destination", "error", err)
 	}
 }
 
-// reopen opens the file again, for example after log rotation.
-func (l *Log) reopen() error { return l.output.open(l.output.current()) }
-
-// logOutput writes to a file, or to otherwise without one and when the file cannot be written.
+// logOutput writes to the log file, or to fallback if there is no file or the write fails.
 type logOutput struct {
-	otherwise io.Writer
+	fallback io.Writer
+	asJSON   atomic.Bool
 
 	mu   sync.Mutex
 	path string
-	file *os.File // nil = none
+	file *os.File // nil if path is empty
 }
 
-// open changes the file; an empty path means none. If there is an error, nothing changes.
-func (o *logOutput) open(path string) error {
+// open switches to another file, or to the fallback if path is empty. After an error, the output is unchanged.
+func (o *logOutput) open(path string) (err error) {
 	var file *os.File
 	if path != "" {
-		var err error
-		if file, err = os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_APPEND|syscall.O_NONBLOCK, 0o640); err != nil {
+		const flags = os.O_WRONLY | os.O_CREATE | os.O_APPEND | syscall.O_NONBLOCK
+		if file, err = os.OpenFile(path, flags, 0o640); err != nil {
 			return err
 		}
 	}
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if o.file != nil {
-		_ = o.file.Close() // every line has been written
+		_ = o.file.Close() // writes are unbuffered, so nothing is lost
 	}
 	o.path, o.file = path, file
 	return nil
 }
 
-func (o *logOutput) current() string {
+// reopen opens the file again, for example after log rotation.
+func (o *logOutput) reopen() error {
 	o.mu.Lock()
-	defer o.mu.Unlock()
-	return o.path
+	path := o.path
+	o.mu.Unlock()
+	return o.open(path)
 }
 
-// Write implements io.Writer.
 func (o *logOutput) Write(line []byte) (int, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -86,53 +80,39 @@ func (o *logOutput) Write(line []byte) (int, error) {
 			return n, nil
 		}
 	}
-	return o.otherwise.Write(line)
+	return o.fallback.Write(line)
 }
 
-// formats is a slog.Handler that writes text or JSON, as configured at the moment.
-type formats struct {
+// formatSwitch is a slog.Handler that writes text or JSON, whichever is currently configured.
+type formatSwitch struct {
 	asJSON     *atomic.Bool
 	text, json slog.Handler
 }
 
-func (f *formats) current() slog.Handler {
+func (f *formatSwitch) Enabled(ctx context.Context, l slog.Level) bool { return f.text.Enabled(ctx, l) }
+
+func (f *formatSwitch) Handle(ctx context.Context, r slog.Record) error {
 	if f.asJSON.Load() {
-		return f.json
+		return f.json.Handle(ctx, r)
 	}
-	return f.text
+	return f.text.Handle(ctx, r)
 }
 
-// Enabled implements slog.Handler.
-func (f *formats) Enabled(ctx context.Context, level slog.Level) bool {
-	return f.current().Enabled(ctx, level)
+func (f *formatSwitch) WithAttrs(attrs []slog.Attr) slog.Handler {
+	return &formatSwitch{f.asJSON, f.text.WithAttrs(attrs), f.json.WithAttrs(attrs)}
 }
 
-// Handle implements slog.Handler.
-func (f *formats) Handle(ctx context.Context, r slog.Record) error { return f.current().Handle(ctx, r) }
-
-// WithAttrs implements slog.Handler.
-func (f *formats) WithAttrs(attrs []slog.Attr) slog.Handler {
-	return &formats{asJSON: f.asJSON, text: f.text.WithAttrs(attrs), json: f.json.WithAttrs(attrs)}
+func (f *formatSwitch) WithGroup(name string) slog.Handler {
+	return &formatSwitch{f.asJSON, f.text.WithGroup(name), f.json.WithGroup(name)}
 }
 
-// WithGroup implements slog.Handler.
-func (f *formats) WithGroup(name string) slog.Handler {
-	return &formats{asJSON: f.asJSON, text: f.text.WithGroup(name), json: f.json.WithGroup(name)}
-}
-
-// hideInLog removes the secrets of URLs from an attribute of the log.
-func hideInLog(_ []string, a slog.Attr) slog.Attr {
-	var text string
-	switch a.Value.Kind() {
-	case slog.KindString:
-		text = a.Value.String()
-	case slog.KindAny:
-		if _, isError := a.Value.Any().(error); isError {
-			text = a.Value.String()
+// redactURLs removes secrets from the URLs in a string or error attribute.
+func redactURLs(_ []string, a slog.Attr) slog.Attr {
+	if _, isError := a.Value.Any().(error); isError || a.Value.Kind() == slog.KindString {
+		text := a.Value.String()
+		if redacted := config.HideURLs(text); redacted != text {
+			a.Value = slog.StringValue(redacted)
 		}
-	}
-	if shown := config.HideURLs(text); shown != text {
-		a.Value = slog.StringValue(shown)
 	}
 	return a
 }

@@ -47,7 +47,7 @@ func TestLogFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	l.Info("second")
-	if err := l.reopen(); err != nil {
+	if err := l.output.reopen(); err != nil {
 		t.Fatal(err)
 	}
 	l.Info("third")

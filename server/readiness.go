@@ -8,14 +8,14 @@ import (
 	"github.com/weirlb/weir/server/internal/providers"
 )
 
-// readinessCheck decides when the process is ready. Traffic that came earlier would find services whose servers are still
-// being looked up, or servers that the other nodes know to be down.
+// readinessCheck decides when the process is ready. Earlier traffic could reach services whose servers are still being
+// discovered, or servers that the other nodes know to be down.
 type readinessCheck struct {
 	control.Stateless
 	server  *Server
 	started time.Time
 	ready   chan struct{}
-	waiting atomic.Pointer[[]string] // what the start is waiting for
+	waiting atomic.Pointer[[]string] // what startup is waiting for
 }
 
 func newReadiness(s *Server) *readinessCheck {
@@ -24,7 +24,7 @@ func newReadiness(s *Server) *readinessCheck {
 	return r
 }
 
-// Reconcile implements control.Reconciler. Any event may be the last one that the start is waiting for.
+// Reconcile implements control.Reconciler. Any event may complete the startup.
 func (r *readinessCheck) Reconcile(now time.Time) (next time.Time) {
 	s := r.server
 	if p := s.loop.Phase(); p.Ready() || p.Stopping() {
@@ -50,8 +50,8 @@ func (r *readinessCheck) Reconcile(now time.Time) (next time.Time) {
 	return next
 }
 
-// checkOverdue tells systemd that the start is complete, although the process is not ready, if it has long been waiting
-// only for providers. Otherwise systemd would kill a process that serves the routers of its files.
+// checkOverdue reports a completed startup to systemd, although the process is not ready, if only providers are still
+// pending after providers.StartupLimit. systemd would otherwise kill a process that serves the routers from its files.
 func (r *readinessCheck) checkOverdue(waiting []string, now time.Time) {
 	s := r.server
 	if s.loop.Phase().Startup == control.Overdue || s.loop.Inherited || now.Sub(r.started) < providers.StartupLimit {
@@ -59,7 +59,8 @@ func (r *readinessCheck) checkOverdue(waiting []string, now time.Time) {
 	}
 	if silent := s.providers.Silent(); len(waiting) <= len(silent) {
 		s.loop.SetStartup(control.Overdue)
-		s.loop.Log.Error("weir is not ready, because a provider has no result; its routers are missing", "providers", silent)
+		s.loop.Log.Error("weir is not ready, because a provider has no result; its routers are missing",
+			"providers", silent)
 		s.systemd.NotifyReady()
 	}
 }

@@ -93,7 +93,7 @@ func TestOneBadFileOfADirectory(t *testing.T) {
 	if err := os.Remove(dir + "/site.yaml"); err != nil {
 		t.Fatal(err)
 	}
-	r.eventually(func() bool { return strings.Contains(r.State().Reloads.Last.Error, "takes away") }, "the rest may not")
+	r.eventually(func() bool { return strings.Contains(r.State().Reloads.Last.Error, "configuration removes") }, "the rest may not")
 	if got := dial(t, web).say("x"); got != "a" {
 		t.Errorf("answer %q", got)
 	}
@@ -141,7 +141,7 @@ func TestTemplateWithoutInstances(t *testing.T) {
 	t.Parallel()
 	a := serveHTTP(t, "a")
 	r := start(t, httpConfig("", "", a.addr))
-	if err := r.tryReload(httpConfig("", "")); err == nil || !strings.Contains(err.Error(), "1 of 1 servers") {
+	if err := r.tryReload(httpConfig("", "")); err == nil || !strings.Contains(err.Error(), "1 of 1 server (") {
 		t.Errorf("no servers: %v", err)
 	}
 	err := r.tryReload(httpConfig("", ", healthCheck: { interval: 20ms, fall: 1 }", weirtest.FreeAddr(t)) + "rollout: { trial: 1s }\n")

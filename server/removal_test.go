@@ -15,7 +15,7 @@ func TestRemovalNeedsConfirmation(t *testing.T) {
 	r := start(t, tcpConfig("127.0.0.1:0", a.Addr))
 	web := r.addr("web")
 	const empty = "log: { level: info }\n"
-	if err := r.tryReload(empty); err == nil || !strings.Contains(err.Error(), "1 of 1 routers") {
+	if err := r.tryReload(empty); err == nil || !strings.Contains(err.Error(), "1 of 1 router (") {
 		t.Fatalf("a configuration without routers: %v", err)
 	}
 	if got := dial(t, web).say("x"); got != "a" {
@@ -49,14 +49,14 @@ func TestRemovalLikeTraefik(t *testing.T) {
 	parttest.Write(t, file, empty+tcpConfig("127.0.0.1:0", a.Addr))
 	r := watched(t, file)
 	parttest.Write(t, file, empty+"rollout: { allowRemoval: false }\n")
-	if err := r.Server.Reload(t.Context()); err == nil || !strings.Contains(err.Error(), "1 of 1 routers") {
+	if err := r.Server.Reload(t.Context()); err == nil || !strings.Contains(err.Error(), "1 of 1 router (") {
 		t.Errorf("a configuration that forbids it: %v", err)
 	}
 	parttest.Write(t, file, empty)
 	if err := r.Server.Reload(t.Context()); err != nil {
 		t.Error(err)
 	}
-	if !strings.Contains(r.log.String(), "takes away 1 of 1 routers (all) and 1 of 1 servers") || !strings.Contains(r.log.String(), "as in Traefik") {
+	if !strings.Contains(r.log.String(), "removes 1 of 1 router (all) and 1 of 1 server (") || !strings.Contains(r.log.String(), "as in Traefik") {
 		t.Error("no warning in the log")
 	}
 }

@@ -13,33 +13,30 @@ import (
 	"github.com/weirlb/weir/server/internal/upgrade"
 )
 
-// Serve runs weir as the command `weir run` does, until SIGTERM or SIGINT. SIGHUP and changed configuration files reload, SIGUSR1
-// reopens the access log, SIGUSR2 starts the program again with the same arguments to replace this process. Serve sets Config, Load,
-// Watch and Signals of the options and handles the signals of the whole process.
+// Serve runs weir like the command `weir run`, until SIGTERM or SIGINT. SIGHUP or a changed configuration file triggers
+// a reload, SIGUSR1 reopens the log files, and SIGUSR2 starts a new process with the same arguments to replace this
+// one. Serve sets the options Config, Load, Watch and Signals, and handles the signals of the whole process.
 //
-// As the main process of a systemd service with WEIR_RESTART=handover in its environment, Serve does all this in a child process, so
-// that systemctl restart closes no connection.
-func Serve(from config.Loader, o Options) error {
-	parent, err := system.FindSupervisor()
-	if err != nil {
+// If the process is the main process of a systemd service and has WEIR_RESTART=handover in its environment, Serve does
+// all this in a child process, so that systemctl restart closes no connections.
+func Serve(from config.Loader, o Options) (err error) {
+	if o.supervisor, err = system.FindSupervisor(); err != nil {
 		return err
 	}
-	if parent == nil && system.WantsSupervisor() {
+	if o.supervisor == nil && system.WantsSupervisor() {
 		return system.Supervise()
 	}
-	o.supervisor = parent
-	old, err := upgrade.FindPredecessor()
-	if err != nil {
+	if o.predecessor, err = upgrade.FindPredecessor(); err != nil {
 		return err
 	}
-	o.predecessor, o.restartable = old, true
+	o.restartable = true
 	err = serve(from, o)
-	old.Fail(err)
+	o.predecessor.Fail(err)
 	return err
 }
 
 func serve(from config.Loader, o Options) error {
-	// First, because a service manager may send signals as soon as the process runs.
+	// A service manager may send signals as soon as the process exists, so catch them first.
 	signals := make(chan os.Signal, 8)
 	signal.Notify(signals, syscall.SIGHUP, syscall.SIGUSR1, syscall.SIGUSR2, syscall.SIGTERM, syscall.SIGINT)
 	defer signal.Stop(signals)
@@ -51,7 +48,7 @@ func serve(from config.Loader, o Options) error {
 	cfg, err := first.Load()
 	switch {
 	case err != nil && first.StartsInPart():
-		return fmt.Errorf("%w\nto start without the parts that have a mistake, add onError: skip to the configuration", err)
+		return fmt.Errorf("%w\nto start without the invalid parts, add onError: skip to the configuration", err)
 	case err != nil:
 		return err
 	}

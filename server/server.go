@@ -31,24 +31,25 @@ import (
 
 // Options configure a Server.
 type Options struct {
-	Config  *config.Config                 // valid, as config.Load returns it
-	Load    func() (*config.Config, error) // called by a reload; nil = reloads are not available
+	Config  *config.Config                 // must be valid, as config.Load returns it
+	Load    func() (*config.Config, error) // loads the configuration for a reload; nil disables reloads
 	Watch   bool                           // reload when the configuration files change
-	Signals <-chan os.Signal               // SIGHUP, SIGUSR1, SIGTERM and SIGINT; nil = none are handled
+	Signals <-chan os.Signal               // delivers SIGHUP, SIGUSR1, SIGUSR2, SIGTERM and SIGINT; may be nil
 	Log     *Log
 	Build   Build
 
-	// Middlewares are the custom HTTP middlewares, by KIND in http.middlewares.NAME.plugin.KIND.
+	// Middlewares are the custom HTTP middlewares, keyed by the KIND in http.middlewares.NAME.plugin.KIND.
 	Middlewares map[string]MiddlewareFactory
 
-	dialCA      func(ctx context.Context, network, address string) (net.Conn, error) // reaches CAs and DNS servers without a proxy; nil = as the system does
-	restartable bool                                                                 // the program's arguments start a server like this one
-	predecessor *upgrade.Predecessor                                                 // the process that this one replaces; nil = none
-	supervisor  *system.Supervisor                                                   // the main process of the service; nil = this one is it
-	historyFile string                                                               // keeps the last configurations; empty = only in memory
-	history     *history.History                                                     // of File; nil = New opens it
-	paths       []string                                                             // configuration files and directories, as in the command line
-	baseline    time.Duration                                                        // how long outcomes are counted before a trial; 0 = defaultBaseline
+	// dialCA, if set, connects to ACME CAs and DNS servers instead of the system's dialer and proxy.
+	dialCA      func(ctx context.Context, network, address string) (net.Conn, error)
+	restartable bool                 // the command line starts another server like this one
+	predecessor *upgrade.Predecessor // nil unless an upgrade started this process
+	supervisor  *system.Supervisor   // nil if this process is the main process of its service
+	historyFile string               // stores previous configurations; if empty, they are kept only in memory
+	history     *history.History     // if nil, New opens historyFile
+	paths       []string             // configuration files and directories from the command line
+	baseline    time.Duration        // how long outcomes are counted before a trial; zero means the default
 }
 
 // Build is the version that the admin API shows.
@@ -123,12 +124,13 @@ func (o *Options) stateDir() string {
 	return filepath.Dir(o.historyFile)
 }
 
-// Ready is closed when all entrypoints are open, the first result of every provider is active, every discovery source has finished its first lookup, successful or not, and, in a
-// cluster, this node has the state of the other nodes.
+// Ready returns a channel that is closed once all entrypoints are open, the first result of every provider is active,
+// and every discovery source has finished its first lookup, successfully or not. A node of a cluster also waits for the
+// state of the other nodes.
 func (s *Server) Ready() <-chan struct{} { return s.readiness.ready }
 
-// Run serves until ctx ends or a signal stops it, then waits for open connections as the entrypoints' lifeCycle options say. It
-// returns nil after such a stop. It may be called once.
+// Run serves until ctx ends or a signal stops the server. It then drains open connections according to the entrypoints'
+// lifeCycle options, and returns nil. Run may be called only once.
 func (s *Server) Run(ctx context.Context) error {
 	defer admin.MarkProcess(s.loop.Log)()
 	defer s.loop.Close()
@@ -143,8 +145,8 @@ func (s *Server) Run(ctx context.Context) error {
 	return nil
 }
 
-// crashOnPanic ends the process before Run's other deferred calls run. They wait for goroutines that wait for Run, so a panic would leave
-// a process that holds its virtual IPs and handles no events.
+// crashOnPanic crashes the process before Run's other deferred calls run. Those calls wait for goroutines that need the
+// control goroutine, so a panic would otherwise leave a hung process that still holds its virtual IPs.
 func crashOnPanic() {
 	if cause := recover(); cause != nil {
 		report := fmt.Sprintf("%v\n\n%s", cause, debug.Stack())
@@ -153,8 +155,8 @@ func crashOnPanic() {
 	}
 }
 
-// Reload loads the configuration again, and returns nil once the new configuration is active. It refuses a configuration
-// that removes most routers or servers.
+// Reload loads the configuration again, and returns nil once the new configuration is active. It refuses a
+// configuration that removes most routers or servers.
 func (s *Server) Reload(ctx context.Context) error {
 	return s.reload.Reload(ctx, admin.ReloadOptions{})
 }

@@ -35,8 +35,7 @@ func (s *Server) handleSignal(sig os.Signal) {
 		s.reopenLogs()
 		s.loop.Relay.Send(messageReopen, nil)
 	case syscall.SIGUSR2:
-		s.loop.Go(func() {
-			// The error is in the log.
+		s.loop.Go(func() { // Upgrade logs its error
 			_, _ = s.upgrade.Upgrade(s.loop.Context(), "SIGUSR2", admin.DefaultUpgradeTimeout, admin.DefaultProbation)
 		})
 	case syscall.SIGTERM, syscall.SIGINT:
@@ -48,11 +47,11 @@ func (s *Server) handleSignal(sig os.Signal) {
 	}
 }
 
-// beginStop begins a graceful shutdown. In a replaced process, it shortens the time that open connections have left.
+// beginStop begins a graceful shutdown. In a replaced process, it shortens the drain of the open connections.
 func (s *Server) beginStop(cause string) {
 	if s.loop.Phase().Replaced() {
 		s.upgrade.BeginDrain()
-		s.stop.Hurry(cause)
+		s.stop.Expedite(cause)
 		return
 	}
 	s.upgrade.Settle()
@@ -61,7 +60,7 @@ func (s *Server) beginStop(cause string) {
 
 func (s *Server) reopenLogs() {
 	log := s.loop.Log
-	if err := s.options.Log.reopen(); err != nil {
+	if err := s.options.Log.output.reopen(); err != nil {
 		log.Error("cannot reopen log.path; still writing to the old file", "error", err)
 	}
 	if err := s.topology.AccessLog().Reopen(); err != nil {

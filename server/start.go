@@ -2,7 +2,6 @@ package server
 
 import (
 	"context"
-	"fmt"
 	"time"
 
 	"github.com/weirlb/weir/admin"
@@ -12,7 +11,7 @@ import (
 	"github.com/weirlb/weir/server/internal/topology"
 )
 
-// start opens the admin endpoint first, so that it can report what the start is waiting for, and then everything else.
+// start opens the admin endpoint first, so that it can report what startup is waiting for, and then everything else.
 func (s *Server) start() error {
 	first, err := s.reload.LoadFirst(s.options.Config)
 	if err != nil {
@@ -34,22 +33,26 @@ func (s *Server) start() error {
 	for _, part := range control.Select[control.Starter](s.parts) {
 		part.Start()
 	}
-	s.systemd.FeedWatchdog(s.topology.Engine().EventLoops())
+	s.systemd.StartWatchdog(s.topology.Engine().EventLoops())
 	if first.Config.TakenForTraefiks() {
-		log.Info("defaults are those of Traefik, because the configuration has providers", "remedy", "write defaults: traefik to keep them, or defaults: weir")
+		log.Info("using Traefik's defaults, because the configuration has providers",
+			"remedy", "set defaults: traefik to keep them, or defaults: weir")
 	}
-	log.Info("serving", "version", s.options.Build.Version, "entrypoints", len(p.Entrypoints), "services", len(p.Services)+len(p.HTTP.Services),
-		"loops", limits.Loops, "max_connections", limits.Connections, "admin", ln.Addr().String(), "config", first.Hash[:12], "generation", 1)
-	s.loop.Events.Info(admin.Event{Kind: "start", Text: "weir " + s.options.Build.Version + " serves"})
+	version := s.options.Build.Version
+	log.Info("serving", "version", version, "entrypoints", len(p.Entrypoints),
+		"services", len(p.Services)+len(p.HTTP.Services), "loops", limits.Loops, "max_connections", limits.Connections,
+		"admin", ln.Addr().String(), "config", first.Hash[:12], "generation", 1)
+	s.loop.Events.Info(admin.Event{Kind: "start", Text: "weir " + version + " started"})
 	return nil
 }
 
 // open starts the event loops, takes over the predecessor's state, joins the cluster and applies the first plan.
 func (s *Server) open(p *plan.Plan, limits system.Limits) error {
 	err := s.topology.Open(topology.Options{
-		Limits: limits, Version: s.options.Build.Version, PrimariesFile: topology.PrimariesPath(p.Start.Cluster, s.options.stateDir()),
-		ACME: s.certs.ACME(), Admin: &s.endpoint.Routed, Offload: s.kernel, Provided: s.providers.Servers,
-		SetLog: s.options.Log.set, SetAdminAccess: s.endpoint.Configure,
+		Limits: limits, Version: s.options.Build.Version, ACME: s.certs.ACME(), Admin: &s.endpoint.Routed,
+		Offload: s.kernel, Provided: s.providers.Servers, SetLog: s.options.Log.set,
+		SetAdminAccess: s.endpoint.Configure,
+		PrimariesFile:  topology.PrimariesPath(p.Start.Cluster, s.options.stateDir()),
 	})
 	if err != nil {
 		return err
@@ -74,10 +77,10 @@ func (s *Server) close() {
 	s.announce.Close()
 	s.node.Leave()
 	s.topology.Close()
-	s.kernel.Close() // takes seconds with many flows, so it comes before the deadline starts
+	s.kernel.Close() // can take seconds with many flows, so it must not count against the timeout
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()
 	s.topology.CloseLogs(ctx)
 	s.endpoint.Shutdown(ctx)
-	s.loop.Log.Info("stopped", "took", fmt.Sprint(time.Since(s.loop.Phase().StopAt).Round(time.Millisecond)))
+	s.loop.Log.Info("stopped", "took", time.Since(s.loop.Phase().StopAt).Round(time.Millisecond).String())
 }

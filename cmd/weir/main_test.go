@@ -124,7 +124,7 @@ func TestCommandLinesAndExitCodes(t *testing.T) {
 		{"check reports the last error", []string{"check", "-c", wrong}, exitFailure, "", "nobody"},
 		{"check of a missing file", []string{"check", "-c", "/nowhere.yaml"}, exitFailure, "", "/nowhere.yaml"},
 		{"run with an invalid configuration", []string{"run", "-c", wrong}, exitFailure, "", "adress"},
-		{"run with a mistake in one router", []string{"run", "-c", partly}, exitFailure, "", "\nweir: to start without the parts that have a mistake, add onError: skip to the configuration\n"},
+		{"run with a mistake in one router", []string{"run", "-c", partly}, exitFailure, "", "\nweir: to start without the invalid parts, add onError: skip to the configuration\n"},
 		{"check with an invalid flag value", []string{"check", "-c", ok, "--log.level", "loud"}, exitFailure, "", "flag --log.level"},
 		{"config without subcommand", []string{"config"}, exitOK, "dump", ""},
 		{"unknown subcommand of config", []string{"config", "dumb"}, exitUsage, "", "did you mean dump?"},

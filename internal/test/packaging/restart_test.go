@@ -172,7 +172,7 @@ func TestSupervisor(t *testing.T) {
 		t.Errorf("systemctl restart takes all routers away: %s", out)
 	}
 	m.echoOnce("80", "with a configuration without routers")
-	if log := m.run("journalctl", "--no-pager", "-u", "weir", "-n", "20"); !strings.Contains(log, "the running process refuses to be replaced: this configuration takes away") {
+	if log := m.run("journalctl", "--no-pager", "-u", "weir", "-n", "20"); !strings.Contains(log, "the running process refuses to be replaced: this configuration removes") {
 		t.Errorf("the new process does not say why it ends:\n%s", log)
 	}
 	m.write("/etc/weir/site.yaml", echoConfig)

@@ -8,14 +8,14 @@ import (
 	"github.com/weirlb/weir/config"
 )
 
-// maxEvents is how many events are kept.
+// maxEvents is the number of events that are kept.
 const maxEvents = 1000
 
-// Events are the latest events. Its methods are safe from any goroutine.
+// Events is a ring buffer of the latest events. It is safe for concurrent use.
 type Events struct {
 	mu   sync.Mutex
 	ring [maxEvents]admin.Event
-	last uint64 // ID of the latest; 0 = none
+	last uint64 // ID of the latest event; zero if there is none
 }
 
 // Info adds an event that needs no attention.
@@ -33,7 +33,7 @@ func (l *Events) add(level string, e admin.Event) {
 	l.ring[e.ID%maxEvents] = e
 }
 
-// List returns a new list, the newest first.
+// List returns a copy of the events, newest first.
 func (l *Events) List() []admin.Event {
 	l.mu.Lock()
 	defer l.mu.Unlock()

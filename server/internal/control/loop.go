@@ -1,5 +1,5 @@
-// Package control runs functions on the one goroutine that changes a server's state, and knows the phase of the process.
-// It also defines the interfaces that connect a part of the server to that goroutine.
+// Package control runs functions on the only goroutine that changes a server's state, and tracks the phase of the
+// process. It also defines the interfaces that connect a part of the server to that goroutine.
 package control
 
 import (
@@ -13,15 +13,14 @@ import (
 // Loop runs functions on the control goroutine, the only goroutine that changes the topology. It also holds what
 // all parts of the server share: the phase, the log, the events and the relay to replaced processes.
 type Loop struct {
-	Log    *slog.Logger
-	Events Events
-	Relay  Relay
-	// Inherited reports whether an upgrade started this process.
-	Inherited bool
+	Log       *slog.Logger
+	Events    Events
+	Relay     Relay
+	Inherited bool // an upgrade started this process
 
 	current    atomic.Pointer[Phase]
 	tasks      chan func()
-	wake       chan struct{} // capacity 1: a signal is pending
+	wake       chan struct{} // holds one pending wake-up
 	signals    []*loopSignal
 	exit       bool
 	lifetime   context.Context
@@ -34,20 +33,18 @@ type loopSignal struct {
 	handle  func()
 }
 
-// NewLoop returns a loop that does nothing until Run is called. inherited reports whether an upgrade started this process.
+// NewLoop returns a loop that is idle until Run is called. inherited is true if an upgrade started this process.
 func NewLoop(log *slog.Logger, inherited bool) *Loop {
 	l := &Loop{Log: log, Inherited: inherited, tasks: make(chan func()), wake: make(chan struct{}, 1)}
 	l.lifetime, l.cancel = context.WithCancel(context.Background())
-	first := Phase{Role: Active}
+	l.current.Store(&Phase{Role: Active})
 	if inherited {
-		first.Role = Standby
+		l.SetRole(Standby)
 	}
-	l.current.Store(&first)
 	return l
 }
 
-// Run makes the calling goroutine the control goroutine until Exit is called. After every event it reconciles the parts
-// in order.
+// Run makes the caller the control goroutine until Exit is called. After each event, it reconciles the parts in order.
 func (l *Loop) Run(parts []Part) {
 	reconcilers, tickers := Select[Reconciler](parts), Select[Ticker](parts)
 	timer := time.NewTimer(time.Hour)
@@ -127,8 +124,9 @@ func (l *Loop) Wake() {
 	}
 }
 
-// NewSignal returns a function that schedules handle on the control goroutine. The function neither blocks nor allocates,
-// so event loops may call it. Calls that come before handle runs are coalesced. Create all signals before Run.
+// NewSignal returns a function that schedules handle on the control goroutine. The function neither blocks nor
+// allocates, so event loops may call it. Calls that come before handle runs are coalesced. Create all signals before
+// Run.
 func (l *Loop) NewSignal(handle func()) (raise func()) {
 	s := &loopSignal{handle: handle}
 	l.signals = append(l.signals, s)

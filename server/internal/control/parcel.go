@@ -9,18 +9,18 @@ import (
 // Stage says when in an upgrade a parcel is sent.
 type Stage int
 
+// The stages of an upgrade.
 const (
 	Offer    Stage = iota // before the successor applies its first configuration
 	Transfer              // when the successor takes over the clients
 )
 
-// Parcel is the state that a process passes to its successor: JSON values by key, and descriptors. The keys and the order
-// of the descriptors are a protocol between releases.
+// Parcel is the state that a process passes to its successor: JSON values by key, and descriptors. The keys and the
+// order of the descriptors are a protocol between releases.
 type Parcel struct {
 	Stage  Stage
 	Values map[string]json.RawMessage
-	// Files are the descriptors. Import removes the ones that it takes over.
-	Files []int
+	Files  []int // descriptors; Import removes those that it takes over
 
 	attached []*os.File
 	err      error
@@ -73,8 +73,8 @@ func (p *Parcel) Close() {
 	}
 }
 
-// DescriptorOf returns the number of a file's descriptor. Unlike Fd, it does not make the socket blocking, which this
-// process shares with the new one.
+// DescriptorOf returns a file's descriptor. Unlike File.Fd, it does not switch the socket to blocking mode, which would
+// affect every process that shares the socket.
 func DescriptorOf(f *os.File) (int, error) {
 	raw, err := f.SyscallConn()
 	if err != nil {
@@ -85,14 +85,14 @@ func DescriptorOf(f *os.File) (int, error) {
 	return number, err
 }
 
-// Relay passes changes on to the processes that this one has replaced, because they may still have connections that a
-// change affects. Only the control goroutine uses it.
+// Relay forwards changes to the processes that this process has replaced, because a change may affect their remaining
+// connections. Only the control goroutine may use it.
 type Relay struct {
 	sender   func(kind string, value any)
 	handlers map[string]func(decode func(any) error)
 }
 
-// Connect sets how messages reach the replaced processes.
+// Connect sets the function that sends a message to the replaced processes.
 func (r *Relay) Connect(send func(kind string, value any)) { r.sender = send }
 
 // Send sends a message to all replaced processes. The kinds are a protocol between releases.
@@ -102,7 +102,7 @@ func (r *Relay) Send(kind string, value any) {
 	}
 }
 
-// Handle sets what this process does with one kind of message once it has been replaced.
+// Handle sets the handler for one kind of message, which this process may receive after it has been replaced.
 func (r *Relay) Handle(kind string, f func(decode func(any) error)) {
 	if r.handlers == nil {
 		r.handlers = make(map[string]func(func(any) error))

@@ -2,9 +2,9 @@ package control
 
 import "time"
 
-// Part is a part of the server. Every part must say what it passes on in an upgrade; a part with nothing to pass on
-// embeds Stateless. A part may also implement Starter, Reconciler, Ticker and Waiter. All methods are called on the
-// control goroutine and must not block.
+// Part is a component of the server. Every part must declare what it hands over in an upgrade; a part without such
+// state embeds Stateless. A part may also implement Starter, Reconciler, Ticker and Waiter. All methods are called on
+// the control goroutine and must not block.
 type Part interface {
 	// Export adds the part's state to a parcel for the successor.
 	Export(*Parcel)
@@ -20,13 +20,13 @@ type Starter interface {
 
 // Reconciler is a part that follows the topology and the phase.
 type Reconciler interface {
-	// Reconcile is called after every event. It returns when the part needs the next event, or zero.
+	// Reconcile is called after every event. It returns when the part must run next, or the zero time.
 	Reconcile(now time.Time) (next time.Time)
 }
 
 // Ticker is a part with scheduled work.
 type Ticker interface {
-	// Tick is called when the earliest time has come that any Reconcile returned.
+	// Tick is called at the earliest time that any part's Reconcile has returned.
 	Tick(now time.Time)
 }
 
@@ -46,8 +46,8 @@ func Select[T any](parts []Part) (selected []T) {
 	return selected
 }
 
-// Stateless marks a part that passes nothing on in an upgrade, because the successor rebuilds its state from files, from
-// the cluster or from the topology.
+// Stateless marks a part that hands nothing over in an upgrade, because the successor rebuilds the state from files,
+// the cluster or the topology.
 type Stateless struct{}
 
 // Export implements Part.

@@ -9,11 +9,10 @@ import (
 type Phase struct {
 	Role    Role
 	Startup Startup
-	// StopAt is when the graceful shutdown began, or zero if it has not.
-	StopAt time.Time
+	StopAt  time.Time // when the graceful shutdown began; zero if it has not begun
 }
 
-// Role is the part that the process plays in an upgrade.
+// Role is the process's role in an upgrade.
 type Role int
 
 // A process that an upgrade starts goes from Standby to Active. The process that it replaces goes from Active through
@@ -25,13 +24,14 @@ const (
 	Replaced              // the successor serves new clients
 )
 
-// Startup is the progress of the start.
+// Startup is the progress of the startup.
 type Startup int
 
+// The stages of the startup.
 const (
 	Waiting Startup = iota // for discovery, providers or the cluster
-	Overdue                // only providers are missing, and the process no longer waits for them
-	Ready
+	Overdue                // only providers are pending, and the process no longer waits for them
+	Ready                  // nothing is pending
 )
 
 // Ready reports whether the process has become ready. It stays true during a shutdown.
@@ -58,7 +58,7 @@ func (l *Loop) Phase() Phase { return *l.current.Load() }
 // SetRole changes the role. Call it on the control goroutine.
 func (l *Loop) SetRole(r Role) { l.change(func(p *Phase) { p.Role = r }) }
 
-// SetStartup records the progress of the start. Call it on the control goroutine.
+// SetStartup records the progress of the startup. Call it on the control goroutine.
 func (l *Loop) SetStartup(s Startup) { l.change(func(p *Phase) { p.Startup = s }) }
 
 // SetStopping records that the shutdown has begun. Call it on the control goroutine.
@@ -70,11 +70,9 @@ func (l *Loop) change(f func(*Phase)) {
 	l.current.Store(&p)
 }
 
-// ErrStopping is the error of requests during a stop.
-var ErrStopping = errors.New("weir is stopping")
-
-// ErrSuspended is the error of orders while the node changes from one process to another.
-var ErrSuspended = errors.New("an upgrade is under way: try again when it has ended")
-
-// ErrUpgrading refuses a reload or a second upgrade.
-var ErrUpgrading = errors.New("an upgrade is under way already: wait for its end")
+// Errors for requests that the current phase does not allow.
+var (
+	ErrStopping  = errors.New("weir is stopping")
+	ErrSuspended = errors.New("an upgrade is in progress: try again when it has finished")     // for admin commands
+	ErrUpgrading = errors.New("an upgrade is already in progress: wait until it has finished") // for reloads, upgrades
+)

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// Earlier returns the earlier of two times; a zero time is ignored.
+// Earlier returns the earlier of two times, ignoring a zero time.
 func Earlier(a, b time.Time) time.Time {
 	if a.IsZero() || !b.IsZero() && b.Before(a) {
 		return b
@@ -25,7 +25,7 @@ func Later(a, b time.Time) time.Time {
 	return a
 }
 
-// HostName identifies this process in replies if it is not in a cluster.
+// HostName returns the name that identifies this process in responses if it is not in a cluster.
 func HostName() string {
 	name, err := os.Hostname()
 	if err != nil {
@@ -34,15 +34,16 @@ func HostName() string {
 	return name
 }
 
-// WarnPolling returns a function that logs that changes are found by polling, because inotify is not available.
+// WarnPolling returns a callback that logs that files are polled because inotify is unavailable.
 func WarnPolling(log *slog.Logger, files string) func(error) {
 	return func(err error) {
-		log.Warn("inotify is not available, polling "+files+" instead; raise fs.inotify.max_user_instances", "error", err)
+		log.Warn("inotify is not available, polling "+files+" instead; raise fs.inotify.max_user_instances",
+			"error", err)
 	}
 }
 
-// SortedKeys returns the keys in order, so that equal maps give equal results.
+// SortedKeys returns the keys of a map in ascending order.
 func SortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }
 
-// Same reports whether two parts of plans are equal.
+// Same reports whether two values, usually parts of plans, are deeply equal.
 func Same[T any](a, b T) bool { return reflect.DeepEqual(a, b) }

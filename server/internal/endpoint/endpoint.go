@@ -13,7 +13,7 @@ import (
 	"github.com/weirlb/weir/server/internal/plan"
 )
 
-// Endpoint serves the admin API. Only the control goroutine calls its methods.
+// Endpoint serves the admin API. Only the control goroutine may call its methods.
 type Endpoint struct {
 	// Routed is the current server, for routers that expose the admin API.
 	Routed atomic.Pointer[admin.Server]
@@ -28,7 +28,7 @@ func New(loop *control.Loop, options func(admin.Access) admin.Options) *Endpoint
 	return &Endpoint{loop: loop, options: options}
 }
 
-// Serve serves on a listener in the background. If gate is not nil, it accepts no connection until gate is closed.
+// Serve serves a listener in the background. If gate is not nil, no connection is accepted until gate is closed.
 func (e *Endpoint) Serve(ln net.Listener, p *plan.Plan, gate <-chan struct{}) {
 	server := admin.New(e.options(p.Access.Access()))
 	server.SetMetrics(p.Metrics)
@@ -49,7 +49,7 @@ func (e *Endpoint) Serve(ln net.Listener, p *plan.Plan, gate <-chan struct{}) {
 	})
 }
 
-// Listener returns the socket, which an upgrade passes on.
+// Listener returns the listening socket, which an upgrade hands over.
 func (e *Endpoint) Listener() net.Listener { return e.listener }
 
 // Configure applies a plan's access control and selection of metrics.

@@ -1,8 +1,8 @@
-// Package handover passes messages and descriptors between a process and the one that it has started to replace it. It
-// knows nothing of what they mean.
+// Package handover passes messages and file descriptors between a process and its replacement, without interpreting
+// them.
 //
-// Start starts the new process with one end of a socket pair, so there is no path, no file mode and no race, and both
-// processes have the same rights. The new process finds its end with Inherited. The first message is the version of the
-// protocol; a process that does not know it refuses the handover. A message is a kind, a JSON value and descriptors. What a
-// receiver does not know in the value, it ignores.
+// Start gives the new process one end of a socket pair. There is no socket path, so there are no file permissions and
+// no races, and both processes have the same privileges. The new process finds its end with Inherited. The first
+// message carries the protocol version; a process that does not support that version refuses the handover. A message
+// has a kind, a JSON value and descriptors. Receivers ignore unknown fields of the value.
 package handover

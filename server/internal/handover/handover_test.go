@@ -67,7 +67,7 @@ func receive(t *testing.T, l *Link) *Message {
 
 // TestMessagesArriveWhole sends messages with more text and more descriptors than a packet holds.
 func TestMessagesArriveWhole(t *testing.T) {
-	link, _ := startEcho(t, Protocol)
+	link, _ := startEcho(t, protocolVersion)
 	read, write, err := os.Pipe()
 	if err != nil {
 		t.Fatal(err)
@@ -97,9 +97,9 @@ func TestMessagesArriveWhole(t *testing.T) {
 }
 
 func TestUnknownProtocolIsRefused(t *testing.T) {
-	link, cmd := startEcho(t, Protocol+1)
+	link, cmd := startEcho(t, protocolVersion+1)
 	m := receive(t, link)
-	if err := m.Failure(); err == nil || !strings.Contains(err.Error(), ErrProtocol.Error()) {
+	if err := m.Failure(); err == nil || !strings.Contains(err.Error(), errProtocol.Error()) {
 		t.Errorf("the new process answers %q: %v", m.Kind, err)
 	}
 	if _, err := link.Receive(time.Now().Add(soon)); !errors.Is(err, io.EOF) {
@@ -149,7 +149,7 @@ func TestStartForAnotherProcess(t *testing.T) {
 }
 
 func TestEndAndFailureAreNoticed(t *testing.T) {
-	link, cmd := startEcho(t, Protocol)
+	link, cmd := startEcho(t, protocolVersion)
 	if err := link.Send("fail", nil); err != nil {
 		t.Fatal(err)
 	}
@@ -166,7 +166,7 @@ func TestEndAndFailureAreNoticed(t *testing.T) {
 }
 
 func TestReceiveStops(t *testing.T) {
-	link, _ := startEcho(t, Protocol)
+	link, _ := startEcho(t, protocolVersion)
 	if _, err := link.Receive(time.Now().Add(10 * time.Millisecond)); !errors.Is(err, os.ErrDeadlineExceeded) {
 		t.Errorf("after the deadline: %v", err)
 	}
@@ -219,9 +219,9 @@ func TestMalformedMessages(t *testing.T) {
 
 func TestInheritedDescriptorIsChecked(t *testing.T) {
 	for _, text := range []string{"", "x", "2", "-1"} {
-		t.Setenv(variable, text)
+		t.Setenv(fdVariable, text)
 		if link, err := Inherited(); err == nil || link != nil {
-			t.Errorf("%s=%q was accepted", variable, text)
+			t.Errorf("%s=%q was accepted", fdVariable, text)
 		}
 	}
 	if link, err := Inherited(); err != nil || link != nil {

@@ -14,17 +14,17 @@ import (
 )
 
 const (
-	maxPacket   = 32 << 10 // bytes in a packet, below the smallest send buffer
-	maxRights   = 253      // descriptors in a packet; the kernel refuses more (SCM_MAX_FD)
-	maxMessage  = 64 << 20 // bytes in a message
-	maxFiles    = 1 << 20  // descriptors in a message
+	maxPacket   = 32 << 10 // bytes per packet; less than the smallest send buffer
+	maxRights   = 253      // descriptors per packet; the kernel's SCM_MAX_FD
+	maxMessage  = 64 << 20 // bytes per message
+	maxFiles    = 1 << 20  // descriptors per message
 	sendTimeout = 10 * time.Second
 )
 
-// Link is one end of the connection between two processes. Send may be called from any goroutine, Receive from one.
+// Link is one end of the connection between two processes. Send is safe for concurrent use; Receive is not.
 type Link struct {
 	conn        *net.UnixConn
-	send        sync.Mutex
+	sending     sync.Mutex
 	interrupted atomic.Bool
 }
 
@@ -43,7 +43,7 @@ func (m *Message) Decode(into any) error {
 	return nil
 }
 
-// CloseFiles closes the descriptors of a message that is not used.
+// CloseFiles closes the descriptors that remain in Files.
 func (m *Message) CloseFiles() {
 	for _, fd := range m.Files {
 		_ = syscall.Close(fd)
@@ -51,8 +51,8 @@ func (m *Message) CloseFiles() {
 	m.Files = nil
 }
 
-// newLink makes a Link of an end of the socket pair and closes file.
-func newLink(file *os.File) (*Link, error) {
+// Attach turns a file from Pair or Detach into a Link, and closes the file.
+func Attach(file *os.File) (*Link, error) {
 	defer file.Close()
 	conn, err := net.FileConn(file)
 	if err != nil {
@@ -66,10 +66,7 @@ func newLink(file *os.File) (*Link, error) {
 	return &Link{conn: unix}, nil
 }
 
-// Attach makes a Link of a file that Detach has returned, and closes the file.
-func Attach(file *os.File) (*Link, error) { return newLink(file) }
-
-// Detach interrupts and closes the Link and returns its connection, for another process. The other end does not notice.
+// Detach interrupts and closes the Link, and returns its socket for another process. The peer does not notice.
 func (l *Link) Detach() (*os.File, error) {
 	l.Interrupt()
 	file, err := l.conn.File()
@@ -85,52 +82,51 @@ func (l *Link) Close() error { return l.conn.Close() }
 // ErrInterrupted is returned by Receive after Interrupt.
 var ErrInterrupted = errors.New("handover: interrupted")
 
-// Interrupt makes the current and all later calls of Receive return ErrInterrupted. It may be called from any goroutine.
+// Interrupt makes current and future calls of Receive return ErrInterrupted. It is safe on any goroutine.
 func (l *Link) Interrupt() {
 	l.interrupted.Store(true)
 	_ = l.conn.SetReadDeadline(time.Unix(1, 0)) // fails only on a closed connection
 }
 
-// Send sends a message with descriptors, of which the receiver gets copies. It fails if the other process does not
-// receive.
+// Send sends a message. The receiver gets copies of the descriptors. Send fails if the peer stops reading.
 func (l *Link) Send(kind string, content any, files ...int) error {
-	value, err := json.Marshal(content)
-	if err != nil {
+	if err := l.send(kind, content, files); err != nil {
 		return fmt.Errorf("handover message %q: %w", kind, err)
 	}
-	text, err := json.Marshal(Message{Kind: kind, Content: value})
+	return nil
+}
+
+// send splits a message into packets. The first byte of a packet is 1 if the packet is the last one.
+func (l *Link) send(kind string, content any, files []int) error {
+	text, err := json.Marshal(struct {
+		Kind    string `json:"kind"`
+		Content any    `json:"content"`
+	}{kind, content})
 	if err != nil {
-		return fmt.Errorf("handover message %q: %w", kind, err)
+		return err
 	}
 	if len(text) > maxMessage || len(files) > maxFiles {
-		return fmt.Errorf("handover message %q is too large: %d bytes, %d descriptors", kind, len(text), len(files))
+		return fmt.Errorf("too large (bytes: %d, descriptors: %d)", len(text), len(files))
 	}
-	l.send.Lock()
-	defer l.send.Unlock()
-	if err := l.conn.SetWriteDeadline(time.Now().Add(sendTimeout)); err != nil {
-		return fmt.Errorf("handover message %q: %w", kind, err)
-	}
-	for {
+	l.sending.Lock()
+	defer l.sending.Unlock()
+	err = l.conn.SetWriteDeadline(time.Now().Add(sendTimeout))
+	for err == nil && len(text)+len(files) > 0 {
 		bytes, rights := min(len(text), maxPacket), min(len(files), maxRights)
-		last := byte(1)
-		if bytes < len(text) || rights < len(files) {
-			last = 0
-		}
+		packet := append([]byte{0}, text[:bytes]...)
 		var control []byte
 		if rights > 0 {
 			control = syscall.UnixRights(files[:rights]...)
 		}
-		if _, _, err := l.conn.WriteMsgUnix(append([]byte{last}, text[:bytes]...), control, nil); err != nil {
-			return fmt.Errorf("handover message %q: %w", kind, err)
+		if text, files = text[bytes:], files[rights:]; len(text)+len(files) == 0 {
+			packet[0] = 1
 		}
-		if text, files = text[bytes:], files[rights:]; last == 1 {
-			return nil
-		}
+		_, _, err = l.conn.WriteMsgUnix(packet, control, nil)
 	}
+	return err
 }
 
-// Receive waits for a message until the deadline; the zero time means that there is none. It returns io.EOF when the other
-// process has ended.
+// Receive waits for a message until the deadline, or forever if that is zero. It returns io.EOF if the peer has exited.
 func (l *Link) Receive(deadline time.Time) (*Message, error) {
 	err := l.conn.SetReadDeadline(deadline)
 	if l.interrupted.Load() {
@@ -140,47 +136,43 @@ func (l *Link) Receive(deadline time.Time) (*Message, error) {
 		return nil, fmt.Errorf("handover: %w", err)
 	}
 	m := new(Message)
-	text, err := l.receive(m)
-	if err != nil && l.interrupted.Load() {
-		err = ErrInterrupted
-	}
-	if err == nil {
-		if err = json.Unmarshal(text, m); err != nil {
-			err = fmt.Errorf("handover: malformed message: %w", err)
-		}
-	}
-	if err != nil {
+	if err := l.receive(m); err != nil {
 		m.CloseFiles()
+		if l.interrupted.Load() {
+			err = ErrInterrupted
+		}
 		return nil, err
 	}
 	return m, nil
 }
 
-// receive collects the packets of a message.
-func (l *Link) receive(m *Message) (text []byte, err error) {
+// receive reassembles the packets of a message into m. m.Files may have descriptors even after an error.
+func (l *Link) receive(m *Message) error {
 	packet, control := make([]byte, 1+maxPacket), make([]byte, syscall.CmsgSpace(4*maxRights))
-	for {
+	var text []byte
+	for packet[0] != 1 {
 		n, rights, flags, _, err := l.conn.ReadMsgUnix(packet, control)
 		if err != nil && !errors.Is(err, io.EOF) {
-			return nil, fmt.Errorf("handover: %w", err)
+			return fmt.Errorf("handover: %w", err)
 		}
 		files, parseErr := descriptors(control[:rights])
 		m.Files = append(m.Files, files...)
 		switch {
 		case n == 0:
-			return nil, io.EOF
+			return io.EOF
 		case parseErr != nil:
-			return nil, fmt.Errorf("handover: %w", parseErr)
+			return fmt.Errorf("handover: %w", parseErr)
 		case flags&syscall.MSG_CTRUNC != 0:
-			return nil, errors.New("handover: not all descriptors could be received; check the limit of open files")
+			return errors.New("handover: not all descriptors could be received; check the limit of open files")
 		case flags&syscall.MSG_TRUNC != 0, len(text)+n > maxMessage+1, len(m.Files) > maxFiles:
-			return nil, errors.New("handover: the message is too large")
+			return errors.New("handover: the message is too large")
 		}
 		text = append(text, packet[1:n]...)
-		if packet[0] == 1 {
-			return text, nil
-		}
 	}
+	if err := json.Unmarshal(text, m); err != nil {
+		return fmt.Errorf("handover: malformed message: %w", err)
+	}
+	return nil
 }
 
 // descriptors returns the descriptors in a control message.

@@ -5,28 +5,32 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
 	"time"
 )
 
-// Protocol is the version of the messages. A process that does not know it must not take over.
-const Protocol = 1
+const (
+	protocolVersion = 1                  // a process that does not support this version must not take over
+	fdVariable      = "WEIR_HANDOVER_FD" // environment variable with the number of the inherited descriptor
+	helloTimeout    = 10 * time.Second   // for the first message, which is usually sent before the process starts
+)
 
-// variable is the environment variable with the number of the inherited descriptor.
-const variable = "WEIR_HANDOVER_FD"
+// The kinds of messages that this package sends itself.
+const (
+	kindHello   = "hello"   // the first message
+	kindStarted = "started" // from StartFor: the PID of the new process, and the Link to it
+	kindFailed  = "failed"  // from Fail
+)
 
-// helloTimeout bounds the wait for the first message, which is sent before the process starts.
-const helloTimeout = 10 * time.Second
-
-// hello is the first message.
 type hello struct {
 	Protocol int `json:"protocol"`
 }
 
-// Start starts cmd with one end of a new Link and returns the other. The caller must wait for cmd.
-func Start(cmd *exec.Cmd) (*Link, error) { return start(cmd, Protocol) }
+// Start starts cmd with one end of a new Link, and returns the other end. The caller must wait for cmd.
+func Start(cmd *exec.Cmd) (*Link, error) { return start(cmd, protocolVersion) }
 
 func start(cmd *exec.Cmd, protocol int) (*Link, error) {
 	link, theirs, err := Pair()
@@ -34,8 +38,7 @@ func start(cmd *exec.Cmd, protocol int) (*Link, error) {
 		return nil, err
 	}
 	defer theirs.Close()
-	err = link.Send("hello", hello{protocol})
-	if err == nil {
+	if err = link.Send(kindHello, hello{protocol}); err == nil {
 		err = startWith(cmd, theirs)
 	}
 	if err != nil {
@@ -45,25 +48,25 @@ func start(cmd *exec.Cmd, protocol int) (*Link, error) {
 	return link, nil
 }
 
-// startWith starts cmd, which finds the file with Inherited.
+// startWith starts cmd and passes it the file, which the new process finds with Inherited.
 func startWith(cmd *exec.Cmd, file *os.File) error {
-	env := cmd.Env
-	if env == nil {
-		env = os.Environ()
+	if cmd.Env == nil {
+		cmd.Env = os.Environ()
 	}
-	cmd.Env = append(env[:len(env):len(env)], variable+"="+strconv.Itoa(3+len(cmd.ExtraFiles)))
+	cmd.Env = append(slices.Clip(cmd.Env), fdVariable+"="+strconv.Itoa(3+len(cmd.ExtraFiles)))
 	cmd.ExtraFiles = append(cmd.ExtraFiles, file)
 	return cmd.Start()
 }
 
 // Pair returns a new Link and its other end.
 func Pair() (*Link, *os.File, error) {
-	pair, err := syscall.Socketpair(syscall.AF_UNIX, syscall.SOCK_SEQPACKET|syscall.SOCK_NONBLOCK|syscall.SOCK_CLOEXEC, 0)
+	const kind = syscall.SOCK_SEQPACKET | syscall.SOCK_NONBLOCK | syscall.SOCK_CLOEXEC
+	pair, err := syscall.Socketpair(syscall.AF_UNIX, kind, 0)
 	if err != nil {
 		return nil, nil, fmt.Errorf("handover: socketpair: %w", err)
 	}
 	theirs := os.NewFile(uintptr(pair[1]), "handover")
-	link, err := newLink(os.NewFile(uintptr(pair[0]), "handover"))
+	link, err := Attach(os.NewFile(uintptr(pair[0]), "handover"))
 	if err != nil {
 		_ = theirs.Close()
 		return nil, nil, err
@@ -71,10 +74,7 @@ func Pair() (*Link, *os.File, error) {
 	return link, theirs, nil
 }
 
-// started is the kind of the message that StartFor sends: the id of the new process, and the Link to it.
-const started = "started"
-
-// StartFor starts cmd to replace another process than this one: the one that waits with AwaitStart at the other end of l.
+// StartFor starts cmd to replace the process that waits in AwaitStart at the other end of l.
 func (l *Link) StartFor(cmd *exec.Cmd) error {
 	link, theirs, err := Pair()
 	if err != nil {
@@ -89,21 +89,20 @@ func (l *Link) StartFor(cmd *exec.Cmd) error {
 	if err := startWith(cmd, theirs); err != nil {
 		return err
 	}
-	// If nobody receives this, the new process reads the end of its Link.
-	_ = l.Send(started, cmd.Process.Pid, int(ours.Fd()))
+	_ = l.Send(kindStarted, cmd.Process.Pid, int(ours.Fd())) // if this is lost, the new process reads EOF
 	return nil
 }
 
-// AwaitStart waits until StartFor has started a process to replace this one, and returns its id and the Link to it. It returns io.EOF
-// when nobody can do that any more.
+// AwaitStart waits until StartFor has started a replacement for this process, and returns the PID of the replacement
+// and the Link to it. It returns io.EOF if the other end of l has been closed.
 func (l *Link) AwaitStart() (pid int, link *Link, err error) {
 	m, err := l.Receive(time.Time{})
 	if err != nil {
 		return 0, nil, err
 	}
 	defer m.CloseFiles()
-	if m.Kind != started || len(m.Files) != 1 {
-		return 0, nil, fmt.Errorf("handover: message %q with %d descriptors", m.Kind, len(m.Files))
+	if m.Kind != kindStarted || len(m.Files) != 1 {
+		return 0, nil, fmt.Errorf("handover: unexpected message %q (descriptors: %d)", m.Kind, len(m.Files))
 	}
 	if err := m.Decode(&pid); err != nil {
 		return 0, nil, err
@@ -111,40 +110,38 @@ func (l *Link) AwaitStart() (pid int, link *Link, err error) {
 	file := os.NewFile(uintptr(m.Files[0]), "handover")
 	m.Files = nil
 	if link, err = Attach(file); err == nil {
-		err = link.Send("hello", hello{Protocol})
+		err = link.Send(kindHello, hello{protocolVersion})
 	}
 	return pid, link, err
 }
 
-// Inherited returns the Link to the process that has started this one with Start, or nil if there is none. It may be
-// called once.
+// Inherited returns the Link to the process that this process replaces, or nil. It may be called only once.
 func Inherited() (*Link, error) {
-	text, ok := os.LookupEnv(variable)
+	text, ok := os.LookupEnv(fdVariable)
 	if !ok {
 		return nil, nil
 	}
-	_ = os.Unsetenv(variable) // processes started by this one inherit nothing
+	_ = os.Unsetenv(fdVariable) // child processes must not inherit it
 	fd, err := strconv.Atoi(text)
 	if err != nil || fd < 3 {
-		return nil, fmt.Errorf("handover: %s=%q is not a descriptor", variable, text)
+		return nil, fmt.Errorf("handover: %s=%q is not a descriptor", fdVariable, text)
 	}
 	syscall.CloseOnExec(fd)
-	link, err := newLink(os.NewFile(uintptr(fd), "handover"))
+	link, err := Attach(os.NewFile(uintptr(fd), "handover"))
 	if err != nil {
 		return nil, err
 	}
-	if err := link.greet(); err != nil {
+	if err := link.receiveHello(); err != nil {
 		_ = link.Close()
 		return nil, err
 	}
 	return link, nil
 }
 
-// ErrProtocol means that the two processes do not speak the same protocol.
-var ErrProtocol = errors.New("the running process hands over by another protocol: stop it, then start the new version")
+var errProtocol = errors.New("the running process uses another handover protocol: stop it, then start the new version")
 
-// greet reads the first message. If it refuses the protocol, the other process gets the reason.
-func (l *Link) greet() error {
+// receiveHello checks the protocol version in the first message, and reports a mismatch to the peer.
+func (l *Link) receiveHello() error {
 	m, err := l.Receive(time.Now().Add(helloTimeout))
 	if err != nil {
 		return err
@@ -154,23 +151,19 @@ func (l *Link) greet() error {
 	if err := m.Decode(&h); err != nil {
 		return err
 	}
-	if m.Kind != "hello" || h.Protocol != Protocol {
-		err := fmt.Errorf("%w (version %d, this one knows %d)", ErrProtocol, h.Protocol, Protocol)
+	if m.Kind != kindHello || h.Protocol != protocolVersion {
+		err = fmt.Errorf("%w (it uses version %d, this process version %d)", errProtocol, h.Protocol, protocolVersion)
 		_ = l.Fail(err)
-		return err
 	}
-	return nil
+	return err
 }
 
-// failed is the kind of the message that Fail sends.
-const failed = "failed"
+// Fail sends the peer the reason why this process aborts the handover.
+func (l *Link) Fail(err error) error { return l.Send(kindFailed, err.Error()) }
 
-// Fail tells the other process why this one gives up.
-func (l *Link) Fail(err error) error { return l.Send(failed, err.Error()) }
-
-// Failure returns the error of a message that Fail has sent, or nil if m is another one.
+// Failure returns the error in a message from Fail, or nil for any other message.
 func (m *Message) Failure() error {
-	if m.Kind != failed {
+	if m.Kind != kindFailed {
 		return nil
 	}
 	var text string

@@ -15,17 +15,14 @@ import (
 // Marshal encodes a value as compressed JSON.
 func Marshal(v any) ([]byte, error) {
 	var out bytes.Buffer
-	zip, err := gzip.NewWriterLevel(&out, gzip.BestSpeed)
-	if err != nil {
-		return nil, err
-	}
+	zip, _ := gzip.NewWriterLevel(&out, gzip.BestSpeed) // fails only for an invalid level
 	if err := errors.Join(json.NewEncoder(zip).Encode(v), zip.Close()); err != nil {
 		return nil, err
 	}
 	return out.Bytes(), nil
 }
 
-// Unmarshal decodes what pack has encoded, up to limit bytes of JSON.
+// Unmarshal decodes the output of Marshal. It fails if the JSON is longer than limit bytes.
 func Unmarshal(packed []byte, limit int64, v any) error {
 	zip, err := gzip.NewReader(bytes.NewReader(packed))
 	if err != nil {
@@ -41,7 +38,7 @@ func Unmarshal(packed []byte, limit int64, v any) error {
 	return json.Unmarshal(text, v)
 }
 
-// WriteFile replaces a file by a packed value.
+// WriteFile atomically replaces a file with the encoded value.
 func WriteFile(file string, v any) error {
 	packed, err := Marshal(v)
 	if err != nil {
@@ -50,5 +47,5 @@ func WriteFile(file string, v any) error {
 	return statefile.Write(file, packed)
 }
 
-// Detect reports whether data begins like the result of Pack.
+// Detect reports whether data begins like the output of Marshal.
 func Detect(data []byte) bool { return bytes.HasPrefix(data, []byte{0x1f, 0x8b}) }

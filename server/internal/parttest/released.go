@@ -14,18 +14,14 @@ import (
 	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
-// EnterReleasedState changes to a copy of the files that release 2cc9f569 wrote. It is a copy because weir renames files that
-// it cannot read, and the working directory because the history refers to weir.yaml by a relative path.
+// EnterReleasedState changes the working directory to a copy of the files that release 2cc9f569 wrote. A copy is needed
+// because weir renames unreadable files, and the history refers to weir.yaml by a relative path.
 func EnterReleasedState(t *testing.T) {
 	t.Helper()
 	root, err := weirtest.ModuleRoot()
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	dir := t.TempDir()
-	if err := os.CopyFS(dir, os.DirFS(filepath.Join(root, "internal/released/testdata/2cc9f569"))); err != nil {
-		t.Fatal(err)
-	}
+	must(t, os.CopyFS(dir, os.DirFS(filepath.Join(root, "internal/released/testdata/2cc9f569"))))
 	t.Chdir(dir)
 }
 
@@ -33,9 +29,7 @@ func EnterReleasedState(t *testing.T) {
 func ReleasedConfig(t *testing.T) *config.Config {
 	t.Helper()
 	cfg, err := config.Load("weir.yaml")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	return cfg
 }
 

@@ -7,29 +7,21 @@ import (
 	"github.com/weirlb/weir/internal/rule"
 )
 
-// alpnChoice says what to do with a client's ALPN protocols (RFC 7301).
+// alpnChoice says how to respond to a client's ALPN protocols (RFC 7301).
 type alpnChoice uint8
 
 const (
-	alpnRequired     alpnChoice = iota // agree on one of TLS.protocols; refuse clients that offer none of them
-	alpnOptional                       // agree on one of TLS.protocols, or go on without ALPN
-	alpnClientChoice                   // of a TCP service: agree on the client's protocol if it is in clientChoiceALPN
+	alpnRequired     alpnChoice = iota // negotiate one of TLS.protocols, or refuse the client
+	alpnOptional                       // negotiate one of TLS.protocols, or continue without ALPN
+	alpnClientChoice                   // for TCP services: accept the client's protocol if it is in clientChoiceALPN
 )
 
 // httpALPN are the ALPN protocols of HTTPS, in order of preference.
 var httpALPN = []string{"h2", "http/1.1"}
 
-// supportedALPN returns the configured protocols that weir supports, all of httpALPN if none is configured.
-func supportedALPN(listed []string) []string {
-	if len(listed) == 0 {
-		return httpALPN
-	}
-	return slices.DeleteFunc(slices.Clone(listed), func(p string) bool { return !slices.Contains(httpALPN, p) })
-}
-
-// requiredALPN returns protocols of which a client must offer one for the rule to match, none if the rule can match without ALPN.
-// Only these may be negotiated for a rule: with others, a client that offers something else would be refused (RFC 7301, section
-// 3.2) although the rule matches.
+// requiredALPN returns the protocols of which a client must offer one for the rule to match, or nil if the rule can
+// match without ALPN. Only these may be negotiated for a rule. Otherwise a client that offers another protocol would be
+// refused (RFC 7301, section 3.2) although the rule matches.
 func requiredALPN(e rule.Expr) []string {
 	switch e := e.(type) {
 	case rule.Match:
@@ -56,20 +48,19 @@ func requiredALPN(e rule.Expr) []string {
 	return nil
 }
 
-// clientChoiceALPN are protocols that a connection speaks from its first byte anyway. Some of their clients insist on an ALPN
-// answer, and agreeing changes nothing for the server. That is not true of h2 and radius/1.1, which a server must support, of
-// ntske/1, which needs the keys of the TLS session, and of acme-tls/1.
+// clientChoiceALPN lists protocols that clients speak from the first byte with or without ALPN. Some of these clients
+// insist on an ALPN response, which changes nothing for the server. The list omits h2 and radius/1.1, which the server
+// must support, ntske/1, which needs the keys of the TLS session, and acme-tls/1.
 var clientChoiceALPN = map[string]bool{
-	"postgresql": true, "tds/8.0": true, "mqtt": true, "dot": true, "coap": true, "dicom": true, "sip/2": true, "stun.turn": true,
-	"imap": true, "pop3": true, "managesieve": true, "nntp": true, "nnsp": true, "ftp": true, "irc": true,
-	"xmpp-client": true, "xmpp-server": true,
+	"postgresql": true, "tds/8.0": true, "mqtt": true, "dot": true, "coap": true, "dicom": true, "sip/2": true,
+	"stun.turn": true, "imap": true, "pop3": true, "managesieve": true, "nntp": true, "nnsp": true, "ftp": true,
+	"irc": true, "xmpp-client": true, "xmpp-server": true,
 }
 
-// configureALPN sets up c to negotiate as planned. Sessions can be resumed whatever the client offers, because all clients get
-// tickets of c.
+// configureALPN sets up the negotiation in c. All clients get c's tickets, so sessions resume whatever they offer.
 func (p TLS) configureALPN(c *tls.Config) {
 	if slices.Contains(p.protocols, "http/1.1") {
-		p.protocols = append(slices.Clone(p.protocols), "http/1.0") // HTTP/1.1 servers speak it, too
+		p.protocols = append(slices.Clone(p.protocols), "http/1.0") // HTTP/1.1 servers support it too
 	}
 	c.NextProtos = p.protocols
 	c.GetConfigForClient = func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
@@ -83,15 +74,15 @@ func (p TLS) configureALPN(c *tls.Config) {
 	}
 }
 
-// alpnFor returns the protocols to negotiate with a client that offers some. crypto/tls refuses the client if they have none in
-// common, and goes on without ALPN if none is returned.
+// alpnFor returns the protocols to negotiate, given a client's offer. crypto/tls refuses the client if the two lists
+// have nothing in common, and continues without ALPN if the result is empty.
 func (p TLS) alpnFor(offered []string) []string {
 	common := slices.ContainsFunc(offered, func(o string) bool { return slices.Contains(p.protocols, o) })
 	switch {
 	case common || p.alpn == alpnRequired:
 		return p.protocols
 	case p.alpn == alpnClientChoice && len(offered) == 1 && clientChoiceALPN[offered[0]]:
-		return offered // of several, weir cannot know which one the server speaks
+		return offered // with several offers, weir could not know which protocol the server speaks
 	}
 	return nil
 }

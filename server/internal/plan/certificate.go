@@ -11,16 +11,16 @@ import (
 
 // Certificate is a certificate chain and its key.
 type Certificate struct {
-	CertFile, keyFile string // for people; without a file, where the configuration has them
+	CertFile, keyFile string // for messages; for inline PEM, the path in the configuration
 	Chain, key        []byte // PEM
 
-	limited bool     // the certificate is served only for names, see limitCertificates
+	limited bool     // serve the certificate only for names; see limitCertificates
 	names   []string // sorted
-	except  []string // sorted; names that a wildcard in names is not served for
+	except  []string // sorted; names that the wildcards in names do not cover
 }
 
-// Load parses the certificate, including its Leaf. The Leaf of a limited certificate has the names that it is served for, and
-// the exceptions in ExcludedDNSDomains; clients get the chain unchanged.
+// Load parses the certificate, including its Leaf. For a limited certificate, the Leaf lists only the names that it
+// serves, with the exceptions in ExcludedDNSDomains. Clients still receive the unchanged chain.
 func (p Certificate) Load() (*tls.Certificate, error) {
 	cert, err := config.ParseKeyPair(p.Chain, p.key)
 	if err != nil {
@@ -35,7 +35,17 @@ func (p Certificate) Load() (*tls.Certificate, error) {
 	return cert, nil
 }
 
-// pem returns the content of a file, or the PEM text that is in the place of its name.
+// loadAll parses certificates, and skips the invalid ones, which Compile reports.
+func loadAll(certs []Certificate) (all []*tls.Certificate) {
+	for _, c := range certs {
+		if cert, err := c.Load(); err == nil {
+			all = append(all, cert)
+		}
+	}
+	return all
+}
+
+// pem returns the PEM text for a value that is either a file name or inline PEM.
 func (c *compiler) pem(value string) []byte {
 	if text, ok := config.PEM(value); ok {
 		return text
@@ -47,32 +57,29 @@ func (c *compiler) pem(value string) []byte {
 	return content
 }
 
-// certificate plans a certificate and its key, each the name of a file or PEM text, and reports at a path if they do not fit.
-func (c *compiler) certificate(at, cert, key string) (p Certificate, ok bool) {
-	p, leaf := c.keyPair(at, cert, key)
-	return p, leaf != nil
+// certificate is like keyPair, for callers that do not need the parsed certificate.
+func (c *compiler) certificate(at, cert, key string) Certificate {
+	p, _ := c.keyPair(at, cert, key)
+	return p
 }
 
-// keyPair is like certificate, and returns the parsed certificate; nil = invalid.
-func (c *compiler) keyPair(at, cert, key string) (Certificate, *x509.Certificate) {
-	p := Certificate{CertFile: config.FileName(cert, at), keyFile: config.FileName(key, at), Chain: c.pem(cert), key: c.pem(key)}
+// keyPair compiles a certificate and its key, each a file name or inline PEM. The parsed result is nil after a problem.
+func (c *compiler) keyPair(at, cert, key string) (Certificate, *tls.Certificate) {
+	p := Certificate{CertFile: config.FileName(cert, at), keyFile: config.FileName(key, at)}
+	p.Chain, p.key = c.pem(cert), c.pem(key)
 	loaded, err := p.Load()
-	if err != nil {
-		c.fail(at, err.Error(), "")
-		return p, nil
-	}
-	return p, loaded.Leaf
+	c.ok(at, err)
+	return p, loaded
 }
 
-// certificates plans the configured certificates, the default one first, and reports those that are invalid.
-func (c *compiler) certificates() {
+// compileCertificates compiles the configured certificates, with the default certificate first.
+func (c *compiler) compileCertificates() {
 	var all []configuredCertificate
 	add := func(at, cert, key string) {
-		if p, leaf := c.keyPair(at, cert, key); leaf != nil {
-			all = append(all, configuredCertificate{p, at, CertificateNames(leaf)})
+		if p, loaded := c.keyPair(at, cert, key); loaded != nil {
+			all = append(all, configuredCertificate{p, at, CertificateNames(loaded.Leaf)})
 		}
 	}
-	c.plan.SelfSigned = c.cfg.TLS.SelfSigned()
 	if store, d := c.cfg.TLS.DefaultStore(); d != nil {
 		add("tls.stores."+store+".defaultCertificate", d.CertFile, d.KeyFile)
 	}
@@ -80,18 +87,17 @@ func (c *compiler) certificates() {
 		add(c.cfg.CertificatePath(i), cert.CertFile, cert.KeyFile)
 	}
 	limited, selfSigned, warning := limitCertificates(c.cfg, all)
-	c.plan.SelfSigned = c.plan.SelfSigned || selfSigned
+	c.plan.SelfSigned = c.cfg.TLS.SelfSigned() || selfSigned
 	for _, cert := range limited {
 		c.plan.Certificates = append(c.plan.Certificates, cert.plan)
 	}
 	if warning != "" {
-		c.warn(warning, "the files and the oldest claim on a host take precedence; tls.claims assigns a host to a namespace")
+		c.warn(warning, "files and the oldest claim on a host take precedence; tls.claims assigns hosts to namespaces")
 	}
 }
 
 // caFiles returns the certificates of several CA files as one PEM text.
-func (c *compiler) caFiles(at string, files []string) []byte {
-	var all []byte
+func (c *compiler) caFiles(at string, files []string) (all []byte) {
 	for i, file := range files {
 		pem := c.caFile(fmt.Sprintf("%s[%d]", at, i), file)
 		all = append(append(all, bytes.TrimSpace(pem)...), '\n')
@@ -99,11 +105,20 @@ func (c *compiler) caFiles(at string, files []string) []byte {
 	return all
 }
 
-// caFile returns the certificates of a CA file.
 func (c *compiler) caFile(at, file string) []byte {
 	pem := c.pem(file)
 	if !x509.NewCertPool().AppendCertsFromPEM(pem) {
 		c.fail(at, config.FileName(file, "the text")+" holds no certificate", "it must be PEM")
 	}
 	return pem
+}
+
+// certPool returns the certificates in a PEM text, or nil if the text is empty.
+func certPool(pem []byte) *x509.CertPool {
+	if len(pem) == 0 {
+		return nil
+	}
+	pool := x509.NewCertPool()
+	pool.AppendCertsFromPEM(pem)
+	return pool
 }

@@ -2,6 +2,7 @@ package plan
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/ecdsa"
 	"crypto/ed25519"
 	"crypto/tls"
@@ -16,41 +17,39 @@ import (
 	"github.com/weirlb/weir/server/internal/control"
 )
 
-// CertificateIndex finds a certificate by server name, or by destination address if the client sends no name. It is immutable.
+// CertificateIndex finds a certificate by server name, or by destination address for a client without SNI. It must not
+// change once it is in use.
 type CertificateIndex struct {
-	exact     map[string][]*tls.Certificate // by lower-case name or address; the preferred one first
+	exact     map[string][]*tls.Certificate // by lower-case name or address, in order of preference
 	wildcards map[string][]*tls.Certificate // by the name without its first label
 	Fallback  []*tls.Certificate            // for unknown names and clients without SNI
-	Missing   func(name string)             // is called for unknown names, on loops; nil = nobody wants to know
+	Missing   func(name string)             // called on event loops with unknown names; may be nil
 }
 
-// NewCertificateIndex indexes certificates by their names; Leaf must be set. The fallback is the first certificate, with all others
-// that have the same names, such as one with another type of key.
+// NewCertificateIndex indexes certificates, whose Leaf must be set. The fallback consists of the first certificate and
+// all others with the same names, which may have other key types.
 func NewCertificateIndex(certs []*tls.Certificate) *CertificateIndex {
-	s := &CertificateIndex{exact: make(map[string][]*tls.Certificate), wildcards: make(map[string][]*tls.Certificate)}
-	for _, cert := range certs {
-		for _, name := range CertificateNames(cert.Leaf) {
+	s := &CertificateIndex{exact: map[string][]*tls.Certificate{}, wildcards: map[string][]*tls.Certificate{}}
+	// Elliptic-curve keys come first, because their handshakes take a fraction of the CPU time of RSA.
+	byPreference := func(a, b *tls.Certificate) int { return keyRank(a) - keyRank(b) }
+	for _, cert := range slices.SortedStableFunc(slices.Values(certs), byPreference) {
+		names := CertificateNames(cert.Leaf)
+		for _, name := range names {
 			if parent, ok := strings.CutPrefix(name, "*."); ok {
 				s.wildcards[parent] = append(s.wildcards[parent], cert)
 			} else {
 				s.exact[name] = append(s.exact[name], cert)
 			}
 		}
-		if slices.Equal(CertificateNames(certs[0].Leaf), CertificateNames(cert.Leaf)) {
+		if slices.Equal(CertificateNames(certs[0].Leaf), names) {
 			s.Fallback = append(s.Fallback, cert)
 		}
 	}
-	for _, index := range []map[string][]*tls.Certificate{s.exact, s.wildcards} {
-		for name := range index {
-			preferElliptic(index[name])
-		}
-	}
-	preferElliptic(s.Fallback)
 	return s
 }
 
-// CertificateNames returns the DNS names in lower case and the IP addresses of a certificate, sorted. The common name counts only
-// if there are no DNS names.
+// CertificateNames returns the lower-case DNS names and the IP addresses of a certificate, sorted. The common name is
+// included only if there are no DNS names.
 func CertificateNames(leaf *x509.Certificate) []string {
 	names := slices.Clone(leaf.DNSNames)
 	if len(names) == 0 && leaf.Subject.CommonName != "" {
@@ -68,12 +67,6 @@ func CertificateNames(leaf *x509.Certificate) []string {
 	return slices.Compact(names)
 }
 
-// preferElliptic moves certificates with an elliptic-curve key to the front, because their handshakes take a fraction of the CPU
-// time of RSA.
-func preferElliptic(certs []*tls.Certificate) {
-	slices.SortStableFunc(certs, func(a, b *tls.Certificate) int { return keyRank(a) - keyRank(b) })
-}
-
 func keyRank(cert *tls.Certificate) int {
 	switch cert.Leaf.PublicKey.(type) {
 	case *ecdsa.PublicKey, ed25519.PublicKey:
@@ -82,8 +75,8 @@ func keyRank(cert *tls.Certificate) int {
 	return 1
 }
 
-// find returns the first certificate for the requested name that the client can verify. If it can verify none, the first one; nil
-// if there is no certificate for the name.
+// find returns the first certificate for the requested name that the client supports, or else the first certificate for
+// that name. It returns nil if there is none.
 func (s *CertificateIndex) find(hello *tls.ClientHelloInfo, strict bool) *tls.Certificate {
 	if s.Missing != nil && hello.ServerName != "" && len(s.ForName(hello.ServerName, true)) == 0 {
 		s.Missing(hello.ServerName)
@@ -100,8 +93,8 @@ func (s *CertificateIndex) find(hello *tls.ClientHelloInfo, strict bool) *tls.Ce
 	return nil
 }
 
-// ForName returns the certificates for a name or an address: those with the exact name, then those with a wildcard. If there are
-// none, it returns the fallback, or nothing if strict.
+// ForName returns the certificates for a name or an address: exact matches first, then wildcards. Without a match, it
+// returns the fallback, or nothing if strict is set.
 func (s *CertificateIndex) ForName(name string, strict bool) []*tls.Certificate {
 	name = strings.ToLower(strings.TrimSuffix(strings.TrimRight(name, " "), "."))
 	if strings.Contains(name, ":") {
@@ -110,8 +103,9 @@ func (s *CertificateIndex) ForName(name string, strict bool) []*tls.Certificate 
 		}
 	}
 	_, parent, _ := strings.Cut(name, ".")
-	candidates := slices.DeleteFunc(slices.Concat(s.exact[name], s.wildcards[parent]), func(cert *tls.Certificate) bool {
-		_, excluded := slices.BinarySearch(cert.Leaf.ExcludedDNSDomains, name) // see Certificate.load
+	candidates := slices.Concat(s.exact[name], s.wildcards[parent])
+	candidates = slices.DeleteFunc(candidates, func(cert *tls.Certificate) bool {
+		_, excluded := slices.BinarySearch(cert.Leaf.ExcludedDNSDomains, name) // see Certificate.Load
 		return excluded
 	})
 	if len(candidates) == 0 && !strict {
@@ -120,52 +114,56 @@ func (s *CertificateIndex) ForName(name string, strict bool) []*tls.Certificate 
 	return candidates
 }
 
-// requestedName returns the server name of a ClientHello, or the destination address if there is none: SNI cannot contain addresses
-// (RFC 6066, section 3).
+// requestedName returns the server name in a ClientHello, or else the destination address, because SNI cannot carry
+// addresses (RFC 6066, section 3).
 func requestedName(hello *tls.ClientHelloInfo) string {
 	if hello.ServerName != "" || hello.Conn == nil {
 		return hello.ServerName
 	}
-	if called, ok := hello.Conn.LocalAddr().(interface{ AddrPort() netip.AddrPort }); ok && called.AddrPort().IsValid() { // TCP or UDP
-		return called.AddrPort().Addr().String()
+	if local, ok := hello.Conn.LocalAddr().(interface{ AddrPort() netip.AddrPort }); ok && local.AddrPort().IsValid() {
+		return local.AddrPort().Addr().String()
 	}
 	return ""
 }
 
-// SameCertificates reports whether both have the same certificate chains for a name.
+// SameCertificates reports whether two indexes have the same certificate chains for a name.
 func SameCertificates(a, b *CertificateIndex, name string) bool {
 	return slices.EqualFunc(a.ForName(name, false), b.ForName(name, false), func(x, y *tls.Certificate) bool {
 		return slices.EqualFunc(x.Certificate, y.Certificate, bytes.Equal)
 	})
 }
 
-// All returns each certificate once, the next to expire first.
+// All returns each certificate once, ordered by expiry.
 func (s *CertificateIndex) All() []*tls.Certificate {
-	found := make(map[*tls.Certificate]bool)
-	for _, index := range []map[string][]*tls.Certificate{s.exact, s.wildcards, {"": s.Fallback}} {
+	all := slices.Clone(s.Fallback)
+	for _, index := range []map[string][]*tls.Certificate{s.exact, s.wildcards} {
 		for _, certs := range index {
-			for _, cert := range certs {
-				found[cert] = true
-			}
+			all = append(all, certs...)
 		}
 	}
-	out := make([]*tls.Certificate, 0, len(found))
-	for cert := range found {
-		out = append(out, cert)
-	}
-	slices.SortFunc(out, func(a, b *tls.Certificate) int {
-		if c := a.Leaf.NotAfter.Compare(b.Leaf.NotAfter); c != 0 {
-			return c
-		}
-		return strings.Compare(string(a.Leaf.Raw), string(b.Leaf.Raw))
+	all = distinct(all)
+	slices.SortFunc(all, func(a, b *tls.Certificate) int {
+		return cmp.Or(a.Leaf.NotAfter.Compare(b.Leaf.NotAfter), bytes.Compare(a.Leaf.Raw, b.Leaf.Raw))
 	})
-	return out
+	return all
 }
 
-// forRule returns the certificates that clients of a router may get: all if its rule is not limited to certain names.
-func (s *CertificateIndex) forRule(e rule.Expr, all []*tls.Certificate) []*tls.Certificate {
-	hosts, any := rule.Hosts(e)
-	var found []*tls.Certificate
+// distinct removes repeated elements from a list, in place.
+func distinct[T comparable](list []T) []T {
+	seen := make(map[T]bool, len(list))
+	return slices.DeleteFunc(list, func(e T) bool {
+		again := seen[e]
+		seen[e] = true
+		return again
+	})
+}
+
+// forRule returns the certificates that the clients of a router may get: all, unless the rule names specific hosts.
+func (s *CertificateIndex) forRule(e rule.Expr, all []*tls.Certificate) (found []*tls.Certificate) {
+	hosts, unlimited := rule.Hosts(e)
+	if unlimited {
+		return all
+	}
 	for _, host := range hosts {
 		switch host.Kind {
 		case rule.Exact:
@@ -182,22 +180,16 @@ func (s *CertificateIndex) forRule(e rule.Expr, all []*tls.Certificate) []*tls.C
 				found = append(found, s.Fallback...)
 			}
 		default:
-			any = true
+			return all
 		}
 	}
-	if any {
-		return all
-	}
-	seen := make(map[*tls.Certificate]bool, len(found))
-	return slices.DeleteFunc(found, func(cert *tls.Certificate) bool {
-		again := seen[cert]
-		seen[cert] = true
-		return again
-	})
+	return distinct(found)
 }
 
-// CertificateUses returns the routers that terminate TLS, by the certificates that their clients may get.
-func (p *Plan) CertificateUses(index *CertificateIndex, all []*tls.Certificate) map[*tls.Certificate][]admin.CertificateUse {
+// CertificateUses maps each certificate to the routers whose clients may get it. all is the result of index.All.
+func (p *Plan) CertificateUses(
+	index *CertificateIndex, all []*tls.Certificate,
+) map[*tls.Certificate][]admin.CertificateUse {
 	uses := make(map[*tls.Certificate][]admin.CertificateUse, len(all))
 	for _, cert := range all {
 		uses[cert] = []admin.CertificateUse{}
@@ -214,36 +206,31 @@ func (p *Plan) CertificateUses(index *CertificateIndex, all []*tls.Certificate) 
 	}
 	secure := make(map[string]bool)
 	for _, e := range p.Entrypoints {
-		if e.HTTP == nil {
-			continue
-		}
-		for _, r := range e.HTTP.Routes {
-			secure[r.Router] = secure[r.Router] || r.TLSKey != ""
+		for _, r := range e.httpRoutes() {
+			if r.TLSKey != "" {
+				secure[r.Router] = true
+			}
 		}
 	}
 	for _, name := range control.SortedKeys(secure) {
-		if secure[name] {
-			add(name, "http", p.HTTP.Routers[name].Rule)
-		}
+		add(name, "http", p.HTTP.Routers[name].Rule)
 	}
 	return uses
 }
 
-// ExpiriesOf returns when the certificates of a plan expire, that of the admin endpoint included.
-func ExpiriesOf(p *Plan) []admin.CertificateExpiry {
-	plans := p.Certificates
+// ExpiriesOf returns the expiry times of a plan's certificates, including the admin endpoint's certificate.
+func ExpiriesOf(p *Plan) (all []admin.CertificateExpiry) {
+	certs := p.Certificates
 	if own := p.Access.certificate; own != nil {
-		plans = append(plans[:len(plans):len(plans)], *own)
+		certs = append(slices.Clip(certs), *own)
 	}
-	var all []admin.CertificateExpiry
-	seen := make(map[string]bool) // a file may be named twice
-	for _, c := range plans {
-		cert, err := c.Load()
-		if err != nil || seen[c.CertFile] {
-			continue
+	seen := make(map[string]bool) // a file may be listed twice
+	for _, c := range certs {
+		if cert, err := c.Load(); err == nil && !seen[c.CertFile] {
+			seen[c.CertFile] = true
+			names := strings.Join(CertificateNames(cert.Leaf), " ")
+			all = append(all, admin.CertificateExpiry{File: c.CertFile, Name: names, At: cert.Leaf.NotAfter})
 		}
-		seen[c.CertFile] = true
-		all = append(all, admin.CertificateExpiry{File: c.CertFile, Name: strings.Join(CertificateNames(cert.Leaf), " "), At: cert.Leaf.NotAfter})
 	}
 	return all
 }

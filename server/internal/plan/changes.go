@@ -8,12 +8,13 @@ import (
 	"github.com/weirlb/weir/upstream"
 )
 
-// Changes are the names of what differs between two plans, such as "service orders".
+// Changes lists the objects that differ between two plans, with names such as "service orders".
 type Changes struct{ Added, Changed, Removed Names }
 
+// Names is a list of names that is shortened in the log.
 type Names []string
 
-// LogValue returns the first names, and how many more there are: a cluster may define thousands of routers at once.
+// LogValue implements slog.LogValuer. It truncates the list, because thousands of routers may change at once.
 func (n Names) LogValue() slog.Value {
 	const most = 50
 	if len(n) <= most {
@@ -31,31 +32,27 @@ func ChangesOf(from, to *Plan) Changes {
 	compareByKey(&c, "middleware", from.Middlewares, to.Middlewares)
 	compareByKey(&c, "service", from.Services, to.Services)
 	for _, key := range keyUnion(from.Services, to.Services) {
-		compare(&c, "backend", backendsOf(key.Name, from.Services[key].Pool), backendsOf(key.Name, to.Services[key].Pool))
+		compare(&c, "backend", from.backendWeights(key), to.backendWeights(key))
 	}
 	compare(&c, "http router", from.HTTP.Routers, to.HTTP.Routers)
 	compare(&c, "http middleware", from.HTTP.Middlewares, to.HTTP.Middlewares)
 	compare(&c, "http service", from.HTTP.Services, to.HTTP.Services)
 	for _, name := range union(from.HTTP.Services, to.HTTP.Services) {
-		compare(&c, "backend", backendsOf(name, from.HTTP.Services[name].Pool), backendsOf(name, to.HTTP.Services[name].Pool))
+		compare(&c, "backend", from.backendWeights(HTTP.Key(name)), to.backendWeights(HTTP.Key(name)))
 	}
 	compare(&c, "resolver", from.Resolvers, to.Resolvers)
-	if !control.Same(from.Certificates, to.Certificates) {
-		c.Changed = append(c.Changed, "certificates")
-	}
-	if !control.Same(from.TLS, to.TLS) {
-		c.Changed = append(c.Changed, "tls options")
-	}
-	if !control.Same(from.AccessLog, to.AccessLog) {
-		c.Changed = append(c.Changed, "access log")
-	}
-	if !control.Same(from.Access, to.Access) {
-		c.Changed = append(c.Changed, "access to the admin endpoint")
-	}
-	if from.Log != to.Log {
-		c.Changed = append(c.Changed, "log")
-	}
+	c.addIfChanged("certificates", from.Certificates, to.Certificates)
+	c.addIfChanged("tls options", from.TLS, to.TLS)
+	c.addIfChanged("access log", from.AccessLog, to.AccessLog)
+	c.addIfChanged("access to the admin endpoint", from.Access, to.Access)
+	c.addIfChanged("log", from.Log, to.Log)
 	return c
+}
+
+func (c *Changes) addIfChanged(what string, old, now any) {
+	if !control.Same(old, now) {
+		c.Changed = append(c.Changed, what)
+	}
 }
 
 func compare[V any](c *Changes, noun string, from, to map[string]V) {
@@ -82,17 +79,17 @@ func compareEntry[K comparable, V any](c *Changes, what string, key K, from, to 
 		c.Added = append(c.Added, what)
 	case !is:
 		c.Removed = append(c.Removed, what)
-	case !control.Same(old, now):
-		c.Changed = append(c.Changed, what)
+	default:
+		c.addIfChanged(what, old, now)
 	}
 }
 
-// backendsOf returns the weights of a pool's listed backends, by their names in the log. pool may be nil.
-func backendsOf(service string, pool *Pool) map[string]int {
+// backendWeights returns the weights of a service's listed backends, by their names in the log.
+func (p *Plan) backendWeights(key ServiceKey) map[string]int {
 	out := make(map[string]int)
-	if pool != nil {
+	if pool := p.Pool(key); pool != nil {
 		for _, e := range pool.Endpoints {
-			out[upstream.Key{Service: service, Addr: e.Addr}.String()] = e.Weight
+			out[upstream.Key{Service: key.Name, Addr: e.Addr}.String()] = e.Weight
 		}
 	}
 	return out

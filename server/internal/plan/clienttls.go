@@ -12,47 +12,47 @@ import (
 	"github.com/weirlb/weir/config"
 )
 
-// ClientTLS is the client side of TLS.
+// ClientTLS holds the TLS settings for connections that weir opens.
 type ClientTLS struct {
-	serverName   string // empty = the server's address
+	serverName   string // empty means the server's address
 	insecure     bool
-	rootCAs      []byte        // PEM; empty = the system's
+	rootCAs      []byte        // PEM; empty means the system's CAs
 	certificates []Certificate // client certificates
 	min, max     uint16
 	suites       []uint16
 	peers        peerNames
 }
 
-// readSystemCAs loads the system's CAs, so that the first handshake does not do it within its connect timeout. crypto/x509 caches the
-// result, and a handshake reports the error.
+// readSystemCAs preloads the system's CAs, so that loading does not count against the first handshake's connect
+// timeout. crypto/x509 caches the result, and handshakes report any error.
 var readSystemCAs = sync.OnceFunc(func() { _, _ = x509.SystemCertPool() })
 
+// NewClientTLS creates the tls.Config for the settings. It returns nil if p is nil.
 func NewClientTLS(p *ClientTLS) *tls.Config {
+	if p == nil {
+		return nil
+	}
 	c := &tls.Config{
 		ServerName:         p.serverName,
 		InsecureSkipVerify: p.insecure,
+		RootCAs:            certPool(p.rootCAs),
 		MinVersion:         p.min,
 		MaxVersion:         p.max,
 		CipherSuites:       p.suites,
 		NextProtos:         []string{"http/1.1"},
 		ClientSessionCache: tls.NewLRUClientSessionCache(64 * runtime.GOMAXPROCS(0)),
 	}
-	if len(p.rootCAs) > 0 {
-		c.RootCAs = x509.NewCertPool()
-		c.RootCAs.AppendCertsFromPEM(p.rootCAs)
-	} else if !p.insecure || p.peers.given() {
+	if c.RootCAs == nil && (!p.insecure || p.peers.given()) {
 		readSystemCAs()
 	}
-	for _, own := range p.certificates {
-		if cert, err := own.Load(); err == nil { // compile has loaded it before
-			c.Certificates = append(c.Certificates, *cert)
-		}
+	for _, cert := range loadAll(p.certificates) {
+		c.Certificates = append(c.Certificates, *cert)
 	}
 	p.peers.verify(c)
 	return c
 }
 
-// clientTLS plans TLS to the backends of a load balancer.
+// clientTLS compiles the TLS settings for the servers of a load balancer.
 func (c *compiler) clientTLS(at string, t *config.HTTPServersTransport) *ClientTLS {
 	p := &ClientTLS{
 		serverName: t.ServerName, insecure: t.InsecureSkipVerify,
@@ -61,38 +61,36 @@ func (c *compiler) clientTLS(at string, t *config.HTTPServersTransport) *ClientT
 	}
 	p.rootCAs = c.caFiles(at+".serversTransport.rootCAs", t.RootCAs)
 	for i, own := range t.Certificates {
-		if cert, ok := c.certificate(fmt.Sprintf("%s.serversTransport.certificates[%d]", at, i), own.CertFile, own.KeyFile); ok {
-			p.certificates = append(p.certificates, cert)
-		}
+		here := fmt.Sprintf("%s.serversTransport.certificates[%d]", at, i)
+		p.certificates = append(p.certificates, c.certificate(here, own.CertFile, own.KeyFile))
 	}
 	return p
 }
 
-// tcpTLS plans TLS to the backends of a TCP load balancer, nil if it has none.
+// tcpTLS is clientTLS for a TCP load balancer. It returns nil if t is nil.
 func (c *compiler) tcpTLS(at string, t *config.ServerTLS) *ClientTLS {
 	if t == nil {
 		return nil
 	}
 	return c.clientTLS(at, &config.HTTPServersTransport{
-		ServerName: t.ServerName, InsecureSkipVerify: t.InsecureSkipVerify, RootCAs: t.RootCAs, Certificates: t.Certificates,
-		PeerCertURI: t.PeerCertURI, PeerCertSANs: t.PeerCertSANs, MinVersion: "VersionTLS12",
+		ServerName: t.ServerName, InsecureSkipVerify: t.InsecureSkipVerify, MinVersion: "VersionTLS12",
+		RootCAs: t.RootCAs, Certificates: t.Certificates, PeerCertURI: t.PeerCertURI, PeerCertSANs: t.PeerCertSANs,
 	})
 }
 
-// calloutTLS plans TLS to a server that weir itself sends requests to, such as that of forwardAuth or tracing.
+// calloutTLS compiles the TLS settings for weir's own requests, such as those for forwardAuth or tracing.
 func (c *compiler) calloutTLS(at, ca, cert, key string, insecure bool) *ClientTLS {
 	p := &ClientTLS{insecure: insecure, min: tls.VersionTLS12}
 	if ca != "" {
 		p.rootCAs = c.caFile(at+".ca", ca)
 	}
 	if cert != "" {
-		own, _ := c.certificate(at, cert, key)
-		p.certificates = []Certificate{own}
+		p.certificates = []Certificate{c.certificate(at, cert, key)}
 	}
 	return p
 }
 
-// peerNames are names of which the certificate of a server must have one, beside that for which it is verified in any case.
+// peerNames lists names of which a server's certificate must have one, in addition to the usual verification.
 type peerNames struct{ dns, uris []string }
 
 func peerNamesOf(uri string, names []config.CertificateName) (p peerNames) {
@@ -111,9 +109,10 @@ func peerNamesOf(uri string, names []config.CertificateName) (p peerNames) {
 
 func (p peerNames) given() bool { return len(p.dns)+len(p.uris) > 0 }
 
-var errPeerName = errors.New("the certificate of the server has none of the names in peerCertURI and peerCertSANs")
+var errPeerName = errors.New("the server's certificate has none of the names in peerCertURI and peerCertSANs")
 
-// verify sets the check of a certificate. Without it, insecureSkipVerify would accept the names of a certificate that anybody can make.
+// verify makes c check the names. It verifies the chain even with insecureSkipVerify, because anybody can create a
+// certificate with these names.
 func (p peerNames) verify(c *tls.Config) {
 	if !p.given() {
 		return

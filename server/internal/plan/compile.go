@@ -2,110 +2,123 @@ package plan
 
 import (
 	"cmp"
+	"fmt"
 	"log/slog"
+	"slices"
 	"time"
 
 	"github.com/weirlb/weir/config"
 	"github.com/weirlb/weir/discovery"
+	"github.com/weirlb/weir/internal/rule"
 	"github.com/weirlb/weir/server/internal/control"
 )
 
-// compiler turns one configuration into a plan and collects what is wrong with it.
+// compiler turns one configuration into a plan, and collects the problems that it finds.
 type compiler struct {
 	cfg      *config.Config
-	udp      *config.UDP // cfg.UDP, or an empty one
+	udp      *config.UDP  // cfg.UDP, or an empty section
+	http     *config.HTTP // cfg.HTTP, or an empty section
 	files    Files
 	custom   *CustomMiddlewares
 	plan     *Plan
 	problems config.Problems
 }
 
-// compile is Compile without custom middlewares.
-func compile(cfg *config.Config, contents Files) (*Plan, error) {
-	return Compile(new(CustomMiddlewares), cfg, contents)
-}
-
-// Compile compiles a loaded configuration, with the contents of the files that it names. The error is a config.Problems: config
-// does not know, for example, whether a certificate fits its key.
-func Compile(kinds *CustomMiddlewares, cfg *config.Config, contents Files) (*Plan, error) {
-	c := &compiler{custom: kinds, cfg: cfg, udp: cmp.Or(cfg.UDP, &config.UDP{}), files: contents, plan: &Plan{
-		Log:       logPlanOf(cfg.Log),
-		AccessLog: accessLogOf(cfg.AccessLog),
-		Start: Start{
-			Admin:          cfg.Admin.Address,
-			Loops:          cfg.Engine.Loops,
-			MaxConnections: cfg.Engine.MaxConnections,
-		},
+// Compile compiles a loaded configuration with the contents of its files. It finds problems that package config
+// cannot, such as a certificate that does not match its key. The error is a config.Problems.
+func Compile(custom *CustomMiddlewares, cfg *config.Config, files Files) (*Plan, error) {
+	p := &Plan{
+		Log:          Log{LogLevels[cfg.Log.Level], cfg.Log.Format, cfg.Log.Path, cfg.Log.Failures},
+		AccessLog:    accessLogOf(cfg.AccessLog),
+		Metrics:      metricsOf(cfg.Metrics),
 		UpgradeDrain: time.Duration(cfg.Engine.UpgradeDrainTimeout),
-
-		Entrypoints: make(map[string]Entrypoint),
-		Routers:     make(map[string]Router),
-		Middlewares: make(map[MiddlewareKey]Middleware),
-		Services:    make(map[ServiceKey]Service),
-		UDPRouters:  make(map[string]UDPRouter),
-		TLS:         make(map[string]TLS),
-		Resolvers:   make(map[string]discovery.ResolverOptions),
-	}}
-	for _, name := range control.SortedKeys(cfg.TCP.Middlewares) {
-		c.plan.Middlewares[TCP.Key(name)] = middlewareOf(cfg.TCP.Middlewares[name])
+		BGP:          cfg.BGP,
+		TLS:          make(map[string]TLS),
+		Resolvers:    make(map[string]discovery.ResolverOptions),
+		Middlewares:  make(map[MiddlewareKey]Middleware),
+		Services:     make(map[ServiceKey]Service),
 	}
-	for _, name := range control.SortedKeys(cfg.TCP.Services) {
-		c.plan.Services[TCP.Key(name)] = c.service(name)
-	}
-	for _, name := range control.SortedKeys(cfg.TCP.Routers) {
-		c.plan.Routers[name] = c.router(name)
-	}
+	p.Start = Start{Admin: cfg.Admin.Address, Loops: cfg.Engine.Loops, MaxConnections: cfg.Engine.MaxConnections}
+	c := &compiler{cfg: cfg, files: files, custom: custom, plan: p}
+	c.udp, c.http = cmp.Or(cfg.UDP, &config.UDP{}), cmp.Or(cfg.HTTP, &config.HTTP{})
+	c.compileTCP()
 	c.compileUDP()
-	for _, name := range control.SortedKeys(cfg.EntryPoints) {
-		c.plan.Entrypoints[name] = c.entrypoint(name)
-	}
+	p.Entrypoints = compileEach(cfg.EntryPoints, c.entrypoint)
 	c.compileHTTP()
-	for name, p := range c.plan.Entrypoints {
-		if p.HTTP != nil { // HTTP connections have an idle timeout of their own
-			p.HTTP.Options.IdleTimeout = time.Duration(cfg.EntryPoints[name].Transport.RespondingTimeouts.StreamIdleTimeout)
-		}
+	c.compileCertificates()
+	p.ACME = c.acme()
+	p.Access = c.adminAccess()
+	if cfg.Cluster != nil {
+		p.Start.Cluster = c.cluster(cfg.Cluster)
+		p.Addresses, p.Witnesses = c.virtualIPs(), parseAddrs(cfg.Cluster.Witness...)
 	}
-	c.certificates()
-	c.plan.ACME = c.acme()
-	c.plan.Access, c.plan.Metrics = c.adminAccess(), metricsOf(c.cfg.Metrics)
-	c.plan.Start.Cluster = c.cluster()
-	c.plan.Addresses, c.plan.Witnesses = c.addresses(), witnessesOf(cfg.Cluster)
-	c.plan.BGP = cfg.BGP
-	c.plan.Tracing = c.tracing()
+	p.Tracing = c.tracing()
 	if len(c.problems) > 0 {
 		return nil, c.problems
 	}
-	c.plan.Missing = cfg.Missing()
+	p.Missing = cfg.Missing()
 	for _, w := range cfg.Warnings() {
-		c.plan.Warnings = append(c.plan.Warnings, w.Error())
+		p.Warnings = append(p.Warnings, w.Error())
 	}
-	return c.plan, nil
+	return p, nil
+}
+
+// compileEach compiles the objects of a section in the order of their names, so that problems have a stable order.
+func compileEach[C, P any](objects map[string]C, compile func(name string, object C) P) map[string]P {
+	out := make(map[string]P, len(objects))
+	for _, name := range control.SortedKeys(objects) {
+		out[name] = compile(name, objects[name])
+	}
+	return out
 }
 
 // fail records a problem with the value at a path of the configuration.
-func (c *compiler) fail(at string, message string, hint string) {
-	file, line, col := c.cfg.Position(at)
-	c.problems = append(c.problems, config.Problem{
-		File: file, Line: line, Col: col, Path: at, Message: message, Hint: hint,
-	})
+func (c *compiler) fail(at, message, hint string) {
+	p := config.Problem{Path: at, Message: message, Hint: hint}
+	p.File, p.Line, p.Col = c.cfg.Position(at)
+	c.problems = append(c.problems, p)
 }
 
-// LogLevels are the log levels by their configured names.
+// ok reports whether err is nil, and otherwise records it as a problem.
+func (c *compiler) ok(at string, err error) bool {
+	if err != nil {
+		c.fail(at, err.Error(), "")
+	}
+	return err == nil
+}
+
+// warn adds a warning to the plan, unless the plan has it already.
+func (c *compiler) warn(text, hint string) {
+	if text = fmt.Sprintf("%s (%s)", text, hint); !slices.Contains(c.plan.Warnings, text) {
+		c.plan.Warnings = append(c.plan.Warnings, text)
+	}
+}
+
+// rule parses the rule of the router at a path, and derives the priority if it is zero. An invalid rule yields nil.
+func (c *compiler) rule(at, text string, priority int) (rule.Expr, int) {
+	expr, err := rule.Parse(text)
+	if !c.ok(at+".rule", err) {
+		return nil, priority
+	}
+	return expr, cmp.Or(priority, rule.Priority(text, expr))
+}
+
+// LogLevels maps the names in the configuration to log levels.
 var LogLevels = map[string]slog.Level{
 	"debug": slog.LevelDebug, "info": slog.LevelInfo, "warn": slog.LevelWarn, "error": slog.LevelError,
 }
 
-func logPlanOf(l config.Log) Log {
-	return Log{Level: LogLevels[l.Level], Format: l.Format, Path: l.Path, Failures: l.Failures}
+// Check returns all problems of a loaded configuration, as a config.Problems. It reads the files that the
+// configuration refers to, but neither binds nor connects.
+func Check(middlewares map[string]MiddlewareFactory, cfg *config.Config) error {
+	_, err := readAndCompile(middlewares, cfg)
+	return err
 }
 
-// Check returns everything that is wrong with a loaded configuration, as a config.Problems. It reads the files that the
-// configuration names, and neither binds nor connects.
-func Check(middlewares map[string]MiddlewareFactory, cfg *config.Config) error {
-	contents, err := ReadFiles(cfg)
+func readAndCompile(middlewares map[string]MiddlewareFactory, cfg *config.Config) (*Plan, error) {
+	files, err := ReadFiles(cfg)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	_, err = Compile(&CustomMiddlewares{middlewares}, cfg, contents)
-	return err
+	return Compile(&CustomMiddlewares{middlewares}, cfg, files)
 }

@@ -2,7 +2,6 @@ package plan
 
 import (
 	"cmp"
-	"crypto/tls"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -13,39 +12,41 @@ import (
 	"github.com/weirlb/weir/config"
 	"github.com/weirlb/weir/internal/acme"
 	"github.com/weirlb/weir/internal/rule"
-	"github.com/weirlb/weir/l4"
 	"github.com/weirlb/weir/server/internal/control"
 )
 
-// acme plans which certificates weir gets itself.
+// acme compiles the certificate resolvers, and decides which certificates weir must obtain.
 func (c *compiler) acme() (p acme.Plan) {
 	for _, name := range control.SortedKeys(c.cfg.CertificatesResolvers) {
-		if a := c.cfg.CertificatesResolvers[name].ACME; a != nil && (a.HTTPChallenge != nil || a.TLSChallenge != nil || a.DNSChallenge != nil) {
+		a := c.cfg.CertificatesResolvers[name].ACME
+		if a != nil && (a.HTTPChallenge != nil || a.TLSChallenge != nil || a.DNSChallenge != nil) {
 			p.Resolvers = append(p.Resolvers, c.certificatesResolver(name, a))
 		}
 	}
 	if len(p.Resolvers) == 0 {
 		return p
 	}
-	var configured []*tls.Certificate
-	for _, own := range c.plan.Certificates {
-		if cert, err := own.Load(); err == nil { // certificates reports the others
-			configured = append(configured, cert)
+	var specs []acme.Spec
+	if at, g := c.cfg.TLS.DefaultGenerated(); g != nil {
+		p.DefaultName = strings.ToLower(g.Domain.Names()[0])
+		request := certificateRequest{at: at, resolver: g.Resolver, domains: []config.TLSDomain{g.Domain}}
+		specs = c.specs(p.Resolvers, request)
+	}
+	for _, r := range certificateRequests(c.cfg) {
+		if !r.passthrough {
+			specs = append(specs, c.specs(p.Resolvers, r)...)
 		}
 	}
-	index := NewCertificateIndex(configured)
-	if _, g := c.cfg.TLS.DefaultGenerated(); g != nil {
-		p.DefaultName = strings.ToLower(g.Domain.Names()[0])
-	}
-	p.Specs = acme.Consolidate(c.wantedCertificates(p.Resolvers), func(name string) bool { return len(index.ForName(name, true)) > 0 })
+	index := NewCertificateIndex(loadAll(c.plan.Certificates))
+	p.Specs = acme.Consolidate(specs, func(name string) bool { return len(index.ForName(name, true)) > 0 })
 	return p
 }
 
 func (c *compiler) certificatesResolver(name string, a *config.ACME) acme.Resolver {
 	at := "certificatesResolvers." + name + ".acme"
 	r := acme.Resolver{
-		Name: name, CA: a.CAServer, Email: a.Email, KeyType: a.KeyType, Profile: a.Profile, PreferredChain: a.PreferredChain,
-		SystemRoots: a.CASystemCertPool, ServerName: a.CAServerName,
+		Name: name, CA: a.CAServer, Email: a.Email, KeyType: a.KeyType, Profile: a.Profile,
+		PreferredChain: a.PreferredChain, SystemRoots: a.CASystemCertPool, ServerName: a.CAServerName,
 		Timeout: time.Duration(a.ClientTimeout), HeaderTimeout: time.Duration(a.ClientResponseHeaderTimeout),
 	}
 	r.Storage, r.TraefikFile = a.Directory()
@@ -53,11 +54,10 @@ func (c *compiler) certificatesResolver(name string, a *config.ACME) acme.Resolv
 		r.Storage = filepath.Join(stateDirectory(os.Getenv), "certificates")
 	}
 	if info, err := os.Stat(r.Storage); err == nil && !info.IsDir() {
-		c.fail(at+".storage", r.Storage+" is not a directory", "weir keeps a file for each certificate; the name of a file of Traefik's must end in .json")
+		c.fail(at+".storage", r.Storage+" is not a directory",
+			"weir stores one file per certificate; to import Traefik's storage file, its name must end in .json")
 	}
-	if len(a.CACertificates) > 0 {
-		r.Roots = c.caFiles(at+".caCertificates", a.CACertificates)
-	}
+	r.Roots = c.caFiles(at+".caCertificates", a.CACertificates)
 	if a.EAB != nil {
 		r.EAB = acme.EAB{KeyID: a.EAB.KID, HMAC: a.EAB.HMACEncoded}
 	}
@@ -72,86 +72,92 @@ func (c *compiler) certificatesResolver(name string, a *config.ACME) acme.Resolv
 	}
 	if d := a.DNSChallenge; d != nil {
 		r.DNS = &acme.DNSChallenge{
-			Provider: d.Provider, Resolvers: d.Servers(), Delay: time.Duration(max(d.Propagation.DelayBeforeChecks, d.DelayBeforeCheck)),
-			SkipChecks: d.Propagation.DisableChecks || d.DisablePropagationCheck, SkipAuthoritative: d.Propagation.DisableANSChecks,
+			Provider: d.Provider, Resolvers: d.Servers(), SkipAuthoritative: d.Propagation.DisableANSChecks,
+			Delay:      time.Duration(max(d.Propagation.DelayBeforeChecks, d.DelayBeforeCheck)),
+			SkipChecks: d.Propagation.DisableChecks || d.DisablePropagationCheck,
 		}
 		if known := acme.DNSProviders(); !slices.Contains(known, d.Provider) {
-			c.fail(at+".dnsChallenge.provider", fmt.Sprintf("weir has no DNS provider %q", d.Provider), "there are "+strings.Join(known, ", ")+"; exec runs a program of yours, and go build -tags alldns adds those of lego")
+			hint := "available: " + strings.Join(known, ", ") +
+				"; exec runs your own program, and go build -tags alldns adds lego's providers"
+			c.fail(at+".dnsChallenge.provider", fmt.Sprintf("unknown DNS provider %q", d.Provider), hint)
 		}
 	}
 	return r
 }
 
-// wantedCertificates returns what routers and entrypoints ask for, and the default certificate.
-func (c *compiler) wantedCertificates(resolvers []acme.Resolver) (all []acme.Spec) {
-	add := func(at, resolver string, domains []config.TLSDomain, e rule.Expr) {
-		i := slices.IndexFunc(resolvers, func(r acme.Resolver) bool { return r.Name == resolver })
-		if i < 0 {
-			return
-		}
-		var sets [][]string
-		for _, d := range domains {
-			sets = append(sets, d.Names())
-		}
-		if len(domains) == 0 {
-			sets = slices.Collect(slices.Chunk(hostNames(e), resolvers[i].MaxNames()))
-			if len(sets) == 0 {
-				c.warn(at+": no certificate is ordered, because the rule names no host", "write tls.domains")
-			}
-		}
-		for _, names := range sets {
-			if wild := slices.IndexFunc(names, func(n string) bool { return strings.HasPrefix(n, "*.") }); wild >= 0 && !resolvers[i].SupportsWildcards() {
-				c.warn(fmt.Sprintf("%s: no certificate is ordered for %s", at, names[wild]), "CAs give wildcards only for dnsChallenge, which the resolver "+resolver+" does not have")
-				continue
-			}
-			all = append(all, acme.NewSpec(resolver, names))
+// certificateRequest is the use of a certificate resolver by a router, or for the default certificate.
+type certificateRequest struct {
+	at, resolver, rule string
+	domains            []config.TLSDomain // if empty, the rule's hosts are used
+	passthrough        bool
+}
+
+// certificateRequests returns the requests of all routers that name a certificate resolver.
+func certificateRequests(cfg *config.Config) (all []certificateRequest) {
+	for _, name := range control.SortedKeys(cfg.TCP.Routers) {
+		r := cfg.TCP.Routers[name]
+		if t := r.TLS; t != nil && t.CertResolver != "" {
+			all = append(all, certificateRequest{
+				"tcp.routers." + name, t.CertResolver, r.Rule, t.Domains, t.Passthrough,
+			})
 		}
 	}
-	if at, g := c.cfg.TLS.DefaultGenerated(); g != nil {
-		add(at, g.Resolver, []config.TLSDomain{g.Domain}, nil)
-	}
-	for _, name := range control.SortedKeys(c.plan.Routers) {
-		if p := c.plan.Routers[name]; p.TLS == l4.Terminate {
-			t := c.cfg.TCP.Routers[name].TLS
-			add("tcp.routers."+name, t.CertResolver, t.Domains, p.Rule)
-		}
-	}
-	if c.cfg.HTTP == nil {
-		return all
-	}
-	for _, name := range control.SortedKeys(c.cfg.HTTP.Routers) {
-		r := c.cfg.HTTP.Routers[name]
+	for _, name := range control.SortedKeys(cmp.Or(cfg.HTTP, &config.HTTP{}).Routers) {
+		r := cfg.HTTP.Routers[name]
 		for _, entrypoint := range r.EntryPoints {
-			if t := c.cfg.RouterTLS(r, entrypoint); t != nil {
-				add("http.routers."+name, t.CertResolver, t.Domains, c.plan.HTTP.Routers[name].Rule)
+			if t := cfg.RouterTLS(r, entrypoint); t != nil && t.CertResolver != "" {
+				all = append(all, certificateRequest{"http.routers." + name, t.CertResolver, r.Rule, t.Domains, false})
 			}
 		}
 	}
 	return all
 }
 
-// warn adds a warning that only the compiler can find.
-func (c *compiler) warn(text, hint string) {
-	if text = fmt.Sprintf("%s (%s)", text, hint); !slices.Contains(c.plan.Warnings, text) {
-		c.plan.Warnings = append(c.plan.Warnings, text)
+// names returns the names of each requested certificate. The hosts of a rule are split into groups of at most limit.
+func (r certificateRequest) names(limit int) (sets [][]string) {
+	for _, d := range r.domains {
+		sets = append(sets, d.Names())
 	}
-}
-
-// hostNames returns the hosts for which a rule can match, none if it can match for any.
-func hostNames(e rule.Expr) (names []string) {
-	hosts, _ := rule.Hosts(e)
+	expr, err := rule.Parse(r.rule)
+	if len(sets) > 0 || err != nil {
+		return sets
+	}
+	var names []string
+	hosts, _ := rule.Hosts(expr)
 	for _, h := range hosts {
 		if h.Kind == rule.Exact || h.Kind == rule.Wildcard {
 			names = append(names, h.Name)
 		}
 	}
-	return names
+	return slices.Collect(slices.Chunk(names, limit))
 }
 
-// answersChallenges reports whether a CA asks at an entrypoint, which therefore speaks HTTP even without routers.
-func (c *compiler) answersChallenges(entrypoint string) bool {
+// specs returns the certificates to order for a request, and warns about those that cannot be ordered.
+func (c *compiler) specs(resolvers []acme.Resolver, r certificateRequest) (all []acme.Spec) {
+	i := slices.IndexFunc(resolvers, func(known acme.Resolver) bool { return known.Name == r.resolver })
+	if i < 0 {
+		return nil
+	}
+	sets := r.names(resolvers[i].MaxNames())
+	if len(sets) == 0 {
+		c.warn(r.at+": no certificate is ordered, because the rule names no host", "set tls.domains")
+	}
+	for _, names := range sets {
+		wildcard := slices.IndexFunc(names, func(n string) bool { return strings.HasPrefix(n, "*.") })
+		if wildcard >= 0 && !resolvers[i].SupportsWildcards() {
+			c.warn(r.at+": no certificate is ordered for "+names[wildcard],
+				"wildcard certificates require dnsChallenge, which the resolver "+r.resolver+" does not have")
+			continue
+		}
+		all = append(all, acme.NewSpec(r.resolver, names))
+	}
+	return all
+}
+
+// servesChallenges reports whether an entrypoint receives HTTP-01 challenges, and so serves HTTP even without routers.
+func (c *compiler) servesChallenges(entrypoint string) bool {
 	for _, r := range c.cfg.CertificatesResolvers {
-		if r.ACME != nil && r.ACME.HTTPChallenge != nil && cmp.Or(r.ACME.HTTPChallenge.EntryPoint, " ") == entrypoint {
+		if a := r.ACME; a != nil && a.HTTPChallenge != nil && cmp.Or(a.HTTPChallenge.EntryPoint, " ") == entrypoint {
 			return true
 		}
 	}

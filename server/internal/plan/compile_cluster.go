@@ -16,25 +16,20 @@ import (
 	"github.com/weirlb/weir/discovery"
 )
 
-// Cluster is this process as a node of a cluster.
+// Cluster holds the settings of this process as a node of a cluster.
 type Cluster struct {
 	Name, Node      string
-	Bind, Advertise netip.AddrPort // advertise is zero if it equals bind
+	Bind, Advertise netip.AddrPort // Advertise is zero if it equals Bind
 	Join            []string
 	Keys            [][]byte
 	Profile         cluster.Profile
 	StateFile       string
-	Resolver        discovery.ResolverOptions // for the names in join
+	Resolver        discovery.ResolverOptions // for the host names in Join
 }
 
-// cluster plans the section cluster, nil if there is none.
-func (c *compiler) cluster() *Cluster {
-	n := c.cfg.Cluster
-	if n == nil {
-		return nil
-	}
+func (c *compiler) cluster(n *config.Cluster) *Cluster {
 	p := &Cluster{
-		Name: n.Name, Node: n.Node, Join: slices.Clone(n.Join), Profile: cluster.Profile(n.Profile), StateFile: n.StateFile,
+		Name: n.Name, Node: n.Node, Join: slices.Clone(n.Join), Profile: cluster.Profile(n.Profile),
 		Resolver: c.resolverOptions(""),
 	}
 	if p.Node == "" {
@@ -43,7 +38,7 @@ func (c *compiler) cluster() *Cluster {
 			c.fail("cluster.node", "missing, and the host name cannot be read: "+err.Error(), "set cluster.node")
 		}
 	}
-	p.Bind, _ = netip.ParseAddrPort(n.Bind) // config has parsed it
+	p.Bind, _ = netip.ParseAddrPort(n.Bind) // package config has validated it
 	if addr, err := netip.ParseAddr(n.Advertise); err == nil {
 		p.Advertise = netip.AddrPortFrom(addr, 0)
 	} else if n.Advertise != "" {
@@ -51,71 +46,63 @@ func (c *compiler) cluster() *Cluster {
 	}
 	if n.KeyFile != "" {
 		keys, err := config.ParseClusterKeys(n.KeyFile, c.files[n.KeyFile])
-		var problems config.Problems
-		if errors.As(err, &problems) {
+		if problems, ok := errors.AsType[config.Problems](err); ok {
 			c.problems = append(c.problems, problems...)
 		}
 		p.Keys = keys
 	}
-	if p.StateFile == "" {
-		p.StateFile = defaultStateFile(p.Name, p.Node, os.Getenv)
-	}
+	p.StateFile = cmp.Or(n.StateFile, defaultStateFile(p.Name, p.Node, os.Getenv))
 	return p
 }
 
-// defaultStateFile returns where a node saves its state if stateFile is not configured. Names may contain any printable character
-// and are escaped.
+// defaultStateFile is the default of cluster.stateFile. It escapes the names, which may have any printable character.
 func defaultStateFile(name, node string, env func(string) string) string {
 	return filepath.Join(stateDirectory(env), "cluster-"+url.PathEscape(name)+"-"+url.PathEscape(node)+".json")
 }
 
-// stateDirectory returns where weir keeps what must survive a restart.
+// stateDirectory returns the directory for state that must survive a restart.
 func stateDirectory(env func(string) string) string {
-	dir, _, _ := strings.Cut(env("STATE_DIRECTORY"), ":") // set by systemd, for this service alone
-	switch {
-	case dir != "":
-	case os.Geteuid() == 0:
-		dir = "/var/lib/weir"
-	default:
-		dir = filepath.Join(cmp.Or(env("XDG_STATE_HOME"), filepath.Join(env("HOME"), ".local", "state")), "weir")
+	if dir, _, _ := strings.Cut(env("STATE_DIRECTORY"), ":"); dir != "" { // systemd sets it for this service
+		return dir
 	}
-	return dir
+	if os.Geteuid() == 0 {
+		return "/var/lib/weir"
+	}
+	return filepath.Join(cmp.Or(env("XDG_STATE_HOME"), filepath.Join(env("HOME"), ".local", "state")), "weir")
 }
 
-// resolver plans a resolver that a source uses and returns its key in plan.resolvers. Unused resolvers are not planned.
+// resolver adds a DNS resolver to the plan on its first use, and returns its key in Plan.Resolvers.
 func (c *compiler) resolver(name string) (key string) {
 	key = cmp.Or(name, "default")
-	if _, done := c.plan.Resolvers[key]; done {
-		return key
+	if _, done := c.plan.Resolvers[key]; !done {
+		c.plan.Resolvers[key] = c.resolverOptions(name)
 	}
-	c.plan.Resolvers[key] = c.resolverOptions(name)
 	return key
 }
 
-// resolverOptions returns the options of a resolver, the default one if name is empty.
+// resolverOptions returns the options of a DNS resolver. An empty name means the default resolver.
 func (c *compiler) resolverOptions(name string) discovery.ResolverOptions {
 	r := c.cfg.Resolver(name)
 	o := discovery.ResolverOptions{
 		Nameservers: slices.Clone(r.Nameservers), Transport: transports[r.Transport], ServerName: r.ServerName,
-		Timeout: time.Duration(r.Timeout), Attempts: r.Attempts, MinTTL: time.Duration(r.MinTTL), MaxTTL: time.Duration(r.MaxTTL),
-		Search: r.Search,
+		Timeout: time.Duration(r.Timeout), Attempts: r.Attempts, Search: r.Search,
+		MinTTL: time.Duration(r.MinTTL), MaxTTL: time.Duration(r.MaxTTL),
 	}
-	if _, err := discovery.NewResolver(o); err != nil {
-		c.fail("resolvers."+cmp.Or(name, "default"), err.Error(), "")
-	}
+	_, err := discovery.NewResolver(o)
+	c.ok("resolvers."+cmp.Or(name, "default"), err)
 	return o
 }
 
 var transports = map[string]discovery.Transport{"udp": discovery.UDP, "tcp": discovery.TCP, "tls": discovery.TLS}
 
-// resolverFor creates a planned resolver to check a source with, nil if the source needs none.
-func (c *compiler) resolverFor(key string) *discovery.Resolver {
+// newResolver creates a resolver of the plan for validating a source. It returns nil if key is empty.
+func (c *compiler) newResolver(key string) *discovery.Resolver {
 	if key == "" {
 		return nil
 	}
 	r, err := discovery.NewResolver(c.plan.Resolvers[key])
 	if err != nil {
-		r, _ = discovery.NewResolver(discovery.ResolverOptions{}) // reported already
+		r, _ = discovery.NewResolver(discovery.ResolverOptions{}) // resolverOptions has reported the error
 	}
 	return r
 }

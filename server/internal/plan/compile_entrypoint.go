@@ -6,91 +6,87 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/config"
+	"github.com/weirlb/weir/internal/network/vip"
 	"github.com/weirlb/weir/l4"
 	"github.com/weirlb/weir/l4/peek"
 	"github.com/weirlb/weir/server/internal/control"
 )
 
-func (c *compiler) entrypoint(name string) Entrypoint {
-	e := c.cfg.EntryPoints[name]
+func (c *compiler) entrypoint(name string, e *config.EntryPoint) Entrypoint {
+	listen := e.Listen()
 	p := Entrypoint{
-		Addrs: AddressesOf(e.Listen()),
+		Addrs: AddressesOf(listen),
 		Options: l4.EntrypointOptions{
-			Proxy:          proxyOf(e.ProxyProtocol),
-			SniffTimeout:   time.Duration(e.Transport.SniffTimeout),
-			IdleTimeout:    time.Duration(e.Transport.IdleTimeout),
-			MaxConnections: e.MaxConnections,
-			MaxAge:         time.Duration(e.Transport.MaxConnectionAge),
-			StartTLS:       peek.StartTLSNames[e.Protocol],
-
+			SniffTimeout:      time.Duration(e.Transport.SniffTimeout),
+			IdleTimeout:       time.Duration(e.Transport.IdleTimeout),
+			MaxConnections:    e.MaxConnections,
+			MaxAge:            time.Duration(e.Transport.MaxConnectionAge),
+			StartTLS:          peek.StartTLSNames[e.Protocol],
 			KeepClientAddress: e.KeepClientAddress,
 			NoAlerts:          !c.cfg.AlertsTLSClients(),
 		},
 		AcceptGrace: time.Duration(e.Transport.LifeCycle.RequestAcceptGraceTimeout),
 		Grace:       time.Duration(e.Transport.LifeCycle.GraceTimeOut),
-		UDP:         c.udpEntrypoint(name),
 	}
-	p.HTTP3 = http3PlanOf(e)
-	p.Absent = isVirtual(c.cfg.Cluster, e.Listen().Addr)
+	p.Absent = slices.ContainsFunc(VirtualIPs(c.cfg.Cluster), func(a vip.Address) bool {
+		return a.Has(listen.Addr.Unmap())
+	})
+	if proxy := e.ProxyProtocol; proxy != nil {
+		p.Options.Proxy = l4.ProxyOptions{Trusted: trusted(proxy.TrustedIPs, proxy.Insecure), Require: proxy.Require}
+	}
+	if e.HTTP3 != nil {
+		p.HTTP3 = &HTTP3{e.HTTP3.AdvertisedPort, e.HTTP3.EarlyData}
+	}
+	if listen.Network == "udp" {
+		p.UDP = c.udpEntrypoint(name, e)
+	}
 	for _, router := range control.SortedKeys(c.cfg.TCP.Routers) {
 		if slices.Contains(c.cfg.TCP.Routers[router].EntryPoints, name) {
 			p.Routers = append(p.Routers, router)
 		}
 	}
 	if e.ForwardsInKernel() {
-		p.Kernel = c.kernelPlan(p, e)
+		p.Kernel = c.kernel(p, e)
 	}
 	return p
 }
 
-// Kernel plans what the kernel does at an entrypoint, nil if that has no router. config allows one at most.
-func (c *compiler) kernelPlan(p Entrypoint, e *config.EntryPoint) *Kernel {
+// kernel compiles kernel forwarding. It returns nil if the entrypoint has no router; package config allows at most one.
+func (c *compiler) kernel(p Entrypoint, e *config.EntryPoint) *Kernel {
 	k := &Kernel{KeepClient: e.KeepClientAddress, Direct: e.DirectServerReturn, NoEvents: !e.HasConntrackEvents()}
 	switch {
 	case p.UDP != nil && len(p.UDP.Routers) > 0:
-		k.Router, k.Service = p.UDP.Routers[0], UDP.Key(c.udp.Routers[p.UDP.Routers[0]].Service)
+		k.Router, k.Service = p.UDP.Routers[0], c.plan.UDPRouters[p.UDP.Routers[0]].Service
 	case len(p.Routers) > 0:
-		k.Router, k.Service = p.Routers[0], TCP.Key(c.cfg.TCP.Routers[p.Routers[0]].Service)
+		k.Router, k.Service = p.Routers[0], c.plan.Routers[p.Routers[0]].Service
 	default:
 		return nil
 	}
 	return k
 }
 
-// AddressesOf returns the addresses of a port range.
-func AddressesOf(l config.Listen) []netip.AddrPort {
-	var addrs []netip.AddrPort
+// AddressesOf returns one address for each port of a listen address.
+func AddressesOf(l config.Listen) (addrs []netip.AddrPort) {
 	for port := int(l.First); port <= int(l.Last); port++ {
 		addrs = append(addrs, netip.AddrPortFrom(l.Addr, uint16(port)))
 	}
 	return addrs
 }
 
-func proxyOf(p *config.ProxyProtocol) l4.ProxyOptions {
-	switch {
-	case p == nil:
-		return l4.ProxyOptions{}
-	case p.Insecure:
-		return l4.ProxyOptions{Trusted: anyAddress(), Require: p.Require}
+// trusted returns a copy of trustedIPs, or prefixes for all addresses if insecure is set.
+func trusted(listed []netip.Prefix, insecure bool) []netip.Prefix {
+	if insecure {
+		return []netip.Prefix{netip.MustParsePrefix("0.0.0.0/0"), netip.MustParsePrefix("::/0")}
 	}
-	return l4.ProxyOptions{Trusted: slices.Clone(p.TrustedIPs), Require: p.Require}
+	return slices.Clone(listed)
 }
 
-// anyAddress returns prefixes that contain all addresses.
-func anyAddress() []netip.Prefix {
-	return []netip.Prefix{netip.PrefixFrom(netip.IPv4Unspecified(), 0), netip.PrefixFrom(netip.IPv6Unspecified(), 0)}
-}
-
-// relayedFlowTimeout ends the idle flows of the relay before the kernel forgets them, which takes 30 s by default, and forwards the next datagram
-// itself. It would drop the server's replies as long as the relay has a socket with the client's address.
+// relayedFlowTimeout ends an idle relayed flow before its conntrack entry expires, by default after 30 s. From then on,
+// the kernel forwards the client's datagrams itself, and would drop the server's replies while the relay still has a
+// socket with the client's address.
 const relayedFlowTimeout = 25 * time.Second
 
-// udpEntrypointState plans the UDP side of an entrypoint, nil if it is one for TCP.
-func (c *compiler) udpEntrypoint(name string) *UDPEntrypoint {
-	e := c.cfg.EntryPoints[name]
-	if e.Listen().Network != "udp" {
-		return nil
-	}
+func (c *compiler) udpEntrypoint(name string, e *config.EntryPoint) *UDPEntrypoint {
 	p := &UDPEntrypoint{Options: l4.UDPOptions{
 		IdleTimeout:       time.Duration(e.UDP.Timeout),
 		MaxFlows:          e.UDP.MaxSessions,
@@ -109,15 +105,8 @@ func (c *compiler) udpEntrypoint(name string) *UDPEntrypoint {
 	return p
 }
 
-// HTTP3 says how an entrypoint serves HTTP/3.
+// HTTP3 holds the HTTP/3 settings of an entrypoint.
 type HTTP3 struct {
-	AdvertisedPort int // 0 = that of the entrypoint
+	AdvertisedPort int // zero means the entrypoint's port
 	EarlyData      bool
-}
-
-func http3PlanOf(e *config.EntryPoint) *HTTP3 {
-	if e.HTTP3 == nil {
-		return nil
-	}
-	return &HTTP3{e.HTTP3.AdvertisedPort, e.HTTP3.EarlyData}
 }

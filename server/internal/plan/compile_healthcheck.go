@@ -18,31 +18,28 @@ import (
 	"github.com/weirlb/weir/upstream"
 )
 
-// check plans a health check. version is that of the PROXY header that the service sends; 0 = none. A check of the same port needs
-// the header, too; one of another port does not.
-func (c *compiler) check(at string, h *config.HealthCheck, version int) *HealthCheck {
-	p := checkOf(h)
+// check compiles the health check of a TCP or UDP service.
+func (c *compiler) check(at string, h *config.HealthCheck, proxyVersion int) *HealthCheck {
+	p := baseCheck(h, proxyVersion)
 	p.Params.Login = health.Login{User: h.User, Password: c.password(h.PasswordFile), Database: h.Database}
 	p.Params.Role = health.RoleCheck{Want: health.Role(h.Role), MaxLag: time.Duration(h.MaxLag), Fall: h.Fall}
 	if s := h.Sentinel; s != nil {
-		p.Params.Role.Sentinel = health.Sentinel{Master: s.Master, Servers: s.Servers, User: s.User, Password: c.password(s.PasswordFile)}
-		if p.Params.Role.Sentinel.DetectTLS = s.TLS == nil; s.TLS != nil && *s.TLS {
-			p.Params.Role.Sentinel.TLS = &health.TLS{Verify: true} // prober replaces it by the service's settings, if there are any
+		p.Params.Role.Sentinel = health.Sentinel{
+			Master: s.Master, Servers: s.Servers, User: s.User, Password: c.password(s.PasswordFile),
+			DetectTLS: s.TLS == nil,
+		}
+		if s.TLS != nil && *s.TLS {
+			p.Params.Role.Sentinel.TLS = &health.TLS{Verify: true} // NewProber prefers the service's TLS settings
 		}
 	}
-	if h.Port == 0 {
-		p.Params.ProxyProtocol = version
-	}
-	p.spec = specOf(h, p)
 	switch h.Type {
 	case "dns":
 		p.Params.DNS = health.DNS{Name: h.Name, RecordType: h.RecordType}
 	case "tcp", "tls", "udp":
-		p.Params.Exchange = health.SendExpect{Send: c.payload(at+".send", h.Send), Expect: c.payload(at+".expect", h.Expect)}
+		p.Params.Exchange.Send = c.payload(at+".send", h.Send)
+		p.Params.Exchange.Expect = c.payload(at+".expect", h.Expect)
 	case "http", "patroni", "tftp":
-		p.Params.HTTP = health.HTTP{
-			Method: h.Method, Path: h.Path, Host: h.Hostname, Headers: headersOf(h.Headers), Status: h.Status,
-		}
+		p.Params.HTTP = checkRequest(h)
 	}
 	switch {
 	case h.Type == "tls":
@@ -50,19 +47,23 @@ func (c *compiler) check(at string, h *config.HealthCheck, version int) *HealthC
 	case (h.Type == "http" || h.Type == "patroni") && h.Scheme == "https":
 		p.Params.TLS = &health.TLS{} // the prober takes the server name from Host
 	}
-	if _, err := health.New(p.Kind, p.Params); err != nil {
-		c.fail(at, err.Error(), "")
-	}
-	return p
+	return c.finishCheck(at, h, p)
 }
 
-// password returns the content of a file without the end of its line.
+// password returns the content of a file without trailing line breaks.
 func (c *compiler) password(file string) string {
 	return strings.TrimRight(string(c.files[file]), "\r\n")
 }
 
-// checkOf returns the settings that all health checks have.
-func checkOf(h *config.HealthCheck) *HealthCheck {
+func checkRequest(h *config.HealthCheck) health.HTTP {
+	return health.HTTP{
+		Method: h.Method, Path: h.Path, Host: h.Hostname, Headers: headersOf(h.Headers), Status: h.Status,
+	}
+}
+
+// baseCheck returns the settings that all health checks have. proxyVersion is the version of the PROXY header that the
+// service sends, or zero. A check sends the header only if it uses the service's port.
+func baseCheck(h *config.HealthCheck, proxyVersion int) *HealthCheck {
 	p := &HealthCheck{
 		Kind:   h.Type,
 		Params: health.Params{Port: uint16(h.Port)},
@@ -73,64 +74,53 @@ func checkOf(h *config.HealthCheck) *HealthCheck {
 			Timeout:           time.Duration(h.Timeout),
 			Rise:              h.Rise,
 			Fall:              h.Fall,
-			Jitter:            h.Jitter,
+			Jitter:            cmp.Or(h.Jitter, -1), // for package health, zero means the default
 		},
 	}
-	if h.Jitter == 0 {
-		p.Options.Jitter = -1 // health.Options uses a default for 0
+	if h.Port == 0 {
+		p.Params.ProxyProtocol = proxyVersion
 	}
 	return p
 }
 
-// specOf describes everything that affects the result of a probe.
-func specOf(h *config.HealthCheck, p *HealthCheck) string {
-	text, err := json.Marshal(h)
-	if err != nil {
-		text = fmt.Append(nil, err) // not reached: all of it can be marshalled
-	}
-	spec := fmt.Sprintf("%s %s proxy=%d", p.Kind, text, p.Params.ProxyProtocol)
+// finishCheck validates a check and sets its spec. Nodes compare specs, so the format must not change.
+func (c *compiler) finishCheck(at string, h *config.HealthCheck, p *HealthCheck) *HealthCheck {
+	text, _ := json.Marshal(h) // all its fields can be encoded
+	p.spec = fmt.Sprintf("%s %s proxy=%d", p.Kind, text, p.Params.ProxyProtocol)
 	if t := p.tls; t != nil {
-		spec += fmt.Sprintf(" tls=%q,%t,%x,%d,%d,%d", t.serverName, t.insecure, sha256.Sum256(t.rootCAs), t.min, t.max, len(t.certificates))
+		p.spec += fmt.Sprintf(" tls=%q,%t,%x,%d,%d,%d",
+			t.serverName, t.insecure, sha256.Sum256(t.rootCAs), t.min, t.max, len(t.certificates))
 	}
-	return spec
+	_, err := health.New(p.Kind, p.Params)
+	c.ok(at, err)
+	return p
 }
 
-// httpCheck plans a health check of HTTP backends. Unless the check says otherwise, it connects as requests do.
+// httpCheck compiles the health check of an HTTP service. By default, the check connects in the same way as requests.
 func (c *compiler) httpCheck(at string, h *config.HealthCheck, t Transport) *HealthCheck {
-	p := checkOf(h)
-	if h.Port == 0 {
-		p.Params.ProxyProtocol = t.ProxyProtocol
-	}
-	if h.Type == "http" {
-		p.Params.HTTP = health.HTTP{
-			Method: h.Method, Path: h.Path, Host: h.Hostname, Headers: headersOf(h.Headers), Status: h.Status,
-			FollowRedirects: h.FollowRedirects == nil || *h.FollowRedirects,
-			HTTP2:           t.HTTP2 == exchange.OnlyHTTP2 && h.Scheme == "" && h.Port == 0,
-			HTTP1:           t.TLS != nil && t.HTTP2 == exchange.NoHTTP2,
-		}
-	}
-	if h.Type == "grpc" {
+	p := baseCheck(h, t.ProxyProtocol)
+	switch h.Type {
+	case "http":
+		p.Params.HTTP = checkRequest(h)
+		p.Params.HTTP.FollowRedirects = h.FollowRedirects == nil || *h.FollowRedirects
+		p.Params.HTTP.HTTP2 = t.HTTP2 == exchange.OnlyHTTP2 && h.Scheme == "" && h.Port == 0
+		p.Params.HTTP.HTTP1 = t.TLS != nil && t.HTTP2 == exchange.NoHTTP2
+	case "grpc":
 		p.Params.GRPC = health.GRPC{Host: h.Hostname, Service: h.Service}
 	}
 	if h.Scheme == "https" || h.Scheme == "" && t.TLS != nil {
 		p.tls = cmp.Or(t.TLS, &ClientTLS{insecure: true})
 		p.Params.TLS = &health.TLS{}
 	}
-	p.spec = specOf(h, p)
-	if _, err := health.New(p.Kind, p.Params); err != nil {
-		c.fail(at, err.Error(), "")
-	}
-	return p
+	return c.finishCheck(at, h, p)
 }
 
-func (c *compiler) payload(at, written string) []byte {
-	if written == "" {
+func (c *compiler) payload(at, text string) []byte {
+	if text == "" {
 		return nil
 	}
-	b, err := health.ParsePayload(written)
-	if err != nil {
-		c.fail(at, err.Error(), "")
-	}
+	b, err := health.ParsePayload(text)
+	c.ok(at, err)
 	return b
 }
 
@@ -145,7 +135,7 @@ func headersOf(headers map[string]string) http.Header {
 	return out
 }
 
-// Role returns the type of the check and the role that it requires; empty = it requires none.
+// Role returns the type of the check and the role that it requires, or "" if it requires no role.
 func (c *HealthCheck) Role() string {
 	if c == nil || c.Params.Role.Want == "" {
 		return ""
@@ -153,7 +143,7 @@ func (c *HealthCheck) Role() string {
 	return c.Kind + " " + string(c.Params.Role.Want)
 }
 
-// AsksNewRole reports whether the check requires another role than the one before.
+// AsksNewRole reports whether the check requires a role that differs from before, an earlier result of Role.
 func (c *HealthCheck) AsksNewRole(before string) bool { return c.Role() != "" && c.Role() != before }
 
 // SpecFor returns the hash of all settings that affect the result of a probe of e.
@@ -164,12 +154,12 @@ func (c *HealthCheck) SpecFor(e upstream.Endpoint) uint64 {
 	return cluster.SpecOf(fmt.Sprintf("%s port=%d", c.spec, e.CheckPort))
 }
 
-// NewProber returns the prober for backends with the host name and check port of e. Unless the check sets a host, a backend with a name gets that
-// name as Host, as in requests, and as TLS server name. shared is what role checks share.
+// NewProber returns the prober for backends with the host name and check port of e. As in requests, the host name is
+// the default Host header and TLS server name. shared has the state that all role checks share.
 func (c *HealthCheck) NewProber(e upstream.Endpoint, shared health.RoleCheck) (health.Prober, error) {
 	params := c.Params
 	params.Role.Sessions, params.Role.Peers = shared.Sessions, shared.Peers
-	if e.CheckPort != 0 { // another service of the server, as with healthCheck.port
+	if e.CheckPort != 0 { // like healthCheck.port, this is another service on the server
 		params.Port, params.ProxyProtocol, params.HTTP.HTTP2 = e.CheckPort, 0, false
 	}
 	if host := e.Host; host != "" {
@@ -189,7 +179,8 @@ func (c *HealthCheck) NewProber(e upstream.Endpoint, shared health.RoleCheck) (h
 	if c.tls != nil {
 		t := NewClientTLS(c.tls)
 		transport := health.TLS{
-			ServerName: t.ServerName, InsecureSkipVerify: t.InsecureSkipVerify, RootCAs: t.RootCAs, Certificates: t.Certificates, Verify: true,
+			ServerName: t.ServerName, InsecureSkipVerify: t.InsecureSkipVerify, Verify: true,
+			RootCAs: t.RootCAs, Certificates: t.Certificates,
 		}
 		if s := &params.Role.Sentinel; s.DetectTLS || s.TLS != nil {
 			s.TLS = &transport

@@ -15,9 +15,10 @@ func (c *compiler) httpService(name string, s *config.HTTPService) (p HTTPServic
 	at := "http.services." + name
 	switch {
 	case s.LoadBalancer != nil:
-		c.httpPool(at+".loadBalancer", name, s.LoadBalancer, &p)
+		p.Pool, p.Balancer = c.httpPool(at+".loadBalancer", s.LoadBalancer)
 	case s.Weighted != nil:
-		p.Weighted = &HTTPWeighted{childrenOf(s.Weighted.Services), c.sticky(at+".weighted", s.Weighted.Sticky), s.Weighted.KeepShares}
+		w := s.Weighted
+		p.Weighted = &HTTPWeighted{childrenOf(w.Services), c.sticky(at+".weighted", w.Sticky), w.KeepShares}
 	case s.HighestRandomWeight != nil:
 		p.Highest = childrenOf(s.HighestRandomWeight.Services)
 	case s.Failover != nil:
@@ -27,7 +28,10 @@ func (c *compiler) httpService(name string, s *config.HTTPService) (p HTTPServic
 			p.Failover.Statuses = slices.Clone(e.Status)
 		}
 	case s.Reply != nil:
-		p.Reply = &exchange.Reply{Status: s.Reply.Status, ContentType: s.Reply.ContentType, Body: s.Reply.Body, TerminatingStatus: s.Reply.TerminatingStatus}
+		p.Reply = &exchange.Reply{
+			Status: s.Reply.Status, ContentType: s.Reply.ContentType, Body: s.Reply.Body,
+			TerminatingStatus: s.Reply.TerminatingStatus,
+		}
 	case s.Admin != nil:
 		p.Admin = &admin.Routed{Serves: s.Admin.Serves, BasePath: s.Admin.BasePath}
 		c.plan.HTTP.Middlewares[adminPagesName(name)] = HTTPMiddleware{admin: p.Admin}
@@ -48,50 +52,41 @@ func childrenOf(services []config.WeightedService) (children []Child) {
 	return children
 }
 
-// sticky plans the cookie of a service, nil if it has none. at is the path of the service.
+// sticky compiles the sticky cookie of the service at a path. It returns nil if there is no cookie.
 func (c *compiler) sticky(at string, s *config.Sticky) *Sticky {
 	if s == nil || s.Cookie == nil {
 		return nil
 	}
 	k := s.Cookie
 	p := &Sticky{Cookie: exchange.Cookie{
-		Name: k.Name, Path: k.Path, Domain: k.Domain, Secure: k.Secure, HTTPOnly: k.HTTPOnly, SameSite: k.SameSite, MaxAge: k.MaxAge,
+		Name: k.Name, Path: k.Path, Domain: k.Domain, Secure: k.Secure, HTTPOnly: k.HTTPOnly,
+		SameSite: k.SameSite, MaxAge: k.MaxAge,
 	}}
 	if k.KeyFile != "" {
-		if p.Key = bytes.TrimSpace(c.files[k.KeyFile]); len(p.Key) < exchange.MinStickyKey {
-			c.fail(at+".sticky.cookie.keyFile", fmt.Sprintf("%s has %d bytes; a key needs at least %d", k.KeyFile, len(p.Key), exchange.MinStickyKey),
-				"make a key with: openssl rand -base64 32")
-		}
+		p.Key = c.secretFile(at+".sticky.cookie.keyFile", k.KeyFile, exchange.MinStickyKey)
 	}
 	return p
 }
 
-// Transport says how to connect to HTTP backends.
+// secretFile returns the key in a file, and checks its length.
+func (c *compiler) secretFile(at, file string, minBytes int) []byte {
+	key := bytes.TrimSpace(c.files[file])
+	if len(key) < minBytes {
+		c.fail(at, fmt.Sprintf("%s is too short: a key needs at least %d bytes, not %d", file, minBytes, len(key)),
+			"create a key with: openssl rand -base64 32")
+	}
+	return key
+}
+
+// Transport says how to connect to HTTP servers.
 type Transport struct {
-	TLS             *ClientTLS // nil = plaintext
-	MaxIdle         int        // idle connections to each backend, for all event loops together
+	TLS             *ClientTLS // nil means plaintext
+	MaxIdle         int        // idle connections per server, for all event loops together
 	IdleTimeout     time.Duration
 	ResponseTimeout time.Duration
 	MaxRequests     int
-	ProxyProtocol   int // version of the PROXY header; 0 = none
+	ProxyProtocol   int // version of the PROXY header; zero means no header
 	HTTP2           exchange.HTTP2
 	PingAfter       time.Duration
 	PingTimeout     time.Duration
-}
-
-// below plans the routers below another one at an entrypoint. Its middlewares come before theirs.
-func below(above HTTPRoute, h *config.HTTP) (layer []HTTPRoute) {
-	router := h.Routers[above.Router]
-	if router.Service != "" { // the one that is left out because of an error answers itself
-		return nil
-	}
-	for _, name := range router.Below {
-		at := HTTPRoute{
-			Router: name, TLSKey: above.TLSKey,
-			Middlewares: slices.Concat(above.Middlewares, h.Unchained(h.Routers[name].Middlewares), adminPagesOf(h, h.Routers[name].Service)),
-		}
-		at.Below = below(at, h)
-		layer = append(layer, at)
-	}
-	return layer
 }

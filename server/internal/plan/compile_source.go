@@ -2,7 +2,7 @@ package plan
 
 import (
 	"fmt"
-	"net/http"
+	"strings"
 	"time"
 
 	"github.com/weirlb/weir/config"
@@ -10,18 +10,20 @@ import (
 	"github.com/weirlb/weir/upstream"
 )
 
-// sources plans the discovery sources of a load balancer. at is the path of their list.
-func (c *compiler) sources(at string, d config.Discovery) (plans []Source) {
+// addSources adds the discovery sources of the load balancer at a path to its pool. The provider that has defined the
+// service, if any, is a source too.
+func (c *compiler) addSources(pool *Pool, at string, d config.Discovery, scheme string) {
 	for i, s := range d {
-		here := fmt.Sprintf("%s[%d]", at, i)
+		here := fmt.Sprintf("%s.discovery[%d]", at, i)
 		p := c.source(here, s)
-		if _, err := p.NewProvider(c.resolverFor(p.Resolver), nil); err != nil {
-			c.fail(here, err.Error(), "")
-			continue
+		if _, err := p.NewProvider(c.newResolver(p.Resolver), nil); c.ok(here, err) {
+			pool.Sources = append(pool.Sources, p)
 		}
-		plans = append(plans, p)
 	}
-	return plans
+	service := strings.TrimSuffix(at, ".loadBalancer")
+	if provider := ProviderOf(service); provider != "" {
+		pool.Sources = append(pool.Sources, Source{Provided: &ProvidedService{provider, service, scheme}})
+	}
 }
 
 func (c *compiler) source(at string, s *config.Source) Source {
@@ -33,60 +35,49 @@ func (c *compiler) source(at string, s *config.Source) Source {
 			HoldObsolete: time.Duration(r.HoldObsolete), MaxStale: time.Duration(r.MaxStale),
 		}}
 	case s.DNS != nil:
-		r := c.cfg.Resolver(s.DNS.Resolver)
-		return Source{Resolver: c.resolver(s.DNS.Resolver), Host: &Host{
-			template: upstream.Endpoint{Weight: s.DNS.Weight, Priority: s.DNS.Priority},
+		d, r := s.DNS, c.cfg.Resolver(s.DNS.Resolver)
+		return Source{Resolver: c.resolver(d.Resolver), Host: &Host{
+			template: upstream.Endpoint{Weight: d.Weight, Priority: d.Priority},
 			Options: discovery.HostOptions{
-				Name: s.DNS.Name, Port: uint16(s.DNS.Port), Family: families[s.DNS.Family], AllowLoopback: s.DNS.AllowLoopback,
+				Name: d.Name, Port: uint16(d.Port), Family: families[d.Family], AllowLoopback: d.AllowLoopback,
 				HoldObsolete: time.Duration(r.HoldObsolete), MaxStale: time.Duration(r.MaxStale),
 			},
 		}}
 	case s.HTTP != nil:
-		return Source{http: c.httpSource(at+".http", s.HTTP)}
+		h := s.HTTP
+		p := &httpSource{h.URL, time.Duration(h.Interval), time.Duration(h.Timeout), headersOf(h.Headers), nil}
+		if t := h.TLS; t != nil {
+			roots := c.caFiles(at+".http.tls.rootCAs", t.RootCAs)
+			p.tls = &ClientTLS{serverName: t.ServerName, insecure: t.InsecureSkipVerify, rootCAs: roots}
+		}
+		return Source{http: p}
 	}
 	return Source{File: s.File.Path}
 }
 
 var families = map[string]discovery.Family{"both": discovery.Both, "v4": discovery.IPv4Only, "v6": discovery.IPv6Only}
 
-func (c *compiler) httpSource(at string, s *config.HTTPSource) *httpSourcePlan {
-	p := &httpSourcePlan{url: s.URL, interval: time.Duration(s.Interval), timeout: time.Duration(s.Timeout)}
-	if len(s.Headers) > 0 {
-		p.headers = make(http.Header, len(s.Headers))
-		for name, value := range s.Headers {
-			p.headers.Set(name, value)
-		}
-	}
-	if s.TLS != nil {
-		p.tls = &ClientTLS{
-			serverName: s.TLS.ServerName, insecure: s.TLS.InsecureSkipVerify, rootCAs: c.caFiles(at+".tls.rootCAs", s.TLS.RootCAs),
-		}
-	}
-	return p
-}
-
-// namedServer plans the discovery of a server that is listed by host name. as holds the options of its backends.
-func (c *compiler) namedServer(name string, port uint16, as upstream.Endpoint) Source {
+// namedServer compiles the source for a server that is listed by host name. template has the options of its backends.
+func (c *compiler) namedServer(name string, port uint16, template upstream.Endpoint) Source {
 	const key, at = "default" + ServerNamesSuffix, "resolvers.default"
-	r := c.cfg.Resolver("")
 	if _, done := c.plan.Resolvers[key]; !done {
 		o := c.resolverOptions("")
 		if o.System = true; !c.cfg.Written(at + ".maxTTL") {
-			o.MaxTTL = max(namesTTL, o.MinTTL)
+			o.MaxTTL = max(listedNameTTL, o.MinTTL)
 		}
 		c.plan.Resolvers[key] = o
 	}
-	p := Host{Listed: true, template: as, Options: discovery.HostOptions{Name: name, Port: port, MaxStale: time.Duration(r.MaxStale)}}
+	r := c.cfg.Resolver("")
+	o := discovery.HostOptions{Name: name, Port: port, MaxStale: time.Duration(r.MaxStale)}
 	if c.cfg.Written(at + ".holdObsolete") {
-		p.Options.HoldObsolete = time.Duration(r.HoldObsolete)
+		o.HoldObsolete = time.Duration(r.HoldObsolete)
 	}
-	return Source{Resolver: key, Host: &p}
+	return Source{Resolver: key, Host: &Host{Options: o, template: template, Listed: true}}
 }
 
-// namesTTL is the maximum time for which the address of a listed host name is cached, unless maxTTL of the default resolver is
-// configured. Docker, for example, answers with a TTL of ten minutes, and reuses the address of a removed container at once.
-const namesTTL = 10 * time.Second
+// listedNameTTL limits how long a listed host name is cached, unless the default resolver has a maxTTL. Docker, for
+// example, responds with a TTL of ten minutes, but reuses the address of a removed container immediately.
+const listedNameTTL = 10 * time.Second
 
-// ServerNamesSuffix marks the resolver of listed host names, which has other options than the one it is derived from. Configured
-// names end before an @.
+// ServerNamesSuffix marks the variant of the default resolver for listed host names. Configured names contain no @.
 const ServerNamesSuffix = "@names"

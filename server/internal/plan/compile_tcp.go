@@ -7,63 +7,65 @@ import (
 
 	"github.com/weirlb/weir/config"
 	"github.com/weirlb/weir/internal/limit"
-	"github.com/weirlb/weir/internal/rule"
 	"github.com/weirlb/weir/l4"
+	"github.com/weirlb/weir/server/internal/control"
 )
 
-func (c *compiler) router(name string) Router {
-	r := c.cfg.TCP.Routers[name]
-	at := "tcp.routers." + name
-	p := Router{Text: r.Rule, Priority: r.Priority, Rank: c.cfg.Providers.Rank(name), Middlewares: slices.Clone(r.Middlewares), Service: TCP.Key(r.Service),
-		Postgres: c.cfg.TCP.HasPostgres(r.Service)}
-	expr, err := rule.Parse(r.Rule)
-	if err != nil {
-		c.fail(at+".rule", err.Error(), "")
-		return p
+// compileTCP compiles the tcp section.
+func (c *compiler) compileTCP() {
+	for name, m := range c.cfg.TCP.Middlewares {
+		c.plan.Middlewares[TCP.Key(name)] = tcpMiddlewareOf(m)
 	}
-	p.Rule = expr
-	if p.Priority == 0 {
-		p.Priority = rule.Priority(r.Rule, expr)
+	for _, name := range control.SortedKeys(c.cfg.TCP.Services) {
+		s := c.cfg.TCP.Services[name]
+		p := compositeService(s.Weighted, s.Failover)
+		if s.LoadBalancer != nil {
+			p = Service{Pool: c.tcpPool("tcp.services."+name+".loadBalancer", s.LoadBalancer)}
+		}
+		c.plan.Services[TCP.Key(name)] = p
 	}
-	switch {
-	case r.TLS == nil:
+	c.plan.Routers = compileEach(c.cfg.TCP.Routers, c.tcpRouter)
+}
+
+func (c *compiler) tcpRouter(name string, r *config.TCPRouter) Router {
+	p := Router{
+		Text: r.Rule, Rank: c.cfg.Providers.Rank(name), Middlewares: slices.Clone(r.Middlewares),
+		Service: TCP.Key(r.Service), Postgres: c.cfg.TCP.HasPostgres(r.Service),
+	}
+	switch p.Rule, p.Priority = c.rule("tcp.routers."+name, r.Rule, r.Priority); {
+	case p.Rule == nil || r.TLS == nil:
 	case r.TLS.Passthrough:
 		p.TLS = l4.Passthrough
 	default:
-		p.TLS = l4.Terminate
-		p.TLSKey = c.routerTLS(r.TLS.Options, expr)
+		p.TLS, p.TLSKey = l4.Terminate, c.routerTLS(r.TLS.Options, p.Rule)
 	}
 	return p
 }
 
-func (c *compiler) service(name string) Service {
-	s := c.cfg.TCP.Services[name]
-	var p Service
-	switch {
-	case s.LoadBalancer != nil:
-		p.Pool = c.pool("tcp.services."+name+".loadBalancer", s.LoadBalancer)
-	case s.Weighted != nil:
-		p.Weighted = childrenOf(s.Weighted.Services)
-	case s.Failover != nil:
-		p.Failover = &Failover{s.Failover.Service, s.Failover.Fallback}
+// compositeService compiles a TCP or UDP service that consists of other services.
+func compositeService(w *config.Weighted, f *config.Failover) (p Service) {
+	if w != nil {
+		p.Weighted = childrenOf(w.Services)
+	} else if f != nil {
+		p.Failover = &Failover{f.Service, f.Fallback}
 	}
 	return p
 }
 
-// Middleware is a middleware for TCP connections or UDP flows. One field is set.
+// Middleware is a middleware for TCP connections or UDP flows. One of allow, inFlight and rate is set.
 type Middleware struct {
 	allow    []netip.Prefix
 	inFlight int
-	rate     *ratePlan
-	cluster  bool // the limit counts on all nodes together
+	rate     *rate
+	cluster  bool // the limit applies to all nodes together
 }
 
-type ratePlan struct {
+type rate struct {
 	average, burst int
 	period         time.Duration
 }
 
-func middlewareOf(m *config.TCPMiddleware) Middleware {
+func tcpMiddlewareOf(m *config.TCPMiddleware) Middleware {
 	switch {
 	case m.IPAllowList != nil:
 		return Middleware{allow: slices.Clone(m.IPAllowList.SourceRange)}
@@ -88,10 +90,10 @@ func udpMiddlewareOf(m *config.UDPMiddleware) Middleware {
 }
 
 func rateMiddlewareOf(r *config.RateLimit) Middleware {
-	return Middleware{rate: &ratePlan{r.Average, r.Burst, time.Duration(r.Period)}, cluster: r.Scope == config.ScopeCluster}
+	return Middleware{rate: &rate{r.Average, r.Burst, time.Duration(r.Period)}, cluster: r.Scope == config.ScopeCluster}
 }
 
-// NewMiddleware builds the middleware with a key in the plan.
+// NewMiddleware creates a TCP or UDP middleware. key is its key in Plan.Middlewares.
 func NewMiddleware(key MiddlewareKey, p Middleware, c *limit.Cluster, now time.Time) l4.Middleware {
 	name := key.Name // identifies a cluster-wide limit to other nodes, which expect a suffix only for UDP
 	if key.Protocol == UDP {

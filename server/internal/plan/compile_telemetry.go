@@ -17,14 +17,27 @@ func accessLogOf(a *config.AccessLog) accesslog.Options {
 	if a == nil {
 		return accesslog.Options{}
 	}
-	o := accesslog.Options{Format: accesslog.JSON, Path: a.Path, Syslog: syslogOf(a.Syslog), Filter: filterOf(a.Filters)}
-	o.Filter.OmitOwn = !a.AddInternals
+	o := accesslog.Options{Format: accesslog.JSON, Path: a.Path, Filter: accesslog.Filter{OmitOwn: !a.AddInternals}}
 	if a.Format == "common" {
 		o.Format = accesslog.Common
 	}
+	if s := a.Syslog; s != nil {
+		o.Syslog = accesslog.Syslog{
+			Network: s.Protocol, Address: s.Address, Facility: accesslog.Facility(s.Facility), Tag: s.Tag,
+		}
+		if path, isUnix := strings.CutPrefix(s.Address, "unix:"); isUnix {
+			o.Syslog.Network, o.Syslog.Address = "unixgram", path
+		}
+	}
+	if f := a.Filters; f != nil {
+		o.Filter.Retries, o.Filter.MinDuration = f.RetryAttempts, time.Duration(f.MinDuration)
+		for _, r := range f.StatusCodes {
+			o.Filter.Statuses.Add(r.First, r.Last)
+		}
+	}
 	if a.Fields != nil && a.Fields.Headers != nil {
 		h := a.Fields.Headers
-		o.Headers = accesslog.Headers{Default: headerModes[h.DefaultMode], Names: make(map[string]accesslog.HeaderMode, len(h.Names))}
+		o.Headers = accesslog.Headers{Default: headerModes[h.DefaultMode], Names: map[string]accesslog.HeaderMode{}}
 		for name, mode := range h.Names {
 			o.Headers.Names[name] = headerModes[mode]
 		}
@@ -34,28 +47,6 @@ func accessLogOf(a *config.AccessLog) accesslog.Options {
 
 var headerModes = map[string]accesslog.HeaderMode{
 	"drop": accesslog.DropHeader, "keep": accesslog.KeepHeader, "redact": accesslog.RedactHeader,
-}
-
-func syslogOf(s *config.Syslog) accesslog.Syslog {
-	if s == nil {
-		return accesslog.Syslog{}
-	}
-	to := accesslog.Syslog{Network: s.Protocol, Address: s.Address, Facility: accesslog.Facility(s.Facility), Tag: s.Tag}
-	if path, isUnix := strings.CutPrefix(s.Address, "unix:"); isUnix {
-		to.Network, to.Address = "unixgram", path
-	}
-	return to
-}
-
-func filterOf(f *config.AccessLogFilters) accesslog.Filter {
-	if f == nil {
-		return accesslog.Filter{}
-	}
-	out := accesslog.Filter{Retries: f.RetryAttempts, MinDuration: time.Duration(f.MinDuration)}
-	for _, r := range f.StatusCodes {
-		out.Statuses.Add(r.First, r.Last)
-	}
-	return out
 }
 
 // Tracing says which requests to trace and where to export the spans.
@@ -70,19 +61,21 @@ type Exporter struct {
 	TLS     *ClientTLS
 }
 
-// tracing plans the section tracing, nil if there is none.
+// tracing compiles the tracing section. It returns nil if there is none.
 func (c *compiler) tracing() *Tracing {
 	t := c.cfg.Tracing
 	if t == nil {
 		return nil
 	}
 	if !otlp.Included {
-		c.fail("tracing", "this binary was built without tracing", "remove the section, or use a binary built without the tag notracing")
+		c.fail("tracing", "this binary was built without tracing",
+			"remove the section, or use a binary built without the tag notracing")
 		return nil
 	}
 	p := &Tracing{Requests: exchange.TracingOptions{
 		Rate: float64(t.SampleRate), SafeQuery: slices.Clone(t.SafeQueryParams),
-		RequestHeaders: slices.Clone(t.CapturedRequestHeaders), ResponseHeaders: slices.Clone(t.CapturedResponseHeaders),
+		RequestHeaders:  slices.Clone(t.CapturedRequestHeaders),
+		ResponseHeaders: slices.Clone(t.CapturedResponseHeaders),
 	}}
 	o := &p.Exporter.Options
 	o.Resource = map[string]string{"service.name": t.ServiceName}

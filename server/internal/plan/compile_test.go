@@ -140,3 +140,8 @@ func mustCompile(t testing.TB, text string) *Plan {
 	}
 	return p
 }
+
+// compile is Compile without custom middlewares.
+func compile(cfg *config.Config, files Files) (*Plan, error) {
+	return Compile(new(CustomMiddlewares), cfg, files)
+}

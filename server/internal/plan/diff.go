@@ -1,57 +1,59 @@
 package plan
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/weirlb/weir/server/internal/control"
 	"github.com/weirlb/weir/upstream"
 )
 
-// Step is one change on the way from one plan to another. Its details are in the new plan.
+// Step is one change on the way from one plan to another. The new settings are in the new plan.
 type Step struct {
 	Do      StepKind
 	Name    string
-	Key     ServiceKey   // replaces Name for pools, and for TCP and UDP services and middlewares
-	Backend upstream.Key // of drainBackend
+	Key     ServiceKey   // used instead of Name for pools, and for TCP and UDP services and middlewares
+	Backend upstream.Key // only for DrainBackend
 }
 
 // StepKind is what a step does. Steps run in the order of these constants.
 type StepKind int
 
+// The kinds of steps, in three groups.
 const (
-	// Create: nothing in use is changed, and each step can be undone if a later one fails.
+	// Create: these steps change nothing that is in use, and are rolled back if a later step fails.
 	MakeTLS        StepKind = iota // settings for terminated connections
 	MakeResolver                   // for DNS
-	MakeMiddleware                 // new, or replacing one with other options
+	MakeMiddleware                 // a new middleware, or a replacement with other options
 	MakePool                       // with its backends
 	MakeService
-	MakeHTTPService    // without target, because services refer to each other
-	MakeHTTPMiddleware // after the services, which some refer to
-	FillHTTPService    // targets of new services
-	MakeHTTPRouter     // counters
-	MakeTable          // of an entrypoint
+	MakeHTTPService    // without its target, because services refer to each other
+	MakeHTTPMiddleware // after the services, which some middlewares refer to
+	FillHTTPService    // sets the target of a new service
+	MakeHTTPRouter     // creates the router's counters
+	MakeTable          // the routing table of an entrypoint
 	StoreCertificate   // all certificates at once
 	SwitchAccessLog
 	BindEntrypoint // can fail because an address is in use
-	OpenEntrypoint // accept connections
+	OpenEntrypoint // starts accepting connections
 
-	// Replace: from here on no step can fail.
-	SetSources    // start and stop discovery of a pool's backends
+	// Replace: from here on, no step can fail.
+	SetSources    // starts and stops the discovery of a pool's backends
 	UpdatePool    // options or backends
 	ChooseService // how a service selects a backend
 	SetHTTPService
 	SetEntrypoint // options or routing table
-	SetChecks     // start and stop health checks of a pool
+	SetChecks     // starts and stops the health checks of a pool
 	SetTracing
-	SetOrders // which certificates weir gets itself
+	SetOrders // which certificates weir obtains by ACME
 
-	// Remove: nothing is routed to these any more.
+	// Remove: no traffic is routed to these objects any more.
 	CloseEntrypoint
 	DrainBackend
 	DrainPool
 	DropService
 	DropHTTPService
-	DropHTTPRouter // counters
+	DropHTTPRouter // drops the router's counters
 	DropMiddleware
 	DropHTTPMiddleware
 	DropTLS
@@ -61,42 +63,40 @@ const (
 )
 
 var verbs = map[StepKind]string{
-	MakeTLS:        "make tls",
-	MakeResolver:   "make resolver",
-	SetSources:     "set sources of pool",
-	DropResolver:   "drop resolver",
-	MakeMiddleware: "make middleware",
-	MakePool:       "make pool",
-	MakeService:    "make service",
-
-	MakeHTTPMiddleware: "make http middleware",
+	MakeTLS:            "make tls",
+	MakeResolver:       "make resolver",
+	MakeMiddleware:     "make middleware",
+	MakePool:           "make pool",
+	MakeService:        "make service",
 	MakeHTTPService:    "make http service",
+	MakeHTTPMiddleware: "make http middleware",
 	FillHTTPService:    "set target of new http service",
 	MakeHTTPRouter:     "make http router",
+	MakeTable:          "make table of entrypoint",
+	StoreCertificate:   "store certificates",
+	SwitchAccessLog:    "set access log",
+	BindEntrypoint:     "bind entrypoint",
+	OpenEntrypoint:     "open entrypoint",
+	SetSources:         "set sources of pool",
+	UpdatePool:         "update pool",
+	ChooseService:      "set chooser of service",
 	SetHTTPService:     "set http service",
+	SetEntrypoint:      "set entrypoint",
+	SetChecks:          "set health checks of pool",
+	SetTracing:         "set tracing",
+	SetOrders:          "set certificates to order",
+	CloseEntrypoint:    "close entrypoint",
+	DrainBackend:       "drain backend",
+	DrainPool:          "drain pool",
+	DropService:        "drop service",
 	DropHTTPService:    "drop http service",
 	DropHTTPRouter:     "drop http router",
+	DropMiddleware:     "drop middleware",
 	DropHTTPMiddleware: "drop http middleware",
-
-	MakeTable:        "make table of entrypoint",
-	StoreCertificate: "store certificates",
-	SwitchAccessLog:  "set access log",
-	BindEntrypoint:   "bind entrypoint",
-	OpenEntrypoint:   "open entrypoint",
-	UpdatePool:       "update pool",
-	ChooseService:    "set chooser of service",
-	SetEntrypoint:    "set entrypoint",
-	SetChecks:        "set health checks of pool",
-	CloseEntrypoint:  "close entrypoint",
-	DrainBackend:     "drain backend",
-	DrainPool:        "drain pool",
-	DropService:      "drop service",
-	DropMiddleware:   "drop middleware",
-	DropTLS:          "drop tls",
-	SetTracing:       "set tracing",
-	SetOrders:        "set certificates to order",
-	SetLog:           "set log",
-	SetAdminAccess:   "set access to admin endpoint, and its metrics",
+	DropTLS:            "drop tls",
+	DropResolver:       "drop resolver",
+	SetLog:             "set log",
+	SetAdminAccess:     "set access to admin endpoint, and its metrics",
 }
 
 // String describes the step, for errors.
@@ -115,30 +115,26 @@ func (s Step) String() string {
 // Diff returns the steps from one plan to another, in order.
 func Diff(from, to *Plan) []Step {
 	d := &differ{from: from, to: to}
-	d.tls()
-	d.resolvers()
-	d.middlewares()
+	replaceChanged(union(from.TLS, to.TLS), from.TLS, to.TLS, d.add, MakeTLS, DropTLS)
+	replaceChanged(union(from.Resolvers, to.Resolvers), from.Resolvers, to.Resolvers, d.add, MakeResolver, DropResolver)
+	keys := keyUnion(from.Middlewares, to.Middlewares)
+	replaceChanged(keys, from.Middlewares, to.Middlewares, d.addKey, MakeMiddleware, DropMiddleware)
 	d.services()
 	d.http()
-	orders := !control.Same(from.ACME, to.ACME)
-	if orders || !control.Same(from.Certificates, to.Certificates) || from.SelfSigned != to.SelfSigned || from.Terminates() != to.Terminates() {
-		d.add(StoreCertificate, "")
-	}
-	if orders {
-		d.add(SetOrders, "")
-	}
-	if !control.Same(from.AccessLog, to.AccessLog) {
-		d.add(SwitchAccessLog, "")
-	}
 	d.entrypoints()
-	if !control.Same(from.Tracing, to.Tracing) {
-		d.add(SetTracing, "")
-	}
-	if from.Log != to.Log {
-		d.add(SetLog, "")
-	}
-	if !control.Same(from.Access, to.Access) || from.Metrics != to.Metrics {
-		d.add(SetAdminAccess, "")
+	acme := !control.Same(from.ACME, to.ACME)
+	for do, needed := range map[StepKind]bool{
+		StoreCertificate: acme || !control.Same(from.Certificates, to.Certificates) ||
+			from.SelfSigned != to.SelfSigned || from.Terminates() != to.Terminates(),
+		SetOrders:       acme,
+		SwitchAccessLog: !control.Same(from.AccessLog, to.AccessLog),
+		SetTracing:      !control.Same(from.Tracing, to.Tracing),
+		SetLog:          from.Log != to.Log,
+		SetAdminAccess:  !control.Same(from.Access, to.Access) || from.Metrics != to.Metrics,
+	} {
+		if needed {
+			d.add(do, "")
+		}
 	}
 	slices.SortStableFunc(d.steps, func(a, b Step) int { return int(a.Do) - int(b.Do) })
 	return d.steps
@@ -155,52 +151,21 @@ func (d *differ) addKey(do StepKind, key ServiceKey) {
 	d.steps = append(d.steps, Step{Do: do, Key: key})
 }
 
-func (d *differ) tls() {
-	for _, key := range union(d.from.TLS, d.to.TLS) {
-		old, was := d.from.TLS[key]
-		now, is := d.to.TLS[key]
-		switch {
-		case is && (!was || !control.Same(old, now)):
-			d.add(MakeTLS, key)
-		case !is:
-			d.add(DropTLS, key)
+// replaceChanged adds a create step for each new or changed object, and a drop step for each removed object.
+func replaceChanged[K comparable, V any](keys []K, from, to map[K]V, add func(StepKind, K), create, drop StepKind) {
+	for _, key := range keys {
+		_, was := from[key]
+		if _, is := to[key]; !is {
+			add(drop, key)
+		} else if !was || differs(from, to, key) {
+			add(create, key)
 		}
 	}
 }
 
-func (d *differ) resolvers() {
-	for _, name := range union(d.from.Resolvers, d.to.Resolvers) {
-		_, was := d.from.Resolvers[name]
-		_, is := d.to.Resolvers[name]
-		switch {
-		case is && (!was || d.resolverDiffers(name)):
-			d.add(MakeResolver, name)
-		case !is:
-			d.add(DropResolver, name)
-		}
-	}
-}
-
-func (d *differ) resolverDiffers(name string) bool {
-	return !control.Same(d.from.Resolvers[name], d.to.Resolvers[name])
-}
-
-// sourcesDiffer reports whether a pool's discovery sources, or their resolvers, have changed.
-func (d *differ) sourcesDiffer(old, now []Source) bool {
-	return !control.Same(old, now) || slices.ContainsFunc(now, func(s Source) bool { return s.Resolver != "" && d.resolverDiffers(s.Resolver) })
-}
-
-func (d *differ) middlewares() {
-	for _, key := range keyUnion(d.from.Middlewares, d.to.Middlewares) {
-		old, was := d.from.Middlewares[key]
-		now, is := d.to.Middlewares[key]
-		switch {
-		case is && (!was || !control.Same(old, now)):
-			d.addKey(MakeMiddleware, key)
-		case !is:
-			d.addKey(DropMiddleware, key)
-		}
-	}
+// differs reports whether two maps have different values for a key. A missing entry counts as the zero value.
+func differs[K comparable, V any](from, to map[K]V, key K) bool {
+	return !control.Same(from[key], to[key])
 }
 
 func (d *differ) services() {
@@ -213,10 +178,18 @@ func (d *differ) services() {
 			d.addKey(MakeService, key)
 		case !is:
 			d.addKey(DropService, key)
-		case d.chooserDiffers(key, map[ServiceKey]bool{}):
+		case slices.ContainsFunc(d.to.descendants(key), d.chooserDiffers): // a chooser holds those of its children
 			d.addKey(ChooseService, key)
 		}
 	}
+}
+
+// chooserDiffers reports whether a service is new, or selects its backends differently. A pool keeps its chooser.
+func (d *differ) chooserDiffers(key ServiceKey) bool {
+	old, was := d.from.Services[key]
+	now := d.to.Services[key]
+	return !was || (old.Pool == nil) != (now.Pool == nil) ||
+		!control.Same(old.Weighted, now.Weighted) || !control.Same(old.Failover, now.Failover)
 }
 
 // pool compares two pools with the same key. Either may be nil.
@@ -237,71 +210,71 @@ func (d *differ) pool(key ServiceKey, old, now *Pool) {
 		}
 		return
 	}
-	seeks := d.sourcesDiffer(old.Sources, now.Sources)
-	if seeks {
+	sources := !control.Same(old.Sources, now.Sources) || slices.ContainsFunc(now.Sources, func(s Source) bool {
+		return differs(d.from.Resolvers, d.to.Resolvers, s.Resolver)
+	})
+	if sources {
 		d.addKey(SetSources, key)
 	}
-	if seeks || !control.Same(old.Options, now.Options) || !control.Same(old.TLS, now.TLS) || !control.Same(old.Endpoints, now.Endpoints) {
+	if sources || !control.Same(old.Options, now.Options) || !control.Same(old.TLS, now.TLS) ||
+		!control.Same(old.Endpoints, now.Endpoints) {
 		d.addKey(UpdatePool, key)
 	}
-	if !control.Same(old.Check, now.Check) || now.Check != nil && (seeks || !control.Same(checkPorts(old.Endpoints), checkPorts(now.Endpoints))) {
+	ports := checkPorts(now.Endpoints)
+	if !control.Same(old.Check, now.Check) ||
+		now.Check != nil && (sources || !maps.Equal(checkPorts(old.Endpoints), ports)) {
 		d.addKey(SetChecks, key)
 	}
-	kept := AddrSet(now.Endpoints)
 	for _, e := range old.Endpoints {
-		if !kept[e.Addr] {
-			d.steps = append(d.steps, Step{Do: DrainBackend, Key: key, Backend: upstream.Key{Service: key.String(), Addr: e.Addr}})
+		if _, kept := ports[e.Addr]; !kept {
+			backend := upstream.Key{Service: key.String(), Addr: e.Addr}
+			d.steps = append(d.steps, Step{Do: DrainBackend, Key: key, Backend: backend})
 		}
 	}
-}
-
-// chooserDiffers reports whether a service needs a new chooser. A composed service holds the choosers of its children, so it needs
-// one if any of them does. Pools keep theirs.
-func (d *differ) chooserDiffers(key ServiceKey, seen map[ServiceKey]bool) bool {
-	if seen[key] {
-		return false
-	}
-	seen[key] = true
-	old, was := d.from.Services[key]
-	now := d.to.Services[key]
-	if !was || (old.Pool == nil) != (now.Pool == nil) || !control.Same(old.Weighted, now.Weighted) || !control.Same(old.Failover, now.Failover) {
-		return true
-	}
-	return slices.ContainsFunc(d.to.ChildKeys(key), func(child ServiceKey) bool { return d.chooserDiffers(child, seen) })
 }
 
 func (d *differ) entrypoints() {
 	for _, name := range union(d.from.Entrypoints, d.to.Entrypoints) {
 		old, was := d.from.Entrypoints[name]
 		now, is := d.to.Entrypoints[name]
-		moved := was && is && (!control.Same(old.Addrs, now.Addrs) || (old.UDP == nil) != (now.UDP == nil))
-		if is && (!was || moved) {
+		if was && is && slices.Equal(old.Addrs, now.Addrs) && old.Network() == now.Network() {
+			if d.tcpDiffers(old, now) || d.httpDiffers(old.HTTP, now.HTTP) || d.udpDiffers(old.UDP, now.UDP) {
+				d.add(MakeTable, name)
+				d.add(SetEntrypoint, name)
+			}
+			continue
+		}
+		if is {
 			d.add(MakeTable, name)
 			d.add(BindEntrypoint, name)
 			d.add(OpenEntrypoint, name)
 		}
-		if was && (!is || moved) {
+		if was {
 			d.add(CloseEntrypoint, name)
 		}
-		if was && is && !moved && (!control.Same(old.Options, now.Options) || d.routesDiffer(old.Routers, now.Routers) ||
-			d.httpEntrypointsDiffer(old.HTTP, now.HTTP) || d.udpRoutersDiffer(old.UDP, now.UDP)) {
-			d.add(MakeTable, name)
-			d.add(SetEntrypoint, name)
-		}
 	}
 }
 
-// routesDiffer reports whether the routing table of the named routers has changed.
-func (d *differ) routesDiffer(old, now []string) bool {
-	return !slices.Equal(old, now) || slices.ContainsFunc(now, d.routeDiffers)
+// tcpDiffers reports whether the TCP options or the TCP routes of an entrypoint have changed.
+func (d *differ) tcpDiffers(old, now Entrypoint) bool {
+	return !control.Same(old.Options, now.Options) || !slices.Equal(old.Routers, now.Routers) ||
+		slices.ContainsFunc(now.Routers, func(name string) bool {
+			r := d.to.Routers[name]
+			return differs(d.from.Routers, d.to.Routers, name) || differs(d.from.TLS, d.to.TLS, r.TLSKey) ||
+				d.middlewaresDiffer(TCP, r.Middlewares)
+		})
 }
 
-func (d *differ) routeDiffers(name string) bool {
-	old, now := d.from.Routers[name], d.to.Routers[name]
-	if !control.Same(old, now) || now.TLSKey != "" && !control.Same(d.from.TLS[now.TLSKey], d.to.TLS[now.TLSKey]) {
-		return true
-	}
-	return slices.ContainsFunc(now.Middlewares, func(m string) bool {
-		return !control.Same(d.from.Middlewares[TCP.Key(m)], d.to.Middlewares[TCP.Key(m)])
+// udpDiffers reports whether the options or the routes of a UDP entrypoint have changed. Both are nil, or neither is.
+func (d *differ) udpDiffers(old, now *UDPEntrypoint) bool {
+	return !control.Same(old, now) || now != nil && slices.ContainsFunc(now.Routers, func(name string) bool {
+		return differs(d.from.UDPRouters, d.to.UDPRouters, name) ||
+			d.middlewaresDiffer(UDP, d.to.UDPRouters[name].Middlewares)
+	})
+}
+
+func (d *differ) middlewaresDiffer(p Protocol, names []string) bool {
+	return slices.ContainsFunc(names, func(m string) bool {
+		return differs(d.from.Middlewares, d.to.Middlewares, p.Key(m))
 	})
 }

@@ -9,19 +9,10 @@ import (
 	"github.com/weirlb/weir/upstream"
 )
 
-// http compares the sections http.
 func (d *differ) http() {
 	from, to := d.from.HTTP, d.to.HTTP
-	for _, name := range union(from.Middlewares, to.Middlewares) {
-		old, was := from.Middlewares[name]
-		now, is := to.Middlewares[name]
-		switch {
-		case is && (!was || !control.Same(old, now)):
-			d.add(MakeHTTPMiddleware, name)
-		case !is:
-			d.add(DropHTTPMiddleware, name)
-		}
-	}
+	names := union(from.Middlewares, to.Middlewares)
+	replaceChanged(names, from.Middlewares, to.Middlewares, d.add, MakeHTTPMiddleware, DropHTTPMiddleware)
 	for _, name := range union(from.Services, to.Services) {
 		old, was := from.Services[name]
 		now, is := to.Services[name]
@@ -37,63 +28,36 @@ func (d *differ) http() {
 		}
 	}
 	for _, name := range union(from.Routers, to.Routers) {
-		_, was := from.Routers[name]
-		_, is := to.Routers[name]
-		switch {
-		case !was:
+		if _, was := from.Routers[name]; !was {
 			d.add(MakeHTTPRouter, name)
-		case !is:
+		} else if _, is := to.Routers[name]; !is {
 			d.add(DropHTTPRouter, name)
 		}
 	}
 }
 
-// httpEntrypointsDiffer reports whether the HTTP side of an entrypoint has changed. Changed targets of its services do not count.
-func (d *differ) httpEntrypointsDiffer(old, now *HTTPEntrypoint) bool {
+// httpDiffers reports whether the HTTP settings of an entrypoint have changed, ignoring changes inside its services.
+func (d *differ) httpDiffers(old, now *HTTPEntrypoint) bool {
 	if old == nil || now == nil {
 		return old != now
 	}
-	if !control.Same(old.Options, now.Options) || !control.Same(old.Routes, now.Routes) || !control.Same(old.Hosts, now.Hosts) {
-		return true
-	}
-	for _, host := range now.Hosts {
-		if !control.Same(d.from.TLS[host.TLSKey], d.to.TLS[host.TLSKey]) {
-			return true
-		}
-	}
-	return slices.ContainsFunc(now.Routes, d.httpRouteDiffers)
+	tlsDiffers := func(h HostTLS) bool { return differs(d.from.TLS, d.to.TLS, h.TLSKey) }
+	return !control.Same(old.Options, now.Options) || !control.Same(old.Routes, now.Routes) ||
+		!control.Same(old.Hosts, now.Hosts) || slices.ContainsFunc(now.Hosts, tlsDiffers) ||
+		slices.ContainsFunc(now.Routes, d.httpRouteDiffers)
 }
 
 func (d *differ) httpRouteDiffers(r HTTPRoute) bool {
-	old, now := d.from.HTTP.Routers[r.Router], d.to.HTTP.Routers[r.Router]
-	if !control.Same(old, now) {
-		return true
-	}
-	_, served := d.from.HTTP.Services[now.Service]
-	if _, serves := d.to.HTTP.Services[now.Service]; served != serves {
-		return true
-	}
-	return slices.ContainsFunc(r.Middlewares, func(m string) bool {
-		return !control.Same(d.from.HTTP.Middlewares[m], d.to.HTTP.Middlewares[m])
-	}) || slices.ContainsFunc(r.Below, d.httpRouteDiffers)
+	from, to := d.from.HTTP, d.to.HTTP
+	service := to.Routers[r.Router].Service
+	_, existed := from.Services[service]
+	_, exists := to.Services[service]
+	middlewareDiffers := func(name string) bool { return differs(from.Middlewares, to.Middlewares, name) }
+	return existed != exists || differs(from.Routers, to.Routers, r.Router) ||
+		slices.ContainsFunc(r.Middlewares, middlewareDiffers) || slices.ContainsFunc(r.Below, d.httpRouteDiffers)
 }
 
-// udpRoutersDiffer reports whether the options or the routes of a UDP entrypoint have changed.
-func (d *differ) udpRoutersDiffer(old, now *UDPEntrypoint) bool {
-	if old == nil || now == nil {
-		return old != now
-	}
-	return old.Options != now.Options || !slices.Equal(old.Routers, now.Routers) || slices.ContainsFunc(now.Routers, d.udpRouterDiffers)
-}
-
-func (d *differ) udpRouterDiffers(name string) bool {
-	now := d.to.UDPRouters[name]
-	return !control.Same(d.from.UDPRouters[name], now) || slices.ContainsFunc(now.Middlewares, func(m string) bool {
-		return !control.Same(d.from.Middlewares[UDP.Key(m)], d.to.Middlewares[UDP.Key(m)])
-	})
-}
-
-// union returns the keys of both maps in order.
+// union returns the sorted keys of both maps.
 func union[V any](a, b map[string]V) []string { return control.SortedKeys(merged(a, b)) }
 
 // keyUnion is union for maps by ServiceKey.
@@ -106,7 +70,7 @@ func merged[K comparable, V any](a, b map[K]V) map[K]V {
 	return all
 }
 
-// checkPorts returns the ports that endpoints have for health checks, by address.
+// checkPorts maps the address of each endpoint to its health check port.
 func checkPorts(endpoints []upstream.Endpoint) map[netip.AddrPort]uint16 {
 	ports := make(map[netip.AddrPort]uint16, len(endpoints))
 	for _, e := range endpoints {

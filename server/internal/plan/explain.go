@@ -5,19 +5,20 @@ import (
 	"net/http"
 	"net/netip"
 	"net/url"
+	"slices"
 
 	"github.com/weirlb/weir/config"
 	"github.com/weirlb/weir/l7/route"
 	"github.com/weirlb/weir/server/internal/control"
 )
 
-// Question is an HTTP request whose route Explain explains.
+// Question is the HTTP request that Explain routes.
 type Question struct {
 	URL        *url.URL // absolute, http or https
 	Method     string
 	Header     http.Header
 	Client     netip.Addr
-	Entrypoint string // empty = all that have routers for the URL's scheme
+	Entrypoint string // empty means all entrypoints that have routers for the URL's scheme
 }
 
 // Route is the route of a request at one entrypoint.
@@ -25,15 +26,15 @@ type Route struct {
 	Entrypoint  string         `json:"entrypoint"`
 	Host        string         `json:"host"`             // as seen by rules
 	Path        string         `json:"path"`             // as seen by rules and servers
-	Router      string         `json:"router,omitempty"` // empty = none matches, the response is 404
+	Router      string         `json:"router,omitempty"` // empty if no router matches; the response is then 404
 	Service     string         `json:"service,omitempty"`
 	Middlewares []string       `json:"middlewares,omitempty"`
-	Below       []string       `json:"below,omitempty"` // routers that choose the service, by what the middlewares have made of the request
+	Below       []string       `json:"below,omitempty"` // child routers, which see the request after the middlewares
 	Why         string         `json:"why"`
-	Verdicts    []RouteVerdict `json:"verdicts"` // all routers of the entrypoint, in the order of evaluation
+	Verdicts    []RouteVerdict `json:"verdicts"` // all routers of the entrypoint, in evaluation order
 }
 
-// RouteVerdict is the result of one router.
+// RouteVerdict says whether one router matches a request, and why.
 type RouteVerdict struct {
 	Router   string `json:"router"`
 	Rule     string `json:"rule"`
@@ -42,31 +43,27 @@ type RouteVerdict struct {
 	Finding  string `json:"finding"`
 }
 
-// Explain returns which routers match a request, and why. It reads the files that the configuration names, and neither binds nor
-// connects. The error is a config.Problems, or says what is wrong with the question.
-func Explain(cfg *config.Config, q Question) ([]Route, error) {
-	contents, err := ReadFiles(cfg)
+// Explain returns which routers match a request, and why. It reads the files that the configuration refers to, but
+// neither binds nor connects. The error is a config.Problems, or says what is wrong with the question.
+func Explain(cfg *config.Config, q Question) (routes []Route, err error) {
+	p, err := readAndCompile(nil, cfg)
 	if err != nil {
 		return nil, err
 	}
-	p, err := compile(cfg, contents)
-	if err != nil {
-		return nil, err
-	}
-	if e, ok := p.Entrypoints[q.Entrypoint]; q.Entrypoint != "" && (!ok || e.HTTP == nil) {
+	if q.Entrypoint != "" && p.Entrypoints[q.Entrypoint].HTTP == nil {
 		return nil, fmt.Errorf("no entrypoint %q with HTTP routers", q.Entrypoint)
 	}
-	var routes []Route
+	hasScheme := func(r HTTPRoute) bool { return (r.TLSKey != "") == (q.URL.Scheme == "https") }
 	for _, name := range control.SortedKeys(p.Entrypoints) {
-		front := p.Entrypoints[name].HTTP
-		if front == nil || q.Entrypoint != "" && name != q.Entrypoint || q.Entrypoint == "" && !front.serves(q.URL.Scheme == "https") {
-			continue
+		e := p.Entrypoints[name]
+		if q.Entrypoint == "" && slices.ContainsFunc(e.httpRoutes(), hasScheme) ||
+			q.Entrypoint != "" && name == q.Entrypoint {
+			r, err := p.explain(name, e.HTTP, q)
+			if err != nil {
+				return nil, err
+			}
+			routes = append(routes, r)
 		}
-		r, err := p.explain(name, front, q)
-		if err != nil {
-			return nil, err
-		}
-		routes = append(routes, r)
 	}
 	if len(routes) == 0 {
 		return nil, fmt.Errorf("no entrypoint has HTTP routers for %s", q.URL.Scheme)
@@ -74,35 +71,25 @@ func Explain(cfg *config.Config, q Question) ([]Route, error) {
 	return routes, nil
 }
 
-// serves reports whether the entrypoint has routers with or without TLS.
-func (f *HTTPEntrypoint) serves(tls bool) bool {
-	for _, r := range f.Routes {
-		if (r.TLSKey != "") == tls {
-			return true
-		}
-	}
-	return false
-}
-
-func (p *Plan) explain(entrypoint string, f *HTTPEntrypoint, q Question) (Route, error) {
-	path, _, err := f.Options.Paths.Path([]byte(q.URL.EscapedPath()))
+func (p *Plan) explain(entrypoint string, e *HTTPEntrypoint, q Question) (Route, error) {
+	path, _, err := e.Options.Paths.Path([]byte(q.URL.EscapedPath()))
 	if err != nil {
-		return Route{}, fmt.Errorf("entrypoint %s answers 400: %w", entrypoint, err)
+		return Route{}, fmt.Errorf("entrypoint %s responds with 400: %w", entrypoint, err)
 	}
-	table, err := p.httpTable(f)
+	table, err := p.httpTable(e.Routes)
 	if err != nil {
 		return Route{}, err
 	}
 	x := table.Explain(&route.Request{
 		Host: []byte(q.URL.Host), Path: path, RawQuery: []byte(q.URL.RawQuery), Method: []byte(q.Method),
-		Headers: questionHeaders(q.Header), Client: q.Client, TLS: q.URL.Scheme == "https",
+		Headers: ruleHeaders(q.Header), Client: q.Client, TLS: q.URL.Scheme == "https",
 	})
 	out := Route{Entrypoint: entrypoint, Host: x.Host, Path: x.Path, Why: x.Why}
 	if x.Winner != nil {
 		out.Router, out.Middlewares = x.Winner.Name, x.Winner.Value.Middlewares
 		out.Service = p.HTTP.Routers[out.Router].Service
-		for _, at := range x.Winner.Value.Below {
-			out.Below = append(out.Below, at.Router)
+		for _, child := range x.Winner.Value.Below {
+			out.Below = append(out.Below, child.Router)
 		}
 	}
 	for _, v := range x.Verdicts {
@@ -112,25 +99,21 @@ func (p *Plan) explain(entrypoint string, f *HTTPEntrypoint, q Question) (Route,
 	return out, nil
 }
 
-// httpTable returns the routing table of an entrypoint, without what serves the requests.
-func (p *Plan) httpTable(f *HTTPEntrypoint) (*route.Table[HTTPRoute], error) {
-	var routes []*route.Route[HTTPRoute]
-	for _, at := range f.Routes {
+// httpTable returns a routing table that can match requests, but not serve them.
+func (p *Plan) httpTable(routes []HTTPRoute) (*route.Table[HTTPRoute], error) {
+	var entries []*route.Route[HTTPRoute]
+	for _, at := range routes {
 		r := p.HTTP.Routers[at.Router]
-		routes = append(routes, &route.Route[HTTPRoute]{Name: at.Router, Rule: r.Rule, Priority: r.Priority, Rank: r.Rank, TLS: at.TLSKey != "", Value: at})
+		entries = append(entries, &route.Route[HTTPRoute]{
+			Name: at.Router, Rule: r.Rule, Priority: r.Priority, Rank: r.Rank, TLS: at.TLSKey != "", Value: at,
+		})
 	}
-	return route.NewTable(routes)
+	return route.NewTable(entries)
 }
 
-// questionHeaders gives rules access to the headers of a question.
-type questionHeaders http.Header
+// ruleHeaders adapts http.Header to route.Headers.
+type ruleHeaders http.Header
 
-// Any implements route.Headers.
-func (h questionHeaders) Any(name string, match func(value []byte) bool) bool {
-	for _, value := range http.Header(h).Values(name) {
-		if match([]byte(value)) {
-			return true
-		}
-	}
-	return false
+func (h ruleHeaders) Any(name string, match func(value []byte) bool) bool {
+	return slices.ContainsFunc(http.Header(h).Values(name), func(value string) bool { return match([]byte(value)) })
 }

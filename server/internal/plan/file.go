@@ -9,40 +9,26 @@ import (
 	"github.com/weirlb/weir/internal/file/textfile"
 )
 
-// Files are the contents of certificate, key and CA files by path.
+// Files holds the contents of certificate, key, CA and secret files, by path.
 type Files map[string][]byte
 
-// ReadFiles reads the files that a configuration names. The error is a config.Problems.
+// ReadFiles reads the files that a configuration refers to. The error is a config.Problems.
 func ReadFiles(cfg *config.Config) (Files, error) {
-	contents := make(Files)
-	var problems config.Problems
-	read := func(at, file string) {
-		if _, done := contents[file]; done {
-			return
-		}
-		b, err := readFile(file)
-		if err != nil {
-			where, line, col := cfg.Position(at)
-			problems = append(problems, config.Problem{
-				File: where, Line: line, Col: col, Path: at, Message: fmt.Sprintf("%s cannot be read: %v", file, err),
-			})
-		}
-		contents[file] = b
-	}
+	c := &compiler{cfg: cfg, files: make(Files)}
 	for _, f := range cfg.NamedFiles() {
-		read(f.At, f.File)
+		if _, done := c.files[f.File]; done {
+			continue
+		}
+		content, err := textfile.ReadTextOrDER(f.File, textfile.MaxSize)
+		if path, ok := errors.AsType[*fs.PathError](err); ok {
+			err = path.Err
+		}
+		if c.files[f.File] = content; err != nil {
+			c.fail(f.At, fmt.Sprintf("%s cannot be read: %v", f.File, err), "")
+		}
 	}
-	if len(problems) > 0 {
-		return nil, problems
+	if len(c.problems) > 0 {
+		return nil, c.problems
 	}
-	return contents, nil
-}
-
-// readFile reads a file that a configuration names. The error does not contain the path.
-func readFile(file string) ([]byte, error) {
-	b, err := textfile.ReadTextOrDER(file, textfile.MaxSize)
-	if path, ok := errors.AsType[*fs.PathError](err); ok {
-		err = path.Err
-	}
-	return b, err
+	return c.files, nil
 }

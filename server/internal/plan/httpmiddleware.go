@@ -13,15 +13,15 @@ import (
 	"github.com/weirlb/weir/l7/middleware"
 )
 
-// HTTPMiddleware is the configuration of an HTTP middleware together with the contents of its files. A reload rebuilds a
-// middleware only if this value has changed, by reflect.DeepEqual. The zero value stands for a middleware that its
-// provider has not defined yet.
+// HTTPMiddleware is the configuration of an HTTP middleware, together with the contents of its files. A reload rebuilds
+// a middleware only if reflect.DeepEqual finds a difference. The zero value stands for a middleware that its provider
+// has not defined yet.
 type HTTPMiddleware struct {
 	config config.HTTPMiddleware
-	users  []string           // lines of the user list of basicAuth or digestAuth
-	keys   []jwtKey           // keys of jwt
-	tls    *ClientTLS         // TLS settings of forwardAuth; nil means the defaults
-	custom *CustomMiddlewares // factories of plugin
+	users  []string           // user list for basicAuth or digestAuth
+	keys   []jwtKey           // keys for jwt
+	tls    *ClientTLS         // TLS settings for forwardAuth; nil means the defaults
+	custom *CustomMiddlewares // factories for plugin
 	admin  *admin.Routed      // set instead of config for the middleware that serves an admin service
 }
 
@@ -35,9 +35,9 @@ type MiddlewareEnv struct {
 	Now      time.Time
 }
 
-// httpMiddleware compiles the middleware at a path of the configuration, and checks what package config cannot check.
-func (c *compiler) httpMiddleware(at string, m *config.HTTPMiddleware) HTTPMiddleware {
-	p := HTTPMiddleware{config: *m}
+// httpMiddleware reads the files of a middleware, and checks what package config cannot check.
+func (c *compiler) httpMiddleware(name string, m *config.HTTPMiddleware) HTTPMiddleware {
+	at, p := "http.middlewares."+name, HTTPMiddleware{config: *m}
 	switch {
 	case m.BasicAuth != nil:
 		p.users = readUsers(c, at+".basicAuth", m.BasicAuth.Users, m.BasicAuth.UsersFile, middleware.NewBasicUsers)
@@ -74,7 +74,8 @@ func (p HTTPMiddleware) Build(name string, env MiddlewareEnv) (*exchange.Middlew
 	case c.DigestAuth != nil:
 		return digestAuth(name, c.DigestAuth, p.users)
 	case c.EncodedCharacters != nil:
-		return middleware.EncodedCharacters(name, refusedCharacters(config.EncodedCharacters(*c.EncodedCharacters))), nil
+		refused := refusedCharacters(config.EncodedCharacters(*c.EncodedCharacters))
+		return middleware.EncodedCharacters(name, refused), nil
 	case c.Errors != nil:
 		return errorPages(name, c.Errors, env), nil
 	case c.ForwardAuth != nil:
@@ -107,7 +108,9 @@ func (p HTTPMiddleware) Build(name string, env MiddlewareEnv) (*exchange.Middlew
 		})
 	case c.RedirectScheme != nil:
 		r := c.RedirectScheme
-		o := middleware.RedirectSchemeOptions{Scheme: r.Scheme, Port: r.Port, Permanent: r.Permanent, Status: r.StatusCode}
+		o := middleware.RedirectSchemeOptions{
+			Scheme: r.Scheme, Port: r.Port, Permanent: r.Permanent, Status: r.StatusCode,
+		}
 		return middleware.RedirectScheme(name, o), nil
 	case c.ReplacePath != nil && c.ReplacePath.Path != "":
 		return middleware.ReplacePath(name, c.ReplacePath.Path), nil
@@ -148,8 +151,8 @@ func withPatterns(texts []string, build func([]*regexp.Regexp) *exchange.Middlew
 	return build(patterns), nil
 }
 
-// adminPages returns the last middleware of the routers to an admin service. A middleware serves these requests because
-// serving them may block.
+// adminPages returns the middleware that serves an admin service, as the last middleware of the service's routers. It
+// is a middleware because serving these requests may block.
 func adminPages(name string, routed admin.Routed, env MiddlewareEnv) *exchange.Middleware {
 	return middleware.Handler(name, middleware.HandlerOptions{
 		MaxBody: admin.MaxRoutedBody, Timeout: admin.RoutedTimeout,
@@ -159,13 +162,5 @@ func adminPages(name string, routed admin.Routed, env MiddlewareEnv) *exchange.M
 	})
 }
 
-// adminPagesName is the name of the middleware for a service. Configured names end before an @.
+// adminPagesName returns the name of the middleware for an admin service. Names in files cannot contain an @.
 func adminPagesName(service string) string { return "service-" + service + "@weir" }
-
-// adminPagesOf returns the middleware that answers for a service, none if the service does so itself.
-func adminPagesOf(h *config.HTTP, service string) []string {
-	if s := h.Services[service]; s == nil || s.Admin == nil {
-		return nil
-	}
-	return []string{adminPagesName(service)}
-}

@@ -1,7 +1,6 @@
 package plan
 
 import (
-	"bytes"
 	"fmt"
 	"net/url"
 	"regexp"
@@ -16,8 +15,7 @@ import (
 
 // readUsers returns the lines of usersFile followed by the listed users. The last line for a user wins.
 func readUsers[T any](c *compiler, at string, listed []string, file string, parse func([]string) (T, error)) []string {
-	if _, err := parse(listed); err != nil {
-		c.fail(at+".users", err.Error(), "")
+	if _, err := parse(listed); !c.ok(at+".users", err) {
 		return nil
 	}
 	if file == "" {
@@ -65,6 +63,7 @@ func forwardAuth(name string, f *config.ForwardAuth, tls *ClientTLS) (m *exchang
 		TellBody:        f.ForwardBody,
 		MaxTold:         int64(f.MaxBodySize),
 		Signin:          f.AuthSigninURL,
+		TLS:             NewClientTLS(tls),
 	}
 	if o.Address, err = url.Parse(f.Address); err != nil {
 		return nil, err
@@ -73,9 +72,6 @@ func forwardAuth(name string, f *config.ForwardAuth, tls *ClientTLS) (m *exchang
 		if o.ResponsePattern, err = regexp.Compile(f.AuthResponseHeadersRegex); err != nil {
 			return nil, err
 		}
-	}
-	if tls != nil {
-		o.TLS = NewClientTLS(tls)
 	}
 	return middleware.ForwardAuth(name, o), nil
 }
@@ -99,10 +95,7 @@ func (c *compiler) jwtKeys(at string, j *config.JWT) (keys []jwtKey) {
 				c.fail(here+".file", fmt.Sprintf("%s: %v", config.FileName(k.File, "the text"), err), "")
 			}
 		case k.SecretFile != "":
-			if key.secret = bytes.TrimSpace(c.files[k.SecretFile]); len(key.secret) < minSecret {
-				text := fmt.Sprintf("%s has %d bytes; a secret needs at least %d", k.SecretFile, len(key.secret), minSecret)
-				c.fail(here+".secretFile", text, "create a key with: openssl rand -base64 32")
-			}
+			key.secret = c.secretFile(here+".secretFile", k.SecretFile, minSecret)
 		default:
 			key.secret = []byte(k.Secret)
 		}

@@ -41,7 +41,8 @@ func compressOptions(c *config.Compress) middleware.CompressOptions {
 
 func errorPages(name string, e *config.ErrorPages, env MiddlewareEnv) *exchange.Middleware {
 	o := middleware.ErrorPagesOptions{
-		Statuses: statusesOf(e.Status), Service: env.Services[e.Service], Query: e.Query, Headers: e.ErrorRequestHeaders,
+		Statuses: statusesOf(e.Status), Service: env.Services[e.Service], Query: e.Query,
+		Headers: e.ErrorRequestHeaders,
 	}
 	for _, r := range e.Rewrites() {
 		o.Rewrites = append(o.Rewrites, middleware.StatusRewrite{First: r.From.First, Last: r.From.Last, To: r.To})
@@ -114,7 +115,8 @@ func clientCertOptions(p *config.PassTLSClientCert) middleware.ClientCertOptions
 		if s := i.Subject; s != nil {
 			o.Subject = middleware.NameParts{
 				CommonName: s.CommonName, Country: s.Country, DomainComponent: s.DomainComponent, Locality: s.Locality,
-				Organization: s.Organization, OrganizationalUnit: s.OrganizationalUnit, Province: s.Province, SerialNumber: s.SerialNumber,
+				Organization: s.Organization, Province: s.Province, SerialNumber: s.SerialNumber,
+				OrganizationalUnit: s.OrganizationalUnit,
 			}
 		}
 		if s := i.Issuer; s != nil {
@@ -130,8 +132,9 @@ func clientCertOptions(p *config.PassTLSClientCert) middleware.ClientCertOptions
 func retryOptions(r *config.Retry) middleware.RetryOptions {
 	return middleware.RetryOptions{
 		Attempts: r.Attempts, InitialInterval: time.Duration(r.InitialInterval), Timeout: time.Duration(r.Timeout),
-		AttemptTimeout: time.Duration(r.AttemptTimeout), Statuses: statusesOf(r.Status), MaxBody: int64(r.MaxRequestBodyBytes),
-		IgnoreNetworkErrors: r.DisableRetryOnNetworkError, AnyMethod: r.RetryNonIdempotentMethod,
+		AttemptTimeout: time.Duration(r.AttemptTimeout), Statuses: statusesOf(r.Status),
+		MaxBody: int64(r.MaxRequestBodyBytes), AnyMethod: r.RetryNonIdempotentMethod,
+		IgnoreNetworkErrors: r.DisableRetryOnNetworkError,
 	}
 }
 
@@ -170,10 +173,12 @@ func ipStrategyOf(s *config.IPStrategy) middleware.IPStrategy {
 	if s == nil {
 		return middleware.IPStrategy{}
 	}
-	return middleware.IPStrategy{Depth: s.Depth, Excluded: s.ExcludedIPs, IPv6Subnet: s.IPv6Subnet, TrustedProxies: s.TrustedProxies}
+	return middleware.IPStrategy{
+		Depth: s.Depth, Excluded: s.ExcludedIPs, IPv6Subnet: s.IPv6Subnet, TrustedProxies: s.TrustedProxies,
+	}
 }
 
-// sourceCriterionOf returns what identifies a client, byDefault if nothing is configured.
+// sourceCriterionOf returns what identifies a client, or byDefault if nothing is configured.
 func sourceCriterionOf(s *config.SourceCriterion, byDefault middleware.SourceCriterion) middleware.SourceCriterion {
 	switch {
 	case s == nil || s.IPStrategy == nil && s.RequestHeaderName == "" && !s.RequestHost:

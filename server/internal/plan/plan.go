@@ -1,4 +1,4 @@
-// Package plan compiles a configuration into plain values, and compares two results.
+// Package plan compiles a configuration into plain values, and compares two plans.
 //
 //	config.Config ─ Compile ─► Plan ─ Diff(old, new) ─► steps
 //
@@ -6,6 +6,7 @@
 package plan
 
 import (
+	"cmp"
 	"log/slog"
 	"net/netip"
 	"time"
@@ -22,100 +23,101 @@ import (
 	"github.com/weirlb/weir/upstream"
 )
 
-// Plan is a configuration in the terms of the packages that run it. It holds values only, no running objects, and is immutable. The
-// zero plan is empty.
+// Plan is a configuration in terms of the packages that run it. It holds no running objects. The zero plan is empty.
 type Plan struct {
 	Log          Log
 	AccessLog    accesslog.Options
-	Tracing      *Tracing // nil = off
+	Tracing      *Tracing // nil if tracing is off
 	Start        Start
 	Access       Access // to the admin endpoint
 	Metrics      admin.MetricsSelection
-	UpgradeDrain time.Duration // how long open connections may go on after an upgrade; 0 = until they end
+	UpgradeDrain time.Duration // how long connections may drain after an upgrade; zero means no limit
 	Entrypoints  map[string]Entrypoint
 	Routers      map[string]Router
 	Middlewares  map[MiddlewareKey]Middleware
 	Services     map[ServiceKey]Service // TCP and UDP
 	UDPRouters   map[string]UDPRouter
 	HTTP         HTTPSection
-	TLS          map[string]TLS // by Router.tlsKey
+	TLS          map[string]TLS // by the TLSKey of routers and hosts
 	Resolvers    map[string]discovery.ResolverOptions
-	Certificates []Certificate    // the first is the default, unless selfSigned is set
-	SelfSigned   bool             // the default certificate is a self-signed one
-	ACME         acme.Plan        // further ones, which weir gets itself
-	Addresses    []vip.Address    // that move between the nodes of the cluster
+	Certificates []Certificate    // the first is the default, unless SelfSigned is set
+	SelfSigned   bool             // the default certificate is self-signed
+	ACME         acme.Plan        // certificates that weir obtains itself
+	Addresses    []vip.Address    // virtual IPs
 	BGP          *config.BGP      // nil if no address is announced
-	Witnesses    []netip.Addr     // that decide whether a node on its own may have them
+	Witnesses    []netip.Addr     // hosts that decide whether an isolated node may own virtual IPs
 	Warnings     []string         // valid settings that are probably mistakes
-	Missing      []config.Missing // what files refer to and providers have not defined
+	Missing      []config.Missing // objects that the files refer to and that no provider has defined yet
 }
 
 // Log configures the program's log.
 type Log struct {
 	Level  slog.Level
 	Format string // text or json
-	Path   string // of a file; empty = standard error
+	Path   string // log file; empty means standard error
 
-	Failures bool // log failures while there is no access log
+	Failures bool // log failed requests and connections if there is no access log
 }
 
-// Start holds the settings whose change needs a restart.
+// Start holds the settings that only a restart can change.
 type Start struct {
 	Admin          string // ip:port
-	Loops          int    // event loops; 0 = one per CPU
-	MaxConnections int    // 0 = derived from the limit of open files
+	Loops          int    // event loops; zero means one per CPU
+	MaxConnections int    // zero means that the limit of open files decides
 	Cluster        *Cluster
 }
 
-// Entrypoint is an entrypoint for TCP or UDP.
+// Entrypoint is a TCP or UDP entrypoint.
 type Entrypoint struct {
-	Addrs       []netip.AddrPort // an invalid address with a port = all IPv4 and IPv6 addresses
-	Absent      bool             // another node may have the address at present
+	Addrs       []netip.AddrPort // an invalid IP with a port means all IPv4 and IPv6 addresses
+	Absent      bool             // the address is a virtual IP, which this host may not have
 	Options     l4.EntrypointOptions
-	AcceptGrace time.Duration   // how long a stopping server still accepts connections
-	Grace       time.Duration   // how long open connections may then go on
-	Routers     []string        // TCP routers by name
-	HTTP        *HTTPEntrypoint // nil = no HTTP
-	HTTP3       *HTTP3          // nil = no HTTP/3
-	UDP         *UDPEntrypoint  // nil = TCP
-	Kernel      *Kernel         // nil = the process relays
+	AcceptGrace time.Duration   // how long the entrypoint keeps accepting during a shutdown
+	Grace       time.Duration   // how long open connections may drain after the entrypoint closes
+	Routers     []string        // names of the TCP routers
+	HTTP        *HTTPEntrypoint // nil if the entrypoint serves no HTTP
+	HTTP3       *HTTP3          // nil if the entrypoint serves no HTTP/3
+	UDP         *UDPEntrypoint  // nil for a TCP entrypoint
+	Kernel      *Kernel         // nil without kernel forwarding
 }
 
 // Router is a TCP router.
 type Router struct {
 	Rule        rule.Expr
-	Text        string // of the rule
+	Text        string // the rule as written
 	Priority    int
-	Rank        int // of those with equal priorities, lower values first
+	Rank        int // breaks ties between equal priorities; lower ranks come first
 	TLS         l4.TLSMode
-	TLSKey      string // key in plan.tls; empty unless tls is Terminate
+	TLSKey      string // key in Plan.TLS; empty unless the router terminates TLS
 	Middlewares []string
 	Service     ServiceKey
 	Postgres    bool // the service has PostgreSQL servers
 }
 
-// Service is a TCP or UDP service. One field is set.
+// Service is a TCP or UDP service. Exactly one field is set.
 type Service struct {
 	Pool     *Pool
 	Weighted []Child
 	Failover *Failover
 }
 
+// Child is a member of a weighted service.
 type Child struct {
 	Service string // name of a service of the same protocol
 	Weight  int
 }
 
+// Failover names a main service, and the fallback for when the main service is down.
 type Failover struct{ Service, Fallback string }
 
 // Pool is a load balancer's pool of backends.
 type Pool struct {
 	Options   upstream.Options
-	Endpoints []upstream.Endpoint // listed in the configuration
-	Sources   []Source            // discovery of further ones
-	Check     *HealthCheck        // nil = no active health check
-	OnDemand  OnDemand            // zero = nothing starts servers
-	TLS       *ClientTLS          // TCP: towards the backends; nil = plaintext
+	Endpoints []upstream.Endpoint // servers that are listed by address
+	Sources   []Source            // discovery of further servers
+	Check     *HealthCheck        // nil if there is no active health check
+	OnDemand  OnDemand            // zero if servers are not started on demand
+	TLS       *ClientTLS          // TLS to the servers of a TCP service; nil means plaintext
 }
 
 // HealthCheck is an active health check.
@@ -124,10 +126,10 @@ type HealthCheck struct {
 	Params  health.Params
 	Options health.Options // without the prober
 	spec    string         // all settings that affect a probe's result; nodes of a cluster compare it
-	tls     *ClientTLS     // settings that params.TLS has no field for; nil = none
+	tls     *ClientTLS     // TLS settings that Params.TLS cannot express; may be nil
 }
 
-// Pool returns a pool by its key, nil if there is none.
+// Pool returns the pool of a service, or nil if the service has none.
 func (p *Plan) Pool(key ServiceKey) *Pool {
 	if key.Protocol == HTTP {
 		return p.HTTP.Services[key.Name].Pool
@@ -135,13 +137,16 @@ func (p *Plan) Pool(key ServiceKey) *Pool {
 	return p.Services[key].Pool
 }
 
-// Children returns the names of the services that this one distributes to, none for a pool.
+// Children returns the names of the services that s distributes to.
 func (s Service) Children() []string {
 	if s.Failover != nil {
 		return []string{s.Failover.Service, s.Failover.Fallback}
 	}
-	var names []string
-	for _, c := range s.Weighted {
+	return childNames(s.Weighted)
+}
+
+func childNames(children []Child) (names []string) {
+	for _, c := range children {
 		names = append(names, c.Service)
 	}
 	return names
@@ -150,20 +155,23 @@ func (s Service) Children() []string {
 // Terminates reports whether any router terminates TLS.
 func (p *Plan) Terminates() bool { return len(p.TLS) > 0 }
 
-// Grace returns how long removed backends may keep their connections: the longest time of all entrypoints, because any may have
-// accepted them.
-func (p *Plan) Grace() time.Duration {
-	var longest time.Duration
+// Grace returns how long the connections of removed backends may drain. It is the longest grace period of all
+// entrypoints, because any entrypoint may have accepted these connections.
+func (p *Plan) Grace() (longest time.Duration) {
 	for _, e := range p.Entrypoints {
 		longest = max(longest, e.Grace)
 	}
 	return longest
 }
 
-// Network returns the network of an entrypoint.
+// Network returns "tcp" or "udp".
 func (p *Entrypoint) Network() string {
 	if p.UDP != nil {
 		return "udp"
 	}
 	return "tcp"
 }
+
+func (p *Entrypoint) httpRoutes() []HTTPRoute { return cmp.Or(p.HTTP, &HTTPEntrypoint{}).Routes }
+
+func (p *Entrypoint) udpRouters() []string { return cmp.Or(p.UDP, &UDPEntrypoint{}).Routers }

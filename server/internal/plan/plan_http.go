@@ -10,48 +10,48 @@ import (
 	"github.com/weirlb/weir/l7/exchange"
 )
 
-// HTTPSection is the section http.
+// HTTPSection is the http section of the configuration.
 type HTTPSection struct {
 	Routers     map[string]HTTPRouter
 	Middlewares map[string]HTTPMiddleware
 	Services    map[string]HTTPService
 }
 
-// HTTPRouter is an HTTP router, whichever entrypoints it has.
+// HTTPRouter holds the settings of an HTTP router that are the same at all its entrypoints.
 type HTTPRouter struct {
 	Rule     rule.Expr
-	Text     string // of the rule
+	Text     string // the rule as written
 	Priority int
-	Rank     int    // of those with equal priorities, lower values first
-	Service  string // empty if a middleware answers all requests, or routers below choose
+	Rank     int    // breaks ties between equal priorities; lower ranks come first
+	Service  string // empty if a middleware responds to all requests, or if child routers choose the service
 }
 
-// HTTPEntrypoint is the HTTP side of an entrypoint.
+// HTTPEntrypoint holds the HTTP settings of an entrypoint.
 type HTTPEntrypoint struct {
 	Options    exchange.EntrypointOptions
 	Routes     []HTTPRoute // sorted by router
 	Hosts      []HostTLS   // sorted
-	HostsFirst bool        // TLS connections to the hosts of its routers go before TCP routers
+	HostsFirst bool        // for a TLS server name, HTTP routers take precedence over TCP routers
 }
 
 // HTTPRoute is an HTTP router at one entrypoint.
 type HTTPRoute struct {
 	Router      string
-	TLSKey      string // key in plan.tls; empty = plaintext
+	TLSKey      string // key in Plan.TLS; empty means plaintext
 	Middlewares []string
-	Below       []HTTPRoute // sorted by router; their middlewares include these
+	Below       []HTTPRoute // child routers, sorted by name; their middlewares include this route's
 }
 
 // HostTLS says how to terminate TLS for a server name.
 type HostTLS struct {
 	Host   rule.HostPattern
-	TLSKey string // key in plan.tls
+	TLSKey string // key in Plan.TLS
 }
 
-// HTTPService is an HTTP service: pool with balancer, or one of the other fields.
+// HTTPService is an HTTP service. Either Pool and Balancer are set, or one of the other fields.
 type HTTPService struct {
 	Pool      *Pool
-	Balancer  *Balancer // set if pool is
+	Balancer  *Balancer
 	Weighted  *HTTPWeighted
 	Highest   []Child // highestRandomWeight
 	Failover  *HTTPFailover
@@ -68,24 +68,27 @@ type Balancer struct {
 	Sticky      *Sticky
 }
 
-// Sticky is a cookie that binds a client to a backend or a service.
+// Sticky configures the cookie for sticky sessions.
 type Sticky struct {
 	Cookie exchange.Cookie
-	Key    []byte // signs the cookie; nil = a random key of this process
+	Key    []byte // signs the cookie; nil means a random key per process
 }
 
+// HTTPWeighted is a weighted HTTP service.
 type HTTPWeighted struct {
 	Children   []Child
 	Sticky     *Sticky
 	KeepShares bool
 }
 
+// HTTPFailover is an HTTP failover service.
 type HTTPFailover struct {
 	Service, Fallback string
-	Statuses          []config.StatusRange // responses that are replaced by one of fallback
+	Statuses          []config.StatusRange // responses with these statuses are replaced by the fallback's response
 	MaxBody           int64
 }
 
+// Mirroring is an HTTP service that copies requests to other services.
 type Mirroring struct {
 	Service string
 	Mirrors []Mirror
@@ -93,6 +96,7 @@ type Mirroring struct {
 	MaxBody int64
 }
 
+// Mirror is a service that receives a percentage of the mirrored requests.
 type Mirror struct {
 	Service string
 	Percent int
@@ -104,28 +108,24 @@ func (s HTTPService) target() HTTPService {
 	return s
 }
 
-// Children returns the services that this one distributes to, none for a pool.
-func (s HTTPService) Children() (names []string) {
+// Children returns the names of the services that s distributes to.
+func (s HTTPService) Children() []string {
 	switch {
 	case s.Weighted != nil:
-		for _, c := range s.Weighted.Children {
-			names = append(names, c.Service)
-		}
+		return childNames(s.Weighted.Children)
 	case s.Failover != nil:
-		names = []string{s.Failover.Service, s.Failover.Fallback}
+		return []string{s.Failover.Service, s.Failover.Fallback}
 	case s.Mirroring != nil:
-		names = []string{s.Mirroring.Service}
+		names := []string{s.Mirroring.Service}
 		for _, m := range s.Mirroring.Mirrors {
 			names = append(names, m.Service)
 		}
+		return names
 	}
-	for _, c := range s.Highest {
-		names = append(names, c.Service)
-	}
-	return names
+	return childNames(s.Highest)
 }
 
-// Kind returns the service's type as in the configuration.
+// Kind returns the type of the service, as it is spelled in the configuration.
 func (s HTTPService) Kind() string {
 	switch {
 	case s.Weighted != nil:
@@ -148,25 +148,23 @@ func (s HTTPService) Kind() string {
 type UDPRouter struct {
 	Service     ServiceKey
 	Middlewares []string
-	Shared      *l4.SharedSockets // nil = each client has a flow
-
-	Text     string    // the rule; empty = none
-	Rule     rule.Expr // HostSNI(`*`) if there is none
-	Priority int
-
-	QUICLB []QUICLB // of the load balancers below the service
+	Shared      *l4.SharedSockets // nil if each client has its own flow
+	Text        string            // the rule as written; may be empty
+	Rule        rule.Expr         // HostSNI(`*`) if Text is empty
+	Priority    int
+	QUICLB      []QUICLB // for all load balancers that the service leads to
 }
 
-// QUICLB says how the servers of a load balancer write their IDs into the IDs of QUIC connections.
+// QUICLB says how the servers of a load balancer encode their server IDs in QUIC connection IDs.
 type QUICLB struct {
 	Pool                  ServiceKey
 	Config, Server, Nonce int
-	Key                   []byte                    // nil = not encrypted
-	Addrs                 map[string]netip.AddrPort // of servers, by their IDs
+	Key                   []byte                    // nil if the IDs are not encrypted
+	Addrs                 map[string]netip.AddrPort // server addresses by server ID
 }
 
-// UDPEntrypoint is the UDP side of an entrypoint.
+// UDPEntrypoint holds the UDP settings of an entrypoint.
 type UDPEntrypoint struct {
 	Options l4.UDPOptions
-	Routers []string // sorted; none = datagrams are dropped
+	Routers []string // sorted; without routers, datagrams are dropped
 }

@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"maps"
 	"net/netip"
 	"slices"
 
@@ -8,7 +9,7 @@ import (
 	"github.com/weirlb/weir/upstream"
 )
 
-// WeightedChildren returns the services to which the one with a key distributes by weight, nil if it is not weighted.
+// WeightedChildren returns the children of a weighted service, or nil for any other service.
 func (p *Plan) WeightedChildren(key ServiceKey) []Child {
 	if key.Protocol != HTTP {
 		return p.Services[key].Weighted
@@ -19,23 +20,23 @@ func (p *Plan) WeightedChildren(key ServiceKey) []Child {
 	return nil
 }
 
-// WeightedKeys returns the keys of all weighted services.
-func (p *Plan) WeightedKeys() (keys []ServiceKey) {
-	for key, s := range p.Services {
-		if s.Weighted != nil {
-			keys = append(keys, key)
-		}
+// serviceKeys returns the keys of the services of all protocols, in no particular order.
+func (p *Plan) serviceKeys() []ServiceKey {
+	keys := slices.Collect(maps.Keys(p.Services))
+	for name := range p.HTTP.Services {
+		keys = append(keys, HTTP.Key(name))
 	}
-	for name, s := range p.HTTP.Services {
-		if s.Weighted != nil {
-			keys = append(keys, HTTP.Key(name))
-		}
-	}
+	return keys
+}
+
+// WeightedKeys returns the sorted keys of all weighted services.
+func (p *Plan) WeightedKeys() []ServiceKey {
+	keys := slices.DeleteFunc(p.serviceKeys(), func(key ServiceKey) bool { return p.WeightedChildren(key) == nil })
 	slices.SortFunc(keys, ServiceKey.Compare)
 	return keys
 }
 
-// ChildKeys returns the keys of the services to which the one with a key distributes in any way.
+// ChildKeys returns the keys of the services that a service distributes to, whatever its type.
 func (p *Plan) ChildKeys(key ServiceKey) (keys []ServiceKey) {
 	names := p.Services[key].Children()
 	if key.Protocol == HTTP {
@@ -47,25 +48,33 @@ func (p *Plan) ChildKeys(key ServiceKey) (keys []ServiceKey) {
 	return keys
 }
 
-// Below returns the key of a service and those of all to which it distributes, directly or not.
+// Below returns the keys of a service and of all services that it distributes to, directly or indirectly.
 func (p *Plan) Below(key ServiceKey) map[ServiceKey]bool {
 	found := make(map[ServiceKey]bool)
-	var add func(ServiceKey)
-	add = func(key ServiceKey) {
-		if !found[key] {
-			found[key] = true
-			for _, child := range p.ChildKeys(key) {
-				add(child)
-			}
-		}
-	}
-	add(key)
+	p.walk(key, found)
 	return found
 }
 
-// UsersOf returns the keys of the TCP and UDP services that are among some, or distribute to one of them.
+// descendants is like Below, but returns the keys in depth-first order.
+func (p *Plan) descendants(key ServiceKey) []ServiceKey {
+	return p.walk(key, make(map[ServiceKey]bool))
+}
+
+func (p *Plan) walk(key ServiceKey, seen map[ServiceKey]bool) []ServiceKey {
+	if seen[key] {
+		return nil
+	}
+	seen[key] = true
+	keys := []ServiceKey{key}
+	for _, child := range p.ChildKeys(key) {
+		keys = append(keys, p.walk(child, seen)...)
+	}
+	return keys
+}
+
+// UsersOf returns the TCP and UDP services that are in keys, or that distribute to one of these, even indirectly.
 func (p *Plan) UsersOf(keys []ServiceKey) []ServiceKey {
-	uses := make(map[ServiceKey]bool) // has the services that were looked at
+	uses := make(map[ServiceKey]bool) // has an entry for each visited service
 	for _, key := range keys {
 		uses[key] = true
 	}
@@ -79,7 +88,7 @@ func (p *Plan) UsersOf(keys []ServiceKey) []ServiceKey {
 	return slices.DeleteFunc(SortedKeys(p.Services), func(key ServiceKey) bool { return !isUser(key) })
 }
 
-// ServicesOf returns the keys of the services that the routers of entrypoints name, sorted.
+// ServicesOf returns the sorted keys of the services that the routers of the given entrypoints refer to.
 func (p *Plan) ServicesOf(entrypoints []string) (keys []ServiceKey) {
 	var addHTTP func(routes []HTTPRoute)
 	addHTTP = func(routes []HTTPRoute) {
@@ -95,20 +104,16 @@ func (p *Plan) ServicesOf(entrypoints []string) (keys []ServiceKey) {
 		for _, router := range e.Routers {
 			keys = append(keys, p.Routers[router].Service)
 		}
-		if e.HTTP != nil {
-			addHTTP(e.HTTP.Routes)
-		}
-		if e.UDP != nil {
-			for _, router := range e.UDP.Routers {
-				keys = append(keys, p.UDPRouters[router].Service)
-			}
+		addHTTP(e.httpRoutes())
+		for _, router := range e.udpRouters() {
+			keys = append(keys, p.UDPRouters[router].Service)
 		}
 	}
 	slices.SortFunc(keys, ServiceKey.Compare)
 	return slices.Compact(keys)
 }
 
-// ElectsPrimary reports whether weir decides which server of the pool is the primary, and not Patroni or Sentinel.
+// ElectsPrimary reports whether weir, rather than Patroni or Sentinel, decides which server is the primary.
 func (p *Pool) ElectsPrimary() bool {
 	if p == nil || p.Check == nil {
 		return false
@@ -117,13 +122,13 @@ func (p *Pool) ElectsPrimary() bool {
 	return role.Want == health.Primary && p.Check.Kind != "patroni" && len(role.Sentinel.Servers) == 0
 }
 
-// Lists reports whether servers has an item: an address, or the name of the source for a host name.
+// Lists reports whether the pool lists a server. item is an address, or the Source.Name of a host name.
 func (p *Pool) Lists(item string) bool {
 	return slices.ContainsFunc(p.Endpoints, func(e upstream.Endpoint) bool { return upstream.Show(e.Addr) == item }) ||
 		slices.ContainsFunc(p.Sources, func(s Source) bool { return s.Name() == item })
 }
 
-// AddrSet returns the set of addresses.
+// AddrSet returns the addresses of endpoints as a set.
 func AddrSet(endpoints []upstream.Endpoint) map[netip.AddrPort]bool {
 	set := make(map[netip.AddrPort]bool, len(endpoints))
 	for _, e := range endpoints {

@@ -14,25 +14,25 @@ import (
 	"github.com/weirlb/weir/upstream"
 )
 
-// Source is a discovery source of a pool: srv, host, file, http or a provider.
+// Source is a discovery source of a pool. Exactly one of its first five fields is set.
 type Source struct {
 	srv      *discovery.SRVOptions
 	Host     *Host
 	File     string
-	http     *httpSourcePlan
+	http     *httpSource
 	Provided *ProvidedService
 
-	Resolver string // key in plan.resolvers; for srv and host
+	Resolver string // key in Plan.Resolvers; only for srv and Host
 }
 
 // Host is a host name whose addresses are backends.
 type Host struct {
 	Options  discovery.HostOptions
-	template upstream.Endpoint // the options of all its backends
-	Listed   bool              // it is in the list of servers, not below discovery
+	template upstream.Endpoint // the options for all its backends
+	Listed   bool              // the name is configured under servers, not under discovery
 }
 
-type httpSourcePlan struct {
+type httpSource struct {
 	url               string
 	interval, timeout time.Duration
 	headers           http.Header
@@ -51,39 +51,38 @@ func (p Source) Name() string {
 	case p.http != nil:
 		u, err := url.Parse(p.http.url)
 		if err != nil {
-			return "http" // not reached: config has parsed it
+			return "http" // not reached: package config has validated the URL
 		}
-		return "http " + (&url.URL{Scheme: u.Scheme, Host: u.Host, Path: u.Path}).String() // the query may contain a secret
+		public := url.URL{Scheme: u.Scheme, Host: u.Host, Path: u.Path} // the query may contain a secret
+		return "http " + public.String()
 	case p.Provided != nil:
 		return p.Provided.Provider
 	}
 	return "file " + p.File
 }
 
-// SameQuery reports whether both plans send the same queries. Options of the backends may differ.
+// SameQuery reports whether two sources send the same queries. The options of their backends may differ.
 func (p Source) SameQuery(other Source) bool {
 	if p.Host != nil && other.Host != nil {
-		mine := *p.Host
-		mine.template = other.Host.template
-		p.Host = &mine
+		p.Host = &Host{p.Host.Options, other.Host.template, p.Host.Listed}
 	}
 	return control.Same(p, other)
 }
 
-// Complete adds the options that the source's answers do not contain.
+// Complete returns discovered endpoints with the configured options that the lookup does not supply.
 func (p Source) Complete(endpoints []upstream.Endpoint) []upstream.Endpoint {
 	if p.Host == nil {
 		return endpoints
 	}
-	shaped := make([]upstream.Endpoint, len(endpoints))
+	out := make([]upstream.Endpoint, len(endpoints))
 	for i, e := range endpoints {
-		shaped[i] = p.Host.template
-		shaped[i].Addr, shaped[i].Name = e.Addr, e.Name
+		out[i] = p.Host.template
+		out[i].Addr, out[i].Name = e.Addr, e.Name
 	}
-	return shaped
+	return out
 }
 
-// NewProvider creates the discovery provider; not for those of updateProvidedServers. files watches the files of file sources; nil = each watches its own.
+// NewProvider creates the discovery provider. Provided must be nil. If files is nil, a file source has its own watcher.
 func (p Source) NewProvider(r *discovery.Resolver, files *discovery.Watcher) (discovery.Provider, error) {
 	switch {
 	case p.srv != nil:
@@ -91,33 +90,22 @@ func (p Source) NewProvider(r *discovery.Resolver, files *discovery.Watcher) (di
 	case p.Host != nil:
 		return discovery.NewHost(r, p.Host.Options)
 	case p.http != nil:
-		o := discovery.HTTPOptions{URL: p.http.url, Interval: p.http.interval, Timeout: p.http.timeout, Headers: p.http.headers}
-		if p.http.tls != nil {
-			o.TLS = NewClientTLS(p.http.tls)
-		}
-		return discovery.NewHTTP(o), nil
+		h := p.http
+		return discovery.NewHTTP(discovery.HTTPOptions{
+			URL: h.url, Interval: h.interval, Timeout: h.timeout, Headers: h.headers, TLS: NewClientTLS(h.tls),
+		}), nil
 	}
 	return discovery.NewFile(discovery.FileOptions{Path: p.File, Watcher: files}), nil
 }
 
-// ProvidedService is a service whose servers a provider finds. They come and go without a reload.
+// ProvidedService is a service whose servers come from a provider. They change without a reload.
 type ProvidedService struct {
 	Provider string
 	Service  string // path in the configuration, such as http.services.shop@docker
-	Scheme   string // of the service; empty for TCP and UDP
+	Scheme   string // empty for TCP and UDP
 }
 
-// providedSource returns the provider as source of a service's servers, none for a service of the files. at is the path of its load balancer.
-func providedSource(at, scheme string) []Source {
-	service := strings.TrimSuffix(at, ".loadBalancer")
-	provider := ProviderOf(service)
-	if provider == "" {
-		return nil
-	}
-	return []Source{{Provided: &ProvidedService{provider, service, scheme}}}
-}
-
-// ProviderOf returns the provider of the object that a path is in, such as http.routers.shop@docker.rule; empty = the files.
+// ProviderOf returns the provider in a path such as http.routers.shop@docker.rule, or "" for an object from the files.
 func ProviderOf(path string) string {
 	_, rest, _ := strings.Cut(path, "@")
 	if end := strings.IndexAny(rest, ".["); end >= 0 {
@@ -131,12 +119,12 @@ type OnDemand struct {
 	URL      string
 	Command  []string
 	Timeout  time.Duration
-	Interval time.Duration // from start to start
+	Interval time.Duration // minimum time between two starts
 }
 
-func onDemand(o *config.OnDemand) OnDemand {
+func onDemandOf(o *config.OnDemand) OnDemand {
 	if o == nil {
 		return OnDemand{}
 	}
-	return OnDemand{URL: o.URL, Command: slices.Clone(o.Command), Timeout: time.Duration(o.Timeout), Interval: time.Duration(o.Interval)}
+	return OnDemand{o.URL, slices.Clone(o.Command), time.Duration(o.Timeout), time.Duration(o.Interval)}
 }

@@ -9,87 +9,71 @@ import (
 )
 
 const (
-	// fewRemoved is how many routers or servers a reload may always take away, unless none is left.
-	fewRemoved = 4
-	// namesShown is how many names of removed things an error has.
-	namesShown = 5
+	fewRemoved = 4 // a reload may always remove this many routers or servers, unless it removes all
+	namesShown = 5 // length of a list in Summarize
 )
 
-// Removal is what a new plan takes away from the one in force, if that is so much that it is probably a mistake, such as an empty,
-// truncated or half-rendered file. It is an error that says how to confirm.
+// Removal is the error for a plan that removes so much that it is probably a mistake, such as an empty, truncated or
+// half-rendered file. Its text says how to confirm the plan.
 type Removal struct {
-	losses []loss
-	empty  []string // services that lose all their servers and stay
-
-	Confirm string // command that confirms it
+	losses  []string
+	Confirm string // the command that confirms the plan
 }
 
-// loss is how many things of one kind a new plan lacks.
-type loss struct {
-	noun        string
-	before, now int
-	names       []string // of those that are gone
-}
-
-// tooMuch reports whether nothing is left, or whether more than fewRemoved are gone, and with them more than half. Things that are
-// replaced by as many others are not gone.
-func (l loss) tooMuch() bool {
-	gone := l.before - l.now
-	return l.now == 0 && l.before > 0 || gone > fewRemoved && gone > l.before/2
-}
-
-// CheckRemoval returns a *removal if a plan takes away too much.
+// CheckRemoval returns a *Removal if a plan removes too many routers or servers, or all servers of a remaining service.
 func CheckRemoval(from, to *Plan) error {
-	r := Removal{Confirm: "weir reload --yes"}
-	for _, l := range []loss{
-		lossOf("routers", routersOf(from), routersOf(to)),
-		lossOf("servers", serversOf(from), serversOf(to)),
-	} {
-		if l.tooMuch() {
-			r.losses = append(r.losses, l)
-		}
-	}
-	before, now := poolSizes(from), poolSizes(to)
+	r := &Removal{Confirm: "weir reload --yes"}
+	r.checkLoss("router", routersOf(from), routersOf(to))
+	r.checkLoss("server", serversOf(from), serversOf(to))
+	var emptied []string
+	before := PoolsOf(from)
 	for _, key := range SortedKeys(before) {
-		if n, stays := now[key]; stays && n == 0 && before[key] > 0 {
-			r.empty = append(r.empty, key.Name)
+		if now := to.Pool(key); now != nil && now.empty() && !before[key].empty() {
+			emptied = append(emptied, key.Name)
 		}
 	}
-	if len(r.losses)+len(r.empty) == 0 {
+	switch {
+	case len(r.losses) > 0:
+	case len(emptied) > 0:
+		r.losses = []string{"all servers of " + Summarize(emptied)}
+	default:
 		return nil
 	}
-	return &r
+	return r
 }
 
-// lossOf compares two maps from unique IDs to the names that an error shows.
-func lossOf(noun string, from, to map[string]string) loss {
-	l := loss{noun: noun, before: len(from), now: len(to)}
+func (p *Pool) empty() bool { return len(p.Endpoints)+len(p.Sources) == 0 }
+
+// checkLoss records a loss if nothing is left, or if the count drops by more than fewRemoved and by more than half.
+// Replacing objects with as many others is therefore not a loss. The maps lead from unique IDs to names for the error.
+func (r *Removal) checkLoss(noun string, from, to map[string]string) {
+	lost := len(from) - len(to)
+	if lost <= 0 || len(to) > 0 && lost <= max(fewRemoved, len(from)/2) {
+		return
+	}
+	var names []string
 	for _, id := range control.SortedKeys(from) {
 		if _, stays := to[id]; !stays {
-			l.names = append(l.names, from[id])
+			names = append(names, from[id])
 		}
 	}
-	return l
+	if len(from) > 1 {
+		noun += "s"
+	}
+	r.losses = append(r.losses, fmt.Sprintf("%d of %d %s (%s)", lost, len(from), noun, Summarize(names)))
 }
 
 // Error implements error.
 func (r *Removal) Error() string {
-	return r.What() + "; if that is intended, confirm with " + r.Confirm + ", or set rollout.allowRemoval: true in it"
+	return r.What() + "; if that is intended, confirm with " + r.Confirm + ", or add rollout.allowRemoval: true"
 }
 
-// What says what goes.
+// What describes what the plan removes, without saying how to confirm.
 func (r *Removal) What() string {
-	var parts []string
-	for _, l := range r.losses {
-		parts = append(parts, fmt.Sprintf("%d of %d %s (%s)", l.before-l.now, l.before, l.noun, Summarize(l.names)))
-	}
-	if len(r.empty) > 0 && len(r.losses) == 0 {
-		parts = append(parts, "all servers of "+Summarize(r.empty))
-	}
-	return "this configuration takes away " + strings.Join(parts, " and ")
+	return "this configuration removes " + strings.Join(r.losses, " and ")
 }
 
-// Summarize joins the first names, and says how many there are beyond.
+// Summarize joins the first names of a list, and says how many more there are.
 func Summarize(names []string) string {
 	text := strings.Join(names[:min(len(names), namesShown)], ", ")
 	if more := len(names) - namesShown; more > 0 {
@@ -98,28 +82,24 @@ func Summarize(names []string) string {
 	return text
 }
 
-// routersOf returns the routers that an entrypoint uses.
+// routersOf returns the routers that are attached to an entrypoint, for checkLoss.
 func routersOf(p *Plan) map[string]string {
 	used := make(map[string]string)
 	for _, e := range p.Entrypoints {
 		for _, name := range e.Routers {
 			used[TCP.Key(name).String()] = name
 		}
-		if e.HTTP != nil {
-			for _, r := range e.HTTP.Routes {
-				used[HTTP.Key(r.Router).String()] = r.Router
-			}
+		for _, r := range e.httpRoutes() {
+			used[HTTP.Key(r.Router).String()] = r.Router
 		}
-		if e.UDP != nil {
-			for _, name := range e.UDP.Routers {
-				used[UDP.Key(name).String()] = name
-			}
+		for _, name := range e.udpRouters() {
+			used[UDP.Key(name).String()] = name
 		}
 	}
 	return used
 }
 
-// serversOf returns the servers of all services. A source of discovery counts as one.
+// serversOf returns the servers of all services, for checkLoss. A discovery source counts as one server.
 func serversOf(p *Plan) map[string]string {
 	all := make(map[string]string)
 	for key, pool := range PoolsOf(p) {
@@ -134,25 +114,12 @@ func serversOf(p *Plan) map[string]string {
 	return all
 }
 
-func poolSizes(p *Plan) map[ServiceKey]int {
-	sizes := make(map[ServiceKey]int)
-	for key, pool := range PoolsOf(p) {
-		sizes[key] = len(pool.Endpoints) + len(pool.Sources)
-	}
-	return sizes
-}
-
-// PoolsOf returns the pools of a plan by their keys.
+// PoolsOf returns the pools of a plan by the keys of their services.
 func PoolsOf(p *Plan) map[ServiceKey]*Pool {
 	all := make(map[ServiceKey]*Pool)
-	for key, s := range p.Services {
-		if s.Pool != nil {
-			all[key] = s.Pool
-		}
-	}
-	for name, s := range p.HTTP.Services {
-		if s.Pool != nil {
-			all[HTTP.Key(name)] = s.Pool
+	for _, key := range p.serviceKeys() {
+		if pool := p.Pool(key); pool != nil {
+			all[key] = pool
 		}
 	}
 	return all

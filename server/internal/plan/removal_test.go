@@ -37,11 +37,11 @@ func TestCheckRemoval(t *testing.T) {
 		{"four of five", site(5, 1), site(1, 1), ""},
 		{"half of many", site(20, 1), site(10, 1), ""},
 		{"from nothing", site(0, 0), site(0, 0), ""},
-		{"the only one", site(1, 1), site(0, 0), "1 of 1 routers (r0) and 1 of 1 servers (s0 127.0.0.1:1000)"},
+		{"the only one", site(1, 1), site(0, 0), "1 of 1 router (r0) and 1 of 1 server (s0 127.0.0.1:1000)"},
 		{"all", site(7, 2), site(0, 0), "7 of 7 routers (r0, r1, r2, r3, r4 and 2 more) and 14 of 14 servers"},
 		{"most routers", site(20, 1), site(9, 1), "11 of 20 routers"},
 		{"most servers", site(2, 10), site(2, 4), "12 of 20 servers"},
-		{"only udp", onlyUDP, site(0, 0), "1 of 1 routers (dns)"},
+		{"only udp", onlyUDP, site(0, 0), "1 of 1 router (dns)"},
 		{"no servers in one service", site(3, 1), strings.Replace(site(3, 1), `{ url: "http://127.0.0.1:1001" },`, "", 1), "all servers of s1;"},
 		{"other names, as many", site(9, 1), strings.ReplaceAll(site(9, 1), "    r", "    other"), ""},
 	} {

@@ -3,7 +3,6 @@ package plan
 import (
 	"cmp"
 	"fmt"
-	"net/http"
 	"slices"
 	"strings"
 	"time"
@@ -13,75 +12,60 @@ import (
 )
 
 const (
-	// ReroutedSince is how far back requests are compared.
+	// ReroutedSince is the age of the oldest requests that callers should pass to Rerouted.
 	ReroutedSince = 5 * time.Minute
-	// maxRerouted is how many kinds of requests a comparison lists.
-	maxRerouted = 20
+	maxRerouted   = 20 // kinds of requests that Rerouted lists
 )
 
-// Rerouted compares where two plans route recent requests, and describes those that would go elsewhere, the most frequent first.
-func Rerouted(from, to *Plan, recent []exchange.RecentRequest) []string {
+// Rerouted describes the recent requests that two plans route differently, the most frequent first.
+func Rerouted(from, to *Plan, recent []exchange.RecentRequest) (list []string) {
 	slices.SortFunc(recent, func(a, b exchange.RecentRequest) int {
 		return cmp.Or(cmp.Compare(b.Count, a.Count), strings.Compare(a.Host+a.Target, b.Host+b.Target))
 	})
-	before, after := newDestinations(from), newDestinations(to)
-	var list []string
-	more, listed := 0, make(map[string]bool) // each event loop has samples of its own
-	for i := range recent {
-		r := &recent[i]
-		old, now := before.of(r), after.of(r)
-		if old == now {
-			continue
+	before, after := make(tableCache), make(tableCache)
+	for _, r := range recent {
+		if old, now := from.destination(r, before), to.destination(r, after); old != now {
+			const format = "%s %s%s (%s): %s instead of %s"
+			list = append(list, fmt.Sprintf(format, r.Method, r.Host, r.Target, r.Entrypoint, now, old))
 		}
-		text := fmt.Sprintf("%s %s%s (%s): %s instead of %s", r.Method, r.Host, r.Target, r.Entrypoint, now, old)
-		if listed[text] {
-			continue
-		}
-		if listed[text] = true; len(listed) > maxRerouted {
-			more++
-			continue
-		}
-		list = append(list, text)
 	}
-	if more > 0 {
-		list = append(list, fmt.Sprintf("and %d more kinds of requests", more))
+	list = distinct(list) // each event loop has its own samples
+	switch more := len(list) - maxRerouted; {
+	case more == 1:
+		return append(list[:maxRerouted], "and 1 more kind of request")
+	case more > 1:
+		return append(list[:maxRerouted], fmt.Sprintf("and %d more kinds of requests", more))
 	}
 	return list
 }
 
-// destinations finds where a plan routes requests.
-type destinations struct {
-	plan   *Plan
-	tables map[string]*route.Table[HTTPRoute] // by entrypoint; nil = it has no HTTP routers
-}
+// tableCache holds the routing tables of one plan, by entrypoint.
+type tableCache map[string]*route.Table[HTTPRoute]
 
-func newDestinations(p *Plan) destinations {
-	return destinations{p, make(map[string]*route.Table[HTTPRoute])}
-}
-
-func (d destinations) of(r *exchange.RecentRequest) string {
-	front := d.plan.Entrypoints[r.Entrypoint].HTTP
-	if front == nil {
+// destination describes where the plan routes a request.
+func (p *Plan) destination(r exchange.RecentRequest, tables tableCache) string {
+	e := p.Entrypoints[r.Entrypoint].HTTP
+	if e == nil {
 		return "nowhere"
 	}
-	table, known := d.tables[r.Entrypoint]
-	if !known {
-		table, _ = d.plan.httpTable(front) // compile has made one already, so it cannot fail
-		d.tables[r.Entrypoint] = table
+	table, cached := tables[r.Entrypoint]
+	if !cached {
+		table, _ = p.httpTable(e.Routes) // Compile has validated the rules
+		tables[r.Entrypoint] = table
 	}
 	target, query, _ := strings.Cut(r.Target, "?")
-	path, _, err := front.Options.Paths.Path([]byte(target))
+	path, _, err := e.Options.Paths.Path([]byte(target))
 	if table == nil || err != nil {
 		return "nowhere"
 	}
 	found, ok := table.Match(&route.Request{
-		Host: []byte(r.Host), Path: path, RawQuery: []byte(query), Method: []byte(r.Method), Headers: questionHeaders(http.Header{}),
-		Client: r.Client, TLS: r.TLS,
+		Host: []byte(r.Host), Path: path, RawQuery: []byte(query), Method: []byte(r.Method),
+		Headers: ruleHeaders{}, Client: r.Client, TLS: r.TLS,
 	})
 	if !ok {
 		return "404, no router"
 	}
-	if service := d.plan.HTTP.Routers[found.Name].Service; service != "" {
+	if service := p.HTTP.Routers[found.Name].Service; service != "" {
 		return "service " + service
 	}
 	return "router " + found.Name

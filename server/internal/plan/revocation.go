@@ -13,93 +13,76 @@ import (
 	"github.com/weirlb/weir/config"
 )
 
-// errRevoked refuses a client.
 var errRevoked = errors.New("the client's certificate is revoked")
 
-// revoked is certificates on revocation lists, by issuer and serial number.
-type revoked map[string]bool
+// revoked is the set of revoked certificates.
+type revoked map[issuerAndSerial]bool
 
-func revokedKey(issuer []byte, serial fmt.Stringer) string {
-	return string(issuer) + " " + serial.String()
-}
+type issuerAndSerial struct{ issuer, serial string }
 
-// revokedBy returns the certificates on some lists in DER.
+// revokedBy returns the certificates on DER-encoded revocation lists, which Compile has validated.
 func revokedBy(lists [][]byte) revoked {
 	all := make(revoked)
 	for _, der := range lists {
-		list, err := x509.ParseRevocationList(der)
-		if err != nil {
-			continue // not reached: revocationLists has parsed it
-		}
-		for _, entry := range list.RevokedCertificateEntries {
-			all[revokedKey(list.RawIssuer, entry.SerialNumber)] = true
+		if list, err := x509.ParseRevocationList(der); err == nil {
+			for _, entry := range list.RevokedCertificateEntries {
+				all[issuerAndSerial{string(list.RawIssuer), entry.SerialNumber.String()}] = true
+			}
 		}
 	}
 	return all
 }
 
-// verify refuses a client whose certificate, or a CA above it, is revoked. It is called for resumed sessions, too.
+// verify refuses a client if each of its chains has a revoked certificate. It also runs for resumed sessions.
 func (r revoked) verify(c tls.ConnectionState) error {
 	chains := c.VerifiedChains
-	if len(chains) == 0 && len(c.PeerCertificates) > 0 {
+	if len(chains) == 0 {
 		chains = [][]*x509.Certificate{c.PeerCertificates}
 	}
-	for _, chain := range chains {
-		if !r.has(chain) {
-			return nil
-		}
+	if slices.ContainsFunc(chains, func(chain []*x509.Certificate) bool { return !r.has(chain) }) {
+		return nil
 	}
-	if len(chains) > 0 {
-		return errRevoked
-	}
-	return nil
+	return errRevoked
 }
 
 func (r revoked) has(chain []*x509.Certificate) bool {
-	for _, cert := range chain {
-		if r[revokedKey(cert.RawIssuer, cert.SerialNumber)] {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(chain, func(cert *x509.Certificate) bool {
+		return r[issuerAndSerial{string(cert.RawIssuer), cert.SerialNumber.String()}]
+	})
 }
 
-// revocationLists returns the lists in some files in DER. Each must be signed by one of the CAs that verify clients.
-func (c *compiler) revocationLists(at string, files []string, authorities []byte) (lists [][]byte) {
+// revocationLists returns the revocation lists in the files, in DER. Each list must be signed by a client CA.
+func (c *compiler) revocationLists(at string, files []string, clientCAs []byte) (lists [][]byte) {
 	var cas []*x509.Certificate
-	for block, rest := pem.Decode(authorities); block != nil; block, rest = pem.Decode(rest) {
-		if ca, err := x509.ParseCertificate(block.Bytes); err == nil {
+	for _, der := range blocksOf(clientCAs) {
+		if ca, err := x509.ParseCertificate(der); err == nil {
 			cas = append(cas, ca)
 		}
 	}
 	for i, file := range files {
-		at, name := fmt.Sprintf("%s[%d]", at, i), config.FileName(file, "the text")
 		for _, der := range blocksOf(c.pem(file)) {
-			c.revocationList(at, name, der, cas)
+			c.checkRevocationList(fmt.Sprintf("%s[%d]", at, i), config.FileName(file, "the text"), der, cas)
 			lists = append(lists, der)
 		}
 	}
 	return lists
 }
 
-// revocationList reports what is wrong with a list in a file.
-func (c *compiler) revocationList(at, name string, der []byte, cas []*x509.Certificate) {
-	list, err := x509.ParseRevocationList(der)
-	if err != nil {
-		c.fail(at, name+" holds something that is no revocation list", "it must have only lists, in PEM, or one in DER")
-		return
-	}
-	if !slices.ContainsFunc(cas, func(ca *x509.Certificate) bool { return list.CheckSignatureFrom(ca) == nil }) {
-		c.fail(at, name+" has a list of "+list.Issuer.String()+", which is signed by none of the CAs in caFiles", "add the CA that has signed it")
-		return
-	}
-	if !list.NextUpdate.IsZero() && time.Now().After(list.NextUpdate) {
-		c.warn(fmt.Sprintf("%s: %s is out of date since %s; it is still used", at, name, list.NextUpdate.Format(time.DateOnly)), "get a new one from the CA")
+func (c *compiler) checkRevocationList(at, file string, der []byte, cas []*x509.Certificate) {
+	switch list, err := x509.ParseRevocationList(der); {
+	case err != nil:
+		c.fail(at, file+" contains data that is not a revocation list", "use lists in PEM, or a single list in DER")
+	case !slices.ContainsFunc(cas, func(ca *x509.Certificate) bool { return list.CheckSignatureFrom(ca) == nil }):
+		c.fail(at, fmt.Sprintf("%s has a list from %s that is signed by none of the CAs in caFiles", file, list.Issuer),
+			"add the CA that signed the list")
+	case !list.NextUpdate.IsZero() && time.Now().After(list.NextUpdate):
+		c.warn(fmt.Sprintf("%s: %s expired on %s, but is still used", at, file, list.NextUpdate.Format(time.DateOnly)),
+			"get a new list from the CA")
 	}
 }
 
-// blocksOf returns the blocks of a PEM text. What is left after the last one is a block, too: the whole text if it is DER, or a block that is cut
-// off.
+// blocksOf returns the contents of the blocks in a PEM text. Any trailing data counts as a block too: it is either a
+// whole DER file or a truncated block.
 func blocksOf(text []byte) (all [][]byte) {
 	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(text) {
 		all, text = append(all, block.Bytes), rest

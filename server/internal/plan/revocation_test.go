@@ -56,7 +56,7 @@ http:
 		}
 	}
 	for _, text := range []string{lists[0] + lists[1][:len(lists[1])/2], "", "text"} {
-		if _, err := compiled(text); err == nil || !strings.Contains(err.Error(), "no revocation list") {
+		if _, err := compiled(text); err == nil || !strings.Contains(err.Error(), "not a revocation list") {
 			t.Errorf("%.20q...: %v", text, err)
 		}
 	}

@@ -9,6 +9,7 @@ import (
 // Protocol is the section of the configuration that defines a service.
 type Protocol string
 
+// The protocols.
 const (
 	TCP  Protocol = "tcp"
 	UDP  Protocol = "udp"
@@ -27,9 +28,9 @@ type MiddlewareKey = ServiceKey
 // Key returns the key of the protocol's service or middleware with the given name.
 func (p Protocol) Key(name string) ServiceKey { return ServiceKey{p, name} }
 
-// String returns the text form, such as shop@http. A TCP service has the suffix only if its name ends like another key:
-// shop@http@tcp comes from the provider http. The text names pools, is stored, and is sent to other nodes and processes,
-// so it must not change.
+// String returns the text form, such as shop@http. A TCP service has a suffix only if its name would be ambiguous:
+// shop@http@tcp comes from the http provider. The text names pools, is stored, and is sent to other nodes and
+// processes, so it must not change.
 func (k ServiceKey) String() string {
 	if k.Protocol == TCP && ParseServiceKey(k.Name) == k {
 		return k.Name
@@ -37,7 +38,7 @@ func (k ServiceKey) String() string {
 	return k.Name + "@" + string(k.Protocol)
 }
 
-// ParseServiceKey is the inverse of String. Use it only for text from outside: pools and backends know their keys.
+// ParseServiceKey is the inverse of String. Use it only for external input: pools and backends have their keys.
 func ParseServiceKey(text string) ServiceKey {
 	if i := strings.LastIndexByte(text, '@'); i >= 0 {
 		if p := Protocol(text[i+1:]); p == TCP || p == UDP || p == HTTP {

@@ -1,9 +1,9 @@
 package plan
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"crypto/tls"
-	"crypto/x509"
 	"fmt"
 	"slices"
 	"strings"
@@ -12,9 +12,9 @@ import (
 	"github.com/weirlb/weir/internal/rule"
 )
 
-// TLS says how to terminate TLS: an entry of tls.options with the ALPN protocols.
+// TLS says how to terminate TLS: an entry of tls.options, with the ALPN protocols. TicketScope hashes the field names.
 type TLS struct {
-	min, max  uint16 // max 0 = the highest supported
+	min, max  uint16 // a max of zero means the highest supported version
 	suites    []uint16
 	curves    []tls.CurveID
 	auth      tls.ClientAuthType
@@ -47,14 +47,11 @@ var clientAuths = map[string]tls.ClientAuthType{
 	"RequireAndVerifyClientCert": tls.RequireAndVerifyClientCert,
 }
 
-// routerTLS plans how to terminate TLS for a TCP router and returns the key in plan.tls. Routers with equal settings share a key,
-// and with it a tls.Config and its session tickets.
+// routerTLS compiles an entry of tls.options for a TCP router, and returns its key in Plan.TLS. Routers with equal
+// settings share a key, and therefore a tls.Config and its session tickets.
 func (c *compiler) routerTLS(name string, expr rule.Expr) string {
-	if name == "" {
-		name = "default"
-	}
-	p := c.tlsOptions(name)
-	key := name
+	key := cmp.Or(name, "default")
+	p := c.tlsOptions(key)
 	if len(p.protocols) == 0 {
 		if p.protocols = requiredALPN(expr); len(p.protocols) > 0 {
 			key += " with ALPN " + strings.Join(p.protocols, ", ")
@@ -69,11 +66,11 @@ func (c *compiler) routerTLS(name string, expr rule.Expr) string {
 func (c *compiler) tlsOptions(name string) TLS {
 	o := c.cfg.TLS.Options[name]
 	if o == nil {
-		return TLS{min: tls.VersionTLS12} // options "default" is not configured
+		return TLS{min: tls.VersionTLS12} // the default options need not be configured
 	}
 	p := TLS{
-		min: tlsVersions[o.MinVersion], max: tlsVersions[o.MaxVersion],
-		suites: suitesOf(o.CipherSuites), strict: o.SniStrict, noTickets: o.DisableSessionTickets, protocols: slices.Clone(o.ALPNProtocols),
+		min: tlsVersions[o.MinVersion], max: tlsVersions[o.MaxVersion], suites: suitesOf(o.CipherSuites),
+		strict: o.SniStrict, noTickets: o.DisableSessionTickets, protocols: slices.Clone(o.ALPNProtocols),
 	}
 	for _, curve := range o.CurvePreferences {
 		p.curves = append(p.curves, tlsCurves[curve])
@@ -86,8 +83,7 @@ func (c *compiler) tlsOptions(name string) TLS {
 	return p
 }
 
-func suitesOf(names []string) []uint16 {
-	var suites []uint16
+func suitesOf(names []string) (suites []uint16) {
 	for _, s := range slices.Concat(tls.CipherSuites(), tls.InsecureCipherSuites()) {
 		if slices.Contains(names, s.Name) {
 			suites = append(suites, s.ID)
@@ -96,19 +92,19 @@ func suitesOf(names []string) []uint16 {
 	return suites
 }
 
-// NewTLSConfig creates the settings for terminated connections. They look up certificates in store at each handshake. New
-// certificates therefore need no new tls.Config, and session tickets stay valid.
+// NewTLSConfig creates the tls.Config for terminating TLS. Each handshake looks up its certificate in store, so new
+// certificates need no new tls.Config, and session tickets stay valid.
 func NewTLSConfig(p TLS, store *atomic.Pointer[CertificateIndex]) *tls.Config {
 	c := &tls.Config{
-		MinVersion:       p.min,
-		MaxVersion:       p.max,
-		CipherSuites:     p.suites,
-		CurvePreferences: p.curves,
-		ClientAuth:       p.auth,
-
+		MinVersion:             p.min,
+		MaxVersion:             p.max,
+		CipherSuites:           p.suites,
+		CurvePreferences:       p.curves,
+		ClientAuth:             p.auth,
+		ClientCAs:              certPool(p.clientCAs),
 		SessionTicketsDisabled: p.noTickets,
 		GetCertificate: func(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
-			// If this is nil and Config.Certificates empty, crypto/tls sends the alert unrecognized_name (RFC 6066, section 3).
+			// For a nil certificate, crypto/tls sends the alert unrecognized_name (RFC 6066, section 3).
 			return store.Load().find(hello, p.strict), nil
 		},
 	}
@@ -116,15 +112,12 @@ func NewTLSConfig(p TLS, store *atomic.Pointer[CertificateIndex]) *tls.Config {
 	if len(p.revoked) > 0 {
 		c.VerifyConnection = revokedBy(p.revoked).verify
 	}
-	if len(p.clientCAs) > 0 {
-		c.ClientCAs = x509.NewCertPool()
-		c.ClientCAs.AppendCertsFromPEM(p.clientCAs)
-	}
 	return c
 }
 
-// TicketScope returns the hash from which the session ticket keys of these settings are derived, and false if tickets are
-// disabled. The names of the fields are part of the hash: if they change, sessions do not resume across that upgrade.
+// TicketScope returns the hash from which the session ticket keys of these settings are derived, and false if tickets
+// are disabled. The names of the fields are part of the hash: if they change, sessions do not resume across that
+// upgrade.
 func (p TLS) TicketScope(name string) (hash [sha256.Size]byte, ok bool) {
 	if p.noTickets {
 		return hash, false

@@ -2,7 +2,6 @@
 package shutdown
 
 import (
-	"log/slog"
 	"time"
 
 	"github.com/weirlb/weir/admin"
@@ -16,13 +15,12 @@ import (
 	"github.com/weirlb/weir/upstream"
 )
 
-// Shutdown stops the server gracefully. Readiness fails at once. Each entrypoint accepts connections for
-// requestAcceptGraceTimeout, and its open connections then have graceTimeOut to finish. Only the control goroutine may call
-// its methods.
+// Shutdown stops the server gracefully. Readiness fails immediately. Each entrypoint keeps accepting connections for
+// requestAcceptGraceTimeout, and its open connections then have graceTimeOut to finish. Only the control goroutine may
+// call the methods.
 type Shutdown struct {
 	control.Stateless
 	loop     *control.Loop
-	log      *slog.Logger
 	topology *topology.Topology
 	kernel   *kernel.Forwarder
 	announce *announce.Announcer
@@ -30,33 +28,34 @@ type Shutdown struct {
 	systemd  *system.Systemd
 
 	stages    []*entrypointStop
-	hurried   bool      // a replaced process was told to stop
+	expedited bool      // a replaced process has been asked to stop
 	released  bool      // all entrypoints are closed, and their addresses are free
-	drained   bool      // HTTP closes all idle connections
-	retiredAt time.Time // when all HTTP clients will have been told to reconnect
+	drained   bool      // drainHTTP has done its work
+	retiredAt time.Time // when all HTTP clients will have been asked to reconnect
 }
 
 // New returns a shutdown that has not begun.
-func New(loop *control.Loop, t *topology.Topology, k *kernel.Forwarder, a *announce.Announcer, e *endpoint.Endpoint, sd *system.Systemd) *Shutdown {
-	return &Shutdown{loop: loop, log: loop.Log, topology: t, kernel: k, announce: a, endpoint: e, systemd: sd}
+func New(loop *control.Loop, t *topology.Topology, k *kernel.Forwarder, a *announce.Announcer, e *endpoint.Endpoint,
+	sd *system.Systemd) *Shutdown {
+	return &Shutdown{loop: loop, topology: t, kernel: k, announce: a, endpoint: e, systemd: sd}
 }
 
-// entrypointStop is the schedule by which an entrypoint stops.
+// entrypointStop is the shutdown schedule of one entrypoint.
 type entrypointStop struct {
 	name         string
 	entrypoint   *topology.Entrypoint
-	closeAt      time.Time // stop accepting
-	forceCloseAt time.Time // close the remaining connections
+	closeAt      time.Time // when to stop accepting
+	forceCloseAt time.Time // when to close the remaining connections
 	closed       bool
 	forceClosed  bool
-	cancel       func() // leaves alone what endEvenly has not ended yet; nil = it was not called
+	cancel       func() // cancels the closes that closeGradually has scheduled; nil before its first call
 }
 
 func (g *entrypointStop) hasFlow(entrypoint string, _ *upstream.Backend) bool {
 	return entrypoint == g.name
 }
 
-// drainPoll is how often a stop checks for remaining connections.
+// drainPoll is how often the shutdown checks for remaining connections.
 const drainPoll = 20 * time.Millisecond
 
 // Begin begins the shutdown, unless it has begun already.
@@ -68,108 +67,106 @@ func (s *Shutdown) Begin(cause string) {
 	s.loop.SetStopping(now)
 	for name, e := range s.topology.Entrypoints() {
 		p := s.topology.Plan().Entrypoints[name]
-		closes := now.Add(p.AcceptGrace)
-		s.stages = append(s.stages, &entrypointStop{name: name, entrypoint: e, closeAt: closes, forceCloseAt: closes.Add(p.Grace)})
+		g := &entrypointStop{name: name, entrypoint: e, closeAt: now.Add(p.AcceptGrace)}
+		g.forceCloseAt = g.closeAt.Add(p.Grace)
+		s.stages = append(s.stages, g)
 	}
 	s.topology.HTTPServer().Terminate()
 	s.systemd.NotifyStopping()
 	s.loop.Events.Info(admin.Event{Kind: "stop", Text: "stopping: " + cause})
-	s.log.Info("stopping", "cause", cause, "connections", s.kernel.AllConnections())
+	s.loop.Log.Info("stopping", "cause", cause, "connections", s.kernel.AllConnections())
 	s.Tick(now)
 }
 
-// BeginReplaced begins the shutdown of a replaced process, whose connections have engine.upgradeDrainTimeout to finish.
+// BeginReplaced begins the shutdown of a replaced process. Its connections have engine.upgradeDrainTimeout to finish.
 func (s *Shutdown) BeginReplaced() {
 	now, limit := time.Now(), s.topology.Plan().UpgradeDrain
+	deadline := now.Add(limit)
+	if limit == 0 {
+		deadline = now.AddDate(100, 0, 0) // no limit
+	}
 	s.loop.SetStopping(now)
 	s.released = true
 	for name, e := range s.topology.Entrypoints() {
 		e.Close() // does nothing if the successor has the entrypoint
-		g := &entrypointStop{name: name, entrypoint: e, closed: true, forceCloseAt: drainEnd(now, limit)}
+		g := &entrypointStop{name: name, entrypoint: e, closed: true, forceCloseAt: deadline}
 		s.stages = append(s.stages, g)
 		s.retire(g, now)
 		if limit > 0 {
-			s.endEvenly(g, now)
+			s.closeGradually(g, now)
 		}
 	}
 	s.drainHTTP(now)
 }
 
-// Hurry gives the open connections of a replaced process the time that they have at any other stop. The second call closes
-// them.
-func (s *Shutdown) Hurry(cause string) {
-	if s.hurried {
+// Expedite shortens the drain of a replaced process to graceTimeOut. A second call closes all connections.
+func (s *Shutdown) Expedite(cause string) {
+	if s.expedited {
 		s.Force(cause)
 		return
 	}
-	s.hurried = true
+	s.expedited = true
 	now := time.Now()
 	for _, g := range s.stages {
 		g.forceCloseAt = control.Earlier(g.forceCloseAt, now.Add(s.topology.Plan().Entrypoints[g.name].Grace))
-		s.endEvenly(g, now)
+		s.closeGradually(g, now)
 	}
-	s.log.Info("stopping", "cause", cause, "connections", s.topology.OpenConnections())
+	s.loop.Log.Info("stopping", "cause", cause, "connections", s.topology.OpenConnections())
 }
 
-// drainEnd returns when the last connections of a replaced process are closed; a limit of 0 means never.
-func drainEnd(now time.Time, limit time.Duration) time.Time {
-	if limit == 0 {
-		return now.AddDate(100, 0, 0)
-	}
-	return now.Add(limit)
-}
-
-// Tick implements control.Ticker. It closes what is due, and ends the control loop when no connections are left to wait for.
+// Tick implements control.Ticker. It closes what is due, and exits the control loop when the drain is complete.
 func (s *Shutdown) Tick(now time.Time) {
 	if !s.loop.Phase().Stopping() {
 		return
 	}
-	closed, cut := true, true
+	closed, forced := true, true
 	for _, g := range s.stages {
 		if !g.closed && !now.Before(g.closeAt) && !s.announce.AwaitsMove(now) {
 			g.closed = true
-			g.entrypoint.Close() // first, so that clients that reconnect are refused and not accepted and closed
+			g.entrypoint.Close() // first, so that reconnecting clients are refused instead of accepted and closed
 			s.retire(g, now)
-			s.endEvenly(g, now)
+			s.closeGradually(g, now)
 		}
 		if !g.forceClosed && !now.Before(g.forceCloseAt) {
 			g.forceClosed = true
 			s.topology.ForceCloseEntrypoint(g.entrypoint, accesslog.Shutdown)
 			s.kernel.EndFlows(g.hasFlow, accesslog.Shutdown, time.Time{})
 		}
-		closed, cut = closed && g.closed, cut && g.forceClosed
+		closed, forced = closed && g.closed, forced && g.forceClosed
 	}
-	if closed {
-		s.drainHTTP(now)
+	if !closed {
+		return
 	}
-	if closed && !s.released {
+	s.drainHTTP(now)
+	if !s.released {
 		s.released = true
-		s.endpoint.Release() // frees the address for the next process, as the entrypoints did
+		s.endpoint.Release() // frees the admin address for the next process
 		if n := s.kernel.AllConnections(); n > 0 {
-			s.log.Info("listeners closed; waiting for open connections", "connections", n)
+			s.loop.Log.Info("listeners closed; waiting for open connections", "connections", n)
 		}
 	}
 	// Connections of removed entrypoints have their own deadlines.
-	if closed && (s.topology.OpenConnections()+s.kernel.Flows() == 0 || cut && !s.topology.Drains().InProgress()) {
+	if s.topology.OpenConnections()+s.kernel.Flows() == 0 || forced && !s.topology.Drains().InProgress() {
 		s.loop.Exit()
 	}
 }
 
-// retire tells the HTTP clients of an entrypoint one after the other to connect elsewhere. A replaced process leaves idle connections
-// open: their clients may be sending a request, which a close would lose.
+// retire gradually asks the HTTP clients of an entrypoint to reconnect elsewhere. A replaced process leaves idle
+// connections open, because closing one could lose a request that the client is just sending.
 func (s *Shutdown) retire(g *entrypointStop, now time.Time) {
-	grace := g.forceCloseAt.Sub(now)
-	if s.loop.Phase().Replaced() {
-		grace = min(grace, topology.ReplacedHTTP3Grace)
+	left, replaced := g.forceCloseAt.Sub(now), s.loop.Phase().Replaced()
+	http3Grace := left
+	if replaced {
+		http3Grace = min(left, topology.ReplacedHTTP3Grace)
 	}
-	s.topology.StopHTTP3(g.name, grace)
-	if f := s.topology.HTTPEntrypoint(g.name); f != nil {
-		took := f.RetireOver(g.forceCloseAt.Sub(now)/2, !s.loop.Phase().Replaced()) // the second half is for their last requests
+	s.topology.StopHTTP3(g.name, http3Grace)
+	if e := s.topology.HTTPEntrypoint(g.name); e != nil {
+		took := e.RetireOver(left/2, !replaced) // the second half is for the clients' last requests
 		s.retiredAt = control.Later(s.retiredAt, now.Add(took))
 	}
 }
 
-// drainHTTP ends the remaining HTTP connections once all clients have been told: those that were accepted and had sent no request yet.
+// drainHTTP runs once after retire has reached all clients. It drains the connections that had not sent a request yet.
 func (s *Shutdown) drainHTTP(now time.Time) {
 	switch {
 	case s.drained || now.Before(s.retiredAt):
@@ -182,22 +179,23 @@ func (s *Shutdown) drainHTTP(now time.Time) {
 	s.drained = true
 }
 
-// endEvenly ends the lasting connections of an entrypoint one after the other until its deadline. UDP flows go on: their clients could
-// not begin others.
-func (s *Shutdown) endEvenly(g *entrypointStop, now time.Time) {
+// closeGradually spreads the closing of an entrypoint's long-lived connections over the time until its deadline. UDP
+// flows continue, because their clients could not start new ones.
+func (s *Shutdown) closeGradually(g *entrypointStop, now time.Time) {
 	if g.cancel != nil {
 		g.cancel()
 	}
 	if g.entrypoint.UDP() == nil {
-		cancel := s.topology.EndLongLived(g.entrypoint, s.topology.HTTPEntrypoint(g.name), accesslog.Shutdown, now, g.forceCloseAt)
+		http := s.topology.HTTPEntrypoint(g.name)
+		cancel := s.topology.EndLongLived(g.entrypoint, http, accesslog.Shutdown, now, g.forceCloseAt)
 		cancelKernel := s.kernel.EndFlows(g.hasFlow, accesslog.Shutdown, g.forceCloseAt)
 		g.cancel = func() { cancel(); cancelKernel() }
 	}
 }
 
-// Force closes all connections and ends the stop.
+// Force closes all connections and exits the control loop.
 func (s *Shutdown) Force(cause string) {
-	s.log.Warn("stopping now; closing open connections", "cause", cause, "connections", s.kernel.AllConnections())
+	s.loop.Log.Warn("stopping now; closing open connections", "cause", cause, "connections", s.kernel.AllConnections())
 	for _, g := range s.stages {
 		g.entrypoint.Close()
 	}
@@ -207,12 +205,11 @@ func (s *Shutdown) Force(cause string) {
 
 // Reconcile implements control.Reconciler. It only computes when Tick is due.
 func (s *Shutdown) Reconcile(now time.Time) time.Time {
-	if !s.loop.Phase().Stopping() {
+	switch p := s.loop.Phase(); {
+	case !p.Stopping():
 		return time.Time{}
-	}
-	if s.loop.Phase().Replaced() && !s.hurried {
-		// It may last for an hour, but mostly ends at once.
-		return now.Add(min(max(now.Sub(s.loop.Phase().StopAt)/8, drainPoll), time.Second))
+	case p.Replaced() && !s.expedited: // back off: this drain usually ends at once, but may take an hour
+		return now.Add(min(max(now.Sub(p.StopAt)/8, drainPoll), time.Second))
 	}
 	return now.Add(drainPoll)
 }

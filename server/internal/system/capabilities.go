@@ -7,90 +7,78 @@ import (
 	"strconv"
 	"strings"
 	"time"
-
-	"github.com/weirlb/weir/config"
 )
 
-// Rights that virtual addresses need, and a kernel that forwards the first one, as bits in /proc/self/status.
+// Bits of CapEff in /proc/self/status. Virtual IPs need both capabilities, and kernel forwarding needs the first.
 const (
-	rightAdmin = 1 << 12 // CAP_NET_ADMIN
-	rightRaw   = 1 << 13 // CAP_NET_RAW
+	capNetAdmin = 1 << 12
+	capNetRaw   = 1 << 13
 )
 
-// rightFindings returns which rights are missing for virtual addresses, or else for a kernel that forwards: those of weir's service if there is
-// one, else of this process.
-func rightFindings(cfg *config.Config, kernel bool) []HostFinding {
-	addresses := cfg.Cluster != nil && len(cfg.Cluster.Addresses) > 0
-	if !addresses && !kernel {
-		return nil
-	}
+// What fails without these capabilities. The subject of the sentence is the service or the process.
+const (
+	cannotForward = " lacks permission to load nftables rules, which forwarding: kernel needs; weir relays instead"
+	cannotOwnVIPs = " lacks permission to change addresses and send ARP, which virtual IPs need (cluster.addresses)"
+)
+
+// checkCapabilities reports the capabilities that are missing for virtual IPs, or, if vips is false, for kernel
+// forwarding. It checks weir's systemd service if there is one, and otherwise this process.
+func checkCapabilities(vips bool) []HostFinding {
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()
 	unit, err := exec.CommandContext(ctx, "systemctl", "show", "weir.service",
 		"--property=LoadState,User,AmbientCapabilities,CapabilityBoundingSet,RestrictAddressFamilies").Output()
 	if err == nil && strings.Contains(string(unit), "LoadState=loaded") {
-		return missingInUnit(string(unit), addresses)
+		return missingInUnit(string(unit), vips)
 	}
 	status, err := os.ReadFile("/proc/self/status")
 	if err != nil {
 		return nil
 	}
-	return missingInProcess(string(status), addresses)
+	return missingInProcess(string(status), vips)
 }
 
-// missingInUnit looks at properties of a systemd unit. addresses says that they have to allow virtual addresses.
-func missingInUnit(properties string, addresses bool) []HostFinding {
-	has := make(map[string]string)
+// missingInUnit is checkCapabilities for the properties of a systemd unit.
+func missingInUnit(properties string, vips bool) []HostFinding {
+	unit := make(map[string]string)
 	for line := range strings.Lines(properties) {
 		name, value, _ := strings.Cut(strings.TrimSpace(line), "=")
-		has[name] = value
+		unit[name] = value
 	}
-	allows := has["CapabilityBoundingSet"]
-	if user := has["User"]; user != "" && user != "root" {
-		allows = has["AmbientCapabilities"]
+	granted := unit["CapabilityBoundingSet"]
+	if user := unit["User"]; user != "" && user != "root" {
+		granted = unit["AmbientCapabilities"]
 	}
-	if !addresses {
-		if strings.Contains(allows, "cap_net_admin") {
-			return nil
-		}
-		return []HostFinding{{
-			"the service weir may not load rules of nftables, which forwarding: kernel needs; it relays connections itself",
-			`mkdir -p /etc/systemd/system/weir.service.d && printf '[Service]\nAmbientCapabilities=CAP_NET_ADMIN\nCapabilityBoundingSet=CAP_NET_ADMIN\n' ` +
-				`>/etc/systemd/system/weir.service.d/kernel.conf && systemctl daemon-reload && systemctl restart weir`,
-		}}
-	}
-	families := has["RestrictAddressFamilies"] // empty = all; a list that begins with ~ has the forbidden ones
+	netAdmin := strings.Contains(granted, "cap_net_admin")
+	families := unit["RestrictAddressFamilies"] // empty allows all; a leading ~ makes it a deny list
 	packets := families == "" || strings.HasPrefix(families, "~") != strings.Contains(families, "AF_PACKET")
-	if strings.Contains(allows, "cap_net_admin") && strings.Contains(allows, "cap_net_raw") && packets {
-		return nil
+	const dir, restart = "/etc/systemd/system/weir.service.d", " && systemctl daemon-reload && systemctl restart weir"
+	switch {
+	case vips && (!netAdmin || !strings.Contains(granted, "cap_net_raw") || !packets):
+		fix := "install -D -m 644 -t " + dir + " /usr/lib/weir/addresses.conf"
+		return []HostFinding{{"the weir service" + cannotOwnVIPs, fix + restart}}
+	case !netAdmin:
+		const dropIn = `[Service]\nAmbientCapabilities=CAP_NET_ADMIN\nCapabilityBoundingSet=CAP_NET_ADMIN\n`
+		fix := "mkdir -p " + dir + " && printf '" + dropIn + "' >" + dir + "/kernel.conf"
+		return []HostFinding{{"the weir service" + cannotForward, fix + restart}}
 	}
-	return []HostFinding{{
-		"the service weir may not change network addresses and send ARP, which virtual addresses need (cluster.addresses)",
-		"install -D -m 644 -t /etc/systemd/system/weir.service.d /usr/lib/weir/addresses.conf && systemctl daemon-reload && systemctl restart weir",
-	}}
+	return nil
 }
 
-// missingInProcess looks at the status of a process.
-func missingInProcess(status string, addresses bool) []HostFinding {
-	needed := uint64(rightAdmin)
-	if addresses {
-		needed |= rightRaw
+// missingInProcess is checkCapabilities for the content of /proc/self/status.
+func missingInProcess(status string, vips bool) []HostFinding {
+	needed, problem := uint64(capNetAdmin), cannotForward
+	fix := "run weir with CAP_NET_ADMIN; in a container, use --cap-add NET_ADMIN"
+	if vips {
+		needed, problem = capNetAdmin|capNetRaw, cannotOwnVIPs
+		fix = "run weir with CAP_NET_ADMIN and CAP_NET_RAW; in a container, use --cap-add NET_ADMIN --cap-add NET_RAW"
 	}
 	for line := range strings.Lines(status) {
 		if mask, ok := strings.CutPrefix(line, "CapEff:"); ok {
-			if rights, err := strconv.ParseUint(strings.TrimSpace(mask), 16, 64); err != nil || rights&needed == needed {
+			if have, err := strconv.ParseUint(strings.TrimSpace(mask), 16, 64); err != nil || have&needed == needed {
 				return nil
 			}
 		}
 	}
-	if !addresses {
-		return []HostFinding{{
-			"this process may not load rules of nftables, which forwarding: kernel needs; it relays connections itself",
-			"run weir with CAP_NET_ADMIN, in a container by --cap-add NET_ADMIN",
-		}}
-	}
-	return []HostFinding{{
-		"this process may not change network addresses and send ARP, which virtual addresses need (cluster.addresses)",
-		"run weir with CAP_NET_ADMIN and CAP_NET_RAW, in a container by --cap-add NET_ADMIN --cap-add NET_RAW",
-	}}
+	return []HostFinding{{"this process" + problem, fix}}
 }

@@ -17,11 +17,11 @@ import (
 	"github.com/weirlb/weir/server/internal/plan"
 )
 
-// reservedDescriptors are for log files, health checks, the admin endpoint and epoll, not for connections.
+// reservedDescriptors are set aside for log files, health checks, the admin endpoint and epoll.
 const reservedDescriptors = 512
 
-// raiseFileLimit raises the soft limit of open files to the hard one. It returns the limit in force, with an error if it could not
-// be raised, and 0 if it is unknown.
+// raiseFileLimit raises the soft limit of open files to the hard limit. It returns the resulting limit, even together
+// with an error, or 0 if the limit is unknown.
 func raiseFileLimit() (uint64, error) {
 	var l syscall.Rlimit
 	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &l); err != nil {
@@ -36,65 +36,49 @@ func raiseFileLimit() (uint64, error) {
 	return l.Max, nil
 }
 
-// connectionLimit returns how many client connections the descriptors allow, each with one to a backend, after those of the
-// listeners. It is at least 1; 0 descriptors mean that their limit is unknown, and then there is no limit (0).
+// descriptorShare returns the share of the descriptors that remain after the listeners and the reserve, but at least 1.
+// If the number of descriptors is unknown (0), it returns 0, which means no limit.
+func descriptorShare(descriptors uint64, listeners int, share func(free uint64) uint64) int {
+	if descriptors == 0 {
+		return 0
+	}
+	reserve := min(reservedDescriptors, descriptors/4) + uint64(max(listeners, 0))
+	return int(min(max(share(descriptors-min(reserve, descriptors)), 1), math.MaxInt32))
+}
+
+// connectionLimit returns the maximum number of client connections. Each also needs a connection to a server.
 func connectionLimit(descriptors uint64, listeners int) int {
-	if descriptors == 0 {
-		return 0
-	}
-	reserve := min(reservedDescriptors, descriptors/4) + uint64(max(listeners, 0))
-	if descriptors <= reserve+2 {
-		return 1
-	}
-	return int(min((descriptors-reserve)/2, math.MaxInt32))
+	return descriptorShare(descriptors, listeners, func(free uint64) uint64 { return free / 2 })
 }
 
-// upstreamConnLimit returns how many connections to HTTP backends the descriptors allow in addition to the client connections. An
-// HTTP/2 client may need hundreds, so the number of clients is no bound. It is at least a quarter of the descriptors, even if
-// clients may use nearly all; 0 = no limit.
+// upstreamConnLimit returns the maximum number of connections to HTTP servers. One HTTP/2 client may need hundreds, so
+// they get all descriptors that clients cannot use, and at least a quarter.
 func upstreamConnLimit(descriptors uint64, listeners, clients int) int {
-	if descriptors == 0 {
-		return 0
-	}
-	reserve := min(reservedDescriptors, descriptors/4) + uint64(max(listeners, 0))
-	if descriptors <= reserve {
-		return 1
-	}
-	free := descriptors - reserve
-	left := max(free, uint64(clients)) - uint64(clients)
-	return int(min(max(left, free/4, 1), math.MaxInt32))
+	return descriptorShare(descriptors, listeners, func(free uint64) uint64 {
+		return max(free-min(uint64(clients), free), free/4)
+	})
 }
 
-// flowShare is the percentage of the available descriptors that UDP flows may use. A client with forged source addresses can open
-// all flows there may be, and TCP connections still need descriptors.
-const flowShare = 75
-
-// flowLimit returns how many UDP flows, each with a socket to its backend, the descriptors allow: at least 1, or 0 for no limit.
+// flowLimit returns the maximum number of UDP flows, each of which has a socket. Flows get only 75 % of the
+// descriptors, because a client with forged source addresses can reach this limit, and TCP must keep working.
 func flowLimit(descriptors uint64, listeners int) int {
-	if descriptors == 0 {
-		return 0
-	}
-	reserve := min(reservedDescriptors, descriptors/4) + uint64(max(listeners, 0))
-	if descriptors <= reserve {
-		return 1
-	}
-	return int(min(max((descriptors-reserve)*flowShare/100, 1), math.MaxInt32))
+	return descriptorShare(descriptors, listeners, func(free uint64) uint64 { return free * 75 / 100 })
 }
 
-// addSpareProcessor sets GOMAXPROCS, unless the user has, to one more than there are event loops. If all processors wait in
-// epoll_wait, the runtime takes one from a waiting loop every 20 microseconds and returns it at the next event. A spare processor
-// avoids that, which mostly saved 4 to 17 % of the CPU time, and runs health checks and handshakes. GOMAXPROCS then no longer follows
-// the cgroup's CPU quota; the number of loops is fixed at the start anyway.
+// addSpareProcessor sets GOMAXPROCS to one more than the number of event loops, unless the user has set it. If all
+// processors wait in epoll_wait, the runtime takes one from a waiting loop every 20 microseconds and returns it at the
+// next event. A spare processor avoids that, which typically saves 4 to 17 % of CPU time, and it runs health checks and
+// handshakes. GOMAXPROCS then no longer follows the cgroup's CPU quota, but the number of loops does not either.
 func addSpareProcessor(loops int) {
 	if os.Getenv("GOMAXPROCS") == "" && runtime.GOMAXPROCS(0) <= loops {
 		runtime.GOMAXPROCS(loops + 1)
 	}
 }
 
-// memoryShare is the part of the cgroup's memory limit that is given to the Go runtime, which does not count all memory.
+// memoryShare is the fraction of the cgroup's memory limit for the Go runtime, which does not account for all memory.
 const memoryShare = 0.9
 
-// setMemoryLimit sets the Go memory limit from the cgroup's, unless GOMEMLIMIT is set. It returns the new limit, 0 if it set none.
+// setMemoryLimit derives the Go memory limit from the cgroup, unless GOMEMLIMIT is set. It returns the new limit, or 0.
 func setMemoryLimit(root string) int64 {
 	if os.Getenv("GOMEMLIMIT") != "" {
 		return 0
@@ -115,8 +99,8 @@ func setMemoryLimit(root string) int64 {
 	return limit
 }
 
-// cgroupMemory returns the lowest memory.max from the process's cgroup up to the root (cgroup v2), 0 if there is none. membership
-// is the content of /proc/self/cgroup.
+// cgroupMemory returns the lowest memory.max of the process's cgroup (v2) and its ancestors, or 0 if there is none.
+// membership is the content of /proc/self/cgroup.
 func cgroupMemory(membership string, read func(group string) (string, error)) int64 {
 	group := ""
 	for line := range strings.Lines(membership) {

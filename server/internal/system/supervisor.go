@@ -20,37 +20,42 @@ import (
 	"github.com/weirlb/weir/server/internal/handover"
 )
 
-// systemd waits for the end of a service's main process before it starts the service again. A process with open connections cannot
-// end at once, so below systemd the main process is a supervisor without any connection, and weir is its child:
+// systemd waits for a service's main process to exit before it starts the service again, but a process with open
+// connections cannot exit at once. Under systemd, the main process is therefore a supervisor without connections, and
+// weir runs as its child:
 //
-//   - At systemctl restart, the supervisor gets SIGINT (RestartKillSignal=) and exits. Its child goes on serving. systemd starts the
-//     next supervisor, which starts the process that takes over: see restart.go.
-//   - At systemctl stop, the supervisor gets SIGTERM, passes it to all processes of the service, and exits after them.
-//   - When a stop takes too long, or the process that serves hangs, the supervisor gets SIGABRT (WatchdogSignal=,
-//     TimeoutStopFailureMode=abort) and ends what hangs.
-//   - Other signals go to the process that serves. If that dies, the supervisor removes its virtual addresses and exits with an error, and systemd
-//     restarts the service.
+//   - On systemctl restart, the supervisor receives SIGINT (RestartKillSignal=) and exits while its child keeps
+//     serving. systemd starts the next supervisor, which starts the successor; see upgrade/restart.go.
+//   - On systemctl stop, the supervisor forwards SIGTERM to all processes of the service, and waits for them.
+//   - If a stop takes too long or the serving process hangs, the supervisor receives SIGABRT (WatchdogSignal=,
+//     TimeoutStopFailureMode=abort) and kills the hung processes.
+//   - Other signals are forwarded to the serving process. If that process dies, the supervisor removes its virtual IPs
+//     and exits with an error, and systemd restarts the service.
 
 const (
-	restartVariable    = "WEIR_RESTART"    // "handover" asks for a supervisor
-	supervisorVariable = "WEIR_SUPERVISOR" // its process id, and the number of the inherited pipe to it
+	restartVariable    = "WEIR_RESTART"    // the value "handover" enables the supervisor
+	supervisorVariable = "WEIR_SUPERVISOR" // the supervisor's PID, and the descriptor of the inherited pipe to it
+	storeName          = "weir"            // name of the descriptor in systemd's descriptor store
+
+	retryInterval = 3 * time.Second // minimum time between starts if weir exits at once, as with a bad configuration
+	abortTimeout  = 2 * time.Second // how long a process may take to write its goroutine stacks
+
+	// SupervisorPoll is how often the supervisor checks the serving process, which is not always its child.
+	SupervisorPoll = 200 * time.Millisecond
+	// PollInterval is how often to check a process that is expected to exit.
+	PollInterval = 20 * time.Millisecond
 )
 
-// WantsSupervisor reports whether systemd has started this process as a service that is to have a supervisor.
+// WantsSupervisor reports whether systemd has started this process as a service that should have a supervisor.
 func WantsSupervisor() bool {
 	return os.Getenv(restartVariable) == "handover" && os.Getenv("NOTIFY_SOCKET") != "" && os.Getppid() == 1
 }
 
-// SupervisorPoll is how often the supervisor looks whether the process that serves is alive. It is not always its child.
-const SupervisorPoll = 200 * time.Millisecond
-
-// retryInterval is how often systemd starts a weir that ends at once, for example because of its configuration.
-const retryInterval = 3 * time.Second
-
-// Supervise runs this program again as a child, until systemd ends the service or restarts it, or the child has died.
+// Supervise runs this program as a child until systemd stops or restarts the service, or the serving process exits.
 func Supervise() error {
 	signals := make(chan os.Signal, 8)
-	signal.Notify(signals, syscall.SIGTERM, syscall.SIGINT, syscall.SIGHUP, syscall.SIGUSR1, syscall.SIGUSR2, syscall.SIGABRT)
+	signal.Notify(signals, syscall.SIGTERM, syscall.SIGINT, syscall.SIGHUP, syscall.SIGUSR1, syscall.SIGUSR2,
+		syscall.SIGABRT)
 	defer signal.Stop(signals)
 	program, err := ProgramPath(os.Args[0])
 	if err != nil {
@@ -90,13 +95,13 @@ func Supervise() error {
 	for {
 		select {
 		case <-ended:
-			left := vip.RemoveStale()
+			cleanupErr := vip.RemoveStale()
 			if pid := int(serving.Load()); pid != cmd.Process.Pid {
-				return errors.Join(fmt.Errorf("process %d has ended", pid), left)
+				return errors.Join(fmt.Errorf("process %d has exited", pid), cleanupErr)
 			}
 			if err := <-exited; err != nil {
 				time.Sleep(time.Until(started.Add(retryInterval)))
-				return errors.Join(fmt.Errorf("process %d has ended: %w", cmd.Process.Pid, err), left)
+				return errors.Join(fmt.Errorf("process %d has exited: %w", cmd.Process.Pid, err), cleanupErr)
 			}
 			return nil
 		case sig := <-signals:
@@ -108,24 +113,24 @@ func Supervise() error {
 				return nil
 			case syscall.SIGABRT:
 				pid := int(serving.Load())
-				endProcesses([]int{pid})
+				abortProcesses([]int{pid})
 				return fmt.Errorf("process %d did not respond", pid)
 			default:
-				_ = syscall.Kill(int(serving.Load()), sig.(syscall.Signal)) // fails only if it has ended
+				signalAll([]int{int(serving.Load())}, sig.(syscall.Signal))
 			}
 		}
 	}
 }
 
-// followServing keeps the id of the process that serves, which upgrades change, and returns when that process has ended.
+// followServing tracks the PID of the serving process across upgrades, and returns when that process has exited.
 func followServing(pipe *os.File, serving *atomic.Int64) {
 	buffer := make([]byte, 512)
 	for {
 		alive, wait := IsAlive(int(serving.Load())), SupervisorPoll
 		if !alive {
-			wait = 10 * time.Millisecond // it may have named another process before its end
+			wait = 10 * time.Millisecond // it may have reported a successor before it exited
 		}
-		_ = pipe.SetReadDeadline(time.Now().Add(wait)) // pipes have deadlines
+		_ = pipe.SetReadDeadline(time.Now().Add(wait)) // pipes support deadlines
 		n, err := pipe.Read(buffer)
 		ids := strings.Fields(string(buffer[:n]))
 		switch {
@@ -139,55 +144,49 @@ func followServing(pipe *os.File, serving *atomic.Int64) {
 	}
 }
 
+// IsAlive reports whether a process exists.
 func IsAlive(pid int) bool { return !errors.Is(syscall.Kill(pid, 0), syscall.ESRCH) }
 
-// stopService tells all processes of the service to stop, and waits for their end. Further signals repeat that.
+func signalAll(pids []int, sig syscall.Signal) {
+	for _, pid := range pids {
+		_ = syscall.Kill(pid, sig) // fails only if the process has exited
+	}
+}
+
+// stopService sends SIGTERM to all processes of the service and waits for them. It forwards each further SIGTERM.
 func stopService(signals <-chan os.Signal) {
-	tick := time.NewTicker(PollInterval)
-	defer tick.Stop()
-	for tell := true; ; {
-		others := otherProcesses()
-		if len(others) == 0 {
-			return
-		}
-		for _, pid := range others {
-			if tell {
-				_ = syscall.Kill(pid, syscall.SIGTERM) // fails only if it has ended
-			}
-		}
+	signalAll(otherProcesses(), syscall.SIGTERM)
+	for len(otherProcesses()) > 0 {
 		select {
 		case sig := <-signals:
-			tell = sig == syscall.SIGTERM
-			if sig == syscall.SIGABRT {
-				endProcesses(others)
+			switch sig {
+			case syscall.SIGTERM:
+				signalAll(otherProcesses(), syscall.SIGTERM)
+			case syscall.SIGABRT:
+				abortProcesses(otherProcesses())
 			}
-		case <-tick.C:
-			tell = false
+		case <-time.After(PollInterval):
 		}
 	}
 }
 
-// abortTimeout is how long a process may take to write the stacks of its goroutines.
-const abortTimeout = 2 * time.Second
-
-// endProcesses ends processes at once. They log what they were doing if they still can.
-func endProcesses(pids []int) {
+// abortProcesses kills processes. SIGABRT comes first, so that they log their goroutine stacks if they still can.
+func abortProcesses(pids []int) {
 	for _, sig := range []syscall.Signal{syscall.SIGABRT, syscall.SIGKILL} {
-		for _, pid := range pids {
-			_ = syscall.Kill(pid, sig) // fails only if it has ended
-		}
-		for deadline := time.Now().Add(abortTimeout); slices.ContainsFunc(pids, IsAlive) && time.Now().Before(deadline); {
+		signalAll(pids, sig)
+		for start := time.Now(); slices.ContainsFunc(pids, IsAlive) && time.Since(start) < abortTimeout; {
 			time.Sleep(PollInterval)
 		}
 	}
 }
 
-// otherProcesses returns the processes of the service, which are those of its control group, without this one.
+// otherProcesses returns the other processes in the cgroup of the service.
 func otherProcesses() (pids []int) {
-	groups, _ := os.ReadFile("/proc/self/cgroup") // without it, there is no group
-	text, _ := os.ReadFile(processList(string(groups), func(path string) bool { _, err := os.Stat(path); return err == nil }))
+	groups, _ := os.ReadFile("/proc/self/cgroup") // after an error, the list is empty
+	exists := func(path string) bool { _, err := os.Stat(path); return err == nil }
+	text, _ := os.ReadFile(processList(string(groups), exists))
 	for field := range strings.FieldsSeq(string(text)) {
-		// 0 stands for a process of another PID namespace.
+		// A process in another PID namespace is listed as 0.
 		if pid, err := strconv.Atoi(field); err == nil && pid > 1 && pid != os.Getpid() {
 			pids = append(pids, pid)
 		}
@@ -195,8 +194,8 @@ func otherProcesses() (pids []int) {
 	return pids
 }
 
-// processList returns the file that lists the processes of the service to which a process with these control groups belongs, or nothing
-// if they are not those of a service.
+// processList returns the path of the service's cgroup.procs, given the content of /proc/self/cgroup. It returns "" if
+// the process does not belong to a service.
 func processList(groups string, exists func(path string) bool) string {
 	for _, h := range []struct{ controllers, top string }{
 		{"", "/sys/fs/cgroup"}, {"", "/sys/fs/cgroup/unified"}, {"name=systemd", "/sys/fs/cgroup/systemd"},
@@ -214,7 +213,8 @@ func processList(groups string, exists func(path string) bool) string {
 	return ""
 }
 
-// storedLinks returns the links to processes that wait for their replacement, the newest last. systemd has kept them.
+// storedLinks returns the links in systemd's descriptor store, newest last. They lead to processes that are waiting to
+// be replaced.
 func storedLinks() (links []*handover.Link) {
 	for _, f := range activation.Files(true) {
 		if f.Name() != storeName {
@@ -226,19 +226,19 @@ func storedLinks() (links []*handover.Link) {
 	return links
 }
 
-// Supervisor is what a process that serves knows of its supervisor; nil = it has none.
+// Supervisor is a serving process's handle to its supervisor. It is nil if the process has no supervisor.
 type Supervisor struct {
 	pid  int
-	pipe *os.File // takes the ids of processes that serve
+	pipe *os.File // for reporting the PID of the serving process
 }
 
-// FindSupervisor returns the supervisor that has started this process or one before it, nil if there is none.
+// FindSupervisor returns the supervisor that started this process or one of its predecessors, or nil.
 func FindSupervisor() (*Supervisor, error) {
 	text, ok := os.LookupEnv(supervisorVariable)
 	if !ok {
 		return nil, nil
 	}
-	_ = os.Unsetenv(supervisorVariable) // for programs that this process starts
+	_ = os.Unsetenv(supervisorVariable) // child processes must not inherit it
 	var pid, fd int
 	if _, err := fmt.Sscanf(text, "%d %d", &pid, &fd); err != nil || fd < 3 {
 		return nil, fmt.Errorf("%s=%q is not a process id and a descriptor", supervisorVariable, text)
@@ -247,7 +247,7 @@ func FindSupervisor() (*Supervisor, error) {
 	return &Supervisor{pid, os.NewFile(uintptr(fd), "supervisor")}, nil
 }
 
-// PassTo makes the process that cmd will start a child of the same supervisor.
+// PassTo makes the process that cmd will start use the same supervisor. It does nothing if p is nil.
 func (p *Supervisor) PassTo(cmd *exec.Cmd) {
 	if p != nil {
 		cmd.Env = append(cmd.Env, fmt.Sprintf("%s=%d %d", supervisorVariable, p.pid, 3+len(cmd.ExtraFiles)))
@@ -255,31 +255,24 @@ func (p *Supervisor) PassTo(cmd *exec.Cmd) {
 	}
 }
 
-// follow tells the supervisor which process serves from now on.
-func (p *Supervisor) follow(pid int) {
-	_, _ = fmt.Fprintln(p.pipe, pid) // fails only if it has ended
-}
-
-// Alive reports whether the supervisor still runs.
+// Alive reports whether the supervisor is still running.
 func (p *Supervisor) Alive() bool { return IsAlive(p.pid) }
 
-// PollInterval is how often a process that is expected to end is checked.
-const PollInterval = 20 * time.Millisecond
-
-// storeName is the name of the stored descriptor.
-const storeName = "weir"
-
-// SameCommand returns the command that starts a program as this one was started.
+// SameCommand returns a command that starts program with the arguments, environment and output of this process.
 func SameCommand(program string) *exec.Cmd {
 	cmd := exec.Command(program, os.Args[1:]...)
 	cmd.Args[0] = os.Args[0]
-	cmd.Env = successorEnv(os.Environ())
+	// Remove the variables that systemd addresses to one PID. Without WATCHDOG_PID, the new process feeds the watchdog.
+	cmd.Env = slices.DeleteFunc(os.Environ(), func(v string) bool {
+		name, _, _ := strings.Cut(v, "=")
+		return name == "WATCHDOG_PID" || name == "LISTEN_PID" || name == "LISTEN_FDS" || name == "LISTEN_FDNAMES"
+	})
 	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
 	return cmd
 }
 
-// ProgramPath returns the program to start: by the path of the command line, which may be a symbolic link that names another version
-// by now, or else that of the running program.
+// ProgramPath returns the path of the program to start. It prefers the path on the command line, which may be a
+// symbolic link that now points to another version, to the path of the running executable.
 func ProgramPath(arg0 string) (string, error) {
 	if strings.ContainsRune(arg0, '/') {
 		return arg0, nil
@@ -294,20 +287,12 @@ func ProgramPath(arg0 string) (string, error) {
 	return path, nil
 }
 
-// successorEnv removes what service managers address to this process by its PID. Without WATCHDOG_PID, the new process feeds
-// the watchdog.
-func successorEnv(env []string) []string {
-	return slices.DeleteFunc(env, func(v string) bool {
-		name, _, _ := strings.Cut(v, "=")
-		return name == "WATCHDOG_PID" || name == "LISTEN_PID" || name == "LISTEN_FDS" || name == "LISTEN_FDNAMES"
-	})
-}
-
-// UnderContainerInit reports whether the parent is an init program for containers, which ends the container with its child.
+// UnderContainerInit reports whether the parent is a container init, which stops the container when its child exits.
 func UnderContainerInit() bool {
 	if syscall.Getppid() != 1 {
 		return false
 	}
 	name, err := os.ReadFile("/proc/1/comm")
-	return err == nil && slices.Contains([]string{"tini", "docker-init", "dumb-init", "catatonit"}, strings.TrimSpace(string(name)))
+	inits := []string{"tini", "docker-init", "dumb-init", "catatonit"}
+	return err == nil && slices.Contains(inits, strings.TrimSpace(string(name)))
 }
