@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"io/fs"
 	"log/slog"
+	"os"
+	"path/filepath"
 	"slices"
 	"time"
 
@@ -137,15 +139,25 @@ func ReadFiles(cfg *config.Config) (Files, error) {
 			continue
 		}
 		content, err := textfile.ReadTextOrDER(f.File, textfile.MaxSize)
-		if path, ok := errors.AsType[*fs.PathError](err); ok {
-			err = path.Err
-		}
 		if c.files[f.File] = content; err != nil {
-			c.fail(f.At, fmt.Sprintf("%s cannot be read: %v", f.File, err), "")
+			c.fail(f.At, unreadable(f.File, err), "")
 		}
 	}
 	if len(c.problems) > 0 {
 		return nil, c.problems
 	}
 	return c.files, nil
+}
+
+// unreadable describes why a file cannot be read. Users often expect a relative path to start at the configuration
+// file, so the text names the directory where it really starts.
+func unreadable(file string, err error) string {
+	if path, ok := errors.AsType[*fs.PathError](err); ok {
+		err = path.Err
+	}
+	text := fmt.Sprintf("%s cannot be read: %v", file, err)
+	if dir, err := os.Getwd(); err == nil && !filepath.IsAbs(file) {
+		text += "; weir looked for this relative path in the working directory, " + dir
+	}
+	return text
 }

@@ -79,6 +79,27 @@ tls:
 	}
 }
 
+func TestUnreadableRelativePathNamesTheWorkingDirectory(t *testing.T) {
+	dir := t.TempDir()
+	t.Chdir(dir)
+	_, err := ReadFiles(parttest.Parse(t, `
+entryPoints: { web: { address: "127.0.0.1:0" } }
+tls: { certificates: [ { certFile: certs/a.crt, keyFile: /nowhere/a.key } ] }
+`))
+	problems, _ := errors.AsType[config.Problems](err)
+	var got []string
+	for _, p := range problems {
+		got = append(got, p.Message)
+	}
+	want := []string{
+		"certs/a.crt cannot be read: no such file or directory; weir looked for this relative path in the working directory, " + dir,
+		"/nowhere/a.key cannot be read: no such file or directory",
+	}
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Errorf("messages (-want +got):\n%s", diff)
+	}
+}
+
 func TestRequiredALPN(t *testing.T) {
 	tests := []struct {
 		name, rule string
