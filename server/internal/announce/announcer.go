@@ -14,8 +14,7 @@ import (
 	"github.com/weirlb/weir/server/internal/topology"
 )
 
-// Announcer attracts clients to this node while it can serve them, with virtual IPs and BGP routes. Only the control
-// goroutine may call its methods, unless a method says otherwise.
+// Announcer attracts clients to this node with virtual IPs and BGP routes while the node can serve them. Only the control goroutine may call its methods, unless a method says otherwise.
 type Announcer struct {
 	loop     *control.Loop
 	log      *slog.Logger
@@ -23,17 +22,17 @@ type Announcer struct {
 	node     *node.Node
 	stale    func() string
 
-	virtual   virtualAddresses
-	addresses atomic.Pointer[vip.Manager] // nil unless the running node has virtual or announced addresses
-	coverage  coverage
-	routes    routes
-	speaker   atomic.Pointer[bgp.Speaker] // routes.speaker, for other goroutines
+	virtual  virtualIPs
+	manager  atomic.Pointer[vip.Manager] // nil unless the node is running and has virtual IPs or BGP routes
+	coverage coverage
+	routes   routes
+	speaker  atomic.Pointer[bgp.Speaker] // routes.speaker, for other goroutines
 }
 
 // New returns an announcer. stale returns why this node's configuration is too old to attract clients, or "".
 func New(loop *control.Loop, t *topology.Topology, n *node.Node, stale func() string) *Announcer {
 	a := &Announcer{loop: loop, log: loop.Log, topology: t, node: n, stale: stale}
-	n.Subscribe(node.Subscriber{Signal: a.receiveStanding, Closing: func(leave bool) {
+	n.Subscribe(node.Subscriber{Heartbeat: a.receiveStanding, Closing: func(leave bool) {
 		if leave {
 			a.releaseAddresses()
 		} else {
@@ -46,10 +45,10 @@ func New(loop *control.Loop, t *topology.Topology, n *node.Node, stale func() st
 // Reconcile implements control.Reconciler.
 func (a *Announcer) Reconcile(now time.Time) (next time.Time) {
 	a.measureCoverage(!now.Before(a.coverage.next), now)
-	a.updateFitness()
-	a.useAddresses()
+	a.updateEligibility()
+	a.updateManager()
 	a.announceRoutes(now)
-	if len(a.coverage.fronts) == 0 {
+	if len(a.coverage.groups) == 0 {
 		return next
 	}
 	return a.coverage.next
@@ -61,7 +60,7 @@ func (a *Announcer) Export(p *control.Parcel) {
 	case control.Offer:
 		p.Put("addresses", a.addressHandover())
 	case control.Transfer:
-		a.passRoutes(p)
+		a.exportSessions(p)
 	}
 }
 
@@ -73,7 +72,7 @@ func (a *Announcer) Import(p *control.Parcel) {
 		p.Get("addresses", &h)
 		a.virtual.inherit(h)
 	case control.Transfer:
-		a.continueRoutes(p)
+		a.importSessions(p)
 	}
 }
 
@@ -87,6 +86,6 @@ func (a *Announcer) Report(out *admin.State, _ *topology.View, _ admin.Part) {
 
 // OwnsAddress reports whether this node owns a virtual IP. It is safe on any goroutine.
 func (a *Announcer) OwnsAddress() bool {
-	m := a.addresses.Load()
+	m := a.manager.Load()
 	return m != nil && m.NeedsHandover()
 }

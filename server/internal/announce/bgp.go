@@ -17,63 +17,61 @@ import (
 	"github.com/weirlb/weir/server/internal/plan"
 )
 
-// routeWithdrawal is when, after the begin of a stop, routers are told that this node no longer has its addresses. Until then they are
-// asked to prefer others.
+// routeWithdrawal is how long after the start of a shutdown the routes are withdrawn. Until then, routers are asked to prefer other nodes.
 const routeWithdrawal = time.Second
 
-// routes announces the addresses of the section bgp. Only Run's goroutine uses it.
+// routes is the state of the BGP announcements. Only the control goroutine uses it.
 type routes struct {
-	config  *config.BGP    // in force
-	speaker *bgp.Speaker   // nil = none
-	options bgp.Options    // of speaker, without the log
-	passed  []bgp.Handover // sessions of the process before, until the first speaker
+	config    *config.BGP    // the active settings
+	speaker   *bgp.Speaker   // nil if nothing is announced
+	options   bgp.Options    // the speaker's options, without the log
+	inherited []bgp.Handover // the predecessor's sessions, until the first speaker starts
 
 	preferences map[netip.Addr]*routePreference
-	told        map[netip.Addr]bgp.Preference
+	sent        map[netip.Addr]bgp.Preference
 }
 
-// announceRoutes follows the configuration and the state of this node. It is called after every event.
+// announceRoutes updates the announcements from the configuration and the state of this node.
 func (a *Announcer) announceRoutes(now time.Time) {
 	r, wanted := &a.routes, a.topology.Plan().BGP
 	if !a.loop.Phase().Ready() || !a.loop.Phase().Serves() {
-		wanted = nil // in an upgrade, the other process announces them
+		wanted = nil // in an upgrade, the other process announces the routes
 	}
 	if wanted != r.config {
 		a.measureCoverage(true, now)
-		a.changeRoutes(wanted)
+		a.configureBGP(wanted)
 	}
 	if r.speaker == nil {
-		for _, p := range r.passed {
-			_ = p.File.Close() // the new configuration has no use for them
+		for _, p := range r.inherited {
+			_ = p.File.Close() // the new configuration has no BGP
 		}
-		r.passed = nil
+		r.inherited = nil
 		return
 	}
-	q, clustered := a.questions(), a.node.HasOtherNodes()
+	q, clustered := a.probeRequests(), a.node.HasOtherNodes()
 	routes := make(map[netip.Addr]bgp.Preference, len(r.preferences))
-	for _, f := range a.coverage.fronts {
+	for _, f := range a.coverage.groups {
 		for _, addr := range f.announced {
 			if r.preferences[addr] == nil {
 				r.preferences[addr] = &routePreference{current: preferenceOf(f.coverage)}
 			}
 			p := r.preferences[addr]
-			p.follow(f.coverage, q, clustered, now)
+			p.update(f.coverage, q, clustered, now)
 			switch {
-			case !a.loop.Phase().Stopping() && a.stale() != "": // followRollouts logs it
+			case !a.loop.Phase().Stopping() && a.stale() != "": // package rollout logs it
 				routes[addr] = bgp.Backup
 			case !a.loop.Phase().Stopping():
 				routes[addr] = p.current
-				a.logPreference(addr, r.told[addr], p.current, f.coverage)
+				a.logPreference(addr, r.sent[addr], p.current, f.coverage)
 			case now.Sub(a.loop.Phase().StopAt) < routeWithdrawal:
 				routes[addr] = bgp.Draining
 			}
 		}
 	}
-	r.told = routes
+	r.sent = routes
 	r.speaker.Announce(routes)
 }
 
-// logPreference logs a change of the preference of an address.
 func (a *Announcer) logPreference(addr netip.Addr, before, now bgp.Preference, c vip.Coverage) {
 	switch {
 	case now == before:
@@ -87,8 +85,8 @@ func (a *Announcer) logPreference(addr netip.Addr, before, now bgp.Preference, c
 	}
 }
 
-// passRoutes stops using the BGP sessions, and adds them to a parcel for the successor.
-func (a *Announcer) passRoutes(p *control.Parcel) {
+// exportSessions stops using the BGP sessions, and adds them to a parcel for the successor.
+func (a *Announcer) exportSessions(p *control.Parcel) {
 	if a.routes.speaker == nil {
 		return
 	}
@@ -103,8 +101,8 @@ func (a *Announcer) passRoutes(p *control.Parcel) {
 	p.Put("routes", passed)
 }
 
-// continueRoutes takes over the predecessor's BGP sessions.
-func (a *Announcer) continueRoutes(from *control.Parcel) {
+// importSessions takes over the predecessor's BGP sessions.
+func (a *Announcer) importSessions(from *control.Parcel) {
 	var passed []bgp.Handover
 	from.Get("routes", &passed)
 	files := from.Take(len(passed))
@@ -114,7 +112,7 @@ func (a *Announcer) continueRoutes(from *control.Parcel) {
 	for i, fd := range files {
 		passed[i].File = os.NewFile(uintptr(fd), "bgp")
 	}
-	a.routes.passed, a.routes.preferences = passed, make(map[netip.Addr]*routePreference)
+	a.routes.inherited, a.routes.preferences = passed, make(map[netip.Addr]*routePreference)
 	for _, p := range passed {
 		for addr, how := range p.Sent {
 			a.routes.preferences[addr] = &routePreference{current: how}
@@ -122,8 +120,8 @@ func (a *Announcer) continueRoutes(from *control.Parcel) {
 	}
 }
 
-// changeRoutes takes a changed configuration, nil if there is none. Only a change of more than the addresses interrupts the sessions.
-func (a *Announcer) changeRoutes(wanted *config.BGP) {
+// configureBGP applies new settings, which may be nil. The sessions stay up if only the addresses have changed.
+func (a *Announcer) configureBGP(wanted *config.BGP) {
 	r := &a.routes
 	kept := make(map[netip.Addr]*routePreference)
 	for _, addr := range plan.AnnouncedAddrs(wanted) {
@@ -144,11 +142,11 @@ func (a *Announcer) changeRoutes(wanted *config.BGP) {
 	if r.speaker != nil {
 		a.speaker.Store(nil)
 		r.speaker.Close()
-		r.speaker, r.told = nil, nil
+		r.speaker, r.sent = nil, nil
 	}
 	if wanted != nil {
 		r.options = o
-		o.Log, o.Inherited, r.passed = a.log, r.passed, nil
+		o.Log, o.Inherited, r.inherited = a.log, r.inherited, nil
 		r.speaker = bgp.NewSpeaker(o)
 		a.speaker.Store(r.speaker)
 	}
@@ -170,8 +168,8 @@ func (a *Announcer) bgpSessions() (all []admin.BGPSession) {
 	return all
 }
 
-// Close ends the sessions.
-func (a *Announcer) Close() { a.changeRoutes(nil) }
+// Close ends the BGP sessions.
+func (a *Announcer) Close() { a.configureBGP(nil) }
 
 func speakerOptions(c *config.BGP) (bgp.Options, error) {
 	o := bgp.Options{AS: uint32(c.AS), HoldTime: time.Duration(c.HoldTime)}

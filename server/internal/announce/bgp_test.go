@@ -35,7 +35,7 @@ func TestBGPPassword(t *testing.T) {
 		if err := os.WriteFile(file, []byte(password), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		s.changeRoutes(&config.BGP{
+		s.configureBGP(&config.BGP{
 			AS: 64512, HoldTime: config.Duration(9 * time.Second), Addresses: []string{"192.0.2.10"},
 			Peers: []config.BGPPeer{{Address: router.Addr().String(), AS: 64500, PasswordFile: file}},
 		})

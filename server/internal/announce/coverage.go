@@ -15,52 +15,50 @@ import (
 	"github.com/weirlb/weir/upstream"
 )
 
-// coverageInterval is how often the services behind virtual and announced addresses are measured. With many services it is longer, up to
-// maxCoverageInterval, so that measuring takes at most a fiftieth of the time.
+// coverageInterval is how often the services behind virtual IPs and BGP routes are measured. With many services the interval grows up to maxCoverageInterval, so that measuring takes at most 2% of the time.
 const (
 	coverageInterval    = 200 * time.Millisecond
 	maxCoverageInterval = time.Second
 )
 
-// coverage measures which services behind the virtual addresses and the addresses of BGP this node can serve. Only Run's goroutine
-// uses it.
+// coverage measures which services behind the addresses this node can serve. Only the control goroutine uses it.
 type coverage struct {
-	plan     *plan.Plan // of the next three fields
+	plan     *plan.Plan // the source of groups and services
 	routes   *config.BGP
-	fronts   []*front
-	services map[plan.ServiceKey]*frontService
+	groups   []*addressGroup
+	services map[plan.ServiceKey]*service
 
 	next     time.Time     // when the next measurement is due
 	measured *vip.Services // the last result
 }
 
-// front is a set of addresses that have the same entrypoints.
-type front struct {
+// addressGroup is a set of addresses that have the same entrypoints.
+type addressGroup struct {
 	virtual, announced []netip.Addr
-	services           []*frontService
+	services           []*service
 	coverage           vip.Coverage // as last measured
 }
 
-// follow finds the services behind the addresses. It reports whether the configuration has changed.
-func (c *coverage) follow(p *plan.Plan, routes *config.BGP) bool {
+// setPlan finds the services behind the addresses. It reports whether the configuration has changed.
+func (c *coverage) setPlan(p *plan.Plan, routes *config.BGP) bool {
 	if p == c.plan && routes == c.routes {
 		return false
 	}
 	before := c.services
-	c.plan, c.routes, c.fronts, c.services = p, routes, nil, make(map[plan.ServiceKey]*frontService)
-	byEntrypoints := make(map[string]*front)
-	frontOf := func(addrs ...netip.Addr) *front {
+	c.plan, c.routes, c.groups, c.services = p, routes, nil, make(map[plan.ServiceKey]*service)
+	byEntrypoints := make(map[string]*addressGroup)
+	frontOf := func(addrs ...netip.Addr) *addressGroup {
 		names := slices.DeleteFunc(control.SortedKeys(p.Entrypoints), func(name string) bool { return !slices.ContainsFunc(addrs, p.Entrypoints[name].ListensAt) })
 		id := strings.Join(names, "\n")
 		if byEntrypoints[id] == nil {
-			f := new(front)
+			f := new(addressGroup)
 			for _, key := range p.ServicesOf(names) {
 				if c.services[key] == nil {
-					c.services[key] = cmp.Or(before[key], newFrontService(key))
+					c.services[key] = cmp.Or(before[key], newService(key))
 				}
 				f.services = append(f.services, c.services[key])
 			}
-			byEntrypoints[id], c.fronts = f, append(c.fronts, f)
+			byEntrypoints[id], c.groups = f, append(c.groups, f)
 		}
 		return byEntrypoints[id]
 	}
@@ -75,12 +73,12 @@ func (c *coverage) follow(p *plan.Plan, routes *config.BGP) bool {
 	return true
 }
 
-// measure looks at all services, and starts the probes that q asks for.
+// measure checks all services, and starts the probes that q requests.
 func (c *coverage) measure(t *topology.Topology, q *vip.ProbeRequests, now time.Time) {
 	out := &vip.Services{ByAddress: make(map[netip.Addr]vip.Coverage), Announces: c.routes != nil}
 	for key, s := range c.services {
 		s.pools = t.ServingPools(s.pools[:0], key)
-		s.look(now)
+		s.updateState(now)
 		if since, asked := q.Requested[s.id]; asked && s.confirm(since, now) {
 			out.Reached = append(out.Reached, s.id)
 		}
@@ -88,7 +86,7 @@ func (c *coverage) measure(t *topology.Topology, q *vip.ProbeRequests, now time.
 		s.recheck(disputed && !proven, now)
 	}
 	slices.Sort(out.Reached)
-	for _, f := range c.fronts {
+	for _, f := range c.groups {
 		f.measure(q, now)
 		for _, ip := range f.virtual {
 			out.ByAddress[ip] = f.coverage
@@ -104,8 +102,8 @@ func (c *coverage) measure(t *topology.Topology, q *vip.ProbeRequests, now time.
 	c.next = time.Now().Add(min(max(coverageInterval, 50*time.Since(now)), maxCoverageInterval))
 }
 
-// measure counts the services of a front.
-func (f *front) measure(q *vip.ProbeRequests, now time.Time) {
+// measure counts the served and missing services of the group.
+func (f *addressGroup) measure(q *vip.ProbeRequests, now time.Time) {
 	inUse, wanted := len(f.announced) > 0, time.Time{}
 	for _, ip := range f.virtual {
 		inUse, wanted = inUse || q.Owned[ip], control.Later(wanted, q.Wanted[ip])
@@ -115,7 +113,7 @@ func (f *front) measure(q *vip.ProbeRequests, now time.Time) {
 		switch s.state {
 		case serviceServed:
 			if f.coverage.Served++; inUse {
-				s.keepWatch(now)
+				s.ensureProbed(now)
 			}
 			if !wanted.IsZero() && !f.coverage.Confirmed && f.coverage.Served <= maxProbedAtOnce {
 				f.coverage.Confirmed = s.confirm(wanted, now)
@@ -127,7 +125,7 @@ func (f *front) measure(q *vip.ProbeRequests, now time.Time) {
 	}
 }
 
-// checkedShare returns how many of the checked servers are up, as in vip.Services.Share, and the longest interval of their checks.
+// checkedShare returns the values for vip.Services.UpPerMille and vip.Services.Interval.
 func checkedShare(t *topology.Topology) (share uint16, interval time.Duration) {
 	servers, checked, up := 0, 0, 0
 	for _, p := range t.Pools() {
@@ -152,17 +150,17 @@ func checkedShare(t *topology.Topology) (share uint16, interval time.Duration) {
 // measureCoverage measures the services behind the addresses if that is due, or if the plan has changed.
 func (a *Announcer) measureCoverage(due bool, now time.Time) {
 	p := a.topology.Plan()
-	switch changed := a.coverage.follow(p, p.BGP); {
-	case changed || due && len(a.coverage.fronts) > 0 && !a.loop.Phase().Replaced():
-		a.coverage.measure(a.topology, a.questions(), now)
+	switch changed := a.coverage.setPlan(p, p.BGP); {
+	case changed || due && len(a.coverage.groups) > 0 && !a.loop.Phase().Replaced():
+		a.coverage.measure(a.topology, a.probeRequests(), now)
 	case due:
 		a.coverage.next = now.Add(coverageInterval)
 	}
 }
 
-// questions returns what the comparison with the other nodes needs and has found.
-func (a *Announcer) questions() *vip.ProbeRequests {
-	if m := a.addresses.Load(); m != nil {
+// probeRequests returns the probes that the comparison with the other nodes needs, and its conclusions.
+func (a *Announcer) probeRequests() *vip.ProbeRequests {
+	if m := a.manager.Load(); m != nil {
 		return m.ProbeRequests()
 	}
 	return new(vip.ProbeRequests)

@@ -36,7 +36,7 @@ func TestRoutePreference(t *testing.T) {
 		after    time.Duration
 	}{
 		{"alone, one service", bgp.Normal, bgp.Degraded, some, alone, degradedDelay},
-		{"alone, all services", bgp.Normal, bgp.Backup, none, alone, reserveDelay},
+		{"alone, all services", bgp.Normal, bgp.Backup, none, alone, backupDelay},
 		{"one service at this node", bgp.Normal, bgp.Degraded, some, own, 0},
 		{"all services at this node", bgp.Normal, bgp.Backup, none, own, 0},
 		{"one service at all nodes", bgp.Normal, bgp.Normal, some, shared, time.Minute},
@@ -46,7 +46,7 @@ func TestRoutePreference(t *testing.T) {
 	} {
 		p, elapsed := routePreference{current: tt.from}, time.Duration(0)
 		for ; elapsed < time.Minute; elapsed += time.Second {
-			if p.follow(tt.coverage, tt.q, tt.q.HasPeers, time.Unix(1e9, 0).Add(elapsed)); p.current != tt.from {
+			if p.update(tt.coverage, tt.q, tt.q.HasPeers, time.Unix(1e9, 0).Add(elapsed)); p.current != tt.from {
 				break
 			}
 		}
@@ -92,9 +92,9 @@ bgp: { as: 64512, addresses: [ 192.0.2.10 ], peers: [ { address: "DOWN", as: 645
 	q := &vip.ProbeRequests{Requested: map[vip.ServiceID]time.Time{}}
 	measure := func() (c vip.Coverage, reached []vip.ServiceID) {
 		r.loop.Do(t.Context(), func() {
-			r.coverage.follow(r.topology.Plan(), r.topology.Plan().BGP)
+			r.coverage.setPlan(r.topology.Plan(), r.topology.Plan().BGP)
 			r.coverage.measure(r.topology, q, time.Now())
-			c, reached = r.coverage.fronts[0].coverage, r.coverage.measured.Reached
+			c, reached = r.coverage.groups[0].coverage, r.coverage.measured.Reached
 		})
 		return c, reached
 	}
@@ -127,9 +127,9 @@ func TestFitnessDuringAnUpgrade(t *testing.T) {
 	for _, obstacle := range []string{"", "this node is starting"} {
 		s := newAnnouncer(true)
 		s.coverage.measured = new(vip.Services)
-		s.virtual.inherit(addressHandover{Obstacle: obstacle})
-		s.updateFitness()
-		if got, want := s.virtual.fitness.look(), (vip.Eligibility{Ready: obstacle == "", Reason: obstacle}); got != want {
+		s.virtual.inherit(addressHandover{Reason: obstacle})
+		s.updateEligibility()
+		if got, want := s.virtual.eligibility.load(), (vip.Eligibility{Ready: obstacle == "", Reason: obstacle}); got != want {
 			t.Errorf("got %+v, want %+v", got, want)
 		}
 	}

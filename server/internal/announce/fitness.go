@@ -11,47 +11,46 @@ import (
 
 const (
 	loopCheckInterval = 250 * time.Millisecond
-	// loopStall is how long an event loop may be busy before this node gives its virtual addresses away.
+	// loopStall is how long an event loop may be unresponsive before this node gives up its virtual IPs.
 	loopStall = time.Second
 )
 
-// addressObstacle returns why this node should have no virtual addresses, empty if it may. Such a node takes none, and gives those that
-// it has to a node that is ready. It is called on Run's goroutine after every event.
-func (a *Announcer) addressObstacle() string {
+// ineligibleReason returns why this node should own no virtual IPs, or "". An ineligible node takes no addresses, and hands its own over to a node that is ready.
+func (a *Announcer) ineligibleReason() string {
 	switch {
 	case a.loop.Phase().Stopping():
 		return "stopping"
-	case !a.loop.Phase().Serves(): // clients still reach the process before this one
-		return a.virtual.inherited.Obstacle
+	case !a.loop.Phase().Serves(): // clients still reach the predecessor
+		return a.virtual.inherited.Reason
 	case !a.loop.Phase().Ready():
 		return "this node is starting"
 	}
 	return a.stale()
 }
 
-// updateFitness publishes whether this node may have addresses, and what it can serve.
-func (a *Announcer) updateFitness() {
-	f := vip.Eligibility{Reason: a.addressObstacle()}
+// updateEligibility publishes whether this node may own addresses, and what it can serve.
+func (a *Announcer) updateEligibility() {
+	f := vip.Eligibility{Reason: a.ineligibleReason()}
 	f.Ready = f.Reason == ""
 	if a.loop.Phase().Serves() {
 		f.Services = a.coverage.measured
 	}
-	if last := a.virtual.fitness.published.Load(); last == nil || *last != f {
-		a.virtual.fitness.published.Store(&f)
+	if last := a.virtual.eligibility.published.Load(); last == nil || *last != f {
+		a.virtual.eligibility.published.Store(&f)
 	}
 }
 
-// fitness passes the fitness of this node from Run's goroutine to that of the virtual addresses.
-type fitness struct {
+// eligibility passes this node's eligibility from the control goroutine to the vip.Manager.
+type eligibility struct {
 	published atomic.Pointer[vip.Eligibility]
-	asked     []atomic.Int64 // by event loop: since when it has not answered, in ns; 0 = it has
+	pinged    []atomic.Int64 // by event loop: Unix nanoseconds of the unanswered ping, or 0
 }
 
-// look returns the published fitness, unless an event loop hangs. It is safe from any goroutine.
-func (f *fitness) look() vip.Eligibility {
+// load returns the published eligibility, unless an event loop is stalled. It is safe on any goroutine.
+func (f *eligibility) load() vip.Eligibility {
 	fit := *f.published.Load()
-	for i := range f.asked {
-		if since := f.asked[i].Load(); since != 0 && time.Now().UnixNano()-since > int64(loopStall) {
+	for i := range f.pinged {
+		if since := f.pinged[i].Load(); since != 0 && time.Now().UnixNano()-since > int64(loopStall) {
 			fit.Ready, fit.Reason = false, "an event loop does not respond"
 		}
 	}
@@ -59,15 +58,15 @@ func (f *fitness) look() vip.Eligibility {
 }
 
 // watchLoops checks that each event loop responds, until the server ends. Only the first call has an effect.
-func (f *fitness) watchLoops(loop *control.Loop, loops []*eventloop.Loop) {
-	if f.asked != nil {
+func (f *eligibility) watchLoops(loop *control.Loop, loops []*eventloop.Loop) {
+	if f.pinged != nil {
 		return
 	}
-	f.asked = make([]atomic.Int64, len(loops))
+	f.pinged = make([]atomic.Int64, len(loops))
 	loop.Every(loopCheckInterval, func(now time.Time) {
 		for i, l := range loops {
-			if f.asked[i].CompareAndSwap(0, now.UnixNano()) && l.Post(func() { f.asked[i].Store(0) }) != nil {
-				f.asked[i].Store(0) // the event loop has ended with the server
+			if f.pinged[i].CompareAndSwap(0, now.UnixNano()) && l.Post(func() { f.pinged[i].Store(0) }) != nil {
+				f.pinged[i].Store(0) // the event loop has ended with the server
 			}
 		}
 	})

@@ -8,17 +8,17 @@ import (
 	"github.com/weirlb/weir/internal/network/vip"
 )
 
-// Every change of a preference makes routers move connections between nodes, so each has to be due for a while.
+// Every change of a preference makes routers move connections between nodes, so a change must be due for a while.
 const (
-	// Without other nodes to compare with: how long all services, or some, have to be missing.
-	reserveDelay  = time.Second
+	// backupDelay and degradedDelay are how long all or some services must be missing on a node without peers.
+	backupDelay   = time.Second
 	degradedDelay = 5 * time.Second
-	// sharedOutageDelay is how long all services have to be missing if no other node reaches one either. Routers may know another site.
+	// sharedOutageDelay applies if all services are missing on every node. Routers may know another site.
 	sharedOutageDelay = 10 * time.Second
 	recoveryDelay     = 5 * time.Second
 )
 
-// preferenceOrder lists the preferences that depend on the services, the best first.
+// preferenceOrder lists the preferences that depend on the services, best first.
 var preferenceOrder = []bgp.Preference{bgp.Normal, bgp.Degraded, bgp.Backup}
 
 // preferenceOf returns the preference that fits a coverage.
@@ -32,18 +32,18 @@ func preferenceOf(c vip.Coverage) bgp.Preference {
 	return bgp.Backup
 }
 
-// routePreference is how much routers should like an address at this node.
+// routePreference is how strongly routers should prefer this node for an address.
 type routePreference struct {
 	current, due bgp.Preference
-	since        time.Time // of due
+	since        time.Time // when due last changed
 }
 
-// follow updates the preference. q has the comparison with the other nodes; clustered says that there are any.
-func (r *routePreference) follow(c vip.Coverage, q *vip.ProbeRequests, clustered bool, now time.Time) {
-	due, delay := preferenceOf(c), reserveDelay
+// update updates the preference. q has the comparison with the other nodes, and clustered reports whether there are any.
+func (r *routePreference) update(c vip.Coverage, q *vip.ProbeRequests, clustered bool, now time.Time) {
+	due, delay := preferenceOf(c), backupDelay
 	switch {
 	case slices.ContainsFunc(c.Missing, func(o vip.Outage) bool { return q.Disputed[o.ID] }):
-		delay = 0 // the proof has taken its time
+		delay = 0 // proving the fault has already taken time
 	case due == bgp.Degraded && clustered:
 		due = bgp.Normal // no other node is known to do better
 	case due == bgp.Degraded:

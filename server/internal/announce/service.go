@@ -12,14 +12,13 @@ import (
 )
 
 const (
-	// emptyGrace is how long a service has to be without servers until that counts as a failed probe. Discovery does not update all nodes
-	// at the same time.
+	// emptyGrace is how long a service must have no servers before that counts as a failed probe. Discovery does not update all nodes at the same time.
 	emptyGrace = 3 * time.Second
 	// reconnectInterval is how often weir connects to a failing server that has no health check.
 	reconnectInterval = 2 * time.Second
-	// reachableFor is how long a successful connect to such a server outweighs failed requests, which are then not this node's fault.
+	// reachableFor is how long a successful connect outweighs failed requests, which are then not this node's fault.
 	reachableFor = 10 * time.Second
-	// maxProbedAtOnce is how many servers or services are probed in search of one that works.
+	// maxProbedAtOnce limits the servers or services that are probed in search of one that works.
 	maxProbedAtOnce = 16
 )
 
@@ -27,30 +26,30 @@ const (
 type serviceState byte
 
 const (
-	serviceUndecided serviceState = iota // it needs no servers, or their first health check is pending
+	serviceUndecided serviceState = iota // it needs no servers, or their first probe is pending
 	serviceServed                        // it has a usable server, or an operator holds its clients
 	serviceMissing
 )
 
-// frontService is a service that a router behind a virtual or announced address names.
-type frontService struct {
+// service is a service that a router behind a virtual IP or a BGP route refers to.
+type service struct {
 	id   vip.ServiceID
 	name string
 	udp  bool
 
 	pools  []*topology.Pool
 	state  serviceState
-	failed time.Time // as in vip.Outage
-	empty  time.Time // since when it has no server; zero = it has one
+	failed time.Time // see vip.Outage.Failed
+	empty  time.Time // since when it has had no servers, or zero
 	probed time.Time // when probes were last requested
 }
 
-func newFrontService(key plan.ServiceKey) *frontService {
-	return &frontService{id: vip.NewServiceID(key.String()), name: key.Name, udp: key.Protocol == plan.UDP}
+func newService(key plan.ServiceKey) *service {
+	return &service{id: vip.NewServiceID(key.String()), name: key.Name, udp: key.Protocol == plan.UDP}
 }
 
 // servers returns the servers that would get clients if they were up.
-func (s *frontService) servers() iter.Seq2[*topology.Pool, *topology.Backend] {
+func (s *service) servers() iter.Seq2[*topology.Pool, *topology.Backend] {
 	return func(yield func(*topology.Pool, *topology.Backend) bool) {
 		for _, p := range s.pools {
 			for _, b := range p.Backends() {
@@ -62,11 +61,11 @@ func (s *frontService) servers() iter.Seq2[*topology.Pool, *topology.Backend] {
 	}
 }
 
-// connectable reports whether a connect can stand in for the health check that the servers of a pool do not have.
-func (s *frontService) connectable(p *topology.Pool) bool { return !s.udp && !p.Options().KeepPort }
+// connectable reports whether a TCP connect can probe the servers of a pool that has no health check.
+func (s *service) connectable(p *topology.Pool) bool { return !s.udp && !p.Options().KeepPort }
 
-// usable reports whether a server works as far as this node knows. Ejections do not count: only the node with the traffic has any.
-func (s *frontService) usable(p *topology.Pool, b *topology.Backend) bool {
+// usable reports whether a server works as far as this node knows. Ejections do not count, because only the node with the traffic has any.
+func (s *service) usable(p *topology.Pool, b *topology.Backend) bool {
 	if b.Checker() != nil || !s.connectable(p) {
 		status := b.Live().Status()
 		return status.Health != upstream.Down && !status.Unproven
@@ -75,8 +74,8 @@ func (s *frontService) usable(p *topology.Pool, b *topology.Backend) bool {
 	return conns.Failures == 0 || conns.Failed.Sub(b.LastConnect()) < reachableFor
 }
 
-// look updates state and failed.
-func (s *frontService) look(now time.Time) {
+// updateState updates state, failed and empty.
+func (s *service) updateState(now time.Time) {
 	empty := s.empty
 	s.state, s.failed, s.empty = serviceUndecided, now, time.Time{}
 	for _, p := range s.pools {
@@ -108,10 +107,10 @@ func (s *frontService) look(now time.Time) {
 	}
 }
 
-// failingAt returns when the last probe of an unusable server began, zero if it succeeded.
+// failingAt returns when the last probe of an unusable server began, or zero if that probe succeeded.
 func failingAt(b *topology.Backend, now time.Time) time.Time {
 	if b.Checker() == nil {
-		return now.Add(-topology.ConnectProbeTimeout - vip.ProbeInterval) // a connect begun since then may still succeed
+		return now.Add(-topology.ConnectProbeTimeout - vip.ProbeInterval) // a later connect may still succeed
 	}
 	if status := b.Checker().Status(); status.Err != nil {
 		return status.At
@@ -119,8 +118,8 @@ func failingAt(b *topology.Backend, now time.Time) time.Time {
 	return time.Time{}
 }
 
-// mayProbe reports whether the last probes are long enough ago. If so, it expects the caller to probe.
-func (s *frontService) mayProbe(interval time.Duration, now time.Time) bool {
+// mayProbe reports whether the last probes are at least an interval old. If so, the caller must probe.
+func (s *service) mayProbe(interval time.Duration, now time.Time) bool {
 	if now.Sub(s.probed) < interval-coverageInterval/2 {
 		return false
 	}
@@ -128,9 +127,8 @@ func (s *frontService) mayProbe(interval time.Duration, now time.Time) bool {
 	return true
 }
 
-// confirm reports whether a usable server has passed its last probe, begun after a time, and keeps probing. Servers that cannot be
-// probed count as having passed.
-func (s *frontService) confirm(since, now time.Time) bool {
+// confirm reports whether a usable server has passed its last probe and that probe began after since. It also keeps probing. Servers that cannot be probed count as having passed.
+func (s *service) confirm(since, now time.Time) bool {
 	if s.state != serviceServed {
 		return false
 	}
@@ -158,9 +156,8 @@ func (s *frontService) confirm(since, now time.Time) bool {
 	return false
 }
 
-// recheck probes the servers of a missing service: all of them if another node reaches the service, otherwise those that no health check
-// would bring back.
-func (s *frontService) recheck(disputed bool, now time.Time) {
+// recheck probes the servers of a missing service: all servers if another node reaches the service, otherwise only the servers without a health check.
+func (s *service) recheck(disputed bool, now time.Time) {
 	interval := reconnectInterval
 	if disputed {
 		interval = vip.ProbeInterval
@@ -178,16 +175,15 @@ func (s *frontService) recheck(disputed bool, now time.Time) {
 	}
 }
 
-// refresh has discovery look for other servers.
-func (s *frontService) refresh() {
+// refresh makes discovery look for other servers.
+func (s *service) refresh() {
 	for _, p := range s.pools {
 		p.RefreshSources()
 	}
 }
 
-// keepWatch makes sure that this node probes a server of the service. In a large cluster, all of them may be assigned to other nodes,
-// and this one would not notice that it has lost them.
-func (s *frontService) keepWatch(now time.Time) {
+// ensureProbed makes sure that this node probes a server of the service. In a large cluster, all servers may be assigned to other nodes, and this node would not notice that it can no longer reach them.
+func (s *service) ensureProbed(now time.Time) {
 	var unprobed []*topology.Backend
 	failing := false
 	for p, b := range s.servers() {

@@ -15,66 +15,64 @@ import (
 	"github.com/weirlb/weir/server/internal/plan"
 )
 
-// addressMoveLimit is how long a stop waits until another node has taken over the virtual addresses of this one.
+// addressMoveLimit is how long a shutdown or a move command waits for another node to take over a virtual IP.
 const addressMoveLimit = 3 * time.Second
 
-// virtualAddresses is what the server keeps beside the manager of the virtual addresses. Only Run's goroutine uses it, except for taken and
-// fitness.
-type virtualAddresses struct {
-	plan      *plan.Plan      // whose addresses the manager has
-	left      bool            // a process or manager before this one may have left addresses in the kernel
-	inherited addressHandover // of that one
-	taken     atomic.Uint64   // how often this node has taken an address
-	fitness   fitness
+// virtualIPs is the state that outlives a vip.Manager. Only the control goroutine uses it, except for taken and eligibility.
+type virtualIPs struct {
+	plan        *plan.Plan      // the plan whose addresses the manager has
+	left        bool            // an earlier process or manager may have left addresses in the kernel
+	inherited   addressHandover // the state of that process or manager
+	taken       atomic.Uint64   // how often this node has taken an address
+	eligibility eligibility
 }
 
-// addressHandover is what a process tells the one that replaces it about the virtual addresses.
+// addressHandover is the state of the virtual IPs that a process passes to its successor.
 type addressHandover struct {
-	Obstacle string             `json:"obstacle,omitempty"` // of addressObstacle
-	Taken    uint64             `json:"taken,omitempty"`
-	Memos    []vip.AddressState `json:"memos,omitempty"`
-	Places   []vip.Assignment   `json:"places,omitempty"`
+	Reason      string             `json:"obstacle,omitempty"` // see ineligibleReason
+	Taken       uint64             `json:"taken,omitempty"`
+	States      []vip.AddressState `json:"memos,omitempty"`
+	Assignments []vip.Assignment   `json:"places,omitempty"`
 }
 
 func (a *Announcer) addressHandover() addressHandover {
-	h := addressHandover{Obstacle: a.addressObstacle(), Taken: a.virtual.taken.Load()}
-	if m := a.addresses.Load(); m != nil {
-		h.Memos, h.Places = m.ExportState(), m.Assignments()
+	h := addressHandover{Reason: a.ineligibleReason(), Taken: a.virtual.taken.Load()}
+	if m := a.manager.Load(); m != nil {
+		h.States, h.Assignments = m.ExportState(), m.Assignments()
 	}
 	return h
 }
 
-// inherit makes the next manager continue with the addresses of an earlier one.
-func (v *virtualAddresses) inherit(h addressHandover) {
+// inherit makes the next manager continue with the addresses of an earlier manager.
+func (v *virtualIPs) inherit(h addressHandover) {
 	v.left, v.inherited = true, h
 	v.taken.Store(h.Taken)
 }
 
-// useAddresses makes the virtual addresses of the present plan the active ones. With BGP alone, the manager has no addresses and only
-// compares the services with the other nodes.
-func (a *Announcer) useAddresses() {
+// updateManager gives the manager the virtual IPs of the active plan. With BGP alone, the manager has no addresses and only compares the services with the other nodes.
+func (a *Announcer) updateManager() {
 	v, node := &a.virtual, a.node.Current()
 	if node == nil {
 		return
 	}
-	m := a.addresses.Load()
-	if m == nil && len(a.coverage.fronts) > 0 {
-		m, v.plan = a.newAddressManager(node), nil
-		a.addresses.Store(m)
+	m := a.manager.Load()
+	if m == nil && len(a.coverage.groups) > 0 {
+		m, v.plan = a.newManager(node), nil
+		a.manager.Store(m)
 	}
 	if m != nil && v.plan != a.topology.Plan() {
 		v.plan = a.topology.Plan()
 		m.SetWitnesses(a.topology.Plan().Witnesses)
-		m.Set(a.topology.Plan().Addresses, v.left, v.inherited.Memos)
+		m.Set(a.topology.Plan().Addresses, v.left, v.inherited.States)
 	}
 	v.left = false
 }
 
-func (a *Announcer) newAddressManager(self *node.Member) *vip.Manager {
-	fit := &a.virtual.fitness
+func (a *Announcer) newManager(self *node.Member) *vip.Manager {
+	fit := &a.virtual.eligibility
 	fit.watchLoops(a.loop, a.topology.Engine().EventLoops())
 	return vip.New(vip.Options{
-		Self: self.Name, Addr: self.Addr().Addr(), Eligibility: fit.look, Event: a.addressEvent, Log: a.log, Inherited: a.virtual.inherited.Places,
+		Self: self.Name, Addr: self.Addr().Addr(), Eligibility: fit.load, Event: a.logEvent, Log: a.log, Inherited: a.virtual.inherited.Assignments,
 		LostNodes: func() (all []netip.Addr) {
 			members, _ := self.Members()
 			for _, m := range members {
@@ -94,14 +92,14 @@ func (a *Announcer) newAddressManager(self *node.Member) *vip.Manager {
 
 // receiveStanding handles what another node says about the virtual addresses.
 func (a *Announcer) receiveStanding(from string, standing []byte) {
-	if m := a.addresses.Load(); m != nil {
+	if m := a.manager.Load(); m != nil {
 		m.Receive(from, standing)
 	}
 }
 
 // releaseAddresses removes the virtual addresses from this host.
 func (a *Announcer) releaseAddresses() {
-	if m := a.addresses.Swap(nil); m != nil {
+	if m := a.manager.Swap(nil); m != nil {
 		m.Close()
 	}
 }
@@ -109,18 +107,18 @@ func (a *Announcer) releaseAddresses() {
 // leaveAddresses leaves them to the process that replaces this one, or to this one again if that fails.
 func (a *Announcer) leaveAddresses() {
 	a.virtual.inherit(a.addressHandover())
-	if m := a.addresses.Swap(nil); m != nil {
+	if m := a.manager.Swap(nil); m != nil {
 		m.Detach()
 	}
 }
 
-// AwaitsMove reports whether a stop still has to wait until another node has the virtual addresses of this one.
+// AwaitsMove reports whether a shutdown must still wait for another node to take over this node's virtual IPs.
 func (a *Announcer) AwaitsMove(now time.Time) bool {
 	return a.OwnsAddress() && now.Sub(a.loop.Phase().StopAt) < addressMoveLimit
 }
 
-// addressEvent logs what has happened to a virtual address.
-func (a *Announcer) addressEvent(e vip.Event) {
+// logEvent logs what has happened to a virtual address.
+func (a *Announcer) logEvent(e vip.Event) {
 	log, text := a.log.With("address", e.IP.String()), "virtual address "+e.IP.String()
 	if e.Node != "" {
 		log = log.With("node", e.Node)
@@ -161,7 +159,7 @@ func (a *Announcer) addressEvent(e vip.Event) {
 
 // addAddresses adds the virtual addresses to the state of the cluster.
 func (a *Announcer) addAddresses(out *admin.Cluster) {
-	m := a.addresses.Load()
+	m := a.manager.Load()
 	if m == nil {
 		return
 	}
@@ -176,9 +174,9 @@ func (a *Announcer) addAddresses(out *admin.Cluster) {
 	}
 }
 
-// MoveAddress moves a virtual address to another node, by order of an operator.
+// MoveAddress moves a virtual IP to another node for an operator, and waits for the move. It is safe on any goroutine.
 func (a *Announcer) MoveAddress(ctx context.Context, o admin.Move) error {
-	m := a.addresses.Load()
+	m := a.manager.Load()
 	ip, err := netip.ParseAddr(o.Address)
 	switch {
 	case err != nil:

@@ -38,11 +38,11 @@ type Forwarder struct {
 	logged            *plan.Plan                    // the last plan whose routing problems were logged
 
 	forwarder *nat.Forwarder // nil = not needed so far
-	told      kernelState
+	applied   ruleInputs
 	ending    []kernelFlows // once new clients get other servers
-	accounts  map[kernelRoute]*kernelAccount
+	counters  map[route]*counters
 	records   *accesslog.Buffer // for records of all accounts; nil = not needed so far
-	shares    kernelShares
+	shares    shares
 	routing   clientRouting
 	changed   atomic.Bool // the connections of a server have changed so much that its share may
 	adjust    *time.Timer // sets changed; nil = not needed so far
@@ -55,16 +55,15 @@ type kernelFlows struct {
 	end        func(f *nat.Forwarder, service string, server netip.AddrPort)
 }
 
-// kernelState changes when the kernel has to be told something.
-type kernelState struct {
+// ruleInputs changes when the kernel has to be told something.
+type ruleInputs struct {
 	plan     *plan.Plan
 	updates  uint64 // of the pools
 	closed   int    // entrypoints that a stop has closed
 	replaced bool
 }
 
-// TableName returns the name of this server's table of nftables. It is the same after a restart, whatever is in the configuration by then, and
-// another one for a server on the same machine that was started with other files.
+// TableName returns the name of this server's nftables table. The name survives a restart, whatever the configuration contains by then, and differs for a server on the same host that was started with other files.
 func TableName(paths []string, cfg *config.Config) string {
 	if texts := cfg.Texts(); len(paths) == 0 && len(texts) > 0 {
 		paths = []string{texts[0].File}
@@ -100,7 +99,7 @@ func (k *Forwarder) Report(out *admin.State, v *topology.View, _ admin.Part) {
 // Reconcile implements control.Reconciler. It updates the kernel's rules if something has changed.
 func (k *Forwarder) Reconcile(time.Time) (next time.Time) {
 	k.routeReplies()
-	now := kernelState{plan: k.topology.Plan(), replaced: k.loop.Phase().Replaced()}
+	now := ruleInputs{plan: k.topology.Plan(), replaced: k.loop.Phase().Replaced()}
 	for name, p := range k.topology.Plan().Entrypoints {
 		e := k.topology.Entrypoint(name)
 		if e != nil && e.Closed() {
@@ -111,8 +110,8 @@ func (k *Forwarder) Reconcile(time.Time) (next time.Time) {
 		}
 	}
 
-	if k.changed.Swap(false) || now != k.told {
-		k.tellKernel(now)
+	if k.changed.Swap(false) || now != k.applied {
+		k.updateRules(now)
 	}
 	for _, f := range k.ending {
 		f.end(k.forwarder, f.entrypoint, f.server)
@@ -121,38 +120,38 @@ func (k *Forwarder) Reconcile(time.Time) (next time.Time) {
 	return next
 }
 
-func (k *Forwarder) tellKernel(now kernelState) {
-	services, first := k.kernelServices(time.Now()), k.told == kernelState{}
+func (k *Forwarder) updateRules(now ruleInputs) {
+	services, first := k.services(time.Now()), k.applied == ruleInputs{}
 	if k.forwarder == nil {
 
 		if len(services) == 0 && (!first || !nat.TableExists(k.table)) {
-			k.told = now
+			k.applied = now
 			return
 		}
 		k.forwarder = nat.New(k.table, k.log)
-		k.forwarder.SetCounters(k.kernelAccounts(), k.nearsLimit())
-		k.forwarder.SetHooks(k.kernelHooks())
+		k.forwarder.SetCounters(k.updateCounters(), k.nearsLimit())
+		k.forwarder.SetHooks(k.hooks())
 		k.forwarder.SetFlush(func() { k.records.Flush() })
 		k.kernelFlows.Store(k.forwarder)
 		k.loop.Go(func() { k.forwarder.Run(k.loop.Context()) })
 	}
-	if first && !k.knowsKernelServers() {
+	if first && !k.knowsServers() {
 		k.forwarder.StartProbing(services)
 		return // the rules of the process before know more
 	}
-	k.told = now
+	k.applied = now
 	if now.replaced {
 		k.forwarder.Suspend()
 		return
 	}
-	k.forwarder.SetCounters(k.kernelAccounts(), k.nearsLimit())
+	k.forwarder.SetCounters(k.updateCounters(), k.nearsLimit())
 	k.forwarder.SetRollbackDeadline(k.topology.TrialEnd())
 	k.forwarder.Set(services)
 	k.countUnseen()
 }
 
-// knowsKernelServers reports whether this process serves, and has found and checked the servers to which the kernel forwards.
-func (k *Forwarder) knowsKernelServers() bool {
+// knowsServers reports whether this process serves, and has discovered and probed the servers of the kernel's services.
+func (k *Forwarder) knowsServers() bool {
 	if p := k.loop.Phase(); p.Startup == control.Waiting || !p.Serves() {
 		return false
 	}
@@ -169,10 +168,10 @@ func (k *Forwarder) knowsKernelServers() bool {
 	return true
 }
 
-// kernelServices returns what the kernel is to forward.
-func (k *Forwarder) kernelServices(now time.Time) (all []nat.Service) {
+// services returns what the kernel is to forward.
+func (k *Forwarder) services(now time.Time) (all []nat.Service) {
 	if k.shares.full == nil {
-		k.shares = kernelShares{full: make(map[*upstream.Backend]bool), pools: make(map[*topology.Pool]*poolShares)}
+		k.shares = shares{full: make(map[*upstream.Backend]bool), pools: make(map[*topology.Pool]*poolShares)}
 	}
 	changes := false
 	for name, e := range k.topology.Entrypoints() {
@@ -182,18 +181,18 @@ func (k *Forwarder) kernelServices(now time.Time) (all []nat.Service) {
 		}
 		pool := k.topology.Pool(p.Kernel.Service)
 		service := nat.Service{
-			Name: name, Network: p.Network(), Grace: p.Grace, Hash: kernelHash(pool.Options()), KeepClient: p.Kernel.KeepClient,
+			Name: name, Network: p.Network(), Grace: p.Grace, Hash: hashOf(pool.Options()), KeepClient: p.Kernel.KeepClient,
 			KeepPort: pool.Options().KeepPort, Direct: p.Kernel.Direct, NoEvents: p.Kernel.NoEvents, Floating: k.topology.Plan().SharesAddress(p),
 		}
 		if !p.Kernel.Former {
 			service.Targets = k.shares.targets(pool, now)
-			changes = changes || adjusts(pool)
+			changes = changes || isDynamic(pool)
 		}
 		if service.Floating && service.KeepClient {
-			service.Nominal = usualTargets(pool)
+			service.Nominal = nominalTargets(pool)
 		}
 		for _, b := range pool.Backends() {
-			if keepsKernelFlows(p.UDP != nil, b.Live().Status()) {
+			if keepsFlows(p.UDP != nil, b.Live().Status()) {
 				service.Inactive = append(service.Inactive, b.Live().Addr())
 				if b.Live().Status().Health == upstream.Down || b.Live().Status().Ejected() {
 					service.Down = append(service.Down, b.Live().Addr())
@@ -201,7 +200,7 @@ func (k *Forwarder) kernelServices(now time.Time) (all []nat.Service) {
 			}
 		}
 		if !e.Closed() && !p.Kernel.Former {
-			service.Addrs = kernelAddrs(e.Addrs(), p.Addrs)
+			service.Addrs = matchAddrs(e.Addrs(), p.Addrs)
 		}
 		all = append(all, service)
 	}
@@ -211,9 +210,8 @@ func (k *Forwarder) kernelServices(now time.Time) (all []nat.Service) {
 	return all
 }
 
-// usualTargets returns the servers that get new connections when all are healthy and none is drained, with their configured weights. It is empty
-// if their roles decide that.
-func usualTargets(p *topology.Pool) (all []nat.Target) {
+// nominalTargets returns the servers that get new connections when all are healthy and none is drained, with their configured weights. It returns nil if the servers' roles decide that.
+func nominalTargets(p *topology.Pool) (all []nat.Target) {
 	best := math.MaxInt
 	for _, b := range p.Backends() {
 		e := b.Live().Endpoint()
@@ -233,10 +231,10 @@ func usualTargets(p *topology.Pool) (all []nat.Target) {
 // reviewSharesLater makes the shares of servers follow their connections.
 func (k *Forwarder) reviewSharesLater() {
 	if k.adjust == nil {
-		k.adjust = time.AfterFunc(adjustEvery, k.reviewShares)
+		k.adjust = time.AfterFunc(adjustInterval, k.reviewShares)
 		return
 	}
-	k.adjust.Reset(adjustEvery)
+	k.adjust.Reset(adjustInterval)
 }
 
 func (k *Forwarder) reviewShares() {
@@ -244,15 +242,13 @@ func (k *Forwarder) reviewShares() {
 	k.loop.Wake()
 }
 
-// keepsKernelFlows reports whether clients stay with a backend that gets no new ones. As with a relay, those of UDP leave one that is down,
-// drained, or ejected because it refuses datagrams: they would not notice, and go on sending to it.
-func keepsKernelFlows(udp bool, b upstream.Status) bool {
+// keepsFlows reports whether clients stay with a backend that gets no new clients. As in the relay, UDP clients leave a backend that is down, drained or ejected, because they would keep sending to it without noticing.
+func keepsFlows(udp bool, b upstream.Status) bool {
 	return !udp || b.Health != upstream.Down && !b.Draining && !b.Ejected()
 }
 
-// kernelAddrs returns the configured addresses of the entrypoint with the ports that it has: 0 means any. The bound addresses do not tell
-// whether [::] is for IPv4, too.
-func kernelAddrs(bound, configured []netip.AddrPort) []netip.AddrPort {
+// matchAddrs returns the addresses that the rules match: the configured IPs with the bound ports. A configured port may be 0, and a bound address does not show whether [::] includes IPv4.
+func matchAddrs(bound, configured []netip.AddrPort) []netip.AddrPort {
 	addrs := slices.Clone(bound)
 	for i := range addrs {
 		addrs[i] = netip.AddrPortFrom(configured[i].Addr(), addrs[i].Port())
@@ -260,7 +256,7 @@ func kernelAddrs(bound, configured []netip.AddrPort) []netip.AddrPort {
 	return addrs
 }
 
-func kernelHash(o upstream.Options) nat.Hash {
+func hashOf(o upstream.Options) nat.Hash {
 	switch {
 	case !o.Strategy.Hashes():
 		return nat.Random
@@ -274,7 +270,7 @@ func kernelHash(o upstream.Options) nat.Hash {
 func (k *Forwarder) EndFlows(match topology.FlowFilter, reason accesslog.Reason, deadline time.Time) (cancel func()) {
 	// The flows end in the next Reconcile, once new clients get other servers.
 	schedule := func(end func(f *nat.Forwarder, service string, server netip.AddrPort)) {
-		for r, a := range k.accounts {
+		for r, a := range k.counters {
 			if match(r.entrypoint, r.backend) && (deadline.IsZero() || !r.udp) {
 				a.ended.Store(uint32(reason))
 				k.ending = append(k.ending, kernelFlows{r.entrypoint, r.backend.Addr(), end})
@@ -292,7 +288,7 @@ func (k *Forwarder) EndFlows(match topology.FlowFilter, reason accesslog.Reason,
 	return func() { endBy(time.Time{}) }
 }
 
-// Flows returns how many connections the kernel forwards, 0 if there is no stop that waits for them.
+// Flows returns the number of forwarded connections that a shutdown has to wait for.
 func (k *Forwarder) Flows() int64 {
 	if k.forwarder == nil || !k.loop.Phase().Serves() {
 		return 0
@@ -300,7 +296,7 @@ func (k *Forwarder) Flows() int64 {
 	return int64(k.forwarder.Connections())
 }
 
-// AllConnections adds those of the kernel to openConnections, for the log. It lists them, which takes time.
+// AllConnections returns the number of relayed and forwarded connections, for the log. It is slow: it lists the flows.
 func (k *Forwarder) AllConnections() int64 {
 	if k.forwarder == nil || !k.loop.Phase().Serves() {
 		return k.topology.OpenConnections()
@@ -308,7 +304,7 @@ func (k *Forwarder) AllConnections() int64 {
 	return k.topology.OpenConnections() + int64(k.forwarder.CountConnections())
 }
 
-// Close removes the rules at the end of a process that no other one replaces.
+// Close removes the rules, unless another process serves the clients.
 func (k *Forwarder) Close() {
 	k.routing.close(k.log)
 	if k.forwarder == nil || !k.loop.Phase().Serves() {
@@ -319,13 +315,13 @@ func (k *Forwarder) Close() {
 	}
 }
 
-// kernelHooks connect the forwarder with the cluster, the relay and the events.
-func (k *Forwarder) kernelHooks() nat.Hooks {
+// hooks connects the forwarder to the cluster, the relay and the event log.
+func (k *Forwarder) hooks() nat.Hooks {
 	engine := k.topology.Engine()
 	return nat.Hooks{
 		Broadcast: func(b []byte) {
 			if node := k.node.Current(); node != nil {
-				_ = node.Broadcast(b) // the forwarder keeps to the size
+				_ = node.Broadcast(b) // the forwarder respects the size limit
 			}
 		},
 		Release: func(flows []nat.RelayedFlow) {
@@ -345,8 +341,7 @@ func (k *Forwarder) kernelHooks() nat.Hooks {
 	}
 }
 
-// receivePins handles a broadcast about the servers of another node's flows, and reports whether b is one. It is safe on
-// any goroutine.
+// receivePins handles a broadcast about the servers of another node's flows, and reports whether b is such a broadcast. It is safe on any goroutine.
 func (k *Forwarder) receivePins(b []byte) bool {
 	if !nat.IsPinMessage(b) {
 		return false

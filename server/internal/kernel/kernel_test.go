@@ -18,7 +18,7 @@ func TestKernelAddrs(t *testing.T) {
 		{netip.MustParseAddrPort("[::]:0"), netip.MustParseAddrPort("[::]:5432"), netip.MustParseAddrPort("[::]:5432")},
 		{netip.MustParseAddrPort("0.0.0.0:5432"), netip.MustParseAddrPort("0.0.0.0:5432"), netip.MustParseAddrPort("0.0.0.0:5432")},
 	} {
-		if got := kernelAddrs([]netip.AddrPort{tt.bound}, []netip.AddrPort{tt.configured}); !slices.Equal(got, []netip.AddrPort{tt.want}) {
+		if got := matchAddrs([]netip.AddrPort{tt.bound}, []netip.AddrPort{tt.configured}); !slices.Equal(got, []netip.AddrPort{tt.want}) {
 			t.Errorf("%s bound to %s: the kernel takes %v, want %v", tt.configured, tt.bound, got, tt.want)
 		}
 	}
@@ -35,7 +35,7 @@ func TestKernelFlowsOfUDP(t *testing.T) {
 		{upstream.Status{Health: upstream.Up, Draining: true}, false},
 		{upstream.Status{Health: upstream.Up, EjectedUntil: time.Now()}, false},
 	} {
-		if tcp, udp := keepsKernelFlows(false, tt.status), keepsKernelFlows(true, tt.status); !tcp || udp != tt.udp {
+		if tcp, udp := keepsFlows(false, tt.status), keepsFlows(true, tt.status); !tcp || udp != tt.udp {
 			t.Errorf("%+v keeps connections: %t, flows of UDP: %t", tt.status, tcp, udp)
 		}
 	}

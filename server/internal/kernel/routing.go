@@ -12,27 +12,26 @@ import (
 )
 
 const (
-	// routingCheckInterval is how often the routing for keepClientAddress is restored if somebody has deleted it.
+	// routingCheckInterval is how often the routing for keepClientAddress is restored if it has been deleted.
 	routingCheckInterval = time.Second
-	// routingRetryInterval applies while the routing cannot be installed, and while it waits for the last connection that needs it.
+	// routingRetryInterval applies while the routing cannot be installed, or is only kept for open connections.
 	routingRetryInterval = 5 * time.Second
 )
 
-// clientRouting keeps the policy routing installed that the relay needs to connect from the addresses of clients. Entrypoints where the kernel
-// forwards need it, too, because the relay takes the connections that the kernel cannot.
+// clientRouting maintains the policy routing that the relay needs to connect from clients' addresses. Entrypoints with kernel forwarding need it too, because the relay takes the connections that the kernel does not.
 type clientRouting struct {
-	begun, watched bool // only Run's goroutine uses them
+	begun, watched bool // control goroutine only
 
 	mu      sync.Mutex
-	need    routingNeed // written by Run's goroutine
+	need    routingNeed // written by the control goroutine
 	rules   nat.ReplyRouting
-	failure error // of the last attempt to install them
+	failure error // from the last attempt to install the rules
 }
 
-// routingNeed is what a plan needs.
+// routingNeed is the routing that a plan needs.
 type routingNeed struct {
 	wanted   bool
-	forwards bool // the kernel forwards at some entrypoint
+	forwards bool // some entrypoint uses kernel forwarding
 }
 
 func routingNeedOf(p *plan.Plan) (n routingNeed) {
@@ -50,7 +49,7 @@ func (k *Forwarder) Prepare(p *plan.Plan, entrypoint string) {
 	}
 }
 
-// set installs the routing at once if it is wanted. maintain removes it.
+// set installs the routing at once if it is wanted. Only maintain removes it.
 func (c *clientRouting) set(n routingNeed) {
 	if n == c.need {
 		return
@@ -62,7 +61,7 @@ func (c *clientRouting) set(n routingNeed) {
 	}
 }
 
-// maintain restores or removes the routing, and returns when to call it again. inUse reports whether open connections need the routing.
+// maintain restores or removes the routing, and returns the delay until the next call. inUse reports whether open connections need the routing.
 func (c *clientRouting) maintain(inUse func() bool, log *slog.Logger) time.Duration {
 	c.mu.Lock()
 	leftOver := !c.need.wanted && c.rules.Installed()
@@ -88,12 +87,12 @@ func (c *clientRouting) maintain(inUse func() bool, log *slog.Logger) time.Durat
 
 func (c *clientRouting) remove(log *slog.Logger) {
 	installed := c.rules.Installed()
-	if err := c.rules.Remove(); err != nil && installed { // rules of other processes may be out of reach
+	if err := c.rules.Remove(); err != nil && installed { // this process may lack permission to remove another's rules
 		log.Error("cannot remove the routing for keepClientAddress", "error", err)
 	}
 }
 
-// close removes the routing at the end of the process.
+// close removes the routing when the process ends.
 func (c *clientRouting) close(log *slog.Logger) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

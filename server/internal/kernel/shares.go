@@ -11,25 +11,25 @@ import (
 	"github.com/weirlb/weir/upstream"
 )
 
-// adjustEvery is how often the shares of servers follow their open connections.
-const adjustEvery = time.Second
+// adjustInterval is how often the servers' shares are adjusted to their open connections.
+const adjustInterval = time.Second
 
-// kernelShares decides which servers get new connections from the kernel, and how many. The kernel itself knows nothing but fixed shares.
-type kernelShares struct {
-	full  map[*upstream.Backend]bool // close to their maxConnections
+// shares decides which servers get new connections from the kernel, and how many. The kernel knows only fixed shares.
+type shares struct {
+	full  map[*upstream.Backend]bool // backends that are close to their maxConnections
 	pools map[*topology.Pool]*poolShares
 }
 
-// poolShares is what the shares of a pool follow from.
+// poolShares holds the measurements from which a pool's shares are computed.
 type poolShares struct {
-	at    time.Time // of begun
-	begun uint64    // connections to its servers so far
-	rate  float64   // new ones a second
+	at    time.Time // time of the last measurement
+	total uint64    // total connections to the servers at that time
+	rate  float64   // new connections per second
 	last  []nat.Target
 }
 
-// adjusts reports whether the shares of a pool change with its connections.
-func adjusts(p *topology.Pool) bool {
+// isDynamic reports whether a pool's shares depend on its open connections.
+func isDynamic(p *topology.Pool) bool {
 	return followsConnections(p.Options().Strategy) || slices.ContainsFunc(p.Backends(), func(b *topology.Backend) bool { return b.Live().Endpoint().MaxConnections > 0 })
 }
 
@@ -37,8 +37,8 @@ func followsConnections(s upstream.Strategy) bool {
 	return s == upstream.LeastConn || s == upstream.P2C
 }
 
-// targets returns the servers of a pool that get new connections from the kernel. The process relays if there are none.
-func (k *kernelShares) targets(p *topology.Pool, now time.Time) (all []nat.Target) {
+// targets returns the servers that get new connections from the kernel. If there are none, the process relays.
+func (k *shares) targets(p *topology.Pool, now time.Time) (all []nat.Target) {
 	var active []int64
 	for _, b := range p.Live().InUse() {
 		if !k.isFull(b.Backend) {
@@ -54,7 +54,7 @@ func (k *kernelShares) targets(p *topology.Pool, now time.Time) (all []nat.Targe
 		k.pools[p] = s
 	}
 	s.measure(p, now)
-	shares := evenOut(all, active, s.rate*2*adjustEvery.Seconds())
+	shares := evenOut(all, active, s.rate*2*adjustInterval.Seconds())
 	if !similar(shares, s.last) {
 		s.last = shares
 	}
@@ -64,30 +64,29 @@ func (k *kernelShares) targets(p *topology.Pool, now time.Time) (all []nat.Targe
 // measure updates the rate of new connections.
 func (s *poolShares) measure(p *topology.Pool, now time.Time) {
 	passed := now.Sub(s.at)
-	if passed < adjustEvery/2 {
+	if passed < adjustInterval/2 {
 		return
 	}
 	begun := uint64(0)
 	for _, b := range p.Backends() {
 		begun += b.Live().Stats().Connections
 	}
-	if s.begun > 0 && begun >= s.begun {
-		s.rate = float64(begun-s.begun) / passed.Seconds()
+	if s.total > 0 && begun >= s.total {
+		s.rate = float64(begun-s.total) / passed.Seconds()
 	}
-	s.at, s.begun = now, begun
+	s.at, s.total = now, begun
 }
 
-// reserve is how many connections below its limit a server gets no more from the kernel, because the process learns of them a little later. The
-// process fills the rest itself, and exactly.
+// reserve is how far below its limit a server stops getting connections from the kernel, because the process learns of them with a delay. The relay fills the rest exactly.
 func reserve(limit int64) int64 { return max(8, limit/10) }
 
-// soon is how many connections a server gets within nat.Patience at most. Closer to its limit, the process has to hear of them sooner.
-const soon = 200
+// maxBurst is the most connections that a server is expected to get within nat.EventDelay. Closer to its limit, the process must learn of connections sooner.
+const maxBurst = 200
 
-// nearsLimit returns a function that reports whether some server may soon get its last connection from the kernel.
+// nearsLimit returns a function that reports whether any server is about to reach its reserve.
 func (k *Forwarder) nearsLimit() func() bool {
 	var limited []*upstream.Backend
-	for r := range k.accounts {
+	for r := range k.counters {
 		if r.backend.Endpoint().MaxConnections > 0 {
 			limited = append(limited, r.backend)
 		}
@@ -96,13 +95,13 @@ func (k *Forwarder) nearsLimit() func() bool {
 		return slices.ContainsFunc(limited, func(b *upstream.Backend) bool {
 			limit := int64(b.Endpoint().MaxConnections)
 			free := limit - b.Active() - reserve(limit)
-			return free > 0 && free <= soon
+			return free > 0 && free <= maxBurst
 		})
 	}
 }
 
-// isFull reports whether a server is close to its limit. It is no longer only when twice as much is free, so that it does not alternate.
-func (k *kernelShares) isFull(b *upstream.Backend) bool {
+// isFull reports whether a server is close to its limit. To avoid flapping, it stays full until twice the reserve is free.
+func (k *shares) isFull(b *upstream.Backend) bool {
 	limit := int64(b.Endpoint().MaxConnections)
 	needed := reserve(limit)
 	if k.full[b] {
@@ -116,11 +115,10 @@ func (k *kernelShares) isFull(b *upstream.Backend) bool {
 	return true
 }
 
-// parts is the precision of evenOut: the shares add up to about as many.
-const parts = 20
+// precision is roughly the sum of the shares that evenOut returns.
+const precision = 20
 
-// evenOut returns the shares with which servers come to have the same number of connections relative to their weights. arriving is how many
-// connections are expected until the next time; it counts as at least half of the open ones, so that many at once do not all go to one server.
+// evenOut returns the shares that equalize the servers' connections relative to their weights. arriving is the number of connections expected until the next adjustment. It is raised to half of the open connections, so that a burst does not go to one server.
 func evenOut(all []nat.Target, active []int64, arriving float64) (shares []nat.Target) {
 	order := make([]int, len(all))
 	open := 0.0
@@ -130,7 +128,7 @@ func evenOut(all []nat.Target, active []int64, arriving float64) (shares []nat.T
 	arriving = max(arriving, open/2, float64(len(all)))
 	load := func(i int) float64 { return float64(active[i]) / float64(all[i].Weight) }
 	slices.SortFunc(order, func(a, b int) int { return cmp.Compare(load(a), load(b)) })
-	// As many servers get connections as it takes for all of them to reach the same level.
+	// Fill the least loaded servers until they all reach the same level.
 	connections, weight, level := arriving, 0.0, 0.0
 	for n, i := range order {
 		connections, weight = connections+float64(active[i]), weight+float64(all[i].Weight)
@@ -139,17 +137,17 @@ func evenOut(all []nat.Target, active []int64, arriving float64) (shares []nat.T
 		}
 	}
 	for i, t := range all {
-		if t.Weight = int(math.Round(parts * (level*float64(t.Weight) - float64(active[i])) / arriving)); t.Weight > 0 {
+		if t.Weight = int(math.Round(precision * (level*float64(t.Weight) - float64(active[i])) / arriving)); t.Weight > 0 {
 			shares = append(shares, t)
 		}
 	}
-	if len(shares) == 0 { // more servers than parts
+	if len(shares) == 0 { // too many servers for the precision
 		return all
 	}
 	return shares
 }
 
-// similar reports whether new shares are not worth a change of the rules.
+// similar reports whether two sets of shares differ too little to justify new rules.
 func similar(a, b []nat.Target) bool {
 	return slices.EqualFunc(a, b, func(a, b nat.Target) bool { return a.Addr == b.Addr && max(a.Weight-b.Weight, b.Weight-a.Weight) <= 1 })
 }

@@ -49,7 +49,7 @@ func TestNearlyFull(t *testing.T) {
 	t.Parallel()
 	pool := upstream.NewPool("db", nil)
 	b := upstream.NewBackend("db", upstream.Endpoint{Addr: netip.MustParseAddrPort("10.0.0.1:5432"), Weight: 100, MaxConnections: 100})
-	k := kernelShares{full: make(map[*upstream.Backend]bool)}
+	k := shares{full: make(map[*upstream.Backend]bool)}
 	for _, tt := range []struct {
 		open int64
 		full bool

@@ -13,43 +13,43 @@ import (
 	"github.com/weirlb/weir/upstream"
 )
 
-// kernelAccount counts what the kernel forwards from an entrypoint to a backend where a relay would, and writes the records.
-type kernelAccount struct {
-	kernelRoute
+// counters counts and logs the flows that the kernel forwards on a route, in the same places as the relay would.
+type counters struct {
+	route
 	log    *accesslog.Buffer
 	record accesslog.Record
-	ended  atomic.Uint32 // the accesslog.Reason of flows that weir has ended
+	ended  atomic.Uint32 // the accesslog.Reason for flows that weir has ended
 	full   func()        // called when the backend is close to its maxConnections
-	out    bool          // the backend is drained or held; only Run's goroutine uses it
+	out    bool          // the backend is drained or held; control goroutine only
 }
 
-// kernelRoute is the way of a flow. A reload that changes it opens another account.
-type kernelRoute struct {
+// route is the path of a flow. A reload that changes it creates new counters.
+type route struct {
 	entrypoint, router, service string
 	udp, noEvents               bool
-	tallies                     [2]l4.Tally // of entrypoint and service
+	tallies                     [2]l4.Tally // the entrypoint's and the service's counters
 	pool                        *upstream.Pool
 	backend                     *upstream.Backend
 }
 
-// kernelAccounts returns the accounts of all backends to which the kernel forwards or has forwarded. Those that exist stay.
-func (k *Forwarder) kernelAccounts() map[nat.Server]nat.Counters {
+// updateCounters returns the accounts of all backends to which the kernel forwards or has forwarded. Those that exist stay.
+func (k *Forwarder) updateCounters() map[nat.Server]nat.Counters {
 	if k.records == nil {
 		k.records = k.topology.AccessLog().NewBuffer()
 	}
-	all, accounts := make(map[nat.Server]nat.Counters), make(map[kernelRoute]*kernelAccount)
+	all, accounts := make(map[nat.Server]nat.Counters), make(map[route]*counters)
 	for name, e := range k.topology.Entrypoints() {
 		p := k.topology.Plan().Entrypoints[name]
 		if p.Kernel == nil || k.topology.Pool(p.Kernel.Service) == nil {
 			continue
 		}
-		r := kernelRoute{entrypoint: name, router: p.Kernel.Router, udp: e.UDP() != nil, noEvents: p.Kernel.NoEvents, pool: k.topology.Pool(p.Kernel.Service).Live()}
+		r := route{entrypoint: name, router: p.Kernel.Router, udp: e.UDP() != nil, noEvents: p.Kernel.NoEvents, pool: k.topology.Pool(p.Kernel.Service).Live()}
 		r.service, r.tallies = p.Kernel.Service.Name, k.topology.Tallies(name, p.Kernel.Service)
 		add := func(b *upstream.Backend) {
 			r.backend = b
-			a := k.accounts[r]
+			a := k.counters[r]
 			if a == nil {
-				a = &kernelAccount{kernelRoute: r, log: k.records, full: k.reviewShares}
+				a = &counters{route: r, log: k.records, full: k.reviewShares}
 			}
 			accounts[r], all[nat.Server{Service: name, Addr: b.Addr()}] = a, a
 		}
@@ -60,14 +60,13 @@ func (k *Forwarder) kernelAccounts() map[nat.Server]nat.Counters {
 			add(b.Live())
 		}
 	}
-	k.accounts = accounts
+	k.counters = accounts
 	return all
 }
 
-// countUnseen counts one more connection for each backend that has just been drained, removed or held, until the real ones are known. The kernel
-// sends it some until it has new rules, and tells of them later. Whoever waits for an idle backend would stop too early.
+// countUnseen adds one connection to each backend that has just been drained, removed or held, until the real count is known. The kernel sends it connections until the new rules are loaded, and reports them late. A command that waits for an idle backend would otherwise return too early.
 func (k *Forwarder) countUnseen() {
-	for r, a := range k.accounts {
+	for r, a := range k.counters {
 		was := a.out
 		if a.out = r.backend.Status().Draining || r.pool.Held(); a.out && !was {
 			r.pool.Occupy(r.backend)
@@ -76,8 +75,8 @@ func (k *Forwarder) countUnseen() {
 	}
 }
 
-// Begin implements nat.Account.
-func (a *kernelAccount) Begin(adopted bool) {
+// Begin implements nat.Counters.
+func (a *counters) Begin(adopted bool) {
 	if adopted {
 		a.pool.Occupy(a.backend)
 	} else {
@@ -91,31 +90,31 @@ func (a *kernelAccount) Begin(adopted bool) {
 	}
 }
 
-// AddTraffic implements nat.Account.
-func (a *kernelAccount) AddTraffic(in, out nat.Traffic) {
+// AddTraffic implements nat.Counters.
+func (a *counters) AddTraffic(in, out nat.Traffic) {
 	a.backend.AddBytes(in.Bytes, out.Bytes)
 	for _, t := range a.tallies {
 		t.Pass(flow.Traffic{Datagrams: uint64(in.Packets), Bytes: uint64(in.Bytes)}, flow.Traffic{Datagrams: uint64(out.Packets), Bytes: uint64(out.Bytes)})
 	}
 }
 
-// Unanswered implements nat.Account.
-func (a *kernelAccount) Unanswered() { a.failed(true) }
+// Unanswered implements nat.Counters.
+func (a *counters) Unanswered() { a.failed(true) }
 
-// RefusedDatagrams implements nat.Account.
-func (a *kernelAccount) RefusedDatagrams(n int) {
+// RefusedDatagrams implements nat.Counters.
+func (a *counters) RefusedDatagrams(n int) {
 	for range min(n, 100) { // enough for any passive check
 		a.failed(false)
 	}
 }
 
-func (a *kernelAccount) failed(timedOut bool) {
+func (a *counters) failed(timedOut bool) {
 	a.backend.AddConnectFailure(timedOut)
 	a.pool.Failed(a.backend, time.Now())
 }
 
-// End implements nat.Account.
-func (a *kernelAccount) End(why nat.EndReason) {
+// End implements nat.Counters.
+func (a *counters) End(why nat.EndReason) {
 	switch why {
 	case nat.Refused:
 		a.failed(false)
@@ -129,16 +128,16 @@ func (a *kernelAccount) End(why nat.EndReason) {
 	a.pool.Release(a.backend)
 }
 
-// HandOver implements nat.Account.
-func (a *kernelAccount) HandOver() {
+// HandOver implements nat.Counters.
+func (a *counters) HandOver() {
 	for _, t := range a.tallies {
 		t.Open(-1)
 	}
 	a.pool.Release(a.backend)
 }
 
-// reason translates why a flow has ended.
-func (a *kernelAccount) reason(why nat.EndReason) (accesslog.Side, accesslog.Reason) {
+// reason converts the reason why a flow has ended for the access log.
+func (a *counters) reason(why nat.EndReason) (accesslog.Side, accesslog.Reason) {
 	switch why {
 	case nat.Refused:
 		return accesslog.Backend, accesslog.Refused
@@ -146,7 +145,7 @@ func (a *kernelAccount) reason(why nat.EndReason) (accesslog.Side, accesslog.Rea
 		return accesslog.Backend, accesslog.ConnectTimeout
 	case nat.Abandoned:
 		return accesslog.Client, accesslog.ClientAbort
-	case nat.Reset: // more often by clients
+	case nat.Reset: // usually by the client
 		return accesslog.Either, accesslog.ClientAbort
 	case nat.Idle:
 		return accesslog.Weir, accesslog.IdleTimeout
@@ -159,10 +158,10 @@ func (a *kernelAccount) reason(why nat.EndReason) (accesslog.Side, accesslog.Rea
 	return accesslog.Either, accesslog.Done
 }
 
-// Record implements nat.Account.
-func (a *kernelAccount) Record(r *nat.Record) {
+// Record implements nat.Counters.
+func (a *counters) Record(r *nat.Record) {
 	by, reason := a.reason(r.Reason)
-	if a.noEvents || !a.log.Needs(reason, 0) { // without events, it would have only the connections that a listing has found
+	if a.noEvents || !a.log.Needs(reason, 0) { // without events, only flows seen in a listing would be logged
 		return
 	}
 	a.record = accesslog.Record{
@@ -177,8 +176,8 @@ func (a *kernelAccount) Record(r *nat.Record) {
 	a.log.Append(&a.record)
 }
 
-// live describes an open flow.
-func (a *kernelAccount) live(f *nat.Flow, loop int) connlist.Conn {
+// describe converts an open flow for the list of connections.
+func (a *counters) describe(f *nat.Flow, loop int) connlist.Conn {
 	c := connlist.Conn{
 		ID: connlist.ID{Kind: connlist.Connection, Loop: loop, Key: f.ID}, Protocol: "tcp", Client: f.Client, Backend: a.backend.Addr(),
 		Entrypoint: a.entrypoint, Service: a.service, Phase: "connecting", Start: f.Start, In: f.In.Bytes, Out: f.Out.Bytes,
@@ -192,35 +191,35 @@ func (a *kernelAccount) live(f *nat.Flow, loop int) connlist.Conn {
 	return c
 }
 
-// kernelConns calls do for each open flow of the kernel that matches.
-func (k *Forwarder) kernelConns(want *connlist.Filter, do func(connlist.Conn, *nat.Flow)) error {
+// eachFlow calls do for each matching open flow in the kernel.
+func (k *Forwarder) eachFlow(want *connlist.Filter, do func(connlist.Conn, *nat.Flow)) error {
 	forwarder := k.kernelFlows.Load()
 	if forwarder == nil || want.Kind == connlist.Request {
 		return nil
 	}
-	loop := k.topology.View().Engine.Loops() // the loops have the numbers below
+	loop := k.topology.View().Engine.Loops() // the kernel gets the number after the last event loop
 	return forwarder.EachFlow(func(f nat.Flow) {
-		if c := f.Counters.(*kernelAccount).live(&f, loop); want.Matches(&c) {
+		if c := f.Counters.(*counters).describe(&f, loop); want.Matches(&c) {
 			do(c, &f)
 		}
 	})
 }
 
-// List returns the first open flows of the kernel that match.
+// List returns the first matching open flows in the kernel. It is safe on any goroutine.
 func (k *Forwarder) List(want *connlist.Filter, order connlist.Order, limit int) (*connlist.First, error) {
 	first := connlist.NewFirst(want, order, limit)
-	return first, k.kernelConns(want, func(c connlist.Conn, _ *nat.Flow) { first.Add(c) })
+	return first, k.eachFlow(want, func(c connlist.Conn, _ *nat.Flow) { first.Add(c) })
 }
 
-// CloseMatching ends the open flows of the kernel that match, and returns their number.
+// CloseMatching ends the matching open flows in the kernel, and returns their number. It is safe on any goroutine.
 func (k *Forwarder) CloseMatching(want *connlist.Filter) (int, error) {
 	var flows []nat.Flow
-	err := k.kernelConns(want, func(_ connlist.Conn, f *nat.Flow) { flows = append(flows, *f) })
+	err := k.eachFlow(want, func(_ connlist.Conn, f *nat.Flow) { flows = append(flows, *f) })
 	if len(flows) == 0 {
 		return 0, err
 	}
 	for _, f := range flows {
-		f.Counters.(*kernelAccount).ended.Store(uint32(accesslog.Drain))
+		f.Counters.(*counters).ended.Store(uint32(accesslog.Drain))
 	}
 	closed, failed := k.kernelFlows.Load().CloseFlows(flows)
 	return closed, errors.Join(err, failed)

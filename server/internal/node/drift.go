@@ -13,19 +13,19 @@ import (
 const (
 	// driftInterval is how often the configurations of the nodes are compared.
 	driftInterval = time.Second
-	// driftGrace is how long they may differ before that is logged, as during a rollout.
+	// driftGrace is how long they may differ, as during a rollout, before that is logged.
 	driftGrace = 10 * time.Second
 )
 
 // drift is the state of a difference between the nodes' configurations.
 type drift struct {
-	since  time.Time // zero = no difference
+	since  time.Time // zero if the configurations are equal
 	logged bool
 }
 
 // checkDrift logs once that the configurations differ, and once that they no longer do.
 func (n *Node) checkDrift(now time.Time) {
-	t := n.cluster
+	t := n.session
 	var groups []cluster.Group
 	if err := t.node.Read(func(table *cluster.Store, m cluster.Members, _ *cluster.OperatorOrders) {
 		groups = table.Groups(cluster.ConfigKey(), m)
@@ -55,14 +55,14 @@ func (n *Node) checkDrift(now time.Time) {
 
 // publishedTable is what the other nodes know of a pool's hash table.
 type publishedTable struct {
-	updates uint64 // value of pool.updates at the time
+	updates uint64 // Pool.Updates at the time
 	sum     uint64
 	ok      bool // the pool has a hash table
 }
 
 // publishTableSums tells the other nodes the checksums of this node's hash tables.
 func (n *Node) publishTableSums() {
-	t := n.cluster
+	t := n.session
 	for service, p := range n.topology.Pools() {
 		if p.Updates() == t.tables[service].updates {
 			continue
@@ -89,9 +89,9 @@ func (n *Node) publishTableSum(service plan.ServiceKey, sum uint64, ok bool) {
 	key := cluster.TableKey(service.String())
 	var err error
 	if ok {
-		err = n.cluster.node.Set(key, cluster.AppendSum(nil, sum))
+		err = n.session.node.Set(key, cluster.AppendSum(nil, sum))
 	} else {
-		err = n.cluster.node.Delete(key)
+		err = n.session.node.Delete(key)
 	}
 	if err != nil {
 		n.log.Error("cluster: cannot publish hash table checksum", "service", service.String(), "error", err)

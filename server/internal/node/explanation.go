@@ -12,22 +12,21 @@ import (
 	"github.com/weirlb/weir/upstream"
 )
 
-// healthExplanations caches the evaluator's explanations for the admin API, because the evaluator decides nothing while it
-// explains.
+// healthExplanations caches the evaluator's explanations for the admin API, because explaining delays decisions.
 type healthExplanations struct {
 	mu   sync.Mutex
 	at   time.Time
 	last map[upstream.Key]cluster.Explanation
 
-	outdated atomic.Bool // the health of a backend has changed since
+	outdated atomic.Bool // a backend's health has changed since at
 }
 
 const (
-	explanationsTTL  = 250 * time.Millisecond // how long they count as current
-	explanationsWait = time.Second            // how long a caller waits for new ones
+	explanationsTTL  = 250 * time.Millisecond // how long explanations count as current
+	explanationsWait = time.Second            // how long a caller waits for new explanations
 )
 
-// explainHealth returns why each backend of a cluster is up or down.
+// explainHealth returns why each backend is up or down. It must not be called on the control goroutine.
 func (n *Node) explainHealth(now time.Time) map[upstream.Key]cluster.Explanation {
 	o := &n.explanations
 	o.mu.Lock()
@@ -38,15 +37,15 @@ func (n *Node) explainHealth(now time.Time) map[upstream.Key]cluster.Explanation
 	ctx, cancel := context.WithTimeout(context.Background(), explanationsWait)
 	defer cancel()
 	n.loop.Do(ctx, func() {
-		if n.cluster != nil { // else an upgrade has just closed the node
-			o.last, o.at = n.cluster.explain(now), now
+		if n.session != nil { // else an upgrade has just closed the node
+			o.last, o.at = n.session.explain(now), now
 		}
 	})
 	return o.last
 }
 
 // explain asks the evaluator. Only Run's goroutine calls it.
-func (t *clusterNode) explain(now time.Time) map[upstream.Key]cluster.Explanation {
+func (t *session) explain(now time.Time) map[upstream.Key]cluster.Explanation {
 	all := make(map[upstream.Key]cluster.Explanation, len(t.backends))
 	_ = t.node.Read(func(table *cluster.Store, m cluster.Members, _ *cluster.OperatorOrders) { // an error means that the node has stopped
 		for key, at := range t.backends {

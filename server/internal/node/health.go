@@ -12,17 +12,14 @@ import (
 	"github.com/weirlb/weir/upstream"
 )
 
-// In a cluster the evaluator decides on the health of every probed backend, from this node's probes and connections and from the
-// reports of the other nodes.
+// In a cluster the evaluator decides on the health of every probed backend, from this node's probes and connections and from the other nodes' reports.
 
 const (
 	// evaluationInterval is the time between two evaluations when nothing has changed.
 	evaluationInterval = 100 * time.Millisecond
-	// failureInterval is the minimum time between two evaluations because of failed connections, of which there may be thousands
-	// a second.
+	// failureInterval is the minimum time between evaluations for failed connections, which may be thousands a second.
 	failureInterval = 10 * time.Millisecond
-	// minProbeInterval is the shortest probe interval that the evaluator is told. With a shorter one, results would be stale before
-	// they are evaluated.
+	// minProbeInterval is the shortest probe interval that the evaluator gets. With a shorter interval, results would be stale before they are evaluated.
 	minProbeInterval = 2 * evaluationInterval
 )
 
@@ -37,25 +34,24 @@ type evaluatedPool struct {
 	pool     *topology.Pool
 	revision uint64
 	stale    bool          // something outside the pool has changed
-	keys     []cluster.Key // in clusterNode.backends
+	keys     []cluster.Key // its keys in session.backends
 }
 
-// Reevaluate evaluates the backends of all pools now. It is only needed if something outside the pools has changed, such as which
-// containers other nodes can reach: each evaluation finds changed pools by itself.
+// Reevaluate evaluates the backends of all pools now. Each evaluation detects changed pools, so call it only if something else has changed, such as which containers other nodes can reach.
 func (n *Node) Reevaluate() {
-	if n.cluster == nil {
+	if n.session == nil {
 		return
 	}
-	for service, known := range n.cluster.pools {
+	for service, known := range n.session.pools {
 		known.stale = true
-		n.cluster.pools[service] = known
+		n.session.pools[service] = known
 	}
 	n.evaluateHealth(nil)
 }
 
 // syncEvaluator gives the evaluator the probed backends of the pools that have changed.
 func (n *Node) syncEvaluator() {
-	t := n.cluster
+	t := n.session
 	for service, known := range t.pools {
 		p := n.topology.Pool(service)
 		if p == known.pool && p.Revision() == known.revision && !known.stale {
@@ -87,7 +83,7 @@ func (n *Node) syncEvaluator() {
 }
 
 // probedBackends returns the backends of a pool that have a checker. alone reports whether other nodes mean another server by the address of one.
-func (t *clusterNode) probedBackends(p *topology.Pool, check *plan.HealthCheck, alone func(plan.ServiceKey, netip.AddrPort) bool) []cluster.ProbedBackend {
+func (t *session) probedBackends(p *topology.Pool, check *plan.HealthCheck, alone func(plan.ServiceKey, netip.AddrPort) bool) []cluster.ProbedBackend {
 	// Where a check only connects, an accepted client connection proves as much as a probe.
 	connectOnly := check.Kind == "tcp" && len(check.Params.Exchange.Expect) == 0 && check.Params.Port == 0
 	var probed []cluster.ProbedBackend
@@ -125,7 +121,7 @@ func evaluatorOptions(p *topology.Pool) cluster.Options {
 	return o
 }
 
-// localView returns what this node knows of a backend. Client connections count as successful probes if connectOnly is set.
+// localView returns what this node knows of a backend. With connectOnly, client connections count as passed probes.
 func localView(p *topology.Pool, b *topology.Backend, connectOnly bool) cluster.LocalView {
 	probes, conns, status := b.Checker().Status(), p.Live().ConnResults(b.Live()), b.Live().Status()
 	o := cluster.Observations{
@@ -142,7 +138,7 @@ func localView(p *topology.Pool, b *topology.Backend, connectOnly bool) cluster.
 
 // evaluateHealth evaluates the named backends and those that are due, and applies the decisions.
 func (n *Node) evaluateHealth(named []cluster.Key) {
-	t, now := n.cluster, time.Now()
+	t, now := n.session, time.Now()
 	t.evaluatedAt = now
 	n.syncEvaluator()
 	result, err := t.node.EvaluateHealth(t.evaluator, named)
@@ -155,7 +151,7 @@ func (n *Node) evaluateHealth(named []cluster.Key) {
 		if !ok {
 			continue
 		}
-		e.backend.Follow(d)
+		e.backend.ApplyDecision(d)
 		if health := upstreamHealth[d.Verdict.State]; health != e.backend.Live().Health() {
 			changes = append(changes, topology.HealthChange{Pool: e.pool, Backend: e.backend, Health: health, Cause: e.cause(d.Verdict, now)})
 		}
@@ -169,9 +165,8 @@ func (n *Node) evaluateHealth(named []cluster.Key) {
 	}
 }
 
-// dampedBy returns the backends that flap damping keeps down in pools that have just lost a backend. They may be needed now, as a new
-// primary is when the former one goes down.
-func (t *clusterNode) dampedBy(changes []topology.HealthChange) (keys []cluster.Key) {
+// dampedBy returns the backends that flap damping keeps down in pools that have just lost a backend. They may be needed now: for example, a new primary when the previous primary goes down.
+func (t *session) dampedBy(changes []topology.HealthChange) (keys []cluster.Key) {
 	seen := make(map[*topology.Pool]bool)
 	for _, c := range changes {
 		if c.Health != upstream.Down || seen[c.Pool] {
@@ -196,10 +191,9 @@ func (e evaluatedBackend) cause(d cluster.Decision, now time.Time) string {
 	return reason
 }
 
-// ConnectsFailed implements topology.ClusterDelegate. It evaluates backends to which a connection has failed that worked before. If the last such evaluation was less than
-// failureInterval ago, handleTimer calls it again.
+// ConnectsFailed implements topology.ClusterDelegate. It evaluates the backends whose connections have begun to fail. If the last such evaluation was less than failureInterval ago, Tick calls it again.
 func (n *Node) ConnectsFailed(now time.Time) {
-	t := n.cluster
+	t := n.session
 	if t.failuresPending = now.Sub(t.failuresEvaluatedAt) < failureInterval; t.failuresPending {
 		return
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/weirlb/weir/internal/backoff"
 )
 
-// Keys returns the encryption keys of the cluster. The admin endpoint calls it.
+// Keys returns the state of the cluster's encryption keys. It is safe on any goroutine.
 func (n *Node) Keys(context.Context) (admin.Keys, error) {
 	t := n.Current()
 	if t == nil {
@@ -21,7 +21,7 @@ func (n *Node) Keys(context.Context) (admin.Keys, error) {
 	return keysState(status, ""), err
 }
 
-// ChangeKeys changes the encryption keys on all nodes. The admin endpoint calls it.
+// ChangeKeys changes the encryption keys on all nodes, and waits for acknowledgements. It is safe on any goroutine.
 func (n *Node) ChangeKeys(ctx context.Context, change admin.KeyChange) (admin.Keys, error) {
 	t := n.Current()
 	if t == nil {
@@ -53,10 +53,10 @@ func (n *Node) ChangeKeys(ctx context.Context, change admin.KeyChange) (admin.Ke
 	}
 }
 
-// errNoCluster is the error of requests about a cluster if there is none.
+// errNoCluster is the error for cluster requests to a process that is in no cluster.
 var errNoCluster = fmt.Errorf("%w: weir is not in a cluster: set cluster in the configuration", admin.ErrNoSuch)
 
-// keysState converts the state of the keys. changed is the fingerprint of the key that was changed, empty if none was.
+// keysState converts the state of the keys. changed is the fingerprint of the changed key, or "".
 func keysState(k cluster.KeyStatus, changed string) admin.Keys {
 	return admin.Keys{
 		Fingerprints: k.Fingerprints, Retiring: k.Retiring, Changed: changed, Acked: k.Acks.Holders, Missing: k.Acks.Missing,
@@ -66,7 +66,7 @@ func keysState(k cluster.KeyStatus, changed string) admin.Keys {
 const (
 	// AckWait is how long a command waits for the acknowledgements of the other nodes.
 	AckWait = 3 * time.Second
-	// AckPoll is how often it checks for them.
+	// AckPoll is how often a command checks for acknowledgements.
 	AckPoll = 20 * time.Millisecond
 )
 

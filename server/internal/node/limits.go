@@ -9,8 +9,7 @@ import (
 	"github.com/weirlb/weir/internal/limit"
 )
 
-// shareLimits tells the other nodes, until ctx ends, what the limits for the whole cluster have admitted here, and takes in what they
-// tell, also about flows in the kernel.
+// shareLimits exchanges the counts of cluster-wide limits with the other nodes until ctx ends. It also passes the other broadcasts to the subscribers.
 func (n *Node) shareLimits(ctx context.Context) {
 	tick := time.NewTicker(limit.TickInterval)
 	defer tick.Stop()
@@ -26,7 +25,7 @@ func (n *Node) shareLimits(ctx context.Context) {
 			}
 			for _, b := range n.topology.Limits().Tick(now) {
 				if node != nil {
-					_ = node.Broadcast(b) // Tick keeps to the size
+					_ = node.Broadcast(b) // Tick respects the size limit
 				}
 			}
 		case b := <-datagrams:
@@ -44,7 +43,7 @@ func (n *Node) shareLimits(ctx context.Context) {
 
 // Start implements control.Starter.
 func (n *Node) Start() {
-	if n.cluster != nil {
+	if n.session != nil {
 		n.loop.Go(func() { n.shareLimits(n.loop.Context()) })
 	}
 }

@@ -1,5 +1,4 @@
-// Package node connects the topology to the cluster: it shares health, limits, primaries and session ticket keys with
-// the other nodes.
+// Package node connects the topology to the cluster: it shares health, limits, primaries and session ticket keys with the other nodes.
 package node
 
 import (
@@ -17,8 +16,7 @@ import (
 	"github.com/weirlb/weir/server/internal/topology"
 )
 
-// Node connects the topology to the cluster. Only the control goroutine may call its methods, unless a method says
-// otherwise.
+// Node connects the topology to the cluster. Only the control goroutine may call its methods, unless a method says otherwise.
 type Node struct {
 	control.Stateless // the successor rejoins under the same name and gets its state from the other nodes
 	loop              *control.Loop
@@ -28,8 +26,8 @@ type Node struct {
 	subscribers       []Subscriber
 	localOnly         func(plan.ServiceKey, netip.AddrPort) bool
 	member            atomic.Pointer[Member]
-	cluster           *clusterNode  // nil unless the node is running
-	suspended         *plan.Cluster // settings of the node while it is closed for a successor
+	session           *session      // nil unless the node is running
+	suspended         *plan.Cluster // the node's settings while it is suspended for a successor
 	pending           *pendingBackends
 	explanations      healthExplanations
 }
@@ -51,17 +49,17 @@ type Subscriber struct {
 	Update func(cluster.Update)
 	// MemberGone is called on the control goroutine when another node has failed or left.
 	MemberGone func(name string)
-	// Signal receives another node's heartbeat, on any goroutine.
-	Signal func(from string, data []byte)
+	// Heartbeat receives another node's heartbeat, on any goroutine.
+	Heartbeat func(from string, data []byte)
 	// Datagram receives a broadcast on any goroutine, and reports whether the broadcast was for this subscriber.
 	Datagram func(data []byte) bool
 }
 
-// New returns a membership that is in no cluster until Join is called.
+// New returns a node that is in no cluster until Join is called.
 func New(loop *control.Loop, t *topology.Topology, version string) *Node {
 	n := &Node{loop: loop, log: loop.Log, topology: t, version: version, localOnly: func(plan.ServiceKey, netip.AddrPort) bool { return false }}
 	n.pending = newPendingBackends(loop.NewSignal(func() {
-		if n.cluster != nil {
+		if n.session != nil {
 			n.evaluateHealth(n.pending.take())
 		}
 	}))
@@ -71,14 +69,13 @@ func New(loop *control.Loop, t *topology.Topology, version string) *Node {
 // Subscribe adds a subscriber. Call it before Join.
 func (n *Node) Subscribe(s Subscriber) { n.subscribers = append(n.subscribers, s) }
 
-// SetLocalOnly sets the function that reports whether a server's address means another server on other nodes.
+// SetLocalOnly sets the function that reports whether a server's address means a different server on other nodes.
 func (n *Node) SetLocalOnly(f func(plan.ServiceKey, netip.AddrPort) bool) { n.localOnly = f }
 
-// Current returns the running node, or nil if there is no cluster or an upgrade has closed the node. It is safe on any
-// goroutine. Keep the result for the duration of one operation.
+// Current returns the running node, or nil if there is no cluster or the node is suspended. It is safe on any goroutine. Keep the result for the duration of one operation.
 func (n *Node) Current() *Member { return n.member.Load() }
 
-// IsSuspended reports whether the node is closed for a successor.
+// IsSuspended reports whether Suspend has stopped the node for a successor.
 func (n *Node) IsSuspended() bool { return n.suspended != nil }
 
 // Pending implements control.Waiter.
@@ -99,24 +96,24 @@ func (m *Member) IsSettled() bool {
 	}
 }
 
-// WaitingFor returns the reason for control.Waiter while this node lacks something of the other nodes.
+// WaitingFor returns the result of control.Waiter.Pending while this node waits for something from the other nodes.
 func (m *Member) WaitingFor(what string) []string {
 	return []string{"cluster " + m.clusterName + ": waiting for " + what + " of the other nodes"}
 }
 
-// clusterNode is the state of one run of the node, from Join until it is closed.
-type clusterNode struct {
+// session is the state of one run of the node, from Join until Leave or Suspend.
+type session struct {
 	plan      *plan.Cluster
 	node      *cluster.Node
 	stop      context.CancelFunc // ends the delivery of updates
 	evaluator *cluster.HealthEvaluator
-	backends  map[cluster.Key]evaluatedBackend  // whose health the evaluator decides
-	pools     map[plan.ServiceKey]evaluatedPool // that the evaluator has
+	backends  map[cluster.Key]evaluatedBackend  // the backends that the evaluator judges
+	pools     map[plan.ServiceKey]evaluatedPool // the pools that the evaluator knows
 	primaries map[plan.ServiceKey][]byte        // as last published, by pool
 
 	evaluatedAt         time.Time
-	failuresEvaluatedAt time.Time                          // when evaluateFailures last ran
-	failuresPending     bool                               // evaluateFailures has to run again
+	failuresEvaluatedAt time.Time                          // when ConnectsFailed last evaluated
+	failuresPending     bool                               // ConnectsFailed must run again
 	driftCheckedAt      time.Time                          // when checkDrift last ran
 	tables              map[plan.ServiceKey]publishedTable // as last published, by pool
 	members             map[string]cluster.MemberState     // as last logged
@@ -133,18 +130,18 @@ func (n *Node) Join(p *plan.Cluster) error {
 		return fmt.Errorf("cluster.join: %w", err)
 	}
 	ctx, stop := context.WithCancel(n.loop.Context())
-	t := &clusterNode{
+	t := &session{
 		plan: p, stop: stop, evaluator: cluster.NewHealthEvaluator(p.Node),
 		backends: make(map[cluster.Key]evaluatedBackend), pools: make(map[plan.ServiceKey]evaluatedPool),
 		primaries: make(map[plan.ServiceKey][]byte), tables: make(map[plan.ServiceKey]publishedTable), members: make(map[string]cluster.MemberState),
 	}
 	t.node, err = cluster.New(cluster.NodeOptions{
 		Name: p.Name, Node: p.Node, Bind: p.Bind, Advertise: p.Advertise, Version: n.version, Keys: p.Keys, Join: p.Join,
-		Resolve: peers{resolver}.resolve, Profile: p.Profile, StateFile: p.StateFile, Receive: n.receiveSignal, Log: n.log,
+		Resolve: peers{resolver}.resolve, Profile: p.Profile, StateFile: p.StateFile, Receive: n.receiveHeartbeat, Log: n.log,
 		Watch: func(u cluster.Update) {
 			n.loop.Send(ctx, func() {
-				if n.cluster == t {
-					n.handleClusterUpdate(u)
+				if n.session == t {
+					n.handleUpdate(u)
 				}
 			})
 		},
@@ -153,7 +150,7 @@ func (n *Node) Join(p *plan.Cluster) error {
 		stop()
 		return err
 	}
-	n.cluster = t
+	n.session = t
 	n.member.Store(&Member{t.node, p.Node, p.Name})
 	n.loop.Go(func() {
 		select {
@@ -176,39 +173,37 @@ func (n *Node) Join(p *plan.Cluster) error {
 	return nil
 }
 
-func (n *Node) receiveSignal(from string, data []byte) {
+func (n *Node) receiveHeartbeat(from string, data []byte) {
 	for _, s := range n.subscribers {
-		if s.Signal != nil {
-			s.Signal(from, data)
+		if s.Heartbeat != nil {
+			s.Heartbeat(from, data)
 		}
 	}
 }
 
 // Leave announces that this node leaves, and stops it.
 func (n *Node) Leave() {
-	if n.cluster == nil {
+	if n.session == nil {
 		return
 	}
 	if err := n.detach(true).Leave(cluster.DefaultLeave); err != nil {
 		n.log.Info("left the cluster; no other node confirmed", "error", err)
 	}
 	if n.loop.Phase().Replaced() { // the process keeps running for its open connections
-		n.topology.ProbeAlone()
+		n.topology.EndDelegation()
 	}
 }
 
-// Suspend stops the node without telling the other nodes, so that a successor can take its address and name before
-// they miss it. From then on this process judges its backends by its own probes, so that its remaining sessions still
-// leave a server that fails or is demoted.
+// Suspend stops the node without notifying the other nodes, so that a successor can take its address and name before they miss it. From then on this process judges its backends by its own probes, so that its remaining sessions still leave a server that fails or is demoted.
 func (n *Node) Suspend() {
-	if n.cluster == nil {
+	if n.session == nil {
 		return
 	}
-	n.suspended = n.cluster.plan
+	n.suspended = n.session.plan
 	if err := n.detach(false).Close(); err != nil {
 		n.log.Warn("cluster: cannot close this node properly", "error", err)
 	}
-	n.topology.ProbeAlone()
+	n.topology.EndDelegation()
 }
 
 // detach stops using the node and returns it.
@@ -218,8 +213,8 @@ func (n *Node) detach(leave bool) *cluster.Node {
 			s.Closing(leave)
 		}
 	}
-	t := n.cluster
-	n.cluster = nil
+	t := n.session
+	n.session = nil
 	n.member.Store(nil)
 	t.stop()
 	return t.node
@@ -239,10 +234,10 @@ func (n *Node) Resume() {
 	n.topology.Primaries().Sync()
 }
 
-// Name names this process in orders.
+// Name returns the name that identifies this process in overrides: the node's name, or else the host name.
 func (n *Node) Name() string {
-	if n.cluster != nil {
-		return n.cluster.plan.Node
+	if n.session != nil {
+		return n.session.plan.Node
 	}
 	return control.HostName()
 }

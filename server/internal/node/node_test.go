@@ -22,7 +22,7 @@ func TestTicketKeysOfOtherNodes(t *testing.T) {
 	}
 	keys := []topology.TicketKey{key(1, 0), key(2, time.Hour), key(3, 2*time.Hour), key(4, 3*time.Hour), key(5, 4*time.Hour)}
 	told := decodeTicketKeys(encodeTicketKeys(keys))
-	if diff := cmp.Diff(keys[:toldTickets], told); diff != "" {
+	if diff := cmp.Diff(keys[:sharedTicketKeys], told); diff != "" {
 		t.Errorf("told (-want +got):\n%s", diff)
 	}
 	for _, b := range [][]byte{nil, {ticketFormat}, {ticketFormat + 1, 1}, append([]byte{ticketFormat}, make([]byte, 39)...)} {

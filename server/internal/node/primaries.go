@@ -10,12 +10,11 @@ import (
 	"github.com/weirlb/weir/server/internal/topology"
 )
 
-// Every node publishes its merged record of each service. So a record survives as long as one node or disk does, and nodes of earlier
-// releases relay it without knowing it.
+// Every node publishes its merged record of each service's primary. So a record survives as long as one node or disk does, and nodes of earlier releases relay it without understanding it.
 
 // PublishPrimaries implements topology.ClusterDelegate. It sends only the records that have changed.
 func (n *Node) PublishPrimaries(entries map[plan.ServiceKey]topology.PrimaryEntry) {
-	t := n.cluster
+	t := n.session
 	for service, e := range entries {
 		value := e.Record.Encode()
 		if bytes.Equal(value, t.primaries[service]) {
@@ -34,12 +33,12 @@ func (n *Node) PublishPrimaries(entries map[plan.ServiceKey]topology.PrimaryEntr
 	}
 }
 
-// handlePrimaries applies the records in an update of the cluster, and starts the elections once the other nodes have been heard.
+// handlePrimaries applies the records in an update, and starts the elections once the other nodes' state has arrived.
 func (n *Node) handlePrimaries(u cluster.Update) {
 	records := u.Cells
 	if u.Missed || u.Settled {
 		records = nil
-		_ = n.cluster.node.Read(func(t *cluster.Store, m cluster.Members, _ *cluster.OperatorOrders) { // fails only when the node has stopped
+		_ = n.session.node.Read(func(t *cluster.Store, m cluster.Members, _ *cluster.OperatorOrders) { // fails only when the node has stopped
 			for _, name := range m.Names() {
 				records = slices.AppendSeq(records, t.All(name))
 			}

@@ -10,25 +10,24 @@ import (
 	"github.com/weirlb/weir/server/internal/topology"
 )
 
-// Each node of a cluster encrypts session tickets with keys of its own and tells them to the others, so that a client can resume its
-// session at any node.
+// Each node encrypts session tickets with its own keys and shares the keys, so that a client can resume its session at any node.
 
 const (
-	ticketFormat  = 1
-	toldTickets   = 4 // newest secrets that a node tells
-	ticketKeySize = 8 + sha256.Size
+	ticketFormat     = 1
+	sharedTicketKeys = 4 // how many of its newest keys a node shares
+	ticketKeySize    = 8 + sha256.Size
 )
 
-// encodeTicketKeys returns the newest keys as the value of a record: format, then creation time and secret of each.
+// encodeTicketKeys encodes the newest keys for a record: the format, then each key's creation time and secret.
 func encodeTicketKeys(keys []topology.TicketKey) []byte {
 	b := []byte{ticketFormat}
-	for _, k := range keys[:min(len(keys), toldTickets)] {
+	for _, k := range keys[:min(len(keys), sharedTicketKeys)] {
 		b = append(binary.BigEndian.AppendUint64(b, uint64(k.Created.Unix())), k.Secret...)
 	}
 	return b
 }
 
-// decodeTicketKeys is the reverse. Keys of a later format are ignored.
+// decodeTicketKeys is the inverse of encodeTicketKeys. It ignores keys in a later format.
 func decodeTicketKeys(b []byte) (keys []topology.TicketKey) {
 	if len(b) == 0 || b[0] != ticketFormat {
 		return nil
@@ -39,9 +38,9 @@ func decodeTicketKeys(b []byte) (keys []topology.TicketKey) {
 	return keys
 }
 
-// shareTicketKeys tells the other nodes this one's keys, and uses theirs.
+// shareTicketKeys publishes this node's keys, and accepts the keys of the other nodes.
 func (n *Node) shareTicketKeys(now time.Time) {
-	node := n.cluster.node
+	node := n.session.node
 	var told []topology.TicketKey
 	mine := encodeTicketKeys(n.topology.TLS().TicketKeys())
 	published := false
@@ -50,7 +49,7 @@ func (n *Node) shareTicketKeys(now time.Time) {
 			r, ok := t.Get(name, cluster.Key(cluster.KindTickets))
 			switch {
 			case !ok:
-			case name == n.cluster.plan.Node:
+			case name == n.session.plan.Node:
 				published = bytes.Equal(r.Value, mine)
 			default:
 				told = append(told, decodeTicketKeys(r.Value)...)
@@ -61,7 +60,7 @@ func (n *Node) shareTicketKeys(now time.Time) {
 		return // the node has stopped
 	}
 	if !published {
-		_ = node.Set(cluster.Key(cluster.KindTickets), mine) // tried again
+		_ = node.Set(cluster.Key(cluster.KindTickets), mine) // the next call retries
 	}
 	n.topology.TLS().AddPeerTicketKeys(told, now)
 }

@@ -10,14 +10,14 @@ import (
 	"github.com/weirlb/weir/server/internal/control"
 )
 
-// handleClusterUpdate passes an update to the subscribers, and handles its health reports and membership changes.
-func (n *Node) handleClusterUpdate(u cluster.Update) {
+// handleUpdate passes an update to the subscribers, and handles its health reports and membership changes.
+func (n *Node) handleUpdate(u cluster.Update) {
 	for _, s := range n.subscribers {
 		if s.Update != nil {
 			s.Update(u)
 		}
 	}
-	t := n.cluster
+	t := n.session
 	var named []cluster.Key
 	for _, c := range u.Cells {
 		if _, ok := t.backends[c.Key]; ok {
@@ -38,7 +38,7 @@ func (n *Node) handleClusterUpdate(u cluster.Update) {
 
 // Reconcile implements control.Reconciler. It only computes when Tick is due.
 func (n *Node) Reconcile(time.Time) (next time.Time) {
-	if t := n.cluster; t != nil {
+	if t := n.session; t != nil {
 		if next = t.evaluatedAt.Add(evaluationInterval); t.failuresPending {
 			next = control.Earlier(next, t.failuresEvaluatedAt.Add(failureInterval))
 		}
@@ -48,8 +48,8 @@ func (n *Node) Reconcile(time.Time) (next time.Time) {
 
 // HasOtherNodes reports whether another node of the cluster is alive.
 func (n *Node) HasOtherNodes() bool {
-	if n.cluster != nil {
-		for _, state := range n.cluster.members {
+	if n.session != nil {
+		for _, state := range n.session.members {
 			if state == cluster.MemberAlive {
 				return true
 			}
@@ -60,7 +60,7 @@ func (n *Node) HasOtherNodes() bool {
 
 // Tick implements control.Ticker.
 func (n *Node) Tick(now time.Time) {
-	t := n.cluster
+	t := n.session
 	if t == nil {
 		return
 	}
@@ -80,7 +80,7 @@ func (n *Node) Tick(now time.Time) {
 
 // logMembers logs which nodes have joined, left or failed.
 func (n *Node) logMembers() {
-	t := n.cluster
+	t := n.session
 	members, err := t.node.Members()
 	if err != nil {
 		return // the node has stopped

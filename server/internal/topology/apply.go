@@ -12,8 +12,7 @@ import (
 	"github.com/weirlb/weir/upstream"
 )
 
-// applier applies one plan to a topology. It owns what its steps have created but not yet put into the topology, and lives for one
-// call of topology.apply, on Server.Run's goroutine.
+// applier applies one plan to a topology. It holds the objects that its steps have created but not yet installed.
 type applier struct {
 	t   *Topology
 	to  *plan.Plan
@@ -24,9 +23,9 @@ type applier struct {
 	tables           map[string]*table
 	sockets          map[string]*l4.Sockets
 	udpSockets       map[string]*l4.UDPSockets
-	moved            map[string]*Entrypoint // entrypoints replaced by one with the same name and another address
+	moved            map[string]*Entrypoint // entrypoints that were replaced because their address changed
 	removed          map[upstream.Key]*Backend
-	oldCertificates  *plan.CertificateIndex // nil = the certificates have not changed
+	oldCertificates  *plan.CertificateIndex // nil unless the certificates have changed
 }
 
 func newApplier(t *Topology, to *plan.Plan, steps []plan.Step, now time.Time) *applier {
@@ -48,7 +47,7 @@ func newApplier(t *Topology, to *plan.Plan, steps []plan.Step, now time.Time) *a
 	return a
 }
 
-// run runs the steps. If one fails, it undoes the earlier ones in reverse order.
+// run runs the steps. If a step fails, run rolls back the earlier steps in reverse order.
 func (a *applier) run(steps []plan.Step) error {
 	var undo []func()
 	for _, s := range steps {
@@ -72,7 +71,7 @@ func (a *applier) run(steps []plan.Step) error {
 	return nil
 }
 
-// step runs one step and returns how to undo it. Steps after openEntrypoint neither fail nor need to be undone.
+// step runs one step and returns a function that undoes it. Steps after OpenEntrypoint cannot fail and have no undo.
 func (a *applier) step(s plan.Step) (undo func(), err error) {
 	switch s.Do {
 	case plan.MakeTLS:
@@ -132,7 +131,7 @@ func (a *applier) commit(s plan.Step) {
 		a.setTracing()
 	case plan.SetOrders:
 		a.t.options.ACME.Apply(a.to.ACME)
-		a.t.tls.orderedExpiries = expiriesOfOrdered(a.t.options.ACME.States())
+		a.t.tls.acmeExpiries = expiriesOfOrdered(a.t.options.ACME.States())
 	case plan.CloseEntrypoint:
 		a.closeEntrypoint(s.Name)
 	case plan.DrainBackend:
@@ -163,7 +162,7 @@ func (a *applier) commit(s plan.Step) {
 	}
 }
 
-// replace sets a key of a map and returns how to undo that.
+// replace sets a key of a map and returns a function that restores the previous state.
 func replace[K comparable, V any](m map[K]V, key K, value V) (undo func()) {
 	old, was := m[key]
 	m[key] = value

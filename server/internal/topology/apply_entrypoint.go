@@ -13,9 +13,9 @@ import (
 type table struct {
 	live           *l4.Table
 	routes         []*l4.Route
-	httpEntrypoint *exchange.Entrypoint // nil = no HTTP
+	httpEntrypoint *exchange.Entrypoint // nil without HTTP routers
 	httpSettings   exchange.EntrypointSettings
-	udp            *l4.UDPRoute // of a UDP entrypoint; nil = no router
+	udp            *l4.UDPRoute // nil unless this is a UDP entrypoint with a router
 }
 
 func (a *applier) makeTable(name string) error {
@@ -119,7 +119,7 @@ func (a *applier) closeEntrypoint(name string) {
 	l := a.t.drains.newDraining(&draining{entrypoint: e}, grace, a.now)
 	if f := a.t.http.entrypoints[name]; f != nil {
 		f.RetireOver(grace/2, true)
-		if a.t.entrypoints[name] == nil { // otherwise, those of the new address have it, too
+		if a.t.entrypoints[name] == nil { // otherwise the connections at the new address share it
 			l.http = f
 		}
 	}

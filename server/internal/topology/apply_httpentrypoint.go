@@ -9,8 +9,7 @@ import (
 	"github.com/weirlb/weir/sni"
 )
 
-// makeHTTPEntrypoint prepares the HTTP side of an entrypoint. It returns the handlers for plaintext and TLS connections, nil if
-// there are no such routers.
+// makeHTTPEntrypoint prepares the HTTP side of an entrypoint. It returns the handlers for plaintext and TLS connections. A handler is nil if there are no such routers.
 func (a *applier) makeHTTPEntrypoint(name string, t *table) (http l4.Handler, https l4.HostHandler, err error) {
 	p := a.to.Entrypoints[name].HTTP
 	if p == nil {
@@ -68,8 +67,7 @@ var hostKinds = map[rule.HostKind]sni.Kind{
 	rule.Exact: sni.Exact, rule.Wildcard: sni.Wildcard, rule.Subdomains: sni.Subdomains, rule.Regexp: sni.Regexp, rule.Any: sni.Default,
 }
 
-// setHTTPEntrypoint puts the HTTP side of an entrypoint in force and returns how to undo that. If the entrypoint has no HTTP
-// routers any more, requests on open connections are answered with 404.
+// setHTTPEntrypoint activates the HTTP side of an entrypoint. If the entrypoint no longer has HTTP routers, requests on open connections get a 404 response.
 func (a *applier) setHTTPEntrypoint(name string, t *table) (undo func()) {
 	if t.httpEntrypoint == nil {
 		f := a.t.http.entrypoints[name]
@@ -106,7 +104,7 @@ func (n tlsHostHandler) Unnamed() l4.Handler {
 	return nil
 }
 
-// preferredHostHandler gets the names that HTTP routers have before TCP routes do.
+// preferredHostHandler gives the host names of HTTP routers precedence over TCP routes.
 type preferredHostHandler struct {
 	tlsHostHandler
 	names *sni.Table[struct{}]
@@ -131,7 +129,7 @@ func (p preferredHostHandler) Prefers(serverName []byte) bool {
 	return named
 }
 
-// httpTable builds a routing table. below is one for the routers below another.
+// httpTable builds a routing table, with a nested table for each router that has child routers.
 func (a *applier) httpTable(routes []plan.HTTPRoute) (*exchange.Table, error) {
 	var all []*route.Route[*exchange.Router]
 	for _, at := range routes {

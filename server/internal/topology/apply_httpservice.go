@@ -11,7 +11,7 @@ import (
 	"github.com/weirlb/weir/server/internal/plan"
 )
 
-// fillHTTPService sets the target of a new service and returns how to undo that.
+// fillHTTPService sets the target of a new service.
 func (a *applier) fillHTTPService(name string) (undo func(), err error) {
 	before := a.t.http.transports[name]
 	if err := a.setHTTPService(name); err != nil {
@@ -51,7 +51,7 @@ func (a *applier) target(name string, p plan.HTTPService) (exchange.Target, erro
 		}, err
 	case p.Weighted != nil:
 		sticky, err := a.sticky(name, p.Weighted.Sticky)
-		w := a.t.http.server.NewWeighted(a.httpChildren(a.t.weighedChildren(plan.HTTP.Key(name), p.Weighted.Children)), sticky)
+		w := a.t.http.server.NewWeighted(a.httpChildren(a.t.overriddenChildren(plan.HTTP.Key(name), p.Weighted.Children)), sticky)
 		w.KeepShares = p.Weighted.KeepShares
 		return w, err
 	case p.Highest != nil:
@@ -67,7 +67,7 @@ func (a *applier) target(name string, p plan.HTTPService) (exchange.Target, erro
 		return f, nil
 	case p.Reply != nil:
 		return exchange.NewReply(*p.Reply), nil
-	case p.Admin != nil: // a middleware has answered
+	case p.Admin != nil: // a middleware responds before the request gets here
 		return exchange.NewReply(exchange.Reply{Status: 404}), nil
 	}
 	m := &exchange.Mirror{Main: a.t.http.services[p.Mirroring.Service], Body: p.Mirroring.Body, MaxBody: p.Mirroring.MaxBody}
@@ -77,7 +77,7 @@ func (a *applier) target(name string, p plan.HTTPService) (exchange.Target, erro
 	return m, nil
 }
 
-// sticky creates the cookie of a service, nil if it has none.
+// sticky creates the session cookie of a service. It returns nil if the service has none.
 func (a *applier) sticky(name string, p *plan.Sticky) (*exchange.Sticky, error) {
 	if p == nil {
 		return nil, nil
@@ -96,8 +96,7 @@ func (a *applier) httpChildren(plans []plan.Child) (children []exchange.Child) {
 	return children
 }
 
-// reconnectRenamed opens new connections to the backends of an HTTP service after the host name of one has changed: the certificate
-// was verified for the old name.
+// reconnectRenamed makes an HTTP service open new connections after the host name of a backend has changed, because the certificate was verified for the old name.
 func (t *Topology) reconnectRenamed(key plan.ServiceKey, now time.Time) {
 	name := key.Name
 	if key.Protocol != plan.HTTP || t.http.transports[name] == nil || t.http.transports[name].TLS == nil {
@@ -109,7 +108,7 @@ func (t *Topology) reconnectRenamed(key plan.ServiceKey, now time.Time) {
 	}
 }
 
-// transport returns the transport of a service. It is the same object as long as its plan is, so that idle connections stay in use.
+// transport returns the transport of a service. An unchanged transport is reused with its idle connections.
 func (a *applier) transport(name string, p plan.Transport) *exchange.Transport {
 	if old := a.t.plan.HTTP.Services[name].Balancer; old != nil && control.Same(old.Transport, p) && a.t.http.transports[name] != nil {
 		return a.t.http.transports[name]
@@ -144,8 +143,7 @@ func newTransport(p plan.Transport, loops int) *exchange.Transport {
 	return t
 }
 
-// maxResponseHead is the maximum size in bytes of a response head, and of a line in it. It is larger than for requests, because
-// servers send long policies and cookies.
+// maxResponseHead limits the size in bytes of the response headers, and of each line. It is larger than the limit for requests, because servers send long policies and cookies.
 const maxResponseHead = 64 << 10
 
 // makeHTTPMiddleware builds a new or changed middleware. Its counters and limits start from zero.

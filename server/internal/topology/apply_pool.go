@@ -7,15 +7,15 @@ import (
 	"github.com/weirlb/weir/upstream"
 )
 
-// makePool creates a pool with its backends, or takes back one that is draining.
+// makePool creates a pool with its backends, or reclaims a draining pool.
 func (a *applier) makePool(key plan.ServiceKey) (undo func()) {
 	p, back := newPool(key, a.t.wake), a.t.drains.reclaimPool(key)
 	if back != nil {
 		p = back.pool
 	} else {
-		p.onFirstFailure(a.t.wake, a.t.probeCallbacks.onProbe != nil)
-		p.ordered = a.t.holdBefore(key)
-		p.roles = health.RoleCheck{Sessions: a.t.probeCallbacks.sessions, Peers: new(health.Peers)}
+		p.onFirstFailure(a.t.wake, a.t.probes.onProbe != nil)
+		p.lastHold = a.t.inheritedHold(key)
+		p.roles = health.RoleCheck{Sessions: a.t.probes.sessions, Peers: new(health.Peers)}
 		p.roles.Peers.OnChange(a.t.primaries.signal)
 	}
 	options, members, endpoints := p.options, p.backends, endpointsOf(p.backends)
@@ -35,7 +35,7 @@ func (a *applier) makePool(key plan.ServiceKey) (undo func()) {
 		}
 		a.t.drains.draining = a.t.drains.draining[:before]
 		for _, l := range reclaimed {
-			l.kept.Store(false)
+			l.reclaimed.Store(false)
 			l.backend.live.SetDraining(true, a.now)
 			a.t.drains.draining = append(a.t.drains.draining, l)
 		}
@@ -46,12 +46,12 @@ func (a *applier) makePool(key plan.ServiceKey) (undo func()) {
 			m.live.SetEndpoint(endpoints[i])
 		}
 		p.set(options, members, a.now)
-		back.kept.Store(false)
+		back.reclaimed.Store(false)
 		a.t.drains.draining = append(a.t.drains.draining, back)
 	}
 }
 
-// fill sets options and backends of a pool as planned, and records the removed backends.
+// fill sets the options and backends of a pool as planned, and records the removed backends.
 func (a *applier) fill(p *Pool) (reclaimed []*draining) {
 	want := a.to.Pool(p.service)
 	endpoints := p.endpoints(want.Endpoints)
@@ -77,7 +77,7 @@ func (a *applier) setSources(key plan.ServiceKey) {
 
 func (a *applier) setChecks(key plan.ServiceKey) {
 	a.t.primaries.updateRoles(a.t.pools[key], a.to.Pool(key))
-	if err := a.t.pools[key].startChecks(a.to.Pool(key).Check, a.t.probeCallbacks, a.now); err != nil {
+	if err := a.t.pools[key].startChecks(a.to.Pool(key).Check, a.t.probes, a.now); err != nil {
 		// Not reached: compile has created a prober from the same values.
 		a.t.log.Error("cannot start health check", "service", key.String(), "error", err)
 	}
@@ -98,7 +98,7 @@ func (a *applier) drainRemoved() {
 	}
 }
 
-// drainPool starts to drain a pool that no service uses any more.
+// drainPool starts to drain a pool that no service uses anymore.
 func (a *applier) drainPool(key plan.ServiceKey) {
 	p := a.t.pools[key]
 	p.stopSources()
@@ -131,7 +131,7 @@ func (a *applier) chooseService(key plan.ServiceKey) {
 	a.t.services[key].SetChooser(chooser)
 }
 
-// chooser returns the new chooser of a service. Choosers that no step replaces stay, with the state of their weighted round robin.
+// chooser returns the new chooser of a service. A chooser that no step replaces keeps its round-robin state.
 func (a *applier) chooser(key plan.ServiceKey) upstream.Chooser {
 	if !a.replacedChoosers[key] {
 		return a.t.choosers[key]
@@ -148,7 +148,7 @@ func (a *applier) chooser(key plan.ServiceKey) upstream.Chooser {
 		c = upstream.Failover{Service: child(p.Failover.Service), Fallback: child(p.Failover.Fallback)}
 	default:
 		var children []upstream.Child
-		for _, w := range a.t.weighedChildren(key, p.Weighted) {
+		for _, w := range a.t.overriddenChildren(key, p.Weighted) {
 			children = append(children, upstream.Child{Chooser: child(w.Service), Weight: w.Weight})
 		}
 		c = upstream.NewWeighted(children)

@@ -9,7 +9,7 @@ import (
 	"github.com/weirlb/weir/server/internal/plan"
 )
 
-// udpEntrypointRoute creates the route of a UDP entrypoint, nil without a router.
+// udpEntrypointRoute creates the route of a UDP entrypoint. It returns nil if there is no router.
 func (a *applier) udpEntrypointRoute(routers []string) (*l4.UDPRoute, error) {
 	switch {
 	case len(routers) == 0:
@@ -70,7 +70,7 @@ func (a *applier) openUDP(name string) (undo func(), err error) {
 	}, nil
 }
 
-// updateQUICServers tells the UDP entrypoints which servers write their IDs into connection IDs.
+// updateQUICServers gives the UDP entrypoints the servers that encode their IDs in connection IDs (QUIC-LB).
 func (t *Topology) updateQUICServers() {
 	for name, e := range t.entrypoints {
 		p := t.plan.Entrypoints[name].UDP

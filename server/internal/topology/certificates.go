@@ -21,18 +21,17 @@ import (
 
 // TLS holds the certificates, TLS settings and session ticket keys of all entrypoints.
 type TLS struct {
-	topology        *Topology
-	certificates    atomic.Pointer[plan.CertificateIndex] // read by event loops
-	configured      []*tls.Certificate                    // from files; the first is the default
-	selfSigned      *tls.Certificate                      // created when first needed
-	orderedExpiries []admin.CertificateExpiry             // of the certificates from ACME
-	tlsConfigs      map[string]*tls.Config
-	ticketKeys      []TicketKey // this node's keys, the newest first; never empty
-	otherTicketKeys []TicketKey // the other nodes' keys, the newest first
+	topology       *Topology
+	certificates   atomic.Pointer[plan.CertificateIndex] // read by event loops
+	configured     []*tls.Certificate                    // from files; the first is the default
+	selfSigned     *tls.Certificate                      // created when first needed
+	acmeExpiries   []admin.CertificateExpiry             // expiry dates of the ACME certificates
+	tlsConfigs     map[string]*tls.Config
+	ticketKeys     []TicketKey // this node's keys, newest first; never empty
+	peerTicketKeys []TicketKey // the other nodes' keys, newest first
 }
 
-// storeCertificates replaces all certificates. A self-signed one comes first if it is the default, or if none is
-// configured although a router terminates TLS.
+// storeCertificates replaces all certificates. A self-signed certificate comes first if it is the configured default, or if a router terminates TLS and no certificate is configured.
 func (a *applier) storeCertificates() (undo func(), err error) {
 	var certs []*tls.Certificate
 	for _, p := range a.to.Certificates {
@@ -53,7 +52,7 @@ func (a *applier) storeCertificates() (undo func(), err error) {
 	before := a.t.tls.configured
 	a.t.tls.configured = certs
 	a.t.options.ACME.Load(a.to.ACME)
-	a.oldCertificates = a.t.tls.certificates.Swap(a.t.tls.withOrdered(a.to))
+	a.oldCertificates = a.t.tls.certificates.Swap(a.t.tls.buildIndex(a.to))
 	return func() { a.t.tls.configured = before; a.t.tls.certificates.Store(a.oldCertificates) }, nil
 }
 
@@ -100,20 +99,19 @@ func newSelfSigned(now time.Time) (*tls.Certificate, error) {
 	return &tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key, Leaf: leaf}, nil
 }
 
-// Refresh puts certificates in force that have been received since the last reload.
+// Refresh activates the certificates that ACME has obtained since the last reload.
 func (c *TLS) Refresh() {
 	if c.topology.loop.Phase().Stopping() {
 		return
 	}
-	was := c.certificates.Swap(c.withOrdered(c.topology.plan))
-	c.orderedExpiries = expiriesOfOrdered(c.topology.options.ACME.States())
+	was := c.certificates.Swap(c.buildIndex(c.topology.plan))
+	c.acmeExpiries = expiriesOfOrdered(c.topology.options.ACME.States())
 	c.renewClients(was)
 	c.topology.Publish()
 }
 
-// withOrdered returns the index of the configured certificates and those that weir gets itself. The default one is of the latter only
-// if the configuration says so: a client that asks for no name must not learn one.
-func (c *TLS) withOrdered(p *plan.Plan) *plan.CertificateIndex {
+// buildIndex indexes the configured certificates and the ACME certificates. An ACME certificate is the default only if the configuration says so, because a client that sends no server name must not learn one.
+func (c *TLS) buildIndex(p *plan.Plan) *plan.CertificateIndex {
 	all := plan.NewCertificateIndex(slices.Concat(c.configured, c.topology.options.ACME.Certificates(p.ACME)))
 	if own := all.ForName(p.ACME.DefaultName, true); p.ACME.DefaultName != "" && len(own) > 0 {
 		all.Fallback = own
@@ -124,7 +122,7 @@ func (c *TLS) withOrdered(p *plan.Plan) *plan.CertificateIndex {
 	return all
 }
 
-// renewClients closes HTTP connections, spread over some minutes, whose clients would get another certificate now.
+// renewClients gradually closes HTTP connections whose clients would now get another certificate or other TLS settings. was is the previous index, or nil if the certificates have not changed.
 func (c *TLS) renewClients(was *plan.CertificateIndex) {
 	is := c.certificates.Load()
 	changed := func(name string) bool { return was != nil && !plan.SameCertificates(was, is, name) }

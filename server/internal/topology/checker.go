@@ -73,7 +73,7 @@ func (p *Pool) startChecks(c *plan.HealthCheck, callbacks probeCallbacks, now ti
 	return nil
 }
 
-// awaitRoles keeps connections from backends whose role nobody has asked for yet, all at once, until their first answer.
+// awaitRoles takes all backends whose role has not been checked yet out of service until their first probe.
 func (p *Pool) awaitRoles(c *plan.HealthCheck, now time.Time) {
 	asked := false
 	for _, m := range p.backends {
@@ -87,10 +87,9 @@ func (p *Pool) awaitRoles(c *plan.HealthCheck, now time.Time) {
 	}
 }
 
-// checkedRole returns the role of the check that the health of the backend comes from, in this process or the one that it replaces.
+// checkedRole returns the role required by the check that determined the backend's health, here or in the predecessor.
 func (m *Backend) checkedRole() string { return cmp.Or(m.check.Role(), m.inheritedRole) }
 
-// stopChecks stops all checkers.
 func (p *Pool) stopChecks() {
 	p.revision++
 	for _, m := range p.backends {
@@ -125,15 +124,15 @@ func (m *Backend) stopCheck() {
 	}
 	m.cancel()
 	<-m.done
-	// Do not keep a change that has not reached the backend: the next checker must report it again.
+	// Drop a transition that has not reached the backend, so that the next checker reports it again.
 	if status := m.checker.Status(); m.evaluated || status.Health == m.live.Health() {
 		m.status = status
 	}
 	m.check, m.checker, m.cancel, m.done = nil, nil, nil, nil
 }
 
-// Follow records a decision of the cluster, and adjusts when this node probes the backend.
-func (m *Backend) Follow(d cluster.DecisionChange) {
+// ApplyDecision records a decision of the cluster, and adjusts when this node probes the backend.
+func (m *Backend) ApplyDecision(d cluster.DecisionChange) {
 	m.decision = d.Verdict
 	if d.Duty != m.assignment {
 		m.assignment = d.Duty
@@ -144,7 +143,7 @@ func (m *Backend) Follow(d cluster.DecisionChange) {
 	}
 }
 
-// extraProbeSpread is the time over which the nodes spread their extra probes of a backend that failed at one of them.
+// extraProbeSpread is the time over which the nodes spread their extra probes after a failure at one node.
 const extraProbeSpread = 50 * time.Millisecond
 
 func probeSchedule(id cluster.BackendID, a cluster.ProbeAssignment) health.ProbeSchedule {

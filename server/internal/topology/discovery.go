@@ -30,12 +30,12 @@ func (t *Topology) finishSourceChange(change sourceChange) {
 
 // sourceChange is the effect of a source's result.
 type sourceChange struct {
-	key            plan.ServiceKey // of the pool
+	key            plan.ServiceKey // identifies the pool
 	source         *source
 	before         discovery.Status
 	added, removed []string // addresses of backends
 	changed        bool     // backends or their options have changed
-	kept           bool     // from now on, servers stay in use that the result lacks
+	kept           bool     // servers that the result omits are kept from now on
 	total          int
 }
 
@@ -53,36 +53,36 @@ func (t *Topology) applySourceUpdate(s *source, u discovery.Update, now time.Tim
 	return t.updateSource(p, s, u, now), true
 }
 
-// updateSource applies the result of a source to the pool that has it.
+// updateSource applies the result of one of a pool's sources.
 func (t *Topology) updateSource(p *Pool, s *source, u discovery.Update, now time.Time) (c sourceChange) {
 	p.refreshed = false
 	p.outdated.Store(false)
-	if s.awaitsFirstLookup() { // elections have waited for it, even if it changes nothing
+	if s.awaitsFirstLookup() { // elections wait for the first lookup, even if it changes nothing
 		defer t.primaries.updateRoles(p, t.plan.Pool(p.service))
 	}
 	before := s.status
 	c = sourceChange{key: p.service, source: s, before: before}
 	s.status = u.Status
 	if !s.answered() || s.inherited && s.plan.File == "" && u.Status.Outcome == discovery.Empty && u.Status.Counters.Empty < 2 {
-		return c // keep the backends of the replaced source: a single empty answer may be an error. A file gives only one
+		return c // keep the replaced source's backends: a single empty result may be an error, but a file has only one
 	}
 	set := s.plan.Complete(u.Endpoints)
-	unchanged := slices.Equal(set, s.found)
+	unchanged := slices.Equal(set, s.result)
 	if s.inherited = false; unchanged {
 		return c
 	}
-	first := len(s.former) == 0
+	first := len(s.previous) == 0
 	if first {
-		s.former = s.found
+		s.previous = s.result
 	}
-	s.found = set
+	s.result = set
 	s.updateKept(p, now)
 	c = t.refill(p, s, now)
 	c.before, c.kept = before, first && len(s.kept) > 0
 	return c
 }
 
-// refill gives a pool the backends that its sources have now.
+// refill gives a pool the current backends of its sources.
 func (t *Topology) refill(p *Pool, s *source, now time.Time) sourceChange {
 	c := sourceChange{key: p.service, source: s, before: s.status, changed: true}
 	want := t.plan.Pool(p.service)
@@ -100,7 +100,7 @@ func (t *Topology) refill(p *Pool, s *source, now time.Time) sourceChange {
 	c.total = len(p.backends)
 	if want.Check != nil {
 		t.primaries.updateRoles(p, want)
-		if err := p.startChecks(want.Check, t.probeCallbacks, now); err != nil {
+		if err := p.startChecks(want.Check, t.probes, now); err != nil {
 			t.log.Error("cannot start health check", "service", p.live.Service(), "error", err)
 		}
 	}
@@ -117,8 +117,7 @@ func (t *Topology) poolOf(s *source) *Pool {
 	return nil
 }
 
-// logSourceChange logs changed backends, and a source that starts or stops failing, wholly or in part. An answer that is held back
-// because it lacks more than half of the backends is a failure in part.
+// logSourceChange logs changed backends, and a source that starts or stops failing. A result that is held back because it omits more than half of the backends counts as a partial failure.
 func (t *Topology) logSourceChange(c sourceChange) {
 	status := c.source.status
 	log := t.log.With("service", c.key.Name, "source", c.source.plan.Name())
@@ -130,10 +129,10 @@ func (t *Topology) logSourceChange(c sourceChange) {
 	}
 	failed, fails := c.before.Outcome == discovery.Failed, status.Outcome == discovery.Failed
 	switch {
-	case fails && !failed && len(c.source.found) == 0:
+	case fails && !failed && len(c.source.result) == 0:
 		log.Warn("discovery failed; no backends known yet", "error", status.Error)
 	case fails && !failed:
-		log.Warn("discovery failed; keeping known backends", "error", status.Error, "backends", len(c.source.found))
+		log.Warn("discovery failed; keeping known backends", "error", status.Error, "backends", len(c.source.result))
 	case failed && !fails:
 		log.Info("discovery recovered", "outcome", status.Outcome.String())
 	case !fails && status.Error != "" && c.before.Error == "":
@@ -145,9 +144,7 @@ func (t *Topology) logSourceChange(c sourceChange) {
 	}
 }
 
-// updateSources replaces the sources of a pool. Sources with the same query go on. The first new one takes over the backends of the
-// removed ones until it has an answer, so that the pool is not empty in the meantime. If there are none, it takes over the backends
-// that were listed before.
+// updateSources replaces the sources of a pool. Sources with an unchanged query keep running. The first new source inherits the backends of the removed sources until it has a result, so that the pool is not empty in the meantime. If there are no such backends, it inherits listed, the static servers of the previous plan.
 func (t *Topology) updateSources(p *Pool, want *plan.Pool, listed []upstream.Endpoint) {
 	before, plans := p.sources, want.Sources
 	p.sources = nil
@@ -155,7 +152,7 @@ func (t *Topology) updateSources(p *Pool, want *plan.Pool, listed []upstream.End
 	for _, planned := range plans {
 		s := takeSource(&before, planned, t.resolvers[planned.Resolver])
 		if s == nil {
-			s = &source{plan: planned, resolver: t.resolvers[planned.Resolver], found: t.knownEndpoints([]plan.Source{planned})}
+			s = &source{plan: planned, resolver: t.resolvers[planned.Resolver], result: t.knownEndpoints([]plan.Source{planned})}
 			if planned.Provided == nil {
 				fresh = append(fresh, s)
 			}
@@ -171,9 +168,9 @@ func (t *Topology) updateSources(p *Pool, want *plan.Pool, listed []upstream.End
 		left = append(left, listed)
 	}
 	for _, s := range fresh {
-		if left != nil && len(s.found) == 0 {
-			s.found, left = discovery.Union(left...), nil
-			s.inherited = len(s.found) > 0
+		if left != nil && len(s.result) == 0 {
+			s.result, left = discovery.Union(left...), nil
+			s.inherited = len(s.result) > 0
 		}
 		provider, err := s.plan.NewProvider(s.resolver, t.files)
 		if err != nil {
@@ -184,12 +181,12 @@ func (t *Topology) updateSources(p *Pool, want *plan.Pool, listed []upstream.End
 	}
 }
 
-// takeSource removes the running source with the plan's query from a list and returns it, nil if there is none.
+// takeSource removes the running source with the plan's query from a list and returns it, or returns nil.
 func takeSource(sources *[]*source, p plan.Source, r *discovery.Resolver) *source {
 	for i, s := range *sources {
 		if (s.cancel != nil || s.plan.Provided != nil) && s.resolver == r && s.plan.SameQuery(p) {
 			if s.plan = p; !s.inherited {
-				s.found, s.former, s.kept = p.Complete(s.found), p.Complete(s.former), p.Complete(s.kept)
+				s.result, s.previous, s.kept = p.Complete(s.result), p.Complete(s.previous), p.Complete(s.kept)
 			}
 			*sources = append((*sources)[:i:i], (*sources)[i+1:]...)
 			return s
@@ -198,8 +195,7 @@ func takeSource(sources *[]*source, p plan.Source, r *discovery.Resolver) *sourc
 	return nil
 }
 
-// knownEndpoints returns the backends that need no lookup: those that providers have found, and those whose names this host resolves without
-// DNS, such as localhost.
+// knownEndpoints returns the backends that need no lookup: the servers of providers, and names that this host resolves without DNS, such as localhost.
 func (t *Topology) knownEndpoints(plans []plan.Source) (known []upstream.Endpoint) {
 	for _, p := range plans {
 		switch {
@@ -212,14 +208,14 @@ func (t *Topology) knownEndpoints(plans []plan.Source) (known []upstream.Endpoin
 	return known
 }
 
-// endpoints returns the listed backends and the discovered ones. The list overrides what was discovered for the same address.
+// endpoints returns the listed and the discovered backends. For the same address, the listed backend takes precedence.
 func (p *Pool) endpoints(listed []upstream.Endpoint) []upstream.Endpoint {
 	if len(p.sources) == 0 {
 		return listed
 	}
 	all := [][]upstream.Endpoint{listed}
 	for _, s := range p.sources {
-		all = append(all, s.found)
+		all = append(all, s.result)
 	}
 	for _, s := range p.sources {
 		all = append(all, s.kept) // last: another source may have newer options for them
@@ -236,7 +232,7 @@ func (t *Topology) refreshOutdated() {
 	}
 }
 
-// RefreshSources looks up the backends now: one that cannot be reached may have another address.
+// RefreshSources repeats the lookups now, because an unreachable backend may have a new address.
 func (p *Pool) RefreshSources() {
 	p.refreshed = true
 	for _, s := range p.sources {
@@ -246,7 +242,7 @@ func (p *Pool) RefreshSources() {
 	}
 }
 
-// stopSources stops all sources and keeps their backends, but for those of providers, which are known at any time.
+// stopSources stops all sources and keeps their backends. It drops providers' sources, whose servers are always known.
 func (p *Pool) stopSources() {
 	for _, s := range p.sources {
 		s.stop()
@@ -254,7 +250,7 @@ func (p *Pool) stopSources() {
 	p.sources = slices.DeleteFunc(p.sources, func(s *source) bool { return s.plan.Provided != nil })
 }
 
-// hasSources reports whether any pool uses discovery.
+// hasSources reports whether any pool has a source other than a provider.
 func (t *Topology) hasSources() bool {
 	for _, p := range t.pools {
 		if slices.ContainsFunc(p.sources, func(s *source) bool { return s.plan.Provided == nil }) {

@@ -37,7 +37,7 @@ func TestRetainedHealthExpires(t *testing.T) {
 
 // A single empty answer of a new source does not remove the backends of the one that it has replaced.
 func TestFirstEmptyAnswerOfNewSource(t *testing.T) {
-	s := &source{inherited: true, found: []upstream.Endpoint{{Addr: netip.MustParseAddrPort("10.0.0.1:1"), Weight: 1}}}
+	s := &source{inherited: true, result: []upstream.Endpoint{{Addr: netip.MustParseAddrPort("10.0.0.1:1"), Weight: 1}}}
 	p := newPool(plan.TCP.Key("app"), func() {})
 	p.sources = []*source{s}
 	topo := newTopology()

@@ -14,24 +14,22 @@ import (
 	"github.com/weirlb/weir/upstream"
 )
 
-// draining is a backend, a pool or an entrypoint (exactly one) that was removed from the configuration and still has connections.
-// A backend gets no new connections. A pool still gets those that were accepted before the reload, because they are routed by the
-// table of that time. An entrypoint accepts nothing.
-// An entrypoint's connections have its graceTimeOut to finish, those of a backend or pool the longest graceTimeOut of all
-// entrypoints. A backend or pool that is configured again within that time is the same object as before.
+// draining is exactly one backend, pool or entrypoint that was removed from the configuration and still has connections. A backend gets no new connections, and an entrypoint accepts none. A pool still gets the connections that were accepted before the reload, because they use the old routing table.
+//
+// An entrypoint's connections have its graceTimeOut to finish; those of a backend or pool have the longest graceTimeOut of all entrypoints. A backend or pool that is configured again within that time is reused.
 type draining struct {
-	from       time.Time // when the time of its connections begins
-	until      time.Time // when it ends
+	from       time.Time // start of the grace period
+	until      time.Time // end of the grace period
 	backend    *Backend
 	pool       *Pool
 	entrypoint *Entrypoint
-	http       *exchange.Entrypoint // of entrypoint; nil = none
+	http       *exchange.Entrypoint // the entrypoint's HTTP side, or nil
 
-	ending bool        // the lasting connections have begun to end
-	kept   atomic.Bool // it is configured again; event loops read it
+	ending    bool        // its long-lived connections are being closed
+	reclaimed atomic.Bool // it is configured again; read by event loops
 }
 
-// Drainer closes the connections of what was removed from the configuration or drained by an operator, on schedule.
+// Drainer closes the connections of removed objects, and of backends that an operator has drained over a period.
 type Drainer struct {
 	topology    *Topology
 	draining    []*draining
@@ -41,8 +39,7 @@ type Drainer struct {
 // drainCheckInterval is how often draining objects are checked for remaining connections.
 const drainCheckInterval = time.Second
 
-// empty reports whether no connections are left. For pools and TCP entrypoints that is not known: a connection that is still being
-// routed may yet use them.
+// empty reports whether no connections are left. It is false for pools and TCP entrypoints, because a connection that is still being routed may yet use them.
 func (l *draining) empty() bool {
 	switch {
 	case l.backend != nil:
@@ -68,8 +65,7 @@ func (d *Drainer) drain(m *Backend, now time.Time) {
 	d.draining = append(d.draining, d.newDraining(&draining{backend: m}, d.topology.plan.Grace(), now))
 }
 
-// endRemoved makes the lasting connections of what was removed end one after the other, so that their clients do not all come back at the
-// end of the time. UDP flows go on.
+// endRemoved gradually ends the long-lived connections of removed objects, so that their clients do not all reconnect at the end of the grace period. UDP flows continue.
 func (d *Drainer) endRemoved(now time.Time) {
 	type group struct {
 		protocol plan.Protocol
@@ -77,7 +73,7 @@ func (d *Drainer) endRemoved(now time.Time) {
 	}
 	groups := make(map[group]map[*upstream.Backend]*draining)
 	for _, l := range d.draining {
-		until := l.until.Add(-lastEnds)
+		until := l.until.Add(-forceCloseDelay)
 		if l.ending || now.Before(l.from) || !until.After(now) {
 			continue
 		}
@@ -97,15 +93,15 @@ func (d *Drainer) endRemoved(now time.Time) {
 		}
 	}
 	for g, removed := range groups { // one search through all connections for each
-		which := ending{protocol: g.protocol, backends: make(map[*upstream.Backend]bool), spared: func(b *upstream.Backend) bool { return removed[b].kept.Load() }}
+		which := connFilter{protocol: g.protocol, backends: make(map[*upstream.Backend]bool), spared: func(b *upstream.Backend) bool { return removed[b].reclaimed.Load() }}
 		for b := range removed {
 			which.backends[b] = true
 		}
-		d.topology.endLastingOfBackends(which, now, g.until)
+		d.topology.endBackendConns(which, now, g.until)
 	}
 }
 
-// backends returns the backends that are draining, none for an entrypoint.
+// backends returns the draining backends. An entrypoint has none.
 func (l *draining) backends() []*Backend {
 	switch {
 	case l.backend != nil:
@@ -116,7 +112,7 @@ func (l *draining) backends() []*Backend {
 	return nil
 }
 
-// releaseDrained removes what has no connections left and what has reached its deadline.
+// releaseDrained releases the objects that have no connections left or have reached their deadline.
 func (d *Drainer) releaseDrained(now time.Time) {
 	d.endTimedDrains(now)
 	d.endRemoved(now)
@@ -129,14 +125,14 @@ func (d *Drainer) releaseDrained(now time.Time) {
 	})
 }
 
-// nextRelease returns when releaseDrained is due, zero if nothing is draining.
+// nextRelease returns when releaseDrained is due, or zero if nothing is draining.
 func (d *Drainer) nextRelease(now time.Time) time.Time {
 	var next time.Time
 	for _, e := range d.timedDrains {
 		next = control.Earlier(next, e.next())
 	}
 	for _, l := range d.draining {
-		if next = control.Earlier(next, l.until); !l.ending && l.until.Add(-lastEnds).After(now) {
+		if next = control.Earlier(next, l.until); !l.ending && l.until.Add(-forceCloseDelay).After(now) {
 			next = control.Earlier(next, control.Later(now, l.from))
 		}
 		if l.backend != nil || l.entrypoint != nil && l.entrypoint.udp != nil {
@@ -179,7 +175,7 @@ func (d *Drainer) reclaimWhere(wanted func(*draining) bool) *draining {
 		return nil
 	}
 	l := d.draining[i]
-	l.kept.Store(true)
+	l.reclaimed.Store(true)
 	d.draining = slices.Delete(d.draining, i, i+1)
 	return l
 }
@@ -194,7 +190,7 @@ func (d *Drainer) Backends(service plan.ServiceKey) (all []*upstream.Backend) {
 	return all
 }
 
-// InProgress reports whether anything that was removed from the configuration may still have connections.
+// InProgress reports whether any removed object may still have connections.
 func (d *Drainer) InProgress() bool { return len(d.draining) > 0 }
 
 // TrialEnd returns when the trial of the active configuration ends. It is zero or past if there is no trial.
@@ -203,11 +199,11 @@ func (t *Topology) TrialEnd() time.Time { return t.trialEnd }
 // SetTrialEnd postpones the closing of connections that a configuration on trial no longer serves.
 func (t *Topology) SetTrialEnd(end time.Time) { t.trialEnd = end }
 
-// quietTime is how long connections are watched before the first one is ended, to know which ones are in use.
-const quietTime = time.Second
+// activityWindow is how long connections are observed, to find the busy ones, before the first one is ended.
+const activityWindow = time.Second
 
-// firstEnd is when the first of several connections that end evenly until a time is ended.
-func firstEnd(now, until time.Time) time.Time { return now.Add(min(quietTime, until.Sub(now)/8)) }
+// firstEnd returns when to end the first of the connections that must all have ended by until.
+func firstEnd(now, until time.Time) time.Time { return now.Add(min(activityWindow, until.Sub(now)/8)) }
 
 // EndLongLived ends an entrypoint's TCP connections, WebSockets and streams evenly until a time. f is its HTTP side, nil if it
 // has none. cancel leaves the remaining ones alone.
@@ -221,16 +217,16 @@ func (t *Topology) EndLongLived(e *Entrypoint, f *exchange.Entrypoint, reason ac
 	return func() { cancelTCP(); cancelHTTP() }
 }
 
-// ending selects connections to some backends of one protocol.
-type ending struct {
+// connFilter selects connections to some backends of one protocol.
+type connFilter struct {
 	protocol plan.Protocol
 	backends map[*upstream.Backend]bool
-	moves    *upstream.Rebalance          // end only those that have to move to other backends; nil = all
-	spared   func(*upstream.Backend) bool // its connections are to go on after all; nil = none. Called on loops
+	moves    *upstream.Rebalance          // if not nil, selects only connections that must move
+	spared   func(*upstream.Backend) bool // if not nil, exempts backends; called on event loops
 }
 
-// endLastingOfBackends does the same for connections, flows and requests to backends.
-func (t *Topology) endLastingOfBackends(which ending, now, until time.Time) (cancel func()) {
+// endBackendConns does the same for connections, flows and requests to backends.
+func (t *Topology) endBackendConns(which connFilter, now, until time.Time) (cancel func()) {
 	from := firstEnd(now, until)
 	if which.protocol == plan.HTTP {
 		return t.http.server.EndLasting(exchange.Lasting{
@@ -241,7 +237,7 @@ func (t *Topology) endLastingOfBackends(which ending, now, until time.Time) (can
 		Backends: which.backends, Rebalance: which.moves, Spared: which.spared, Reason: accesslog.Drain, From: from, Until: until,
 	})
 	if which.moves != nil {
-		return cancelRelayed // config refuses it where the kernel forwards
+		return cancelRelayed // config rejects rebalancing with kernel forwarding
 	}
 	cancelKernel := t.options.Offload.EndFlows(func(_ string, b *upstream.Backend) bool { return which.backends[b] }, accesslog.Drain, until)
 	return func() { cancelRelayed(); cancelKernel() }

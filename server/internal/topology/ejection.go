@@ -61,7 +61,7 @@ func (t *Topology) closeAfterPanic(p *Pool) {
 	}
 }
 
-// logPanics logs pools that have entered or left panic mode.
+// logPanics logs the pools that have entered or left panic mode.
 func (t *Topology) logPanics() {
 	for key, p := range t.pools {
 		stats := p.live.Stats()

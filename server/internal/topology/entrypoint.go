@@ -8,13 +8,13 @@ import (
 	"github.com/weirlb/weir/l4/flow"
 )
 
-// Entrypoint is an open entrypoint: live for TCP, udp for UDP.
+// Entrypoint is an open TCP or UDP entrypoint.
 type Entrypoint struct {
 	live   *l4.Entrypoint
 	udp    *l4.UDPEntrypoint
 	addrs  []netip.AddrPort // bound addresses
-	routes []*l4.Route      // of the routing table in force
-	route  *l4.UDPRoute     // of udp; nil = no router
+	routes []*l4.Route      // TCP routes of the active routing table
+	route  *l4.UDPRoute     // UDP route; nil if there is no router
 	closed bool
 }
 
@@ -28,7 +28,7 @@ func (e *Entrypoint) Close() {
 	e.live.Close()
 }
 
-// ForceCloseEntrypoint closes the connections and flows of an entrypoint that was removed (Drain) or is shutting down (Shutdown).
+// ForceCloseEntrypoint closes the connections and flows of an entrypoint. reason is Drain or Shutdown.
 func (t *Topology) ForceCloseEntrypoint(e *Entrypoint, reason accesslog.Reason) {
 	if e.udp != nil {
 		e.udp.CloseNow(flowEndReasons[reason])
@@ -65,10 +65,10 @@ func (e *Entrypoint) UDP() *l4.UDPEntrypoint { return e.udp }
 // Addrs returns the bound addresses. The caller must not modify the slice.
 func (e *Entrypoint) Addrs() []netip.AddrPort { return e.addrs }
 
-// Closed reports whether the entrypoint has stopped accepting for good.
+// Closed reports whether Close has been called.
 func (e *Entrypoint) Closed() bool { return e.closed }
 
-// ShareSockets returns the listening sockets for the new process.
+// ShareSockets returns the listening sockets for the successor.
 func (e *Entrypoint) ShareSockets() []l4.PassedSocket {
 	if e.udp != nil {
 		return e.udp.Share()
@@ -76,7 +76,7 @@ func (e *Entrypoint) ShareSockets() []l4.PassedSocket {
 	return e.live.Share()
 }
 
-// HoldDatagrams stops receiving and returns the flows for the new process, none for TCP.
+// HoldDatagrams stops receiving and returns the UDP flows for the successor. A TCP entrypoint has none.
 func (e *Entrypoint) HoldDatagrams() []l4.PassedFlow {
 	if e.udp == nil {
 		return nil
@@ -84,7 +84,7 @@ func (e *Entrypoint) HoldDatagrams() []l4.PassedFlow {
 	return e.udp.Hold()
 }
 
-// ResumeDatagrams undoes holdDatagrams.
+// ResumeDatagrams undoes HoldDatagrams.
 func (e *Entrypoint) ResumeDatagrams() {
 	if e.udp != nil {
 		e.udp.Resume()
@@ -100,7 +100,7 @@ func (e *Entrypoint) StopAccepting() {
 	e.live.Hold()
 }
 
-// Resume serves again after holdDatagrams and replaced.
+// Resume accepts again after HoldDatagrams or StopAccepting, or for the first time after Topology.EndStandby.
 func (e *Entrypoint) Resume() {
 	if e.udp != nil {
 		e.udp.Resume()
@@ -109,7 +109,7 @@ func (e *Entrypoint) Resume() {
 	e.live.Resume()
 }
 
-// Release leaves sockets and flows to the new process.
+// Release leaves the sockets and flows to the successor.
 func (e *Entrypoint) Release() {
 	if e.udp != nil {
 		e.udp.Release()

@@ -16,14 +16,14 @@ import (
 	"github.com/weirlb/weir/upstream"
 )
 
-// inheritedState is what a new process knows from the start. What is missing starts blank.
+// inheritedState is what a successor knows from the start. Any part may be missing.
 type inheritedState struct {
 	Backends  []backendState                   `json:"backends,omitempty"`
 	Sources   []sourceState                    `json:"sources,omitempty"`
-	Kept      []sourceState                    `json:"kept,omitempty"` // servers that stay in use although their provider no longer lists them
-	Primaries map[plan.ServiceKey]PrimaryEntry `json:"primaries"`      // nil = the process is of a release without them
-	Orders    []cluster.OperatorOrder          `json:"orders,omitempty"`
-	Holds     []heldState                      `json:"holds,omitempty"`
+	Kept      []sourceState                    `json:"kept,omitempty"` // kept servers of providers
+	Primaries map[plan.ServiceKey]PrimaryEntry `json:"primaries"`      // nil in releases that have no records
+	Overrides []cluster.OperatorOrder          `json:"orders,omitempty"`
+	Holds     []holdState                      `json:"holds,omitempty"`
 	CookieKey []byte                           `json:"cookieKey,omitempty"`
 	Tickets   []TicketKey                      `json:"tickets,omitempty"`
 	ResetKey  []byte                           `json:"resetKey,omitempty"`
@@ -39,19 +39,19 @@ type backendState struct {
 	Error    string          `json:"error,omitempty"`
 	Streak   int             `json:"streak"`
 
-	CheckedRole string           `json:"checkedRole,omitempty"` // HealthCheck.role
+	CheckedRole string           `json:"checkedRole,omitempty"` // see Backend.checkedRole
 	Role        health.Role      `json:"role,omitempty"`
 	Lag         time.Duration    `json:"lag,omitempty"`
 	Conflict    bool             `json:"conflict,omitempty"`
 	Warning     string           `json:"warning,omitempty"`
-	InService   time.Time        `json:"inService,omitzero"` // start of its slow start
-	Decision    cluster.Decision `json:"decision,omitzero"`  // in a cluster
+	InService   time.Time        `json:"inService,omitzero"` // when its slow start began
+	Decision    cluster.Decision `json:"decision,omitzero"`  // only in a cluster
 }
 
 func (t *Topology) inheritedState() inheritedState {
 	state := inheritedState{
-		Sources: t.sourceStates(), Orders: t.orders.All(), Holds: t.holdStates(),
-		Kept: t.keptProvided(), Primaries: t.primaries.collectPrimaries(time.Now()),
+		Sources: t.sourceStates(), Overrides: t.overrides.All(), Holds: t.holdStates(),
+		Kept: t.keptProvided(), Primaries: t.primaries.collect(time.Now()),
 		CookieKey: t.http.key, Tickets: t.tls.ticketKeys, ResetKey: t.http3.resetKey[:],
 	}
 	for _, key := range plan.SortedKeys(t.pools) {
@@ -77,9 +77,9 @@ func (t *Topology) inheritedState() inheritedState {
 	return state
 }
 
-// inherit sets what the first plan of a new process is applied to.
+// inherit restores the predecessor's state before the first plan is applied.
 func (t *Topology) inherit(state inheritedState, now time.Time) {
-	t.orders = cluster.NewOperatorOrders("", state.Orders) // a node of a cluster replaces them by those of the cluster
+	t.overrides = cluster.NewOperatorOrders("", state.Overrides) // a cluster node replaces them when it joins
 	t.inherited.holds = state.Holds
 	if len(state.CookieKey) == len(t.http.key) {
 		t.http.key = state.CookieKey
@@ -106,8 +106,7 @@ func (t *Topology) inherit(state inheritedState, now time.Time) {
 	t.primaries.restore(state.Primaries)
 }
 
-// primariesFromHealth derives the records for a process of a release that had none. They only matter where that process has rejected a
-// server which claims to be the primary, and it shows that only by the text of the error.
+// primariesFromHealth derives the records for a predecessor whose release has none. The records only matter if that process has rejected a server that claims to be the primary, which it shows only in the text of the error.
 func primariesFromHealth(backends []backendState, now time.Time) map[plan.ServiceKey]PrimaryEntry {
 	entries := make(map[plan.ServiceKey]PrimaryEntry)
 	for _, b := range backends {
@@ -152,7 +151,7 @@ func (t *Topology) inheritServers(state inheritedState) {
 		}
 		for _, from := range p.sources {
 			if from.plan.Provided != nil && from.plan.Name() == kept.Source {
-				from.former, from.kept = kept.Endpoints, kept.Endpoints
+				from.previous, from.kept = kept.Endpoints, kept.Endpoints
 				t.refill(p, from, time.Now())
 			}
 		}
@@ -160,16 +159,16 @@ func (t *Topology) inheritServers(state inheritedState) {
 	t.scheduleReview()
 }
 
-// inheritOrders applies the operators' orders that have changed while this process started.
-func (t *Topology) inheritOrders(orders []cluster.OperatorOrder) {
-	if t.cluster != nil || slices.Equal(orders, t.orders.All()) {
+// inheritOverrides applies the overrides that changed while this process was starting.
+func (t *Topology) inheritOverrides(orders []cluster.OperatorOrder) {
+	if t.cluster != nil || slices.Equal(orders, t.overrides.All()) {
 		return
 	}
-	t.orders = cluster.NewOperatorOrders("", orders)
+	t.overrides = cluster.NewOperatorOrders("", orders)
 	t.ApplyAllOverrides()
 }
 
-// LiveBackend returns a backend in use and its pool, nil if there is none.
+// LiveBackend returns a backend and its pool, or nil if no pool has the backend.
 func (t *Topology) LiveBackend(k upstream.Key) (*upstream.Pool, *upstream.Backend) {
 	if p := t.pools[plan.ParseServiceKey(k.Service)]; p != nil {
 		if b := p.find(k.Addr); b != nil {
@@ -179,25 +178,24 @@ func (t *Topology) LiveBackend(k upstream.Key) (*upstream.Pool, *upstream.Backen
 	return nil, nil
 }
 
-// heldState is a service that is held, for a process that replaces this one, or that this one has replaced.
-type heldState struct {
+// holdState is a held service, as it is passed on in an upgrade.
+type holdState struct {
 	Hold  cluster.Hold `json:"hold"`
 	Until time.Time    `json:"until"`
 }
 
-// holdStates returns the services that are held.
-func (t *Topology) holdStates() []heldState {
-	var held []heldState
+func (t *Topology) holdStates() []holdState {
+	var held []holdState
 	for _, key := range plan.SortedKeys(t.pools) {
-		if h := t.pools[key].ordered; !h.Until.IsZero() {
-			held = append(held, heldState{h.Hold, h.Until})
+		if h := t.pools[key].lastHold; !h.Until.IsZero() {
+			held = append(held, holdState{h.Hold, h.Until})
 		}
 	}
 	return held
 }
 
-// holdBefore returns the order for a new pool that the process had which this one replaces. The zero value is none.
-func (t *Topology) holdBefore(pool plan.ServiceKey) Hold {
+// inheritedHold returns the predecessor's hold on a service, or the zero value.
+func (t *Topology) inheritedHold(pool plan.ServiceKey) Hold {
 	for _, h := range t.inherited.holds {
 		if h.Hold.Service == pool.String() {
 			return Hold{Hold: h.Hold, Until: h.Until}
@@ -206,23 +204,23 @@ func (t *Topology) holdBefore(pool plan.ServiceKey) Hold {
 	return Hold{}
 }
 
-// inheritHolds applies the holds and releases that were ordered while this process started.
-func (t *Topology) inheritHolds(held []heldState) {
+// inheritHolds applies the holds and releases that operators gave while this process was starting.
+func (t *Topology) inheritHolds(held []holdState) {
 	t.inherited.holds = held
 	for key, p := range t.pools {
-		if now := t.holdBefore(key); t.cluster == nil && now.Hold != p.ordered.Hold {
-			p.ordered = now
+		if now := t.inheritedHold(key); t.cluster == nil && now.Hold != p.lastHold.Hold {
+			p.lastHold = now
 			p.options.HeldUntil = now.Until
 			p.update(time.Now())
 		}
 	}
 }
 
-// passedAddrs are the addresses of the passed sockets, by entrypoint.
-type passedAddrs map[string][]netip.AddrPort
+// inheritedAddrs are the addresses of the predecessor's sockets, by entrypoint.
+type inheritedAddrs map[string][]netip.AddrPort
 
-// of replaces port 0 by the port that the entrypoint had in the other process, so that its address stays the same.
-func (p passedAddrs) of(entrypoint string, configured []netip.AddrPort) []netip.AddrPort {
+// of replaces port 0 by the port that the entrypoint had in the predecessor, so that its address stays the same.
+func (p inheritedAddrs) of(entrypoint string, configured []netip.AddrPort) []netip.AddrPort {
 	if len(configured) != 1 || configured[0].Port() != 0 {
 		return configured
 	}
@@ -236,9 +234,9 @@ func (p passedAddrs) of(entrypoint string, configured []netip.AddrPort) []netip.
 
 // inheritance is what a topology keeps of its predecessor's state until it needs it.
 type inheritance struct {
-	state inheritedState // until Start
-	holds []heldState
-	addrs passedAddrs // nil once this process has taken over, or if it has no predecessor
+	state inheritedState // cleared by Start
+	holds []holdState
+	addrs inheritedAddrs // nil after the takeover, or if there is no predecessor
 }
 
 // Export implements control.Part.
@@ -247,7 +245,7 @@ func (t *Topology) Export(p *control.Parcel) {
 	case control.Offer:
 		p.Put("state", t.inheritedState())
 	case control.Transfer:
-		p.Put("orders", t.orders.All())
+		p.Put("orders", t.overrides.All())
 		p.Put("holds", t.holdStates())
 	}
 }
@@ -260,10 +258,10 @@ func (t *Topology) Import(p *control.Parcel) {
 		t.inherit(t.inherited.state, time.Now())
 	case control.Transfer:
 		var orders []cluster.OperatorOrder
-		var holds []heldState
+		var holds []holdState
 		p.Get("orders", &orders)
 		if p.Get("holds", &holds); p.Err() == nil {
-			t.inheritOrders(orders)
+			t.inheritOverrides(orders)
 			t.inheritHolds(holds)
 		}
 	}
@@ -277,7 +275,7 @@ func (t *Topology) InheritSockets(sockets []l4.PassedSocket, entrypoints []strin
 	if err != nil {
 		return err
 	}
-	t.inherited.addrs = make(passedAddrs)
+	t.inherited.addrs = make(inheritedAddrs)
 	for i, name := range entrypoints {
 		t.inherited.addrs[name] = append(t.inherited.addrs[name], addrs[i])
 	}
@@ -295,16 +293,14 @@ const (
 	maxRetainedHealth = 10_000
 )
 
-// retainedHealth is the health of a removed backend. DNS answers often leave out a server and include it the next time, and a
-// server that was down should still be down then.
+// retainedHealth is the health of a removed backend. DNS responses often omit a server and include it the next time, and a server that was down should still be down then.
 type retainedHealth struct {
 	status health.Status
 	until  time.Time
 
-	inherited *backendState // if it comes from the process that this one replaces
+	inherited *backendState // nil unless the health comes from the predecessor
 }
 
-// retainHealth keeps the health of a removed backend.
 func (t *Topology) retainHealth(m *Backend, now time.Time) {
 	if m.status.Health == upstream.Unknown || len(t.retained) >= maxRetainedHealth {
 		return
@@ -330,7 +326,6 @@ func (t *Topology) newBackend(service plan.ServiceKey, e upstream.Endpoint, now 
 	return m
 }
 
-// dropExpiredHealth deletes what is older than retainedHealthTTL.
 func (t *Topology) dropExpiredHealth(now time.Time) {
 	maps.DeleteFunc(t.retained, func(_ upstream.Key, r retainedHealth) bool { return !now.Before(r.until) })
 }

@@ -18,13 +18,12 @@ import (
 	"github.com/weirlb/weir/upstream"
 )
 
-// HealthChange is the new health of a backend. Every change reaches the pool through applyHealth. Without a cluster, a transition of
-// the backend's checker is the change; in a cluster, checkers only report, and evaluateHealth decides.
+// HealthChange is the new health of a backend. Every change reaches the pool through ApplyHealth. Without a cluster, each transition of a checker is a change. In a cluster, checkers only report, and the ClusterDelegate decides.
 type HealthChange struct {
 	Pool    *Pool
 	Backend *Backend
 	Health  upstream.Health
-	Cause   string // for the log; empty = not logged
+	Cause   string // for the log; may be empty
 }
 
 // sendTransition passes a checker's transition to the control goroutine.
@@ -45,8 +44,7 @@ func (t *Topology) handleTransition(b *Backend, transition health.Transition) {
 	t.ApplyHealth([]HealthChange{{p, b, upstream.Down, transition.Cause.Error()}}, time.Now())
 }
 
-// ApplyHealth updates the pools of all changes before it closes connections to backends that are down: what is retried must not
-// reach such a backend again.
+// ApplyHealth applies changes of health. It updates all pools before it closes connections to backends that are down, so that retries cannot reach these backends again.
 func (t *Topology) ApplyHealth(changes []HealthChange, now time.Time) {
 	pools := make(map[*Pool]bool)
 	for _, c := range changes {
@@ -70,7 +68,7 @@ func (t *Topology) ApplyHealth(changes []HealthChange, now time.Time) {
 	}
 }
 
-// logCheckWarning reports a problem that a check has found. Checkers call it.
+// logCheckWarning logs a problem that a check has found. It is called on the checker's goroutine.
 func (t *Topology) logCheckWarning(b *Backend, status health.Status) {
 	if !status.Conflict {
 		t.backendLog(b).Warn("health check needs attention", "cause", status.Warning)
@@ -92,8 +90,7 @@ func logHealth(log *slog.Logger, c HealthChange, before upstream.Health) {
 	}
 }
 
-// closeDown closes the connections to a backend that went down if the pool's options say so. HTTP requests leave an unresponsive
-// backend in any case.
+// closeDown closes the connections to a backend that went down, if the pool's options say so. HTTP requests always leave an unresponsive backend.
 func (t *Topology) closeDown(p *Pool, b *Backend, now time.Time) {
 	if b.service.Protocol == plan.HTTP && p.unresponsive(b) {
 		b.live.SetSilent()
@@ -108,14 +105,13 @@ func (t *Topology) closeDown(p *Pool, b *Backend, now time.Time) {
 	}
 }
 
-// stillReplica reports whether a backend that is down serves the sessions that it has, because it was promoted or is behind.
+// stillReplica reports whether a backend that is down can still serve its sessions: it was promoted, or it lags.
 func (b *Backend) stillReplica() bool {
 	var role *health.RoleError
 	return b.checker != nil && errors.As(b.checker.Status().Err, &role) && role.Serves
 }
 
-// unresponsive reports whether a backend's last probe timed out and no request has been answered since the probe began. A backend
-// that refuses connections or fails its check may be shutting down and still finish its requests.
+// unresponsive reports whether a backend's last probe timed out and no request has succeeded since the probe began. In contrast, a backend that refuses connections or fails its check may be shutting down and still finish its requests.
 func (p *Pool) unresponsive(b *Backend) bool {
 	if b.checker == nil {
 		return false
@@ -134,7 +130,6 @@ func isNoResponse(err error) bool {
 	return false
 }
 
-// backendEvent returns an event about a backend.
 func backendEvent(kind string, b *Backend, text string) admin.Event {
 	return admin.Event{
 		Kind: kind, Service: b.service.Name, Protocol: string(b.service.Protocol), Backend: upstream.Show(b.live.Addr()), Text: text,
@@ -155,7 +150,6 @@ func recordHealthEvent(l *control.Events, c HealthChange, before upstream.Health
 	}
 }
 
-// backendLog returns a logger with the attributes of a backend.
 func (t *Topology) backendLog(b *Backend) *slog.Logger {
 	log := t.log.With("service", b.service.Name, "backend", upstream.Show(b.live.Addr()))
 	if name := b.live.Endpoint().Name; name != "" {
@@ -166,11 +160,11 @@ func (t *Topology) backendLog(b *Backend) *slog.Logger {
 
 // Delegate makes a cluster decide on the health of backends. The first call must come before the first Apply.
 func (t *Topology) Delegate(d ClusterDelegate) {
-	t.cluster, t.probeCallbacks.onProbe = d, d.ProbeChanged
+	t.cluster, t.probes.onProbe = d, d.ProbeChanged
 }
 
-// ProbeAlone undoes Delegate: every checker probes on its own schedule again, and decides alone.
-func (t *Topology) ProbeAlone() {
+// EndDelegation undoes Delegate: every checker probes on its own schedule again, and decides alone.
+func (t *Topology) EndDelegation() {
 	t.cluster = nil
 	var changes []HealthChange
 	for _, p := range t.pools {
@@ -189,13 +183,12 @@ func (t *Topology) ProbeAlone() {
 	t.ApplyHealth(changes, time.Now())
 }
 
-// A server that stops responding to its role check may still serve its sessions: Patroni restarts, or Redis runs a slow command. Closing
-// them helps only if the clients can go elsewhere, so they stay open for a while as long as no other server has the role.
+// A server that stops responding to its role check may still serve its sessions: Patroni restarts, or Redis runs a slow command. Closing the sessions helps only if the clients can go elsewhere, so they stay open for a grace period as long as no other server has the role.
 
 const (
-	// sessionGrace is the longest time for that. It is the default TTL of Patroni's leader lock.
+	// sessionGrace limits the grace period. It is the default TTL of Patroni's leader lock.
 	sessionGrace = 30 * time.Second
-	// GraceInterval is how often servers are looked at during that time.
+	// GraceInterval is how often servers are checked during the grace period.
 	GraceInterval = 50 * time.Millisecond
 )
 
@@ -210,7 +203,7 @@ func (p *Pool) keepsSessions(b *Backend) bool {
 	return !slices.ContainsFunc(p.backends, func(other *Backend) bool { return other.live.Health() == upstream.Up })
 }
 
-// reviewGrace closes the sessions of backends whose grace has ended, and calls itself later while there are others.
+// reviewGrace closes the sessions of backends whose grace period has ended, and repeats while any backend is left.
 func (t *Topology) reviewGrace(p *Pool, now time.Time) {
 	p.inGrace = slices.DeleteFunc(p.inGrace, func(b *Backend) bool {
 		switch {

@@ -10,19 +10,19 @@ import (
 )
 
 const (
-	// holdInterval is how often the servers of a pool are asked whether they are back while clients wait for them.
+	// holdInterval is how often a pool's unusable servers are probed while clients wait for them.
 	holdInterval = 50 * time.Millisecond
-	// suspendedInterval is the same while no client waits.
+	// suspendedInterval is how often suspended servers are probed while no client waits.
 	suspendedInterval = time.Second
-	// ConnectProbeTimeout is for servers without a health check, which are asked by connecting to them.
+	// ConnectProbeTimeout limits the TCP connect that probes a server without a health check.
 	ConnectProbeTimeout = time.Second
 )
 
-// holding is the state of a pool whose clients wait because no server takes them (holdFor).
+// holding is the state of a pool whose clients wait for a usable server (holdFor).
 type holding struct {
 	starter starter
-	begun   atomic.Bool // a client has begun to wait; set by event loops, cleared when the servers are asked
-	due     time.Time   // when to ask the servers again; zero = nobody waits
+	begun   atomic.Bool // a client has begun to wait; set by event loops, cleared by checkHold
+	due     time.Time   // when to probe the servers again, or zero
 }
 
 // checkHolds asks the servers of all pools that hold clients, if it is time to.
@@ -40,9 +40,9 @@ func (t *Topology) checkHolds(now time.Time) {
 	}
 }
 
-// checkHold resumes the suspended servers that are back, and asks the others.
+// checkHold resumes the suspended servers that have recovered, and probes the other unusable servers.
 func (p *Pool) checkHold(now time.Time) {
-	p.holding.begun.Store(false) // first, so that a client that comes now is not missed
+	p.holding.begun.Store(false) // first, so that a client that arrives now is not missed
 	suspended := false
 	for _, m := range p.backends {
 		since := m.live.SuspendedAt()
@@ -63,7 +63,7 @@ func (p *Pool) checkHold(now time.Time) {
 	}
 }
 
-// RespondedSince reports whether the server has passed its health check, or accepted a connection if it has none, since a time.
+// RespondedSince reports whether the server has passed a probe that began after t.
 func (m *Backend) RespondedSince(t time.Time) bool {
 	if m.checker == nil {
 		return m.connectedAt.Load() > t.UnixNano()
@@ -72,7 +72,7 @@ func (m *Backend) RespondedSince(t time.Time) bool {
 	return s.Err == nil && s.At.After(t)
 }
 
-// ProbeNow has the server probed at once.
+// ProbeNow starts a probe. A server without a health check is probed with a TCP connect.
 func (m *Backend) ProbeNow() {
 	if m.checker != nil {
 		m.checker.ProbeSoon(0)

@@ -14,15 +14,12 @@ import (
 	"github.com/weirlb/weir/upstream"
 )
 
-// An answer of a source that names no server that works is more often a mistake than the truth: an empty zone, a registry that has just
-// started, a template that went wrong. So servers that pass their health check stay in use until the source names one that does, or an
-// operator confirms. An answer with a server that works is believed: whoever takes servers out of service does it like that.
+// A discovery result without any healthy server is more often an error than the truth: an empty zone, a registry that has just started, a broken template. So previous servers that pass their health check are kept until the source returns a healthy server or an operator confirms the result. A result with a healthy server is trusted, because that is how servers are normally taken out of service.
 
-// keptInterval is how often it is checked whether kept servers are still needed.
+// keptInterval is how often kept servers are reviewed.
 const keptInterval = time.Second
 
-// keptServers returns the endpoints that stay in use although a source's answer lacks them. former are those in use before. works reports
-// whether a server passes its health check.
+// keptServers returns the previous endpoints that stay in use although a source's result omits them. works reports whether a server passes its health check.
 func keptServers(former, answer []upstream.Endpoint, works func(netip.AddrPort) bool) (kept []upstream.Endpoint) {
 	if slices.ContainsFunc(answer, func(e upstream.Endpoint) bool { return works(e.Addr) }) {
 		return nil
@@ -36,22 +33,22 @@ func keptServers(former, answer []upstream.Endpoint, works func(netip.AddrPort) 
 	return kept
 }
 
-// endpoints returns what the source adds to its pool.
+// endpoints returns the backends that the source adds to its pool.
 func (s *source) endpoints() []upstream.Endpoint {
 	if len(s.kept) == 0 {
-		return s.found
+		return s.result
 	}
-	return discovery.Union(s.found, s.kept)
+	return discovery.Union(s.result, s.kept)
 }
 
-// updateKept decides anew which servers stay in use that the last answer lacks.
+// updateKept decides again which servers to keep although the last result omits them.
 func (s *source) updateKept(p *Pool, now time.Time) {
 	if s.exact {
-		s.former, s.kept = nil, nil
+		s.previous, s.kept = nil, nil
 		return
 	}
 	before := plan.AddrSet(s.kept)
-	s.kept = keptServers(s.former, s.found, func(a netip.AddrPort) bool {
+	s.kept = keptServers(s.previous, s.result, func(a netip.AddrPort) bool {
 		b := p.find(a)
 		if b == nil || b.check == nil {
 			return false
@@ -60,7 +57,7 @@ func (s *source) updateKept(p *Pool, now time.Time) {
 		return b.live.Health() == upstream.Up || before[a] && now.Sub(b.downSince(now)) < retainedHealthTTL
 	})
 	if len(s.kept) == 0 {
-		s.former = nil
+		s.previous = nil
 	}
 }
 
@@ -76,14 +73,14 @@ func (b *Backend) downSince(now time.Time) time.Time {
 	return status.Since
 }
 
-// reviewKept removes kept servers that are not needed any more, and repeats that as long as there are others.
+// reviewKept removes the kept servers that are no longer needed, and repeats while any are left.
 func (t *Topology) reviewKept() {
 	t.keptTimer = nil
 	now := time.Now()
 	for _, key := range plan.SortedKeys(t.pools) {
 		p := t.pools[key]
 		for _, from := range p.sources {
-			if len(from.former) == 0 {
+			if len(from.previous) == 0 {
 				continue
 			}
 			before := from.kept
@@ -95,20 +92,20 @@ func (t *Topology) reviewKept() {
 	t.scheduleReview()
 }
 
-// scheduleReview calls reviewKept after a while if there is a need.
+// scheduleReview schedules reviewKept if any source has kept servers.
 func (t *Topology) scheduleReview() {
 	if t.keptTimer != nil {
 		return
 	}
 	for _, p := range t.pools {
-		if slices.ContainsFunc(p.sources, func(from *source) bool { return len(from.former) > 0 }) {
+		if slices.ContainsFunc(p.sources, func(from *source) bool { return len(from.previous) > 0 }) {
 			t.keptTimer = time.AfterFunc(keptInterval, func() { t.loop.Call(t.reviewKept) })
 			return
 		}
 	}
 }
 
-// ConfirmSources believes the last answers of a service's sources, and returns how many servers this removes.
+// ConfirmSources accepts the last results of a service's sources, and returns how many kept servers this removes. It must not be called on the control goroutine.
 func (t *Topology) ConfirmSources(want admin.ConfirmSources) (removed int, err error) {
 	err = fmt.Errorf("%w: no service with discovery is named %s", admin.ErrNoSuch, want.Service)
 	now := time.Now()
@@ -120,10 +117,10 @@ func (t *Topology) ConfirmSources(want admin.ConfirmSources) (removed int, err e
 			}
 			err = nil
 			for _, from := range p.sources {
-				if len(from.former) == 0 {
+				if len(from.previous) == 0 {
 					continue
 				}
-				from.former, from.kept = nil, nil
+				from.previous, from.kept = nil, nil
 				c := t.refill(p, from, now)
 				removed += len(c.removed)
 				t.finishSourceChange(c)
@@ -150,7 +147,7 @@ func (t *Topology) logKept(c sourceChange) {
 		"service", c.key.Name, "source", c.source.plan.Name(), "kept", list, "confirm", "weir sources --service "+c.key.Name+" --confirm")
 }
 
-// sourceState is what a new process knows of a source before its first answer.
+// sourceState is what a successor knows of a source before its first result.
 type sourceState struct {
 	Pool      plan.ServiceKey     `json:"pool"`
 	Source    string              `json:"source"`
@@ -177,8 +174,8 @@ func (t *Topology) inheritSources(states []sourceState) {
 			continue
 		}
 		for _, from := range p.sources {
-			if len(from.found) == 0 && from.plan.Name() == state.Source && from.plan.Resolver == state.Resolver {
-				from.found, from.inherited = state.Endpoints, true
+			if len(from.result) == 0 && from.plan.Name() == state.Source && from.plan.Resolver == state.Resolver {
+				from.result, from.inherited = state.Endpoints, true
 				t.refill(p, from, time.Now())
 			}
 		}

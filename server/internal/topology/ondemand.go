@@ -19,17 +19,17 @@ import (
 const (
 	// maxStarterOutput is how much of a command's output the log shows.
 	maxStarterOutput = 1 << 10
-	// outputDelay is how long the output of a command is read after its end: a server that it has started may keep it open.
+	// outputDelay is how long output is read after a command exits. A server that it started may keep the pipe open.
 	outputDelay = time.Second
 )
 
-// starter starts the servers of a pool, once for all clients that wait.
+// starter runs the onDemand hook of a pool, once for all waiting clients.
 type starter struct {
 	running atomic.Bool
 	last    time.Time // start of the last run
 }
 
-// start runs the hook in the background, unless it runs already or has run a moment ago.
+// start runs the hook in the background, unless it is running or started less than p.Interval ago.
 func (s *starter) start(p plan.OnDemand, service string, log *slog.Logger, now time.Time) {
 	if p.URL == "" && len(p.Command) == 0 || !s.last.IsZero() && now.Sub(s.last) < p.Interval || s.running.Swap(true) {
 		return
@@ -53,7 +53,7 @@ func (s *starter) start(p plan.OnDemand, service string, log *slog.Logger, now t
 	}()
 }
 
-// requestStart asks the URL.
+// requestStart posts to the hook's URL.
 func requestStart(ctx context.Context, p plan.OnDemand, _ string) error {
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, p.URL, nil)
 	if err != nil {
@@ -82,7 +82,7 @@ func executeStart(ctx context.Context, p plan.OnDemand, service string) error {
 		return fmt.Errorf("%s has not ended within %v", p.Command[0], p.Timeout)
 	}
 	if err != nil && cmd.ProcessState != nil && cmd.ProcessState.Success() {
-		return nil // it has ended, and a server that it has started still holds its output
+		return nil // the command succeeded, and a server that it started still holds the pipe
 	}
 	if err != nil && len(out.text) > 0 {
 		return fmt.Errorf("%s: %w: %s", p.Command[0], err, strings.TrimSpace(string(out.text)))
@@ -90,7 +90,7 @@ func executeStart(ctx context.Context, p plan.OnDemand, service string) error {
 	return err
 }
 
-// lastOutput keeps the end of what is written.
+// lastOutput is a writer that keeps only the last maxStarterOutput bytes.
 type lastOutput struct{ text []byte }
 
 func (o *lastOutput) Write(b []byte) (int, error) {

@@ -12,33 +12,32 @@ import (
 )
 
 // Overrides returns the operators' drains and weights.
-func (t *Topology) Overrides() *cluster.OperatorOrders { return t.orders }
+func (t *Topology) Overrides() *cluster.OperatorOrders { return t.overrides }
 
 // SetOverrides replaces the drains and weights. They take effect with ApplyOverrides or ApplyAllOverrides.
-func (t *Topology) SetOverrides(o *cluster.OperatorOrders) { t.orders = o }
+func (t *Topology) SetOverrides(o *cluster.OperatorOrders) { t.overrides = o }
 
-// HasOverride reports whether an order for a backend is in force.
+// HasOverride reports whether a backend has an active override.
 func (t *Topology) HasOverride(service string, addr netip.AddrPort) bool {
-	return slices.ContainsFunc(t.orders.All(), func(c cluster.OperatorOrder) bool {
+	return slices.ContainsFunc(t.overrides.All(), func(c cluster.OperatorOrder) bool {
 		return c.On && c.Service == service && c.Backend == netip.AddrPortFrom(addr.Addr().Unmap(), addr.Port())
 	})
 }
 
-// ApplyAllOverrides applies the orders in force to all services.
+// ApplyAllOverrides applies the active overrides to all services.
 func (t *Topology) ApplyAllOverrides() {
 	for _, p := range t.pools {
 		t.applyPoolOverrides(p, time.Now())
 	}
-	t.reweigh(t.plan.WeightedKeys(), time.Now())
+	t.applyWeights(t.plan.WeightedKeys(), time.Now())
 }
 
-// ApplyOverrides applies the orders in force for the Service of a cluster.Target, if it exists: to the backends of its
-// pool, or to its share in a weighted one.
+// ApplyOverrides applies the active overrides for the Service of a cluster.Target, if it exists: to the backends of its pool, or to its share of a weighted service.
 func (t *Topology) ApplyOverrides(target string) {
 	service, _, isPart := cluster.CutPart(target)
 	switch key := plan.ParseServiceKey(service); {
 	case isPart && t.plan.WeightedChildren(key) != nil:
-		t.reweigh([]plan.ServiceKey{key}, time.Now())
+		t.applyWeights([]plan.ServiceKey{key}, time.Now())
 	case !isPart && t.pools[key] != nil:
 		t.applyPoolOverrides(t.pools[key], time.Now())
 	}
@@ -50,12 +49,12 @@ func (t *Topology) applyPoolOverrides(p *Pool, now time.Time) {
 	t.drains.startTimedDrains(p.service, now)
 }
 
-// weighedChildren returns the services to which the one with a key distributes, with the weights that operators have ordered.
-func (t *Topology) weighedChildren(key plan.ServiceKey, children []plan.Child) []plan.Child {
+// overriddenChildren returns the services to which the one with a key distributes, with the weights that operators have ordered.
+func (t *Topology) overriddenChildren(key plan.ServiceKey, children []plan.Child) []plan.Child {
 	endpoints, shares := make([]upstream.Endpoint, len(children)), make([]int, len(children))
 	for i, c := range children {
 		endpoints[i].Weight = c.Weight
-		if o := t.orders.Order(cluster.PartOf(key.String(), c.Service), netip.AddrPort{}); o.Weighed {
+		if o := t.overrides.Order(cluster.PartOf(key.String(), c.Service), netip.AddrPort{}); o.Weighed {
 			endpoints[i].Weight, shares[i] = o.Weight, o.Share
 		}
 	}
@@ -67,8 +66,8 @@ func (t *Topology) weighedChildren(key plan.ServiceKey, children []plan.Child) [
 	return weighed
 }
 
-// reweigh applies the orders for the weights of some weighted services.
-func (t *Topology) reweigh(keys []plan.ServiceKey, now time.Time) {
+// applyWeights applies the orders for the weights of some weighted services.
+func (t *Topology) applyWeights(keys []plan.ServiceKey, now time.Time) {
 	var steps []plan.Step
 	for _, user := range t.plan.UsersOf(keys) {
 		steps = append(steps, plan.Step{Do: plan.ChooseService, Key: user})
@@ -87,7 +86,7 @@ func (t *Topology) reweigh(keys []plan.ServiceKey, now time.Time) {
 	}
 }
 
-// ServingPools appends the pools that can get the clients of a service: not mirrors, and not services without weight.
+// ServingPools appends the pools that can get a service's clients. It skips mirrors and children without weight.
 func (t *Topology) ServingPools(pools []*Pool, key plan.ServiceKey) []*Pool {
 	if p := t.pools[key]; p != nil {
 		if slices.Contains(pools, p) {
@@ -96,7 +95,7 @@ func (t *Topology) ServingPools(pools []*Pool, key plan.ServiceKey) []*Pool {
 		return append(pools, p)
 	}
 	children := t.plan.ChildKeys(key)
-	weights := t.weighedChildren(key, t.plan.WeightedChildren(key))
+	weights := t.overriddenChildren(key, t.plan.WeightedChildren(key))
 	if key.Protocol == plan.HTTP {
 		switch s := t.plan.HTTP.Services[key.Name]; {
 		case s.Mirroring != nil:
@@ -113,7 +112,7 @@ func (t *Topology) ServingPools(pools []*Pool, key plan.ServiceKey) []*Pool {
 	return pools
 }
 
-// Hold is the last order to hold or release the service of a pool. The zero value is none.
+// Hold is the last command to hold or release the service of a pool. The zero value means that there was none.
 type Hold struct {
 	cluster.Hold
 	Until     time.Time // by this node's clock
@@ -122,26 +121,25 @@ type Hold struct {
 }
 
 // Hold returns the last command that held or released the service.
-func (p *Pool) Hold() Hold { return p.ordered }
+func (p *Pool) Hold() Hold { return p.lastHold }
 
 // SetHold records a hold or release, and applies it if its end has changed.
 func (p *Pool) SetHold(h Hold, now time.Time) {
-	if p.ordered = h; !h.Until.IsZero() && !h.Until.Equal(p.options.HeldUntil) {
+	if p.lastHold = h; !h.Until.IsZero() && !h.Until.Equal(p.options.HeldUntil) {
 		p.options.HeldUntil = h.Until
 		p.update(now)
 	}
 }
 
-// sharedWeight is the sum of the weights of a tier in which a backend has a share. It is fine enough for half a percent, and fits one
-// round of the weighted round robin.
+// sharedWeight is the sum of the weights in a tier where a backend has a share. It is precise enough for half a percent, and fits into one round of the weighted round robin.
 const sharedWeight = 8000
 
-// weighed returns the endpoints of a pool with the weights that operators have ordered.
-func (t *Topology) weighed(p *Pool, endpoints []upstream.Endpoint) []upstream.Endpoint {
+// overriddenEndpoints returns the endpoints of a pool with the weights that operators have ordered.
+func (t *Topology) overriddenEndpoints(p *Pool, endpoints []upstream.Endpoint) []upstream.Endpoint {
 	endpoints = slices.Clone(endpoints)
 	shares := make([]int, len(endpoints))
 	for i := range endpoints {
-		if o := t.orders.Order(p.live.Service(), endpoints[i].Addr); o.Weighed {
+		if o := t.overrides.Order(p.live.Service(), endpoints[i].Addr); o.Weighed {
 			endpoints[i].Weight, shares[i] = o.Weight, o.Share
 		}
 	}
@@ -149,8 +147,7 @@ func (t *Topology) weighed(p *Pool, endpoints []upstream.Endpoint) []upstream.En
 	return endpoints
 }
 
-// applyShares sets weights so that backends get their share of the traffic of their tier, in hundredths of a percent, and the others the
-// rest in proportion to their weights. Those with share 0 are the others.
+// applyShares sets the weights so that backends get their shares of their tier's traffic, in hundredths of a percent. Backends with share 0 divide the rest in proportion to their weights.
 func applyShares(endpoints []upstream.Endpoint, shares []int) {
 	type tier struct{ shares, weights int }
 	tiers := make(map[int]tier)
@@ -177,8 +174,7 @@ func applyShares(endpoints []upstream.Endpoint, shares []int) {
 	}
 }
 
-// WeightForShare returns the weight that an order with a share has for nodes of releases that know no shares: one with which the backend
-// gets no more than that. They ignore orders for parts of a weighted service.
+// WeightForShare converts an override's share to a weight, for nodes of releases without shares. With this weight the backend gets at most the share. Such nodes ignore overrides for the children of a weighted service.
 func (t *Topology) WeightForShare(key plan.ServiceKey, o cluster.OperatorOrder) int {
 	p, others, priority := t.pools[key], 0, 0
 	if p == nil {
@@ -194,7 +190,7 @@ func (t *Topology) WeightForShare(key plan.ServiceKey, o cluster.OperatorOrder) 
 		if e.Addr == o.Backend || e.Priority != priority {
 			continue
 		}
-		if by := t.orders.Order(o.Service, e.Addr); by.Weighed {
+		if by := t.overrides.Order(o.Service, e.Addr); by.Weighed {
 			e.Weight = by.Weight
 		}
 		others += max(e.Weight, 0)
@@ -202,8 +198,7 @@ func (t *Topology) WeightForShare(key plan.ServiceKey, o cluster.OperatorOrder) 
 	return weightBelow(o.Share, others)
 }
 
-// weightBelow returns the greatest weight with which a backend gets no more than a share beside others with a sum of weights, and 1 if
-// there are none.
+// weightBelow returns the greatest weight that gives a backend at most a share. others is the sum of the other weights; if it is 0, the result is 1.
 func weightBelow(share, others int) int {
 	switch {
 	case others == 0:

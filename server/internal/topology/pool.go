@@ -16,60 +16,59 @@ import (
 	"github.com/weirlb/weir/upstream"
 )
 
-// Pool owns the backends of a service, their health checks and their discovery sources. Only Server.Run's goroutine writes it,
-// except for the atomic flags, which event loops set. live is the snapshot that event loops select backends from.
+// Pool owns the backends of a service, their health checks and their discovery sources. Only the control goroutine changes it, except for the atomic flags, which event loops set.
 type Pool struct {
 	service     plan.ServiceKey
 	live        *upstream.Pool
 	options     upstream.Options
 	backends    []*Backend
-	sources     []*source   // discovery of further backends
-	next        time.Time   // when update is due although nothing has changed; zero = never
-	ejectionDue atomic.Bool // a backend has failed often enough to be ejected; set by event loops
+	sources     []*source   // discovery sources and providers
+	next        time.Time   // when update is due although nothing has changed; zero means never
+	ejectionDue atomic.Bool // a backend has failed often enough to be ejected
 
 	wake          func()
-	inPanic       bool        // health is being ignored, and this has been logged
+	inPanic       bool        // panic mode has been logged
 	panicEnded    bool        // panic mode has ended; connections to backends that are down may remain from it
-	updates       uint64      // calls of update so far
+	updates       uint64      // number of calls of update
 	revision      uint64      // changes with the options, the backends and their checkers
-	connectFailed atomic.Bool // a connection to a backend failed after others had succeeded; set by event loops
+	connectFailed atomic.Bool // a connection failed to a backend that worked before
 
-	roles   health.RoleCheck // what its role checks share, with those of other pools or among themselves
-	holding holding          // clients that wait while no server takes them
-	ordered Hold             // by an operator
+	roles    health.RoleCheck // shared by the pool's role checks
+	holding  holding
+	lastHold Hold
 
 	rebalancing rebalancing
 
-	inGrace    []*Backend  // down, but with their sessions still open; see healthgrace.go
-	graceTimer *time.Timer // of reviewGrace; nil = not needed
+	inGrace    []*Backend  // backends that are down but keep their sessions; see reviewGrace
+	graceTimer *time.Timer // nil unless reviewGrace is scheduled
 
-	outdated  atomic.Bool // the same, but cleared by each discovery result
-	refreshed bool        // discovery has been asked to look up again because of it
+	outdated  atomic.Bool // like connectFailed, but cleared by each discovery result
+	refreshed bool        // a new lookup has been requested since the last result
 }
 
 // Backend is a backend of a pool with its health check.
 type Backend struct {
 	service plan.ServiceKey // never changes, so checkers may read it
 	live    *upstream.Backend
-	check   *plan.HealthCheck // nil = not checked
-	checker *health.Checker   // nil = not checked
+	check   *plan.HealthCheck // nil without a health check
+	checker *health.Checker   // nil without a health check
 	cancel  context.CancelFunc
 	done    chan struct{} // closed when the checker has returned
-	status  health.Status // of the last checker
-	host    string        // host name that the checker uses; empty = the address
+	status  health.Status // final status of the previous checker
+	host    string        // host name that the checker uses; empty means the address
 	port    uint16        // Endpoint.CheckPort that the checker uses
 
-	inheritedRole string    // HealthCheck.role in the process that status comes from, until the first checker starts
-	graceEnd      time.Time // when its sessions are closed at the latest, while it is in pool.inGrace
+	inheritedRole string    // the predecessor's checkedRole, until the first checker starts
+	graceEnd      time.Time // deadline for its sessions while it is in Pool.inGrace
 
-	balanced time.Time // Status.Since when it last got its share of the lasting connections
+	balanced time.Time // Status.Since when it last got its share of the long-lived connections
 
-	assignment cluster.ProbeAssignment // last one given to the checker
-	decision   cluster.Decision        // last one of the cluster's evaluator
+	assignment cluster.ProbeAssignment // as last given to the checker
+	decision   cluster.Decision        // the evaluator's last decision
 	evaluated  bool                    // the cluster decides on health; the checker only reports
 
-	connecting  atomic.Bool  // a server without a health check is being asked whether it is back
-	connectedAt atomic.Int64 // when it last was: nanoseconds since the Unix epoch
+	connecting  atomic.Bool  // a connect probe is in flight
+	connectedAt atomic.Int64 // start of the last successful connect probe, in Unix nanoseconds
 }
 
 // newPool returns a pool without backends. Event loops call wake when connections fail, so it must not block.
@@ -112,7 +111,7 @@ func upstreamOptions(p *plan.Pool, service plan.ServiceKey) upstream.Options {
 	return o
 }
 
-// passwordKey returns the key for passwords that clients of MySQL send without TLS.
+// passwordKey returns the key with which MySQL clients encrypt passwords if they do not use TLS.
 var passwordKey = sync.OnceValue(func() *rsa.PrivateKey {
 	key, err := rsa.GenerateKey(rand.Reader, 2048)
 	if err != nil {
@@ -121,20 +120,18 @@ var passwordKey = sync.OnceValue(func() *rsa.PrivateKey {
 	return key
 })
 
-// waitsForFirstCheck reports whether a new backend gets no connections before its first check has finished. Datagrams cannot be
-// queued that long.
+// waitsForFirstCheck reports whether a new backend gets no connections until its first probe has finished. Datagrams cannot be queued that long.
 func waitsForFirstCheck(service plan.ServiceKey, c *plan.HealthCheck) bool {
 	return c != nil && service.Protocol != plan.UDP
 }
 
-// set replaces options and backends.
 func (p *Pool) set(o upstream.Options, backends []*Backend, now time.Time) {
 	p.options, p.backends = o, backends
 	p.revision++
 	p.update(now)
 }
 
-// update makes changes of options, backends and their health visible to event loops.
+// update publishes the options, the backends and their health to the event loops.
 func (p *Pool) update(now time.Time) {
 	p.ejectionDue.Store(false)
 	backends := make([]*upstream.Backend, len(p.backends))
@@ -153,7 +150,7 @@ func (p *Pool) update(now time.Time) {
 	}
 }
 
-// find returns the backend with an address, nil if there is none.
+// find returns the backend with an address, or nil.
 func (p *Pool) find(addr netip.AddrPort) *Backend {
 	i := slices.IndexFunc(p.backends, func(m *Backend) bool { return m.live.Addr() == addr })
 	if i < 0 {
@@ -162,8 +159,7 @@ func (p *Pool) find(addr netip.AddrPort) *Backend {
 	return p.backends[i]
 }
 
-// fill sets the options and backends of a pool, with the weights and drains that operators have ordered. Backends that the pool has
-// already stay the same objects. It returns the draining backends that it took back, and the backends that the pool no longer has.
+// fill sets the options and backends of a pool, with the operators' overrides. Existing backends are reused. It returns the draining backends that it reclaimed, and the backends that the pool no longer has.
 func (t *Topology) fill(p *Pool, want *plan.Pool, endpoints []upstream.Endpoint, now time.Time) (
 	reclaimed []*draining, removed []*Backend) {
 	known := make(map[netip.AddrPort]*Backend, len(p.backends))
@@ -172,8 +168,8 @@ func (t *Topology) fill(p *Pool, want *plan.Pool, endpoints []upstream.Endpoint,
 	}
 	var members []*Backend
 	renamed := false
-	for _, e := range t.weighed(p, endpoints) {
-		order := t.orders.Order(p.live.Service(), e.Addr)
+	for _, e := range t.overriddenEndpoints(p, endpoints) {
+		order := t.overrides.Order(p.live.Service(), e.Addr)
 		m := known[e.Addr]
 		delete(known, e.Addr)
 		if m == nil {
@@ -199,7 +195,7 @@ func (t *Topology) fill(p *Pool, want *plan.Pool, endpoints []upstream.Endpoint,
 		}
 	}
 	o := upstreamOptions(want, p.service)
-	o.HeldUntil = p.ordered.Until
+	o.HeldUntil = p.lastHold.Until
 	p.set(o, members, now)
 	if renamed {
 		t.reconnectRenamed(p.service, now)
@@ -248,13 +244,13 @@ func (m *Backend) Checker() *health.Checker { return m.checker }
 // Decision returns the cluster's last decision about the backend's health.
 func (m *Backend) Decision() cluster.Decision { return m.decision }
 
-// ProbedHere reports whether this node probes the backend regularly, and does not leave that to other nodes.
+// ProbedHere reports whether this node probes the backend regularly, instead of leaving that to other nodes.
 func (m *Backend) ProbedHere() bool { return m.assignment.On || !m.evaluated }
 
 // LastConnect returns when a probe last connected to a backend without a health check.
 func (m *Backend) LastConnect() time.Time { return time.Unix(0, m.connectedAt.Load()) }
 
-// FindByName returns the backend with an address as users write it, nil if there is none.
+// FindByName returns the backend whose address is text, as users write it, or nil.
 func (p *Pool) FindByName(text string) *Backend {
 	for _, m := range p.backends {
 		if upstream.Show(m.live.Addr()) == text {

@@ -12,11 +12,10 @@ import (
 	"github.com/weirlb/weir/upstream"
 )
 
-// The role checks of a pool elect its primary (health.Peers). This file passes the resulting record to and from everything that outlives
-// the pool: the state directory (primariesfile.go), the other nodes (clusterprimaries.go) and the other processes of an upgrade.
+// The role checks of a pool elect its primary (health.Peers). This file exchanges the resulting record with everything that outlives the pool: the state directory, the other nodes, and the other processes of an upgrade.
 
 const (
-	// maxPrimaries limits the records that are kept for services which this node does not have.
+	// maxPrimaries limits the number of records, so that other nodes cannot add services without bound.
 	maxPrimaries = 4096
 	// primaryRetention is how long the record of a removed service is kept.
 	primaryRetention = 30 * 24 * time.Hour
@@ -24,41 +23,41 @@ const (
 	messagePrimaries = "primaries"
 )
 
-// primaries has the records of all services. Only Run's goroutine uses it, except for the channels.
-type primaries struct {
+// Primaries holds the records of all services' primaries. Only the control goroutine may call its methods.
+type Primaries struct {
 	entries   map[plan.ServiceKey]PrimaryEntry // by pool
 	unsettled bool                             // the records of the other nodes have not arrived yet
 
 	topology *Topology
-	signal   func()                                // schedules sync; safe on any goroutine
+	signal   func()                                // schedules Sync; safe on any goroutine
 	unsaved  chan map[plan.ServiceKey]PrimaryEntry // capacity 1: the next content of the file
-	synced   map[plan.ServiceKey]PrimaryEntry      // as last saved and passed on
+	synced   map[plan.ServiceKey]PrimaryEntry      // as last saved and sent
 }
 
-// PrimaryEntry is the record of a service, with what only applies to this node.
+// PrimaryEntry is the record of a service, with the details that apply only to this node.
 type PrimaryEntry struct {
 	Record health.PrimaryRecord `json:"record"`
-	Listed string               `json:"listed,omitempty"` // the item of servers that the primary comes from; empty = none
-	Unused time.Time            `json:"unused,omitzero"`  // since when the service has not had a check for the primary
+	Listed string               `json:"listed,omitempty"` // the entry in servers that yields the primary, if any
+	Unused time.Time            `json:"unused,omitzero"`  // since when the service has had no check for the primary
 
 	foreign bool // only other nodes have had the service
 }
 
-func newPrimaries(t *Topology) *primaries {
-	r := &primaries{topology: t, entries: make(map[plan.ServiceKey]PrimaryEntry), unsaved: make(chan map[plan.ServiceKey]PrimaryEntry, 1)}
+func newPrimaries(t *Topology) *Primaries {
+	r := &Primaries{topology: t, entries: make(map[plan.ServiceKey]PrimaryEntry), unsaved: make(chan map[plan.ServiceKey]PrimaryEntry, 1)}
 	r.signal = t.loop.NewSignal(r.Sync)
-	t.loop.Relay.Handle(messagePrimaries, r.adoptPrimaries)
+	t.loop.Relay.Handle(messagePrimaries, r.receive)
 	return r
 }
 
 // Primaries returns the records of which server is each service's primary.
-func (t *Topology) Primaries() *primaries { return t.primaries }
+func (t *Topology) Primaries() *Primaries { return t.primaries }
 
 // AwaitPeers suspends elections until PeersArrived is called.
-func (r *primaries) AwaitPeers() { r.unsettled = true }
+func (r *Primaries) AwaitPeers() { r.unsettled = true }
 
 // PeersArrived starts the elections, because the records of the other nodes are known.
-func (r *primaries) PeersArrived() {
+func (r *Primaries) PeersArrived() {
 	if t := r.topology; r.unsettled {
 		r.unsettled = false
 		for service, p := range t.pools {
@@ -68,7 +67,7 @@ func (r *primaries) PeersArrived() {
 }
 
 // Appoint makes a server the primary of a service that elects one, and returns the new record.
-func (r *primaries) Appoint(service plan.ServiceKey, server netip.AddrPort) (health.PrimaryRecord, error) {
+func (r *Primaries) Appoint(service plan.ServiceKey, server netip.AddrPort) (health.PrimaryRecord, error) {
 	peers := r.topology.pools[service].roles.Peers
 	if err := peers.Appoint(server); err != nil {
 		return health.PrimaryRecord{}, err
@@ -78,7 +77,7 @@ func (r *primaries) Appoint(service plan.ServiceKey, server netip.AddrPort) (hea
 }
 
 // merge adds a record to the entry of a service.
-func (r *primaries) merge(service plan.ServiceKey, record health.PrimaryRecord) {
+func (r *Primaries) merge(service plan.ServiceKey, record health.PrimaryRecord) {
 	e, known := r.entries[service]
 	if !known && len(r.entries) >= maxPrimaries {
 		return
@@ -95,15 +94,15 @@ func (e PrimaryEntry) merge(record health.PrimaryRecord) PrimaryEntry {
 	return e
 }
 
-// restore adds the entries of the file or of the process that this one replaces.
-func (r *primaries) restore(entries map[plan.ServiceKey]PrimaryEntry) {
+// restore adds the entries from the file or from the predecessor.
+func (r *Primaries) restore(entries map[plan.ServiceKey]PrimaryEntry) {
 	for service, e := range entries {
 		r.entries[service] = e.merge(r.entries[service].Record)
 	}
 }
 
 // own returns the entries of the services that this node has or has had.
-func (r *primaries) own() map[plan.ServiceKey]PrimaryEntry {
+func (r *Primaries) own() map[plan.ServiceKey]PrimaryEntry {
 	own := make(map[plan.ServiceKey]PrimaryEntry)
 	for service, e := range r.entries {
 		if !e.foreign && !e.Record.Equal(health.PrimaryRecord{}) {
@@ -113,15 +112,15 @@ func (r *primaries) own() map[plan.ServiceKey]PrimaryEntry {
 	return own
 }
 
-// updateRoles tells the role checks of a pool about its servers, and gives them the record. Call it when servers or sources have changed.
-func (r *primaries) updateRoles(p *Pool, want *plan.Pool) {
+// updateRoles gives a pool's role checks its servers and its record. Call it when servers or sources have changed.
+func (r *Primaries) updateRoles(p *Pool, want *plan.Pool) {
 	if want == nil || want.Check == nil || want.Check.Params.Role.Want == "" {
 		return
 	}
 	listed := plan.AddrSet(want.Endpoints)
 	m := health.Members{Listed: []netip.AddrPort{}}
 	for _, s := range p.sources {
-		for _, e := range s.found {
+		for _, e := range s.result {
 			listed[e.Addr] = true
 		}
 		m.Incomplete = m.Incomplete || s.awaitsFirstLookup()
@@ -143,29 +142,29 @@ func (r *primaries) updateRoles(p *Pool, want *plan.Pool) {
 	p.roles.Peers.SetMembers(m)
 }
 
-// listedAs returns the item of servers that an address comes from; empty = none.
+// listedAs returns the entry in servers that yields an address, or "".
 func (p *Pool) listedAs(addr netip.AddrPort, want *plan.Pool) string {
 	if plan.AddrSet(want.Endpoints)[addr] {
 		return upstream.Show(addr)
 	}
 	for _, s := range p.sources {
-		if s.plan.Host != nil && s.plan.Host.Listed && plan.AddrSet(s.found)[addr] {
+		if s.plan.Host != nil && s.plan.Host.Listed && plan.AddrSet(s.result)[addr] {
 			return s.plan.Name()
 		}
 	}
 	return ""
 }
 
-// Adopt applies a record of another node or process.
-func (r *primaries) Adopt(service plan.ServiceKey, record health.PrimaryRecord) {
+// Adopt applies a record from another node or process.
+func (r *Primaries) Adopt(service plan.ServiceKey, record health.PrimaryRecord) {
 	r.merge(service, record)
 	if p := r.topology.pools[service]; p != nil && r.topology.plan.Pool(service).ElectsPrimary() {
 		p.roles.Peers.Adopt(record)
 	}
 }
 
-// adoptPrimaries applies the records of the process that has replaced this one.
-func (r *primaries) adoptPrimaries(decode func(any) error) {
+// receive applies the records that the successor has sent.
+func (r *Primaries) receive(decode func(any) error) {
 	var entries map[plan.ServiceKey]PrimaryEntry
 	if decode(&entries) != nil {
 		return
@@ -175,20 +174,20 @@ func (r *primaries) adoptPrimaries(decode func(any) error) {
 	}
 }
 
-// startPrimaries publishes the initial records, and from then on stores every change.
-func (r *primaries) startPrimaries(file primariesFile) {
+// start publishes the initial records, and from then on stores every change.
+func (r *Primaries) start(file primariesFile) {
 	r.Sync()
-	r.topology.loop.Go(func() { file.keep(r.topology.loop.Context(), r.unsaved) })
+	r.topology.loop.Go(func() { file.writeLoop(r.topology.loop.Context(), r.unsaved) })
 }
 
 // Sync collects the records of the pools, and passes on what has changed.
-func (r *primaries) Sync() {
+func (r *Primaries) Sync() {
 	p := r
-	entries := r.collectPrimaries(time.Now())
+	entries := r.collect(time.Now())
 	if r.topology.cluster != nil {
 		r.topology.cluster.PublishPrimaries(entries)
 	}
-	r.closeRemovedPrimaries(entries)
+	r.closeRemoved(entries)
 	if control.Same(entries, p.synced) || len(entries)+len(p.synced) == 0 || r.topology.loop.Phase().Replaced() {
 		return
 	}
@@ -206,8 +205,8 @@ func (r *primaries) Sync() {
 	r.topology.loop.Relay.Send(messagePrimaries, entries)
 }
 
-// closeRemovedPrimaries closes the sessions with former primaries that are no longer listed, and so have no check that would.
-func (r *primaries) closeRemovedPrimaries(entries map[plan.ServiceKey]PrimaryEntry) {
+// closeRemoved closes the sessions with former primaries that are no longer listed, and so have no check that would.
+func (r *Primaries) closeRemoved(entries map[plan.ServiceKey]PrimaryEntry) {
 	for _, l := range r.topology.drains.draining {
 		if l.backend == nil {
 			continue
@@ -220,8 +219,8 @@ func (r *primaries) closeRemovedPrimaries(entries map[plan.ServiceKey]PrimaryEnt
 	}
 }
 
-// collectPrimaries updates the entries from the pools, and returns those of this node.
-func (r *primaries) collectPrimaries(now time.Time) map[plan.ServiceKey]PrimaryEntry {
+// collect updates the entries from the pools, and returns those of this node.
+func (r *Primaries) collect(now time.Time) map[plan.ServiceKey]PrimaryEntry {
 	primaries := r
 	for service, e := range primaries.entries {
 		switch {

@@ -19,14 +19,13 @@ import (
 )
 
 const (
-	// primariesFormat is the version of the file. Others are not read.
-	primariesFormat   = 1
-	maxPrimariesFile  = 16 << 20 // bytes
-	primariesRetryGap = time.Second
+	// primariesFormat is the version of the file. Other versions are not read.
+	primariesFormat     = 1
+	maxPrimariesFile    = 16 << 20 // bytes
+	primariesRetryDelay = time.Second
 )
 
-// savedPrimaries is the content of the file. It is separate from the cluster's state file, because a single node needs it too, and
-// because earlier releases drop what they do not know when they rewrite that file.
+// savedPrimaries is the content of the file. The file is separate from the cluster's state file, because a single node needs it too, and because earlier releases drop unknown keys when they rewrite the state file.
 type savedPrimaries struct {
 	Format   int                              `json:"format"`
 	Services map[plan.ServiceKey]PrimaryEntry `json:"services"`
@@ -38,7 +37,7 @@ type primariesFile struct {
 	log  *slog.Logger
 }
 
-// PrimariesPath returns the place of the file: next to the cluster's state file, else next to the history of configurations, else none.
+// PrimariesPath returns the path of the file: next to the cluster's state file, otherwise in stateDir, otherwise "".
 func PrimariesPath(c *plan.Cluster, stateDir string) string {
 	switch {
 	case c != nil:
@@ -86,10 +85,10 @@ func (f primariesFile) write(entries map[plan.ServiceKey]PrimaryEntry) error {
 	return statefile.Write(f.path, append(text, '\n'))
 }
 
-// keep writes what arrives on unsaved, and repeats failed writes, until ctx ends.
-func (f primariesFile) keep(ctx context.Context, unsaved <-chan map[plan.ServiceKey]PrimaryEntry) {
+// writeLoop writes what arrives on unsaved, and retries failed writes, until ctx ends.
+func (f primariesFile) writeLoop(ctx context.Context, unsaved <-chan map[plan.ServiceKey]PrimaryEntry) {
 	var entries map[plan.ServiceKey]PrimaryEntry
-	var retry <-chan time.Time // nil = entries are saved
+	var retry <-chan time.Time // nil once entries are saved
 	for {
 		select {
 		case entries = <-unsaved:
@@ -109,7 +108,7 @@ func (f primariesFile) keep(ctx context.Context, unsaved <-chan map[plan.Service
 				"free disk space or make the directory writable", "file", f.path, "error", err)
 		}
 		if retry = nil; err != nil {
-			retry = time.After(primariesRetryGap)
+			retry = time.After(primariesRetryDelay)
 		}
 	}
 }

@@ -8,13 +8,13 @@ import (
 	"github.com/weirlb/weir/upstream"
 )
 
-// rebalancing moves lasting connections of a pool to servers that have joined it, because they are new or back in service.
+// rebalancing moves a pool's long-lived connections to servers that have joined it: new or recovered servers.
 type rebalancing struct {
-	due   time.Time           // when to look again although the pool has not changed; zero = never
-	moves *upstream.Rebalance // in progress; nil = none
-	to    []*Backend          // of moves
-	until time.Time           // when moves is over
-	stop  func()              // leaves the remaining connections alone
+	due   time.Time           // when to check again although the pool has not changed; zero means never
+	moves *upstream.Rebalance // nil unless connections are being moved
+	to    []*Backend          // the servers that get the connections
+	until time.Time           // when the move ends
+	stop  func()              // keeps the remaining connections open
 }
 
 // rebalance moves connections of all pools that are due.
@@ -38,10 +38,10 @@ func (t *Topology) rebalancePool(p *Pool, now time.Time) {
 			return
 		}
 		stopped := *r
-		p.stopRebalance() // one more has joined, or one is not usable any more
+		p.stopRebalance() // another server has joined, or a server is no longer usable
 		t.logRebalance(p, &stopped, "stopped moving connections to new servers")
 	}
-	if len(joined) > 0 && now.Before(t.trialEnd) { // they may be gone soon
+	if len(joined) > 0 && now.Before(t.trialEnd) { // a rollback may soon remove them
 		r.due = control.Earlier(next, t.trialEnd)
 		return
 	}
@@ -53,7 +53,7 @@ func (t *Topology) rebalancePool(p *Pool, now time.Time) {
 	r.due = control.Earlier(next, r.until)
 }
 
-// startRebalance begins to end the surplus of the other servers.
+// startRebalance begins to end the surplus connections of the other servers.
 func (t *Topology) startRebalance(p *Pool, now time.Time) {
 	all, to := make(map[*upstream.Backend]bool), make([]*upstream.Backend, len(p.rebalancing.to))
 	for _, m := range p.backends {
@@ -65,8 +65,8 @@ func (t *Topology) startRebalance(p *Pool, now time.Time) {
 	}
 	until := now.Add(p.options.Rebalance)
 	r.moves = p.live.Rebalance(to)
-	r.stop = t.endLastingOfBackends(ending{protocol: p.service.Protocol, backends: all, moves: r.moves}, now, until)
-	r.until = until.Add(lastEnds)
+	r.stop = t.endBackendConns(connFilter{protocol: p.service.Protocol, backends: all, moves: r.moves}, now, until)
+	r.until = until.Add(forceCloseDelay)
 	if _, surplus := r.moves.Progress(); surplus == 0 {
 		t.endRebalance(p)
 		return
@@ -74,7 +74,7 @@ func (t *Topology) startRebalance(p *Pool, now time.Time) {
 	t.logRebalance(p, r, "moving connections to new servers")
 }
 
-// endRebalance remembers that the servers have got their share. Clients that have not come back yet still get them.
+// endRebalance records that the servers have their share. Clients that reconnect later are still sent to them.
 func (t *Topology) endRebalance(p *Pool) {
 	r := &p.rebalancing
 	for _, m := range r.to {
@@ -95,8 +95,7 @@ func (t *Topology) logRebalance(p *Pool, r *rebalancing, text string) {
 	t.log.Info(text, "service", p.service.Name, "backends", servers, "moved", moved, "surplus", surplus)
 }
 
-// joined returns the servers that have joined, have not got their share yet, and are past their slow start. next is when that of
-// another one ends.
+// joined returns the servers that have joined, are past their slow start, and do not have their share yet. next is when the slow start of another such server ends.
 func (p *Pool) joined(now time.Time) (ready []*Backend, next time.Time) {
 	if p.options.Rebalance <= 0 || p.live.Stats().Panic {
 		return nil, next
@@ -115,7 +114,7 @@ func (p *Pool) joined(now time.Time) (ready []*Backend, next time.Time) {
 	return ready, next
 }
 
-// stopRebalance leaves the remaining connections alone.
+// stopRebalance stops moving connections.
 func (p *Pool) stopRebalance() {
 	if r := &p.rebalancing; r.moves != nil {
 		r.stop()

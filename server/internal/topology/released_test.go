@@ -53,7 +53,7 @@ func TestReleasedUpgradeOffer(t *testing.T) {
 		Sources: []sourceState{
 			{Pool: plan.HTTP.Key("files"), Source: "file servers.json", Endpoints: []upstream.Endpoint{{Addr: down, Weight: 1}, {Addr: up, Weight: 1}}},
 		},
-		Orders: []cluster.OperatorOrder{
+		Overrides: []cluster.OperatorOrder{
 			{Target: cluster.Target{Service: "files@http"}, Aspect: cluster.Drain, By: "alice", Stamp: stamp(1798271604788), Over: 1798271604705},
 			{
 				Target: cluster.Target{Service: "shop@http", Backend: addr("10.0.1.1:8080")},
@@ -68,7 +68,7 @@ func TestReleasedUpgradeOffer(t *testing.T) {
 				Aspect: cluster.Weight, On: true, Value: 3, By: "alice", Stamp: stamp(1798271604574), Over: 1798271604512,
 			},
 		},
-		Holds: []heldState{{
+		Holds: []holdState{{
 			Hold:  cluster.Hold{Service: "shop@http", For: 30 * time.Second, By: "alice", Stamp: stamp(1798271609039)},
 			Until: parttest.ReleasedTime(59, 39007074),
 		}},

@@ -10,25 +10,25 @@ import (
 	"github.com/weirlb/weir/upstream"
 )
 
-// source is a running discovery source of a pool. Only Server.Run's goroutine uses it.
+// source is a discovery source or a provider of a pool. Only the control goroutine uses it.
 type source struct {
 	plan      plan.Source
-	resolver  *discovery.Resolver // nil = not a DNS source
-	found     []upstream.Endpoint // backends in the last answer
-	former    []upstream.Endpoint // backends in use before answers without one that works; none = the last answer has one
-	kept      []upstream.Endpoint // those of them that stay in use
-	inherited bool                // found comes from sources that this one has replaced
-	exact     bool                // servers that an answer lacks have ended: none is kept
-	status    discovery.Status    // of the last update
-	refresh   func()              // looks up now instead of at the next interval; nil = not supported
-	cancel    context.CancelFunc  // nil = not running; that of a provider runs elsewhere
+	resolver  *discovery.Resolver // nil unless the source uses DNS
+	result    []upstream.Endpoint // backends in the last result
+	previous  []upstream.Endpoint // backends before the results without a healthy server; otherwise empty
+	kept      []upstream.Endpoint // the previous backends that stay in use
+	inherited bool                // result comes from a replaced source or from the predecessor
+	exact     bool                // servers that a result omits have stopped, so none is kept
+	status    discovery.Status    // from the last update
+	refresh   func()              // starts a lookup at once; nil if not supported
+	cancel    context.CancelFunc  // nil if the source is stopped or is a provider
 	done      chan struct{}
 }
 
 // answered reports whether the source has ever had an answer.
 func (s *source) answered() bool { return !s.status.Answered.IsZero() }
 
-// awaitsFirstLookup reports whether the source runs and has not finished a lookup, successful or not.
+// awaitsFirstLookup reports whether the source is running and has not finished a lookup, successful or not.
 func (s *source) awaitsFirstLookup() bool {
 	return s.cancel != nil && s.status.Outcome == discovery.NotAttempted
 }
@@ -46,7 +46,7 @@ func (s *source) run(p discovery.Provider, emit func(context.Context, *source, d
 	}()
 }
 
-// stop stops the source and keeps found.
+// stop stops the source and keeps its result.
 func (s *source) stop() {
 	if s.cancel != nil {
 		s.cancel()
@@ -62,8 +62,7 @@ type ProvidedServers struct {
 	Asked     time.Time // when the provider was queried
 }
 
-// UpdateProvidedServers gives all pools the servers that providers have reported. lookup returns false to leave a pool
-// as it is. If a pool has changed, beforePublish is called before the new view is published.
+// UpdateProvidedServers gives all pools the servers that providers have reported. lookup returns false to leave a pool unchanged. If a pool has changed, beforePublish is called before the new view is published.
 func (t *Topology) UpdateProvidedServers(lookup func(plan.ProvidedService) (ProvidedServers, bool), now time.Time, beforePublish func()) {
 	var changes []sourceChange
 	for _, p := range t.pools {
@@ -75,7 +74,7 @@ func (t *Topology) UpdateProvidedServers(lookup func(plan.ProvidedService) (Prov
 			if !ok {
 				continue
 			}
-			if s.exact = servers.Exact; slices.Equal(servers.Endpoints, s.found) {
+			if s.exact = servers.Exact; slices.Equal(servers.Endpoints, s.result) {
 				continue
 			}
 			status := discovery.Status{Source: s.plan.Provided.Provider, Outcome: discovery.OK, Asked: servers.Asked, Answered: now}

@@ -122,7 +122,7 @@ func TestMergeTicketKeys(t *testing.T) {
 	for i := range 200 {
 		known = mergeTicketKeys(known, []TicketKey{key(byte(10+i), time.Duration(i)*time.Second)}, now)
 	}
-	if len(known) != knownTickets {
+	if len(known) != maxPeerTicketKeys {
 		t.Errorf("%d keys", len(known))
 	}
 }

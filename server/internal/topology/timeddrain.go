@@ -11,14 +11,13 @@ import (
 	"github.com/weirlb/weir/upstream"
 )
 
-// lastEnds is how long after the time of a drain the rest is closed, with a reset: the last connection ends, in order, when the time has
-// just passed.
-const lastEnds = 250 * time.Millisecond
+// forceCloseDelay is how long after a drain's deadline the remaining connections are reset. The delay lets the last connection close gracefully at the deadline.
+const forceCloseDelay = 250 * time.Millisecond
 
-// timedDrain has the backends of a pool whose open connections end because an operator has drained them over a time.
+// timedDrain holds the backends of a pool that an operator has drained over a period.
 type timedDrain struct {
-	until  map[*Backend]time.Time // when the last connection ends
-	ended  map[*Backend]bool      // that time has come
+	until  map[*Backend]time.Time // deadline for each backend's connections
+	ended  map[*Backend]bool      // the remaining connections have been closed
 	cancel []func()
 }
 
@@ -26,18 +25,17 @@ type timedDrain struct {
 func (e *timedDrain) next() (next time.Time) {
 	for b, until := range e.until {
 		if !e.ended[b] {
-			next = control.Earlier(next, until.Add(lastEnds))
+			next = control.Earlier(next, until.Add(forceCloseDelay))
 		}
 	}
 	return next
 }
 
-// startTimedDrains makes the connections of a pool's backends end as the orders in force say. Connections that are being ended already keep their
-// schedule.
+// startTimedDrains ends the connections of a pool's backends as the active overrides demand. If the deadlines have not changed, the connections keep their schedule.
 func (d *Drainer) startTimedDrains(pool plan.ServiceKey, now time.Time) {
 	want, drained := make(map[*Backend]time.Time), make(map[*upstream.Backend]bool)
 	for _, m := range d.topology.pools[pool].backends {
-		o := d.topology.orders.Order(pool.String(), m.live.Addr())
+		o := d.topology.overrides.Order(pool.String(), m.live.Addr())
 		if o.Drained {
 			drained[m.live] = true
 		}
@@ -72,12 +70,12 @@ func (d *Drainer) startTimedDrains(pool plan.ServiceKey, now time.Time) {
 	}
 	for until, backends := range together {
 		if until.After(now) {
-			e.cancel = append(e.cancel, d.topology.endLastingOfBackends(ending{protocol: pool.Protocol, backends: backends}, now, until))
+			e.cancel = append(e.cancel, d.topology.endBackendConns(connFilter{protocol: pool.Protocol, backends: backends}, now, until))
 		}
 	}
 }
 
-// timedDrainEnd returns when the last connection to a backend is to end, zero if never.
+// timedDrainEnd returns the deadline for a backend's connections, or zero if there is none.
 func timedDrainEnd(o cluster.BackendOverride, now time.Time) (at time.Time) {
 	for _, c := range o.By {
 		if c.Within > 0 {
@@ -87,15 +85,15 @@ func timedDrainEnd(o cluster.BackendOverride, now time.Time) (at time.Time) {
 	return at
 }
 
-// endTimedDrains closes what is left when the time is over.
+// endTimedDrains closes the connections that remain after their deadline.
 func (d *Drainer) endTimedDrains(now time.Time) {
 	for pool, e := range d.timedDrains {
 		if d.topology.pools[pool] == nil {
-			delete(d.timedDrains, pool) // its backends are draining for good
+			delete(d.timedDrains, pool) // the pool has been removed and drains as a whole
 			continue
 		}
 		for b, until := range e.until {
-			if now.Before(until.Add(lastEnds)) || e.ended[b] {
+			if now.Before(until.Add(forceCloseDelay)) || e.ended[b] {
 				continue
 			}
 			e.ended[b] = true

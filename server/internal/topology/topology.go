@@ -1,9 +1,6 @@
 // Package topology owns the running entrypoints, pools and backends.
 //
-// Apply runs the steps between two plans in this order: create what is new, which may fail; replace what has changed;
-// remove what is gone. If a step fails, the earlier steps are rolled back and the old plan stays active. Whatever a
-// reload does not change keeps its object, and with it its connections, health and counters. Backends are identified by
-// service and address, entrypoints by name and address, and everything else by name.
+// Apply runs the steps between two plans in this order: create what is new, which may fail; replace what has changed; remove what is obsolete. If a step fails, the earlier steps are rolled back and the old plan stays active. Whatever a reload does not change keeps its object, and with it its connections, health and counters. Backends are identified by service and address, entrypoints by name and address, and everything else by name.
 //
 // Only the control goroutine changes the topology. Other goroutines read an immutable View.
 package topology
@@ -38,21 +35,19 @@ import (
 	"github.com/weirlb/weir/upstream"
 )
 
-// Topology owns everything that runs because of the active plan: event loops, entrypoints, routing tables, services,
-// pools and their backends. Only the control goroutine may call its methods, unless a method says otherwise. Other
-// goroutines read the View.
+// Topology owns the event loops, entrypoints, routing tables, services, pools and backends of the active plan. Only the control goroutine may call its methods, unless a method says otherwise.
 type Topology struct {
-	loop           *control.Loop
-	log            *slog.Logger
-	options        Options
-	engine         *l4.Server
-	accessLog      *accesslog.Writer
-	tracer         tracer
-	probeCallbacks probeCallbacks
-	files          *discovery.Watcher // shared by all file sources
-	primaries      *primaries
-	wake           func()          // schedules handleFailures; event loops call it
-	cluster        ClusterDelegate // nil unless this process is a running cluster node
+	loop      *control.Loop
+	log       *slog.Logger
+	options   Options
+	engine    *l4.Server
+	accessLog *accesslog.Writer
+	tracer    tracer
+	probes    probeCallbacks
+	files     *discovery.Watcher // shared by all file sources
+	primaries *Primaries
+	wake      func()          // schedules handleFailures; event loops call it
+	cluster   ClusterDelegate // nil unless this process is a running cluster node
 
 	plan        *plan.Plan
 	middlewares map[plan.MiddlewareKey]l4.Middleware
@@ -64,7 +59,7 @@ type Topology struct {
 	http        httpTopology
 	entrypoints map[string]*Entrypoint
 	retained    map[upstream.Key]retainedHealth
-	orders      *cluster.OperatorOrders // drains and weights
+	overrides   *cluster.OperatorOrders // operators' drains and weights
 	inherited   inheritance
 	views       viewPublisher
 	tls         TLS
@@ -80,13 +75,13 @@ type Topology struct {
 type Options struct {
 	Limits        system.Limits
 	Version       string
-	PrimariesFile string                        // where elected primaries are stored; empty if nowhere
+	PrimariesFile string                        // where elected primaries are stored; empty disables that
 	ACME          *acme.Manager                 // source of automatic certificates
 	Admin         *atomic.Pointer[admin.Server] // for routers that expose the admin API
 	Offload       Offload
 	// Provided returns the servers that a provider last reported for a service.
 	Provided func(plan.ProvidedService) []upstream.Endpoint
-	// SetLog and setAdminAccess apply the parts of a plan that the topology does not own.
+	// SetLog and SetAdminAccess apply the parts of a plan that the topology does not own.
 	SetLog         func(plan.Log)
 	SetAdminAccess func(*plan.Plan)
 }
@@ -95,8 +90,7 @@ type Options struct {
 type Offload interface {
 	// Prepare is called before an entrypoint begins to accept connections under a plan.
 	Prepare(to *plan.Plan, entrypoint string)
-	// EndFlows ends the matching connections. With a zero deadline it ends them at once, UDP flows included. Otherwise it
-	// ends TCP connections gradually until the deadline, and cancel spares the remaining ones.
+	// EndFlows ends the matching connections. With a zero deadline it ends them at once, UDP flows included. Otherwise it ends TCP connections gradually until the deadline, and cancel keeps the remaining ones open.
 	EndFlows(match FlowFilter, reason accesslog.Reason, deadline time.Time) (cancel func())
 }
 
@@ -105,8 +99,7 @@ type FlowFilter func(entrypoint string, backend *upstream.Backend) bool
 
 // ClusterDelegate decides on the health of backends in a cluster, where checkers only report what they see.
 type ClusterDelegate interface {
-	// ProbeChanged is called on a checker's goroutine after a probe that failed or differs from the previous one. It must
-	// not block.
+	// ProbeChanged is called on a checker's goroutine after a failed or changed probe. It must not block.
 	ProbeChanged(cluster.Key)
 	// ConnectsFailed is called when connections to backends may have begun to fail; see Pool.TakeConnectFailure.
 	ConnectsFailed(now time.Time)
@@ -129,10 +122,10 @@ func New(loop *control.Loop) *Topology {
 		choosers:    make(map[plan.ServiceKey]upstream.Chooser),
 		entrypoints: make(map[string]*Entrypoint),
 		retained:    make(map[upstream.Key]retainedHealth),
-		orders:      cluster.NewOperatorOrders("", nil),
+		overrides:   cluster.NewOperatorOrders("", nil),
 	}
 	t.wake = loop.NewSignal(t.handleFailures)
-	t.probeCallbacks = probeCallbacks{onTransition: t.sendTransition, onWarning: t.logCheckWarning, pace: new(health.Pace), sessions: new(health.Sessions)}
+	t.probes = probeCallbacks{onTransition: t.sendTransition, onWarning: t.logCheckWarning, pace: new(health.Pace), sessions: new(health.Sessions)}
 	t.primaries = newPrimaries(t)
 	t.views.current.Store(new(View))
 	t.drains = Drainer{topology: t, timedDrains: make(map[plan.ServiceKey]*timedDrain)}
@@ -172,11 +165,11 @@ func (t *Topology) Open(o Options) (err error) {
 func (t *Topology) Start() {
 	t.inheritServers(t.inherited.state)
 	t.inherited.state = inheritedState{}
-	t.primaries.startPrimaries(primariesFile{t.options.PrimariesFile, t.log})
+	t.primaries.start(primariesFile{t.options.PrimariesFile, t.log})
 	t.Publish()
 }
 
-// Apply changes the topology to what the plan asks for. On error the topology is unchanged.
+// Apply activates a plan and returns the steps that it ran. On error the topology is unchanged.
 func (t *Topology) Apply(to *plan.Plan, now time.Time) ([]plan.Step, error) {
 	steps := plan.Diff(t.plan, to)
 	if err := newApplier(t, to, steps, now).run(steps); err != nil {
@@ -185,7 +178,7 @@ func (t *Topology) Apply(to *plan.Plan, now time.Time) ([]plan.Step, error) {
 	known, missing := t.plan.Warnings, t.plan.Missing
 	to.KeepKernelFlows(t.plan)
 	t.plan = to
-	t.http3.updateHTTP3()
+	t.http3.update()
 	t.updateQUICServers()
 	for _, text := range to.Warnings {
 		if !slices.Contains(known, text) {
@@ -222,7 +215,7 @@ func (t *Topology) Close() {
 	for _, e := range t.entrypoints {
 		e.Close()
 	}
-	t.http3.closeHTTP3()
+	t.http3.close()
 	t.engine.CloseAll(accesslog.Shutdown)
 	t.http.server.Flush(time.Second) // waits for the last access-log records
 	t.engine.Close()
@@ -283,19 +276,18 @@ func (t *Topology) Tallies(entrypoint string, service plan.ServiceKey) [2]l4.Tal
 // TLS returns the certificates and session ticket keys.
 func (t *Topology) TLS() *TLS { return &t.tls }
 
-// Drains returns what has been removed from the configuration but may still have connections.
+// Drains returns the removed objects that may still have connections.
 func (t *Topology) Drains() *Drainer { return &t.drains }
 
-// StopHTTP3 stops the HTTP/3 listener of an entrypoint, if it has one. Requests in flight have the grace period to finish.
+// StopHTTP3 stops an entrypoint's HTTP/3 listener, if any. Requests in flight have the grace period to finish.
 func (t *Topology) StopHTTP3(name string, grace time.Duration) {
-	t.http3.stopHTTP3(name, http3.Shutdown, grace)
+	t.http3.stop(name, http3.Shutdown, grace)
 }
 
-// viewInterval is how often the view shows new lookup times when nothing else has changed. With a thousand sources, each lookup
-// would otherwise replace the view.
+// viewInterval is how often the view is replaced only to show new lookup times. Replacing it after each lookup would be too expensive with a thousand sources.
 const viewInterval = time.Second
 
-// Tick implements control.Ticker. It updates the pools that are due and releases what has drained.
+// Tick implements control.Ticker. It updates the pools that are due and releases drained objects.
 func (t *Topology) Tick(now time.Time) {
 	before := len(t.drains.draining)
 	for _, p := range t.pools {

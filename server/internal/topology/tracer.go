@@ -14,9 +14,9 @@ import (
 // tracer exports the spans of a topology.
 type tracer struct {
 	queue    *span.Queue
-	exporter *otlp.Exporter // nil = tracing is off
-	version  string         // of weir
-	host     string         // host name; empty = unknown
+	exporter *otlp.Exporter // nil if tracing is off
+	version  string         // weir's version
+	host     string         // host name; empty if unknown
 }
 
 // setTracing applies the planned tracing. The exporter is replaced only if its plan has changed.

@@ -20,13 +20,12 @@ import (
 	"github.com/weirlb/weir/upstream"
 )
 
-// View is what other goroutines than Run's see of the server. It is immutable and replaced as a whole after each change. The
-// counters of the objects in it go on.
+// View is what other goroutines see of the topology. It is immutable and is replaced after each change, but the counters of its objects keep counting.
 type View struct {
 	Plan              *plan.Plan
-	RouterEntrypoints *plan.RouterEntrypoints // of plan
+	RouterEntrypoints *plan.RouterEntrypoints // derived from Plan
 	Expiries          []admin.CertificateExpiry
-	OrderedExpiries   []admin.CertificateExpiry // of certificates that weir gets itself
+	OrderedExpiries   []admin.CertificateExpiry // of the ACME certificates
 	Config            ConfigState
 	Limits            system.Limits
 	Engine            *l4.Server
@@ -46,16 +45,15 @@ type View struct {
 type BackendView struct {
 	Service plan.ServiceKey
 	Backend *upstream.Backend
-	Checker *health.Checker // nil = not checked
+	Checker *health.Checker // nil without a health check
 }
 
-// ConfigState describes the active configuration. It is part of the view so that readers see it together with the objects
-// that were built from it.
+// ConfigState describes the active configuration. It is part of the view so that readers see it together with the objects that were built from it.
 type ConfigState struct {
 	Generation uint64
 	Hash       string
 	Reloads    admin.Reloads
-	Dump       func() ([]byte, error) // returns the configuration without secrets; nil during the start
+	Dump       func() ([]byte, error) // returns the configuration without secrets; nil during startup
 }
 
 // viewPublisher holds the current view and the input for the next one.
@@ -81,9 +79,9 @@ func (t *Topology) Publish() {
 		UDPServices: maps.Clone(t.udpServices),
 		Pools:       make(map[plan.ServiceKey]*upstream.Pool),
 		HTTP:        t.http.view(),
-		HTTP3:       t.http3.http3View(),
+		HTTP3:       t.http3.view(),
 
-		OrderedExpiries: t.tls.orderedExpiries,
+		OrderedExpiries: t.tls.acmeExpiries,
 	}
 	if last := t.View(); last.Plan == t.plan {
 		v.RouterEntrypoints, v.Expiries = last.RouterEntrypoints, last.Expiries
@@ -112,14 +110,14 @@ func (t *Topology) Publish() {
 
 // SourceView is a discovery source in a view.
 type SourceView struct {
-	Key      plan.ServiceKey // of the pool
+	Key      plan.ServiceKey // identifies the pool
 	Name     string
 	Resolver string
 	Status   discovery.Status
-	Found    []upstream.Endpoint            // immutable
-	Kept     int                            // how many of found the last answer lacks
+	Found    []upstream.Endpoint            // must not be modified
+	Kept     int                            // how many of Found the last result omits
 	Provided bool                           // the source is a provider
-	Addrs    func() map[netip.AddrPort]bool // the addresses of found
+	Addrs    func() map[netip.AddrPort]bool // returns the addresses in Found
 }
 
 // sourceViews returns the sources of all pools, sorted by pool.
@@ -134,7 +132,7 @@ func (t *Topology) sourceViews() (all []SourceView) {
 	return all
 }
 
-// ChildBackends returns the backends that a child of a service leads to, none if the service no longer has that child.
+// ChildBackends returns the backends below a child of a service, or nil if the service no longer has that child.
 func (v *View) ChildBackends(parent plan.ServiceKey, child string) (all []BackendView) {
 	key := parent.Protocol.Key(child)
 	if !slices.Contains(v.Plan.ChildKeys(parent), key) {
