@@ -36,7 +36,7 @@ func TestHealthyServersOutliveTheirSource(t *testing.T) {
 	if s := r.State().Sources[0]; !s.Held || s.Outcome != "empty" || s.Endpoints != 1 {
 		t.Errorf("the source is shown as %+v", s)
 	}
-	if !strings.Contains(r.log.String(), "discovery names no server that passes its health check") {
+	if !strings.Contains(r.log.String(), "discovery returned no healthy server") {
 		t.Error("nothing is in the log")
 	}
 

@@ -32,13 +32,7 @@ type Announcer struct {
 // New returns an announcer. stale returns why this node's configuration is too old to attract clients, or "".
 func New(loop *control.Loop, t *topology.Topology, n *node.Node, stale func() string) *Announcer {
 	a := &Announcer{loop: loop, log: loop.Log, topology: t, node: n, stale: stale}
-	n.Subscribe(node.Subscriber{Heartbeat: a.receiveStanding, Closing: func(leave bool) {
-		if leave {
-			a.releaseAddresses()
-		} else {
-			a.leaveAddresses()
-		}
-	}})
+	n.Subscribe(node.Subscriber{Heartbeat: a.receiveHeartbeat, Closing: a.stopManager})
 	return a
 }
 

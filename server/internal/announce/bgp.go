@@ -33,8 +33,8 @@ type routes struct {
 
 // announceRoutes updates the announcements from the configuration and the state of this node.
 func (a *Announcer) announceRoutes(now time.Time) {
-	r, wanted := &a.routes, a.topology.Plan().BGP
-	if !a.loop.Phase().Ready() || !a.loop.Phase().Serves() {
+	r, wanted, phase := &a.routes, a.topology.Plan().BGP, a.loop.Phase()
+	if !phase.Ready() || !phase.Serves() {
 		wanted = nil // in an upgrade, the other process announces the routes
 	}
 	if wanted != r.config {
@@ -50,20 +50,20 @@ func (a *Announcer) announceRoutes(now time.Time) {
 	}
 	q, clustered := a.probeRequests(), a.node.HasOtherNodes()
 	routes := make(map[netip.Addr]bgp.Preference, len(r.preferences))
-	for _, f := range a.coverage.groups {
-		for _, addr := range f.announced {
+	for _, g := range a.coverage.groups {
+		for _, addr := range g.announced {
 			if r.preferences[addr] == nil {
-				r.preferences[addr] = &routePreference{current: preferenceOf(f.coverage)}
+				r.preferences[addr] = &routePreference{current: preferenceOf(g.coverage)}
 			}
 			p := r.preferences[addr]
-			p.update(f.coverage, q, clustered, now)
+			p.update(g.coverage, q, clustered, now)
 			switch {
-			case !a.loop.Phase().Stopping() && a.stale() != "": // package rollout logs it
+			case !phase.Stopping() && a.stale() != "": // package rollout logs it
 				routes[addr] = bgp.Backup
-			case !a.loop.Phase().Stopping():
+			case !phase.Stopping():
 				routes[addr] = p.current
-				a.logPreference(addr, r.sent[addr], p.current, f.coverage)
-			case now.Sub(a.loop.Phase().StopAt) < routeWithdrawal:
+				a.logPreference(addr, r.sent[addr], p.current, g.coverage)
+			case now.Sub(phase.StopAt) < routeWithdrawal:
 				routes[addr] = bgp.Draining
 			}
 		}
@@ -72,12 +72,12 @@ func (a *Announcer) announceRoutes(now time.Time) {
 	r.speaker.Announce(routes)
 }
 
-func (a *Announcer) logPreference(addr netip.Addr, before, now bgp.Preference, c vip.Coverage) {
+func (a *Announcer) logPreference(addr netip.Addr, before, after bgp.Preference, c vip.Coverage) {
 	switch {
-	case now == before:
-	case now == bgp.Backup:
+	case after == before:
+	case after == bgp.Backup:
 		a.log.Warn("BGP: no server behind the address is usable, so routers are asked to prefer other nodes", "address", addr.String())
-	case now == bgp.Normal:
+	case after == bgp.Normal:
 		a.log.Info("BGP: servers behind the address are usable again", "address", addr.String())
 	case len(c.Missing) > 0:
 		a.log.Warn("BGP: a service behind the address has no usable server, so routers are asked to prefer other nodes",
@@ -91,31 +91,31 @@ func (a *Announcer) exportSessions(p *control.Parcel) {
 		return
 	}
 	a.speaker.Store(nil)
-	var passed []bgp.Handover
+	var sessions []bgp.Handover
 	for _, session := range a.routes.speaker.HandOver() {
 		if p.Attach(session.File) {
-			passed = append(passed, session)
+			sessions = append(sessions, session)
 		}
 	}
 	a.routes = routes{}
-	p.Put("routes", passed)
+	p.Put("routes", sessions)
 }
 
 // importSessions takes over the predecessor's BGP sessions.
 func (a *Announcer) importSessions(from *control.Parcel) {
-	var passed []bgp.Handover
-	from.Get("routes", &passed)
-	files := from.Take(len(passed))
-	if len(files) < len(passed) {
+	var sessions []bgp.Handover
+	from.Get("routes", &sessions)
+	files := from.Take(len(sessions))
+	if len(files) < len(sessions) {
 		return
 	}
 	for i, fd := range files {
-		passed[i].File = os.NewFile(uintptr(fd), "bgp")
+		sessions[i].File = os.NewFile(uintptr(fd), "bgp")
 	}
-	a.routes.inherited, a.routes.preferences = passed, make(map[netip.Addr]*routePreference)
-	for _, p := range passed {
-		for addr, how := range p.Sent {
-			a.routes.preferences[addr] = &routePreference{current: how}
+	a.routes.inherited, a.routes.preferences = sessions, make(map[netip.Addr]*routePreference)
+	for _, session := range sessions {
+		for addr, sent := range session.Sent {
+			a.routes.preferences[addr] = &routePreference{current: sent}
 		}
 	}
 }
@@ -132,7 +132,7 @@ func (a *Announcer) configureBGP(wanted *config.BGP) {
 	if wanted != nil {
 		var err error
 		if o, err = speakerOptions(wanted); err != nil {
-			a.log.Error("BGP: cannot use the settings; what was announced before stays", "error", err)
+			a.log.Error("BGP: cannot use the settings; keeping the previous announcements", "error", err)
 			return
 		}
 		if r.speaker != nil && reflect.DeepEqual(o, r.options) {
@@ -152,18 +152,18 @@ func (a *Announcer) configureBGP(wanted *config.BGP) {
 	}
 }
 
-// bgpSessions returns the state of the sessions. It is safe from any goroutine.
+// bgpSessions returns the state of the sessions. It is safe on any goroutine.
 func (a *Announcer) bgpSessions() (all []admin.BGPSession) {
 	speaker := a.speaker.Load()
 	if speaker == nil {
 		return nil
 	}
-	for _, one := range speaker.States() {
-		session := admin.BGPSession{Peer: one.Peer.String(), AS: one.AS, Up: one.Up, Since: one.Since, Addresses: one.Routes, Error: one.Error}
-		if b := one.BFD; b != nil {
-			session.BFD = &admin.BFDSession{Up: b.Up, Multihop: b.Multihop, Since: b.Since, Failures: b.Failures, Error: b.Error}
+	for _, s := range speaker.States() {
+		out := admin.BGPSession{Peer: s.Peer.String(), AS: s.AS, Up: s.Up, Since: s.Since, Addresses: s.Routes, Error: s.Error}
+		if b := s.BFD; b != nil {
+			out.BFD = &admin.BFDSession{Up: b.Up, Multihop: b.Multihop, Since: b.Since, Failures: b.Failures, Error: b.Error}
 		}
-		all = append(all, session)
+		all = append(all, out)
 	}
 	return all
 }
@@ -192,7 +192,7 @@ func speakerOptions(c *config.BGP) (bgp.Options, error) {
 				return o, err
 			}
 			if len(password) == 0 || len(password) > bgp.MaxPassword {
-				return o, fmt.Errorf("%s has %d bytes, a password has from 1 to %d", p.PasswordFile, len(password), bgp.MaxPassword)
+				return o, fmt.Errorf("%s has %d bytes, but a password must have 1 to %d", p.PasswordFile, len(password), bgp.MaxPassword)
 			}
 			peer.Password = string(password)
 		}

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/weirlb/weir/config"
 	"github.com/weirlb/weir/internal/network/vip"
 	"github.com/weirlb/weir/server/internal/control"
 	"github.com/weirlb/weir/server/internal/plan"
@@ -24,7 +23,6 @@ const (
 // coverage measures which services behind the addresses this node can serve. Only the control goroutine uses it.
 type coverage struct {
 	plan     *plan.Plan // the source of groups and services
-	routes   *config.BGP
 	groups   []*addressGroup
 	services map[plan.ServiceKey]*service
 
@@ -39,60 +37,62 @@ type addressGroup struct {
 	coverage           vip.Coverage // as last measured
 }
 
-// setPlan finds the services behind the addresses. It reports whether the configuration has changed.
-func (c *coverage) setPlan(p *plan.Plan, routes *config.BGP) bool {
-	if p == c.plan && routes == c.routes {
+// setPlan finds the services behind the addresses. It reports whether the plan has changed.
+func (c *coverage) setPlan(p *plan.Plan) bool {
+	if p == c.plan {
 		return false
 	}
 	before := c.services
-	c.plan, c.routes, c.groups, c.services = p, routes, nil, make(map[plan.ServiceKey]*service)
+	c.plan, c.groups, c.services = p, nil, make(map[plan.ServiceKey]*service)
 	byEntrypoints := make(map[string]*addressGroup)
-	frontOf := func(addrs ...netip.Addr) *addressGroup {
-		names := slices.DeleteFunc(control.SortedKeys(p.Entrypoints), func(name string) bool { return !slices.ContainsFunc(addrs, p.Entrypoints[name].ListensAt) })
+	groupOf := func(addrs ...netip.Addr) *addressGroup {
+		names := slices.DeleteFunc(control.SortedKeys(p.Entrypoints), func(name string) bool {
+			return !slices.ContainsFunc(addrs, p.Entrypoints[name].ListensAt)
+		})
 		id := strings.Join(names, "\n")
 		if byEntrypoints[id] == nil {
-			f := new(addressGroup)
+			g := new(addressGroup)
 			for _, key := range p.ServicesOf(names) {
 				if c.services[key] == nil {
 					c.services[key] = cmp.Or(before[key], newService(key))
 				}
-				f.services = append(f.services, c.services[key])
+				g.services = append(g.services, c.services[key])
 			}
-			byEntrypoints[id], c.groups = f, append(c.groups, f)
+			byEntrypoints[id], c.groups = g, append(c.groups, g)
 		}
 		return byEntrypoints[id]
 	}
 	for _, a := range p.Addresses {
-		f := frontOf(append([]netip.Addr{a.IP}, a.Secondary...)...)
-		f.virtual = append(f.virtual, a.IP)
+		g := groupOf(append([]netip.Addr{a.IP}, a.Secondary...)...)
+		g.virtual = append(g.virtual, a.IP)
 	}
-	for _, addr := range plan.AnnouncedAddrs(routes) {
-		f := frontOf(addr)
-		f.announced = append(f.announced, addr)
+	for _, addr := range plan.AnnouncedAddrs(p.BGP) {
+		g := groupOf(addr)
+		g.announced = append(g.announced, addr)
 	}
 	return true
 }
 
 // measure checks all services, and starts the probes that q requests.
 func (c *coverage) measure(t *topology.Topology, q *vip.ProbeRequests, now time.Time) {
-	out := &vip.Services{ByAddress: make(map[netip.Addr]vip.Coverage), Announces: c.routes != nil}
+	out := &vip.Services{ByAddress: make(map[netip.Addr]vip.Coverage), Announces: c.plan.BGP != nil}
 	for key, s := range c.services {
 		s.pools = t.ServingPools(s.pools[:0], key)
 		s.updateState(now)
-		if since, asked := q.Requested[s.id]; asked && s.confirm(since, now) {
+		if since, ok := q.Requested[s.id]; ok && s.confirm(since, now) {
 			out.Reached = append(out.Reached, s.id)
 		}
 		proven, disputed := q.Disputed[s.id]
 		s.recheck(disputed && !proven, now)
 	}
 	slices.Sort(out.Reached)
-	for _, f := range c.groups {
-		f.measure(q, now)
-		for _, ip := range f.virtual {
-			out.ByAddress[ip] = f.coverage
+	for _, g := range c.groups {
+		g.measure(q, now)
+		for _, ip := range g.virtual {
+			out.ByAddress[ip] = g.coverage
 		}
-		if len(f.announced) > 0 {
-			out.Announced = append(out.Announced, f.coverage.Missing...)
+		if len(g.announced) > 0 {
+			out.Announced = append(out.Announced, g.coverage.Missing...)
 		}
 	}
 	if len(out.ByAddress) > 0 {
@@ -103,23 +103,23 @@ func (c *coverage) measure(t *topology.Topology, q *vip.ProbeRequests, now time.
 }
 
 // measure counts the served and missing services of the group.
-func (f *addressGroup) measure(q *vip.ProbeRequests, now time.Time) {
-	inUse, wanted := len(f.announced) > 0, time.Time{}
-	for _, ip := range f.virtual {
+func (g *addressGroup) measure(q *vip.ProbeRequests, now time.Time) {
+	inUse, wanted := len(g.announced) > 0, time.Time{}
+	for _, ip := range g.virtual {
 		inUse, wanted = inUse || q.Owned[ip], control.Later(wanted, q.Wanted[ip])
 	}
-	f.coverage = vip.Coverage{}
-	for _, s := range f.services {
+	g.coverage = vip.Coverage{}
+	for _, s := range g.services {
 		switch s.state {
 		case serviceServed:
-			if f.coverage.Served++; inUse {
+			if g.coverage.Served++; inUse {
 				s.ensureProbed(now)
 			}
-			if !wanted.IsZero() && !f.coverage.Confirmed && f.coverage.Served <= maxProbedAtOnce {
-				f.coverage.Confirmed = s.confirm(wanted, now)
+			if !wanted.IsZero() && !g.coverage.Confirmed && g.coverage.Served <= maxProbedAtOnce {
+				g.coverage.Confirmed = s.confirm(wanted, now)
 			}
 		case serviceMissing:
-			f.coverage.Missing = append(f.coverage.Missing, vip.Outage{ID: s.id, Name: s.name, Failed: s.failed})
+			g.coverage.Missing = append(g.coverage.Missing, vip.Outage{ID: s.id, Name: s.name, Failed: s.failed})
 		case serviceUndecided:
 		}
 	}
@@ -149,8 +149,7 @@ func checkedShare(t *topology.Topology) (share uint16, interval time.Duration) {
 
 // measureCoverage measures the services behind the addresses if that is due, or if the plan has changed.
 func (a *Announcer) measureCoverage(due bool, now time.Time) {
-	p := a.topology.Plan()
-	switch changed := a.coverage.setPlan(p, p.BGP); {
+	switch changed := a.coverage.setPlan(a.topology.Plan()); {
 	case changed || due && len(a.coverage.groups) > 0 && !a.loop.Phase().Replaced():
 		a.coverage.measure(a.topology, a.probeRequests(), now)
 	case due:

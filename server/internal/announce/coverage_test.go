@@ -92,7 +92,7 @@ bgp: { as: 64512, addresses: [ 192.0.2.10 ], peers: [ { address: "DOWN", as: 645
 	q := &vip.ProbeRequests{Requested: map[vip.ServiceID]time.Time{}}
 	measure := func() (c vip.Coverage, reached []vip.ServiceID) {
 		r.loop.Do(t.Context(), func() {
-			r.coverage.setPlan(r.topology.Plan(), r.topology.Plan().BGP)
+			r.coverage.setPlan(r.topology.Plan())
 			r.coverage.measure(r.topology, q, time.Now())
 			c, reached = r.coverage.groups[0].coverage, r.coverage.measured.Reached
 		})
@@ -122,8 +122,8 @@ bgp: { as: 64512, addresses: [ 192.0.2.10 ], peers: [ { address: "DOWN", as: 645
 	weirtest.Eventually(t, time.Minute, func() bool { _, reached := measure(); return slices.Equal(reached, want) }, "new probes confirm the services that work")
 }
 
-// TestFitnessDuringAnUpgrade checks that a new process reports what its predecessor would, until it serves.
-func TestFitnessDuringAnUpgrade(t *testing.T) {
+// TestEligibilityDuringAnUpgrade checks that a new process reports what its predecessor would, until it serves.
+func TestEligibilityDuringAnUpgrade(t *testing.T) {
 	for _, obstacle := range []string{"", "this node is starting"} {
 		s := newAnnouncer(true)
 		s.coverage.measured = new(vip.Services)

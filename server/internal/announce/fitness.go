@@ -30,13 +30,13 @@ func (a *Announcer) ineligibleReason() string {
 
 // updateEligibility publishes whether this node may own addresses, and what it can serve.
 func (a *Announcer) updateEligibility() {
-	f := vip.Eligibility{Reason: a.ineligibleReason()}
-	f.Ready = f.Reason == ""
+	e := vip.Eligibility{Reason: a.ineligibleReason()}
+	e.Ready = e.Reason == ""
 	if a.loop.Phase().Serves() {
-		f.Services = a.coverage.measured
+		e.Services = a.coverage.measured
 	}
-	if last := a.virtual.eligibility.published.Load(); last == nil || *last != f {
-		a.virtual.eligibility.published.Store(&f)
+	if last := a.virtual.eligibility.published.Load(); last == nil || *last != e {
+		a.virtual.eligibility.published.Store(&e)
 	}
 }
 
@@ -47,26 +47,26 @@ type eligibility struct {
 }
 
 // load returns the published eligibility, unless an event loop is stalled. It is safe on any goroutine.
-func (f *eligibility) load() vip.Eligibility {
-	fit := *f.published.Load()
-	for i := range f.pinged {
-		if since := f.pinged[i].Load(); since != 0 && time.Now().UnixNano()-since > int64(loopStall) {
-			fit.Ready, fit.Reason = false, "an event loop does not respond"
+func (e *eligibility) load() vip.Eligibility {
+	current := *e.published.Load()
+	for i := range e.pinged {
+		if since := e.pinged[i].Load(); since != 0 && time.Now().UnixNano()-since > int64(loopStall) {
+			current.Ready, current.Reason = false, "an event loop does not respond"
 		}
 	}
-	return fit
+	return current
 }
 
 // watchLoops checks that each event loop responds, until the server ends. Only the first call has an effect.
-func (f *eligibility) watchLoops(loop *control.Loop, loops []*eventloop.Loop) {
-	if f.pinged != nil {
+func (e *eligibility) watchLoops(loop *control.Loop, loops []*eventloop.Loop) {
+	if e.pinged != nil {
 		return
 	}
-	f.pinged = make([]atomic.Int64, len(loops))
+	e.pinged = make([]atomic.Int64, len(loops))
 	loop.Every(loopCheckInterval, func(now time.Time) {
 		for i, l := range loops {
-			if f.pinged[i].CompareAndSwap(0, now.UnixNano()) && l.Post(func() { f.pinged[i].Store(0) }) != nil {
-				f.pinged[i].Store(0) // the event loop has ended with the server
+			if e.pinged[i].CompareAndSwap(0, now.UnixNano()) && l.Post(func() { e.pinged[i].Store(0) }) != nil {
+				e.pinged[i].Store(0) // the event loop has ended with the server
 			}
 		}
 	})

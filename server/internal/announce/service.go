@@ -134,11 +134,12 @@ func (s *service) confirm(since, now time.Time) bool {
 	}
 	var candidates []*topology.Backend
 	for p, b := range s.servers() {
+		checked := b.Checker() != nil
 		switch {
 		case !s.usable(p, b):
-		case b.Checker() == nil && !s.connectable(p):
+		case !checked && !s.connectable(p):
 			return true
-		case b.RespondedSince(since) && (b.Checker() != nil || b.RespondedSince(now.Add(-topology.ConnectProbeTimeout))):
+		case b.RespondedSince(since) && (checked || b.RespondedSince(now.Add(-topology.ConnectProbeTimeout))):
 			if s.mayProbe(vip.ProbeInterval, now) {
 				b.ProbeNow()
 			}

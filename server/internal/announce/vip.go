@@ -10,6 +10,7 @@ import (
 
 	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/cluster"
+	"github.com/weirlb/weir/internal/backoff"
 	"github.com/weirlb/weir/internal/network/vip"
 	"github.com/weirlb/weir/server/internal/node"
 	"github.com/weirlb/weir/server/internal/plan"
@@ -51,28 +52,27 @@ func (v *virtualIPs) inherit(h addressHandover) {
 
 // updateManager gives the manager the virtual IPs of the active plan. With BGP alone, the manager has no addresses and only compares the services with the other nodes.
 func (a *Announcer) updateManager() {
-	v, node := &a.virtual, a.node.Current()
-	if node == nil {
+	v, self := &a.virtual, a.node.Current()
+	if self == nil {
 		return
 	}
 	m := a.manager.Load()
 	if m == nil && len(a.coverage.groups) > 0 {
-		m, v.plan = a.newManager(node), nil
+		m, v.plan = a.newManager(self), nil
 		a.manager.Store(m)
 	}
 	if m != nil && v.plan != a.topology.Plan() {
 		v.plan = a.topology.Plan()
-		m.SetWitnesses(a.topology.Plan().Witnesses)
-		m.Set(a.topology.Plan().Addresses, v.left, v.inherited.States)
+		m.SetWitnesses(v.plan.Witnesses)
+		m.Set(v.plan.Addresses, v.left, v.inherited.States)
 	}
 	v.left = false
 }
 
 func (a *Announcer) newManager(self *node.Member) *vip.Manager {
-	fit := &a.virtual.eligibility
-	fit.watchLoops(a.loop, a.topology.Engine().EventLoops())
+	a.virtual.eligibility.watchLoops(a.loop, a.topology.Engine().EventLoops())
 	return vip.New(vip.Options{
-		Self: self.Name, Addr: self.Addr().Addr(), Eligibility: fit.load, Event: a.logEvent, Log: a.log, Inherited: a.virtual.inherited.Assignments,
+		Self: self.Name, Addr: self.Addr().Addr(), Eligibility: a.virtual.eligibility.load, Event: a.logEvent, Log: a.log, Inherited: a.virtual.inherited.Assignments,
 		LostNodes: func() (all []netip.Addr) {
 			members, _ := self.Members()
 			for _, m := range members {
@@ -84,30 +84,28 @@ func (a *Announcer) newManager(self *node.Member) *vip.Manager {
 		},
 		Send: func(message []byte) {
 			if err := self.Signal(message); err != nil {
-				a.log.Error("cannot tell the other nodes which virtual addresses this one has", "error", err)
+				a.log.Error("cannot send the virtual IP heartbeat to the other nodes", "error", err)
 			}
 		},
 	})
 }
 
-// receiveStanding handles what another node says about the virtual addresses.
-func (a *Announcer) receiveStanding(from string, standing []byte) {
+// receiveHeartbeat passes another node's heartbeat to the manager. It is safe on any goroutine.
+func (a *Announcer) receiveHeartbeat(from string, data []byte) {
 	if m := a.manager.Load(); m != nil {
-		m.Receive(from, standing)
+		m.Receive(from, data)
 	}
 }
 
-// releaseAddresses removes the virtual addresses from this host.
-func (a *Announcer) releaseAddresses() {
-	if m := a.manager.Swap(nil); m != nil {
+// stopManager stops the manager. If the node leaves the cluster, its virtual IPs are removed from this host. Otherwise they stay for the successor, or for this process if the upgrade fails.
+func (a *Announcer) stopManager(leave bool) {
+	if !leave {
+		a.virtual.inherit(a.addressHandover())
+	}
+	switch m := a.manager.Swap(nil); {
+	case m != nil && leave:
 		m.Close()
-	}
-}
-
-// leaveAddresses leaves them to the process that replaces this one, or to this one again if that fails.
-func (a *Announcer) leaveAddresses() {
-	a.virtual.inherit(a.addressHandover())
-	if m := a.manager.Swap(nil); m != nil {
+	case m != nil:
 		m.Detach()
 	}
 }
@@ -117,9 +115,9 @@ func (a *Announcer) AwaitsMove(now time.Time) bool {
 	return a.OwnsAddress() && now.Sub(a.loop.Phase().StopAt) < addressMoveLimit
 }
 
-// logEvent logs what has happened to a virtual address.
+// logEvent writes an event of a virtual IP to the log and to the events.
 func (a *Announcer) logEvent(e vip.Event) {
-	log, text := a.log.With("address", e.IP.String()), "virtual address "+e.IP.String()
+	log, text := a.log.With("address", e.IP.String()), "virtual IP "+e.IP.String()
 	if e.Node != "" {
 		log = log.With("node", e.Node)
 	}
@@ -129,27 +127,27 @@ func (a *Announcer) logEvent(e vip.Event) {
 	switch e.Kind {
 	case vip.Taken:
 		a.virtual.taken.Add(1)
-		log.Info("virtual address is on this node now")
+		log.Info("virtual IP is on this node now")
 		text += " is on this node now"
 	case vip.Moving:
-		log.Info("virtual address moves to another node")
-		text += " moves to " + e.Node
+		log.Info("virtual IP is moving to another node")
+		text += " is moving to " + e.Node
 	case vip.Released:
-		log.Info("virtual address is no longer on this node")
+		log.Info("virtual IP is no longer on this node")
 		text += " is no longer on this node"
 	case vip.Yielded:
-		log.Warn("virtual address is no longer on this node")
+		log.Warn("virtual IP is no longer on this node")
 		text += " is no longer on this node"
 	case vip.Duplicate:
-		log.Error("virtual address is in use by a host outside the cluster; remove it there")
-		text += " is in use twice"
+		log.Error("virtual IP is in use by a host outside the cluster; remove it there")
+		text += " is also in use by another host"
 	case vip.InUse:
-		log.Warn("virtual address is on no node")
-		text += " is on no node"
+		log.Warn("virtual IP is not on any node")
+		text += " is not on any node"
 	case vip.Blocked:
-		log.Warn("connections through virtual address have ended: the network drops their packets when the node that has the address now sends them on; " +
-			"allow its network port to use all source addresses")
-		text += ": connections have ended with its move"
+		log.Warn("connections to the virtual IP have ended, because the network drops the packets that its new owner " +
+			"forwards; allow all source addresses on that node's network port")
+		text += ": connections ended when it moved"
 	}
 	if e.Reason != "" {
 		text += ": " + e.Reason
@@ -157,7 +155,7 @@ func (a *Announcer) logEvent(e vip.Event) {
 	a.loop.Events.Info(admin.Event{Kind: "cluster", Text: text})
 }
 
-// addAddresses adds the virtual addresses to the state of the cluster.
+// addAddresses adds the virtual IPs to the state of the cluster.
 func (a *Announcer) addAddresses(out *admin.Cluster) {
 	m := a.manager.Load()
 	if m == nil {
@@ -165,12 +163,14 @@ func (a *Announcer) addAddresses(out *admin.Cluster) {
 	}
 	out.VirtualAddressesTaken = a.virtual.taken.Load()
 	for _, p := range m.Assignments() {
-		out.VirtualAddresses = append(out.VirtualAddresses, admin.VirtualAddress{Address: p.IP.String(), Node: p.Node, Since: p.Since})
+		address := admin.VirtualAddress{Address: p.IP.String(), Since: p.Since}
 		for i := range out.Members {
 			if out.Members[i].Name == p.Node {
-				out.Members[i].Addresses = append(out.Members[i].Addresses, admin.VirtualAddress{Address: p.IP.String(), Since: p.Since})
+				out.Members[i].Addresses = append(out.Members[i].Addresses, address)
 			}
 		}
+		address.Node = p.Node
+		out.VirtualAddresses = append(out.VirtualAddresses, address)
 	}
 }
 
@@ -182,28 +182,22 @@ func (a *Announcer) MoveAddress(ctx context.Context, o admin.Move) error {
 	case err != nil:
 		return fmt.Errorf("%w: %q is not an IP address", admin.ErrInvalid, o.Address)
 	case m == nil || len(a.topology.View().Plan.Addresses) == 0:
-		return fmt.Errorf("%w: this weir has no virtual addresses", admin.ErrNoSuch)
+		return fmt.Errorf("%w: no virtual IPs are configured", admin.ErrNoSuch)
 	}
 	ip = ip.Unmap()
-	isThere := func() bool {
-		return slices.ContainsFunc(m.Assignments(), func(p vip.Assignment) bool { return p.IP == ip && p.Node == o.Node })
-	}
-	if isThere() {
+	moved := func(p vip.Assignment) bool { return p.IP == ip && p.Node == o.Node }
+	if slices.ContainsFunc(m.Assignments(), moved) {
 		return nil
 	}
 	if err := m.Move(ip, o.Node); err != nil {
 		return fmt.Errorf("%w: %w", admin.ErrInvalid, err)
 	}
-	a.log.Info("operator order", "what", "move virtual address "+ip.String()+" to "+o.Node, "by", o.By)
+	a.log.Info("operator order", "what", "move virtual IP "+ip.String()+" to "+o.Node, "by", o.By)
 	ctx, cancel := context.WithTimeout(ctx, addressMoveLimit)
 	defer cancel()
-	look := time.NewTicker(20 * time.Millisecond)
-	defer look.Stop()
-	for !isThere() {
-		select {
-		case <-look.C:
-		case <-ctx.Done():
-			return fmt.Errorf("%s has not taken %s: see its log", o.Node, ip)
+	for !slices.ContainsFunc(m.Assignments(), moved) {
+		if backoff.Sleep(ctx, node.AckPoll) != nil {
+			return fmt.Errorf("%s has not taken over %s; see that node's log", o.Node, ip)
 		}
 	}
 	return nil

@@ -25,8 +25,7 @@ import (
 	"github.com/weirlb/weir/upstream"
 )
 
-// Forwarder tells the kernel what to forward. The entrypoints listen all the same: they get connections that the kernel does not take,
-// because no backend is usable or the rules cannot be loaded.
+// Forwarder keeps the kernel's forwarding rules up to date. The entrypoints still listen: they get the connections that the kernel does not take, because no backend is usable or the rules cannot be loaded. Only the control goroutine may call its methods, unless a method says otherwise.
 type Forwarder struct {
 	control.Stateless // the rules and the connections stay in the kernel
 	loop              *control.Loop
@@ -34,32 +33,23 @@ type Forwarder struct {
 	topology          *topology.Topology
 	node              *node.Node
 	table             string                        // name of the nftables table
-	kernelFlows       atomic.Pointer[nat.Forwarder] // the forwarder, for other goroutines
-	logged            *plan.Plan                    // the last plan whose routing problems were logged
+	nat               atomic.Pointer[nat.Forwarder] // nil until it is needed
 
-	forwarder *nat.Forwarder // nil = not needed so far
-	applied   ruleInputs
-	ending    []kernelFlows // once new clients get other servers
-	counters  map[route]*counters
-	records   *accesslog.Buffer // for records of all accounts; nil = not needed so far
-	shares    shares
-	routing   clientRouting
-	changed   atomic.Bool // the connections of a server have changed so much that its share may
-	adjust    *time.Timer // sets changed; nil = not needed so far
+	applied  ruleInputs
+	ending   []func() // end flows in the next Reconcile, once new clients get other servers
+	counters map[route]*counters
+	records  *accesslog.Buffer // shared by all counters
+	shares   shares
+	routing  clientRouting
+	changed  atomic.Bool // the servers' shares may need to change
+	adjust   *time.Timer // sets changed; nil until it is needed
 }
 
-// kernelFlows are what the kernel forwards from an entrypoint to a server.
-type kernelFlows struct {
-	entrypoint string
-	server     netip.AddrPort
-	end        func(f *nat.Forwarder, service string, server netip.AddrPort)
-}
-
-// ruleInputs changes when the kernel has to be told something.
+// ruleInputs changes whenever the rules may have to change.
 type ruleInputs struct {
 	plan     *plan.Plan
-	updates  uint64 // of the pools
-	closed   int    // entrypoints that a stop has closed
+	updates  uint64 // sum of Pool.Updates
+	closed   int    // number of entrypoints that the shutdown has closed
 	replaced bool
 }
 
@@ -81,13 +71,14 @@ func TableName(paths []string, cfg *config.Config) string {
 // New returns a forwarder that creates its nftables table only when an entrypoint needs it.
 func New(loop *control.Loop, t *topology.Topology, n *node.Node, table string) *Forwarder {
 	k := &Forwarder{loop: loop, log: loop.Log, topology: t, node: n, table: table}
+	k.shares = shares{full: make(map[*upstream.Backend]bool), pools: make(map[*topology.Pool]*poolShares)}
 	n.Subscribe(node.Subscriber{Datagram: k.receivePins})
 	return k
 }
 
 // Report implements status.Reporter.
 func (k *Forwarder) Report(out *admin.State, v *topology.View, _ admin.Part) {
-	if f := k.kernelFlows.Load(); f != nil {
+	if f := k.nat.Load(); f != nil {
 		for _, name := range control.SortedKeys(v.Entrypoints) {
 			if problem := f.FirewallProblem(name); problem != "" {
 				out.Forwarding = append(out.Forwarding, problem)
@@ -96,105 +87,102 @@ func (k *Forwarder) Report(out *admin.State, v *topology.View, _ admin.Part) {
 	}
 }
 
+// poolOf returns the pool to which the kernel forwards an entrypoint's clients, or nil.
+func (k *Forwarder) poolOf(entrypoint string) *topology.Pool {
+	if p := k.topology.Plan().Entrypoints[entrypoint].Kernel; p != nil {
+		return k.topology.Pool(p.Service)
+	}
+	return nil
+}
+
 // Reconcile implements control.Reconciler. It updates the kernel's rules if something has changed.
 func (k *Forwarder) Reconcile(time.Time) (next time.Time) {
-	k.routeReplies()
-	now := ruleInputs{plan: k.topology.Plan(), replaced: k.loop.Phase().Replaced()}
-	for name, p := range k.topology.Plan().Entrypoints {
+	k.updateRouting()
+	inputs := ruleInputs{plan: k.topology.Plan(), replaced: k.loop.Phase().Replaced()}
+	for name := range inputs.plan.Entrypoints {
 		e := k.topology.Entrypoint(name)
 		if e != nil && e.Closed() {
-			now.closed++
+			inputs.closed++
 		}
-		if p.Kernel != nil && e != nil && k.topology.Pool(p.Kernel.Service) != nil {
-			now.updates += k.topology.Pool(p.Kernel.Service).Updates()
+		if pool := k.poolOf(name); e != nil && pool != nil {
+			inputs.updates += pool.Updates()
 		}
 	}
-
-	if k.changed.Swap(false) || now != k.applied {
-		k.updateRules(now)
+	if k.changed.Swap(false) || inputs != k.applied {
+		k.updateRules(inputs)
 	}
-	for _, f := range k.ending {
-		f.end(k.forwarder, f.entrypoint, f.server)
+	for _, end := range k.ending {
+		end()
 	}
 	k.ending = nil
 	return next
 }
 
-func (k *Forwarder) updateRules(now ruleInputs) {
+func (k *Forwarder) updateRules(inputs ruleInputs) {
 	services, first := k.services(time.Now()), k.applied == ruleInputs{}
-	if k.forwarder == nil {
-
+	f := k.nat.Load()
+	if f == nil {
 		if len(services) == 0 && (!first || !nat.TableExists(k.table)) {
-			k.applied = now
+			k.applied = inputs
 			return
 		}
-		k.forwarder = nat.New(k.table, k.log)
-		k.forwarder.SetCounters(k.updateCounters(), k.nearsLimit())
-		k.forwarder.SetHooks(k.hooks())
-		k.forwarder.SetFlush(func() { k.records.Flush() })
-		k.kernelFlows.Store(k.forwarder)
-		k.loop.Go(func() { k.forwarder.Run(k.loop.Context()) })
+		f, k.records = nat.New(k.table, k.log), k.topology.AccessLog().NewBuffer()
+		f.SetCounters(k.updateCounters(), k.nearsLimit())
+		f.SetHooks(k.hooks())
+		f.SetFlush(func() { k.records.Flush() })
+		k.nat.Store(f)
+		k.loop.Go(func() { f.Run(k.loop.Context()) })
 	}
 	if first && !k.knowsServers() {
-		k.forwarder.StartProbing(services)
-		return // the rules of the process before know more
+		f.StartProbing(services)
+		return // keep the previous process's rules, which are based on more knowledge
 	}
-	k.applied = now
-	if now.replaced {
-		k.forwarder.Suspend()
+	k.applied = inputs
+	if inputs.replaced {
+		f.Suspend()
 		return
 	}
-	k.forwarder.SetCounters(k.updateCounters(), k.nearsLimit())
-	k.forwarder.SetRollbackDeadline(k.topology.TrialEnd())
-	k.forwarder.Set(services)
+	f.SetCounters(k.updateCounters(), k.nearsLimit())
+	f.SetRollbackDeadline(k.topology.TrialEnd())
+	f.Set(services)
 	k.countUnseen()
 }
 
 // knowsServers reports whether this process serves, and has discovered and probed the servers of the kernel's services.
 func (k *Forwarder) knowsServers() bool {
-	if p := k.loop.Phase(); p.Startup == control.Waiting || !p.Serves() {
-		return false
-	}
-	for _, p := range k.topology.Plan().Entrypoints {
-		if p.Kernel == nil || k.topology.Pool(p.Kernel.Service) == nil {
-			continue
-		}
-		for _, b := range k.topology.Pool(p.Kernel.Service).Backends() {
-			if b.Live().Status().Unproven {
-				return false
-			}
+	unproven := func(b *topology.Backend) bool { return b.Live().Status().Unproven }
+	for name := range k.topology.Plan().Entrypoints {
+		if pool := k.poolOf(name); pool != nil && slices.ContainsFunc(pool.Backends(), unproven) {
+			return false
 		}
 	}
-	return true
+	return k.loop.Phase().Startup != control.Waiting && k.loop.Phase().Serves()
 }
 
-// services returns what the kernel is to forward.
+// services returns what the kernel must forward, and schedules the next adjustment of the shares.
 func (k *Forwarder) services(now time.Time) (all []nat.Service) {
-	if k.shares.full == nil {
-		k.shares = shares{full: make(map[*upstream.Backend]bool), pools: make(map[*topology.Pool]*poolShares)}
-	}
-	changes := false
+	dynamic := false
 	for name, e := range k.topology.Entrypoints() {
-		p := k.topology.Plan().Entrypoints[name]
-		if p.Kernel == nil || k.topology.Pool(p.Kernel.Service) == nil {
+		p, pool := k.topology.Plan().Entrypoints[name], k.poolOf(name)
+		if pool == nil {
 			continue
 		}
-		pool := k.topology.Pool(p.Kernel.Service)
 		service := nat.Service{
-			Name: name, Network: p.Network(), Grace: p.Grace, Hash: hashOf(pool.Options()), KeepClient: p.Kernel.KeepClient,
-			KeepPort: pool.Options().KeepPort, Direct: p.Kernel.Direct, NoEvents: p.Kernel.NoEvents, Floating: k.topology.Plan().SharesAddress(p),
+			Name: name, Network: p.Network(), Grace: p.Grace, Hash: hashOf(pool.Options()),
+			KeepClient: p.Kernel.KeepClient, KeepPort: pool.Options().KeepPort, Direct: p.Kernel.Direct,
+			NoEvents: p.Kernel.NoEvents, Floating: k.topology.Plan().SharesAddress(p),
 		}
 		if !p.Kernel.Former {
 			service.Targets = k.shares.targets(pool, now)
-			changes = changes || isDynamic(pool)
+			dynamic = dynamic || isDynamic(pool)
 		}
 		if service.Floating && service.KeepClient {
 			service.Nominal = nominalTargets(pool)
 		}
 		for _, b := range pool.Backends() {
-			if keepsFlows(p.UDP != nil, b.Live().Status()) {
+			if status := b.Live().Status(); keepsFlows(p.UDP != nil, status) {
 				service.Inactive = append(service.Inactive, b.Live().Addr())
-				if b.Live().Status().Health == upstream.Down || b.Live().Status().Ejected() {
+				if status.Health == upstream.Down || status.Ejected() {
 					service.Down = append(service.Down, b.Live().Addr())
 				}
 			}
@@ -204,8 +192,11 @@ func (k *Forwarder) services(now time.Time) (all []nat.Service) {
 		}
 		all = append(all, service)
 	}
-	if changes {
-		k.reviewSharesLater()
+	switch {
+	case dynamic && k.adjust == nil:
+		k.adjust = time.AfterFunc(adjustInterval, k.reviewShares)
+	case dynamic:
+		k.adjust.Reset(adjustInterval)
 	}
 	return all
 }
@@ -228,15 +219,7 @@ func nominalTargets(p *topology.Pool) (all []nat.Target) {
 	return all
 }
 
-// reviewSharesLater makes the shares of servers follow their connections.
-func (k *Forwarder) reviewSharesLater() {
-	if k.adjust == nil {
-		k.adjust = time.AfterFunc(adjustInterval, k.reviewShares)
-		return
-	}
-	k.adjust.Reset(adjustInterval)
-}
-
+// reviewShares makes the next Reconcile compute the shares again. It is safe on any goroutine.
 func (k *Forwarder) reviewShares() {
 	k.changed.Store(true)
 	k.loop.Wake()
@@ -268,50 +251,49 @@ func hashOf(o upstream.Options) nat.Hash {
 
 // EndFlows implements topology.Offload.
 func (k *Forwarder) EndFlows(match topology.FlowFilter, reason accesslog.Reason, deadline time.Time) (cancel func()) {
-	// The flows end in the next Reconcile, once new clients get other servers.
-	schedule := func(end func(f *nat.Forwarder, service string, server netip.AddrPort)) {
-		for r, a := range k.counters {
+	schedule := func(end func(route)) {
+		for r, c := range k.counters {
 			if match(r.entrypoint, r.backend) && (deadline.IsZero() || !r.udp) {
-				a.ended.Store(uint32(reason))
-				k.ending = append(k.ending, kernelFlows{r.entrypoint, r.backend.Addr(), end})
+				c.ended.Store(uint32(reason))
+				k.ending = append(k.ending, func() { end(r) })
 			}
 		}
 	}
 	if deadline.IsZero() {
-		schedule((*nat.Forwarder).EndFlows)
+		schedule(func(r route) { k.nat.Load().EndFlows(r.entrypoint, r.backend.Addr()) })
 		return func() {}
 	}
-	endBy := func(until time.Time) {
-		schedule(func(f *nat.Forwarder, service string, server netip.AddrPort) { f.Drain(service, server, until) })
+	drain := func(until time.Time) {
+		schedule(func(r route) { k.nat.Load().Drain(r.entrypoint, r.backend.Addr(), until) })
 	}
-	endBy(deadline)
-	return func() { endBy(time.Time{}) }
+	drain(deadline)
+	return func() { drain(time.Time{}) }
 }
 
 // Flows returns the number of forwarded connections that a shutdown has to wait for.
 func (k *Forwarder) Flows() int64 {
-	if k.forwarder == nil || !k.loop.Phase().Serves() {
-		return 0
+	if f := k.nat.Load(); f != nil && k.loop.Phase().Serves() {
+		return int64(f.Connections())
 	}
-	return int64(k.forwarder.Connections())
+	return 0
 }
 
 // AllConnections returns the number of relayed and forwarded connections, for the log. It is slow: it lists the flows.
 func (k *Forwarder) AllConnections() int64 {
-	if k.forwarder == nil || !k.loop.Phase().Serves() {
-		return k.topology.OpenConnections()
+	n := k.topology.OpenConnections()
+	if f := k.nat.Load(); f != nil && k.loop.Phase().Serves() {
+		n += int64(f.CountConnections())
 	}
-	return k.topology.OpenConnections() + int64(k.forwarder.CountConnections())
+	return n
 }
 
 // Close removes the rules, unless another process serves the clients.
 func (k *Forwarder) Close() {
 	k.routing.close(k.log)
-	if k.forwarder == nil || !k.loop.Phase().Serves() {
-		return
-	}
-	if err := k.forwarder.Remove(); err != nil {
-		k.log.Error("cannot remove the rules of nftables", "error", err)
+	if f := k.nat.Load(); f != nil && k.loop.Phase().Serves() {
+		if err := f.Remove(); err != nil {
+			k.log.Error("cannot remove the nftables rules", "error", err)
+		}
 	}
 }
 
@@ -346,7 +328,7 @@ func (k *Forwarder) receivePins(b []byte) bool {
 	if !nat.IsPinMessage(b) {
 		return false
 	}
-	if f := k.kernelFlows.Load(); f != nil {
+	if f := k.nat.Load(); f != nil {
 		if err := f.ReceivePins(b); err != nil {
 			k.log.Debug("cluster: invalid message about flows", "error", err)
 		}

@@ -1,11 +1,11 @@
 package kernel
 
 import (
-	"context"
 	"log/slog"
 	"sync"
 	"time"
 
+	"github.com/weirlb/weir/internal/backoff"
 	"github.com/weirlb/weir/internal/network/nat"
 	"github.com/weirlb/weir/server/internal/plan"
 	"github.com/weirlb/weir/server/internal/system"
@@ -20,7 +20,8 @@ const (
 
 // clientRouting maintains the policy routing that the relay needs to connect from clients' addresses. Entrypoints with kernel forwarding need it too, because the relay takes the connections that the kernel does not.
 type clientRouting struct {
-	begun, watched bool // control goroutine only
+	plan    *plan.Plan // the last plan that updateRouting saw; control goroutine only
+	watched bool       // maintain runs in the background; control goroutine only
 
 	mu      sync.Mutex
 	need    routingNeed // written by the control goroutine
@@ -102,45 +103,35 @@ func (c *clientRouting) close(log *slog.Logger) {
 	}
 }
 
-// routeReplies makes the routing follow the active plan.
-func (k *Forwarder) routeReplies() {
-	c := &k.routing
-	c.set(routingNeedOf(k.topology.Plan()))
-	if k.logged != k.topology.Plan() {
-		k.logged = k.topology.Plan()
-		k.logClientAddress()
-	}
-	if !c.begun && !c.need.wanted {
-		c.remove(k.log) // what a killed process has left
-	}
-	if c.begun = true; c.watched || !c.need.wanted {
+// updateRouting makes the routing follow the active plan.
+func (k *Forwarder) updateRouting() {
+	c, p := &k.routing, k.topology.Plan()
+	c.set(routingNeedOf(p)) // also undoes Prepare for a plan that was rolled back
+	if p == c.plan {
 		return
 	}
-	c.watched = true
-	inUse := k.topology.Engine().UsesClientAddresses
-	k.loop.Go(func() { c.watch(k.loop.Context(), inUse, k.log) })
-}
-
-func (c *clientRouting) watch(ctx context.Context, inUse func() bool, log *slog.Logger) {
-	for pause := routingCheckInterval; ; pause = c.maintain(inUse, log) {
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(pause):
-		}
+	if c.plan == nil && !c.need.wanted {
+		c.remove(k.log) // a killed process may have left rules
 	}
-}
-
-// logClientAddress logs what keeps servers from seeing the addresses of clients.
-func (k *Forwarder) logClientAddress() {
-	c := &k.routing
+	c.plan = p
+	if !c.need.wanted {
+		return
+	}
 	c.mu.Lock()
 	failure := c.failure
 	c.mu.Unlock()
-	if !c.need.wanted || failure == nil {
-		return
+	if failure != nil {
+		for _, f := range system.ManualRoutingFindings() {
+			k.log.Error(f.Text, "mend", f.Mend, "error", failure)
+		}
 	}
-	for _, f := range system.ManualRoutingFindings() {
-		k.log.Error(f.Text, "mend", f.Mend, "error", failure)
+	if !c.watched {
+		c.watched = true
+		inUse := k.topology.Engine().UsesClientAddresses
+		k.loop.Go(func() {
+			for delay := routingCheckInterval; backoff.Sleep(k.loop.Context(), delay) == nil; {
+				delay = c.maintain(inUse, k.log)
+			}
+		})
 	}
 }

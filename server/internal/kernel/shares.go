@@ -30,7 +30,8 @@ type poolShares struct {
 
 // isDynamic reports whether a pool's shares depend on its open connections.
 func isDynamic(p *topology.Pool) bool {
-	return followsConnections(p.Options().Strategy) || slices.ContainsFunc(p.Backends(), func(b *topology.Backend) bool { return b.Live().Endpoint().MaxConnections > 0 })
+	limited := func(b *topology.Backend) bool { return b.Live().Endpoint().MaxConnections > 0 }
+	return followsConnections(p.Options().Strategy) || slices.ContainsFunc(p.Backends(), limited)
 }
 
 func followsConnections(s upstream.Strategy) bool {
@@ -42,7 +43,8 @@ func (k *shares) targets(p *topology.Pool, now time.Time) (all []nat.Target) {
 	var active []int64
 	for _, b := range p.Live().InUse() {
 		if !k.isFull(b.Backend) {
-			all, active = append(all, nat.Target{Addr: b.Backend.Addr(), Weight: b.Weight}), append(active, b.Backend.Active())
+			all = append(all, nat.Target{Addr: b.Backend.Addr(), Weight: b.Weight})
+			active = append(active, b.Backend.Active())
 		}
 	}
 	if !followsConnections(p.Options().Strategy) || len(all) < 2 {
@@ -54,27 +56,26 @@ func (k *shares) targets(p *topology.Pool, now time.Time) (all []nat.Target) {
 		k.pools[p] = s
 	}
 	s.measure(p, now)
-	shares := evenOut(all, active, s.rate*2*adjustInterval.Seconds())
-	if !similar(shares, s.last) {
-		s.last = shares
+	if next := evenOut(all, active, s.rate*2*adjustInterval.Seconds()); !similar(next, s.last) {
+		s.last = next
 	}
 	return s.last
 }
 
 // measure updates the rate of new connections.
 func (s *poolShares) measure(p *topology.Pool, now time.Time) {
-	passed := now.Sub(s.at)
-	if passed < adjustInterval/2 {
+	elapsed := now.Sub(s.at)
+	if elapsed < adjustInterval/2 {
 		return
 	}
-	begun := uint64(0)
+	total := uint64(0)
 	for _, b := range p.Backends() {
-		begun += b.Live().Stats().Connections
+		total += b.Live().Stats().Connections
 	}
-	if s.total > 0 && begun >= s.total {
-		s.rate = float64(begun-s.total) / passed.Seconds()
+	if s.total > 0 && total >= s.total {
+		s.rate = float64(total-s.total) / elapsed.Seconds()
 	}
-	s.at, s.total = now, begun
+	s.at, s.total = now, total
 }
 
 // reserve is how far below its limit a server stops getting connections from the kernel, because the process learns of them with a delay. The relay fills the rest exactly.
@@ -119,7 +120,7 @@ func (k *shares) isFull(b *upstream.Backend) bool {
 const precision = 20
 
 // evenOut returns the shares that equalize the servers' connections relative to their weights. arriving is the number of connections expected until the next adjustment. It is raised to half of the open connections, so that a burst does not go to one server.
-func evenOut(all []nat.Target, active []int64, arriving float64) (shares []nat.Target) {
+func evenOut(all []nat.Target, active []int64, arriving float64) (targets []nat.Target) {
 	order := make([]int, len(all))
 	open := 0.0
 	for i, n := range active {
@@ -137,14 +138,15 @@ func evenOut(all []nat.Target, active []int64, arriving float64) (shares []nat.T
 		}
 	}
 	for i, t := range all {
-		if t.Weight = int(math.Round(precision * (level*float64(t.Weight) - float64(active[i])) / arriving)); t.Weight > 0 {
-			shares = append(shares, t)
+		t.Weight = int(math.Round(precision * (level*float64(t.Weight) - float64(active[i])) / arriving))
+		if t.Weight > 0 {
+			targets = append(targets, t)
 		}
 	}
-	if len(shares) == 0 { // too many servers for the precision
+	if len(targets) == 0 { // too many servers for the precision
 		return all
 	}
-	return shares
+	return targets
 }
 
 // similar reports whether two sets of shares differ too little to justify new rules.

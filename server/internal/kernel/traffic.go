@@ -32,112 +32,110 @@ type route struct {
 	backend                     *upstream.Backend
 }
 
-// updateCounters returns the accounts of all backends to which the kernel forwards or has forwarded. Those that exist stay.
+// updateCounters returns the counters of all backends that may have flows in the kernel. It keeps existing counters.
 func (k *Forwarder) updateCounters() map[nat.Server]nat.Counters {
-	if k.records == nil {
-		k.records = k.topology.AccessLog().NewBuffer()
-	}
-	all, accounts := make(map[nat.Server]nat.Counters), make(map[route]*counters)
+	all, before := make(map[nat.Server]nat.Counters), k.counters
+	k.counters = make(map[route]*counters)
 	for name, e := range k.topology.Entrypoints() {
-		p := k.topology.Plan().Entrypoints[name]
-		if p.Kernel == nil || k.topology.Pool(p.Kernel.Service) == nil {
+		p, pool := k.topology.Plan().Entrypoints[name].Kernel, k.poolOf(name)
+		if pool == nil {
 			continue
 		}
-		r := route{entrypoint: name, router: p.Kernel.Router, udp: e.UDP() != nil, noEvents: p.Kernel.NoEvents, pool: k.topology.Pool(p.Kernel.Service).Live()}
-		r.service, r.tallies = p.Kernel.Service.Name, k.topology.Tallies(name, p.Kernel.Service)
-		add := func(b *upstream.Backend) {
+		r := route{
+			entrypoint: name, router: p.Router, service: p.Service.Name, udp: e.UDP() != nil, noEvents: p.NoEvents,
+			tallies: k.topology.Tallies(name, p.Service), pool: pool.Live(),
+		}
+		backends := k.topology.Drains().Backends(p.Service)
+		for _, b := range pool.Backends() {
+			backends = append(backends, b.Live())
+		}
+		for _, b := range backends {
 			r.backend = b
-			a := k.counters[r]
-			if a == nil {
-				a = &counters{route: r, log: k.records, full: k.reviewShares}
+			c := before[r]
+			if c == nil {
+				c = &counters{route: r, log: k.records, full: k.reviewShares}
 			}
-			accounts[r], all[nat.Server{Service: name, Addr: b.Addr()}] = a, a
-		}
-		for _, b := range k.topology.Drains().Backends(p.Kernel.Service) {
-			add(b)
-		}
-		for _, b := range k.topology.Pool(p.Kernel.Service).Backends() {
-			add(b.Live())
+			k.counters[r], all[nat.Server{Service: name, Addr: b.Addr()}] = c, c
 		}
 	}
-	k.counters = accounts
 	return all
 }
 
 // countUnseen adds one connection to each backend that has just been drained, removed or held, until the real count is known. The kernel sends it connections until the new rules are loaded, and reports them late. A command that waits for an idle backend would otherwise return too early.
 func (k *Forwarder) countUnseen() {
-	for r, a := range k.counters {
-		was := a.out
-		if a.out = r.backend.Status().Draining || r.pool.Held(); a.out && !was {
+	for r, c := range k.counters {
+		wasOut := c.out
+		if c.out = r.backend.Status().Draining || r.pool.Held(); c.out && !wasOut {
 			r.pool.Occupy(r.backend)
-			k.forwarder.AfterReconcile(func() { r.pool.Release(r.backend) })
+			k.nat.Load().AfterReconcile(func() { r.pool.Release(r.backend) })
 		}
 	}
 }
 
 // Begin implements nat.Counters.
-func (a *counters) Begin(adopted bool) {
+func (c *counters) Begin(adopted bool) {
 	if adopted {
-		a.pool.Occupy(a.backend)
+		c.pool.Occupy(c.backend)
 	} else {
-		a.pool.Connected(a.backend)
+		c.pool.Connected(c.backend)
 	}
-	for _, t := range a.tallies {
+	for _, t := range c.tallies {
 		t.Open(1)
 	}
-	if limit := int64(a.backend.Endpoint().MaxConnections); limit > 0 && limit-a.backend.Active() <= reserve(limit) {
-		a.full()
+	if limit := int64(c.backend.Endpoint().MaxConnections); limit > 0 && limit-c.backend.Active() <= reserve(limit) {
+		c.full()
 	}
 }
 
 // AddTraffic implements nat.Counters.
-func (a *counters) AddTraffic(in, out nat.Traffic) {
-	a.backend.AddBytes(in.Bytes, out.Bytes)
-	for _, t := range a.tallies {
-		t.Pass(flow.Traffic{Datagrams: uint64(in.Packets), Bytes: uint64(in.Bytes)}, flow.Traffic{Datagrams: uint64(out.Packets), Bytes: uint64(out.Bytes)})
+func (c *counters) AddTraffic(in, out nat.Traffic) {
+	c.backend.AddBytes(in.Bytes, out.Bytes)
+	for _, t := range c.tallies {
+		t.Pass(flow.Traffic{Datagrams: uint64(in.Packets), Bytes: uint64(in.Bytes)},
+			flow.Traffic{Datagrams: uint64(out.Packets), Bytes: uint64(out.Bytes)})
 	}
 }
 
 // Unanswered implements nat.Counters.
-func (a *counters) Unanswered() { a.failed(true) }
+func (c *counters) Unanswered() { c.failed(true) }
 
 // RefusedDatagrams implements nat.Counters.
-func (a *counters) RefusedDatagrams(n int) {
+func (c *counters) RefusedDatagrams(n int) {
 	for range min(n, 100) { // enough for any passive check
-		a.failed(false)
+		c.failed(false)
 	}
 }
 
-func (a *counters) failed(timedOut bool) {
-	a.backend.AddConnectFailure(timedOut)
-	a.pool.Failed(a.backend, time.Now())
+func (c *counters) failed(timedOut bool) {
+	c.backend.AddConnectFailure(timedOut)
+	c.pool.Failed(c.backend, time.Now())
 }
 
 // End implements nat.Counters.
-func (a *counters) End(why nat.EndReason) {
+func (c *counters) End(why nat.EndReason) {
 	switch why {
 	case nat.Refused:
-		a.failed(false)
+		c.failed(false)
 	case nat.Finished:
-		a.pool.Succeeded(a.backend, time.Now())
+		c.pool.Succeeded(c.backend, time.Now())
 	}
-	_, reason := a.reason(why)
-	for _, t := range a.tallies {
+	_, reason := c.reason(why)
+	for _, t := range c.tallies {
 		t.End(reason)
 	}
-	a.pool.Release(a.backend)
+	c.pool.Release(c.backend)
 }
 
 // HandOver implements nat.Counters.
-func (a *counters) HandOver() {
-	for _, t := range a.tallies {
+func (c *counters) HandOver() {
+	for _, t := range c.tallies {
 		t.Open(-1)
 	}
-	a.pool.Release(a.backend)
+	c.pool.Release(c.backend)
 }
 
 // reason converts the reason why a flow has ended for the access log.
-func (a *counters) reason(why nat.EndReason) (accesslog.Side, accesslog.Reason) {
+func (c *counters) reason(why nat.EndReason) (accesslog.Side, accesslog.Reason) {
 	switch why {
 	case nat.Refused:
 		return accesslog.Backend, accesslog.Refused
@@ -150,7 +148,7 @@ func (a *counters) reason(why nat.EndReason) (accesslog.Side, accesslog.Reason) 
 	case nat.Idle:
 		return accesslog.Weir, accesslog.IdleTimeout
 	case nat.Deleted:
-		if reason := accesslog.Reason(a.ended.Load()); reason != accesslog.Unknown {
+		if reason := accesslog.Reason(c.ended.Load()); reason != accesslog.Unknown {
 			return accesslog.Weir, reason
 		}
 		return accesslog.Weir, accesslog.Drain
@@ -159,41 +157,41 @@ func (a *counters) reason(why nat.EndReason) (accesslog.Side, accesslog.Reason) 
 }
 
 // Record implements nat.Counters.
-func (a *counters) Record(r *nat.Record) {
-	by, reason := a.reason(r.Reason)
-	if a.noEvents || !a.log.Needs(reason, 0) { // without events, only flows seen in a listing would be logged
+func (c *counters) Record(r *nat.Record) {
+	by, reason := c.reason(r.Reason)
+	if c.noEvents || !c.log.Needs(reason, 0) { // without events, only flows seen in a listing would be logged
 		return
 	}
-	a.record = accesslog.Record{
-		Start: r.Start, By: by, Reason: reason, Client: r.Client, Peer: r.Client, Local: r.Local, Backend: a.backend.Addr(),
-		Entrypoint: a.entrypoint, Router: a.router, Service: a.service, In: r.In.Bytes, Out: r.Out.Bytes, Total: r.End.Sub(r.Start),
+	c.record = accesslog.Record{
+		Start: r.Start, By: by, Reason: reason, Client: r.Client, Peer: r.Client, Local: r.Local, Backend: c.backend.Addr(),
+		Entrypoint: c.entrypoint, Router: c.router, Service: c.service, In: r.In.Bytes, Out: r.Out.Bytes, Total: r.End.Sub(r.Start),
 	}
-	if a.udp {
-		a.record.Protocol, a.record.DatagramsIn, a.record.DatagramsOut = accesslog.UDP, r.In.Packets, r.Out.Packets
+	if c.udp {
+		c.record.Protocol, c.record.DatagramsIn, c.record.DatagramsOut = accesslog.UDP, r.In.Packets, r.Out.Packets
 	} else if reason == accesslog.Refused || reason == accesslog.ConnectTimeout {
-		a.record.Connect = accesslog.NotReached
+		c.record.Connect = accesslog.NotReached
 	}
-	a.log.Append(&a.record)
+	c.log.Append(&c.record)
 }
 
 // describe converts an open flow for the list of connections.
-func (a *counters) describe(f *nat.Flow, loop int) connlist.Conn {
-	c := connlist.Conn{
-		ID: connlist.ID{Kind: connlist.Connection, Loop: loop, Key: f.ID}, Protocol: "tcp", Client: f.Client, Backend: a.backend.Addr(),
-		Entrypoint: a.entrypoint, Service: a.service, Phase: "connecting", Start: f.Start, In: f.In.Bytes, Out: f.Out.Bytes,
+func (c *counters) describe(f *nat.Flow, loop int) connlist.Conn {
+	conn := connlist.Conn{
+		ID: connlist.ID{Kind: connlist.Connection, Loop: loop, Key: f.ID}, Protocol: "tcp", Client: f.Client, Backend: c.backend.Addr(),
+		Entrypoint: c.entrypoint, Service: c.service, Phase: "connecting", Start: f.Start, In: f.In.Bytes, Out: f.Out.Bytes,
 	}
-	if a.udp {
-		c.ID.Kind, c.Protocol = connlist.Flow, "udp"
+	if c.udp {
+		conn.ID.Kind, conn.Protocol = connlist.Flow, "udp"
 	}
 	if f.Connected {
-		c.Phase = "relaying"
+		conn.Phase = "relaying"
 	}
-	return c
+	return conn
 }
 
 // eachFlow calls do for each matching open flow in the kernel.
 func (k *Forwarder) eachFlow(want *connlist.Filter, do func(connlist.Conn, *nat.Flow)) error {
-	forwarder := k.kernelFlows.Load()
+	forwarder := k.nat.Load()
 	if forwarder == nil || want.Kind == connlist.Request {
 		return nil
 	}
@@ -221,6 +219,6 @@ func (k *Forwarder) CloseMatching(want *connlist.Filter) (int, error) {
 	for _, f := range flows {
 		f.Counters.(*counters).ended.Store(uint32(accesslog.Drain))
 	}
-	closed, failed := k.kernelFlows.Load().CloseFlows(flows)
+	closed, failed := k.nat.Load().CloseFlows(flows)
 	return closed, errors.Join(err, failed)
 }

@@ -25,9 +25,9 @@ type drift struct {
 
 // checkDrift logs once that the configurations differ, and once that they no longer do.
 func (n *Node) checkDrift(now time.Time) {
-	t := n.session
+	s := n.session
 	var groups []cluster.Group
-	if err := t.node.Read(func(table *cluster.Store, m cluster.Members, _ *cluster.OperatorOrders) {
+	if err := s.node.Read(func(table *cluster.Store, m cluster.Members, _ *cluster.OperatorOrders) {
 		groups = table.Groups(cluster.ConfigKey(), m)
 	}); err != nil {
 		return // the node has stopped
@@ -35,21 +35,22 @@ func (n *Node) checkDrift(now time.Time) {
 	groups = slices.DeleteFunc(groups, func(g cluster.Group) bool { return !g.Known })
 	switch {
 	case len(groups) < 2:
-		if t.drift.logged {
+		if s.drift.logged {
 			n.log.Info("cluster: all nodes run the same configuration again")
 			n.loop.Events.Info(admin.Event{Kind: "cluster", Text: "all nodes run the same configuration again"})
 		}
-		t.drift = drift{}
-	case t.drift.since.IsZero():
-		t.drift.since = now
-	case !t.drift.logged && now.Sub(t.drift.since) >= driftGrace:
-		t.drift.logged = true
+		s.drift = drift{}
+	case s.drift.since.IsZero():
+		s.drift.since = now
+	case !s.drift.logged && now.Sub(s.drift.since) >= driftGrace:
+		s.drift.logged = true
 		var nodes []string
 		for _, g := range groups {
 			nodes = append(nodes, strings.Join(g.Members, ", "))
 		}
-		n.log.Warn("cluster: configurations differ between nodes; see weir members", "nodes", strings.Join(nodes, " / "))
-		n.loop.Events.Warning(admin.Event{Kind: "cluster", Text: "configurations differ between nodes: " + strings.Join(nodes, " / ")})
+		list := strings.Join(nodes, " / ")
+		n.log.Warn("cluster: configurations differ between nodes; see weir members", "nodes", list)
+		n.loop.Events.Warning(admin.Event{Kind: "cluster", Text: "configurations differ between nodes: " + list})
 	}
 }
 
@@ -60,40 +61,35 @@ type publishedTable struct {
 	ok      bool // the pool has a hash table
 }
 
-// publishTableSums tells the other nodes the checksums of this node's hash tables.
+// publishTableSums sends the checksums of this node's hash tables to the other nodes.
 func (n *Node) publishTableSums() {
-	t := n.session
-	for service, p := range n.topology.Pools() {
-		if p.Updates() == t.tables[service].updates {
-			continue
+	s := n.session
+	logError := func(service plan.ServiceKey, err error) {
+		if err != nil {
+			n.log.Error("cluster: cannot publish hash table checksum", "service", service.Name, "error", err)
 		}
-		old, was := t.tables[service]
-		sum, ok := p.Live().TableSum()
-		t.tables[service] = publishedTable{p.Updates(), sum, ok}
-		if was && old.ok == ok && old.sum == sum {
-			continue
-		}
-		n.publishTableSum(service, sum, ok)
 	}
-	for service, old := range t.tables {
+	for service, p := range n.topology.Pools() {
+		old, known := s.tables[service]
+		if p.Updates() == old.updates {
+			continue
+		}
+		sum, ok := p.Live().TableSum()
+		s.tables[service] = publishedTable{p.Updates(), sum, ok}
+		switch {
+		case known && old.ok == ok && old.sum == sum:
+		case ok:
+			logError(service, s.node.Set(cluster.TableKey(service.String()), cluster.AppendSum(nil, sum)))
+		default:
+			logError(service, s.node.Delete(cluster.TableKey(service.String())))
+		}
+	}
+	for service, old := range s.tables {
 		if n.topology.Pool(service) == nil {
-			delete(t.tables, service)
+			delete(s.tables, service)
 			if old.ok {
-				n.publishTableSum(service, 0, false)
+				logError(service, s.node.Delete(cluster.TableKey(service.String())))
 			}
 		}
-	}
-}
-
-func (n *Node) publishTableSum(service plan.ServiceKey, sum uint64, ok bool) {
-	key := cluster.TableKey(service.String())
-	var err error
-	if ok {
-		err = n.session.node.Set(key, cluster.AppendSum(nil, sum))
-	} else {
-		err = n.session.node.Delete(key)
-	}
-	if err != nil {
-		n.log.Error("cluster: cannot publish hash table checksum", "service", service.String(), "error", err)
 	}
 }

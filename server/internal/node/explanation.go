@@ -28,29 +28,30 @@ const (
 
 // explainHealth returns why each backend is up or down. It must not be called on the control goroutine.
 func (n *Node) explainHealth(now time.Time) map[upstream.Key]cluster.Explanation {
-	o := &n.explanations
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	if !o.outdated.Swap(false) && now.Sub(o.at) < explanationsTTL {
-		return o.last
+	cache := &n.explanations
+	cache.mu.Lock()
+	defer cache.mu.Unlock()
+	if !cache.outdated.Swap(false) && now.Sub(cache.at) < explanationsTTL {
+		return cache.last
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), explanationsWait)
 	defer cancel()
 	n.loop.Do(ctx, func() {
-		if n.session != nil { // else an upgrade has just closed the node
-			o.last, o.at = n.session.explain(now), now
+		if n.session != nil { // otherwise an upgrade has just suspended the node
+			cache.last, cache.at = n.session.explain(now), now
 		}
 	})
-	return o.last
+	return cache.last
 }
 
-// explain asks the evaluator. Only Run's goroutine calls it.
-func (t *session) explain(now time.Time) map[upstream.Key]cluster.Explanation {
-	all := make(map[upstream.Key]cluster.Explanation, len(t.backends))
-	_ = t.node.Read(func(table *cluster.Store, m cluster.Members, _ *cluster.OperatorOrders) { // an error means that the node has stopped
-		for key, at := range t.backends {
-			if o, ok := t.evaluator.Explain(key, table, m, now); ok {
-				all[at.backend.Live().Key()] = o
+// explain asks the evaluator. Only the control goroutine calls it.
+func (s *session) explain(now time.Time) map[upstream.Key]cluster.Explanation {
+	all := make(map[upstream.Key]cluster.Explanation, len(s.backends))
+	// Read fails only if the node has stopped.
+	_ = s.node.Read(func(table *cluster.Store, m cluster.Members, _ *cluster.OperatorOrders) {
+		for key, b := range s.backends {
+			if o, ok := s.evaluator.Explain(key, table, m, now); ok {
+				all[b.backend.Live().Key()] = o
 			}
 		}
 	})
@@ -62,15 +63,11 @@ func (n *Node) addExplanations(out *admin.State, v *topology.View, now time.Time
 	if len(out.Backends) == 0 {
 		return
 	}
-	opinions := n.explainHealth(now)
+	explanations := n.explainHealth(now)
 	for i, b := range v.Backends {
-		if o, ok := opinions[b.Backend.Key()]; ok && b.Checker != nil {
-			addExplanation(&out.Backends[i], o)
+		if o, ok := explanations[b.Backend.Key()]; ok && b.Checker != nil {
+			to := &out.Backends[i]
+			to.Reason, to.Votes, to.Duty, to.Probers, to.Since = o.Reason, o.Votes, o.Duty.On, o.Probers, o.Verdict.Since
 		}
 	}
-}
-
-func addExplanation(b *admin.Backend, o cluster.Explanation) {
-	b.Reason, b.Votes, b.Duty, b.Probers = o.Reason, o.Votes, o.Duty.On, o.Probers
-	b.Since = o.Verdict.Since
 }

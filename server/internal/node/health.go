@@ -1,8 +1,9 @@
 package node
 
 import (
+	"maps"
 	"math"
-	"net/netip"
+	"slices"
 	"sync"
 	"time"
 
@@ -33,70 +34,65 @@ type evaluatedBackend struct {
 type evaluatedPool struct {
 	pool     *topology.Pool
 	revision uint64
-	stale    bool          // something outside the pool has changed
 	keys     []cluster.Key // its keys in session.backends
 }
 
 // Reevaluate evaluates the backends of all pools now. Each evaluation detects changed pools, so call it only if something else has changed, such as which containers other nodes can reach.
 func (n *Node) Reevaluate() {
-	if n.session == nil {
-		return
+	if n.session != nil {
+		n.session.stale = true
+		n.evaluateHealth(nil)
 	}
-	for service, known := range n.session.pools {
-		known.stale = true
-		n.session.pools[service] = known
-	}
-	n.evaluateHealth(nil)
 }
 
 // syncEvaluator gives the evaluator the probed backends of the pools that have changed.
 func (n *Node) syncEvaluator() {
-	t := n.session
-	for service, known := range t.pools {
+	s := n.session
+	for service, known := range s.pools {
 		p := n.topology.Pool(service)
-		if p == known.pool && p.Revision() == known.revision && !known.stale {
+		if p == known.pool && p.Revision() == known.revision && !s.stale {
 			continue
 		}
 		for _, key := range known.keys {
-			delete(t.backends, key)
+			delete(s.backends, key)
 		}
-		if delete(t.pools, service); p == nil {
-			t.evaluator.SetPool(service.String(), cluster.Options{}, nil)
+		if delete(s.pools, service); p == nil {
+			s.evaluator.SetPool(service.String(), cluster.Options{}, nil)
 		}
 	}
-
+	s.stale = false
 	for service, p := range n.topology.Pools() {
-		if _, ok := t.pools[service]; ok {
+		if _, ok := s.pools[service]; ok {
 			continue
 		}
 		known := evaluatedPool{pool: p, revision: p.Revision()}
 		var probed []cluster.ProbedBackend
-		if plan := n.topology.Plan().Pool(service); plan != nil && plan.Check != nil {
-			probed = t.probedBackends(p, plan.Check, n.localOnly)
+		if want := n.topology.Plan().Pool(service); want != nil && want.Check != nil {
+			probed = n.probedBackends(p, want.Check)
 		}
 		for _, b := range probed {
 			known.keys = append(known.keys, cluster.HealthKey(b.ID, b.Spec))
 		}
-		t.evaluator.SetPool(service.String(), evaluatorOptions(p), probed)
-		t.pools[service] = known
+		s.evaluator.SetPool(service.String(), evaluatorOptions(p), probed)
+		s.pools[service] = known
 	}
 }
 
-// probedBackends returns the backends of a pool that have a checker. alone reports whether other nodes mean another server by the address of one.
-func (t *session) probedBackends(p *topology.Pool, check *plan.HealthCheck, alone func(plan.ServiceKey, netip.AddrPort) bool) []cluster.ProbedBackend {
-	// Where a check only connects, an accepted client connection proves as much as a probe.
+// probedBackends registers and returns the backends of a pool that have a checker.
+func (n *Node) probedBackends(p *topology.Pool, check *plan.HealthCheck) (probed []cluster.ProbedBackend) {
+	// If a check only connects, an accepted client connection proves as much as a probe.
 	connectOnly := check.Kind == "tcp" && len(check.Params.Exchange.Expect) == 0 && check.Params.Port == 0
-	var probed []cluster.ProbedBackend
 	for _, b := range p.Backends() {
 		if b.Checker() == nil {
 			continue
 		}
-		id, spec := cluster.IDOf(p.Live().Service(), b.Live().Addr()), check.SpecFor(b.Live().Endpoint())
-		t.backends[cluster.HealthKey(id, spec)] = evaluatedBackend{p, b}
+		live := b.Live()
+		id, spec := cluster.IDOf(p.Live().Service(), live.Addr()), check.SpecFor(live.Endpoint())
+		n.session.backends[cluster.HealthKey(id, spec)] = evaluatedBackend{p, b}
 		probed = append(probed, cluster.ProbedBackend{
-			ID: id, Spec: spec, State: clusterHealth[b.Live().Health()], Look: func() cluster.LocalView { return localView(p, b, connectOnly && b.Live().Endpoint().CheckPort == 0) },
-			Alone: alone(p.Service(), b.Live().Addr()) || check.Params.Role.Want != "", // every node hears of the role by itself
-			Last:  b.Decision(), Reset: b.Live().Status().Unproven,
+			ID: id, Spec: spec, State: clusterHealth[live.Health()], Last: b.Decision(), Reset: live.Status().Unproven,
+			Look:  func() cluster.LocalView { return localView(p, b, connectOnly && live.Endpoint().CheckPort == 0) },
+			Alone: n.localOnly(p.Service(), live.Addr()) || check.Params.Role.Want != "", // each node checks roles itself
 		})
 	}
 	return probed
@@ -125,56 +121,57 @@ func evaluatorOptions(p *topology.Pool) cluster.Options {
 func localView(p *topology.Pool, b *topology.Backend, connectOnly bool) cluster.LocalView {
 	probes, conns, status := b.Checker().Status(), p.Live().ConnResults(b.Live()), b.Live().Status()
 	o := cluster.Observations{
-		Probe: clusterHealth[probes.Health], Since: probes.Since, Probed: probes.Ended(), ProbeFailed: probes.Err != nil, Streak: probes.Streak,
-		Failures: conns.Failures, Failed: conns.Failed,
+		Probe: clusterHealth[probes.Health], Since: probes.Since, Probed: probes.Ended(), ProbeFailed: probes.Err != nil,
+		Streak: probes.Streak, Failures: conns.Failures, Failed: conns.Failed,
 	}
 	if connectOnly {
 		o.Served = conns.Served
 	}
-	return cluster.LocalView{
-		Evidence: o, Late: probes.Late, Drained: status.Draining, Out: status.Ejected() || status.Weight == 0,
-	}
+	out := status.Ejected() || status.Weight == 0
+	return cluster.LocalView{Evidence: o, Late: probes.Late, Drained: status.Draining, Out: out}
 }
 
 // evaluateHealth evaluates the named backends and those that are due, and applies the decisions.
 func (n *Node) evaluateHealth(named []cluster.Key) {
-	t, now := n.session, time.Now()
-	t.evaluatedAt = now
+	s, now := n.session, time.Now()
+	s.evaluatedAt = now
 	n.syncEvaluator()
-	result, err := t.node.EvaluateHealth(t.evaluator, named)
+	result, err := s.node.EvaluateHealth(s.evaluator, named)
 	if err != nil {
 		n.log.Error("cluster: cannot publish health reports", "error", err)
 	}
 	var changes []topology.HealthChange
 	for _, d := range result.Rulings {
-		e, ok := t.backends[d.Key]
+		e, ok := s.backends[d.Key]
 		if !ok {
 			continue
 		}
 		e.backend.ApplyDecision(d)
 		if health := upstreamHealth[d.Verdict.State]; health != e.backend.Live().Health() {
-			changes = append(changes, topology.HealthChange{Pool: e.pool, Backend: e.backend, Health: health, Cause: e.cause(d.Verdict, now)})
+			cause := d.Verdict.Reason(now)
+			if err := e.backend.Checker().Status().Err; err != nil && health == upstream.Down {
+				cause += ": " + err.Error()
+			}
+			changes = append(changes, topology.HealthChange{Pool: e.pool, Backend: e.backend, Health: health, Cause: cause})
+			n.explanations.outdated.Store(true)
 		}
 	}
 	n.topology.ApplyHealth(changes, now)
-	if len(changes) > 0 {
-		n.explanations.outdated.Store(true)
-	}
-	if damped := t.dampedBy(changes); len(damped) > 0 {
+	if damped := s.dampedBy(changes); len(damped) > 0 {
 		n.evaluateHealth(damped)
 	}
 }
 
 // dampedBy returns the backends that flap damping keeps down in pools that have just lost a backend. They may be needed now: for example, a new primary when the previous primary goes down.
-func (t *session) dampedBy(changes []topology.HealthChange) (keys []cluster.Key) {
+func (s *session) dampedBy(changes []topology.HealthChange) (keys []cluster.Key) {
 	seen := make(map[*topology.Pool]bool)
 	for _, c := range changes {
 		if c.Health != upstream.Down || seen[c.Pool] {
 			continue
 		}
 		seen[c.Pool] = true
-		for _, key := range t.pools[c.Pool.Service()].keys {
-			if t.backends[key].backend.Decision().Cause == cluster.FlapDamped {
+		for _, key := range s.pools[c.Pool.Service()].keys {
+			if s.backends[key].backend.Decision().Cause == cluster.FlapDamped {
 				keys = append(keys, key)
 			}
 		}
@@ -182,19 +179,10 @@ func (t *session) dampedBy(changes []topology.HealthChange) (keys []cluster.Key)
 	return keys
 }
 
-// cause returns the reason for a decision, with the error of this node's last probe if the backend is down.
-func (e evaluatedBackend) cause(d cluster.Decision, now time.Time) string {
-	reason := d.Reason(now)
-	if err := e.backend.Checker().Status().Err; err != nil && d.State == cluster.Down {
-		reason += ": " + err.Error()
-	}
-	return reason
-}
-
 // ConnectsFailed implements topology.ClusterDelegate. It evaluates the backends whose connections have begun to fail. If the last such evaluation was less than failureInterval ago, Tick calls it again.
 func (n *Node) ConnectsFailed(now time.Time) {
-	t := n.session
-	if t.failuresPending = now.Sub(t.failuresEvaluatedAt) < failureInterval; t.failuresPending {
+	s := n.session
+	if s.failuresPending = now.Sub(s.failuresEvaluatedAt) < failureInterval; s.failuresPending {
 		return
 	}
 	pools := make(map[*topology.Pool]bool)
@@ -206,9 +194,9 @@ func (n *Node) ConnectsFailed(now time.Time) {
 	if len(pools) == 0 {
 		return
 	}
-	t.failuresEvaluatedAt = now
+	s.failuresEvaluatedAt = now
 	var named []cluster.Key
-	for key, e := range t.backends {
+	for key, e := range s.backends {
 		if pools[e.pool] && e.pool.Live().ConnResults(e.backend.Live()).Failures > 0 {
 			named = append(named, key)
 		}
@@ -224,28 +212,18 @@ type pendingBackends struct {
 	keys map[cluster.Key]struct{}
 }
 
-func newPendingBackends(wake func()) *pendingBackends {
-	return &pendingBackends{wake: wake, keys: make(map[cluster.Key]struct{})}
-}
-
 // ProbeChanged implements topology.ClusterDelegate.
-func (n *Node) ProbeChanged(key cluster.Key) { n.pending.add(key) }
-
-// add never blocks and may be called from any goroutine.
-func (n *pendingBackends) add(key cluster.Key) {
-	n.mu.Lock()
-	n.keys[key] = struct{}{}
-	n.mu.Unlock()
-	n.wake()
+func (n *Node) ProbeChanged(key cluster.Key) {
+	n.pending.mu.Lock()
+	n.pending.keys[key] = struct{}{}
+	n.pending.mu.Unlock()
+	n.pending.wake()
 }
 
-func (n *pendingBackends) take() []cluster.Key {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	keys := make([]cluster.Key, 0, len(n.keys))
-	for key := range n.keys {
-		keys = append(keys, key)
-	}
-	clear(n.keys)
+func (p *pendingBackends) take() []cluster.Key {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	keys := slices.Collect(maps.Keys(p.keys))
+	clear(p.keys)
 	return keys
 }

@@ -13,29 +13,29 @@ import (
 
 // Keys returns the state of the cluster's encryption keys. It is safe on any goroutine.
 func (n *Node) Keys(context.Context) (admin.Keys, error) {
-	t := n.Current()
-	if t == nil {
+	m := n.Current()
+	if m == nil {
 		return admin.Keys{}, errNoCluster
 	}
-	status, err := t.Keys()
+	status, err := m.Keys()
 	return keysState(status, ""), err
 }
 
 // ChangeKeys changes the encryption keys on all nodes, and waits for acknowledgements. It is safe on any goroutine.
 func (n *Node) ChangeKeys(ctx context.Context, change admin.KeyChange) (admin.Keys, error) {
-	t := n.Current()
-	if t == nil {
+	m := n.Current()
+	if m == nil {
 		return admin.Keys{}, errNoCluster
 	}
 	fingerprint := change.Fingerprint
 	var err error
-	switch node := t; change.Do {
+	switch change.Do {
 	case "install":
-		fingerprint, err = node.InstallKey(change.Secret)
+		fingerprint, err = m.InstallKey(change.Secret)
 	case "use":
-		err = node.UseKey(fingerprint)
+		err = m.UseKey(fingerprint)
 	case "remove":
-		err = node.RemoveKey(fingerprint)
+		err = m.RemoveKey(fingerprint)
 	default:
 		err = fmt.Errorf("%w: %q is none of install, use, remove", admin.ErrInvalid, change.Do)
 	}
@@ -72,8 +72,10 @@ const (
 
 // CommandError marks errors that the operator can correct as admin.ErrInvalid.
 func CommandError(err error) error {
-	if errors.Is(err, cluster.ErrOrder) || errors.Is(err, cluster.ErrTooMany) || errors.Is(err, cluster.ErrKeyRing) || errors.Is(err, cluster.ErrPlain) {
-		return fmt.Errorf("%w: %w", admin.ErrInvalid, err)
+	for _, invalid := range []error{cluster.ErrOrder, cluster.ErrTooMany, cluster.ErrKeyRing, cluster.ErrPlain} {
+		if errors.Is(err, invalid) {
+			return fmt.Errorf("%w: %w", admin.ErrInvalid, err)
+		}
 	}
 	return err
 }

@@ -2,7 +2,6 @@ package node
 
 import (
 	"context"
-	"log/slog"
 	"slices"
 	"time"
 
@@ -29,11 +28,12 @@ func (n *Node) shareLimits(ctx context.Context) {
 				}
 			}
 		case b := <-datagrams:
-			if slices.ContainsFunc(n.subscribers, func(s Subscriber) bool { return s.Datagram != nil && s.Datagram(b) }) {
+			takes := func(s Subscriber) bool { return s.Datagram != nil && s.Datagram(b) }
+			if slices.ContainsFunc(n.subscribers, takes) {
 				continue
 			}
 			if err := n.topology.Limits().Receive(b, time.Now()); err != nil {
-				n.log.Debug("cluster: invalid message about limits", slog.Any("error", err))
+				n.log.Debug("cluster: invalid message about limits", "error", err)
 			}
 		case <-ctx.Done():
 			return

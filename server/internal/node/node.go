@@ -28,7 +28,7 @@ type Node struct {
 	member            atomic.Pointer[Member]
 	session           *session      // nil unless the node is running
 	suspended         *plan.Cluster // the node's settings while it is suspended for a successor
-	pending           *pendingBackends
+	pending           pendingBackends
 	explanations      healthExplanations
 }
 
@@ -57,12 +57,14 @@ type Subscriber struct {
 
 // New returns a node that is in no cluster until Join is called.
 func New(loop *control.Loop, t *topology.Topology, version string) *Node {
-	n := &Node{loop: loop, log: loop.Log, topology: t, version: version, localOnly: func(plan.ServiceKey, netip.AddrPort) bool { return false }}
-	n.pending = newPendingBackends(loop.NewSignal(func() {
+	n := &Node{loop: loop, log: loop.Log, topology: t, version: version}
+	n.localOnly = func(plan.ServiceKey, netip.AddrPort) bool { return false }
+	n.pending.keys = make(map[cluster.Key]struct{})
+	n.pending.wake = loop.NewSignal(func() {
 		if n.session != nil {
 			n.evaluateHealth(n.pending.take())
 		}
-	}))
+	})
 	return n
 }
 
@@ -111,6 +113,7 @@ type session struct {
 	pools     map[plan.ServiceKey]evaluatedPool // the pools that the evaluator knows
 	primaries map[plan.ServiceKey][]byte        // as last published, by pool
 
+	stale               bool // something outside the pools has changed since the last evaluation
 	evaluatedAt         time.Time
 	failuresEvaluatedAt time.Time                          // when ConnectsFailed last evaluated
 	failuresPending     bool                               // ConnectsFailed must run again
@@ -130,17 +133,19 @@ func (n *Node) Join(p *plan.Cluster) error {
 		return fmt.Errorf("cluster.join: %w", err)
 	}
 	ctx, stop := context.WithCancel(n.loop.Context())
-	t := &session{
+	s := &session{
 		plan: p, stop: stop, evaluator: cluster.NewHealthEvaluator(p.Node),
 		backends: make(map[cluster.Key]evaluatedBackend), pools: make(map[plan.ServiceKey]evaluatedPool),
-		primaries: make(map[plan.ServiceKey][]byte), tables: make(map[plan.ServiceKey]publishedTable), members: make(map[string]cluster.MemberState),
+		primaries: make(map[plan.ServiceKey][]byte), tables: make(map[plan.ServiceKey]publishedTable),
+		members: make(map[string]cluster.MemberState),
 	}
-	t.node, err = cluster.New(cluster.NodeOptions{
-		Name: p.Name, Node: p.Node, Bind: p.Bind, Advertise: p.Advertise, Version: n.version, Keys: p.Keys, Join: p.Join,
-		Resolve: peers{resolver}.resolve, Profile: p.Profile, StateFile: p.StateFile, Receive: n.receiveHeartbeat, Log: n.log,
+	s.node, err = cluster.New(cluster.NodeOptions{
+		Name: p.Name, Node: p.Node, Bind: p.Bind, Advertise: p.Advertise, Version: n.version, Keys: p.Keys,
+		Join: p.Join, Resolve: peers{resolver}.resolve, Profile: p.Profile, StateFile: p.StateFile,
+		Receive: n.receiveHeartbeat, Log: n.log,
 		Watch: func(u cluster.Update) {
 			n.loop.Send(ctx, func() {
-				if n.session == t {
+				if n.session == s {
 					n.handleUpdate(u)
 				}
 			})
@@ -150,11 +155,11 @@ func (n *Node) Join(p *plan.Cluster) error {
 		stop()
 		return err
 	}
-	n.session = t
-	n.member.Store(&Member{t.node, p.Node, p.Name})
+	n.session = s
+	n.member.Store(&Member{s.node, p.Node, p.Name})
 	n.loop.Go(func() {
 		select {
-		case <-t.node.Settled():
+		case <-s.node.Settled():
 			n.loop.Wake()
 		case <-ctx.Done():
 		}
@@ -163,20 +168,20 @@ func (n *Node) Join(p *plan.Cluster) error {
 		n.topology.Primaries().AwaitPeers()
 	}
 	n.topology.Delegate(n)
-	n.log.Info("cluster node started", "cluster", p.Name, "node", p.Node, "address", t.node.Addr().String(), "encrypted", len(p.Keys) > 0,
-		"state_file", p.StateFile)
-	for _, s := range n.subscribers {
-		if s.Joined != nil {
-			s.Joined()
+	n.log.Info("cluster node started", "cluster", p.Name, "node", p.Node, "address", s.node.Addr().String(),
+		"encrypted", len(p.Keys) > 0, "state_file", p.StateFile)
+	for _, sub := range n.subscribers {
+		if sub.Joined != nil {
+			sub.Joined()
 		}
 	}
 	return nil
 }
 
 func (n *Node) receiveHeartbeat(from string, data []byte) {
-	for _, s := range n.subscribers {
-		if s.Heartbeat != nil {
-			s.Heartbeat(from, data)
+	for _, sub := range n.subscribers {
+		if sub.Heartbeat != nil {
+			sub.Heartbeat(from, data)
 		}
 	}
 }
@@ -208,16 +213,16 @@ func (n *Node) Suspend() {
 
 // detach stops using the node and returns it.
 func (n *Node) detach(leave bool) *cluster.Node {
-	for _, s := range n.subscribers {
-		if s.Closing != nil {
-			s.Closing(leave)
+	for _, sub := range n.subscribers {
+		if sub.Closing != nil {
+			sub.Closing(leave)
 		}
 	}
-	t := n.session
+	s := n.session
 	n.session = nil
 	n.member.Store(nil)
-	t.stop()
-	return t.node
+	s.stop()
+	return s.node
 }
 
 // Resume restarts a suspended node after a failed upgrade.
@@ -227,7 +232,7 @@ func (n *Node) Resume() {
 	}
 	err := n.Join(n.suspended)
 	if n.suspended = nil; err != nil {
-		n.log.Error("cannot join the cluster again; this node works alone: restart weir", "error", err)
+		n.log.Error("cannot rejoin the cluster; this node runs alone until you restart weir", "error", err)
 		return
 	}
 	n.pending.wake()

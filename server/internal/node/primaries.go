@@ -14,21 +14,21 @@ import (
 
 // PublishPrimaries implements topology.ClusterDelegate. It sends only the records that have changed.
 func (n *Node) PublishPrimaries(entries map[plan.ServiceKey]topology.PrimaryEntry) {
-	t := n.session
+	s := n.session
 	for service, e := range entries {
 		value := e.Record.Encode()
-		if bytes.Equal(value, t.primaries[service]) {
+		if bytes.Equal(value, s.primaries[service]) {
 			continue
 		}
-		t.primaries[service] = value
-		if err := t.node.Set(cluster.PrimaryKey(service.String()), value); err != nil {
+		s.primaries[service] = value
+		if err := s.node.Set(cluster.PrimaryKey(service.String()), value); err != nil {
 			n.log.Error("cluster: cannot publish the primary", "service", service.Name, "error", err)
 		}
 	}
-	for service := range t.primaries {
+	for service := range s.primaries {
 		if _, ok := entries[service]; !ok {
-			delete(t.primaries, service)
-			_ = t.node.Delete(cluster.PrimaryKey(service.String())) // fails only when the node has stopped
+			delete(s.primaries, service)
+			_ = s.node.Delete(cluster.PrimaryKey(service.String())) // fails only when the node has stopped
 		}
 	}
 }
@@ -38,9 +38,10 @@ func (n *Node) handlePrimaries(u cluster.Update) {
 	records := u.Cells
 	if u.Missed || u.Settled {
 		records = nil
-		_ = n.session.node.Read(func(t *cluster.Store, m cluster.Members, _ *cluster.OperatorOrders) { // fails only when the node has stopped
+		// Read fails only if the node has stopped.
+		_ = n.session.node.Read(func(store *cluster.Store, m cluster.Members, _ *cluster.OperatorOrders) {
 			for _, name := range m.Names() {
-				records = slices.AppendSeq(records, t.All(name))
+				records = slices.AppendSeq(records, store.All(name))
 			}
 		})
 	}

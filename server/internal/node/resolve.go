@@ -15,9 +15,21 @@ import (
 type peers struct{ *discovery.Resolver }
 
 // resolve returns the addresses for HOST, HOST:PORT, or srv+NAME, where NAME has an SRV record.
-func (p peers) resolve(ctx context.Context, name string) ([]netip.AddrPort, error) {
+func (p peers) resolve(ctx context.Context, name string) (found []netip.AddrPort, err error) {
+	add := func(addrs []netip.Addr, port uint16) {
+		for _, addr := range addrs {
+			found = append(found, netip.AddrPortFrom(addr, port))
+		}
+	}
 	if record, ok := strings.CutPrefix(name, "srv+"); ok {
-		return p.lookupSRV(ctx, record)
+		services, err := p.LookupSRV(ctx, record)
+		if err != nil {
+			return nil, err
+		}
+		for _, s := range services {
+			add(s.Addrs, s.Port)
+		}
+		return found, nil
 	}
 	host, port := name, uint64(cluster.DefaultPort)
 	if h, digits, err := net.SplitHostPort(name); err == nil {
@@ -30,23 +42,6 @@ func (p peers) resolve(ctx context.Context, name string) ([]netip.AddrPort, erro
 	if err != nil {
 		return nil, err
 	}
-	var found []netip.AddrPort
-	for _, addr := range addrs {
-		found = append(found, netip.AddrPortFrom(addr, uint16(port)))
-	}
-	return found, nil
-}
-
-func (p peers) lookupSRV(ctx context.Context, record string) ([]netip.AddrPort, error) {
-	services, err := p.LookupSRV(ctx, record)
-	if err != nil {
-		return nil, err
-	}
-	var found []netip.AddrPort
-	for _, s := range services {
-		for _, addr := range s.Addrs {
-			found = append(found, netip.AddrPortFrom(addr, s.Port))
-		}
-	}
+	add(addrs, uint16(port))
 	return found, nil
 }

@@ -33,7 +33,8 @@ func decodeTicketKeys(b []byte) (keys []topology.TicketKey) {
 		return nil
 	}
 	for b = b[1:]; len(b) >= ticketKeySize; b = b[ticketKeySize:] {
-		keys = append(keys, topology.TicketKey{Secret: bytes.Clone(b[8:ticketKeySize]), Created: time.Unix(int64(binary.BigEndian.Uint64(b)), 0)})
+		created := time.Unix(int64(binary.BigEndian.Uint64(b)), 0)
+		keys = append(keys, topology.TicketKey{Secret: bytes.Clone(b[8:ticketKeySize]), Created: created})
 	}
 	return keys
 }
@@ -41,18 +42,18 @@ func decodeTicketKeys(b []byte) (keys []topology.TicketKey) {
 // shareTicketKeys publishes this node's keys, and accepts the keys of the other nodes.
 func (n *Node) shareTicketKeys(now time.Time) {
 	node := n.session.node
-	var told []topology.TicketKey
+	var received []topology.TicketKey
 	mine := encodeTicketKeys(n.topology.TLS().TicketKeys())
 	published := false
-	err := node.Read(func(t *cluster.Store, m cluster.Members, _ *cluster.OperatorOrders) {
+	err := node.Read(func(store *cluster.Store, m cluster.Members, _ *cluster.OperatorOrders) {
 		for name := range m {
-			r, ok := t.Get(name, cluster.Key(cluster.KindTickets))
+			r, ok := store.Get(name, cluster.Key(cluster.KindTickets))
 			switch {
 			case !ok:
 			case name == n.session.plan.Node:
 				published = bytes.Equal(r.Value, mine)
 			default:
-				told = append(told, decodeTicketKeys(r.Value)...)
+				received = append(received, decodeTicketKeys(r.Value)...)
 			}
 		}
 	})
@@ -62,5 +63,5 @@ func (n *Node) shareTicketKeys(now time.Time) {
 	if !published {
 		_ = node.Set(cluster.Key(cluster.KindTickets), mine) // the next call retries
 	}
-	n.topology.TLS().AddPeerTicketKeys(told, now)
+	n.topology.TLS().AddPeerTicketKeys(received, now)
 }

@@ -12,20 +12,20 @@ import (
 
 // handleUpdate passes an update to the subscribers, and handles its health reports and membership changes.
 func (n *Node) handleUpdate(u cluster.Update) {
-	for _, s := range n.subscribers {
-		if s.Update != nil {
-			s.Update(u)
+	for _, sub := range n.subscribers {
+		if sub.Update != nil {
+			sub.Update(u)
 		}
 	}
-	t := n.session
+	s := n.session
 	var named []cluster.Key
 	for _, c := range u.Cells {
-		if _, ok := t.backends[c.Key]; ok {
+		if _, ok := s.backends[c.Key]; ok {
 			named = append(named, c.Key)
 		}
 	}
 	if u.Missed {
-		named = slices.AppendSeq(named, maps.Keys(t.backends))
+		named = slices.AppendSeq(named, maps.Keys(s.backends))
 	}
 	n.handlePrimaries(u)
 	if len(named) > 0 || u.Members || u.Settled {
@@ -38,9 +38,9 @@ func (n *Node) handleUpdate(u cluster.Update) {
 
 // Reconcile implements control.Reconciler. It only computes when Tick is due.
 func (n *Node) Reconcile(time.Time) (next time.Time) {
-	if t := n.session; t != nil {
-		if next = t.evaluatedAt.Add(evaluationInterval); t.failuresPending {
-			next = control.Earlier(next, t.failuresEvaluatedAt.Add(failureInterval))
+	if s := n.session; s != nil {
+		if next = s.evaluatedAt.Add(evaluationInterval); s.failuresPending {
+			next = control.Earlier(next, s.failuresEvaluatedAt.Add(failureInterval))
 		}
 	}
 	return next
@@ -60,18 +60,18 @@ func (n *Node) HasOtherNodes() bool {
 
 // Tick implements control.Ticker.
 func (n *Node) Tick(now time.Time) {
-	t := n.session
-	if t == nil {
+	s := n.session
+	if s == nil {
 		return
 	}
-	if t.failuresPending {
+	if s.failuresPending {
 		n.ConnectsFailed(now)
 	}
-	if now.Sub(t.evaluatedAt) >= evaluationInterval {
+	if now.Sub(s.evaluatedAt) >= evaluationInterval {
 		n.evaluateHealth(nil)
 	}
-	if now.Sub(t.driftCheckedAt) >= driftInterval {
-		t.driftCheckedAt = now
+	if now.Sub(s.driftCheckedAt) >= driftInterval {
+		s.driftCheckedAt = now
 		n.shareTicketKeys(now)
 		n.publishTableSums()
 		n.checkDrift(now)
@@ -80,8 +80,8 @@ func (n *Node) Tick(now time.Time) {
 
 // logMembers logs which nodes have joined, left or failed.
 func (n *Node) logMembers() {
-	t := n.session
-	members, err := t.node.Members()
+	s := n.session
+	members, err := s.node.Members()
 	if err != nil {
 		return // the node has stopped
 	}
@@ -92,14 +92,14 @@ func (n *Node) logMembers() {
 		}
 	}
 	for _, m := range members {
-		before, known := t.members[m.Name]
+		before, known := s.members[m.Name]
 		if m.Self || known && before == m.State {
 			continue
 		}
-		t.members[m.Name] = m.State
-		for _, s := range n.subscribers {
-			if s.MemberGone != nil && m.State != cluster.MemberAlive {
-				s.MemberGone(m.Name)
+		s.members[m.Name] = m.State
+		for _, sub := range n.subscribers {
+			if sub.MemberGone != nil && m.State != cluster.MemberAlive {
+				sub.MemberGone(m.Name)
 			}
 		}
 		log := n.log.With("node", m.Name, "address", m.Addr.String(), "members", alive)

@@ -51,7 +51,7 @@ func newApplier(t *Topology, to *plan.Plan, steps []plan.Step, now time.Time) *a
 func (a *applier) run(steps []plan.Step) error {
 	var undo []func()
 	for _, s := range steps {
-		back, err := a.step(s)
+		undoStep, err := a.step(s)
 		if err != nil {
 			for _, f := range slices.Backward(undo) {
 				f()
@@ -62,12 +62,18 @@ func (a *applier) run(steps []plan.Step) error {
 			}
 			return fmt.Errorf("%s: %w", s, err)
 		}
-		if back != nil {
-			undo = append(undo, back)
+		if undoStep != nil {
+			undo = append(undo, undoStep)
 		}
 	}
-	a.drainRemoved()
-	a.renewTLS(steps)
+	for _, b := range a.removed { // left by removed discovery sources
+		a.t.drains.drain(b, a.now)
+	}
+	if slices.ContainsFunc(steps, func(s plan.Step) bool {
+		return s.Do == plan.StoreCertificate || s.Do == plan.MakeTLS || s.Do == plan.SetEntrypoint
+	}) {
+		a.t.tls.renewClients(a.oldCertificates)
+	}
 	return nil
 }
 
@@ -80,9 +86,14 @@ func (a *applier) step(s plan.Step) (undo func(), err error) {
 		setTicketKeys(c, s.Name, p, a.t.tls.allTicketKeys())
 		return replace(a.t.tls.tlsConfigs, s.Name, c), nil
 	case plan.MakeResolver:
-		return a.makeResolver(s.Name)
+		r, err := discovery.NewResolver(a.to.Resolvers[s.Name])
+		if err != nil {
+			return nil, err
+		}
+		return replace(a.t.resolvers, s.Name, r), nil
 	case plan.MakeMiddleware:
-		return replace(a.t.middlewares, s.Key, plan.NewMiddleware(s.Key, a.to.Middlewares[s.Key], a.t.limits, a.now)), nil
+		m := plan.NewMiddleware(s.Key, a.to.Middlewares[s.Key], a.t.limits, a.now)
+		return replace(a.t.middlewares, s.Key, m), nil
 	case plan.MakePool:
 		return a.makePool(s.Key), nil
 	case plan.MakeService:
@@ -92,7 +103,7 @@ func (a *applier) step(s plan.Step) (undo func(), err error) {
 	case plan.MakeHTTPService:
 		return replace(a.t.http.services, s.Name, a.t.http.server.NewService(s.Name, nil)), nil
 	case plan.FillHTTPService:
-		return a.fillHTTPService(s.Name)
+		return restorer(a.t.http.transports, s.Name), a.setHTTPService(s.Name)
 	case plan.MakeHTTPRouter:
 		return replace(a.t.http.routers, s.Name, a.t.http.server.NewCounters()), nil
 	case plan.MakeTable:
@@ -116,26 +127,27 @@ func (a *applier) commit(s plan.Step) {
 	case plan.SetSources:
 		a.setSources(s.Key)
 	case plan.UpdatePool:
-		a.updatePool(s.Key)
+		a.fill(a.t.pools[s.Key])
 	case plan.ChooseService:
 		a.chooseService(s.Key)
 	case plan.SetHTTPService:
-		if err := a.setHTTPService(s.Name); err != nil {
-			a.t.log.Error("cannot update service; keeping the previous one", "service", s.Name, "error", err) // not reached: compile has checked the cookie
-		}
+		a.updateHTTPService(s.Name)
 	case plan.SetEntrypoint:
 		a.setEntrypoint(s.Name)
 	case plan.SetChecks:
-		a.setChecks(s.Key)
+		a.t.updateChecks(a.t.pools[s.Key], a.to.Pool(s.Key), a.now)
 	case plan.SetTracing:
 		a.setTracing()
 	case plan.SetOrders:
 		a.t.options.ACME.Apply(a.to.ACME)
-		a.t.tls.acmeExpiries = expiriesOfOrdered(a.t.options.ACME.States())
+		a.t.tls.updateExpiries()
 	case plan.CloseEntrypoint:
 		a.closeEntrypoint(s.Name)
 	case plan.DrainBackend:
-		a.drain(s.Backend)
+		if b := a.removed[s.Backend]; b != nil { // nil if discovery still has the backend
+			delete(a.removed, s.Backend)
+			a.t.drains.drain(b, a.now)
+		}
 	case plan.DrainPool:
 		a.drainPool(s.Key)
 	case plan.DropService:
@@ -164,23 +176,17 @@ func (a *applier) commit(s plan.Step) {
 
 // replace sets a key of a map and returns a function that restores the previous state.
 func replace[K comparable, V any](m map[K]V, key K, value V) (undo func()) {
-	old, was := m[key]
+	undo = restorer(m, key)
 	m[key] = value
-	return func() {
-		if was {
-			m[key] = old
-		} else {
-			delete(m, key)
-		}
-	}
+	return undo
 }
 
-func (a *applier) makeResolver(name string) (undo func(), err error) {
-	r, err := discovery.NewResolver(a.to.Resolvers[name])
-	if err != nil {
-		return nil, err
+// restorer returns a function that restores the current state of a key in a map.
+func restorer[K comparable, V any](m map[K]V, key K) func() {
+	if old, ok := m[key]; ok {
+		return func() { m[key] = old }
 	}
-	return replace(a.t.resolvers, name, r), nil
+	return func() { delete(m, key) }
 }
 
 func (a *applier) switchAccessLog() (undo func(), err error) {

@@ -18,12 +18,11 @@ type table struct {
 	udp            *l4.UDPRoute // nil unless this is a UDP entrypoint with a router
 }
 
-func (a *applier) makeTable(name string) error {
+func (a *applier) makeTable(name string) (err error) {
 	t := &table{}
+	a.tables[name] = t
 	if p := a.to.Entrypoints[name].UDP; p != nil {
-		var err error
 		t.udp, err = a.udpEntrypointRoute(p.Routers)
-		a.tables[name] = t
 		return err
 	}
 	for _, router := range a.to.Entrypoints[name].Routers {
@@ -44,52 +43,53 @@ func (a *applier) makeTable(name string) error {
 	if t.live, err = l4.NewTable(t.routes, http, https); err == nil {
 		t.httpSettings.Elsewhere = t.live.Claims()
 	}
-	a.tables[name] = t
 	return err
 }
 
 func (a *applier) bind(name string) (undo func(), err error) {
-	if a.to.Entrypoints[name].UDP != nil {
-		return a.bindUDP(name)
+	p, engine := a.to.Entrypoints[name], a.t.engine
+	addrs := a.t.inherited.addrs.of(name, p.Addrs)
+	bindTCP, bindUDP := engine.Bind, engine.BindUDP
+	if p.Absent {
+		bindTCP, bindUDP = engine.BindAbsent, engine.BindAbsentUDP
 	}
-	bind := a.t.engine.Bind
-	if a.to.Entrypoints[name].Absent {
-		bind = a.t.engine.BindAbsent
+	if p.UDP != nil {
+		a.udpSockets[name], err = bindUDP(addrs)
+	} else {
+		a.sockets[name], err = bindTCP(addrs)
 	}
-	sockets, err := bind(a.t.inherited.addrs.of(name, a.to.Entrypoints[name].Addrs))
-	if err != nil {
-		return nil, err
-	}
-	a.sockets[name] = sockets
 	return func() {
 		if s := a.sockets[name]; s != nil {
 			s.Close()
 		}
-	}, nil
+		if s := a.udpSockets[name]; s != nil {
+			s.Close()
+		}
+	}, err
 }
 
 func (a *applier) open(name string) (undo func(), err error) {
 	a.t.options.Offload.Prepare(a.to, name)
+	if old := a.t.entrypoints[name]; old != nil {
+		a.moved[name] = old
+	}
 	if a.to.Entrypoints[name].UDP != nil {
 		return a.openUDP(name)
 	}
 	sockets, t := a.sockets[name], a.tables[name]
-	delete(a.sockets, name) // the entrypoint closes them from here on, also if it fails to open
+	delete(a.sockets, name) // the entrypoint owns the sockets from now on, even if it fails to open
 	bound := slices.Clone(sockets.Addrs())
-	undoFront := a.setHTTPEntrypoint(name, t)
+	undoHTTP := a.setHTTPEntrypoint(name, t)
 	live, err := a.t.engine.Open(name, sockets, a.to.Entrypoints[name].Options, t.live)
 	if err != nil {
-		undoFront()
+		undoHTTP()
 		return nil, err
-	}
-	if old := a.t.entrypoints[name]; old != nil {
-		a.moved[name] = old
 	}
 	undoOpen := replace(a.t.entrypoints, name, &Entrypoint{live: live, addrs: bound, routes: t.routes})
 	return func() {
 		undoOpen()
 		live.Close()
-		undoFront()
+		undoHTTP()
 		a.t.engine.CloseEntrypoint(live, accesslog.Drain)
 	}, nil
 }
@@ -116,15 +116,12 @@ func (a *applier) closeEntrypoint(name string) {
 	}
 	e.Close()
 	grace := a.t.plan.Entrypoints[name].Grace
-	l := a.t.drains.newDraining(&draining{entrypoint: e}, grace, a.now)
-	if f := a.t.http.entrypoints[name]; f != nil {
-		f.RetireOver(grace/2, true)
+	item := a.t.drains.add(&draining{entrypoint: e}, grace, a.now)
+	if http := a.t.http.entrypoints[name]; http != nil {
+		http.RetireOver(grace/2, true)
 		if a.t.entrypoints[name] == nil { // otherwise the connections at the new address share it
-			l.http = f
+			item.http = http
+			delete(a.t.http.entrypoints, name)
 		}
 	}
-	if a.t.entrypoints[name] == nil {
-		delete(a.t.http.entrypoints, name)
-	}
-	a.t.drains.draining = append(a.t.drains.draining, l)
 }

@@ -1,6 +1,8 @@
 package topology
 
 import (
+	"cmp"
+
 	"github.com/weirlb/weir/internal/rule"
 	"github.com/weirlb/weir/l4"
 	"github.com/weirlb/weir/l7/exchange"
@@ -35,30 +37,19 @@ func (a *applier) makeHTTPEntrypoint(name string, t *table) (http l4.Handler, ht
 	return t.httpEntrypoint, https, err
 }
 
-func (a *applier) httpRouter(at plan.HTTPRoute, service string) *exchange.Router {
-	r := &exchange.Router{Name: at.Router, Rule: rule.Hide(a.to.HTTP.Routers[at.Router].Text), Service: a.t.http.services[service], Counters: a.t.http.routers[at.Router]}
-	if a.to.TLS[at.TLSKey].RequiresClientCert() {
-		r.Demands = a.t.tls.tlsConfigs[at.TLSKey]
-	}
-	for _, m := range at.Middlewares {
-		r.Middlewares = append(r.Middlewares, a.t.http.middlewares[m])
-	}
-	return r
-}
-
 // hostTLS builds the table of TLS settings by server name.
 func (a *applier) hostTLS(hosts []plan.HostTLS) (*sni.Table[*exchange.HostTLS], error) {
 	b := sni.NewBuilder[*exchange.HostTLS]()
-	made := make(map[string]*exchange.HostTLS)
+	byKey := make(map[string]*exchange.HostTLS)
 	for _, h := range hosts {
-		if made[h.TLSKey] == nil {
-			made[h.TLSKey] = &exchange.HostTLS{Name: h.TLSKey, Config: a.t.tls.tlsConfigs[h.TLSKey]}
+		if byKey[h.TLSKey] == nil {
+			byKey[h.TLSKey] = &exchange.HostTLS{Name: h.TLSKey, Config: a.t.tls.tlsConfigs[h.TLSKey]}
 		}
 		slot, err := b.Slot(hostKinds[h.Host.Kind], h.Host.Name)
 		if err != nil {
 			return nil, err
 		}
-		*slot = made[h.TLSKey]
+		*slot = byKey[h.TLSKey]
 	}
 	return b.Build(), nil
 }
@@ -69,20 +60,18 @@ var hostKinds = map[rule.HostKind]sni.Kind{
 
 // setHTTPEntrypoint activates the HTTP side of an entrypoint. If the entrypoint no longer has HTTP routers, requests on open connections get a 404 response.
 func (a *applier) setHTTPEntrypoint(name string, t *table) (undo func()) {
-	if t.httpEntrypoint == nil {
-		f := a.t.http.entrypoints[name]
-		if f == nil {
-			return func() {}
-		}
-		before := f.Settings()
-		nothing, _ := route.NewTable[*exchange.Router](nil) // an empty table is valid
-		f.Set(exchange.EntrypointSettings{FrontOptions: before.FrontOptions, Table: nothing})
-		return func() { f.Set(before) }
+	e, settings := cmp.Or(t.httpEntrypoint, a.t.http.entrypoints[name]), t.httpSettings
+	if e == nil {
+		return func() {}
 	}
-	before := t.httpEntrypoint.Settings()
-	undoMap := replace(a.t.http.entrypoints, name, t.httpEntrypoint)
-	t.httpEntrypoint.Set(t.httpSettings)
-	return func() { undoMap(); t.httpEntrypoint.Set(before) }
+	before := e.Settings()
+	if t.httpEntrypoint == nil {
+		empty, _ := route.NewTable[*exchange.Router](nil) // an empty table is valid
+		settings = exchange.EntrypointSettings{FrontOptions: before.FrontOptions, Table: empty}
+	}
+	undoMap := replace(a.t.http.entrypoints, name, e)
+	e.Set(settings)
+	return func() { undoMap(); e.Set(before) }
 }
 
 // tlsHostHandler adapts an HTTP entrypoint to the TLS side of a routing table.
@@ -130,19 +119,27 @@ func (p preferredHostHandler) Prefers(serverName []byte) bool {
 }
 
 // httpTable builds a routing table, with a nested table for each router that has child routers.
-func (a *applier) httpTable(routes []plan.HTTPRoute) (*exchange.Table, error) {
+func (a *applier) httpTable(routes []plan.HTTPRoute) (table *exchange.Table, err error) {
 	var all []*route.Route[*exchange.Router]
 	for _, at := range routes {
-		r := a.to.HTTP.Routers[at.Router]
-		made := a.httpRouter(at, r.Service)
+		p, http := a.to.HTTP.Routers[at.Router], &a.t.http
+		r := &exchange.Router{
+			Name: at.Router, Rule: rule.Hide(p.Text), Service: http.services[p.Service], Counters: http.routers[at.Router],
+		}
+		if a.to.TLS[at.TLSKey].RequiresClientCert() {
+			r.Demands = a.t.tls.tlsConfigs[at.TLSKey]
+		}
+		for _, m := range at.Middlewares {
+			r.Middlewares = append(r.Middlewares, http.middlewares[m])
+		}
 		if len(at.Below) > 0 {
-			table, err := a.httpTable(at.Below)
-			if err != nil {
+			if r.Below, err = a.httpTable(at.Below); err != nil {
 				return nil, err
 			}
-			made.Below = table
 		}
-		all = append(all, &route.Route[*exchange.Router]{Name: at.Router, Rule: r.Rule, Priority: r.Priority, Rank: r.Rank, TLS: at.TLSKey != "", Value: made})
+		all = append(all, &route.Route[*exchange.Router]{
+			Name: at.Router, Rule: p.Rule, Priority: p.Priority, Rank: p.Rank, TLS: at.TLSKey != "", Value: r,
+		})
 	}
 	return route.NewTable(all)
 }

@@ -11,21 +11,6 @@ import (
 	"github.com/weirlb/weir/server/internal/plan"
 )
 
-// fillHTTPService sets the target of a new service.
-func (a *applier) fillHTTPService(name string) (undo func(), err error) {
-	before := a.t.http.transports[name]
-	if err := a.setHTTPService(name); err != nil {
-		return nil, err
-	}
-	return func() {
-		if before == nil {
-			delete(a.t.http.transports, name)
-		} else {
-			a.t.http.transports[name] = before
-		}
-	}, nil
-}
-
 // setHTTPService sets the target of a service as planned.
 func (a *applier) setHTTPService(name string) error {
 	p := a.to.HTTP.Services[name]
@@ -40,24 +25,32 @@ func (a *applier) setHTTPService(name string) error {
 	return nil
 }
 
+// updateHTTPService is setHTTPService for a service that is in use.
+func (a *applier) updateHTTPService(name string) {
+	if err := a.setHTTPService(name); err != nil { // unreachable: Compile has checked the cookie
+		a.t.log.Error("cannot update service; keeping the previous one", "service", name, "error", err)
+	}
+}
+
 // target creates what a service forwards to.
 func (a *applier) target(name string, p plan.HTTPService) (exchange.Target, error) {
+	key, services := plan.HTTP.Key(name), a.t.http.services
 	switch {
 	case p.Pool != nil:
 		sticky, err := a.sticky(name, p.Balancer.Sticky)
 		return &exchange.LoadBalancer{
-			Pool: a.t.pools[plan.HTTP.Key(name)].live, Transport: a.transport(name, p.Balancer.Transport), Sticky: sticky,
+			Pool: a.t.pools[key].live, Transport: a.transport(name, p.Balancer.Transport), Sticky: sticky,
 			RewriteHost: p.Balancer.RewriteHost, CountErrors: p.Balancer.CountErrors,
 		}, err
 	case p.Weighted != nil:
 		sticky, err := a.sticky(name, p.Weighted.Sticky)
-		w := a.t.http.server.NewWeighted(a.httpChildren(a.t.overriddenChildren(plan.HTTP.Key(name), p.Weighted.Children)), sticky)
+		w := a.t.http.server.NewWeighted(a.httpChildren(a.t.overriddenChildren(key, p.Weighted.Children)), sticky)
 		w.KeepShares = p.Weighted.KeepShares
 		return w, err
 	case p.Highest != nil:
 		return exchange.NewHighestRandomWeight(a.httpChildren(p.Highest)), nil
 	case p.Failover != nil:
-		f := &exchange.Failover{Main: a.t.http.services[p.Failover.Service], Fallback: a.t.http.services[p.Failover.Fallback]}
+		f := &exchange.Failover{Main: services[p.Failover.Service], Fallback: services[p.Failover.Fallback]}
 		if len(p.Failover.Statuses) > 0 {
 			f.Errors = &exchange.Errors{MaxBody: p.Failover.MaxBody}
 			for _, r := range p.Failover.Statuses {
@@ -70,9 +63,9 @@ func (a *applier) target(name string, p plan.HTTPService) (exchange.Target, erro
 	case p.Admin != nil: // a middleware responds before the request gets here
 		return exchange.NewReply(exchange.Reply{Status: 404}), nil
 	}
-	m := &exchange.Mirror{Main: a.t.http.services[p.Mirroring.Service], Body: p.Mirroring.Body, MaxBody: p.Mirroring.MaxBody}
+	m := &exchange.Mirror{Main: services[p.Mirroring.Service], Body: p.Mirroring.Body, MaxBody: p.Mirroring.MaxBody}
 	for _, r := range p.Mirroring.Mirrors {
-		m.Mirrors = append(m.Mirrors, exchange.MirrorTarget{Service: a.t.http.services[r.Service], Percent: r.Percent})
+		m.Mirrors = append(m.Mirrors, exchange.MirrorTarget{Service: services[r.Service], Percent: r.Percent})
 	}
 	return m, nil
 }
@@ -98,27 +91,19 @@ func (a *applier) httpChildren(plans []plan.Child) (children []exchange.Child) {
 
 // reconnectRenamed makes an HTTP service open new connections after the host name of a backend has changed, because the certificate was verified for the old name.
 func (t *Topology) reconnectRenamed(key plan.ServiceKey, now time.Time) {
-	name := key.Name
-	if key.Protocol != plan.HTTP || t.http.transports[name] == nil || t.http.transports[name].TLS == nil {
-		return
-	}
-	delete(t.http.transports, name)
-	if err := newApplier(t, t.plan, nil, now).setHTTPService(name); err != nil {
-		t.log.Error("cannot update service; keeping the previous one", "service", name, "error", err) // not reached: compile has checked the cookie
+	if old := t.http.transports[key.Name]; key.Protocol == plan.HTTP && old != nil && old.TLS != nil {
+		delete(t.http.transports, key.Name)
+		newApplier(t, t.plan, nil, now).updateHTTPService(key.Name)
 	}
 }
 
 // transport returns the transport of a service. An unchanged transport is reused with its idle connections.
 func (a *applier) transport(name string, p plan.Transport) *exchange.Transport {
-	if old := a.t.plan.HTTP.Services[name].Balancer; old != nil && control.Same(old.Transport, p) && a.t.http.transports[name] != nil {
-		return a.t.http.transports[name]
+	old, oldPlan := a.t.http.transports[name], a.t.plan.HTTP.Services[name].Balancer
+	if old != nil && oldPlan != nil && control.Same(oldPlan.Transport, p) {
+		return old
 	}
-	t := newTransport(p, a.t.engine.Loops())
-	a.t.http.transports[name] = t
-	return t
-}
-
-func newTransport(p plan.Transport, loops int) *exchange.Transport {
+	loops := a.t.engine.Loops()
 	t := &exchange.Transport{
 		MaxIdle:         (p.MaxIdle + loops - 1) / loops,
 		IdleTimeout:     p.IdleTimeout,
@@ -140,6 +125,7 @@ func newTransport(p plan.Transport, loops int) *exchange.Transport {
 	if p.TLS != nil {
 		t.TLS = plan.NewClientTLS(p.TLS)
 	}
+	a.t.http.transports[name] = t
 	return t
 }
 

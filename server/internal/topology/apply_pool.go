@@ -2,52 +2,50 @@ package topology
 
 import (
 	"github.com/weirlb/weir/discovery"
-	"github.com/weirlb/weir/health"
 	"github.com/weirlb/weir/server/internal/plan"
 	"github.com/weirlb/weir/upstream"
 )
 
 // makePool creates a pool with its backends, or reclaims a draining pool.
 func (a *applier) makePool(key plan.ServiceKey) (undo func()) {
-	p, back := newPool(key, a.t.wake), a.t.drains.reclaimPool(key)
-	if back != nil {
-		p = back.pool
+	drains := &a.t.drains
+	old := drains.reclaim(func(item *draining) bool { return item.pool != nil && item.pool.service == key })
+	var p *Pool
+	if old != nil {
+		p = old.pool
 	} else {
-		p.onFirstFailure(a.t.wake, a.t.probes.onProbe != nil)
-		p.lastHold = a.t.inheritedHold(key)
-		p.roles = health.RoleCheck{Sessions: a.t.probes.sessions, Peers: new(health.Peers)}
-		p.roles.Peers.OnChange(a.t.primaries.signal)
+		p = a.t.newPool(key)
 	}
-	options, members, endpoints := p.options, p.backends, endpointsOf(p.backends)
+	options, backends, endpoints := p.options, p.backends, endpointsOf(p.backends)
 	reclaimed := a.fill(p)
 	a.t.pools[key] = p
-	before := len(a.t.drains.draining)
-	for _, m := range members {
-		if p.find(m.live.Addr()) == nil { // the configuration no longer has this backend
-			m.live.SetDraining(true, a.now)
-			a.t.drains.draining = append(a.t.drains.draining, &draining{from: back.from, until: back.until, backend: m})
+	before := len(drains.draining)
+	for _, b := range backends {
+		if p.find(b.live.Addr()) == nil { // the configuration no longer has this backend
+			b.live.SetDraining(true, a.now)
+			drains.draining = append(drains.draining, &draining{from: old.from, until: old.until, backend: b})
 		}
 	}
 	return func() {
 		delete(a.t.pools, key)
-		for _, l := range a.t.drains.draining[before:] {
-			l.backend.live.SetDraining(false, a.now)
+		for _, item := range drains.draining[before:] {
+			item.backend.live.SetDraining(false, a.now)
 		}
-		a.t.drains.draining = a.t.drains.draining[:before]
-		for _, l := range reclaimed {
-			l.reclaimed.Store(false)
-			l.backend.live.SetDraining(true, a.now)
-			a.t.drains.draining = append(a.t.drains.draining, l)
+		drains.draining = drains.draining[:before]
+		for _, item := range reclaimed {
+			item.reclaimed.Store(false)
+			item.backend.live.SetDraining(true, a.now)
+			drains.draining = append(drains.draining, item)
 		}
-		if back == nil {
+		if old == nil {
 			return
 		}
-		for i, m := range members {
-			m.live.SetEndpoint(endpoints[i])
+		for i, b := range backends {
+			b.live.SetEndpoint(endpoints[i])
 		}
-		p.set(options, members, a.now)
-		back.reclaimed.Store(false)
-		a.t.drains.draining = append(a.t.drains.draining, back)
+		p.set(options, backends, a.now)
+		old.reclaimed.Store(false)
+		drains.draining = append(drains.draining, old)
 	}
 }
 
@@ -59,13 +57,11 @@ func (a *applier) fill(p *Pool) (reclaimed []*draining) {
 		endpoints = discovery.Union(endpoints, a.t.knownEndpoints(want.Sources))
 	}
 	reclaimed, removed := a.t.fill(p, want, endpoints, a.now)
-	for _, m := range removed {
-		a.removed[m.live.Key()] = m
+	for _, b := range removed {
+		a.removed[b.live.Key()] = b
 	}
 	return reclaimed
 }
-
-func (a *applier) updatePool(key plan.ServiceKey) { a.fill(a.t.pools[key]) }
 
 func (a *applier) setSources(key plan.ServiceKey) {
 	var listed []upstream.Endpoint
@@ -73,29 +69,6 @@ func (a *applier) setSources(key plan.ServiceKey) {
 		listed = old.Endpoints
 	}
 	a.t.updateSources(a.t.pools[key], a.to.Pool(key), listed)
-}
-
-func (a *applier) setChecks(key plan.ServiceKey) {
-	a.t.primaries.updateRoles(a.t.pools[key], a.to.Pool(key))
-	if err := a.t.pools[key].startChecks(a.to.Pool(key).Check, a.t.probes, a.now); err != nil {
-		// Not reached: compile has created a prober from the same values.
-		a.t.log.Error("cannot start health check", "service", key.String(), "error", err)
-	}
-}
-
-// drain starts to drain a backend that was removed from the list, unless discovery still has it.
-func (a *applier) drain(k upstream.Key) {
-	if m := a.removed[k]; m != nil {
-		delete(a.removed, k)
-		a.t.drains.drain(m, a.now)
-	}
-}
-
-// drainRemoved does the same for backends of removed discovery sources.
-func (a *applier) drainRemoved() {
-	for _, m := range a.removed {
-		a.t.drains.drain(m, a.now)
-	}
 }
 
 // drainPool starts to drain a pool that no service uses anymore.
@@ -106,7 +79,7 @@ func (a *applier) drainPool(key plan.ServiceKey) {
 	p.stopRebalance()
 	a.t.primaries.signal()
 	delete(a.t.pools, key)
-	a.t.drains.draining = append(a.t.drains.draining, a.t.drains.newDraining(&draining{pool: p}, a.t.plan.Grace(), a.now))
+	a.t.drains.add(&draining{pool: p}, a.t.plan.Grace(), a.now)
 }
 
 func (a *applier) makeService(key plan.ServiceKey) (undo func()) {

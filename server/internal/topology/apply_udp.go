@@ -34,34 +34,14 @@ func (a *applier) udpRoute(router string) *l4.UDPRoute {
 	return r
 }
 
-func (a *applier) bindUDP(name string) (undo func(), err error) {
-	bind := a.t.engine.BindUDP
-	if a.to.Entrypoints[name].Absent {
-		bind = a.t.engine.BindAbsentUDP
-	}
-	inlets, err := bind(a.t.inherited.addrs.of(name, a.to.Entrypoints[name].Addrs))
-	if err != nil {
-		return nil, err
-	}
-	a.udpSockets[name] = inlets
-	return func() {
-		if s := a.udpSockets[name]; s != nil {
-			s.Close()
-		}
-	}, nil
-}
-
 func (a *applier) openUDP(name string) (undo func(), err error) {
-	inlets, p := a.udpSockets[name], a.to.Entrypoints[name]
-	delete(a.udpSockets, name) // the entrypoint closes them from here on, also if it fails to open
-	bound := slices.Clone(inlets.Addrs())
+	sockets, p := a.udpSockets[name], a.to.Entrypoints[name]
+	delete(a.udpSockets, name) // the entrypoint owns the sockets from now on, even if it fails to open
+	bound := slices.Clone(sockets.Addrs())
 	route := a.tables[name].udp
-	live, err := a.t.engine.OpenUDP(name, inlets, p.UDP.Options, route)
+	live, err := a.t.engine.OpenUDP(name, sockets, p.UDP.Options, route)
 	if err != nil {
 		return nil, err
-	}
-	if old := a.t.entrypoints[name]; old != nil {
-		a.moved[name] = old
 	}
 	undoOpen := replace(a.t.entrypoints, name, &Entrypoint{udp: live, addrs: bound, route: route})
 	return func() {

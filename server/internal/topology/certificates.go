@@ -8,7 +8,6 @@ import (
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"fmt"
-	"math/big"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -56,16 +55,6 @@ func (a *applier) storeCertificates() (undo func(), err error) {
 	return func() { a.t.tls.configured = before; a.t.tls.certificates.Store(a.oldCertificates) }, nil
 }
 
-// renewTLS closes client connections, spread over some minutes, whose certificate or TLS settings are no longer in force.
-func (a *applier) renewTLS(steps []plan.Step) {
-	if !slices.ContainsFunc(steps, func(s plan.Step) bool {
-		return s.Do == plan.StoreCertificate || s.Do == plan.MakeTLS || s.Do == plan.SetEntrypoint
-	}) {
-		return
-	}
-	a.t.tls.renewClients(a.oldCertificates)
-}
-
 // selfSignedLifetime exceeds the uptime of any process. Clients reject the certificate anyway.
 const selfSignedLifetime = 10 * 365 * 24 * time.Hour
 
@@ -73,28 +62,23 @@ const selfSignedLifetime = 10 * 365 * 24 * time.Hour
 func newSelfSigned(now time.Time) (*tls.Certificate, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
-		return nil, fmt.Errorf("make a key: %w", err)
+		return nil, fmt.Errorf("generate a key: %w", err)
 	}
-	serial, err := rand.Int(rand.Reader, new(big.Int).Lsh(big.NewInt(1), 127))
-	if err != nil {
-		return nil, fmt.Errorf("make a serial number: %w", err)
-	}
-	template := &x509.Certificate{
-		SerialNumber: serial,
-		Subject:      pkix.Name{CommonName: "weir self-signed"},
-		DNSNames:     []string{"weir.invalid"},
-		NotBefore:    now.Add(-time.Hour),
-		NotAfter:     now.Add(selfSignedLifetime),
-		KeyUsage:     x509.KeyUsageDigitalSignature,
-		ExtKeyUsage:  []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth},
+	template := &x509.Certificate{ // gets a random serial number
+		Subject:     pkix.Name{CommonName: "weir self-signed"},
+		DNSNames:    []string{"weir.invalid"},
+		NotBefore:   now.Add(-time.Hour),
+		NotAfter:    now.Add(selfSignedLifetime),
+		KeyUsage:    x509.KeyUsageDigitalSignature,
+		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth},
 	}
 	der, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
 	if err != nil {
-		return nil, fmt.Errorf("make a certificate: %w", err)
+		return nil, fmt.Errorf("create a self-signed certificate: %w", err)
 	}
 	leaf, err := x509.ParseCertificate(der)
 	if err != nil {
-		return nil, fmt.Errorf("parse the certificate made: %w", err)
+		return nil, fmt.Errorf("parse the self-signed certificate: %w", err)
 	}
 	return &tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key, Leaf: leaf}, nil
 }
@@ -105,7 +89,7 @@ func (c *TLS) Refresh() {
 		return
 	}
 	was := c.certificates.Swap(c.buildIndex(c.topology.plan))
-	c.acmeExpiries = expiriesOfOrdered(c.topology.options.ACME.States())
+	c.updateExpiries()
 	c.renewClients(was)
 	c.topology.Publish()
 }
@@ -126,22 +110,23 @@ func (c *TLS) buildIndex(p *plan.Plan) *plan.CertificateIndex {
 func (c *TLS) renewClients(was *plan.CertificateIndex) {
 	is := c.certificates.Load()
 	changed := func(name string) bool { return was != nil && !plan.SameCertificates(was, is, name) }
-	for _, f := range c.topology.http.entrypoints {
-		f.Renew(changed)
+	for _, e := range c.topology.http.entrypoints {
+		e.Renew(changed)
 	}
 	for _, l := range c.topology.http3.listeners {
 		l.Renew(changed)
 	}
 }
 
-// expiriesOfOrdered returns when the certificates expire that weir has got itself.
-func expiriesOfOrdered(states []acme.State) (all []admin.CertificateExpiry) {
-	for _, c := range states {
-		if c.Leaf != nil {
-			all = append(all, admin.CertificateExpiry{File: c.File, Name: strings.Join(plan.CertificateNames(c.Leaf), " "), At: c.Leaf.NotAfter})
+// updateExpiries records when the ACME certificates expire.
+func (c *TLS) updateExpiries() {
+	c.acmeExpiries = nil // views share the old slice
+	for _, s := range c.topology.options.ACME.States() {
+		if s.Leaf != nil {
+			name := strings.Join(plan.CertificateNames(s.Leaf), " ")
+			c.acmeExpiries = append(c.acmeExpiries, admin.CertificateExpiry{File: s.File, Name: name, At: s.Leaf.NotAfter})
 		}
 	}
-	return all
 }
 
 // Certificates returns the certificates that are being served. It is safe on any goroutine.

@@ -12,134 +12,144 @@ import (
 	"github.com/weirlb/weir/upstream"
 )
 
-// probeCallbacks is what the checkers of all pools share.
-type probeCallbacks struct {
-	sessions     *health.Sessions                                   // connections of role checks
-	pace         *health.Pace                                       // spreads the first probes over time; nil = no spreading
-	onTransition func(context.Context, *Backend, health.Transition) // on a change of health; must return when the context ends
-	onWarning    func(*Backend, health.Status)                      // on a new warning of a check; must not block; may be nil
-	// onProbe is called after a probe that failed or differs from the one before it. It must not block. nil = not in a cluster.
-	onProbe func(cluster.Key)
+// probeState is what the checkers of all pools share.
+type probeState struct {
+	sessions health.Sessions   // connections of role checks
+	pace     health.Pace       // spreads the first probes over time
+	onProbe  func(cluster.Key) // ClusterDelegate.ProbeChanged; nil without a cluster
 }
 
-// startChecks starts a checker for each backend. Checkers whose settings have not changed go on. Without a check (c is nil) all are
-// stopped, and the health of the backends is unknown.
-func (p *Pool) startChecks(c *plan.HealthCheck, callbacks probeCallbacks, now time.Time) error {
+// updateChecks starts a checker for each backend, unless its checker has the wanted settings. If the pool has no health check, it stops all checkers, and the health of the backends becomes unknown.
+func (t *Topology) updateChecks(p *Pool, want *plan.Pool, now time.Time) {
+	t.primaries.updateRoles(p, want)
+	c := want.Check
 	p.revision++
 	if probed := waitsForFirstCheck(p.service, c); p.options.Probed != probed {
 		p.options.Probed = probed
 		p.update(now)
 	}
 	if c == nil {
-		for _, m := range p.backends {
-			m.stopCheck()
-			m.status = health.Status{}
-			m.live.SetHealth(upstream.Unknown, now)
+		for _, b := range p.backends {
+			b.stopCheck()
+			b.status = health.Status{}
+			b.live.SetHealth(upstream.Unknown, now)
 		}
 		p.update(now)
-		return nil
+		return
 	}
 	p.awaitRoles(c, now)
-	type target struct {
-		host string
-		port uint16
-	}
-	probers := make(map[target]health.Prober)
-	for _, m := range p.backends {
-		host, port := m.live.Endpoint().Host, m.live.Endpoint().CheckPort
-		if m.checker != nil && m.host == host && m.port == port && control.Same(m.check, c) {
+	probers := make(map[probeTarget]health.Prober)
+	for _, b := range p.backends {
+		target := probeTarget{b.live.Endpoint().Host, b.live.Endpoint().CheckPort}
+		if b.checker != nil && b.target == target && control.Same(b.check, c) {
 			continue
 		}
-		at := target{host, port}
-		if probers[at] == nil {
-			prober, err := c.NewProber(m.live.Endpoint(), p.roles)
-			if err != nil {
-				return err
+		if probers[target] == nil {
+			prober, err := c.NewProber(b.live.Endpoint(), p.roles)
+			if err != nil { // unreachable: Compile has created a prober from the same values
+				t.log.Error("cannot start health check", "service", p.service.Name, "error", err)
+				return
 			}
-			probers[at] = prober
+			probers[target] = prober
 		}
-		before := m.checkedRole()
-		another := m.checker != nil && m.host != host
-		if c.Params.Role.Want != "" && p.roles.Peers != nil && !another {
-			p.roles.Peers.Keep(m.live.Addr())
+		role := b.checkedRole()
+		renamed := b.checker != nil && b.target.host != target.host
+		if c.Params.Role.Want != "" && !renamed {
+			p.roles.Peers.Keep(b.live.Addr())
 		}
-		if m.stopCheck(); another || c.AsksNewRole(before) {
-			m.status = health.Status{} // it belongs to a server with another name, or says nothing about the role
+		if b.stopCheck(); renamed || c.AsksNewRole(role) {
+			b.status = health.Status{} // it belongs to a server with another name, or says nothing about the role
 		}
-		o := c.Options
-		o.Prober, o.Pace, m.host, m.port = probers[at], callbacks.pace, host, port
-		m.startCheck(c, o, callbacks)
+		b.target = target
+		t.startCheck(b, c, probers[target])
 	}
-	return nil
+}
+
+// probeTarget is the part of an endpoint that a prober depends on.
+type probeTarget struct {
+	host string // empty means the address
+	port uint16 // Endpoint.CheckPort
 }
 
 // awaitRoles takes all backends whose role has not been checked yet out of service until their first probe.
 func (p *Pool) awaitRoles(c *plan.HealthCheck, now time.Time) {
-	asked := false
-	for _, m := range p.backends {
-		if p.options.Probed && c.AsksNewRole(m.checkedRole()) {
-			m.live.SetUnproven()
-			asked = true
+	changed := false
+	for _, b := range p.backends {
+		if p.options.Probed && c.AsksNewRole(b.checkedRole()) {
+			b.live.SetUnproven()
+			changed = true
 		}
 	}
-	if asked {
+	if changed {
 		p.update(now)
 	}
 }
 
 // checkedRole returns the role required by the check that determined the backend's health, here or in the predecessor.
-func (m *Backend) checkedRole() string { return cmp.Or(m.check.Role(), m.inheritedRole) }
+func (b *Backend) checkedRole() string { return cmp.Or(b.check.Role(), b.inheritedRole) }
 
 func (p *Pool) stopChecks() {
 	p.revision++
-	for _, m := range p.backends {
-		m.stopCheck()
+	for _, b := range p.backends {
+		b.stopCheck()
 	}
 }
 
-// startCheck starts a checker that continues from the status of the last one.
-func (m *Backend) startCheck(c *plan.HealthCheck, o health.Options, callbacks probeCallbacks) {
+// startCheck starts a checker that continues from the status of the previous checker.
+func (t *Topology) startCheck(b *Backend, c *plan.HealthCheck, prober health.Prober) {
 	ctx, cancel := context.WithCancel(context.Background())
-	m.check, m.cancel, m.done, m.assignment = c, cancel, make(chan struct{}), cluster.ProbeAssignment{}
-	m.inheritedRole = ""
-	m.checker = health.NewChecker(m.live, o, func(t health.Transition) { callbacks.onTransition(ctx, m, t) })
-	if callbacks.onWarning != nil {
-		m.checker.OnWarning(func(s health.Status) { callbacks.onWarning(m, s) })
+	o := c.Options
+	o.Prober, o.Pace = prober, &t.probes.pace
+	checker := health.NewChecker(b.live, o, func(transition health.Transition) {
+		t.loop.Send(ctx, func() { t.handleTransition(b, transition) })
+	})
+	checker.OnWarning(func(s health.Status) { t.logCheckWarning(b, s) })
+	onProbe := t.probes.onProbe
+	if b.evaluated = onProbe != nil; b.evaluated {
+		key := cluster.HealthKey(cluster.IDOf(b.live.Key().Service, b.live.Addr()), c.SpecFor(b.live.Endpoint()))
+		checker.OnChange(func() { onProbe(key) })
 	}
-	if m.evaluated = callbacks.onProbe != nil; m.evaluated {
-		key := cluster.HealthKey(cluster.IDOf(m.live.Key().Service, m.live.Addr()), c.SpecFor(m.live.Endpoint()))
-		m.checker.OnChange(func() { callbacks.onProbe(key) })
-	}
-	m.checker.Resume(m.status)
-	go func(c *health.Checker, done chan struct{}) {
+	checker.Resume(b.status)
+	done := make(chan struct{})
+	b.check, b.checker, b.cancel, b.done = c, checker, cancel, done
+	b.assignment, b.inheritedRole = cluster.ProbeAssignment{}, ""
+	go func() {
 		defer close(done)
-		c.Run(ctx)
-	}(m.checker, m.done)
+		checker.Run(ctx)
+	}()
+}
+
+// lastStatus returns the status of the running checker, or else of the previous checker.
+func (b *Backend) lastStatus() health.Status {
+	if b.checker != nil {
+		return b.checker.Status()
+	}
+	return b.status
 }
 
 // stopCheck stops the checker and keeps its status.
-func (m *Backend) stopCheck() {
-	if m.checker == nil {
+func (b *Backend) stopCheck() {
+	if b.checker == nil {
 		return
 	}
-	m.cancel()
-	<-m.done
+	b.cancel()
+	<-b.done
 	// Drop a transition that has not reached the backend, so that the next checker reports it again.
-	if status := m.checker.Status(); m.evaluated || status.Health == m.live.Health() {
-		m.status = status
+	if status := b.checker.Status(); b.evaluated || status.Health == b.live.Health() {
+		b.status = status
 	}
-	m.check, m.checker, m.cancel, m.done = nil, nil, nil, nil
+	b.check, b.checker, b.cancel, b.done = nil, nil, nil, nil
 }
 
 // ApplyDecision records a decision of the cluster, and adjusts when this node probes the backend.
-func (m *Backend) ApplyDecision(d cluster.DecisionChange) {
-	m.decision = d.Verdict
-	if d.Duty != m.assignment {
-		m.assignment = d.Duty
-		m.checker.SetSchedule(probeSchedule(cluster.IDOf(m.live.Key().Service, m.live.Addr()), d.Duty))
+func (b *Backend) ApplyDecision(d cluster.DecisionChange) {
+	b.decision = d.Verdict
+	if d.Duty != b.assignment {
+		b.assignment = d.Duty
+		b.checker.SetSchedule(probeSchedule(cluster.IDOf(b.live.Key().Service, b.live.Addr()), d.Duty))
 	}
 	if d.Look {
-		m.checker.ProbeSoon(extraProbeSpread)
+		b.checker.ProbeSoon(extraProbeSpread)
 	}
 }
 

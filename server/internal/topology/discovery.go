@@ -1,7 +1,6 @@
 package topology
 
 import (
-	"context"
 	"slices"
 	"time"
 
@@ -9,16 +8,6 @@ import (
 	"github.com/weirlb/weir/server/internal/plan"
 	"github.com/weirlb/weir/upstream"
 )
-
-// sendSourceUpdate passes a source's result to the control goroutine.
-func (t *Topology) sendSourceUpdate(ctx context.Context, from *source, u discovery.Update) {
-	t.loop.Send(ctx, func() {
-		if change, ok := t.applySourceUpdate(from, u, time.Now()); ok {
-			t.finishSourceChange(change)
-			t.scheduleReview()
-		}
-	})
-}
 
 // finishSourceChange logs and publishes the effect of a source's result.
 func (t *Topology) finishSourceChange(change sourceChange) {
@@ -46,11 +35,12 @@ func (c sourceChange) isVisible() bool {
 
 // applySourceUpdate applies a source's result to its pool. It returns false if the source has been removed.
 func (t *Topology) applySourceUpdate(s *source, u discovery.Update, now time.Time) (c sourceChange, ok bool) {
-	p := t.poolOf(s)
-	if p == nil {
-		return c, false
+	for _, p := range t.pools {
+		if slices.Contains(p.sources, s) {
+			return t.updateSource(p, s, u, now), true
+		}
 	}
-	return t.updateSource(p, s, u, now), true
+	return c, false
 }
 
 // updateSource applies the result of one of a pool's sources.
@@ -63,12 +53,14 @@ func (t *Topology) updateSource(p *Pool, s *source, u discovery.Update, now time
 	before := s.status
 	c = sourceChange{key: p.service, source: s, before: before}
 	s.status = u.Status
-	if !s.answered() || s.inherited && s.plan.File == "" && u.Status.Outcome == discovery.Empty && u.Status.Counters.Empty < 2 {
-		return c // keep the replaced source's backends: a single empty result may be an error, but a file has only one
+	// A single empty result may be an error, so inherited backends survive it. A file yields only one result.
+	firstEmpty := s.plan.File == "" && u.Status.Outcome == discovery.Empty && u.Status.Counters.Empty < 2
+	if u.Status.Answered.IsZero() || s.inherited && firstEmpty {
+		return c
 	}
 	set := s.plan.Complete(u.Endpoints)
-	unchanged := slices.Equal(set, s.result)
-	if s.inherited = false; unchanged {
+	s.inherited = false
+	if slices.Equal(set, s.result) {
 		return c
 	}
 	first := len(s.previous) == 0
@@ -88,33 +80,20 @@ func (t *Topology) refill(p *Pool, s *source, now time.Time) sourceChange {
 	want := t.plan.Pool(p.service)
 	before := plan.AddrSet(endpointsOf(p.backends))
 	_, removed := t.fill(p, want, p.endpoints(want.Endpoints), now)
-	for _, m := range p.backends {
-		if !before[m.live.Addr()] {
-			c.added = append(c.added, upstream.Show(m.live.Addr()))
+	for _, b := range p.backends {
+		if !before[b.live.Addr()] {
+			c.added = append(c.added, upstream.Show(b.live.Addr()))
 		}
 	}
-	for _, m := range removed {
-		c.removed = append(c.removed, upstream.Show(m.live.Addr()))
-		t.drains.drain(m, now)
+	for _, b := range removed {
+		c.removed = append(c.removed, upstream.Show(b.live.Addr()))
+		t.drains.drain(b, now)
 	}
 	c.total = len(p.backends)
 	if want.Check != nil {
-		t.primaries.updateRoles(p, want)
-		if err := p.startChecks(want.Check, t.probes, now); err != nil {
-			t.log.Error("cannot start health check", "service", p.live.Service(), "error", err)
-		}
+		t.updateChecks(p, want, now)
 	}
 	return c
-}
-
-// poolOf returns the pool of a source, nil if it has been removed.
-func (t *Topology) poolOf(s *source) *Pool {
-	for _, p := range t.pools {
-		if slices.Contains(p.sources, s) {
-			return p
-		}
-	}
-	return nil
 }
 
 // logSourceChange logs changed backends, and a source that starts or stops failing. A result that is held back because it omits more than half of the backends counts as a partial failure.
@@ -122,7 +101,12 @@ func (t *Topology) logSourceChange(c sourceChange) {
 	status := c.source.status
 	log := t.log.With("service", c.key.Name, "source", c.source.plan.Name())
 	if c.kept {
-		t.logKept(c)
+		var kept []string
+		for _, e := range c.source.kept {
+			kept = append(kept, upstream.Show(e.Addr))
+		}
+		log.Warn("discovery returned no healthy server; keeping the previous healthy servers until it does or you confirm",
+			"kept", kept, "confirm", "weir sources --service "+c.key.Name+" --confirm")
 	}
 	if c.changed && (!c.kept || len(c.added)+len(c.removed) > 0) {
 		log.Info("backends found", "added", c.added, "removed", c.removed, "backends", c.total)
@@ -146,13 +130,14 @@ func (t *Topology) logSourceChange(c sourceChange) {
 
 // updateSources replaces the sources of a pool. Sources with an unchanged query keep running. The first new source inherits the backends of the removed sources until it has a result, so that the pool is not empty in the meantime. If there are no such backends, it inherits listed, the static servers of the previous plan.
 func (t *Topology) updateSources(p *Pool, want *plan.Pool, listed []upstream.Endpoint) {
-	before, plans := p.sources, want.Sources
+	before := p.sources
 	p.sources = nil
 	var fresh []*source
-	for _, planned := range plans {
-		s := takeSource(&before, planned, t.resolvers[planned.Resolver])
+	for _, planned := range want.Sources {
+		resolver := t.resolvers[planned.Resolver]
+		s := takeSource(&before, planned, resolver)
 		if s == nil {
-			s = &source{plan: planned, resolver: t.resolvers[planned.Resolver], result: t.knownEndpoints([]plan.Source{planned})}
+			s = &source{plan: planned, resolver: resolver, result: t.knownEndpoints([]plan.Source{planned})}
 			if planned.Provided == nil {
 				fresh = append(fresh, s)
 			}
@@ -172,12 +157,9 @@ func (t *Topology) updateSources(p *Pool, want *plan.Pool, listed []upstream.End
 			s.result, left = discovery.Union(left...), nil
 			s.inherited = len(s.result) > 0
 		}
-		provider, err := s.plan.NewProvider(s.resolver, t.files)
-		if err != nil {
-			t.log.Error("cannot start discovery source", "service", p.live.Service(), "error", err) // not reached: compile has created one from the same values
-			continue
+		if err := t.startSource(s); err != nil { // unreachable: Compile has created a source from the same values
+			t.log.Error("cannot start discovery source", "service", p.service.Name, "error", err)
 		}
-		s.run(provider, t.sendSourceUpdate)
 	}
 }
 
@@ -223,15 +205,6 @@ func (p *Pool) endpoints(listed []upstream.Endpoint) []upstream.Endpoint {
 	return discovery.Union(all...)
 }
 
-// refreshOutdated refreshes the sources of pools to whose backends connections have started to fail.
-func (t *Topology) refreshOutdated() {
-	for _, p := range t.pools {
-		if p.outdated.Load() && !p.refreshed {
-			p.RefreshSources()
-		}
-	}
-}
-
 // RefreshSources repeats the lookups now, because an unreachable backend may have a new address.
 func (p *Pool) RefreshSources() {
 	p.refreshed = true
@@ -262,12 +235,21 @@ func (t *Topology) hasSources() bool {
 
 // Pending implements control.Waiter. It returns the discovery sources that have not finished their first lookup.
 func (t *Topology) Pending() (waiting []string) {
-	for _, key := range plan.SortedKeys(t.pools) {
-		for _, s := range t.pools[key].sources {
-			if s.status.Outcome == discovery.NotAttempted && s.cancel != nil {
-				waiting = append(waiting, "service "+key.Name+": waiting for discovery ("+s.plan.Name()+")")
-			}
+	for p, s := range t.sources {
+		if s.awaitsFirstLookup() {
+			waiting = append(waiting, "service "+p.service.Name+": waiting for discovery ("+s.plan.Name()+")")
 		}
 	}
 	return waiting
+}
+
+// sources yields all sources with their pools, sorted by pool.
+func (t *Topology) sources(yield func(*Pool, *source) bool) {
+	for _, key := range plan.SortedKeys(t.pools) {
+		for _, s := range t.pools[key].sources {
+			if !yield(t.pools[key], s) {
+				return
+			}
+		}
+	}
 }

@@ -38,9 +38,9 @@ func TestRetainedHealthExpires(t *testing.T) {
 // A single empty answer of a new source does not remove the backends of the one that it has replaced.
 func TestFirstEmptyAnswerOfNewSource(t *testing.T) {
 	s := &source{inherited: true, result: []upstream.Endpoint{{Addr: netip.MustParseAddrPort("10.0.0.1:1"), Weight: 1}}}
-	p := newPool(plan.TCP.Key("app"), func() {})
-	p.sources = []*source{s}
 	topo := newTopology()
+	p := topo.newPool(plan.TCP.Key("app"))
+	p.sources = []*source{s}
 	topo.plan = &plan.Plan{Services: map[plan.ServiceKey]plan.Service{p.service: {Pool: &plan.Pool{}}}}
 	topo.pools[p.service] = p
 	topo.fill(p, &plan.Pool{}, p.endpoints(nil), time.Now())
@@ -63,9 +63,9 @@ func TestFirstEmptyAnswerOfNewSource(t *testing.T) {
 // An answer that changes nothing updates neither the pool nor the view.
 func TestUnchangedAnswerChangesNothing(t *testing.T) {
 	s := new(source)
-	p := newPool(plan.TCP.Key("app"), func() {})
-	p.sources = []*source{s}
 	topo := newTopology()
+	p := topo.newPool(plan.TCP.Key("app"))
+	p.sources = []*source{s}
 	topo.plan = &plan.Plan{Services: map[plan.ServiceKey]plan.Service{p.service: {Pool: &plan.Pool{}}}}
 	topo.pools[p.service] = p
 	update := func(weight int) sourceChange {

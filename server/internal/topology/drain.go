@@ -1,7 +1,6 @@
 package topology
 
 import (
-	"net/netip"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -40,29 +39,29 @@ type Drainer struct {
 const drainCheckInterval = time.Second
 
 // empty reports whether no connections are left. It is false for pools and TCP entrypoints, because a connection that is still being routed may yet use them.
-func (l *draining) empty() bool {
+func (item *draining) empty() bool {
 	switch {
-	case l.backend != nil:
-		return l.backend.live.Active() == 0
-	case l.entrypoint != nil && l.entrypoint.udp != nil:
-		return l.entrypoint.udp.Flows() == 0
+	case item.backend != nil:
+		return item.backend.live.Active() == 0
+	case item.entrypoint != nil && item.entrypoint.udp != nil:
+		return item.entrypoint.udp.Flows() == 0
 	}
 	return false
 }
 
-// newDraining sets the time that connections have to finish. During the trial of a configuration it has not begun: if that is taken back,
-// they go on.
-func (d *Drainer) newDraining(l *draining, grace time.Duration, now time.Time) *draining {
-	l.from = control.Later(now, d.topology.trialEnd)
-	l.until = l.from.Add(grace)
-	return l
+// add starts to drain an object. The grace period begins after a configuration's trial, so that the connections survive a rollback.
+func (d *Drainer) add(item *draining, grace time.Duration, now time.Time) *draining {
+	item.from = control.Later(now, d.topology.trialEnd)
+	item.until = item.from.Add(grace)
+	d.draining = append(d.draining, item)
+	return item
 }
 
 // drain starts to drain a backend that its pool no longer has.
-func (d *Drainer) drain(m *Backend, now time.Time) {
-	m.stopCheck()
-	m.live.SetDraining(true, now)
-	d.draining = append(d.draining, d.newDraining(&draining{backend: m}, d.topology.plan.Grace(), now))
+func (d *Drainer) drain(b *Backend, now time.Time) {
+	b.stopCheck()
+	b.live.SetDraining(true, now)
+	d.add(&draining{backend: b}, d.topology.plan.Grace(), now)
 }
 
 // endRemoved gradually ends the long-lived connections of removed objects, so that their clients do not all reconnect at the end of the grace period. UDP flows continue.
@@ -72,16 +71,16 @@ func (d *Drainer) endRemoved(now time.Time) {
 		until    time.Time
 	}
 	groups := make(map[group]map[*upstream.Backend]*draining)
-	for _, l := range d.draining {
-		until := l.until.Add(-forceCloseDelay)
-		if l.ending || now.Before(l.from) || !until.After(now) {
+	for _, item := range d.draining {
+		until := item.until.Add(-forceCloseDelay)
+		if item.ending || now.Before(item.from) || !until.After(now) {
 			continue
 		}
-		l.ending = true
-		if l.entrypoint != nil && l.entrypoint.udp == nil {
-			d.topology.EndLongLived(l.entrypoint, l.http, accesslog.Drain, now, until)
+		item.ending = true
+		if item.entrypoint != nil && item.entrypoint.udp == nil {
+			d.topology.EndLongLived(item.entrypoint, item.http, accesslog.Drain, now, until)
 		}
-		for _, b := range l.backends() {
+		for _, b := range item.backends() {
 			if b.service.Protocol == plan.UDP {
 				continue
 			}
@@ -89,25 +88,26 @@ func (d *Drainer) endRemoved(now time.Time) {
 			if groups[g] == nil {
 				groups[g] = make(map[*upstream.Backend]*draining)
 			}
-			groups[g][b.live] = l
+			groups[g][b.live] = item
 		}
 	}
-	for g, removed := range groups { // one search through all connections for each
-		which := connFilter{protocol: g.protocol, backends: make(map[*upstream.Backend]bool), spared: func(b *upstream.Backend) bool { return removed[b].reclaimed.Load() }}
+	for g, removed := range groups { // each group costs one scan of all connections
+		filter := connFilter{protocol: g.protocol, backends: make(map[*upstream.Backend]bool)}
+		filter.spared = func(b *upstream.Backend) bool { return removed[b].reclaimed.Load() }
 		for b := range removed {
-			which.backends[b] = true
+			filter.backends[b] = true
 		}
-		d.topology.endBackendConns(which, now, g.until)
+		d.topology.endBackendConns(filter, now, g.until)
 	}
 }
 
 // backends returns the draining backends. An entrypoint has none.
-func (l *draining) backends() []*Backend {
+func (item *draining) backends() []*Backend {
 	switch {
-	case l.backend != nil:
-		return []*Backend{l.backend}
-	case l.pool != nil:
-		return l.pool.backends
+	case item.backend != nil:
+		return []*Backend{item.backend}
+	case item.pool != nil:
+		return item.pool.backends
 	}
 	return nil
 }
@@ -116,75 +116,61 @@ func (l *draining) backends() []*Backend {
 func (d *Drainer) releaseDrained(now time.Time) {
 	d.endTimedDrains(now)
 	d.endRemoved(now)
-	d.draining = slices.DeleteFunc(d.draining, func(l *draining) bool {
-		if now.Before(l.until) && !l.empty() {
+	d.draining = slices.DeleteFunc(d.draining, func(item *draining) bool {
+		if now.Before(item.until) && !item.empty() {
 			return false
 		}
-		d.forceClose(l, now) // also without connections: HTTP keeps idle connections and counters
+		// This is needed even without active connections: HTTP keeps idle connections and counters.
+		if item.entrypoint != nil {
+			d.topology.ForceCloseEntrypoint(item.entrypoint, accesslog.Drain)
+		}
+		for _, b := range item.backends() {
+			d.topology.closeBackend(b, accesslog.Drain)
+		}
+		if item.backend != nil {
+			d.topology.retainHealth(item.backend, now)
+		}
 		return true
 	})
 }
 
 // nextRelease returns when releaseDrained is due, or zero if nothing is draining.
-func (d *Drainer) nextRelease(now time.Time) time.Time {
-	var next time.Time
+func (d *Drainer) nextRelease(now time.Time) (next time.Time) {
 	for _, e := range d.timedDrains {
-		next = control.Earlier(next, e.next())
-	}
-	for _, l := range d.draining {
-		if next = control.Earlier(next, l.until); !l.ending && l.until.Add(-forceCloseDelay).After(now) {
-			next = control.Earlier(next, control.Later(now, l.from))
+		for b, until := range e.until {
+			if !e.ended[b] {
+				next = control.Earlier(next, until.Add(forceCloseDelay))
+			}
 		}
-		if l.backend != nil || l.entrypoint != nil && l.entrypoint.udp != nil {
+	}
+	for _, item := range d.draining {
+		if next = control.Earlier(next, item.until); !item.ending && item.until.Add(-forceCloseDelay).After(now) {
+			next = control.Earlier(next, control.Later(now, item.from))
+		}
+		if item.backend != nil || item.entrypoint != nil && item.entrypoint.udp != nil {
 			next = control.Earlier(next, now.Add(drainCheckInterval))
 		}
 	}
 	return next
 }
 
-// forceClose closes the remaining connections.
-func (d *Drainer) forceClose(l *draining, now time.Time) {
-	switch {
-	case l.entrypoint != nil:
-		d.topology.ForceCloseEntrypoint(l.entrypoint, accesslog.Drain)
-	case l.backend != nil:
-		d.topology.closeBackend(l.backend, accesslog.Drain)
-		d.topology.retainHealth(l.backend, now)
-	case l.pool != nil:
-		for _, b := range l.backends() {
-			d.topology.closeBackend(b, accesslog.Drain)
-		}
-	}
-}
-
-// reclaim removes a backend from the draining ones and returns it, nil if it is not among them.
-func (d *Drainer) reclaim(service plan.ServiceKey, addr netip.AddrPort) *draining {
-	return d.reclaimWhere(func(l *draining) bool {
-		return l.backend != nil && l.backend.service == service && l.backend.live.Addr() == addr
-	})
-}
-
-// reclaimPool does the same for a pool.
-func (d *Drainer) reclaimPool(service plan.ServiceKey) *draining {
-	return d.reclaimWhere(func(l *draining) bool { return l.pool != nil && l.pool.service == service })
-}
-
-func (d *Drainer) reclaimWhere(wanted func(*draining) bool) *draining {
+// reclaim stops draining the first matching object and returns it, or returns nil.
+func (d *Drainer) reclaim(wanted func(*draining) bool) *draining {
 	i := slices.IndexFunc(d.draining, wanted)
 	if i < 0 {
 		return nil
 	}
-	l := d.draining[i]
-	l.reclaimed.Store(true)
+	item := d.draining[i]
+	item.reclaimed.Store(true)
 	d.draining = slices.Delete(d.draining, i, i+1)
-	return l
+	return item
 }
 
 // Backends returns the removed backends of a service that still have connections.
 func (d *Drainer) Backends(service plan.ServiceKey) (all []*upstream.Backend) {
-	for _, l := range d.draining {
-		if l.backend != nil && l.backend.service == service {
-			all = append(all, l.backend.live)
+	for _, item := range d.draining {
+		if item.backend != nil && item.backend.service == service {
+			all = append(all, item.backend.live)
 		}
 	}
 	return all
@@ -205,15 +191,14 @@ const activityWindow = time.Second
 // firstEnd returns when to end the first of the connections that must all have ended by until.
 func firstEnd(now, until time.Time) time.Time { return now.Add(min(activityWindow, until.Sub(now)/8)) }
 
-// EndLongLived ends an entrypoint's TCP connections, WebSockets and streams evenly until a time. f is its HTTP side, nil if it
-// has none. cancel leaves the remaining ones alone.
-func (t *Topology) EndLongLived(e *Entrypoint, f *exchange.Entrypoint, reason accesslog.Reason, now, until time.Time) (cancel func()) {
+// EndLongLived ends an entrypoint's TCP connections, WebSockets and streams gradually until a deadline. http is the entrypoint's HTTP side, or nil. cancel keeps the remaining connections open.
+func (t *Topology) EndLongLived(e *Entrypoint, http *exchange.Entrypoint, reason accesslog.Reason, now, until time.Time) (cancel func()) {
 	from := firstEnd(now, until)
 	cancelTCP := t.engine.EndLasting(l4.Lasting{Entrypoint: e.live, Reason: reason, From: from, Until: until})
-	if f == nil {
+	if http == nil {
 		return cancelTCP
 	}
-	cancelHTTP := t.http.server.EndLasting(exchange.Lasting{Entrypoint: f, Reason: reason, From: from, Until: until})
+	cancelHTTP := t.http.server.EndLasting(exchange.Lasting{Entrypoint: http, Reason: reason, From: from, Until: until})
 	return func() { cancelTCP(); cancelHTTP() }
 }
 
@@ -225,20 +210,21 @@ type connFilter struct {
 	spared   func(*upstream.Backend) bool // if not nil, exempts backends; called on event loops
 }
 
-// endBackendConns does the same for connections, flows and requests to backends.
-func (t *Topology) endBackendConns(which connFilter, now, until time.Time) (cancel func()) {
-	from := firstEnd(now, until)
-	if which.protocol == plan.HTTP {
+// endBackendConns is like EndLongLived for the connections, flows and requests to backends.
+func (t *Topology) endBackendConns(f connFilter, now, until time.Time) (cancel func()) {
+	from, reason := firstEnd(now, until), accesslog.Drain
+	if f.protocol == plan.HTTP {
 		return t.http.server.EndLasting(exchange.Lasting{
-			Backends: which.backends, Rebalance: which.moves, Spared: which.spared, Reason: accesslog.Drain, From: from, Until: until,
+			Backends: f.backends, Rebalance: f.moves, Spared: f.spared, Reason: reason, From: from, Until: until,
 		})
 	}
 	cancelRelayed := t.engine.EndLasting(l4.Lasting{
-		Backends: which.backends, Rebalance: which.moves, Spared: which.spared, Reason: accesslog.Drain, From: from, Until: until,
+		Backends: f.backends, Rebalance: f.moves, Spared: f.spared, Reason: reason, From: from, Until: until,
 	})
-	if which.moves != nil {
+	if f.moves != nil {
 		return cancelRelayed // config rejects rebalancing with kernel forwarding
 	}
-	cancelKernel := t.options.Offload.EndFlows(func(_ string, b *upstream.Backend) bool { return which.backends[b] }, accesslog.Drain, until)
+	match := func(_ string, b *upstream.Backend) bool { return f.backends[b] }
+	cancelKernel := t.options.Offload.EndFlows(match, reason, until)
 	return func() { cancelRelayed(); cancelKernel() }
 }

@@ -8,11 +8,19 @@ import (
 	"github.com/weirlb/weir/upstream"
 )
 
+// handleFailures handles what event loops have flagged in the pools.
 func (t *Topology) handleFailures() {
-	t.refreshOutdated()
-	for _, b := range t.applyEjections(time.Now()) {
-		t.backendLog(b).Warn("backend is ejected after failed connections", "until", b.live.Status().EjectedUntil)
-		t.loop.Events.Warning(backendEvent("ejected", b, "backend is ejected after failed connections"))
+	for _, p := range t.pools {
+		if p.outdated.Load() && !p.refreshed {
+			p.RefreshSources()
+		}
+		if p.panicEnded {
+			p.panicEnded = false
+			t.closeAfterPanic(p)
+		}
+		if p.ejectionDue.Load() {
+			t.eject(p, time.Now())
+		}
 	}
 	if t.cluster != nil {
 		t.cluster.ConnectsFailed(time.Now())
@@ -21,42 +29,27 @@ func (t *Topology) handleFailures() {
 	t.logPanics()
 }
 
-// applyEjections updates the pools with backends to eject, and returns the ejected backends.
-func (t *Topology) applyEjections(now time.Time) []*Backend {
-	var ejected []*Backend
-	for _, p := range t.pools {
-		if p.panicEnded {
-			p.panicEnded = false
-			t.closeAfterPanic(p)
-		}
-		if !p.ejectionDue.Load() {
-			continue
-		}
-		before := p.ejections()
-		p.update(now)
-		for i, n := range p.ejections() {
-			if n > before[i] {
-				ejected = append(ejected, p.backends[i])
-			}
+// eject updates a pool that has backends to eject, and logs them.
+func (t *Topology) eject(p *Pool, now time.Time) {
+	before := make([]int64, len(p.backends))
+	for i, b := range p.backends {
+		before[i] = b.live.Status().Ejections
+	}
+	p.update(now)
+	for i, b := range p.backends {
+		if status := b.live.Status(); status.Ejections > before[i] {
+			const text = "backend is ejected after failed connections"
+			t.backendLog(b).Warn(text, "until", status.EjectedUntil)
+			t.loop.Events.Warning(backendEvent("ejected", b, text))
 		}
 	}
-	return ejected
 }
 
-func (p *Pool) ejections() []int64 {
-	var counts []int64
-	for _, m := range p.backends {
-		counts = append(counts, m.live.Status().Ejections)
-	}
-	return counts
-}
-
-// closeAfterPanic closes connections that backends received in panic mode although they were down, if the pool closes connections
-// to such backends.
+// closeAfterPanic applies CloseOnDown to the connections that panic mode has sent to backends that are down.
 func (t *Topology) closeAfterPanic(p *Pool) {
-	for _, m := range p.backends {
-		if p.options.CloseOnDown && m.live.Health() == upstream.Down {
-			t.closeBackend(m, accesslog.BackendDown)
+	for _, b := range p.backends {
+		if p.options.CloseOnDown && b.live.Health() == upstream.Down {
+			t.closeBackend(b, accesslog.BackendDown)
 		}
 	}
 }
@@ -73,7 +66,8 @@ func (t *Topology) logPanics() {
 		if p.inPanic {
 			text = "panic mode: health of backends is ignored, fewer than panicThreshold percent are healthy"
 		}
-		t.loop.Events.Warning(admin.Event{Kind: "panic-mode", Service: key.Name, Protocol: string(key.Protocol), Text: text})
+		event := admin.Event{Kind: "panic-mode", Service: key.Name, Protocol: string(key.Protocol), Text: text}
+		t.loop.Events.Warning(event)
 		t.log.Warn(text, "service", key.Name, "healthy", stats.Usable, "servers", stats.Backends, "panic_threshold", p.options.PanicThreshold)
 	}
 }

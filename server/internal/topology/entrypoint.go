@@ -30,15 +30,15 @@ func (e *Entrypoint) Close() {
 
 // ForceCloseEntrypoint closes the connections and flows of an entrypoint. reason is Drain or Shutdown.
 func (t *Topology) ForceCloseEntrypoint(e *Entrypoint, reason accesslog.Reason) {
-	if e.udp != nil {
-		e.udp.CloseNow(flowEndReasons[reason])
-		return
+	switch {
+	case e.udp == nil:
+		t.engine.CloseEntrypoint(e.live, reason)
+	case reason == accesslog.Shutdown:
+		e.udp.CloseNow(flow.Stopped)
+	default:
+		e.udp.CloseNow(flow.Removed)
 	}
-	t.engine.CloseEntrypoint(e.live, reason)
 }
-
-// flowEndReasons maps the reasons for closing connections to those for ending flows.
-var flowEndReasons = map[accesslog.Reason]flow.EndReason{accesslog.Drain: flow.Removed, accesslog.Shutdown: flow.Stopped}
 
 // OpenConnections returns the number of client connections and UDP flows.
 func (t *Topology) OpenConnections() int64 {
@@ -48,9 +48,9 @@ func (t *Topology) OpenConnections() int64 {
 			n += e.udp.Flows()
 		}
 	}
-	for _, l := range t.drains.draining {
-		if l.entrypoint != nil && l.entrypoint.udp != nil {
-			n += l.entrypoint.udp.Flows()
+	for _, item := range t.drains.draining {
+		if item.entrypoint != nil && item.entrypoint.udp != nil {
+			n += item.entrypoint.udp.Flows()
 		}
 	}
 	return n

@@ -18,15 +18,15 @@ import (
 
 // inheritedState is what a successor knows from the start. Any part may be missing.
 type inheritedState struct {
-	Backends  []backendState                   `json:"backends,omitempty"`
-	Sources   []sourceState                    `json:"sources,omitempty"`
-	Kept      []sourceState                    `json:"kept,omitempty"` // kept servers of providers
-	Primaries map[plan.ServiceKey]PrimaryEntry `json:"primaries"`      // nil in releases that have no records
-	Overrides []cluster.OperatorOrder          `json:"orders,omitempty"`
-	Holds     []holdState                      `json:"holds,omitempty"`
-	CookieKey []byte                           `json:"cookieKey,omitempty"`
-	Tickets   []TicketKey                      `json:"tickets,omitempty"`
-	ResetKey  []byte                           `json:"resetKey,omitempty"`
+	Backends  []backendState          `json:"backends,omitempty"`
+	Sources   []sourceState           `json:"sources,omitempty"`
+	Kept      []sourceState           `json:"kept,omitempty"` // kept servers of providers
+	Primaries primaryEntries          `json:"primaries"`      // nil in releases that have no records
+	Overrides []cluster.OperatorOrder `json:"orders,omitempty"`
+	Holds     []holdState             `json:"holds,omitempty"`
+	CookieKey []byte                  `json:"cookieKey,omitempty"`
+	Tickets   []TicketKey             `json:"tickets,omitempty"`
+	ResetKey  []byte                  `json:"resetKey,omitempty"`
 }
 
 // backendState is the health of a backend.
@@ -50,28 +50,32 @@ type backendState struct {
 
 func (t *Topology) inheritedState() inheritedState {
 	state := inheritedState{
-		Sources: t.sourceStates(), Overrides: t.overrides.All(), Holds: t.holdStates(),
-		Kept: t.keptProvided(), Primaries: t.primaries.collect(time.Now()),
+		Overrides: t.overrides.All(), Holds: t.holdStates(), Primaries: t.primaries.collect(time.Now()),
 		CookieKey: t.http.key, Tickets: t.tls.ticketKeys, ResetKey: t.http3.resetKey[:],
+	}
+	for p, s := range t.sources {
+		switch list := s.endpoints(); {
+		case s.plan.Provided == nil && len(list) > 0:
+			state.Sources = append(state.Sources, sourceState{p.service, s.plan.Name(), s.plan.Resolver, list})
+		case s.plan.Provided != nil && len(s.kept) > 0:
+			state.Kept = append(state.Kept, sourceState{Pool: p.service, Source: s.plan.Name(), Endpoints: s.kept})
+		}
 	}
 	for _, key := range plan.SortedKeys(t.pools) {
 		for _, b := range t.pools[key].backends {
-			known := b.status
-			if b.checker != nil {
-				known = b.checker.Status()
-			}
 			if b.live.Health() == upstream.Unknown {
 				continue
 			}
-			one := backendState{
-				Key: b.live.Key(), Health: b.live.Health(), Since: known.Since, At: known.At, Duration: known.Duration, Streak: known.Streak,
-				CheckedRole: b.checkedRole(), Role: known.Role, Lag: known.Lag, Conflict: known.Conflict, Warning: known.Warning,
-				InService: b.live.Status().Since, Decision: b.decision,
+			s := b.lastStatus()
+			saved := backendState{
+				Key: b.live.Key(), Health: b.live.Health(), Since: s.Since, At: s.At, Duration: s.Duration,
+				Streak: s.Streak, CheckedRole: b.checkedRole(), Role: s.Role, Lag: s.Lag, Conflict: s.Conflict,
+				Warning: s.Warning, InService: b.live.Status().Since, Decision: b.decision,
 			}
-			if known.Err != nil {
-				one.Error = known.Err.Error()
+			if s.Err != nil {
+				saved.Error = s.Err.Error()
 			}
-			state.Backends = append(state.Backends, one)
+			state.Backends = append(state.Backends, saved)
 		}
 	}
 	return state
@@ -107,8 +111,8 @@ func (t *Topology) inherit(state inheritedState, now time.Time) {
 }
 
 // primariesFromHealth derives the records for a predecessor whose release has none. The records only matter if that process has rejected a server that claims to be the primary, which it shows only in the text of the error.
-func primariesFromHealth(backends []backendState, now time.Time) map[plan.ServiceKey]PrimaryEntry {
-	entries := make(map[plan.ServiceKey]PrimaryEntry)
+func primariesFromHealth(backends []backendState, now time.Time) primaryEntries {
+	entries := make(primaryEntries)
 	for _, b := range backends {
 		if !strings.HasPrefix(b.Error, "says that it is the primary, but so does") {
 			continue
@@ -129,43 +133,41 @@ func primariesFromHealth(backends []backendState, now time.Time) map[plan.Servic
 	return entries
 }
 
-// keptProvided returns the servers that stay in use although the last result of their provider lacks them.
-func (t *Topology) keptProvided() (all []sourceState) {
-	for _, key := range plan.SortedKeys(t.pools) {
-		for _, from := range t.pools[key].sources {
-			if from.plan.Provided != nil && len(from.kept) > 0 {
-				all = append(all, sourceState{Pool: key, Source: from.plan.Name(), Endpoints: from.kept})
+// sourceState is what a successor knows of a source before its first result.
+type sourceState struct {
+	Pool      plan.ServiceKey     `json:"pool"`
+	Source    string              `json:"source"`
+	Resolver  string              `json:"resolver,omitempty"`
+	Endpoints []upstream.Endpoint `json:"endpoints"`
+}
+
+// inheritServers gives the sources the servers that they had in the predecessor, until they have their own result.
+func (t *Topology) inheritServers(state inheritedState) {
+	for _, saved := range state.Sources {
+		for _, s := range t.sourcesLike(saved) {
+			if len(s.result) == 0 && s.plan.Resolver == saved.Resolver {
+				s.result, s.inherited = saved.Endpoints, true
+				t.refill(t.pools[saved.Pool], s, time.Now())
 			}
 		}
 	}
-	return all
-}
-
-// inheritServers gives the pools the discovered and provided servers of the process that this one replaces.
-func (t *Topology) inheritServers(state inheritedState) {
-	t.inheritSources(state.Sources)
-	for _, kept := range state.Kept {
-		p := t.pools[kept.Pool]
-		if p == nil {
-			continue
-		}
-		for _, from := range p.sources {
-			if from.plan.Provided != nil && from.plan.Name() == kept.Source {
-				from.previous, from.kept = kept.Endpoints, kept.Endpoints
-				t.refill(p, from, time.Now())
+	for _, saved := range state.Kept {
+		for _, s := range t.sourcesLike(saved) {
+			if s.plan.Provided != nil {
+				s.previous, s.kept = saved.Endpoints, saved.Endpoints
+				t.refill(t.pools[saved.Pool], s, time.Now())
 			}
 		}
 	}
 	t.scheduleReview()
 }
 
-// inheritOverrides applies the overrides that changed while this process was starting.
-func (t *Topology) inheritOverrides(orders []cluster.OperatorOrder) {
-	if t.cluster != nil || slices.Equal(orders, t.overrides.All()) {
-		return
+// sourcesLike returns the sources that have the pool and the name of a saved source.
+func (t *Topology) sourcesLike(saved sourceState) (matches []*source) {
+	if p := t.pools[saved.Pool]; p != nil {
+		matches = slices.DeleteFunc(slices.Clone(p.sources), func(s *source) bool { return s.plan.Name() != saved.Source })
 	}
-	t.overrides = cluster.NewOperatorOrders("", orders)
-	t.ApplyAllOverrides()
+	return matches
 }
 
 // LiveBackend returns a backend and its pool, or nil if no pool has the backend.
@@ -184,8 +186,7 @@ type holdState struct {
 	Until time.Time    `json:"until"`
 }
 
-func (t *Topology) holdStates() []holdState {
-	var held []holdState
+func (t *Topology) holdStates() (held []holdState) {
 	for _, key := range plan.SortedKeys(t.pools) {
 		if h := t.pools[key].lastHold; !h.Until.IsZero() {
 			held = append(held, holdState{h.Hold, h.Until})
@@ -204,13 +205,19 @@ func (t *Topology) inheritedHold(pool plan.ServiceKey) Hold {
 	return Hold{}
 }
 
-// inheritHolds applies the holds and releases that operators gave while this process was starting.
-func (t *Topology) inheritHolds(held []holdState) {
-	t.inherited.holds = held
+// inheritCommands applies the overrides and holds that changed while this process was starting. A cluster node gets them from the cluster instead.
+func (t *Topology) inheritCommands(overrides []cluster.OperatorOrder, holds []holdState) {
+	t.inherited.holds = holds
+	if t.cluster != nil {
+		return
+	}
+	if !slices.Equal(overrides, t.overrides.All()) {
+		t.overrides = cluster.NewOperatorOrders("", overrides)
+		t.ApplyAllOverrides()
+	}
 	for key, p := range t.pools {
-		if now := t.inheritedHold(key); t.cluster == nil && now.Hold != p.lastHold.Hold {
-			p.lastHold = now
-			p.options.HeldUntil = now.Until
+		if h := t.inheritedHold(key); h.Hold != p.lastHold.Hold {
+			p.lastHold, p.options.HeldUntil = h, h.Until
 			p.update(time.Now())
 		}
 	}
@@ -257,12 +264,11 @@ func (t *Topology) Import(p *control.Parcel) {
 		p.Get("state", &t.inherited.state)
 		t.inherit(t.inherited.state, time.Now())
 	case control.Transfer:
-		var orders []cluster.OperatorOrder
+		var overrides []cluster.OperatorOrder
 		var holds []holdState
-		p.Get("orders", &orders)
+		p.Get("orders", &overrides)
 		if p.Get("holds", &holds); p.Err() == nil {
-			t.inheritOverrides(orders)
-			t.inheritHolds(holds)
+			t.inheritCommands(overrides, holds)
 		}
 	}
 }
@@ -301,29 +307,26 @@ type retainedHealth struct {
 	inherited *backendState // nil unless the health comes from the predecessor
 }
 
-func (t *Topology) retainHealth(m *Backend, now time.Time) {
-	if m.status.Health == upstream.Unknown || len(t.retained) >= maxRetainedHealth {
-		return
+func (t *Topology) retainHealth(b *Backend, now time.Time) {
+	if b.status.Health != upstream.Unknown && len(t.retained) < maxRetainedHealth {
+		t.retained[b.live.Key()] = retainedHealth{status: b.status, until: now.Add(retainedHealthTTL)}
 	}
-	t.retained[m.live.Key()] = retainedHealth{status: m.status, until: now.Add(retainedHealthTTL)}
 }
 
-// newBackend creates a backend, with the retained health of an earlier one at the same address.
+// newBackend creates a backend, with the retained health of an earlier backend at the same address.
 func (t *Topology) newBackend(service plan.ServiceKey, e upstream.Endpoint, now time.Time) *Backend {
-	m := &Backend{service: service, live: upstream.NewBackend(service.String(), e)}
-	k := m.live.Key()
-	if r, ok := t.retained[k]; ok {
-		delete(t.retained, k)
-		if now.Before(r.until) {
-			m.status = r.status
-			m.live.SetHealth(r.status.Health, now)
-		}
-		if b := r.inherited; b != nil && t.inherited.addrs != nil { // after the upgrade it is too old to vouch for a role
-			m.inheritedRole, m.decision = b.CheckedRole, b.Decision
-			m.live.SetInService(b.InService)
-		}
+	b := &Backend{service: service, live: upstream.NewBackend(service.String(), e)}
+	r := t.retained[b.live.Key()]
+	delete(t.retained, b.live.Key())
+	if now.Before(r.until) {
+		b.status = r.status
+		b.live.SetHealth(r.status.Health, now)
 	}
-	return m
+	if r.inherited != nil && t.inherited.addrs != nil { // after the takeover, the state is too old to prove a role
+		b.inheritedRole, b.decision = r.inherited.CheckedRole, r.inherited.Decision
+		b.live.SetInService(r.inherited.InService)
+	}
+	return b
 }
 
 func (t *Topology) dropExpiredHealth(now time.Time) {

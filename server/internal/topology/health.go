@@ -13,7 +13,6 @@ import (
 	"github.com/weirlb/weir/cluster"
 	"github.com/weirlb/weir/health"
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
-	"github.com/weirlb/weir/server/internal/control"
 	"github.com/weirlb/weir/server/internal/plan"
 	"github.com/weirlb/weir/upstream"
 )
@@ -26,33 +25,26 @@ type HealthChange struct {
 	Cause   string // for the log; may be empty
 }
 
-// sendTransition passes a checker's transition to the control goroutine.
-func (t *Topology) sendTransition(ctx context.Context, b *Backend, transition health.Transition) {
-	t.loop.Send(ctx, func() { t.handleTransition(b, transition) })
-}
-
-// handleTransition applies a transition of a checker. In a cluster the evaluator decides instead, until an upgrade closes the node.
+// handleTransition applies a checker's transition, unless the cluster decides.
 func (t *Topology) handleTransition(b *Backend, transition health.Transition) {
 	p := t.pools[b.service]
 	if p == nil || !slices.Contains(p.backends, b) || t.cluster != nil {
 		return
 	}
-	if transition.Up {
-		t.ApplyHealth([]HealthChange{{p, b, upstream.Up, ""}}, time.Now())
-		return
+	change := HealthChange{p, b, upstream.Up, ""}
+	if !transition.Up {
+		change.Health, change.Cause = upstream.Down, transition.Cause.Error()
 	}
-	t.ApplyHealth([]HealthChange{{p, b, upstream.Down, transition.Cause.Error()}}, time.Now())
+	t.ApplyHealth([]HealthChange{change}, time.Now())
 }
 
 // ApplyHealth applies changes of health. It updates all pools before it closes connections to backends that are down, so that retries cannot reach these backends again.
 func (t *Topology) ApplyHealth(changes []HealthChange, now time.Time) {
 	pools := make(map[*Pool]bool)
 	for _, c := range changes {
-		logHealth(t.backendLog(c.Backend), c, c.Backend.live.Health())
-		recordHealthEvent(&t.loop.Events, c, c.Backend.live.Health())
+		t.logHealth(c)
 		c.Backend.live.SetHealth(c.Health, now)
 		pools[c.Pool] = true
-
 	}
 	for p := range pools {
 		p.update(now)
@@ -78,15 +70,19 @@ func (t *Topology) logCheckWarning(b *Backend, status health.Status) {
 	t.loop.Events.Warning(backendEvent("role-conflict", b, status.Warning))
 }
 
-func logHealth(log *slog.Logger, c HealthChange, before upstream.Health) {
+// logHealth writes a change to the log and to the events. Call it before the change is applied.
+func (t *Topology) logHealth(c HealthChange) {
+	log, cause := t.backendLog(c.Backend), ""
 	if c.Cause != "" {
-		log = log.With("cause", c.Cause)
+		log, cause = log.With("cause", c.Cause), ": "+c.Cause
 	}
 	switch {
 	case c.Health == upstream.Down:
 		log.Warn("backend is down")
-	case c.Health == upstream.Up || before == upstream.Down:
+		t.loop.Events.Warning(backendEvent("backend-down", c.Backend, "backend is down"+cause))
+	case c.Health == upstream.Up || c.Backend.live.Health() == upstream.Down:
 		log.Info("backend is up")
+		t.loop.Events.Info(backendEvent("backend-up", c.Backend, "backend is up"+cause))
 	}
 }
 
@@ -117,36 +113,18 @@ func (p *Pool) unresponsive(b *Backend) bool {
 		return false
 	}
 	s := b.checker.Status()
-	return isNoResponse(s.Err) && !p.live.ConnResults(b.live).Served.After(s.At)
+	timedOut := slices.ContainsFunc(noResponse, func(err error) bool { return errors.Is(s.Err, err) })
+	return timedOut && !p.live.ConnResults(b.live).Served.After(s.At)
 }
 
-// isNoResponse reports whether a probe failed without any reply, not even a refusal.
-func isNoResponse(err error) bool {
-	for _, timeout := range []error{context.DeadlineExceeded, os.ErrDeadlineExceeded, syscall.ETIMEDOUT, syscall.EHOSTUNREACH, syscall.ENETUNREACH} {
-		if errors.Is(err, timeout) {
-			return true
-		}
-	}
-	return false
+// noResponse lists the errors of a probe that got no response at all, not even a refusal.
+var noResponse = []error{
+	context.DeadlineExceeded, os.ErrDeadlineExceeded, syscall.ETIMEDOUT, syscall.EHOSTUNREACH, syscall.ENETUNREACH,
 }
 
 func backendEvent(kind string, b *Backend, text string) admin.Event {
 	return admin.Event{
 		Kind: kind, Service: b.service.Name, Protocol: string(b.service.Protocol), Backend: upstream.Show(b.live.Addr()), Text: text,
-	}
-}
-
-// recordHealthEvent adds a change of health, as logHealth logs it.
-func recordHealthEvent(l *control.Events, c HealthChange, before upstream.Health) {
-	cause := ""
-	if c.Cause != "" {
-		cause = ": " + c.Cause
-	}
-	switch {
-	case c.Health == upstream.Down:
-		l.Warning(backendEvent("backend-down", c.Backend, "backend is down"+cause))
-	case c.Health == upstream.Up || before == upstream.Down:
-		l.Info(backendEvent("backend-up", c.Backend, "backend is up"+cause))
 	}
 }
 
@@ -175,8 +153,8 @@ func (t *Topology) EndDelegation() {
 			b.assignment = cluster.ProbeAssignment{On: true, Of: 1}
 			b.checker.SetSchedule(health.ProbeSchedule{})
 			// The checker reports only changes, and the evaluator may not have applied the last one.
-			if status := b.checker.Status(); status.Health == upstream.Down && status.Err != nil && b.live.Health() != upstream.Down {
-				changes = append(changes, HealthChange{p, b, upstream.Down, status.Err.Error()})
+			if s := b.checker.Status(); s.Health == upstream.Down && s.Err != nil && b.live.Health() != upstream.Down {
+				changes = append(changes, HealthChange{p, b, upstream.Down, s.Err.Error()})
 			}
 		}
 	}
@@ -197,7 +175,8 @@ func (p *Pool) keepsSessions(b *Backend) bool {
 	if b.check == nil || b.check.Params.Role.Want == "" || errors.As(b.checker.Status().Err, new(*health.RoleError)) {
 		return false
 	}
-	if primary := p.roles.Peers.Primary().Addr; b.check.Params.Role.Want == health.Primary && primary.IsValid() && primary != b.live.Addr() {
+	primary := p.roles.Peers.Primary().Addr
+	if b.check.Params.Role.Want == health.Primary && primary.IsValid() && primary != b.live.Addr() {
 		return false
 	}
 	return !slices.ContainsFunc(p.backends, func(other *Backend) bool { return other.live.Health() == upstream.Up })

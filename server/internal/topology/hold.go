@@ -25,17 +25,17 @@ type holding struct {
 	due     time.Time   // when to probe the servers again, or zero
 }
 
-// checkHolds asks the servers of all pools that hold clients, if it is time to.
+// checkHolds probes the servers of the pools that hold clients, when that is due, and runs their onDemand hooks.
 func (t *Topology) checkHolds(now time.Time) {
 	for key, p := range t.pools {
-		if p.holding.begun.Load() && p.holding.due.IsZero() || !p.holding.due.IsZero() && !now.Before(p.holding.due) {
-			p.checkHold(now)
-			if p.holding.due.IsZero() || p.live.HasUsable() || p.live.Stats().Waiting == 0 {
-				continue
-			}
-			if plan := t.plan.Pool(key); plan != nil {
-				p.holding.starter.start(plan.OnDemand, key.Name, t.log, now)
-			}
+		h := &p.holding
+		if h.due.IsZero() && !h.begun.Load() || now.Before(h.due) {
+			continue
+		}
+		p.checkHold(now)
+		waiting := !h.due.IsZero() && !p.live.HasUsable() && p.live.Stats().Waiting > 0
+		if want := t.plan.Pool(key); waiting && want != nil {
+			h.starter.start(want.OnDemand, key.Name, t.log, now)
 		}
 	}
 }
@@ -44,14 +44,14 @@ func (t *Topology) checkHolds(now time.Time) {
 func (p *Pool) checkHold(now time.Time) {
 	p.holding.begun.Store(false) // first, so that a client that arrives now is not missed
 	suspended := false
-	for _, m := range p.backends {
-		since := m.live.SuspendedAt()
+	for _, b := range p.backends {
+		since := b.live.SuspendedAt()
 		switch {
-		case !since.IsZero() && m.RespondedSince(since):
-			p.live.Resume(m.live)
-		case !since.IsZero() || m.live.Health() == upstream.Down:
+		case !since.IsZero() && b.RespondedSince(since):
+			p.live.Resume(b.live)
+		case !since.IsZero() || b.live.Health() == upstream.Down:
 			suspended = suspended || !since.IsZero()
-			m.ProbeNow()
+			b.ProbeNow()
 		}
 	}
 	p.holding.due = time.Time{}
@@ -64,30 +64,30 @@ func (p *Pool) checkHold(now time.Time) {
 }
 
 // RespondedSince reports whether the server has passed a probe that began after t.
-func (m *Backend) RespondedSince(t time.Time) bool {
-	if m.checker == nil {
-		return m.connectedAt.Load() > t.UnixNano()
+func (b *Backend) RespondedSince(t time.Time) bool {
+	if b.checker == nil {
+		return b.connectedAt.Load() > t.UnixNano()
 	}
-	s := m.checker.Status()
+	s := b.checker.Status()
 	return s.Err == nil && s.At.After(t)
 }
 
 // ProbeNow starts a probe. A server without a health check is probed with a TCP connect.
-func (m *Backend) ProbeNow() {
-	if m.checker != nil {
-		m.checker.ProbeSoon(0)
+func (b *Backend) ProbeNow() {
+	if b.checker != nil {
+		b.checker.ProbeSoon(0)
 		return
 	}
-	if m.connecting.Swap(true) {
+	if b.connecting.Swap(true) {
 		return
 	}
 	go func() {
-		defer m.connecting.Store(false)
+		defer b.connecting.Store(false)
 		ctx, cancel := context.WithTimeout(context.Background(), ConnectProbeTimeout)
 		defer cancel()
 		began := time.Now()
-		if p, err := health.New("tcp", health.Params{}); err == nil && p.Probe(ctx, m.live.Addr()) == nil {
-			m.connectedAt.Store(began.UnixNano())
+		if p, err := health.New("tcp", health.Params{}); err == nil && p.Probe(ctx, b.live.Addr()) == nil {
+			b.connectedAt.Store(began.UnixNano())
 		}
 	}()
 }

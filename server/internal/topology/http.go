@@ -55,7 +55,7 @@ func (t *Topology) CloseAfterNextRequest() {
 
 // CloseOutdated gradually closes the idle HTTP connections of a replaced process after its successor has reloaded. Their next request would go to servers that may have been removed. This can lose a request in transit.
 func (t *Topology) CloseOutdated() {
-	for name, f := range t.http.entrypoints {
-		f.RetireOver(t.plan.Entrypoints[name].Grace/2, true)
+	for name, e := range t.http.entrypoints {
+		e.RetireOver(t.plan.Entrypoints[name].Grace/2, true)
 	}
 }

@@ -1,6 +1,7 @@
 package topology
 
 import (
+	"cmp"
 	"net/netip"
 	"slices"
 	"time"
@@ -35,7 +36,8 @@ func (h *http3State) update() {
 	counters := make(map[string]*http3.Counters)
 	for name, l := range h.listeners {
 		counters[name] = l.counters
-		if want, ok := h.wanted(name); !ok || want.plan != l.plan || want.addr != l.addr || want.entrypoint != l.entrypoint {
+		want, ok := h.wanted(name)
+		if !ok || want.plan != l.plan || want.addr != l.addr || want.entrypoint != l.entrypoint {
 			h.stop(name, http3.EntrypointClosed, ReplacedHTTP3Grace)
 		}
 	}
@@ -44,12 +46,11 @@ func (h *http3State) update() {
 		if _, open := h.listeners[name]; open || !ok {
 			continue
 		}
-		if want.counters = counters[name]; want.counters == nil {
-			want.counters = new(http3.Counters)
-		}
+		want.counters = cmp.Or(counters[name], new(http3.Counters))
 		want.Listener = http3.Listen(http3.Options{
-			Addr: want.addr, Port: want.plan.AdvertisedPort, EarlyData: want.plan.EarlyData, Entrypoint: want.entrypoint, Limit: h.topology.entrypoints[name].live.QUICConns(),
-			Counters: want.counters, ResetKey: h.resetKey, Log: h.topology.log,
+			Addr: want.addr, Port: want.plan.AdvertisedPort, EarlyData: want.plan.EarlyData, Entrypoint: want.entrypoint,
+			Limit: h.topology.entrypoints[name].live.QUICConns(), Counters: want.counters,
+			ResetKey: h.resetKey, Log: h.topology.log,
 		})
 		h.listeners[name] = want
 	}
@@ -57,11 +58,11 @@ func (h *http3State) update() {
 
 // wanted returns the HTTP/3 settings of an entrypoint in the active plan. ok is false if it does not serve HTTP/3.
 func (h *http3State) wanted(name string) (l http3Listener, ok bool) {
-	p, e, at := h.topology.plan.Entrypoints[name].HTTP3, h.topology.entrypoints[name], h.topology.http.entrypoints[name]
-	if p == nil || e == nil || at == nil || len(e.addrs) == 0 {
+	p, e, http := h.topology.plan.Entrypoints[name].HTTP3, h.topology.entrypoints[name], h.topology.http.entrypoints[name]
+	if p == nil || e == nil || http == nil || len(e.addrs) == 0 {
 		return l, false
 	}
-	return http3Listener{plan: *p, addr: e.addrs[0], entrypoint: at}, true
+	return http3Listener{plan: *p, addr: e.addrs[0], entrypoint: http}, true
 }
 
 // stop stops an entrypoint's listener, if any. Requests in flight have the grace period to finish.
@@ -69,17 +70,15 @@ func (h *http3State) stop(name string, why http3.GoAway, grace time.Duration) {
 	if l, ok := h.listeners[name]; ok {
 		delete(h.listeners, name)
 		l.Stop(why, grace)
-		h.stopped = slices.DeleteFunc(h.stopped, func(l *http3.Listener) bool { return isClosed(l.Done()) })
+		h.stopped = slices.DeleteFunc(h.stopped, func(l *http3.Listener) bool {
+			select {
+			case <-l.Done():
+				return true
+			default:
+				return false
+			}
+		})
 		h.stopped = append(h.stopped, l.Listener)
-	}
-}
-
-func isClosed(c <-chan struct{}) bool {
-	select {
-	case <-c:
-		return true
-	default:
-		return false
 	}
 }
 

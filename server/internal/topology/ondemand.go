@@ -36,7 +36,7 @@ func (s *starter) start(p plan.OnDemand, service string, log *slog.Logger, now t
 	}
 	s.last = now
 	log = log.With("service", service)
-	log.Info("clients wait, onDemand starts the server")
+	log.Info("clients are waiting; onDemand is starting the server")
 	go func() {
 		defer s.running.Store(false)
 		ctx, cancel := context.WithTimeout(context.Background(), p.Timeout)
@@ -49,7 +49,7 @@ func (s *starter) start(p plan.OnDemand, service string, log *slog.Logger, now t
 			log.Error("onDemand has failed to start the server", "error", err)
 			return
 		}
-		log.Info("onDemand has ended", "took", time.Since(now).Round(time.Millisecond))
+		log.Info("onDemand has finished", "took", time.Since(now).Round(time.Millisecond))
 	}()
 }
 
@@ -66,7 +66,7 @@ func requestStart(ctx context.Context, p plan.OnDemand, _ string) error {
 	}
 	resp.Body.Close()
 	if resp.StatusCode/100 != 2 {
-		return fmt.Errorf("%s answers %s", req.URL.Redacted(), resp.Status)
+		return fmt.Errorf("%s responded with %s", req.URL.Redacted(), resp.Status)
 	}
 	return nil
 }
@@ -79,7 +79,7 @@ func executeStart(ctx context.Context, p plan.OnDemand, service string) error {
 	cmd.Stdout, cmd.Stderr = &out, &out
 	err := cmd.Run()
 	if ctx.Err() != nil {
-		return fmt.Errorf("%s has not ended within %v", p.Command[0], p.Timeout)
+		return fmt.Errorf("%s did not exit within %v", p.Command[0], p.Timeout)
 	}
 	if err != nil && cmd.ProcessState != nil && cmd.ProcessState.Success() {
 		return nil // the command succeeded, and a server that it started still holds the pipe

@@ -49,24 +49,21 @@ func (t *Topology) applyPoolOverrides(p *Pool, now time.Time) {
 	t.drains.startTimedDrains(p.service, now)
 }
 
-// overriddenChildren returns the services to which the one with a key distributes, with the weights that operators have ordered.
+// overriddenChildren returns the children of a weighted service with the operators' weights.
 func (t *Topology) overriddenChildren(key plan.ServiceKey, children []plan.Child) []plan.Child {
-	endpoints, shares := make([]upstream.Endpoint, len(children)), make([]int, len(children))
+	endpoints := make([]upstream.Endpoint, len(children))
 	for i, c := range children {
 		endpoints[i].Weight = c.Weight
-		if o := t.overrides.Order(cluster.PartOf(key.String(), c.Service), netip.AddrPort{}); o.Weighed {
-			endpoints[i].Weight, shares[i] = o.Weight, o.Share
-		}
 	}
-	applyShares(endpoints, shares)
-	weighed := slices.Clone(children)
-	for i := range weighed {
-		weighed[i].Weight = endpoints[i].Weight
+	t.overrideWeights(endpoints, func(i int) string { return cluster.PartOf(key.String(), children[i].Service) })
+	children = slices.Clone(children)
+	for i := range children {
+		children[i].Weight = endpoints[i].Weight
 	}
-	return weighed
+	return children
 }
 
-// applyWeights applies the orders for the weights of some weighted services.
+// applyWeights applies the operators' weights to some weighted services.
 func (t *Topology) applyWeights(keys []plan.ServiceKey, now time.Time) {
 	var steps []plan.Step
 	for _, user := range t.plan.UsersOf(keys) {
@@ -77,11 +74,8 @@ func (t *Topology) applyWeights(keys []plan.ServiceKey, now time.Time) {
 		a.commit(s)
 	}
 	for _, key := range keys {
-		if key.Protocol != plan.HTTP {
-			continue
-		}
-		if err := a.setHTTPService(key.Name); err != nil {
-			t.log.Error("cannot update service; keeping the previous one", "service", key.Name, "error", err) // not reached: compile has checked the cookie
+		if key.Protocol == plan.HTTP {
+			a.updateHTTPService(key.Name)
 		}
 	}
 }
@@ -134,17 +128,15 @@ func (p *Pool) SetHold(h Hold, now time.Time) {
 // sharedWeight is the sum of the weights in a tier where a backend has a share. It is precise enough for half a percent, and fits into one round of the weighted round robin.
 const sharedWeight = 8000
 
-// overriddenEndpoints returns the endpoints of a pool with the weights that operators have ordered.
-func (t *Topology) overriddenEndpoints(p *Pool, endpoints []upstream.Endpoint) []upstream.Endpoint {
-	endpoints = slices.Clone(endpoints)
+// overrideWeights applies the operators' weights and shares. service returns an endpoint's cluster.Target.Service.
+func (t *Topology) overrideWeights(endpoints []upstream.Endpoint, service func(i int) string) {
 	shares := make([]int, len(endpoints))
 	for i := range endpoints {
-		if o := t.overrides.Order(p.live.Service(), endpoints[i].Addr); o.Weighed {
+		if o := t.overrides.Order(service(i), endpoints[i].Addr); o.Weighed {
 			endpoints[i].Weight, shares[i] = o.Weight, o.Share
 		}
 	}
 	applyShares(endpoints, shares)
-	return endpoints
 }
 
 // applyShares sets the weights so that backends get their shares of their tier's traffic, in hundredths of a percent. Backends with share 0 divide the rest in proportion to their weights.
@@ -169,7 +161,8 @@ func applyShares(endpoints []upstream.Endpoint, shares []int) {
 		case t.shares >= cluster.MaxShare:
 			e.Weight = 0
 		default:
-			e.Weight = max(int(math.Round(sharedWeight*(all-float64(t.shares))/all*float64(e.Weight)/float64(t.weights))), 1)
+			rest := sharedWeight * (all - float64(t.shares)) / all
+			e.Weight = max(int(math.Round(rest*float64(e.Weight)/float64(t.weights))), 1)
 		}
 	}
 }

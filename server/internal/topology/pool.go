@@ -55,8 +55,7 @@ type Backend struct {
 	cancel  context.CancelFunc
 	done    chan struct{} // closed when the checker has returned
 	status  health.Status // final status of the previous checker
-	host    string        // host name that the checker uses; empty means the address
-	port    uint16        // Endpoint.CheckPort that the checker uses
+	target  probeTarget   // what the checker probes
 
 	inheritedRole string    // the predecessor's checkedRole, until the first checker starts
 	graceEnd      time.Time // deadline for its sessions while it is in Pool.inGrace
@@ -71,30 +70,29 @@ type Backend struct {
 	connectedAt atomic.Int64 // start of the last successful connect probe, in Unix nanoseconds
 }
 
-// newPool returns a pool without backends. Event loops call wake when connections fail, so it must not block.
-func newPool(service plan.ServiceKey, wake func()) *Pool {
-	p := &Pool{service: service, wake: wake}
+// newPool returns a pool without backends. Event loops run its callbacks, so they must not block.
+func (t *Topology) newPool(service plan.ServiceKey) *Pool {
+	p := &Pool{service: service, wake: t.wake, lastHold: t.inheritedHold(service)}
+	p.roles = health.RoleCheck{Sessions: &t.probes.sessions, Peers: new(health.Peers)}
+	p.roles.Peers.OnChange(t.primaries.signal)
 	p.live = upstream.NewPool(service.String(), func(*upstream.Backend) {
 		p.ejectionDue.Store(true)
-		wake()
+		p.wake()
 	})
 	p.live.OnHold(func() {
 		if !p.holding.begun.Swap(true) {
-			wake()
+			p.wake()
 		}
 	})
-	return p
-}
-
-// onFirstFailure has wake also called when a connection fails after others to the same backend have succeeded: each time in a
-// cluster, otherwise once after each discovery result. Call it before the pool is used.
-func (p *Pool) onFirstFailure(wake func(), clustered bool) {
+	// A cluster evaluates each backend that begins to fail. Discovery needs only the first failure after each result.
+	clustered := t.probes.onProbe != nil
 	p.live.OnFirstFailure(func(*upstream.Backend) {
 		p.connectFailed.Store(true)
 		if first := !p.outdated.Swap(true); first || clustered {
-			wake()
+			p.wake()
 		}
 	})
+	return p
 }
 
 // upstreamOptions returns the options of the live pool.
@@ -115,7 +113,7 @@ func upstreamOptions(p *plan.Pool, service plan.ServiceKey) upstream.Options {
 var passwordKey = sync.OnceValue(func() *rsa.PrivateKey {
 	key, err := rsa.GenerateKey(rand.Reader, 2048)
 	if err != nil {
-		panic(err) // not reached: the size is valid
+		panic(err) // unreachable: the size is valid
 	}
 	return key
 })
@@ -135,12 +133,12 @@ func (p *Pool) set(o upstream.Options, backends []*Backend, now time.Time) {
 func (p *Pool) update(now time.Time) {
 	p.ejectionDue.Store(false)
 	backends := make([]*upstream.Backend, len(p.backends))
-	for i, m := range p.backends {
-		backends[i] = m.live
+	for i, b := range p.backends {
+		backends[i] = b.live
 	}
-	ignored := p.live.Stats().Panic
+	wasPanic := p.live.Stats().Panic
 	p.next = p.live.Update(p.options, backends, now)
-	p.panicEnded = p.panicEnded || ignored && !p.live.Stats().Panic
+	p.panicEnded = p.panicEnded || wasPanic && !p.live.Stats().Panic
 	p.updates++
 	if p.options.Rebalance > 0 || p.rebalancing.moves != nil {
 		p.rebalancing.due = now
@@ -152,7 +150,7 @@ func (p *Pool) update(now time.Time) {
 
 // find returns the backend with an address, or nil.
 func (p *Pool) find(addr netip.AddrPort) *Backend {
-	i := slices.IndexFunc(p.backends, func(m *Backend) bool { return m.live.Addr() == addr })
+	i := slices.IndexFunc(p.backends, func(b *Backend) bool { return b.live.Addr() == addr })
 	if i < 0 {
 		return nil
 	}
@@ -163,50 +161,52 @@ func (p *Pool) find(addr netip.AddrPort) *Backend {
 func (t *Topology) fill(p *Pool, want *plan.Pool, endpoints []upstream.Endpoint, now time.Time) (
 	reclaimed []*draining, removed []*Backend) {
 	known := make(map[netip.AddrPort]*Backend, len(p.backends))
-	for _, m := range p.backends {
-		known[m.live.Addr()] = m
+	for _, b := range p.backends {
+		known[b.live.Addr()] = b
 	}
-	var members []*Backend
+	var backends []*Backend
 	renamed := false
-	for _, e := range t.overriddenEndpoints(p, endpoints) {
-		order := t.overrides.Order(p.live.Service(), e.Addr)
-		m := known[e.Addr]
+	endpoints = slices.Clone(endpoints)
+	t.overrideWeights(endpoints, func(int) string { return p.live.Service() })
+	for _, e := range endpoints {
+		b := known[e.Addr]
 		delete(known, e.Addr)
-		if m == nil {
-			if back := t.drains.reclaim(p.service, e.Addr); back != nil {
-				m = back.backend
-				reclaimed = append(reclaimed, back)
+		if b == nil {
+			if item := t.drains.reclaim(func(item *draining) bool {
+				return item.backend != nil && item.backend.service == p.service && item.backend.live.Addr() == e.Addr
+			}); item != nil {
+				b = item.backend
+				reclaimed = append(reclaimed, item)
 			} else {
-				m = t.newBackend(p.service, e, now)
+				b = t.newBackend(p.service, e, now)
 			}
 		}
-		if old := m.live.Endpoint(); old != e {
-			m.live.SetEndpoint(e)
+		if old := b.live.Endpoint(); old != e {
+			b.live.SetEndpoint(e)
 			renamed = renamed || old.Host != e.Host
 		}
-		if m.live.Draining() != order.Drained {
-			m.live.SetDraining(order.Drained, now)
+		if drained := t.overrides.Order(p.live.Service(), e.Addr).Drained; b.live.Draining() != drained {
+			b.live.SetDraining(drained, now)
 		}
-		members = append(members, m)
+		backends = append(backends, b)
 	}
-	for _, m := range p.backends {
-		if known[m.live.Addr()] == m {
-			removed = append(removed, m)
+	for _, b := range p.backends {
+		if known[b.live.Addr()] == b {
+			removed = append(removed, b)
 		}
 	}
 	o := upstreamOptions(want, p.service)
 	o.HeldUntil = p.lastHold.Until
-	p.set(o, members, now)
+	p.set(o, backends, now)
 	if renamed {
 		t.reconnectRenamed(p.service, now)
 	}
 	return reclaimed, removed
 }
 
-func endpointsOf(members []*Backend) []upstream.Endpoint {
-	var endpoints []upstream.Endpoint
-	for _, m := range members {
-		endpoints = append(endpoints, m.live.Endpoint())
+func endpointsOf(backends []*Backend) (endpoints []upstream.Endpoint) {
+	for _, b := range backends {
+		endpoints = append(endpoints, b.live.Endpoint())
 	}
 	return endpoints
 }
@@ -233,28 +233,28 @@ func (p *Pool) Updates() uint64 { return p.updates }
 func (p *Pool) TakeConnectFailure() bool { return p.connectFailed.Swap(false) }
 
 // Live returns the backend that event loops use.
-func (m *Backend) Live() *upstream.Backend { return m.live }
+func (b *Backend) Live() *upstream.Backend { return b.live }
 
 // Check returns the settings of the health check, or nil if the backend has none.
-func (m *Backend) Check() *plan.HealthCheck { return m.check }
+func (b *Backend) Check() *plan.HealthCheck { return b.check }
 
 // Checker returns the running health check, or nil.
-func (m *Backend) Checker() *health.Checker { return m.checker }
+func (b *Backend) Checker() *health.Checker { return b.checker }
 
 // Decision returns the cluster's last decision about the backend's health.
-func (m *Backend) Decision() cluster.Decision { return m.decision }
+func (b *Backend) Decision() cluster.Decision { return b.decision }
 
 // ProbedHere reports whether this node probes the backend regularly, instead of leaving that to other nodes.
-func (m *Backend) ProbedHere() bool { return m.assignment.On || !m.evaluated }
+func (b *Backend) ProbedHere() bool { return b.assignment.On || !b.evaluated }
 
 // LastConnect returns when a probe last connected to a backend without a health check.
-func (m *Backend) LastConnect() time.Time { return time.Unix(0, m.connectedAt.Load()) }
+func (b *Backend) LastConnect() time.Time { return time.Unix(0, b.connectedAt.Load()) }
 
 // FindByName returns the backend whose address is text, as users write it, or nil.
 func (p *Pool) FindByName(text string) *Backend {
-	for _, m := range p.backends {
-		if upstream.Show(m.live.Addr()) == text {
-			return m
+	for _, b := range p.backends {
+		if upstream.Show(b.live.Addr()) == text {
+			return b
 		}
 	}
 	if addr, err := netip.ParseAddrPort(text); err == nil {

@@ -2,6 +2,7 @@ package topology
 
 import (
 	"cmp"
+	"maps"
 	"net/netip"
 	"time"
 
@@ -25,14 +26,18 @@ const (
 
 // Primaries holds the records of all services' primaries. Only the control goroutine may call its methods.
 type Primaries struct {
-	entries   map[plan.ServiceKey]PrimaryEntry // by pool
-	unsettled bool                             // the records of the other nodes have not arrived yet
+	entries   primaryEntries
+	unsettled bool // the records of the other nodes have not arrived yet
 
 	topology *Topology
-	signal   func()                                // schedules Sync; safe on any goroutine
-	unsaved  chan map[plan.ServiceKey]PrimaryEntry // capacity 1: the next content of the file
-	synced   map[plan.ServiceKey]PrimaryEntry      // as last saved and sent
+	file     primariesFile
+	signal   func()              // schedules Sync; safe on any goroutine
+	unsaved  chan primaryEntries // capacity 1: the next content of the file
+	synced   primaryEntries      // as last saved and sent
 }
+
+// primaryEntries holds an entry for each service.
+type primaryEntries = map[plan.ServiceKey]PrimaryEntry
 
 // PrimaryEntry is the record of a service, with the details that apply only to this node.
 type PrimaryEntry struct {
@@ -41,13 +46,6 @@ type PrimaryEntry struct {
 	Unused time.Time            `json:"unused,omitzero"`  // since when the service has had no check for the primary
 
 	foreign bool // only other nodes have had the service
-}
-
-func newPrimaries(t *Topology) *Primaries {
-	r := &Primaries{topology: t, entries: make(map[plan.ServiceKey]PrimaryEntry), unsaved: make(chan map[plan.ServiceKey]PrimaryEntry, 1)}
-	r.signal = t.loop.NewSignal(r.Sync)
-	t.loop.Relay.Handle(messagePrimaries, r.receive)
-	return r
 }
 
 // Primaries returns the records of which server is each service's primary.
@@ -61,7 +59,7 @@ func (r *Primaries) PeersArrived() {
 	if t := r.topology; r.unsettled {
 		r.unsettled = false
 		for service, p := range t.pools {
-			t.primaries.updateRoles(p, t.plan.Pool(service))
+			r.updateRoles(p, t.plan.Pool(service))
 		}
 	}
 }
@@ -72,18 +70,8 @@ func (r *Primaries) Appoint(service plan.ServiceKey, server netip.AddrPort) (hea
 	if err := peers.Appoint(server); err != nil {
 		return health.PrimaryRecord{}, err
 	}
-	r.topology.primaries.Sync()
+	r.Sync()
 	return peers.Primary(), nil
-}
-
-// merge adds a record to the entry of a service.
-func (r *Primaries) merge(service plan.ServiceKey, record health.PrimaryRecord) {
-	e, known := r.entries[service]
-	if !known && len(r.entries) >= maxPrimaries {
-		return
-	}
-	e.foreign = e.foreign || !known
-	r.entries[service] = e.merge(record)
 }
 
 func (e PrimaryEntry) merge(record health.PrimaryRecord) PrimaryEntry {
@@ -95,21 +83,10 @@ func (e PrimaryEntry) merge(record health.PrimaryRecord) PrimaryEntry {
 }
 
 // restore adds the entries from the file or from the predecessor.
-func (r *Primaries) restore(entries map[plan.ServiceKey]PrimaryEntry) {
+func (r *Primaries) restore(entries primaryEntries) {
 	for service, e := range entries {
 		r.entries[service] = e.merge(r.entries[service].Record)
 	}
-}
-
-// own returns the entries of the services that this node has or has had.
-func (r *Primaries) own() map[plan.ServiceKey]PrimaryEntry {
-	own := make(map[plan.ServiceKey]PrimaryEntry)
-	for service, e := range r.entries {
-		if !e.foreign && !e.Record.Equal(health.PrimaryRecord{}) {
-			own[service] = e
-		}
-	}
-	return own
 }
 
 // updateRoles gives a pool's role checks its servers and its record. Call it when servers or sources have changed.
@@ -157,7 +134,10 @@ func (p *Pool) listedAs(addr netip.AddrPort, want *plan.Pool) string {
 
 // Adopt applies a record from another node or process.
 func (r *Primaries) Adopt(service plan.ServiceKey, record health.PrimaryRecord) {
-	r.merge(service, record)
+	if e, known := r.entries[service]; known || len(r.entries) < maxPrimaries {
+		e.foreign = e.foreign || !known
+		r.entries[service] = e.merge(record)
+	}
 	if p := r.topology.pools[service]; p != nil && r.topology.plan.Pool(service).ElectsPrimary() {
 		p.roles.Peers.Adopt(record)
 	}
@@ -165,7 +145,7 @@ func (r *Primaries) Adopt(service plan.ServiceKey, record health.PrimaryRecord) 
 
 // receive applies the records that the successor has sent.
 func (r *Primaries) receive(decode func(any) error) {
-	var entries map[plan.ServiceKey]PrimaryEntry
+	var entries primaryEntries
 	if decode(&entries) != nil {
 		return
 	}
@@ -174,71 +154,59 @@ func (r *Primaries) receive(decode func(any) error) {
 	}
 }
 
-// start publishes the initial records, and from then on stores every change.
-func (r *Primaries) start(file primariesFile) {
-	r.Sync()
-	r.topology.loop.Go(func() { file.writeLoop(r.topology.loop.Context(), r.unsaved) })
-}
-
-// Sync collects the records of the pools, and passes on what has changed.
+// Sync collects the records of the pools, and saves and sends them if they have changed.
 func (r *Primaries) Sync() {
-	p := r
-	entries := r.collect(time.Now())
-	if r.topology.cluster != nil {
-		r.topology.cluster.PublishPrimaries(entries)
+	t, entries := r.topology, r.collect(time.Now())
+	if t.cluster != nil {
+		t.cluster.PublishPrimaries(entries)
 	}
-	r.closeRemoved(entries)
-	if control.Same(entries, p.synced) || len(entries)+len(p.synced) == 0 || r.topology.loop.Phase().Replaced() {
+	// A former primary that is no longer listed has no health check that would close its sessions.
+	for _, item := range t.drains.draining {
+		if b := item.backend; b != nil {
+			want, primary := t.plan.Pool(b.service), entries[b.service].Record.Addr
+			if want.ElectsPrimary() && want.Options.CloseOnDown && primary.IsValid() && primary != b.live.Addr() {
+				t.closeBackend(b, accesslog.BackendDown)
+			}
+		}
+	}
+	if control.Same(entries, r.synced) || len(entries)+len(r.synced) == 0 || t.loop.Phase().Replaced() {
 		return
 	}
 	for service, e := range entries {
-		if addr := e.Record.Addr; addr.IsValid() && addr != p.synced[service].Record.Addr {
-			r.topology.log.Info("primary recorded", "service", service.Name, "backend", upstream.Show(addr))
+		if addr := e.Record.Addr; addr.IsValid() && addr != r.synced[service].Record.Addr {
+			t.log.Info("primary recorded", "service", service.Name, "backend", upstream.Show(addr))
 		}
 	}
-	p.synced = entries
+	r.synced = entries
 	select {
-	case <-p.unsaved:
+	case <-r.unsaved:
 	default:
 	}
-	p.unsaved <- entries
-	r.topology.loop.Relay.Send(messagePrimaries, entries)
+	r.unsaved <- entries
+	t.loop.Relay.Send(messagePrimaries, entries)
 }
 
-// closeRemoved closes the sessions with former primaries that are no longer listed, and so have no check that would.
-func (r *Primaries) closeRemoved(entries map[plan.ServiceKey]PrimaryEntry) {
-	for _, l := range r.topology.drains.draining {
-		if l.backend == nil {
-			continue
-		}
-		b := l.backend
-		plan, primary := r.topology.plan.Pool(b.service), entries[b.service].Record.Addr
-		if plan.ElectsPrimary() && plan.Options.CloseOnDown && primary.IsValid() && primary != b.live.Addr() {
-			r.topology.closeBackend(b, accesslog.BackendDown)
-		}
-	}
-}
-
-// collect updates the entries from the pools, and returns those of this node.
-func (r *Primaries) collect(now time.Time) map[plan.ServiceKey]PrimaryEntry {
-	primaries := r
-	for service, e := range primaries.entries {
+// collect updates the entries from the pools, and returns the entries of the services that this node has or had.
+func (r *Primaries) collect(now time.Time) primaryEntries {
+	for service, e := range r.entries {
 		switch {
 		case e.Unused.IsZero():
 			e.Unused = now
-			primaries.entries[service] = e
+			r.entries[service] = e
 		case now.Sub(e.Unused) > primaryRetention:
-			delete(primaries.entries, service)
+			delete(r.entries, service)
 		}
 	}
 	for service, p := range r.topology.pools {
-		plan := r.topology.plan.Pool(service)
-		if !plan.ElectsPrimary() {
-			continue
+		if want := r.topology.plan.Pool(service); want.ElectsPrimary() {
+			e := r.entries[service].merge(p.roles.Peers.Primary())
+			e.Listed, e.Unused, e.foreign = cmp.Or(p.listedAs(e.Record.Addr, want), e.Listed), time.Time{}, false
+			r.entries[service] = e
 		}
-		e := primaries.entries[service].merge(p.roles.Peers.Primary())
-		e.Listed, e.Unused, e.foreign = cmp.Or(p.listedAs(e.Record.Addr, plan), e.Listed), time.Time{}, false
-		primaries.entries[service] = e
 	}
-	return primaries.own()
+	own := maps.Clone(r.entries)
+	maps.DeleteFunc(own, func(_ plan.ServiceKey, e PrimaryEntry) bool {
+		return e.foreign || e.Record.Equal(health.PrimaryRecord{})
+	})
+	return own
 }

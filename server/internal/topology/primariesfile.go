@@ -27,8 +27,8 @@ const (
 
 // savedPrimaries is the content of the file. The file is separate from the cluster's state file, because a single node needs it too, and because earlier releases drop unknown keys when they rewrite the state file.
 type savedPrimaries struct {
-	Format   int                              `json:"format"`
-	Services map[plan.ServiceKey]PrimaryEntry `json:"services"`
+	Format   int            `json:"format"`
+	Services primaryEntries `json:"services"`
 }
 
 // primariesFile stores the records of primaries. Without a path it stores nothing.
@@ -49,7 +49,7 @@ func PrimariesPath(c *plan.Cluster, stateDir string) string {
 }
 
 // read returns the stored entries. An unusable file is renamed.
-func (f primariesFile) read() map[plan.ServiceKey]PrimaryEntry {
+func (f primariesFile) read() primaryEntries {
 	file, err := os.Open(f.path)
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) {
 		return nil
@@ -63,15 +63,15 @@ func (f primariesFile) read() map[plan.ServiceKey]PrimaryEntry {
 		err = fmt.Errorf("its format is %d, not %d", saved.Format, primariesFormat)
 	}
 	if err != nil {
-		aside := f.path + ".unusable-" + time.Now().UTC().Format("20060102T150405")
+		aside, renameErr := statefile.SetAside(f.path, time.Now())
 		f.log.Error("cannot read the stored primaries; this node relies on the other nodes and on its checks",
-			"file", f.path, "renamed", aside, "error", errors.Join(err, os.Rename(f.path, aside)))
+			"file", f.path, "renamed", aside, "error", errors.Join(err, renameErr))
 		return nil
 	}
 	return saved.Services
 }
 
-func (f primariesFile) write(entries map[plan.ServiceKey]PrimaryEntry) error {
+func (f primariesFile) write(entries primaryEntries) error {
 	if f.path == "" {
 		return nil
 	}
@@ -86,8 +86,8 @@ func (f primariesFile) write(entries map[plan.ServiceKey]PrimaryEntry) error {
 }
 
 // writeLoop writes what arrives on unsaved, and retries failed writes, until ctx ends.
-func (f primariesFile) writeLoop(ctx context.Context, unsaved <-chan map[plan.ServiceKey]PrimaryEntry) {
-	var entries map[plan.ServiceKey]PrimaryEntry
+func (f primariesFile) writeLoop(ctx context.Context, unsaved <-chan primaryEntries) {
+	var entries primaryEntries
 	var retry <-chan time.Time // nil once entries are saved
 	for {
 		select {

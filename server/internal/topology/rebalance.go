@@ -17,51 +17,41 @@ type rebalancing struct {
 	stop  func()              // keeps the remaining connections open
 }
 
-// rebalance moves connections of all pools that are due.
-func (t *Topology) rebalance(now time.Time) {
-	for _, p := range t.pools {
-		if r := &p.rebalancing; !r.due.IsZero() && !now.Before(r.due) {
-			t.rebalancePool(p, now)
-		}
-	}
-}
-
-func (t *Topology) rebalancePool(p *Pool, now time.Time) {
+// rebalance starts, restarts or ends the move of a pool's connections.
+func (t *Topology) rebalance(p *Pool, now time.Time) {
 	r := &p.rebalancing
 	if r.moves != nil && !now.Before(r.until) {
 		t.endRebalance(p)
 	}
 	joined, next := p.joined(now)
-	if r.due = next; r.moves != nil {
-		if slices.Equal(joined, r.to) {
-			r.due = control.Earlier(next, r.until)
-			return
-		}
+	if r.moves != nil && !slices.Equal(joined, r.to) { // another server has joined, or a server is no longer usable
 		stopped := *r
-		p.stopRebalance() // another server has joined, or a server is no longer usable
+		p.stopRebalance()
 		t.logRebalance(p, &stopped, "stopped moving connections to new servers")
 	}
-	if len(joined) > 0 && now.Before(t.trialEnd) { // a rollback may soon remove them
+	switch {
+	case r.moves != nil:
+		r.due = control.Earlier(next, r.until)
+	case len(joined) == 0:
+		r.due = next
+	case now.Before(t.trialEnd): // a rollback may soon remove the new servers
 		r.due = control.Earlier(next, t.trialEnd)
-		return
+	default:
+		r.to = joined
+		t.startRebalance(p, now)
+		r.due = control.Earlier(next, r.until)
 	}
-	if len(joined) == 0 {
-		return
-	}
-	r.to = joined
-	t.startRebalance(p, now)
-	r.due = control.Earlier(next, r.until)
 }
 
 // startRebalance begins to end the surplus connections of the other servers.
 func (t *Topology) startRebalance(p *Pool, now time.Time) {
 	all, to := make(map[*upstream.Backend]bool), make([]*upstream.Backend, len(p.rebalancing.to))
-	for _, m := range p.backends {
-		all[m.live] = true
+	for _, b := range p.backends {
+		all[b.live] = true
 	}
 	r := &p.rebalancing
-	for i, m := range r.to {
-		to[i] = m.live
+	for i, b := range r.to {
+		to[i] = b.live
 	}
 	until := now.Add(p.options.Rebalance)
 	r.moves = p.live.Rebalance(to)
@@ -77,8 +67,8 @@ func (t *Topology) startRebalance(p *Pool, now time.Time) {
 // endRebalance records that the servers have their share. Clients that reconnect later are still sent to them.
 func (t *Topology) endRebalance(p *Pool) {
 	r := &p.rebalancing
-	for _, m := range r.to {
-		m.balanced = m.live.Status().Since
+	for _, b := range r.to {
+		b.balanced = b.live.Status().Since
 	}
 	if _, surplus := r.moves.Progress(); surplus > 0 {
 		t.logRebalance(p, r, "moved connections to new servers")
@@ -88,8 +78,8 @@ func (t *Topology) endRebalance(p *Pool) {
 
 func (t *Topology) logRebalance(p *Pool, r *rebalancing, text string) {
 	var servers []string
-	for _, m := range r.to {
-		servers = append(servers, upstream.Show(m.live.Addr()))
+	for _, b := range r.to {
+		servers = append(servers, upstream.Show(b.live.Addr()))
 	}
 	moved, surplus := r.moves.Progress()
 	t.log.Info(text, "service", p.service.Name, "backends", servers, "moved", moved, "surplus", surplus)
@@ -100,16 +90,16 @@ func (p *Pool) joined(now time.Time) (ready []*Backend, next time.Time) {
 	if p.options.Rebalance <= 0 || p.live.Stats().Panic {
 		return nil, next
 	}
-	for _, m := range p.backends {
-		since := m.live.Status().Since
-		if since.IsZero() || since.Equal(m.balanced) || !p.live.Uses(m.live) {
+	for _, b := range p.backends {
+		since := b.live.Status().Since
+		if since.IsZero() || since.Equal(b.balanced) || !p.live.Uses(b.live) {
 			continue
 		}
 		if full := since.Add(p.options.SlowStart); now.Before(full) {
 			next = control.Earlier(next, full)
 			continue
 		}
-		ready = append(ready, m)
+		ready = append(ready, b)
 	}
 	return ready, next
 }

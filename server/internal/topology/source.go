@@ -25,25 +25,34 @@ type source struct {
 	done      chan struct{}
 }
 
-// answered reports whether the source has ever had an answer.
-func (s *source) answered() bool { return !s.status.Answered.IsZero() }
-
 // awaitsFirstLookup reports whether the source is running and has not finished a lookup, successful or not.
 func (s *source) awaitsFirstLookup() bool {
 	return s.cancel != nil && s.status.Outcome == discovery.NotAttempted
 }
 
-// run starts the source. emit is called on another goroutine and must return when its context ends.
-func (s *source) run(p discovery.Provider, emit func(context.Context, *source, discovery.Update)) {
+// startSource starts a source, whose results are applied on the control goroutine.
+func (t *Topology) startSource(s *source) error {
+	provider, err := s.plan.NewProvider(s.resolver, t.files)
+	if err != nil {
+		return err
+	}
 	ctx, cancel := context.WithCancel(context.Background())
 	s.cancel, s.done = cancel, make(chan struct{})
-	if r, ok := p.(discovery.Refresher); ok {
+	if r, ok := provider.(discovery.Refresher); ok {
 		s.refresh = r.Refresh
 	}
 	go func() {
 		defer close(s.done)
-		p.Run(ctx, func(u discovery.Update) { emit(ctx, s, u) })
+		provider.Run(ctx, func(u discovery.Update) {
+			t.loop.Send(ctx, func() {
+				if change, ok := t.applySourceUpdate(s, u, time.Now()); ok {
+					t.finishSourceChange(change)
+					t.scheduleReview()
+				}
+			})
+		})
 	}()
+	return nil
 }
 
 // stop stops the source and keeps its result.
@@ -77,11 +86,13 @@ func (t *Topology) UpdateProvidedServers(lookup func(plan.ProvidedService) (Prov
 			if s.exact = servers.Exact; slices.Equal(servers.Endpoints, s.result) {
 				continue
 			}
-			status := discovery.Status{Source: s.plan.Provided.Provider, Outcome: discovery.OK, Asked: servers.Asked, Answered: now}
+			u := discovery.Update{Endpoints: servers.Endpoints, Status: discovery.Status{
+				Source: s.plan.Provided.Provider, Outcome: discovery.OK, Asked: servers.Asked, Answered: now,
+			}}
 			if len(servers.Endpoints) == 0 {
-				status.Outcome = discovery.Empty
+				u.Status.Outcome = discovery.Empty
 			}
-			changes = append(changes, t.updateSource(p, s, discovery.Update{Endpoints: servers.Endpoints, Status: status}, now))
+			changes = append(changes, t.updateSource(p, s, u, now))
 		}
 	}
 	if len(changes) == 0 {

@@ -31,8 +31,11 @@ func rotateTicketKeys(keys []TicketKey, now time.Time) ([]TicketKey, bool) {
 	}
 	secret := make([]byte, sha256.Size)
 	_, _ = rand.Read(secret) // never fails
-	valid := slices.DeleteFunc(slices.Clone(keys), func(k TicketKey) bool { return now.Sub(k.Created) >= ticketKeyLifetime })
-	return slices.Insert(valid, 0, TicketKey{secret, now}), true
+	return dropExpiredKeys(append([]TicketKey{{secret, now}}, keys...), now), true
+}
+
+func dropExpiredKeys(keys []TicketKey, now time.Time) []TicketKey {
+	return slices.DeleteFunc(keys, func(k TicketKey) bool { return now.Sub(k.Created) >= ticketKeyLifetime })
 }
 
 // setTicketKeys derives the ticket keys for the TLS settings p. Different settings get different keys, because a session must not be resumed where it could not have begun.
@@ -52,12 +55,10 @@ func setTicketKeys(c *tls.Config, name string, p plan.TLS, keys []TicketKey) {
 
 // rotateTicketKeys rotates the keys of all TLS settings when that is due.
 func (c *TLS) rotateTicketKeys(now time.Time) {
-	keys, changed := rotateTicketKeys(c.ticketKeys, now)
-	if !changed {
-		return
+	if keys, changed := rotateTicketKeys(c.ticketKeys, now); changed {
+		c.ticketKeys = keys
+		c.useTicketKeys()
 	}
-	c.ticketKeys = keys
-	c.useTicketKeys()
 }
 
 // useTicketKeys activates changed keys.
@@ -75,7 +76,8 @@ func (c *TLS) TicketKeys() []TicketKey { return c.ticketKeys }
 
 // AddPeerTicketKeys accepts the session tickets of other nodes from now on.
 func (c *TLS) AddPeerTicketKeys(keys []TicketKey, now time.Time) {
-	if merged := mergeTicketKeys(c.peerTicketKeys, keys, now); !slices.EqualFunc(merged, c.peerTicketKeys, sameTicketKey) {
+	merged := mergeTicketKeys(c.peerTicketKeys, keys, now)
+	if !slices.EqualFunc(merged, c.peerTicketKeys, sameTicketKey) {
 		c.peerTicketKeys = merged
 		c.useTicketKeys()
 	}
@@ -85,17 +87,17 @@ func (c *TLS) AddPeerTicketKeys(keys []TicketKey, now time.Time) {
 const maxPeerTicketKeys = 64
 
 // mergeTicketKeys adds received keys and drops expired keys. The keys of removed nodes stay until they expire.
-func mergeTicketKeys(known, told []TicketKey, now time.Time) []TicketKey {
+func mergeTicketKeys(known, received []TicketKey, now time.Time) []TicketKey {
 	all := slices.Clone(known)
-	for _, k := range told {
+	for _, k := range received {
 		if k.Created.After(now) { // that node's clock is ahead, which must not extend the key's life
 			k.Created = now
 		}
-		if !slices.ContainsFunc(all, func(other TicketKey) bool { return bytes.Equal(other.Secret, k.Secret) }) {
+		if !slices.ContainsFunc(all, func(other TicketKey) bool { return sameTicketKey(other, k) }) {
 			all = append(all, k)
 		}
 	}
-	all = slices.DeleteFunc(all, func(k TicketKey) bool { return now.Sub(k.Created) >= ticketKeyLifetime })
+	all = dropExpiredKeys(all, now)
 	slices.SortStableFunc(all, func(a, b TicketKey) int { return b.Created.Compare(a.Created) })
 	return all[:min(len(all), maxPeerTicketKeys)]
 }

@@ -4,7 +4,6 @@ import (
 	"maps"
 	"time"
 
-	"github.com/weirlb/weir/cluster"
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/server/internal/control"
 	"github.com/weirlb/weir/server/internal/plan"
@@ -21,33 +20,24 @@ type timedDrain struct {
 	cancel []func()
 }
 
-// next returns when endTimedDrains is due.
-func (e *timedDrain) next() (next time.Time) {
-	for b, until := range e.until {
-		if !e.ended[b] {
-			next = control.Earlier(next, until.Add(forceCloseDelay))
-		}
-	}
-	return next
-}
-
 // startTimedDrains ends the connections of a pool's backends as the active overrides demand. If the deadlines have not changed, the connections keep their schedule.
 func (d *Drainer) startTimedDrains(pool plan.ServiceKey, now time.Time) {
 	want, drained := make(map[*Backend]time.Time), make(map[*upstream.Backend]bool)
-	for _, m := range d.topology.pools[pool].backends {
-		o := d.topology.overrides.Order(pool.String(), m.live.Addr())
+	for _, b := range d.topology.pools[pool].backends {
+		o := d.topology.overrides.Order(pool.String(), b.live.Addr())
 		if o.Drained {
-			drained[m.live] = true
+			drained[b.live] = true
 		}
-		if until := timedDrainEnd(o, now); !until.IsZero() {
-			want[m] = until
+		for _, c := range o.By {
+			if c.Within > 0 {
+				want[b] = control.Earlier(want[b], c.Given(now).Add(time.Duration(c.Within)*time.Second))
+			}
 		}
 	}
 	if pool.Protocol == plan.HTTP && len(drained) > 0 {
 		d.topology.http.server.CloseIdle(drained)
 	}
-	old := d.timedDrains[pool]
-	if old != nil {
+	if old := d.timedDrains[pool]; old != nil {
 		if maps.Equal(old.until, want) {
 			return
 		}
@@ -61,28 +51,19 @@ func (d *Drainer) startTimedDrains(pool plan.ServiceKey, now time.Time) {
 	}
 	e := &timedDrain{until: want, ended: make(map[*Backend]bool)}
 	d.timedDrains[pool] = e
-	together := make(map[time.Time]map[*upstream.Backend]bool)
+	byDeadline := make(map[time.Time]map[*upstream.Backend]bool)
 	for b, until := range want {
-		if together[until] == nil {
-			together[until] = make(map[*upstream.Backend]bool)
+		if byDeadline[until] == nil {
+			byDeadline[until] = make(map[*upstream.Backend]bool)
 		}
-		together[until][b.live] = true
+		byDeadline[until][b.live] = true
 	}
-	for until, backends := range together {
+	for until, backends := range byDeadline {
 		if until.After(now) {
-			e.cancel = append(e.cancel, d.topology.endBackendConns(connFilter{protocol: pool.Protocol, backends: backends}, now, until))
+			filter := connFilter{protocol: pool.Protocol, backends: backends}
+			e.cancel = append(e.cancel, d.topology.endBackendConns(filter, now, until))
 		}
 	}
-}
-
-// timedDrainEnd returns the deadline for a backend's connections, or zero if there is none.
-func timedDrainEnd(o cluster.BackendOverride, now time.Time) (at time.Time) {
-	for _, c := range o.By {
-		if c.Within > 0 {
-			at = control.Earlier(at, c.Given(now).Add(time.Duration(c.Within)*time.Second))
-		}
-	}
-	return at
 }
 
 // endTimedDrains closes the connections that remain after their deadline.

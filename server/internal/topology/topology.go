@@ -21,7 +21,6 @@ import (
 	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/cluster"
 	"github.com/weirlb/weir/discovery"
-	"github.com/weirlb/weir/health"
 	"github.com/weirlb/weir/internal/acme"
 	"github.com/weirlb/weir/internal/http3"
 	"github.com/weirlb/weir/internal/limit"
@@ -43,7 +42,7 @@ type Topology struct {
 	engine    *l4.Server
 	accessLog *accesslog.Writer
 	tracer    tracer
-	probes    probeCallbacks
+	probes    probeState
 	files     *discovery.Watcher // shared by all file sources
 	primaries *Primaries
 	wake      func()          // schedules handleFailures; event loops call it
@@ -125,8 +124,9 @@ func New(loop *control.Loop) *Topology {
 		overrides:   cluster.NewOperatorOrders("", nil),
 	}
 	t.wake = loop.NewSignal(t.handleFailures)
-	t.probes = probeCallbacks{onTransition: t.sendTransition, onWarning: t.logCheckWarning, pace: new(health.Pace), sessions: new(health.Sessions)}
-	t.primaries = newPrimaries(t)
+	t.primaries = &Primaries{topology: t, entries: make(primaryEntries), unsaved: make(chan primaryEntries, 1)}
+	t.primaries.signal = loop.NewSignal(t.primaries.Sync)
+	loop.Relay.Handle(messagePrimaries, t.primaries.receive)
 	t.views.current.Store(new(View))
 	t.drains = Drainer{topology: t, timedDrains: make(map[plan.ServiceKey]*timedDrain)}
 	t.http3 = http3State{topology: t, listeners: make(map[string]http3Listener)}
@@ -157,7 +157,8 @@ func (t *Topology) Open(o Options) (err error) {
 		Loops: t.engine.EventLoops(), Hostname: hostname, AccessLog: t.accessLog, Spans: t.tracer.queue,
 		MaxLinks: o.Limits.UpstreamConns, Others: t.engine.Relayed, Log: t.log, Challenge: o.ACME.HTTPChallengeResponse,
 	}), o.Admin)
-	t.primaries.restore(primariesFile{o.PrimariesFile, t.log}.read())
+	t.primaries.file = primariesFile{o.PrimariesFile, t.log}
+	t.primaries.restore(t.primaries.file.read())
 	return nil
 }
 
@@ -165,7 +166,8 @@ func (t *Topology) Open(o Options) (err error) {
 func (t *Topology) Start() {
 	t.inheritServers(t.inherited.state)
 	t.inherited.state = inheritedState{}
-	t.primaries.start(primariesFile{t.options.PrimariesFile, t.log})
+	t.primaries.Sync()
+	t.loop.Go(func() { t.primaries.file.writeLoop(t.loop.Context(), t.primaries.unsaved) })
 	t.Publish()
 }
 
@@ -195,7 +197,8 @@ func (t *Topology) Apply(to *plan.Plan, now time.Time) ([]plan.Step, error) {
 
 // closeBackend closes all connections and flows to a backend.
 func (t *Topology) closeBackend(b *Backend, reason accesslog.Reason) {
-	t.options.Offload.EndFlows(func(_ string, other *upstream.Backend) bool { return other == b.live }, reason, time.Time{})
+	match := func(_ string, other *upstream.Backend) bool { return other == b.live }
+	t.options.Offload.EndFlows(match, reason, time.Time{})
 	switch b.service.Protocol {
 	case plan.HTTP:
 		t.http.server.CloseBackend(b.live, reason)
@@ -296,7 +299,11 @@ func (t *Topology) Tick(now time.Time) {
 		}
 	}
 	t.checkHolds(now)
-	t.rebalance(now)
+	for _, p := range t.pools {
+		if due := p.rebalancing.due; !due.IsZero() && !now.Before(due) {
+			t.rebalance(p, now)
+		}
+	}
 	t.drains.releaseDrained(now)
 	t.tls.rotateTicketKeys(now)
 	t.dropExpiredHealth(now)

@@ -21,22 +21,22 @@ type tracer struct {
 
 // setTracing applies the planned tracing. The exporter is replaced only if its plan has changed.
 func (a *applier) setTracing() {
-	old, now := a.t.plan.Tracing, a.to.Tracing
+	old, want := a.t.plan.Tracing, a.to.Tracing
 	t := &a.t.tracer
 	switch {
-	case now == nil:
+	case want == nil:
 		a.t.http.server.SetTracing(nil)
 		t.exporter.Finish()
 		t.exporter = nil
 		return
 	case old == nil:
-		t.exporter = t.start(now.Exporter, a.t.log)
-	case !control.Same(old.Exporter, now.Exporter):
+		t.exporter = t.start(want.Exporter, a.t.log)
+	case !control.Same(old.Exporter, want.Exporter):
 		before := t.exporter
-		t.exporter = t.start(now.Exporter, a.t.log)
+		t.exporter = t.start(want.Exporter, a.t.log)
 		before.Retire()
 	}
-	a.t.http.server.SetTracing(exchange.NewTracing(now.Requests))
+	a.t.http.server.SetTracing(exchange.NewTracing(want.Requests))
 }
 
 func (t *tracer) start(p plan.Exporter, log *slog.Logger) *otlp.Exporter {

@@ -94,14 +94,20 @@ func (t *Topology) Publish() {
 	for _, key := range plan.SortedKeys(t.pools) {
 		p := t.pools[key]
 		v.Pools[key] = p.live
-		for _, m := range p.backends {
-			v.Backends = append(v.Backends, BackendView{key, m.live, m.checker})
+		for _, b := range p.backends {
+			v.Backends = append(v.Backends, BackendView{key, b.live, b.checker})
 		}
 	}
-	v.Sources = t.sourceViews()
-	for _, l := range t.drains.draining {
-		if l.backend != nil {
-			v.Backends = append(v.Backends, BackendView{l.backend.service, l.backend.live, nil})
+	for p, s := range t.sources {
+		found := s.endpoints()
+		v.Sources = append(v.Sources, SourceView{
+			p.service, s.plan.Name(), s.plan.Resolver, s.status, found, len(s.kept), s.plan.Provided != nil,
+			sync.OnceValue(func() map[netip.AddrPort]bool { return plan.AddrSet(found) }),
+		})
+	}
+	for _, item := range t.drains.draining {
+		if b := item.backend; b != nil {
+			v.Backends = append(v.Backends, BackendView{b.service, b.live, nil})
 		}
 	}
 	t.views.current.Store(v)
@@ -118,18 +124,6 @@ type SourceView struct {
 	Kept     int                            // how many of Found the last result omits
 	Provided bool                           // the source is a provider
 	Addrs    func() map[netip.AddrPort]bool // returns the addresses in Found
-}
-
-// sourceViews returns the sources of all pools, sorted by pool.
-func (t *Topology) sourceViews() (all []SourceView) {
-	for _, key := range plan.SortedKeys(t.pools) {
-		for _, s := range t.pools[key].sources {
-			found := s.endpoints()
-			of := sync.OnceValue(func() map[netip.AddrPort]bool { return plan.AddrSet(found) })
-			all = append(all, SourceView{key, s.plan.Name(), s.plan.Resolver, s.status, found, len(s.kept), s.plan.Provided != nil, of})
-		}
-	}
-	return all
 }
 
 // ChildBackends returns the backends below a child of a service, or nil if the service no longer has that child.
@@ -165,12 +159,12 @@ type HTTPView struct {
 	Compressions map[string]*exchange.Compression // by middleware
 }
 
-func (w *httpTopology) view() HTTPView {
+func (h *httpTopology) view() HTTPView {
 	v := HTTPView{
-		Server: w.server, Entrypoints: maps.Clone(w.entrypoints), Routers: maps.Clone(w.routers), Services: maps.Clone(w.services),
-		Compressions: make(map[string]*exchange.Compression),
+		Server: h.server, Entrypoints: maps.Clone(h.entrypoints), Routers: maps.Clone(h.routers),
+		Services: maps.Clone(h.services), Compressions: make(map[string]*exchange.Compression),
 	}
-	for name, m := range w.middlewares {
+	for name, m := range h.middlewares {
 		if m.Compression != nil {
 			v.Compressions[name] = m.Compression
 		}
