@@ -106,3 +106,248 @@ func (t *Topology) UpdateProvidedServers(lookup func(plan.ProvidedService) (Prov
 	t.Publish()
 	t.scheduleReview()
 }
+
+// finishSourceChange logs and publishes the effect of a source's result.
+func (t *Topology) finishSourceChange(change sourceChange) {
+	t.logSourceChange(change)
+	if change.isVisible() {
+		t.Publish()
+	}
+}
+
+// sourceChange is the effect of a source's result.
+type sourceChange struct {
+	key            plan.ServiceKey // identifies the pool
+	source         *source
+	before         discovery.Status
+	added, removed []string // addresses of backends
+	changed        bool     // backends or their options have changed
+	kept           bool     // servers that the result omits are kept from now on
+	total          int
+}
+
+// isVisible reports whether the admin API would show more than a newer time.
+func (c sourceChange) isVisible() bool {
+	return c.changed || c.before.Outcome != c.source.status.Outcome || c.before.Error != c.source.status.Error
+}
+
+// applySourceUpdate applies a source's result to its pool. It returns false if the source has been removed.
+func (t *Topology) applySourceUpdate(s *source, u discovery.Update, now time.Time) (c sourceChange, ok bool) {
+	for _, p := range t.pools {
+		if slices.Contains(p.sources, s) {
+			return t.updateSource(p, s, u, now), true
+		}
+	}
+	return c, false
+}
+
+// updateSource applies the result of one of a pool's sources.
+func (t *Topology) updateSource(p *Pool, s *source, u discovery.Update, now time.Time) (c sourceChange) {
+	p.refreshed = false
+	p.outdated.Store(false)
+	if s.awaitsFirstLookup() { // elections wait for the first lookup, even if it changes nothing
+		defer t.primaries.updateRoles(p, t.plan.Pool(p.service))
+	}
+	before := s.status
+	c = sourceChange{key: p.service, source: s, before: before}
+	s.status = u.Status
+	// A single empty result may be an error, so inherited backends survive it. A file yields only one result.
+	firstEmpty := s.plan.File == "" && u.Status.Outcome == discovery.Empty && u.Status.Counters.Empty < 2
+	if u.Status.Answered.IsZero() || s.inherited && firstEmpty {
+		return c
+	}
+	set := s.plan.Complete(u.Endpoints)
+	s.inherited = false
+	if slices.Equal(set, s.result) {
+		return c
+	}
+	first := len(s.previous) == 0
+	if first {
+		s.previous = s.result
+	}
+	s.result = set
+	s.updateKept(p, now)
+	c = t.refill(p, s, now)
+	c.before, c.kept = before, first && len(s.kept) > 0
+	return c
+}
+
+// refill gives a pool the current backends of its sources.
+func (t *Topology) refill(p *Pool, s *source, now time.Time) sourceChange {
+	c := sourceChange{key: p.service, source: s, before: s.status, changed: true}
+	want := t.plan.Pool(p.service)
+	before := plan.AddrSet(endpointsOf(p.backends))
+	_, removed := t.fill(p, want, p.endpoints(want.Endpoints), now)
+	for _, b := range p.backends {
+		if !before[b.live.Addr()] {
+			c.added = append(c.added, upstream.Show(b.live.Addr()))
+		}
+	}
+	for _, b := range removed {
+		c.removed = append(c.removed, upstream.Show(b.live.Addr()))
+		t.drains.drain(b, now)
+	}
+	c.total = len(p.backends)
+	if want.Check != nil {
+		t.updateChecks(p, want, now)
+	}
+	return c
+}
+
+// logSourceChange logs changed backends, and a source that starts or stops failing. A result that is held back because it omits more than half of the backends counts as a partial failure.
+func (t *Topology) logSourceChange(c sourceChange) {
+	status := c.source.status
+	log := t.log.With("service", c.key.Name, "source", c.source.plan.Name())
+	if c.kept {
+		var kept []string
+		for _, e := range c.source.kept {
+			kept = append(kept, upstream.Show(e.Addr))
+		}
+		log.Warn("discovery returned no healthy server; keeping the previous healthy servers until it does or you confirm",
+			"kept", kept, "confirm", "weir sources --service "+c.key.Name+" --confirm")
+	}
+	if c.changed && (!c.kept || len(c.added)+len(c.removed) > 0) {
+		log.Info("backends found", "added", c.added, "removed", c.removed, "backends", c.total)
+	}
+	failed, fails := c.before.Outcome == discovery.Failed, status.Outcome == discovery.Failed
+	switch {
+	case fails && !failed && len(c.source.result) == 0:
+		log.Warn("discovery failed; no backends known yet", "error", status.Error)
+	case fails && !failed:
+		log.Warn("discovery failed; keeping known backends", "error", status.Error, "backends", len(c.source.result))
+	case failed && !fails:
+		log.Info("discovery recovered", "outcome", status.Outcome.String())
+	case !fails && status.Error != "" && c.before.Error == "":
+		log.Warn("discovery result is incomplete", "error", status.Error, "held", status.Held)
+	case status.Outcome == discovery.Empty && c.before.Outcome == discovery.NotAttempted && c.source.plan.Host != nil:
+		log.Warn("host name has no address; the server is not used until it has one")
+	case status.Outcome == discovery.Empty && c.before.Outcome != discovery.Empty:
+		log.Warn("discovery returned no servers", "held", status.Held || c.kept)
+	}
+}
+
+// updateSources replaces the sources of a pool. Sources with an unchanged query keep running. The first new source inherits the backends of the removed sources until it has a result, so that the pool is not empty in the meantime. If there are no such backends, it inherits listed, the static servers of the previous plan.
+func (t *Topology) updateSources(p *Pool, want *plan.Pool, listed []upstream.Endpoint) {
+	before := p.sources
+	p.sources = nil
+	var fresh []*source
+	for _, planned := range want.Sources {
+		resolver := t.resolvers[planned.Resolver]
+		s := takeSource(&before, planned, resolver)
+		if s == nil {
+			s = &source{plan: planned, resolver: resolver, result: t.knownEndpoints([]plan.Source{planned})}
+			if planned.Provided == nil {
+				fresh = append(fresh, s)
+			}
+		}
+		p.sources = append(p.sources, s)
+	}
+	var left [][]upstream.Endpoint
+	for _, s := range before {
+		s.stop()
+		left = append(left, s.endpoints())
+	}
+	if len(p.endpoints(want.Endpoints)) == 0 && len(discovery.Union(left...)) == 0 {
+		left = append(left, listed)
+	}
+	for _, s := range fresh {
+		if left != nil && len(s.result) == 0 {
+			s.result, left = discovery.Union(left...), nil
+			s.inherited = len(s.result) > 0
+		}
+		if err := t.startSource(s); err != nil { // unreachable: Compile has created a source from the same values
+			t.log.Error("cannot start discovery source", "service", p.service.Name, "error", err)
+		}
+	}
+}
+
+// takeSource removes the running source with the plan's query from a list and returns it, or returns nil.
+func takeSource(sources *[]*source, p plan.Source, r *discovery.Resolver) *source {
+	for i, s := range *sources {
+		if (s.cancel != nil || s.plan.Provided != nil) && s.resolver == r && s.plan.SameQuery(p) {
+			if s.plan = p; !s.inherited {
+				s.result, s.previous, s.kept = p.Complete(s.result), p.Complete(s.previous), p.Complete(s.kept)
+			}
+			*sources = append((*sources)[:i:i], (*sources)[i+1:]...)
+			return s
+		}
+	}
+	return nil
+}
+
+// knownEndpoints returns the backends that need no lookup: the servers of providers, and names that this host resolves without DNS, such as localhost.
+func (t *Topology) knownEndpoints(plans []plan.Source) (known []upstream.Endpoint) {
+	for _, p := range plans {
+		switch {
+		case p.Provided != nil:
+			known = append(known, t.options.Provided(*p.Provided)...)
+		case p.Host != nil:
+			known = append(known, p.Complete(t.resolvers[p.Resolver].OwnHost(p.Host.Options))...)
+		}
+	}
+	return known
+}
+
+// endpoints returns the listed and the discovered backends. For the same address, the listed backend takes precedence.
+func (p *Pool) endpoints(listed []upstream.Endpoint) []upstream.Endpoint {
+	if len(p.sources) == 0 {
+		return listed
+	}
+	all := [][]upstream.Endpoint{listed}
+	for _, s := range p.sources {
+		all = append(all, s.result)
+	}
+	for _, s := range p.sources {
+		all = append(all, s.kept) // last: another source may have newer options for them
+	}
+	return discovery.Union(all...)
+}
+
+// RefreshSources repeats the lookups now, because an unreachable backend may have a new address.
+func (p *Pool) RefreshSources() {
+	p.refreshed = true
+	for _, s := range p.sources {
+		if s.refresh != nil {
+			s.refresh()
+		}
+	}
+}
+
+// stopSources stops all sources and keeps their backends. It drops providers' sources, whose servers are always known.
+func (p *Pool) stopSources() {
+	for _, s := range p.sources {
+		s.stop()
+	}
+	p.sources = slices.DeleteFunc(p.sources, func(s *source) bool { return s.plan.Provided != nil })
+}
+
+// hasSources reports whether any pool has a source other than a provider.
+func (t *Topology) hasSources() bool {
+	for _, p := range t.pools {
+		if slices.ContainsFunc(p.sources, func(s *source) bool { return s.plan.Provided == nil }) {
+			return true
+		}
+	}
+	return false
+}
+
+// Pending implements control.Waiter. It returns the discovery sources that have not finished their first lookup.
+func (t *Topology) Pending() (waiting []string) {
+	for p, s := range t.sources {
+		if s.awaitsFirstLookup() {
+			waiting = append(waiting, "service "+p.service.Name+": waiting for discovery ("+s.plan.Name()+")")
+		}
+	}
+	return waiting
+}
+
+// sources yields all sources with their pools, sorted by pool.
+func (t *Topology) sources(yield func(*Pool, *source) bool) {
+	for _, key := range plan.SortedKeys(t.pools) {
+		for _, s := range t.pools[key].sources {
+			if !yield(t.pools[key], s) {
+				return
+			}
+		}
+	}
+}
