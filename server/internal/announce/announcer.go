@@ -14,7 +14,8 @@ import (
 	"github.com/weirlb/weir/server/internal/topology"
 )
 
-// Announcer attracts clients to this node with virtual IPs and BGP routes while the node can serve them. Only the control goroutine may call its methods, unless a method says otherwise.
+// Announcer attracts clients to this node with virtual IPs and BGP routes while the node can serve them. Only the
+// control goroutine may call its methods, unless a method says otherwise.
 type Announcer struct {
 	loop     *control.Loop
 	log      *slog.Logger

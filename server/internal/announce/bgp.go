@@ -18,7 +18,8 @@ import (
 	"github.com/weirlb/weir/server/internal/plan"
 )
 
-// routeWithdrawal is how long after the start of a shutdown the routes are withdrawn. Until then, routers are asked to prefer other nodes.
+// routeWithdrawal is how long after the start of a shutdown the routes are withdrawn. Until then, routers are asked to
+// prefer other nodes.
 const routeWithdrawal = time.Second
 
 // routes is the state of the BGP announcements. Only the control goroutine uses it.
@@ -77,7 +78,8 @@ func (a *Announcer) logPreference(addr netip.Addr, before, after bgp.Preference,
 	switch {
 	case after == before:
 	case after == bgp.Backup:
-		a.log.Warn("BGP: no server behind the address is usable, so routers are asked to prefer other nodes", "address", addr.String())
+		a.log.Warn("BGP: no server behind the address is usable, so routers are asked to prefer other nodes",
+			"address", addr.String())
 	case after == bgp.Normal:
 		a.log.Info("BGP: servers behind the address are usable again", "address", addr.String())
 	case len(c.Missing) > 0:
@@ -160,9 +162,13 @@ func (a *Announcer) bgpSessions() (all []admin.BGPSession) {
 		return nil
 	}
 	for _, s := range speaker.States() {
-		out := admin.BGPSession{Peer: s.Peer.String(), AS: s.AS, Up: s.Up, Since: s.Since, Addresses: s.Routes, Error: s.Error}
+		out := admin.BGPSession{
+			Peer: s.Peer.String(), AS: s.AS, Up: s.Up, Since: s.Since, Addresses: s.Routes, Error: s.Error,
+		}
 		if b := s.BFD; b != nil {
-			out.BFD = &admin.BFDSession{Up: b.Up, Multihop: b.Multihop, Since: b.Since, Failures: b.Failures, Error: b.Error}
+			out.BFD = &admin.BFDSession{
+				Up: b.Up, Multihop: b.Multihop, Since: b.Since, Failures: b.Failures, Error: b.Error,
+			}
 		}
 		all = append(all, out)
 	}
@@ -193,7 +199,8 @@ func speakerOptions(c *config.BGP) (bgp.Options, error) {
 				return o, err
 			}
 			if len(password) == 0 || len(password) > bgp.MaxPassword {
-				return o, fmt.Errorf("%s has %d bytes, but a password must have 1 to %d", p.PasswordFile, len(password), bgp.MaxPassword)
+				return o, fmt.Errorf("%s has %d bytes, but a password must have 1 to %d",
+					p.PasswordFile, len(password), bgp.MaxPassword)
 			}
 			peer.Password = string(password)
 		}
@@ -232,7 +239,8 @@ type routePreference struct {
 	since        time.Time // when due last changed
 }
 
-// update updates the preference. q has the comparison with the other nodes, and clustered reports whether there are any.
+// update updates the preference. q has the comparison with the other nodes, and clustered reports whether there are
+// any.
 func (r *routePreference) update(c vip.Coverage, q *vip.ProbeRequests, clustered bool, now time.Time) {
 	due, delay := preferenceOf(c), backupDelay
 	switch {

@@ -14,7 +14,8 @@ import (
 	"github.com/weirlb/weir/upstream"
 )
 
-// coverageInterval is how often the services behind virtual IPs and BGP routes are measured. With many services the interval grows up to maxCoverageInterval, so that measuring takes at most 2% of the time.
+// coverageInterval is how often the services behind virtual IPs and BGP routes are measured. With many services the
+// interval grows up to maxCoverageInterval, so that measuring takes at most 2% of the time.
 const (
 	coverageInterval    = 200 * time.Millisecond
 	maxCoverageInterval = time.Second

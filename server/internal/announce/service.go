@@ -12,7 +12,8 @@ import (
 )
 
 const (
-	// emptyGrace is how long a service must have no servers before that counts as a failed probe. Discovery does not update all nodes at the same time.
+	// emptyGrace is how long a service must have no servers before that counts as a failed probe. Discovery does not
+	// update all nodes at the same time.
 	emptyGrace = 3 * time.Second
 	// reconnectInterval is how often weir connects to a failing server that has no health check.
 	reconnectInterval = 2 * time.Second
@@ -64,7 +65,8 @@ func (s *service) servers() iter.Seq2[*topology.Pool, *topology.Backend] {
 // connectable reports whether a TCP connect can probe the servers of a pool that has no health check.
 func (s *service) connectable(p *topology.Pool) bool { return !s.udp && !p.Options().KeepPort }
 
-// usable reports whether a server works as far as this node knows. Ejections do not count, because only the node with the traffic has any.
+// usable reports whether a server works as far as this node knows. Ejections do not count, because only the node with
+// the traffic has any.
 func (s *service) usable(p *topology.Pool, b *topology.Backend) bool {
 	if b.Checker() != nil || !s.connectable(p) {
 		status := b.Live().Status()
@@ -127,7 +129,8 @@ func (s *service) mayProbe(interval time.Duration, now time.Time) bool {
 	return true
 }
 
-// confirm reports whether a usable server has passed its last probe and that probe began after since. It also keeps probing. Servers that cannot be probed count as having passed.
+// confirm reports whether a usable server has passed its last probe and that probe began after since. It also keeps
+// probing. Servers that cannot be probed count as having passed.
 func (s *service) confirm(since, now time.Time) bool {
 	if s.state != serviceServed {
 		return false
@@ -157,7 +160,8 @@ func (s *service) confirm(since, now time.Time) bool {
 	return false
 }
 
-// recheck probes the servers of a missing service: all servers if another node reaches the service, otherwise only the servers without a health check.
+// recheck probes the servers of a missing service: all servers if another node reaches the service, otherwise only the
+// servers without a health check.
 func (s *service) recheck(disputed bool, now time.Time) {
 	interval := reconnectInterval
 	if disputed {
@@ -183,7 +187,8 @@ func (s *service) refresh() {
 	}
 }
 
-// ensureProbed makes sure that this node probes a server of the service. In a large cluster, all servers may be assigned to other nodes, and this node would not notice that it can no longer reach them.
+// ensureProbed makes sure that this node probes a server of the service. In a large cluster, all servers may be
+// assigned to other nodes, and this node would not notice that it can no longer reach them.
 func (s *service) ensureProbed(now time.Time) {
 	var unprobed []*topology.Backend
 	failing := false

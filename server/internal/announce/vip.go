@@ -21,7 +21,8 @@ import (
 // addressMoveLimit is how long a shutdown or a move command waits for another node to take over a virtual IP.
 const addressMoveLimit = 3 * time.Second
 
-// virtualIPs is the state that outlives a vip.Manager. Only the control goroutine uses it, except for taken and eligibility.
+// virtualIPs is the state that outlives a vip.Manager. Only the control goroutine uses it, except for taken and
+// eligibility.
 type virtualIPs struct {
 	plan        *plan.Plan      // the plan whose addresses the manager has
 	left        bool            // an earlier process or manager may have left addresses in the kernel
@@ -52,7 +53,8 @@ func (v *virtualIPs) inherit(h addressHandover) {
 	v.taken.Store(h.Taken)
 }
 
-// updateManager gives the manager the virtual IPs of the active plan. With BGP alone, the manager has no addresses and only compares the services with the other nodes.
+// updateManager gives the manager the virtual IPs of the active plan. With BGP alone, the manager has no addresses and
+// only compares the services with the other nodes.
 func (a *Announcer) updateManager() {
 	v, self := &a.virtual, a.node.Current()
 	if self == nil {
@@ -74,7 +76,8 @@ func (a *Announcer) updateManager() {
 func (a *Announcer) newManager(self *node.Member) *vip.Manager {
 	a.virtual.eligibility.watchLoops(a.loop, a.topology.Engine().EventLoops())
 	return vip.New(vip.Options{
-		Self: self.Name, Addr: self.Addr().Addr(), Eligibility: a.virtual.eligibility.load, Event: a.logEvent, Log: a.log, Inherited: a.virtual.inherited.Assignments,
+		Self: self.Name, Addr: self.Addr().Addr(), Eligibility: a.virtual.eligibility.load, Event: a.logEvent,
+		Log: a.log, Inherited: a.virtual.inherited.Assignments,
 		LostNodes: func() (all []netip.Addr) {
 			members, _ := self.Members()
 			for _, m := range members {
@@ -99,7 +102,8 @@ func (a *Announcer) receiveHeartbeat(from string, data []byte) {
 	}
 }
 
-// stopManager stops the manager. If the node leaves the cluster, its virtual IPs are removed from this host. Otherwise they stay for the successor, or for this process if the upgrade fails.
+// stopManager stops the manager. If the node leaves the cluster, its virtual IPs are removed from this host. Otherwise
+// they stay for the successor, or for this process if the upgrade fails.
 func (a *Announcer) stopManager(leave bool) {
 	if !leave {
 		a.virtual.inherit(a.addressHandover())
@@ -211,7 +215,8 @@ const (
 	loopStall = time.Second
 )
 
-// ineligibleReason returns why this node should own no virtual IPs, or "". An ineligible node takes no addresses, and hands its own over to a node that is ready.
+// ineligibleReason returns why this node should own no virtual IPs, or "". An ineligible node takes no addresses, and
+// hands its own over to a node that is ready.
 func (a *Announcer) ineligibleReason() string {
 	switch {
 	case a.loop.Phase().Stopping():

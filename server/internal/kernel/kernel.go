@@ -25,7 +25,9 @@ import (
 	"github.com/weirlb/weir/upstream"
 )
 
-// Forwarder keeps the kernel's forwarding rules up to date. The entrypoints still listen: they get the connections that the kernel does not take, because no backend is usable or the rules cannot be loaded. Only the control goroutine may call its methods, unless a method says otherwise.
+// Forwarder keeps the kernel's forwarding rules up to date. The entrypoints still listen: they get the connections that
+// the kernel does not take, because no backend is usable or the rules cannot be loaded. Only the control goroutine may
+// call its methods, unless a method says otherwise.
 type Forwarder struct {
 	control.Stateless // the rules and the connections stay in the kernel
 	loop              *control.Loop
@@ -53,7 +55,8 @@ type ruleInputs struct {
 	replaced bool
 }
 
-// TableName returns the name of this server's nftables table. The name survives a restart, whatever the configuration contains by then, and differs for a server on the same host that was started with other files.
+// TableName returns the name of this server's nftables table. The name survives a restart, whatever the configuration
+// contains by then, and differs for a server on the same host that was started with other files.
 func TableName(paths []string, cfg *config.Config) string {
 	if texts := cfg.Texts(); len(paths) == 0 && len(texts) > 0 {
 		paths = []string{texts[0].File}
@@ -201,7 +204,8 @@ func (k *Forwarder) services(now time.Time) (all []nat.Service) {
 	return all
 }
 
-// nominalTargets returns the servers that get new connections when all are healthy and none is drained, with their configured weights. It returns nil if the servers' roles decide that.
+// nominalTargets returns the servers that get new connections when all are healthy and none is drained, with their
+// configured weights. It returns nil if the servers' roles decide that.
 func nominalTargets(p *topology.Pool) (all []nat.Target) {
 	best := math.MaxInt
 	for _, b := range p.Backends() {
@@ -225,12 +229,14 @@ func (k *Forwarder) reviewShares() {
 	k.loop.Wake()
 }
 
-// keepsFlows reports whether clients stay with a backend that gets no new clients. As in the relay, UDP clients leave a backend that is down, drained or ejected, because they would keep sending to it without noticing.
+// keepsFlows reports whether clients stay with a backend that gets no new clients. As in the relay, UDP clients leave a
+// backend that is down, drained or ejected, because they would keep sending to it without noticing.
 func keepsFlows(udp bool, b upstream.Status) bool {
 	return !udp || b.Health != upstream.Down && !b.Draining && !b.Ejected()
 }
 
-// matchAddrs returns the addresses that the rules match: the configured IPs with the bound ports. A configured port may be 0, and a bound address does not show whether [::] includes IPv4.
+// matchAddrs returns the addresses that the rules match: the configured IPs with the bound ports. A configured port may
+// be 0, and a bound address does not show whether [::] includes IPv4.
 func matchAddrs(bound, configured []netip.AddrPort) []netip.AddrPort {
 	addrs := slices.Clone(bound)
 	for i := range addrs {
@@ -323,7 +329,8 @@ func (k *Forwarder) hooks() nat.Hooks {
 	}
 }
 
-// receivePins handles a broadcast about the servers of another node's flows, and reports whether b is such a broadcast. It is safe on any goroutine.
+// receivePins handles a broadcast about the servers of another node's flows, and reports whether b is such a broadcast.
+// It is safe on any goroutine.
 func (k *Forwarder) receivePins(b []byte) bool {
 	if !nat.IsPinMessage(b) {
 		return false

@@ -18,7 +18,8 @@ const (
 	routingRetryInterval = 5 * time.Second
 )
 
-// clientRouting maintains the policy routing that the relay needs to connect from clients' addresses. Entrypoints with kernel forwarding need it too, because the relay takes the connections that the kernel does not.
+// clientRouting maintains the policy routing that the relay needs to connect from clients' addresses. Entrypoints with
+// kernel forwarding need it too, because the relay takes the connections that the kernel does not.
 type clientRouting struct {
 	plan    *plan.Plan // the last plan that updateRouting saw; control goroutine only
 	watched bool       // maintain runs in the background; control goroutine only
@@ -62,7 +63,8 @@ func (c *clientRouting) set(n routingNeed) {
 	}
 }
 
-// maintain restores or removes the routing, and returns the delay until the next call. inUse reports whether open connections need the routing.
+// maintain restores or removes the routing, and returns the delay until the next call. inUse reports whether open
+// connections need the routing.
 func (c *clientRouting) maintain(inUse func() bool, log *slog.Logger) time.Duration {
 	c.mu.Lock()
 	leftOver := !c.need.wanted && c.rules.Installed()

@@ -78,10 +78,12 @@ func (s *poolShares) measure(p *topology.Pool, now time.Time) {
 	s.at, s.total = now, total
 }
 
-// reserve is how far below its limit a server stops getting connections from the kernel, because the process learns of them with a delay. The relay fills the rest exactly.
+// reserve is how far below its limit a server stops getting connections from the kernel, because the process learns of
+// them with a delay. The relay fills the rest exactly.
 func reserve(limit int64) int64 { return max(8, limit/10) }
 
-// maxBurst is the most connections that a server is expected to get within nat.EventDelay. Closer to its limit, the process must learn of connections sooner.
+// maxBurst is the most connections that a server is expected to get within nat.EventDelay. Closer to its limit, the
+// process must learn of connections sooner.
 const maxBurst = 200
 
 // nearsLimit returns a function that reports whether any server is about to reach its reserve.
@@ -101,7 +103,7 @@ func (k *Forwarder) nearsLimit() func() bool {
 	}
 }
 
-// isFull reports whether a server is close to its limit. To avoid flapping, it stays full until twice the reserve is free.
+// isFull reports whether a server is near its limit. To avoid flapping, a full server must free twice the reserve.
 func (k *shares) isFull(b *upstream.Backend) bool {
 	limit := int64(b.Endpoint().MaxConnections)
 	needed := reserve(limit)
@@ -119,7 +121,9 @@ func (k *shares) isFull(b *upstream.Backend) bool {
 // precision is roughly the sum of the shares that evenOut returns.
 const precision = 20
 
-// evenOut returns the shares that equalize the servers' connections relative to their weights. arriving is the number of connections expected until the next adjustment. It is raised to half of the open connections, so that a burst does not go to one server.
+// evenOut returns the shares that equalize the servers' connections relative to their weights. arriving is the number
+// of connections expected until the next adjustment. It is raised to half of the open connections, so that a burst does
+// not go to one server.
 func evenOut(all []nat.Target, active []int64, arriving float64) (targets []nat.Target) {
 	order := make([]int, len(all))
 	open := 0.0
@@ -151,5 +155,7 @@ func evenOut(all []nat.Target, active []int64, arriving float64) (targets []nat.
 
 // similar reports whether two sets of shares differ too little to justify new rules.
 func similar(a, b []nat.Target) bool {
-	return slices.EqualFunc(a, b, func(a, b nat.Target) bool { return a.Addr == b.Addr && max(a.Weight-b.Weight, b.Weight-a.Weight) <= 1 })
+	return slices.EqualFunc(a, b, func(a, b nat.Target) bool {
+		return a.Addr == b.Addr && max(a.Weight-b.Weight, b.Weight-a.Weight) <= 1
+	})
 }

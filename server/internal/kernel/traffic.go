@@ -61,7 +61,9 @@ func (k *Forwarder) updateCounters() map[nat.Server]nat.Counters {
 	return all
 }
 
-// countUnseen adds one connection to each backend that has just been drained, removed or held, until the real count is known. The kernel sends it connections until the new rules are loaded, and reports them late. A command that waits for an idle backend would otherwise return too early.
+// countUnseen adds one connection to each backend that has just been drained, removed or held, until the real count is
+// known. The kernel sends it connections until the new rules are loaded, and reports them late. A command that waits
+// for an idle backend would otherwise return too early.
 func (k *Forwarder) countUnseen() {
 	for r, c := range k.counters {
 		wasOut := c.out
@@ -163,8 +165,9 @@ func (c *counters) Record(r *nat.Record) {
 		return
 	}
 	c.record = accesslog.Record{
-		Start: r.Start, By: by, Reason: reason, Client: r.Client, Peer: r.Client, Local: r.Local, Backend: c.backend.Addr(),
-		Entrypoint: c.entrypoint, Router: c.router, Service: c.service, In: r.In.Bytes, Out: r.Out.Bytes, Total: r.End.Sub(r.Start),
+		Start: r.Start, By: by, Reason: reason, Client: r.Client, Peer: r.Client, Local: r.Local,
+		Entrypoint: c.entrypoint, Router: c.router, Service: c.service, Backend: c.backend.Addr(),
+		In: r.In.Bytes, Out: r.Out.Bytes, Total: r.End.Sub(r.Start),
 	}
 	if c.udp {
 		c.record.Protocol, c.record.DatagramsIn, c.record.DatagramsOut = accesslog.UDP, r.In.Packets, r.Out.Packets
@@ -177,8 +180,9 @@ func (c *counters) Record(r *nat.Record) {
 // describe converts an open flow for the list of connections.
 func (c *counters) describe(f *nat.Flow, loop int) connlist.Conn {
 	conn := connlist.Conn{
-		ID: connlist.ID{Kind: connlist.Connection, Loop: loop, Key: f.ID}, Protocol: "tcp", Client: f.Client, Backend: c.backend.Addr(),
-		Entrypoint: c.entrypoint, Service: c.service, Phase: "connecting", Start: f.Start, In: f.In.Bytes, Out: f.Out.Bytes,
+		ID: connlist.ID{Kind: connlist.Connection, Loop: loop, Key: f.ID}, Protocol: "tcp", Client: f.Client,
+		Entrypoint: c.entrypoint, Service: c.service, Backend: c.backend.Addr(), Phase: "connecting",
+		Start: f.Start, In: f.In.Bytes, Out: f.Out.Bytes,
 	}
 	if c.udp {
 		conn.ID.Kind, conn.Protocol = connlist.Flow, "udp"

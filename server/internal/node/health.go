@@ -16,14 +16,16 @@ import (
 	"github.com/weirlb/weir/upstream"
 )
 
-// In a cluster the evaluator decides on the health of every probed backend, from this node's probes and connections and from the other nodes' reports.
+// In a cluster the evaluator decides on the health of every probed backend, from this node's probes and connections and
+// from the other nodes' reports.
 
 const (
 	// evaluationInterval is the time between two evaluations when nothing has changed.
 	evaluationInterval = 100 * time.Millisecond
 	// failureInterval is the minimum time between evaluations for failed connections, which may be thousands a second.
 	failureInterval = 10 * time.Millisecond
-	// minProbeInterval is the shortest probe interval that the evaluator gets. With a shorter interval, results would be stale before they are evaluated.
+	// minProbeInterval is the shortest probe interval that the evaluator gets. With a shorter interval, results would
+	// be stale before they are evaluated.
 	minProbeInterval = 2 * evaluationInterval
 )
 
@@ -40,7 +42,8 @@ type evaluatedPool struct {
 	keys     []cluster.Key // its keys in session.backends
 }
 
-// Reevaluate evaluates the backends of all pools now. Each evaluation detects changed pools, so call it only if something else has changed, such as which containers other nodes can reach.
+// Reevaluate evaluates the backends of all pools now. Each evaluation detects changed pools, so call it only if
+// something else has changed, such as which containers other nodes can reach.
 func (n *Node) Reevaluate() {
 	if n.session != nil {
 		n.session.stale = true
@@ -94,16 +97,21 @@ func (n *Node) probedBackends(p *topology.Pool, check *plan.HealthCheck) (probed
 		n.session.backends[cluster.HealthKey(id, spec)] = evaluatedBackend{p, b}
 		probed = append(probed, cluster.ProbedBackend{
 			ID: id, Spec: spec, State: clusterHealth[live.Health()], Last: b.Decision(), Reset: live.Status().Unproven,
-			Look:  func() cluster.LocalView { return localView(p, b, connectOnly && live.Endpoint().CheckPort == 0) },
-			Alone: n.localOnly(p.Service(), live.Addr()) || check.Params.Role.Want != "", // each node checks roles itself
+			Look: func() cluster.LocalView { return localView(p, b, connectOnly && live.Endpoint().CheckPort == 0) },
+			// A role check needs no votes, because each node checks roles itself.
+			Alone: n.localOnly(p.Service(), live.Addr()) || check.Params.Role.Want != "",
 		})
 	}
 	return probed
 }
 
 var (
-	clusterHealth  = map[upstream.Health]cluster.State{upstream.Unknown: cluster.Unknown, upstream.Up: cluster.Up, upstream.Down: cluster.Down}
-	upstreamHealth = map[cluster.State]upstream.Health{cluster.Unknown: upstream.Unknown, cluster.Up: upstream.Up, cluster.Down: upstream.Down}
+	clusterHealth = map[upstream.Health]cluster.State{
+		upstream.Unknown: cluster.Unknown, upstream.Up: cluster.Up, upstream.Down: cluster.Down,
+	}
+	upstreamHealth = map[cluster.State]upstream.Health{
+		cluster.Unknown: upstream.Unknown, cluster.Up: upstream.Up, cluster.Down: upstream.Down,
+	}
 )
 
 func evaluatorOptions(p *topology.Pool) cluster.Options {
@@ -124,8 +132,8 @@ func evaluatorOptions(p *topology.Pool) cluster.Options {
 func localView(p *topology.Pool, b *topology.Backend, connectOnly bool) cluster.LocalView {
 	probes, conns, status := b.Checker().Status(), p.Live().ConnResults(b.Live()), b.Live().Status()
 	o := cluster.Observations{
-		Probe: clusterHealth[probes.Health], Since: probes.Since, Probed: probes.Ended(), ProbeFailed: probes.Err != nil,
-		Streak: probes.Streak, Failures: conns.Failures, Failed: conns.Failed,
+		Probe: clusterHealth[probes.Health], Since: probes.Since, Probed: probes.Ended(),
+		ProbeFailed: probes.Err != nil, Streak: probes.Streak, Failures: conns.Failures, Failed: conns.Failed,
 	}
 	if connectOnly {
 		o.Served = conns.Served
@@ -155,7 +163,8 @@ func (n *Node) evaluateHealth(named []cluster.Key) {
 			if err := e.backend.Checker().Status().Err; err != nil && health == upstream.Down {
 				cause += ": " + err.Error()
 			}
-			changes = append(changes, topology.HealthChange{Pool: e.pool, Backend: e.backend, Health: health, Cause: cause})
+			change := topology.HealthChange{Pool: e.pool, Backend: e.backend, Health: health, Cause: cause}
+			changes = append(changes, change)
 			n.explanations.outdated.Store(true)
 		}
 	}
@@ -165,7 +174,8 @@ func (n *Node) evaluateHealth(named []cluster.Key) {
 	}
 }
 
-// dampedBy returns the backends that flap damping keeps down in pools that have just lost a backend. They may be needed now: for example, a new primary when the previous primary goes down.
+// dampedBy returns the backends that flap damping keeps down in pools that have just lost a backend. They may be needed
+// now: for example, a new primary when the previous primary goes down.
 func (s *session) dampedBy(changes []topology.HealthChange) (keys []cluster.Key) {
 	seen := make(map[*topology.Pool]bool)
 	for _, c := range changes {
@@ -182,7 +192,8 @@ func (s *session) dampedBy(changes []topology.HealthChange) (keys []cluster.Key)
 	return keys
 }
 
-// ConnectsFailed implements topology.ClusterDelegate. It evaluates the backends whose connections have begun to fail. If the last such evaluation was less than failureInterval ago, Tick calls it again.
+// ConnectsFailed implements topology.ClusterDelegate. It evaluates the backends whose connections have begun to fail.
+// If the last such evaluation was less than failureInterval ago, Tick calls it again.
 func (n *Node) ConnectsFailed(now time.Time) {
 	s := n.session
 	if s.failuresPending = now.Sub(s.failuresEvaluatedAt) < failureInterval; s.failuresPending {
@@ -286,7 +297,8 @@ func (n *Node) addExplanations(out *admin.State, v *topology.View, now time.Time
 	for i, b := range v.Backends {
 		if o, ok := explanations[b.Backend.Key()]; ok && b.Checker != nil {
 			to := &out.Backends[i]
-			to.Reason, to.Votes, to.Duty, to.Probers, to.Since = o.Reason, o.Votes, o.Duty.On, o.Probers, o.Verdict.Since
+			to.Reason, to.Since = o.Reason, o.Verdict.Since
+			to.Votes, to.Duty, to.Probers = o.Votes, o.Duty.On, o.Probers
 		}
 	}
 }

@@ -59,7 +59,8 @@ var errNoCluster = fmt.Errorf("%w: weir is not in a cluster: set cluster in the 
 // keysState converts the state of the keys. changed is the fingerprint of the changed key, or "".
 func keysState(k cluster.KeyStatus, changed string) admin.Keys {
 	return admin.Keys{
-		Fingerprints: k.Fingerprints, Retiring: k.Retiring, Changed: changed, Acked: k.Acks.Holders, Missing: k.Acks.Missing,
+		Fingerprints: k.Fingerprints, Retiring: k.Retiring, Changed: changed,
+		Acked: k.Acks.Holders, Missing: k.Acks.Missing,
 	}
 }
 

@@ -1,4 +1,5 @@
-// Package node connects the topology to the cluster: it shares health, limits, primaries and session ticket keys with the other nodes.
+// Package node connects the topology to the cluster: it shares health, limits, primaries and session ticket keys with
+// the other nodes.
 package node
 
 import (
@@ -19,7 +20,8 @@ import (
 	"github.com/weirlb/weir/server/internal/topology"
 )
 
-// Node connects the topology to the cluster. Only the control goroutine may call its methods, unless a method says otherwise.
+// Node connects the topology to the cluster. Only the control goroutine may call its methods, unless a method says
+// otherwise.
 type Node struct {
 	control.Stateless // the successor rejoins under the same name and gets its state from the other nodes
 	loop              *control.Loop
@@ -77,7 +79,8 @@ func (n *Node) Subscribe(s Subscriber) { n.subscribers = append(n.subscribers, s
 // SetLocalOnly sets the function that reports whether a server's address means a different server on other nodes.
 func (n *Node) SetLocalOnly(f func(plan.ServiceKey, netip.AddrPort) bool) { n.localOnly = f }
 
-// Current returns the running node, or nil if there is no cluster or the node is suspended. It is safe on any goroutine. Keep the result for the duration of one operation.
+// Current returns the running node, or nil if there is no cluster or the node is suspended. It is safe on any
+// goroutine. Keep the result for the duration of one operation.
 func (n *Node) Current() *Member { return n.member.Load() }
 
 // IsSuspended reports whether Suspend has stopped the node for a successor.
@@ -202,7 +205,9 @@ func (n *Node) Leave() {
 	}
 }
 
-// Suspend stops the node without notifying the other nodes, so that a successor can take its address and name before they miss it. From then on this process judges its backends by its own probes, so that its remaining sessions still leave a server that fails or is demoted.
+// Suspend stops the node without notifying the other nodes, so that a successor can take its address and name before
+// they miss it. From then on this process judges its backends by its own probes, so that its remaining sessions still
+// leave a server that fails or is demoted.
 func (n *Node) Suspend() {
 	if n.session == nil {
 		return

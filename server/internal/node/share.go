@@ -15,7 +15,8 @@ import (
 	"github.com/weirlb/weir/server/internal/topology"
 )
 
-// shareLimits exchanges the counts of cluster-wide limits with the other nodes until ctx ends. It also passes the other broadcasts to the subscribers.
+// shareLimits exchanges the counts of cluster-wide limits with the other nodes until ctx ends. It also passes the other
+// broadcasts to the subscribers.
 func (n *Node) shareLimits(ctx context.Context) {
 	tick := time.NewTicker(limit.TickInterval)
 	defer tick.Stop()
@@ -55,7 +56,8 @@ func (n *Node) Start() {
 	}
 }
 
-// Every node publishes its merged record of each service's primary. So a record survives as long as one node or disk does, and nodes of earlier releases relay it without understanding it.
+// Every node publishes its merged record of each service's primary. So a record survives as long as one node or disk
+// does, and nodes of earlier releases relay it without understanding it.
 
 // PublishPrimaries implements topology.ClusterDelegate. It sends only the records that have changed.
 func (n *Node) PublishPrimaries(entries map[plan.ServiceKey]topology.PrimaryEntry) {
@@ -97,7 +99,8 @@ func (n *Node) handlePrimaries(u cluster.Update) {
 		}
 		record, err := health.DecodePrimaryRecord(r.Value)
 		if err != nil {
-			n.log.Warn("cluster: cannot read the primary that another node has published", "node", r.Observer, "error", err)
+			n.log.Warn("cluster: cannot read the primary that another node has published", "node", r.Observer,
+				"error", err)
 			continue
 		}
 		n.topology.Primaries().Adopt(plan.ParseServiceKey(service), record)
@@ -107,7 +110,8 @@ func (n *Node) handlePrimaries(u cluster.Update) {
 	}
 }
 
-// Each node encrypts session tickets with its own keys and shares the keys, so that a client can resume its session at any node.
+// Each node encrypts session tickets with its own keys and shares the keys, so that a client can resume its session at
+// any node.
 
 const (
 	ticketFormat     = 1

@@ -11,7 +11,8 @@ import (
 	"github.com/weirlb/weir/sni"
 )
 
-// makeHTTPEntrypoint prepares the HTTP side of an entrypoint. It returns the handlers for plaintext and TLS connections. A handler is nil if there are no such routers.
+// makeHTTPEntrypoint prepares the HTTP side of an entrypoint. It returns the handlers for plaintext and TLS
+// connections. A handler is nil if there are no such routers.
 func (a *applier) makeHTTPEntrypoint(name string, t *table) (http l4.Handler, https l4.HostHandler, err error) {
 	p := a.to.Entrypoints[name].HTTP
 	if p == nil {
@@ -55,10 +56,12 @@ func (a *applier) hostTLS(hosts []plan.HostTLS) (*sni.Table[*exchange.HostTLS], 
 }
 
 var hostKinds = map[rule.HostKind]sni.Kind{
-	rule.Exact: sni.Exact, rule.Wildcard: sni.Wildcard, rule.Subdomains: sni.Subdomains, rule.Regexp: sni.Regexp, rule.Any: sni.Default,
+	rule.Exact: sni.Exact, rule.Wildcard: sni.Wildcard, rule.Subdomains: sni.Subdomains, rule.Regexp: sni.Regexp,
+	rule.Any: sni.Default,
 }
 
-// setHTTPEntrypoint activates the HTTP side of an entrypoint. If the entrypoint no longer has HTTP routers, requests on open connections get a 404 response.
+// setHTTPEntrypoint activates the HTTP side of an entrypoint. If the entrypoint no longer has HTTP routers, requests on
+// open connections get a 404 response.
 func (a *applier) setHTTPEntrypoint(name string, t *table) (undo func()) {
 	e, settings := cmp.Or(t.httpEntrypoint, a.t.http.entrypoints[name]), t.httpSettings
 	if e == nil {
@@ -124,7 +127,8 @@ func (a *applier) httpTable(routes []plan.HTTPRoute) (table *exchange.Table, err
 	for _, at := range routes {
 		p, http := a.to.HTTP.Routers[at.Router], &a.t.http
 		r := &exchange.Router{
-			Name: at.Router, Rule: rule.Hide(p.Text), Service: http.services[p.Service], Counters: http.routers[at.Router],
+			Name: at.Router, Rule: rule.Hide(p.Text), Service: http.services[p.Service],
+			Counters: http.routers[at.Router],
 		}
 		if a.to.TLS[at.TLSKey].RequiresClientCert() {
 			r.Demands = a.t.tls.tlsConfigs[at.TLSKey]

@@ -89,7 +89,8 @@ func (a *applier) httpChildren(plans []plan.Child) (children []exchange.Child) {
 	return children
 }
 
-// reconnectRenamed makes an HTTP service open new connections after the host name of a backend has changed, because the certificate was verified for the old name.
+// reconnectRenamed makes an HTTP service open new connections after the host name of a backend has changed, because the
+// certificate was verified for the old name.
 func (t *Topology) reconnectRenamed(key plan.ServiceKey, now time.Time) {
 	if old := t.http.transports[key.Name]; key.Protocol == plan.HTTP && old != nil && old.TLS != nil {
 		delete(t.http.transports, key.Name)
@@ -129,12 +130,16 @@ func (a *applier) transport(name string, p plan.Transport) *exchange.Transport {
 	return t
 }
 
-// maxResponseHead limits the size in bytes of the response headers, and of each line. It is larger than the limit for requests, because servers send long policies and cookies.
+// maxResponseHead limits the size in bytes of the response headers, and of each line. It is larger than the limit for
+// requests, because servers send long policies and cookies.
 const maxResponseHead = 64 << 10
 
 // makeHTTPMiddleware builds a new or changed middleware. Its counters and limits start from zero.
 func (a *applier) makeHTTPMiddleware(name string) (undo func(), err error) {
-	m, err := a.to.HTTP.Middlewares[name].Build(name, plan.MiddlewareEnv{Server: a.t.http.server, Encoders: a.t.http.encoders, Services: a.t.http.services, Admin: a.t.http.admin, Limits: a.t.limits, Now: a.now})
+	m, err := a.to.HTTP.Middlewares[name].Build(name, plan.MiddlewareEnv{
+		Server: a.t.http.server, Encoders: a.t.http.encoders, Services: a.t.http.services, Admin: a.t.http.admin,
+		Limits: a.t.limits, Now: a.now,
+	})
 	if err != nil {
 		return nil, err
 	}

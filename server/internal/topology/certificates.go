@@ -30,7 +30,8 @@ type TLS struct {
 	peerTicketKeys []TicketKey // the other nodes' keys, newest first
 }
 
-// storeCertificates replaces all certificates. A self-signed certificate comes first if it is the configured default, or if a router terminates TLS and no certificate is configured.
+// storeCertificates replaces all certificates. A self-signed certificate comes first if it is the configured default,
+// or if a router terminates TLS and no certificate is configured.
 func (a *applier) storeCertificates() (undo func(), err error) {
 	var certs []*tls.Certificate
 	for _, p := range a.to.Certificates {
@@ -94,7 +95,8 @@ func (c *TLS) Refresh() {
 	c.topology.Publish()
 }
 
-// buildIndex indexes the configured certificates and the ACME certificates. An ACME certificate is the default only if the configuration says so, because a client that sends no server name must not learn one.
+// buildIndex indexes the configured certificates and the ACME certificates. An ACME certificate is the default only if
+// the configuration says so, because a client that sends no server name must not learn one.
 func (c *TLS) buildIndex(p *plan.Plan) *plan.CertificateIndex {
 	all := plan.NewCertificateIndex(slices.Concat(c.configured, c.topology.options.ACME.Certificates(p.ACME)))
 	if own := all.ForName(p.ACME.DefaultName, true); p.ACME.DefaultName != "" && len(own) > 0 {
@@ -106,7 +108,8 @@ func (c *TLS) buildIndex(p *plan.Plan) *plan.CertificateIndex {
 	return all
 }
 
-// renewClients gradually closes HTTP connections whose clients would now get another certificate or other TLS settings. was is the previous index, or nil if the certificates have not changed.
+// renewClients gradually closes HTTP connections whose clients would now get another certificate or other TLS settings.
+// was is the previous index, or nil if the certificates have not changed.
 func (c *TLS) renewClients(was *plan.CertificateIndex) {
 	is := c.certificates.Load()
 	changed := func(name string) bool { return was != nil && !plan.SameCertificates(was, is, name) }
@@ -123,8 +126,9 @@ func (c *TLS) updateExpiries() {
 	c.acmeExpiries = nil // views share the old slice
 	for _, s := range c.topology.options.ACME.States() {
 		if s.Leaf != nil {
-			name := strings.Join(plan.CertificateNames(s.Leaf), " ")
-			c.acmeExpiries = append(c.acmeExpiries, admin.CertificateExpiry{File: s.File, Name: name, At: s.Leaf.NotAfter})
+			c.acmeExpiries = append(c.acmeExpiries, admin.CertificateExpiry{
+				File: s.File, Name: strings.Join(plan.CertificateNames(s.Leaf), " "), At: s.Leaf.NotAfter,
+			})
 		}
 	}
 }

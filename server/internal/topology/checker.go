@@ -19,7 +19,8 @@ type probeState struct {
 	onProbe  func(cluster.Key) // ClusterDelegate.ProbeChanged; nil without a cluster
 }
 
-// updateChecks starts a checker for each backend, unless its checker has the wanted settings. If the pool has no health check, it stops all checkers, and the health of the backends becomes unknown.
+// updateChecks starts a checker for each backend, unless its checker has the wanted settings. If the pool has no health
+// check, it stops all checkers, and the health of the backends becomes unknown.
 func (t *Topology) updateChecks(p *Pool, want *plan.Pool, now time.Time) {
 	t.primaries.updateRoles(p, want)
 	c := want.Check

@@ -14,9 +14,12 @@ import (
 	"github.com/weirlb/weir/upstream"
 )
 
-// draining is exactly one backend, pool or entrypoint that was removed from the configuration and still has connections. A backend gets no new connections, and an entrypoint accepts none. A pool still gets the connections that were accepted before the reload, because they use the old routing table.
+// draining is exactly one backend, pool or entrypoint that was removed from the configuration and still has
+// connections. A backend gets no new connections, and an entrypoint accepts none. A pool still gets the connections
+// that were accepted before the reload, because they use the old routing table.
 //
-// An entrypoint's connections have its graceTimeOut to finish; those of a backend or pool have the longest graceTimeOut of all entrypoints. A backend or pool that is configured again within that time is reused.
+// An entrypoint's connections have its graceTimeOut to finish; those of a backend or pool have the longest graceTimeOut
+// of all entrypoints. A backend or pool that is configured again within that time is reused.
 type draining struct {
 	from       time.Time // start of the grace period
 	until      time.Time // end of the grace period
@@ -39,7 +42,8 @@ type Drainer struct {
 // drainCheckInterval is how often draining objects are checked for remaining connections.
 const drainCheckInterval = time.Second
 
-// empty reports whether no connections are left. It is false for pools and TCP entrypoints, because a connection that is still being routed may yet use them.
+// empty reports whether no connections are left. It is false for pools and TCP entrypoints, because a connection that
+// is still being routed may yet use them.
 func (item *draining) empty() bool {
 	switch {
 	case item.backend != nil:
@@ -50,7 +54,8 @@ func (item *draining) empty() bool {
 	return false
 }
 
-// add starts to drain an object. The grace period begins after a configuration's trial, so that the connections survive a rollback.
+// add starts to drain an object. The grace period begins after a configuration's trial, so that the connections survive
+// a rollback.
 func (d *Drainer) add(item *draining, grace time.Duration, now time.Time) *draining {
 	item.from = control.Later(now, d.topology.trialEnd)
 	item.until = item.from.Add(grace)
@@ -65,7 +70,8 @@ func (d *Drainer) drain(b *Backend, now time.Time) {
 	d.add(&draining{backend: b}, d.topology.plan.Grace(), now)
 }
 
-// endRemoved gradually ends the long-lived connections of removed objects, so that their clients do not all reconnect at the end of the grace period. UDP flows continue.
+// endRemoved gradually ends the long-lived connections of removed objects, so that their clients do not all reconnect
+// at the end of the grace period. UDP flows continue.
 func (d *Drainer) endRemoved(now time.Time) {
 	type group struct {
 		protocol plan.Protocol
@@ -192,8 +198,10 @@ const activityWindow = time.Second
 // firstEnd returns when to end the first of the connections that must all have ended by until.
 func firstEnd(now, until time.Time) time.Time { return now.Add(min(activityWindow, until.Sub(now)/8)) }
 
-// EndLongLived ends an entrypoint's TCP connections, WebSockets and streams gradually until a deadline. http is the entrypoint's HTTP side, or nil. cancel keeps the remaining connections open.
-func (t *Topology) EndLongLived(e *Entrypoint, http *exchange.Entrypoint, reason accesslog.Reason, now, until time.Time) (cancel func()) {
+// EndLongLived ends an entrypoint's TCP connections, WebSockets and streams gradually until a deadline. http is the
+// entrypoint's HTTP side, or nil. cancel keeps the remaining connections open.
+func (t *Topology) EndLongLived(e *Entrypoint, http *exchange.Entrypoint, reason accesslog.Reason,
+	now, until time.Time) (cancel func()) {
 	from := firstEnd(now, until)
 	cancelTCP := t.engine.EndLasting(l4.Lasting{Entrypoint: e.live, Reason: reason, From: from, Until: until})
 	if http == nil {
@@ -230,7 +238,8 @@ func (t *Topology) endBackendConns(f connFilter, now, until time.Time) (cancel f
 	return func() { cancelRelayed(); cancelKernel() }
 }
 
-// forceCloseDelay is how long after a drain's deadline the remaining connections are reset. The delay lets the last connection close gracefully at the deadline.
+// forceCloseDelay is how long after a drain's deadline the remaining connections are reset. The delay lets the last
+// connection close gracefully at the deadline.
 const forceCloseDelay = 250 * time.Millisecond
 
 // timedDrain holds the backends of a pool that an operator has drained over a period.
@@ -240,7 +249,8 @@ type timedDrain struct {
 	cancel []func()
 }
 
-// startTimedDrains ends the connections of a pool's backends as the active overrides demand. If the deadlines have not changed, the connections keep their schedule.
+// startTimedDrains ends the connections of a pool's backends as the active overrides demand. If the deadlines have not
+// changed, the connections keep their schedule.
 func (d *Drainer) startTimedDrains(pool plan.ServiceKey, now time.Time) {
 	want, drained := make(map[*Backend]time.Time), make(map[*upstream.Backend]bool)
 	for _, b := range d.topology.pools[pool].backends {

@@ -110,7 +110,8 @@ func (t *Topology) inherit(state inheritedState, now time.Time) {
 	t.primaries.restore(state.Primaries)
 }
 
-// primariesFromHealth derives the records for a predecessor whose release has none. The records only matter if that process has rejected a server that claims to be the primary, which it shows only in the text of the error.
+// primariesFromHealth derives the records for a predecessor whose release has none. The records only matter if that
+// process has rejected a server that claims to be the primary, which it shows only in the text of the error.
 func primariesFromHealth(backends []backendState, now time.Time) primaryEntries {
 	entries := make(primaryEntries)
 	for _, b := range backends {
@@ -165,7 +166,9 @@ func (t *Topology) inheritServers(state inheritedState) {
 // sourcesLike returns the sources that have the pool and the name of a saved source.
 func (t *Topology) sourcesLike(saved sourceState) (matches []*source) {
 	if p := t.pools[saved.Pool]; p != nil {
-		matches = slices.DeleteFunc(slices.Clone(p.sources), func(s *source) bool { return s.plan.Name() != saved.Source })
+		matches = slices.DeleteFunc(slices.Clone(p.sources), func(s *source) bool {
+			return s.plan.Name() != saved.Source
+		})
 	}
 	return matches
 }
@@ -205,7 +208,8 @@ func (t *Topology) inheritedHold(pool plan.ServiceKey) Hold {
 	return Hold{}
 }
 
-// inheritCommands applies the overrides and holds that changed while this process was starting. A cluster node gets them from the cluster instead.
+// inheritCommands applies the overrides and holds that changed while this process was starting. A cluster node gets
+// them from the cluster instead.
 func (t *Topology) inheritCommands(overrides []cluster.OperatorOrder, holds []holdState) {
 	t.inherited.holds = holds
 	if t.cluster != nil {
@@ -273,8 +277,8 @@ func (t *Topology) Import(p *control.Parcel) {
 	}
 }
 
-// InheritSockets gives the predecessor's listening sockets to the entrypoints that the first plan opens. entrypoints has
-// the predecessor's name for each socket. No connection is accepted until EndStandby.
+// InheritSockets gives the predecessor's listening sockets to the entrypoints that the first plan opens. entrypoints
+// has the predecessor's name for each socket. No connection is accepted until EndStandby.
 func (t *Topology) InheritSockets(sockets []l4.PassedSocket, entrypoints []string) error {
 	t.engine.Hold()
 	addrs, err := t.engine.Inherit(sockets)
@@ -299,7 +303,8 @@ const (
 	maxRetainedHealth = 10_000
 )
 
-// retainedHealth is the health of a removed backend. DNS responses often omit a server and include it the next time, and a server that was down should still be down then.
+// retainedHealth is the health of a removed backend. DNS responses often omit a server and include it the next time,
+// and a server that was down should still be down then.
 type retainedHealth struct {
 	status health.Status
 	until  time.Time

@@ -17,7 +17,8 @@ import (
 	"github.com/weirlb/weir/upstream"
 )
 
-// HealthChange is the new health of a backend. Every change reaches the pool through ApplyHealth. Without a cluster, each transition of a checker is a change. In a cluster, checkers only report, and the ClusterDelegate decides.
+// HealthChange is the new health of a backend. Every change reaches the pool through ApplyHealth. Without a cluster,
+// each transition of a checker is a change. In a cluster, checkers only report, and the ClusterDelegate decides.
 type HealthChange struct {
 	Pool    *Pool
 	Backend *Backend
@@ -38,7 +39,8 @@ func (t *Topology) handleTransition(b *Backend, transition health.Transition) {
 	t.ApplyHealth([]HealthChange{change}, time.Now())
 }
 
-// ApplyHealth applies changes of health. It updates all pools before it closes connections to backends that are down, so that retries cannot reach these backends again.
+// ApplyHealth applies changes of health. It updates all pools before it closes connections to backends that are down,
+// so that retries cannot reach these backends again.
 func (t *Topology) ApplyHealth(changes []HealthChange, now time.Time) {
 	pools := make(map[*Pool]bool)
 	for _, c := range changes {
@@ -86,7 +88,8 @@ func (t *Topology) logHealth(c HealthChange) {
 	}
 }
 
-// closeDown closes the connections to a backend that went down, if the pool's options say so. HTTP requests always leave an unresponsive backend.
+// closeDown closes the connections to a backend that went down, if the pool's options say so. HTTP requests always
+// leave an unresponsive backend.
 func (t *Topology) closeDown(p *Pool, b *Backend, now time.Time) {
 	if b.service.Protocol == plan.HTTP && p.unresponsive(b) {
 		b.live.SetSilent()
@@ -107,7 +110,8 @@ func (b *Backend) stillReplica() bool {
 	return b.checker != nil && errors.As(b.checker.Status().Err, &role) && role.Serves
 }
 
-// unresponsive reports whether a backend's last probe timed out and no request has succeeded since the probe began. In contrast, a backend that refuses connections or fails its check may be shutting down and still finish its requests.
+// unresponsive reports whether a backend's last probe timed out and no request has succeeded since the probe began. In
+// contrast, a backend that refuses connections or fails its check may be shutting down and still finish its requests.
 func (p *Pool) unresponsive(b *Backend) bool {
 	if b.checker == nil {
 		return false
@@ -124,7 +128,8 @@ var noResponse = []error{
 
 func backendEvent(kind string, b *Backend, text string) admin.Event {
 	return admin.Event{
-		Kind: kind, Service: b.service.Name, Protocol: string(b.service.Protocol), Backend: upstream.Show(b.live.Addr()), Text: text,
+		Kind: kind, Service: b.service.Name, Protocol: string(b.service.Protocol),
+		Backend: upstream.Show(b.live.Addr()), Text: text,
 	}
 }
 
@@ -161,7 +166,9 @@ func (t *Topology) EndDelegation() {
 	t.ApplyHealth(changes, time.Now())
 }
 
-// A server that stops responding to its role check may still serve its sessions: Patroni restarts, or Redis runs a slow command. Closing the sessions helps only if the clients can go elsewhere, so they stay open for a grace period as long as no other server has the role.
+// A server that stops responding to its role check may still serve its sessions: Patroni restarts, or Redis runs a slow
+// command. Closing the sessions helps only if the clients can go elsewhere, so they stay open for a grace period as
+// long as no other server has the role.
 
 const (
 	// sessionGrace limits the grace period. It is the default TTL of Patroni's leader lock.
@@ -264,6 +271,7 @@ func (t *Topology) logPanics() {
 		}
 		event := admin.Event{Kind: "panic-mode", Service: key.Name, Protocol: string(key.Protocol), Text: text}
 		t.loop.Events.Warning(event)
-		t.log.Warn(text, "service", key.Name, "healthy", stats.Usable, "servers", stats.Backends, "panic_threshold", p.options.PanicThreshold)
+		t.log.Warn(text, "service", key.Name, "healthy", stats.Usable, "servers", stats.Backends,
+			"panic_threshold", p.options.PanicThreshold)
 	}
 }

@@ -50,7 +50,8 @@ func (t *Topology) HTTPServer() *exchange.Server { return t.http.server }
 // HTTPEntrypoint returns the HTTP side of an entrypoint, or nil if it has none.
 func (t *Topology) HTTPEntrypoint(name string) *exchange.Entrypoint { return t.http.entrypoints[name] }
 
-// CloseAfterNextRequest makes each HTTP connection close after its next response. Idle connections stay open until their idle timeout, because closing them could lose a request that the client is sending.
+// CloseAfterNextRequest makes each HTTP connection close after its next response. Idle connections stay open until
+// their idle timeout, because closing them could lose a request that the client is sending.
 func (t *Topology) CloseAfterNextRequest() {
 	for _, e := range t.http.entrypoints {
 		set := e.Settings()
@@ -59,7 +60,8 @@ func (t *Topology) CloseAfterNextRequest() {
 	}
 }
 
-// CloseOutdated gradually closes the idle HTTP connections of a replaced process after its successor has reloaded. Their next request would go to servers that may have been removed. This can lose a request in transit.
+// CloseOutdated gradually closes the idle HTTP connections of a replaced process after its successor has reloaded.
+// Their next request would go to servers that may have been removed. This can lose a request in transit.
 func (t *Topology) CloseOutdated() {
 	for name, e := range t.http.entrypoints {
 		e.RetireOver(t.plan.Entrypoints[name].Grace/2, true)

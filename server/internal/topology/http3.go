@@ -48,9 +48,9 @@ func (h *http3State) update() {
 		}
 		want.counters = cmp.Or(counters[name], new(http3.Counters))
 		want.Listener = http3.Listen(http3.Options{
-			Addr: want.addr, Port: want.plan.AdvertisedPort, EarlyData: want.plan.EarlyData, Entrypoint: want.entrypoint,
-			Limit: h.topology.entrypoints[name].live.QUICConns(), Counters: want.counters,
-			ResetKey: h.resetKey, Log: h.topology.log,
+			Addr: want.addr, Port: want.plan.AdvertisedPort, EarlyData: want.plan.EarlyData,
+			Entrypoint: want.entrypoint, Limit: h.topology.entrypoints[name].live.QUICConns(),
+			Counters: want.counters, ResetKey: h.resetKey, Log: h.topology.log,
 		})
 		h.listeners[name] = want
 	}
@@ -58,7 +58,8 @@ func (h *http3State) update() {
 
 // wanted returns the HTTP/3 settings of an entrypoint in the active plan. ok is false if it does not serve HTTP/3.
 func (h *http3State) wanted(name string) (l http3Listener, ok bool) {
-	p, e, http := h.topology.plan.Entrypoints[name].HTTP3, h.topology.entrypoints[name], h.topology.http.entrypoints[name]
+	t := h.topology
+	p, e, http := t.plan.Entrypoints[name].HTTP3, t.entrypoints[name], t.http.entrypoints[name]
 	if p == nil || e == nil || http == nil || len(e.addrs) == 0 {
 		return l, false
 	}

@@ -13,12 +13,16 @@ import (
 	"github.com/weirlb/weir/upstream"
 )
 
-// A discovery result without any healthy server is more often an error than the truth: an empty zone, a registry that has just started, a broken template. So previous servers that pass their health check are kept until the source returns a healthy server or an operator confirms the result. A result with a healthy server is trusted, because that is how servers are normally taken out of service.
+// A discovery result without any healthy server is more often an error than the truth: an empty zone, a registry that
+// has just started, a broken template. So previous servers that pass their health check are kept until the source
+// returns a healthy server or an operator confirms the result. A result with a healthy server is trusted, because that
+// is how servers are normally taken out of service.
 
 // keptInterval is how often kept servers are reviewed.
 const keptInterval = time.Second
 
-// keptServers returns the previous endpoints that stay in use although a source's result omits them. works reports whether a server passes its health check.
+// keptServers returns the previous endpoints that stay in use although a source's result omits them. works reports
+// whether a server passes its health check.
 func keptServers(previous, result []upstream.Endpoint, works func(netip.AddrPort) bool) (kept []upstream.Endpoint) {
 	if slices.ContainsFunc(result, func(e upstream.Endpoint) bool { return works(e.Addr) }) {
 		return nil
@@ -90,7 +94,8 @@ func (t *Topology) scheduleReview() {
 	}
 }
 
-// ConfirmSources accepts the last results of a service's sources, and returns how many kept servers this removes. It must not be called on the control goroutine.
+// ConfirmSources accepts the last results of a service's sources, and returns how many kept servers this removes. It
+// must not be called on the control goroutine.
 func (t *Topology) ConfirmSources(want admin.ConfirmSources) (removed int, err error) {
 	err = fmt.Errorf("%w: no service with discovery is named %s", admin.ErrNoSuch, want.Service)
 	now := time.Now()

@@ -32,7 +32,8 @@ func (t *Topology) ApplyAllOverrides() {
 	t.applyWeights(t.plan.WeightedKeys(), time.Now())
 }
 
-// ApplyOverrides applies the active overrides for the Service of a cluster.Target, if it exists: to the backends of its pool, or to its share of a weighted service.
+// ApplyOverrides applies the active overrides for the Service of a cluster.Target, if it exists: to the backends of its
+// pool, or to its share of a weighted service.
 func (t *Topology) ApplyOverrides(target string) {
 	service, _, isPart := cluster.CutPart(target)
 	switch key := plan.ParseServiceKey(service); {
@@ -125,7 +126,8 @@ func (p *Pool) SetHold(h Hold, now time.Time) {
 	}
 }
 
-// sharedWeight is the sum of the weights in a tier where a backend has a share. It is precise enough for half a percent, and fits into one round of the weighted round robin.
+// sharedWeight is the sum of the weights in a tier where a backend has a share. It is precise enough for half a
+// percent, and fits into one round of the weighted round robin.
 const sharedWeight = 8000
 
 // overrideWeights applies the operators' weights and shares. service returns an endpoint's cluster.Target.Service.
@@ -139,7 +141,8 @@ func (t *Topology) overrideWeights(endpoints []upstream.Endpoint, service func(i
 	applyShares(endpoints, shares)
 }
 
-// applyShares sets the weights so that backends get their shares of their tier's traffic, in hundredths of a percent. Backends with share 0 divide the rest in proportion to their weights.
+// applyShares sets the weights so that backends get their shares of their tier's traffic, in hundredths of a percent.
+// Backends with share 0 divide the rest in proportion to their weights.
 func applyShares(endpoints []upstream.Endpoint, shares []int) {
 	type tier struct{ shares, weights int }
 	tiers := make(map[int]tier)
@@ -167,7 +170,8 @@ func applyShares(endpoints []upstream.Endpoint, shares []int) {
 	}
 }
 
-// WeightForShare converts an override's share to a weight, for nodes of releases without shares. With this weight the backend gets at most the share. Such nodes ignore overrides for the children of a weighted service.
+// WeightForShare converts an override's share to a weight, for nodes of releases without shares. With this weight the
+// backend gets at most the share. Such nodes ignore overrides for the children of a weighted service.
 func (t *Topology) WeightForShare(key plan.ServiceKey, o cluster.OperatorOrder) int {
 	p, others, priority := t.pools[key], 0, 0
 	if p == nil {
@@ -191,7 +195,8 @@ func (t *Topology) WeightForShare(key plan.ServiceKey, o cluster.OperatorOrder) 
 	return weightBelow(o.Share, others)
 }
 
-// weightBelow returns the greatest weight that gives a backend at most a share. others is the sum of the other weights; if it is 0, the result is 1.
+// weightBelow returns the greatest weight that gives a backend at most a share. others is the sum of the other weights;
+// if it is 0, the result is 1.
 func weightBelow(share, others int) int {
 	switch {
 	case others == 0:

@@ -16,7 +16,8 @@ import (
 	"github.com/weirlb/weir/upstream"
 )
 
-// Pool owns the backends of a service, their health checks and their discovery sources. Only the control goroutine changes it, except for the atomic flags, which event loops set.
+// Pool owns the backends of a service, their health checks and their discovery sources. Only the control goroutine
+// changes it, except for the atomic flags, which event loops set.
 type Pool struct {
 	service     plan.ServiceKey
 	live        *upstream.Pool
@@ -118,7 +119,8 @@ var passwordKey = sync.OnceValue(func() *rsa.PrivateKey {
 	return key
 })
 
-// waitsForFirstCheck reports whether a new backend gets no connections until its first probe has finished. Datagrams cannot be queued that long.
+// waitsForFirstCheck reports whether a new backend gets no connections until its first probe has finished. Datagrams
+// cannot be queued that long.
 func waitsForFirstCheck(service plan.ServiceKey, c *plan.HealthCheck) bool {
 	return c != nil && service.Protocol != plan.UDP
 }
@@ -157,7 +159,8 @@ func (p *Pool) find(addr netip.AddrPort) *Backend {
 	return p.backends[i]
 }
 
-// fill sets the options and backends of a pool, with the operators' overrides. Existing backends are reused. It returns the draining backends that it reclaimed, and the backends that the pool no longer has.
+// fill sets the options and backends of a pool, with the operators' overrides. Existing backends are reused. It returns
+// the draining backends that it reclaimed, and the backends that the pool no longer has.
 func (t *Topology) fill(p *Pool, want *plan.Pool, endpoints []upstream.Endpoint, now time.Time) (
 	reclaimed []*draining, removed []*Backend) {
 	known := make(map[netip.AddrPort]*Backend, len(p.backends))

@@ -13,7 +13,8 @@ import (
 	"github.com/weirlb/weir/upstream"
 )
 
-// The role checks of a pool elect its primary (health.Peers). This file exchanges the resulting record with everything that outlives the pool: the state directory, the other nodes, and the other processes of an upgrade.
+// The role checks of a pool elect its primary (health.Peers). This file exchanges the resulting record with everything
+// that outlives the pool: the state directory, the other nodes, and the other processes of an upgrade.
 
 const (
 	// maxPrimaries limits the number of records, so that other nodes cannot add services without bound.

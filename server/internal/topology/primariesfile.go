@@ -25,7 +25,8 @@ const (
 	primariesRetryDelay = time.Second
 )
 
-// savedPrimaries is the content of the file. The file is separate from the cluster's state file, because a single node needs it too, and because earlier releases drop unknown keys when they rewrite the state file.
+// savedPrimaries is the content of the file. The file is separate from the cluster's state file, because a single node
+// needs it too, and because earlier releases drop unknown keys when they rewrite the state file.
 type savedPrimaries struct {
 	Format   int            `json:"format"`
 	Services primaryEntries `json:"services"`

@@ -85,7 +85,8 @@ func (t *Topology) logRebalance(p *Pool, r *rebalancing, text string) {
 	t.log.Info(text, "service", p.service.Name, "backends", servers, "moved", moved, "surplus", surplus)
 }
 
-// joined returns the servers that have joined, are past their slow start, and do not have their share yet. next is when the slow start of another such server ends.
+// joined returns the servers that have joined, are past their slow start, and do not have their share yet. next is when
+// the slow start of another such server ends.
 func (p *Pool) joined(now time.Time) (ready []*Backend, next time.Time) {
 	if p.options.Rebalance <= 0 || p.live.Stats().Panic {
 		return nil, next

@@ -71,8 +71,10 @@ type ProvidedServers struct {
 	Asked     time.Time // when the provider was queried
 }
 
-// UpdateProvidedServers gives all pools the servers that providers have reported. lookup returns false to leave a pool unchanged. If a pool has changed, beforePublish is called before the new view is published.
-func (t *Topology) UpdateProvidedServers(lookup func(plan.ProvidedService) (ProvidedServers, bool), now time.Time, beforePublish func()) {
+// UpdateProvidedServers gives all pools the servers that providers have reported. lookup returns false to leave a pool
+// unchanged. If a pool has changed, beforePublish is called before the new view is published.
+func (t *Topology) UpdateProvidedServers(lookup func(plan.ProvidedService) (ProvidedServers, bool), now time.Time,
+	beforePublish func()) {
 	var changes []sourceChange
 	for _, p := range t.pools {
 		for _, s := range p.sources {
@@ -194,7 +196,8 @@ func (t *Topology) refill(p *Pool, s *source, now time.Time) sourceChange {
 	return c
 }
 
-// logSourceChange logs changed backends, and a source that starts or stops failing. A result that is held back because it omits more than half of the backends counts as a partial failure.
+// logSourceChange logs changed backends, and a source that starts or stops failing. A result that is held back because
+// it omits more than half of the backends counts as a partial failure.
 func (t *Topology) logSourceChange(c sourceChange) {
 	status := c.source.status
 	log := t.log.With("service", c.key.Name, "source", c.source.plan.Name())
@@ -203,7 +206,7 @@ func (t *Topology) logSourceChange(c sourceChange) {
 		for _, e := range c.source.kept {
 			kept = append(kept, upstream.Show(e.Addr))
 		}
-		log.Warn("discovery returned no healthy server; keeping the previous healthy servers until it does or you confirm",
+		log.Warn("discovery returned no healthy server; keeping the previous ones until it does or you confirm",
 			"kept", kept, "confirm", "weir sources --service "+c.key.Name+" --confirm")
 	}
 	if c.changed && (!c.kept || len(c.added)+len(c.removed) > 0) {
@@ -226,7 +229,9 @@ func (t *Topology) logSourceChange(c sourceChange) {
 	}
 }
 
-// updateSources replaces the sources of a pool. Sources with an unchanged query keep running. The first new source inherits the backends of the removed sources until it has a result, so that the pool is not empty in the meantime. If there are no such backends, it inherits listed, the static servers of the previous plan.
+// updateSources replaces the sources of a pool. Sources with an unchanged query keep running. The first new source
+// inherits the backends of the removed sources until it has a result, so that the pool is not empty in the meantime. If
+// there are no such backends, it inherits listed, the static servers of the previous plan.
 func (t *Topology) updateSources(p *Pool, want *plan.Pool, listed []upstream.Endpoint) {
 	before := p.sources
 	p.sources = nil
@@ -275,7 +280,8 @@ func takeSource(sources *[]*source, p plan.Source, r *discovery.Resolver) *sourc
 	return nil
 }
 
-// knownEndpoints returns the backends that need no lookup: the servers of providers, and names that this host resolves without DNS, such as localhost.
+// knownEndpoints returns the backends that need no lookup: the servers of providers, and names that this host resolves
+// without DNS, such as localhost.
 func (t *Topology) knownEndpoints(plans []plan.Source) (known []upstream.Endpoint) {
 	for _, p := range plans {
 		switch {

@@ -18,7 +18,8 @@ const (
 	ticketKeyLifetime = 7 * 24 * time.Hour
 )
 
-// TicketKey is a secret from which the keys of TLS session tickets are derived. An upgrade passes it on, so that clients can resume their sessions.
+// TicketKey is a secret from which the keys of TLS session tickets are derived. An upgrade passes it on, so that
+// clients can resume their sessions.
 type TicketKey struct {
 	Secret  []byte    `json:"secret"`
 	Created time.Time `json:"created"`
@@ -38,7 +39,8 @@ func dropExpiredKeys(keys []TicketKey, now time.Time) []TicketKey {
 	return slices.DeleteFunc(keys, func(k TicketKey) bool { return now.Sub(k.Created) >= ticketKeyLifetime })
 }
 
-// setTicketKeys derives the ticket keys for the TLS settings p. Different settings get different keys, because a session must not be resumed where it could not have begun.
+// setTicketKeys derives the ticket keys for the TLS settings p. Different settings get different keys, because a
+// session must not be resumed where it could not have begun.
 func setTicketKeys(c *tls.Config, name string, p plan.TLS, keys []TicketKey) {
 	settings, ok := p.TicketScope(name)
 	if !ok {

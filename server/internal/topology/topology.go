@@ -1,6 +1,9 @@
 // Package topology owns the running entrypoints, pools and backends.
 //
-// Apply runs the steps between two plans in this order: create what is new, which may fail; replace what has changed; remove what is obsolete. If a step fails, the earlier steps are rolled back and the old plan stays active. Whatever a reload does not change keeps its object, and with it its connections, health and counters. Backends are identified by service and address, entrypoints by name and address, and everything else by name.
+// Apply runs the steps between two plans in this order: create what is new, which may fail; replace what has changed;
+// remove what is obsolete. If a step fails, the earlier steps are rolled back and the old plan stays active. Whatever a
+// reload does not change keeps its object, and with it its connections, health and counters. Backends are identified by
+// service and address, entrypoints by name and address, and everything else by name.
 //
 // Only the control goroutine changes the topology. Other goroutines read an immutable View.
 package topology
@@ -34,7 +37,8 @@ import (
 	"github.com/weirlb/weir/upstream"
 )
 
-// Topology owns the event loops, entrypoints, routing tables, services, pools and backends of the active plan. Only the control goroutine may call its methods, unless a method says otherwise.
+// Topology owns the event loops, entrypoints, routing tables, services, pools and backends of the active plan. Only the
+// control goroutine may call its methods, unless a method says otherwise.
 type Topology struct {
 	loop      *control.Loop
 	log       *slog.Logger
@@ -89,7 +93,8 @@ type Options struct {
 type Offload interface {
 	// Prepare is called before an entrypoint begins to accept connections under a plan.
 	Prepare(to *plan.Plan, entrypoint string)
-	// EndFlows ends the matching connections. With a zero deadline it ends them at once, UDP flows included. Otherwise it ends TCP connections gradually until the deadline, and cancel keeps the remaining ones open.
+	// EndFlows ends the matching connections. With a zero deadline it ends them at once, UDP flows included. Otherwise
+	// it ends TCP connections gradually until the deadline, and cancel keeps the remaining ones open.
 	EndFlows(match FlowFilter, reason accesslog.Reason, deadline time.Time) (cancel func())
 }
 
@@ -287,7 +292,8 @@ func (t *Topology) StopHTTP3(name string, grace time.Duration) {
 	t.http3.stop(name, http3.Shutdown, grace)
 }
 
-// viewInterval is how often the view is replaced only to show new lookup times. Replacing it after each lookup would be too expensive with a thousand sources.
+// viewInterval is how often the view is replaced only to show new lookup times. Replacing it after each lookup would be
+// too expensive with a thousand sources.
 const viewInterval = time.Second
 
 // Tick implements control.Ticker. It updates the pools that are due and releases drained objects.

@@ -20,7 +20,8 @@ import (
 	"github.com/weirlb/weir/upstream"
 )
 
-// View is what other goroutines see of the topology. It is immutable and is replaced after each change, but the counters of its objects keep counting.
+// View is what other goroutines see of the topology. It is immutable and is replaced after each change, but the
+// counters of its objects keep counting.
 type View struct {
 	Plan              *plan.Plan
 	RouterEntrypoints *plan.RouterEntrypoints // derived from Plan
@@ -48,7 +49,8 @@ type BackendView struct {
 	Checker *health.Checker // nil without a health check
 }
 
-// ConfigState describes the active configuration. It is part of the view so that readers see it together with the objects that were built from it.
+// ConfigState describes the active configuration. It is part of the view so that readers see it together with the
+// objects that were built from it.
 type ConfigState struct {
 	Generation uint64
 	Hash       string
@@ -63,7 +65,8 @@ type viewPublisher struct {
 	publishedAt time.Time
 }
 
-// View returns the current view. Its Engine is nil until the first configuration is active. It is safe on any goroutine.
+// View returns the current view. Its Engine is nil until the first configuration is active. It is safe on any
+// goroutine.
 func (t *Topology) View() *View { return t.views.current.Load() }
 
 // SetConfigState sets what the following views say about the configuration.
