@@ -3,9 +3,15 @@ package status
 
 import (
 	"log/slog"
+	"regexp"
 	"slices"
+	"strings"
+	"sync"
+	"time"
 
 	"github.com/weirlb/weir/admin"
+	"github.com/weirlb/weir/config"
+	"github.com/weirlb/weir/internal/rule"
 	"github.com/weirlb/weir/server/internal/control"
 	"github.com/weirlb/weir/server/internal/kernel"
 	"github.com/weirlb/weir/server/internal/plan"
@@ -131,4 +137,74 @@ func addServices(v *topology.View, out *admin.State) {
 	for _, name := range control.SortedKeys(v.HTTP.Services) {
 		out.Services = append(out.Services, httpServiceState(v, name, used[name]))
 	}
+}
+
+// counterRefresher collects the byte counters of the event loops before they are shown. It limits how often that is done, and how
+// long a caller waits for a busy loop.
+type counterRefresher struct {
+	mu      sync.Mutex
+	last    time.Time
+	running chan struct{} // closed at the end of the refresh in progress; nil = none
+}
+
+const (
+	countersTTL  = 50 * time.Millisecond  // how long counters count as current
+	countersWait = 100 * time.Millisecond // how long a caller waits for a refresh
+)
+
+func (f *counterRefresher) refresh(sync func(), now time.Time) {
+	f.mu.Lock()
+	if f.running == nil {
+		if now.Sub(f.last) < countersTTL {
+			f.mu.Unlock()
+			return
+		}
+		done := make(chan struct{})
+		f.running = done
+		go func() {
+			sync()
+			f.mu.Lock()
+			f.last, f.running = time.Now(), nil
+			f.mu.Unlock()
+			close(done)
+		}()
+	}
+	running := f.running
+	f.mu.Unlock()
+	timer := time.NewTimer(countersWait)
+	defer timer.Stop()
+	select {
+	case <-running:
+	case <-timer.C:
+	}
+}
+
+// Secrets are removed where text leaves the server, not where it is made: any error can contain a URL, as those of net/http do.
+
+// hideInState removes the secrets of rules and URLs from a state.
+func hideInState(s *admin.State) {
+	s.Reloads.Last.Error = config.HideURLs(s.Reloads.Last.Error)
+	for i := range s.Routers {
+		s.Routers[i].Rule = rule.Hide(s.Routers[i].Rule)
+	}
+	for i := range s.Sources {
+		source := &s.Sources[i]
+		source.Source, source.Error = config.HideURLs(source.Source), config.HideURLs(source.Error)
+	}
+}
+
+// hideQuery removes the query from the target of a client's request.
+func hideQuery(target string) string {
+	if path, query, _ := strings.Cut(target, "?"); query != "" {
+		return path + "?(hidden)"
+	}
+	return target
+}
+
+// recordSecret matches the query or the value of a header in an access-log record, and the text before it.
+var recordSecret = regexp.MustCompile(`([,{]"RequestPath":"(?:\\.|[^"\\?])*\?|[,{]"(?:request|origin|downstream)_[^"]*":")(?:\\.|[^"\\])+`)
+
+// hideInRecord returns a copy of an access-log record in JSON without the query and the values of headers.
+func hideInRecord(record []byte) []byte {
+	return recordSecret.ReplaceAll(record, []byte("${1}(hidden)"))
 }
