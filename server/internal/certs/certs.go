@@ -33,119 +33,114 @@ type Manager struct {
 	loop              *control.Loop
 	topology          *topology.Topology
 	acme              *acme.Manager
-	sharing           certificatePeers
-	endOrdering       func() // nil unless this process orders certificates
+	peers             peers
+	stopOrdering      func() // nil unless this process orders certificates
 }
 
-// New returns a manager that orders nothing until the control loop runs. dial reaches CAs and DNS servers; if
-// it is nil, the system's network and proxy settings apply.
-func New(loop *control.Loop, t *topology.Topology, n *node.Node, dial func(ctx context.Context, network, address string) (net.Conn, error)) *Manager {
-	m := &Manager{loop: loop, topology: t, sharing: certificatePeers{node: n}}
+// New returns a manager that orders nothing until the control loop runs. dial connects to CAs and DNS servers; if it is
+// nil, the system's network and proxy settings apply.
+func New(
+	loop *control.Loop, t *topology.Topology, n *node.Node,
+	dial func(ctx context.Context, network, address string) (net.Conn, error),
+) *Manager {
+	m := &Manager{loop: loop, topology: t, peers: peers{node: n}}
 	network := acme.Network{Dial: dial}
 	if dial == nil {
 		network = acme.Network{Dial: new(net.Dialer).DialContext, Proxy: http.ProxyFromEnvironment}
 	}
 	m.acme = acme.New(acme.Options{
 		Log: loop.Log, Network: network, Env: os.Getenv,
-		OnChange:      func() { loop.Call(t.TLS().Refresh) },
-		OnAttemptDone: m.orderEnded,
+		OnChange: func() { loop.Call(t.TLS().Refresh) }, OnAttemptDone: m.addEvent,
 	})
-	n.Subscribe(node.Subscriber{Joined: func() { m.acme.Join(&m.sharing) }, Update: m.receiveCertificates})
+	n.Subscribe(node.Subscriber{Joined: func() { m.acme.Join(&m.peers) }, Update: m.handleUpdate})
 	return m
 }
 
 // ACME returns the ACME client.
 func (m *Manager) ACME() *acme.Manager { return m.acme }
 
-// Reconcile implements control.Reconciler. Only the process that CAs can reach orders and renews certificates; orders in
-// flight are left to its successor.
+// Reconcile implements control.Reconciler. Only the process that CAs can reach orders and renews certificates. It
+// leaves orders in flight to its successor.
 func (m *Manager) Reconcile(time.Time) (next time.Time) {
 	p := m.loop.Phase()
 	switch wanted := p.Serves() && !p.Stopping(); {
-	case wanted && m.endOrdering == nil:
+	case wanted && m.stopOrdering == nil:
 		ctx, stop := context.WithCancel(m.loop.Context())
-		m.endOrdering = stop
+		m.stopOrdering = stop
 		m.loop.Go(func() { m.acme.Run(ctx) })
-	case !wanted && m.endOrdering != nil:
-		m.endOrdering()
-		m.endOrdering = nil
+	case !wanted && m.stopOrdering != nil:
+		m.stopOrdering()
+		m.stopOrdering = nil
 	}
 	return next
 }
 
 // Pending implements control.Waiter.
 func (m *Manager) Pending() []string {
-	if node := m.sharing.node.Current(); node != nil && !m.loop.Inherited && !m.acme.Synced() {
-		return node.WaitingFor("the certificates")
+	if self := m.peers.node.Current(); self != nil && !m.loop.Inherited && !m.acme.Synced() {
+		return self.WaitingFor("the certificates")
 	}
 	return nil
 }
 
-// orderEnded records how an order for a certificate has ended.
-func (m *Manager) orderEnded(names []string, err error) {
+// addEvent records the outcome of an ACME order.
+func (m *Manager) addEvent(names []string, err error) {
+	text := "new certificate for " + strings.Join(names, " ")
 	if err != nil {
-		m.loop.Events.Warning(admin.Event{Kind: "certificate-failed", Text: "no new certificate for " + strings.Join(names, " ") + ": " + err.Error()})
-		return
+		m.loop.Events.Warning(admin.Event{Kind: "certificate-failed", Text: "no " + text + ": " + err.Error()})
+	} else {
+		m.loop.Events.Info(admin.Event{Kind: "certificate", Text: text})
 	}
-	m.loop.Events.Info(admin.Event{Kind: "certificate", Text: "new certificate for " + strings.Join(names, " ")})
 }
 
-// addOrders adds what is known about the certificates that weir gets itself, and those that are not here yet.
-func addOrders(all []admin.Certificate, certs []*tls.Certificate, states []acme.State) []admin.Certificate {
-	places := make(map[string]int, len(certs)) // by the certificate in DER
-	for i, cert := range slices.Backward(certs) {
-		places[string(cert.Leaf.Raw)] = i
-	}
-	var missing []admin.Certificate
-	for _, c := range states {
-		own := admin.Certificate{Resolver: c.Resolver, NextOrder: &c.NextOrder, Error: c.Error}
-		i, found := 0, false
-		if c.Leaf != nil {
-			i, found = places[string(c.Leaf.Raw)]
-		}
-		if !found {
-			own.Names, own.Routers = c.Names, []admin.CertificateUse{}
-			missing = append(missing, own)
-			continue
-		}
-		all[i].File, all[i].Resolver, all[i].NextOrder, all[i].Error = c.File, own.Resolver, own.NextOrder, own.Error
-	}
-	return append(missing, all...)
-}
-
-// hideInCertificates removes the secrets of URLs from the errors of certificates.
-func hideInCertificates(all []admin.Certificate) []admin.Certificate {
-	for i := range all {
-		all[i].Error = config.HideURLs(all[i].Error)
-	}
-	return all
-}
-
-// States describes the certificates for clients, the next to expire first.
+// States describes the certificates that weir presents to clients, sorted by expiry. ACME certificates that were not
+// issued yet come first. It is safe on any goroutine.
 func (m *Manager) States() []admin.Certificate {
-	index, want := m.topology.TLS().Certificates(), m.topology.View().Plan
-	if index == nil || want == nil {
+	index, active := m.topology.TLS().Certificates(), m.topology.View().Plan
+	if index == nil || active == nil {
 		return nil
 	}
-	all := index.All()
-	uses := want.CertificateUses(index, all)
-	files := make(map[string]string, len(want.Certificates)) // by the certificate in DER
-	for _, p := range want.Certificates {
+	certs := index.All()
+	uses := active.CertificateUses(index, certs)
+	files := make(map[string]string, len(active.Certificates)) // by the DER of the leaf
+	for _, p := range active.Certificates {
 		if block, _ := pem.Decode(p.Chain); block != nil {
 			files[string(block.Bytes)] = p.CertFile
 		}
 	}
-	out := make([]admin.Certificate, 0, len(all))
-	for _, cert := range all {
-		leaf := cert.Leaf
-		sum := sha256.Sum256(leaf.Raw)
+	out := make([]admin.Certificate, 0, len(certs))
+	for _, cert := range certs {
+		leaf, sum := cert.Leaf, sha256.Sum256(cert.Leaf.Raw)
 		out = append(out, admin.Certificate{
-			Names: plan.CertificateNames(leaf), Issuer: leaf.Issuer.String(), NotBefore: leaf.NotBefore, NotAfter: leaf.NotAfter,
-			Key: keyName(leaf), Fingerprint: hex.EncodeToString(sum[:]), File: files[string(leaf.Raw)],
-			Default: slices.Contains(index.Fallback, cert), Routers: uses[cert],
+			Names: plan.CertificateNames(leaf), Issuer: leaf.Issuer.String(), Key: keyName(leaf),
+			NotBefore: leaf.NotBefore, NotAfter: leaf.NotAfter, Fingerprint: hex.EncodeToString(sum[:]),
+			File: files[string(leaf.Raw)], Default: slices.Contains(index.Fallback, cert), Routers: uses[cert],
 		})
 	}
-	return hideInCertificates(addOrders(out, all, m.acme.States()))
+	return addACMEStates(out, certs, m.acme.States())
+}
+
+// addACMEStates adds ACME's details to out, which describes certs, and prepends the certificates that are missing.
+func addACMEStates(out []admin.Certificate, certs []*tls.Certificate, states []acme.State) []admin.Certificate {
+	byDER := make(map[string]*admin.Certificate, len(certs))
+	for i, cert := range slices.Backward(certs) {
+		byDER[string(cert.Leaf.Raw)] = &out[i]
+	}
+	var missing []admin.Certificate
+	for _, s := range states {
+		var c *admin.Certificate
+		if s.Leaf != nil {
+			c = byDER[string(s.Leaf.Raw)]
+		}
+		if c != nil {
+			c.File = s.File
+		} else {
+			missing = append(missing, admin.Certificate{Names: s.Names, Routers: []admin.CertificateUse{}})
+			c = &missing[len(missing)-1]
+		}
+		c.Resolver, c.NextOrder, c.Error = s.Resolver, &s.NextOrder, config.HideURLs(s.Error)
+	}
+	return append(missing, out...)
 }
 
 // keyName returns the algorithm and size of the public key.

@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/weirlb/weir/cluster"
@@ -13,88 +14,93 @@ import (
 	"github.com/weirlb/weir/server/internal/node"
 )
 
-// A message about certificates between nodes is certificateMessage, request or answer, the number of the request, and the text.
+// A message between nodes consists of messageTag, kindRequest or kindResponse, an 8-byte request ID, and the body.
 const (
-	certificateMessage = 'a'
-	certificateRequest = 'q'
-	certificateAnswer  = 'r'
-	certificateHead    = 2 + 8
+	messageTag   = 'a'
+	kindRequest  = 'q'
+	kindResponse = 'r'
+	headerSize   = 2 + 8
+)
+
+// A node's cluster record consists of statusFormat, the role, and the 8-byte checksum of its acme.NodeStatus.
+const (
+	statusFormat = 1
+	statusSize   = 2 + 8
 )
 
 const (
-	standingFormat = 1           // first byte of the record with a node's acme.Standing
-	repeatRequest  = time.Second // messages between nodes may be lost
-	keysAge        = time.Second // how long the keys for stored files are remembered
+	retryInterval = time.Second // messages between nodes may be lost
+	keysTTL       = time.Second // how long the storage keys are cached
 )
 
-// certificatePeers connects acme with the other nodes of the cluster. It implements acme.Peers.
-type certificatePeers struct {
-	node *node.Node
+// peers implements acme.Peers on top of the cluster node.
+type peers struct {
+	node      *node.Node
+	lastID    atomic.Uint64
+	responses sync.Map // a chan []byte for each request in flight, by ID
 
-	mu        sync.Mutex
-	last      uint64 // number of a request
-	waiting   map[uint64]chan []byte
-	announced acme.NodeStatus
-	by        *node.Member // that has published announced
-	keys      acme.Keys
-	keysAt    time.Time
+	mu          sync.Mutex
+	announced   acme.NodeStatus
+	announcedBy *node.Member
+	keys        acme.Keys
+	keysAt      time.Time
 }
 
 // View implements acme.Peers.
-func (p *certificatePeers) View() acme.ClusterView {
-	all := acme.ClusterView{Live: make(map[string]acme.NodeStatus), Failed: make(map[string]time.Time)}
-	node := p.node.Current()
-	if node == nil {
-		return all
+func (p *peers) View() acme.ClusterView {
+	view := acme.ClusterView{Live: make(map[string]acme.NodeStatus), Failed: make(map[string]time.Time)}
+	self := p.node.Current()
+	if self == nil {
+		return view
 	}
-	views, err := node.Members()
+	members, err := self.Members()
 	if err != nil {
-		return all // the node has stopped
+		return view // the node has stopped
 	}
-	for _, v := range views {
+	for _, m := range members {
 		switch {
-		case v.Self:
-			all.Self = v.Name
-			all.AliveCount++
-		case v.State == cluster.MemberAlive:
-			all.AliveCount++
-		case v.State == cluster.MemberFailed:
-			all.Failed[v.Name] = v.Since
+		case m.Self:
+			view.Self = m.Name
+			view.AliveCount++
+		case m.State == cluster.MemberAlive:
+			view.AliveCount++
+		case m.State == cluster.MemberFailed:
+			view.Failed[m.Name] = m.Since
 		}
 	}
-	err = node.Read(func(t *cluster.Store, m cluster.Members, _ *cluster.OperatorOrders) {
-		for name, member := range m {
-			r, ok := t.Get(name, cluster.Key(cluster.KindCertificates))
-			if ok && name != all.Self && r.Boot == member.Boot && len(r.Value) >= certificateHead && r.Value[0] == standingFormat {
-				all.Live[name] = acme.NodeStatus{Role: acme.Role(r.Value[1]), Checksum: binary.BigEndian.Uint64(r.Value[2:])}
+	err = self.Read(func(store *cluster.Store, live cluster.Members, _ *cluster.OperatorOrders) {
+		for name, m := range live {
+			r, ok := store.Get(name, cluster.Key(cluster.KindCertificates))
+			current := ok && name != view.Self && r.Boot == m.Boot
+			if b := r.Value; current && len(b) >= statusSize && b[0] == statusFormat {
+				view.Live[name] = acme.NodeStatus{Role: acme.Role(b[1]), Checksum: binary.BigEndian.Uint64(b[2:])}
 			}
 		}
 	})
-	all.Settled = err == nil && node.IsSettled()
-	return all
+	view.Settled = err == nil && self.IsSettled()
+	return view
 }
 
 // Announce implements acme.Peers.
-func (p *certificatePeers) Announce(s acme.NodeStatus) {
+func (p *peers) Announce(s acme.NodeStatus) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	node := p.node.Current()
-	if node == nil || node == p.by && s == p.announced {
+	self := p.node.Current()
+	if self == nil || self == p.announcedBy && s == p.announced {
 		return
 	}
-	value := binary.BigEndian.AppendUint64([]byte{standingFormat, byte(s.Role)}, s.Checksum)
-	if node.Set(cluster.Key(cluster.KindCertificates), value) == nil {
-		p.announced, p.by = s, node
+	value := binary.BigEndian.AppendUint64([]byte{statusFormat, byte(s.Role)}, s.Checksum)
+	if self.Set(cluster.Key(cluster.KindCertificates), value) == nil {
+		p.announced, p.announcedBy = s, self
 	}
 }
 
 // Keys implements acme.Peers.
-func (p *certificatePeers) Keys() acme.Keys {
+func (p *peers) Keys() acme.Keys {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if node := p.node.Current(); node != nil && time.Since(p.keysAt) >= keysAge {
-		keys, err := node.StorageKeys()
-		switch {
+	if self := p.node.Current(); self != nil && time.Since(p.keysAt) >= keysTTL {
+		switch keys, err := self.StorageKeys(); {
 		case err == nil:
 			p.keys, p.keysAt = keys, time.Now()
 		case errors.Is(err, cluster.ErrPlain):
@@ -105,80 +111,58 @@ func (p *certificatePeers) Keys() acme.Keys {
 }
 
 // Call implements acme.Peers.
-func (p *certificatePeers) Call(ctx context.Context, to string, request []byte) ([]byte, error) {
-	answer := make(chan []byte, 1)
-	p.mu.Lock()
-	p.last++
-	id := p.last
-	if p.waiting == nil {
-		p.waiting = make(map[uint64]chan []byte)
-	}
-	p.waiting[id] = answer
-	p.mu.Unlock()
-	defer func() {
-		p.mu.Lock()
-		defer p.mu.Unlock()
-		delete(p.waiting, id)
-	}()
-	repeat := time.NewTicker(repeatRequest)
-	defer repeat.Stop()
+func (p *peers) Call(ctx context.Context, to string, request []byte) ([]byte, error) {
+	id, response := p.lastID.Add(1), make(chan []byte, 1)
+	p.responses.Store(id, response)
+	defer p.responses.Delete(id)
 	for {
-		if err := p.send(to, certificateRequest, id, request); err != nil {
+		if err := p.send(to, kindRequest, id, request); err != nil {
 			return nil, err
 		}
 		select {
-		case text := <-answer:
-			return text, nil
-		case <-repeat.C:
+		case body := <-response:
+			return body, nil
+		case <-time.After(retryInterval):
 		case <-ctx.Done():
-			return nil, errors.New("it does not answer")
+			return nil, errors.New("it does not respond")
 		}
 	}
 }
 
-func (p *certificatePeers) send(to string, kind byte, id uint64, text []byte) error {
-	node := p.node.Current()
-	if node == nil {
+func (p *peers) send(to string, kind byte, id uint64, body []byte) error {
+	self := p.node.Current()
+	if self == nil {
 		return control.ErrSuspended
 	}
-	return node.Send(to, append(binary.BigEndian.AppendUint64([]byte{certificateMessage, kind}, id), text...))
+	return self.Send(to, append(binary.BigEndian.AppendUint64([]byte{messageTag, kind}, id), body...))
 }
 
-// receiveCertificates handles messages about certificates, and changes of membership.
-func (m *Manager) receiveCertificates(u cluster.Update) {
+// handleUpdate handles membership changes, and messages about certificates.
+func (m *Manager) handleUpdate(u cluster.Update) {
 	if u.Members || u.Settled {
 		m.acme.PeersChanged()
 	}
 	for _, d := range u.Data {
-		if len(d.Bytes) < certificateHead || d.Bytes[0] != certificateMessage {
+		if len(d.Bytes) < headerSize || d.Bytes[0] != messageTag {
 			continue
 		}
-		id, text := binary.BigEndian.Uint64(d.Bytes[2:]), d.Bytes[certificateHead:]
-		if d.Bytes[1] == certificateAnswer {
-			m.sharing.answered(id, text)
-			continue
+		id, body := binary.BigEndian.Uint64(d.Bytes[2:]), d.Bytes[headerSize:]
+		if d.Bytes[1] != kindResponse {
+			m.loop.Go(func() {
+				_ = m.peers.send(d.From, kindResponse, id, m.acme.HandleRequest(d.From, body)) // requests are retried
+			})
+		} else if response, ok := m.peers.responses.LoadAndDelete(id); ok { // otherwise it is late, or a duplicate
+			response.(chan []byte) <- body
 		}
-		m.loop.Go(func() {
-			_ = m.sharing.send(d.From, certificateAnswer, id, m.acme.HandleRequest(d.From, text)) // requests are repeated
-		})
-	}
-}
-
-func (p *certificatePeers) answered(id uint64, text []byte) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	select {
-	case p.waiting[id] <- text:
-	default: // it is late, or comes twice
 	}
 }
 
 // Roles returns the ACME roles that this node and the other live nodes have announced. It is safe on any goroutine.
 func (m *Manager) Roles() []acme.Role {
-	m.sharing.mu.Lock()
-	roles := []acme.Role{m.sharing.announced.Role}
-	m.sharing.mu.Unlock()
-	for _, other := range m.sharing.View().Live {
+	m.peers.mu.Lock()
+	roles := []acme.Role{m.peers.announced.Role}
+	m.peers.mu.Unlock()
+	for _, other := range m.peers.View().Live {
 		roles = append(roles, other.Role)
 	}
 	return roles

@@ -11,45 +11,41 @@ import (
 	"github.com/weirlb/weir/upstream"
 )
 
-// Report implements status.Reporter.
+// Report implements status.Reporter. It adds the cluster, and the reasons for the health of backends.
 func (n *Node) Report(out *admin.State, v *topology.View, parts admin.Part) {
-	t := n.Current()
-	if t == nil || parts&(admin.Backends|admin.InCluster) == 0 {
+	self := n.Current()
+	if self == nil || parts&(admin.Backends|admin.InCluster) == 0 {
 		return
 	}
 	n.addExplanations(out, v, out.Now)
-	members, err := t.Members()
-	if err != nil {
+	members, err := self.Members()
+	stats, err2 := self.Stats()
+	if err != nil || err2 != nil {
 		return // the node has stopped
 	}
-	stats, err := t.Stats()
-	if err != nil {
-		return
-	}
 	tables := []admin.Table{}
-	_ = t.Read(func(table *cluster.Store, m cluster.Members, _ *cluster.OperatorOrders) {
+	_ = self.Read(func(store *cluster.Store, live cluster.Members, _ *cluster.OperatorOrders) {
 		for _, key := range plan.SortedKeys(v.Pools) {
 			if v.Pools[key].Options().Strategy == upstream.Maglev {
-				tables = append(tables, tableState(key, table.Groups(cluster.TableKey(key.String()), m)))
+				tables = append(tables, tableState(key, store.Groups(cluster.TableKey(key.String()), live)))
 			}
 		}
 	})
-	out.Cluster = clusterState(t.clusterName, t.Name, members, stats, tables)
-
+	out.Cluster = clusterState(self.clusterName, self.Name, members, stats, tables)
 }
 
-// clusterState converts the state of the cluster.
-func clusterState(name, node string, members []cluster.MemberView, s cluster.Stats, tables []admin.Table) *admin.Cluster {
+func clusterState(
+	name, node string, members []cluster.MemberView, s cluster.Stats, tables []admin.Table,
+) *admin.Cluster {
 	out := &admin.Cluster{
 		Name: name, Node: node, Settled: s.Settled, Encrypted: s.Encrypted, Awareness: s.Awareness,
-		Members: memberStates(members), Tables: tables,
-		Cells: s.Cells, Orders: s.Commands,
+		Members: memberStates(members), Tables: tables, Cells: s.Cells, Orders: s.Commands,
 		GossipQueue: s.GossipQueue, GossipAgeSeconds: s.GossipAge.Seconds(), InboxWaitSeconds: s.InboxWait.Seconds(),
-		Sent:     admin.ClusterSent(s.Sent),
-		Received: admin.ClusterReceived(s.Received),
+		Sent: admin.ClusterSent(s.Sent), Received: admin.ClusterReceived(s.Received),
 		Dropped: map[string]uint64{
 			"inbox-full": s.Dropped.Inbox, "overflow": s.Dropped.Overflow, "slow-member": s.Dropped.Streams,
-			"undelivered": s.Dropped.Undelivered, "unsent": s.Dropped.Unsent, "connections": s.Dropped.Connections, "too-large": s.Dropped.Large,
+			"undelivered": s.Dropped.Undelivered, "unsent": s.Dropped.Unsent, "connections": s.Dropped.Connections,
+			"too-large": s.Dropped.Large,
 		},
 		Refused: map[string]uint64{
 			"wrong-key": s.Refused.WrongKey, "wrong-label": s.Refused.WrongLabel, "malformed": s.Refused.Malformed,
@@ -59,13 +55,14 @@ func clusterState(name, node string, members []cluster.MemberView, s cluster.Sta
 	}
 	for _, c := range s.Conflicts {
 		out.Conflicts = append(out.Conflicts, admin.NameConflict{
-			Name: c.Name, Holder: c.Holder.String(), Claimant: c.Claimant.String(), First: c.First, Last: c.Last, Count: c.Count, Alarm: c.Alarm,
+			Name: c.Name, Holder: c.Holder.String(), Claimant: c.Claimant.String(),
+			First: c.First, Last: c.Last, Count: c.Count, Alarm: c.Alarm,
 		})
 	}
 	return out
 }
 
-// memberStates converts the members and marks those with this node's configuration.
+// memberStates converts the members and marks those that run the same configuration as this node.
 func memberStates(views []cluster.MemberView) []admin.Member {
 	var self cluster.MemberView
 	if i := slices.IndexFunc(views, func(v cluster.MemberView) bool { return v.Self }); i >= 0 {
@@ -74,8 +71,8 @@ func memberStates(views []cluster.MemberView) []admin.Member {
 	out := make([]admin.Member, 0, len(views))
 	for _, v := range views {
 		m := admin.Member{
-			Name: v.Name, Address: v.Addr.String(), Self: v.Self, State: v.State.String(), Since: v.Since, Version: v.Version,
-			Awareness: v.Awareness, RTTSeconds: v.RTT.Seconds(), DelaySeconds: v.Delay.Seconds(),
+			Name: v.Name, Address: v.Addr.String(), Self: v.Self, State: v.State.String(), Since: v.Since,
+			Version: v.Version, Awareness: v.Awareness, RTTSeconds: v.RTT.Seconds(), DelaySeconds: v.Delay.Seconds(),
 			SameConfig:      v.Configured && self.Configured && v.Config == self.Config,
 			StateUnwritable: v.Unsaved, StateUnusable: v.Unusable,
 		}
@@ -93,9 +90,9 @@ func memberStates(views []cluster.MemberView) []admin.Member {
 	return out
 }
 
-// tableState converts the hash table checksums of a pool: each group of nodes has the same table.
+// tableState converts the hash table checksums of a pool. The nodes in one group have the same table.
 func tableState(key plan.ServiceKey, groups []cluster.Group) admin.Table {
-	out := admin.Table{Service: key.Name, Protocol: string(key.Protocol), Groups: make([]admin.TableGroup, 0, len(groups))}
+	out := admin.Table{Service: key.Name, Protocol: string(key.Protocol), Groups: []admin.TableGroup{}}
 	for _, g := range groups {
 		group := admin.TableGroup{Members: g.Members}
 		if g.Known {
