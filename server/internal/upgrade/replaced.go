@@ -5,7 +5,6 @@ import (
 	"errors"
 	"os"
 	"slices"
-	"syscall"
 	"time"
 
 	"github.com/weirlb/weir/admin"
@@ -15,27 +14,28 @@ import (
 	"github.com/weirlb/weir/server/internal/topology"
 )
 
-// maxReplaced is how many replaced processes may still have connections when an upgrade begins.
+// maxReplaced is the number of replaced processes with connections at which further upgrades are refused.
 const maxReplaced = 8
 
-// replacedProcess is a process that this one has replaced and that still has connections.
+// replacedProcess is an earlier process that still has connections.
 type replacedProcess struct {
 	link *handover.Link
 	last report
 }
 
-// report is what a replaced process says about itself, repeatedly and at its end. The first one comes with the processes that it
-// has replaced itself; the descriptors are the links to them.
+// report is what a replaced process sends regularly, and once more before it exits.
 type report struct {
 	Process  admin.OldProcess `json:"process"`
-	Counters *admin.State     `json:"counters"` // those of ended processes included
-	Replaced []report         `json:"replaced,omitempty"`
+	Counters *admin.State     `json:"counters"` // includes the counters of processes that have exited
+	// Replaced lists the processes that the sender has itself replaced. Only the first report has them, and carries the
+	// links to them as descriptors.
+	Replaced []report `json:"replaced,omitempty"`
 }
 
-// replacedView is what other goroutines see of the replaced processes.
+// replacedView is an immutable copy of the reports, for other goroutines.
 type replacedView struct {
 	processes []admin.OldProcess
-	counters  []*admin.State // of running and ended ones
+	counters  []*admin.State // of running and exited processes
 }
 
 // Report implements status.Reporter. It adds the replaced processes and their counters.
@@ -48,10 +48,9 @@ func (u *Upgrader) Report(out *admin.State, _ *topology.View, _ admin.Part) {
 	}
 }
 
-// publishReplaced replaces the view.
 func (u *Upgrader) publishReplaced() {
 	v := &replacedView{counters: slices.Clone(u.endedCounters)}
-	for _, r := range u.replacedProcesses {
+	for _, r := range u.replaced {
 		v.processes = append(v.processes, r.last.Process)
 		if r.last.Counters != nil {
 			v.counters = append(v.counters, r.last.Counters)
@@ -61,34 +60,25 @@ func (u *Upgrader) publishReplaced() {
 	u.shareMemory()
 }
 
-// addReplaced follows a process that this one has replaced, until it ends.
-func (u *Upgrader) addReplaced(link *handover.Link, last report) *replacedProcess {
-	r := &replacedProcess{link: link, last: last}
-	u.replacedProcesses = append(u.replacedProcesses, r)
-	return r
-}
-
-// follow passes the messages of a replaced process to handle, until it ends or is detached.
+// follow calls handle on the control goroutine with each message from another process, and with an error when that
+// process exits. It stops silently if the link is interrupted or detached.
 func (u *Upgrader) follow(link *handover.Link, handle func(*handover.Message, error)) {
 	u.loop.Go(func() {
 		defer context.AfterFunc(u.loop.Context(), link.Interrupt)()
 		for {
 			m, err := link.Receive(time.Time{})
-			if errors.Is(err, handover.ErrInterrupted) {
-				return
-			}
-			if !u.loop.Call(func() { handle(m, err) }) || err != nil {
+			if errors.Is(err, handover.ErrInterrupted) || !u.loop.Call(func() { handle(m, err) }) || err != nil {
 				return
 			}
 		}
 	})
 }
 
-// handleReport handles a message of a replaced process.
+// handleReport handles a message from a replaced process, or its exit.
 func (u *Upgrader) handleReport(r *replacedProcess, m *handover.Message, err error) {
 	if err != nil {
 		u.log.Info("the replaced process has ended", "pid", r.last.Process.PID)
-		u.replacedProcesses = slices.DeleteFunc(u.replacedProcesses, func(other *replacedProcess) bool { return other == r })
+		u.replaced = slices.DeleteFunc(u.replaced, func(other *replacedProcess) bool { return other == r })
 		if r.last.Counters != nil {
 			u.endedCounters = append(u.endedCounters, r.last.Counters)
 		}
@@ -97,84 +87,66 @@ func (u *Upgrader) handleReport(r *replacedProcess, m *handover.Message, err err
 		return
 	}
 	defer m.CloseFiles()
-	var now report
-	if m.Kind != messageReport || m.Decode(&now) != nil {
+	var latest report
+	if m.Kind != messageReport || m.Decode(&latest) != nil {
 		return
 	}
-	for _, older := range now.Replaced {
-		if len(m.Files) == 0 {
-			break
-		}
+	for _, last := range latest.Replaced[:min(len(latest.Replaced), len(m.Files))] {
 		link, err := handover.Attach(os.NewFile(uintptr(m.Files[0]), "handover"))
 		m.Files = m.Files[1:]
 		if err != nil {
-			u.log.Warn("cannot follow a replaced process", "pid", older.Process.PID, "error", err)
+			u.log.Warn("cannot follow a replaced process", "pid", last.Process.PID, "error", err)
 			continue
 		}
-		old := u.addReplaced(link, older)
-		u.follow(link, func(m *handover.Message, err error) { u.handleReport(old, m, err) })
+		older := &replacedProcess{link, last}
+		u.replaced = append(u.replaced, older)
+		u.follow(link, func(m *handover.Message, err error) { u.handleReport(older, m, err) })
 	}
-	now.Replaced = nil
-	r.last = now
+	latest.Replaced = nil
+	r.last = latest
 	u.publishReplaced()
 }
 
-// report describes this process to the new one.
-func (u *Upgrader) report() report {
+// ownReport describes this process to its successor.
+func (u *Upgrader) ownReport() report {
 	state := u.options.State()
 	state.OldProcesses, state.Cluster = nil, nil
-	return report{Process: admin.OldProcess{
-		PID: os.Getpid(), Version: u.options.Version, Started: state.Started, Connections: state.Connections.Active + state.Flows.Active,
-	}, Counters: state}
+	return report{Counters: state, Process: admin.OldProcess{
+		PID: os.Getpid(), Version: u.options.Version, Started: state.Started,
+		Connections: state.Connections.Active + state.Flows.Active,
+	}}
 }
 
-// firstReport also passes the processes that this one has replaced. The caller closes the files.
-func (u *Upgrader) firstReport() (first report, links []*os.File) {
+// firstReport detaches the processes that this one has replaced, and attaches their links to the parcel.
+func (u *Upgrader) firstReport(links *control.Parcel) report {
 	var replaced []report
-	for _, r := range u.replacedProcesses {
-		if file, err := r.link.Detach(); err == nil {
-			replaced, links = append(replaced, r.last), append(links, file)
+	for _, r := range u.replaced {
+		if file, err := r.link.Detach(); err == nil && links.Attach(file) {
+			replaced = append(replaced, r.last)
 		}
 	}
-	u.replacedProcesses = nil
-	u.publishReplaced() // before the report, so that nothing is counted twice
-	first = u.report()
+	u.replaced = nil
+	u.publishReplaced() // before ownReport, so that nothing is counted twice
+	first := u.ownReport()
 	first.Replaced = replaced
-	return first, links
+	return first
 }
 
-// reportTo sends reports to the new process until this one ends. It takes at most a hundredth of the time.
-func (u *Upgrader) reportTo(n *successor) {
+// reportTo sends reports to the successor until this process exits. It spends at most 1% of the time on them.
+func (u *Upgrader) reportTo(s *successor) {
 	var first report
-	var links []*os.File
-	if !u.loop.Call(func() { first, links = u.firstReport() }) {
+	var links control.Parcel
+	if !u.loop.Call(func() { first = u.firstReport(&links) }) {
 		return
 	}
-	var files []int
-	for _, f := range links {
-		if fd, err := control.DescriptorOf(f); err == nil {
-			files = append(files, fd)
-		}
-	}
-	err := n.link.Send(messageReport, first, files...)
-	for _, f := range links {
-		_ = f.Close()
-	}
+	err := s.link.Send(messageReport, first, links.Files...)
+	links.Close()
 	for err == nil {
 		began := time.Now()
-		err = n.link.Send(messageReport, u.report())
+		err = s.link.Send(messageReport, u.ownReport())
 		if backoff.Sleep(u.loop.Context(), max(time.Second, 100*time.Since(began))) != nil {
-			_ = n.link.Send(messageReport, u.report()) // the last counters: everything else has ended
+			_ = s.link.Send(messageReport, u.ownReport()) // the final counters, because everything else has stopped
 			return
-		}
-	}
-}
-
-// closeDescriptors closes what is left of inherited descriptors.
-func closeDescriptors(files []int) {
-	for _, fd := range files {
-		if fd >= 0 {
-			_ = syscall.Close(fd)
 		}
 	}
 }

@@ -14,33 +14,34 @@ import (
 	"github.com/weirlb/weir/server/internal/system"
 )
 
-// At systemctl restart, the new process is no child of the old one. They find each other by systemd's descriptor store: the old
-// process has put one end of a link there, and systemd gives it to the next supervisor. From then on, it is an upgrade.
+// In systemctl restart, the new process is not a child of the old one. The two find each other through systemd's file
+// descriptor store: the old process stores one end of a link there, and systemd passes it to the next supervisor. The
+// rest is an ordinary upgrade.
 //
-// systemd empties the store when the service is stopped for good. If the supervisor has ended, too, nobody will replace this process,
-// and it stops.
+// systemd empties the store when the service is stopped. If the supervisor has exited too, no process will replace this
+// one, so it stops.
 
-// awaitRestart lets the process that systemd starts next replace this one.
+// awaitRestart lets the next process that systemd starts replace this one.
 func (u *Upgrader) awaitRestart() {
 	if u.options.Systemd.Supervisor() == nil {
 		return
 	}
-	link, theirs, err := handover.Pair()
+	link, otherEnd, err := handover.Pair()
 	if err == nil {
-		err = system.StoreDescriptor(theirs)
-		_ = theirs.Close()
+		err = system.StoreDescriptor(otherEnd)
+		_ = otherEnd.Close()
 	}
 	if err != nil {
-		u.log.Warn("systemctl restart will close connections: systemd has not taken a descriptor", "error", err)
+		u.log.Warn("systemctl restart will close connections: cannot store a descriptor in systemd", "error", err)
 		return
 	}
 	u.restartLink = link
-	u.loop.Go(func() { u.followRestarts(link) })
+	u.loop.Go(func() { u.handleRestarts(u.loop.Context(), link) })
 }
 
-// followRestarts handles restarts until this process is replaced or ends.
-func (u *Upgrader) followRestarts(link *handover.Link) {
-	defer context.AfterFunc(u.loop.Context(), link.Interrupt)()
+// handleRestarts runs until this process is replaced or stops.
+func (u *Upgrader) handleRestarts(ctx context.Context, link *handover.Link) {
+	defer context.AfterFunc(ctx, link.Interrupt)()
 	for {
 		pid, next, err := link.AwaitStart()
 		if errors.Is(err, handover.ErrInterrupted) {
@@ -49,18 +50,17 @@ func (u *Upgrader) followRestarts(link *handover.Link) {
 		if err != nil {
 			break
 		}
-		for u.loop.Phase().Role == control.Upgrading && backoff.Sleep(u.loop.Context(), system.PollInterval) == nil {
+		for u.loop.Phase().Role == control.Upgrading && backoff.Sleep(ctx, system.PollInterval) == nil {
 		}
-		_, err = u.replace(u.loop.Context(), "restart of the service", admin.DefaultUpgradeTimeout, admin.DefaultProbation, func() (*successor, error) {
-			return u.adoptSuccessor(pid, next)
-		})
-		if err != nil { // which is in the log
-			_ = next.Fail(err) // fails if the new process has ended, as the next
+		adopt := func() (*successor, error) { return u.adoptSuccessor(pid, next) }
+		_, err = u.replace(ctx, "restart of the service", admin.DefaultUpgradeTimeout, admin.DefaultProbation, adopt)
+		if err != nil { // replace has logged the error
+			_ = next.Fail(err) // fails if the new process has exited
 			_ = next.Close()
 		}
 	}
 	for u.options.Systemd.Supervisor().Alive() {
-		if backoff.Sleep(u.loop.Context(), system.SupervisorPoll) != nil {
+		if backoff.Sleep(ctx, system.SupervisorPoll) != nil {
 			return
 		}
 	}
@@ -72,8 +72,8 @@ func (u *Upgrader) followRestarts(link *handover.Link) {
 	})
 }
 
-// endRestartLink makes systemd forget the other end.
-func (u *Upgrader) endRestartLink() {
+// closeRestartLink makes systemd drop the other end from its store.
+func (u *Upgrader) closeRestartLink() {
 	if u.restartLink != nil {
 		u.restartLink.Interrupt()
 		_ = u.restartLink.Close()
@@ -81,31 +81,26 @@ func (u *Upgrader) endRestartLink() {
 	}
 }
 
-// adoptSuccessor offers the sockets to a process that this one has not started.
+// adoptSuccessor offers the sockets to a process that systemd has started.
 func (u *Upgrader) adoptSuccessor(pid int, link *handover.Link) (*successor, error) {
 	process, err := os.FindProcess(pid)
-	if err == nil && u.loop.Phase().Stopping() {
-		err = control.ErrStopping
-	}
-	if err == nil && u.successor != nil {
-		err = control.ErrUpgrading
-	}
 	if err != nil {
 		return nil, err
 	}
 	u.Settle()
-	program, _ := os.Readlink(fmt.Sprintf("/proc/%d/exe", pid)) // for the log
-	n := &successor{process: process, program: program, link: link, exited: make(chan struct{}), state: func() string { return "see its messages" }}
+	s := &successor{process: process, link: link, exited: make(chan struct{})}
+	s.program, _ = os.Readlink(fmt.Sprintf("/proc/%d/exe", pid)) // only for the log
+	s.state = func() string { return "see its messages" }
 	go func() {
-		defer close(n.exited)
+		defer close(s.exited)
 		for system.IsAlive(pid) {
 			time.Sleep(system.PollInterval)
 		}
 	}()
-	if err := u.offer(n); err != nil {
-		n.kill()
+	if err := u.offer(s); err != nil {
+		s.kill()
 		return nil, err
 	}
-	u.setSuccessor(n, control.Upgrading)
-	return n, nil
+	u.setSuccessor(s, control.Upgrading)
+	return s, nil
 }

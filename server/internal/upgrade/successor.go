@@ -14,114 +14,125 @@ import (
 	"github.com/weirlb/weir/server/internal/system"
 )
 
+// takeOverTimeout is how long the successor may be silent while it takes over. Clients wait during this time.
+const takeOverTimeout = 5 * time.Second
+
 // successor is the process that replaces this one.
 type successor struct {
 	process *os.Process
 	program string
 	link    *handover.Link
 	sockets []offeredSocket
-	exited  chan struct{} // closed when the process has ended
-	state   func() string // how it has ended; call it after that
+	exited  chan struct{} // closed when the process has exited
+	state   func() string // describes how the process has exited; call it only afterward
 
 	// Only the control goroutine uses the remaining fields.
-	pid    int             // as it says itself: cmd may be a script that has started it
-	unused map[string]bool // entrypoints that it does not have
-	admin  *os.File        // copy of the admin endpoint's socket
+	pid         int             // as the successor reports it; process may be a script that has started the successor
+	entrypoints map[string]bool // whether the successor uses any socket of an offered entrypoint
+	admin       *os.File        // a copy of the admin endpoint's socket
+}
+
+// offeredSocket describes a listening socket in the offer.
+type offeredSocket struct {
+	Kind       string `json:"kind"`                 // tcp, udp or admin
+	Entrypoint string `json:"entrypoint,omitempty"` // the name in the old configuration
+	Loop       int    `json:"loop,omitempty"`
+	Address    string `json:"address,omitempty"` // admin.address in the old configuration
+}
+
+// readyMessage is the content of messageReady.
+type readyMessage struct {
+	PID     int    `json:"pid"`
+	Version string `json:"version"`
+	Unused  []int  `json:"unused,omitempty"` // indexes of the offered sockets that the new configuration lacks
 }
 
 // startSuccessor starts the program again and offers it the sockets.
 func (u *Upgrader) startSuccessor() (*successor, error) {
 	switch {
-	case u.loop.Phase().Stopping():
-		return nil, control.ErrStopping
-	case u.loop.Phase().Role != control.Active:
-		return nil, control.ErrUpgrading
 	case !u.options.Restartable:
-		return nil, errNotStartable
+		return nil, errNotRestartable
 	case os.Getpid() == 1 || system.UnderContainerInit():
 		return nil, errPID1
-	case len(u.replacedProcesses) >= maxReplaced:
-		return nil, errTooMany
+	case len(u.replaced) >= maxReplaced:
+		return nil, errTooManyReplaced
 	}
-	u.Settle() // this process has proved itself; the one before it need not wait any longer
+	u.Settle() // this process works, so its predecessor need not wait any longer
 	program, err := system.ProgramPath(os.Args[0])
 	if err != nil {
 		return nil, err
 	}
 	cmd := system.SameCommand(program)
 	u.options.Systemd.Supervisor().PassTo(cmd)
-	n := &successor{program: program, exited: make(chan struct{}), state: func() string { return cmd.ProcessState.String() }}
-	if n.link, err = handover.Start(cmd); err != nil {
+	s := &successor{program: program, exited: make(chan struct{})}
+	if s.link, err = handover.Start(cmd); err != nil {
 		return nil, fmt.Errorf("start %s: %w", program, err)
 	}
-	n.process = cmd.Process
-	go func() { // not in background: this process ends first
+	s.process, s.state = cmd.Process, func() string { return cmd.ProcessState.String() }
+	go func() { // not loop.Go, because the successor outlives this process
 		_ = cmd.Wait() // ProcessState has the outcome
-		close(n.exited)
+		close(s.exited)
 	}()
-	if err := u.offer(n); err != nil {
-		err = n.endedEarly(err)
-		n.kill()
+	if err := u.offer(s); err != nil {
+		err = s.explainFailure(err)
+		s.kill()
 		return nil, fmt.Errorf("start %s: %w", program, err)
 	}
-	u.setSuccessor(n, control.Upgrading)
-	return n, nil
+	u.setSuccessor(s, control.Upgrading)
+	return s, nil
 }
 
 // offer sends the listening sockets and the state.
-func (u *Upgrader) offer(n *successor) error {
-	var files []int
+func (u *Upgrader) offer(s *successor) (err error) {
+	p := &control.Parcel{Stage: control.Offer}
 	for name, e := range u.topology.Entrypoints() {
-		for _, p := range e.ShareSockets() {
+		for _, socket := range e.ShareSockets() {
 			kind := "tcp"
-			if p.UDP {
+			if socket.UDP {
 				kind = "udp"
 			}
-			n.sockets = append(n.sockets, offeredSocket{Kind: kind, Entrypoint: name, Loop: p.Loop})
-			files = append(files, p.FD)
+			s.sockets = append(s.sockets, offeredSocket{Kind: kind, Entrypoint: name, Loop: socket.Loop})
+			p.Files = append(p.Files, socket.FD)
 		}
 	}
-	var err error
-	if n.admin, err = admin.CopyListener(u.options.Endpoint.Listener()); err != nil {
+	if s.admin, err = admin.CopyListener(u.options.Endpoint.Listener()); err != nil {
 		return err
 	}
-	fd, err := control.DescriptorOf(n.admin)
+	fd, err := control.DescriptorOf(s.admin)
 	if err != nil {
 		return err
 	}
-	n.sockets = append(n.sockets, offeredSocket{Kind: "admin", Address: u.adminAddress})
-	p := &control.Parcel{Stage: control.Offer, Files: append(files, fd)}
-	p.Put("sockets", n.sockets)
+	s.sockets, p.Files = append(s.sockets, offeredSocket{Kind: "admin", Address: u.adminAddress}), append(p.Files, fd)
+	p.Put("sockets", s.sockets)
 	p.Put("clustered", u.options.Node.Current() != nil)
 	p.Put("pid", os.Getpid())
-	return u.sendParcel(n, messageOffer, p)
+	return u.sendParcel(s, messageOffer, p)
 }
 
-// awaitReady waits until the new process could serve.
-func (u *Upgrader) awaitReady(ctx context.Context, n *successor, deadline time.Time) (readiness, error) {
-	var r readiness
-	defer context.AfterFunc(ctx, n.link.Interrupt)()
-	waiting := ""
-	for {
-		m, err := n.link.Receive(deadline)
+// awaitReady waits until the successor could serve.
+func (u *Upgrader) awaitReady(ctx context.Context, s *successor, deadline time.Time) (ready readyMessage, err error) {
+	defer context.AfterFunc(ctx, s.link.Interrupt)()
+	for waiting := ""; ; {
+		m, err := s.link.Receive(deadline)
 		switch {
 		case ctx.Err() != nil:
-			return r, errors.New("the request for the upgrade was cancelled")
+			return ready, errors.New("the upgrade request was cancelled")
 		case errors.Is(err, os.ErrDeadlineExceeded):
-			return r, fmt.Errorf("the new process was not ready in time%s", waiting)
+			return ready, fmt.Errorf("the new process was not ready in time%s", waiting)
 		case err != nil:
-			return r, n.endedEarly(err)
+			return ready, s.explainFailure(err)
 		}
 		m.CloseFiles()
 		if err := m.Failure(); err != nil {
-			return r, fmt.Errorf("the new process refuses to start: %w", err)
+			return ready, fmt.Errorf("the new process refuses to start: %w", err)
 		}
 		switch m.Kind {
 		case messageReady:
-			return r, m.Decode(&r)
+			err := m.Decode(&ready)
+			return ready, err
 		case messageCluster:
 			if u.loop.Do(ctx, u.options.Node.Suspend) {
-				_ = n.link.Send(messageCluster, nil) // Receive returns the same error
+				_ = s.link.Send(messageCluster, nil) // the next Receive returns the same error
 			}
 		case messageWaiting:
 			var reasons []string
@@ -132,28 +143,28 @@ func (u *Upgrader) awaitReady(ctx context.Context, n *successor, deadline time.T
 	}
 }
 
-// endedEarly says how the new process has ended, if it has.
-func (n *successor) endedEarly(err error) error {
+// explainFailure replaces an error of the link by the successor's exit status, if the successor exits within a second.
+func (s *successor) explainFailure(err error) error {
 	select {
-	case <-n.exited:
-		return fmt.Errorf("the new process ended before it was ready (%s); its messages are in the log", n.state())
+	case <-s.exited:
+		return fmt.Errorf("the new process ended before it was ready (%s); its messages are in the log", s.state())
 	case <-time.After(time.Second):
-		return fmt.Errorf("the new process does not answer: %w", err)
+		return fmt.Errorf("the new process does not respond: %w", err)
 	}
 }
 
-// kill ends a process that serves nobody.
-func (n *successor) kill() {
-	_ = n.process.Kill() // fails only if it has ended
-	<-n.exited
-	_ = n.link.Close() // may be closed already, as the next
-	_ = n.admin.Close()
+// kill ends a successor that has not begun to serve. It may be called twice.
+func (s *successor) kill() {
+	_ = s.process.Kill() // fails only if the process has exited
+	<-s.exited
+	_ = s.link.Close()
+	_ = s.admin.Close()
 }
 
-// awaitServing waits until the new process serves.
-func (n *successor) awaitServing() error {
+// awaitServing waits until the successor serves.
+func (s *successor) awaitServing() error {
 	for {
-		m, err := n.link.Receive(time.Now().Add(takeOverTimeout))
+		m, err := s.link.Receive(time.Now().Add(takeOverTimeout))
 		if err != nil {
 			return err
 		}
@@ -161,25 +172,5 @@ func (n *successor) awaitServing() error {
 		if err := m.Failure(); err != nil || m.Kind == messageServing {
 			return err
 		}
-	}
-}
-
-// followSuccessor handles the messages of the new process until it or this one ends.
-func (u *Upgrader) followSuccessor(n *successor) {
-	defer context.AfterFunc(u.loop.Context(), n.link.Interrupt)()
-	for {
-		m, err := n.link.Receive(time.Time{})
-		if err != nil {
-			u.loop.Call(func() { u.takeBack(err) })
-			return
-		}
-		m.CloseFiles()
-		u.loop.Call(func() {
-			if m.Kind == messageSettled {
-				u.BeginDrain()
-			} else {
-				u.loop.Relay.Deliver(m.Kind, m.Decode)
-			}
-		})
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"log/slog"
 	"runtime/debug"
 	"slices"
@@ -25,32 +26,30 @@ import (
 	"github.com/weirlb/weir/server/internal/topology"
 )
 
-// An upgrade replaces this process by another one without closing a listening socket:
+// An upgrade replaces the old process by a new one without closing a listening socket:
 //
-//  1. This process starts the program again and passes copies of its listening sockets, and its state (offer).
-//  2. The new process opens its entrypoints on them but serves nobody. When it is ready, it says so (ready).
-//  3. This process stops receiving datagrams and passes what has changed since (takeOver). The new one serves (serving), and
-//     this one stops accepting.
-//  4. For the time of the probation, this process keeps its sockets. If the new one dies, this one serves again.
-//  5. The new process ends the probation (settled). This one closes its sockets and exits once its connections have ended.
+//  1. The old process starts the program again, and sends its state and copies of its listening sockets (offer).
+//  2. The new process opens its entrypoints on these sockets without serving, and reports when it could serve (ready).
+//  3. The old process stops receiving datagrams, and sends its UDP flows and latest state (take over). The new process
+//     begins to serve (serving), and the old process stops accepting.
+//  4. During the probation, the old process keeps its sockets. If the new process dies, the old process serves again.
+//  5. The new process ends the probation (settled). The old process closes its sockets, and exits when its last
+//     connection has ended.
 //
-// Until step 3, this process serves as if nothing had happened.
+// Until step 3, the old process serves as usual.
 
-// The kinds of messages between the two processes.
+// The kinds of messages between the two processes. They are a protocol between releases.
 const (
 	messageOffer    = "offer"
-	messageCluster  = "cluster address" // asked for, and free
-	messageWaiting  = "waiting"         // what the new process waits for
+	messageCluster  = "cluster address" // requests the cluster node's address, or confirms that the address is free
+	messageWaiting  = "waiting"         // lists what the new process is waiting for
 	messageReady    = "ready"
 	messageTakeOver = "take over"
-	messageTaking   = "taking over" // goes on; sent now and then before the next
+	messageProgress = "taking over" // a keepalive until messageServing
 	messageServing  = "serving"
 	messageSettled  = "settled"
-	messageReport   = "report" // of a replaced process
+	messageReport   = "report" // carries the counters of a replaced process
 )
-
-// takeOverTimeout is how long the new process may be silent in step 3. Clients wait meanwhile.
-const takeOverTimeout = 5 * time.Second
 
 // Options connect an upgrader to the rest of the server.
 type Options struct {
@@ -70,10 +69,10 @@ type Options struct {
 	Version     string
 }
 
-// Upgrader hands the sockets and the state of all parts to a successor, and takes them over from a predecessor. Only the
-// control goroutine may call its methods, unless a method says otherwise.
+// Upgrader hands the sockets and the state of all parts to a successor, and takes them over from a predecessor. Only
+// the control goroutine may call its methods, unless a method says otherwise.
 type Upgrader struct {
-	control.Stateless // replaced processes are passed on in the first report
+	control.Stateless // the first report passes on the replaced processes
 	loop              *control.Loop
 	log               *slog.Logger
 	topology          *topology.Topology
@@ -81,22 +80,22 @@ type Upgrader struct {
 	parts             []control.Part
 
 	predecessor  *Predecessor
-	successor    *successor     // nil unless the phase is Upgrading or Replaced
+	successor    *successor     // nil unless the role is Upgrading or Replaced
 	restartLink  *handover.Link // systemd holds the other end for the next process; nil without a supervisor
 	adminAddress string         // admin.address at the start
 	memoryLimit  int64          // the runtime's limit if this is the only process
 
-	replacedProcesses []*replacedProcess // those that still have connections
-	endedCounters     []*admin.State     // last counters of the replaced processes that have ended
-	replacedView      atomic.Pointer[replacedView]
+	replaced      []*replacedProcess // the replaced processes that still have connections
+	endedCounters []*admin.State     // the final counters of the replaced processes that have exited
+	replacedView  atomic.Pointer[replacedView]
 }
 
 // New returns an upgrader and connects the loop's relay to the replaced processes.
 func New(o Options) *Upgrader {
 	u := &Upgrader{loop: o.Loop, log: o.Loop.Log, topology: o.Topology, options: o, predecessor: o.Predecessor}
 	o.Loop.Relay.Connect(func(kind string, value any) {
-		for _, r := range u.replacedProcesses {
-			_ = r.link.Send(kind, value) // fails only if the process is ending
+		for _, r := range u.replaced {
+			_ = r.link.Send(kind, value) // fails only if the process is exiting
 		}
 	})
 	return u
@@ -114,8 +113,90 @@ func (u *Upgrader) Start() {
 	}
 }
 
+// Reasons to refuse an upgrade.
+var (
+	errNotRestartable = errors.New("upgrades are not available: weir was not started by its run command")
+	errPID1           = errors.New("weir is process 1 of a container, which would exit with it: " +
+		"replace the container instead, and start the new container before the old one gets SIGTERM")
+	errTooManyReplaced = fmt.Errorf("%d replaced processes still have connections: "+
+		"see weir status, and stop some with SIGTERM", maxReplaced)
+)
+
+// Upgrade replaces this process by a new one. It returns when the new process serves, or with an error if this process
+// still does. Any goroutine except the control goroutine may call it.
+func (u *Upgrader) Upgrade(ctx context.Context, origin string,
+	timeout, probation time.Duration) (admin.Upgraded, error) {
+	return u.replace(ctx, origin, timeout, probation, u.startSuccessor)
+}
+
+// replace hands over to the successor that start returns. start runs on the control goroutine.
+func (u *Upgrader) replace(
+	ctx context.Context, origin string, timeout, probation time.Duration, start func() (*successor, error),
+) (admin.Upgraded, error) {
+	began := time.Now()
+	s, err := u.begin(ctx, began.Add(timeout/2), start)
+	if err != nil {
+		u.log.Error("upgrade refused", "origin", origin, "error", err)
+		return admin.Upgraded{}, err
+	}
+	u.log.Info("upgrade begun", "origin", origin, "pid", s.process.Pid, "program", s.program)
+	ready, err := u.awaitReady(ctx, s, began.Add(timeout))
+	if err == nil && !u.loop.Do(ctx, func() { err = u.handOver(s, ready, probation) }) {
+		err = control.ErrStopping
+	}
+	if err != nil {
+		err = errors.Join(err, ctx.Err())
+		s.kill()
+		u.loop.Call(u.abort)
+		text := "upgrade failed; the old process keeps serving: " + err.Error()
+		u.loop.Events.Warning(admin.Event{Kind: "upgrade-failed", Text: text})
+		u.log.Error("upgrade failed; this process keeps serving", "origin", origin, "pid", s.process.Pid, "error", err)
+		return admin.Upgraded{}, err
+	}
+	took := time.Since(began).Round(time.Millisecond)
+	u.log.Info("upgraded; the new process serves", "pid", ready.PID, "version", ready.Version, "took", took.String())
+	return admin.Upgraded{PID: ready.PID, Version: ready.Version}, nil
+}
+
+// begin waits until the deadline for a rollout to end, checks the files that the successor will load, and calls start.
+func (u *Upgrader) begin(ctx context.Context, deadline time.Time,
+	start func() (*successor, error)) (s *successor, err error) {
+	if err := u.options.Rollout.AwaitIdle(ctx, deadline); err != nil {
+		return nil, err
+	}
+	if err := u.options.Reload.CheckNextStart(); err != nil {
+		return nil, err
+	}
+	u.options.Providers.Save()
+	err = control.ErrStopping
+	u.loop.Do(ctx, func() {
+		switch phase := u.loop.Phase(); {
+		case u.options.Rollout.Busy():
+			err = rollout.ErrRollingOut
+		case phase.Stopping():
+		case phase.Role != control.Active:
+			err = control.ErrUpgrading
+		default:
+			s, err = start()
+		}
+	})
+	return s, err
+}
+
+// abort makes this process the active one again after its successor has failed.
+func (u *Upgrader) abort() {
+	u.setSuccessor(nil, control.Active)
+	u.options.Node.Resume()
+}
+
+func (u *Upgrader) setSuccessor(s *successor, role control.Role) {
+	u.successor = s
+	u.loop.SetRole(role)
+	u.shareMemory()
+}
+
 // sendParcel adds the state of all parts to a parcel, and sends it to the successor.
-func (u *Upgrader) sendParcel(n *successor, kind string, p *control.Parcel) error {
+func (u *Upgrader) sendParcel(s *successor, kind string, p *control.Parcel) error {
 	defer p.Close()
 	for _, part := range u.parts {
 		part.Export(p)
@@ -123,195 +204,122 @@ func (u *Upgrader) sendParcel(n *successor, kind string, p *control.Parcel) erro
 	if err := p.Err(); err != nil {
 		return err
 	}
-	return n.link.Send(kind, p.Values, p.Files...)
+	return s.link.Send(kind, p.Values, p.Files...)
 }
 
-// importParcel gives all parts their state from the predecessor.
-func (u *Upgrader) importParcel(p *control.Parcel) error {
-	for _, part := range u.parts {
-		part.Import(p)
-	}
-	return p.Err()
-}
-
-// offeredSocket is a listening socket.
-type offeredSocket struct {
-	Kind       string `json:"kind"`                 // tcp, udp or admin
-	Entrypoint string `json:"entrypoint,omitempty"` // name in the old configuration
-	Loop       int    `json:"loop,omitempty"`
-	Address    string `json:"address,omitempty"` // admin.address in the old configuration
-}
-
-// readiness is what the new process says when it could serve.
-type readiness struct {
-	PID     int    `json:"pid"`
-	Version string `json:"version"`
-	Unused  []int  `json:"unused,omitempty"` // indexes of sockets that its configuration does not have
-}
-
-// Reasons to refuse an upgrade.
-var (
-	errNotStartable = errors.New("upgrades are not available: weir was not started by its run command")
-	errPID1         = errors.New("weir is process 1 of a container, which ends with it: replace the container instead, " +
-		"and start the new one before the old one gets SIGTERM")
-	errTooMany = fmt.Errorf("%d replaced processes still have connections: see weir status, and end some with SIGTERM", maxReplaced)
-)
-
-// Upgrade replaces this process. It returns when the new process serves, or an error if this one still does.
-func (u *Upgrader) Upgrade(ctx context.Context, origin string, timeout, probation time.Duration) (admin.Upgraded, error) {
-	return u.replace(ctx, origin, timeout, probation, u.startSuccessor)
-}
-
-// replace makes the process that start returns serve instead of this one.
-func (u *Upgrader) replace(ctx context.Context, origin string, timeout, probation time.Duration, start func() (*successor, error)) (admin.Upgraded, error) {
-	began := time.Now()
-	var n *successor
-	err := u.options.Rollout.AwaitIdle(ctx, began.Add(timeout/2))
-	if err == nil {
-		err = u.options.Reload.CheckNextStart() // the new process would start with these files
-	}
-	if err == nil {
-		u.options.Providers.Save()
-		err = control.ErrStopping
-		u.loop.Do(ctx, func() {
-			if err = rollout.ErrRollingOut; !u.options.Rollout.Busy() {
-				n, err = start()
-			}
-		})
-	}
-	if err != nil {
-		u.log.Error("upgrade refused", "origin", origin, "error", err)
-		return admin.Upgraded{}, err
-	}
-	u.log.Info("upgrade begun", "origin", origin, "pid", n.process.Pid, "program", n.program)
-	ready, err := u.awaitReady(ctx, n, began.Add(timeout))
-	if err == nil {
-		err = control.ErrStopping
-		u.loop.Do(ctx, func() { err = u.handOver(n, ready, probation) })
-	}
-	if err != nil {
-		err = errors.Join(err, ctx.Err())
-		n.kill()
-		u.loop.Call(u.endUpgrade)
-		u.loop.Events.Warning(admin.Event{Kind: "upgrade-failed", Text: "upgrade failed; the old process goes on: " + err.Error()})
-		u.log.Error("upgrade failed; this process goes on", "origin", origin, "pid", n.process.Pid, "error", err)
-		return admin.Upgraded{}, err
-	}
-	u.log.Info("upgraded; the new process serves", "pid", ready.PID, "version", ready.Version, "took", time.Since(began).Round(time.Millisecond).String())
-	return admin.Upgraded{PID: ready.PID, Version: ready.Version}, nil
-}
-
-// endUpgrade lets this process continue after its successor has failed.
-func (u *Upgrader) endUpgrade() {
-	u.setSuccessor(nil, control.Active)
-	u.options.Node.Resume()
-}
-
-func (u *Upgrader) setSuccessor(n *successor, role control.Role) {
-	u.successor = n
-	u.loop.SetRole(role)
-	u.shareMemory()
-}
-
-// BeginDrain ends the probation of the successor: this process closes its listening sockets for good and begins to shut down.
-func (u *Upgrader) BeginDrain() {
-	n := u.successor
-	if u.loop.Phase().Stopping() || n == nil {
-		return
-	}
-	u.options.Node.Leave() // the node still runs only if the successor is in no cluster
-	u.options.Systemd.PassMainPID(n.pid)
-	_ = n.admin.Close()
-	u.eachHandedOver(n, func(_ string, e *topology.Entrypoint) { e.Release() })
-	u.options.Stop.BeginReplaced()
-	u.log.Info("replaced; waiting for open connections", "pid", n.pid, "connections", u.topology.OpenConnections())
-}
-
-// handOver makes the new process serve and stops accepting.
-func (u *Upgrader) handOver(n *successor, r readiness, probation time.Duration) error {
+// handOver makes the successor serve, and stops accepting.
+func (u *Upgrader) handOver(s *successor, ready readyMessage, probation time.Duration) error {
 	if u.loop.Phase().Stopping() {
 		return control.ErrStopping
 	}
-	n.unused = unusedEntrypoints(n.sockets, r.Unused)
+	s.entrypoints = make(map[string]bool)
+	for i, socket := range s.sockets {
+		s.entrypoints[socket.Entrypoint] = s.entrypoints[socket.Entrypoint] || !slices.Contains(ready.Unused, i)
+	}
 	p, flows := &control.Parcel{Stage: control.Transfer}, make(map[string][]l4.PassedFlow)
-	u.eachHandedOver(n, func(name string, e *topology.Entrypoint) {
+	for name, e := range u.handedOver(s) {
 		flows[name] = e.HoldDatagrams()
 		for _, f := range flows[name] {
 			p.Files = append(p.Files, f.FD) // in the order of the sorted names, before the descriptors of the parts
 		}
-	})
+	}
 	p.Put("flows", flows)
 	p.Put("probation", probation)
-	err := u.sendParcel(n, messageTakeOver, p)
+	err := u.sendParcel(s, messageTakeOver, p)
 	if err == nil {
-		err = n.awaitServing()
+		err = s.awaitServing()
 	}
 	if err != nil {
-		n.kill() // first: it must not receive any more
-		u.eachHandedOver(n, func(_ string, e *topology.Entrypoint) { e.ResumeDatagrams() })
+		s.kill() // first, so that it receives no more datagrams
+		for _, e := range u.handedOver(s) {
+			e.ResumeDatagrams()
+		}
 		return fmt.Errorf("the new process was ready, and then failed to take over: %w", err)
 	}
-	n.pid = r.PID
+	s.pid = ready.PID
 	u.loop.SetRole(control.Replaced)
-	u.endRestartLink() // the new process has its own
-	u.eachHandedOver(n, func(_ string, e *topology.Entrypoint) { e.StopAccepting() })
+	u.closeRestartLink() // the successor has its own
+	for _, e := range u.handedOver(s) {
+		e.StopAccepting()
+	}
 	admin.OwnPath(u.options.Endpoint.Listener(), false)
 	u.options.Endpoint.Release()
-	u.loop.Go(func() { u.followSuccessor(n) })
-	u.loop.Go(func() { u.reportTo(n) })
+	u.follow(s.link, u.handleSuccessor)
+	u.loop.Go(func() { u.reportTo(s) })
 	return nil
 }
 
-// unusedEntrypoints returns the entrypoints of which the new process uses no socket.
-func unusedEntrypoints(offered []offeredSocket, unused []int) map[string]bool {
-	names := make(map[string]bool)
-	for _, i := range unused {
-		if i >= 0 && i < len(offered) && offered[i].Entrypoint != "" {
-			names[offered[i].Entrypoint] = true
-		}
-	}
-	for i, o := range offered {
-		if !slices.Contains(unused, i) {
-			delete(names, o.Entrypoint)
-		}
-	}
-	return names
-}
-
-// eachHandedOver calls do for the entrypoints that the new process serves. The others go on until the end of the probation.
-func (u *Upgrader) eachHandedOver(n *successor, do func(name string, e *topology.Entrypoint)) {
-	for name, e := range u.topology.Entrypoints() {
-		if !n.unused[name] {
-			do(name, e)
+// handedOver yields the entrypoints that the successor serves, sorted by name. This process serves the other
+// entrypoints until the probation ends.
+func (u *Upgrader) handedOver(s *successor) iter.Seq2[string, *topology.Entrypoint] {
+	return func(yield func(string, *topology.Entrypoint) bool) {
+		for name, e := range u.topology.Entrypoints() {
+			if used, offered := s.entrypoints[name]; (used || !offered) && !yield(name, e) {
+				return
+			}
 		}
 	}
 }
 
-// takeBack makes this process serve again if the new one has died during its probation.
-func (u *Upgrader) takeBack(cause error) {
-	if u.loop.Phase().Stopping() || u.successor == nil {
+// handleSuccessor handles a message from the successor after the handover, or the successor's exit.
+func (u *Upgrader) handleSuccessor(m *handover.Message, err error) {
+	if err != nil {
+		u.rollBack(err)
 		return
 	}
-	n := u.successor
-	_ = n.process.Kill() // two processes must not serve
-	<-n.exited
-	u.eachHandedOver(n, func(_ string, e *topology.Entrypoint) { e.Resume() })
-	u.endUpgrade()
+	m.CloseFiles()
+	if m.Kind == messageSettled {
+		u.BeginDrain()
+	} else {
+		u.loop.Relay.Deliver(m.Kind, m.Decode)
+	}
+}
+
+// BeginDrain ends the successor's probation. This process closes its listening sockets and begins to shut down.
+func (u *Upgrader) BeginDrain() {
+	s := u.successor
+	if u.loop.Phase().Stopping() || s == nil {
+		return
+	}
+	u.options.Node.Leave() // the node still runs only if the successor is in no cluster
+	u.options.Systemd.PassMainPID(s.pid)
+	_ = s.admin.Close()
+	for _, e := range u.handedOver(s) {
+		e.Release()
+	}
+	u.options.Stop.BeginReplaced()
+	u.log.Info("replaced; waiting for open connections", "pid", s.pid, "connections", u.topology.OpenConnections())
+}
+
+// rollBack makes this process serve again if the successor has died during its probation.
+func (u *Upgrader) rollBack(cause error) {
+	s := u.successor
+	if u.loop.Phase().Stopping() || s == nil {
+		return
+	}
+	_ = s.process.Kill() // two processes must not serve
+	<-s.exited
+	for _, e := range u.handedOver(s) {
+		e.Resume()
+	}
+	u.abort()
 	u.awaitRestart()
-	u.loop.Events.Warning(admin.Event{Kind: "upgrade-failed", Text: "the new process has died; the old one serves again"})
-	u.log.Error("the new process has died; this one serves again", "pid", n.process.Pid, "state", n.state(), "error", cause)
-	ln, err := admin.InheritListener(n.admin)
+	const text = "the new process has died; the old one serves again"
+	u.loop.Events.Warning(admin.Event{Kind: "upgrade-failed", Text: text})
+	u.log.Error("the new process has died; this one serves again", "pid", s.process.Pid, "state", s.state(),
+		"error", cause)
+	ln, err := admin.InheritListener(s.admin)
 	if err != nil {
-		u.log.Error("the admin endpoint is gone", "error", err)
+		u.log.Error("cannot reopen the admin endpoint", "error", err)
 		return
 	}
 	admin.OwnPath(ln, true)
 	u.options.Endpoint.Serve(ln, u.topology.Plan(), nil)
 }
 
-// shareMemory divides the Go memory limit, which comes from the cgroup's, among the processes that run.
+// shareMemory divides the Go memory limit, which derives from the cgroup's limit, among the running processes.
 func (u *Upgrader) shareMemory() {
-	processes := 1 + len(u.replacedProcesses)
+	processes := 1 + len(u.replaced)
 	if u.loop.Phase().Role != control.Active {
 		processes++
 	}
