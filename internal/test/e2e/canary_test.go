@@ -162,7 +162,7 @@ func TestCanaryYieldsToOrders(t *testing.T) {
 	if r := weir(t, "weight", "web", next, "7", "--admin", w.Admin); r.code != 0 {
 		t.Fatal(r.stderr)
 	}
-	if r := <-ended; r.code != 0 || !strings.Contains(r.stderr, "another order has changed the weight") {
+	if r := <-ended; r.code != 0 || !strings.Contains(r.stderr, "another command has changed the weight") {
 		t.Errorf("exit code %d: %s", r.code, r.stderr)
 	}
 	if got := weir(t, "orders", "--admin", w.Admin); !strings.Contains(got.stdout, "weight 7") {

@@ -1,7 +1,6 @@
 package operator
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,173 +12,170 @@ import (
 	"github.com/weirlb/weir/cluster"
 	"github.com/weirlb/weir/internal/backoff"
 	"github.com/weirlb/weir/server/internal/control"
-	"github.com/weirlb/weir/server/internal/plan"
 	"github.com/weirlb/weir/server/internal/status"
 	"github.com/weirlb/weir/server/internal/topology"
 	"github.com/weirlb/weir/upstream"
 )
 
 const (
-	canaryPoll = 500 * time.Millisecond
-	// canarySample is how many requests or connections must have ended before a condition can fail within a step. At its end, any number
-	// counts.
-	canarySample = 20
+	canaryPollInterval = 500 * time.Millisecond
+	// minCanarySample is how many requests or connections must have ended before a condition can fail during a step. At
+	// the end of a step, any number is enough.
+	minCanarySample = 20
 )
 
-// canary raises the share of a backend, or of a service within a weighted one, step by step, and takes it back when that fails. It runs
-// here and not in the command, so that a closed terminal does not leave a canary without anybody who watches it.
+// canary raises the traffic share of a backend, or of a weighted service's child, in steps, and rolls it back after a
+// failure. It runs in the server rather than in the command, so that a closed terminal does not leave it unwatched.
 type canary struct {
 	operator   *Operator
-	order      admin.Order // with the final share
+	request    admin.Order // has the final share, and no steps
 	steps      admin.Steps
 	conditions []canaryCondition
-	service    plan.ServiceKey // the service that the order names
-	target     cluster.Target
-	before     admin.Order // gives the target the weight that it had
+	target     target
+	restore    admin.Order // gives the target its previous weight
 }
 
-var errNoLongerOurs = errors.New("another order has changed the weight")
+var errSuperseded = errors.New("another command has changed the weight")
 
-// startCanary begins with the first step and returns when all nodes have it.
-func (op *Operator) startCanary(ctx context.Context, o admin.Order) (admin.Ordered, error) {
-	conditions, err := parseCondition(o.Steps.While)
+// startCanary takes the first step, and returns when all nodes have applied it.
+func (op *Operator) startCanary(ctx context.Context, req admin.Order) (admin.Ordered, error) {
+	conditions, err := parseConditions(req.Steps.While)
 	if err != nil {
 		return admin.Ordered{}, fmt.Errorf("%w: %w", admin.ErrInvalid, err)
 	}
-	c := &canary{operator: op, order: o, steps: *o.Steps, conditions: conditions}
-	c.order.Steps = nil
-	share := 0.0
-	if !op.loop.Do(ctx, func() { share, err = c.find() }) {
-		return admin.Ordered{}, control.ErrStopping
-	}
-	if err != nil {
+	c := &canary{operator: op, request: req, steps: *req.Steps, conditions: conditions}
+	c.request.Steps = nil
+	if err := op.do(ctx, c.resolve); err != nil {
 		return admin.Ordered{}, err
 	}
-	share = min(share+c.steps.By, o.Share)
-	done, err := c.give(ctx, share)
+	share := min(c.restore.Share+c.steps.By, req.Share)
+	result, err := c.setShare(ctx, share)
 	if err == nil {
 		op.loop.Go(func() { c.run(op.loop.Context(), share) })
 	}
-	return done, err
+	return result, err
 }
 
-// find looks up the target and its order in force, and returns the share that it has. It is called on Run's goroutine.
-func (c *canary) find() (share float64, err error) {
-	op, target := c.operator, cluster.OperatorOrder{}
-	if c.service, _, err = op.resolveTarget(&target, c.order); err != nil {
-		return 0, err
+// resolve finds the target, and remembers its current weight. It runs on the control goroutine.
+func (c *canary) resolve() (err error) {
+	req := &c.request
+	if c.target, err = c.operator.resolve(*req); err != nil {
+		return err
 	}
-	c.target = target.Target
 	if len(c.backends()) == 0 {
-		return 0, fmt.Errorf("%w: %s has no backend", admin.ErrNoSuch, c.order.Backend)
+		return fmt.Errorf("%w: %s has no backend", admin.ErrNoSuch, req.Backend)
 	}
-	c.order.Service, c.order.Protocol, c.order.Backend = orderTarget(target)
-	c.before = admin.Order{Service: c.order.Service, Protocol: c.order.Protocol, Backend: c.order.Backend, By: c.order.By, ResetWeight: true}
-	if now := c.inForce(); now.On {
-		if c.before.ResetWeight = false; now.Share > 0 {
-			c.before.Share = float64(now.Share) / 100
-		} else {
-			c.before.Weight = &now.Value
+	req.Service, req.Protocol, req.Backend = targetNames(c.target.Target)
+	c.restore = admin.Order{Service: req.Service, Protocol: req.Protocol, Backend: req.Backend, By: req.By}
+	switch o := c.weightOverride(); {
+	case !o.On:
+		c.restore.ResetWeight = true
+	case o.Share > 0:
+		c.restore.Share = float64(o.Share) / 100
+	default:
+		c.restore.Weight = &o.Value
+	}
+	return nil
+}
+
+// weightOverride returns the override of the target's weight, which may be zero. It runs on the control goroutine.
+func (c *canary) weightOverride() (last cluster.OperatorOrder) {
+	for _, o := range c.operator.topology.Overrides().Order(c.target.Service, c.target.Backend).By {
+		if o.Aspect == cluster.Weight && o.Target == c.target.Target {
+			last = o
 		}
-		share = float64(now.Share) / 100
 	}
-	return share, nil
+	return last
 }
 
-// Current returns the order for the target's weight. It is called on Run's goroutine.
-func (c *canary) inForce() (o cluster.OperatorOrder) {
-	for _, by := range c.operator.topology.Overrides().Order(c.target.Service, c.target.Backend).By {
-		if by.Aspect == cluster.Weight && by.Target == c.target {
-			o = by
-		}
-	}
-	return o
+// setShare sets the target's share on all nodes.
+func (c *canary) setShare(ctx context.Context, share float64) (admin.Ordered, error) {
+	req := c.request
+	req.Share = share
+	return c.operator.Override(ctx, req)
 }
 
-// give orders a share on all nodes.
-func (c *canary) give(ctx context.Context, share float64) (admin.Ordered, error) {
-	o := c.order
-	o.Share = share
-	return c.operator.Override(ctx, o)
-}
-
-// run takes the further steps.
+// run takes the steps after the first one, and reports the outcome.
 func (c *canary) run(ctx context.Context, share float64) {
-	op := c.operator
-	for {
-		err := c.watch(ctx, share)
-		if err == nil && share >= c.order.Share {
-			op.loop.Events.Info(c.event(fmt.Sprintf("%s%s has %g%% of the traffic", admin.StepsDone, c.order.Backend, share)))
-			op.log.Info("canary done", "service", c.order.Service, "backend", c.order.Backend, "share", share)
-			return
+	err := c.watchStep(ctx, share)
+	for err == nil && share < c.request.Share {
+		share = min(share+c.steps.By, c.request.Share)
+		if _, err = c.setShare(ctx, share); err == nil {
+			err = c.watchStep(ctx, share)
 		}
-		if err == nil {
-			share = min(share+c.steps.By, c.order.Share)
-			_, err = c.give(ctx, share)
+	}
+	req, events := c.request, &c.operator.loop.Events
+	log := c.operator.log.With("service", req.Service, "backend", req.Backend, "share", share)
+	e := admin.Event{Kind: "order", Service: req.Service, Protocol: req.Protocol, Backend: req.Backend, By: req.By}
+	switch {
+	case err == nil:
+		e.Text = fmt.Sprintf("%s%s has %g%% of the traffic", admin.StepsDone, req.Backend, share)
+		events.Info(e)
+		log.Info("canary done")
+	case ctx.Err() != nil:
+		log.Warn("canary keeps its current share, because weir is stopping")
+	case errors.Is(err, errSuperseded):
+		e.Text = admin.StepsDone + err.Error()
+		events.Info(e)
+	default:
+		e.Text = fmt.Sprintf("%s%s had %g%% of the traffic: %v", admin.StepsFailed, req.Backend, share, err)
+		if _, err := c.operator.Override(ctx, c.restore); err != nil {
+			e.Text += "; but its weight could not be restored: " + err.Error()
 		}
-		switch {
-		case ctx.Err() != nil:
-			op.log.Warn("canary left as it is, because weir stops", "service", c.order.Service, "backend", c.order.Backend, "share", share)
-			return
-		case errors.Is(err, errNoLongerOurs):
-			op.loop.Events.Info(c.event(admin.StepsDone + err.Error()))
-			return
-		case err != nil:
-			c.takeBack(ctx, share, err)
-			return
-		}
+		events.Warning(e)
+		log.Warn("canary rolled back", "reason", err)
 	}
 }
 
-// backends returns the backends of the target: one, or all that a service has.
+// backends returns the target backend, or all backends of the target service.
 func (c *canary) backends() (all []topology.BackendView) {
 	v := c.operator.topology.View()
 	if !c.target.Backend.IsValid() {
-		return v.ChildBackends(c.service, c.order.Backend)
+		return v.ChildBackends(c.target.key, c.request.Backend)
 	}
 	for _, b := range v.Backends {
-		if b.Service == c.service && b.Backend.Addr() == c.target.Backend {
+		if b.Service == c.target.key && b.Backend.Addr() == c.target.Backend {
 			all = append(all, b)
 		}
 	}
 	return all
 }
 
-// watch waits for a step's time, and for traffic that proves the target. It returns why the target must not keep its share.
-func (c *canary) watch(ctx context.Context, share float64) error {
-	before, end := c.totals(), time.Now().Add(time.Duration(c.steps.Every*float64(time.Second)))
-	for {
-		if err := backoff.Sleep(ctx, canaryPoll); err != nil {
-			return err
-		}
-		ours := false
-		if !c.operator.loop.Do(ctx, func() { ours = c.inForce().Share == shareOf(share) }) {
+// watchStep waits until the step's time is over and the target has had traffic. It returns an error if the target must
+// not keep its share.
+func (c *canary) watchStep(ctx context.Context, share float64) error {
+	start, end := c.totals(), time.Now().Add(time.Duration(c.steps.Every*float64(time.Second)))
+	for backoff.Sleep(ctx, canaryPollInterval) == nil {
+		superseded := false
+		if !c.operator.loop.Do(ctx, func() { superseded = c.weightOverride().Share != basisPoints(share) }) {
 			return control.ErrStopping
 		}
-		now := c.totals()
-		counted, over := now.Since(&before), !time.Now().Before(end)
-		many, unusable := max(counted.Requests, counted.Connections), c.unusable()
-		switch why := broken(c.conditions, &counted); {
-		case !ours:
-			return errNoLongerOurs
+		step := c.totals().Since(start)
+		sample, unusable := max(step.Requests, step.Connections), c.unusable()
+		complete := sample > 0 && !time.Now().Before(end)
+		switch violated := violation(c.conditions, &step); {
+		case superseded:
+			return errSuperseded
 		case unusable != "":
 			return errors.New(unusable)
-		case why != "" && (many >= canarySample || over && many > 0):
-			return errors.New(why)
-		case over && many > 0:
+		case violated != "" && (sample >= minCanarySample || complete):
+			return errors.New(violated)
+		case complete:
 			return nil
 		}
 	}
+	return ctx.Err()
 }
 
-// unusable says why the target takes no traffic, and is empty if it does.
-func (c *canary) unusable() (why string) {
+// unusable returns why the target gets no traffic, or "".
+func (c *canary) unusable() string {
+	reason := "the backend was removed"
 	for _, b := range c.backends() {
-		switch status := b.Backend.Status(); {
-		case status.Health == upstream.Down:
-			why = "the backend is down"
-		case status.Ejected():
-			why = "the backend was ejected, because connections failed"
+		switch s := b.Backend.Status(); {
+		case s.Health == upstream.Down:
+			reason = "the backend is down"
+		case s.Ejected():
+			reason = "the backend was ejected, because connections failed"
 		default:
 			return ""
 		}
@@ -187,41 +183,30 @@ func (c *canary) unusable() (why string) {
 	if !c.target.Backend.IsValid() {
 		return "the service has no usable backend"
 	}
-	return cmp.Or(why, "the backend was removed")
+	return reason
 }
 
-// totals returns the counters of the target.
-func (c *canary) totals() (sum status.Totals) {
+// totals returns the sum of the target's counters.
+func (c *canary) totals() *status.Totals {
+	var sum status.Totals
 	for _, b := range c.backends() {
-		one := status.BackendTotals(b, c.operator.topology.View())
-		sum.Add(&one)
+		t := status.BackendTotals(b, c.operator.topology.View())
+		sum.Add(&t)
 	}
-	return sum
+	return &sum
 }
 
-// takeBack gives the target the weight that it had.
-func (c *canary) takeBack(ctx context.Context, share float64, why error) {
-	op, text := c.operator, fmt.Sprintf("%s%s had %g%% of the traffic: %v", admin.StepsFailed, c.order.Backend, share, why)
-	if _, err := op.Override(ctx, c.before); err != nil {
-		text += "; but its weight could not be restored: " + err.Error()
-	}
-	op.loop.Events.Warning(c.event(text))
-	op.log.Warn("canary taken back", "service", c.order.Service, "backend", c.order.Backend, "share", share, "reason", why)
-}
-
-func (c *canary) event(text string) admin.Event {
-	return admin.Event{Kind: "order", Service: c.order.Service, Protocol: c.order.Protocol, Backend: c.order.Backend, Text: text, By: c.order.By}
-}
-
-// canaryCondition is a limit that the backend of a canary must stay below.
+// canaryCondition is a limit that a canary must stay below.
 type canaryCondition struct {
-	text  string
-	limit float64 // a share, or seconds
-	of    func(*status.Totals) float64
+	text     string
+	quantile float64 // of the latency; zero means that the condition limits the share of errors
+	limit    float64 // in seconds, or a share from 0 to 1
 }
 
-// parseCondition parses conditions such as "errors<1%, p99<300ms". Empty text is none.
-func parseCondition(text string) (all []canaryCondition, err error) {
+var quantiles = map[string]float64{"p50": 0.5, "p90": 0.9, "p99": 0.99}
+
+// parseConditions parses a list such as "errors<1%, p99<300ms", which may be empty.
+func parseConditions(text string) (all []canaryCondition, err error) {
 	if strings.TrimSpace(text) == "" {
 		return nil, nil
 	}
@@ -229,26 +214,25 @@ func parseCondition(text string) (all []canaryCondition, err error) {
 		part = strings.TrimSpace(part)
 		name, limit, found := strings.Cut(part, "<")
 		name, limit = strings.TrimSpace(name), strings.TrimSpace(limit)
-		c := canaryCondition{text: name + "<" + limit}
-		quantiles := map[string]float64{"p50": 0.5, "p90": 0.9, "p99": 0.99}
-		switch q, latency := quantiles[name]; {
+		c := canaryCondition{text: name + "<" + limit, quantile: quantiles[name]}
+		switch {
 		case !found:
 			return nil, fmt.Errorf("condition %q has no <: write errors<1%% or p99<300ms", part)
-		case latency:
+		case c.quantile > 0:
 			var d time.Duration
 			d, err = time.ParseDuration(limit)
-			c.limit, c.of = d.Seconds(), func(t *status.Totals) float64 { return t.Latency.Quantiles(q)[0].Seconds() }
+			c.limit = d.Seconds()
 		case name == "errors":
 			number, percent := strings.CutSuffix(limit, "%")
 			if c.limit, err = strconv.ParseFloat(strings.TrimSpace(number), 64); err == nil && !percent {
-				err = fmt.Errorf("%q is no percentage", limit)
+				err = fmt.Errorf("%q is not a percentage", limit)
 			}
-			c.limit, c.of = c.limit/100, (*status.Totals).ErrorShare
+			c.limit /= 100
 		default:
 			return nil, fmt.Errorf("condition %q is about %q: it must be errors, p50, p90 or p99", part, name)
 		}
-		if err == nil && !(c.limit > 0) {
-			err = fmt.Errorf("the limit must be above 0")
+		if err == nil && !(c.limit > 0) { // also rejects NaN
+			err = errors.New("the limit must be above 0")
 		}
 		if err != nil {
 			return nil, fmt.Errorf("condition %q: %w", part, err)
@@ -258,18 +242,17 @@ func parseCondition(text string) (all []canaryCondition, err error) {
 	return all, nil
 }
 
-// broken says which condition does not hold, and is empty if all do.
-func broken(all []canaryCondition, counted *status.Totals) string {
-	for _, c := range all {
-		value := c.of(counted)
-		if value < c.limit {
-			continue
+// violation describes the first condition that does not hold, or returns "".
+func violation(conditions []canaryCondition, t *status.Totals) string {
+	for _, c := range conditions {
+		value, text := t.ErrorShare(), fmt.Sprintf("%.3g%%", 100*t.ErrorShare())
+		if c.quantile > 0 {
+			latency := t.Latency.Quantiles(c.quantile)[0]
+			value, text = latency.Seconds(), latency.Round(time.Microsecond).String()
 		}
-		is := fmt.Sprintf("%.3g%%", 100*value)
-		if !strings.HasPrefix(c.text, "errors") {
-			is = time.Duration(value * float64(time.Second)).Round(time.Microsecond).String()
+		if value >= c.limit {
+			return fmt.Sprintf("%s does not hold: it is %s of %d", c.text, text, max(t.Requests, t.Connections))
 		}
-		return fmt.Sprintf("%s does not hold: it is %s of %d", c.text, is, max(counted.Requests, counted.Connections))
 	}
 	return ""
 }

@@ -3,132 +3,111 @@ package operator
 import (
 	"context"
 	"fmt"
-	"slices"
+	"maps"
 	"time"
 
 	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/cluster"
-	"github.com/weirlb/weir/internal/backoff"
 	"github.com/weirlb/weir/server/internal/control"
-	"github.com/weirlb/weir/server/internal/node"
 	"github.com/weirlb/weir/server/internal/plan"
 	"github.com/weirlb/weir/server/internal/topology"
 )
 
-// holdCountInterval is how often a node counts, and tells the others, what is under way in a service that is held.
+// holdCountInterval is how often a node counts and publishes the open connections of a held service.
 const holdCountInterval = 100 * time.Millisecond
 
-// Hold holds a service on all nodes, or releases it. The admin endpoint calls it.
-func (op *Operator) Hold(ctx context.Context, o admin.Hold) (admin.Held, error) {
-	if o.For > cluster.MaxHold {
-		return admin.Held{}, fmt.Errorf("%w: a service is held for at most %v", admin.ErrInvalid, cluster.MaxHold)
+// Hold holds a service on all nodes, or releases it.
+func (op *Operator) Hold(ctx context.Context, req admin.Hold) (held admin.Held, err error) {
+	if req.For > cluster.MaxHold {
+		return held, fmt.Errorf("%w: a service is held for at most %v", admin.ErrInvalid, cluster.MaxHold)
 	}
-	var key plan.ServiceKey
-	var failure error
-	if !op.loop.Do(ctx, func() {
+	var t target
+	err = op.do(ctx, func() (err error) {
 		if op.node.IsSuspended() {
-			failure = control.ErrSuspended
-			return
+			return control.ErrSuspended
 		}
-		if key, _, failure = op.resolveTarget(new(cluster.OperatorOrder), admin.Order{Service: o.Service, Protocol: o.Protocol}); failure != nil {
-			return
+		if t, err = op.resolve(admin.Order{Service: req.Service, Protocol: req.Protocol}); err == nil {
+			h, now := cluster.Hold{Service: t.Service, For: req.For, By: req.By}, time.Now()
+			op.applyHold(h.After(op.topology.Pool(t.key).Hold().Hold, op.node.Name(), now), now)
 		}
-		h := cluster.Hold{Service: key.String(), For: o.For, By: o.By}
-		op.adoptHold(h.After(op.topology.Pool(key).Hold().Hold, op.node.Name(), time.Now()), time.Now())
-	}) {
-		return admin.Held{}, control.ErrStopping
+		return err
+	})
+	if err != nil {
+		return held, err
 	}
-	if failure != nil {
-		return admin.Held{}, failure
-	}
-	ctx, cancel := context.WithTimeout(ctx, node.AckWait)
-	defer cancel()
-	for {
-		held := op.heldService(key)
-		if len(held.Missing) == 0 || backoff.Sleep(ctx, node.AckPoll) != nil {
-			return held, nil
-		}
-	}
+	poll(ctx, func() bool {
+		op.loop.Call(func() { held = op.holdState(t.key) })
+		return len(held.Missing) == 0
+	})
+	return held, nil
 }
 
-// adoptHold follows an order, which this node has got from an operator or from another node.
-func (op *Operator) adoptHold(h cluster.Hold, now time.Time) {
+// applyHold applies a hold or release from an operator, another node or the successor, unless it is outdated.
+func (op *Operator) applyHold(h cluster.Hold, now time.Time) {
 	key := plan.ParseServiceKey(h.Service)
-	p := op.topology.Pool(key)
-	if p == nil || !h.Supersedes(p.Hold().Hold) || h.Past(now) {
+	pool := op.topology.Pool(key)
+	if pool == nil || !h.Supersedes(pool.Hold().Hold) || h.Past(now) {
 		return
 	}
 	h.Open = 0
-
-	text := "release service " + key.Name
+	e := admin.Event{Text: "release service " + key.Name, By: h.By, Service: key.Name, Protocol: string(key.Protocol)}
 	if h.For > 0 {
-		text = fmt.Sprintf("hold service %s for %v", key.Name, h.For)
+		e.Text = fmt.Sprintf("hold service %s for %v", key.Name, h.For)
 	}
-	op.log.Info("operator order", "what", text, "by", h.By, "node", h.Stamp.Node)
-	op.loop.Events.Info(admin.Event{Kind: "order", Text: text, By: h.By, Service: key.Name, Protocol: string(key.Protocol)})
-	p.SetHold(topology.Hold{Hold: h, Until: now.Add(h.For)}, now)
-	op.kernel.Reconcile(now) // before the count, see countUnseen
-	op.countOpen(p, now)
-	op.loop.Relay.Send(messageHold, h) // clients may wait there
-}
-
-// followHold follows an order of the process that has replaced this one.
-func (op *Operator) followHold(decode func(any) error) {
-	var h cluster.Hold
-	if decode(&h) == nil {
-		op.adoptHold(h, time.Now())
-	}
+	op.logCommand(e, "node", h.Stamp.Node)
+	pool.SetHold(topology.Hold{Hold: h, Until: now.Add(h.For)}, now)
+	op.kernel.Reconcile(now) // first, so that the count allows for connections that the kernel has not reported yet
+	op.countOpen(pool, now)
+	op.loop.Relay.Send(messageHold, h) // clients may be waiting in a replaced process
 }
 
 // Tick implements control.Ticker. It counts the open connections of held services.
 func (op *Operator) Tick(now time.Time) {
-	for _, p := range op.topology.Pools() {
-		if !p.Hold().Until.IsZero() && now.Sub(p.Hold().CountedAt) >= holdCountInterval {
-			op.countOpen(p, now)
+	for _, pool := range op.topology.Pools() {
+		if h := pool.Hold(); !h.Until.IsZero() && now.Sub(h.CountedAt) >= holdCountInterval {
+			op.countOpen(pool, now)
 		}
 	}
 }
 
 // Reconcile implements control.Reconciler. It only computes when Tick is due.
 func (op *Operator) Reconcile(time.Time) (next time.Time) {
-	for _, p := range op.topology.Pools() {
-		if !p.Hold().Until.IsZero() {
-			next = control.Earlier(next, p.Hold().CountedAt.Add(holdCountInterval))
+	for _, pool := range op.topology.Pools() {
+		if h := pool.Hold(); !h.Until.IsZero() {
+			next = control.Earlier(next, h.CountedAt.Add(holdCountInterval))
 		}
 	}
 	return next
 }
 
-// countOpen counts what is under way in a service, and tells the other nodes. It ends with the hold; the order is kept for a while, so
-// that an older one is not taken for news.
-func (op *Operator) countOpen(p *topology.Pool, now time.Time) {
-	h, open := p.Hold(), 0
-	defer func() { p.SetHold(h, now) }()
-	for _, m := range p.Backends() {
-		open += int(m.Live().Active())
+// countOpen counts the open connections of a held service, and publishes the count to the other nodes. An expired hold
+// is kept, so that an older hold is not mistaken for a new one.
+func (op *Operator) countOpen(pool *topology.Pool, now time.Time) {
+	h, open := pool.Hold(), 0
+	for _, b := range pool.Backends() {
+		open += int(b.Live().Active())
 	}
-	if over := !now.Before(h.Until); over && !h.Until.IsZero() {
+	if !h.Until.IsZero() && !now.Before(h.Until) {
 		h.Until, h.For, h.Published = time.Time{}, 0, false // a node that joins now must not hold the service again
 	}
-	h.CountedAt = now
-	if h.Published && h.Open == open || op.node.Current() == nil {
-		h.Open = open
-		return
+	changed := !h.Published || h.Open != open
+	h.Open, h.CountedAt = open, now
+	if self := op.node.Current(); self != nil && changed {
+		h.Published = true
+		if err := self.Set(h.Record()); err != nil {
+			op.log.Warn("cannot publish a hold to the other nodes", "service", h.Service, "error", err)
+		}
 	}
-	h.Open, h.Published = open, true
-	if err := op.node.Current().Set(h.Record()); err != nil {
-		op.log.Warn("cannot tell the other nodes about a held service", "service", h.Service, "error", err)
-	}
+	pool.SetHold(h, now)
 }
 
-// handleHolds follows the orders in an update of the cluster.
-func (op *Operator) handleHolds(n cluster.Update) {
-	now := time.Now()
-	records := n.Cells
-	if n.Missed {
-		_ = op.node.Current().Read(func(t *cluster.Store, m cluster.Members, _ *cluster.OperatorOrders) { // fails only when the node has stopped
-			for pool := range op.topology.Pools() {
-				for _, h := range t.Holds(pool.String(), m) {
+// syncHolds applies the holds in a cluster update, or all holds of the cluster if updates were missed.
+func (op *Operator) syncHolds(u cluster.Update) {
+	now, records := time.Now(), u.Cells
+	if u.Missed { // Read fails only if the node has stopped
+		_ = op.node.Current().Read(func(store *cluster.Store, members cluster.Members, _ *cluster.OperatorOrders) {
+			for service := range op.topology.Pools() {
+				for _, h := range store.Holds(service.String(), members) {
 					key, value := h.Record()
 					records = append(records, cluster.Record{Key: key, Value: value})
 				}
@@ -140,57 +119,51 @@ func (op *Operator) handleHolds(n cluster.Update) {
 			continue
 		}
 		if h, err := cluster.ParseHold(r.Key, r.Value); err != nil {
-			op.log.Warn("cannot read another node's order to hold a service", "node", r.Observer, "error", err)
+			op.log.Warn("cannot read another node's hold command", "node", r.Observer, "error", err)
 		} else {
-			op.adoptHold(h, now)
+			op.applyHold(h, now)
 		}
 	}
 }
 
-// HeldServices returns the services that are held. The admin endpoint calls it.
-func (op *Operator) HeldServices() []admin.Held {
-	var pools []plan.ServiceKey
-	op.loop.Do(context.Background(), func() {
-		for key, p := range op.topology.Pools() {
-			if time.Now().Before(p.Hold().Until) {
-				pools = append(pools, key)
+// HeldServices returns the services that are held.
+func (op *Operator) HeldServices() (all []admin.Held) {
+	op.loop.Call(func() {
+		pools := maps.Collect(op.topology.Pools())
+		for _, key := range plan.SortedKeys(pools) {
+			if time.Now().Before(pools[key].Hold().Until) {
+				all = append(all, op.holdState(key))
 			}
 		}
 	})
-	slices.SortFunc(pools, plan.ServiceKey.Compare)
-	var out []admin.Held
-	for _, pool := range pools {
-		out = append(out, op.heldService(pool))
-	}
-	return out
+	return all
 }
 
-// heldService returns what the nodes say about a service.
-func (op *Operator) heldService(pool plan.ServiceKey) admin.Held {
-	var held admin.Held
-	op.loop.Do(context.Background(), func() {
-		held = admin.Held{Service: pool.Name, Protocol: string(pool.Protocol), Nodes: []admin.HeldNode{}, Missing: []string{}}
-		p := op.topology.Pool(pool)
-		if p == nil {
-			return // removed by a reload
-		}
-		op.countOpen(p, time.Now())
-		h := p.Hold()
-		held.Until, held.By, held.Waiting = h.Until, h.By, p.Live().Stats().Waiting
-		if op.node.Current() == nil {
-			held.Nodes = append(held.Nodes, admin.HeldNode{Name: h.Stamp.Node, Open: h.Open})
-			return
-		}
-		_ = op.node.Current().Read(func(t *cluster.Store, m cluster.Members, _ *cluster.OperatorOrders) { // fails only when the node has stopped
-			copies := t.Holds(pool.String(), m)
-			for _, name := range m.Names() {
-				if c, ok := copies[name]; ok && c.Stamp.Compare(h.Stamp) >= 0 {
-					held.Nodes = append(held.Nodes, admin.HeldNode{Name: name, Open: c.Open})
-				} else {
-					held.Missing = append(held.Missing, name)
-				}
+// holdState returns the hold of a service, and the open connections on each node. It runs on the control goroutine.
+func (op *Operator) holdState(key plan.ServiceKey) admin.Held {
+	held := admin.Held{Service: key.Name, Protocol: string(key.Protocol)}
+	held.Nodes, held.Missing = []admin.HeldNode{}, []string{}
+	pool, self := op.topology.Pool(key), op.node.Current()
+	if pool == nil {
+		return held // a reload has removed the service
+	}
+	op.countOpen(pool, time.Now())
+	h := pool.Hold()
+	held.Until, held.By, held.Waiting = h.Until, h.By, pool.Live().Stats().Waiting
+	if self == nil {
+		held.Nodes = append(held.Nodes, admin.HeldNode{Name: h.Stamp.Node, Open: h.Open})
+		return held
+	}
+	// Read fails only if the node has stopped.
+	_ = self.Read(func(store *cluster.Store, members cluster.Members, _ *cluster.OperatorOrders) {
+		published := store.Holds(key.String(), members)
+		for _, name := range members.Names() {
+			if theirs, ok := published[name]; ok && theirs.Stamp.Compare(h.Stamp) >= 0 {
+				held.Nodes = append(held.Nodes, admin.HeldNode{Name: name, Open: theirs.Open})
+			} else {
+				held.Missing = append(held.Missing, name)
 			}
-		})
+		}
 	})
 	return held
 }

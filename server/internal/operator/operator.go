@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"time"
 
 	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/cluster"
@@ -20,12 +21,12 @@ import (
 
 // The kinds of messages to replaced processes.
 const (
-	messageOrders = "orders"
-	messageHold   = "hold"
+	messageOverrides = "orders"
+	messageHold      = "hold"
 )
 
-// Operator carries out the admin commands that override the configuration: drain, weight, canary, hold and primary. The
-// admin endpoint calls its methods on any goroutine.
+// Operator carries out the admin commands that override the configuration: drain, weight, canary, hold and primary. Any
+// goroutine except the control goroutine may call the methods for these commands.
 type Operator struct {
 	control.Stateless // the topology holds the overrides and passes them on
 	loop              *control.Loop
@@ -38,87 +39,136 @@ type Operator struct {
 // New returns an operator that also applies the commands of other nodes and of a successor.
 func New(loop *control.Loop, t *topology.Topology, n *node.Node, k *kernel.Forwarder) *Operator {
 	op := &Operator{loop: loop, log: loop.Log, topology: t, node: n, kernel: k}
-	n.Subscribe(node.Subscriber{Joined: func() { op.handleOrders(cluster.Update{Missed: true}) }, Update: op.handleUpdate})
-	loop.Relay.Handle(messageOrders, op.adoptOrders)
-	loop.Relay.Handle(messageHold, op.followHold)
+	n.Subscribe(node.Subscriber{
+		Joined: func() { op.syncOverrides(cluster.Update{Missed: true}) },
+		Update: op.handleUpdate,
+	})
+	loop.Relay.Handle(messageOverrides, func(decode func(any) error) {
+		var all []cluster.OperatorOrder
+		if decode(&all) == nil {
+			t.SetOverrides(cluster.NewOperatorOrders("", all))
+			t.ApplyAllOverrides()
+		}
+	})
+	loop.Relay.Handle(messageHold, func(decode func(any) error) {
+		var h cluster.Hold
+		if decode(&h) == nil {
+			op.applyHold(h, time.Now())
+		}
+	})
 	return op
 }
 
 func (op *Operator) handleUpdate(u cluster.Update) {
 	for _, c := range u.Commands {
-		op.log.Info("operator order", "what", orderText(c), "by", c.By, "node", c.Stamp.Node)
-		op.loop.Events.Info(orderEvent(c))
+		op.logCommand(overrideEvent(c), "node", c.Stamp.Node)
 	}
 	if len(u.Commands) > 0 || u.Missed {
-		op.handleOrders(u)
+		op.syncOverrides(u)
 	}
-	op.handleHolds(u)
+	op.syncHolds(u)
+}
+
+// logCommand adds an operator's command to the events and to the log.
+func (op *Operator) logCommand(e admin.Event, attrs ...any) {
+	op.log.Info("operator command", append([]any{"what", e.Text, "by", e.By}, attrs...)...)
+	e.Kind = "order"
+	op.loop.Events.Info(e)
+}
+
+// do runs f on the control goroutine and returns its error.
+func (op *Operator) do(ctx context.Context, f func() error) error {
+	err := control.ErrStopping
+	op.loop.Do(ctx, func() { err = f() })
+	return err
+}
+
+// poll calls done until it returns true, ctx ends, or the other nodes have had enough time to acknowledge a command.
+func poll(ctx context.Context, done func() bool) {
+	ctx, cancel := context.WithTimeout(ctx, node.AckWait)
+	defer cancel()
+	for !done() && backoff.Sleep(ctx, node.AckPoll) == nil {
+	}
+}
+
+// awaitAcks waits briefly until all nodes have acknowledged a command that affects a number of backends. self is nil
+// without a cluster.
+func awaitAcks(ctx context.Context, self *node.Member, backends int,
+	read func() (cluster.Acks, error)) (admin.Ordered, error) {
+	if self == nil {
+		return admin.Ordered{Acked: []string{control.HostName()}, Backends: backends}, nil
+	}
+	var acks cluster.Acks
+	var err error
+	poll(ctx, func() bool {
+		acks, err = read()
+		return err != nil || len(acks.Missing) == 0
+	})
+	if err != nil {
+		return admin.Ordered{}, err
+	}
+	members, err := self.Members()
+	return commandResult(acks, members, backends), err
+}
+
+// commandResult adds the failed nodes to the acknowledgements of a command.
+func commandResult(acks cluster.Acks, members []cluster.MemberView, backends int) admin.Ordered {
+	result := admin.Ordered{Acked: acks.Holders, Missing: acks.Missing, Backends: backends}
+	for _, m := range members {
+		if m.State == cluster.MemberFailed {
+			result.Failed = append(result.Failed, m.Name)
+		}
+	}
+	return result
 }
 
 // SetPrimary makes a server the primary of its service on all nodes.
-func (op *Operator) SetPrimary(ctx context.Context, want admin.SetPrimary) (admin.Ordered, error) {
+func (op *Operator) SetPrimary(ctx context.Context, req admin.SetPrimary) (admin.Ordered, error) {
 	var self *node.Member
 	var service plan.ServiceKey
-	var record health.PrimaryRecord
-	err := control.ErrStopping
-	op.loop.Do(ctx, func() {
+	var appointed health.PrimaryRecord
+	err := op.do(ctx, func() (err error) {
 		self = op.node.Current()
-		service, record, err = op.appointPrimary(want)
+		service, appointed, err = op.appointPrimary(req)
+		return err
 	})
-	switch {
-	case err != nil:
-		return admin.Ordered{}, err
-	case self == nil:
-		return admin.Ordered{Acked: []string{control.HostName()}, Backends: 1}, nil
-	}
-	return awaitPrimary(self, ctx, service, record)
-}
-
-// appointPrimary applies an operator's choice of a primary on this node.
-func (op *Operator) appointPrimary(want admin.SetPrimary) (service plan.ServiceKey, record health.PrimaryRecord, err error) {
-	if op.loop.Phase().HandingOver() {
-		return service, record, control.ErrSuspended
-	}
-	var target cluster.OperatorOrder
-	service, _, err = op.resolveTarget(&target, admin.Order{Service: want.Service, Protocol: "tcp", Backend: want.Backend})
 	if err != nil {
-		return service, record, err
+		return admin.Ordered{}, err
 	}
-	if !op.topology.Plan().Pool(service).ElectsPrimary() {
-		return service, record, fmt.Errorf("%w: weir does not elect the primary of service %s: that takes a postgres, mysql or redis check "+
-			"with role: primary and without sentinel", admin.ErrInvalid, want.Service)
-	}
-	if record, err = op.topology.Primaries().Appoint(service, target.Backend); err != nil {
-		return service, record, fmt.Errorf("%w: cannot make %s the primary: %w", admin.ErrInvalid, want.Backend, err)
-	}
-	text := fmt.Sprintf("%s is the primary of service %s", upstream.Show(target.Backend), want.Service)
-	op.log.Info("operator order", "what", text, "by", want.By)
-	op.loop.Events.Info(admin.Event{Kind: "order", Service: want.Service, Protocol: "tcp", Backend: upstream.Show(target.Backend), Text: text, By: want.By})
-	return service, record, nil
-}
-
-// awaitPrimary waits up to ackWait until all members have published a record that is at least as recent.
-func awaitPrimary(t *node.Member, ctx context.Context, service plan.ServiceKey, want health.PrimaryRecord) (admin.Ordered, error) {
-	ctx, cancel := context.WithTimeout(ctx, node.AckWait)
-	defer cancel()
-	for {
-		var acks cluster.Acks
-		err := t.Read(func(store *cluster.Store, m cluster.Members, _ *cluster.OperatorOrders) {
-			for _, name := range m.Names() {
-				r, _ := store.Get(name, cluster.PrimaryKey(service.String()))
-				if got, err := health.DecodePrimaryRecord(r.Value); err == nil && got.Term >= want.Term {
+	// A node has acknowledged the command when its published record is at least as recent.
+	return awaitAcks(ctx, self, 1, func() (acks cluster.Acks, err error) {
+		err = self.Read(func(store *cluster.Store, members cluster.Members, _ *cluster.OperatorOrders) {
+			for _, name := range members.Names() {
+				stored, _ := store.Get(name, cluster.PrimaryKey(service.String()))
+				if r, err := health.DecodePrimaryRecord(stored.Value); err == nil && r.Term >= appointed.Term {
 					acks.Holders = append(acks.Holders, name)
 				} else {
 					acks.Missing = append(acks.Missing, name)
 				}
 			}
 		})
-		if err != nil {
-			return admin.Ordered{}, err
-		}
-		if len(acks.Missing) == 0 || backoff.Sleep(ctx, node.AckPoll) != nil {
-			members, err := t.Members()
-			return orderedState(acks, members, 1), err
-		}
+		return acks, err
+	})
+}
+
+// appointPrimary applies an operator's choice of a primary on this node.
+func (op *Operator) appointPrimary(req admin.SetPrimary) (service plan.ServiceKey, r health.PrimaryRecord, err error) {
+	if op.loop.Phase().HandingOver() {
+		return service, r, control.ErrSuspended
 	}
+	t, err := op.resolve(admin.Order{Service: req.Service, Protocol: "tcp", Backend: req.Backend})
+	if err != nil {
+		return service, r, err
+	}
+	if !op.topology.Plan().Pool(t.key).ElectsPrimary() {
+		return service, r, fmt.Errorf("%w: weir does not elect the primary of service %s: that requires a postgres, "+
+			"mysql or redis check with role: primary and without sentinel", admin.ErrInvalid, req.Service)
+	}
+	if r, err = op.topology.Primaries().Appoint(t.key, t.Backend); err != nil {
+		return service, r, fmt.Errorf("%w: cannot make %s the primary: %w", admin.ErrInvalid, req.Backend, err)
+	}
+	backend := upstream.Show(t.Backend)
+	text := fmt.Sprintf("%s is the primary of service %s", backend, req.Service)
+	op.logCommand(admin.Event{Service: req.Service, Protocol: "tcp", Backend: backend, Text: text, By: req.By})
+	return t.key, r, nil
 }

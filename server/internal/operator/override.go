@@ -1,6 +1,7 @@
 package operator
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math"
@@ -11,7 +12,6 @@ import (
 
 	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/cluster"
-	"github.com/weirlb/weir/internal/backoff"
 	"github.com/weirlb/weir/server/internal/control"
 	"github.com/weirlb/weir/server/internal/node"
 	"github.com/weirlb/weir/server/internal/plan"
@@ -19,224 +19,239 @@ import (
 	"github.com/weirlb/weir/upstream"
 )
 
-// Override applies an operator's order on this node and, in a cluster, on all nodes. The admin endpoint calls it.
-func (op *Operator) Override(ctx context.Context, o admin.Order) (admin.Ordered, error) {
-	if o.Steps != nil {
-		return op.startCanary(ctx, o)
+// Override drains a target or sets its weight on all nodes, or starts a canary.
+func (op *Operator) Override(ctx context.Context, req admin.Order) (admin.Ordered, error) {
+	if req.Steps != nil {
+		return op.startCanary(ctx, req)
 	}
-	c, err := operatorOrderOf(o)
+	o, err := newOverride(req)
 	if err != nil {
 		return admin.Ordered{}, err
 	}
-	var affected int
-	var failure error
-	var t *node.Member
-	if !op.loop.Do(ctx, func() {
+	var t target
+	var self *node.Member
+	err = op.do(ctx, func() (err error) {
 		if op.node.IsSuspended() {
-			failure = control.ErrSuspended
-			return
+			return control.ErrSuspended
 		}
-		t = op.node.Current()
-		var key plan.ServiceKey
-		if key, affected, failure = op.resolveTarget(&c, o); failure != nil {
-			return
+		if t, err = op.resolve(req); err != nil {
+			return err
 		}
-		if c.Share > 0 {
-			c.Value = op.topology.WeightForShare(key, c)
+		if o.Target = t.Target; o.Share > 0 {
+			o.Value = op.topology.WeightForShare(t.key, o)
 		}
-		if t == nil {
-			failure = op.issueLocally(c)
+		if self = op.node.Current(); self == nil {
+			return op.issueLocally(o)
 		}
-	}) {
-		return admin.Ordered{}, control.ErrStopping
-	}
-	if failure != nil {
-		return admin.Ordered{}, failure
-	}
-	if t == nil {
-		return orderedState(cluster.Acks{Holders: []string{control.HostName()}}, nil, affected), nil
-	}
-	if c, err = t.Issue(c); err != nil {
-		return admin.Ordered{}, node.CommandError(err)
-	}
-	// The node also sends this update to Run's goroutine, but the order must be applied when this function returns.
-	op.loop.Do(ctx, func() {
-		if op.node.Current() == t {
-			op.handleOrders(cluster.Update{Commands: []cluster.OperatorOrder{c}})
-		}
+		return nil
 	})
-	acks, err := waitForAcks(t, ctx, c)
 	if err != nil {
 		return admin.Ordered{}, err
 	}
-	members, err := t.Members()
-	return orderedState(acks, members, affected), err
-}
-
-// operatorOrderOf converts an order; its target is still missing.
-func operatorOrderOf(o admin.Order) (cluster.OperatorOrder, error) {
-	c := cluster.OperatorOrder{By: o.By}
-	switch {
-	case o.Drain != nil:
-		c.Aspect, c.On, c.Within = cluster.Drain, *o.Drain, int(math.Ceil(o.Over.Seconds()))
-		if o.Over < 0 || c.Within > cluster.MaxWithin || !c.On && c.Within > 0 {
-			return c, fmt.Errorf("%w: connections cannot end over %v: it must be from 0 to %v, and only with a drain", admin.ErrInvalid, o.Over, cluster.MaxWithin*time.Second)
+	if self != nil {
+		if o, err = self.Issue(o); err != nil {
+			return admin.Ordered{}, node.CommandError(err)
 		}
-	case o.Weight != nil:
-		c.Aspect, c.On, c.Value = cluster.Weight, true, *o.Weight
-		if c.Value < 0 || c.Value > cluster.MaxWeight {
-			return c, fmt.Errorf("%w: weight %d, from 0 to %d", admin.ErrInvalid, c.Value, cluster.MaxWeight)
-		}
-	case o.Share > 0:
-		c.Aspect, c.On, c.Share = cluster.Weight, true, shareOf(o.Share)
-	default:
-		c.Aspect = cluster.Weight
+		// The node also sends this update to the control goroutine, but the override must be active on return.
+		op.loop.Do(ctx, func() {
+			if op.node.Current() == self {
+				op.syncOverrides(cluster.Update{Commands: []cluster.OperatorOrder{o}})
+			}
+		})
 	}
-	return c, nil
+	return awaitAcks(ctx, self, t.backends, func() (cluster.Acks, error) { return self.Acks(o) })
 }
 
-// resolveTarget sets the target of an order. It returns the service that the order names, and how many backends
-// the order affects.
-func (op *Operator) resolveTarget(c *cluster.OperatorOrder, o admin.Order) (key plan.ServiceKey, affected int, err error) {
+// newOverride converts a request, except for its target.
+func newOverride(req admin.Order) (cluster.OperatorOrder, error) {
+	o := cluster.OperatorOrder{By: req.By, Aspect: cluster.Weight}
+	switch {
+	case req.Drain != nil:
+		o.Aspect, o.On, o.Within = cluster.Drain, *req.Drain, int(math.Ceil(req.Over.Seconds()))
+		if req.Over < 0 || o.Within > cluster.MaxWithin || !o.On && o.Within > 0 {
+			return o, fmt.Errorf("%w: connections cannot end over %v: it must be from 0 to %v, and only with a drain",
+				admin.ErrInvalid, req.Over, cluster.MaxWithin*time.Second)
+		}
+	case req.Weight != nil:
+		if o.On, o.Value = true, *req.Weight; o.Value < 0 || o.Value > cluster.MaxWeight {
+			return o, fmt.Errorf("%w: weight %d is not from 0 to %d", admin.ErrInvalid, o.Value, cluster.MaxWeight)
+		}
+	case req.Share > 0:
+		o.On, o.Share = true, basisPoints(req.Share)
+	}
+	return o, nil
+}
+
+// basisPoints converts a percentage to the unit of cluster.OperatorOrder.Share.
+func basisPoints(percent float64) int { return max(int(math.Round(percent*100)), 1) }
+
+// target is what a command applies to: a service, one of its backends, or one child of a weighted service.
+type target struct {
+	cluster.Target
+	key      plan.ServiceKey // the service that the command names
+	backends int             // how many backends the command affects
+}
+
+// resolve finds the target of a request.
+func (op *Operator) resolve(req admin.Order) (t target, err error) {
 	var keys []plan.ServiceKey
 	for key := range op.topology.Pools() {
-		if key.Matches(o.Service, o.Protocol) {
+		if key.Matches(req.Service, req.Protocol) {
 			keys = append(keys, key)
 		}
 	}
 	if len(keys) == 0 {
 		keys = slices.DeleteFunc(op.topology.Plan().WeightedKeys(), func(key plan.ServiceKey) bool {
-			return !key.Matches(o.Service, o.Protocol)
+			return !key.Matches(req.Service, req.Protocol)
 		})
 	}
 	switch {
 	case len(keys) == 0:
-		return key, 0, fmt.Errorf("%w: no %s with servers is named %s", admin.ErrNoSuch,
-			strings.TrimSpace(o.Protocol+" service"), o.Service)
+		kind := strings.TrimSpace(req.Protocol + " service")
+		return t, fmt.Errorf("%w: no %s with servers is named %s", admin.ErrNoSuch, kind, req.Service)
 	case len(keys) > 1:
-		return key, 0, fmt.Errorf("%w: several protocols have a service %s: set protocol", admin.ErrInvalid, o.Service)
+		return t, fmt.Errorf("%w: several protocols have a service %s: set protocol", admin.ErrInvalid, req.Service)
 	}
-	key = keys[0]
-	p := op.topology.Pool(key)
-	if p == nil { // a weighted service
-		affected, err = op.resolvePart(key, c, o)
-		return key, affected, err
+	pool := op.topology.Pool(keys[0])
+	if pool == nil {
+		return op.resolveChild(keys[0], req)
 	}
-	c.Service = key.String()
-	if o.Backend == "" {
-		return key, len(p.Backends()), nil
+	t.key, t.Service = keys[0], keys[0].String()
+	if req.Backend == "" {
+		t.backends = len(pool.Backends())
+	} else if b := pool.FindByName(req.Backend); b != nil {
+		t.Backend, t.backends = b.Live().Addr(), 1
+	} else if addr, err := netip.ParseAddrPort(req.Backend); err == nil && op.topology.HasOverride(t.Service, addr) {
+		t.Backend = addr // the backend was removed, but its override can still be undone
+	} else {
+		return t, fmt.Errorf("%w: service %s has no backend %s; it has %s",
+			admin.ErrNoSuch, req.Service, req.Backend, backendNames(pool))
 	}
-	if m := p.FindByName(o.Backend); m != nil {
-		c.Backend = m.Live().Addr()
-		return key, 1, nil
-	}
-	addr, err := netip.ParseAddrPort(o.Backend)
-	if err == nil && op.topology.HasOverride(c.Service, addr) { // the backend has been removed, and its order can still be undone
-		c.Backend = addr
-		return key, 0, nil
-	}
-	return key, 0, fmt.Errorf("%w: service %s has no backend %s; it has %s", admin.ErrNoSuch, o.Service, o.Backend, backendNames(p))
+	return t, nil
 }
 
-// backendNames lists the backends for an error message.
-func backendNames(p *topology.Pool) string {
-	var names []string
-	for _, m := range p.Backends() {
-		names = append(names, upstream.Show(m.Live().Addr()))
-	}
-	switch n := len(names); {
-	case n == 0:
-		return "none"
-	case n > maxListedBackends:
-		return fmt.Sprintf("%s and %d more", strings.Join(names[:maxListedBackends], ", "), n-maxListedBackends)
-	}
-	return strings.Join(names, ", ")
-}
-
-// maxListedBackends is the maximum number of backends in an error message.
-const maxListedBackends = 10
-
-// issueLocally applies an order without a cluster. It is in force until the process ends.
-func (op *Operator) issueLocally(c cluster.OperatorOrder) error {
-	c, err := op.topology.Overrides().Issue(c, time.Now())
-	if err != nil {
-		return node.CommandError(err)
-	}
-	op.log.Info("operator order", "what", orderText(c), "by", c.By)
-	op.loop.Events.Info(orderEvent(c))
-	op.topology.ApplyOverrides(c.Service)
-	op.passOrders()
-	return nil
-}
-
-// waitForAcks waits up to ackWait for all members to acknowledge an order.
-func waitForAcks(t *node.Member, ctx context.Context, c cluster.OperatorOrder) (cluster.Acks, error) {
-	ctx, cancel := context.WithTimeout(ctx, node.AckWait)
-	defer cancel()
-	for {
-		acks, err := t.Acks(c)
-		if err != nil || len(acks.Missing) == 0 || backoff.Sleep(ctx, node.AckPoll) != nil {
-			return acks, err
-		}
-	}
-}
-
-// clusterOverrides returns the orders that this node knows.
-func clusterOverrides(t *node.Member) *cluster.OperatorOrders {
-	var all []cluster.OperatorOrder
-	// An error means that the node has stopped, as the server will.
-	_ = t.Read(func(_ *cluster.Store, _ cluster.Members, c *cluster.OperatorOrders) { all = c.All() })
-	return cluster.NewOperatorOrders(t.Name, all)
-}
-
-// handleOrders applies new orders, whichever node received them.
-func (op *Operator) handleOrders(n cluster.Update) {
-	op.topology.SetOverrides(clusterOverrides(op.node.Current()))
-	if n.Missed {
-		op.topology.ApplyAllOverrides()
-	}
-	changed := make(map[string]bool)
-	for _, c := range n.Commands {
-		if !n.Missed && !changed[c.Service] {
-			changed[c.Service] = true
-			op.topology.ApplyOverrides(c.Service)
-		}
-	}
-	op.passOrders()
-}
-
-// passOrders tells the orders to the processes that this one has replaced: they may have connections to a drained backend.
-func (op *Operator) passOrders() {
-	op.loop.Relay.Send(messageOrders, op.topology.Overrides().All())
-}
-
-// adoptOrders applies the orders of the process that has replaced this one.
-func (op *Operator) adoptOrders(decode func(any) error) {
-	var all []cluster.OperatorOrder
-	if decode(&all) != nil {
-		return
-	}
-	op.topology.SetOverrides(cluster.NewOperatorOrders("", all))
-	op.topology.ApplyAllOverrides()
-}
-
-// shareOf converts a percentage to the unit of orders.
-func shareOf(percent float64) int { return max(int(math.Round(percent*100)), 1) }
-
-// resolvePart sets the target of an order for one of the services of a weighted one, and returns how many backends it affects.
-func (op *Operator) resolvePart(key plan.ServiceKey, c *cluster.OperatorOrder, o admin.Order) (affected int, err error) {
+// resolveChild finds the child of a weighted service that req.Backend names.
+func (op *Operator) resolveChild(key plan.ServiceKey, req admin.Order) (t target, err error) {
 	var names []string
 	for _, child := range op.topology.Plan().WeightedChildren(key) {
 		names = append(names, child.Service)
 	}
-	if o.Backend == "" || o.Drain != nil {
-		return 0, fmt.Errorf("%w: service %s has no servers, but distributes to others: name one of %s", admin.ErrInvalid, o.Service, strings.Join(names, ", "))
+	if req.Backend == "" || req.Drain != nil {
+		return t, fmt.Errorf("%w: service %s has no servers, but distributes to others: name one of %s",
+			admin.ErrInvalid, req.Service, strings.Join(names, ", "))
 	}
-	part := cluster.PartOf(key.String(), o.Backend)
-	ordered := op.topology.HasOverride(part, netip.AddrPort{}) // the service may have been removed, and its order can still be undone
-	if !slices.Contains(names, o.Backend) && !ordered {
-		return 0, fmt.Errorf("%w: service %s does not distribute to %q, but to %s", admin.ErrNoSuch, o.Service, o.Backend, strings.Join(names, ", "))
+	t.key, t.Service = key, cluster.PartOf(key.String(), req.Backend)
+	// The override of a removed child can still be undone.
+	if !slices.Contains(names, req.Backend) && !op.topology.HasOverride(t.Service, netip.AddrPort{}) {
+		return t, fmt.Errorf("%w: service %s does not distribute to %q, but to %s",
+			admin.ErrNoSuch, req.Service, req.Backend, strings.Join(names, ", "))
 	}
-	c.Service = part
-	return len(op.topology.View().ChildBackends(key, o.Backend)), nil
+	t.backends = len(op.topology.View().ChildBackends(key, req.Backend))
+	return t, nil
+}
+
+// backendNames lists the backends for an error message.
+func backendNames(pool *topology.Pool) string {
+	const maxListed = 10
+	var names []string
+	for _, b := range pool.Backends() {
+		names = append(names, upstream.Show(b.Live().Addr()))
+	}
+	if len(names) > maxListed {
+		return fmt.Sprintf("%s and %d more", strings.Join(names[:maxListed], ", "), len(names)-maxListed)
+	}
+	return cmp.Or(strings.Join(names, ", "), "none")
+}
+
+// issueLocally applies an override without a cluster. It stays active until the process ends.
+func (op *Operator) issueLocally(o cluster.OperatorOrder) error {
+	o, err := op.topology.Overrides().Issue(o, time.Now())
+	if err != nil {
+		return node.CommandError(err)
+	}
+	op.logCommand(overrideEvent(o))
+	op.topology.ApplyOverrides(o.Service)
+	op.relayOverrides()
+	return nil
+}
+
+// syncOverrides copies the cluster's overrides to the topology, and applies those that an update affects.
+func (op *Operator) syncOverrides(u cluster.Update) {
+	self := op.node.Current()
+	var all []cluster.OperatorOrder
+	// Read fails only if the node has stopped, in which case the server is stopping too.
+	_ = self.Read(func(_ *cluster.Store, _ cluster.Members, o *cluster.OperatorOrders) { all = o.All() })
+	op.topology.SetOverrides(cluster.NewOperatorOrders(self.Name, all))
+	if u.Missed {
+		op.topology.ApplyAllOverrides()
+	}
+	applied := make(map[string]bool)
+	for _, o := range u.Commands {
+		if !u.Missed && !applied[o.Service] {
+			applied[o.Service] = true
+			op.topology.ApplyOverrides(o.Service)
+		}
+	}
+	op.relayOverrides()
+}
+
+// relayOverrides sends the overrides to the replaced processes, which may have connections to a drained backend.
+func (op *Operator) relayOverrides() {
+	op.loop.Relay.Send(messageOverrides, op.topology.Overrides().All())
+}
+
+// Overrides returns the active overrides.
+func (op *Operator) Overrides() []admin.StandingOrder {
+	var all []cluster.OperatorOrder
+	op.loop.Call(func() { all = op.topology.Overrides().All() })
+	return activeOverrides(all, time.Now())
+}
+
+// activeOverrides converts the active overrides, sorted by service and backend. Those of a whole service come first.
+func activeOverrides(all []cluster.OperatorOrder, now time.Time) (out []admin.StandingOrder) {
+	all = slices.DeleteFunc(slices.Clone(all), func(o cluster.OperatorOrder) bool { return !o.On })
+	slices.SortStableFunc(all, func(a, b cluster.OperatorOrder) int {
+		return cmp.Or(cmp.Compare(a.Service, b.Service), a.Backend.Compare(b.Backend), cmp.Compare(a.Aspect, b.Aspect))
+	})
+	for _, o := range all {
+		service, protocol, backend := targetNames(o.Target)
+		out = append(out, admin.StandingOrder{
+			Service: service, Protocol: protocol, Backend: backend, Drained: o.Aspect == cluster.Drain, Weight: o.Value,
+			Share: float64(o.Share) / 100, By: o.By, Node: o.Stamp.Node, Since: o.Given(now),
+		})
+	}
+	return out
+}
+
+// targetNames returns a target as the admin API names it. backend is an address, the child of a weighted service, or
+// empty for the whole service.
+func targetNames(t cluster.Target) (service, protocol, backend string) {
+	text, backend, _ := cluster.CutPart(t.Service)
+	if t.Backend.IsValid() {
+		backend = upstream.Show(t.Backend)
+	}
+	key := plan.ParseServiceKey(text)
+	return key.Name, string(key.Protocol), backend
+}
+
+// overrideEvent describes an override for logCommand.
+func overrideEvent(o cluster.OperatorOrder) (e admin.Event) {
+	e.Service, e.Protocol, e.Backend = targetNames(o.Target)
+	name := "service " + e.Service
+	if e.By = o.By; e.Backend != "" {
+		name = e.Backend + " of " + name
+	}
+	switch {
+	case o.Aspect == cluster.Drain && o.On:
+		e.Text = "drain " + name
+	case o.Aspect == cluster.Drain:
+		e.Text = "undrain " + name
+	case o.On && o.Share > 0:
+		e.Text = fmt.Sprintf("%g%% of the traffic for %s", float64(o.Share)/100, name)
+	case o.On:
+		e.Text = fmt.Sprintf("weight %d for %s", o.Value, name)
+	default:
+		e.Text = "configured weight for " + name
+	}
+	return e
 }

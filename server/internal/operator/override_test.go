@@ -33,10 +33,10 @@ func TestStandingOrders(t *testing.T) {
 		{Service: "orders", Protocol: "tcp", Backend: "10.0.0.10:5432", Drained: true, By: "alice", Node: "lb-2", Since: viewed.Add(-time.Hour)},
 		{Service: "orders", Protocol: "tcp", Backend: "10.0.0.10:5432", Weight: 5, Node: "lb-1", Since: viewed},
 	}
-	if diff := cmp.Diff(want, standingOrders(commands, viewed)); diff != "" {
+	if diff := cmp.Diff(want, activeOverrides(commands, viewed)); diff != "" {
 		t.Errorf("-want +got:\n%s", diff)
 	}
-	if got := standingOrders(nil, viewed); got != nil {
+	if got := activeOverrides(nil, viewed); got != nil {
 		t.Errorf("of none: %v", got)
 	}
 }
@@ -45,7 +45,7 @@ func TestAcks(t *testing.T) {
 	acks := cluster.Acks{Holders: []string{"lb-1"}, Missing: []string{"lb-2"}}
 	members := []cluster.MemberView{{Name: "lb-1", Self: true}, {Name: "lb-2"}, {Name: "lb-3", State: cluster.MemberFailed}, {Name: "lb-4", State: cluster.MemberLeft}}
 	ordered := admin.Ordered{Acked: []string{"lb-1"}, Missing: []string{"lb-2"}, Failed: []string{"lb-3"}, Backends: 3}
-	if diff := cmp.Diff(ordered, orderedState(acks, members, 3)); diff != "" {
+	if diff := cmp.Diff(ordered, commandResult(acks, members, 3)); diff != "" {
 		t.Errorf("-want +got:\n%s", diff)
 	}
 }
