@@ -95,7 +95,7 @@ func TestMiddlewareOfALaterContainer(t *testing.T) {
 		docker.containers[1]["Labels"].(map[string]string)["traefik.http.middlewares.strip.stripprefix.prefixes"] = "/x"
 	})
 	r := start(t, docker.config()+webOnly)
-	if got := r.get("/x/a"); got != "a" || strings.Contains(r.log.String(), "left out") {
+	if got := r.get("/x/a"); got != "a" || strings.Contains(r.log.String(), "ignoring invalid object") {
 		t.Errorf("got %q at the start", got)
 	}
 }
@@ -106,7 +106,7 @@ func TestDockerStartsLater(t *testing.T) {
 	docker.stop()
 	docker.set(a.addr + " rule=PathPrefix(`/a`)")
 	r := launch(t, docker.config()+httpConfig("", "", file.addr))
-	r.eventually(func() bool { return slices.Contains(r.NotReady(), "provider docker: waiting for its first answer") }, "weir waits for Docker")
+	r.eventually(func() bool { return slices.Contains(r.NotReady(), "provider docker: waiting for its first result") }, "weir waits for Docker")
 	if got := r.get("/a"); got != "file" || r.sourceStatus("docker")[0].Outcome != "failed" {
 		t.Errorf("got %q without Docker, shown as %+v", got, r.sourceStatus("docker"))
 	}

@@ -70,7 +70,7 @@ func TestRestartWhileAProviderIsAway(t *testing.T) {
 
 	// Other settings could mean other containers.
 	r, stop = launchWithState(t, strings.Replace(text, "endpoint:", "exposedByDefault: false, endpoint:", 1), dir)
-	r.eventually(func() bool { return slices.Contains(r.NotReady(), "provider docker: waiting for its first answer") }, "weir waits for Docker")
+	r.eventually(func() bool { return slices.Contains(r.NotReady(), "provider docker: waiting for its first result") }, "weir waits for Docker")
 	if got := r.get("/a"); got != "file" {
 		t.Errorf("got %q with other settings", got)
 	}

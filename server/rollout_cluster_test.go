@@ -81,7 +81,7 @@ func TestWrongPortReachesOneNodeOnly(t *testing.T) {
 		stops = append(stops, httpLoad("http://"+r.addr("web")+"/"))
 	}
 	_, err := c.nodes[0].apply(httpConfig("", "", closed), 60)
-	if err == nil || !strings.Contains(err.Error(), "taken back") {
+	if err == nil || !strings.Contains(err.Error(), "rolled back") {
 		t.Errorf("apply: %v", err)
 	}
 	for i, stop := range stops {
@@ -121,7 +121,7 @@ func TestTrialRunsWhereTheClientsAre(t *testing.T) {
 	c.partnersKnown()
 	defer httpLoad("http://" + c.nodes[2].addr("web") + "/")()
 	c.nodes[2].eventually(func() bool { return c.nodes[2].status.Arrivals()["web"] > 0 }, "the clients have arrived")
-	if _, err := c.nodes[0].apply(httpConfig("", "", closed), 60); err == nil || !strings.Contains(err.Error(), "lb-2: taken back") {
+	if _, err := c.nodes[0].apply(httpConfig("", "", closed), 60); err == nil || !strings.Contains(err.Error(), "lb-2: rolled back") {
 		t.Errorf("apply: %v", err)
 	}
 	if got := c.nodes[0].State().Generation; got != 1 {
@@ -255,7 +255,7 @@ func TestFilesAreTriedByOneNode(t *testing.T) {
 	errs := change(closed, "1m")
 	first := slices.IndexFunc(errs, func(err error) bool { return err != nil && !strings.Contains(err.Error(), "has tried these files") })
 	for i, err := range errs {
-		if err == nil || !strings.Contains(err.Error(), "taken back") || i != first && !strings.Contains(err.Error(), fmt.Sprintf("node lb-%d has tried these files", first)) {
+		if err == nil || !strings.Contains(err.Error(), "rolled back") || i != first && !strings.Contains(err.Error(), fmt.Sprintf("node lb-%d has tried these files", first)) {
 			t.Errorf("reload at node %d: %v", i, err)
 		}
 		if c.nodes[i].State().Reloads.Last.OK {

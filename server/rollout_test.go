@@ -175,7 +175,7 @@ func TestApplyTakesBackWhatFails(t *testing.T) {
 	stop := httpLoad(web)
 	// The trial is longer than the test may take, so the errors must end it.
 	_, err := r.apply(httpConfig("", "", closed), (24 * time.Hour).Seconds())
-	if err == nil || !strings.Contains(err.Error(), "taken back") {
+	if err == nil || !strings.Contains(err.Error(), "rolled back") {
 		t.Errorf("apply with a closed port: %v", err)
 	}
 	r.eventually(func() bool {

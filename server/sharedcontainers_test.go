@@ -283,7 +283,7 @@ func TestFaultyNode(t *testing.T) {
 		}
 	}
 	c.nodes[1].eventually(func() bool {
-		return strings.Contains(c.nodes[1].log.String(), "cannot read which containers a node has")
+		return strings.Contains(c.nodes[1].log.String(), "cannot read a node's containers")
 	}, "it is logged")
 	if got := c.nodes[1].get("/a"); got != "a" {
 		t.Errorf("after nonsense: %q", got)

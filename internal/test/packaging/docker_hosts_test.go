@@ -73,13 +73,13 @@ cluster: { name: test, node: lb-%d, bind: "10.99.0.%d:7946", join: ["10.99.0.1",
 		out, _ := hosts[1].TryRun(weir, "sources", "--admin", "127.0.0.1:9080")
 		return out
 	}
-	weirtest.Eventually(t, soon, func() bool { return strings.Contains(sources(), "told nothing") }, "the death is noticed")
+	weirtest.Eventually(t, soon, func() bool { return strings.Contains(sources(), "has been silent") }, "the death is noticed")
 	if got := page(1, "site0"); got != "hello from host 0" {
 		t.Errorf("without weir at its host, the container answers %q", got)
 	}
 	run(0)
 	weirtest.Eventually(t, soon, func() bool {
-		return !strings.Contains(sources(), "told nothing") && page(0, "site1") == "hello from host 1"
+		return !strings.Contains(sources(), "has been silent") && page(0, "site1") == "hello from host 1"
 	}, "all is well again")
 
 	hosts[0].Run("docker", "kill", "site0")

@@ -20,37 +20,37 @@ import (
 )
 
 const (
-	// maxRecords and maxRecordBytes bound the history. The configuration in force is always kept.
+	// maxRecords and maxRecordBytes limit the history. The active configuration is always kept.
 	maxRecords     = 20
 	maxRecordBytes = 32 << 20
-	// MaxHistoryJSON bounds the file when it is read: texts are in base64, which needs a third more.
-	MaxHistoryJSON = 2 * maxRecordBytes
-	// historyFormat is the version of the file. Others are not read.
+	// MaxJSON limits the decoded size of the history or of a snapshot. It allows for base64, which adds a third.
+	MaxJSON = 2 * maxRecordBytes
+	// historyFormat is the only version of the file that is read.
 	historyFormat = 1
 )
 
-// History is the last configurations that were in force. Its methods are safe for concurrent use.
+// History holds the most recent active configurations. Its methods are safe for concurrent use.
 type History struct {
-	file string // empty = only in memory
-	log  *slog.Logger
-	lost error // why the file could not be read at the start; nil = it could
+	file    string // empty if the history is kept only in memory
+	log     *slog.Logger
+	readErr error      // why the file could not be read at the start
+	writing sync.Mutex // held while the file is written
 
-	mu      sync.Mutex
-	state   historyState
-	files   *config.Config // as last loaded from this node's files
-	sum     uint64         // ClusterSum of files
-	pending sync.Mutex     // held while the file is written
+	mu    sync.Mutex
+	state historyState
+	files *config.Config // as last loaded from this node's files
+	sum   uint64         // the ClusterSum of files
 }
 
 // historyState is the content of the file.
 type historyState struct {
 	Format  int           `json:"format"`
-	Records []Record      `json:"records"` // oldest first; the last one is in force
+	Records []Record      `json:"records"` // oldest first; the last record is the active configuration
 	Ignored *IgnoredFiles `json:"ignored,omitempty"`
 
-	// Earlier releases ignore these fields, and do not write them.
+	// Earlier releases neither read nor write these fields.
 	Revision Revision `json:"revision,omitzero"` // of the last record
-	Guessed  bool     `json:"guessed,omitempty"` // see ownRevision
+	Guessed  bool     `json:"guessed,omitempty"` // see LocalRevision
 }
 
 // activeRevision returns Revision, or derives it if an earlier release has written the file.
@@ -61,30 +61,38 @@ func (s *historyState) activeRevision() Revision {
 	return s.Revision
 }
 
-// Record is a configuration that was put in force.
+// last returns the record of the active configuration, which is zero if there is none.
+func (s *historyState) last() (r Record) {
+	if n := len(s.Records); n > 0 {
+		r = s.Records[n-1]
+	}
+	return r
+}
+
+// Record is a configuration that is or was active.
 type Record struct {
 	admin.ConfigRecord
 	Snapshot Snapshot `json:"snapshot"`
 }
 
-// IgnoredFiles says that this node's files are not in force, because an operator has put another configuration in their place. That
-// holds until the files change, even if weir starts again.
+// IgnoredFiles records that an operator has overridden this node's files with another configuration. The override lasts
+// until the files change, even across restarts.
 type IgnoredFiles struct {
-	Sum   string             `json:"sum"` // textSum
+	Sum   string             `json:"sum"` // the textSum of the files
 	Since admin.ConfigRecord `json:"since"`
 }
 
-// String explains it to the operator.
+// String explains the override to an operator.
 func (i *IgnoredFiles) String() string {
 	by := ""
 	if i.Since.By != "" {
 		by = " by " + i.Since.By
 	}
-	return fmt.Sprintf("the configuration files are not in force since the %s%s at %s; that ends when they change, or with weir reload --yes",
-		i.Since.Origin, by, i.Since.At.Format(time.RFC3339))
+	return fmt.Sprintf("the configuration files have been ignored since the %s%s at %s; "+
+		"to use them again, change them or run weir reload --yes", i.Since.Origin, by, i.Since.At.Format(time.RFC3339))
 }
 
-// File returns where the history is kept: in $STATE_DIRECTORY, which systemd sets, else nowhere.
+// File returns the path of the history in $STATE_DIRECTORY, which systemd sets, or "" if the variable is not set.
 func File(env func(string) string) string {
 	dir, _, _ := strings.Cut(env("STATE_DIRECTORY"), ":")
 	if dir == "" {
@@ -93,21 +101,22 @@ func File(env func(string) string) string {
 	return filepath.Join(dir, "config-history.json.gz")
 }
 
-// Open reads the history. An unusable file, such as one of a later version, is renamed, unless it may hold the active configuration.
+// Open reads the history. It renames an unusable file, such as one that a later release has written, unless the file
+// may hold an override. With an empty file name, the history is kept only in memory.
 func Open(file string, log *slog.Logger) *History {
 	h := &History{file: file, log: log}
 	if file == "" {
 		return h
 	}
 	var s historyState
-	one, err := os.ReadFile(file)
+	data, err := os.ReadFile(file)
 	if err == nil {
-		err = packed.Unmarshal(one, MaxHistoryJSON, &s)
+		err = packed.Unmarshal(data, MaxJSON, &s)
 	}
 	if err == nil && s.Format != historyFormat {
 		err = fmt.Errorf("its format is %d, not %d", s.Format, historyFormat)
 	}
-	if h.lost = err; err == nil {
+	if h.readErr = err; err == nil {
 		h.state = s
 	} else if _, err := os.Stat(h.markerFile()); err != nil {
 		h.setAside()
@@ -117,16 +126,97 @@ func Open(file string, log *slog.Logger) *History {
 
 // setAside renames the file that could not be read.
 func (h *History) setAside() {
-	if !errors.Is(h.lost, fs.ErrNotExist) {
-		aside, renameErr := statefile.SetAside(h.file, time.Now())
-		h.log.Error("cannot read the history of configurations; beginning a new one", "file", h.file, "renamed", aside, "error", errors.Join(h.lost, renameErr))
+	if !errors.Is(h.readErr, fs.ErrNotExist) {
+		aside, err := statefile.SetAside(h.file, time.Now())
+		h.log.Error("cannot read the history of configurations; starting a new one",
+			"file", h.file, "renamed", aside, "error", errors.Join(h.readErr, err))
 	}
-	h.lost = nil
+	h.readErr = nil
 }
 
-// setFiles notes what this node's files hold.
+// read returns a copy of the state and this node's files. The records are never modified in place.
+func (h *History) read() (*historyState, *config.Config) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	s := h.state
+	return &s, h.files
+}
+
+// Revision returns how recent the active configuration is.
+func (h *History) Revision() LocalRevision {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	empty := h.files != nil && servesNothing(h.files)
+	return LocalRevision{RevisionRecord{h.state.activeRevision(), h.sum}, h.state.Guessed, empty}
+}
+
+// Active returns the last record and its revision. Both are zero if the history is empty.
+func (h *History) Active() (Record, Revision) {
+	s, _ := h.read()
+	return s.last(), s.activeRevision()
+}
+
+// LocalFiles returns the configuration that was last loaded from this node's files, or nil during the start.
+func (h *History) LocalFiles() *config.Config {
+	_, files := h.read()
+	return files
+}
+
+// OverrideOf returns the configuration with which an operator has overridden these files, or nil if there is none.
+func (h *History) OverrideOf(files *config.Config) (*IgnoredFiles, Snapshot) {
+	if s, _ := h.read(); s.Ignored != nil && len(s.Records) > 0 && s.Ignored.Sum == textSum(files.Texts()) {
+		return s.Ignored, s.last().Snapshot
+	}
+	return nil, Snapshot{}
+}
+
+// IgnoredReason explains why the files are ignored. It returns "" if they are active.
+func (h *History) IgnoredReason() string {
+	if s, _ := h.read(); s.Ignored != nil {
+		return s.Ignored.String()
+	}
+	return ""
+}
+
+// Entry describes a configuration that has become active permanently.
+type Entry struct {
+	Record   admin.ConfigRecord
+	Snapshot Snapshot
+	Files    *config.Config // as loaded from this node's files; nil if the configuration came from elsewhere
+	Ignored  *IgnoredFiles  // set if the files were loaded, but an operator has overridden them
+	Revision *Revision      // set if the configuration was rolled out to all nodes
+}
+
+// Record adds an entry, which Save then writes to disk. peers has the revisions of the other nodes.
+func (h *History) Record(e Entry, peers map[string]RevisionRecord) {
+	if e.Files != nil {
+		h.setFiles(e.Files)
+	}
+	if e.Ignored != nil { // the history already has the record
+		h.log.Warn("configuration files are ignored", "why", e.Ignored.String())
+		return
+	}
+	switch last, revision := h.Active(); {
+	case e.Revision != nil:
+		h.setRevision(*e.Revision, false)
+	case last.Hash == e.Record.Hash:
+	case e.Record.Origin == "start":
+		h.setRevision(Revision{Time: modifiedAt(e.Snapshot.Texts)}, last.Hash == "")
+	case e.Files != nil:
+		h.setRevision(Revision{Time: nextRevisionTime(revision, peers, time.Now())}, false)
+	}
+	local := h.LocalFiles()
+	h.add(e.Record, e.Snapshot, e.Files == nil && local != nil && Hash(local) != e.Record.Hash)
+	if reason := h.IgnoredReason(); reason != "" {
+		h.log.Warn("configuration files are ignored", "why", reason)
+		if h.file == "" {
+			h.log.Warn("a restart will return to the configuration files", "why", ErrNoStateDirectory.Error())
+		}
+	}
+}
+
 func (h *History) setFiles(cfg *config.Config) {
-	sum := uint64(0)
+	var sum uint64
 	if cfg.Cluster != nil {
 		sum = ClusterSum(cfg)
 	}
@@ -135,91 +225,36 @@ func (h *History) setFiles(cfg *config.Config) {
 	h.files, h.sum = cfg, sum
 }
 
-// Revision returns how recent the active configuration is.
-func (h *History) Revision() OwnRevision {
+func (h *History) setRevision(r Revision, guessed bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return OwnRevision{RevisionRecord{h.state.activeRevision(), h.sum}, h.state.Guessed, h.files != nil && servesNothing(h.files)}
+	h.state.Revision, h.state.Guessed = r, guessed
 }
 
-func (h *History) setRevision(at Revision, guessed bool) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	h.state.Revision, h.state.Guessed = at, guessed
-}
-
-// Active returns the last record and its revision. Both are zero before the start is complete.
-func (h *History) Active() (last Record, at Revision) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	if n := len(h.state.Records); n > 0 {
-		last = h.state.Records[n-1]
-	}
-	return last, h.state.activeRevision()
-}
-
-// OwnFiles returns what this node's files held when they were last loaded.
-func (h *History) OwnFiles() *config.Config {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	return h.files
-}
-
-// InPlaceOf returns the configuration that an operator has put in the place of these files, or nil if the files count.
-func (h *History) InPlaceOf(files *config.Config) (*IgnoredFiles, Snapshot) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	if i := h.state.Ignored; i != nil && len(h.state.Records) > 0 && i.Sum == textSum(files.Texts()) {
-		return i, h.state.Records[len(h.state.Records)-1].Snapshot
-	}
-	return nil, Snapshot{}
-}
-
-// ignored returns why the files are not in force, or nil if they are.
-func (h *History) ignored() *IgnoredFiles {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	return h.state.Ignored
-}
-
-// IgnoredText is ignored as text, empty if the files are in force.
-func (h *History) IgnoredText() string {
-	if i := h.ignored(); i != nil {
-		return i.String()
-	}
-	return ""
-}
-
-// add records a configuration that is now in force. ignores says that it is not that of the files.
-func (h *History) add(r admin.ConfigRecord, n Snapshot, ignores bool) {
+// add appends a record unless it repeats the last one, and drops the oldest records that exceed the limits.
+func (h *History) add(r admin.ConfigRecord, snapshot Snapshot, overridesFiles bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	s := &h.state
-	last := admin.ConfigRecord{}
-	if len(s.Records) > 0 {
-		last = s.Records[len(s.Records)-1].ConfigRecord
+	if r.Number = s.last().Number; s.last().Hash != r.Hash {
+		r.Number++
+		s.Records = append(slices.Clip(s.Records), Record{r, snapshot})
 	}
-	if last.Hash != r.Hash {
-		r.Number = last.Number + 1
-		s.Records = append(slices.Clip(s.Records), Record{r, n})
-	} else {
-		r.Number = last.Number
-	}
-	s.Ignored = nil
-	if ignores && h.files != nil {
+	if s.Ignored = nil; overridesFiles {
 		s.Ignored = &IgnoredFiles{textSum(h.files.Texts()), r}
 	}
-	total := 0
+	size := 0
 	for i, old := range slices.Backward(s.Records) {
-		if total += old.Snapshot.size(); i < len(s.Records)-1 && (len(s.Records)-i > maxRecords || total > maxRecordBytes) {
+		size += old.Snapshot.size()
+		if count := len(s.Records) - i; count > 1 && (count > maxRecords || size > maxRecordBytes) {
 			s.Records = slices.Clone(s.Records[i+1:])
 			break
 		}
 	}
 }
 
-// MarkBad marks the configuration in force as one that an operator has taken back, so that a rollback does not choose it.
-func (h *History) MarkBad() {
+// MarkRolledBack marks the active configuration as rolled back, so that a later rollback does not choose it.
+func (h *History) MarkRolledBack() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if n := len(h.state.Records); n > 0 {
@@ -230,24 +265,21 @@ func (h *History) MarkBad() {
 
 // List returns the records, the newest first.
 func (h *History) List() []admin.ConfigRecord {
-	h.mu.Lock()
-	defer h.mu.Unlock()
+	s, _ := h.read()
 	list := []admin.ConfigRecord{}
-	for i, r := range slices.Backward(h.state.Records) {
-		r.InForce = i == len(h.state.Records)-1
+	for i, r := range slices.Backward(s.Records) {
+		r.InForce = i == len(s.Records)-1
 		list = append(list, r.ConfigRecord)
 	}
 	return list
 }
 
-// Find returns the record of a number, or for 0 the last one before that in force that was not taken back and differs from it.
+// Find returns the record with a number. Zero means the newest record that differs from the active configuration and
+// was not rolled back.
 func (h *History) Find(number int) (Record, error) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	all := h.state.Records
-	for i, r := range slices.Backward(all) {
-		earlier := i < len(all)-1 && !r.TakenBack && r.Hash != all[len(all)-1].Hash
-		if number == r.Number || number == 0 && earlier {
+	s, _ := h.read()
+	for _, r := range slices.Backward(s.Records) {
+		if number == r.Number || number == 0 && !r.TakenBack && r.Hash != s.last().Hash {
 			return r, nil
 		}
 	}
@@ -263,74 +295,21 @@ func (h *History) Save() {
 		return
 	}
 	if err := h.write(); err != nil {
-		h.log.Error("cannot save the history of configurations; a restart loses it", "file", h.file, "error", err)
+		h.log.Error("cannot save the history of configurations; a restart would lose it", "file", h.file, "error", err)
 	}
 }
 
-// write writes the file, which only weir's user can read, because configurations hold secrets.
+// write writes the file and the marker. Only weir's user can read the file, because configurations hold secrets.
 func (h *History) write() error {
-	h.pending.Lock()
-	defer h.pending.Unlock()
-	h.mu.Lock()
-	s := h.state
-	h.mu.Unlock()
+	h.writing.Lock()
+	defer h.writing.Unlock()
+	s, _ := h.read()
 	s.Format = historyFormat
 	if err := packed.WriteFile(h.file, s); err != nil {
 		return err
 	}
-	return h.saveMarker(s.Ignored)
-}
-
-// Entry describes a configuration that has become active for good.
-type Entry struct {
-	Record   admin.ConfigRecord
-	Snapshot Snapshot
-	Files    *config.Config // as loaded from this node's files; nil if the configuration came from elsewhere
-	Ignored  *IgnoredFiles  // set if the files were loaded, but an operator has overridden them
-	Revision *Revision      // set if the configuration was rolled out to all nodes
-}
-
-// Record adds an entry; Save then writes it to disk. peers has the revisions of the other nodes.
-func (h *History) Record(a Entry, peers map[string]RevisionRecord) {
-	if a.Files != nil {
-		h.setFiles(a.Files)
-	}
-	if a.Ignored != nil { // the record is there already
-		h.log.Warn("configuration files are ignored", "why", a.Ignored.String())
-		return
-	}
-	switch last, _ := h.Active(); {
-	case a.Revision != nil:
-		h.setRevision(*a.Revision, false)
-	case last.Hash == a.Record.Hash:
-	case a.Record.Origin == "start":
-		h.setRevision(Revision{Time: modifiedAt(a.Snapshot.Texts)}, last.Hash == "")
-	case a.Files != nil:
-		h.setRevision(Revision{Time: nextRevisionTime(h.Revision().Revision, peers, time.Now())}, false)
-	}
-	own := h.OwnFiles()
-	h.add(a.Record, a.Snapshot, a.Files == nil && own != nil && Hash(own) != a.Record.Hash)
-	if i := h.ignored(); i != nil {
-		h.log.Warn("configuration files are ignored", "why", i.String())
-		if h.file == "" {
-			h.log.Warn("a restart will return to the configuration files", "why", ErrNoStateDirectory.Error())
-		}
-	}
-}
-
-// weir apply and weir rollback override the configuration files. A restart must not lose that silently, because the files may restrict less. The
-// history records the override. A marker next to it has the checksum of the overridden files, so that weir notices if the history is lost.
-
-var ErrNoStateDirectory = errors.New("weir has no state directory: set STATE_DIRECTORY")
-
-func (h *History) markerFile() string {
-	return filepath.Join(filepath.Dir(h.file), "config-override")
-}
-
-// saveMarker writes or removes the marker.
-func (h *History) saveMarker(ignored *IgnoredFiles) error {
-	if ignored != nil {
-		return statefile.Write(h.markerFile(), []byte(ignored.Sum))
+	if s.Ignored != nil {
+		return statefile.Write(h.markerFile(), []byte(s.Ignored.Sum))
 	}
 	if err := os.Remove(h.markerFile()); !errors.Is(err, fs.ErrNotExist) {
 		return err
@@ -338,23 +317,31 @@ func (h *History) saveMarker(ignored *IgnoredFiles) error {
 	return nil
 }
 
-// CheckLostOverride returns an error if these files were overridden, and the history no longer says by what.
+// markerFile exists while weir apply or weir rollback overrides the configuration files, and holds their checksum. With
+// it, weir notices a lost history. A restart must not silently return to the files, because they may restrict less.
+func (h *History) markerFile() string { return filepath.Join(filepath.Dir(h.file), "config-override") }
+
+// ErrNoStateDirectory is the reason why an override cannot be saved if the history is kept only in memory.
+var ErrNoStateDirectory = errors.New("weir has no state directory: set STATE_DIRECTORY")
+
+// CheckLostOverride returns an error if these files were overridden, but the history cannot be read.
 func (h *History) CheckLostOverride(files *config.Config) error {
-	if h.lost == nil {
+	if h.readErr == nil {
 		return nil
 	}
 	if sum, err := os.ReadFile(h.markerFile()); err == nil && string(sum) == textSum(files.Texts()) {
-		return fmt.Errorf("weir apply or weir rollback has overridden the configuration files, but %s cannot be read: %w; restore that file, or delete %s to start with the configuration files",
-			h.file, h.lost, h.markerFile())
+		return fmt.Errorf("weir apply or weir rollback has overridden the configuration files, "+
+			"but %s cannot be read: %w; restore that file, or delete %s to start with the configuration files",
+			h.file, h.readErr, h.markerFile())
 	}
 	h.setAside()
 	return nil
 }
 
-// CheckOverrideSaved returns an error if the files are overridden, and a new process would start with them nevertheless.
+// CheckOverrideSaved saves an override of the files. It returns an error if a new process would not find the override.
 func (h *History) CheckOverrideSaved() error {
-	switch {
-	case h.ignored() == nil:
+	switch s, _ := h.read(); {
+	case s.Ignored == nil:
 		return nil
 	case h.file == "":
 		return ErrNoStateDirectory
@@ -362,24 +349,24 @@ func (h *History) CheckOverrideSaved() error {
 	return h.write()
 }
 
-// UnsavedOverride returns an error if the active configuration could not be saved. Without a state directory, the log has a warning.
-func (h *History) UnsavedOverride() error {
+// SaveOverride is like CheckOverrideSaved, but accepts a missing state directory, about which Record has warned.
+func (h *History) SaveOverride() error {
 	if err := h.CheckOverrideSaved(); err != nil && h.file != "" {
-		return fmt.Errorf("the configuration is active, but a restart would return to the files, because it cannot be saved: %w", err)
+		return fmt.Errorf("the configuration is active, but a restart would return to the files, "+
+			"because it cannot be saved: %w", err)
 	}
 	return nil
 }
 
-// PreviousContent implements config.Loader.Previous.
+// PreviousContent implements config.Loader.Previous. It returns the content of a file when it was last loaded.
 func (h *History) PreviousContent(file string) []byte {
-	h.mu.Lock()
-	defer h.mu.Unlock()
+	s, files := h.read()
 	var texts []config.Text
-	if h.files != nil {
-		texts = h.files.Texts()
+	if files != nil {
+		texts = files.Texts()
 	} else { // before the first load
-		for _, r := range h.state.Records {
-			if i := h.state.Ignored; i == nil || i.Sum == textSum(r.Snapshot.Texts) {
+		for _, r := range s.Records {
+			if s.Ignored == nil || s.Ignored.Sum == textSum(r.Snapshot.Texts) {
 				texts = r.Snapshot.Texts
 			}
 		}

@@ -52,7 +52,7 @@ func TestReleasedHistory(t *testing.T) {
 	}, h.state)
 
 	// The rollback must survive the upgrade: weir.yaml has three servers, the active configuration two.
-	ignored, active := h.InPlaceOf(files)
+	ignored, active := h.OverrideOf(files)
 	if ignored == nil {
 		t.Fatal("weir.yaml replaces the rollback, although the file has not changed")
 	}

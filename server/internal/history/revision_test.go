@@ -15,18 +15,18 @@ func TestWhichNodeIsBehind(t *testing.T) {
 	own := func(at int64, files uint64) RevisionRecord { return RevisionRecord{Revision{Time: at}, files} }
 	for _, tt := range []struct {
 		name   string
-		own    OwnRevision
+		own    LocalRevision
 		peer   RevisionRecord
 		behind bool
 	}{
-		{"missed the rollout", OwnRevision{RevisionRecord: own(50, oldFiles)}, rolledOut, true},
-		{"has the rollout", OwnRevision{RevisionRecord: rolledOut}, rolledOut, false},
-		{"returned to its files afterwards", OwnRevision{RevisionRecord: own(150, oldFiles)}, rolledOut, false},
-		{"the peer's files have changed", OwnRevision{RevisionRecord: own(50, oldFiles)}, own(100, newFiles), false},
-		{"reinstalled with the old files", OwnRevision{RevisionRecord: own(150, oldFiles), guessed: true}, rolledOut, true},
-		{"new, with other files from before", OwnRevision{RevisionRecord: own(50, newFiles), guessed: true}, rolledOut, true},
-		{"new, without routers", OwnRevision{RevisionRecord: own(150, newFiles), guessed: true, empty: true}, rolledOut, true},
-		{"replaced, with newer files", OwnRevision{RevisionRecord: own(150, newFiles), guessed: true}, rolledOut, false},
+		{"missed the rollout", LocalRevision{RevisionRecord: own(50, oldFiles)}, rolledOut, true},
+		{"has the rollout", LocalRevision{RevisionRecord: rolledOut}, rolledOut, false},
+		{"returned to its files afterwards", LocalRevision{RevisionRecord: own(150, oldFiles)}, rolledOut, false},
+		{"the peer's files have changed", LocalRevision{RevisionRecord: own(50, oldFiles)}, own(100, newFiles), false},
+		{"reinstalled with the old files", LocalRevision{RevisionRecord: own(150, oldFiles), guessed: true}, rolledOut, true},
+		{"new, with other files from before", LocalRevision{RevisionRecord: own(50, newFiles), guessed: true}, rolledOut, true},
+		{"new, without routers", LocalRevision{RevisionRecord: own(150, newFiles), guessed: true, empty: true}, rolledOut, true},
+		{"replaced, with newer files", LocalRevision{RevisionRecord: own(150, newFiles), guessed: true}, rolledOut, false},
 	} {
 		if got := tt.own.IsBehind(tt.peer); got != tt.behind {
 			t.Errorf("%s: behind is %v", tt.name, got)

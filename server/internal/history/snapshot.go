@@ -10,51 +10,51 @@ import (
 	"github.com/weirlb/weir/config"
 )
 
-// Snapshot is a configuration that can be put in force without its files: on a later day, or on another node. It holds secrets.
+// Snapshot is a configuration that can be activated without its files, later or on another node. It holds secrets.
 type Snapshot struct {
 	Texts     []config.Text     `json:"texts"`
-	Addresses map[string]string `json:"addresses,omitempty"` // of entrypoints, where they are not those of the texts
+	Addresses map[string]string `json:"addresses,omitempty"` // by entrypoint; they replace the addresses in Texts
 }
 
-// size returns how much memory the snapshot takes.
-func (n Snapshot) size() (bytes int) {
-	for _, t := range n.Texts {
+func (s Snapshot) size() (bytes int) {
+	for _, t := range s.Texts {
 		bytes += len(t.Data)
 	}
 	return bytes
 }
 
-// Config loads the snapshot. The sections that belong to a node and not to its cluster are those of own, the configuration of this
-// node's files.
-func (n Snapshot) Config(own *config.Config) (*config.Config, error) {
-	loaded, err := config.LoadTexts(n.Texts)
+// Config loads the snapshot. It takes the node-specific sections from own, the configuration in this node's files.
+func (s Snapshot) Config(own *config.Config) (*config.Config, error) {
+	loaded, err := config.LoadTexts(s.Texts)
 	if err != nil {
 		return nil, err
 	}
 	c := *loaded
-	c.Log, c.AccessLog, c.Metrics, c.Admin, c.Engine, c.Cluster = own.Log, own.AccessLog, own.Metrics, own.Admin, own.Engine, own.Cluster
+	c.Log, c.AccessLog, c.Metrics = own.Log, own.AccessLog, own.Metrics
+	c.Admin, c.Engine, c.Cluster = own.Admin, own.Engine, own.Cluster
 	if own.Cluster != nil {
 		keepIdentity(&c, loaded, own)
 	}
 	c.EntryPoints = make(map[string]*config.EntryPoint, len(loaded.EntryPoints))
 	for name, e := range loaded.EntryPoints {
-		here := *e
-		if address, ok := n.Addresses[name]; ok {
-			here.Address = address
+		local := *e
+		if address, ok := s.Addresses[name]; ok {
+			local.Address = address
 		}
-		c.EntryPoints[name] = &here
+		c.EntryPoints[name] = &local
 	}
 	return &c, nil
 }
 
-// keepIdentity mixes the sections that describe both a node and its cluster. A configuration without virtual IPs or without the section bgp
-// leaves those of the node as they are.
+// keepIdentity merges the sections that describe both a node and its cluster. A configuration without virtual IPs or
+// without a bgp section leaves the node's own settings unchanged.
 func keepIdentity(c, loaded, own *config.Config) {
 	if loaded.Cluster != nil && len(loaded.Cluster.Addresses) > 0 {
 		cluster := *own.Cluster
 		cluster.Addresses = slices.Clone(loaded.Cluster.Addresses)
 		for i, a := range cluster.Addresses {
-			if j := slices.IndexFunc(own.Cluster.Addresses, func(b config.ClusterAddress) bool { return b.Address == a.Address }); j >= 0 {
+			same := func(b config.ClusterAddress) bool { return b.Address == a.Address }
+			if j := slices.IndexFunc(own.Cluster.Addresses, same); j >= 0 {
 				cluster.Addresses[i].Interface = own.Cluster.Addresses[j].Interface
 			}
 		}
@@ -65,14 +65,15 @@ func keepIdentity(c, loaded, own *config.Config) {
 		bgp.Addresses, bgp.Communities = loaded.BGP.Addresses, loaded.BGP.Communities
 		c.BGP = &bgp
 	}
-	if p, here := loaded.Providers, own.Providers; p != nil && p.Docker != nil && here != nil && here.Docker != nil {
-		providers, docker, d := *p, *p.Docker, here.Docker
-		docker.Endpoint, docker.Username, docker.Password, docker.TLS, docker.Share = d.Endpoint, d.Username, d.Password, d.TLS, d.Share
+	if p, local := loaded.Providers, own.Providers; p != nil && p.Docker != nil && local != nil && local.Docker != nil {
+		providers, docker, d := *p, *p.Docker, local.Docker
+		docker.Endpoint, docker.TLS, docker.Share = d.Endpoint, d.TLS, d.Share
+		docker.Username, docker.Password = d.Username, d.Password
 		providers.Docker, c.Providers = &docker, &providers
 	}
 }
 
-// textSum returns the checksum of the files of a configuration, as written.
+// textSum returns the checksum of a configuration's files, byte for byte.
 func textSum(texts []config.Text) string {
 	h := sha256.New()
 	for _, t := range texts {
@@ -82,8 +83,8 @@ func textSum(texts []config.Text) string {
 	return hex.EncodeToString(h.Sum(nil))
 }
 
-// ClusterSum is the checksum of the settings that should be equal on all nodes. Addresses, logs and the sections cluster,
-// admin and engine may differ, and so may the address of Docker, and the identity and peers of BGP.
+// ClusterSum returns the checksum of the settings that should be equal on all nodes. It omits addresses, logs, the
+// cluster, admin and engine sections, the connection to Docker, and the identity and peers of BGP.
 func ClusterSum(cfg *config.Config) uint64 {
 	shared := *cfg
 	shared.Cluster, shared.Admin, shared.Engine = nil, config.Admin{}, config.Engine{}
@@ -93,11 +94,11 @@ func ClusterSum(cfg *config.Config) uint64 {
 	}
 	shared.EntryPoints = make(map[string]*config.EntryPoint, len(cfg.EntryPoints))
 	for name, e := range cfg.EntryPoints {
-		here := *e
-		here.Address = ""
-		shared.EntryPoints[name] = &here
+		local := *e
+		local.Address = ""
+		shared.EntryPoints[name] = &local
 	}
-	if p := cfg.Providers; p != nil && p.Docker != nil { // each node reads its own one
+	if p := cfg.Providers; p != nil && p.Docker != nil { // each node reads its own Docker
 		providers, docker := *p, *p.Docker
 		docker.Endpoint, docker.Username, docker.Password, docker.TLS, docker.Share = "", "", "", nil, true
 		providers.Docker, shared.Providers = &docker, &providers

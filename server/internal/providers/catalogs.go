@@ -15,109 +15,113 @@ import (
 	"github.com/weirlb/weir/internal/provider/nomad"
 )
 
-// objectsPlan returns the plan of a provider that finds objects with labels. follow calls its function as providerPlan.watch does.
-func objectsPlan(name, endpoint string, cfg any, labels provider.Options, follow func(context.Context, func([]provider.Object, error))) providerPlan {
+// objectsFunc receives all labeled objects of a provider, such as its containers, or an error.
+type objectsFunc = func([]provider.Object, error)
+
+// labelsPlan returns the plan of a provider that converts labels. follow emits objects until its context ends.
+func labelsPlan(
+	name, endpoint string, cfg any, labels provider.Options, follow func(context.Context, objectsFunc),
+) providerPlan {
 	labels.Provider = name
-	return providerPlan{
-		name: name, endpoint: endpoint, config: cfg,
-		watch: func(ctx context.Context, emit func([]provider.Item, []provider.Refusal, error)) {
-			joiner := provider.Joiner{Options: labels}
-			follow(ctx, func(objects []provider.Object, err error) {
-				items, refused := joiner.Join(objects)
-				emit(items, refused, err)
-			})
-		},
-	}
+	return providerPlan{name: name, endpoint: endpoint, config: cfg, watch: func(ctx context.Context, emit emitFunc) {
+		joiner := provider.Joiner{Options: labels}
+		follow(ctx, func(objects []provider.Object, err error) {
+			items, refused := joiner.Join(objects)
+			emit(items, refused, err)
+		})
+	}}
 }
 
-// compareEvery is how often a provider that follows changes reads everything nevertheless.
-const compareEvery = time.Minute
-
-// byNamespace returns a plan for each namespace; without any, only one. What is found in a namespace has its name after the @.
-func byNamespace(name string, namespaces []string, plan func(name, namespace string) providerPlan) (all []providerPlan) {
+// byNamespace returns a provider called NAME-NAMESPACE for each namespace, or a single provider if there are none.
+func byNamespace(name string, namespaces []string,
+	build func(name, namespace string) providerPlan) (all []providerPlan) {
 	if len(namespaces) == 0 {
-		return []providerPlan{plan(name, "")}
+		return []providerPlan{build(name, "")}
 	}
 	for _, n := range namespaces {
-		all = append(all, plan(name+"-"+n, n))
+		all = append(all, build(name+"-"+n, n))
 	}
 	return all
 }
 
-// tagsOf returns how the tags of services are read.
-func tagsOf(name, prefix, constraints string, exposed bool) provider.Tags {
+// tagOptions returns the options for converting the tags of services.
+func tagOptions(name, prefix, constraints string, exposed bool) provider.Tags {
 	t := provider.Tags{Provider: name, Prefix: prefix, HiddenByDefault: !exposed}
 	if constraints != "" {
-		t.Constraint, _ = provider.ParseTagConstraint(constraints) // config has parsed it
+		t.Constraint, _ = provider.ParseTagConstraint(constraints) // config has validated it
 	}
 	return t
 }
 
-// refreshInterval returns the time between two requests for everything.
+// refreshInterval returns the time between two complete listings. Even a provider that watches for changes makes them.
 func refreshInterval(watch bool, interval config.Duration) time.Duration {
 	if watch {
-		return compareEvery
+		return time.Minute
 	}
 	return time.Duration(interval)
 }
 
-func consulCatalogPlans(p *config.ConsulCatalogProvider) []providerPlan {
-	labels := provider.Options{
-		HiddenByDefault: !p.ExposedByDefault,
-		DefaultRule:     func(o provider.Object) (string, error) { return p.RuleOf(o.Base, o.Name, o.Labels) },
+func consulCatalogPlans(c *config.ConsulCatalogProvider) []providerPlan {
+	if c == nil {
+		return nil
 	}
-	return byNamespace("consulcatalog", p.Namespaces, func(name, namespace string) providerPlan {
-		options := consulOptions(p, namespace)
-		return objectsPlan(name, options.API.Address, p, labels, func(ctx context.Context, emit func([]provider.Object, error)) {
-			consul.Follow(ctx, options, emit)
-		})
+	labels := provider.Options{
+		HiddenByDefault: !c.ExposedByDefault,
+		DefaultRule:     func(o provider.Object) (string, error) { return c.RuleOf(o.Base, o.Name, o.Labels) },
+	}
+	return byNamespace("consulcatalog", c.Namespaces, func(name, namespace string) providerPlan {
+		options := consulOptions(c, namespace)
+		follow := func(ctx context.Context, emit objectsFunc) { consul.Follow(ctx, options, emit) }
+		return labelsPlan(name, options.API.Address, c, labels, follow)
 	})
 }
 
-func consulOptions(p *config.ConsulCatalogProvider, namespace string) consul.Options {
-	e := &p.Endpoint
+func consulOptions(c *config.ConsulCatalogProvider, namespace string) consul.Options {
+	e := &c.Endpoint
 	o := consul.Options{
 		API:   longpoll.Options{Address: e.URL(), TLS: e.TLS.Client, Wait: time.Duration(e.WaitTime)},
-		Token: cmp.Or(e.Token, os.Getenv("CONSUL_HTTP_TOKEN")), Datacenter: e.Datacenter, Namespace: namespace, Cached: p.Cache,
-		Tags:    tagsOf("consulcatalog", p.Prefix, p.Constraints, p.ExposedByDefault),
-		Healthy: p.StrictChecks, Every: refreshInterval(p.Watch, p.RefreshInterval), Watch: p.Watch, ConnectByDefault: p.ConnectByDefault,
+		Token: cmp.Or(e.Token, os.Getenv("CONSUL_HTTP_TOKEN")), Datacenter: e.Datacenter, Namespace: namespace,
+		Tags: tagOptions("consulcatalog", c.Prefix, c.Constraints, c.ExposedByDefault), Healthy: c.StrictChecks,
+		Every: refreshInterval(c.Watch, c.RefreshInterval), Watch: c.Watch,
+		Cached: c.Cache, ConnectByDefault: c.ConnectByDefault,
 	}
 	if e.HTTPAuth != nil {
 		o.API.Username, o.API.Password = e.HTTPAuth.Username, e.HTTPAuth.Password
 	}
 	switch {
-	case p.Stale:
+	case c.Stale:
 		o.Mode = "stale"
-	case p.RequireConsistent:
+	case c.RequireConsistent:
 		o.Mode = "consistent"
 	}
 	return o
 }
 
-func nomadPlans(p *config.NomadProvider) []providerPlan {
-	labels := provider.Options{
-		HiddenByDefault: !p.ExposedByDefault,
-		DefaultRule:     func(o provider.Object) (string, error) { return p.RuleOf(o.Base, o.Name, o.Labels) },
+func nomadPlans(c *config.NomadProvider) []providerPlan {
+	if c == nil {
+		return nil
 	}
-	return byNamespace("nomad", p.Namespaces, func(name, namespace string) providerPlan {
-		options := nomadOptions(p, namespace)
-		return objectsPlan(name, options.API.Address, p, labels, func(ctx context.Context, emit func([]provider.Object, error)) {
-			nomad.Follow(ctx, options, emit)
-		})
+	labels := provider.Options{
+		HiddenByDefault: !c.ExposedByDefault,
+		DefaultRule:     func(o provider.Object) (string, error) { return c.RuleOf(o.Base, o.Name, o.Labels) },
+	}
+	return byNamespace("nomad", c.Namespaces, func(name, namespace string) providerPlan {
+		options := nomadOptions(c, namespace)
+		follow := func(ctx context.Context, emit objectsFunc) { nomad.Follow(ctx, options, emit) }
+		return labelsPlan(name, options.API.Address, c, labels, follow)
 	})
 }
 
-// nomadOptions returns the options. What the configuration does not name comes from the environment variables of Nomad's own programs.
-func nomadOptions(p *config.NomadProvider, namespace string) nomad.Options {
-	e := &p.Endpoint
+// nomadOptions takes the settings that the configuration omits from Nomad's own environment variables.
+func nomadOptions(c *config.NomadProvider, namespace string) nomad.Options {
+	e := &c.Endpoint
+	address := cmp.Or(e.URL(), os.Getenv("NOMAD_ADDR"), "http://127.0.0.1:4646")
 	return nomad.Options{
-		API: longpoll.Options{
-			Address: cmp.Or(e.URL(), os.Getenv("NOMAD_ADDR"), "http://127.0.0.1:4646"), TLS: nomadTLS(e.TLS), Wait: time.Duration(e.WaitTime),
-		},
-		Token:  cmp.Or(e.Token, os.Getenv("NOMAD_TOKEN")),
-		Region: cmp.Or(e.Region, os.Getenv("NOMAD_REGION")), Namespace: cmp.Or(namespace, os.Getenv("NOMAD_NAMESPACE")), Stale: p.Stale,
-		Tags:  tagsOf("nomad", p.Prefix, p.Constraints, p.ExposedByDefault),
-		Every: refreshInterval(p.Watch, p.RefreshInterval), Gap: time.Duration(p.ThrottleDuration), Watch: p.Watch,
+		API:   longpoll.Options{Address: address, TLS: nomadTLS(e.TLS), Wait: time.Duration(e.WaitTime)},
+		Token: cmp.Or(e.Token, os.Getenv("NOMAD_TOKEN")), Region: cmp.Or(e.Region, os.Getenv("NOMAD_REGION")),
+		Namespace: cmp.Or(namespace, os.Getenv("NOMAD_NAMESPACE")), Stale: c.Stale,
+		Tags:  tagOptions("nomad", c.Prefix, c.Constraints, c.ExposedByDefault),
+		Every: refreshInterval(c.Watch, c.RefreshInterval), Gap: time.Duration(c.ThrottleDuration), Watch: c.Watch,
 	}
 }
 
@@ -125,10 +129,10 @@ func nomadTLS(t *config.ProviderTLS) func() (*tls.Config, error) {
 	if t != nil {
 		return t.Client
 	}
-	insecure, _ := strconv.ParseBool(os.Getenv("NOMAD_SKIP_VERIFY"))
 	t = &config.ProviderTLS{
-		CA: os.Getenv("NOMAD_CACERT"), Cert: os.Getenv("NOMAD_CLIENT_CERT"), Key: os.Getenv("NOMAD_CLIENT_KEY"), InsecureSkipVerify: insecure,
+		CA: os.Getenv("NOMAD_CACERT"), Cert: os.Getenv("NOMAD_CLIENT_CERT"), Key: os.Getenv("NOMAD_CLIENT_KEY"),
 	}
+	t.InsecureSkipVerify, _ = strconv.ParseBool(os.Getenv("NOMAD_SKIP_VERIFY"))
 	return func() (*tls.Config, error) {
 		c, err := t.Client()
 		if c != nil {

@@ -189,9 +189,9 @@ traefik.udp.services.dns.loadbalancer.server.port=5353
 func compileProvidedItems(t *testing.T, cfg *config.Config, name string, items []provider.Item, refused []provider.Refusal) (p *plan.Plan, servers []string, leftOut []Rejection) {
 	t.Helper()
 	var all Manager
-	_, answer := all.answered(providerPlan{name: name}, items, refused, nil)
-	compiled, rejected := mustCompile(t, cfg, all.found.Load())
-	all.refused.Store(&rejected)
+	_, answer := all.record(providerPlan{name: name}, items, refused, nil)
+	compiled, rejected := mustCompile(t, cfg, all.latest.Load())
+	all.rejected.Store(&rejected)
 	for key, pool := range plan.PoolsOf(compiled) {
 		for _, s := range pool.Sources {
 			if s.Provided != nil {
@@ -202,7 +202,7 @@ func compileProvidedItems(t *testing.T, cfg *config.Config, name string, items [
 		}
 	}
 	slices.Sort(servers)
-	return compiled, servers, all.leftOut(answer)
+	return compiled, servers, all.rejections(answer)
 }
 
 func TestUsualLabels(t *testing.T) {

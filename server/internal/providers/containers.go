@@ -22,232 +22,219 @@ import (
 	"github.com/weirlb/weir/server/internal/plan"
 )
 
-// Each node of a cluster reads the Docker of its own machine only, and tells the others what runs there:
+// Each node of a cluster reads only its own machine's Docker, and shares the containers with the other nodes:
 //
-//  1. It publishes the checksums of its list, in a record of the cluster.
-//  2. Nodes that lack pieces of the list request them, over connections.
-//  3. Each node joins the containers of all nodes as if one Docker had them.
+//  1. It publishes the checksums of the pieces of its container list in a cluster record.
+//  2. Nodes that lack pieces request them over TCP.
+//  3. Each node combines the containers of all nodes as if one Docker ran them.
 
-// errNotAnswered is the state of a Docker that has neither answered nor failed yet.
-var errNotAnswered = errors.New("no answer yet")
+// errNoResponseYet is the state of a Docker that has neither responded nor failed.
+var errNoResponseYet = errors.New("no response yet")
 
-// sharedContainers is the containers of this node that others use, and those of others that this one uses. It stays when the provider is started
-// anew. Only the goroutine of watch uses the fields after the first ones.
+// sharedContainers exchanges containers with the other nodes. It outlives a restart of the Docker provider.
 type sharedContainers struct {
-	changed  chan struct{}     // capacity 1: the cluster has news; sent by Run's goroutine
-	messages chan cluster.Data // of other nodes; sent by Run's goroutine
+	changed  chan struct{}     // capacity 1: the control goroutine has received a cluster update
+	messages chan cluster.Data // from other nodes, forwarded by the control goroutine
 
-	complete atomic.Bool                         // what the other nodes had when this one started is in use, or late
-	common   atomic.Pointer[map[netip.Addr]bool] // addresses that mean the same on all nodes; nil = none
-	status   atomic.Pointer[[]inventory.Status]  // of the other nodes; nil = unknown
+	synced      atomic.Bool                         // the other nodes' initial lists are in use, or have timed out
+	globalAddrs atomic.Pointer[map[netip.Addr]bool] // addresses that mean the same server on all nodes; may be nil
+	status      atomic.Pointer[[]inventory.Status]  // of the other nodes; nil if unknown
 
+	// Only the provider's goroutine uses the remaining fields.
 	log    *slog.Logger
 	reach  inventory.Reach
 	docker *config.DockerProvider
-	use    func([]provider.Object, error)
 
-	listed []provider.Object // of this node
-	own    []provider.Object // the same as this node uses them
-	told   []provider.Object // those of them that the others reach, as they do
-	remote bool              // they run on another machine, whose Docker each node reads itself
-	err    error             // of the last attempt to list them
-	pieces inventory.Pieces  // of told; nil = nothing is known yet
-	logged map[string]bool   // why containers are not told, by their names
-	warned map[string]string // probable mistakes in labels that are in the log, by what has them
+	listed         []provider.Object // this node's containers, as Docker lists them
+	local          []provider.Object // this node's containers, as this node reaches them
+	shared         []provider.Object // the containers that other nodes can reach, as these nodes reach them
+	pieces         inventory.Pieces  // the encoded shared containers; nil until they are known
+	remoteDocker   bool              // Docker runs on another machine, so every node reads it directly
+	dockerErr      error             // of the last attempt to list the containers
+	loggedUnshared map[string]bool   // by container name
+	warned         map[string]string // probable label mistakes that were logged, by service or container
 
 	nodes     *inventory.Nodes
-	used      uint64       // nodes.Changes() when the containers were last joined
-	node      *node.Member // that published has been given to
+	emitted   uint64       // nodes.Changes() when the containers were last emitted
+	self      *node.Member // the cluster node that has published the record
 	published []byte
-	began     time.Time // when node was first seen
-	checks    containerChecks
-	unsaved   bool // the file is not up to date
+	joinedAt  time.Time // when this process first had a cluster node
+	unsaved   bool      // the state file is out of date
 	savedAt   time.Time
 
-	background sync.WaitGroup // goroutines of watch
+	probing  bool // the containers of unreachable nodes are being probed
+	probedAt time.Time
+	probed   chan map[netip.AddrPort]bool // capacity 1: which addresses accept connections
+
+	background sync.WaitGroup // the goroutines that watch has started
 }
 
 func newSharedContainers() *sharedContainers {
 	return &sharedContainers{
-		changed: make(chan struct{}, 1), messages: make(chan cluster.Data, 64), err: errNotAnswered,
-		logged: make(map[string]bool), warned: make(map[string]string), checks: containerChecks{done: make(chan map[netip.AddrPort]bool, 1)},
+		changed: make(chan struct{}, 1), messages: make(chan cluster.Data, 64), dockerErr: errNoResponseYet,
+		loggedUnshared: make(map[string]bool), warned: make(map[string]string),
+		probed: make(chan map[netip.AddrPort]bool, 1),
 	}
 }
 
-// dockerAnswer is a list of containers, or the error.
-type dockerAnswer struct {
-	objects []provider.Object
-	err     error
-}
-
-// watch calls use with the containers of all nodes, and when they change, until ctx ends.
-func (c *sharedContainers) watch(ctx context.Context, m *Manager, r inventory.Reach, p *config.DockerProvider, use func([]provider.Object, error)) {
-	c.log, c.reach, c.docker, c.use, c.published = m.log, r, p, use, nil
-	file := m.containersFile()
+// watch emits the containers of all nodes whenever they change, until ctx ends.
+func (c *sharedContainers) watch(
+	ctx context.Context, m *Manager, reach inventory.Reach, cfg *config.DockerProvider, emit objectsFunc,
+) {
+	c.log, c.reach, c.docker, c.published = m.log, reach, cfg, nil
+	file := m.statePath(containersFile)
 	if c.nodes == nil {
-		c.nodes = inventory.NewNodes(r.Addr)
+		c.nodes = inventory.NewNodes(reach.Addr)
 		c.restoreRecent(m, file, time.Now())
 	}
-	answers := make(chan dockerAnswer)
+	type listing struct {
+		objects []provider.Object
+		err     error
+	}
+	listings := make(chan listing)
 	defer c.background.Wait()
 	c.background.Go(func() {
-		docker.Watch(ctx, dockerOptions(p), func(objects []provider.Object, err error) {
+		docker.Watch(ctx, dockerOptions(cfg), func(objects []provider.Object, err error) {
 			select {
-			case answers <- dockerAnswer{objects, err}:
+			case listings <- listing{objects, err}:
 			case <-ctx.Done():
 			}
 		})
 	})
-	compare := time.NewTicker(compareInterval)
-	defer compare.Stop()
+	tick := time.NewTicker(syncInterval)
+	defer tick.Stop()
 	for {
-		answered := false
+		listed := false
 		select {
-		case a := <-answers:
-			c.list(a)
-			answered = true
+		case l := <-listings:
+			if listed, c.dockerErr = true, l.err; l.err == nil {
+				c.setLocal(l.objects)
+			}
 		case d := <-c.messages:
 			c.receive(d)
-		case accepted := <-c.checks.done:
-			c.checks.running = false
+		case accepted := <-c.probed:
+			c.probing = false
 			c.nodes.Checked(accepted, time.Now())
 		case <-c.changed:
-		case <-compare.C:
-			c.save(m, file, saveInterval)
+		case <-tick.C:
+			c.save(m, file, minSaveInterval)
 		case <-ctx.Done():
 			c.save(m, file, 0)
 			return
 		}
-		t := m.node.Current()
-		if t != nil { // else weir is starting, or another process is the node now
-			c.compare(ctx, t, time.Now())
+		synced := c.synced.Load()
+		if self := m.node.Current(); self != nil { // nil during the start, or if another process is the node
+			c.sync(ctx, self, time.Now())
+			synced = synced || self.IsSettled() && (c.nodes.Complete() || time.Since(c.joinedAt) >= initialSyncTimeout)
 		}
-		started := c.complete.Load() || t != nil && c.isComplete(t, time.Now()) // at the start, the lists of all nodes are one change
-		if changes := c.nodes.Changes(); answered || started && changes != c.used {
-			c.used, c.unsaved = changes, true
-			c.join()
+		// Waiting for synced makes the initial lists of all nodes a single change.
+		if changes := c.nodes.Changes(); listed || synced && changes != c.emitted {
+			c.emitted, c.unsaved = changes, true
+			c.emitAll(emit)
 		}
-		if started && !c.complete.Swap(true) {
-			m.loop.Wake() // checks readiness
+		if synced && !c.synced.Swap(true) {
+			m.loop.Wake() // the process may be ready now
 		}
 	}
 }
 
-// list takes a new list of this node's containers.
-func (c *sharedContainers) list(a dockerAnswer) {
-	if c.err = a.err; a.err != nil {
-		return
+// setLocal replaces this node's containers, and encodes those that it shares.
+func (c *sharedContainers) setLocal(objects []provider.Object) {
+	options, exists := dockerLabels(c.docker), make(map[string]bool)
+	c.listed, c.local, c.shared = objects, nil, nil
+	if c.remoteDocker = !isLocalDocker(c.docker.Endpoint, objects); c.remoteDocker {
+		c.local, objects = objects, nil
 	}
-	options, here := dockerLabels(c.docker), make(map[string]bool)
-	c.listed, c.own, c.told = a.objects, nil, nil
-	if c.remote = !isLocalDocker(c.docker.Endpoint, a.objects); c.remote {
-		c.own, a.objects = a.objects, nil
-	}
-	for _, o := range a.objects {
-		here[o.Name] = true
-		own, told, shared := c.reach.Share(o)
-		c.own = append(c.own, own)
+	for _, o := range objects {
+		exists[o.Name] = true
+		local, shared, reachable := c.reach.Share(o)
+		c.local = append(c.local, local)
 		switch {
 		case !options.Uses(&o):
-		case shared:
-			told.Labels = c.toldLabels(o.Labels)
-			c.told = append(c.told, told)
-		case hasOwnLabels(o.Labels):
-			c.notTold(o.Name, "it publishes no port at this node's address")
+		case reachable:
+			shared.Labels = c.sharedLabels(o.Labels)
+			c.shared = append(c.shared, shared)
+		case slices.ContainsFunc(slices.Collect(maps.Keys(o.Labels)), isWeirLabel):
+			c.logUnshared(o.Name, "it publishes no port at this node's address")
 		}
 	}
-	maps.DeleteFunc(c.logged, func(name string, _ bool) bool { return !here[name] })
-	pieces, left, err := inventory.Pack(c.told, c.pieces)
+	maps.DeleteFunc(c.loggedUnshared, func(name string, _ bool) bool { return !exists[name] })
+	pieces, omitted, err := inventory.Pack(c.shared, c.pieces)
 	if err != nil {
-		c.log.Error("cluster: cannot tell the other nodes which containers run here", "error", err)
+		c.log.Error("cluster: cannot share this node's containers", "error", err)
 		return
 	}
 	c.pieces = pieces
-	for _, name := range left {
-		c.notTold(name, "its labels are too long, or there are too many containers")
+	for _, name := range omitted {
+		c.logUnshared(name, "its labels are too long, or there are too many containers")
 	}
 }
 
-// isLocalDocker reports whether a Docker runs on this machine. Each node reads that of another machine itself, and knows no address for its
-// published ports.
+// isLocalDocker reports whether Docker runs on this machine. Every node reads a remote Docker directly, and does not
+// know the address of its published ports.
 func isLocalDocker(endpoint string, objects []provider.Object) bool {
 	u, err := url.Parse(endpoint)
 	if err != nil {
-		return false // not reached: config has parsed it
+		return false // not reached: config has validated the endpoint
 	}
 	ip, err := netip.ParseAddr(u.Hostname())
 	return u.Scheme == "unix" || u.Hostname() == "localhost" || err == nil && ip.IsLoopback() ||
 		slices.ContainsFunc(objects, func(o provider.Object) bool { return o.Self })
 }
 
-// notTold logs once why the other nodes do not serve a container.
-func (c *sharedContainers) notTold(name, why string) {
-	if !c.logged[name] {
-		c.logged[name] = true
-		c.log.Info("only this node serves a container", "name", name, "why", why)
+// logUnshared logs once why the other nodes do not serve a container.
+func (c *sharedContainers) logUnshared(name, reason string) {
+	if !c.loggedUnshared[name] {
+		c.loggedUnshared[name] = true
+		c.log.Info("only this node serves a container", "name", name, "why", reason)
 	}
 }
 
-// hasOwnLabels reports whether somebody has written labels for weir.
-func hasOwnLabels(labels map[string]string) bool {
-	for name := range labels {
-		if isOwnLabel(name) {
-			return true
-		}
-	}
-	return false
-}
-
-func isOwnLabel(name string) bool {
+func isWeirLabel(name string) bool {
 	prefix, _, _ := strings.Cut(name, ".")
 	return strings.EqualFold(prefix, "traefik") || strings.EqualFold(prefix, "weir")
 }
 
-// toldLabels returns the labels that weir uses. Others may be secret.
-func (c *sharedContainers) toldLabels(labels map[string]string) map[string]string {
-	told := make(map[string]string)
+// sharedLabels returns only the labels that weir uses, because other labels may be secret.
+func (c *sharedContainers) sharedLabels(labels map[string]string) map[string]string {
+	shared, templates := make(map[string]string), c.docker.Constraints+c.docker.DefaultRule
 	for name, value := range labels {
-		if isOwnLabel(name) || name == provider.ComposeProject || strings.Contains(c.docker.Constraints+c.docker.DefaultRule, name) {
-			told[name] = value
+		if isWeirLabel(name) || name == provider.ComposeProject || strings.Contains(templates, name) {
+			shared[name] = value
 		}
 	}
-	return told
+	return shared
 }
 
-// join passes the containers of all nodes on.
-func (c *sharedContainers) join() {
-	if errors.Is(c.err, errNotAnswered) { // the saved containers are only for the case that Docker fails
+// emitAll emits the containers of all nodes.
+func (c *sharedContainers) emitAll(emit objectsFunc) {
+	if errors.Is(c.dockerErr, errNoResponseYet) { // the saved containers are used only if Docker fails
 		return
 	}
-	theirs, ours := c.nodes.Objects(), c.told
-	if c.remote {
-		ours = c.own
+	theirs, ours := c.nodes.Objects(), c.shared
+	if c.remoteDocker {
+		ours = c.local
 	}
 	if c.pieces == nil && len(theirs) == 0 {
-		c.use(nil, c.err) // nothing is known
+		emit(nil, c.dockerErr) // nothing is known
 		return
 	}
-	common := make(map[netip.Addr]bool)
-	for _, all := range [][]provider.Object{ours, theirs} {
-		for _, o := range all {
-			for _, n := range o.Networks {
-				common[n.Addr] = true
-			}
-			for _, p := range o.Ports {
-				common[p.Host.Addr()] = true
-			}
+	global := make(map[netip.Addr]bool)
+	for _, o := range slices.Concat(ours, theirs) {
+		for _, n := range o.Networks {
+			global[n.Addr] = true
+		}
+		for _, p := range o.Ports {
+			global[p.Host.Addr()] = true
 		}
 	}
-	c.common.Store(&common)
-	c.use(append(append([]provider.Object{}, c.own...), theirs...), c.err)
+	c.globalAddrs.Store(&global)
+	emit(append(append([]provider.Object{}, c.local...), theirs...), c.dockerErr)
 }
 
-// onlyHere reports whether the address of a server means another one on other nodes, such as that of a container on a private network. Any
-// goroutine may call it.
-func (c *sharedContainers) onlyHere(service plan.ServiceKey, server netip.AddrPort) bool {
-	if !strings.HasSuffix(service.Name, "@docker") {
-		return false
-	}
-	common := c.common.Load()
-	return common == nil || !(*common)[server.Addr()]
+// isNodeLocal reports whether a server's address means another server on other nodes, as the address of a container on
+// a private network does. It is safe on any goroutine.
+func (c *sharedContainers) isNodeLocal(service plan.ServiceKey, server netip.AddrPort) bool {
+	global := c.globalAddrs.Load()
+	return strings.HasSuffix(service.Name, "@docker") && (global == nil || !(*global)[server.Addr()])
 }

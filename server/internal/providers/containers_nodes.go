@@ -11,98 +11,85 @@ import (
 
 	"github.com/weirlb/weir/cluster"
 	"github.com/weirlb/weir/internal/provider/inventory"
+	"github.com/weirlb/weir/server/internal/control"
 	"github.com/weirlb/weir/server/internal/node"
 )
 
 const (
-	// compareInterval is how often the lists are compared with what the cluster knows, also if there is no news.
-	compareInterval = time.Second
-	// firstLists is how long the start waits for the lists of the other nodes.
-	firstLists = 5 * time.Second
+	syncInterval       = time.Second     // how often sync runs if there is no cluster update
+	initialSyncTimeout = 5 * time.Second // how long the start waits for the lists of the other nodes
 
-	// Containers of silent nodes are checked every checkInterval, checksAtOnce at a time.
-	checkInterval = 2 * time.Second
-	checkTimeout  = 2 * time.Second
-	checksAtOnce  = 64
+	// The containers of unreachable nodes are probed with TCP connections.
+	probeInterval    = 2 * time.Second
+	probeTimeout     = 2 * time.Second
+	concurrentProbes = 64
 )
 
-// containerChecks are checks of containers whose nodes are silent.
-type containerChecks struct {
-	running bool
-	began   time.Time                    // of the last ones
-	done    chan map[netip.AddrPort]bool // capacity 1: which addresses accept connections
-}
-
-// notify passes on what the cluster says about containers. Only Run's goroutine calls it.
-func (c *sharedContainers) notify(n cluster.Update) {
-	news := n.Members || n.Missed || n.Settled || slices.ContainsFunc(n.Cells, func(r cluster.Record) bool { return r.Key.Kind() == cluster.KindInventory })
-	if news {
+// notify forwards the relevant parts of a cluster update from the control goroutine to the provider's goroutine.
+func (c *sharedContainers) notify(u cluster.Update) {
+	isInventory := func(r cluster.Record) bool { return r.Key.Kind() == cluster.KindInventory }
+	if u.Members || u.Missed || u.Settled || slices.ContainsFunc(u.Cells, isInventory) {
 		select {
 		case c.changed <- struct{}{}:
 		default:
 		}
 	}
-	for _, d := range n.Data {
-		if !inventory.IsMessage(d.Bytes) {
-			continue
-		}
-		select {
-		case c.messages <- d:
-		default: // requests are repeated
+	for _, d := range u.Data {
+		if inventory.IsMessage(d.Bytes) {
+			select {
+			case c.messages <- d:
+			default: // requests are retried
+			}
 		}
 	}
 }
 
-// compare publishes this node's list if it has changed, and requests what is missing of the others.
-func (c *sharedContainers) compare(ctx context.Context, t *node.Member, now time.Time) {
-	if t != c.node {
-		c.node, c.published = t, nil
-		if c.began.IsZero() {
-			c.began = now
-		}
+// sync publishes this node's list if it has changed, and requests the missing pieces of the other nodes' lists.
+func (c *sharedContainers) sync(ctx context.Context, self *node.Member, now time.Time) {
+	if self != c.self {
+		c.self, c.published, c.joinedAt = self, nil, control.Earlier(c.joinedAt, now)
 	}
 	if c.pieces != nil {
 		record := inventory.EncodeRecord(c.pieces.Sums())
-		if !bytes.Equal(record, c.published) && t.Set(cluster.Key(cluster.KindInventory), record) == nil {
+		if !bytes.Equal(record, c.published) && self.Set(cluster.Key(cluster.KindInventory), record) == nil {
 			c.published = record
 		}
 	}
-	views, err := t.Members()
+	views, err := self.Members()
 	if err != nil {
 		return // the node has stopped
 	}
 	var members []inventory.Member
-	for _, m := range views {
-		if !m.Self {
-			members = append(members, inventory.Member{
-				Name: m.Name, Alive: m.State == cluster.MemberAlive, Left: m.State == cluster.MemberLeft, Record: m.Inventory,
-			})
+	for _, v := range views {
+		if !v.Self {
+			alive, left := v.State == cluster.MemberAlive, v.State == cluster.MemberLeft
+			members = append(members, inventory.Member{Name: v.Name, Alive: alive, Left: left, Record: v.Inventory})
 		}
 	}
 	for name, sums := range c.nodes.Follow(members, now) {
-		_ = t.Send(name, inventory.Message{Want: sums}.Encode()) // requests are repeated
+		_ = self.Send(name, inventory.Message{Want: sums}.Encode()) // requests are retried
 	}
-	if !c.checks.running && now.Sub(c.checks.began) >= checkInterval {
+	if !c.probing && now.Sub(c.probedAt) >= probeInterval {
 		if addrs := c.nodes.Checks(now); len(addrs) > 0 {
-			c.checks.running, c.checks.began = true, now
-			c.background.Go(func() { c.checks.done <- accepting(ctx, addrs) })
+			c.probing, c.probedAt = true, now
+			c.background.Go(func() { c.probed <- probe(ctx, addrs) })
 		}
 	}
 	status := c.nodes.Status()
 	c.status.Store(&status)
 }
 
-// accepting returns which addresses accept a connection. It is empty if ctx has ended.
-func accepting(ctx context.Context, addrs []netip.AddrPort) map[netip.AddrPort]bool {
+// probe reports which addresses accept a connection. It omits the addresses whose probes ctx has interrupted.
+func probe(ctx context.Context, addrs []netip.AddrPort) map[netip.AddrPort]bool {
 	accepted := make(map[netip.AddrPort]bool, len(addrs))
 	var mu sync.Mutex
 	var running sync.WaitGroup
-	slots := make(chan struct{}, checksAtOnce)
+	slots := make(chan struct{}, concurrentProbes)
 	for _, addr := range addrs {
 		slots <- struct{}{}
 		running.Go(func() {
 			defer func() { <-slots }()
-			conn, err := (&net.Dialer{Timeout: checkTimeout}).DialContext(ctx, "tcp", addr.String())
+			conn, err := (&net.Dialer{Timeout: probeTimeout}).DialContext(ctx, "tcp", addr.String())
 			if err == nil {
 				_ = conn.Close()
 			}
@@ -117,22 +104,18 @@ func accepting(ctx context.Context, addrs []netip.AddrPort) map[netip.AddrPort]b
 	return accepted
 }
 
-// receive answers a request of another node, or takes its answer.
+// receive handles another node's request or response.
 func (c *sharedContainers) receive(d cluster.Data) {
-	m, err := inventory.Decode(d.Bytes)
+	msg, err := inventory.Decode(d.Bytes)
 	if err == nil {
-		err = c.nodes.Receive(d.From, m.Pieces, time.Now())
+		err = c.nodes.Receive(d.From, msg.Pieces, time.Now())
 	}
 	if err != nil {
-		c.log.Warn("cluster: cannot read which containers a node has; what it said before stays in use", "node", d.From, "error", err)
+		c.log.Warn("cluster: cannot read a node's containers; its previous list stays in use", "node", d.From,
+			"error", err)
 		return
 	}
-	if answer := c.pieces.Response(m.Want); len(answer.Pieces) > 0 && c.node != nil {
-		_ = c.node.Send(d.From, answer.Encode()) // requests are repeated
+	if response := c.pieces.Response(msg.Want); len(response.Pieces) > 0 && c.self != nil {
+		_ = c.self.Send(d.From, response.Encode()) // requests are retried
 	}
-}
-
-// isComplete reports whether the start need not wait for other nodes any longer.
-func (c *sharedContainers) isComplete(t *node.Member, now time.Time) bool {
-	return t.IsSettled() && (c.nodes.Complete() || now.Sub(c.began) >= firstLists)
 }

@@ -1,7 +1,6 @@
 package providers
 
 import (
-	"cmp"
 	"slices"
 	"time"
 
@@ -10,85 +9,83 @@ import (
 )
 
 const (
-	// flapWindow is how soon an object of a provider has to go again to count as flapping, and how long it then stays.
+	// flapWindow is how soon an object must disappear again to count as flapping, and how long it is then kept.
 	flapWindow = time.Minute
-	// FlapsAllowed is how often it may go before.
+	// FlapsAllowed is how often an object may disappear before it counts as flapping.
 	FlapsAllowed = 2
 )
 
-// flapping finds objects of providers that come and go, such as the router of a container that ends soon after each start. Each time would
-// cost a reload of everything. So they stay in the configuration while they are away; without servers, they answer 503. The zero value is ready
-// to use.
+// flapping detects objects that keep appearing and disappearing, such as the router of a container that crashes after
+// each start. Every change would cost a full reload, so these objects stay in the configuration while they are absent.
+// Without servers, they respond with 503. The zero value is ready to use.
 type flapping struct {
-	last []*config.Provided
-	away map[string]*absence // by path; also of objects that are back, until flapWindow is over
+	previous []*config.Provided
+	absences map[string]*absence // by path; kept for flapWindow, even if the object returns
 }
 
-// absence is the last time when an object was gone.
+// absence is the latest disappearance of an object.
 type absence struct {
-	object *config.Provided
-	count  int // of absences, each within flapWindow of the one before
-	since  time.Time
-	back   bool
+	object   *config.Provided
+	count    int // consecutive absences, each within flapWindow of the previous one
+	since    time.Time
+	returned bool
 }
 
-// steady returns what the providers have found together with what is flapping. until is when that may change without a new answer; zero = never.
-func (p *flapping) steady(f *Results, now time.Time) (steady *Results, until time.Time) {
-	news := p.note(f.Objects(), now)
+// stabilize returns the results with the absent flapping objects added. recheck is when the first of these objects
+// expires, or zero if there are none.
+func (f *flapping) stabilize(results *Results, now time.Time) (stable *Results, recheck time.Time) {
+	changed := f.compare(results.Objects(), now)
 	var kept []*config.Provided
-	for path, a := range p.away {
+	for path, a := range f.absences {
 		switch {
 		case now.Sub(a.since) >= flapWindow:
-			delete(p.away, path)
-		case a.back:
-		case news: // perhaps in the place of this one
+			delete(f.absences, path)
+		case a.returned:
+		case changed: // the new object may be a replacement for the absent one
 			a.count = 0
 		case a.count > FlapsAllowed:
 			kept = append(kept, a.object)
-			until = control.Earlier(until, a.since.Add(flapWindow))
+			recheck = control.Earlier(recheck, a.since.Add(flapWindow))
 		}
 	}
 	if len(kept) == 0 {
-		return f, until
+		return results, recheck
 	}
-	with := *f
-	with.objects = slices.Concat(f.objects, kept)
-	slices.SortFunc(with.objects, func(a, b *config.Provided) int { return cmp.Compare(a.Path, b.Path) })
-	return &with, until
+	stable = &Results{objects: slices.Concat(results.objects, kept), results: results.results}
+	slices.SortFunc(stable.objects, comparePaths)
+	return stable, recheck
 }
 
-// note compares the objects with those of the last call. It reports whether any is new or has changed.
-func (p *flapping) note(now []*config.Provided, at time.Time) (news bool) {
-	before := p.last
-	p.last = now
-	for len(before)+len(now) > 0 {
+// compare updates the absences, and reports whether any object is new or has changed since the previous call.
+func (f *flapping) compare(after []*config.Provided, now time.Time) (changed bool) {
+	before := f.previous
+	f.previous = after
+	for len(before)+len(after) > 0 {
 		switch {
-		case len(now) == 0 || len(before) > 0 && before[0].Path < now[0].Path:
-			p.gone(before[0], at)
+		case len(after) == 0 || len(before) > 0 && before[0].Path < after[0].Path:
+			f.markAbsent(before[0], now)
 			before = before[1:]
-		case len(before) == 0 || now[0].Path < before[0].Path:
-			a := p.away[now[0].Path]
-			if news = news || a == nil || !sameObject(a.object, now[0]); a != nil {
-				a.back = true
+		case len(before) == 0 || after[0].Path < before[0].Path:
+			a := f.absences[after[0].Path]
+			if changed = changed || a == nil || !sameObject(a.object, after[0]); a != nil {
+				a.returned = true
 			}
-			now = now[1:]
+			after = after[1:]
 		default:
-			news = news || !sameObject(before[0], now[0])
-			before, now = before[1:], now[1:]
+			changed = changed || !sameObject(before[0], after[0])
+			before, after = before[1:], after[1:]
 		}
 	}
-	return news
+	return changed
 }
 
-func (p *flapping) gone(o *config.Provided, at time.Time) {
-	a := p.away[o.Path]
-	if a == nil || at.Sub(a.since) >= flapWindow {
-		if p.away == nil {
-			p.away = make(map[string]*absence)
-		}
-		a = new(absence)
-		p.away[o.Path] = a
+func (f *flapping) markAbsent(o *config.Provided, now time.Time) {
+	next := &absence{object: o, count: 1, since: now}
+	if a := f.absences[o.Path]; a != nil && now.Sub(a.since) < flapWindow {
+		next.count += a.count
 	}
-	a.object, a.since, a.back = o, at, false
-	a.count++
+	if f.absences == nil {
+		f.absences = make(map[string]*absence)
+	}
+	f.absences[o.Path] = next
 }

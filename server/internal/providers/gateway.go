@@ -1,6 +1,7 @@
 package providers
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net/netip"
@@ -12,33 +13,34 @@ import (
 	"github.com/weirlb/weir/server/internal/control"
 )
 
-// gatewaySettings are all that a provider of the Gateway API depends on.
+// gatewaySettings holds everything that the Gateway API provider depends on. Its JSON is part of a saved checksum.
 type gatewaySettings struct {
 	*config.KubernetesGatewayProvider
 	Entrypoints []gateway.Entrypoint
 	TLS         map[string]any
 }
 
-func kubernetesGatewayPlan(cfg *config.Config) providerPlan {
-	p, entrypoints, tls := cfg.Providers.KubernetesGateway, gatewayEntrypoints(cfg), gatewayTLS(cfg.TLS.Options["default"])
-	if p.CrossProviderNamespaces == nil && cfg.Written("providers.kubernetesGateway.crossProviderNamespaces") {
-		own := *p
-		own.CrossProviderNamespaces = []string{} // an empty list allows no namespace, an absent one all
-		p = &own
+func gatewayPlan(cfg *config.Config) providerPlan {
+	c := *cfg.Providers.KubernetesGateway
+	if c.CrossProviderNamespaces == nil && cfg.Written("providers.kubernetesGateway.crossProviderNamespaces") {
+		c.CrossProviderNamespaces = []string{} // an empty list allows no namespace, but an absent list allows all
 	}
-	k := kubernetesSource{
-		name: gateway.Provider, config: gatewaySettings{p, entrypoints, tls}, api: p.API(), lease: "weir-gateway",
-		kinds:   func() *gateway.Kinds { return gateway.NewKinds(p.LabelSelector) },
-		options: gateway.Options{Entrypoints: entrypoints, TLS: tls, Pool: p.Addresses, Usable: new(portChecker).check}, translate: gateway.Translate,
+	entrypoints, tls := gatewayEntrypoints(cfg), gatewayTLS(cfg.TLS.Options["default"])
+	k := kubernetesProvider{
+		name: gateway.Provider, config: gatewaySettings{&c, entrypoints, tls}, api: c.API(), lease: "weir-gateway",
+		kinds: func() *gateway.Kinds { return gateway.NewKinds(c.LabelSelector) }, translate: gateway.Translate,
+		options: gateway.Options{
+			Entrypoints: entrypoints, TLS: tls, Pool: c.Addresses, Usable: new(portChecker).check,
+			CrossProvider: c.CrossProviderNamespaces,
+		},
 	}
-	k.options.CrossProvider = p.CrossProviderNamespaces
-	if a := p.StatusAddress; a != nil {
+	if a := c.StatusAddress; a != nil {
 		k.options.Address, k.service = gateway.StatusAddress{IP: a.IP, Hostname: a.Hostname}, a.Service
 	}
 	return k.plan()
 }
 
-// gatewayEntrypoints returns the entrypoints that listeners can use: those with one port.
+// gatewayEntrypoints returns the entrypoints that listeners can use, which are those with a single port.
 func gatewayEntrypoints(cfg *config.Config) (all []gateway.Entrypoint) {
 	for _, name := range control.SortedKeys(cfg.EntryPoints) {
 		if l := cfg.EntryPoints[name].Listen(); l.First != 0 && l.First == l.Last {
@@ -48,7 +50,8 @@ func gatewayEntrypoints(cfg *config.Config) (all []gateway.Entrypoint) {
 	return all
 }
 
-// gatewayTLS returns the default TLS settings as providers write them, but for the certificates of clients: listeners have their own.
+// gatewayTLS returns the default TLS options in the form that providers emit. It omits client authentication, which
+// each listener configures itself.
 func gatewayTLS(o *config.TLSOptions) map[string]any {
 	all := make(map[string]any)
 	if o == nil {
@@ -59,25 +62,26 @@ func gatewayTLS(o *config.TLSOptions) map[string]any {
 			all[key] = value
 		}
 	}
-	for key, list := range map[string][]string{"cipherSuites": o.CipherSuites, "curvePreferences": o.CurvePreferences, "alpnProtocols": o.ALPNProtocols} {
-		var texts []any
-		for _, text := range list {
-			texts = append(texts, text)
-		}
-		if len(texts) > 0 {
-			all[key] = texts
+	for key, list := range map[string][]string{
+		"cipherSuites": o.CipherSuites, "curvePreferences": o.CurvePreferences, "alpnProtocols": o.ALPNProtocols,
+	} {
+		for _, value := range list {
+			values, _ := all[key].([]any)
+			all[key] = append(values, value)
 		}
 	}
-	all["sniStrict"], all["disableSessionTickets"] = strconv.FormatBool(o.SniStrict), strconv.FormatBool(o.DisableSessionTickets)
+	all["sniStrict"] = strconv.FormatBool(o.SniStrict)
+	all["disableSessionTickets"] = strconv.FormatBool(o.DisableSessionTickets)
 	return all
 }
 
-// portChecker finds out whether weir can listen on ports that others ask for, before a reload fails because of them.
+// portChecker tests whether weir can listen on the ports that Gateways request, before such a port makes a reload fail.
 type portChecker struct{ usable map[string]bool }
 
-// check returns why weir cannot listen on an address; port 0 stands for any. What was usable once is not checked again: weir has opened it.
+// check returns why weir cannot listen on an address, in which port 0 means any port. An address that was usable once
+// is not tested again, because weir has opened it since.
 func (c *portChecker) check(a netip.AddrPort, udp bool) error {
-	const most = 10000
+	const maxRemembered = 10000
 	key := fmt.Sprint(a, udp)
 	if c.usable[key] {
 		return nil
@@ -92,16 +96,16 @@ func (c *portChecker) check(a netip.AddrPort, udp bool) error {
 	case err != nil:
 		return fmt.Errorf("listen on %s: %w", a, err)
 	}
-	if c.usable == nil || len(c.usable) >= most {
+	if c.usable == nil || len(c.usable) >= maxRemembered {
 		c.usable = make(map[string]bool)
 	}
 	c.usable[key] = true
 	return nil
 }
 
-// tryBind binds a socket and closes it. It does not listen, so it takes no connection from a weir that does already.
+// tryBind binds a socket and closes it. It does not listen, so it takes no connection from a running weir process.
 func tryBind(a netip.AddrPort, udp bool) error {
-	const reusePort = 15 // SO_REUSEPORT
+	const soReusePort = 15
 	family, kind := syscall.AF_INET6, syscall.SOCK_STREAM
 	var address syscall.Sockaddr = &syscall.SockaddrInet6{Port: int(a.Port()), Addr: a.Addr().As16()}
 	if a.Addr().Is4() {
@@ -115,8 +119,6 @@ func tryBind(a netip.AddrPort, udp bool) error {
 		return err
 	}
 	defer syscall.Close(fd)
-	if err := errors.Join(syscall.SetsockoptInt(fd, syscall.SOL_SOCKET, syscall.SO_REUSEADDR, 1), syscall.SetsockoptInt(fd, syscall.SOL_SOCKET, reusePort, 1)); err != nil {
-		return err
-	}
-	return syscall.Bind(fd, address)
+	enable := func(option int) error { return syscall.SetsockoptInt(fd, syscall.SOL_SOCKET, option, 1) }
+	return cmp.Or(enable(syscall.SO_REUSEADDR), enable(soReusePort), syscall.Bind(fd, address))
 }

@@ -16,44 +16,35 @@ import (
 	"github.com/weirlb/weir/internal/provider/kubernetes"
 )
 
-// kubernetesSource is what the providers of a Kubernetes cluster have in common.
-type kubernetesSource struct {
-	name      string // after the @ of its objects
-	config    any
+// kubernetesProvider is the common part of the Gateway API, Ingress and CRD providers.
+type kubernetesProvider struct {
+	name      string // see providerPlan.name
+	config    any    // see providerPlan.config
 	api       config.KubernetesAPI
 	kinds     func() *gateway.Kinds
-	lease     string // of those who write the status; empty = there is none
+	lease     string // elects the weir instance that writes statuses; empty if the provider writes none
 	options   gateway.Options
-	service   *config.KubernetesService // in front of weir; nil = unknown
+	service   *config.KubernetesService // the Service in front of weir; nil if unknown
 	translate func(*gateway.Cluster, gateway.Options) *gateway.Result
 }
 
-func (k *kubernetesSource) plan() providerPlan {
-	api, err := kubernetesConfig(k.api)
-	endpoint := k.api.Endpoint
-	if err == nil {
-		endpoint = api.Server
+func (k *kubernetesProvider) plan() providerPlan {
+	p := providerPlan{name: k.name, endpoint: k.api.Endpoint, exact: true, config: k.config}
+	if api, err := kubernetesConfig(k.api); err != nil {
+		p.watch = func(_ context.Context, emit emitFunc) { emit(nil, nil, err) }
+	} else {
+		p.endpoint, p.watch = api.Server, func(ctx context.Context, emit emitFunc) { k.watch(ctx, api, emit) }
 	}
-	return providerPlan{
-		name: k.name, endpoint: endpoint, exact: true, config: k.config,
-		watch: func(ctx context.Context, emit func([]provider.Item, []provider.Refusal, error)) {
-			if err != nil {
-				emit(nil, nil, err)
-				<-ctx.Done()
-				return
-			}
-			k.watch(ctx, api, emit)
-		},
-	}
+	return p
 }
 
-// kubernetesConfig finds the API server: that of the cluster weir runs in, unless the settings or the environment name another one.
-func kubernetesConfig(p config.KubernetesAPI) (*kubernetes.Config, error) {
+// kubernetesConfig finds the API server: in the pod's environment, in the settings, or through KUBECONFIG.
+func kubernetesConfig(api config.KubernetesAPI) (*kubernetes.Config, error) {
 	if c, ok := kubernetes.InCluster(); ok {
-		return c.Override(p.Endpoint, p.Token, p.CertAuthFilePath), nil
+		return c.Override(api.Endpoint, api.Token, api.CertAuthFilePath), nil
 	}
-	if p.Endpoint != "" {
-		return new(kubernetes.Config).Override(p.Endpoint, p.Token, p.CertAuthFilePath), nil
+	if api.Endpoint != "" {
+		return new(kubernetes.Config).Override(api.Endpoint, api.Token, api.CertAuthFilePath), nil
 	}
 	if file := os.Getenv("KUBECONFIG"); file != "" {
 		return kubernetes.FromFile(file)
@@ -61,18 +52,18 @@ func kubernetesConfig(p config.KubernetesAPI) (*kubernetes.Config, error) {
 	return nil, errors.New("weir does not run in a pod: set endpoint, or KUBECONFIG in its environment")
 }
 
-// watch follows a cluster until the context ends. One weir of all that serve the cluster writes the statuses.
-func (k *kubernetesSource) watch(ctx context.Context, api *kubernetes.Config, emit func([]provider.Item, []provider.Refusal, error)) {
+// watch translates the objects of a Kubernetes cluster and writes their statuses, until ctx ends.
+func (k *kubernetesProvider) watch(ctx context.Context, api *kubernetes.Config, emit emitFunc) {
 	client := kubernetes.New(api)
 	statuses := kubernetes.NewStatusWriter(client, k.lease)
-	var all sync.WaitGroup
-	defer all.Wait()
+	var writer sync.WaitGroup
+	defer writer.Wait()
 	if k.lease != "" {
-		all.Go(func() { statuses.Run(ctx) })
+		writer.Go(func() { statuses.Run(ctx) })
 	}
 
 	kinds, options := k.kinds(), k.options
-	options.Host, _ = os.Hostname() // that of a pod is its name
+	options.Host, _ = os.Hostname() // a pod's host name is the pod's name
 	options.Namespace = api.Namespace
 	if k.service != nil {
 		options.Address.Service, options.Address.Namespace = k.service.Name, cmp.Or(k.service.Namespace, api.Namespace)
@@ -91,33 +82,35 @@ func (k *kubernetesSource) watch(ctx context.Context, api *kubernetes.Config, em
 			r = k.translate(cluster, options)
 			options.Previous = r.Addresses
 		}
+		const from = "the API server"
 		refused := slices.Clone(r.Refused)
 		for _, denied := range s.Denied {
-			refused = append(refused, provider.Refusal{Path: "providers", From: "the API server", Reason: denied.Error()})
+			refused = append(refused, provider.Refusal{Path: "providers", From: from, Reason: denied.Error()})
 		}
 		if err := statuses.Err(); err != nil {
-			refused = append(refused, provider.Refusal{Path: "status", From: "the API server", Reason: err.Error()})
+			refused = append(refused, provider.Refusal{Path: "status", From: from, Reason: err.Error()})
 		}
 		emit(r.Items, refused, s.Err)
 		statuses.Set(kinds.Statuses(s, r.Updates))
 	})
 }
 
-func kubernetesIngressPlan(p *config.KubernetesIngressProvider) providerPlan {
-	k := kubernetesSource{
-		name: gateway.IngressProvider, config: p, api: p.API(), lease: "weir-ingress",
-		kinds: func() *gateway.Kinds { return gateway.NewIngressKinds(p.LabelSelector) },
-		translate: func(c *gateway.Cluster, o gateway.Options) *gateway.Result {
-			return gateway.TranslateIngresses(c, p.IngressClass, o)
+func kubernetesIngressPlan(c *config.KubernetesIngressProvider) providerPlan {
+	k := kubernetesProvider{
+		name: gateway.IngressProvider, config: c, api: c.API(), lease: "weir-ingress",
+		options: gateway.Options{ExternalNames: c.AllowExternalNameServices, CrossProvider: c.CrossProviderNamespaces},
+		kinds:   func() *gateway.Kinds { return gateway.NewIngressKinds(c.LabelSelector) },
+		translate: func(cluster *gateway.Cluster, o gateway.Options) *gateway.Result {
+			return gateway.TranslateIngresses(cluster, c.IngressClass, o)
 		},
 	}
-	k.options.ExternalNames, k.options.CrossProvider = p.AllowExternalNameServices, p.CrossProviderNamespaces
-	own := &k.options.ForIngresses
-	own.StrictPrefix, own.IgnoreClasses = p.StrictPrefixMatching, p.DisableIngressClassLookup || p.DisableClusterScopeResources
-	for _, e := range p.EntryPoints {
-		own.Entrypoints = append(own.Entrypoints, gateway.IngressEntrypoint(e))
+	ingress := &k.options.ForIngresses
+	ingress.StrictPrefix = c.StrictPrefixMatching
+	ingress.IgnoreClasses = c.DisableIngressClassLookup || c.DisableClusterScopeResources
+	for _, e := range c.EntryPoints {
+		ingress.Entrypoints = append(ingress.Entrypoints, gateway.IngressEntrypoint(e))
 	}
-	if e := p.IngressEndpoint; e != nil {
+	if e := c.IngressEndpoint; e != nil {
 		k.options.Address = gateway.StatusAddress{IP: e.IP, Hostname: e.Hostname}
 		if namespace, name, ok := strings.Cut(e.PublishedService, "/"); ok {
 			k.service = &config.KubernetesService{Name: name, Namespace: namespace}
@@ -126,13 +119,16 @@ func kubernetesIngressPlan(p *config.KubernetesIngressProvider) providerPlan {
 	return k.plan()
 }
 
-func kubernetesCRDPlan(p *config.KubernetesCRDProvider) providerPlan {
-	k := kubernetesSource{
-		name: gateway.CustomProvider, config: p, api: p.API(), options: gateway.Options{ExternalNames: p.AllowExternalNameServices, CrossProvider: p.CrossProviderNamespaces},
-		kinds: func() *gateway.Kinds { return gateway.NewCustomKinds(p.LabelSelector) },
-		translate: func(c *gateway.Cluster, o gateway.Options) *gateway.Result {
-			own := gateway.CustomOptions{Class: p.IngressClass, CrossNamespace: p.AllowCrossNamespace, TLSNamespace: p.DefaultTLSNamespace, SafeNaming: p.SafeNaming}
-			return gateway.TranslateCustoms(c, own, o)
+func kubernetesCRDPlan(c *config.KubernetesCRDProvider) providerPlan {
+	k := kubernetesProvider{
+		name: gateway.CustomProvider, config: c, api: c.API(),
+		options: gateway.Options{ExternalNames: c.AllowExternalNameServices, CrossProvider: c.CrossProviderNamespaces},
+		kinds:   func() *gateway.Kinds { return gateway.NewCustomKinds(c.LabelSelector) },
+		translate: func(cluster *gateway.Cluster, o gateway.Options) *gateway.Result {
+			return gateway.TranslateCustoms(cluster, gateway.CustomOptions{
+				Class: c.IngressClass, CrossNamespace: c.AllowCrossNamespace, TLSNamespace: c.DefaultTLSNamespace,
+				SafeNaming: c.SafeNaming,
+			}, o)
 		},
 	}
 	return k.plan()

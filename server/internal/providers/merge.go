@@ -4,139 +4,127 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/config"
+	"github.com/weirlb/weir/server/internal/control"
 	"github.com/weirlb/weir/server/internal/plan"
 	"github.com/weirlb/weir/server/internal/topology"
 )
 
-// gatherServers is how often servers of providers are replaced at most. A thousand containers that start at once are a few changes.
-const gatherServers = 50 * time.Millisecond
+const (
+	// serverUpdateGap is the minimum time between two updates of servers, so that a thousand containers that start at
+	// once cause only a few updates.
+	serverUpdateGap = 50 * time.Millisecond
+	// ReloadBurst is how many reloads may skip the throttle after a quiet period. A user who starts a few containers in
+	// a row wants to see each one at once.
+	ReloadBurst    = 4
+	reloadBurstGap = 200 * time.Millisecond // the minimum time between two reloads of a burst
+)
 
-// mergeProvided puts the newest answers of the providers in force: servers at once, everything else by a reload, whose number is limited by
-// providersThrottleDuration.
-func (p *Manager) mergeProvided() {
-	if p.loop.Phase().Ending() {
+// merge activates the latest results: servers at once, and everything else by a reload.
+func (m *Manager) merge() {
+	if m.loop.Phase().Ending() {
 		return
 	}
 	now := time.Now()
-	p.serveFound(now)
-	p.reloadFound(now)
+	m.updateServers(now)
+	m.reloadObjects(now)
 }
 
-// mergeAt calls mergeProvided again at a time, or earlier.
-func (p *Manager) mergeAt(at time.Time) {
-	if p.timer != nil && !at.Before(p.due) {
-		return
+// mergeAt schedules merge, unless it is already scheduled for an earlier time.
+func (m *Manager) mergeAt(at time.Time) {
+	if m.timer != nil {
+		if !at.Before(m.timerDue) {
+			return
+		}
+		m.timer.Stop()
 	}
-	if p.timer != nil {
-		p.timer.Stop()
-	}
-	p.due = at
-	p.timer = time.AfterFunc(time.Until(at), func() {
-		p.loop.Call(func() {
-			p.timer = nil
-			p.mergeProvided()
+	m.timerDue = at
+	m.timer = time.AfterFunc(time.Until(at), func() {
+		m.loop.Call(func() {
+			m.timer = nil
+			m.merge()
 		})
 	})
 }
 
-// serveFound gives the services of providers the servers that were found last.
-func (p *Manager) serveFound(now time.Time) {
-	f := p.found.Load()
-	if f == p.served {
+// updateServers passes the latest servers to the pools.
+func (m *Manager) updateServers(now time.Time) {
+	latest := m.Latest()
+	if latest == m.served {
 		return
 	}
-	if next := p.servedAt.Add(gatherServers); now.Before(next) {
-		p.mergeAt(next)
+	if next := m.servedAt.Add(serverUpdateGap); now.Before(next) {
+		m.mergeAt(next)
 		return
 	}
-	p.served, p.servedAt = f, now
-	p.logLeftOut(now)
-	p.topology.UpdateProvidedServers(func(service plan.ProvidedService) (topology.ProvidedServers, bool) {
-		a := f.of(service.Provider)
-		if a == nil {
+	m.served, m.servedAt = latest, now
+	m.logRejections(now)
+	m.topology.UpdateProvidedServers(func(service plan.ProvidedService) (topology.ProvidedServers, bool) {
+		r := latest.of(service.Provider)
+		if r == nil {
 			return topology.ProvidedServers{}, false
 		}
-		endpoints, known := a.servers(service)
-		return topology.ProvidedServers{Endpoints: endpoints, Exact: a.exact, Asked: a.asked}, known
-	}, now, p.node.Reevaluate)
+		endpoints, known := r.content.servers(service)
+		return topology.ProvidedServers{Endpoints: endpoints, Exact: r.exact, Asked: r.attempted}, known
+	}, now, m.node.Reevaluate)
 }
 
-// reloadFound puts the objects of providers in force if they have changed.
-func (p *Manager) reloadFound(now time.Time) {
-	interval := throttle(p.active)
-	f, until := p.flapping.steady(p.found.Load(), now)
-	if !until.IsZero() {
-		p.mergeAt(until)
+// reloadObjects starts a reload if the objects have changed and providersThrottleDuration allows it.
+func (m *Manager) reloadObjects(now time.Time) {
+	results, recheck := m.flapping.stabilize(m.Latest(), now)
+	if !recheck.IsZero() {
+		m.mergeAt(recheck)
 	}
 	switch {
-	case p.merging || sameObjects(f.Objects(), p.applied.Objects()):
+	case m.reloading || sameObjects(results.Objects(), m.applied.Objects()):
 		return
-	case p.loop.Phase().HandingOver():
-		p.host.ReloadAfterUpgrade()
-		return
-	}
-	if next := p.reloads.next(interval); now.Before(next) {
-		p.mergeAt(next)
+	case m.loop.Phase().HandingOver():
+		m.host.ReloadAfterUpgrade()
 		return
 	}
-	p.reloads.take(now, interval)
-	p.merging = true
-	p.host.ReloadProvided(f, func(apply func()) {
-		if p.merging = false; apply != nil {
-			p.applied = f // even if it fails, because the same results would fail again
+	var interval time.Duration
+	if c := m.active.Providers; c != nil {
+		interval = time.Duration(c.ThrottleDuration)
+	}
+	if next := m.reloads.next(interval); now.Before(next) {
+		m.mergeAt(next)
+		return
+	}
+	m.reloads.take(now, interval)
+	m.reloading = true
+	m.host.ReloadProvided(results, func(apply func()) {
+		if m.reloading = false; apply != nil {
+			m.applied = results // even if apply fails, because the same results would fail again
 			apply()
 		}
-		p.mergeProvided()
+		m.merge()
 	})
 }
 
-// reloadBudget limits reloads because of providers to one in each interval. After a quiet time, ReloadBurst need not wait for that: somebody who
-// starts a few containers one after the other wants to see each.
+// reloadBudget is a token bucket that allows one reload per interval, and bursts of ReloadBurst.
 type reloadBudget struct {
-	last time.Time
-	owed time.Time // when all reloads so far have had their interval
+	last time.Time // when the last reload began
+	full time.Time // when the bucket is full again
 }
-
-const (
-	ReloadBurst   = 4
-	gatherObjects = 200 * time.Millisecond // between two of them
-)
 
 // next returns when the next reload may begin.
 func (b *reloadBudget) next(interval time.Duration) time.Time {
-	gathered, paid := b.last.Add(min(gatherObjects, interval)), b.owed.Add(-(ReloadBurst-1)*interval)
-	if paid.After(gathered) {
-		return paid
-	}
-	return gathered
+	return control.Later(b.last.Add(min(reloadBurstGap, interval)), b.full.Add(-(ReloadBurst-1)*interval))
 }
 
-// take notes that a reload begins.
+// take records that a reload begins.
 func (b *reloadBudget) take(now time.Time, interval time.Duration) {
-	b.last = now
-	if b.owed.Before(now) {
-		b.owed = now
-	}
-	b.owed = b.owed.Add(interval)
-}
-
-// throttle returns how long an interval of the reloadBudget is.
-func throttle(cfg *config.Config) time.Duration {
-	if cfg.Providers == nil {
-		return 0
-	}
-	return time.Duration(cfg.Providers.ThrottleDuration)
+	b.last, b.full = now, control.Later(b.full, now).Add(interval)
 }
 
 // SetActive records which configuration and results are active, and which objects were rejected. It starts and stops
 // providers to match the configuration.
-func (p *Manager) SetActive(cfg *config.Config, results *Results, refused []Rejection) {
-	p.active, p.applied, p.served = cfg, results, nil
-	p.watchProviders(cfg)
-	p.refused.Store(&refused)
-	p.mergeProvided()
-	p.retractContainers()
+func (m *Manager) SetActive(cfg *config.Config, results *Results, rejected []Rejection) {
+	m.active, m.applied, m.served = cfg, results, nil
+	m.updateWatchers(m.plans(cfg))
+	m.rejected.Store(&rejected)
+	m.merge()
+	m.retractContainers()
 }
 
 // ActiveResults returns the results that the active plan was compiled from, and the objects that were rejected.
-func (p *Manager) ActiveResults() (*Results, []Rejection) { return p.applied, *p.refused.Load() }
+func (m *Manager) ActiveResults() (*Results, []Rejection) { return m.applied, *m.rejected.Load() }

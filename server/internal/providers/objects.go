@@ -15,174 +15,182 @@ import (
 	"github.com/weirlb/weir/upstream"
 )
 
-// foundObjects is the content of a provider's answer. Its servers are apart from the rest, so that they can change without a reload. It is
-// immutable.
-type foundObjects struct {
-	items   []provider.Item    // as the provider has found them, sorted by path
-	objects []*config.Provided // the same, without the servers in services
-	service [][]foundServers   // the servers in services
-	refused []Rejection        // what the provider has left out
-	idle    []Rejection        // services without a server
+// objectSet is the content of a provider's result. It keeps the servers separate from the rest, so that they can change
+// without a reload. It is immutable.
+type objectSet struct {
+	items     []provider.Item    // as the provider emitted them, sorted by path
+	objects   []*config.Provided // each item without its servers
+	extracted [][]serverList     // the servers of each item and of its alternatives
+	rejected  []Rejection        // the objects that the provider itself has rejected
+	idle      []Rejection        // services without a server
 }
 
-// newFoundObjects converts an answer. It returns last if nothing has changed, and takes from it what is still the same: one container of
-// thousands costs little. last may be nil.
-func newFoundObjects(name string, items []provider.Item, refused []provider.Refusal, last *foundObjects) *foundObjects {
+// serverList holds the servers of a service for one scheme.
+type serverList struct {
+	scheme    string // http, https or h2c; empty for TCP and UDP
+	endpoints []upstream.Endpoint
+}
+
+// newObjectSet converts a provider's items. It reuses the unchanged items of old, so that a change to one container
+// among thousands costs little, and returns old itself if nothing has changed. old may be nil.
+func newObjectSet(name string, items []provider.Item, refused []provider.Refusal, old *objectSet) *objectSet {
 	byPath := func(a, b provider.Item) int { return cmp.Compare(a.Path, b.Path) }
 	if !slices.IsSortedFunc(items, byPath) {
 		items = slices.SortedStableFunc(slices.Values(items), byPath)
 	}
-	c := &foundObjects{items: items, objects: make([]*config.Provided, len(items)), service: make([][]foundServers, len(items))}
+	n := len(items)
+	s := &objectSet{items: items, objects: make([]*config.Provided, n), extracted: make([][]serverList, n)}
 	for _, r := range refused {
-		o := Rejection{name, config.Problem{File: r.From, Path: r.Path, Message: r.Reason}}
+		rejection := Rejection{name, config.Problem{File: r.From, Path: r.Path, Message: r.Reason}}
 		if r.Idle {
-			c.idle = append(c.idle, o)
+			s.idle = append(s.idle, rejection)
 		} else {
-			c.refused = append(c.refused, o)
+			s.rejected = append(s.rejected, rejection)
 		}
 	}
-	changed := last == nil || len(last.items) != len(items) || !slices.Equal(last.refused, c.refused) || !slices.Equal(last.idle, c.idle)
-	var reader serverTaker
+	same := old != nil && len(old.items) == n && slices.Equal(old.rejected, s.rejected) &&
+		slices.Equal(old.idle, s.idle)
+	var extractor serverExtractor
 	for i := range items {
-		if at, ok := last.find(items[i].Path); ok && reflect.DeepEqual(last.items[at], items[i]) {
-			c.objects[i], c.service[i] = last.objects[at], last.service[at]
+		if j, ok := old.find(items[i].Path); ok && reflect.DeepEqual(old.items[j], items[i]) {
+			s.objects[i], s.extracted[i] = old.objects[j], old.extracted[j]
 			continue
 		}
-		changed = true
-		c.objects[i], c.service[i] = reader.object(&items[i])
+		same = false
+		s.objects[i], s.extracted[i] = extractor.fromItem(&items[i])
 	}
-	if !changed {
-		return last
+	if same {
+		return old
 	}
-	return c
+	return s
 }
 
-// find returns the index of a path; c may be nil.
-func (c *foundObjects) find(path string) (int, bool) {
-	if c == nil {
+// find returns the index of the item with a path. s may be nil.
+func (s *objectSet) find(path string) (int, bool) {
+	if s == nil {
 		return 0, false
 	}
-	return slices.BinarySearchFunc(c.items, path, func(i provider.Item, path string) int { return cmp.Compare(i.Path, path) })
+	return slices.BinarySearchFunc(s.items, path, func(i provider.Item, p string) int { return cmp.Compare(i.Path, p) })
 }
 
-// servers returns the servers of a service; see providerAnswer.servers. A service that is gone has none.
-func (c *foundObjects) servers(p plan.ProvidedService) (endpoints []upstream.Endpoint, known bool) {
-	i, ok := c.find(p.Service)
+// servers returns the servers of a service; a removed service has none. known is false if the provider has changed the
+// service's scheme, so that the servers must wait for the reload. s may be nil.
+func (s *objectSet) servers(service plan.ProvidedService) (endpoints []upstream.Endpoint, known bool) {
+	i, ok := s.find(service.Service)
 	if !ok {
 		return nil, true
 	}
-	for _, s := range c.service[i] {
-		if s.scheme == p.Scheme {
-			return s.endpoints, true
+	for _, list := range s.extracted[i] {
+		if list.scheme == service.Scheme {
+			return list.endpoints, true
 		}
 	}
 	return nil, false
 }
 
-// from returns what defines the object that a path is in now, and other if there is none: containers change their names more often than the
-// configuration is compiled.
-func (c *foundObjects) from(path, other string) string {
-	for at := path; at != ""; at = at[:max(strings.LastIndexAny(at, ".["), 0)] {
-		if i, ok := c.find(at); ok {
-			return c.items[i].From
+// origin returns what currently defines the object that contains path, or fallback if the object is gone. Containers
+// change their names more often than the configuration is compiled.
+func (s *objectSet) origin(path, fallback string) string {
+	for ; path != ""; path = path[:max(strings.LastIndexAny(path, ".["), 0)] {
+		if i, ok := s.find(path); ok {
+			return s.items[i].From
 		}
 	}
-	return other
+	return fallback
 }
 
-// sameObjects reports whether two configurations of providers are equal. What defines the objects does not count.
+// sameObjects reports whether two lists of objects are equal, ignoring where the objects come from.
 func sameObjects(a, b []*config.Provided) bool { return slices.EqualFunc(a, b, sameObject) }
 
 func sameObject(a, b *config.Provided) bool {
-	return a == b || a != nil && b != nil && a.Path == b.Path && reflect.DeepEqual(a.Value, b.Value) && sameObject(a.Else, b.Else)
+	return a == b ||
+		a != nil && b != nil && a.Path == b.Path && reflect.DeepEqual(a.Value, b.Value) && sameObject(a.Else, b.Else)
 }
 
-// foundServers is the servers of a service that a provider has found, for one scheme of that service.
-type foundServers struct {
-	scheme    string // http, https or h2c; empty for TCP and UDP
-	endpoints []upstream.Endpoint
-}
+// serverExtractor removes the servers that have IP addresses from services. Other servers, such as those with host
+// names, stay in the configuration.
+type serverExtractor struct{ reader config.ServerReader }
 
-// serverTaker takes the servers out of services. Those that are no address, such as host names, stay in the configuration.
-type serverTaker struct{ reader config.ServerReader }
-
-// object converts an item and its alternatives.
-func (t *serverTaker) object(i *provider.Item) (*config.Provided, []foundServers) {
-	if i == nil {
+// fromItem converts an item and its alternatives.
+func (x *serverExtractor) fromItem(item *provider.Item) (*config.Provided, []serverList) {
+	if item == nil {
 		return nil, nil
 	}
-	o := &config.Provided{Path: i.Path, From: i.From, Value: i.Value}
-	var taken []foundServers
-	if protocol, rest, _ := strings.Cut(i.Path, "."); strings.HasPrefix(rest, "services.") {
-		var s foundServers
-		o.Value, s = t.service(protocol, i.Value)
-		taken = append(taken, s)
+	alternative, lists := x.fromItem(item.Else)
+	o := &config.Provided{Path: item.Path, From: item.From, Value: item.Value, Else: alternative}
+	if protocol, rest, _ := strings.Cut(item.Path, "."); strings.HasPrefix(rest, "services.") {
+		var list serverList
+		o.Value, list = x.fromService(protocol, item.Value)
+		lists = slices.Insert(lists, 0, list)
 	}
-	other, more := t.object(i.Else)
-	o.Else = other
-	return o, append(taken, more...)
+	return o, lists
 }
 
-// service returns the value of a service without the servers that are addresses, and those.
-func (t *serverTaker) service(protocol string, value any) (any, foundServers) {
-	service, _ := value.(map[string]any)
-	kind := keyLike(service, "loadBalancer")
-	balancer, _ := service[kind].(map[string]any)
-	list := keyLike(balancer, "servers")
-	servers, ok := balancer[list].([]any)
+// fromService returns a copy of a service without the extracted servers, and these servers.
+func (x *serverExtractor) fromService(protocol string, value any) (_ any, list serverList) {
+	service, balancer := cloneBalancer(value)
+	serversKey := foldKey(balancer, "servers")
+	servers, ok := balancer[serversKey].([]any)
 	if !ok {
-		return value, foundServers{}
+		return value, list
 	}
-	balancer = maps.Clone(balancer)
-	var found foundServers
 	if protocol == "http" {
-		// A service has one scheme, which must not depend on the servers that are there at the moment.
-		key := keyLike(balancer, "scheme")
+		// A service has one scheme, which must not depend on the servers that happen to exist.
+		key := foldKey(balancer, "scheme")
 		scheme, _ := balancer[key].(string)
-		found.scheme = cmp.Or(strings.ToLower(scheme), t.schemeOf(servers), "http")
-		balancer[key] = found.scheme
+		list.scheme = cmp.Or(strings.ToLower(scheme), firstScheme(servers), "http")
+		balancer[key] = list.scheme
 	}
-	left := []any{}
+	remaining := []any{}
 	for _, s := range servers {
-		if e, scheme, ok := t.endpoint(protocol, s); ok && scheme == found.scheme {
-			found.endpoints = append(found.endpoints, e)
+		if e, scheme, ok := x.endpoint(protocol, s); ok && scheme == list.scheme {
+			list.endpoints = append(list.endpoints, e)
 		} else {
-			left = append(left, s)
+			remaining = append(remaining, s)
 		}
 	}
-	found.endpoints = discovery.Union(found.endpoints)
-	balancer[list] = left
-	service = maps.Clone(service)
-	service[kind] = balancer
-	return service, found
+	list.endpoints, balancer[serversKey] = discovery.Union(list.endpoints), remaining
+	return service, list
 }
 
-// endpoint converts a server. ok is false if it is no address, or has a problem.
-func (t *serverTaker) endpoint(protocol string, server any) (e upstream.Endpoint, scheme string, ok bool) {
+// cloneBalancer returns a copy of a service and of its loadBalancer section, or nil if there is no such section.
+func cloneBalancer(value any) (service, balancer map[string]any) {
+	service, _ = value.(map[string]any)
+	key := foldKey(service, "loadBalancer")
+	if balancer, _ = service[key].(map[string]any); balancer == nil {
+		return nil, nil
+	}
+	service, balancer = maps.Clone(service), maps.Clone(balancer)
+	service[key] = balancer
+	return service, balancer
+}
+
+// endpoint converts a server. ok is false if the server is invalid or has no IP address.
+func (x *serverExtractor) endpoint(protocol string, server any) (e upstream.Endpoint, scheme string, ok bool) {
 	if protocol != "http" {
-		s, ok := t.reader.Stream(server)
+		s, ok := x.reader.Stream(server)
 		return plan.EndpointOf(s.AddrPort(), s.Weight, s.Priority, s.MaxConnections, s.CheckPort), "", ok
 	}
-	s, ok := t.reader.HTTP(server)
+	s, ok := x.reader.HTTP(server)
 	scheme, addr := s.AddrPort()
 	e = plan.EndpointOf(addr, s.Weight, s.Priority, s.MaxConnections, s.CheckPort)
 	e.Path = s.BasePath()
 	return e, scheme, ok
 }
 
-// schemeOf returns the scheme of the first server that has one.
-func (t *serverTaker) schemeOf(servers []any) string {
+// firstScheme returns the scheme of the first server that has one.
+func firstScheme(servers []any) string {
 	for _, s := range servers {
-		m, _ := s.(map[string]any)
-		if scheme, _, ok := strings.Cut(fmt.Sprint(m[keyLike(m, "url")]), "://"); ok && scheme != "unix" {
+		fields, _ := s.(map[string]any)
+		if scheme, _, ok := strings.Cut(fmt.Sprint(fields[foldKey(fields, "url")]), "://"); ok && scheme != "unix" {
 			return strings.ToLower(scheme)
 		}
 	}
 	return ""
 }
 
-// keyLike returns the key of a map that is equal but for the letter case, else the key itself.
-func keyLike(m map[string]any, key string) string {
+// foldKey returns the key of m that equals key if case is ignored, or key itself if there is none.
+func foldKey(m map[string]any, key string) string {
 	if _, ok := m[key]; ok {
 		return key
 	}

@@ -17,72 +17,69 @@ import (
 	"github.com/weirlb/weir/server/internal/topology"
 )
 
-// How long the start waits for the first answers of providers, so that no request finds its router missing.
+// These limits say how long the start waits for the providers, so that no request finds its router missing.
 const (
-	firstAnswer  = 5 * time.Second  // until it opens the entrypoints
-	betterAnswer = time.Second      // the same if earlier answers are known
-	StartupLimit = 30 * time.Second // until weir is ready with a saved result, and tells systemd that it has started
+	firstResultTimeout = 5 * time.Second // before the entrypoints open
+	savedResultTimeout = time.Second     // replaces firstResultTimeout if a saved result can be served
+	// StartupLimit is how long readiness waits before it accepts a saved result, and before weir tells systemd that it
+	// has started.
+	StartupLimit = 30 * time.Second
 )
 
-// providerPlan is a provider that the configuration names.
+// emitFunc receives the complete state of a provider, or an error. Items that come with an error are used too.
+type emitFunc = func([]provider.Item, []provider.Refusal, error)
+
+// providerPlan describes how to run a configured provider. See docs/development/adding-a-provider.md.
 type providerPlan struct {
-	name     string // after the @ of its objects, such as docker
-	endpoint string // for people
-	exact    bool   // a server that an answer lacks has ended. Else servers may stay in use, as with discovery: see keptServers
-	// fixedAddresses says that people choose the addresses of servers, so that they are not reassigned automatically.
+	name     string // follows the @ in the names of the provider's objects, such as docker
+	endpoint string // for logs and the admin API
+	config   any    // the provider restarts when this value changes
+	// exact means that a server missing from a result has stopped. Otherwise it may stay in use, as in discovery.
+	exact bool
+	// fixedAddresses means that people choose the addresses of servers, so they are never reassigned automatically.
 	fixedAddresses bool
-	config         any // the provider is started anew when this changes
-	// watch calls emit with everything that the provider knows, or an error, until the context ends. Objects beside an error count, too. See
-	// docs/development/adding-a-provider.md.
-	watch func(ctx context.Context, emit func([]provider.Item, []provider.Refusal, error))
+	watch          func(context.Context, emitFunc) // emits results until the context ends
 }
 
-// providerPlans returns the providers of a configuration.
-func (p *Manager) providerPlans(cfg *config.Config) (all []providerPlan) {
-	providers := cfg.Providers
-	if providers == nil {
+// plans returns the providers of a configuration.
+func (m *Manager) plans(cfg *config.Config) []providerPlan {
+	c := cfg.Providers
+	if c == nil {
 		return nil
 	}
-	if providers.Docker != nil {
-		all = append(all, p.dockerPlan(providers.Docker))
-	}
-	if providers.Swarm != nil {
-		all = append(all, swarmPlan(providers.Swarm))
-	}
-	if providers.HTTP != nil {
-		all = append(all, p.httpDocumentPlan(providers.HTTP))
-	}
-	if providers.Etcd != nil {
-		all = append(all, p.etcdPlan(providers.Etcd))
-	}
-	if providers.Redis != nil {
-		all = append(all, p.redisPlan(providers.Redis))
-	}
-	if providers.ZooKeeper != nil {
-		all = append(all, p.zooKeeperPlan(providers.ZooKeeper))
-	}
-	if providers.Consul != nil {
-		all = append(all, p.consulPlans(providers.Consul)...)
-	}
-	if providers.ConsulCatalog != nil {
-		all = append(all, consulCatalogPlans(providers.ConsulCatalog)...)
-	}
-	if providers.Nomad != nil {
-		all = append(all, nomadPlans(providers.Nomad)...)
-	}
-	if providers.KubernetesGateway != nil {
-		all = append(all, kubernetesGatewayPlan(cfg))
-	}
-	if providers.KubernetesIngress != nil {
-		all = append(all, kubernetesIngressPlan(providers.KubernetesIngress))
-	}
-	if providers.KubernetesCRD != nil {
-		all = append(all, kubernetesCRDPlan(providers.KubernetesCRD))
-	}
-	return all
+	gateway := func(*config.KubernetesGatewayProvider) providerPlan { return gatewayPlan(cfg) }
+	return slices.Concat(
+		planIfSet(c.Docker, m.dockerPlan),
+		planIfSet(c.Swarm, swarmPlan),
+		planIfSet(c.HTTP, m.httpDocumentPlan),
+		planIfSet(c.Etcd, m.etcdPlan),
+		planIfSet(c.Redis, m.redisPlan),
+		planIfSet(c.ZooKeeper, m.zooKeeperPlan),
+		m.consulPlans(c.Consul),
+		consulCatalogPlans(c.ConsulCatalog),
+		nomadPlans(c.Nomad),
+		planIfSet(c.KubernetesGateway, gateway),
+		planIfSet(c.KubernetesIngress, kubernetesIngressPlan),
+		planIfSet(c.KubernetesCRD, kubernetesCRDPlan),
+	)
 }
 
-// Manager is the state of the providers. Only Run's goroutine uses it, but for the atomic values.
+func planIfSet[T any](section *T, build func(*T) providerPlan) []providerPlan {
+	if section == nil {
+		return nil
+	}
+	return []providerPlan{build(section)}
+}
+
+// findPlan returns the plan of the named provider, or nil.
+func findPlan(plans []providerPlan, name string) *providerPlan {
+	if i := slices.IndexFunc(plans, func(p providerPlan) bool { return p.name == name }); i >= 0 {
+		return &plans[i]
+	}
+	return nil
+}
+
+// Manager runs the providers. Only the control goroutine may call its methods, unless a method says otherwise.
 type Manager struct {
 	control.Stateless // the successor reads the results from the file that Save writes
 	loop              *control.Loop
@@ -94,25 +91,24 @@ type Manager struct {
 	first             *config.Config // the configuration at the start
 	active            *config.Config // nil until the first configuration is active
 	containers        *sharedContainers
+	watchers          map[string]watcher // by provider name
 
-	found   atomic.Pointer[Results]     // newest answers; nil = none
-	refused atomic.Pointer[[]Rejection] // what is left out of the configuration in force
+	mu       sync.Mutex                  // serializes the writers of latest
+	latest   atomic.Pointer[Results]     // nil until a provider has a result or an error
+	rejected atomic.Pointer[[]Rejection] // the objects that the active plan omits
+	loggedAt map[string]time.Time        // when each logged rejection was last seen
 
-	answering sync.Mutex                 // held while found is replaced
-	watched   map[string]providerWatcher // by name of the provider
-
-	served   *Results  // whose servers are in use
-	servedAt time.Time // since when
-	flapping flapping
-	reported map[string]time.Time // what is left out and in the log, and when that was last true
-	applied  *Results             // in force
-	merging  bool
-	reloads  reloadBudget
-	timer    *time.Timer // calls mergeProvided; nil = not needed
-	due      time.Time   // when
+	served    *Results // the results whose servers are in use
+	servedAt  time.Time
+	applied   *Results // the results that the last reload used
+	reloading bool     // the host is compiling new results
+	flapping  flapping
+	reloads   reloadBudget
+	timer     *time.Timer // calls merge; nil if no call is scheduled
+	timerDue  time.Time
 }
 
-// Host applies what providers report beyond servers.
+// Host applies the changes that need a reload, which are all changes except those of servers.
 type Host interface {
 	// ReloadProvided compiles the active configuration with new results in the background. It then calls done on the
 	// control goroutine with a function that activates them, or with nil if another configuration has become active.
@@ -123,103 +119,52 @@ type Host interface {
 
 // New returns a manager that runs no provider until Await is called. first is the configuration at the start.
 func New(loop *control.Loop, t *topology.Topology, n *node.Node, first *config.Config, stateDir string) *Manager {
-	p := &Manager{loop: loop, log: loop.Log, topology: t, node: n, first: first, stateDir: stateDir, containers: newSharedContainers()}
-	n.SetLocalOnly(p.containers.onlyHere)
-	n.Subscribe(node.Subscriber{Joined: p.retractContainers, Update: p.containers.notify})
-	return p
+	m := &Manager{
+		loop: loop, log: loop.Log, topology: t, node: n, first: first, stateDir: stateDir,
+		containers: newSharedContainers(), watchers: make(map[string]watcher), loggedAt: make(map[string]time.Time),
+	}
+	n.SetLocalOnly(m.containers.isNodeLocal)
+	n.Subscribe(node.Subscriber{Joined: m.retractContainers, Update: m.containers.notify})
+	return m
 }
 
 // SetHost sets the host. Call it before Await.
-func (p *Manager) SetHost(h Host) { p.host = h }
+func (m *Manager) SetHost(h Host) { m.host = h }
 
 // Start implements control.Starter.
-func (p *Manager) Start() { p.loop.Go(func() { p.keepProviders(p.loop.Context()) }) }
+func (m *Manager) Start() { m.loop.Go(m.saveRegularly) }
 
-// Latest returns the newest results, or nil. It is safe on any goroutine.
-func (p *Manager) Latest() *Results { return p.found.Load() }
-
-// Save writes the newest results to the state directory. It is safe on any goroutine.
-func (p *Manager) Save() { p.saveProviders(p.providersFile(), p.found.Load()) }
+// Latest returns the latest results, or nil. It is safe on any goroutine.
+func (m *Manager) Latest() *Results { return m.latest.Load() }
 
 // Pending implements control.Waiter.
-func (p *Manager) Pending() (waiting []string) {
-	for _, name := range p.Silent() {
-		waiting = append(waiting, "provider "+name+": waiting for its first answer")
+func (m *Manager) Pending() (waiting []string) {
+	for _, name := range m.Silent() {
+		waiting = append(waiting, "provider "+name+": waiting for its first result")
 	}
-	if node := p.node.Current(); node != nil && p.sharesContainers() && (!p.containers.complete.Load() || p.merging) {
-		waiting = append(waiting, node.WaitingFor("the containers")...)
+	if self := m.node.Current(); self != nil && m.sharesContainers() && (!m.containers.synced.Load() || m.reloading) {
+		waiting = append(waiting, self.WaitingFor("the containers")...)
 	}
 	return waiting
 }
 
 // Silent returns the providers whose first result is not active yet.
-func (p *Manager) Silent() []string {
-	if p.loop.Inherited { // the saved results are current
-		return p.pending(time.Now(), 0)
+func (m *Manager) Silent() []string {
+	if m.loop.Inherited { // the saved results are current
+		return m.pending(time.Now(), 0)
 	}
-	return p.pending(time.Now(), StartupLimit)
+	return m.pending(time.Now(), StartupLimit)
 }
 
-// providerWatcher is a provider that runs. asked is closed when it has answered or failed once.
-type providerWatcher struct {
-	config any
-	since  time.Time
-	asked  <-chan struct{}
-	stop   func()
-}
-
-// Await starts the providers and returns their first answers. It does not wait for long: those that come later cause a reload.
-func (p *Manager) Await(cfg *config.Config) *Results {
-	began := time.Now()
-	plans := p.providerPlans(cfg)
-	if len(plans) == 0 {
-		return nil
-	}
-	p.restoreProviders(plans)
-	if !p.loop.Inherited { // otherwise the saved results are current
-		for _, name := range p.limitRestored(plans, time.Duration(cfg.Providers.SnapshotMaxAge), began) {
-			p.log.Warn("the saved result of a provider is too old to be served; waiting for the provider", "provider", name)
-		}
-	}
-	before := p.found.Load()
-	for _, name := range p.watchProviders(cfg) {
-		limit := firstAnswer
-		if saved := before.of(name); saved.usable() && saved.withheld == nil {
-			limit = betterAnswer
-		}
-		if !closedBefore(p.watched[name].asked, began.Add(limit)) {
-			p.log.Warn("a provider has not answered yet; what it knows is served when it does", "provider", name, "waited", limit.String())
-		}
-	}
-	time.AfterFunc(StartupLimit, p.loop.Wake) // readiness may then stop waiting
-	return p.found.Load()
-}
-
-// closedBefore waits until a channel is closed. It returns false if that takes too long.
-func closedBefore(c <-chan struct{}, deadline time.Time) bool {
-	late := time.NewTimer(time.Until(deadline))
-	defer late.Stop()
-	select {
-	case <-c:
-		return true
-	case <-late.C:
-	}
-	select {
-	case <-c:
-		return true
-	default:
-		return false
-	}
-}
-
-// pending returns the providers whose first result is not active yet. A saved result counts once the provider has failed, or after patience.
-func (p *Manager) pending(now time.Time, patience time.Duration) (names []string) {
-	for _, name := range control.SortedKeys(p.watched) {
-		newest, applied := p.found.Load().of(name), p.applied.of(name)
+// pending returns the providers whose first result is not active yet. A saved result is good enough once the provider
+// has failed, or has run for longer than timeout.
+func (m *Manager) pending(now time.Time, timeout time.Duration) (names []string) {
+	for _, name := range control.SortedKeys(m.watchers) {
+		latest, applied := m.Latest().of(name), m.applied.of(name)
 		switch {
 		case applied.settled():
-		case applied.usable() && now.Sub(p.watched[name].since) >= patience:
-		case p.served.of(name).settled() && sameObjects(newest.objects(), applied.objects()): // there is nothing to reload
+		case applied.usable() && now.Sub(m.watchers[name].since) >= timeout:
+		case m.served.of(name).settled() && sameObjects(latest.objects(), applied.objects()): // no reload is needed
 		default:
 			names = append(names, name)
 		}
@@ -227,54 +172,91 @@ func (p *Manager) pending(now time.Time, patience time.Duration) (names []string
 	return names
 }
 
-// watchProviders starts the providers of a configuration, and ends those that it no longer has.
-func (p *Manager) watchProviders(cfg *config.Config) (started []string) {
-	plans := p.providerPlans(cfg)
-	for name, w := range p.watched {
-		if !slices.ContainsFunc(plans, func(plan providerPlan) bool { return plan.name == name && reflect.DeepEqual(plan.config, w.config) }) {
-			w.stop()
-			delete(p.watched, name)
-			p.flapping = flapping{}
+// watcher is a running provider.
+type watcher struct {
+	config  any
+	since   time.Time
+	emitted <-chan struct{} // closed after the first result or error
+	stop    func()
+}
+
+// Await starts the providers and waits briefly for their first results. A result that comes later causes a reload.
+func (m *Manager) Await(cfg *config.Config) {
+	began, plans := time.Now(), m.plans(cfg)
+	if len(plans) == 0 {
+		return
+	}
+	m.restore(plans)
+	if !m.loop.Inherited { // otherwise the saved results are current
+		for _, name := range m.limitRestored(plans, time.Duration(cfg.Providers.SnapshotMaxAge), began) {
+			m.log.Warn("the saved result of a provider is too old to be served; waiting for the provider",
+				"provider", name)
 		}
 	}
-	p.keep(func(a *providerAnswer) bool {
-		return slices.ContainsFunc(plans, func(plan providerPlan) bool { return plan.name == a.provider })
-	})
-	for _, plan := range plans {
-		if _, runs := p.watched[plan.name]; !runs {
-			p.startProvider(plan)
-			started = append(started, plan.name)
+	restored := m.Latest()
+	for _, name := range m.updateWatchers(plans) {
+		timeout := firstResultTimeout
+		if saved := restored.of(name); saved.usable() && saved.withheld == nil {
+			timeout = savedResultTimeout
+		}
+		if !closedBefore(m.watchers[name].emitted, began.Add(timeout)) {
+			m.log.Warn("provider has not responded yet; starting without its result",
+				"provider", name, "waited", timeout.String())
+		}
+	}
+	time.AfterFunc(StartupLimit, m.loop.Wake) // readiness may then stop waiting
+}
+
+// closedBefore waits until c is closed or the deadline passes, and reports whether c is closed.
+func closedBefore(c <-chan struct{}, deadline time.Time) bool {
+	select {
+	case <-c:
+	case <-time.After(time.Until(deadline)):
+	}
+	select { // the first select picks at random if the deadline had already passed
+	case <-c:
+		return true
+	default:
+		return false
+	}
+}
+
+// updateWatchers stops the providers that were removed or changed, and starts those that do not run.
+func (m *Manager) updateWatchers(plans []providerPlan) (started []string) {
+	for name, w := range m.watchers {
+		if p := findPlan(plans, name); p == nil || !reflect.DeepEqual(p.config, w.config) {
+			w.stop()
+			delete(m.watchers, name)
+			m.flapping = flapping{}
+		}
+	}
+	m.retain(plans)
+	for _, p := range plans {
+		if _, running := m.watchers[p.name]; !running {
+			m.watchers[p.name] = m.startWatcher(p)
+			started = append(started, p.name)
 		}
 	}
 	return started
 }
 
-func (p *Manager) startProvider(plan providerPlan) {
-	ctx, cancel := context.WithCancel(p.loop.Context())
-	asked, ended := make(chan struct{}), make(chan struct{})
-	if p.watched == nil {
-		p.watched = make(map[string]providerWatcher)
-	}
-	p.watched[plan.name] = providerWatcher{plan.config, time.Now(), asked, func() { cancel(); <-ended }}
-	p.loop.Go(func() {
+func (m *Manager) startWatcher(p providerPlan) watcher {
+	ctx, cancel := context.WithCancel(m.loop.Context())
+	emitted, ended := make(chan struct{}), make(chan struct{})
+	log, markEmitted := m.log.With("provider", p.name, "endpoint", p.endpoint), sync.OnceFunc(func() { close(emitted) })
+	m.loop.Go(func() {
 		defer close(ended)
-		var first sync.Once
-		plan.watch(ctx, func(items []provider.Item, refused []provider.Refusal, err error) {
-			p.logProvider(p.answered(plan, items, refused, err))
-			first.Do(func() { close(asked) })
-			p.loop.Do(ctx, p.mergeProvided)
+		p.watch(ctx, func(items []provider.Item, refused []provider.Refusal, err error) {
+			previous, _ := m.record(p, items, refused, err)
+			switch wasFailing := previous != nil && previous.err != nil; {
+			case err != nil && !wasFailing:
+				log.Warn("cannot read provider; its last result stays in use", "error", err)
+			case err == nil && wasFailing:
+				log.Info("the provider can be read again")
+			}
+			markEmitted()
+			m.loop.Do(ctx, m.merge)
 		})
 	})
-}
-
-// logProvider logs when a provider begins or stops failing.
-func (p *Manager) logProvider(last, now *providerAnswer) {
-	failed := last != nil && last.err != nil
-	log := p.log.With("provider", now.provider, "endpoint", now.endpoint)
-	switch {
-	case now.err != nil && !failed:
-		log.Warn("a provider cannot be read; what it has found stays in use", "error", now.err)
-	case now.err == nil && failed:
-		log.Info("the provider can be read again")
-	}
+	return watcher{p.config, time.Now(), emitted, func() { cancel(); <-ended }}
 }

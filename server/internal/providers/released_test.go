@@ -52,7 +52,7 @@ func TestReleasedContainers(t *testing.T) {
 func TestReleasedProviders(t *testing.T) {
 	parttest.EnterReleasedState(t)
 	m := newManager(nil, ".", t.Output())
-	m.restoreProviders(m.providerPlans(parttest.ReleasedConfig(t)))
+	m.restore(m.plans(parttest.ReleasedConfig(t)))
 
 	const (
 		url        = "http://127.0.0.1:9000/weir.json"
@@ -77,12 +77,12 @@ func TestReleasedProviders(t *testing.T) {
 			}}},
 		}},
 	} {
-		a := m.found.Load().of(tt.provider)
+		a := m.latest.Load().of(tt.provider)
 		if a == nil {
 			t.Errorf("the snapshot of provider %s was not restored", tt.provider)
 			continue
 		}
-		parttest.CheckReleased(t, "time of "+tt.provider, tt.answered, a.answered)
+		parttest.CheckReleased(t, "time of "+tt.provider, tt.answered, a.succeeded)
 		parttest.CheckReleased(t, "objects of "+tt.provider, tt.items, a.content.items)
 	}
 }

@@ -2,7 +2,6 @@ package providers
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -11,92 +10,84 @@ import (
 	"github.com/weirlb/weir/server/internal/topology"
 )
 
-// sources returns the providers, and what is left out of what they have found, as discovery sources.
-func (p *Manager) sources() (all []admin.Source) {
-	f := p.found.Load()
-	if f == nil {
-		return nil
+// Report implements status.Reporter. It inserts the providers, their rejected objects and the other nodes' containers
+// before the discovery sources.
+func (m *Manager) Report(out *admin.State, _ *topology.View, parts admin.Part) {
+	if parts&admin.Sources == 0 {
+		return
 	}
-	for _, a := range f.answers {
-		provider, refused := a.source(), p.leftOut(a)
-		if a.content != nil {
-			provider.Endpoints = len(a.content.items) + len(a.content.refused) - len(refused)
-			provider.Objects = provider.Endpoints
+	var all []admin.Source
+	for _, r := range m.Latest().all() {
+		source, rejected := r.source(), m.rejections(r)
+		var idle []Rejection
+		if r.content != nil {
+			usable := len(r.content.items) + len(r.content.rejected) - len(rejected)
+			source.Endpoints, source.Objects, idle = usable, usable, r.content.idle
 		}
-		all = append(append(all, provider), a.sourcesLeftOut("failed", refused)...)
-		if a.content != nil {
-			all = append(all, a.sourcesLeftOut("empty", a.content.idle)...)
+		all = append(all, source)
+		all = append(all, r.rejectedSources("failed", rejected)...)
+		all = append(all, r.rejectedSources("empty", idle)...)
+	}
+	if status := m.containers.status.Load(); status != nil {
+		for _, n := range *status {
+			all = append(all, nodeSource(n, out.Now))
 		}
 	}
-	return all
+	out.Sources = append(all, out.Sources...)
 }
 
-// source shows the provider itself.
-func (a *providerAnswer) source() admin.Source {
+// source describes the provider itself.
+func (r *result) source() admin.Source {
 	s := admin.Source{
-		Source: a.provider + " " + a.endpoint, Outcome: "ok", Asked: a.asked, Answered: a.answered,
-		Attempts: map[string]uint64{"ok": a.ok, "failed": a.failed},
+		Source: r.provider + " " + r.endpoint, Outcome: "ok", Asked: r.attempted, Answered: r.succeeded,
+		Attempts: map[string]uint64{"ok": r.successes, "failed": r.failures},
 	}
 	switch {
-	case a.err != nil:
-		s.Outcome, s.Error, s.Stale = "failed", a.err.Error(), !a.answered.IsZero()
-	case a.asked.IsZero(): // known from before the start
+	case r.err != nil:
+		s.Outcome, s.Error, s.Stale = "failed", r.err.Error(), !r.succeeded.IsZero()
+	case r.attempted.IsZero(): // a saved result
 		s.Outcome, s.Stale = "unasked", true
 	}
 	return s
 }
 
-// sourcesLeftOut shows what is left out of the answer, each object once.
-func (a *providerAnswer) sourcesLeftOut(outcome string, refused []Rejection) (all []admin.Source) {
+// rejectedSources describes each rejected object once.
+func (r *result) rejectedSources(outcome string, rejected []Rejection) (all []admin.Source) {
 	seen := make(map[string]bool)
-	for _, r := range refused {
-		name := r.File + ": " + r.Path
+	for _, rejection := range rejected {
+		name := rejection.File + ": " + rejection.Path
 		if seen[name] {
 			continue
 		}
 		seen[name] = true
-		protocol, _, _ := strings.Cut(r.Path, ".")
+		protocol, _, _ := strings.Cut(rejection.Path, ".")
 		if protocol != "http" && protocol != "tcp" && protocol != "udp" {
 			protocol = ""
 		}
 		all = append(all, admin.Source{
-			Protocol: protocol, Source: name, Outcome: outcome, Error: r.Message, Asked: a.asked, Attempts: map[string]uint64{},
+			Protocol: protocol, Source: name, Outcome: outcome, Error: rejection.Message, Asked: r.attempted,
+			Attempts: map[string]uint64{},
 		})
 	}
 	return all
 }
 
-// Report implements status.Reporter. Providers come first among the sources.
-func (p *Manager) Report(out *admin.State, _ *topology.View, parts admin.Part) {
-	if parts&admin.Sources != 0 {
-		out.Sources = slices.Concat(p.sources(), p.containers.sources(out.Now), out.Sources)
-	}
-}
-
-// sources returns the containers of the other nodes as discovery sources.
-func (c *sharedContainers) sources(now time.Time) (all []admin.Source) {
-	if status := c.status.Load(); status != nil {
-		for _, n := range *status {
-			all = append(all, nodeSource(n, now))
-		}
-	}
-	return all
-}
-
+// nodeSource describes the containers of another node.
 func nodeSource(n inventory.Status, now time.Time) admin.Source {
 	s := admin.Source{
-		Source: "docker at " + n.Node, Outcome: "ok", Endpoints: n.Containers, Asked: n.Changed, Answered: n.Changed, Attempts: map[string]uint64{},
+		Source: "docker at " + n.Node, Outcome: "failed", Stale: true, Endpoints: n.Containers,
+		Asked: n.Changed, Answered: n.Changed, Attempts: map[string]uint64{},
 	}
 	switch {
+	case !n.Silent.IsZero() && n.Left:
+		s.Error = "the node was stopped; its containers are forgotten after a minute"
 	case !n.Silent.IsZero():
-		s.Outcome, s.Stale = "failed", true
-		s.Error = fmt.Sprintf("the node has told nothing for %s; its containers stay in use while they accept connections: %d of %d do not",
-			now.Sub(n.Silent).Round(time.Second), n.Unreachable, n.Containers)
-		if n.Left {
-			s.Error = "the node was stopped; its containers are forgotten after a minute"
-		}
+		s.Error = fmt.Sprintf("the node has been silent for %s; its containers stay in use while they accept "+
+			"connections: %d of %d do not", now.Sub(n.Silent).Round(time.Second), n.Unreachable, n.Containers)
 	case n.Fault != "":
-		s.Outcome, s.Stale, s.Error = "failed", true, "cannot read what the node says: "+n.Fault
+		s.Error = "cannot read the node's containers: " + n.Fault
+	default:
+		s.Outcome, s.Stale = "ok", false
 	}
 	return s
 }

@@ -11,155 +11,147 @@ import (
 	"github.com/weirlb/weir/upstream"
 )
 
-// Results is what the providers have found. It is immutable.
+// Results holds the latest result of each provider. It is immutable, and its methods accept a nil receiver.
 type Results struct {
-	objects []*config.Provided // of all answers, sorted by path
-	answers []*providerAnswer  // in the order in which the providers were first asked
+	objects []*config.Provided // of all results, sorted by path
+	results []*result          // in the order in which the providers first reported
 }
 
-// providerAnswer is what a provider has said last. It is immutable.
-type providerAnswer struct {
-	provider string
-	endpoint string
-	settings string        // see savedAnswer
-	exact    bool          // see providerPlan
-	content  *foundObjects // of the last answer that had one; nil = none yet
-	withheld *foundObjects // saved content with its servers, to be used if the provider turns out to be unreachable; nil = none
-	expired  bool          // content is saved, and too old to be served
-	err      error         // of the last attempt
-	asked    time.Time     // zero = not by this process
-	answered time.Time     // zero = never
-	ok       uint64
-	failed   uint64
+// result is the latest state of one provider. It is immutable.
+type result struct {
+	provider  string
+	endpoint  string
+	settings  string     // see savedResult.Settings
+	exact     bool       // see providerPlan.exact
+	content   *objectSet // the objects that the provider emitted last; nil if there are none yet
+	withheld  *objectSet // the saved content with its servers, for use if the provider is unreachable; may be nil
+	expired   bool       // content was saved, and is too old to be served
+	err       error      // of the last attempt
+	attempted time.Time  // the last attempt; zero if this process has made none
+	succeeded time.Time  // the last successful attempt; zero if there was none
+	successes uint64
+	failures  uint64
 }
 
-// Objects returns the objects of all providers, without the servers; f may be nil.
-func (f *Results) Objects() []*config.Provided {
-	if f == nil {
+// Objects returns the objects of all providers, without their servers.
+func (rs *Results) Objects() []*config.Provided {
+	if rs == nil {
 		return nil
 	}
-	return f.objects
+	return rs.objects
 }
 
-// of returns the answer of a provider, or nil. f may be nil.
-func (f *Results) of(provider string) *providerAnswer {
-	if f != nil {
-		for _, a := range f.answers {
-			if a.provider == provider {
-				return a
-			}
+func (rs *Results) all() []*result {
+	if rs == nil {
+		return nil
+	}
+	return rs.results
+}
+
+// of returns the result of a provider, or nil.
+func (rs *Results) of(provider string) *result {
+	for _, r := range rs.all() {
+		if r.provider == provider {
+			return r
 		}
 	}
 	return nil
 }
 
-// objects returns the objects without their servers; a may be nil.
-func (a *providerAnswer) objects() []*config.Provided {
-	if a == nil || a.content == nil {
-		return nil
-	}
-	return a.content.objects
-}
-
-// usable reports whether there is a result to serve; a may be nil.
-func (a *providerAnswer) usable() bool { return a != nil && a.content != nil && !a.expired }
-
-// settled reports whether there is a result to serve, and this process has asked the provider; a may be nil.
-func (a *providerAnswer) settled() bool { return a.usable() && !a.asked.IsZero() }
-
-// contents returns the content of each answer; f may be nil.
-func (f *Results) contents() (all []*foundObjects) {
-	if f != nil {
-		for _, a := range f.answers {
-			if a.content != nil {
-				all = append(all, a.content)
-			}
+// contents returns the content of each result that has one.
+func (rs *Results) contents() (sets []*objectSet) {
+	for _, r := range rs.all() {
+		if r.content != nil {
+			sets = append(sets, r.content)
 		}
 	}
-	return all
+	return sets
 }
 
-// servers returns the servers of a service. known is false if the provider has changed the service itself, and its servers have to wait for
-// that change. a may be nil.
-func (a *providerAnswer) servers(p plan.ProvidedService) (endpoints []upstream.Endpoint, known bool) {
-	if a == nil || a.content == nil {
-		return nil, true
+// objects returns the objects without their servers. r may be nil.
+func (r *result) objects() []*config.Provided {
+	if r == nil || r.content == nil {
+		return nil
 	}
-	return a.content.servers(p)
+	return r.content.objects
 }
 
-// Servers returns the servers of a service that were found last.
-func (p *Manager) Servers(of plan.ProvidedService) []upstream.Endpoint {
-	endpoints, _ := p.found.Load().of(of.Provider).servers(of)
+// usable reports whether the result can be served. r may be nil.
+func (r *result) usable() bool { return r != nil && r.content != nil && !r.expired }
+
+// settled reports whether the result can be served, and this process has tried to read the provider. r may be nil.
+func (r *result) settled() bool { return r.usable() && !r.attempted.IsZero() }
+
+// Servers returns the latest servers of a provider's service. It is safe on any goroutine.
+func (m *Manager) Servers(service plan.ProvidedService) (endpoints []upstream.Endpoint) {
+	if r := m.Latest().of(service.Provider); r != nil {
+		endpoints, _ = r.content.servers(service)
+	}
 	return endpoints
 }
 
-// answered notes an answer or failure of a provider. After a failure, the last answer stays, unless this one has objects nevertheless. It may
-// be called on any goroutine.
-func (p *Manager) answered(plan providerPlan, items []provider.Item, refused []provider.Refusal, err error) (last, now *providerAnswer) {
-	p.answering.Lock()
-	defer p.answering.Unlock()
-	f := p.found.Load()
-	last, now = f.of(plan.name), &providerAnswer{provider: plan.name}
-	if last != nil {
-		*now = *last
+// record stores what a provider has emitted. After an error without items, the previous content stays in use. It is
+// safe on any goroutine.
+func (m *Manager) record(p providerPlan, items []provider.Item, refused []provider.Refusal,
+	err error) (old, r *result) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	old, r = m.Latest().of(p.name), &result{provider: p.name}
+	if old != nil {
+		*r = *old
 	}
-	now.endpoint, now.settings, now.exact = plan.endpoint, plan.settingsSum(), plan.exact
-	now.asked, now.err = time.Now(), err
+	r.endpoint, r.settings, r.exact = p.endpoint, p.settingsSum(), p.exact
+	r.attempted, r.err = time.Now(), err
 	if err != nil {
-		now.failed++
+		r.failures++
 	} else {
-		now.ok++
-		now.answered = now.asked
+		r.successes++
+		r.succeeded = r.attempted
 	}
 	if err == nil || items != nil {
-		now.content, now.expired = newFoundObjects(plan.name, items, refused, now.content), false
-	} else if now.withheld != nil && addressesHold(now.answered, now.asked) {
-		now.content = now.withheld
+		r.content, r.expired = newObjectSet(p.name, items, refused, r.content), false
+	} else if r.withheld != nil && addressesStillValid(r.succeeded, r.attempted) {
+		r.content = r.withheld
 	}
-	now.withheld = nil
-	p.replace(last, now)
-	return last, now
+	r.withheld = nil
+	m.replace(old, r)
+	return old, r
 }
 
-// replace puts an answer in the place of another one, which may be nil. The caller holds answering.
-func (p *Manager) replace(last, now *providerAnswer) {
-	f, next := p.found.Load(), new(Results)
-	if f != nil {
-		*next = *f
-		next.answers = slices.Clone(f.answers)
-	}
-	if i := slices.Index(next.answers, last); i >= 0 {
-		next.answers[i] = now
+// replace publishes r in place of old, which may be nil. The caller holds m.mu.
+func (m *Manager) replace(old, r *result) {
+	next := &Results{objects: m.Latest().Objects(), results: slices.Clone(m.Latest().all())}
+	if i := slices.Index(next.results, old); i >= 0 {
+		next.results[i] = r
 	} else {
-		next.answers = append(next.answers, now)
+		next.results = append(next.results, r)
 	}
-	if last == nil || last.content != now.content {
-		next.join()
+	if old == nil || old.content != r.content {
+		next.collectObjects()
 	}
-	p.found.Store(next)
+	m.latest.Store(next)
 }
 
-// keep forgets the answers of other providers.
-func (p *Manager) keep(wanted func(*providerAnswer) bool) {
-	p.answering.Lock()
-	defer p.answering.Unlock()
-	f := p.found.Load()
-	if f == nil || !slices.ContainsFunc(f.answers, func(a *providerAnswer) bool { return !wanted(a) }) {
-		return
+// retain drops the results of providers that are no longer configured.
+func (m *Manager) retain(plans []providerPlan) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	all := m.Latest().all()
+	kept := slices.DeleteFunc(slices.Clone(all), func(r *result) bool { return findPlan(plans, r.provider) == nil })
+	if len(kept) < len(all) {
+		next := &Results{results: kept}
+		next.collectObjects()
+		m.latest.Store(next)
 	}
-	next := &Results{answers: slices.DeleteFunc(slices.Clone(f.answers), func(a *providerAnswer) bool { return !wanted(a) })}
-	next.join()
-	p.found.Store(next)
 }
 
-// join collects the objects of all answers.
-func (f *Results) join() {
-	f.objects = nil
-	for _, a := range f.answers {
-		if a.content != nil {
-			f.objects = append(f.objects, a.content.objects...)
-		}
+// collectObjects fills in rs.objects before rs is published.
+func (rs *Results) collectObjects() {
+	rs.objects = nil
+	for _, r := range rs.results {
+		rs.objects = append(rs.objects, r.objects()...)
 	}
-	slices.SortFunc(f.objects, func(a, b *config.Provided) int { return cmp.Compare(a.Path, b.Path) })
+	slices.SortFunc(rs.objects, comparePaths)
 }
+
+func comparePaths(a, b *config.Provided) int { return cmp.Compare(a.Path, b.Path) }

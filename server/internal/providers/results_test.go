@@ -34,7 +34,7 @@ func TestFlapping(t *testing.T) {
 	step := func(want string, after time.Duration, objects ...*config.Provided) {
 		t.Helper()
 		now = now.Add(after)
-		f, until := p.steady(&Results{objects: objects}, now)
+		f, until := p.stabilize(&Results{objects: objects}, now)
 		if got := names(f); got != want {
 			t.Errorf("after %s: got %q, want %q", after, got, want)
 		}
@@ -97,11 +97,11 @@ func TestAnswersThatHaveNotChanged(t *testing.T) {
 		}
 		return all
 	}
-	first := newFoundObjects("docker", items(80), nil, nil)
-	if newFoundObjects("docker", items(80), nil, first) != first {
+	first := newObjectSet("docker", items(80), nil, nil)
+	if newObjectSet("docker", items(80), nil, first) != first {
 		t.Error("an equal answer counts as another one")
 	}
-	second := newFoundObjects("docker", items(81), nil, first)
+	second := newObjectSet("docker", items(81), nil, first)
 	if second == first || !sameObjects(first.objects, second.objects) {
 		t.Error("another port has changed more than the servers")
 	}
@@ -156,7 +156,7 @@ providers: { docker: {} }
 			t.Errorf("%s is not refused, only\n%s", want, text)
 		}
 	}
-	content := newFoundObjects("etcd", []provider.Item{service("http.services.a", options{"servers": []any{
+	content := newObjectSet("etcd", []provider.Item{service("http.services.a", options{"servers": []any{
 		options{"url": "http://10.0.0.2:80/base/", "weight": "3", "preservePath": "true", "maxConnections": "7"},
 	}})}, nil, nil)
 	got, known := content.servers(plan.ProvidedService{Provider: "etcd", Service: "http.services.a@etcd", Scheme: "http"})

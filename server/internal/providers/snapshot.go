@@ -3,7 +3,6 @@ package providers
 import (
 	"bytes"
 	"cmp"
-	"context"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
@@ -18,39 +17,44 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/weirlb/weir/internal/backoff"
 	"github.com/weirlb/weir/internal/file/statefile"
 	"github.com/weirlb/weir/internal/provider"
 	"github.com/weirlb/weir/server/internal/control"
 	"github.com/weirlb/weir/server/internal/packed"
 )
 
+// Two files in the state directory let weir keep its routers if it restarts while a provider or another node is
+// unreachable. Only weir's user can read them, because labels may hold secrets.
 const (
-	// providersFormat is the version of the file. Others are not read.
-	providersFormat = 1
-	// maxProvidersJSON bounds the file before it is compressed. 5,000 services have 3 MB.
-	maxProvidersJSON = 64 << 20
-	// saveInterval is the least time between two writes.
-	saveInterval = 10 * time.Second
-	// refreshSaved is the longest time between two writes, which keeps the age of a file meaningful after a crash.
-	refreshSaved = time.Minute
+	resultsFile      = "providers.json.gz"
+	resultsFormat    = 1
+	containersFile   = "containers.json.gz"
+	containersFormat = 1
+
+	maxSnapshotJSON = 64 << 20         // limits a file's size before compression; 5,000 services need 3 MB
+	minSaveInterval = 10 * time.Second // between two writes of a file
+	maxSaveInterval = time.Minute      // keeps the age of a file meaningful after a crash
+
+	// addressMaxAge is how long the saved addresses of containers, pods and tasks are trusted. Their orchestrator gives
+	// free addresses to other workloads, so a public router could lead to a private server.
+	addressMaxAge = 10 * time.Minute
 )
 
-// savedProviders is the content of the file that keeps the last answers of the providers, so that weir can serve them after a restart while a
-// provider is away.
-type savedProviders struct {
+// savedResults is the content of resultsFile.
+type savedResults struct {
 	Format  int           `json:"format"`
-	Answers []savedAnswer `json:"answers"`
+	Results []savedResult `json:"answers"`
 }
 
-// savedAnswer is the last answer of a provider.
-type savedAnswer struct {
+type savedResult struct {
 	Provider string     `json:"provider"`
-	Settings string     `json:"settings"` // checksum of its section in the configuration: with another one, it would find something else
-	At       time.Time  `json:"at"`       // when it was last known to be true
+	Settings string     `json:"settings"` // checksum of the provider's settings; other settings give another result
+	At       time.Time  `json:"at"`       // when the result was last known to be current
 	Objects  savedItems `json:"objects"`
 }
 
-// savedItems reads numbers as they are written. Providers should have none, but texts.
+// savedItems decodes numbers as they are written, although providers should emit only strings.
 type savedItems []provider.Item
 
 // UnmarshalJSON implements json.Unmarshaler.
@@ -60,215 +64,179 @@ func (i *savedItems) UnmarshalJSON(text []byte) error {
 	return d.Decode((*[]provider.Item)(i))
 }
 
-// settingsSum returns the checksum of a provider's settings.
-func (p providerPlan) settingsSum() string {
-	text, err := json.Marshal(p.config)
-	if err != nil {
-		return "" // not reached: settings are texts, numbers and lists
-	}
-	sum := sha256.Sum256(text)
-	return hex.EncodeToString(sum[:])
-}
-
-// providersFile returns where the answers are kept: beside the history of configurations, else nowhere.
-func (p *Manager) providersFile() string {
-	if p.stateDir == "" {
-		return ""
-	}
-	return filepath.Join(p.stateDir, "providers.json.gz")
-}
-
-// readProviders reads the file. One that cannot be used, such as one of a later version, is renamed.
-func (p *Manager) readProviders(file string) (saved savedProviders) {
-	one, err := os.ReadFile(file)
-	if errors.Is(err, fs.ErrNotExist) {
-		return saved
-	}
-	if err == nil {
-		err = packed.Unmarshal(one, maxProvidersJSON, &saved)
-	}
-	if err == nil && saved.Format != providersFormat {
-		err = fmt.Errorf("its format is %d, not %d", saved.Format, providersFormat)
-	}
-	if err != nil {
-		aside, renameErr := statefile.SetAside(file, time.Now())
-		p.log.Error("cannot read what providers had found; waiting for their answers", "file", file, "renamed", aside, "error", errors.Join(err, renameErr))
-		return savedProviders{}
-	}
-	return saved
-}
-
-// restoreProviders takes over what the providers of the configuration had found before this process.
-func (p *Manager) restoreProviders(plans []providerPlan) {
-	file := p.providersFile()
-	if file == "" || len(plans) == 0 {
-		return
-	}
-	p.answering.Lock()
-	defer p.answering.Unlock()
-	for _, a := range p.readProviders(file).Answers {
-		i := slices.IndexFunc(plans, func(plan providerPlan) bool { return plan.name == a.Provider && plan.settingsSum() == a.Settings })
-		if i < 0 {
-			continue
-		}
-		p.replace(nil, &providerAnswer{
-			provider: a.Provider, endpoint: plans[i].endpoint, exact: plans[i].exact, answered: a.At,
-			settings: a.Settings, content: newFoundObjects(a.Provider, a.Objects, nil, nil),
-		})
-	}
-}
-
-// keepProviders saves what the providers have found, when it has changed and at the end.
-func (p *Manager) keepProviders(ctx context.Context) {
-	file := p.providersFile()
-	if file == "" {
-		return
-	}
-	var last []*foundObjects
-	var savedAt time.Time
-	again := time.NewTicker(saveInterval)
-	defer again.Stop()
-	for {
-		select {
-		case <-again.C:
-			f, replaced := p.found.Load(), p.loop.Phase().Replaced() // the file belongs to the process that serves
-			if now := f.contents(); !replaced && (!slices.Equal(now, last) || time.Since(savedAt) >= refreshSaved) {
-				last, savedAt = now, time.Now()
-				p.saveProviders(file, f)
-			}
-		case <-ctx.Done():
-			if !p.loop.Phase().Replaced() {
-				p.saveProviders(file, p.found.Load())
-			}
-			return
-		}
-	}
-}
-
-// saveProviders writes the file. Only weir's user can read it, because labels hold secrets.
-func (p *Manager) saveProviders(file string, f *Results) {
-	if file == "" || len(f.contents()) == 0 {
-		return
-	}
-	saved := savedProviders{Format: providersFormat}
-	for _, a := range f.answers {
-		if a.content == nil {
-			continue
-		}
-		at := a.answered
-		if a.err == nil && !a.asked.IsZero() {
-			at = time.Now() // a change would have been told
-		}
-		saved.Answers = append(saved.Answers, savedAnswer{a.provider, a.settings, at, cmp.Or(a.withheld, a.content).items})
-	}
-	text, err := json.Marshal(saved)
-	if err == nil && len(text) > maxProvidersJSON {
-		err = errors.Join(fmt.Errorf("%d bytes are more than %d", len(text), maxProvidersJSON), os.RemoveAll(file))
-	}
-	if err == nil {
-		err = packed.WriteFile(file, json.RawMessage(text))
-	}
-	if err != nil {
-		p.log.Error("cannot save what providers have found; a restart without them forgets it", "file", file, "error", err)
-	}
-}
-
-// addressMaxAge is how long the saved addresses of containers, pods and tasks are trusted. Their orchestrator gives free addresses to other
-// workloads, so a public router could lead to a private server.
-const addressMaxAge = 10 * time.Minute
-
-// isWithin reports whether a saved time is at most maxAge ago. A time in the future means that the clock is wrong and the age unknown.
-func isWithin(saved, now time.Time, maxAge time.Duration) bool {
-	return now.Sub(saved) <= maxAge && saved.Sub(now) < time.Minute
-}
-
-// addressesHold reports whether addresses that were valid at a time are unlikely to have been reassigned. A reboot reassigns all of them.
-func addressesHold(saved, now time.Time) bool {
-	var system syscall.Sysinfo_t
-	if syscall.Sysinfo(&system) != nil {
-		return false
-	}
-	return isWithin(saved, now, min(addressMaxAge, time.Duration(system.Uptime)*time.Second))
-}
-
-// limitRestored reduces the restored results to what their age justifies.
-func (p *Manager) limitRestored(plans []providerPlan, maxAge time.Duration, now time.Time) (expired []string) {
-	p.answering.Lock()
-	defer p.answering.Unlock()
-	for _, plan := range plans {
-		saved := p.found.Load().of(plan.name)
-		if saved == nil {
-			continue
-		}
-		limited := *saved
-		switch {
-		case !isWithin(saved.answered, now, maxAge):
-			limited.content, limited.expired = newFoundObjects(plan.name, blockersOf(saved.content.items), nil, nil), true
-			expired = append(expired, plan.name)
-		case !plan.fixedAddresses:
-			limited.content, limited.withheld = newFoundObjects(plan.name, withoutServers(saved.content.items), nil, nil), saved.content
-		}
-		p.replace(saved, &limited)
-	}
-	return expired
-}
-
-// withoutServers returns items whose services have no servers.
-func withoutServers(items []provider.Item) []provider.Item {
-	items = slices.Clone(items)
-	for i := range items {
-		service, _ := items[i].Value.(map[string]any)
-		kind := keyLike(service, "loadBalancer")
-		if balancer, ok := service[kind].(map[string]any); ok {
-			service, balancer = maps.Clone(service), maps.Clone(balancer)
-			service[kind], balancer[keyLike(balancer, "servers")] = balancer, []any{}
-			items[i].Value, items[i].Else = service, nil
-		}
-	}
-	return items
-}
-
-// blockersOf returns items that are all invalid. Nothing of them is served, but routers that restrict access keep their requests from others.
-func blockersOf(items []provider.Item) (blockers []provider.Item) {
-	for _, item := range items {
-		value, ok := item.Value.(map[string]any)
-		if !ok || strings.HasPrefix(item.Path, "tls.certificates.") {
-			continue
-		}
-		value = maps.Clone(value)
-		value[provider.FaultKey] = "the saved result of the provider is older than providers.snapshotMaxAge"
-		blockers = append(blockers, provider.Item{Path: item.Path, From: item.From, Value: value})
-	}
-	return blockers
-}
-
-// markUnready keeps requests from saved objects.
-func markUnready(objects []provider.Object) {
-	for i := range objects {
-		objects[i].Ready, objects[i].Waiting = false, "its saved address may have been reassigned"
-	}
-}
-
-// containersFormat is the version of the file. Others are not read.
-const containersFormat = 1
-
-// savedContainers is the content of the file that keeps the containers of all nodes. Without it, a restart while Docker or another node is away
-// would end their routers.
+// savedContainers is the content of containersFile.
 type savedContainers struct {
 	Format int                          `json:"format"`
 	Own    []provider.Object            `json:"own"`
 	Nodes  map[string][]provider.Object `json:"nodes"`
 }
 
-// containersFile returns where the containers are kept: beside the history of configurations, else nowhere.
-func (p *Manager) containersFile() string {
-	if p.stateDir == "" {
+// statePath returns the path of a file in the state directory, or "" if there is no state directory.
+func (m *Manager) statePath(name string) string {
+	if m.stateDir == "" {
 		return ""
 	}
-	return filepath.Join(p.stateDir, "containers.json.gz")
+	return filepath.Join(m.stateDir, name)
 }
 
-// restoreRecent restores what the age of the file justifies, as limitRestored does.
+// readSnapshot decodes a file into v, and checks that the field of v that format points to has the wanted value.
+func readSnapshot(file string, v any, format *int, want int) error {
+	data, err := os.ReadFile(file)
+	if err == nil {
+		err = packed.Unmarshal(data, maxSnapshotJSON, v)
+	}
+	if err == nil && *format != want {
+		err = fmt.Errorf("its format is %d, not %d", *format, want)
+	}
+	return err
+}
+
+// writeSnapshot replaces a file. If v is too large, it removes the file, which would otherwise become stale.
+func writeSnapshot(file string, v any) error {
+	text, err := json.Marshal(v)
+	if err != nil {
+		return err
+	}
+	if len(text) > maxSnapshotJSON {
+		err := fmt.Errorf("%d bytes exceed the limit of %d", len(text), maxSnapshotJSON)
+		return errors.Join(err, os.RemoveAll(file))
+	}
+	return packed.WriteFile(file, json.RawMessage(text))
+}
+
+// settingsSum returns the checksum of a provider's settings.
+func (p providerPlan) settingsSum() string {
+	text, _ := json.Marshal(p.config) // cannot fail: settings are strings, numbers and lists
+	sum := sha256.Sum256(text)
+	return hex.EncodeToString(sum[:])
+}
+
+// restore loads the saved results of the configured providers. It renames an unusable file, such as one that a later
+// release has written.
+func (m *Manager) restore(plans []providerPlan) {
+	file := m.statePath(resultsFile)
+	var saved savedResults
+	switch err := readSnapshot(file, &saved, &saved.Format, resultsFormat); {
+	case file == "" || errors.Is(err, fs.ErrNotExist):
+		return
+	case err != nil:
+		aside, renameErr := statefile.SetAside(file, time.Now())
+		m.log.Error("cannot read saved provider results; waiting for the providers",
+			"file", file, "renamed", aside, "error", errors.Join(err, renameErr))
+		return
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for _, s := range saved.Results {
+		if p := findPlan(plans, s.Provider); p != nil && p.settingsSum() == s.Settings {
+			m.replace(nil, &result{
+				provider: p.name, endpoint: p.endpoint, exact: p.exact, succeeded: s.At, settings: s.Settings,
+				content: newObjectSet(p.name, s.Objects, nil, nil),
+			})
+		}
+	}
+}
+
+// saveRegularly saves the results when they change, and when the loop is closed. A replaced process leaves the file to
+// its successor.
+func (m *Manager) saveRegularly() {
+	var saved []*objectSet
+	var savedAt time.Time
+	for stopping := false; !stopping; {
+		stopping = backoff.Sleep(m.loop.Context(), minSaveInterval) != nil
+		current := m.Latest().contents()
+		due := stopping || !slices.Equal(current, saved) || time.Since(savedAt) >= maxSaveInterval
+		if due && !m.loop.Phase().Replaced() {
+			saved, savedAt = current, time.Now()
+			m.Save()
+		}
+	}
+}
+
+// Save writes the latest results to the state directory. It is safe on any goroutine.
+func (m *Manager) Save() {
+	file, saved := m.statePath(resultsFile), savedResults{Format: resultsFormat}
+	for _, r := range m.Latest().all() {
+		if r.content == nil {
+			continue
+		}
+		at := r.succeeded
+		if r.err == nil && !r.attempted.IsZero() {
+			at = time.Now() // the provider would have reported a change
+		}
+		items := cmp.Or(r.withheld, r.content).items
+		saved.Results = append(saved.Results, savedResult{r.provider, r.settings, at, items})
+	}
+	if file == "" || len(saved.Results) == 0 {
+		return
+	}
+	if err := writeSnapshot(file, saved); err != nil {
+		m.log.Error("cannot save provider results; a restart would lose them", "file", file, "error", err)
+	}
+}
+
+// isWithin reports whether saved is at most maxAge ago. A time in the future means that the clock is wrong, and the age
+// is unknown.
+func isWithin(saved, now time.Time, maxAge time.Duration) bool {
+	return now.Sub(saved) <= maxAge && saved.Sub(now) < time.Minute
+}
+
+// addressesStillValid reports whether saved addresses are unlikely to have been reassigned. A reboot reassigns all.
+func addressesStillValid(saved, now time.Time) bool {
+	var info syscall.Sysinfo_t
+	return syscall.Sysinfo(&info) == nil &&
+		isWithin(saved, now, min(addressMaxAge, time.Duration(info.Uptime)*time.Second))
+}
+
+// limitRestored disables the restored results that are older than maxAge, and returns their providers. From the other
+// results, it withholds the servers whose addresses may have been reassigned.
+func (m *Manager) limitRestored(plans []providerPlan, maxAge time.Duration, now time.Time) (expired []string) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for _, p := range plans {
+		saved := m.Latest().of(p.name)
+		if saved == nil {
+			continue
+		}
+		limited, items := *saved, saved.content.items
+		switch {
+		case !isWithin(saved.succeeded, now, maxAge):
+			limited.content, limited.expired = newObjectSet(p.name, invalidated(items), nil, nil), true
+			expired = append(expired, p.name)
+		case !p.fixedAddresses:
+			limited.content, limited.withheld = newObjectSet(p.name, withoutServers(items), nil, nil), saved.content
+		}
+		m.replace(saved, &limited)
+	}
+	return expired
+}
+
+// withoutServers returns a copy of items in which the services have no servers.
+func withoutServers(items []provider.Item) []provider.Item {
+	items = slices.Clone(items)
+	for i := range items {
+		if service, balancer := cloneBalancer(items[i].Value); balancer != nil {
+			balancer[foldKey(balancer, "servers")] = []any{}
+			items[i].Value, items[i].Else = service, nil
+		}
+	}
+	return items
+}
+
+// invalidated returns copies of items that are marked as invalid. None of them is served, but a router that restricts
+// access still keeps its requests from reaching other routers.
+func invalidated(items []provider.Item) (invalid []provider.Item) {
+	for _, item := range items {
+		if value, ok := item.Value.(map[string]any); ok && !strings.HasPrefix(item.Path, "tls.certificates.") {
+			value = maps.Clone(value)
+			value[provider.FaultKey] = "the saved result of the provider is older than providers.snapshotMaxAge"
+			invalid = append(invalid, provider.Item{Path: item.Path, From: item.From, Value: value})
+		}
+	}
+	return invalid
+}
+
+// restoreRecent restores the containers with the same age limits as in limitRestored.
 func (c *sharedContainers) restoreRecent(m *Manager, file string, now time.Time) {
 	info, err := os.Stat(file)
 	switch p := m.first.Providers; {
@@ -276,63 +244,43 @@ func (c *sharedContainers) restoreRecent(m *Manager, file string, now time.Time)
 	case m.loop.Inherited:
 		c.restore(file, now, true)
 	case isWithin(info.ModTime(), now, time.Duration(p.SnapshotMaxAge)):
-		c.restore(file, now, addressesHold(info.ModTime(), now))
+		c.restore(file, now, addressesStillValid(info.ModTime(), now))
 	}
 }
 
-// restore takes over what was known before this process. Unless withAddresses is set, the containers get no requests.
-func (c *sharedContainers) restore(file string, now time.Time, withAddresses bool) {
-	one, err := os.ReadFile(file)
-	if errors.Is(err, fs.ErrNotExist) {
-		return
-	}
+// restore loads the saved containers. They get no requests unless trustAddresses is set.
+func (c *sharedContainers) restore(file string, now time.Time, trustAddresses bool) {
 	var saved savedContainers
-	if err == nil {
-		err = packed.Unmarshal(one, maxProvidersJSON, &saved)
-	}
-	if err == nil && saved.Format != containersFormat {
-		err = fmt.Errorf("its format is %d, not %d", saved.Format, containersFormat)
-	}
-	if err != nil {
-		c.log.Warn("cannot read which containers the cluster had; waiting for Docker and the other nodes", "file", file, "error", err)
+	if err := readSnapshot(file, &saved, &saved.Format, containersFormat); err != nil {
+		c.log.Warn("cannot read the cluster's saved containers; waiting for Docker and the other nodes",
+			"file", file, "error", err)
 		return
 	}
-	if !withAddresses {
-		markUnready(saved.Own)
-		for _, objects := range saved.Nodes {
-			markUnready(objects)
+	if !trustAddresses {
+		for _, objects := range append(slices.Collect(maps.Values(saved.Nodes)), saved.Own) {
+			for i := range objects {
+				objects[i].Ready, objects[i].Waiting = false, "its saved address may have been reassigned"
+			}
 		}
 	}
 	c.nodes.Restore(saved.Nodes, now)
 	if len(saved.Own) > 0 {
-		c.list(dockerAnswer{objects: saved.Own})
-		c.err = errNotAnswered
+		c.setLocal(saved.Own)
 	}
 }
 
-// save writes the file if something has changed and the last time is long enough ago. Only weir's user can read it, because labels hold secrets.
+// save writes the file if it is out of date, and the last write was at least interval ago.
 func (c *sharedContainers) save(m *Manager, file string, interval time.Duration) {
-	now := time.Now()
-	c.unsaved = c.unsaved || c.err == nil && now.Sub(c.savedAt) >= refreshSaved
-	if file == "" || !c.unsaved || now.Sub(c.savedAt) < interval || !m.ownsFiles() {
+	// In an upgrade, the file passes to the successor together with the cluster node. A process that has left the
+	// cluster to shut down writes it a last time.
+	now, phase := time.Now(), m.loop.Phase()
+	owner := m.node.Current() != nil || phase.Stopping() && phase.Role == control.Active
+	c.unsaved = c.unsaved || c.dockerErr == nil && now.Sub(c.savedAt) >= maxSaveInterval
+	if file == "" || !c.unsaved || now.Sub(c.savedAt) < interval || !owner {
 		return
 	}
 	c.savedAt, c.unsaved = now, false
-	text, err := json.Marshal(savedContainers{containersFormat, c.listed, c.nodes.ByNode()})
-	if err == nil && len(text) > maxProvidersJSON {
-		err = errors.Join(fmt.Errorf("%d bytes are more than %d", len(text), maxProvidersJSON), os.RemoveAll(file))
+	if err := writeSnapshot(file, savedContainers{containersFormat, c.listed, c.nodes.ByNode()}); err != nil {
+		c.log.Error("cannot save the cluster's containers; a restart would lose them", "file", file, "error", err)
 	}
-	if err == nil {
-		err = packed.WriteFile(file, json.RawMessage(text))
-	}
-	if err != nil {
-		c.log.Error("cannot save which containers the cluster has; a restart without them forgets them", "file", file, "error", err)
-	}
-}
-
-// ownsFiles reports whether this process writes the file. In an upgrade, that passes to the successor together with the
-// cluster node. A process that has left the cluster to shut down writes the file a last time.
-func (p *Manager) ownsFiles() bool {
-	phase := p.loop.Phase()
-	return p.node.Current() != nil || phase.Stopping() && phase.Role == control.Active
 }

@@ -40,27 +40,27 @@ func TestProvidersFormats(t *testing.T) {
 				t.Fatal(err)
 			}
 			m := newManager(nil, dir, io.Discard)
-			m.restoreProviders([]providerPlan{{name: "docker", config: map[string]string{"endpoint": "unix:///run/docker.sock"}}})
+			m.restore([]providerPlan{{name: "docker", config: map[string]string{"endpoint": "unix:///run/docker.sock"}}})
 			files, err := os.ReadDir(dir)
 			if err != nil || len(files) != 1 || !strings.HasPrefix(files[0].Name(), tt.kept) {
 				t.Errorf("files: %v, %v", files, err)
 			}
-			a := m.found.Load().of("docker")
+			a := m.latest.Load().of("docker")
 			if restored := a != nil; restored != (tt.name == "format 1") {
 				t.Fatalf("restored: %t", restored)
 			}
 			if a == nil {
 				return
 			}
-			servers, known := a.servers(plan.ProvidedService{Provider: "docker", Service: "http.services.shop@docker", Scheme: "http"})
+			servers, known := a.content.servers(plan.ProvidedService{Provider: "docker", Service: "http.services.shop@docker", Scheme: "http"})
 			if !known || len(servers) != 1 || servers[0].Addr.String() != "10.0.0.1:8080" || servers[0].Weight != 2 {
 				t.Errorf("servers: %v", servers)
 			}
 			if o := a.content.objects; len(o) != 2 || o[0].Path != "http.routers.shop@docker" || o[0].Else == nil || o[0].From != "container shop-1" {
 				t.Errorf("objects: %+v", o)
 			}
-			if !a.answered.Equal(time.Date(2026, 12, 23, 14, 2, 11, 0, time.UTC)) || a.source().Outcome != "unasked" {
-				t.Errorf("answered at %s, shown as %+v", a.answered, a.source())
+			if !a.succeeded.Equal(time.Date(2026, 12, 23, 14, 2, 11, 0, time.UTC)) || a.source().Outcome != "unasked" {
+				t.Errorf("answered at %s, shown as %+v", a.succeeded, a.source())
 			}
 		})
 	}
@@ -73,15 +73,15 @@ func TestProvidersFileIsBounded(t *testing.T) {
 	m := newManager(nil, dir, log)
 	answer := func(size int) {
 		item := provider.Item{Path: "http.middlewares.m@docker", Value: strings.Repeat("x", size)}
-		m.answered(providerPlan{name: "docker", config: new(config.DockerProvider)}, []provider.Item{item}, nil, nil)
-		m.saveProviders(m.providersFile(), m.found.Load())
+		m.record(providerPlan{name: "docker", config: new(config.DockerProvider)}, []provider.Item{item}, nil, nil)
+		m.Save()
 	}
 	answer(1)
-	if _, err := os.Stat(m.providersFile()); err != nil {
+	if _, err := os.Stat(m.statePath(resultsFile)); err != nil {
 		t.Error(err)
 	}
-	answer(maxProvidersJSON)
-	if files, err := os.ReadDir(dir); err != nil || len(files) != 0 || !strings.Contains(log.String(), "cannot save what providers have found") {
+	answer(maxSnapshotJSON)
+	if files, err := os.ReadDir(dir); err != nil || len(files) != 0 || !strings.Contains(log.String(), "cannot save provider results") {
 		t.Errorf("files: %v, %v; log:\n%s", files, err, log)
 	}
 }
@@ -98,7 +98,7 @@ func savedSite() []provider.Item {
 
 func TestProvidersArePendingUntilTheirResultIsActive(t *testing.T) {
 	now, plan := time.Now(), providerPlan{name: "docker"}
-	p := Manager{watched: map[string]providerWatcher{"docker": {since: now}}}
+	p := Manager{watchers: map[string]watcher{"docker": {since: now}}}
 	expect := func(after time.Duration, pending bool, state string) {
 		t.Helper()
 		if got := p.pending(now.Add(after), StartupLimit); len(got) > 0 != pending {
@@ -106,18 +106,18 @@ func TestProvidersArePendingUntilTheirResultIsActive(t *testing.T) {
 		}
 	}
 	expect(time.Hour, true, "no result")
-	p.answered(plan, nil, nil, os.ErrDeadlineExceeded)
-	p.applied, p.served = p.found.Load(), p.found.Load()
+	p.record(plan, nil, nil, os.ErrDeadlineExceeded)
+	p.applied, p.served = p.latest.Load(), p.latest.Load()
 	expect(time.Hour, true, "a failure")
-	p.answered(plan, savedSite(), nil, nil)
-	p.served = p.found.Load()
+	p.record(plan, savedSite(), nil, nil)
+	p.served = p.latest.Load()
 	expect(time.Hour, true, "a result that is not active")
-	p.applied = p.found.Load()
+	p.applied = p.latest.Load()
 	expect(0, false, "an active result")
 
-	saved := &providerAnswer{provider: "docker", content: newFoundObjects("docker", savedSite(), nil, nil)}
-	p.found.Store(&Results{answers: []*providerAnswer{saved}})
-	p.applied, p.served = p.found.Load(), p.found.Load()
+	saved := &result{provider: "docker", content: newObjectSet("docker", savedSite(), nil, nil)}
+	p.latest.Store(&Results{results: []*result{saved}})
+	p.applied, p.served = p.latest.Load(), p.latest.Load()
 	expect(StartupLimit-1, true, "a saved result")
 	expect(StartupLimit, false, "a saved result and a silent provider")
 	saved.expired = true
@@ -142,10 +142,10 @@ func TestAgeOfSavedResults(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			var p Manager
 			now, want := time.Now(), providerPlan{name: "docker", fixedAddresses: tt.fixed}
-			p.replace(nil, &providerAnswer{provider: "docker", answered: now.Add(-tt.age), content: newFoundObjects("docker", savedSite(), nil, nil)})
+			p.replace(nil, &result{provider: "docker", succeeded: now.Add(-tt.age), content: newObjectSet("docker", savedSite(), nil, nil)})
 			p.limitRestored([]providerPlan{want}, time.Duration(cfg.Providers.SnapshotMaxAge), now)
 
-			compiled, _ := mustCompile(t, cfg, p.found.Load())
+			compiled, _ := mustCompile(t, cfg, p.latest.Load())
 			routers := compiled.HTTP.Routers
 			if _, open := routers["open@docker"]; open == tt.expired || (routers["admin@docker"].Service == "unavailable@internal") != tt.expired {
 				t.Errorf("the routers are %+v", routers)
@@ -155,7 +155,7 @@ func TestAgeOfSavedResults(t *testing.T) {
 			}
 			service := plan.ProvidedService{Provider: "docker", Service: "http.services.app@docker", Scheme: "http"}
 			before := len(p.Servers(service))
-			p.answered(want, nil, nil, errors.New("unreachable"))
+			p.record(want, nil, nil, errors.New("unreachable"))
 			if after := len(p.Servers(service)); before != tt.servers || after != tt.afterFailure {
 				t.Errorf("%d servers, and %d after a failure; want %d and %d", before, after, tt.servers, tt.afterFailure)
 			}

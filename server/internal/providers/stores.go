@@ -10,7 +10,6 @@ import (
 
 	"github.com/weirlb/weir/config"
 	"github.com/weirlb/weir/internal/httpclient/fetch"
-	"github.com/weirlb/weir/internal/provider"
 	"github.com/weirlb/weir/internal/provider/store"
 	"github.com/weirlb/weir/internal/provider/store/consul"
 	"github.com/weirlb/weir/internal/provider/store/document"
@@ -19,19 +18,27 @@ import (
 	"github.com/weirlb/weir/internal/provider/store/zookeeper"
 )
 
-// storePlan plans a provider that reads a whole configuration.
-func (p *Manager) storePlan(name, endpoint string, config any, o store.Options) providerPlan {
+// storePlan returns the plan of a provider that reads a whole configuration.
+func (m *Manager) storePlan(name, endpoint string, cfg any, o store.Options) providerPlan {
 	o.Provider = name
-	plan := providerPlan{name: name, endpoint: endpoint, config: config, fixedAddresses: true}
-	plan.watch = func(ctx context.Context, emit func([]provider.Item, []provider.Refusal, error)) {
-		before := p.found.Load().of(name)
-		o.Known = before.usable() && before.settings == plan.settingsSum() && len(before.content.items) > 0
+	p := providerPlan{name: name, endpoint: endpoint, config: cfg, fixedAddresses: true}
+	p.watch = func(ctx context.Context, emit emitFunc) {
+		previous := m.Latest().of(name)
+		o.Known = previous.usable() && previous.settings == p.settingsSum() && len(previous.content.items) > 0
 		store.Watch(ctx, o, emit)
 	}
-	return plan
+	return p
 }
 
-// providerTLS returns what loads the TLS settings for a new connection; nil = none are configured.
+// keyValuePlan returns the plan of a provider that reads the keys below root from one of several endpoints.
+func (m *Manager) keyValuePlan(name string, cfg any, root string, endpoints []string, open openFunc) providerPlan {
+	o := store.Options{Root: root, Endpoints: endpoints, Open: open}
+	return m.storePlan(name, strings.Join(endpoints, ", "), cfg, o)
+}
+
+type openFunc = func(ctx context.Context, endpoint string) (store.System, error)
+
+// providerTLS returns a function that loads the TLS settings for each new connection, or nil if there are none.
 func providerTLS(t *config.ProviderTLS) func() (*tls.Config, error) {
 	if t == nil {
 		return nil
@@ -39,77 +46,55 @@ func providerTLS(t *config.ProviderTLS) func() (*tls.Config, error) {
 	return t.Client
 }
 
-// consulPlans returns a provider for each namespace.
-func (p *Manager) consulPlans(c *config.ConsulProvider) (all []providerPlan) {
-	namespaces := c.Namespaces
-	if len(namespaces) == 0 {
-		namespaces = []string{""}
+func (m *Manager) consulPlans(c *config.ConsulProvider) []providerPlan {
+	if c == nil {
+		return nil
 	}
-	for _, namespace := range namespaces {
-		name := "consul"
-		if namespace != "" {
-			name += "-" + namespace
-		}
-		options := consul.Options{Root: c.RootKey, Token: c.Token, Namespace: namespace, TLS: providerTLS(c.TLS)}
-		all = append(all, p.storePlan(name, strings.Join(c.Endpoints, ", "), c, store.Options{
-			Root: c.RootKey, Endpoints: c.Endpoints,
-			Open: func(_ context.Context, endpoint string) (store.System, error) { return consul.Open(endpoint, options) },
-		}))
-	}
-	return all
-}
-
-func (p *Manager) etcdPlan(e *config.EtcdProvider) providerPlan {
-	options := etcd.Options{Root: e.RootKey, Username: e.Username, Password: e.Password, TLS: providerTLS(e.TLS)}
-	return p.storePlan("etcd", strings.Join(e.Endpoints, ", "), e, store.Options{
-		Root: e.RootKey, Endpoints: e.Endpoints,
-		Open: func(_ context.Context, endpoint string) (store.System, error) { return etcd.Open(endpoint, options) },
+	return byNamespace("consul", c.Namespaces, func(name, namespace string) providerPlan {
+		o := consul.Options{Root: c.RootKey, Token: c.Token, Namespace: namespace, TLS: providerTLS(c.TLS)}
+		open := func(_ context.Context, endpoint string) (store.System, error) { return consul.Open(endpoint, o) }
+		return m.keyValuePlan(name, c, c.RootKey, c.Endpoints, open)
 	})
 }
 
-func (p *Manager) redisPlan(r *config.RedisProvider) providerPlan {
-	options := redis.Options{Root: r.RootKey, Username: r.Username, Password: r.Password, DB: r.DB, TLS: providerTLS(r.TLS)}
-	if sentinel := r.Sentinel; sentinel != nil {
-		options.Sentinel = &redis.Sentinel{
-			Master: sentinel.MasterName, Username: sentinel.Username, Password: sentinel.Password,
-			Replica: sentinel.LatencyStrategy || sentinel.RandomStrategy || sentinel.ReplicaStrategy, Disconnected: sentinel.UseDisconnectedReplicas,
+func (m *Manager) etcdPlan(c *config.EtcdProvider) providerPlan {
+	o := etcd.Options{Root: c.RootKey, Username: c.Username, Password: c.Password, TLS: providerTLS(c.TLS)}
+	open := func(_ context.Context, endpoint string) (store.System, error) { return etcd.Open(endpoint, o) }
+	return m.keyValuePlan("etcd", c, c.RootKey, c.Endpoints, open)
+}
+
+func (m *Manager) redisPlan(c *config.RedisProvider) providerPlan {
+	o := redis.Options{Root: c.RootKey, Username: c.Username, Password: c.Password, DB: c.DB, TLS: providerTLS(c.TLS)}
+	if s := c.Sentinel; s != nil {
+		o.Sentinel = &redis.Sentinel{
+			Master: s.MasterName, Username: s.Username, Password: s.Password, Disconnected: s.UseDisconnectedReplicas,
+			Replica: s.LatencyStrategy || s.RandomStrategy || s.ReplicaStrategy,
 		}
 	}
-	return p.storePlan("redis", strings.Join(r.Endpoints, ", "), r, store.Options{
-		Root: r.RootKey, Endpoints: r.Endpoints,
-		Open: func(ctx context.Context, endpoint string) (store.System, error) {
-			return redis.Open(ctx, endpoint, options)
-		},
-	})
+	open := func(ctx context.Context, endpoint string) (store.System, error) { return redis.Open(ctx, endpoint, o) }
+	return m.keyValuePlan("redis", c, c.RootKey, c.Endpoints, open)
 }
 
-func (p *Manager) zooKeeperPlan(z *config.ZooKeeperProvider) providerPlan {
-	options := zookeeper.Options{Root: z.RootKey, Username: z.Username, Password: z.Password}
-	return p.storePlan("zookeeper", strings.Join(z.Endpoints, ", "), z, store.Options{
-		Root: z.RootKey, Endpoints: z.Endpoints,
-		Open: func(ctx context.Context, endpoint string) (store.System, error) {
-			return zookeeper.Open(ctx, endpoint, options)
-		},
-	})
+func (m *Manager) zooKeeperPlan(c *config.ZooKeeperProvider) providerPlan {
+	o := zookeeper.Options{Root: c.RootKey, Username: c.Username, Password: c.Password}
+	open := func(ctx context.Context, addr string) (store.System, error) { return zookeeper.Open(ctx, addr, o) }
+	return m.keyValuePlan("zookeeper", c, c.RootKey, c.Endpoints, open)
 }
 
-func (p *Manager) httpDocumentPlan(h *config.HTTPProvider) providerPlan {
-	headers := make(http.Header, len(h.Headers))
-	for name, value := range h.Headers {
-		headers.Set(name, value)
+func (m *Manager) httpDocumentPlan(c *config.HTTPProvider) providerPlan {
+	o := document.Options{
+		Interval: time.Duration(c.PollInterval), Timeout: time.Duration(c.PollTimeout), MaxBytes: c.MaxBytes(),
+		Headers: make(http.Header), TLS: providerTLS(c.TLS), Parse: config.Document,
 	}
-	options := document.Options{
-		Interval: time.Duration(h.PollInterval), Timeout: time.Duration(h.PollTimeout), Headers: headers, MaxBytes: h.MaxBytes(),
-		TLS: providerTLS(h.TLS), Parse: config.Document,
+	for name, value := range c.Headers {
+		o.Headers.Set(name, value)
 	}
-	source := h.Endpoint
-	if u, err := url.Parse(h.Endpoint); err == nil { // config has parsed it
+	source := c.Endpoint
+	if u, err := url.Parse(c.Endpoint); err == nil { // config has validated it
 		source = fetch.Name(u)
 	}
-	return p.storePlan("http", source, h, store.Options{
-		Endpoints: []string{h.Endpoint}, Polled: true, From: func(...string) string { return source },
-		Open: func(_ context.Context, endpoint string) (store.System, error) {
-			return document.Open(endpoint, options)
-		},
+	return m.storePlan("http", source, c, store.Options{
+		Endpoints: []string{c.Endpoint}, Polled: true, From: func(...string) string { return source },
+		Open: func(_ context.Context, endpoint string) (store.System, error) { return document.Open(endpoint, o) },
 	})
 }

@@ -1,7 +1,6 @@
 package reload
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -15,181 +14,172 @@ import (
 	"github.com/weirlb/weir/server/internal/providers"
 )
 
-// Candidate is a loaded and compiled configuration, or the error.
+// Candidate is a configuration that was loaded and compiled, but is not active yet.
 type Candidate struct {
-	number  uint64 // loads that began later have higher numbers
-	Origin  string // for the log
-	watched bool   // caused by a file change; no one waits for the outcome
-
-	Confirmed bool // it may take away most of what runs
-	custom    *plan.CustomMiddlewares
 	Config    *config.Config
-	found     *providers.Results    // by providers; nil = nothing
-	refused   []providers.Rejection // why parts of that are not in the plan
-	Plan      *plan.Plan            // of cfg and what providers have found
+	Plan      *plan.Plan // compiled from Config and the results of the providers
 	Hash      string
-	err       error
+	Addresses map[string]string // see history.Snapshot
+	Revision  *history.Revision // set by a rollout; nil if the change concerns only this node
 
-	files   *config.Config        // as loaded from this node's files; nil = cfg is from elsewhere
-	ignored *history.IgnoredFiles // cfg is in the place of these files; nil = the files count
-	By      string                // the operator who asked for it
-	trial   bool                  // it may be taken back soon: do not record it
+	Origin     string // what has caused the load, for the log and the history
+	By         string // the operator who has requested it
+	Confirmed  bool   // it may remove most routers or servers
+	IsRollback bool   // the active configuration is to be marked as rolled back
 
-	RollsBack bool // the configuration in force was a mistake
+	number    uint64 // loads that began later have higher numbers
+	watched   bool   // a file change has caused the load, so nobody waits for the outcome
+	transient bool   // it is not added to the history, because it is on trial or is there already
+	err       error  // why loading or compiling has failed
 
-	Addresses map[string]string // see snapshot
-	Revision  *history.Revision // of a rollout; nil = it concerns only this node
+	results  *providers.Results    // nil if there are none
+	rejected []providers.Rejection // the objects of results that Plan omits
+	files    *config.Config        // as loaded from this node's files; nil if Config comes from elsewhere
+	ignored  *history.IgnoredFiles // set if Config overrides the files
 }
 
-// load loads and compiles a configuration. It runs on any goroutine.
-func (r *Reloader) load(origin string, confirmed bool, from func() (*config.Config, error)) Candidate {
-	l := Candidate{number: r.loadCount.Add(1), Origin: origin, Confirmed: confirmed, custom: r.custom, found: r.options.Providers.Latest()}
-	if l.Config, l.err = from(); l.err == nil {
-		l.err = l.prepare(r.options.History)
+// load loads and compiles this node's files. It is safe on any goroutine.
+func (r *Reloader) load(origin string, confirmed bool) *Candidate {
+	c := &Candidate{number: r.loadCount.Add(1), Origin: origin, Confirmed: confirmed}
+	if c.files, c.err = r.options.Load(); c.err == nil {
+		c.err = r.compileFiles(c)
 	}
-	return l
+	return c
 }
 
-// prepare compiles a configuration from this node's files, or the one that an operator has put in their place.
-func (r *Candidate) prepare(h *history.History) (err error) {
-	r.files = r.Config
-	if !r.Confirmed {
-		if ignored, n := h.InPlaceOf(r.Config); ignored != nil {
-			r.ignored = ignored
-			if r.Config, err = n.Config(r.files); err != nil {
-				return err
-			}
-		}
-	}
-	return r.compile()
-}
-
-func (r *Candidate) compile() (err error) {
-	r.Hash = history.Hash(r.Config)
-	if r.Config.Providers == nil {
-		r.found = nil
-	}
-	for cfg := r.Config; ; {
-		r.Plan, r.refused, err = providers.Compile(cfg, r.found.Objects(), func(cfg *config.Config) (*plan.Plan, error) {
-			contents, err := plan.ReadFiles(cfg)
-			if err != nil {
-				return nil, err
-			}
-			return plan.Compile(cmp.Or(r.custom, new(plan.CustomMiddlewares)), cfg, contents)
-		})
-		if err == nil {
-			return nil
-		}
-		without, ok := cfg.Without(err)
-		if !ok {
+// compileFiles compiles c.files, or the configuration with which an operator has overridden these files.
+func (r *Reloader) compileFiles(c *Candidate) (err error) {
+	c.Config, c.results = c.files, r.options.Providers.Latest()
+	if ignored, snapshot := r.options.History.OverrideOf(c.files); ignored != nil && !c.Confirmed {
+		c.ignored = ignored
+		if c.Config, err = snapshot.Config(c.files); err != nil {
 			return err
 		}
-		cfg = without
 	}
+	return r.compile(c)
 }
 
-// LoadSnapshot loads and compiles a configuration that is not from this node's files.
-func (r *Reloader) LoadSnapshot(n history.Snapshot) (*Candidate, error) {
-	own := r.options.History.OwnFiles()
-	if own == nil {
-		return nil, errStarting
+// compile compiles c.Config with c.results. It retries without the invalid parts if the configuration allows that.
+func (r *Reloader) compile(c *Candidate) (err error) {
+	c.Hash = history.Hash(c.Config)
+	if c.Config.Providers == nil {
+		c.results = nil
 	}
-	cfg, err := n.Config(own)
+	compile := func(cfg *config.Config) (*plan.Plan, error) {
+		contents, err := plan.ReadFiles(cfg)
+		if err != nil {
+			return nil, err
+		}
+		return plan.Compile(r.custom, cfg, contents)
+	}
+	for cfg, retry := c.Config, true; retry; cfg, retry = cfg.Without(err) {
+		if c.Plan, c.rejected, err = providers.Compile(cfg, c.results.Objects(), compile); err == nil {
+			break
+		}
+	}
+	return err
+}
+
+// LoadSnapshot loads and compiles a configuration that is not from this node's files. It is safe on any goroutine.
+func (r *Reloader) LoadSnapshot(s history.Snapshot) (*Candidate, error) {
+	local := r.options.History.LocalFiles()
+	if local == nil {
+		return nil, errors.New("weir is starting")
+	}
+	cfg, err := s.Config(local)
 	if err != nil {
 		return nil, err
 	}
-	l := &Candidate{custom: r.custom, found: r.options.Providers.Latest(), Config: cfg, Addresses: n.Addresses}
-	return l, l.compile()
+	c := &Candidate{results: r.options.Providers.Latest(), Config: cfg, Addresses: s.Addresses}
+	return c, r.compile(c)
 }
 
-// Preview says what a configuration would change.
-func (r *Reloader) Preview(l *Candidate) *admin.Applied {
+// Preview returns what a candidate would change. It is safe on any goroutine.
+func (r *Reloader) Preview(c *Candidate) *admin.Applied {
 	v := r.topology.View()
-	c := plan.ChangesOf(v.Plan, l.Plan)
-	return &admin.Applied{Generation: v.Config.Generation, Hash: l.Hash, Changes: admin.ConfigChanges{
-		Added: c.Added, Changed: c.Changed, Removed: c.Removed,
-		Rerouted: plan.Rerouted(v.Plan, l.Plan, v.HTTP.Server.RecentRequests(time.Now().Add(-plan.ReroutedSince))),
+	changes := plan.ChangesOf(v.Plan, c.Plan)
+	return &admin.Applied{Generation: v.Config.Generation, Hash: c.Hash, Changes: admin.ConfigChanges{
+		Added: changes.Added, Changed: changes.Changed, Removed: changes.Removed,
+		Rerouted: plan.Rerouted(v.Plan, c.Plan, v.HTTP.Server.RecentRequests(time.Now().Add(-plan.ReroutedSince))),
 	}}
 }
 
-// CheckRemoval returns an error if a configuration takes away too much and nobody has confirmed that.
-func (r *Reloader) CheckRemoval(l *Candidate) error {
-	err := r.CheckRemovalFrom(r.topology.View().Plan, l)
+// Refusal is an error for which the admin endpoint responds with status 422.
+type Refusal struct{ Cause error }
+
+// Error returns the text of the cause.
+func (r Refusal) Error() string { return r.Cause.Error() }
+
+// Is makes a Refusal match admin.ErrInvalid.
+func (Refusal) Is(target error) bool { return target == admin.ErrInvalid }
+
+// Unwrap returns the cause.
+func (r Refusal) Unwrap() error { return r.Cause }
+
+// CheckRemoval is like CheckRemovalFrom for the active plan, but returns a Refusal. It is safe on any goroutine.
+func (r *Reloader) CheckRemoval(c *Candidate) error {
+	err := r.CheckRemovalFrom(r.topology.View().Plan, c)
 	if err == nil {
 		return nil
 	}
-	var re *plan.Removal
-	if errors.As(err, &re) && l.files == nil {
-		re.Confirm = "weir apply --yes"
+	var removal *plan.Removal
+	if errors.As(err, &removal) && c.files == nil {
+		removal.Confirm = "weir apply --yes"
 	}
 	return Refusal{err}
 }
 
-// Refusal is an error that the admin endpoint answers with status 422.
-type Refusal struct{ Cause error }
-
-func (r Refusal) Error() string { return r.Cause.Error() }
-
-// Is makes it an admin.ErrInvalid.
-func (Refusal) Is(target error) bool { return target == admin.ErrInvalid }
-
-func (r Refusal) Unwrap() error { return r.Cause }
-
-var errStarting = errors.New("weir is starting")
-
-// CheckNextStart returns an error if a process that starts now would take away too much, or lose a configuration that overrides the files.
-// Whatever else is wrong with the files is left to that process.
-func (r *Reloader) CheckNextStart() error {
-	if r.options.Load == nil {
+// CheckRemovalFrom returns a *plan.Removal if a candidate removes most of a plan, and neither an operator nor the
+// configuration allows that. It is safe on any goroutine.
+func (r *Reloader) CheckRemovalFrom(from *plan.Plan, c *Candidate) error {
+	if c.Confirmed || c.Config.Rollout.AllowRemoval {
 		return nil
 	}
-	next := r.load("upgrade", false, r.options.Load)
-	if next.ignored != nil {
-		if err := r.options.History.CheckOverrideSaved(); err != nil {
-			return fmt.Errorf("the new process would return to the configuration files, because the active configuration cannot be saved: %w; "+
-				"update the files, or return to them with weir reload --yes", err)
-		}
-	}
-	if next.err != nil {
-		return nil
-	}
-	return r.CheckRemovalFrom(r.topology.View().Plan, &next)
-}
-
-// CheckRemovalFrom returns a *removal if a configuration takes away too much of a plan, and neither a person nor the configuration has confirmed that.
-func (r *Reloader) CheckRemovalFrom(from *plan.Plan, l *Candidate) error {
-	if l.Confirmed || l.Config.Rollout.AllowRemoval {
-		return nil
-	}
-	err := plan.CheckRemoval(from, l.Plan)
-	var re *plan.Removal
-	if errors.As(err, &re) && l.Config.AllowsRemoval() {
-		r.log.Warn(re.What() + ", which takes effect, as in Traefik; to refuse such files, set rollout.allowRemoval: false in them")
+	err := plan.CheckRemoval(from, c.Plan)
+	var removal *plan.Removal
+	if errors.As(err, &removal) && c.Config.AllowsRemoval() {
+		r.log.Warn(removal.What() + ", which takes effect, as in Traefik; " +
+			"to refuse such files, set rollout.allowRemoval: false in them")
 		return nil
 	}
 	return err
 }
 
+// CheckNextStart returns an error if a process that started now would remove most routers or servers, or lose a
+// configuration that overrides the files. That process reports all other problems itself. It is safe on any goroutine.
+func (r *Reloader) CheckNextStart() error {
+	if r.options.Load == nil {
+		return nil
+	}
+	next := r.load("upgrade", false)
+	if next.ignored != nil {
+		if err := r.options.History.CheckOverrideSaved(); err != nil {
+			return fmt.Errorf("the new process would return to the configuration files, because the active "+
+				"configuration cannot be saved: %w; update the files, or return to them with weir reload --yes", err)
+		}
+	}
+	if next.err != nil {
+		return nil
+	}
+	return r.CheckRemovalFrom(r.topology.View().Plan, next)
+}
+
 // watch reloads the configuration when its files change, until ctx ends.
 func (r *Reloader) watch(ctx context.Context, files *config.Config) {
-	if !r.options.Watch || r.options.Load == nil {
-		return
-	}
-	var number uint64 // of the last load; Watch calls load and report on one goroutine
+	var number uint64 // of the last load; WatchOrPoll calls load and report on one goroutine
 	load := func() (*config.Config, error) {
 		number = r.loadCount.Add(1)
 		return r.options.Load()
 	}
 	report := func(cfg *config.Config, err error) {
-		l := Candidate{number: number, Origin: "file change", watched: true, custom: r.custom, found: r.options.Providers.Latest(), Config: cfg, err: err}
+		c := &Candidate{number: number, Origin: "file change", watched: true, files: cfg, err: err}
 		if err == nil {
-			l.err = l.prepare(r.options.History)
+			c.err = r.compileFiles(c)
 		}
-		r.loop.Send(ctx, func() { r.handleLoad(l) })
+		r.loop.Send(ctx, func() { r.handleLoad(c) })
 	}
-	r.loop.Go(func() {
-		if err := config.WatchOrPoll(ctx, files, load, report, control.WarnPolling(r.log, "configuration files")); err != nil {
-			r.log.Error("cannot watch configuration files", "error", err)
-		}
-	})
+	warn := control.WarnPolling(r.log, "configuration files")
+	if err := config.WatchOrPoll(ctx, files, load, report, warn); err != nil {
+		r.log.Error("cannot watch configuration files", "error", err)
+	}
 }

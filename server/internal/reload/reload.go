@@ -24,7 +24,7 @@ import (
 	"github.com/weirlb/weir/server/internal/topology"
 )
 
-// messageReloaded tells replaced processes that their configuration is outdated.
+// messageReloaded notifies replaced processes that their configuration is outdated.
 const messageReloaded = "reloaded"
 
 // Options connect a reloader to the rest of the server.
@@ -43,8 +43,8 @@ type Options struct {
 	Baseline    time.Duration // how long outcomes are counted before a trial; zero means the default
 }
 
-// Reloader loads, tries, activates and records configurations. Only the control goroutine may call its methods, unless a
-// method says otherwise.
+// Reloader loads, tries, activates and records configurations. Only the control goroutine may call its methods, unless
+// a method says otherwise.
 type Reloader struct {
 	control.Stateless // the successor loads the files and the history itself
 	loop              *control.Loop
@@ -52,31 +52,30 @@ type Reloader struct {
 	topology          *topology.Topology
 	options           Options
 	custom            *plan.CustomMiddlewares
-	loadCount         atomic.Uint64          // loads begun so far
+	loadCount         atomic.Uint64          // how many loads have begun
 	tryFiles          func(*Candidate) error // see OnTrial
 	startOptions      plan.Start             // the settings that need a restart, as they were at the start
 
-	current    *config.Config // in force
-	hash       string         // of current
+	active     *config.Config
+	hash       string // of the active configuration
 	generation uint64
-	succeeded  uint64
-	failed     uint64
-	last       admin.LastReload
+	reloads    admin.Reloads
 
-	number  uint64       // of the newest load that was handled
-	missed  bool         // files have changed during an upgrade
-	running bool         // a load is in progress
-	again   bool         // load again after it
-	confirm bool         // somebody who waits for that has confirmed that it may take away much
-	waiting []chan error // reply channels of the load in progress
-	queued  []chan error // reply channels of the load after it
+	newest    uint64 // the highest Candidate.number that was handled
+	postponed bool   // the files or the providers have changed during an upgrade
+	loading   bool   // a requested load is in progress
+
+	waiting       []chan error // the reply channels of the load in progress; an element may be nil
+	queued        []chan error // the reply channels of requests that came during that load; an element may be nil
+	confirmQueued bool         // one of the queued requests is confirmed
 }
 
 // New returns a reloader without an active configuration.
 func New(o Options) *Reloader {
-	r := &Reloader{loop: o.Loop, log: o.Loop.Log, topology: o.Topology, options: o, custom: &plan.CustomMiddlewares{Factories: o.Middlewares}}
+	r := &Reloader{loop: o.Loop, log: o.Loop.Log, topology: o.Topology, options: o}
+	r.custom = &plan.CustomMiddlewares{Factories: o.Middlewares}
 	o.Providers.SetHost(r)
-	o.Node.Subscribe(node.Subscriber{Joined: r.publishConfigSum})
+	o.Node.Subscribe(node.Subscriber{Joined: r.publishToCluster})
 	o.Loop.Relay.Handle(messageReloaded, func(func(any) error) { o.Topology.CloseOutdated() })
 	return r
 }
@@ -92,10 +91,12 @@ func (r *Reloader) LoadFirst(cfg *config.Config) (*Candidate, error) {
 	if err := r.options.History.CheckLostOverride(cfg); err != nil {
 		return nil, err
 	}
-	first := &Candidate{Origin: "start", custom: r.custom, found: r.options.Providers.Await(cfg), Config: cfg}
-	err := first.prepare(r.options.History)
+	r.options.Providers.Await(cfg)
+	first := &Candidate{Origin: "start", files: cfg}
+	err := r.compileFiles(first)
 	if err != nil && first.ignored != nil {
-		return nil, fmt.Errorf("load the configuration of the %s at %s: %w\nweir does not fall back to the configuration files, which may restrict less: fix the cause, or change the files to start with them",
+		return nil, fmt.Errorf("load the configuration of the %s at %s: %w\nweir does not fall back to the "+
+			"configuration files, which may restrict less: fix the cause, or change the files to start with them",
 			first.ignored.Since.Origin, first.ignored.Since.At.Format(time.RFC3339), err)
 	}
 	return first, err
@@ -104,56 +105,61 @@ func (r *Reloader) LoadFirst(cfg *config.Config) (*Candidate, error) {
 // ActivateFirst records that the topology runs the result of LoadFirst, and starts to watch the files.
 func (r *Reloader) ActivateFirst(first *Candidate) {
 	r.startOptions = first.Plan.Start
-	r.activated(*first, plan.Changes{})
-	r.watch(r.loop.Context(), first.files)
+	r.setActive(first, plan.Changes{})
+	if r.options.Watch && r.options.Load != nil {
+		r.loop.Go(func() { r.watch(r.loop.Context(), first.files) })
+	}
 }
 
-// activated records that the topology runs a configuration.
-func (r *Reloader) activated(l Candidate, c plan.Changes) {
-	r.last = admin.LastReload{At: time.Now(), OK: true}
+// setActive records that the topology runs a candidate.
+func (r *Reloader) setActive(c *Candidate, changes plan.Changes) {
+	r.reloads.Last = admin.LastReload{At: time.Now(), OK: true}
 	r.generation++
-	r.current, r.hash = l.Config, l.Hash
-	r.remember(l, c)
-	r.topology.SetConfigState(r.state())
-	r.options.Providers.SetActive(l.Config, l.found, l.refused)
+	r.active, r.hash = c.Config, c.Hash
+	r.addToHistory(c, changes)
+	r.topology.SetConfigState(r.state()) // the next two calls may publish a view
+	r.options.Providers.SetActive(c.Config, c.results, c.rejected)
 	r.options.Node.Reevaluate()
-	r.publishConfigSum()
+	r.publishToCluster()
 	r.publish()
 }
 
-// remember adds a configuration to the history, unless it may be rolled back soon.
-func (r *Reloader) remember(l Candidate, c plan.Changes) {
-	if l.trial {
+func (r *Reloader) addToHistory(c *Candidate, changes plan.Changes) {
+	if c.transient {
 		return
 	}
-	h, node := r.options.History, r.options.Node.Current()
+	h, self := r.options.History, r.options.Node.Current()
 	h.Record(history.Entry{
 		Record: admin.ConfigRecord{
-			At: time.Now(), Hash: l.Hash, Origin: l.Origin, By: l.By, Added: len(c.Added), Changed: len(c.Changed), Removed: len(c.Removed),
+			At: time.Now(), Hash: c.Hash, Origin: c.Origin, By: c.By,
+			Added: len(changes.Added), Changed: len(changes.Changed), Removed: len(changes.Removed),
 		},
-		Snapshot: history.Snapshot{Texts: l.Config.Texts(), Addresses: l.Addresses}, Files: l.files, Ignored: l.ignored, Revision: l.Revision,
-	}, history.PeerRevisions(node))
+		Snapshot: c.Snapshot(), Files: c.files, Ignored: c.ignored, Revision: c.Revision,
+	}, history.PeerRevisions(self))
 	r.loop.Go(h.Save)
-	h.PublishRevision(node)
+	h.PublishRevision(self)
 }
 
-// publishConfigSum tells the other nodes which configuration is active.
-func (r *Reloader) publishConfigSum() {
-	node := r.options.Node.Current()
-	if node == nil || r.current == nil {
+// Snapshot returns the candidate in the form that is stored and sent to other nodes.
+func (c *Candidate) Snapshot() history.Snapshot {
+	return history.Snapshot{Texts: c.Config.Texts(), Addresses: c.Addresses}
+}
+
+// publishToCluster publishes the checksum and revision of the active configuration to the other nodes.
+func (r *Reloader) publishToCluster() {
+	self := r.options.Node.Current()
+	if self == nil || r.active == nil {
 		return
 	}
-	if err := node.SetConfig(history.ClusterSum(r.current), r.generation); err != nil {
+	if err := self.SetConfig(history.ClusterSum(r.active), r.generation); err != nil {
 		r.log.Error("cluster: cannot publish configuration hash", "error", err)
 	}
-	r.options.History.PublishRevision(node)
+	r.options.History.PublishRevision(self)
 }
 
 func (r *Reloader) state() topology.ConfigState {
-	return topology.ConfigState{
-		Generation: r.generation, Hash: r.hash, Dump: r.current.DumpHidden,
-		Reloads: admin.Reloads{Succeeded: r.succeeded, Failed: r.failed, Last: r.last, IgnoredFiles: r.options.History.IgnoredText()},
-	}
+	r.reloads.IgnoredFiles = r.options.History.IgnoredReason()
+	return topology.ConfigState{Generation: r.generation, Hash: r.hash, Dump: r.active.DumpHidden, Reloads: r.reloads}
 }
 
 // publish makes the state of reloads visible to other goroutines.
@@ -164,36 +170,33 @@ func (r *Reloader) publish() {
 
 // ReloadProvided implements providers.Host.
 func (r *Reloader) ReloadProvided(results *providers.Results, done func(apply func())) {
-	l := Candidate{Origin: "provider", custom: r.custom, Config: r.current, found: results, Confirmed: true, trial: true}
+	c := &Candidate{Origin: "provider", Config: r.active, results: results, Confirmed: true, transient: true}
 	r.loop.Go(func() {
-		l.err = l.compile()
+		c.err = r.compile(c)
 		r.loop.Call(func() {
-			if l.Config != r.current {
+			if c.Config != r.active {
 				done(nil)
 				return
 			}
-			l.number = r.number
-			done(func() { _ = r.applyLoad(l) }) // the error is in the log
+			c.number = r.newest
+			done(func() { _ = r.apply(c) }) // apply logs the error
 		})
 	})
 }
 
 // ReloadAfterUpgrade implements providers.Host.
-func (r *Reloader) ReloadAfterUpgrade() { r.missed = true }
+func (r *Reloader) ReloadAfterUpgrade() { r.postponed = true }
 
 // Reconcile implements control.Reconciler. After a failed upgrade, it applies the changes that came in the meantime.
 func (r *Reloader) Reconcile(time.Time) (next time.Time) {
-	if r.missed && !r.loop.Phase().HandingOver() {
-		r.missed = false
+	if r.postponed && !r.loop.Phase().HandingOver() {
+		r.postponed = false
 		r.Request("file change during an upgrade", false, nil)
 	}
 	return next
 }
 
-// errNoLoad is the error of reloads without Options.Load.
-var errNoLoad = errors.New("reload is not available: configuration is not from files")
-
-// Reload is Reload with options.
+// Reload loads the files again, and waits for the outcome. Any goroutine except the control goroutine may call it.
 func (r *Reloader) Reload(ctx context.Context, o admin.ReloadOptions) error {
 	reply := make(chan error, 1)
 	if !r.loop.Do(ctx, func() { r.Request("admin", o.Confirmed, reply) }) {
@@ -209,35 +212,29 @@ func (r *Reloader) Reload(ctx context.Context, o admin.ReloadOptions) error {
 	}
 }
 
-// Request starts a load on another goroutine; handleLoad gets its result. reply may be nil; otherwise it needs capacity 1 and
-// receives the outcome. confirmed says that the configuration may take away most of what runs.
+// Request loads the files in the background and then applies them. confirmed allows the configuration to remove most
+// routers or servers. reply receives the outcome; it needs a capacity of 1, and may be nil.
 func (r *Reloader) Request(origin string, confirmed bool, reply chan error) {
-	switch {
+	switch phase := r.loop.Phase(); {
 	case r.options.Load == nil:
-		replyAll([]chan error{reply}, errNoLoad)
-		return
-	case r.loop.Phase().Ending():
-		replyAll([]chan error{reply}, control.ErrStopping)
-		return
-	case r.loop.Phase().HandingOver():
-		replyAll([]chan error{reply}, control.ErrUpgrading)
-		return
-	case r.running:
-		// The load in progress may have read older files.
-		r.again, r.confirm = true, r.confirm || confirmed
-		r.queued = append(r.queued, reply)
-		return
+		replyAll(errors.New("reload is not available: configuration is not from files"), reply)
+	case phase.Ending():
+		replyAll(control.ErrStopping, reply)
+	case phase.HandingOver():
+		replyAll(control.ErrUpgrading, reply)
+	case r.loading: // that load may have read older files, so another one must follow
+		r.queued, r.confirmQueued = append(r.queued, reply), r.confirmQueued || confirmed
+	default:
+		r.loading, r.waiting = true, append(r.waiting, reply)
+		r.options.Systemd.NotifyReloading()
+		r.loop.Go(func() {
+			c := r.load(origin, confirmed)
+			r.loop.Call(func() { r.handleLoad(c) })
+		})
 	}
-	r.running = true
-	r.waiting = append(r.waiting, reply)
-	r.options.Systemd.NotifyReloading()
-	r.loop.Go(func() {
-		result := r.load(origin, confirmed, r.options.Load)
-		r.loop.Call(func() { r.handleLoad(result) })
-	})
 }
 
-func replyAll(replies []chan error, err error) {
+func replyAll(err error, replies ...chan error) {
 	for _, reply := range replies {
 		if reply != nil {
 			reply <- err
@@ -245,112 +242,105 @@ func replyAll(replies []chan error, err error) {
 	}
 }
 
-// handleLoad applies the result of a load and answers those who asked for it.
-func (r *Reloader) handleLoad(l Candidate) {
-	if r.needsTrial(&l) {
-		r.loop.Go(func() {
-			err := r.tryFiles(&l)
-			r.loop.Call(func() { r.endLoad(l, err) })
-		})
+// handleLoad applies loaded files, after a trial if they ask for one.
+func (r *Reloader) handleLoad(c *Candidate) {
+	phase := r.loop.Phase()
+	if c.err != nil || c.ignored != nil || c.Confirmed || c.Config.Rollout.Trial <= 0 || c.Hash == r.hash ||
+		phase.Stopping() || phase.HandingOver() {
+		r.finishLoad(c, r.apply(c))
 		return
 	}
-	r.endLoad(l, r.applyLoad(l))
+	r.loop.Go(func() {
+		err := r.tryFiles(c)
+		r.loop.Call(func() { r.finishLoad(c, err) })
+	})
 }
 
-// endLoad answers those who asked for a load.
-func (r *Reloader) endLoad(l Candidate, err error) {
-	if l.watched {
+// finishLoad replies to the requests for a load, and starts the next load if more requests are queued.
+func (r *Reloader) finishLoad(c *Candidate, err error) {
+	if c.watched {
 		return
 	}
-	if err == nil && l.ignored != nil {
-		err = errors.New(l.ignored.String())
+	if err == nil && c.ignored != nil {
+		err = errors.New(c.ignored.String())
 	}
-	waiting := r.waiting
-	r.running, r.waiting = false, nil
 	r.options.Systemd.NotifyReady()
-	replyAll(waiting, err)
-	if r.again {
-		queued, confirmed := r.queued, r.confirm
-		r.again, r.queued, r.confirm = false, nil, false
-		r.Request(l.Origin, confirmed, nil)
-		r.waiting = append(r.waiting, queued...)
+	replyAll(err, r.waiting...)
+	r.loading, r.waiting = false, nil
+	if len(r.queued) > 0 {
+		r.Request(c.Origin, r.confirmQueued, nil)
+		r.waiting, r.queued, r.confirmQueued = append(r.waiting, r.queued...), nil, false
 	}
 }
 
-// applyLoad puts a loaded configuration in force. If that fails, the previous one stays in force.
-func (r *Reloader) applyLoad(l Candidate) error {
-	if l.number < r.number || r.loop.Phase().Ending() {
-		return nil // superseded by a later load
+// apply activates a candidate. If that fails, the previous configuration stays active.
+func (r *Reloader) apply(c *Candidate) error {
+	if c.number < r.newest || r.loop.Phase().Ending() {
+		return nil // a later load has overtaken this one, or the process no longer needs a configuration
 	}
 	if r.loop.Phase().HandingOver() { // both processes would open the same new entrypoints
-		r.missed = true
+		r.postponed = true
 		return control.ErrUpgrading
 	}
-	r.number = l.number
-	if l.err == nil && l.watched && l.Hash == r.hash && len(plan.Diff(r.topology.Plan(), l.Plan)) == 0 {
-		r.remember(l, plan.Changes{})
+	r.newest = c.number
+	before, err := r.topology.Plan(), c.err
+	if err == nil && c.watched && c.Hash == r.hash && len(plan.Diff(before, c.Plan)) == 0 {
+		// A requested reload has already applied these files, or an invalid change was reverted.
+		r.addToHistory(c, plan.Changes{})
 		r.publish()
-		r.markUnchanged(l.Origin)
-		return nil // already applied by a requested reload, or a mistake was reverted
+		if !r.reloads.Last.OK {
+			r.reloads.Last = admin.LastReload{At: time.Now(), OK: true}
+			r.publish()
+			r.log.Info("configuration files match the active configuration again",
+				"origin", c.Origin, "generation", r.generation)
+		}
+		return nil
 	}
-	if l.err != nil && l.watched && r.last.Error == l.err.Error() {
-		return l.err // reported already
+	if err != nil && c.watched && r.reloads.Last.Error == err.Error() {
+		return err // already logged
 	}
-	before := r.topology.Plan()
-	err := l.err
 	if err == nil {
-		err = r.CheckRemovalFrom(before, &l)
+		err = r.CheckRemovalFrom(before, c)
 	}
 	if err == nil {
-		_, err = r.topology.Apply(l.Plan, time.Now())
+		_, err = r.topology.Apply(c.Plan, time.Now())
 	}
 	if err != nil {
-		r.noteFailure(l.Origin, err)
+		r.recordFailure(c.Origin, err)
 		return err
 	}
-	r.succeeded++
-	c := plan.ChangesOf(before, l.Plan)
-	r.activated(l, c)
-	r.logReload(l.Origin, c)
-
+	r.reloads.Succeeded++
+	changes := plan.ChangesOf(before, c.Plan)
+	r.setActive(c, changes)
+	r.logReload(c.Origin, changes)
 	r.loop.Relay.Send(messageReloaded, nil)
 	return nil
 }
 
-// noteFailure records and logs that a configuration was not applied.
-func (r *Reloader) noteFailure(origin string, err error) {
-	r.failed++
-	r.last = admin.LastReload{At: time.Now(), Error: err.Error()}
+// recordFailure counts a failed reload, and logs each configuration problem on a line of its own.
+func (r *Reloader) recordFailure(origin string, err error) {
+	r.reloads.Failed++
+	r.reloads.Last = admin.LastReload{At: time.Now(), Error: err.Error()}
 	r.publish()
-	r.logFailure(origin, err)
-}
-
-// markUnchanged clears the error of the last reload after the files were reverted to what is in force.
-func (r *Reloader) markUnchanged(origin string) {
-	if r.last.OK {
-		return
-	}
-	r.last = admin.LastReload{At: time.Now(), OK: true}
-	r.publish()
-	r.log.Info("configuration files are again what is in force", "origin", origin, "generation", r.generation)
-}
-
-// logFailure logs each configuration problem on a line of its own.
-func (r *Reloader) logFailure(origin string, err error) {
-	r.loop.Events.Warning(admin.Event{Kind: "reload-failed", Text: "reload failed; the current configuration stays: " + err.Error()})
+	text := "reload failed; the current configuration stays: " + err.Error()
+	r.loop.Events.Warning(admin.Event{Kind: "reload-failed", Text: text})
 	var problems config.Problems
 	if errors.As(err, &problems) {
 		for _, p := range problems {
 			r.log.Error("configuration problem", "error", p)
 		}
-		err = fmt.Errorf("%d problems", len(problems))
+		if err = fmt.Errorf("%d problems", len(problems)); len(problems) == 1 {
+			err = errors.New("1 problem")
+		}
 	}
-	r.log.Error("reload failed; keeping the current configuration", "origin", origin, "error", err, "generation", r.generation)
+	r.log.Error("reload failed; keeping the current configuration", "origin", origin, "error", err,
+		"generation", r.generation)
 }
 
 func (r *Reloader) logReload(origin string, c plan.Changes) {
-	r.loop.Events.Info(admin.Event{Kind: "reload", Text: fmt.Sprintf("configuration reloaded, generation %d: %d added, %d changed, %d removed",
-		r.generation, len(c.Added), len(c.Changed), len(c.Removed))})
+	text := fmt.Sprintf("configuration reloaded, generation %d: %d added, %d changed, %d removed",
+		r.generation, len(c.Added), len(c.Changed), len(c.Removed))
+	r.loop.Events.Info(admin.Event{Kind: "reload", Text: text})
 	r.log.Info("configuration reloaded", "origin", origin, "generation", r.generation, "config", r.hash[:12],
 		"added", c.Added, "changed", c.Changed, "removed", c.Removed)
 	if keys := restartKeys(r.startOptions, r.topology.Plan().Start); len(keys) > 0 {
@@ -358,9 +348,8 @@ func (r *Reloader) logReload(origin string, c plan.Changes) {
 	}
 }
 
-// restartKeys returns the configuration keys whose change needs a restart.
-func restartKeys(started, now plan.Start) []string {
-	var keys []string
+// restartKeys returns the changed configuration keys that take effect only after a restart.
+func restartKeys(started, now plan.Start) (keys []string) {
 	if started.Admin != now.Admin {
 		keys = append(keys, "admin.address")
 	}
@@ -376,13 +365,13 @@ func restartKeys(started, now plan.Start) []string {
 	return keys
 }
 
-// ConfigJSON returns the configuration in force, defaults included.
+// ConfigJSON returns the active configuration with its defaults. It is safe on any goroutine.
 func (r *Reloader) ConfigJSON(context.Context) ([]byte, error) {
-	v := r.topology.View()
-	if v.Config.Dump == nil {
-		return nil, fmt.Errorf("no configuration is in force yet")
+	dump := r.topology.View().Config.Dump
+	if dump == nil {
+		return nil, errors.New("no configuration is active yet")
 	}
-	text, err := v.Config.Dump()
+	text, err := dump()
 	if err != nil {
 		return nil, err
 	}
@@ -393,8 +382,8 @@ func (r *Reloader) ConfigJSON(context.Context) ([]byte, error) {
 	return json.MarshalIndent(effective, "", "  ")
 }
 
-// Current returns the configuration in force.
-func (r *Reloader) Current() (cfg *config.Config) {
-	r.loop.Call(func() { cfg = r.current })
+// Active returns the active configuration, or nil if the loop is closed. The control goroutine must not call it.
+func (r *Reloader) Active() (cfg *config.Config) {
+	r.loop.Call(func() { cfg = r.active })
 	return cfg
 }

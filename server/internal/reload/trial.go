@@ -15,111 +15,113 @@ import (
 )
 
 const (
-	// defaultBaseline is how long outcomes are counted before the trial, at most half as long as the trial.
+	// defaultBaseline is how long outcomes are counted before a trial, unless half the trial is shorter.
 	defaultBaseline = 3 * time.Second
-	// TrialCheck is how often they are compared during the trial.
-	TrialCheck = 100 * time.Millisecond
+	// TrialPollInterval is how often a trial compares its outcomes with the baseline.
+	TrialPollInterval = 100 * time.Millisecond
 )
 
 var errReplacedInTrial = errors.New("another configuration was loaded during the trial")
 
-// Try activates a configuration for a trial. It passes the result to decide, which may wait for other nodes and set l.revision. If decide
-// returns nil, the configuration stays active; otherwise it is rolled back.
-func (r *Reloader) Try(ctx context.Context, l *Candidate, trial time.Duration, decide func(result error) error) error {
+// Try activates a candidate for a trial, and passes the result to decide, which may wait for other nodes and set
+// c.Revision. The candidate stays active if decide returns nil, and is rolled back otherwise. The control goroutine
+// must not call Try.
+func (r *Reloader) Try(ctx context.Context, c *Candidate, trial time.Duration, decide func(result error) error) error {
 	old := r.topology.View()
 	start, usable := r.options.Status.CountOutcomes(old, nil), status.UsableServices(old)
 	if backoff.Sleep(ctx, min(cmp.Or(r.options.Baseline, defaultBaseline), trial/2)) != nil {
 		return decide(context.Cause(ctx))
 	}
-	usual := r.options.Status.CountOutcomes(r.topology.View(), nil).Since(start)
-	tried := *l
-	tried.trial = true
-	before, err := r.Activate(ctx, &tried, trial)
+	b := baseline{r.options.Status.CountOutcomes(r.topology.View(), nil).Since(start), usable, old.HTTP.Routers}
+	onTrial := *c
+	onTrial.transient = true
+	previous, err := r.Activate(ctx, &onTrial, trial)
 	if err != nil {
 		return decide(err)
 	}
-	r.log.Info("trying a configuration", "origin", l.Origin, "by", l.By, "config", l.Hash[:12], "for", trial.String())
-	err = decide(r.watchTrial(ctx, l, trial, usual, usable, old.HTTP.Routers))
-	ended := r.loop.Call(func() {
+	r.log.Info("trying a configuration", "origin", c.Origin, "by", c.By, "config", c.Hash[:12], "for", trial.String())
+	err = decide(r.watchTrial(ctx, c.Hash, trial, b))
+	finish := func() {
 		r.topology.SetTrialEnd(time.Time{})
 		switch {
 		case r.loop.Phase().Ending():
 			err = control.ErrStopping
-		case r.hash != l.Hash:
+		case r.hash != c.Hash:
 			err = errReplacedInTrial
 		case err == nil:
-			r.remember(*l, plan.ChangesOf(before.Plan, l.Plan))
+			r.addToHistory(c, plan.ChangesOf(previous.Plan, c.Plan))
 			r.publish()
-			r.log.Info("the configuration has passed its trial", "config", l.Hash[:12])
+			r.log.Info("the configuration has passed its trial", "config", c.Hash[:12])
 		default:
-			before.number = r.loadCount.Add(1)
-			err = errors.Join(err, r.applyLoad(*before))
-			r.noteFailure(l.Origin, err)
+			previous.number = r.loadCount.Add(1)
+			err = errors.Join(err, r.apply(previous))
+			r.recordFailure(c.Origin, err)
 		}
-	})
-	if !ended {
+	}
+	if !r.loop.Call(finish) {
 		return control.ErrStopping
 	}
 	return err
 }
 
-// watchTrial returns an error as soon as clients fare worse than usual.
-func (r *Reloader) watchTrial(ctx context.Context, l *Candidate, trial time.Duration, usual status.Outcomes, usable map[plan.ServiceKey]bool, routers map[string]*exchange.Counters) error {
-	start := r.options.Status.CountOutcomes(r.topology.View(), routers)
-	for end := time.Now().Add(trial); ; {
-		if backoff.Sleep(ctx, TrialCheck) != nil {
-			return fmt.Errorf("taken back, because the rollout was cancelled during the trial: %w", context.Cause(ctx))
-		}
+// baseline is the state before a trial.
+type baseline struct {
+	outcomes status.Outcomes
+	usable   map[plan.ServiceKey]bool // the services that had a usable server
+	routers  map[string]*exchange.Counters
+}
+
+// watchTrial returns an error as soon as clients get worse outcomes than in the baseline.
+func (r *Reloader) watchTrial(ctx context.Context, hash string, trial time.Duration, b baseline) error {
+	const failed = "rolled back after the trial on one node: "
+	start := r.options.Status.CountOutcomes(r.topology.View(), b.routers)
+	for end := time.Now().Add(trial); backoff.Sleep(ctx, TrialPollInterval) == nil; {
 		v, atEnd := r.topology.View(), time.Now().After(end)
-		if v.Config.Hash != l.Hash {
+		if v.Config.Hash != hash {
 			return errReplacedInTrial
 		}
-		if worse := r.options.Status.CountOutcomes(v, routers).Since(start).Worse(usual, atEnd); worse != "" {
-			return errors.New("taken back after the trial on one node: " + worse)
+		outcomes := r.options.Status.CountOutcomes(v, b.routers).Since(start)
+		if worse := outcomes.Regression(b.outcomes, atEnd); worse != "" {
+			return errors.New(failed + worse)
 		}
 		if !atEnd {
 			continue
 		}
-		if lost := status.LostServers(v, usable); len(lost) > 0 {
-			return errors.New("taken back after the trial on one node: no usable server is left for " + plan.Summarize(lost))
+		if lost := status.NewlyUnusable(v, b.usable); len(lost) > 0 {
+			return errors.New(failed + "no usable server is left for " + plan.Summarize(lost))
 		}
 		return nil
 	}
+	return fmt.Errorf("rolled back, because the rollout was cancelled during the trial: %w", context.Cause(ctx))
 }
 
-// Activate applies a configuration, for good if trial is 0, and returns the one before.
-func (r *Reloader) Activate(ctx context.Context, l *Candidate, trial time.Duration) (before *Candidate, err error) {
+// Activate applies a candidate, permanently if trial is zero, and returns the previous configuration. The control
+// goroutine must not call it.
+func (r *Reloader) Activate(ctx context.Context, c *Candidate, trial time.Duration) (previous *Candidate, err error) {
 	err = control.ErrStopping
 	r.loop.Do(ctx, func() {
 		if r.loop.Phase().Ending() {
 			return
 		}
-		before = &Candidate{Origin: "end of a trial", custom: r.custom, Confirmed: true, trial: true, Config: r.current, Plan: r.topology.Plan(), Hash: r.hash}
-		before.found, before.refused = r.options.Providers.ActiveResults()
-		l.number = r.loadCount.Add(1)
+		previous = &Candidate{Origin: "end of a trial", Confirmed: true, transient: true}
+		previous.Config, previous.Plan, previous.Hash = r.active, r.topology.Plan(), r.hash
+		previous.results, previous.rejected = r.options.Providers.ActiveResults()
+		c.number = r.loadCount.Add(1)
 		r.topology.SetTrialEnd(time.Now().Add(trial))
-		if l.RollsBack {
-			r.options.History.MarkBad()
+		if c.IsRollback {
+			r.options.History.MarkRolledBack()
 		}
-		err = r.applyLoad(*l)
+		err = r.apply(c)
 	})
-	return before, err
+	return previous, err
 }
 
-// needsTrial reports whether changed files are to be tried by one node first.
-func (r *Reloader) needsTrial(l *Candidate) bool {
-	return l.err == nil && l.files != nil && l.ignored == nil && !l.Confirmed && l.Config.Rollout.Trial > 0 && l.Hash != r.hash &&
-		!r.loop.Phase().Stopping() && !r.loop.Phase().Replaced() && !r.loop.Phase().HandingOver()
-}
-
-// RecordFailure records why changed files are not in force, unless that was done already.
-func (r *Reloader) RecordFailure(l *Candidate, err error) {
-	if err == nil {
-		return
-	}
+// RecordFailure records why changed files are not active, unless err is nil or was just recorded. The control goroutine
+// must not call it.
+func (r *Reloader) RecordFailure(c *Candidate, err error) {
 	r.loop.Call(func() {
-		if r.last.Error != err.Error() {
-			r.noteFailure(l.Origin, err)
+		if err != nil && r.reloads.Last.Error != err.Error() {
+			r.recordFailure(c.Origin, err)
 		}
 	})
 }

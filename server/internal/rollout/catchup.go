@@ -5,123 +5,118 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
-	"sync/atomic"
 	"time"
 
 	"github.com/weirlb/weir/internal/backoff"
 	"github.com/weirlb/weir/server/internal/control"
 	"github.com/weirlb/weir/server/internal/history"
-	"github.com/weirlb/weir/server/internal/node"
 	"github.com/weirlb/weir/server/internal/reload"
 )
 
-// A node misses a rollout while it is down or cut off, and forgets it when it loses its disk. It then fetches the configuration from a peer.
-
+// A node misses a rollout while it is down or partitioned, and forgets one if it loses its disk. It then fetches the
+// configuration from a peer.
 const (
 	catchUpInterval = 500 * time.Millisecond
-	catchUpRetry    = 5 * time.Second // after a failure
+	catchUpRetry    = 5 * time.Second // after this node has refused the configuration
 	fetchTimeout    = 5 * time.Second
 )
 
-// catchUp is the state that other goroutines read.
-type catchUp struct {
-	compared atomic.Bool            // this process has compared its configuration with those of its peers
-	failure  atomic.Pointer[string] // why it cannot activate the cluster's configuration; nil = nothing has failed
-}
-
-// StaleConfiguration returns why this node must not attract clients, or "". The control goroutine may call it.
+// StaleConfiguration returns why this node cannot activate the cluster's configuration, or "". Such a node must not
+// attract clients. The control goroutine may call it.
 func (c *Coordinator) StaleConfiguration() string {
-	if why := c.catchUp.failure.Load(); why != nil {
-		return *why
-	}
-	return ""
+	reason, _ := c.stale.Load().(string)
+	return reason
 }
 
 // Start implements control.Starter.
 func (c *Coordinator) Start() {
-	if node := c.node.Current(); node != nil {
-		c.loop.Go(func() { c.followRollouts(c.loop.Context(), node) })
+	if self := c.node.Current(); self != nil {
+		c.loop.Go(func() { c.catchUp(c.loop.Context(), self.Settled()) })
 	}
 }
 
 // Pending implements control.Waiter.
 func (c *Coordinator) Pending() []string {
-	if node := c.node.Current(); node != nil && !c.loop.Inherited && !c.catchUp.compared.Load() {
-		return node.WaitingFor("the configuration")
+	if self := c.node.Current(); self != nil && !c.loop.Inherited && !c.compared.Load() {
+		return self.WaitingFor("the configuration")
 	}
 	return nil
 }
 
-// followRollouts fetches missed rollouts until the context ends.
-func (c *Coordinator) followRollouts(ctx context.Context, first *node.Member) {
+// catchUp waits until settled is closed, and then fetches missed rollouts until ctx ends.
+func (c *Coordinator) catchUp(ctx context.Context, settled <-chan struct{}) {
 	select {
-	case <-first.Settled():
+	case <-settled:
 	case <-ctx.Done():
 		return
 	}
-	// A running node waits for one interval, because the rollout itself usually arrives meanwhile.
+	// A running node fetches only if it is still behind after one interval, because the commit usually arrives by then.
 	for wasBehind, wait := true, time.Duration(0); backoff.Sleep(ctx, wait) == nil; {
-
 		peer := c.history.Revision().NewestPeer(history.PeerRevisions(c.node.Current()))
 		wait = catchUpInterval
 		switch {
 		case peer == "":
-			c.catchUp.failure.Store(nil)
-		case wasBehind && !c.rollouts.working():
-			err := c.fetchFrom(ctx, peer)
-			if errors.As(err, new(reload.Refusal)) {
-				why := fmt.Sprintf("cannot activate the configuration of node %s: %v", peer, err)
-				if c.StaleConfiguration() != why {
-					c.log.Error("cluster: this node has missed a rollout, and takes no virtual IP until it can activate it", "error", why)
+			c.stale.Store("")
+		case wasBehind && !c.Busy():
+			if err := c.fetch(ctx, peer); errors.As(err, new(reload.Refusal)) {
+				reason := fmt.Sprintf("cannot activate the configuration of node %s: %v", peer, err)
+				if c.StaleConfiguration() != reason {
+					c.log.Error("cluster: this node has missed a rollout, "+
+						"and takes no virtual IP until it can activate it", "error", reason)
 				}
-				c.catchUp.failure.Store(&why)
+				c.stale.Store(reason)
 				wait = catchUpRetry
 			} else if err != nil {
-				c.log.Warn("cluster: cannot fetch the configuration that this node has missed", "node", peer, "error", err)
+				c.log.Warn("cluster: cannot fetch the configuration that this node has missed", "node", peer,
+					"error", err)
 				continue // a starting node is not ready yet
 			}
 		}
-		if wasBehind = peer != ""; !c.catchUp.compared.Swap(true) {
+		if wasBehind = peer != ""; !c.compared.Swap(true) {
 			c.loop.Wake() // the process may be ready now
 		}
 	}
 }
 
-// fetchFrom activates the configuration of a peer. The error is a refusal if this node cannot run it.
-func (c *Coordinator) fetchFrom(ctx context.Context, peer string) error {
-	id := "fetch-" + strconv.FormatInt(time.Now().UnixNano(), 36)
-	answers, forget := c.rollouts.listen(id, 1)
-	defer forget()
-	got := c.ask(ctx, []string{peer}, rolloutMessage{ID: id, Kind: fetchConfig}, answers, fetchTimeout, nil)[peer]
-	if got.err != nil {
-		return got.err
+// fetch activates the configuration of a peer. The error is a reload.Refusal if this node cannot run it.
+func (c *Coordinator) fetch(ctx context.Context, peer string) error {
+	m := message{ID: "fetch-" + strconv.FormatInt(time.Now().UnixNano(), 36), Kind: kindFetch}
+	resp := c.request(ctx, []string{peer}, m, fetchTimeout, nil)[peer]
+	if resp.err != nil || resp.Revision == nil {
+		return resp.err
 	}
-	if got.Revision == nil || !c.history.Revision().IsBehind(history.RevisionRecord{Revision: *got.Revision, Files: history.PeerRevisions(c.node.Current())[peer].Files}) {
-		return nil // the files of one of the two nodes have changed meanwhile
+	record := history.PeerRevisions(c.node.Current())[peer]
+	if record.Revision = *resp.Revision; !c.history.Revision().IsBehind(record) {
+		return nil // the files of one of the two nodes have changed in the meantime
 	}
-	l, err := c.loadOffer(got.rolloutMessage, c.history.OwnFiles())
+	cand, err := c.compile(resp.message, c.history.LocalFiles())
 	if err != nil {
 		return reload.Refusal{Cause: err}
 	}
-	l.Origin, l.Confirmed, l.Revision = "catch-up from "+peer, true, got.Revision
-	if _, err = c.reload.Activate(ctx, l, 0); err != nil && !errors.Is(err, control.ErrUpgrading) && !errors.Is(err, control.ErrStopping) {
+	cand.Origin, cand.Confirmed, cand.Revision = "catch-up from "+peer, true, resp.Revision
+	_, err = c.reload.Activate(ctx, cand, 0)
+	if err != nil && !errors.Is(err, control.ErrUpgrading) && !errors.Is(err, control.ErrStopping) {
 		return reload.Refusal{Cause: err}
 	}
-	c.rollouts.overtaken(history.ClusterSum(l.Config))
+	// Stop waiting for the commit of this configuration.
+	sum := history.ClusterSum(cand.Config)
+	c.slot.finishIf(nil, func(r *reservation) bool { return !r.local && r.sum == sum })
 	return err
 }
 
-// activeRollout returns the answer to a fetch: the last recorded configuration, which is never one on trial.
-func (c *Coordinator) activeRollout() (rolloutMessage, error) {
+// handleFetch returns the last recorded configuration, which is never one on trial.
+func (c *Coordinator) handleFetch() (message, error) {
 	var record history.Record
-	var at history.Revision
-	if !c.loop.Call(func() { record, at = c.history.Active() }) { // not between the two updates of remember
-		return rolloutMessage{}, control.ErrStopping
+	var revision history.Revision
+	// History.Record updates the two values separately, on the control goroutine.
+	if !c.loop.Call(func() { record, revision = c.history.Active() }) {
+		return message{}, control.ErrStopping
 	}
-	own := c.history.OwnFiles()
-	cfg, err := record.Snapshot.Config(own)
+	local := c.history.LocalFiles()
+	cfg, err := record.Snapshot.Config(local)
 	if err != nil {
-		return rolloutMessage{}, err
+		return message{}, err
 	}
-	return rolloutMessage{By: record.By, Snapshot: &record.Snapshot, Same: sameAddresses(own, cfg), Revision: &at}, nil
+	same := sameAddresses(local, cfg)
+	return message{By: record.By, Snapshot: &record.Snapshot, SameAddress: same, Revision: &revision}, nil
 }

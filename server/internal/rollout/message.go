@@ -16,98 +16,101 @@ import (
 	"github.com/weirlb/weir/server/internal/reload"
 )
 
-// rolloutFormat is the version of rolloutMessage. Nodes publish which one they understand.
-const rolloutFormat = 1
+// messageFormat is the version of message. Each node publishes the version that it understands.
+const messageFormat = 1
 
-// The kinds of messages of a rollout. Requests are repeated until they are answered, so handling one twice is harmless.
+// The kinds of messages. A request is retried until it gets a response, so its handler must be idempotent.
 const (
-	offerConfig  = "offer"  // could you run this configuration?
-	tryConfig    = "try"    // activate it for a trial; sent only to nodes that have reported their traffic
-	takeConfig   = "take"   // activate it for good
-	dropConfig   = "drop"   // forget it, or roll it back; has no answer
-	fetchConfig  = "fetch"  // send me your configuration; sent only to nodes that publish a revision
-	answerConfig = "answer" // to all but drop
+	kindOffer    = "offer"  // compile the configuration
+	kindTry      = "try"    // activate it for a trial; sent only to nodes that have reported their traffic
+	kindCommit   = "take"   // activate it permanently
+	kindAbort    = "drop"   // forget it, or roll it back; gets no response
+	kindFetch    = "fetch"  // return your configuration; sent only to nodes that publish a revision
+	kindResponse = "answer" // the response to a request
 )
 
-// rolloutMessage is a message between nodes.
-type rolloutMessage struct {
-	Format int    `json:"format"`
-	ID     string `json:"id"` // of the rollout
-	Kind   string `json:"kind"`
-	Error  string `json:"error,omitempty"` // of an answer, or why the configuration is dropped
-	To     string `json:"to,omitempty"`    // kind of the question, in an answer
+// message is a request or response between nodes.
+type message struct {
+	Format  int    `json:"format"`
+	ID      string `json:"id"` // identifies the rollout or fetch
+	Kind    string `json:"kind"`
+	Error   string `json:"error,omitempty"` // in a response or an abort
+	Request string `json:"to,omitempty"`    // in a response, the kind of the request
 
-	// The configuration. A take repeats it, because the process that got the offer may have been replaced.
-	Origin    string            `json:"origin,omitempty"`
-	By        string            `json:"by,omitempty"`
-	Confirmed bool              `json:"confirmed,omitempty"`
-	Snapshot  *history.Snapshot `json:"snapshot,omitempty"`
-	Same      []string          `json:"same,omitempty"`    // entrypoints whose address does not change: each node keeps its own
-	Seconds   float64           `json:"seconds,omitempty"` // until the sender is considered dead
+	// A commit repeats the configuration, because an upgrade may have replaced the process that received the offer.
+	Origin      string            `json:"origin,omitempty"`
+	By          string            `json:"by,omitempty"`
+	Confirmed   bool              `json:"confirmed,omitempty"`
+	Snapshot    *history.Snapshot `json:"snapshot,omitempty"`
+	SameAddress []string          `json:"same,omitempty"`    // entrypoints for which each node keeps its own address
+	Seconds     float64           `json:"seconds,omitempty"` // until the leader is considered dead
 
-	Trial    time.Duration            `json:"trial,omitempty"`
-	Revision *history.Revision        `json:"revision,omitempty"` // in a take, and in the answer to a fetch
-	Use      map[string]entrypointUse `json:"use,omitempty"`      // in the answer to an offer with a trial
+	Trial    time.Duration                `json:"trial,omitempty"`
+	Revision *history.Revision            `json:"revision,omitempty"` // in a commit, and in the response to a fetch
+	Traffic  map[string]entrypointTraffic `json:"use,omitempty"`      // in the response to an offer with a trial
 }
 
 const (
-	// considerTimeout is how long nodes may take to compile a configuration, takeTimeout to put it in force.
-	considerTimeout = 20 * time.Second
-	takeTimeout     = 20 * time.Second
-	repeatInterval  = 2 * time.Second
+	offerTimeout  = 20 * time.Second // how long a peer may take to compile a configuration
+	commitTimeout = 20 * time.Second // how long a peer may take to activate it
+	retryInterval = 2 * time.Second
 )
 
-var (
-	errNoAnswer = errors.New("it does not answer")
-	errPending  = errors.New("the answer follows later")
-)
+// errPending means that the response is sent later.
+var errPending = errors.New("the trial is still running")
 
-// answer is what another node says to a request.
-type answer struct {
-	rolloutMessage
-	node string
-	err  error // nil = it agrees
+// response is the outcome of a request to one node.
+type response struct {
+	message
+	from string
+	err  error // nil if the node agrees
 }
 
-// ask sends a request to nodes and returns their answers. failed, unless nil, is called at once for each error.
-func (c *Coordinator) ask(ctx context.Context, nodes []string, m rolloutMessage, answers <-chan answer, patience time.Duration, failed func(answer)) map[string]answer {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+// request sends m to nodes and returns their responses. It calls onError, unless that is nil, as soon as a node fails.
+// Only one request for each ID may be in flight.
+func (c *Coordinator) request(
+	ctx context.Context, nodes []string, m message, timeout time.Duration, onError func(response),
+) map[string]response {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	got, waiting := make(map[string]answer), make(map[string]bool)
-	record := func(a answer) {
-		delete(waiting, a.node)
-		if got[a.node] = a; a.err != nil && failed != nil {
-			failed(a)
+	incoming := make(chan response, 4*len(nodes)+4)
+	c.responses.Store(m.ID, incoming)
+	defer c.responses.Delete(m.ID)
+	responses, waiting := make(map[string]response), make(map[string]bool)
+	for _, name := range nodes {
+		waiting[name] = true
+	}
+	record := func(r response) {
+		delete(waiting, r.from)
+		if responses[r.from] = r; r.err != nil && onError != nil {
+			onError(r)
 		}
 	}
-	for _, node := range nodes {
-		waiting[node] = true
-	}
-	for repeat := time.NewTimer(0); len(waiting) > 0; {
+	for retry := time.NewTimer(0); len(waiting) > 0; {
 		select {
-		case <-repeat.C:
-			for node := range waiting {
-				if err := c.sendRollout(node, m); err != nil {
-					record(answer{node: node, err: err})
+		case <-retry.C:
+			for name := range waiting {
+				if err := c.send(name, m); err != nil {
+					record(response{from: name, err: err})
 				}
 			}
-			repeat.Reset(repeatInterval)
-		case a := <-answers:
-			if waiting[a.node] && a.To == m.Kind {
-				record(a)
+			retry.Reset(retryInterval)
+		case r := <-incoming:
+			if waiting[r.from] && r.Request == m.Kind {
+				record(r)
 			}
 		case <-ctx.Done():
-			for node := range waiting {
-				record(answer{node: node, err: errNoAnswer})
+			for name := range waiting {
+				record(response{from: name, err: errors.New("it does not respond")})
 			}
 		}
 	}
-	return got
+	return responses
 }
 
-func (c *Coordinator) sendRollout(node string, m rolloutMessage) error {
-	m.Format = rolloutFormat
-	one, err := packed.Marshal(m)
+func (c *Coordinator) send(to string, m message) error {
+	m.Format = messageFormat
+	data, err := packed.Marshal(m)
 	if err != nil {
 		return err
 	}
@@ -115,82 +118,90 @@ func (c *Coordinator) sendRollout(node string, m rolloutMessage) error {
 	if self == nil {
 		return control.ErrSuspended
 	}
-	return self.Send(node, one)
+	return self.Send(to, data)
 }
 
-// receiveRollout handles a message of another node. It runs on a goroutine of its own.
-func (c *Coordinator) receiveRollout(d cluster.Data) {
-	c.rollouts.compile.Lock()
-	var m rolloutMessage
-	err := packed.Unmarshal(d.Bytes, history.MaxHistoryJSON, &m)
-	c.rollouts.compile.Unlock()
-	if err != nil || m.Format != rolloutFormat {
-		c.log.Warn("cluster: cannot read a message about a configuration", "node", d.From, "format", m.Format, "error", err)
+// receive handles a message from another node. Each call has its own goroutine.
+func (c *Coordinator) receive(d cluster.Data) {
+	var m, reply message
+	c.decoding.Lock()
+	err := packed.Unmarshal(d.Bytes, history.MaxJSON, &m)
+	c.decoding.Unlock()
+	if err != nil || m.Format != messageFormat {
+		c.log.Warn("cluster: cannot read a rollout message", "node", d.From, "format", m.Format, "error", err)
 		return
 	}
-	var reply rolloutMessage
 	switch m.Kind {
-	case answerConfig:
-		c.rollouts.answered(m.ID, answer{m, d.From, errorOf(m.Error)})
+	case kindResponse:
+		c.handleResponse(response{message: m, from: d.From})
 		return
-	case dropConfig:
-		if r := c.rollouts.find(m.ID, d.From); r != nil {
-			c.rollouts.finish(r, errors.New(m.Error))
+	case kindAbort:
+		if r := c.slot.find(m.ID, d.From); r != nil {
+			c.slot.finish(r, errors.New(m.Error))
 		}
 		return
-	case offerConfig:
-		if _, err = c.considerOffer(d.From, m); err == nil && m.Trial > 0 {
-			reply.Use = c.measureUse(c.loop.Context())
+	case kindOffer:
+		if _, err = c.prepare(d.From, m); err == nil && m.Trial > 0 {
+			reply.Traffic = c.measureTraffic(c.loop.Context())
 		}
-	case tryConfig:
-		err = c.tryOffer(d.From, m)
-	case takeConfig:
-		err = c.takeOffer(d.From, m)
-	case fetchConfig:
-		reply, err = c.activeRollout()
+	case kindTry:
+		err = c.handleTry(d.From, m)
+	case kindCommit:
+		err = c.handleCommit(d.From, m)
+	case kindFetch:
+		reply, err = c.handleFetch()
 	default:
 		err = fmt.Errorf("unknown request %q", m.Kind)
 	}
-	if !errors.Is(err, errPending) && !errors.Is(err, control.ErrUpgrading) { // after an upgrade, the new process gets the repeated request
-		c.answerRollout(d.From, m, reply, err)
+	if !errors.Is(err, errPending) && !errors.Is(err, control.ErrUpgrading) { // the successor gets the retried request
+		c.respond(d.From, m, reply, err)
 	}
 }
 
-func errorOf(text string) error {
-	if text == "" {
-		return nil
+// handleResponse passes a response to the request in flight, or drops it.
+func (c *Coordinator) handleResponse(r response) {
+	if r.Error != "" {
+		r.err = errors.New(r.Error)
 	}
-	return errors.New(text)
-}
-
-func (c *Coordinator) answerRollout(node string, request, reply rolloutMessage, err error) {
-	reply.ID, reply.Kind, reply.To = request.ID, answerConfig, request.Kind
-	if err != nil {
-		reply.Error = err.Error()
-	}
-	if err := c.sendRollout(node, reply); err != nil {
-		c.log.Warn("cluster: cannot answer a message about a configuration", "node", node, "error", err)
+	if incoming, ok := c.responses.Load(r.ID); ok {
+		select {
+		case incoming.(chan response) <- r:
+		default:
+		}
 	}
 }
 
-// loadOffer compiles the configuration in a message. Entrypoints that the sender has not changed keep their address in current.
-func (c *Coordinator) loadOffer(m rolloutMessage, current *config.Config) (*reload.Candidate, error) {
+func (c *Coordinator) respond(to string, request, reply message, err error) {
+	reply.ID, reply.Kind, reply.Request, reply.Error = request.ID, kindResponse, request.Kind, errorText(err)
+	if err := c.send(to, reply); err != nil {
+		c.log.Warn("cluster: cannot respond to a rollout message", "node", to, "error", err)
+	}
+}
+
+func errorText(err error) string {
+	if err == nil {
+		return ""
+	}
+	return err.Error()
+}
+
+// compile compiles the configuration in a message. The entrypoints in m.SameAddress keep their address from local.
+func (c *Coordinator) compile(m message, local *config.Config) (*reload.Candidate, error) {
 	if m.Snapshot == nil {
 		return nil, errors.New("it no longer expects the configuration")
 	}
-	n := history.Snapshot{Texts: m.Snapshot.Texts, Addresses: make(map[string]string)}
-	maps.Copy(n.Addresses, m.Snapshot.Addresses)
-	for _, name := range m.Same {
-		if e := current.EntryPoints[name]; e != nil {
-			n.Addresses[name] = e.Address
+	snapshot := history.Snapshot{Texts: m.Snapshot.Texts, Addresses: make(map[string]string)}
+	maps.Copy(snapshot.Addresses, m.Snapshot.Addresses)
+	for _, name := range m.SameAddress {
+		if e := local.EntryPoints[name]; e != nil {
+			snapshot.Addresses[name] = e.Address
 		}
 	}
-	l, err := c.reload.LoadSnapshot(n)
-	if err != nil {
-		return nil, err
+	cand, err := c.reload.LoadSnapshot(snapshot)
+	if err == nil {
+		cand.Origin, cand.By, cand.Confirmed = m.Origin, m.By, m.Confirmed
 	}
-	l.Origin, l.By, l.Confirmed = m.Origin, m.By, m.Confirmed
-	return l, nil
+	return cand, err
 }
 
 // sameAddresses returns the entrypoints that have the same address in two configurations.
@@ -203,89 +214,93 @@ func sameAddresses(before, after *config.Config) (names []string) {
 	return names
 }
 
-// considerOffer compiles the configuration of another node, and reserves this node for its rollout.
-func (c *Coordinator) considerOffer(from string, m rolloutMessage) (*reservation, error) {
-	c.rollouts.compile.Lock()
-	defer c.rollouts.compile.Unlock()
-	if r := c.rollouts.find(m.ID, from); r != nil {
+// prepare compiles a leader's configuration and reserves this node for the rollout, unless it has already done so.
+func (c *Coordinator) prepare(leader string, m message) (*reservation, error) {
+	c.decoding.Lock()
+	defer c.decoding.Unlock()
+	if r := c.slot.find(m.ID, leader); r != nil {
 		return r, nil
 	}
-	if err := c.rollouts.dropped(m.ID); err != nil && m.Kind != takeConfig {
+	if err := c.slot.failure(m.ID); err != nil && m.Kind != kindCommit {
 		return nil, err
 	}
-	current := c.reload.Current()
-	if current == nil {
+	active := c.reload.Active()
+	if active == nil {
 		return nil, control.ErrStopping
 	}
-	l, err := c.loadOffer(m, current)
+	cand, err := c.compile(m, active)
 	if err == nil {
-		err = c.reload.CheckRemovalFrom(c.topology.View().Plan, l)
+		err = c.reload.CheckRemovalFrom(c.topology.View().Plan, cand)
 	}
 	if err != nil {
 		return nil, err
 	}
 	now := time.Now()
-	r := &reservation{id: m.ID, node: from, by: m.By, sum: history.ClusterSum(l.Config), offered: l, expires: now.Add(time.Duration(m.Seconds * float64(time.Second)))}
-	return r, c.rollouts.reserve(r, now)
+	r := &reservation{
+		id: m.ID, leader: leader, by: m.By, sum: history.ClusterSum(cand.Config), candidate: cand,
+		expires: now.Add(time.Duration(m.Seconds * float64(time.Second))),
+	}
+	return r, c.slot.reserve(r, now)
 }
 
-// tryOffer begins the trial of another node's rollout. It answers when the trial is over, and stays on trial until that node has decided.
-func (c *Coordinator) tryOffer(from string, m rolloutMessage) error {
-	r, err := c.considerOffer(from, m)
+// handleTry starts a trial for a leader. It responds when the trial has a result, but the configuration stays on trial
+// until the leader has decided.
+func (c *Coordinator) handleTry(leader string, m message) error {
+	r, err := c.prepare(leader, m)
 	if err != nil {
 		return err
 	}
-	if first, result := c.rollouts.startTrial(r); !first {
+	if first, result := c.slot.startTrial(r); !first {
 		return result
 	}
+	ctx, cancel := context.WithCancelCause(c.loop.Context())
+	decide := func(result error) error {
+		if !errors.Is(result, control.ErrUpgrading) {
+			c.slot.setTrialResult(r, result)
+			c.respond(leader, m, message{}, result)
+		}
+		if result != nil {
+			return result
+		}
+		select {
+		case r.candidate.Revision = <-r.commit:
+			return nil
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+	}
 	c.loop.Go(func() {
-		ctx, cancel := context.WithCancelCause(c.loop.Context())
 		defer cancel(nil)
-		c.loop.Go(func() {
-			if c.awaitEnd(r) {
-				cancel(r.err)
-			}
-		})
-		err := c.reload.Try(ctx, r.offered, m.Trial, func(result error) error {
-			if !errors.Is(result, control.ErrUpgrading) {
-				c.rollouts.reportTrial(r, result)
-				c.answerRollout(from, m, rolloutMessage{}, result)
-			}
-			if result != nil {
-				return result
-			}
-			select {
-			case r.offered.Revision = <-r.commit:
-				return nil
-			case <-ctx.Done():
-				return context.Cause(ctx)
-			}
-		})
-		c.rollouts.finish(r, err)
+		c.slot.finish(r, c.reload.Try(ctx, r.candidate, m.Trial, decide))
+	})
+	c.loop.Go(func() {
+		if c.awaitEnd(r) {
+			cancel(r.err)
+		}
 	})
 	return errPending
 }
 
-// takeOffer activates the configuration of another node's rollout for good.
-func (c *Coordinator) takeOffer(from string, m rolloutMessage) error {
-	c.rollouts.taking.Lock()
-	defer c.rollouts.taking.Unlock()
+// handleCommit activates a leader's configuration permanently.
+func (c *Coordinator) handleCommit(leader string, m message) error {
+	c.committing.Lock()
+	defer c.committing.Unlock()
 	if m.Revision != nil && *m.Revision == c.history.Revision().Revision {
-		return c.history.UnsavedOverride()
+		return c.history.SaveOverride()
 	}
-	r, err := c.considerOffer(from, m)
+	r, err := c.prepare(leader, m)
 	if err != nil {
 		return err
 	}
-	at := cmp.Or(m.Revision, c.history.NextRollout(c.node.Current())) // earlier releases send none
-	if c.rollouts.commitTrial(r, at) {
+	revision := cmp.Or(m.Revision, c.history.NextRollout(c.node.Current())) // earlier releases send none
+	if c.slot.commitTrial(r, revision) {
 		if !c.awaitEnd(r) {
 			return control.ErrStopping
 		}
-		return cmp.Or(r.err, c.history.UnsavedOverride())
+		return cmp.Or(r.err, c.history.SaveOverride())
 	}
-	r.offered.Revision = at
-	_, err = c.reload.Activate(c.loop.Context(), r.offered, 0)
-	c.rollouts.finish(r, err)
-	return cmp.Or(err, c.history.UnsavedOverride())
+	r.candidate.Revision = revision
+	_, err = c.reload.Activate(c.loop.Context(), r.candidate, 0)
+	c.slot.finish(r, err)
+	return cmp.Or(err, c.history.SaveOverride())
 }

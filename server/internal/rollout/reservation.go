@@ -1,228 +1,181 @@
 package rollout
 
 import (
-	"context"
 	"errors"
-	"fmt"
 	"sync"
 	"time"
 
-	"github.com/weirlb/weir/internal/backoff"
 	"github.com/weirlb/weir/server/internal/control"
 	"github.com/weirlb/weir/server/internal/history"
 	"github.com/weirlb/weir/server/internal/reload"
 )
 
-// rollouts is what a node knows of the one configuration that it tries or expects. Its methods are safe for concurrent use.
-type rollouts struct {
-	mu      sync.Mutex
-	current *reservation           // nil = none
-	last    *reservation           // the one before
-	answers map[string]chan answer // of other nodes, by rollout
-	compile sync.Mutex             // held while an offered configuration is compiled, which takes memory
-	taking  sync.Mutex             // held while an offered configuration is activated
-
+// slot admits one rollout at a time to this node. Its methods are safe for concurrent use.
+type slot struct {
+	mu       sync.Mutex
+	current  *reservation // nil if no rollout is in progress
+	previous *reservation
 }
 
-// reservation keeps a node for one rollout.
+// reservation holds the slot for one rollout.
 type reservation struct {
-	id      string
-	node    string // that tries the configuration; empty without a cluster
-	by      string
-	sum     uint64            // ClusterSum of the configuration
-	expires time.Time         // after that, its node is considered dead
-	own     bool              // this node is the one that tries it
-	asking  bool              // it has not begun, because it asks the others; under the lock
-	ended   chan struct{}     // closed at the end
-	err     error             // why it was not applied; valid after ended
-	offered *reload.Candidate // of another node's rollout
+	id        string
+	leader    string // empty without a cluster
+	local     bool   // this node is the leader
+	by        string
+	sum       uint64            // the ClusterSum of the configuration
+	candidate *reload.Candidate // nil if local is set
+	expires   time.Time         // after this time, the leader is considered dead
+	ended     chan struct{}     // closed when the rollout ends
+	err       error             // why the configuration was not applied; valid once ended is closed
 
-	// The trial of another node's rollout, under the lock.
-	commit chan *history.Revision // nil = there is none on this node
-	result error                  // errPending while it runs
+	// slot.mu guards the remaining fields.
+	offering    bool                   // this node is still making its offer, so another leader may go first
+	commit      chan *history.Revision // nil unless this node runs a trial for another leader
+	trialResult error                  // errPending while that trial runs
 }
 
-// busyError says that another rollout is under way.
+// busyError means that another rollout holds the slot.
 type busyError struct{ *reservation }
 
 func (e busyError) Error() string {
-	where, by := "", ""
-	if e.node != "" {
-		where = " at " + e.node
-	}
+	text := "another configuration is being applied"
 	if e.by != "" {
-		by = " by " + e.by
+		text += " by " + e.by
 	}
-	return fmt.Sprintf("another configuration is being applied%s%s: wait for its end", by, where)
+	if e.leader != "" {
+		text += " at " + e.leader
+	}
+	return text + ": try again when that has finished"
 }
 
-// errSilent ends a rollout whose node has died.
-var errSilent = errors.New("the node that tried the configuration has not answered since, so no other node takes it")
+var errLeaderGone = errors.New("the rollout was aborted, because the node that led it has stopped responding")
 
-// reserve begins a rollout. If two nodes begin at the same time, the one whose name comes first goes on.
-func (x *rollouts) reserve(r *reservation, now time.Time) error {
-	x.mu.Lock()
-	defer x.mu.Unlock()
+// reserve begins a rollout. If two nodes begin at the same time, the node whose name sorts first continues.
+func (s *slot) reserve(r *reservation, now time.Time) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	r.ended = make(chan struct{})
-	if c := x.current; c != nil {
-		switch {
-		case now.After(c.expires):
-			x.end(c, errSilent)
-		case c.own && c.asking && !r.own && r.node < c.node:
-			x.end(c, busyError{r})
-		default:
-			return busyError{c}
-		}
+	switch other := s.current; {
+	case other == nil:
+	case now.After(other.expires):
+		s.release(errLeaderGone)
+	case other.offering && !r.local && r.leader < other.leader:
+		s.release(busyError{r})
+	default:
+		return busyError{other}
 	}
-	x.current = r
+	s.current = r
 	return nil
 }
 
-// begin ends the time in which another node can go first. It returns an error if one did.
-func (x *rollouts) begin(r *reservation) error {
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	if x.current != r {
-		return r.err
-	}
-	r.asking = false
-	return nil
+// release ends the current rollout. The caller holds s.mu.
+func (s *slot) release(err error) {
+	s.previous, s.current = s.current, nil
+	s.previous.err = err
+	close(s.previous.ended)
 }
 
-// finish ends a rollout. err is why the configuration was not applied.
-func (x *rollouts) finish(r *reservation, err error) {
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	if x.current == r {
-		x.end(r, err)
+// finishIf ends the current rollout if it matches. err is why the configuration was not applied.
+func (s *slot) finishIf(err error, match func(*reservation) bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.current != nil && match(s.current) {
+		s.release(err)
 	}
 }
 
-// end is finish with the lock held.
-func (x *rollouts) end(r *reservation, err error) {
-	x.current, x.last, r.err = nil, r, err
-	close(r.ended)
+// finish ends a rollout, unless it has already ended.
+func (s *slot) finish(r *reservation, err error) {
+	s.finishIf(err, func(current *reservation) bool { return current == r })
 }
 
-// nodeGone ends the rollout of a node that has failed or left.
-func (x *rollouts) nodeGone(node string) {
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	if c := x.current; c != nil && !c.own && c.node == node {
-		x.end(c, errSilent)
-	}
+// leaderGone ends the rollout of a node that has failed or left.
+func (s *slot) leaderGone(name string) {
+	s.finishIf(errLeaderGone, func(r *reservation) bool { return !r.local && r.leader == name })
 }
 
-// sameAs returns another node's rollout of the same configuration, under way or of the last minutes; nil if there is none.
-func (x *rollouts) sameAs(sum uint64, now time.Time) *reservation {
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	for _, r := range []*reservation{x.current, x.last} {
-		if r != nil && !r.own && r.sum == sum && now.Before(r.expires) {
+// endOffer ends the period in which another leader can go first. It returns an error if one did.
+func (s *slot) endOffer(r *reservation) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	r.offering = false
+	return r.err
+}
+
+// findSame returns another leader's current or recent rollout of the same configuration, or nil.
+func (s *slot) findSame(sum uint64, now time.Time) *reservation {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, r := range []*reservation{s.current, s.previous} {
+		if r != nil && !r.local && r.sum == sum && now.Before(r.expires) {
 			return r
 		}
 	}
 	return nil
 }
 
-// find returns the current rollout if it is another node's with that identifier.
-func (x *rollouts) find(id, node string) *reservation {
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	if c := x.current; c != nil && c.id == id && c.node == node && !c.own {
-		return c
+// find returns the current rollout if it has this ID and another node as its leader, or nil.
+func (s *slot) find(id, leader string) *reservation {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if r := s.current; r != nil && r.id == id && r.leader == leader && !r.local {
+		return r
 	}
 	return nil
 }
 
-// dropped returns why the previous rollout was not applied, if it has this identifier.
-func (x *rollouts) dropped(id string) error {
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	if x.last != nil && x.last.id == id && !errors.Is(x.last.err, control.ErrUpgrading) {
-		return x.last.err
+// failure returns why the previous rollout has failed, if it has this ID.
+func (s *slot) failure(id string) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if r := s.previous; r != nil && r.id == id && !errors.Is(r.err, control.ErrUpgrading) {
+		return r.err
 	}
 	return nil
 }
 
-// overtaken ends the wait for a rollout whose configuration this node has fetched meanwhile.
-func (x *rollouts) overtaken(sum uint64) {
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	if c := x.current; c != nil && !c.own && c.sum == sum {
-		x.end(c, nil)
-	}
-}
-
-// working reports whether this node leads a rollout or runs its trial.
-func (x *rollouts) working() bool {
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	return x.current != nil && (x.current.own || x.current.commit != nil)
-}
-
-// ErrRollingOut refuses an upgrade.
-var ErrRollingOut = errors.New("a configuration is on trial or being rolled out: upgrade when that has ended, or raise --timeout")
-
-// AwaitIdle waits until working is false. An upgrade calls it: the trial compares counters of one process, and only that process can roll back.
-func (c *Coordinator) AwaitIdle(ctx context.Context, deadline time.Time) error {
-	for c.Busy() {
-		if time.Now().After(deadline) || backoff.Sleep(ctx, reload.TrialCheck) != nil {
-			return ErrRollingOut
-		}
-	}
-	return nil
+func (s *slot) busy() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.current != nil && (s.current.local || s.current.commit != nil)
 }
 
 // startTrial reports whether this is the first request for the trial. Otherwise it returns the result so far.
-func (x *rollouts) startTrial(r *reservation) (first bool, result error) {
-	x.mu.Lock()
-	defer x.mu.Unlock()
+func (s *slot) startTrial(r *reservation) (first bool, result error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	if first = r.commit == nil; first {
-		r.commit, r.result = make(chan *history.Revision, 1), errPending
+		r.commit, r.trialResult = make(chan *history.Revision, 1), errPending
 	}
-	return first, r.result
+	return first, r.trialResult
 }
 
-func (x *rollouts) reportTrial(r *reservation, result error) {
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	r.result = result
+func (s *slot) setTrialResult(r *reservation, result error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	r.trialResult = result
 }
 
-// commitTrial tells a trial on this node that the configuration stays. It returns false if there is no trial.
-func (x *rollouts) commitTrial(r *reservation, at *history.Revision) bool {
-	x.mu.Lock()
-	defer x.mu.Unlock()
+// commitTrial makes this node's trial keep the configuration. It returns false if this node runs no trial.
+func (s *slot) commitTrial(r *reservation, revision *history.Revision) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	select {
-	case r.commit <- at:
+	case r.commit <- revision:
 	default:
 	}
 	return r.commit != nil
 }
 
-// listen returns a channel for the answers of other nodes, until forget is called.
-func (x *rollouts) listen(id string, nodes int) (answers chan answer, forget func()) {
-	x.mu.Lock()
-	defer x.mu.Unlock()
-	if x.answers == nil {
-		x.answers = make(map[string]chan answer)
-	}
-	answers = make(chan answer, 4*nodes+4)
-	x.answers[id] = answers
-	return answers, func() {
-		x.mu.Lock()
-		defer x.mu.Unlock()
-		delete(x.answers, id)
-	}
-}
-
-// answered passes on an answer. Those that nobody waits for are dropped.
-func (x *rollouts) answered(id string, a answer) {
-	x.mu.Lock()
-	defer x.mu.Unlock()
+// awaitEnd waits until a rollout has ended, or its leader is considered dead. It returns false if weir stops first.
+func (c *Coordinator) awaitEnd(r *reservation) bool {
 	select {
-	case x.answers[id] <- a:
-	default:
+	case <-r.ended:
+	case <-time.After(time.Until(r.expires)):
+		c.slot.finish(r, errLeaderGone)
+	case <-c.loop.Context().Done():
+		return false
 	}
+	return true
 }

@@ -9,13 +9,14 @@ import (
 	"log/slog"
 	"slices"
 	"strconv"
-	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/cluster"
 	"github.com/weirlb/weir/config"
+	"github.com/weirlb/weir/internal/backoff"
 	"github.com/weirlb/weir/server/internal/announce"
 	"github.com/weirlb/weir/server/internal/control"
 	"github.com/weirlb/weir/server/internal/history"
@@ -26,16 +27,17 @@ import (
 	"github.com/weirlb/weir/server/internal/topology"
 )
 
-// A rollout activates a configuration on all nodes:
+// A rollout activates a configuration on all nodes. The node that has received the configuration leads it:
 //
-//  1. This node compiles it, and so do the others (offer). If one refuses, nothing changes.
-//  2. The nodes that have clients, usually one, activate it for a trial (try). If clients fare worse than before, they roll it back (drop).
-//  3. All nodes activate it for good (take). A node that misses this step fetches the configuration later; see catchup.go.
+//  1. The leader and its peers compile the configuration (offer). If any node refuses it, nothing changes.
+//  2. The nodes that have clients, usually one, activate it for a trial (try). If clients get worse outcomes than
+//     before, these nodes roll it back (drop).
+//  3. All nodes activate it permanently (take). A node that misses this step fetches it later; see catchup.go.
 //
-// If this node dies before step 3, all nodes keep or restore what they had.
+// If the leader dies before step 3, all nodes keep or restore their previous configuration.
 
-// Coordinator agrees with the other nodes on a new configuration. Its methods are safe on any goroutine but the control
-// goroutine, unless a method says otherwise.
+// Coordinator agrees with the other nodes on a new configuration. Its methods are safe on any goroutine except the
+// control goroutine, unless a method says otherwise.
 type Coordinator struct {
 	control.Stateless // an upgrade waits for the end of a rollout that this node leads or tries
 	loop              *control.Loop
@@ -46,21 +48,31 @@ type Coordinator struct {
 	history           *history.History
 	status            *status.Reader
 	announce          *announce.Announcer
-	rollouts          rollouts
-	catchUp           catchUp
+
+	slot       slot
+	responses  sync.Map   // a chan response for each request in flight, by message ID
+	decoding   sync.Mutex // limits memory: held while a peer's configuration is decoded or compiled
+	committing sync.Mutex // held while a peer's configuration is activated permanently
+
+	compared atomic.Bool  // this process has compared its configuration with those of its peers
+	stale    atomic.Value // a string; see StaleConfiguration
 }
 
 // New returns a coordinator that also runs the trials of changed files.
-func New(loop *control.Loop, t *topology.Topology, n *node.Node, r *reload.Reloader, s *status.Reader, a *announce.Announcer) *Coordinator {
-	c := &Coordinator{loop: loop, log: loop.Log, topology: t, node: n, reload: r, history: r.History(), status: s, announce: a}
+func New(
+	loop *control.Loop, t *topology.Topology, n *node.Node, r *reload.Reloader, s *status.Reader, a *announce.Announcer,
+) *Coordinator {
+	c := &Coordinator{
+		loop: loop, log: loop.Log, topology: t, node: n, reload: r, history: r.History(), status: s, announce: a,
+	}
 	r.OnTrial(c.tryFiles)
 	n.Subscribe(node.Subscriber{
-		Joined:     func() { _ = n.Current().Understand(rolloutFormat) }, // fails only if the node has stopped
-		MemberGone: c.rollouts.nodeGone,
+		Joined:     func() { _ = n.Current().Understand(messageFormat) }, // fails only if the node has stopped
+		MemberGone: c.slot.leaderGone,
 		Update: func(u cluster.Update) {
 			for _, d := range u.Data {
 				if packed.Detect(d.Bytes) {
-					loop.Go(func() { c.receiveRollout(d) })
+					loop.Go(func() { c.receive(d) })
 				}
 			}
 		},
@@ -68,211 +80,220 @@ func New(loop *control.Loop, t *topology.Topology, n *node.Node, r *reload.Reloa
 	return c
 }
 
-// Busy reports whether this node leads a rollout or runs its trial. The control goroutine may call it.
-func (c *Coordinator) Busy() bool { return c.rollouts.working() }
+// ErrRollingOut is the reason to refuse an upgrade while Busy is true.
+var ErrRollingOut = errors.New("a configuration is on trial or being rolled out: upgrade afterward, or raise --timeout")
 
-// Rollback implements admin.Configurations.
-func (c *Coordinator) Rollback(ctx context.Context, want admin.Rollback) (*admin.Applied, error) {
-	record, err := c.history.Find(want.Number)
+// Busy reports whether this node leads a rollout or runs its trial. The control goroutine may call it.
+func (c *Coordinator) Busy() bool { return c.slot.busy() }
+
+// AwaitIdle waits until Busy is false. An upgrade must wait, because a trial compares the counters of one process, and
+// only that process can roll back.
+func (c *Coordinator) AwaitIdle(ctx context.Context, deadline time.Time) error {
+	for c.Busy() {
+		if time.Now().After(deadline) || backoff.Sleep(ctx, reload.TrialPollInterval) != nil {
+			return ErrRollingOut
+		}
+	}
+	return nil
+}
+
+// Rollback activates a configuration from the history on all nodes, without a trial.
+func (c *Coordinator) Rollback(ctx context.Context, req admin.Rollback) (*admin.Applied, error) {
+	record, err := c.history.Find(req.Number)
 	if err != nil {
 		return nil, err
 	}
-	l, err := c.reload.LoadSnapshot(record.Snapshot)
+	cand, err := c.reload.LoadSnapshot(record.Snapshot)
 	if err != nil {
-		return nil, reload.Refusal{Cause: fmt.Errorf("configuration %d can no longer be loaded: %w", record.Number, err)}
+		err = fmt.Errorf("configuration %d can no longer be loaded: %w", record.Number, err)
+		return nil, reload.Refusal{Cause: err}
 	}
-	l.Origin, l.By, l.Confirmed = "rollback to "+strconv.Itoa(record.Number), want.By, true
-	l.RollsBack = true
-	return c.rollOut(ctx, l, 0)
+	cand.Origin, cand.By = "rollback to "+strconv.Itoa(record.Number), req.By
+	cand.Confirmed, cand.IsRollback = true, true
+	return c.rollOut(ctx, cand, 0)
 }
 
-// Apply implements admin.Configurations.
-func (c *Coordinator) Apply(ctx context.Context, want admin.Apply) (*admin.Applied, error) {
-	var n history.Snapshot
-	for _, t := range want.Texts {
-		n.Texts = append(n.Texts, config.Text{File: t.File, Data: t.Data})
+// Apply activates the submitted files on all nodes. In a dry run, it only returns what would change.
+func (c *Coordinator) Apply(ctx context.Context, req admin.Apply) (*admin.Applied, error) {
+	var snapshot history.Snapshot
+	for _, t := range req.Texts {
+		snapshot.Texts = append(snapshot.Texts, config.Text{File: t.File, Data: t.Data})
 	}
-	l, err := c.reload.LoadSnapshot(n)
+	cand, err := c.reload.LoadSnapshot(snapshot)
 	if err != nil {
 		return nil, reload.Refusal{Cause: err}
 	}
-	l.Origin, l.By, l.Confirmed = "apply", want.By, want.Confirmed
-	if want.DryRun {
-		done := c.reload.Preview(l)
-		partners, absent := c.Partners()
-		for _, node := range partners {
-			done.Nodes = append(done.Nodes, admin.NodeResult{Node: node})
-		}
-		done.Nodes = append(done.Nodes, absent...)
-		return done, c.reload.CheckRemoval(l)
+	cand.Origin, cand.By, cand.Confirmed = "apply", req.By, req.Confirmed
+	if !req.DryRun {
+		return c.rollOut(ctx, cand, req.Trial())
 	}
-	return c.rollOut(ctx, l, want.Trial())
+	applied := c.reload.Preview(cand)
+	peers, absent := c.Partners()
+	for _, name := range peers {
+		applied.Nodes = append(applied.Nodes, admin.NodeResult{Node: name})
+	}
+	applied.Nodes = append(applied.Nodes, absent...)
+	return applied, c.reload.CheckRemoval(cand)
 }
 
-// rollOut activates a configuration on all nodes, after a trial if trial is not 0. It runs on any goroutine but Run's.
-func (c *Coordinator) rollOut(ctx context.Context, l *reload.Candidate, trial time.Duration) (done *admin.Applied, err error) {
-	if err := c.reload.CheckRemoval(l); err != nil {
+// rollOut leads a rollout. A trial of zero means that there is no trial.
+func (c *Coordinator) rollOut(ctx context.Context, cand *reload.Candidate,
+	trial time.Duration) (_ *admin.Applied, err error) {
+	if err := c.reload.CheckRemoval(cand); err != nil {
 		return nil, err
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(c.loop.Context(), cancel)()
-	done = c.reload.Preview(l)
-	now := time.Now()
+	applied, now := c.reload.Preview(cand), time.Now()
 	r := &reservation{
-		id: strconv.FormatInt(now.UnixNano(), 36), by: l.By, own: true, asking: true, sum: history.ClusterSum(l.Config),
-		expires: now.Add(trial + considerTimeout + takeTimeout + 10*time.Second),
+		id: strconv.FormatInt(now.UnixNano(), 36), by: cand.By, sum: history.ClusterSum(cand.Config),
+		local: true, offering: true, expires: now.Add(trial + offerTimeout + commitTimeout + 10*time.Second),
 	}
-	if m := c.node.Current(); m != nil {
-		r.node = m.Name
+	if self := c.node.Current(); self != nil {
+		r.leader = self.Name
 	}
-	if err := c.rollouts.reserve(r, now); err != nil {
+	if err := c.slot.reserve(r, now); err != nil {
 		return nil, reload.Refusal{Cause: err}
 	}
-	partners, absent := c.Partners()
-	answers, forget := c.rollouts.listen(r.id, len(partners))
-	defer forget()
+	peers, absent := c.Partners()
 	defer func() {
-		c.rollouts.finish(r, err)
-		if err != nil {
-			c.dropOffer(partners, r.id, err)
+		if c.slot.finish(r, err); err != nil {
+			c.abort(peers, r.id, err)
 			err = reload.Refusal{Cause: err}
 		}
 	}()
-	m, err := c.describeRollout(r, l, trial)
-	if err != nil {
+	active, snapshot := c.reload.Active(), cand.Snapshot()
+	if active == nil {
+		return nil, control.ErrStopping
+	}
+	m := message{
+		ID: r.id, Origin: cand.Origin + " at " + r.leader, By: cand.By, Confirmed: cand.Confirmed, Snapshot: &snapshot,
+		SameAddress: sameAddresses(active, cand.Config), Seconds: time.Until(r.expires).Seconds(), Trial: trial,
+	}
+	trialNodes, err := c.offer(ctx, r.leader, peers, m)
+	if err = cmp.Or(c.slot.endOffer(r), err); err != nil { // a competing rollout is the real cause of any refusal
 		return nil, err
 	}
-	trialNodes, err := c.offerTo(ctx, r.node, partners, m, answers)
-	if err = cmp.Or(c.rollouts.begin(r), err); err != nil { // another node that goes first is the cause of a refusal
+	if err := c.tryAndActivate(ctx, cand, r.leader, trialNodes, m); err != nil {
 		return nil, err
 	}
-	if err := c.activate(ctx, l, r.node, trialNodes, m, answers); err != nil {
-		return nil, err
-	}
-	done.Generation = c.topology.View().Config.Generation
-	m.Kind, m.Revision = takeConfig, l.Revision
-	got := c.ask(c.loop.Context(), partners, m, answers, takeTimeout, nil)
-	for _, node := range partners {
-		result := admin.NodeResult{Node: node}
-		if err := got[node].err; err != nil {
-			result.Error = err.Error()
-			c.log.Error("cluster: a node has not taken the configuration", "node", node, "error", err)
+	applied.Generation = c.topology.View().Config.Generation
+	m.Kind, m.Revision = kindCommit, cand.Revision
+	for name, resp := range c.request(c.loop.Context(), peers, m, commitTimeout, nil) {
+		applied.Nodes = append(applied.Nodes, admin.NodeResult{Node: name, Error: errorText(resp.err)})
+		if resp.err != nil {
+			c.log.Error("cluster: a node has not activated the configuration", "node", name, "error", resp.err)
 		}
-		done.Nodes = append(done.Nodes, result)
 	}
-	if err := c.history.UnsavedOverride(); err != nil {
-		done.Nodes = append(done.Nodes, admin.NodeResult{Node: cmp.Or(r.node, control.HostName()), Error: err.Error()})
+	if err := c.history.SaveOverride(); err != nil {
+		self := cmp.Or(r.leader, control.HostName())
+		applied.Nodes = append(applied.Nodes, admin.NodeResult{Node: self, Error: err.Error()})
 	}
-	if err := c.history.CheckOverrideSaved(); errors.Is(err, history.ErrNoStateDirectory) && len(partners) == 0 {
-		done.Warning = "a restart returns to the configuration files, because " + err.Error()
-	} else if errors.Is(err, history.ErrNoStateDirectory) {
-		done.Warning = "a restart of all nodes at once returns to the configuration files, because " + err.Error()
+	if err := c.history.CheckOverrideSaved(); errors.Is(err, history.ErrNoStateDirectory) {
+		restart := "a restart"
+		if len(peers) > 0 {
+			restart += " of all nodes at once"
+		}
+		applied.Warning = restart + " returns to the configuration files, because " + err.Error()
 	}
-	done.Nodes = append(done.Nodes, absent...)
-	slices.SortFunc(done.Nodes, func(a, b admin.NodeResult) int { return strings.Compare(a.Node, b.Node) })
-	return done, nil
+	applied.Nodes = append(applied.Nodes, absent...)
+	slices.SortFunc(applied.Nodes, func(a, b admin.NodeResult) int { return cmp.Compare(a.Node, b.Node) })
+	return applied, nil
 }
 
-// activate runs the trial on the chosen nodes. If it passes on all of them, this node activates the configuration for good.
-func (c *Coordinator) activate(ctx context.Context, l *reload.Candidate, self string, trialNodes []string, m rolloutMessage, answers <-chan answer) error {
+// offer asks the peers whether they could run the configuration. It returns the nodes for the trial, if there is one.
+func (c *Coordinator) offer(ctx context.Context, self string, peers []string, m message) (nodes []string, err error) {
+	traffic := make(map[string]map[string]entrypointTraffic)
+	var measuring sync.WaitGroup
+	if m.Trial > 0 && len(peers) > 0 {
+		measuring.Go(func() { traffic[self] = c.measureTraffic(ctx) })
+	}
+	m.Kind = kindOffer
+	responses := c.request(ctx, peers, m, offerTimeout, nil)
+	measuring.Wait()
+	for _, name := range peers {
+		if traffic[name] = responses[name].Traffic; responses[name].err != nil {
+			err = errors.Join(err, fmt.Errorf("%s: %w", name, responses[name].err))
+		}
+	}
+	switch {
+	case err != nil:
+		return nil, fmt.Errorf("not applied, because another node refuses it: %w", err)
+	case m.Trial == 0:
+		return nil, nil
+	}
+	return chooseTrialNodes(self, traffic), nil
+}
+
+// tryAndActivate runs the trial on the chosen nodes. If it passes everywhere, this node activates the candidate
+// permanently.
+func (c *Coordinator) tryAndActivate(
+	ctx context.Context, cand *reload.Candidate, self string, trialNodes []string, m message,
+) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	others := slices.DeleteFunc(slices.Clone(trialNodes), func(node string) bool { return node == self })
+	peers := slices.DeleteFunc(slices.Clone(trialNodes), func(name string) bool { return name == self })
+	m.Kind = kindTry
 	var remote sync.WaitGroup
 	remote.Go(func() {
-		m.Kind = tryConfig
-		c.ask(ctx, others, m, answers, m.Trial+considerTimeout, func(a answer) { cancel(fmt.Errorf("%s: %w", a.node, a.err)) })
+		c.request(ctx, peers, m, m.Trial+offerTimeout, func(r response) { cancel(fmt.Errorf("%s: %w", r.from, r.err)) })
 	})
 	decide := func(result error) error {
 		if result != nil {
 			cancel(result)
 		}
 		remote.Wait()
-		l.Revision = c.history.NextRollout(c.node.Current())
+		cand.Revision = c.history.NextRollout(c.node.Current())
 		if cause := context.Cause(ctx); cause != nil && !errors.Is(cause, context.Canceled) {
 			return cause
 		}
 		return cmp.Or(result, ctx.Err())
 	}
-	if len(others) < len(trialNodes) {
-		return c.reload.Try(ctx, l, m.Trial, decide)
+	if slices.Contains(trialNodes, self) {
+		return c.reload.Try(ctx, cand, m.Trial, decide)
 	}
 	if err := decide(nil); err != nil {
 		return err
 	}
-	_, err := c.reload.Activate(ctx, l, 0)
+	_, err := c.reload.Activate(ctx, cand, 0)
 	return err
 }
 
-// Partners returns the live nodes that take configurations from others, and the rest with the reason.
-func (c *Coordinator) Partners() (partners []string, absent []admin.NodeResult) {
+// abort notifies the peers that a rollout has failed.
+func (c *Coordinator) abort(peers []string, id string, cause error) {
+	for _, name := range peers {
+		if err := c.send(name, message{ID: id, Kind: kindAbort, Error: cause.Error()}); err != nil {
+			c.log.Debug("cluster: cannot notify a node of a failed rollout", "node", name, "error", err)
+		}
+	}
+}
+
+// Partners returns the live nodes that take part in rollouts. absent has the other nodes, each with the reason.
+func (c *Coordinator) Partners() (peers []string, absent []admin.NodeResult) {
+	const (
+		unreachable = "it cannot be reached, and keeps its configuration until it is back"
+		unsupported = "its version does not accept configurations from other nodes: change its files"
+	)
 	self := c.node.Current()
 	if self == nil {
 		return nil, nil
 	}
 	members, err := self.Members()
-	known, err2 := self.Partners()
-	if errors.Join(err, err2) != nil {
+	formats, err2 := self.Partners()
+	if err != nil || err2 != nil {
 		return nil, nil // the node has stopped
 	}
 	for _, m := range members {
 		switch {
 		case m.Self || m.State == cluster.MemberLeft:
 		case m.State != cluster.MemberAlive:
-			absent = append(absent, admin.NodeResult{Node: m.Name, Error: "it cannot be reached, and keeps its configuration until it is back"})
-		case known[m.Name] != rolloutFormat:
-			absent = append(absent, admin.NodeResult{Node: m.Name, Error: "its version does not take configurations from other nodes: change its files"})
+			absent = append(absent, admin.NodeResult{Node: m.Name, Error: unreachable})
+		case formats[m.Name] != messageFormat:
+			absent = append(absent, admin.NodeResult{Node: m.Name, Error: unsupported})
 		default:
-			partners = append(partners, m.Name)
+			peers = append(peers, m.Name)
 		}
 	}
-	return partners, absent
-}
-
-// describeRollout returns the part that all requests of a rollout have in common.
-func (c *Coordinator) describeRollout(r *reservation, l *reload.Candidate, trial time.Duration) (rolloutMessage, error) {
-	current := c.reload.Current()
-	if current == nil {
-		return rolloutMessage{}, control.ErrStopping
-	}
-	return rolloutMessage{
-		ID: r.id, Origin: l.Origin + " at " + r.node, By: l.By, Confirmed: l.Confirmed, Snapshot: &history.Snapshot{Texts: l.Config.Texts(), Addresses: l.Addresses},
-		Same: sameAddresses(current, l.Config), Seconds: time.Until(r.expires).Seconds(), Trial: trial,
-	}, nil
-}
-
-// offerTo asks the other nodes whether they could run the configuration. It returns the nodes for the trial, if there is one.
-func (c *Coordinator) offerTo(ctx context.Context, self string, partners []string, m rolloutMessage, answers <-chan answer) (trialNodes []string, err error) {
-	var own map[string]entrypointUse
-	var measuring sync.WaitGroup
-	if m.Trial > 0 && len(partners) > 0 {
-		measuring.Go(func() { own = c.measureUse(ctx) })
-	}
-	m.Kind = offerConfig
-	got := c.ask(ctx, partners, m, answers, considerTimeout, nil)
-	measuring.Wait()
-	use := map[string]map[string]entrypointUse{self: own}
-	var refused []error
-	for _, node := range partners {
-		if use[node] = got[node].Use; got[node].err != nil {
-			refused = append(refused, fmt.Errorf("%s: %w", node, got[node].err))
-		}
-	}
-	switch {
-	case len(refused) > 0:
-		return nil, fmt.Errorf("not applied, because another node refuses it: %w", errors.Join(refused...))
-	case m.Trial == 0:
-		return nil, nil
-	}
-	return chooseTrialNodes(self, use), nil
-}
-
-// dropOffer tells the other nodes that they will not get the configuration.
-func (c *Coordinator) dropOffer(partners []string, id string, why error) {
-	for _, node := range partners {
-		if err := c.sendRollout(node, rolloutMessage{ID: id, Kind: dropConfig, Error: why.Error()}); err != nil {
-			c.log.Debug("cluster: a node cannot be told that a configuration was dropped", "node", node, "error", err)
-		}
-	}
+	return peers, absent
 }

@@ -6,7 +6,7 @@ import (
 )
 
 func TestChooseTrialNodes(t *testing.T) {
-	type uses = map[string]entrypointUse
+	type uses = map[string]entrypointTraffic
 	for name, tt := range map[string]struct {
 		a, b, c uses
 		want    string

@@ -8,111 +8,109 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/admin"
-	"github.com/weirlb/weir/config"
 	"github.com/weirlb/weir/server/internal/plan"
 	"github.com/weirlb/weir/server/internal/topology"
 	"github.com/weirlb/weir/upstream"
 )
 
-func backendState(b topology.BackendView, v *topology.View, now time.Time) admin.Backend {
+func backendState(v *topology.View, b topology.BackendView, now time.Time) admin.Backend {
 	status, stats := b.Backend.Status(), b.Backend.Stats()
 	out := admin.Backend{
 		Service: b.Service.Name, Protocol: string(b.Service.Protocol), Address: upstream.Show(b.Backend.Addr()),
-		Name: status.Name, Health: status.Health.String(),
+		Name: status.Name, Health: status.Health.String(), Sources: backendSources(v, b.Service, b.Backend.Addr()),
 		Weight: status.Weight, Priority: status.Priority, Active: stats.Active, Max: int64(status.MaxConnections),
 		Connections: stats.Connections, ConnectFailures: stats.ConnectFailures, ConnectTimeouts: stats.ConnectTimeouts,
 		ConnectSeconds: stats.LastConnect.Seconds(), BytesIn: stats.BytesIn, BytesOut: stats.BytesOut,
 		Ejections: uint64(stats.Ejections), EjectedUntil: status.EjectedUntil, Draining: status.Draining,
 	}
 	if b.Checker != nil {
-		known := b.Checker.Status()
-		out.Since, out.LastCheck, out.Checks, out.CheckFailures = known.Since, known.At, known.Probes, known.Failures
-		out.Role, out.LagSeconds, out.RoleConflict = string(known.Role), known.Lag.Seconds(), known.Conflict
-		if known.Err != nil {
-			out.LastCheckError = known.Err.Error()
+		check := b.Checker.Status()
+		out.Since, out.LastCheck, out.Checks, out.CheckFailures = check.Since, check.At, check.Probes, check.Failures
+		out.Role, out.LagSeconds, out.RoleConflict = string(check.Role), check.Lag.Seconds(), check.Conflict
+		if check.Err != nil {
+			out.LastCheckError = check.Err.Error()
 		}
 	}
-	out.Sources = sourcesOf(v, b.Service, b.Backend.Addr())
 	if b.Service.Protocol == plan.HTTP {
 		out.HTTP = httpStats(v.HTTP.Server.BackendStats(b.Backend))
 	}
-	if pool := v.Plan.Pool(b.Service); pool != nil && !status.Since.IsZero() {
-		if until := status.Since.Add(pool.Options.SlowStart); until.After(now) {
-			out.SlowStartUntil = until
-		}
+	if pool := v.Plan.Pool(b.Service); pool != nil && status.Since.Add(pool.Options.SlowStart).After(now) {
+		out.SlowStartUntil = status.Since.Add(pool.Options.SlowStart)
 	}
 	return out
 }
 
-// sourcesOf returns where a backend comes from: the configuration, discovery sources, or both. It is empty if the service has no
-// discovery.
-func sourcesOf(v *topology.View, key plan.ServiceKey, addr netip.AddrPort) (places []string) {
-	first, seeks := slices.BinarySearchFunc(v.Sources, key, func(s topology.SourceView, key plan.ServiceKey) int { return s.Key.Compare(key) })
-	if !seeks {
+// backendSources returns where a backend comes from: the configuration, discovery sources, or both. It returns nil if
+// the service has no discovery.
+func backendSources(v *topology.View, key plan.ServiceKey, addr netip.AddrPort) (names []string) {
+	compare := func(s topology.SourceView, key plan.ServiceKey) int { return s.Key.Compare(key) }
+	i, found := slices.BinarySearchFunc(v.Sources, key, compare)
+	if !found {
 		return nil
 	}
-	if plan := v.Plan.Pool(key); plan != nil && slices.ContainsFunc(plan.Endpoints, func(e upstream.Endpoint) bool { return e.Addr == addr }) {
-		places = append(places, "configuration")
+	hasAddr := func(e upstream.Endpoint) bool { return e.Addr == addr }
+	if pool := v.Plan.Pool(key); pool != nil && slices.ContainsFunc(pool.Endpoints, hasAddr) {
+		names = append(names, "configuration")
 	}
-	for _, s := range v.Sources[first:] {
-		if s.Key != key {
-			break
-		}
-		if s.Addrs()[addr] {
-			places = append(places, s.Name)
+	for ; i < len(v.Sources) && v.Sources[i].Key == key; i++ {
+		if v.Sources[i].Addrs()[addr] {
+			names = append(names, v.Sources[i].Name)
 		}
 	}
-	return places
+	return names
 }
 
-func sourceState(s topology.SourceView) admin.Source {
-	resolver, _ := strings.CutSuffix(s.Resolver, plan.ServerNamesSuffix)
-	return admin.Source{
-		Service: s.Key.Name, Protocol: string(s.Key.Protocol), Source: s.Name, Resolver: resolver,
-		Outcome: s.Status.Outcome.String(), Error: s.Status.Error,
-		Asked: s.Status.Asked, Answered: s.Status.Answered, Next: s.Status.Next, TTLSeconds: s.Status.TTL.Seconds(),
-		Held: s.Status.Held || s.Kept > 0, Stale: s.Status.Stale, Endpoints: len(s.Found), Unconfirmed: s.Kept,
-		Attempts: map[string]uint64{
-			"ok": s.Status.Counters.OK, "empty": s.Status.Counters.Empty, "failed": s.Status.Counters.Failed,
-		},
+// sourceStates returns the discovery sources. References from the files to objects that no provider has defined come
+// first, as sources that fail.
+func sourceStates(v *topology.View) (all []admin.Source) {
+	for _, m := range v.Plan.Missing {
+		all = append(all, admin.Source{
+			Source: m.File + ": " + m.Path, LeftOut: m.Object(), Outcome: "failed", Error: m.Message,
+			Attempts: map[string]uint64{},
+		})
 	}
-}
-
-// missingSources shows references of the files to what providers have not defined, as sources that fail.
-func missingSources(all []config.Missing) (sources []admin.Source) {
-	for _, m := range all {
-		sources = append(sources, admin.Source{Source: m.File + ": " + m.Path, LeftOut: m.Object(), Outcome: "failed", Error: m.Message, Attempts: map[string]uint64{}})
+	for _, s := range v.Sources {
+		if s.Provided && s.Kept == 0 {
+			continue // a provider is shown as one source, however many services it has
+		}
+		status, count := s.Status, s.Status.Counters
+		all = append(all, admin.Source{
+			Service: s.Key.Name, Protocol: string(s.Key.Protocol), Source: s.Name, Outcome: status.Outcome.String(),
+			Resolver: strings.TrimSuffix(s.Resolver, plan.ServerNamesSuffix), Error: status.Error,
+			Asked: status.Asked, Answered: status.Answered, Next: status.Next, TTLSeconds: status.TTL.Seconds(),
+			Held: status.Held || s.Kept > 0, Stale: status.Stale, Endpoints: len(s.Found), Unconfirmed: s.Kept,
+			Attempts: map[string]uint64{"ok": count.OK, "empty": count.Empty, "failed": count.Failed},
+		})
 	}
-	return sources
+	return all
 }
 
-// A backend or service is failing if this share of the last minute's requests or connections failed, and at least so many.
-const (
-	failingShare  = 0.05
-	failingErrors = 5
-)
-
-// failing describes the errors of the last minute; it is empty if there are few.
+// failing describes the errors of the last minute. It returns "" unless they reach both a count and a share.
 func failing(minute *Totals) string {
-	share := minute.ErrorShare()
-	if minute.Errors < failingErrors || share < failingShare {
+	const minErrors, minShare = 5, 0.05
+	if minute.Errors < minErrors || minute.ErrorShare() < minShare {
 		return ""
 	}
-	return fmt.Sprintf("%.0f %% failed in the last minute", 100*share)
+	return fmt.Sprintf("%.0f %% failed in the last minute", 100*minute.ErrorShare())
 }
 
-// backendCondition returns the most important thing to know about a backend, and the reason for it. The admin package sorts by the first.
+// backendCondition returns the most important state of a backend, and the reason for it. Package admin sorts by state.
 func backendCondition(b topology.BackendView, status *upstream.Status, minute *Totals) (state, reason string) {
-	errors := failing(minute)
-	switch {
+	switch failures := failing(minute); {
 	case status.Health == upstream.Down:
-		return "down", downReason(b)
+		if b.Checker != nil {
+			if err := b.Checker.Status().Err; err != nil {
+				return "down", "health check: " + err.Error()
+			}
+		}
+		return "down", "other nodes cannot reach it; see weir backends"
 	case status.Ejected():
-		return "ejected", "gets no new connections until " + status.EjectedUntil.UTC().Format("15:04:05") + " UTC, because connections failed"
+		until := status.EjectedUntil.UTC().Format(time.TimeOnly)
+		return "ejected", "gets no new connections until " + until + " UTC, because connections failed"
 	case status.Draining:
 		return "draining", "gets no new connections: drained by an operator, or no longer configured"
-	case errors != "":
-		return "failing", errors
+	case failures != "":
+		return "failing", failures
 	case status.Weight == 0:
 		return "unused", "weight 0"
 	case status.Health == upstream.Unknown && b.Checker != nil:
@@ -121,28 +119,17 @@ func backendCondition(b topology.BackendView, status *upstream.Status, minute *T
 	return "up", ""
 }
 
-// downReason returns why a backend is down. In a cluster, that can be what other nodes have seen.
-func downReason(b topology.BackendView) string {
-	if b.Checker != nil {
-		if err := b.Checker.Status().Err; err != nil {
-			return "health check: " + err.Error()
-		}
-	}
-	return "other nodes cannot reach it; see weir backends"
-}
-
-// poolCondition does the same for a service.
+// poolCondition returns the most important state of a service, and the reason for it.
 func poolCondition(s *upstream.PoolStats, minute *Totals) (state, reason string) {
-	errors := failing(minute)
-	switch {
+	switch failures := failing(minute); {
 	case s.InUse == 0:
 		return "down", fmt.Sprintf("none of %d backends is usable", s.Backends)
 	case s.Panic:
 		return "panic", fmt.Sprintf("only %d of %d backends are healthy, so health is ignored", s.Usable, s.Backends)
 	case s.Waiting > 0:
-		return "queueing", fmt.Sprintf("%d wait because all backends are at their limit", s.Waiting)
-	case errors != "":
-		return "failing", errors
+		return "queueing", fmt.Sprintf("%d waiting, because all backends are at their limit", s.Waiting)
+	case failures != "":
+		return "failing", failures
 	case s.Usable < s.Backends:
 		return "degraded", fmt.Sprintf("only %d of %d backends are usable", s.Usable, s.Backends)
 	}

@@ -11,93 +11,93 @@ import (
 	"github.com/weirlb/weir/server/internal/topology"
 )
 
-// clients knows what the busiest clients did in the last minute.
-type clients struct {
-	mu      sync.Mutex
-	samples [perMinute]clientSample // ring
-	next    int
-	list    []admin.ClientTraffic // the last one, shared for connectionsTTL
-	at      time.Time             // of list
-}
-
-// clientSample is what clients did between two samples.
-type clientSample struct {
-	begin, end time.Time
-	did        map[netip.Addr]admin.ClientTraffic // counts in place of rates
-}
-
-// sample reads the loops' tables of the busiest clients, which empties them.
-func (l *clients) sample(v *topology.View, now time.Time) {
-	did := make(map[netip.Addr]admin.ClientTraffic)
-	for _, c := range slices.Concat(v.Engine.BusyClients(), v.HTTP.Server.BusyClients()) {
-		sum := did[c.Addr]
-		sum.Connections += float64(c.Connections)
-		sum.Requests += float64(c.Requests)
-		sum.BytesIn += float64(c.In)
-		sum.BytesOut += float64(c.Out)
-		did[c.Addr] = sum
-	}
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	begin := l.samples[(l.next+perMinute-1)%perMinute].end
-	l.samples[l.next] = clientSample{cmp.Or(begin, now), now, did}
-	l.next = (l.next + 1) % perMinute
-}
-
-// maxClients is how many clients a list has at most.
+// maxClients limits the list of the busiest clients.
 const maxClients = 100
 
-// Clients returns the clients that did most in the last minute, and those with the most open connections.
-func (s *Reader) Clients() []admin.ClientTraffic {
-	v, l := s.topology.View(), &s.clients
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if v.Engine == nil || time.Since(l.at) < connectionsTTL {
-		return l.list
-	}
-	sums, took := l.lastMinute()
-	for client, n := range v.Engine.OpenByClient() {
-		sum := sums[client]
-		sum.Active = n
-		sums[client] = sum
-	}
-	l.list, l.at = busiest(sums, took), time.Now()
-	return l.list
+// clients holds the traffic of the busiest clients in the last minute.
+type clients struct {
+	mu       sync.Mutex
+	samples  [samplesPerMinute]clientSample // a ring
+	next     int
+	cached   []admin.ClientTraffic // reused for connectionsTTL
+	cachedAt time.Time
 }
 
-// lastMinute adds up the samples and returns how long they took.
-func (l *clients) lastMinute() (map[netip.Addr]admin.ClientTraffic, time.Duration) {
-	sums, took := make(map[netip.Addr]admin.ClientTraffic), time.Duration(0)
-	for _, sample := range l.samples {
-		took += sample.end.Sub(sample.begin)
-		for client, did := range sample.did {
-			sum := sums[client]
-			sum.Connections += did.Connections
-			sum.Requests += did.Requests
-			sum.BytesIn += did.BytesIn
-			sum.BytesOut += did.BytesOut
-			sums[client] = sum
+// clientSample is the traffic of clients between two samples.
+type clientSample struct {
+	begin, end time.Time
+	counts     clientCounts
+}
+
+// clientCounts holds counts in the fields that the admin API uses for rates.
+type clientCounts map[netip.Addr]admin.ClientTraffic
+
+func (c clientCounts) add(client netip.Addr, t admin.ClientTraffic) {
+	sum := c[client]
+	sum.Connections += t.Connections
+	sum.Requests += t.Requests
+	sum.BytesIn += t.BytesIn
+	sum.BytesOut += t.BytesOut
+	sum.Active += t.Active
+	c[client] = sum
+}
+
+// sample reads and empties the event loops' tables of the busiest clients.
+func (c *clients) sample(v *topology.View, now time.Time) {
+	counts := make(clientCounts)
+	for _, b := range slices.Concat(v.Engine.BusyClients(), v.HTTP.Server.BusyClients()) {
+		counts.add(b.Addr, admin.ClientTraffic{
+			Connections: float64(b.Connections), Requests: float64(b.Requests),
+			BytesIn: float64(b.In), BytesOut: float64(b.Out),
+		})
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	begin := c.samples[(c.next+samplesPerMinute-1)%samplesPerMinute].end
+	c.samples[c.next] = clientSample{cmp.Or(begin, now), now, counts}
+	c.next = (c.next + 1) % samplesPerMinute
+}
+
+// Clients returns the clients with the most traffic in the last minute, and those with the most open connections.
+func (r *Reader) Clients() []admin.ClientTraffic {
+	v, c := r.topology.View(), &r.clients
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if v.Engine == nil || time.Since(c.cachedAt) < connectionsTTL {
+		return c.cached
+	}
+	sums, period := make(clientCounts), time.Duration(0)
+	for _, sample := range c.samples {
+		period += sample.end.Sub(sample.begin)
+		for client, counts := range sample.counts {
+			sums.add(client, counts)
 		}
 	}
-	return sums, took
+	for client, n := range v.Engine.OpenByClient() {
+		sums.add(client, admin.ClientTraffic{Active: n})
+	}
+	c.cached, c.cachedAt = busiest(sums, period), time.Now()
+	return c.cached
 }
 
-// busiest returns up to maxClients clients, half of them by bytes, half by open connections, sorted by bytes.
-func busiest(sums map[netip.Addr]admin.ClientTraffic, took time.Duration) []admin.ClientTraffic {
-	all := make([]admin.ClientTraffic, 0, len(sums))
-	seconds := max(took.Seconds(), 1)
+// busiest converts counts to rates, and returns up to maxClients clients, sorted by bytes. It chooses half of them by
+// bytes, and half by open connections.
+func busiest(sums clientCounts, period time.Duration) []admin.ClientTraffic {
+	all, seconds := make([]admin.ClientTraffic, 0, len(sums)), max(period.Seconds(), 1)
 	for client, c := range sums {
-		c.Client = client.String()
-		c.Connections, c.Requests, c.BytesIn, c.BytesOut = c.Connections/seconds, c.Requests/seconds, c.BytesIn/seconds, c.BytesOut/seconds
-		all = append(all, c)
+		all = append(all, admin.ClientTraffic{
+			Client: client.String(), Active: c.Active, Connections: c.Connections / seconds,
+			Requests: c.Requests / seconds, BytesIn: c.BytesIn / seconds, BytesOut: c.BytesOut / seconds,
+		})
 	}
 	byBytes := func(a, b admin.ClientTraffic) int {
-		return cmp.Or(cmp.Compare(b.BytesIn+b.BytesOut, a.BytesIn+a.BytesOut), cmp.Compare(b.Active, a.Active), cmp.Compare(a.Client, b.Client))
+		bytes := cmp.Compare(b.BytesIn+b.BytesOut, a.BytesIn+a.BytesOut)
+		return cmp.Or(bytes, cmp.Compare(b.Active, a.Active), cmp.Compare(a.Client, b.Client))
 	}
 	slices.SortFunc(all, byBytes)
 	if len(all) > maxClients {
-		rest := all[maxClients/2:]
-		slices.SortFunc(rest, func(a, b admin.ClientTraffic) int { return cmp.Or(cmp.Compare(b.Active, a.Active), byBytes(a, b)) })
+		byActive := func(a, b admin.ClientTraffic) int { return cmp.Compare(b.Active, a.Active) }
+		slices.SortStableFunc(all[maxClients/2:], byActive)
 		all = all[:maxClients]
 		slices.SortFunc(all, byBytes)
 	}

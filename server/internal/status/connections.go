@@ -13,135 +13,148 @@ import (
 	"github.com/weirlb/weir/upstream"
 )
 
-// connectionList is the last list of connections, which is shared for connectionsTTL, or longer if it is costly.
-type connectionList struct {
-	mu     sync.Mutex
-	query  connectionQuery
-	at     time.Time
-	took   time.Duration
-	list   []admin.Connection
-	amount int
-}
-
-// connectionQuery is what was asked for. Lists for identifiers are not shared.
-type connectionQuery struct {
-	client, kind                           string
-	service, protocol, backend, entrypoint string
-	minAge                                 float64
-	byAge                                  bool
-	limit                                  int
-}
-
-// connectionsTTL is how long a list is shared. A walk over 100,000 connections takes some 50 ms of the event loops,
-// and over as many that the kernel forwards 700 ms.
+// connectionsTTL is the minimum time for which a list is reused. Listing 100,000 connections takes about 50 ms on the
+// event loops, or 700 ms if the kernel forwards them.
 const connectionsTTL = time.Second
 
-// Connections returns the first connections and flows that match, the biggest or the oldest, and how many match.
-func (s *Reader) Connections(f admin.ConnectionFilter, byAge bool, limit int) (list []admin.Connection, matching int, err error) {
-	v := s.topology.View()
+// connectionCache holds the last list of connections. A list that was expensive is reused for longer.
+type connectionCache struct {
+	mu       sync.Mutex
+	query    connectionQuery
+	expires  time.Time
+	list     []admin.Connection
+	matching int
+}
+
+// connectionQuery is the key of the cache. Queries for IDs are not cached.
+type connectionQuery struct {
+	client, kind, service, protocol, backend, entrypoint string
+
+	minAge float64
+	byAge  bool
+	limit  int
+}
+
+// Connections returns the largest or oldest connections and flows that match a filter, and how many match in total.
+func (r *Reader) Connections(f admin.ConnectionFilter, byAge bool,
+	limit int) (list []admin.Connection, n int, err error) {
+	v := r.topology.View()
 	if v.Engine == nil {
-		return nil, 0, nil // startup has not come that far
+		return nil, 0, nil // still starting
 	}
-	want, err := connFilter(v, f, time.Now())
+	filter, err := convertFilter(v, f)
 	if err != nil {
 		return nil, 0, err
 	}
-	l := &s.connectionList
-	l.mu.Lock()
-	defer l.mu.Unlock()
+	cache := &r.connections
+	cache.mu.Lock()
+	defer cache.mu.Unlock()
 	query := connectionQuery{f.Client, f.Kind, f.Service, f.Protocol, f.Backend, f.Entrypoint, f.MinAge, byAge, limit}
-	if f.IDs == nil && query == l.query && time.Since(l.at) < max(connectionsTTL, 10*l.took) {
-		return l.list, l.amount, nil
-	}
 	began, order := time.Now(), connlist.MostBytes
+	if f.IDs == nil && query == cache.query && began.Before(cache.expires) {
+		return cache.list, cache.matching, nil
+	}
 	if byAge {
 		order = connlist.Oldest
 	}
-	inKernel, err := s.kernel.List(want, order, limit)
+	inKernel, err := r.kernel.List(filter, order, limit)
 	if err != nil {
 		return nil, 0, err
 	}
-	found, matching := connlist.Merge(slices.Concat(v.Engine.Conns(want, order, limit), v.HTTP.Server.Requests(want, order, limit), []*connlist.First{inKernel, http3Conns(v, want, order, limit)}))
+	lists := slices.Concat(v.Engine.Conns(filter, order, limit), v.HTTP.Server.Requests(filter, order, limit))
+	http3 := connlist.NewFirst(filter, order, limit)
+	for _, l := range v.HTTP3.Listeners {
+		l.List(http3, http3Loop(v))
+	}
+	conns, n := connlist.Merge(append(lists, inKernel, http3))
 	now := time.Now()
-	for i := range found {
-		list = append(list, connectionState(&found[i], now))
+	for i := range conns {
+		list = append(list, connectionState(&conns[i], now))
 	}
 	if f.IDs == nil {
-		l.query, l.at, l.took, l.list, l.amount = query, now, now.Sub(began), list, matching
+		cache.query, cache.list, cache.matching = query, list, n
+		cache.expires = now.Add(max(connectionsTTL, 10*now.Sub(began)))
 	}
-	return list, matching, nil
+	return list, n, nil
 }
+
+// http3Loop is the loop number in the IDs of HTTP/3 connections. The event loops and the kernel have lower numbers.
+func http3Loop(v *topology.View) int { return v.Engine.Loops() + 1 }
 
 func connectionState(c *connlist.Conn, now time.Time) admin.Connection {
-	out := admin.Connection{
-		ID: c.ID.String(), Kind: c.ID.Kind.String(), Protocol: c.Protocol, Client: c.Client.String(), Entrypoint: c.Entrypoint,
-		ServerName: c.ServerName, State: c.Phase, Started: c.Start, Seconds: now.Sub(c.Start).Seconds(), BytesIn: c.In, BytesOut: c.Out,
+	return admin.Connection{
+		ID: c.ID.String(), Kind: c.ID.Kind.String(), Protocol: c.Protocol, State: c.Phase, Client: c.Client.String(),
+		Entrypoint: c.Entrypoint, Service: c.Service, Backend: showBackend(c.Backend), ServerName: c.ServerName,
+		Method: c.Method, Host: c.Host, Path: redactQuery(c.Path),
+		Started: c.Start, Seconds: now.Sub(c.Start).Seconds(), BytesIn: c.In, BytesOut: c.Out,
 	}
-	out.Service, out.Method, out.Host, out.Path = c.Service, c.Method, c.Host, hideQuery(c.Path)
-	if c.Backend.IsValid() {
-		out.Backend = upstream.Show(c.Backend)
-	}
-	return out
 }
 
-// CloseConnections ends the connections and flows that match and returns their number.
-func (s *Reader) CloseConnections(want admin.CloseConnections) (int, error) {
-	v := s.topology.View()
-	if v.Engine == nil {
-		return 0, nil
+// showBackend formats the address of a backend, or returns "" if there is none.
+func showBackend(addr netip.AddrPort) string {
+	if !addr.IsValid() {
+		return ""
 	}
-	f, err := connFilter(v, want.ConnectionFilter, time.Now())
+	return upstream.Show(addr)
+}
+
+// CloseConnections closes the connections and flows that match a filter, and returns their number.
+func (r *Reader) CloseConnections(req admin.CloseConnections) (int, error) {
+	v := r.topology.View()
+	if v.Engine == nil {
+		return 0, nil // still starting
+	}
+	filter, err := convertFilter(v, req.ConnectionFilter)
 	if err != nil {
 		return 0, err
 	}
-	closed, err := s.kernel.CloseMatching(f)
+	closed, err := r.kernel.CloseMatching(filter)
 	if err != nil {
 		return closed, err
 	}
-	closed += v.HTTP.Server.CloseRequests(f) + v.Engine.CloseConns(f) + closeHTTP3Conns(v, f)
-	s.log.Info("operator closed connections", "connections", closed, "where", want.ConnectionFilter.String(), "by", want.By)
-	s.loop.Events.Info(admin.Event{
-		Kind: "order", Service: want.Service, Protocol: want.Protocol, Backend: want.Backend, By: want.By,
-		Text: fmt.Sprintf("closed %d connections: %s", closed, want.ConnectionFilter.String()),
+	closed += v.HTTP.Server.CloseRequests(filter) + v.Engine.CloseConns(filter)
+	for _, l := range v.HTTP3.Listeners {
+		closed += l.Close(filter, http3Loop(v))
+	}
+	where := req.ConnectionFilter.String()
+	r.log.Info("operator closed connections", "connections", closed, "where", where, "by", req.By)
+	r.loop.Events.Info(admin.Event{
+		Kind: "order", Service: req.Service, Protocol: req.Protocol, Backend: req.Backend, By: req.By,
+		Text: fmt.Sprintf("closed %d connections: %s", closed, where),
 	})
 	return closed, nil
 }
 
-// connFilter converts a filter. Names that do not exist are errors, because a list without connections would look the same.
-func connFilter(v *topology.View, f admin.ConnectionFilter, now time.Time) (*connlist.Filter, error) {
+// convertFilter rejects unknown entrypoints and backends, because an empty list would hide the mistake.
+func convertFilter(v *topology.View, f admin.ConnectionFilter) (*connlist.Filter, error) {
 	client, err := f.ClientNetwork()
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", admin.ErrInvalid, err)
 	}
-	want := &connlist.Filter{Kind: connlist.ParseKind(f.Kind), Client: client, Service: f.Service, Protocol: f.Protocol, Entrypoint: f.Entrypoint}
+	out := &connlist.Filter{
+		Kind: connlist.ParseKind(f.Kind), Client: client, Service: f.Service, Protocol: f.Protocol,
+		Entrypoint: f.Entrypoint,
+	}
 	for _, text := range f.IDs {
 		id, err := connlist.ParseID(text)
 		if err != nil {
-			return want, fmt.Errorf("%w: %w", admin.ErrInvalid, err)
+			return nil, fmt.Errorf("%w: %w", admin.ErrInvalid, err)
 		}
-		want.IDs = append(want.IDs, id)
+		out.IDs = append(out.IDs, id)
 	}
 	if f.MinAge > 0 {
-		want.Before = now.Add(-time.Duration(f.MinAge * float64(time.Second)))
+		out.Before = time.Now().Add(-time.Duration(f.MinAge * float64(time.Second)))
 	}
-	if f.Entrypoint != "" {
-		if _, ok := v.Entrypoints[f.Entrypoint]; !ok {
-			return want, fmt.Errorf("%w: no entrypoint is named %s", admin.ErrNoSuch, f.Entrypoint)
+	if _, ok := v.Entrypoints[f.Entrypoint]; !ok && f.Entrypoint != "" {
+		return nil, fmt.Errorf("%w: no entrypoint is named %s", admin.ErrNoSuch, f.Entrypoint)
+	}
+	if f.Backend == "" {
+		return out, nil
+	}
+	for _, b := range v.Backends {
+		if out.Backend = b.Backend.Addr(); upstream.Show(out.Backend) == f.Backend {
+			return out, nil
 		}
 	}
-	if f.Backend != "" {
-		if want.Backend = findBackendAddr(v, f.Backend); !want.Backend.IsValid() {
-			return want, fmt.Errorf("%w: no backend has the address %s", admin.ErrNoSuch, f.Backend)
-		}
-	}
-	return want, nil
-}
-
-// findBackendAddr returns the address that is written like text; it is invalid if no backend has it.
-func findBackendAddr(v *topology.View, text string) netip.AddrPort {
-	i := slices.IndexFunc(v.Backends, func(b topology.BackendView) bool { return upstream.Show(b.Backend.Addr()) == text })
-	if i < 0 {
-		return netip.AddrPort{}
-	}
-	return v.Backends[i].Backend.Addr()
+	return nil, fmt.Errorf("%w: no backend has the address %s", admin.ErrNoSuch, f.Backend)
 }

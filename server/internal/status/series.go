@@ -1,31 +1,36 @@
 package status
 
-import "time"
+import (
+	"slices"
+	"time"
 
-// A series has the counters of one object as they were at past times, so that the rates and latencies of a window are a difference.
-// Event loops only count. The times are the same for all objects; see sampleTimes.
+	"github.com/weirlb/weir/admin"
+)
+
+const (
+	sampleInterval   = 5 * time.Second
+	samplesPerMinute = 12
+
+	recentSamples = 13 // every sample is kept for at least a minute
+	minuteSamples = 6  // one sample per minute is kept for at least 5 minutes
+	samples       = recentSamples + minuteSamples
+
+	maxPoints = 60 // a chart shows 5 minutes
+)
+
+// series holds past values of one object's counters, so that the rates and latencies of a window are a difference and
+// event loops only need to count. All series share their sampleTimes.
 type series struct {
-	past   [samples]*Totals // immutable; the same one again while nothing is counted
+	past   [samples]*Totals // the values are immutable, and shared while the object is idle
 	latest *Totals
-	pass   int // the last report that found the object
+	seen   int // the number of the last report that included the object
 
-	charted bool // keep points: entrypoints
+	charted bool // the series keeps points; true for entrypoints
 	points  points
 
 	state string // as last reported
 	since time.Time
 }
-
-const (
-	sampleInterval = 5 * time.Second
-
-	recentSamples = 13 // each sampleInterval: at least the last minute
-	minuteSamples = 6  // each twelfth of them: at least the last 5 minutes
-	perMinute     = 12
-	samples       = recentSamples + minuteSamples
-
-	maxPoints = 60 // 5 minutes
-)
 
 // point is what was counted between two samples.
 type point struct {
@@ -34,74 +39,82 @@ type point struct {
 	delta Totals
 }
 
-// points are the latest points, the oldest first.
+// points holds the latest points, the oldest first.
 type points []point
 
 func (p *points) add(next point) {
 	if len(*p) == maxPoints {
-		copy(*p, (*p)[1:])
-		*p = (*p)[:maxPoints-1]
+		*p = slices.Delete(*p, 0, 1)
 	}
 	*p = append(*p, next)
 }
 
-// newSeries returns a series that begins with the given counters: what an object has counted before it was first seen is not traffic of
-// late.
-func newSeries(c Totals, now time.Time) *series {
-	s := &series{latest: &c, since: now}
+// rates returns the points for a chart.
+func (p points) rates() []admin.TrafficPoint {
+	out := make([]admin.TrafficPoint, len(p))
+	for i := range p {
+		out[i] = admin.TrafficPoint{Time: p[i].at, Rates: p[i].delta.rates(p[i].took)}
+	}
+	return out
+}
+
+// newSeries returns a series that begins at t. What an object counted before it was first seen is not recent traffic.
+func newSeries(t Totals, now time.Time) *series {
+	s := &series{latest: &t, since: now}
 	for i := range s.past {
-		s.past[i] = &c
+		s.past[i] = &t
 	}
 	return s
 }
 
-// update sets the latest counters.
-func (s *series) update(c Totals) {
-	if *s.latest != c {
-		changed := c
+func (s *series) update(t Totals) {
+	if *s.latest != t {
+		changed := t // allocates only after a change
 		s.latest = &changed
 	}
 }
 
-// enter notes the state of the object and returns since when it has been in it.
-func (s *series) enter(state string, now time.Time) time.Time {
+// setState records the object's state, and returns when the object entered it. It returns zero for the normal state.
+func (s *series) setState(state, normal string, now time.Time) (since time.Time) {
 	if s.state != state {
 		s.state, s.since = state, now
+	}
+	if state == normal {
+		return time.Time{}
 	}
 	return s.since
 }
 
 // window returns what was counted since a sample.
-func (s *series) window(from int) Totals {
-	if s.latest == s.past[from] {
-		return Totals{} // most objects of a big configuration are idle
+func (s *series) window(sample int) Totals {
+	if s.latest == s.past[sample] {
+		return Totals{} // most objects of a large configuration are idle
 	}
-	return s.latest.Since(s.past[from])
+	return s.latest.Since(s.past[sample])
 }
 
-// sampleTimes are the times of the samples, at the same positions as in series.past.
+// sampleTimes holds the times of the samples, at the same indexes as in series.past.
 type sampleTimes struct {
 	at    [samples]time.Time
 	taken int
-	last  time.Time // of the last sample
 }
 
-// take returns the positions at which the next sample belongs.
+// take records the time of a new sample, and returns the indexes at which to store the sample.
 func (t *sampleTimes) take(now time.Time) []int {
-	at := []int{t.taken % recentSamples}
-	if t.taken%perMinute == 0 {
-		at = append(at, recentSamples+t.taken/perMinute%minuteSamples)
+	indexes := []int{t.taken % recentSamples}
+	if t.taken%samplesPerMinute == 0 {
+		indexes = append(indexes, recentSamples+t.taken/samplesPerMinute%minuteSamples)
 	}
-	for _, i := range at {
+	for _, i := range indexes {
 		t.at[i] = now
 	}
 	t.taken++
-	t.last = now
-	return at
+	return indexes
 }
 
-// from returns the latest sample that is at least d old, or else the oldest one. There must be a sample.
-func (t *sampleTimes) from(now time.Time, d time.Duration) int {
+// atLeastAgo returns the index of the latest sample that is at least d old, or else of the oldest sample. There must be
+// a sample.
+func (t *sampleTimes) atLeastAgo(now time.Time, d time.Duration) int {
 	oldest, latest := -1, -1
 	for i, at := range t.at {
 		if at.IsZero() {

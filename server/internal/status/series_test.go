@@ -27,7 +27,7 @@ func TestWindows(t *testing.T) {
 		for _, want := range []struct{ atLeast, atMost time.Duration }{
 			{10 * time.Second, 15 * time.Second}, {time.Minute, time.Minute + 5*time.Second}, {5 * time.Minute, 6 * time.Minute},
 		} {
-			from := times.from(now, want.atLeast)
+			from := times.atLeastAgo(now, want.atLeast)
 			took := now.Sub(times.at[from])
 			if took > want.atMost || took < min(want.atLeast, at) {
 				t.Fatalf("after %v, the window of %v is %v long", at, want.atLeast, took)

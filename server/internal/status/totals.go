@@ -1,6 +1,7 @@
 package status
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/weirlb/weir/admin"
@@ -13,119 +14,117 @@ import (
 	"github.com/weirlb/weir/upstream"
 )
 
-// Totals are the counters of an entrypoint, a service or a backend since it was created, or what they counted between two times.
+// Totals are the counters of an entrypoint, a service or a backend, either since its creation or between two times.
 type Totals struct {
-	Connections uint64 // for UDP: flows
-	Requests    uint64 // HTTP
-	aborted     uint64 // HTTP requests without a complete response
-	Errors      uint64 // responses 5xx; connections and flows that weir or a backend failed
-	in, out     uint64 // bytes
+	Connections uint64 // or UDP flows
+	Requests    uint64
+	Errors      uint64 // 5xx responses, and connections and flows that weir or a backend has failed
 	Latency     upstream.Latencies
+	aborted     uint64 // requests without a complete response
+	in, out     uint64 // bytes
 }
 
 // Since returns what was counted after earlier.
-func (c *Totals) Since(earlier *Totals) Totals {
+func (t *Totals) Since(earlier *Totals) Totals {
 	return Totals{
-		Connections: Increase(c.Connections, earlier.Connections), Requests: Increase(c.Requests, earlier.Requests),
-		aborted: Increase(c.aborted, earlier.aborted), Errors: Increase(c.Errors, earlier.Errors),
-		in: Increase(c.in, earlier.in), out: Increase(c.out, earlier.out),
-		Latency: c.Latency.Since(&earlier.Latency),
+		Connections: Increase(t.Connections, earlier.Connections), Requests: Increase(t.Requests, earlier.Requests),
+		aborted: Increase(t.aborted, earlier.aborted), Errors: Increase(t.Errors, earlier.Errors),
+		in: Increase(t.in, earlier.in), out: Increase(t.out, earlier.out), Latency: t.Latency.Since(&earlier.Latency),
 	}
 }
 
-// Increase returns by how much a counter has grown. The counters of several loops are read one by one, so their sum can be a little less
-// than before.
-func Increase(now, before uint64) uint64 {
-	if now < before {
-		return 0
-	}
-	return now - before
+// Increase returns how much a counter has grown, which is never negative. The counters of the event loops are read one
+// at a time, so their sum can be slightly less than before.
+func Increase(now, before uint64) uint64 { return now - min(now, before) }
+
+// Add adds other to t.
+func (t *Totals) Add(other *Totals) {
+	t.Connections += other.Connections
+	t.Requests += other.Requests
+	t.aborted += other.aborted
+	t.Errors += other.Errors
+	t.in += other.in
+	t.out += other.out
+	t.Latency.Add(&other.Latency)
 }
 
-func (c *Totals) Add(d *Totals) {
-	c.Connections += d.Connections
-	c.Requests += d.Requests
-	c.aborted += d.aborted
-	c.Errors += d.Errors
-	c.in += d.in
-	c.out += d.out
-	c.Latency.Add(&d.Latency)
+// ErrorShare returns the share of errors among the requests, or among the connections if there were no requests.
+func (t *Totals) ErrorShare() float64 {
+	return outcome{t.Errors, cmp.Or(t.Requests, t.Connections)}.share()
 }
 
-// ErrorShare returns the share of errors among requests, or among connections if there were no requests.
-func (c *Totals) ErrorShare() float64 {
-	all := c.Requests
-	if all == 0 {
-		all = c.Connections
-	}
-	return min(float64(c.Errors)/float64(max(all, c.Errors, 1)), 1)
-}
-
-// rates returns what was counted in d, per second.
-func (c *Totals) rates(d time.Duration) admin.Rates {
-	seconds := d.Seconds()
-	if seconds <= 0 {
-		return admin.Rates{}
-	}
-	if *c == (Totals{}) {
+// rates converts what was counted during a period to rates per second.
+func (t *Totals) rates(period time.Duration) admin.Rates {
+	seconds := max(period.Seconds(), 0)
+	if seconds == 0 || *t == (Totals{}) {
 		return admin.Rates{Seconds: seconds}
 	}
-	per := func(n uint64) float64 { return float64(n) / seconds }
-	latency := c.Latency.Quantiles(0.5, 0.9, 0.99)
+	rate := func(n uint64) float64 { return float64(n) / seconds }
+	latency := t.Latency.Quantiles(0.5, 0.9, 0.99)
 	return admin.Rates{
-		Seconds: seconds, Connections: per(c.Connections), Requests: per(c.Requests), Aborted: per(c.aborted),
-		Errors: per(c.Errors), ErrorShare: c.ErrorShare(), BytesIn: per(c.in), BytesOut: per(c.out),
+		Seconds: seconds, Connections: rate(t.Connections), Requests: rate(t.Requests), Aborted: rate(t.aborted),
+		Errors: rate(t.Errors), ErrorShare: t.ErrorShare(), BytesIn: rate(t.in), BytesOut: rate(t.out),
 		P50: latency[0].Seconds(), P90: latency[1].Seconds(), P99: latency[2].Seconds(),
 	}
 }
 
-// tcpFailures are the reasons for which weir or a backend fails a connection that weir has accepted.
+// tcpFailures are the reasons that mean that weir or a backend has failed an accepted connection.
 var tcpFailures = []accesslog.Reason{
-	accesslog.Unknown, accesslog.NoBackend, accesslog.QueueFull, accesslog.QueueTimeout, accesslog.Refused, accesslog.ConnectTimeout,
-	accesslog.ConnectFailed, accesslog.BackendAbort, accesslog.BackendDown, accesslog.Internal,
+	accesslog.Unknown, accesslog.NoBackend, accesslog.QueueFull, accesslog.QueueTimeout, accesslog.Refused,
+	accesslog.ConnectTimeout, accesslog.ConnectFailed, accesslog.BackendAbort, accesslog.BackendDown,
+	accesslog.Internal,
 }
 
-func totalsOfTCP(s l4.Stats) Totals {
-	c := Totals{Connections: uint64(s.Opened), in: uint64(s.BytesIn), out: uint64(s.BytesOut)}
+func tcpTotals(s l4.Stats) Totals {
+	t := Totals{Connections: uint64(s.Opened), in: uint64(s.BytesIn), out: uint64(s.BytesOut)}
 	for _, reason := range tcpFailures {
-		c.Errors += uint64(s.Ended[reason])
+		t.Errors += uint64(s.Ended[reason])
 	}
-	return c
+	return t
 }
 
-func totalsOfUDP(s flow.Stats) Totals {
-	return Totals{
-		Connections: s.Opened, in: s.In.Bytes, out: s.Out.Bytes,
-		Errors: s.Ended[flow.Unreachable] + s.Ended[flow.NoBackend] + s.Ended[flow.NoRoom] + s.Ended[flow.NoSocket],
-	}
+func udpTotals(s flow.Stats) Totals {
+	failed := s.Ended[flow.Unreachable] + s.Ended[flow.NoBackend] + s.Ended[flow.NoRoom] + s.Ended[flow.NoSocket]
+	return Totals{Connections: s.Opened, Errors: failed, in: s.In.Bytes, out: s.Out.Bytes}
 }
 
-// addHTTP adds the requests of an entrypoint or a service.
-func (c *Totals) addHTTP(s exchange.Stats) {
+func httpTotals(s exchange.Stats) Totals {
+	t := Totals{aborted: uint64(s.Requests[0]), Errors: uint64(s.Requests[5]), in: uint64(s.In), out: uint64(s.Out)}
 	for _, n := range s.Requests {
-		c.Requests += uint64(n)
+		t.Requests += uint64(n)
 	}
-	c.aborted += uint64(s.Requests[0])
-	c.Errors += uint64(s.Requests[5])
-	c.in += uint64(s.In)
-	c.out += uint64(s.Out)
+	return t
 }
 
-// BackendTotals returns the counters of a backend. Failed connects are errors, too.
+// entrypointTotals returns the counters of an entrypoint, and its open connections or flows.
+func entrypointTotals(v *topology.View, name string) (t Totals, active int64) {
+	e := v.Entrypoints[name]
+	if e.UDP() != nil {
+		stats := e.UDP().Stats()
+		return udpTotals(stats), int64(stats.Active)
+	}
+	stats := e.TCP().Stats()
+	t = tcpTotals(stats)
+	if web := v.HTTP.Entrypoints[name]; web != nil {
+		requests := httpTotals(web.Stats())
+		t.Add(&requests)
+		t.Latency = web.Latencies()
+	}
+	return t, stats.Active
+}
+
+// BackendTotals returns the counters of a backend. Failed connection attempts count as errors.
 func BackendTotals(b topology.BackendView, v *topology.View) Totals {
 	stats := b.Backend.Stats()
-	c := Totals{Connections: stats.Connections, Errors: stats.ConnectFailures, in: stats.BytesIn, out: stats.BytesOut}
+	t := Totals{Connections: stats.Connections, Errors: stats.ConnectFailures, in: stats.BytesIn, out: stats.BytesOut}
 	if b.Service.Protocol == plan.TCP {
-		c.Latency = b.Backend.ConnectLatencies()
+		t.Latency = b.Backend.ConnectLatencies()
 	} else {
-		c.Latency = b.Backend.FirstByteLatencies()
+		t.Latency = b.Backend.FirstByteLatencies()
 	}
 	if b.Service.Protocol == plan.HTTP {
-		s := v.HTTP.Server.BackendStats(b.Backend)
-		for _, n := range s.Requests {
-			c.Requests += uint64(n)
-		}
-		c.aborted, c.Errors = uint64(s.Requests[0]), c.Errors+uint64(s.Requests[5])
+		requests := httpTotals(v.HTTP.Server.BackendStats(b.Backend))
+		t.Requests, t.aborted, t.Errors = requests.Requests, requests.aborted, t.Errors+requests.Errors
 	}
-	return c
+	return t
 }

@@ -1,120 +1,225 @@
 package status
 
 import (
-	"context"
 	"sync"
 	"time"
 
 	"github.com/weirlb/weir/admin"
+	"github.com/weirlb/weir/server/internal/control"
 	"github.com/weirlb/weir/server/internal/plan"
 	"github.com/weirlb/weir/server/internal/topology"
+	"github.com/weirlb/weir/upstream"
 )
 
-// traffic knows the rates and latencies of the last minutes. It reads the counters every sampleInterval, and when the admin endpoint
-// asks. Event loops do nothing for it.
+// trafficTTL is how long a report is reused. Reading the counters of 10,000 backends takes a few milliseconds.
+const trafficTTL = time.Second
+
+// traffic computes the rates and latencies of the last minutes. It reads the counters every sampleInterval, and when
+// the admin endpoint requests a report.
 type traffic struct {
 	mu      sync.Mutex
 	times   sampleTimes
-	passes  int             // calls of report so far
-	objects map[any]*series // by the object that has the counters
+	reports int             // how many reports were built
+	series  map[any]*series // by the object that has the counters
 	total   points          // of all entrypoints
 	latest  *admin.TrafficReport
 }
 
-// trafficTTL is how long a report is shared. Reading the counters of 10,000 backends takes some milliseconds.
-const trafficTTL = time.Second
-
-func newTraffic() *traffic { return &traffic{objects: make(map[any]*series)} }
-
-// recordTraffic takes samples until ctx ends.
-func (s *Reader) recordTraffic(ctx context.Context) {
-	ticker := time.NewTicker(sampleInterval)
-	defer ticker.Stop()
-	for {
-		s.Sample()
-		select {
-		case <-ticker.C:
-		case <-ctx.Done():
-			return
-		}
-	}
-}
-
-// Traffic returns the rates and latencies of the last minutes, up to trafficTTL old. The admin endpoint calls it. Nobody may
-// modify the result.
-func (s *Reader) Traffic() *admin.TrafficReport { return s.readTraffic(false) }
+// Traffic returns the rates and latencies of the last minutes. The report may be a second old, and is read-only.
+func (r *Reader) Traffic() *admin.TrafficReport { return r.readTraffic(false) }
 
 // Sample reads the counters now, stores them as the next sample, and returns the report.
-func (s *Reader) Sample() *admin.TrafficReport { return s.readTraffic(true) }
+func (r *Reader) Sample() *admin.TrafficReport { return r.readTraffic(true) }
 
-func (s *Reader) readTraffic(sample bool) *admin.TrafficReport {
-	t, now := s.traffic, time.Now()
+func (r *Reader) readTraffic(sample bool) *admin.TrafficReport {
+	t := &r.traffic
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if !sample && t.latest != nil && now.Sub(t.latest.Time) < trafficTTL {
+	if !sample && t.latest != nil && time.Since(t.latest.Time) < trafficTTL {
 		return t.latest
 	}
-	v := s.topology.View()
+	v := r.topology.View()
 	if v.Engine == nil {
-		return &admin.TrafficReport{Traffic: admin.Traffic{Time: now}} // startup has not come that far
+		return &admin.TrafficReport{Traffic: admin.Traffic{Time: time.Now()}} // still starting
 	}
-	s.counters.refresh(v.SyncCounters, now)
-	t.latest = t.report(v, time.Now(), sample)
-	if sample {
-		s.clients.sample(v, time.Now())
+	r.counters.sync(v)
+	now := time.Now()
+	if t.latest = t.report(v, now); sample {
+		t.sample(now)
+		r.clients.sample(v, time.Now())
 	}
 	return t.latest
 }
 
-// report reads the counters of all objects in v and compares them with the samples. If sample is set, the counters become the next one.
-func (t *traffic) report(v *topology.View, now time.Time, sample bool) *admin.TrafficReport {
-	t.passes++
-	if t.times.taken == 0 {
-		t.times.take(now) // all series begin now
-	}
-	r := trafficReport{traffic: t, view: v, windows: t.times.windows(now), services: make(map[plan.ServiceKey]*serviceTraffic)}
-	r.Time = now
-	r.addEntrypoints()
-	r.addBackends()
-	r.addServices()
-	if sample {
-		t.sample(now)
-	}
-	return &r.TrafficReport
-}
-
-// sample stores the counters that the last report has read, and forgets objects that it has not seen.
+// sample stores the counters that the last report has read, and forgets the objects that the report did not include.
 func (t *traffic) sample(now time.Time) {
-	before, took := (t.times.taken-1)%recentSamples, now.Sub(t.times.last)
-	slots := t.times.take(now)
-	all := point{at: now, took: took}
-	for key, s := range t.objects {
-		if s.pass != t.passes {
-			delete(t.objects, key)
+	previous := (t.times.taken - 1) % recentSamples
+	total := point{at: now, took: now.Sub(t.times.at[previous])}
+	indexes := t.times.take(now)
+	for object, s := range t.series {
+		if s.seen != t.reports {
+			delete(t.series, object)
 			continue
 		}
-		if s.charted && took > 0 {
-			p := point{now, took, s.window(before)}
-			all.delta.Add(&p.delta)
+		if s.charted && total.took > 0 {
+			p := point{now, total.took, s.window(previous)}
+			total.delta.Add(&p.delta)
 			s.points.add(p)
 		}
-		for _, i := range slots {
+		for _, i := range indexes {
 			s.past[i] = s.latest
 		}
 	}
-	if took > 0 {
-		t.total.add(all)
+	if total.took > 0 {
+		t.total.add(total)
 	}
 }
 
-// series returns the series of an object with its present counters.
-func (t *traffic) series(key any, c Totals, now time.Time) *series {
-	s := t.objects[key]
-	if s == nil {
-		s = newSeries(c, now)
-		t.objects[key] = s
+// The windows of a report. Each window reaches from a sample to the time of the report.
+const (
+	tenSeconds = iota
+	oneMinute
+	fiveMinutes
+	numWindows
+)
+
+// windowTotals is what an object has counted in each window.
+type windowTotals [numWindows]Totals
+
+// reportBuilder builds one traffic report.
+type reportBuilder struct {
+	admin.TrafficReport
+	traffic *traffic
+	view    *topology.View
+	from    [numWindows]int // the sample at which each window begins
+
+	// The sums over the backends of each service.
+	active    map[plan.ServiceKey]int64
+	latencies map[plan.ServiceKey]*[numWindows]upstream.Latencies // no entry if all backends were idle
+}
+
+// report reads the counters of all objects in v, and compares them with the samples.
+func (t *traffic) report(v *topology.View, now time.Time) *admin.TrafficReport {
+	t.reports++
+	if t.times.taken == 0 {
+		t.times.take(now) // all series begin now
 	}
-	s.pass = t.passes
-	s.update(c)
-	return s
+	b := reportBuilder{traffic: t, view: v, active: make(map[plan.ServiceKey]int64)}
+	b.Time, b.latencies = now, make(map[plan.ServiceKey]*[numWindows]upstream.Latencies)
+	for w, length := range [numWindows]time.Duration{10 * time.Second, time.Minute, 5 * time.Minute} {
+		b.from[w] = t.times.atLeastAgo(now, length)
+	}
+	b.addEntrypoints()
+	b.addBackends()
+	b.addServices()
+	return &b.TrafficReport
+}
+
+// observe stores the current counters of an object, and returns its series and what it has counted in each window.
+func (b *reportBuilder) observe(object any, current Totals) (s *series, counted windowTotals) {
+	if s = b.traffic.series[object]; s == nil {
+		s = newSeries(current, b.Time)
+		b.traffic.series[object] = s
+	}
+	s.seen = b.traffic.reports
+	s.update(current)
+	for w := range counted {
+		counted[w] = s.window(b.from[w])
+	}
+	return s, counted
+}
+
+func (b *reportBuilder) rates(counted *windowTotals) admin.Recent {
+	in := func(w int) admin.Rates { return counted[w].rates(b.Time.Sub(b.traffic.times.at[b.from[w]])) }
+	return admin.Recent{Last10s: in(tenSeconds), Last1m: in(oneMinute), Last5m: in(fiveMinutes)}
+}
+
+func (b *reportBuilder) addEntrypoints() {
+	v := b.view
+	var total windowTotals
+	for _, name := range control.SortedKeys(v.Entrypoints) {
+		e, p := v.Entrypoints[name], v.Plan.Entrypoints[name]
+		current, active := entrypointTotals(v, name)
+		out := admin.EntrypointTraffic{
+			Name: name, Protocol: "tcp", Address: formatAddress(e.Addrs(), p.Addrs),
+			Active: active, Max: int64(p.Options.MaxConnections),
+		}
+		var object any = e.TCP()
+		if e.UDP() != nil {
+			object, out.Protocol, out.Max = e.UDP(), "udp", int64(p.UDP.Options.MaxFlows)
+		}
+		s, counted := b.observe(object, current)
+		s.charted = true
+		for w := range total {
+			total[w].Add(&counted[w])
+		}
+		out.Recent, out.History = b.rates(&counted), s.points.rates()
+		b.Entrypoints = append(b.Entrypoints, out)
+	}
+	b.Total = admin.TotalTraffic{
+		Active: v.Engine.Active() + v.Engine.Flows(), Max: int64(v.Limits.Connections),
+		Recent: b.rates(&total), History: b.traffic.total.rates(),
+	}
+}
+
+func (b *reportBuilder) addBackends() {
+	b.Backends = make([]admin.BackendTraffic, 0, len(b.view.Backends))
+	for _, v := range b.view.Backends {
+		status := v.Backend.Status()
+		s, counted := b.observe(v.Backend, BackendTotals(v, b.view))
+		out := admin.BackendTraffic{
+			Service: v.Service.Name, Protocol: string(v.Service.Protocol), Address: upstream.Show(v.Backend.Addr()),
+			Name: status.Name, Health: status.Health.String(), Ejected: status.Ejected(), Draining: status.Draining,
+			Weight: status.Weight, Active: v.Backend.Active(), Max: int64(status.MaxConnections),
+			Recent: b.rates(&counted),
+		}
+		out.State, out.Reason = backendCondition(v, &status, &counted[oneMinute])
+		out.Since = s.setState(out.State, "up", b.Time)
+		b.Backends = append(b.Backends, out)
+
+		b.active[v.Service] += out.Active
+		if counted[fiveMinutes] == (Totals{}) {
+			continue
+		}
+		if b.latencies[v.Service] == nil {
+			b.latencies[v.Service] = new([numWindows]upstream.Latencies)
+		}
+		for w := range counted {
+			b.latencies[v.Service][w].Add(&counted[w].Latency)
+		}
+	}
+}
+
+func (b *reportBuilder) addServices() {
+	v := b.view
+	b.Services = make([]admin.ServiceTraffic, 0, len(v.Services)+len(v.UDPServices)+len(v.HTTP.Services))
+	for _, key := range plan.SortedKeys(v.Services) {
+		stats := v.Services[key].Stats()
+		b.addService(key, v.Services[key], tcpTotals(stats), stats.Active)
+	}
+	for _, key := range plan.SortedKeys(v.UDPServices) {
+		stats := v.UDPServices[key].Stats()
+		b.addService(key, v.UDPServices[key], udpTotals(stats), int64(stats.Active))
+	}
+	for _, name := range control.SortedKeys(v.HTTP.Services) {
+		key, service := plan.HTTP.Key(name), v.HTTP.Services[name]
+		b.addService(key, service, httpTotals(service.Stats()), b.active[key])
+	}
+}
+
+func (b *reportBuilder) addService(key plan.ServiceKey, object any, current Totals, active int64) {
+	s, counted := b.observe(object, current)
+	out := admin.ServiceTraffic{Service: key.Name, Protocol: string(key.Protocol), Active: active, State: "ok"}
+	if latencies := b.latencies[key]; latencies != nil {
+		for w := range counted {
+			counted[w].Latency.Add(&latencies[w])
+		}
+	}
+	if pool := b.view.Pools[key]; pool != nil {
+		stats := pool.Stats()
+		out.Backends, out.InUse, out.Waiting = stats.Backends, stats.InUse, stats.Waiting
+		out.State, out.Reason = poolCondition(&stats, &counted[oneMinute])
+	}
+	out.Recent, out.Since = b.rates(&counted), s.setState(out.State, "ok", b.Time)
+	b.Services = append(b.Services, out)
 }
