@@ -28,16 +28,21 @@ func (s *Server) adminOptions(access admin.Access) admin.Options {
 		Upgrade: func(ctx context.Context, timeout, probation time.Duration) (admin.Upgraded, error) {
 			return s.upgrade.Upgrade(ctx, "admin", timeout, probation)
 		},
-		Commands:       admin.Commands{Order: s.operator.Override, Orders: s.operator.Overrides, Keys: s.node.Keys, ChangeKeys: s.node.ChangeKeys},
+		Commands: admin.Commands{
+			Order: s.operator.Override, Orders: s.operator.Overrides, Keys: s.node.Keys, ChangeKeys: s.node.ChangeKeys,
+		},
 		Holds:          admin.Holds{Hold: s.operator.Hold, Held: s.operator.HeldServices},
-		Addresses:      admin.Addresses{MoveAddress: s.announce.MoveAddress},
+		Addresses:      admin.Addresses{MoveAddress: s.announce.MoveVirtualIP},
 		ConfirmSources: s.topology.ConfirmSources,
 
-		Configurations: admin.Configurations{Records: s.options.history.List, Rollback: s.rollout.Rollback, Apply: s.rollout.Apply},
+		Configurations: admin.Configurations{
+			Records: s.options.history.List, Rollback: s.rollout.Rollback, Apply: s.rollout.Apply,
+		},
 
 		Certificates: s.certs.States,
 		Live: admin.Live{
-			Traffic: s.status.Traffic, Clients: s.status.Clients, Events: s.loop.Events.List, Failures: s.status.Failures,
+			Traffic: s.status.Traffic, Clients: s.status.Clients, Events: s.loop.Events.List,
+			Failures:    s.status.Failures,
 			Connections: s.status.Connections, CloseConnections: s.status.CloseConnections,
 		},
 	}

@@ -39,7 +39,7 @@ func TestContainerThatRestartsAllTheTime(t *testing.T) {
 			t.Fatalf("got %q of another container in round %d", got, i)
 		}
 	}
-	if n := r.State().Generation - generation; n > 2*providers.FlapsAllowed+1 {
+	if n := r.State().Generation - generation; n > 2*providers.MaxFlaps+1 {
 		t.Errorf("%d reloads for 10 restarts of a container", n)
 	}
 }

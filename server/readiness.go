@@ -57,7 +57,7 @@ func (r *readinessCheck) checkOverdue(waiting []string, now time.Time) {
 	if s.loop.Phase().Startup == control.Overdue || s.loop.Inherited || now.Sub(r.started) < providers.StartupLimit {
 		return
 	}
-	if silent := s.providers.Silent(); len(waiting) <= len(silent) {
+	if silent := s.providers.PendingProviders(); len(waiting) <= len(silent) {
 		s.loop.SetStartup(control.Overdue)
 		s.loop.Log.Error("weir is not ready, because a provider has no result; its routers are missing",
 			"providers", silent)

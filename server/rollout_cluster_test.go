@@ -19,7 +19,7 @@ import (
 func (c *testCluster) partnersKnown() {
 	c.t.Helper()
 	c.eventually("all nodes take configurations", func(r *running) bool {
-		partners, _ := r.rollout.Partners()
+		partners, _ := r.rollout.Peers()
 		return len(partners) == len(c.nodes)-1
 	})
 }
@@ -210,7 +210,7 @@ func TestNodesThatDoNotTakePart(t *testing.T) {
 	if err := c.nodes[2].node.Current().Node.Delete(cluster.Key(cluster.KindData)); err != nil { // as a released version
 		t.Fatal(err)
 	}
-	c.nodes[0].eventually(func() bool { partners, _ := c.nodes[0].rollout.Partners(); return len(partners) == 1 }, "the record is gone")
+	c.nodes[0].eventually(func() bool { partners, _ := c.nodes[0].rollout.Peers(); return len(partners) == 1 }, "the record is gone")
 	done, err := c.nodes[0].apply(httpConfig("", "", b.addr), 0)
 	if err != nil || len(done.Nodes) != 2 || done.Nodes[0].Error != "" || !strings.Contains(done.Nodes[1].Error, "its version") {
 		t.Errorf("apply: %+v, %v", done, err)

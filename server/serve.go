@@ -40,7 +40,7 @@ func serve(from config.Loader, o Options) error {
 	signals := make(chan os.Signal, 8)
 	signal.Notify(signals, syscall.SIGHUP, syscall.SIGUSR1, syscall.SIGUSR2, syscall.SIGTERM, syscall.SIGINT)
 	defer signal.Stop(signals)
-	o.historyFile = history.File(os.Getenv)
+	o.historyFile = history.Path(os.Getenv)
 	o.history = history.Open(o.historyFile, o.Log.Logger)
 	from.Previous = o.history.PreviousContent
 	first := from

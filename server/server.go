@@ -102,7 +102,7 @@ func New(o Options) *Server {
 	s.endpoint = endpoint.New(loop, s.adminOptions)
 	s.stop = shutdown.New(loop, s.topology, s.kernel, s.announce, s.endpoint, s.systemd)
 	s.upgrade = upgrade.New(upgrade.Options{
-		Loop: loop, Topology: s.topology, Node: s.node, Endpoint: s.endpoint, Stop: s.stop, Systemd: s.systemd,
+		Loop: loop, Topology: s.topology, Node: s.node, Endpoint: s.endpoint, Shutdown: s.stop, Systemd: s.systemd,
 		Predecessor: o.predecessor, Restartable: o.restartable, Version: o.Build.Version,
 		Providers: s.providers, Reload: s.reload, Rollout: s.rollout, State: s.State,
 	})

@@ -54,7 +54,7 @@ func (s *Server) beginStop(cause string) {
 		s.stop.Expedite(cause)
 		return
 	}
-	s.upgrade.Settle()
+	s.upgrade.EndProbation()
 	s.stop.Begin(cause)
 }
 

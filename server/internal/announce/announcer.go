@@ -79,8 +79,8 @@ func (a *Announcer) Report(out *admin.State, _ *topology.View, _ admin.Part) {
 	}
 }
 
-// OwnsAddress reports whether this node owns a virtual IP. It is safe on any goroutine.
-func (a *Announcer) OwnsAddress() bool {
+// OwnsVirtualIP reports whether this node owns a virtual IP. It is safe on any goroutine.
+func (a *Announcer) OwnsVirtualIP() bool {
 	m := a.manager.Load()
 	return m != nil && m.NeedsHandover()
 }

@@ -36,7 +36,7 @@ type routes struct {
 // announceRoutes updates the announcements from the configuration and the state of this node.
 func (a *Announcer) announceRoutes(now time.Time) {
 	r, wanted, phase := &a.routes, a.topology.Plan().BGP, a.loop.Phase()
-	if !phase.Ready() || !phase.Serves() {
+	if !phase.Ready() || !phase.Serving() {
 		wanted = nil // in an upgrade, the other process announces the routes
 	}
 	if wanted != r.config {

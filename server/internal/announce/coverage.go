@@ -48,7 +48,7 @@ func (c *coverage) setPlan(p *plan.Plan) bool {
 	byEntrypoints := make(map[string]*addressGroup)
 	groupOf := func(addrs ...netip.Addr) *addressGroup {
 		names := slices.DeleteFunc(control.SortedKeys(p.Entrypoints), func(name string) bool {
-			return !slices.ContainsFunc(addrs, p.Entrypoints[name].ListensAt)
+			return !slices.ContainsFunc(addrs, p.Entrypoints[name].ListensOn)
 		})
 		id := strings.Join(names, "\n")
 		if byEntrypoints[id] == nil {
@@ -63,7 +63,7 @@ func (c *coverage) setPlan(p *plan.Plan) bool {
 		}
 		return byEntrypoints[id]
 	}
-	for _, a := range p.Addresses {
+	for _, a := range p.VirtualIPs {
 		g := groupOf(append([]netip.Addr{a.IP}, a.Secondary...)...)
 		g.virtual = append(g.virtual, a.IP)
 	}

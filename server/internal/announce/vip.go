@@ -68,7 +68,7 @@ func (a *Announcer) updateManager() {
 	if m != nil && v.plan != a.topology.Plan() {
 		v.plan = a.topology.Plan()
 		m.SetWitnesses(v.plan.Witnesses)
-		m.Set(v.plan.Addresses, v.left, v.inherited.States)
+		m.Set(v.plan.VirtualIPs, v.left, v.inherited.States)
 	}
 	v.left = false
 }
@@ -118,7 +118,7 @@ func (a *Announcer) stopManager(leave bool) {
 
 // AwaitsMove reports whether a shutdown must still wait for another node to take over this node's virtual IPs.
 func (a *Announcer) AwaitsMove(now time.Time) bool {
-	return a.OwnsAddress() && now.Sub(a.loop.Phase().StopAt) < addressMoveLimit
+	return a.OwnsVirtualIP() && now.Sub(a.loop.Phase().StopAt) < addressMoveLimit
 }
 
 // logEvent writes an event of a virtual IP to the log and to the events.
@@ -180,14 +180,15 @@ func (a *Announcer) addAddresses(out *admin.Cluster) {
 	}
 }
 
-// MoveAddress moves a virtual IP to another node for an operator, and waits for the move. It is safe on any goroutine.
-func (a *Announcer) MoveAddress(ctx context.Context, o admin.Move) error {
+// MoveVirtualIP moves a virtual IP to another node for an operator, and waits for the move. It is safe on any
+// goroutine.
+func (a *Announcer) MoveVirtualIP(ctx context.Context, o admin.Move) error {
 	m := a.manager.Load()
 	ip, err := netip.ParseAddr(o.Address)
 	switch {
 	case err != nil:
 		return fmt.Errorf("%w: %q is not an IP address", admin.ErrInvalid, o.Address)
-	case m == nil || len(a.topology.View().Plan.Addresses) == 0:
+	case m == nil || len(a.topology.View().Plan.VirtualIPs) == 0:
 		return fmt.Errorf("%w: no virtual IPs are configured", admin.ErrNoSuch)
 	}
 	ip = ip.Unmap()
@@ -198,7 +199,7 @@ func (a *Announcer) MoveAddress(ctx context.Context, o admin.Move) error {
 	if err := m.Move(ip, o.Node); err != nil {
 		return fmt.Errorf("%w: %w", admin.ErrInvalid, err)
 	}
-	a.log.Info("operator order", "what", "move virtual IP "+ip.String()+" to "+o.Node, "by", o.By)
+	a.log.Info("operator command", "what", "move virtual IP "+ip.String()+" to "+o.Node, "by", o.By)
 	ctx, cancel := context.WithTimeout(ctx, addressMoveLimit)
 	defer cancel()
 	for !slices.ContainsFunc(m.Assignments(), moved) {
@@ -221,7 +222,7 @@ func (a *Announcer) ineligibleReason() string {
 	switch {
 	case a.loop.Phase().Stopping():
 		return "stopping"
-	case !a.loop.Phase().Serves(): // clients still reach the predecessor
+	case !a.loop.Phase().Serving(): // clients still reach the predecessor
 		return a.virtual.inherited.Reason
 	case !a.loop.Phase().Ready():
 		return "this node is starting"
@@ -233,7 +234,7 @@ func (a *Announcer) ineligibleReason() string {
 func (a *Announcer) updateEligibility() {
 	e := vip.Eligibility{Reason: a.ineligibleReason()}
 	e.Ready = e.Reason == ""
-	if a.loop.Phase().Serves() {
+	if a.loop.Phase().Serving() {
 		e.Services = a.coverage.measured
 	}
 	if last := a.virtual.eligibility.published.Load(); last == nil || *last != e {

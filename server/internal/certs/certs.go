@@ -63,7 +63,7 @@ func (m *Manager) ACME() *acme.Manager { return m.acme }
 // leaves orders in flight to its successor.
 func (m *Manager) Reconcile(time.Time) (next time.Time) {
 	p := m.loop.Phase()
-	switch wanted := p.Serves() && !p.Stopping(); {
+	switch wanted := p.Serving() && !p.Stopping(); {
 	case wanted && m.stopOrdering == nil:
 		ctx, stop := context.WithCancel(m.loop.Context())
 		m.stopOrdering = stop

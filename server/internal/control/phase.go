@@ -40,8 +40,8 @@ func (p Phase) Ready() bool { return p.Startup == Ready }
 // Stopping reports whether the shutdown has begun.
 func (p Phase) Stopping() bool { return !p.StopAt.IsZero() }
 
-// Serves reports whether new clients reach this process rather than its predecessor or successor.
-func (p Phase) Serves() bool { return p.Role == Active || p.Role == Upgrading }
+// Serving reports whether new clients reach this process rather than its predecessor or successor.
+func (p Phase) Serving() bool { return p.Role == Active || p.Role == Upgrading }
 
 // Replaced reports whether the successor serves new clients.
 func (p Phase) Replaced() bool { return p.Role == Replaced }

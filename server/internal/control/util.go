@@ -25,8 +25,8 @@ func Later(a, b time.Time) time.Time {
 	return a
 }
 
-// HostName returns the name that identifies this process in responses if it is not in a cluster.
-func HostName() string {
+// Hostname returns the name that identifies this process in responses if it is not in a cluster.
+func Hostname() string {
 	name, err := os.Hostname()
 	if err != nil {
 		return "this weir"
@@ -45,5 +45,5 @@ func WarnPolling(log *slog.Logger, files string) func(error) {
 // SortedKeys returns the keys of a map in ascending order.
 func SortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }
 
-// Same reports whether two values, usually parts of plans, are deeply equal.
-func Same[T any](a, b T) bool { return reflect.DeepEqual(a, b) }
+// Equal reports whether two values, usually parts of plans, are deeply equal.
+func Equal[T any](a, b T) bool { return reflect.DeepEqual(a, b) }

@@ -30,7 +30,7 @@ func New(loop *control.Loop, options func(admin.Access) admin.Options) *Endpoint
 
 // Serve serves a listener in the background. If gate is not nil, no connection is accepted until gate is closed.
 func (e *Endpoint) Serve(ln net.Listener, p *plan.Plan, gate <-chan struct{}) {
-	server := admin.New(e.options(p.Access.Access()))
+	server := admin.New(e.options(p.Access.Build()))
 	server.SetMetrics(p.Metrics)
 	e.listener = ln
 	e.Routed.Store(server)
@@ -54,7 +54,7 @@ func (e *Endpoint) Listener() net.Listener { return e.listener }
 
 // Configure applies a plan's access control and selection of metrics.
 func (e *Endpoint) Configure(p *plan.Plan) {
-	e.Routed.Load().SetAccess(p.Access.Access())
+	e.Routed.Load().SetAccess(p.Access.Build())
 	e.Routed.Load().SetMetrics(p.Metrics)
 }
 

@@ -92,8 +92,8 @@ func (i *IgnoredFiles) String() string {
 		"to use them again, change them or run weir reload --yes", i.Since.Origin, by, i.Since.At.Format(time.RFC3339))
 }
 
-// File returns the path of the history in $STATE_DIRECTORY, which systemd sets, or "" if the variable is not set.
-func File(env func(string) string) string {
+// Path returns the path of the history in $STATE_DIRECTORY, which systemd sets, or "" if the variable is not set.
+func Path(env func(string) string) string {
 	dir, _, _ := strings.Cut(env("STATE_DIRECTORY"), ":")
 	if dir == "" {
 		return ""

@@ -159,7 +159,7 @@ func (k *Forwarder) knowsServers() bool {
 			return false
 		}
 	}
-	return k.loop.Phase().Startup != control.Waiting && k.loop.Phase().Serves()
+	return k.loop.Phase().Startup != control.Waiting && k.loop.Phase().Serving()
 }
 
 // services returns what the kernel must forward, and schedules the next adjustment of the shares.
@@ -172,10 +172,10 @@ func (k *Forwarder) services(now time.Time) (all []nat.Service) {
 		}
 		service := nat.Service{
 			Name: name, Network: p.Network(), Grace: p.Grace, Hash: hashOf(pool.Options()),
-			KeepClient: p.Kernel.KeepClient, KeepPort: pool.Options().KeepPort, Direct: p.Kernel.Direct,
+			KeepClient: p.Kernel.KeepClient, KeepPort: pool.Options().KeepPort, Direct: p.Kernel.DSR,
 			NoEvents: p.Kernel.NoEvents, Floating: k.topology.Plan().SharesAddress(p),
 		}
-		if !p.Kernel.Former {
+		if !p.Kernel.Draining {
 			service.Targets = k.shares.targets(pool, now)
 			dynamic = dynamic || isDynamic(pool)
 		}
@@ -190,7 +190,7 @@ func (k *Forwarder) services(now time.Time) (all []nat.Service) {
 				}
 			}
 		}
-		if !e.Closed() && !p.Kernel.Former {
+		if !e.Closed() && !p.Kernel.Draining {
 			service.Addrs = matchAddrs(e.Addrs(), p.Addrs)
 		}
 		all = append(all, service)
@@ -278,7 +278,7 @@ func (k *Forwarder) EndFlows(match topology.FlowFilter, reason accesslog.Reason,
 
 // Flows returns the number of forwarded connections that a shutdown has to wait for.
 func (k *Forwarder) Flows() int64 {
-	if f := k.nat.Load(); f != nil && k.loop.Phase().Serves() {
+	if f := k.nat.Load(); f != nil && k.loop.Phase().Serving() {
 		return int64(f.Connections())
 	}
 	return 0
@@ -287,7 +287,7 @@ func (k *Forwarder) Flows() int64 {
 // AllConnections returns the number of relayed and forwarded connections, for the log. It is slow: it lists the flows.
 func (k *Forwarder) AllConnections() int64 {
 	n := k.topology.OpenConnections()
-	if f := k.nat.Load(); f != nil && k.loop.Phase().Serves() {
+	if f := k.nat.Load(); f != nil && k.loop.Phase().Serving() {
 		n += int64(f.CountConnections())
 	}
 	return n
@@ -296,7 +296,7 @@ func (k *Forwarder) AllConnections() int64 {
 // Close removes the rules, unless another process serves the clients.
 func (k *Forwarder) Close() {
 	k.routing.close(k.log)
-	if f := k.nat.Load(); f != nil && k.loop.Phase().Serves() {
+	if f := k.nat.Load(); f != nil && k.loop.Phase().Serving() {
 		if err := f.Remove(); err != nil {
 			k.log.Error("cannot remove the nftables rules", "error", err)
 		}

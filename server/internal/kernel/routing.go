@@ -38,7 +38,7 @@ type routingNeed struct {
 
 func routingNeedOf(p *plan.Plan) (n routingNeed) {
 	for _, e := range p.Entrypoints {
-		n.wanted = n.wanted || e.Options.KeepClientAddress && (e.Kernel == nil || !e.Kernel.Direct)
+		n.wanted = n.wanted || e.Options.KeepClientAddress && (e.Kernel == nil || !e.Kernel.DSR)
 		n.forwards = n.forwards || e.Kernel != nil
 	}
 	return n

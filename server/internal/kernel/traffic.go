@@ -207,14 +207,14 @@ func (k *Forwarder) eachFlow(want *connlist.Filter, do func(connlist.Conn, *nat.
 	})
 }
 
-// List returns the first matching open flows in the kernel. It is safe on any goroutine.
-func (k *Forwarder) List(want *connlist.Filter, order connlist.Order, limit int) (*connlist.First, error) {
+// ListFlows returns the first matching open flows in the kernel. It is safe on any goroutine.
+func (k *Forwarder) ListFlows(want *connlist.Filter, order connlist.Order, limit int) (*connlist.First, error) {
 	first := connlist.NewFirst(want, order, limit)
 	return first, k.eachFlow(want, func(c connlist.Conn, _ *nat.Flow) { first.Add(c) })
 }
 
-// CloseMatching ends the matching open flows in the kernel, and returns their number. It is safe on any goroutine.
-func (k *Forwarder) CloseMatching(want *connlist.Filter) (int, error) {
+// CloseFlows ends the matching open flows in the kernel, and returns their number. It is safe on any goroutine.
+func (k *Forwarder) CloseFlows(want *connlist.Filter) (int, error) {
 	var flows []nat.Flow
 	err := k.eachFlow(want, func(_ connlist.Conn, f *nat.Flow) { flows = append(flows, *f) })
 	if len(flows) == 0 {

@@ -252,7 +252,7 @@ func (n *Node) Name() string {
 	if n.session != nil {
 		return n.session.plan.Node
 	}
-	return control.HostName()
+	return control.Hostname()
 }
 
 // peers resolves the names in cluster.join.

@@ -96,7 +96,7 @@ func poll(ctx context.Context, done func() bool) {
 func awaitAcks(ctx context.Context, self *node.Member, backends int,
 	read func() (cluster.Acks, error)) (admin.Ordered, error) {
 	if self == nil {
-		return admin.Ordered{Acked: []string{control.HostName()}, Backends: backends}, nil
+		return admin.Ordered{Acked: []string{control.Hostname()}, Backends: backends}, nil
 	}
 	var acks cluster.Acks
 	var err error

@@ -20,10 +20,10 @@ import (
 // CertificateIndex finds a certificate by server name, or by destination address for a client without SNI. It must not
 // change once it is in use.
 type CertificateIndex struct {
-	exact     map[string][]*tls.Certificate // by lower-case name or address, in order of preference
-	wildcards map[string][]*tls.Certificate // by the name without its first label
-	Fallback  []*tls.Certificate            // for unknown names and clients without SNI
-	Missing   func(name string)             // called on event loops with unknown names; may be nil
+	exact         map[string][]*tls.Certificate // by lower-case name or address, in order of preference
+	wildcards     map[string][]*tls.Certificate // by the name without its first label
+	Fallback      []*tls.Certificate            // for unknown names and clients without SNI
+	OnUnknownName func(name string)             // called on event loops with unknown names; may be nil
 }
 
 // NewCertificateIndex indexes certificates, whose Leaf must be set. The fallback consists of the first certificate and
@@ -78,8 +78,8 @@ func keyRank(cert *tls.Certificate) int {
 // find returns the first certificate for the requested name that the client supports, or else the first certificate for
 // that name. It returns nil if there is none.
 func (s *CertificateIndex) find(hello *tls.ClientHelloInfo, strict bool) *tls.Certificate {
-	if s.Missing != nil && hello.ServerName != "" && len(s.ForName(hello.ServerName, true)) == 0 {
-		s.Missing(hello.ServerName)
+	if s.OnUnknownName != nil && hello.ServerName != "" && len(s.ForName(hello.ServerName, true)) == 0 {
+		s.OnUnknownName(hello.ServerName)
 	}
 	candidates := s.ForName(requestedName(hello), strict)
 	for _, cert := range candidates {
@@ -218,8 +218,8 @@ func (p *Plan) CertificateUses(
 	return uses
 }
 
-// ExpiriesOf returns the expiry times of a plan's certificates, including the admin endpoint's certificate.
-func ExpiriesOf(p *Plan) (all []admin.CertificateExpiry) {
+// CertificateExpiries returns the expiry times of a plan's certificates, including the admin endpoint's certificate.
+func CertificateExpiries(p *Plan) (all []admin.CertificateExpiry) {
 	certs := p.Certificates
 	if own := p.Access.certificate; own != nil {
 		certs = append(slices.Clip(certs), *own)

@@ -50,7 +50,7 @@ func ChangesOf(from, to *Plan) Changes {
 }
 
 func (c *Changes) addIfChanged(what string, old, now any) {
-	if !control.Same(old, now) {
+	if !control.Equal(old, now) {
 		c.Changed = append(c.Changed, what)
 	}
 }

@@ -55,7 +55,7 @@ func Compile(custom *CustomMiddlewares, cfg *config.Config, files Files) (*Plan,
 	p.Access = c.adminAccess()
 	if cfg.Cluster != nil {
 		p.Start.Cluster = c.cluster(cfg.Cluster)
-		p.Addresses, p.Witnesses = c.virtualIPs(), parseAddrs(cfg.Cluster.Witness...)
+		p.VirtualIPs, p.Witnesses = c.virtualIPs(), parseAddrs(cfg.Cluster.Witness...)
 	}
 	p.Tracing = c.tracing()
 	if len(c.problems) > 0 {

@@ -14,17 +14,17 @@ func metricsOf(m *config.Metrics) admin.MetricsSelection {
 	}
 }
 
-// Access is the access control of the admin endpoint. The zero value allows everything.
-type Access struct {
+// AdminAccess is the access control of the admin endpoint. The zero value allows everything.
+type AdminAccess struct {
 	options       admin.Access // without the settings in the fields below
 	certificate   *Certificate // nil means no TLS
 	clientCAs     []byte       // PEM
 	privateProbes bool
 }
 
-func (c *compiler) adminAccess() Access {
+func (c *compiler) adminAccess() AdminAccess {
 	a := &c.cfg.Admin
-	p := Access{privateProbes: !a.PublicProbes, options: admin.Access{
+	p := AdminAccess{privateProbes: !a.PublicProbes, options: admin.Access{
 		Login: a.NeedsLogin(), RoutedLogin: a.NeedsRoutedLogin(), Tokens: c.adminTokens(),
 		PublicMetrics: a.PublicMetrics, AuditLog: a.AuditLog,
 	}}
@@ -57,8 +57,8 @@ func (c *compiler) adminTokens() (all []admin.Token) {
 	return all
 }
 
-// Access returns the settings in the form that package admin uses.
-func (p Access) Access() admin.Access {
+// Build returns the settings in the form that package admin uses.
+func (p AdminAccess) Build() admin.Access {
 	a := p.options
 	a.PublicProbes, a.ClientCAs = !p.privateProbes, certPool(p.clientCAs)
 	if p.certificate != nil {

@@ -15,7 +15,7 @@ import (
 func (c *compiler) entrypoint(name string, e *config.EntryPoint) Entrypoint {
 	listen := e.Listen()
 	p := Entrypoint{
-		Addrs: AddressesOf(listen),
+		Addrs: ListenAddrs(listen),
 		Options: l4.EntrypointOptions{
 			SniffTimeout:      time.Duration(e.Transport.SniffTimeout),
 			IdleTimeout:       time.Duration(e.Transport.IdleTimeout),
@@ -28,7 +28,7 @@ func (c *compiler) entrypoint(name string, e *config.EntryPoint) Entrypoint {
 		AcceptGrace: time.Duration(e.Transport.LifeCycle.RequestAcceptGraceTimeout),
 		Grace:       time.Duration(e.Transport.LifeCycle.GraceTimeOut),
 	}
-	p.Absent = slices.ContainsFunc(VirtualIPs(c.cfg.Cluster), func(a vip.Address) bool {
+	p.NonLocal = slices.ContainsFunc(VirtualIPs(c.cfg.Cluster), func(a vip.Address) bool {
 		return a.Has(listen.Addr.Unmap())
 	})
 	if proxy := e.ProxyProtocol; proxy != nil {
@@ -53,7 +53,7 @@ func (c *compiler) entrypoint(name string, e *config.EntryPoint) Entrypoint {
 
 // kernel compiles kernel forwarding. It returns nil if the entrypoint has no router; package config allows at most one.
 func (c *compiler) kernel(p Entrypoint, e *config.EntryPoint) *Kernel {
-	k := &Kernel{KeepClient: e.KeepClientAddress, Direct: e.DirectServerReturn, NoEvents: !e.HasConntrackEvents()}
+	k := &Kernel{KeepClient: e.KeepClientAddress, DSR: e.DirectServerReturn, NoEvents: !e.HasConntrackEvents()}
 	switch {
 	case p.UDP != nil && len(p.UDP.Routers) > 0:
 		k.Router, k.Service = p.UDP.Routers[0], c.plan.UDPRouters[p.UDP.Routers[0]].Service
@@ -65,8 +65,8 @@ func (c *compiler) kernel(p Entrypoint, e *config.EntryPoint) *Kernel {
 	return k
 }
 
-// AddressesOf returns one address for each port of a listen address.
-func AddressesOf(l config.Listen) (addrs []netip.AddrPort) {
+// ListenAddrs returns one address for each port of a listen address.
+func ListenAddrs(l config.Listen) (addrs []netip.AddrPort) {
 	for port := int(l.First); port <= int(l.Last); port++ {
 		addrs = append(addrs, netip.AddrPortFrom(l.Addr, uint16(port)))
 	}

@@ -143,8 +143,10 @@ func (c *HealthCheck) Role() string {
 	return c.Kind + " " + string(c.Params.Role.Want)
 }
 
-// AsksNewRole reports whether the check requires a role that differs from before, an earlier result of Role.
-func (c *HealthCheck) AsksNewRole(before string) bool { return c.Role() != "" && c.Role() != before }
+// RequiresNewRole reports whether the check requires a role that differs from before, an earlier result of Role.
+func (c *HealthCheck) RequiresNewRole(before string) bool {
+	return c.Role() != "" && c.Role() != before
+}
 
 // SpecFor returns the hash of all settings that affect the result of a probe of e.
 func (c *HealthCheck) SpecFor(e upstream.Endpoint) uint64 {

@@ -104,7 +104,7 @@ func (c *compiler) httpRoute(name, tlsKey string, middlewares []string) HTTPRout
 	}
 	for _, child := range router.Below {
 		own := c.http.Unchained(c.http.Routers[child].Middlewares)
-		r.Below = append(r.Below, c.httpRoute(child, tlsKey, slices.Concat(middlewares, own)))
+		r.Children = append(r.Children, c.httpRoute(child, tlsKey, slices.Concat(middlewares, own)))
 	}
 	return r
 }

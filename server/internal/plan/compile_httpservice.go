@@ -20,7 +20,7 @@ func (c *compiler) httpService(name string, s *config.HTTPService) (p HTTPServic
 		w := s.Weighted
 		p.Weighted = &HTTPWeighted{childrenOf(w.Services), c.sticky(at+".weighted", w.Sticky), w.KeepShares}
 	case s.HighestRandomWeight != nil:
-		p.Highest = childrenOf(s.HighestRandomWeight.Services)
+		p.HighestRandomWeight = childrenOf(s.HighestRandomWeight.Services)
 	case s.Failover != nil:
 		p.Failover = &HTTPFailover{Service: s.Failover.Service, Fallback: s.Failover.Fallback}
 		if e := s.Failover.Errors; e != nil {

@@ -43,7 +43,7 @@ func (c *compiler) udpPool(at string, l *config.UDPLoadBalancer) *Pool {
 // fillPool adds the servers, the discovery sources and the health check to a TCP or UDP pool.
 func (c *compiler) fillPool(p *Pool, at string, servers []config.Server, d config.Discovery, h *config.HealthCheck) {
 	for _, s := range servers {
-		e := EndpointOf(s.AddrPort(), s.Weight, s.Priority, s.MaxConnections, s.CheckPort)
+		e := NewEndpoint(s.AddrPort(), s.Weight, s.Priority, s.MaxConnections, s.CheckPort)
 		name, port := s.HostPort()
 		e.Host = strings.TrimSuffix(name, ".")
 		c.addServer(p, e, s.Socket(), name, port)
@@ -78,7 +78,7 @@ func (c *compiler) httpPool(at string, l *config.HTTPLoadBalancer) (*Pool, *Bala
 	for _, s := range l.Servers {
 		_, addr := s.AddrPort()
 		name, port := s.HostPort()
-		e := EndpointOf(addr, s.Weight, s.Priority, s.MaxConnections, s.CheckPort)
+		e := NewEndpoint(addr, s.Weight, s.Priority, s.MaxConnections, s.CheckPort)
 		e.Path, e.Host = s.BasePath(), hostHeader(l.Scheme, name, port)
 		c.addServer(p, e, s.Socket(), name, port)
 	}
@@ -130,8 +130,8 @@ func queueOf(q config.Queue) upstream.QueueOptions {
 	return upstream.QueueOptions{Limit: q.Limit, MaxBytes: maxBytes, Timeout: time.Duration(q.Timeout)}
 }
 
-// EndpointOf returns the endpoint for a server. An IPv4-mapped address is converted to IPv4.
-func EndpointOf(addr netip.AddrPort, weight, priority, maxConnections, checkPort int) upstream.Endpoint {
+// NewEndpoint returns the endpoint for a server. An IPv4-mapped address is converted to IPv4.
+func NewEndpoint(addr netip.AddrPort, weight, priority, maxConnections, checkPort int) upstream.Endpoint {
 	return upstream.Endpoint{
 		Addr:   netip.AddrPortFrom(addr.Addr().Unmap(), addr.Port()),
 		Weight: weight, Priority: priority, MaxConnections: maxConnections, CheckPort: uint16(checkPort),

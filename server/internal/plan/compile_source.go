@@ -36,7 +36,7 @@ func (c *compiler) source(at string, s *config.Source) Source {
 		}}
 	case s.DNS != nil:
 		d, r := s.DNS, c.cfg.Resolver(s.DNS.Resolver)
-		return Source{Resolver: c.resolver(d.Resolver), Host: &Host{
+		return Source{Resolver: c.resolver(d.Resolver), Host: &HostSource{
 			template: upstream.Endpoint{Weight: d.Weight, Priority: d.Priority},
 			Options: discovery.HostOptions{
 				Name: d.Name, Port: uint16(d.Port), Family: families[d.Family], AllowLoopback: d.AllowLoopback,
@@ -72,7 +72,7 @@ func (c *compiler) namedServer(name string, port uint16, template upstream.Endpo
 	if c.cfg.Written(at + ".holdObsolete") {
 		o.HoldObsolete = time.Duration(r.HoldObsolete)
 	}
-	return Source{Resolver: key, Host: &Host{Options: o, template: template, Listed: true}}
+	return Source{Resolver: key, Host: &HostSource{Options: o, template: template, Listed: true}}
 }
 
 // listedNameTTL limits how long a listed host name is cached, unless the default resolver has a maxTTL. Docker, for

@@ -158,8 +158,8 @@ func describeHTTPService(say func(string, ...any), name string, s HTTPService) {
 	switch {
 	case s.Weighted != nil:
 		say("  by %v sticky %+v keepShares=%v", s.Weighted.Children, cookieOf(s.Weighted.Sticky), s.Weighted.KeepShares)
-	case s.Highest != nil:
-		say("  by %v", s.Highest)
+	case s.HighestRandomWeight != nil:
+		say("  by %v", s.HighestRandomWeight)
 	case s.Failover != nil:
 		say("  on %v, bodies up to %d", s.Failover.Statuses, s.Failover.MaxBody)
 	case s.Mirroring != nil:

@@ -11,7 +11,7 @@ import (
 
 // Step is one change on the way from one plan to another. The new settings are in the new plan.
 type Step struct {
-	Do      StepKind
+	Kind    StepKind
 	Name    string
 	Key     ServiceKey   // used instead of Name for pools, and for TCP and UDP services and middlewares
 	Backend upstream.Key // only for DrainBackend
@@ -33,20 +33,20 @@ const (
 	FillHTTPService    // sets the target of a new service
 	MakeHTTPRouter     // creates the router's counters
 	MakeTable          // the routing table of an entrypoint
-	StoreCertificate   // all certificates at once
-	SwitchAccessLog
+	StoreCertificates  // all certificates at once
+	SetAccessLog
 	BindEntrypoint // can fail because an address is in use
 	OpenEntrypoint // starts accepting connections
 
 	// Replace: from here on, no step can fail.
-	SetSources    // starts and stops the discovery of a pool's backends
-	UpdatePool    // options or backends
-	ChooseService // how a service selects a backend
+	SetSources // starts and stops the discovery of a pool's backends
+	UpdatePool // options or backends
+	SetChooser // how a service selects a backend
 	SetHTTPService
 	SetEntrypoint // options or routing table
 	SetChecks     // starts and stops the health checks of a pool
 	SetTracing
-	SetOrders // which certificates weir obtains by ACME
+	SetACME // which certificates weir obtains by ACME
 
 	// Remove: no traffic is routed to these objects any more.
 	CloseEntrypoint
@@ -74,18 +74,18 @@ var verbs = map[StepKind]string{
 	FillHTTPService:    "set target of new http service",
 	MakeHTTPRouter:     "make http router",
 	MakeTable:          "make table of entrypoint",
-	StoreCertificate:   "store certificates",
-	SwitchAccessLog:    "set access log",
+	StoreCertificates:  "store certificates",
+	SetAccessLog:       "set access log",
 	BindEntrypoint:     "bind entrypoint",
 	OpenEntrypoint:     "open entrypoint",
 	SetSources:         "set sources of pool",
 	UpdatePool:         "update pool",
-	ChooseService:      "set chooser of service",
+	SetChooser:         "set chooser of service",
 	SetHTTPService:     "set http service",
 	SetEntrypoint:      "set entrypoint",
 	SetChecks:          "set health checks of pool",
 	SetTracing:         "set tracing",
-	SetOrders:          "set certificates to order",
+	SetACME:            "set certificates to order",
 	CloseEntrypoint:    "close entrypoint",
 	DrainBackend:       "drain backend",
 	DrainPool:          "drain pool",
@@ -103,14 +103,14 @@ var verbs = map[StepKind]string{
 // String describes the step, for errors.
 func (s Step) String() string {
 	switch {
-	case s.Do == DrainBackend:
-		return verbs[s.Do] + " " + s.Backend.String()
+	case s.Kind == DrainBackend:
+		return verbs[s.Kind] + " " + s.Backend.String()
 	case s.Key != ServiceKey{}:
-		return verbs[s.Do] + " " + s.Key.String()
+		return verbs[s.Kind] + " " + s.Key.String()
 	case s.Name != "":
-		return verbs[s.Do] + " " + s.Name
+		return verbs[s.Kind] + " " + s.Name
 	}
-	return verbs[s.Do]
+	return verbs[s.Kind]
 }
 
 // Diff returns the steps from one plan to another, in order.
@@ -123,21 +123,21 @@ func Diff(from, to *Plan) []Step {
 	d.services()
 	d.http()
 	d.entrypoints()
-	acme := !control.Same(from.ACME, to.ACME)
+	acme := !control.Equal(from.ACME, to.ACME)
 	for do, needed := range map[StepKind]bool{
-		StoreCertificate: acme || !control.Same(from.Certificates, to.Certificates) ||
-			from.SelfSigned != to.SelfSigned || from.Terminates() != to.Terminates(),
-		SetOrders:       acme,
-		SwitchAccessLog: !control.Same(from.AccessLog, to.AccessLog),
-		SetTracing:      !control.Same(from.Tracing, to.Tracing),
-		SetLog:          from.Log != to.Log,
-		SetAdminAccess:  !control.Same(from.Access, to.Access) || from.Metrics != to.Metrics,
+		StoreCertificates: acme || !control.Equal(from.Certificates, to.Certificates) ||
+			from.SelfSigned != to.SelfSigned || from.TerminatesTLS() != to.TerminatesTLS(),
+		SetACME:        acme,
+		SetAccessLog:   !control.Equal(from.AccessLog, to.AccessLog),
+		SetTracing:     !control.Equal(from.Tracing, to.Tracing),
+		SetLog:         from.Log != to.Log,
+		SetAdminAccess: !control.Equal(from.Access, to.Access) || from.Metrics != to.Metrics,
 	} {
 		if needed {
 			d.add(do, "")
 		}
 	}
-	slices.SortStableFunc(d.steps, func(a, b Step) int { return int(a.Do) - int(b.Do) })
+	slices.SortStableFunc(d.steps, func(a, b Step) int { return int(a.Kind) - int(b.Kind) })
 	return d.steps
 }
 
@@ -146,10 +146,10 @@ type differ struct {
 	steps    []Step
 }
 
-func (d *differ) add(do StepKind, name string) { d.steps = append(d.steps, Step{Do: do, Name: name}) }
+func (d *differ) add(do StepKind, name string) { d.steps = append(d.steps, Step{Kind: do, Name: name}) }
 
 func (d *differ) addKey(do StepKind, key ServiceKey) {
-	d.steps = append(d.steps, Step{Do: do, Key: key})
+	d.steps = append(d.steps, Step{Kind: do, Key: key})
 }
 
 // replaceChanged adds a create step for each new or changed object, and a drop step for each removed object.
@@ -166,7 +166,7 @@ func replaceChanged[K comparable, V any](keys []K, from, to map[K]V, add func(St
 
 // differs reports whether two maps have different values for a key. A missing entry counts as the zero value.
 func differs[K comparable, V any](from, to map[K]V, key K) bool {
-	return !control.Same(from[key], to[key])
+	return !control.Equal(from[key], to[key])
 }
 
 func (d *differ) services() {
@@ -180,7 +180,7 @@ func (d *differ) services() {
 		case !is:
 			d.addKey(DropService, key)
 		case slices.ContainsFunc(d.to.descendants(key), d.chooserDiffers): // a chooser holds those of its children
-			d.addKey(ChooseService, key)
+			d.addKey(SetChooser, key)
 		}
 	}
 }
@@ -190,7 +190,7 @@ func (d *differ) chooserDiffers(key ServiceKey) bool {
 	old, was := d.from.Services[key]
 	now := d.to.Services[key]
 	return !was || (old.Pool == nil) != (now.Pool == nil) ||
-		!control.Same(old.Weighted, now.Weighted) || !control.Same(old.Failover, now.Failover)
+		!control.Equal(old.Weighted, now.Weighted) || !control.Equal(old.Failover, now.Failover)
 }
 
 // pool compares two pools with the same key. Either may be nil.
@@ -211,25 +211,25 @@ func (d *differ) pool(key ServiceKey, old, now *Pool) {
 		}
 		return
 	}
-	sources := !control.Same(old.Sources, now.Sources) || slices.ContainsFunc(now.Sources, func(s Source) bool {
+	sources := !control.Equal(old.Sources, now.Sources) || slices.ContainsFunc(now.Sources, func(s Source) bool {
 		return differs(d.from.Resolvers, d.to.Resolvers, s.Resolver)
 	})
 	if sources {
 		d.addKey(SetSources, key)
 	}
-	if sources || !control.Same(old.Options, now.Options) || !control.Same(old.TLS, now.TLS) ||
-		!control.Same(old.Endpoints, now.Endpoints) {
+	if sources || !control.Equal(old.Options, now.Options) || !control.Equal(old.TLS, now.TLS) ||
+		!control.Equal(old.Endpoints, now.Endpoints) {
 		d.addKey(UpdatePool, key)
 	}
 	ports := checkPorts(now.Endpoints)
-	if !control.Same(old.Check, now.Check) ||
+	if !control.Equal(old.Check, now.Check) ||
 		now.Check != nil && (sources || !maps.Equal(checkPorts(old.Endpoints), ports)) {
 		d.addKey(SetChecks, key)
 	}
 	for _, e := range old.Endpoints {
 		if _, kept := ports[e.Addr]; !kept {
 			backend := upstream.Key{Service: key.String(), Addr: e.Addr}
-			d.steps = append(d.steps, Step{Do: DrainBackend, Key: key, Backend: backend})
+			d.steps = append(d.steps, Step{Kind: DrainBackend, Key: key, Backend: backend})
 		}
 	}
 }
@@ -258,7 +258,7 @@ func (d *differ) entrypoints() {
 
 // tcpDiffers reports whether the TCP options or the TCP routes of an entrypoint have changed.
 func (d *differ) tcpDiffers(old, now Entrypoint) bool {
-	return !control.Same(old.Options, now.Options) || !slices.Equal(old.Routers, now.Routers) ||
+	return !control.Equal(old.Options, now.Options) || !slices.Equal(old.Routers, now.Routers) ||
 		slices.ContainsFunc(now.Routers, func(name string) bool {
 			r := d.to.Routers[name]
 			return differs(d.from.Routers, d.to.Routers, name) || differs(d.from.TLS, d.to.TLS, r.TLSKey) ||
@@ -268,7 +268,7 @@ func (d *differ) tcpDiffers(old, now Entrypoint) bool {
 
 // udpDiffers reports whether the options or the routes of a UDP entrypoint have changed. Both are nil, or neither is.
 func (d *differ) udpDiffers(old, now *UDPEntrypoint) bool {
-	return !control.Same(old, now) || now != nil && slices.ContainsFunc(now.Routers, func(name string) bool {
+	return !control.Equal(old, now) || now != nil && slices.ContainsFunc(now.Routers, func(name string) bool {
 		return differs(d.from.UDPRouters, d.to.UDPRouters, name) ||
 			d.middlewaresDiffer(UDP, d.to.UDPRouters[name].Middlewares)
 	})
@@ -294,7 +294,7 @@ func (d *differ) http() {
 			d.add(FillHTTPService, name)
 		case !is:
 			d.add(DropHTTPService, name)
-		case (old.Pool == nil) != (now.Pool == nil) || !control.Same(old.target(), now.target()):
+		case (old.Pool == nil) != (now.Pool == nil) || !control.Equal(old.target(), now.target()):
 			d.add(SetHTTPService, name)
 		}
 	}
@@ -313,8 +313,8 @@ func (d *differ) httpDiffers(old, now *HTTPEntrypoint) bool {
 		return old != now
 	}
 	tlsDiffers := func(h HostTLS) bool { return differs(d.from.TLS, d.to.TLS, h.TLSKey) }
-	return !control.Same(old.Options, now.Options) || !control.Same(old.Routes, now.Routes) ||
-		!control.Same(old.Hosts, now.Hosts) || slices.ContainsFunc(now.Hosts, tlsDiffers) ||
+	return !control.Equal(old.Options, now.Options) || !control.Equal(old.Routes, now.Routes) ||
+		!control.Equal(old.Hosts, now.Hosts) || slices.ContainsFunc(now.Hosts, tlsDiffers) ||
 		slices.ContainsFunc(now.Routes, d.httpRouteDiffers)
 }
 
@@ -325,7 +325,7 @@ func (d *differ) httpRouteDiffers(r HTTPRoute) bool {
 	_, exists := to.Services[service]
 	middlewareDiffers := func(name string) bool { return differs(from.Middlewares, to.Middlewares, name) }
 	return existed != exists || differs(from.Routers, to.Routers, r.Router) ||
-		slices.ContainsFunc(r.Middlewares, middlewareDiffers) || slices.ContainsFunc(r.Below, d.httpRouteDiffers)
+		slices.ContainsFunc(r.Middlewares, middlewareDiffers) || slices.ContainsFunc(r.Children, d.httpRouteDiffers)
 }
 
 // union returns the sorted keys of both maps.

@@ -88,7 +88,7 @@ func (p *Plan) explain(entrypoint string, e *HTTPEntrypoint, q Question) (Route,
 	if x.Winner != nil {
 		out.Router, out.Middlewares = x.Winner.Name, x.Winner.Value.Middlewares
 		out.Service = p.HTTP.Routers[out.Router].Service
-		for _, child := range x.Winner.Value.Below {
+		for _, child := range x.Winner.Value.Children {
 			out.Below = append(out.Below, child.Router)
 		}
 	}

@@ -29,7 +29,7 @@ type Plan struct {
 	AccessLog    accesslog.Options
 	Tracing      *Tracing // nil if tracing is off
 	Start        Start
-	Access       Access // to the admin endpoint
+	Access       AdminAccess // to the admin endpoint
 	Metrics      admin.MetricsSelection
 	UpgradeDrain time.Duration // how long connections may drain after an upgrade; zero means no limit
 	Entrypoints  map[string]Entrypoint
@@ -43,7 +43,7 @@ type Plan struct {
 	Certificates []Certificate    // the first is the default, unless SelfSigned is set
 	SelfSigned   bool             // the default certificate is self-signed
 	ACME         acme.Plan        // certificates that weir obtains itself
-	Addresses    []vip.Address    // virtual IPs
+	VirtualIPs   []vip.Address    // virtual IPs
 	BGP          *config.BGP      // nil if no address is announced
 	Witnesses    []netip.Addr     // hosts that decide whether an isolated node may own virtual IPs
 	Warnings     []string         // valid settings that are probably mistakes
@@ -70,7 +70,7 @@ type Start struct {
 // Entrypoint is a TCP or UDP entrypoint.
 type Entrypoint struct {
 	Addrs       []netip.AddrPort // an invalid IP with a port means all IPv4 and IPv6 addresses
-	Absent      bool             // the address is a virtual IP, which this host may not have
+	NonLocal    bool             // the address is a virtual IP, which this host may not have
 	Options     l4.EntrypointOptions
 	AcceptGrace time.Duration   // how long the entrypoint keeps accepting during a shutdown
 	Grace       time.Duration   // how long open connections may drain after the entrypoint closes
@@ -152,8 +152,8 @@ func childNames(children []Child) (names []string) {
 	return names
 }
 
-// Terminates reports whether any router terminates TLS.
-func (p *Plan) Terminates() bool { return len(p.TLS) > 0 }
+// TerminatesTLS reports whether any router terminates TLS.
+func (p *Plan) TerminatesTLS() bool { return len(p.TLS) > 0 }
 
 // Grace returns how long the connections of removed backends may drain. It is the longest grace period of all
 // entrypoints, because any entrypoint may have accepted these connections.

@@ -27,7 +27,7 @@ func (c *compiler) virtualIPs() []vip.Address {
 	all := VirtualIPs(c.cfg.Cluster)
 	for i := range all {
 		for _, p := range c.plan.Entrypoints {
-			all[i].FlowsFailOver = all[i].FlowsFailOver || p.Kernel != nil && p.ListensAt(all[i].IP)
+			all[i].FlowsFailOver = all[i].FlowsFailOver || p.Kernel != nil && p.ListensOn(all[i].IP)
 		}
 	}
 	return all
@@ -50,8 +50,8 @@ func parseAddrs(texts ...string) (all []netip.Addr) {
 	return all
 }
 
-// ListensAt reports whether clients can reach the entrypoint at an address of this host.
-func (p Entrypoint) ListensAt(addr netip.Addr) bool {
+// ListensOn reports whether clients can reach the entrypoint at an address of this host.
+func (p Entrypoint) ListensOn(addr netip.Addr) bool {
 	return slices.ContainsFunc(p.Addrs, func(a netip.AddrPort) bool {
 		ip := a.Addr().Unmap()
 		return !ip.IsValid() || ip.IsUnspecified() && ip.Is4() == addr.Is4() || ip == addr
@@ -61,8 +61,8 @@ func (p Entrypoint) ListensAt(addr netip.Addr) bool {
 // SharesAddress reports whether an entrypoint listens on a virtual IP or on an address that BGP announces. Connections
 // that another node accepted may then arrive at this node.
 func (p *Plan) SharesAddress(e Entrypoint) bool {
-	return slices.ContainsFunc(AnnouncedAddrs(p.BGP), e.ListensAt) ||
-		slices.ContainsFunc(p.Addresses, func(a vip.Address) bool { return e.ListensAt(a.IP) })
+	return slices.ContainsFunc(AnnouncedAddrs(p.BGP), e.ListensOn) ||
+		slices.ContainsFunc(p.VirtualIPs, func(a vip.Address) bool { return e.ListensOn(a.IP) })
 }
 
 // Kernel holds the kernel forwarding settings of an entrypoint.
@@ -70,17 +70,17 @@ type Kernel struct {
 	Router     string
 	Service    ServiceKey
 	KeepClient bool // servers see the client's address
-	Direct     bool // direct server return
+	DSR        bool // direct server return
 	NoEvents   bool // conntrack events are off
-	Former     bool // weir relays new connections, while open connections continue in the kernel
+	Draining   bool // weir relays new connections, while open connections continue in the kernel
 }
 
 // KeepKernelFlows lets open connections continue in the kernel at entrypoints that switch to relaying.
 func (p *Plan) KeepKernelFlows(before *Plan) {
 	for name, e := range p.Entrypoints {
-		if was := before.Entrypoints[name].Kernel; e.Kernel == nil && was != nil && !was.Direct {
+		if was := before.Entrypoints[name].Kernel; e.Kernel == nil && was != nil && !was.DSR {
 			e.Kernel = new(*was)
-			e.Kernel.Former = true
+			e.Kernel.Draining = true
 			p.Entrypoints[name] = e
 		}
 	}

@@ -39,7 +39,7 @@ type HTTPRoute struct {
 	Router      string
 	TLSKey      string // key in Plan.TLS; empty means plaintext
 	Middlewares []string
-	Below       []HTTPRoute // child routers, sorted by name; their middlewares include this route's
+	Children    []HTTPRoute // child routers, sorted by name; their middlewares include this route's
 }
 
 // HostTLS says how to terminate TLS for a server name.
@@ -50,14 +50,14 @@ type HostTLS struct {
 
 // HTTPService is an HTTP service. Either Pool and Balancer are set, or one of the other fields.
 type HTTPService struct {
-	Pool      *Pool
-	Balancer  *Balancer
-	Weighted  *HTTPWeighted
-	Highest   []Child // highestRandomWeight
-	Failover  *HTTPFailover
-	Mirroring *Mirroring
-	Reply     *exchange.Reply
-	Admin     *admin.Routed
+	Pool                *Pool
+	Balancer            *Balancer
+	Weighted            *HTTPWeighted
+	HighestRandomWeight []Child // highestRandomWeight
+	Failover            *HTTPFailover
+	Mirroring           *Mirroring
+	Reply               *exchange.Reply
+	Admin               *admin.Routed
 }
 
 // Balancer holds the options of an HTTP load balancer that its pool does not have.
@@ -122,7 +122,7 @@ func (s HTTPService) Children() []string {
 		}
 		return names
 	}
-	return childNames(s.Highest)
+	return childNames(s.HighestRandomWeight)
 }
 
 // Kind returns the type of the service, as it is spelled in the configuration.
@@ -130,7 +130,7 @@ func (s HTTPService) Kind() string {
 	switch {
 	case s.Weighted != nil:
 		return "weighted"
-	case s.Highest != nil:
+	case s.HighestRandomWeight != nil:
 		return "highestRandomWeight"
 	case s.Failover != nil:
 		return "failover"

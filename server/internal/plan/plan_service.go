@@ -49,14 +49,14 @@ func (p *Plan) ChildKeys(key ServiceKey) (keys []ServiceKey) {
 	return keys
 }
 
-// Below returns the keys of a service and of all services that it distributes to, directly or indirectly.
-func (p *Plan) Below(key ServiceKey) map[ServiceKey]bool {
+// Reachable returns the keys of a service and of all services that it distributes to, directly or indirectly.
+func (p *Plan) Reachable(key ServiceKey) map[ServiceKey]bool {
 	found := make(map[ServiceKey]bool)
 	p.walk(key, found)
 	return found
 }
 
-// descendants is like Below, but returns the keys in depth-first order.
+// descendants is like Reachable, but returns the keys in depth-first order.
 func (p *Plan) descendants(key ServiceKey) []ServiceKey {
 	return p.walk(key, make(map[ServiceKey]bool))
 }
@@ -73,8 +73,8 @@ func (p *Plan) walk(key ServiceKey, seen map[ServiceKey]bool) []ServiceKey {
 	return keys
 }
 
-// UsersOf returns the TCP and UDP services that are in keys, or that distribute to one of these, even indirectly.
-func (p *Plan) UsersOf(keys []ServiceKey) []ServiceKey {
+// Dependents returns the TCP and UDP services that are in keys, or that distribute to one of these, even indirectly.
+func (p *Plan) Dependents(keys []ServiceKey) []ServiceKey {
 	uses := make(map[ServiceKey]bool) // has an entry for each visited service
 	for _, key := range keys {
 		uses[key] = true
@@ -97,7 +97,7 @@ func (p *Plan) ServicesOf(entrypoints []string) (keys []ServiceKey) {
 			if service := p.HTTP.Routers[r.Router].Service; service != "" {
 				keys = append(keys, HTTP.Key(service))
 			}
-			addHTTP(r.Below)
+			addHTTP(r.Children)
 		}
 	}
 	for _, name := range entrypoints {
@@ -123,8 +123,8 @@ func (p *Pool) ElectsPrimary() bool {
 	return role.Want == health.Primary && p.Check.Kind != "patroni" && len(role.Sentinel.Servers) == 0
 }
 
-// Lists reports whether the pool lists a server. item is an address, or the Source.Name of a host name.
-func (p *Pool) Lists(item string) bool {
+// HasServer reports whether the pool lists a server. item is an address, or the Source.Name of a host name.
+func (p *Pool) HasServer(item string) bool {
 	return slices.ContainsFunc(p.Endpoints, func(e upstream.Endpoint) bool { return upstream.Show(e.Addr) == item }) ||
 		slices.ContainsFunc(p.Sources, func(s Source) bool { return s.Name() == item })
 }
@@ -152,8 +152,8 @@ type HTTPRouterEntrypoints struct {
 	TLS         bool
 }
 
-// RouterEntrypointsOf builds the index for a plan.
-func RouterEntrypointsOf(p *Plan) *RouterEntrypoints {
+// NewRouterEntrypoints builds the index for a plan.
+func NewRouterEntrypoints(p *Plan) *RouterEntrypoints {
 	out := &RouterEntrypoints{TCP: make(map[string][]string), HTTP: make(map[string]*HTTPRouterEntrypoints)}
 	for _, name := range control.SortedKeys(p.Entrypoints) {
 		e := p.Entrypoints[name]
@@ -180,6 +180,6 @@ func (p *RouterEntrypoints) addHTTPEntrypoint(entrypoint string, routes []HTTPRo
 		w.Entrypoints = append(w.Entrypoints, entrypoint)
 		w.Middlewares = r.Middlewares
 		w.TLS = w.TLS || r.TLSKey != ""
-		p.addHTTPEntrypoint(entrypoint, r.Below)
+		p.addHTTPEntrypoint(entrypoint, r.Children)
 	}
 }

@@ -17,7 +17,7 @@ import (
 // Source is a discovery source of a pool. Exactly one of its first five fields is set.
 type Source struct {
 	srv      *discovery.SRVOptions
-	Host     *Host
+	Host     *HostSource
 	File     string
 	http     *httpSource
 	Provided *ProvidedService
@@ -25,8 +25,8 @@ type Source struct {
 	Resolver string // key in Plan.Resolvers; only for srv and Host
 }
 
-// Host is a host name whose addresses are backends.
-type Host struct {
+// HostSource is a host name whose addresses are backends.
+type HostSource struct {
 	Options  discovery.HostOptions
 	template upstream.Endpoint // the options for all its backends
 	Listed   bool              // the name is configured under servers, not under discovery
@@ -64,13 +64,13 @@ func (p Source) Name() string {
 // SameQuery reports whether two sources send the same queries. The options of their backends may differ.
 func (p Source) SameQuery(other Source) bool {
 	if p.Host != nil && other.Host != nil {
-		p.Host = &Host{p.Host.Options, other.Host.template, p.Host.Listed}
+		p.Host = &HostSource{p.Host.Options, other.Host.template, p.Host.Listed}
 	}
-	return control.Same(p, other)
+	return control.Equal(p, other)
 }
 
-// Complete returns discovered endpoints with the configured options that the lookup does not supply.
-func (p Source) Complete(endpoints []upstream.Endpoint) []upstream.Endpoint {
+// WithOptions returns discovered endpoints with the configured options that the lookup does not supply.
+func (p Source) WithOptions(endpoints []upstream.Endpoint) []upstream.Endpoint {
 	if p.Host == nil {
 		return endpoints
 	}

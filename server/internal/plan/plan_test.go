@@ -11,7 +11,7 @@ import (
 func TestWildcardEntrypointsHaveAFamily(t *testing.T) {
 	for listen, want := range map[netip.Addr][2]bool{{}: {true, true}, netip.IPv4Unspecified(): {true, false}, netip.IPv6Unspecified(): {false, true}} {
 		p := Entrypoint{Addrs: []netip.AddrPort{netip.AddrPortFrom(listen, 80)}}
-		if got := [2]bool{p.ListensAt(netip.MustParseAddr("192.0.2.10")), p.ListensAt(netip.MustParseAddr("2001:db8::10"))}; got != want {
+		if got := [2]bool{p.ListensOn(netip.MustParseAddr("192.0.2.10")), p.ListensOn(netip.MustParseAddr("2001:db8::10"))}; got != want {
 			t.Errorf("%v listens at IPv4 and IPv6: %v, want %v", listen, got, want)
 		}
 	}
@@ -34,16 +34,16 @@ tcp:
 		t.Fatal("the kernel does not forward where it can, and only there")
 	}
 	named.KeepKernelFlows(before)
-	if k := named.Entrypoints["db"].Kernel; k == nil || !k.Former {
+	if k := named.Entrypoints["db"].Kernel; k == nil || !k.Draining {
 		t.Errorf("after a router with a name was added, the plan for the kernel is %+v", k)
 	}
 	relay := with("relay", "")
 	relay.KeepKernelFlows(named)
-	if k := relay.Entrypoints["db"].Kernel; k == nil || !k.Former {
+	if k := relay.Entrypoints["db"].Kernel; k == nil || !k.Draining {
 		t.Errorf("after a further reload, it is %+v", k)
 	}
 	again := with("kernel", "")
-	if again.KeepKernelFlows(relay); again.Entrypoints["db"].Kernel.Former {
+	if again.KeepKernelFlows(relay); again.Entrypoints["db"].Kernel.Draining {
 		t.Error("the kernel does not get new connections again")
 	}
 }
@@ -55,7 +55,7 @@ func TestRouterEntrypoints(t *testing.T) {
 		}}},
 		"b": {Routers: []string{"two"}, HTTP: &HTTPEntrypoint{Routes: []HTTPRoute{{Router: "shop", TLSKey: "default", Middlewares: []string{"strict"}}}}},
 	}}
-	got := RouterEntrypointsOf(p)
+	got := NewRouterEntrypoints(p)
 	if diff := cmp.Diff(map[string][]string{"one": {"a"}, "two": {"a", "b"}}, got.TCP); diff != "" {
 		t.Errorf("TCP: -want +got:\n%s", diff)
 	}
@@ -78,10 +78,10 @@ func TestUsersOfSharedServices(t *testing.T) {
 	}
 	last := TCP.Key(fmt.Sprint("a", levels))
 	p.Services[last] = Service{}
-	if users := p.UsersOf([]ServiceKey{last}); len(users) != 2*levels+1 {
+	if users := p.Dependents([]ServiceKey{last}); len(users) != 2*levels+1 {
 		t.Errorf("%d services lead to the last one, not %d", len(users), 2*levels+1)
 	}
-	if below := p.Below(TCP.Key("a0")); len(below) != 2*levels+1 || below[TCP.Key("b0")] || below[TCP.Key("other")] {
+	if below := p.Reachable(TCP.Key("a0")); len(below) != 2*levels+1 || below[TCP.Key("b0")] || below[TCP.Key("other")] {
 		t.Errorf("%d services are below the first one, not %d", len(below)-1, 2*levels)
 	}
 }

@@ -16,13 +16,13 @@ const (
 // Removal is the error for a plan that removes so much that it is probably a mistake, such as an empty, truncated or
 // half-rendered file. Its text says how to confirm the plan.
 type Removal struct {
-	losses  []string
-	Confirm string // the command that confirms the plan
+	losses         []string
+	ConfirmCommand string // the command that confirms the plan
 }
 
 // CheckRemoval returns a *Removal if a plan removes too many routers or servers, or all servers of a remaining service.
 func CheckRemoval(from, to *Plan) error {
-	r := &Removal{Confirm: "weir reload --yes"}
+	r := &Removal{ConfirmCommand: "weir reload --yes"}
 	r.checkLoss("router", routersOf(from), routersOf(to))
 	r.checkLoss("server", serversOf(from), serversOf(to))
 	var emptied []string
@@ -65,11 +65,12 @@ func (r *Removal) checkLoss(noun string, from, to map[string]string) {
 
 // Error implements error.
 func (r *Removal) Error() string {
-	return r.What() + "; if that is intended, confirm with " + r.Confirm + ", or add rollout.allowRemoval: true"
+	return r.Summary() + "; if that is intended, confirm with " + r.ConfirmCommand +
+		", or add rollout.allowRemoval: true"
 }
 
-// What describes what the plan removes, without saying how to confirm.
-func (r *Removal) What() string {
+// Summary describes what the plan removes, without saying how to confirm.
+func (r *Removal) Summary() string {
 	return "this configuration removes " + strings.Join(r.losses, " and ")
 }
 

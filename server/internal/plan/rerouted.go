@@ -12,9 +12,9 @@ import (
 )
 
 const (
-	// ReroutedSince is the age of the oldest requests that callers should pass to Rerouted.
-	ReroutedSince = 5 * time.Minute
-	maxRerouted   = 20 // kinds of requests that Rerouted lists
+	// ReroutedWindow is the age of the oldest requests that callers should pass to Rerouted.
+	ReroutedWindow = 5 * time.Minute
+	maxRerouted    = 20 // kinds of requests that Rerouted lists
 )
 
 // Rerouted describes the recent requests that two plans route differently, the most frequent first.

@@ -76,7 +76,7 @@ func (m *Manager) containerReach(d *config.DockerProvider) (r inventory.Reach, o
 	if c == nil || !d.Share {
 		return r, false
 	}
-	r = inventory.Reach{Node: cmp.Or(c.Node, control.HostName()), Networks: d.SharedNetworks}
+	r = inventory.Reach{Node: cmp.Or(c.Node, control.Hostname()), Networks: d.SharedNetworks}
 	text := cmp.Or(c.Advertise, c.Bind)
 	if withPort, err := netip.ParseAddrPort(text); err == nil {
 		r.Addr = withPort.Addr().Unmap()

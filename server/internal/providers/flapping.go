@@ -11,8 +11,8 @@ import (
 const (
 	// flapWindow is how soon an object must disappear again to count as flapping, and how long it is then kept.
 	flapWindow = time.Minute
-	// FlapsAllowed is how often an object may disappear before it counts as flapping.
-	FlapsAllowed = 2
+	// MaxFlaps is how often an object may disappear before it counts as flapping.
+	MaxFlaps = 2
 )
 
 // flapping detects objects that keep appearing and disappearing, such as the router of a container that crashes after
@@ -43,7 +43,7 @@ func (f *flapping) stabilize(results *Results, now time.Time) (stable *Results, 
 		case a.returned:
 		case changed: // the new object may be a replacement for the absent one
 			a.count = 0
-		case a.count > FlapsAllowed:
+		case a.count > MaxFlaps:
 			kept = append(kept, a.object)
 			recheck = control.Earlier(recheck, a.since.Add(flapWindow))
 		}

@@ -64,7 +64,7 @@ func (m *Manager) updateServers(now time.Time) {
 			return topology.ProvidedServers{}, false
 		}
 		endpoints, known := r.content.servers(service)
-		return topology.ProvidedServers{Endpoints: endpoints, Exact: r.exact, Asked: r.attempted}, known
+		return topology.ProvidedServers{Endpoints: endpoints, Exact: r.exact, QueriedAt: r.attempted}, known
 	}, now, m.node.Reevaluate)
 }
 

@@ -169,11 +169,11 @@ func cloneBalancer(value any) (service, balancer map[string]any) {
 func (x *serverExtractor) endpoint(protocol string, server any) (e upstream.Endpoint, scheme string, ok bool) {
 	if protocol != "http" {
 		s, ok := x.reader.Stream(server)
-		return plan.EndpointOf(s.AddrPort(), s.Weight, s.Priority, s.MaxConnections, s.CheckPort), "", ok
+		return plan.NewEndpoint(s.AddrPort(), s.Weight, s.Priority, s.MaxConnections, s.CheckPort), "", ok
 	}
 	s, ok := x.reader.HTTP(server)
 	scheme, addr := s.AddrPort()
-	e = plan.EndpointOf(addr, s.Weight, s.Priority, s.MaxConnections, s.CheckPort)
+	e = plan.NewEndpoint(addr, s.Weight, s.Priority, s.MaxConnections, s.CheckPort)
 	e.Path = s.BasePath()
 	return e, scheme, ok
 }

@@ -139,7 +139,7 @@ func (m *Manager) Latest() *Results { return m.latest.Load() }
 
 // Pending implements control.Waiter.
 func (m *Manager) Pending() (waiting []string) {
-	for _, name := range m.Silent() {
+	for _, name := range m.PendingProviders() {
 		waiting = append(waiting, "provider "+name+": waiting for its first result")
 	}
 	if self := m.node.Current(); self != nil && m.sharesContainers() && (!m.containers.synced.Load() || m.reloading) {
@@ -148,8 +148,8 @@ func (m *Manager) Pending() (waiting []string) {
 	return waiting
 }
 
-// Silent returns the providers whose first result is not active yet.
-func (m *Manager) Silent() []string {
+// PendingProviders returns the providers whose first result is not active yet.
+func (m *Manager) PendingProviders() []string {
 	if m.loop.Inherited { // the saved results are current
 		return m.pending(time.Now(), 0)
 	}

@@ -44,7 +44,7 @@ func TestFlapping(t *testing.T) {
 	}
 	a, b, c, other := object("a", ""), object("b", ""), object("c", ""), object("b", "2")
 	step("a b c", 0, a, b, c)
-	for range FlapsAllowed {
+	for range MaxFlaps {
 		step("a c", time.Second, a, c)
 		step("a b c", time.Second, a, object("b", ""), c)
 	}
@@ -59,7 +59,7 @@ func TestFlapping(t *testing.T) {
 
 	// What is new may be in the place of what has gone.
 	step("a b", time.Second, a, b)
-	for range FlapsAllowed {
+	for range MaxFlaps {
 		step("a", time.Second, a)
 		step("a b", time.Second, a, b)
 	}

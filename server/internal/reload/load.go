@@ -100,7 +100,7 @@ func (r *Reloader) Preview(c *Candidate) *admin.Applied {
 	changes := plan.ChangesOf(v.Plan, c.Plan)
 	return &admin.Applied{Generation: v.Config.Generation, Hash: c.Hash, Changes: admin.ConfigChanges{
 		Added: changes.Added, Changed: changes.Changed, Removed: changes.Removed,
-		Rerouted: plan.Rerouted(v.Plan, c.Plan, v.HTTP.Server.RecentRequests(time.Now().Add(-plan.ReroutedSince))),
+		Rerouted: plan.Rerouted(v.Plan, c.Plan, v.HTTP.Server.RecentRequests(time.Now().Add(-plan.ReroutedWindow))),
 	}}
 }
 
@@ -124,7 +124,7 @@ func (r *Reloader) CheckRemoval(c *Candidate) error {
 	}
 	var removal *plan.Removal
 	if errors.As(err, &removal) && c.files == nil {
-		removal.Confirm = "weir apply --yes"
+		removal.ConfirmCommand = "weir apply --yes"
 	}
 	return Refusal{err}
 }
@@ -138,7 +138,7 @@ func (r *Reloader) CheckRemovalFrom(from *plan.Plan, c *Candidate) error {
 	err := plan.CheckRemoval(from, c.Plan)
 	var removal *plan.Removal
 	if errors.As(err, &removal) && c.Config.AllowsRemoval() {
-		r.log.Warn(removal.What() + ", which takes effect, as in Traefik; " +
+		r.log.Warn(removal.Summary() + ", which takes effect, as in Traefik; " +
 			"to refuse such files, set rollout.allowRemoval: false in them")
 		return nil
 	}

@@ -76,7 +76,7 @@ func New(o Options) *Reloader {
 	r.custom = &plan.CustomMiddlewares{Factories: o.Middlewares}
 	o.Providers.SetHost(r)
 	o.Node.Subscribe(node.Subscriber{Joined: r.publishToCluster})
-	o.Loop.Relay.Handle(messageReloaded, func(func(any) error) { o.Topology.CloseOutdated() })
+	o.Loop.Relay.Handle(messageReloaded, func(func(any) error) { o.Topology.CloseIdleHTTP() })
 	return r
 }
 
@@ -359,7 +359,7 @@ func restartKeys(started, now plan.Start) (keys []string) {
 	if started.MaxConnections != now.MaxConnections {
 		keys = append(keys, "engine.maxConnections")
 	}
-	if !control.Same(started.Cluster, now.Cluster) {
+	if !control.Equal(started.Cluster, now.Cluster) {
 		keys = append(keys, "cluster")
 	}
 	return keys

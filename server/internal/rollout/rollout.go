@@ -128,7 +128,7 @@ func (c *Coordinator) Apply(ctx context.Context, req admin.Apply) (*admin.Applie
 		return c.rollOut(ctx, cand, req.Trial())
 	}
 	applied := c.reload.Preview(cand)
-	peers, absent := c.Partners()
+	peers, absent := c.Peers()
 	for _, name := range peers {
 		applied.Nodes = append(applied.Nodes, admin.NodeResult{Node: name})
 	}
@@ -156,7 +156,7 @@ func (c *Coordinator) rollOut(ctx context.Context, cand *reload.Candidate,
 	if err := c.slot.reserve(r, now); err != nil {
 		return nil, reload.Refusal{Cause: err}
 	}
-	peers, absent := c.Partners()
+	peers, absent := c.Peers()
 	defer func() {
 		if c.slot.finish(r, err); err != nil {
 			c.abort(peers, r.id, err)
@@ -187,7 +187,7 @@ func (c *Coordinator) rollOut(ctx context.Context, cand *reload.Candidate,
 		}
 	}
 	if err := c.history.SaveOverride(); err != nil {
-		self := cmp.Or(r.leader, control.HostName())
+		self := cmp.Or(r.leader, control.Hostname())
 		applied.Nodes = append(applied.Nodes, admin.NodeResult{Node: self, Error: err.Error()})
 	}
 	if err := c.history.CheckOverrideSaved(); errors.Is(err, history.ErrNoStateDirectory) {
@@ -269,8 +269,8 @@ func (c *Coordinator) abort(peers []string, id string, cause error) {
 	}
 }
 
-// Partners returns the live nodes that take part in rollouts. absent has the other nodes, each with the reason.
-func (c *Coordinator) Partners() (peers []string, absent []admin.NodeResult) {
+// Peers returns the live nodes that take part in rollouts. absent has the other nodes, each with the reason.
+func (c *Coordinator) Peers() (peers []string, absent []admin.NodeResult) {
 	const (
 		unreachable = "it cannot be reached, and keeps its configuration until it is back"
 		unsupported = "its version does not accept configurations from other nodes: change its files"

@@ -42,7 +42,7 @@ func (c *Coordinator) tryFiles(cand *reload.Candidate) error {
 func (c *Coordinator) awaitSame(sum uint64) *reservation {
 	end := time.Now()
 	if self := c.node.Current(); self != nil {
-		peers, _ := c.Partners()
+		peers, _ := c.Peers()
 		earlier := slices.DeleteFunc(peers, func(name string) bool { return name > self.Name })
 		end = end.Add(time.Duration(len(earlier)) * headStart)
 	}
@@ -83,7 +83,7 @@ func (c *Coordinator) measureTraffic(ctx context.Context) map[string]entrypointT
 	before := c.status.Arrivals()
 	_ = backoff.Sleep(ctx, trafficSample) // a shorter sample does no harm
 	after, owner := c.status.Arrivals(), 0.0
-	if c.announce.OwnsAddress() {
+	if c.announce.OwnsVirtualIP() {
 		owner = 1
 	}
 	traffic := make(map[string]entrypointTraffic)

@@ -78,7 +78,7 @@ func sourceStates(v *topology.View) (all []admin.Source) {
 			Service: s.Key.Name, Protocol: string(s.Key.Protocol), Source: s.Name, Outcome: status.Outcome.String(),
 			Resolver: strings.TrimSuffix(s.Resolver, plan.ServerNamesSuffix), Error: status.Error,
 			Asked: status.Asked, Answered: status.Answered, Next: status.Next, TTLSeconds: status.TTL.Seconds(),
-			Held: status.Held || s.Kept > 0, Stale: status.Stale, Endpoints: len(s.Found), Unconfirmed: s.Kept,
+			Held: status.Held || s.Kept > 0, Stale: status.Stale, Endpoints: len(s.Endpoints), Unconfirmed: s.Kept,
 			Attempts: map[string]uint64{"ok": count.OK, "empty": count.Empty, "failed": count.Failed},
 		})
 	}

@@ -57,7 +57,7 @@ func (r *Reader) Connections(f admin.ConnectionFilter, byAge bool,
 	if byAge {
 		order = connlist.Oldest
 	}
-	inKernel, err := r.kernel.List(filter, order, limit)
+	inKernel, err := r.kernel.ListFlows(filter, order, limit)
 	if err != nil {
 		return nil, 0, err
 	}
@@ -108,7 +108,7 @@ func (r *Reader) CloseConnections(req admin.CloseConnections) (int, error) {
 	if err != nil {
 		return 0, err
 	}
-	closed, err := r.kernel.CloseMatching(filter)
+	closed, err := r.kernel.CloseFlows(filter)
 	if err != nil {
 		return closed, err
 	}

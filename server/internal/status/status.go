@@ -84,7 +84,7 @@ func (r *Reader) Fill(out *admin.State, parts admin.Part) {
 		out.Services = appendStates(out.Services, v, plan.SortedKeys(v.UDPServices), udpServiceState)
 		out.Services = append(out.Services, httpServiceStates(v)...)
 	}
-	out.Expiries = slices.Concat(v.Expiries, v.OrderedExpiries)
+	out.Expiries = slices.Concat(v.Expiries, v.ACMEExpiries)
 	out.Compressions = appendStates(nil, v, control.SortedKeys(v.HTTP.Compressions), compressionState)
 	if parts&admin.Sources != 0 {
 		out.Sources = sourceStates(v)

@@ -75,13 +75,13 @@ func checkKernelForwarding(cfg *config.Config) (all []HostFinding) {
 	var translated, direct []netip.AddrPort
 	var listen []netip.Addr
 	var services []nat.Service
-	shared := &plan.Plan{Addresses: plan.VirtualIPs(cfg.Cluster), BGP: cfg.BGP}
+	shared := &plan.Plan{VirtualIPs: plan.VirtualIPs(cfg.Cluster), BGP: cfg.BGP}
 	for _, name := range control.SortedKeys(cfg.EntryPoints) {
 		e := cfg.EntryPoints[name]
 		if !e.ForwardsInKernel() {
 			continue
 		}
-		servers, addrs := serversBehind(cfg, name), plan.AddressesOf(e.Listen())
+		servers, addrs := serversBehind(cfg, name), plan.ListenAddrs(e.Listen())
 		if e.DirectServerReturn {
 			direct = append(direct, servers...)
 			continue

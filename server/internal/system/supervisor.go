@@ -40,8 +40,8 @@ const (
 	retryInterval = 3 * time.Second // minimum time between starts if weir exits at once, as with a bad configuration
 	abortTimeout  = 2 * time.Second // how long a process may take to write its goroutine stacks
 
-	// SupervisorPoll is how often the supervisor checks the serving process, which is not always its child.
-	SupervisorPoll = 200 * time.Millisecond
+	// SupervisorPollInterval is how often the supervisor checks the serving process, which is not always its child.
+	SupervisorPollInterval = 200 * time.Millisecond
 	// PollInterval is how often to check a process that is expected to exit.
 	PollInterval = 20 * time.Millisecond
 )
@@ -67,7 +67,7 @@ func Supervise() error {
 	}
 	defer read.Close()
 	stored := storedLinks()
-	cmd := SameCommand(program)
+	cmd := SuccessorCommand(program)
 	(&Supervisor{os.Getpid(), write}).PassTo(cmd)
 	if len(stored) == 0 {
 		err = cmd.Start()
@@ -126,7 +126,7 @@ func Supervise() error {
 func followServing(pipe *os.File, serving *atomic.Int64) {
 	buffer := make([]byte, 512)
 	for {
-		alive, wait := IsAlive(int(serving.Load())), SupervisorPoll
+		alive, wait := IsAlive(int(serving.Load())), SupervisorPollInterval
 		if !alive {
 			wait = 10 * time.Millisecond // it may have reported a successor before it exited
 		}
@@ -258,8 +258,8 @@ func (p *Supervisor) PassTo(cmd *exec.Cmd) {
 // Alive reports whether the supervisor is still running.
 func (p *Supervisor) Alive() bool { return IsAlive(p.pid) }
 
-// SameCommand returns a command that starts program with the arguments, environment and output of this process.
-func SameCommand(program string) *exec.Cmd {
+// SuccessorCommand returns a command that starts program with the arguments, environment and output of this process.
+func SuccessorCommand(program string) *exec.Cmd {
 	cmd := exec.Command(program, os.Args[1:]...)
 	cmd.Args[0] = os.Args[0]
 	// Remove the variables that systemd addresses to one PID. Without WATCHDOG_PID, the new process feeds the watchdog.

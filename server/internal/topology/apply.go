@@ -40,7 +40,7 @@ func newApplier(t *Topology, to *plan.Plan, steps []plan.Step, now time.Time) *a
 		removed:          make(map[upstream.Key]*Backend),
 	}
 	for _, s := range steps {
-		if s.Do == plan.MakeService || s.Do == plan.ChooseService {
+		if s.Kind == plan.MakeService || s.Kind == plan.SetChooser {
 			a.replacedChoosers[s.Key] = true
 		}
 	}
@@ -56,7 +56,7 @@ func (a *applier) run(steps []plan.Step) error {
 			for _, f := range slices.Backward(undo) {
 				f()
 			}
-			if s.Do == plan.BindEntrypoint {
+			if s.Kind == plan.BindEntrypoint {
 				p := a.to.Entrypoints[s.Name]
 				err = system.ExplainListenError(err, p.Network(), p.Addrs...)
 			}
@@ -70,7 +70,7 @@ func (a *applier) run(steps []plan.Step) error {
 		a.t.drains.drain(b, a.now)
 	}
 	if slices.ContainsFunc(steps, func(s plan.Step) bool {
-		return s.Do == plan.StoreCertificate || s.Do == plan.MakeTLS || s.Do == plan.SetEntrypoint
+		return s.Kind == plan.StoreCertificates || s.Kind == plan.MakeTLS || s.Kind == plan.SetEntrypoint
 	}) {
 		a.t.tls.renewClients(a.oldCertificates)
 	}
@@ -79,7 +79,7 @@ func (a *applier) run(steps []plan.Step) error {
 
 // step runs one step and returns a function that undoes it. Steps after OpenEntrypoint cannot fail and have no undo.
 func (a *applier) step(s plan.Step) (undo func(), err error) {
-	switch s.Do {
+	switch s.Kind {
 	case plan.MakeTLS:
 		p := a.to.TLS[s.Name]
 		c := plan.NewTLSConfig(p, &a.t.tls.certificates)
@@ -108,9 +108,9 @@ func (a *applier) step(s plan.Step) (undo func(), err error) {
 		return replace(a.t.http.routers, s.Name, a.t.http.server.NewCounters()), nil
 	case plan.MakeTable:
 		return nil, a.makeTable(s.Name)
-	case plan.StoreCertificate:
+	case plan.StoreCertificates:
 		return a.storeCertificates()
-	case plan.SwitchAccessLog:
+	case plan.SetAccessLog:
 		return a.switchAccessLog()
 	case plan.BindEntrypoint:
 		return a.bind(s.Name)
@@ -123,12 +123,12 @@ func (a *applier) step(s plan.Step) (undo func(), err error) {
 
 // commit runs a step that cannot fail.
 func (a *applier) commit(s plan.Step) {
-	switch s.Do {
+	switch s.Kind {
 	case plan.SetSources:
 		a.setSources(s.Key)
 	case plan.UpdatePool:
 		a.fill(a.t.pools[s.Key])
-	case plan.ChooseService:
+	case plan.SetChooser:
 		a.chooseService(s.Key)
 	case plan.SetHTTPService:
 		a.updateHTTPService(s.Name)
@@ -138,7 +138,7 @@ func (a *applier) commit(s plan.Step) {
 		a.t.updateChecks(a.t.pools[s.Key], a.to.Pool(s.Key), a.now)
 	case plan.SetTracing:
 		a.setTracing()
-	case plan.SetOrders:
+	case plan.SetACME:
 		a.t.options.ACME.Apply(a.to.ACME)
 		a.t.tls.updateExpiries()
 	case plan.CloseEntrypoint:

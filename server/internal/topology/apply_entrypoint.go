@@ -52,7 +52,7 @@ func (a *applier) bind(name string) (undo func(), err error) {
 	p, engine := a.to.Entrypoints[name], a.t.engine
 	addrs := a.t.inherited.addrs.of(name, p.Addrs)
 	bindTCP, bindUDP := engine.Bind, engine.BindUDP
-	if p.Absent {
+	if p.NonLocal {
 		bindTCP, bindUDP = engine.BindAbsent, engine.BindAbsentUDP
 	}
 	if p.UDP != nil {

@@ -136,8 +136,8 @@ func (a *applier) httpTable(routes []plan.HTTPRoute) (table *exchange.Table, err
 		for _, m := range at.Middlewares {
 			r.Middlewares = append(r.Middlewares, http.middlewares[m])
 		}
-		if len(at.Below) > 0 {
-			if r.Below, err = a.httpTable(at.Below); err != nil {
+		if len(at.Children) > 0 {
+			if r.Below, err = a.httpTable(at.Children); err != nil {
 				return nil, err
 			}
 		}

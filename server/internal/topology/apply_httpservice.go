@@ -47,8 +47,8 @@ func (a *applier) target(name string, p plan.HTTPService) (exchange.Target, erro
 		w := a.t.http.server.NewWeighted(a.httpChildren(a.t.overriddenChildren(key, p.Weighted.Children)), sticky)
 		w.KeepShares = p.Weighted.KeepShares
 		return w, err
-	case p.Highest != nil:
-		return exchange.NewHighestRandomWeight(a.httpChildren(p.Highest)), nil
+	case p.HighestRandomWeight != nil:
+		return exchange.NewHighestRandomWeight(a.httpChildren(p.HighestRandomWeight)), nil
 	case p.Failover != nil:
 		f := &exchange.Failover{Main: services[p.Failover.Service], Fallback: services[p.Failover.Fallback]}
 		if len(p.Failover.Statuses) > 0 {
@@ -101,7 +101,7 @@ func (t *Topology) reconnectRenamed(key plan.ServiceKey, now time.Time) {
 // transport returns the transport of a service. An unchanged transport is reused with its idle connections.
 func (a *applier) transport(name string, p plan.Transport) *exchange.Transport {
 	old, oldPlan := a.t.http.transports[name], a.t.plan.HTTP.Services[name].Balancer
-	if old != nil && oldPlan != nil && control.Same(oldPlan.Transport, p) {
+	if old != nil && oldPlan != nil && control.Equal(oldPlan.Transport, p) {
 		return old
 	}
 	loops := a.t.engine.Loops()

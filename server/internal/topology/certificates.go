@@ -41,7 +41,7 @@ func (a *applier) storeCertificates() (undo func(), err error) {
 		}
 		certs = append(certs, cert)
 	}
-	if (len(certs) == 0 || a.to.SelfSigned) && a.to.Terminates() {
+	if (len(certs) == 0 || a.to.SelfSigned) && a.to.TerminatesTLS() {
 		if a.t.tls.selfSigned == nil {
 			if a.t.tls.selfSigned, err = newSelfSigned(a.now); err != nil {
 				return nil, err
@@ -103,7 +103,7 @@ func (c *TLS) buildIndex(p *plan.Plan) *plan.CertificateIndex {
 		all.Fallback = own
 	}
 	if slices.ContainsFunc(p.ACME.Resolvers, func(r acme.Resolver) bool { return r.OnDemand != nil }) {
-		all.Missing = c.topology.options.ACME.RequestOnDemand
+		all.OnUnknownName = c.topology.options.ACME.RequestOnDemand
 	}
 	return all
 }

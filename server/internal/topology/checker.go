@@ -42,7 +42,7 @@ func (t *Topology) updateChecks(p *Pool, want *plan.Pool, now time.Time) {
 	probers := make(map[probeTarget]health.Prober)
 	for _, b := range p.backends {
 		target := probeTarget{b.live.Endpoint().Host, b.live.Endpoint().CheckPort}
-		if b.checker != nil && b.target == target && control.Same(b.check, c) {
+		if b.checker != nil && b.target == target && control.Equal(b.check, c) {
 			continue
 		}
 		if probers[target] == nil {
@@ -58,7 +58,7 @@ func (t *Topology) updateChecks(p *Pool, want *plan.Pool, now time.Time) {
 		if c.Params.Role.Want != "" && !renamed {
 			p.roles.Peers.Keep(b.live.Addr())
 		}
-		if b.stopCheck(); renamed || c.AsksNewRole(role) {
+		if b.stopCheck(); renamed || c.RequiresNewRole(role) {
 			b.status = health.Status{} // it belongs to a server with another name, or says nothing about the role
 		}
 		b.target = target
@@ -76,7 +76,7 @@ type probeTarget struct {
 func (p *Pool) awaitRoles(c *plan.HealthCheck, now time.Time) {
 	changed := false
 	for _, b := range p.backends {
-		if p.options.Probed && c.AsksNewRole(b.checkedRole()) {
+		if p.options.Probed && c.RequiresNewRole(b.checkedRole()) {
 			b.live.SetUnproven()
 			changed = true
 		}

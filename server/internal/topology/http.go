@@ -60,9 +60,9 @@ func (t *Topology) CloseAfterNextRequest() {
 	}
 }
 
-// CloseOutdated gradually closes the idle HTTP connections of a replaced process after its successor has reloaded.
+// CloseIdleHTTP gradually closes the idle HTTP connections of a replaced process after its successor has reloaded.
 // Their next request would go to servers that may have been removed. This can lose a request in transit.
-func (t *Topology) CloseOutdated() {
+func (t *Topology) CloseIdleHTTP() {
 	for name, e := range t.http.entrypoints {
 		e.RetireOver(t.plan.Entrypoints[name].Grace/2, true)
 	}
@@ -88,7 +88,7 @@ func (a *applier) setTracing() {
 		return
 	case old == nil:
 		t.exporter = t.start(want.Exporter, a.t.log)
-	case !control.Same(old.Exporter, want.Exporter):
+	case !control.Equal(old.Exporter, want.Exporter):
 		before := t.exporter
 		t.exporter = t.start(want.Exporter, a.t.log)
 		before.Retire()

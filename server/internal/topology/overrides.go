@@ -67,8 +67,8 @@ func (t *Topology) overriddenChildren(key plan.ServiceKey, children []plan.Child
 // applyWeights applies the operators' weights to some weighted services.
 func (t *Topology) applyWeights(keys []plan.ServiceKey, now time.Time) {
 	var steps []plan.Step
-	for _, user := range t.plan.UsersOf(keys) {
-		steps = append(steps, plan.Step{Do: plan.ChooseService, Key: user})
+	for _, user := range t.plan.Dependents(keys) {
+		steps = append(steps, plan.Step{Kind: plan.SetChooser, Key: user})
 	}
 	a := newApplier(t, t.plan, steps, now)
 	for _, s := range steps {
@@ -95,8 +95,8 @@ func (t *Topology) ServingPools(pools []*Pool, key plan.ServiceKey) []*Pool {
 		switch s := t.plan.HTTP.Services[key.Name]; {
 		case s.Mirroring != nil:
 			children = children[:1]
-		case s.Highest != nil:
-			weights = s.Highest
+		case s.HighestRandomWeight != nil:
+			weights = s.HighestRandomWeight
 		}
 	}
 	for i, child := range children {

@@ -110,7 +110,7 @@ func (r *Primaries) updateRoles(p *Pool, want *plan.Pool) {
 	}
 	if want.ElectsPrimary() {
 		e := r.entries[p.service]
-		if e.Listed != "" && !want.Lists(e.Listed) {
+		if e.Listed != "" && !want.HasServer(e.Listed) {
 			m.Removed = e.Record.Addr
 		}
 		m.Incomplete = m.Incomplete || r.unsettled
@@ -170,7 +170,7 @@ func (r *Primaries) Sync() {
 			}
 		}
 	}
-	if control.Same(entries, r.synced) || len(entries)+len(r.synced) == 0 || t.loop.Phase().Replaced() {
+	if control.Equal(entries, r.synced) || len(entries)+len(r.synced) == 0 || t.loop.Phase().Replaced() {
 		return
 	}
 	for service, e := range entries {

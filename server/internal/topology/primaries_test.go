@@ -35,7 +35,7 @@ func TestPrimariesFile(t *testing.T) {
 		Addr: netip.MustParseAddrPort("10.0.0.2:1"), Term: 5, Lineage: health.Lineage{Timeline: 2},
 		Fences: []health.Fence{{Addr: netip.MustParseAddrPort("10.0.0.1:1"), Kind: health.Replaced, Claim: 7, Version: 5}},
 	}}}
-	if got := f.read(); !control.Same(got, want) || f.write(got) != nil || !control.Same(f.read(), want) {
+	if got := f.read(); !control.Equal(got, want) || f.write(got) != nil || !control.Equal(f.read(), want) {
 		t.Errorf("read %+v", got)
 	}
 	parttest.Write(t, f.path, `{"format": 2}`)

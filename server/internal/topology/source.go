@@ -68,7 +68,7 @@ func (s *source) stop() {
 type ProvidedServers struct {
 	Endpoints []upstream.Endpoint
 	Exact     bool      // a server that is missing has certainly stopped
-	Asked     time.Time // when the provider was queried
+	QueriedAt time.Time // when the provider was queried
 }
 
 // UpdateProvidedServers gives all pools the servers that providers have reported. lookup returns false to leave a pool
@@ -89,7 +89,7 @@ func (t *Topology) UpdateProvidedServers(lookup func(plan.ProvidedService) (Prov
 				continue
 			}
 			u := discovery.Update{Endpoints: servers.Endpoints, Status: discovery.Status{
-				Source: s.plan.Provided.Provider, Outcome: discovery.OK, Asked: servers.Asked, Answered: now,
+				Source: s.plan.Provided.Provider, Outcome: discovery.OK, Asked: servers.QueriedAt, Answered: now,
 			}}
 			if len(servers.Endpoints) == 0 {
 				u.Status.Outcome = discovery.Empty
@@ -158,7 +158,7 @@ func (t *Topology) updateSource(p *Pool, s *source, u discovery.Update, now time
 	if u.Status.Answered.IsZero() || s.inherited && firstEmpty {
 		return c
 	}
-	set := s.plan.Complete(u.Endpoints)
+	set := s.plan.WithOptions(u.Endpoints)
 	s.inherited = false
 	if slices.Equal(set, s.result) {
 		return c
@@ -271,7 +271,7 @@ func takeSource(sources *[]*source, p plan.Source, r *discovery.Resolver) *sourc
 	for i, s := range *sources {
 		if (s.cancel != nil || s.plan.Provided != nil) && s.resolver == r && s.plan.SameQuery(p) {
 			if s.plan = p; !s.inherited {
-				s.result, s.previous, s.kept = p.Complete(s.result), p.Complete(s.previous), p.Complete(s.kept)
+				s.result, s.previous, s.kept = p.WithOptions(s.result), p.WithOptions(s.previous), p.WithOptions(s.kept)
 			}
 			*sources = append((*sources)[:i:i], (*sources)[i+1:]...)
 			return s
@@ -288,7 +288,7 @@ func (t *Topology) knownEndpoints(plans []plan.Source) (known []upstream.Endpoin
 		case p.Provided != nil:
 			known = append(known, t.options.Provided(*p.Provided)...)
 		case p.Host != nil:
-			known = append(known, p.Complete(t.resolvers[p.Resolver].OwnHost(p.Host.Options))...)
+			known = append(known, p.WithOptions(t.resolvers[p.Resolver].OwnHost(p.Host.Options))...)
 		}
 	}
 	return known

@@ -26,7 +26,7 @@ type View struct {
 	Plan              *plan.Plan
 	RouterEntrypoints *plan.RouterEntrypoints // derived from Plan
 	Expiries          []admin.CertificateExpiry
-	OrderedExpiries   []admin.CertificateExpiry // of the ACME certificates
+	ACMEExpiries      []admin.CertificateExpiry // of the ACME certificates
 	Config            ConfigState
 	Limits            system.Limits
 	Engine            *l4.Server
@@ -84,12 +84,12 @@ func (t *Topology) Publish() {
 		HTTP:        t.http.view(),
 		HTTP3:       t.http3.view(),
 
-		OrderedExpiries: t.tls.acmeExpiries,
+		ACMEExpiries: t.tls.acmeExpiries,
 	}
 	if last := t.View(); last.Plan == t.plan {
 		v.RouterEntrypoints, v.Expiries = last.RouterEntrypoints, last.Expiries
 	} else {
-		v.RouterEntrypoints, v.Expiries = plan.RouterEntrypointsOf(t.plan), plan.ExpiriesOf(t.plan)
+		v.RouterEntrypoints, v.Expiries = plan.NewRouterEntrypoints(t.plan), plan.CertificateExpiries(t.plan)
 	}
 	for name, e := range t.entrypoints {
 		v.Entrypoints[name] = new(*e)
@@ -119,14 +119,14 @@ func (t *Topology) Publish() {
 
 // SourceView is a discovery source in a view.
 type SourceView struct {
-	Key      plan.ServiceKey // identifies the pool
-	Name     string
-	Resolver string
-	Status   discovery.Status
-	Found    []upstream.Endpoint            // must not be modified
-	Kept     int                            // how many of Found the last result omits
-	Provided bool                           // the source is a provider
-	Addrs    func() map[netip.AddrPort]bool // returns the addresses in Found
+	Key       plan.ServiceKey // identifies the pool
+	Name      string
+	Resolver  string
+	Status    discovery.Status
+	Endpoints []upstream.Endpoint            // must not be modified
+	Kept      int                            // how many of Found the last result omits
+	Provided  bool                           // the source is a provider
+	Addrs     func() map[netip.AddrPort]bool // returns the addresses in Found
 }
 
 // ChildBackends returns the backends below a child of a service, or nil if the service no longer has that child.
@@ -135,7 +135,7 @@ func (v *View) ChildBackends(parent plan.ServiceKey, child string) (all []Backen
 	if !slices.Contains(v.Plan.ChildKeys(parent), key) {
 		return nil
 	}
-	below := v.Plan.Below(key)
+	below := v.Plan.Reachable(key)
 	for _, b := range v.Backends {
 		if v.Pools[b.Service] != nil && below[b.Service] {
 			all = append(all, b)

@@ -241,7 +241,7 @@ func (u *Upgrader) takeOver(m *handover.Message) error {
 	p := u.predecessor
 	p.process = &replacedProcess{p.link, report{Process: admin.OldProcess{PID: p.pid}}}
 	u.replaced = append(u.replaced, p.process)
-	p.probation = time.AfterFunc(probation, func() { u.loop.Call(u.Settle) })
+	p.probation = time.AfterFunc(probation, func() { u.loop.Call(u.EndProbation) })
 	admin.OwnPath(u.options.Endpoint.Listener(), true)
 	text := fmt.Sprintf("process %d serves instead of %d", os.Getpid(), p.pid)
 	u.loop.Events.Info(admin.Event{Kind: "upgrade", Text: text})
@@ -269,8 +269,8 @@ func (u *Upgrader) continueFlows(name string, flows []l4.PassedFlow, files []int
 	u.log.Debug("UDP flows taken over", "entrypoint", name, "flows", n, "of", len(flows))
 }
 
-// Settle ends the probation of this process, if there is one. The predecessor then closes its sockets.
-func (u *Upgrader) Settle() {
+// EndProbation ends the probation of this process, if there is one. The predecessor then closes its sockets.
+func (u *Upgrader) EndProbation() {
 	if p := u.predecessor; p != nil && p.probation != nil {
 		p.probation.Stop()
 		p.probation = nil

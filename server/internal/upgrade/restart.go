@@ -60,14 +60,14 @@ func (u *Upgrader) handleRestarts(ctx context.Context, link *handover.Link) {
 		}
 	}
 	for u.options.Systemd.Supervisor().Alive() {
-		if backoff.Sleep(ctx, system.SupervisorPoll) != nil {
+		if backoff.Sleep(ctx, system.SupervisorPollInterval) != nil {
 			return
 		}
 	}
 	u.loop.Call(func() {
 		if !u.loop.Phase().Replaced() {
-			u.Settle()
-			u.options.Stop.Begin("the service has ended")
+			u.EndProbation()
+			u.options.Shutdown.Begin("the service has ended")
 		}
 	})
 }
@@ -87,7 +87,7 @@ func (u *Upgrader) adoptSuccessor(pid int, link *handover.Link) (*successor, err
 	if err != nil {
 		return nil, err
 	}
-	u.Settle()
+	u.EndProbation()
 	s := &successor{process: process, link: link, exited: make(chan struct{})}
 	s.program, _ = os.Readlink(fmt.Sprintf("/proc/%d/exe", pid)) // only for the log
 	s.state = func() string { return "see its messages" }

@@ -57,12 +57,12 @@ func (u *Upgrader) startSuccessor() (*successor, error) {
 	case len(u.replaced) >= maxReplaced:
 		return nil, errTooManyReplaced
 	}
-	u.Settle() // this process works, so its predecessor need not wait any longer
+	u.EndProbation() // this process works, so its predecessor need not wait any longer
 	program, err := system.ProgramPath(os.Args[0])
 	if err != nil {
 		return nil, err
 	}
-	cmd := system.SameCommand(program)
+	cmd := system.SuccessorCommand(program)
 	u.options.Systemd.Supervisor().PassTo(cmd)
 	s := &successor{program: program, exited: make(chan struct{})}
 	if s.link, err = handover.Start(cmd); err != nil {

@@ -60,7 +60,7 @@ type Options struct {
 	Reload    *reload.Reloader
 	Rollout   *rollout.Coordinator
 	Endpoint  *endpoint.Endpoint
-	Stop      *shutdown.Shutdown
+	Shutdown  *shutdown.Shutdown
 	Systemd   *system.Systemd
 	State     func() *admin.State
 
@@ -287,7 +287,7 @@ func (u *Upgrader) BeginDrain() {
 	for _, e := range u.handedOver(s) {
 		e.Release()
 	}
-	u.options.Stop.BeginReplaced()
+	u.options.Shutdown.BeginReplaced()
 	u.log.Info("replaced; waiting for open connections", "pid", s.pid, "connections", u.topology.OpenConnections())
 }
 

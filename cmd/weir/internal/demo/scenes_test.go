@@ -47,7 +47,7 @@ func TestSceneApply(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !strings.Contains(refused.Error(), "taken back after the trial on one node") {
+	if !strings.Contains(refused.Error(), "rolled back after the trial on one node") {
 		t.Errorf("reason %v", refused)
 	}
 	for i, r := range got {
