@@ -13,7 +13,7 @@ import (
 
 func newCheck() *cobra.Command {
 	cmd := &cobra.Command{
-		Use:   "check",
+		Use:   "check [FILE|DIR...]",
 		Short: "Validate a configuration",
 		Long: `Validate a configuration, with the certificates and keys that it names, and print all errors.
 It opens no sockets, so it is safe to use next to a running weir. Warnings do not change the exit code.
@@ -23,15 +23,15 @@ Exit codes: 0 valid, 1 errors, 2 wrong command line.`,
 		Example: `  weir check -c weir.yaml
   weir check -c /etc/weir --json
   weir check -c weir.yaml --host`,
-		Args: noArgs,
 	}
-	loader := addConfigFlags(cmd)
+	addConfigFlag(cmd)
+	addSettingFlags(cmd)
 	asJSON := cmd.Flags().Bool("json", false, "print errors and warnings as JSON")
 	host := cmd.Flags().Bool("host", false, "also check the limits of this machine")
-	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		l, err := loader()
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		l, err := configLoader(cmd, args)
 		if err != nil {
-			return usageError{err}
+			return err
 		}
 		return check(cmd, l, *asJSON, *host)
 	}
@@ -100,7 +100,7 @@ func check(cmd *cobra.Command, l config.Loader, asJSON, host bool) error {
 		if cfg.HTTP != nil {
 			routers, services = routers+len(cfg.HTTP.Routers), services+len(cfg.HTTP.Services)
 		}
-		fmt.Fprintf(out, "ok: %d entrypoints, %d routers, %d services\n", len(cfg.EntryPoints), routers, services)
+		fmt.Fprintf(out, "ok: %s, %s, %s\n", count(len(cfg.EntryPoints), "entrypoint"), count(routers, "router"), count(services, "service"))
 	}
 	return failed(err)
 }

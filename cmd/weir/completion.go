@@ -63,15 +63,15 @@ func clientOf(cmd *cobra.Command) *adminClient {
 // serviceCompletions returns each service once, in the order of the backends.
 func serviceCompletions(backends []admin.Backend) []cobra.Completion {
 	var names []string
-	count := map[string]int{}
+	servers := map[string]int{}
 	for _, b := range backends {
-		if count[b.Service] == 0 {
+		if servers[b.Service] == 0 {
 			names = append(names, b.Service)
 		}
-		count[b.Service]++
+		servers[b.Service]++
 	}
 	for i, name := range names {
-		names[i] = cobra.CompletionWithDesc(name, fmt.Sprintf("backends: %d", count[name]))
+		names[i] = cobra.CompletionWithDesc(name, fmt.Sprintf("backends: %d", servers[name]))
 	}
 	return names
 }

@@ -40,20 +40,20 @@ func newConfigSchema() *cobra.Command {
 
 func newConfigDump() *cobra.Command {
 	cmd := &cobra.Command{
-		Use:   "dump",
+		Use:   "dump [FILE|DIR...]",
 		Short: "Print the effective configuration",
 		Long: `Print the effective configuration: files, defaults, environment variables and flags merged.
 Secrets are printed as (hidden), which weir does not load. Use --secrets for output that it loads.`,
 		Example: `  weir config dump -c weir.yaml
   weir config dump -c weir.yaml --secrets`,
-		Args: noArgs,
 	}
-	loader := addConfigFlags(cmd)
+	addConfigFlag(cmd)
+	addSettingFlags(cmd)
 	secrets := cmd.Flags().Bool("secrets", false, "print secrets")
-	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		l, err := loader()
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		l, err := configLoader(cmd, args)
 		if err != nil {
-			return usageError{err}
+			return err
 		}
 		cfg, err := l.Load()
 		if err != nil {

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/weirlb/weir/admin"
 )
@@ -86,16 +87,25 @@ Exit codes: 0 success, 1 failure, 2 wrong command line, 3 no admin endpoint at t
 			return cmd.Help()
 		},
 	}
+	root.SetGlobalNormalizationFunc(normalizeFlag)
 	root.SetVersionTemplate("{{.Version}}")
 	root.SuggestionsMinimumDistance = 2
 	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error { return usage(cmd, explainTraefikFlag(err)) })
-	addGroup(root, "run", "Run and validate:", newRun(), newCheck(), newRoutes(), newConfig(), newImport(), newMigrate(), newDemo())
+	addGroup(root, "run", "Run and validate:", newProxy(), newTrust(), newRun(), newCheck(), newRoutes(), newConfig(), newImport(), newMigrate(), newDemo())
 	addGroup(root, "show", "Show a running weir:",
 		newStatus(), newHealth(), newTop(), newConns(), newEvents(), newErrors(), newEntrypoints(), newRouters(), newServices(), newBackends(), newSources(), newCertificates(), newMembers(), newOrders())
 	addGroup(root, "change", "Change a running weir:", newReload(), newApply(), newRollback(), newUpgrade(), newDrain(), newUndrain(),
 		newHold(), newRelease(), newWeight(), newPrimary(), newMove(), newLogLevel(), newKeys())
 	root.AddCommand(newVersion(), newMan(), newDemoBackend())
 	return root
+}
+
+// normalizeFlag maps other names of flags to the current ones.
+func normalizeFlag(_ *pflag.FlagSet, name string) pflag.NormalizedName {
+	if strings.EqualFold(name, "configFile") { // Traefik's name
+		name = "config"
+	}
+	return pflag.NormalizedName(name)
 }
 
 // addGroup adds commands that the help of root lists under a title.

@@ -93,13 +93,19 @@ func TestCommandLinesAndExitCodes(t *testing.T) {
 		stderr string // substring
 	}{
 		{"help", []string{"--help"}, exitOK, "Usage:", ""},
-		{"limits of the machine", []string{"check", "--host", "-c", ok}, exitOK, "ok: 1 entrypoints", ""},
+		{"limits of the machine", []string{"check", "--host", "-c", ok}, exitOK, "ok: 1 entrypoint,", ""},
 		{"unknown command", []string{"stats"}, exitUsage, "", `no command "stats" for weir, did you mean status?`},
 		{"unknown command without suggestion", []string{"frobnicate"}, exitUsage, "", `no command "frobnicate"`},
 		{"unknown flag", []string{"run", "--frob"}, exitUsage, "", "unknown flag: --frob (see weir run --help)"},
 		{"a flag of Traefik", []string{"run", "--entryPoints.web.address=:80"}, exitUsage, "", "unknown flag: --entryPoints.web.address: weir import writes Traefik's flags to a file"},
-		{"Traefik's name for -c", []string{"check", "--configFile=" + ok}, exitOK, "ok: 1 entrypoints", ""},
-		{"unexpected argument", []string{"check", "x"}, exitUsage, "", `takes no arguments, got "x"`},
+		{"Traefik's name for -c", []string{"check", "--configFile=" + ok}, exitOK, "ok: 1 entrypoint,", ""},
+		{"unexpected argument", []string{"status", "x"}, exitUsage, "", `takes no arguments, got "x"`},
+		{"check of an argument", []string{"check", ok}, exitOK, "ok: 1 entrypoint,", ""},
+		{"run of an argument", []string{"run", wrong}, exitFailure, "", "adress"},
+		{"an argument and -c", []string{"run", "-c", ok, wrong}, exitUsage, "", "use either -c or arguments"},
+		{"proxy without a server", []string{"proxy", "--from", ":8080"}, exitUsage, "", "at least one --to"},
+		{"proxy to itself", []string{"proxy", "--from", ":8080", "--to", ":8080"}, exitUsage, "", "--to :8080: weir itself"},
+		{"proxy as JSON", []string{"proxy", "--from", ":8080", "--to", ":3000", "--print", "-o", "json"}, exitOK, `"url": "http://127.0.0.1:3000"`, ""},
 		{"missing argument", []string{"log-level"}, exitUsage, "", "weir log-level needs debug|info|warn|error, got 0 arguments"},
 		{"wrong level", []string{"log-level", "loud"}, exitUsage, "", `level "loud" is not one of debug, info, warn, error`},
 		{"wrong output", []string{"status", "-o", "xml"}, exitUsage, "", `output format "xml" is not one of table, json`},
@@ -119,7 +125,7 @@ func TestCommandLinesAndExitCodes(t *testing.T) {
 		{"keys install without a file", []string{"keys", "install", "--admin", unreachable}, exitUsage, "", "weir keys install needs FILE|-, got 0 arguments"},
 		{"keys install with a missing file", []string{"keys", "install", "/nowhere.key", "--admin", unreachable}, exitFailure, "", "/nowhere.key: no such file"},
 		{"reload without a server", []string{"reload", "--admin", unreachable}, exitUnreachable, "", unreachable},
-		{"check", []string{"check", "-c", ok}, exitOK, "ok: 1 entrypoints, 1 routers, 1 services", ""},
+		{"check", []string{"check", "-c", ok}, exitOK, "ok: 1 entrypoint, 1 router, 1 service", ""},
 		{"check reports the first error", []string{"check", "-c", wrong}, exitFailure, "", "adress"},
 		{"check reports the last error", []string{"check", "-c", wrong}, exitFailure, "", "nobody"},
 		{"check of a missing file", []string{"check", "-c", "/nowhere.yaml"}, exitFailure, "", "/nowhere.yaml"},
@@ -213,8 +219,8 @@ func TestCommands(t *testing.T) {
 	slices.Sort(got)
 	want := []string{
 		"apply", "backends", "certificates", "check", "config", "conns", "demo", "demo-backend", "drain", "entrypoints", "errors", "events", "health", "hold", "import", "keys", "log-level", "man", "members", "migrate", "move", "orders",
-		"primary",
-		"release", "reload", "rollback", "routers", "routes", "run", "services", "sources", "status", "top", "undrain", "upgrade", "version", "weight",
+		"primary", "proxy",
+		"release", "reload", "rollback", "routers", "routes", "run", "services", "sources", "status", "top", "trust", "undrain", "upgrade", "version", "weight",
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("-want +got:\n%s", diff)
@@ -321,7 +327,7 @@ func TestHelpExamples(t *testing.T) {
 				continue
 			}
 			switch example.Name() {
-			case "run", "demo", "ingress": // they serve until a signal, or need a cluster: only the command line is checked
+			case "run", "proxy", "demo", "ingress", "trust": // they serve until a signal, need a cluster, or change the host: only the command line is checked
 				if err := errors.Join(example.ParseFlags(rest), example.ValidateArgs(example.Flags().Args())); err != nil {
 					t.Errorf("%s: %v", line, err)
 				}

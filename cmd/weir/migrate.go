@@ -111,10 +111,10 @@ func reportNotes(cmd *cobra.Command, c *gateway.Cluster, all bool) error {
 	if len(c.Ingresses) == 0 {
 		return errors.New("there are no ingresses")
 	}
-	count, lines := make(map[gateway.Effect]int), 0
+	total, lines := make(map[gateway.Effect]int), 0
 	w := tabwriter.NewWriter(cmd.OutOrStdout(), 0, 0, 2, ' ', 0)
 	for _, n := range gateway.Notes(c) {
-		count[n.Effect]++
+		total[n.Effect]++
 		if !all && n.Effect != gateway.Unsupported && n.Effect != gateway.Invalid {
 			continue
 		}
@@ -127,8 +127,8 @@ func reportNotes(cmd *cobra.Command, c *gateway.Cluster, all bool) error {
 		return err
 	}
 	fmt.Fprintf(cmd.OutOrStdout(), "%d ingresses; annotations: %d translated, %d not needed, %d not supported, %d wrong\n",
-		len(c.Ingresses), count[gateway.Translated], count[gateway.Unneeded], count[gateway.Unsupported], count[gateway.Invalid])
-	if count[gateway.Unsupported]+count[gateway.Invalid] > 0 {
+		len(c.Ingresses), total[gateway.Translated], total[gateway.Unneeded], total[gateway.Unsupported], total[gateway.Invalid])
+	if total[gateway.Unsupported]+total[gateway.Invalid] > 0 {
 		return reportedError{}
 	}
 	return nil

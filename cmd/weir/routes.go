@@ -38,7 +38,8 @@ Exit codes: 0 a router matches, 1 none does or the configuration has errors, 2 w
   weir routes test -c weir.yaml --method POST --header "X-Tenant: a" http://shop.example.com/`,
 		Args: argCount(1, 1),
 	}
-	loader := addConfigFlags(cmd)
+	addConfigFlag(cmd)
+	addSettingFlags(cmd)
 	flags := cmd.Flags()
 	method := flags.String("method", http.MethodGet, "request method")
 	fields := flags.StringArray("header", nil, "request header as `Name:value`; may be repeated")
@@ -50,9 +51,9 @@ Exit codes: 0 a router matches, 1 none does or the configuration has errors, 2 w
 		if err != nil {
 			return usage(cmd, err)
 		}
-		l, err := loader()
+		l, err := configLoader(cmd, nil)
 		if err != nil {
-			return usageError{err}
+			return err
 		}
 		cfg, err := l.Load()
 		if err != nil {

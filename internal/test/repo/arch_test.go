@@ -19,8 +19,10 @@ const module = "github.com/weirlb/weir"
 // covers a whole tree, whose packages may import each other. A package that is not listed fails the test.
 var mayImport = map[string][]string{
 	".":                                 {},
-	"cmd/weir":                          {"config", "server", "admin", "cmd/weir/internal/demo", "internal/provider/gateway", "internal/provider/kubernetes", "internal/reference"},
-	"cmd/weir/internal/demo":            {"config", "server", "admin"},
+	"cmd/weir":                          {"config", "server", "admin", "cmd/weir/internal/demo", "cmd/weir/internal/localca", "cmd/weir/internal/proxy", "internal/provider/gateway", "internal/provider/kubernetes", "internal/reference"},
+	"cmd/weir/internal/demo":            {"config", "server", "admin", "cmd/weir/internal/localca"},
+	"cmd/weir/internal/localca":         {},
+	"cmd/weir/internal/proxy":           {"config"},
 	"config":                            {"config/internal/traefik", "config/internal/tree", "internal/rule/expression", "internal/provider", "internal/rule", "internal/spelling", "internal/file/symlink"},
 	"config/internal/traefik":           {"config/internal/tree", "internal/rule"},
 	"config/internal/tree":              {},

@@ -1,0 +1,151 @@
+package proxy
+
+import (
+	"strconv"
+	"strings"
+	"text/template"
+)
+
+// configTemplate is the configuration of a proxy. Users keep the result as their first configuration file.
+var configTemplate = template.Must(template.New("").Funcs(template.FuncMap{"quote": strconv.Quote}).Parse(`
+{{- define "redirect"}}
+    http:
+      redirections:
+        entryPoint:
+          to: websecure
+          {{- if .Certificate}}
+          permanent: false # browsers cache permanent redirects, and local names are reused
+          {{- end}}
+{{- end -}}
+
+entryPoints:
+{{- if .HTTPAddress}}
+  web:
+    address: {{quote .HTTPAddress}}
+    {{- template "redirect" .}}
+{{- end}}
+  {{.Entrypoint}}:
+    address: {{quote .Address}}
+    {{- if .RedirectsItself}}{{template "redirect" .}}{{end}}
+
+{{.Protocol}}:
+  routers:
+    app:
+      entryPoints:
+        - {{.Entrypoint}}
+      {{- with .Rule}}
+      rule: {{.}}
+      {{- end}}
+      service: app
+      {{- if .Certificate}}
+      tls: {}
+      {{- else if .ACME}}
+      tls:
+        certResolver: acme
+      {{- end}}
+  services:
+    app:
+      loadBalancer:
+        servers:
+          {{- range .Servers}}
+          - {{.}}
+          {{- end}}
+        {{- with .HealthCheck}}
+        healthCheck:
+          {{- range .}}
+          {{.}}
+          {{- end}}
+        {{- end}}
+{{- with .Certificate}}
+
+tls:
+  certificates:
+    # weir renews this certificate of its local CA as long as it runs with the same state directory.
+    - certFile: {{quote .}}
+      keyFile: {{quote .}}
+{{- end}}
+{{- if .ACME}}
+
+certificatesResolvers:
+  acme:
+    acme:
+      {{- with .Email}}
+      email: {{quote .}}
+      {{- end}}
+      {{- with .CAServer}}
+      caServer: {{quote .}}
+      {{- end}}
+      {{- if .HTTPAddress}}
+      httpChallenge:
+        entryPoint: web
+      {{- end}}
+      {{- if .TLSChallenge}}
+      tlsChallenge: {}
+      {{- end}}
+{{- end}}
+`))
+
+// Config returns the configuration in YAML. If UsesLocalCA is true, certificate is the path of a file with the
+// certificate and its key; otherwise it must be empty.
+func (p *Proxy) Config(certificate string) (string, error) {
+	v := struct {
+		Protocol, Entrypoint, Address, HTTPAddress, Rule string
+		Servers, HealthCheck                             []string
+		Certificate, Email, CAServer                     string
+		ACME, TLSChallenge, RedirectsItself              bool
+	}{
+		Protocol: p.From.Scheme, Entrypoint: p.From.Scheme, Address: p.listen.hostPort(), HealthCheck: p.healthCheck(),
+		Certificate: certificate, Email: p.options.Email, CAServer: p.options.CAServer, ACME: p.usesACME(),
+		// A public CA connects to port 443 for this challenge. Without an HTTP port, it is the only one possible.
+		TLSChallenge: p.From.Port == 443 || p.httpPort == 0,
+		// http://host:8443 reaches the HTTPS port.
+		RedirectsItself: p.From.Scheme == "https" && p.From.Port != 443,
+	}
+	switch p.From.Scheme {
+	case "tcp":
+		v.Rule = "HostSNI(`*`)"
+	case "udp":
+		v.Address += "/udp"
+	case "http":
+		v.Entrypoint = "web"
+	case "https":
+		v.Entrypoint = "websecure"
+	}
+	if p.From.isHTTP() {
+		v.Protocol, v.Rule = "http", "Host(`"+p.From.Host+"`)"
+		if p.From.Host == "" {
+			v.Rule = "PathPrefix(`/`)"
+		}
+	}
+	if p.httpPort != 0 {
+		v.HTTPAddress = Address{Host: p.listen.Host, Port: p.httpPort}.hostPort()
+	}
+	for _, to := range p.To {
+		server := "address: " + strconv.Quote(to.hostPort())
+		if to.isHTTP() {
+			server = "url: " + to.String()
+		}
+		v.Servers = append(v.Servers, server)
+	}
+	var text strings.Builder
+	err := configTemplate.Execute(&text, v)
+	return text.String(), err
+}
+
+// healthCheck returns the lines of a health check that a working server passes, whichever application it runs.
+func (p *Proxy) healthCheck() []string {
+	switch udp := p.From.Scheme == "udp"; {
+	case p.options.HealthPath != "":
+		return []string{"path: " + strconv.Quote(p.options.HealthPath)}
+	case udp && (p.From.Port == 53 || p.To[0].Port == 53):
+		// The type dns would fail an authoritative server, which refuses names outside its zones.
+		return []string{"type: udp", `send: "hex: 0001 0000 0001 0000 0000 0000 00 0002 0001" # any DNS response passes`}
+	case udp:
+		return nil // no probe suits every protocol; weir ejects a server after ICMP errors
+	case p.From.Scheme == "tcp" && p.To[0].Port == 3306:
+		return []string{"type: mysql"} // MySQL blocks a host that only connects and disconnects
+	case p.From.Scheme == "tcp" && p.To[0].Port == 5432:
+		return []string{"type: postgres"} // PostgreSQL may log every such connection
+	}
+	return []string{"type: tcp"}
+}

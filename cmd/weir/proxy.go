@@ -1,0 +1,215 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/user"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/weirlb/weir/cmd/weir/internal/localca"
+	"github.com/weirlb/weir/cmd/weir/internal/proxy"
+	"github.com/weirlb/weir/config"
+)
+
+func newProxy() *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "proxy --from ADDRESS --to ADDRESS...",
+		Short: "Run a reverse proxy without a configuration file",
+		Long: `Run a reverse proxy that balances one address across one or more servers. weir checks the servers' health,
+and tries another server if a connection fails. "weir status" shows failed servers.
+
+  --from example.com          HTTPS with a certificate from Let's Encrypt; HTTP redirects to HTTPS
+  --from app.localhost:8443   HTTPS with a certificate from weir's local CA; see "weir trust"
+  --from http://example.com   plain HTTP for one host name
+  --from :8080                plain HTTP for all host names
+  --from tcp://:5432          TCP
+  --from udp://:53            UDP
+
+The local CA serves IP addresses, names without a dot, and names that end in .localhost, .local, .internal,
+.home.arpa or .test.`,
+		Example: `  weir proxy --from app.localhost --to :3000 --to :3001
+  weir proxy --from tcp://:5432 --to 10.0.0.1 --to 10.0.0.2
+  weir proxy --from shop.example.com --to :3000 --print > weir.yaml`,
+		Args: noArgs,
+	}
+	var o proxy.Options
+	flags := cmd.Flags()
+	from := flags.StringArray("from", nil, "`address` that clients use: [SCHEME://][HOST][:PORT]")
+	flags.StringArrayVar(&o.To, "to", nil, "`address` of a server: [SCHEME://][HOST][:PORT], by default on 127.0.0.1; "+
+		"may be repeated")
+	flags.StringVar(&o.Bind, "bind", "", "`IP` address to listen on (default: loopback for localhost, otherwise all)")
+	httpPort := flags.Int("http-port", 0, "`port` that redirects to HTTPS, or 0 for none "+
+		"(default: 80 for port 443 and for public names)")
+	flags.StringVar(&o.HealthPath, "health-path", "", "`path` for HTTP health checks (default: check by connecting)")
+	flags.StringVar(&o.Email, "email", "", "contact `address` for the ACME account")
+	flags.StringVar(&o.CAServer, "ca-server", "", "`URL` of an ACME directory (default: Let's Encrypt)")
+	printOnly := flags.Bool("print", false, `print the equivalent configuration for "weir run", and exit`)
+	addSettingFlags(cmd, "admin.address")
+	addOutputFlag(cmd)
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		if len(*from) != 1 || len(o.To) == 0 {
+			return usage(cmd, errors.New("weir proxy needs exactly one --from and at least one --to"))
+		}
+		if o.From = (*from)[0]; flags.Changed("http-port") {
+			o.HTTPPort = httpPort
+		}
+		p, err := proxy.New(o)
+		if err != nil {
+			return usage(cmd, err)
+		}
+		text, err := proxyConfig(p)
+		switch {
+		case err != nil:
+			return err
+		case *printOnly:
+			return printYAML(cmd, text)
+		case !wantsJSON(cmd):
+			describeProxy(cmd.ErrOrStderr(), p)
+		}
+		return explainProxyError(serveText(cmd, text), p)
+	}
+	return cmd
+}
+
+// proxyConfig returns the validated configuration of a proxy. It issues the local certificate if there has to be one.
+func proxyConfig(p *proxy.Proxy) ([]byte, error) {
+	certificate := ""
+	if p.UsesLocalCA() {
+		ca, err := localca.Open(localCADir(), time.Now())
+		if err == nil {
+			certificate, err = ca.Certificate(p.From.Host, time.Now())
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	text, err := p.Config(certificate)
+	if err == nil {
+		_, err = config.Parse("proxy.yaml", []byte(text))
+	}
+	return []byte(text), err
+}
+
+func describeProxy(out io.Writer, p *proxy.Proxy) {
+	var servers []string
+	for _, to := range p.To {
+		servers = append(servers, to.String())
+	}
+	fmt.Fprintf(out, "Starting a proxy from %s to %s.\n", p.From, strings.Join(servers, ", "))
+	if p.UsesLocalCA() {
+		fmt.Fprintln(out, `The certificate is from weir's local CA. Run "weir trust" once so that clients accept it.`)
+	}
+}
+
+// serveText runs weir with a configuration in a temporary file, so that it behaves exactly like "weir run".
+func serveText(cmd *cobra.Command, text []byte) error {
+	dir, err := os.MkdirTemp("", "weir-proxy-")
+	if err != nil { // for example in a container with a read-only root file system
+		dir, err = os.MkdirTemp(stateDir(), "proxy-")
+	}
+	if err != nil {
+		return fmt.Errorf("cannot write the configuration: %w; set TMPDIR to a writable directory", err)
+	}
+	defer os.RemoveAll(dir)
+	file := filepath.Join(dir, "weir.yaml")
+	if err := os.WriteFile(file, text, 0o600); err != nil {
+		return err
+	}
+	return serveConfig(cmd, config.Loader{Paths: []string{file}, Flags: cmd.Flags()})
+}
+
+// explainProxyError adds the flags that avoid a port which weir cannot listen on.
+func explainProxyError(err error, p *proxy.Proxy) error {
+	switch {
+	case errors.Is(err, syscall.EACCES):
+		program, _ := os.Executable()
+		unprivileged := p.From
+		if unprivileged.Port < 1024 {
+			unprivileged.Port += 8000
+		}
+		return fmt.Errorf("%w\nrun it with sudo, or allow low ports once: sudo setcap cap_net_bind_service=+ep %s\n"+
+			"or use only ports from 1024, as in --from %s", err, program, unprivileged)
+	case errors.Is(err, syscall.EADDRINUSE):
+		return fmt.Errorf("%w\nstop that program, or choose another port with --from, --http-port or --admin.address", err)
+	}
+	return err
+}
+
+func newTrust() *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "trust",
+		Short: "Install the root certificate of weir's local CA",
+		Long: `Install the root certificate of the local CA, which "weir proxy" uses for localhost and private names.
+
+The command updates the system's trust store on Debian, Red Hat, Arch, SUSE and their derivatives, with sudo if
+necessary. If certutil is installed, it also updates the databases of Firefox and Chromium.
+
+Each user has their own CA, so run "weir trust" as the user who runs "weir proxy". Anyone who can read the CA's
+key, local-ca/root.key in the state directory, can impersonate any website to clients that trust the CA.`,
+		Example: `  weir trust
+  weir trust --uninstall
+  weir trust --print > weir-ca.crt`,
+		Args: noArgs,
+	}
+	uninstall := cmd.Flags().Bool("uninstall", false, "remove the root certificate from the trust stores")
+	printOnly := cmd.Flags().Bool("print", false, "print the root certificate, and change no trust store")
+	addOutputFlag(cmd)
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		if *uninstall && *printOnly {
+			return usage(cmd, errors.New("use either --uninstall or --print"))
+		}
+		// With sudo, a new CA would be root's, while the user probably means the one that their own proxy uses.
+		if _, err := localca.Load(localCADir()); errors.Is(err, os.ErrNotExist) && (*uninstall || sudoUser() != nil) {
+			return fmt.Errorf(`%s has no CA yet: run "weir proxy" first, and "weir trust" as the same user`, localCADir())
+		}
+		ca, err := localca.Open(localCADir(), time.Now())
+		if err != nil {
+			return err
+		}
+		if *printOnly {
+			result := map[string]string{"file": ca.RootFile(), "certificate": string(ca.RootPEM())}
+			return printResult(cmd, result, "%s", ca.RootPEM())
+		}
+		return changeTrust(cmd, ca, !*uninstall)
+	}
+	return cmd
+}
+
+func changeTrust(cmd *cobra.Command, ca *localca.CA, install bool) error {
+	host := localca.Host{Root: "/", Home: os.Getenv("HOME")}
+	if os.Geteuid() != 0 {
+		host.AsRoot = []string{"sudo", "--"}
+	} else if u := sudoUser(); u != nil {
+		host.Home, host.AsUser = u.HomeDir, []string{"sudo", "-u", u.Username, "--"}
+	}
+	stores, err := ca.Trust(host, install)
+	text, verb := "", "removed from "
+	if install {
+		verb = "installed in "
+	}
+	for _, store := range stores {
+		text += verb + store + "\n"
+	}
+	if host.NeedsCertutil() {
+		fmt.Fprintln(cmd.ErrOrStderr(), "warning: skipped Firefox and Chromium, which need certutil: "+
+			"install libnss3-tools, nss-tools or nss, and run the command again")
+	}
+	result := map[string]any{"file": ca.RootFile(), "stores": append([]string{}, stores...)}
+	return errors.Join(err, printResult(cmd, result, "%s", text))
+}
+
+// sudoUser returns the user who has become root with sudo, or nil.
+func sudoUser() *user.User {
+	u, err := user.Lookup(os.Getenv("SUDO_USER"))
+	if err != nil || os.Geteuid() != 0 || u.Uid == "0" {
+		return nil
+	}
+	return u
+}
