@@ -13,6 +13,8 @@ COMMIT  ?= $(shell git rev-parse HEAD 2>/dev/null || echo unknown)
 SOURCE_DATE_EPOCH ?= $(shell git log -1 --format=%ct 2>/dev/null)
 LDFLAGS := -X main.version=$(VERSION) -X main.commit=$(COMMIT)
 
+DOCKER ?= docker
+
 # TEST_TIMEOUT bounds each package's tests. TESTFLAGS go to go test as they are, such as TESTFLAGS='-run TestReload'.
 TEST_TIMEOUT ?= 30m
 TESTFLAGS    ?=
@@ -47,7 +49,7 @@ TEST_TAGS   := system,dist,scale,mysql,switchover
 STATICCHECK := go tool -modfile=tools/go.mod staticcheck
 
 .DEFAULT_GOAL := build
-.PHONY: build dist demo dashboard deps test race test-system test-tier soak dist-test mysql-test conformance lint fuzz clean help
+.PHONY: build dist image demo dashboard deps test race test-system test-tier soak dist-test mysql-test conformance lint fuzz clean help
 .PHONY: bench bench-forwarding bench-quick docs-performance bench-cluster bench-switchover microbench bench-compare
 
 build: ## write bin/weir
@@ -57,7 +59,13 @@ dist: ## write packages, archives, images and checksums to dist/, for amd64 and 
 	rm -rf dist
 	go run ./packaging/dist -version '$(VERSION)' -commit '$(COMMIT)' -time '$(SOURCE_DATE_EPOCH)'
 
-demo: build ## build weir and run its demonstration; needs nothing installed
+image: ## build the container image for this machine, and load it as weir:latest; DOCKER=podman selects Podman
+	rm -rf bin/image
+	go run ./packaging/dist -version '$(VERSION)' -commit '$(COMMIT)' -time '$(SOURCE_DATE_EPOCH)' \
+		-formats image -arch "$$(go env GOHOSTARCH)" -out bin/image
+	$(DOCKER) load --input bin/image/weir-*.tar
+
+demo: build ## run weir with sample servers, traffic and a failure; needs nothing installed
 	bin/weir demo
 
 # Node.js 20.19 or later and npm build the dashboard. Nothing else needs them: what they write is committed.

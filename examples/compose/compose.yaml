@@ -1,4 +1,4 @@
-# In a checkout: make dist && docker load -i dist/weir-*-image-amd64.tar
+# In a checkout: make image
 # Here: docker compose up --detach --wait && curl http://localhost:8080/
 services:
   weir:

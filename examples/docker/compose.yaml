@@ -1,9 +1,9 @@
-# In a checkout: make dist && docker load -i dist/weir-*-image-amd64.tar
+# In a checkout: make image
 # Here: docker compose up --detach --wait && curl http://localhost:8080/
 services:
   weir:
     image: weir:latest
-    user: "0:0" # who reads the socket
+    user: "0:0" # to read the Docker socket
     ports: ["8080:8080"]
     volumes: ["./weir.yaml:/etc/weir/weir.yaml:ro", "/var/run/docker.sock:/var/run/docker.sock:ro"]
     read_only: true

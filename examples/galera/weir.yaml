@@ -14,4 +14,4 @@ tcp:
           - { address: "10.0.0.1:3306" }
           - { address: "10.0.0.2:3306", priority: 1 }
           - { address: "10.0.0.3:3306", priority: 2 }
-        healthCheck: { type: mysql, role: primary, passwordFile: /etc/weir/galera.password }
+        healthCheck: { type: mysql, role: primary, passwordFile: galera.password }

@@ -1,5 +1,5 @@
 # weir for the Gateway API. The cluster needs the API's definitions, from https://gateway-api.sigs.k8s.io/guides/. Then:
-# kubectl apply -f weir.yaml -f site.yaml. The image is that of `make dist`, in a registry that the cluster can reach.
+# kubectl apply -f weir.yaml -f site.yaml. The image is that of `make image`, in a registry that the cluster can reach.
 apiVersion: v1
 kind: Namespace
 metadata: { name: weir }
@@ -88,8 +88,8 @@ spec:
           readinessProbe: { exec: { command: [weir, health] }, periodSeconds: 5, timeoutSeconds: 6 }
           securityContext: { allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: { drop: [ALL] } }
           resources: { requests: { cpu: 100m, memory: 64Mi }, limits: { memory: 512Mi } }
-          volumeMounts: [ { name: config, mountPath: /etc/weir } ]
-      volumes: [ { name: config, configMap: { name: weir } } ]
+          volumeMounts: [ { name: config, mountPath: /etc/weir }, { name: state, mountPath: /var/lib/weir } ]
+      volumes: [ { name: config, configMap: { name: weir } }, { name: state, emptyDir: {} } ]
 ---
 apiVersion: v1
 kind: Service

@@ -1,4 +1,4 @@
-# kubectl apply -f weir.yaml. The image is that of `make dist`, in a registry that the cluster can reach.
+# kubectl apply -f weir.yaml. The image is that of `make image`, in a registry that the cluster can reach.
 #
 # weir uses the pods behind a headless service of yours, here "site": the name resolves to the addresses of all ready pods. It notices
 # changes of the ConfigMap some time after they are applied, when the kubelet has written them.
@@ -41,8 +41,8 @@ spec:
           readinessProbe: { exec: { command: [weir, health] }, periodSeconds: 5, timeoutSeconds: 6 }
           securityContext: { allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: { drop: [ALL] } }
           resources: { requests: { cpu: 100m, memory: 64Mi }, limits: { memory: 512Mi } }
-          volumeMounts: [ { name: config, mountPath: /etc/weir } ]
-      volumes: [ { name: config, configMap: { name: weir } } ]
+          volumeMounts: [ { name: config, mountPath: /etc/weir }, { name: state, mountPath: /var/lib/weir } ]
+      volumes: [ { name: config, configMap: { name: weir } }, { name: state, emptyDir: {} } ]
 ---
 apiVersion: v1
 kind: Service

@@ -14,9 +14,9 @@ tcp:
     primary:
       loadBalancer:
         servers: [ { address: "10.0.0.1:5432" }, { address: "10.0.0.2:5432" }, { address: "10.0.0.3:5432" } ]
-        healthCheck: { type: postgres, role: primary, passwordFile: /etc/weir/postgres.password }
+        healthCheck: { type: postgres, role: primary, passwordFile: postgres.password }
     replicas:
       loadBalancer:
         strategy: leastconn
         servers: [ { address: "10.0.0.1:5432" }, { address: "10.0.0.2:5432" }, { address: "10.0.0.3:5432" } ]
-        healthCheck: { type: postgres, role: replica, maxLag: 5s, passwordFile: /etc/weir/postgres.password }
+        healthCheck: { type: postgres, role: replica, maxLag: 5s, passwordFile: postgres.password }

@@ -1,11 +1,11 @@
-# In a checkout: make dist && docker load -i dist/weir-*-image-amd64.tar
+# In a checkout: make image
 # Here, on a manager: docker stack deploy --compose-file stack.yaml demo && curl http://localhost:8080/
 version: "3.8"
 
 services:
   weir:
     image: weir:latest
-    user: "0:0" # who reads the socket
+    user: "0:0" # to read the Docker socket
     ports: [{ target: 8080, published: 8080, mode: host }] # without the mode, weir does not see the addresses of clients
     networks: [proxy] # only who is in the network of a service reaches it
     volumes: ["/var/run/docker.sock:/var/run/docker.sock:ro"]

@@ -25,6 +25,9 @@ func (t tree) archive() error {
 	if err := t.copy("packaging/weir.yaml", "prefix/share/doc/weir/weir.yaml"); err != nil {
 		return err
 	}
+	if err := t.copy("packaging/addresses.conf", "prefix/lib/weir/addresses.conf"); err != nil {
+		return err
+	}
 	return writeFile(filepath.Join(t.out, top+".tar.gz"), func(w io.Writer) error {
 		z := gzip.NewWriter(w)
 		if err := tarDirectory(z, filepath.Join(t.dir, "prefix"), top, t.time); err != nil {

@@ -61,7 +61,8 @@ func (t tree) runConfig() runConfig {
 		User:         fmt.Sprintf("%d:%d", imageUser, imageUser),
 		Entrypoint:   []string{"/usr/bin/weir"},
 		Cmd:          []string{"run", "-c", "/etc/weir"},
-		Env:          []string{"PATH=/usr/bin"},
+		Env:          []string{"PATH=/usr/bin", "STATE_DIRECTORY=/var/lib/weir"},
+		Volumes:      map[string]struct{}{"/var/lib/weir": {}},
 		ExposedPorts: map[string]struct{}{"8080/tcp": {}, "8443/tcp": {}},
 		StopSignal:   "SIGTERM",
 		Labels: map[string]string{
@@ -108,7 +109,9 @@ func (t tree) baseFiles() ([]imageFile, error) {
 		{name: "etc/weir/weir.yaml", mode: 0o644, text: config},
 		{name: "tmp/", mode: 0o1777},
 		{name: "usr/share/doc/weir/copyright", mode: 0o644, text: copyright},
-		{name: "var/lib/weir/", mode: 0o755, own: true},
+		// A new volume gets this mode. Any user must be able to write to it, including root without capabilities.
+		// weir creates its files and subdirectories for their owner only.
+		{name: "var/lib/weir/", mode: 0o777, own: true},
 		{name: "var/log/weir/", mode: 0o755, own: true},
 	}, nil
 }

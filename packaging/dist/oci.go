@@ -67,6 +67,7 @@ type runConfig struct {
 	Env          []string
 	Entrypoint   []string
 	Cmd          []string
+	Volumes      map[string]struct{}
 	Labels       map[string]string
 	StopSignal   string
 	Healthcheck  struct {

@@ -66,7 +66,11 @@ func TestExampleWebsite(t *testing.T) {
 	ca := weirtest.CA(t)
 	cert := ca.Server("shop.example.com")
 	web, secure := weirtest.FreeAddr(t), weirtest.FreeAddr(t)
-	startExample(t, "website", `":80"`, `"`+web+`"`, `":443"`, `"`+secure+`"`, "/etc/weir/shop.crt", cert.CertFile, "/etc/weir/shop.key", cert.KeyFile,
+	startExample(t, "website", `":80"`, `"`+web+`"`, `":443"`, `"`+secure+`"`,
+		// A certificate file replaces Let's Encrypt, which no test may contact.
+		"tls:\n        certResolver: letsencrypt", "tls: {}",
+		"certificatesResolvers:\n  letsencrypt:\n    acme:\n      httpChallenge:\n        entryPoint: web",
+		fmt.Sprintf("tls: { certificates: [ { certFile: %q, keyFile: %q } ] }", cert.CertFile, cert.KeyFile),
 		"10.0.0.1:8080", addrs[0], "10.0.0.2:8080", addrs[1], "10.0.0.3:8080", addrs[2])
 	curl := func(url string) []string {
 		return []string{"-sSL", "--noproxy", "*", "--cacert", ca.File, "--resolve", "shop.example.com:" + portOf(web) + ":127.0.0.1",
@@ -93,7 +97,7 @@ func TestExamplePostgreSQL(t *testing.T) {
 		t.Fatal(err)
 	}
 	w := s.startExample(t, "postgresql", `write: { address: ":5432" }`, s.listenBothWays("write", 0), "[write]", "[write, write-kernel]", `address: ":5433"`, s.listen("relay", 0),
-		"/etc/weir/postgres.password", password, "10.0.0.1:5432", first.Addr, "10.0.0.2:5432", second.Addr, "10.0.0.3:5432", third.Addr)
+		"postgres.password", password, "10.0.0.1:5432", first.Addr, "10.0.0.2:5432", second.Addr, "10.0.0.3:5432", third.Addr)
 	query := func(entrypoint, statement string) []string {
 		return []string{"-XAtq", "-d", first.DSN(addressOf(t, w, entrypoint), "password='tell me'"), "-c", statement}
 	}

@@ -1,9 +1,11 @@
 package e2e_test
 
 import (
-	"io/fs"
 	"os"
+	"os/exec"
 	"path/filepath"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -14,33 +16,45 @@ import (
 
 const examplesDir = "../../../examples"
 
-// TestExamplesAreValid checks every configuration in examples, that in the ConfigMap for Kubernetes included.
+// TestExamplesAreValid runs the command of examples/README.md in the folder of each configuration. The examples for
+// containers are started by the tests in internal/test/packaging; here, only their configurations are checked.
 func TestExamplesAreValid(t *testing.T) {
 	t.Parallel()
-	cert := weirtest.CA(t).Server("shop.example.com")
-	files := strings.NewReplacer("/etc/weir/shop.crt", cert.CertFile, "/etc/weir/shop.key", cert.KeyFile, "/etc/weir/postgres.password", cert.KeyFile,
-		"/etc/weir/galera.password", cert.KeyFile)
-	checked := 0
-	err := filepath.WalkDir(examplesDir, func(path string, e fs.DirEntry, err error) error {
-		if err != nil || e.Name() != "weir.yaml" {
-			return err
+	configurations, containers, _ := strings.Cut(readExample(t, examplesDir+"/README.md"), "## Docker and Kubernetes")
+	command := regexp.MustCompile("`weir (check [^`]*)`").FindStringSubmatch(configurations)
+	folders, err := filepath.Glob(examplesDir + "/*/*")
+	if command == nil || len(folders) < 16 {
+		t.Fatalf("command %q, files %v: %v", command, folders, err)
+	}
+	for i := range folders {
+		folders[i] = filepath.Dir(folders[i])
+	}
+	for _, dir := range slices.Compact(folders) {
+		name := filepath.Base(dir)
+		switch row := "\n| [" + name + "]("; {
+		case strings.Contains(configurations, row):
+		case !strings.Contains(containers, row):
+			t.Errorf("README.md does not list %s", name)
+		case strings.HasPrefix(name, "kubernetes"):
+			dir = filepath.Dir(writeConfig(t, configMap(t, readExample(t, dir+"/weir.yaml"))))
+		case name == "letsencrypt":
+			users := writeConfig(t, "ada:$2y$05$c4WoMPo3SXsafkva.HHa6uXQZWr7oboPiC2bT/r7q1BB8I2s0BRqC\n")
+			dir = filepath.Dir(writeConfig(t, strings.Replace(readExample(t, dir+"/config/weir.yaml"), "/etc/weir/dashboard.htpasswd", users, 1)))
 		}
-		text := readExample(t, path)
-		if strings.Contains(path, "kubernetes") {
-			text = configMap(t, text)
+		cmd := exec.Command(weirtest.Binary(t), strings.Fields(command[1])...)
+		cmd.Dir = dir
+		if got := resultOf(t, cmd); got.code != 0 || got.stderr != "" {
+			t.Errorf("%s: weir check exits with %d:\n%s", name, got.code, got.stderr)
 		}
-		file := filepath.Join(t.TempDir(), "weir.yaml")
-		if err := os.WriteFile(file, []byte(files.Replace(text)), 0o600); err != nil {
-			return err
+	}
+}
+
+func TestComposeTutorialShowsTheExample(t *testing.T) {
+	page := readExample(t, "../../../docs/tutorials/docker-compose.md")
+	for _, file := range []string{"compose.yaml", "config/weir.yaml"} {
+		if !strings.Contains(page, "\n"+readExample(t, examplesDir+"/letsencrypt/"+file)+"```\n") {
+			t.Errorf("the tutorial differs from examples/letsencrypt/%s", file)
 		}
-		checked++
-		if got := weir(t, "check", "-c", file); got.code != 0 || got.stderr != "" {
-			t.Errorf("%s: weir check exits with %d:\n%s", path, got.code, got.stderr)
-		}
-		return nil
-	})
-	if err != nil || checked < 8 {
-		t.Errorf("only %d examples found: %v", checked, err)
 	}
 }
 

@@ -46,7 +46,7 @@ func TestExampleGalera(t *testing.T) {
 		t.Fatal(err)
 	}
 	w := s.startExample(t, "galera", `mysql: { address: ":3306" }`, s.listenBothWays("mysql", 0), "10.0.0.1:3306", first.Addr, "10.0.0.2:3306", second.Addr, "10.0.0.3:3306", thirdAddr,
-		"passwordFile: /etc/weir/galera.password", "user: probe, passwordFile: "+password)
+		"passwordFile: galera.password", "user: probe, passwordFile: "+password)
 	written := 0
 	write := func(node *weirtest.MariaDBServer) {
 		t.Helper()

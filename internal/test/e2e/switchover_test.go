@@ -204,7 +204,7 @@ func switchPostgres(t *testing.T, haproxy bool) (w *writer, lost, lines int) {
 		if err := os.WriteFile(password, nil, 0o600); err != nil {
 			t.Fatal(err)
 		}
-		startExample(t, "postgresql", `":5432"`, `"`+addr+`"`, `":5433"`, `"127.0.0.1:0"`, "/etc/weir/postgres.password", password,
+		startExample(t, "postgresql", `":5432"`, `"`+addr+`"`, `":5433"`, `"127.0.0.1:0"`, "postgres.password", password,
 			"10.0.0.1:5432", first.Addr, "10.0.0.2:5432", second.Addr, "10.0.0.3:5432", third.Addr)
 		lines = exampleLines(t, "postgresql")
 	}
@@ -266,7 +266,7 @@ func switchGalera(t *testing.T, haproxy bool) (w *writer, lost, lines int) {
 			t.Fatal(err)
 		}
 		startExample(t, "galera", `":3306"`, `"`+addr+`"`, "10.0.0.1:3306", first.Addr, "10.0.0.2:3306", second.Addr, "10.0.0.3:3306", third.Addr,
-			"passwordFile: /etc/weir/galera.password", "user: probe, passwordFile: "+password)
+			"passwordFile: galera.password", "user: probe, passwordFile: "+password)
 		lines = exampleLines(t, "galera")
 	}
 	client := []string{"--no-defaults", "--protocol=TCP", "-h", "127.0.0.1", "-P", portOf(addr), "-u", "shop", "-N", "-B", "--unbuffered"}

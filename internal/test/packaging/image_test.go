@@ -46,6 +46,13 @@ tcp:
 		out, err := weirtest.TryRun(t, "docker", beside("--rm", "sh", "-c", "echo hello | /busybox nc -w 5 127.0.0.1 8080")...)
 		return err == nil && strings.HasSuffix(out, "\nhello\n")
 	}, "a line comes back through weir")
+	// The declared volume is writable for every user, without capabilities.
+	for _, user := range []string{"65532", "0", "1000"} {
+		out := docker("run", "--rm", "--network", "none", "--read-only", "--cap-drop", "ALL", "--user", user, "weir", "trust", "--print", "-o", "json")
+		if !strings.Contains(out, `"/var/lib/weir/local-ca/root.crt"`) {
+			t.Errorf("the state of user %s: %s", user, out)
+		}
+	}
 	docker("stop", "--time", "40", "weir")
 	if code := docker("inspect", "--format", "{{.State.ExitCode}}", "weir"); code != "0" {
 		t.Errorf("weir ends with %s", code)
