@@ -19,152 +19,123 @@ import (
 	"github.com/weirlb/weir/internal/file/textfile"
 )
 
-// defaultAdmin is the default of admin.address.
-const defaultAdmin = "127.0.0.1:9901"
+const (
+	defaultAdmin  = "127.0.0.1:9901"     // default of admin.address
+	adminVariable = "WEIR_ADMIN_ADDRESS" // sets admin.address for both the server and the commands
+	tokenVariable = "WEIR_TOKEN"
 
-// adminVariable is the environment variable that sets admin.address, for weir itself and for its commands.
-const adminVariable = "WEIR_ADMIN_ADDRESS"
+	// callTimeout limits a command's requests to the admin API. A reload may need a long time to read its files.
+	callTimeout = 30 * time.Second
+)
 
-// callTimeout bounds a command's requests to the admin API. Reloads may take long to read files.
-const callTimeout = 30 * time.Second
-
-var outputFormats = []string{"table", "json"}
-
-// tokenVariable is the environment variable with the token for the admin endpoint.
-const tokenVariable = "WEIR_TOKEN"
-
-// adminClient has the flags that commands share that use the admin API.
-type adminClient struct {
-	address   string
-	tokenFile string
-	caFile    string
-	certFile  string
-	keyFile   string
-	output    string
-	timeout   time.Duration // of all requests; 0 = callTimeout
-}
-
-// addTo adds the flags to cmd; --output only for commands that print tables.
-func (a *adminClient) addTo(cmd *cobra.Command, output bool) {
+// addAdminFlags adds the flags of a command that uses the admin API, including --output.
+func addAdminFlags(cmd *cobra.Command) {
 	flags := cmd.Flags()
-	address := cmp.Or(os.Getenv(adminVariable), defaultAdmin)
-	flags.StringVar(&a.address, "admin", address, "admin `address` of the running weir: ip:port, unix:/path or a URL ["+adminVariable+"]")
-	flags.StringVar(&a.tokenFile, "token-file", "", "`file` with the token to log in with [the token itself: "+tokenVariable+"]")
-	flags.StringVar(&a.caFile, "ca-file", "", "PEM `file` with the CA certificates that verify the admin endpoint; implies TLS")
-	flags.StringVar(&a.certFile, "cert-file", "", "PEM `file` with the client certificate to log in with; implies TLS")
-	flags.StringVar(&a.keyFile, "key-file", "", "PEM `file` with its key")
-	a.output = "table"
-	if !output {
-		return
-	}
-	flags.StringVarP(&a.output, "output", "o", "table", "output `format`: "+strings.Join(outputFormats, " or "))
-	// It fails only for unknown flags.
-	_ = cmd.RegisterFlagCompletionFunc("output", cobra.FixedCompletions(outputFormats, cobra.ShellCompDirectiveNoFileComp))
+	flags.String("admin", cmp.Or(os.Getenv(adminVariable), defaultAdmin),
+		"`address` of the admin endpoint: ip:port, unix:/path or a URL ["+adminVariable+"]")
+	flags.String("token-file", "", "`file` with the access token [the token itself: "+tokenVariable+"]")
+	flags.String("ca-file", "", "PEM `file` with the CA certificates that verify the admin endpoint; implies TLS")
+	flags.String("cert-file", "", "PEM `file` with a client certificate (mTLS); implies TLS")
+	flags.String("key-file", "", "PEM `file` with the private key of the client certificate")
+	addOutputFlag(cmd)
 }
 
-// call runs f with a client for the address and a context that ends after callTimeout.
-func (a *adminClient) call(cmd *cobra.Command, f func(context.Context, *admin.Client) error) error {
-	if !slices.Contains(outputFormats, a.output) {
-		return usage(cmd, fmt.Errorf("output format %q is not one of %s", a.output, strings.Join(outputFormats, ", ")))
-	}
-	client, err := a.client()
+// call runs f with a client for the admin endpoint, and a context that ends after callTimeout.
+func call(cmd *cobra.Command, f func(context.Context, *admin.Client) error) error {
+	return callWithin(cmd, callTimeout, f)
+}
+
+// callWithin is like call, with another timeout.
+func callWithin(cmd *cobra.Command, timeout time.Duration, f func(context.Context, *admin.Client) error) error {
+	options, err := credentials{
+		flagValue(cmd, "token-file"), flagValue(cmd, "ca-file"), flagValue(cmd, "cert-file"),
+		flagValue(cmd, "key-file"),
+	}.load()
 	if err != nil {
 		return usage(cmd, err)
 	}
-	parent := cmd.Context()
-	if parent == nil {
-		parent = context.Background()
+	client, err := admin.NewClientWith(flagValue(cmd, "admin"), options)
+	if err != nil {
+		return usage(cmd, err)
 	}
-	ctx, cancel := context.WithTimeout(parent, cmp.Or(a.timeout, callTimeout))
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
-	err = f(ctx, client)
-	var api *admin.APIError
-	if errors.As(err, &api) && api.Status == http.StatusUnauthorized {
+	filter := filterOf(cmd)
+	if err = filter.resolve(ctx, client); err == nil {
+		_ = cmd.Flags().Set("server", filter.server) // fails only if the command has no such flag
+		err = f(ctx, client)
+	}
+	var unknown *unknownNameError
+	switch {
+	case hasStatus(err, http.StatusUnauthorized):
 		return fmt.Errorf("%w (use --token-file, %s or --cert-file)", err, tokenVariable)
+	case hasStatus(err, http.StatusNotFound) && errors.As(checkNames(ctx, client, cmd), &unknown):
+		return fmt.Errorf("%w (%s)", err, unknown.hint)
 	}
 	return err
 }
 
-func (a *adminClient) client() (*admin.Client, error) {
-	options, err := a.login()
-	if err != nil {
-		return nil, err
-	}
-	return admin.NewClientWith(a.address, options)
+// fetch calls a method of the client that has no parameters, such as (*admin.Client).Status.
+func fetch[T any](cmd *cobra.Command, method func(*admin.Client, context.Context) (T, error)) (v T, err error) {
+	err = call(cmd, func(ctx context.Context, c *admin.Client) error {
+		v, err = method(c, ctx)
+		return err
+	})
+	return v, err
 }
 
-// login returns what the flags and the environment say about logging in.
-func (a *adminClient) login() (admin.ClientOptions, error) {
+// hasStatus reports whether err is a response of the admin API with one of the status codes.
+func hasStatus(err error, codes ...int) bool {
+	var api *admin.APIError
+	return errors.As(err, &api) && slices.Contains(codes, api.Status)
+}
+
+// optional returns nil instead of an error that means that the running weir lacks this part of the admin API.
+func optional(err error) error {
+	if hasStatus(err, http.StatusNotFound, http.StatusNotImplemented) {
+		return nil
+	}
+	return err
+}
+
+// credentials are the files with which a command authenticates itself and the admin endpoint. Each may be empty.
+type credentials struct{ tokenFile, caFile, certFile, keyFile string }
+
+// load reads the files. Without a token file, the token comes from the environment.
+func (c credentials) load() (admin.ClientOptions, error) {
 	o := admin.ClientOptions{Token: strings.TrimSpace(os.Getenv(tokenVariable))}
-	if a.tokenFile != "" {
-		text, err := textfile.Read(a.tokenFile, textfile.MaxSize)
+	if c.tokenFile != "" {
+		text, err := textfile.Read(c.tokenFile, textfile.MaxSize)
 		if err != nil {
 			return o, err
 		}
 		if o.Token = strings.TrimSpace(string(text)); o.Token == "" {
-			return o, fmt.Errorf("%s holds no token", a.tokenFile)
+			return o, fmt.Errorf("%s contains no token", c.tokenFile)
 		}
 	}
-	if a.caFile == "" && a.certFile == "" && a.keyFile == "" {
+	if c.caFile == "" && c.certFile == "" && c.keyFile == "" {
 		return o, nil
 	}
 	o.TLS = &tls.Config{MinVersion: tls.VersionTLS12}
-	if a.caFile != "" {
-		text, err := textfile.Read(a.caFile, textfile.MaxSize)
+	if c.caFile != "" {
+		text, err := textfile.Read(c.caFile, textfile.MaxSize)
 		if err != nil {
 			return o, err
 		}
 		o.TLS.RootCAs = x509.NewCertPool()
 		if !o.TLS.RootCAs.AppendCertsFromPEM(text) {
-			return o, fmt.Errorf("%s holds no certificate: it must be PEM", a.caFile)
+			return o, fmt.Errorf("%s contains no PEM certificate", c.caFile)
 		}
 	}
-	if (a.certFile == "") != (a.keyFile == "") {
-		return o, errors.New("--cert-file and --key-file need each other")
+	if (c.certFile == "") != (c.keyFile == "") {
+		return o, errors.New("--cert-file and --key-file must be used together")
 	}
-	if a.certFile != "" {
-		pair, err := loadKeyPair(a.certFile, a.keyFile)
-		if err != nil {
-			return o, err
-		}
-		o.TLS.Certificates = []tls.Certificate{pair}
+	if c.certFile == "" {
+		return o, nil
 	}
-	return o, nil
-}
-
-// loadKeyPair is tls.LoadX509KeyPair for any encoding that textfile reads.
-func loadKeyPair(certFile, keyFile string) (tls.Certificate, error) {
-	cert, certErr := textfile.Read(certFile, textfile.MaxSize)
-	key, keyErr := textfile.Read(keyFile, textfile.MaxSize)
-	if err := cmp.Or(certErr, keyErr); err != nil {
-		return tls.Certificate{}, err
-	}
-	return tls.X509KeyPair(cert, key)
-}
-
-// newView makes cmd print what fetch returns.
-func newView[T any](cmd *cobra.Command, fetch func(context.Context, *admin.Client) (T, error)) *cobra.Command {
-	var api adminClient
-	cmd.Args = noArgs
-	api.addTo(cmd, true)
-	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		return api.call(cmd, func(ctx context.Context, c *admin.Client) error {
-			v, err := fetch(ctx, c)
-			if err != nil {
-				return err
-			}
-			return admin.Render(cmd.OutOrStdout(), api.output, v, time.Now())
-		})
-	}
-	return cmd
-}
-
-// newServiceView is newView with flags that filter by service and protocol.
-func newServiceView[T any](cmd *cobra.Command, fetch func(_ context.Context, c *admin.Client, service, protocol string) (T, error)) *cobra.Command {
-	var service, protocol string
-	cmd = newView(cmd, func(ctx context.Context, c *admin.Client) (T, error) { return fetch(ctx, c, service, protocol) })
-	cmd.Flags().StringVar(&service, "service", "", "only this service")
-	cmd.Flags().StringVar(&protocol, "protocol", "", "only this protocol: tcp, udp or http")
-	addServiceCompletion(cmd)
-	return cmd
+	cert, certErr := textfile.Read(c.certFile, textfile.MaxSize)
+	key, keyErr := textfile.Read(c.keyFile, textfile.MaxSize)
+	pair, err := tls.X509KeyPair(cert, key)
+	o.TLS.Certificates = []tls.Certificate{pair}
+	return o, cmp.Or(certErr, keyErr, err)
 }

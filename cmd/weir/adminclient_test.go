@@ -30,11 +30,11 @@ func TestCredentialsInUTF16(t *testing.T) {
 	}
 	ca := weirtest.CA(t)
 	cert := ca.Client("ada")
-	a := adminClient{
+	a := credentials{
 		tokenFile: windowsFile(t, "secret\n"),
 		caFile:    convert(ca.File), certFile: convert(cert.CertFile), keyFile: convert(cert.KeyFile),
 	}
-	o, err := a.login()
+	o, err := a.load()
 	if err != nil {
 		t.Fatal(err)
 	}

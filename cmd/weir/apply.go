@@ -4,8 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
-	"time"
+	"strconv"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -13,26 +13,55 @@ import (
 	"github.com/weirlb/weir/config"
 )
 
+// rolloutTimeout limits the wait until all nodes have a configuration, not counting its trial.
+const rolloutTimeout = 4 * callTimeout
+
+const confirmRemovalUsage = "accept a configuration that removes most routers or servers"
+
+func newReload() *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "reload",
+		Short: "Reload the configuration files of a running weir",
+		Long: `Reload the configuration files and wait for the result. If they are invalid, the command prints the
+errors and exits with 1, and the active configuration stays unchanged.
+
+A configuration that removes most routers or servers, such as an empty file, needs --yes.`,
+		Args: noArgs,
+	}
+	addAdminFlags(cmd)
+	yes := cmd.Flags().Bool("yes", false, confirmRemovalUsage)
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		return call(cmd, func(ctx context.Context, c *admin.Client) error {
+			generation, err := c.ReloadBy(ctx, admin.ReloadOptions{Confirmed: *yes})
+			if err != nil {
+				return err
+			}
+			return printResult(cmd, map[string]uint64{"generation": generation},
+				"generation %d is active\n", generation)
+		})
+	}
+	return cmd
+}
+
 func newApply() *cobra.Command {
-	var api adminClient
-	var want admin.Apply
-	var trial time.Duration
 	cmd := &cobra.Command{
 		Use:   "apply FILE|DIR...",
-		Short: "Try a configuration on one node, then give it to all",
-		Long: `Show what a configuration changes, try it on a node that has clients, and then activate it on all nodes of the cluster.
-If more requests fail than before, the node rolls the configuration back, the reason is printed, and the exit code is 1.
-Ctrl-C during the trial rolls it back too.
+		Short: "Try a configuration on one node, then activate it on all nodes",
+		Long: `Show what a configuration changes, try it on a node that has clients, and then activate it on all
+nodes. If more requests fail than before, the node rolls back, and the command prints the reason and
+exits with 1. Ctrl-C during the trial also rolls back.
 
-The configuration files of the nodes stay as they are, and are ignored until they change.`,
-		Example: `  weir apply --dry-run new.yaml
-  weir apply new.yaml --trial 30s`,
+The nodes' configuration files are not edited. weir ignores them until they change.`,
+		Example: `  weir config apply --dry-run new.yaml
+  weir config apply new.yaml --trial 30s`,
 		Args: argCount(1, 1000),
 	}
-	api.addTo(cmd, false)
+	addAdminFlags(cmd)
+	var want admin.Apply
 	cmd.Flags().BoolVar(&want.DryRun, "dry-run", false, "only show what would change")
-	cmd.Flags().BoolVar(&want.Confirmed, "yes", false, "apply it even if it takes away most routers or servers")
-	cmd.Flags().DurationVar(&trial, "trial", admin.DefaultTrial, "how long one node tries it, at most 10m; 0 = not at all")
+	cmd.Flags().BoolVar(&want.Confirmed, "yes", false, confirmRemovalUsage)
+	trial := cmd.Flags().Duration("trial", admin.DefaultTrial,
+		"`time` to try it on one node, at most 10m; 0 skips the trial")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		cfg, err := config.Load(args...)
 		if err != nil {
@@ -41,67 +70,112 @@ The configuration files of the nodes stay as they are, and are ignored until the
 		for _, t := range cfg.Texts() {
 			want.Texts = append(want.Texts, admin.ConfigText{File: t.File, Data: t.Data})
 		}
-		seconds := trial.Seconds()
-		want.TrialSeconds, want.By = &seconds, operator()
-		api.timeout = trial + 4*callTimeout
-		return api.call(cmd, func(ctx context.Context, c *admin.Client) error {
+		want.TrialSeconds, want.By = new(trial.Seconds()), operator()
+		progress := cmd.OutOrStdout()
+		if wantsJSON(cmd) {
+			progress = cmd.ErrOrStderr()
+		}
+		return callWithin(cmd, *trial+rolloutTimeout, func(ctx context.Context, c *admin.Client) error {
 			preview := want
 			preview.DryRun, preview.Confirmed = true, true
-			changes, err := c.Apply(ctx, preview)
+			result, err := c.Apply(ctx, preview)
 			if err != nil {
 				return err
 			}
-			showChanges(cmd.OutOrStdout(), &changes.Changes)
-			preview.Confirmed = want.Confirmed // a removal that needs --yes is refused here, after its list and before the trial
-			if _, err := c.Apply(ctx, preview); err != nil || want.DryRun {
+			fmt.Fprint(progress, formatChanges(&result.Changes))
+			// A removal that needs --yes is refused here, after the list of changes and before the trial.
+			preview.Confirmed = want.Confirmed
+			if _, err := c.Apply(ctx, preview); err != nil {
 				return err
 			}
-			if trial > 0 {
-				fmt.Fprintf(cmd.OutOrStdout(), "trying it for %s\n", trial)
+			if want.DryRun {
+				return printResult(cmd, result, "")
 			}
-			done, err := c.Apply(ctx, want)
-			if err != nil {
+			if *trial > 0 {
+				fmt.Fprintf(progress, "trying it for %s\n", *trial)
+			}
+			if result, err = c.Apply(ctx, want); err != nil {
 				return err
 			}
-			return showApplied(cmd.OutOrStdout(), done)
+			return printApplied(cmd, result)
 		})
 	}
 	return cmd
 }
 
-func showChanges(out io.Writer, c *admin.ConfigChanges) {
-	if len(c.Added)+len(c.Changed)+len(c.Removed) == 0 {
-		fmt.Fprintln(out, "no changes")
-	}
-	for _, part := range []struct {
-		sign  string
-		names []string
-	}{{"+", c.Added}, {"~", c.Changed}, {"-", c.Removed}} {
-		for _, name := range part.names {
-			fmt.Fprintln(out, part.sign, name)
+func formatChanges(c *admin.ConfigChanges) string {
+	var b strings.Builder
+	for i, names := range [][]string{c.Added, c.Changed, c.Removed} {
+		for _, name := range names {
+			fmt.Fprintf(&b, "%c %s\n", "+~-"[i], name)
 		}
+	}
+	if b.Len() == 0 {
+		b.WriteString("no changes\n")
 	}
 	if len(c.Rerouted) > 0 {
-		fmt.Fprintln(out, "of the requests of the last 5 minutes, these would go elsewhere:")
+		b.WriteString("these requests from the last 5 minutes would be routed differently:\n")
 	}
 	for _, line := range c.Rerouted {
-		fmt.Fprintf(out, "  %q\n", line)
+		fmt.Fprintf(&b, "  %q\n", line)
 	}
+	return b.String()
 }
 
-// showApplied prints which nodes have a configuration. It returns an error if one has not taken it.
-func showApplied(out io.Writer, done *admin.Applied) error {
-	fmt.Fprintf(out, "configuration %s is in force, generation %d\n", done.Hash[:min(len(done.Hash), 12)], done.Generation)
-	if done.Warning != "" {
-		fmt.Fprintln(out, "warning:", done.Warning)
+// printApplied prints the nodes on which a configuration is active. It returns an error for the other nodes.
+func printApplied(cmd *cobra.Command, result *admin.Applied) error {
+	text := fmt.Sprintf("configuration %.12s is active, generation %d\n", result.Hash, result.Generation)
+	if result.Warning != "" {
+		text += "warning: " + result.Warning + "\n"
 	}
-	var missing []error
-	for _, n := range done.Nodes {
+	var errs []error
+	for _, n := range result.Nodes {
 		if n.Error != "" {
-			missing = append(missing, fmt.Errorf("failed on node %s: %s", n.Node, n.Error))
-			continue
+			errs = append(errs, fmt.Errorf("failed on node %s: %s", n.Node, n.Error))
+		} else {
+			text += "also active on node " + n.Node + "\n"
 		}
-		fmt.Fprintf(out, "node %s has it too\n", n.Node)
 	}
-	return errors.Join(missing...)
+	return errors.Join(append(errs, printResult(cmd, result, "%s", text))...)
+}
+
+func newConfigHistory() *cobra.Command {
+	return newView(&cobra.Command{
+		Use:   "history",
+		Short: "List the recent configurations of a running weir",
+		Long: `List the last 20 active configurations, newest first. CHANGE counts added, changed and removed
+objects. "weir config rollback NUMBER" restores a configuration.`,
+	}, func(ctx context.Context, c *admin.Client) ([]admin.ConfigRecord, error) { return c.History(ctx) })
+}
+
+func newRollback() *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "rollback [NUMBER]",
+		Short: "Restore an earlier configuration on all nodes",
+		Long: `Restore the previous configuration on all nodes, or the one with a number from
+"weir config history".
+
+The nodes' configuration files are not edited. weir ignores them until they change.`,
+		Example: `  weir config rollback
+  weir config rollback 3`,
+		Args: argCount(0, 1),
+	}
+	addAdminFlags(cmd)
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		want := admin.Rollback{By: operator()}
+		if len(args) == 1 {
+			var err error
+			if want.Number, err = strconv.Atoi(args[0]); err != nil || want.Number < 1 {
+				return usage(cmd, fmt.Errorf("%q is not the number of a configuration", args[0]))
+			}
+		}
+		return callWithin(cmd, rolloutTimeout, func(ctx context.Context, c *admin.Client) error {
+			result, err := c.Rollback(ctx, want)
+			if err != nil {
+				return err
+			}
+			return printApplied(cmd, result)
+		})
+	}
+	return cmd
 }

@@ -23,13 +23,14 @@ func TestCompletionAsksTheRunningWeir(t *testing.T) {
 		args []string
 		want []string
 	}{
-		{"service", []string{"drain", ""}, []string{"app\tbackends: 2"}},
+		{"service", []string{"drain", ""}, []string{"app\t2 servers"}},
 		{"backend", []string{"drain", "app", ""}, []string{"127.0.0.1:1\tunknown", "127.0.0.1:2\tunknown"}},
 		{"nothing after the backend", []string{"drain", "app", "127.0.0.1:1", ""}, nil},
 		{"backend of another protocol", []string{"undrain", "--protocol", "udp", "app", ""}, nil},
 		{"weight", []string{"weight", "app", ""}, []string{"127.0.0.1:1\tunknown", "127.0.0.1:2\tunknown"}},
-		{"flag", []string{"backends", "--service", ""}, []string{"app\tbackends: 2"}},
-		{"protocols", []string{"backends", "--protocol", ""}, []string{"tcp", "udp", "http"}},
+		{"nothing after the service of a hold", []string{"hold", "app", ""}, nil},
+		{"flag", []string{"servers", "--service", ""}, []string{"app\t2 servers"}},
+		{"protocols", []string{"servers", "--protocol", ""}, []string{"tcp", "udp", "http"}},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {

@@ -1,61 +1,159 @@
 package main
 
 import (
+	"errors"
+	"fmt"
+
 	"github.com/spf13/cobra"
 
 	"github.com/weirlb/weir/config"
+	"github.com/weirlb/weir/server"
 )
 
-func newConfig() *cobra.Command {
-	cmd := &cobra.Command{
-		Use:   "config",
-		Short: "Print the JSON Schema, the effective configuration or its history",
-		Args:  noArgs,
-		RunE:  func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
+// settingFlagsHelp ends the help of commands that have the hidden flags of addSettingFlags.
+const settingFlagsHelp = `The flags of "weir run", such as --log.level, also work here.`
 
-		SuggestionsMinimumDistance: 2,
+func newCheck() *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "check [FILE|DIR...]",
+		Short: "Validate a configuration",
+		Long: `Validate a configuration and the certificates and other files that it names, and print all errors
+and warnings. The command does not listen on the entrypoints or connect to servers or providers, so
+it is safe to use while weir runs. For the same reason, it does not detect a port that is in use or
+a server that is down.
+
+` + configPathsHelp + "\n" + settingFlagsHelp + `
+
+Exit codes: 0 valid, even with warnings; 1 invalid; 2 usage error.`,
+		Example: `  weir check weir.yaml
+  weir check /etc/weir -o json
+  weir check weir.yaml --host`,
 	}
-	cmd.AddCommand(newConfigSchema(), newConfigDump(), newConfigHistory())
+	addConfigFlag(cmd)
+	addSettingFlags(cmd)
+	addOutputFlag(cmd)
+	host := cmd.Flags().Bool("host", false, "also check this host's limits: open files, ports, buffers and conntrack")
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		l, err := configLoader(cmd, args)
+		if err != nil {
+			return err
+		}
+		return check(cmd, l, *host)
+	}
 	return cmd
 }
 
-func newConfigSchema() *cobra.Command {
-	return &cobra.Command{
-		Use:   "schema",
-		Short: "Print the JSON Schema of the configuration file",
-		Long:  "Print the JSON Schema of the configuration file, for completion and validation in editors.",
+// checkResult is the JSON output of "weir check".
+type checkResult struct {
+	OK       bool            `json:"ok"`
+	Problems config.Problems `json:"problems"`
+	Warnings config.Problems `json:"warnings"`
 
+	Host       []server.HostFinding      `json:"host,omitempty"`       // only with --host
+	Forwarding []config.ForwardingChoice `json:"forwarding,omitempty"` // for entrypoints with forwarding: auto
+}
+
+// check validates a configuration and prints the result.
+func check(cmd *cobra.Command, l config.Loader, host bool) error {
+	l.Strict = true
+	cfg, err := l.Load()
+	if err == nil {
+		err = server.Check(cfg)
+	}
+	r := checkResult{OK: err == nil, Problems: config.Problems{}, Warnings: config.Problems{}}
+	if err != nil && !errors.As(err, &r.Problems) {
+		return err
+	}
+	if cfg != nil {
+		r.Warnings, r.Forwarding = append(r.Warnings, cfg.Warnings()...), cfg.ForwardingChoices()
+	}
+	if host && r.OK {
+		r.Host = server.CheckHost(cfg)
+	}
+	if !wantsJSON(cmd) {
+		printCheck(cmd, r, cfg)
+	} else if err := printJSON(cmd, r); err != nil {
+		return err
+	}
+	if !r.OK {
+		return reportedError{}
+	}
+	return nil
+}
+
+func printCheck(cmd *cobra.Command, r checkResult, cfg *config.Config) {
+	out, errs := cmd.OutOrStdout(), cmd.ErrOrStderr()
+	for _, p := range r.Problems {
+		fmt.Fprintln(errs, p)
+	}
+	for _, p := range r.Warnings {
+		fmt.Fprintln(errs, "warning:", p)
+	}
+	for _, f := range r.Host {
+		fmt.Fprintf(errs, "host: %s (%s)\n", f.Text, f.Mend)
+	}
+	for _, c := range r.Forwarding {
+		if c.Kernel {
+			fmt.Fprintf(out, "entryPoints.%s: the kernel forwards\n", c.EntryPoint)
+		} else {
+			fmt.Fprintf(out, "entryPoints.%s: weir relays, because of %s\n", c.EntryPoint, c.Why)
+		}
+	}
+	if !r.OK {
+		return
+	}
+	routers, services := len(cfg.TCP.Routers), len(cfg.TCP.Services)
+	if cfg.UDP != nil {
+		routers, services = routers+len(cfg.UDP.Routers), services+len(cfg.UDP.Services)
+	}
+	if cfg.HTTP != nil {
+		routers, services = routers+len(cfg.HTTP.Routers), services+len(cfg.HTTP.Services)
+	}
+	fmt.Fprintf(out, "ok: %s, %s, %s\n",
+		count(len(cfg.EntryPoints), "entrypoint"), count(routers, "router"), count(services, "service"))
+}
+
+func newConfig() *cobra.Command {
+	return newParent(&cobra.Command{Use: "config", Short: "Print, apply or roll back a configuration"},
+		newConfigDump(), newConfigSchema(), newApply(), newConfigHistory(), newRollback())
+}
+
+func newConfigSchema() *cobra.Command {
+	cmd := &cobra.Command{
+		Use:     "schema",
+		Short:   "Print the JSON Schema of the configuration",
+		Long:    "Print the JSON Schema of the configuration, for completion and validation in editors.",
 		Example: "  weir config schema > weir.schema.json",
 		Args:    noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			text, err := config.Schema()
-			if err != nil {
-				return err
+			if err == nil {
+				_, err = cmd.OutOrStdout().Write(text)
 			}
-			_, err = cmd.OutOrStdout().Write(text)
 			return err
 		},
 	}
+	addOutputFlag(cmd) // both formats are JSON
+	return cmd
 }
 
 func newConfigDump() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "dump [FILE|DIR...]",
 		Short: "Print the effective configuration",
-		Long: `Print the effective configuration: files, defaults, environment variables and flags merged.
-Secrets are printed as (hidden), which weir does not load. Use --secrets for output that it loads.`,
-		Example: `  weir config dump -c weir.yaml
-  weir config dump -c weir.yaml --secrets`,
+		Long: `Print the configuration that results from the files, defaults, environment variables and flags.
+Secrets are replaced by (hidden). For output that weir can load, use --secrets.
+
+` + configPathsHelp + "\n" + settingFlagsHelp,
+		Example: `  weir config dump weir.yaml
+  weir config dump weir.yaml --secrets -o json`,
 	}
 	addConfigFlag(cmd)
 	addSettingFlags(cmd)
+	addOutputFlag(cmd)
 	secrets := cmd.Flags().Bool("secrets", false, "print secrets")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		l, err := configLoader(cmd, args)
-		if err != nil {
-			return err
-		}
-		cfg, err := l.Load()
+		cfg, err := loadConfig(cmd, args)
 		if err != nil {
 			return err
 		}
@@ -67,8 +165,15 @@ Secrets are printed as (hidden), which weir does not load. Use --secrets for out
 		if err != nil {
 			return err
 		}
-		_, err = cmd.OutOrStdout().Write(text)
-		return err
+		return printYAML(cmd, text)
 	}
 	return cmd
+}
+
+func loadConfig(cmd *cobra.Command, args []string) (*config.Config, error) {
+	l, err := configLoader(cmd, args)
+	if err != nil {
+		return nil, err
+	}
+	return l.Load()
 }

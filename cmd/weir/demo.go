@@ -4,7 +4,11 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"os"
+	"os/exec"
 	"os/signal"
+	"regexp"
+	"slices"
 	"strings"
 	"syscall"
 
@@ -14,90 +18,91 @@ import (
 )
 
 func newDemo() *cobra.Command {
-	nodes, scene, scenes := 1, "", demo.Scenes()
+	scenes := demo.Scenes()
+	var names []string
+	summaries := ""
+	for _, s := range scenes {
+		names, summaries = append(names, s.Name), summaries+fmt.Sprintf("\n  %-8s %s", s.Name, s.Summary)
+	}
 	cmd := &cobra.Command{
 		Use:   "demo",
-		Short: "Run a demo on loopback, with commands to try",
-		Long: `Run weir with small backends on free loopback ports, and print commands to try. With --nodes it is a cluster.
-It installs nothing and leaves no files. Ctrl-C ends it.
+		Short: "Run a demo with sample servers, traffic and a failure",
+		Long: `Run weir and sample servers on free loopback ports. The demo sends traffic, stops one server, and
+prints the dashboard's URL and commands to try. It installs nothing and leaves no files. Ctrl-C ends
+it.
 
-With --scene, show one feature under load instead, in about a minute:` + describeScenes(scenes),
+--scene shows one feature under load instead, in about a minute:` + summaries,
 		Example: `  weir demo
   weir demo --nodes 3`,
 		Args: noArgs,
 	}
-	cmd.Flags().StringVar(&scene, "scene", "", "show one feature under load")
-	complete := cobra.FixedCompletions(sceneCompletions(scenes), cobra.ShellCompDirectiveNoFileComp)
-	_ = cmd.RegisterFlagCompletionFunc("scene", complete) // fails only for unknown flags
-	cmd.Flags().IntVar(&nodes, "nodes", 1,
-		fmt.Sprintf("number of nodes, 1 to %d; several form a cluster", demo.MaxNodes))
+	scene := cmd.Flags().String("scene", "", "`name` of a scene to show")
+	completeFlag(cmd, "scene", names...)
+	nodes := cmd.Flags().Int("nodes", 1,
+		fmt.Sprintf("`number` of nodes, 1 to %d; several form a cluster", demo.MaxNodes))
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		if nodes < 1 || nodes > demo.MaxNodes {
-			return usage(cmd, fmt.Errorf("--nodes %d: use 1 to %d", nodes, demo.MaxNodes))
+		if *nodes < 1 || *nodes > demo.MaxNodes {
+			return usage(cmd, fmt.Errorf("--nodes %d: use 1 to %d", *nodes, demo.MaxNodes))
 		}
-		ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
+		ctx, stop := untilSignal()
 		defer stop()
-		o := demo.Options{Out: cmd.OutOrStdout(), Log: cmd.ErrOrStderr(), Build: build()}
-		if scene != "" {
-			s, err := findScene(scenes, scene)
-			if err != nil {
-				return usage(cmd, err)
-			}
-			o.Log = io.Discard
-			if err := s.Run(ctx, o); err != nil {
-				return fmt.Errorf("demo %s: %w", s.Name, err)
-			}
-			return nil
+		o := demo.Options{Out: cmd.OutOrStdout(), Log: cmd.ErrOrStderr(), Build: build(), Program: shellCommand()}
+		if *scene == "" {
+			return demo.Run(ctx, *nodes, o)
 		}
-		return demo.Run(ctx, nodes, o)
+		i := slices.Index(names, *scene)
+		if i < 0 {
+			return usage(cmd, fmt.Errorf("unknown scene %q: use one of %s", *scene, strings.Join(names, ", ")))
+		}
+		o.Log = io.Discard
+		if err := scenes[i].Run(ctx, o); err != nil {
+			return fmt.Errorf("demo %s: %w", *scene, err)
+		}
+		return nil
+	}
+	cmd.AddCommand(newDemoServer(false))
+	return cmd
+}
+
+// newDemoServer returns the command that runs a sample server. echo is the default of --echo.
+func newDemoServer(echo bool) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "server NAME [ADDRESS]",
+		Short: "Run a sample server",
+		Long: `Run an HTTP server that responds to every request with its name, and print its address. Without a
+host in ADDRESS, it listens on 127.0.0.1. Without ADDRESS, it selects a free port.`,
+		Example: "  weir demo server blue :3000",
+		Args:    argCount(1, 2),
+	}
+	cmd.Flags().BoolVar(&echo, "echo", echo, "echo lines over TCP instead of serving HTTP")
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		ctx, stop := untilSignal()
+		defer stop()
+		address := strings.Join(args[1:], "")
+		if strings.HasPrefix(address, ":") {
+			address = "127.0.0.1" + address
+		}
+		return demo.RunServer(ctx, args[0], address, echo, cmd.OutOrStdout())
 	}
 	return cmd
 }
 
-// findScene returns the scene with a name.
-func findScene(scenes []demo.Scene, name string) (demo.Scene, error) {
-	var names []string
-	for _, s := range scenes {
-		if s.Name == name {
-			return s, nil
-		}
-		names = append(names, s.Name)
-	}
-	return demo.Scene{}, fmt.Errorf("--scene %s: no such scene, there are: %s", name, strings.Join(names, ", "))
+// untilSignal returns a context that ends with SIGINT or SIGTERM.
+func untilSignal() (context.Context, context.CancelFunc) {
+	return signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
 }
 
-// describeScenes returns a line for each scene, for the help.
-func describeScenes(scenes []demo.Scene) string {
-	var b strings.Builder
-	for _, s := range scenes {
-		fmt.Fprintf(&b, "\n  %-8s %s", s.Name, s.Summary)
+// shellCommand returns the word that runs this program in a shell: weir if PATH leads to it, otherwise its path.
+func shellCommand() string {
+	program, err := os.Executable()
+	onPath, _ := exec.LookPath("weir")
+	own, _ := os.Stat(program)
+	found, _ := os.Stat(onPath)
+	switch {
+	case err != nil || os.SameFile(own, found):
+		return "weir"
+	case regexp.MustCompile(`^[\w/.-]+$`).MatchString(program):
+		return program
 	}
-	return b.String()
-}
-
-func sceneCompletions(scenes []demo.Scene) []cobra.Completion {
-	var names []cobra.Completion
-	for _, s := range scenes {
-		names = append(names, cobra.CompletionWithDesc(s.Name, s.Summary))
-	}
-	return names
-}
-
-// newDemoBackend returns the command that runs a backend of the demo as its own process, so that the user can kill it.
-func newDemoBackend() *cobra.Command {
-	return &cobra.Command{
-		Use:    "demo-backend NAME [ADDRESS]",
-		Short:  "Run an echo backend of the demo",
-		Hidden: true,
-		Args:   argCount(1, 2),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
-			defer stop()
-			addr := ""
-			if len(args) == 2 {
-				addr = args[1]
-			}
-			return demo.RunBackend(ctx, args[0], addr, cmd.OutOrStdout())
-		},
-	}
+	return "'" + strings.ReplaceAll(program, "'", `'\''`) + "'"
 }

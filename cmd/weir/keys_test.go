@@ -44,7 +44,7 @@ func TestKeys(t *testing.T) {
 		{"use", "keys use c9f0", exitOK, "using c9f0 (acked 1/2, not yet by lb-2)\n", "", []admin.KeyChange{{Do: "use", Fingerprint: "c9f0"}}},
 		{"remove", "keys remove c9f0", exitOK, "removed c9f0 (acked 1/2, not yet by lb-2)\n", "", []admin.KeyChange{{Do: "remove", Fingerprint: "c9f0"}}},
 		{"remove what is used", "keys remove 8f14", exitFailure, "", "not possible: key 8f14 encrypts", []admin.KeyChange{{Do: "remove", Fingerprint: "8f14"}}},
-		{"install several", "keys install " + two, exitFailure, "", "holds more than one key", nil},
+		{"install several", "keys install " + two, exitFailure, "", "contains more than one key", nil},
 		{"install what is none", "keys install " + bad, exitFailure, "", bad + ":1:5: not base64 (make a key with: openssl rand -base64 32)", nil},
 	}
 	for _, tt := range tests {

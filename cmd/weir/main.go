@@ -1,3 +1,5 @@
+// Command weir runs the load balancer, validates configurations, and inspects and controls a running weir through its
+// admin API.
 package main
 
 import (
@@ -29,7 +31,7 @@ func main() {
 func execute(args []string, stdout, stderr io.Writer) int {
 	args, ignored := withoutTraefikFlags(args)
 	for _, flag := range ignored {
-		fmt.Fprintf(stderr, "weir: %s has no effect beside --configFile, as in Traefik\n", flag)
+		fmt.Fprintf(stderr, "weir: %s is ignored because --configFile is set, as in Traefik\n", flag)
 	}
 	root := newRoot()
 	root.SetArgs(args)
@@ -39,28 +41,11 @@ func execute(args []string, stdout, stderr io.Writer) int {
 	if err == nil {
 		return exitOK
 	}
-	if text := err.Error(); text != "" {
-		for line := range strings.Lines(text) {
-			fmt.Fprintf(stderr, "weir: %s\n", strings.TrimSuffix(line, "\n"))
-		}
+	for line := range strings.Lines(err.Error()) {
+		fmt.Fprintf(stderr, "weir: %s\n", strings.TrimSuffix(line, "\n"))
 	}
-	return exitCode(err)
-}
-
-// usageError is an error of the command line. It ends weir with exitUsage.
-type usageError struct{ error }
-
-func (e usageError) Unwrap() error { return e.error }
-
-// reportedError ends a command that has already printed what is wrong.
-type reportedError struct{}
-
-func (reportedError) Error() string { return "" }
-
-func exitCode(err error) int {
-	var usage usageError
 	switch {
-	case errors.As(err, &usage):
+	case errors.As(err, new(usageError)):
 		return exitUsage
 	case errors.Is(err, admin.ErrUnreachable):
 		return exitUnreachable
@@ -68,61 +53,114 @@ func exitCode(err error) int {
 	return exitFailure
 }
 
+// usageError is an error in the command line.
+type usageError struct{ error }
+
+func (e usageError) Unwrap() error { return e.error }
+
+// reportedError is returned by a command that has already printed why it failed.
+type reportedError struct{}
+
+func (reportedError) Error() string { return "" }
+
 func newRoot() *cobra.Command {
 	root := &cobra.Command{
 		Use:   "weir",
-		Short: "A load balancer for TCP, UDP and HTTP",
-		Long: `weir is a load balancer for TCP, UDP and HTTP.
+		Short: "A load balancer and reverse proxy for HTTP, TCP and UDP",
+		Long: `weir is a load balancer and reverse proxy for HTTP, TCP and UDP.
 
-Exit codes: 0 success, 1 failure, 2 wrong command line, 3 no admin endpoint at the address.`,
-		Example: `  weir demo
-  weir check -c weir.yaml
-  weir run -c weir.yaml
+With -o json, commands print JSON. In a terminal, tables omit columns that do not fit, and use color
+unless NO_COLOR is set. In a pipe, tables have all columns, and call servers backends, like the JSON
+and the metrics.
+
+Exit codes: 0 success, 1 failure, 2 usage error, 3 the admin endpoint is unreachable.`,
+		Example: `  weir proxy --from app.localhost --to :3000
+  weir check weir.yaml
+  weir run weir.yaml
   weir status`,
 		SilenceUsage:  true,
 		SilenceErrors: true,
 		Args:          noArgs,
 		Version:       versionLine(),
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			return cmd.Help()
-		},
+		RunE:          showHelp,
 	}
 	root.SetGlobalNormalizationFunc(normalizeFlag)
 	root.SetVersionTemplate("{{.Version}}")
-	root.SuggestionsMinimumDistance = 2
 	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error { return usage(cmd, explainTraefikFlag(err)) })
-	addGroup(root, "run", "Run and validate:", newProxy(), newTrust(), newRun(), newCheck(), newRoutes(), newConfig(), newImport(), newMigrate(), newDemo())
-	addGroup(root, "show", "Show a running weir:",
-		newStatus(), newHealth(), newTop(), newConns(), newEvents(), newErrors(), newEntrypoints(), newRouters(), newServices(), newBackends(), newSources(), newCertificates(), newMembers(), newOrders())
-	addGroup(root, "change", "Change a running weir:", newReload(), newApply(), newRollback(), newUpgrade(), newDrain(), newUndrain(),
-		newHold(), newRelease(), newWeight(), newPrimary(), newMove(), newLogLevel(), newKeys())
-	root.AddCommand(newVersion(), newMan(), newDemoBackend())
+	addGroup(root, "Run weir:", newProxy(), newRun(), newTrust(), newDemo())
+	addGroup(root, "Manage the configuration:", newCheck(), newReload(), newConfig(), newMigrate())
+	addGroup(root, "Inspect a running weir:",
+		newStatus(), newHealth(), newTop(), newErrors(), newEvents(), newConnections(), newEntrypoints(), newRouters(),
+		newMiddlewares(), newServices(), newServers(), newDiscovery(), newCertificates(), newOverrides())
+	addGroup(root, "Control a running weir:",
+		newDrain(), newUndrain(), newHold(), newRelease(), newWeight(), newPrimary(), newCluster(), newUpgrade(),
+		newLogLevel())
+	root.AddCommand(newVersion(), newMan())
+	root.AddCommand(
+		alias("apply", newApply()), alias("rollback", newRollback()), alias("import", newMigrateTraefik()),
+		alias("backends", newServers()), alias("orders", newOverrides()), alias("demo-backend", newDemoServer(true)),
+		alias("members", newNodes()), alias("move", newMove()), alias("keys", newKeys()),
+		alias("conns", newConns()), alias("sources", newSources()),
+		alias("routes", newParent(&cobra.Command{Short: "Test HTTP routing"}, newRoutersTest())))
 	return root
 }
 
+// alias turns a command into a hidden one with an earlier name, which scripts may still use.
+func alias(name string, cmd *cobra.Command) *cobra.Command {
+	_, args, _ := strings.Cut(cmd.Use, " ")
+	cmd.Use, cmd.Hidden = strings.TrimSpace(name+" "+args), true
+	return cmd
+}
+
+func isAlias(cmd *cobra.Command) bool { return cmd.Hidden }
+
 // normalizeFlag maps other names of flags to the current ones.
 func normalizeFlag(_ *pflag.FlagSet, name string) pflag.NormalizedName {
-	if strings.EqualFold(name, "configFile") { // Traefik's name
-		name = "config"
+	switch {
+	case strings.EqualFold(name, "configFile"): // Traefik's name
+		return "config"
+	case name == "backend":
+		return "server"
 	}
 	return pflag.NormalizedName(name)
 }
 
-// addGroup adds commands that the help of root lists under a title.
-func addGroup(root *cobra.Command, id, title string, commands ...*cobra.Command) {
-	root.AddGroup(&cobra.Group{ID: id, Title: title})
+// addGroup adds commands that the help lists under a title.
+func addGroup(root *cobra.Command, title string, commands ...*cobra.Command) {
+	root.AddGroup(&cobra.Group{ID: title, Title: title})
 	for _, c := range commands {
-		c.GroupID = id
+		c.GroupID = title
 		root.AddCommand(c)
 	}
 }
 
-// usage marks err as an error of the command line and adds where to find help.
+// newParent makes cmd a command that only groups subcommands.
+func newParent(cmd *cobra.Command, subcommands ...*cobra.Command) *cobra.Command {
+	cmd.Args, cmd.RunE = noArgs, showHelp
+	cmd.AddCommand(subcommands...)
+	return cmd
+}
+
+func showHelp(cmd *cobra.Command, _ []string) error { return cmd.Help() }
+
+// usage marks err as an error in the command line, and adds where to find help.
 func usage(cmd *cobra.Command, err error) error {
 	return usageError{fmt.Errorf("%w (see %s --help)", err, cmd.CommandPath())}
 }
 
-// noArgs refuses arguments. On a command with subcommands, the argument is reported as an unknown one.
+// commandHints say what to do instead of commands that other programs have.
+var commandHints = map[string]string{
+	"start":    `use "weir run FILE" or "weir proxy"`,
+	"serve":    `use "weir run FILE" or "weir proxy"`,
+	"stop":     `press Ctrl-C, send SIGTERM, or run "systemctl stop weir"`,
+	"restart":  `use "weir reload" for the configuration, or "weir upgrade" for the process`,
+	"validate": `use "weir check FILE"`,
+	"test":     `use "weir check FILE" or "weir routers test URL"`,
+	"init":     `"weir proxy --from ADDRESS --to ADDRESS --print" writes a configuration`,
+	"untrust":  `use "weir trust --uninstall"`,
+}
+
+// noArgs refuses arguments. If the command has subcommands, it reports the argument as an unknown subcommand.
 func noArgs(cmd *cobra.Command, args []string) error {
 	if len(args) == 0 {
 		return nil
@@ -130,20 +168,38 @@ func noArgs(cmd *cobra.Command, args []string) error {
 	if !cmd.HasSubCommands() {
 		return usage(cmd, fmt.Errorf("%s takes no arguments, got %q", cmd.CommandPath(), args[0]))
 	}
-	hint := ""
-	if near := cmd.SuggestionsFor(args[0]); len(near) > 0 {
-		hint = ", did you mean " + strings.Join(near, " or ") + "?"
+	unknown := fmt.Errorf("unknown command %q for %s", args[0], cmd.CommandPath())
+	if hint := commandHints[args[0]]; hint != "" && !cmd.HasParent() {
+		return usage(cmd, fmt.Errorf("%w: %s", unknown, hint))
 	}
-	return usage(cmd, fmt.Errorf("no command %q for %s%s", args[0], cmd.CommandPath(), hint))
+	cmd.SuggestionsMinimumDistance = 2
+	similar := cmd.SuggestionsFor(args[0])
+	for _, parent := range cmd.Commands() {
+		if sub, _, _ := parent.Find(args[:1]); sub != parent && !parent.Hidden {
+			similar = append(similar, parent.Name()+" "+sub.Name())
+		}
+	}
+	if len(similar) > 0 {
+		unknown = fmt.Errorf("%w%s", unknown, ", did you mean "+strings.Join(similar, " or ")+"?")
+	}
+	return usage(cmd, unknown)
 }
 
-// argCount requires from fewest to most arguments. The error shows those of cmd.Use.
+// argCount requires from fewest to most arguments. The error shows their names from cmd.Use.
 func argCount(fewest, most int) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		if len(args) >= fewest && len(args) <= most {
 			return nil
 		}
 		_, names, _ := strings.Cut(cmd.Use, " ")
-		return usage(cmd, fmt.Errorf("%s needs %s, got %d arguments", cmd.CommandPath(), names, len(args)))
+		return usage(cmd, fmt.Errorf("%s needs %s, got %s", cmd.CommandPath(), names, count(len(args), "argument")))
 	}
+}
+
+// flagValue returns the value of a flag, or "" if the command has no such flag.
+func flagValue(cmd *cobra.Command, name string) string {
+	if f := cmd.Flag(name); f != nil {
+		return f.Value.String()
+	}
+	return ""
 }

@@ -94,10 +94,17 @@ func TestCommandLinesAndExitCodes(t *testing.T) {
 	}{
 		{"help", []string{"--help"}, exitOK, "Usage:", ""},
 		{"limits of the machine", []string{"check", "--host", "-c", ok}, exitOK, "ok: 1 entrypoint,", ""},
-		{"unknown command", []string{"stats"}, exitUsage, "", `no command "stats" for weir, did you mean status?`},
-		{"unknown command without suggestion", []string{"frobnicate"}, exitUsage, "", `no command "frobnicate"`},
+		{"unknown command", []string{"stats"}, exitUsage, "", `unknown command "stats" for weir, did you mean status?`},
+		{"unknown command without suggestion", []string{"frobnicate"}, exitUsage, "", `unknown command "frobnicate"`},
+		{"stop", []string{"stop"}, exitUsage, "", "systemctl stop weir"},
+		{"start", []string{"start"}, exitUsage, "", "weir run FILE"},
+		{"serve", []string{"serve"}, exitUsage, "", "weir run FILE"},
+		{"validate", []string{"validate"}, exitUsage, "", "weir check FILE"},
+		{"subcommand without its parent", []string{"nodes"}, exitUsage, "", "did you mean cluster nodes?"},
+		{"dump as JSON", []string{"config", "dump", ok, "-o", "json"}, exitOK, `"address": "127.0.0.1:1"`, ""},
+		{"--json switched off", []string{"version", "--json=false"}, exitOK, "weir ", ""},
 		{"unknown flag", []string{"run", "--frob"}, exitUsage, "", "unknown flag: --frob (see weir run --help)"},
-		{"a flag of Traefik", []string{"run", "--entryPoints.web.address=:80"}, exitUsage, "", "unknown flag: --entryPoints.web.address: weir import writes Traefik's flags to a file"},
+		{"a flag of Traefik", []string{"run", "--entryPoints.web.address=:80"}, exitUsage, "", "unknown flag: --entryPoints.web.address: weir migrate traefik converts Traefik's flags to a file"},
 		{"Traefik's name for -c", []string{"check", "--configFile=" + ok}, exitOK, "ok: 1 entrypoint,", ""},
 		{"unexpected argument", []string{"status", "x"}, exitUsage, "", `takes no arguments, got "x"`},
 		{"check of an argument", []string{"check", ok}, exitOK, "ok: 1 entrypoint,", ""},
@@ -108,7 +115,7 @@ func TestCommandLinesAndExitCodes(t *testing.T) {
 		{"proxy as JSON", []string{"proxy", "--from", ":8080", "--to", ":3000", "--print", "-o", "json"}, exitOK, `"url": "http://127.0.0.1:3000"`, ""},
 		{"missing argument", []string{"log-level"}, exitUsage, "", "weir log-level needs debug|info|warn|error, got 0 arguments"},
 		{"wrong level", []string{"log-level", "loud"}, exitUsage, "", `level "loud" is not one of debug, info, warn, error`},
-		{"wrong output", []string{"status", "-o", "xml"}, exitUsage, "", `output format "xml" is not one of table, json`},
+		{"wrong output", []string{"status", "-o", "xml"}, exitUsage, "", "use text or json"},
 		{"wrong admin address", []string{"status", "--admin", "ftp://x"}, exitUsage, "", "ftp://x"},
 		{"status without a server", []string{"status", "--admin", unreachable}, exitUnreachable, "", "--admin"},
 		{"sources without a server", []string{"sources", "--admin", unreachable}, exitUnreachable, "", "--admin"},
@@ -116,10 +123,10 @@ func TestCommandLinesAndExitCodes(t *testing.T) {
 		{"help of a command", []string{"sources", "--help"}, exitOK, "--service", ""},
 		{"members without a server", []string{"members", "--admin", unreachable}, exitUnreachable, "", "--admin"},
 		{"drain without a server", []string{"drain", "orders", "--admin", unreachable}, exitUnreachable, "", "--admin"},
-		{"drain without arguments", []string{"drain"}, exitUsage, "", "weir drain needs SERVICE [BACKEND], got 0 arguments (see weir drain --help)"},
+		{"drain without arguments", []string{"drain"}, exitUsage, "", "weir drain needs SERVICE [SERVER], got 0 arguments (see weir drain --help)"},
 		{"undrain with too many arguments", []string{"undrain", "a", "b", "c"}, exitUsage, "", "got 3 arguments"},
-		{"weight without a weight", []string{"weight", "orders"}, exitUsage, "", "weir weight needs SERVICE [BACKEND] WEIGHT|default, got 1 arguments"},
-		{"invalid weight", []string{"weight", "orders", "10.0.0.1:1", "--admin", unreachable}, exitUsage, "", `weight "10.0.0.1:1" is neither a number >= 0, nor a percentage, nor "default"`},
+		{"weight without a weight", []string{"weight", "orders"}, exitUsage, "", "weir weight needs SERVICE [SERVER] WEIGHT|default, got 1 argument "},
+		{"invalid weight", []string{"weight", "orders", "10.0.0.1:1", "--admin", unreachable}, exitUsage, "", `weight "10.0.0.1:1" must be a number from 0, a percentage, or "default"`},
 		{"negative weight", []string{"weight", "--admin", unreachable, "--", "orders", "-1"}, exitUsage, "", `weight "-1"`},
 		{"unknown subcommand of keys", []string{"keys", "instal", "--admin", unreachable}, exitUsage, "", "did you mean install?"},
 		{"keys install without a file", []string{"keys", "install", "--admin", unreachable}, exitUsage, "", "weir keys install needs FILE|-, got 0 arguments"},
@@ -209,21 +216,41 @@ func TestSchemaIsJSON(t *testing.T) {
 
 // TestCommands pins the command names, which are part of weir's interface.
 func TestCommands(t *testing.T) {
-	var got []string
+	names := map[bool][]string{}
 	for _, c := range newRoot().Commands() {
-		got = append(got, c.Name())
+		names[c.Hidden] = append(names[c.Hidden], c.Name())
 		if c.Short == "" || !c.Runnable() {
 			t.Errorf("%s has no short help or cannot be run", c.Name())
 		}
 	}
-	slices.Sort(got)
-	want := []string{
-		"apply", "backends", "certificates", "check", "config", "conns", "demo", "demo-backend", "drain", "entrypoints", "errors", "events", "health", "hold", "import", "keys", "log-level", "man", "members", "migrate", "move", "orders",
-		"primary", "proxy",
-		"release", "reload", "rollback", "routers", "routes", "run", "services", "sources", "status", "top", "trust", "undrain", "upgrade", "version", "weight",
+	want := map[bool][]string{
+		false: {
+			"certificates", "check", "cluster", "config", "connections", "demo", "discovery", "drain", "entrypoints", "errors", "events",
+			"health", "hold", "log-level", "middlewares", "migrate", "overrides", "primary", "proxy", "release", "reload", "routers", "run",
+			"servers", "services", "status", "top", "trust", "undrain", "upgrade", "version", "weight",
+		},
+		true: {"apply", "backends", "conns", "demo-backend", "import", "keys", "man", "members", "move", "orders", "rollback", "routes", "sources"},
 	}
-	if diff := cmp.Diff(want, got); diff != "" {
+	if diff := cmp.Diff(want, names); diff != "" {
 		t.Errorf("-want +got:\n%s", diff)
+	}
+}
+
+// TestEveryCommandHasJSON exempts only the commands that print help, a guide or a man page.
+func TestEveryCommandHasJSON(t *testing.T) {
+	exempt := []string{"weir", "config", "cluster", "migrate", "routes", "demo", "server", "demo-backend", "man"}
+	for commands := []*cobra.Command{newRoot()}; len(commands) > 0; commands = append(commands[1:], commands[0].Commands()...) {
+		if c := commands[0]; !slices.Contains(exempt, c.Name()) && (c.Flag("output") == nil || c.Flag("json") == nil) {
+			t.Errorf("%s lacks -o or --json", c.CommandPath())
+		}
+	}
+}
+
+func TestHelpOmitsSettingFlags(t *testing.T) {
+	for command, want := range map[string]bool{"run": true, "check": false, "routers test": false, "config dump": false, "proxy": false} {
+		if _, stdout, _ := weir(append(strings.Fields(command), "--help")...); strings.Contains(stdout, "--engine.loops") != want {
+			t.Errorf("help of %s:\n%s", command, stdout)
+		}
 	}
 }
 
@@ -264,7 +291,7 @@ func TestEverySettingIsAFlagOfRun(t *testing.T) {
 // named one.
 func TestHelpExamples(t *testing.T) {
 	address := serveOptions(t, admin.Options{
-		Weir:        fixedState{admin.State{Cluster: &admin.Cluster{}}},
+		Weir:        fixedState{admin.State{Cluster: &admin.Cluster{}, Services: []admin.Service{{Name: "orders"}}}},
 		SetLogLevel: func(string) error { return nil },
 		Commands: admin.Commands{
 			Order: func(context.Context, admin.Order) (admin.Ordered, error) { return admin.Ordered{}, nil },
@@ -296,7 +323,7 @@ func TestHelpExamples(t *testing.T) {
 		ConfirmSources: func(admin.ConfirmSources) (int, error) { return 0, nil },
 		Addresses:      admin.Addresses{MoveAddress: func(context.Context, admin.Move) error { return nil }},
 	})
-	answer(t, "y\n") // to questions
+	answer(t, "y\n") // for commands that need a confirmation
 	replace := strings.NewReplacer(
 		"/etc/weir", writeFile(t, "weir.yaml", site),
 		"weir.yaml", writeFile(t, "weir.yaml", site),
@@ -327,7 +354,7 @@ func TestHelpExamples(t *testing.T) {
 				continue
 			}
 			switch example.Name() {
-			case "run", "proxy", "demo", "ingress", "trust": // they serve until a signal, need a cluster, or change the host: only the command line is checked
+			case "run", "proxy", "demo", "server", "ingress", "trust": // they serve until a signal, need a cluster, or change the host: only the command line is checked
 				if err := errors.Join(example.ParseFlags(rest), example.ValidateArgs(example.Flags().Args())); err != nil {
 					t.Errorf("%s: %v", line, err)
 				}
@@ -339,6 +366,13 @@ func TestHelpExamples(t *testing.T) {
 			if code, stdout, stderr := weir(args...); code != exitOK {
 				t.Errorf("%s: exit code %d\n%s%s", line, code, stdout, stderr)
 			}
+			if example.Flag("output") != nil && !slices.Contains(args, "--") {
+				answer(t, "y\n")
+				if code, stdout, stderr := weir(append(args, "-o", "json")...); code != exitOK || !json.Valid([]byte(stdout)) {
+					t.Errorf("%s as JSON: exit code %d\n%s%s", line, code, stdout, stderr)
+				}
+			}
+			answer(t, "y\n")
 			ran++
 		}
 		for _, sub := range c.Commands() {

@@ -16,7 +16,7 @@ func TestManualPages(t *testing.T) {
 		page string
 		want []string
 	}{
-		{"weir", []string{"weir drain SERVICE [BACKEND]", "weir keys install", "--log.level", "-c, --config", "weir run -c weir.yaml", "SIGHUP           reload the configuration"}},
+		{"weir", []string{"weir drain SERVICE [SERVER]", "weir cluster keys install", "--log.level", "-c, --config", "weir run weir.yaml", "SIGHUP           reload the configuration"}},
 		{"weir.yaml", []string{"NAME.address", "HTTP.MIDDLEWARES.NAME.RATELIMIT", "Default: 127.0.0.1:9901.", "One of debug, info, warn, error."}},
 	}
 	for _, tt := range tests {

@@ -95,15 +95,17 @@ func TestManualOfTheClusterIsTrue(t *testing.T) {
 				continue
 			}
 			var got strings.Builder
-			var err error
 			args := strings.Fields(strings.ReplaceAll(command[1], "new.key", filepath.Join(dir, "new.key")))
-			switch ran[args[0]] = true; args[0] {
+			name := args[0]
+			if name == "cluster" {
+				name = args[1]
+			}
+			switch ran[name] = true; name {
 			case "check":
 				continue // see TestManualCommandsAreTrue
-			case "members":
-				err = admin.Render(&got, "table", members, now)
-			case "orders":
-				err = admin.Render(&got, "table", orders, now)
+			case "nodes", "overrides": // as in a wide terminal
+				table, _ := renderTables(map[string]any{"nodes": members, "overrides": orders}[name], now)[0].format(screen{width: 200})
+				got.WriteString(table)
 			default:
 				_, stdout, stderr := weir(append(args, "--admin", address)...)
 				got.WriteString(stdout + stderr)
@@ -115,12 +117,12 @@ func TestManualOfTheClusterIsTrue(t *testing.T) {
 				}
 				want += next + "\n"
 			}
-			if err != nil || got.String() != want {
-				t.Errorf("%s\nprints (%v):\n%sthe manual says:\n%s", line, err, got.String(), want)
+			if got.String() != want {
+				t.Errorf("%s\nprints:\n%sthe manual says:\n%s", line, got.String(), want)
 			}
 		}
 	}
-	for _, command := range []string{"members", "orders", "drain", "undrain", "weight", "keys", "curl"} {
+	for _, command := range []string{"nodes", "overrides", "drain", "undrain", "weight", "keys", "curl"} {
 		if !ran[command] {
 			t.Errorf("%v have no example of %s", pages, command)
 		}

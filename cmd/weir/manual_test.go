@@ -21,7 +21,7 @@ var (
 )
 
 // offline are the commands that need only a configuration. For the others only the command line is checked.
-var offline = []string{"check", "config schema", "config dump", "routes", "version"}
+var offline = []string{"check", "config schema", "config dump", "routers test", "version"}
 
 func isOffline(args []string) bool {
 	return slices.ContainsFunc(offline, func(c string) bool { return strings.HasPrefix(strings.Join(args, " ")+" ", c+" ") })
@@ -114,7 +114,14 @@ func runManual(t *testing.T, block, config string) (ran int) {
 			continue
 		}
 		ran++
-		args := strings.Fields(strings.ReplaceAll(m[1], `"`, ""))
+		command, _, _ := strings.Cut(m[1], " | ")
+		command, saves := strings.CutSuffix(command, " --print > weir.yaml")
+		args := strings.Fields(strings.ReplaceAll(command, `"`, ""))
+		if saves { // the following commands use the output
+			t.Setenv("STATE_DIRECTORY", t.TempDir())
+			_, stdout, _ := weir(append(args, "--print")...)
+			config = writeFile(t, "weir.yaml", stdout)
+		}
 		if !isOffline(args) {
 			if code, _, stderr := weir(append(args, "--help")...); code != exitOK {
 				t.Errorf("%s: exit code %d\n%s", line, code, stderr)
@@ -123,6 +130,8 @@ func runManual(t *testing.T, block, config string) (ran int) {
 		}
 		if at := slices.Index(args, "-c"); at >= 0 {
 			args[at+1] = config
+		} else if at := slices.Index(args, "weir.yaml"); at >= 0 {
+			args[at] = config
 		}
 		code, stdout, stderr := weir(args...)
 		var says []string

@@ -9,7 +9,6 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"text/tabwriter"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -20,33 +19,27 @@ import (
 )
 
 func newMigrate() *cobra.Command {
-	cmd := &cobra.Command{
-		Use:   "migrate",
-		Short: "Say what another load balancer's configuration becomes in weir",
-		Args:  noArgs,
-		RunE:  func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
-
-		SuggestionsMinimumDistance: 2,
-	}
-	cmd.AddCommand(newMigrateIngress())
-	return cmd
+	cmd := &cobra.Command{Use: "migrate", Short: "Migrate from Traefik or ingress-nginx"}
+	return newParent(cmd, newMigrateTraefik(), newMigrateIngress())
 }
 
 func newMigrateIngress() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "ingress [FILE...]",
-		Short: "Say which annotations of ingress-nginx weir translates",
-		Long: `Say what becomes of each annotation of ingress-nginx and Traefik when weir serves the ingresses of a cluster: translated, not needed,
-not supported, or wrong. It reads manifests from files, - for the standard input, or else from the cluster, and changes nothing.
+		Short: "Report which Ingress annotations weir supports",
+		Long: `Report how weir handles each annotation of ingress-nginx and Traefik: translated, not needed, not
+supported, or wrong. The command reads manifests from files or from standard input (-). Without
+arguments, it reads the Ingresses of the Kubernetes cluster. It changes nothing.
 
-Exit codes: 0 nothing is lost, 1 something is, or the ingresses cannot be read, 2 wrong command line.`,
+Exit codes: 0 all annotations work, 1 some do not or the Ingresses cannot be read, 2 usage error.`,
 		Example: `  weir migrate ingress
   weir migrate ingress shop.yaml
   kubectl get ingress -A -o yaml | weir migrate ingress -`,
 	}
-	kubeconfig := cmd.Flags().String("kubeconfig", "", "kubectl's configuration `file` (default $KUBECONFIG, else ~/.kube/config)")
-	namespace := cmd.Flags().StringP("namespace", "n", "", "only this namespace of the cluster")
-	all := cmd.Flags().Bool("all", false, "also print what is translated")
+	kubeconfig := cmd.Flags().String("kubeconfig", "", "kubeconfig `file` (default: $KUBECONFIG or ~/.kube/config)")
+	namespace := cmd.Flags().StringP("namespace", "n", "", "only the namespace with this `name`")
+	all := cmd.Flags().Bool("all", false, "also list annotations that work")
+	addOutputFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, files []string) error {
 		cluster, err := readManifests(cmd, files)
 		if len(files) == 0 {
@@ -55,7 +48,7 @@ Exit codes: 0 nothing is lost, 1 something is, or the ingresses cannot be read, 
 		if err != nil {
 			return err
 		}
-		return reportNotes(cmd, cluster, *all)
+		return reportAnnotations(cmd, cluster, *all)
 	}
 	return cmd
 }
@@ -94,9 +87,6 @@ func readCluster(ctx context.Context, file, namespace string) (*gateway.Cluster,
 	if err != nil {
 		return nil, err
 	}
-	if ctx == nil {
-		ctx = context.Background()
-	}
 	within, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
 	var namespaces []string
@@ -106,30 +96,32 @@ func readCluster(ctx context.Context, file, namespace string) (*gateway.Cluster,
 	return gateway.FetchIngresses(within, kubernetes.New(api), namespaces)
 }
 
-// reportNotes prints a table and a summary.
-func reportNotes(cmd *cobra.Command, c *gateway.Cluster, all bool) error {
+// reportAnnotations prints a table and a summary. It returns an error if an annotation does not work.
+func reportAnnotations(cmd *cobra.Command, c *gateway.Cluster, all bool) error {
 	if len(c.Ingresses) == 0 {
 		return errors.New("there are no ingresses")
 	}
-	total, lines := make(map[gateway.Effect]int), 0
-	w := tabwriter.NewWriter(cmd.OutOrStdout(), 0, 0, 2, ' ', 0)
+	total, items := map[gateway.Effect]int{}, []map[string]string{}
+	t := table{{"INGRESS", "ANNOTATION", "RESULT", "REASON"}}
 	for _, n := range gateway.Notes(c) {
 		total[n.Effect]++
-		if !all && n.Effect != gateway.Unsupported && n.Effect != gateway.Invalid {
-			continue
+		if all || n.Effect == gateway.Unsupported || n.Effect == gateway.Invalid {
+			name := cmp.Or(n.Ingress.Metadata.Namespace, "default") + "/" + n.Ingress.Metadata.Name
+			result := fmt.Sprint(n.Effect)
+			t = append(t, []string{name, n.Annotation, result, n.Text})
+			items = append(items,
+				map[string]string{"ingress": name, "annotation": n.Annotation, "result": result, "reason": n.Text})
 		}
-		if lines++; lines == 1 {
-			fmt.Fprintln(w, "INGRESS\tANNOTATION\tRESULT\tREASON")
-		}
-		fmt.Fprintf(w, "%s/%s\t%s\t%s\t%s\n", cmp.Or(n.Ingress.Metadata.Namespace, "default"), n.Ingress.Metadata.Name, n.Annotation, n.Effect, n.Text)
 	}
-	if err := w.Flush(); err != nil {
-		return err
+	text := ""
+	if len(items) > 0 {
+		text, _ = t.format(screenOf(cmd.OutOrStdout()))
 	}
-	fmt.Fprintf(cmd.OutOrStdout(), "%d ingresses; annotations: %d translated, %d not needed, %d not supported, %d wrong\n",
-		len(c.Ingresses), total[gateway.Translated], total[gateway.Unneeded], total[gateway.Unsupported], total[gateway.Invalid])
-	if total[gateway.Unsupported]+total[gateway.Invalid] > 0 {
+	err := printResult(cmd, items, "%s%s; annotations: %d translated, %d not needed, %d not supported, %d wrong\n",
+		text, count(len(c.Ingresses), "ingress"),
+		total[gateway.Translated], total[gateway.Unneeded], total[gateway.Unsupported], total[gateway.Invalid])
+	if err == nil && total[gateway.Unsupported]+total[gateway.Invalid] > 0 {
 		return reportedError{}
 	}
-	return nil
+	return err
 }

@@ -30,7 +30,7 @@ items:
 		return code, out.String()
 	}
 	code, out := run(strings.Replace(manifest, "SNIPPET", "configuration-snippet", 1))
-	if code != exitFailure || !strings.Contains(out, "configuration-snippet  not supported") || strings.Contains(out, "rewrite-target") || !strings.Contains(out, "1 ingresses; annotations: 1 translated") {
+	if code != exitFailure || !strings.Contains(out, "configuration-snippet  not supported") || strings.Contains(out, "rewrite-target") || !strings.Contains(out, "1 ingress; annotations: 1 translated") {
 		t.Errorf("exit code %d:\n%s", code, out)
 	}
 	if code, out = run(strings.Replace(manifest, "SNIPPET", "proxy-buffering", 1), "--all"); code != exitOK || !strings.Contains(out, "rewrite-target") {

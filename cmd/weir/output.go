@@ -37,8 +37,7 @@ func addOutputFlag(cmd *cobra.Command) {
 		return err
 	})
 	cmd.Flags().Lookup("json").Hidden = true
-	complete := cobra.FixedCompletions([]string{"text", "json"}, cobra.ShellCompDirectiveNoFileComp)
-	_ = cmd.RegisterFlagCompletionFunc("output", complete) // fails only for an unknown flag
+	completeFlag(cmd, "output", "text", "json")
 }
 
 func wantsJSON(cmd *cobra.Command) bool { return cmd.Flag("output").Value.String() == "json" }

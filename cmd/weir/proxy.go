@@ -22,8 +22,8 @@ func newProxy() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "proxy --from ADDRESS --to ADDRESS...",
 		Short: "Run a reverse proxy without a configuration file",
-		Long: `Run a reverse proxy that balances one address across one or more servers. weir checks the servers' health,
-and tries another server if a connection fails. "weir status" shows failed servers.
+		Long: `Run a reverse proxy that balances one address across one or more servers. weir checks the servers'
+health, and tries another server if a connection fails. "weir status" shows failed servers.
 
   --from example.com          HTTPS with a certificate from Let's Encrypt; HTTP redirects to HTTPS
   --from app.localhost:8443   HTTPS with a certificate from weir's local CA; see "weir trust"
@@ -32,8 +32,8 @@ and tries another server if a connection fails. "weir status" shows failed serve
   --from tcp://:5432          TCP
   --from udp://:53            UDP
 
-The local CA serves IP addresses, names without a dot, and names that end in .localhost, .local, .internal,
-.home.arpa or .test.`,
+The local CA serves IP addresses, names without a dot, and names that end in .localhost, .local,
+.internal, .home.arpa or .test.`,
 		Example: `  weir proxy --from app.localhost --to :3000 --to :3001
   weir proxy --from tcp://:5432 --to 10.0.0.1 --to 10.0.0.2
   weir proxy --from shop.example.com --to :3000 --print > weir.yaml`,
@@ -137,7 +137,8 @@ func explainProxyError(err error, p *proxy.Proxy) error {
 		return fmt.Errorf("%w\nrun it with sudo, or allow low ports once: sudo setcap cap_net_bind_service=+ep %s\n"+
 			"or use only ports from 1024, as in --from %s", err, program, unprivileged)
 	case errors.Is(err, syscall.EADDRINUSE):
-		return fmt.Errorf("%w\nstop that program, or choose another port with --from, --http-port or --admin.address", err)
+		return fmt.Errorf("%w\nstop that program, or choose another port with --from, --http-port or --admin.address",
+			err)
 	}
 	return err
 }
@@ -146,13 +147,16 @@ func newTrust() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "trust",
 		Short: "Install the root certificate of weir's local CA",
-		Long: `Install the root certificate of the local CA, which "weir proxy" uses for localhost and private names.
+		Long: `Install the root certificate of the local CA, which "weir proxy" uses for localhost and private
+names.
 
-The command updates the system's trust store on Debian, Red Hat, Arch, SUSE and their derivatives, with sudo if
-necessary. If certutil is installed, it also updates the databases of Firefox and Chromium.
+The command updates the system's trust store on Debian, Red Hat, Arch, SUSE and their derivatives,
+with sudo if necessary. If certutil is installed, it also updates the databases of Firefox and
+Chromium.
 
-Each user has their own CA, so run "weir trust" as the user who runs "weir proxy". Anyone who can read the CA's
-key, local-ca/root.key in the state directory, can impersonate any website to clients that trust the CA.`,
+Each user has their own CA, so run "weir trust" as the user who runs "weir proxy". Anyone who can
+read the CA's key, local-ca/root.key in the state directory, can impersonate any website to clients
+that trust the CA.`,
 		Example: `  weir trust
   weir trust --uninstall
   weir trust --print > weir-ca.crt`,
@@ -167,7 +171,8 @@ key, local-ca/root.key in the state directory, can impersonate any website to cl
 		}
 		// With sudo, a new CA would be root's, while the user probably means the one that their own proxy uses.
 		if _, err := localca.Load(localCADir()); errors.Is(err, os.ErrNotExist) && (*uninstall || sudoUser() != nil) {
-			return fmt.Errorf(`%s has no CA yet: run "weir proxy" first, and "weir trust" as the same user`, localCADir())
+			return fmt.Errorf(`%s has no CA yet: run "weir proxy" first, and "weir trust" as the same user`,
+				localCADir())
 		}
 		ca, err := localca.Open(localCADir(), time.Now())
 		if err != nil {

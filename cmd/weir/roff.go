@@ -46,10 +46,10 @@ func (p *manPage) item(term, description string) {
 
 func (p *manPage) String() string { return p.text.String() }
 
-// roffEscapes are the characters that would be typeset as others, so that they could not be copied to a shell.
+// roffEscapes escapes characters that roff would replace with typographic ones, which a shell does not accept.
 var roffEscapes = strings.NewReplacer(`\`, `\e`, `-`, `\-`, "`", `\(ga`, `'`, `\(aq`, `^`, `\(ha`, `~`, `\(ti`)
 
-// roffText escapes text. A line that begins with a dot would be a macro.
+// roffText escapes text. It also escapes a leading dot, which would start a macro.
 func roffText(text string) string {
 	lines := strings.Split(roffEscapes.Replace(text), "\n")
 	for i, line := range lines {

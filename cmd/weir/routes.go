@@ -14,48 +14,35 @@ import (
 	"github.com/weirlb/weir/server"
 )
 
-func newRoutes() *cobra.Command {
-	cmd := &cobra.Command{
-		Use:   "routes",
-		Short: "Test HTTP routing",
-		Args:  noArgs,
-		RunE:  func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
-
-		SuggestionsMinimumDistance: 2,
-	}
-	cmd.AddCommand(newRoutesTest())
-	return cmd
-}
-
-func newRoutesTest() *cobra.Command {
+func newRoutersTest() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "test URL",
 		Short: "Show which router matches a request, and why",
-		Long: `Show which HTTP router of a configuration matches a request, and why. It sends nothing.
+		Long: `Show which HTTP router in the configuration files matches a request, and why. The command sends no
+request, and does not know the routers of providers.
 
-Exit codes: 0 a router matches, 1 none does or the configuration has errors, 2 wrong command line.`,
-		Example: `  weir routes test -c weir.yaml http://shop.example.com/api
-  weir routes test -c weir.yaml --method POST --header "X-Tenant: a" http://shop.example.com/`,
+` + configPathsHelp + "\n" + settingFlagsHelp + `
+
+Exit codes: 0 a router matches, 1 none does or the configuration has errors, 2 usage error.`,
+		Example: `  weir routers test -c weir.yaml http://shop.example.com/api
+  weir routers test -c weir.yaml --method POST --header "X-Tenant: a" http://shop.example.com/`,
 		Args: argCount(1, 1),
 	}
 	addConfigFlag(cmd)
 	addSettingFlags(cmd)
 	flags := cmd.Flags()
-	method := flags.String("method", http.MethodGet, "request method")
-	fields := flags.StringArray("header", nil, "request header as `Name:value`; may be repeated")
+	method := flags.String("method", http.MethodGet, "request `method`")
+	headers := flags.StringArray("header", nil, "request header as `Name:value`; may be repeated")
 	client := flags.String("client", "127.0.0.1", "client IP `address`")
-	entrypoint := flags.String("entrypoint", "", "entrypoint that receives the request (default all with routers for the URL's scheme)")
-	asJSON := flags.Bool("json", false, "print JSON")
+	entrypoint := flags.String("entrypoint", "",
+		"`name` of the receiving entrypoint (default: all that have routers for the URL's scheme)")
+	addOutputFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		q, err := parseRequest(args[0], *method, *fields, *client, *entrypoint)
+		q, err := parseRequest(args[0], *method, *headers, *client, *entrypoint)
 		if err != nil {
 			return usage(cmd, err)
 		}
-		l, err := configLoader(cmd, nil)
-		if err != nil {
-			return err
-		}
-		cfg, err := l.Load()
+		cfg, err := loadConfig(cmd, nil)
 		if err != nil {
 			return err
 		}
@@ -63,20 +50,20 @@ Exit codes: 0 a router matches, 1 none does or the configuration has errors, 2 w
 		if err != nil {
 			return err
 		}
-		return showRoutes(cmd.OutOrStdout(), routes, *asJSON)
+		return showRoutes(cmd.OutOrStdout(), routes, wantsJSON(cmd))
 	}
 	return cmd
 }
 
 // parseRequest returns the request that the command line describes.
-func parseRequest(rawURL, method string, fields []string, client, entrypoint string) (server.Question, error) {
+func parseRequest(rawURL, method string, headers []string, client, entrypoint string) (server.Question, error) {
 	q := server.Question{Method: strings.ToUpper(method), Header: make(http.Header), Entrypoint: entrypoint}
 	u, err := url.Parse(rawURL)
 	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" {
 		return q, fmt.Errorf("%q is not an http or https URL", rawURL)
 	}
 	q.URL = u
-	for _, f := range fields {
+	for _, f := range headers {
 		name, value, ok := strings.Cut(f, ":")
 		if !ok {
 			return q, fmt.Errorf("header %q is not \"Name: value\"", f)
@@ -117,13 +104,13 @@ func showRoute(out io.Writer, r server.Route) {
 	if r.Router != "" {
 		result = fmt.Sprintf("router %s, service %s", r.Router, r.Service)
 		if r.Service == "" {
-			result = fmt.Sprintf("router %s, answered by weir", r.Router)
+			result = fmt.Sprintf("router %s, weir responds itself", r.Router)
 		}
 		if len(r.Below) > 0 {
 			result = fmt.Sprintf("router %s, then one of %s", r.Router, strings.Join(r.Below, ", "))
 		}
 		if len(r.Middlewares) > 0 {
-			result += ", by way of " + strings.Join(r.Middlewares, ", ")
+			result += ", middlewares " + strings.Join(r.Middlewares, ", ")
 		}
 	}
 	fmt.Fprintf(out, "entrypoint %s: %s\n  %s\n  host %q, path %q\n", r.Entrypoint, result, r.Why, r.Host, r.Path)

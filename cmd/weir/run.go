@@ -22,7 +22,8 @@ func newRun() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "run [FILE|DIR...]",
 		Short: "Run weir with a configuration file",
-		Long: `Run weir in the foreground. It reloads the configuration when the files change. With -o json, it logs JSON.
+		Long: `Run weir in the foreground. It reloads the configuration when the files change. With -o json, it
+logs JSON.
 
 ` + configPathsHelp + `
 
@@ -98,7 +99,8 @@ func stateDir() string {
 	case os.Geteuid() == 0:
 		dir = "/var/lib/weir"
 	default:
-		dir = filepath.Join(cmp.Or(os.Getenv("XDG_STATE_HOME"), filepath.Join(os.Getenv("HOME"), ".local/state")), "weir")
+		dir = filepath.Join(cmp.Or(os.Getenv("XDG_STATE_HOME"), filepath.Join(os.Getenv("HOME"), ".local/state")),
+			"weir")
 	}
 	if absolute, err := filepath.Abs(dir); err == nil {
 		return absolute

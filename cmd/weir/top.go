@@ -4,86 +4,165 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"io"
+	"os"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/weirlb/weir/admin"
+	"github.com/weirlb/weir/internal/backoff"
 )
 
-// defaultTopRows is the number of rows in each table of weir top if it prints once.
+// defaultTopRows is the number of rows in each table if weir top prints once.
 const defaultTopRows = 10
 
 func newTop() *cobra.Command {
-	var api adminClient
-	var once bool
-	var rows int
-	interval := 2 * time.Second
 	cmd := &cobra.Command{
 		Use:   "top",
-		Short: "Show rates, errors and latency of late, the worst first",
-		Long: `Show rates, errors and latency of the last ten seconds, minute and five minutes: of entrypoints, of services and backends with the
-worst first, and of the slowest backends. In a terminal it refreshes until Ctrl-C, otherwise it prints once.
+		Short: "Show live rates, errors and latency, worst first",
+		Long: `Show the rates, errors and latency of services, servers, entrypoints and clients, worst first. In a
+terminal, the view refreshes until you press q. Otherwise, it is printed once.
 
-Latency is the time until the response of an HTTP backend begins, until a TCP backend accepts the connection, and until a UDP flow gets
-its first response.`,
+Figures cover the last ten seconds, unless their heading says 1m or 5m. P50 covers the last minute.
+Latency is the time until a server starts its HTTP response, accepts a TCP connection, or first
+responds to a UDP flow.`,
 		Example: `  weir top
   weir top --once --rows 30
   weir top -o json`,
 		Args: noArgs,
 	}
-	api.addTo(cmd, true)
-	cmd.Flags().BoolVar(&once, "once", false, "print once, also in a terminal")
-	cmd.Flags().IntVar(&rows, "rows", 0, "`number` of rows in each table; 0 = as many as fit, or 10")
-	cmd.Flags().DurationVar(&interval, "interval", interval, "`time` between two refreshes, at least 1s")
+	addAdminFlags(cmd)
+	once := cmd.Flags().Bool("once", false, "print once, even in a terminal")
+	rows := cmd.Flags().Int("rows",
+		0, "`number` of rows in each table (default: as many as fit, or 10 if printed once)")
+	interval := cmd.Flags().Duration("interval", 2*time.Second, "`time` between refreshes, at least 1s")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		if rows < 0 || interval < time.Second {
+		if *rows < 0 || *interval < time.Second {
 			return usage(cmd, errors.New("--rows must be at least 0, and --interval at least 1s"))
 		}
-		screen, isTerminal := terminalOf(cmd.OutOrStdout())
-		if isTerminal && !once && api.output == "table" {
-			return refreshTop(cmd, &api, screen, rows, interval)
+		s := screenOf(cmd.OutOrStdout())
+		if s.width > 0 && !*once && !wantsJSON(cmd) {
+			return refreshTop(cmd, *rows, *interval)
 		}
-		return api.call(cmd, func(ctx context.Context, c *admin.Client) error {
-			t, err := c.Top(ctx, cmp.Or(rows, defaultTopRows))
-			if err != nil {
+		return call(cmd, func(ctx context.Context, c *admin.Client) error {
+			n := cmp.Or(*rows, defaultTopRows)
+			report, err := c.Top(ctx, n)
+			switch {
+			case err != nil:
 				return err
+			case wantsJSON(cmd) || s.width == 0:
+				return printTable(cmd, report)
 			}
-			return admin.Render(cmd.OutOrStdout(), api.output, t, time.Now())
+			_, err = io.WriteString(cmd.OutOrStdout(), formatTop(report, s, n, n))
+			return err
 		})
 	}
 	return cmd
 }
 
-// refreshTop shows the traffic until the user ends the process. A weir that restarts is waited for; one that does not respond at first
-// is an error.
-func refreshTop(cmd *cobra.Command, api *adminClient, screen terminal, rows int, interval time.Duration) error {
-	for first := true; ; first = false {
-		var text strings.Builder
-		err := api.call(cmd, func(ctx context.Context, c *admin.Client) error {
-			t, err := c.Top(ctx, cmp.Or(rows, screen.topRows()))
-			if err != nil {
-				return err
-			}
-			return admin.Render(&text, "table", t, time.Now())
+// refreshTop shows the traffic until the user quits. It waits for a weir that restarts, but fails if the first request
+// fails.
+func refreshTop(cmd *cobra.Command, rows int, interval time.Duration) error {
+	running, quit := untilSignal()
+	defer quit()
+	defer onQuitKey(os.Stdin, quit)()
+	for first := true; running.Err() == nil; first = false {
+		s := screenOf(cmd.OutOrStdout())
+		s.width = max(s.width-1, 1) // clearLine would erase a character in the last column
+		report, err := fetch(cmd, func(c *admin.Client, ctx context.Context) (*admin.TrafficReport, error) {
+			ctx, cancel := context.WithCancel(ctx)
+			defer cancel()
+			defer context.AfterFunc(running, cancel)()
+			return c.Top(ctx, cmp.Or(rows, s.height))
 		})
-		if err != nil && first {
+		text := ""
+		switch {
+		case running.Err() != nil:
+			return nil
+		case err != nil && first:
+			return err
+		case err != nil:
+			text = strings.Join(wrap(printable(err.Error()), s.width), "\n") + "\n"
+		case rows > 0:
+			text = formatTop(report, s, rows, rows)
+		default:
+			text = fitTop(report, s)
+		}
+		if err := s.redraw(cmd.OutOrStdout(), text+s.paint(faint, "Press q to quit.")); err != nil {
 			return err
 		}
-		if err != nil {
-			text.Reset()
-			text.WriteString(err.Error())
+		_ = backoff.Sleep(running, interval) // the loop checks the context
+	}
+	return nil
+}
+
+// fitTop formats the report with as many rows as the screen has room for, besides a last line.
+func fitTop(report *admin.TrafficReport, s screen) string {
+	for rows := s.height; ; rows-- {
+		text := formatTop(report, s, rows, rows/3)
+		if rows == 1 || strings.Count(text, "\n") <= s.height-2 {
+			return text
 		}
-		if err := screen.show(text.String()); err != nil {
-			return err
-		}
-		time.Sleep(interval)
 	}
 }
 
-// topRows returns how many rows each of the four ranked tables can have, beside some entrypoints and the headings.
-func (t terminal) topRows() int {
-	_, height, _ := t.size()
-	return max((height-14)/4, 1)
+// formatTop formats the report for a terminal. Services and servers come first and get up to rows rows. The other
+// tables get up to otherRows.
+func formatTop(report *admin.TrafficReport, s screen, rows, otherRows int) string {
+	part := *report
+	part.Entrypoints = slices.Clone(report.Entrypoints)
+	slices.SortStableFunc(part.Entrypoints, func(a, b admin.EntrypointTraffic) int {
+		return cmp.Compare(b.Last1m.Requests+b.Last1m.Connections, a.Last1m.Requests+a.Last1m.Connections)
+	})
+	part.Entrypoints = part.Entrypoints[:min(len(part.Entrypoints), otherRows)]
+	tables := renderTables(&part, report.Time)
+	var main, others strings.Builder
+	main.WriteString(strings.Join(wrap(tables[0][0][0], s.width), "\n") + "\n") // the totals
+	for _, t := range tables[1:] {
+		var out io.Writer = &others
+		limit := otherRows
+		if t[0][0] == "SERVICE" || t[0][0] == "BACKEND" {
+			out, limit = &main, rows
+		}
+		if limit > 0 {
+			text, _ := splitWindows(t[:min(len(t), limit+1)]).format(s)
+			_, _ = io.WriteString(out, "\n"+text) // a strings.Builder never fails
+		}
+	}
+	return main.String() + others.String()
+}
+
+// splitWindows returns a table in which cells such as 5/4/3 are split into a column for each time window. It also moves
+// the less important columns to the right, where they are omitted first.
+func splitWindows(t table) table {
+	split := make(table, len(t))
+	for n, row := range t {
+		var later, longer, reason []string
+		for i, cell := range row {
+			title, windowed := strings.CutSuffix(t[0][i], " 10s/1m/5m")
+			switch {
+			case windowed:
+				title = strings.Replace(title, "PER SECOND", "RATE/s", 1)
+				windows := []string{title, title + " 1m", title + " 5m"}
+				if n > 0 {
+					windows = strings.Split(strings.Replace(cell, " %", "%", 1), "/")
+					if strings.HasSuffix(cell, "%") {
+						windows[0], windows[1] = windows[0]+"%", windows[1]+"%"
+					}
+				}
+				split[n], longer = append(split[n], windows[0]), append(longer, windows[1:]...)
+			case title == "REASON":
+				reason = []string{cell}
+			case slices.Contains([]string{"PROTOCOL", "ACTIVE", "WAITING", "P50", "IN/s", "OUT/s"}, title):
+				later = append(later, cell)
+			default:
+				split[n] = append(split[n], cell)
+			}
+		}
+		split[n] = slices.Concat(split[n], later, longer, reason)
+	}
+	return split
 }

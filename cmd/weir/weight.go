@@ -1,9 +1,10 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
-	"net/netip"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -14,123 +15,144 @@ import (
 )
 
 func newWeight() *cobra.Command {
-	var step, while string
-	var every time.Duration
 	cmd := &cobra.Command{
-		Use:   "weight SERVICE [BACKEND] WEIGHT|default",
-		Short: "Set the weight of a backend or a service",
-		Long: `Set the weight of a backend, or of all backends of a service, in place of the configured one. "default" restores that.
-The weight of a backend takes precedence over that of its service. Weight 0 sends nothing new.
+		Use:   "weight SERVICE [SERVER] WEIGHT|default",
+		Short: "Override the weight of a server or service",
+		Long: `Override the configured weight of a server or service, or restore it with "default". A server's
+weight takes precedence over its service's weight. With weight 0, a server receives no new traffic.
+If only one service has the server, its address alone is enough. For a weighted service, SERVER is
+the name of a nested service.
 
-WEIGHT can be a percentage of the service's traffic, for a backend, which may then be named by its address alone. The other backends share
-the rest. If SERVICE is a weighted one, BACKEND is the name of one of its services.
+For a single server, WEIGHT can be a percentage of the service's traffic. The other servers share
+the rest.
 
-With --step, the percentage rises step by step. The backend gets its former weight again as soon as it is down, or a condition of --while
-does not hold: errors, p50, p90 and p99 below a limit, measured on the node that is asked, since the last step. The command shows the steps,
-and fails if the weight was taken back. The node goes on without it. For a new release on 10.0.0.9:
+With --step, the percentage rises gradually, as a canary deployment. weir restores the previous
+weight if the server goes down or a condition of --while fails. Conditions set limits for errors,
+p50, p90 and p99, measured on this node since the last step. The command prints the steps, and fails
+if the weight is rolled back. If you interrupt the command, the steps continue. For a new release on
+10.0.0.9:
 
   weir weight shop 10.0.0.9:8080 100% --step 5% --every 1m --while 'errors<1%,p99<300ms'
 
-` + ordersHelp,
+` + overrideHelp,
 		Example: `  weir weight orders 10.0.0.1:5432 5
   weir weight orders 10.0.0.1:5432 default
   weir weight shop 10.0.0.9:8080 5%
   weir weight shop shop-v2 5%`,
 		Args: argCount(2, 3),
 	}
-	newOrder(cmd, func(cmd *cobra.Command, args []string) (admin.Order, string, error) {
-		last := len(args) - 1
-		o, name := target(args[:last])
-		if strings.HasSuffix(args[last], "%") {
-			return shareOrder(cmd, o, name, args[last], step, every, while)
-		}
-		if cmd.Flags().Changed("step") || cmd.Flags().Changed("while") {
-			return o, "", usage(cmd, errors.New("--step and --while need a percentage as the weight"))
-		}
-		if args[last] == "default" {
-			o.ResetWeight = true
-			return o, "weight of " + name + " is the configured one", nil
-		}
-		weight, err := strconv.Atoi(args[last])
-		if err != nil || weight < 0 {
-			return o, "", usage(cmd, fmt.Errorf("weight %q is neither a number >= 0, nor a percentage, nor \"default\"", args[last]))
-		}
-		o.Weight = &weight
-		return o, fmt.Sprintf("weight of %s is %d", name, weight), nil
-	})
+	addTargetFlags(cmd)
 	flags := cmd.Flags()
-	flags.StringVar(&step, "step", "", "`percentage` by which the weight rises, such as 5%")
-	flags.DurationVar(&every, "every", time.Minute, "`time` from one step to the next")
-	flags.StringVar(&while, "while", "", "`condition` for the steps, such as errors<1%; several are separated by commas")
-	order := cmd.RunE
+	flags.String("step", "", "`percentage` that each step adds, such as 5%")
+	flags.Duration("every", time.Minute, "`time` between steps")
+	flags.String("while", "", "comma-separated `conditions` that each step must meet, such as errors<1%")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		args, err := backendAlone(cmd, args)
+		last := len(args) - 1
+		targets, err := findTargets(cmd, args[:last])
 		if err != nil {
 			return err
 		}
-		if step == "" {
-			return order(cmd, args)
+		if len(targets) > 1 {
+			return usage(cmd, fmt.Errorf("several services have the server %s: name one", args[0]))
 		}
-		events, err := newOrderEvents(cmd, args)
-		if err != nil {
-			return err
+		o, done, err := parseWeight(cmd, targets[0], args[last])
+		switch {
+		case err != nil:
+			return usage(cmd, err)
+		case o.Steps != nil:
+			return runCanary(cmd, targets[0], o, done)
 		}
-		if err := order(cmd, args); err != nil {
-			return err
-		}
-		return events.follow(cmd)
+		return applyOverride(cmd, targets[0], o, done)
 	}
 	return cmd
 }
 
-// backendAlone adds the service if the arguments are the address of a backend and its weight.
-func backendAlone(cmd *cobra.Command, args []string) ([]string, error) {
-	if _, err := netip.ParseAddrPort(args[0]); err != nil || len(args) != 2 {
-		return args, nil
+// parseWeight returns the override for the argument WEIGHT and the flags, and the text to print when it is applied.
+func parseWeight(cmd *cobra.Command, t target, weight string) (o admin.Order, done string, err error) {
+	if strings.HasSuffix(weight, "%") {
+		return parseShare(cmd, t, weight)
 	}
-	targets, err := drainTargets(cmd, args[:1])
-	if err != nil {
-		return nil, err
+	n, err := strconv.Atoi(weight)
+	switch {
+	case cmd.Flags().Changed("step") || cmd.Flags().Changed("while"):
+		return o, "", errors.New("--step and --while need a percentage as the weight")
+	case weight == "default":
+		return admin.Order{ResetWeight: true}, "restored the configured weight of " + t.String(), nil
+	case err != nil || n < 0:
+		return o, "", fmt.Errorf(`weight %q must be a number from 0, a percentage, or "default"`, weight)
 	}
-	if len(targets) > 1 {
-		return nil, usage(cmd, fmt.Errorf("several services have the backend %s: name one", args[0]))
-	}
-	_ = cmd.Flags().Set("protocol", targets[0].protocol) // it takes any text
-	return append(targets[0].args, args[1]), nil
+	return admin.Order{Weight: &n}, fmt.Sprintf("weight of %s is %d", t, n), nil
 }
 
-// shareOrder returns an order for a percentage.
-func shareOrder(cmd *cobra.Command, o admin.Order, name, share, step string, every time.Duration, while string) (admin.Order, string, error) {
-	var err error
-	if o.Share, err = percentage(share); err != nil {
-		return o, "", usage(cmd, err)
-	}
-	if o.Backend == "" {
-		return o, "", usage(cmd, errors.New("a percentage is for one backend: name it"))
-	}
-	if step == "" {
-		if while != "" {
-			return o, "", usage(cmd, errors.New("--while needs --step"))
-		}
-		return o, fmt.Sprintf("%s gets %s of the traffic", name, share), nil
-	}
-	by, err := percentage(step)
-	if err != nil {
-		return o, "", usage(cmd, fmt.Errorf("--step: %w", err))
-	}
-	if every < time.Second {
-		return o, "", usage(cmd, errors.New("--every must be at least 1s"))
+// parseShare is parseWeight for a percentage.
+func parseShare(cmd *cobra.Command, t target, share string) (o admin.Order, done string, err error) {
+	step, while := flagValue(cmd, "step"), flagValue(cmd, "while")
+	every, _ := cmd.Flags().GetDuration("every") // fails only for an unknown flag
+	o.Share, err = parsePercentage(share)
+	by, stepErr := parsePercentage(step)
+	switch {
+	case err != nil:
+		return o, "", err
+	case t.server == "":
+		return o, "", errors.New("a percentage applies to one server: name it")
+	case step == "" && while != "":
+		return o, "", errors.New("--while needs --step")
+	case step == "":
+		return o, fmt.Sprintf("%s gets %s of the traffic", t, share), nil
+	case stepErr != nil:
+		return o, "", fmt.Errorf("--step: %w", stepErr)
+	case every < time.Second:
+		return o, "", errors.New("--every must be at least 1s")
 	}
 	o.Steps = &admin.Steps{By: by, Every: every.Seconds(), While: while}
-	return o, fmt.Sprintf("%s gets up to %s of the traffic, %s more every %v", name, share, step, every), nil
+	return o, fmt.Sprintf("%s gets up to %s of the traffic, %s more every %v", t, share, step, every), nil
 }
 
-// percentage parses text such as 5%.
-func percentage(text string) (float64, error) {
+// parsePercentage parses text such as 5%.
+func parsePercentage(text string) (float64, error) {
 	number, found := strings.CutSuffix(text, "%")
 	n, err := strconv.ParseFloat(number, 64)
 	if err != nil || !found || !(n > 0 && n <= 100) {
-		return 0, fmt.Errorf("%q is no percentage above 0%% and up to 100%%", text)
+		return 0, fmt.Errorf("%q is not a percentage above 0%% and up to 100%%", text)
 	}
 	return n, nil
+}
+
+// canaryPoll is the time between requests for the events of a canary.
+const canaryPoll = 500 * time.Millisecond
+
+// runCanary applies an override with steps, and prints its events until the last step. It returns an error if the
+// canary is rolled back.
+func runCanary(cmd *cobra.Command, t target, o admin.Order, done string) error {
+	var last uint64 // ID of the latest event seen
+	newEvents := func(c *admin.Client, ctx context.Context) ([]admin.Event, error) {
+		events, err := c.Events(ctx, admin.HistoryFilter{Service: t.service, Backend: t.server, Kind: "order"})
+		if err == nil && last > 0 && (len(events) == 0 || events[0].ID < last) {
+			return nil, errors.New("weir was restarted or upgraded, so the weight stays as it is " +
+				"(see weir overrides); run the same command to continue")
+		}
+		if events = slices.DeleteFunc(events, func(e admin.Event) bool { return e.ID <= last }); len(events) > 0 {
+			last = events[0].ID
+		}
+		return events, err
+	}
+	_, err := fetch(cmd, newEvents) // skips the events so far
+	if err == nil {
+		err = applyOverride(cmd, t, o, done)
+	}
+	for err == nil {
+		var events []admin.Event
+		events, err = fetch(cmd, newEvents)
+		for _, event := range slices.Backward(events) {
+			if strings.HasPrefix(event.Text, admin.StepsFailed) {
+				return errors.New(event.Text)
+			}
+			fmt.Fprintf(cmd.ErrOrStderr(), "%s %s\n", event.Time.Local().Format(time.TimeOnly), event.Text)
+			if strings.HasPrefix(event.Text, admin.StepsDone) {
+				return nil
+			}
+		}
+		time.Sleep(canaryPoll)
+	}
+	return err
 }

@@ -34,7 +34,7 @@ func TestApplyAndRollback(t *testing.T) {
 	}
 	run(0, "+ backend first@"+two.Addr, "apply", "--dry-run", file)
 	answer("one")
-	run(0, "is in force, generation 2", "apply", "--trial", "200ms", file)
+	run(0, "is active, generation 2", "apply", "--trial", "200ms", file)
 	answer("two")
 	run(0, "files", "status")
 	run(1, "weir reload --yes", "reload")

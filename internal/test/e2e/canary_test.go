@@ -175,13 +175,13 @@ func TestWeightRefusals(t *testing.T) {
 	old, _ := countingServer(t, fine)
 	w := weirtest.Weir(t, fmt.Sprintf(canaryConfig, old, "127.0.0.1:1"))
 	for line, want := range map[string]string{
-		"web 5%":                                      "a percentage is for one backend",
-		"web " + old + " 0%":                          "is no percentage",
-		"web " + old + " 101%":                        "is no percentage",
+		"web 5%":                                      "a percentage applies to one server",
+		"web " + old + " 0%":                          "is not a percentage",
+		"web " + old + " 101%":                        "is not a percentage",
 		"web " + old + " 5 --step 1%":                 "need a percentage",
-		"web " + old + " 5% --step x":                 "--step: \"x\" is no percentage",
+		"web " + old + " 5% --step x":                 "--step: \"x\" is not a percentage",
 		"web " + old + " 5% --while a<1%":             "--while needs --step",
-		"127.0.0.1:2 5%":                              "no service has a backend 127.0.0.1:2",
+		"127.0.0.1:2 5%":                              "no service has a server 127.0.0.1:2",
 		"web " + old + " 5% --step 1% --while errors": "condition \"errors\" has no <",
 	} {
 		if r := weir(t, append(append([]string{"weight"}, strings.Fields(line)...), "--admin", w.Admin)...); r.code == 0 || !strings.Contains(r.stderr, want) {

@@ -158,7 +158,8 @@ tcp:
 	t.Run("status", func(t *testing.T) {
 		r := weir(t, "status", "--admin", w.Admin)
 		rows := map[string]string{}
-		for _, row := range fields(r.stdout) {
+		_, summary, _ := strings.Cut(r.stdout, "\n\n")
+		for _, row := range fields(summary) {
 			rows[row[0]] = strings.Join(row[1:], " ")
 		}
 		for key, want := range map[string]string{

@@ -134,7 +134,7 @@ func TestHoldCluster(t *testing.T) {
 	default:
 	}
 	close(finish)
-	if r := <-held; r.code != 0 || !strings.Contains(r.stdout, "acked 3/3") || !strings.Contains(r.stdout, "nothing is under way") {
+	if r := <-held; r.code != 0 || !strings.Contains(r.stdout, "acked 3/3") || !strings.Contains(r.stdout, "nothing is in flight") {
 		t.Errorf("weir hold: %+v", r)
 	}
 	if got := <-status; got != "200 OK" {
@@ -152,7 +152,7 @@ func TestHoldCluster(t *testing.T) {
 	go request("http://" + webs[0] + "/endless")
 	<-arrived
 	r := weir(t, "hold", "app", "--for", "1s", "--admin", admins[0])
-	if r.code != 1 || !strings.Contains(r.stderr, "still under way: 1 at lb-1") {
+	if r.code != 1 || !strings.Contains(r.stderr, "still in flight: 1 on lb-1") {
 		t.Errorf("weir hold: %+v", r)
 	}
 	for _, web := range webs {

@@ -10,8 +10,8 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os/exec"
+	"regexp"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -93,8 +93,9 @@ func TestProxyHTTPS(t *testing.T) {
 				}
 			}
 			weirtest.Eventually(t, soon, func() bool {
-				return strings.Contains(weir(t, "status", "--admin", admin).stdout, "1 up, 1 down")
-			}, "weir status shows the failed server")
+				first := `^Problems:\n +down +server ` + green.Listener.Addr().String() + ` of app: .*connection refused`
+				return regexp.MustCompile(first).MatchString(weir(t, "status", "--admin", admin).stdout)
+			}, "weir status begins with the failed server")
 		})
 	}
 }

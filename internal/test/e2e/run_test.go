@@ -28,7 +28,7 @@ func TestCommandsWithARunningWeir(t *testing.T) {
 	prints("echo", "services")
 	command(t, w, "log-level", "debug")
 	prints("debug", "status")
-	prints("generation 2 is in force", "reload")
+	prints("generation 2 is active", "reload")
 
 	w.Reload(fmt.Sprintf(relay, "", "", "127.0.0.1:2")) // by SIGHUP
 	prints("127.0.0.1:2", "backends")

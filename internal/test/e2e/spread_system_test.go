@@ -114,7 +114,7 @@ func TestUndrainEndsTheWait(t *testing.T) {
 		if r := s.command(t, "undrain", "echo", server.Addr, "--admin", w.Admin); r.code != 0 {
 			t.Fatal(r.stderr)
 		}
-		if r := <-waits; r.code != 1 || !strings.Contains(r.stderr, "not drained any more") {
+		if r := <-waits; r.code != 1 || !strings.Contains(r.stderr, "was ended by weir undrain") {
 			t.Errorf("weir drain --wait exits with %d: %s", r.code, r.stderr)
 		}
 		ask(t, conn, "after")

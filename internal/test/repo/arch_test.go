@@ -19,7 +19,7 @@ const module = "github.com/weirlb/weir"
 // covers a whole tree, whose packages may import each other. A package that is not listed fails the test.
 var mayImport = map[string][]string{
 	".":                                 {},
-	"cmd/weir":                          {"config", "server", "admin", "cmd/weir/internal/demo", "cmd/weir/internal/localca", "cmd/weir/internal/proxy", "internal/provider/gateway", "internal/provider/kubernetes", "internal/reference"},
+	"cmd/weir":                          {"config", "server", "admin", "cmd/weir/internal/demo", "cmd/weir/internal/localca", "cmd/weir/internal/proxy", "internal/provider/gateway", "internal/provider/kubernetes", "internal/reference", "internal/spelling"},
 	"cmd/weir/internal/demo":            {"config", "server", "admin", "cmd/weir/internal/localca"},
 	"cmd/weir/internal/localca":         {},
 	"cmd/weir/internal/proxy":           {"config"},

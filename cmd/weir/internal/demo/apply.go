@@ -91,7 +91,7 @@ func (s *applyScene) apply(ctx context.Context, text []byte) (got []loadResult, 
 		return nil, nil, err
 	}
 	fmt.Fprintf(s.Out, "Three nodes serve the service shop. In new.yaml, both of its servers have a wrong port:\n"+
-		"  weir apply new.yaml\n\n")
+		"  weir config apply new.yaml\n\n")
 	var loads []*loadGenerator
 	for i := range applyNodes {
 		load := startLoad(ctx, fmt.Sprintf("lb-%d", i+1), 50, 250*time.Millisecond,

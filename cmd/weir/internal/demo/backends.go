@@ -16,9 +16,11 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/weirlb/weir/cmd/weir/internal/localca"
 )
 
-// backends is a group of backends that stop together.
+// backends is a group of servers that stop together.
 type backends struct {
 	mu     sync.Mutex
 	open   map[io.Closer]struct{} // listeners and connections
@@ -29,7 +31,7 @@ type backends struct {
 
 func newBackends() *backends { return &backends{open: make(map[io.Closer]struct{})} }
 
-// close stops all backends and waits until they have finished.
+// close stops all servers and waits until they have finished.
 func (b *backends) close() {
 	b.mu.Lock()
 	b.closed = true
@@ -91,7 +93,7 @@ func (b *backends) listen() (net.Listener, error) {
 	return ln, err
 }
 
-// echo starts a TCP backend that returns each line, prefixed with its name.
+// echo starts a TCP server that returns each line, prefixed with its name.
 func (b *backends) echo(name string) (addr string, err error) {
 	return b.serve(func(conn net.Conn) {
 		lines := bufio.NewScanner(conn)
@@ -103,7 +105,7 @@ func (b *backends) echo(name string) (addr string, err error) {
 	})
 }
 
-// datagrams starts a UDP backend that returns each datagram, prefixed with its name.
+// datagrams starts a UDP server that returns each datagram, prefixed with its name.
 func (b *backends) datagrams(name string) (addr string, err error) {
 	conn, err := net.ListenUDP("udp", &net.UDPAddr{IP: net.IPv4(127, 0, 0, 1)})
 	if err != nil {
@@ -127,7 +129,7 @@ func (b *backends) datagrams(name string) (addr string, err error) {
 	return conn.LocalAddr().String(), nil
 }
 
-// greet starts a TCP backend that sends text and then waits for the client to close.
+// greet starts a TCP server that sends text and then waits for the client to close.
 func (b *backends) greet(text string) (addr string, err error) {
 	return b.serve(func(conn net.Conn) {
 		if _, err := io.WriteString(conn, text); err == nil {
@@ -140,12 +142,16 @@ func (b *backends) greet(text string) (addr string, err error) {
 func (b *backends) http(name string) (addr string, err error) { return b.web(name, nil) }
 
 // https serves HTTPS for <name>.weir.test.
-func (b *backends) https(name string, a *authority) (addr string, err error) {
-	cert, err := a.issue(name + ".weir.test")
+func (b *backends) https(name string, ca *localca.CA) (addr string, err error) {
+	file, err := ca.Certificate(name+".weir.test", time.Now())
 	if err != nil {
 		return "", err
 	}
-	return b.web(name, &tls.Config{Certificates: []tls.Certificate{*cert}})
+	cert, err := tls.LoadX509KeyPair(file, file)
+	if err != nil {
+		return "", err
+	}
+	return b.web(name, &tls.Config{Certificates: []tls.Certificate{cert}})
 }
 
 func (b *backends) web(name string, secure *tls.Config) (addr string, err error) {
@@ -182,28 +188,32 @@ func describeRequest(r *http.Request) string {
 	return "plain TCP"
 }
 
-// RunBackend runs an echo backend until ctx ends, and prints its address to out. An empty addr selects a free port.
-// A cluster demo runs it as "weir demo-backend NAME", so that the user can kill the process.
-func RunBackend(ctx context.Context, name, addr string, out io.Writer) error {
+// RunServer runs an HTTP server, or a TCP echo server, until ctx ends. It prints its address to out. An empty addr
+// selects a free port.
+func RunServer(ctx context.Context, name, addr string, echo bool, out io.Writer) error {
 	b := newBackends()
 	defer b.close()
 	b.addr = addr
-	addr, err := b.echo(name)
+	start := b.http
+	if echo {
+		start = b.echo
+	}
+	addr, err := start(name)
 	if err != nil {
-		return fmt.Errorf("demo-backend: %w", err)
+		return err
 	}
 	fmt.Fprintln(out, addr)
 	<-ctx.Done()
 	return nil
 }
 
-// process starts an echo backend in a child process and returns its address and PID.
+// process starts an echo server in a child process and returns its address and PID.
 func (b *backends) process(name string) (addr string, pid int, err error) {
 	program, err := os.Executable()
 	if err != nil {
 		return "", 0, err
 	}
-	cmd := exec.Command(program, "demo-backend", name)
+	cmd := exec.Command(program, "demo", "server", "--echo", name)
 	out, err := cmd.StdoutPipe()
 	if err != nil {
 		return "", 0, err
@@ -216,7 +226,7 @@ func (b *backends) process(name string) (addr string, pid int, err error) {
 	go child.wait()
 	if err != nil {
 		_ = child.Close()
-		return "", 0, fmt.Errorf("backend %s did not start: %w", name, err)
+		return "", 0, fmt.Errorf("server %s did not start: %w", name, err)
 	}
 	if !b.track(child) {
 		return "", 0, io.ErrClosedPipe
@@ -224,7 +234,7 @@ func (b *backends) process(name string) (addr string, pid int, err error) {
 	return strings.TrimSpace(line), cmd.Process.Pid, nil
 }
 
-// process is a backend in a child process.
+// process is a server in a child process.
 type process struct {
 	cmd   *exec.Cmd
 	ended chan struct{}

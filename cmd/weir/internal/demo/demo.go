@@ -1,4 +1,4 @@
-// Package demo implements "weir demo": nodes and backends on loopback, and scenes that show a feature under load.
+// Package demo implements "weir demo": nodes and sample servers on loopback, and scenes that show a feature under load.
 package demo
 
 import (
@@ -10,7 +10,9 @@ import (
 	"path/filepath"
 	"strings"
 	"text/template"
+	"time"
 
+	"github.com/weirlb/weir/cmd/weir/internal/localca"
 	"github.com/weirlb/weir/server"
 )
 
@@ -22,6 +24,8 @@ type Options struct {
 	Out   io.Writer    // receives the text for the user
 	Log   io.Writer    // receives the logs of the nodes
 	Build server.Build // the version that the nodes report
+
+	Program string // how to run weir in the commands that the demo prints
 }
 
 // Scene shows one feature under load, in about a minute. Run returns when the scene is over or the context ends.
@@ -38,19 +42,22 @@ func Scenes() []Scene {
 			"spread", "empty a server with thousands of connections, and fill it again: clients reconnect evenly",
 			runSpreadScene,
 		},
-		{"apply", "a configuration with a mistake reaches one of three nodes, for seconds", runApplyScene},
+		{"apply", "apply a bad configuration: it reaches one of three nodes, which rolls it back", runApplyScene},
 	}
 }
 
 // demo holds the template values that all nodes share.
 type demo struct {
-	Dir string // directory of configurations and certificates
-	CA  string // file with the CA certificate
+	Dir  string // directory of configurations and certificates
+	CA   string // file with the CA certificate
+	Weir string // Options.Program
 
-	EchoA, EchoB, Hello, Shop, Blog, App string // addresses of the TCP backends
-	PageA, PageB, API                    string // addresses of the HTTP backends
-	DatagramA, DatagramB                 string // addresses of the UDP backends
-	AppCert, AppKey, SiteCert, SiteKey   string // paths of certificates and keys
+	EchoA, EchoB, Hello, Shop, Blog, App string // addresses of the TCP servers
+	PageA, PageB, API                    string // addresses of the HTTP servers
+	DatagramA, DatagramB                 string // addresses of the UDP servers
+	AppCert, SiteCert                    string // files with a certificate and its key
+	// addresses of the HTTP servers that receive the generated traffic; CartB fails
+	CartA, CartB string
 
 	Nodes       []*node
 	EchoProcess int // PID of EchoA in a cluster demo, otherwise 0
@@ -70,17 +77,27 @@ type node struct {
 	SecurePort                        string
 }
 
-// Run starts 1 to MaxNodes nodes with their backends, prints commands to try, and serves until ctx ends.
+const (
+	trafficRate = 20              // requests per second that the demo sends to each node
+	failAfter   = 2 * time.Second // time until the demo stops a server
+)
+
+// Run starts 1 to MaxNodes nodes with their servers, and prints commands to try. It sends traffic, stops one server,
+// and serves until ctx ends.
 func Run(ctx context.Context, nodes int, o Options) error {
 	dir, err := os.MkdirTemp("", "weir-demo-")
 	if err != nil {
 		return fmt.Errorf("demo: %w", err)
 	}
 	defer os.RemoveAll(dir)
-	d := &demo{Dir: dir}
-	b := newBackends()
+	d := &demo{Dir: dir, Weir: o.Program}
+	b, failing := newBackends(), newBackends()
 	defer b.close()
-	if err := d.prepare(b, nodes); err != nil {
+	defer failing.close()
+	if d.CartB, err = failing.http("green"); err == nil {
+		err = d.prepare(b, nodes)
+	}
+	if err != nil {
 		return fmt.Errorf("demo: %w", err)
 	}
 	var files []string
@@ -91,18 +108,22 @@ func Run(ctx context.Context, nodes int, o Options) error {
 		if err := render(o.Out, guideTemplate, d.Nodes[0]); err != nil {
 			return fmt.Errorf("demo: %w", err)
 		}
+		for _, n := range d.Nodes {
+			defer startLoad(ctx, n.Name, trafficRate, time.Hour, webClient("http://"+n.Web+"/cart")).stop()
+		}
+		defer time.AfterFunc(failAfter, failing.close).Stop()
 		<-ctx.Done()
 		return nil
 	})
 }
 
-// prepare creates certificates and configurations and starts the backends.
+// prepare creates certificates and configurations and starts the servers.
 func (d *demo) prepare(b *backends, nodes int) error {
-	ca, err := newAuthority(d.Dir)
+	ca, err := localca.Open(d.Dir, time.Now())
 	if err != nil {
 		return err
 	}
-	d.CA = ca.file
+	d.CA = ca.RootFile()
 	if err := writeClusterKey(d.Dir); err != nil {
 		return err
 	}
@@ -132,12 +153,12 @@ func (d *demo) prepare(b *backends, nodes int) error {
 	return nil
 }
 
-// serve starts the backends. With ownProcess, the backend that the user is told to kill runs as a separate process.
-func (d *demo) serve(b *backends, ca *authority, ownProcess bool) error {
+// serve starts the servers. With ownProcess, the server that the user is told to kill runs as a separate process.
+func (d *demo) serve(b *backends, ca *localca.CA, ownProcess bool) error {
 	var failed error
-	address := func(addr string, err error) string {
+	keep := func(value string, err error) string {
 		failed = errors.Join(failed, err)
-		return addr
+		return value
 	}
 	if ownProcess {
 		var err error
@@ -145,20 +166,19 @@ func (d *demo) serve(b *backends, ca *authority, ownProcess bool) error {
 			return err
 		}
 	} else {
-		d.EchoA = address(b.echo("alpha"))
+		d.EchoA = keep(b.echo("alpha"))
 	}
-	d.EchoB = address(b.echo("beta"))
-	d.Hello = address(b.greet("hello, you came through weir\n"))
-	d.Shop = address(b.https("shop", ca))
-	d.Blog = address(b.https("blog", ca))
-	d.App, d.API = address(b.http("app")), address(b.http("api"))
-	d.PageA, d.PageB = address(b.http("gamma")), address(b.http("delta"))
-	d.DatagramA, d.DatagramB = address(b.datagrams("epsilon")), address(b.datagrams("zeta"))
-	var err error
-	d.AppCert, d.AppKey, err = ca.write("app.weir.test")
-	failed = errors.Join(failed, err)
-	d.SiteCert, d.SiteKey, err = ca.write("site.weir.test")
-	return errors.Join(failed, err)
+	d.EchoB = keep(b.echo("beta"))
+	d.Hello = keep(b.greet("hello, you came through weir\n"))
+	d.Shop = keep(b.https("shop", ca))
+	d.Blog = keep(b.https("blog", ca))
+	d.App, d.API = keep(b.http("app")), keep(b.http("api"))
+	d.PageA, d.PageB = keep(b.http("gamma")), keep(b.http("delta"))
+	d.DatagramA, d.DatagramB = keep(b.datagrams("epsilon")), keep(b.datagrams("zeta"))
+	d.CartA = keep(b.http("blue"))
+	d.AppCert = keep(ca.Certificate("app.weir.test", time.Now()))
+	d.SiteCert = keep(ca.Certificate("site.weir.test", time.Now()))
+	return failed
 }
 
 // choosePorts sets the addresses of the nodes.

@@ -34,6 +34,7 @@ func startDemo(t *testing.T, nodes int) (text string, stop func() error) {
 	}
 	defer file.Close()
 	cmd := exec.Command(weirtest.Binary(t), "demo", "--nodes", strconv.Itoa(nodes))
+	cmd.Env = append(os.Environ(), "PATH=") // the printed commands must work without weir on the PATH
 	var log strings.Builder
 	cmd.Stdout, cmd.Stderr = file, &log
 	if err := cmd.Start(); err != nil {
@@ -65,6 +66,11 @@ type demoExample struct {
 	want    string // regular expression for the output
 }
 
+const (
+	failureInStatus = `(?ms)^  down +server \S+ of cart.*refused.*^backends +13: 12 up, 1 down`
+	trafficInTop    = `(?m)^cart +http +\w+ +1/2 +\d+ +\d+ +[0-9.]*[1-9]`
+)
+
 // demoExamples are all commands that the demo prints, in order.
 var demoExamples = []demoExample{
 	{"echo", "echo hi | nc", `^((alpha: hi\n){2}beta: hi\n|alpha: hi\nbeta: hi\nalpha: hi\n|beta: hi\n(alpha: hi\n){2})$`},
@@ -79,12 +85,14 @@ var demoExamples = []demoExample{
 	{"middlewares", "/few", `^(HTTP/1.1 200 OK\n(gamma|delta) served / to 127.0.0.1 over http\n){2}HTTP/1.1 429 Too Many Requests\n`},
 	{"HTTPS", "https://site.", `^(gamma|delta) served / to 127.0.0.1 over https\n$`},
 	{"HTTP/2", "/api/items", `^HTTP/2.0 200 OK\napi served /api/items to 127.0.0.1 over https\n$`},
-	{"why", "weir routes test", `^entrypoint web: router api, service api\n(.*\n)*.* api matches: .*\n(.*\n)*.* pages matches: `},
+	{"why", "weir routers test", `^entrypoint web: router api, service api\n(.*\n)*.* api matches: .*\n(.*\n)*.* pages matches: `},
 	{"unknown host", "curl -i", `^HTTP/1.1 404 Not Found\n`},
 	{"unknown name", "https://else.", `^HTTP/2.0 404 Not Found\n`},
-	{"status", "weir status", `(?m)^backends +11: 11 up$`},
-	{"backends", "weir backends", `^(.*\n){12}$`}, // eleven and a heading
 	{"metrics", "/metrics", `(?m)^weir_entrypoint_http_requests_total\{`},
+	{"status", "weir status", failureInStatus},
+	{"servers", "weir servers", `^(.*\n){14}$`}, // thirteen and a heading
+	{"traffic", "weir top", trafficInTop},
+	{"restart", "weir demo server green", ""}, // runs until a signal
 }
 
 func TestDemoExamples(t *testing.T) {
@@ -96,15 +104,23 @@ func TestDemoExamples(t *testing.T) {
 	admin := regexp.MustCompile(`status --admin (\S+)`).FindStringSubmatch(text)
 	// Wait for all probes: a backend that comes up between two connections would restart the round robin.
 	weirtest.Eventually(t, time.Minute, func() bool {
-		return strings.Count(try(t, "weir backends --admin "+admin[1]), " up ") == 11
-	}, "all backends of the demo are up")
+		return regexp.MustCompile(failureInStatus).MatchString(try(t, "weir status --admin "+admin[1])) &&
+			regexp.MustCompile(trafficInTop).MatchString(try(t, "weir top --admin "+admin[1]))
+	}, "one server of the demo has failed, and all others are up")
+	if !strings.Contains(text, "dashboard at http://"+admin[1]+"/\n") {
+		t.Errorf("no URL of the dashboard in:\n%s", text)
+	}
 	for i, p := range demoExamples {
 		command := commands[i][1]
 		if !strings.Contains(command, p.command) {
 			t.Errorf("%s: %q is printed", p.name, command)
 			continue
 		}
-		if got := try(t, command); !regexp.MustCompile(p.want).MatchString(got) {
+		if words := strings.Fields(command); p.want == "" {
+			weirtest.Start(t, words[0], words[1:], func() bool {
+				return strings.Count(try(t, "weir servers --admin "+admin[1]), " up") == 13
+			})
+		} else if got := try(t, command); !regexp.MustCompile(p.want).MatchString(got) {
 			t.Errorf("%s: %s\nshows %q, want %s", p.name, command, got, p.want)
 		}
 	}
@@ -136,7 +152,7 @@ func try(t *testing.T, command string) string {
 		return words[i+1]
 	}
 	netcat := regexp.MustCompile(`nc -(?:N|u -w 1) (\S+) (\d+)`).FindStringSubmatch(command)
-	switch words[0] {
+	switch filepath.Base(words[0]) {
 	case "for":
 		if slices.Contains(words, "-u") {
 			addr := net.JoinHostPort(netcat[1], netcat[2])
@@ -298,15 +314,15 @@ func TestDemoNodes(t *testing.T) {
 			t.Errorf("%s\nshows %q, want %s", command, got, want)
 		}
 	}
-	members := find(`(weir members --admin \S+)`)[0]
+	members := find(`(weir cluster nodes --admin \S+)`)[0]
 	weirtest.Eventually(t, time.Minute, func() bool {
 		return regexp.MustCompile(`(?m)^lb-1 .*\n^lb-2 .*\n^lb-3 `).MatchString(try(t, members))
 	}, "all nodes are members: "+members)
-	views := regexp.MustCompile(`weir backends --service echo --admin \S+`).FindAllString(text, -1)
+	views := regexp.MustCompile(`weir servers --service echo --admin \S+`).FindAllString(text, -1)
 	if len(views) != 3 {
 		t.Fatalf("%d commands for backends are printed", len(views))
 	}
-	alpha := find(`demo-backend alpha (\S+)`)[0]
+	alpha := find(`server --echo alpha (\S+)`)[0]
 	all := func(state string) func() bool {
 		return func() bool {
 			for _, view := range views {
@@ -332,7 +348,7 @@ func TestDemoNodes(t *testing.T) {
 		weirtest.Eventually(t, time.Minute, func() bool { return strings.Contains(try(t, command), "acked 3/3") }, "all nodes acknowledge: "+command)
 	}
 	ackedByAll(find(`(weir drain echo \S+ --admin \S+)`)[0])
-	run(find(`(weir orders --admin \S+)`)[0], `(?m)^echo .*drain`)
+	run(find(`(weir overrides --admin \S+)`)[0], `(?m)^echo .*drain`)
 	ackedByAll(find(`(weir undrain echo \S+ --admin \S+)`)[0])
 	if err := stop(); err != nil {
 		t.Errorf("demo ends with %v", err)

@@ -122,9 +122,9 @@ type loadResult struct {
 
 // print writes the totals and the histograms.
 func (r loadResult) print(out io.Writer) {
-	fmt.Fprintf(out, "%s: %d answers, %d errors, longest pause %d ms, slowest answer %d ms\n",
+	fmt.Fprintf(out, "%s: %d responses, %d errors, longest pause %d ms, slowest response %d ms\n",
 		r.name, r.responses.total(), r.errors.total(), r.pause.Milliseconds(), r.slowest.Milliseconds())
-	fmt.Fprint(out, r.responses.draw("answers"))
+	fmt.Fprint(out, r.responses.draw("responses"))
 	if r.errors.total() > 0 {
 		fmt.Fprint(out, r.errors.draw("errors"))
 	}

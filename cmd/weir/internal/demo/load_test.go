@@ -28,20 +28,20 @@ func TestLoad(t *testing.T) {
 		time.Sleep(4*time.Second + time.Millisecond)
 		r := load.stop()
 		if n := int(clients.Load()); n != 400 || r.responses.total()+r.errors.total() != n || r.errors.total() != 49 || r.reasons["refused"] != 49 {
-			t.Errorf("%d clients, %d answers, %d errors, %v", n, r.responses.total(), r.errors.total(), r.reasons)
+			t.Errorf("%d clients, %d responses, %d errors, %v", n, r.responses.total(), r.errors.total(), r.reasons)
 		}
 		if r.pause != time.Second || r.slowest != 990*time.Millisecond {
 			t.Errorf("pause %v, slowest %v", r.pause, r.slowest)
 		}
 		var out strings.Builder
 		r.print(&out)
-		want := `requests: 351 answers, 49 errors, longest pause 1000 ms, slowest answer 990 ms
+		want := `requests: 351 responses, 49 errors, longest pause 1000 ms, slowest response 990 ms
     109 |                    #
         |                    #
         |                    #
         |                    #
         |###########         ######    ###########
-      0 +----------------------------------------- answers in each 100ms, for 4.1s
+      0 +----------------------------------------- responses in each 100ms, for 4.1s
      10 |                         #####
 `
 		if !strings.HasPrefix(out.String(), want) {

@@ -28,7 +28,7 @@ tcp:
     # TLS passthrough: routed by server name (SNI), not decrypted.
     shop:    { entryPoints: [secure], rule: "HostSNI(` + "`shop.weir.test`" + `)", tls: { passthrough: true }, service: shop }
     blog:    { entryPoints: [secure], rule: "HostSNI(` + "`blog.weir.test`" + `)", tls: { passthrough: true }, service: blog }
-    # TLS termination: the connection to the backend is plaintext.
+    # TLS termination: the connection to the server is plaintext.
     app:     { entryPoints: [secure], rule: "HostSNI(` + "`app.weir.test`" + `)", tls: {}, service: app }
 
   services:
@@ -49,13 +49,14 @@ udp:
     datagrams:
       loadBalancer:
         servers: [ { address: "{{.DatagramA}}" }, { address: "{{.DatagramB}}" } ]
-        # Up = the server answers. ICMP errors caused by clients also mark it down.
+        # A server is up if it responds. ICMP errors caused by clients also mark it down.
         healthCheck: { type: udp, send: "ping", expect: "ping", interval: 1s }
 
 http:
   routers:
     pages:        { entryPoints: [web], rule: "Host(` + "`site.weir.test`" + `)", service: pages }
     api:          { entryPoints: [web], rule: "Host(` + "`site.weir.test`" + `) && PathPrefix(` + "`/api`" + `)", service: api }
+    cart:         { entryPoints: [web], rule: "PathPrefix(` + "`/cart`" + `)", service: cart }
     few:
       entryPoints: [web]
       rule: "Host(` + "`site.weir.test`" + `) && PathPrefix(` + "`/few`" + `)"
@@ -74,19 +75,23 @@ http:
       loadBalancer:
         servers: [ { url: "http://{{.PageA}}" }, { url: "http://{{.PageB}}" } ]
         healthCheck: { path: /health, interval: 1s }
+    cart:
+      loadBalancer:
+        servers: [ { url: "http://{{.CartA}}" }, { url: "http://{{.CartB}}" } ]
+        healthCheck: { path: /health, interval: 1s }
     api: { loadBalancer: { servers: [ { url: "http://{{.API}}" } ], healthCheck: { path: /health } } }
 
 tls:
   certificates:
-    - { certFile: "{{.AppCert}}", keyFile: "{{.AppKey}}" }
-    - { certFile: "{{.SiteCert}}", keyFile: "{{.SiteKey}}" }
+    - { certFile: "{{.AppCert}}", keyFile: "{{.AppCert}}" }
+    - { certFile: "{{.SiteCert}}", keyFile: "{{.SiteCert}}" }
 `
 
 // guideTemplate lists the commands to try.
 const guideTemplate = `
 weir is running on loopback. Try these commands in another terminal:
 
-  TCP, weighted round robin over two backends:
+  TCP, weighted round robin over two servers:
     for i in 1 2 3; do echo hi | nc -N {{.EchoHost}} {{.EchoPort}}; done
       alpha and beta return "hi", alpha two times of three
 
@@ -94,43 +99,43 @@ weir is running on loopback. Try these commands in another terminal:
     nc -N {{.EchoHost}} {{.GreetPort}} </dev/null
       hello, you came through weir
 
-  TLS passthrough by server name, to backends with their own certificates:
+  TLS passthrough by server name, to servers with their own certificates:
     curl --cacert {{.CA}} --resolve shop.weir.test:{{.SecurePort}}:127.0.0.1 https://shop.weir.test:{{.SecurePort}}/
     curl --cacert {{.CA}} --resolve blog.weir.test:{{.SecurePort}}:127.0.0.1 https://blog.weir.test:{{.SecurePort}}/
-      shop answers, then blog
+      shop responds, then blog
     openssl s_client -connect {{.Secure}} -servername shop.weir.test </dev/null 2>/dev/null | openssl x509 -noout -subject
       the certificate of shop, not of weir
 
   TLS termination:
     curl --cacert {{.CA}} --resolve app.weir.test:{{.SecurePort}}:127.0.0.1 https://app.weir.test:{{.SecurePort}}/
-      app answers, over plain TCP
+      app responds, over plain TCP
 
-  UDP, balanced by client: the second client gets the other backend:
+  UDP, balanced by client: the second client gets the other server:
     for i in 1 2; do echo hi | nc -u -w 1 {{.DatagramHost}} {{.DatagramPort}}; done
       epsilon and zeta return "hi"
 
   HTTP, balanced by request, even on one connection:
     curl -H 'Host: site.weir.test' http://{{.Web}}/ http://{{.Web}}/
-      gamma and delta answer in turn
+      gamma and delta respond in turn
 
   HTTP, routed by path:
     curl -H 'Host: site.weir.test' http://{{.Web}}/api/items
-      api answers
+      api responds
 
   Middlewares, here a rate limit of one request in 10 seconds with a burst of two:
     curl -i -H 'Host: site.weir.test' http://{{.Web}}/few http://{{.Web}}/few http://{{.Web}}/few
-      two answers, then 429 Too Many Requests
+      two responses, then 429 Too Many Requests
 
   HTTPS, on the same port as TLS passthrough:
     curl --cacert {{.CA}} --resolve site.weir.test:{{.SecurePort}}:127.0.0.1 https://site.weir.test:{{.SecurePort}}/
-      gamma or delta answers
+      gamma or delta responds
 
   HTTP/2, enabled by default:
     curl -i --cacert {{.CA}} --resolve site.weir.test:{{.SecurePort}}:127.0.0.1 https://site.weir.test:{{.SecurePort}}/api/items
       HTTP/2 200
 
   Show which router matches a request, without sending it:
-    weir routes test -c {{.Config}} http://site.weir.test/api/items
+    {{$.Weir}} routers test -c {{.Config}} http://site.weir.test/api/items
       router api, service api, and how the other rules evaluate
 
   An unknown host:
@@ -141,37 +146,47 @@ weir is running on loopback. Try these commands in another terminal:
     curl -i -k --resolve else.weir.test:{{.SecurePort}}:127.0.0.1 https://else.weir.test:{{.SecurePort}}/
       404 Not Found
 
-  Status and metrics:
-    weir status --admin {{.Admin}}
-    weir backends --admin {{.Admin}}
+  Metrics:
     curl http://{{.Admin}}/metrics
-      metrics by entrypoint, service and backend
+      metrics by entrypoint, service and server
 
   Reload: edit {{.Config}} and save. Open connections continue.
 {{if gt (len .Nodes) 1}}
 The commands above use {{.Name}}, one of {{len .Nodes}} nodes of a cluster:
 
   List the nodes and compare their configurations:
-    weir members --admin {{.Admin}}
+    {{$.Weir}} cluster nodes --admin {{.Admin}}
 
-  Kill the backend alpha. All nodes mark it down:
+  Kill the server alpha. All nodes mark it down:
     kill -9 {{.EchoProcess}}
 {{- range .Nodes}}
-    weir backends --service echo --admin {{.Admin}}
+    {{$.Weir}} servers --service echo --admin {{.Admin}}
 {{- end}}
       {{.EchoA}} is down on all nodes, with the reason
 
   Start it again (Ctrl-C ends it):
-    weir demo-backend alpha {{.EchoA}}
+    {{$.Weir}} demo server --echo alpha {{.EchoA}}
 
-  Drain a backend through one node. It is drained on all, until you undo it:
+  Drain a server through one node. It is drained on all, until you undo it:
 {{- with index .Nodes 1}}
-    weir drain echo {{.EchoB}} --admin {{.Admin}}
+    {{$.Weir}} drain echo {{.EchoB}} --admin {{.Admin}}
       drained, acked {{len .Nodes}}/{{len .Nodes}}
 {{- end}}
-    weir orders --admin {{.Admin}}
-    weir undrain echo {{.EchoB}} --admin {{.Admin}}
+    {{$.Weir}} overrides --admin {{.Admin}}
+    {{$.Weir}} undrain echo {{.EchoB}} --admin {{.Admin}}
 {{end}}
+The demo sends traffic to the service cart, and stops its server green after two seconds:
+
+  See the failure and its cause. Requests continue to succeed on the server blue:
+    {{$.Weir}} status --admin {{.Admin}}
+    {{$.Weir}} servers --admin {{.Admin}}
+    {{$.Weir}} top --admin {{.Admin}}
+
+  Start green again:
+    {{$.Weir}} demo server green {{.CartB}}
+
+Open the dashboard at http://{{.Admin}}/
+
 Ctrl-C ends the demo.
 
 `

@@ -139,7 +139,9 @@ func (p *Proxy) healthCheck() []string {
 		return []string{"path: " + strconv.Quote(p.options.HealthPath)}
 	case udp && (p.From.Port == 53 || p.To[0].Port == 53):
 		// The type dns would fail an authoritative server, which refuses names outside its zones.
-		return []string{"type: udp", `send: "hex: 0001 0000 0001 0000 0000 0000 00 0002 0001" # any DNS response passes`}
+		return []string{
+			"type: udp", `send: "hex: 0001 0000 0001 0000 0000 0000 00 0002 0001" # any DNS response passes`,
+		}
 	case udp:
 		return nil // no probe suits every protocol; weir ejects a server after ICMP errors
 	case p.From.Scheme == "tcp" && p.To[0].Port == 3306:

@@ -37,6 +37,8 @@ func TestConns(t *testing.T) {
 	}{
 		{"a list", "conns --limit 2", "", exitOK, "2 of 5; see --limit", "", admin.CloseConnections{}},
 		{"yes", "conns --kill --client 10.0.0.0/8", "y\n", exitOK, "closed 5 connections\n", "close 5 connections? [y/N] ", admin.CloseConnections{ConnectionFilter: client, By: "alice"}},
+		{"the subcommand", "connections close --client 10.0.0.0/8", "y\n", exitOK, "closed 5 connections\n", "close 5", admin.CloseConnections{ConnectionFilter: client, By: "alice"}},
+		{"the subcommand without a filter", "connections close --yes", "", exitUsage, "", "--all", admin.CloseConnections{}},
 		{"no", "conns --kill --client 10.0.0.0/8", "n\n", exitFailure, "", "nothing was closed", admin.CloseConnections{}},
 		{"no answer", "conns --kill --client 10.0.0.0/8", "", exitFailure, "", "nothing was closed", admin.CloseConnections{}},
 		{"without a question", "conns --kill --yes a b", "", exitOK, "closed 5", "", admin.CloseConnections{ConnectionFilter: admin.ConnectionFilter{IDs: []string{"a", "b"}}, By: "alice"}},

@@ -39,22 +39,22 @@ func TestOrders(t *testing.T) {
 		{"drain a backend", "drain orders " + backend, all, admin.Order{Backend: backend, Drain: &on},
 			"drained 10.0.0.1:5432 of orders (acked 3/3)\n"},
 		{"drain a service", "drain orders --protocol udp", all, admin.Order{Protocol: "udp", Drain: &on},
-			"drained all backends of orders (acked 3/3)\n"},
+			"drained all servers of orders (acked 3/3)\n"},
 		{"undrain", "undrain orders " + backend, all, admin.Order{Backend: backend, Drain: &off},
 			"undrained 10.0.0.1:5432 of orders (acked 3/3)\n"},
 		{"weight of a backend", "weight orders " + backend + " 5", all, admin.Order{Backend: backend, Weight: &five},
 			"weight of 10.0.0.1:5432 of orders is 5 (acked 3/3)\n"},
-		{"weight of a service", "weight orders 5", all, admin.Order{Weight: &five}, "weight of all backends of orders is 5 (acked 3/3)\n"},
+		{"weight of a service", "weight orders 5", all, admin.Order{Weight: &five}, "weight of all servers of orders is 5 (acked 3/3)\n"},
 		{"the configured weight", "weight orders " + backend + " default", all, admin.Order{Backend: backend, ResetWeight: true},
-			"weight of 10.0.0.1:5432 of orders is the configured one (acked 3/3)\n"},
+			"restored the configured weight of 10.0.0.1:5432 of orders (acked 3/3)\n"},
 		{"one node has not confirmed", "drain orders", admin.Ordered{Acked: []string{"lb-1"}, Missing: []string{"lb-3"}, Backends: 2}, admin.Order{Drain: &on},
-			"drained all backends of orders (acked 1/2)\nnot confirmed yet by lb-3: each node confirms once it is reachable and can write its state file\n"},
+			"drained all servers of orders (acked 1/2)\nnot confirmed yet by lb-3: each node confirms once it is reachable and can write its state file\n"},
 		{"two nodes have not confirmed", "drain orders", admin.Ordered{Acked: []string{"lb-1"}, Missing: []string{"lb-2", "lb-3"}, Backends: 2}, admin.Order{Drain: &on},
-			"drained all backends of orders (acked 1/3)\nnot confirmed yet by lb-2, lb-3: each node confirms once it is reachable and can write its state file\n"},
+			"drained all servers of orders (acked 1/3)\nnot confirmed yet by lb-2, lb-3: each node confirms once it is reachable and can write its state file\n"},
 		{"a node has failed", "drain orders", admin.Ordered{Acked: []string{"lb-1", "lb-2"}, Failed: []string{"lb-3"}, Backends: 2}, admin.Order{Drain: &on},
-			"drained all backends of orders (acked 2/2)\nnot responding: lb-3. What still runs there ignores the order until it is back in the cluster\n"},
+			"drained all servers of orders (acked 2/2)\nnot responding: lb-3. A node ignores the override until it rejoins\n"},
 		{"no matching backend", "drain orders", admin.Ordered{Acked: []string{"lb-1"}}, admin.Order{Drain: &on},
-			"drained all backends of orders (acked 1/1)\nno backend of this node matches at present\n"},
+			"drained all servers of orders (acked 1/1)\nno server on this node currently matches\n"},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -78,7 +78,7 @@ func TestOrders(t *testing.T) {
 
 func TestOrdersRefused(t *testing.T) {
 	address, _ := serveOrders(t, admin.Ordered{}, fmt.Errorf("%w: no service orders", admin.ErrNoSuch))
-	if code, stdout, stderr := weir("drain", "orders", "--admin", address); code != exitFailure || stdout != "" || stderr != "weir: not found: no service orders\n" {
+	if code, stdout, stderr := weir("drain", "orders", "--admin", address); code != exitFailure || stdout != "" || stderr != "weir: not found: no service orders (see weir services)\n" {
 		t.Errorf("exit code %d, says %q, %q", code, stdout, stderr)
 	}
 	alone := serveAdmin(t, admin.State{})

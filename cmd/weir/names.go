@@ -1,0 +1,173 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/weirlb/weir/admin"
+	"github.com/weirlb/weir/internal/spelling"
+)
+
+var protocols = []string{"tcp", "udp", "http"}
+
+// addFilters adds flags that filter a list: service, protocol, server or entrypoint.
+func addFilters(cmd *cobra.Command, names ...string) *cobra.Command {
+	usages := map[string]string{
+		"service":    "only the service with this `name`",
+		"protocol":   "only this `protocol`: tcp, udp or http",
+		"server":     "only the server with this `address` or name",
+		"entrypoint": "only the entrypoint with this `name`",
+	}
+	for _, name := range names {
+		cmd.Flags().String(name, "", usages[name])
+	}
+	completeFlag(cmd, "protocol", protocols...)
+	_ = cmd.RegisterFlagCompletionFunc("service", // fails only for an unknown flag
+		func(cmd *cobra.Command, _ []string, typed string) ([]cobra.Completion, cobra.ShellCompDirective) {
+			return completeTarget(cmd, nil, typed)
+		})
+	return cmd
+}
+
+// filterOf returns the filter that the flags --service, --protocol and --server describe.
+func filterOf(cmd *cobra.Command) target {
+	return target{flagValue(cmd, "service"), flagValue(cmd, "protocol"), flagValue(cmd, "server")}
+}
+
+// target is a service or one of its servers. As a filter, its empty fields match everything.
+type target struct{ service, protocol, server string }
+
+func (t target) matches(service, protocol, server string) bool {
+	return cmp.Or(t.service, service) == service && cmp.Or(t.protocol, protocol) == protocol &&
+		sameAddress(cmp.Or(t.server, server), server)
+}
+
+func (t target) String() string { return cmp.Or(t.server, "all servers") + " of " + t.service }
+
+// sameAddress compares the addresses of servers, whether weir has printed them or a user has typed them.
+func sameAddress(a, b string) bool {
+	x, errX := netip.ParseAddrPort(a)
+	y, errY := netip.ParseAddrPort(b)
+	return a == b || errX == nil && errY == nil && x.Port() == y.Port() && x.Addr().Unmap() == y.Addr().Unmap()
+}
+
+func isAddress(text string) bool {
+	_, err := netip.ParseAddrPort(text)
+	return err == nil
+}
+
+// resolve replaces the name of a server by its address, which is what the lists of the admin API contain. It leaves an
+// unknown name unchanged.
+func (t *target) resolve(ctx context.Context, c *admin.Client) error {
+	if t.server == "" || isAddress(t.server) {
+		return nil
+	}
+	servers, err := c.Backends(ctx, t.service, t.protocol)
+	var addresses []string
+	for _, s := range servers {
+		if s.Name == t.server && !slices.Contains(addresses, s.Address) {
+			addresses = append(addresses, s.Address)
+		}
+	}
+	if len(addresses) > 1 {
+		return fmt.Errorf("server %s has several addresses: use one of %s", t.server, strings.Join(addresses, ", "))
+	}
+	t.server = cmp.Or(append(addresses, t.server)...)
+	return err
+}
+
+// unknownNameError reports a name that the running weir does not have.
+type unknownNameError struct{ kind, name, hint string }
+
+func (e *unknownNameError) Error() string {
+	return fmt.Sprintf("unknown %s %q (%s)", e.kind, e.name, e.hint)
+}
+
+// checkNames returns an error if the filters or the argument SERVICE name something that does not exist. It explains
+// an empty result, so that a filter can still find the history of something that has been removed.
+func checkNames(ctx context.Context, c *admin.Client, cmd *cobra.Command) error {
+	filter := filterOf(cmd)
+	if first := cmd.Flags().Arg(0); strings.Contains(cmd.Use, " SERVICE") && !isAddress(first) {
+		filter.service = first
+	}
+	if filter.protocol != "" && !slices.Contains(protocols, filter.protocol) {
+		return &unknownNameError{"protocol", filter.protocol, "use tcp, udp or http"}
+	}
+	servers := func(ctx context.Context) ([]admin.Backend, error) { return c.Backends(ctx, "", "") }
+	return cmp.Or(
+		checkName(ctx, "service", filter.service, c.Services, func(s admin.Service) string { return s.Name }),
+		checkName(ctx, "server", filter.server, servers, func(s admin.Backend) string { return s.Address }),
+		checkName(ctx, "entrypoint", flagValue(cmd, "entrypoint"), c.Entrypoints,
+			func(e admin.Entrypoint) string { return e.Name }))
+}
+
+// checkName returns an *unknownNameError if name is neither empty nor the name of an item in a list.
+func checkName[T any](ctx context.Context, kind, name string, list func(context.Context) ([]T, error),
+	nameOf func(T) string) error {
+	if name == "" {
+		return nil
+	}
+	items, err := list(ctx)
+	if err != nil {
+		return err
+	}
+	hint := "see weir " + kind + "s"
+	for _, item := range slices.Backward(items) {
+		known := nameOf(item)
+		if sameAddress(known, name) {
+			return nil
+		}
+		// Users also omit the provider of a service, or the port of a server.
+		if short, _, _ := strings.Cut(known, "@"); spelling.IsMisspelling(name, short) ||
+			spelling.IsMisspelling(name, known) || strings.HasPrefix(known, name+":") {
+			hint = fmt.Sprintf("did you mean %q?", known)
+		}
+	}
+	return &unknownNameError{kind, name, hint}
+}
+
+// completionTimeout is how long shell completion waits for a running weir. Tests change it.
+var completionTimeout = 500 * time.Millisecond
+
+// completeFlag completes a flag with fixed values.
+func completeFlag(cmd *cobra.Command, flag string, values ...string) {
+	complete := cobra.FixedCompletions(values, cobra.ShellCompDirectiveNoFileComp)
+	_ = cmd.RegisterFlagCompletionFunc(flag, complete) // fails only for an unknown flag
+}
+
+// completeTarget completes the arguments SERVICE and, if the command has it, SERVER. It offers nothing if the running
+// weir does not respond in time.
+func completeTarget(cmd *cobra.Command, args []string, _ string) ([]cobra.Completion, cobra.ShellCompDirective) {
+	if len(args) > 1 || len(args) == 1 && !strings.Contains(cmd.Use, "SERVER") {
+		return nil, cobra.ShellCompDirectiveNoFileComp
+	}
+	var servers []admin.Backend
+	_ = callWithin(cmd, completionTimeout, func(ctx context.Context, c *admin.Client) (err error) {
+		servers, err = c.Backends(ctx, strings.Join(args, ""), flagValue(cmd, "protocol"))
+		return err
+	})
+	var names []cobra.Completion
+	sizes := map[string]int{}
+	for _, s := range servers {
+		sizes[s.Service]++
+	}
+	for _, s := range servers {
+		if s.Draining {
+			s.Health += ", draining"
+		}
+		if len(args) == 1 {
+			names = append(names, cobra.CompletionWithDesc(s.Address, s.Health))
+		} else if n := sizes[s.Service]; n > 0 {
+			names = append(names, cobra.CompletionWithDesc(s.Service, count(n, "server")))
+			delete(sizes, s.Service)
+		}
+	}
+	return names, cobra.ShellCompDirectiveNoFileComp
+}

@@ -1,0 +1,183 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"os"
+	"os/user"
+	"slices"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/spf13/cobra"
+
+	"github.com/weirlb/weir/admin"
+)
+
+// overrideHelp ends the help of the commands for drains and weights.
+const overrideHelp = `SERVER is an address from "weir servers". Without it, the command applies to all current and
+future servers of the service. In a cluster, drains and weights apply to all nodes and survive restarts.
+Without a cluster, they are lost when weir stops.`
+
+// addTargetFlags adds the flags and the completion of a command whose first argument is SERVICE.
+func addTargetFlags(cmd *cobra.Command) {
+	addAdminFlags(cmd)
+	cmd.Flags().String("protocol", "", "`protocol` of the service, if its name is ambiguous: tcp, udp or http")
+	completeFlag(cmd, "protocol", protocols...)
+	cmd.ValidArgsFunction = completeTarget
+}
+
+// findTargets returns what the arguments SERVICE [SERVER] name. An address alone names that server in every service
+// that has the server or an override for it.
+func findTargets(cmd *cobra.Command, args []string) (targets []target, err error) {
+	protocol := flagValue(cmd, "protocol")
+	if len(args) > 1 || !isAddress(args[0]) {
+		return []target{{args[0], protocol, strings.Join(args[1:], "")}}, nil
+	}
+	add := func(t target) {
+		if (target{"", protocol, args[0]}).matches(t.service, t.protocol, t.server) && !slices.Contains(targets, t) {
+			targets = append(targets, t)
+		}
+	}
+	err = call(cmd, func(ctx context.Context, c *admin.Client) error {
+		servers, err := c.Backends(ctx, "", protocol)
+		for _, s := range servers {
+			add(target{s.Service, s.Protocol, s.Address})
+		}
+		overrides, overridesErr := c.Orders(ctx)
+		for _, o := range overrides {
+			add(target{o.Service, o.Protocol, o.Backend})
+		}
+		return cmp.Or(err, optional(overridesErr))
+	})
+	if err == nil && len(targets) == 0 {
+		err = fmt.Errorf("no service has a server %s (see weir servers)", args[0])
+	}
+	return targets, err
+}
+
+// sendOverride applies an override to a target.
+func sendOverride(cmd *cobra.Command, t target, o admin.Order) (*admin.Ordered, error) {
+	o.Service, o.Protocol, o.Backend, o.By = t.service, t.protocol, t.server, operator()
+	return fetch(cmd, func(c *admin.Client, ctx context.Context) (*admin.Ordered, error) { return c.Order(ctx, o) })
+}
+
+// applyOverride applies an override and prints the result, which begins with done.
+func applyOverride(cmd *cobra.Command, t target, o admin.Order, done string) error {
+	result, err := sendOverride(cmd, t, o)
+	if err != nil {
+		return err
+	}
+	return printOverrideResult(cmd, result, done)
+}
+
+func printOverrideResult(cmd *cobra.Command, r *admin.Ordered, done string) error {
+	text := done + confirmations(len(r.Acked), r.Missing, "can write its state file")
+	if len(r.Failed) > 0 {
+		text += "not responding: " + strings.Join(r.Failed, ", ") + ". A node ignores the override until it rejoins\n"
+	}
+	if r.Backends == 0 {
+		text += "no server on this node currently matches\n"
+	}
+	return printResult(cmd, r, "%s", text)
+}
+
+// confirmations ends a line with the number of nodes that have confirmed an override. If some are missing, a second
+// line names them, and the condition that they must meet.
+func confirmations(acked int, missing []string, condition string) string {
+	text := fmt.Sprintf(" (acked %d/%d)\n", acked, acked+len(missing))
+	if len(missing) > 0 {
+		text += fmt.Sprintf("not confirmed yet by %s: each node confirms once it is reachable and %s\n",
+			strings.Join(missing, ", "), condition)
+	}
+	return text
+}
+
+// operator returns the name of the user who runs the command, or "" if it is unknown, too long or not printable.
+func operator() string {
+	name := os.Getenv("SUDO_USER")
+	if u, err := user.Current(); name == "" && err == nil {
+		name = u.Username
+	}
+	if len(name) > admin.MaxBy || printable(name) != name || strings.ContainsRune(name, utf8.RuneError) {
+		return ""
+	}
+	return name
+}
+
+// overrideList has items of the types admin.StandingOrder and admin.Held.
+type overrideList []any
+
+func (list overrideList) table(now time.Time) table {
+	var orders []admin.StandingOrder
+	var holds table
+	for _, item := range list {
+		switch v := item.(type) {
+		case admin.StandingOrder:
+			orders = append(orders, v)
+		case admin.Held:
+			left := max(v.Until.Sub(now), 0).Round(time.Second)
+			holds = append(holds, []string{
+				v.Service, v.Protocol, "all", fmt.Sprint("held, ", left, " left"), cmp.Or(v.By, "-"), "-", "-",
+			})
+		}
+	}
+	return append(renderTables(orders, now)[0], holds...)
+}
+
+func newOverrides() *cobra.Command {
+	cmd := addFilters(&cobra.Command{
+		Use:   "overrides",
+		Short: "List active drains, weights and holds",
+		Long:  `List the active drains, weights and holds. In JSON, holds are the items with the field "until".`,
+	}, "service", "protocol", "server")
+	return newView(cmd, func(ctx context.Context, c *admin.Client) (overrideList, error) {
+		list, filter := overrideList{}, filterOf(cmd)
+		orders, err := c.Orders(ctx)
+		for _, o := range orders {
+			if filter.matches(o.Service, o.Protocol, o.Backend) {
+				list = append(list, o)
+			}
+		}
+		if err != nil || isAlias(cmd) && wantsJSON(cmd) { // scripts expect only drains and weights from "weir orders"
+			return list, err
+		}
+		holds, err := c.Holds(ctx)
+		for _, h := range holds {
+			if filter.matches(h.Service, h.Protocol, "") {
+				list = append(list, h)
+			}
+		}
+		return list, optional(err)
+	})
+}
+
+func newPrimary() *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "primary SERVICE SERVER",
+		Short: "Choose the primary of a database service",
+		Long: `Choose the primary of a service whose health check has role: primary, on all nodes. Use it if
+several servers claim the role, or if the last primary is lost and you accept an earlier one.
+"weir status" shows such conflicts.
+
+The server must already accept writes: weir does not promote it. Other servers that claim the role
+lose their sessions, and receive no connections until weir has seen them as replicas. Later
+failovers proceed as usual.`,
+		Example:           `  weir primary orders 10.0.0.1:5432`,
+		Args:              argCount(2, 2),
+		ValidArgsFunction: completeTarget,
+	}
+	addAdminFlags(cmd)
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		return call(cmd, func(ctx context.Context, c *admin.Client) error {
+			result, err := c.SetPrimary(ctx, admin.SetPrimary{Service: args[0], Backend: args[1], By: operator()})
+			if err != nil {
+				return err
+			}
+			return printOverrideResult(cmd, result, args[1]+" is the primary of "+args[0])
+		})
+	}
+	return cmd
+}

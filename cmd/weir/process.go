@@ -1,0 +1,121 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"runtime"
+	"runtime/debug"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/weirlb/weir/admin"
+	"github.com/weirlb/weir/server"
+)
+
+// version and commit are set by the linker, as in -X main.version=v1.2.3. If they are empty, the binary's build
+// information is used.
+var version, commit string
+
+// build returns the version and commit of this binary.
+func build() server.Build {
+	b := server.Build{Version: version, Commit: commit}
+	if info, ok := debug.ReadBuildInfo(); ok {
+		b.Version = cmp.Or(b.Version, info.Main.Version)
+		b.Commit = cmp.Or(b.Commit, revision(info.Settings))
+	}
+	b.Version, b.Commit = cmp.Or(b.Version, "unknown"), cmp.Or(b.Commit, "unknown")
+	return b
+}
+
+// revision returns the commit from the build settings, or an empty string if it is unknown.
+func revision(settings []debug.BuildSetting) string {
+	hash, modified := "", ""
+	for _, s := range settings {
+		switch {
+		case s.Key == "vcs.revision":
+			hash = s.Value
+		case s.Key == "vcs.modified" && s.Value == "true":
+			modified = "-modified"
+		}
+	}
+	if hash == "" {
+		return ""
+	}
+	return hash + modified
+}
+
+// versionLine is what `weir version` and `weir --version` print.
+func versionLine() string {
+	b := build()
+	return fmt.Sprintf("weir %s, commit %s, %s %s/%s\n",
+		b.Version, b.Commit, runtime.Version(), runtime.GOOS, runtime.GOARCH)
+}
+
+func newVersion() *cobra.Command {
+	cmd := &cobra.Command{Use: "version", Short: "Print the version", Args: noArgs}
+	addOutputFlag(cmd)
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		b := build()
+		v := admin.Version{Version: b.Version, Commit: b.Commit, GoVersion: runtime.Version()}
+		return printResult(cmd, v, "%s", versionLine())
+	}
+	return cmd
+}
+
+func newUpgrade() *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "upgrade",
+		Short: "Replace the weir process with zero downtime",
+		Long: `Start a new weir process from the same path with the same arguments, and wait until it serves
+traffic. The new process takes over all listening sockets. The old process finishes its open
+connections and then exits.
+
+If the new process does not become ready, the old process continues, and the command prints the
+reason and exits with 1. SIGUSR2 starts the same upgrade and logs the result.`,
+		Example: `  weir upgrade
+  weir upgrade --timeout 5m`,
+		Args: noArgs,
+	}
+	addAdminFlags(cmd)
+	timeout := cmd.Flags().Duration("timeout", admin.DefaultUpgradeTimeout,
+		"maximum `time` until the new process is ready, at most 1h")
+	probation := cmd.Flags().Duration("probation", admin.DefaultProbation,
+		"`time` during which the old process takes over again if the new one exits, at most 1h")
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		return callWithin(cmd, *timeout+callTimeout, func(ctx context.Context, c *admin.Client) error {
+			result, err := c.Upgrade(ctx, *timeout, *probation)
+			if err != nil {
+				return err
+			}
+			return printResult(cmd, result, "process %d serves, version %s\n", result.PID, result.Version)
+		})
+	}
+	return cmd
+}
+
+func newLogLevel() *cobra.Command {
+	cmd := &cobra.Command{
+		Use:       "log-level debug|info|warn|error",
+		Short:     "Set the log level of a running weir",
+		Long:      "Set the log level until weir restarts or log.level changes in its configuration.",
+		Example:   "  weir log-level debug",
+		Args:      argCount(1, 1),
+		ValidArgs: []string{"debug", "info", "warn", "error"},
+	}
+	addAdminFlags(cmd)
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if !slices.Contains(cmd.ValidArgs, args[0]) {
+			return usage(cmd, fmt.Errorf("level %q is not one of %s", args[0], strings.Join(cmd.ValidArgs, ", ")))
+		}
+		return call(cmd, func(ctx context.Context, c *admin.Client) error {
+			if err := c.SetLogLevel(ctx, args[0]); err != nil {
+				return err
+			}
+			return printResult(cmd, admin.LogLevel{Level: args[0]}, "")
+		})
+	}
+	return cmd
+}
