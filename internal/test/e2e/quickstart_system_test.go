@@ -22,14 +22,10 @@ func TestQuickStart(t *testing.T) {
 		t.Fatal(err)
 	}
 	dir := t.TempDir()
-	script := fmt.Sprintf("set -e; cd %q; ip link set lo up; mkdir bin; ln -s %q bin/weir\n", dir, weirtest.Binary(t))
+	script := fmt.Sprintf("set -e; cd %q; export STATE_DIRECTORY=$PWD/state no_proxy='*'; unset SUDO_USER; ip link set lo up; mkdir bin; ln -s %q bin/weir\n", dir, weirtest.Binary(t))
 	var commands, shown []string
-	for _, block := range regexp.MustCompile("(?ms)^```(yaml weir|console)\n(.*?)^```$").FindAllStringSubmatch(string(page), -1) {
-		if block[1] != "console" {
-			script += "cat > weir.yaml <<'END'\n" + block[2] + "END\n"
-			continue
-		}
-		for line := range strings.Lines(block[2]) {
+	for _, block := range regexp.MustCompile("(?ms)^```console\n(.*?)^```$").FindAllStringSubmatch(string(page), -1) {
+		for line := range strings.Lines(block[1]) {
 			if command, ok := strings.CutPrefix(line, "$ "); ok {
 				script += fmt.Sprintf("exec > output-%d\n%s", len(commands), command)
 				commands, shown = append(commands, command), append(shown, "")
@@ -46,7 +42,7 @@ func TestQuickStart(t *testing.T) {
 			t.Errorf("%sprints %q (%v), the page shows %q", command, output, err, shown[i])
 		}
 	}
-	if !strings.HasPrefix(output, "Hello from ") {
+	if !strings.HasPrefix(output, "blue served ") {
 		t.Errorf("the last request got %q", output)
 	}
 }

@@ -45,7 +45,6 @@ const composeStandIns = `set -e
 cd "$DIR"
 mkdir -p shop/config
 cp ca.pem shop/config/
-echo 'certificatesResolvers: {letsencrypt: {acme: {caServer: "https://127.0.0.1:14000/dir", caCertificates: [/etc/weir/ca.pem]}}}' > shop/config/pebble.yaml
 cat > shop/compose.override.yaml <<END
 services:
   weir: { extra_hosts: ["shop.example.com:127.0.0.1", "weir.example.com:127.0.0.1"] }
@@ -62,6 +61,9 @@ openssl() { command openssl "$@" secret; }
 curl() { command curl --insecure --noproxy '*' --resolve shop.example.com:443:127.0.0.1 "$@"; }
 docker() {
 	[ "$1" = compose ] && shift
+	grep -q caServer config/weir.yaml ||
+		sed -i 's|^    acme:$|&\n      caServer: https://127.0.0.1:14000/dir\n      caCertificates: [/etc/weir/ca.pem]|' config/weir.yaml
+	grep -q caServer config/weir.yaml
 	docker-compose "$@"
 	if [ "$*" = "up --detach --wait" ]; then
 		for try in $(seq 40); do
@@ -125,5 +127,31 @@ func writePebble(t *testing.T, dir string) {
 		"profiles": {"default": {"description": "the only one", "validityPeriod": 7776000}}}}`
 	if err := os.WriteFile(dir+"/pebble.json", []byte(config), 0o644); err != nil {
 		t.Fatal(err)
+	}
+}
+
+// TestKubernetesTutorial types the Kubernetes tutorial. The node already has the images, instead of a registry.
+func TestKubernetesTutorial(t *testing.T) {
+	t.Parallel()
+	image := file(t, firstRelease(t, "deb"), "*.tar")
+	script, want := tutorialScript(t, "kubernetes.md")
+	checkout, err := filepath.Abs("../../..")
+	if err != nil {
+		t.Fatal(err)
+	}
+	h := containertest.Kubernetes(t)
+	h.Import(image)
+	h.Import(h.Image("nginx:stable", want, "80"))
+	script = regexp.MustCompile(`https://github.com/\S+/standard-install.yaml`).ReplaceAllLiteralString(script, gatewayAPI(t, "standard"))
+	// The page runs port-forward in a second terminal, and a reader needs a moment to get there.
+	script = regexp.MustCompile(`(?m)^kubectl port-forward .*$`).ReplaceAllString(script, "$0 > /dev/null 2>&1 &")
+	const standIns = `set -e; cd "$0"
+make() { [ "$*" = image ]; }
+docker() { :; }
+helm() { /opt/weir-test-deps-helm/bin/helm "${@/registry.example.com\//}"; }
+curl() { command curl --noproxy '*' --fail --retry 30 --retry-delay 1 --retry-all-errors "$@"; }
+`
+	if got := h.Run("bash", "-c", standIns+script, checkout); !strings.HasSuffix(got, "\n"+want) {
+		t.Errorf("the tutorial does not end with %q:\n%s", want, got)
 	}
 }
