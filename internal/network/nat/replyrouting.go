@@ -187,6 +187,12 @@ func hasRule(all []netlink.Rule, r *netlink.Rule) bool {
 
 // Remove deletes this process's table, and the routing rules, even a killed process's, unless another needs them.
 func (r *ReplyRouting) Remove() error {
+	if r.table != nil && r.table.owned {
+		// Closing the socket is not enough: a child process has a copy of it between fork and exec, and the table would
+		// then count as another process's.
+		r.table.conn.DelTable(r.table.table)
+		_ = r.table.conn.Flush() // if this fails, close deletes the table
+	}
 	r.table.close()
 	r.table = nil
 	h, err := netlink.NewHandle(unix.NETLINK_ROUTE)
