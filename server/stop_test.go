@@ -195,3 +195,16 @@ func TestReadyzFollowsReadiness(t *testing.T) {
 	}
 	http.DefaultClient.CloseIdleConnections()
 }
+
+func TestEventsDoNotPostponeTheShutdown(t *testing.T) {
+	a := weirtest.Serve(t, weirtest.Echo)
+	r := start(t, withLifeCycle(tcpConfig("127.0.0.1:0", a.Addr), "graceTimeOut: 1h"))
+	dial(t, r.addr("web")).say("x")
+	r.cancel()
+	r.eventually(func() bool { return r.loop.Phase().Stopping() }, "the shutdown has begun")
+	var first, second time.Time
+	r.loop.Call(func() { first, second = r.stop.Reconcile(time.Now()), r.stop.Reconcile(time.Now().Add(time.Hour)) })
+	if !first.Equal(second) {
+		t.Errorf("a later event moves the next tick from %v to %v", first, second)
+	}
+}

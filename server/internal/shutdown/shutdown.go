@@ -31,6 +31,7 @@ type Shutdown struct {
 	expedited bool      // a replaced process has been asked to stop
 	released  bool      // all entrypoints are closed, and their addresses are free
 	drained   bool      // drainHTTP has done its work
+	tickedAt  time.Time // when Tick last ran during the shutdown
 	retiredAt time.Time // when all HTTP clients will have been asked to reconnect
 }
 
@@ -86,7 +87,7 @@ func (s *Shutdown) BeginReplaced() {
 		deadline = now.AddDate(100, 0, 0) // no limit
 	}
 	s.loop.SetStopping(now)
-	s.released = true
+	s.released, s.tickedAt = true, now
 	for name, e := range s.topology.Entrypoints() {
 		e.Close() // does nothing if the successor has the entrypoint
 		g := &entrypointStop{name: name, entrypoint: e, closed: true, forceCloseAt: deadline}
@@ -119,6 +120,7 @@ func (s *Shutdown) Tick(now time.Time) {
 	if !s.loop.Phase().Stopping() {
 		return
 	}
+	s.tickedAt = now
 	closed, forced := true, true
 	for _, g := range s.stages {
 		if !g.closed && !now.Before(g.closeAt) && !s.announce.AwaitsMove(now) {
@@ -203,13 +205,13 @@ func (s *Shutdown) Force(cause string) {
 	s.loop.Exit()
 }
 
-// Reconcile implements control.Reconciler. It only computes when Tick is due.
-func (s *Shutdown) Reconcile(now time.Time) time.Time {
+// Reconcile implements control.Reconciler. The result depends on the last tick, so that other events cannot postpone it.
+func (s *Shutdown) Reconcile(time.Time) time.Time {
 	switch p := s.loop.Phase(); {
 	case !p.Stopping():
 		return time.Time{}
 	case p.Replaced() && !s.expedited: // back off: this drain usually ends at once, but may take an hour
-		return now.Add(min(max(now.Sub(p.StopAt)/8, drainPoll), time.Second))
+		return s.tickedAt.Add(min(max(s.tickedAt.Sub(p.StopAt)/8, drainPoll), time.Second))
 	}
-	return now.Add(drainPoll)
+	return s.tickedAt.Add(drainPoll)
 }
