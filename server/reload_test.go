@@ -1,6 +1,7 @@
 package server
 
 import (
+	"errors"
 	"net"
 	"os"
 	"path/filepath"
@@ -10,6 +11,7 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/internal/test/weirtest"
+	"github.com/weirlb/weir/server/internal/control"
 	"github.com/weirlb/weir/server/internal/parttest"
 	"github.com/weirlb/weir/server/internal/plan"
 )
@@ -293,6 +295,25 @@ func TestOverlappingReloadsAreAllAnswered(t *testing.T) {
 			}
 		case <-time.After(time.Minute):
 			t.Fatal("a reload is not answered")
+		}
+	}
+}
+
+func TestQueuedReloadsGetAReplyDuringAShutdown(t *testing.T) {
+	a := weirtest.Serve(t, weirtest.Echo)
+	r := start(t, withLifeCycle(tcpConfig("127.0.0.1:0", a.Addr), "requestAcceptGraceTimeout: 1h"))
+	replies := make(chan error, 3)
+	r.loop.Call(func() {
+		for range cap(replies) {
+			r.reload.Request("test", false, replies)
+		}
+		r.beginStop("test")
+	})
+	r.eventually(func() bool { return len(replies) == cap(replies) }, "all requests have a reply")
+	<-replies // of the load that had begun
+	for range len(replies) {
+		if err := <-replies; !errors.Is(err, control.ErrStopping) {
+			t.Errorf("a queued request gets %v", err)
 		}
 	}
 }

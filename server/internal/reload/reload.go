@@ -267,9 +267,14 @@ func (r *Reloader) finishLoad(c *Candidate, err error) {
 	r.options.Systemd.NotifyReady()
 	replyAll(err, r.waiting...)
 	r.loading, r.waiting = false, nil
-	if len(r.queued) > 0 {
-		r.Request(c.Origin, r.confirmQueued, nil)
-		r.waiting, r.queued, r.confirmQueued = append(r.waiting, r.queued...), nil, false
+	queued, confirmed := r.queued, r.confirmQueued
+	r.queued, r.confirmQueued = nil, false
+	for i, reply := range queued {
+		if i > 0 && r.loading { // the requests share one load
+			r.waiting = append(r.waiting, reply)
+		} else {
+			r.Request(c.Origin, confirmed, reply)
+		}
 	}
 }
 
