@@ -164,6 +164,7 @@ func (k *Forwarder) knowsServers() bool {
 
 // services returns what the kernel must forward, and schedules the next adjustment of the shares.
 func (k *Forwarder) services(now time.Time) (all []nat.Service) {
+	k.shares.prune(k.topology)
 	dynamic := false
 	for name, e := range k.topology.Entrypoints() {
 		p, pool := k.topology.Plan().Entrypoints[name], k.poolOf(name)

@@ -109,25 +109,21 @@ func (c *clientRouting) close(log *slog.Logger) {
 func (k *Forwarder) updateRouting() {
 	c, p := &k.routing, k.topology.Plan()
 	c.set(routingNeedOf(p)) // also undoes Prepare for a plan that was rolled back
-	if p == c.plan {
-		return
-	}
 	if c.plan == nil && !c.need.wanted {
 		c.remove(k.log) // a killed process may have left rules
 	}
-	c.plan = p
-	if !c.need.wanted {
-		return
-	}
-	c.mu.Lock()
-	failure := c.failure
-	c.mu.Unlock()
-	if failure != nil {
-		for _, f := range system.ManualRoutingFindings() {
-			k.log.Error(f.Text, "mend", f.Mend, "error", failure)
+	if p != c.plan && c.need.wanted {
+		c.mu.Lock()
+		failure := c.failure
+		c.mu.Unlock()
+		if failure != nil {
+			for _, f := range system.ManualRoutingFindings() {
+				k.log.Error(f.Text, "mend", f.Mend, "error", failure)
+			}
 		}
 	}
-	if !c.watched {
+	c.plan = p
+	if !c.watched && (c.need.wanted || c.rules.Installed()) {
 		c.watched = true
 		inUse := k.topology.Engine().UsesClientAddresses
 		k.loop.Go(func() {

@@ -2,6 +2,7 @@ package kernel
 
 import (
 	"cmp"
+	"maps"
 	"math"
 	"slices"
 	"time"
@@ -26,6 +27,15 @@ type poolShares struct {
 	total uint64    // total connections to the servers at that time
 	rate  float64   // new connections per second
 	last  []nat.Target
+}
+
+// prune forgets the pools and backends that have been removed.
+func (k *shares) prune(t *topology.Topology) {
+	maps.DeleteFunc(k.pools, func(p *topology.Pool, _ *poolShares) bool { return t.Pool(p.Service()) != p })
+	maps.DeleteFunc(k.full, func(b *upstream.Backend, _ bool) bool {
+		_, current := t.LiveBackend(b.Key())
+		return current != b
+	})
 }
 
 // isDynamic reports whether a pool's shares depend on its open connections.
