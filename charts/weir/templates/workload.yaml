@@ -51,10 +51,12 @@ spec:
           volumeMounts:
             - { name: config, mountPath: /etc/weir }
             - { name: tmp, mountPath: /tmp }
+            - { name: state, mountPath: /var/lib/weir }
             - { name: secrets, mountPath: /etc/weir-secrets }
       volumes:
         - { name: config, configMap: { name: {{ include "weir.name" . }} } }
         - { name: tmp, emptyDir: {} }
+        - { name: state, emptyDir: {} }
         - name: secrets
           projected:
             defaultMode: 0400
