@@ -31,6 +31,9 @@ func newDNSClient(servers []string, network Network) (*dnsClient, error) {
 		if err != nil {
 			return nil, fmt.Errorf("find the system's DNS servers: %w", err)
 		}
+		if len(system.Servers) == 0 {
+			return nil, errors.New("/etc/resolv.conf has no nameserver: add one, or set dnsChallenge.resolvers")
+		}
 		for _, ip := range system.Servers {
 			servers = append(servers, net.JoinHostPort(ip, system.Port))
 		}
