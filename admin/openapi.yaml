@@ -533,7 +533,7 @@ paths:
         "501": {$ref: "#/components/responses/Problem"}
   /api/v1/log-level:
     post:
-      summary: Set the log level until the next reload.
+      summary: Set the log level until weir restarts or log.level changes.
       requestBody:
         required: true
         content: {application/json: {schema: {$ref: "#/components/schemas/LogLevel"}}}
