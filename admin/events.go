@@ -31,7 +31,7 @@ var eventKinds = []string{
 	"upgrade", "upgrade-failed", "order", "cluster", "certificate", "certificate-failed", "forwarding",
 }
 
-// Failure is a connection, flow or request that ended badly.
+// Failure is a connection, flow or request that failed.
 type Failure struct {
 	ID         uint64          `json:"id"` // as in Event
 	Time       time.Time       `json:"time"`
@@ -43,6 +43,11 @@ type Failure struct {
 	Service    string          `json:"service,omitempty"`
 	Backend    string          `json:"backend,omitempty"`
 	Status     int             `json:"status,omitempty"`  // HTTP
+	Method     string          `json:"method,omitempty"`  // of an HTTP request
+	Host       string          `json:"host,omitempty"`    // of an HTTP request
+	Path       string          `json:"path,omitempty"`    // of an HTTP request, with the query hidden
+	Cause      string          `json:"cause,omitempty"`   // what failed, with the underlying error
+	Hint       string          `json:"hint,omitempty"`    // the setting or action that fixes the failure
 	Skipped    uint64          `json:"skipped,omitempty"` // others with this reason that were not kept since the one before
 	Record     json.RawMessage `json:"record"`            // as in the access log; texts from the client may be anything
 }
@@ -109,15 +114,24 @@ func eventRow(e *Event) []string {
 }
 
 // failureHeading has the column names for failureRow.
-const failureHeading = "TIME\tPROTOCOL\tREASON\tSTATUS\tCLIENT\tENTRYPOINT\tSERVICE\tBACKEND\tMORE"
+const failureHeading = "TIME\tPROTOCOL\tREASON\tSTATUS\tCLIENT\tENTRYPOINT\tSERVICE\tBACKEND\tMORE\tREQUEST\tCAUSE"
 
 func failureRow(f *Failure) []string {
 	more := "-"
 	if f.Skipped > 0 {
 		more = fmt.Sprintf("+%d", f.Skipped)
 	}
+	reason, cause := f.Reason, f.Cause
+	if reason == "done" {
+		reason = "server error" // only a 5xx status makes a completed request a failure
+	}
+	if f.Hint != "" {
+		cause += " (hint: " + f.Hint + ")"
+	}
+	request := strings.Join(strings.Fields(f.Method+" "+f.Host+f.Path), " ")
 	return []string{
-		f.Time.Format(time.RFC3339), f.Protocol, f.Reason, noneIfZero(int64(f.Status)), orDash(f.Client), f.Entrypoint, orDash(f.Service), orDash(f.Backend), more,
+		f.Time.Format(time.RFC3339), f.Protocol, reason, noneIfZero(int64(f.Status)), orDash(f.Client), f.Entrypoint,
+		orDash(f.Service), orDash(f.Backend), more, orDash(request), orDash(cause),
 	}
 }
 
@@ -147,7 +161,7 @@ func (c *Client) Events(ctx context.Context, f HistoryFilter) ([]Event, error) {
 	return get[[]Event](ctx, c, "/api/v1/events?"+f.query())
 }
 
-// Failures fetches the connections, flows and requests that ended badly of late, the newest first.
+// Failures fetches the connections, flows and requests that failed recently, the newest first.
 func (c *Client) Failures(ctx context.Context, f HistoryFilter) ([]Failure, error) {
 	return get[[]Failure](ctx, c, "/api/v1/errors?"+f.query())
 }

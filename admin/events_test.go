@@ -22,7 +22,7 @@ func happenedOfLate() Live {
 		},
 		Failures: func() []Failure {
 			return []Failure{
-				{ID: 2, Time: now, Protocol: "http", Reason: "no-route", By: "weir", Client: "192.0.2.1:5", Entrypoint: "web", Status: 404, Skipped: 31, Record: json.RawMessage(`{"RequestPath":"</script>\u001b[2J"}`)},
+				{ID: 2, Time: now, Protocol: "http", Reason: "no-route", By: "weir", Client: "192.0.2.1:5", Entrypoint: "web", Status: 404, Method: "GET", Host: "shop.test", Path: "/\x1b[2J", Cause: "no router matches the request", Hint: "add one", Skipped: 31, Record: json.RawMessage(`{"RequestPath":"</script>\u001b[2J"}`)},
 				{ID: 1, Time: now, Protocol: "tcp", Reason: "refused", By: "backend", Client: "192.0.2.1:4", Entrypoint: "db", Service: "shop", Backend: "10.0.0.7:80", Record: json.RawMessage(`{}`)},
 			}
 		},

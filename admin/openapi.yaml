@@ -1171,6 +1171,11 @@ components:
         service: {type: string}
         backend: {type: string}
         status: {type: integer, description: "HTTP"}
+        method: {type: string, description: "of an HTTP request"}
+        host: {type: string, description: "of an HTTP request"}
+        path: {type: string, description: "of an HTTP request, with the query hidden"}
+        cause: {type: string, description: "what failed, with the underlying error; for people, the wording may change"}
+        hint: {type: string, description: "the setting or action that fixes the failure"}
         skipped: {type: integer, format: int64, minimum: 0, description: "others with this reason that were not kept since the one before"}
         record: {type: object, description: "as in the access log, with the query and header values hidden; texts from the client may be anything"}
     Source:

@@ -52,11 +52,11 @@ func (c *downstreamConn) forwardCancel(request []byte) bool {
 	now := time.Now()
 	switch {
 	case len(targets) == 0:
-		c.end(accesslog.Weir, accesslog.Denied)
+		c.fail(accesslog.Weir, accesslog.Denied, errNotAllowed)
 	case c.worker.openCancels >= maxOpenCancels:
-		c.end(accesslog.Weir, accesslog.Limit)
+		c.fail(accesslog.Weir, accesslog.Limit, errTooManyCancels)
 	case c.worker.server.cancelLimit().Admit(c.source().Addr(), now) > 0:
-		c.end(accesslog.Weir, accesslog.RateLimited)
+		c.fail(accesslog.Weir, accesslog.RateLimited, errTooManyCancels)
 	default:
 		c.serve(&cancellation{
 			worker: c.worker, request: request, targets: targets, source: c.source(), destination: c.destinationAddr(),

@@ -1,6 +1,7 @@
 package l4
 
 import (
+	"cmp"
 	"errors"
 	"net/netip"
 	"syscall"
@@ -127,22 +128,23 @@ func (c *downstreamConn) Connected(_ *eventloop.Conn, err error) {
 	}
 	reason := attempt.ReasonOf(err)
 	if reason == accesslog.Internal {
-		c.end(accesslog.Weir, reason)
+		c.fail(accesslog.Weir, reason, err)
 		return
 	}
-	c.connectFailed(reason)
+	c.connectFailed(reason, err)
 }
 
 // connectFailed counts a failed attempt against the backend and tries another one.
-func (c *downstreamConn) connectFailed(reason accesslog.Reason) {
+func (c *downstreamConn) connectFailed(reason accesslog.Reason, err error) {
 	now := time.Now()
 	c.Failed(reason, now)
-	c.tryAnother(reason, now)
+	c.tryAnother(reason, err, now)
 }
 
 // tryAnother retries on another backend, if the number of retries and the retry budget allow it. Nothing the client
 // sent has been consumed, so the retry is invisible to it.
-func (c *downstreamConn) tryAnother(reason accesslog.Reason, now time.Time) {
+func (c *downstreamConn) tryAnother(reason accesslog.Reason, err error, now time.Time) {
+	c.setCause(reason, err)
 	if c.mysqlAnswered() {
 		c.end(accesslog.Backend, reason)
 		return
@@ -183,8 +185,8 @@ func (c *downstreamConn) sendPreamble() {
 	if c.asksPostgres() {
 		c.phase = awaitingSSLReply
 		c.server.SetHandler(c)
-		if c.server.Write(peek.PostgresSSLRequest) != nil {
-			c.connectFailed(accesslog.ConnectFailed)
+		if err := c.server.Write(peek.PostgresSSLRequest); err != nil {
+			c.connectFailed(accesslog.ConnectFailed, err)
 			return
 		}
 		c.readSSLReply() // the backend may have closed already, which is not reported again
@@ -228,10 +230,10 @@ func (c *downstreamConn) readSSLReply() {
 		c.secureServer()
 	case n == 1 && answer[0] == postgresNo:
 		c.tlsRefused = true
-		c.tryAnother(accesslog.ConnectFailed, time.Now())
+		c.tryAnother(accesslog.ConnectFailed, errTLSRefused, time.Now())
 	case err == eventloop.ErrAgain:
 	default:
-		c.connectFailed(accesslog.ConnectFailed)
+		c.connectFailed(accesslog.ConnectFailed, cmp.Or(err, errSSLReply))
 	}
 }
 
@@ -287,12 +289,12 @@ func (c *downstreamConn) Relayed(_ *eventloop.Relay, end eventloop.End) {
 	case errors.Is(end.Err, eventloop.ErrStopped):
 		c.end(by, c.stopReason)
 	case errors.Is(end.Err, eventloop.ErrPanicked):
-		c.end(by, accesslog.Internal)
+		c.fail(by, accesslog.Internal, end.Err)
 	case end.Both && c.tls == accesslog.Passthrough && errors.Is(end.Err, syscall.ECONNRESET):
 		// Both have closed, and one of them before it had read the other's close_notify. With PostgreSQL this is common.
 		c.end(by, accesslog.Done)
 	case end.By == eventloop.SideB:
-		c.end(by, accesslog.BackendAbort)
+		c.fail(by, accesslog.BackendAbort, end.Err)
 	default:
 		c.end(by, accesslog.ClientAbort)
 	}

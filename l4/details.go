@@ -1,14 +1,29 @@
 package l4
 
-import "net/netip"
+import (
+	"net/netip"
 
-// details are known only of some connections: those that begin with a PROXY header or a ClientHello, and those whose own address the kernel
-// has told. They are separate because most connections from clients are idle, and reused.
+	"github.com/weirlb/weir/internal/telemetry/accesslog"
+)
+
+// details holds what only some connections have, such as a PROXY header, a ClientHello or an error. It is separate to
+// keep idle connections small, and is reused.
 type details struct {
 	peer        netip.AddrPort // address of the socket, if the client's is in a PROXY header
 	destination netip.AddrPort // address the client connected to; invalid = see destinationAddr
 	serverName  []byte         // server name (SNI)
 	alpn        []byte         // ALPN protocol that was negotiated, or the first one offered
+
+	err       error            // the latest error, for the access log
+	errReason accesslog.Reason // the reason that err explains
+}
+
+// setCause records the error behind a reason. The access log shows it if the connection ends for that reason.
+func (c *downstreamConn) setCause(reason accesslog.Reason, err error) {
+	if err != nil || c.details != nil {
+		d := c.ownDetails()
+		d.errReason, d.err = reason, err
+	}
 }
 
 // ownDetails returns the details of the connection, to be written.

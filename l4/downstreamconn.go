@@ -80,14 +80,14 @@ func (c *downstreamConn) begin(set *settings, ln *eventloop.Listener, fd int, fr
 	c.start = time.Now()
 	c.routeTime = accesslog.NotReached
 	if err := c.client.Open(c.worker.loop, fd, from, c); err != nil {
-		c.end(accesslog.Weir, accesslog.Internal)
+		c.fail(accesslog.Weir, accesslog.Internal, err)
 		return
 	}
 	c.client.SetCloseHandler(c)
 	trusted := set.trusted != nil && set.trusted.Contains(from.Addr())
 	switch {
 	case set.Proxy.Require && !trusted:
-		c.end(accesslog.Weir, accesslog.MalformedProxy)
+		c.fail(accesslog.Weir, accesslog.MalformedProxy, errUntrustedPeer)
 		return
 	case trusted, set.trusted != nil && set.table.sniffs && c.needsFirstBytes() && set.StartTLS.Greeting() == "":
 		c.phase = readingProxy
@@ -138,7 +138,7 @@ func (c *downstreamConn) Expired(*eventloop.Timer) {
 	case readingProxy, sniffing:
 		c.sniffTimedOut()
 	case handshaking:
-		c.end(accesslog.Weir, accesslog.TLSHandshake)
+		c.fail(accesslog.Weir, accesslog.TLSHandshake, accesslog.ErrHandshakeTimeout)
 	case queueing:
 		c.queueExpired()
 	case connecting, awaitingSSLReply:
@@ -149,7 +149,7 @@ func (c *downstreamConn) Expired(*eventloop.Timer) {
 		case awaitingMySQLLogin, exchangingProofs:
 			c.end(accesslog.Weir, accesslog.SniffTimeout)
 		default:
-			c.connectFailed(accesslog.ConnectTimeout)
+			c.connectFailed(accesslog.ConnectTimeout, nil)
 		}
 	case relaying:
 		c.reachAge()
@@ -183,7 +183,7 @@ func (c *downstreamConn) stop(reason accesslog.Reason) {
 // client was sent to this one yet.
 func (c *downstreamConn) backendRemoved(reason accesslog.Reason) {
 	if c.phase == connecting || c.phase == awaitingSSLReply {
-		c.tryAnother(reason, time.Now())
+		c.tryAnother(reason, nil, time.Now())
 		return
 	}
 	c.stop(reason)
@@ -202,6 +202,12 @@ func (c *downstreamConn) serve(h Handler) {
 		c.client.SetHandler(nil) // it panicked and gets no more events
 		c.end(accesslog.Weir, accesslog.Internal)
 	}
+}
+
+// fail is end with the error that caused it.
+func (c *downstreamConn) fail(by accesslog.Side, reason accesslog.Reason, err error) {
+	c.setCause(reason, err)
+	c.end(by, reason)
 }
 
 // end closes all sockets, releases slots and limits, updates the counters, and writes the access log record unless the
@@ -352,6 +358,9 @@ func (c *downstreamConn) record(by accesslog.Side, reason accesslog.Reason, last
 		TLSVersion: c.tlsVersion,
 		Route:      c.routeTime,
 		Total:      time.Since(c.start),
+	}
+	if d := c.details; d != nil && d.errReason == reason {
+		r.Err = d.err
 	}
 	if c.upstreamState != nil {
 		c.upstreamState.record(r)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/gaissmai/bart"
+
 	"github.com/weirlb/weir/internal/eventloop"
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/l4/peek"
@@ -156,7 +157,7 @@ func (d *acceptor) Accept(ln *eventloop.Listener, fd int, from netip.AddrPort) {
 	share.opened.Add(1)
 	set := d.entrypoint.settings.Load()
 	if !d.entrypoint.admit(set) {
-		d.refuse(fd, share)
+		d.refuse(fd, from, set, share)
 		return
 	}
 	d.worker.newConn().begin(set, ln, fd, from)
@@ -180,8 +181,18 @@ func (e *Entrypoint) release() {
 	e.server.active.Add(-1)
 }
 
-// refuse closes the descriptor immediately. It is counted but not logged, to keep a flood cheap.
-func (d *acceptor) refuse(fd int, share *counters) {
+// refuse closes the descriptor immediately. To keep a flood cheap, the connection gets no access log record: it is only
+// counted, and sampled for the list of recent failures.
+func (d *acceptor) refuse(fd int, from netip.AddrPort, set *settings, share *counters) {
 	share.ended[accesslog.Limit].Add(1)
+	r := &d.worker.logRecord
+	*r = accesslog.Record{
+		Start: time.Now(), Reason: accesslog.Limit, Err: errServerFull, Client: from, Entrypoint: d.entrypoint.name,
+		Route: accesslog.NotReached, Queue: accesslog.NotReached, Connect: accesslog.NotReached,
+	}
+	if set.MaxConnections > 0 && d.entrypoint.Active() >= int64(set.MaxConnections) {
+		r.Err = errEntrypointFull
+	}
+	d.worker.log.KeepFailure(r)
 	d.worker.loop.Discard(fd)
 }

@@ -75,10 +75,10 @@ func (c *downstreamConn) readMySQL(s *eventloop.Conn) (payload []byte, number by
 		case err == eventloop.ErrAgain:
 			return nil, 0, 0, false
 		case s == &c.server:
-			c.connectFailed(accesslog.ConnectFailed)
+			c.connectFailed(accesslog.ConnectFailed, err)
 			return nil, 0, 0, false
 		default:
-			c.end(accesslog.Client, clientFault(err))
+			c.fail(accesslog.Client, clientFault(err), err)
 			return nil, 0, 0, false
 		}
 	}
@@ -99,7 +99,7 @@ func (c *downstreamConn) readGreeting(l *mysqlLogin) bool {
 		return false
 	}
 	if len(greeting) == 0 {
-		c.connectFailed(accesslog.ConnectFailed)
+		c.connectFailed(accesslog.ConnectFailed, errGreeting)
 		return false
 	}
 	refused := greeting[0] == 0xff && !peek.MySQLUnavailable(greeting) // it says to the client why
@@ -107,8 +107,8 @@ func (c *downstreamConn) readGreeting(l *mysqlLogin) bool {
 		c.endMySQL()
 		return false
 	}
-	if l.Greeting(greeting) != nil {
-		c.connectFailed(accesslog.ConnectFailed)
+	if err := l.Greeting(greeting); err != nil {
+		c.connectFailed(accesslog.ConnectFailed, err)
 		return false
 	}
 	if !l.ClientTLS {
@@ -129,7 +129,7 @@ func (c *downstreamConn) readMySQLLogin(l *mysqlLogin) bool {
 	login, _, _, ok := c.readMySQL(&c.client)
 	if !ok {
 		if c.phase == awaitingSSLReply && c.server.PeerClosed() {
-			c.connectFailed(accesslog.ConnectFailed)
+			c.connectFailed(accesslog.ConnectFailed, errClosedLogin)
 		}
 		return false
 	}
@@ -142,11 +142,11 @@ func (c *downstreamConn) readMySQLLogin(l *mysqlLogin) bool {
 	}
 	request, err := l.Request(login)
 	if err != nil {
-		c.end(accesslog.Client, accesslog.MalformedHello)
+		c.fail(accesslog.Client, accesslog.MalformedHello, err)
 		return false
 	}
-	if c.server.Write(request) != nil {
-		c.connectFailed(accesslog.ConnectFailed)
+	if err := c.server.Write(request); err != nil {
+		c.connectFailed(accesslog.ConnectFailed, err)
 		return false
 	}
 	c.login = securingMySQL
@@ -160,11 +160,11 @@ func (c *downstreamConn) sendMySQLLogin(l *mysqlLogin) bool {
 	login, number, n, _ := peek.MySQLPacket(c.client.Peeked())
 	message, err := l.Login(login, number)
 	if err != nil {
-		c.end(accesslog.Client, accesslog.MalformedHello)
+		c.fail(accesslog.Client, accesslog.MalformedHello, err)
 		return false
 	}
-	if c.server.Write(message) != nil {
-		c.connectFailed(accesslog.ConnectFailed)
+	if err := c.server.Write(message); err != nil {
+		c.connectFailed(accesslog.ConnectFailed, err)
 		return false
 	}
 	c.client.Consume(n)
@@ -183,7 +183,7 @@ func (c *downstreamConn) passFromServer(l *mysqlLogin) bool {
 	}
 	toClient, toServer, done, err := l.FromServer(p, number)
 	if err != nil {
-		c.connectFailed(accesslog.ConnectFailed)
+		c.connectFailed(accesslog.ConnectFailed, err)
 		return false
 	}
 	c.server.Consume(n)
@@ -204,7 +204,7 @@ func (c *downstreamConn) passFromClient(l *mysqlLogin) bool {
 	}
 	toClient, toServer, err := l.FromClient(p, number)
 	if err != nil {
-		c.end(accesslog.Client, accesslog.MalformedHello)
+		c.fail(accesslog.Client, accesslog.MalformedHello, err)
 		return false
 	}
 	c.client.Consume(n)
@@ -216,8 +216,11 @@ func (c *downstreamConn) sendMySQL(toClient, toServer []byte) bool {
 		c.end(accesslog.Client, accesslog.ClientAbort)
 		return false
 	}
-	if len(toServer) > 0 && c.server.Write(toServer) != nil {
-		c.connectFailed(accesslog.ConnectFailed)
+	if len(toServer) == 0 {
+		return true
+	}
+	if err := c.server.Write(toServer); err != nil {
+		c.connectFailed(accesslog.ConnectFailed, err)
 		return false
 	}
 	return true

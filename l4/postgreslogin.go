@@ -86,8 +86,8 @@ func (c *downstreamConn) readLogin() {
 	case kind != peek.PostgresStart:
 		next = awaitingAnswer
 	}
-	if c.server.Write(c.client.Peeked()[:n]) != nil {
-		c.connectFailed(accesslog.ConnectFailed)
+	if err := c.server.Write(c.client.Peeked()[:n]); err != nil {
+		c.connectFailed(accesslog.ConnectFailed, err)
 		return
 	}
 	c.login = next
@@ -98,7 +98,7 @@ func (c *downstreamConn) readEncryptionAnswer() {
 	switch err := c.server.Fill(1); {
 	case len(c.server.Peeked()) == 0 && err == eventloop.ErrAgain:
 	case len(c.server.Peeked()) == 0:
-		c.connectFailed(accesslog.ConnectFailed)
+		c.connectFailed(accesslog.ConnectFailed, err)
 	case c.server.Peeked()[0] != postgresNo:
 		c.endLogin(peek.PostgresRequestSize)
 	default:
@@ -115,7 +115,7 @@ func (c *downstreamConn) readLoginReply() {
 		unavailable, short := peek.PostgresUnavailable(c.server.Peeked())
 		switch {
 		case unavailable:
-			c.connectFailed(accesslog.ConnectFailed)
+			c.connectFailed(accesslog.ConnectFailed, errUnavailable)
 			return
 		case short == nil:
 			_, n, _ := peek.Postgres(c.client.Peeked())
@@ -126,7 +126,7 @@ func (c *downstreamConn) readLoginReply() {
 		case err == eventloop.ErrAgain:
 			return
 		case err != nil:
-			c.connectFailed(accesslog.ConnectFailed)
+			c.connectFailed(accesslog.ConnectFailed, err)
 			return
 		}
 	}

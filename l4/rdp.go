@@ -39,7 +39,7 @@ func (c *downstreamConn) agreesRDP(answer []byte) bool {
 		return true
 	}
 	c.tlsRefused = true // no fault of the server's
-	c.tryAnother(accesslog.ConnectFailed, time.Now())
+	c.tryAnother(accesslog.ConnectFailed, errRDPSelection, time.Now())
 	return false
 }
 

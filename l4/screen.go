@@ -21,7 +21,7 @@ func (c *downstreamConn) Screen(first []byte) (drop int, enough bool) {
 			drop = n
 		case !errors.Is(err, peek.ErrNotProxy):
 			c.relay.Release()
-			c.end(accesslog.Client, accesslog.MalformedProxy)
+			c.fail(accesslog.Client, accesslog.MalformedProxy, err)
 			return 0, true
 		}
 		c.proxyChecked = true

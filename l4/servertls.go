@@ -22,15 +22,15 @@ func (c *downstreamConn) secureServer() {
 	}
 	c.phase = connecting
 	c.server.SetHandler(handshakingServer{})
-	if c.server.StartTLS(func(conn net.Conn) *tls.Conn { return tls.Client(conn, config) }, c) != nil {
-		c.connectFailed(accesslog.ConnectFailed)
+	if err := c.server.StartTLS(func(conn net.Conn) *tls.Conn { return tls.Client(conn, config) }, c); err != nil {
+		c.connectFailed(accesslog.ConnectFailed, err)
 	}
 }
 
 // serverSecured continues after the TLS handshake with the backend.
 func (c *downstreamConn) serverSecured(err error) {
 	if err != nil {
-		c.connectFailed(accesslog.ConnectFailed)
+		c.connectFailed(accesslog.ConnectFailed, err)
 		return
 	}
 	if c.login == securingMySQL {

@@ -40,7 +40,7 @@ func (c *downstreamConn) sniff() {
 			c.clientClosed()
 			return
 		case err == eventloop.ErrPeekFull:
-			c.end(accesslog.Weir, c.malformed())
+			c.fail(accesslog.Weir, c.malformed(), err)
 			return
 		default:
 			c.end(accesslog.Client, accesslog.ClientAbort)
@@ -79,11 +79,11 @@ func (c *downstreamConn) inspect(held []byte) (done bool) {
 	case kind == peek.TLS:
 		return c.readHello(held)
 	case c.settings.StartTLS != 0:
-		c.end(accesslog.Client, accesslog.MalformedHello)
+		c.fail(accesslog.Client, accesslog.MalformedHello, errNotTLS)
 		return true
 	case c.postgres:
 		// The client asked for TLS and was told to start it, so plaintext is an error.
-		c.end(accesslog.Client, accesslog.MalformedPostgres)
+		c.fail(accesslog.Client, accesslog.MalformedPostgres, errNotTLS)
 		return true
 	case kind == peek.PostgresSSL && c.settings.table.acceptsTLS:
 		return c.answerPostgres(held, kind, postgresYes)
@@ -123,7 +123,7 @@ func (c *downstreamConn) readProxy(held []byte) (done bool) {
 		return false
 	case errors.Is(err, peek.ErrNotProxy) && !c.settings.Proxy.Require:
 	case err != nil:
-		c.end(accesslog.Client, accesslog.MalformedProxy)
+		c.fail(accesslog.Client, accesslog.MalformedProxy, err)
 		return true
 	default:
 		c.client.Consume(n)
@@ -156,7 +156,7 @@ func (c *downstreamConn) readHello(held []byte) (done bool) {
 	}
 	if err != nil {
 		_ = c.client.Write(sni.AlertFor(err).Append(nil)) // best effort; the connection is closed anyway
-		c.end(accesslog.Client, accesslog.MalformedHello)
+		c.fail(accesslog.Client, accesslog.MalformedHello, err)
 		return true
 	}
 	if hello.ServerName == nil && c.settings.StartTLS == peek.XMPP {
@@ -269,7 +269,7 @@ func (c *downstreamConn) useRoute(r *Route) {
 		reason := accesslog.Internal // if Admit panics
 		c.worker.guard(func() { reason = m.Admit(c.source().Addr(), now) })
 		if reason != accesslog.Unknown {
-			c.end(accesslog.Weir, reason)
+			c.fail(accesslog.Weir, reason, middlewareCauses[reason])
 			return
 		}
 		c.admitted++
@@ -298,7 +298,7 @@ func (c *downstreamConn) startTLS() {
 	c.firstBytesChecked = false // the first bytes inside TLS are still to be inspected
 	c.setDeadline(c.settings.SniffTimeout)
 	if err := c.client.StartTLS(c.route.newTLSConn, c); err != nil {
-		c.end(accesslog.Weir, accesslog.Limit)
+		c.fail(accesslog.Weir, accesslog.Limit, err)
 	}
 }
 
@@ -310,7 +310,7 @@ func (c *downstreamConn) HandshakeDone(s *eventloop.Conn, err error) {
 	}
 	c.worker.loop.Disarm(&c.client.Timer)
 	if err != nil {
-		c.end(accesslog.Client, accesslog.TLSHandshake)
+		c.fail(accesslog.Client, accesslog.TLSHandshake, err)
 		return
 	}
 	if state, ok := s.State(); ok {
@@ -336,7 +336,7 @@ func (c *downstreamConn) inspectMySQLLogin(held []byte) (done bool) {
 	case errors.Is(err, peek.ErrShort):
 		return false
 	case err != nil || len(login) == 0:
-		c.end(accesslog.Client, accesslog.MalformedHello)
+		c.fail(accesslog.Client, accesslog.MalformedHello, err)
 		return true
 	}
 	c.worker.loop.Disarm(&c.client.Timer)

@@ -35,14 +35,14 @@ func (c *downstreamConn) answerCommands() (done bool) {
 			if err == peek.ErrQuit {
 				c.end(accesslog.Client, accesslog.Done)
 			} else {
-				c.end(accesslog.Weir, accesslog.NoRoute)
+				c.fail(accesslog.Weir, accesslog.NoRoute, errNoStartTLS)
 			}
 			return true
 		}
 		// What follows a request for TLS may have been added by an attacker on the network (CVE-2011-0411). Clients of MySQL do not wait for a
 		// response, so theirs is the ClientHello.
 		if err != nil || begins && len(held) > n && c.settings.StartTLS != peek.MySQL {
-			c.end(accesslog.Client, accesslog.MalformedHello)
+			c.fail(accesslog.Client, accesslog.MalformedHello, err)
 			return true
 		}
 		if begins && c.settings.StartTLS == peek.MySQL {
@@ -110,8 +110,8 @@ func (c *downstreamConn) continueAsking() {
 				binary.LittleEndian.PutUint32(request[8:], mysqlMaxPacket)
 				request[12] = byte(c.watched >> 32)
 			}
-			if c.server.Write(request) != nil {
-				c.connectFailed(accesslog.ConnectFailed)
+			if err := c.server.Write(request); err != nil {
+				c.connectFailed(accesslog.ConnectFailed, err)
 				return
 			}
 		}
@@ -145,7 +145,7 @@ func (c *downstreamConn) readReply(check func([]byte) error) bool {
 		case eventloop.ErrAgain:
 			return false
 		default:
-			c.connectFailed(accesslog.ConnectFailed)
+			c.connectFailed(accesslog.ConnectFailed, err)
 			return false
 		}
 	}

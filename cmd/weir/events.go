@@ -13,9 +13,9 @@ func newEvents() *cobra.Command {
 	var filter admin.HistoryFilter
 	cmd := newView(&cobra.Command{
 		Use:   "events",
-		Short: "List what happened of late: backends up and down, reloads, orders",
-		Long: `List the last 1,000 events, the latest at the end: backends that went up or down with the cause, ejections, reloads, operators' orders and
-changes of the cluster.`,
+		Short: "List recent events, such as failed servers and reloads",
+		Long: `List the last 1,000 events, oldest first: servers that went up or down, ejections, reloads, overrides
+and cluster changes.`,
 		Example: `  weir events
   weir events --service orders --kind backend-down,ejected`,
 	}, func(ctx context.Context, c *admin.Client) ([]admin.Event, error) {
@@ -32,9 +32,13 @@ func newErrors() *cobra.Command {
 	var filter admin.HistoryFilter
 	cmd := newView(&cobra.Command{
 		Use:   "errors",
-		Short: "List connections and requests that ended badly of late",
-		Long: `List the last 200 connections, flows and requests that ended badly, the latest at the end. Of each reason, each event loop keeps one a second;
-MORE counts the others. With -o json, "record" is the line of the access log, also if that is switched off.`,
+		Short: "List recent failed requests and connections with their causes",
+		Long: `List the last 200 failed requests, connections and UDP flows, oldest first. Each has its cause and,
+if possible, a hint that names the setting to change. The reason "server error" means that the server
+itself responded with a 5xx status.
+
+Each event loop records one failure per reason per second, and MORE counts the rest. With -o json,
+"record" contains the access log record, even if the access log is off.`,
 		Example: `  weir errors
   weir errors --service orders -o json`,
 	}, func(ctx context.Context, c *admin.Client) ([]admin.Failure, error) {

@@ -104,7 +104,7 @@ func (l *Listener) ended(h *handshake, cause error) {
 	switch reason {
 	case accesslog.TLSHandshake:
 		n.failed.Add(1)
-		l.options.Entrypoint.RefusedHTTP3(h.client, h.called, h.began, reason)
+		l.options.Entrypoint.FailedHTTP3Handshake(h.client, h.called, h.began, cause)
 	case accesslog.BadRequest:
 		n.goAway(violation(cause))
 	}

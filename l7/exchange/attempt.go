@@ -113,6 +113,9 @@ func (a *attempt) startTimeouts() {
 
 func (a *attempt) responseTimedOut() {
 	a.blame()
+	if a.limit > 0 && !time.Now().Before(a.until) {
+		a.x.log.setCause(accesslog.ResponseTimeout, errDeadline)
+	}
 	a.fail(504, accesslog.Backend, accesslog.ResponseTimeout)
 }
 
@@ -132,6 +135,7 @@ func (a *attempt) checkAnswerTimeout() bool {
 func (a *attempt) badResponse(err error) {
 	a.blame()
 	_, a.x.log.detail = head.Refusal(err)
+	a.x.log.setCause(accesslog.BadResponse, err)
 	a.fail(502, accesslog.Backend, accesslog.BadResponse)
 }
 
@@ -144,6 +148,7 @@ func (a *attempt) truncated(err error) {
 		_, a.x.log.detail = head.Refusal(err)
 		reason = accesslog.BadResponse
 	}
+	a.x.log.setCause(reason, err)
 	a.x.abort(accesslog.Backend, reason)
 }
 
@@ -168,6 +173,7 @@ func (a *attempt) upstreamClosed(err error) {
 		return
 	}
 	x.log.detail = resetDetail(err)
+	x.log.setCause(accesslog.BackendAbort, err)
 	a.blame()
 	if !a.responded && (unserved || x.request.canResend()) {
 		a.tryNextBackend(accesslog.BackendAbort, now)

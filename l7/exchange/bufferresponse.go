@@ -100,6 +100,7 @@ func (x *Exchange) refuseBuffered(err error) {
 	}
 	x.attempt.blame()
 	_, x.log.detail = head.Refusal(err)
+	x.log.setCause(accesslog.BadResponse, err)
 	x.fail(502, accesslog.Backend, accesslog.BadResponse)
 }
 
@@ -133,6 +134,7 @@ func (x *Exchange) readBufferedResponse() {
 		}
 		if err != nil {
 			x.attempt.blame()
+			x.log.setCause(accesslog.BackendAbort, err)
 			x.fail(502, accesslog.Backend, accesslog.BackendAbort)
 			return
 		}

@@ -3,6 +3,7 @@ package exchange
 import (
 	"slices"
 
+	"github.com/weirlb/weir/internal/eventloop"
 	"github.com/weirlb/weir/internal/limit"
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
 )
@@ -27,13 +28,15 @@ func (c *chain) onRequest(x *Exchange) bool {
 		}
 		action := Answered
 		if !x.worker.guard(func() { action = m.Request(x) }) {
-			x.fail(500, accesslog.Weir, accesslog.Internal)
+			c.panicked(x)
 			return false
 		}
 		switch action {
 		case Answered:
 			if x.phase == routing {
-				x.fail(500, accesslog.Weir, accesslog.Internal) // the hook did not respond
+				x.log.middleware = m.Name
+				x.log.setCause(accesslog.Internal, errNoResponse)
+				x.fail(500, accesslog.Weir, accesslog.Internal)
 			}
 			return false
 		case Wait:
@@ -42,6 +45,20 @@ func (c *chain) onRequest(x *Exchange) bool {
 		}
 	}
 	return true
+}
+
+// current returns the name of the middleware whose Request hook was called last, or "".
+func (c *chain) current(x *Exchange) string {
+	if x.router == nil || c.next == 0 || c.next > len(x.router.Middlewares) {
+		return ""
+	}
+	return x.router.Middlewares[c.next-1].Name
+}
+
+// panicked ends the exchange after a panic in a middleware. The panic has been logged.
+func (c *chain) panicked(x *Exchange) {
+	x.log.setCause(accesslog.Internal, eventloop.ErrPanicked)
+	x.fail(500, accesslog.Weir, accesslog.Internal)
 }
 
 func (c *chain) resume(x *Exchange, gen uint32, err error, then func()) {
@@ -53,7 +70,7 @@ func (c *chain) resume(x *Exchange, gen uint32, err error, then func()) {
 	x.client.Progress()
 	if err != nil {
 		x.worker.Panicked(err)
-		x.fail(500, accesslog.Weir, accesslog.Internal)
+		c.panicked(x)
 		return
 	}
 	if x.worker.guard(then) {
@@ -63,7 +80,7 @@ func (c *chain) resume(x *Exchange, gen uint32, err error, then func()) {
 		x.client.CloseBroken()
 		return
 	}
-	x.fail(500, accesslog.Weir, accesslog.Internal)
+	c.panicked(x)
 }
 
 // onOutcome calls the Outcome hooks in reverse order and reports whether one of them dropped the response. It skips a
@@ -82,7 +99,7 @@ func (c *chain) onOutcome(x *Exchange, status int, rest []byte) bool {
 		switch ok := x.worker.guard(func() { dropped = m.Outcome(x, status) }); {
 		case !ok:
 			c.next, c.outcomes = 0, 0
-			x.fail(500, accesslog.Weir, accesslog.Internal)
+			c.panicked(x)
 			return true
 		case dropped:
 			return true
@@ -102,7 +119,7 @@ func (c *chain) onResponse(x *Exchange) bool {
 	for _, m := range slices.Backward(x.router.Middlewares[:c.next]) {
 		if m.Response != nil && !x.worker.guard(func() { m.Response(x) }) {
 			c.next = 0
-			x.fail(500, accesslog.Weir, accesslog.Internal)
+			c.panicked(x)
 			return false
 		}
 	}

@@ -37,6 +37,7 @@ func (s *clientSide) Abort(by accesslog.Side, reason accesslog.Reason) {
 func (s *clientSide) StreamReset(by accesslog.Side, reason accesslog.Reason, err error) {
 	if err != nil {
 		_, s.log.detail = head.Refusal(err)
+		s.log.setCause(reason, err)
 	}
 	if s.phase == switched {
 		s.tunnel.lost(by, reason)
@@ -55,8 +56,9 @@ func (f *connHandler) NewRequest(c *downstreamconn.Conn, now time.Time) (downstr
 	return (*clientSide)(x), &x.request.head
 }
 
-func (f *connHandler) Refused(c *downstreamconn.Conn, reason accesslog.Reason) {
-	f.server.workers[c.Stream.Loop().ID()].recordRefused(f.name, c.Stream.Remote(), c.LocalAddr(), c.Began, reason)
+func (f *connHandler) Refused(c *downstreamconn.Conn, reason accesslog.Reason, err error) {
+	w := f.server.workers[c.Stream.Loop().ID()]
+	w.recordRefused(f.name, c.Stream.Remote(), c.LocalAddr(), c.Began, reason, err)
 }
 
 func (f *connHandler) Broken(s *downstreamconn.H2Conn, detail string) {

@@ -150,6 +150,7 @@ func (a *attempt) connect() {
 
 func (a *attempt) connectExpired() {
 	if a.conn != nil && a.conn.H2Stream != nil {
+		a.x.log.setCause(accesslog.QueueTimeout, errNoStream)
 		a.fail(503, accesslog.Weir, accesslog.QueueTimeout)
 		return
 	}
@@ -178,12 +179,14 @@ func (a *attempt) Connected(err error) {
 		a.disarm()
 		a.getConn()
 	case err == upstreamconn.ErrNoStream:
+		x.log.setCause(accesslog.QueueFull, errNoStream)
 		a.fail(503, accesslog.Weir, accesslog.QueueFull)
 	case err == upstreamconn.ErrConnLimit:
 		x.log.detail = "server-connections"
 		a.fail(503, accesslog.Weir, accesslog.Limit)
 	default:
 		reason := tries.ReasonOf(err)
+		x.log.setCause(reason, err)
 		switch reason {
 		case accesslog.Internal:
 			x.fail(503, accesslog.Weir, reason)

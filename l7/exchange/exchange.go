@@ -103,6 +103,7 @@ func (x *Exchange) start(at time.Time) {
 	if err := x.request.normalize(&x.set.Paths); err != nil {
 		c.CloseAfter = true // as after all malformed requests
 		x.log.detail = "bad-path"
+		x.log.setCause(accesslog.BadRequest, err)
 		x.fail(400, accesslog.Client, accesslog.BadRequest)
 		return
 	}
@@ -225,6 +226,7 @@ func (x *Exchange) tick() {
 	switch {
 	case x.set.WriteTimeout > 0 && time.Since(x.log.began) > x.set.WriteTimeout:
 		x.chain.outcomes = 0 // no time for middlewares
+		x.log.setCause(accesslog.ResponseTimeout, errWriteTimeout)
 		x.fail(504, accesslog.Weir, accesslog.ResponseTimeout)
 		return
 	case blocked, x.waitsForClient():
@@ -324,6 +326,7 @@ func (x *Exchange) Expired(t *eventloop.Timer) {
 	case t == &x.deadline:
 		x.rpc.expired = true
 		x.chain.outcomes = 0 // no time for middlewares
+		x.log.setCause(accesslog.ResponseTimeout, errDeadline)
 		x.fail(504, accesslog.Weir, accesslog.ResponseTimeout)
 	case x.phase == pausing:
 		x.attempt.resend()

@@ -74,9 +74,19 @@ func (c *HTTP3Conn) Close() { _ = c.worker.Loop.Call(c.conn.Close) } // fails on
 
 // RefusedHTTP3 logs a connection that ends without a request. It may be called from any goroutine.
 func (f *Entrypoint) RefusedHTTP3(client, called netip.AddrPort, began time.Time, reason accesslog.Reason) {
+	f.logRefusedHTTP3(client, called, began, reason, nil)
+}
+
+// FailedHTTP3Handshake logs a connection whose handshake failed with err. It may be called from any goroutine.
+func (f *Entrypoint) FailedHTTP3Handshake(client, called netip.AddrPort, began time.Time, err error) {
+	f.logRefusedHTTP3(client, called, began, accesslog.TLSHandshake, err)
+}
+
+func (f *Entrypoint) logRefusedHTTP3(client, called netip.AddrPort, began time.Time, reason accesslog.Reason,
+	err error) {
 	w := f.server.workers[int(f.http3.next.Load())%len(f.server.workers)]
 	// fails only when the loop has ended
-	_ = w.Loop.Post(func() { w.recordRefused(f.name, client, called, began, reason) })
+	_ = w.Loop.Post(func() { w.recordRefused(f.name, client, called, began, reason, err) })
 }
 
 // HTTP3Stream is a request with its response.

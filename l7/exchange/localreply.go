@@ -32,6 +32,7 @@ func (x *Exchange) refuse(err error) {
 	if status == 413 {
 		reason = accesslog.BodyTooLarge
 	}
+	x.log.setCause(reason, err)
 	x.fail(status, accesslog.Client, reason)
 }
 
@@ -56,6 +57,7 @@ func (x *Exchange) answerFor(reason accesslog.Reason, status int, edit func(*hea
 		return
 	}
 	x.log.by, x.log.reason = accesslog.Weir, reason
+	x.log.middleware = x.chain.current(x)
 	x.write(status, edit, body)
 }
 
@@ -69,6 +71,7 @@ func (x *Exchange) RejectWith(status int, reason accesslog.Reason, edit func(*he
 		return
 	}
 	x.log.by, x.log.reason = accesslog.Weir, reason
+	x.log.middleware = x.chain.current(x)
 	x.reply(status, edit)
 }
 

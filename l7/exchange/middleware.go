@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"time"
 
+	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/l7/head"
 )
 
@@ -96,6 +97,10 @@ func (x *Exchange) LimitAttempts(d time.Duration) {
 
 // SetDetail sets the detail of the access log, which is one of a small set of words, such as "no-key".
 func (x *Exchange) SetDetail(word string) { x.log.detail = word }
+
+// SetCause sets the error that made a middleware reject the request. The logs and the admin API show its text, so the
+// text must not contain secrets. The client never sees it.
+func (x *Exchange) SetCause(err error) { x.log.setCause(accesslog.Unknown, err) }
 
 // RequestID is the request's ID in the access log; empty = none.
 func (x *Exchange) RequestID() string { return x.log.requestID }

@@ -89,12 +89,17 @@ func (a *attempt) sendTo(v *Service, status int, now time.Time) {
 func (x *Exchange) ServePage(status, shown int, v *Service, edit func(*head.Head) error) {
 	counted := x.response.page.counted || x.attempt.service == nil || x.attempt.service == x.router.Service
 	x.response.page = page{on: true, status: shown, counted: counted}
+	x.log.replaced = nil
+	if x.response.upstreamStatus == 0 && shown >= 500 {
+		x.log.replaced = &accesslog.Replaced{Reason: x.log.reason, Detail: x.log.detail, Err: x.log.cause()}
+	}
 	now := x.attempt.dropResponse(status)
 	x.chain.next = x.chain.outcomes + 1
 	x.mirroring.send(x)
 	x.mirroring.pending = 0
 	x.request.dropBody()
 	if err := edit(&x.request.head); err != nil {
+		x.log.setCause(accesslog.NoBackend, err)
 		x.fail(shown, accesslog.Weir, accesslog.NoBackend)
 		return
 	}
@@ -128,5 +133,6 @@ func (a *attempt) restart() {
 	a.triedBefore += len(a.Tried)
 	a.Reset()
 	a.x.rpc.status, a.x.log.detail, a.lastFailure = 0, "", accesslog.Unknown
+	a.x.log.err = nil
 	a.reused, a.replayed, a.responded = false, false, false
 }

@@ -24,6 +24,36 @@ type logEntry struct {
 	refusedUser string // the user name of a failed login
 	requestID   string
 	headers     []byte // encoded for the access log
+
+	err        error               // the latest error
+	errReason  accesslog.Reason    // the reason that err explains; Unknown means any reason
+	middleware string              // the middleware that responded, if any
+	replaced   *accesslog.Replaced // the failure that an error page has replaced, if any
+}
+
+// Causes of failures that have no underlying error.
+var (
+	errWriteTimeout error = &accesslog.Cause{
+		Text: "the request took too long", Hint: "raise the entrypoint's transport.respondingTimeouts.writeTimeout",
+	}
+	errDeadline error = &accesslog.Cause{
+		Text: "the request exceeded its time limit", Hint: "raise the timeout middleware or the gRPC client's deadline",
+	}
+	errNoStream error = &accesslog.Cause{
+		Text: "the server has no free HTTP/2 stream", Hint: "add servers, or raise their limit of concurrent streams",
+	}
+	errNoResponse error = &accesslog.Cause{Text: "a middleware ended the request without a response"}
+)
+
+// setCause records the error behind a reason. The access log shows it if the exchange ends for that reason.
+func (e *logEntry) setCause(reason accesslog.Reason, err error) { e.errReason, e.err = reason, err }
+
+// cause returns the error that explains e.reason, or nil.
+func (e *logEntry) cause() error {
+	if e.errReason == e.reason || e.errReason == accesslog.Unknown {
+		return e.err
+	}
+	return nil
 }
 
 // countRequest updates the counters of the entrypoint, the client, the router and the services.
@@ -104,7 +134,7 @@ func (e *logEntry) write(x *Exchange, now time.Time) {
 	in, out := x.contentBytes()
 	*r = accesslog.Record{
 		Protocol: accesslog.HTTP,
-		Start:    e.began, By: e.by, Reason: e.reason, Detail: e.detail,
+		Start:    e.began, By: e.by, Reason: e.reason, Detail: e.detail, Err: e.cause(), Middleware: e.middleware,
 		Local:      c.LocalAddr(),
 		Entrypoint: x.entrypoint.name,
 		Method:     view(x.request.head.OriginalMethod()), Host: view(x.request.head.Host()),
@@ -122,6 +152,9 @@ func (e *logEntry) write(x *Exchange, now time.Time) {
 		Total:   now.Sub(e.began),
 		Retries: max(x.attempt.triedBefore+len(x.attempt.Tried)-1, 0),
 		Reused:  x.attempt.reused,
+	}
+	if e.replaced != nil && e.reason == accesslog.Done {
+		r.Err = e.replaced
 	}
 	if c.Stream != nil {
 		r.Client = c.Stream.Remote()
@@ -175,7 +208,7 @@ func (e *logEntry) addHeaders(log *accesslog.Buffer, from accesslog.HeaderSource
 
 // recordRefused writes a connection that has sent no request to the access log.
 func (w *worker) recordRefused(entrypoint string, client, called netip.AddrPort, began time.Time,
-	reason accesslog.Reason) {
+	reason accesslog.Reason, err error) {
 	if !w.log.Needs(reason, 0) {
 		return
 	}
@@ -185,7 +218,7 @@ func (w *worker) recordRefused(entrypoint string, client, called netip.AddrPort,
 	}
 	r := &w.line
 	*r = accesslog.Record{
-		Start: began, By: by, Reason: reason, Client: client, Local: called, Entrypoint: entrypoint,
+		Start: began, By: by, Reason: reason, Err: err, Client: client, Local: called, Entrypoint: entrypoint,
 		TLS: accesslog.Terminated, Total: time.Since(began),
 		Route: accesslog.NotReached, Queue: accesslog.NotReached, Connect: accesslog.NotReached,
 	}

@@ -94,6 +94,7 @@ func (x *Exchange) SetPath(before string, path []byte) Action {
 		clean, _, err := x.set.Paths.Path(out)
 		if err != nil {
 			x.SetDetail("bad-path")
+			x.SetCause(err)
 			x.Reject(400, accesslog.BadRequest)
 			return Answered
 		}

@@ -105,6 +105,7 @@ func (t *tunnel) Relayed(r *eventloop.Relay, end eventloop.End) {
 	// Stop's caller has set the reason
 	if !errors.Is(end.Err, eventloop.ErrStopped) || x.log.reason == accesslog.Unknown {
 		x.log.by, x.log.reason = whyRelayed(end)
+		x.log.setCause(x.log.reason, end.Err)
 	}
 	t.upstream.Give()
 	x.attempt.release()

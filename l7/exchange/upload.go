@@ -19,7 +19,8 @@ func (x *Exchange) send() {
 	if x.mirroring.pending != 0 && x.mirroring.head == nil {
 		x.mirroring.head = x.request.head.AppendRequest(nil)
 	}
-	if x.request.rewriteFor(a.lb, a.Backend, a.failovers.n > 0 || x.chain.outcomes > 0) != nil {
+	if err := x.request.rewriteFor(a.lb, a.Backend, a.failovers.n > 0 || x.chain.outcomes > 0); err != nil {
+		x.log.setCause(accesslog.Internal, err)
 		x.fail(500, accesslog.Weir, accesslog.Internal)
 		return
 	}

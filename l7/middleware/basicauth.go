@@ -72,6 +72,7 @@ func BasicAuth(name string, o BasicAuthOptions) *exchange.Middleware {
 		})
 		if err != nil {
 			x.SetDetail("auth-busy")
+			x.SetCause(err)
 			x.Reject(503, accesslog.Limit)
 			return exchange.Answered
 		}

@@ -89,6 +89,7 @@ func (a *forwardAuth) request(x *exchange.Exchange) exchange.Action {
 			return exchange.Answered
 		case err != nil:
 			x.SetDetail("auth-busy")
+			x.SetCause(err)
 			x.Reject(503, accesslog.Limit)
 			return exchange.Answered
 		case action != exchange.Next:
@@ -111,6 +112,7 @@ func (a *forwardAuth) request(x *exchange.Exchange) exchange.Action {
 	if err != nil {
 		cancel()
 		x.SetDetail("auth-busy")
+		x.SetCause(err)
 		x.Reject(503, accesslog.Limit)
 		return exchange.Answered
 	}
@@ -225,6 +227,7 @@ func (a *forwardAuth) finish(x *exchange.Exchange, v authResponse, failed error)
 	case failed != nil:
 		x.Log().Debug("authentication server failed", "middleware", a.self.Name, "error", failed)
 		x.SetDetail("auth-failed")
+		x.SetCause(failed)
 		switch {
 		case errors.Is(failed, context.DeadlineExceeded):
 			x.SetDetail("auth-timeout")

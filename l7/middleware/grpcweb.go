@@ -85,6 +85,7 @@ func readText(x *exchange.Exchange) exchange.Action {
 		x.Reject(413, accesslog.BodyTooLarge)
 		return exchange.Answered
 	case err != nil:
+		x.SetCause(err)
 		x.Reject(503, accesslog.Limit)
 		return exchange.Answered
 	case action != exchange.Next:
@@ -112,6 +113,7 @@ func readText(x *exchange.Exchange) exchange.Action {
 func replaceText(x *exchange.Exchange, content []byte, err error) exchange.Action {
 	if err != nil {
 		x.SetDetail("bad-base64")
+		x.SetCause(err)
 		x.Reject(400, accesslog.BadRequest)
 		return exchange.Answered
 	}

@@ -36,6 +36,7 @@ func Handler(name string, o HandlerOptions) *exchange.Middleware {
 			x.Reject(413, accesslog.BodyTooLarge)
 			return exchange.Answered
 		case err != nil:
+			x.SetCause(err)
 			x.Reject(503, accesslog.Limit)
 			return exchange.Answered
 		case action != exchange.Next:
@@ -43,6 +44,7 @@ func Handler(name string, o HandlerOptions) *exchange.Middleware {
 		}
 		r, err := handledRequest(x)
 		if err != nil {
+			x.SetCause(err)
 			x.Reject(400, accesslog.BadRequest)
 			return exchange.Answered
 		}
@@ -53,6 +55,7 @@ func Handler(name string, o HandlerOptions) *exchange.Middleware {
 			o.Serve(w, r.WithContext(ctx), user)
 		}, func() { w.answer(x) })
 		if err != nil {
+			x.SetCause(err)
 			x.Reject(503, accesslog.Limit)
 			return exchange.Answered
 		}

@@ -39,13 +39,14 @@ func (b *Buffer) AppendHeader(dst []byte, from HeaderSource, name, value []byte)
 }
 
 // Append encodes r if the filter selects it. If the buffer and the writer's queue are full, r is dropped and counted.
-// Failures are also kept for Writer.Failures.
+// Failures are also kept for Writer.Failures. Append sets r.Cause and r.Hint.
 func (b *Buffer) Append(r *Record) {
 	if b == nil {
 		return
 	}
-	if r.Reason.isFailure() || r.Status >= 500 {
-		b.keepFailure(r)
+	r.Cause, r.Hint = "", ""
+	if r.failed() {
+		b.KeepFailure(r)
 	}
 	set := b.w.settings.Load()
 	var encode func([]byte, *Record) []byte
@@ -66,6 +67,9 @@ func (b *Buffer) Append(r *Record) {
 	}
 	if b.current.lines == nil {
 		b.current.lines = b.w.spare()
+	}
+	if r.failed() && r.Cause == "" {
+		r.explain()
 	}
 	b.current.lines = encode(b.current.lines, r)
 	if set.format == JSON && len(r.Headers) > 0 {

@@ -54,6 +54,11 @@ func AppendJSON(dst []byte, r *Record) []byte {
 	dst = append(dst, r.Reason.String()...)
 	dst = append(dst, '"')
 	dst = appendJSONName(dst, `,"Detail":`, clip(r.Detail, maxClientString))
+	if r.Cause != "" {
+		dst = appendJSONName(dst, `,"MiddlewareName":`, r.Middleware)
+		dst = appendJSONName(dst, `,"Cause":`, r.Cause)
+		dst = appendJSONName(dst, `,"Hint":`, r.Hint)
+	}
 	dst = append(dst, `,"TerminationState":"`...)
 	return append(dst, who, where, '"', '}', '\n')
 }
@@ -118,7 +123,8 @@ func appendJSONInt(dst []byte, key string, n int64) []byte {
 //	client [start] entrypoint router service/backend Tw/Tq/Tc/Tt in out state by reason retries sni alpn tls peer
 //
 // The four timers are milliseconds, or -1 for a phase that was not reached, and "-" is an unknown value. A field that
-// is not all visible ASCII is quoted and escaped, so the number of fields is constant. It allocates only to grow dst.
+// is not all visible ASCII is quoted and escaped, so each field keeps its position. The line of a failure ends
+// with one more field, see endCommonLine. It allocates only to grow dst.
 func AppendCommon(dst []byte, r *Record) []byte {
 	switch r.Protocol {
 	case UDP:
@@ -145,6 +151,15 @@ func AppendCommon(dst []byte, r *Record) []byte {
 		dst = append(dst, '-')
 	} else {
 		dst = appendFieldAddr(dst, r.Peer)
+	}
+	return endCommonLine(dst, r)
+}
+
+// endCommonLine appends the cause in quotes, if there is one, and a newline. The cause is last, so it keeps its spaces
+// without moving other fields.
+func endCommonLine(dst []byte, r *Record) []byte {
+	if r.Cause != "" {
+		dst = appendJSONString(append(dst, ' '), r.Cause)
 	}
 	return append(dst, '\n')
 }
@@ -391,7 +406,7 @@ func appendCommonFlow(dst []byte, r *Record) []byte {
 	dst = strconv.AppendInt(dst, r.DatagramsIn, 10)
 	dst = append(dst, ' ')
 	dst = strconv.AppendInt(dst, r.DatagramsOut, 10)
-	return append(dst, '\n')
+	return endCommonLine(dst, r)
 }
 
 // flowTermination is Termination for a UDP flow. A flow with a backend is in the data phase from its first datagram. An

@@ -55,13 +55,18 @@ func (b *Buffer) Needs(r Reason, status int) bool {
 	return b != nil && (r.isFailure() || status >= 500 || b.Enabled())
 }
 
-// keepFailure stores r for Writer.Failures, unless the loop has just stored a failure with the same reason.
-func (b *Buffer) keepFailure(r *Record) {
+// KeepFailure stores r for Writer.Failures, unless the loop has just stored a failure with the same reason. It does not
+// write r to the access log.
+func (b *Buffer) KeepFailure(r *Record) {
+	if b == nil {
+		return
+	}
 	limit, now := &b.limits[r.Reason], r.Start.Add(max(r.Total, 0))
 	if now.Before(limit.next) && limit.next.Sub(now) <= failureInterval { // a longer wait means the clock was set back
 		limit.skipped++
 		return
 	}
+	r.explain()
 	b.w.failures.add(Failure{
 		Time: now, Protocol: r.Protocol, Reason: r.Reason, By: r.By, Client: r.Client, Backend: r.Backend,
 		Entrypoint: r.Entrypoint, Service: r.Service, Status: r.Status, Line: AppendJSON(nil, r),

@@ -91,6 +91,13 @@ type Record struct {
 
 	Retries int // connection attempts after the first; for flows see Moves
 
+	// For failures only.
+
+	Err        error  // the underlying error; nil if Reason and Detail say everything
+	Middleware string // the HTTP middleware that rejected the request; empty if none did
+	Cause      string // what failed; Buffer sets it before it encodes the record
+	Hint       string // the setting or action that fixes the failure; Buffer sets it together with Cause
+
 	// For HTTP requests only, except Detail. The strings may hold any bytes that a client sent.
 
 	Method    string   // up to 32 bytes are written
@@ -120,6 +127,9 @@ type Record struct {
 	Origin    time.Duration // from sending the request to the end of the response; NotReached if it did not end
 	Reused    bool          // an open connection to the backend was reused
 }
+
+// failed reports whether r describes a failure, including a server's own 5xx response.
+func (r *Record) failed() bool { return r.Reason.isFailure() || r.Status >= 500 }
 
 // Termination returns two letters similar to HAProxy's termination state. The first is the cause: C client, S backend,
 // c client timeout, s server timeout, P rejected by weir (rule, limit, invalid syntax), D backend down, K stopped by an

@@ -71,7 +71,7 @@ func appendJSONStatus(dst []byte, key string, status int) []byte {
 // milliseconds, or -1 if not reached: routing, queue, connect, response headers (from the start of the request), and
 // total. "-" is an unknown value; a "-" from a client is escaped or quoted. Spaces are escaped except in referrer and
 // agent, which are "-" unless Headers selects them. Without these two, the line always splits at spaces into the same
-// 22 fields.
+// 22 fields, which the cause of a failure follows.
 func appendCommonRequest(dst []byte, r *Record) []byte {
 	if r.Client.IsValid() {
 		dst = appendHost(dst, r.Client.Addr())
@@ -121,7 +121,7 @@ func appendCommonEnd(dst []byte, r *Record) []byte {
 	dst = appendField(dst, clip(r.Detail, maxClientString))
 	dst = append(dst, ' ')
 	dst = strconv.AppendInt(dst, int64(r.Retries), 10)
-	return append(dst, '\n')
+	return endCommonLine(dst, r)
 }
 
 // appendWord writes s without spaces, between quotes that the caller writes.

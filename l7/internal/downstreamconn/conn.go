@@ -71,7 +71,7 @@ func (w *Conns) Open(e *Entrypoint, s *eventloop.Conn, config *tls.Config, optio
 	c.state, c.TLS = Securing, &TLSInfo{Config: config, Options: options}
 	w.Loop.Arm(&c.Stream.Timer, c.Settings.HandshakeTimeout, c)
 	if err := s.StartTLS(func(n net.Conn) *tls.Conn { return tls.Server(n, config) }, c); err != nil {
-		c.refused(accesslog.Limit)
+		c.refused(accesslog.Limit, err)
 	}
 }
 
@@ -79,7 +79,7 @@ func (w *Conns) Open(e *Entrypoint, s *eventloop.Conn, config *tls.Config, optio
 func (c *Conn) HandshakeDone(s *eventloop.Conn, err error) {
 	defer c.Recover()
 	if err != nil {
-		c.refused(accesslog.TLSHandshake)
+		c.refused(accesslog.TLSHandshake, err)
 		return
 	}
 	if t, ok := s.State(); ok {
@@ -272,7 +272,7 @@ func (c *Conn) Expired(*eventloop.Timer) {
 	set := c.Settings
 	switch c.state {
 	case Securing:
-		c.refused(accesslog.TLSHandshake)
+		c.refused(accesslog.TLSHandshake, accesslog.ErrHandshakeTimeout)
 		return
 	case Lingering:
 		switch {
@@ -395,7 +395,7 @@ func (c *Conn) revoked() {
 }
 
 // refused ends a connection that has sent no request.
-func (c *Conn) refused(reason accesslog.Reason) {
-	c.entrypoint.Refused(c, reason)
+func (c *Conn) refused(reason accesslog.Reason, err error) {
+	c.entrypoint.Refused(c, reason, err)
 	c.Close()
 }

@@ -16,7 +16,7 @@ type Handler interface {
 	// NewRequest is called when the first byte of a request has come. The head will be parsed into the one returned.
 	NewRequest(c *Conn, now time.Time) (Request, *head.Head)
 	// Refused logs a connection that ends without a request.
-	Refused(c *Conn, reason accesslog.Reason)
+	Refused(c *Conn, reason accesslog.Reason, err error)
 	// Broken counts and logs a connection that has broken HTTP/2.
 	Broken(s *H2Conn, detail string)
 }

@@ -26,31 +26,30 @@ func (r *Reader) watchFailures() {
 	}
 }
 
-// logFailures logs the failures of weir or a backend whose IDs are above last, unless there is an access log. It
-// returns the latest ID.
+// logFailures logs the failures whose IDs are above last, and returns the latest ID. Failures that a client caused, and
+// a server's own 5xx responses, are logged only at the debug level, because anybody can provoke them.
 func logFailures(log *slog.Logger, v *topology.View, last uint64) uint64 {
 	if v.AccessLog == nil {
 		return last
 	}
-	enabled := v.Plan.Log.Failures && v.Plan.AccessLog.Format == accesslog.Off
 	logged, omitted, latest := 0, uint64(0), last
 	for _, failure := range slices.Backward(v.AccessLog.Failures()) { // from oldest to newest
-		if latest = failure.ID; !enabled || failure.ID <= last {
+		if latest = failure.ID; !v.Plan.Log.Failures || failure.ID <= last {
 			continue
 		}
-		f := loggedFailure{Failure: &failure}
-		_ = json.Unmarshal(failure.Line, &f) // this process has written the line
+		f := parseFailure(&failure)
 		switch {
 		case !f.isServerSide():
+			f.logTo(log, slog.LevelDebug)
 		case logged == maxLoggedFailures:
 			omitted += 1 + f.Skipped
 		default:
 			logged++
-			f.logTo(log)
+			f.logTo(log, slog.LevelWarn)
 		}
 	}
 	if omitted > 0 {
-		log.Warn("more failures than the log shows; turn on accessLog to see all", "omitted", omitted)
+		log.Warn("more failures than the log shows; the access log records all of them", "omitted", omitted)
 	}
 	return latest
 }
@@ -61,8 +60,19 @@ type loggedFailure struct {
 
 	SNI, RequestMethod, RequestAddr, RequestPath string
 	RouterName, ServiceAddr, Detail, RequestID   string
+	MiddlewareName, Cause, Hint                  string
 	OriginStatus, RetryAttempts                  int
 	Duration                                     time.Duration
+}
+
+func parseFailure(failure *accesslog.Failure) *loggedFailure {
+	f := &loggedFailure{Failure: failure}
+	_ = json.Unmarshal(failure.Line, f) // this process has written the line
+	f.RequestPath = redactQuery(f.RequestPath)
+	if f.MiddlewareName != "" {
+		f.Cause = "middleware " + f.MiddlewareName + ": " + f.Cause
+	}
+	return f
 }
 
 // isServerSide reports whether weir or a backend has failed, or a limit was reached. Otherwise the failure is the
@@ -72,13 +82,13 @@ func (f *loggedFailure) isServerSide() bool {
 	case accesslog.Limit, accesslog.RateLimited, accesslog.CircuitOpen, accesslog.BodyTooLarge:
 		return true
 	case accesslog.Done, accesslog.Answered, accesslog.ClientAbort, accesslog.IdleTimeout, accesslog.Drain,
-		accesslog.Shutdown:
+		accesslog.Shutdown, accesslog.Denied:
 		return f.Status >= 500 && f.Status != f.OriginStatus
 	}
 	return !f.Reason.Rejected()
 }
 
-func (f *loggedFailure) logTo(log *slog.Logger) {
+func (f *loggedFailure) logTo(log *slog.Logger, level slog.Level) {
 	attrs := []slog.Attr{slog.String("entrypoint", f.Entrypoint), slog.String("client", f.Client.String())}
 	empty := []slog.Value{slog.StringValue(""), slog.IntValue(0), slog.Uint64Value(0)}
 	for _, a := range []slog.Attr{
@@ -86,7 +96,8 @@ func (f *loggedFailure) logTo(log *slog.Logger) {
 		slog.String("path", f.RequestPath), slog.String("router", f.RouterName), slog.String("service", f.Service),
 		slog.String("backend", f.ServiceAddr), slog.Int("status", f.Status), slog.String("reason", f.Reason.String()),
 		slog.String("detail", f.Detail), slog.String("request_id", f.RequestID), slog.Int("retries", f.RetryAttempts),
-		slog.Duration("took", f.Duration), slog.Uint64("omitted", f.Skipped),
+		slog.Duration("took", f.Duration), slog.Uint64("omitted", f.Skipped), slog.String("cause", f.Cause),
+		slog.String("hint", f.Hint),
 	} {
 		if !slices.ContainsFunc(empty, a.Value.Equal) {
 			attrs = append(attrs, a)
@@ -99,7 +110,7 @@ func (f *loggedFailure) logTo(log *slog.Logger) {
 	case accesslog.UDP:
 		message = "flow failed"
 	}
-	log.LogAttrs(context.Background(), slog.LevelWarn, message, attrs...)
+	log.LogAttrs(context.Background(), level, message, attrs...)
 }
 
 // Failures returns the latest failed connections, flows and requests, the newest first.
@@ -108,10 +119,12 @@ func (r *Reader) Failures() (all []admin.Failure) {
 	if v.AccessLog == nil {
 		return nil // still starting
 	}
-	for _, f := range v.AccessLog.Failures() {
+	for _, failure := range v.AccessLog.Failures() {
+		f := parseFailure(&failure)
 		out := admin.Failure{
 			ID: f.ID, Time: f.Time, Protocol: f.Protocol.String(), Reason: f.Reason.String(), By: f.By.String(),
 			Entrypoint: f.Entrypoint, Service: f.Service, Backend: showBackend(f.Backend), Status: f.Status,
+			Method: f.RequestMethod, Host: f.RequestAddr, Path: f.RequestPath, Cause: f.Cause, Hint: f.Hint,
 			Skipped: f.Skipped, Record: redactRecord(f.Line),
 		}
 		if f.Client.IsValid() {

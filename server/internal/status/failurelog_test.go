@@ -30,6 +30,8 @@ func TestFailureLog(t *testing.T) {
 		{"the backend broke off", request(accesslog.BackendAbort, 200, 200), "reason=backend-abort"},
 		{"a limit", request(accesslog.RateLimited, 429, 0), "reason=rate-limited"},
 		{"a middleware's own 500", request(accesslog.Answered, 500, 0), "status=500"},
+		{"the authentication server failed", request(accesslog.Denied, 503, 0), "status=503"},
+		{"a wrong password", request(accesslog.Denied, 401, 0), ""},
 		{"the backend's own 500", request(accesslog.Done, 500, 500), ""},
 		{"the client's fault", request(accesslog.BadRequest, 400, 0), ""},
 		{"no route", request(accesslog.NoRoute, 404, 0), ""},
@@ -88,7 +90,18 @@ func TestFailureLogIsOff(t *testing.T) {
 	v.Plan.AccessLog.Format = accesslog.JSON
 	w.NewBuffer().Append(&r)
 	logFailures(slog.New(slog.NewTextHandler(log, nil)), v, 0)
-	if log.Len() > 0 {
-		t.Errorf("there is an access log: %s", log)
+	if !strings.Contains(log.String(), "reason=refused") {
+		t.Errorf("an access log must not turn it off: %q", log)
+	}
+}
+
+func TestFailuresOfClientsAreLoggedAtDebugLevel(t *testing.T) {
+	v, log, w := withFailureLog(t, true)
+	w.NewBuffer().Append(&accesslog.Record{Protocol: accesslog.HTTP, Reason: accesslog.NoRoute, Target: "/a?key=secret"})
+	logFailures(slog.New(slog.NewTextHandler(log, &slog.HandlerOptions{Level: slog.LevelDebug})), v, 0)
+	for _, want := range []string{"level=DEBUG", "path=/a?(hidden) ", `cause="no router matches the request"`} {
+		if !strings.Contains(log.String(), want) {
+			t.Errorf("no %s in %s", want, log)
+		}
 	}
 }
