@@ -219,6 +219,7 @@ func serviceMetrics() []metricInfo[Service] {
 		{"weir_service_backends", "Backends.", gauge, func(s *Service) float64 { return float64(s.Backends) }},
 		{"weir_service_backends_in_use", "Backends that get new connections or flows.", gauge, func(s *Service) float64 { return float64(s.InUse) }},
 		{"weir_service_tier", "Priority of the failover tier in use.", gauge, func(s *Service) float64 { return float64(s.Tier) }},
+		{"weir_service_held", "Whether an operator holds the service.", gauge, func(s *Service) float64 { return boolValue(s.Held) }},
 		{"weir_service_panic", "Whether health is ignored because too few backends are healthy.", gauge, func(s *Service) float64 { return boolValue(s.Panic) }},
 	}
 }

@@ -945,6 +945,7 @@ components:
         inUse: {type: integer, description: "backends that get new connections"}
         tier: {type: integer, description: "priority of these backends"}
         panic: {type: boolean, description: "health is ignored because too few backends are healthy"}
+        held: {type: boolean, description: "an operator holds the service, so new clients wait and inUse is 0"}
         ended: {type: object, additionalProperties: {type: integer, format: int64, minimum: 0}, description: "ended connections, by reason; empty for UDP, see udp"}
         http: {$ref: "#/components/schemas/HTTPStats", description: "missing = no HTTP"}
         udp: {$ref: "#/components/schemas/UDPStats", description: "missing = no UDP"}

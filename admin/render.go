@@ -252,6 +252,8 @@ func serviceRow(s *Service) []string {
 	switch {
 	case s.Kind != "loadBalancer":
 		backends = orDash(strings.Join(s.Services, ","))
+	case s.Held:
+		backends += " (held)"
 	case s.Panic:
 		backends += " (panic)"
 	}

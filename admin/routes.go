@@ -164,6 +164,10 @@ func verbose(s *State) string {
 // verboseService adds the line of a service. If it has no usable backend, the line starts with ! because weir is still
 // ready, and the last results of its discovery sources follow.
 func verboseService(b *strings.Builder, v *Service, sources []*Source, now time.Time) {
+	if v.Held {
+		fmt.Fprintf(b, "+ service %s (%s) is held\n", v.Name, v.Protocol)
+		return
+	}
 	if v.InUse > 0 {
 		fmt.Fprintf(b, "+ service %s (%s) uses %d of %d backends\n", v.Name, v.Protocol, v.InUse, v.Backends)
 		return

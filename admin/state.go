@@ -181,6 +181,8 @@ type Service struct {
 	Panic          bool              `json:"panic"` // health is ignored because too few backends are healthy
 	Ended          map[string]uint64 `json:"ended"` // ended connections, by reason; empty for UDP, see UDPStats
 
+	Held bool `json:"held,omitempty"` // an operator holds the service, so new clients wait and InUse is zero
+
 	HTTP *HTTPStats `json:"http,omitempty"` // nil = no HTTP
 	UDP  *UDPStats  `json:"udp,omitempty"`  // nil = no UDP
 }

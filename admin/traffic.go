@@ -132,7 +132,7 @@ type BackendTraffic struct {
 
 // The states, the worst first.
 var (
-	serviceStates = []string{"down", "panic", "queueing", "failing", "degraded", "ok"}
+	serviceStates = []string{"down", "panic", "queueing", "held", "failing", "degraded", "ok"}
 	backendStates = []string{"down", "ejected", "failing", "draining", "unused", "unknown", "up"}
 )
 

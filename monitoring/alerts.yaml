@@ -4,8 +4,8 @@ groups:
   - name: weir
     rules:
       - alert: WeirServiceWithoutBackend
-        # Weighted and failover services have no backends of their own.
-        expr: weir_service_backends_in_use == 0 and weir_service_backends > 0
+        # Weighted and failover services have no backends of their own. A held service uses none on purpose.
+        expr: weir_service_backends_in_use == 0 and weir_service_backends > 0 unless weir_service_held == 1
         for: 1m
         labels: { severity: critical }
         annotations:
@@ -55,7 +55,7 @@ groups:
           description: "Usually no file descriptors are left: raise the limit of open files."
 
       - alert: WeirQueueing
-        expr: min_over_time(weir_service_queue_length[5m]) > 0
+        expr: min_over_time(weir_service_queue_length[5m]) > 0 unless weir_service_held == 1
         for: 5m
         labels: { severity: warning }
         annotations:

@@ -20,6 +20,10 @@ tests:
       - { series: 'weir_service_backends{instance="reset", protocol="http", service="shop"}', values: '2x10' }
       - { series: 'weir_service_backends{instance="gone", protocol="http", service="shop"}', values: '2x10' }
       - { series: 'weir_service_backends{instance="weighted", protocol="http", service="shop"}', values: '0x10' }
+      - { series: 'weir_service_backends_in_use{instance="held", protocol="http", service="shop"}', values: '0x10' }
+      - { series: 'weir_service_backends{instance="held", protocol="http", service="shop"}', values: '2x10' }
+      - { series: 'weir_service_held{instance="held", protocol="http", service="shop"}', values: '1x10' }
+      - { series: 'weir_service_held{instance="above", protocol="http", service="shop"}', values: '0x10' }
     promql_expr_test:
       - expr: count by (instance) (ALERTS{alertname="WeirServiceWithoutBackend", alertstate="firing"})
         eval_time: 5m

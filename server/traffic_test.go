@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/internal/test/weirtest"
@@ -112,4 +113,25 @@ func TestNoBurstAfterReload(t *testing.T) {
 		t.Errorf("%v connections of late, but there were 51", n)
 	}
 	open.say("hello")
+}
+
+func TestHeldServiceIsNotDown(t *testing.T) {
+	r := start(t, tcpConfig("127.0.0.1:0", weirtest.Serve(t, weirtest.Echo).Addr))
+	held, err := r.operator.Hold(t.Context(), admin.Hold{Service: "app", For: time.Hour, By: "alice"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	report, want := r.status.Sample(), "held by alice until "+held.Until.UTC().Format(time.TimeOnly)+" UTC; 0 waiting"
+	if s := report.Services[0]; s.State != "held" || s.Reason != want || !r.State().Services[0].Held {
+		t.Errorf("the service is %s (%s), want held (%s)", s.State, s.Reason, want)
+	}
+	if b := report.Backends[0]; b.State != "up" {
+		t.Errorf("its server is %s", b.State)
+	}
+	if _, err := r.operator.Hold(t.Context(), admin.Hold{Service: "app"}); err != nil {
+		t.Fatal(err)
+	}
+	if s := r.status.Sample().Services[0]; s.State != "ok" || r.State().Services[0].Held {
+		t.Errorf("after the release, the service is %s (%s)", s.State, s.Reason)
+	}
 }

@@ -56,6 +56,7 @@ func (op *Operator) applyHold(h cluster.Hold, now time.Time) {
 	}
 	op.logCommand(e, "node", h.Stamp.Node)
 	pool.SetHold(topology.Hold{Hold: h, Until: now.Add(h.For)}, now)
+	op.topology.Publish()
 	op.kernel.Reconcile(now) // first, so that the count allows for connections that the kernel has not reported yet
 	op.countOpen(pool, now)
 	op.loop.Relay.Send(messageHold, h) // clients may be waiting in a replaced process

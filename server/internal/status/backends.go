@@ -1,6 +1,7 @@
 package status
 
 import (
+	"cmp"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -120,8 +121,11 @@ func backendCondition(b topology.BackendView, status *upstream.Status, minute *T
 }
 
 // poolCondition returns the most important state of a service, and the reason for it.
-func poolCondition(s *upstream.PoolStats, minute *Totals) (state, reason string) {
+func poolCondition(s *topology.PoolStats, minute *Totals) (state, reason string) {
 	switch failures := failing(minute); {
+	case s.Hold != nil:
+		until := s.Hold.Until.UTC().Format(time.TimeOnly)
+		return "held", fmt.Sprintf("held by %s until %s UTC; %d waiting", cmp.Or(s.Hold.By, "an operator"), until, s.Waiting)
 	case s.InUse == 0:
 		return "down", fmt.Sprintf("none of %d backends is usable", s.Backends)
 	case s.Panic:

@@ -24,7 +24,7 @@ func TestPoolCondition(t *testing.T) {
 		{"down", upstream.PoolStats{Backends: 3}, few},
 		{"down", upstream.PoolStats{}, few},
 	} {
-		state, reason := poolCondition(&tt.stats, tt.minute)
+		state, reason := poolCondition(&topology.PoolStats{PoolStats: tt.stats}, tt.minute)
 		if state != tt.want || (reason == "") != (state == "ok") {
 			t.Errorf("%+v with %d errors: %s, %q; want %s", tt.stats, tt.minute.Errors, state, reason, tt.want)
 		}

@@ -35,11 +35,32 @@ type View struct {
 	Entrypoints       map[string]*Entrypoint
 	Services          map[plan.ServiceKey]*l4.Service
 	UDPServices       map[plan.ServiceKey]*l4.UDPService
-	Pools             map[plan.ServiceKey]*upstream.Pool
+	Pools             map[plan.ServiceKey]*PoolView
 	Backends          []BackendView
 	Sources           []SourceView
 	HTTP              HTTPView
 	HTTP3             HTTP3View
+}
+
+// PoolView is a pool with its last hold command.
+type PoolView struct {
+	*upstream.Pool
+	hold Hold
+}
+
+// PoolStats holds the counters of a pool, and its hold.
+type PoolStats struct {
+	upstream.PoolStats
+	Hold *Hold // nil unless an operator holds the service now
+}
+
+// Stats returns the current state of the pool.
+func (p *PoolView) Stats() PoolStats {
+	stats := PoolStats{PoolStats: p.Pool.Stats()}
+	if p.Held() && !p.hold.Until.IsZero() {
+		stats.Hold = &p.hold
+	}
+	return stats
 }
 
 // BackendView is a backend with its health check.
@@ -80,7 +101,7 @@ func (t *Topology) Publish() {
 		Entrypoints: make(map[string]*Entrypoint),
 		Services:    maps.Clone(t.services),
 		UDPServices: maps.Clone(t.udpServices),
-		Pools:       make(map[plan.ServiceKey]*upstream.Pool),
+		Pools:       make(map[plan.ServiceKey]*PoolView),
 		HTTP:        t.http.view(),
 		HTTP3:       t.http3.view(),
 
@@ -96,7 +117,7 @@ func (t *Topology) Publish() {
 	}
 	for _, key := range plan.SortedKeys(t.pools) {
 		p := t.pools[key]
-		v.Pools[key] = p.live
+		v.Pools[key] = &PoolView{p.live, p.lastHold}
 		for _, b := range p.backends {
 			v.Backends = append(v.Backends, BackendView{key, b.live, b.checker})
 		}
