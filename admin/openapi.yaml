@@ -263,6 +263,21 @@ paths:
           content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/Failure"}}}}
         "400": {$ref: "#/components/responses/Problem"}
         "501": {$ref: "#/components/responses/Problem"}
+  /api/v1/explain:
+    get:
+      summary: The router, middlewares, services and servers that an HTTP request would get at each entrypoint. No request is sent.
+      parameters:
+        - {name: url, in: query, required: true, schema: {type: string}, description: An absolute http or https URL.}
+        - {name: method, in: query, required: false, schema: {type: string}, description: "The request method, by default GET."}
+        - {name: header, in: query, required: false, schema: {type: array, items: {type: string}}, description: "A request header as Name: value. It may be repeated."}
+        - {name: client, in: query, required: false, schema: {type: string}, description: "The client's IP address, by default 127.0.0.1."}
+        - {name: entrypoint, in: query, required: false, schema: {type: string}, description: "The receiving entrypoint, by default all that have routers for the URL's scheme."}
+      responses:
+        "200":
+          description: Success.
+          content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/Explanation"}}}}
+        "400": {$ref: "#/components/responses/Problem"}
+        "501": {$ref: "#/components/responses/Problem"}
   /api/v1/sources:
     get:
       summary: Discovery sources.
@@ -1179,6 +1194,53 @@ components:
         hint: {type: string, description: "the setting or action that fixes the failure"}
         skipped: {type: integer, format: int64, minimum: 0, description: "others with this reason that were not kept since the one before"}
         record: {type: object, description: "as in the access log, with the query and header values hidden; texts from the client may be anything"}
+    Explanation:
+      description: "The route that a request would take from one entrypoint."
+      type: object
+      required: [entrypoint, host, path, why, verdicts]
+      properties:
+        entrypoint: {type: string}
+        host: {type: string, description: "as rules see it"}
+        path: {type: string, description: "as rules see it"}
+        router: {type: string, description: "missing if no router matches; the response is then 404"}
+        service: {type: string, description: "missing if a middleware responds or a child router decides"}
+        middlewares: {type: array, items: {type: string}, description: "in the order in which they run"}
+        below: {type: array, items: {type: string}, description: "child routers, which see the request after the middlewares"}
+        why: {type: string, description: "why the router takes precedence over other matches"}
+        verdicts: {type: array, items: {$ref: "#/components/schemas/Verdict"}, description: "all routers of the entrypoint, in evaluation order"}
+        services: {type: array, items: {$ref: "#/components/schemas/ExplainedService"}, description: "the service, followed by the services nested in it"}
+    Verdict:
+      description: "Whether a router matches a request, and why. The values in header and query matchers are hidden."
+      type: object
+      required: [router, rule, priority, matched, finding]
+      properties:
+        router: {type: string}
+        rule: {type: string}
+        priority: {type: integer}
+        matched: {type: boolean}
+        finding: {type: string}
+    ExplainedService:
+      description: "A service that a request can reach."
+      type: object
+      required: [name, kind]
+      properties:
+        name: {type: string}
+        kind: {type: string, description: "as in Service"}
+        state: {type: string, description: "as in ServiceTraffic; only for a load balancer"}
+        reason: {type: string, description: "why the state is not ok"}
+        services: {type: array, items: {type: string}, description: "nested services"}
+        servers: {type: array, items: {$ref: "#/components/schemas/ExplainedServer"}}
+    ExplainedServer:
+      description: "A server that a request can reach."
+      type: object
+      required: [address, state, health, weight]
+      properties:
+        address: {type: string}
+        name: {type: string}
+        state: {type: string, description: "as in BackendTraffic"}
+        reason: {type: string, description: "why the state is not up"}
+        health: {type: string, description: "the result of health checks: up, down or unknown"}
+        weight: {type: integer}
     Source:
       description: "A discovery source of a service, a provider such as Docker, or something that is left out of what a provider has found."
       type: object

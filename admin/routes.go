@@ -32,6 +32,7 @@ func (s *Server) routes() []route {
 		{"GET", "/api/v1/status", rightRead, s.status},
 		{"GET", "/api/v1/entrypoints", rightRead, s.entrypoints},
 		{"GET", "/api/v1/routers", rightRead, s.routers},
+		{"GET", "/api/v1/explain", rightRead, s.explain},
 		{"GET", "/api/v1/services", rightRead, s.services},
 		{"GET", "/api/v1/backends", rightRead, s.backends},
 		{"GET", "/api/v1/sources", rightRead, s.sources},

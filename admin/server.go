@@ -22,6 +22,8 @@ type Options struct {
 	Config func(context.Context) ([]byte, error)
 	// Certificates returns the certificates for clients, the next to expire first.
 	Certificates func() []Certificate
+	// Explain returns the routes that a request would take. An error says what is wrong with the question.
+	Explain func(Question) ([]Explanation, error)
 	// Reload reloads the configuration and returns when it is in effect, or an error. It may block.
 	Reload func(context.Context) error
 	// ReloadBy takes the place of Reload if it is set.

@@ -90,8 +90,9 @@ Exit codes: 0 success, 1 failure, 2 usage error, 3 the admin endpoint is unreach
 	addGroup(root, "Run weir:", newProxy(), newRun(), newTrust(), newDemo())
 	addGroup(root, "Manage the configuration:", newCheck(), newReload(), newConfig(), newMigrate())
 	addGroup(root, "Inspect a running weir:",
-		newStatus(), newHealth(), newTop(), newErrors(), newEvents(), newConnections(), newEntrypoints(), newRouters(),
-		newMiddlewares(), newServices(), newServers(), newDiscovery(), newCertificates(), newOverrides())
+		newStatus(), newHealth(), newTop(), newErrors(), newExplain(), newEvents(), newConnections(), newEntrypoints(),
+		newRouters(), newMiddlewares(), newServices(), newServers(), newDiscovery(), newCertificates(),
+		newOverrides())
 	addGroup(root, "Control a running weir:",
 		newDrain(), newUndrain(), newHold(), newRelease(), newWeight(), newPrimary(), newCluster(), newUpgrade(),
 		newLogLevel())

@@ -5,12 +5,11 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"net/netip"
-	"net/url"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/server"
 )
 
@@ -19,7 +18,7 @@ func newRoutersTest() *cobra.Command {
 		Use:   "test URL",
 		Short: "Show which router matches a request, and why",
 		Long: `Show which HTTP router in the configuration files matches a request, and why. The command sends no
-request, and does not know the routers of providers.
+request, and does not know the routers of providers. To ask a running weir, use "weir explain".
 
 ` + configPathsHelp + "\n" + settingFlagsHelp + `
 
@@ -30,15 +29,10 @@ Exit codes: 0 a router matches, 1 none does or the configuration has errors, 2 u
 	}
 	addConfigFlag(cmd)
 	addSettingFlags(cmd)
-	flags := cmd.Flags()
-	method := flags.String("method", http.MethodGet, "request `method`")
-	headers := flags.StringArray("header", nil, "request header as `Name:value`; may be repeated")
-	client := flags.String("client", "127.0.0.1", "client IP `address`")
-	entrypoint := flags.String("entrypoint", "",
-		"`name` of the receiving entrypoint (default: all that have routers for the URL's scheme)")
+	question := addRequestFlags(cmd)
 	addOutputFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		q, err := parseRequest(args[0], *method, *headers, *client, *entrypoint)
+		q, err := question(args[0])
 		if err != nil {
 			return usage(cmd, err)
 		}
@@ -46,7 +40,7 @@ Exit codes: 0 a router matches, 1 none does or the configuration has errors, 2 u
 		if err != nil {
 			return err
 		}
-		routes, err := server.Explain(cfg, q)
+		routes, err := server.Explain(cfg, server.Question(q))
 		if err != nil {
 			return err
 		}
@@ -55,25 +49,17 @@ Exit codes: 0 a router matches, 1 none does or the configuration has errors, 2 u
 	return cmd
 }
 
-// parseRequest returns the request that the command line describes.
-func parseRequest(rawURL, method string, headers []string, client, entrypoint string) (server.Question, error) {
-	q := server.Question{Method: strings.ToUpper(method), Header: make(http.Header), Entrypoint: entrypoint}
-	u, err := url.Parse(rawURL)
-	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" {
-		return q, fmt.Errorf("%q is not an http or https URL", rawURL)
+// addRequestFlags adds the flags that describe a request. It returns a function that combines them with a URL.
+func addRequestFlags(cmd *cobra.Command) func(url string) (admin.Question, error) {
+	flags := cmd.Flags()
+	method := flags.String("method", http.MethodGet, "request `method`")
+	headers := flags.StringArray("header", nil, "request header as `Name:value`; may be repeated")
+	client := flags.String("client", "127.0.0.1", "client IP `address`")
+	entrypoint := flags.String("entrypoint", "",
+		"`name` of the receiving entrypoint (default: all that have routers for the URL's scheme)")
+	return func(url string) (admin.Question, error) {
+		return admin.ParseQuestion(url, *method, *headers, *client, *entrypoint)
 	}
-	q.URL = u
-	for _, f := range headers {
-		name, value, ok := strings.Cut(f, ":")
-		if !ok {
-			return q, fmt.Errorf("header %q is not \"Name: value\"", f)
-		}
-		q.Header.Add(strings.TrimSpace(name), strings.TrimSpace(value))
-	}
-	if q.Client, err = netip.ParseAddr(client); err != nil {
-		return q, fmt.Errorf("client %q is not an IP address", client)
-	}
-	return q, nil
 }
 
 // showRoutes prints the results. It returns an error if no entrypoint has a matching router.

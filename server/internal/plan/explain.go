@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"net/url"
 	"slices"
+	"strings"
 
 	"github.com/weirlb/weir/config"
 	"github.com/weirlb/weir/l7/route"
@@ -45,11 +46,17 @@ type RouteVerdict struct {
 
 // Explain returns which routers match a request, and why. It reads the files that the configuration refers to, but
 // neither binds nor connects. The error is a config.Problems, or says what is wrong with the question.
-func Explain(cfg *config.Config, q Question) (routes []Route, err error) {
+func Explain(cfg *config.Config, q Question) ([]Route, error) {
 	p, err := readAndCompile(nil, cfg)
 	if err != nil {
 		return nil, err
 	}
+	return p.Explain(q, func(rule string) string { return rule })
+}
+
+// Explain returns which routers match a request, and why. Every rule and matcher in the result has passed through
+// redact. It is safe on any goroutine.
+func (p *Plan) Explain(q Question, redact func(rule string) string) (routes []Route, err error) {
 	if q.Entrypoint != "" && p.Entrypoints[q.Entrypoint].HTTP == nil {
 		return nil, fmt.Errorf("no entrypoint %q with HTTP routers", q.Entrypoint)
 	}
@@ -58,7 +65,7 @@ func Explain(cfg *config.Config, q Question) (routes []Route, err error) {
 		e := p.Entrypoints[name]
 		if q.Entrypoint == "" && slices.ContainsFunc(e.httpRoutes(), hasScheme) ||
 			q.Entrypoint != "" && name == q.Entrypoint {
-			r, err := p.explain(name, e.HTTP, q)
+			r, err := p.explain(name, e.HTTP, q, redact)
 			if err != nil {
 				return nil, err
 			}
@@ -71,7 +78,7 @@ func Explain(cfg *config.Config, q Question) (routes []Route, err error) {
 	return routes, nil
 }
 
-func (p *Plan) explain(entrypoint string, e *HTTPEntrypoint, q Question) (Route, error) {
+func (p *Plan) explain(entrypoint string, e *HTTPEntrypoint, q Question, redact func(string) string) (Route, error) {
 	path, _, err := e.Options.Paths.Path([]byte(q.URL.EscapedPath()))
 	if err != nil {
 		return Route{}, fmt.Errorf("entrypoint %s responds with 400: %w", entrypoint, err)
@@ -94,7 +101,11 @@ func (p *Plan) explain(entrypoint string, e *HTTPEntrypoint, q Question) (Route,
 	}
 	for _, v := range x.Verdicts {
 		r := p.HTTP.Routers[v.Route.Name]
-		out.Verdicts = append(out.Verdicts, RouteVerdict{v.Route.Name, r.Text, r.Priority, v.Matched, v.String()})
+		finding := v.String()
+		for _, f := range v.Findings {
+			finding = strings.ReplaceAll(finding, f.Matcher.String(), redact(f.Matcher.String()))
+		}
+		out.Verdicts = append(out.Verdicts, RouteVerdict{v.Route.Name, redact(r.Text), r.Priority, v.Matched, finding})
 	}
 	return out, nil
 }

@@ -1,0 +1,122 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/http"
+	"net/netip"
+	"net/url"
+	"strings"
+)
+
+// Question describes an HTTP request whose route is to be explained.
+type Question struct {
+	URL        *url.URL // absolute, http or https
+	Method     string
+	Header     http.Header
+	Client     netip.Addr
+	Entrypoint string // empty means all entrypoints that have routers for the URL's scheme
+}
+
+// ParseQuestion returns the question for a request. A header has the form "Name: value". The method defaults to GET,
+// and the client to 127.0.0.1.
+func ParseQuestion(rawURL, method string, headers []string, client, entrypoint string) (Question, error) {
+	q := Question{Method: strings.ToUpper(cmp.Or(method, http.MethodGet)), Header: http.Header{}, Entrypoint: entrypoint}
+	u, err := url.Parse(rawURL)
+	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" {
+		return q, fmt.Errorf("%q is not an http or https URL", rawURL)
+	}
+	u.Path, q.URL = cmp.Or(u.Path, "/"), u
+	for _, f := range headers {
+		name, value, ok := strings.Cut(f, ":")
+		if !ok {
+			return q, fmt.Errorf("header %q is not \"Name: value\"", f)
+		}
+		q.Header.Add(strings.TrimSpace(name), strings.TrimSpace(value))
+	}
+	if host := q.Header.Get("Host"); host != "" {
+		u.Host = host // as with curl
+	}
+	if q.Client, err = netip.ParseAddr(cmp.Or(client, "127.0.0.1")); err != nil {
+		return q, fmt.Errorf("client %q is not an IP address", client)
+	}
+	return q, nil
+}
+
+// Explanation is the route that a request would take from one entrypoint.
+type Explanation struct {
+	Entrypoint  string   `json:"entrypoint"`
+	Host        string   `json:"host"`                  // as rules see it
+	Path        string   `json:"path"`                  // as rules see it
+	Router      string   `json:"router,omitempty"`      // empty if no router matches; the response is then 404
+	Service     string   `json:"service,omitempty"`     // empty if a middleware responds or a child router decides
+	Middlewares []string `json:"middlewares,omitempty"` // in the order in which they run
+	Below       []string `json:"below,omitempty"`       // child routers, which see the request after the middlewares
+	Why         string   `json:"why"`                   // why the router takes precedence over other matches
+
+	Verdicts []Verdict          `json:"verdicts"`           // all routers of the entrypoint, in evaluation order
+	Services []ExplainedService `json:"services,omitempty"` // Service, followed by the services nested in it
+}
+
+// Verdict says whether a router matches a request, and why. The values in header and query matchers are hidden.
+type Verdict struct {
+	Router   string `json:"router"`
+	Rule     string `json:"rule"`
+	Priority int    `json:"priority"`
+	Matched  bool   `json:"matched"`
+	Finding  string `json:"finding"`
+}
+
+// ExplainedService is a service that a request can reach.
+type ExplainedService struct {
+	Name     string            `json:"name"`
+	Kind     string            `json:"kind"`               // as in Service
+	State    string            `json:"state,omitempty"`    // as in ServiceTraffic; only for a load balancer
+	Reason   string            `json:"reason,omitempty"`   // why the state is not ok
+	Services []string          `json:"services,omitempty"` // nested services
+	Servers  []ExplainedServer `json:"servers,omitempty"`
+}
+
+// ExplainedServer is a server that a request can reach.
+type ExplainedServer struct {
+	Address string `json:"address"`
+	Name    string `json:"name,omitempty"`
+	State   string `json:"state"`            // as in BackendTraffic
+	Reason  string `json:"reason,omitempty"` // why the state is not up
+	Health  string `json:"health"`           // the result of health checks: up, down or unknown
+	Weight  int    `json:"weight"`
+}
+
+func (s *Server) explain(w http.ResponseWriter, r *http.Request) {
+	if s.o.Explain == nil {
+		replyError(w, http.StatusNotImplemented, "explaining requests is not available")
+		return
+	}
+	v := r.URL.Query()
+	q, err := ParseQuestion(v.Get("url"), v.Get("method"), v["header"], v.Get("client"), v.Get("entrypoint"))
+	if err != nil {
+		replyError(w, http.StatusBadRequest, err.Error())
+		return
+	}
+	routes, err := s.o.Explain(q)
+	if err != nil {
+		replyError(w, http.StatusBadRequest, err.Error())
+		return
+	}
+	replyJSON(w, http.StatusOK, routes)
+}
+
+// Explain asks which router, middlewares, services and servers a request would get. weir does not send the request.
+func (c *Client) Explain(ctx context.Context, q Question) ([]Explanation, error) {
+	v := url.Values{"url": {q.URL.String()}, "method": {q.Method}, "entrypoint": {q.Entrypoint}}
+	if q.Client.IsValid() {
+		v.Set("client", q.Client.String())
+	}
+	for name, values := range q.Header {
+		for _, value := range values {
+			v.Add("header", name+": "+value)
+		}
+	}
+	return get[[]Explanation](ctx, c, "/api/v1/explain?"+v.Encode())
+}

@@ -1,0 +1,48 @@
+package main
+
+import (
+	"fmt"
+	"net/http/httptest"
+	"strings"
+	"testing"
+
+	"github.com/weirlb/weir/admin"
+)
+
+func TestExplain(t *testing.T) {
+	explain := func(q admin.Question) ([]admin.Explanation, error) {
+		e := admin.Explanation{Entrypoint: q.Entrypoint, Host: q.URL.Host, Path: q.URL.Path, Verdicts: []admin.Verdict{
+			{Router: "shop", Rule: "Path(`/`)"}, {Router: "api", Finding: fmt.Sprint(q.Method, q.Header, q.Client)},
+		}}
+		if q.URL.Host == "shop.test" {
+			e.Router, e.Why, e.Middlewares = "shop", "no other router matches", []string{"auth", "zip"}
+			e.Services = []admin.ExplainedService{{Name: "app", Kind: "loadBalancer", State: "degraded", Servers: []admin.ExplainedServer{
+				{Address: "10.0.0.1:80", State: "up", Health: "unknown"}, {Address: "10.0.0.2:80", State: "down", Reason: "\x1b[2J"},
+			}}}
+		}
+		return []admin.Explanation{e}, nil
+	}
+	endpoint := httptest.NewServer(admin.New(admin.Options{Explain: explain}).Handler())
+	defer endpoint.Close()
+	run := func(line string) (int, string, string) {
+		return weir(append(strings.Fields("explain "+line), "--admin", endpoint.Listener.Addr().String())...)
+	}
+	const want = `entrypoint   web
+request      host "shop.test", path "/"
+router       shop: Path(` + "`/`" + `) (no other router matches)
+middlewares  auth, zip
+service      app (loadBalancer): degraded
+  server     10.0.0.1:80: no health check
+  server     10.0.0.2:80: down: ` + "\ufffd" + `[2J
+other router api (priority 0) POSTmap[A:[b]] 192.0.2.1
+`
+	if code, out, stderr := run("http://shop.test --method post --header a:b --client 192.0.2.1 --entrypoint web"); code != exitOK || out != want {
+		t.Errorf("exit code %d, %s\n%s", code, stderr, out)
+	}
+	if code, out, _ := run("http://other.test/ -o json"); code != exitFailure || !strings.Contains(out, `"host": "other.test"`) {
+		t.Errorf("no router: exit code %d\n%s", code, out)
+	}
+	if code, _, stderr := run("shop.test"); code != exitUsage || !strings.Contains(stderr, "not an http or https URL") {
+		t.Errorf("no URL: exit code %d, %s", code, stderr)
+	}
+}

@@ -1,0 +1,59 @@
+package server
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/weirlb/weir/admin"
+	"github.com/weirlb/weir/internal/test/weirtest"
+)
+
+func TestExplainActiveConfiguration(t *testing.T) {
+	up, down := weirtest.Serve(t, weirtest.Answer(emptyOK)).Addr, weirtest.Refused(t)
+	r := start(t, strings.ReplaceAll(fmt.Sprintf(`
+entryPoints: { web: { address: "127.0.0.1:0" } }
+http:
+  routers:
+    shop: { rule: "Host('shop.test')", service: both, middlewares: [zip] }
+    staff: { rule: "Host('shop.test') && Header('X-Key', 'secret')", service: blue }
+  middlewares: { zip: { compress: {} } }
+  services:
+    both: { weighted: { services: [ { name: blue }, { name: green } ] } }
+    blue: { loadBalancer: { servers: [ { url: "http://%s" } ] } }
+    green: { loadBalancer: { healthCheck: { path: /, interval: 20ms, timeout: 1m, fall: 1 }, servers: [ { url: "http://%s" } ] } }
+`, up, down), "'", "`"))
+	r.eventually(func() bool { return r.backend(down).Health == "down" }, "a server is down")
+	explain := func(url string, headers ...string) admin.Explanation {
+		t.Helper()
+		q, err := admin.ParseQuestion(url, "", headers, "", "")
+		if err != nil {
+			t.Fatal(err)
+		}
+		all, err := r.status.Explain(q)
+		if err != nil || len(all) != 1 {
+			t.Fatalf("%v, %v", all, err)
+		}
+		return all[0]
+	}
+	e := explain("http://shop.test")
+	got := fmt.Sprint(e.Router, e.Middlewares)
+	for _, s := range e.Services {
+		got += " " + s.Name
+		for _, server := range s.Servers {
+			got += "=" + server.Address + "," + server.State
+		}
+	}
+	if want := "shop[zip] both blue=" + up + ",up green=" + down + ",down"; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+	if v := e.Verdicts[0]; v.Matched || !strings.Contains(v.Finding, "no header X-Key") || strings.Contains(fmt.Sprint(e), "secret") {
+		t.Errorf("the verdict must name the header and hide its value: %+v", v)
+	}
+	if e := explain("http://localhost/", "Host: shop.test", "X-Key: secret"); e.Router != "staff" {
+		t.Errorf("with the headers: %+v", e)
+	}
+	if e := explain("http://other.test/"); e.Router != "" || e.Services != nil {
+		t.Errorf("another host: %+v", e)
+	}
+}
