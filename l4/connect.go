@@ -115,8 +115,15 @@ func (c *downstreamConn) dial(b *upstream.Backend, timeout time.Duration) {
 		to = netip.AddrPortFrom(to.Addr(), c.destinationAddr().Port())
 	}
 	from := kept(c.settings.KeepClientAddress, c.source(), to)
+	own := c.worker.server.IsEntrypoint(to)
+	if own && c.hopsSoFar() >= attempt.MaxHops {
+		c.fail(accesslog.Weir, accesslog.ConnectFailed, attempt.ErrLoop)
+		return
+	}
 	if err := c.server.DialFrom(c.worker.loop, from.Addr(), to, c); err != nil {
 		c.Connected(&c.server, err)
+	} else if own {
+		c.addHop(to)
 	}
 }
 
@@ -163,6 +170,7 @@ func (c *downstreamConn) tryAnother(reason accesslog.Reason, err error, now time
 func (c *downstreamConn) leaveBackend() {
 	c.worker.loop.Disarm(&c.client.Timer)
 	c.LeaveQueue()
+	c.removeHop()
 	c.server.Close()
 	c.leaveMySQL()
 	if b := c.Backend; b != nil {

@@ -16,6 +16,8 @@ type details struct {
 
 	err       error            // the latest error, for the access log
 	errReason accesslog.Reason // the reason that err explains
+
+	hop hop // the connection to the backend, if that is an entrypoint of this process; otherwise zero
 }
 
 // setCause records the error behind a reason. The access log shows it if the connection ends for that reason.

@@ -228,6 +228,7 @@ func (c *downstreamConn) end(by accesslog.Side, reason accesslog.Reason) {
 	if c.worker.log.Needs(reason, 0) && !c.handlerLogs {
 		c.record(by, reason, last)
 	}
+	c.removeHop()
 	c.closeConns(reason, last)
 	c.leaveMySQL()
 	if c.upstreamState != nil && c.Backend != nil {

@@ -58,6 +58,7 @@ type Entrypoint struct {
 func (s *Server) Open(name string, sockets *Sockets, o EntrypointOptions, t *Table) (*Entrypoint, error) {
 	e := &Entrypoint{server: s, name: name, loopCounters: make([]counters, len(s.workers)+1), sockets: sockets}
 	e.Set(o, t)
+	s.addOwn(e)
 	for i, w := range s.workers {
 		var err error
 		if callErr := w.loop.Call(func() { err = e.listen(w, sockets.perLoop[i]) }); callErr != nil {
@@ -142,6 +143,7 @@ func (e *Entrypoint) logIdleClose(c *downstreamConn) {
 // Close stops accepting and closes the listening sockets. Open connections continue. It may be called twice.
 func (e *Entrypoint) Close() {
 	e.eachListener((*eventloop.Listener).Close)
+	e.server.removeOwn(e)
 	e.sockets.releasePorts()
 }
 

@@ -32,6 +32,7 @@ func (e *Entrypoint) Resume() { e.eachListener((*eventloop.Listener).Resume) }
 // connections continue.
 func (e *Entrypoint) Release() {
 	e.eachListener((*eventloop.Listener).Release)
+	e.server.removeOwn(e)
 	e.sockets.releasePorts()
 }
 

@@ -5,7 +5,6 @@ import (
 	"maps"
 	"net"
 	"net/netip"
-	"sync"
 	"sync/atomic"
 	"time"
 )
@@ -16,10 +15,15 @@ const hostRefresh = 10 * time.Second
 // localSockets knows the UDP sockets of this process, so that a datagram from one of them, or forged to look so, is
 // dropped: two sockets that answer each other would loop forever (CVE-2024-2169).
 type localSockets struct {
-	seed      maphash.Seed
-	ports     []localPort                             // by port number
-	bound     atomic.Pointer[map[netip.AddrPort]int]  // addresses of entrypoints with the number of sockets; writer: the owner of the topology
-	hostAddrs atomic.Pointer[map[netip.Addr]struct{}] // addresses of this host; writer: refresh
+	seed  maphash.Seed
+	ports []localPort                            // by port number
+	bound atomic.Pointer[map[netip.AddrPort]int] // addresses of entrypoints with the number of sockets; writer: the owner of the topology
+	hostAddrs
+}
+
+// hostAddrs holds the addresses of this host. Only refresh writes it.
+type hostAddrs struct {
+	atomic.Pointer[map[netip.Addr]struct{}]
 }
 
 // localPort counts this process's sockets on one port. Another CPU may see the fields half updated for a moment. A
@@ -37,16 +41,19 @@ func (s *Server) trackLocalSockets() {
 		return
 	}
 	s.localSockets = newLocalSockets()
-	closed := make(chan struct{})
-	s.stopRefresh = sync.OnceFunc(func() { close(closed) })
+	s.keepRefreshing(&s.localSockets.hostAddrs)
+}
+
+// keepRefreshing refreshes the addresses periodically, until the server is closed.
+func (s *Server) keepRefreshing(addrs *hostAddrs) {
 	s.running.Go(func() {
 		ticker := time.NewTicker(hostRefresh)
 		defer ticker.Stop()
 		for {
 			select {
 			case <-ticker.C:
-				s.localSockets.refresh()
-			case <-closed:
+				addrs.refresh()
+			case <-s.closed:
 				return
 			}
 		}
@@ -61,10 +68,10 @@ func newLocalSockets() *localSockets {
 }
 
 // refresh reads the addresses of this host. If that fails, the previous ones stay.
-func (o *localSockets) refresh() {
+func (o *hostAddrs) refresh() {
 	hosts := make(map[netip.Addr]struct{})
 	addrs, err := net.InterfaceAddrs()
-	if err != nil && o.hostAddrs.Load() != nil {
+	if err != nil && o.Load() != nil {
 		return
 	}
 	for _, a := range addrs {
@@ -72,7 +79,7 @@ func (o *localSockets) refresh() {
 			hosts[p.Addr().Unmap().WithZone("")] = struct{}{}
 		}
 	}
-	o.hostAddrs.Store(&hosts)
+	o.Store(&hosts)
 }
 
 // bind and unbind record that an entrypoint receives on addrs, or has stopped.
@@ -118,8 +125,8 @@ func (o *localSockets) has(addr netip.AddrPort) bool {
 }
 
 // isHost reports whether an address belongs to this host.
-func (o *localSockets) isHost(ip netip.Addr) bool {
-	_, here := (*o.hostAddrs.Load())[ip]
+func (o *hostAddrs) isHost(ip netip.Addr) bool {
+	_, here := (*o.Load())[ip]
 	return here || ip.IsLoopback()
 }
 

@@ -36,7 +36,9 @@ type Server struct {
 	active       atomic.Int64  // open client connections; written by the loops
 	flows        *flow.Limit   // UDP flows of all entrypoints
 	localSockets *localSockets // nil until the first UDP entrypoint is bound
-	stopRefresh  func()        // stops the goroutine that refreshes localSockets
+	own          ownEntrypoints
+	closed       chan struct{} // closed by stopRefresh
+	stopRefresh  func()        // stops the goroutines that refresh the addresses of this host
 	walking      sync.Mutex    // held during a walk
 	cancels      struct {      // limit on PostgreSQL CancelRequests
 		once sync.Once
@@ -54,9 +56,10 @@ type Server struct {
 // NewServer creates the event loops and runs them. The caller must call Close.
 func NewServer(o Options) (*Server, error) {
 	s := &Server{
-		options: o, stopRefresh: func() {}, flows: flow.NewLimit(cmp.Or(o.MaxFlows, math.MaxInt)),
+		options: o, closed: make(chan struct{}), flows: flow.NewLimit(cmp.Or(o.MaxFlows, math.MaxInt)),
 		ports: make(map[uint16]int), udpPorts: make(map[uint16]int),
 	}
+	s.stopRefresh = sync.OnceFunc(func() { close(s.closed) })
 	gate := eventloop.NewHandshakeLimiter(o.Loops)
 	for i := range max(o.Loops, 1) {
 		loop, err := eventloop.New(i, gate, o.Log)

@@ -26,6 +26,16 @@ type Attempt struct {
 // maxRefusals is how many backends may refuse a connection before it has failed.
 const maxRefusals = 16
 
+// MaxHops is how often a connection or request may be forwarded to an entrypoint of this process. Some configurations
+// do that once or twice on purpose.
+const MaxHops = 5
+
+// ErrLoop is the cause for a connection or request that would exceed MaxHops.
+var ErrLoop error = &accesslog.Cause{
+	Text: "forwarding loop: the server is one of weir's own entrypoints",
+	Hint: "set the server's address to the application's port, not to weir's",
+}
+
 // Reset forgets the backends that were tried.
 func (a *Attempt) Reset() { a.Tried, a.refused, a.refusals = a.room[:0], false, 0 }
 

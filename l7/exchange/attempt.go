@@ -29,6 +29,7 @@ type attempt struct {
 	reused      bool             // conn has served other requests
 	replayed    bool             // the request was resent because its connection turned out to be closed
 	responded   bool             // the backend has sent data
+	hopCounted  bool             // hopsHeader includes this exchange
 	reported    bool             // the result was counted for or against the backend
 	failure     accesslog.Reason // why the current attempt failed
 	lastFailure accesslog.Reason // why the last backend was abandoned for another

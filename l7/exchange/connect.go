@@ -2,10 +2,13 @@ package exchange
 
 import (
 	"errors"
+	"net/http"
+	"strconv"
 	"time"
 
 	tries "github.com/weirlb/weir/internal/attempt"
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
+	"github.com/weirlb/weir/l7/head"
 	"github.com/weirlb/weir/l7/internal/upstreamconn"
 	"github.com/weirlb/weir/upstream"
 )
@@ -123,7 +126,32 @@ func (a *attempt) useBackend(b *upstream.Backend) {
 	if a.Tried = append(a.Tried, b); len(a.Tried) > 1 {
 		a.service.counters.shares[x.worker.Loop.ID()].retries.Add(1)
 	}
+	if isOwn := x.worker.server.options.IsEntrypoint; isOwn != nil && isOwn(b.Addr()) && !a.countHop() {
+		x.log.detail = "loop"
+		x.log.setCause(accesslog.ConnectFailed, tries.ErrLoop)
+		a.fail(http.StatusLoopDetected, accesslog.Weir, accesslog.ConnectFailed)
+		return
+	}
 	a.getConn()
+}
+
+// hopsHeader counts how often weir has forwarded a request to one of its own entrypoints. Connections cannot keep that
+// count, because requests share them. A client that sends the header can only make its own request fail.
+const hopsHeader = "Weir-Hops"
+
+// countHop increments hopsHeader, once per exchange. It returns false if the request is in a loop.
+func (a *attempt) countHop() bool {
+	if a.hopCounted {
+		return true
+	}
+	h := &a.x.request.head
+	value, _ := h.Get(hopsHeader)
+	hops, ok := head.ParseLength(value)
+	if !ok {
+		hops = 0
+	}
+	a.hopCounted = hops < tries.MaxHops && h.Set(hopsHeader, strconv.Itoa(int(hops)+1)) == nil
+	return a.hopCounted
 }
 
 // getConn gets an idle connection to the backend, or dials one.

@@ -3,6 +3,7 @@ package exchange
 import (
 	"log/slog"
 	"math"
+	"net/netip"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -30,6 +31,10 @@ type Options struct {
 	// Challenge returns the answer for a CA that checks a host by HTTP-01 (RFC 8555). ok is false for all other
 	// requests. It is called on loops; nil = weir never asks a CA.
 	Challenge func(host, path []byte) (answer string, ok bool)
+
+	// IsEntrypoint reports whether this process listens on a backend's address. It is called on loops. If it is nil,
+	// forwarding loops are not detected.
+	IsEntrypoint func(netip.AddrPort) bool
 }
 
 // maxLinks is the current limit: MaxLinks without the others' connections, at least a quarter of it.

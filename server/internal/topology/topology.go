@@ -161,6 +161,7 @@ func (t *Topology) Open(o Options) (err error) {
 	t.http = newHTTPTopology(exchange.NewServer(exchange.Options{
 		Loops: t.engine.EventLoops(), Hostname: hostname, AccessLog: t.accessLog, Spans: t.tracer.queue,
 		MaxLinks: o.Limits.UpstreamConns, Others: t.engine.Relayed, Log: t.log, Challenge: o.ACME.HTTPChallengeResponse,
+		IsEntrypoint: t.engine.IsEntrypoint,
 	}), o.Admin)
 	t.primaries.file = primariesFile{o.PrimariesFile, t.log}
 	t.primaries.restore(t.primaries.file.read())
