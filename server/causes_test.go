@@ -154,3 +154,21 @@ http:
 	}
 	checkCause(t, r.failure("tls-handshake"), "remote error: tls: bad certificate", "does not trust")
 }
+
+func TestCertificatesShowStorageError(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "file")
+	if err := os.WriteFile(file, nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	r := startQuoted(t, `
+entryPoints: { web: { address: "127.0.0.1:0" } }
+certificatesResolvers: { ca: { acme: { caServer: "https://%s/dir", tlsChallenge: {}, storage: "%s/certificates" } } }
+http:
+  routers: { shop: { rule: "Host('shop.example.com')", tls: { certResolver: ca }, service: noop@internal } }
+`, weirtest.Refused(t), file)
+	r.eventually(func() bool {
+		return slices.ContainsFunc(r.certs.States(), func(c admin.Certificate) bool {
+			return strings.Contains(c.Error, "not a directory")
+		})
+	}, "the storage error is the last error")
+}

@@ -7,6 +7,7 @@
 package acme
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -211,7 +212,7 @@ type State struct {
 	Leaf      *x509.Certificate // nil if not issued yet
 	File      string
 	NextOrder time.Time // time of the renewal or of the next attempt
-	Error     string    // why the last attempt failed
+	Error     string    // why the last attempt failed, or why none can be made
 }
 
 // States returns the state of every managed certificate, sorted by the time of its next order.
@@ -222,6 +223,7 @@ func (m *Manager) States() (all []State) {
 			if r := s.record(j.id); r != nil {
 				state.Leaf, state.Error = r.leaf(), r.Error
 			}
+			state.Error = cmp.Or(s.storageProblem(), state.Error)
 			all = append(all, state)
 		}
 	}

@@ -35,6 +35,7 @@ type scheduler struct {
 	busy           map[string]bool      // IDs of the records whose job is running
 	imported       map[string]bool      // pairs of resolver and file that importTraefik has read
 	postponed      map[string]time.Time // earliest start of the next job, by record ID
+	storageErr     error                // why the directory cannot be locked; nil if it can
 	backoffResetAt time.Time            // earlier failures cause no backoff
 }
 
@@ -86,6 +87,9 @@ func (s *scheduler) run(ctx context.Context) {
 	logged := ""
 	for try := 0; ; try++ {
 		unlock, ok, err := s.lock()
+		s.mu.Lock()
+		s.storageErr = err
+		s.mu.Unlock()
 		if ok {
 			s.reload()
 			s.work(ctx)
@@ -115,6 +119,16 @@ func lockMessage(err error) string {
 			"let the user of weir write there, or set storage"
 	}
 	return "another process uses the directory of certificates; it orders and renews them, and this one reads them"
+}
+
+// storageProblem returns why no certificate can be stored, or "".
+func (s *scheduler) storageProblem() string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.storageErr == nil {
+		return ""
+	}
+	return "cannot write to the storage directory: " + s.storageErr.Error() + "; fix its permissions, or set storage"
 }
 
 func (s *scheduler) reload() {

@@ -44,6 +44,9 @@ func ParseHost(s string) (HostPattern, error) {
 	if s == "*" {
 		return HostPattern{Any, "*"}, nil
 	}
+	if scheme, _, ok := strings.Cut(s, "://"); ok {
+		return HostPattern{}, fmt.Errorf("%q is a URL, not a host name; remove the scheme %s://", s, scheme)
+	}
 	name := strings.ToLower(strings.TrimSuffix(s, "."))
 	pattern := HostPattern{Exact, name}
 	rest := name
@@ -70,7 +73,7 @@ func ParseHTTPHost(s string) (HostPattern, error) {
 			return HostPattern{}, fmt.Errorf("%q has no closing bracket", s)
 		}
 	}
-	if strings.Contains(bare, ":") {
+	if strings.Contains(bare, ":") && !strings.Contains(s, "://") {
 		a, err := netip.ParseAddr(bare)
 		if err != nil || a.Zone() != "" {
 			return HostPattern{}, fmt.Errorf("%q is neither a host name nor an address; remove the port if there is one", s)

@@ -3,6 +3,7 @@ package rule
 import (
 	"regexp"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -211,4 +212,12 @@ func TestHostsAndResidualKeepTheMeaning(t *testing.T) {
 			t.Fatalf("%v matches %q, which none of %v covers", e, host, names)
 		}
 	})
+}
+
+func TestHostWithSchemeSaysToRemoveIt(t *testing.T) {
+	for _, parse := range []func(string) (HostPattern, error){ParseHost, ParseHTTPHost} {
+		if _, err := parse("https://shop.example.com"); err == nil || !strings.Contains(err.Error(), "remove the scheme https://") {
+			t.Errorf("got %v", err)
+		}
+	}
 }

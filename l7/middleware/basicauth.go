@@ -195,7 +195,11 @@ func parseHash(hash string) (p htpasswd.EncodedPasswd, cost int, err error) {
 			return p, cost, nil
 		}
 	}
-	return nil, 0, errors.New("hash format is none of bcrypt, apr1 MD5 and {SHA}")
+	const problem = "hash format is none of bcrypt, apr1 MD5 and {SHA}; "
+	if strings.HasPrefix(hash, "$$") {
+		return nil, 0, errors.New(problem + "double $ only in Compose files, and here paste the output of htpasswd -nB NAME")
+	}
+	return nil, 0, errors.New(problem + "plain passwords are not accepted, create a hash with htpasswd -nB NAME")
 }
 
 // match reports whether the password is the user's. It blocks for as long as the hash takes.

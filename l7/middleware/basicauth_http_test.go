@@ -81,3 +81,12 @@ func TestBasicUsers(t *testing.T) {
 		}
 	}
 }
+
+func TestPasswordWithoutHashNamesHtpasswd(t *testing.T) {
+	for line, want := range map[string]string{"a:secret": "plain passwords", "a:$$apr1$$secret$$x": "Compose"} {
+		_, err := middleware.NewBasicUsers([]string{line})
+		if err == nil || !strings.Contains(err.Error(), want) || !strings.Contains(err.Error(), "htpasswd -nB") || strings.Contains(err.Error(), "secret") {
+			t.Errorf("%s: %v", line, err)
+		}
+	}
+}

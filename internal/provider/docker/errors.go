@@ -99,7 +99,8 @@ func (c *client) connectionHint(err error) string {
 		strings.Contains(err.Error(), "malformed HTTP")
 	switch {
 	case errors.Is(err, fs.ErrPermission):
-		return "add weir's user to the group that owns the socket"
+		return "add weir's user to the group that owns the socket; in a container, set group_add (or --group-add) " +
+			"to the ID that stat -c %g prints for the socket"
 	case unverified:
 		return "check tls.ca, or ca.pem in DOCKER_CERT_PATH"
 	case plaintext:
