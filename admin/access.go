@@ -71,7 +71,7 @@ func newAccess(a Access) *access {
 func (s *Server) SetAccess(a Access) {
 	s.access.Store(newAccess(a))
 	if err := testAuditLog(a.AuditLog); err != nil {
-		s.o.Log.Error("cannot write audit log; orders are only in this log", "error", err)
+		s.o.Log.Error("cannot write audit log; admin commands are only in this log", "error", err)
 	}
 }
 

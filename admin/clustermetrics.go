@@ -49,7 +49,7 @@ func clusterFamilies() []family {
 		reasonsOf(prefix+"dropped_total", "Messages, packets and connections lost because of full queues or missing connections, by reason; the content is sent again.",
 			clusters, func(c *Cluster) map[string]uint64 { return c.Dropped }),
 		reasonsOf(prefix+"refused_total", "Packets, messages and nodes rejected, by reason.", clusters, func(c *Cluster) map[string]uint64 { return c.Refused }),
-		one("virtual_address", "Whether this node has the virtual address.", gauge, func(w *metricWriter, c *Cluster) {
+		one("virtual_address", "Whether this node has the virtual IP.", gauge, func(w *metricWriter, c *Cluster) {
 			for _, a := range c.VirtualAddresses {
 				w.sampleWith(nil, "address", a.Address, boolValue(a.Node == c.Node))
 			}
@@ -73,15 +73,15 @@ func clusterMetrics() []metricInfo[Cluster] {
 		{"weir_cluster_settled", "Whether reports of the other nodes have arrived since the start, or the wait for them has timed out.", gauge, func(c *Cluster) float64 { return boolValue(c.Settled) }},
 		{"weir_cluster_awareness_score", "Memberlist health score of this node; 0 is healthy.", gauge, func(c *Cluster) float64 { return float64(c.Awareness) }},
 		{"weir_cluster_distrusted_members", "Deprecated: always 0.", gauge, members(func(m *Member) bool { return m.State == memberAlive && m.Distrusted })},
-		{"weir_cluster_state_unwritable_members", "Live members that cannot write their state file, so that orders and keys are lost in a restart.", gauge, members(func(m *Member) bool { return m.State == memberAlive && m.StateUnwritable })},
+		{"weir_cluster_state_unwritable_members", "Live members that cannot write their state file, so that overrides and keys are lost in a restart.", gauge, members(func(m *Member) bool { return m.State == memberAlive && m.StateUnwritable })},
 		{"weir_cluster_state_unusable_members", "Live members whose state file was unusable at their start; it is kept for inspection.", gauge, members(func(m *Member) bool { return m.State == memberAlive && m.StateUnusable })},
 		{"weir_cluster_config_drift", "Live members whose configuration differs from that of this node.", gauge, members((*Member).differs)},
 		{"weir_cluster_table_drift", "Services for which members have different hash tables.", gauge, func(c *Cluster) float64 { return float64(len(c.status().TableDrift)) }},
 		{"weir_cluster_contested_names", "Names claimed by two nodes.", gauge, func(c *Cluster) float64 { return float64(len(c.status().Contested)) }},
 		{"weir_cluster_verdict_disagreements_total", "Deprecated: always 0.", counter, func(c *Cluster) float64 { return float64(c.Disagreements) }},
-		{"weir_cluster_virtual_addresses_taken_total", "How often this node has taken a virtual address.", counter, func(c *Cluster) float64 { return float64(c.VirtualAddressesTaken) }},
+		{"weir_cluster_virtual_addresses_taken_total", "How often this node has taken a virtual IP.", counter, func(c *Cluster) float64 { return float64(c.VirtualAddressesTaken) }},
 		{"weir_cluster_cells", "Replicated records of all members, including tombstones.", gauge, func(c *Cluster) float64 { return float64(c.Cells) }},
-		{"weir_cluster_orders", "Operator orders, including cancelled ones.", gauge, func(c *Cluster) float64 { return float64(c.Orders) }},
+		{"weir_cluster_orders", "Overrides, including cancelled ones.", gauge, func(c *Cluster) float64 { return float64(c.Orders) }},
 		{"weir_cluster_gossip_queue_length", "Packets waiting to be gossiped.", gauge, func(c *Cluster) float64 { return float64(c.GossipQueue) }},
 		{"weir_cluster_gossip_queue_age_seconds", "Waiting time of the oldest packet in the gossip queue.", gauge, func(c *Cluster) float64 { return c.GossipAgeSeconds }},
 		{"weir_cluster_inbox_wait_seconds", "Recent maximum waiting time of a received message.", gauge, func(c *Cluster) float64 { return c.InboxWaitSeconds }},

@@ -102,11 +102,19 @@ func replyHistory[T any](w http.ResponseWriter, r *http.Request, list func() []T
 // selects reports whether a query parameter is missing or equal to value.
 func selects(q url.Values, key, value string) bool { return q.Get(key) == "" || q.Get(key) == value }
 
+// Description returns the text of the event for display.
+func (e *Event) Description() string {
+	if rest, ok := strings.CutPrefix(e.Text, StepsFailed); ok {
+		return "canary rolled back: " + rest
+	}
+	return e.Text
+}
+
 // eventHeading has the column names for eventRow.
 const eventHeading = "TIME\tKIND\tSERVICE\tBACKEND\tEVENT"
 
 func eventRow(e *Event) []string {
-	text := e.Text
+	text := e.Description()
 	if e.By != "" {
 		text += " (by " + e.By + ")"
 	}

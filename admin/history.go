@@ -122,9 +122,9 @@ func configRecordRow(r *ConfigRecord) []string {
 	note := ""
 	switch {
 	case r.InForce:
-		note = "in force"
+		note = "active"
 	case r.TakenBack:
-		note = "taken back"
+		note = "rolled back"
 	}
 	return []string{
 		strconv.Itoa(r.Number), r.At.Local().Format(time.DateTime), r.Hash[:min(len(r.Hash), 12)],

@@ -32,7 +32,7 @@ func (s *Server) move(w http.ResponseWriter, r *http.Request) {
 	case !isOperatorName(want.By):
 		replyError(w, http.StatusBadRequest, fmt.Sprintf("by is longer than %d bytes or not printable", MaxBy))
 	case s.o.MoveAddress == nil:
-		replyError(w, http.StatusNotImplemented, "moving virtual addresses is not available")
+		replyError(w, http.StatusNotImplemented, "moving virtual IPs is not available")
 	default:
 		if err := s.o.MoveAddress(r.Context(), want); err != nil {
 			replyError(w, statusOf(err), err.Error())

@@ -249,7 +249,7 @@ paths:
         "501": {$ref: "#/components/responses/Problem"}
   /api/v1/errors:
     get:
-      summary: The last 200 connections, flows and requests that ended badly, the newest first. Of each reason, each event loop keeps one a second.
+      summary: The last 200 connections, flows and requests that failed, the newest first. Of each reason, each event loop keeps one a second.
       parameters:
         - {name: after, in: query, required: false, schema: {type: integer, minimum: 0}, description: "Only those with a greater id."}
         - {name: service, in: query, required: false, schema: {type: string}, description: Only those of this service.}
@@ -335,7 +335,7 @@ paths:
         "404": {$ref: "#/components/responses/Problem"}
   /api/v1/orders:
     get:
-      summary: Active operator orders of all nodes.
+      summary: Active overrides of all nodes.
       responses:
         "200":
           description: Success.
@@ -343,7 +343,7 @@ paths:
         "501": {$ref: "#/components/responses/Problem"}
   /api/v1/drain:
     post:
-      summary: Drain a backend or a service on all nodes. The order survives restarts.
+      summary: Drain a backend or a service on all nodes. The override survives restarts.
       requestBody:
         required: true
         content: {application/json: {schema: {$ref: "#/components/schemas/Drain"}}}
@@ -391,7 +391,7 @@ paths:
         "501": {$ref: "#/components/responses/Problem"}
   /api/v1/weight:
     post:
-      summary: Set the weight of a backend or a service on all nodes. The order survives restarts.
+      summary: Set the weight of a backend or a service on all nodes. The override survives restarts.
       requestBody:
         required: true
         content: {application/json: {schema: {$ref: "#/components/schemas/Weight"}}}
@@ -407,7 +407,7 @@ paths:
         "501": {$ref: "#/components/responses/Problem"}
   /api/v1/holds:
     get:
-      summary: Services whose new clients wait by an operator's order.
+      summary: Services whose new clients wait because an operator holds them.
       responses:
         "200":
           description: Success.
@@ -447,7 +447,7 @@ paths:
         "501": {$ref: "#/components/responses/Problem"}
   /api/v1/move:
     post:
-      summary: Move a virtual address to another node of the cluster. No new connection is refused. Relayed connections can continue for up to a minute.
+      summary: Move a virtual IP to another node of the cluster. No new connection is refused. Relayed connections can continue for up to a minute.
       requestBody:
         required: true
         content: {application/json: {schema: {$ref: "#/components/schemas/Move"}}}
@@ -509,7 +509,7 @@ paths:
         "501": {$ref: "#/components/responses/Problem"}
   /api/v1/config/history:
     get:
-      summary: The last configurations that were in force, the newest first.
+      summary: The last configurations that were active, the newest first.
       responses:
         "200":
           description: Success.
@@ -517,7 +517,7 @@ paths:
         "501": {$ref: "#/components/responses/Problem"}
   /api/v1/rollback:
     post:
-      summary: Put an earlier configuration in force on all nodes. The configuration files are ignored until they change.
+      summary: Activate an earlier configuration on all nodes. The configuration files are ignored until they change.
       requestBody:
         required: false
         content: {application/json: {schema: {$ref: "#/components/schemas/Rollback"}}}
@@ -782,7 +782,7 @@ components:
         succeeded: {type: integer, format: int64, minimum: 0}
         failed: {type: integer, format: int64, minimum: 0}
         last: {$ref: "#/components/schemas/LastReload"}
-        ignoredFiles: {type: string, description: "why the configuration files are not in force; missing if they are"}
+        ignoredFiles: {type: string, description: "why the configuration files are not active; missing if they are"}
     LastReload:
       description: "The last load of a configuration."
       type: object
@@ -792,14 +792,14 @@ components:
         ok: {type: boolean}
         error: {type: string}
     ConfigRecord:
-      description: "A configuration that was put in force."
+      description: "A configuration that was activated."
       type: object
       required: [number, at, hash, origin, added, changed, removed]
       properties:
         number: {type: integer, minimum: 1}
         at: {type: string, format: date-time}
         hash: {type: string}
-        origin: {type: string, description: "what put it in force, such as start, file change, apply or rollback to 3"}
+        origin: {type: string, description: "what activated it, such as start, file change, apply or rollback to 3"}
         by: {type: string}
         added: {type: integer, description: "routers, services, servers and so on, compared with the configuration before"}
         changed: {type: integer}
@@ -807,10 +807,10 @@ components:
         takenBack: {type: boolean, description: "by a rollback"}
         inForce: {type: boolean}
     Rollback:
-      description: "Which configuration to put in force."
+      description: "Which configuration to activate."
       type: object
       properties:
-        number: {type: integer, minimum: 0, description: "of the record; 0 is the last one before that in force that was not taken back"}
+        number: {type: integer, minimum: 0, description: "of the record; 0 is the last one before the active one that was not rolled back"}
         by: {type: string, maxLength: 64}
     Apply:
       description: "A configuration to apply."
@@ -830,7 +830,7 @@ components:
         file: {type: string, description: "its name, whose extension determines the format"}
         data: {type: string, format: byte}
     Applied:
-      description: "A configuration that an operator has put in force, or what it would change."
+      description: "A configuration that an operator has activated, or what it would change."
       type: object
       required: [generation, hash, nodes, changes]
       properties:
@@ -847,7 +847,7 @@ components:
         node: {type: string}
         error: {type: string, description: "why it has not"}
     ConfigChanges:
-      description: "What differs from the configuration in force before."
+      description: "What differs from the previously active configuration."
       type: object
       required: [added, changed, removed, rerouted]
       properties:
@@ -1151,7 +1151,7 @@ components:
         entrypoint: {type: string}
         minAge: {type: number, description: "seconds since the start"}
         all: {type: boolean}
-        by: {type: string, description: "name to record for the order, up to 64 bytes"}
+        by: {type: string, description: "name to record for the command, up to 64 bytes"}
     ClosedConnections:
       description: "The response to such a request."
       type: object
@@ -1173,7 +1173,7 @@ components:
         text: {type: string}
         by: {type: string, description: "name given by the operator"}
     Failure:
-      description: "A connection, flow or request that ended badly."
+      description: "A connection, flow or request that failed."
       type: object
       required: [id, time, protocol, reason, by, entrypoint, record]
       properties:
@@ -1333,7 +1333,7 @@ components:
         conflicts: {type: array, items: {$ref: "#/components/schemas/NameConflict"}, description: "recent ones"}
         disagreements: {type: integer, format: int64, minimum: 0, deprecated: true, description: "always 0"}
         cells: {type: integer, description: "replicated records of all members, including tombstones"}
-        orders: {type: integer, description: "operator orders, including cancelled ones"}
+        orders: {type: integer, description: "overrides, including cancelled ones"}
         gossipQueue: {type: integer, description: "packets waiting to be gossiped"}
         gossipAgeSeconds: {type: number, description: "waiting time of the oldest of them"}
         inboxWaitSeconds: {type: number, description: "recent maximum waiting time of a received message"}
@@ -1388,9 +1388,9 @@ components:
         configHash: {type: string, description: "hash of its configuration, for comparison between members; empty = unknown"}
         generation: {type: integer, format: int64, minimum: 0, description: "number of configurations it has loaded"}
         sameConfig: {type: boolean, description: "whether its configuration equals that of this node"}
-        stateUnwritable: {type: boolean, description: "it cannot write its state file, so orders and keys are lost in a restart"}
+        stateUnwritable: {type: boolean, description: "it cannot write its state file, so overrides and keys are lost in a restart"}
         stateUnusable: {type: boolean, description: "its state file was unusable at its start"}
-        addresses: {type: array, items: {$ref: "#/components/schemas/VirtualAddress"}, description: "virtual addresses that it has"}
+        addresses: {type: array, items: {$ref: "#/components/schemas/VirtualAddress"}, description: "virtual IPs that it has"}
     VirtualAddress:
       description: "An address of the cluster that moves between its nodes."
       type: object
@@ -1400,13 +1400,13 @@ components:
         node: {type: string, description: "node that has it; missing = none, or the member that it is listed for"}
         since: {type: string, format: date-time, description: "since when the node has it"}
     Move:
-      description: "Request body to move a virtual address to another node, and the response to that."
+      description: "Request body to move a virtual IP to another node, and the response to that."
       type: object
       required: [address, node]
       properties:
         address: {type: string}
         node: {type: string, description: "that is to have it"}
-        by: {type: string, description: "name to record for the order, up to 64 bytes"}
+        by: {type: string, description: "name to record for the command, up to 64 bytes"}
     Table:
       description: "Groups the members by their hash table for a service. If the tables differ, a client may reach different backends through different members."
       type: object
@@ -1455,7 +1455,7 @@ components:
         service: {type: string}
         protocol: {type: string, enum: [tcp, udp, http], description: "may be missing if the service name is unique"}
         backend: {type: string, description: "address of the backend; missing = all backends of the service, including future ones"}
-        by: {type: string, description: "name to record for the order, up to 64 bytes"}
+        by: {type: string, description: "name to record for the command, up to 64 bytes"}
         over: {type: number, description: "drain only: seconds over which the open connections end; 0 = they continue"}
     Weight:
       description: "Request body to set a weight, or to reset it to the configured one."
@@ -1478,16 +1478,16 @@ components:
         every: {type: number, minimum: 1, description: "seconds from one step to the next"}
         while: {type: string, description: "condition such as errors<1%; several are separated by commas"}
     Ordered:
-      description: "Result of an order."
+      description: "Result of an override."
       type: object
       required: [acked, missing, backends]
       properties:
-        acked: {type: array, items: {type: string}, description: "names of the nodes that have saved the order"}
+        acked: {type: array, items: {type: string}, description: "names of the nodes that have saved the override"}
         missing: {type: array, items: {type: string}, description: "names of members that have not confirmed it yet; they will get it"}
         failed: {type: array, items: {type: string}, description: "names of nodes that stopped responding; they will get it when they are back"}
         backends: {type: integer, description: "number of affected backends of this node"}
     StandingOrder:
-      description: "An active order."
+      description: "An active override."
       type: object
       required: [service, protocol, drained, weight, node, since]
       properties:
@@ -1498,7 +1498,7 @@ components:
         weight: {type: integer, description: "weight that replaces the configured one; 0 for a drain"}
         share: {type: number, description: "percent of the service's traffic, in place of the weight"}
         by: {type: string, description: "name given by the client"}
-        node: {type: string, description: "node that received the order"}
+        node: {type: string, description: "node that received the override"}
         since: {type: string, format: date-time}
     Held:
       description: "A service that is held, or has just been released."
@@ -1507,10 +1507,10 @@ components:
       properties:
         service: {type: string}
         protocol: {type: string}
-        until: {type: string, format: date-time, description: "when the hold ends by itself"}
+        until: {type: string, format: date-time, description: "when the hold ends automatically"}
         by: {type: string, description: "name given by the client"}
         waiting: {type: integer, format: int64, description: "connections and requests that wait at this node"}
-        nodes: {type: array, items: {$ref: "#/components/schemas/HeldNode"}, description: "that have confirmed the order"}
+        nodes: {type: array, items: {$ref: "#/components/schemas/HeldNode"}, description: "that have confirmed the hold"}
         missing: {type: array, items: {type: string}, description: "members that have not confirmed it"}
     HeldNode:
       description: "A node that holds a service."
@@ -1518,7 +1518,7 @@ components:
       required: [name, open]
       properties:
         name: {type: string}
-        open: {type: integer, description: "connections and requests of the service that are still under way"}
+        open: {type: integer, description: "connections and requests of the service that are still in flight"}
     HoldRequest:
       description: "Request body for hold."
       type: object
@@ -1526,8 +1526,8 @@ components:
       properties:
         service: {type: string}
         protocol: {type: string, description: "tcp, udp or http; may be missing if the service name is unique"}
-        by: {type: string, description: "name to record for the order, up to 64 bytes"}
-        for: {type: string, description: "when the hold ends by itself: a duration such as 30s, at most 1h"}
+        by: {type: string, description: "name to record for the command, up to 64 bytes"}
+        for: {type: string, description: "when the hold ends automatically: a duration such as 30s, at most 1h"}
     ReleaseRequest:
       description: "Request body for release."
       type: object
@@ -1535,7 +1535,7 @@ components:
       properties:
         service: {type: string}
         protocol: {type: string, description: "tcp, udp or http; may be missing if the service name is unique"}
-        by: {type: string, description: "name to record for the order, up to 64 bytes"}
+        by: {type: string, description: "name to record for the command, up to 64 bytes"}
     Keys:
       description: "Fingerprints of the keys that encrypt traffic between the nodes."
       type: object

@@ -58,7 +58,7 @@ type Steps struct {
 	While string  `json:"while,omitempty"` // condition such as errors<1%; several are separated by commas
 }
 
-// How the text of events about steps begins when they are over.
+// The prefixes of the event that ends a canary. Commands of other releases match them, so they must not change.
 const (
 	StepsDone   = "canary done: "
 	StepsFailed = "canary taken back: "
@@ -183,7 +183,7 @@ func (s *Server) order(w http.ResponseWriter, r *http.Request, o Order) {
 		return
 	}
 	if s.o.Order == nil {
-		replyError(w, http.StatusNotImplemented, "operator orders are not available")
+		replyError(w, http.StatusNotImplemented, "overrides are not available")
 		return
 	}
 	o.By = cmp.Or(o.By, operatorOf(r))
@@ -198,7 +198,7 @@ func (s *Server) order(w http.ResponseWriter, r *http.Request, o Order) {
 
 func (s *Server) orders(w http.ResponseWriter, _ *http.Request) {
 	if s.o.Orders == nil {
-		replyError(w, http.StatusNotImplemented, "operator orders are not available")
+		replyError(w, http.StatusNotImplemented, "overrides are not available")
 		return
 	}
 	replyJSON(w, http.StatusOK, notNil(s.o.Orders()))

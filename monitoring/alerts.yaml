@@ -9,8 +9,8 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "No backend of the {{ $labels.protocol }} service {{ $labels.service }} can be used on {{ $labels.instance }}"
-          description: "Clients get errors. `weir backends --service {{ $labels.service }}` says why each backend is not used."
+          summary: "No server of the {{ $labels.protocol }} service {{ $labels.service }} can be used on {{ $labels.instance }}"
+          description: "Clients get errors. `weir servers --service {{ $labels.service }}` says why each server is not used."
 
       - alert: WeirRequestsFail
         expr: |
@@ -21,7 +21,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $value | humanizePercentage }} of the requests to {{ $labels.service }} fail on {{ $labels.instance }}"
-          description: "They end with a 5xx status or without a complete response. The log of weir names the causes."
+          description: "They end with a 5xx status or without a complete response. `weir errors` shows the causes."
 
       - alert: WeirNearConnectionLimit
         expr: weir_active_connections / (weir_max_connections > 0) > 0.8
@@ -60,21 +60,21 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Clients of {{ $labels.service }} wait all the time on {{ $labels.instance }}"
-          description: "All backends are at their maxConnections. Add backends or raise the limit."
+          description: "All servers are at their maxConnections. Add servers or raise the limit."
 
       - alert: WeirQueueOverflow
         expr: increase(weir_service_queue_overflows_total[5m]) > 0
         labels: { severity: critical }
         annotations:
           summary: "Clients of {{ $labels.service }} are refused on {{ $labels.instance }}, because the queue is full"
-          description: "All backends are at their maxConnections. Add backends or raise the limit."
+          description: "All servers are at their maxConnections. Add servers or raise the limit."
 
       - alert: WeirBackendFlapping
         expr: changes(weir_backend_up[15m]) > 4
         labels: { severity: warning }
         annotations:
-          summary: "The backend {{ $labels.backend }} of {{ $labels.service }} goes up and down on {{ $labels.instance }}"
-          description: "Look at its health check: the timeout may be too short, or the backend is overloaded."
+          summary: "The server {{ $labels.backend }} of {{ $labels.service }} goes up and down on {{ $labels.instance }}"
+          description: "Look at its health check: the timeout may be too short, or the server is overloaded."
 
       - alert: WeirNotReady
         expr: weir_ready == 0
@@ -97,7 +97,7 @@ groups:
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} has refused its new configuration and goes on with the old one"
+          summary: "{{ $labels.instance }} has rejected its new configuration and continues with the old one"
           description: "`weir check` and the log list the errors."
 
       - alert: WeirDiscoveryFails
@@ -106,23 +106,23 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Discovery of {{ $labels.service }} fails on {{ $labels.instance }}: {{ $labels.source }}"
-          description: "The backends found last stay in use. `weir sources` shows the error."
+          description: "The servers found last stay in use. `weir discovery` shows the error."
 
       - alert: WeirDiscoveryFindsNothing
         expr: sum by (job, instance, protocol, service) (weir_discovery_endpoints) == 0 and on (job, instance, protocol, service) weir_service_backends == 0
         for: 5m
         labels: { severity: critical }
         annotations:
-          summary: "Discovery finds no backends for {{ $labels.service }} on {{ $labels.instance }}"
-          description: "`weir sources` shows what each source has answered."
+          summary: "Discovery finds no servers for {{ $labels.service }} on {{ $labels.instance }}"
+          description: "`weir discovery` shows the last result of each source."
 
       - alert: WeirClusterConfigurationsDiffer
         expr: weir_cluster_config_drift > 0
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $value }} members of the cluster have another configuration than {{ $labels.instance }}"
-          description: "`weir members` shows who has which."
+          summary: "{{ $value }} nodes have a different configuration from {{ $labels.instance }}"
+          description: "`weir cluster nodes` shows the configuration of each node."
 
       - alert: WeirCertificateExpires
         expr: weir_certificate_expiry_timestamp_seconds - time() < 14 * 86400

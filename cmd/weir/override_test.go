@@ -83,8 +83,8 @@ func TestOrdersRefused(t *testing.T) {
 	}
 	alone := serveAdmin(t, admin.State{})
 	for line, want := range map[string]string{
-		"undrain orders":   "operator orders are not available",
-		"orders":           "operator orders are not available",
+		"undrain orders":   "overrides are not available",
+		"orders":           "overrides are not available",
 		"members":          "weir is not in a cluster: set cluster in the configuration",
 		"keys":             "not in a cluster",
 		"keys use c9f0":    "not in a cluster",

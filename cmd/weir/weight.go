@@ -145,7 +145,7 @@ func runCanary(cmd *cobra.Command, t target, o admin.Order, done string) error {
 		events, err = fetch(cmd, newEvents)
 		for _, event := range slices.Backward(events) {
 			if strings.HasPrefix(event.Text, admin.StepsFailed) {
-				return errors.New(event.Text)
+				return errors.New(event.Description())
 			}
 			fmt.Fprintf(cmd.ErrOrStderr(), "%s %s\n", event.Time.Local().Format(time.TimeOnly), event.Text)
 			if strings.HasPrefix(event.Text, admin.StepsDone) {

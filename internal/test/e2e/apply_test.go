@@ -40,7 +40,7 @@ func TestApplyAndRollback(t *testing.T) {
 	run(1, "weir reload --yes", "reload")
 	run(0, "generation 4", "rollback")
 	answer("one")
-	run(0, "taken back", "config", "history")
+	run(0, "rolled back", "config", "history")
 	run(1, "no configuration 9", "rollback", "9")
 	run(2, "not the number", "rollback", "x")
 	if err := os.WriteFile(file, []byte("log: { level: info }\n"), 0o600); err != nil {

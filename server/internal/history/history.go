@@ -330,7 +330,7 @@ func (h *History) CheckLostOverride(files *config.Config) error {
 		return nil
 	}
 	if sum, err := os.ReadFile(h.markerFile()); err == nil && string(sum) == textSum(files.Texts()) {
-		return fmt.Errorf("weir apply or weir rollback has overridden the configuration files, "+
+		return fmt.Errorf("weir config apply or rollback has overridden the configuration files, "+
 			"but %s cannot be read: %w; restore that file, or delete %s to start with the configuration files",
 			h.file, h.readErr, h.markerFile())
 	}

@@ -104,7 +104,7 @@ func backendCondition(b topology.BackendView, status *upstream.Status, minute *T
 				return "down", "health check: " + err.Error()
 			}
 		}
-		return "down", "other nodes cannot reach it; see weir backends"
+		return "down", "other nodes cannot reach it; see weir servers"
 	case status.Ejected():
 		until := status.EjectedUntil.UTC().Format(time.TimeOnly)
 		return "ejected", "gets no new connections until " + until + " UTC, because connections failed"

@@ -207,7 +207,7 @@ func (t *Topology) logSourceChange(c sourceChange) {
 			kept = append(kept, upstream.Show(e.Addr))
 		}
 		log.Warn("discovery returned no healthy server; keeping the previous ones until it does or you confirm",
-			"kept", kept, "confirm", "weir sources --service "+c.key.Name+" --confirm")
+			"kept", kept, "confirm", "weir discovery confirm "+c.key.Name)
 	}
 	if c.changed && (!c.kept || len(c.added)+len(c.removed) > 0) {
 		log.Info("backends found", "added", c.added, "removed", c.removed, "backends", c.total)
