@@ -33,23 +33,24 @@ var eventKinds = []string{
 
 // Failure is a connection, flow or request that failed.
 type Failure struct {
-	ID         uint64          `json:"id"` // as in Event
-	Time       time.Time       `json:"time"`
-	Protocol   string          `json:"protocol"`
-	Reason     string          `json:"reason"` // as in the access log
-	By         string          `json:"by"`     // who ended it: client, backend or weir
-	Client     string          `json:"client,omitempty"`
-	Entrypoint string          `json:"entrypoint"`
-	Service    string          `json:"service,omitempty"`
-	Backend    string          `json:"backend,omitempty"`
-	Status     int             `json:"status,omitempty"`  // HTTP
-	Method     string          `json:"method,omitempty"`  // of an HTTP request
-	Host       string          `json:"host,omitempty"`    // of an HTTP request
-	Path       string          `json:"path,omitempty"`    // of an HTTP request, with the query hidden
-	Cause      string          `json:"cause,omitempty"`   // what failed, with the underlying error
-	Hint       string          `json:"hint,omitempty"`    // the setting or action that fixes the failure
-	Skipped    uint64          `json:"skipped,omitempty"` // others with this reason that were not kept since the one before
-	Record     json.RawMessage `json:"record"`            // as in the access log; texts from the client may be anything
+	ID         uint64    `json:"id"` // as in Event
+	Time       time.Time `json:"time"`
+	Protocol   string    `json:"protocol"`
+	Reason     string    `json:"reason"` // as in the access log
+	By         string    `json:"by"`     // who ended it: client, backend or weir
+	Client     string    `json:"client,omitempty"`
+	Entrypoint string    `json:"entrypoint"`
+	Service    string    `json:"service,omitempty"`
+	Backend    string    `json:"backend,omitempty"`
+	Status     int       `json:"status,omitempty"` // HTTP
+	Method     string    `json:"method,omitempty"` // of an HTTP request
+	Host       string    `json:"host,omitempty"`   // of an HTTP request
+	Path       string    `json:"path,omitempty"`   // of an HTTP request, with the query hidden
+	Cause      string    `json:"cause,omitempty"`  // what failed, with the underlying error
+	Hint       string    `json:"hint,omitempty"`   // the setting or action that fixes the failure
+	// others with this reason that were not kept since the one before
+	Skipped uint64          `json:"skipped,omitempty"`
+	Record  json.RawMessage `json:"record"` // as in the access log; texts from the client may be anything
 }
 
 // events responds with the latest events, the newest first.
@@ -57,18 +58,23 @@ func (s *Server) events(w http.ResponseWriter, r *http.Request) {
 	kinds := r.URL.Query().Get("kind")
 	for kind := range strings.SplitSeq(kinds, ",") {
 		if kinds != "" && !slices.Contains(eventKinds, kind) {
-			replyError(w, http.StatusBadRequest, fmt.Sprintf("kind %q is none of %s", kind, strings.Join(eventKinds, ", ")))
+			replyError(w, http.StatusBadRequest,
+				fmt.Sprintf("kind %q is none of %s", kind, strings.Join(eventKinds, ", ")))
 			return
 		}
 	}
-	replyHistory(w, r, s.o.Events, func(e *Event) happened { return happened{e.ID, e.Service, e.Protocol, e.Backend} }, func(e *Event) bool {
+	replyHistory(w, r, s.o.Events, func(e *Event) happened {
+		return happened{e.ID, e.Service, e.Protocol, e.Backend}
+	}, func(e *Event) bool {
 		return kinds == "" || slices.Contains(strings.Split(kinds, ","), e.Kind)
 	})
 }
 
 // recentErrors responds with the latest failures, the newest first.
 func (s *Server) recentErrors(w http.ResponseWriter, r *http.Request) {
-	replyHistory(w, r, s.o.Failures, func(f *Failure) happened { return happened{f.ID, f.Service, f.Protocol, f.Backend} }, func(*Failure) bool { return true })
+	replyHistory(w, r, s.o.Failures, func(f *Failure) happened {
+		return happened{f.ID, f.Service, f.Protocol, f.Backend}
+	}, func(*Failure) bool { return true })
 }
 
 // happened is what events and failures are filtered by.
@@ -78,7 +84,8 @@ type happened struct {
 }
 
 // replyHistory responds with a list, filtered by ?after=, ?service=, ?protocol= and ?backend=, and by wanted.
-func replyHistory[T any](w http.ResponseWriter, r *http.Request, list func() []T, of func(*T) happened, wanted func(*T) bool) {
+func replyHistory[T any](w http.ResponseWriter, r *http.Request, list func() []T, of func(*T) happened,
+	wanted func(*T) bool) {
 	if list == nil {
 		replyError(w, http.StatusNotImplemented, "the history is not available")
 		return
@@ -95,7 +102,8 @@ func replyHistory[T any](w http.ResponseWriter, r *http.Request, list func() []T
 	}
 	replyList(w, r, slices.DeleteFunc(list(), func(v T) bool {
 		h := of(&v)
-		return h.id <= after || !selects(q, "service", h.service) || !selects(q, "protocol", h.protocol) || !selects(q, "backend", h.backend) || !wanted(&v)
+		return h.id <= after || !selects(q, "service", h.service) || !selects(q, "protocol", h.protocol) ||
+			!selects(q, "backend", h.backend) || !wanted(&v)
 	}))
 }
 

@@ -22,7 +22,9 @@ type Question struct {
 // ParseQuestion returns the question for a request. A header has the form "Name: value". The method defaults to GET,
 // and the client to 127.0.0.1.
 func ParseQuestion(rawURL, method string, headers []string, client, entrypoint string) (Question, error) {
-	q := Question{Method: strings.ToUpper(cmp.Or(method, http.MethodGet)), Header: http.Header{}, Entrypoint: entrypoint}
+	q := Question{
+		Method: strings.ToUpper(cmp.Or(method, http.MethodGet)), Header: http.Header{}, Entrypoint: entrypoint,
+	}
 	u, err := url.Parse(rawURL)
 	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" {
 		return q, fmt.Errorf("%q is not an http or https URL", rawURL)

@@ -226,6 +226,7 @@ func TestCommands(t *testing.T) {
 	want := map[bool][]string{
 		false: {
 			"certificates", "check", "cluster", "config", "connections", "demo", "discovery", "drain", "entrypoints", "errors", "events",
+			"explain",
 			"health", "hold", "log-level", "middlewares", "migrate", "overrides", "primary", "proxy", "release", "reload", "routers", "run",
 			"servers", "services", "status", "top", "trust", "undrain", "upgrade", "version", "weight",
 		},
@@ -293,6 +294,7 @@ func TestHelpExamples(t *testing.T) {
 	address := serveOptions(t, admin.Options{
 		Weir:        fixedState{admin.State{Cluster: &admin.Cluster{}, Services: []admin.Service{{Name: "orders"}}}},
 		SetLogLevel: func(string) error { return nil },
+		Explain:     func(admin.Question) ([]admin.Explanation, error) { return []admin.Explanation{{Router: "shop"}}, nil },
 		Commands: admin.Commands{
 			Order: func(context.Context, admin.Order) (admin.Ordered, error) { return admin.Ordered{}, nil },
 			Orders: func() []admin.StandingOrder { // drain --wait looks whether it is still in force

@@ -197,7 +197,7 @@ func parseHash(hash string) (p htpasswd.EncodedPasswd, cost int, err error) {
 	}
 	const problem = "hash format is none of bcrypt, apr1 MD5 and {SHA}; "
 	if strings.HasPrefix(hash, "$$") {
-		return nil, 0, errors.New(problem + "double $ only in Compose files, and here paste the output of htpasswd -nB NAME")
+		return nil, 0, errors.New(problem + "$$ is only for Compose files, use the output of htpasswd -nB NAME")
 	}
 	return nil, 0, errors.New(problem + "plain passwords are not accepted, create a hash with htpasswd -nB NAME")
 }

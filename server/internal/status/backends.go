@@ -125,7 +125,8 @@ func poolCondition(s *topology.PoolStats, minute *Totals) (state, reason string)
 	switch failures := failing(minute); {
 	case s.Hold != nil:
 		until := s.Hold.Until.UTC().Format(time.TimeOnly)
-		return "held", fmt.Sprintf("held by %s until %s UTC; %d waiting", cmp.Or(s.Hold.By, "an operator"), until, s.Waiting)
+		return "held", fmt.Sprintf("held by %s until %s UTC; %d waiting",
+			cmp.Or(s.Hold.By, "an operator"), until, s.Waiting)
 	case s.InUse == 0:
 		return "down", fmt.Sprintf("none of %d backends is usable", s.Backends)
 	case s.Panic:
