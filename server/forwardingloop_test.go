@@ -4,9 +4,11 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"testing"
 
+	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
@@ -41,6 +43,31 @@ http:
 			}
 			checkLoopBroken(t, r)
 		})
+	}
+}
+
+// A mirror that is weir itself would copy one request forever.
+func TestMirrorLoopIsBroken(t *testing.T) {
+	addr, app := weirtest.FreeAddr(t), weirtest.Serve(t, weirtest.Answer(emptyOK))
+	r := startQuoted(t, `
+entryPoints: { web: { address: %[1]q } }
+http:
+  routers: { all: { rule: "PathPrefix('/')", service: both } }
+  services:
+    both: { mirroring: { service: app, mirrors: [ { name: copy, percent: 100 } ] } }
+    app: { loadBalancer: { servers: [ { url: "http://%[2]s" } ] } }
+    copy: { loadBalancer: { servers: [ { url: "http://%[1]s" } ] } }
+`, addr, app.Addr)
+	if status, _ := fetchText(t, "http://"+addr); status != 200 {
+		t.Errorf("status %d", status)
+	}
+	r.eventually(func() bool {
+		return slices.ContainsFunc(r.State().Services, func(s admin.Service) bool {
+			return s.Name == "copy" && s.HTTP.Requests["5xx"] == 1
+		})
+	}, "the last copy is not sent")
+	if n := app.Accepted(); n != 6 {
+		t.Errorf("the server got %d requests, want the original and five copies", n)
 	}
 }
 

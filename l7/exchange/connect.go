@@ -126,11 +126,13 @@ func (a *attempt) useBackend(b *upstream.Backend) {
 	if a.Tried = append(a.Tried, b); len(a.Tried) > 1 {
 		a.service.counters.shares[x.worker.Loop.ID()].retries.Add(1)
 	}
-	if isOwn := x.worker.server.options.IsEntrypoint; isOwn != nil && isOwn(b.Addr()) && !a.countHop() {
-		x.log.detail = "loop"
-		x.log.setCause(accesslog.ConnectFailed, tries.ErrLoop)
-		a.fail(http.StatusLoopDetected, accesslog.Weir, accesslog.ConnectFailed)
-		return
+	if !a.hopCounted && x.worker.server.isEntrypoint(b) {
+		if a.hopCounted = countHop(&x.request.head); !a.hopCounted {
+			x.log.detail = "loop"
+			x.log.setCause(accesslog.ConnectFailed, tries.ErrLoop)
+			a.fail(http.StatusLoopDetected, accesslog.Weir, accesslog.ConnectFailed)
+			return
+		}
 	}
 	a.getConn()
 }
@@ -139,19 +141,19 @@ func (a *attempt) useBackend(b *upstream.Backend) {
 // count, because requests share them. A client that sends the header can only make its own request fail.
 const hopsHeader = "Weir-Hops"
 
-// countHop increments hopsHeader, once per exchange. It returns false if the request is in a loop.
-func (a *attempt) countHop() bool {
-	if a.hopCounted {
-		return true
-	}
-	h := &a.x.request.head
+// isEntrypoint reports whether a backend is an entrypoint of this process.
+func (s *Server) isEntrypoint(b *upstream.Backend) bool {
+	return s.options.IsEntrypoint != nil && s.options.IsEntrypoint(b.Addr())
+}
+
+// countHop increments hopsHeader. It returns false if the request is in a loop.
+func countHop(h *head.Head) bool {
 	value, _ := h.Get(hopsHeader)
 	hops, ok := head.ParseLength(value)
 	if !ok {
 		hops = 0
 	}
-	a.hopCounted = hops < tries.MaxHops && h.Set(hopsHeader, strconv.Itoa(int(hops)+1)) == nil
-	return a.hopCounted
+	return hops < tries.MaxHops && h.Set(hopsHeader, strconv.Itoa(int(hops)+1)) == nil
 }
 
 // getConn gets an idle connection to the backend, or dials one.

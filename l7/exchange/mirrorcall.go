@@ -56,6 +56,10 @@ func (m *mirrorCall) start() {
 		return
 	}
 	m.backend = b
+	if m.worker.server.isEntrypoint(b) && !countHop(&m.req) {
+		m.end(508)
+		return
+	}
 	m.getConn()
 }
 
