@@ -65,6 +65,8 @@ func (r *Record) generalCause(reason Reason, detail string) Cause {
 		return c
 	}
 	switch {
+	case reason == Done && r.OriginStatus == 508:
+		return Cause{"the server reported a forwarding loop", "check that the server's address does not lead to weir"}
 	case reason == Done:
 		return Cause{"the server responded with status " + strconv.Itoa(r.Status), "read the server's log"}
 	case reason == NoRoute && r.Protocol == HTTP:
@@ -115,7 +117,8 @@ func (r *Record) serverTLSHint(reason Reason, err error) string {
 	case is[x509.UnknownAuthorityError](err):
 		return "set rootCAs in the service's serversTransport, or insecureSkipVerify to accept any certificate"
 	case is[x509.HostnameError](err):
-		return "set serverName in the service's serversTransport to a name in the server's certificate"
+		return "set serverName in the service's serversTransport to a name in the server's certificate, " +
+			"or insecureSkipVerify to accept any certificate"
 	case is[x509.CertificateInvalidError](err):
 		return "replace the server's certificate, or set insecureSkipVerify in the service's serversTransport"
 	case r.Protocol == HTTP && reason == ConnectFailed && (plaintext || closed):
@@ -227,7 +230,13 @@ type detailKey struct {
 	detail string
 }
 
-var headersTooLarge = Cause{"the request headers are too large", "raise the entrypoint's http.maxHeaderBytes"}
+var (
+	headersTooLarge         = Cause{"the request headers are too large", "raise the entrypoint's http.maxHeaderBytes"}
+	responseHeadersTooLarge = Cause{
+		"the server's response headers are too large",
+		"the limit is fixed: make the server send fewer headers or cookies",
+	}
+)
 
 // detailCauses has the causes that are more specific than the cause for their reason.
 var detailCauses = map[detailKey]Cause{
@@ -244,18 +253,24 @@ var detailCauses = map[detailKey]Cause{
 	{BadResponse, "long-response"}: {
 		"the response body is too large", "raise maxResponseBodyBytes in the buffering middleware",
 	},
+	{BadResponse, "long-head"}:            responseHeadersTooLarge,
+	{BadResponse, "long-field"}:           responseHeadersTooLarge,
+	{BadResponse, "many-fields"}:          responseHeadersTooLarge,
 	{BadResponse, "many-interim"}:         {"the server sent too many 1xx responses", ""},
 	{BadResponse, "unasked-101"}:          {"the server's 101 response does not match an upgrade request", ""},
 	{BadResponse, "bad-websocket-accept"}: {"the server's Sec-WebSocket-Accept header is wrong", ""},
 	{BadResponse, "not-switched"}:         {"the server did not switch to WebSocket", "check the path"},
 
 	{Limit, "server-connections"}: {
-		"weir has reached its limit of connections to servers", `raise the limit of open files; see "weir check --host"`,
+		"weir has reached its limit of connections to servers",
+		`raise the limit of open files; see "weir check --host"`,
 	},
 	{Limit, "in-flight"}: {"too many requests are in flight", "raise amount in the inFlightReq middleware"},
 	{Limit, "auth-busy"}: {"too many requests are waiting for authentication", ""},
 
-	{Denied, "auth-failed"}:  {"the authentication server failed", "check address and tls in the forwardAuth middleware"},
+	{
+		Denied, "auth-failed",
+	}: {"the authentication server failed", "check address and tls in the forwardAuth middleware"},
 	{Denied, "auth-timeout"}: {"the authentication server timed out", "raise timeout in the forwardAuth middleware"},
 	{Denied, "auth-long-answer"}: {
 		"the authentication server's response is too large", "raise maxResponseBodySize in the forwardAuth middleware",

@@ -29,7 +29,7 @@ func TestSyslogDatagrams(t *testing.T) {
 			configure(t, w, Options{Format: JSON, Syslog: Syslog{tt.network, server.LocalAddr().String(), facility, "weir"}})
 			b := w.NewBuffer()
 			for range 3 {
-				b.Append(&Record{Protocol: HTTP, Target: "/\n"})
+				b.Append(&Record{Protocol: HTTP, Reason: Done, Target: "/\n"})
 			}
 			b.Flush()
 			closeNow(t, w)
@@ -93,7 +93,7 @@ func TestSyslogServerRestarts(t *testing.T) {
 	b := w.NewBuffer()
 	send := func(n int) {
 		t.Helper()
-		b.Append(&Record{Entrypoint: fmt.Sprint("e", n)})
+		b.Append(&Record{Reason: Done, Entrypoint: fmt.Sprint("e", n)})
 		if !b.Flush() {
 			t.Fatal("the queue is full")
 		}
@@ -163,7 +163,7 @@ func TestLocalSyslogRestarts(t *testing.T) {
 	configure(t, w, Options{Format: JSON, Syslog: Syslog{"unixgram", path, facility, "weir"}})
 	b := w.NewBuffer()
 	send := func(n int) {
-		b.Append(&Record{Entrypoint: fmt.Sprint("e", n)})
+		b.Append(&Record{Reason: Done, Entrypoint: fmt.Sprint("e", n)})
 		b.Flush()
 	}
 	server := serve()

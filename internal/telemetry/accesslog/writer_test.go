@@ -100,7 +100,7 @@ func configure(t *testing.T, w *Writer, o Options) {
 
 // numbered appends a short record with a unique number.
 func numbered(b *Buffer, loop, n int) {
-	b.Append(&Record{Entrypoint: fmt.Sprintf("%d-%d", loop, n)})
+	b.Append(&Record{Reason: Done, Entrypoint: fmt.Sprintf("%d-%d", loop, n)})
 }
 
 // entrypoints returns the third field of each common line, and fails on an incomplete line.
@@ -381,7 +381,7 @@ func TestReconfigure(t *testing.T) {
 		numbered(b, 0, 1)
 		b.Flush()
 		configure(t, w, Options{Format: JSON, Path: "a"}) // same sink, not reopened
-		b.Append(&Record{Entrypoint: "json"})
+		b.Append(&Record{Reason: Done, Entrypoint: "json"})
 		b.Flush()
 		synctest.Wait()
 		configure(t, w, Options{})
@@ -407,7 +407,7 @@ func TestReconfigure(t *testing.T) {
 		if diff := cmp.Diff([]string{"0-1"}, entrypoints(t, line+"\n")); diff != "" {
 			t.Errorf("first sink (-want +got):\n%s", diff)
 		}
-		if want := string(AppendJSON(nil, &Record{Entrypoint: "json"})); rest != want {
+		if want := string(AppendJSON(nil, &Record{Reason: Done, Entrypoint: "json"})); rest != want {
 			t.Errorf("first sink goes on with %q, want %q", rest, want)
 		}
 		if diff := cmp.Diff([]string{"0-3", "0-4"}, entrypoints(t, second.String())); diff != "" {
