@@ -8,7 +8,7 @@ import (
 )
 
 // AccessLog configures the access log: one record for each connection, flow or
-// request. Without it, only failures are logged, see log.failures.
+// request. Failures also appear in weir's own log, see log.failures.
 type AccessLog struct {
 	Path    string            `yaml:"path" need:"true" secret:"no" doc:"Destination of the access log: stdout, stderr or the path of a file. SIGUSR1 reopens the file."`
 	Format  string            `yaml:"format" enum:"json|common" also:"genericclf=common" doc:"Record format. json writes one JSON object per line. common writes Traefik's common log format."`

@@ -12,7 +12,7 @@ import (
 // error is complete, consistent and immutable, and may be shared.
 type Config struct {
 	Log         Log                    `yaml:"log" doc:"Settings of weir's own log."`
-	AccessLog   *AccessLog             `yaml:"accessLog" toggle:"bool" doc:"Logs one record for each connection, flow or request. Disabled by default; failures then appear in weir's own log, see log.failures."`
+	AccessLog   *AccessLog             `yaml:"accessLog" toggle:"bool" doc:"Logs one record for each connection, flow or request. Disabled by default. Failures also appear in weir's own log, see log.failures."`
 	Tracing     *Tracing               `yaml:"tracing" doc:"Sends spans of HTTP requests to an OpenTelemetry collector. Disabled by default."`
 	Admin       Admin                  `yaml:"admin" doc:"The admin endpoint, which serves the API, the dashboard, metrics and weir's own health probes."`
 	Metrics     *Metrics               `yaml:"metrics" doc:"Selects the metrics that the admin endpoint exports. Default: all metrics."`
@@ -66,7 +66,7 @@ func (c *Config) TakenForTraefiks() bool {
 type Log struct {
 	Level    string `yaml:"level" enum:"debug|info|warn|error" also:"trace=debug|fatal=error|panic=error" doc:"Minimum level of the messages to log."`
 	Format   string `yaml:"format" enum:"text|json" also:"common=text" doc:"Log format. text writes key=value pairs. json writes one JSON object per line."`
-	Failures bool   `yaml:"failures" doc:"Logs requests, connections and flows that weir or a server failed to serve, at most ten per second. Applies only if accessLog is not set."`
+	Failures bool   `yaml:"failures" doc:"Logs requests, connections and flows that weir or a server failed to serve, at most ten per second."`
 	Path     string `yaml:"path" secret:"no" doc:"File to write the log to. SIGUSR1 reopens the file. Default: standard error, which also receives the messages from before the configuration is read."`
 }
 

@@ -148,7 +148,7 @@ type JWT struct {
 	Algorithms     []string          `yaml:"algorithms" secret:"no" provider:"yes" doc:"Accepted signature algorithms. Default: the algorithms that fit the keys, excluding HS256, HS384 and HS512 for a key set."`
 	Issuer         string            `yaml:"issuer" secret:"no" provider:"yes" doc:"Required value of the iss claim. Default: any issuer."`
 	Audience       []string          `yaml:"audience" secret:"no" provider:"yes" doc:"Accepted values of the aud claim. Default: any audience."`
-	Leeway         Duration          `yaml:"leeway" max:"1h" provider:"yes" doc:"Tolerated clock skew for the exp and nbf claims."`
+	Leeway         Duration          `yaml:"leeway" max:"1h" provider:"yes" doc:"Tolerated clock skew for the exp, nbf and iat claims."`
 	AllowNoExpiry  bool              `yaml:"allowNoExpiry" provider:"yes" doc:"Accepts tokens without an exp claim, which never expire."`
 	RequiredClaims map[string]string `yaml:"requiredClaims" secret:"no" provider:"yes" doc:"Required claims and their values. If a claim is a list, it must contain the value."`
 	ForwardHeaders map[string]string `yaml:"forwardHeaders" secret:"no" provider:"yes" doc:"Claims to pass to the server, by the name of the request header. The client's headers with these names are removed."`

@@ -103,7 +103,7 @@ func TestImportProblems(t *testing.T) {
 		{nil, "names neither a file nor flags"},
 		{[]string{"web"}, `"web" is not a flag`},
 		{[]string{"--"}, "is not a flag"},
-		{[]string{"--configfile=/etc/t.yml"}, "write weir import /etc/t.yml"},
+		{[]string{"--configfile=/etc/t.yml"}, "write weir migrate traefik /etc/t.yml"},
 		{[]string{"--log.level=INFO", "--log.level.x=1"}, "contradicts another flag"},
 		{[]string{"--tracing.capturedRequestHeaders[7]=a"}, "contradicts another flag"},
 		{[]string{"--entrypoints.web.adress=:80"}, `unknown key (did you mean "address"?)`},

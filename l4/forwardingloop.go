@@ -4,6 +4,7 @@ import (
 	"hash/maphash"
 	"net/netip"
 	"slices"
+	"sync"
 	"sync/atomic"
 
 	"github.com/weirlb/weir/internal/attempt"
@@ -15,18 +16,23 @@ import (
 
 // ownEntrypoints knows the TCP entrypoints of this process, and the open hops to them.
 type ownEntrypoints struct {
-	open  []*Entrypoint                           // used by the owner of the topology only
+	mu    sync.Mutex // guards open; event loops do not take it
+	open  []*Entrypoint
 	addrs atomic.Pointer[map[uint32][]netip.Addr] // the bound addresses, by port; nil before the first entrypoint
 	host  hostAddrs                               // empty until an entrypoint listens on all addresses
 	hops  atomic.Pointer[hopTable]                // nil until the first hop
 }
 
 func (s *Server) addOwn(e *Entrypoint) {
+	s.own.mu.Lock()
+	defer s.own.mu.Unlock()
 	s.own.open = append(s.own.open, e)
 	s.publishOwn()
 }
 
 func (s *Server) removeOwn(e *Entrypoint) {
+	s.own.mu.Lock()
+	defer s.own.mu.Unlock()
 	s.own.open = slices.DeleteFunc(s.own.open, func(other *Entrypoint) bool { return other == e })
 	s.publishOwn()
 }

@@ -34,7 +34,7 @@ func ParseFlags(flags []string) (*tree.Node, tree.Problems) {
 		}
 		if strings.EqualFold(name, "configFile") {
 			const message = "Traefik ignores all other flags if this one is set"
-			return nil, tree.Problems{pos.Problem("", message, "write weir import "+value)}
+			return nil, tree.Problems{pos.Problem("", message, "write weir migrate traefik "+value)}
 		}
 		if !given {
 			value = "true"

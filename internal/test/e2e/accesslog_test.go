@@ -12,6 +12,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/weirlb/weir/internal/test/weirtest"
 )
@@ -224,9 +225,8 @@ accessLog:
 	if !logged["/missing"] || !logged["/dead"] {
 		t.Errorf("the access log has the paths %v", logged)
 	}
-	if strings.Contains(w.Log(), "request failed") {
-		t.Errorf("failures are in the log of weir although there is an access log:\n%s", w.Log())
-	}
+	weirtest.Eventually(t, time.Minute, func() bool { return strings.Contains(w.Log(), "request failed") },
+		"the failure is also in weir's own log")
 
 	w.Reload(config)
 	fetch("/missing/later")

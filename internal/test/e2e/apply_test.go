@@ -46,7 +46,7 @@ func TestApplyAndRollback(t *testing.T) {
 	if err := os.WriteFile(file, []byte("log: { level: info }\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	run(1, "confirm with weir apply --yes", "apply", "--trial", "0", file)
+	run(1, "confirm with weir config apply --yes", "apply", "--trial", "0", file)
 	answer("one")
 	run(1, "no such file", "apply", file+".missing")
 	run(2, "", "apply")

@@ -49,7 +49,7 @@ func (n *Node) checkDrift(now time.Time) {
 			nodes = append(nodes, strings.Join(g.Members, ", "))
 		}
 		list := strings.Join(nodes, " / ")
-		n.log.Warn("cluster: configurations differ between nodes; see weir members", "nodes", list)
+		n.log.Warn("cluster: configurations differ between nodes; see weir cluster nodes", "nodes", list)
 		n.loop.Events.Warning(admin.Event{Kind: "cluster", Text: "configurations differ between nodes: " + list})
 	}
 }

@@ -124,7 +124,7 @@ func (r *Reloader) CheckRemoval(c *Candidate) error {
 	}
 	var removal *plan.Removal
 	if errors.As(err, &removal) && c.files == nil {
-		removal.ConfirmCommand = "weir apply --yes"
+		removal.ConfirmCommand = "weir config apply --yes"
 	}
 	return Refusal{err}
 }
