@@ -4,8 +4,10 @@ import (
 	"crypto/tls"
 	"fmt"
 	"io"
+	"log"
 	"net"
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"slices"
@@ -171,4 +173,18 @@ http:
 			return strings.Contains(c.Error, "not a directory")
 		})
 	}, "the storage error is the last error")
+}
+
+func TestFailedHealthCheckOfSelfSignedServerHasAHint(t *testing.T) {
+	t.Parallel()
+	secure := httptest.NewUnstartedServer(http.NotFoundHandler())
+	secure.Config.ErrorLog = log.New(io.Discard, "", 0)
+	secure.StartTLS()
+	defer secure.Close()
+	text := httpConfig("", ", healthCheck: { path: / }", secure.Listener.Addr().String())
+	r := start(t, strings.Replace(text, "http://", "https://", 1))
+	r.eventually(func() bool { return r.status.Sample().Backends[0].State == "down" }, "the check has failed")
+	if reason := r.status.Sample().Backends[0].Reason; !strings.Contains(reason, "x509") || !strings.Contains(reason, "rootCAs") {
+		t.Errorf("the reason is %q", reason)
+	}
 }

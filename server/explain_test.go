@@ -2,6 +2,7 @@ package server
 
 import (
 	"fmt"
+	"net/url"
 	"strings"
 	"testing"
 
@@ -55,5 +56,20 @@ http:
 	}
 	if e := explain("http://other.test/"); e.Router != "" || e.Services != nil {
 		t.Errorf("another host: %+v", e)
+	}
+}
+
+func TestExplainShowsFailingService(t *testing.T) {
+	t.Parallel()
+	broken := weirtest.Serve(t, weirtest.Answer("HTTP/1.1 500 Oops\r\nContent-Length: 0\r\nConnection: close\r\n\r\n"))
+	r := start(t, httpConfig("", "", broken.Addr))
+	target := &url.URL{Scheme: "http", Host: r.addr("web"), Path: "/"}
+	r.eventually(func() bool {
+		fetchText(t, target.String())
+		return r.status.Sample().Services[0].State == "failing"
+	}, "the service is failing")
+	routes, err := r.status.Explain(admin.Question{URL: target, Method: "GET"})
+	if err != nil || len(routes) != 1 || routes[0].Services[0].State != "failing" {
+		t.Errorf("%+v, %v", routes, err)
 	}
 }

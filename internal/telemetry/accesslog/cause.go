@@ -114,13 +114,8 @@ func (r *Record) serverTLSHint(reason Reason, err error) string {
 	closed := errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET)
 	plaintext := is[tls.RecordHeaderError](err)
 	switch {
-	case is[x509.UnknownAuthorityError](err):
-		return "set rootCAs in the service's serversTransport, or insecureSkipVerify to accept any certificate"
-	case is[x509.HostnameError](err):
-		return "set serverName in the service's serversTransport to a name in the server's certificate, " +
-			"or insecureSkipVerify to accept any certificate"
-	case is[x509.CertificateInvalidError](err):
-		return "replace the server's certificate, or set insecureSkipVerify in the service's serversTransport"
+	case CertificateHint(err) != "":
+		return CertificateHint(err)
 	case r.Protocol == HTTP && reason == ConnectFailed && (plaintext || closed):
 		return "if the server does not use TLS, use http:// instead of https://"
 	case plaintext:
@@ -132,6 +127,20 @@ func (r *Record) serverTLSHint(reason Reason, err error) string {
 			"service's serversTransport"
 	case mentions(err, "protocol version"):
 		return "weir and the server have no TLS version in common: check the service's serversTransport"
+	}
+	return ""
+}
+
+// CertificateHint returns the fix if err says that a server's certificate cannot be verified, and otherwise "".
+func CertificateHint(err error) string {
+	switch {
+	case is[x509.UnknownAuthorityError](err):
+		return "set rootCAs in the service's serversTransport, or insecureSkipVerify to accept any certificate"
+	case is[x509.HostnameError](err):
+		return "set serverName in the service's serversTransport to a name in the server's certificate, and rootCAs " +
+			"if it is self-signed; or set insecureSkipVerify to accept any certificate"
+	case is[x509.CertificateInvalidError](err):
+		return "replace the server's certificate, or set insecureSkipVerify in the service's serversTransport"
 	}
 	return ""
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/admin"
+	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/server/internal/plan"
 	"github.com/weirlb/weir/server/internal/topology"
 	"github.com/weirlb/weir/upstream"
@@ -101,7 +102,11 @@ func backendCondition(b topology.BackendView, status *upstream.Status, minute *T
 	case status.Health == upstream.Down:
 		if b.Checker != nil {
 			if err := b.Checker.Status().Err; err != nil {
-				return "down", "health check: " + err.Error()
+				reason = "health check: " + err.Error()
+				if hint := accesslog.CertificateHint(err); hint != "" && b.Service.Protocol == plan.HTTP {
+					reason += "; " + hint
+				}
+				return "down", reason
 			}
 		}
 		return "down", "other nodes cannot reach it; see weir servers"
@@ -127,16 +132,20 @@ func poolCondition(s *topology.PoolStats, minute *Totals) (state, reason string)
 		until := s.Hold.Until.UTC().Format(time.TimeOnly)
 		return "held", fmt.Sprintf("held by %s until %s UTC; %d waiting",
 			cmp.Or(s.Hold.By, "an operator"), until, s.Waiting)
+	case s.Backends == 0:
+		return "down", "it has no servers"
+	case s.InUse == 0 && s.Backends == 1:
+		return "down", "its only server is not usable"
 	case s.InUse == 0:
-		return "down", fmt.Sprintf("none of %d backends is usable", s.Backends)
+		return "down", fmt.Sprintf("none of its %d servers is usable", s.Backends)
 	case s.Panic:
-		return "panic", fmt.Sprintf("only %d of %d backends are healthy, so health is ignored", s.Usable, s.Backends)
+		return "panic", fmt.Sprintf("only %d of %d servers are healthy, so health is ignored", s.Usable, s.Backends)
 	case s.Waiting > 0:
-		return "queueing", fmt.Sprintf("%d waiting, because all backends are at their limit", s.Waiting)
+		return "queueing", fmt.Sprintf("%d waiting, because all servers are at their limit", s.Waiting)
 	case failures != "":
 		return "failing", failures
 	case s.Usable < s.Backends:
-		return "degraded", fmt.Sprintf("only %d of %d backends are usable", s.Usable, s.Backends)
+		return "degraded", fmt.Sprintf("only %d of %d servers are usable", s.Usable, s.Backends)
 	}
 	return "ok", ""
 }

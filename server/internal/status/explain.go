@@ -33,13 +33,14 @@ func (r *Reader) Explain(q admin.Question) ([]admin.Explanation, error) {
 		}
 		if route.Service != "" {
 			e.Services = appendService(nil, v, route.Service)
+			markFailing(e.Services, r.Traffic())
 		}
 		all[i] = e
 	}
 	return all, nil
 }
 
-// appendService appends an HTTP service and the services nested in it, each once. The states ignore recent errors.
+// appendService appends an HTTP service and the services nested in it,  each once.
 func appendService(all []admin.ExplainedService, v *topology.View, name string) []admin.ExplainedService {
 	if slices.ContainsFunc(all, func(s admin.ExplainedService) bool { return s.Name == name }) {
 		return all
@@ -66,4 +67,18 @@ func appendService(all []admin.ExplainedService, v *topology.View, name string) 
 		all = appendService(all, v, child)
 	}
 	return all
+}
+
+// markFailing marks the services that have usable servers, but whose recent requests have failed.
+func markFailing(services []admin.ExplainedService, traffic *admin.TrafficReport) {
+	for _, t := range traffic.Services {
+		if t.State != "failing" || t.Protocol != string(plan.HTTP) {
+			continue
+		}
+		for i, s := range services {
+			if s.Name == t.Service && (s.State == "ok" || s.State == "degraded") {
+				services[i].State, services[i].Reason = t.State, t.Reason+`; see "weir errors"`
+			}
+		}
+	}
 }
