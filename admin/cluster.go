@@ -83,6 +83,10 @@ type Member struct {
 
 	Addresses []VirtualAddress `json:"addresses,omitempty"` // virtual addresses that it has
 
+	// Traffic has the node's total rates over the last minute, and is up to ten seconds old. It is nil if the node does
+	// not share its rates, as in earlier releases.
+	Traffic *Rates `json:"traffic,omitempty"`
+
 	StateUnwritable bool `json:"stateUnwritable,omitempty"` // it cannot write its state file, so orders and keys are lost in a restart
 	StateUnusable   bool `json:"stateUnusable,omitempty"`   // its state file was unusable at its start
 }

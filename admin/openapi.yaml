@@ -151,16 +151,17 @@ paths:
       summary: Rates, errors and latencies of services, with the reason for their state.
       parameters:
         - {name: sort, in: query, required: false, schema: {type: string, enum: [worst, errors, latency, rate, bytes, active, name], default: worst}, description: "What comes first. worst: by state, then by errors and latency."}
-        - {name: state, in: query, required: false, schema: {type: string}, description: "Only these states, separated by commas: down, panic, queueing, failing, degraded, ok."}
+        - {name: state, in: query, required: false, schema: {type: string}, description: "Only these states, separated by commas: down, panic, queueing, held, failing, degraded, ok."}
         - {name: q, in: query, required: false, schema: {type: string}, description: "Only those with this text in a name or address."}
-        - {name: service, in: query, required: false, schema: {type: string}, description: Only this service.}
+        - {name: service, in: query, required: false, schema: {type: array, items: {type: string}}, description: Only these services.}
+        - {name: history, in: query, required: false, schema: {type: boolean, default: false}, description: "Include the last 5 minutes, oldest first. The other parameters must select at most one item."}
         - {name: protocol, in: query, required: false, schema: {type: string, enum: [tcp, udp, http]}, description: Only services of this protocol.}
         - {name: page, in: query, required: false, schema: {type: integer, minimum: 1}, description: "Page of the list, from 1. Without page and per_page, the whole list is returned."}
         - {name: per_page, in: query, required: false, schema: {type: integer, minimum: 1}, description: "Items per page, default 100. X-Total-Count has the length of the list, X-Next-Page the next page."}
       responses:
         "200":
           description: Success.
-          content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/ServiceTraffic"}}}}
+          content: {application/json: {schema: {type: array, items: {allOf: [{$ref: "#/components/schemas/ServiceTraffic"}, {properties: {history: {type: array, items: {$ref: "#/components/schemas/TrafficPoint"}}}}]}}}}
         "400": {$ref: "#/components/responses/Problem"}
         "501": {$ref: "#/components/responses/Problem"}
   /api/v1/traffic/backends:
@@ -170,14 +171,16 @@ paths:
         - {name: sort, in: query, required: false, schema: {type: string, enum: [worst, errors, latency, rate, bytes, active, name], default: worst}, description: "What comes first. worst: by state, then by errors and latency."}
         - {name: state, in: query, required: false, schema: {type: string}, description: "Only these states, separated by commas: down, ejected, failing, draining, unused, unknown, up."}
         - {name: q, in: query, required: false, schema: {type: string}, description: "Only those with this text in a name or address."}
-        - {name: service, in: query, required: false, schema: {type: string}, description: Only this service.}
+        - {name: service, in: query, required: false, schema: {type: array, items: {type: string}}, description: Only these services.}
+        - {name: backend, in: query, required: false, schema: {type: string}, description: "Only this backend, by address."}
+        - {name: history, in: query, required: false, schema: {type: boolean, default: false}, description: "Include the last 5 minutes, oldest first. The other parameters must select at most one item."}
         - {name: protocol, in: query, required: false, schema: {type: string, enum: [tcp, udp, http]}, description: Only services of this protocol.}
         - {name: page, in: query, required: false, schema: {type: integer, minimum: 1}, description: "Page of the list, from 1. Without page and per_page, the whole list is returned."}
         - {name: per_page, in: query, required: false, schema: {type: integer, minimum: 1}, description: "Items per page, default 100. X-Total-Count has the length of the list, X-Next-Page the next page."}
       responses:
         "200":
           description: Success.
-          content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/BackendTraffic"}}}}
+          content: {application/json: {schema: {type: array, items: {allOf: [{$ref: "#/components/schemas/BackendTraffic"}, {properties: {history: {type: array, items: {$ref: "#/components/schemas/TrafficPoint"}}}}]}}}}
         "400": {$ref: "#/components/responses/Problem"}
         "501": {$ref: "#/components/responses/Problem"}
   /api/v1/traffic/clients:
@@ -1036,7 +1039,7 @@ components:
         last5m: {$ref: "#/components/schemas/Rates"}
         history: {type: array, items: {$ref: "#/components/schemas/TrafficPoint"}, description: "as in TotalTraffic"}
     TrafficPoint:
-      description: "The rates of five seconds."
+      description: "The rates of five seconds. In the history of a service or backend, the points before the last minute cover up to a minute each."
       type: object
       required: [time, seconds, connections, requests, aborted, errors, errorShare, bytesIn, bytesOut]
       properties:
@@ -1391,6 +1394,7 @@ components:
         stateUnwritable: {type: boolean, description: "it cannot write its state file, so overrides and keys are lost in a restart"}
         stateUnusable: {type: boolean, description: "its state file was unusable at its start"}
         addresses: {type: array, items: {$ref: "#/components/schemas/VirtualAddress"}, description: "virtual IPs that it has"}
+        traffic: {$ref: "#/components/schemas/Rates", description: "the node's total rates over the last minute, up to ten seconds old; missing if the node does not share its rates"}
     VirtualAddress:
       description: "An address of the cluster that moves between its nodes."
       type: object

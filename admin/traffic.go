@@ -18,6 +18,9 @@ type Live struct {
 	// Traffic returns rates and latencies. It may be called often: it returns the same value for a second. Nobody may
 	// modify it.
 	Traffic func() *TrafficReport
+	// TrafficHistory returns the last five minutes of a backend, or of the service if backend is empty, the oldest
+	// point first.
+	TrafficHistory func(service, protocol, backend string) []TrafficPoint
 	// Clients returns the clients that did most in the last minute and those with the most open connections, by bytes. The
 	// same holds for its result.
 	Clients func() []ClientTraffic
@@ -73,7 +76,8 @@ type Recent struct {
 	Last5m  Rates `json:"last5m"`
 }
 
-// TrafficPoint has the rates of five seconds.
+// TrafficPoint has the rates of five seconds. In the history of a service or backend, the points before the last minute
+// cover up to a minute each.
 type TrafficPoint struct {
 	Time time.Time `json:"time"` // end of the window
 	Rates
@@ -163,26 +167,49 @@ func (s *Server) trafficNow(w http.ResponseWriter) *TrafficReport {
 
 func (s *Server) trafficServices(w http.ResponseWriter, r *http.Request) {
 	if t := s.trafficNow(w); t != nil {
-		replyRanked(w, r, t.Services, serviceStates, func(v *ServiceTraffic) ranked {
-			return ranked{service: v.Service, protocol: v.Protocol, state: v.State, active: v.Active, recent: &v.Recent, names: []string{v.Service}}
+		rank := func(v *ServiceTraffic) ranked {
+			return ranked{
+				service: v.Service, protocol: v.Protocol, state: v.State, active: v.Active, recent: &v.Recent,
+				names: []string{v.Service},
+			}
+		}
+		replyRanked(w, r, t.Services, serviceStates, rank, func(v ServiceTraffic) any {
+			return struct {
+				ServiceTraffic
+				History []TrafficPoint `json:"history"`
+			}{v, s.trafficHistory(v.Service, v.Protocol, "")}
 		})
 	}
 }
 
 func (s *Server) trafficBackends(w http.ResponseWriter, r *http.Request) {
 	if t := s.trafficNow(w); t != nil {
-		replyRanked(w, r, t.Backends, backendStates, func(b *BackendTraffic) ranked {
+		rank := func(b *BackendTraffic) ranked {
 			return ranked{
 				service: b.Service, protocol: b.Protocol, state: b.State, active: b.Active, recent: &b.Recent,
-				names: []string{b.Service, b.Address, b.Name},
+				address: b.Address, names: []string{b.Service, b.Address, b.Name},
 			}
+		}
+		replyRanked(w, r, t.Backends, backendStates, rank, func(b BackendTraffic) any {
+			return struct {
+				BackendTraffic
+				History []TrafficPoint `json:"history"`
+			}{b, s.trafficHistory(b.Service, b.Protocol, b.Address)}
 		})
 	}
+}
+
+func (s *Server) trafficHistory(service, protocol, backend string) []TrafficPoint {
+	if s.o.TrafficHistory == nil {
+		return []TrafficPoint{}
+	}
+	return notNil(s.o.TrafficHistory(service, protocol, backend))
 }
 
 // ranked is what services and backends are filtered and sorted by.
 type ranked struct {
 	service, protocol, state string
+	address                  string // empty for a service
 	active                   int64
 	recent                   *Recent
 	names                    []string // what ?q= is compared with
@@ -200,8 +227,11 @@ var rankings = map[string]func(*ranked) float64{
 // rate returns requests if there are any, else connections.
 func (r *Rates) rate() float64 { return cmp.Or(r.Requests, r.Connections) }
 
-// replyRanked responds with a list, filtered by ?service=, ?protocol=, ?state= and ?q=, and sorted by ?sort=.
-func replyRanked[T any](w http.ResponseWriter, r *http.Request, list []T, states []string, rank func(*T) ranked) {
+// replyRanked responds with a list, filtered by ?service=, ?protocol=, ?backend=, ?state= and ?q=, and sorted by ?sort=.
+// ?history=true is limited to one item, because each history is computed on request.
+func replyRanked[T any](
+	w http.ResponseWriter, r *http.Request, list []T, states []string, rank func(*T) ranked, withHistory func(T) any,
+) {
 	q := r.URL.Query()
 	wanted, err := newRankedFilter(q, states)
 	if err != nil {
@@ -223,7 +253,15 @@ func replyRanked[T any](w http.ResponseWriter, r *http.Request, list []T, states
 	for i := range items {
 		out[i] = *items[i].of
 	}
-	replyList(w, r, out)
+	switch {
+	case q.Get("history") != "true" || len(out) == 0:
+		replyList(w, r, out)
+	case len(out) == 1:
+		replyList(w, r, []any{withHistory(out[0])})
+	default:
+		replyError(w, http.StatusBadRequest, fmt.Sprintf(
+			"history is available for one item, but %d match: select one with service, protocol and backend", len(out)))
+	}
 }
 
 // rankedFilter is what a request for ranked items asks for.
@@ -265,7 +303,9 @@ func newRankedFilter(q url.Values, states []string) (*rankedFilter, error) {
 
 func (f *rankedFilter) matches(v *ranked) bool {
 	switch {
-	case f.query.Has("service") && v.service != f.query.Get("service"), f.query.Has("protocol") && v.protocol != f.query.Get("protocol"),
+	case f.query.Has("service") && !slices.Contains(f.query["service"], v.service),
+		f.query.Has("protocol") && v.protocol != f.query.Get("protocol"),
+		f.query.Has("backend") && v.address != "" && v.address != f.query.Get("backend"),
 		f.states != nil && !slices.Contains(f.states, v.state):
 		return false
 	}

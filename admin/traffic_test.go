@@ -54,6 +54,9 @@ func TestRankedBackends(t *testing.T) {
 		{"?q=SHOP-7", "10.0.0.7:80"},
 		{"?per_page=1&page=2", "10.0.0.9:80"},
 		{"?q=nothing", ""},
+		{"?service=cache&service=shop&state=up", "10.0.0.7:80 10.0.0.1:6379"},
+		{"?backend=10.0.0.7:80", "10.0.0.7:80"},
+		{"?backend=10.0.0.7:8&history=true", ""},
 	} {
 		rec := call(t, s, "GET", "/api/v1/traffic/backends"+tt.query, "")
 		var list []BackendTraffic
@@ -68,7 +71,7 @@ func TestRankedBackends(t *testing.T) {
 			t.Errorf("%s:\n%s", tt.query, diff)
 		}
 	}
-	for _, query := range []string{"?sort=x", "?state=gone", "?protocol=sctp", "?per_page=0"} {
+	for _, query := range []string{"?sort=x", "?state=gone", "?protocol=sctp", "?per_page=0", "?service=shop&history=true"} {
 		if rec := call(t, s, "GET", "/api/v1/traffic/backends"+query, ""); rec.Code != 400 {
 			t.Errorf("%s: status %d: %s", query, rec.Code, rec.Body)
 		}
@@ -88,5 +91,30 @@ func TestTrafficHistoryOnRequest(t *testing.T) {
 	}
 	if rec := call(t, New(Options{Weir: &fixed{}}), "GET", "/api/v1/traffic", ""); rec.Code != 501 {
 		t.Errorf("without a source: status %d", rec.Code)
+	}
+}
+
+func TestHistoryOfOneItem(t *testing.T) {
+	var asked string
+	s := New(Options{Weir: &fixed{}, Live: Live{
+		Traffic: slowHour,
+		TrafficHistory: func(service, protocol, backend string) []TrafficPoint {
+			asked = service + " " + protocol + " " + backend
+			return []TrafficPoint{{Rates: Rates{Requests: 7}}}
+		},
+	}})
+	for query, want := range map[string]string{
+		"services?history=true&service=shop":                     "shop http ",
+		"backends?history=true&service=shop&backend=10.0.0.9:80": "shop http 10.0.0.9:80",
+	} {
+		var got []struct {
+			Service string
+			History []TrafficPoint
+		}
+		rec := call(t, s, "GET", "/api/v1/traffic/"+query, "")
+		err := json.Unmarshal(rec.Body.Bytes(), &got)
+		if err != nil || asked != want || len(got) != 1 || got[0].Service != "shop" || len(got[0].History) != 1 {
+			t.Errorf("%s: asked for %q, want %q; %v in %s", query, asked, want, err, rec.Body)
+		}
 	}
 }

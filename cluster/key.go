@@ -28,6 +28,7 @@ const (
 const (
 	KindCertificates Kind = 'a' // what the member does about the certificates of the cluster, and a checksum of those it has
 	KindTickets      Kind = 's' // secrets of the member's TLS session tickets
+	KindTraffic      Kind = 'r' // the member's total rates, in bytes that only the program understands
 )
 
 // Key identifies a record among those of one member. All members use the same key for the same thing. It is binary: a

@@ -45,6 +45,7 @@ func (s *Server) adminOptions(access admin.Access) admin.Options {
 			Traffic: s.status.Traffic, Clients: s.status.Clients, Events: s.loop.Events.List,
 			Failures:    s.status.Failures,
 			Connections: s.status.Connections, CloseConnections: s.status.CloseConnections,
+			TrafficHistory: s.status.History,
 		},
 	}
 }

@@ -42,6 +42,8 @@ type Member struct {
 	*cluster.Node
 	Name        string
 	clusterName string
+
+	trafficSharedAt atomic.Pointer[time.Time] // nil before the first time
 }
 
 // Subscriber receives what happens in the cluster. Its functions may be nil.
@@ -162,7 +164,7 @@ func (n *Node) Join(p *plan.Cluster) error {
 		return err
 	}
 	n.session = s
-	n.member.Store(&Member{s.node, p.Node, p.Name})
+	n.member.Store(&Member{Node: s.node, Name: p.Node, clusterName: p.Name})
 	n.loop.Go(func() {
 		select {
 		case <-s.node.Settled():

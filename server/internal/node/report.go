@@ -24,7 +24,9 @@ func (n *Node) Report(out *admin.State, v *topology.View, parts admin.Part) {
 		return // the node has stopped
 	}
 	tables := []admin.Table{}
+	var traffic map[string]*admin.Rates
 	_ = self.Read(func(store *cluster.Store, live cluster.Members, _ *cluster.OperatorOrders) {
+		traffic = sharedTraffic(store, live)
 		for _, key := range plan.SortedKeys(v.Pools) {
 			if v.Pools[key].Options().Strategy == upstream.Maglev {
 				tables = append(tables, tableState(key, store.Groups(cluster.TableKey(key.String()), live)))
@@ -32,6 +34,9 @@ func (n *Node) Report(out *admin.State, v *topology.View, parts admin.Part) {
 		}
 	})
 	out.Cluster = clusterState(self.clusterName, self.Name, members, stats, tables)
+	for i, m := range out.Cluster.Members {
+		out.Cluster.Members[i].Traffic = traffic[m.Name]
+	}
 }
 
 func clusterState(

@@ -112,6 +112,17 @@ func (t *sampleTimes) take(now time.Time) []int {
 	return indexes
 }
 
+// inOrder returns the indexes of the samples, the oldest first. A sample that is stored twice is listed once.
+func (t *sampleTimes) inOrder() (indexes []int) {
+	for i, at := range t.at {
+		if !at.IsZero() {
+			indexes = append(indexes, i)
+		}
+	}
+	slices.SortFunc(indexes, func(a, b int) int { return t.at[a].Compare(t.at[b]) })
+	return slices.CompactFunc(indexes, func(a, b int) bool { return t.at[a].Equal(t.at[b]) })
+}
+
 // atLeastAgo returns the index of the latest sample that is at least d old, or else of the oldest sample. There must be
 // a sample.
 func (t *sampleTimes) atLeastAgo(now time.Time, d time.Duration) int {

@@ -1,6 +1,7 @@
 package status
 
 import (
+	"slices"
 	"testing"
 	"time"
 )
@@ -58,5 +59,38 @@ func TestPointsKeepTheLatest(t *testing.T) {
 	}
 	if len(p) != maxPoints || p[0].took != 2*maxPoints || p[maxPoints-1].took != 3*maxPoints-1 {
 		t.Fatalf("%d points from %d to %d", len(p), p[0].took, p[len(p)-1].took)
+	}
+}
+
+// The history of a service has no gaps, covers five minutes, and takes its latencies from the service's backends.
+func TestHistory(t *testing.T) {
+	start := time.Unix(1_000_000, 0)
+	tr := traffic{series: map[any]*series{"shop": newSeries(Totals{}, start), "server": newSeries(Totals{}, start)}}
+	tr.times.take(start)
+	var service, server Totals
+	for at := sampleInterval; at < 12*time.Minute; at += sampleInterval {
+		service.Requests += 50
+		server.Requests += 20
+		server.Latency[10]++
+		tr.series["shop"].update(service)
+		tr.series["server"].update(server)
+		tr.sample(start.Add(at))
+
+		history := tr.history("shop", []any{"server", "removed"})
+		end, covered := start.Add(at), time.Duration(0)
+		for _, p := range slices.Backward(history) {
+			took := time.Duration(p.Seconds) * time.Second
+			if !p.Time.Equal(end) || p.Requests != 10 || p.P99 == 0 || took > time.Minute ||
+				covered < time.Minute && took != sampleInterval {
+				t.Fatalf("after %v, the point that should end at %v is %+v", at, end, p)
+			}
+			end, covered = end.Add(-took), covered+took
+		}
+		if covered < min(at, 5*time.Minute) {
+			t.Fatalf("after %v, the history covers %v", at, covered)
+		}
+	}
+	if history := tr.history("unknown", nil); history != nil {
+		t.Errorf("an unknown object has the history %v", history)
 	}
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/server/internal/control"
+	"github.com/weirlb/weir/server/internal/node"
 	"github.com/weirlb/weir/server/internal/plan"
 	"github.com/weirlb/weir/server/internal/topology"
 	"github.com/weirlb/weir/upstream"
@@ -29,7 +30,77 @@ type traffic struct {
 func (r *Reader) Traffic() *admin.TrafficReport { return r.readTraffic(false) }
 
 // Sample reads the counters now, stores them as the next sample, and returns the report.
-func (r *Reader) Sample() *admin.TrafficReport { return r.readTraffic(true) }
+func (r *Reader) Sample() *admin.TrafficReport {
+	report := r.readTraffic(true)
+	for _, part := range r.reporters {
+		if sharer, ok := part.(trafficSharer); ok {
+			sharer.ShareTraffic(report.Total.Last1m, report.Time)
+		}
+	}
+	return report
+}
+
+// trafficSharer is a Reporter that sends the total rates to the other nodes.
+type trafficSharer interface {
+	// ShareTraffic is called on any goroutine, after each sample.
+	ShareTraffic(lastMinute admin.Rates, now time.Time)
+}
+
+var _ trafficSharer = (*node.Node)(nil)
+
+// History returns the last five minutes of a backend, or of the service if backend is empty. It needs no memory besides
+// the samples, so it has a point every five seconds for the last minute, and one per minute before that.
+func (r *Reader) History(service, protocol, backend string) []admin.TrafficPoint {
+	v, key := r.topology.View(), plan.Protocol(protocol).Key(service)
+	if v.Engine == nil {
+		return nil // still starting
+	}
+	var object any
+	var backends []any // a service's latencies are those of its backends
+	for _, b := range v.Backends {
+		switch {
+		case b.Service != key:
+		case backend == "":
+			backends = append(backends, b.Backend)
+		case upstream.Show(b.Backend.Addr()) == backend:
+			object = b.Backend
+		}
+	}
+	switch {
+	case backend != "":
+	case key.Protocol == plan.HTTP:
+		object = v.HTTP.Services[service]
+	case key.Protocol == plan.TCP:
+		object = v.Services[key]
+	default:
+		object = v.UDPServices[key]
+	}
+	return r.traffic.history(object, backends)
+}
+
+// history returns what an object has counted between the stored samples, with the latencies of its backends added.
+func (t *traffic) history(object any, backends []any) []admin.TrafficPoint {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	s := t.series[object]
+	if s == nil {
+		return nil
+	}
+	var all points
+	order := t.times.inOrder()
+	for i := 1; i < len(order); i++ {
+		from, to := order[i-1], order[i]
+		p := point{t.times.at[to], t.times.at[to].Sub(t.times.at[from]), s.past[to].Since(s.past[from])}
+		for _, backend := range backends {
+			if b := t.series[backend]; b != nil && b.past[to] != b.past[from] {
+				latency := b.past[to].Latency.Since(&b.past[from].Latency)
+				p.delta.Latency.Add(&latency)
+			}
+		}
+		all = append(all, p)
+	}
+	return all.rates()
+}
 
 func (r *Reader) readTraffic(sample bool) *admin.TrafficReport {
 	t := &r.traffic
