@@ -1,8 +1,8 @@
 import './style.css';
 import { count } from './format';
 import { start } from './shell';
-import { backend } from './views/backend';
-import { backends } from './views/backends';
+import { backend } from './views/server';
+import { backends } from './views/servers';
 import { certificates } from './views/certificates';
 import { cluster } from './views/cluster';
 import { configuration } from './views/configuration';
@@ -10,10 +10,10 @@ import { connections } from './views/connections';
 import { errors } from './views/errors';
 import { events } from './views/events';
 import { map } from './views/map';
-import { orders } from './views/orders';
+import { orders } from './views/overrides';
 import { overview } from './views/overview';
 import { services } from './views/services';
-import { sources } from './views/sources';
+import { sources } from './views/discovery';
 
 start({
   '': { title: 'Overview', view: overview },

@@ -1,7 +1,7 @@
 import { get, type BackendTraffic, type Router, type Service, type ServiceTraffic } from '../api';
 import { h, type Child, type Item } from '../dom';
 import { amount, count, none, text } from '../format';
-import { orderButtons } from '../orders';
+import { orderButtons } from '../overrides';
 import { backendKey, facts, filter, heading, late, mark, nothing, rate, serviceKey, stateAndAge } from '../parts';
 import { link } from '../place';
 import { generation, type View } from '../shell';

@@ -1,5 +1,5 @@
 import { get, type ServiceTraffic } from '../api';
-import { orderButtons } from '../orders';
+import { orderButtons } from '../overrides';
 import { active, choice, filter, heading, nothing, orderColumn, pager, pageSize, serviceKey, serviceLink, stateAndAge, table, trafficColumns, why, windowChoice, type Column } from '../parts';
 import { count } from '../format';
 import { h } from '../dom';

@@ -1,5 +1,5 @@
 import { get, type BackendTraffic } from '../api';
-import { orderButtons } from '../orders';
+import { orderButtons } from '../overrides';
 import { active, backendKey, backendLink, choice, filter, heading, nothing, orderColumn, pager, pageSize, serviceLink, stateAndAge, table, trafficColumns, why, windowChoice, type Column } from '../parts';
 import { text, count } from '../format';
 import { h } from '../dom';

@@ -1,7 +1,7 @@
 import { get, maybe, type Backend, type BackendTraffic, type Event, type Failure } from '../api';
 import { h } from '../dom';
 import { amount, count, latency, plain, text } from '../format';
-import { orderButtons } from '../orders';
+import { orderButtons } from '../overrides';
 import { active, facts, heading, late, nothing, rate, section, serviceLink, since, stateAndAge, windowChoice } from '../parts';
 import { link } from '../place';
 import { redraw, type View } from '../shell';

@@ -1,7 +1,7 @@
 import { get, type Order } from '../api';
 import { h } from '../dom';
 import { count, none, text } from '../format';
-import { undoButton } from '../orders';
+import { undoButton } from '../overrides';
 import { backendLink, heading, nothing, orderColumn, serviceLink, since, table } from '../parts';
 import type { View } from '../shell';
 
