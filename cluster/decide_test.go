@@ -499,11 +499,11 @@ func TestReasons(t *testing.T) {
 	}{
 		{Decision{}, "not checked yet"},
 		{Decision{State: Up, Up: 2, Down: 1}, "was up when last checked here; of its other probers 2 report it up, 1 down"},
-		{Decision{State: Down, Cause: OwnFailure}, "own checks fail"},
-		{Decision{State: Down, Cause: Corroborated}, "another node reports it down and the last own check failed"},
-		{Decision{State: Up, Cause: OwnSuccess}, "own checks succeed"},
+		{Decision{State: Down, Cause: OwnFailure}, "health checks fail on this node"},
+		{Decision{State: Down, Cause: Corroborated}, "another node reports it down, and the last health check on this node failed"},
+		{Decision{State: Up, Cause: OwnSuccess}, "health checks pass on this node"},
 		{Decision{State: Up, Cause: OwnSuccess, Down: 2},
-			"own checks succeed, although 2 of its other probers report it down"},
+			"health checks pass on this node, although 2 of the other nodes report it down"},
 		{Decision{State: Down, Cause: FlapDamped, Falls: 4, Until: until}, "went down 4 times recently; stays down for another 1m30s"},
 		{Decision{State: Up, Drained: true}, "drained by an operator"},
 	}
@@ -524,15 +524,15 @@ func TestExplain(t *testing.T) {
 		receivedNow(vote("B", Down)), vote("C", Up), vote("D", Down), vote("E", Up), receivedNow(vote("F", Down)),
 		vote("G", Up), vote("H", Up), vote("I", Up), vote("B", Up).with(fromOldBoot), vote("B", Down).with(withoutProbe)}}
 	want := []string{
-		"B: down for 1m0s; counts",
-		"C: up for 2m0s; does not count: it probes late",
-		"D: down for 2m0s; does not count: own checks have succeeded since",
-		"E: up for 2m0s; does not count: no heartbeat for 9s",
-		"F: down for 1m0s; counts",
-		"G: up for 2m0s; does not count: its records are incomplete here",
-		"H: up for 2m0s; does not count: not a live member",
-		"I: up for 2m0s; does not count: no heartbeat yet",
-		"B: up for 2m0s; does not count: restarted since",
+		"B: down for 1m0s; report accepted",
+		"C: up for 2m0s; ignored: it probes late",
+		"D: down for 2m0s; ignored: a later health check on this node passed",
+		"E: up for 2m0s; ignored: no heartbeat for 9s",
+		"F: down for 1m0s; report accepted",
+		"G: up for 2m0s; ignored: its records are incomplete here",
+		"H: up for 2m0s; ignored: the node is not alive",
+		"I: up for 2m0s; ignored: no heartbeat yet",
+		"B: up for 2m0s; ignored: the node has restarted",
 		"B: down for 2m0s; a hint only: no recent probe",
 	}
 	if d := cmp.Diff(want, c.Explain(Options{}, start)); d != "" {

@@ -23,14 +23,14 @@ func (v Decision) Reason(now time.Time) string {
 	}
 	switch v.Cause {
 	case OwnFailure:
-		return "own checks fail"
+		return "health checks fail on this node"
 	case Corroborated:
-		return "another node reports it down and the last own check failed"
+		return "another node reports it down, and the last health check on this node failed"
 	case OwnSuccess:
 		if v.Down > 0 {
-			return fmt.Sprintf("own checks succeed, although %d of its other probers report it down", v.Down)
+			return fmt.Sprintf("health checks pass on this node, although %d of the other nodes report it down", v.Down)
 		}
-		return "own checks succeed"
+		return "health checks pass on this node"
 	case FlapDamped:
 		return fmt.Sprintf("went down %d times recently; stays down for another %s", v.Falls, v.Until.Sub(now).Round(time.Second))
 	}
@@ -89,23 +89,23 @@ func (c DecisionInput) voteStatus(v Vote, o Options, now time.Time) string {
 	m := c.Members[v.Observer]
 	switch c.rejection(v, o, now) {
 	case voteNotMember:
-		return "does not count: not a live member"
+		return "ignored: the node is not alive"
 	case voteOldBoot:
-		return "does not count: restarted since"
+		return "ignored: the node has restarted"
 	case voteUnconfirmed:
 		if m.Heard.IsZero() {
-			return "does not count: no heartbeat yet"
+			return "ignored: no heartbeat yet"
 		}
 		if now.Sub(m.Heard) <= MaxSilence {
-			return "does not count: its records are incomplete here"
+			return "ignored: its records are incomplete here"
 		}
-		return fmt.Sprintf("does not count: no heartbeat for %s", now.Sub(m.Heard).Round(time.Second))
+		return fmt.Sprintf("ignored: no heartbeat for %s", now.Sub(m.Heard).Round(time.Second))
 	case voteSelfDoubt:
-		return "does not count: it " + max(m.Doubt, v.Doubt).String()
+		return "ignored: it " + max(m.Doubt, v.Doubt).String()
 	case voteNotProbed:
 		return "a hint only: no recent probe"
 	case voteOutdated:
-		return "does not count: own checks have succeeded since"
+		return "ignored: a later health check on this node passed"
 	}
-	return "counts"
+	return "report accepted"
 }
