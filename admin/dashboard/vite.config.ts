@@ -8,7 +8,6 @@ export default defineConfig({
     target: 'es2022',
     assetsInlineLimit: 0,
     modulePreload: false,
-    license: { fileName: 'dashboard/licenses.md' }, // uPlot's must go with every copy
     rollupOptions: {
       output: { entryFileNames: 'dashboard/[name].js', assetFileNames: 'dashboard/[name][extname]' },
     },

@@ -2,7 +2,7 @@
 
 const tokenKey = 'weir-token';
 
-/** An error response of weir; status 0 = there was none. */
+/** An error response of weir; the status is 0 if there was no response. */
 export class Refused extends Error {
   constructor(
     readonly status: number,
@@ -49,26 +49,26 @@ async function call<T>(path: string, body?: unknown): Promise<Answer<T>> {
   if (post) headers['Content-Type'] = 'application/json';
   const signal = AbortSignal.timeout(post ? 30_000 : 10_000);
   const lost = () => {
-    throw new Refused(0, signal.aborted ? 'weir did not answer in time' : 'weir does not answer');
+    throw new Refused(0, signal.aborted ? 'weir did not respond in time' : 'weir is unreachable');
   };
   const response = await fetch(new URL(`../${path}`, script), { method: post ? 'POST' : 'GET', headers, body: post ? JSON.stringify(body) : undefined, signal }).catch(lost);
   const date = Date.parse(response.headers.get('Date') ?? '');
   if (date && Math.abs(date - now()) > 2000) ahead = date - Date.now();
   if (!response.ok) {
     const { error } = (await response.json().catch(() => ({}))) as { error?: string };
-    throw new Refused(response.status, error ?? `weir answered with status ${response.status}`);
+    throw new Refused(response.status, error ?? `weir responded with status ${response.status}`);
   }
   const answer = (await response.json().catch(lost)) as T;
   const total = response.headers.get('X-Total-Count');
   return { data: answer, total: total ? Number(total) : Array.isArray(answer) ? answer.length : 0 };
 }
 
-type Query = Record<string, string | number | boolean | undefined>;
+type Query = Record<string, string | string[] | number | boolean | undefined>;
 
-/** Fetches from the API, with the parts of the query that are not empty. */
+/** Fetches from the API, with the parts of the query that are not empty. A list repeats its parameter. */
 export function get<T>(path: string, query: Query = {}): Promise<Answer<T>> {
   const set = Object.entries(query).filter(([, v]) => v !== undefined && v !== '');
-  const q = new URLSearchParams(set.map(([k, v]) => [k, String(v)]));
+  const q = new URLSearchParams(set.flatMap(([k, values]) => [values].flat().map((v) => [k, String(v)])));
   return call(`api/v1/${path}${set.length ? `?${q}` : ''}`);
 }
 
@@ -168,6 +168,7 @@ export interface ServiceTraffic extends Windows {
   inUse: number;
   active: number;
   waiting: number;
+  history?: Point[];
 }
 
 export interface BackendTraffic extends Windows {
@@ -182,6 +183,7 @@ export interface BackendTraffic extends Windows {
   weight: number;
   active: number;
   max: number;
+  history?: Point[];
 }
 
 export interface Client {
@@ -236,6 +238,8 @@ export interface Router {
   tls?: string;
   middlewares?: string[];
   service: string;
+  /** Requests since the start, by the class of their status. */
+  http?: { requests: Record<string, number> };
 }
 
 export interface Service {
@@ -269,7 +273,13 @@ export interface Failure {
   service?: string;
   backend?: string;
   status?: number;
+  /** How many earlier failures with this reason weir has not kept. */
   skipped?: number;
+  cause?: string;
+  hint?: string;
+  method?: string;
+  host?: string;
+  path?: string;
   /** The record of the access log. */
   record: Record<string, unknown>;
 }
@@ -296,6 +306,7 @@ export interface Source {
   service: string;
   protocol: string;
   source: string;
+  leftOut?: string;
   resolver?: string;
   outcome: string;
   error?: string;
@@ -339,6 +350,8 @@ export interface Member {
   sameConfig: boolean;
   stateUnwritable?: boolean;
   stateUnusable?: boolean;
+  /** Total rates over the last minute. */
+  traffic?: Traffic;
 }
 
 export interface Cluster {
@@ -358,9 +371,18 @@ export interface Order {
   backend?: string;
   drained: boolean;
   weight: number;
+  share?: number;
   by?: string;
   node: string;
   since: string;
+}
+
+export interface Hold {
+  service: string;
+  protocol: string;
+  until: string;
+  by?: string;
+  waiting: number;
 }
 
 export interface Ordered {

@@ -1,68 +1,123 @@
-// Lines over time.
+// Line charts of the last five minutes. The lines are an SVG that stretches with the page, and the labels are HTML.
 
-import uPlot from 'uplot';
-import 'uplot/dist/uPlot.min.css';
-import { h, type Item } from './dom';
-import { bytesPerSecond } from './format';
+import type { Point } from './api';
+import { h, type Child, type Item } from './dom';
+import { bytesPerSecond, latency, perSecond } from './format';
+import { redraw } from './shell';
 
-export interface Line {
+/** Seconds that a chart covers at most. */
+const span = 300;
+
+interface Line {
   name: string;
-  values: (number | undefined)[];
+  of: (p: Point) => number | undefined;
 }
 
-const plots = new WeakMap<HTMLElement, uPlot>();
-const height = 110;
-/** Steps of the axis: round numbers of bytes are powers of two. */
-const binarySteps = Array.from({ length: 50 }, (_, i) => 2 ** i);
+/** The time under the pointer in seconds, which all charts mark; undefined if the pointer is elsewhere. */
+let pointed: number | undefined;
 
-/** A chart of lines with the same unit. Lines differ by their pattern, not only by colour. */
-export function chart(title: string, seconds: number[], lines: Line[], unit: (n: number | undefined) => string): Item {
-  const data = [seconds, ...lines.map((l) => l.values.map((v) => v ?? null))] as uPlot.AlignedData;
-  const last = lines.map((l) => `${l.name} ${unit(l.values.at(-1))}`).join(', ');
-  const draw = (element: HTMLElement) => {
-    const plot = plots.get(element);
-    if (plot) plot.setData(data);
-    else create(element, lines, data, unit);
+const endOf = (p: Point) => Date.parse(p.time) / 1000;
+const startOf = (p: Point) => endOf(p) - p.seconds;
+const timeOfDay = (seconds: number) => new Date(seconds * 1000).toISOString().slice(11, 19);
+
+/** The charts of a service or server with this protocol, or of the whole node if the protocol is empty. */
+export function trafficCharts(history: Point[], protocol = ''): Child {
+  if (history.length === 0) return h('p', { class: 'card nothing', key: 'no charts' }, 'The charts appear after the first five seconds.');
+  const requests = { name: 'requests', of: (p: Point) => p.requests };
+  const connections = { name: protocol === 'udp' ? 'new flows' : 'new connections', of: (p: Point) => p.connections };
+  return h(
+    'div',
+    { class: 'charts', key: 'charts' },
+    chart('Rate', history, protocol === 'http' ? [requests] : protocol ? [connections] : [requests, connections], perSecond),
+    chart('Errors', history, [{ name: 'errors', of: (p) => p.errors }], perSecond),
+    chart('Latency', history, [{ name: 'p99', of: (p) => p.p99 }, { name: 'p50', of: (p) => p.p50 }], latency),
+    chart('Bandwidth', history, [{ name: 'to clients', of: (p) => p.bytesOut }, { name: 'from clients', of: (p) => p.bytesIn }], bytesPerSecond),
+  );
+}
+
+let kept = { key: '', points: [] as Point[] };
+
+/**
+ * Extends the history of the object with this key by its new points. weir keeps only one point per minute before the last
+ * minute, so the finer points are kept here while the page stays open.
+ */
+export function extendHistory(key: string, fetched: Point[]): Point[] {
+  const last = kept.key === key ? kept.points.at(-1) : undefined;
+  const next = last ? fetched.findIndex((p) => p.time === last.time) + 1 : 0;
+  const points = next > 0 ? [...kept.points, ...fetched.slice(next)] : fetched;
+  kept = { key, points: points.filter((p) => endOf(p) > endOf(points.at(-1)!) - span) };
+  return kept.points;
+}
+
+/** A round distance between grid lines, such that at most four of them reach max. */
+function gridStep(max: number, binary: boolean): number {
+  if (binary) return 2 ** Math.max(0, Math.ceil(Math.log2(max / 4)));
+  const power = 10 ** Math.floor(Math.log10(max / 4));
+  return [1, 2, 5, 10].find((n) => n * power * 4 >= max)! * power;
+}
+
+/** A chart of lines with the same unit. The lines differ by their pattern, not only by their colour. */
+function chart(title: string, points: Point[], lines: Line[], unit: (n: number | undefined) => string): Item {
+  const end = endOf(points.at(-1)!);
+  const start = Math.max(end - span, startOf(points[0]!));
+  const max = Math.max(...lines.flatMap((l) => points.map((p) => l.of(p) ?? 0))) || (unit === latency ? 0.004 : 4);
+  const step = gridStep(max, unit === bytesPerSecond);
+  const levels = Array.from({ length: Math.ceil(max / step) + 1 }, (_, i) => i * step);
+  const x = (time: number) => Math.max(0, (100 * (time - start)) / (end - start));
+  const y = (value: number) => 100 - (100 * value) / levels.at(-1)!;
+
+  const every = [5, 15, 30, 60].find((n) => n * 5 >= end - start) ?? 60;
+  const times: number[] = [];
+  for (let t = Math.ceil(start / every) * every; t <= end; t += every) if (x(t) > 5 && x(t) < 93) times.push(t);
+
+  const marked = pointed === undefined ? undefined : points.find((p) => endOf(p) >= pointed!);
+  const shown = marked ?? points.at(-1)!;
+  const point = (event: PointerEvent) => {
+    const box = (event.currentTarget as HTMLElement).getBoundingClientRect();
+    pointed = event.type === 'pointerleave' ? undefined : start + ((end - start) * (event.clientX - box.left)) / box.width;
+    redraw();
   };
   return h(
     'figure',
-    { key: title },
-    h('figcaption', null, title),
-    h('div', { class: 'plot', role: 'img', 'aria-label': `${title}, last 5 minutes; now: ${last}`, own: draw }),
+    { key: title, class: `card chart ${title.toLowerCase()}` },
+    h(
+      'figcaption',
+      null,
+      h('strong', null, title, ' ', h('small', null, `${timeOfDay(endOf(shown))} UTC`)),
+      lines.map((l, i) => h('span', { class: `legend line${i}` }, `${l.name} `, h('b', null, unit(l.of(shown))))),
+    ),
+    h(
+      'div',
+      { class: 'plot', 'aria-hidden': 'true', onpointermove: point, onpointerleave: point },
+      levels.map((value) => h('span', { class: 'level', style: { top: `${y(value)}%` } }, h('span', null, unit(value)))),
+      times.map((t) => h('span', { class: 'time', style: { left: `${x(t)}%` } }, timeOfDay(t).slice(0, every < 60 ? 8 : 5))),
+      h(
+        'svg',
+        { viewBox: '0 0 100 100', preserveAspectRatio: 'none' },
+        lines.map((l, i) =>
+          runs(points, l).map((run) => {
+            const d = `M${run.map(([t, value]) => `${x(t).toFixed(2)},${y(value).toFixed(2)}`).join('L')}`;
+            return [i === 0 && h('path', { class: 'area', d: `${d}V100H${x(run[0]![0])}Z` }), h('path', { class: `line${i}`, d })];
+          }),
+        ),
+        marked && h('path', { class: 'cursor', d: `M${x(endOf(marked))},0V100` }),
+      ),
+    ),
   );
 }
 
-function create(element: HTMLElement, lines: Line[], data: uPlot.AlignedData, unit: (n: number | undefined) => string): void {
-  const colour = (name: string) => () => getComputedStyle(element).getPropertyValue(name);
-  const axis = { stroke: colour('--faint'), grid: { stroke: colour('--line'), width: 1 }, ticks: { show: false }, font: '11px system-ui' };
-  const plot = new uPlot(
-    {
-      width: element.clientWidth || 300,
-      height,
-      tzDate: (t) => uPlot.tzDate(new Date(t * 1000), 'UTC'),
-      legend: { markers: { dash: (_, i) => (i > 1 ? 'dashed' : 'solid') } },
-      cursor: { y: false, drag: { setScale: false }, points: { size: 5 } },
-      scales: { y: { range: (_, __, max) => [0, max > 0 ? max * 1.1 : 1] } },
-      axes: [
-        { ...axis, size: 20, space: 48, incrs: [60, 120, 300], values: (_, ticks) => ticks.map((t) => new Date(t * 1000).toISOString().slice(11, 16)) },
-        { ...axis, size: 62, space: 28, incrs: unit === bytesPerSecond ? binarySteps : undefined, values: (_, ticks) => ticks.map((t) => unit(t)) },
-      ],
-      series: [
-        { label: 'at', value: (_, t) => (t ? new Date(t * 1000).toISOString().slice(11, 19) : 'now') },
-        ...lines.map((l, i) => ({
-          label: l.name,
-          stroke: colour(i ? '--second' : '--first'),
-          width: 1.5,
-          dash: i ? [5, 3] : undefined,
-          points: { show: false },
-          // Without a cursor, the legend has the last values.
-          value: (u: uPlot, v: number | null, series: number, at: number | null) => unit((at === null ? u.data[series]!.at(-1) : v) ?? undefined),
-        })),
-      ],
-    },
-    data,
-    element,
-  );
-  plots.set(element, plot);
-  new ResizeObserver(() => element.clientWidth && plot.setSize({ width: element.clientWidth, height })).observe(element);
+/** The vertices of a line, split where it has no value. A point that covers a long time is level over that time. */
+function runs(points: Point[], line: Line): [time: number, value: number][][] {
+  const all: [number, number][][] = [[]];
+  for (const p of points) {
+    const value = line.of(p);
+    const run = all.at(-1)!;
+    if (value === undefined) {
+      all.push([]);
+      continue;
+    }
+    if (run.length === 0 || p.seconds > 7.5) run.push([startOf(p), value]);
+    run.push([endOf(p), value]);
+  }
+  return all.filter((run) => run.length > 0);
 }

@@ -11,8 +11,8 @@ export interface Item {
 export interface Props {
   /** Names the element among its siblings, so that it keeps its state when they change their order. */
   key?: string;
-  /** Draws the content of the element itself, such as a chart. Called after each patch. */
-  own?: (element: HTMLElement) => void;
+  /** Set through the CSS object model, because the content security policy forbids style attributes. */
+  style?: Partial<CSSStyleDeclaration>;
   /** Names that begin with "on" are event handlers, all others attributes. */
   [name: string]: unknown;
 }
@@ -64,7 +64,7 @@ function patchChildren(parent: Element, items: (Item | string)[]): void {
       }
       continue;
     }
-    const element = present(item, at, keyed) ?? document.createElement(item.tag);
+    const element = present(item, at, keyed) ?? create(item.tag);
     if (element === at) at = at.nextSibling;
     else parent.insertBefore(element, at);
     update(element as HTMLElement, item);
@@ -74,6 +74,10 @@ function patchChildren(parent: Element, items: (Item | string)[]): void {
     at.remove();
     at = next;
   }
+}
+
+function create(tag: string): Element {
+  return tag === 'svg' || tag === 'path' ? document.createElementNS('http://www.w3.org/2000/svg', tag) : document.createElement(tag);
 }
 
 /** Returns the element that can become the item. */
@@ -91,15 +95,15 @@ function update(element: HTMLElement, item: Item): void {
   for (const name in before) if (!(name in item.props)) set(element, name, undefined);
   for (const name in item.props) if (item.props[name] !== before[name]) set(element, name, item.props[name]);
   shown.set(element, item);
-  if (item.props.own) item.props.own(element);
-  else patchChildren(element, item.children);
+  patchChildren(element, item.children);
   // After the children: a select has its options now. What somebody is typing stays.
   if ('value' in item.props && element !== document.activeElement) (element as HTMLInputElement).value = String(item.props.value);
 }
 
 function set(element: HTMLElement, name: string, value: unknown): void {
-  if (name === 'key' || name === 'own' || name === 'value') return;
+  if (name === 'key' || name === 'value') return;
   if (name.startsWith('on')) Object.assign(element, { [name]: value ?? null });
+  else if (name === 'style') Object.assign(element.style, { cssText: '' }, value);
   else if (value === true) element.setAttribute(name, '');
   else if (typeof value === 'string' || typeof value === 'number') element.setAttribute(name, String(value));
   else element.removeAttribute(name);

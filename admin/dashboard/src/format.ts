@@ -11,7 +11,7 @@ export function count(n: number | undefined): string {
   return n === undefined ? none : grouped.format(n);
 }
 
-/** A number with its noun: 1 backend, 12 backends. */
+/** A number with its noun: 1 server, 12 servers. */
 export function amount(n: number, noun: string): string {
   return `${count(n)} ${noun}${n === 1 ? '' : 's'}`;
 }
@@ -48,6 +48,7 @@ export function bytesPerSecond(n: number | undefined): string {
 /** A short time, such as a latency: 340 µs, 4.2 ms, 1.25 s. */
 export function latency(seconds: number | undefined): string {
   if (seconds === undefined) return none;
+  if (seconds === 0) return '0';
   if (seconds < 0.001) return `${Math.round(seconds * 1e6)} µs`;
   if (seconds < 1) return `${(seconds * 1e3).toFixed(seconds < 0.1 ? 1 : 0)} ms`;
   return seconds < 60 ? `${seconds.toFixed(2)} s` : duration(seconds);

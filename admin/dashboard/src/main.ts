@@ -1,32 +1,46 @@
 import './style.css';
 import { count } from './format';
 import { start } from './shell';
-import { backend } from './views/server';
-import { backends } from './views/servers';
 import { certificates } from './views/certificates';
 import { cluster } from './views/cluster';
 import { configuration } from './views/configuration';
 import { connections } from './views/connections';
+import { discovery } from './views/discovery';
 import { errors } from './views/errors';
 import { events } from './views/events';
 import { map } from './views/map';
-import { orders } from './views/overrides';
+import { middleware, middlewares } from './views/middlewares';
+import { overrides } from './views/overrides';
 import { overview } from './views/overview';
+import { router, routers } from './views/routers';
+import { server } from './views/server';
+import { servers } from './views/servers';
+import { service } from './views/service';
 import { services } from './views/services';
-import { sources } from './views/discovery';
 
 start({
   '': { title: 'Overview', view: overview },
   map: { title: 'Map', view: map },
+  routers: { title: 'Routers', view: routers, group: 'Routing' },
+  router: { title: 'Router', view: router, below: 'routers' },
+  middlewares: { title: 'Middlewares', view: middlewares },
+  middleware: { title: 'Middleware', view: middleware, below: 'middlewares' },
   services: { title: 'Services', view: services },
-  backends: { title: 'Backends', view: backends, alarm: (s) => s.backends.down > 0 && `${count(s.backends.down)} down` },
-  backend: { title: 'Backend', view: backend, below: 'backends' },
-  connections: { title: 'Connections', view: connections },
+  service: { title: 'Service', view: service, below: 'services' },
+  servers: { title: 'Servers', view: servers, alarm: (s) => s.backends.down > 0 && `${count(s.backends.down)} down` },
+  server: { title: 'Server', view: server, below: 'servers' },
+  connections: { title: 'Connections', view: connections, group: 'Activity' },
   errors: { title: 'Errors', view: errors },
   events: { title: 'Events', view: events },
-  orders: { title: 'Orders', view: orders },
-  sources: { title: 'Discovery', view: sources, alarm: (s) => s.sources && s.sources.outcomes.failed! > 0 && `${count(s.sources.outcomes.failed)} failed` },
+  overrides: { title: 'Overrides', view: overrides },
+  discovery: { title: 'Discovery', view: discovery, group: 'System', alarm: (s) => s.sources && s.sources.outcomes.failed! > 0 && `${count(s.sources.outcomes.failed)} failed` },
   certificates: { title: 'Certificates', view: certificates },
   cluster: { title: 'Cluster', view: cluster, alarm: (s) => s.cluster && s.cluster.members.failed! > 0 && `${count(s.cluster.members.failed)} failed` },
-  configuration: { title: 'Configuration', view: configuration, alarm: (s) => !s.reloads.last.ok && 'refused' },
+  configuration: { title: 'Configuration', view: configuration, alarm: (s) => !s.reloads.last.ok && 'rejected' },
+
+  // The addresses of earlier releases, for bookmarks.
+  backends: { title: 'Servers', view: servers, below: 'servers' },
+  backend: { title: 'Server', view: server, below: 'servers' },
+  orders: { title: 'Overrides', view: overrides, below: 'overrides' },
+  sources: { title: 'Discovery', view: discovery, below: 'discovery' },
 });

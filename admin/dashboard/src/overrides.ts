@@ -1,12 +1,12 @@
-// Operators' orders: drain, undrain, weight.
+// The buttons and dialogs for overrides: drains, weights and holds.
 
-import { get, post, type Order, type Ordered, type ServiceTraffic } from './api';
+import { get, post, type Hold, type Order, type Ordered, type ServiceTraffic } from './api';
 import { ask, say, reason } from './dialog';
 import { h, type Child, type Item } from './dom';
 import { amount, plain, text } from './format';
 import { refresh, person } from './shell';
 
-/** A backend, or with an empty address a whole service. */
+/** A server, or with an empty address a whole service. */
 export interface Target {
   service: string;
   protocol: string;
@@ -17,13 +17,13 @@ export interface Target {
   active?: number;
 }
 
-/** The buttons for a backend or a service; none for people who may only read. */
-export function orderButtons(t: Target): Child {
+/** The buttons for a server or a service; none for people who may only read. */
+export function overrideButtons(t: Target): Child {
   if (person().role !== 'full') return false;
   const what = plain(t.address || t.service);
   return h(
     'span',
-    { class: 'orders' },
+    { class: 'actions' },
     t.draining
       ? button('Undrain…', `Undrain ${what}`, () => undrain(t))
       : button('Drain…', `Drain ${what}`, () => drain(t)),
@@ -37,7 +37,7 @@ function button(title: string, label: string, act: () => unknown): Item {
 
 function named(t: Target): Child {
   const service = ['service ', h('strong', null, text(t.service, 80)), ` (${t.protocol})`];
-  return t.address ? [h('strong', null, text(t.address, 80)), ' of ', service] : ['all backends of ', service];
+  return t.address ? [h('strong', null, text(t.address, 80)), ' of ', service] : ['all servers of ', service];
 }
 
 async function drain(t: Target): Promise<void> {
@@ -46,8 +46,8 @@ async function drain(t: Target): Promise<void> {
     const services = await get<ServiceTraffic[]>('traffic/services', { service: t.service, protocol: t.protocol });
     const inUse = services.data[0]?.inUse ?? 0;
     const used = !t.state || !['down', 'ejected', 'unused'].includes(t.state);
-    if (!t.address) warning = 'The service will have no usable backend: new clients get errors.';
-    else if (used && inUse <= 1) warning = 'It is the only usable backend of the service: new clients will get errors.';
+    if (!t.address) warning = 'The service will have no usable server, so new clients will get errors.';
+    else if (used && inUse <= 1) warning = 'This is the only usable server of the service, so new clients will get errors.';
   } catch (e) {
     say(reason(e));
     return;
@@ -57,7 +57,7 @@ async function drain(t: Target): Promise<void> {
       title: 'Drain',
       text: [
         h('p', null, 'Drain ', named(t), '?'),
-        h('p', null, 'No new connections or requests go there, from any node. ', t.active ? `${amount(t.active, 'open connection')} may finish.` : 'What is open may finish.'),
+        h('p', null, 'All nodes stop sending new connections and requests there. ', t.active ? `${amount(t.active, 'open connection')} may finish.` : 'Open connections may finish.'),
         warning && h('p', { class: 'problem' }, h('span', { class: 'shape', 'aria-hidden': 'true' }, '▲'), ' ', warning),
       ],
       fields: by(),
@@ -85,7 +85,7 @@ function weigh(t: Target): void {
   ask(
     {
       title: 'Weight',
-      text: h('p', null, 'Set the weight of ', named(t), ' on all nodes. 0 sends nothing there; an empty field restores the weight of the configuration.'),
+      text: h('p', null, 'Set the weight of ', named(t), ' on all nodes. A weight of 0 stops new traffic. An empty field restores the configured weight.'),
       fields: [h('label', null, 'Weight', h('input', { name: 'weight', type: 'number', min: '0', step: '1', value: t.weight ?? '', key: 'weight' })), by()],
       action: 'Set weight',
       run: (values) => order('weight', t, values, { weight: values.weight === '' ? null : Number(values.weight) }, 'Weight set for'),
@@ -95,20 +95,35 @@ function weigh(t: Target): void {
 }
 
 function by(): Item {
-  return h('label', null, 'Your name, for the record', h('input', { name: 'by', maxlength: '64', value: person().name, autocomplete: 'username', key: 'by' }));
+  return h('label', null, 'Your name, for the event log', h('input', { name: 'by', maxlength: '64', value: person().name, autocomplete: 'username', key: 'by' }));
 }
 
 async function order(path: string, t: Target, values: Record<string, string>, more: object, done: string): Promise<string> {
   const { data } = await post<Ordered>(path, { service: t.service, protocol: t.protocol, backend: t.address || undefined, by: values.by || undefined, ...more });
-  const what = t.address ? t.address : `service ${t.service}, ${amount(data.backends, 'backend')}`;
+  const what = t.address ? t.address : `service ${t.service}, ${amount(data.backends, 'server')}`;
   return `${done} ${what}.${data.missing.length ? ` Not confirmed yet by ${data.missing.join(', ')}.` : ''}`;
 }
 
-/** The button that takes back an order in force. */
+/** The button that reverts an active override. */
 export function undoButton(o: Order): Child {
   if (person().role !== 'full') return false;
   const t = { service: o.service, protocol: o.protocol, address: o.backend };
   const what = plain(o.backend || o.service);
   if (o.drained) return button('Undrain…', `Undrain ${what}`, () => undrain(t));
   return button('Weight…', `Weight of ${what}`, () => weigh({ ...t, weight: o.weight }));
+}
+
+/** The button that ends a hold. */
+export function releaseButton({ service, protocol }: Hold): Child {
+  const question = {
+    title: 'Release',
+    text: h('p', null, 'Release service ', h('strong', null, text(service, 80)), '? Waiting clients continue on all nodes.'),
+    fields: by(),
+    action: 'Release',
+    run: async (values: Record<string, string>) => {
+      await post('release', { service, protocol, by: values.by || undefined });
+      return `Released service ${service}.`;
+    },
+  };
+  return button('Release…', `Release ${plain(service)}`, () => ask(question, refresh));
 }

@@ -3,27 +3,29 @@
 import type { BackendTraffic, ServiceTraffic, Traffic, Windows } from './api';
 import { age } from './api';
 import { h, type Child, type Item } from './dom';
-import { count, digits, duration, latency, none, percent, text } from './format';
+import { bytesPerSecond, count, digits, duration, latency, none, percent, text } from './format';
 import { change, link, type Place } from './place';
 import { person } from './shell';
 
-type Level = 'bad' | 'warning' | 'idle' | 'good';
+export type Level = 'bad' | 'warning' | 'notice' | 'idle' | 'good';
 
 /** Shapes differ, so that nobody needs the colours. */
-const shapes: Record<Level, string> = { bad: '✕', warning: '▲', idle: '○', good: '●' };
+const shapes: Record<Level, string> = { bad: '✕', warning: '▲', notice: '◆', idle: '○', good: '●' };
 
 const levels: Record<string, Level> = {
-  // services and backends
+  // routers, services and servers
   down: 'bad',
   panic: 'bad',
+  blocked: 'bad',
   ejected: 'warning',
   queueing: 'warning',
   failing: 'warning',
   degraded: 'warning',
-  draining: 'idle',
+  held: 'notice',
+  draining: 'notice',
   unused: 'idle',
   unknown: 'idle',
-  // sources, members, certificates
+  // sources, nodes, certificates
   failed: 'bad',
   expired: 'bad',
   empty: 'warning',
@@ -34,9 +36,13 @@ const levels: Record<string, Level> = {
   unasked: 'idle',
 };
 
+export function levelOf(state: string): Level {
+  return levels[state] ?? 'good';
+}
+
 /** A state as a shape and a word. */
 export function mark(state: string, words: string = state): Item {
-  const level = levels[state] ?? 'good';
+  const level = levelOf(state);
   return h('span', { class: `mark ${level}` }, h('span', { class: 'shape', 'aria-hidden': 'true' }, shapes[level]), words);
 }
 
@@ -48,14 +54,14 @@ export function since(time: string | undefined): Child {
 export interface Column<T> {
   title: string;
   cell: (row: T) => Child;
-  kind?: 'number' | 'name' | 'text';
+  kind?: 'number' | 'name' | 'text' | 'buttons';
   /** The value of ?sort= for this column. */
   sort?: string;
 }
 
-/** The column of the buttons for orders; none for people who may only read. */
-export function orderColumn<T>(cell: (row: T) => Child): Column<T>[] {
-  return person().role === 'full' ? [{ title: '', cell }] : [];
+/** The column of the buttons that change something; read-only users have none. */
+export function actionColumn<T>(cell: (row: T) => Child): Column<T>[] {
+  return person().role === 'full' ? [{ title: '', cell, kind: 'buttons' }] : [];
 }
 
 /** A table. Headings sort it if there is a place. What below returns stands under a row, over the whole width. */
@@ -63,7 +69,7 @@ export function table<T>(name: string, columns: Column<T>[], rows: T[], key: (ro
   const sorted = place?.query.sort ?? '';
   return h(
     'div',
-    { class: 'scroll', key: name, role: 'region', 'aria-label': name, tabindex: '0' },
+    { class: 'card scroll', key: name, role: 'region', 'aria-label': name, tabindex: '0' },
     h(
       'table',
       null,
@@ -77,7 +83,7 @@ export function table<T>(name: string, columns: Column<T>[], rows: T[], key: (ro
             const current = c.sort !== undefined && c.sort === sorted;
             const props = { scope: 'col', class: c.kind, 'aria-sort': current && (c.sort === 'name' ? 'ascending' : 'descending') };
             if (!place || c.sort === undefined) return h('th', props, c.title);
-            return h('th', props, h('a', { href: change(place, { sort: c.sort }), title: 'Sort by this' }, c.title, current && ' ▾'));
+            return h('th', props, h('a', { href: change(place, { sort: c.sort }), title: 'Sort by this column' }, c.title, current && ' ▾'));
           }),
         ),
       ),
@@ -88,7 +94,7 @@ export function table<T>(name: string, columns: Column<T>[], rows: T[], key: (ro
           const more = below?.(row);
           return [
             h('tr', { key: key(row) }, columns.map((c) => h('td', { class: c.kind, 'data-title': c.title }, c.cell(row)))),
-            more && h('tr', { key: `below ${key(row)}` }, h('td', { colspan: columns.length }, more)),
+            more && h('tr', { key: `below ${key(row)}` }, h('td', { colspan: columns.length, class: 'below' }, more)),
           ];
         }),
       ),
@@ -108,7 +114,7 @@ export function pager(place: Place, total: number, size = pageSize): Child {
   const first = (page - 1) * size;
   return h(
     'nav',
-    { class: 'pager', key: 'pager', 'aria-label': 'Pages' },
+    { class: 'pager', key: 'pager', 'aria-label': 'Pagination' },
     to('First', page === 1 ? 0 : 1),
     to('Previous', page - 1),
     h('span', null, `${count(Math.min(first + 1, total))}–${count(Math.min(first + size, total))} of ${count(total)}`),
@@ -145,10 +151,11 @@ const windows: [keyof Windows, string][] = [
   ['last1m', '1 min'],
   ['last5m', '5 min'],
 ];
-let chosen: keyof Windows = 'last10s';
+// States such as "failing" are judged over a minute, so that is the default.
+let chosen: keyof Windows = 'last1m';
 
 /** The traffic of the chosen time. */
-export function late(of: Windows): Traffic {
+export function inWindow(of: Windows): Traffic {
   return of[chosen];
 }
 
@@ -161,7 +168,7 @@ export function windowChoice(redraw: () => void): Item {
   return h(
     'div',
     { class: 'windows', role: 'group', 'aria-label': 'Rates and latencies over', key: 'windows' },
-    'Rates over ',
+    h('span', null, 'Rates over'),
     windows.map(([w, title]) => h('button', { type: 'button', 'aria-pressed': String(w === chosen), onclick: choose(w) }, title)),
   );
 }
@@ -176,22 +183,23 @@ export function active(n: number, max: number): string {
   return max > 0 ? `${count(n)} of ${count(max)}` : count(n);
 }
 
-/** The columns that services, backends and entrypoints have in common. */
+/** The columns that services, servers and entrypoints have in common. */
 export function trafficColumns<T extends Windows & { protocol: string }>(): Column<T>[] {
   return [
-    { title: 'Rate', cell: (r) => rate(r.protocol, late(r)), kind: 'number', sort: 'rate' },
-    { title: 'Errors', cell: (r) => share(late(r).errorShare), kind: 'number', sort: 'errors' },
-    { title: 'p50', cell: (r) => latency(late(r).p50), kind: 'number' },
-    { title: 'p99', cell: (r) => latency(late(r).p99), kind: 'number', sort: 'latency' },
+    { title: 'Rate', cell: (r) => rate(r.protocol, inWindow(r)), kind: 'number', sort: 'rate' },
+    { title: 'Errors', cell: (r) => share(inWindow(r).errorShare), kind: 'number', sort: 'errors' },
+    { title: 'p50', cell: (r) => latency(inWindow(r).p50), kind: 'number' },
+    { title: 'p99', cell: (r) => latency(inWindow(r).p99), kind: 'number', sort: 'latency' },
   ];
 }
 
 function share(errors: number | undefined): Child {
-  return errors ? h('strong', null, percent(errors)) : percent(errors);
+  return errors ? h('strong', { class: 'problem' }, percent(errors)) : percent(errors);
 }
 
-/** Why something is not up. */
-export function why(of: { reason?: string }): Child {
+/** Why something is not up. The error rate of the last minute is not shown next to the rates of another window. */
+export function why(of: { state: string; reason?: string }): Child {
+  if (of.state === 'failing' && chosen !== 'last1m') return 'too many errors in the last minute';
   return of.reason && text(of.reason, 300);
 }
 
@@ -200,18 +208,18 @@ export function stateAndAge(of: { state: string; since?: string }): Child {
 }
 
 export function serviceLink(s: { service?: string; protocol?: string }): Child {
-  if (!s.service) return none;
-  return [h('a', { href: link(['map', 'service', s.protocol ?? '', s.service]) }, text(s.service, 40)), ' ', h('small', null, s.protocol)];
+  if (!s.service) return false;
+  return [h('a', { href: link(['service', s.protocol ?? '', s.service]) }, text(s.service, 40)), ' ', h('small', null, s.protocol)];
 }
 
-export function backendLink(b: { service?: string; protocol?: string; address?: string; name?: string }): Child {
-  if (!b.address) return none;
+export function serverLink(b: { service?: string; protocol?: string; address?: string; name?: string }): Child {
+  if (!b.address) return false;
   const title = text(b.address, 60);
-  const it = b.service ? h('a', { href: link(['backend', b.protocol ?? '', b.service, b.address]) }, title) : title;
+  const it = b.service ? h('a', { href: link(['server', b.protocol ?? '', b.service, b.address]) }, title) : title;
   return b.name ? [it, ' ', h('small', null, text(b.name, 40))] : it;
 }
 
-export function backendKey(b: { service: string; protocol: string; address: string }): string {
+export function serverKey(b: { service: string; protocol: string; address: string }): string {
   return `${b.protocol} ${b.service} ${b.address}`;
 }
 
@@ -221,8 +229,54 @@ export function serviceKey(s: Pick<ServiceTraffic | BackendTraffic, 'service' | 
 
 /** Names with their values. */
 export function facts(list: [string, Child][]): Item {
-  return h('dl', { class: 'facts' }, list.filter(([, v]) => v !== false && v !== undefined && v !== '').map(([name, v]) => h('div', { key: name }, h('dt', null, name), h('dd', null, v))));
+  return h('dl', { class: 'card facts' }, list.filter(([, v]) => v !== false && v !== undefined && v !== '').map(([name, v]) => h('div', { key: name }, h('dt', null, name), h('dd', null, v))));
 }
+
+/** A headline figure: its name, its value, and a remark. */
+export type Figure = [name: string, value: Child, remark?: Child];
+
+export function figures(list: Figure[]): Item {
+  return h('dl', { class: 'figures', key: 'figures' }, list.map(([name, value, remark]) => h('div', { key: name, class: 'card' }, h('dt', null, name), h('dd', { class: 'value' }, value), h('dd', null, remark))));
+}
+
+/** The headline figures that the node, services and servers have in common. */
+export function trafficFigures(protocol: string, t: Traffic): Figure[] {
+  return [
+    protocol === 'http' ? ['Requests', `${digits(t.requests ?? 0)}/s`] : [protocol === 'udp' ? 'New flows' : 'New connections', `${digits(t.connections ?? 0)}/s`],
+    ['Error rate', share(t.errorShare), `${digits(t.errors ?? 0)} errors/s`],
+    ['Latency, p99', latency(t.p99), t.p50 !== undefined && `p50 ${latency(t.p50)}`],
+    ['Sent to clients', bytesPerSecond(t.bytesOut), `${bytesPerSecond(t.bytesIn)} received`],
+  ];
+}
+
+/** The state of the page's object, with its reason. */
+export function banner(state: string, ...content: Child[]): Item {
+  return h('p', { class: `banner ${levelOf(state)}`, key: 'banner' }, content);
+}
+
+/** Items with a space between them. */
+export function tags(items: Child[]): Child {
+  return items.length > 0 && h('span', { class: 'tags' }, items.map((item) => [h('span', null, item), ' ']));
+}
+
+/** The items of a list on the current page. */
+export function pageOf<T>(place: Place, list: T[], size = pageSize): T[] {
+  const first = ((Number(place.query.page) || 1) - 1) * size;
+  return list.slice(first, first + size);
+}
+
+/** Whether one of the texts contains what the user searches for. */
+export function matches(place: Place, ...texts: string[]): boolean {
+  const q = (place.query.q ?? '').toLowerCase();
+  return texts.some((t) => t.toLowerCase().includes(q));
+}
+
+export const protocols: [string, string][] = [
+  ['', 'all'],
+  ['http', 'HTTP'],
+  ['tcp', 'TCP'],
+  ['udp', 'UDP'],
+];
 
 export function heading(title: Child, ...beside: Child[]): Item {
   return h('div', { class: 'heading', key: 'heading' }, h('h1', null, title), beside);
@@ -233,5 +287,5 @@ export function section(title: string, ...content: Child[]): Item {
 }
 
 export function nothing(words: string): Item {
-  return h('p', { class: 'nothing' }, words);
+  return h('p', { class: 'card nothing' }, words);
 }

@@ -16,7 +16,12 @@ export interface Entry {
   alarm?: (s: Status) => string | false | undefined;
   /** Not in the menu: it is reached from another view. */
   below?: string;
+  /** The heading that precedes the entry in the menu. */
+  group?: string;
 }
+
+/** Matches the screens for which style.css has its narrow layout. */
+export const narrow = matchMedia('(max-width: 800px)');
 
 const interval = 2000;
 const nobody: Person = { name: '', role: 'full', login: 'none' };
@@ -24,6 +29,7 @@ const nobody: Person = { name: '', role: 'full', login: 'none' };
 let entries: Record<string, Entry> = {};
 let who = nobody;
 let status: Status | undefined;
+let pendingStatus: Promise<Status>;
 let content: (() => Child) | undefined;
 let shownPath: string | undefined;
 let fetched = 0;
@@ -36,9 +42,20 @@ export function person(): Person {
   return who;
 }
 
-/** The number of the configuration in force, as far as it is known. What only a reload changes is fetched once for each. */
-export function generation(): number | undefined {
-  return status?.generation;
+/** The status that is being fetched for the current view, or that was fetched last. */
+export function currentStatus(): Promise<Status> {
+  return pendingStatus;
+}
+
+/** Returns a function that calls fetch once for each generation of the configuration. */
+export function perGeneration<T>(fetch: () => Promise<T>): () => Promise<T> {
+  let cached: { id: string; value: T } | undefined;
+  return async () => {
+    const s = await currentStatus();
+    const id = `${s.started} ${s.generation}`;
+    if (cached?.id !== id) cached = { id, value: await fetch() };
+    return cached.value;
+  };
 }
 
 export function start(views: Record<string, Entry>): void {
@@ -46,6 +63,7 @@ export function start(views: Record<string, Entry>): void {
   addEventListener('hashchange', () => void refresh());
   document.addEventListener('visibilitychange', () => (document.hidden ? pause() : void refresh()));
   addEventListener('keydown', findField);
+  narrow.onchange = redraw;
   document.getElementById('skip')!.onclick = (event) => {
     event.preventDefault();
     document.getElementById('content')!.focus();
@@ -81,9 +99,10 @@ export async function refresh(): Promise<void> {
   const entry = entries[nameOf(place)]!;
   try {
     if (!fetched || wantsLogin) who = (await maybe<Person>('whoami'))?.data ?? nobody;
-    const [summary, draw] = await Promise.all([get<Status>('status'), entry.view(place)]);
+    pendingStatus = get<Status>('status').then((response) => response.data);
+    const [summary, draw] = await Promise.all([pendingStatus, entry.view(place)]);
     if (mine !== turn) return; // another view was opened meanwhile
-    status = summary.data;
+    status = summary;
     content = draw;
     fetched = now();
     problem = '';
@@ -124,9 +143,9 @@ function header(): Child {
     s.cluster && h('span', null, 'node ', h('strong', null, plain(s.cluster.node)), ` of ${plain(s.cluster.name)}`),
     h('span', { title: `configuration ${s.configHash}` }, `version ${s.version}`),
     h('span', null, `up ${duration(s.uptimeSeconds)}`),
-    h('span', null, s.ready ? 'ready' : h('strong', { class: 'problem' }, '✕ not ready')),
-    h('span', { class: 'right' }, problem ? h('strong', { class: 'problem' }, '▲ no current data') : `as of ${clock(new Date(fetched).toISOString(), fetched)} UTC`),
-    who.name && h('span', null, `${plain(who.name)}${who.role === 'full' ? '' : ', may only read'}`),
+    h('span', { class: `pill ${s.ready ? 'good' : 'bad'}` }, s.ready ? 'ready' : 'not ready'),
+    h('span', { class: 'right' }, problem ? h('strong', { class: 'problem' }, '▲ no current data') : `updated ${clock(new Date(fetched).toISOString(), fetched)} UTC`),
+    who.name && h('span', null, `${plain(who.name)}${who.role === 'full' ? '' : ', read-only'}`),
     token() && h('button', { type: 'button', onclick: logout }, 'Log out'),
   ];
 }
@@ -138,18 +157,17 @@ function menu(current: string): Child {
     Object.entries(entries).map(([name, e]) => {
       if (e.below !== undefined) return false;
       const alarm = status && e.alarm?.(status);
-      return h(
-        'li',
-        { key: name },
-        h('a', { href: link([name]), 'aria-current': name === current && 'page' }, e.title, ' ', alarm && h('span', { class: 'alarm' }, alarm)),
-      );
+      return [
+        e.group && h('li', { key: `group ${e.group}`, class: 'group' }, e.group),
+        h('li', { key: name }, h('a', { href: link([name]), 'aria-current': name === current && 'page' }, e.title, ' ', alarm && h('span', { class: 'pill bad' }, alarm))),
+      ];
     }),
   );
 }
 
 function failure(): Child {
-  const old = fetched ? ` What is shown is ${duration((now() - fetched) / 1000)} old.` : '';
-  return h('p', { class: 'failure', role: 'alert', key: 'failure' }, h('span', { class: 'shape', 'aria-hidden': 'true' }, '▲'), ` ${plain(problem)}. Trying again every ${count(interval / 1000)} s.${old}`);
+  const old = fetched ? ` The data on this page is ${duration((now() - fetched) / 1000)} old.` : '';
+  return h('p', { class: 'failure', role: 'alert', key: 'failure' }, h('span', { class: 'shape', 'aria-hidden': 'true' }, '▲'), ` ${plain(problem)}. Retrying every ${count(interval / 1000)} s.${old}`);
 }
 
 function login(): Child {

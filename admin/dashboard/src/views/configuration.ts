@@ -1,79 +1,80 @@
-import { get, type Status } from '../api';
-import { h } from '../dom';
+import { h, type Child, type Item } from '../dom';
 import { amount, count, plain, text } from '../format';
-import { facts, filter, heading, mark, nothing, since } from '../parts';
-import { generation, type View } from '../shell';
+import { banner, facts, filter, heading, mark, nothing, since } from '../parts';
+import { currentStatus, redraw, type View } from '../shell';
+import { fetchConfig } from '../topology';
 
-interface Line {
-  depth: number;
-  text: string;
+/** The most entries that one section shows. */
+const maxEntries = 200;
+/** The results of a search are expanded if they have at most this many characters. */
+const maxExpanded = 20_000;
+
+/** The sections that the user has opened or closed, by path. */
+const toggled = new Map<string, boolean>();
+
+function isSection(value: unknown): value is object {
+  if (Array.isArray(value)) return value.some((v) => typeof v === 'object');
+  return typeof value === 'object' && value !== null && Object.keys(value).length > 0;
 }
 
-/** The most lines shown at once. */
-const most = 2000;
+/** A value that fits on one line, as in YAML. */
+function inline(value: unknown): Child {
+  if (Array.isArray(value)) return ['[', value.map((v, i) => [i > 0 && ', ', inline(v)]), ']'];
+  const bare = typeof value === 'string' && /^[\w/.][\w/. -]*$/.test(value) && !/^([\d.]+|true|false|null|yes|no|on|off|y|n)$/i.test(value);
+  return h('span', { class: typeof value === 'string' ? 'string' : 'literal' }, plain(bare ? value : JSON.stringify(value)));
+}
 
-let lines: Line[] = [];
-let of: number | undefined;
+function entries(section: object, path: string, expanded: boolean): Child {
+  const all: [string, unknown][] = Object.entries(section);
+  const lines = all.slice(0, maxEntries).map(([key, value]) => {
+    const name = h('span', { class: 'property' }, Array.isArray(section) ? '-' : `${plain(key)}:`);
+    if (!isSection(value)) return h('div', { key }, name, ' ', inline(value));
+    if (Array.isArray(section)) return h('div', { key, class: 'item' }, name, h('div', null, entries(value, `${path}\n${key}`, expanded)));
+    const id = `${path}\n${key}`;
+    const keys = Object.keys(value);
+    const open = toggled.get(id) ?? (expanded || (all.length === 1 && path.includes('\n')));
+    const toggle = (event: Event) => {
+      event.preventDefault();
+      toggled.set(id, !open);
+      redraw();
+    };
+    const preview = Array.isArray(value) ? amount(keys.length, 'item') : plain(keys.slice(0, 6).join(', ')) + (keys.length > 6 ? ` and ${count(keys.length - 6)} more` : '');
+    return h('details', { key, open }, h('summary', { onclick: toggle }, name, ' ', !open && h('small', null, preview)), open && entries(value, id, expanded));
+  });
+  return [lines, all.length > maxEntries && h('small', null, `${count(all.length - maxEntries)} more; use the search to find them`)];
+}
 
-/** Writes a value as YAML, after its name or the dash of a list. What it contains is indented by inner. */
-function write(value: unknown, depth: number, before: string, inner = depth + 1): void {
-  if (value === null || typeof value !== 'object') {
-    lines.push({ depth, text: plain(`${before} ${scalar(value)}`) });
-    return;
-  }
+/** A part of the configuration, with sections that open and close. name identifies it among all such trees. */
+export function configTree(section: object, name: string, expanded: boolean): Item {
+  return h('div', { class: 'card configuration', key: 'tree' }, entries(section, name, expanded));
+}
+
+/** The parts of a value whose key or text contains q, or undefined if there are none. */
+function search(value: unknown, q: string): unknown {
+  if (!isSection(value)) return JSON.stringify(value).toLowerCase().includes(q) ? value : undefined;
   const list = Array.isArray(value);
-  const entries: [string, unknown][] = list ? value.map((v) => ['-', v]) : Object.entries(value).map(([k, v]) => [`${scalar(k)}:`, v]);
-  if (entries.length === 0) {
-    lines.push({ depth, text: `${plain(before)} ${list ? '[]' : '{}'}` });
-    return;
-  }
-  const inline = before === '-'; // the first entry stands behind the dash
-  if (before && !inline) lines.push({ depth, text: plain(before) });
-  entries.forEach(([name, v], i) => {
-    if (inline && i === 0) write(v, depth, `- ${name}`, depth + 2);
-    else write(v, before ? inner : depth, name);
-  });
-}
-
-function scalar(value: unknown): string {
-  return typeof value === 'string' && /^[\w/.][\w/. -]*$/.test(value) && !/^([\d.]+|true|false|null|yes|no|on|off|y|n)$/i.test(value) ? value : JSON.stringify(value);
-}
-
-/** The lines that contain a text, with what they are part of and what is part of them. */
-function find(q: string): Line[] {
-  const keep = new Set<number>();
-  lines.forEach((line, i) => {
-    if (!line.text.toLowerCase().includes(q)) return;
-    for (let j = i, depth = line.depth + 1; j >= 0 && depth > 0; j--) {
-      if (lines[j]!.depth >= depth) continue;
-      depth = lines[j]!.depth;
-      keep.add(j);
-    }
-    for (let j = i + 1; j < lines.length && lines[j]!.depth > line.depth; j++) keep.add(j);
-  });
-  return lines.filter((_, i) => keep.has(i));
+  const found = Object.entries(value)
+    .map(([key, v]: [string, unknown]): [string, unknown] => [key, !list && key.toLowerCase().includes(q) ? v : search(v, q)])
+    .filter(([, v]) => v !== undefined);
+  if (found.length === 0) return undefined;
+  return list ? found.map(([, v]) => v) : Object.fromEntries(found);
 }
 
 export const configuration: View = async (place) => {
-  const status = (await get<Status>('status')).data;
-  if (of === undefined || of !== generation()) {
-    const { data } = await get<unknown>('config');
-    lines = [];
-    write(data, 0, '');
-    of = status.generation;
-  }
+  const [status, config] = await Promise.all([currentStatus(), fetchConfig()]);
   const q = (place.query.q ?? '').toLowerCase();
-  const found = q ? find(q) : lines;
+  const found = q ? search(config, q) : config;
+  const expanded = !!q && JSON.stringify(found ?? null).length <= maxExpanded;
   const last = status.reloads.last;
   return () => [
-    heading('Configuration', filter(place, 'q', 'Find')),
-    !last.ok &&
-      h('p', { class: 'lead', key: 'refused' }, mark('failed', 'The last configuration was refused'), ' ', since(last.at), ' ago; the one before stays in force. ', h('span', { class: 'problem' }, text(last.error, 4000))),
+    heading('Configuration', filter(place, 'q', 'Search')),
+    !last.ok && banner('failed', mark('failed', 'Reload rejected'), ' ', since(last.at), ' ago. The previous configuration stays active. ', h('code', null, text(last.error, 4000))),
     facts([
-      ['In force', [`number ${count(status.generation)} since the start, `, h('code', { title: status.configHash }, status.configHash.slice(0, 12))]],
-      ['Reloads', `${count(status.reloads.succeeded)} taken, ${count(status.reloads.failed)} refused`],
+      ['Generation', count(status.generation)],
+      ['Hash', h('code', { title: status.configHash }, status.configHash.slice(0, 12))],
+      ['Reloads', `${count(status.reloads.succeeded)} succeeded, ${count(status.reloads.failed)} rejected`],
     ]),
-    found.length === 0 ? nothing('No line matches.') : h('pre', { class: 'configuration', key: 'text', tabindex: '0' }, found.slice(0, most).map((l) => `${'  '.repeat(l.depth)}${l.text}\n`).join('')),
-    found.length > most && nothing(`${amount(found.length - most, 'more line')}: use Find.`),
+    isSection(found) ? configTree(found, `search ${q}`, expanded) : nothing('No key or value matches.'),
+    h('p', { class: 'note' }, 'This is the active configuration from the files, with all defaults. Secrets are hidden.'),
   ];
 };

@@ -2,7 +2,7 @@ import { get, maybe, post, Refused, type Answer, type Client, type Connection } 
 import { ask } from '../dialog';
 import { h, type Child } from '../dom';
 import { amount, bytes, bytesPerSecond, count, duration, none, perSecond, plain, text } from '../format';
-import { backendLink, choice, filter, heading, nothing, orderColumn, pager, pageSize, section, serviceLink, table } from '../parts';
+import { serverLink, choice, filter, heading, nothing, actionColumn, pager, pageSize, section, serviceLink, table } from '../parts';
 import { change, link, type Place } from '../place';
 import { person, refresh, type View } from '../shell';
 
@@ -33,7 +33,7 @@ function counted(c: Connection): boolean {
 }
 
 /** What the client asked for: a request, or a server name. */
-function wanted(c: Connection): Child {
+function requested(c: Connection): Child {
   if (c.path) return text([c.method, `${c.host ?? ''}${c.path}`].join(' '));
   return (c.serverName || c.host) && text(c.serverName || c.host);
 }
@@ -86,36 +86,36 @@ export const connections: View = async (place) => {
     maybe<Client[]>('traffic/clients', { page: 1, per_page: 10 }),
   ]);
   measure(list.data);
-  const named = Object.entries(only).map(([k, v]) => `${k} ${v}`);
+  const named = Object.entries(only).map(([k, v]) => `${k === 'backend' ? 'server' : k} ${v}`);
   return () => [
     heading(
       'Connections',
       filter(place, 'client', 'Client or network'),
       choice(place, 'kind', 'Kind', [['', 'all'], ['connection', 'connections'], ['flow', 'UDP flows'], ['request', 'HTTP requests']]),
-      choice(place, 'sort', 'First', [['', 'most bytes'], ['age', 'oldest']]),
+      choice(place, 'sort', 'Sort by', [['', 'most bytes'], ['age', 'oldest']]),
     ),
     h(
       'p',
       { key: 'count' },
-      named.length ? ['Of ', text(named.join(', '), 300), ': ', h('strong', null, count(list.total)), '. ', h('a', { href: link(['connections']) }, 'Show all'), ' '] : [h('strong', null, count(list.total)), ' open now.'],
-      named.length > 0 && list.total > 0 && closeButton(only, `all ${count(list.total)} of ${named.join(', ')}`, `Close all ${count(list.total)}…`),
+      named.length ? ['Matching ', text(named.join(', '), 300), ': ', h('strong', null, count(list.total)), '. ', h('a', { href: link(['connections']) }, 'Show all'), ' '] : [h('strong', null, count(list.total)), ' open.'],
+      named.length > 0 && list.total > 0 && closeButton(only, `all ${count(list.total)} connections with ${named.join(', ')}`, `Close all ${count(list.total)}…`),
     ),
     list.data.length === 0
       ? nothing(refused ? plain(refused) : 'No open connection matches.')
       : table(
           'Connections',
           [
-            { title: 'Client', cell: (c) => text(c.client), kind: 'name' },
+            { title: 'Client', cell: (c) => h('span', { class: 'address' }, text(c.client)), kind: 'name' },
             { title: 'Age', cell: (c) => duration(c.seconds), kind: 'number' },
             { title: 'Speed', cell: (c) => (counted(c) ? bytesPerSecond(speeds.get(c.id)) : none), kind: 'number' },
-            { title: 'From client', cell: (c) => (counted(c) ? bytes(c.bytesIn) : none), kind: 'number' },
-            { title: 'To client', cell: (c) => (counted(c) ? bytes(c.bytesOut) : none), kind: 'number' },
-            { title: 'State', cell: (c) => [text(c.state), ' ', h('small', null, c.kind)] },
-            { title: 'Entrypoint', cell: (c) => text(c.entrypoint, 40) },
-            { title: 'Wants', cell: wanted, kind: 'text' },
+            { title: 'In', cell: (c) => (counted(c) ? bytes(c.bytesIn) : none), kind: 'number' },
+            { title: 'Out', cell: (c) => (counted(c) ? bytes(c.bytesOut) : none), kind: 'number' },
+            { title: 'State', cell: (c) => [text(c.state), ' ', h('small', null, c.kind)], kind: 'name' },
+            { title: 'Entrypoint', cell: (c) => text(c.entrypoint, 40), kind: 'name' },
+            { title: 'Request or SNI', cell: requested, kind: 'text' },
             { title: 'Service', cell: serviceLink, kind: 'name' },
-            { title: 'Backend', cell: (c) => backendLink({ ...c, address: c.backend }), kind: 'name' },
-            ...orderColumn<Connection>((c) => closeButton({ ids: [c.id] }, `the ${c.kind} of ${c.client}`)),
+            { title: 'Server', cell: (c) => serverLink({ ...c, address: c.backend }), kind: 'name' },
+            ...actionColumn<Connection>((c) => closeButton({ ids: [c.id] }, `the ${c.kind} of ${c.client}`)),
           ],
           list.data,
           (c) => c.id,

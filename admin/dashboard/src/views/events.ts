@@ -1,24 +1,29 @@
 import { get, now, type Event } from '../api';
 import { h, type Item } from '../dom';
 import { clock, text } from '../format';
-import { backendLink, choice, heading, mark, nothing, pager, pageSize, serviceLink, table, type Column } from '../parts';
+import { serverLink, choice, heading, mark, nothing, pager, pageSize, serviceLink, table, type Column } from '../parts';
 import type { View } from '../shell';
 
 const kinds = ['start', 'stop', 'backend-up', 'backend-down', 'role-conflict', 'ejected', 'panic-mode', 'reload', 'reload-failed', 'upgrade', 'upgrade-failed', 'order', 'cluster', 'certificate', 'certificate-failed', 'forwarding'];
+
+/** Returns a kind of event in the manual's vocabulary. */
+function kindName(kind: string): string {
+  return kind === 'order' ? 'override' : kind.replace('backend', 'server').replace('-', ' ');
+}
 
 /** A table of events; with the objects they are about, unless all are about the same. */
 export function eventTable(events: Event[], objects = true): Item {
   const about: Column<Event>[] = [
     { title: 'Service', cell: serviceLink, kind: 'name' },
-    { title: 'Backend', cell: (e) => backendLink({ ...e, address: e.backend }), kind: 'name' },
+    { title: 'Server', cell: (e) => serverLink({ ...e, address: e.backend }), kind: 'name' },
   ];
   return table(
     'Events',
     [
       { title: 'Time (UTC)', cell: (e) => h('time', { datetime: e.time, title: e.time }, clock(e.time, now())) },
-      { title: 'Event', cell: (e) => (e.level === 'warning' ? mark('warning', e.kind) : mark('ok', e.kind)) },
+      { title: 'Event', cell: (e) => (e.level === 'warning' ? mark('warning', kindName(e.kind)) : kindName(e.kind)) },
       ...(objects ? about : []),
-      { title: 'What happened', cell: (e) => [text(e.text, 300), e.by && [', by ', text(e.by)]], kind: 'text' },
+      { title: 'Details', cell: (e) => [text(e.text, 300), e.by && [', by ', text(e.by)]], kind: 'text' },
     ],
     events,
     (e) => String(e.id),
@@ -29,7 +34,7 @@ export const events: View = async (place) => {
   const { kind = '', page = '1' } = place.query;
   const list = await get<Event[]>('events', { kind, page, per_page: pageSize });
   return () => [
-    heading('Events', choice(place, 'kind', 'Kind', [['', 'all'], ...kinds.map((k): [string, string] => [k, k])])),
+    heading('Events', choice(place, 'kind', 'Kind', [['', 'all'], ...kinds.map((k): [string, string] => [k, kindName(k)])])),
     list.total ? eventTable(list.data) : nothing('No events of this kind since weir started.'),
     pager(place, list.total),
   ];

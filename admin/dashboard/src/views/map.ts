@@ -1,135 +1,119 @@
-import { get, type BackendTraffic, type Router, type Service, type ServiceTraffic } from '../api';
 import { h, type Child, type Item } from '../dom';
-import { amount, count, none, text } from '../format';
-import { orderButtons } from '../overrides';
-import { backendKey, facts, filter, heading, late, mark, nothing, rate, serviceKey, stateAndAge } from '../parts';
-import { link } from '../place';
-import { generation, type View } from '../shell';
-import { fetchTopology, keyOf, related, type Selected, type Topology } from '../topology';
+import { amount, plain, text } from '../format';
+import { fetchGraph, routesPerPage, type Graph, type GraphEdge, type GraphNode, type Selection } from '../graph';
+import { columnBounds, indented, layered } from '../layout';
+import { choice, filter, heading, levelOf, mark, nothing, pager, windowChoice } from '../parts';
+import { link, type Place } from '../place';
+import { narrow, redraw, type View } from '../shell';
 
-/** The most objects in a column, and the most services whose backends are fetched. */
-const most = 100;
-const mostServices = 6;
+/** The id of the node that has the pointer or the keyboard focus. */
+let highlighted = '';
+addEventListener('hashchange', () => (highlighted = ''));
 
-let topology: Topology = { entrypoints: [], routers: [], services: [] };
-let of: number | undefined;
-
-interface Entry {
-  key: string;
-  to: string;
-  title: Child;
-  details?: Child;
+function highlight(id: string): void {
+  highlighted = id;
+  requestAnimationFrame(redraw); // not at once: a redraw that removes the focused node also causes a blur event
 }
 
-function column(title: string, total: number, entries: Entry[], current: string): Item {
-  return h(
-    'section',
-    { key: title },
-    h('h2', null, title, ' ', h('small', null, count(total))),
+/** The edges on all paths through a node. */
+function pathsThrough(node: GraphNode, edges: GraphEdge[]): Set<GraphEdge> {
+  const found = new Set<GraphEdge>();
+  for (const [near, far] of [['from', 'to'], ['to', 'from']] as const) {
+    const reached = new Set([node]);
+    for (const n of reached) {
+      for (const e of edges.filter((e) => e[near] === n)) {
+        found.add(e);
+        reached.add(e[far]);
+      }
+    }
+  }
+  return found;
+}
+
+function columnTitles(columns: number): Item {
+  const title = (words: string, column: number) => h('span', { style: { left: `${columnBounds(column, columns).left}%` } }, words);
+  return h('div', { class: 'columns', 'aria-hidden': 'true' }, title('Entrypoints', 0), title('Routers', 1), title('Services', 2), title('Servers', columns - 1));
+}
+
+function drawGraph(g: Graph): Item {
+  const layout = narrow.matches ? indented(g.nodes, g.edges) : layered(g.nodes, g.edges, g.columns);
+  const focus = g.nodes.find((n) => n.id === highlighted);
+  const lit = focus && pathsThrough(focus, g.edges);
+  const litNodes = lit && new Set([focus, ...[...lit].flatMap((e) => [e.from, e.to])]);
+  const most = Math.max(1, ...g.edges.map((e) => e.load));
+
+  const edge = (e: GraphEdge, d: string) => {
+    const classes = ['edge', levelOf(e.to.state), e.load === 0 && !e.to.busy && 'quiet', lit && !lit.has(e) && 'dim'];
+    return h('path', { d, class: classes.filter(Boolean).join(' '), 'stroke-width': (1.5 + (narrow.matches ? 4 : 9) * Math.sqrt(e.load / most)).toFixed(1) });
+  };
+  const box = ({ node: n, key, left, width, top }: (typeof layout.boxes)[number]) =>
     h(
-      'ul',
-      null,
-      entries.map((e) => h('li', { key: e.key }, h('a', { href: e.to, 'aria-current': e.key === current && 'true' }, e.title, e.details && h('small', null, e.details)))),
+      'a',
+      {
+        key,
+        href: n.href,
+        class: `node ${n.kind} ${levelOf(n.state)}${litNodes && !litNodes.has(n) ? ' dim' : ''}`,
+        style: { left: `${left}%`, width: `${width}%`, top: `${top}px` },
+        title: plain([n.name, n.details, n.reason].filter(Boolean).join('\n').slice(0, 1000).replaceAll('\n', ' – ')),
+        'aria-label': plain(`${n.kind} ${n.name}: ${n.details}`),
+        'aria-current': n.id === g.selected && 'true',
+        onmouseenter: () => highlight(n.id),
+        onfocus: () => highlight(n.id),
+        onmouseleave: () => highlight(''),
+        onblur: () => highlight(''),
+      },
+      h('span', null, mark(n.state, ''), text(n.name, 80)),
+      h('small', null, narrow.matches && `${n.kind} · `, text(n.details, 120)),
+    );
+  // The keyboard moves through each column from top to bottom.
+  const boxes = narrow.matches ? layout.boxes : layout.boxes.toSorted((a, b) => a.left - b.left || a.top - b.top);
+  return h(
+    'div',
+    { class: 'card map', key: 'map' },
+    !narrow.matches && columnTitles(g.columns),
+    h(
+      'div',
+      { class: 'graph', key: 'graph', style: { height: `${layout.height}px` } },
+      h('svg', { viewBox: `0 0 100 ${layout.height}`, preserveAspectRatio: 'none', 'aria-hidden': 'true' }, layout.paths.map((p) => edge(p.edge, p.d))),
+      boxes.map(box),
     ),
-    total === 0 && nothing('None.'),
-    total > entries.length && nothing(`${count(total - entries.length)} more: choose something, or use Find.`),
+    h('p', { class: 'key' }, mark('up', 'healthy'), mark('warning', 'impaired'), mark('down'), mark('held', 'held or draining'), h('span', null, 'Thicker lines carry more traffic; dashed lines carry none.')),
   );
 }
 
-function routerFacts(r: Router): Child {
-  return facts([
-    ['Rule', r.rule ? h('code', null, text(r.rule, 2000)) : 'everything'],
-    ['Priority', count(r.priority)],
-    ['TLS', r.tls || 'none'],
-    ['Middlewares', r.middlewares?.length ? text(r.middlewares.join(', '), 500) : none],
-    ['Service', r.service ? text(r.service) : 'none: a middleware answers'],
-  ]);
-}
-
-function serviceFacts(s: Service, t: ServiceTraffic | undefined): Child {
-  const backends = link(['backends'], { service: s.name, protocol: s.protocol });
-  return [
-    facts([
-      ['State', t && [stateAndAge(t), t.reason && [' ', text(t.reason, 500)]]],
-      ['Kind', s.strategy ? `${s.kind}, ${s.strategy}` : s.kind],
-      ['Backends in use', t && t.backends > 0 && h('a', { href: backends }, `${count(t.inUse)} of ${count(t.backends)}`)],
-      ['Rate', t && rate(s.protocol, late(t))],
-    ]),
-    t && t.backends > 0 && orderButtons({ service: s.name, protocol: s.protocol, state: t.state, active: t.active }),
-  ];
-}
-
-/** The backends of these services, worst first; undefined if that is too much. */
-async function backendsOf(services: Service[], all: boolean): Promise<{ data: BackendTraffic[]; total: number } | undefined> {
-  if (all) return get<BackendTraffic[]>('traffic/backends', { page: 1, per_page: most });
-  const pools = services.filter((s) => s.kind === 'loadBalancer');
-  if (pools.length > mostServices) return undefined;
-  const lists = await Promise.all(pools.map((s) => get<BackendTraffic[]>('traffic/backends', { service: s.name, protocol: s.protocol, page: 1, per_page: most })));
-  return { data: lists.flatMap((l) => l.data).slice(0, most), total: lists.reduce((sum, l) => sum + l.total, 0) };
+/** Fetches the paths through an object, and returns a function that draws them. */
+export async function fetchMap(selection: Selection, place: Place): Promise<() => Child> {
+  const build = await fetchGraph(selection, place);
+  return () => {
+    const g = build();
+    return [
+      g.nodes.length > 0 ? drawGraph(g) : nothing('No route matches.'),
+      g.omitted > 0 && h('p', { class: 'note' }, `The map omits ${amount(g.omitted, 'more service')}. The Services page lists all of them.`),
+      pager(place, g.routes, routesPerPage),
+    ];
+  };
 }
 
 export const map: View = async (place) => {
-  if (of === undefined || of !== generation()) {
-    topology = await fetchTopology();
-    of = generation();
-  }
   const [, kind = '', first = '', second = ''] = place.path;
-  const selected: Selected = kind === 'entrypoint' ? { kind, protocol: '', name: first } : { kind, protocol: first, name: second };
-  const scope = related(topology, selected);
-  const q = (place.query.q ?? '').toLowerCase();
-  const match = (...texts: string[]) => !q || texts.some((t) => t.toLowerCase().includes(q));
-  const [states, backends] = await Promise.all([get<ServiceTraffic[]>('traffic/services', { page: 1, per_page: 200 }), backendsOf(scope.services, !kind)]);
-
-  const stateOf = new Map(states.data.map((s) => [serviceKey(s), s]));
-  const position = new Map(states.data.map((s, i) => [serviceKey(s), i]));
-  const routers = scope.routers.filter((r) => match(r.name, r.rule, r.service));
-  const services = scope.services.filter((s) => match(s.name));
-  services.sort((a, b) => (position.get(keyOf(a)) ?? Infinity) - (position.get(keyOf(b)) ?? Infinity) || 0);
-
-  const key = keyOf(selected);
-  const router = kind === 'router' && topology.routers.find((r) => keyOf(r) === key);
-  const service = kind === 'service' && topology.services.find((s) => keyOf(s) === key);
-  const missing = (kind === 'router' && !router) || (kind === 'service' && !service);
+  const selection = kind === 'entrypoint' ? { kind, protocol: '', name: first } : { kind, protocol: first, name: second };
+  const draw = await fetchMap(selection, place);
   return () => [
-    heading(kind ? [`${kind[0]!.toUpperCase()}${kind.slice(1)} `, text(selected.name), ' ', h('small', null, selected.protocol)] : 'Map', filter(place, 'q', 'Find'), kind && h('a', { href: link(['map']) }, 'Show all')),
-    missing && nothing(`The configuration has no such ${kind}.`),
-    router && routerFacts(router),
-    service && serviceFacts(service, stateOf.get(key)),
-    h(
-      'div',
-      { class: 'map', key: 'map' },
-      column(
-        'Entrypoints',
-        scope.entrypoints.length,
-        scope.entrypoints.slice(0, most).map((e) => ({ key: keyOf({ protocol: '', name: e.name }), to: link(['map', 'entrypoint', e.name]), title: text(e.name, 60), details: `${e.address} ${e.protocol}` })),
-        key,
-      ),
-      column(
-        'Routers',
-        routers.length,
-        routers.slice(0, most).map((r) => ({ key: keyOf(r), to: link(['map', 'router', r.protocol, r.name]), title: text(r.name, 60), details: r.rule ? text(r.rule, 160) : 'everything' })),
-        kind === 'router' ? key : '',
-      ),
-      column(
-        'Services',
-        services.length,
-        services.slice(0, most).map((s) => ({ key: keyOf(s), to: link(['map', 'service', s.protocol, s.name]), title: [mark(stateOf.get(keyOf(s))?.state ?? 'ok', ''), text(s.name, 60)], details: serviceDetails(s, stateOf.get(keyOf(s))) })),
-        kind === 'service' ? key : '',
-      ),
-      backends
-        ? column(
-            'Backends',
-            backends.total,
-            backends.data.map((b) => ({ key: backendKey(b), to: link(['backend', b.protocol, b.service, b.address]), title: [mark(b.state, ''), text(b.address, 60)], details: [b.state, b.reason && [': ', text(b.reason, 100)]] })),
-            '',
-          )
-        : h('section', { key: 'Backends' }, h('h2', null, 'Backends'), nothing('Choose a service to see its backends.')),
+    heading(
+      'Map',
+      filter(place, 'q', 'Search'),
+      choice(place, 'problems', 'Routes', [['', 'all'], ['only', 'with problems']]),
+      choice(place, 'servers', 'Servers', [['', 'automatic'], ['expanded', 'expanded'], ['collapsed', 'collapsed']]),
+      windowChoice(redraw),
     ),
+    kind &&
+      h(
+        'p',
+        { class: 'banner selection', key: 'selection' },
+        h('span', null, `Paths through ${plain(kind)} `, h('strong', null, text(selection.name))),
+        kind !== 'entrypoint' && h('a', { href: link([kind, selection.protocol, selection.name]) }, 'Details'),
+        h('a', { href: link(['map'], { servers: place.query.servers ?? '' }) }, 'Show all'),
+      ),
+    draw(),
   ];
 };
-
-function serviceDetails(s: Service, t: ServiceTraffic | undefined): string {
-  const state = t && t.state !== 'ok' ? `${t.state}, ` : '';
-  if (s.kind === 'loadBalancer') return t ? `${state}${count(t.inUse)} of ${amount(t.backends, 'backend')} in use, ${s.protocol}` : s.protocol;
-  return `${state}${s.kind}, ${s.protocol}`;
-}

@@ -1,30 +1,55 @@
-import { get, type Order } from '../api';
-import { h } from '../dom';
-import { count, none, text } from '../format';
-import { undoButton } from '../overrides';
-import { backendLink, heading, nothing, orderColumn, serviceLink, since, table } from '../parts';
+import { age, get, maybe, type Hold, type Order } from '../api';
+import type { Child } from '../dom';
+import { count, digits, duration, text } from '../format';
+import { releaseButton, undoButton } from '../overrides';
+import { actionColumn, heading, mark, nothing, serverLink, serviceKey, serviceLink, since, table } from '../parts';
 import type { View } from '../shell';
 
-export const orders: View = async () => {
-  const list = await get<Order[]>('orders');
+/** A hold, a drain or a weight. */
+interface Override {
+  key: string;
+  title: string;
+  target: { service: string; protocol: string; address?: string };
+  by?: string;
+  time: Child;
+  button: Child;
+}
+
+function fromHold(hold: Hold): Override {
+  const time = `ends in ${duration(-age(hold.until))}; ${count(hold.waiting)} waiting on this node`;
+  return { key: `hold ${serviceKey(hold)}`, title: 'held', target: hold, by: hold.by, time, button: releaseButton(hold) };
+}
+
+function fromOrder(o: Order): Override {
+  return {
+    key: `${serviceKey(o)} ${o.backend} ${o.drained}`,
+    title: o.drained ? 'drained' : o.share ? `${digits(o.share)} % of the traffic` : `weight ${count(o.weight)}`,
+    target: { ...o, address: o.backend },
+    by: o.by,
+    time: ['set ', since(o.since), ' ago on ', text(o.node)],
+    button: undoButton(o),
+  };
+}
+
+export const overrides: View = async () => {
+  const [orders, holds] = await Promise.all([get<Order[]>('orders'), maybe<Hold[]>('holds')]);
+  const list = [...(holds?.data ?? []).map(fromHold), ...orders.data.map(fromOrder)];
   return () => [
-    heading('Orders'),
-    h('p', { class: 'nothing' }, 'What operators have ordered on any node. Orders outlive restarts.'),
-    list.data.length === 0
-      ? nothing('None in force.')
+    heading('Overrides'),
+    list.length === 0
+      ? nothing('No drain, weight or hold is active.')
       : table(
-          'Orders',
+          'Overrides',
           [
-            { title: 'Order', cell: (o) => (o.drained ? 'drained' : `weight ${count(o.weight)}`) },
-            { title: 'Backend', cell: (o) => (o.backend ? backendLink({ ...o, address: o.backend }) : 'all'), kind: 'name' },
-            { title: 'Service', cell: serviceLink, kind: 'name' },
-            { title: 'By', cell: (o) => (o.by ? text(o.by) : none) },
-            { title: 'Ordered at', cell: (o) => text(o.node) },
-            { title: 'For', cell: (o) => since(o.since) },
-            ...orderColumn<Order>(undoButton),
+            { title: 'Override', cell: (o) => mark('held', o.title) },
+            { title: 'Service', cell: (o) => serviceLink(o.target), kind: 'name' },
+            { title: 'Server', cell: (o) => serverLink(o.target) || 'all servers', kind: 'name' },
+            { title: 'Set by', cell: (o) => text(o.by), kind: 'name' },
+            { title: 'Time', cell: (o) => o.time, kind: 'text' },
+            ...actionColumn<Override>((o) => o.button),
           ],
-          list.data,
-          (o) => `${o.protocol} ${o.service} ${o.backend} ${o.drained}`,
+          list,
+          (o) => o.key,
         ),
   ];
 };

@@ -1,48 +1,50 @@
 import { get, maybe, type Backend, type BackendTraffic, type Event, type Failure } from '../api';
+import { extendHistory, trafficCharts } from '../chart';
 import { h } from '../dom';
-import { amount, count, latency, plain, text } from '../format';
-import { orderButtons } from '../overrides';
-import { active, facts, heading, late, nothing, rate, section, serviceLink, since, stateAndAge, windowChoice } from '../parts';
+import { count, latency, plain, text } from '../format';
+import { overrideButtons } from '../overrides';
+import { active, banner, facts, figures, heading, inWindow, nothing, section, serverKey, serviceLink, since, stateAndAge, trafficFigures, why, windowChoice } from '../parts';
 import { link } from '../place';
 import { redraw, type View } from '../shell';
 import { failureTable } from './errors';
 import { eventTable } from './events';
-import { bytesPerSecond, percent } from '../format';
 
-export const backend: View = async (place) => {
+export const server: View = async (place) => {
   const [, protocol = '', service = '', address = ''] = place.path;
   const which = { service, protocol, backend: address };
-  const [details, traffic, history, errors] = await Promise.all([
+  const title = ['Server ', text(address)];
+  const missing = () => [heading(title), nothing('This server is not active. It may have been removed from the configuration or from its discovery source.')];
+  if (!service || !address) return missing;
+  const [details, traffic, events, errors] = await Promise.all([
     get<Backend[]>('backends', which),
-    get<BackendTraffic[]>('traffic/backends', { service, protocol, q: address }),
+    get<BackendTraffic[]>('traffic/backends', { ...which, history: true, per_page: 1 }),
     maybe<Event[]>('events', { ...which, per_page: 50 }),
-    maybe<Failure[]>('errors', { ...which, per_page: 10 }),
+    maybe<Failure[]>('errors', which),
   ]);
-  const b = details.data.find((d) => d.address === address);
-  const t = traffic.data.find((d) => d.address === address);
-  if (!b || !t) return () => [heading(text(address)), nothing('There is no such backend now. It may have left the configuration or its discovery source.')];
+  const [b] = details.data;
+  const [t] = traffic.data;
+  if (!b || !t) return missing;
+  const history = extendHistory(serverKey(t), t.history ?? []);
   return () => [
-    heading(text(address), orderButtons({ ...t }), windowChoice(redraw)),
-    h('p', { class: 'lead', key: 'lead' }, stateAndAge(t), t.reason && [' ', text(t.reason, 1000)]),
+    heading(title, overrideButtons(t), windowChoice(redraw)),
+    banner(t.state, stateAndAge(t), ' ', why(t)),
+    figures([...trafficFigures(protocol, inWindow(t)), ['Active', active(b.active, b.max), h('a', { href: link(['connections'], which) }, 'Show connections')]]),
+    trafficCharts(history, protocol),
     facts([
       ['Service', serviceLink(b)],
       ['Name', b.name && text(b.name)],
       ['Weight', count(b.weight)],
       ['Priority', b.priority > 0 && count(b.priority)],
-      ['From', b.sources && text(b.sources.join(', '))],
-      ['Active', [h('a', { href: link(['connections'], { service, protocol, backend: address }) }, active(b.active, b.max)), ' connections']],
-      ['Rate', rate(protocol, late(t))],
-      ['Errors', percent(late(t).errorShare)],
-      ['Latency', `p50 ${latency(late(t).p50)}, p99 ${latency(late(t).p99)}`],
-      ['Traffic', `${bytesPerSecond(late(t).bytesIn)} to it, ${bytesPerSecond(late(t).bytesOut)} from it`],
-      ['Last check', b.lastCheck ? [since(b.lastCheck), ' ago: ', b.lastCheckError ? text(b.lastCheckError, 1000) : 'passed'] : 'none'],
-      ['Checks', `${count(b.checks)}, ${count(b.checkFailures)} failed`],
-      ['Connects', `${count(b.connections)}, ${b.connectFailures ? `${count(b.connectFailures)} failed, ${count(b.connectTimeouts)} of them by timeout` : 'none failed'}; the last took ${latency(b.connectSeconds)}`],
-      ['Ejections', b.ejections > 0 && amount(b.ejections, 'time')],
+      ['Discovered by', b.sources && text(b.sources.join(', '))],
+      ['Last health check', b.lastCheck ? [since(b.lastCheck), ' ago: ', b.lastCheckError ? text(b.lastCheckError, 1000) : 'passed'] : 'none'],
+      ['Health checks', b.checks > 0 && `${count(b.checks)}, ${count(b.checkFailures)} failed`],
+      ['Connections', `${count(b.connections)} opened, ${count(b.connectFailures)} failed${b.connectTimeouts ? ` (${count(b.connectTimeouts)} timed out)` : ''}`],
+      ['Last connect time', b.connectSeconds > 0 && latency(b.connectSeconds)],
+      ['Ejections', b.ejections > 0 && count(b.ejections)],
       ['Checked by', b.probers && plain(b.probers.join(', '))],
     ]),
-    b.votes && section('What the nodes report', h('ul', { class: 'plain' }, b.votes.map((v) => h('li', null, text(v, 300))))),
-    history && section('History', history.data.length ? eventTable(history.data, false) : nothing('No changes since weir started.')),
-    errors && section('Recent errors', errors.data.length ? failureTable(errors.data, false) : nothing('None.')),
+    errors && section('Recent errors', errors.data.length ? failureTable(errors.data) : nothing('No recent errors.')),
+    b.votes && section('Health reports from the nodes', h('ul', { class: 'card plain' }, b.votes.map((v) => h('li', null, text(v, 300))))),
+    events && section('Events', events.data.length ? eventTable(events.data, false) : nothing('No changes since weir started.')),
   ];
 };

@@ -1,6 +1,6 @@
 import { get, type BackendTraffic } from '../api';
-import { orderButtons } from '../overrides';
-import { active, backendKey, backendLink, choice, filter, heading, nothing, orderColumn, pager, pageSize, serviceLink, stateAndAge, table, trafficColumns, why, windowChoice, type Column } from '../parts';
+import { overrideButtons } from '../overrides';
+import { active, serverKey, serverLink, choice, filter, heading, nothing, actionColumn, pager, pageSize, serviceLink, stateAndAge, table, trafficColumns, why, windowChoice, type Column } from '../parts';
 import { text, count } from '../format';
 import { h } from '../dom';
 import { link } from '../place';
@@ -17,27 +17,27 @@ const states: [string, string][] = [
   ['unknown', 'not checked yet'],
 ];
 
-function backendColumns(): Column<BackendTraffic>[] {
+export function serverColumns(): Column<BackendTraffic>[] {
   return [
     { title: 'State', cell: stateAndAge },
-    { title: 'Backend', cell: backendLink, kind: 'name', sort: 'name' },
+    { title: 'Server', cell: serverLink, kind: 'name', sort: 'name' },
     { title: 'Service', cell: serviceLink, kind: 'name' },
-    { title: 'Why', cell: why, kind: 'text' },
+    { title: 'Reason', cell: why, kind: 'text' },
     { title: 'Active', cell: (b) => active(b.active, b.max), kind: 'number', sort: 'active' },
     ...trafficColumns<BackendTraffic>(),
     { title: 'Weight', cell: (b) => count(b.weight), kind: 'number' },
   ];
 }
 
-export const backends: View = async (place) => {
+export const servers: View = async (place) => {
   const { q = '', state = '', sort = '', service = '', protocol = '', page = '1' } = place.query;
   const list = await get<BackendTraffic[]>('traffic/backends', { q, state, sort, service, protocol, page, per_page: pageSize });
   return () => [
-    heading('Backends', filter(place, 'q', 'Find'), choice(place, 'state', 'State', states), windowChoice(redraw)),
-    service && h('p', { key: 'service' }, 'Of service ', text(service), ` (${protocol || 'any protocol'}). `, h('a', { href: link(['backends']) }, 'Show all')),
+    heading('Servers', filter(place, 'q', 'Search'), choice(place, 'state', 'State', states), windowChoice(redraw)),
+    service && h('p', { key: 'service' }, 'Servers of service ', text(service), ` (${protocol || 'any protocol'}). `, h('a', { href: link(['servers']) }, 'Show all')),
     list.total === 0
-      ? nothing(q || state || service ? 'No backend matches.' : 'The configuration has no backends.')
-      : table('Backends', [...backendColumns(), ...orderColumn<BackendTraffic>(orderButtons)], list.data, backendKey, place),
+      ? nothing(q || state || service ? 'No server matches.' : 'The configuration has no servers.')
+      : table('Servers', [...serverColumns(), ...actionColumn<BackendTraffic>(overrideButtons)], list.data, serverKey, place),
     pager(place, list.total),
   ];
 };

@@ -1,0 +1,58 @@
+import { get, maybe, type BackendTraffic, type Failure, type ServiceTraffic } from '../api';
+import { extendHistory, trafficCharts } from '../chart';
+import { h } from '../dom';
+import { count, text } from '../format';
+import { overrideButtons } from '../overrides';
+import { actionColumn, banner, facts, figures, heading, inWindow, nothing, section, serverKey, stateAndAge, table, trafficFigures, why, windowChoice } from '../parts';
+import { link } from '../place';
+import { redraw, type View } from '../shell';
+import { fetchServiceTraffic, fetchTopology, keyOf, providerOf, servicesBelow } from '../topology';
+import { failureTable } from './errors';
+import { fetchMap } from './map';
+import { serverColumns } from './servers';
+
+const maxServers = 20;
+/** The most services below this one whose state is fetched. */
+const maxServices = 100;
+
+export const service: View = async (place) => {
+  const [, protocol = '', name = ''] = place.path;
+  const which = { service: name, protocol };
+  const key = keyOf({ protocol, name });
+  const title = ['Service ', text(name), ' ', h('small', null, text(protocol))];
+  const missing = () => [heading(title), nothing('The active configuration has no such service.')];
+  const topology = await fetchTopology();
+  const s = topology.services.get(key);
+  if (!s) return missing;
+  const [traffic, states, servers, errors, drawMap] = await Promise.all([
+    get<ServiceTraffic[]>('traffic/services', { ...which, history: true }),
+    s.services && fetchServiceTraffic(topology, [...servicesBelow(topology, key)].slice(0, maxServices)),
+    get<BackendTraffic[]>('traffic/backends', { ...which, per_page: maxServers }),
+    maybe<Failure[]>('errors', which),
+    fetchMap({ kind: 'service', protocol, name }, { ...place, query: { ...place.query, servers: 'collapsed' } }),
+  ]);
+  const [t] = traffic.data;
+  if (!t) return missing;
+  const condition = states?.get(key) ?? t;
+  const history = extendHistory(key, t.history ?? []);
+  return () => [
+    heading(title, t.backends > 0 && overrideButtons(t), windowChoice(redraw)),
+    banner(condition.state, stateAndAge(condition), ' ', why(condition)),
+    figures([...trafficFigures(protocol, inWindow(t)), ['Active', count(t.active), `${count(t.waiting)} queued`]]),
+    trafficCharts(history, protocol),
+    facts([
+      ['Type', s.kind],
+      ['Strategy', s.strategy],
+      ['Provider', text(providerOf(name))],
+      ['Servers in use', t.backends > 0 && `${count(t.inUse)} of ${count(t.backends)}`],
+    ]),
+    servers.total > 0 &&
+      section(
+        'Servers',
+        table('Servers', [...serverColumns().filter((c) => c.title !== 'Service'), ...actionColumn<BackendTraffic>(overrideButtons)], servers.data, serverKey),
+        servers.total > maxServers && h('p', null, h('a', { href: link(['servers'], which) }, `All ${count(servers.total)} servers`)),
+      ),
+    !!errors?.total && section('Recent errors', failureTable(errors.data)),
+    section('Paths', drawMap()),
+  ];
+};
