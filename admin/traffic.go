@@ -215,6 +215,12 @@ type ranked struct {
 	names                    []string // what ?q= is compared with
 }
 
+// isSame reports whether both have the same identity. A removed backend that still drains can have the same address as a
+// configured backend.
+func (v *ranked) isSame(other *ranked) bool {
+	return v.service == other.service && v.protocol == other.protocol && v.address == other.address
+}
+
 // rankings are the values that ?sort= compares, besides worst, the default, and name, the order of the lists. The greatest comes first.
 var rankings = map[string]func(*ranked) float64{
 	"errors":  func(v *ranked) float64 { return v.recent.Last1m.Errors },
@@ -256,7 +262,7 @@ func replyRanked[T any](
 	switch {
 	case q.Get("history") != "true" || len(out) == 0:
 		replyList(w, r, out)
-	case len(out) == 1:
+	case !slices.ContainsFunc(items, func(v item) bool { return !v.isSame(&items[0].ranked) }):
 		replyList(w, r, []any{withHistory(out[0])})
 	default:
 		replyError(w, http.StatusBadRequest, fmt.Sprintf(

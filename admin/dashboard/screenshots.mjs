@@ -135,7 +135,7 @@ function servePage(admin) {
   return listen(http.createServer(serve));
 }
 
-/** Starts Chromium with one page, and returns a function that sends DevTools commands to that page. */
+/** Starts Chromium with one page, and returns functions that send DevTools commands to that page and close the browser. */
 async function openBrowser() {
   const flags = ['--headless=new', '--remote-debugging-pipe', '--disable-gpu', '--disable-dev-shm-usage', '--no-first-run', '--disable-background-networking', '--disable-component-update', '--hide-scrollbars'];
   if (process.getuid() === 0) flags.push('--no-sandbox'); // Chromium does not start as root otherwise
@@ -156,7 +156,11 @@ async function openBrowser() {
     });
   const { targetId } = await send('Target.createTarget', { url: 'about:blank' });
   ({ sessionId } = await send('Target.attachToTarget', { targetId, flatten: true }));
-  return send;
+  const close = async () => {
+    browser.stdio[3].end(); // Chromium ends when its pipe does
+    await once(browser, 'exit');
+  };
+  return { send, close };
 }
 
 const common = await sampleConfiguration();
@@ -164,7 +168,7 @@ const first = await startNode('lb-1', common);
 const nodes = [first, ...(await Promise.all(['lb-2', 'lb-3'].map((node) => startNode(node, common, first))))];
 sendTraffic(nodes);
 const warmedUp = sleep(12_000); // until the nodes have shared their rates
-const [address, send] = await Promise.all([servePage(first.admin), openBrowser()]);
+const [address, { send, close }] = await Promise.all([servePage(first.admin), openBrowser()]);
 const evaluate = async (expression) => (await send('Runtime.evaluate', { expression, returnByValue: true })).result.value;
 
 async function open(page) {
@@ -203,8 +207,9 @@ if (directory) {
     }
   }
 } else {
-  await resize(1360);
+  await resize(1440);
   await open('map');
   await capture(path.join(here, '../../docs/how-to/operate/dashboard.png'), 'light');
 }
+await close();
 process.exit(0);

@@ -196,7 +196,7 @@ class Builder {
   addRouter(r: Router, share: number): void {
     const to = this.nodes.get(`service ${targetOf(r)}`);
     const [state, details] = isBlocked(r) ? ['blocked', 'blocked'] : ['ok', r.rule || 'all traffic'];
-    const from = this.add({ id: `router ${keyOf(r)}`, kind: 'router', column: 1, name: r.name, details, state, href: this.mapLink('router', r.protocol, r.name), load: share * (to?.load ?? 0), busy: to?.busy });
+    const from = this.add({ id: `router ${keyOf(r)}`, kind: 'router', column: 1, name: r.name, details, state, href: this.mapLink('router', r.protocol, r.name), load: share * (to?.load ?? 0), busy: share > 0 && to?.busy });
     if (to) this.edges.push({ from, to, load: from.load });
   }
 

@@ -59,7 +59,11 @@ export function layered<N extends Placed, E extends Edge<N>>(nodes: N[], edges: 
     }
     return chain;
   });
-  columns = reduceCrossings(columns);
+  // Of two equally good orders, take the one that is nearer to the given order of the second column, which has problems first.
+  const given = columns[1]!;
+  const moved = (order: Slot[][]) => order[1]!.reduce((sum, slot, i) => sum + Math.abs(given.indexOf(slot) - i), 0);
+  const candidates = [columns, columns.with(0, columns[0]!.toReversed())].map((start) => reduceCrossings(start.map((c) => [...c])));
+  columns = candidates.sort((a, b) => a.crossings - b.crossings || moved(a.columns) - moved(b.columns))[0]!.columns;
   const height = align(columns);
 
   const paths = edges.map((edge, i) => {
@@ -77,11 +81,11 @@ export function layered<N extends Placed, E extends Edge<N>>(nodes: N[], edges: 
 }
 
 /** Sorts each column by the mean position of its neighbours, back and forth, and returns the order with the fewest crossings. */
-function reduceCrossings(columns: Slot[][]): Slot[][] {
+function reduceCrossings(columns: Slot[][]): { columns: Slot[][]; crossings: number } {
   const number = (column: Slot[]) => column.forEach((slot, i) => (slot.y = i));
   columns.forEach(number);
   let best = { columns, crossings: Infinity };
-  for (let sweep = 0; sweep < 8 && best.crossings > 0; sweep++) {
+  for (let sweep = 0; sweep < 16 && best.crossings > 0; sweep++) {
     const side = sweep % 2 ? 'right' : 'left';
     for (const column of sweep % 2 ? columns.toReversed() : columns) {
       // Slots without a neighbour on that side keep their places.
@@ -92,7 +96,7 @@ function reduceCrossings(columns: Slot[][]): Slot[][] {
     const crossings = countCrossings(columns);
     if (crossings < best.crossings) best = { columns: columns.map((c) => [...c]), crossings };
   }
-  return best.columns;
+  return best;
 }
 
 function countCrossings(columns: Slot[][]): number {

@@ -209,7 +209,7 @@ export function stateAndAge(of: { state: string; since?: string }): Child {
 
 export function serviceLink(s: { service?: string; protocol?: string }): Child {
   if (!s.service) return false;
-  return [h('a', { href: link(['service', s.protocol ?? '', s.service]) }, text(s.service, 40)), ' ', h('small', null, s.protocol)];
+  return h('span', { class: 'unbroken' }, h('a', { href: link(['service', s.protocol ?? '', s.service]) }, text(s.service, 40)), ' ', h('small', null, s.protocol));
 }
 
 export function serverLink(b: { service?: string; protocol?: string; address?: string; name?: string }): Child {

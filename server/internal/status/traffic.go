@@ -62,7 +62,7 @@ func (r *Reader) History(service, protocol, backend string) []admin.TrafficPoint
 		case b.Service != key:
 		case backend == "":
 			backends = append(backends, b.Backend)
-		case upstream.Show(b.Backend.Addr()) == backend:
+		case object == nil && upstream.Show(b.Backend.Addr()) == backend: // removed backends come last
 			object = b.Backend
 		}
 	}

@@ -105,7 +105,7 @@ export const connections: View = async (place) => {
       : table(
           'Connections',
           [
-            { title: 'Client', cell: (c) => h('span', { class: 'address' }, text(c.client)), kind: 'name' },
+            { title: 'Client', cell: (c) => h('span', { class: 'unbroken' }, text(c.client)), kind: 'name' },
             { title: 'Age', cell: (c) => duration(c.seconds), kind: 'number' },
             { title: 'Speed', cell: (c) => (counted(c) ? bytesPerSecond(speeds.get(c.id)) : none), kind: 'number' },
             { title: 'In', cell: (c) => (counted(c) ? bytes(c.bytesIn) : none), kind: 'number' },

@@ -17,7 +17,7 @@ export const server: View = async (place) => {
   if (!service || !address) return missing;
   const [details, traffic, events, errors] = await Promise.all([
     get<Backend[]>('backends', which),
-    get<BackendTraffic[]>('traffic/backends', { ...which, history: true, per_page: 1 }),
+    get<BackendTraffic[]>('traffic/backends', { ...which, history: true, sort: 'name' }),
     maybe<Event[]>('events', { ...which, per_page: 50 }),
     maybe<Failure[]>('errors', which),
   ]);
