@@ -97,9 +97,9 @@ func TestOnlyHealthyServersGetConnections(t *testing.T) {
 	primary.Behave(weirtest.Answer("primary\n"))
 	b.Behave(weirtest.Answer("primary\n"))
 	r.eventually(func() bool {
-		return strings.Contains(r.log.String(), "panic mode ended; health of backends is used again")
+		return strings.Contains(r.log.String(), "panic mode ended; health of servers is used again")
 	}, "the log tells of the end")
-	if got := strings.Count(r.log.String(), "health of backends is ignored"); got != 1 {
+	if got := strings.Count(r.log.String(), "health of servers is ignored"); got != 1 {
 		t.Errorf("%d lines tell that health is ignored, want 1", got)
 	}
 }

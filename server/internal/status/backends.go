@@ -113,8 +113,10 @@ func backendCondition(b topology.BackendView, status *upstream.Status, minute *T
 	case status.Ejected():
 		until := status.EjectedUntil.UTC().Format(time.TimeOnly)
 		return "ejected", "gets no new connections until " + until + " UTC, because connections failed"
+	case b.Removed:
+		return "draining", "gets no new connections, because it was removed from the service"
 	case status.Draining:
-		return "draining", "gets no new connections: drained by an operator, or no longer configured"
+		return "draining", "gets no new connections, because an operator has drained it"
 	case failures != "":
 		return "failing", failures
 	case status.Weight == 0:

@@ -40,7 +40,7 @@ func (r *Reader) Explain(q admin.Question) ([]admin.Explanation, error) {
 	return all, nil
 }
 
-// appendService appends an HTTP service and the services nested in it,  each once.
+// appendService appends an HTTP service and the services nested in it, each once.
 func appendService(all []admin.ExplainedService, v *topology.View, name string) []admin.ExplainedService {
 	if slices.ContainsFunc(all, func(s admin.ExplainedService) bool { return s.Name == name }) {
 		return all

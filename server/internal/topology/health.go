@@ -81,10 +81,10 @@ func (t *Topology) logHealth(c HealthChange) {
 	switch {
 	case c.Health == upstream.Down:
 		log.Warn("backend is down")
-		t.loop.Events.Warning(backendEvent("backend-down", c.Backend, "backend is down"+cause))
+		t.loop.Events.Warning(backendEvent("backend-down", c.Backend, "server is down"+cause))
 	case c.Health == upstream.Up || c.Backend.live.Health() == upstream.Down:
 		log.Info("backend is up")
-		t.loop.Events.Info(backendEvent("backend-up", c.Backend, "backend is up"+cause))
+		t.loop.Events.Info(backendEvent("backend-up", c.Backend, "server is up"+cause))
 	}
 }
 
@@ -241,7 +241,7 @@ func (t *Topology) eject(p *Pool, now time.Time) {
 	p.update(now)
 	for i, b := range p.backends {
 		if status := b.live.Status(); status.Ejections > before[i] {
-			const text = "backend is ejected after failed connections"
+			const text = "server is ejected after failed connections"
 			t.backendLog(b).Warn(text, "until", status.EjectedUntil)
 			t.loop.Events.Warning(backendEvent("ejected", b, text))
 		}
@@ -265,9 +265,9 @@ func (t *Topology) logPanics() {
 			continue
 		}
 		p.inPanic = stats.Panic
-		text := "panic mode ended; health of backends is used again"
+		text := "panic mode ended; health of servers is used again"
 		if p.inPanic {
-			text = "panic mode: health of backends is ignored, fewer than panicThreshold percent are healthy"
+			text = "panic mode: health of servers is ignored, fewer than panicThreshold percent are healthy"
 		}
 		event := admin.Event{Kind: "panic-mode", Service: key.Name, Protocol: string(key.Protocol), Text: text}
 		t.loop.Events.Warning(event)

@@ -68,6 +68,7 @@ type BackendView struct {
 	Service plan.ServiceKey
 	Backend *upstream.Backend
 	Checker *health.Checker // nil without a health check
+	Removed bool            // it is no longer in its pool, but still has connections
 }
 
 // ConfigState describes the active configuration. It is part of the view so that readers see it together with the
@@ -119,7 +120,7 @@ func (t *Topology) Publish() {
 		p := t.pools[key]
 		v.Pools[key] = &PoolView{p.live, p.lastHold}
 		for _, b := range p.backends {
-			v.Backends = append(v.Backends, BackendView{key, b.live, b.checker})
+			v.Backends = append(v.Backends, BackendView{key, b.live, b.checker, false})
 		}
 	}
 	for p, s := range t.sources {
@@ -131,7 +132,7 @@ func (t *Topology) Publish() {
 	}
 	for _, item := range t.drains.draining {
 		if b := item.backend; b != nil {
-			v.Backends = append(v.Backends, BackendView{b.service, b.live, nil})
+			v.Backends = append(v.Backends, BackendView{b.service, b.live, nil, true})
 		}
 	}
 	t.views.current.Store(v)
