@@ -157,7 +157,7 @@ func TestAdminRefusesEveryFeature(t *testing.T) {
 	get("localhost")
 	weirtest.Eventually(t, soon, func() bool { return answered(t, w, "copies", "4xx") == 1 }, "the mirror is refused")
 	get("sleep")
-	weirtest.Eventually(t, soon, func() bool { return strings.Contains(w.Log(), "/api/v1/reload answers 403") }, "onDemand is refused")
+	weirtest.Eventually(t, soon, func() bool { return strings.Contains(w.Log(), "/api/v1/reload responded with 403") }, "onDemand is refused")
 	weirtest.Eventually(t, soon, func() bool {
 		var backends []struct{ LastCheckError string }
 		w.JSON("/api/v1/backends?service=checked", &backends)

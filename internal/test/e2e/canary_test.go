@@ -79,7 +79,7 @@ func TestCanarySucceeds(t *testing.T) {
 }
 
 // A canary that fails gets its former weight again, and the command says why.
-func TestCanaryIsTakenBack(t *testing.T) {
+func TestCanaryIsRolledBack(t *testing.T) {
 	t.Parallel()
 	old, others := countingServer(t, fine)
 	next, requests := countingServer(t, func(n int64) int {
@@ -92,7 +92,7 @@ func TestCanaryIsTakenBack(t *testing.T) {
 	startWebLoad(t, "http://"+addressOf(t, w, "in"))
 	// A step ends with at least one request, so the canary does not get through before it fails.
 	r := weir(t, "weight", "web", next, "100%", "--step", "5%", "--every", "1s", "--while", "errors<5%", "--admin", w.Admin)
-	if r.code != 1 || !strings.Contains(r.stderr, "canary taken back: "+next) || !strings.Contains(r.stderr, "errors<5% does not hold: it is ") {
+	if r.code != 1 || !strings.Contains(r.stderr, "canary rolled back: "+next) || !strings.Contains(r.stderr, "errors<5% does not hold: it is ") {
 		t.Errorf("exit code %d: %s%s", r.code, r.stdout, r.stderr)
 	}
 	if got := weir(t, "orders", "--admin", w.Admin); strings.Contains(got.stdout, next) {
@@ -123,7 +123,7 @@ http:
 `, "`/`", old, next, weirtest.Refused(t), broken))
 	startWebLoad(t, "http://"+addressOf(t, w, "in"))
 	r := weir(t, "weight", "shop", "v3", "100%", "--step", "20%", "--every", "1s", "--while", "errors<5%", "--admin", w.Admin)
-	if r.code != 1 || !strings.Contains(r.stderr, "canary taken back: v3 had 20% of the traffic: errors<5% does not hold") || requests.Load() == 0 {
+	if r.code != 1 || !strings.Contains(r.stderr, "canary rolled back: v3 had 20% of the traffic: errors<5% does not hold") || requests.Load() == 0 {
 		t.Errorf("exit code %d after %d requests: %s%s", r.code, requests.Load(), r.stdout, r.stderr)
 	}
 	r = weir(t, "weight", "shop", "v2", "100%", "--step", "50%", "--every", "1s", "--while", "errors<5%", "--admin", w.Admin)

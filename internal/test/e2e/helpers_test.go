@@ -107,6 +107,7 @@ type record struct {
 	QueueDuration, ConnectDuration       time.Duration
 	RetryAttempts                        int
 	EndedBy, Reason, TerminationState    string
+	Cause, Hint                          string
 }
 
 // readLog returns the records of an access log.
