@@ -25,7 +25,7 @@ func TestManualPages(t *testing.T) {
 			if code != exitOK {
 				t.Fatalf("exit code %d: %s", code, stderr)
 			}
-			cmd := exec.Command(weirtest.Tool(t, "groff"), "-man", "-ww", "-Tascii", "-P-cbou", "-rLL=160n")
+			cmd := exec.Command(weirtest.Tool(t, "groff"), "-man", "-ww", "-Tascii", "-P-cbou", "-rLL=1000n")
 			cmd.Stdin = strings.NewReader(source)
 			var warnings strings.Builder
 			cmd.Stderr = &warnings
