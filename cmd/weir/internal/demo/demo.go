@@ -205,5 +205,10 @@ func render(w io.Writer, text string, n *node) error {
 	if err != nil {
 		return err
 	}
-	return t.Execute(w, n)
+	var out strings.Builder
+	if err := t.Execute(&out, n); err != nil {
+		return err
+	}
+	_, err = io.WriteString(w, out.String()) // at once, so that log lines cannot land inside a command
+	return err
 }

@@ -164,7 +164,7 @@ The commands above use {{.Name}}, one of {{len .Nodes}} nodes of a cluster:
 {{- end}}
       {{.EchoA}} is down on all nodes, with the reason
 
-  Start it again (Ctrl-C ends it):
+  Start it again, in the foreground:
     {{$.Weir}} demo server --echo alpha {{.EchoA}}
 
   Drain a server through one node. It is drained on all, until you undo it:
