@@ -34,6 +34,19 @@ func (s Service) failoverAddrs(now time.Time) (addrs []netip.AddrPort, left time
 	return s.Addrs, left
 }
 
+// keepFailover returns the services as the rules must treat them. A held service has no targets, but connections can
+// still move here, and an owner that died before the hold has sent no pins for them. Their servers follow from the hash
+// over the nominal targets. New connections still reach the process, as they do behind a firewall that blocks.
+func keepFailover(services []Service) []Service {
+	services = slices.Clone(services)
+	for i, s := range services {
+		if len(s.Targets)+len(s.Down) == 0 && s.canFailOver() && s.Network == "tcp" && s.Hash != Random {
+			services[i].Targets, services[i].blocked = s.Nominal, [2]bool{true, true}
+		}
+	}
+	return services
+}
+
 // addFailoverRules handles flows taken over from another host in which the server sends first, so that conntrack sees
 // it as the originator. The rules translate the source to the address that the client knows, which requires a service
 // with a single address. They also mark the flow before the firewall sees it, because it has no DNAT status to match.

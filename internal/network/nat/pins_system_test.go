@@ -248,3 +248,27 @@ func TestFlushRuleset(t *testing.T) {
 	passes(t, ends[0], ends[1])
 	passes(t, ends[1], ends[0])
 }
+
+// A hold that begins after the owner has died leaves the next node without targets and without pins.
+func TestFlowsContinueDuringAHold(t *testing.T) {
+	t.Parallel()
+	s := newTier(t)
+	for _, a := range tierFamilies {
+		service := a.service(SourcePort)
+		service.Nominal, service.Inactive = a.servers, []netip.AddrPort{a.servers[0].Addr, a.servers[1].Addr}
+		f := s.load(service)
+		ends := s.connections(a, 8)
+		service.Targets = nil
+		f.Set([]Service{service})
+		s.balancer.Do(func() { f.step(time.Now()) })
+		s.sh(s.balancer, "conntrack -F")
+		for i, pair := range ends {
+			passes(t, pair[i%2], pair[1-i%2])
+		}
+		// New connections belong to the process, which does not listen here.
+		if conn, err := s.client.Dial(t.Context(), "tcp", a.virtual.String()); !errors.Is(err, unix.ECONNREFUSED) {
+			t.Errorf("a new connection during the hold: %v, %v", conn, err)
+		}
+		f.pinTable.close()
+	}
+}

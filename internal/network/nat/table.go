@@ -120,7 +120,7 @@ func replaceTable(name string, services []Service, m *marks, from sources) error
 	conn.AddTable(b.table) // so that the delete cannot fail
 	conn.DelTable(b.table)
 	conn.AddTable(b.table)
-	if err := b.fill(services); err != nil {
+	if err := b.fill(keepFailover(services)); err != nil {
 		return err
 	}
 	for i, f := range families {
