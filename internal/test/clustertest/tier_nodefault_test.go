@@ -130,6 +130,8 @@ func partition(a *action) {
 		a.open(window{kind: outageWindow})
 		a.open(window{kind: lossWindow})
 		a.open(window{kind: moveWindow})
+	} else if a.handsOn() { // the new owner cannot tell a silent former owner from a dead one
+		a.open(window{kind: lossWindow, onlyMoved: true})
 	}
 	const match = "meta l4proto { tcp, udp } th %s %d"
 	a.site.back.Filter(drop(a.victim.host.Port, fmt.Sprintf(match, "dport", gossipPort)) + drop(a.victim.host.Port, fmt.Sprintf(match, "sport", gossipPort)))
