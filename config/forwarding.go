@@ -190,9 +190,9 @@ func (c *forwardingCheck) relayOnly(at string) {
 }
 
 // needsRelay words the problem so that it also explains the choice of forwarding: auto.
-func (c *forwardingCheck) needsRelay(at, what, mend string) {
+func (c *forwardingCheck) needsRelay(at, what, fix string) {
 	c.fail(at, fmt.Sprintf("%s needs the relay, so the kernel cannot forward at entryPoints.%s", what, c.entrypoint),
-		mend+", or write forwarding: relay at the entrypoint")
+		fix+", or write forwarding: relay at the entrypoint")
 }
 
 func (c *forwardingCheck) checkTCP() {

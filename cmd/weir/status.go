@@ -110,7 +110,7 @@ func (r *statusReport) examineStatus() {
 	}
 }
 
-// examineTraffic skips only the states that are known to be harmless, so that it also shows those of later versions.
+// examineTraffic reports every state that is not known to be harmless, including states that later versions add.
 func (r *statusReport) examineTraffic(t *admin.TrafficReport) {
 	for _, s := range t.Services {
 		if s.State != "ok" && s.State != "degraded" { // the servers of a degraded service are listed instead

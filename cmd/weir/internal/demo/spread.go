@@ -77,7 +77,7 @@ func (s *spreadScene) run(ctx context.Context) (parts [3]histogram, err error) {
 	s.chat = free[1]
 	err = runNodes(ctx, []string{file}, s.Options, func(ctx context.Context) error {
 		fmt.Fprintf(s.Out, "%d clients keep a connection to one of two servers, "+
-			"and connect anew as soon as it ends.\n\n", s.clients)
+			"and reconnect as soon as it ends.\n\n", s.clients)
 		if parts[0], err = s.empty(ctx, addrs[0], 0); err != nil {
 			return err
 		}
