@@ -103,6 +103,14 @@ func (t *flowTable) setServers(servers map[uint32]server) {
 	t.servers = servers
 }
 
+// startCounting counts all flows from now on as new. Call it before the first rules are loaded, if there are no rules
+// of an earlier process: the first dump would otherwise adopt the flows that begin between the load and the dump.
+func (t *flowTable) startCounting() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.paused = false
+}
+
 func (t *flowTable) expectDeletion(number uint32, now time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -358,6 +358,9 @@ func (f *Forwarder) newlyBlocked(want []Service) (all []server) {
 
 // loadRules replaces the table, and schedules the end of flows to removed servers.
 func (f *Forwarder) loadRules(want []Service, now, rollbackUntil time.Time) {
+	if f.loaded == nil && !TableExists(f.table) {
+		f.flows.startCounting()
+	}
 	f.adoptMarks()
 	for _, s := range want {
 		for _, t := range s.Targets {

@@ -311,6 +311,24 @@ func TestEvents(t *testing.T) {
 	}
 }
 
+// A connection that begins between the first rules and the first dump is new, not inherited from another process.
+func TestFirstConnectionsAreNew(t *testing.T) {
+	t.Parallel()
+	s := newScene(t)
+	f, service := s.forwarder("weir_test"), serviceTo("tcp", serverA)
+	account := &recordingCounters{}
+	f.SetCounters(map[Server]Counters{{"tcp", serverA}: account}, func() bool { return false })
+	f.Set([]Service{service})
+	f.nextReconcile = time.Now().Add(time.Hour)
+	s.step(f)
+	s.connect(f, service, s.host.Addr, serverA)
+	f.nextReconcile = time.Time{}
+	s.step(f)
+	if got := recorded(f, account); len(got) == 0 || got[0] != "begin false" {
+		t.Errorf("the counters got %q", got)
+	}
+}
+
 func recorded(f *Forwarder, n *recordingCounters) []string {
 	f.flows.mu.Lock()
 	defer f.flows.mu.Unlock()
