@@ -91,7 +91,8 @@ func New(o Options) *Server {
 	s.providers = providers.New(loop, s.topology, s.node, o.Config, o.stateDir())
 	s.certs = certs.New(loop, s.topology, s.node, o.dialCA)
 	s.kernel = kernel.New(loop, s.topology, s.node, kernel.TableName(o.paths, o.Config))
-	s.announce = announce.New(loop, s.topology, s.node, func() string { return s.rollout.StaleConfiguration() })
+	s.announce = announce.New(loop, s.topology, s.node, func() string { return s.rollout.StaleConfiguration() },
+		s.kernel.Replicate)
 	s.status = status.New(loop, s.topology, s.kernel)
 	s.operator = operator.New(loop, s.topology, s.node, s.kernel)
 	s.reload = reload.New(reload.Options{

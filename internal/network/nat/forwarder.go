@@ -66,6 +66,9 @@ type Forwarder struct {
 	suspended     bool
 	foreign       bool // another process may have changed the table
 	counting      bool // Connections has been called
+	unpinned      bool // Set has been called, and open flows may still lack pins
+	changed       bool // Set has been called since the last step began
+	moving        bool // Replicate has asked for a dump
 
 	// Owned by the goroutine of Run.
 	marks          *marks
@@ -130,6 +133,7 @@ func (f *Forwarder) FirewallProblem(service string) string { return f.firewall.p
 func (f *Forwarder) Set(all []Service) {
 	f.mu.Lock()
 	f.want, f.suspended = append([]Service{}, all...), false // non-nil, so that a previous process's rules are removed
+	f.changed, f.unpinned = true, true
 	f.mu.Unlock()
 	f.StartProbing(slices.Clone(all))
 	f.signal()
@@ -243,7 +247,10 @@ func (f *Forwarder) step(now time.Time) (wait time.Duration) {
 	counting, suspended, foreign := f.counting, f.suspended, f.foreign
 	f.callbacks = append(f.callbacks, f.newCallbacks...)
 	f.resets, f.newResets = append(f.resets, f.newResets...), nil
-	f.toEnd, f.drainRequests, f.newCallbacks, f.foreign = nil, nil, nil, false
+	if f.moving {
+		f.nextEarlyDump = now
+	}
+	f.toEnd, f.drainRequests, f.newCallbacks, f.foreign, f.changed, f.moving = nil, nil, nil, false, false, false
 	added := f.newAddrs
 	f.newAddrs = make(map[netip.Addr]time.Time)
 	f.mu.Unlock()
@@ -302,6 +309,9 @@ func (f *Forwarder) step(now time.Time) (wait time.Duration) {
 	}
 	wait = min(wait, f.drainStep(now), f.reconcile(now), f.endHalfOpen(now), f.readRefusals(now),
 		f.sendResets(resetTimeSlice), f.repeatRelease(now))
+	f.mu.Lock()
+	f.unpinned = f.changed || f.needsDump
+	f.mu.Unlock()
 	if counting {
 		wait = min(wait, time.Second)
 		f.connections.Store(int64(countEstablished(f.marks.servers)))

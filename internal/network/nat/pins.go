@@ -23,6 +23,7 @@ const (
 	updatesPerTick = 10                    // messages with changes
 	repeatsPerTick = 3                     // messages with repetitions
 	roundInterval  = 250 * time.Millisecond
+	deliveryTime   = 4 * pinTick     // allowed for another node to receive and load a pin
 	tombstoneTime  = 5 * time.Second // minimum time during which late repetitions cannot revive an ended pin
 )
 
@@ -66,6 +67,9 @@ type pins struct {
 	nextRound  time.Time
 	tombstones [2]map[tuple]bool // recently ended flows: the current and the previous generation
 	rotatedAt  time.Time         // when tombstones[0] was created
+
+	backlog     bool      // updates includes pins for flows that predate a change of servers
+	backlogSent time.Time // when the last of these pins was announced
 }
 
 func newPins() *pins {
@@ -140,6 +144,23 @@ func (p *pins) endUnseen(start time.Time) {
 			p.end(flow)
 		}
 	}
+}
+
+// beginBacklog records that a dump after a change of servers has queued its pins.
+func (p *pins) beginBacklog() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if len(p.all) > 0 {
+		p.backlog = true
+		wake(p.wake)
+	}
+}
+
+// backlogDelivered reports whether the other nodes have had time to load the pins of the last beginBacklog.
+func (p *pins) backlogDelivered(now time.Time) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return !p.backlog && now.Sub(p.backlogSent) >= deliveryTime
 }
 
 // moved keeps the pins of flows that are about to be purged, because they continue on another node.
@@ -276,6 +297,9 @@ func (p *pins) announce(now time.Time) (messages [][]byte, wait time.Duration) {
 			p.endRepeats = append(p.endRepeats, flow)
 		}
 		delete(p.updates, flow)
+	}
+	if p.backlog && len(p.updates) == 0 {
+		p.backlog, p.backlogSent = false, now
 	}
 	if len(p.round) == 0 && !now.Before(p.nextRound) {
 		p.beginRound(now)

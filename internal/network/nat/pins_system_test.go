@@ -272,3 +272,32 @@ func TestFlowsContinueDuringAHold(t *testing.T) {
 		f.pinTable.close()
 	}
 }
+
+// A planned move must not wait for the pause between dumps, and must wait for the pins that the dump finds.
+func TestReplicateAfterAChangeOfServers(t *testing.T) {
+	t.Parallel()
+	s, a := newTier(t), tierFamilies[0]
+	service := a.service(SourcePort)
+	f, now := s.load(service), time.Now()
+	s.connections(a, 32)
+	step := func() { s.balancer.Do(func() { f.step(now) }) }
+	if !f.Replicate(now) {
+		t.Error("a move waits although nothing has changed")
+	}
+
+	f.nextEarlyDump = now.Add(time.Hour)
+	service.Targets, service.Inactive = a.servers[:1], []netip.AddrPort{a.servers[1].Addr}
+	f.Set([]Service{service})
+	if step(); f.Replicate(now) {
+		t.Error("a move does not wait for the dump")
+	}
+	if step(); f.Replicate(now) {
+		t.Error("a move does not wait for the announcement")
+	}
+	if messages, _ := f.pins.announce(now); len(messages) == 0 {
+		t.Error("no pins were announced")
+	}
+	if f.Replicate(now) || !f.Replicate(now.Add(deliveryTime)) {
+		t.Errorf("a move does not wait exactly %s for the delivery", deliveryTime)
+	}
+}

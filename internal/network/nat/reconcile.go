@@ -53,6 +53,20 @@ func (f *Forwarder) AfterReconcile(fn func()) {
 	f.signal()
 }
 
+// Replicate reports whether the other nodes have been sent the pins that the last Set made necessary. If not, it starts
+// the dump that finds these flows without the usual pause. Call it repeatedly before an address moves.
+func (f *Forwarder) Replicate(now time.Time) (done bool) {
+	f.mu.Lock()
+	unpinned := f.unpinned && !f.suspended
+	f.moving = f.moving || unpinned
+	f.mu.Unlock()
+	if unpinned {
+		f.signal()
+		return false
+	}
+	return f.pins.backlogDelivered(now)
+}
+
 func (f *Forwarder) runCallbacks() {
 	for _, fn := range f.callbacks {
 		fn()
@@ -92,6 +106,9 @@ func (f *Forwarder) reconcile(now time.Time) (wait time.Duration) {
 	took := time.Since(start)
 	if len(f.callbacks) > 0 || f.needsDump {
 		f.runCallbacks()
+		if f.needsDump {
+			f.pins.beginBacklog()
+		}
 		f.needsDump = false
 		f.nextEarlyDump = now.Add(dumpPauseFactor * took)
 	}

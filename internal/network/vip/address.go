@@ -39,6 +39,8 @@ type address struct {
 	since    time.Time
 	renewed  time.Time
 
+	requested      string    // the node to which an operator moves the address, while the move waits
+	deferred       time.Time // since when a planned move waits for replication; zero if none does
 	successor      string    // the next owner, while Leaving or draining
 	giveUpAt       time.Time // when to choose another successor
 	replaced       time.Time // when the successor was first seen as owner; zero if not yet

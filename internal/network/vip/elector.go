@@ -1,7 +1,6 @@
 package vip
 
 import (
-	"fmt"
 	"net/netip"
 	"slices"
 	"time"
@@ -118,7 +117,8 @@ type Elector struct {
 	peers       map[string]*peer
 	move        MoveRequest
 	moveUntil   time.Time
-	liveCache   []*peer // result of live
+	replicate   func(time.Time) bool // see SetReplicator; may be nil
+	liveCache   []*peer              // result of live
 	liveCacheAt time.Time
 
 	reports        map[string]peerReport // by node
@@ -330,47 +330,6 @@ func (e *Elector) ReleaseAll(reason string, now time.Time) {
 	e.EndDrains()
 }
 
-// Move applies an operator's request to move an address. A remote owner receives it with the next heartbeat.
-func (e *Elector) Move(ip netip.Addr, to string, now time.Time) error {
-	a := e.find(ip)
-	if a == nil {
-		return fmt.Errorf("%s is not among the virtual IPs of this node", ip)
-	}
-	if to != e.self {
-		p := e.peers[to]
-		if p == nil || !p.fresh(now) {
-			return fmt.Errorf("node %s does not respond, or has no virtual IPs in its configuration", to)
-		}
-		c, ok := p.claim(a.IP)
-		switch {
-		case !ok:
-			return fmt.Errorf("%s is not in the configuration of node %s", a.IP, to)
-		case c.Role == Unavailable:
-			return fmt.Errorf("node %s has no interface for %s that is up", to, ip)
-		case !p.Ready:
-			return fmt.Errorf("node %s is not ready", to)
-		}
-	}
-	e.move = MoveRequest{ID: e.move.ID%(1<<31) + 1, IP: a.IP, To: idOf(to)}
-	e.moveUntil = now.Add(2 * time.Second)
-	e.changed = true
-	e.applyMove(e.move, now)
-	return nil
-}
-
-// applyMove starts a requested move if this node owns the address.
-func (e *Elector) applyMove(w MoveRequest, now time.Time) {
-	a := e.find(w.IP)
-	if a == nil || a.role == Standby {
-		return
-	}
-	for _, p := range e.live(now) {
-		if p.id == w.To {
-			e.handOver(a, p.name, "an operator moves it", now)
-		}
-	}
-}
-
 // maintain releases, hands over, renews or announces an owned address as necessary.
 func (e *Elector) maintain(a *address, now time.Time) {
 	if now.Sub(a.renewed) > lateRenewal {
@@ -434,38 +393,6 @@ func (e *Elector) maintain(a *address, now time.Time) {
 	}
 }
 
-func (e *Elector) considerHandover(a *address, now time.Time) {
-	if a.role == Leaving {
-		if !a.replaced.IsZero() || now.Before(a.giveUpAt) {
-			return
-		}
-		a.role = Owner // the successor has not taken over
-		e.changed = true
-	}
-	if reason := e.ineligible(now); reason != "" {
-		if to := e.choose(a, e.loads(now), now, e.self); to != "" {
-			e.handOver(a, to, reason, now)
-		}
-		return
-	}
-	if to, reason := e.healthierNode(a, now); to != "" {
-		e.handOver(a, to, reason, now)
-		return
-	}
-	if to := e.preemptTarget(a, now); to != "" {
-		expired := func(t time.Time) bool { return now.Sub(t) > preemptWindow }
-		a.preemptions = append(slices.DeleteFunc(a.preemptions, expired), now)
-		e.handOver(a, to, "it prefers that node", now)
-	}
-}
-
-// handOver names a successor.
-func (e *Elector) handOver(a *address, to, reason string, now time.Time) {
-	a.role, a.successor, a.replaced, a.giveUpAt = Leaving, to, time.Time{}, now.Add(successorTimeout)
-	e.changed = true
-	e.events = append(e.events, Event{a.IP, Moving, to, reason})
-}
-
 // shouldYield reports whether this node yields to another owner, which applies the same rule.
 func (e *Elector) shouldYield(a *address, other *peer, c Claim, now time.Time) bool {
 	if !other.sees(e.id) {
@@ -489,6 +416,7 @@ func (e *Elector) yieldToUnknown(a *address, reason string, now time.Time) {
 
 func (e *Elector) release(a *address, to, reason string, now time.Time) {
 	a.role, a.since, a.wantedSince, a.successor, a.previous = Standby, now, time.Time{}, "", ""
+	a.requested, a.deferred = "", time.Time{}
 	e.emit(Release, a)
 	e.changed = true
 	e.events = append(e.events, Event{a.IP, Released, to, reason})

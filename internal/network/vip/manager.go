@@ -33,6 +33,7 @@ type Options struct {
 	Addr        netip.Addr              // this node's cluster address
 	Send        func(message []byte)    // sends to all other nodes, unreliably
 	Eligibility func() Eligibility      // must not block
+	Replicate   func(time.Time) bool    // see Elector.SetReplicator; must not block
 	Event       func(Event)             // must not block
 	LostNodes   func() []netip.Addr     // addresses of nodes that have failed or are partitioned
 	Log         *slog.Logger            // for errors
@@ -142,6 +143,7 @@ func New(o Options) *Manager {
 		failing: make(map[string]bool), neighbors: make(map[string][]netip.Addr),
 		witnesses: witnesses{cluster: o.Addr, lastReply: make(map[netip.Addr]time.Time)},
 	}
+	m.elector.SetReplicator(o.Replicate)
 	m.requests.Store(new(ProbeRequests))
 	m.assignments.Store(&o.Inherited)
 	m.running.Go(m.run)

@@ -376,6 +376,32 @@ func TestPlannedMoveHasNoGap(t *testing.T) {
 	}
 }
 
+func TestPlannedMoveWaitsForReplication(t *testing.T) {
+	moves := map[string]func(s *sim, owner *simNode){
+		"stop": func(_ *sim, owner *simNode) { owner.fit = Eligibility{Reason: "stopping"} },
+		"operator": func(s *sim, owner *simNode) {
+			next := s.others(owner)[0]
+			if err := next.Move(ip1, next.name, s.now); err != nil {
+				t.Fatal(err)
+			}
+		},
+	}
+	for name, move := range moves {
+		for _, takes := range []time.Duration{600 * time.Millisecond, time.Hour} {
+			s := newSim(t, 1, 3, Address{IP: ip1})
+			s.run(3*time.Second, nil)
+			owner, began := s.node(s.settled()[0]), s.now
+			owner.SetReplicator(func(now time.Time) bool { return now.Sub(began) >= takes })
+			move(s, owner)
+			for s.owners(ip1) == owner.name && s.now.Sub(began) < time.Minute {
+				s.run(simStep, nil)
+			}
+			want := min(takes, replicationWait)
+			between(t, name, s.now.Sub(began), want, want+2*HeartbeatInterval)
+		}
+	}
+}
+
 // TestConnectionsOutlastMove follows how long the former node serves the connections that it has.
 func TestConnectionsOutlastMove(t *testing.T) {
 	for _, tt := range []struct {

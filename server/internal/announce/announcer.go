@@ -17,11 +17,12 @@ import (
 // Announcer attracts clients to this node with virtual IPs and BGP routes while the node can serve them. Only the
 // control goroutine may call its methods, unless a method says otherwise.
 type Announcer struct {
-	loop     *control.Loop
-	log      *slog.Logger
-	topology *topology.Topology
-	node     *node.Node
-	stale    func() string
+	loop      *control.Loop
+	log       *slog.Logger
+	topology  *topology.Topology
+	node      *node.Node
+	stale     func() string
+	replicate func(time.Time) bool
 
 	virtual  virtualIPs
 	manager  atomic.Pointer[vip.Manager] // nil unless the node is running and has virtual IPs or BGP routes
@@ -30,9 +31,11 @@ type Announcer struct {
 	speaker  atomic.Pointer[bgp.Speaker] // routes.speaker, for other goroutines
 }
 
-// New returns an announcer. stale returns why this node's configuration is too old to attract clients, or "".
-func New(loop *control.Loop, t *topology.Topology, n *node.Node, stale func() string) *Announcer {
-	a := &Announcer{loop: loop, log: loop.Log, topology: t, node: n, stale: stale}
+// New returns an announcer. stale returns why this node's configuration is too old to attract clients, or "". replicate
+// reports whether the other nodes know the flows that they would take over, and must be safe on any goroutine.
+func New(loop *control.Loop, t *topology.Topology, n *node.Node, stale func() string,
+	replicate func(time.Time) bool) *Announcer {
+	a := &Announcer{loop: loop, log: loop.Log, topology: t, node: n, stale: stale, replicate: replicate}
 	n.Subscribe(node.Subscriber{Heartbeat: a.receiveHeartbeat, Closing: a.stopManager})
 	return a
 }

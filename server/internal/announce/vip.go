@@ -77,7 +77,7 @@ func (a *Announcer) newManager(self *node.Member) *vip.Manager {
 	a.virtual.eligibility.watchLoops(a.loop, a.topology.Engine().EventLoops())
 	return vip.New(vip.Options{
 		Self: self.Name, Addr: self.Addr().Addr(), Eligibility: a.virtual.eligibility.load, Event: a.logEvent,
-		Log: a.log, Inherited: a.virtual.inherited.Assignments,
+		Log: a.log, Inherited: a.virtual.inherited.Assignments, Replicate: a.replicate,
 		LostNodes: func() (all []netip.Addr) {
 			members, _ := self.Members()
 			for _, m := range members {

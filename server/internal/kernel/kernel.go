@@ -277,6 +277,13 @@ func (k *Forwarder) EndFlows(match topology.FlowFilter, reason accesslog.Reason,
 	return func() { drain(time.Time{}) }
 }
 
+// Replicate reports whether the other nodes know the flows that they would take over, and hurries the replication if
+// they do not. It is safe on any goroutine.
+func (k *Forwarder) Replicate(now time.Time) bool {
+	f := k.nat.Load()
+	return f == nil || f.Replicate(now)
+}
+
 // Flows returns the number of forwarded connections that a shutdown has to wait for.
 func (k *Forwarder) Flows() int64 {
 	if f := k.nat.Load(); f != nil && k.loop.Phase().Serving() {
