@@ -11,6 +11,8 @@ import (
 
 	"github.com/panjf2000/gnet/v2/pkg/netpoll"
 	"golang.org/x/sys/unix"
+
+	"github.com/weirlb/weir/internal/memory"
 )
 
 // readBufferSize is the size of a loop's shared read buffer. It bounds what one read returns, and so what a connection can
@@ -45,6 +47,7 @@ type Loop struct {
 	addr        rawAddr                  // buffer for system calls that return an address
 	tasks       tasks
 	buffers     bufferPool
+	memory      memory.Account
 	pipes       pipePool
 	timers      timers
 	reclaimFD   func() bool // see SetFDReclaimer; may be nil
@@ -80,6 +83,8 @@ func New(id int, limiter *HandshakeLimiter, log *slog.Logger) (*Loop, error) {
 		buf:     make([]byte, readBufferSize),
 		done:    make(chan struct{}),
 
+		memory: memory.Account{Budget: new(memory.Budget)},
+
 		peerTimeout: peerTimeout,
 	}
 	if err := l.open(); err != nil {
@@ -110,6 +115,13 @@ func (l *Loop) open() (err error) {
 
 // ID is the number the loop was opened with.
 func (l *Loop) ID() int { return l.id }
+
+// Memory returns the loop's account with the memory budget. Only the loop may use the account, but any goroutine may
+// use its Budget.
+func (l *Loop) Memory() *memory.Account { return &l.memory }
+
+// SetMemoryBudget replaces the loop's own budget, which has no limit, with a shared one. Call it before Run.
+func (l *Loop) SetMemoryBudget(b *memory.Budget) { l.memory.Budget = b }
 
 // Panics counts the events whose handler panicked. Safe from any goroutine.
 func (l *Loop) Panics() int64 { return l.panics.Load() }

@@ -1,0 +1,134 @@
+// Package memory keeps the memory that traffic occupies within one budget for the process.
+//
+// Code that allocates on behalf of a peer charges the budget, so that the level rises as fast as the memory does. The
+// charges are estimates. Measurements of the process correct them, and determine how much room traffic has.
+package memory
+
+import "sync/atomic"
+
+// Level is how far the budget has filled. Each level includes the measures of the levels below it.
+type Level int32
+
+// The values of Level.
+const (
+	Normal      Level = iota
+	Shrink            // windows do not grow, and buffered bodies go to disk
+	CloseIdle         // idle HTTP connections are closed
+	DropStalled       // the largest stalled connections are reset
+	Refuse            // new work is refused
+)
+
+var levelNames = [...]string{"normal", "shrink", "close-idle", "drop-stalled", "refuse"}
+
+func (l Level) String() string { return levelNames[l] }
+
+// thresholds are the percentages of the room at which the levels begin.
+var thresholds = [...]int64{Shrink: 50, CloseIdle: 60, DropStalled: 70, Refuse: 90}
+
+// hysteresis is how many percentage points below its threshold a level ends.
+const hysteresis = 5
+
+// defaultReservable bounds the reservations of a budget without a limit.
+const defaultReservable = 1 << 30
+
+// Budget is the memory of a process. It is safe for concurrent use. The zero value has no limit.
+type Budget struct {
+	room     atomic.Int64 // bytes that traffic may occupy; zero means no limit
+	charged  atomic.Int64
+	measured atomic.Int64 // added to charged; see Adjust
+	reserved atomic.Int64
+	level    atomic.Int32
+	onRise   atomic.Pointer[func()]
+}
+
+// Level returns the current level.
+func (b *Budget) Level() Level { return Level(b.level.Load()) }
+
+// Charge counts n bytes that were allocated for a peer. A negative n counts freed bytes. Event loops use an Account.
+func (b *Budget) Charge(n int) {
+	b.charged.Add(int64(n))
+	b.updateLevel()
+}
+
+// Charged returns the sum of all charges.
+func (b *Budget) Charged() int64 { return b.charged.Load() }
+
+// Reserve asks for permission to promise a peer n more bytes, such as a larger flow-control window. Reservations are
+// granted only at the level Normal, and up to a quarter of the room. The bytes are charged only when they arrive.
+func (b *Budget) Reserve(n int) bool {
+	limit := b.room.Load() / 4
+	if limit == 0 {
+		limit = defaultReservable
+	}
+	if b.Level() != Normal {
+		return false
+	}
+	if b.reserved.Add(int64(n)) > limit {
+		b.reserved.Add(-int64(n))
+		return false
+	}
+	return true
+}
+
+// Unreserve returns bytes that Reserve has granted.
+func (b *Budget) Unreserve(n int) { b.reserved.Add(-int64(n)) }
+
+// Reserved returns the sum of all reservations.
+func (b *Budget) Reserved() int64 { return b.reserved.Load() }
+
+// Adjust sets the room for traffic, and how many bytes traffic occupies beyond the charges, which may be negative.
+func (b *Budget) Adjust(room, uncharged int64) {
+	b.room.Store(room)
+	b.measured.Store(uncharged)
+	b.updateLevel()
+}
+
+// Usage returns how many bytes traffic occupies, and how many it may occupy. A room of zero means no limit.
+func (b *Budget) Usage() (used, room int64) {
+	return max(0, b.charged.Load()+b.measured.Load()), b.room.Load()
+}
+
+// OnRise sets a function that is called when the level rises. It must not block.
+func (b *Budget) OnRise(fn func()) { b.onRise.Store(&fn) }
+
+func (b *Budget) updateLevel() {
+	var percent int64
+	if used, room := b.Usage(); room > 0 {
+		percent = used * 100 / room
+	}
+	old := b.Level()
+	level := old
+	for level < Refuse && percent >= thresholds[level+1] {
+		level++
+	}
+	for level > Normal && percent < thresholds[level]-hysteresis {
+		level--
+	}
+	if level != old && b.level.CompareAndSwap(int32(old), int32(level)) && level > old {
+		if fn := b.onRise.Load(); fn != nil {
+			(*fn)()
+		}
+	}
+}
+
+// accountBatch is how many bytes an Account collects before it touches the shared counter.
+const accountBatch = 256 << 10
+
+// Account charges a Budget in batches, so that event loops do not contend for it. It belongs to one goroutine.
+type Account struct {
+	*Budget
+	pending int
+}
+
+// Charge is Budget.Charge, delayed until the charges add up to accountBatch.
+func (a *Account) Charge(n int) {
+	if a.pending += n; a.pending >= accountBatch || a.pending <= -accountBatch {
+		a.Flush()
+	}
+}
+
+// Flush passes the collected charges to the budget.
+func (a *Account) Flush() {
+	a.Budget.Charge(a.pending)
+	a.pending = 0
+}
