@@ -31,7 +31,7 @@ type interfaces struct {
 
 	mu       sync.Mutex
 	links    []link
-	segments map[int]*segment           // by interface index; opened on first use
+	segments map[int]*segment           // by interface index; opened on first use; nil after close
 	drains   map[netip.Addr]*drainState // addresses that support draining
 }
 
@@ -395,6 +395,9 @@ func (n *interfaces) index(a Address) (int, error) {
 func (n *interfaces) segment(a Address) (*segment, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
+	if n.segments == nil { // a query may begin while the Manager stops
+		return nil, net.ErrClosed
+	}
 	l := n.linkOf(a)
 	if l == nil {
 		return nil, errNoInterface

@@ -37,6 +37,7 @@ type segment struct {
 	mu      sync.Mutex
 	arp     net.PacketConn // nil if not open
 	ndp     *ndp.Conn      // nil if not open
+	closed  bool
 	waiting map[netip.Addr]chan struct{}
 	readers sync.WaitGroup
 }
@@ -48,6 +49,9 @@ func newSegment(i net.Interface, observe func(Observation)) *segment {
 func (s *segment) openARP() (net.PacketConn, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if s.closed {
+		return nil, net.ErrClosed
+	}
 	if s.arp != nil {
 		return s.arp, nil
 	}
@@ -63,6 +67,9 @@ func (s *segment) openARP() (net.PacketConn, error) {
 func (s *segment) openNDP() (*ndp.Conn, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if s.closed {
+		return nil, net.ErrClosed
+	}
 	if s.ndp != nil {
 		return s.ndp, nil
 	}
@@ -272,6 +279,7 @@ func (s *segment) handle(obs Observation) {
 
 func (s *segment) close() {
 	s.mu.Lock()
+	s.closed = true
 	if s.arp != nil {
 		_ = s.arp.Close()
 	}
