@@ -80,6 +80,13 @@ func TestFirewallThatChanges(t *testing.T) {
 		}
 	}
 	probe(hostChain("accept", "reject;"), true)
+	s.sh(s.client, "ip link set front down") // probes are now lost before the firewall, which says nothing about it
+	probe(hostChain("accept", "reject;"), true)
+	s.sh(s.client, "ip link set front up")
+	weirtest.Eventually(t, time.Minute, func() bool {
+		return strings.Contains(s.sh(s.balancer, "ip link show front"), "state UP") &&
+			strings.Contains(s.sh(s.client, "ip link show front"), "state UP")
+	}, "the link is up")
 	echoes(t, s.client, "tcp", a.virtual.String(), 10)
 	probe("true", false)
 	s.connections(a, 1)

@@ -87,7 +87,7 @@ type blockage struct {
 
 type probeResult struct {
 	blockage
-	tested bool       // the host has routes for some probes
+	tested bool       // some probe has reached the firewall, which takes a route and a link that is up
 	client netip.Addr // a client that the firewall accepted; invalid if none
 }
 
@@ -117,18 +117,19 @@ func (p *prober) probeService(s Service, clients []netip.Addr, servers []netip.A
 	}
 	isEmpty := func(group []probe) bool { return len(group) == 0 }
 	opening, continuing = slices.DeleteFunc(opening, isEmpty), slices.DeleteFunc(continuing, isEmpty)
-	if e.tested = len(opening) > 0; !e.tested {
+	if len(opening) == 0 {
 		return e, nil
 	}
 	outcomes, err := p.sendGroups(opening, timeout)
 	for i, o := range outcomes {
+		e.tested = e.tested || o.entered
 		if o.dropped() {
 			e.blockage = blockage{opening[i][0].server, true}
 		} else if o.passed != nil {
 			e.client = o.passed.from.Addr()
 		}
 	}
-	if err != nil || e.newFlows || !s.canFailOver() || len(continuing) == 0 {
+	if err != nil || !e.tested || e.newFlows || !s.canFailOver() || len(continuing) == 0 {
 		return e, err
 	}
 	outcomes, err = p.sendGroups(continuing, timeout)
