@@ -192,7 +192,7 @@ func (t *flowTable) end(e *flowEntry, f *flow, now time.Time) {
 	if e.end != 0 {
 		return
 	}
-	e.end, e.reason = now.UnixNano(), t.reason(f, now)
+	e.end, e.reason = now.UnixNano(), t.reason(e, f, now)
 	if e.reason == NoAnswer {
 		e.unanswered()
 	}
@@ -206,9 +206,11 @@ func (e *flowEntry) unanswered() {
 	}
 }
 
-func (t *flowTable) reason(f *flow, now time.Time) EndReason {
-	// The event for a deleted entry arrives promptly.
-	wasDeleted := now.Sub(t.deleted[f.mark&numberMask]) < time.Second
+func (t *flowTable) reason(e *flowEntry, f *flow, now time.Time) EndReason {
+	// A deletion ends all earlier flows, however late their events are read. It may also hit flows that began just after
+	// it was announced.
+	at, announced := t.deleted[f.mark&numberMask]
+	wasDeleted := announced && (e.start <= at.UnixNano() || now.Sub(at) < time.Second)
 	switch {
 	case f.protocol != unix.IPPROTO_TCP || f.state > synReceived && f.state < timeWait || f.state == 0:
 		if wasDeleted {
