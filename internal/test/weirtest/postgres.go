@@ -113,7 +113,7 @@ func (p *PostgresServer) DSN(addr, more string) string {
 	if err != nil {
 		p.t.Fatalf("address of a PostgreSQL: %v", err)
 	}
-	return fmt.Sprintf("host=%s port=%s user=postgres dbname=postgres connect_timeout=5 %s", host, port, more)
+	return fmt.Sprintf("host=%s port=%s user=postgres dbname=postgres connect_timeout=60 %s", host, port, more)
 }
 
 // Query runs a statement over the server's Unix socket and returns the rows, with columns separated by |.

@@ -79,7 +79,8 @@ func redisAnswers(ctx context.Context, addr string, encrypted bool) error {
 	return nil
 }
 
-// RedisSentinel starts a Sentinel that watches a master and decides alone.
+// RedisSentinel starts a Sentinel that watches a master and decides alone. It does not take a stalled master for
+// failed: tests start a failover with SENTINEL FAILOVER.
 func RedisSentinel(t testing.TB, name, master string) *RedisServer {
 	t.Helper()
 	who := unprivileged(t, "redis", "nobody")
@@ -87,7 +88,7 @@ func RedisSentinel(t testing.TB, name, master string) *RedisServer {
 	host, port, _ := net.SplitHostPort(master)
 	own := FreePort(t)
 	file := filepath.Join(dir, "sentinel.conf") // Sentinel writes to it
-	writeFile(t, file, 0o600, fmt.Appendf(nil, "bind %s\nprotected-mode no\nport %d\ndir %s\nsentinel monitor %s %s %s 1\nsentinel down-after-milliseconds %[4]s 1000\n", ownIP(t), own, dir, name, host, port))
+	writeFile(t, file, 0o600, fmt.Appendf(nil, "bind %s\nprotected-mode no\nport %d\ndir %s\nsentinel monitor %s %s %s 1\nsentinel down-after-milliseconds %[4]s 60000\n", ownIP(t), own, dir, name, host, port))
 	give(t, file, who)
 	s := &RedisServer{Addr: ownAddr(t, own)}
 	s.Process = startProcess(t, spec{
