@@ -100,7 +100,7 @@ func TestAdminRefusesAnotherWeir(t *testing.T) {
 func TestAdminRefusesTheReplacedProcess(t *testing.T) {
 	t.Parallel()
 	admin := weirtest.FreeAddr(t)
-	w := weirtest.WeirToUpgrade(t, relayTo(admin, ", proxyProtocol: { insecure: true }, transport: { respondingTimeouts: { readTimeout: 5m } }")+
+	w := weirtest.WeirToUpgrade(t, relayTo(admin, ", proxyProtocol: { insecure: true }, transport: { sniffTimeout: 5m }")+
 		fmt.Sprintf("admin: { address: %q }", admin))
 	conn := dial(t, addressOf(t, w.WeirProcess, "tcp"))
 	send(t, conn, "PROXY TCP4 ")

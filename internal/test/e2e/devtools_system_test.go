@@ -6,6 +6,7 @@ import (
 	"bufio"
 	"encoding/json"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"strings"
@@ -60,6 +61,8 @@ func openPage(t *testing.T, url string) *browserPage {
 	}
 	cmd := exec.Command(weirtest.Tool(t, "chromium"), args...)
 	cmd.ExtraFiles = []*os.File{in, out} // descriptors 3 and 4
+	// With a pipe, Wait also waits for the browser's children, which write to the profile directory until they exit.
+	cmd.Stderr, cmd.WaitDelay = io.Discard, 10*time.Second
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}

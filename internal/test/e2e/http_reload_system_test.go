@@ -91,8 +91,12 @@ func TestReloadsUnderLoad(t *testing.T) {
 	report := make(chan string, 1)
 	wrkPath := weirtest.Tool(t, "wrk")
 	wrkRun := startProgram(t, wrkPath, "--timeout", "1m", "-t1", "-c20", "-d60s", "-s", "testdata/wait20ms.lua", "http://"+plain+"/")
+	const connections = `weir_entrypoint_connections_total{entrypoint="web"}`
+	weirtest.Eventually(t, soon, func() bool { return metrics(t, w)[connections] >= 20 }, "wrk has connected")
 	for i := 1; i <= reloads; i++ {
+		before := asked.Load()
 		w.Reload(changing(i, plain, secure, servers, certs))
+		weirtest.Eventually(t, soon, func() bool { return asked.Load() > before }, "the clients send requests")
 	}
 	close(stop)
 	load.Wait()

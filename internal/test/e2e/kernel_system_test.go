@@ -433,9 +433,10 @@ func TestKernelForwardsIPv6(t *testing.T) {
 		s.run(host, "ip", "addr", "add", fmt.Sprintf("fd99::%d/64", i+1), "dev", "eth0", "nodad")
 	}
 	s.run(balancer, "sysctl", "-w", "net.ipv6.conf.all.forwarding=1")
+	// Killed first, so that the warning in the log is that of the next process.
+	weir.Kill()
 	s.run(balancer, "ip6tables", "-P", "FORWARD", "DROP") // as Docker does
 	s.serve(s.servers[0], "[fd99::2]:5432", "six")
-	weir.Kill()
 	weir.Start()
 	mend := ""
 	weirtest.Eventually(t, time.Minute, func() bool {

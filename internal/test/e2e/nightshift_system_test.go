@@ -20,7 +20,8 @@ func TestNightShift(t *testing.T) {
 	t.Parallel()
 	const greedy, connections = "127.0.0.77", 2000
 	fast := serveHTTP(t, func(http.ResponseWriter, *http.Request) {})
-	slow := serveHTTP(t, func(http.ResponseWriter, *http.Request) { time.Sleep(150 * time.Millisecond) })
+	// Servers are ranked by their p99, so a single stalled request to the fast one must not take longer than this.
+	slow := serveHTTP(t, func(http.ResponseWriter, *http.Request) { time.Sleep(5 * time.Second) })
 	echo := weirtest.Serve(t, weirtest.Echo)
 	certificate := weirtest.CA(t).Server("shop.example")
 	config := fmt.Sprintf(`
@@ -48,10 +49,8 @@ tcp:
 		}
 		defer conn.Close()
 	}
-	for range 40 {
-		if _, err := http.Get("http://" + web); err != nil {
-			t.Fatal(err)
-		}
+	if err := together(40, webClient(web)); err != nil {
+		t.Fatal(err)
 	}
 	w.Write(strings.Replace(config, "loadBalancer", "laodBalancer", 1))
 

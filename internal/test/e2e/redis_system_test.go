@@ -74,8 +74,8 @@ tls:
 		if out, err := weirtest.TryRun(t, "redis-cli", append(client("cache.example"), "PING")...); err == nil || !strings.Contains(out, "unrecognized name") {
 			t.Errorf("%q, %v; want an error with unrecognized name", out, err)
 		}
-		if n := metrics(t, w)[`weir_entrypoint_rejected_total{entrypoint="secure",reason="no_route"}`]; n == 0 {
-			t.Error("the refusal is not counted")
-		}
+		weirtest.Eventually(t, soon, func() bool { // weir sends the alert first
+			return metrics(t, w)[`weir_entrypoint_rejected_total{entrypoint="secure",reason="no_route"}`] > 0
+		}, "the refusal is counted")
 	})
 }

@@ -42,7 +42,7 @@ func TestReloadIsAllOrNothing(t *testing.T) {
 	}
 	before := status()
 
-	taken := weirtest.Serve(t, weirtest.WhoWhenAsked("somebody else"))
+	taken := weirtest.ServeAt(t, weirtest.FreeAddr(t), weirtest.WhoWhenAsked("somebody else")) // no other test gets its port
 	moved := tcpSite{"first", first.address, two.Addr}
 	next := tcpSites(early, moved, tcpSite{"gone", taken.Addr, two.Addr}, late)
 	w.Write(next)

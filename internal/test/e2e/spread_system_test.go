@@ -47,7 +47,11 @@ func TestDrainOverATime(t *testing.T) {
 			t.Errorf("the server has no connections after %v", took)
 		}
 		weirtest.Eventually(t, soon, func() bool { return leaving.Active() == 0 }, "the server has seen the end of all connections")
-		h.check(begun, 3*time.Second, clients/3, clients*2/3)
+		var orders []struct{ Since time.Time } // the drain begins only when the command has started, which may take seconds
+		if w.JSON("/api/v1/orders", &orders); len(orders) != 1 {
+			t.Fatalf("the orders in force are %v, want only the drain", orders)
+		}
+		h.check(orders[0].Since, 3*time.Second, clients/3, clients*2/3)
 	})
 }
 

@@ -180,7 +180,7 @@ func TestSIP(t *testing.T) {
 }
 
 func testSIP(t *testing.T, s *lan, by forwarding, servers [2]string) {
-	const calls = 60
+	const calls = 100 // a random choice gives a server less than a quarter of them once in five million runs
 	w := s.weir(t, fmt.Sprintf(`
 entryPoints:
   sip: { %s, transport: { lifeCycle: { graceTimeOut: 0s } } }
@@ -191,7 +191,7 @@ udp:
 `, s.listen(by, "0/udp"), servers[0], servers[1]))
 	host, port := udpAddr(t, w, "sip")
 	dir := t.TempDir()
-	cmd := []string{"-c", `cd "$1" && exec "$2" -sn uac -nostdin -t un -max_socket 200 -m "$3" -r 20 -d 200 -timeout 60s -i "$4" "$5"`,
+	cmd := []string{"-c", `cd "$1" && exec "$2" -sn uac -nostdin -t un -max_socket 200 -m "$3" -r 30 -d 200 -timeout 60s -i "$4" "$5"`,
 		"sh", dir, weirtest.Tool(t, "sipp"), strconv.Itoa(calls), s.client.Addr.String(), host + ":" + port}
 	out, err := weirtest.TryRun(s.client.T(t), "sh", cmd...)
 	if err != nil {

@@ -212,7 +212,7 @@ func TestUpgradeFails(t *testing.T) {
 	weirtest.Binary(t) // builds it
 	begun := time.Now()
 	w := weirtest.WeirToUpgrade(t, good)
-	long := (time.Second + 5*time.Since(begun)).String() // enough for a program that starts to say what it waits for
+	long := (5*time.Second + 5*time.Since(begun)).String() // enough for a program that starts to say what it waits for
 	addr, first := addressOf(t, w.WeirProcess, "tcp"), w.Serving()
 	flow := flowClient(t, addressOf(t, w.WeirProcess, "udp"))
 	conn := dial(t, addr)
