@@ -181,7 +181,7 @@ func TestFailedHealthCheckOfSelfSignedServerHasAHint(t *testing.T) {
 	secure.Config.ErrorLog = log.New(io.Discard, "", 0)
 	secure.StartTLS()
 	defer secure.Close()
-	text := httpConfig("", ", healthCheck: { path: / }", secure.Listener.Addr().String())
+	text := httpConfig("", ", healthCheck: { path: /, timeout: 1m }", secure.Listener.Addr().String())
 	r := start(t, strings.Replace(text, "http://", "https://", 1))
 	r.eventually(func() bool { return r.status.Sample().Backends[0].State == "down" }, "the check has failed")
 	if reason := r.status.Sample().Backends[0].Reason; !strings.Contains(reason, "x509") || !strings.Contains(reason, "rootCAs") {

@@ -187,7 +187,7 @@ http:
       loadBalancer:
         servers: [ { url: "https://%s:%s/base", preservePath: true } ]
         serversTransport: { rootCAs: [ %q ] }
-        healthCheck: { path: /healthz, interval: 1h }
+        healthCheck: { path: /healthz, interval: 1h, timeout: 1m }
         %s
 resolvers: { default: { nameservers: [ %q ], minTTL: 100ms } }
 `, name, port, ca.File, keys, ns.Addr)

@@ -49,9 +49,9 @@ tcp:
     ended:  { entryPoints: [ended], rule: "HostSNI(`+"`*`"+`)", service: db, tls: {} }
     inside: { entryPoints: [inside], rule: "HostSNI(`+"`*`"+`)", service: near, tls: {} }
   services:
-    full: { loadBalancer: { servers: [ { address: %[7]q } ], serversTransport: { tls: {} }, healthCheck: { type: mysql } } }
-    none: { loadBalancer: { servers: [ { address: %[8]q } ], healthCheck: { type: mysql } } }
-    moving: { loadBalancer: { servers: [ { address: %[9]q }, { address: %[3]q } ], holdFor: 1m, slowStart: 0s, healthCheck: { type: mysql, interval: 10m } } }
+    full: { loadBalancer: { servers: [ { address: %[7]q } ], serversTransport: { tls: {} }, healthCheck: { type: mysql, timeout: 1m } } }
+    none: { loadBalancer: { servers: [ { address: %[8]q } ], healthCheck: { type: mysql, timeout: 1m } } }
+    moving: { loadBalancer: { servers: [ { address: %[9]q }, { address: %[3]q } ], holdFor: 1m, slowStart: 0s, healthCheck: { type: mysql, interval: 10m, timeout: 1m } } }
     near: { loadBalancer: { servers: [ { address: %[3]q } ] } }
     db:
       loadBalancer:

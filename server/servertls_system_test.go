@@ -19,7 +19,7 @@ func TestTLSToPostgres(t *testing.T) {
 entryPoints: { db: { address: "127.0.0.1:0" } }
 tcp:
   routers:  { db: { rule: "HostSNI(`+"`*`"+`)", service: db } }
-  services: { db: { loadBalancer: { healthCheck: { type: postgres }, serversTransport: { tls: { serverName: db.test, rootCAs: %s } }, servers: [ { address: %q } ] } } }
+  services: { db: { loadBalancer: { healthCheck: { type: postgres, timeout: 1m }, serversTransport: { tls: { serverName: db.test, rootCAs: %s } }, servers: [ { address: %q } ] } } }
 `, ca.File, db.Addr))
 	for _, mode := range []string{"disable", "prefer"} {
 		out := weirtest.Run(t, "psql", "-XAtq", "-d", db.DSN(r.addr("db"), "sslmode="+mode), "-c", "SELECT ssl FROM pg_stat_ssl WHERE pid = pg_backend_pid()")
