@@ -60,7 +60,7 @@ func startBIRD(t testing.TB, h *weirtest.Host, config string) *router {
 			_ = c.Close()
 		}
 		return err == nil
-	})
+	}).RaisePriority() // BFD ends a session after 900 ms of silence
 	return r
 }
 

@@ -149,6 +149,9 @@ bgp:
 	}
 	upgraded := hosts[2].WeirToUpgrade(config)
 	nodes := []*weirtest.WeirProcess{hosts[0].Weir(config), hosts[1].Weir(config), upgraded.WeirProcess}
+	for _, node := range nodes {
+		node.RaisePriority() // BFD ends a session after 900 ms of silence
+	}
 	r.await(addr, "10.99.0.2 10.99.0.3 10.99.0.4")
 	f := &flows{t: t, client: client}
 	t.Cleanup(func() { // before the weirs stop, which wait for them
@@ -176,6 +179,7 @@ bgp:
 	t.Logf("killed one of three: %d of %d connections live on; then %d attempts failed", f.check(), total, f.open(total))
 
 	nodes[0].Start()
+	nodes[0].RaisePriority()
 	r.await(addr, "10.99.0.2 10.99.0.3 10.99.0.4")
 	t.Logf("it is back: %d of %d live on; then %d attempts failed", f.check(), total, f.open(total))
 
