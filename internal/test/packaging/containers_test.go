@@ -34,6 +34,9 @@ func TestExampleCompose(t *testing.T) {
 		return h.Run("docker-compose", append([]string{"--project-directory", dir}, args...)...)
 	}
 	compose("up", "--detach", "--wait")
+	weirtest.Eventually(t, soon, func() bool { // weir is ready even if it has started before the site
+		return strings.Count(compose("exec", "-T", "weir", "weir", "backends"), " up ") == 2
+	}, "weir finds the containers")
 	if got := h.Run("curl", "-sS", "http://localhost:8080/"); got != "hello from the site" {
 		t.Errorf("weir answers %q", got)
 	}
@@ -67,10 +70,17 @@ func TestExampleKubernetes(t *testing.T) {
 			t.Errorf("weir answers %q, %v", got, err)
 		}
 	}
-	weirtest.Eventually(t, 2*soon, func() bool { // the name servers of a new cluster know no pods at first
-		got, _ := h.TryRun("curl", "-sS", "--max-time", "30", url)
-		return got == "hello from a pod"
-	}, "weir has found the pods of the site")
+	// The name servers of a new cluster know no pods at first, and each pod of weir asks them on its own.
+	urls := []string{url}
+	for ip := range strings.FieldsSeq(h.Run("kubectl", "get", "pods", "-l", "app=weir", "-o", "jsonpath={.items[*].status.podIP}")) {
+		urls = append(urls, "http://"+ip+":8080/")
+	}
+	for _, url := range urls {
+		weirtest.Eventually(t, 2*soon, func() bool {
+			got, _ := h.TryRun("curl", "-sS", "--max-time", "30", url)
+			return got == "hello from a pod"
+		}, "weir at "+url+" has found the pods of the site")
+	}
 	over := make(chan struct{})
 	go func() {
 		defer close(over)

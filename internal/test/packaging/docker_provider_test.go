@@ -133,9 +133,12 @@ func TestExampleDockerLabelsCompose(t *testing.T) {
 		got, _ := h.TryRun("curl", "-sS", "http://localhost:8080/")
 		return got == "hello from the site"
 	}, "the site is served")
-	backends := h.Run("docker-compose", "--project-directory", dir, "exec", "-T", "weir", "weir", "backends")
-	if strings.Count(backends, "site@docker") != 2 {
-		t.Errorf("weir has not both containers:\n%s", backends)
-	}
+	weirtest.Await(t, soon, func() string { // one container is enough to serve the site
+		backends := h.Run("docker-compose", "--project-directory", dir, "exec", "-T", "weir", "weir", "backends")
+		if strings.Count(backends, "site@docker") != 2 {
+			return "weir does not have both containers:\n" + backends
+		}
+		return ""
+	})
 	h.Run("docker-compose", "--project-directory", dir, "down")
 }
