@@ -107,6 +107,7 @@ func reasonsOf[T any](name, help string, list func(*snapshot) []labelled[T], rea
 func families() []family {
 	all := slices.Concat(
 		processFamilies(),
+		memoryFamilies(),
 		metricsOf(entrypointsOf, nil, entrypointMetrics()),
 		metricsOf(entrypointsOf, func(e *Entrypoint) bool { return e.Protocol != udp }, entrypointConnectionMetrics()),
 		metricsOf(entrypointsOf, func(e *Entrypoint) bool { return e.Protocol == udp }, entrypointFlowMetrics()),

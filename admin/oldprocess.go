@@ -45,6 +45,7 @@ func (s *State) AddCounters(old *State) {
 	addValue(reflect.ValueOf(&s.Ended).Elem(), reflect.ValueOf(old.Ended))
 	addValue(reflect.ValueOf(&s.AccessLog).Elem(), reflect.ValueOf(old.AccessLog))
 	addValue(reflect.ValueOf(&s.Spans).Elem(), reflect.ValueOf(old.Spans))
+	addValue(reflect.ValueOf(&s.Memory).Elem(), reflect.ValueOf(old.Memory))
 }
 
 // addAll adds the counters of each item of old to the item of list with the same key.

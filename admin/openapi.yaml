@@ -731,6 +731,7 @@ components:
         loops: {type: array, items: {$ref: "#/components/schemas/Loop"}}
         connections: {$ref: "#/components/schemas/Connections"}
         flows: {$ref: "#/components/schemas/Flows"}
+        memory: {$ref: "#/components/schemas/Memory", description: "missing if there is no memory budget"}
         ended: {type: object, additionalProperties: {type: integer, format: int64, minimum: 0}}
         requests: {type: object, additionalProperties: {type: integer, format: int64, minimum: 0}, description: "HTTP requests by class, as in HTTPStats; missing = no entrypoint serves HTTP"}
         http2: {$ref: "#/components/schemas/HTTP2Stats", description: "sum of all entrypoints; missing = none serves HTTP"}
@@ -880,6 +881,21 @@ components:
       properties:
         active: {type: integer, format: int64}
         max: {type: integer, format: int64, description: "limit; 0 = none"}
+    Memory:
+      description: "The state of the memory budget."
+      type: object
+      required: [limit, source, used, room, level, step, spilled, closedIdle, droppedStalled, refused]
+      properties:
+        limit: {type: integer, format: int64, description: "bytes that the process may use"}
+        source: {type: string, description: "where the limit comes from"}
+        used: {type: integer, format: int64, description: "bytes that traffic occupies"}
+        room: {type: integer, format: int64, description: "bytes that traffic may occupy"}
+        level: {type: string, enum: [normal, shrink, close-idle, drop-stalled, refuse], description: "overload level"}
+        step: {type: integer, minimum: 0, maximum: 4, description: "overload level as a number"}
+        spilled: {type: integer, format: int64, minimum: 0, description: "bodies written to disk to free memory"}
+        closedIdle: {type: integer, format: int64, minimum: 0, description: "idle connections closed to free memory"}
+        droppedStalled: {type: integer, format: int64, minimum: 0, description: "stalled connections dropped to free memory"}
+        refused: {type: integer, format: int64, minimum: 0, description: "connections and requests refused for lack of memory"}
     AccessLog:
       description: "Counts access log records."
       type: object

@@ -159,6 +159,7 @@ func statusRows(s *Status) [][]string {
 		{"services", strconv.Itoa(s.Services)},
 		{"backends", backendCounts(s.Backends)},
 	}...)
+	rows = append(rows, memoryStatusRows(s.Memory)...)
 	for _, problem := range s.Forwarding {
 		rows = append(rows, []string{"forwarding", problem})
 	}

@@ -54,6 +54,7 @@ type State struct {
 	Connections Connections
 	Flows       Flows
 	Conntrack   Conntrack
+	Memory      Memory
 	Ended       map[string]uint64 // ended connections, by reason
 	AccessLog   AccessLog
 	Spans       Spans
@@ -243,6 +244,7 @@ type Status struct {
 	Loops         []Loop            `json:"loops"`
 	Connections   Connections       `json:"connections"`
 	Flows         Flows             `json:"flows"`
+	Memory        Memory            `json:"memory,omitzero"` // zero if there is no memory budget
 	Ended         map[string]uint64 `json:"ended"`
 	Requests      map[string]uint64 `json:"requests,omitempty"` // HTTP requests by class, as in HTTPStats; nil = no entrypoint serves HTTP
 	HTTP2         *HTTP2Stats       `json:"http2,omitempty"`    // sum of all entrypoints; nil = none serves HTTP
@@ -279,6 +281,7 @@ func (s *State) status() *Status {
 		Ready: len(s.NotReady) == 0, NotReady: s.NotReady, Forwarding: s.Forwarding,
 		Generation: s.Generation, ConfigHash: s.ConfigHash, Reloads: s.Reloads, LogLevel: s.LogLevel,
 		Loops: notNil(s.Loops), Connections: s.Connections, Flows: s.Flows, Ended: s.Ended, AccessLog: s.AccessLog, Spans: s.Spans,
+		Memory:      s.Memory,
 		Entrypoints: len(s.Entrypoints), Routers: max(len(s.Routers), s.TotalRouters), Services: max(len(s.Services), s.TotalServices),
 	}
 	if out.Ended == nil {

@@ -31,6 +31,14 @@ groups:
           summary: "{{ $labels.instance }} has {{ $value | humanizePercentage }} of the connections that it may have"
           description: "At the limit, clients are refused. Raise the limit of open files, or engine.maxConnections."
 
+      - alert: WeirOverloaded
+        # The level rises and falls as weir frees memory.
+        expr: max_over_time(weir_overload_level[2m]) >= 3
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} is short of memory, and drops stalled connections or refuses clients"
+          description: "`weir status` shows the memory limit and its source. Raise the limit or add nodes."
+
       - alert: WeirConntrackNearlyFull
         expr: weir_conntrack_connections / weir_conntrack_max_connections > 0.8
         for: 1m

@@ -144,6 +144,17 @@ tests:
         eval_time: 16m
         exp_samples: [ { labels: '{instance="above"}', value: 1 } ]
 
+  - interval: 1m # WeirOverloaded
+    input_series:
+      - { series: 'weir_overload_level{instance="above"}', values: '0x4 3 2x5' }
+      - { series: 'weir_overload_level{instance="below"}', values: '2x10' }
+      - { series: 'weir_overload_level{instance="reset"}', values: '4x2 0x10' }
+      - { series: 'weir_overload_level{instance="gone"}', values: '4x2 stale' }
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="WeirOverloaded", alertstate="firing"})
+        eval_time: 6m
+        exp_samples: [ { labels: '{instance="above"}', value: 1 } ]
+
   - interval: 1m # WeirNotReady
     input_series:
       - { series: 'weir_ready{instance="above"}', values: '0x10' }

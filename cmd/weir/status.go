@@ -82,6 +82,9 @@ func (r *statusReport) examineStatus() {
 	if last := r.Reloads.Last; !last.OK && !last.At.IsZero() {
 		r.add("failed", "reload", "the previous configuration stays active: "+last.Error)
 	}
+	if m := r.Memory; m.Limit > 0 && m.Step > 0 {
+		r.add("warning", "memory", fmt.Sprintf("overload level %s: %s", m.Level, m.Usage()))
+	}
 	nearLimit := func(subject string, n, limit int64) {
 		if limit > 0 && n*5 >= limit*4 {
 			r.add("warning", subject, fmt.Sprintf("%d of at most %d are in use", n, limit))

@@ -30,6 +30,7 @@ func TestStatusBeginsWithProblems(t *testing.T) {
 	address := serveOptions(t, admin.Options{
 		Weir: fixedState{admin.State{
 			Reloads: admin.Reloads{Last: admin.LastReload{At: now, Error: "typo"}}, Connections: admin.Connections{Active: 8, Max: 10},
+			Memory: admin.Memory{Limit: 256 << 20, Used: 120 << 20, Room: 128 << 20, Level: "drop-stalled", Step: 3},
 		}},
 		Live: admin.Live{Traffic: func() *admin.TrafficReport { return traffic }, Clients: func() []admin.ClientTraffic { return nil }},
 		Certificates: func() []admin.Certificate {
@@ -43,6 +44,7 @@ func TestStatusBeginsWithProblems(t *testing.T) {
 	code, stdout, stderr := weir("status", "--admin", address)
 	want := `Problems:
   failed    reload: the previous configuration stays active: typo
+  warning   memory: overload level drop-stalled: 120 MiB of 128 MiB for traffic
   warning   client connections: 8 of at most 10 are in use
   failed    certificate a.test: not a directory
   expiring  certificate c.test: valid until ` + days(3).UTC().Format(time.RFC3339) + `
@@ -59,10 +61,11 @@ Notices:
 	}
 	var report statusReport
 	_, stdout, _ = weir("status", "--admin", address, "--json")
-	if err := json.Unmarshal([]byte(stdout), &report); err != nil || len(report.Problems) != 7 || len(report.Notices) != 3 || !report.Ready {
+	if err := json.Unmarshal([]byte(stdout), &report); err != nil || len(report.Problems) != 8 || len(report.Notices) != 3 || !report.Ready {
 		t.Errorf("%v: %s", err, stdout)
 	}
-	if _, stdout, _ := weir("status", "--admin", serveAdmin(t, admin.State{})); !strings.HasPrefix(stdout, "No problems.\n\nversion") {
+	normal := admin.State{Memory: admin.Memory{Limit: 256 << 20, Level: "normal"}}
+	if _, stdout, _ := weir("status", "--admin", serveAdmin(t, normal)); !strings.HasPrefix(stdout, "No problems.\n\nversion") {
 		t.Error(stdout)
 	}
 }
