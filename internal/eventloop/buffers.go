@@ -1,5 +1,7 @@
 package eventloop
 
+import "github.com/weirlb/weir/internal/memory"
+
 // A connection holds a buffer only while it has bytes to keep. Two sizes are pooled: one for request heads and
 // ClientHellos, one for the rest of a full read that a slow peer has not accepted.
 const (
@@ -9,24 +11,29 @@ const (
 	largeKept   = 64 // further buffers go to the garbage collector, so that memory shrinks after a peak
 )
 
-// bufferPool is a loop's pool of byte buffers.
+// bufferPool is a loop's pool of byte buffers. It charges the memory budget for the buffers that are in use.
 type bufferPool struct {
+	memory       memory.Account
 	small, large [][]byte
 }
 
 // get returns an empty buffer with a capacity of at least n bytes.
-func (p *bufferPool) get(n int) []byte {
+func (p *bufferPool) get(n int) (b []byte) {
 	switch {
 	case n <= smallBuffer:
-		return pop(&p.small, smallBuffer)
+		b = pop(&p.small, smallBuffer)
 	case n <= largeBuffer:
-		return pop(&p.large, largeBuffer)
+		b = pop(&p.large, largeBuffer)
+	default:
+		b = make([]byte, 0, n)
 	}
-	return make([]byte, 0, n)
+	p.memory.Charge(cap(b))
+	return b
 }
 
 // put returns a buffer to the pool. The caller must not use it afterwards.
 func (p *bufferPool) put(b []byte) {
+	p.memory.Charge(-cap(b))
 	switch cap(b) {
 	case smallBuffer:
 		push(&p.small, b, smallKept)

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/weirlb/weir/internal/memory"
 )
 
 var (
@@ -102,6 +104,10 @@ func (s *Conn) Open(l *Loop, fd int, remote netip.AddrPort, h Handler) error {
 func (s *Conn) begin(l *Loop, fd int, remote netip.AddrPort, h Handler) {
 	l.Disarm(&s.Timer)
 	*s = Conn{loop: l, handler: h, remoteIP: remote.Addr(), remotePort: remote.Port(), fd: int32(fd), gen: s.gen + 1, flags: flags{open: true}}
+	l.Memory().Charge(connCost)
+	if fd >= 0 && l.Memory().Level() >= memory.Shrink {
+		shrinkSocket(fd)
+	}
 }
 
 // Loop returns the loop that the connection belongs to.
@@ -258,7 +264,9 @@ func (s *Conn) Close() {
 	s.loop.Disarm(&s.Timer)
 	s.releaseIn()
 	s.releaseOut()
+	s.loop.Memory().Charge(-connCost)
 	if s.tls != nil {
+		s.loop.Memory().Charge(-s.tls.cost())
 		s.tls.close()
 		s.tls = nil
 	}

@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/weirlb/weir/internal/memory"
 )
 
 // readyEvents returns a handler that sends each call to a channel, until that is full.
@@ -432,7 +434,7 @@ func readAll(s *Conn) ([]byte, error) {
 }
 
 func TestBufferPool(t *testing.T) {
-	var p bufferPool
+	p := bufferPool{memory: memory.Account{Budget: new(memory.Budget)}}
 	for _, tt := range []struct{ ask, room int }{
 		{0, smallBuffer}, {1, smallBuffer}, {smallBuffer, smallBuffer}, {smallBuffer + 1, largeBuffer}, {largeBuffer, largeBuffer}, {largeBuffer + 1, largeBuffer + 1},
 	} {

@@ -55,8 +55,9 @@ func (s *Conn) Receive(limit int) ([]byte, error) {
 		err := s.Fill(limit)
 		return s.in, err
 	}
-	n, err := s.receive(s.loop.buf[:min(limit, len(s.loop.buf))])
-	return s.loop.buf[:n], err
+	buf := s.loop.readBuffer()
+	n, err := s.receive(buf[:min(limit, len(buf))])
+	return buf[:n], err
 }
 
 // Unread keeps b, the last part of what Receive has just returned, to be read again; the rest is consumed.

@@ -68,7 +68,7 @@ func (f *Copier) withoutDstError(err error) error {
 
 // copyChunk copies one read through the loop's shared buffer.
 func (f *Copier) copyChunk(limit int64) (int, error) {
-	buf := f.src.loop.buf
+	buf := f.src.loop.readBuffer()
 	n, err := f.src.receive(buf[:min(int64(len(buf)), limit)])
 	if n == 0 {
 		return 0, err

@@ -11,9 +11,10 @@ import (
 )
 
 const (
-	acceptBatch   = 64                     // connections accepted per event, so that a burst of them does not delay the open ones
-	acceptPause   = 100 * time.Millisecond // pause after descriptors or memory ran out
-	listenBacklog = 4096                   // the kernel limits it to net.core.somaxconn
+	acceptBatch     = 64                     // connections accepted per event, so that a burst of them does not delay the open ones
+	acceptPause     = 100 * time.Millisecond // pause after descriptors or memory ran out
+	congestionPause = 5 * time.Millisecond   // pause while stalled connections are being dropped
+	listenBacklog   = 4096                   // the kernel limits it to net.core.somaxconn
 )
 
 // Accepter handles the connections that a listener accepts.
@@ -244,6 +245,11 @@ func (ln *Listener) Resume() {
 // event accepts queued connections, at most acceptBatch; the poller reports the rest again. Asking for the queue length
 // costs a quarter of an accept that finds nothing, because accept allocates a socket and a file first.
 func (ln *Listener) event(uint32) {
+	if ln.loop.Memory().Congested() {
+		ln.loop.unwatch(ln.socket.fd)
+		ln.loop.Arm(&ln.resume, congestionPause, ln)
+		return
+	}
 	if err := ln.acceptUpTo(min(max(acceptQueueLen(ln.socket.fd), 1), acceptBatch)); err != nil {
 		ln.pause(err)
 	}

@@ -47,7 +47,6 @@ type Loop struct {
 	addr        rawAddr                  // buffer for system calls that return an address
 	tasks       tasks
 	buffers     bufferPool
-	memory      memory.Account
 	pipes       pipePool
 	timers      timers
 	reclaimFD   func() bool // see SetFDReclaimer; may be nil
@@ -83,7 +82,7 @@ func New(id int, limiter *HandshakeLimiter, log *slog.Logger) (*Loop, error) {
 		buf:     make([]byte, readBufferSize),
 		done:    make(chan struct{}),
 
-		memory: memory.Account{Budget: new(memory.Budget)},
+		buffers: bufferPool{memory: memory.Account{Budget: new(memory.Budget)}},
 
 		peerTimeout: peerTimeout,
 	}
@@ -118,10 +117,10 @@ func (l *Loop) ID() int { return l.id }
 
 // Memory returns the loop's account with the memory budget. Only the loop may use the account, but any goroutine may
 // use its Budget.
-func (l *Loop) Memory() *memory.Account { return &l.memory }
+func (l *Loop) Memory() *memory.Account { return &l.buffers.memory }
 
 // SetMemoryBudget replaces the loop's own budget, which has no limit, with a shared one. Call it before Run.
-func (l *Loop) SetMemoryBudget(b *memory.Budget) { l.memory.Budget = b }
+func (l *Loop) SetMemoryBudget(b *memory.Budget) { l.buffers.memory.Budget = b }
 
 // Panics counts the events whose handler panicked. Safe from any goroutine.
 func (l *Loop) Panics() int64 { return l.panics.Load() }

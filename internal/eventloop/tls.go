@@ -109,6 +109,7 @@ func (s *Conn) StartTLS(conn func(net.Conn) *tls.Conn, h HandshakeHandler) error
 	t.inbox = append(t.inbox, s.in...)
 	s.releaseIn()
 	s.tls = t
+	s.loop.Memory().Charge(t.cost())
 	t.onReadable()
 	go t.handshake(s.gen, h)
 	return nil
@@ -144,6 +145,7 @@ func (t *tlsState) runHandshake() (err error) {
 // finishHandshake passes the tls.Conn from the handshake's goroutine to the loop.
 func (t *tlsState) finishHandshake(err error) {
 	t.flushOutbox()
+	t.loop.Memory().Charge(tlsCost - handshakeCost)
 	t.handshaking = false
 	t.loopOwned.Store(true)
 	t.more = err == nil

@@ -23,7 +23,13 @@ var levelNames = [...]string{"normal", "shrink", "close-idle", "drop-stalled", "
 func (l Level) String() string { return levelNames[l] }
 
 // thresholds are the percentages of the room at which the levels begin.
-var thresholds = [...]int64{Shrink: 50, CloseIdle: 60, DropStalled: 70, Refuse: 90}
+var thresholds = [...]int{Shrink: 50, CloseIdle: 60, DropStalled: 70, Refuse: 90}
+
+// Threshold returns the percentage of the room at which the level begins.
+func (l Level) Threshold() int { return thresholds[l] }
+
+// CongestedPercent is the percentage of the room at which Congested begins.
+const CongestedPercent = 80
 
 // hysteresis is how many percentage points below its threshold a level ends.
 const hysteresis = 5
@@ -33,12 +39,17 @@ const defaultReservable = 1 << 30
 
 // Budget is the memory of a process. It is safe for concurrent use. The zero value has no limit.
 type Budget struct {
-	room     atomic.Int64 // bytes that traffic may occupy; zero means no limit
-	charged  atomic.Int64
-	measured atomic.Int64 // added to charged; see Adjust
-	reserved atomic.Int64
-	level    atomic.Int32
-	onRise   atomic.Pointer[func()]
+	Spills Spills
+
+	room      atomic.Int64 // bytes that traffic may occupy; zero means no limit
+	charged   atomic.Int64
+	measured  atomic.Int64 // added to charged; see Adjust
+	reserved  atomic.Int64
+	level     atomic.Int32
+	mayRefuse atomic.Bool
+	sockets   atomic.Bool
+	onRise    atomic.Pointer[func()]
+	actions   [numActions]atomic.Uint64
 }
 
 // Level returns the current level.
@@ -91,18 +102,67 @@ func (b *Budget) Usage() (used, room int64) {
 // OnRise sets a function that is called when the level rises. It must not block.
 func (b *Budget) OnRise(fn func()) { b.onRise.Store(&fn) }
 
-func (b *Budget) updateLevel() {
-	var percent int64
-	if used, room := b.Usage(); room > 0 {
-		percent = used * 100 / room
+// Percent returns how full the room is. It may exceed 100.
+func (b *Budget) Percent() int {
+	used, room := b.Usage()
+	if room == 0 {
+		return 0
 	}
-	old := b.Level()
+	return int(used * 100 / room)
+}
+
+// AllowRefusing sets whether the level Refuse begins at its threshold. Otherwise it begins only when the room is full,
+// which leaves time to drop stalled connections before any other client is refused.
+func (b *Budget) AllowRefusing(allowed bool) {
+	b.mayRefuse.Store(allowed)
+	b.updateLevel()
+}
+
+// Congested reports whether new connections should wait in the kernel's queue until stalled ones have been dropped.
+func (b *Budget) Congested() bool {
+	return b.Level() >= DropStalled && !b.mayRefuse.Load() && b.Percent() >= CongestedPercent
+}
+
+// Exhausted reports whether there is no room even to refuse a client politely.
+func (b *Budget) Exhausted() bool {
+	return b.Level() == Refuse && b.mayRefuse.Load() && b.Percent() >= 100
+}
+
+// SetCountsSockets sets whether the kernel's socket buffers count toward the limit.
+func (b *Budget) SetCountsSockets(counts bool) { b.sockets.Store(counts) }
+
+// CountsSockets returns what SetCountsSockets has set.
+func (b *Budget) CountsSockets() bool { return b.sockets.Load() }
+
+// Action is a measure against overload.
+type Action int
+
+// The values of Action.
+const (
+	Spilled        Action = iota // a request body was written to disk
+	ClosedIdle                   // an idle connection was closed
+	DroppedStalled               // a stalled connection or stream was reset
+	Refused                      // a connection or request was refused
+	numActions
+)
+
+// Count records that an action was taken once.
+func (b *Budget) Count(a Action) { b.actions[a].Add(1) }
+
+// Counted returns how often an action was taken.
+func (b *Budget) Counted(a Action) uint64 { return b.actions[a].Load() }
+
+func (b *Budget) updateLevel() {
+	percent, old := b.Percent(), b.Level()
 	level := old
 	for level < Refuse && percent >= thresholds[level+1] {
 		level++
 	}
 	for level > Normal && percent < thresholds[level]-hysteresis {
 		level--
+	}
+	if level == Refuse && percent < 100 && !b.mayRefuse.Load() {
+		level = DropStalled
 	}
 	if level != old && b.level.CompareAndSwap(int32(old), int32(level)) && level > old {
 		if fn := b.onRise.Load(); fn != nil {

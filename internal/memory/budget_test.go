@@ -1,0 +1,107 @@
+package memory
+
+import (
+	"os"
+	"testing"
+	"time"
+
+	"github.com/weirlb/weir/internal/test/weirtest"
+)
+
+func TestLevels(t *testing.T) {
+	var b Budget
+	b.Adjust(1000, 0)
+	rises := 0
+	b.OnRise(func() { rises++ })
+	for _, step := range []struct {
+		used int64
+		want Level
+	}{
+		{499, Normal}, {500, Shrink}, {450, Shrink}, {449, Normal}, {650, CloseIdle}, {990, DropStalled},
+		{1000, Refuse}, {990, DropStalled}, {640, CloseIdle}, {0, Normal},
+	} {
+		if b.Charge(int(step.used - b.Charged())); b.Level() != step.want {
+			t.Errorf("at %d of 1000, the level is %s, want %s", step.used, b.Level(), step.want)
+		}
+	}
+	if rises != 4 {
+		t.Errorf("%d rises were reported, want 4", rises)
+	}
+}
+
+func TestClientsWaitBeforeTheyAreRefused(t *testing.T) {
+	var b Budget
+	if b.Adjust(1000, 790); b.Congested() {
+		t.Error("congested at 79 %")
+	}
+	if b.Adjust(1000, 950); !b.Congested() || b.Level() != DropStalled {
+		t.Errorf("at 95 %%, the level is %s and congested is %t", b.Level(), b.Congested())
+	}
+	if b.AllowRefusing(true); b.Congested() || b.Level() != Refuse || b.Exhausted() {
+		t.Errorf("once refusing is allowed, the level is %s and congested is %t", b.Level(), b.Congested())
+	}
+	if b.Adjust(1000, 840); b.Congested() || b.Level() != DropStalled {
+		t.Errorf("at 84 %%, the level is %s and congested is %t", b.Level(), b.Congested())
+	}
+	if b.Adjust(1000, 1000); !b.Exhausted() {
+		t.Error("not exhausted at 100 %")
+	}
+}
+
+func TestWithoutALimit(t *testing.T) {
+	var b Budget
+	if b.Charge(1 << 30); b.Level() != Normal || !b.Reserve(defaultReservable) || b.Reserve(1) {
+		t.Errorf("the level is %s, with %d bytes reserved", b.Level(), b.Reserved())
+	}
+}
+
+func TestReservations(t *testing.T) {
+	var b Budget
+	b.Adjust(1000, 0)
+	if !b.Reserve(250) || b.Reserve(1) {
+		t.Errorf("%d bytes are reserved, want a quarter of the room", b.Reserved())
+	}
+	b.Unreserve(250)
+	if b.Charge(500); b.Reserve(1) {
+		t.Error("a reservation was granted at the level Shrink")
+	}
+}
+
+func TestAccountChargesInBatches(t *testing.T) {
+	a := Account{Budget: new(Budget)}
+	if a.Charge(accountBatch - 1); a.Charged() != 0 {
+		t.Errorf("%d bytes are charged before the batch is full", a.Charged())
+	}
+	if a.Charge(1); a.Charged() != accountBatch {
+		t.Errorf("%d bytes are charged for a full batch", a.Charged())
+	}
+	if a.Charge(-accountBatch); a.Charged() != 0 {
+		t.Errorf("%d bytes are left", a.Charged())
+	}
+}
+
+func TestSpill(t *testing.T) {
+	var files Spills
+	dir := t.TempDir()
+	files.SetDir(dir)
+	var s, other Spill
+	if !s.Open(&files, maxSpilled) || !s.Append([]byte("one ")) || !s.Append([]byte("two ")) || s.Len() != 8 {
+		t.Fatalf("%d bytes are on disk", s.Len())
+	}
+	if names, _ := os.ReadDir(dir); len(names) > 0 {
+		t.Errorf("others can open %v", names)
+	}
+	if other.Open(&files, 1) {
+		t.Error("the limit of all files was exceeded")
+	}
+	if all, err := s.ReadAll([]byte("three")); err != nil || string(all) != "one two three" {
+		t.Errorf("read %q, %v", all, err)
+	}
+	weirtest.Eventually(t, time.Minute, func() bool { return files.bytes.Load() == 0 }, "the file is deleted")
+
+	var nowhere Spills
+	nowhere.SetDir(dir + "/missing")
+	if s.Open(&nowhere, 1) || nowhere.bytes.Load() != 0 {
+		t.Error("a file was opened in a missing directory")
+	}
+}
