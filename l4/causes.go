@@ -8,6 +8,8 @@ var (
 		"raise the entrypoint's maxConnections")
 	errServerFull = cause("weir has reached its limit of connections",
 		"raise engine.maxConnections or the limit of open files")
+	errOverloaded     = cause("weir is short of memory", overloadHint)
+	errStalled        = cause("the connection was stalled while weir was short of memory", overloadHint)
 	errTooManyCancels = cause("too many PostgreSQL cancel requests", "")
 	errInFlightLimit  = cause("the client has too many open connections", "raise amount in the inFlightConn middleware")
 	errNotAllowed     = cause("the client's address is not allowed", "check sourceRange in the router's middlewares")
@@ -24,6 +26,8 @@ var (
 	errRDPSelection = cause("the server selected another RDP security protocol than weir had announced to the client",
 		"use the same security settings on all servers")
 )
+
+const overloadHint = "raise engine.maxMemoryBytes, GOMEMLIMIT or the container's memory limit"
 
 // middlewareCauses has the cause for each reason with which a built-in middleware rejects a connection.
 var middlewareCauses = map[accesslog.Reason]error{accesslog.Limit: errInFlightLimit, accesslog.Denied: errNotAllowed}

@@ -9,6 +9,7 @@ import (
 	"github.com/gaissmai/bart"
 
 	"github.com/weirlb/weir/internal/eventloop"
+	"github.com/weirlb/weir/internal/memory"
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/l4/peek"
 	"github.com/weirlb/weir/upstream"
@@ -155,14 +156,19 @@ type acceptor struct {
 
 // Accept starts to handle a connection, or refuses it if a limit is reached.
 func (d *acceptor) Accept(ln *eventloop.Listener, fd int, from netip.AddrPort) {
-	share := &d.entrypoint.loopCounters[d.worker.loop.ID()]
-	share.opened.Add(1)
+	d.entrypoint.loopCounters[d.worker.loop.ID()].opened.Add(1)
 	set := d.entrypoint.settings.Load()
-	if !d.entrypoint.admit(set) {
-		d.refuse(fd, from, set, share)
-		return
+	switch budget := d.worker.loop.Memory(); {
+	case budget.Exhausted():
+		budget.Count(memory.Refused)
+		d.refuse(fd, from, errOverloaded)
+	case d.entrypoint.admit(set):
+		d.worker.newConn().begin(set, ln, fd, from)
+	case set.MaxConnections > 0 && d.entrypoint.Active() >= int64(set.MaxConnections):
+		d.refuse(fd, from, errEntrypointFull)
+	default:
+		d.refuse(fd, from, errServerFull)
 	}
-	d.worker.newConn().begin(set, ln, fd, from)
 }
 
 // admit counts a new connection. It returns false if a limit is reached.
@@ -185,15 +191,12 @@ func (e *Entrypoint) release() {
 
 // refuse closes the descriptor immediately. To keep a flood cheap, the connection gets no access log record: it is only
 // counted, and sampled for the list of recent failures.
-func (d *acceptor) refuse(fd int, from netip.AddrPort, set *settings, share *counters) {
-	share.ended[accesslog.Limit].Add(1)
+func (d *acceptor) refuse(fd int, from netip.AddrPort, cause error) {
+	d.entrypoint.loopCounters[d.worker.loop.ID()].ended[accesslog.Limit].Add(1)
 	r := &d.worker.logRecord
 	*r = accesslog.Record{
-		Start: time.Now(), Reason: accesslog.Limit, Err: errServerFull, Client: from, Entrypoint: d.entrypoint.name,
+		Start: time.Now(), Reason: accesslog.Limit, Err: cause, Client: from, Entrypoint: d.entrypoint.name,
 		Route: accesslog.NotReached, Queue: accesslog.NotReached, Connect: accesslog.NotReached,
-	}
-	if set.MaxConnections > 0 && d.entrypoint.Active() >= int64(set.MaxConnections) {
-		r.Err = errEntrypointFull
 	}
 	d.worker.log.KeepFailure(r)
 	d.worker.loop.Discard(fd)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/weirlb/weir/internal/eventloop"
 	"github.com/weirlb/weir/internal/limit"
+	"github.com/weirlb/weir/internal/memory"
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/l4/flow"
 	"github.com/weirlb/weir/upstream"
@@ -60,13 +61,14 @@ func NewServer(o Options) (*Server, error) {
 		ports: make(map[uint16]int), udpPorts: make(map[uint16]int),
 	}
 	s.stopRefresh = sync.OnceFunc(func() { close(s.closed) })
-	gate := eventloop.NewHandshakeLimiter(o.Loops)
+	gate, budget := eventloop.NewHandshakeLimiter(o.Loops), new(memory.Budget)
 	for i := range max(o.Loops, 1) {
 		loop, err := eventloop.New(i, gate, o.Log)
 		if err != nil {
 			s.Close()
 			return nil, err
 		}
+		loop.SetMemoryBudget(budget)
 		w := &worker{server: s, loop: loop, log: o.AccessLog.NewBuffer(), busiest: limit.NewBusiest()}
 		s.workers = append(s.workers, w)
 		s.running.Go(func() {

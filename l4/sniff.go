@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/internal/eventloop"
+	"github.com/weirlb/weir/internal/memory"
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/l4/peek"
 	"github.com/weirlb/weir/sni"
@@ -265,6 +266,11 @@ func (c *downstreamConn) useRoute(r *Route) {
 	c.route, c.routeTime = r, now.Sub(c.start)
 	c.phaseStart = c.routeTime
 	c.serviceCounters().opened.Add(1)
+	if budget := c.worker.loop.Memory(); budget.Level() == memory.Refuse {
+		budget.Count(memory.Refused)
+		c.fail(accesslog.Weir, accesslog.Limit, errOverloaded)
+		return
+	}
 	for _, m := range r.Middlewares {
 		reason := accesslog.Internal // if Admit panics
 		c.worker.guard(func() { reason = m.Admit(c.source().Addr(), now) })

@@ -14,7 +14,7 @@ const walkStep = 250
 // visitor is what a walk does with the open connections and flows. It is used on one loop.
 type visitor struct {
 	conn func(*downstreamConn)            // may end the connection
-	flow func(*flowForwarder, *flow.Flow) // may end the flow
+	flow func(*flowForwarder, *flow.Flow) // may end the flow; nil skips the flows
 }
 
 // walk visits all connections and flows of a loop, some in each turn. What begins meanwhile may be left out.
@@ -49,7 +49,7 @@ func (k *walk) step() (more bool) {
 	for range walkStep {
 		c := k.worker.visitNext
 		if c == nil {
-			return k.stepFlows()
+			return k.visit.flow != nil && k.stepFlows()
 		}
 		k.worker.visitNext = c.next // recycleConn moves it on if that connection ends
 		k.visit.conn(c)
