@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"github.com/weirlb/weir/internal/eventloop"
+	"github.com/weirlb/weir/internal/memory"
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/l7/head"
 	"github.com/weirlb/weir/l7/http1"
@@ -103,7 +104,7 @@ func (x *Exchange) Body() []byte {
 func (x *Exchange) ReplaceBody(content []byte) { x.request.replaceBody(content) }
 
 func (r *request) replaceBody(content []byte) {
-	r.worker.bufferedBytes += len(content) - len(r.replay.sent)
+	r.worker.buffer(len(content) - len(r.replay.sent))
 	r.replay.sent = content
 	r.head.DeleteReceived(head.Trailer)
 	r.head.SetFraming(head.Framing{Kind: head.Length, Length: int64(len(content))})
@@ -113,6 +114,7 @@ func (r *request) replaceBody(content []byte) {
 func (x *Exchange) readBufferedRequest() {
 	refusal, err := x.request.buffer()
 	if err == eventloop.ErrAgain {
+
 		return
 	}
 	x.request.buffering = false
@@ -121,7 +123,71 @@ func (x *Exchange) readBufferedRequest() {
 		x.refuse(refusal)
 	case err != nil:
 		x.abort(accesslog.Client, accesslog.ClientAbort)
+	default:
+		if err := x.request.unspill(); err != nil {
+			x.log.setCause(accesslog.Limit, err)
+			x.fail(503, accesslog.Weir, accesslog.Limit)
+		} else if x.request.body.Done() {
+			x.request.unchunk()
+		}
 	}
+}
+
+// minSpilled is the size from which a body is worth a file.
+const minSpilled = 16 << 10
+
+// spill moves the buffered part of a body to disk if memory is short, followed by next. It reports whether next is on
+// disk.
+func (r *request) spill(next []byte) bool {
+	disk := &r.replay.spill
+	if !disk.IsOpen() {
+		if len(r.replay.sent)+len(next) < minSpilled || !r.worker.shortOfMemory() {
+			return false
+		}
+		size := r.replay.limit
+		if f := r.head.Framing(); f.Kind == head.Length {
+			size = min(size, f.Length)
+		}
+		budget := r.worker.Loop.Memory()
+		if !disk.Open(&budget.Spills, size) {
+			return false
+		}
+		budget.Count(memory.Spilled)
+	}
+	if !disk.Append(r.replay.sent) {
+		return false
+	}
+	r.worker.buffer(-len(r.replay.sent))
+	r.replay.sent = nil
+	return disk.Append(next)
+}
+
+// hasBufferRoom reports whether more of the body may be buffered.
+func (r *request) hasBufferRoom() bool {
+	switch size := r.replay.spill.Len() + len(r.replay.sent); {
+	case int64(size) > r.replay.limit:
+		return false
+	case r.replay.spill.IsOpen():
+		return true
+	default:
+		return r.worker.bufferedBytes <= maxKept && (size < minSpilled || !r.worker.shortOfMemory())
+	}
+}
+
+// unspill reads the buffered body back into memory.
+func (r *request) unspill() error {
+	if !r.replay.spill.IsOpen() {
+		return nil
+	}
+	if budget := r.worker.Loop.Memory(); budget.Level() == memory.Refuse {
+		budget.Count(memory.Refused)
+		r.dropReplay()
+		return errOverloaded
+	}
+	all, err := r.replay.spill.ReadAll(r.replay.sent)
+	r.worker.buffer(len(all) - len(r.replay.sent))
+	r.replay.sent = all
+	return err
 }
 
 // buffer reads the body until it is complete or reaches the buffer limit. refusal is set for a malformed or oversized
@@ -141,8 +207,10 @@ func (r *request) buffer() (refusal, err error) {
 			continue
 		}
 		data, n, bad := r.body.Pass(b)
-		r.replay.sent = append(r.replay.sent, data...)
-		r.worker.bufferedBytes += len(data)
+		if r.body.Done() || !r.spill(data) {
+			r.replay.sent = append(r.replay.sent, data...)
+			r.worker.buffer(len(data))
+		}
 		c.Stream.Unread(b[n:])
 		budget -= n
 		r.bytes += int64(n)
@@ -152,11 +220,10 @@ func (r *request) buffer() (refusal, err error) {
 			return bad, nil
 		case r.tooLarge():
 			return errBodyTooLarge, nil
-		case int64(len(r.replay.sent)) > r.replay.limit, r.worker.bufferedBytes > maxKept:
+		case !r.hasBufferRoom():
 			return nil, nil // the rest is streamed
 		}
 	}
-	r.unchunk()
 	return nil, nil
 }
 

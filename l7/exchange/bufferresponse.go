@@ -84,7 +84,7 @@ func (r *response) bufferPiece(b []byte) (int, error) {
 	c := &r.buffered
 	data, n, err := c.body.Pass(b)
 	c.bytes = append(c.bytes, data...)
-	r.worker.bufferedBytes += len(data)
+	r.worker.buffer(len(data))
 	if err == nil && r.limits.exceeded(c.body.Content()) {
 		err = errLongResponse
 	}
@@ -110,7 +110,7 @@ func (x *Exchange) readBufferedResponse() {
 	for budget := eventloop.Budget; !c.body.Done(); {
 		l := x.attempt.conn
 		switch {
-		case int64(len(c.bytes)) > x.response.limits.mem, x.worker.bufferedBytes > maxKept:
+		case int64(len(c.bytes)) > x.response.limits.mem, x.worker.bufferedBytes > maxKept, x.worker.shortOfMemory():
 			x.sendBuffered()
 			return
 		case budget <= 0:
@@ -166,6 +166,6 @@ func (x *Exchange) sendBuffered() {
 }
 
 func (r *response) dropBuffered() {
-	r.worker.bufferedBytes -= len(r.buffered.bytes)
+	r.worker.buffer(-len(r.buffered.bytes))
 	r.buffered = bufferedResponse{}
 }

@@ -74,6 +74,7 @@ func (x *Exchange) loadSettings() {
 func (x *Exchange) recycle() {
 	w := x.worker
 	x.request.dropReplay()
+	w.Loop.Memory().Charge(-x.request.charged)
 	x.request.head.Reset()
 	x.response.head.Reset()
 	clear(x.chain.values)
@@ -93,6 +94,7 @@ func (x *Exchange) start(at time.Time) {
 	if t := x.worker.server.tracing.Load(); t != nil {
 		x.trace.start(x.worker, t, &x.request.head)
 	}
+	x.request.charge()
 	x.request.head.Simplify()
 	x.request.body.Begin(x.request.head.Framing())
 	x.request.awaitsContinue, x.request.maxBytes = x.request.head.ExpectContinue, x.set.MaxBody
@@ -168,6 +170,9 @@ func (x *Exchange) run() {
 
 // serve starts the first attempt. It responds with 503 if the service has no usable backend.
 func (x *Exchange) serve() {
+	if refusedForOverload(x) {
+		return
+	}
 	x.attempt.count = 1
 	c := x.choose(x.router.Service)
 	if c.service == nil {

@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/weirlb/weir/internal/memory"
 	"github.com/weirlb/weir/l7/head"
 	"github.com/weirlb/weir/l7/internal/upstreamconn"
 )
@@ -104,7 +105,8 @@ func (m *mirroring) send(x *Exchange) {
 
 // mirror sends a copy of x's request to a service.
 func (w *worker) mirror(x *Exchange, v *Service, body []byte) {
-	if len(w.mirrored) >= maxCopies || w.mirroredBytes+len(body) > maxCopiedBytes || w.server.draining.Load() {
+	if len(w.mirrored) >= maxCopies || w.mirroredBytes+len(body) > maxCopiedBytes || w.server.draining.Load() ||
+		w.Loop.Memory().Level() >= memory.DropStalled {
 		v.counters.shares[w.Loop.ID()].dropped.Add(1)
 		return
 	}
@@ -120,6 +122,7 @@ func (w *worker) mirror(x *Exchange, v *Service, body []byte) {
 	m.index = len(w.mirrored)
 	w.mirrored = append(w.mirrored, m)
 	w.mirroredBytes += len(body)
+	w.Loop.Memory().Charge(len(body))
 	defer m.Recover()
 	if c.offer == nothing || !m.read(x.mirroring.head, x.request.head.Framing().HasBody()) {
 		m.end(503)

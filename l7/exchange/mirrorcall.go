@@ -233,6 +233,7 @@ func (m *mirrorCall) end(status int) {
 	w.mirrored[last] = nil
 	w.mirrored = w.mirrored[:last]
 	w.mirroredBytes -= len(m.body)
+	w.Loop.Memory().Charge(-len(m.body))
 	m.index = -1
 	w.Loop.Disarm(&m.timer)
 	if l := m.conn; l != nil {

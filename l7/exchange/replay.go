@@ -1,6 +1,9 @@
 package exchange
 
-import "github.com/weirlb/weir/internal/eventloop"
+import (
+	"github.com/weirlb/weir/internal/eventloop"
+	"github.com/weirlb/weir/internal/memory"
+)
 
 // DefaultMaxReplay is how many bytes of a request's body are kept by default.
 const DefaultMaxReplay = 1 << 20
@@ -15,6 +18,7 @@ const unprocessedKept = 64 << 10
 type replay struct {
 	limit int64 // zero means that nothing is kept
 	sent  []byte
+	spill memory.Spill // the bytes before sent; only while the request is buffering
 }
 
 func (r *replay) on() bool { return r.limit > 0 }
@@ -23,16 +27,18 @@ func (r *replay) on() bool { return r.limit > 0 }
 func (r *request) keepSent(b []byte) {
 	switch {
 	case !r.replay.on():
-	case int64(len(r.replay.sent)+len(b)) > r.replay.limit, r.worker.bufferedBytes+len(b) > maxKept:
+	case int64(len(r.replay.sent)+len(b)) > r.replay.limit, r.worker.bufferedBytes+len(b) > maxKept,
+		len(r.replay.sent)+len(b) > unprocessedKept && r.worker.shortOfMemory():
 		r.dropReplay()
 	default:
 		r.replay.sent = append(r.replay.sent, b...)
-		r.worker.bufferedBytes += len(b)
+		r.worker.buffer(len(b))
 	}
 }
 
 func (r *request) dropReplay() {
-	r.worker.bufferedBytes -= len(r.replay.sent)
+	r.worker.buffer(-len(r.replay.sent))
+	r.replay.spill.Close()
 	r.replay = replay{}
 }
 

@@ -35,6 +35,7 @@ type request struct {
 	maxBody        int64 // a middleware's limit for the content; zero means no limit
 	keepBytes      int64 // body bytes that middlewares want kept for a retry
 	replay         replay
+	charged        int // bytes charged to the memory budget, without the body
 }
 
 // canResend reports whether the request can be resent even if a server has processed it: the method is idempotent and

@@ -9,6 +9,7 @@ import (
 
 	"github.com/weirlb/weir/internal/eventloop"
 	"github.com/weirlb/weir/internal/limit"
+	"github.com/weirlb/weir/internal/memory"
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/internal/telemetry/span"
 	"github.com/weirlb/weir/internal/telemetry/trace"
@@ -48,6 +49,7 @@ type worker struct {
 	mirrored      []*mirrorCall // mirrored requests in progress
 	mirroredBytes int           // bytes of their bodies
 	bufferedBytes int           // buffered bytes of requests and responses
+	streams       streamProgress
 	patience      time.Duration // silentPatience, except in tests
 	flusher       eventloop.Timer
 }
@@ -82,6 +84,15 @@ func (w *worker) keepScratch(out []byte) {
 		w.out = out
 	}
 }
+
+// buffer counts n more bytes of buffered bodies, or fewer if n is negative.
+func (w *worker) buffer(n int) {
+	w.bufferedBytes += n
+	w.Loop.Memory().Charge(n)
+}
+
+// shortOfMemory reports whether bodies should not be kept in memory.
+func (w *worker) shortOfMemory() bool { return w.Loop.Memory().Level() >= memory.Shrink }
 
 // guard calls a middleware, and reports whether it has returned without a panic.
 func (w *worker) guard(call func()) (back bool) {

@@ -38,6 +38,7 @@ type H2Conn struct {
 	resets       *eventloop.Timer // until clients are told of resets; nil = not needed yet
 	lastBuffered int              // bytes buffered for the client at the last tick
 	stuck        int              // ticks without progress in writing
+	charged      int              // bytes charged to the memory budget; see recharge
 	renewAt      time.Time        // when it closes because of a renewed certificate; zero = never
 }
 
@@ -202,6 +203,7 @@ func (s *H2Conn) event(e http2.Event) {
 func (s *H2Conn) BeforePoll() {
 	defer s.Recover()
 	s.WriteAll()
+	s.recharge()
 	switch {
 	case s.state == Closed:
 	case s.Stream.Failed() != nil:
@@ -376,6 +378,7 @@ func (s *H2Conn) close() {
 		return
 	}
 	s.state, s.Started = Closed, false
+	s.recharge()
 	s.counters.over.Add(1)
 	s.private.Close()
 	w := s.conns
