@@ -238,7 +238,7 @@ paths:
       summary: The last 1,000 events, the newest first.
       parameters:
         - {name: after, in: query, required: false, schema: {type: integer, minimum: 0}, description: "Only those with a greater id."}
-        - {name: kind, in: query, required: false, schema: {type: string}, description: "Only these kinds, separated by commas: start, stop, backend-up, backend-down, role-conflict, ejected, panic-mode, reload, reload-failed, upgrade, upgrade-failed, order, cluster, certificate, certificate-failed, forwarding."}
+        - {name: kind, in: query, required: false, schema: {type: string}, description: "Only these kinds, separated by commas: start, stop, backend-up, backend-down, role-conflict, ejected, panic-mode, reload, reload-failed, upgrade, upgrade-failed, order, cluster, certificate, certificate-failed, forwarding, overload."}
         - {name: service, in: query, required: false, schema: {type: string}, description: Only those of this service.}
         - {name: protocol, in: query, required: false, schema: {type: string, enum: [tcp, udp, http]}, description: Only those of services of this protocol.}
         - {name: backend, in: query, required: false, schema: {type: string}, description: "Only those of this backend, by address."}

@@ -34,6 +34,7 @@ func validate(cfg *Config, d *decoder) (*Config, error) {
 	c.chooseDefaultTLS()
 	checkEntryPoints(c)
 	cfg.Admin.check(c)
+	cfg.Engine.check(c)
 	cfg.AccessLog.check(c)
 	cfg.Tracing.check(c)
 	cfg.TCP.check(c)

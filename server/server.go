@@ -19,6 +19,7 @@ import (
 	"github.com/weirlb/weir/server/internal/kernel"
 	"github.com/weirlb/weir/server/internal/node"
 	"github.com/weirlb/weir/server/internal/operator"
+	"github.com/weirlb/weir/server/internal/overload"
 	"github.com/weirlb/weir/server/internal/providers"
 	"github.com/weirlb/weir/server/internal/reload"
 	"github.com/weirlb/weir/server/internal/rollout"
@@ -63,6 +64,7 @@ type Server struct {
 	readiness *readinessCheck
 	systemd   *system.Systemd
 	topology  *topology.Topology
+	overload  *overload.Manager
 	node      *node.Node
 	providers *providers.Manager
 	certs     *certs.Manager
@@ -87,6 +89,7 @@ func New(o Options) *Server {
 	s.readiness = newReadiness(s)
 	s.systemd = system.NewSystemd(loop, o.supervisor)
 	s.topology = topology.New(loop)
+	s.overload = overload.New(loop, s.topology)
 	s.node = node.New(loop, s.topology, o.Build.Version)
 	s.providers = providers.New(loop, s.topology, s.node, o.Config, o.stateDir())
 	s.certs = certs.New(loop, s.topology, s.node, o.dialCA)
@@ -105,11 +108,11 @@ func New(o Options) *Server {
 	s.upgrade = upgrade.New(upgrade.Options{
 		Loop: loop, Topology: s.topology, Node: s.node, Endpoint: s.endpoint, Shutdown: s.stop, Systemd: s.systemd,
 		Predecessor: o.predecessor, Restartable: o.restartable, Version: o.Build.Version,
-		Providers: s.providers, Reload: s.reload, Rollout: s.rollout, State: s.State,
+		Providers: s.providers, Reload: s.reload, Rollout: s.rollout, Overload: s.overload, State: s.State,
 	})
 	s.parts = []control.Part{
-		s.readiness, s.topology, s.node, s.providers, s.certs, s.operator, s.announce, s.kernel, s.status, s.reload,
-		s.rollout, s.stop, s.upgrade,
+		s.readiness, s.topology, s.overload, s.node, s.providers, s.certs, s.operator, s.announce, s.kernel, s.status,
+		s.reload, s.rollout, s.stop, s.upgrade,
 	}
 	s.status.SetReporters(control.Select[status.Reporter](s.parts))
 	s.upgrade.SetParts(s.parts)

@@ -116,6 +116,7 @@ var serverParts = []struct{ name, imports string }{
 	{"topology", `admin cluster discovery health sni upstream l4 l4/flow l4/peek l7/exchange l7/http1 l7/middleware l7/route
 		internal/acme internal/http3 internal/limit internal/quic internal/rule
 		internal/telemetry/accesslog internal/telemetry/otlp internal/telemetry/span`},
+	{"overload", "admin internal/eventloop"},
 	{"node", "admin cluster discovery health upstream internal/limit"},
 	{"providers", `admin cluster config discovery upstream internal/httpclient/fetch internal/provider internal/provider/consul
 		internal/provider/docker internal/provider/gateway internal/provider/inventory internal/provider/kubernetes

@@ -43,7 +43,10 @@ func Compile(custom *CustomMiddlewares, cfg *config.Config, files Files) (*Plan,
 		Middlewares:  make(map[MiddlewareKey]Middleware),
 		Services:     make(map[ServiceKey]Service),
 	}
-	p.Start = Start{Admin: cfg.Admin.Address, Loops: cfg.Engine.Loops, MaxConnections: cfg.Engine.MaxConnections}
+	p.Start = Start{
+		Admin: cfg.Admin.Address, Loops: cfg.Engine.Loops, MaxConnections: cfg.Engine.MaxConnections,
+		MaxMemory: cfg.Engine.MaxMemoryBytes,
+	}
 	c := &compiler{cfg: cfg, files: files, custom: custom, plan: p}
 	c.udp, c.http = cmp.Or(cfg.UDP, &config.UDP{}), cmp.Or(cfg.HTTP, &config.HTTP{})
 	c.compileTCP()

@@ -64,6 +64,7 @@ type Start struct {
 	Admin          string // ip:port
 	Loops          int    // event loops; zero means one per CPU
 	MaxConnections int    // zero means that the limit of open files decides
+	MaxMemory      int    // bytes; zero means that the environment decides
 	Cluster        *Cluster
 }
 

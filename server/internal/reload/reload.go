@@ -364,6 +364,9 @@ func restartKeys(started, now plan.Start) (keys []string) {
 	if started.MaxConnections != now.MaxConnections {
 		keys = append(keys, "engine.maxConnections")
 	}
+	if started.MaxMemory != now.MaxMemory {
+		keys = append(keys, "engine.maxMemoryBytes")
+	}
 	if !control.Equal(started.Cluster, now.Cluster) {
 		keys = append(keys, "cluster")
 	}

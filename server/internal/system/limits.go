@@ -6,14 +6,9 @@ import (
 	"log/slog"
 	"math"
 	"os"
-	"path/filepath"
 	"runtime"
-	"runtime/debug"
-	"strconv"
-	"strings"
 	"syscall"
 
-	"github.com/weirlb/weir/internal/file/textfile"
 	"github.com/weirlb/weir/server/internal/plan"
 )
 
@@ -75,52 +70,6 @@ func addSpareProcessor(loops int) {
 	}
 }
 
-// memoryShare is the fraction of the cgroup's memory limit for the Go runtime, which does not account for all memory.
-const memoryShare = 0.9
-
-// setMemoryLimit derives the Go memory limit from the cgroup, unless GOMEMLIMIT is set. It returns the new limit, or 0.
-func setMemoryLimit(root string) int64 {
-	if os.Getenv("GOMEMLIMIT") != "" {
-		return 0
-	}
-	membership, err := textfile.Read(filepath.Join(root, "proc/self/cgroup"), 64<<10)
-	if err != nil {
-		return 0
-	}
-	limit := cgroupMemory(string(membership), func(group string) (string, error) {
-		b, err := textfile.Read(filepath.Join(root, "sys/fs/cgroup", group, "memory.max"), 4096)
-		return string(b), err
-	})
-	if limit <= 0 {
-		return 0
-	}
-	limit = int64(float64(limit) * memoryShare)
-	debug.SetMemoryLimit(limit)
-	return limit
-}
-
-// cgroupMemory returns the lowest memory.max of the process's cgroup (v2) and its ancestors, or 0 if there is none.
-// membership is the content of /proc/self/cgroup.
-func cgroupMemory(membership string, read func(group string) (string, error)) int64 {
-	group := ""
-	for line := range strings.Lines(membership) {
-		if path, ok := strings.CutPrefix(strings.TrimSpace(line), "0::"); ok {
-			group = path
-		}
-	}
-	lowest := int64(0)
-	for path := filepath.Clean("/" + group); ; path = filepath.Dir(path) {
-		if text, err := read(path); err == nil {
-			if n, err := strconv.ParseInt(strings.TrimSpace(text), 10, 64); err == nil && (lowest == 0 || n < lowest) {
-				lowest = n
-			}
-		}
-		if path == "/" {
-			return lowest
-		}
-	}
-}
-
 // Limits are the limits of the whole process. Reloads do not change them. Zero means no limit.
 type Limits struct {
 	Loops         int // event loops
@@ -131,9 +80,6 @@ type Limits struct {
 
 // ApplyLimits adjusts the runtime and the limit of open files to the first plan, and derives the limits from them.
 func ApplyLimits(first *plan.Plan, log *slog.Logger) Limits {
-	if limit := setMemoryLimit("/"); limit > 0 {
-		log.Info("Go memory limit set from cgroup", "bytes", limit)
-	}
 	descriptors, err := raiseFileLimit()
 	if err != nil {
 		log.Warn("cannot raise open file limit", "limit", descriptors, "error", err)

@@ -1,12 +1,8 @@
 package system
 
 import (
-	"errors"
 	"math"
-	"runtime/debug"
 	"testing"
-
-	"github.com/weirlb/weir/server/internal/parttest"
 )
 
 func TestConnectionLimit(t *testing.T) {
@@ -53,49 +49,5 @@ func TestUpstreamConnLimit(t *testing.T) {
 				t.Errorf("got %d, want %d", got, tt.want)
 			}
 		})
-	}
-}
-
-func TestCgroupMemory(t *testing.T) {
-	groups := map[string]string{"/": "max\n", "/system": "4096\n", "/system/weir": "8192\n", "/free": "max\n"}
-	read := func(group string) (string, error) {
-		if text, ok := groups[group]; ok {
-			return text, nil
-		}
-		return "", errors.New("no such group")
-	}
-	tests := []struct {
-		name, membership string
-		want             int64
-	}{
-		{"own limit, and a tighter one above", "0::/system/weir\n", 4096},
-		{"unlimited", "0::/free\n", 0},
-		{"version 1 lines first", "5:memory:/x\n0::/system\n", 4096},
-		{"root", "0::/\n", 0},
-		{"nothing", "", 0},
-		{"path above the root", "0::/../../system\n", 4096},
-	}
-	for _, tt := range tests {
-		t.Run(tt.name, func(t *testing.T) {
-			if got := cgroupMemory(tt.membership, read); got != tt.want {
-				t.Errorf("got %d, want %d", got, tt.want)
-			}
-		})
-	}
-}
-
-func TestLimitMemory(t *testing.T) {
-	root := t.TempDir()
-	parttest.Write(t, root+"/proc/self/cgroup", "0::/weir\n")
-	parttest.Write(t, root+"/sys/fs/cgroup/weir/memory.max", "1073741824\n")
-	before := debug.SetMemoryLimit(-1)
-	t.Cleanup(func() { debug.SetMemoryLimit(before) })
-	t.Setenv("GOMEMLIMIT", "1GiB")
-	if got := setMemoryLimit(root); got != 0 || debug.SetMemoryLimit(-1) != before {
-		t.Errorf("set %d although GOMEMLIMIT is set", got)
-	}
-	t.Setenv("GOMEMLIMIT", "")
-	if got := setMemoryLimit(root); got != 966367641 || debug.SetMemoryLimit(-1) != got {
-		t.Errorf("set %d, and %d is in force", got, debug.SetMemoryLimit(-1))
 	}
 }

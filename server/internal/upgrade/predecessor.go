@@ -6,7 +6,6 @@ import (
 	"net"
 	"net/netip"
 	"os"
-	"runtime/debug"
 	"slices"
 	"syscall"
 	"time"
@@ -114,7 +113,6 @@ func (u *Upgrader) AdminGate() <-chan struct{} {
 // Inherit takes over the predecessor's sockets, state and cluster address, if there is a predecessor. Call it when the
 // topology is open, before the first plan is applied.
 func (u *Upgrader) Inherit() error {
-	u.memoryLimit = debug.SetMemoryLimit(-1)
 	u.shareMemory()
 	p := u.predecessor
 	if p == nil {

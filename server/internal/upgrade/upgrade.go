@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"iter"
 	"log/slog"
-	"runtime/debug"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -18,6 +17,7 @@ import (
 	"github.com/weirlb/weir/server/internal/endpoint"
 	"github.com/weirlb/weir/server/internal/handover"
 	"github.com/weirlb/weir/server/internal/node"
+	"github.com/weirlb/weir/server/internal/overload"
 	"github.com/weirlb/weir/server/internal/providers"
 	"github.com/weirlb/weir/server/internal/reload"
 	"github.com/weirlb/weir/server/internal/rollout"
@@ -62,6 +62,7 @@ type Options struct {
 	Endpoint  *endpoint.Endpoint
 	Shutdown  *shutdown.Shutdown
 	Systemd   *system.Systemd
+	Overload  *overload.Manager
 	State     func() *admin.State
 
 	Predecessor *Predecessor // nil unless an upgrade started this process
@@ -83,7 +84,6 @@ type Upgrader struct {
 	successor    *successor     // nil unless the role is Upgrading or Replaced
 	restartLink  *handover.Link // systemd holds the other end for the next process; nil without a supervisor
 	adminAddress string         // admin.address at the start
-	memoryLimit  int64          // the runtime's limit if this is the only process
 
 	replaced      []*replacedProcess // the replaced processes that still have connections
 	endedCounters []*admin.State     // the final counters of the replaced processes that have exited
@@ -317,11 +317,11 @@ func (u *Upgrader) rollBack(cause error) {
 	u.options.Endpoint.Serve(ln, u.topology.Plan(), nil)
 }
 
-// shareMemory divides the Go memory limit, which derives from the cgroup's limit, among the running processes.
+// shareMemory divides the Go memory limit among the running processes.
 func (u *Upgrader) shareMemory() {
 	processes := 1 + len(u.replaced)
 	if u.loop.Phase().Role != control.Active {
 		processes++
 	}
-	debug.SetMemoryLimit(u.memoryLimit / int64(processes))
+	u.options.Overload.ShareMemory(processes)
 }
