@@ -41,7 +41,7 @@ func queryAddresses(ctx context.Context, b *addressCache, targets []string, due 
 				if ctx.Err() != nil {
 					return // the result is not needed any more
 				}
-				a, err := ask(ctx, key)
+				a, err := containQuery(key, func() (answer, error) { return ask(ctx, key) })
 				results <- addressResult{key, a, err}
 			}
 		}()

@@ -67,6 +67,13 @@ type file struct {
 
 func (f *file) Run(ctx context.Context, out func(Update)) {
 	f.out = out
+	keepRunning(ctx, f.known.source, func() { f.watch(ctx) }, func(err error) {
+		f.accept(hashOf(nil, err), nil, err, time.Now())
+	})
+}
+
+// watch reads the file after each change, until ctx ends.
+func (f *file) watch(ctx context.Context) {
 	var changed chan struct{}
 	if f.events = f.options.Watcher.join(); f.events != nil {
 		changed = f.events.changed

@@ -82,6 +82,14 @@ type poller struct {
 
 func (p *poller) Run(ctx context.Context, out func(Update)) {
 	defer p.fetcher.Close()
+	keepRunning(ctx, p.known.source, func() { p.run(ctx, out) }, func(err error) {
+		u, _ := p.known.update(nil, err, time.Now())
+		out(u)
+	})
+}
+
+// run polls until ctx ends.
+func (p *poller) run(ctx context.Context, out func(Update)) {
 	for wait := time.Duration(0); backoff.Sleep(ctx, wait) == nil; {
 		u, _ := p.ask(ctx)
 		if ctx.Err() != nil {

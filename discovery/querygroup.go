@@ -67,7 +67,7 @@ func (f *queryGroup) run(ctx context.Context, key queryKey, fl *sharedQuery, ask
 	defer fl.cancel()
 	select {
 	case f.slots <- struct{}{}:
-		fl.answer, fl.err = ask(ctx)
+		fl.answer, fl.err = containQuery(key.question, func() (answer, error) { return ask(ctx) })
 		<-f.slots
 	case <-ctx.Done():
 		fl.err = ctx.Err()

@@ -35,6 +35,14 @@ func (r *refresher) Refresh() {
 
 // Run implements Provider.
 func (r *refresher) Run(ctx context.Context, out func(Update)) {
+	keepRunning(ctx, r.hold.status.Source, func() { r.run(ctx, out) }, func(err error) {
+		r.hold.apply(failed(err), time.Now(), rand.Float64())
+		out(r.hold.update())
+	})
+}
+
+// run repeats the lookup until ctx ends.
+func (r *refresher) run(ctx context.Context, out func(Update)) {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	for {

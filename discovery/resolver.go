@@ -302,7 +302,7 @@ func (r *Resolver) race(ctx context.Context, q question, how lookupOptions) (ans
 		left:    min(maxQueries, r.options.Attempts*len(servers)),
 		results: make(chan result, maxQueries),
 		query: func(s *nameserver) result {
-			a, err := r.try(ctx, s, q, how)
+			a, err := containQuery(q, func() (answer, error) { return r.try(ctx, s, q, how) })
 			return result{s, a, err}
 		},
 	}

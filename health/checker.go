@@ -8,8 +8,10 @@ import (
 	"net/netip"
 	"os"
 	"sync/atomic"
+	"syscall"
 	"time"
 
+	"github.com/weirlb/weir/internal/panics"
 	"github.com/weirlb/weir/upstream"
 )
 
@@ -129,7 +131,9 @@ type Checker struct {
 	requests    chan time.Duration            // capacity 1: delay of a probe requested by ProbeSoon
 	requested   atomic.Bool                   // a requested probe has not started yet
 
-	first time.Time // earliest start of the first probe; used only by Run
+	// Only Run uses these fields.
+	first   time.Time // earliest start of the first probe
+	starved bool      // the last probe lacked a descriptor or memory
 }
 
 // ProbeSchedule lets checkers on several nodes share the probes of one backend. The zero value is for a checker that
@@ -225,7 +229,11 @@ func (c *Checker) Run(ctx context.Context) {
 			if ctx.Err() != nil {
 				return
 			}
-			counted := c.probe(ctx, max(0, time.Since(next)))
+			counted := false
+			_ = containProbe(c.backend.Addr(), func() error { // a probe that panics is not counted
+				counted = c.probe(ctx, max(0, time.Since(next)))
+				return nil
+			})
 			if ctx.Err() != nil {
 				return
 			}
@@ -286,7 +294,8 @@ func jitter(d time.Duration, percent int, r float64) time.Duration {
 }
 
 // probe probes once and updates the status. It returns false if the result is ignored: because ctx has ended, because
-// the primary is not decided yet, or because of a timeout that this process may have caused by being late.
+// the primary is not decided yet, because the probe was inconclusive, or because of a timeout that this process may
+// have caused by being late.
 func (c *Checker) probe(ctx context.Context, late time.Duration) bool {
 	start, pace := time.Now(), c.options.Pace
 	pace.noteDelay(start, late)
@@ -295,7 +304,8 @@ func (c *Checker) probe(ctx context.Context, late time.Duration) bool {
 		return false
 	}
 	end := time.Now()
-	if errors.Is(err, errUndecided) || isTimeout(err) && pace.lateSince(start) {
+	c.noteShortage(err)
+	if errors.Is(err, errUndecided) || isInconclusive(err) || isTimeout(err) && pace.lateSince(start) {
 		return false
 	}
 	old := c.status.Load()
@@ -351,6 +361,31 @@ func (c *Checker) observe(s streak, err error) (next streak, changed bool) {
 		}
 	}
 	return s.observe(err == nil, rise, fall)
+}
+
+// isShortage reports whether err means that this process or host has run out of descriptors or memory.
+func isShortage(err error) bool {
+	errno, _ := errors.AsType[syscall.Errno](err)
+	return errno == syscall.EMFILE || errno == syscall.ENFILE || errno == syscall.ENOMEM || errno == syscall.ENOBUFS
+}
+
+// isInconclusive reports whether a probe has failed for a local reason, which says nothing about the server.
+func isInconclusive(err error) bool { return isShortage(err) || errors.Is(err, panics.Err) }
+
+// noteShortage warns about the first of consecutive probes that lack a descriptor or memory.
+func (c *Checker) noteShortage(err error) {
+	before := c.starved
+	if c.starved = isShortage(err); c.starved && !before && c.onWarn != nil {
+		s := c.Status()
+		s.Conflict = false
+		s.Warning = fmt.Sprintf("weir lacks the resources for the check, so the server keeps its state: %v", err)
+		c.onWarn(s)
+	}
+}
+
+// containProbe calls f, which is a part of a health check. It logs a panic and returns it as an inconclusive error.
+func containProbe[T any](server T, f func() error) error {
+	return panics.Call("health check", server, f)
 }
 
 // isTimeout reports whether err is a timeout.

@@ -261,7 +261,7 @@ func (p *Peers) observe(addr netip.AddrPort, o observation, c RoleCheck) error {
 		return errUndecided
 	}
 	switch {
-	case errors.Is(o.err, context.Canceled):
+	case errors.Is(o.err, context.Canceled), isInconclusive(o.err):
 		return o.err
 	case o.start.Before(p.adopted):
 		return errUndecided

@@ -83,7 +83,9 @@ func (s Sentinel) watch(heard func(sentinel string, a appointment, err error)) (
 	for _, addr := range s.Servers {
 		all.Go(func() {
 			for ctx.Err() == nil {
-				err := s.listen(ctx, addr, func(a appointment) { heard(addr, a, nil) })
+				err := containProbe(addr, func() error {
+					return s.listen(ctx, addr, func(a appointment) { heard(addr, a, nil) })
+				})
 				if ctx.Err() == nil {
 					heard(addr, appointment{}, reason(err)) // the others go on, and the last answer still counts
 				}

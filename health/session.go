@@ -270,17 +270,7 @@ type conversation struct {
 func (c *conversation) start(ended func()) {
 	c.answers, c.closed, c.over = make(chan answer, 1), make(chan struct{}), make(chan struct{})
 	go func() {
-		for c.err == nil {
-			var a answer
-			if a, c.err = c.read(c.r); c.err != nil {
-				break
-			}
-			select {
-			case c.answers <- a:
-			default:
-				c.err = errors.New("the server answers without being asked")
-			}
-		}
+		c.err = containProbe(c.conn.RemoteAddr(), c.readAnswers)
 		close(c.over)
 		select {
 		case <-c.closed:
@@ -288,6 +278,21 @@ func (c *conversation) start(ended func()) {
 			ended()
 		}
 	}()
+}
+
+// readAnswers passes on the answers until the conversation ends, and returns the reason.
+func (c *conversation) readAnswers() error {
+	for {
+		a, err := c.read(c.r)
+		if err != nil {
+			return err
+		}
+		select {
+		case c.answers <- a:
+		default:
+			return errors.New("the server answers without being asked")
+		}
+	}
 }
 
 // ended reports whether no more answers will come.

@@ -8,6 +8,7 @@ import (
 	"syscall"
 
 	"github.com/weirlb/weir/config"
+	"github.com/weirlb/weir/internal/panics"
 	"github.com/weirlb/weir/server/internal/history"
 	"github.com/weirlb/weir/server/internal/system"
 	"github.com/weirlb/weir/server/internal/upgrade"
@@ -40,6 +41,7 @@ func serve(from config.Loader, o Options) error {
 	signals := make(chan os.Signal, 8)
 	signal.Notify(signals, syscall.SIGHUP, syscall.SIGUSR1, syscall.SIGUSR2, syscall.SIGTERM, syscall.SIGINT)
 	defer signal.Stop(signals)
+	panics.SetLog(o.Log.Logger)
 	o.historyFile = history.Path(os.Getenv)
 	o.history = history.Open(o.historyFile, o.Log.Logger)
 	from.Previous = o.history.PreviousContent

@@ -148,7 +148,7 @@ func init() {
 }
 
 // utilities are packages that import nothing of weir, and that every package may import.
-var utilities = []string{"internal/backoff", "internal/file/statefile", "internal/file/textfile", "internal/httpclient", "internal/memory"}
+var utilities = []string{"internal/backoff", "internal/file/statefile", "internal/file/textfile", "internal/httpclient", "internal/memory", "internal/panics"}
 
 // testsMayImport lists further packages that tests may import: those of all packages ("*") and of some.
 var testsMayImport = map[string][]string{

@@ -1,0 +1,105 @@
+package health
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"os"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/weirlb/weir/internal/panics"
+	"github.com/weirlb/weir/internal/test/weirtest"
+	"github.com/weirlb/weir/upstream"
+)
+
+// capturePanics returns the log of the panics that are contained during the test.
+func capturePanics(t *testing.T) *strings.Builder {
+	var log strings.Builder
+	panics.SetLog(slog.New(slog.NewTextHandler(&log, nil)))
+	t.Cleanup(func() { panics.SetLog(nil) })
+	return &log
+}
+
+// socketError is the error of a probe that cannot open its socket.
+func socketError(errno syscall.Errno) error {
+	return fmt.Errorf("connect: %w", reason(&net.OpError{Op: "dial", Err: os.NewSyscallError("socket", errno)}))
+}
+
+// Ten probes in a row are inconclusive. The server stays up until later probes really fail.
+func TestInconclusiveProbesChangeNothing(t *testing.T) {
+	for _, tt := range []struct {
+		name     string
+		probe    func() error
+		warnings int
+		logged   string
+	}{
+		{"no descriptors", func() error { return socketError(syscall.EMFILE) }, 1, ""},
+		{"no descriptors in the system", func() error { return socketError(syscall.ENFILE) }, 1, ""},
+		{"no memory", func() error { return socketError(syscall.ENOMEM) }, 1, ""},
+		{"no buffers", func() error { return socketError(syscall.ENOBUFS) }, 1, ""},
+		{"a panic", func() error { panic("broken prober") }, 0, "inconclusive_test.go"},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			log := capturePanics(t)
+			weirtest.Bubble(t, func(t *testing.T) {
+				var checker *Checker
+				prober := &scripted{probe: func(_ context.Context, n int) error {
+					if s := checker.Status(); n == 11 && (s.Health != upstream.Up || s.Probes != 1) {
+						t.Errorf("the status has changed to %+v", s)
+					}
+					switch {
+					case n == 0:
+						return nil
+					case n <= 10:
+						return tt.probe()
+					}
+					return errSick
+				}}
+				warnings := 0
+				_, got := watch(t, time.Minute, func(emit func(Transition)) *Checker {
+					checker = NewChecker(backend(), Options{Prober: prober}, emit)
+					checker.OnWarning(func(Status) { warnings++ })
+					return checker
+				})
+				if len(got) != 2 || !got[0].Up || got[1].Cause != errSick || warnings != tt.warnings {
+					t.Errorf("%d warnings, transitions %+v", warnings, got)
+				}
+			})
+			if !strings.Contains(log.String(), tt.logged) {
+				t.Errorf("no %q in the log: %s", tt.logged, log)
+			}
+		})
+	}
+}
+
+// A primary that weir cannot probe must not count as gone, or another server could take its place.
+func TestInconclusiveProbesDoNotCountInElections(t *testing.T) {
+	var peers Peers
+	addr, check, now := backend().Addr(), RoleCheck{Want: Primary, Fall: 1}, time.Now()
+	_ = peers.observe(addr, observation{start: now, end: now, standing: standing{role: Primary}}, check)
+	for _, cause := range []error{socketError(syscall.EMFILE), panics.Err} {
+		err := peers.observe(addr, observation{start: now, end: now, err: cause}, check)
+		if role := peers.details(addr).role; err != cause || role != Primary {
+			t.Errorf("after %q: role %q, error %v", cause, role, err)
+		}
+	}
+}
+
+func TestSessionReaderThatPanicsEndsTheSession(t *testing.T) {
+	capturePanics(t)
+	conn, server := net.Pipe()
+	defer server.Close()
+	c := &conversation{conn: conn, read: func(*bufio.Reader) (answer, error) { panic("broken parser") }}
+	ended := make(chan struct{})
+	c.start(func() { close(ended) })
+	<-ended
+	if c.close(); !errors.Is(c.err, panics.Err) {
+		t.Error(c.err)
+	}
+}
