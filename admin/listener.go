@@ -6,11 +6,7 @@ import (
 	"net"
 	"os"
 	"strings"
-	"sync"
 )
-
-// maxConns is the maximum number of open connections of the admin endpoint. Further ones wait in the accept queue.
-const maxConns = 256
 
 // unixPath returns the path in an address of the form unix:/run/weir.sock.
 func unixPath(address string) (string, bool) { return strings.CutPrefix(address, "unix:") }
@@ -54,46 +50,4 @@ func removeStaleSocket(path string) error {
 		return fmt.Errorf("%s: address already in use", path)
 	}
 	return os.Remove(path)
-}
-
-// limited is a listener with at most cap(slots) open connections.
-type limited struct {
-	net.Listener
-	slots  chan struct{}
-	closed chan struct{}
-	once   sync.Once
-}
-
-func limit(ln net.Listener) net.Listener {
-	return &limited{Listener: ln, slots: make(chan struct{}, maxConns), closed: make(chan struct{})}
-}
-
-func (l *limited) Accept() (net.Conn, error) {
-	select {
-	case l.slots <- struct{}{}:
-	case <-l.closed:
-		return nil, net.ErrClosed
-	}
-	conn, err := l.Listener.Accept()
-	if err != nil {
-		<-l.slots
-		return nil, err
-	}
-	return &limitedConn{Conn: conn, release: sync.OnceFunc(func() { <-l.slots })}, nil
-}
-
-func (l *limited) Close() error {
-	l.once.Do(func() { close(l.closed) })
-	return l.Listener.Close()
-}
-
-type limitedConn struct {
-	net.Conn
-	release func()
-}
-
-func (c *limitedConn) Close() error {
-	err := c.Conn.Close()
-	c.release()
-	return err
 }

@@ -28,6 +28,8 @@ type peer struct {
 	conn syscall.RawConn // nil if another server than Serve's has accepted the connection
 	cred *syscall.Ucred  // nil unless it is a Unix socket
 
+	limited *limitedConn // nil unless the listener comes from Listen or InheritListener
+
 	known      bool // the fields below are set
 	privileged bool
 	refused    error
@@ -40,10 +42,10 @@ func withPeer(ctx context.Context, conn net.Conn) context.Context {
 	if c, ok := conn.(*tls.Conn); ok {
 		conn = c.NetConn()
 	}
-	if c, ok := conn.(*limitedConn); ok {
-		conn = c.Conn
-	}
 	p := new(peer)
+	if c, ok := conn.(*limitedConn); ok {
+		conn, p.limited = c.Conn, c
+	}
 	if c, ok := conn.(syscall.Conn); ok {
 		p.conn, _ = c.SyscallConn() // fails only for a nil connection
 	}

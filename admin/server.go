@@ -148,7 +148,8 @@ func (s *Server) handler(identify identifier) http.Handler {
 	crossOrigin.SetDenyHandler(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		replyError(w, http.StatusForbidden, "cross-origin request refused")
 	}))
-	return guard(s.contain(m.authenticate(identify, s.audit(m.ServeMux, m.authorize(crossOrigin.Handler(m))))))
+	authorized := m.authorize(crossOrigin.Handler(m.trackActivity(m)))
+	return guard(s.contain(m.authenticate(identify, s.audit(m.ServeMux, authorized))))
 }
 
 // guard checks every request: it rejects CONNECT and, on loopback, host names other than localhost. It also disables

@@ -330,32 +330,6 @@ func TestListenRefuses(t *testing.T) {
 	}
 }
 
-// With the maximum number of connections, the next one waits until another one is closed.
-func TestConnectionLimit(t *testing.T) {
-	ln := serve(t, "127.0.0.1:0", Options{Weir: &fixed{state: busy()}})
-	var idle []net.Conn
-	for range maxConns {
-		c := dial(t, ln)
-		ask(t, c) // to be sure that it is accepted
-		idle = append(idle, c)
-	}
-	late := dial(t, ln)
-	if _, err := fmt.Fprint(late, "GET /livez HTTP/1.1\r\nHost: localhost\r\n\r\n"); err != nil {
-		t.Fatal(err)
-	}
-	if n := len(ln.(*limited).slots); n != maxConns {
-		t.Errorf("%d connections counted, want %d", n, maxConns)
-	}
-	if err := idle[0].Close(); err != nil {
-		t.Fatal(err)
-	}
-	resp, err := http.ReadResponse(bufio.NewReader(late), nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	_ = resp.Body.Close()
-}
-
 func dial(t *testing.T, ln net.Listener) net.Conn {
 	t.Helper()
 	c, err := net.Dial("tcp", ln.Addr().String())
