@@ -62,7 +62,10 @@ func (s *Conn) DialFrom(l *Loop, client netip.Addr, addr netip.AddrPort, d DialH
 func (l *Loop) socket(family int) (fd int, err error) {
 	for {
 		fd, err = unix.Socket(family, unix.SOCK_STREAM|unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC, 0)
-		if err == nil || !l.freedFD(err) {
+		if err == nil {
+			return l.leaveReserve(fd)
+		}
+		if !l.freedFD(err) {
 			return fd, err
 		}
 	}

@@ -265,7 +265,11 @@ func (ln *Listener) acceptUpTo(limit int) error {
 		}
 		fd, err := ln.loop.addr.accept(ln.socket.fd)
 		if err == nil {
-			ln.callAccepter(fd, ln.loop.addr.addrPort())
+			from := ln.loop.addr.addrPort()
+			if fd, err = ln.loop.leaveReserve(fd); err != nil {
+				return err
+			}
+			ln.callAccepter(fd, from)
 			continue
 		}
 		if errors.Is(err, unix.EAGAIN) {

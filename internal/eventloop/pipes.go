@@ -29,6 +29,10 @@ func (p *pipePool) get() *pipe {
 	if err := unix.Pipe2(fds[:], unix.O_NONBLOCK|unix.O_CLOEXEC); err != nil {
 		return nil
 	}
+	if isReserved(max(fds[0], fds[1])) {
+		(&pipe{r: fds[0], w: fds[1]}).close()
+		return nil
+	}
 	_, _ = unix.FcntlInt(uintptr(fds[0]), unix.F_SETPIPE_SZ, pipeSize) // a smaller pipe works too
 	return &pipe{r: fds[0], w: fds[1]}
 }

@@ -114,6 +114,9 @@ func (d *UDPConn) dial(b *Batcher, addr, client netip.AddrPort, r Receiver, send
 	for err != nil && b.loop.freedFD(err) {
 		fd, err = datagramSocket(addr.Addr())
 	}
+	if err == nil {
+		fd, err = b.loop.leaveReserve(fd)
+	}
 	if err != nil {
 		return fmt.Errorf("dial %s/udp: %w", addr, err)
 	}
