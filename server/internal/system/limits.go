@@ -9,6 +9,7 @@ import (
 	"runtime"
 	"syscall"
 
+	"github.com/weirlb/weir/internal/eventloop"
 	"github.com/weirlb/weir/server/internal/plan"
 )
 
@@ -31,13 +32,23 @@ func raiseFileLimit() (uint64, error) {
 	return l.Max, nil
 }
 
+// descriptorReserve returns how many descriptors the limits on traffic leave out.
+func descriptorReserve(descriptors uint64) uint64 { return min(reservedDescriptors, descriptors/4) }
+
+// firstReservedDescriptor returns the lowest descriptor number that traffic must not use, or 0 if the number of
+// descriptors is unknown. The limits on connections and flows are separate, so only this number bounds their sum. A
+// quarter of the reserve is below it, for the files that are always open.
+func firstReservedDescriptor(descriptors uint64) int {
+	return int(min(descriptors-descriptorReserve(descriptors)*3/4, math.MaxInt32))
+}
+
 // descriptorShare returns the share of the descriptors that remain after the listeners and the reserve, but at least 1.
 // If the number of descriptors is unknown (0), it returns 0, which means no limit.
 func descriptorShare(descriptors uint64, listeners int, share func(free uint64) uint64) int {
 	if descriptors == 0 {
 		return 0
 	}
-	reserve := min(reservedDescriptors, descriptors/4) + uint64(max(listeners, 0))
+	reserve := descriptorReserve(descriptors) + uint64(max(listeners, 0))
 	return int(min(max(share(descriptors-min(reserve, descriptors)), 1), math.MaxInt32))
 }
 
@@ -84,6 +95,7 @@ func ApplyLimits(first *plan.Plan, log *slog.Logger) Limits {
 	if err != nil {
 		log.Warn("cannot raise open file limit", "limit", descriptors, "error", err)
 	}
+	eventloop.ReserveDescriptors(firstReservedDescriptor(descriptors))
 	l := Limits{Loops: cmp.Or(first.Start.Loops, runtime.GOMAXPROCS(0))}
 	addSpareProcessor(l.Loops)
 	listeners := 0
