@@ -8,7 +8,7 @@ func clusterFamilies() []family {
 		if s.Cluster == nil {
 			return nil
 		}
-		return []labelled[Cluster]{{nil, s.Cluster}}
+		return []labelled[Cluster]{{v: s.Cluster}}
 	}
 	one := func(name, help string, kind metricKind, write func(*metricWriter, *Cluster)) family {
 		return family{prefix + name, help, kind, func(w *metricWriter, s *snapshot) {

@@ -22,7 +22,7 @@ func httpFamilies() []family {
 	return append(all,
 		family{"weir_upstream_idle_connections", "Idle HTTP connections to backends.", gauge, func(w *metricWriter, s *snapshot) {
 			for _, v := range s.services {
-				if v.v.HTTP != nil {
+				if v.v.HTTP != nil && !v.idle {
 					w.sample(v.labels, float64(v.v.Idle))
 				}
 			}
@@ -33,7 +33,9 @@ func httpFamilies() []family {
 					continue
 				}
 				for _, status := range slices.Sorted(maps.Keys(v.v.HTTP.Calls)) {
-					w.sampleWith(labelsOf("service", v.v.Name), "status", status, float64(v.v.HTTP.Calls[status]))
+					if n := v.v.HTTP.Calls[status]; n > 0 || !v.sparse {
+						w.sampleWith(labelsOf("service", v.v.Name), "status", status, float64(n))
+					}
 				}
 			}
 		}},
@@ -43,33 +45,34 @@ func httpFamilies() []family {
 // httpHelp has the help texts that differ between the kinds of objects.
 type httpHelp struct{ requests, duration string }
 
-// httpMetricsOf returns the metrics weir_<kind>_http_... of the objects that have HTTPStats. Every class is present from the
-// start, so that Prometheus sees the first request as an increase.
+// httpMetricsOf returns the metrics weir_<kind>_http_... of the objects that have HTTPStats.
 func httpMetricsOf[T any](kind string, help httpHelp, list func(*snapshot) []labelled[T], stats func(*T) *HTTPStats) []family {
-	each := func(write func(*metricWriter, labels, *HTTPStats)) func(*metricWriter, *snapshot) {
+	each := func(write func(*metricWriter, labelled[T], *HTTPStats)) func(*metricWriter, *snapshot) {
 		return func(w *metricWriter, s *snapshot) {
 			for _, o := range list(s) {
-				if h := stats(o.v); h != nil {
-					write(w, o.labels, h)
+				if h := stats(o.v); h != nil && !o.idle {
+					write(w, o, h)
 				}
 			}
 		}
 	}
 	prefix := "weir_" + kind + "_http_"
 	return []family{
-		{prefix + "requests_total", help.requests, counter, each(func(w *metricWriter, of labels, h *HTTPStats) {
+		{prefix + "requests_total", help.requests, counter, each(func(w *metricWriter, o labelled[T], h *HTTPStats) {
 			for _, class := range httpClasses {
-				w.sampleWith(of, "code", class, float64(h.Requests[class]))
+				if n := h.Requests[class]; n > 0 || !o.sparse {
+					w.sampleWith(o.labels, "code", class, float64(n))
+				}
 			}
 		})},
-		{prefix + "request_duration_seconds", help.duration, histogram, each(func(w *metricWriter, of labels, h *HTTPStats) {
-			w.histogram(of, &h.Duration)
+		{prefix + "request_duration_seconds", help.duration, histogram, each(func(w *metricWriter, o labelled[T], h *HTTPStats) {
+			w.histogram(o.labels, &h.Duration)
 		})},
-		{prefix + "request_bytes_total", "Body bytes of HTTP requests.", counter, each(func(w *metricWriter, of labels, h *HTTPStats) {
-			w.sample(of, float64(h.BytesIn))
+		{prefix + "request_bytes_total", "Body bytes of HTTP requests.", counter, each(func(w *metricWriter, o labelled[T], h *HTTPStats) {
+			w.sample(o.labels, float64(h.BytesIn))
 		})},
-		{prefix + "response_bytes_total", "Body bytes of HTTP responses.", counter, each(func(w *metricWriter, of labels, h *HTTPStats) {
-			w.sample(of, float64(h.BytesOut))
+		{prefix + "response_bytes_total", "Body bytes of HTTP responses.", counter, each(func(w *metricWriter, o labelled[T], h *HTTPStats) {
+			w.sample(o.labels, float64(h.BytesOut))
 		})},
 	}
 }

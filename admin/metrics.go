@@ -38,6 +38,8 @@ type snapshot struct {
 type labelled[T any] struct {
 	labels labels
 	v      *T
+	sparse bool // series for outcomes that have not occurred are omitted
+	idle   bool // the object has had no traffic, so most series with the value zero are omitted
 }
 
 func newSnapshot(s *State) *snapshot {
@@ -59,7 +61,7 @@ func newSnapshot(s *State) *snapshot {
 func label[T any](all []T, of func(*T) labels) []labelled[T] {
 	out := make([]labelled[T], len(all))
 	for i := range all {
-		out[i] = labelled[T]{of(&all[i]), &all[i]}
+		out[i] = labelled[T]{labels: of(&all[i]), v: &all[i]}
 	}
 	slices.SortStableFunc(out, func(a, b labelled[T]) int { return slices.Compare(a.labels, b.labels) })
 	return slices.CompactFunc(out, func(a, b labelled[T]) bool { return slices.Equal(a.labels, b.labels) })
@@ -85,8 +87,11 @@ func metricsOf[T any](list func(*snapshot) []labelled[T], only func(*T) bool, al
 	for _, m := range all {
 		out = append(out, family{m.name, m.help, m.kind, func(w *metricWriter, s *snapshot) {
 			for _, o := range list(s) {
-				if only == nil || only(o.v) {
-					w.sample(o.labels, m.value(o.v))
+				if only != nil && !only(o.v) {
+					continue
+				}
+				if v := m.value(o.v); v != 0 || !o.idle || exportedWhenIdle[m.name] {
+					w.sample(o.labels, v)
 				}
 			}
 		}})
@@ -98,7 +103,7 @@ func metricsOf[T any](list func(*snapshot) []labelled[T], only func(*T) bool, al
 func reasonsOf[T any](name, help string, list func(*snapshot) []labelled[T], reasons func(*T) map[string]uint64) family {
 	return family{name, help, counter, func(w *metricWriter, s *snapshot) {
 		for _, o := range list(s) {
-			w.reasons(o.labels, reasons(o.v))
+			w.reasons(o.labels, reasons(o.v), o.sparse)
 		}
 	}}
 }
@@ -136,7 +141,7 @@ func families() []family {
 
 // processFamilies returns the metrics of the process as a whole.
 func processFamilies() []family {
-	process := func(s *snapshot) []labelled[State] { return []labelled[State]{{nil, s.State}} }
+	process := func(s *snapshot) []labelled[State] { return []labelled[State]{{v: s.State}} }
 	servesHTTP := func(s *State) bool {
 		return slices.ContainsFunc(s.Entrypoints, func(e Entrypoint) bool { return e.HTTP != nil })
 	}

@@ -5,6 +5,7 @@ import (
 	"compress/gzip"
 	"io"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"testing"
 
@@ -147,5 +148,40 @@ func TestScrapesAreLimited(t *testing.T) {
 		if code := <-done; code != 200 {
 			t.Errorf("status %d", code)
 		}
+	}
+}
+
+func TestIdleSeriesAreOmitted(t *testing.T) {
+	state := busyUDP()
+	unused := &HTTPStats{Requests: map[string]uint64{"2xx": 0}, Duration: Histogram{Bounds: []float64{1}}}
+	state.Routers = append(state.Routers, Router{Name: "unused", Protocol: "http", HTTP: unused})
+	state.Services = append(state.Services, Service{Name: "unused", Protocol: "http", HTTP: unused})
+	state.Backends = append(state.Backends, Backend{
+		Service: "unused", Protocol: "http", Address: "10.0.0.9:80", Health: "down", Draining: true, HTTP: unused,
+	})
+	weir := &fixed{state: state}
+	all := series(t, scrape(t, weir))
+	s := New(Options{Weir: weir, Metrics: MetricsSelection{NoIdle: true}})
+	got := series(t, call(t, s, "GET", "/metrics", "").Body.String())
+	var ofUnused []string
+	for name, want := range all {
+		value, exported := got[name]
+		family, _, _ := strings.Cut(name, "{")
+		ofObject := strings.Contains(name, `service="`) || strings.Contains(name, `router="`)
+		outcome := strings.Contains(name, `code="`) || strings.Contains(name, `reason="`) || strings.Contains(name, `status="`)
+		switch {
+		case value != want, !exported && !ofObject, exported && ofObject && outcome && value == 0:
+			t.Errorf("%s is %v (exported: %v), and %v among all series", name, value, exported, want)
+		case exported && strings.Contains(name, `"unused"`):
+			ofUnused = append(ofUnused, family)
+		}
+	}
+	slices.Sort(ofUnused)
+	want := []string{"weir_backend_draining", "weir_backend_up", "weir_backend_weight", "weir_service_backends", "weir_service_backends_in_use"}
+	if diff := cmp.Diff(want, ofUnused); diff != "" {
+		t.Errorf("series without traffic (-want +got):\n%s", diff)
+	}
+	if _, ok := got[`weir_service_queue_overflows_total{protocol="tcp",service="orders"}`]; !ok {
+		t.Error("a service with traffic lacks a counter that is still zero")
 	}
 }

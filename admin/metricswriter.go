@@ -107,10 +107,13 @@ func (w *metricWriter) sampleWith(of labels, name, value string, v float64) {
 	w.value(v)
 }
 
-// reasons writes a series for each reason, with - replaced by _: client_abort for client-abort.
-func (w *metricWriter) reasons(of labels, byReason map[string]uint64) {
+// reasons writes a series for each reason, with - replaced by _: client_abort for client-abort. If sparse is set, it
+// omits the reasons that have not occurred.
+func (w *metricWriter) reasons(of labels, byReason map[string]uint64, sparse bool) {
 	for _, reason := range slices.Sorted(maps.Keys(byReason)) {
-		w.sampleWith(of, "reason", strings.ReplaceAll(reason, "-", "_"), float64(byReason[reason]))
+		if n := byReason[reason]; n > 0 || !sparse {
+			w.sampleWith(of, "reason", strings.ReplaceAll(reason, "-", "_"), float64(n))
+		}
 	}
 }
 

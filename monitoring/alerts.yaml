@@ -71,7 +71,11 @@ groups:
           description: "All servers are at their maxConnections. Add servers or raise the limit."
 
       - alert: WeirQueueOverflow
-        expr: increase(weir_service_queue_overflows_total[5m]) > 0
+        # The counter appears with the service's first traffic, and increase() misses the value that it starts with.
+        expr: |
+          increase(weir_service_queue_overflows_total[5m]) > 0
+          or (weir_service_queue_overflows_total > 0 unless weir_service_queue_overflows_total offset 5m)
+            and weir_service_backends offset 5m
         labels: { severity: critical }
         annotations:
           summary: "Clients of {{ $labels.service }} are refused on {{ $labels.instance }}, because the queue is full"

@@ -128,10 +128,14 @@ tests:
       - { series: 'weir_service_queue_overflows_total{instance="below", protocol="http", service="shop"}', values: '5x20' }
       - { series: 'weir_service_queue_overflows_total{instance="reset", protocol="http", service="shop"}', values: '5x8 0x10' }
       - { series: 'weir_service_queue_overflows_total{instance="gone", protocol="http", service="shop"}', values: '0 0 5 stale' }
+      - { series: 'weir_service_queue_overflows_total{instance="was-idle", protocol="http", service="shop"}', values: '_x10 5x10' }
+      - { series: 'weir_service_backends{instance="was-idle", protocol="http", service="shop"}', values: '1x20' }
+      - { series: 'weir_service_queue_overflows_total{instance="newly-scraped", protocol="http", service="shop"}', values: '_x10 5x10' }
+      - { series: 'weir_service_backends{instance="newly-scraped", protocol="http", service="shop"}', values: '_x10 1x10' }
     promql_expr_test:
       - expr: count by (instance) (ALERTS{alertname="WeirQueueOverflow", alertstate="firing"})
         eval_time: 12m
-        exp_samples: [ { labels: '{instance="above"}', value: 1 } ]
+        exp_samples: [ { labels: '{instance="above"}', value: 1 }, { labels: '{instance="was-idle"}', value: 1 } ]
 
   - interval: 1m # WeirBackendFlapping
     input_series:
