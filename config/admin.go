@@ -173,6 +173,7 @@ func ParseAdminToken(content []byte) (string, error) {
 // Metrics selects the metrics of the admin endpoint.
 type Metrics struct {
 	Prometheus *PrometheusMetrics `yaml:"prometheus" toggle:"null" doc:"Selects the metrics that /metrics exports."`
+	IdleSeries bool               `yaml:"idleSeries" doc:"Also exports series with the value zero for routers, services, servers and outcomes that have had no traffic."`
 }
 
 // PrometheusMetrics leaves out metrics, which makes /metrics smaller for large configurations. The keys are Traefik's, except
