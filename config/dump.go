@@ -1,12 +1,12 @@
 package config
 
 import (
+	"bufio"
 	"bytes"
 	"crypto/sha256"
 	"encoding/binary"
 	"fmt"
-	"hash"
-	"io"
+	"iter"
 	"net/netip"
 	"reflect"
 	"slices"
@@ -21,7 +21,7 @@ import (
 // Dump returns the effective configuration as YAML, with defaults, environment
 // variables and flags applied. Zero values are omitted unless the default differs.
 // Loading the dump results in an equal Config.
-func (c *Config) Dump() ([]byte, error) { return encode(c.tree(dumper{})) }
+func (c *Config) Dump() ([]byte, error) { return encode(newDumper(c).tree()) }
 
 func encode(root *yaml.Node) ([]byte, error) {
 	var out bytes.Buffer
@@ -36,61 +36,127 @@ func encode(root *yaml.Node) ([]byte, error) {
 	return tree.EscapeTemplate(out.Bytes()), nil
 }
 
-// dumper converts values to YAML.
+// dumper converts the values of one configuration to YAML nodes.
 type dumper struct {
-	hides bool // secrets
+	config *Config
+	hides  bool // replace secrets
+
+	// deferred maps the empty nodes that outline leaves for routing objects to the maps of these objects.
+	deferred map[*yaml.Node]reflect.Value
+	layouts  map[reflect.Type]*layout
+	nodes    []*yaml.Node // reused from one routing object to the next
+	used     int          // how many of nodes are in use
 }
 
-// tree returns the configuration as YAML, without keys that do not apply to UDP
-// entrypoints.
-func (c *Config) tree(d dumper) *yaml.Node {
+// layout caches what the dumper needs to know about a struct type.
+type layout struct {
+	fields         []field
+	defaults       reflect.Value
+	either         bool  // the type is a name or an object
+	scalar, object field // set if either is
+}
+
+func newDumper(c *Config) *dumper { return &dumper{config: c, layouts: make(map[reflect.Type]*layout)} }
+
+// tree returns the configuration as YAML.
+func (d *dumper) tree() *yaml.Node {
+	c := d.config
 	root := d.yamlOf(reflect.ValueOf(c).Elem())
-	for name, e := range c.EntryPoints {
-		if e.Listen().Network == "udp" {
-			for key := range tcpKeys {
-				without(root, append([]string{"entryPoints", name}, strings.Split(key, ".")...))
-			}
+	if c.likeTraefik() && !c.AllowsRemoval() {
+		if c.Rollout == (Rollout{}) { // which is left out
+			root.Content = append(root.Content, d.text("rollout"), d.node(yaml.MappingNode, "", ""))
 		}
-	}
-	for name, s := range c.TCP.Services {
-		if l := s.LoadBalancer; l != nil && !isProvided(name) && l.hasRole() && l.HoldFor == 0 {
-			l := inside(root, "tcp", "services", name, "loadBalancer")
-			l.Content = append(l.Content, yamlText("holdFor"), yamlText("0s")) // not the default
-		}
-	}
-	if c.likeTraefik() {
-		c.writeOtherDefaults(root)
+		d.writeFalse(inside(root, "rollout"), "allowRemoval")
 	}
 	return root
 }
 
-// writeOtherDefaults adds false where Traefik's default is true.
-func (c *Config) writeOtherDefaults(root *yaml.Node) {
-	write := func(key string, keys ...string) {
-		section := inside(root, keys...)
-		section.Content = append(section.Content, yamlText(key), &yaml.Node{Kind: yaml.ScalarNode, Tag: "!!bool", Value: "false"})
-	}
-	if !c.AllowsRemoval() {
-		if c.Rollout == (Rollout{}) { // which is left out
-			root.Content = append(root.Content, yamlText("rollout"), &yaml.Node{Kind: yaml.MappingNode})
+// outline is like tree, but leaves out the routers, services, middlewares and transports, which objects then converts
+// one at a time. The whole tree of 50,000 services would take a gigabyte.
+func (d *dumper) outline() *yaml.Node {
+	d.deferred = make(map[*yaml.Node]reflect.Value)
+	return d.tree()
+}
+
+// isDeferred reports whether outline has left out the content of a node.
+func (d *dumper) isDeferred(n *yaml.Node) bool {
+	return n.Kind == yaml.MappingNode && len(n.Content) == 0 && d.deferred[n].IsValid()
+}
+
+// objects returns the number of objects that outline has left out of a node, and the objects in the order of their
+// names. Each object is valid only until the next one.
+func (d *dumper) objects(n *yaml.Node) (int, iter.Seq2[string, *yaml.Node]) {
+	objects := d.deferred[n]
+	names := dumpedNames(objects)
+	return len(names), func(yield func(string, *yaml.Node) bool) {
+		before := d.used
+		for _, name := range names {
+			if d.used = before; !yield(name, d.member(objects, name)) {
+				return
+			}
 		}
-		write("allowRemoval", "rollout")
 	}
-	for name, s := range c.http().Services {
-		switch at := []string{"http", "services", name}; {
-		case isProvided(name):
-		case s.LoadBalancer != nil && !s.LoadBalancer.PassiveHealthCheck.EjectLast:
-			write("ejectLast", append(at, "loadBalancer", "passiveHealthCheck")...)
-		case s.Weighted != nil && !s.Weighted.KeepShares:
-			write("keepShares", append(at, "weighted")...)
+}
+
+// dumpedNames returns the sorted keys of a map, without the objects of providers, which are not in a file. m may be the
+// zero Value.
+func dumpedNames(m reflect.Value) []string {
+	if !m.IsValid() {
+		return nil
+	}
+	names, key := make([]string, 0, m.Len()), reflect.New(m.Type().Key()).Elem()
+	for entries := m.MapRange(); entries.Next(); {
+		if key.SetIterKey(entries); !isNamed(m.Type()) || !isProvided(key.String()) {
+			names = append(names, key.String())
 		}
 	}
+	slices.Sort(names)
+	return names
+}
+
+// member converts one value of a map, or returns nil if there is no such key. It removes the keys that do not apply to
+// UDP entrypoints, and adds the zero values that differ from a conditional default.
+func (d *dumper) member(m reflect.Value, name string) *yaml.Node {
+	v := m.MapIndex(reflect.ValueOf(name).Convert(m.Type().Key()))
+	if !v.IsValid() {
+		return nil
+	}
+	n := d.yamlOf(v)
+	switch o := v.Interface().(type) {
+	case *EntryPoint:
+		if o.Listen().Network == "udp" {
+			for key := range tcpKeys {
+				without(n, strings.Split(key, "."))
+			}
+		}
+	case *TCPService:
+		if l := o.LoadBalancer; l != nil && l.hasRole() && l.HoldFor == 0 {
+			l := inside(n, "loadBalancer")
+			l.Content = append(l.Content, d.text("holdFor"), d.text("0s"))
+		}
+	case *HTTPService:
+		switch {
+		case !d.config.likeTraefik(): // only Traefik's defaults are true
+		case o.LoadBalancer != nil && !o.LoadBalancer.PassiveHealthCheck.EjectLast:
+			d.writeFalse(inside(n, "loadBalancer", "passiveHealthCheck"), "ejectLast")
+		case o.Weighted != nil && !o.Weighted.KeepShares:
+			d.writeFalse(inside(n, "weighted"), "keepShares")
+		}
+	}
+	return n
+}
+
+func (d *dumper) writeFalse(section *yaml.Node, key string) {
+	section.Content = append(section.Content, d.text(key), d.node(yaml.ScalarNode, "!!bool", "false"))
 }
 
 // inside returns the value at a path of keys, which exists.
 func inside(n *yaml.Node, keys ...string) *yaml.Node {
 	for _, key := range keys {
-		i := slices.IndexFunc(n.Content, func(k *yaml.Node) bool { return k.Value == key })
+		i := 0
+		for n.Content[i].Value != key {
+			i += 2
+		}
 		n = n.Content[i+1]
 	}
 	return n
@@ -110,19 +176,36 @@ func without(n *yaml.Node, keys []string) {
 	}
 }
 
+// node returns a node without content.
+func (d *dumper) node(kind yaml.Kind, tag, value string) *yaml.Node {
+	if d.used == len(d.nodes) {
+		d.nodes = append(d.nodes, new(yaml.Node))
+	}
+	n := d.nodes[d.used]
+	d.used++
+	*n = yaml.Node{Kind: kind, Tag: tag, Value: value, Content: n.Content[:0]}
+	return n
+}
+
+func (d *dumper) text(s string) *yaml.Node {
+	n := d.node(yaml.ScalarNode, "!!str", s)
+	n.Style = textStyle(s)
+	return n
+}
+
 // yamlOf returns v as a YAML node.
-func (d dumper) yamlOf(v reflect.Value) *yaml.Node {
-	switch {
-	case v.Type() == durationType:
-		return yamlText(v.Interface().(Duration).String())
-	case v.Type() == prefixType:
-		return yamlText(v.Interface().(netip.Prefix).String())
-	case v.Type() == rawType:
+func (d *dumper) yamlOf(v reflect.Value) *yaml.Node {
+	switch v.Type() {
+	case durationType:
+		return d.text(Duration(v.Int()).String())
+	case prefixType:
+		return d.text(v.Interface().(netip.Prefix).String())
+	case rawType:
 		return yamlRaw(v.String())
-	case v.Type() == shareType:
-		return &yaml.Node{Kind: yaml.ScalarNode, Tag: "!!float", Value: v.Interface().(Share).String()}
-	case v.Type() == statusType:
-		return yamlText(v.Interface().(StatusRange).String())
+	case shareType:
+		return d.node(yaml.ScalarNode, "!!float", v.Interface().(Share).String())
+	case statusType:
+		return d.text(v.Interface().(StatusRange).String())
 	}
 	switch v.Kind() {
 	case reflect.Pointer:
@@ -130,29 +213,23 @@ func (d dumper) yamlOf(v reflect.Value) *yaml.Node {
 	case reflect.Struct:
 		return d.yamlStruct(v)
 	case reflect.Map:
-		n := &yaml.Node{Kind: yaml.MappingNode}
-		names := v.MapKeys()
-		slices.SortFunc(names, func(a, b reflect.Value) int { return strings.Compare(a.String(), b.String()) })
-		for _, key := range names {
-			name := key.String()
-			if isNamed(v.Type()) && isProvided(name) {
-				continue // not in a file
-			}
-			n.Content = append(n.Content, yamlText(name), d.yamlOf(v.MapIndex(key)))
+		n := d.node(yaml.MappingNode, "", "")
+		for _, name := range dumpedNames(v) {
+			n.Content = append(n.Content, d.text(name), d.member(v, name))
 		}
 		return n
 	case reflect.Slice:
-		n := &yaml.Node{Kind: yaml.SequenceNode}
+		n := d.node(yaml.SequenceNode, "", "")
 		for i := range v.Len() {
 			n.Content = append(n.Content, d.yamlOf(v.Index(i)))
 		}
 		return n
 	case reflect.Bool:
-		return &yaml.Node{Kind: yaml.ScalarNode, Tag: "!!bool", Value: strconv.FormatBool(v.Bool())}
+		return d.node(yaml.ScalarNode, "!!bool", strconv.FormatBool(v.Bool()))
 	case reflect.Int:
-		return &yaml.Node{Kind: yaml.ScalarNode, Tag: "!!int", Value: strconv.FormatInt(v.Int(), 10)}
+		return d.node(yaml.ScalarNode, "!!int", strconv.FormatInt(v.Int(), 10))
 	}
-	return yamlText(v.String())
+	return d.text(v.String())
 }
 
 // yamlRaw converts JSON to YAML, of which it is a subset.
@@ -164,37 +241,63 @@ func yamlRaw(text string) *yaml.Node {
 	return n.Content[0]
 }
 
-// yamlText quotes anything but a line of printable ASCII. YAML's block styles would
-// make trailing spaces and invisible characters hard to see.
 func yamlText(s string) *yaml.Node {
-	n := &yaml.Node{Kind: yaml.ScalarNode, Tag: "!!str", Value: s}
-	if strings.ContainsFunc(s, func(r rune) bool { return r < ' ' || r > '~' }) {
-		n.Style = yaml.DoubleQuotedStyle
+	return &yaml.Node{Kind: yaml.ScalarNode, Tag: "!!str", Value: s, Style: textStyle(s)}
+}
+
+// textStyle quotes anything but a line of printable ASCII. YAML's block styles would make trailing spaces and invisible
+// characters hard to see.
+func textStyle(s string) yaml.Style {
+	for i := range len(s) {
+		if s[i] < ' ' || s[i] > '~' {
+			return yaml.DoubleQuotedStyle
+		}
+	}
+	return 0
+}
+
+func (d *dumper) layoutOf(t reflect.Type) *layout {
+	l := d.layouts[t]
+	if l == nil {
+		l = &layout{fields: keysOf(t), defaults: defaulted(t)}
+		l.scalar, l.object, l.either = arms(t)
+		d.layouts[t] = l
+	}
+	return l
+}
+
+func (d *dumper) yamlStruct(v reflect.Value) *yaml.Node {
+	l := d.layoutOf(v.Type())
+	if l.either {
+		if arm := v.Field(l.object.index); !arm.IsNil() {
+			return d.yamlOf(arm)
+		}
+		return d.yamlOf(v.Field(l.scalar.index))
+	}
+	n := d.node(yaml.MappingNode, "", "")
+	for i := range l.fields {
+		f := &l.fields[i]
+		value := v.Field(f.index)
+		if isEmpty(value) && isEmpty(l.defaults.Field(f.index)) {
+			continue
+		}
+		var inner *yaml.Node
+		if d.deferred != nil && holdsObjects(v.Type(), f) {
+			inner = d.node(yaml.MappingNode, "", "")
+			d.deferred[inner] = value
+		} else if inner = d.yamlOf(value); d.hides {
+			f.secret.hide(inner)
+		}
+		n.Content = append(n.Content, d.text(f.key), inner)
 	}
 	return n
 }
 
-func (d dumper) yamlStruct(v reflect.Value) *yaml.Node {
-	if scalar, object, ok := arms(v.Type()); ok {
-		if arm := v.Field(object.index); !arm.IsNil() {
-			return d.yamlOf(arm)
-		}
-		return d.yamlOf(v.Field(scalar.index))
-	}
-	n := &yaml.Node{Kind: yaml.MappingNode}
-	defaults := defaulted(v.Type())
-	for _, f := range keysOf(v.Type()) {
-		value := v.Field(f.index)
-		if isEmpty(value) && isEmpty(defaults.Field(f.index)) {
-			continue
-		}
-		inner := d.yamlOf(value)
-		if d.hides {
-			f.secret.hide(inner)
-		}
-		n.Content = append(n.Content, yamlText(f.key), inner)
-	}
-	return n
+// holdsObjects reports whether a field is a map of routing objects, such as http.routers. Such a field has no secrets
+// except those of the objects.
+func holdsObjects(section reflect.Type, f *field) bool {
+	return f.typ.Kind() == reflect.Map && f.secret == noText &&
+		(section == reflect.TypeFor[HTTP]() || section == reflect.TypeFor[TCP]() || section == reflect.TypeFor[UDP]())
 }
 
 // isEmpty reports whether a value can be omitted. A pointer to an empty object
@@ -207,26 +310,37 @@ func isEmpty(v reflect.Value) bool {
 	return v.IsZero()
 }
 
-// Sum returns a checksum of the effective configuration, which is equal if Dump is equal. It hashes the tree, because
+// Sum returns a checksum of the effective configuration, which is equal if Dump is equal. It hashes the nodes, because
 // writing the text for ten thousand services takes seconds and a gigabyte.
 func (c *Config) Sum() (sum [sha256.Size]byte) {
-	h := sha256.New()
-	addNode(h, c.tree(dumper{}))
+	h, d := sha256.New(), newDumper(c)
+	w := bufio.NewWriter(h)
+	d.hashNode(w, d.outline())
+	_ = w.Flush() // a hash never fails
 	h.Sum(sum[:0])
 	return sum
 }
 
-// addNode hashes a node. The lengths make the encoding unambiguous.
-func addNode(h hash.Hash, n *yaml.Node) {
-	var b [1 + 3*binary.MaxVarintLen64]byte
-	head := append(b[:0], byte(n.Kind))
-	head = binary.AppendUvarint(head, uint64(len(n.Tag)))
-	head = binary.AppendUvarint(head, uint64(len(n.Value)))
-	head = binary.AppendUvarint(head, uint64(len(n.Content)))
-	_, _ = h.Write(head) // never fails
-	_, _ = io.WriteString(h, n.Tag)
-	_, _ = io.WriteString(h, n.Value)
-	for _, inner := range n.Content {
-		addNode(h, inner)
+// hashNode writes a node to a hash. The lengths make the encoding unambiguous.
+func (d *dumper) hashNode(w *bufio.Writer, n *yaml.Node) {
+	write := func(children int) {
+		b := append(w.AvailableBuffer(), byte(n.Kind))
+		b = binary.AppendUvarint(b, uint64(len(n.Tag)))
+		b = binary.AppendUvarint(b, uint64(len(n.Value)))
+		b = binary.AppendUvarint(b, uint64(children))
+		_, _ = w.Write(append(append(b, n.Tag...), n.Value...))
+	}
+	if !d.isDeferred(n) {
+		write(len(n.Content))
+		for _, inner := range n.Content {
+			d.hashNode(w, inner)
+		}
+		return
+	}
+	count, objects := d.objects(n)
+	write(2 * count)
+	for name, object := range objects {
+		d.hashNode(w, d.text(name))
+		d.hashNode(w, object)
 	}
 }

@@ -17,7 +17,7 @@ const hidden = tree.Hidden
 // DumpHidden is like Dump, with "(hidden)" in place of all text that can be secret: keys,
 // passwords and their hashes, header values, command lines, health-check payloads, plugin
 // options, and the user information and query of URLs.
-func (c *Config) DumpHidden() ([]byte, error) { return encode(c.tree(dumper{hides: true})) }
+func (c *Config) DumpHidden() ([]byte, error) { return encode(c.Hidden().dumper().tree()) }
 
 // secrecy says which part of a field's text is secret. Keys of maps never are.
 type secrecy string

@@ -178,7 +178,7 @@ func TestUnclassifiedTextIsHidden(t *testing.T) {
 		Lists map[string][]string `yaml:"lists"`
 		Count int                 `yaml:"count"`
 	}
-	text, err := encode(dumper{hides: true}.yamlOf(reflect.ValueOf(added{"SECRET", map[string][]string{"a": {"SECRET"}}, 7})))
+	text, err := encode(new(Config).Hidden().dumper().yamlOf(reflect.ValueOf(added{"SECRET", map[string][]string{"a": {"SECRET"}}, 7})))
 	if err != nil || strings.Contains(string(text), "SECRET") || !strings.Contains(string(text), "count: 7") {
 		t.Errorf("%v:\n%s", err, text)
 	}
