@@ -50,9 +50,18 @@ func (s *State) AddCounters(old *State) {
 
 // addAll adds the counters of each item of old to the item of list with the same key.
 func addAll[T any](list, old []T, key func(*T) [3]string) {
-	byKey := make(map[[3]string]*T, len(old))
+	if len(list) == 0 {
+		return
+	}
+	byKey := make(map[[3]string]*T, len(list)) // list may be one item of thousands
+	for i := range list {
+		byKey[key(&list[i])] = nil
+	}
 	for i := range old {
-		byKey[key(&old[i])] = &old[i]
+		k := key(&old[i])
+		if _, wanted := byKey[k]; wanted {
+			byKey[k] = &old[i]
+		}
 	}
 	for i := range list {
 		if from := byKey[key(&list[i])]; from != nil {

@@ -29,18 +29,18 @@ func (s *Server) routes() []route {
 		{"GET", "/readyz", rightProbe, s.readyz},
 		{"GET", "/version", rightRead, s.version},
 		{"GET", "/api/v1/whoami", rightRead, s.whoami},
-		{"GET", "/api/v1/status", rightRead, s.status},
+		{"GET", "/api/v1/status", rightRead, s.lists.pass(s.status)},
 		{"GET", "/api/v1/entrypoints", rightRead, s.entrypoints},
-		{"GET", "/api/v1/routers", rightRead, s.routers},
+		{"GET", "/api/v1/routers", rightRead, s.lists.pass(s.routers)},
 		{"GET", "/api/v1/explain", rightRead, s.explain},
-		{"GET", "/api/v1/services", rightRead, s.services},
-		{"GET", "/api/v1/backends", rightRead, s.backends},
-		{"GET", "/api/v1/sources", rightRead, s.sources},
+		{"GET", "/api/v1/services", rightRead, s.lists.pass(s.services)},
+		{"GET", "/api/v1/backends", rightRead, s.lists.passLists(s.backends)},
+		{"GET", "/api/v1/sources", rightRead, s.lists.passLists(s.sources)},
 		{"POST", "/api/v1/sources/confirm", rightOperate, s.confirmSources},
 		{"GET", "/api/v1/certificates", rightRead, s.certificates},
 		{"GET", "/api/v1/traffic", rightRead, s.traffic},
-		{"GET", "/api/v1/traffic/services", rightRead, s.trafficServices},
-		{"GET", "/api/v1/traffic/backends", rightRead, s.trafficBackends},
+		{"GET", "/api/v1/traffic/services", rightRead, s.lists.passLists(s.trafficServices)},
+		{"GET", "/api/v1/traffic/backends", rightRead, s.lists.passLists(s.trafficBackends)},
 		{"GET", "/api/v1/traffic/clients", rightRead, s.trafficClients},
 		{"GET", "/api/v1/connections", rightRead, s.connections},
 		{"POST", "/api/v1/connections/close", rightOperate, s.closeConnections},
@@ -59,7 +59,7 @@ func (s *Server) routes() []route {
 		{"POST", "/api/v1/move", rightOperate, s.move},
 		{"GET", "/api/v1/keys", rightRead, s.keys},
 		{"POST", "/api/v1/keys", rightConfigure, s.changeKeys},
-		{"GET", "/api/v1/config", rightRead, s.config},
+		{"GET", "/api/v1/config", rightRead, s.dumps.pass(s.config)},
 		{"GET", "/api/v1/config/history", rightRead, s.configHistory},
 		{"POST", "/api/v1/rollback", rightConfigure, s.rollback},
 		{"POST", applyPath, rightConfigure, s.apply},
@@ -67,15 +67,15 @@ func (s *Server) routes() []route {
 		{"POST", "/api/v1/log-level", rightOperate, s.logLevel},
 		{"POST", "/api/v1/upgrade", rightConfigure, s.upgrade},
 
-		{"GET", "/api/rawdata", rightRead, s.traefikRawData},
-		{"GET", "/api/overview", rightRead, s.traefikOverview},
+		{"GET", "/api/rawdata", rightRead, s.dumps.pass(s.traefikRawData)},
+		{"GET", "/api/overview", rightRead, s.dumps.pass(s.traefikOverview)},
 		{"GET", "/api/version", rightRead, s.traefikVersion},
 		{"GET", "/api/entrypoints", rightRead, s.traefikEntrypoints},
-		{"GET", "/api/http/{kind}", rightRead, s.traefikList("http")},
+		{"GET", "/api/http/{kind}", rightRead, s.dumps.pass(s.traefikList("http"))},
 		{"GET", "/api/http/{kind}/{name}", rightRead, s.traefikOne("http")},
-		{"GET", "/api/tcp/{kind}", rightRead, s.traefikList("tcp")},
+		{"GET", "/api/tcp/{kind}", rightRead, s.dumps.pass(s.traefikList("tcp"))},
 		{"GET", "/api/tcp/{kind}/{name}", rightRead, s.traefikOne("tcp")},
-		{"GET", "/api/udp/{kind}", rightRead, s.traefikList("udp")},
+		{"GET", "/api/udp/{kind}", rightRead, s.dumps.pass(s.traefikList("udp"))},
 		{"GET", "/api/udp/{kind}/{name}", rightRead, s.traefikOne("udp")},
 	}
 }
@@ -113,10 +113,13 @@ func (s *Server) readyz(w http.ResponseWriter, r *http.Request) {
 	if len(s.notReady()) > 0 {
 		code, text = http.StatusServiceUnavailable, notReadyText
 	}
-	if isVerbose(r) {
-		text = verbose(s.state(Services | Sources))
+	if !isVerbose(r) {
+		replyText(w, code, text)
+		return
 	}
-	replyText(w, code, text)
+	s.lists.pass(func(w http.ResponseWriter, _ *http.Request) {
+		replyText(w, code, verbose(s.state(Services|Sources)))
+	})(w, r)
 }
 
 func isVerbose(r *http.Request) bool { return r.URL.Query().Has("verbose") }
@@ -208,15 +211,17 @@ func (s *Server) services(w http.ResponseWriter, r *http.Request) {
 }
 
 func (s *Server) backends(w http.ResponseWriter, r *http.Request) {
-	list := s.state(Backends).Backends
-	if addresses, ok := r.URL.Query()["backend"]; ok {
+	addresses := r.URL.Query()["backend"]
+	list := s.filteredState(Backends, Filter{Service: selectedService(r), Backends: addresses}).Backends
+	if addresses != nil {
 		list = slices.DeleteFunc(slices.Clone(list), func(b Backend) bool { return !slices.Contains(addresses, b.Address) })
 	}
 	replyOfService(w, r, list, func(b *Backend) (service, protocol string) { return b.Service, b.Protocol })
 }
 
 func (s *Server) sources(w http.ResponseWriter, r *http.Request) {
-	replyOfService(w, r, s.state(Sources).Sources, func(v *Source) (service, protocol string) { return v.Service, v.Protocol })
+	list := s.filteredState(Sources, Filter{Service: selectedService(r)}).Sources
+	replyOfService(w, r, list, func(v *Source) (service, protocol string) { return v.Service, v.Protocol })
 }
 
 // replyOfService responds with a list, filtered by ?service= and ?protocol=. Service names are only unique within a
@@ -263,20 +268,6 @@ func (s *Server) members(w http.ResponseWriter, _ *http.Request) {
 	if c := s.clusterOf(w); c != nil {
 		replyJSON(w, http.StatusOK, notNil(c.Members))
 	}
-}
-
-func (s *Server) config(w http.ResponseWriter, r *http.Request) {
-	if s.o.Config == nil {
-		replyError(w, http.StatusNotImplemented, "the configuration is not available")
-		return
-	}
-	text, err := s.o.Config(r.Context())
-	if err != nil {
-		replyError(w, http.StatusInternalServerError, err.Error())
-		return
-	}
-	w.Header().Set("Content-Type", "application/json")
-	_, _ = w.Write(text)
 }
 
 // LogLevel is the body of log-level requests and responses.

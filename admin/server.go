@@ -20,6 +20,8 @@ type Options struct {
 
 	// Config returns the effective configuration as JSON. It may block.
 	Config func(context.Context) ([]byte, error)
+	// ConfigView takes the place of Config if it is set. It lets a request for one object avoid reading the rest.
+	ConfigView func() (ConfigView, error)
 	// Certificates returns the certificates for clients, the next to expire first.
 	Certificates func() []Certificate
 	// Explain returns the routes that a request would take. An error says what is wrong with the question.
@@ -65,6 +67,8 @@ type Server struct {
 	routed   http.Handler // for ServeRouted
 	access   atomic.Pointer[access]
 	failures failures
+	dumps    gate // for the configuration and Traefik's lists
+	lists    gate // for the other lists, which need not wait for dumps
 
 	selection atomic.Pointer[MetricsSelection] // of metrics
 
@@ -78,7 +82,7 @@ func New(o Options) *Server {
 	if o.Log == nil {
 		o.Log = slog.New(slog.DiscardHandler)
 	}
-	s := &Server{o: o}
+	s := &Server{o: o, dumps: make(gate, gateWidth), lists: make(gate, gateWidth)}
 	s.metrics = newMetricsHandler(s.snapshot, func(err error) { o.Log.Warn("cannot write metrics", "error", err) })
 	s.SetMetrics(o.Metrics)
 	s.SetAccess(o.Access)

@@ -18,6 +18,8 @@ type Live struct {
 	// Traffic returns rates and latencies. It may be called often: it returns the same value for a second. Nobody may
 	// modify it.
 	Traffic func() *TrafficReport
+	// ServiceTraffic is like Traffic, but may omit other services and their backends. If it is nil, Traffic is used.
+	ServiceTraffic func(service string) *TrafficReport
 	// TrafficHistory returns the last five minutes of a backend, or of the service if backend is empty, the oldest
 	// point first.
 	TrafficHistory func(service, protocol, backend string) []TrafficPoint
@@ -165,8 +167,16 @@ func (s *Server) trafficNow(w http.ResponseWriter) *TrafficReport {
 	return s.o.Traffic()
 }
 
+// selectedTraffic is like trafficNow, but may omit the services that a request does not select.
+func (s *Server) selectedTraffic(w http.ResponseWriter, r *http.Request) *TrafficReport {
+	if service := selectedService(r); service != "" && s.o.ServiceTraffic != nil {
+		return s.o.ServiceTraffic(service)
+	}
+	return s.trafficNow(w)
+}
+
 func (s *Server) trafficServices(w http.ResponseWriter, r *http.Request) {
-	if t := s.trafficNow(w); t != nil {
+	if t := s.selectedTraffic(w, r); t != nil {
 		rank := func(v *ServiceTraffic) ranked {
 			return ranked{
 				service: v.Service, protocol: v.Protocol, state: v.State, active: v.Active, recent: &v.Recent,
@@ -183,7 +193,7 @@ func (s *Server) trafficServices(w http.ResponseWriter, r *http.Request) {
 }
 
 func (s *Server) trafficBackends(w http.ResponseWriter, r *http.Request) {
-	if t := s.trafficNow(w); t != nil {
+	if t := s.selectedTraffic(w, r); t != nil {
 		rank := func(b *BackendTraffic) ranked {
 			return ranked{
 				service: b.Service, protocol: b.Protocol, state: b.State, active: b.Active, recent: &b.Recent,

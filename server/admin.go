@@ -45,7 +45,7 @@ func (s *Server) adminOptions(access admin.Access) admin.Options {
 			Traffic: s.status.Traffic, Clients: s.status.Clients, Events: s.loop.Events.List,
 			Failures:    s.status.Failures,
 			Connections: s.status.Connections, CloseConnections: s.status.CloseConnections,
-			TrafficHistory: s.status.History,
+			TrafficHistory: s.status.History, ServiceTraffic: s.status.ServiceTraffic,
 		},
 	}
 }
@@ -66,12 +66,17 @@ func (s *Server) State() *admin.State { return s.StateOf(admin.AllParts) }
 
 // StateOf implements admin.Partial.
 func (s *Server) StateOf(parts admin.Part) *admin.State {
+	return s.FilteredState(parts, admin.Filter{})
+}
+
+// FilteredState implements admin.Filterable.
+func (s *Server) FilteredState(parts admin.Part, f admin.Filter) *admin.State {
 	out := &admin.State{
 		Now: time.Now(), Version: s.options.Build.Version, Commit: s.options.Build.Commit, GoVersion: runtime.Version(),
 		PID: os.Getpid(), Started: s.readiness.started, NotReady: s.NotReady(),
 		LogLevel: strings.ToLower(s.options.Log.level.Level().String()), Ended: map[string]uint64{},
 	}
-	s.status.Fill(out, parts)
+	s.status.Fill(out, parts, f)
 	return out
 }
 

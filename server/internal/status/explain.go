@@ -33,7 +33,9 @@ func (r *Reader) Explain(q admin.Question) ([]admin.Explanation, error) {
 		}
 		if route.Service != "" {
 			e.Services = appendService(nil, v, route.Service)
-			markFailing(e.Services, r.Traffic())
+			for _, s := range e.Services {
+				markFailing(e.Services, r.ServiceTraffic(s.Name))
+			}
 		}
 		all[i] = e
 	}

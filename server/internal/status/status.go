@@ -55,8 +55,9 @@ func (r *Reader) Start() {
 	r.loop.Go(r.watchFailures)
 }
 
-// Fill adds the requested parts of the state to out, whose Now and Ended must be set.
-func (r *Reader) Fill(out *admin.State, parts admin.Part) {
+// Fill adds the requested parts of the state to out, whose Now and Ended must be set. It omits most objects that the
+// filter does not select.
+func (r *Reader) Fill(out *admin.State, parts admin.Part, f admin.Filter) {
 	v := r.topology.View()
 	out.Generation, out.ConfigHash, out.Reloads = v.Config.Generation, v.Config.Hash, v.Config.Reloads
 	if v.Engine == nil {
@@ -64,6 +65,7 @@ func (r *Reader) Fill(out *admin.State, parts admin.Part) {
 	}
 	r.counters.sync(v)
 	addTotals(out, v)
+	v = narrow(v, f)
 	for _, name := range control.SortedKeys(v.Entrypoints) {
 		if v.Entrypoints[name].UDP() != nil {
 			out.Entrypoints = append(out.Entrypoints, udpEntrypointState(v, name))
@@ -75,17 +77,17 @@ func (r *Reader) Fill(out *admin.State, parts admin.Part) {
 		}
 	}
 	if parts&admin.Routers != 0 {
-		out.Routers = appendStates(out.Routers, v, control.SortedKeys(v.Plan.Routers), tcpRouterState)
-		out.Routers = appendStates(out.Routers, v, control.SortedKeys(v.Plan.UDPRouters), udpRouterState)
-		out.Routers = appendStates(out.Routers, v, control.SortedKeys(v.Plan.HTTP.Routers), httpRouterState)
+		out.Routers = routerStates(v, f)
 	}
 	if parts&admin.Services != 0 {
 		out.Services = appendStates(out.Services, v, plan.SortedKeys(v.Services), tcpServiceState)
 		out.Services = appendStates(out.Services, v, plan.SortedKeys(v.UDPServices), udpServiceState)
 		out.Services = append(out.Services, httpServiceStates(v)...)
 	}
-	out.Expiries = slices.Concat(v.Expiries, v.ACMEExpiries)
-	out.Compressions = appendStates(nil, v, control.SortedKeys(v.HTTP.Compressions), compressionState)
+	if !isFiltered(f) {
+		out.Expiries = slices.Concat(v.Expiries, v.ACMEExpiries)
+		out.Compressions = appendStates(nil, v, control.SortedKeys(v.HTTP.Compressions), compressionState)
+	}
 	if parts&admin.Sources != 0 {
 		out.Sources = sourceStates(v)
 	}

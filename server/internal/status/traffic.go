@@ -29,6 +29,19 @@ type traffic struct {
 // Traffic returns the rates and latencies of the last minutes. The report may be a second old, and is read-only.
 func (r *Reader) Traffic() *admin.TrafficReport { return r.readTraffic(false) }
 
+// ServiceTraffic is like Traffic, but the report is current and has only the services with one name.
+func (r *Reader) ServiceTraffic(service string) *admin.TrafficReport {
+	v := r.topology.View()
+	if v.Engine == nil {
+		return r.Traffic()
+	}
+	r.counters.sync(v)
+	v = narrow(v, admin.Filter{Service: service})
+	r.traffic.mu.Lock()
+	defer r.traffic.mu.Unlock()
+	return r.traffic.report(v, time.Now())
+}
+
 // Sample reads the counters now, stores them as the next sample, and returns the report.
 func (r *Reader) Sample() *admin.TrafficReport {
 	report := r.readTraffic(true)

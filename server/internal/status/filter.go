@@ -1,0 +1,140 @@
+package status
+
+import (
+	"maps"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"github.com/weirlb/weir/admin"
+	"github.com/weirlb/weir/server/internal/plan"
+	"github.com/weirlb/weir/server/internal/topology"
+	"github.com/weirlb/weir/upstream"
+)
+
+func isFiltered(f admin.Filter) bool {
+	return f.Protocol != "" || f.Router != "" || f.Service != "" || f.Middleware != "" || f.Backends != nil
+}
+
+// narrow returns a view with only the services, backends and sources that a filter selects. It compares every backend
+// and source, which is thousands of times cheaper than reading their counters.
+func narrow(v *topology.View, f admin.Filter) *topology.View {
+	if !isFiltered(f) {
+		return v
+	}
+	out := *v
+	out.Backends, out.Sources = nil, nil
+	if f.Service != "" {
+		out.Pools = make(map[plan.ServiceKey]*topology.PoolView)
+		for _, p := range []plan.Protocol{plan.TCP, plan.UDP, plan.HTTP} {
+			maps.Copy(out.Pools, only(v.Pools, f.Service, p.Key(f.Service)))
+		}
+	}
+	out.Services, out.UDPServices, out.HTTP.Services = nil, nil, nil
+	if f.Router != "" || f.Middleware != "" {
+		return &out
+	}
+	if selects(f, plan.TCP) {
+		out.Services = only(v.Services, f.Service, plan.TCP.Key(f.Service))
+	}
+	if selects(f, plan.UDP) {
+		out.UDPServices = only(v.UDPServices, f.Service, plan.UDP.Key(f.Service))
+	}
+	if selects(f, plan.HTTP) {
+		out.HTTP.Services = only(v.HTTP.Services, f.Service, f.Service)
+	}
+	selected := func(key plan.ServiceKey) bool {
+		return (f.Service == "" || key.Name == f.Service) && selects(f, key.Protocol)
+	}
+	hasAddress := addressFilter(f.Backends)
+	for i := range v.Backends {
+		if b := &v.Backends[i]; selected(b.Service) && hasAddress(b.Backend) {
+			out.Backends = append(out.Backends, *b)
+		}
+	}
+	for i := range v.Sources {
+		if s := &v.Sources[i]; selected(s.Key) {
+			out.Sources = append(out.Sources, *s)
+		}
+	}
+	return &out
+}
+
+func selects(f admin.Filter, p plan.Protocol) bool {
+	return f.Protocol == "" || f.Protocol == string(p)
+}
+
+// only returns a map with at most the entry for key, or all entries if name is empty.
+func only[K comparable, V any](all map[K]V, name string, key K) map[K]V {
+	if name == "" {
+		return all
+	}
+	if v, ok := all[key]; ok {
+		return map[K]V{key: v}
+	}
+	return nil
+}
+
+// addressFilter returns a function that selects at least the backends with these addresses, or all if there are none.
+func addressFilter(addresses []string) func(*upstream.Backend) bool {
+	var parsed []netip.AddrPort
+	for _, text := range addresses {
+		if addr, err := netip.ParseAddrPort(text); err == nil {
+			parsed = append(parsed, addr)
+		}
+	}
+	all := len(addresses) == 0 || len(parsed) < len(addresses) // the path of a Unix socket cannot be parsed
+	return func(b *upstream.Backend) bool { return all || slices.Contains(parsed, b.Addr()) }
+}
+
+// routerStates returns the routers that a filter selects.
+func routerStates(v *topology.View, f admin.Filter) (all []admin.Router) {
+	if selects(f, plan.TCP) {
+		names := routerNames(v.Plan.Routers, f, func(name string) (string, []string) {
+			return v.Plan.Routers[name].Service.Name, v.Plan.Routers[name].Middlewares
+		})
+		all = appendStates(all, v, names, tcpRouterState)
+	}
+	if selects(f, plan.UDP) {
+		names := routerNames(v.Plan.UDPRouters, f, func(name string) (string, []string) {
+			return v.Plan.UDPRouters[name].Service.Name, v.Plan.UDPRouters[name].Middlewares
+		})
+		all = appendStates(all, v, names, udpRouterState)
+	}
+	if selects(f, plan.HTTP) {
+		names := routerNames(v.Plan.HTTP.Routers, f, func(name string) (service string, middlewares []string) {
+			if f.Service != "" {
+				service = v.Plan.HTTP.Routers[name].Service
+			}
+			if f.Middleware != "" && v.RouterEntrypoints.HTTP[name] != nil {
+				middlewares = v.RouterEntrypoints.HTTP[name].Middlewares
+			}
+			return service, middlewares
+		})
+		all = appendStates(all, v, names, httpRouterState)
+	}
+	return all
+}
+
+// routerNames returns the sorted names of the routers that a filter selects. uses returns what a router refers to.
+func routerNames[R any](
+	routers map[string]R, f admin.Filter, uses func(name string) (service string, middlewares []string),
+) (names []string) {
+	for name := range only(routers, f.Router, f.Router) {
+		if f.ProvidedRouters && strings.IndexByte(name, '@') < 0 {
+			continue
+		}
+		if f.Service != "" || f.Middleware != "" {
+			service, middlewares := uses(name)
+			if f.Service != "" && service != f.Service {
+				continue
+			}
+			if f.Middleware != "" && !slices.Contains(middlewares, f.Middleware) {
+				continue
+			}
+		}
+		names = append(names, name)
+	}
+	slices.Sort(names)
+	return names
+}
