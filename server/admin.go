@@ -2,6 +2,7 @@ package server
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"runtime"
@@ -15,10 +16,10 @@ import (
 // adminOptions connects the admin endpoint to the server.
 func (s *Server) adminOptions(access admin.Access) admin.Options {
 	return admin.Options{
-		Pprof:  profiling,
-		Weir:   s,
-		Log:    s.loop.Log,
-		Config: s.reload.ConfigJSON,
+		Pprof:      profiling,
+		Weir:       s,
+		Log:        s.loop.Log,
+		ConfigView: s.configView,
 		ReloadBy: func(ctx context.Context, o admin.ReloadOptions) error {
 			defer s.certs.ACME().Retry()
 			return s.reload.Reload(ctx, o)
@@ -48,6 +49,14 @@ func (s *Server) adminOptions(access admin.Access) admin.Options {
 			TrafficHistory: s.status.History, ServiceTraffic: s.status.ServiceTraffic,
 		},
 	}
+}
+
+// configView returns the active configuration without secrets.
+func (s *Server) configView() (admin.ConfigView, error) {
+	if view := s.topology.View().Config.Hidden; view != nil {
+		return view, nil
+	}
+	return nil, errors.New("no configuration is active yet")
 }
 
 // setLogLevel sets the level until log.level changes in the configuration.

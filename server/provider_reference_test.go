@@ -137,11 +137,7 @@ tls:
 	if status, body := get(t, browser, "https://"+r.addr("web")+"/"); status != 200 || body != "secure" {
 		t.Errorf("answer %d %q", status, body)
 	}
-	dump, err := r.topology.View().Config.Dump()
-	if err != nil {
-		t.Fatal(err)
-	}
-	shown := string(dump) + r.log.String() + fmt.Sprintf("%+v", r.State())
+	shown := readAPI(t, r.endpoint.Routed.Load(), "/api/v1/config") + r.log.String() + fmt.Sprintf("%+v", r.State())
 	for _, c := range []*weirtest.Certificate{cert, client} {
 		if secret := strings.Split(string(parttest.Read(t, c.KeyFile)), "\n")[1]; strings.Contains(shown, secret) {
 			t.Error("a private key is shown")

@@ -3,14 +3,11 @@ package reload
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
 	"sync/atomic"
 	"time"
-
-	"go.yaml.in/yaml/v3"
 
 	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/config"
@@ -159,7 +156,7 @@ func (r *Reloader) publishToCluster() {
 
 func (r *Reloader) state() topology.ConfigState {
 	r.reloads.IgnoredFiles = r.options.History.IgnoredReason()
-	return topology.ConfigState{Generation: r.generation, Hash: r.hash, Dump: r.active.DumpHidden, Reloads: r.reloads}
+	return topology.ConfigState{Generation: r.generation, Hash: r.hash, Hidden: r.active.Hidden(), Reloads: r.reloads}
 }
 
 // publish makes the state of reloads visible to other goroutines.
@@ -371,23 +368,6 @@ func restartKeys(started, now plan.Start) (keys []string) {
 		keys = append(keys, "cluster")
 	}
 	return keys
-}
-
-// ConfigJSON returns the active configuration with its defaults. It is safe on any goroutine.
-func (r *Reloader) ConfigJSON(context.Context) ([]byte, error) {
-	dump := r.topology.View().Config.Dump
-	if dump == nil {
-		return nil, errors.New("no configuration is active yet")
-	}
-	text, err := dump()
-	if err != nil {
-		return nil, err
-	}
-	var effective map[string]any
-	if err := yaml.Unmarshal(text, &effective); err != nil {
-		return nil, fmt.Errorf("read back the configuration: %w", err)
-	}
-	return json.MarshalIndent(effective, "", "  ")
 }
 
 // Active returns the active configuration, or nil if the loop is closed. The control goroutine must not call it.

@@ -77,7 +77,7 @@ type ConfigState struct {
 	Generation uint64
 	Hash       string
 	Reloads    admin.Reloads
-	Dump       func() ([]byte, error) // returns the configuration without secrets; nil during startup
+	Hidden     admin.ConfigView // the configuration without secrets; nil during startup
 }
 
 // viewPublisher holds the current view and the input for the next one.
