@@ -8,82 +8,107 @@ import (
 	"strings"
 )
 
-// jsonReader reads a JSON document token by token. The YAML parser cannot be used for JSON: it rejects tabs and some
-// escapes, and accepts much that is not JSON.
+// jsonReader converts a valid JSON document. The YAML parser cannot be used for JSON: it rejects tabs and some escapes,
+// and accepts much that is not JSON. The tokens of encoding/json would take five times as long.
 type jsonReader struct {
 	*parser
-	dec *json.Decoder
+	at   int               // offset of the next byte
+	keys map[string]string // the first keys, so that the many equal ones share their memory
 }
+
+const maxSharedKeys = 1024
 
 func (p *parser) json() *Node {
-	r := &jsonReader{p, json.NewDecoder(bytes.NewReader(p.data))}
-	r.dec.UseNumber()
-	root := r.next(0)
-	if root == nil {
+	r := &jsonReader{parser: p, keys: make(map[string]string)}
+	if !json.Valid(p.data) {
+		r.explain()
 		return nil
 	}
-	after := r.here()
-	if _, err := r.dec.Token(); !errors.Is(err, io.EOF) {
-		r.report(after, "something follows the document")
-		return nil
+	return r.value(0)
+}
+
+// skip moves to the next token and returns its position.
+func (r *jsonReader) skip() Position {
+	for r.at < len(r.data) && (r.data[r.at] <= ' ' || r.data[r.at] == ',' || r.data[r.at] == ':') {
+		r.at++
 	}
-	return root
+	return r.locate(r.at)
 }
 
-// here returns the position of the next token.
-func (r *jsonReader) here() Position {
-	at := int(r.dec.InputOffset())
-	at += len(r.data[at:]) - len(bytes.TrimLeft(r.data[at:], " \t\r\n,:"))
-	return r.locate(at)
-}
-
-// next reads one value. It returns nil after a problem; nothing can be read after that.
-func (r *jsonReader) next(depth int) *Node {
-	n := &Node{Pos: r.here()}
-	token, err := r.dec.Token()
-	switch {
-	case err != nil:
-		r.failed(err)
-		return nil
-	case depth > MaxDepth:
+// value reads one value. It returns nil after a problem; nothing can be read after that.
+func (r *jsonReader) value(depth int) *Node {
+	n := &Node{Pos: r.skip()}
+	if depth > MaxDepth {
 		r.report(n.Pos, "nested too deeply")
 		return nil
 	}
-	switch t := token.(type) {
-	case json.Delim:
-		return r.container(n, t, depth)
-	case string:
-		n.Kind, n.Value = Text, t
-	case json.Number:
-		n.Kind, n.Value = Integer, t.String()
-		if strings.ContainsAny(n.Value, ".eE") {
-			n.Kind = Float
-		}
-	case bool:
-		n.Kind, n.Value = Boolean, "false"
-		if t {
-			n.Value = "true"
-		}
+	switch r.data[r.at] {
+	case '[':
+		n.Kind = List
+		return r.container(n, depth)
+	case '{':
+		n.Kind = Mapping
+		return r.container(n, depth)
+	case '"':
+		n.Kind, n.Value = Text, string(r.text())
+		return n
+	}
+	start := r.at
+	for r.at < len(r.data) && r.data[r.at] > ' ' && strings.IndexByte(",]}", r.data[r.at]) < 0 {
+		r.at++
+	}
+	switch word := string(r.data[start:r.at]); {
+	case word == "null":
+	case word == "true", word == "false":
+		n.Kind, n.Value = Boolean, word
+	case strings.ContainsAny(word, ".eE"):
+		n.Kind, n.Value = Float, word
+	default:
+		n.Kind, n.Value = Integer, word
 	}
 	return n
 }
 
-func (r *jsonReader) container(n *Node, open json.Delim, depth int) *Node {
-	n.Kind = List
-	if open == '{' {
-		n.Kind = Mapping
-	}
-	for r.dec.More() {
-		e := Entry{Pos: r.here()}
-		if n.Kind == Mapping {
-			token, err := r.dec.Token()
-			if err != nil {
-				r.failed(err)
-				return nil
-			}
-			e.Key, _ = token.(string)
+// text reads a string. The result may be a part of the document.
+func (r *jsonReader) text() []byte {
+	start, escaped := r.at, false
+	for r.at++; r.data[r.at] != '"'; r.at++ {
+		if r.data[r.at] == '\\' {
+			escaped = true
+			r.at++
 		}
-		if e.Value = r.next(depth + 1); e.Value == nil {
+	}
+	r.at++
+	if !escaped {
+		return r.data[start+1 : r.at-1]
+	}
+	var text string
+	_ = json.Unmarshal(r.data[start:r.at], &text) // the document is valid
+	return []byte(text)
+}
+
+func (r *jsonReader) key() string {
+	text := r.text()
+	key, known := r.keys[string(text)]
+	if !known {
+		if key = string(text); len(r.keys) < maxSharedKeys {
+			r.keys[key] = key
+		}
+	}
+	return key
+}
+
+func (r *jsonReader) container(n *Node, depth int) *Node {
+	for r.at++; ; {
+		e := Entry{Pos: r.skip()}
+		if c := r.data[r.at]; c == ']' || c == '}' {
+			r.at++
+			return n
+		}
+		if n.Kind == Mapping {
+			e.Key = r.key()
+		}
+		if e.Value = r.value(depth + 1); e.Value == nil {
 			return nil
 		}
 		if n.Kind == Mapping {
@@ -92,11 +117,32 @@ func (r *jsonReader) container(n *Node, open json.Delim, depth int) *Node {
 			n.Items = append(n.Items, e.Value)
 		}
 	}
-	if _, err := r.dec.Token(); err != nil {
-		r.failed(err)
-		return nil
+}
+
+// explain reports why the document is invalid.
+func (r *jsonReader) explain() {
+	dec := json.NewDecoder(bytes.NewReader(r.data))
+	dec.UseNumber()
+	for depth := 0; ; {
+		here := r.skip()
+		token, err := dec.Token()
+		switch r.at = int(dec.InputOffset()); {
+		case err != nil:
+			r.failed(err)
+			return
+		case token == json.Delim(']'), token == json.Delim('}'):
+			depth--
+		case depth > MaxDepth:
+			r.report(here, "nested too deeply")
+			return
+		case token == json.Delim('['), token == json.Delim('{'):
+			depth++
+		}
+		if depth == 0 {
+			r.report(r.skip(), "something follows the document")
+			return
+		}
 	}
-	return n
 }
 
 func (r *jsonReader) failed(err error) {

@@ -12,7 +12,7 @@ func IsRouting(section string) bool {
 // precedence.
 func Merge(dst, src *Node) Problems {
 	var problems Problems
-	dst.duplicates = append(dst.duplicates, src.duplicates...)
+	dst.addDuplicates(src.Duplicates()...)
 	for _, e := range src.entries {
 		problems = append(problems, mergeEntry(Path{}, dst, e)...)
 	}
@@ -21,7 +21,7 @@ func Merge(dst, src *Node) Problems {
 
 func mergeEntry(p Path, dst *Node, e Entry) Problems {
 	here := p.Key(e.Key)
-	i, found := dst.index[e.Key]
+	i, found := dst.find(e.Key)
 	if !found {
 		dst.Put(e)
 		return nil
@@ -33,7 +33,7 @@ func mergeEntry(p Path, dst *Node, e Entry) Problems {
 		return nil
 	case (p.Text == "" || IsRouting(p.Text)) && first.Value.Kind == Mapping && e.Value.Kind == Mapping:
 		var problems Problems
-		first.Value.duplicates = append(first.Value.duplicates, e.Value.duplicates...)
+		first.Value.addDuplicates(e.Value.Duplicates()...)
 		for _, inner := range e.Value.entries {
 			problems = append(problems, mergeEntry(here, first.Value, inner)...)
 		}

@@ -31,16 +31,56 @@ const (
 // Node is a value in a document, independent of the document's format. Methods do not accept a nil Node unless their
 // comment says so.
 type Node struct {
-	Kind    Kind
-	Pos     Position
-	Value   string  // a scalar's text, without quotes and escapes
-	Items   []*Node // a list's elements
-	entries []Entry // a mapping's entries in file order, without duplicates
+	Kind     Kind
+	Provided bool // a provider defined the value, so a list may be empty
+	Pos      Position
+	Value    string  // a scalar's text, without quotes and escapes
+	Items    []*Node // a list's elements
+	CopyOf   string  // name of the object that this mapping was copied from
 
-	Provided   bool           // a provider defined the value, so a list may be empty
-	CopyOf     string         // name of the object that this mapping was copied from
-	index      map[string]int // position in entries by key
+	entries []Entry // a mapping's entries in file order, without duplicates
+	extra   *extra  // nil for most nodes
+}
+
+// extra holds the fields that few mappings need. A large configuration has a million nodes.
+type extra struct {
+	index      map[string]int // position in entries by key; used only if there are more than maxUnindexed
 	duplicates []Entry        // entries that repeat an earlier key
+}
+
+// maxUnindexed is the number of entries up to which a linear search is cheaper than a map.
+const maxUnindexed = 12
+
+func (n *Node) more() *extra {
+	if n.extra == nil {
+		n.extra = new(extra)
+	}
+	return n.extra
+}
+
+// find returns the position of a key in entries.
+func (n *Node) find(key string) (i int, ok bool) {
+	if len(n.entries) > maxUnindexed {
+		i, ok = n.extra.index[key]
+		return i, ok
+	}
+	for i := range n.entries {
+		if n.entries[i].Key == key {
+			return i, true
+		}
+	}
+	return 0, false
+}
+
+// reindex rebuilds the index after keys have changed.
+func (n *Node) reindex() {
+	if len(n.entries) <= maxUnindexed {
+		return
+	}
+	n.more().index = make(map[string]int, len(n.entries))
+	for i := range n.entries {
+		n.extra.index[n.entries[i].Key] = i
+	}
 }
 
 // Entry is one key of a mapping.
@@ -54,7 +94,7 @@ type Entry struct {
 
 // Get returns the value of a key, or nil.
 func (n *Node) Get(key string) *Node {
-	if i, ok := n.index[key]; ok {
+	if i, ok := n.find(key); ok {
 		return n.entries[i].Value
 	}
 	return nil
@@ -65,11 +105,22 @@ func (n *Node) Get(key string) *Node {
 func (n *Node) Entries() []Entry { return n.entries }
 
 // Duplicates returns the entries of a mapping that repeat an earlier key.
-func (n *Node) Duplicates() []Entry { return n.duplicates }
+func (n *Node) Duplicates() []Entry {
+	if n.extra == nil {
+		return nil
+	}
+	return n.extra.duplicates
+}
+
+func (n *Node) addDuplicates(entries ...Entry) {
+	if len(entries) > 0 {
+		n.more().duplicates = append(n.Duplicates(), entries...)
+	}
+}
 
 // Lookup returns the entry with a key.
 func (n *Node) Lookup(key string) (e Entry, ok bool) {
-	if i, ok := n.index[key]; ok {
+	if i, ok := n.find(key); ok {
 		return n.entries[i], true
 	}
 	return Entry{}, false
@@ -77,11 +128,13 @@ func (n *Node) Lookup(key string) (e Entry, ok bool) {
 
 // Put adds an entry. The key must not exist yet.
 func (n *Node) Put(e Entry) {
-	if n.index == nil {
-		n.index = make(map[string]int)
-	}
-	n.index[e.Key] = len(n.entries)
 	n.entries = append(n.entries, e)
+	switch last := len(n.entries) - 1; {
+	case last == maxUnindexed:
+		n.reindex()
+	case last > maxUnindexed:
+		n.extra.index[e.Key] = last
+	}
 }
 
 // PutText adds an entry whose value is text. The key must not exist yet.
@@ -106,8 +159,8 @@ func (e Entry) ProblemPos() Position {
 // add adds an entry to a mapping. It keeps duplicate keys for the decoder to report, because the decoder knows their
 // path.
 func (n *Node) add(e Entry) {
-	if _, ok := n.index[e.Key]; ok {
-		n.duplicates = append(n.duplicates, e)
+	if _, ok := n.find(e.Key); ok {
+		n.addDuplicates(e)
 		return
 	}
 	n.Put(e)
@@ -115,17 +168,16 @@ func (n *Node) add(e Entry) {
 
 // Set replaces the value of a key, if the key exists.
 func (n *Node) Set(key string, value *Node) {
-	if i, ok := n.index[key]; ok {
+	if i, ok := n.find(key); ok {
 		n.entries[i].Value = value
 	}
 }
 
 // Drop removes a key.
 func (n *Node) Drop(key string) {
-	entries := slices.DeleteFunc(slices.Clone(n.entries), func(e Entry) bool { return e.Key == key })
-	n.entries, n.index = nil, nil
-	for _, e := range entries {
-		n.Put(e)
+	if i, ok := n.find(key); ok {
+		n.entries = slices.Concat(n.entries[:i], n.entries[i+1:]) // a caller may be iterating over the old slice
+		n.reindex()
 	}
 }
 
@@ -144,7 +196,7 @@ func (n *Node) Section(key string, pos Position) *Node {
 // ProvidedSection returns the mapping at a key, ready to receive objects from providers. It creates a missing mapping,
 // and replaces a mapping from the files by a shallow clone so that the original is not modified.
 func (n *Node) ProvidedSection(key string, pos Position) *Node {
-	i, ok := n.index[key]
+	i, ok := n.find(key)
 	if !ok {
 		n.Put(Entry{Key: key, Pos: pos, Value: &Node{Kind: Mapping, Pos: pos, Provided: true}})
 		return n.Get(key)
@@ -161,9 +213,9 @@ func (n *Node) FixCase(keys ...string) {
 	for i := range n.entries {
 		e := &n.entries[i]
 		for _, key := range keys {
-			if _, both := n.index[key]; !both && strings.EqualFold(e.Key, key) {
-				delete(n.index, e.Key)
-				e.Key, n.index[key] = key, i
+			if e.Key != key && strings.EqualFold(e.Key, key) && n.Get(key) == nil {
+				e.Key = key
+				n.reindex()
 			}
 		}
 	}
@@ -177,7 +229,7 @@ func (n *Node) RenameKeys(rename func(string) string, conflict func(e, first Ent
 	}
 	written := n.entries
 	first := make(map[string]Entry, len(written))
-	n.entries, n.index = make([]Entry, 0, len(written)), nil
+	n.entries = make([]Entry, 0, len(written))
 	for _, e := range written {
 		key := rename(e.Key)
 		if other, twice := first[key]; twice {
@@ -187,8 +239,8 @@ func (n *Node) RenameKeys(rename func(string) string, conflict func(e, first Ent
 		first[key], e.Key = e, key
 		n.Put(e)
 	}
-	for i := range n.duplicates {
-		n.duplicates[i].Key = rename(n.duplicates[i].Key)
+	for i, e := range n.Duplicates() {
+		n.extra.duplicates[i].Key = rename(e.Key)
 	}
 }
 
@@ -216,27 +268,25 @@ func (n *Node) eachBelow(p Path, shape string, do func(parent *Node, p Path, e E
 
 // Clone returns a deep copy.
 func (n *Node) Clone() *Node {
-	c := *n
-	c.index = maps.Clone(n.index)
+	c := n.ShallowClone()
 	c.Items = slices.Clone(n.Items)
 	for i, item := range c.Items {
 		c.Items[i] = item.Clone()
 	}
-	c.entries, c.duplicates = cloneEntries(n.entries), cloneEntries(n.duplicates)
-	return &c
-}
-
-func cloneEntries(entries []Entry) []Entry {
-	entries = slices.Clone(entries)
-	for i := range entries {
-		entries[i].Value = entries[i].Value.Clone()
+	for _, entries := range [...][]Entry{c.entries, c.Duplicates()} {
+		for i := range entries {
+			entries[i].Value = entries[i].Value.Clone()
+		}
 	}
-	return entries
+	return c
 }
 
 // ShallowClone returns a copy of a mapping whose entries can be replaced.
 func (n *Node) ShallowClone() *Node {
 	c := *n
-	c.entries, c.index = slices.Clone(n.entries), maps.Clone(n.index)
+	c.entries = slices.Clone(n.entries)
+	if n.extra != nil {
+		c.extra = &extra{maps.Clone(n.extra.index), slices.Clone(n.extra.duplicates)}
+	}
 	return &c
 }

@@ -86,7 +86,7 @@ func (n *Node) hasBraces() bool {
 		})
 	}
 	return strings.Contains(n.Value, actionStart) || slices.ContainsFunc(n.Items, (*Node).hasBraces) || in(n.entries) ||
-		in(n.duplicates)
+		in(n.Duplicates())
 }
 
 // ParsePlain is like Parse for YAML or JSON from an untrusted source, which it never renders as a template. It returns
@@ -125,7 +125,7 @@ func (p *parser) plain(n *Node, isJSON bool) any {
 	absent := func(n *Node) bool { return n.Kind == Null && (isJSON || n.Value != "") }
 	switch n.Kind {
 	case Mapping:
-		for _, e := range n.duplicates {
+		for _, e := range n.Duplicates() {
 			p.report(e.Pos, "duplicate key %s", Abbreviate(e.Key))
 		}
 		m := make(map[string]any, len(n.entries))
@@ -179,22 +179,49 @@ func invalidUTF8(data []byte) int {
 type parser struct {
 	file      string
 	data      []byte
-	lines     []int                     // start offset of each line
-	located   struct{ offset, col int } // the most recent result of locate
+	lines     []int // start offset of each line
+	chars     []int // number of characters before each block of charBlock bytes; nil if the document is ASCII
 	problems  Problems
 	aliased   int
 	normalize Normalizer
 }
 
+const charBlock = 64
+
 func newParser(file string, data []byte, normalize Normalizer) *parser {
-	p := &parser{file: file, data: data, lines: []int{0}, normalize: normalize}
-	p.located.col = 1
+	p := &parser{file: file, data: data, normalize: normalize}
+	p.lines = make([]int, 1, bytes.Count(data, []byte{'\n'})+1)
+	var bits byte
 	for i, c := range data {
-		if c == '\n' {
+		if bits |= c; c == '\n' {
 			p.lines = append(p.lines, i+1)
 		}
 	}
+	if bits >= utf8.RuneSelf {
+		p.chars = []int{0}
+		for block := range slices.Chunk(data, charBlock) {
+			p.chars = append(p.chars, p.chars[len(p.chars)-1]+countChars(block))
+		}
+	}
 	return p
+}
+
+func countChars(data []byte) (n int) {
+	for _, c := range data {
+		if utf8.RuneStart(c) {
+			n++
+		}
+	}
+	return n
+}
+
+// charsBefore returns the number of characters that start before an offset. It takes constant time, because a document
+// may be one long line.
+func (p *parser) charsBefore(offset int) int {
+	if p.chars == nil {
+		return offset
+	}
+	return p.chars[offset/charBlock] + countChars(p.data[offset-offset%charBlock:offset])
 }
 
 // parse parses the document in the format of its file name. It returns nil if the document is empty or invalid.
@@ -225,23 +252,18 @@ func (p *parser) parseAs(format string) (root *Node) {
 func (p *parser) locate(offset int) Position {
 	offset = min(max(offset, 0), len(p.data))
 	line := sort.SearchInts(p.lines, offset+1) // number of lines that start at or before offset
-	from, col := p.lines[line-1], 1
-	// Continue from the previous position, so that a very long line takes linear time.
-	if last := p.located; last.offset >= from && last.offset <= offset {
-		from, col = last.offset, last.col
-	}
-	p.located.offset, p.located.col = offset, col+utf8.RuneCount(p.data[from:offset])
-	return Position{p.file, line, p.located.col}
+	return Position{p.file, line, p.charsBefore(offset) - p.charsBefore(p.lines[line-1]) + 1}
 }
 
 // offset is the inverse of locate.
 func (p *parser) offset(line, col int) int {
-	at := p.lines[min(max(line, 1), len(p.lines))-1]
-	for ; col > 1 && at < len(p.data); col-- {
-		_, size := utf8.DecodeRune(p.data[at:])
-		at += size
+	start := p.lines[min(max(line, 1), len(p.lines))-1]
+	before := p.charsBefore(start) + max(col, 1) - 1
+	if p.chars == nil {
+		return min(before, len(p.data))
 	}
-	return at
+	span := min(utf8.UTFMax*max(col, 1), len(p.data)-start)
+	return start + sort.Search(span, func(i int) bool { return p.charsBefore(start+i+1) > before })
 }
 
 func (p *parser) report(pos Position, format string, args ...any) {

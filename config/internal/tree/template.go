@@ -279,7 +279,7 @@ func (n *Node) relocate(to func(line, col int) Position) {
 	for _, item := range n.Items {
 		item.relocate(to)
 	}
-	for _, entries := range [][]Entry{n.entries, n.duplicates} {
+	for _, entries := range [][]Entry{n.entries, n.Duplicates()} {
 		for i := range entries {
 			entries[i].Pos = to(entries[i].Pos.Line, entries[i].Pos.Col)
 			entries[i].Value.relocate(to)

@@ -73,12 +73,12 @@ func (p *parser) yamlNode(y *yaml.Node, depth int, aliased bool) *Node {
 	case yaml.AliasNode:
 		return p.yamlNode(y.Alias, depth+1, true)
 	case yaml.SequenceNode:
-		n.Kind = List
+		n.Kind, n.Items = List, slices.Grow(n.Items, len(y.Content))
 		for _, item := range y.Content {
 			n.Items = append(n.Items, p.yamlNode(item, depth+1, aliased))
 		}
 	case yaml.MappingNode:
-		n.Kind = Mapping
+		n.Kind, n.entries = Mapping, slices.Grow(n.entries, len(y.Content)/2)
 		p.yamlEntries(n, y, depth, aliased)
 	case yaml.ScalarNode:
 		p.yamlScalar(n, y)
