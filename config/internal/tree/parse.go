@@ -16,9 +16,9 @@ import (
 // Limits of one document. They are far above any real configuration, and protect the process from malicious or broken
 // files.
 const (
-	MaxSize    = 16 << 20 // bytes
-	MaxDepth   = 64       // nesting depth; the configuration needs 9
-	maxAliased = 100_000  // nodes reached through YAML aliases
+	MaxSize     = 16 << 20 // bytes
+	MaxDepth    = 64       // nesting depth; the configuration needs 9
+	maxProblems = 1000     // syntax errors that are reported
 )
 
 // formats maps file name extensions to formats. A file without an extension, such as a pipe, is YAML.
@@ -182,7 +182,7 @@ type parser struct {
 	lines     []int // start offset of each line
 	chars     []int // number of characters before each block of charBlock bytes; nil if the document is ASCII
 	problems  Problems
-	aliased   int
+	merged    int // keys that YAML merge keys have copied
 	normalize Normalizer
 }
 
@@ -234,6 +234,10 @@ func (p *parser) parse() *Node {
 }
 
 func (p *parser) parseAs(format string) (root *Node) {
+	if estimateValues(p.data) > maxValues {
+		p.report(Position{p.file, 1, 1}, "more than 2 million lines and values: split the document")
+		return nil
+	}
 	switch format {
 	case "toml":
 		root = p.toml()
@@ -267,5 +271,7 @@ func (p *parser) offset(line, col int) int {
 }
 
 func (p *parser) report(pos Position, format string, args ...any) {
-	p.problems = append(p.problems, pos.Problem("", fmt.Sprintf(format, args...), ""))
+	if len(p.problems) < maxProblems {
+		p.problems = append(p.problems, pos.Problem("", fmt.Sprintf(format, args...), ""))
+	}
 }

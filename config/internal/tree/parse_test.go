@@ -92,8 +92,8 @@ func TestParseProblems(t *testing.T) {
 		{name: "words", document: "log: {level: inof, format: xml}\n", want: []string{
 			`x.yaml:1:14: log.level: unknown value "inof" (did you mean "info"?)`,
 			`x.yaml:1:28: log.format: unknown value "xml" (one of text, json)`}},
-		{name: "aliases that explode", document: explosive(), want: []string{`x.yaml:1:17: nested too deeply, or aliases that repeat too much`}},
-		{name: "deep", document: "log: " + strings.Repeat("[", 200) + strings.Repeat("]", 200), want: []string{`x.yaml:1:70: nested too deeply, or aliases that repeat too much`}},
+		{name: "aliases that explode", document: explosive(), want: []string{`x.yaml:5:50: aliases repeat more than 100,000 values, plus 10 for each byte of the document`}},
+		{name: "deep", document: "log: " + strings.Repeat("[", 200) + strings.Repeat("]", 200), want: []string{`x.yaml:1:70: nested too deeply`}},
 		{name: "merge of a scalar", document: "log: {<<: 5}\n", want: []string{`x.yaml:1:11: << takes a map or a list of maps, found the number 5`}},
 
 		{name: "JSON cut short", file: "x.json", document: `{"log": {"level": "info"`, want: []string{`x.json:1:25: not JSON: the document ends too early`}},

@@ -4,25 +4,12 @@ import (
 	"bytes"
 	"cmp"
 	"errors"
-	"fmt"
-	"reflect"
 	"regexp"
-	"slices"
 	"sort"
 	"strconv"
 	"strings"
 	"text/template"
-	"text/template/parse"
 	"time"
-	"unicode"
-
-	"github.com/Masterminds/sprig/v3"
-)
-
-// Limits of a template. They stop infinite loops.
-const (
-	maxTemplateSteps = 1_000_000        // executed nodes
-	maxTemplateTime  = 30 * time.Second // some functions create keys and hashes, which takes time
 )
 
 const (
@@ -47,7 +34,8 @@ type rendering struct {
 	pieces []piece // parts of text, in order
 	marks  []mark  // template nodes, indexed by the argument of step
 	steps  int
-	end    time.Time
+	depth  int // of the calls of templates, with the blocks around them
+	budget
 }
 
 // piece is a part of the output that starts at offset and was written by one template node.
@@ -62,23 +50,41 @@ type mark struct {
 	verbatim bool // literal text, copied to the output
 }
 
-// render executes a document as a template, like Traefik's file provider: text/template with
-// the functions of sprig.
-func render(name string, data []byte) (*rendering, *Problem) {
-	funcs := TemplateFuncs()
-	t, err := template.New("file").Funcs(funcs).Parse(string(data))
+// Render executes a template within the limits for templates. name appears in errors.
+func Render(name, text string, data any) (string, error) {
+	r, _, err := render(name, []byte(text), data)
+	return r.text.String(), err
+}
+
+// render executes a template like Traefik's file provider: text/template with the functions of sprig. After an error,
+// at is the offset in the template that was reached.
+func render(name string, text []byte, data any) (r *rendering, at int, err error) {
+	r = &rendering{budget: budget{end: time.Now().Add(maxTemplateTime)}}
+	words, excess := scanActions(text)
+	if excess >= 0 {
+		return r, excess, limitError("the actions have more than 1.5 million words and symbols")
+	}
+	funcs := make(template.FuncMap)
+	for word := range words {
+		if function := templateFuncs()[word]; function != nil {
+			funcs[word] = r.guard(word, function)
+		}
+	}
+	t, err := template.New(name).Funcs(funcs).Parse(string(text))
 	if err != nil {
-		return nil, templateProblem(name, data, err, 0)
+		return r, 0, err
 	}
-	r := &rendering{end: time.Now().Add(maxTemplateTime)}
 	for _, defined := range t.Templates() {
-		r.instrument(defined.Root)
+		if excess := r.instrument(defined.Root, 0); excess >= 0 {
+			return r, excess, errDepth
+		}
 	}
-	t.Funcs(template.FuncMap{stepName: r.step})
-	if err := t.Execute(r, false); err != nil {
-		return nil, templateProblem(name, data, err, r.sourceOf(r.text.Len()))
+	t.Funcs(template.FuncMap{stepName: r.step, nestName: r.nest, measureName: r.measured, chargingName: r.charged})
+	err = t.Execute(r, data)
+	if limit, ok := errors.AsType[limitError](err); ok {
+		err = limit // without the calls that were added
 	}
-	return r, nil
+	return r, r.sourceOf(r.text.Len()), err
 }
 
 // Write appends output of the template.
@@ -89,18 +95,13 @@ func (r *rendering) Write(p []byte) (int, error) {
 	return r.text.Write(p)
 }
 
-// stepName is the function that is called before each node. It is defined only after parsing,
-// so that files cannot call it.
-const stepName = "step"
-
 // step records which node writes the following text, and stops templates that run too long.
 func (r *rendering) step(number int) (string, error) {
-	r.steps++
-	switch {
-	case r.steps > maxTemplateSteps:
-		return "", limitError("more than a million steps: check for an infinite loop")
-	case r.steps%1000 == 0 && time.Now().After(r.end):
-		return "", limitError(fmt.Sprintf("longer than %s", maxTemplateTime))
+	if !r.marks[number].verbatim { // literal text is limited by the size of the output
+		if r.steps++; r.steps > maxTemplateSteps {
+			return "", limitError("more than a million steps: check for an infinite loop")
+		}
+		r.checkTime()
 	}
 	p := piece{r.text.Len(), r.marks[number]}
 	if last := len(r.pieces) - 1; last >= 0 && r.pieces[last].offset == p.offset {
@@ -111,50 +112,12 @@ func (r *rendering) step(number int) (string, error) {
 	return "", nil
 }
 
-// limitError is the reason why a template was stopped.
-type limitError string
-
-func (s limitError) Error() string { return string(s) }
-
-// instrument inserts a call of step before every node of a list. An empty list also gets a call, because it may be the
-// body of a loop.
-func (r *rendering) instrument(list *parse.ListNode) {
-	if list == nil {
-		return
+// nest counts the levels that a call of a template adds or, with a negative number, removes.
+func (r *rendering) nest(levels int) (string, error) {
+	if r.depth += levels; r.depth > maxTemplateDepth {
+		return "", errDepth
 	}
-	nodes := []parse.Node{r.call(list)}
-	for _, n := range list.Nodes {
-		nodes = append(nodes, r.call(n), n)
-		switch n := n.(type) {
-		case *parse.IfNode:
-			r.instrument(n.List)
-			r.instrument(n.ElseList)
-		case *parse.RangeNode:
-			r.instrument(n.List)
-			r.instrument(n.ElseList)
-		case *parse.WithNode:
-			r.instrument(n.List)
-			r.instrument(n.ElseList)
-		}
-	}
-	list.Nodes = nodes
-}
-
-// call returns a node that calls step for n.
-func (r *rendering) call(n parse.Node) parse.Node {
-	number := len(r.marks)
-	r.marks = append(r.marks, mark{int(n.Position()), n.Type() == parse.NodeText})
-	args := []parse.Node{
-		parse.NewIdentifier(stepName).SetPos(n.Position()),
-		&parse.NumberNode{
-			NodeType: parse.NodeNumber, Pos: n.Position(), IsInt: true, Int64: int64(number),
-			Text: strconv.Itoa(number),
-		},
-	}
-	return &parse.ActionNode{NodeType: parse.NodeAction, Pos: n.Position(), Pipe: &parse.PipeNode{
-		NodeType: parse.NodePipe, Pos: n.Position(),
-		Cmds: []*parse.CommandNode{{NodeType: parse.NodeCommand, Pos: n.Position(), Args: args}},
-	}}
+	return "", nil
 }
 
 // sourceOf returns the offset in the template from which the text at offset comes.
@@ -170,51 +133,6 @@ func (r *rendering) sourceOf(offset int) int {
 	return p.mark.offset + offset - p.offset
 }
 
-// TemplateFuncs returns the functions for templates: those of sprig with Traefik's changes,
-// without DNS lookups.
-func TemplateFuncs() template.FuncMap {
-	funcs := sprig.TxtFuncMap()
-	funcs["split"] = strings.Split
-	funcs["normalize"] = func(name string) string {
-		return strings.Join(strings.FieldsFunc(name, func(r rune) bool {
-			return !unicode.IsLetter(r) && !unicode.IsNumber(r)
-		}), "-")
-	}
-	funcs["getHostByName"] = func(string) (string, error) {
-		return "", errors.New("not supported in templates: write the host name, weir resolves it")
-	}
-	for _, name := range []string{
-		"until", "untilStep", "seq", "repeat", "indent", "nindent", "randAlphaNum", "randAlpha", "randAscii",
-		"randNumeric", "randBytes",
-	} {
-		funcs[name] = limited(funcs[name])
-	}
-	return funcs
-}
-
-// limited wraps a function whose output grows with its numeric arguments, and rejects large arguments.
-func limited(function any) any {
-	f := reflect.ValueOf(function)
-	tooMuch := func(v reflect.Value) bool {
-		return v.Kind() == reflect.Int && (v.Int() > maxTemplateSteps || v.Int() < -maxTemplateSteps)
-	}
-	return reflect.MakeFunc(f.Type(), func(args []reflect.Value) []reflect.Value {
-		call := f.Call
-		numbers := args
-		if f.Type().IsVariadic() {
-			call = f.CallSlice
-			last := args[len(args)-1]
-			for i := range last.Len() {
-				numbers = append(slices.Clip(numbers), last.Index(i))
-			}
-		}
-		if slices.ContainsFunc(numbers, tooMuch) {
-			panic(limitError("a number is above a million")) // the template returns it as an error
-		}
-		return call(args)
-	}).Interface()
-}
-
 // templateError extracts the position from an error of text/template, which provides it only
 // in the message. The column is a byte offset from 0. For unclosed blocks the message has the
 // line at which they start.
@@ -223,11 +141,13 @@ var templateError = regexp.MustCompile(`^template: file:(\d+)(?::(\d+))?: (?:exe
 // templateProblem converts an error of text/template. at is the offset for errors without a
 // position.
 func templateProblem(name string, data []byte, err error, at int) *Problem {
+	const maxMessage = 1024
 	p := newParser(name, data, nil)
 	message := err.Error()
-	if why := limitError(""); errors.As(err, &why) {
-		message = why.Error()
-	} else if m := templateError.FindStringSubmatch(message); m != nil {
+	if len(message) > maxMessage { // it can quote a value
+		message = strings.ToValidUTF8(message[:maxMessage], "") + "..."
+	}
+	if m := templateError.FindStringSubmatch(message); m != nil {
 		line, _ := strconv.Atoi(cmp.Or(m[4], m[1]))
 		col, _ := strconv.Atoi(m[2]) // syntax errors have none
 		at, message = p.lines[min(max(line, 1), len(p.lines))-1]+col, m[3]
@@ -253,9 +173,10 @@ func templateHint(message string) string {
 
 // parseTemplate renders the document as a template and parses the output. All positions refer to the template.
 func (p *parser) parseTemplate() *Node {
-	r, problem := render(p.file, protectDefaultRules(p.data))
-	if problem != nil {
-		p.problems = append(p.problems, *problem)
+	text := protectDefaultRules(p.data)
+	r, at, err := render("file", text, false)
+	if err != nil {
+		p.problems = append(p.problems, *templateProblem(p.file, text, err, at))
 		return nil
 	}
 	output := newParser(p.file, restoreDefaultRules(r.text.Bytes()), p.normalize)

@@ -60,7 +60,7 @@ func TestTemplateProblems(t *testing.T) {
 			`at <getHostByName "localhost">: error calling getHostByName: not supported in templates: write the host name, weir resolves it`},
 		{"a loop over a long list", "{{ range until 1000000000 }}{{ end }}", "x.yaml:1:10: " + cannot + "a number is above a million"},
 		{"a long sequence", "a: {{ seq 1 1000000000 }}", "x.yaml:1:7: " + cannot + "a number is above a million"},
-		{"a recursive template", "{{ define \"a\" }}{{ template \"a\" }}{{ end }}{{ template \"a\" }}", "x.yaml:1:29: " + cannot + `at <{{template "a"}}>: exceeded maximum template depth (100000)`},
+		{"a recursive template", "{{ define \"a\" }}{{ template \"a\" }}{{ end }}{{ template \"a\" }}", "x.yaml:1:29: " + cannot + "blocks and templates are nested more than 1,000 levels deep: check for endless recursion"},
 		{"much text", "{{ range 1000 }}{{ repeat 100000 \"#\" }}{{ end }}", "x.yaml:1:20: " + cannot + "more than 16 MiB of text"},
 		{"a syntax error in the output", "{{ range until 3 }}\ne{{ . }}: 'é{{ . }}' : x\n{{ end }}",
 			"x.yaml:2:1: not YAML: a second colon on the line, or the line is indented further than the one above: put the value in quotes, or align the keys, in the output of the template"},

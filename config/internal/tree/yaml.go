@@ -37,10 +37,14 @@ func (p *parser) yaml() *Node {
 		p.yamlError(err)
 		return nil
 	}
-	if len(first.Content) == 0 {
+	if len(first.Content) == 0 || !p.checkAliases(first.Content[0]) {
 		return nil
 	}
 	return p.yamlNode(first.Content[0], 0, false)
+}
+
+func (p *parser) yamlPos(y *yaml.Node) Position {
+	return Position{p.file, max(y.Line, 1), max(y.Column, 1)}
 }
 
 // yamlErrorLine extracts the line number from a parser error, which has it only in its message.
@@ -56,49 +60,51 @@ func (p *parser) yamlError(err error) {
 	p.report(Position{p.file, line, col}, "%s", text)
 }
 
-// yamlNode converts a node. aliased is true for nodes reached through an alias. Their number is limited, because a
-// small file can expand to exponentially many.
-func (p *parser) yamlNode(y *yaml.Node, depth int, aliased bool) *Node {
-	n := &Node{Pos: Position{p.file, max(y.Line, 1), max(y.Column, 1)}}
-	if aliased {
-		p.aliased++
+// yamlNode converts a node. Unless an alias may refer to the node, as shared says for the nodes around it, its content
+// is then released, so that both trees are not in memory at the same time.
+func (p *parser) yamlNode(y *yaml.Node, depth int, shared bool) *Node {
+	if y.Kind == yaml.AliasNode {
+		y = y.Alias
 	}
-	if depth > MaxDepth || p.aliased > maxAliased {
+	n := &Node{Pos: p.yamlPos(y)}
+	if depth > MaxDepth {
 		if len(p.problems) == 0 {
-			p.report(n.Pos, "nested too deeply, or aliases that repeat too much")
+			p.report(n.Pos, "nested too deeply")
 		}
 		return n
 	}
+	shared = shared || y.Anchor != ""
 	switch y.Kind {
-	case yaml.AliasNode:
-		return p.yamlNode(y.Alias, depth+1, true)
 	case yaml.SequenceNode:
 		n.Kind, n.Items = List, slices.Grow(n.Items, len(y.Content))
 		for _, item := range y.Content {
-			n.Items = append(n.Items, p.yamlNode(item, depth+1, aliased))
+			n.Items = append(n.Items, p.yamlNode(item, depth+1, shared))
 		}
 	case yaml.MappingNode:
 		n.Kind, n.entries = Mapping, slices.Grow(n.entries, len(y.Content)/2)
-		p.yamlEntries(n, y, depth, aliased)
+		p.yamlEntries(n, y, depth, shared)
 	case yaml.ScalarNode:
 		p.yamlScalar(n, y)
+	}
+	if !shared {
+		y.Content = nil
 	}
 	return n
 }
 
 // yamlEntries fills a mapping with its own keys first, and then adds the missing keys from merge keys.
-func (p *parser) yamlEntries(n *Node, y *yaml.Node, depth int, aliased bool) {
+func (p *parser) yamlEntries(n *Node, y *yaml.Node, depth int, shared bool) {
 	var merges []*yaml.Node
 	for i := 0; i+1 < len(y.Content); i += 2 {
 		key, value := y.Content[i], y.Content[i+1]
-		pos := Position{p.file, max(key.Line, 1), max(key.Column, 1)}
+		pos := p.yamlPos(key)
 		switch {
 		case key.Kind == yaml.ScalarNode && key.ShortTag() == "!!merge":
 			merges = append(merges, value)
 		case key.Kind != yaml.ScalarNode || key.ShortTag() == "!!null":
 			p.report(pos, "expected a key")
 		default:
-			n.add(Entry{Key: key.Value, Pos: pos, Value: p.yamlNode(value, depth+1, aliased)})
+			n.add(Entry{Key: key.Value, Pos: pos, Value: p.yamlNode(value, depth+1, shared)})
 		}
 	}
 	for _, m := range merges {
@@ -115,6 +121,12 @@ func (p *parser) yamlMerge(n *Node, y *yaml.Node, depth int) {
 		if source.Kind != Mapping {
 			p.report(source.Pos, "<< takes a map or a list of maps, found %s", source.Describe())
 			continue
+		}
+		if p.merged += len(source.entries); p.merged > maxMergedKeys {
+			if len(p.problems) == 0 {
+				p.report(n.Pos, "merge keys copy more than 4 million keys")
+			}
+			return
 		}
 		for _, e := range source.entries {
 			if n.Get(e.Key) == nil {
