@@ -1,7 +1,6 @@
 package config
 
 import (
-	"bytes"
 	"cmp"
 	"crypto/tls"
 	"fmt"
@@ -10,7 +9,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"text/template"
 	"time"
 
 	"github.com/weirlb/weir/config/internal/tree"
@@ -189,16 +187,10 @@ func checkLabels(c *checker, at, constraints, defaultRule string) {
 
 // ruleOf returns the rule of a router that has none in its labels. name is that of its service, container that of the container.
 func ruleOf(defaultRule, name, container string, labels map[string]string) (string, error) {
-	t, err := template.New("defaultRule").Funcs(tree.TemplateFuncs()).Parse(cmp.Or(defaultRule, "Host(`{{ normalize .Name }}`)"))
-	if err != nil {
-		return "", err
-	}
-	var rule bytes.Buffer
-	err = t.Execute(&rule, struct {
+	return tree.Render("defaultRule", cmp.Or(defaultRule, "Host(`{{ normalize .Name }}`)"), struct {
 		Name, ContainerName string
 		Labels              map[string]string
 	}{name, container, labels})
-	return rule.String(), err
 }
 
 // ConsulCatalogProvider finds the services in Consul's catalog and reads their tags. The keys are those of Traefik.

@@ -266,6 +266,3 @@ func printfSize(format string, args []reflect.Value) int64 {
 	}
 	return total
 }
-
-// TemplateFuncs returns the functions for templates, without limits.
-func TemplateFuncs() template.FuncMap { return templateFuncs() }
