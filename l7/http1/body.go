@@ -48,7 +48,7 @@ func (p *Body) Scan(b []byte) (n int, err error) {
 }
 
 // Pass is Scan for a body that is forwarded: out replaces the n bytes. It differs from them only where servers may
-// disagree or the input has no meaning: spaces after chunk sizes, and trailer fields for which DropsTrailer is true,
+// disagree or the input has no meaning: whitespace in chunk-size lines, and trailer fields for which DropsTrailer is true,
 // are removed. Pass may overwrite the n bytes.
 func (p *Body) Pass(b []byte) (out []byte, n int, err error) {
 	if p.kind != head.Chunked {

@@ -18,7 +18,7 @@ const (
 	Data    Piece = iota // content
 	Framing              // chunk sizes, extensions and line ends
 	Trailer              // trailer section, final empty line included
-	Blank                // spaces after a chunk size
+	Blank                // whitespace after a chunk size, or around the parts of an extension
 )
 
 type chunkState uint8
@@ -29,12 +29,13 @@ const (
 	chunkBlank                       // after a space after the digits
 	chunkExtension                   // after a semicolon
 	chunkExtName
-	chunkExtEqual // after an equals sign
+	chunkExtNameEnd // after whitespace that follows a name
+	chunkExtEqual   // after an equals sign
 	chunkExtToken
 	chunkExtQuoted
 	chunkExtEscape
-	chunkExtQuoteEnd
-	chunkLF // after the CR of a size line
+	chunkExtValueEnd // after a closing quote, or after whitespace that follows a value
+	chunkLF          // after the CR of a size line
 	chunkData
 	chunkDataCR // after the data
 	chunkDataLF
@@ -50,10 +51,10 @@ const (
 // Chunked parses a body in chunked coding (RFC 9112 section 7.1) as it arrives. The zero value is at the start of a
 // body.
 //
-// It accepts sizes without sign or leading space, extensions without space outside of quotes, CRLF line ends, and
-// trailer fields as strict as header fields. In a request it rejects trailer fields that frame or route the message or
-// identify the client. Spaces after a size without extensions are accepted, because some servers pad the line to a
-// fixed length; Body.Pass removes them.
+// It accepts sizes without sign or leading space, CRLF line ends, and trailer fields as strict as header fields. In
+// a request it rejects trailer fields that frame or route the message or identify the client. It accepts whitespace
+// around the parts of an extension, and at the end of the line, which some servers pad to a fixed length. Body.Pass
+// removes this whitespace.
 type Chunked struct {
 	state    chunkState
 	response bool  // accept all trailer field names
@@ -94,7 +95,7 @@ func (c *Chunked) Next(b []byte) (n int, piece Piece, err error) {
 		if piece == Framing && c.state == trailerLine {
 			break
 		}
-		if c.state <= chunkBlank && (piece == Blank) != c.isBlank(b[n]) {
+		if (piece == Blank) != c.isBlank(b[n]) {
 			if n > 0 {
 				break
 			}
@@ -109,9 +110,10 @@ func (c *Chunked) Next(b []byte) (n int, piece Piece, err error) {
 	return n, piece, nil
 }
 
-// isBlank reports whether b is a space or tab after a chunk size.
+// isBlank reports whether b is a space or tab in a size line, after the size and outside of quotes.
 func (c *Chunked) isBlank(b byte) bool {
-	return (c.state == chunkDigits || c.state == chunkBlank) && (b == ' ' || b == '\t')
+	return (b == ' ' || b == '\t') && c.state > chunkSize && c.state < chunkLF &&
+		c.state != chunkExtQuoted && c.state != chunkExtEscape
 }
 
 // advance records n bytes of data.
@@ -160,7 +162,7 @@ func (c *Chunked) stepSize(b byte) error {
 	switch {
 	case c.isBlank(b):
 		c.state = chunkBlank
-	case c.state == chunkBlank && b != '\r':
+	case c.state == chunkBlank && b != '\r' && b != ';':
 		return ErrChunkSize
 	case '0' <= b && b <= '9':
 		return c.digit(b - '0')
@@ -189,9 +191,17 @@ func (c *Chunked) digit(d byte) error {
 	return nil
 }
 
-// stepExtension processes a byte of *( ";" name [ "=" ( token / quoted-string ) ] ), or the one that ends it. The
-// optional space that RFC 9112 lets recipients accept is rejected.
+// stepExtension processes a byte of *( ";" name [ "=" ( token / quoted-string ) ] ), or the one that ends it.
 func (c *Chunked) stepExtension(b byte) error {
+	if c.isBlank(b) {
+		switch c.state {
+		case chunkExtName:
+			c.state = chunkExtNameEnd
+		case chunkExtToken:
+			c.state = chunkExtValueEnd
+		}
+		return nil
+	}
 	token := head.IsTokenByte(b)
 	switch c.state {
 	case chunkExtension:
@@ -199,9 +209,9 @@ func (c *Chunked) stepExtension(b byte) error {
 			c.state = chunkExtName
 			return nil
 		}
-	case chunkExtName:
+	case chunkExtName, chunkExtNameEnd:
 		switch {
-		case token:
+		case token && c.state == chunkExtName:
 			return nil
 		case b == '=':
 			c.state = chunkExtEqual
@@ -225,7 +235,7 @@ func (c *Chunked) stepExtension(b byte) error {
 	case chunkExtQuoted:
 		switch {
 		case b == '"':
-			c.state = chunkExtQuoteEnd
+			c.state = chunkExtValueEnd
 			return nil
 		case b == '\\':
 			c.state = chunkExtEscape
@@ -238,7 +248,7 @@ func (c *Chunked) stepExtension(b byte) error {
 			c.state = chunkExtQuoted
 			return nil
 		}
-	case chunkExtQuoteEnd:
+	case chunkExtValueEnd:
 		return c.endExtension(b)
 	}
 	return ErrChunkLine

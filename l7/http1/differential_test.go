@@ -38,7 +38,7 @@ func likeNetHTTP(t failer, in []byte) bool {
 	if err != nil {
 		return false
 	}
-	req, err := http.ReadRequest(bufio.NewReaderSize(bytes.NewReader(in), 64<<10))
+	req, err := http.ReadRequest(bufio.NewReaderSize(bytes.NewReader(withoutBlanks(in, n, h.Framing())), 64<<10))
 	if err != nil {
 		t.Fatalf("accepted, but net/http says %v: %q", err, in)
 	}
@@ -62,6 +62,20 @@ func likeNetHTTP(t failer, in []byte) bool {
 	sameFraming(t, h.Framing(), req.ContentLength, req.TransferEncoding, in)
 	sameFields(t, &h, req.Header, trailer, req.Trailer, in)
 	return true
+}
+
+// withoutBlanks returns a valid message, whose head has n bytes, without the whitespace in its chunk-size lines.
+// net/http rejects whitespace before an extension.
+func withoutBlanks(in []byte, n int, f head.Framing) []byte {
+	out, rest := bytes.Clone(in[:n]), in[n:]
+	var body Body
+	for body.Begin(f); len(rest) > 0 && !body.Done(); rest = rest[n:] {
+		var piece Piece
+		if n, piece, _ = body.Next(rest); piece != Blank {
+			out = append(out, rest[:n]...)
+		}
+	}
+	return append(out, rest...)
 }
 
 // escaped percent-encodes bytes from 0x80 on.
@@ -180,7 +194,8 @@ func likeNetHTTPResponse(t failer, method string, in []byte) bool {
 	if err != nil {
 		return false
 	}
-	if deviant(in) {
+	odd := deviant(in)
+	if in = withoutBlanks(in, n, h.Framing()); odd {
 		in = append(h.AppendResponse(nil), in[n:]...)
 	}
 	resp, err := http.ReadResponse(bufio.NewReaderSize(bytes.NewReader(in), 64<<10), &http.Request{Method: method})

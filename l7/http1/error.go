@@ -14,7 +14,7 @@ var ErrShort = errors.New("http1: more bytes are needed")
 var (
 	ErrRequestLine   error = head.NewError(400, "bad-request-line", "request line is not method, target and version")
 	ErrStatusLine    error = head.NewError(502, "bad-status-line", "status line is not version, status and reason")
-	ErrVersion       error = head.NewError(505, "version", "version is not HTTP/1.0 or HTTP/1.1")
+	ErrVersion       error = head.NewError(505, "version", "version is not HTTP/1.x")
 	ErrBareLF        error = head.NewError(400, "bare-lf", "line does not end with CRLF")
 	ErrFold          error = head.NewError(400, "folded-field", "field line is folded: it starts with a space or tab")
 	ErrFieldName     error = head.NewError(400, "bad-field-name", "field name is not a token followed by a colon")

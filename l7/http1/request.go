@@ -22,12 +22,22 @@ func requestLine(line []byte, h *head.Head) error {
 	if err != nil {
 		return err
 	}
-	return h.ReadRequest(span(0, len(line)), span(0, method), span(method+1, target), v)
+	return h.ReadRequest(forwardedLine(line, text[target+1:]), span(0, method), span(method+1, target), v)
 }
 
 func span(start, end int) head.Span { return head.Span{Start: uint32(start), End: uint32(end)} }
 
-// version parses an HTTP version. It returns ErrVersion if the version is well-formed but not supported.
+// forwardedLine returns the span of a start line that can be forwarded unchanged. The span is empty for a minor version
+// above 1, so that the line is written again with HTTP/1.1.
+func forwardedLine(line, version []byte) head.Span {
+	if version[versionSize-1] > '1' {
+		return head.Span{}
+	}
+	return span(0, len(line))
+}
+
+// version parses an HTTP version. A higher minor version counts as HTTP/1.1 (RFC 9110 section 2.5). The error is
+// ErrVersion for another major version.
 func version(b []byte) (head.Version, error) {
 	switch string(b) {
 	case "HTTP/1.1":
@@ -36,6 +46,9 @@ func version(b []byte) (head.Version, error) {
 		return head.HTTP10, nil
 	}
 	if string(b[:5]) == "HTTP/" && isDigit(b[5]) && b[6] == '.' && isDigit(b[7]) {
+		if b[5] == '1' {
+			return head.HTTP11, nil
+		}
 		return 0, ErrVersion
 	}
 	return 0, ErrRequestLine

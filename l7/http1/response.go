@@ -29,7 +29,7 @@ func statusLine(line []byte, h *head.Head) error {
 	if !head.IsValue(text[start:]) {
 		return ErrStatusLine
 	}
-	return h.ReadStatus(span(0, len(line)), status, span(start, len(text)), v)
+	return h.ReadStatus(forwardedLine(line, text[:versionSize]), status, span(start, len(text)), v)
 }
 
 // finishResponse makes the decisions that need the whole head (RFC 9112 section 6.3).

@@ -1,8 +1,11 @@
 package http1
 
 import (
+	"slices"
 	"strings"
 	"testing"
+
+	"github.com/weirlb/weir/l7/head"
 )
 
 // strictCase is a message and the reason of its rejection, ok if it is accepted.
@@ -95,10 +98,13 @@ func strictRequests() []strictCase {
 		{"extension: DEL in quotes", chunked("5;a=\"\x7f\"\r\nhello\r\n0\r\n\r\n"), "bad-chunk-line"},
 		{"extension: open quote", chunked("5;a=\"b\r\nhello\r\n0\r\n\r\n"), "bad-chunk-line"},
 		{"extension: NUL", chunked("5;a=\x00\r\nhello\r\n0\r\n\r\n"), "bad-chunk-line"},
-		{"extension: space before semicolon", chunked("5 ;a\r\nhello\r\n0\r\n\r\n"), "bad-chunk-size"},
-		{"extension: space after semicolon", chunked("5; a\r\nhello\r\n0\r\n\r\n"), "bad-chunk-line"},
-		{"extension: space around equals", chunked("5;a = b\r\nhello\r\n0\r\n\r\n"), "bad-chunk-line"},
-		{"extension: trailing space", chunked("5;a \r\nhello\r\n0\r\n\r\n"), "bad-chunk-line"},
+		{"extension: space before semicolon", chunked("5 ;a\r\nhello\r\n0\r\n\r\n"), ok},
+		{"extension: space after semicolon", chunked("5; a\r\nhello\r\n0\r\n\r\n"), ok},
+		{"extension: space around equals", chunked("5;a = b\r\nhello\r\n0\r\n\r\n"), ok},
+		{"extension: trailing space", chunked("5;a \r\nhello\r\n0\r\n\r\n"), ok},
+		{"extension: space in a name", chunked("5;a b\r\nhello\r\n0\r\n\r\n"), "bad-chunk-line"},
+		{"extension: space in a value", chunked("5;a=b c\r\nhello\r\n0\r\n\r\n"), "bad-chunk-line"},
+		{"extension: only space", chunked("5; \r\nhello\r\n0\r\n\r\n"), "bad-chunk-line"},
 		{"extension: no name", chunked("5;\r\nhello\r\n0\r\n\r\n"), "bad-chunk-line"},
 		{"extension: no value", chunked("5;a=\r\nhello\r\n0\r\n\r\n"), "bad-chunk-line"},
 		{"extension: after quotes", chunked("5;a=\"b\"c\r\nhello\r\n0\r\n\r\n"), "bad-chunk-line"},
@@ -236,7 +242,7 @@ func strictRequests() []strictCase {
 		{"line: empty lines before", "\r\n" + line("GET / HTTP/1.1"), "bad-request-line"},
 		{"line: bare LF before", "\n" + line("GET / HTTP/1.1"), "bare-lf"},
 		{"version: 1.32", line("GET / HTTP/1.32"), "bad-request-line"},
-		{"version: 1.2", line("GET / HTTP/1.2"), "version"},
+		{"version: 1.2", line("GET / HTTP/1.2"), ok},
 		{"version: 0.9", line("GET / HTTP/0.9"), "version"},
 		{"version: 2.0", line("GET / HTTP/2.0"), "version"},
 		{"version: preface of HTTP/2", "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n", "version"},
@@ -377,7 +383,7 @@ func strictResponses() []strictCase {
 		{"control byte in reason", "HTTP/1.1 200 O\x00K\r\n\r\n", "bad-status-line"},
 		{"CR in reason", "HTTP/1.1 200 O\rK\r\n\r\n", "bad-status-line"},
 		{"version 2", "HTTP/2.0 200 OK\r\n\r\n", "version"},
-		{"version 1.2", "HTTP/1.2 200 OK\r\n\r\n", "version"},
+		{"version 2.0", "HTTP/2.0 200 OK\r\n\r\n", "version"},
 		{"other protocol", "ICY 200 OK and more\r\n\r\n", "bad-status-line"},
 		{"lower case", "http/1.1 200 OK\r\n\r\n", "bad-status-line"},
 		{"nothing but body", "<html>hello</html>\r\n", "bad-status-line"},
@@ -407,5 +413,40 @@ func strictResponses() []strictCase {
 		{"long status line", "HTTP/1.1 200 " + strings.Repeat("a", 8192), "long-request-line"},
 		{"bad chunk", response("Transfer-Encoding: chunked\r\n") + "0x5\r\nhello\r\n0\r\n\r\n", "bad-chunk-size"},
 		{"truncated", response("Content-Length: 5\r\n") + "hell", "short"},
+	}
+}
+
+// The next hop gets the canonical form of what RFC 9112 lets a recipient accept.
+func TestLenientFormsAreForwardedCanonically(t *testing.T) {
+	var p Parser
+	var h head.Head
+	if _, err := p.Request([]byte("GET /a HTTP/1.2\r\nHost: a\r\n\r\n"), &h); err != nil || !h.KeepAlive {
+		t.Fatal(err, h.KeepAlive)
+	}
+	if got := string(h.AppendRequest(nil)); got != "GET /a HTTP/1.1\r\nHost: a\r\n\r\n" {
+		t.Errorf("request: %q", got)
+	}
+	if _, err := p.Response([]byte("HTTP/1.9 200 Fine\r\nContent-Length: 0\r\n\r\n"), &h, nil); err != nil {
+		t.Fatal(err)
+	}
+	if got := string(h.AppendResponse(nil)); got != "HTTP/1.1 200 Fine\r\nContent-Length: 0\r\n\r\n" {
+		t.Errorf("response: %q", got)
+	}
+	const in = "5 \t; a = b ;c\t=\t\"d \\ e\" ; f \r\nh l o\r\n0 ;g\r\nX: a b\r\n\r\n"
+	const want = "5;a=b;c=\"d \\ e\";f\r\nh l o\r\n0;g\r\nX: a b\r\n\r\n"
+	for size := 1; size <= len(in); size++ {
+		var body Body
+		body.Begin(head.Framing{Kind: head.Chunked})
+		got := ""
+		for piece := range slices.Chunk([]byte(in), size) {
+			out, _, err := body.Pass(piece)
+			if err != nil {
+				t.Fatal(err)
+			}
+			got += string(out)
+		}
+		if got != want {
+			t.Errorf("in pieces of %d bytes: %q", size, got)
+		}
 	}
 }
