@@ -39,6 +39,10 @@ func (e *EntryPoint) checkNetwork(c *checker, at, network string) {
 		if t := &e.Transport; c.cfg.Written(at+".transport.idleTimeout") && !c.cfg.Written(at+".transport.respondingTimeouts.streamIdleTimeout") {
 			t.RespondingTimeouts.StreamIdleTimeout = t.IdleTimeout
 		}
+		timeouts := at + ".transport.respondingTimeouts."
+		if c.cfg.Written(timeouts+"readTimeout") && !c.cfg.Written(timeouts+"sendTimeout") && !c.cfg.likeTraefik() {
+			e.Transport.RespondingTimeouts.SendTimeout = e.Transport.RespondingTimeouts.ReadTimeout
+		}
 		if t := &e.Transport; t.RespondingTimeouts.ReadTimeout > 0 && !c.cfg.Written(at+".transport.sniffTimeout") {
 			t.SniffTimeout = min(t.SniffTimeout, t.RespondingTimeouts.ReadTimeout)
 		}
@@ -115,6 +119,7 @@ func (t *Transport) setDefaults() {
 // RespondingTimeouts has the timeouts of HTTP requests on the client side.
 type RespondingTimeouts struct {
 	ReadTimeout  Duration `yaml:"readTimeout" min:"0s" doc:"Maximum time from the first byte of a request to the end of its headers, and maximum pause while its body is received. 0 means no limit."`
+	SendTimeout  Duration `yaml:"sendTimeout" min:"0s" doc:"Maximum time for which a client may stop reading a response, as in a paused download. 0 means no limit. If readTimeout is set, its value is the default, unless defaults is traefik."`
 	WriteTimeout Duration `yaml:"writeTimeout" min:"0s" doc:"Maximum time from the first byte of a request to the end of its response. 0 means no limit."`
 	IdleTimeout  Duration `yaml:"idleTimeout" min:"0s" doc:"Closes a client's idle HTTP keep-alive connection after this time. 0 means never."`
 
@@ -123,7 +128,8 @@ type RespondingTimeouts struct {
 
 func (r *RespondingTimeouts) setDefaults() {
 	*r = RespondingTimeouts{
-		ReadTimeout: Duration(60 * time.Second), IdleTimeout: Duration(180 * time.Second), StreamIdleTimeout: Duration(10 * time.Minute),
+		ReadTimeout: Duration(60 * time.Second), SendTimeout: Duration(10 * time.Minute),
+		IdleTimeout: Duration(180 * time.Second), StreamIdleTimeout: Duration(10 * time.Minute),
 	}
 }
 

@@ -12,17 +12,18 @@ type EntryPointHTTP struct {
 	Redirections        *Redirections     `yaml:"redirections" doc:"Redirects the plaintext HTTP requests on this entrypoint, usually to HTTPS."`
 	Middlewares         []string          `yaml:"middlewares" secret:"no" doc:"HTTP middlewares that run before the router's middlewares."`
 	TLS                 *HTTPRouterTLS    `yaml:"tls" toggle:"bool" doc:"TLS settings for the HTTP routers on this entrypoint that have no tls key. These routers then accept only HTTPS requests."`
-	MaxHeaderBytes      int               `yaml:"maxHeaderBytes" min:"1024" max:"4194304" doc:"Maximum size of a request's headers. Larger requests get 431."`
+	MaxHeaderBytes      int               `yaml:"maxHeaderBytes" min:"1024" max:"4194304" doc:"Maximum size of a request's URL and headers together. A single header may be that large. Larger requests get 431, or 414 if the URL alone is too long."`
+	MaxHeaders          int               `yaml:"maxHeaders" min:"10" max:"4000" doc:"Maximum number of headers in a request. Requests with more get 431."`
 	MaxRequestBodyBytes int               `yaml:"maxRequestBodyBytes" min:"0" doc:"Maximum size of a request body. Larger requests get 413. 0 means no limit."`
 	UnderscoreHeaders   string            `yaml:"underscoreHeadersStrategy" enum:"droplookalikes|keep|delete|reject" doc:"Handling of headers with an underscore in their name. droplookalikes removes headers that some servers confuse with a header that weir sets. keep forwards all such headers, delete removes them all, and reject responds with 400."`
 	QuerySemicolons     string            `yaml:"querySemicolons" enum:"keep|separate|encode" doc:"Handling of semicolons in the query string. keep leaves them unchanged, separate replaces them with &, and encode replaces them with %3B."`
 	OtherHost           string            `yaml:"otherHost" enum:"refuse|ignore" doc:"Handling of a Host header that differs from the host in an absolute request URL. refuse responds with 400. ignore forwards the URL's host, and is the default if defaults is traefik."`
-	SanitizePath        bool              `yaml:"sanitizePath" doc:"Forwards the normalized path that rules match. With false, weir forwards the path as the client sent it, provided that both paths lead to the same service through routers without middlewares."`
+	SanitizePath        bool              `yaml:"sanitizePath" doc:"Forwards the normalized path that rules match. With false, weir forwards the path as the client sent it, including backslashes and encoded dot segments, unless that could bypass a router or a middleware."`
 	EncodedCharacters   EncodedCharacters `yaml:"encodedCharacters" doc:"Percent-encoded characters that are allowed in a path. Requests with a disallowed character get 400."`
 }
 
 func (h *EntryPointHTTP) setDefaults() {
-	*h = EntryPointHTTP{MaxHeaderBytes: 32 << 10, UnderscoreHeaders: "droplookalikes", QuerySemicolons: "keep", OtherHost: "refuse", SanitizePath: true}
+	*h = EntryPointHTTP{MaxHeaderBytes: 64 << 10, MaxHeaders: 1000, UnderscoreHeaders: "droplookalikes", QuerySemicolons: "keep", OtherHost: "refuse", SanitizePath: true}
 }
 
 func (h *EntryPointHTTP) check(c *checker, at string) {
@@ -34,10 +35,14 @@ func (h *EntryPointHTTP) check(c *checker, at string) {
 
 // EntryPointHTTP2 has the settings of HTTP/2 connections.
 type EntryPointHTTP2 struct {
-	MaxConcurrentStreams int `yaml:"maxConcurrentStreams" min:"1" max:"10000" doc:"Maximum number of concurrent requests per HTTP/2 connection."`
+	MaxConcurrentStreams      int `yaml:"maxConcurrentStreams" min:"1" max:"10000" doc:"Maximum number of concurrent requests per HTTP/2 connection."`
+	MaxResetsPerSecond        int `yaml:"maxResetsPerSecond" min:"1" max:"1000000" doc:"Number of requests per second that a connection may cancel before their response, plus one per completed request. Above this rate, weir delays the connection's new requests."`
+	MaxControlFramesPerSecond int `yaml:"maxControlFramesPerSecond" min:"1" max:"1000000" doc:"Number of frames without headers or data, such as PING, that a connection may send per second, in addition to those that its traffic justifies. Above this rate, averaged over 10 seconds, weir closes the connection."`
 }
 
-func (h *EntryPointHTTP2) setDefaults() { h.MaxConcurrentStreams = 250 }
+func (h *EntryPointHTTP2) setDefaults() {
+	*h = EntryPointHTTP2{MaxConcurrentStreams: 250, MaxResetsPerSecond: 250, MaxControlFramesPerSecond: 100}
+}
 
 // Redirections redirects the plaintext HTTP requests of an entrypoint.
 type Redirections struct {

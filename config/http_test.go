@@ -224,16 +224,16 @@ http:
 		Transport: Transport{
 			SniffTimeout: Duration(10 * time.Second),
 			RespondingTimeouts: RespondingTimeouts{
-				ReadTimeout: Duration(time.Minute), IdleTimeout: Duration(3 * time.Minute), StreamIdleTimeout: Duration(10 * time.Minute),
+				ReadTimeout: Duration(time.Minute), SendTimeout: Duration(10 * time.Minute), IdleTimeout: Duration(3 * time.Minute), StreamIdleTimeout: Duration(10 * time.Minute),
 			},
 			LifeCycle: LifeCycle{GraceTimeOut: Duration(30 * time.Second)},
 		},
-		HTTP2: EntryPointHTTP2{MaxConcurrentStreams: 250},
+		HTTP2: EntryPointHTTP2{MaxConcurrentStreams: 250, MaxResetsPerSecond: 250, MaxControlFramesPerSecond: 100},
 		HTTP: EntryPointHTTP{
 			Redirections: &Redirections{&EntryPointRedirection{
 				To: ":443", Scheme: "https", Permanent: true, Priority: 2147483646,
 			}},
-			MaxHeaderBytes: 32768, UnderscoreHeaders: "droplookalikes", QuerySemicolons: "keep", OtherHost: "refuse", SanitizePath: true,
+			MaxHeaderBytes: 65536, MaxHeaders: 1000, UnderscoreHeaders: "droplookalikes", QuerySemicolons: "keep", OtherHost: "refuse", SanitizePath: true,
 			EncodedCharacters: EncodedCharacters{
 				AllowEncodedSlash: true, AllowEncodedBackSlash: true, AllowEncodedSemicolon: true,
 				AllowEncodedPercent: true, AllowEncodedQuestionMark: true, AllowEncodedHash: true,
@@ -269,7 +269,7 @@ http:
 		{"errors without a limit", &FailoverErrors{Status: []StatusRange{{500, 599}}, MaxRequestBodyBytes: 1048576},
 			cfg.HTTP.Services["u"].Failover.Errors},
 		{"transport", &HTTPServersTransport{
-			MinVersion: "VersionTLS12", MaxIdleConnsPerHost: 200, ForwardingTimeouts: ForwardingTimeouts{
+			MinVersion: "VersionTLS12", MaxIdleConnsPerHost: 200, MaxResponseHeaderBytes: 256 << 10, MaxResponseHeaders: 1000, ForwardingTimeouts: ForwardingTimeouts{
 				IdleConnTimeout: Duration(90 * time.Second), ReadIdleTimeout: Duration(6 * time.Minute), PingTimeout: Duration(15 * time.Second),
 			},
 		}, cfg.HTTP.ServersTransports["t"]},

@@ -165,7 +165,7 @@ func (c *conn) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			<-sent
 		}()
 	}
-	if !q.respond(w, set.ReadTimeout) {
+	if !q.respond(w, set.ReaderTimeout()) {
 		q.stream.Lost()             // if it is not the loop that has ended it
 		panic(http.ErrAbortHandler) // resets the stream
 	}

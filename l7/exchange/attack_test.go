@@ -186,7 +186,7 @@ func TestHTTP2Floods(t *testing.T) {
 		}, protocol, "h2-push"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			b := NewTestServer(t, Setup{Backends: []netip.AddrPort{silent(t)}})
+			b := NewTestServer(t, Setup{Backends: []netip.AddrPort{silent(t)}, Front: EntrypointOptions{ResetRate: 25}})
 			honest := b.DialH2C()
 			honest.SendGet(1, "/fine")
 			honest.WantResponse(1, "200", "fine")

@@ -36,7 +36,9 @@ func (s *clientSide) Abort(by accesslog.Side, reason accesslog.Reason) {
 
 func (s *clientSide) StreamReset(by accesslog.Side, reason accesslog.Reason, err error) {
 	if err != nil {
-		_, s.log.detail = head.Refusal(err)
+		if reason == accesslog.BadRequest {
+			_, s.log.detail = head.Refusal(err)
+		}
 		s.log.setCause(reason, err)
 	}
 	if s.phase == switched {
@@ -66,6 +68,13 @@ func (f *connHandler) Broken(s *downstreamconn.H2Conn, detail string) {
 	took := time.Since(s.Began)
 	f.counters.shares[w.Loop.ID()].add(0, took, 0, 0) // like a request without a response
 	w.recordBroken(f.name, s, detail, took)
+}
+
+func (f *connHandler) Throttled(s *downstreamconn.H2Conn) {
+	w := f.server.workers[s.Stream.Loop().ID()]
+	r := w.describeH2(f.name, s, time.Since(s.Began))
+	r.By, r.Reason, r.Detail = accesslog.Weir, accesslog.Limit, accesslog.Throttled
+	w.log.KeepFailure(r) // not for the access log, because nothing has ended
 }
 
 // eachExchange calls do for every request in progress.

@@ -10,14 +10,15 @@ import (
 )
 
 const (
-	maxInterim  = 16       // 1xx responses to one request
-	maxResponse = 68 << 10 // read size for a response head and the data after it
+	maxInterim  = 90       // 1xx responses to one request; servers repeat 102 while they work
+	maxResponse = 68 << 10 // smallest read size for a response head and the data after it
+	headRoom    = 4 << 10  // read beyond the limit of a response head, so that the parser reports it as too long
 )
 
 func (x *Exchange) readResponseHead() {
 	for x.phase == waiting {
 		l := x.attempt.conn
-		b, err := l.Stream.Receive(maxResponse)
+		b, err := l.Stream.Receive(max(maxResponse, l.Transport.ResponseLimits.Head+headRoom))
 		n, bad := l.Response(b, &x.response.head, x.request.head.Method())
 		if len(b) > 0 || bad == nil {
 			x.attempt.responded = true

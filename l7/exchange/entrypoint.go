@@ -1,6 +1,7 @@
 package exchange
 
 import (
+	"cmp"
 	"crypto/tls"
 	"net/netip"
 	"sync/atomic"
@@ -21,12 +22,15 @@ type EntrypointOptions struct {
 	Underscores http1.Underscores // in names of request fields
 	TargetHost  bool              // the host in the target of a request counts, not Host
 	Paths       route.Normalizer
-	KeepPaths   bool  // servers get paths as they were sent, if no other router keeps anybody from the normal form
+	KeepPaths   bool  // forward paths as they were sent, where that cannot bypass a router or a middleware
 	MaxBody     int64 // bytes of a request body; 0 = no limit
 	MaxStreams  int   // concurrent streams of an HTTP/2 connection; 0 = http2.DefaultStreams
+	ResetRate   int   // requests per second that an HTTP/2 client may cancel without delay; 0 = http2.DefaultResetRate
+	FrameRate   int   // control frames per second that an HTTP/2 client may send; 0 = http2.DefaultFrameRate
 
 	HandshakeTimeout time.Duration // for the TLS handshake, in all
-	ReadTimeout      time.Duration // for a request head, in all; and without progress of a body
+	ReadTimeout      time.Duration // for a request head, in all; and without progress of its body
+	SendTimeout      time.Duration // while the client reads nothing; 0 = ReadTimeout, negative = no limit
 	WriteTimeout     time.Duration // from the request's first byte to the end of the response, in all; 0 = no limit
 	KeepAliveTimeout time.Duration // between requests
 	IdleTimeout      time.Duration // without a byte either way while the backend is waited for; 0 = never
@@ -41,8 +45,9 @@ type EntrypointOptions struct {
 	KeepForwardedFor bool // do not append the peer to X-Forwarded-For
 }
 
-// DefaultAnswerTimeout is the AnswerTimeout of entrypoints without an idle timeout of their own: most long polls take a
-// minute, and CDNs wait for 100 seconds.
+// DefaultAnswerTimeout was the default of AnswerTimeout.
+//
+// Deprecated: by default, only IdleTimeout limits the wait for a response.
 const DefaultAnswerTimeout = 2 * time.Minute
 
 // HostTLS is how TLS is terminated for some server names.
@@ -105,10 +110,17 @@ func (f *Entrypoint) Set(set EntrypointSettings) {
 // Settings returns the current settings. It may be called from any goroutine.
 func (f *Entrypoint) Settings() EntrypointSettings { return f.settings.Load().EntrypointSettings }
 
+// ReaderTimeout returns how long a client may read nothing, with the default of SendTimeout applied. Zero means no
+// limit.
+func (o EntrypointOptions) ReaderTimeout() time.Duration {
+	return max(cmp.Or(o.SendTimeout, o.ReadTimeout), 0)
+}
+
 // connSettings are the options that concern connections.
 func connSettings(o *EntrypointOptions) downstreamconn.Settings {
 	return downstreamconn.Settings{
-		Limits: o.Limits, Underscores: o.Underscores, TargetHost: o.TargetHost, MaxStreams: o.MaxStreams,
+		Limits: o.Limits, Underscores: o.Underscores, TargetHost: o.TargetHost, Backslashes: o.KeepPaths,
+		MaxStreams: o.MaxStreams, ResetRate: o.ResetRate, FrameRate: o.FrameRate, SendTimeout: o.ReaderTimeout(),
 		HandshakeTimeout: o.HandshakeTimeout, ReadTimeout: o.ReadTimeout, KeepAliveTimeout: o.KeepAliveTimeout,
 		KeepAliveRequests: o.KeepAliveRequests, KeepAliveTime: o.KeepAliveTime, MaxAge: o.MaxAge, Tick: tickOf(o),
 	}
@@ -125,7 +137,7 @@ const (
 func tickOf(o *EntrypointOptions) time.Duration {
 	tick := maxTick
 	for _, d := range [...]time.Duration{
-		o.ReadTimeout, o.WriteTimeout, o.KeepAliveTimeout, o.IdleTimeout, o.AnswerTimeout, o.MaxAge / 5,
+		o.ReadTimeout, o.SendTimeout, o.WriteTimeout, o.KeepAliveTimeout, o.IdleTimeout, o.AnswerTimeout, o.MaxAge / 5,
 	} {
 		if d > 0 {
 			tick = min(tick, d/ticks)

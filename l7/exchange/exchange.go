@@ -102,22 +102,28 @@ func (x *Exchange) start(at time.Time) {
 		x.enterCall()
 	}
 	c.CloseAfter = c.CloseAfter || !x.request.head.KeepAlive || x.worker.server.draining.Load() || c.ReachedMax(at)
-	if err := x.request.normalize(&x.set.Paths); err != nil {
-		c.CloseAfter = true // as after all malformed requests
-		x.log.detail = "bad-path"
-		x.log.setCause(accesslog.BadRequest, err)
-		x.fail(400, accesslog.Client, accesslog.BadRequest)
+	sent, err := x.request.normalize(x.set)
+	if err != nil {
+		x.refusePath(err)
 		return
 	}
 	if f := x.request.head.Framing(); x.set.MaxBody > 0 && f.Length > x.set.MaxBody {
 		x.fail(413, accesslog.Client, accesslog.BodyTooLarge)
 		return
 	}
-	x.route()
+	x.route(sent)
+}
+
+// refusePath ends a request whose path is invalid.
+func (x *Exchange) refusePath(err error) {
+	x.client.CloseAfter = true // as after all malformed requests
+	x.log.detail = "bad-path"
+	x.log.setCause(accesslog.BadRequest, err)
+	x.fail(400, accesslog.Client, accesslog.BadRequest)
 }
 
 // route finds the router and runs its middlewares.
-func (x *Exchange) route() {
+func (x *Exchange) route(sent sentPath) {
 	c := x.client
 	x.request.setForwardedHeaders(x.set) // first, so that rules do not see spoofed headers
 	r := x.request.routeInput()
@@ -139,8 +145,9 @@ func (x *Exchange) route() {
 		x.misdirected()
 		return
 	}
-	if x.set.KeepPaths {
-		x.request.keepPath(x.set, x.router, r)
+	if sent.path != nil && !x.request.restorePath(sent.path, x.set.Table, x.router, r) && sent.hidesDots {
+		x.refusePath(errAmbiguousPath)
+		return
 	}
 	x.run()
 }
@@ -234,8 +241,14 @@ func (x *Exchange) tick() {
 		x.log.setCause(accesslog.ResponseTimeout, errWriteTimeout)
 		x.fail(504, accesslog.Weir, accesslog.ResponseTimeout)
 		return
-	case blocked, x.waitsForClient():
-		if blocked && c.Stalled() || !blocked && c.Overdue(x.set.ReadTimeout) {
+	case blocked:
+		if c.Stalled() {
+			x.log.setCause(accesslog.RequestTimeout, accesslog.ErrSendTimeout)
+			x.fail(408, accesslog.Client, accesslog.RequestTimeout)
+		}
+		return
+	case x.waitsForClient():
+		if c.Overdue(x.set.ReadTimeout) {
 			x.fail(408, accesslog.Client, accesslog.RequestTimeout)
 		}
 		return

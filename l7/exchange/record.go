@@ -230,9 +230,16 @@ func (w *worker) recordBroken(entrypoint string, s *downstreamconn.H2Conn, detai
 	if !w.log.Needs(accesslog.BadRequest, 0) {
 		return
 	}
+	r := w.describeH2(entrypoint, s, took)
+	r.By, r.Reason, r.Detail = accesslog.Client, accesslog.BadRequest, detail
+	w.record(r)
+}
+
+// describeH2 returns a record for an HTTP/2 connection, without a reason.
+func (w *worker) describeH2(entrypoint string, s *downstreamconn.H2Conn, took time.Duration) *accesslog.Record {
 	r := &w.line
 	*r = accesslog.Record{
-		Protocol: accesslog.HTTP, Start: s.Began, By: accesslog.Client, Reason: accesslog.BadRequest, Detail: detail,
+		Protocol: accesslog.HTTP, Start: s.Began,
 		Client: s.Stream.Remote(), Local: s.LocalAddr(), Entrypoint: entrypoint, Proto: head.HTTP2.String(),
 		Scheme: s.Scheme(), Total: took, RequestCount: s.Count,
 		Route: accesslog.NotReached, Queue: accesslog.NotReached, Connect: accesslog.NotReached,
@@ -242,7 +249,7 @@ func (w *worker) recordBroken(entrypoint string, s *downstreamconn.H2Conn, detai
 		r.TLS, r.ServerName = accesslog.Terminated, s.TLS.ServerName
 		r.TLSVersion, r.TLSCipher = s.TLS.Version, s.TLS.Cipher
 	}
-	w.record(r)
+	return r
 }
 
 // view returns b as a string without a copy, for use while a record is encoded.

@@ -1,6 +1,8 @@
 package exchange
 
 import (
+	"bytes"
+
 	"github.com/weirlb/weir/internal/eventloop"
 	"github.com/weirlb/weir/l7/head"
 	"github.com/weirlb/weir/l7/http1"
@@ -79,12 +81,17 @@ func (r *request) restoreHost() {
 	}
 }
 
-// rebase replaces the previous base path, whose length is before, with base, and returns the new length. The error is
-// head.ErrFull.
+var errLeavesBase error = head.NewError(400, "bad-path", "path leads out of the base path of the server")
+
+// rebase replaces the previous base path, whose length is before, with base, and returns the new length. The errors are
+// head.ErrFull and errLeavesBase.
 func (w *worker) rebase(h *head.Head, before int, base string) (int, error) {
 	target := h.Target()[before:]
 	if base == "" && before == 0 || target[0] != '/' {
 		return before, nil
+	}
+	if path, _, _ := bytes.Cut(target, []byte("?")); base != "" && route.LeavesRoot(path) {
+		return before, errLeavesBase
 	}
 	out := append(append(w.scratch(), base...), target...)
 	err := h.SetTargetBytes(out)

@@ -3,6 +3,7 @@ package exchange
 import (
 	"bytes"
 	"crypto/tls"
+	"slices"
 
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/l7/head"
@@ -20,6 +21,9 @@ type Router struct {
 	// TLS options that the client's connection must have met, such as client certificates; nil = none
 	Demands  *tls.Config
 	Counters *Counters
+	// IgnoresPath means that none of the middlewares rewrites the path or decides by it. Only then does
+	// EntrypointOptions.KeepPaths apply to a router with middlewares.
+	IgnoresPath bool
 }
 
 // Table routes the requests of an entrypoint.
@@ -38,51 +42,67 @@ func (f *fields) Any(name string, match func(value []byte) bool) bool {
 	return false
 }
 
+// sentPath is the path that the client sent, if the server is to get it instead of the normalized path.
+type sentPath struct {
+	path      []byte // nil if the normalized path is forwarded
+	hidesDots bool   // the normalized path still has a segment that some servers read as . or ..
+}
+
+var errAmbiguousPath error = &accesslog.Cause{
+	Text: "the path has a hidden . or .. segment that could bypass a router or a middleware",
+	Hint: "with sanitizePath: false, every reading of the path must reach the same service and middlewares, and " +
+		"these must not depend on the path",
+}
+
 // normalize normalizes the path and the query, for both routing and forwarding.
-func (r *request) normalize(paths *route.Normalizer) error {
+func (r *request) normalize(set *settings) (sent sentPath, err error) {
 	raw := r.head.Path()
 	if len(raw) == 1 && raw[0] == '*' {
-		return nil
+		return sent, nil
 	}
-	path, changed, err := paths.Path(raw)
+	path, changed, err := set.Paths.Path(raw)
+	if set.KeepPaths && (changed || err != nil) {
+		path, sent.hidesDots, err = set.Paths.Lenient(raw)
+		sent.path, changed = raw, true
+	}
 	if err != nil {
-		return err
+		return sent, err
 	}
 	query, ok := r.head.Query()
-	query, replaced := paths.Query(query)
+	query, replaced := set.Paths.Query(query)
 	if !changed && !replaced {
-		return nil
+		return sent, nil
 	}
 	if ok {
 		path = append(append(bytes.Clone(path), '?'), query...)
 	}
-	return r.head.SetTargetBytes(path)
+	return sent, r.head.SetTargetBytes(path)
 }
 
-// keepPath restores the path that the client sent. A server may normalize it, so both forms must reach the same
-// service, through routers that do not restrict access.
-func (r *request) keepPath(set *settings, router *Router, in *route.Request) {
-	sent, _, _ := bytes.Cut(r.head.OriginalTarget(), []byte("?"))
-	if !router.open() || bytes.Equal(sent, in.Path) {
-		return
+// restorePath replaces the normalized path, which has matched router, with the path that the client sent, and reports
+// whether it did. Servers read such a path in different ways, so every reading must lead to an equivalent router.
+func (r *request) restorePath(sent []byte, table *Table, router *Router, in *route.Request) bool {
+	if router.Below != nil || len(router.Middlewares) > 0 && !router.IgnoresPath {
+		return false
 	}
-	path, ok := set.Paths.AsSent(sent)
-	if !ok {
-		return
-	}
-	in.Path = path
-	other, ok := set.Table.Match(in)
-	if !ok || !other.Value.open() || other.Value.Service != router.Service {
-		return
+	if !route.EveryReading(sent, func(path []byte) bool {
+		in.Path = path
+		other, ok := table.Match(in)
+		return ok && other.Value.equivalent(router)
+	}) {
+		return false
 	}
 	if query, ok := r.head.Query(); ok {
-		path = append(append(path, '?'), query...)
+		sent = slices.Concat(sent, []byte("?"), query)
 	}
-	_ = r.head.SetTargetBytes(path) // if it is too long, the normalized path stays
+	return r.head.SetTargetBytes(sent) == nil
 }
 
-// open reports whether the router forwards every request that it matches.
-func (r *Router) open() bool { return len(r.Middlewares) == 0 && r.Below == nil && r.Demands == nil }
+// equivalent reports whether two routers treat a request in the same way.
+func (r *Router) equivalent(o *Router) bool {
+	return r.Service == o.Service && r.Below == o.Below && r.Demands == o.Demands &&
+		slices.Equal(r.Middlewares, o.Middlewares)
+}
 
 var dotSegment = []byte("/.") // constant
 

@@ -5,7 +5,10 @@ import (
 
 	"github.com/weirlb/weir/internal/eventloop"
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
+	"github.com/weirlb/weir/l7/head"
 )
+
+var errServerHeadLimit error = head.NewError(431, "server-head-limit", "SETTINGS_MAX_HEADER_LIST_SIZE is exceeded")
 
 // send writes the request head and the body received so far to the backend, in one write.
 func (x *Exchange) send() {
@@ -19,9 +22,16 @@ func (x *Exchange) send() {
 	if x.mirroring.pending != 0 && x.mirroring.head == nil {
 		x.mirroring.head = x.request.head.AppendRequest(nil)
 	}
-	if err := x.request.rewriteFor(a.lb, a.Backend, a.failovers.n > 0 || x.chain.outcomes > 0); err != nil {
+	switch err := x.request.rewriteFor(a.lb, a.Backend, a.failovers.n > 0 || x.chain.outcomes > 0); {
+	case err == errLeavesBase:
+		x.refuse(err)
+		return
+	case err != nil:
 		x.log.setCause(accesslog.Internal, err)
 		x.fail(500, accesslog.Weir, accesslog.Internal)
+		return
+	case !a.conn.AcceptsRequest(&x.request.head):
+		x.refuse(errServerHeadLimit)
 		return
 	}
 	out := a.conn.AppendRequest(x.worker.scratch(), &x.request.head)

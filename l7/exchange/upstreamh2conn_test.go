@@ -263,7 +263,7 @@ func TestUpstreamH2Breaks(t *testing.T) {
 			_ = f.WriteData(id, true, []byte("long"))
 		}, "HTTP/1.1 200 OK\r\n", nil},
 		{"interim for ever", get, func(f *H2Server, id uint32) {
-			for range 40 {
+			for range 2 * maxInterim {
 				f.Respond(id, false, ":status", "102")
 			}
 		}, "HTTP/1.1 102 ", []string{"many-interim"}},

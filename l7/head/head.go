@@ -51,6 +51,8 @@ type Head struct {
 	KeepAlive bool
 	// ExpectContinue is set by the codec if the client waits for 100 (Continue) before it sends the body.
 	ExpectContinue bool
+	// Backslashes is set by the codec, before the target is read, if the path may contain backslashes.
+	Backslashes bool
 
 	raw      []byte  // received bytes through the empty line; owned by the caller unless detached
 	own      []byte  // buffer of Detach

@@ -157,7 +157,8 @@ func (h *Head) readTarget(s Span) (err error) {
 }
 
 // originForm validates and splits a path with an optional query. It accepts visible ASCII only and no fragment; in the
-// path also no backslash, which many servers treat as a slash, and no invalid percent-encoding.
+// path also no invalid percent-encoding. Many servers treat a backslash as a slash, so a path may contain one only if
+// h.Backslashes is set.
 func (h *Head) originForm(s Span) (target, error) {
 	b := h.bytes(s)
 	if len(b) == 0 || b[0] != '/' {
@@ -166,7 +167,7 @@ func (h *Head) originForm(s Span) (target, error) {
 	i := 0
 	for ; i < len(b) && b[i] != '?'; i++ {
 		switch c := b[i]; {
-		case classes[c]&classTarget == 0 || c == '\\':
+		case classes[c]&classTarget == 0 || c == '\\' && !h.Backslashes:
 			return target{}, ErrTarget
 		case c == '%' && !isEscape(b[i:]):
 			return target{}, ErrTarget

@@ -66,7 +66,7 @@ func (p *Body) Pass(b []byte) (out []byte, n int, err error) {
 		case piece == Blank:
 			continue
 		case piece == Trailer && !p.Done():
-			p.trailer = append(p.trailer, part...) // MaxTrailer at most
+			p.trailer = append(p.trailer, part...) // Chunked limits the size
 			continue
 		case piece == Trailer && len(p.trailer) > 0:
 			return append(b[:kept:kept], CleanTrailer(append(p.trailer, part...))...), n, nil

@@ -6,9 +6,13 @@ import "github.com/weirlb/weir/l7/head"
 const (
 	MaxChunkLine     = 256     // bytes of a chunk-size line, without CRLF
 	MaxChunkExcess   = 8 << 10 // bytes of these lines in excess of 16 per chunk plus twice the chunk's data
-	MaxTrailer       = 8 << 10 // maximum size of the trailer section in bytes
-	MaxTrailerFields = 64      // trailer fields
+	MaxTrailer       = 8 << 10 // maximum size of a request's trailer section in bytes
+	MaxTrailerFields = 64      // trailer fields of a request
 	maxChunkDigits   = 16      // digits of a chunk size
+
+	// The trailers of a response may be larger, because gRPC servers put error details and stack traces there.
+	MaxResponseTrailer       = 60 << 10
+	MaxResponseTrailerFields = 1000
 )
 
 // Piece is the kind of a range of body bytes.
@@ -285,7 +289,11 @@ func (c *Chunked) beginChunk() error {
 
 // stepTrailer processes a byte of the trailer section.
 func (c *Chunked) stepTrailer(b byte) error {
-	if c.bytes++; c.bytes > MaxTrailer {
+	maxBytes, maxFields := uint16(MaxTrailer), uint16(MaxTrailerFields)
+	if c.response {
+		maxBytes, maxFields = MaxResponseTrailer, MaxResponseTrailerFields
+	}
+	if c.bytes++; c.bytes > maxBytes {
 		return ErrTrailerBytes
 	}
 	switch c.state {
@@ -295,7 +303,7 @@ func (c *Chunked) stepTrailer(b byte) error {
 			c.state = trailerEnd
 			return nil
 		case head.IsTokenByte(b):
-			if c.fields++; c.fields > MaxTrailerFields {
+			if c.fields++; c.fields > maxFields {
 				return ErrTrailerBytes
 			}
 			c.named = 0

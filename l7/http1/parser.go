@@ -39,6 +39,7 @@ type Parser struct {
 	Limits      Limits
 	Underscores Underscores // for requests
 	TargetHost  bool        // use head.Head.PreferTargetHost
+	Backslashes bool        // accept backslashes in the path of a request
 
 	started bool
 	line    int // start of the first incomplete line
@@ -50,7 +51,7 @@ type Parser struct {
 
 // Reset discards an incomplete head.
 func (p *Parser) Reset() {
-	*p = Parser{Limits: p.Limits, Underscores: p.Underscores, TargetHost: p.TargetHost}
+	*p = Parser{Limits: p.Limits, Underscores: p.Underscores, TargetHost: p.TargetHost, Backslashes: p.Backslashes}
 }
 
 // Request parses the head of a request at the start of b, which must hold all bytes received of it. It returns
@@ -111,6 +112,7 @@ func (p *Parser) read(b []byte, h *head.Head, response bool) (n int, err error) 
 	if !p.started {
 		p.started = true
 		h.Reset()
+		h.Backslashes = p.Backslashes
 	}
 	h.Attach(b)
 	for {

@@ -8,15 +8,19 @@ import (
 )
 
 const (
-	maxContinuations = 8        // CONTINUATION frames of one head
-	extraEntries     = 28       // allowed in addition to the fields of a head: pseudo-headers, and fields that are dropped
-	floodFactor      = 2        // a head with this multiple of the allowed fields ends the connection
-	decodeStep       = 1 << 10  // bytes decoded between two flood checks: each byte may refer to a long field
-	ownFields        = 2        // fields added for HTTP/1: Host and Transfer-Encoding
-	blockRoom        = 16 << 10 // compressed bytes allowed in addition to the limit of the decoded head
-	lineFraming      = len(": \r\n")
-	maxKeptBuffer    = 16 << 10
+	minContinuations  = 8       // CONTINUATION frames that any head may have
+	continuationBytes = 4 << 10 // a head may have one CONTINUATION frame for this much of its size limit
+	extraEntries      = 28      // allowed in addition to the fields of a head: pseudo-headers, and fields that are dropped
+	floodFactor       = 2       // a head with this multiple of the allowed fields ends the connection
+	decodeStep        = 1 << 10 // bytes decoded between two flood checks: each byte may refer to a long field
+	ownFields         = 2       // fields added for HTTP/1: Host and Transfer-Encoding
+	lineFraming       = len(": \r\n")
+	maxKeptBuffer     = 16 << 10
 )
+
+// maxBlock returns how many compressed bytes of a head are decoded. It is well above the limit of the decoded head, so
+// that a head that is too large usually fails only its own request.
+func maxBlock(limit int) int { return limit + max(limit, 16<<10) }
 
 // line is a field line in HTTP/1 form: name, colon, space, value, CRLF.
 type line struct{ start, name, end uint32 }
@@ -92,7 +96,10 @@ func (b *block) field(f hpack.HeaderField) {
 func (b *block) add(name, value string) error {
 	b.size += len(name) + len(value) + lineFraming
 	fields, bytes := b.limits.Fields, b.limits.Head
-	if b.trailer {
+	switch {
+	case b.trailer && b.response:
+		fields, bytes = http1.MaxResponseTrailerFields-extraEntries, http1.MaxResponseTrailer-len("\r\n")
+	case b.trailer:
 		fields, bytes = http1.MaxTrailerFields, http1.MaxTrailer
 	}
 	switch {
@@ -248,7 +255,7 @@ func isValue(v string) bool {
 	return first != ' ' && first != '\t' && last != ' ' && last != '\t' && head.IsValue(toBytes(v))
 }
 
-// request fills h with the decoded request. end means that no content follows. After an error h holds what could be
+// request fills h, which is empty, with the decoded request. end means that no content follows. After an error h holds what could be
 // read, for the access log.
 func (b *block) request(h *head.Head, end bool) error {
 	sentMethod := b.method
@@ -256,7 +263,6 @@ func (b *block) request(h *head.Head, end bool) error {
 		sentMethod = "GET"
 		b.addUpgrade()
 	}
-	h.Reset()
 	h.Attach(b.raw)
 	target := b.path
 	if target != "" && target[0] != '/' && target != "*" {

@@ -21,6 +21,7 @@ const (
 // client is the additional state of the client side of a connection.
 type client struct {
 	maxStreams    int64  // SETTINGS_MAX_CONCURRENT_STREAMS of the peer; -1 = not sent
+	maxHead       int64  // SETTINGS_MAX_HEADER_LIST_SIZE of the peer; -1 = not sent
 	lastProcessed uint32 // last stream that the peer may have processed, by its GOAWAY
 }
 
@@ -29,7 +30,7 @@ type client struct {
 // does not read must not block the others: only stream windows limit what is buffered, not the connection's window.
 func (c *Conn) StartClient(o Options, now time.Time) {
 	c.begin(o, now)
-	c.client = &client{maxStreams: -1, lastProcessed: maxStreamID}
+	c.client = &client{maxStreams: -1, maxHead: -1, lastProcessed: maxStreamID}
 	c.prefaceRead = true // a server's preface is only its SETTINGS frame
 	c.Out = append(c.Out, Preface...)
 	c.Out = appendHeader(c.Out, 2*6, frameSettings, 0, 0)
@@ -60,6 +61,22 @@ func (c *Conn) MaxStreams() int {
 		return int(min(int64(c.options.MaxStreams), c.client.maxStreams))
 	}
 	return c.options.MaxStreams
+}
+
+// AcceptsHead reports whether a request is within the peer's SETTINGS_MAX_HEADER_LIST_SIZE. Some servers close the
+// connection after a larger one, which would fail the requests of other clients.
+func (c *Conn) AcceptsHead(h *head.Head) bool {
+	const perField = 32 // RFC 9113 section 6.5.2
+	limit, size := c.client.maxHead, int64(len(h.Target()))
+	if limit < 0 || size+int64(h.Size()+perField*h.Count()) <= limit {
+		return true // nearly all requests are far below the limit, so edits are not counted here
+	}
+	for name, value := range h.All() {
+		if !isConnectionField(head.Lookup(name)) {
+			size += int64(len(name) + len(value) + perField)
+		}
+	}
+	return size <= limit
 }
 
 // AcceptsStreams reports whether new streams can be opened, now or when others have ended.
@@ -153,15 +170,6 @@ func (c *Conn) lastPeerStream() uint32 {
 		return 0
 	}
 	return c.last
-}
-
-// countReset counts a stream that the peer has reset, or that was reset because of its errors. Servers need no limit:
-// they cannot open streams.
-func (c *Conn) countReset() error {
-	if c.client != nil {
-		return nil
-	}
-	return c.budget.reset()
 }
 
 // response processes the head of a response.

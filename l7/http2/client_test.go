@@ -364,7 +364,7 @@ func playReply(t testing.TB, b []byte, next func(left int) int) string {
 	if p.err == nil && int(c.recv)+int(c.credit) != ConnWindow {
 		t.Errorf("the window is lost: %d to come, %d to be given back", c.recv, c.credit)
 	}
-	if len(c.partialHead) > c.options.Limits.Head+blockRoom+MaxFrame || cap(c.block.raw) > 256<<10 {
+	if len(c.partialHead) > maxBlock(c.options.Limits.Head)+MaxFrame || cap(c.block.raw) > 256<<10 {
 		t.Errorf("%d and %d bytes of heads", len(c.partialHead), cap(c.block.raw))
 	}
 	checkFrames(t, bytes.TrimPrefix(c.Out, []byte(Preface)))

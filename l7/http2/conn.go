@@ -1,6 +1,7 @@
 package http2
 
 import (
+	"cmp"
 	"encoding/binary"
 	"iter"
 	"maps"
@@ -32,6 +33,14 @@ type Options struct {
 	Underscores http1.Underscores
 	MaxStreams  int          // concurrent streams; 0 = DefaultStreams
 	Texts       *StringCache // shared between connections; nil = a new one
+	Backslashes bool         // accept backslashes in the path of a request
+
+	// ResetRate is how many requests per second the peer may cancel before their response, in addition to one for each
+	// completed request. See RequestDelay. Zero means DefaultResetRate.
+	ResetRate int
+	// FrameRate is how many frames without a head or content the peer may send per second, in addition to those that
+	// its traffic justifies. Zero means DefaultFrameRate.
+	FrameRate int
 }
 
 // Kind is the type of an Event.
@@ -114,13 +123,14 @@ func (c *Conn) begin(o Options, now time.Time) {
 		o.Texts = new(StringCache)
 	}
 	o.Limits = o.Limits.WithDefaults()
+	o.ResetRate, o.FrameRate = cmp.Or(o.ResetRate, DefaultResetRate), cmp.Or(o.FrameRate, DefaultFrameRate)
 	*c = Conn{Out: c.Out[:0], options: o, streams: make(map[uint32]*Stream), send: initialWindow, initial: initialWindow, recv: ConnWindow}
 	c.block.limits, c.block.underscores = o.Limits, o.Underscores
 	c.decoder = hpack.NewDecoder(tableSize, c.block.field)
 	c.block.decoder = c.decoder
 	c.encoder.hpack = hpack.NewEncoder(&c.encoder)
 	c.encoder.cache = o.Texts
-	c.budget.began = now
+	c.budget = newBudget(o, now)
 }
 
 // Clock sets the time for the peer's budget. Call it before Next, as often as is convenient.
@@ -399,7 +409,8 @@ func (c *Conn) continuation(f *frame) (Event, error) {
 // checkBlock limits the size of a head in several frames. It is decoded only when it is complete. A head that is too
 // long ends the connection: it cannot be skipped, because later heads refer to its HPACK entries.
 func (c *Conn) checkBlock() error {
-	if c.continuations > maxContinuations || len(c.partialHead) > c.options.Limits.Head+blockRoom {
+	limit := c.options.Limits.Head
+	if c.continuations > max(minContinuations, limit/continuationBytes) || len(c.partialHead) > maxBlock(limit) {
 		return errBlockSize
 	}
 	return nil
@@ -440,7 +451,7 @@ func (c *Conn) decode(id uint32, p []byte) (Event, error) {
 	if len(c.streams) >= c.options.MaxStreams {
 		c.rememberReset(id)
 		c.Out = appendReset(c.Out, id, RefusedStream)
-		return Event{Kind: Refused, Code: RefusedStream}, c.budget.reset()
+		return Event{Kind: Refused, Code: RefusedStream}, c.budget.waste(1)
 	}
 	return Event{Kind: Request}, nil
 }
@@ -449,12 +460,15 @@ func (c *Conn) decode(id uint32, p []byte) (Event, error) {
 // reasons to reject the request, like those of http1.Parser. The stream is open even after an error.
 func (c *Conn) Accept(s *Stream, h *head.Head) error {
 	*s = Stream{ID: c.last, Owner: s.Owner, send: c.initial, recv: StreamWindow, remoteClosed: c.endStream, toSend: -1, expected: c.block.length}
+	s.opened = c.budget.now
 	c.streams[s.ID] = s
+	h.Reset()
+	h.Backslashes = c.options.Backslashes
 	err := c.block.request(h, c.endStream)
 	if err != nil {
 		s.expected, s.refused = -1, true
 		if c.pendingErr == nil {
-			c.pendingErr = c.budget.reset()
+			c.pendingErr = c.budget.waste(errorCost)
 		}
 	}
 	s.connect = err == nil && c.block.connects()
@@ -494,7 +508,7 @@ func (c *Conn) reset(f *frame) (Event, error) {
 	if s == nil {
 		return Event{}, c.budget.frame(1)
 	}
-	if err := c.countReset(); err != nil {
+	if err := c.countReset(s, false); err != nil {
 		return Event{}, err
 	}
 	c.close(s)
@@ -507,7 +521,7 @@ func (c *Conn) breakStream(s *Stream, code Code, why error) (Event, error) {
 	c.Out = appendReset(c.Out, s.ID, code)
 	c.rememberReset(s.ID)
 	c.close(s)
-	return Event{Kind: StreamError, Stream: s, Code: code, Err: why}, c.countReset()
+	return Event{Kind: StreamError, Stream: s, Code: code, Err: why}, c.countReset(s, true)
 }
 
 // close removes a stream. Content that the caller still holds counts as consumed.
@@ -522,7 +536,7 @@ func (c *Conn) close(s *Stream) {
 func (c *Conn) finish(s *Stream) {
 	if s.remoteClosed && s.localClosed && !s.closed {
 		if !s.refused {
-			c.budget.completed++
+			c.budget.complete()
 		}
 		c.close(s)
 	}
@@ -551,6 +565,10 @@ func (c *Conn) settings(f *frame) (Event, error) {
 			}
 		case settingStreams:
 			c.setPeerMaxStreams(v)
+		case settingListSize:
+			if c.client != nil {
+				c.client.maxHead = int64(v)
+			}
 		case settingInitialWindow:
 			if v > maxWindow {
 				return Event{}, errSettingWindow

@@ -384,36 +384,36 @@ func TestFloods(t *testing.T) {
 		{"window", func(p *peer, _ uint32) { _ = p.WriteWindowUpdate(0, 1) }, 1100, "h2-flood"},
 		{"window of a stream", func(p *peer, _ uint32) { _ = p.WriteWindowUpdate(1, 1) }, 1100, "h2-flood"},
 		{"unknown", func(p *peer, _ uint32) { _ = p.WriteRawFrame(99, 0, 0, nil) }, 1100, "h2-flood"},
-		{"empty data", func(p *peer, _ uint32) { _ = p.WriteData(1, false, nil) }, 110, "h2-flood"},
-		{"empty data with padding", func(p *peer, _ uint32) { _ = p.WriteDataPadded(1, false, nil, make([]byte, 200)) }, 110, "h2-flood"},
+		{"empty data", func(p *peer, _ uint32) { _ = p.WriteData(1, false, nil) }, 260, "h2-flood"},
+		{"empty data with padding", func(p *peer, _ uint32) { _ = p.WriteDataPadded(1, false, nil, make([]byte, 200)) }, 260, "h2-flood"},
 		{"late data", func(p *peer, id uint32) {
 			if id == 3 {
 				_ = p.WriteWindowUpdate(1, 0) // a stream error: the Conn resets the stream
 			}
 			_ = p.WriteData(1, false, nil)
 		}, 1100, "h2-flood"},
-		{"rapid reset", func(p *peer, id uint32) { p.ask(id, true, get...); _ = p.WriteRSTStream(id, xhttp2.ErrCodeCancel) }, 110, "h2-resets"},
+		{"rapid reset", func(p *peer, id uint32) { p.ask(id, true, get...); _ = p.WriteRSTStream(id, xhttp2.ErrCodeCancel) }, 210, "h2-resets"},
 		{"resets that we are made to send, by a window of nothing", func(p *peer, id uint32) {
 			p.ask(id, true, get...)
 			_ = p.WriteWindowUpdate(id, 0)
-		}, 110, "h2-resets"},
+		}, 25, "h2-resets"},
 		{"and by a window that overflows", func(p *peer, id uint32) {
 			p.ask(id, true, get...)
 			_ = p.WriteWindowUpdate(id, maxWindow)
-		}, 110, "h2-resets"},
-		{"and by data after the end", func(p *peer, id uint32) { p.ask(id, true, get...); _ = p.WriteData(id, false, nil) }, 110, "h2-resets"},
+		}, 25, "h2-resets"},
+		{"and by data after the end", func(p *peer, id uint32) { p.ask(id, true, get...); _ = p.WriteData(id, false, nil) }, 25, "h2-resets"},
 		{"and by a length that is not kept", func(p *peer, id uint32) {
 			p.ask(id, false, with(post, "content-length", "3")...)
 			_ = p.WriteData(id, true, nil)
-		}, 110, "h2-resets"},
-		{"requests that are malformed", func(p *peer, id uint32) { p.ask(id, true, with(get, "Bad", "1")...) }, 110, "h2-resets"},
+		}, 25, "h2-resets"},
+		{"requests that are malformed", func(p *peer, id uint32) { p.ask(id, true, with(get, "Bad", "1")...) }, 25, "h2-resets"},
 		{"and that are answered", func(p *peer, id uint32) {
 			p.ask(id, true, with(get, "Bad", "1")...)
 			if p.run(); p.err == nil {
 				p.conn.Head(p.streams[id], response(400, head.Framing{}), true)
 			}
-		}, 110, "h2-resets"},
-		{"more streams than are allowed", func(p *peer, id uint32) { p.ask(id, true, get...) }, DefaultStreams + 110, "h2-resets"},
+		}, 25, "h2-resets"},
+		{"more streams than are allowed", func(p *peer, id uint32) { p.ask(id, true, get...) }, DefaultStreams + 210, "h2-resets"},
 		{"streams after the last one", func(p *peer, id uint32) {
 			if id == 3 {
 				p.conn.FinishGoAway()
@@ -431,10 +431,10 @@ func TestFloods(t *testing.T) {
 				_ = p.WriteHeaders(xhttp2.HeadersFrameParam{StreamID: 3, BlockFragment: p.encode(get...)})
 			}
 			_ = p.WriteContinuation(3, false, make([]byte, MaxFrame))
-		}, 4, "h2-long-block"},
+		}, 5, "h2-long-block"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			p := newPeer(t, Options{}).greet()
+			p := newPeer(t, Options{ResetRate: 10}).greet()
 			p.ask(1, false, post...)
 			n := 0
 			for ; p.err == nil && n < 5000; n++ {

@@ -60,7 +60,7 @@ func play(t testing.TB, b []byte, next func(left int) int) string {
 	if p.err == nil && int(c.recv)+int(c.credit)+held != ConnWindow {
 		t.Errorf("the window is lost: %d to come, %d to be given back, %d held", c.recv, c.credit, held)
 	}
-	if len(c.streams) > DefaultStreams || len(c.partialHead) > c.options.Limits.Head+blockRoom+MaxFrame || cap(c.block.raw) > 256<<10 {
+	if len(c.streams) > DefaultStreams || len(c.partialHead) > maxBlock(c.options.Limits.Head)+MaxFrame || cap(c.block.raw) > 256<<10 {
 		t.Errorf("%d streams, %d and %d bytes of heads", len(c.streams), len(c.partialHead), cap(c.block.raw))
 	}
 	checkFrames(t, c.Out)

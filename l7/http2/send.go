@@ -10,6 +10,7 @@ func (c *Conn) Head(s *Stream, h *head.Head, end bool) {
 	}
 	c.encoder.response(h)
 	if h.Status() >= 200 {
+		s.responded = true
 		if f := h.Framing(); f.Kind == head.Length {
 			s.toSend = f.Length
 			end = end || f.Length == 0
@@ -44,7 +45,7 @@ func (c *Conn) Data(s *Stream, p []byte) (n int) {
 		c.Out = append(appendHeader(c.Out, int(size), frameData, flags, s.ID), p[n:n+int(size)]...)
 		s.send -= size
 		c.send -= size
-		c.budget.transfers++
+		c.budget.transfers += 1 + int(size)/transferBytes
 		n += int(size)
 		if s.localClosed {
 			c.finish(s)
@@ -104,7 +105,7 @@ func (c *Conn) drop(s *Stream, code Code) {
 		c.rememberReset(s.ID)
 	}
 	if code == NoError && !s.refused {
-		c.budget.completed++
+		c.budget.complete()
 	}
 	c.close(s)
 }

@@ -1,26 +1,32 @@
 package http2
 
+import "time"
+
 // Stream is a request and its response. It belongs to the caller of Accept or SendRequest, who may reuse it when it is
 // FullyClosed.
 type Stream struct {
 	ID    uint32
 	Owner any // for the caller
+	// Postponed is set by the caller while it has not begun to serve the request. Cancelling such a request does not
+	// add to Conn.RequestDelay.
+	Postponed bool
 
-	send         int64 // send window in bytes; negative after a change of the peer's settings
-	recv         int32 // receive window in bytes
-	credit       int32 // consumed bytes that are not announced in a WINDOW_UPDATE yet
-	consumed     int32 // bytes of content consumed so far, counted up to growWindowAfter
-	held         int32 // bytes passed to the caller that are not consumed yet
-	expected     int64 // content that the peer still has to send, by Content-Length; -1 = unknown
-	toSend       int64 // content that this side still has to send, by Content-Length; -1 = unknown
-	localClosed  bool  // this side has sent END_STREAM
-	remoteClosed bool  // the peer has sent END_STREAM
+	opened       time.Duration // server side: when the request arrived, from the start of the connection
+	send         int64         // send window in bytes; negative after a change of the peer's settings
+	recv         int32         // receive window in bytes
+	credit       int32         // consumed bytes that are not announced in a WINDOW_UPDATE yet
+	consumed     int32         // bytes of content consumed so far, counted up to growWindowAfter
+	held         int32         // bytes passed to the caller that are not consumed yet
+	expected     int64         // content that the peer still has to send, by Content-Length; -1 = unknown
+	toSend       int64         // content that this side still has to send, by Content-Length; -1 = unknown
+	localClosed  bool          // this side has sent END_STREAM
+	remoteClosed bool          // the peer has sent END_STREAM
 	closed       bool
 	refused      bool // the request was rejected
 	connect      bool // extended CONNECT
 	blocked      bool // content waits for the stream's send window
 
-	responded bool // client side: the final response head was read, not only interim ones
+	responded bool // the final response head was sent or read, not only interim ones
 	noBody    bool // client side: the response has no content, because the request was HEAD
 }
 

@@ -14,9 +14,10 @@ type chunk struct {
 
 // Buffer collects the lines of one event loop, on its goroutine only. It never blocks. A nil Buffer discards all lines.
 type Buffer struct {
-	w       *Writer
-	current chunk // used by the loop only
-	limits  [NumReasons]failureLimit
+	w        *Writer
+	current  chunk // used by the loop only
+	limits   [NumReasons]failureLimit
+	exceeded map[string]*failureLimit // for ExceedsLimit, by detail
 }
 
 // NewBuffer returns a buffer for one loop.

@@ -29,6 +29,14 @@ var ErrHandshakeTimeout error = &Cause{
 	"the TLS handshake with the client timed out", "raise the entrypoint's transport.sniffTimeout",
 }
 
+// ErrSendTimeout is the cause for a client that stopped reading its response.
+var ErrSendTimeout error = &Cause{
+	"the client read nothing for too long", "raise the entrypoint's transport.respondingTimeouts.sendTimeout",
+}
+
+// Throttled is the detail of Limit for an HTTP/2 connection whose new requests are postponed.
+const Throttled = "h2-throttled"
+
 // Replaced is the error of a request for which an error page replaced an error response of weir.
 type Replaced struct {
 	Reason Reason
@@ -60,6 +68,9 @@ func (r *Record) explain() {
 func (r *Record) generalCause(reason Reason, detail string) Cause {
 	if c, ok := detailCauses[detailKey{reason, detail}]; ok {
 		return c
+	}
+	if ExceedsLimit(reason, detail) {
+		return requestLimits[detail]
 	}
 	if c, ok := flowCauses[reason]; ok && r.Protocol == UDP {
 		return c
@@ -192,7 +203,7 @@ var reasonCauses = [NumReasons]Cause{
 	TLSHandshake:      {"the TLS handshake with the client failed", ""},
 	BadRequest:        {"the request is invalid", ""},
 	RequestTimeout: {
-		"the client sent the request or read the response too slowly",
+		"the client sent the request too slowly",
 		"raise the entrypoint's transport.respondingTimeouts.readTimeout",
 	},
 	Misdirected: {
@@ -214,7 +225,8 @@ var reasonCauses = [NumReasons]Cause{
 	BadResponse:    {"the server's response is invalid", ""},
 	ResponseTimeout: {
 		"the server sent no response headers in time",
-		"raise forwardingTimeouts.responseHeaderTimeout in the service's serversTransport",
+		"raise forwardingTimeouts.responseHeaderTimeout in the service's serversTransport; by default, the " +
+			"entrypoint's transport.respondingTimeouts.streamIdleTimeout applies",
 	},
 	ClientAbort:  {"the client closed the connection", ""},
 	BackendAbort: {"the connection to the server ended early", "read the server's log"},
@@ -243,16 +255,40 @@ var (
 	headersTooLarge         = Cause{"the request headers are too large", "raise the entrypoint's http.maxHeaderBytes"}
 	responseHeadersTooLarge = Cause{
 		"the server's response headers are too large",
-		"the limit is fixed: make the server send fewer headers or cookies",
+		"raise maxResponseHeaderBytes in the service's serversTransport",
 	}
+	tooManyResponseHeaders = Cause{
+		"the server's response has too many headers", "raise maxResponseHeaders in the service's serversTransport",
+	}
+	tooManyHeaders = Cause{"the request has too many headers", "raise the entrypoint's http.maxHeaders"}
 )
+
+const raiseResets = "raise the entrypoint's http2.maxResetsPerSecond"
+
+// requestLimits has the causes for requests that exceed a limit, by the detail of BadRequest.
+var requestLimits = map[string]Cause{
+	"long-head":         headersTooLarge,
+	"long-field":        headersTooLarge,
+	"long-request-line": headersTooLarge,
+	"h2-long-block":     headersTooLarge,
+	"many-fields":       tooManyHeaders,
+	"h2-fields":         tooManyHeaders,
+	"server-head-limit": {"the request headers are too large for the HTTP/2 server", "raise the server's limit"},
+	"h2-resets":         {"the client opened too many streams that it cancelled at once, or that were invalid", raiseResets},
+	"h2-flood": {
+		"the client sent too many control frames", "raise the entrypoint's http2.maxControlFramesPerSecond",
+	},
+}
+
+// ExceedsLimit reports whether a request was rejected by a limit that can be raised, although it may be well-formed.
+func ExceedsLimit(reason Reason, detail string) bool {
+	_, ok := requestLimits[detail]
+	return ok && reason == BadRequest
+}
 
 // detailCauses has the causes that are more specific than the cause for their reason.
 var detailCauses = map[detailKey]Cause{
-	{BadRequest, "long-head"}:         headersTooLarge,
-	{BadRequest, "long-field"}:        headersTooLarge,
-	{BadRequest, "long-request-line"}: headersTooLarge,
-	{BadRequest, "bad-path"}:          {"the path is invalid", "check the entrypoint's http.encodedCharacters"},
+	{BadRequest, "bad-path"}:          {"the path is invalid", "check the entrypoint's http.encodedCharacters and http.sanitizePath"},
 	{BadRequest, "encoded-character"}: {"the path has an encoded character that is not allowed", ""},
 
 	{BadResponse, "bad-status-line"}: {
@@ -264,7 +300,10 @@ var detailCauses = map[detailKey]Cause{
 	},
 	{BadResponse, "long-head"}:            responseHeadersTooLarge,
 	{BadResponse, "long-field"}:           responseHeadersTooLarge,
-	{BadResponse, "many-fields"}:          responseHeadersTooLarge,
+	{BadResponse, "long-request-line"}:    responseHeadersTooLarge,
+	{BackendAbort, "h2-long-block"}:       responseHeadersTooLarge,
+	{BadResponse, "many-fields"}:          tooManyResponseHeaders,
+	{BackendAbort, "h2-fields"}:           tooManyResponseHeaders,
 	{BadResponse, "many-interim"}:         {"the server sent too many 1xx responses", ""},
 	{BadResponse, "unasked-101"}:          {"the server's 101 response does not match an upgrade request", ""},
 	{BadResponse, "bad-websocket-accept"}: {"the server's Sec-WebSocket-Accept header is wrong", ""},
@@ -274,6 +313,7 @@ var detailCauses = map[detailKey]Cause{
 		"weir has reached its limit of connections to servers",
 		`raise the limit of open files; see "weir check --host"`,
 	},
+	{Limit, Throttled}:   {"the client cancels many requests, so its new requests are delayed", raiseResets},
 	{Limit, "in-flight"}: {"too many requests are in flight", "raise amount in the inFlightReq middleware"},
 	{Limit, "auth-busy"}: {"too many requests are waiting for authentication", ""},
 

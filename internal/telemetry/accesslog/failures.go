@@ -50,9 +50,15 @@ func (r Reason) isFailure() bool {
 	return true
 }
 
+// failed reports whether a record with this reason and HTTP status is a failure. An idle timeout is a failure only if
+// it cuts off an HTTP response.
+func failed(r Reason, status int) bool {
+	return r.isFailure() || status >= 500 || r == IdleTimeout && status != 0
+}
+
 // Needs reports whether a record with this reason and HTTP status must be appended, for the log or for Writer.Failures.
 func (b *Buffer) Needs(r Reason, status int) bool {
-	return b != nil && (r.isFailure() || status >= 500 || b.Enabled())
+	return b != nil && (failed(r, status) || b.Enabled())
 }
 
 // KeepFailure stores r for Writer.Failures, unless the loop has just stored a failure with the same reason. It does not
@@ -61,7 +67,7 @@ func (b *Buffer) KeepFailure(r *Record) {
 	if b == nil {
 		return
 	}
-	limit, now := &b.limits[r.Reason], r.Start.Add(max(r.Total, 0))
+	limit, now := b.limitFor(r), r.Start.Add(max(r.Total, 0))
 	if now.Before(limit.next) && limit.next.Sub(now) <= failureInterval { // a longer wait means the clock was set back
 		limit.skipped++
 		return
@@ -73,6 +79,21 @@ func (b *Buffer) KeepFailure(r *Record) {
 		Skipped: limit.skipped,
 	})
 	*limit = failureLimit{next: now.Add(failureInterval)}
+}
+
+// limitFor returns the rate limit for a failure. Each exceeded request limit has its own, so that malformed requests do
+// not hide the key to raise.
+func (b *Buffer) limitFor(r *Record) *failureLimit {
+	if !ExceedsLimit(r.Reason, r.Detail) {
+		return &b.limits[r.Reason]
+	}
+	if b.exceeded == nil {
+		b.exceeded = make(map[string]*failureLimit)
+	}
+	if b.exceeded[r.Detail] == nil {
+		b.exceeded[r.Detail] = new(failureLimit)
+	}
+	return b.exceeded[r.Detail]
 }
 
 func (f *failures) add(next Failure) {

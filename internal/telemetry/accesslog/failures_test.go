@@ -67,3 +67,15 @@ func TestNeeds(t *testing.T) {
 		t.Error("a nil buffer needs nothing")
 	}
 }
+
+func TestMalformedRequestsDoNotHideLimits(t *testing.T) {
+	w := New(nil)
+	defer w.Close(t.Context())
+	b := w.NewBuffer()
+	for _, detail := range []string{"bad-host", "bare-lf", "long-head", "long-head", "many-fields"} {
+		b.Append(&Record{Reason: BadRequest, Detail: detail})
+	}
+	if n := len(w.Failures()); n != 3 {
+		t.Errorf("%d failures are kept", n)
+	}
+}

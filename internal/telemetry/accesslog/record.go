@@ -129,7 +129,7 @@ type Record struct {
 }
 
 // failed reports whether r describes a failure, including a server's own 5xx response.
-func (r *Record) failed() bool { return r.Reason.isFailure() || r.Status >= 500 }
+func (r *Record) failed() bool { return failed(r.Reason, r.Status) }
 
 // Termination returns two letters similar to HAProxy's termination state. The first is the cause: C client, S backend,
 // c client timeout, s server timeout, P rejected by weir (rule, limit, invalid syntax), D backend down, K stopped by an

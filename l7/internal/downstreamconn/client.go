@@ -60,7 +60,7 @@ func (c *Conn) Stalled() bool {
 	if int32(n) != c.lastBuffered {
 		c.lastBuffered, c.idleTicks = int32(n), 0
 	}
-	return c.Overdue(c.Settings.ReadTimeout)
+	return c.Overdue(c.Settings.SendTimeout)
 }
 
 // SinceProgress is the time without progress, in whole ticks.

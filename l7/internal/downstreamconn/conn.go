@@ -247,6 +247,7 @@ func (c *Conn) newRequest(now time.Time) {
 	c.request, c.head = c.entrypoint.NewRequest(c, now)
 	p := c.request.Parser()
 	p.Limits, p.Underscores, p.TargetHost = c.Settings.Limits, c.Settings.Underscores, c.Settings.TargetHost
+	p.Backslashes = c.Settings.Backslashes
 }
 
 // preface is the start of HTTP/2's, which looks like a head (RFC 9113 section 3.4).

@@ -19,6 +19,9 @@ const goAwayDelay = 2 * time.Second
 // resetDelay is how long a client has to read a response before it is told that nobody reads the rest of its request.
 const resetDelay = 100 * time.Millisecond
 
+// requestCost is how many bytes of a loop iteration's budget a new request counts for.
+const requestCost = 1 << 10
+
 // H2Conn is a client's HTTP/2 connection. It belongs to one loop. Each of its streams has a Conn, whose writes are collected and sent at
 // once before the loop polls again.
 type H2Conn struct {
@@ -36,6 +39,7 @@ type H2Conn struct {
 	headTicks    int              // ticks with an incomplete head
 	lingered     int              // bytes dropped after GOAWAY
 	resets       *eventloop.Timer // until clients are told of resets; nil = not needed yet
+	throttle     *throttle        // nil if no request was ever postponed
 	lastBuffered int              // bytes buffered for the client at the last tick
 	stuck        int              // ticks without progress in writing
 	charged      int              // bytes charged to the memory budget; see recharge
@@ -69,7 +73,10 @@ func (s *H2Conn) begin(renewed bool) {
 	s.Stream.SetHandler(s)
 	s.FlushSoon()
 	o := s.Settings
-	s.Core.Start(http2.Options{Limits: o.Limits, Underscores: o.Underscores, MaxStreams: o.MaxStreams, Texts: s.conns.Texts}, time.Now())
+	s.Core.Start(http2.Options{
+		Limits: o.Limits, Underscores: o.Underscores, Backslashes: o.Backslashes, Texts: s.conns.Texts,
+		MaxStreams: o.MaxStreams, ResetRate: o.ResetRate, FrameRate: o.FrameRate,
+	}, time.Now())
 	s.conns.Loop.Arm(&s.Stream.Timer, o.Tick, s)
 	switch {
 	case s.conns.Draining.Load():
@@ -123,7 +130,9 @@ func (s *H2Conn) read() {
 			return
 		}
 		err := s.Stream.Fill(h2io.ReadAhead)
-		budget -= s.feed()
+		if budget = s.feed(budget); budget <= 0 {
+			continue // frames may be left; Fill returns its error again
+		}
 		switch err {
 		case nil, eventloop.ErrPeekFull: // a full buffer holds at least one frame
 		case eventloop.ErrAgain:
@@ -137,11 +146,15 @@ func (s *H2Conn) read() {
 	}
 }
 
-// feed passes complete frames to the core and returns their length.
-func (s *H2Conn) feed() (n int) {
-	for s.state == Reading {
+// feed passes complete frames to the core until the budget is used up, and returns the rest of the budget.
+func (s *H2Conn) feed(budget int) int {
+	n := 0
+	for s.state == Reading && budget > 0 {
 		size, e, err := s.Core.Next(s.Stream.Peeked()[n:])
 		n += size
+		if budget -= size; e.Kind == http2.Request {
+			budget -= requestCost
+		}
 		if err == http2.ErrShort {
 			break
 		}
@@ -153,7 +166,7 @@ func (s *H2Conn) feed() (n int) {
 	if s.state == Reading { // else the buffer is gone
 		s.Stream.Consume(n)
 	}
-	return n
+	return budget
 }
 
 // event handles the effect of a frame.
@@ -336,9 +349,9 @@ func (s *H2Conn) tick() {
 	}
 	if n := s.Stream.Unsent(); s.Stream.Buffered() == 0 || n != s.lastBuffered {
 		s.lastBuffered, s.stuck = n, 0
-	} else if s.overdue(&s.stuck, s.Settings.ReadTimeout) {
+	} else if s.overdue(&s.stuck, s.Settings.SendTimeout) {
 		s.Stream.Reset()
-		s.end(accesslog.Client, accesslog.RequestTimeout, nil)
+		s.end(accesslog.Client, accesslog.RequestTimeout, accesslog.ErrSendTimeout)
 		s.close()
 		return
 	}
@@ -350,8 +363,8 @@ func (s *H2Conn) tick() {
 	}
 	begun := !s.Core.SettingsReceived() || len(s.Stream.Peeked()) > 0
 	switch {
-	case s.Core.Open() > 0:
-		s.idleTicks = 0 // requests have timeouts of their own
+	case s.Core.Open() > 0, s.Stream.Buffered() > 0:
+		s.idleTicks = 0 // requests and unsent responses have timeouts of their own
 	case begun && s.overdue(&s.idleTicks, s.Settings.ReadTimeout), !begun && s.overdue(&s.idleTicks, s.Settings.KeepAliveTimeout):
 		s.giveUp()
 	}
@@ -384,6 +397,9 @@ func (s *H2Conn) close() {
 	w := s.conns
 	if s.resets != nil {
 		w.Loop.Disarm(s.resets)
+	}
+	if s.throttle != nil {
+		w.Loop.Disarm(&s.throttle.timer)
 	}
 	s.Discard()
 	if s.prev == nil {

@@ -26,8 +26,9 @@ type H2Stream struct {
 	stream    eventloop.Conn
 	h2conn    *H2Conn
 	Conn      *Conn
-	writer    h2io.StreamWriter // of the response
-	inlet     h2io.BodyAdapter  // of the request
+	writer    h2io.StreamWriter     // of the response
+	inlet     h2io.BodyAdapter      // of the request
+	waiter    h2io.Waiter[H2Stream] // its place among the postponed requests
 	malformed bool
 	trailers  []byte // of the response, as lines
 }
@@ -58,6 +59,10 @@ func (l *H2Stream) begin(s *H2Conn, now time.Time) {
 	l.inlet.Chunked = c.head.Framing().Kind == head.Chunked
 	if l.Connects() {
 		proposeKey(c.head)
+	}
+	if err == nil && s.postpone(l) {
+		c.head.Detach()
+		return
 	}
 	c.serve(err, now)
 }
@@ -181,6 +186,9 @@ func (l *H2Stream) Closed(reset bool) {
 	s := l.h2conn
 	s.FlushSoon()
 	s.Remove(&l.writer)
+	if l.Postponed {
+		s.throttle.waiting.Remove(&l.waiter)
+	}
 	s.counters.streamsOver.Add(1)
 	l.counts(reset)
 	switch {

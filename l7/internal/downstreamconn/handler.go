@@ -19,6 +19,8 @@ type Handler interface {
 	Refused(c *Conn, reason accesslog.Reason, err error)
 	// Broken counts and logs a connection that has broken HTTP/2.
 	Broken(s *H2Conn, detail string)
+	// Throttled logs that the requests of a connection are postponed, because the client has cancelled too many.
+	Throttled(s *H2Conn)
 }
 
 // Request is a request in progress, with its response. It ends by Conn.Done or Conn.Close.
@@ -48,9 +50,13 @@ type Settings struct {
 	Limits            http1.Limits
 	Underscores       http1.Underscores
 	TargetHost        bool
+	Backslashes       bool
 	MaxStreams        int // 0 = http2.DefaultStreams
+	ResetRate         int // see http2.Options
+	FrameRate         int // see http2.Options
 	HandshakeTimeout  time.Duration
 	ReadTimeout       time.Duration
+	SendTimeout       time.Duration // 0 = no limit
 	KeepAliveTimeout  time.Duration
 	KeepAliveRequests int           // 0 = no limit
 	KeepAliveTime     time.Duration // 0 = no limit

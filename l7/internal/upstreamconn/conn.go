@@ -185,6 +185,11 @@ func (l *Conn) Ready(*eventloop.Conn) {
 	}
 }
 
+// AcceptsRequest reports whether the head of a request is within the size that an HTTP/2 server has announced.
+func (l *Conn) AcceptsRequest(h *head.Head) bool {
+	return l.H2Stream == nil || l.H2Stream.conn.Core.AcceptsHead(h)
+}
+
 // AppendRequest appends the head of a request to out, or sends it on its HTTP/2 stream.
 func (l *Conn) AppendRequest(out []byte, h *head.Head) []byte {
 	if l.H2Stream != nil {

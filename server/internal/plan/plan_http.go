@@ -42,6 +42,16 @@ type HTTPRoute struct {
 	Children    []HTTPRoute // child routers, sorted by name; their middlewares include this route's
 }
 
+// IgnoresPath reports whether the middleware neither rewrites the request's path nor decides by it.
+func (m HTTPMiddleware) IgnoresPath() bool {
+	c := &m.config
+	return c.BasicAuth != nil || c.DigestAuth != nil || c.JWT != nil || c.IPAllowList != nil || c.IPDenyList != nil ||
+		c.RateLimit != nil || c.InFlightReq != nil || c.CircuitBreaker != nil || c.Retry != nil || c.Timeout != nil ||
+		c.Headers != nil || c.RequestID != nil || c.PassTLSClientCert != nil || c.ContentType != nil ||
+		c.Compress != nil || c.Buffering != nil || c.GRPCWeb != nil || c.RedirectScheme != nil ||
+		c.Errors != nil && c.Errors.Query != "" // without a query, the path goes to another service
+}
+
 // HostTLS says how to terminate TLS for a server name.
 type HostTLS struct {
 	Host   rule.HostPattern

@@ -81,8 +81,12 @@ func (f *loggedFailure) isServerSide() bool {
 	switch f.Reason {
 	case accesslog.Limit, accesslog.RateLimited, accesslog.CircuitOpen, accesslog.BodyTooLarge:
 		return true
-	case accesslog.Done, accesslog.Answered, accesslog.ClientAbort, accesslog.IdleTimeout, accesslog.Drain,
-		accesslog.Shutdown, accesslog.Denied:
+	case accesslog.BadRequest:
+		return accesslog.ExceedsLimit(f.Reason, f.Detail)
+	case accesslog.RequestTimeout:
+		return f.RouterName != "" // scanners often send incomplete headers
+	case accesslog.Done, accesslog.Answered, accesslog.ClientAbort, accesslog.Drain, accesslog.Shutdown,
+		accesslog.Denied:
 		return f.Status >= 500 && f.Status != f.OriginStatus
 	}
 	return !f.Reason.Rejected()
@@ -104,10 +108,12 @@ func (f *loggedFailure) logTo(log *slog.Logger, level slog.Level) {
 		}
 	}
 	message := "connection failed"
-	switch f.Protocol {
-	case accesslog.HTTP:
+	switch {
+	case f.Detail == accesslog.Throttled:
+		message = "connection throttled"
+	case f.Protocol == accesslog.HTTP:
 		message = "request failed"
-	case accesslog.UDP:
+	case f.Protocol == accesslog.UDP:
 		message = "flow failed"
 	}
 	log.LogAttrs(context.Background(), level, message, attrs...)

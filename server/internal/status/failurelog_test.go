@@ -21,6 +21,7 @@ func TestFailureLog(t *testing.T) {
 			Method: "GET", Host: "shop.test", Target: "/a b\nlevel=ERROR",
 		}
 	}
+	withDetail := func(r accesslog.Record, detail string) accesslog.Record { r.Detail = detail; return r }
 	for _, tt := range []struct {
 		name string
 		r    accesslog.Record
@@ -34,6 +35,11 @@ func TestFailureLog(t *testing.T) {
 		{"a wrong password", request(accesslog.Denied, 401, 0), ""},
 		{"the backend's own 500", request(accesslog.Done, 500, 500), ""},
 		{"the client's fault", request(accesslog.BadRequest, 400, 0), ""},
+		{"large headers", withDetail(request(accesslog.BadRequest, 431, 0), "long-head"), "http.maxHeaderBytes"},
+		{"many headers", withDetail(request(accesslog.BadRequest, 431, 0), "many-fields"), "http.maxHeaders"},
+		{"a flood", withDetail(request(accesslog.BadRequest, 0, 0), "h2-flood"), "http2.maxControlFramesPerSecond"},
+		{"cancellations", withDetail(request(accesslog.Limit, 0, 0), accesslog.Throttled), "http2.maxResetsPerSecond"},
+		{"a silent stream", request(accesslog.IdleTimeout, 200, 200), "streamIdleTimeout"},
 		{"no route", request(accesslog.NoRoute, 404, 0), ""},
 		{"a connection", accesslog.Record{Reason: accesslog.Refused, Client: client, Entrypoint: "db", Service: "orders", Backend: backend, Retries: 2, Total: time.Second},
 			`msg="connection failed" entrypoint=db client=192.0.2.1:5 service=orders backend=10.0.0.1:80 reason=refused retries=2 took=1s`},

@@ -128,13 +128,14 @@ func (a *applier) httpTable(routes []plan.HTTPRoute) (table *exchange.Table, err
 		p, http := a.to.HTTP.Routers[at.Router], &a.t.http
 		r := &exchange.Router{
 			Name: at.Router, Rule: rule.Hide(p.Text), Service: http.services[p.Service],
-			Counters: http.routers[at.Router],
+			Counters: http.routers[at.Router], IgnoresPath: true,
 		}
 		if a.to.TLS[at.TLSKey].RequiresClientCert() {
 			r.Demands = a.t.tls.tlsConfigs[at.TLSKey]
 		}
 		for _, m := range at.Middlewares {
 			r.Middlewares = append(r.Middlewares, http.middlewares[m])
+			r.IgnoresPath = r.IgnoresPath && a.to.HTTP.Middlewares[m].IgnoresPath()
 		}
 		if len(at.Children) > 0 {
 			if r.Below, err = a.httpTable(at.Children); err != nil {
