@@ -90,7 +90,7 @@ func clientDefaults(root *tree.Node) {
 		}
 		e.Value.FixCase("http")
 		if http := e.Value.Section("http", e.Pos); http != nil {
-			setDefault(http, "maxHeaderBytes", strconv.Itoa(64<<10))
+			setDefault(http, "maxHeaderBytes", strconv.Itoa(128<<10))
 			setDefault(http, "querySemicolons", "separate")
 			setDefault(http, "otherHost", "ignore")
 		}

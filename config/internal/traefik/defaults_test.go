@@ -113,8 +113,8 @@ tls: { options: { default: {} } }
 		heads, longerHeads int
 		semicolons         string
 	}{
-		{"", 3, 2, 32 << 10, 1310720, "keep"},
-		{"providers: { docker: {} }", 1, 1, 64 << 10, 1310720 + 4096, "separate"},
+		{"", 3, 2, 64 << 10, 1310720, "keep"},
+		{"providers: { docker: {} }", 1, 1, 128 << 10, 1310720 + 4096, "separate"},
 	} {
 		cfg, err := config.Load(write(t, t.TempDir(), "x.yaml", text+tt.providers))
 		if err != nil {

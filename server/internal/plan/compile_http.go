@@ -44,11 +44,8 @@ var anyHost = rule.HostPattern{Kind: rule.Any, Name: "*"}
 
 // httpEntrypoint compiles the HTTP settings of an entrypoint. It returns nil if the entrypoint serves no HTTP.
 func (c *compiler) httpEntrypoint(name string, p *Entrypoint) *HTTPEntrypoint {
-	e, at := c.cfg.EntryPoints[name], "entryPoints."+name+".transport."
+	e := c.cfg.EntryPoints[name]
 	f := &HTTPEntrypoint{Options: httpEntrypointOptions(e), HostsFirst: c.cfg.PrefersHTTP()}
-	if !c.cfg.Written(at+"idleTimeout") && !c.cfg.Written(at+"respondingTimeouts.streamIdleTimeout") {
-		f.Options.AnswerTimeout = exchange.DefaultAnswerTimeout
-	}
 	hosts := make(map[rule.HostPattern]string) // keys in Plan.TLS
 	var blockers []HTTPRoute                   // placeholders that reject the requests of invalid routers
 	for _, router := range control.SortedKeys(c.http.Routers) {
@@ -132,15 +129,18 @@ var semicolons = map[string]string{"separate": "&", "encode": "%3B"}
 func httpEntrypointOptions(e *config.EntryPoint) exchange.EntrypointOptions {
 	t, h := e.Transport, e.HTTP
 	o := exchange.EntrypointOptions{
-		Limits:            http1.Limits{Head: h.MaxHeaderBytes},
+		Limits:            http1.Limits{Line: h.MaxHeaderBytes, Head: h.MaxHeaderBytes, Fields: h.MaxHeaders},
 		Underscores:       underscores[h.UnderscoreHeaders],
 		Paths:             route.Normalizer{Refuse: refusedCharacters(h.EncodedCharacters)},
 		KeepPaths:         !h.SanitizePath,
 		TargetHost:        h.OtherHost == "ignore",
 		MaxBody:           int64(h.MaxRequestBodyBytes),
 		MaxStreams:        e.HTTP2.MaxConcurrentStreams,
+		ResetRate:         e.HTTP2.MaxResetsPerSecond,
+		FrameRate:         e.HTTP2.MaxControlFramesPerSecond,
 		HandshakeTimeout:  time.Duration(t.SniffTimeout),
 		ReadTimeout:       time.Duration(t.RespondingTimeouts.ReadTimeout),
+		SendTimeout:       cmp.Or(time.Duration(t.RespondingTimeouts.SendTimeout), -1),
 		WriteTimeout:      time.Duration(t.RespondingTimeouts.WriteTimeout),
 		KeepAliveTimeout:  time.Duration(t.RespondingTimeouts.IdleTimeout),
 		IdleTimeout:       time.Duration(t.RespondingTimeouts.StreamIdleTimeout),
@@ -151,9 +151,6 @@ func httpEntrypointOptions(e *config.EntryPoint) exchange.EntrypointOptions {
 		KeepForwardedFor:  e.ForwardedHeaders.NotAppendXForwardedFor,
 	}
 	o.Paths.Semicolon = semicolons[h.QuerySemicolons]
-	if h.MaxHeaderBytes > 32<<10 {
-		o.Limits.Line = h.MaxHeaderBytes // large headers usually have one long line, such as a cookie
-	}
 	return o
 }
 

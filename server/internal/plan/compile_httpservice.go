@@ -89,4 +89,6 @@ type Transport struct {
 	HTTP2           exchange.HTTP2
 	PingAfter       time.Duration
 	PingTimeout     time.Duration
+	MaxHeaderBytes  int // of a response
+	MaxHeaders      int // of a response
 }

@@ -92,6 +92,8 @@ func (c *compiler) httpPool(at string, l *config.HTTPLoadBalancer) (*Pool, *Bala
 		ProxyProtocol:   proxyVersion(t.ProxyProtocol),
 		PingAfter:       time.Duration(t.ForwardingTimeouts.ReadIdleTimeout),
 		PingTimeout:     time.Duration(t.ForwardingTimeouts.PingTimeout),
+		MaxHeaderBytes:  t.MaxResponseHeaderBytes,
+		MaxHeaders:      t.MaxResponseHeaders,
 	}
 	switch l.Scheme {
 	case "h2c":

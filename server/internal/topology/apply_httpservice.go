@@ -113,7 +113,7 @@ func (a *applier) transport(name string, p plan.Transport) *exchange.Transport {
 		HTTP2:           p.HTTP2,
 		PingAfter:       p.PingAfter,
 		PingTimeout:     p.PingTimeout,
-		ResponseLimits:  http1.Limits{Line: maxResponseHead, Head: maxResponseHead, Fields: 256},
+		ResponseLimits:  http1.Limits{Line: p.MaxHeaderBytes, Head: p.MaxHeaderBytes, Fields: p.MaxHeaders},
 	}
 	switch p.ProxyProtocol {
 	case 1:
@@ -129,10 +129,6 @@ func (a *applier) transport(name string, p plan.Transport) *exchange.Transport {
 	a.t.http.transports[name] = t
 	return t
 }
-
-// maxResponseHead limits the size in bytes of the response headers, and of each line. It is larger than the limit for
-// requests, because servers send long policies and cookies.
-const maxResponseHead = 64 << 10
 
 // makeHTTPMiddleware builds a new or changed middleware. Its counters and limits start from zero.
 func (a *applier) makeHTTPMiddleware(name string) (undo func(), err error) {
