@@ -38,10 +38,13 @@ type EntryPointHTTP2 struct {
 	MaxConcurrentStreams      int `yaml:"maxConcurrentStreams" min:"1" max:"10000" doc:"Maximum number of concurrent requests per HTTP/2 connection."`
 	MaxResetsPerSecond        int `yaml:"maxResetsPerSecond" min:"1" max:"1000000" doc:"Number of requests per second that a connection may cancel before their response, plus one per completed request. Above this rate, weir delays the connection's new requests."`
 	MaxControlFramesPerSecond int `yaml:"maxControlFramesPerSecond" min:"1" max:"1000000" doc:"Number of frames without headers or data, such as PING, that a connection may send per second, in addition to those that its traffic justifies. Above this rate, averaged over 10 seconds, weir closes the connection."`
+	MaxStreamWindow           int `yaml:"maxStreamWindow" min:"65535" max:"268435456" doc:"Size in bytes up to which the flow-control window of an HTTP/2 or HTTP/3 upload grows. One upload can reach at most this many bytes per round trip."`
 }
 
 func (h *EntryPointHTTP2) setDefaults() {
-	*h = EntryPointHTTP2{MaxConcurrentStreams: 250, MaxResetsPerSecond: 250, MaxControlFramesPerSecond: 100}
+	*h = EntryPointHTTP2{
+		MaxConcurrentStreams: 250, MaxResetsPerSecond: 250, MaxControlFramesPerSecond: 100, MaxStreamWindow: 16 << 20,
+	}
 }
 
 // Redirections redirects the plaintext HTTP requests of an entrypoint.

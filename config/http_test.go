@@ -228,7 +228,7 @@ http:
 			},
 			LifeCycle: LifeCycle{GraceTimeOut: Duration(30 * time.Second)},
 		},
-		HTTP2: EntryPointHTTP2{MaxConcurrentStreams: 250, MaxResetsPerSecond: 250, MaxControlFramesPerSecond: 100},
+		HTTP2: EntryPointHTTP2{MaxConcurrentStreams: 250, MaxResetsPerSecond: 250, MaxControlFramesPerSecond: 100, MaxStreamWindow: 16 << 20},
 		HTTP: EntryPointHTTP{
 			Redirections: &Redirections{&EntryPointRedirection{
 				To: ":443", Scheme: "https", Permanent: true, Priority: 2147483646,
@@ -269,7 +269,7 @@ http:
 		{"errors without a limit", &FailoverErrors{Status: []StatusRange{{500, 599}}, MaxRequestBodyBytes: 1048576},
 			cfg.HTTP.Services["u"].Failover.Errors},
 		{"transport", &HTTPServersTransport{
-			MinVersion: "VersionTLS12", MaxIdleConnsPerHost: 200, MaxResponseHeaderBytes: 256 << 10, MaxResponseHeaders: 1000, ForwardingTimeouts: ForwardingTimeouts{
+			MinVersion: "VersionTLS12", MaxIdleConnsPerHost: 200, MaxResponseHeaderBytes: 256 << 10, MaxResponseHeaders: 1000, MaxStreamWindow: 16 << 20, ForwardingTimeouts: ForwardingTimeouts{
 				IdleConnTimeout: Duration(90 * time.Second), ReadIdleTimeout: Duration(6 * time.Minute), PingTimeout: Duration(15 * time.Second),
 			},
 		}, cfg.HTTP.ServersTransports["t"]},

@@ -25,6 +25,7 @@ type conn struct {
 	requests atomic.Int64
 	active   atomic.Int64 // requests in progress
 	retired  atomic.Bool
+	activity activity
 
 	serverName string
 	counted    quic.ConnectionStats // what Counters have; guarded by the listener's mutex
@@ -116,6 +117,7 @@ func (c *conn) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	n.requests.Add(1)
 	defer n.requestsOver.Add(1)
 	c.active.Add(1)
+	c.activity.steps.Add(1)
 	defer func() {
 		if c.active.Add(-1) == 0 && c.retired.Load() {
 			c.closeWhenIdle()
@@ -147,7 +149,7 @@ func (c *conn) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		w.WriteHeader(http.StatusBadRequest)
 		return
 	}
-	q := newRequest(rc.SetWriteDeadline)
+	q := newRequest(rc.SetWriteDeadline, &c.activity)
 	if q.stream, err = c.client.Serve(addrPort(c.quic.RemoteAddr()), raw, connects, early, q); err != nil {
 		w.WriteHeader(http.StatusServiceUnavailable)
 		return

@@ -21,6 +21,7 @@ const (
 
 	goAwayCertificate GoAway = "certificate"
 	goAwayAge         GoAway = "age"
+	goAwayMemory      GoAway = "memory"
 )
 
 // violation returns how a client has broken HTTP/3, by the error that has ended its connection; empty = it has not.

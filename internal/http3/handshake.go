@@ -25,6 +25,7 @@ type handshake struct {
 	hasToken bool           // that weir has given to this address
 	called   netip.AddrPort // that the client has connected to; invalid before its ClientHello
 	security *exchange.HostTLS
+	memory   account
 	over     atomic.Bool
 	why      atomic.Uint32 // accesslog.Reason, if weir ends the connection
 }
@@ -34,19 +35,25 @@ type handshakeKey struct{}
 func handshakeOf(ctx context.Context) *handshake { return ctx.Value(handshakeKey{}).(*handshake) }
 
 var (
-	errTooMany = errors.New("too many HTTP/3 connections")
-	errNoTLS   = errors.New("no HTTP router with TLS is for the server name")
+	errTooMany  = errors.New("too many HTTP/3 connections")
+	errNoMemory = errors.New("the memory budget is exhausted")
+	errNoTLS    = errors.New("no HTTP router with TLS is for the server name")
 )
 
 // begin is called for the first packet of a connection.
 func (l *Listener) begin(ctx context.Context, client *quic.ClientInfo) (context.Context, error) {
+	h := &handshake{began: time.Now(), client: addrPort(client.RemoteAddr), hasToken: client.AddrVerified}
+	if !h.memory.open(l.options.Entrypoint.MemoryBudget()) {
+		return nil, errNoMemory
+	}
 	if !l.options.Limit.Admit(defaultMaxConns) {
+		h.memory.close()
 		return nil, errTooMany
 	}
 	l.open.Add(1)
-	h := &handshake{began: time.Now(), client: addrPort(client.RemoteAddr), hasToken: client.AddrVerified}
 	context.AfterFunc(ctx, func() {
 		l.open.Add(-1)
+		h.memory.close()
 		l.ended(h, context.Cause(ctx))
 	})
 	return context.WithValue(ctx, handshakeKey{}, h), nil
@@ -71,13 +78,13 @@ func (l *Listener) tlsFor(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 // configFor returns the limits of a connection.
 func (l *Listener) configFor(*quic.ClientInfo) (*quic.Config, error) {
 	set := l.options.Entrypoint.Settings()
-	return &quic.Config{
+	c := &quic.Config{
 		HandshakeIdleTimeout: set.HandshakeTimeout, MaxIdleTimeout: set.KeepAliveTimeout,
 		MaxIncomingStreams: int64(set.MaxStreams), MaxIncomingUniStreams: controlStreams,
-		InitialStreamReceiveWindow: streamWindow / 4, MaxStreamReceiveWindow: streamWindow,
-		InitialConnectionReceiveWindow: streamWindow / 2, MaxConnectionReceiveWindow: connWindow,
 		Allow0RTT: l.options.EarlyData,
-	}, nil
+	}
+	setWindows(c, set.MaxWindow, l.options.Entrypoint.MemoryBudget().Level())
+	return c, nil
 }
 
 // limitEarlyData accepts early data only with a token that the client has got at the same address, because a recorded handshake can be sent from

@@ -23,9 +23,7 @@ import (
 // Limits of a listener, and of each connection.
 const (
 	defaultMaxConns  = 10_000
-	maxHandshakes    = 256     // in progress, before clients must prove their address by another round trip
-	streamWindow     = 1 << 20 // bytes of a request that the client may send ahead
-	connWindow       = 4 << 20
+	maxHandshakes    = 256 // in progress, before clients must prove their address by another round trip
 	controlStreams   = 8
 	bindInterval     = 250 * time.Millisecond
 	announcedSeconds = 24 * 60 * 60
@@ -112,6 +110,7 @@ func (l *Listener) run(ctx context.Context) {
 		port = int(addrPort(socket.LocalAddr()).Port())
 	}
 	l.options.Entrypoint.AnnounceHTTP3(fmt.Sprintf(`h3=":%d"; ma=%d`, port, announcedSeconds))
+	go l.shed(ctx)
 	for {
 		conn, err := ln.Accept(ctx)
 		if err != nil {

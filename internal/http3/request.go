@@ -31,6 +31,7 @@ type request struct {
 	stream   exchange.HTTP3Stream
 	deadline func(time.Time) error // of writes to the client
 	unsent   atomic.Int64          // bytes of the response that wait for the client
+	activity *activity             // of the connection
 	client   context.Context       // of the connection
 	unwatch  func() bool           // stops to wait for the end of the request's context
 
@@ -54,8 +55,8 @@ type response struct {
 	bodiless bool
 }
 
-func newRequest(deadline func(time.Time) error) *request {
-	q := &request{deadline: deadline}
+func newRequest(deadline func(time.Time) error, a *activity) *request {
+	q := &request{deadline: deadline, activity: a}
 	q.changed.L = &q.mutex
 	return q
 }
@@ -166,6 +167,8 @@ func (q *request) respond(w http.ResponseWriter, patience time.Duration) bool {
 
 // write writes a part of the body. It gives up when the client has taken nothing of it for as long as patience; 0 = never.
 func (q *request) write(w io.Writer, p []byte, patience time.Duration) bool {
+	q.activity.beginWait()
+	defer q.activity.endWait()
 	for idle := 0; idle <= stallChecks && q.allow(patience/stallChecks); idle++ {
 		n, err := w.Write(p)
 		q.unsent.Add(-int64(n))
@@ -269,6 +272,8 @@ func (q *request) sendBody(r *http.Request, ahead <-chan piece) {
 
 // awaitRoom waits until the loop may get n more bytes. It returns false if it wants none.
 func (q *request) awaitRoom(n int) bool {
+	q.activity.beginWait()
+	defer q.activity.endWait()
 	q.mutex.Lock()
 	defer q.mutex.Unlock()
 	for q.unread > 0 && q.unread+n > maxUnread && !q.over {

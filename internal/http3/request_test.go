@@ -25,7 +25,7 @@ func TestSlowClients(t *testing.T) {
 		client slow
 		left   int
 	}{{slow{10, 1000}, 0}, {slow{10, 50}, 500}, {slow{0, 1000}, 1000}} {
-		q := newRequest(func(time.Time) error { return nil })
+		q := newRequest(func(time.Time) error { return nil }, new(activity))
 		q.Write(make([]byte, 1000))
 		if complete := q.write(&tt.client, q.body, time.Minute); complete != (tt.left == 0) || q.Unsent() != tt.left {
 			t.Errorf("%+v: complete %v, %d bytes are left", tt, complete, q.Unsent())

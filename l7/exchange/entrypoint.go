@@ -27,6 +27,7 @@ type EntrypointOptions struct {
 	MaxStreams  int   // concurrent streams of an HTTP/2 connection; 0 = http2.DefaultStreams
 	ResetRate   int   // requests per second that an HTTP/2 client may cancel without delay; 0 = http2.DefaultResetRate
 	FrameRate   int   // control frames per second that an HTTP/2 client may send; 0 = http2.DefaultFrameRate
+	MaxWindow   int   // receive window of an HTTP/2 or HTTP/3 request, at most; 0 = http2.DefaultMaxWindow
 
 	HandshakeTimeout time.Duration // for the TLS handshake, in all
 	ReadTimeout      time.Duration // for a request head, in all; and without progress of its body
@@ -120,7 +121,8 @@ func (o EntrypointOptions) ReaderTimeout() time.Duration {
 func connSettings(o *EntrypointOptions) downstreamconn.Settings {
 	return downstreamconn.Settings{
 		Limits: o.Limits, Underscores: o.Underscores, TargetHost: o.TargetHost, Backslashes: o.KeepPaths,
-		MaxStreams: o.MaxStreams, ResetRate: o.ResetRate, FrameRate: o.FrameRate, SendTimeout: o.ReaderTimeout(),
+		MaxStreams: o.MaxStreams, ResetRate: o.ResetRate, FrameRate: o.FrameRate, MaxWindow: o.MaxWindow,
+		SendTimeout:      o.ReaderTimeout(),
 		HandshakeTimeout: o.HandshakeTimeout, ReadTimeout: o.ReadTimeout, KeepAliveTimeout: o.KeepAliveTimeout,
 		KeepAliveRequests: o.KeepAliveRequests, KeepAliveTime: o.KeepAliveTime, MaxAge: o.MaxAge, Tick: tickOf(o),
 	}

@@ -172,6 +172,9 @@ func (b *TestServer) close(loops []*eventloop.Loop, log *accesslog.Writer) {
 		if len(w.mirrored) != 0 || w.mirroredBytes != 0 || w.bufferedBytes != 0 {
 			b.T.Errorf("loop %d still has %d mirrored requests with %d bytes, and %d buffered bytes", w.Loop.ID(), len(w.mirrored), w.mirroredBytes, w.bufferedBytes)
 		}
+		if n := w.Loop.Memory().Reserved(); n != 0 {
+			b.T.Errorf("loop %d still has %d bytes reserved for windows", w.Loop.ID(), n)
+		}
 		w.clients.Each(func(*downstreamconn.Conn) { b.T.Errorf("loop %d still has an open connection", w.Loop.ID()) })
 		for _, p := range w.ByBackend {
 			if len(p.Conns) != 0 || p.Waiting.Count != 0 {

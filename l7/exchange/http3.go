@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/weirlb/weir/internal/memory"
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/l7/head"
 	"github.com/weirlb/weir/l7/internal/downstreamconn"
@@ -49,6 +50,9 @@ func (f *Entrypoint) HostTLS(serverName string, called netip.Addr) (security *Ho
 	}
 	return h.securityAt(called), ok
 }
+
+// MemoryBudget returns the budget that the entrypoint's event loops share.
+func (f *Entrypoint) MemoryBudget() *memory.Budget { return f.server.workers[0].Loop.Memory().Budget }
 
 // RenewalPace is the time between two of n HTTP/3 clients that are told to connect anew.
 func RenewalPace(n int) time.Duration { return downstreamconn.RenewalPace(n, 1) }

@@ -240,7 +240,7 @@ func (r *request) hashKey(o upstream.Options) uint64 {
 func (r *request) heldBytes() int {
 	body := len(r.client.Stream.Peeked())
 	if r.client.HTTP2() && !r.body.Done() {
-		body = max(body, http2.StreamWindow)
+		body = max(body+r.client.Backlog(), http2.StreamWindow)
 	}
 	return r.head.Size() + len(r.replay.sent) + body
 }

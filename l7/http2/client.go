@@ -8,15 +8,7 @@ import (
 	"github.com/weirlb/weir/l7/head"
 )
 
-const (
-	// ReplyWindow is the window of a response whose content is being consumed. A response begins with the smaller
-	// StreamWindow, so that clients that do not read cannot make weir buffer much; it gets this one once
-	// growWindowAfter bytes were consumed.
-	ReplyWindow     = 256 << 10
-	growWindowAfter = 512 << 10
-
-	lateAllowance = 128 // budget for frames that may be in flight when this side cancels a stream
-)
+const lateAllowance = 128 // budget for frames that may be in flight when this side cancels a stream
 
 // client is the additional state of the client side of a connection.
 type client struct {
@@ -36,7 +28,8 @@ func (c *Conn) StartClient(o Options, now time.Time) {
 	c.Out = appendHeader(c.Out, 2*6, frameSettings, 0, 0)
 	c.Out = appendSetting(c.Out, settingPush, 0)
 	c.Out = appendSetting(c.Out, settingListSize, uint32(c.options.Limits.Head))
-	c.Out = appendWindow(c.Out, 0, ConnWindow-initialWindow)
+	c.recv = clientConnWindow
+	c.Out = appendWindow(c.Out, 0, clientConnWindow-initialWindow)
 }
 
 // FreeStreams returns how many more streams SendRequest may open now. Until the peer's settings arrive it is at most

@@ -57,7 +57,7 @@ func TestAsk(t *testing.T) {
 	p.conn.Data(p.streams[5], []byte("x"))
 	p.conn.End(p.streams[5], []byte("X-Sum: 1\r\n\r\n"))
 	wants(t, "said", p.said(),
-		"settings 2=0 6=32768", "0 window 983041",
+		"settings 2=0 6=32768", "0 window 536805377",
 		"1 headers :method=GET :scheme=http :authority=a.example :path=/a?b accept=*/* cookie=s=1 te=trailers end=true",
 		"3 headers :method=POST :scheme=http :authority=a :path=/ content-length=5 te=trailers end=false",
 		"5 headers :method=PUT :scheme=http :authority=a :path=/ trailer=X-Sum te=trailers end=false",
@@ -238,7 +238,7 @@ func (p *peer) saidAfterPreface() []string {
 
 // The stream's window limits what is buffered for a stream, and a slow stream does not use up the connection's window.
 func TestReplyWindows(t *testing.T) {
-	p := newServer(t, Options{}, getRequest(t), getRequest(t))
+	p := newServer(t, Options{MaxWindow: StreamWindow}, getRequest(t), getRequest(t))
 	_ = p.WriteSettings()
 	p.respond(1, false, ":status", "200")
 	p.respond(3, false, ":status", "200")
@@ -251,19 +251,11 @@ func TestReplyWindows(t *testing.T) {
 	}
 	come()
 	c := p.conn
-	if c.recv+c.credit != ConnWindow {
+	if c.recv+c.credit != clientConnWindow {
 		t.Errorf("the window of the connection is %d", c.recv+c.credit)
 	}
 	c.Consumed(p.streams[1], some)
 	wants(t, "given back", p.saidAfterPreface()[5:], fmt.Sprintf("1 window %d", some))
-	for taken := 2 * some; taken < growWindowAfter; taken += some {
-		come()
-		c.Consumed(p.streams[1], some)
-	}
-	come()
-	p.said()
-	c.Consumed(p.streams[1], some)
-	wants(t, "widened", p.said(), fmt.Sprintf("1 window %d", some+ReplyWindow-StreamWindow))
 	for range StreamWindow/MaxFrame + 1 {
 		_ = p.WriteData(3, false, make([]byte, MaxFrame))
 	}
@@ -361,7 +353,7 @@ func playReply(t testing.TB, b []byte, next func(left int) int) string {
 			t.Errorf("stream %+v", s)
 		}
 	}
-	if p.err == nil && int(c.recv)+int(c.credit) != ConnWindow {
+	if p.err == nil && int(c.recv)+int(c.credit) != clientConnWindow {
 		t.Errorf("the window is lost: %d to come, %d to be given back", c.recv, c.credit)
 	}
 	if len(c.partialHead) > maxBlock(c.options.Limits.Head)+MaxFrame || cap(c.block.raw) > 256<<10 {

@@ -1,6 +1,7 @@
 package http2
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/binary"
 	"iter"
@@ -17,9 +18,9 @@ import (
 const (
 	// DefaultStreams is the default limit of concurrent requests of a client.
 	DefaultStreams = 250
-	// StreamWindow is how much content of one request is accepted before any of it is consumed.
+	// StreamWindow is how much content of one stream is accepted before any of it is consumed.
 	StreamWindow = initialWindow
-	// ConnWindow is the same for all requests of a connection together.
+	// ConnWindow is the receive window of a client's connection, before the windows of its streams have grown.
 	ConnWindow = 1 << 20
 
 	tableSize        = 4096 // HPACK dynamic table, both directions: the initial value of RFC 7541
@@ -41,6 +42,9 @@ type Options struct {
 	// FrameRate is how many frames without a head or content the peer may send per second, in addition to those that
 	// its traffic justifies. Zero means DefaultFrameRate.
 	FrameRate int
+
+	MaxWindow int    // size in bytes up to which a stream's receive window grows; zero means DefaultMaxWindow
+	Memory    Memory // nil means no limit; see Conn.Release
 }
 
 // Kind is the type of an Event.
@@ -101,7 +105,10 @@ type Conn struct {
 	send    int64 // send window of the connection
 	initial int64 // initial send window of new streams
 	recv    int32 // receive window of the connection
-	credit  int32 // consumed bytes that are not announced in a WINDOW_UPDATE yet
+	credit  int32 // consumed bytes that are not announced in a WINDOW_UPDATE yet; negative while the window shrinks
+
+	reserved int32         // sum of the streams' reservations
+	rtt      time.Duration // estimate of the round trip for new streams; zero if unknown
 }
 
 // Start makes c the server side of a new connection and writes its settings.
@@ -122,6 +129,10 @@ func (c *Conn) begin(o Options, now time.Time) {
 	if o.Texts == nil {
 		o.Texts = new(StringCache)
 	}
+	if o.Memory == nil {
+		o.Memory = unlimitedMemory{}
+	}
+	o.MaxWindow = min(max(cmp.Or(o.MaxWindow, DefaultMaxWindow), StreamWindow), maxReserved)
 	o.Limits = o.Limits.WithDefaults()
 	o.ResetRate, o.FrameRate = cmp.Or(o.ResetRate, DefaultResetRate), cmp.Or(o.FrameRate, DefaultFrameRate)
 	*c = Conn{Out: c.Out[:0], options: o, streams: make(map[uint32]*Stream), send: initialWindow, initial: initialWindow, recv: ConnWindow}
@@ -133,7 +144,7 @@ func (c *Conn) begin(o Options, now time.Time) {
 	c.budget = newBudget(o, now)
 }
 
-// Clock sets the time for the peer's budget. Call it before Next, as often as is convenient.
+// Clock sets the time for the peer's budget and for the size of the windows. Call it before Next, as often as is convenient.
 func (c *Conn) Clock(now time.Time) { c.budget.clock(now) }
 
 // Streams yields the open streams in no order. They may be closed during the iteration.
@@ -330,13 +341,8 @@ func (c *Conn) data(f *frame) (Event, error) {
 		c.creditConn(size)
 		return c.breakStream(s, ProtocolError, ErrLengthMismatch)
 	}
-	s.recv -= size
 	s.remoteClosed = end
-	c.countHeld(s, int32(len(content)))
-	if padding := size - int32(len(content)); padding > 0 {
-		c.creditConn(padding)
-		c.creditStream(s, padding)
-	}
+	c.received(s, size, int32(len(content)))
 	if len(content) > 0 {
 		c.budget.transfers++
 	} else if !end {
@@ -384,7 +390,7 @@ func (c *Conn) headers(f *frame) (Event, error) {
 		return c.decode(f.stream, p)
 	}
 	c.headStream, c.continuations = f.stream, 0
-	c.partialHead = append(c.partialHead[:0], p...)
+	c.setPartialHead(bytes.Clone(p))
 	return Event{}, c.checkBlock()
 }
 
@@ -394,7 +400,7 @@ func (c *Conn) continuation(f *frame) (Event, error) {
 		return Event{}, errContinuation
 	}
 	c.continuations++
-	c.partialHead = append(c.partialHead, f.payload...)
+	c.setPartialHead(append(c.partialHead, f.payload...))
 	if err := c.checkBlock(); err != nil {
 		return Event{}, err
 	}
@@ -402,8 +408,14 @@ func (c *Conn) continuation(f *frame) (Event, error) {
 		return Event{}, nil
 	}
 	id, p := c.headStream, c.partialHead
-	c.headStream, c.partialHead = 0, nil // release the buffer: continuations are rare
+	c.headStream = 0
+	c.setPartialHead(nil) // release the buffer: continuations are rare
 	return c.decode(id, p)
+}
+
+func (c *Conn) setPartialHead(b []byte) {
+	c.options.Memory.Charge(cap(b) - cap(c.partialHead))
+	c.partialHead = b
 }
 
 // checkBlock limits the size of a head in several frames. It is decoded only when it is complete. A head that is too
@@ -490,6 +502,7 @@ func (c *Conn) trailers(s *Stream) (Event, error) {
 		return c.breakStream(s, ProtocolError, ErrLengthMismatch)
 	}
 	s.remoteClosed = true
+	c.unreserve(s, s.tuner.reserved)
 	c.finish(s)
 	return Event{Kind: Trailers, Stream: s, Data: c.block.raw}, nil
 }
@@ -528,6 +541,7 @@ func (c *Conn) breakStream(s *Stream, code Code, why error) (Event, error) {
 func (c *Conn) close(s *Stream) {
 	s.closed = true
 	delete(c.streams, s.ID)
+	c.unreserve(s, s.tuner.reserved)
 	c.creditConn(s.held)
 	s.held = 0
 }

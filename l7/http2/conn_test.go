@@ -214,7 +214,7 @@ func TestContentBeyondTheWindow(t *testing.T) {
 		t.Error(last)
 	}
 
-	p = newPeer(t, Options{}).greet()
+	p = newPeer(t, Options{Memory: &testMemory{scarce: true}}).greet()
 	for id := uint32(1); p.err == nil && id < 100; id += 2 {
 		p.ask(id, false, post...)
 		for range 3 {
@@ -229,7 +229,7 @@ func TestContentBeyondTheWindow(t *testing.T) {
 
 // The peer's windows grow by what was consumed, and by padding.
 func TestWindowsAreGiven(t *testing.T) {
-	p := newPeer(t, Options{}).greet()
+	p := newPeer(t, Options{Memory: &testMemory{scarce: true}}).greet()
 	p.ask(1, false, post...)
 	_ = p.WriteDataPadded(1, false, make([]byte, 16000), make([]byte, 255))
 	_ = p.WriteData(1, false, make([]byte, MaxFrame))

@@ -39,58 +39,6 @@ func (c *Conn) window(f *frame) (Event, error) {
 // SendWindow returns how many bytes may be sent now on all streams together.
 func (c *Conn) SendWindow() int64 { return c.send }
 
-// Consumed must be called when n more bytes of a stream's Content have been forwarded. The peer may then send as many
-// again.
-func (c *Conn) Consumed(s *Stream, n int) {
-	if s.closed {
-		return // counted by close
-	}
-	if c.client == nil {
-		s.held -= int32(n)
-		c.creditConn(int32(n))
-	} else {
-		s.growWindow(int32(n))
-	}
-	c.creditStream(s, int32(n))
-}
-
-// creditConn returns n bytes to the connection's receive window. It is announced in steps of half a window.
-func (c *Conn) creditConn(n int32) {
-	if c.credit += n; c.credit >= ConnWindow/2 {
-		c.Out = appendWindow(c.Out, 0, c.credit)
-		c.recv += c.credit
-		c.credit = 0
-	}
-}
-
-// creditStream returns n bytes to a stream's receive window.
-func (c *Conn) creditStream(s *Stream, n int32) {
-	if s.credit += n; s.credit >= StreamWindow/2 && !s.remoteClosed {
-		c.Out = appendWindow(c.Out, s.ID, s.credit)
-		s.recv += s.credit
-		s.credit = 0
-	}
-}
-
-// countHeld counts content that was passed to the caller. The client side returns the connection window at once, so
-// that a slow stream does not block others.
-func (c *Conn) countHeld(s *Stream, n int32) {
-	if c.client != nil {
-		c.creditConn(n)
-		return
-	}
-	s.held += n
-}
-
-// growWindow counts consumed content and enlarges the stream's window after growWindowAfter bytes.
-func (s *Stream) growWindow(n int32) {
-	if before := s.consumed; before < growWindowAfter {
-		if s.consumed += n; s.consumed >= growWindowAfter {
-			s.credit += ReplyWindow - StreamWindow
-		}
-	}
-}
-
 // Writable returns how much of n bytes of content Data would accept now.
 func (c *Conn) Writable(s *Stream, n int) int {
 	fits := min(int64(n), s.send, c.send)

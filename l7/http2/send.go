@@ -103,6 +103,7 @@ func (c *Conn) SendResets() {
 func (c *Conn) drop(s *Stream, code Code) {
 	if !s.remoteClosed {
 		c.rememberReset(s.ID)
+		c.budget.transfers += s.ExtraWindow() / (lateFrameSize * perTransfer)
 	}
 	if code == NoError && !s.refused {
 		c.budget.complete()

@@ -11,12 +11,12 @@ type Stream struct {
 	// add to Conn.RequestDelay.
 	Postponed bool
 
+	tuner        windowTuner
 	opened       time.Duration // server side: when the request arrived, from the start of the connection
 	send         int64         // send window in bytes; negative after a change of the peer's settings
 	recv         int32         // receive window in bytes
 	credit       int32         // consumed bytes that are not announced in a WINDOW_UPDATE yet
-	consumed     int32         // bytes of content consumed so far, counted up to growWindowAfter
-	held         int32         // bytes passed to the caller that are not consumed yet
+	held         int32         // unconsumed bytes that are withheld from the window of the connection
 	expected     int64         // content that the peer still has to send, by Content-Length; -1 = unknown
 	toSend       int64         // content that this side still has to send, by Content-Length; -1 = unknown
 	localClosed  bool          // this side has sent END_STREAM

@@ -274,7 +274,9 @@ var requestLimits = map[string]Cause{
 	"many-fields":       tooManyHeaders,
 	"h2-fields":         tooManyHeaders,
 	"server-head-limit": {"the request headers are too large for the HTTP/2 server", "raise the server's limit"},
-	"h2-resets":         {"the client opened too many streams that it cancelled at once, or that were invalid", raiseResets},
+	"h2-resets": {
+		"the client opened too many streams that it cancelled at once, or that were invalid", raiseResets,
+	},
 	"h2-flood": {
 		"the client sent too many control frames", "raise the entrypoint's http2.maxControlFramesPerSecond",
 	},
@@ -288,7 +290,9 @@ func ExceedsLimit(reason Reason, detail string) bool {
 
 // detailCauses has the causes that are more specific than the cause for their reason.
 var detailCauses = map[detailKey]Cause{
-	{BadRequest, "bad-path"}:          {"the path is invalid", "check the entrypoint's http.encodedCharacters and http.sanitizePath"},
+	{
+		BadRequest, "bad-path",
+	}: {"the path is invalid", "check the entrypoint's http.encodedCharacters and http.sanitizePath"},
 	{BadRequest, "encoded-character"}: {"the path has an encoded character that is not allowed", ""},
 
 	{BadResponse, "bad-status-line"}: {

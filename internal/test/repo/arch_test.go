@@ -61,7 +61,7 @@ var mayImport = map[string][]string{
 	"internal/eventloop":                {},
 	"internal/httpclient/fetch":         {},
 	"internal/eventloop/freelist":       {},
-	"internal/http3":                    {"internal/telemetry/accesslog", "internal/telemetry/connlist", "l7/exchange", "l7/head"},
+	"internal/http3":                    {"internal/telemetry/accesslog", "internal/telemetry/connlist", "l7/exchange", "l7/head", "l7/http2"},
 	"internal/provider/inventory":       {"internal/provider"},
 	"internal/limit":                    {},
 	"internal/provider/gateway":         {"internal/provider/dynamic", "internal/provider/kubernetes", "internal/provider", "internal/rule", "internal/spelling"},
@@ -197,8 +197,8 @@ var owners = map[string][]string{
 	"github.com/docker/...":             {"internal/provider/docker"},
 	"github.com/spf13/cobra":            {"cmd/weir"},
 	"github.com/prometheus/...":         {"admin"},
-	"github.com/quic-go/quic-go":        {"internal/http3", "bench/load", "l4", "server", "internal/test/e2e"}, // the last three in tests
-	"github.com/quic-go/quic-go/...":    {"internal/http3", "bench/load", "server", "internal/test/e2e"},
+	"github.com/quic-go/quic-go":        {"internal/http3", "bench/load", "bench/wan", "l4", "server", "internal/test/e2e"}, // the last three in tests
+	"github.com/quic-go/quic-go/...":    {"internal/http3", "bench/load", "bench/wan", "server", "internal/test/e2e"},
 	"github.com/klauspost/compress/...": {"l7/middleware", "l7/internal/l7test"},
 	"github.com/andybalholm/brotli":     {"l7/middleware", "l7/internal/l7test"},
 	"google.golang.org/grpc/...":        {"internal/telemetry/otlp", "l7/exchange", "l7/internal/l7test", "l7/middleware", "internal/test/e2e"},           // in tests

@@ -76,6 +76,7 @@ func (s *H2Conn) begin(renewed bool) {
 	s.Core.Start(http2.Options{
 		Limits: o.Limits, Underscores: o.Underscores, Backslashes: o.Backslashes, Texts: s.conns.Texts,
 		MaxStreams: o.MaxStreams, ResetRate: o.ResetRate, FrameRate: o.FrameRate,
+		MaxWindow: o.MaxWindow, Memory: h2io.Memory{Account: s.conns.Loop.Memory()},
 	}, time.Now())
 	s.conns.Loop.Arm(&s.Stream.Timer, o.Tick, s)
 	switch {
@@ -401,6 +402,7 @@ func (s *H2Conn) close() {
 	if s.throttle != nil {
 		w.Loop.Disarm(&s.throttle.timer)
 	}
+	s.Core.Release()
 	s.Discard()
 	if s.prev == nil {
 		w.firstH2 = s.next

@@ -14,7 +14,7 @@ import (
 	"github.com/weirlb/weir/l7/internal/upstreamconn"
 )
 
-// MaxOverhead bounds the chunk framing buffered for one stream, in bytes.
+// MaxOverhead bounds the chunk framing buffered for one stream with the initial window, in bytes.
 const MaxOverhead = 4 * http2.StreamWindow
 
 var errStreamReset = errors.New("stream was reset by the client")
@@ -38,7 +38,6 @@ func (l *H2Stream) recycle() {
 	w := l.h2conn.conns
 	l.h2conn, l.Conn = nil, nil
 	l.writer, l.malformed = h2io.StreamWriter{}, false
-	l.inlet.Reset()
 	if l.trailers = l.trailers[:0]; cap(l.trailers) > 1<<10 {
 		l.trailers = nil
 	}
@@ -91,6 +90,14 @@ func (l *H2Stream) unsent() int {
 	return n
 }
 
+// Backlog returns the memory of the request body that waits outside of Stream, in bytes.
+func (c *Conn) Backlog() int {
+	if l, ok := c.virtual.(*H2Stream); ok {
+		return l.inlet.Backlog()
+	}
+	return 0
+}
+
 func (l *H2Stream) tlsState() (state tls.ConnectionState, ok bool) {
 	if l.h2conn.Stream == nil {
 		return state, false
@@ -132,7 +139,7 @@ func (l *H2Stream) trailer(lines []byte) {
 }
 
 func (l *H2Stream) deliver() {
-	if l.inlet.Overhead > MaxOverhead {
+	if l.inlet.Overhead > MaxOverhead+l.ExtraWindow() {
 		// Only content in chunks of a few bytes leads here.
 		l.h2conn.FlushSoon()
 		l.h2conn.Core.Reset(&l.Stream, http2.EnhanceYourCalm)
@@ -169,7 +176,7 @@ func (l *H2Stream) TryWrite(p []byte) int {
 
 // Consumed implements eventloop.VirtualTransport.
 func (l *H2Stream) Consumed(n int) {
-	if n = l.inlet.Consumed(n); n > 0 {
+	if n = l.inlet.Consumed(&l.stream, n); n > 0 {
 		l.h2conn.FlushSoon()
 		l.h2conn.Core.Consumed(&l.Stream, n)
 	}
@@ -186,6 +193,7 @@ func (l *H2Stream) Closed(reset bool) {
 	s := l.h2conn
 	s.FlushSoon()
 	s.Remove(&l.writer)
+	l.inlet.Reset()
 	if l.Postponed {
 		s.throttle.waiting.Remove(&l.waiter)
 	}

@@ -181,7 +181,7 @@ func (l *H3Stream) TryWrite(p []byte) int { return l.say().Write(p) }
 
 // Consumed implements eventloop.VirtualTransport.
 func (l *H3Stream) Consumed(n int) {
-	if n = l.inlet.Consumed(n); n > 0 {
+	if n = l.inlet.Consumed(&l.stream, n); n > 0 {
 		l.say().Consumed(n)
 	}
 }
@@ -193,6 +193,9 @@ func (l *H3Stream) Finished() {
 }
 
 // Closed implements eventloop.VirtualTransport.
-func (l *H3Stream) Closed(reset bool) { l.say().Closed(reset || !l.finished) }
+func (l *H3Stream) Closed(reset bool) {
+	l.inlet.Reset()
+	l.say().Closed(reset || !l.finished)
+}
 
 var _ eventloop.VirtualTransport = (*H3Stream)(nil)

@@ -54,6 +54,7 @@ type Settings struct {
 	MaxStreams        int // 0 = http2.DefaultStreams
 	ResetRate         int // see http2.Options
 	FrameRate         int // see http2.Options
+	MaxWindow         int // see http2.Options
 	HandshakeTimeout  time.Duration
 	ReadTimeout       time.Duration
 	SendTimeout       time.Duration // 0 = no limit

@@ -11,10 +11,18 @@ type BodyAdapter struct {
 	Chunked  bool
 	Overhead int // bytes of chunk framing that are delivered and not consumed
 	word     []byte
+	backlog  backlog
 }
 
-// Reset prepares it for another stream.
+// Backlog returns the memory of the content that waits outside of the virtual connection, in bytes.
+func (in *BodyAdapter) Backlog() int { return in.backlog.size() }
+
+// Reset drops the content that has not been delivered, and prepares the adapter for another stream. It must be called
+// when the virtual connection is closed.
 func (in *BodyAdapter) Reset() {
+	for in.backlog.first != nil {
+		in.backlog.pop()
+	}
 	word := in.word[:0]
 	if cap(word) > 1<<10 {
 		word = nil
@@ -26,12 +34,12 @@ func (in *BodyAdapter) Reset() {
 func (in *BodyAdapter) Content(s *eventloop.Conn, p []byte, end bool) {
 	switch {
 	case !in.Chunked:
-		s.Deliver(p)
+		in.backlog.deliver(s, p)
 	case len(p) > 0:
 		in.word = strconv.AppendInt(in.word[:0], int64(len(p)), 16)
 		in.word = append(in.word, "\r\n"...)
 		in.deliver(s)
-		s.Deliver(p)
+		in.backlog.deliver(s, p)
 		in.frame(s, "\r\n")
 	}
 	if !end {
@@ -40,7 +48,7 @@ func (in *BodyAdapter) Content(s *eventloop.Conn, p []byte, end bool) {
 	if in.Chunked {
 		in.frame(s, "0\r\n\r\n")
 	}
-	s.DeliverEnd()
+	in.backlog.end(s)
 }
 
 // Trailer delivers the trailers, which end the body. Behind a body of known length HTTP/1.1 has no place for them; they may be
@@ -50,7 +58,7 @@ func (in *BodyAdapter) Trailer(s *eventloop.Conn, lines []byte) {
 		in.word = append(append(append(in.word[:0], "0\r\n"...), lines...), "\r\n"...)
 		in.deliver(s)
 	}
-	s.DeliverEnd()
+	in.backlog.end(s)
 }
 
 func (in *BodyAdapter) frame(s *eventloop.Conn, p string) {
@@ -60,12 +68,13 @@ func (in *BodyAdapter) frame(s *eventloop.Conn, p string) {
 
 func (in *BodyAdapter) deliver(s *eventloop.Conn) {
 	in.Overhead += len(in.word)
-	s.Deliver(in.word)
+	in.backlog.deliver(s, in.word)
 }
 
 // Consumed returns how many of n bytes that were read are content. Framing is counted first, so that the peer never gets window
 // for content that is still buffered.
-func (in *BodyAdapter) Consumed(n int) int {
+func (in *BodyAdapter) Consumed(s *eventloop.Conn, n int) int {
+	in.backlog.refill(s)
 	framing := min(n, in.Overhead)
 	in.Overhead -= framing
 	return n - framing

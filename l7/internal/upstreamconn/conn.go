@@ -27,6 +27,7 @@ type Transport struct {
 	HTTP2       HTTP2         // whether it is used; never with a Greeting
 	PingAfter   time.Duration // how long a server with open requests may be silent before it is pinged; 0 = no pings
 	PingTimeout time.Duration // for the answer to a ping; 0 = none
+	MaxWindow   int           // size up to which the receive window of a response grows; 0 = http2.DefaultMaxWindow
 
 	// Greeting appends what is sent first on a connection, such as a PROXY header that names the client; nil = nothing. Such a
 	// connection serves one request, as the next one may be another client's.
@@ -218,6 +219,14 @@ func (l *Conn) Heard() {
 		return
 	}
 	l.private = l.private || asksToLogIn(l.handler.ResponseHead())
+}
+
+// Backlog returns the memory of the response body that waits outside of Stream, in bytes.
+func (l *Conn) Backlog() int {
+	if l.H2Stream == nil {
+		return 0
+	}
+	return l.H2Stream.inlet.Backlog()
 }
 
 // Unserved reports whether the server has said that it did not process the request.

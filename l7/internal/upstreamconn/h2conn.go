@@ -98,7 +98,10 @@ func (k *h2Conn) Connected(err error) {
 	k.conn.Stream.SetHandler(k.conn)
 	k.conn.Stream.KeepAlive()
 	k.FlushSoon()
-	k.Core.StartClient(http2.Options{Limits: k.transport.ResponseLimits, MaxStreams: maxStreams, Texts: &w.Texts}, time.Now())
+	k.Core.StartClient(http2.Options{
+		Limits: k.transport.ResponseLimits, MaxStreams: maxStreams, Texts: &w.Texts,
+		MaxWindow: k.transport.MaxWindow, Memory: h2io.Memory{Account: w.Loop.Memory()},
+	}, time.Now())
 	w.Loop.Arm(&k.timer, H2Tick, k)
 	p.serveQueue()
 	k.read() // bytes that came with the end of the handshake are not reported again
@@ -362,6 +365,7 @@ func (k *h2Conn) removeFromPool() {
 			break
 		}
 	}
+	k.Core.Release()
 	k.Discard()
 }
 

@@ -11,7 +11,7 @@ import (
 	"github.com/weirlb/weir/l7/internal/h2io"
 )
 
-const maxOverhead = http2.ReplyWindow // bytes of chunk framing buffered for one stream
+const maxOverhead = http2.ReplyWindow // bytes of chunk framing buffered for one stream with the initial window
 
 var errNotProcessed = errors.New("server did not take the request")
 
@@ -50,7 +50,6 @@ func (b *stream) join(k *h2Conn) {
 
 // recycleUpstreamStream keeps a finished stream for reuse.
 func (w *Pools) recycleUpstreamStream(b *stream) {
-	b.inlet.Reset()
 	trailers := b.trailers[:0]
 	if cap(trailers) > 1<<10 {
 		trailers = nil
@@ -120,7 +119,7 @@ func (b *stream) late(n int) {
 }
 
 func (b *stream) deliver() {
-	if b.inlet.Overhead > maxOverhead {
+	if b.inlet.Overhead > maxOverhead+b.ExtraWindow() {
 		// Only content in chunks of a few bytes leads here.
 		b.conn.FlushSoon()
 		b.conn.Core.Cancel(&b.Stream, http2.EnhanceYourCalm)
@@ -218,7 +217,10 @@ func (b *stream) unframe(p []byte, room int) (n int) {
 
 // Consumed implements eventloop.VirtualTransport.
 func (b *stream) Consumed(n int) {
-	if n = b.inlet.Consumed(n); n > 0 && b.conn != nil {
+	if b.view == nil {
+		return
+	}
+	if n = b.inlet.Consumed(&b.view.Stream, n); n > 0 && b.conn != nil {
 		b.conn.FlushSoon()
 		b.conn.Core.Consumed(&b.Stream, n)
 	}
@@ -231,6 +233,7 @@ func (b *stream) Finished() {}
 func (b *stream) Closed(reset bool) {
 	l, k := b.view, b.conn
 	b.view, l.H2Stream = nil, nil
+	b.inlet.Reset()
 	if k == nil {
 		l.Pool.Waiting.Remove(&b.waiter)
 		l.conns.recycleUpstreamStream(b)
