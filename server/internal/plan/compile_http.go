@@ -138,6 +138,7 @@ func httpEntrypointOptions(e *config.EntryPoint) exchange.EntrypointOptions {
 		MaxStreams:        e.HTTP2.MaxConcurrentStreams,
 		ResetRate:         e.HTTP2.MaxResetsPerSecond,
 		FrameRate:         e.HTTP2.MaxControlFramesPerSecond,
+		MaxWindow:         e.HTTP2.MaxStreamWindow,
 		HandshakeTimeout:  time.Duration(t.SniffTimeout),
 		ReadTimeout:       time.Duration(t.RespondingTimeouts.ReadTimeout),
 		SendTimeout:       cmp.Or(time.Duration(t.RespondingTimeouts.SendTimeout), -1),

@@ -89,6 +89,7 @@ type Transport struct {
 	HTTP2           exchange.HTTP2
 	PingAfter       time.Duration
 	PingTimeout     time.Duration
+	MaxWindow       int
 	MaxHeaderBytes  int // of a response
 	MaxHeaders      int // of a response
 }

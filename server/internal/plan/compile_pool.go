@@ -92,6 +92,7 @@ func (c *compiler) httpPool(at string, l *config.HTTPLoadBalancer) (*Pool, *Bala
 		ProxyProtocol:   proxyVersion(t.ProxyProtocol),
 		PingAfter:       time.Duration(t.ForwardingTimeouts.ReadIdleTimeout),
 		PingTimeout:     time.Duration(t.ForwardingTimeouts.PingTimeout),
+		MaxWindow:       t.MaxStreamWindow,
 		MaxHeaderBytes:  t.MaxResponseHeaderBytes,
 		MaxHeaders:      t.MaxResponseHeaders,
 	}

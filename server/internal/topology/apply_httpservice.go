@@ -113,6 +113,7 @@ func (a *applier) transport(name string, p plan.Transport) *exchange.Transport {
 		HTTP2:           p.HTTP2,
 		PingAfter:       p.PingAfter,
 		PingTimeout:     p.PingTimeout,
+		MaxWindow:       p.MaxWindow,
 		ResponseLimits:  http1.Limits{Line: p.MaxHeaderBytes, Head: p.MaxHeaderBytes, Fields: p.MaxHeaders},
 	}
 	switch p.ProxyProtocol {
