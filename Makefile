@@ -50,7 +50,7 @@ STATICCHECK := go tool -modfile=tools/go.mod staticcheck
 
 .DEFAULT_GOAL := build
 .PHONY: build dist image demo dashboard deps test race test-system test-tier soak dist-test mysql-test conformance lint fuzz clean help
-.PHONY: bench bench-forwarding bench-quick docs-performance bench-cluster bench-switchover microbench bench-compare
+.PHONY: bench bench-forwarding bench-wan bench-quick docs-performance bench-cluster bench-switchover microbench bench-compare
 
 build: ## write bin/weir
 	go build -ldflags '$(LDFLAGS)' -o bin/weir ./cmd/weir
@@ -142,6 +142,9 @@ bench: build deps ## measure weir beside other balancers: prints ratios, writes 
 
 bench-forwarding: build deps ## only the family forwarding: the kernel beside rules by hand and relays; needs root and four minutes
 	go run ./bench forwarding
+
+bench-wan: build deps ## measure throughput over lines with delay and loss; needs root and about five minutes
+	go run ./bench wan $(WANFLAGS)
 
 bench-quick: build deps ## the same for a few scenarios of each family, within five minutes
 	go run ./bench -quick $(BENCHFLAGS)

@@ -9,7 +9,7 @@ import (
 
 // configFiles has the configuration templates, in a directory for each balancer. A file is named after its shape, with any
 // extension. Files in parts are shared: {{template "head" .}} inserts parts/head. Files in extras are used by
-// configurations.
+// configurations. The directory wan has one file per balancer for the command of that name.
 //
 //go:embed configs
 var configFiles embed.FS
@@ -17,16 +17,21 @@ var configFiles embed.FS
 // configsOf returns the configurations of a balancer by shape. Each starts with the definitions of the parts, which produce
 // no output.
 func configsOf(name string) map[shape]string {
+	configs, parts := make(map[shape]string), partsOf(name)
+	for file, text := range filesIn(name) {
+		configs[shape(stem(file))] = parts + text
+	}
+	return configs
+}
+
+// partsOf returns the definitions of a balancer's parts.
+func partsOf(name string) string {
 	var parts strings.Builder
 	for file, text := range filesIn(name + "/parts") {
 		// The newline after {{template}} ends the last line.
 		fmt.Fprintf(&parts, "{{define %q}}%s{{end}}", stem(file), strings.TrimSuffix(text, "\n"))
 	}
-	configs := make(map[shape]string)
-	for file, text := range filesIn(name) {
-		configs[shape(stem(file))] = parts.String() + text
-	}
-	return configs
+	return parts.String()
 }
 
 // extrasOf returns the further files of a balancer by name.

@@ -121,6 +121,7 @@ var commands = map[string]benchCommand{
 	mistakeCommand:    commandOf(parseMistake, benchMistake),
 	providersCommand:  commandOf(parseProviders, benchProviders),
 	forwardingCommand: commandOf(parseForwarding, benchForwarding),
+	wanCommand:        commandOf(parseWAN, benchWAN),
 	addressesCommand:  commandOf(parseAddresses, benchAddresses),
 	failoverCommand:   commandOf(parseFailover, benchFailover),
 	crowdCommand:      commandOf(parseCrowd, benchCrowd),
