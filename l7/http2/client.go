@@ -91,6 +91,7 @@ func (c *Conn) SendRequest(s *Stream, h *head.Head, scheme string, end bool) {
 	c.encoder.request(h, scheme)
 	c.Out = c.encoder.appendBlock(c.Out, s.ID, end)
 	s.localClosed = end
+	c.giveHeadStart(s)
 }
 
 // ReadResponse fills h with the head of the Response event that Next has just returned. Its bytes are valid until the

@@ -107,8 +107,9 @@ type Conn struct {
 	recv    int32 // receive window of the connection
 	credit  int32 // consumed bytes that are not announced in a WINDOW_UPDATE yet; negative while the window shrinks
 
-	reserved int32         // sum of the streams' reservations
-	rtt      time.Duration // estimate of the round trip for new streams; zero if unknown
+	reserved  int32         // sum of the streams' reservations
+	headStart int32         // window for the next stream; see giveHeadStart
+	rtt       time.Duration // estimate of the round trip for new streams; zero if unknown
 }
 
 // Start makes c the server side of a new connection and writes its settings.
@@ -484,6 +485,9 @@ func (c *Conn) Accept(s *Stream, h *head.Head) error {
 		}
 	}
 	s.connect = err == nil && c.block.connects()
+	if err == nil {
+		c.giveHeadStart(s)
+	}
 	return err
 }
 
@@ -502,7 +506,7 @@ func (c *Conn) trailers(s *Stream) (Event, error) {
 		return c.breakStream(s, ProtocolError, ErrLengthMismatch)
 	}
 	s.remoteClosed = true
-	c.unreserve(s, s.tuner.reserved)
+	c.endWindow(s)
 	c.finish(s)
 	return Event{Kind: Trailers, Stream: s, Data: c.block.raw}, nil
 }
@@ -541,7 +545,7 @@ func (c *Conn) breakStream(s *Stream, code Code, why error) (Event, error) {
 func (c *Conn) close(s *Stream) {
 	s.closed = true
 	delete(c.streams, s.ID)
-	c.unreserve(s, s.tuner.reserved)
+	c.endWindow(s)
 	c.creditConn(s.held)
 	s.held = 0
 }

@@ -22,9 +22,10 @@ const (
 	startupGain  = 8 // for the first startupBytes, to stay ahead of TCP slow start
 	steadyGain   = 4 // leaves room for the pause after a lost packet
 
-	maxRTT      = time.Second // longer samples come from a peer that has paused
-	maxRate     = 1250        // bytes per microsecond, or 10 Gbit/s; keeps windows small on short paths
-	maxReserved = 1 << 30     // for all streams of a connection, so that its window cannot overflow
+	maxHeadStart = 4 << 20     // see giveHeadStart
+	maxRTT       = time.Second // longer samples come from a peer that has paused
+	maxRate      = 1250        // bytes per microsecond, or 10 Gbit/s; keeps windows small on short paths
+	maxReserved  = 1 << 30     // for all streams of a connection, so that its window cannot overflow
 
 	// clientConnWindow is the connection window toward a server. Only the stream windows limit what is buffered.
 	clientConnWindow = 1 << 29
@@ -83,8 +84,32 @@ func (c *Conn) received(s *Stream, size, content int32) {
 	}
 	c.creditStream(s, size-content, false) // padding
 	if s.remoteClosed {
-		c.unreserve(s, s.tuner.reserved)
+		c.endWindow(s)
 	}
+}
+
+// endWindow releases the window of a stream that receives no more, and remembers how large it had to be.
+func (c *Conn) endWindow(s *Stream) {
+	t := &s.tuner
+	if t.consumed >= startupBytes && t.reserved > 0 {
+		c.headStart = int32(min(t.demand, maxHeadStart))
+	}
+	c.unreserve(s, t.reserved)
+}
+
+// giveHeadStart enlarges the window of a new stream if a recent one needed a large window. TCP is past slow start then,
+// so growing again would cost round trips. Few streams at a time get the head start, and it fades unless it is
+// used.
+func (c *Conn) giveHeadStart(s *Stream) {
+	if c.headStart <= ReplyWindow || c.reserved > c.headStart || s.remoteClosed {
+		return
+	}
+	t := &s.tuner
+	if t.extra = c.reserve(s, c.headStart-StreamWindow); t.extra > 0 {
+		t.rtt, t.demand = c.rtt, int64(StreamWindow+t.extra)
+		c.creditStream(s, t.extra, true)
+	}
+	c.headStart -= c.headStart / 8
 }
 
 // measure ends the measurement of a round trip if the n bytes that have just arrived needed its WINDOW_UPDATE.

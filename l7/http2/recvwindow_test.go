@@ -129,6 +129,31 @@ func TestWindowsFollowTheConsumer(t *testing.T) {
 	}
 }
 
+func TestHeadStart(t *testing.T) {
+	p := newTransfer(t, false, 50, Options{})
+	p.run(500, lineRate, len(zeros))
+	p.sender.End(p.out, nil)
+	p.run(50, 0, len(zeros))
+	open := func() *Stream {
+		s := new(Stream)
+		p.receiver.SendRequest(s, getRequest(t), "http", true)
+		return s
+	}
+	streams := []*Stream{open(), open(), open()}
+	if first, third := streams[0].ExtraWindow(), streams[2].ExtraWindow(); first < 50*lineRate || third != 0 {
+		t.Errorf("the first window has grown by %d bytes, the third by %d", first, third)
+	}
+	for _, s := range streams {
+		p.receiver.Cancel(s, Cancel)
+	}
+	for range 30 {
+		p.receiver.Cancel(open(), Cancel)
+	}
+	if open(); p.memory.reserved != 0 {
+		t.Errorf("%d bytes are reserved after many small responses", p.memory.reserved)
+	}
+}
+
 // Long-lived streams with little traffic must not use up the budget.
 func TestSlowStreamsReserveNothing(t *testing.T) {
 	p := newTransfer(t, false, 50, Options{})

@@ -121,7 +121,6 @@ func (s *H2Conn) Recover() {
 
 // read handles frames. Nothing is read while the client does not take the replies.
 func (s *H2Conn) read() {
-	s.Core.Clock(time.Now())
 	for budget := eventloop.Budget; s.state == Reading; {
 		switch {
 		case s.Stream.Buffered() > h2io.MaxUnsent:
@@ -131,6 +130,7 @@ func (s *H2Conn) read() {
 			return
 		}
 		err := s.Stream.Fill(h2io.ReadAhead)
+		s.Core.Clock(time.Now()) // after the read, so that no round trip seems shorter than it was
 		if budget = s.feed(budget); budget <= 0 {
 			continue // frames may be left; Fill returns its error again
 		}

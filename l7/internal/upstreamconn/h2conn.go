@@ -148,7 +148,6 @@ func (k *h2Conn) Recover() {
 
 // read handles frames. Flow control bounds the content; nothing is read while the server does not take the replies.
 func (k *h2Conn) read() {
-	k.Core.Clock(time.Now())
 	k.reading = true
 	defer func() { k.reading = false }()
 	for budget := eventloop.Budget; k.state == h2Open; {
@@ -161,6 +160,7 @@ func (k *h2Conn) read() {
 			return
 		}
 		err := s.Fill(h2io.ReadAhead)
+		k.Core.Clock(time.Now()) // after the read, so that no round trip seems shorter than it was
 		n := k.feed()
 		budget -= n
 		switch err {
