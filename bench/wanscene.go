@@ -129,13 +129,22 @@ func (s *wanScene) measure(ctx context.Context, row wanRow, seed uint64, limit t
 	if row.path.farServer {
 		from = s.sides[nearSide]
 	}
-	s.line.Seed(seed)
 	c := wan.Client{
 		Protocol: row.path.protocol, Addr: net.JoinHostPort(wanAddrs[nearSide], strconv.Itoa(row.path.port)),
 		TLS: s.tls, Origin: s.origin, Enter: func(open func() error) error { return inNamespace(from, open) },
 	}
-	defer time.Sleep(2 * s.conditions.RTT) // for the packets that are still on the line
-	return c.Run(ctx, row.work.Work, limit)
+	run := func() (float64, error) {
+		defer time.Sleep(2 * s.conditions.RTT) // for the packets that are still on the line
+		s.line.Seed(seed)
+		return c.Run(ctx, row.work.Work, limit)
+	}
+	if row.path.farServer {
+		// Otherwise the result would depend on whether the balancer has kept its connections since the last round.
+		if _, err := run(); err != nil {
+			return 0, err
+		}
+	}
+	return run()
 }
 
 func (s *wanScene) close() {
