@@ -52,6 +52,7 @@ type account struct {
 // open charges a new connection. It returns false if the budget refuses new work.
 func (a *account) open(b *memory.Budget) bool {
 	if b.Level() >= memory.Refuse {
+		b.Count(memory.Refused)
 		return false
 	}
 	a.budget = b
@@ -113,9 +114,11 @@ func (l *Listener) shed(ctx context.Context) {
 		}
 		l.each(func(c *conn) {
 			switch idle, stalled := c.activity.sweep(c.active.Load()); {
-			case idle:
+			case idle && !c.retired.Load():
+				budget.Count(memory.ClosedIdle)
 				c.retire(goAwayMemory)
 			case stalled && level >= memory.DropStalled:
+				budget.Count(memory.DroppedStalled)
 				go c.end(accesslog.Limit)
 			}
 		})

@@ -115,11 +115,12 @@ func stallOf(x *Exchange, now time.Time) (stall eventloop.Stall) {
 	if c.Stream == nil || x.phase == over {
 		return stall
 	}
-	bytes := c.Stream.Backlog() + x.request.charged + len(x.request.replay.sent) + len(x.response.buffered.bytes)
+	bytes := c.Stream.Backlog() + c.Backlog() + x.request.charged
+	bytes += len(x.request.replay.sent) + len(x.response.buffered.bytes)
 	var server *eventloop.Conn
 	if x.attempt.conn != nil {
 		server = &x.attempt.conn.Stream
-		bytes += server.Backlog()
+		bytes += server.Backlog() + x.attempt.conn.Backlog()
 	}
 	least := eventloop.MinWaiting
 	if c.State() == downstreamconn.Reading || !c.Stream.HasRoom() || x.waitsForClient() {

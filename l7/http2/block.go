@@ -65,9 +65,6 @@ type block struct {
 	err         error
 }
 
-// HeadBytes returns the size of the buffers that hold an incomplete head and the last complete head.
-func (c *Conn) HeadBytes() int { return cap(c.partialHead) + cap(c.block.raw) + cap(c.block.cookie) }
-
 func (b *block) begin(trailer bool) {
 	raw, lines, cookie := b.raw[:0], b.lines[:0], b.cookie[:0]
 	if cap(raw) > maxKeptBuffer {

@@ -414,6 +414,9 @@ func (c *Conn) continuation(f *frame) (Event, error) {
 	return c.decode(id, p)
 }
 
+// PartialHeadBytes returns the memory of a head whose last frame has not arrived.
+func (c *Conn) PartialHeadBytes() int { return cap(c.partialHead) }
+
 func (c *Conn) setPartialHead(b []byte) {
 	c.options.Memory.Charge(cap(b) - cap(c.partialHead))
 	c.partialHead = b

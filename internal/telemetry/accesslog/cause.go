@@ -290,9 +290,9 @@ func ExceedsLimit(reason Reason, detail string) bool {
 
 // detailCauses has the causes that are more specific than the cause for their reason.
 var detailCauses = map[detailKey]Cause{
-	{
-		BadRequest, "bad-path",
-	}: {"the path is invalid", "check the entrypoint's http.encodedCharacters and http.sanitizePath"},
+	{BadRequest, "bad-path"}: {
+		"the path is invalid", "check the entrypoint's http.encodedCharacters and http.sanitizePath",
+	},
 	{BadRequest, "encoded-character"}: {"the path has an encoded character that is not allowed", ""},
 
 	{BadResponse, "bad-status-line"}: {

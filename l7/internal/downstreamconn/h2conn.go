@@ -42,7 +42,6 @@ type H2Conn struct {
 	throttle     *throttle        // nil if no request was ever postponed
 	lastBuffered int              // bytes buffered for the client at the last tick
 	stuck        int              // ticks without progress in writing
-	charged      int              // bytes charged to the memory budget; see recharge
 	renewAt      time.Time        // when it closes because of a renewed certificate; zero = never
 }
 
@@ -217,7 +216,6 @@ func (s *H2Conn) event(e http2.Event) {
 func (s *H2Conn) BeforePoll() {
 	defer s.Recover()
 	s.WriteAll()
-	s.recharge()
 	switch {
 	case s.state == Closed:
 	case s.Stream.Failed() != nil:
@@ -392,7 +390,6 @@ func (s *H2Conn) close() {
 		return
 	}
 	s.state, s.Started = Closed, false
-	s.recharge()
 	s.counters.over.Add(1)
 	s.private.Close()
 	w := s.conns

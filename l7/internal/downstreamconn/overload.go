@@ -76,10 +76,7 @@ func (s *H2Conn) Stall() (stall eventloop.Stall) {
 	if s.state == Closed {
 		return stall
 	}
-	bytes := s.Stream.Backlog()
-	if s.Core.MidHead() {
-		bytes += s.charged
-	}
+	bytes := s.Stream.Backlog() + s.Core.PartialHeadBytes()
 	if bytes < eventloop.MinStalled {
 		return stall
 	}
@@ -89,14 +86,4 @@ func (s *H2Conn) Stall() (stall eventloop.Stall) {
 		s.end(accesslog.Weir, accesslog.Limit, nil)
 		s.close()
 	})
-}
-
-// recharge updates the charge for the buffers of request heads.
-func (s *H2Conn) recharge() {
-	held := 0
-	if s.state != Closed {
-		held = s.Core.HeadBytes()
-	}
-	s.conns.Loop.Memory().Charge(held - s.charged)
-	s.charged = held
 }
