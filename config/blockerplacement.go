@@ -37,6 +37,9 @@ func (b *blocking) place(at string, w *writtenRouter, e rule.Expr, priority int)
 // coverMisspelledEntryPoints adds blockers for a working router that has skipped an entrypoint.
 func (b *blocking) coverMisspelledEntryPoints(at string) {
 	_, _, name := splitObject(at)
+	if len(b.misspelledEntryPoints(at, b.skippedEntryPoints[at])) == 0 {
+		return
+	}
 	r := b.working().byName[name]
 	if r == nil || r.expr == nil || !b.restrictions.router(at, &readRouters(b.asWritten(b.protocol+".routers", name))[0]) {
 		return
@@ -66,6 +69,9 @@ func (b *blocking) usableEntryPoints(at string, names []string) (usable []string
 // misspelledEntryPoints returns the entrypoints that the unknown ones among names probably mean. Any other unknown name is taken for an
 // entrypoint of another proxy that reads the same labels.
 func (b *blocking) misspelledEntryPoints(at string, names []string) []string {
+	if !slices.ContainsFunc(names, func(name string) bool { return b.cfg.EntryPoints[name] == nil }) {
+		return nil
+	}
 	var meant []string
 	for _, known := range sortedKeys(b.cfg.EntryPoints) {
 		if !slices.Contains(names, known) && slices.ContainsFunc(names, func(name string) bool {

@@ -24,11 +24,12 @@ type checker struct {
 	waysLeft           int
 	flowless           map[string]bool // UDP entrypoints with a service that has no flows
 	listeners          *listeners      // nil until a server is checked
-	hints              int             // computed so far for missing references
+	hints              hintCache
+	defaultsByNetwork  map[string][]string // results of defaultEntryPoints
 }
 
-// validate checks a decoded Config. The error lists every problem.
-func validate(cfg *Config, d *decoder) (*Config, error) {
+// validate checks a decoded Config, and adds the problems to those of the decoder.
+func validate(cfg *Config, d *decoder) {
 	c := &checker{decoder: d, cfg: cfg}
 	cfg.Providers.checkConfinement(c)
 	c.chooseDefaultTLS()
@@ -61,10 +62,6 @@ func validate(cfg *Config, d *decoder) (*Config, error) {
 	addStandIns(c)
 	c.applyDefaultTLS()
 	cfg.warnings = append(cfg.warnings, d.warnings...)
-	if err := asError(d.problems); err != nil {
-		return nil, err
-	}
-	return cfg, nil
 }
 
 // fail reports a problem with the value at a path, unless that value was
@@ -129,17 +126,7 @@ func (c *checker) checkMembers(at string, object any) {
 
 // brokenWithin reports whether something inside the value at the path was
 // rejected, such as an unknown key.
-func (c *checker) brokenWithin(at string) bool {
-	if c.broken[at+".servers"] { // of every service of a provider: the search below would be quadratic
-		return true
-	}
-	for p := range c.broken {
-		if strings.HasPrefix(p, at+".") {
-			return true
-		}
-	}
-	return false
-}
+func (c *checker) brokenWithin(at string) bool { return c.hasBroken[at] }
 
 // warn adds a warning about the value at a path. The hint may be empty.
 func (c *checker) warn(at, message, hint string) {

@@ -20,6 +20,7 @@ type decoder struct {
 	problems   Problems
 	origin     origin
 	broken     map[string]bool // paths whose value was rejected, or is deliberately empty: further checks skip them
+	hasBroken  map[string]bool // paths that contain a broken path; see brokenWithin
 	warnings   Problems
 	suspicions map[string]Problem // by path, see reportSuspicions
 	copies     []checkedRef       // references that the loader has replaced by a copy of the object
@@ -49,8 +50,16 @@ func decodeRoot(root *tree.Node) (*Config, *decoder) {
 
 // report adds a problem and marks the value at the path as unusable.
 func (d *decoder) report(p tree.Path, at tree.Position, message, hint string) {
-	d.broken[p.Text] = true
+	d.markBroken(p.Text)
 	d.note(p, at, message, hint)
+}
+
+// markBroken makes further checks skip the value at a path.
+func (d *decoder) markBroken(at string) {
+	d.broken[at] = true
+	for i := strings.LastIndexByte(at, '.'); i >= 0 && !d.hasBroken[at[:i]]; i = strings.LastIndexByte(at[:i], '.') {
+		addTo(&d.hasBroken, at[:i], true)
+	}
 }
 
 // note adds a problem with a value that stays usable, so that the checks that
@@ -322,9 +331,9 @@ func (d *decoder) items(p tree.Path, f field, n *tree.Node, v reflect.Value) {
 			d.report(p, n.Pos, "must not be empty", requiredHint(p, f))
 		case v.Type() == reflect.TypeFor[[]HTTPServer](): // explicitly empty: every request gets 503
 			v.Set(reflect.MakeSlice(v.Type(), 0, 0))
-			d.broken[p.Text] = true
+			d.markBroken(p.Text)
 		case n.Provided: // the service has no server at present
-			d.broken[p.Text] = true
+			d.markBroken(p.Text)
 		}
 		return
 	}

@@ -31,13 +31,12 @@ func (c *Config) NamedFiles() []NamedFile {
 // Files returns all files of the configuration without duplicates: those read, then
 // the certificates, keys and CA files that they name.
 func (c *Config) Files() []string {
-	files := slices.Clone(c.sources)
-	for _, file := range c.secrets() {
-		if !slices.Contains(files, file) {
-			files = append(files, file)
-		}
-	}
-	return files
+	seen := make(map[string]bool)
+	return slices.DeleteFunc(slices.Concat(c.sources, c.secrets()), func(file string) bool {
+		repeated := seen[file]
+		seen[file] = true
+		return repeated
+	})
 }
 
 // secrets returns the files that the configuration names: certificates, keys, CAs, users and secrets.

@@ -23,7 +23,7 @@ func (c *Config) ForwardingChoices() []ForwardingChoice { return c.forwardingCho
 // choose lets the kernel forward at an entrypoint if nothing is lost by that.
 func (c *forwardingCheck) choose(e *EntryPoint) {
 	d := *c.decoder
-	d.problems, d.broken = nil, maps.Clone(d.broken)
+	d.problems, d.broken, d.hasBroken = nil, maps.Clone(d.broken), maps.Clone(d.hasBroken)
 	trial := &forwardingCheck{&checker{decoder: &d, cfg: c.cfg}, c.entrypoint}
 	entrypoints := make(map[*HTTPRouter][]string) // the checks change them
 	for _, r := range c.cfg.http().Routers {

@@ -30,6 +30,29 @@ func suggestion(written string, candidates []string) string {
 	return fmt.Sprintf("did you mean %q?", best)
 }
 
+// maxComparisons limits how many names the hints of one check compare. Each hint looks at all names of a section, so
+// thousands of missing references would otherwise take quadratic time.
+const maxComparisons = 20_000
+
+// hintCache holds the hints for missing references. The zero value is ready to use.
+type hintCache struct {
+	byName   map[[2]string]string // by section and missing name
+	compared int
+}
+
+// cachedHint returns the hint for a missing name, which compute derives from the sorted names of the section. Beyond
+// maxComparisons, further names get no hint.
+func cachedHint[V any](h *hintCache, section, name string, known map[string]V, compute func([]string) string) string {
+	key := [2]string{section, name}
+	hint, cached := h.byName[key]
+	if !cached && h.compared < maxComparisons {
+		h.compared += len(known)
+		hint = compute(sortedKeys(known))
+		addTo(&h.byName, key, hint)
+	}
+	return hint
+}
+
 // onlyOneWith returns the only candidate that contains what was written, such as
 // VersionTLS12 for TLS12, or "".
 func onlyOneWith(written string, candidates []string) string {

@@ -37,16 +37,18 @@ func (a assembly) assemble() (*Config, error) {
 		a.warnings = slices.Concat(a.warnings, traefik.ChooseDefaults(a.root))
 	}
 	if mode := a.root.Get("onError"); a.strict || mode == nil || !strings.EqualFold(mode.Value, "skip") {
-		return a.once(a.root, false)
+		cfg, problems := a.once(a.root, false)
+		return cfg, asError(problems)
 	}
 	for {
-		cfg, err := a.once(a.root.Clone(), true)
-		if err == nil {
+		cfg, problems := a.once(a.root.Clone(), true)
+		if len(problems) == 0 {
 			cfg.assembly = &a
 			return cfg, nil
 		}
-		if !a.leaveOut(err) {
-			return nil, err
+		all := byPosition(problems) // not limited to maxProblems, because each round decodes the whole tree
+		if hideValues(all); !a.leaveOut(all) {
+			return nil, asError(problems)
 		}
 	}
 }
@@ -167,24 +169,30 @@ func (a *assembly) dropCertificates(root *tree.Node) {
 
 // once converts the tree, without what is left out. Services, middlewares and TLS options are replaced by objects that let nothing through, so
 // that no request gets past a broken middleware. The checker replaces routers, see blocker.go.
-func (a *assembly) once(root *tree.Node, skips bool) (*Config, error) {
+func (a *assembly) once(root *tree.Node, skips bool) (*Config, Problems) {
 	missing, leftOut, internals := slices.Clone(a.missing), a.leftOut, traefik.EnabledInternals(root)
 	syntax := ""
 	root.Each("core.defaultRuleSyntax", func(_ *tree.Node, _ tree.Path, e tree.Entry) { syntax = e.Value.Value })
 	a.dropCertificates(root)
+	dropped := make(map[*tree.Node]map[string]bool) // names by section
 	for _, object := range slices.Sorted(maps.Keys(a.leftOut)) {
 		problem := a.leftOut[object].Problem
 		protocol, kind, name := splitObject(object)
 		switch section := root.Get(protocol).Get(kind); {
 		case strings.HasPrefix(object, certificatesOf): // dropped above
 		case kind == "routers", kind == "serversTransports", kind == "stores":
-			section.Drop(name)
+			names := dropped[section]
+			addTo(&names, name, true)
+			dropped[section] = names
 		default:
 			section.Set(name, tree.FromValue(placeholders[protocol+"."+kind], tree.Position{File: problem.File, Line: problem.Line, Col: problem.Col}))
 		}
 		problem.Message = "left out: " + problem.Message
 		problem.Path = cmp.Or(problem.Path, object)
 		missing = append(missing, Missing{Problem: problem, object: object})
+	}
+	for section, names := range dropped {
+		dropAll(section, names)
 	}
 	warnings := slices.Concat(a.warnings, traefik.Convert(root, a.installs))
 	traefik.ApplyDefaults(root)
@@ -194,6 +202,17 @@ func (a *assembly) once(root *tree.Node, skips bool) (*Config, error) {
 		d.files, d.skips, d.internals, d.defaultRuleSyntax = a.root, skips, internals, syntax
 		maps.Copy(d.leftOut, leftOut)
 	})
+}
+
+// dropAll removes keys from a mapping in linear time. The mapping has no duplicate keys: they cannot be left out.
+func dropAll(n *tree.Node, keys map[string]bool) {
+	entries := n.Entries()
+	*n = tree.Node{Kind: n.Kind, Pos: n.Pos}
+	for _, e := range entries {
+		if !keys[e.Key] {
+			n.Put(e)
+		}
+	}
 }
 
 // placeholders are valid objects, by section. standIns replace them when all is checked.
@@ -208,8 +227,8 @@ var placeholders = map[string]any{
 }
 
 // constructWith converts the merged tree of all files, without ignored keys, to a Config with
-// the warnings about them. override may change it before the final checks.
-func constructWith(root *tree.Node, warnings Problems, override func(*Config, *decoder)) (*Config, error) {
+// the warnings about them. override may change it before the final checks. The Config is nil if there are problems.
+func constructWith(root *tree.Node, warnings Problems, override func(*Config, *decoder)) (*Config, Problems) {
 	traefik.ConvertLog(root)
 	traefik.ConvertAccessLog(root)
 	transport := traefik.ConvertServersTransport(root)
@@ -219,5 +238,8 @@ func constructWith(root *tree.Node, warnings Problems, override func(*Config, *d
 	if cfg.Providers != nil {
 		cfg.base = &base{root, warnings, override, transport}
 	}
-	return validate(cfg, d)
+	if validate(cfg, d); len(d.problems) > 0 {
+		return nil, d.problems
+	}
+	return cfg, nil
 }

@@ -39,16 +39,19 @@ func asError(ps Problems) error {
 // sortedProblems returns the problems sorted by position, without duplicates, at most
 // maxProblems, and without the secrets that their messages quote.
 func sortedProblems(ps Problems) Problems {
+	sorted := byPosition(ps)
+	sorted = sorted[:min(len(sorted), maxProblems)]
+	hideValues(sorted)
+	return sorted
+}
+
+// byPosition returns a copy of the problems that is sorted by position and has no duplicates.
+func byPosition(ps Problems) Problems {
 	sorted := slices.Clone(ps)
 	slices.SortStableFunc(sorted, func(a, b Problem) int {
 		return cmp.Or(cmp.Compare(a.File, b.File), cmp.Compare(a.Line, b.Line), cmp.Compare(a.Col, b.Col))
 	})
-	sorted = slices.Compact(sorted)
-	if len(sorted) > maxProblems {
-		sorted = sorted[:maxProblems]
-	}
-	hideValues(sorted)
-	return sorted
+	return slices.Compact(sorted)
 }
 
 // origin maps the paths of the values of a Config to their positions in files.

@@ -61,16 +61,15 @@ func (c *Config) merge(objects map[string]Provided, leftOut map[string]omission)
 	}
 	warnings := slices.Concat(c.base.warnings, traefik.Convert(root, false))
 	traefik.ApplyDefaults(root)
-	var used *decoder
-	merged, _ := constructWith(root, warnings, func(cfg *Config, d *decoder) {
+	merged, problems := constructWith(root, warnings, func(cfg *Config, d *decoder) {
 		c.base.override(cfg, d)
-		used, d.defaultTransport = d, c.base.transport
+		d.defaultTransport = c.base.transport
 		maps.Copy(d.leftOut, leftOut)
 		for _, o := range certificates {
 			d.addCertificate(cfg, &keys, o)
 		}
 	})
-	if problems := slices.Concat(used.problems, keys.problems); len(problems) > 0 {
+	if problems = append(problems, keys.problems...); len(problems) > 0 {
 		return nil, problems
 	}
 	whole := *c // its other sections may be those of this node, and not of the files
@@ -171,17 +170,10 @@ func (r *ServerReader) Stream(value any) (s Server, ok bool) {
 
 // read decodes a value as With does. It returns false if there is a problem.
 func (r *ServerReader) read(value, server any) bool {
-
 	keys, n, v := new(keyReader), tree.FromValue(value, tree.Position{}), reflect.ValueOf(server).Elem()
-
 	keys.value("", n, v.Type())
-
 	d := &decoder{origin: origin{}, broken: make(map[string]bool), provided: true}
-
 	setDefaults(v)
-
 	d.value(tree.Path{}, field{need: true}, n, v)
-
 	return len(keys.problems)+len(d.problems) == 0
-
 }

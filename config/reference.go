@@ -21,22 +21,18 @@ func checkReference[V any](c *checker, at string, name *string, section string, 
 		*name = plain
 		return
 	}
-	// Hints compare all names, so thousands of missing references would take quadratic time.
-	names := func() []string {
-		if c.hints++; c.hints > maxProblems {
-			return nil
-		}
-		return sortedKeys(known)
-	}
 	if qualified && provider != "file" {
-		c.referenceToProvider(at, *name, section, names)
+		c.referenceToProvider(at, *name, section, func() string {
+			return cachedHint(&c.hints, section, *name, known, func(all []string) string { return similar(plain, provider, all) })
+		})
 		return
 	}
-	hint := ""
-	if all := names(); all != nil || len(known) == 0 {
-		hint = missingHint(plain, section, all)
-	}
-	c.fail(at, fmt.Sprintf("no %q in %s", abbreviated(*name), section), hint)
+	c.fail(at, fmt.Sprintf("no %q in %s", abbreviated(*name), section), hintForMissing(c, plain, section, known))
+}
+
+// hintForMissing returns the hint for a name that a section of the files does not have.
+func hintForMissing[V any](c *checker, name, section string, known map[string]V) string {
+	return cachedHint(&c.hints, section, name, known, func(all []string) string { return missingHint(name, section, all) })
 }
 
 // checkNames checks a list of references to the entries of a section.
@@ -165,8 +161,8 @@ func checkCopiedTransports(c *checker) {
 
 // referenceToProvider checks a reference to an object that does not exist, such as shop@docker. In a file, that is a warning if the provider
 // may still define it.
-func (c *checker) referenceToProvider(at, name, section string, known func() []string) {
-	plain, provider, _ := strings.Cut(name, "@")
+func (c *checker) referenceToProvider(at, name, section string, suggest func() string) {
+	_, provider, _ := strings.Cut(name, "@")
 	if provider == "internal" && c.internalObject(name, section) {
 		return
 	}
@@ -182,9 +178,9 @@ func (c *checker) referenceToProvider(at, name, section string, known func() []s
 	case !waits:
 		c.fail(at, fmt.Sprintf("%q: only services, middlewares and tls.options of a provider can be used here", abbreviated(name)), "define it in a file")
 	case isProvided(at):
-		c.fail(at, fmt.Sprintf("no %q in %s", abbreviated(name), section), similar(plain, provider, known()))
+		c.fail(at, fmt.Sprintf("no %q in %s", abbreviated(name), section), suggest())
 	case !c.brokenAt(at):
-		hint := cmp.Or(similar(plain, provider, known()), "until then, requests that need it get 503, and connections are closed")
+		hint := cmp.Or(suggest(), "until then, requests that need it get 503, and connections are closed")
 		p := c.cfg.positionOf(at).Problem(at, fmt.Sprintf("waits for %s to define %q", provider, abbreviated(name)), hint)
 		c.cfg.warnings = append(c.cfg.warnings, p)
 		c.cfg.missing = append(c.cfg.missing, Missing{provider, p, section + "." + name})

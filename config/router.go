@@ -111,7 +111,7 @@ func (c *checker) routerEntryPoints(router string, names *[]string, network stri
 		message := c.entryPointProblem(router, name, network)
 		switch {
 		case c.cfg.EntryPoints[name] == nil:
-			hint = missingHint(name, entryPoints, sortedKeys(c.cfg.EntryPoints))
+			hint = hintForMissing(c, name, entryPoints, c.cfg.EntryPoints)
 		case slices.Contains(usable, name):
 			message = fmt.Sprintf("%q is listed twice", name)
 		}
@@ -184,8 +184,17 @@ func (c *checker) defaultEntryPointsOf(router, network string) []string {
 // entrypoint called traefik is only used by routers that name it: there it has the
 // dashboard. Those of providers are for their own routers.
 func (c *checker) defaultEntryPoints(network string) []string {
+	names, cached := c.defaultsByNetwork[network]
+	if !cached {
+		names = defaultEntryPointsIn(c.cfg.EntryPoints, network)
+		addTo(&c.defaultsByNetwork, network, names)
+	}
+	return slices.Clone(names)
+}
+
+func defaultEntryPointsIn(entryPoints map[string]*EntryPoint, network string) []string {
 	var marked, all []string
-	for name, e := range sorted(c.cfg.EntryPoints) {
+	for name, e := range sorted(entryPoints) {
 		if e.Listen().Network != network || isProvided(name) {
 			continue
 		}

@@ -10,15 +10,24 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/weirlb/weir/internal/provider/dynamic"
+)
+
+const (
+	// maxLabels limits the labels of one object that have the prefix traefik or weir.
+	maxLabels = 10_000
+	// maxInvalid limits the invalid labels that are added to each router. One is enough to block the router.
+	maxInvalid = 8
 )
 
 type definer struct {
 	Options
 	object  *Object
 	labels  *tree
-	invalid []string // invalid labels that may have been meant for any router
+	invalid []string               // invalid labels that may have been meant for any router
+	rule    func() (string, error) // returns the default rule
 	defined []*definition
 	refused []Refusal
 }
@@ -39,6 +48,7 @@ func define(o *Object, options Options) ([]*definition, []Refusal) {
 		return nil, nil
 	}
 	d := &definer{Options: options, object: o, labels: labels}
+	d.rule = sync.OnceValues(func() (string, error) { return options.DefaultRule(*o) })
 	d.blockInvalid(invalid)
 	d.adoptMisplaced()
 	tcp := d.streams("tcp")
@@ -46,10 +56,42 @@ func define(o *Object, options Options) ([]*definition, []Refusal) {
 	if http := labels.get("http"); http != nil || !tcp && !udp {
 		d.http(http)
 	}
+	d.limitLabels()
 	for i := range d.refused {
 		d.refused[i].From = o.Name
 	}
 	return d.defined, d.refused
+}
+
+// limitLabels disables an object that has more than maxLabels labels. Only its routers that may restrict access are
+// kept, marked as invalid, so that their requests do not fall through to other routers.
+func (d *definer) limitLabels() {
+	count := 0
+	for label := range d.object.Labels {
+		if hasPrefixFold(label, "traefik.") || hasPrefixFold(label, "weir.") {
+			count++
+		}
+	}
+	if count <= maxLabels {
+		return
+	}
+	reason := fmt.Sprintf("it has %d labels for weir, and the limit is %d, so nothing of it is served: "+
+		"move routers to a file or to other containers", count, maxLabels)
+	d.refused = []Refusal{{Path: d.object.Base, Reason: reason}}
+	restricted := make(map[string]bool) // services, by name
+	for _, def := range d.defined {
+		if kindOf(def.path) == "services" && hasRestrictingKey(def.value) {
+			restricted[nameIn(def.path)] = true
+		}
+	}
+	d.defined = slices.DeleteFunc(d.defined, func(def *definition) bool {
+		router := dynamic.AsTree(def.value)
+		service, _ := router.GetFold("service").(string)
+		return kindOf(def.path) != "routers" || !hasRestrictingKey(router) && !restricted[service]
+	})
+	for _, def := range d.defined {
+		dynamic.AsTree(def.value)["too many labels"] = "" // package config rejects this key, and blocks the router
+	}
 }
 
 // blockInvalid makes invalid labels fail closed, because one of them may have been meant to require a login. Each label
@@ -139,20 +181,20 @@ func (d *definer) routers(protocol string, t *tree, automatic bool) {
 			continue
 		}
 		value := r.fields()
-		for _, label := range d.invalid {
+		for _, label := range d.invalid[:min(len(d.invalid), maxInvalid)] {
 			value[label] = ""
 		}
 		switch {
 		case r.get("service") != nil:
 		case len(services) == 1:
 			value["service"] = services[0]
-		case known(services, r.name) != "":
-			value["service"] = known(services, r.name)
+		case t.get("services", r.name) != nil:
+			value["service"] = t.get("services", r.name).name
 		default: // package config rejects the router, and keeps its requests from other routers
 			d.refuse(path, "the labels define several services: name one by %s.routers.%s.service", protocol, r.name)
 		}
 		if protocol == "http" && r.text("rule") == "" {
-			rule, err := d.DefaultRule(*d.object)
+			rule, err := d.rule()
 			if err != nil {
 				d.refuse(path, "defaultRule: %v", err)
 				continue

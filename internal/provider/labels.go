@@ -20,7 +20,13 @@ type tree struct {
 	value    string
 	hasValue bool // a label has exactly this name
 	children []*tree
+	byName   map[string]*tree // the children by foldCase of their names; nil while there are at most fewChildren
 }
+
+// fewChildren is the number of children up to which a node is searched without an index.
+const fewChildren = 8
+
+func foldCase(name string) string { return strings.ToLower(strings.ToUpper(name)) }
 
 // sections are the prefixes of labels that define something. adoptMisplaced handles the others, such as Traefik 1's.
 var sections = []string{"http", "tcp", "udp", "tls", "enable", "docker."}
@@ -33,8 +39,9 @@ func inSection(name string) bool {
 func parseLabels(labels map[string]string) (*tree, []Refusal) {
 	root := new(tree)
 	var invalid []Refusal
+	sorted := slices.Sorted(maps.Keys(labels))
 	for _, prefix := range []string{"traefik.", "weir."} {
-		for _, label := range slices.Sorted(maps.Keys(labels)) {
+		for _, label := range sorted {
 			if !hasPrefixFold(label, prefix) || !inSection(label[len(prefix):]) {
 				continue
 			}
@@ -83,11 +90,23 @@ func (t *tree) add(path []string) *tree {
 		next := t.get(name)
 		if next == nil {
 			next = &tree{name: name}
-			t.children = append(t.children, next)
+			t.addChild(next)
 		}
 		t = next
 	}
 	return t
+}
+
+func (t *tree) addChild(child *tree) {
+	switch t.children = append(t.children, child); {
+	case t.byName != nil:
+		t.byName[foldCase(child.name)] = child
+	case len(t.children) > fewChildren:
+		t.byName = make(map[string]*tree)
+		for _, c := range t.children {
+			t.byName[foldCase(c.name)] = c
+		}
+	}
 }
 
 // get returns the node at path, or nil. t may be nil.
@@ -95,6 +114,10 @@ func (t *tree) get(path ...string) *tree {
 	for _, name := range path {
 		if t == nil {
 			return nil
+		}
+		if t.byName != nil {
+			t = t.byName[foldCase(name)]
+			continue
 		}
 		i := slices.IndexFunc(t.children, func(c *tree) bool { return strings.EqualFold(c.name, name) })
 		if i < 0 {

@@ -8,7 +8,6 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
-	"slices"
 	"time"
 
 	"github.com/weirlb/weir/config"
@@ -27,6 +26,7 @@ type compiler struct {
 	custom   *CustomMiddlewares
 	plan     *Plan
 	problems config.Problems
+	warned   map[string]bool // the warnings that warn has added
 }
 
 // Compile compiles a loaded configuration with the contents of its files. It finds problems that package config
@@ -47,7 +47,7 @@ func Compile(custom *CustomMiddlewares, cfg *config.Config, files Files) (*Plan,
 		Admin: cfg.Admin.Address, Loops: cfg.Engine.Loops, MaxConnections: cfg.Engine.MaxConnections,
 		MaxMemory: cfg.Engine.MaxMemoryBytes,
 	}
-	c := &compiler{cfg: cfg, files: files, custom: custom, plan: p}
+	c := &compiler{cfg: cfg, files: files, custom: custom, plan: p, warned: make(map[string]bool)}
 	c.udp, c.http = cmp.Or(cfg.UDP, &config.UDP{}), cmp.Or(cfg.HTTP, &config.HTTP{})
 	c.compileTCP()
 	c.compileUDP()
@@ -97,7 +97,8 @@ func (c *compiler) ok(at string, err error) bool {
 
 // warn adds a warning to the plan, unless the plan has it already.
 func (c *compiler) warn(text, hint string) {
-	if text = fmt.Sprintf("%s (%s)", text, hint); !slices.Contains(c.plan.Warnings, text) {
+	if text = fmt.Sprintf("%s (%s)", text, hint); !c.warned[text] {
+		c.warned[text] = true
 		c.plan.Warnings = append(c.plan.Warnings, text)
 	}
 }

@@ -17,7 +17,6 @@ import (
 	"log/slog"
 	"maps"
 	"os"
-	"slices"
 	"sync/atomic"
 	"time"
 
@@ -183,22 +182,30 @@ func (t *Topology) Apply(to *plan.Plan, now time.Time) ([]plan.Step, error) {
 	if err := newApplier(t, to, steps, now).run(steps); err != nil {
 		return nil, err
 	}
-	known, missing := t.plan.Warnings, t.plan.Missing
+	known, missing := setOf(t.plan.Warnings), setOf(t.plan.Missing)
 	to.KeepKernelFlows(t.plan)
 	t.plan = to
 	t.http3.update()
 	t.updateQUICServers()
 	for _, text := range to.Warnings {
-		if !slices.Contains(known, text) {
+		if !known[text] {
 			t.log.Warn(text)
 		}
 	}
 	for _, m := range to.Missing {
-		if m.Provider == "" && !slices.Contains(missing, m) {
+		if m.Provider == "" && !missing[m] {
 			t.log.Error("the configuration has a problem; requests that need this part fail", "error", m.Problem)
 		}
 	}
 	return steps, nil
+}
+
+func setOf[T comparable](list []T) map[T]bool {
+	set := make(map[T]bool, len(list))
+	for _, v := range list {
+		set[v] = true
+	}
+	return set
 }
 
 // closeBackend closes all connections and flows to a backend.
