@@ -4,6 +4,8 @@ import (
 	"context"
 	"sync"
 	"sync/atomic"
+
+	"github.com/weirlb/weir/internal/panics"
 )
 
 const (
@@ -82,7 +84,7 @@ func readAll[T any](ctx context.Context, names []string, faults int64,
 	var next, failed atomic.Int64
 	var running sync.WaitGroup
 	for range min(maxReaders, len(names)) {
-		running.Go(func() {
+		running.Go(panics.Guard(ctx, func() {
 			for ctx.Err() == nil {
 				i := int(next.Add(1)) - 1
 				if i >= len(names) {
@@ -94,7 +96,7 @@ func readAll[T any](ctx context.Context, names []string, faults int64,
 					cancel(err)
 				}
 			}
-		})
+		}))
 	}
 	running.Wait()
 	if ctx.Err() != nil {

@@ -12,6 +12,8 @@ import (
 
 	"github.com/moby/moby/api/types/events"
 	moby "github.com/moby/moby/client"
+
+	"github.com/weirlb/weir/internal/panics"
 )
 
 type subscription struct {
@@ -42,8 +44,8 @@ func (c *client) subscribe(ctx context.Context, filters moby.Filters,
 		cancel(nil)
 		return nil, err
 	}
-	s := &subscription{signal: make(chan struct{}, 1)}
-	go func() {
+	s := &subscription{signal: make(chan struct{}, 1), err: errEnded}
+	go panics.Guard(ctx, func() {
 		defer cancel(nil)
 		defer close(s.signal)
 		for {
@@ -60,7 +62,7 @@ func (c *client) subscribe(ctx context.Context, filters moby.Filters,
 				return
 			}
 		}
-	}()
+	})()
 	return s, nil
 }
 

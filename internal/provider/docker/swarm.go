@@ -14,6 +14,7 @@ import (
 	"github.com/moby/moby/api/types/events"
 	moby "github.com/moby/moby/client"
 
+	"github.com/weirlb/weir/internal/panics"
 	"github.com/weirlb/weir/internal/provider"
 )
 
@@ -66,7 +67,7 @@ func (s *swarm) Watch(ctx context.Context) (<-chan error, error) {
 		return nil, err
 	}
 	changed := make(chan error, 1)
-	go s.notify(ctx, stream, changed)
+	go panics.Guard(ctx, func() { s.notify(ctx, stream, changed) })()
 	return changed, nil
 }
 

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/internal/backoff"
+	"github.com/weirlb/weir/internal/panics"
 )
 
 const (
@@ -80,12 +81,14 @@ func (w *StatusWriter) update(change func()) { updateAndSignal(&w.mu, change, w.
 func (w *StatusWriter) Run(ctx context.Context) {
 	var leading sync.WaitGroup
 	defer leading.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel() // ends the goroutine after a panic
 	host, _ := os.Hostname()
-	leading.Go(func() {
+	leading.Go(panics.Guard(ctx, func() {
 		w.client.Lead(ctx, w.lease, cmp.Or(host, "weir")+" "+rand.Text(), func(leads bool, err error) {
 			w.update(func() { w.leads, w.leaseErr = leads, err })
 		})
-	})
+	}))
 	for awaitSignal(ctx, w.changed, writeSettle) {
 		if err := w.write(ctx); err != nil && backoff.Sleep(ctx, writeRetry) != nil {
 			return

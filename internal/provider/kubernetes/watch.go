@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/internal/backoff"
+	"github.com/weirlb/weir/internal/panics"
 )
 
 // These delays limit the load on both weir and the API server.
@@ -79,8 +80,10 @@ func (c *Client) Watch(ctx context.Context, kinds []*Kind, namespaces []string, 
 	}
 	var all sync.WaitGroup
 	defer all.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel() // ends the followers after a panic
 	for _, f := range w.followers {
-		all.Go(func() { w.follow(ctx, f) })
+		all.Go(panics.Guard(ctx, func() { w.follow(ctx, f) }))
 	}
 	for wait := settle; awaitSignal(ctx, w.changed, wait); {
 		select {
@@ -124,8 +127,8 @@ func (w *watcher) update(change func()) { updateAndSignal(&w.mu, change, w.chang
 // updateAndSignal calls change with mu held, and then signals changed unless a signal is already pending.
 func updateAndSignal(mu *sync.Mutex, change func(), changed chan<- struct{}) {
 	mu.Lock()
+	defer mu.Unlock()
 	change()
-	mu.Unlock()
 	select {
 	case changed <- struct{}{}:
 	default:

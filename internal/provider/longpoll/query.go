@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/internal/backoff"
+	"github.com/weirlb/weir/internal/panics"
 )
 
 // A token bucket limits the request rate of a query.
@@ -105,7 +106,7 @@ func Watch(ctx context.Context, queries ...*Query) (<-chan error, error) {
 	}
 	changes := make(chan error, 1)
 	for _, q := range queries {
-		go func() {
+		go panics.Guard(ctx, func() {
 			for {
 				changed, err := q.changed(ctx)
 				if err == nil && !changed {
@@ -120,7 +121,7 @@ func Watch(ctx context.Context, queries ...*Query) (<-chan error, error) {
 					return
 				}
 			}
-		}()
+		})()
 	}
 	return changes, nil
 }

@@ -7,6 +7,8 @@ import (
 	"maps"
 	"sync"
 	"time"
+
+	"github.com/weirlb/weir/internal/panics"
 )
 
 // subscribeLimit limits the wait for a response to a subscription. Old versions send nothing before the first event.
@@ -47,7 +49,7 @@ func (s *services) subscribe(ctx context.Context) <-chan error {
 	query.Set("topic", "Service")
 	ctx, cancel := context.WithCancel(ctx)
 	began, changes := make(chan bool, 1), make(chan error, 1)
-	go func() {
+	go panics.Guard(ctx, func() {
 		defer cancel()
 		var first sync.Once
 		err := s.client.Stream(ctx, "/v1/event/stream", query, func(value json.RawMessage) error {
@@ -66,7 +68,7 @@ func (s *services) subscribe(ctx context.Context) <-chan error {
 		case changes <- err:
 		case <-ctx.Done():
 		}
-	}()
+	})()
 	late := time.NewTimer(cmp.Or(s.subscribeTimeout, subscribeLimit))
 	defer late.Stop()
 	select {

@@ -15,6 +15,7 @@ import (
 
 	"github.com/weirlb/weir/cluster"
 	"github.com/weirlb/weir/config"
+	"github.com/weirlb/weir/internal/panics"
 	"github.com/weirlb/weir/internal/provider"
 	"github.com/weirlb/weir/internal/provider/docker"
 	"github.com/weirlb/weir/internal/provider/inventory"
@@ -82,6 +83,7 @@ func (c *sharedContainers) watch(
 	ctx context.Context, m *Manager, reach inventory.Reach, cfg *config.DockerProvider, emit objectsFunc,
 ) {
 	c.log, c.reach, c.docker, c.published = m.log, reach, cfg, nil
+	c.probing = len(c.probed) > 0 // a probe that has panicked sends no result
 	file := m.statePath(containersFile)
 	if c.nodes == nil {
 		c.nodes = inventory.NewNodes(reach.Addr)
@@ -93,14 +95,16 @@ func (c *sharedContainers) watch(
 	}
 	listings := make(chan listing)
 	defer c.background.Wait()
-	c.background.Go(func() {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel() // ends the goroutines after a panic
+	c.background.Go(panics.Guard(ctx, func() {
 		docker.Watch(ctx, dockerOptions(cfg), func(objects []provider.Object, err error) {
 			select {
 			case listings <- listing{objects, err}:
 			case <-ctx.Done():
 			}
 		})
-	})
+	}))
 	tick := time.NewTicker(syncInterval)
 	defer tick.Stop()
 	for {

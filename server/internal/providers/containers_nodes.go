@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/cluster"
+	"github.com/weirlb/weir/internal/panics"
 	"github.com/weirlb/weir/internal/provider/inventory"
 	"github.com/weirlb/weir/server/internal/control"
 	"github.com/weirlb/weir/server/internal/node"
@@ -72,7 +73,7 @@ func (c *sharedContainers) sync(ctx context.Context, self *node.Member, now time
 	if !c.probing && now.Sub(c.probedAt) >= probeInterval {
 		if addrs := c.nodes.Checks(now); len(addrs) > 0 {
 			c.probing, c.probedAt = true, now
-			c.background.Go(func() { c.probed <- probe(ctx, addrs) })
+			c.background.Go(panics.Guard(ctx, func() { c.probed <- probe(ctx, addrs) }))
 		}
 	}
 	status := c.nodes.Status()
@@ -87,7 +88,7 @@ func probe(ctx context.Context, addrs []netip.AddrPort) map[netip.AddrPort]bool 
 	slots := make(chan struct{}, concurrentProbes)
 	for _, addr := range addrs {
 		slots <- struct{}{}
-		running.Go(func() {
+		running.Go(panics.Guard(ctx, func() {
 			defer func() { <-slots }()
 			conn, err := (&net.Dialer{Timeout: probeTimeout}).DialContext(ctx, "tcp", addr.String())
 			if err == nil {
@@ -98,7 +99,7 @@ func probe(ctx context.Context, addrs []netip.AddrPort) map[netip.AddrPort]bool 
 			if ctx.Err() == nil {
 				accepted[addr] = err == nil
 			}
-		})
+		}))
 	}
 	running.Wait()
 	return accepted

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/config"
+	"github.com/weirlb/weir/internal/panics"
 	"github.com/weirlb/weir/internal/provider"
 	"github.com/weirlb/weir/internal/provider/gateway"
 	"github.com/weirlb/weir/internal/provider/kubernetes"
@@ -58,8 +59,10 @@ func (k *kubernetesProvider) watch(ctx context.Context, api *kubernetes.Config, 
 	statuses := kubernetes.NewStatusWriter(client, k.lease)
 	var writer sync.WaitGroup
 	defer writer.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel() // ends the writer after a panic
 	if k.lease != "" {
-		writer.Go(func() { statuses.Run(ctx) })
+		writer.Go(panics.Guard(ctx, func() { statuses.Run(ctx) }))
 	}
 
 	kinds, options := k.kinds(), k.options

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/config"
+	"github.com/weirlb/weir/internal/backoff"
+	"github.com/weirlb/weir/internal/panics"
 	"github.com/weirlb/weir/internal/provider"
 	"github.com/weirlb/weir/server/internal/control"
 	"github.com/weirlb/weir/server/internal/node"
@@ -240,23 +242,56 @@ func (m *Manager) updateWatchers(plans []providerPlan) (started []string) {
 	return started
 }
 
+// The delays before a provider that has panicked is started again.
+const (
+	minRestartDelay = 100 * time.Millisecond
+	maxRestartDelay = 30 * time.Second
+)
+
 func (m *Manager) startWatcher(p providerPlan) watcher {
 	ctx, cancel := context.WithCancel(m.loop.Context())
 	emitted, ended := make(chan struct{}), make(chan struct{})
-	log, markEmitted := m.log.With("provider", p.name, "endpoint", p.endpoint), sync.OnceFunc(func() { close(emitted) })
 	m.loop.Go(func() {
 		defer close(ended)
-		p.watch(ctx, func(items []provider.Item, refused []provider.Refusal, err error) {
-			previous, _ := m.record(p, items, refused, err)
-			switch wasFailing := previous != nil && previous.err != nil; {
-			case err != nil && !wasFailing:
-				log.Warn("cannot read provider; its last result stays in use", "error", err)
-			case err == nil && wasFailing:
-				log.Info("the provider can be read again")
-			}
-			markEmitted()
-			m.loop.Do(ctx, m.merge)
-		})
+		m.run(ctx, p, sync.OnceFunc(func() { close(emitted) }))
 	})
 	return watcher{p.config, time.Now(), emitted, func() { cancel(); <-ended }}
+}
+
+// run runs a provider until ctx ends, and restarts it after a panic. It calls emitted after each result or error.
+func (m *Manager) run(ctx context.Context, p providerPlan, emitted func()) {
+	log := m.log.With("provider", p.name, "endpoint", p.endpoint)
+	for failures := 1; ; failures++ {
+		began := time.Now()
+		err := panics.Supervise(ctx, func(ctx context.Context) {
+			p.watch(ctx, func(items []provider.Item, refused []provider.Refusal, err error) {
+				if ctx.Err() != nil { // the result may be incomplete
+					return
+				}
+				previous, _ := m.record(p, items, refused, err)
+				switch wasFailing := previous != nil && previous.err != nil; {
+				case err != nil && !wasFailing:
+					log.Warn("cannot read provider; its last result stays in use", "error", err)
+				case err == nil && wasFailing:
+					log.Info("the provider can be read again")
+				}
+				emitted()
+				m.loop.Send(ctx, m.merge)
+			})
+		})
+		if err == nil {
+			return
+		}
+		if time.Since(began) > maxRestartDelay {
+			failures = 1
+		}
+		delay := backoff.Delay(failures, minRestartDelay, maxRestartDelay)
+		log.Error("provider has crashed and is restarted; its last result stays in use",
+			"error", err, "restart_in", delay.String(), panics.Stack(err))
+		m.record(p, nil, nil, err)
+		emitted()
+		if !m.loop.Send(ctx, m.merge) || backoff.Sleep(ctx, delay) != nil {
+			return
+		}
+	}
 }

@@ -8,6 +8,8 @@ import (
 
 	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/config"
+	"github.com/weirlb/weir/internal/backoff"
+	"github.com/weirlb/weir/internal/panics"
 	"github.com/weirlb/weir/server/internal/control"
 	"github.com/weirlb/weir/server/internal/history"
 	"github.com/weirlb/weir/server/internal/plan"
@@ -41,10 +43,28 @@ type Candidate struct {
 // load loads and compiles this node's files. It is safe on any goroutine.
 func (r *Reloader) load(origin string, confirmed bool) *Candidate {
 	c := &Candidate{number: r.loadCount.Add(1), Origin: origin, Confirmed: confirmed}
-	if c.files, c.err = r.options.Load(); c.err == nil {
+	if c.files, c.err = r.loadFiles(); c.err == nil {
 		c.err = r.compileFiles(c)
 	}
 	return c
+}
+
+// loadFiles loads this node's files. A panic becomes an error.
+func (r *Reloader) loadFiles() (cfg *config.Config, err error) {
+	err = panics.Catch(func() (err error) {
+		cfg, err = r.options.Load()
+		return err
+	})
+	return cfg, err
+}
+
+// loadSnapshot is like loadFiles for a snapshot, which takes the node-specific sections from own.
+func loadSnapshot(s history.Snapshot, own *config.Config) (cfg *config.Config, err error) {
+	err = panics.Catch(func() (err error) {
+		cfg, err = s.Config(own)
+		return err
+	})
+	return cfg, err
 }
 
 // compileFiles compiles c.files, or the configuration with which an operator has overridden these files.
@@ -52,32 +72,36 @@ func (r *Reloader) compileFiles(c *Candidate) (err error) {
 	c.Config, c.results = c.files, r.options.Providers.Latest()
 	if ignored, snapshot := r.options.History.OverrideOf(c.files); ignored != nil && !c.Confirmed {
 		c.ignored = ignored
-		if c.Config, err = snapshot.Config(c.files); err != nil {
+		if c.Config, err = loadSnapshot(snapshot, c.files); err != nil {
 			return err
 		}
 	}
 	return r.compile(c)
 }
 
-// compile compiles c.Config with c.results. It retries without the invalid parts if the configuration allows that.
-func (r *Reloader) compile(c *Candidate) (err error) {
-	c.Hash = history.Hash(c.Config)
-	if c.Config.Providers == nil {
-		c.results = nil
-	}
-	compile := func(cfg *config.Config) (*plan.Plan, error) {
-		contents, err := plan.ReadFiles(cfg)
-		if err != nil {
-			return nil, err
+// compile compiles c.Config with c.results. It retries without the invalid parts if the configuration allows that. A
+// panic becomes an error.
+func (r *Reloader) compile(c *Candidate) error {
+	return panics.Catch(func() (err error) {
+		c.Hash = history.Hash(c.Config)
+		if c.Config.Providers == nil {
+			c.results = nil
 		}
-		return plan.Compile(r.custom, cfg, contents)
-	}
-	for cfg, retry := c.Config, true; retry; cfg, retry = cfg.Without(err) {
-		if c.Plan, c.rejected, err = providers.Compile(cfg, c.results.Objects(), compile); err == nil {
-			break
+		for cfg, retry := c.Config, true; retry; cfg, retry = cfg.Without(err) {
+			if c.Plan, c.rejected, err = providers.Compile(cfg, c.results.Objects(), r.compilePlan); err == nil {
+				break
+			}
 		}
+		return err
+	})
+}
+
+func (r *Reloader) compilePlan(cfg *config.Config) (*plan.Plan, error) {
+	contents, err := plan.ReadFiles(cfg)
+	if err != nil {
+		return nil, err
 	}
-	return err
+	return plan.Compile(r.custom, cfg, contents)
 }
 
 // LoadSnapshot loads and compiles a configuration that is not from this node's files. It is safe on any goroutine.
@@ -86,12 +110,15 @@ func (r *Reloader) LoadSnapshot(s history.Snapshot) (*Candidate, error) {
 	if local == nil {
 		return nil, errors.New("weir is starting")
 	}
-	cfg, err := s.Config(local)
-	if err != nil {
-		return nil, err
+	c := &Candidate{results: r.options.Providers.Latest(), Addresses: s.Addresses}
+	var err error
+	if c.Config, err = loadSnapshot(s, local); err == nil {
+		err = r.compile(c)
 	}
-	c := &Candidate{results: r.options.Providers.Latest(), Config: cfg, Addresses: s.Addresses}
-	return c, r.compile(c)
+	if _, crashed := errors.AsType[*panics.Error](err); crashed { // the caller passes on only the text
+		r.log.Error("cannot load a configuration", "error", err, panics.Stack(err))
+	}
+	return c, err
 }
 
 // Preview returns what a candidate would change. It is safe on any goroutine.
@@ -169,7 +196,7 @@ func (r *Reloader) watch(ctx context.Context, files *config.Config) {
 	var number uint64 // of the last load; WatchOrPoll calls load and report on one goroutine
 	load := func() (*config.Config, error) {
 		number = r.loadCount.Add(1)
-		return r.options.Load()
+		return r.loadFiles()
 	}
 	report := func(cfg *config.Config, err error) {
 		c := &Candidate{number: number, Origin: "file change", watched: true, files: cfg, err: err}
@@ -179,7 +206,15 @@ func (r *Reloader) watch(ctx context.Context, files *config.Config) {
 		r.loop.Send(ctx, func() { r.handleLoad(c) })
 	}
 	warn := control.WarnPolling(r.log, "configuration files")
-	if err := config.WatchOrPoll(ctx, files, load, report, warn); err != nil {
-		r.log.Error("cannot watch configuration files", "error", err)
+	for failures := 1; ; failures++ {
+		err := panics.Catch(func() error { return config.WatchOrPoll(ctx, files, load, report, warn) })
+		if err == nil {
+			return
+		}
+		r.log.Error("cannot watch configuration files", "error", err, panics.Stack(err))
+		_, crashed := errors.AsType[*panics.Error](err)
+		if !crashed || backoff.Sleep(ctx, backoff.Delay(failures, time.Second, time.Minute)) != nil {
+			return
+		}
 	}
 }

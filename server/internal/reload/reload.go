@@ -11,6 +11,7 @@ import (
 
 	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/config"
+	"github.com/weirlb/weir/internal/panics"
 	"github.com/weirlb/weir/server/internal/control"
 	"github.com/weirlb/weir/server/internal/history"
 	"github.com/weirlb/weir/server/internal/node"
@@ -91,6 +92,9 @@ func (r *Reloader) LoadFirst(cfg *config.Config) (*Candidate, error) {
 	r.options.Providers.Await(cfg)
 	first := &Candidate{Origin: "start", files: cfg}
 	err := r.compileFiles(first)
+	if _, crashed := errors.AsType[*panics.Error](err); crashed {
+		r.log.Error("cannot compile the configuration", "error", err, panics.Stack(err))
+	}
 	if err != nil && first.ignored != nil {
 		return nil, fmt.Errorf("load the configuration of the %s at %s: %w\nweir does not fall back to the "+
 			"configuration files, which may restrict less: fix the cause, or change the files to start with them",
@@ -336,7 +340,7 @@ func (r *Reloader) recordFailure(origin string, err error) {
 		}
 	}
 	r.log.Error("reload failed; keeping the current configuration", "origin", origin, "error", err,
-		"generation", r.generation)
+		"generation", r.generation, panics.Stack(err))
 }
 
 func (r *Reloader) logReload(origin string, c plan.Changes) {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/discovery"
+	"github.com/weirlb/weir/internal/panics"
 	"github.com/weirlb/weir/l4"
 	"github.com/weirlb/weir/server/internal/plan"
 	"github.com/weirlb/weir/server/internal/system"
@@ -51,7 +52,15 @@ func newApplier(t *Topology, to *plan.Plan, steps []plan.Step, now time.Time) *a
 func (a *applier) run(steps []plan.Step) error {
 	var undo []func()
 	for _, s := range steps {
-		undoStep, err := a.step(s)
+		if s.Kind > plan.OpenEntrypoint {
+			a.commit(s)
+			continue
+		}
+		var undoStep func()
+		err := panics.Catch(func() (err error) {
+			undoStep, err = a.create(s)
+			return err
+		})
 		if err != nil {
 			for _, f := range slices.Backward(undo) {
 				f()
@@ -77,8 +86,8 @@ func (a *applier) run(steps []plan.Step) error {
 	return nil
 }
 
-// step runs one step and returns a function that undoes it. Steps after OpenEntrypoint cannot fail and have no undo.
-func (a *applier) step(s plan.Step) (undo func(), err error) {
+// create runs a step that can fail, and returns a function that undoes it.
+func (a *applier) create(s plan.Step) (undo func(), err error) {
 	switch s.Kind {
 	case plan.MakeTLS:
 		p := a.to.TLS[s.Name]
@@ -117,7 +126,6 @@ func (a *applier) step(s plan.Step) (undo func(), err error) {
 	case plan.OpenEntrypoint:
 		return a.open(s.Name)
 	}
-	a.commit(s)
 	return nil, nil
 }
 
