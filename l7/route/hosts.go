@@ -2,7 +2,6 @@ package route
 
 import (
 	"bytes"
-	"net/netip"
 	"regexp"
 
 	"github.com/weirlb/weir/internal/rule"
@@ -14,6 +13,7 @@ type hosts struct {
 	wildcards  map[string]*paths // by the name after the first label
 	subdomains map[string]*paths // by the name that they end with
 	regexps    []hostRegexp      // in order of their lowest rank
+	byRegexp   map[string]*paths // the same indexes as in regexps, by expression
 	any        *paths
 	addresses  bool // exact contains an IP address
 }
@@ -72,27 +72,21 @@ func (h *hosts) has(host []byte) bool {
 	return false
 }
 
-// at returns the index of a host pattern, and creates it if needed.
-func (h *hosts) at(p rule.HostPattern, c *compiler) *paths {
-	switch p.Kind {
+// at returns the index of a place's host pattern, and creates it if needed.
+func (h *hosts) at(p *place) *paths {
+	switch name := p.host.Name; p.host.Kind {
 	case rule.Exact:
-		if _, err := netip.ParseAddr(p.Name); err == nil {
-			h.addresses = true
-		}
-		return pathsFor(&h.exact, p.Name)
+		h.addresses = h.addresses || p.address
+		return pathsFor(&h.exact, name)
 	case rule.Wildcard:
-		return pathsFor(&h.wildcards, p.Name[len("*."):])
+		return pathsFor(&h.wildcards, name[len("*."):])
 	case rule.Subdomains:
-		return pathsFor(&h.subdomains, p.Name[len("**."):])
+		return pathsFor(&h.subdomains, name[len("**."):])
 	case rule.Regexp:
-		re := c.regexp(p.Name)
-		for _, have := range h.regexps {
-			if have.Regexp == re {
-				return have.paths
-			}
+		if h.byRegexp[name] == nil {
+			h.regexps = append(h.regexps, hostRegexp{p.regexp, pathsFor(&h.byRegexp, name)})
 		}
-		h.regexps = append(h.regexps, hostRegexp{re, newPaths()})
-		return h.regexps[len(h.regexps)-1].paths
+		return h.byRegexp[name]
 	}
 	if h.any == nil {
 		h.any = newPaths()

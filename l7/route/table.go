@@ -5,6 +5,8 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"net/netip"
+	"regexp"
 	"slices"
 
 	"github.com/weirlb/weir/internal/rule"
@@ -23,6 +25,7 @@ type Route[T any] struct {
 // Table routes the requests of one entrypoint. It is immutable and safe for concurrent use.
 type Table[T any] struct {
 	routes []*Route[T] // in the order of compareRoutes
+	places [][]place   // where each route is indexed
 	plain  hosts
 	tls    hosts
 }
@@ -35,7 +38,52 @@ var errSameName = errors.New("router name is not unique")
 // NewTable compiles routes. It keeps the pointers but does not modify the routes. The error names the first invalid
 // router: its rule is rejected by rule.Check or can never match (ErrNeverMatches), or its name is not unique.
 func NewTable[T any](routes []*Route[T]) (*Table[T], error) {
-	t := &Table[T]{routes: slices.SortedFunc(slices.Values(routes), compareRoutes)}
+	t, err := compileRoutes(routes)
+	if err != nil {
+		return nil, err
+	}
+	t.index()
+	return t, nil
+}
+
+// Replace returns a table without the routes that have one of the names, and with further routes. These must each have
+// one of the names. Replace is much faster than NewTable, because it compiles only the new routes.
+func (t *Table[T]) Replace(names []string, routes []*Route[T]) (*Table[T], error) {
+	replaced := make(map[string]bool, len(names))
+	for _, name := range names {
+		replaced[name] = true
+	}
+	if i := slices.IndexFunc(routes, func(r *Route[T]) bool { return !replaced[r.Name] }); i >= 0 {
+		return nil, fmt.Errorf("router %s: its name is not among those to replace", routes[i].Name)
+	}
+	added, err := compileRoutes(routes)
+	if err != nil {
+		return nil, err
+	}
+	size := len(t.routes) + len(routes)
+	next := &Table[T]{routes: make([]*Route[T], 0, size), places: make([][]place, 0, size)}
+	kept := 0
+	keep := func(end int) {
+		for ; kept < end; kept++ {
+			if r := t.routes[kept]; !replaced[r.Name] {
+				next.routes, next.places = append(next.routes, r), append(next.places, t.places[kept])
+			}
+		}
+	}
+	for i, r := range added.routes {
+		at, _ := slices.BinarySearchFunc(t.routes, r, compareRoutes)
+		keep(at)
+		next.routes, next.places = append(next.routes, r), append(next.places, added.places[i])
+	}
+	keep(len(t.routes))
+	next.plain.exact, next.tls.exact = make(map[string]*paths, len(t.plain.exact)), make(map[string]*paths, len(t.tls.exact))
+	next.index()
+	return next, nil
+}
+
+// compileRoutes returns a table that has no index yet.
+func compileRoutes[T any](routes []*Route[T]) (*Table[T], error) {
+	t := &Table[T]{routes: slices.SortedFunc(slices.Values(routes), compareRoutes), places: make([][]place, len(routes))}
 	c := newCompiler()
 	names := make(map[string]bool, len(routes))
 	for rank, r := range t.routes {
@@ -44,7 +92,7 @@ func NewTable[T any](routes []*Route[T]) (*Table[T], error) {
 			err = errs[0]
 		} else if names[r.Name] {
 			err = errSameName
-		} else if !t.side(r.TLS).add(c, rank, r.Rule) {
+		} else if t.places[rank] = c.places(r.Rule); t.places[rank] == nil {
 			err = fmt.Errorf("%w: %s", ErrNeverMatches, r.Rule)
 		}
 		if err != nil {
@@ -53,6 +101,17 @@ func NewTable[T any](routes []*Route[T]) (*Table[T], error) {
 		names[r.Name] = true
 	}
 	return t, nil
+}
+
+// index adds all routes to the index.
+func (t *Table[T]) index() {
+	for rank, places := range t.places {
+		side := t.side(t.routes[rank].TLS)
+		for i := range places {
+			p := &places[i]
+			side.at(p).add(p.path, entry{rank, p.left})
+		}
+	}
 }
 
 // compareRoutes orders by priority, highest first, then by rank and name, so that the order is deterministic.
@@ -67,25 +126,39 @@ func (t *Table[T]) side(tls bool) *hosts {
 	return &t.plain
 }
 
-// add indexes a rule under every host and path pattern that it can match. It returns false if there is none.
-func (h *hosts) add(c *compiler, rank int, e rule.Expr) bool {
+// place is a host pattern and a path pattern under which a route is indexed.
+type place struct {
+	host    rule.HostPattern
+	regexp  *regexp.Regexp // the compiled host pattern; nil unless it is a regular expression
+	address bool           // the host is an IP address
+	path    pathPattern
+	left    predicate // see entry
+}
+
+// places returns all host and path patterns that a rule can match, or nil if there are none.
+func (c *compiler) places(e rule.Expr) (all []place) {
 	names, any := rule.Hosts(e)
 	if any {
 		names = []rule.HostPattern{{Kind: rule.Any, Name: "*"}}
 	}
-	added := false
 	for _, name := range names {
+		p := place{host: name}
+		switch name.Kind {
+		case rule.Regexp:
+			p.regexp = c.regexp(name.Name)
+		case rule.Exact:
+			_, err := netip.ParseAddr(name.Name)
+			p.address = err == nil
+		}
 		rest, _ := rule.Residual(e, name) // cannot fail: Hosts returns only possible hosts
-		for _, path := range pathsOf(rest) {
-			left, known := c.simplify(rest, path)
-			if known == never {
-				continue
+		for _, p.path = range pathsOf(rest) {
+			if left, known := c.simplify(rest, p.path); known != never {
+				p.left = c.compile(left)
+				all = append(all, p)
 			}
-			h.at(name, c).add(path, entry{rank, c.compile(left)})
-			added = true
 		}
 	}
-	return added
+	return all
 }
 
 // Match returns the route of a request: the one with the highest priority whose rule matches, and of several with the
