@@ -3,6 +3,7 @@ package config
 import (
 	"context"
 	"errors"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -15,6 +16,7 @@ import (
 
 const (
 	watchDebounce = 250 * time.Millisecond // time without changes before the files are read
+	watchRenamed  = 20 * time.Millisecond  // replaces watchDebounce if files were only renamed into place
 	watchMaxDelay = 2 * time.Second        // time after which they are read even if changes continue
 	watchPoll     = 30 * time.Second       // interval of polling, for file systems without change events, such as network file systems
 )
@@ -65,11 +67,12 @@ type watcher struct {
 	invalidOnce *digest // of content that was invalid once
 	unstable    *digest // of content that may still be changing
 
-	events *fsnotify.Watcher   // nil if not available: changes are then detected by polling
-	names  map[string]struct{} // files, symbolic links and directories whose events are relevant
-	dirs   map[string]struct{} // configuration directories
-	since  time.Time           // time of the first unprocessed event
-	quiet  *time.Timer
+	events  *fsnotify.Watcher   // nil if not available: changes are then detected by polling
+	names   map[string]struct{} // files, symbolic links and directories whose events are relevant
+	dirs    map[string]struct{} // configuration directories
+	since   time.Time           // time of the first unprocessed event
+	inPlace bool                // an unprocessed event may belong to a write or a removal that is still in progress
+	quiet   *time.Timer
 }
 
 func (w *watcher) run(ctx context.Context) {
@@ -105,9 +108,22 @@ func (w *watcher) run(ctx context.Context) {
 
 // event restarts the delay if a relevant file changed.
 func (w *watcher) event(e fsnotify.Event) {
-	if w.concerns(e.Name) {
-		w.restartDelay(time.Now())
+	if !w.concerns(e.Name) {
+		return
 	}
+	first := w.since.IsZero()
+	w.restartDelay(time.Now())
+	// A file that is renamed into place is complete. Replacing a file also reports the removal of the previous one.
+	w.inPlace = !first && w.inPlace || e.Has(fsnotify.Write) || e.Has(fsnotify.Rename) || !hasContent(e.Name)
+	if !w.inPlace && w.unstable == nil {
+		w.quiet.Reset(min(watchRenamed, w.debounce))
+	}
+}
+
+// hasContent reports whether a name leads to a file that is not empty.
+func hasContent(name string) bool {
+	info, err := os.Stat(name)
+	return err == nil && info.Mode().IsRegular() && info.Size() > 0
 }
 
 func (w *watcher) concerns(name string) bool {

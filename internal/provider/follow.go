@@ -99,8 +99,8 @@ func (f *follower) follow(ctx context.Context, connect func() (System, error)) e
 		if f.Every == 0 {
 			return nil
 		}
-		// Spend at most a tenth of the time on listing, unless a list takes very long.
-		_ = backoff.Sleep(ctx, max(f.Gap, min(10*time.Since(began), maxGap), minGap))
+		// Spend at most a fifth of the time on listing, unless a list takes very long.
+		_ = backoff.Sleep(ctx, max(f.Gap, min(4*time.Since(began), maxGap), minGap))
 		select {
 		case err := <-changed:
 			if err != nil {

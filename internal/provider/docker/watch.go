@@ -101,8 +101,8 @@ func follow(ctx context.Context, o Options, emit func([]provider.Object)) error 
 			return nil
 		}
 		due = false
-		// Spend at most a tenth of the time on listing, even if containers restart constantly.
-		_ = backoff.Sleep(ctx, min(max(10*time.Since(began), minGap), maxGap))
+		// Spend at most a fifth of the time on listing, even if containers restart constantly.
+		_ = backoff.Sleep(ctx, min(max(4*time.Since(began), minGap), maxGap))
 		select {
 		case _, more := <-stream.signal:
 			if !more {

@@ -21,8 +21,8 @@ const (
 	minBackoff    = 250 * time.Millisecond
 	maxBackoff    = 15 * time.Second      // also the interval of checks for a missing resource
 	watchInterval = time.Second           // minimum time between the starts of two watches
-	settle        = 50 * time.Millisecond // changes within this time are reported together
-	waitFactor    = 4                     // wait this many times as long as the last report took
+	settle        = 30 * time.Millisecond // changes within this time are reported together
+	waitFactor    = 4                     // the pause after a report is this many times as long as the report
 	maxWait       = time.Second / 2       // limits the wait, during which removed endpoints stay in use
 )
 
@@ -85,14 +85,14 @@ func (c *Client) Watch(ctx context.Context, kinds []*Kind, namespaces []string, 
 	for _, f := range w.followers {
 		all.Go(panics.Guard(ctx, func() { w.follow(ctx, f) }))
 	}
-	for wait := settle; awaitSignal(ctx, w.changed, wait); {
+	for next := time.Now(); awaitSignal(ctx, w.changed, settle) && backoff.Sleep(ctx, time.Until(next)) == nil; {
 		select {
 		case <-w.changed:
 		default:
 		}
 		began := time.Now()
 		report(w.snapshot())
-		wait = max(settle, min(waitFactor*time.Since(began), maxWait))
+		next = time.Now().Add(min(waitFactor*time.Since(began), maxWait))
 	}
 }
 

@@ -137,6 +137,9 @@ func (q *Query) changed(ctx context.Context) (changed bool, err error) {
 		err = q.Next(ctx, nil)
 		changed = q.index != last || last <= 1 // the lowest indexes may come from a faulty server
 	}
+	if changed && q.index > last && last > 1 { // the reader of Watch paces real changes, so they cost no token
+		q.nextAllowed = q.nextAllowed.Add(-q.client.options.Pace)
+	}
 	if errors.Is(err, ErrFiltered) {
 		err = nil // the readable results can still change
 	}

@@ -21,6 +21,8 @@ const (
 	// DialTimeout is how long a server may take to accept a connection before the next one is tried.
 	DialTimeout = 5 * time.Second
 	debounce    = 200 * time.Millisecond // quiet time that ends a change: an object is written key by key
+	shortQuiet  = 25 * time.Millisecond  // replaces debounce for a change that looks complete
+	firstDelay  = 10 * time.Millisecond  // between a notification and the first read
 	maxDebounce = 2 * time.Second        // maximum wait for that quiet time
 	maxGap      = 30 * time.Second       // maximum time between two reads of a slow store
 	emptyGrace  = 5 * time.Second        // delay before an empty store is accepted: some writers delete first
@@ -131,12 +133,12 @@ func (w *watcher) follow(ctx context.Context, endpoint string) error {
 		if err != nil && !succeeded {
 			return err
 		}
-		// Spend at most a tenth of the time on reading.
-		if err != nil || backoff.Sleep(ctx, min(10*took, maxGap)) != nil || s.Wait(ctx) != nil {
+		// Spend at most a fifth of the time on reading.
+		if err != nil || backoff.Sleep(ctx, min(4*took, maxGap)) != nil || s.Wait(ctx) != nil {
 			return nil
 		}
 		if w.retries = 0; !w.Polled {
-			_ = backoff.Sleep(ctx, debounce)
+			_ = backoff.Sleep(ctx, firstDelay)
 		}
 	}
 }
@@ -145,7 +147,8 @@ func (w *watcher) follow(ctx context.Context, endpoint string) error {
 // a read on this connection has succeeded. took is the duration of one read, or zero for a polled store.
 func (w *watcher) read(ctx context.Context, s System, succeeded bool) (took time.Duration, err error) {
 	began, last := time.Now(), w.content
-	for {
+	var complete *change // the previous read, if it has found a change that looks complete
+	for prompt := true; ; {
 		asked := time.Now()
 		within, cancel := context.WithTimeout(ctx, readTimeout)
 		now, err := s.Read(within)
@@ -156,6 +159,12 @@ func (w *watcher) read(ctx context.Context, s System, succeeded bool) (took time
 		if !w.Polled {
 			took = time.Since(asked)
 		}
+		if prompt = prompt && (complete == nil || complete.keepsKeys(now)); prompt && complete != nil {
+			if w.accept(complete.content, complete.items, complete.refused); now.equal(last) {
+				return took, nil
+			}
+			began = time.Now() // other objects have changed in the meantime
+		}
 		items, refused := w.define(now)
 		gone, pause := len(items)+len(refused) == 0 && len(w.items) > 0, debounce
 		switch since := time.Since(began); {
@@ -163,17 +172,27 @@ func (w *watcher) read(ctx context.Context, s System, succeeded bool) (took time
 			return 0, fmt.Errorf("it has lost its data: there is nothing below %s any more. Restore them, or write "+
 				"the key %[1]s/http if that is right", w.Root)
 		case gone && since < emptyGrace:
-			pause = emptyGrace - since
+			pause, prompt = emptyGrace-since, false
 		case gone || !succeeded || w.Polled || now.equal(last) && !w.halfWritten(items) || since > maxDebounce:
-			w.failed, w.content, w.items, w.refused = 0, now, items, refused
-			w.emit(items, refused, nil)
+			w.accept(now, items, refused)
 			return took, nil
+		case prompt:
+			if complete = w.completeChange(now, items, refused); complete != nil {
+				pause = max(shortQuiet, 4*took)
+			}
+			prompt = complete != nil
 		}
 		last = now
 		if err := backoff.Sleep(ctx, pause); err != nil {
 			return 0, err
 		}
 	}
+}
+
+// accept makes content the active content, and emits its items.
+func (w *watcher) accept(content *Content, items []provider.Item, refused []provider.Refusal) {
+	w.failed, w.content, w.items, w.refused = 0, content, items, refused
+	w.emit(items, refused, nil)
 }
 
 // halfWritten reports whether a new router still lacks its service or rule.

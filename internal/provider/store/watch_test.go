@@ -73,7 +73,7 @@ func routers(names string) map[string]string {
 	keys := make(map[string]string)
 	for name := range strings.FieldsSeq(names) {
 		keys["http/routers/"+name+"/rule"] = "x"
-		keys["http/routers/"+name+"/service"] = "x"
+		keys["http/routers/"+name+"/service"] = "x@file"
 	}
 	return keys
 }
@@ -189,11 +189,14 @@ func TestHalfWritten(t *testing.T) {
 		m := &memory{Content: Content{Keys: routers("a")}, changed: make(chan struct{})}
 		told := follow(t, false, map[string]*memory{"1": m}, "1")
 		expect(t, told, "a")
-		names := "a"
-		for i := range 9 {
-			names += fmt.Sprint(" b", i)
-			m.set(i == 0, func() { m.Keys = routers(names) })
-			time.Sleep(80 * time.Millisecond)
+		names, keys := "a b", routers("a")
+		for i, key := range []string{"rule", "service", "priority", "entryPoints", "middlewares"} {
+			keys["http/routers/b/"+key] = "x"
+			m.set(i == 0, func() { m.Keys = maps.Clone(keys) })
+			time.Sleep(150 * time.Millisecond)
+			if len(told) > 0 {
+				t.Fatalf("told %q after the key %s", <-told, key)
+			}
 		}
 		if got := <-told; got != names {
 			t.Errorf("told %q, want %q", got, names)
@@ -209,6 +212,53 @@ func TestHalfWritten(t *testing.T) {
 		m.set(false, func() { m.Keys = routers(names + " c") })
 		if took := expect(t, told, names+" c"); took > time.Second/2 {
 			t.Errorf("the complete router is told of after %v", took)
+		}
+	})
+}
+
+// TestPromptChanges checks which changes are accepted without waiting for further keys.
+func TestPromptChanges(t *testing.T) {
+	const a = "http/routers/a/"
+	for _, tt := range []struct {
+		name   string
+		change func(keys map[string]string)
+		prompt bool
+	}{
+		{"another value", func(k map[string]string) { k[a+"rule"] = "y" }, true},
+		{"a whole router", func(k map[string]string) { maps.Copy(k, routers("c")) }, true},
+		{"a router is removed", func(k map[string]string) { delete(k, "http/routers/b/rule"); delete(k, "http/routers/b/service") }, true},
+		{"a router loses its middlewares", func(k map[string]string) { delete(k, a+"middlewares/0") }, false},
+		{"a service that is not written yet", func(k map[string]string) { k[a+"service"] = "green" }, false},
+	} {
+		weirtest.Bubble(t, func(t *testing.T) {
+			m := &memory{Content: Content{Keys: routers("a b")}, changed: make(chan struct{})}
+			m.Keys[a+"middlewares/0"] = "login@file"
+			told := follow(t, false, map[string]*memory{"1": m}, "1")
+			<-told
+			m.set(true, func() { tt.change(m.Keys) })
+			if took := expect(t, told, "*"); took < 100*time.Millisecond != tt.prompt {
+				t.Errorf("%s: accepted after %v", tt.name, took)
+			}
+		})
+	}
+}
+
+// A store that never comes to rest must not delay complete changes.
+func TestBusyStore(t *testing.T) {
+	weirtest.Bubble(t, func(t *testing.T) {
+		m := &memory{Content: Content{Keys: routers("a")}, changed: make(chan struct{})}
+		told, names, last := follow(t, false, map[string]*memory{"1": m}, "1"), "a", ""
+		<-told
+		for i := range 100 {
+			names += fmt.Sprintf(" b%02d", i)
+			m.set(i == 0, func() { m.Keys = routers(names) })
+			time.Sleep(11 * time.Millisecond)
+			for len(told) > 0 {
+				last = <-told
+			}
+			if behind := strings.Count(names, " ") - strings.Count(last, " "); behind > 8 {
+				t.Fatalf("%d changes are not accepted yet", behind)
+			}
 		}
 	})
 }
