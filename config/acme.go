@@ -221,7 +221,7 @@ func (c *Config) resolvedTLS() (all []resolvedTLS) {
 			all = append(all, resolvedTLS{"entryPoints." + name + ".http.tls", &t.CertResolver, t.Domains})
 		}
 	}
-	for _, name := range sortedKeys(c.http().Routers) {
+	for _, name := range sortedKeysIf(c.http().Routers, (*HTTPRouter).hasTLS) {
 		if t := c.http().Routers[name].TLS; t != nil {
 			all = append(all, resolvedTLS{"http.routers." + name + ".tls", &t.CertResolver, t.Domains})
 		}

@@ -44,6 +44,7 @@ func (c *checker) blockers() {
 				b.coverMisspelledEntryPoints(at)
 			}
 		}
+		c.cfg.routersInteract = c.cfg.routersInteract || protocol == "http" && b.index != nil
 		if b.added > 0 {
 			c.internalObject(unavailable, protocol+".services")
 		}

@@ -45,6 +45,7 @@ func validate(cfg *Config, d *decoder) {
 	checkCopiedTransports(c)
 	c.blockers()
 	checkForwarding(c)
+	cfg.routersInteract = cfg.routersInteract || len(c.namedAsParent) > 0 || len(cfg.forwardingChoices) > 0
 	checkCertificatesResolvers(c)
 	cfg.TLS.check(c)
 	checkResolvers(c)

@@ -31,6 +31,7 @@ type decoder struct {
 	files             *tree.Node          // the tree of the files before anything was left out
 	leftOut           map[string]omission // by path, such as http.routers.shop
 	skips             bool                // objects of the files with a problem are left out
+	partial           bool                // the tree is that of an Excerpt
 	internals         map[string]bool     // internal services that the files enable
 	defaultRuleSyntax string
 	defaultTransport  string // the entry of http.serversTransports for services that name none
@@ -366,7 +367,22 @@ func (d *decoder) brokenAt(at string) bool {
 // sortedKeys returns the names of a map in order, so that problems are reported in
 // the same order on every run.
 func sortedKeys[V any](m map[string]V) []string {
-	return slices.Sorted(maps.Keys(m))
+	keys := slices.AppendSeq(make([]string, 0, len(m)), maps.Keys(m))
+	if slices.Sort(keys); len(keys) == 0 {
+		return nil
+	}
+	return keys
+}
+
+// sortedKeysIf is like sortedKeys for the wanted values. In a large section, that saves sorting all the others.
+func sortedKeysIf[V any](m map[string]V, wanted func(V) bool) (keys []string) {
+	for key, v := range m {
+		if wanted(v) {
+			keys = append(keys, key)
+		}
+	}
+	slices.Sort(keys)
+	return keys
 }
 
 // sorted returns the entries of a map in the order of their keys.

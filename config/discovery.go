@@ -143,7 +143,8 @@ func (c *Config) discoverySources() []placed[Source] {
 			add("udp.services."+name, l.Discovery)
 		}
 	}
-	for _, name := range sortedKeys(c.http().Services) {
+	discovers := func(s *HTTPService) bool { return s.LoadBalancer != nil && len(s.LoadBalancer.Discovery) > 0 }
+	for _, name := range sortedKeysIf(c.http().Services, discovers) {
 		if l := c.http().Services[name].LoadBalancer; l != nil {
 			add("http.services."+name, l.Discovery)
 		}

@@ -65,7 +65,10 @@ func (c *Config) cookieKeys() []NamedFile {
 			all = append(all, NamedFile{at + ".sticky.cookie.keyFile", s.Cookie.KeyFile})
 		}
 	}
-	for _, name := range sortedKeys(c.http().Services) {
+	sticky := func(s *HTTPService) bool {
+		return s.Weighted != nil || s.LoadBalancer != nil && s.LoadBalancer.Sticky != nil
+	}
+	for _, name := range sortedKeysIf(c.http().Services, sticky) {
 		s, at := c.http().Services[name], "http.services."+name
 		if s.LoadBalancer != nil {
 			add(at+".loadBalancer", s.LoadBalancer.Sticky)

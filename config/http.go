@@ -69,6 +69,8 @@ func (r *HTTPRouter) check(c *checker, at string) {
 	r.checkAdminAccess(c, at)
 }
 
+func (r *HTTPRouter) hasTLS() bool { return r.TLS != nil }
+
 // HTTPRouterTLS makes a router accept only HTTPS requests.
 type HTTPRouterTLS struct {
 	Options      string      `yaml:"options" secret:"no" provider:"yes" doc:"Name of the entry of tls.options to use. Default: the entry named default."`

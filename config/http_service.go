@@ -124,7 +124,8 @@ func limitBodyCopy(size *int) {
 
 func (h *HTTP) checkServices(c *checker) {
 	next := make(map[string][]checkedRef, len(h.Services))
-	for _, name := range sortedKeys(h.Services) {
+	names := sortedKeys(h.Services)
+	for _, name := range names {
 		s, at := h.Services[name], "http.services."+name
 		c.one(at, s)
 		if s.LoadBalancer != nil {
@@ -153,7 +154,7 @@ func (h *HTTP) checkServices(c *checker) {
 			s.Weighted.applyTraefikDefaults(c, at+".weighted")
 		}
 	}
-	c.cycles(sortedKeys(h.Services), func(name string) []checkedRef { return next[name] })
+	c.cycles(names, func(name string) []checkedRef { return next[name] })
 }
 
 // reportsHealth reports whether Traefik accepts s below a service with a healthCheck.

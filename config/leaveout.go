@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/weirlb/weir/config/internal/traefik"
 	"github.com/weirlb/weir/config/internal/tree"
@@ -70,7 +71,7 @@ func (c *Config) Without(err error) (without *Config, ok bool) {
 	whole := *c // its other sections may be those of this node, and not of the files
 	whole.TCP, whole.UDP, whole.HTTP, whole.TLS, whole.certificates = without.TCP, without.UDP, without.HTTP, without.TLS, without.certificates
 	whole.origin, whole.warnings, whole.missing = without.origin, without.warnings, without.missing
-	whole.base, whole.assembly = without.base, without.assembly
+	whole.base, whole.assembly, whole.routersInteract = without.base, without.assembly, without.routersInteract
 	return &whole, true
 }
 
@@ -236,7 +237,9 @@ func constructWith(root *tree.Node, warnings Problems, override func(*Config, *d
 	cfg.warnings = warnings
 	override(cfg, d)
 	if cfg.Providers != nil {
-		cfg.base = &base{root, warnings, override, transport}
+		cfg.base = &base{root: root, warnings: warnings, override: override, transport: transport}
+		files := d.files
+		cfg.base.providedNames = sync.OnceValue(func() map[string]bool { return providedNames(root, files) })
 	}
 	if validate(cfg, d); len(d.problems) > 0 {
 		return nil, d.problems

@@ -24,6 +24,9 @@ type base struct {
 	warnings  Problems
 	override  func(*Config, *decoder)
 	transport string // of HTTP services that name none; empty = that with the defaults
+	partial   bool   // root is that of an Excerpt
+
+	providedNames func() map[string]bool // see MayReferTo
 }
 
 // merge adds objects to the configuration. leftOut has the objects that cannot be used. The problems are not limited to maxProblems.
@@ -63,7 +66,7 @@ func (c *Config) merge(objects map[string]Provided, leftOut map[string]omission)
 	traefik.ApplyDefaults(root)
 	merged, problems := constructWith(root, warnings, func(cfg *Config, d *decoder) {
 		c.base.override(cfg, d)
-		d.defaultTransport = c.base.transport
+		d.defaultTransport, d.partial = c.base.transport, c.base.partial
 		maps.Copy(d.leftOut, leftOut)
 		for _, o := range certificates {
 			d.addCertificate(cfg, &keys, o)
@@ -81,6 +84,7 @@ func (c *Config) merge(objects map[string]Provided, leftOut map[string]omission)
 		}
 	}
 	whole.origin, whole.warnings, whole.missing = merged.origin, merged.warnings, merged.missing
+	whole.routersInteract = merged.routersInteract
 	return &whole, nil
 }
 

@@ -1,7 +1,6 @@
 package config
 
 import (
-	"cmp"
 	"crypto/tls"
 	"fmt"
 	"net/url"
@@ -34,12 +33,10 @@ type Providers struct {
 	Confinement map[string]*Confinement `yaml:"confinement" doc:"Restricts what a provider's objects may use, by provider name, such as docker, kubernetesCRD or nomad-prod. Default: no restrictions."`
 
 	SnapshotMaxAge   Duration `yaml:"snapshotMaxAge" min:"0s" doc:"Maximum age of a provider's saved result. After a restart, weir serves the saved result until the provider responds."`
-	ThrottleDuration Duration `yaml:"providersThrottleDuration" doc:"Minimum average time between reloads that providers cause. After a quiet period, four reloads may happen in immediate succession. Adding or removing servers needs no reload."`
+	ThrottleDuration Duration `yaml:"providersThrottleDuration" doc:"Minimum average time between reloads that providers cause. After a quiet period, four reloads may happen in immediate succession. With 0, changes take effect at once, unless reloads take more than half of the time. Adding or removing servers needs no reload."`
 }
 
-func (p *Providers) setDefaults() {
-	p.ThrottleDuration, p.SnapshotMaxAge = Duration(2*time.Second), Duration(24*time.Hour)
-}
+func (p *Providers) setDefaults() { p.SnapshotMaxAge = Duration(24 * time.Hour) }
 
 func (p *Providers) check(c *checker) {
 	if p != nil {
@@ -187,7 +184,10 @@ func checkLabels(c *checker, at, constraints, defaultRule string) {
 
 // ruleOf returns the rule of a router that has none in its labels. name is that of its service, container that of the container.
 func ruleOf(defaultRule, name, container string, labels map[string]string) (string, error) {
-	return tree.Render("defaultRule", cmp.Or(defaultRule, "Host(`{{ normalize .Name }}`)"), struct {
+	if defaultRule == "" {
+		return "Host(`" + provider.Normalized(name) + "`)", nil
+	}
+	return tree.Render("defaultRule", defaultRule, struct {
 		Name, ContainerName string
 		Labels              map[string]string
 	}{name, container, labels})

@@ -109,7 +109,7 @@ func (c *checker) cycles(names []string, next func(string) []checkedRef) {
 		state[name] = left
 	}
 	for _, name := range names {
-		if state[name] == 0 {
+		if state[name] == 0 && len(next(name)) > 0 {
 			visit(name, "")
 		}
 	}

@@ -40,6 +40,7 @@ type routerView struct {
 func (c *checker) routersOf(protocol string) (all []routerView) {
 	switch cfg := c.cfg; {
 	case protocol == "http" && cfg.HTTP != nil:
+		all = make([]routerView, 0, len(cfg.HTTP.Routers))
 		for name, r := range sorted(cfg.HTTP.Routers) {
 			all = append(all, routerView{name, r.Rule, r.Service, r.Priority, r.EntryPoints, r.ParentRefs, r.Middlewares, r.TLS != nil})
 		}

@@ -34,7 +34,7 @@ func (t *TLS) check(c *checker) {
 		c.fileOrPEM(ca.At, ca.File)
 		checkInlineAuthority(c, ca.At, ca.File)
 	}
-	if len(t.Certificates) == 0 && t.DefaultCertificate() == nil {
+	if len(t.Certificates) == 0 && t.DefaultCertificate() == nil && !c.partial {
 		t.warnIfSelfSigned(c)
 	}
 	suites := cipherSuites()
@@ -172,7 +172,7 @@ func terminatesTLS(c *checker) string {
 			return "tcp.routers." + name + ".tls"
 		}
 	}
-	for _, name := range sortedKeys(c.cfg.http().Routers) {
+	for _, name := range sortedKeysIf(c.cfg.http().Routers, (*HTTPRouter).hasTLS) {
 		if t := c.cfg.http().Routers[name].TLS; t != nil && !c.resolves(t.CertResolver) {
 			return "http.routers." + name + ".tls"
 		}

@@ -8,8 +8,6 @@ import (
 	"strings"
 	"testing"
 	"time"
-
-	"github.com/weirlb/weir/server/internal/providers"
 )
 
 // These tests are failures that users of other proxies have reported: bursts, missed events, restarts and stale state.
@@ -19,7 +17,7 @@ const webOnly = "entryPoints: { web: { address: \"127.0.0.1:0\" } }\n"
 // answers returns how often Docker's answer has changed.
 func (r *running) answers() uint64 { return r.sourceStatus("docker")[0].Attempts["ok"] }
 
-// A container that ends soon after each start must not cost a reload each time, nor disturb others.
+// A container that ends soon after each start must neither flood the log nor disturb others.
 func TestContainerThatRestartsAllTheTime(t *testing.T) {
 	t.Parallel()
 	a, b, docker := serveHTTP(t, "a"), serveHTTP(t, "b"), startDocker(t)
@@ -29,18 +27,19 @@ func TestContainerThatRestartsAllTheTime(t *testing.T) {
 	}}
 	others := docker.containers
 	r := start(t, docker.config()+webOnly)
-	generation := r.State().Generation
+	began := time.Now()
 	for i := range 10 {
 		docker.change(func() { docker.containers = append(slices.Clone(others), looping) })
 		r.eventually(func() bool { return r.get("/b") == "b" }, "the container is served while it runs")
 		docker.change(func() { docker.containers = others })
-		r.eventually(func() bool { got := r.get("/b"); return got == "404" || got == "503" }, "it is not served while it does not")
+		r.eventually(func() bool { return r.get("/b") == "404" }, "it is not served while it does not")
 		if got := r.get("/a"); got != "a" {
 			t.Fatalf("got %q of another container in round %d", got, i)
 		}
 	}
-	if n := r.State().Generation - generation; n > 2*providers.MaxFlaps+1 {
-		t.Errorf("%d reloads for 10 restarts of a container", n)
+	lines := strings.Count(r.log.String(), "configuration reloaded")
+	if allowed := 10 + int(time.Since(began)/(2*time.Second)); lines == 0 || lines > allowed {
+		t.Errorf("%d log lines for 20 reloads, want 1 to %d", lines, allowed)
 	}
 }
 

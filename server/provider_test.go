@@ -25,7 +25,7 @@ type dockerDaemon struct {
 	changed    chan struct{} // closed at the next change
 }
 
-func startDocker(t *testing.T) *dockerDaemon {
+func startDocker(t testing.TB) *dockerDaemon {
 	t.Helper()
 	d := &dockerDaemon{socket: filepath.Join(t.TempDir(), "socket"), containers: []map[string]any{}, changed: make(chan struct{})}
 	ln, err := net.Listen("unix", d.socket)

@@ -33,6 +33,8 @@ type running struct {
 
 	mu   sync.Mutex
 	text string // the configuration that a reload loads
+
+	loader func() (*config.Config, error) // replaces the parsing of text, unless it is nil
 }
 
 // configHead is the beginning of every test configuration.
@@ -114,6 +116,9 @@ func (r *running) closeNode() {
 func (r *running) load() (*config.Config, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	if r.loader != nil {
+		return r.loader()
+	}
 	return config.Parse("weir.yaml", []byte(configHead+r.text))
 }
 

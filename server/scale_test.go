@@ -2,8 +2,11 @@ package server
 
 import (
 	"fmt"
+	"os"
 	"strings"
+	"syscall"
 	"testing"
+	"time"
 )
 
 // manyRouters returns a configuration with n HTTP routers, each with its own service.
@@ -75,5 +78,54 @@ func BenchmarkReadiness(b *testing.B) {
 	r := start(b, manyRouters(1000))
 	for b.Loop() {
 		r.NotReady()
+	}
+}
+
+// cpuTime returns the CPU time that the process has used, in seconds.
+func cpuTime() float64 {
+	var usage syscall.Rusage
+	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &usage) // cannot fail with these arguments
+	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano()).Seconds()
+}
+
+// residentMB returns VmRSS or VmHWM of the process.
+func residentMB(b *testing.B, field string) (size float64) {
+	status, err := os.ReadFile("/proc/self/status")
+	if err == nil {
+		_, rest, _ := strings.Cut(string(status), field+":")
+		_, err = fmt.Sscan(rest, &size)
+	}
+	if err != nil {
+		b.Fatal(err)
+	}
+	return size / 1000
+}
+
+// BenchmarkLargeFile starts with many services, and reloads the file with one more. Memory is that of the whole test
+// process, so run one size at a time.
+func BenchmarkLargeFile(b *testing.B) {
+	for _, n := range []int{10_000, 50_000} {
+		b.Run(fmt.Sprint(n), func(b *testing.B) {
+			texts := [2]string{manyRouters(n), manyRouters(n + 1)}
+			for i := range texts {
+				texts[i] = strings.Replace(texts[i], `, also: { address: "127.0.0.1:0" }`, "", 1)
+			}
+			began := cpuTime()
+			r := start(b, texts[0])
+			started := cpuTime()
+			time.Sleep(6 * time.Second) // includes a sample of the traffic
+			rest, rested := residentMB(b, "VmRSS"), cpuTime()
+			if err := os.WriteFile("/proc/self/clear_refs", []byte("5"), 0); err != nil { // resets VmHWM
+				b.Fatal(err)
+			}
+			for i := 1; b.Loop(); i++ {
+				r.mustReload(texts[i%2])
+			}
+			b.ReportMetric(started-began, "start-cpu-s")
+			b.ReportMetric(rested-started, "rest-cpu-s")
+			b.ReportMetric((cpuTime()-rested)/float64(b.N), "reload-cpu-s")
+			b.ReportMetric(rest, "rest-MB")
+			b.ReportMetric(residentMB(b, "VmHWM"), "peak-MB")
+		})
 	}
 }

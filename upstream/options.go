@@ -31,6 +31,9 @@ type Options struct {
 	// HeldUntil is until when all new connections wait in the queue, whatever the backends do. Zero = they do not.
 	HeldUntil time.Time
 
+	// Discovering means that the first backends are still being looked up. Connections wait in the queue meanwhile.
+	Discovering bool
+
 	Connect ConnectOptions
 	Queue   QueueOptions
 

@@ -67,11 +67,12 @@ func buildSnapshot(old *snapshot, o Options, backends []*Backend, now time.Time,
 // is up. Otherwise all waiting connections would go to that one.
 const firstCheckDelay = 250 * time.Millisecond
 
-// awaitFirstChecks makes connections wait while no backend is usable and the first health check of one is pending, and
+// awaitFirstChecks makes connections wait while no backend is usable and the first health check of one or the
+// discovery of all is pending, and
 // for firstCheckDelay after the first backend is up. since is when the wait began according to the previous snapshot.
 // It returns when the delay ends; zero = no update needed.
 func (s *snapshot) awaitFirstChecks(since, now time.Time) (next time.Time) {
-	unproven := slices.ContainsFunc(s.all, func(b *Backend) bool {
+	unproven := s.options.Discovering && len(s.all) == 0 || slices.ContainsFunc(s.all, func(b *Backend) bool {
 		status := b.status.Load()
 		return status.Unproven && status.inRotation()
 	})

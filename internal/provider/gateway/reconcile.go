@@ -20,6 +20,11 @@ func Reconcile(items []provider.Item) {
 	liftNarrowRouters(items)
 }
 
+// NeedsReconcile reports whether Reconcile may change the item with a path.
+func NeedsReconcile(path string) bool {
+	return strings.HasSuffix(path, "@"+IngressProvider) || strings.HasSuffix(path, "@"+CustomProvider)
+}
+
 // preferOwnObjects resolves the names in Ingress annotations. An Ingress gets the object in its own namespace, even if
 // Traefik's name for that object belongs to an older object in another namespace.
 func preferOwnObjects(items []provider.Item) {

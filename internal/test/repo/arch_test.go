@@ -144,6 +144,7 @@ func init() {
 		testsMayImport[path] = []string{"server/internal/parttest", "config", "internal/acme"}
 		earlier = append(earlier, path)
 	}
+	testsMayImport["server/internal/providers"] = append(testsMayImport["server/internal/providers"], "server/internal/kernel")
 	mayImport["server"] = append(mayImport["server"], earlier...)
 }
 

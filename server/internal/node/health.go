@@ -56,7 +56,7 @@ func (n *Node) syncEvaluator() {
 	s := n.session
 	for service, known := range s.pools {
 		p := n.topology.Pool(service)
-		if p == known.pool && p.Revision() == known.revision && !s.stale {
+		if p == known.pool && p.Revision() == known.revision && (!s.stale || len(known.keys) == 0) {
 			continue
 		}
 		for _, key := range known.keys {

@@ -25,6 +25,7 @@ func (n Names) LogValue() slog.Value {
 
 // ChangesOf lists what a reload has changed, for the log.
 func ChangesOf(from, to *Plan) Changes {
+	from, to = narrow(from, to)
 	var c Changes
 	compare(&c, "entrypoint", from.Entrypoints, to.Entrypoints)
 	compare(&c, "router", from.Routers, to.Routers)

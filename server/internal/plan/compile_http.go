@@ -24,8 +24,14 @@ func (c *compiler) compileHTTP() {
 	maps.DeleteFunc(section.Middlewares, func(_ string, m HTTPMiddleware) bool { return m.config.Chain != nil })
 	section.Services = compileEach(c.http.Services, c.httpService)
 	section.Routers = compileEach(c.http.Routers, c.httpRouter)
+	routers := make(map[string][]string) // sorted, by entrypoint
+	for _, name := range control.SortedKeys(c.http.Routers) {
+		for _, entrypoint := range c.http.Routers[name].EntryPoints {
+			routers[entrypoint] = append(routers[entrypoint], name)
+		}
+	}
 	c.plan.Entrypoints = compileEach(c.plan.Entrypoints, func(name string, p Entrypoint) Entrypoint {
-		p.HTTP = c.httpEntrypoint(name, &p)
+		p.HTTP = c.httpEntrypoint(name, &p, routers[name])
 		return p
 	})
 }
@@ -43,30 +49,30 @@ func (c *compiler) httpRouter(name string, r *config.HTTPRouter) HTTPRouter {
 var anyHost = rule.HostPattern{Kind: rule.Any, Name: "*"}
 
 // httpEntrypoint compiles the HTTP settings of an entrypoint. It returns nil if the entrypoint serves no HTTP.
-func (c *compiler) httpEntrypoint(name string, p *Entrypoint) *HTTPEntrypoint {
+func (c *compiler) httpEntrypoint(name string, p *Entrypoint, routers []string) *HTTPEntrypoint {
 	e := c.cfg.EntryPoints[name]
 	f := &HTTPEntrypoint{Options: httpEntrypointOptions(e), HostsFirst: c.cfg.PrefersHTTP()}
 	hosts := make(map[rule.HostPattern]string) // keys in Plan.TLS
 	var blockers []HTTPRoute                   // placeholders that reject the requests of invalid routers
-	for _, router := range control.SortedKeys(c.http.Routers) {
+	for _, router := range routers {
 		r := c.http.Routers[router]
-		if !slices.Contains(r.EntryPoints, name) {
-			continue
-		}
 		key, tls := "", c.cfg.RouterTLS(r, name)
 		if tls != nil {
 			key = c.httpTLS(tls.Options)
 		}
 		next := c.httpRoute(router, key, c.http.Unchained(c.cfg.RouterMiddlewares(r, name)))
+		if tls != nil {
+			next.tlsHosts = c.hostsOf(router)
+		}
 		f.Routes = append(f.Routes, next)
 		if tls != nil && r.Blocks() {
 			blockers = append(blockers, next)
 		} else if tls != nil {
-			c.addHostTLS(hosts, name, router, key)
+			c.addHostTLS(hosts, name, next)
 		}
 	}
 	for _, b := range blockers { // they must not change the TLS settings of a host that other routers serve
-		for _, host := range c.hostsOf(b.Router) {
+		for _, host := range b.tlsHosts {
 			hosts[host] = cmp.Or(hosts[host], b.TLSKey)
 		}
 	}
@@ -83,10 +89,12 @@ func (c *compiler) httpEntrypoint(name string, p *Entrypoint) *HTTPEntrypoint {
 	for host, key := range hosts {
 		f.Hosts = append(f.Hosts, HostTLS{host, key})
 	}
-	slices.SortFunc(f.Hosts, func(a, b HostTLS) int {
-		return cmp.Or(cmp.Compare(a.Host.Kind, b.Host.Kind), cmp.Compare(a.Host.Name, b.Host.Name))
-	})
+	slices.SortFunc(f.Hosts, compareHosts)
 	return f
+}
+
+func compareHosts(a, b HostTLS) int {
+	return cmp.Or(cmp.Compare(a.Host.Kind, b.Host.Kind), cmp.Compare(a.Host.Name, b.Host.Name))
 }
 
 // httpRoute compiles the route of a router, including its child routers. A parent's middlewares run first.
@@ -160,9 +168,12 @@ var underscores = map[string]http1.Underscores{
 	"delete": http1.DropUnderscores, "reject": http1.RejectUnderscores,
 }
 
-// redirect adds the router and the middleware for an entrypoint's redirection. Names in files cannot contain an @.
+// redirectName returns the name of the router and the middleware that redirect. Names in files cannot contain an @.
+func redirectName(entrypoint string) string { return "redirect-" + entrypoint + "@weir" }
+
+// redirect adds the router and the middleware for an entrypoint's redirection.
 func (c *compiler) redirect(entrypoint string, r *config.EntryPointRedirection, exceptACME bool) HTTPRoute {
-	name, text := "redirect-"+entrypoint+"@weir", "PathPrefix(`/`)"
+	name, text := redirectName(entrypoint), "PathPrefix(`/`)"
 	if exceptACME {
 		text = "!PathPrefix(`/.well-known/acme-challenge/`)"
 	}
@@ -176,8 +187,9 @@ func (c *compiler) redirect(entrypoint string, r *config.EntryPointRedirection, 
 
 // addHostTLS records the TLS options for the hosts of a router. If two routers have different options for a host, the
 // default options apply, as in Traefik, because TLS is terminated before the request selects a router.
-func (c *compiler) addHostTLS(hosts map[rule.HostPattern]string, entrypoint, router, key string) {
-	for _, host := range c.hostsOf(router) {
+func (c *compiler) addHostTLS(hosts map[rule.HostPattern]string, entrypoint string, r HTTPRoute) {
+	router, key := r.Router, r.TLSKey
+	for _, host := range r.tlsHosts {
 		if have, ok := hosts[host]; !ok || have == key {
 			hosts[host] = key
 			continue

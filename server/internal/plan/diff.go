@@ -44,6 +44,7 @@ const (
 	SetChooser // how a service selects a backend
 	SetHTTPService
 	SetEntrypoint // options or routing table
+	EmptyPool     // like UpdatePool for a pool that loses all backends, which the previous routes may still have needed
 	SetChecks     // starts and stops the health checks of a pool
 	SetTracing
 	SetACME // which certificates weir obtains by ACME
@@ -83,6 +84,7 @@ var verbs = map[StepKind]string{
 	SetChooser:         "set chooser of service",
 	SetHTTPService:     "set http service",
 	SetEntrypoint:      "set entrypoint",
+	EmptyPool:          "empty pool",
 	SetChecks:          "set health checks of pool",
 	SetTracing:         "set tracing",
 	SetACME:            "set certificates to order",
@@ -115,6 +117,7 @@ func (s Step) String() string {
 
 // Diff returns the steps from one plan to another, in order.
 func Diff(from, to *Plan) []Step {
+	from, to = narrow(from, to)
 	d := &differ{from: from, to: to}
 	replaceChanged(union(from.TLS, to.TLS), from.TLS, to.TLS, d.add, MakeTLS, DropTLS)
 	replaceChanged(union(from.Resolvers, to.Resolvers), from.Resolvers, to.Resolvers, d.add, MakeResolver, DropResolver)
@@ -217,7 +220,9 @@ func (d *differ) pool(key ServiceKey, old, now *Pool) {
 	if sources {
 		d.addKey(SetSources, key)
 	}
-	if sources || !control.Equal(old.Options, now.Options) || !control.Equal(old.TLS, now.TLS) ||
+	if now.empty() && !old.empty() {
+		d.addKey(EmptyPool, key)
+	} else if sources || !control.Equal(old.Options, now.Options) || !control.Equal(old.TLS, now.TLS) ||
 		!control.Equal(old.Endpoints, now.Endpoints) {
 		d.addKey(UpdatePool, key)
 	}

@@ -48,6 +48,8 @@ type Plan struct {
 	Witnesses    []netip.Addr     // hosts that decide whether an isolated node may own virtual IPs
 	Warnings     []string         // valid settings that are probably mistakes
 	Missing      []config.Missing // objects that the files refer to and that no provider has defined yet
+
+	origin patchOrigin // zero unless Patch has made the plan
 }
 
 // Log configures the program's log.

@@ -40,6 +40,8 @@ type HTTPRoute struct {
 	TLSKey      string // key in Plan.TLS; empty means plaintext
 	Middlewares []string
 	Children    []HTTPRoute // child routers, sorted by name; their middlewares include this route's
+
+	tlsHosts []rule.HostPattern // what the route adds to HTTPEntrypoint.Hosts; nil for plaintext and child routes
 }
 
 // IgnoresPath reports whether the middleware neither rewrites the request's path nor decides by it.

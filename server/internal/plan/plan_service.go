@@ -165,6 +165,18 @@ func NewRouterEntrypoints(p *Plan) *RouterEntrypoints {
 	return out
 }
 
+// Replace returns the index for a plan in which only some HTTP routers without parents have changed.
+func (p *RouterEntrypoints) Replace(to *Plan, routers []string) *RouterEntrypoints {
+	out := &RouterEntrypoints{TCP: p.TCP, HTTP: maps.Clone(p.HTTP)}
+	for _, name := range routers {
+		delete(out.HTTP, name)
+	}
+	for _, name := range control.SortedKeys(to.Entrypoints) {
+		out.addHTTPEntrypoint(name, to.RoutesOf(name, routers))
+	}
+	return out
+}
+
 // addHTTPEntrypoint adds an entrypoint to its HTTP routers. If a router has several routes there, only the first
 // counts.
 func (p *RouterEntrypoints) addHTTPEntrypoint(entrypoint string, routes []HTTPRoute) {

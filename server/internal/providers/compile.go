@@ -17,31 +17,60 @@ type Rejection struct {
 	config.Problem
 }
 
-// Compile compiles a configuration together with the objects of providers. It omits and returns the invalid objects.
-func Compile(
-	cfg *config.Config, objects []*config.Provided, compile func(*config.Config) (*plan.Plan, error),
-) (p *plan.Plan, rejected []Rejection, err error) {
+// Compilation is a configuration that was compiled together with the objects of providers. It is immutable.
+type Compilation struct {
+	Plan     *plan.Plan
+	Rejected []Rejection // the objects that Plan omits
+
+	// The remaining fields are for Update.
+	updatable  bool
+	cfg        *config.Config     // without the objects
+	objects    []*config.Provided // after reconcile
+	references []reference        // of all objects
+}
+
+// CompileFunc compiles a configuration into a plan.
+type CompileFunc = func(*config.Config) (*plan.Plan, error)
+
+// Compile compiles a configuration together with the objects of providers, which are sorted by path. It omits the
+// invalid objects.
+func Compile(cfg *config.Config, objects []*config.Provided, compile CompileFunc) (_ *Compilation, err error) {
+	c := &Compilation{cfg: cfg, objects: reconcile(objects)}
+	all := make([]config.Provided, len(objects))
+	for i, o := range c.objects {
+		all[i], c.references = *o, appendReferences(c.references, o)
+	}
+	merged, problems := cfg.WithChecked(all, func(merged *config.Config) (err error) {
+		c.Plan, err = compile(merged)
+		return err
+	})
+	for _, problem := range problems {
+		c.Rejected = append(c.Rejected, Rejection{plan.ProviderOf(problem.Path), problem})
+	}
+	if merged == cfg {
+		c.Plan, err = compile(cfg)
+	}
+	c.updatable = (merged != cfg || len(objects) == 0) && !merged.RoutersInteract()
+	return c, err
+}
+
+// reconcile resolves the dependencies between the Kubernetes providers. Unchanged objects keep their identity.
+func reconcile(objects []*config.Provided) []*config.Provided {
+	if !slices.ContainsFunc(objects, func(o *config.Provided) bool { return gateway.NeedsReconcile(o.Path) }) {
+		return objects
+	}
 	items := make([]provider.Item, len(objects))
 	for i, o := range objects {
 		items[i] = provider.Item{Path: o.Path, Value: o.Value}
 	}
-	gateway.Reconcile(items) // needs the objects of all Kubernetes providers together
-	all := make([]config.Provided, len(objects))
+	gateway.Reconcile(items)
+	objects = slices.Clone(objects)
 	for i, o := range objects {
-		all[i] = *o
-		all[i].Value = items[i].Value
+		if !sameValue(o.Value, items[i].Value) {
+			objects[i] = &config.Provided{Path: o.Path, From: o.From, Value: items[i].Value, Else: o.Else}
+		}
 	}
-	merged, problems := cfg.WithChecked(all, func(merged *config.Config) (err error) {
-		p, err = compile(merged)
-		return err
-	})
-	for _, problem := range problems {
-		rejected = append(rejected, Rejection{plan.ProviderOf(problem.Path), problem})
-	}
-	if merged == cfg {
-		p, err = compile(cfg)
-	}
-	return p, rejected, err
+	return objects
 }
 
 // rejections returns the objects of a result that the provider itself or Compile has rejected.

@@ -66,19 +66,23 @@ func newManager(cfg *config.Config, stateDir string, log io.Writer) *Manager {
 	return New(loop, topo, node.New(loop, topo, "test"), cfg, stateDir)
 }
 
+func compilePlan(cfg *config.Config) (*plan.Plan, error) {
+	contents, err := plan.ReadFiles(cfg)
+	if err != nil {
+		return nil, err
+	}
+	return plan.Compile(noPlugins, cfg, contents)
+}
+
+var noPlugins = new(plan.CustomMiddlewares)
+
 func mustCompile(t *testing.T, cfg *config.Config, results *Results) (*plan.Plan, []Rejection) {
 	t.Helper()
-	p, refused, err := Compile(cfg, results.Objects(), func(cfg *config.Config) (*plan.Plan, error) {
-		contents, err := plan.ReadFiles(cfg)
-		if err != nil {
-			return nil, err
-		}
-		return plan.Compile(new(plan.CustomMiddlewares), cfg, contents)
-	})
+	c, err := Compile(cfg, results.Objects(), compilePlan)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return p, refused
+	return c.Plan, c.Rejected
 }
 
 // providedOf converts items for config.

@@ -5,18 +5,17 @@ import (
 
 	"github.com/weirlb/weir/config"
 	"github.com/weirlb/weir/server/internal/control"
-	"github.com/weirlb/weir/server/internal/plan"
-	"github.com/weirlb/weir/server/internal/topology"
 )
 
 const (
-	// serverUpdateGap is the minimum time between two updates of servers, so that a thousand containers that start at
-	// once cause only a few updates.
-	serverUpdateGap = 50 * time.Millisecond
-	// ReloadBurst is how many reloads may skip the throttle after a quiet period. A user who starts a few containers in
-	// a row wants to see each one at once.
+	// ReloadBurst is how many reloads may skip providersThrottleDuration after a quiet period. A user who starts a few
+	// containers in a row wants to see each one at once.
 	ReloadBurst    = 4
 	reloadBurstGap = 200 * time.Millisecond // the minimum time between two reloads of a burst
+
+	// Reloads may take half of the time, and after a quiet period all of it for reloadCredit.
+	reloadCostFactor = 2
+	reloadCredit     = time.Second
 )
 
 // merge activates the latest results: servers at once, and everything else by a reload.
@@ -25,8 +24,15 @@ func (m *Manager) merge() {
 		return
 	}
 	now := time.Now()
-	m.updateServers(now)
-	m.reloadObjects(now)
+	switch reload := m.reloadDue(now); {
+	case reload:
+		m.updateServers(now) // the pools must not be older than the results of the reload
+		m.reload(m.servers.served, now)
+	case now.Before(m.servers.next) && (m.servers.served != m.Latest() || len(m.servers.held) > 0):
+		m.mergeAt(m.servers.next)
+	default:
+		m.updateServers(now)
+	}
 }
 
 // mergeAt schedules merge, unless it is already scheduled for an earlier time.
@@ -46,85 +52,97 @@ func (m *Manager) mergeAt(at time.Time) {
 	})
 }
 
-// updateServers passes the latest servers to the pools.
-func (m *Manager) updateServers(now time.Time) {
-	latest := m.Latest()
-	if latest == m.served {
-		return
-	}
-	if next := m.servedAt.Add(serverUpdateGap); now.Before(next) {
-		m.mergeAt(next)
-		return
-	}
-	m.served, m.servedAt = latest, now
-	m.logRejections(now)
-	m.topology.UpdateProvidedServers(func(service plan.ProvidedService) (topology.ProvidedServers, bool) {
-		r := latest.of(service.Provider)
-		if r == nil {
-			return topology.ProvidedServers{}, false
-		}
-		endpoints, known := r.content.servers(service)
-		return topology.ProvidedServers{Endpoints: endpoints, Exact: r.exact, QueriedAt: r.attempted}, known
-	}, now, m.node.Reevaluate)
-}
-
-// reloadObjects starts a reload if the objects have changed and providersThrottleDuration allows it.
-func (m *Manager) reloadObjects(now time.Time) {
-	results, recheck := m.flapping.stabilize(m.Latest(), now)
-	if !recheck.IsZero() {
-		m.mergeAt(recheck)
-	}
+// reloadDue reports whether the objects have changed and a reload may begin. If the reload has to wait, it is
+// scheduled.
+func (m *Manager) reloadDue(now time.Time) bool {
 	switch {
-	case m.reloading || sameObjects(results.Objects(), m.applied.Objects()):
-		return
+	case m.compiling != nil || sameObjects(m.Latest().Objects(), m.attempted.Objects()):
+		return false
 	case m.loop.Phase().HandingOver():
 		m.host.ReloadAfterUpgrade()
-		return
+		return false
 	}
-	var interval time.Duration
-	if c := m.active.Providers; c != nil {
-		interval = time.Duration(c.ThrottleDuration)
-	}
-	if next := m.reloads.next(interval); now.Before(next) {
+	if next := m.reloads.next(m.throttle()); now.Before(next) {
 		m.mergeAt(next)
-		return
+		return false
 	}
-	m.reloads.take(now, interval)
-	m.reloading = true
+	return true
+}
+
+// reloadDelayed reports whether changed objects will not be active soon: because of providersThrottleDuration or an
+// upgrade, or because their reload has failed.
+func (m *Manager) reloadDelayed(now time.Time) bool {
+	return m.attempted != m.applied || m.loop.Phase().HandingOver() ||
+		m.compiling == nil && now.Before(m.reloads.nextByInterval(m.throttle()))
+}
+
+// throttle returns providersThrottleDuration.
+func (m *Manager) throttle() time.Duration {
+	if c := m.active.Providers; c != nil {
+		return time.Duration(c.ThrottleDuration)
+	}
+	return 0
+}
+
+// reload compiles results in the background, and then activates them.
+func (m *Manager) reload(results *Results, now time.Time) {
+	m.reloads.begin(now, m.throttle())
+	m.compiling = results
 	m.host.ReloadProvided(results, func(apply func()) {
-		if m.reloading = false; apply != nil {
-			m.applied = results // even if apply fails, because the same results would fail again
+		if apply != nil {
 			apply()
+			m.attempted = results // even if apply has failed, because the same results would fail again
 		}
+		m.compiling = nil
+		m.reloads.end(time.Now())
 		m.merge()
 	})
 }
 
-// reloadBudget is a token bucket that allows one reload per interval, and bursts of ReloadBurst.
+// reloadBudget limits the rate of reloads with two token buckets. One allows a reload per providersThrottleDuration,
+// and bursts of ReloadBurst. The other is charged with the time that reloads take.
 type reloadBudget struct {
-	last time.Time // when the last reload began
-	full time.Time // when the bucket is full again
+	last     time.Time // when the last reload began
+	full     time.Time // when the bucket of the interval is full again
+	costFull time.Time // when the bucket of the cost is full again
 }
 
 // next returns when the next reload may begin.
 func (b *reloadBudget) next(interval time.Duration) time.Time {
+	return control.Later(b.nextByInterval(interval), b.costFull.Add(-reloadCredit))
+}
+
+func (b *reloadBudget) nextByInterval(interval time.Duration) time.Time {
+	if interval <= 0 {
+		return time.Time{}
+	}
 	return control.Later(b.last.Add(min(reloadBurstGap, interval)), b.full.Add(-(ReloadBurst-1)*interval))
 }
 
-// take records that a reload begins.
-func (b *reloadBudget) take(now time.Time, interval time.Duration) {
+// begin records that a reload begins.
+func (b *reloadBudget) begin(now time.Time, interval time.Duration) {
 	b.last, b.full = now, control.Later(b.full, now).Add(interval)
+}
+
+// end records that the reload has ended.
+func (b *reloadBudget) end(now time.Time) {
+	b.costFull = control.Later(b.costFull, b.last).Add(reloadCostFactor * now.Sub(b.last))
 }
 
 // SetActive records which configuration and results are active, and which objects were rejected. It starts and stops
 // providers to match the configuration.
 func (m *Manager) SetActive(cfg *config.Config, results *Results, rejected []Rejection) {
-	m.active, m.applied, m.served = cfg, results, nil
-	m.updateWatchers(m.plans(cfg))
+	changed := cfg != m.active
+	m.active, m.applied, m.attempted = cfg, results, results
+	if changed {
+		m.updateWatchers(m.plans(cfg))
+		m.retractContainers()
+	}
 	m.rejected.Store(&rejected)
+	m.logRejections(time.Now())
+	m.switchServers(results)
 	m.merge()
-	m.retractContainers()
 }
 
-// ActiveResults returns the results that the active plan was compiled from, and the objects that were rejected.
-func (m *Manager) ActiveResults() (*Results, []Rejection) { return m.applied, *m.rejected.Load() }
+// ActiveResults returns the results that the active plan was compiled from.
+func (m *Manager) ActiveResults() *Results { return m.applied }

@@ -51,8 +51,16 @@ func newObjectSet(name string, items []provider.Item, refused []provider.Refusal
 	same := old != nil && len(old.items) == n && slices.Equal(old.rejected, s.rejected) &&
 		slices.Equal(old.idle, s.idle)
 	var extractor serverExtractor
+	var previous []provider.Item
+	if old != nil {
+		previous = old.items
+	}
+	j := 0 // the first item in previous whose path is not before the current one
 	for i := range items {
-		if j, ok := old.find(items[i].Path); ok && reflect.DeepEqual(old.items[j], items[i]) {
+		for j < len(previous) && previous[j].Path < items[i].Path {
+			j++
+		}
+		if j < len(previous) && sameItem(&previous[j], &items[i]) {
 			s.objects[i], s.extracted[i] = old.objects[j], old.extracted[j]
 			continue
 		}
@@ -104,7 +112,29 @@ func sameObjects(a, b []*config.Provided) bool { return slices.EqualFunc(a, b, s
 
 func sameObject(a, b *config.Provided) bool {
 	return a == b ||
-		a != nil && b != nil && a.Path == b.Path && reflect.DeepEqual(a.Value, b.Value) && sameObject(a.Else, b.Else)
+		a != nil && b != nil && a.Path == b.Path && sameValue(a.Value, b.Value) && sameObject(a.Else, b.Else)
+}
+
+func sameItem(a, b *provider.Item) bool {
+	return a == b || a != nil && b != nil && a.Path == b.Path && a.From == b.From && sameValue(a.Value, b.Value) &&
+		sameItem(a.Else, b.Else)
+}
+
+// sameValue is like reflect.DeepEqual, but much faster for the values of items.
+func sameValue(a, b any) bool {
+	switch a := a.(type) {
+	case string:
+		b, ok := b.(string)
+		return ok && a == b
+	case []any:
+		b, ok := b.([]any)
+		return ok && slices.EqualFunc(a, b, sameValue)
+	case map[string]any:
+		b, ok := b.(map[string]any)
+		return ok && (reflect.ValueOf(a).UnsafePointer() == reflect.ValueOf(b).UnsafePointer() ||
+			maps.EqualFunc(a, b, sameValue))
+	}
+	return reflect.DeepEqual(a, b)
 }
 
 // serverExtractor removes the servers that have IP addresses from services. Other servers, such as those with host

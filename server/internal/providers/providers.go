@@ -100,11 +100,10 @@ type Manager struct {
 	rejected atomic.Pointer[[]Rejection] // the objects that the active plan omits
 	loggedAt map[string]time.Time        // when each logged rejection was last seen
 
-	served    *Results // the results whose servers are in use
-	servedAt  time.Time
-	applied   *Results // the results that the last reload used
-	reloading bool     // the host is compiling new results
-	flapping  flapping
+	servers   serverUpdates
+	applied   *Results // the results that the active plan was compiled from
+	attempted *Results // the results that the last reload used; they differ from applied if it has failed
+	compiling *Results // the results that the host is compiling; nil if there are none
 	reloads   reloadBudget
 	timer     *time.Timer // calls merge; nil if no call is scheduled
 	timerDue  time.Time
@@ -125,6 +124,7 @@ func New(loop *control.Loop, t *topology.Topology, n *node.Node, first *config.C
 		loop: loop, log: loop.Log, topology: t, node: n, first: first, stateDir: stateDir,
 		containers: newSharedContainers(), watchers: make(map[string]watcher), loggedAt: make(map[string]time.Time),
 	}
+	m.servers.held = make(map[string]hold)
 	n.SetLocalOnly(m.containers.isNodeLocal)
 	n.Subscribe(node.Subscriber{Joined: m.retractContainers, Update: m.containers.notify})
 	return m
@@ -144,7 +144,8 @@ func (m *Manager) Pending() (waiting []string) {
 	for _, name := range m.PendingProviders() {
 		waiting = append(waiting, "provider "+name+": waiting for its first result")
 	}
-	if self := m.node.Current(); self != nil && m.sharesContainers() && (!m.containers.synced.Load() || m.reloading) {
+	if self := m.node.Current(); self != nil && m.sharesContainers() &&
+		(!m.containers.synced.Load() || m.compiling != nil) {
 		waiting = append(waiting, self.WaitingFor("the containers")...)
 	}
 	return waiting
@@ -162,11 +163,11 @@ func (m *Manager) PendingProviders() []string {
 // has failed, or has run for longer than timeout.
 func (m *Manager) pending(now time.Time, timeout time.Duration) (names []string) {
 	for _, name := range control.SortedKeys(m.watchers) {
-		latest, applied := m.Latest().of(name), m.applied.of(name)
+		latest, applied := m.Latest().of(name), m.attempted.of(name)
 		switch {
 		case applied.settled():
 		case applied.usable() && now.Sub(m.watchers[name].since) >= timeout:
-		case m.served.of(name).settled() && sameObjects(latest.objects(), applied.objects()): // no reload is needed
+		case m.servers.served.of(name).settled() && sameObjects(latest.objects(), applied.objects()): // no reload is needed
 		default:
 			names = append(names, name)
 		}
@@ -229,7 +230,6 @@ func (m *Manager) updateWatchers(plans []providerPlan) (started []string) {
 		if p := findPlan(plans, name); p == nil || !reflect.DeepEqual(p.config, w.config) {
 			w.stop()
 			delete(m.watchers, name)
-			m.flapping = flapping{}
 		}
 	}
 	m.retain(plans)

@@ -1,20 +1,20 @@
 package providers
 
 import (
-	"cmp"
+	"iter"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/weirlb/weir/config"
 	"github.com/weirlb/weir/internal/provider"
-	"github.com/weirlb/weir/server/internal/plan"
-	"github.com/weirlb/weir/upstream"
 )
 
 // Results holds the latest result of each provider. It is immutable, and its methods accept a nil receiver.
 type Results struct {
 	objects []*config.Provided // of all results, sorted by path
 	results []*result          // in the order in which the providers first reported
+	serial  uint64             // higher for later results
 }
 
 // result is the latest state of one provider. It is immutable.
@@ -39,6 +39,11 @@ func (rs *Results) Objects() []*config.Provided {
 		return nil
 	}
 	return rs.objects
+}
+
+// Precedes reports whether other is later than rs and has other objects. It is false if either is nil.
+func (rs *Results) Precedes(other *Results) bool {
+	return rs != nil && other != nil && rs.serial < other.serial && !sameObjects(rs.objects, other.objects)
 }
 
 func (rs *Results) all() []*result {
@@ -82,14 +87,6 @@ func (r *result) usable() bool { return r != nil && r.content != nil && !r.expir
 // settled reports whether the result can be served, and this process has tried to read the provider. r may be nil.
 func (r *result) settled() bool { return r.usable() && !r.attempted.IsZero() }
 
-// Servers returns the latest servers of a provider's service. It is safe on any goroutine.
-func (m *Manager) Servers(service plan.ProvidedService) (endpoints []upstream.Endpoint) {
-	if r := m.Latest().of(service.Provider); r != nil {
-		endpoints, _ = r.content.servers(service)
-	}
-	return endpoints
-}
-
 // record stores what a provider has emitted. After an error without items, the previous content stays in use. It is
 // safe on any goroutine.
 func (m *Manager) record(p providerPlan, items []provider.Item, refused []provider.Refusal,
@@ -129,6 +126,14 @@ func (m *Manager) replace(old, r *result) {
 	if old == nil || old.content != r.content {
 		next.collectObjects()
 	}
+	m.publish(next)
+}
+
+// publish makes results the latest. The caller holds m.mu.
+func (m *Manager) publish(next *Results) {
+	if last := m.Latest(); last != nil {
+		next.serial = last.serial + 1
+	}
 	m.latest.Store(next)
 }
 
@@ -141,7 +146,7 @@ func (m *Manager) retain(plans []providerPlan) {
 	if len(kept) < len(all) {
 		next := &Results{results: kept}
 		next.collectObjects()
-		m.latest.Store(next)
+		m.publish(next)
 	}
 }
 
@@ -149,9 +154,61 @@ func (m *Manager) retain(plans []providerPlan) {
 func (rs *Results) collectObjects() {
 	rs.objects = nil
 	for _, r := range rs.results {
-		rs.objects = append(rs.objects, r.objects()...)
+		rs.objects = mergeSorted(rs.objects, r.objects())
 	}
-	slices.SortFunc(rs.objects, comparePaths)
 }
 
-func comparePaths(a, b *config.Provided) int { return cmp.Compare(a.Path, b.Path) }
+// mergeSorted merges two lists that are sorted by path. It returns one of the lists if the other is empty.
+func mergeSorted(a, b []*config.Provided) []*config.Provided {
+	if len(a) < len(b) {
+		a, b = b, a
+	}
+	if len(b) == 0 {
+		return a
+	}
+	all := make([]*config.Provided, 0, len(a)+len(b))
+	for _, o := range b {
+		i, _ := slices.BinarySearchFunc(a, o.Path, compareWithPath)
+		all, a = append(append(all, a[:i]...), o), a[i:]
+	}
+	return append(all, a...)
+}
+
+func compareWithPath(o *config.Provided, path string) int { return strings.Compare(o.Path, path) }
+
+// findObject returns the object with a path in a sorted list, or nil.
+func findObject(sorted []*config.Provided, path string) *config.Provided {
+	if i, ok := slices.BinarySearchFunc(sorted, path, compareWithPath); ok {
+		return sorted[i]
+	}
+	return nil
+}
+
+// differing yields the previous and the current version of each object that is not identical in two sorted lists. One
+// version is nil if the object was added or removed. The versions may be equal, for example if only servers have
+// changed.
+func differing(before, after []*config.Provided) iter.Seq2[*config.Provided, *config.Provided] {
+	return func(yield func(old, now *config.Provided) bool) {
+		for a, b := before, after; len(a)+len(b) > 0; {
+			var old, now *config.Provided
+			switch {
+			case len(a) > 0 && len(b) > 0 && (a[0] == b[0] || a[0].Path == b[0].Path):
+				old, now, a, b = a[0], b[0], a[1:], b[1:]
+			case len(b) == 0 || len(a) > 0 && a[0].Path < b[0].Path:
+				old, a = a[0], a[1:]
+			default:
+				now, b = b[0], b[1:]
+			}
+			if old != now && !yield(old, now) {
+				return
+			}
+		}
+	}
+}
+
+// splitPath splits a path such as http.routers.shop@docker. The name may contain dots.
+func splitPath(path string) (protocol, kind, name string) {
+	protocol, rest, _ := strings.Cut(path, ".")
+	kind, name, _ = strings.Cut(rest, ".")
+	return protocol, kind, name
+}

@@ -9,64 +9,11 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/weirlb/weir/config"
 	"github.com/weirlb/weir/internal/provider"
 	"github.com/weirlb/weir/server/internal/parttest"
 	"github.com/weirlb/weir/server/internal/plan"
 	"github.com/weirlb/weir/upstream"
 )
-
-// TestFlapping checks that a container that ends soon after each start costs a few reloads, not one each time.
-func TestFlapping(t *testing.T) {
-	object := func(name, value string) *config.Provided {
-		return &config.Provided{Path: "http.routers." + name + "@docker", Value: value}
-	}
-	names := func(f *Results) string {
-		var list []string
-		for _, o := range f.Objects() {
-			name, _, _ := strings.Cut(strings.TrimPrefix(o.Path, "http.routers."), "@")
-			list = append(list, name+o.Value.(string))
-		}
-		return strings.Join(list, " ")
-	}
-	now := time.Now()
-	var p flapping
-	step := func(want string, after time.Duration, objects ...*config.Provided) {
-		t.Helper()
-		now = now.Add(after)
-		f, until := p.stabilize(&Results{objects: objects}, now)
-		if got := names(f); got != want {
-			t.Errorf("after %s: got %q, want %q", after, got, want)
-		}
-		if kept := len(f.Objects()) > len(objects); kept == until.IsZero() {
-			t.Errorf("after %s: the next look is at %s", after, until)
-		}
-	}
-	a, b, c, other := object("a", ""), object("b", ""), object("c", ""), object("b", "2")
-	step("a b c", 0, a, b, c)
-	for range MaxFlaps {
-		step("a c", time.Second, a, c)
-		step("a b c", time.Second, a, object("b", ""), c)
-	}
-	for range 5 {
-		step("a b c", time.Second, a, c)
-		step("a b c", time.Second, a, b, c)
-	}
-	step("a b", time.Second, a, b) // c has gone for the first time
-	step("a b", time.Second, a)
-	step("a b", flapWindow-time.Second, a)
-	step("a", time.Second, a)
-
-	// What is new may be in the place of what has gone.
-	step("a b", time.Second, a, b)
-	for range MaxFlaps {
-		step("a", time.Second, a)
-		step("a b", time.Second, a, b)
-	}
-	step("a b", time.Second, a)
-	step("a d", time.Second, a, object("d", ""))
-	step("a b2 d", time.Second, a, other, object("d", ""))
-}
 
 func TestReloadBudget(t *testing.T) {
 	began := time.Now()
@@ -74,12 +21,34 @@ func TestReloadBudget(t *testing.T) {
 	var got []string
 	for now := began; now.Before(began.Add(10 * time.Second)); now = now.Add(100 * time.Millisecond) {
 		if !now.Before(b.next(2 * time.Second)) {
-			b.take(now, 2*time.Second)
+			b.begin(now, 2*time.Second)
 			got = append(got, now.Sub(began).String())
 		}
 	}
 	if want := "0s 200ms 400ms 600ms 2s 4s 6s 8s"; strings.Join(got, " ") != want {
 		t.Errorf("reloads at %s, want %s", got, want)
+	}
+}
+
+// Without providersThrottleDuration, only the cost of reloads delays the next one.
+func TestReloadBudgetByCost(t *testing.T) {
+	run := func(cost, pause time.Duration) (busy, longestWait time.Duration) {
+		var b reloadBudget
+		began := time.Now()
+		for now := began; now.Before(began.Add(time.Minute)); now = now.Add(pause) {
+			wait := max(b.next(0).Sub(now), 0)
+			b.begin(now.Add(wait), 0)
+			now = now.Add(wait + cost)
+			b.end(now)
+			busy, longestWait = busy+cost, max(longestWait, wait)
+		}
+		return busy, longestWait
+	}
+	if _, wait := run(5*time.Millisecond, 10*time.Millisecond); wait > 0 {
+		t.Errorf("cheap reloads wait for %s", wait)
+	}
+	if busy, wait := run(3*time.Second, 0); busy > 33*time.Second || wait > 3*time.Second {
+		t.Errorf("expensive reloads take %s of a minute, and wait for %s", busy, wait)
 	}
 }
 

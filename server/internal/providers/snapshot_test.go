@@ -107,17 +107,17 @@ func TestProvidersArePendingUntilTheirResultIsActive(t *testing.T) {
 	}
 	expect(time.Hour, true, "no result")
 	p.record(plan, nil, nil, os.ErrDeadlineExceeded)
-	p.applied, p.served = p.latest.Load(), p.latest.Load()
+	p.attempted, p.servers.served = p.latest.Load(), p.latest.Load()
 	expect(time.Hour, true, "a failure")
 	p.record(plan, savedSite(), nil, nil)
-	p.served = p.latest.Load()
+	p.servers.served = p.latest.Load()
 	expect(time.Hour, true, "a result that is not active")
-	p.applied = p.latest.Load()
+	p.attempted = p.latest.Load()
 	expect(0, false, "an active result")
 
 	saved := &result{provider: "docker", content: newObjectSet("docker", savedSite(), nil, nil)}
 	p.latest.Store(&Results{results: []*result{saved}})
-	p.applied, p.served = p.latest.Load(), p.latest.Load()
+	p.attempted, p.servers.served = p.latest.Load(), p.latest.Load()
 	expect(StartupLimit-1, true, "a saved result")
 	expect(StartupLimit, false, "a saved result and a silent provider")
 	saved.expired = true

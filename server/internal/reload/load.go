@@ -34,10 +34,10 @@ type Candidate struct {
 	transient bool   // it is not added to the history, because it is on trial or is there already
 	err       error  // why loading or compiling has failed
 
-	results  *providers.Results    // nil if there are none
-	rejected []providers.Rejection // the objects of results that Plan omits
-	files    *config.Config        // as loaded from this node's files; nil if Config comes from elsewhere
-	ignored  *history.IgnoredFiles // set if Config overrides the files
+	results  *providers.Results     // nil if there are none
+	compiled *providers.Compilation // of Config and results; it has Plan
+	files    *config.Config         // as loaded from this node's files; nil if Config comes from elsewhere
+	ignored  *history.IgnoredFiles  // set if Config overrides the files
 }
 
 // load loads and compiles this node's files. It is safe on any goroutine.
@@ -79,21 +79,41 @@ func (r *Reloader) compileFiles(c *Candidate) (err error) {
 	return r.compile(c)
 }
 
-// compile compiles c.Config with c.results. It retries without the invalid parts if the configuration allows that. A
-// panic becomes an error.
+// compile compiles c.Config with c.results. If c was compiled before with other results, it compiles only the change
+// where possible. It retries without the invalid parts if the configuration allows that. A panic becomes an error.
 func (r *Reloader) compile(c *Candidate) error {
 	return panics.Catch(func() (err error) {
-		c.Hash = history.Hash(c.Config)
+		if c.Hash == "" {
+			c.Hash = history.Hash(c.Config)
+		}
 		if c.Config.Providers == nil {
 			c.results = nil
 		}
+		if c.compiled != nil {
+			if updated := c.compiled.Update(c.results.Objects(), r.compilePlan); updated != nil {
+				c.compiled, c.Plan = updated, updated.Plan
+				return nil
+			}
+		}
 		for cfg, retry := c.Config, true; retry; cfg, retry = cfg.Without(err) {
-			if c.Plan, c.rejected, err = providers.Compile(cfg, c.results.Objects(), r.compilePlan); err == nil {
+			if c.compiled, err = providers.Compile(cfg, c.results.Objects(), r.compilePlan); err == nil {
+				c.Plan = c.compiled.Plan
 				break
 			}
 		}
 		return err
 	})
+}
+
+// catchUp compiles a candidate again if a provider's reload has overtaken it. Routes would otherwise return to an
+// earlier state for a moment, whose servers may have stopped.
+func (r *Reloader) catchUp(c *Candidate) {
+	if active := r.options.Providers.ActiveResults(); c.results.Precedes(active) {
+		current := *c
+		if current.results = active; r.compile(&current) == nil {
+			*c = current
+		}
+	}
 }
 
 func (r *Reloader) compilePlan(cfg *config.Config) (*plan.Plan, error) {

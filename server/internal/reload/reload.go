@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -24,6 +25,9 @@ import (
 
 // messageReloaded notifies replaced processes that their configuration is outdated.
 const messageReloaded = "reloaded"
+
+// originProvider is the origin of the reloads that providers cause.
+const originProvider = "provider"
 
 // Options connect a reloader to the rest of the server.
 type Options struct {
@@ -55,7 +59,10 @@ type Reloader struct {
 	startOptions      plan.Start             // the settings that need a restart, as they were at the start
 
 	active     *config.Config
-	hash       string // of the active configuration
+	hash       string                 // of the active configuration
+	compiled   *providers.Compilation // of the active configuration
+	clusterSum func() uint64          // returns the history.ClusterSum of the active configuration
+	unreported unreported
 	generation uint64
 	reloads    admin.Reloads
 
@@ -92,6 +99,7 @@ func (r *Reloader) LoadFirst(cfg *config.Config) (*Candidate, error) {
 	r.options.Providers.Await(cfg)
 	first := &Candidate{Origin: "start", files: cfg}
 	err := r.compileFiles(first)
+	r.options.Providers.Prepare(first.results)
 	if _, crashed := errors.AsType[*panics.Error](err); crashed {
 		r.log.Error("cannot compile the configuration", "error", err, panics.Stack(err))
 	}
@@ -107,6 +115,7 @@ func (r *Reloader) LoadFirst(cfg *config.Config) (*Candidate, error) {
 func (r *Reloader) ActivateFirst(first *Candidate) {
 	r.startOptions = first.Plan.Start
 	r.setActive(first, plan.Changes{})
+	r.publishToCluster()
 	if r.options.Watch && r.options.Load != nil {
 		r.loop.Go(func() { r.watch(r.loop.Context(), first.files) })
 	}
@@ -116,12 +125,14 @@ func (r *Reloader) ActivateFirst(first *Candidate) {
 func (r *Reloader) setActive(c *Candidate, changes plan.Changes) {
 	r.reloads.Last = admin.LastReload{At: time.Now(), OK: true}
 	r.generation++
-	r.active, r.hash = c.Config, c.Hash
+	if cfg := c.Config; cfg != r.active {
+		r.clusterSum = sync.OnceValue(func() uint64 { return history.ClusterSum(cfg) })
+	}
+	r.active, r.hash, r.compiled = c.Config, c.Hash, c.compiled
 	r.addToHistory(c, changes)
 	r.topology.SetConfigState(r.state()) // the next two calls may publish a view
-	r.options.Providers.SetActive(c.Config, c.results, c.rejected)
+	r.options.Providers.SetActive(c.Config, c.results, c.compiled.Rejected)
 	r.options.Node.Reevaluate()
-	r.publishToCluster()
 	r.publish()
 }
 
@@ -152,7 +163,7 @@ func (r *Reloader) publishToCluster() {
 	if self == nil || r.active == nil {
 		return
 	}
-	if err := self.SetConfig(history.ClusterSum(r.active), r.generation); err != nil {
+	if err := self.SetConfig(r.clusterSum(), r.generation); err != nil {
 		r.log.Error("cluster: cannot publish configuration hash", "error", err)
 	}
 	r.options.History.PublishRevision(self)
@@ -169,13 +180,22 @@ func (r *Reloader) publish() {
 	r.topology.Publish()
 }
 
+// activeCandidate returns the active configuration as a candidate that is not added to the history.
+func (r *Reloader) activeCandidate(origin string) *Candidate {
+	return &Candidate{
+		Origin: origin, Confirmed: true, transient: true, Config: r.active, Plan: r.topology.Plan(), Hash: r.hash,
+		results: r.options.Providers.ActiveResults(), compiled: r.compiled,
+	}
+}
+
 // ReloadProvided implements providers.Host.
 func (r *Reloader) ReloadProvided(results *providers.Results, done func(apply func())) {
-	c := &Candidate{Origin: "provider", Config: r.active, results: results, Confirmed: true, transient: true}
+	c := r.activeCandidate(originProvider)
+	c.results = results
 	r.loop.Go(func() {
 		c.err = r.compile(c)
 		r.loop.Call(func() {
-			if c.Config != r.active {
+			if c.Config != r.active || results.Precedes(r.options.Providers.ActiveResults()) {
 				done(nil)
 				return
 			}
@@ -189,12 +209,12 @@ func (r *Reloader) ReloadProvided(results *providers.Results, done func(apply fu
 func (r *Reloader) ReloadAfterUpgrade() { r.postponed = true }
 
 // Reconcile implements control.Reconciler. After a failed upgrade, it applies the changes that came in the meantime.
-func (r *Reloader) Reconcile(time.Time) (next time.Time) {
+func (r *Reloader) Reconcile(now time.Time) (next time.Time) {
 	if r.postponed && !r.loop.Phase().HandingOver() {
 		r.postponed = false
 		r.Request("file change during an upgrade", false, nil)
 	}
-	return next
+	return r.reportProvided(now)
 }
 
 // Reload loads the files again, and waits for the outcome. Any goroutine except the control goroutine may call it.
@@ -290,6 +310,9 @@ func (r *Reloader) apply(c *Candidate) error {
 	}
 	r.newest = c.number
 	before, err := r.topology.Plan(), c.err
+	if err == nil {
+		r.catchUp(c)
+	}
 	if err == nil && c.watched && c.Hash == r.hash && len(plan.Diff(before, c.Plan)) == 0 {
 		// A requested reload has already applied these files, or an invalid change was reverted.
 		r.addToHistory(c, plan.Changes{})
@@ -309,6 +332,7 @@ func (r *Reloader) apply(c *Candidate) error {
 		err = r.CheckRemovalFrom(before, c)
 	}
 	if err == nil {
+		r.options.Providers.Prepare(c.results)
 		_, err = r.topology.Apply(c.Plan, time.Now())
 	}
 	if err != nil {
@@ -317,9 +341,15 @@ func (r *Reloader) apply(c *Candidate) error {
 	}
 	r.reloads.Succeeded++
 	changes := plan.ChangesOf(before, c.Plan)
+	if c.Origin != originProvider {
+		r.flushProvided(time.Now())
+		r.setActive(c, changes)
+		r.report(c.Origin, 1, changes)
+		return nil
+	}
 	r.setActive(c, changes)
-	r.logReload(c.Origin, changes)
-	r.loop.Relay.Send(messageReloaded, nil)
+	r.unreported.add(changes)
+	r.reportProvided(time.Now())
 	return nil
 }
 
@@ -341,17 +371,6 @@ func (r *Reloader) recordFailure(origin string, err error) {
 	}
 	r.log.Error("reload failed; keeping the current configuration", "origin", origin, "error", err,
 		"generation", r.generation, panics.Stack(err))
-}
-
-func (r *Reloader) logReload(origin string, c plan.Changes) {
-	text := fmt.Sprintf("configuration reloaded, generation %d: %d added, %d changed, %d removed",
-		r.generation, len(c.Added), len(c.Changed), len(c.Removed))
-	r.loop.Events.Info(admin.Event{Kind: "reload", Text: text})
-	r.log.Info("configuration reloaded", "origin", origin, "generation", r.generation, "config", r.hash[:12],
-		"added", c.Added, "changed", c.Changed, "removed", c.Removed)
-	if keys := restartKeys(r.startOptions, r.topology.Plan().Start); len(keys) > 0 {
-		r.log.Warn("some changes need a restart", "keys", keys)
-	}
 }
 
 // restartKeys returns the changed configuration keys that take effect only after a restart.

@@ -103,9 +103,7 @@ func (r *Reloader) Activate(ctx context.Context, c *Candidate, trial time.Durati
 		if r.loop.Phase().Ending() {
 			return
 		}
-		previous = &Candidate{Origin: "end of a trial", Confirmed: true, transient: true}
-		previous.Config, previous.Plan, previous.Hash = r.active, r.topology.Plan(), r.hash
-		previous.results, previous.rejected = r.options.Providers.ActiveResults()
+		previous = r.activeCandidate("end of a trial")
 		c.number = r.loadCount.Add(1)
 		r.topology.SetTrialEnd(time.Now().Add(trial))
 		if c.IsRollback {

@@ -27,6 +27,7 @@ type applier struct {
 	moved            map[string]*Entrypoint // entrypoints that were replaced because their address changed
 	removed          map[upstream.Key]*Backend
 	oldCertificates  *plan.CertificateIndex // nil unless the certificates have changed
+	hostsChanged     bool                   // the TLS settings by server name of an HTTP entrypoint were rebuilt
 }
 
 func newApplier(t *Topology, to *plan.Plan, steps []plan.Step, now time.Time) *applier {
@@ -78,8 +79,8 @@ func (a *applier) run(steps []plan.Step) error {
 	for _, b := range a.removed { // left by removed discovery sources
 		a.t.drains.drain(b, a.now)
 	}
-	if slices.ContainsFunc(steps, func(s plan.Step) bool {
-		return s.Kind == plan.StoreCertificates || s.Kind == plan.MakeTLS || s.Kind == plan.SetEntrypoint
+	if a.hostsChanged || slices.ContainsFunc(steps, func(s plan.Step) bool {
+		return s.Kind == plan.StoreCertificates || s.Kind == plan.MakeTLS
 	}) {
 		a.t.tls.renewClients(a.oldCertificates)
 	}
@@ -134,7 +135,7 @@ func (a *applier) commit(s plan.Step) {
 	switch s.Kind {
 	case plan.SetSources:
 		a.setSources(s.Key)
-	case plan.UpdatePool:
+	case plan.UpdatePool, plan.EmptyPool:
 		a.fill(a.t.pools[s.Key])
 	case plan.SetChooser:
 		a.chooseService(s.Key)

@@ -16,6 +16,7 @@ type table struct {
 	live           *l4.Table
 	routes         []*l4.Route
 	httpEntrypoint *exchange.Entrypoint // nil without HTTP routers
+	https          l4.HostHandler       // nil unless HTTP routers terminate TLS
 	httpSettings   exchange.EntrypointSettings
 	udp            *l4.UDPRoute // nil unless this is a UDP entrypoint with a router
 }
@@ -42,6 +43,7 @@ func (a *applier) makeTable(name string) (err error) {
 	if err != nil {
 		return err
 	}
+	t.https = https
 	if t.live, err = l4.NewTable(t.routes, http, https); err == nil {
 		t.httpSettings.Elsewhere = t.live.Claims()
 	}
@@ -87,7 +89,7 @@ func (a *applier) open(name string) (undo func(), err error) {
 		undoHTTP()
 		return nil, err
 	}
-	undoOpen := replace(a.t.entrypoints, name, &Entrypoint{live: live, addrs: bound, routes: t.routes})
+	undoOpen := replace(a.t.entrypoints, name, &Entrypoint{live: live, addrs: bound, routes: t.routes, https: t.https})
 	return func() {
 		undoOpen()
 		live.Close()
@@ -107,7 +109,7 @@ func (a *applier) setEntrypoint(name string) {
 	}
 	a.setHTTPEntrypoint(name, t)
 	e.live.Set(p.Options, t.live)
-	e.routes = t.routes
+	e.routes, e.https = t.routes, t.https
 }
 
 func (a *applier) closeEntrypoint(name string) {

@@ -2,6 +2,7 @@ package topology
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/weirlb/weir/internal/rule"
 	"github.com/weirlb/weir/l4"
@@ -19,15 +20,28 @@ func (a *applier) makeHTTPEntrypoint(name string, t *table) (http l4.Handler, ht
 		return nil, nil, nil
 	}
 	t.httpSettings = exchange.EntrypointSettings{FrontOptions: p.Options}
-	if t.httpSettings.Table, err = a.httpTable(p.Routes); err != nil {
+	t.httpEntrypoint = a.t.http.entrypoints[name]
+	scope, patched := a.to.PatchScope(a.t.plan)
+	var routes []*route.Route[*exchange.Router]
+	if !patched {
+		t.httpSettings.Table, err = a.httpTable(p.Routes)
+	} else if routes, err = a.httpRoutes(a.to.RoutesOf(name, scope.Routers)); err == nil {
+		t.httpSettings.Table, err = t.httpEntrypoint.Settings().Table.Replace(scope.Routers, routes)
+	}
+	if err != nil {
 		return nil, nil, err
 	}
-	if t.httpEntrypoint = a.t.http.entrypoints[name]; t.httpEntrypoint == nil {
+	if t.httpEntrypoint == nil {
 		t.httpEntrypoint = a.t.http.server.NewEntrypoint(name, t.httpSettings)
 	}
 	if len(p.Hosts) == 0 {
 		return t.httpEntrypoint, nil, nil
 	}
+	if patched && slices.Equal(p.Hosts, a.t.plan.Entrypoints[name].HTTP.Hosts) {
+		t.httpSettings.Security = t.httpEntrypoint.Settings().Security
+		return t.httpEntrypoint, a.t.entrypoints[name].https, nil
+	}
+	a.hostsChanged = true
 	if t.httpSettings.Security, err = a.hostTLS(p.Hosts); err != nil {
 		return nil, nil, err
 	}
@@ -122,8 +136,15 @@ func (p preferredHostHandler) Prefers(serverName []byte) bool {
 }
 
 // httpTable builds a routing table, with a nested table for each router that has child routers.
-func (a *applier) httpTable(routes []plan.HTTPRoute) (table *exchange.Table, err error) {
-	var all []*route.Route[*exchange.Router]
+func (a *applier) httpTable(routes []plan.HTTPRoute) (*exchange.Table, error) {
+	all, err := a.httpRoutes(routes)
+	if err != nil {
+		return nil, err
+	}
+	return route.NewTable(all)
+}
+
+func (a *applier) httpRoutes(routes []plan.HTTPRoute) (all []*route.Route[*exchange.Router], err error) {
 	for _, at := range routes {
 		p, http := a.to.HTTP.Routers[at.Router], &a.t.http
 		r := &exchange.Router{
@@ -146,5 +167,5 @@ func (a *applier) httpTable(routes []plan.HTTPRoute) (table *exchange.Table, err
 			Name: at.Router, Rule: p.Rule, Priority: p.Priority, Rank: p.Rank, TLS: at.TLSKey != "", Value: r,
 		})
 	}
-	return route.NewTable(all)
+	return all, nil
 }

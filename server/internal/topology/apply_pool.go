@@ -9,7 +9,7 @@ import (
 // makePool creates a pool with its backends, or reclaims a draining pool.
 func (a *applier) makePool(key plan.ServiceKey) (undo func()) {
 	drains := &a.t.drains
-	old := drains.reclaim(func(item *draining) bool { return item.pool != nil && item.pool.service == key })
+	old := drains.reclaim(key, func(item *draining) bool { return item.pool != nil && item.pool.service == key })
 	var p *Pool
 	if old != nil {
 		p = old.pool
@@ -77,8 +77,11 @@ func (a *applier) drainPool(key plan.ServiceKey) {
 	p.stopSources()
 	p.stopChecks()
 	p.stopRebalance()
-	a.t.primaries.signal()
+	if a.t.plan.Pool(key).ElectsPrimary() {
+		a.t.primaries.signal()
+	}
 	delete(a.t.pools, key)
+	p.removed, p.view = true, nil
 	a.t.drains.add(&draining{pool: p}, a.t.plan.Grace(), a.now)
 }
 

@@ -36,6 +36,7 @@ type draining struct {
 type Drainer struct {
 	topology    *Topology
 	draining    []*draining
+	services    map[plan.ServiceKey]bool        // includes the services of all draining pools and backends
 	timedDrains map[plan.ServiceKey]*timedDrain // by pool
 }
 
@@ -60,7 +61,17 @@ func (d *Drainer) add(item *draining, grace time.Duration, now time.Time) *drain
 	item.from = control.Later(now, d.topology.trialEnd)
 	item.until = item.from.Add(grace)
 	d.draining = append(d.draining, item)
+	d.index(item)
 	return item
+}
+
+// index records the service of a draining pool or backend.
+func (d *Drainer) index(item *draining) {
+	if item.pool != nil {
+		d.services[item.pool.service] = true
+	} else if item.backend != nil {
+		d.services[item.backend.service] = true
+	}
 }
 
 // drain starts to drain a backend that its pool no longer has.
@@ -123,8 +134,10 @@ func (item *draining) backends() []*Backend {
 func (d *Drainer) releaseDrained(now time.Time) {
 	d.endTimedDrains(now)
 	d.endRemoved(now)
+	d.services = make(map[plan.ServiceKey]bool)
 	d.draining = slices.DeleteFunc(d.draining, func(item *draining) bool {
 		if now.Before(item.until) && !item.empty() {
+			d.index(item)
 			return false
 		}
 		// This is needed even without active connections: HTTP keeps idle connections and counters.
@@ -161,8 +174,11 @@ func (d *Drainer) nextRelease(now time.Time) (next time.Time) {
 	return next
 }
 
-// reclaim stops draining the first matching object and returns it, or returns nil.
-func (d *Drainer) reclaim(wanted func(*draining) bool) *draining {
+// reclaim stops draining the first matching object of a service and returns it, or returns nil.
+func (d *Drainer) reclaim(service plan.ServiceKey, wanted func(*draining) bool) *draining {
+	if !d.services[service] { // replacing all services would otherwise take quadratic time
+		return nil
+	}
 	i := slices.IndexFunc(d.draining, wanted)
 	if i < 0 {
 		return nil

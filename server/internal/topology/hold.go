@@ -36,8 +36,8 @@ type holding struct {
 
 // checkHolds probes the servers of the pools that hold clients, when that is due, and runs their onDemand hooks.
 func (t *Topology) checkHolds(now time.Time) {
-	for key, p := range t.pools {
-		h := &p.holding
+	for _, p := range t.sorted {
+		key, h := p.service, &p.holding
 		if h.due.IsZero() && !h.begun.Load() || now.Before(h.due) {
 			continue
 		}

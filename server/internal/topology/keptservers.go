@@ -86,7 +86,7 @@ func (t *Topology) scheduleReview() {
 	if t.keptTimer != nil {
 		return
 	}
-	for _, p := range t.pools {
+	for _, p := range t.sorted {
 		if slices.ContainsFunc(p.sources, func(s *source) bool { return len(s.previous) > 0 }) {
 			t.keptTimer = time.AfterFunc(keptInterval, func() { t.loop.Call(t.reviewKept) })
 			return

@@ -27,6 +27,9 @@ type Pool struct {
 	next        time.Time   // when update is due although nothing has changed; zero means never
 	ejectionDue atomic.Bool // a backend has failed often enough to be ejected
 
+	removed bool      // the pool is draining, or was drained
+	view    *PoolView // as last published; nil if it has to be added to the next view
+
 	wake          func()
 	inPanic       bool        // panic mode has been logged
 	panicEnded    bool        // panic mode has ended; connections to backends that are down may remain from it
@@ -175,7 +178,7 @@ func (t *Topology) fill(p *Pool, want *plan.Pool, endpoints []upstream.Endpoint,
 		b := known[e.Addr]
 		delete(known, e.Addr)
 		if b == nil {
-			if item := t.drains.reclaim(func(item *draining) bool {
+			if item := t.drains.reclaim(p.service, func(item *draining) bool {
 				return item.backend != nil && item.backend.service == p.service && item.backend.live.Addr() == e.Addr
 			}); item != nil {
 				b = item.backend
@@ -199,7 +202,7 @@ func (t *Topology) fill(p *Pool, want *plan.Pool, endpoints []upstream.Endpoint,
 		}
 	}
 	o := upstreamOptions(want, p.service)
-	o.HeldUntil = p.lastHold.Until
+	o.HeldUntil, o.Discovering = p.lastHold.Until, len(backends) == 0 && p.awaitsDiscovery(want)
 	p.set(o, backends, now)
 	if renamed {
 		t.reconnectRenamed(p.service, now)

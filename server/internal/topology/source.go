@@ -2,6 +2,7 @@ package topology
 
 import (
 	"context"
+	"net/netip"
 	"slices"
 	"time"
 
@@ -23,6 +24,9 @@ type source struct {
 	refresh   func()              // starts a lookup at once; nil if not supported
 	cancel    context.CancelFunc  // nil if the source is stopped or is a provider
 	done      chan struct{}
+
+	published []upstream.Endpoint            // the backends in the last view
+	addrs     func() map[netip.AddrPort]bool // returns the addresses in published; nil before the first view
 }
 
 // awaitsFirstLookup reports whether the source is running and has not finished a lookup, successful or not.
@@ -71,17 +75,23 @@ type ProvidedServers struct {
 	QueriedAt time.Time // when the provider was queried
 }
 
-// UpdateProvidedServers gives all pools the servers that providers have reported. lookup returns false to leave a pool
-// unchanged. If a pool has changed, beforePublish is called before the new view is published.
-func (t *Topology) UpdateProvidedServers(lookup func(plan.ProvidedService) (ProvidedServers, bool), now time.Time,
-	beforePublish func()) {
+// UpdateProvidedServers gives the pools of some services the servers that providers have reported. lookup receives a
+// pool's current servers, and returns false to leave the pool unchanged. If a pool has changed, beforePublish is called
+// before the new view is published.
+func (t *Topology) UpdateProvidedServers(services []plan.ServiceKey,
+	lookup func(plan.ProvidedService, []upstream.Endpoint) (ProvidedServers, bool), now time.Time, beforePublish func(),
+) {
 	var changes []sourceChange
-	for _, p := range t.pools {
+	for _, key := range services {
+		p := t.pools[key]
+		if p == nil {
+			continue
+		}
 		for _, s := range p.sources {
 			if s.plan.Provided == nil {
 				continue
 			}
-			servers, ok := lookup(*s.plan.Provided)
+			servers, ok := lookup(*s.plan.Provided, s.result)
 			if !ok {
 				continue
 			}
@@ -155,6 +165,7 @@ func (t *Topology) updateSource(p *Pool, s *source, u discovery.Update, now time
 	s.status = u.Status
 	// A single empty result may be an error, so inherited backends survive it. A file yields only one result.
 	firstEmpty := s.plan.File == "" && u.Status.Outcome == discovery.Empty && u.Status.Counters.Empty < 2
+	defer p.endDiscovery(now)
 	if u.Status.Answered.IsZero() || s.inherited && firstEmpty {
 		return c
 	}
@@ -172,6 +183,24 @@ func (t *Topology) updateSource(p *Pool, s *source, u discovery.Update, now time
 	c = t.refill(p, s, now)
 	c.before, c.kept = before, first && len(s.kept) > 0
 	return c
+}
+
+// endDiscovery stops making clients wait once all sources have finished their first lookup.
+func (p *Pool) endDiscovery(now time.Time) {
+	if p.options.Discovering && !slices.ContainsFunc(p.sources, (*source).awaitsFirstLookup) {
+		p.options.Discovering = false
+		p.update(now)
+	}
+}
+
+// awaitsDiscovery reports whether clients should wait for the pool's first lookups. Datagrams cannot be queued that
+// long.
+func (p *Pool) awaitsDiscovery(want *plan.Pool) bool {
+	if len(p.sources) == 0 { // they have not started yet
+		return p.service.Protocol != plan.UDP &&
+			slices.ContainsFunc(want.Sources, func(s plan.Source) bool { return s.Provided == nil })
+	}
+	return p.service.Protocol != plan.UDP && slices.ContainsFunc(p.sources, (*source).awaitsFirstLookup)
 }
 
 // refill gives a pool the current backends of its sources.
@@ -327,14 +356,9 @@ func (p *Pool) stopSources() {
 	p.sources = slices.DeleteFunc(p.sources, func(s *source) bool { return s.plan.Provided != nil })
 }
 
-// hasSources reports whether any pool has a source other than a provider.
-func (t *Topology) hasSources() bool {
-	for _, p := range t.pools {
-		if slices.ContainsFunc(p.sources, func(s *source) bool { return s.plan.Provided == nil }) {
-			return true
-		}
-	}
-	return false
+// discovers reports whether the pool has a source other than a provider.
+func (p *Pool) discovers() bool {
+	return slices.ContainsFunc(p.sources, func(s *source) bool { return s.plan.Provided == nil })
 }
 
 // Pending implements control.Waiter. It returns the discovery sources that have not finished their first lookup.
@@ -349,9 +373,9 @@ func (t *Topology) Pending() (waiting []string) {
 
 // sources yields all sources with their pools, sorted by pool.
 func (t *Topology) sources(yield func(*Pool, *source) bool) {
-	for _, key := range plan.SortedKeys(t.pools) {
-		for _, s := range t.pools[key].sources {
-			if !yield(t.pools[key], s) {
+	for _, p := range t.sorted {
+		for _, s := range p.sources {
+			if !yield(p, s) {
 				return
 			}
 		}

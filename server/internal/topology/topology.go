@@ -15,8 +15,8 @@ import (
 	"errors"
 	"iter"
 	"log/slog"
-	"maps"
 	"os"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -55,6 +55,8 @@ type Topology struct {
 	middlewares map[plan.MiddlewareKey]l4.Middleware
 	limits      *limit.Cluster // counts for cluster-wide limits
 	pools       map[plan.ServiceKey]*Pool
+	sorted      []*Pool // the values of pools in the order of their keys; updated at the end of Apply
+	discovers   bool    // a pool has a source other than a provider
 	services    map[plan.ServiceKey]*l4.Service
 	udpServices map[plan.ServiceKey]*l4.UDPService
 	choosers    map[plan.ServiceKey]upstream.Chooser // how each service selects a backend
@@ -132,7 +134,9 @@ func New(loop *control.Loop) *Topology {
 	t.primaries.signal = loop.NewSignal(t.primaries.Sync)
 	loop.Relay.Handle(messagePrimaries, t.primaries.receive)
 	t.views.current.Store(new(View))
-	t.drains = Drainer{topology: t, timedDrains: make(map[plan.ServiceKey]*timedDrain)}
+	t.drains = Drainer{
+		topology: t, services: make(map[plan.ServiceKey]bool), timedDrains: make(map[plan.ServiceKey]*timedDrain),
+	}
 	t.http3 = http3State{topology: t, listeners: make(map[string]http3Listener)}
 	_, _ = rand.Read(t.http3.resetKey[:]) // never fails
 	t.tls = TLS{topology: t, tlsConfigs: make(map[string]*tls.Config)}
@@ -185,6 +189,7 @@ func (t *Topology) Apply(to *plan.Plan, now time.Time) ([]plan.Step, error) {
 	known, missing := setOf(t.plan.Warnings), setOf(t.plan.Missing)
 	to.KeepKernelFlows(t.plan)
 	t.plan = to
+	t.sortPools(steps)
 	t.http3.update()
 	t.updateQUICServers()
 	for _, text := range to.Warnings {
@@ -198,6 +203,34 @@ func (t *Topology) Apply(to *plan.Plan, now time.Time) ([]plan.Step, error) {
 		}
 	}
 	return steps, nil
+}
+
+// sortPools updates what is derived from the pools after some steps have run.
+func (t *Topology) sortPools(steps []plan.Step) {
+	var added []*Pool
+	recheck := false // whether discovers may have changed
+	for _, s := range steps {
+		switch s.Kind {
+		case plan.SetSources:
+			recheck = recheck || t.discovers || t.pools[s.Key].discovers()
+		case plan.MakePool:
+			added = append(added, t.pools[s.Key])
+		case plan.DrainPool:
+			t.views.removed, recheck = append(t.views.removed, s.Key), recheck || t.discovers
+		}
+	}
+	compare := func(a, b *Pool) int { return a.service.Compare(b.service) }
+	slices.SortFunc(added, compare)
+	kept := slices.DeleteFunc(t.sorted, func(p *Pool) bool { return p.removed })
+	t.sorted = make([]*Pool, 0, len(t.pools))
+	for _, p := range added {
+		i, _ := slices.BinarySearchFunc(kept, p, compare)
+		t.sorted, kept, p.removed = append(append(t.sorted, kept[:i]...), p), kept[i:], false
+	}
+	t.sorted = append(t.sorted, kept...)
+	if recheck {
+		t.discovers = slices.ContainsFunc(t.sorted, (*Pool).discovers)
+	}
 }
 
 func setOf[T comparable](list []T) map[T]bool {
@@ -263,8 +296,16 @@ func (t *Topology) Limits() *limit.Cluster { return t.limits }
 // Pool returns the pool of a service, or nil.
 func (t *Topology) Pool(key plan.ServiceKey) *Pool { return t.pools[key] }
 
-// Pools returns all pools with the keys of their services, in no particular order.
-func (t *Topology) Pools() iter.Seq2[plan.ServiceKey, *Pool] { return maps.All(t.pools) }
+// Pools returns all pools with the keys of their services.
+func (t *Topology) Pools() iter.Seq2[plan.ServiceKey, *Pool] {
+	return func(yield func(plan.ServiceKey, *Pool) bool) {
+		for _, p := range t.sorted {
+			if !yield(p.service, p) {
+				return
+			}
+		}
+	}
+}
 
 // Entrypoint returns an open entrypoint, or nil.
 func (t *Topology) Entrypoint(name string) *Entrypoint { return t.entrypoints[name] }
@@ -307,13 +348,13 @@ const viewInterval = time.Second
 // Tick implements control.Ticker. It updates the pools that are due and releases drained objects.
 func (t *Topology) Tick(now time.Time) {
 	before := len(t.drains.draining)
-	for _, p := range t.pools {
+	for _, p := range t.sorted {
 		if !p.next.IsZero() && !now.Before(p.next) {
 			p.update(now)
 		}
 	}
 	t.checkHolds(now)
-	for _, p := range t.pools {
+	for _, p := range t.sorted {
 		if due := p.rebalancing.due; !due.IsZero() && !now.Before(due) {
 			t.rebalance(p, now)
 		}
@@ -321,17 +362,19 @@ func (t *Topology) Tick(now time.Time) {
 	t.drains.releaseDrained(now)
 	t.tls.rotateTicketKeys(now)
 	t.dropExpiredHealth(now)
-	if len(t.drains.draining) != before || t.hasSources() && now.Sub(t.views.publishedAt) >= viewInterval {
+	if len(t.drains.draining) != before || t.discovers && now.Sub(t.views.publishedAt) >= viewInterval {
 		t.Publish()
 	}
 }
 
 // Reconcile implements control.Reconciler. It only computes when Tick is due.
 func (t *Topology) Reconcile(now time.Time) (next time.Time) {
-	for _, p := range t.pools {
-		next = control.Earlier(control.Earlier(control.Earlier(next, p.next), p.holding.due), p.rebalancing.due)
+	for _, p := range t.sorted {
+		if !p.next.IsZero() || !p.holding.due.IsZero() || !p.rebalancing.due.IsZero() {
+			next = control.Earlier(control.Earlier(control.Earlier(next, p.next), p.holding.due), p.rebalancing.due)
+		}
 	}
-	if t.hasSources() {
+	if t.discovers {
 		next = control.Earlier(next, t.views.publishedAt.Add(viewInterval))
 	}
 	return control.Earlier(next, t.drains.nextRelease(now))

@@ -85,6 +85,7 @@ type viewPublisher struct {
 	current     atomic.Pointer[View]
 	config      ConfigState
 	publishedAt time.Time
+	removed     []plan.ServiceKey // the pools that were removed since the last view
 }
 
 // View returns the current view. Its Engine is nil until the first configuration is active. It is safe on any
@@ -102,33 +103,34 @@ func (t *Topology) Publish() {
 		Entrypoints: make(map[string]*Entrypoint),
 		Services:    maps.Clone(t.services),
 		UDPServices: maps.Clone(t.udpServices),
-		Pools:       make(map[plan.ServiceKey]*PoolView),
+		Pools:       t.poolViews(),
 		HTTP:        t.http.view(),
 		HTTP3:       t.http3.view(),
 
 		ACMEExpiries: t.tls.acmeExpiries,
 	}
-	if last := t.View(); last.Plan == t.plan {
+	last := t.View()
+	switch scope, patched := t.plan.PatchScope(last.Plan); {
+	case last.Plan == t.plan:
 		v.RouterEntrypoints, v.Expiries = last.RouterEntrypoints, last.Expiries
-	} else {
+	case patched:
+		v.RouterEntrypoints, v.Expiries = last.RouterEntrypoints.Replace(t.plan, scope.Routers), last.Expiries
+	default:
 		v.RouterEntrypoints, v.Expiries = plan.NewRouterEntrypoints(t.plan), plan.CertificateExpiries(t.plan)
 	}
 	for name, e := range t.entrypoints {
 		v.Entrypoints[name] = new(*e)
 	}
-	for _, key := range plan.SortedKeys(t.pools) {
-		p := t.pools[key]
-		v.Pools[key] = &PoolView{p.live, p.lastHold}
+	const room = 16 // for what is new
+	v.Backends, v.Sources = make([]BackendView, 0, len(last.Backends)+room),
+		make([]SourceView, 0, len(last.Sources)+room)
+	for _, p := range t.sorted {
 		for _, b := range p.backends {
-			v.Backends = append(v.Backends, BackendView{key, b.live, b.checker, false})
+			v.Backends = append(v.Backends, BackendView{p.service, b.live, b.checker, false})
 		}
-	}
-	for p, s := range t.sources {
-		found := s.endpoints()
-		v.Sources = append(v.Sources, SourceView{
-			p.service, s.plan.Name(), s.plan.Resolver, s.status, found, len(s.kept), s.plan.Provided != nil,
-			sync.OnceValue(func() map[netip.AddrPort]bool { return plan.AddrSet(found) }),
-		})
+		for _, s := range p.sources {
+			v.Sources = append(v.Sources, s.view(p.service))
+		}
 	}
 	for _, item := range t.drains.draining {
 		if b := item.backend; b != nil {
@@ -137,6 +139,39 @@ func (t *Topology) Publish() {
 	}
 	t.views.current.Store(v)
 	t.views.publishedAt = time.Now()
+}
+
+// poolViews returns the pools for the next view. It shares the map with the last view unless it has changed.
+func (t *Topology) poolViews() map[plan.ServiceKey]*PoolView {
+	all := t.View().Pools
+	own := sync.OnceFunc(func() {
+		if all = maps.Clone(all); all == nil {
+			all = make(map[plan.ServiceKey]*PoolView, len(t.sorted))
+		}
+	})
+	for _, key := range t.views.removed {
+		own()
+		delete(all, key)
+	}
+	t.views.removed = nil
+	for _, p := range t.sorted {
+		if p.view == nil || p.view.hold != p.lastHold {
+			own()
+			p.view = &PoolView{p.live, p.lastHold}
+			all[p.service] = p.view
+		}
+	}
+	return all
+}
+
+func (s *source) view(pool plan.ServiceKey) SourceView {
+	found := s.endpoints()
+	if s.addrs == nil || len(found) != len(s.published) || len(found) > 0 && &found[0] != &s.published[0] {
+		s.published, s.addrs = found, sync.OnceValue(func() map[netip.AddrPort]bool { return plan.AddrSet(found) })
+	}
+	return SourceView{
+		pool, s.plan.Name(), s.plan.Resolver, s.status, found, len(s.kept), s.plan.Provided != nil, s.addrs,
+	}
 }
 
 // SourceView is a discovery source in a view.

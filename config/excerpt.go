@@ -1,0 +1,166 @@
+package config
+
+import (
+	"iter"
+	"slices"
+	"strings"
+
+	"github.com/weirlb/weir/config/internal/tree"
+)
+
+// This file lets a change to a few HTTP objects be checked and compiled without the rest of a large configuration. It
+// finds references without knowing their keys: any value that equals the name of an object may refer to that object.
+
+// Names yields every value in the object and in its alternatives that could be the name of another object.
+func (o *Provided) Names() iter.Seq[string] {
+	return func(yield func(string) bool) {
+		for at := o; at != nil && namesInValue(at.Value, yield); {
+			at = at.Else
+		}
+	}
+}
+
+func namesInValue(value any, yield func(string) bool) bool {
+	switch v := value.(type) {
+	case map[string]any:
+		for _, inner := range v {
+			if !namesInValue(inner, yield) {
+				return false
+			}
+		}
+	case []any:
+		return !slices.ContainsFunc(v, func(inner any) bool { return !namesInValue(inner, yield) })
+	case string:
+		return namesInText(v, yield)
+	}
+	return true
+}
+
+// namesInText yields a text, and its parts if it could be a comma-separated list.
+func namesInText(text string, yield func(string) bool) bool {
+	for part := range strings.SplitSeq(text, ",") {
+		if part = strings.TrimSpace(part); part != text && !yield(part) {
+			return false
+		}
+	}
+	return yield(text)
+}
+
+// namesInTree calls add with every value in a tree that could be the name of an object. n may be nil.
+func namesInTree(n *tree.Node, add func(string)) {
+	if n == nil {
+		return
+	}
+	if n.Value != "" {
+		namesInText(n.Value, func(name string) bool { add(name); return true })
+	}
+	for _, item := range n.Items {
+		namesInTree(item, add)
+	}
+	for _, e := range n.Entries() {
+		namesInTree(e.Value, add)
+	}
+}
+
+// providedNames returns the values in some trees that could be names of providers' objects.
+func providedNames(roots ...*tree.Node) map[string]bool {
+	names := make(map[string]bool)
+	for _, root := range slices.Compact(roots) {
+		namesInTree(root, func(name string) {
+			if isProvided(name) {
+				names[name] = true
+			}
+		})
+	}
+	return names
+}
+
+// MayReferTo reports whether the files may refer to the object of a provider with a name such as shop@docker.
+func (c *Config) MayReferTo(name string) bool { return c.base != nil && c.base.providedNames()[name] }
+
+// RoutersInteract reports whether the effect of an HTTP router may depend on other routers, apart from their order.
+// That is so with parentRefs, with forwarding: auto, and if a broken router has to be blocked by guesswork.
+func (c *Config) RoutersInteract() bool { return c.routersInteract }
+
+// Excerpt is like With, but its result has only the given objects and the HTTP objects that they need, or that the
+// entrypoints and the further names may refer to. It has no other routers, and no tls.certificates. find returns the
+// object of a provider with a path, or nil. Excerpt returns nil if any of these objects has a problem.
+func (c *Config) Excerpt(objects []*Provided, names []string, find func(path string) *Provided) *Config {
+	if c.base == nil {
+		return nil
+	}
+	x := &excerpt{files: c.base.root, find: find, provided: make(map[string]Provided), seen: make(map[string]bool)}
+	for _, o := range objects {
+		x.addProvided(o)
+	}
+	for _, name := range names {
+		x.addName(name)
+	}
+	namesInTree(x.files.Get(entryPoints), x.addName)
+	part, b := *c, *c.base
+	part.base, b.root, b.partial = &b, x.root(), true
+	merged, _ := part.merge(x.provided, nil)
+	return merged
+}
+
+// excerpt collects the objects for Excerpt.
+type excerpt struct {
+	files    *tree.Node
+	find     func(path string) *Provided
+	provided map[string]Provided     // by path
+	own      map[string][]tree.Entry // the objects of the files, by section
+	seen     map[string]bool         // the arguments of addName
+}
+
+// referable lists the sections whose objects HTTP objects and entrypoints can refer to.
+var referable = []string{"http.services", "http.middlewares", "http.serversTransports", "tls.options"}
+
+func (x *excerpt) addProvided(o *Provided) {
+	x.provided[o.Path] = *o
+	for name := range o.Names() {
+		x.addName(name)
+	}
+}
+
+// addName adds the objects that have a name, and those that they refer to.
+func (x *excerpt) addName(name string) {
+	if name = strings.TrimSuffix(name, "@file"); x.seen[name] {
+		return
+	}
+	x.seen[name] = true
+	for _, section := range referable {
+		protocol, kind, _ := splitObject(section)
+		if o := x.find(section + "." + name); o != nil {
+			x.addProvided(o)
+		} else if n := x.files.Get(protocol); n != nil && n.Get(kind) != nil {
+			if e, ok := n.Get(kind).Lookup(name); ok {
+				addTo(&x.own, section, append(x.own[section], e))
+				namesInTree(e.Value, x.addName)
+			}
+		}
+	}
+}
+
+// root returns the tree of the files without the routers, services, middlewares and certificates that are not needed.
+func (x *excerpt) root() *tree.Node {
+	root := x.files.ShallowClone()
+	reduce := func(protocol, kind string, to tree.Kind) {
+		if root.Get(protocol) == nil || root.Get(protocol).Get(kind) == nil {
+			return
+		}
+		section := root.Get(protocol).ShallowClone()
+		objects := &tree.Node{Kind: to, Pos: section.Get(kind).Pos}
+		for _, e := range x.own[protocol+"."+kind] {
+			objects.Put(e)
+		}
+		section.Set(kind, objects)
+		root.Set(protocol, section)
+	}
+	for _, protocol := range protocols {
+		for _, kind := range []string{"routers", "services", "middlewares"} {
+			reduce(protocol, kind, tree.Mapping)
+		}
+	}
+	reduce("tls", "certificates", tree.List)
+	return root
+}
