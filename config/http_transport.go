@@ -74,11 +74,12 @@ func (c *Config) httpTransports() []placed[HTTPServersTransport] {
 	for _, name := range sortedKeys(c.http().ServersTransports) {
 		all = append(all, placed[HTTPServersTransport]{"http.serversTransports." + name, c.http().ServersTransports[name]})
 	}
-	for _, name := range sortedKeys(c.http().Services) {
-		if l := c.http().Services[name].LoadBalancer; l != nil && l.ServersTransport.Inline != nil {
-			at := fmt.Sprintf("http.services.%s.loadBalancer.serversTransport", name)
-			all = append(all, placed[HTTPServersTransport]{at, l.ServersTransport.Inline})
-		}
+	inline := func(s *HTTPService) bool {
+		return s.LoadBalancer != nil && s.LoadBalancer.ServersTransport.Inline != nil
+	}
+	for _, name := range sortedKeysIf(c.http().Services, inline) {
+		at := fmt.Sprintf("http.services.%s.loadBalancer.serversTransport", name)
+		all = append(all, placed[HTTPServersTransport]{at, c.http().Services[name].LoadBalancer.ServersTransport.Inline})
 	}
 	return all
 }
