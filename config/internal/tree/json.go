@@ -39,7 +39,7 @@ func (r *jsonReader) skip() Position {
 func (r *jsonReader) value(depth int) *Node {
 	n := &Node{Pos: r.skip()}
 	if depth > MaxDepth {
-		r.report(n.Pos, "nested too deeply")
+		r.report(n.Pos, tooDeep)
 		return nil
 	}
 	switch r.data[r.at] {
@@ -133,7 +133,7 @@ func (r *jsonReader) explain() {
 		case token == json.Delim(']'), token == json.Delim('}'):
 			depth--
 		case depth > MaxDepth:
-			r.report(here, "nested too deeply")
+			r.report(here, tooDeep)
 			return
 		case token == json.Delim('['), token == json.Delim('{'):
 			depth++

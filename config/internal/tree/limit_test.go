@@ -92,7 +92,9 @@ func TestTemplateBombs(t *testing.T) {
 		mega + `{{ regexFindAll "" $s -1 }}`:                                                  short,
 		`{{ define "a" }}{{ range 1 }}{{ template "a" }}{{ end }}{{ end }}{{ template "a" }}`: errDepth,
 		strings.Repeat("{{if 1}}", 1001) + strings.Repeat("{{end}}", 1001):                    errDepth,
-		strings.Repeat(`{{if "}}"}}`, 300000):                                                 "the actions have more than 1.5 million words and symbols",
+		strings.Repeat(`{{if "}}{{end}}"}}`, 200000):                                          errDepth,
+		"{{if 0}}" + strings.Repeat("{{else if $end}}", 100000):                               errDepth,
+		strings.Repeat("{{1}}", 300001):                                                       errCode,
 	} {
 		t.Run(fmt.Sprintf("%.50s", document[max(len(document)-50, 0):]), func(t *testing.T) {
 			if got := refusal(t, "x.yaml", document, 200<<20); got != "the template cannot be rendered: "+string(want) {
@@ -119,6 +121,7 @@ func TestCreatedValuesAddUp(t *testing.T) {
 func TestGuardedFunctionsKeepTheirResults(t *testing.T) {
 	for document, want := range map[string]string{
 		`{{ $d := dict }}{{ range 5000 }}{{ $_ := set $d (toString .) (list . "a") }}{{ end }}{{ len $d }}`:           "5000",
+		strings.Repeat("{{if 0}}{{else if 0}}{{else}}{{end}}", 2000):                                                  "",
 		`{{ $l := list }}{{ range 500 }}{{ $l = append $l . }}{{ end }}{{ last $l }}`:                                 "499",
 		`{{ toJson (merge (dict "a" (dict "b" 1)) (dict "a" (dict "b" 2 "c" 3))) }}`:                                  `{"a":{"b":1,"c":3}}`,
 		`{{ $a := dict "b" 1 }}{{ $_ := mergeOverwrite $a (dict "b" 2) }}{{ $a.b }}`:                                  "2",
@@ -158,6 +161,8 @@ func TestDocumentBombs(t *testing.T) {
 	}
 	const values = "more than 2 million lines and values: split the document"
 	for _, tt := range []struct{ name, file, document, want string }{
+		{"a long dotted key", "x.toml", strings.Repeat("a.", maxValues+1) + "a = 1", "more than 2 million dots: split the document"},
+		{"a deep dotted key", "x.toml", strings.Repeat("a.", 200000) + "a = 1", "nested too deeply"},
 		{"long text", "x.yaml", "a: &a " + strings.Repeat("x", 100000) + "\nb: " + list("*a", 10000), "aliases repeat more than 32 MiB of text"},
 		{"long keys", "x.yaml", "a: &a {" + strings.Repeat("x", 1000) + ": 1}\nb: " + list("*a", 40000), "aliases repeat more than 32 MiB of text"},
 		{"many values", "x.yaml", "a: &a " + list("1", 2000) + "b: " + list("*a", 2000) + "#" + strings.Repeat(" ", 200000), "aliases repeat more than 2 million values"},

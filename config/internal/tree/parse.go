@@ -21,6 +21,9 @@ const (
 	maxProblems = 1000     // syntax errors that are reported
 )
 
+// tooDeep is the problem of a document that exceeds MaxDepth.
+const tooDeep = "nested too deeply"
+
 // formats maps file name extensions to formats. A file without an extension, such as a pipe, is YAML.
 var formats = map[string]string{
 	".yaml": "yaml", ".yml": "yaml", "": "yaml",

@@ -60,9 +60,9 @@ func Render(name, text string, data any) (string, error) {
 // at is the offset in the template that was reached.
 func render(name string, text []byte, data any) (r *rendering, at int, err error) {
 	r = &rendering{budget: budget{end: time.Now().Add(maxTemplateTime)}}
-	words, excess := scanActions(text)
-	if excess >= 0 {
-		return r, excess, limitError("the actions have more than 1.5 million words and symbols")
+	words, at, err := scanActions(text)
+	if err != nil {
+		return r, at, err
 	}
 	funcs := make(template.FuncMap)
 	for word := range words {
@@ -75,9 +75,7 @@ func render(name string, text []byte, data any) (r *rendering, at int, err error
 		return r, 0, err
 	}
 	for _, defined := range t.Templates() {
-		if excess := r.instrument(defined.Root, 0); excess >= 0 {
-			return r, excess, errDepth
-		}
+		r.instrument(defined.Root, 0)
 	}
 	t.Funcs(template.FuncMap{stepName: r.step, nestName: r.nest, measureName: r.measured, chargingName: r.charged})
 	err = t.Execute(r, data)

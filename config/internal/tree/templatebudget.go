@@ -30,6 +30,7 @@ func (s limitError) Error() string { return string(s) }
 const (
 	errValueSize  limitError = "a value is larger than 16 MiB"
 	errValueDepth limitError = "a value is nested more than 100 levels deep, or contains itself"
+	errCode       limitError = "the actions have more than 1.5 million words and symbols"
 	errCreated    limitError = "functions create more than 256 MiB of values"
 	errWork       limitError = "functions read more than 2 GiB of values"
 	errDepth      limitError = "blocks and templates are nested more than 1,000 levels deep: check for endless " +

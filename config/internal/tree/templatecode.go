@@ -6,51 +6,77 @@ import (
 	"slices"
 	"strconv"
 	"text/template/parse"
+	"unicode/utf8"
 )
 
-// scanActions returns the words in the actions of a template, and the offset of the action that exceeds
-// maxTemplateCode, or -1. The parser needs up to a few hundred bytes for each token, and its recursion has no limit.
-// A token is a word, a quoted text, a comment or a symbol, and the braces of an action count as four.
-func scanActions(data []byte) (words map[string]bool, excess int) {
+// scanActions returns the words in the actions of a template. It checks the limits that must hold before parsing: the
+// parser needs up to a few hundred bytes for each token, and its recursion has no limit. After an error, at is the
+// offset of the action.
+func scanActions(data []byte) (words map[string]bool, at int, err error) {
 	words = make(map[string]bool)
-	isWord := func(c byte) bool { return c >= '0' && c <= '9' || c|0x20 >= 'a' && c|0x20 <= 'z' || c == '_' }
-	for at, code := 0, 0; ; {
-		start := skipPast(data, at, actionStart)
-		if at = start; at == len(data) {
-			return words, -1
+	var open []int // for each unclosed block, the depth around it
+	for tokens, depth := 0, 0; ; {
+		if at = skipPast(data, at, actionStart); at == len(data) {
+			return words, 0, nil
 		}
-		for code += 4; at < len(data) && !bytes.HasPrefix(data[at:], []byte("}}")); {
-			from, c := at, data[at]
-			switch at++; {
-			case c <= ' ':
+		start := at - len(actionStart)
+		tokens += 4 // the braces take as much memory as four tokens
+		for previous := ""; at < len(data) && !bytes.HasPrefix(data[at:], []byte("}}")) && tokens <= maxTemplateCode; {
+			from := at
+			if at = tokenEnd(data, at); data[from] <= ' ' {
 				continue
-			case c == '`':
-				at = skipPast(data, at, "`")
-			case c == '/' && at < len(data) && data[at] == '*':
-				at = skipPast(data, at+1, "*/")
-			case c == '"' || c == '\'':
-				for ; at < len(data) && data[at] != c; at++ {
-					if data[at] == '\\' {
-						at++
-					}
-				}
-				at = min(at+1, len(data))
-			case isWord(c):
-				for at < len(data) && isWord(data[at]) {
-					at++
-				}
-				if word := data[from:at]; !words[string(word)] {
-					words[string(word)] = true
-				}
 			}
-			if code++; code > maxTemplateCode {
-				break
+			if tokens++; !isWordByte(data[from]) {
+				continue
 			}
+			word := string(data[from:at])
+			words[word] = true
+			switch {
+			case data[from-1] == '.' || data[from-1] == '$': // a field or a variable
+			case previous == "else": // else if and else with nest, but share the end
+				depth++
+			case word == "if", word == "range", word == "with", word == "block", word == "define":
+				open = append(open, depth)
+				depth++
+			case word == "end" && len(open) > 0:
+				depth, open = open[len(open)-1], open[:len(open)-1]
+			}
+			previous = word
 		}
-		if code > maxTemplateCode {
-			return nil, start - len(actionStart)
+		switch {
+		case tokens > maxTemplateCode:
+			return nil, start, errCode
+		case depth > maxTemplateDepth:
+			return nil, start, errDepth
 		}
 	}
+}
+
+func isWordByte(c byte) bool {
+	return c >= '0' && c <= '9' || c|0x20 >= 'a' && c|0x20 <= 'z' || c == '_' || c >= utf8.RuneSelf
+}
+
+// tokenEnd returns the end of the word, quoted text, comment or other character that starts at an offset in an action.
+func tokenEnd(data []byte, at int) int {
+	c := data[at]
+	switch at++; {
+	case c == '`':
+		return skipPast(data, at, "`")
+	case c == '/' && at < len(data) && data[at] == '*':
+		return skipPast(data, at+1, "*/")
+	case c == '"' || c == '\'':
+		for ; at < len(data) && data[at] != c; at++ {
+			if data[at] == '\\' {
+				at++
+			}
+		}
+		return min(at+1, len(data))
+	case isWordByte(c):
+		for at < len(data) && isWordByte(data[at]) {
+			at++
+		}
+	}
+	return at
 }
 
 // skipPast returns the offset after the next occurrence of a text, or the end of data.
@@ -70,14 +96,10 @@ const (
 )
 
 // instrument inserts a call of step before every node of a list. An empty list also gets a call, because it may be the
-// body of a loop. depth is the number of blocks around the list. instrument returns the offset of a list that is nested
-// too deeply, or -1.
-func (r *rendering) instrument(list *parse.ListNode, depth int) (excess int) {
+// body of a loop. depth is the number of blocks around the list.
+func (r *rendering) instrument(list *parse.ListNode, depth int) {
 	if list == nil {
-		return -1
-	}
-	if depth > maxTemplateDepth {
-		return int(list.Position())
+		return
 	}
 	nodes := []parse.Node{r.stepCall(list)}
 	for _, n := range list.Nodes {
@@ -101,13 +123,11 @@ func (r *rendering) instrument(list *parse.ListNode, depth int) (excess int) {
 		}
 		if nodes = append(nodes, n); block != nil {
 			guardPipe(block.Pipe)
-			if excess = max(r.instrument(block.List, depth+1), r.instrument(block.ElseList, depth+1)); excess >= 0 {
-				return excess
-			}
+			r.instrument(block.List, depth+1)
+			r.instrument(block.ElseList, depth+1)
 		}
 	}
 	list.Nodes = nodes
-	return -1
 }
 
 // guardPipe covers what guard cannot. Methods, such as Format of a time, can enlarge their arguments, and eq and ne

@@ -3,6 +3,7 @@ package tree
 import (
 	"bytes"
 	"errors"
+	"slices"
 	"strings"
 
 	"github.com/pelletier/go-toml/v2"
@@ -17,15 +18,28 @@ type tomlReader struct {
 
 func (p *parser) toml() *Node {
 	if deeplyBracketed(p.data) {
-		p.report(Position{p.file, 1, 1}, "nested too deeply")
+		p.report(Position{p.file, 1, 1}, tooDeep)
 		return nil
 	}
-	// Unmarshal first, because the syntax parser accepts tables that are defined twice.
+	if bytes.Count(p.data, []byte{'.'}) > maxValues { // each dot in a key creates a table
+		p.report(Position{p.file, 1, 1}, "more than 2 million dots: split the document")
+		return nil
+	}
+	root := p.tomlTree()
+	if slices.ContainsFunc(p.problems, func(p Problem) bool { return p.Message == tooDeep }) {
+		return nil
+	}
+	// The syntax parser accepts tables that are defined twice, and invalid numbers. Unmarshal has no limit on depth.
 	var whole map[string]any
 	if err := toml.Unmarshal(p.data, &whole); err != nil {
+		p.problems = nil
 		p.tomlError(err)
 		return nil
 	}
+	return root
+}
+
+func (p *parser) tomlTree() *Node {
 	r := &tomlReader{parser: p}
 	r.syntax.Reset(p.data)
 	root := &Node{Kind: Mapping, Pos: Position{p.file, 1, 1}}
@@ -95,7 +109,7 @@ func (r *tomlReader) table(root *Node, expr *unstable.Node) *Node {
 		key := it.Node()
 		pos := r.at(key.Raw)
 		if depth > MaxDepth {
-			r.report(pos, "nested too deeply")
+			r.report(pos, tooDeep)
 			return nil
 		}
 		if it.IsLast() && expr.Kind == unstable.ArrayTable {
@@ -147,7 +161,7 @@ func (r *tomlReader) keyValue(n *Node, expr *unstable.Node, depth int) {
 		key := it.Node()
 		pos := r.at(key.Raw)
 		if depth > MaxDepth {
-			r.report(pos, "nested too deeply")
+			r.report(pos, tooDeep)
 			return
 		}
 		if it.IsLast() {
@@ -167,7 +181,7 @@ func (r *tomlReader) value(v *unstable.Node, pos Position, depth int) *Node {
 		n.Pos = r.at(v.Raw)
 	}
 	if depth > MaxDepth {
-		r.report(n.Pos, "nested too deeply")
+		r.report(n.Pos, tooDeep)
 		return n
 	}
 	switch v.Kind {

@@ -69,7 +69,7 @@ func (p *parser) yamlNode(y *yaml.Node, depth int, shared bool) *Node {
 	n := &Node{Pos: p.yamlPos(y)}
 	if depth > MaxDepth {
 		if len(p.problems) == 0 {
-			p.report(n.Pos, "nested too deeply")
+			p.report(n.Pos, tooDeep)
 		}
 		return n
 	}
