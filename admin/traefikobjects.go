@@ -46,7 +46,7 @@ type traefikObjects struct {
 
 // traefikObjects prepares to build the object with a name, or all objects if the name is empty.
 func (s *Server) traefikObjects(config ConfigView, protocol, kind, name string) *traefikObjects {
-	parts, filter := Routers|Sources, Filter{Protocol: protocol}
+	parts, filter := Routers|Sources, Filter{Protocol: protocol, NoCounters: true}
 	switch own := strings.TrimSuffix(name, "@file"); kind {
 	case "routers":
 		filter.Router = own
@@ -58,7 +58,7 @@ func (s *Server) traefikObjects(config ConfigView, protocol, kind, name string) 
 		parts = Sources
 	}
 	// The configuration says what the routers of the files use, but only routers reveal the middlewares of providers.
-	filter.ProvidedRouters = kind == "services" || filter.Middleware != "" && !isProvided(filter.Middleware)
+	filter.Provided = kind == "services" || filter.Middleware != "" && !isProvided(filter.Middleware)
 	t := &traefikObjects{
 		config: config, protocol: protocol, kind: kind, routers: map[string]*Router{}, services: map[string]*Service{},
 		backends: map[string][]*Backend{}, hosts: map[string][]string{}, users: map[string][]string{},

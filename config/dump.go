@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"go.yaml.in/yaml/v3"
 
@@ -43,7 +44,6 @@ type dumper struct {
 
 	// deferred maps the empty nodes that outline leaves for routing objects to the maps of these objects.
 	deferred map[*yaml.Node]reflect.Value
-	layouts  map[reflect.Type]*layout
 	nodes    []*yaml.Node // reused from one routing object to the next
 	used     int          // how many of nodes are in use
 }
@@ -56,7 +56,7 @@ type layout struct {
 	scalar, object field // set if either is
 }
 
-func newDumper(c *Config) *dumper { return &dumper{config: c, layouts: make(map[reflect.Type]*layout)} }
+func newDumper(c *Config) *dumper { return &dumper{config: c} }
 
 // tree returns the configuration as YAML.
 func (d *dumper) tree() *yaml.Node {
@@ -256,18 +256,21 @@ func textStyle(s string) yaml.Style {
 	return 0
 }
 
-func (d *dumper) layoutOf(t reflect.Type) *layout {
-	l := d.layouts[t]
-	if l == nil {
-		l = &layout{fields: keysOf(t), defaults: defaulted(t)}
-		l.scalar, l.object, l.either = arms(t)
-		d.layouts[t] = l
+// layouts maps struct types to their *layout, which is read-only.
+var layouts sync.Map
+
+func layoutOf(t reflect.Type) *layout {
+	if l, ok := layouts.Load(t); ok {
+		return l.(*layout)
 	}
+	l := &layout{fields: keysOf(t), defaults: defaulted(t)}
+	l.scalar, l.object, l.either = arms(t)
+	layouts.Store(t, l)
 	return l
 }
 
 func (d *dumper) yamlStruct(v reflect.Value) *yaml.Node {
-	l := d.layoutOf(v.Type())
+	l := layoutOf(v.Type())
 	if l.either {
 		if arm := v.Field(l.object.index); !arm.IsNil() {
 			return d.yamlOf(arm)

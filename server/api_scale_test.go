@@ -31,7 +31,7 @@ func readAPI(t testing.TB, s *admin.Server, path string) string {
 }
 
 func TestOneObjectDoesNotReadTheOthers(t *testing.T) {
-	const services = 1000
+	const services = 2000
 	s := start(t, manyRouters(services)).endpoint.Routed.Load()
 	for _, path := range requestsForOneObject {
 		// Background work allocates too, so the cheapest request counts.

@@ -33,9 +33,6 @@ func backendState(v *topology.View, b topology.BackendView, now time.Time) admin
 			out.LastCheckError = check.Err.Error()
 		}
 	}
-	if b.Service.Protocol == plan.HTTP {
-		out.HTTP = httpStats(v.HTTP.Server.BackendStats(b.Backend))
-	}
 	if pool := v.Plan.Pool(b.Service); pool != nil && status.Since.Add(pool.Options.SlowStart).After(now) {
 		out.SlowStartUntil = status.Since.Add(pool.Options.SlowStart)
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/weirlb/weir/admin"
+	"github.com/weirlb/weir/l7/exchange"
 	"github.com/weirlb/weir/server/internal/plan"
 	"github.com/weirlb/weir/server/internal/topology"
 	"github.com/weirlb/weir/upstream"
@@ -31,6 +32,9 @@ func narrow(v *topology.View, f admin.Filter) *topology.View {
 		}
 	}
 	out.Services, out.UDPServices, out.HTTP.Services = nil, nil, nil
+	if f.NoCounters {
+		out.HTTP.Routers = nil
+	}
 	if f.Router != "" || f.Middleware != "" {
 		return &out
 	}
@@ -42,6 +46,12 @@ func narrow(v *topology.View, f admin.Filter) *topology.View {
 	}
 	if selects(f, plan.HTTP) {
 		out.HTTP.Services = only(v.HTTP.Services, f.Service, f.Service)
+	}
+	if f.Provided {
+		out.HTTP.Services = maps.Clone(out.HTTP.Services)
+		maps.DeleteFunc(out.HTTP.Services, func(name string, _ *exchange.Service) bool {
+			return !strings.Contains(name, "@")
+		})
 	}
 	selected := func(key plan.ServiceKey) bool {
 		return (f.Service == "" || key.Name == f.Service) && selects(f, key.Protocol)
@@ -89,51 +99,38 @@ func addressFilter(addresses []string) func(*upstream.Backend) bool {
 
 // routerStates returns the routers that a filter selects.
 func routerStates(v *topology.View, f admin.Filter) (all []admin.Router) {
+	uses := func(service string, middlewares []string) bool {
+		return (f.Service == "" || service == f.Service) &&
+			(f.Middleware == "" || slices.Contains(middlewares, f.Middleware))
+	}
 	if selects(f, plan.TCP) {
-		names := routerNames(v.Plan.Routers, f, func(name string) (string, []string) {
-			return v.Plan.Routers[name].Service.Name, v.Plan.Routers[name].Middlewares
-		})
-		all = appendStates(all, v, names, tcpRouterState)
+		all = appendStates(all, v, routerNames(v.Plan.Routers, f, func(_ string, r plan.Router) bool {
+			return uses(r.Service.Name, r.Middlewares)
+		}), tcpRouterState)
 	}
 	if selects(f, plan.UDP) {
-		names := routerNames(v.Plan.UDPRouters, f, func(name string) (string, []string) {
-			return v.Plan.UDPRouters[name].Service.Name, v.Plan.UDPRouters[name].Middlewares
-		})
-		all = appendStates(all, v, names, udpRouterState)
+		all = appendStates(all, v, routerNames(v.Plan.UDPRouters, f, func(_ string, r plan.UDPRouter) bool {
+			return uses(r.Service.Name, r.Middlewares)
+		}), udpRouterState)
 	}
 	if selects(f, plan.HTTP) {
-		names := routerNames(v.Plan.HTTP.Routers, f, func(name string) (service string, middlewares []string) {
-			if f.Service != "" {
-				service = v.Plan.HTTP.Routers[name].Service
+		all = appendStates(all, v, routerNames(v.Plan.HTTP.Routers, f, func(name string, r plan.HTTPRouter) bool {
+			if f.Middleware == "" {
+				return uses(r.Service, nil)
 			}
-			if f.Middleware != "" && v.RouterEntrypoints.HTTP[name] != nil {
-				middlewares = v.RouterEntrypoints.HTTP[name].Middlewares
-			}
-			return service, middlewares
-		})
-		all = appendStates(all, v, names, httpRouterState)
+			binding := v.RouterEntrypoints.HTTP[name]
+			return binding != nil && uses(r.Service, binding.Middlewares)
+		}), httpRouterState)
 	}
 	return all
 }
 
-// routerNames returns the sorted names of the routers that a filter selects. uses returns what a router refers to.
-func routerNames[R any](
-	routers map[string]R, f admin.Filter, uses func(name string) (service string, middlewares []string),
-) (names []string) {
-	for name := range only(routers, f.Router, f.Router) {
-		if f.ProvidedRouters && strings.IndexByte(name, '@') < 0 {
-			continue
+// routerNames returns the sorted names of the routers that a filter selects and that keep returns true for.
+func routerNames[R any](routers map[string]R, f admin.Filter, keep func(string, R) bool) (names []string) {
+	for name, r := range only(routers, f.Router, f.Router) {
+		if (!f.Provided || strings.Contains(name, "@")) && keep(name, r) {
+			names = append(names, name)
 		}
-		if f.Service != "" || f.Middleware != "" {
-			service, middlewares := uses(name)
-			if f.Service != "" && service != f.Service {
-				continue
-			}
-			if f.Middleware != "" && !slices.Contains(middlewares, f.Middleware) {
-				continue
-			}
-		}
-		names = append(names, name)
 	}
 	slices.Sort(names)
 	return names

@@ -63,7 +63,9 @@ func (r *Reader) Fill(out *admin.State, parts admin.Part, f admin.Filter) {
 	if v.Engine == nil {
 		return // still starting
 	}
-	r.counters.sync(v)
+	if !f.NoCounters {
+		r.counters.sync(v)
+	}
 	addTotals(out, v)
 	v = narrow(v, f)
 	for _, name := range control.SortedKeys(v.Entrypoints) {
@@ -92,8 +94,13 @@ func (r *Reader) Fill(out *admin.State, parts admin.Part, f admin.Filter) {
 		out.Sources = sourceStates(v)
 	}
 	if parts&admin.Backends != 0 {
+		out.Backends = slices.Grow(out.Backends, len(v.Backends))
 		for _, b := range v.Backends {
-			out.Backends = append(out.Backends, backendState(v, b, out.Now))
+			state := backendState(v, b, out.Now)
+			if b.Service.Protocol == plan.HTTP && !f.NoCounters {
+				state.HTTP = httpStats(v.HTTP.Server.BackendStats(b.Backend))
+			}
+			out.Backends = append(out.Backends, state)
 		}
 	}
 	for _, reporter := range r.reporters {
@@ -120,6 +127,7 @@ func addTotals(out *admin.State, v *topology.View) {
 }
 
 func appendStates[K, S any](states []S, v *topology.View, keys []K, state func(*topology.View, K) S) []S {
+	states = slices.Grow(states, len(keys))
 	for _, key := range keys {
 		states = append(states, state(v, key))
 	}
