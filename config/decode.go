@@ -218,6 +218,10 @@ func (d *decoder) unknown(p tree.Path, n *tree.Node, e tree.Entry, fields []fiel
 		d.note(p, e.Pos, e.Value.Value, "")
 		return
 	}
+	if len(d.problems) > 10_000 { // a YAML alias can repeat unknown keys a million times, and hints are slow
+		d.report(tree.Path{Text: tree.JoinPath(p.Text, abbreviated(e.Key))}, e.Pos, "unknown key", "")
+		return
+	}
 	if key, what, ok := listedKey(notImplemented, p, e.Key); ok {
 		d.report(p.Key(key), e.Pos, notImplementedMessage, what)
 		return
