@@ -19,8 +19,8 @@ type ConfigView interface {
 	Names(protocol, kind string) []string
 	// Object returns one object, or nil if it does not exist.
 	Object(protocol, kind, name string) []byte
-	// EachRouter calls do with the service and the middlewares of each router, in any order.
-	EachRouter(protocol string, do func(name, service string, middlewares []string))
+	// EachRouter calls do with the middlewares of each router, in any order.
+	EachRouter(protocol string, do func(name string, middlewares []string))
 }
 
 // configView returns the active configuration. If it is not available, it sends an error response and returns nil.
@@ -78,14 +78,11 @@ func (c *configText) Object(protocol, kind, name string) []byte {
 	return c.objects(protocol, kind)[name]
 }
 
-func (c *configText) EachRouter(protocol string, do func(name, service string, middlewares []string)) {
+func (c *configText) EachRouter(protocol string, do func(name string, middlewares []string)) {
 	for name, text := range c.objects(protocol, "routers") {
-		var r struct {
-			Service     string
-			Middlewares []string
-		}
+		var r struct{ Middlewares []string }
 		if json.Unmarshal(text, &r) == nil {
-			do(name, r.Service, r.Middlewares)
+			do(name, r.Middlewares)
 		}
 	}
 }

@@ -10,8 +10,9 @@ type Filter struct {
 	Middleware string   // the routers that use this middleware
 	Backends   []string // the backends with these addresses
 
-	Provided   bool // only routers and services whose names contain an @
-	NoCounters bool // counters may be missing or outdated
+	ProvidedRouters  bool // only routers whose names contain an @
+	ProvidedServices bool // only services whose names contain an @
+	NoCounters       bool // counters may be missing or outdated
 }
 
 // Filterable is an optional interface of a StateSource. It makes a request for one object cheap in a large

@@ -19,7 +19,7 @@ func TestTraefiksAPI(t *testing.T) {
 		Weir: &fixed{state: State{
 			Version: "1.2.3",
 			Routers: []Router{
-				{Name: "till", Protocol: "http", Entrypoints: []string{"web"}, Priority: 20}, {Name: "shut", Protocol: "http", Entrypoints: []string{"web"}}, {Name: "till", Protocol: "tcp"},
+				{Name: "till", Protocol: "http", Entrypoints: []string{"web"}, Priority: 20, Service: "till"}, {Name: "shut", Protocol: "http", Entrypoints: []string{"web"}}, {Name: "till", Protocol: "tcp"},
 				{Name: "found@docker", Protocol: "http", Entrypoints: []string{"web"}, Rule: "Host(`found.example`)", Service: "found@docker", Middlewares: []string{"login@docker", "redirect-web@weir"}},
 			},
 			Services: []Service{{Name: "found@docker", Protocol: "http", Kind: "loadBalancer", Strategy: "wrr"}, {Name: "till", Protocol: "http", Kind: "loadBalancer"}, {Name: "named@http", Protocol: "http", Kind: "loadBalancer"}},

@@ -46,7 +46,7 @@ type traefikObjects struct {
 
 // traefikObjects prepares to build the object with a name, or all objects if the name is empty.
 func (s *Server) traefikObjects(config ConfigView, protocol, kind, name string) *traefikObjects {
-	parts, filter := Routers|Sources, Filter{Protocol: protocol, NoCounters: true}
+	parts, filter := Routers|Sources, Filter{Protocol: protocol, ProvidedServices: true, NoCounters: true}
 	switch own := strings.TrimSuffix(name, "@file"); kind {
 	case "routers":
 		filter.Router = own
@@ -57,8 +57,9 @@ func (s *Server) traefikObjects(config ConfigView, protocol, kind, name string) 
 	default:
 		parts = Sources
 	}
-	// The configuration says what the routers of the files use, but only routers reveal the middlewares of providers.
-	filter.Provided = kind == "services" || filter.Middleware != "" && !isProvided(filter.Middleware)
+	// The configuration says which middlewares the routers of the files use, but only routers reveal those of
+	// providers.
+	filter.ProvidedRouters = filter.Middleware != "" && !isProvided(filter.Middleware)
 	t := &traefikObjects{
 		config: config, protocol: protocol, kind: kind, routers: map[string]*Router{}, services: map[string]*Service{},
 		backends: map[string][]*Backend{}, hosts: map[string][]string{}, users: map[string][]string{},
@@ -90,7 +91,7 @@ func (t *traefikObjects) indexRouters(state *State, only string) {
 		case t.kind == "routers":
 			t.routers[traefikName(r.Name)] = r
 			t.provide(r.Name)
-		case t.kind == "services" && isProvided(r.Name):
+		case t.kind == "services" && (isProvided(r.Name) || !strings.Contains(r.Name, "@")):
 			use(r.Name, r.Service)
 		case t.kind == "middlewares":
 			for _, name := range r.Middlewares {
@@ -100,13 +101,11 @@ func (t *traefikObjects) indexRouters(state *State, only string) {
 			}
 		}
 	}
-	if t.kind != "services" && t.kind != "middlewares" {
+	if t.kind != "middlewares" {
 		return
 	}
-	t.config.EachRouter(t.protocol, func(name, service string, middlewares []string) {
-		if t.kind == "services" {
-			middlewares = []string{service}
-		}
+	// The state lists the members of a chain instead of the chain.
+	t.config.EachRouter(t.protocol, func(name string, middlewares []string) {
 		for _, object := range middlewares {
 			if wanted(object) && !strings.Contains(name, "@") {
 				use(name, object)

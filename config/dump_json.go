@@ -60,21 +60,21 @@ func (h Hidden) Object(protocol, kind, name string) []byte {
 	return nil
 }
 
-// EachRouter calls do with the service and the middlewares of each router, in any order. It also reports the routers
+// EachRouter calls do with the middlewares of each router, in any order. It also reports the routers
 // that weir adds, whose names contain an @. do must not modify the slice.
-func (h Hidden) EachRouter(protocol string, do func(name, service string, middlewares []string)) {
+func (h Hidden) EachRouter(protocol string, do func(name string, middlewares []string)) {
 	switch protocol {
 	case "http":
 		for name, r := range h.config.http().Routers {
-			do(name, r.Service, r.Middlewares)
+			do(name, r.Middlewares)
 		}
 	case "tcp":
 		for name, r := range h.config.TCP.Routers {
-			do(name, r.Service, r.Middlewares)
+			do(name, r.Middlewares)
 		}
 	case "udp":
 		for name, r := range h.config.udp().Routers {
-			do(name, r.Service, r.Middlewares)
+			do(name, r.Middlewares)
 		}
 	}
 }

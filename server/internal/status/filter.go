@@ -47,7 +47,7 @@ func narrow(v *topology.View, f admin.Filter) *topology.View {
 	if selects(f, plan.HTTP) {
 		out.HTTP.Services = only(v.HTTP.Services, f.Service, f.Service)
 	}
-	if f.Provided {
+	if f.ProvidedServices {
 		out.HTTP.Services = maps.Clone(out.HTTP.Services)
 		maps.DeleteFunc(out.HTTP.Services, func(name string, _ *exchange.Service) bool {
 			return !strings.Contains(name, "@")
@@ -104,31 +104,33 @@ func routerStates(v *topology.View, f admin.Filter) (all []admin.Router) {
 			(f.Middleware == "" || slices.Contains(middlewares, f.Middleware))
 	}
 	if selects(f, plan.TCP) {
-		all = appendStates(all, v, routerNames(v.Plan.Routers, f, func(_ string, r plan.Router) bool {
+		all = appendStates(all, v, routerNames(v.Plan.Routers, f, func(r plan.Router) bool {
 			return uses(r.Service.Name, r.Middlewares)
 		}), tcpRouterState)
 	}
 	if selects(f, plan.UDP) {
-		all = appendStates(all, v, routerNames(v.Plan.UDPRouters, f, func(_ string, r plan.UDPRouter) bool {
+		all = appendStates(all, v, routerNames(v.Plan.UDPRouters, f, func(r plan.UDPRouter) bool {
 			return uses(r.Service.Name, r.Middlewares)
 		}), udpRouterState)
 	}
-	if selects(f, plan.HTTP) {
-		all = appendStates(all, v, routerNames(v.Plan.HTTP.Routers, f, func(name string, r plan.HTTPRouter) bool {
-			if f.Middleware == "" {
-				return uses(r.Service, nil)
-			}
-			binding := v.RouterEntrypoints.HTTP[name]
-			return binding != nil && uses(r.Service, binding.Middlewares)
+	switch {
+	case !selects(f, plan.HTTP):
+	case f.Middleware == "":
+		all = appendStates(all, v, routerNames(v.Plan.HTTP.Routers, f, func(r plan.HTTPRouter) bool {
+			return uses(r.Service, nil)
+		}), httpRouterState)
+	default:
+		all = appendStates(all, v, routerNames(v.RouterEntrypoints.HTTP, f, func(r *plan.HTTPRouterEntrypoints) bool {
+			return slices.Contains(r.Middlewares, f.Middleware)
 		}), httpRouterState)
 	}
 	return all
 }
 
 // routerNames returns the sorted names of the routers that a filter selects and that keep returns true for.
-func routerNames[R any](routers map[string]R, f admin.Filter, keep func(string, R) bool) (names []string) {
+func routerNames[R any](routers map[string]R, f admin.Filter, keep func(R) bool) (names []string) {
 	for name, r := range only(routers, f.Router, f.Router) {
-		if (!f.Provided || strings.Contains(name, "@")) && keep(name, r) {
+		if (!f.ProvidedRouters || strings.Contains(name, "@")) && keep(r) {
 			names = append(names, name)
 		}
 	}
