@@ -15,8 +15,12 @@ const (
 	decodeStep        = 1 << 10 // bytes decoded between two flood checks: each byte may refer to a long field
 	ownFields         = 2       // fields added for HTTP/1: Host and Transfer-Encoding
 	lineFraming       = len(": \r\n")
+	fieldOverhead     = 32 // bytes per field in SETTINGS_MAX_HEADER_LIST_SIZE (RFC 9113 section 6.5.2)
 	maxKeptBuffer     = 16 << 10
 )
+
+// listSize returns the SETTINGS_MAX_HEADER_LIST_SIZE that admits every head within the limits.
+func listSize(l http1.Limits) uint32 { return uint32(l.Head + l.Fields*fieldOverhead) }
 
 // maxBlock returns how many compressed bytes of a head are decoded. It is well above the limit of the decoded head, so
 // that a head that is too large usually fails only its own request.

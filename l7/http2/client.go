@@ -27,7 +27,7 @@ func (c *Conn) StartClient(o Options, now time.Time) {
 	c.Out = append(c.Out, Preface...)
 	c.Out = appendHeader(c.Out, 2*6, frameSettings, 0, 0)
 	c.Out = appendSetting(c.Out, settingPush, 0)
-	c.Out = appendSetting(c.Out, settingListSize, uint32(c.options.Limits.Head))
+	c.Out = appendSetting(c.Out, settingListSize, listSize(c.options.Limits))
 	c.recv = clientConnWindow
 	c.Out = appendWindow(c.Out, 0, clientConnWindow-initialWindow)
 }
@@ -59,14 +59,13 @@ func (c *Conn) MaxStreams() int {
 // AcceptsHead reports whether a request is within the peer's SETTINGS_MAX_HEADER_LIST_SIZE. Some servers close the
 // connection after a larger one, which would fail the requests of other clients.
 func (c *Conn) AcceptsHead(h *head.Head) bool {
-	const perField = 32 // RFC 9113 section 6.5.2
 	limit, size := c.client.maxHead, int64(len(h.Target()))
-	if limit < 0 || size+int64(h.Size()+perField*h.Count()) <= limit {
+	if limit < 0 || size+int64(h.Size()+fieldOverhead*h.Count()) <= limit {
 		return true // nearly all requests are far below the limit, so edits are not counted here
 	}
 	for name, value := range h.All() {
 		if !isConnectionField(head.Lookup(name)) {
-			size += int64(len(name) + len(value) + perField)
+			size += int64(len(name) + len(value) + fieldOverhead)
 		}
 	}
 	return size <= limit

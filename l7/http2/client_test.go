@@ -57,7 +57,7 @@ func TestAsk(t *testing.T) {
 	p.conn.Data(p.streams[5], []byte("x"))
 	p.conn.End(p.streams[5], []byte("X-Sum: 1\r\n\r\n"))
 	wants(t, "said", p.said(),
-		"settings 2=0 6=32768", "0 window 536805377",
+		"settings 2=0 6=35968", "0 window 536805377",
 		"1 headers :method=GET :scheme=http :authority=a.example :path=/a?b accept=*/* cookie=s=1 te=trailers end=true",
 		"3 headers :method=POST :scheme=http :authority=a :path=/ content-length=5 te=trailers end=false",
 		"5 headers :method=PUT :scheme=http :authority=a :path=/ trailer=X-Sum te=trailers end=false",

@@ -118,7 +118,7 @@ func (c *Conn) Start(o Options, now time.Time) {
 	o = c.options
 	c.Out = appendHeader(c.Out, 3*6, frameSettings, 0, 0)
 	c.Out = appendSetting(c.Out, settingStreams, uint32(o.MaxStreams))
-	c.Out = appendSetting(c.Out, settingListSize, uint32(o.Limits.Head))
+	c.Out = appendSetting(c.Out, settingListSize, listSize(o.Limits))
 	c.Out = appendSetting(c.Out, settingConnect, 1)
 	c.Out = appendWindow(c.Out, 0, ConnWindow-initialWindow)
 }

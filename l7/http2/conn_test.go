@@ -18,7 +18,7 @@ import (
 
 func TestStart(t *testing.T) {
 	p := newPeer(t, Options{})
-	wants(t, "said", p.said(), "settings 3=250 6=32768 8=1", "0 window 983041")
+	wants(t, "said", p.said(), "settings 3=250 6=35968 8=1", "0 window 983041")
 	p.in.WriteString(Preface[:10])
 	p.run()
 	p.in.WriteString(Preface[10:])
