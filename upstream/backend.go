@@ -1,6 +1,7 @@
 package upstream
 
 import (
+	"cmp"
 	"net/netip"
 	"sync/atomic"
 	"time"
@@ -94,7 +95,9 @@ type Backend struct {
 	bytesOut atomic.Uint64
 	_        [cacheLine - 16]byte
 
-	latencies *backendLatencies // apart, so that the fields that balancing reads of all backends lie close together
+	// latencies is nil until the backend is used. It is apart, so that the fields that balancing reads of all backends
+	// lie close together.
+	latencies atomic.Pointer[backendLatencies]
 }
 
 // backendLatencies are the latencies of a backend since it was created.
@@ -103,14 +106,24 @@ type backendLatencies struct {
 	firstBytes LatencyCounters // as passed to AddFirstByte
 }
 
+// noLatencies stands for the latencies of a backend that has not been used. It is never written.
+var noLatencies backendLatencies
+
+// usedLatencies allocates the latencies at the first use. Most backends of a large configuration are idle.
+func (b *Backend) usedLatencies() *backendLatencies {
+	if l := b.latencies.Load(); l != nil {
+		return l
+	}
+	b.latencies.CompareAndSwap(nil, new(backendLatencies))
+	return b.latencies.Load()
+}
+
 // NewBackend returns a backend of the service in state Unknown.
 func NewBackend(service string, e Endpoint) *Backend {
 	e = e.canonical()
 	b := &Backend{
 		key:  Key{Service: service, Addr: e.Addr},
 		hash: xxhash.Sum64String(e.Addr.String()),
-
-		latencies: new(backendLatencies),
 	}
 	b.status.Store(&Status{Endpoint: e})
 	b.limit.Store(int64(e.MaxConnections))
@@ -164,15 +177,15 @@ func (b *Backend) SetHealth(h Health, now time.Time) {
 	}
 }
 
-// SetInService sets Status.Since of a backend that another process has used, so that joining a pool starts no new slow start. Call it
-// before the backend is in a pool, and after SetHealth with a known health.
+// SetInService sets Status.Since of a backend that another process has used, so that joining a pool starts no new slow
+// start. Call it before the backend is in a pool, and after SetHealth with a known health.
 func (b *Backend) SetInService(since time.Time) {
 	b.change(func(s *Status) { s.Since = since })
 	b.seen = true
 }
 
-// SetUnproven makes the backend wait for its next health check, as a new one does: see Options.Probed. It takes effect with the next
-// Pool.Update. Only the owner of the topology may call it.
+// SetUnproven makes the backend wait for its next health check, as a new one does: see Options.Probed. It takes effect
+// with the next Pool.Update. Only the owner of the topology may call it.
 func (b *Backend) SetUnproven() {
 	b.change(func(s *Status) { s.Health, s.Silent, s.Unproven = Unknown, false, true })
 }
@@ -236,7 +249,7 @@ func (b *Backend) AddBytes(in, out int64) {
 // AddConnect records the duration of a successful connect.
 func (b *Backend) AddConnect(took time.Duration) {
 	b.lastConnect.Store(int64(took))
-	b.latencies.connects.Add(took)
+	b.usedLatencies().connects.Add(took)
 }
 
 // AddFirstByte records the time from the request to the first byte of the response; for protocols without requests,
@@ -244,14 +257,18 @@ func (b *Backend) AddConnect(took time.Duration) {
 // use on loops.
 func (b *Backend) AddFirstByte(took time.Duration) {
 	b.firstByte.add(took)
-	b.latencies.firstBytes.Add(took)
+	b.usedLatencies().firstBytes.Add(took)
 }
 
 // ConnectLatencies returns how long connects have taken since the backend was created.
-func (b *Backend) ConnectLatencies() Latencies { return b.latencies.connects.Load() }
+func (b *Backend) ConnectLatencies() Latencies {
+	return cmp.Or(b.latencies.Load(), &noLatencies).connects.Load()
+}
 
 // FirstByteLatencies returns what was passed to AddFirstByte since the backend was created.
-func (b *Backend) FirstByteLatencies() Latencies { return b.latencies.firstBytes.Load() }
+func (b *Backend) FirstByteLatencies() Latencies {
+	return cmp.Or(b.latencies.Load(), &noLatencies).firstBytes.Load()
+}
 
 // AddConnectFailure counts a failed connect, and whether it timed out. It is for statistics only; Pool.Failed is for
 // passive health checks.

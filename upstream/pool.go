@@ -52,7 +52,7 @@ type Pool struct {
 // block, and should cause a call of Update. It may be nil.
 func NewPool(service string, notify func(*Backend)) *Pool {
 	p := &Pool{service: service, onEjectionDue: notify}
-	p.snapshot.Store(&snapshot{balancer: emptyBalancer{}})
+	p.snapshot.Store(emptySnapshot)
 	return p
 }
 

@@ -23,6 +23,9 @@ type snapshot struct {
 	held          bool      // all new connections wait, by Options.HeldUntil
 }
 
+// emptySnapshot is the snapshot of all pools before their first Update.
+var emptySnapshot = &snapshot{balancer: emptyBalancer{}}
+
 // sinceEpoch returns a time relative to epoch: monotonic and never negative.
 func (s *snapshot) sinceEpoch(now time.Time) time.Duration { return max(0, now.Sub(s.epoch)) }
 

@@ -3,6 +3,7 @@ package plan
 import (
 	"fmt"
 	"log/slog"
+	"slices"
 
 	"github.com/weirlb/weir/server/internal/control"
 	"github.com/weirlb/weir/upstream"
@@ -33,13 +34,13 @@ func ChangesOf(from, to *Plan) Changes {
 	compareByKey(&c, "middleware", from.Middlewares, to.Middlewares)
 	compareByKey(&c, "service", from.Services, to.Services)
 	for _, key := range keyUnion(from.Services, to.Services) {
-		compare(&c, "backend", from.backendWeights(key), to.backendWeights(key))
+		c.compareBackends(from, to, key)
 	}
 	compare(&c, "http router", from.HTTP.Routers, to.HTTP.Routers)
 	compare(&c, "http middleware", from.HTTP.Middlewares, to.HTTP.Middlewares)
 	compare(&c, "http service", from.HTTP.Services, to.HTTP.Services)
 	for _, name := range union(from.HTTP.Services, to.HTTP.Services) {
-		compare(&c, "backend", from.backendWeights(HTTP.Key(name)), to.backendWeights(HTTP.Key(name)))
+		c.compareBackends(from, to, HTTP.Key(name))
 	}
 	compare(&c, "resolver", from.Resolvers, to.Resolvers)
 	c.addIfChanged("certificates", from.Certificates, to.Certificates)
@@ -48,6 +49,13 @@ func ChangesOf(from, to *Plan) Changes {
 	c.addIfChanged("access to the admin endpoint", from.Access, to.Access)
 	c.addIfChanged("log", from.Log, to.Log)
 	return c
+}
+
+func (c *Changes) compareBackends(from, to *Plan, key ServiceKey) {
+	if old, now := from.Pool(key), to.Pool(key); old == nil || now == nil ||
+		!slices.Equal(old.Endpoints, now.Endpoints) {
+		compare(c, "backend", from.backendWeights(key), to.backendWeights(key))
+	}
 }
 
 func (c *Changes) addIfChanged(what string, old, now any) {

@@ -53,7 +53,8 @@ func (c *compiler) httpEntrypoint(name string, p *Entrypoint, routers []string) 
 	e := c.cfg.EntryPoints[name]
 	f := &HTTPEntrypoint{Options: httpEntrypointOptions(e), HostsFirst: c.cfg.PrefersHTTP()}
 	hosts := make(map[rule.HostPattern]string) // keys in Plan.TLS
-	var blockers []HTTPRoute                   // placeholders that reject the requests of invalid routers
+	f.Routes = slices.Grow(f.Routes, len(routers))
+	var blockers []HTTPRoute // placeholders that reject the requests of invalid routers
 	for _, router := range routers {
 		r := c.http.Routers[router]
 		key, tls := "", c.cfg.RouterTLS(r, name)

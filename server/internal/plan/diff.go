@@ -62,6 +62,8 @@ const (
 	DropResolver
 	SetLog
 	SetAdminAccess
+
+	numStepKinds
 )
 
 var verbs = map[StepKind]string{
@@ -140,20 +142,19 @@ func Diff(from, to *Plan) []Step {
 			d.add(do, "")
 		}
 	}
-	slices.SortStableFunc(d.steps, func(a, b Step) int { return int(a.Kind) - int(b.Kind) })
-	return d.steps
+	return slices.Concat(d.steps[:]...)
 }
 
 type differ struct {
 	from, to *Plan
-	steps    []Step
+	steps    [numStepKinds][]Step // by kind
 }
 
-func (d *differ) add(do StepKind, name string) { d.steps = append(d.steps, Step{Kind: do, Name: name}) }
+func (d *differ) addStep(s Step) { d.steps[s.Kind] = append(d.steps[s.Kind], s) }
 
-func (d *differ) addKey(do StepKind, key ServiceKey) {
-	d.steps = append(d.steps, Step{Kind: do, Key: key})
-}
+func (d *differ) add(do StepKind, name string) { d.addStep(Step{Kind: do, Name: name}) }
+
+func (d *differ) addKey(do StepKind, key ServiceKey) { d.addStep(Step{Kind: do, Key: key}) }
 
 // replaceChanged adds a create step for each new or changed object, and a drop step for each removed object.
 func replaceChanged[K comparable, V any](keys []K, from, to map[K]V, add func(StepKind, K), create, drop StepKind) {
@@ -220,11 +221,15 @@ func (d *differ) pool(key ServiceKey, old, now *Pool) {
 	if sources {
 		d.addKey(SetSources, key)
 	}
+	sameEndpoints := slices.Equal(old.Endpoints, now.Endpoints)
 	if now.empty() && !old.empty() {
 		d.addKey(EmptyPool, key)
-	} else if sources || !control.Equal(old.Options, now.Options) || !control.Equal(old.TLS, now.TLS) ||
-		!control.Equal(old.Endpoints, now.Endpoints) {
+	} else if sources || !control.Equal(&old.Options, &now.Options) || !control.Equal(old.TLS, now.TLS) ||
+		!sameEndpoints {
 		d.addKey(UpdatePool, key)
+	}
+	if sameEndpoints && old.Check == nil && now.Check == nil {
+		return
 	}
 	ports := checkPorts(now.Endpoints)
 	if !control.Equal(old.Check, now.Check) ||
@@ -234,7 +239,7 @@ func (d *differ) pool(key ServiceKey, old, now *Pool) {
 	for _, e := range old.Endpoints {
 		if _, kept := ports[e.Addr]; !kept {
 			backend := upstream.Key{Service: key.String(), Addr: e.Addr}
-			d.steps = append(d.steps, Step{Kind: DrainBackend, Key: key, Backend: backend})
+			d.addStep(Step{Kind: DrainBackend, Key: key, Backend: backend})
 		}
 	}
 }
@@ -334,16 +339,27 @@ func (d *differ) httpRouteDiffers(r HTTPRoute) bool {
 }
 
 // union returns the sorted keys of both maps.
-func union[V any](a, b map[string]V) []string { return control.SortedKeys(merged(a, b)) }
+func union[V any](a, b map[string]V) []string {
+	keys := allKeys(a, b)
+	slices.Sort(keys)
+	return keys
+}
 
 // keyUnion is union for maps by ServiceKey.
-func keyUnion[V any](a, b map[ServiceKey]V) []ServiceKey { return SortedKeys(merged(a, b)) }
+func keyUnion[V any](a, b map[ServiceKey]V) []ServiceKey {
+	keys := allKeys(a, b)
+	slices.SortFunc(keys, ServiceKey.Compare)
+	return keys
+}
 
-func merged[K comparable, V any](a, b map[K]V) map[K]V {
-	all := make(map[K]V, len(b))
-	maps.Copy(all, a)
-	maps.Copy(all, b)
-	return all
+func allKeys[K comparable, V any](a, b map[K]V) []K {
+	keys := slices.AppendSeq(make([]K, 0, len(b)), maps.Keys(b))
+	for key := range a {
+		if _, both := b[key]; !both {
+			keys = append(keys, key)
+		}
+	}
+	return keys
 }
 
 // checkPorts maps the address of each endpoint to its health check port.
