@@ -66,7 +66,7 @@ func (f *connHandler) Refused(c *downstreamconn.Conn, reason accesslog.Reason, e
 func (f *connHandler) Broken(s *downstreamconn.H2Conn, detail string) {
 	w := f.server.workers[s.Stream.Loop().ID()]
 	took := time.Since(s.Began)
-	f.counters.shares[w.Loop.ID()].add(0, took, 0, 0) // like a request without a response
+	f.counters.share(w.Loop.ID()).add(0, took, 0, 0) // like a request without a response
 	w.recordBroken(f.name, s, detail, took)
 }
 

@@ -124,7 +124,7 @@ func (a *attempt) useBackend(b *upstream.Backend) {
 		x.trace.attempt = x.trace.newClientSpan(x.worker, x.log.phaseBegan)
 	}
 	if a.Tried = append(a.Tried, b); len(a.Tried) > 1 {
-		a.service.counters.shares[x.worker.Loop.ID()].retries.Add(1)
+		a.service.counters.share(x.worker.Loop.ID()).retries.Add(1)
 	}
 	if !a.hopCounted && x.worker.server.isEntrypoint(b) {
 		if a.hopCounted = countHop(&x.request.head); !a.hopCounted {

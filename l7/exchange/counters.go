@@ -9,7 +9,9 @@ import (
 var DurationBounds = [...]float64{0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30}
 
 // Counters count the requests of an entrypoint, a router, a service or a backend, separately for each loop.
-type Counters struct{ shares []share }
+type Counters struct {
+	shares []atomic.Pointer[share] // by loop; nil until the loop counts something
+}
 
 // share has the counters of one loop. Only that loop writes them.
 type share struct {
@@ -27,7 +29,18 @@ type share struct {
 // calls counts gRPC calls by status; the first counter is for those without one. Most services have no calls.
 type calls [1 + grpcStatuses]atomic.Int64
 
-func newCounters(loops int) *Counters { return &Counters{shares: make([]share, loops)} }
+func newCounters(loops int) *Counters { return &Counters{shares: make([]atomic.Pointer[share], loops)} }
+
+// share returns the counters of a loop. Only that loop may call it. They are allocated at the first use, because most
+// routers and services of a large configuration are idle.
+func (c *Counters) share(loop int) *share {
+	s := c.shares[loop].Load()
+	if s == nil {
+		s = new(share)
+		c.shares[loop].Store(s)
+	}
+	return s
+}
 
 // bounds are DurationBounds in nanoseconds.
 var bounds = nanoseconds() // constant
@@ -86,7 +99,10 @@ type Stats struct {
 // Stats adds the counters of all loops. It may be called from any goroutine.
 func (c *Counters) Stats() (t Stats) {
 	for i := range c.shares {
-		s := &c.shares[i]
+		s := c.shares[i].Load()
+		if s == nil {
+			continue
+		}
 		for j := range s.requests {
 			t.Requests[j] += s.requests[j].Load()
 		}

@@ -107,7 +107,7 @@ func (m *mirroring) send(x *Exchange) {
 func (w *worker) mirror(x *Exchange, v *Service, body []byte) {
 	if len(w.mirrored) >= maxCopies || w.mirroredBytes+len(body) > maxCopiedBytes || w.server.draining.Load() ||
 		w.Loop.Memory().Level() >= memory.DropStalled {
-		v.counters.shares[w.Loop.ID()].dropped.Add(1)
+		v.counters.share(w.Loop.ID()).dropped.Add(1)
 		return
 	}
 	c := x.choose(v)

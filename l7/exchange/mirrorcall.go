@@ -270,9 +270,9 @@ func (m *mirrorCall) count(status int) {
 		took = time.Since(m.began)
 	}
 	in := int64(len(m.body))
-	m.service.counters.shares[id].add(status, took, in, m.bodyOut)
+	m.service.counters.share(id).add(status, took, in, m.bodyOut)
 	if m.leaf != nil && m.leaf != m.service {
-		m.leaf.counters.shares[id].add(status, took, in, m.bodyOut)
+		m.leaf.counters.share(id).add(status, took, in, m.bodyOut)
 	}
 	if b := m.backend; b != nil {
 		m.worker.countersOf(b).add(status, took, in, m.bodyOut)

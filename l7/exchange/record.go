@@ -64,7 +64,7 @@ func (w *worker) countRequest(x *Exchange, took time.Duration) {
 	if x.rpc.httpStatus != 0 {
 		status = x.rpc.httpStatus
 	}
-	x.entrypoint.counters.shares[id].add(status, took, in, out)
+	x.entrypoint.counters.share(id).add(status, took, in, out)
 	if x.tunnel == nil {
 		x.entrypoint.latencies[id].Add(took)
 	}
@@ -75,13 +75,13 @@ func (w *worker) countRequest(x *Exchange, took time.Duration) {
 		})
 	}
 	if x.router != nil {
-		x.router.Counters.shares[id].add(status, took, in, out)
+		x.router.Counters.share(id).add(status, took, in, out)
 	}
 	if x.attempt.service == nil {
 		return
 	}
 	if x.attempt.service != x.router.Service && !x.response.page.counted {
-		s := &x.router.Service.counters.shares[id]
+		s := x.router.Service.counters.share(id)
 		x.rpc.count(s) // before the request count, which Stats reads first
 		s.add(status, took, in, out)
 	}
@@ -92,7 +92,7 @@ func (w *worker) countRequest(x *Exchange, took time.Duration) {
 func (a *attempt) updateCounters(status int, took time.Duration) {
 	x := a.x
 	in, out := x.contentBytes()
-	s := &a.service.counters.shares[x.worker.Loop.ID()]
+	s := a.service.counters.share(x.worker.Loop.ID())
 	x.rpc.count(s)
 	s.add(status, took, in, out)
 	if n := len(a.Tried); n > 0 {

@@ -134,7 +134,7 @@ func (w *worker) flush() (done bool) {
 func (w *worker) countersOf(b *upstream.Backend) *share {
 	c := w.backends[b]
 	if c == nil {
-		c = &w.server.counters(b).shares[w.Loop.ID()]
+		c = w.server.counters(b).share(w.Loop.ID())
 		w.backends[b] = c
 	}
 	return c
