@@ -37,9 +37,11 @@ func descriptorReserve(descriptors uint64) uint64 { return min(reservedDescripto
 
 // firstReservedDescriptor returns the lowest descriptor number that traffic must not use, or 0 if the number of
 // descriptors is unknown. The limits on connections and flows are separate, so only this number bounds their sum. A
-// quarter of the reserve is below it, for the files that are always open.
-func firstReservedDescriptor(descriptors uint64) int {
-	return int(min(descriptors-descriptorReserve(descriptors)*3/4, math.MaxInt32))
+// part of the reserve is below it, for the files that are always open: otherwise traffic could not reach its limits.
+func firstReservedDescriptor(descriptors uint64, loops int) int {
+	reserve := descriptorReserve(descriptors)
+	alwaysOpen := min(max(reserve/4, uint64(18+3*loops)), reserve*7/8)
+	return int(min(descriptors-reserve+alwaysOpen, math.MaxInt32))
 }
 
 // descriptorShare returns the share of the descriptors that remain after the listeners and the reserve, but at least 1.
@@ -95,8 +97,8 @@ func ApplyLimits(first *plan.Plan, log *slog.Logger) Limits {
 	if err != nil {
 		log.Warn("cannot raise open file limit", "limit", descriptors, "error", err)
 	}
-	eventloop.ReserveDescriptors(firstReservedDescriptor(descriptors))
 	l := Limits{Loops: cmp.Or(first.Start.Loops, runtime.GOMAXPROCS(0))}
+	eventloop.ReserveDescriptors(firstReservedDescriptor(descriptors, l.Loops))
 	addSpareProcessor(l.Loops)
 	listeners := 0
 	for _, e := range first.Entrypoints {
