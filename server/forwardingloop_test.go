@@ -20,7 +20,13 @@ func startQuoted(t *testing.T, format string, args ...any) *running {
 
 func checkLoopBroken(t *testing.T, r *running) {
 	t.Helper()
-	checkCause(t, r.failure("connect-failed"), "forwarding loop", "the server's address")
+	// The earlier hops fail too, and may be reset while they connect.
+	r.eventually(func() bool {
+		return slices.ContainsFunc(r.status.Failures(), func(f admin.Failure) bool {
+			return f.Reason == "connect-failed" && strings.Contains(f.Cause, "forwarding loop") &&
+				strings.Contains(f.Hint, "the server's address")
+		})
+	}, "a failure that names the loop")
 	if n := r.entrypoint("web").Connections; n > 30 {
 		t.Errorf("the loop took %d connections", n)
 	}
