@@ -5,12 +5,16 @@ import (
 	"os"
 	"sync"
 	"sync/atomic"
-
-	"golang.org/x/sys/unix"
+	"syscall"
 )
 
 // maxSpilled is how many bytes all spill files may reserve together.
 const maxSpilled = 512 << 20
+
+const (
+	tmpfsMagic = 0x01021994 // TMPFS_MAGIC of statfs(2)
+	mayWrite   = 2          // W_OK of access(2)
+)
 
 // Spills creates the temporary files that hold request bodies while memory is short. The zero value uses the first of
 // the temporary directory and /var/tmp that is writable and is not itself in memory.
@@ -27,8 +31,8 @@ func (s *Spills) SetDir(dir string) { s.once.Do(func() { s.dir = dir }) }
 func (s *Spills) create() (*os.File, error) {
 	s.once.Do(func() {
 		for _, dir := range []string{os.TempDir(), "/var/tmp"} {
-			var fs unix.Statfs_t
-			if unix.Statfs(dir, &fs) == nil && fs.Type != unix.TMPFS_MAGIC && unix.Access(dir, unix.W_OK) == nil {
+			var fs syscall.Statfs_t
+			if syscall.Statfs(dir, &fs) == nil && fs.Type != tmpfsMagic && syscall.Access(dir, mayWrite) == nil {
 				s.dir = dir
 				return
 			}
