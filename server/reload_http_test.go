@@ -362,7 +362,7 @@ func TestLongResponseHeads(t *testing.T) {
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Security-Policy", strings.Repeat("x", 20<<10))
 		if r.URL.Path == "/much" {
-			w.Header().Set("X-Too-Much", strings.Repeat("x", 50<<10))
+			w.Header().Set("X-Too-Much", strings.Repeat("x", 240<<10))
 		}
 	}))
 	defer s.Close()

@@ -16,7 +16,7 @@ func TestAccount(t *testing.T) {
 	if a.close(); a.reserve(1) || b.Charged() != 0 || b.Reserved() != 0 {
 		t.Errorf("after the end, %d bytes are charged, %d reserved", b.Charged(), b.Reserved())
 	}
-	if b.Adjust(40<<20, 39<<20); new(account).open(&b) {
+	if b.Adjust(40<<20, 40<<20); new(account).open(&b) {
 		t.Error("a connection is admitted at the level", b.Level())
 	}
 }
