@@ -16,7 +16,8 @@ const (
 // ServiceCache lists a system service by service. A service that cannot be read keeps its previous objects. The zero
 // value is ready to use. It is not safe for concurrent use.
 type ServiceCache struct {
-	known map[string][]Object
+	known   map[string][]Object
+	emptied []string // see Emptied
 }
 
 type readResult[T any] struct {
@@ -42,7 +43,7 @@ func (p *ServiceCache) Read(ctx context.Context, services []string,
 		}
 		all = append(all, known[name]...)
 	}
-	p.known = known
+	p.replace(known)
 	return all, nil
 }
 
@@ -51,8 +52,34 @@ func (p *ServiceCache) Set(known map[string][]Object) (all []Object) {
 	for _, objects := range known {
 		all = append(all, objects...)
 	}
-	p.known = known
+	p.replace(known)
 	return all
+}
+
+func (p *ServiceCache) replace(known map[string][]Object) {
+	p.emptied = nil
+	for service, objects := range known {
+		if before, listed := p.known[service]; len(objects) == 0 && p.known != nil && (!listed || len(before) > 0) {
+			p.emptied = append(p.emptied, service)
+		}
+	}
+	p.known = known
+}
+
+// Emptied returns the services that the last Read or Set was the first to find without objects.
+func (p *ServiceCache) Emptied() []string { return p.emptied }
+
+// maxListings limits how often Consistent lists a system.
+const maxListings = 3
+
+// Consistent calls list, which must call Read or Set, and repeats that while Emptied has services. Such a service may
+// have been replaced after the names of the services were listed, and the result would then have neither.
+func (p *ServiceCache) Consistent(list func() ([]Object, error)) ([]Object, error) {
+	for listings := 1; ; listings++ {
+		if all, err := list(); err != nil || len(p.emptied) == 0 || listings == maxListings {
+			return all, err
+		}
+	}
 }
 
 // Known returns the cached objects of a service. The callback of Read may call it.

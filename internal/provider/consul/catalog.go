@@ -83,6 +83,10 @@ func (c *catalog) Watch(ctx context.Context) (<-chan error, error) {
 
 // List reads the instances of all services that may be selected.
 func (c *catalog) List(ctx context.Context) ([]provider.Object, error) {
+	return c.parts.Consistent(func() ([]provider.Object, error) { return c.list(ctx) })
+}
+
+func (c *catalog) list(ctx context.Context) ([]provider.Object, error) {
 	var tags map[string][]string // by service
 	if err := c.client.Get(ctx, "/v1/catalog/services", c.query, &tags); err != nil {
 		return nil, err

@@ -76,6 +76,19 @@ func (s *services) Watch(ctx context.Context) (<-chan error, error) {
 
 // List returns the instances of all services that may be selected. Between polls, it rereads only changed services.
 func (s *services) List(ctx context.Context) ([]provider.Object, error) {
+	again := false
+	return s.parts.Consistent(func() ([]provider.Object, error) {
+		if again {
+			for _, service := range s.parts.Emptied() {
+				s.changed.add(service) // without a named service, all would be read again
+			}
+		}
+		again = true
+		return s.list(ctx)
+	})
+}
+
+func (s *services) list(ctx context.Context) ([]provider.Object, error) {
 	changed, began := s.changed.take(), time.Now()
 	if len(changed) == 0 || began.Sub(s.read) >= s.Every {
 		changed, s.read = nil, began
