@@ -60,12 +60,16 @@ func (p points) rates() []admin.TrafficPoint {
 
 // newSeries returns a series that begins at t. What an object counted before it was first seen is not recent traffic.
 func newSeries(t Totals, now time.Time) *series {
-	s := &series{latest: &t, since: now}
+	s := &series{latest: &noTotals, since: now}
+	s.update(t)
 	for i := range s.past {
-		s.past[i] = &t
+		s.past[i] = s.latest
 	}
 	return s
 }
+
+// noTotals is shared by all objects that have counted nothing.
+var noTotals Totals
 
 func (s *series) update(t Totals) {
 	if *s.latest != t {

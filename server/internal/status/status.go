@@ -49,8 +49,8 @@ func (r *Reader) SetReporters(all []Reporter) { r.reporters = all }
 
 // Start implements control.Starter.
 func (r *Reader) Start() {
-	r.loop.Go(func() { r.Sample() })
-	r.loop.Every(sampleInterval, func(time.Time) { r.Sample() })
+	r.loop.Go(func() { r.sample(false) })
+	r.loop.Every(sampleInterval, func(time.Time) { r.sample(false) })
 	r.loop.Every(limitCheckInterval, r.LimitLogger())
 	r.loop.Go(r.watchFailures)
 }

@@ -27,7 +27,7 @@ type traffic struct {
 }
 
 // Traffic returns the rates and latencies of the last minutes. The report may be a second old, and is read-only.
-func (r *Reader) Traffic() *admin.TrafficReport { return r.readTraffic(false) }
+func (r *Reader) Traffic() *admin.TrafficReport { return r.readTraffic(false, true) }
 
 // ServiceTraffic is like Traffic, but the report is current and has only the services with one name.
 func (r *Reader) ServiceTraffic(service string) *admin.TrafficReport {
@@ -39,12 +39,16 @@ func (r *Reader) ServiceTraffic(service string) *admin.TrafficReport {
 	v = narrow(v, admin.Filter{Service: service})
 	r.traffic.mu.Lock()
 	defer r.traffic.mu.Unlock()
-	return r.traffic.report(v, time.Now())
+	return r.traffic.report(v, time.Now(), true)
 }
 
 // Sample reads the counters now, stores them as the next sample, and returns the report.
-func (r *Reader) Sample() *admin.TrafficReport {
-	report := r.readTraffic(true)
+func (r *Reader) Sample() *admin.TrafficReport { return r.sample(true) }
+
+// sample implements Sample. Without details, the report has no services and backends, which take tens of megabytes in a
+// large configuration.
+func (r *Reader) sample(details bool) *admin.TrafficReport {
+	report := r.readTraffic(true, details)
 	for _, part := range r.reporters {
 		if sharer, ok := part.(trafficSharer); ok {
 			sharer.ShareTraffic(report.Total.Last1m, report.Time)
@@ -115,7 +119,7 @@ func (t *traffic) history(object any, backends []any) []admin.TrafficPoint {
 	return all.rates()
 }
 
-func (r *Reader) readTraffic(sample bool) *admin.TrafficReport {
+func (r *Reader) readTraffic(sample, details bool) *admin.TrafficReport {
 	t := &r.traffic
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -128,11 +132,15 @@ func (r *Reader) readTraffic(sample bool) *admin.TrafficReport {
 	}
 	r.counters.sync(v)
 	now := time.Now()
-	if t.latest = t.report(v, now); sample {
+	report := t.report(v, now, details)
+	if t.latest = nil; details {
+		t.latest = report
+	}
+	if sample {
 		t.sample(now)
 		r.clients.sample(v, time.Now())
 	}
-	return t.latest
+	return report
 }
 
 // sample stores the counters that the last report has read, and forgets the objects that the report did not include.
@@ -175,6 +183,7 @@ type reportBuilder struct {
 	admin.TrafficReport
 	traffic *traffic
 	view    *topology.View
+	details bool            // the report lists services and backends
 	from    [numWindows]int // the sample at which each window begins
 
 	// The sums over the backends of each service.
@@ -183,12 +192,12 @@ type reportBuilder struct {
 }
 
 // report reads the counters of all objects in v, and compares them with the samples.
-func (t *traffic) report(v *topology.View, now time.Time) *admin.TrafficReport {
+func (t *traffic) report(v *topology.View, now time.Time, details bool) *admin.TrafficReport {
 	t.reports++
 	if t.times.taken == 0 {
 		t.times.take(now) // all series begin now
 	}
-	b := reportBuilder{traffic: t, view: v, active: make(map[plan.ServiceKey]int64)}
+	b := reportBuilder{traffic: t, view: v, details: details, active: make(map[plan.ServiceKey]int64)}
 	b.Time, b.latencies = now, make(map[plan.ServiceKey]*[numWindows]upstream.Latencies)
 	for w, length := range [numWindows]time.Duration{10 * time.Second, time.Minute, 5 * time.Minute} {
 		b.from[w] = t.times.atLeastAgo(now, length)
@@ -247,18 +256,23 @@ func (b *reportBuilder) addEntrypoints() {
 }
 
 func (b *reportBuilder) addBackends() {
-	b.Backends = make([]admin.BackendTraffic, 0, len(b.view.Backends))
+	if b.details {
+		b.Backends = make([]admin.BackendTraffic, 0, len(b.view.Backends))
+	}
 	for _, v := range b.view.Backends {
 		status := v.Backend.Status()
 		s, counted := b.observe(v.Backend, BackendTotals(v, b.view))
+		state, reason := backendCondition(v, &status, &counted[oneMinute])
+		since := s.setState(state, "up", b.Time)
+		if !b.details {
+			continue
+		}
 		out := admin.BackendTraffic{
 			Service: v.Service.Name, Protocol: string(v.Service.Protocol), Address: upstream.Show(v.Backend.Addr()),
 			Name: status.Name, Health: status.Health.String(), Ejected: status.Ejected(), Draining: status.Draining,
 			Weight: status.Weight, Active: v.Backend.Active(), Max: int64(status.MaxConnections),
-			Recent: b.rates(&counted),
+			Recent: b.rates(&counted), State: state, Reason: reason, Since: since,
 		}
-		out.State, out.Reason = backendCondition(v, &status, &counted[oneMinute])
-		out.Since = s.setState(out.State, "up", b.Time)
 		b.Backends = append(b.Backends, out)
 
 		b.active[v.Service] += out.Active
@@ -276,7 +290,9 @@ func (b *reportBuilder) addBackends() {
 
 func (b *reportBuilder) addServices() {
 	v := b.view
-	b.Services = make([]admin.ServiceTraffic, 0, len(v.Services)+len(v.UDPServices)+len(v.HTTP.Services))
+	if b.details {
+		b.Services = make([]admin.ServiceTraffic, 0, len(v.Services)+len(v.UDPServices)+len(v.HTTP.Services))
+	}
 	for _, key := range plan.SortedKeys(v.Services) {
 		stats := v.Services[key].Stats()
 		b.addService(key, v.Services[key], tcpTotals(stats), stats.Active)
@@ -304,6 +320,8 @@ func (b *reportBuilder) addService(key plan.ServiceKey, object any, current Tota
 		out.Backends, out.InUse, out.Waiting = stats.Backends, stats.InUse, stats.Waiting
 		out.State, out.Reason = poolCondition(&stats, &counted[oneMinute])
 	}
-	out.Recent, out.Since = b.rates(&counted), s.setState(out.State, "ok", b.Time)
-	b.Services = append(b.Services, out)
+	if out.Since = s.setState(out.State, "ok", b.Time); b.details {
+		out.Recent = b.rates(&counted)
+		b.Services = append(b.Services, out)
+	}
 }
