@@ -57,8 +57,8 @@ func (s *Server) traefikObjects(config ConfigView, protocol, kind, name string) 
 	default:
 		parts = Sources
 	}
-	// The configuration says which middlewares the routers of the files use, but only routers reveal those of
-	// providers.
+	// The configuration lists the middlewares of the routers in files. A provider's middlewares appear only in the
+	// state of the routers.
 	filter.ProvidedRouters = filter.Middleware != "" && !isProvided(filter.Middleware)
 	t := &traefikObjects{
 		config: config, protocol: protocol, kind: kind, routers: map[string]*Router{}, services: map[string]*Service{},

@@ -122,7 +122,7 @@ func benchWAN(ctx context.Context, o wanOptions, out, progress io.Writer) error 
 	if os.Geteuid() != 0 {
 		return errors.New("the lines are made of network namespaces: run it as root")
 	}
-	// The kernel ends programs with the thread that has started them, and those of inNamespace end.
+	// A child process is killed when its parent thread exits, so avoid the short-lived threads of inNamespace.
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 	var scenes []*wanScene

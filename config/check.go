@@ -28,7 +28,7 @@ type checker struct {
 	defaultsByNetwork  map[string][]string // results of defaultEntryPoints
 }
 
-// validate checks a decoded Config, and adds the problems to those of the decoder.
+// validate checks a decoded Config, and appends its problems to the decoder's problems.
 func validate(cfg *Config, d *decoder) {
 	c := &checker{decoder: d, cfg: cfg}
 	cfg.Providers.checkConfinement(c)

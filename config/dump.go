@@ -296,8 +296,8 @@ func (d *dumper) yamlStruct(v reflect.Value) *yaml.Node {
 	return n
 }
 
-// holdsObjects reports whether a field is a map of routing objects, such as http.routers. Such a field has no secrets
-// except those of the objects.
+// holdsObjects reports whether a field is a map of routing objects, such as http.routers. Such a field has secrets
+// only inside the objects.
 func holdsObjects(section reflect.Type, f *field) bool {
 	return f.typ.Kind() == reflect.Map && f.secret == noText &&
 		(section == reflect.TypeFor[HTTP]() || section == reflect.TypeFor[TCP]() || section == reflect.TypeFor[UDP]())

@@ -15,8 +15,8 @@ import (
 	"github.com/Masterminds/sprig/v3"
 )
 
-// templateFuncs returns the functions for templates, without limits: those of sprig with Traefik's changes, without DNS
-// lookups, and the built-in functions that create text.
+// templateFuncs returns the template functions without their limits: the built-in functions that create text, and
+// sprig's functions with Traefik's changes and without DNS lookups.
 var templateFuncs = sync.OnceValue(func() template.FuncMap {
 	funcs := sprig.TxtFuncMap()
 	funcs["split"] = strings.Split

@@ -44,7 +44,7 @@ func (q *backlog) deliver(s *eventloop.Conn, p []byte) {
 	}
 }
 
-// end ends the bytes of s after those that are queued.
+// end signals EOF to s after the queued bytes.
 func (q *backlog) end(s *eventloop.Conn) {
 	if q.ended = true; q.first == nil {
 		s.DeliverEnd()

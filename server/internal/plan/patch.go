@@ -33,8 +33,8 @@ func (p *Plan) PatchScope(base *Plan) (scope Scope, ok bool) {
 	return p.origin.scope, base != nil && p.origin.base.Value() == base
 }
 
-// Patch returns a copy of the plan in which the objects in scope are replaced by those of after. before must have them
-// as the plan does, and scope must include every object that depends on another one in scope. Patch returns nil if the
+// Patch returns a copy of the plan in which the objects in scope are replaced by their versions in after. before must
+// match the plan for these objects, and scope must include every object that depends on them. Patch returns nil if the
 // change has effects beyond these objects, their routes and their hosts.
 func (p *Plan) Patch(scope Scope, before, after Excerpt) *Plan {
 	old, now := before.Plan, after.Plan

@@ -135,7 +135,7 @@ func (c *Compilation) excerpt(paths, names []string, compile CompileFunc) (x pla
 	return x, err == nil
 }
 
-// findObjects returns those of the objects with some paths that exist.
+// findObjects returns the objects at the given paths, and skips paths without an object.
 func findObjects(sorted []*config.Provided, paths []string) (found []*config.Provided) {
 	for _, path := range paths {
 		if o := findObject(sorted, path); o != nil {
