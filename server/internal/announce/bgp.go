@@ -55,9 +55,12 @@ func (a *Announcer) announceRoutes(now time.Time) {
 	for _, g := range a.coverage.groups {
 		for _, addr := range g.announced {
 			if r.preferences[addr] == nil {
-				r.preferences[addr] = &routePreference{current: preferenceOf(g.coverage)}
+				r.preferences[addr] = &routePreference{firstDue: now.Add(firstProbeWait)}
 			}
 			p := r.preferences[addr]
+			if !p.start(g.coverage, g.probing, now) {
+				continue
+			}
 			p.update(g.coverage, q, clustered, now)
 			switch {
 			case !phase.Stopping() && a.stale() != "": // package rollout logs it
@@ -217,6 +220,8 @@ const (
 	// sharedOutageDelay applies if all services are missing on every node. Routers may know another site.
 	sharedOutageDelay = 10 * time.Second
 	recoveryDelay     = 5 * time.Second
+	// firstProbeWait is how long the first announcement of an address waits for the first health checks.
+	firstProbeWait = 5 * time.Second
 )
 
 // preferenceOrder lists the preferences that depend on the services, best first.
@@ -237,6 +242,20 @@ func preferenceOf(c vip.Coverage) bgp.Preference {
 type routePreference struct {
 	current, due bgp.Preference
 	since        time.Time // when due last changed
+	firstDue     time.Time // the deadline of the first announcement, or zero once the address is announced
+}
+
+// start chooses the first preference, and reports whether the address may be announced. The choice waits while first
+// health checks are pending, because a node that starts without a path to the servers must not attract clients.
+func (r *routePreference) start(c vip.Coverage, probing bool, now time.Time) bool {
+	if r.firstDue.IsZero() {
+		return true
+	}
+	if probing && now.Before(r.firstDue) {
+		return false
+	}
+	r.current, r.firstDue = preferenceOf(c), time.Time{}
+	return true
 }
 
 // update updates the preference. q has the comparison with the other nodes, and clustered reports whether there are

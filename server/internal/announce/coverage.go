@@ -36,6 +36,7 @@ type addressGroup struct {
 	virtual, announced []netip.Addr
 	services           []*service
 	coverage           vip.Coverage // as last measured
+	probing            bool         // a service has no usable server yet, and a first health check is pending
 }
 
 // setPlan finds the services behind the addresses. It reports whether the plan has changed.
@@ -109,7 +110,7 @@ func (g *addressGroup) measure(q *vip.ProbeRequests, now time.Time) {
 	for _, ip := range g.virtual {
 		inUse, wanted = inUse || q.Owned[ip], control.Later(wanted, q.Wanted[ip])
 	}
-	g.coverage = vip.Coverage{}
+	g.coverage, g.probing = vip.Coverage{}, false
 	for _, s := range g.services {
 		switch s.state {
 		case serviceServed:
@@ -122,6 +123,7 @@ func (g *addressGroup) measure(q *vip.ProbeRequests, now time.Time) {
 		case serviceMissing:
 			g.coverage.Missing = append(g.coverage.Missing, vip.Outage{ID: s.id, Name: s.name, Failed: s.failed})
 		case serviceUndecided:
+			g.probing = g.probing || len(s.pools) > 0
 		}
 	}
 }

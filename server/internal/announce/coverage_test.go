@@ -56,6 +56,33 @@ func TestRoutePreference(t *testing.T) {
 	}
 }
 
+func TestFirstAnnouncementWaitsForHealthChecks(t *testing.T) {
+	start, missing := time.Unix(1e9, 0), []vip.Outage{{ID: 1}}
+	for _, tt := range []struct {
+		name     string
+		after    time.Duration
+		coverage vip.Coverage
+		probing  bool
+		want     bgp.Preference
+	}{
+		{"the checks pass", time.Second, vip.Coverage{Served: 2}, false, bgp.Normal},
+		{"one service fails", time.Second, vip.Coverage{Served: 1, Missing: missing}, false, bgp.Degraded},
+		{"all services fail", time.Second, vip.Coverage{Missing: missing}, false, bgp.Backup},
+		{"a check has no result", firstProbeWait, vip.Coverage{Served: 1}, true, bgp.Normal},
+	} {
+		p := routePreference{firstDue: start.Add(firstProbeWait)}
+		if p.start(vip.Coverage{}, true, start) {
+			t.Errorf("%s: announced before any health check", tt.name)
+		}
+		if !p.start(tt.coverage, tt.probing, start.Add(tt.after)) || p.current != tt.want {
+			t.Errorf("%s: %+v, want an announcement with preference %d", tt.name, p, tt.want)
+		}
+		if !p.start(vip.Coverage{}, true, start.Add(tt.after)) || p.current != tt.want {
+			t.Errorf("%s: the checks of new servers change the announcement: %+v", tt.name, p)
+		}
+	}
+}
+
 // TestCoverage checks which kinds of services count as served, and that probes confirm them.
 func TestCoverage(t *testing.T) {
 	t.Parallel()
