@@ -2,6 +2,7 @@ package limit
 
 import (
 	"math/rand/v2"
+	"runtime"
 	"testing"
 	"time"
 )
@@ -117,6 +118,7 @@ func TestClusterInFlightOfADeadNode(t *testing.T) {
 	for range 4 {
 		a.Acquire(alice)
 	}
+	runtime.GC() // the fleet must keep the limit of the first node
 	f.advance(t, time.Minute)
 	if b.Acquire(alice) {
 		t.Fatal("admitted while the other node has all")

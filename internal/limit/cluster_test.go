@@ -28,6 +28,20 @@ type simulated struct {
 	tick time.Time // next
 	lost bool      // the last datagrams were lost
 	cut  bool      // from all others
+
+	limits []any // Cluster holds its limits weakly, and forgets a limit that a test no longer refers to
+}
+
+func (n *simulated) Rate(name string, average, burst int, period time.Duration, now time.Time) *Rate {
+	l := n.Cluster.Rate(name, average, burst, period, now)
+	n.limits = append(n.limits, l)
+	return l
+}
+
+func (n *simulated) InFlight(name string, amount int) *InFlight {
+	l := n.Cluster.InFlight(name, amount)
+	n.limits = append(n.limits, l)
+	return l
 }
 
 type letter struct {
@@ -263,7 +277,6 @@ func TestClusterCountsOnlyTheSameLimit(t *testing.T) {
 		a.AdmitKey(a.Key([]byte("a long value of a header field")), f.now)
 	}
 	f.advance(t, time.Second)
-	runtime.KeepAlive(a) // a limit that nobody uses is forgotten, with its news
 	for _, tt := range []struct {
 		what string
 		wait time.Duration
