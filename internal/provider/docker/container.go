@@ -26,7 +26,9 @@ type container struct {
 	Ports           []port
 	NetworkSettings struct{ Networks map[string]attachment }
 
-	hostname string // known only if the container has been inspected
+	// These fields are known only if the container has been inspected.
+	hostname     string
+	exactCreated time.Time
 }
 
 // health is the status of a container's health check. It is empty or "none" if there is no check.
@@ -168,7 +170,7 @@ func (c *container) object(byID map[string]*container, here location) provider.O
 		return c.report("container", name)
 	}
 	o := provider.Object{
-		Name: "container " + name, Base: provider.Normalized(name), Labels: c.Labels, Created: time.Unix(c.Created, 0),
+		Name: "container " + name, Base: provider.Normalized(name), Labels: c.Labels, Created: c.created(),
 		Waiting: c.whyNotReady(),
 	}
 	o.Ready = o.Waiting == ""

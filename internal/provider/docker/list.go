@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	moby "github.com/moby/moby/client"
 
@@ -60,6 +61,7 @@ func (c *client) inspect(ctx context.Context, of *container) error {
 		return err
 	}
 	var details struct {
+		Created    string
 		HostConfig struct{ NetworkMode string }
 		State      struct{ Health health }
 		Config     struct {
@@ -75,6 +77,7 @@ func (c *client) inspect(ctx context.Context, of *container) error {
 		return nil
 	}
 	of.HostConfig, of.Health, of.hostname = details.HostConfig, details.State.Health, details.Config.Hostname
+	of.exactCreated, _ = time.Parse(time.RFC3339Nano, details.Created) // the list's time is used instead
 	for text := range details.Config.ExposedPorts {
 		number, protocol, _ := strings.Cut(text, "/")
 		if n, err := strconv.ParseUint(number, 10, 16); err == nil {

@@ -83,6 +83,7 @@ func follow(ctx context.Context, o Options, emit func([]provider.Object)) error 
 	var all []container
 	var ids []string // the containers to list; nil means all
 	var last []provider.Object
+	var created creationTimes
 	compare := time.NewTicker(resyncInterval)
 	defer compare.Stop()
 	var settled <-chan time.Time
@@ -93,6 +94,7 @@ func follow(ctx context.Context, o Options, emit func([]provider.Object)) error 
 			return err
 		}
 		all = replace(all, ids, list)
+		created = created.refine(ctx, c, all)
 		if now := objects(stopped.without(slices.Clone(all)), c.identity); due || !reflect.DeepEqual(now, last) {
 			last = now
 			emit(now)

@@ -39,6 +39,7 @@ type object struct {
 	Labels   map[string]string `json:"labels,omitempty"`
 	Ready    bool              `json:"ready,omitempty"`
 	Created  int64             `json:"created,omitempty"` // seconds since 1970
+	Nanos    int               `json:"nanos,omitempty"`   // the fraction of Created
 	Networks []network         `json:"networks,omitempty"`
 	Ports    []port            `json:"ports,omitempty"`
 }
@@ -57,6 +58,7 @@ type port struct {
 
 func objectOf(o provider.Object) object {
 	out := object{Name: o.Name, Base: o.Base, Labels: o.Labels, Ready: o.Ready, Created: o.Created.Unix()}
+	out.Nanos = o.Created.Nanosecond()
 	for _, n := range o.Networks {
 		out.Networks = append(out.Networks, network{n.Name, n.Addr})
 	}
@@ -67,7 +69,7 @@ func objectOf(o provider.Object) object {
 }
 
 func (o object) toProvider() provider.Object {
-	created := time.Unix(o.Created, 0)
+	created := time.Unix(o.Created, int64(o.Nanos))
 	out := provider.Object{Name: o.Name, Base: o.Base, Labels: o.Labels, Ready: o.Ready, Created: created, Remote: true}
 	for _, n := range o.Networks {
 		out.Networks = append(out.Networks, provider.Network{Name: n.Name, Addr: n.Addr})

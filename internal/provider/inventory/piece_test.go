@@ -17,7 +17,7 @@ import (
 // container returns an object as a node tells it.
 func container(name string) provider.Object {
 	return provider.Object{
-		Name: "container " + name, Base: name, Ready: true, Created: time.Unix(1_800_000_000, 0),
+		Name: "container " + name, Base: name, Ready: true, Created: time.Unix(1_800_000_000, 250),
 		Labels: map[string]string{"traefik.http.routers.a.rule": "Host(`" + name + "`)"},
 		Ports:  []provider.Port{{Number: 80, Host: netip.MustParseAddrPort("10.0.0.1:8080"), Public: true}, {Number: 53, UDP: true}},
 	}

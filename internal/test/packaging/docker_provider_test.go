@@ -73,8 +73,6 @@ providers: { docker: { endpoint: "` + socketOf(h) + `" } }
 	// Two claim one host: the older one has it.
 	run("older", "--label", "traefik.http.routers.older.rule=Host(`same.example`)")
 	weirtest.Eventually(t, soon, func() bool { return status("same.example") == "200" }, "the older container is served")
-	served := time.Now().Unix() // Docker lists creation times in whole seconds
-	weirtest.Eventually(t, soon, func() bool { return time.Now().Unix() > served }, "the next second has begun")
 	run("newer", "--label", "traefik.http.routers.anew.rule=Host(`same.example`)", "--label", "traefik.http.routers.anew.middlewares=away",
 		"--label", "traefik.http.middlewares.away.redirectregex.regex=.*", "--label", "traefik.http.middlewares.away.redirectregex.replacement=http://newer.example/")
 	weirtest.Eventually(t, soon, func() bool { return strings.Contains(sources(), "anew@docker") }, "the contradiction is shown")
