@@ -103,11 +103,12 @@ func (s *swarm) notify(ctx context.Context, stream *subscription, changed chan<-
 func (s *swarm) List(ctx context.Context) ([]provider.Object, error) {
 	var c cluster
 	var err error
-	if c.services, err = readList[service](ctx, s.client, &s.api.ServiceList, moby.ServiceListOptions{}); err != nil {
-		return nil, err
-	}
+	// Tasks come first. Otherwise a service that is removed between the two lists would keep its routes without servers.
 	running := moby.TaskListOptions{Filters: moby.Filters{}.Add("desired-state", "running")}
 	if c.tasks, err = readList[task](ctx, s.client, &s.api.TaskList, running); err != nil {
+		return nil, err
+	}
+	if c.services, err = readList[service](ctx, s.client, &s.api.ServiceList, moby.ServiceListOptions{}); err != nil {
 		return nil, err
 	}
 	if c.nodes, err = readList[node](ctx, s.client, &s.api.NodeList, moby.NodeListOptions{}); err != nil {
