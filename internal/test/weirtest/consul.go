@@ -47,6 +47,14 @@ func (a *ConsulAgent) Set(key, value string) {
 	})
 }
 
+// Delete removes a key.
+func (a *ConsulAgent) Delete(key string) {
+	a.change(func() {
+		a.index++
+		delete(a.keys, key)
+	})
+}
+
 // Restore puts another state in the place of the present one. Its index may be lower.
 func (a *ConsulAgent) Restore(index uint64, keys map[string]string) {
 	a.change(func() { a.index, a.keys = index, keys })
