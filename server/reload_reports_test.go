@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"runtime/debug"
 	"strings"
 	"testing"
 	"time"
@@ -46,6 +47,38 @@ func watchedBy(t *testing.T, load func() (*config.Config, error)) *running {
 	})
 	<-r.Ready()
 	return r
+}
+
+// If the watcher reads the files before a requested reload has finished, the request gets the watcher's outcome.
+func TestOvertakenReloadReportsFailure(t *testing.T) {
+	t.Parallel()
+	file := filepath.Join(t.TempDir(), "weir.yaml")
+	text := configHead + tcpConfig("127.0.0.1:0", "127.0.0.1:1")
+	parttest.Write(t, file, text)
+	loading, proceed := make(chan struct{}), make(chan struct{})
+	r := watchedBy(t, func() (*config.Config, error) {
+		if strings.Contains(string(debug.Stack()), "(*Reloader).Request") {
+			close(loading)
+			select {
+			case <-proceed:
+			case <-t.Context().Done():
+			}
+		}
+		return config.Loader{Paths: []string{file}}.Load()
+	})
+	result := make(chan error, 1)
+	go func() { result <- r.Reload(t.Context()) }()
+	select {
+	case <-loading:
+	case err := <-result:
+		t.Fatalf("the reload was not delayed: %v", err)
+	}
+	parttest.Write(t, file, text+"\nmisspelled: true\n")
+	r.eventually(func() bool { return r.State().Reloads.Failed > 0 }, "the watcher has read the invalid file")
+	close(proceed)
+	if err := <-result; err == nil || !strings.Contains(err.Error(), "misspelled") {
+		t.Errorf("the reload returns %v", err)
+	}
 }
 
 // Traefik: a program rewrites the file in place, and it is read while it is empty or half written.

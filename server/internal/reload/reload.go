@@ -299,21 +299,29 @@ func (r *Reloader) finishLoad(c *Candidate, err error) {
 	}
 }
 
+// isActive reports whether activating a candidate would change nothing.
+func (r *Reloader) isActive(c *Candidate) bool {
+	return c.err == nil && c.Hash == r.hash && len(plan.Diff(r.topology.Plan(), c.Plan)) == 0
+}
+
 // apply activates a candidate. If that fails, the previous configuration stays active.
 func (r *Reloader) apply(c *Candidate) error {
-	if c.number < r.newest || r.loop.Phase().Ending() {
-		return nil // a later load has overtaken this one, or the process no longer needs a configuration
+	switch overtaken := c.number < r.newest; {
+	case overtaken && r.reloads.Last.Error != "":
+		return errors.New(r.reloads.Last.Error) // the later load has failed, so the files are not active
+	case overtaken && (c.watched || !r.isActive(c)) || r.loop.Phase().Ending():
+		return nil
 	}
 	if r.loop.Phase().HandingOver() { // both processes would open the same new entrypoints
 		r.postponed = true
 		return control.ErrUpgrading
 	}
-	r.newest = c.number
+	r.newest = max(r.newest, c.number)
 	before, err := r.topology.Plan(), c.err
 	if err == nil {
 		r.catchUp(c)
 	}
-	if err == nil && c.watched && c.Hash == r.hash && len(plan.Diff(before, c.Plan)) == 0 {
+	if c.watched && r.isActive(c) {
 		// A requested reload has already applied these files, or an invalid change was reverted.
 		r.addToHistory(c, plan.Changes{})
 		r.publish()

@@ -67,8 +67,8 @@ func (r *Reloader) flushProvided(now time.Time) {
 	}
 }
 
-// report reports the active generation to the log, the events, the other nodes and the replaced processes. c combines the
-// changes of one or more reloads.
+// report reports the active generation to the log, the events, the other nodes and the replaced processes. c combines
+// the changes of one or more reloads.
 func (r *Reloader) report(origin string, reloads int, c plan.Changes) {
 	text := fmt.Sprintf("configuration reloaded, generation %d: %d added, %d changed, %d removed",
 		r.generation, len(c.Added), len(c.Changed), len(c.Removed))
