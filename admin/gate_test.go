@@ -10,10 +10,12 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 func TestDumpsWaitForTheirTurn(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	weirtest.Bubble(t, func(t *testing.T) {
 		var begun atomic.Int64
 		finish := make(chan struct{})
 		s := New(Options{Weir: &fixed{}, Config: func(context.Context) ([]byte, error) {
@@ -58,7 +60,7 @@ func (s *slowReader) Write(b []byte) (int, error) {
 }
 
 func TestReadingExtendsTheDeadline(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	weirtest.Bubble(t, func(t *testing.T) {
 		w, began := &slowReader{ResponseRecorder: httptest.NewRecorder()}, time.Now()
 		text := strings.Repeat("x", 55*stallUnit)
 		make(gate, 1).pass(func(w http.ResponseWriter, _ *http.Request) {
