@@ -85,6 +85,7 @@ type ForwardAuth struct {
 	MaxBodySize              int             `yaml:"maxBodySize" min:"-1" max:"16777216" provider:"yes" doc:"Maximum size of a request body with forwardBody. Larger requests get 401. -1 means 16 MiB."`
 	HeaderField              string          `yaml:"headerField" secret:"no" provider:"yes" doc:"Header of the authorization response that contains the user name for the access log."`
 	MaxResponseBodySize      int             `yaml:"maxResponseBodySize" min:"-1" max:"16777216" provider:"yes" doc:"Maximum body size of the authorization response. A larger body is an error. -1 means 16 MiB."`
+	MaxResponseHeaderBytes   int             `yaml:"maxResponseHeaderBytes" min:"1024" max:"1048576" provider:"yes" doc:"Maximum size of the authorization response's headers. Larger headers are an error."`
 	PreserveLocationHeader   bool            `yaml:"preserveLocationHeader" provider:"yes" doc:"Returns the authorization response's Location header unchanged, instead of converting it to an absolute URL."`
 	PreserveRequestMethod    bool            `yaml:"preserveRequestMethod" provider:"yes" doc:"Sends the authorization request with the original request's method instead of GET."`
 	AuthSigninURL            string          `yaml:"authSigninURL" secret:"url" provider:"yes" doc:"URL to redirect the client to if the authorization server responds with 401."`
@@ -94,6 +95,7 @@ type ForwardAuth struct {
 
 func (f *ForwardAuth) setDefaults() {
 	f.MaxBodySize, f.MaxResponseBodySize, f.Timeout = -1, 1<<20, Duration(30*time.Second)
+	f.MaxResponseHeaderBytes = 64 << 10
 }
 
 func (f *ForwardAuth) check(c *checker, at string) {

@@ -28,6 +28,7 @@ type HTTPServersTransport struct {
 	MaxRequestsPerConn     int                `yaml:"maxRequestsPerConn" min:"0" provider:"yes" doc:"Maximum number of requests per server connection. 0 means no limit."`
 	MaxResponseHeaderBytes int                `yaml:"maxResponseHeaderBytes" min:"1024" max:"4194304" provider:"yes" doc:"Maximum size of a response's headers. The client gets 502 for a larger response."`
 	MaxResponseHeaders     int                `yaml:"maxResponseHeaders" min:"10" max:"4000" provider:"yes" doc:"Maximum number of headers in a response. The client gets 502 for a response with more."`
+	MaxInterimResponses    int                `yaml:"maxInterimResponses" min:"1" max:"1000" provider:"yes" doc:"Maximum number of 1xx responses to one request. The client gets 502 if the server sends more."`
 	MaxStreamWindow        int                `yaml:"maxStreamWindow" min:"65535" max:"268435456" provider:"yes" doc:"Size in bytes up to which the flow-control window of an HTTP/2 response grows. One response can reach at most this many bytes per round trip."`
 	DisableHTTP2           bool               `yaml:"disableHTTP2" provider:"yes" doc:"Uses only HTTP/1.1 with https servers. By default, weir uses HTTP/2 if the TLS handshake negotiates it."`
 	ForwardingTimeouts     ForwardingTimeouts `yaml:"forwardingTimeouts" provider:"yes" doc:"Timeouts of connections and requests to servers."`
@@ -37,7 +38,7 @@ type HTTPServersTransport struct {
 func (t *HTTPServersTransport) setDefaults() {
 	*t = HTTPServersTransport{
 		MinVersion: "VersionTLS12", MaxIdleConnsPerHost: 200, MaxResponseHeaderBytes: 256 << 10, MaxResponseHeaders: 1000,
-		MaxStreamWindow: 16 << 20,
+		MaxInterimResponses: 90, MaxStreamWindow: 16 << 20,
 	}
 }
 

@@ -1,6 +1,7 @@
 package exchange
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/weirlb/weir/internal/eventloop"
@@ -10,7 +11,7 @@ import (
 )
 
 const (
-	maxInterim  = 90       // 1xx responses to one request; servers repeat 102 while they work
+	maxInterim  = 90       // default of Transport.MaxInterim; servers repeat 102 while they work
 	maxResponse = 68 << 10 // smallest read size for a response head and the data after it
 	headRoom    = 4 << 10  // read beyond the limit of a response head, so that the parser reports it as too long
 )
@@ -83,7 +84,7 @@ func (x *Exchange) handleResponseHead(b []byte, n int) {
 
 // sendInterim forwards a 1xx response (RFC 9110 section 15.2), except to HTTP/1.0.
 func (x *Exchange) sendInterim(rest []byte) {
-	if x.response.interims++; x.response.interims > maxInterim {
+	if x.response.interims++; x.response.interims > cmp.Or(x.attempt.lb.Transport.MaxInterim, maxInterim) {
 		x.log.detail = "many-interim"
 		x.attempt.blame()
 		x.fail(502, accesslog.Backend, accesslog.BadResponse)

@@ -84,6 +84,22 @@ func TestLargeHeadsInBothDirections(t *testing.T) {
 	}
 }
 
+func TestInterimResponseLimit(t *testing.T) {
+	addr := Backend(t, func(w http.ResponseWriter, _ *http.Request) {
+		for range 3 {
+			w.WriteHeader(http.StatusProcessing)
+		}
+		_, _ = io.WriteString(w, "done")
+	})
+	for limit, want := range map[int]string{2: "502", 3: "200"} {
+		w := NewTestServer(t, Setup{Backends: []netip.AddrPort{addr}, Transport: Transport{MaxInterim: limit}}).DialH2C()
+		w.SendGet(1, "/")
+		if r := w.Response(1); r.Status != want {
+			t.Errorf("limit %d: status %s, want %s", limit, r.Status, want)
+		}
+	}
+}
+
 // gRPC servers put stack traces into their trailers.
 func TestLargeResponseTrailers(t *testing.T) {
 	details := strings.Repeat("a", 40<<10)

@@ -31,6 +31,7 @@ type ForwardAuthOptions struct {
 	TLS             *tls.Config // nil = Go's defaults
 	Timeout         time.Duration
 	MaxBody         int64          // maximum size of the server's response body, in bytes
+	MaxHeaderBytes  int64          // maximum size of the server's response headers; zero means 64 KiB
 	TrustForwarded  bool           // forward X-Forwarded-* fields from trusted proxies to the server
 	RequestHeaders  []string       // request fields sent to the server; none = all
 	ResponseHeaders []string       // response fields copied to the request, replacing the client's
@@ -51,7 +52,7 @@ func ForwardAuth(name string, o ForwardAuthOptions) *exchange.Middleware {
 	a := &forwardAuth{ForwardAuthOptions: o, pool: exchange.NewBlockingPool(maxAuthRequests, maxAuthWaiting)}
 	a.client = httpclient.New(&http.Transport{
 		TLSClientConfig: o.TLS, DisableCompression: true, MaxIdleConnsPerHost: 32, MaxConnsPerHost: maxAuthRequests,
-		IdleConnTimeout: 30 * time.Second, TLSHandshakeTimeout: o.Timeout,
+		IdleConnTimeout: 30 * time.Second, TLSHandshakeTimeout: o.Timeout, MaxResponseHeaderBytes: o.MaxHeaderBytes,
 	})
 	a.self = &exchange.Middleware{Name: name, Request: a.request}
 	if len(o.Cookies) > 0 {
@@ -233,6 +234,8 @@ func (a *forwardAuth) finish(x *exchange.Exchange, v authResponse, failed error)
 			x.SetDetail("auth-timeout")
 		case errors.Is(failed, errAuthTooLong):
 			x.SetDetail("auth-long-answer")
+		case strings.Contains(failed.Error(), "response headers exceeded"): // net/http exports no error for this
+			x.SetDetail("auth-long-head")
 		}
 		x.Reject(503, accesslog.Denied)
 		return

@@ -112,6 +112,7 @@ func TestForwardAuth(t *testing.T) {
 
 		{name: "answers at too great length", m: forwardAuth(options{Address: no, MaxBody: 5}), status: 503, record: []string{`"auth-long-answer"`}},
 		{name: "answers as long as it may", m: forwardAuth(options{Address: no, MaxBody: 6}), status: 401},
+		{name: "sends too many header bytes", m: forwardAuth(options{Address: no, MaxHeaderBytes: 20}), status: 503, record: []string{`"auth-long-head"`}},
 		{name: "is not there", m: forwardAuth(options{Address: &gone}), status: 503, record: []string{`"auth-failed"`}},
 	})
 }

@@ -260,6 +260,9 @@ var (
 	tooManyResponseHeaders = Cause{
 		"the server's response has too many headers", "raise maxResponseHeaders in the service's serversTransport",
 	}
+	tooManyInterim = Cause{
+		"the server sent too many 1xx responses", "raise maxInterimResponses in the service's serversTransport",
+	}
 	tooManyHeaders = Cause{"the request has too many headers", "raise the entrypoint's http.maxHeaders"}
 )
 
@@ -308,7 +311,7 @@ var detailCauses = map[detailKey]Cause{
 	{BackendAbort, "h2-long-block"}:       responseHeadersTooLarge,
 	{BadResponse, "many-fields"}:          tooManyResponseHeaders,
 	{BackendAbort, "h2-fields"}:           tooManyResponseHeaders,
-	{BadResponse, "many-interim"}:         {"the server sent too many 1xx responses", ""},
+	{BadResponse, "many-interim"}:         tooManyInterim,
 	{BadResponse, "unasked-101"}:          {"the server's 101 response does not match an upgrade request", ""},
 	{BadResponse, "bad-websocket-accept"}: {"the server's Sec-WebSocket-Accept header is wrong", ""},
 	{BadResponse, "not-switched"}:         {"the server did not switch to WebSocket", "check the path"},
@@ -327,6 +330,10 @@ var detailCauses = map[detailKey]Cause{
 	{Denied, "auth-timeout"}: {"the authentication server timed out", "raise timeout in the forwardAuth middleware"},
 	{Denied, "auth-long-answer"}: {
 		"the authentication server's response is too large", "raise maxResponseBodySize in the forwardAuth middleware",
+	},
+	{Denied, "auth-long-head"}: {
+		"the authentication server's response headers are too large",
+		"raise maxResponseHeaderBytes in the forwardAuth middleware",
 	},
 	{Denied, "auth-long-body"}:  {"the request body is too large", "raise maxBodySize in the forwardAuth middleware"},
 	{Denied, "auth-denied"}:     {"the authentication server rejected the request", ""},

@@ -23,6 +23,7 @@ type Transport struct {
 	MaxRequests     int           // on one connection; 0 = no limit
 	ResponseTimeout time.Duration // from the request to the response's head; 0 = the entrypoint's idle timeout alone
 	ResponseLimits  http1.Limits  // of response heads
+	MaxInterim      int           // 1xx responses to one request; zero means 90
 
 	HTTP2       HTTP2         // whether it is used; never with a Greeting
 	PingAfter   time.Duration // how long a server with open requests may be silent before it is pinged; 0 = no pings

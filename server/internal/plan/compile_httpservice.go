@@ -92,4 +92,5 @@ type Transport struct {
 	MaxWindow       int
 	MaxHeaderBytes  int // of a response
 	MaxHeaders      int // of a response
+	MaxInterim      int // 1xx responses to one request
 }

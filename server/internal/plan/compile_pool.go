@@ -95,6 +95,7 @@ func (c *compiler) httpPool(at string, l *config.HTTPLoadBalancer) (*Pool, *Bala
 		MaxWindow:       t.MaxStreamWindow,
 		MaxHeaderBytes:  t.MaxResponseHeaderBytes,
 		MaxHeaders:      t.MaxResponseHeaders,
+		MaxInterim:      t.MaxInterimResponses,
 	}
 	switch l.Scheme {
 	case "h2c":

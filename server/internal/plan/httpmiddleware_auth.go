@@ -53,6 +53,7 @@ func forwardAuth(name string, f *config.ForwardAuth, tls *ClientTLS) (m *exchang
 	o := middleware.ForwardAuthOptions{
 		Timeout:         time.Duration(f.Timeout),
 		MaxBody:         int64(f.MaxResponseBodySize),
+		MaxHeaderBytes:  int64(f.MaxResponseHeaderBytes),
 		TrustForwarded:  f.TrustForwardHeader,
 		RequestHeaders:  f.AuthRequestHeaders,
 		ResponseHeaders: f.AuthResponseHeaders,

@@ -114,6 +114,7 @@ func (a *applier) transport(name string, p plan.Transport) *exchange.Transport {
 		PingAfter:       p.PingAfter,
 		PingTimeout:     p.PingTimeout,
 		MaxWindow:       p.MaxWindow,
+		MaxInterim:      p.MaxInterim,
 		ResponseLimits:  http1.Limits{Line: p.MaxHeaderBytes, Head: p.MaxHeaderBytes, Fields: p.MaxHeaders},
 	}
 	switch p.ProxyProtocol {
