@@ -18,6 +18,7 @@ func TestLinksRunOut(t *testing.T) {
 	goOn := make(chan struct{})
 	o := weirtest.Serve(t, onWord(goOn))
 	b := NewTestServer(t, Setup{Backends: []netip.AddrPort{o.AddrPort()}, maxConns: 2})
+	b.PauseTimers() // near the limit, a sweep closes idle connections
 	first, second := b.Dial(), b.Dial()
 	const get = "GET / HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n"
 	Send(t, first, get)

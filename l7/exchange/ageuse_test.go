@@ -29,14 +29,19 @@ func TestAgeLosesNoRequests(t *testing.T) {
 			transport := &http.Transport{Protocols: new(http.Protocols)}
 			protocols(transport.Protocols)
 			var conns atomic.Int32
+			var last sync.Map
 			dialer := net.Dialer{}
 			transport.DialContext = func(ctx context.Context, network, addr string) (net.Conn, error) {
 				conns.Add(1)
-				return dialer.DialContext(ctx, network, addr)
+				began := time.Now().UnixNano()
+				c, err := dialer.DialContext(ctx, network, addr)
+				if err == nil {
+					last.Store(c, began) // it may be idle before its first request, too
+				}
+				return c, err
 			}
 			defer transport.CloseIdleConnections()
 			var clients sync.WaitGroup
-			var last sync.Map
 			for range 4 {
 				clients.Go(func() {
 					for conns.Load() < 8 { // until clients have connected again a few times

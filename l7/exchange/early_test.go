@@ -162,6 +162,7 @@ func TestFinalResponseInsteadOfContinue(t *testing.T) {
 			}
 		})
 		b := NewTestServer(t, Setup{Backends: []netip.AddrPort{o.AddrPort()}})
+		b.PauseTimers() // or weir sends 100 (Continue) itself if the server is late
 		c := b.Dial()
 		Send(t, c, "POST / HTTP/1.1\r\nHost: a\r\nExpect: 100-continue\r\nContent-Length: 4\r\n\r\n")
 		ReadUntil(t, c, "Connection: close\r\n\r\n")
@@ -209,7 +210,7 @@ func TestBodyThatGrowsTooLong(t *testing.T) {
 	b := NewTestServer(t, Setup{Backends: []netip.AddrPort{o.AddrPort()}, Front: EntrypointOptions{MaxBody: 1000}})
 	c := b.Dial()
 	Send(t, c, "POST / HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n"+Chunk(strings.Repeat("a", 600)))
-	weirtest.Eventually(t, Patience, func() bool { return o.Accepted() == 1 }, "the request is on its way")
+	weirtest.Eventually(t, Patience, func() bool { return len(o.Received()) == 1 }, "the request is on its way")
 	Send(t, c, Chunk(strings.Repeat("b", 600)))
 	Has(t, Rest(t, c, false), "HTTP/1.1 413 ", "Connection: close\r\n")
 	b.Ended(1, 413, "client", "body-too-large")

@@ -73,8 +73,10 @@ func TestHTTP2Leaves(t *testing.T) {
 			w := b.DialH2(ca, tt.host)
 			w.SendGet(1, "/")
 			weirtest.Eventually(t, Patience, func() bool { return b.inPhase(waiting) == 1 }, "the request is at the server")
+			resume := b.PauseTimers() // the second GOAWAY must wait for the client
 			tt.leave(b)
 			w.WantGracefulGoAway(3)
+			resume()
 			w.SendGet(5, "/") // this one is too late: nobody looks at it
 			close(release)
 			w.WantResponse(1, "200", "done")

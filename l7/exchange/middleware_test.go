@@ -189,6 +189,7 @@ func TestContentType(t *testing.T) {
 				})
 				t.Cleanup(release) // before the server waits for it
 				b := NewTestServer(t, Setup{Backends: []netip.AddrPort{addr}, Middlewares: []*Middleware{middleware.ContentType("type")}})
+				b.PauseTimers() // the wait for content must not expire
 				k := b.StartRequest()
 				k.Send(GetRequest)
 				if split == "head first" && !strings.HasPrefix(tt.name, "no") && tt.want != "x/y" && tt.name != "encoded" {
@@ -224,6 +225,7 @@ func TestContentTypeWaitIsNobodysLatency(t *testing.T) {
 	var latency time.Duration
 	watch := &Middleware{Outcome: func(x *Exchange, _ int) bool { latency = x.Latency(time.Now()); return false }}
 	b := NewTestServer(t, Setup{Backends: []netip.AddrPort{addr}, Middlewares: []*Middleware{watch, middleware.ContentType("type")}})
+	b.PauseTimers() // the wait for content must not expire
 	c := b.Dial()
 	Send(t, c, GetRequest)
 	var now []Inside
@@ -275,7 +277,8 @@ func TestForwardAuthThatHangs(t *testing.T) {
 func TestForwardAuthBusy(t *testing.T) {
 	const most = 2048 // requests that wait for one authentication server
 	goOn := make(chan struct{})
-	address := authServer(t, func(http.ResponseWriter, *http.Request) { <-goOn })
+	var answered atomic.Int32
+	address := authServer(t, func(http.ResponseWriter, *http.Request) { <-goOn; answered.Add(1) })
 	b := NewTestServer(t, Setup{Middlewares: forwardAuth(middleware.ForwardAuthOptions{Address: address, Timeout: time.Minute}), Backends: []netip.AddrPort{Backend(t, Echo)}})
 	var waiting []net.Conn
 	for range most {
@@ -290,6 +293,8 @@ func TestForwardAuthBusy(t *testing.T) {
 		c.Close()
 	}
 	close(goOn)
+	// The queued requests outlive their clients. They must not run during later tests, which count allocations.
+	weirtest.Eventually(t, Patience, func() bool { return answered.Load() >= most }, "the queue is empty")
 }
 
 // A call in text ends when its client closes, or stops sending.

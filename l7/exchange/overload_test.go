@@ -174,6 +174,7 @@ func TestIdleConnectionsAreClosed(t *testing.T) {
 	if b.Server.CloseIdleFor(time.Hour); budget.Counted(memory.ClosedIdle) != 0 {
 		t.Error("a connection was closed before it had been idle long enough")
 	}
+	b.PauseTimers() // the second GOAWAY must wait for the client
 	b.Server.CloseIdleFor(0)
 	if rest := Rest(t, one, false); rest != "" {
 		t.Errorf("the idle connection got %q", rest)

@@ -240,6 +240,9 @@ func TestLeaveThatNoServerGives(t *testing.T) {
 	o := Serve(t, func(c net.Conn) {
 		if r, req := headOf(t, c); req != nil {
 			body, err := io.ReadAll(req.Body)
+			if len(body) == 0 {
+				return // the silent client, which may time out before the others send their bodies
+			}
 			got <- fmt.Sprint(string(body), err)
 			_, _ = io.WriteString(c, "HTTP/1.1 100 Continue\r\n\r\n"+OKResponse) // too late: the client has had one
 			_, _ = io.Copy(io.Discard, r)

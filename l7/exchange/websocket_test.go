@@ -316,13 +316,17 @@ func TestWebSocketBackPressure(t *testing.T) {
 		t.Error("the server has heard something else")
 	}
 	// The other way: room for 1000 bytes, then for a little more each time.
+	given := 0
 	for got := 0; got < size; got = w.Responses[1].Body.Len() {
 		if n := b.unsent(); n > 128<<10 {
 			t.Fatalf("%d bytes wait for the client", n)
 		}
-		give := uint32(1 << 20)
-		_ = w.WriteWindowUpdate(0, give)
-		_ = w.WriteWindowUpdate(1, give)
+		if given < size { // with small frames, an update for each would overflow the windows
+			const give = 1 << 20
+			_ = w.WriteWindowUpdate(0, give)
+			_ = w.WriteWindowUpdate(1, give)
+			given += give
+		}
 		for until := min(got+1000, size); w.Responses[1] == nil || w.Responses[1].Body.Len() < until; {
 			if err := w.ReadEvent(false); err != nil {
 				t.Fatal(err)
@@ -332,6 +336,7 @@ func TestWebSocketBackPressure(t *testing.T) {
 	if !bytes.Equal(w.Responses[1].Body.Bytes(), load) {
 		t.Error("the client has got something else")
 	}
+	w.Response(1) // the server ends first
 	_ = w.WriteData(1, true, nil)
 	b.Ended(1, 200, "backend", "done")
 }
