@@ -44,6 +44,7 @@ func TestContentTypeAndCompress(t *testing.T) {
 					_, _ = c.Write(part)
 				}
 			})}})
+			b.PauseTimers() // the wait for content must not expire
 			squeezed := compress(b, compressDefaults)
 			for _, tt := range []struct {
 				name   string
