@@ -110,7 +110,7 @@ func clusterConfig(keys string, servers ...string) string {
 // A backend that fails is down on every node, and up on every node when it is back.
 func TestClusterSharesHealth(t *testing.T) {
 	t.Parallel()
-	a, b := weirtest.Serve(t, weirtest.WhoWhenAsked("a")), weirtest.Serve(t, weirtest.WhoWhenAsked("b"))
+	a, b := weirtest.Serve(t, weirtest.WhoWhenAsked("a")), serveReserved(t, weirtest.WhoWhenAsked("b"))
 	c := startCluster(t, 3, clusterConfig("", a.Addr, b.Addr))
 	health := func(addr, want string) func(*running) bool {
 		return func(r *running) bool { return r.backend(addr).Health == want }

@@ -22,7 +22,7 @@ func checkedConfig(keys string, servers ...string) string {
 
 func TestChecksTakeBackendsDownAndUp(t *testing.T) {
 	a := weirtest.Serve(t, weirtest.WhoWhenAsked("a"))
-	b := weirtest.Serve(t, weirtest.WhoWhenAsked("b"))
+	b := serveReserved(t, weirtest.WhoWhenAsked("b"))
 	r := start(t, checkedConfig("", a.Addr, b.Addr))
 	health := func(want string) func() bool {
 		return func() bool { return r.backend(b.Addr).Health == want }
@@ -197,7 +197,7 @@ func TestOnUnhealthyCloseAfterPanic(t *testing.T) {
 
 func TestHealthSurvivesReload(t *testing.T) {
 	a := weirtest.Serve(t, weirtest.WhoWhenAsked("a"))
-	b := weirtest.Serve(t, weirtest.WhoWhenAsked("b"))
+	b := serveReserved(t, weirtest.WhoWhenAsked("b"))
 	b.Refuse()
 	slow := func(text string) string { return strings.Replace(text, "interval: 20ms", "interval: 1h", 1) }
 	r := start(t, slow(checkedConfig("", a.Addr, b.Addr)))

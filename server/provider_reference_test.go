@@ -49,7 +49,7 @@ http:
 	state := func() string {
 		var all []string
 		for _, path := range []string{"direct", "guarded", "split", "else"} {
-			status, body := get(t, http.DefaultClient, "http://"+r.addr("web")+"/"+path)
+			status, body := get(t, httpClient, "http://"+r.addr("web")+"/"+path)
 			all = append(all, fmt.Sprint(status, " ", strings.TrimSpace(body)))
 		}
 		return strings.Join(all, ", ")

@@ -105,7 +105,7 @@ func TestFailedBindLeavesEverythingAsItWas(t *testing.T) {
 func TestEntrypointsComeAndGo(t *testing.T) {
 	a := weirtest.Serve(t, weirtest.WhoWhenAsked("a"))
 	one := tcpConfig("127.0.0.1:0", a.Addr)
-	two := strings.Replace(one, `entryPoints: {`, `entryPoints: { more: { address: "127.0.0.1:0", transport: { lifeCycle: { graceTimeOut: 100ms } } },`, 1)
+	two := strings.Replace(one, `entryPoints: {`, `entryPoints: { more: { address: "`+weirtest.FreeAddr(t)+`", transport: { lifeCycle: { graceTimeOut: 100ms } } },`, 1)
 	r := start(t, one)
 	web := dial(t, r.addr("web"))
 	r.mustReload(two)

@@ -210,6 +210,7 @@ func TestBackendDownMovesFlows(t *testing.T) {
 	c.ask()
 	well.Kill()
 	r.eventually(func() bool { return r.backend(a).Health == "down" && r.backend(b).Health == "down" }, "both are down")
+	r.waitForRun() // a server is shown as down before its pool has changed
 	if _, err := c.Write([]byte("x")); err != nil {
 		t.Fatal(err)
 	}

@@ -192,6 +192,12 @@ func (r *running) eventually(cond func() bool, msg string) {
 	weirtest.Eventually(r.t, time.Minute, cond, msg)
 }
 
+// serveReserved starts a backend whose port no other test can take while the backend refuses connections.
+func serveReserved(t testing.TB, b weirtest.Behaviour) *weirtest.Backend {
+	t.Helper()
+	return weirtest.ServeAt(t, weirtest.FreeAddr(t), b)
+}
+
 // lineClient is a TCP client that sends and receives lines.
 type lineClient struct {
 	net.Conn

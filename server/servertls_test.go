@@ -1,9 +1,11 @@
 package server
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"net"
+	"syscall"
 	"testing"
 
 	"github.com/weirlb/weir/internal/test/weirtest"
@@ -35,6 +37,9 @@ tcp:
   services: { db: { loadBalancer: { serversTransport: { tls: { %s } }, servers: [ { address: %q } ] } } }
 `, tt.tls, db.Addr))
 			conn, err := net.Dial("tcp", r.addr("db"))
+			if !tt.reached && errors.Is(err, syscall.ECONNRESET) {
+				return // weir has reset the connection before Dial returned
+			}
 			if err != nil {
 				t.Fatal(err)
 			}
