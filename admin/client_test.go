@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"path/filepath"
@@ -12,6 +11,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 func newClient(t *testing.T, address string) *Client {
@@ -140,18 +141,10 @@ func TestClientAddresses(t *testing.T) {
 }
 
 func TestClientUnreachable(t *testing.T) {
-	ln, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	gone := ln.Addr().String()
-	if err := ln.Close(); err != nil {
-		t.Fatal(err)
-	}
 	cut := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }))
 	t.Cleanup(cut.Close)
 	tests := []struct{ name, address string }{
-		{"nobody listens", gone},
+		{"nobody listens", weirtest.Refused(t)},
 		{"no such socket", "unix:" + filepath.Join(t.TempDir(), "none.sock")},
 		{"closes without an answer", cut.URL},
 	}
