@@ -157,19 +157,22 @@ func TestCopierCloseDropsHeldBytes(t *testing.T) {
 	f := newThrough(t, l, 1<<40)
 	on(t, l, func() { f.bulky = true })
 	go func() { _, _ = f.from.Write(pattern(32<<20, 3)) }() // the receiver does not read
-	held := func() bool { return ask(t, l, f.Held) }
 	before := descriptors(t)
-	for !held() {
-		runtime.Gosched() // until the receiving socket is full
-	}
-	on(t, l, func() {
+	closeIfHeld := func() bool { // in one task, because the socket may get room again and empty the pipe
+		if !f.Held() {
+			return false
+		}
 		f.exhausted = true
 		f.Close()
 		f.Close()
 		if f.Held() || len(l.pipes.idle) != 0 {
 			t.Errorf("held %v, %d pipes are kept, one with bytes of this flow", f.Held(), len(l.pipes.idle))
 		}
-	})
+		return true
+	}
+	for !ask(t, l, closeIfHeld) {
+		runtime.Gosched() // until the receiving socket is full
+	}
 	waitDescriptors(t, before)
 	_ = f.from.Close()
 }

@@ -399,7 +399,12 @@ func TestEventsBeforeTimers(t *testing.T) {
 
 func awaitReadable(t *testing.T, fd int) {
 	t.Helper()
-	if n, err := unix.Poll([]unix.PollFd{{Fd: int32(fd), Events: unix.POLLIN}}, int(testTimeout.Milliseconds())); n != 1 {
+	fds, limit := []unix.PollFd{{Fd: int32(fd), Events: unix.POLLIN}}, int(testTimeout.Milliseconds())
+	n, err := unix.Poll(fds, limit)
+	for err == unix.EINTR { // the runtime preempts by signals, and the kernel does not restart poll
+		n, err = unix.Poll(fds, limit)
+	}
+	if n != 1 {
 		t.Errorf("not readable: %v", err)
 	}
 }

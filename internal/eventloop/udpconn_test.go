@@ -258,9 +258,7 @@ func TestGrowBuffers(t *testing.T) {
 func TestDatagramsToNobodyAreRefused(t *testing.T) {
 	b := startBatcher(t)
 	losses := make(chan told, 10)
-	closed := openDatagrams(t, b, anyPort, answerAll, nil)
-	nobody := closed.Addr()
-	on(t, b.loop, closed.Close)
+	nobody := netip.MustParseAddrPort(weirtest.RefusedUDP(t))
 	d := dialDatagrams(t, b, nobody, answerAll, lossRecorder(losses))
 	on(t, b.loop, func() { d.Send([]byte("anybody?")) })
 	if l := await(t, losses, "the refusal"); l.err != unix.ECONNREFUSED || l.n != 0 || l.to.IsValid() {
