@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"hash/maphash"
 	"net/netip"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -163,11 +164,12 @@ func TestDNS(t *testing.T) {
 		{"the second is answered first", answerTo(second), 2},
 		{"the first, in capitals", answerTo(queryOf(idOf(first), "A.TEST")), 1},
 	} {
+		duplicate := slices.Clone(tt.reply) // FromBackend restores the identifier 7, which the other query may have got
 		to, why := d.shared.FromBackend(p, tt.reply, d.now)
 		if why != NotDropped || to != keyOf(tt.to) || idOf(tt.reply) != 7 {
 			t.Errorf("%s: to %v (%v) as %d", tt.name, to, why, idOf(tt.reply))
 		}
-		if _, again := d.shared.FromBackend(p, tt.reply, d.now); again != Unsolicited {
+		if _, again := d.shared.FromBackend(p, duplicate, d.now); again != Unsolicited {
 			t.Errorf("%s, again: %v", tt.name, again)
 		}
 	}
