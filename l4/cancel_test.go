@@ -201,9 +201,7 @@ func TestCancelOnManyServers(t *testing.T) {
 	b, told := newTestServer(t, 0), make(cancelled, 3*maxParallelCancels)
 	var addrs, names []string
 	for range maxParallelCancels + 1 {
-		refuses := weirtest.Serve(t, weirtest.Silent)
-		refuses.Refuse()
-		addrs, names = append(addrs, refuses.Addr, told.server(t, "a", nil)), append(names, "a")
+		addrs, names = append(addrs, weirtest.Refused(t), told.server(t, "a", nil)), append(names, "a")
 	}
 	v, _ := b.pool(upstream.Options{}, addrs...)
 	r := b.catchAll(v)

@@ -13,6 +13,7 @@ import (
 	"runtime/debug"
 	"strconv"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -231,6 +232,10 @@ type child struct {
 	addr string
 }
 
+// childStarting is locked while a child starts. Until it executes its program, it has copies of all sockets, which keep
+// their ports bound. Parallel tests that bind a port again after closing it hold the read lock.
+var childStarting sync.RWMutex
+
 func startChild(t testing.TB, o childConfig) *child {
 	t.Helper()
 	return startChildBy(t, func(exe string) *exec.Cmd { return exec.Command(exe) }, o)
@@ -258,6 +263,8 @@ func startChildBy(t testing.TB, command func(exe string) *exec.Cmd, o childConfi
 	if err != nil {
 		t.Fatal(err)
 	}
+	childStarting.Lock()
+	defer childStarting.Unlock()
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}

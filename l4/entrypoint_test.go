@@ -167,7 +167,7 @@ func TestTimersOfARecord(t *testing.T) {
 // distribute connections between them.
 func TestBindRefusesWhatAnotherHolds(t *testing.T) {
 	first, second := newTestServer(t, 0), newTestServer(t, 0)
-	held, err := first.Bind([]netip.AddrPort{netip.MustParseAddrPort("127.0.0.1:0")})
+	held, err := first.Bind([]netip.AddrPort{netip.MustParseAddrPort(weirtest.FreeAddr(t))})
 	if err != nil {
 		t.Fatal(err)
 	}

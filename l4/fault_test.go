@@ -406,7 +406,7 @@ func TestRetryBudget(t *testing.T) {
 // connections, and a success resets the count.
 func TestPassiveHealth(t *testing.T) {
 	b := newTestServer(t, 0)
-	flaky := weirtest.Serve(t, weirtest.Echo)
+	flaky := weirtest.ServeAt(t, weirtest.FreeAddr(t), weirtest.Echo)
 	flaky.Refuse()
 	backends := []*upstream.Backend{
 		upstream.NewBackend("svc", upstream.Endpoint{Addr: flaky.AddrPort(), Weight: 1}),

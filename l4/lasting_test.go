@@ -215,7 +215,9 @@ func TestConnectionsReachTheirAge(t *testing.T) {
 		if line["BytesIn"] != 0.0 {
 			continue
 		}
-		due := start.Add(eventloop.SpreadAge(limit, start))
+		// The timer is armed when the relay starts, which a standstill can delay beyond the age.
+		relayed := time.Duration(line["RouteDuration"].(float64) + line["ConnectDuration"].(float64))
+		due := start.Add(max(eventloop.SpreadAge(limit, start), relayed))
 		if due.Before(latest.Add(-tick)) {
 			t.Errorf("a connection has ended behind one that was to end %v later", latest.Sub(due))
 		}

@@ -43,7 +43,7 @@ func newRandomTest(t testing.TB) *randomTest {
 	}
 	var endpoints []upstream.Endpoint
 	for i := range a.servers {
-		a.servers[i] = weirtest.Serve(t, weirtest.Echo)
+		a.servers[i] = weirtest.ServeAt(t, weirtest.FreeAddr(t), weirtest.Echo)
 		endpoints = append(endpoints, upstream.Endpoint{Addr: a.servers[i].AddrPort(), Weight: 1, MaxConnections: 2})
 	}
 	var v *Service
@@ -219,7 +219,7 @@ func TestAnyBehaviour(t *testing.T) {
 			if rapid.IntRange(0, 5).Draw(t, "refuse") == 0 {
 				s.Refuse()
 			} else {
-				s.Accept()
+				acceptAgain(s)
 			}
 		}
 		var clients sync.WaitGroup
@@ -246,6 +246,13 @@ func TestAnyBehaviour(t *testing.T) {
 		}
 		a.awaitIdle(t)
 	})
+}
+
+// acceptAgain ends the effect of Refuse.
+func acceptAgain(s *weirtest.Backend) {
+	childStarting.RLock()
+	defer childStarting.RUnlock()
+	s.Accept()
 }
 
 // awaitIdle waits until all counters are zero. They are read together and repeatedly, because a client that has already

@@ -62,7 +62,7 @@ func TestUDPBackendDown(t *testing.T) {
 // TestUDPRefused: ICMP port unreachable counts against the backend, and the client's next datagram goes to another one.
 func TestUDPRefused(t *testing.T) {
 	b := newUDPTestServer(t, Options{})
-	v, pool := b.service(upstream.Options{Connect: upstream.ConnectOptions{Retries: 2}}, refusing(t), weirtest.EchoUDP(t).Addr)
+	v, pool := b.service(upstream.Options{Connect: upstream.ConnectOptions{Retries: 2}}, weirtest.RefusedUDP(t), weirtest.EchoUDP(t).Addr)
 	e, bound := b.open("127.0.0.1:0", UDPOptions{}, &UDPRoute{Name: "r", Service: v})
 	conn := dialUDP(t, bound)
 	sendUDP(t, conn, "lost")

@@ -261,7 +261,6 @@ func TestUDPRecord(t *testing.T) {
 
 // TestUDPEndings: each way in which a flow ends has its reason in the access log.
 func TestUDPEndings(t *testing.T) {
-	b := newUDPTestServer(t, Options{})
 	echo := weirtest.EchoUDP(t).Addr
 	for _, tt := range []struct {
 		name    string
@@ -275,7 +274,7 @@ func TestUDPEndings(t *testing.T) {
 			map[string]any{"Reason": "done", "EndedBy": "backend", "TerminationState": "--"}},
 		{"idle", upstream.Options{}, UDPOptions{IdleTimeout: time.Millisecond}, echo, nil,
 			map[string]any{"Reason": "idle-timeout", "EndedBy": "weir", "TerminationState": "--"}},
-		{"refused", upstream.Options{}, UDPOptions{}, refusing(t), nil,
+		{"refused", upstream.Options{}, UDPOptions{}, weirtest.RefusedUDP(t), nil,
 			map[string]any{"Reason": "refused", "EndedBy": "backend"}},
 		{"stopped", upstream.Options{}, UDPOptions{}, echo, func(e *UDPEntrypoint) { e.CloseNow(flow.Stopped) },
 			map[string]any{"Reason": "shutdown", "EndedBy": "weir"}},
@@ -284,6 +283,7 @@ func TestUDPEndings(t *testing.T) {
 			map[string]any{"Reason": "drain", "EndedBy": "weir"}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
+			b := newUDPTestServer(t, Options{}) // with its own log, because the client may get the port of an earlier one
 			v, _ := b.service(tt.pool, tt.backend)
 			e, bound := b.open("127.0.0.1:0", tt.options, &UDPRoute{Name: "r", Service: v})
 			conn := dialUDP(t, bound)

@@ -113,7 +113,7 @@ func TestUDPPortTakenOver(t *testing.T) {
 	b := newUDPTestServer(t, Options{})
 	one, _ := b.service(upstream.Options{}, namedServer(t, "one:").Addr)
 	two, _ := b.service(upstream.Options{}, namedServer(t, "two:").Addr)
-	old, bound := b.open("127.0.0.1:0", UDPOptions{}, &UDPRoute{Name: "r", Service: one})
+	old, bound := b.open(weirtest.FreeAddr(t), UDPOptions{}, &UDPRoute{Name: "r", Service: one})
 	conns := dialMany(t, bound, 16)
 	ask := func(want string) {
 		t.Helper()
@@ -141,7 +141,7 @@ func TestUDPAddressChanges(t *testing.T) {
 	b := newUDPTestServer(t, Options{})
 	one, _ := b.service(upstream.Options{}, namedServer(t, "one:").Addr)
 	two, _ := b.service(upstream.Options{}, namedServer(t, "two:").Addr)
-	old, bound := b.open("127.0.0.1:0", UDPOptions{}, &UDPRoute{Name: "r", Service: one})
+	old, bound := b.open(weirtest.FreeAddr(t), UDPOptions{}, &UDPRoute{Name: "r", Service: one})
 	conns := dialMany(t, bound, 8)
 	all := netip.AddrPortFrom(netip.IPv4Unspecified(), bound.Port())
 	b.openOn(b.bind(all), UDPOptions{}, &UDPRoute{Name: "r", Service: two})

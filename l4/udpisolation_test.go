@@ -101,7 +101,7 @@ func TestUDPNobodyWaitsForOthers(t *testing.T) {
 			weirtest.Eventually(t, patience, func() bool { return v.Stats().Out.Datagrams > 1000 }, "there is no flood")
 		}},
 		{"backend that refuses", func(t *testing.T, b *echoEntrypoint) {
-			v, pool := b.udpTestServer.service(upstream.Options{Connect: upstream.ConnectOptions{Retries: 2}}, refusing(t), refusing(t))
+			v, pool := b.udpTestServer.service(upstream.Options{Connect: upstream.ConnectOptions{Retries: 2}}, weirtest.RefusedUDP(t), weirtest.RefusedUDP(t))
 			_, bound := b.open("127.0.0.1:0", UDPOptions{}, &UDPRoute{Name: "r", Service: v})
 			flood(t, "anybody?", dialMany(t, bound, 2)...)
 			weirtest.Eventually(t, patience, func() bool { return pool.Backends()[0].Stats().ConnectFailures > 10 }, "no datagram is refused")

@@ -35,7 +35,7 @@ func descriptors(t testing.TB) int {
 // TestUDPMemoryComesBack opens flows (100,000 in a soak run) and lets them expire, in batches because each uses one
 // of the host's 28,000 ports. After each batch only the free lists remain.
 func TestUDPMemoryComesBack(t *testing.T) {
-	waves, size := 3, 2_000
+	waves, size := 3, 2_400 // enough to fill the free lists of both loops, however the kernel distributes the flows
 	if weirtest.Soak() && !raceEnabled {
 		waves, size = 10, 10_000
 	}

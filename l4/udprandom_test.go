@@ -38,11 +38,11 @@ func newUDPRandomTest(t testing.TB, mixed bool) *udpRandomTest {
 	o := upstream.Options{Connect: upstream.ConnectOptions{Retries: 2}, Passive: upstream.PassiveOptions{MaxFailedAttempts: 1 << 15}}
 	for i := range 2 {
 		o.Responses, o.ProxyProtocol = i, 2*i
-		v, pool := b.service(o, dnsServer(t).Addr, weirtest.ServeUDP(t, answersTwice).Addr, refusing(t))
+		v, pool := b.service(o, dnsServer(t).Addr, weirtest.ServeUDP(t, answersTwice).Addr, weirtest.RefusedUDP(t))
 		f.services = append(f.services, v)
 		f.backends = append(f.backends, pool.Backends()...)
 	}
-	f.entry, f.bound = b.open("127.0.0.1:0", f.options(), f.route(0, nil))
+	f.entry, f.bound = b.open(weirtest.FreeAddr(t), f.options(), f.route(0, nil))
 	return f
 }
 
@@ -100,17 +100,14 @@ func (f *udpRandomTest) operate(t *rapid.T) func() {
 // reopen closes the entrypoint and opens another one on the same address.
 func (f *udpRandomTest) reopen() {
 	f.t.Helper()
+	childStarting.RLock()
+	defer childStarting.RUnlock()
 	f.entry.Close()
 	f.entry = f.openOn(f.bind(f.bound), f.options(), f.route(0, nil))
 }
 
 // ask sends queries for the client's own name, and checks that all responses are about it.
-func (f *udpRandomTest) ask(client int, datagrams int) error {
-	conn, err := net.DialUDP("udp", nil, net.UDPAddrFromAddrPort(f.bound))
-	if err != nil {
-		return err
-	}
-	defer conn.Close()
+func (f *udpRandomTest) ask(conn *net.UDPConn, client int, datagrams int) error {
 	name := fmt.Sprintf("client-%d-%s", client, conn.LocalAddr())
 	buf := make([]byte, 1024)
 	for id := range datagrams {
@@ -141,7 +138,12 @@ func (f *udpRandomTest) round(t *rapid.T) {
 	errs := make(chan error, 16)
 	for i := range rapid.IntRange(1, 8).Draw(t, "clients") {
 		datagrams := rapid.IntRange(1, 10).Draw(t, "datagrams")
-		clients.Go(func() { errs <- f.ask(i, datagrams) })
+		conn, err := net.DialUDP("udp", nil, net.UDPAddrFromAddrPort(f.bound))
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer conn.Close() // only after the round: another client that got the port would get late responses
+		clients.Go(func() { errs <- f.ask(conn, i, datagrams) })
 	}
 	var operations []func()
 	for range rapid.IntRange(0, 6).Draw(t, "operations") {

@@ -224,6 +224,7 @@ func expectUDP(t testing.TB, conn *net.UDPConn, want string) {
 func awaitDrops(t testing.TB, e *UDPEntrypoint, why flow.DropReason, n uint64) {
 	t.Helper()
 	weirtest.Eventually(t, patience, func() bool { return e.Stats().Dropped[why] >= n }, why.String()+" is counted")
+	e.server.eachWorker(func(*worker) {}) // the service counts a drop after the entrypoint
 	if got := e.Stats().Dropped[why]; got != n {
 		t.Errorf("%d were dropped as %v, want %d", got, why, n)
 	}
@@ -237,15 +238,4 @@ func repeat100Times(_ netip.AddrPort, datagram []byte) (answers [][]byte) {
 		answers = append(answers, datagram)
 	}
 	return answers
-}
-
-// refusing returns an address on which no server listens.
-func refusing(t testing.TB) string {
-	t.Helper()
-	gone, err := net.ListenPacket("udp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	gone.Close()
-	return gone.LocalAddr().String()
 }
