@@ -139,6 +139,14 @@ func (c *testCluster) complete() error {
 	return nil
 }
 
+// awaitFormed waits until a new cluster is complete. With five or more nodes the gossip about a join sometimes misses one, which then
+// depends on a full exchange. The first of these comes after one to two intervals.
+func (c *testCluster) awaitFormed() {
+	c.t.Helper()
+	timing, _ := LAN.timing()
+	c.eventually(3*timing.pushPull+time.Second, c.complete)
+}
+
 // eventually waits in virtual time until check returns no error.
 func (c *testCluster) eventually(limit time.Duration, check func() error) {
 	c.t.Helper()
@@ -264,7 +272,7 @@ func TestNodesConverge(t *testing.T) {
 			bubble(t, uint64(tt.nodes), func(t *testing.T, c *testCluster) {
 				c.network.loss, c.network.delay = tt.loss, tt.delay
 				c.startNodes(tt.nodes)
-				c.eventually(15*time.Second, c.complete)
+				c.awaitFormed()
 				for round := range 10 {
 					for _, name := range c.names() {
 						c.set(name, fmt.Sprint("k", round%4), fmt.Sprint(name, " ", round))
@@ -297,7 +305,7 @@ func TestNodesConverge(t *testing.T) {
 func TestChangeTakesOneWay(t *testing.T) {
 	bubble(t, 1, func(t *testing.T, c *testCluster) {
 		c.startNodes(5)
-		c.eventually(5*time.Second, c.complete)
+		c.awaitFormed()
 		c.eventually(5*time.Second, c.converged)
 		c.set("lb-03", "k", "now")
 		time.Sleep(2 * c.network.delay)
@@ -313,7 +321,7 @@ func TestChangeTakesOneWay(t *testing.T) {
 func TestNodeLeavesAndFails(t *testing.T) {
 	bubble(t, 2, func(t *testing.T, c *testCluster) {
 		c.startNodes(5)
-		c.eventually(5*time.Second, c.complete)
+		c.awaitFormed()
 		c.set("lb-03", "k", "v")
 		c.leave("lb-04")
 		c.eventually(2*time.Second, c.complete)
@@ -447,7 +455,9 @@ func TestReaddressedNode(t *testing.T) {
 		c.crash("lb-02")
 		delete(c.addrs, "lb-02")
 		n := c.start("lb-02", nil, c.seed()...)
-		c.eventually(20*time.Second, func() error {
+		// Its first full exchange, after up to two intervals, tells one node. Gossip then tells the other.
+		timing, _ := LAN.timing()
+		c.eventually(2*timing.pushPull+time.Second, func() error {
 			for _, name := range []string{"lb-00", "lb-01"} {
 				if got := c.view(name, "lb-02").Addr; got != n.Addr() {
 					return fmt.Errorf("for %s lb-02 is at %s, want %s", name, got, n.Addr())
@@ -471,7 +481,7 @@ func TestPartitionHeals(t *testing.T) {
 			t.Run(fmt.Sprintf("%d nodes, %s", nodes, lasts), func(t *testing.T) {
 				bubble(t, uint64(lasts)+uint64(nodes), func(t *testing.T, c *testCluster) {
 					c.startNodes(nodes)
-					c.eventually(5*time.Second, c.complete)
+					c.awaitFormed()
 					names := c.names()
 					for _, name := range names[nodes/2:] {
 						c.network.cut(1, c.addrs[name])
@@ -502,7 +512,7 @@ func TestMassRestart(t *testing.T) {
 			name := fmt.Sprintf("lb-%02d", i)
 			c.start(name, c.withStateFile(name), c.seed()...)
 		}
-		c.eventually(5*time.Second, c.complete)
+		c.awaitFormed()
 		drain := OperatorOrder{Target: Target{Service: "orders"}, Aspect: Drain, On: true, By: "ops"}
 		drain, err := c.nodes["lb-02"].Issue(drain)
 		if err != nil {
