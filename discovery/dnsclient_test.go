@@ -15,6 +15,7 @@ import (
 	"strings"
 	"testing"
 	"time"
+	"unicode"
 
 	"github.com/miekg/dns"
 )
@@ -32,6 +33,14 @@ func udpExchanger(timeout time.Duration) *dnsClient {
 }
 
 func serverAt(s *scriptedServer) *nameserver { return newNameserver(netip.MustParseAddrPort(s.Addr)) }
+
+// otherCase swaps upper and lower case.
+func otherCase(c rune) rune {
+	if unicode.IsUpper(c) {
+		return unicode.ToLower(c)
+	}
+	return unicode.ToUpper(c)
+}
 
 // TestLies checks which reply is used when forged ones arrive over UDP and the valid one over TCP.
 func TestLies(t *testing.T) {
@@ -81,7 +90,7 @@ func TestLies(t *testing.T) {
 			binary.BigEndian.PutUint16(b[6:], 5000)
 			return b
 		}), true},
-		{"another spelling", lie(func(r *dns.Msg) { r.Question[0].Name = strings.ToUpper(r.Question[0].Name) }), true},
+		{"another spelling", lie(func(r *dns.Msg) { r.Question[0].Name = strings.Map(otherCase, r.Question[0].Name) }), true},
 		{"nothing", func(dns.ResponseWriter, *dns.Msg) {}, true},
 		{"a flood", func(w dns.ResponseWriter, m *dns.Msg) {
 			r := evil(m)
@@ -128,14 +137,15 @@ func TestLies(t *testing.T) {
 // TestSuspectReplies sends only replies over UDP that may be forged, until the timeout. The client then has to use TCP.
 func TestSuspectReplies(t *testing.T) {
 	t.Parallel()
+	const name = "_postgres._tcp.orders.production.example.test." // so long that its random spelling is never all lower case
 	s := serve(t, func(w dns.ResponseWriter, m *dns.Msg) {
-		r := respond(m, dns.RcodeSuccess, rr(good))
+		r := respond(m, dns.RcodeSuccess, rr(name+" 60 IN SRV 1 2 5432 a.example.test."))
 		r.Question[0].Name = strings.ToLower(r.Question[0].Name)
 		send(w, r)
 	})
 	server := serverAt(s)
 	for _, timeout := range []time.Duration{time.Second, testTimeout} {
-		if _, err := exchangeWith(t, udpExchanger(timeout), server); err != nil {
+		if _, err := udpExchanger(timeout).exchange(t.Context(), server, question{name, dns.TypeSRV}, false); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -144,7 +154,7 @@ func TestSuspectReplies(t *testing.T) {
 	if got := s.count(dns.TypeSRV, true); got != 1 {
 		t.Errorf("%d queries over TCP, want 1", got)
 	}
-	if got := s.queries(); got[len(got)-1].name != testName {
+	if got := s.queries(); got[len(got)-1].name != name {
 		t.Errorf("asked for %q of a server that lowers names", got[len(got)-1].name)
 	}
 }

@@ -18,6 +18,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/weirlb/weir/internal/test/weirtest"
 	"github.com/weirlb/weir/upstream"
 )
 
@@ -388,8 +389,8 @@ func TestHTTPGoneAndBack(t *testing.T) {
 		t.Cleanup(s.Close)
 		return s
 	}
-	s := serve("127.0.0.1:0", oneServer)
-	addr := s.Listener.Addr().String()
+	addr := weirtest.FreeAddr(t) // no other test gets the port while the server is gone
+	s := serve(addr, oneServer)
 	p := NewHTTP(HTTPOptions{URL: s.URL, Interval: 5 * time.Millisecond}).(*poller)
 	p.minBackoff, p.maxBackoff = time.Millisecond, 5*time.Millisecond
 	r := start(t, p)

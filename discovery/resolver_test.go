@@ -245,7 +245,7 @@ func TestOtherServers(t *testing.T) {
 	})
 	t.Run("all fail", func(t *testing.T) {
 		refuses, fails := serve(t, refuse(dns.RcodeRefused)), serve(t, refuse(dns.RcodeServerFailure))
-		r := resolver(t, nil, refuses.Addr, fails.Addr)
+		r := resolver(t, patient, refuses.Addr, fails.Addr)
 		_, err := r.LookupSRV(t.Context(), testName)
 		for _, want := range []string{"SRV " + shown(testName), "REFUSED", "SERVFAIL", refuses.Addr, fails.Addr} {
 			if err == nil || !strings.Contains(err.Error(), want) {

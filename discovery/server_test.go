@@ -256,6 +256,9 @@ func resolver(t *testing.T, change func(*ResolverOptions), addrs ...string) *Res
 // quick sets very short timeouts, for tests in which a server does not answer.
 func quick(o *ResolverOptions) { o.Timeout, o.Hedge = 300*time.Millisecond, 100*time.Millisecond }
 
+// patient keeps a late reply from causing a second query, for tests that count queries.
+func patient(o *ResolverOptions) { o.Hedge = time.Hour }
+
 // followed stores what a provider emits.
 type followed struct {
 	t   *testing.T

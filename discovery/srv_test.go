@@ -196,7 +196,7 @@ func TestSRVMassRemoval(t *testing.T) {
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			s := serve(t, whole)
-			f := followSRV(t, resolver(t, nil, s.Addr), nil)
+			f := followSRV(t, resolver(t, patient, s.Addr), nil)
 			f.awaitSet(all...)
 			s.handle(split(part, tt.tcp))
 			weirtest.Eventually(t, testTimeout, func() bool { return s.count(dns.TypeSRV, true) >= 2 || len(tt.want) < 3 }, "asked over TCP")
@@ -333,7 +333,7 @@ func TestSRVCachesAddresses(t *testing.T) {
 		}
 		send(w, r)
 	})
-	f := followSRV(t, resolver(t, nil, s.Addr), nil)
+	f := followSRV(t, resolver(t, patient, s.Addr), nil)
 	f.await("five attempts", func(u Update) bool { return attempts(u) >= 5 })
 	if a, aaaa := s.count(dns.TypeA, false), s.count(dns.TypeAAAA, false); a != 1 || aaaa != 1 {
 		t.Errorf("asked %d times for A and %d times for AAAA", a, aaaa)
@@ -351,7 +351,7 @@ func TestSRVConfirmsWithoutCache(t *testing.T) {
 		}
 		answer(w, m)
 	})
-	r := resolver(t, func(o *ResolverOptions) { o.MinTTL = time.Minute / 2 }, s.Addr)
+	r := resolver(t, func(o *ResolverOptions) { patient(o); o.MinTTL = time.Minute / 2 }, s.Addr)
 	l := &srvLookup{resolver: r, name: testName, cache: newAddressCache(IPv4Only, r.limits(), 0)}
 	for range 2 {
 		// Queried once: the second lookup uses the cache.
