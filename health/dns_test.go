@@ -137,6 +137,9 @@ func TestDNSRetryWithoutEDNS(t *testing.T) {
 			first = bytes.Clone(query)
 			return [][]byte{answerTo(query, bare(1))}
 		}
+		if bytes.Equal(first[:2], query[:2]) { // the same random id, so that the responses cannot be told apart
+			return [][]byte{answerTo(query, nil)}
+		}
 		return [][]byte{answerTo(first, bare(1)), answerTo(first, failing(2)), answerTo(query, nil)}
 	})
 	check(t, probe(t, newProber(t, "dns", Params{DNS: DNS{Name: "example.test"}}), s.Addr), "")

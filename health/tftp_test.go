@@ -10,6 +10,9 @@ import (
 
 func TestTFTP(t *testing.T) {
 	s := weirtest.ServeUDP(t, func(_ netip.AddrPort, request []byte) [][]byte {
+		if request[1] == tftpError { // ends a probe; a response could reach the next one, if that gets the same port
+			return nil
+		}
 		switch name, _, _ := strings.Cut(string(request[2:]), "\x00"); name {
 		case "boot":
 			return [][]byte{[]byte("\x00\x03\x00\x01content")}
