@@ -156,8 +156,10 @@ func TestAdminRefusesEveryFeature(t *testing.T) {
 	}
 	get("localhost")
 	weirtest.Eventually(t, soon, func() bool { return answered(t, w, "copies", "4xx") == 1 }, "the mirror is refused")
-	get("sleep")
-	weirtest.Eventually(t, soon, func() bool { return strings.Contains(w.Log(), "/api/v1/reload responded with 403") }, "onDemand is refused")
+	weirtest.Eventually(t, soon, func() bool {
+		get("sleep") // repeatedly: onDemand runs only if a request still waits when weir checks
+		return strings.Contains(w.Log(), "/api/v1/reload responded with 403")
+	}, "onDemand is refused")
 	weirtest.Eventually(t, soon, func() bool {
 		var backends []struct{ LastCheckError string }
 		w.JSON("/api/v1/backends?service=checked", &backends)

@@ -59,9 +59,14 @@ func TestSecretsAreNeverShown(t *testing.T) {
 	})
 	config := strings.NewReplacer("PROVIDER", provider, "DEAD", weirtest.Refused(t), "ECHO", weirtest.Serve(t, weirtest.Echo).Addr, "'", "`").Replace(withSecrets)
 	w := weirtest.Weir(t, config)
-	for _, target := range []string{"/?token=SECRET", "/sleep"} {
+	get := func(target string) {
 		rawHTTP(t, addressOf(t, w, "web"), "GET "+target+" HTTP/1.1\r\nHost: a\r\nX-Auth: SECRET\r\nConnection: close\r\n\r\n")
 	}
+	get("/?token=SECRET")
+	weirtest.Eventually(t, soon, func() bool {
+		get("/sleep") // repeatedly: onDemand runs only if a request still waits when weir checks
+		return strings.Contains(w.Log(), "onDemand has failed")
+	}, "the log has the failure of onDemand")
 	w.Write(strings.Replace(config, "http://SECRET@", "ftp://SECRET@", 1))
 	shown := map[string]string{"reload": weir(t, "reload", "--admin", w.Admin).stderr, "check": weir(t, "check", "-c", w.File).stderr}
 	for path, want := range map[string]string{
@@ -70,9 +75,7 @@ func TestSecretsAreNeverShown(t *testing.T) {
 	} {
 		weirtest.Eventually(t, soon, func() bool { _, body := w.Get(path); return strings.Contains(body, want) }, path+" shows "+want)
 	}
-	for _, want := range []string{"onDemand has failed", "authentication server failed"} {
-		weirtest.Eventually(t, soon, func() bool { return strings.Contains(w.Log(), want) }, "the log has "+want)
-	}
+	weirtest.Eventually(t, soon, func() bool { return strings.Contains(w.Log(), "authentication server failed") }, "the log has the failure of forwardAuth")
 	_, index := w.Get("/")
 	for line := range strings.Lines(index + "GET /readyz?verbose\n") {
 		if path, ok := strings.CutPrefix(line, "GET "); ok {

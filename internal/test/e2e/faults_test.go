@@ -142,7 +142,7 @@ func TestBadBackends(t *testing.T) {
 		idle, connect := "0s", "1m"
 		switch reason {
 		case "idle-timeout":
-			idle = "1s"
+			idle = "4s" // the request and the partial response have to arrive before it expires
 		case "connect-timeout":
 			connect = "1s"
 		}

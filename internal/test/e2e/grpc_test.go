@@ -324,23 +324,28 @@ func TestGRPCDeadline(t *testing.T) {
 	a := serveGRPC(t, "a")
 	w := weirtest.Weir(t, grpcSite("", filepath.Join(t.TempDir(), "access.log"), a))
 	url := "http://" + addressOf(t, w, "web") + "/t/Wait"
-	for first, timeout := range map[string]string{"": "500m", "begun": "1500m"} { // the answer has to begin before the deadline
-		req, _ := http.NewRequest("POST", url, bytes.NewReader(message(first)))
-		for name, value := range map[string]string{"Content-Type": "application/grpc+proto", "Te": "trailers", "grpc-timeout": timeout} {
-			req.Header.Set(name, value)
-		}
-		resp, err := plain2(t).Do(req)
-		if err != nil {
-			t.Fatal(err)
-		}
-		body, err := io.ReadAll(resp.Body)
-		resp.Body.Close()
-		// The server knows the deadline too and may report it first.
-		said := func(name string) string { return cmp.Or(resp.Header.Get(name), resp.Trailer.Get(name)) }
-		if resp.StatusCode != 200 || err != nil || said("grpc-status") != "4" || said("grpc-message") == "" || (len(body) > 0) != (first != "") {
-			t.Errorf("%q: %d, %q, %v, %v, %v", first, resp.StatusCode, body, err, resp.Header, resp.Trailer)
-		}
-		within(t, a.ended, "the server receives the cancellation")
+	var cases weirtest.Subtests
+	defer cases.Wait()
+	for name, first := range map[string]string{"before the response": "", "during the response": "begun"} {
+		cases.Run(t, name, func(t *testing.T) {
+			const timeout = "4S" // the call has to arrive, and the response to begin, before the deadline
+			req, _ := http.NewRequest("POST", url, bytes.NewReader(message(first)))
+			for name, value := range map[string]string{"Content-Type": "application/grpc+proto", "Te": "trailers", "grpc-timeout": timeout} {
+				req.Header.Set(name, value)
+			}
+			resp, err := plain2(t).Do(req)
+			if err != nil {
+				t.Fatal(err)
+			}
+			body, err := io.ReadAll(resp.Body)
+			resp.Body.Close()
+			// The server knows the deadline too and may report it first.
+			said := func(name string) string { return cmp.Or(resp.Header.Get(name), resp.Trailer.Get(name)) }
+			if resp.StatusCode != 200 || err != nil || said("grpc-status") != "4" || said("grpc-message") == "" || (len(body) > 0) != (first != "") {
+				t.Errorf("%q: %d, %q, %v, %v, %v", first, resp.StatusCode, body, err, resp.Header, resp.Trailer)
+			}
+			within(t, a.ended, "the server receives the cancellation")
+		})
 	}
 }
 

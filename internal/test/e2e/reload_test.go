@@ -66,6 +66,9 @@ func TestReloadIsAllOrNothing(t *testing.T) {
 	}, "the log has the reason")
 
 	taken.Stop()
+	// A process that another test has just forked keeps the port until it executes its program. weir may take the port without
+	// a signal, if it notices the changed file only now.
+	weirtest.Eventually(t, soon, func() bool { return refused(taken.Addr) || w.Generation() > before.Generation }, "the port is released")
 	w.Signal(syscall.SIGHUP)
 	weirtest.Eventually(t, soon, func() bool { return w.Generation() > before.Generation }, "the configuration is in force once the port is free")
 	for _, addr := range []string{addr, early.address, taken.Addr, late.address} {

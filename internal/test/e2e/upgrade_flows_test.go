@@ -64,7 +64,7 @@ func (m *manyFlows) ask(t *testing.T, n int) []string {
 				if text == "" {
 					break
 				}
-				if answers[i] == "" && i >= first {
+				if answers[i] == "" && i >= first && i < last { // others are duplicates, possibly from an earlier call
 					answers[i] = text
 					missing--
 				}
