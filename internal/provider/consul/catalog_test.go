@@ -7,6 +7,7 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -97,17 +98,35 @@ func TestChangesAreFollowed(t *testing.T) {
 	next(t, answers, "(web on b), web on a")
 	c.SetStatus("b", "web", "warning")
 	next(t, answers, "web on a, web on b")
+	// waits returns when both queries wait for a change. It discards answers meanwhile, because an unread one can block them.
+	waits := func() {
+		var reader sync.WaitGroup
+		defer reader.Wait()
+		done := make(chan struct{})
+		defer close(done)
+		reader.Go(func() {
+			for {
+				select {
+				case <-answers:
+				case <-done:
+					return
+				}
+			}
+		})
+		c.Waits(2)
+	}
 	c.Wake()
-	c.Waits(2)
+	waits()
 	c.SetIndex(1000)
 	c.Set(web("b"))
 	next(t, answers, "web on b")
-	c.Waits(2)
+	waits()
 	c.SetIndex(2) // a backup was restored
 	c.Set(web("a"))
 	next(t, answers, "web on a")
-	c.Waits(2)
+	waits()
 	c.SetIndex(0)
+	waits() // the queries have to see the 0, because the next change brings back the index that they know
 	c.Set(web("b"))
 	next(t, answers, "web on b")
 	c.Set()
