@@ -82,7 +82,16 @@ func next(t *testing.T, answers <-chan string, want string) {
 func TestServicesAreFollowed(t *testing.T) {
 	t.Parallel()
 	n := weirtest.StartNomad(t)
-	answers := follow(t, n, nil)
+	restarted := make(chan struct{})
+	answers := follow(t, n, func(o *Options) {
+		o.wait = func(ctx context.Context, _ time.Duration) bool {
+			select {
+			case <-restarted:
+			case <-ctx.Done():
+			}
+			return false
+		}
+	})
 	next(t, answers, "")
 	web := weirtest.NomadService{ID: "1", Service: "web", Address: "10.0.0.1", Port: 8080}
 	canary := weirtest.NomadService{ID: "2", Service: "web", Address: "web.internal", Port: 8080, Tags: []string{"traefik.nomad.canary = true"}}
@@ -91,7 +100,10 @@ func TestServicesAreFollowed(t *testing.T) {
 	n.Set(web, canary, weirtest.NomadService{ID: "3", Service: "mail", Address: "10.0.0.3"}, weirtest.NomadService{ID: "4", Service: "other", Namespace: "b"})
 	next(t, answers, "mail 10.0.0.3 without a port, web 10.0.0.1, web-")
 	n.SetIndex(1) // a new cluster begins so
+	// The instances must vanish between two connections. The old one may still have a list pending.
+	next(t, answers, "the stream of /v1/event/stream has ended")
 	n.Set(web)
+	close(restarted)
 	next(t, answers, "2 of 3 instances are missing")
 }
 
