@@ -297,8 +297,8 @@ func fetch(t *testing.T, client *http.Client, url string, header http.Header, he
 }
 
 // TestDemoNodes runs a cluster of three, tries the printed commands, and kills a backend, which must be down on all nodes.
+// It does not run in parallel with the scenes: its process could take ports that they have chosen but not bound.
 func TestDemoNodes(t *testing.T) {
-	t.Parallel()
 	text, stop := startDemo(t, 3)
 	find := func(pattern string) []string {
 		t.Helper()

@@ -6,13 +6,14 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
-	"testing/synctest"
 	"time"
+
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 // TestLoad runs a load whose clients wait for a second, then fail for half a second.
 func TestLoad(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	weirtest.Bubble(t, func(t *testing.T) {
 		start := time.Now()
 		var clients atomic.Int32
 		load := startLoad(t.Context(), "requests", 100, 100*time.Millisecond, func(context.Context) error {
@@ -52,7 +53,7 @@ func TestLoad(t *testing.T) {
 
 // TestLoadIsBounded checks that clients that never finish do not add up.
 func TestLoadIsBounded(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
+	weirtest.Bubble(t, func(t *testing.T) {
 		var open, most atomic.Int32
 		load := startLoad(t.Context(), "requests", maxLoadRate, time.Second, func(ctx context.Context) error {
 			most.Store(max(most.Load(), open.Add(1)))
