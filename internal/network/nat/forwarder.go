@@ -75,6 +75,7 @@ type Forwarder struct {
 	loaded         []Service            // nil until this process has loaded the table
 	expiring       map[server]time.Time // when the flows to each removed server end
 	drains         map[server]drain
+	closing        closingServers
 	unresponsive   map[server]time.Time // when half-open connections are deleted; zero once done
 	nextDrainDump  time.Time            // earliest time of the next dump for drains
 	loggedErrors   []string             // since the rules were last loaded
@@ -110,7 +111,7 @@ func New(table string, log *slog.Logger) *Forwarder {
 		flows: newFlowTable(), flush: func() {}, stopReader: func() {},
 		newAddrs: make(map[netip.Addr]time.Time), marks: newMarks(table), expiring: make(map[server]time.Time),
 		portsWarned: make(map[portKey]bool), drains: make(map[server]drain), unresponsive: make(map[server]time.Time),
-		addrAdded: make(map[netip.Addr]time.Time), addrRemoved: make(chan struct{}, 1),
+		addrAdded: make(map[netip.Addr]time.Time), addrRemoved: make(chan struct{}, 1), closing: make(closingServers),
 	}
 	f.firewall = firewallMonitor{
 		table: table, log: log, wake: make(chan struct{}, 1), changed: f.signal,
@@ -279,6 +280,8 @@ func (f *Forwarder) step(now time.Time) (wait time.Duration) {
 			want[i].addedAt = f.addrAdded[s.Addrs[0].Addr()]
 		}
 	}
+	f.closing.update(want, toEnd, drains)
+	f.closing.setResumable(want)
 	if !slices.Equal(problems, f.hostProblems) {
 		f.hostProblems = problems
 		for _, m := range problems {
@@ -375,6 +378,9 @@ func (f *Forwarder) loadRules(want []Service, now, rollbackUntil time.Time) {
 	for _, s := range want {
 		for _, t := range s.Targets {
 			f.marks.of(server{encode(s.Name), t.Addr})
+		}
+		for _, addr := range s.resumable {
+			f.marks.of(server{encode(s.Name), addr})
 		}
 	}
 	if f.pins.setServices(want, f.marks, now) {

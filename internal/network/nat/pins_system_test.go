@@ -10,6 +10,7 @@ import (
 	"log/slog"
 	"net"
 	"net/netip"
+	"slices"
 	"testing"
 	"time"
 
@@ -299,5 +300,47 @@ func TestReplicateAfterAChangeOfServers(t *testing.T) {
 	}
 	if f.Replicate(now) || !f.Replicate(now.Add(deliveryTime)) {
 		t.Errorf("a move does not wait exactly %s for the delivery", deliveryTime)
+	}
+}
+
+// A drain or a new weight just before the owner dies leaves the next node without pins for the change.
+func TestFlowsContinueAfterAChangeWithoutPins(t *testing.T) {
+	t.Parallel()
+	s := newTier(t)
+	for _, a := range tierFamilies {
+		first, second := a.servers[0], a.servers[1]
+		service := a.service(SourcePort)
+		service.Nominal, service.Inactive = a.servers, []netip.AddrPort{first.Addr, second.Addr}
+		f := s.load(service)
+		ends := s.connections(a, 64)
+		set := func(targets ...Target) {
+			service.Targets = targets
+			f.Set([]Service{service})
+			s.balancer.Do(func() { f.step(time.Now()) })
+		}
+		for _, targets := range [][]Target{{{first.Addr, 1}, {second.Addr, 50}}, {second}} {
+			set(targets...)
+			s.sh(s.balancer, "conntrack -F")
+			for i, pair := range ends {
+				passes(t, pair[i%2], pair[1-i%2])
+			}
+		}
+		for _, pair := range s.connections(a, 16) {
+			if got := addrOfEnd(pair[1].LocalAddr()); got.Addr().Unmap() != second.Addr.Addr() {
+				t.Errorf("a new connection reaches the drained server %v", got)
+			}
+		}
+
+		// A connection that weir closes must not resume.
+		i := slices.IndexFunc(ends, func(pair [2]net.Conn) bool { return addrOfEnd(pair[1].LocalAddr()).Addr().Unmap() == first.Addr.Addr() })
+		f.Drain(service.Name, first.Addr, time.Now().Add(time.Hour))
+		set(second)
+		s.sh(s.balancer, "conntrack -F")
+		_, _ = io.WriteString(ends[i][0], "x\n")
+		_ = ends[i][0].SetReadDeadline(time.Now().Add(30 * time.Second))
+		if _, err := ends[i][0].Read(make([]byte, 1)); !errors.Is(err, unix.ECONNRESET) {
+			t.Errorf("a connection to a server with a drain deadline: %v", err)
+		}
+		f.pinTable.close()
 	}
 }

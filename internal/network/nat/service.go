@@ -36,6 +36,8 @@ type Service struct {
 
 	addedAt time.Time // when the address was last added to this host; only for UDP with Floating
 
+	resumable []netip.AddrPort // servers for the rule of batch.resume; empty if the service needs no such rule
+
 	blocked [2]bool // by family: the firewall drops new flows, so the process relays them
 
 	// Direct selects direct server return: datagrams are sent unchanged to servers that also have the service's address

@@ -191,8 +191,8 @@ func (b *batch) fill(services []Service) error {
 	if err := errors.Join(b.restoreMarks(postrouting, services), b.masquerade(postrouting, services)); err != nil {
 		return err
 	}
-	return errors.Join(b.masqueradeHairpin(postrouting, services), b.addFailoverRules(postrouting, services),
-		b.saveInactiveMarks(services), b.dropInvalid(services))
+	return errors.Join(b.masqueradeHairpin(postrouting, services),
+		b.addFailoverRules(postrouting, withResumable(services)), b.saveInactiveMarks(services), b.dropInvalid(services))
 }
 
 // enableAccounting adds an unreachable rule. The kernel tracks flows and counts bytes while any rule refers to them.
@@ -297,16 +297,14 @@ func (b *batch) balance(chain *nftables.Chain, s Service, f family) error {
 		marked[i] = native32(b.markOf(s, t))
 		elements[i] = serverElement(marked[i], t.Addr)
 	}
-	slots := &nftables.Set{
-		Table: b.table, Name: "slots_" + f.name + "_" + encode(s.Name), IsMap: true,
-		KeyType: nftables.TypeInteger, KeyByteOrder: binaryutil.NativeEndian, DataType: nftables.TypeMark,
-	}
+	slots := b.slotMap("slots_" + f.name + "_" + encode(s.Name))
 	chosen := slotsOf(targets, s.Hash)
 	shares := make([]nftables.SetElement, len(chosen))
 	for slot, i := range chosen {
 		shares[slot] = nftables.SetElement{Key: native32(uint32(slot)), Val: marked[i]}
 	}
-	err := errors.Join(b.addSet(servers, elements), b.addSet(slots, shares), b.sampleClients(chain, s, f))
+	err := errors.Join(b.addSet(servers, elements), b.addSet(slots, shares), b.sampleClients(chain, s, f),
+		b.resume(chain, s, f))
 	if err != nil {
 		return err
 	}
@@ -324,13 +322,26 @@ func (b *batch) balance(chain *nftables.Chain, s Service, f family) error {
 	case s.Network == "tcp" && !s.KeepClient: // other segments belong to relayed connections
 		rule = append(rule, isSYN()...)
 	}
+	b.rule(chain, rule, []expr.Any{&expr.Counter{}}, s.translation(f, slots, len(chosen), servers))
+	return nil
+}
+
+// translation returns the expressions that choose one of n slots, mark the flow, and send it to the slot's server.
+func (s Service) translation(f family, slots *nftables.Set, n int, servers *nftables.Set) []expr.Any {
 	translate := &expr.NAT{Type: expr.NATTypeDestNAT, Family: uint32(f.protocol), RegAddrMin: reg0}
 	if !s.KeepPort {
 		translate.RegProtoMin = reg0 + f.words()
 	}
-	b.rule(chain, rule, []expr.Any{&expr.Counter{}}, setEventMask(s), loadSlot(s.Hash, f, uint32(len(chosen))),
-		lookUp(slots), setMark(), []expr.Any{loadCT(expr.CtKeyMARK)}, lookUp(servers), []expr.Any{translate})
-	return nil
+	return slices.Concat(setEventMask(s), loadSlot(s.Hash, f, uint32(n)), lookUp(slots), setMark(),
+		[]expr.Any{loadCT(expr.CtKeyMARK)}, lookUp(servers), []expr.Any{translate})
+}
+
+// slotMap returns a map from slots to marks.
+func (b *batch) slotMap(name string) *nftables.Set {
+	return &nftables.Set{
+		Table: b.table, Name: name, IsMap: true, KeyType: nftables.TypeInteger, KeyByteOrder: binaryutil.NativeEndian,
+		DataType: nftables.TypeMark,
+	}
 }
 
 // serverMap returns a map from marks to servers.
