@@ -101,6 +101,7 @@ type AddressState struct {
 	Preemptions []time.Time `json:"returns,omitempty"`
 	DrainStart  time.Time   `json:"retired,omitzero"`
 	Shortfall   uint16      `json:"shortfall,omitempty"`
+	Successor   string      `json:"successor,omitempty"` // the next owner, if a move is in progress
 }
 
 // kernelState is what a previous process has left in the kernel for an address.
@@ -119,9 +120,14 @@ const unknownNode = "\x00"
 // ExportState returns the state for the next process.
 func (e *Elector) ExportState() (all []AddressState) {
 	for _, a := range e.addrs {
-		all = append(all, AddressState{
-			a.IP, a.role != Standby, a.since, a.term, a.pinned, slices.Clone(a.preemptions), a.drainStart, a.shortfall,
-		})
+		state := AddressState{
+			IP: a.IP, Owner: a.role != Standby, Since: a.since, Term: a.term, Pinned: a.pinned,
+			Preemptions: slices.Clone(a.preemptions), DrainStart: a.drainStart, Shortfall: a.shortfall,
+		}
+		if a.role == Leaving {
+			state.Successor = a.successor
+		}
+		all = append(all, state)
 	}
 	return all
 }
@@ -149,6 +155,9 @@ func (e *Elector) adopt(m AddressState, state kernelState, now time.Time) {
 			a.since, a.pinned = m.Since, m.Pinned
 		} else {
 			a.term++
+		}
+		if m.Successor != "" {
+			a.role, a.successor, a.giveUpAt = Leaving, m.Successor, now.Add(successorTimeout)
 		}
 		if state == stateForwarding {
 			a.previous, a.forwardChecked = unknownNode, now

@@ -396,7 +396,8 @@ func (e *Elector) maintain(a *address, now time.Time) {
 // shouldYield reports whether this node yields to another owner, which applies the same rule.
 func (e *Elector) shouldYield(a *address, other *peer, c Claim, now time.Time) bool {
 	if !other.sees(e.id) {
-		return now.Sub(other.upSince) > oneWayTimeout // the other owner is unaware of the conflict, so it cannot yield
+		// The other owner is unaware of the conflict, so it cannot yield. After an upgrade, it needs time to listen.
+		return now.Sub(other.upSince) > oneWayTimeout && now.Sub(other.epochSince) > oneWayTimeout
 	}
 	if mine, theirs := e.view(now), int(other.View); mine != theirs {
 		return theirs > mine

@@ -12,6 +12,7 @@ type peer struct {
 	id         nodeID
 	lastSeen   time.Time
 	upSince    time.Time // start of its uninterrupted heartbeats
+	epochSince time.Time // first heartbeat of its current process
 	readySince time.Time // zero if it is not ready
 	lastMove   uint32    // ID of its last move request
 }
@@ -37,6 +38,9 @@ func (e *Elector) Receive(from string, hb *Heartbeat, now time.Time) {
 		p.upSince, p.readySince = now, time.Time{}
 	case hb.Epoch < p.Epoch || hb.Epoch == p.Epoch && hb.Seq <= p.Seq:
 		return // out of order
+	}
+	if p.Heartbeat == nil || p.Epoch != hb.Epoch {
+		p.epochSince = now
 	}
 	p.Heartbeat, p.lastSeen = hb, now
 	e.liveCacheAt = time.Time{}

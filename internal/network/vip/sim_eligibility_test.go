@@ -326,6 +326,31 @@ func TestUpgradeChangesNothing(t *testing.T) {
 	}
 }
 
+// TestUpgradeDuringAMove upgrades the owner before it has released the address that it is handing over.
+func TestUpgradeDuringAMove(t *testing.T) {
+	for seed := range seeds(t, 12) {
+		s := newSim(t, seed, 2+int(seed%3), Address{IP: ip1, Prefer: []string{"lb-1"}})
+		s.run(4*time.Second, nil)
+		former, next := s.node("lb-1"), s.node("lb-2")
+		if err := former.Move(ip1, next.name, s.now); err != nil {
+			t.Fatal(err)
+		}
+		for range 3 { // heartbeats can be lost
+			s.send(former, former.Heartbeat(s.now).Encode())
+		}
+		s.events = nil
+		withState := seed%4 < 2 // an earlier release does not pass the move on
+		s.upgrade(former, time.Duration(50+s.rng.IntN(300))*time.Millisecond, withState)
+		none, _ := s.outage(ip1, 5*time.Second)
+		if got := s.settled()[0]; got != next.name || none > 0 {
+			t.Errorf("seed %d: %s has the address, which had no owner for %s; events %+v", seed, got, none, s.events)
+		}
+		if withState && slices.ContainsFunc(s.events, func(e Event) bool { return e.Reason != "" && e.Kind != Moving }) {
+			t.Errorf("seed %d: the move has ended in a conflict: %+v", seed, s.events)
+		}
+	}
+}
+
 // TestEarlierRelease shows the elector a node that sends no reports.
 func TestEarlierRelease(t *testing.T) {
 	served, lost := Coverage{Served: 1}, Coverage{Missing: []Outage{{ID: 1, Name: "db"}}}
