@@ -12,14 +12,12 @@ import (
 // and accepts much that is not JSON. The tokens of encoding/json would take five times as long.
 type jsonReader struct {
 	*parser
-	at   int               // offset of the next byte
-	keys map[string]string // the first keys, so that the many equal ones share their memory
+	at   int // offset of the next byte
+	keys sharedKeys
 }
 
-const maxSharedKeys = 1024
-
 func (p *parser) json() *Node {
-	r := &jsonReader{parser: p, keys: make(map[string]string)}
+	r := &jsonReader{parser: p, keys: make(sharedKeys)}
 	if !json.Valid(p.data) {
 		r.explain()
 		return nil
@@ -87,17 +85,6 @@ func (r *jsonReader) text() []byte {
 	return []byte(text)
 }
 
-func (r *jsonReader) key() string {
-	text := r.text()
-	key, known := r.keys[string(text)]
-	if !known {
-		if key = string(text); len(r.keys) < maxSharedKeys {
-			r.keys[key] = key
-		}
-	}
-	return key
-}
-
 func (r *jsonReader) container(n *Node, depth int) *Node {
 	for r.at++; ; {
 		e := Entry{Pos: r.skip()}
@@ -106,7 +93,7 @@ func (r *jsonReader) container(n *Node, depth int) *Node {
 			return n
 		}
 		if n.Kind == Mapping {
-			e.Key = r.key()
+			e.Key = r.keys.intern(r.text())
 		}
 		if e.Value = r.value(depth + 1); e.Value == nil {
 			return nil

@@ -189,6 +189,21 @@ type parser struct {
 	normalize Normalizer
 }
 
+// sharedKeys holds the first keys of a document, so that the many equal ones share their memory.
+type sharedKeys map[string]string
+
+const maxSharedKeys = 1024
+
+func (s sharedKeys) intern(text []byte) string {
+	key, known := s[string(text)]
+	if !known {
+		if key = string(text); len(s) < maxSharedKeys {
+			s[key] = key
+		}
+	}
+	return key
+}
+
 const charBlock = 64
 
 func newParser(file string, data []byte, normalize Normalizer) *parser {
@@ -247,7 +262,9 @@ func (p *parser) parseAs(format string) (root *Node) {
 	case "json":
 		root = p.json()
 	default:
-		root = p.yaml()
+		if root = p.simpleYAML(); root == nil {
+			root = p.fullYAML()
+		}
 	}
 	if root != nil {
 		p.problems = append(p.problems, p.normalize(root)...)

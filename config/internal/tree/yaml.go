@@ -13,9 +13,9 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// yaml parses a YAML document into a tree. Aliases, merge keys and duplicate keys are handled here,
-// where positions are known.
-func (p *parser) yaml() *Node {
+// fullYAML parses any YAML document into a tree. Aliases, merge keys and duplicate keys are handled here, where
+// positions are known.
+func (p *parser) fullYAML() *Node {
 	dec := yaml.NewDecoder(bytes.NewReader(p.data))
 	var first, second yaml.Node
 	if err := dec.Decode(&first); err != nil {
