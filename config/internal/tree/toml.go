@@ -13,8 +13,21 @@ import (
 // tomlReader builds the tree from go-toml's syntax tree, which is that library's only API with positions.
 type tomlReader struct {
 	*parser
-	syntax unstable.Parser
+	syntax   unstable.Parser
+	tables   map[*Node]tableKind // how each table was created; inline tables and other values have no entry
+	doubtful bool                // the document may break a rule that the syntax parser does not check
 }
+
+// tableKind decides how a table may be extended.
+type tableKind uint8
+
+const (
+	closedValue   tableKind = iota // not a table, or an inline table
+	implicitTable                  // named only as a part of longer headers
+	headerTable                    // [name], or an element of [[name]]
+	dottedTable                    // name.key = value
+	arrayOfTables                  // [[name]]
+)
 
 func (p *parser) toml() *Node {
 	if deeplyBracketed(p.data) {
@@ -25,11 +38,16 @@ func (p *parser) toml() *Node {
 		p.report(Position{p.file, 1, 1}, "more than 2 million dots: split the document")
 		return nil
 	}
-	root := p.tomlTree()
+	r := &tomlReader{parser: p, tables: make(map[*Node]tableKind)}
+	root := r.document()
 	if slices.ContainsFunc(p.problems, func(p Problem) bool { return p.Message == tooDeep }) {
 		return nil
 	}
-	// The syntax parser accepts tables that are defined twice, and invalid numbers. Unmarshal has no limit on depth.
+	if !r.doubtful && len(p.problems) == 0 {
+		return root
+	}
+	// The syntax parser accepts tables that are defined twice, and invalid numbers. Unmarshal finds and describes these
+	// errors, but it has no limit on depth, and takes quadratic time for a table with many keys.
 	var whole map[string]any
 	if err := toml.Unmarshal(p.data, &whole); err != nil {
 		p.problems = nil
@@ -39,10 +57,9 @@ func (p *parser) toml() *Node {
 	return root
 }
 
-func (p *parser) tomlTree() *Node {
-	r := &tomlReader{parser: p}
-	r.syntax.Reset(p.data)
-	root := &Node{Kind: Mapping, Pos: Position{p.file, 1, 1}}
+func (r *tomlReader) document() *Node {
+	r.syntax.Reset(r.data)
+	root := &Node{Kind: Mapping, Pos: Position{r.file, 1, 1}}
 	table := root
 	for r.syntax.NextExpression() {
 		expr := r.syntax.Expression()
@@ -56,7 +73,7 @@ func (p *parser) tomlTree() *Node {
 		}
 	}
 	if err := r.syntax.Error(); err != nil {
-		p.tomlError(err)
+		r.tomlError(err)
 	}
 	return root
 }
@@ -115,19 +132,25 @@ func (r *tomlReader) table(root *Node, expr *unstable.Node) *Node {
 		if it.IsLast() && expr.Kind == unstable.ArrayTable {
 			return r.element(here, string(key.Data), pos)
 		}
-		if here = r.child(here, string(key.Data), pos); here == nil {
+		if here = r.child(here, string(key.Data), pos, implicitTable); here == nil {
 			return nil
 		}
+		r.doubtUnless(r.tables[here] != closedValue)
 	}
+	r.doubtUnless(r.tables[here] == implicitTable)
+	r.tables[here] = headerTable
 	return here
 }
 
-// child returns the table at a key and creates it if necessary.
-func (r *tomlReader) child(n *Node, key string, pos Position) *Node {
+func (r *tomlReader) doubtUnless(valid bool) { r.doubtful = r.doubtful || !valid }
+
+// child returns the table at a key. If there is none, it creates one of the given kind.
+func (r *tomlReader) child(n *Node, key string, pos Position, kind tableKind) *Node {
 	found := n.Get(key)
 	if found == nil {
 		found = &Node{Kind: Mapping, Pos: pos}
 		n.Put(Entry{Key: key, Pos: pos, Value: found})
+		r.tables[found] = kind
 	}
 	if found.Kind == List && len(found.Items) > 0 {
 		found = found.Items[len(found.Items)-1]
@@ -145,13 +168,15 @@ func (r *tomlReader) element(n *Node, key string, pos Position) *Node {
 	if array == nil {
 		array = &Node{Kind: List, Pos: pos}
 		n.Put(Entry{Key: key, Pos: pos, Value: array})
+		r.tables[array] = arrayOfTables
 	}
+	r.doubtUnless(r.tables[array] == arrayOfTables)
 	if array.Kind != List {
 		r.report(pos, "key %q is not an array of tables", Abbreviate(key))
 		return nil
 	}
 	item := &Node{Kind: Mapping, Pos: pos}
-	array.Items = append(array.Items, item)
+	array.Items, r.tables[item] = append(array.Items, item), headerTable
 	return item
 }
 
@@ -166,11 +191,13 @@ func (r *tomlReader) keyValue(n *Node, expr *unstable.Node, depth int) {
 		}
 		if it.IsLast() {
 			n.add(Entry{Key: string(key.Data), Pos: pos, Value: r.value(expr.Value(), pos, depth)})
+			r.doubtUnless(len(n.Duplicates()) == 0)
 			return
 		}
-		if n = r.child(n, string(key.Data), pos); n == nil {
+		if n = r.child(n, string(key.Data), pos, dottedTable); n == nil {
 			return
 		}
+		r.doubtUnless(r.tables[n] == dottedTable)
 	}
 }
 
@@ -206,5 +233,18 @@ func (r *tomlReader) value(v *unstable.Node, pos Position, depth int) *Node {
 	default:
 		n.Kind = Timestamp
 	}
+	if n.Kind == Integer || n.Kind == Float || n.Kind == Timestamp {
+		r.doubtUnless(isTOMLValue(n.Value))
+	}
 	return n
+}
+
+// isTOMLValue reports whether a number or a date is valid.
+func isTOMLValue(text string) bool {
+	const safeDigits = 18 // always fit into 64 bits
+	if isDigits(text) && len(text) <= safeDigits && (text == "0" || text[0] != '0') {
+		return true
+	}
+	var document map[string]any
+	return toml.Unmarshal([]byte("key = "+text), &document) == nil
 }
