@@ -3,11 +3,12 @@ package config
 import (
 	"cmp"
 	"math"
+	"slices"
 
 	"github.com/weirlb/weir/internal/rule"
 )
 
-// routerIndex finds the routers of one protocol.
+// routerIndex finds the routers of one protocol. The lists in all, byHost and wildcards have the highest priority first.
 type routerIndex struct {
 	all       []*indexedRouter
 	byName    map[string]*indexedRouter
@@ -44,20 +45,22 @@ func (c *checker) indexRouters(protocol string) *routerIndex {
 		}
 		if expr, err := rule.Parse(r.rule); err == nil {
 			r.expr, text, r.priority = expr, expr.String(), cmp.Or(r.priority, rule.Priority(r.rule, expr))
-			x.addHosts(r)
+			if len(r.parents) == 0 {
+				x.all = append(x.all, r)
+			}
 		}
 		for _, name := range r.entryPoints {
 			x.addRule(c.sideOf(protocol, name, r.tls), text)
 		}
 	}
+	slices.SortFunc(x.all, func(a, b *indexedRouter) int { return cmp.Compare(b.priority, a.priority) })
+	for _, r := range x.all {
+		x.addHosts(r)
+	}
 	return x
 }
 
 func (x *routerIndex) addHosts(r *indexedRouter) {
-	if len(r.parents) > 0 {
-		return
-	}
-	x.all = append(x.all, r)
 	names := exactHosts(r.expr)
 	if names == nil {
 		x.wildcards = append(x.wildcards, r)
@@ -97,7 +100,10 @@ func (x *routerIndex) priorityAbove(e rule.Expr) int {
 	priority := math.MinInt32
 	for _, routers := range rivals {
 		for _, r := range routers {
-			if r.priority >= priority && (!rule.Implies(r.expr, e) || rule.Implies(e, r.expr)) {
+			if r.priority < priority {
+				break
+			}
+			if !rule.Implies(r.expr, e) || rule.Implies(e, r.expr) {
 				priority = above(r.priority)
 			}
 		}
