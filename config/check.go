@@ -85,15 +85,19 @@ func (c *checker) one(at string, choice any) { c.oneOf(at, choice, "give each it
 // configure several.
 func (c *checker) oneOf(at string, choice any, hint string) {
 	v := reflect.ValueOf(choice).Elem()
-	var all, given []string
-	for _, f := range keysOf(v.Type()) {
-		all = append(all, f.key)
-		if !v.Field(f.index).IsNil() {
-			given = append(given, f.key)
+	fields := keysOf(v.Type())
+	var given []string
+	for i := range fields {
+		if !v.Field(fields[i].index).IsNil() {
+			given = append(given, fields[i].key)
 		}
 	}
 	switch {
 	case len(given) == 0 && !c.brokenWithin(at):
+		var all []string
+		for _, f := range fields {
+			all = append(all, f.key)
+		}
 		c.fail(at, "is empty", "write one of "+strings.Join(all, ", "))
 	case len(given) > 1:
 		c.fail(at, strings.Join(given, " and ")+" are mutually exclusive", hint)

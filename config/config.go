@@ -33,7 +33,7 @@ type Config struct {
 
 	CertificatesResolvers map[string]*CertificatesResolver `yaml:"certificatesResolvers" doc:"Certificate resolvers, which obtain certificates automatically, by name."`
 
-	origin   origin
+	origin   *origin
 	warnings Problems // see Warnings
 
 	forwardingChoices []ForwardingChoice
@@ -60,7 +60,7 @@ func (c *Config) likeTraefik() bool { return c.Defaults == traefik.Defaults }
 
 // TakenForTraefiks reports whether the files do not say whose defaults hold, and get Traefik's.
 func (c *Config) TakenForTraefiks() bool {
-	return c.likeTraefik() && c.origin["defaults"].Line == 0
+	return c.likeTraefik() && c.origin.of("defaults").Line == 0
 }
 
 // Log configures the log of the process.

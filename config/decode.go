@@ -18,7 +18,7 @@ import (
 // so that one run reports all of them.
 type decoder struct {
 	problems   Problems
-	origin     origin
+	origin     *origin
 	broken     map[string]bool // paths whose value was rejected, or is deliberately empty: further checks skip them
 	hasBroken  map[string]bool // paths that contain a broken path; see brokenWithin
 	warnings   Problems
@@ -37,9 +37,16 @@ type decoder struct {
 	defaultTransport  string // the entry of http.serversTransports for services that name none
 }
 
+// newDecoder returns a decoder for the value at a path.
+func newDecoder(path string, n *tree.Node) *decoder {
+	d := &decoder{origin: &origin{positions: make(map[uint64]packedPosition, n.Count())}, broken: make(map[string]bool)}
+	d.origin.set(path, n.Pos)
+	return d
+}
+
 // decodeRoot decodes a whole document. Values with a problem keep their default.
 func decodeRoot(root *tree.Node) (*Config, *decoder) {
-	d := &decoder{origin: origin{"": root.Pos}, broken: map[string]bool{}}
+	d := newDecoder("", root)
 	d.root, d.leftOut = root, make(map[string]omission)
 	cfg := new(Config)
 	v := reflect.ValueOf(cfg).Elem()
@@ -139,17 +146,16 @@ func (d *decoder) untrusted(p tree.Path, n *tree.Node, v reflect.Value) {
 
 // structure decodes an object, or one member of a name-or-object type.
 func (d *decoder) structure(p tree.Path, f field, n *tree.Node, v reflect.Value) {
-	scalar, object, ok := arms(v.Type())
-	switch {
-	case !ok:
+	switch l := layoutOf(v.Type()); {
+	case !l.either:
 		d.object(p, f, n, v)
 	case n.Kind == tree.Mapping:
 		if n.CopyOf != "" {
 			d.copies = append(d.copies, checkedRef{p.Text, n.CopyOf})
 		}
-		d.value(p, object, n, v.Field(object.index))
+		d.value(p, l.object, n, v.Field(l.object.index))
 	case n.Kind == tree.Text:
-		d.value(p, scalar, n, v.Field(scalar.index))
+		d.value(p, l.scalar, n, v.Field(l.scalar.index))
 	default:
 		d.wrongType(p, n, "a name or a map")
 	}
@@ -177,7 +183,7 @@ func (d *decoder) object(p tree.Path, f field, n *tree.Node, v reflect.Value) {
 			continue
 		}
 		here := p.Key(e.Key)
-		d.origin[here.Text] = e.ProblemPos()
+		d.origin.set(here.Text, e.ProblemPos())
 		if d.provided && !d.admit(here, fields[at], e) {
 			continue
 		}
@@ -187,9 +193,9 @@ func (d *decoder) object(p tree.Path, f field, n *tree.Node, v reflect.Value) {
 			d.note(here, e.Pos, notImplementedMessage, what)
 		}
 	}
-	for _, f := range fields {
-		if f.need && n.Get(f.key) == nil && v.Field(f.index).IsZero() {
-			d.report(p.Key(f.key), d.origin[p.Text], "missing", requiredHint(p.Key(f.key), f))
+	for i := range fields {
+		if f := &fields[i]; f.need && n.Get(f.key) == nil && v.Field(f.index).IsZero() {
+			d.report(p.Key(f.key), d.origin.of(p.Text), "missing", requiredHint(p.Key(f.key), *f))
 		}
 	}
 }
@@ -275,7 +281,7 @@ func (d *decoder) named(p tree.Path, n *tree.Node, v reflect.Value) {
 			continue
 		}
 		here := p.Name(e.Key)
-		d.origin[here.Text] = e.ProblemPos()
+		d.origin.set(here.Text, e.ProblemPos())
 		item := defaulted(v.Type().Elem())
 		value := e.Value
 		if item.Kind() == reflect.String && item.Type() != rawType {
@@ -345,7 +351,7 @@ func (d *decoder) items(p tree.Path, f field, n *tree.Node, v reflect.Value) {
 	out := reflect.MakeSlice(v.Type(), len(n.Items), len(n.Items))
 	for i, item := range n.Items {
 		here := p.Item(i)
-		d.origin[here.Text] = item.Pos
+		d.origin.set(here.Text, item.Pos)
 		setDefaults(out.Index(i))
 		d.value(here, field{need: true, also: f.also}, item, out.Index(i))
 	}
@@ -364,6 +370,9 @@ func (d *decoder) lone(p tree.Path, n *tree.Node, v reflect.Value) {
 // brokenAt reports whether the value at the path, or one that contains it, was
 // rejected. Further checks would only repeat the problem.
 func (d *decoder) brokenAt(at string) bool {
+	if len(d.broken) == 0 {
+		return false
+	}
 	_, broken := ownerIn(d.broken, at)
 	return broken
 }

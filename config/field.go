@@ -139,8 +139,11 @@ func setDefaults(v reflect.Value) {
 	if d, ok := v.Addr().Interface().(interface{ setDefaults() }); ok {
 		d.setDefaults()
 	}
-	for _, f := range keysOf(v.Type()) {
-		setDefaults(v.Field(f.index))
+	fields := keysOf(v.Type())
+	for i := range fields {
+		if f := &fields[i]; f.typ.Kind() == reflect.Struct {
+			setDefaults(v.Field(f.index))
+		}
 	}
 }
 

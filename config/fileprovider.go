@@ -53,7 +53,7 @@ func takeProviders(root *tree.Node) (named *providedPath, warnings, problems Pro
 		root.Put(tree.Entry{Key: "providers", Pos: n.Pos, Value: kept})
 	}
 	at := tree.Path{}.Key("providers")
-	d := &decoder{origin: origin{at.Text: n.Pos}, broken: map[string]bool{}}
+	d := newDecoder(at.Text, n)
 	if n.Kind == tree.Mapping {
 		for _, e := range slices.Clone(n.Entries()) {
 			if e.Key != "file" {
@@ -74,14 +74,14 @@ func takeProviders(root *tree.Node) (named *providedPath, warnings, problems Pro
 	s := &providedPath{path: p.File.Directory, at: at.Key("directory").Text, watched: p.File.Watch}
 	switch {
 	case p.File.Directory == "" && p.File.Filename == "":
-		d.report(at, d.origin[at.Text], "names no file", "write filename or directory")
+		d.report(at, d.origin.of(at.Text), "names no file", "write filename or directory")
 	case p.File.Directory != "" && p.File.Filename != "":
-		pos := d.origin[at.Text]
+		pos := d.origin.of(at.Text)
 		warnings = append(warnings, pos.Problem(at.Text, "has both filename and directory: only the directory is read, as in Traefik", "remove one of them"))
 	case p.File.Directory == "":
 		s.path, s.at = p.File.Filename, at.Key("filename").Text
 	}
-	s.pos = d.origin[s.at]
+	s.pos = d.origin.of(s.at)
 	return s, warnings, d.problems
 }
 

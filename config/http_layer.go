@@ -65,14 +65,17 @@ func (h *HTTP) checkLayers(c *checker) {
 		places[name] = p
 		return p
 	}
-	c.ways, c.waysLeft = make(map[string]int), maxWays
+	c.ways, c.waysLeft = make(map[string]int, len(names)), maxWays
 	for _, name := range names {
+		if len(above[name]) == 0 {
+			c.ways[name] = 1
+			continue
+		}
 		at, p := "http.routers."+name+".parentRefs", find(name)
 		c.ways[name] = p.ways
 		switch {
 		case p.depth > maxLayers:
 			c.failf(at, "more than %d layers of routers", maxLayers)
-		case p.depth == 1:
 		case p.ways > c.waysLeft:
 			c.fail(at, fmt.Sprintf("too many combinations with the routers above: all routers together may have %d", maxWays), "name fewer routers")
 		default:

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 )
@@ -70,7 +71,7 @@ func (l *HTTPLoadBalancer) checkServers(c *checker, at string) (repeated []int) 
 	}
 	first := map[string]int{}
 	for i := range l.Servers {
-		s, here := &l.Servers[i], fmt.Sprintf("%s.servers[%d].url", at, i)
+		s, here := &l.Servers[i], at+".servers["+strconv.Itoa(i)+"].url"
 		if s.URL == "" {
 			continue // reported as missing
 		}
@@ -87,14 +88,17 @@ func (l *HTTPLoadBalancer) checkServers(c *checker, at string) (repeated []int) 
 			c.warn(here, fmt.Sprintf("the path %q is not used", abbreviated(u.path)),
 				"write preservePath: true to put it before the path of every request, or remove it")
 		}
-		if j, twice := first[u.where()]; twice {
-			c.warnf(here, "write weight for a larger share", "has no effect: %s duplicates servers[%d]", abbreviated(u.where()), j)
+		where := u.where()
+		if j, twice := first[where]; twice {
+			c.warnf(here, "write weight for a larger share", "has no effect: %s duplicates servers[%d]", abbreviated(where), j)
 			repeated = append(repeated, i)
 			continue
 		}
-		first[u.where()] = i
+		first[where] = i
 		warnOfLoop(c, here, "tcp", u.location)
-		checkHealthPort(c, fmt.Sprintf("%s.servers[%d].checkPort", at, i), s.CheckPort, u.socket != "", l.HealthCheck != nil)
+		if s.CheckPort != 0 {
+			checkHealthPort(c, fmt.Sprintf("%s.servers[%d].checkPort", at, i), s.CheckPort, u.socket != "", l.HealthCheck != nil)
+		}
 	}
 	return repeated
 }

@@ -78,6 +78,23 @@ const serverURLForm = `write it like "http://10.0.0.9:8080"`
 // parseServerURL parses the URL of a server. Error messages do not repeat user
 // information in it.
 func parseServerURL(written string) (serverURL, *valueError) {
+	if scheme, host, port, ok := splitSimpleURL(written); ok {
+		if at, wrong := locationOf(host, port, serverURLForm); wrong == nil {
+			return serverURL{scheme: scheme, location: at}, nil
+		}
+	}
+	return parseAnyServerURL(written)
+}
+
+// splitSimpleURL splits a URL of the usual form, scheme://host:port, at a fraction of the cost of url.Parse. Any other
+// URL is rejected here or by locationOf.
+func splitSimpleURL(written string) (scheme, host, port string, ok bool) {
+	scheme, rest, _ := strings.Cut(written, "://")
+	host, port, ok = strings.Cut(rest, ":")
+	return scheme, host, port, ok && (scheme == "http" || scheme == "https" || scheme == "h2c")
+}
+
+func parseAnyServerURL(written string) (serverURL, *valueError) {
 	u, err := url.Parse(written)
 	if err != nil {
 		return serverURL{}, &valueError{withoutUser(written) + " is not the URL of a server", serverURLForm}

@@ -123,7 +123,7 @@ func limitBodyCopy(size *int) {
 }
 
 func (h *HTTP) checkServices(c *checker) {
-	next := make(map[string][]checkedRef, len(h.Services))
+	next := make(map[string][]checkedRef)
 	names := sortedKeys(h.Services)
 	for _, name := range names {
 		s, at := h.Services[name], "http.services."+name
@@ -146,8 +146,8 @@ func (h *HTTP) checkServices(c *checker) {
 		if s.Admin != nil {
 			s.Admin.check(c, at+".admin")
 		}
-		next[name] = checkReferences(c, "http.services", h.Services, s.serviceRefs(at))
-		for _, r := range next[name] {
+		for _, r := range checkReferences(c, "http.services", h.Services, s.serviceRefs(at)) {
+			next[name] = append(next[name], r)
 			c.onlyRouted(r.at, r.name)
 		}
 		if s.Weighted != nil && c.cfg.likeTraefik() {

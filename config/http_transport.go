@@ -57,7 +57,7 @@ func (t *ForwardingTimeouts) setDefaults() {
 }
 
 // Transport returns the connection settings for the servers of lb, with references
-// resolved. It never returns nil.
+// resolved. It never returns nil. The caller must not modify the result.
 func (h *HTTP) Transport(lb *HTTPLoadBalancer) *HTTPServersTransport {
 	if lb.ServersTransport.Inline != nil {
 		return lb.ServersTransport.Inline
@@ -65,8 +65,11 @@ func (h *HTTP) Transport(lb *HTTPLoadBalancer) *HTTPServersTransport {
 	if named := h.ServersTransports[lb.ServersTransport.Name]; named != nil {
 		return named
 	}
-	return withDefaults[HTTPServersTransport]()
+	return defaultHTTPTransport
 }
+
+// defaultHTTPTransport is shared by all services that have no transport.
+var defaultHTTPTransport = withDefaults[HTTPServersTransport]()
 
 // httpTransports returns all connection settings: the named ones, then those inside
 // services.

@@ -13,6 +13,21 @@ import (
 // types. As in Traefik, keys are case-insensitive. Names chosen by the user are kept.
 type keyReader struct{ problems Problems }
 
+// keyPath is the path of a value, which is needed only for a problem. The paths below it reuse its memory, so each one
+// is valid only until the next one is built.
+type keyPath []byte
+
+func (p keyPath) key(key string) keyPath {
+	if len(p) > 0 {
+		p = append(p, '.')
+	}
+	return append(p, key...)
+}
+
+func (p keyPath) item(i int) keyPath {
+	return append(strconv.AppendInt(append(p, '['), int64(i), 10), ']')
+}
+
 // normalizeKeys converts the keys of a tree, and replaces empty values of sections by an
 // empty map or list. It runs before documents are merged, because merging compares
 // keys.
@@ -22,7 +37,7 @@ func normalizeKeys(root *tree.Node) Problems {
 	}
 	root.FixCase("serversTransport", "tcpServersTransport")
 	var r keyReader
-	r.value("", root, reflect.TypeFor[Config]())
+	r.value(make(keyPath, 0, 256), root, reflect.TypeFor[Config]())
 	r.section(root, "providers", reflect.TypeFor[fileProviders]())
 	r.section(root, "serversTransport", reflect.TypeFor[HTTPServersTransport]())
 	return r.problems
@@ -30,45 +45,46 @@ func normalizeKeys(root *tree.Node) Problems {
 
 func (r *keyReader) section(root *tree.Node, key string, t reflect.Type) {
 	if n := root.Get(key); n != nil {
-		r.value(key, n, t)
+		r.value(keyPath(key), n, t)
 	}
 }
 
 // value processes the value at a path, which has the type t.
-func (r *keyReader) value(at string, n *tree.Node, t reflect.Type) {
+func (r *keyReader) value(at keyPath, n *tree.Node, t reflect.Type) {
 	switch {
 	case t.Kind() == reflect.Pointer:
 		r.value(at, n, t.Elem())
 	case t.Kind() == reflect.Slice && n.Kind == tree.List:
 		for i, item := range n.Items {
-			r.value(at+"["+strconv.Itoa(i)+"]", item, t.Elem())
+			r.value(at.item(i), item, t.Elem())
 		}
 	case t.Kind() == reflect.Slice: // a single object in place of a list
 		r.value(at, n, t.Elem())
 	case n.Kind != tree.Mapping:
 	case t.Kind() == reflect.Map:
 		for _, e := range n.Entries() {
-			r.value(tree.JoinPath(at, e.Key), e.Value, t.Elem())
+			r.value(at.key(e.Key), e.Value, t.Elem())
 		}
 	case isObject(t):
 		r.object(at, n, t)
 	}
 }
 
-func (r *keyReader) object(at string, n *tree.Node, t reflect.Type) {
-	if _, object, ok := arms(t); ok {
-		r.value(at, n, object.typ)
+func (r *keyReader) object(at keyPath, n *tree.Node, t reflect.Type) {
+	l := layoutOf(t)
+	if l.either {
+		r.value(at, n, l.object.typ)
 		return
 	}
-	fields := keysOf(t)
+	fields := l.fields
 	r.rename(at, n, fields)
 	for _, e := range n.Entries() {
 		f := fieldByKey(fields, e.Key)
 		if f == nil {
 			continue
 		}
-		here := tree.JoinPath(at, e.Key)
-		if e.Value.Kind == tree.Null && (tree.IsRouting(here) || isSection(f.typ)) {
+		here := at.key(e.Key)
+		if e.Value.Kind == tree.Null && (tree.IsRouting(string(here)) || isSection(f.typ)) {
 			e.Value.Kind = tree.Mapping
 			if f.typ.Kind() == reflect.Slice {
 				e.Value.Kind = tree.List
@@ -79,7 +95,7 @@ func (r *keyReader) object(at string, n *tree.Node, t reflect.Type) {
 }
 
 // rename converts the keys of an object. Two keys that differ only in case are a problem.
-func (r *keyReader) rename(at string, n *tree.Node, fields []field) {
+func (r *keyReader) rename(at keyPath, n *tree.Node, fields []field) {
 	known := func(key string) string {
 		if f := fieldByKey(fields, key); f != nil {
 			return f.key
@@ -88,7 +104,7 @@ func (r *keyReader) rename(at string, n *tree.Node, fields []field) {
 	}
 	n.RenameKeys(known, func(e, first tree.Entry) {
 		message := fmt.Sprintf("%q and %q on line %d are the same key", e.Key, first.Key, first.Pos.Line)
-		r.problems = append(r.problems, e.Pos.Problem(tree.JoinPath(at, known(e.Key)), message, "keys are case-insensitive; remove one of them"))
+		r.problems = append(r.problems, e.Pos.Problem(string(at.key(known(e.Key))), message, "keys are case-insensitive; remove one of them"))
 	})
 }
 
@@ -122,8 +138,7 @@ func isObject(t reflect.Type) bool {
 func isSection(t reflect.Type) bool {
 	switch t.Kind() {
 	case reflect.Struct:
-		_, _, either := arms(t)
-		return isObject(t) && !either
+		return isObject(t) && !layoutOf(t).either
 	case reflect.Map:
 		return isNamed(t)
 	case reflect.Slice:

@@ -3,6 +3,7 @@ package config
 import (
 	"cmp"
 	"fmt"
+	"hash/maphash"
 	"slices"
 	"strings"
 
@@ -54,8 +55,41 @@ func byPosition(ps Problems) Problems {
 	return slices.Compact(sorted)
 }
 
-// origin maps the paths of the values of a Config to their positions in files.
-type origin map[string]tree.Position
+// origin maps the paths of the values of a Config to their positions in files. A nil origin has no paths.
+//
+// A large configuration has a million paths, which would take more memory than its values. So origin keeps only their
+// 64-bit hashes, with a random seed. The chance that any two of a million paths collide is below 1 in 30 million.
+type origin struct {
+	positions map[uint64]packedPosition
+	files     []string // may repeat a name
+}
+
+// packedPosition is a position whose file is an index in origin.files.
+type packedPosition struct{ file, line, col int32 }
+
+var originSeed = maphash.MakeSeed()
+
+func (o *origin) set(path string, pos tree.Position) {
+	if n := len(o.files); n == 0 || o.files[n-1] != pos.File {
+		o.files = append(o.files, pos.File)
+	}
+	o.positions[maphash.String(originSeed, path)] = packedPosition{int32(len(o.files) - 1), int32(pos.Line), int32(pos.Col)}
+}
+
+func (o *origin) lookup(path string) (tree.Position, bool) {
+	if o != nil {
+		if p, ok := o.positions[maphash.String(originSeed, path)]; ok {
+			return tree.Position{File: o.files[p.file], Line: int(p.line), Col: int(p.col)}, true
+		}
+	}
+	return tree.Position{}, false
+}
+
+// of returns the position of a path, which is zero if the path is not written.
+func (o *origin) of(path string) tree.Position {
+	pos, _ := o.lookup(path)
+	return pos
+}
 
 // Position returns where the value at path is written, such as
 // "tcp.routers.orders.rule" or "tcp.services.orders.loadBalancer.servers[0]". For a
@@ -67,8 +101,10 @@ func (c *Config) Position(path string) (file string, line, col int) {
 }
 
 func (c *Config) positionOf(path string) tree.Position {
-	path, _ = ownerIn(c.origin, path)
-	return c.origin[path]
+	for path != "" && !c.Written(path) {
+		path = parentPath(path)
+	}
+	return c.origin.of(path)
 }
 
 // item returns the path of element i of a list, or that of the list itself if it was
@@ -83,7 +119,7 @@ func (c *Config) item(list string, i int) string {
 // Written reports whether the value at path, or a part of it, comes from a file and
 // not from a default.
 func (c *Config) Written(path string) bool {
-	_, ok := c.origin[path]
+	_, ok := c.origin.lookup(path)
 	return ok
 }
 
@@ -93,10 +129,13 @@ func ownerIn[V any](objects map[string]V, at string) (string, bool) {
 		if _, ok := objects[at]; ok {
 			return at, true
 		}
-		at = at[:max(strings.LastIndexAny(at, ".["), 0)]
+		at = parentPath(at)
 	}
 	return "", false
 }
+
+// parentPath returns a path without its last key or index.
+func parentPath(at string) string { return at[:max(strings.LastIndexAny(at, ".["), 0)] }
 
 // placed is a part of the configuration with its path.
 type placed[T any] struct {

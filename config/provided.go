@@ -94,9 +94,9 @@ const entryPoints = "entryPoints"
 func (d *decoder) addCertificate(cfg *Config, keys *keyReader, o Provided) {
 	pos := tree.Position{File: o.From}
 	value := tree.FromValue(o.Value, pos)
-	keys.value(o.Path, value, reflect.TypeFor[Certificate]())
+	keys.value(keyPath(o.Path), value, reflect.TypeFor[Certificate]())
 	var certificate Certificate
-	d.origin[o.Path] = pos
+	d.origin.set(o.Path, pos)
 	d.untrusted(tree.Path{Text: o.Path, Shape: "tls.certificates[]"}, value, reflect.ValueOf(&certificate).Elem())
 	cfg.TLS.Certificates = append(cfg.TLS.Certificates, certificate)
 	cfg.certificates = append(cfg.certificates, o.Path)
@@ -175,8 +175,9 @@ func (r *ServerReader) Stream(value any) (s Server, ok bool) {
 // read decodes a value as With does. It returns false if there is a problem.
 func (r *ServerReader) read(value, server any) bool {
 	keys, n, v := new(keyReader), tree.FromValue(value, tree.Position{}), reflect.ValueOf(server).Elem()
-	keys.value("", n, v.Type())
-	d := &decoder{origin: origin{}, broken: make(map[string]bool), provided: true}
+	keys.value(nil, n, v.Type())
+	d := newDecoder("", n)
+	d.provided = true
 	setDefaults(v)
 	d.value(tree.Path{}, field{need: true}, n, v)
 	return len(keys.problems)+len(d.problems) == 0

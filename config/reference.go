@@ -219,9 +219,15 @@ func blamed(at string, others ...string) string {
 
 // filesFirst returns the names of a map in order, those of the files before those of providers.
 func filesFirst[V any](m map[string]V) []string {
-	names := sortedKeys(m)
-	slices.SortStableFunc(names, func(a, b string) int { return strings.Count(a, "@") - strings.Count(b, "@") })
-	return names
+	var own, provided []string
+	for _, name := range sortedKeys(m) {
+		if isProvided(name) {
+			provided = append(provided, name)
+		} else {
+			own = append(own, name)
+		}
+	}
+	return append(own, provided...)
 }
 
 // standIns adds what stands for objects that a provider has not defined yet, by section.

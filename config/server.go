@@ -143,10 +143,11 @@ func parseServerAddress(written string) (location, *valueError) {
 // not look up names.
 func zoneError(ip netip.Addr) *valueError {
 	zone := ip.Zone()
+	if zone == "" {
+		return nil
+	}
 	number, err := strconv.ParseUint(zone, 10, 32)
 	switch {
-	case zone == "":
-		return nil
 	case !ip.IsLinkLocalUnicast():
 		message := fmt.Sprintf("%q has a zone, which only a link-local address has", abbreviated(ip.String()))
 		return &valueError{message, "remove the % and what follows it"}

@@ -100,8 +100,8 @@ func (n *Node) Get(key string) *Node {
 	return nil
 }
 
-// Entries returns the entries of a mapping in file order, without duplicates. The caller must not modify the slice, and
-// must clone it in order to add or drop keys during an iteration.
+// Entries returns the entries of a mapping in file order, without duplicates. The caller must not modify the slice.
+// Keys that are added or dropped later do not change it.
 func (n *Node) Entries() []Entry { return n.entries }
 
 // Duplicates returns the entries of a mapping that repeat an earlier key.
@@ -247,23 +247,36 @@ func (n *Node) RenameKeys(rename func(string) string, conflict func(e, first Ent
 // Each calls do for every entry whose path matches a shape, such as http.routers.*.rule, ignoring case. do also gets
 // the mapping that contains the entry, and may modify that mapping.
 func (n *Node) Each(shape string, do func(parent *Node, p Path, e Entry)) {
-	n.eachBelow(Path{}, shape, do)
+	n.eachBelow(make([]string, 0, strings.Count(shape, ".")+1), shape, do)
 }
 
-func (n *Node) eachBelow(p Path, shape string, do func(parent *Node, p Path, e Entry)) {
+// eachBelow implements Each for the node that keys lead to. It builds paths only for the entries that match.
+func (n *Node) eachBelow(keys []string, shape string, do func(parent *Node, p Path, e Entry)) {
 	key, rest, deeper := strings.Cut(shape, ".")
-	for _, e := range slices.Clone(n.entries) {
+	for _, e := range n.entries { // Put and Drop do not change the elements of this slice
 		if key != "*" && !strings.EqualFold(key, e.Key) {
 			continue
 		}
-		here := p.Key(e.Key)
-		switch {
+		switch here := append(keys, e.Key); {
 		case !deeper:
-			do(n, here, e)
+			path := strings.Join(here, ".")
+			do(n, Path{path, path}, e)
 		case e.Value.Kind == Mapping:
 			e.Value.eachBelow(here, rest, do)
 		}
 	}
+}
+
+// Count returns the number of nodes in a tree.
+func (n *Node) Count() int {
+	count := 1
+	for _, item := range n.Items {
+		count += item.Count()
+	}
+	for i := range n.entries {
+		count += n.entries[i].Value.Count()
+	}
+	return count
 }
 
 // Clone returns a deep copy.
