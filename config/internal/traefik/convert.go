@@ -195,25 +195,42 @@ func (c *converter) serviceMiddlewares() {
 	if c.root.Get("providers") != nil {
 		return
 	}
+	var mentioned map[string]int        // nil until a service has middlewares
+	var routers map[string][]*tree.Node // by service
 	c.root.Each("http.services.*", func(_ *tree.Node, _ tree.Path, e tree.Entry) {
 		own := e.Value.Get("middlewares")
-		http := c.root.Get("http")
-		if own == nil || own.Kind == tree.Mapping || mentions(http.Get("services"), e.Key) ||
-			mentions(http.Get("middlewares"), e.Key) {
+		if own == nil || own.Kind == tree.Mapping {
+			return
+		}
+		if mentioned == nil {
+			mentioned, routers = make(map[string]int), c.routersByService()
+			countMentions(c.root.Get("http").Get("services"), mentioned, 1)
+			countMentions(c.root.Get("http").Get("middlewares"), mentioned, 1)
+		}
+		if mentioned[e.Key] > 0 {
 			return
 		}
 		e.Value.Drop("middlewares")
-		c.root.Each("http.routers.*", func(_ *tree.Node, _ tree.Path, r tree.Entry) {
-			service := r.Value.Get("service")
-			if service == nil || strings.TrimSuffix(service.Value, "@file") != e.Key {
-				return
-			}
-			items := slices.Concat(r.Value.Get("middlewares").Elements(), own.Elements())
+		countMentions(own, mentioned, -1)
+		for _, r := range routers[e.Key] {
+			items := slices.Concat(r.Get("middlewares").Elements(), own.Elements())
 			all := &tree.Node{Kind: tree.List, Pos: own.Pos, Items: items}
-			r.Value.Drop("middlewares")
-			r.Value.Put(tree.Entry{Key: "middlewares", Pos: own.Pos, Value: all})
-		})
+			r.Drop("middlewares")
+			r.Put(tree.Entry{Key: "middlewares", Pos: own.Pos, Value: all})
+		}
 	})
+}
+
+// routersByService returns the HTTP routers by the names of their services.
+func (c *converter) routersByService() map[string][]*tree.Node {
+	routers := make(map[string][]*tree.Node)
+	c.root.Each("http.routers.*", func(_ *tree.Node, _ tree.Path, r tree.Entry) {
+		if service := r.Value.Get("service"); service != nil {
+			name := strings.TrimSuffix(service.Value, "@file")
+			routers[name] = append(routers[name], r.Value)
+		}
+	})
+	return routers
 }
 
 // mentions reports whether a name occurs as a value in a tree. n may be nil.
@@ -226,6 +243,22 @@ func mentions(n *tree.Node, name string) bool {
 	}
 	return slices.ContainsFunc(n.Items, func(item *tree.Node) bool { return mentions(item, name) }) ||
 		slices.ContainsFunc(n.Entries(), func(e tree.Entry) bool { return mentions(e.Value, name) })
+}
+
+// countMentions adds delta to the count of each name that occurs as a value in a tree. n may be nil.
+func countMentions(n *tree.Node, counts map[string]int, delta int) {
+	if n == nil {
+		return
+	}
+	if n.Kind == tree.Text {
+		counts[strings.TrimSuffix(n.Value, "@file")] += delta
+	}
+	for _, item := range n.Items {
+		countMentions(item, counts, delta)
+	}
+	for _, e := range n.Entries() {
+		countMentions(e.Value, counts, delta)
+	}
 }
 
 // semicolons converts encodeQuerySemicolons.

@@ -2,7 +2,6 @@ package traefik
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/weirlb/weir/config/internal/tree"
@@ -105,7 +104,7 @@ func removeIgnored(root *tree.Node) tree.Problems {
 // removeKeys removes the keys that match a shape and calls taken for each. It also removes unsupported objects that
 // become empty. If value is not empty, it removes only keys with that value.
 func removeKeys(n *tree.Node, p tree.Path, shape []string, value string, taken func(tree.Path, tree.Entry)) {
-	for _, e := range slices.Clone(n.Entries()) {
+	for _, e := range n.Entries() {
 		if shape[0] != "*" && !strings.EqualFold(shape[0], e.Key) {
 			continue
 		}
