@@ -153,6 +153,9 @@ func (m Match) HostPattern() (p HostPattern, ok bool) {
 // the [Residual] of e.
 func Hosts(e Expr) (names []HostPattern, any bool) {
 	found := hostsOf(e, false)
+	if _, single := e.(Match); single && found[0].Kind != Any { // nothing can contradict it
+		return found, false
+	}
 	if len(found) == 1 && found[0].Kind == Any {
 		_, possible := Residual(e, found[0])
 		return nil, possible

@@ -294,12 +294,12 @@ func isNameByte(c byte) bool {
 
 // operatorHint finds operators that are spelled as words, as in other rule languages.
 func operatorHint(name string) (string, bool) {
-	switch strings.ToLower(name) {
-	case "and":
+	switch {
+	case strings.EqualFold(name, "and"):
 		return "write &&", true
-	case "or":
+	case strings.EqualFold(name, "or"):
 		return "write ||", true
-	case "not":
+	case strings.EqualFold(name, "not"):
 		return "write !", true
 	}
 	return "", false

@@ -6,8 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
+	"reflect"
 	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/weirlb/weir/internal/rule"
 )
@@ -56,6 +58,9 @@ func (t *Table[T]) Replace(names []string, routes []*Route[T]) (*Table[T], error
 	if i := slices.IndexFunc(routes, func(r *Route[T]) bool { return !replaced[r.Name] }); i >= 0 {
 		return nil, fmt.Errorf("router %s: its name is not among those to replace", routes[i].Name)
 	}
+	if next := t.withValues(replaced, routes); next != nil {
+		return next, nil
+	}
 	added, err := compileRoutes(routes)
 	if err != nil {
 		return nil, err
@@ -81,9 +86,29 @@ func (t *Table[T]) Replace(names []string, routes []*Route[T]) (*Table[T], error
 	return next, nil
 }
 
+// withValues is Replace for routes that differ from their predecessors only in their values, so that both tables can
+// share the index. It returns nil for any other change.
+func (t *Table[T]) withValues(replaced map[string]bool, routes []*Route[T]) *Table[T] {
+	next, seen := *t, make(map[string]bool, len(routes))
+	next.routes = slices.Clone(t.routes)
+	for _, r := range routes {
+		at, found := slices.BinarySearchFunc(t.routes, r, compareRoutes)
+		if !found || seen[r.Name] || t.routes[at].TLS != r.TLS || !reflect.DeepEqual(t.routes[at].Rule, r.Rule) {
+			return nil
+		}
+		next.routes[at], seen[r.Name] = r, true
+	}
+	removes := func(r *Route[T]) bool { return replaced[r.Name] && !seen[r.Name] }
+	if len(routes) < len(replaced) && slices.ContainsFunc(next.routes, removes) {
+		return nil
+	}
+	return &next
+}
+
 // compileRoutes returns a table that has no index yet.
 func compileRoutes[T any](routes []*Route[T]) (*Table[T], error) {
-	t := &Table[T]{routes: slices.SortedFunc(slices.Values(routes), compareRoutes), places: make([][]place, len(routes))}
+	t := &Table[T]{routes: slices.Clone(routes), places: make([][]place, len(routes))}
+	slices.SortFunc(t.routes, compareRoutes)
 	c := newCompiler()
 	names := make(map[string]bool, len(routes))
 	for rank, r := range t.routes {
@@ -116,7 +141,7 @@ func (t *Table[T]) index() {
 
 // compareRoutes orders by priority, highest first, then by rank and name, so that the order is deterministic.
 func compareRoutes[T any](a, b *Route[T]) int {
-	return cmp.Or(cmp.Compare(b.Priority, a.Priority), cmp.Compare(a.Rank, b.Rank), cmp.Compare(a.Name, b.Name))
+	return cmp.Or(cmp.Compare(b.Priority, a.Priority), cmp.Compare(a.Rank, b.Rank), strings.Compare(a.Name, b.Name))
 }
 
 func (t *Table[T]) side(tls bool) *hosts {
@@ -147,8 +172,7 @@ func (c *compiler) places(e rule.Expr) (all []place) {
 		case rule.Regexp:
 			p.regexp = c.regexp(name.Name)
 		case rule.Exact:
-			_, err := netip.ParseAddr(name.Name)
-			p.address = err == nil
+			p.address = isAddress(name.Name)
 		}
 		rest, _ := rule.Residual(e, name) // cannot fail: Hosts returns only possible hosts
 		for _, p.path = range pathsOf(rest) {
@@ -159,6 +183,15 @@ func (c *compiler) places(e rule.Expr) (all []place) {
 		}
 	}
 	return all
+}
+
+// isAddress reports whether an exact host is an IP address.
+func isAddress(host string) bool {
+	if last := host[len(host)-1]; last > 'f' { // most names end with such a letter, and errors are expensive
+		return false
+	}
+	_, err := netip.ParseAddr(host)
+	return err == nil
 }
 
 // Match returns the route of a request: the one with the highest priority whose rule matches, and of several with the
