@@ -63,7 +63,7 @@ func (p *Pool) Service() string { return p.service }
 func (p *Pool) InUse() []WeightedBackend { return p.snapshot.Load().weighted }
 
 // Options returns the options of the last Update.
-func (p *Pool) Options() Options { return p.snapshot.Load().options }
+func (p *Pool) Options() Options { return *p.snapshot.Load().options }
 
 // Backends returns all backends as passed to the last Update. The caller must not change the slice.
 func (p *Pool) Backends() []*Backend { return p.snapshot.Load().all }
@@ -75,7 +75,7 @@ func (p *Pool) Backends() []*Backend { return p.snapshot.Load().all }
 func (p *Pool) Update(o Options, backends []*Backend, now time.Time) (next time.Time) {
 	old := p.snapshot.Load()
 	for _, b := range backends {
-		if !b.seen {
+		if !b.seen && (len(old.all) > 0 || o.Probed || b.status.Load().Unproven) {
 			b.change(func(s *Status) {
 				if len(old.all) > 0 {
 					s.Since = now

@@ -9,7 +9,7 @@ import (
 
 // snapshot is the state that Acquire uses. Update builds it; it is immutable.
 type snapshot struct {
-	options Options
+	options *Options   // see shareOptions
 	epoch   time.Time  // time of the pool's first update; times on the data path are relative to it
 	all     []*Backend // as passed to Update
 	byHash  []*Backend // sorted by hash, for find
@@ -24,7 +24,23 @@ type snapshot struct {
 }
 
 // emptySnapshot is the snapshot of all pools before their first Update.
-var emptySnapshot = &snapshot{balancer: emptyBalancer{}}
+var emptySnapshot = &snapshot{options: new(Options), balancer: emptyBalancer{}}
+
+// lastOptions holds the options that were last given to any pool.
+var lastOptions atomic.Pointer[Options]
+
+// shareOptions returns a pointer to a read-only copy of o. It reuses the pool's previous copy or that of another pool,
+// because most pools of a large configuration have equal options.
+func shareOptions(o Options, previous *Options) *Options {
+	for _, known := range [...]*Options{previous, lastOptions.Load()} {
+		if known != nil && *known == o {
+			return known
+		}
+	}
+	fresh := new(o)
+	lastOptions.Store(fresh)
+	return fresh
+}
 
 // sinceEpoch returns a time relative to epoch: monotonic and never negative.
 func (s *snapshot) sinceEpoch(now time.Time) time.Duration { return max(0, now.Sub(s.epoch)) }
@@ -32,7 +48,7 @@ func (s *snapshot) sinceEpoch(now time.Time) time.Duration { return max(0, now.S
 // buildSnapshot selects the backends in use and creates their balancer. It also returns when a slow start or the wait
 // for health checks needs another update; zero = never.
 func buildSnapshot(old *snapshot, o Options, backends []*Backend, now time.Time, cursor *atomic.Uint64) (*snapshot, time.Time) {
-	s := &snapshot{options: o, epoch: old.epoch, all: slices.Clone(backends), selection: choose(backends, o.PanicThreshold)}
+	s := &snapshot{options: shareOptions(o, old.options), epoch: old.epoch, all: slices.Clone(backends), selection: choose(backends, o.PanicThreshold)}
 	if s.epoch.IsZero() {
 		s.epoch = now
 	}
