@@ -13,7 +13,6 @@ import (
 	"github.com/weirlb/weir/l7/exchange"
 	"github.com/weirlb/weir/l7/http1"
 	"github.com/weirlb/weir/l7/route"
-	"github.com/weirlb/weir/server/internal/control"
 )
 
 // compileHTTP compiles the http section and the HTTP settings of the entrypoints.
@@ -23,13 +22,13 @@ func (c *compiler) compileHTTP() {
 	// Routes list the members of a chain instead of the chain.
 	maps.DeleteFunc(section.Middlewares, func(_ string, m HTTPMiddleware) bool { return m.config.Chain != nil })
 	section.Services = compileEach(c.http.Services, c.httpService)
-	section.Routers = compileEach(c.http.Routers, c.httpRouter)
 	routers := make(map[string][]string) // sorted, by entrypoint
-	for _, name := range control.SortedKeys(c.http.Routers) {
-		for _, entrypoint := range c.http.Routers[name].EntryPoints {
+	section.Routers = compileEach(c.http.Routers, func(name string, r *config.HTTPRouter) HTTPRouter {
+		for _, entrypoint := range r.EntryPoints {
 			routers[entrypoint] = append(routers[entrypoint], name)
 		}
-	}
+		return c.httpRouter(name, r)
+	})
 	c.plan.Entrypoints = compileEach(c.plan.Entrypoints, func(name string, p Entrypoint) Entrypoint {
 		p.HTTP = c.httpEntrypoint(name, &p, routers[name])
 		return p
@@ -39,7 +38,8 @@ func (c *compiler) compileHTTP() {
 func (c *compiler) httpRouter(name string, r *config.HTTPRouter) HTTPRouter {
 	at := "http.routers." + name
 	p := HTTPRouter{Text: r.Rule, Rank: c.cfg.Providers.Rank(name), Service: r.Service}
-	if p.Rule, p.Priority = c.rule(at, r.Rule, r.Priority); p.Rule != nil {
+	p.Rule, p.Priority = c.rule(at, r.Rule, r.Priority)
+	if _, single := p.Rule.(rule.Match); p.Rule != nil && !single { // only several matchers can contradict each other
 		_, err := route.NewTable([]*route.Route[int]{{Name: name, Rule: p.Rule}})
 		c.ok(at+".rule", err)
 	}

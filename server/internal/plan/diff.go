@@ -152,6 +152,13 @@ type differ struct {
 
 func (d *differ) addStep(s Step) { d.steps[s.Kind] = append(d.steps[s.Kind], s) }
 
+// expect makes room for n steps of each kind. Growing a long list step by step would copy it many times.
+func (d *differ) expect(n int, kinds ...StepKind) {
+	for _, kind := range kinds {
+		d.steps[kind] = slices.Grow(d.steps[kind], max(n, 0))
+	}
+}
+
 func (d *differ) add(do StepKind, name string) { d.addStep(Step{Kind: do, Name: name}) }
 
 func (d *differ) addKey(do StepKind, key ServiceKey) { d.addStep(Step{Kind: do, Key: key}) }
@@ -292,6 +299,8 @@ func (d *differ) middlewaresDiffer(p Protocol, names []string) bool {
 
 func (d *differ) http() {
 	from, to := d.from.HTTP, d.to.HTTP
+	d.expect(len(to.Services)-len(from.Services), MakePool, MakeHTTPService, FillHTTPService)
+	d.expect(len(to.Routers)-len(from.Routers), MakeHTTPRouter)
 	names := union(from.Middlewares, to.Middlewares)
 	replaceChanged(names, from.Middlewares, to.Middlewares, d.add, MakeHTTPMiddleware, DropHTTPMiddleware)
 	for _, name := range union(from.Services, to.Services) {

@@ -23,7 +23,7 @@ func (p *Plan) WeightedChildren(key ServiceKey) []Child {
 
 // serviceKeys returns the keys of the services of all protocols, in no particular order.
 func (p *Plan) serviceKeys() []ServiceKey {
-	keys := slices.Collect(maps.Keys(p.Services))
+	keys := slices.AppendSeq(make([]ServiceKey, 0, len(p.Services)+len(p.HTTP.Services)), maps.Keys(p.Services))
 	for name := range p.HTTP.Services {
 		keys = append(keys, HTTP.Key(name))
 	}
@@ -154,7 +154,9 @@ type HTTPRouterEntrypoints struct {
 
 // NewRouterEntrypoints builds the index for a plan.
 func NewRouterEntrypoints(p *Plan) *RouterEntrypoints {
-	out := &RouterEntrypoints{TCP: make(map[string][]string), HTTP: make(map[string]*HTTPRouterEntrypoints)}
+	out := &RouterEntrypoints{
+		TCP: make(map[string][]string), HTTP: make(map[string]*HTTPRouterEntrypoints, len(p.HTTP.Routers)),
+	}
 	for _, name := range control.SortedKeys(p.Entrypoints) {
 		e := p.Entrypoints[name]
 		for _, router := range e.Routers {

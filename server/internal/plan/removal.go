@@ -2,6 +2,7 @@ package plan
 
 import (
 	"fmt"
+	"maps"
 	"strings"
 
 	"github.com/weirlb/weir/server/internal/control"
@@ -24,13 +25,16 @@ type Removal struct {
 func CheckRemoval(from, to *Plan) error {
 	r := &Removal{ConfirmCommand: "weir reload --yes"}
 	r.checkLoss("router", routersOf(from), routersOf(to))
-	r.checkLoss("server", serversOf(from), serversOf(to))
+	before, after := PoolsOf(from), PoolsOf(to)
+	if countServers(after) < countServers(before) { // listing all servers is expensive
+		r.checkLoss("server", serversOf(before), serversOf(after))
+	}
+	maps.DeleteFunc(after, func(key ServiceKey, now *Pool) bool {
+		return !now.empty() || before[key] == nil || before[key].empty()
+	})
 	var emptied []string
-	before := PoolsOf(from)
-	for _, key := range SortedKeys(before) {
-		if now := to.Pool(key); now != nil && now.empty() && !before[key].empty() {
-			emptied = append(emptied, key.Name)
-		}
+	for _, key := range SortedKeys(after) {
+		emptied = append(emptied, key.Name)
 	}
 	switch {
 	case len(r.losses) > 0:
@@ -100,10 +104,18 @@ func routersOf(p *Plan) map[string]string {
 	return used
 }
 
-// serversOf returns the servers of all services, for checkLoss. A discovery source counts as one server.
-func serversOf(p *Plan) map[string]string {
+// countServers returns the number of entries that serversOf would return.
+func countServers(pools map[ServiceKey]*Pool) (n int) {
+	for _, pool := range pools {
+		n += len(pool.Endpoints) + len(pool.Sources)
+	}
+	return n
+}
+
+// serversOf returns the servers of some pools, for checkLoss. A discovery source counts as one server.
+func serversOf(pools map[ServiceKey]*Pool) map[string]string {
 	all := make(map[string]string)
-	for key, pool := range PoolsOf(p) {
+	for key, pool := range pools {
 		add := func(server string) { all[key.String()+" "+server] = key.Name + " " + server }
 		for _, e := range pool.Endpoints {
 			add(upstream.Show(e.Addr))
@@ -117,7 +129,7 @@ func serversOf(p *Plan) map[string]string {
 
 // PoolsOf returns the pools of a plan by the keys of their services.
 func PoolsOf(p *Plan) map[ServiceKey]*Pool {
-	all := make(map[ServiceKey]*Pool)
+	all := make(map[ServiceKey]*Pool, len(p.Services)+len(p.HTTP.Services))
 	for _, key := range p.serviceKeys() {
 		if pool := p.Pool(key); pool != nil {
 			all[key] = pool

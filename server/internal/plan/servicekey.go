@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"bytes"
 	"maps"
 	"slices"
 	"strings"
@@ -32,10 +33,20 @@ func (p Protocol) Key(name string) ServiceKey { return ServiceKey{p, name} }
 // shop@http@tcp comes from the http provider. The text names pools, is stored, and is sent to other nodes and
 // processes, so it must not change.
 func (k ServiceKey) String() string {
-	if k.Protocol == TCP && ParseServiceKey(k.Name) == k {
+	if !k.hasSuffix() {
 		return k.Name
 	}
 	return k.Name + "@" + string(k.Protocol)
+}
+
+func (k ServiceKey) hasSuffix() bool { return k.Protocol != TCP || ParseServiceKey(k.Name) != k }
+
+// appendText appends what String returns.
+func (k ServiceKey) appendText(b []byte) []byte {
+	if b = append(b, k.Name...); k.hasSuffix() {
+		b = append(append(b, '@'), k.Protocol...)
+	}
+	return b
 }
 
 // ParseServiceKey is the inverse of String. Use it only for external input: pools and backends have their keys.
@@ -66,9 +77,10 @@ func (k ServiceKey) Matches(name, protocol string) bool {
 func (k ServiceKey) Compare(other ServiceKey) int {
 	n := min(len(k.Name), len(other.Name))
 	if c := strings.Compare(k.Name[:n], other.Name[:n]); c != 0 {
-		return c // the usual case needs no allocation
+		return c
 	}
-	return strings.Compare(k.String(), other.String())
+	var a, b [64]byte
+	return bytes.Compare(k.appendText(a[:0]), other.appendText(b[:0]))
 }
 
 // SortedKeys returns the keys of a map in the order of Compare.
