@@ -42,7 +42,7 @@ func backendState(v *topology.View, b topology.BackendView, now time.Time) admin
 // backendSources returns where a backend comes from: the configuration, discovery sources, or both. It returns nil if
 // the service has no discovery.
 func backendSources(v *topology.View, key plan.ServiceKey, addr netip.AddrPort) (names []string) {
-	compare := func(s topology.SourceView, key plan.ServiceKey) int { return s.Key.Compare(key) }
+	compare := func(s *topology.SourceView, key plan.ServiceKey) int { return s.Key.Compare(key) }
 	i, found := slices.BinarySearchFunc(v.Sources, key, compare)
 	if !found {
 		return nil

@@ -62,9 +62,9 @@ func narrow(v *topology.View, f admin.Filter) *topology.View {
 			out.Backends = append(out.Backends, *b)
 		}
 	}
-	for i := range v.Sources {
-		if s := &v.Sources[i]; selected(s.Key) {
-			out.Sources = append(out.Sources, *s)
+	for _, s := range v.Sources {
+		if selected(s.Key) {
+			out.Sources = append(out.Sources, s)
 		}
 	}
 	return &out

@@ -51,7 +51,7 @@ func newApplier(t *Topology, to *plan.Plan, steps []plan.Step, now time.Time) *a
 
 // run runs the steps. If a step fails, run rolls back the earlier steps in reverse order.
 func (a *applier) run(steps []plan.Step) error {
-	var undo []func()
+	undo := make([]func(), 0, len(steps))
 	for _, s := range steps {
 		if s.Kind > plan.OpenEntrypoint {
 			a.commit(s)

@@ -11,12 +11,13 @@ func (a *applier) makePool(key plan.ServiceKey) (undo func()) {
 	drains := &a.t.drains
 	old := drains.reclaim(key, func(item *draining) bool { return item.pool != nil && item.pool.service == key })
 	var p *Pool
+	var options *upstream.Options // of a reclaimed pool
 	if old != nil {
-		p = old.pool
+		p, options = old.pool, new(old.pool.Options())
 	} else {
 		p = a.t.newPool(key)
 	}
-	options, backends, endpoints := p.options, p.backends, endpointsOf(p.backends)
+	backends, endpoints := p.backends, endpointsOf(p.backends)
 	reclaimed := a.fill(p)
 	a.t.pools[key] = p
 	before := len(drains.draining)
@@ -43,7 +44,7 @@ func (a *applier) makePool(key plan.ServiceKey) (undo func()) {
 		for i, b := range backends {
 			b.live.SetEndpoint(endpoints[i])
 		}
-		p.set(options, backends, a.now)
+		p.set(*options, backends, a.now)
 		old.reclaimed.Store(false)
 		drains.draining = append(drains.draining, old)
 	}

@@ -25,14 +25,14 @@ func (t *Topology) updateChecks(p *Pool, want *plan.Pool, now time.Time) {
 	t.primaries.updateRoles(p, want)
 	c := want.Check
 	p.revision++
-	if probed := waitsForFirstCheck(p.service, c); p.options.Probed != probed {
-		p.options.Probed = probed
-		p.update(now)
+	if o, probed := p.Options(), waitsForFirstCheck(p.service, c); o.Probed != probed {
+		o.Probed = probed
+		p.setOptions(o, now)
 	}
 	if c == nil {
 		for _, b := range p.backends {
 			b.stopCheck()
-			b.status = health.Status{}
+			b.status = nil
 			b.live.SetHealth(upstream.Unknown, now)
 		}
 		p.update(now)
@@ -46,7 +46,8 @@ func (t *Topology) updateChecks(p *Pool, want *plan.Pool, now time.Time) {
 			continue
 		}
 		if probers[target] == nil {
-			prober, err := c.NewProber(b.live.Endpoint(), p.roles)
+			prober, err := c.NewProber(b.live.Endpoint(),
+				health.RoleCheck{Sessions: &t.probes.sessions, Peers: p.peers})
 			if err != nil { // unreachable: Compile has created a prober from the same values
 				t.log.Error("cannot start health check", "service", p.service.Name, "error", err)
 				return
@@ -56,10 +57,10 @@ func (t *Topology) updateChecks(p *Pool, want *plan.Pool, now time.Time) {
 		role := b.checkedRole()
 		renamed := b.checker != nil && b.target.host != target.host
 		if c.Params.Role.Want != "" && !renamed {
-			p.roles.Peers.Keep(b.live.Addr())
+			p.peers.Keep(b.live.Addr())
 		}
 		if b.stopCheck(); renamed || c.RequiresNewRole(role) {
-			b.status = health.Status{} // it belongs to a server with another name, or says nothing about the role
+			b.status = nil // it belongs to a server with another name, or says nothing about the role
 		}
 		b.target = target
 		t.startCheck(b, c, probers[target])
@@ -76,7 +77,7 @@ type probeTarget struct {
 func (p *Pool) awaitRoles(c *plan.HealthCheck, now time.Time) {
 	changed := false
 	for _, b := range p.backends {
-		if p.options.Probed && c.RequiresNewRole(b.checkedRole()) {
+		if p.Options().Probed && c.RequiresNewRole(b.checkedRole()) {
 			b.live.SetUnproven()
 			changed = true
 		}
@@ -110,7 +111,7 @@ func (t *Topology) startCheck(b *Backend, c *plan.HealthCheck, prober health.Pro
 		key := cluster.HealthKey(cluster.IDOf(b.live.Key().Service, b.live.Addr()), c.SpecFor(b.live.Endpoint()))
 		checker.OnChange(func() { onProbe(key) })
 	}
-	checker.Resume(b.status)
+	checker.Resume(valueOf(b.status))
 	done := make(chan struct{})
 	b.check, b.checker, b.cancel, b.done = c, checker, cancel, done
 	b.assignment, b.inheritedRole = cluster.ProbeAssignment{}, ""
@@ -125,7 +126,7 @@ func (b *Backend) lastStatus() health.Status {
 	if b.checker != nil {
 		return b.checker.Status()
 	}
-	return b.status
+	return valueOf(b.status)
 }
 
 // stopCheck stops the checker and keeps its status.
@@ -137,14 +138,14 @@ func (b *Backend) stopCheck() {
 	<-b.done
 	// Drop a transition that has not reached the backend, so that the next checker reports it again.
 	if status := b.checker.Status(); b.evaluated || status.Health == b.live.Health() {
-		b.status = status
+		b.status = &status
 	}
 	b.check, b.checker, b.cancel, b.done = nil, nil, nil, nil
 }
 
 // ApplyDecision records a decision of the cluster, and adjusts when this node probes the backend.
 func (b *Backend) ApplyDecision(d cluster.DecisionChange) {
-	b.decision = d.Verdict
+	b.decision = new(d.Verdict)
 	if d.Duty != b.assignment {
 		b.assignment = d.Duty
 		b.checker.SetSchedule(probeSchedule(cluster.IDOf(b.live.Key().Service, b.live.Addr()), d.Duty))

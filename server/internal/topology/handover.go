@@ -70,7 +70,7 @@ func (t *Topology) inheritedState() inheritedState {
 			saved := backendState{
 				Key: b.live.Key(), Health: b.live.Health(), Since: s.Since, At: s.At, Duration: s.Duration,
 				Streak: s.Streak, CheckedRole: b.checkedRole(), Role: s.Role, Lag: s.Lag, Conflict: s.Conflict,
-				Warning: s.Warning, InService: b.live.Status().Since, Decision: b.decision,
+				Warning: s.Warning, InService: b.live.Status().Since, Decision: b.Decision(),
 			}
 			if s.Err != nil {
 				saved.Error = s.Err.Error()
@@ -198,14 +198,14 @@ func (t *Topology) holdStates() (held []holdState) {
 	return held
 }
 
-// inheritedHold returns the predecessor's hold on a service, or the zero value.
-func (t *Topology) inheritedHold(pool plan.ServiceKey) Hold {
+// inheritedHold returns the predecessor's hold on a service, or &noHold.
+func (t *Topology) inheritedHold(pool plan.ServiceKey) *Hold {
 	for _, h := range t.inherited.holds {
 		if h.Hold.Service == pool.String() {
-			return Hold{Hold: h.Hold, Until: h.Until}
+			return &Hold{Hold: h.Hold, Until: h.Until}
 		}
 	}
-	return Hold{}
+	return &noHold
 }
 
 // inheritCommands applies the overrides and holds that changed while this process was starting. A cluster node gets
@@ -221,8 +221,9 @@ func (t *Topology) inheritCommands(overrides []cluster.OperatorOrder, holds []ho
 	}
 	for key, p := range t.pools {
 		if h := t.inheritedHold(key); h.Hold != p.lastHold.Hold {
-			p.lastHold, p.options.HeldUntil = h, h.Until
-			p.update(time.Now())
+			o := p.Options()
+			p.lastHold, o.HeldUntil = h, h.Until
+			p.setOptions(o, time.Now())
 		}
 	}
 }
@@ -313,8 +314,8 @@ type retainedHealth struct {
 }
 
 func (t *Topology) retainHealth(b *Backend, now time.Time) {
-	if b.status.Health != upstream.Unknown && len(t.retained) < maxRetainedHealth {
-		t.retained[b.live.Key()] = retainedHealth{status: b.status, until: now.Add(retainedHealthTTL)}
+	if b.status != nil && b.status.Health != upstream.Unknown && len(t.retained) < maxRetainedHealth {
+		t.retained[b.live.Key()] = retainedHealth{status: *b.status, until: now.Add(retainedHealthTTL)}
 	}
 }
 
@@ -324,11 +325,11 @@ func (t *Topology) newBackend(service plan.ServiceKey, e upstream.Endpoint, now 
 	r := t.retained[b.live.Key()]
 	delete(t.retained, b.live.Key())
 	if now.Before(r.until) {
-		b.status = r.status
+		b.status = new(r.status)
 		b.live.SetHealth(r.status.Health, now)
 	}
 	if r.inherited != nil && t.inherited.addrs != nil { // after the takeover, the state is too old to prove a role
-		b.inheritedRole, b.decision = r.inherited.CheckedRole, r.inherited.Decision
+		b.inheritedRole, b.decision = r.inherited.CheckedRole, new(r.inherited.Decision)
 		b.live.SetInService(r.inherited.InService)
 	}
 	return b

@@ -96,7 +96,7 @@ func (t *Topology) closeDown(p *Pool, b *Backend, now time.Time) {
 		t.http.server.LeaveSilent(b.live)
 	}
 	switch {
-	case !p.options.CloseOnDown || b.stillReplica():
+	case !p.Options().CloseOnDown || b.stillReplica():
 	case p.keepsSessions(b):
 		p.inGrace, b.graceEnd = append(p.inGrace, b), now.Add(sessionGrace)
 	default:
@@ -182,7 +182,7 @@ func (p *Pool) keepsSessions(b *Backend) bool {
 	if b.check == nil || b.check.Params.Role.Want == "" || errors.As(b.checker.Status().Err, new(*health.RoleError)) {
 		return false
 	}
-	primary := p.roles.Peers.Primary().Addr
+	primary := p.peers.Primary().Addr
 	if b.check.Params.Role.Want == health.Primary && primary.IsValid() && primary != b.live.Addr() {
 		return false
 	}
@@ -251,7 +251,7 @@ func (t *Topology) eject(p *Pool, now time.Time) {
 // closeAfterPanic applies CloseOnDown to the connections that panic mode has sent to backends that are down.
 func (t *Topology) closeAfterPanic(p *Pool) {
 	for _, b := range p.backends {
-		if p.options.CloseOnDown && b.live.Health() == upstream.Down {
+		if p.Options().CloseOnDown && b.live.Health() == upstream.Down {
 			t.closeBackend(b, accesslog.BackendDown)
 		}
 	}
@@ -272,6 +272,6 @@ func (t *Topology) logPanics() {
 		event := admin.Event{Kind: "panic-mode", Service: key.Name, Protocol: string(key.Protocol), Text: text}
 		t.loop.Events.Warning(event)
 		t.log.Warn(text, "service", key.Name, "healthy", stats.Usable, "servers", stats.Backends,
-			"panic_threshold", p.options.PanicThreshold)
+			"panic_threshold", p.Options().PanicThreshold)
 	}
 }

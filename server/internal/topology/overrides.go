@@ -115,14 +115,18 @@ type Hold struct {
 	Published bool      // the other nodes know Open
 }
 
+// noHold is shared by the services that no command has held.
+var noHold Hold
+
 // Hold returns the last command that held or released the service.
-func (p *Pool) Hold() Hold { return p.lastHold }
+func (p *Pool) Hold() Hold { return *p.lastHold }
 
 // SetHold records a hold or release, and applies it if its end has changed.
 func (p *Pool) SetHold(h Hold, now time.Time) {
-	if p.lastHold = h; !h.Until.IsZero() && !h.Until.Equal(p.options.HeldUntil) {
-		p.options.HeldUntil = h.Until
-		p.update(now)
+	p.lastHold = &h
+	if o := p.Options(); !h.Until.IsZero() && !h.Until.Equal(o.HeldUntil) {
+		o.HeldUntil = h.Until
+		p.setOptions(o, now)
 	}
 }
 

@@ -21,7 +21,6 @@ import (
 type Pool struct {
 	service     plan.ServiceKey
 	live        *upstream.Pool
-	options     upstream.Options
 	backends    []*Backend
 	sources     []*source   // discovery sources and providers
 	next        time.Time   // when update is due although nothing has changed; zero means never
@@ -37,9 +36,9 @@ type Pool struct {
 	revision      uint64      // changes with the options, the backends and their checkers
 	connectFailed atomic.Bool // a connection failed to a backend that worked before
 
-	roles    health.RoleCheck // shared by the pool's role checks
+	peers    *health.Peers // shared by the pool's role checks; nil until the pool has a health check
 	holding  holding
-	lastHold Hold
+	lastHold *Hold // immutable; &noHold if no command has held the service
 
 	rebalancing rebalancing
 
@@ -57,9 +56,9 @@ type Backend struct {
 	check   *plan.HealthCheck // nil without a health check
 	checker *health.Checker   // nil without a health check
 	cancel  context.CancelFunc
-	done    chan struct{} // closed when the checker has returned
-	status  health.Status // final status of the previous checker
-	target  probeTarget   // what the checker probes
+	done    chan struct{}  // closed when the checker has returned
+	status  *health.Status // final status of the previous checker; nil if there is none
+	target  probeTarget    // what the checker probes
 
 	inheritedRole string    // the predecessor's checkedRole, until the first checker starts
 	graceEnd      time.Time // deadline for its sessions while it is in Pool.inGrace
@@ -67,7 +66,7 @@ type Backend struct {
 	balanced time.Time // Status.Since when it last got its share of the long-lived connections
 
 	assignment cluster.ProbeAssignment // as last given to the checker
-	decision   cluster.Decision        // the evaluator's last decision
+	decision   *cluster.Decision       // the evaluator's last decision; nil if there is none
 	evaluated  bool                    // the cluster decides on health; the checker only reports
 
 	connecting  atomic.Bool  // a connect probe is in flight
@@ -77,8 +76,6 @@ type Backend struct {
 // newPool returns a pool without backends. Event loops run its callbacks, so they must not block.
 func (t *Topology) newPool(service plan.ServiceKey) *Pool {
 	p := &Pool{service: service, wake: t.wake, lastHold: t.inheritedHold(service)}
-	p.roles = health.RoleCheck{Sessions: &t.probes.sessions, Peers: new(health.Peers)}
-	p.roles.Peers.OnChange(t.primaries.signal)
 	p.live = upstream.NewPool(service.String(), func(*upstream.Backend) {
 		p.ejectionDue.Store(true)
 		p.wake()
@@ -129,23 +126,26 @@ func waitsForFirstCheck(service plan.ServiceKey, c *plan.HealthCheck) bool {
 }
 
 func (p *Pool) set(o upstream.Options, backends []*Backend, now time.Time) {
-	p.options, p.backends = o, backends
+	p.backends = backends
 	p.revision++
-	p.update(now)
+	p.setOptions(o, now)
 }
 
-// update publishes the options, the backends and their health to the event loops.
-func (p *Pool) update(now time.Time) {
+// update publishes the backends and their health to the event loops.
+func (p *Pool) update(now time.Time) { p.setOptions(p.Options(), now) }
+
+// setOptions is like update, and also replaces the options.
+func (p *Pool) setOptions(o upstream.Options, now time.Time) {
 	p.ejectionDue.Store(false)
 	backends := make([]*upstream.Backend, len(p.backends))
 	for i, b := range p.backends {
 		backends[i] = b.live
 	}
 	wasPanic := p.live.Stats().Panic
-	p.next = p.live.Update(p.options, backends, now)
+	p.next = p.live.Update(o, backends, now)
 	p.panicEnded = p.panicEnded || wasPanic && !p.live.Stats().Panic
 	p.updates++
-	if p.options.Rebalance > 0 || p.rebalancing.moves != nil {
+	if o.Rebalance > 0 || p.rebalancing.moves != nil {
 		p.rebalancing.due = now
 	}
 	if p.live.Stats().Panic != p.inPanic {
@@ -224,7 +224,7 @@ func (p *Pool) Service() plan.ServiceKey { return p.service }
 func (p *Pool) Live() *upstream.Pool { return p.live }
 
 // Options returns the options of the live pool.
-func (p *Pool) Options() upstream.Options { return p.options }
+func (p *Pool) Options() upstream.Options { return p.live.Options() }
 
 // Backends returns the backends. The caller must not modify the slice.
 func (p *Pool) Backends() []*Backend { return p.backends }
@@ -248,7 +248,15 @@ func (b *Backend) Check() *plan.HealthCheck { return b.check }
 func (b *Backend) Checker() *health.Checker { return b.checker }
 
 // Decision returns the cluster's last decision about the backend's health.
-func (b *Backend) Decision() cluster.Decision { return b.decision }
+func (b *Backend) Decision() cluster.Decision { return valueOf(b.decision) }
+
+// valueOf returns *p, or the zero value if p is nil.
+func valueOf[T any](p *T) (v T) {
+	if p != nil {
+		v = *p
+	}
+	return v
+}
 
 // ProbedHere reports whether this node probes the backend regularly, instead of leaving that to other nodes.
 func (b *Backend) ProbedHere() bool { return b.assignment.On || !b.evaluated }

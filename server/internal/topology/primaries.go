@@ -67,7 +67,7 @@ func (r *Primaries) PeersArrived() {
 
 // Appoint makes a server the primary of a service that elects one, and returns the new record.
 func (r *Primaries) Appoint(service plan.ServiceKey, server netip.AddrPort) (health.PrimaryRecord, error) {
-	peers := r.topology.pools[service].roles.Peers
+	peers := r.topology.pools[service].peers
 	if err := peers.Appoint(server); err != nil {
 		return health.PrimaryRecord{}, err
 	}
@@ -92,7 +92,14 @@ func (r *Primaries) restore(entries primaryEntries) {
 
 // updateRoles gives a pool's role checks its servers and its record. Call it when servers or sources have changed.
 func (r *Primaries) updateRoles(p *Pool, want *plan.Pool) {
-	if want == nil || want.Check == nil || want.Check.Params.Role.Want == "" {
+	if want == nil || want.Check == nil {
+		return
+	}
+	if p.peers == nil {
+		p.peers = new(health.Peers)
+		p.peers.OnChange(r.signal)
+	}
+	if want.Check.Params.Role.Want == "" {
 		return
 	}
 	listed := plan.AddrSet(want.Endpoints)
@@ -114,10 +121,10 @@ func (r *Primaries) updateRoles(p *Pool, want *plan.Pool) {
 			m.Removed = e.Record.Addr
 		}
 		m.Incomplete = m.Incomplete || r.unsettled
-		p.roles.Peers.Adopt(e.Record)
+		p.peers.Adopt(e.Record)
 		r.signal()
 	}
-	p.roles.Peers.SetMembers(m)
+	p.peers.SetMembers(m)
 }
 
 // listedAs returns the entry in servers that yields an address, or "".
@@ -140,7 +147,7 @@ func (r *Primaries) Adopt(service plan.ServiceKey, record health.PrimaryRecord) 
 		r.entries[service] = e.merge(record)
 	}
 	if p := r.topology.pools[service]; p != nil && r.topology.plan.Pool(service).ElectsPrimary() {
-		p.roles.Peers.Adopt(record)
+		p.peers.Adopt(record)
 	}
 }
 
@@ -200,7 +207,7 @@ func (r *Primaries) collect(now time.Time) primaryEntries {
 	}
 	for service, p := range r.topology.pools {
 		if want := r.topology.plan.Pool(service); want.ElectsPrimary() {
-			e := r.entries[service].merge(p.roles.Peers.Primary())
+			e := r.entries[service].merge(p.peers.Primary())
 			e.Listed, e.Unused, e.foreign = cmp.Or(p.listedAs(e.Record.Addr, want), e.Listed), time.Time{}, false
 			r.entries[service] = e
 		}

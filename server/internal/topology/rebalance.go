@@ -53,7 +53,7 @@ func (t *Topology) startRebalance(p *Pool, now time.Time) {
 	for i, b := range r.to {
 		to[i] = b.live
 	}
-	until := now.Add(p.options.Rebalance)
+	until := now.Add(p.Options().Rebalance)
 	r.moves = p.live.Rebalance(to)
 	r.stop = t.endBackendConns(connFilter{protocol: p.service.Protocol, backends: all, moves: r.moves}, now, until)
 	r.until = until.Add(forceCloseDelay)
@@ -88,7 +88,7 @@ func (t *Topology) logRebalance(p *Pool, r *rebalancing, text string) {
 // joined returns the servers that have joined, are past their slow start, and do not have their share yet. next is when
 // the slow start of another such server ends.
 func (p *Pool) joined(now time.Time) (ready []*Backend, next time.Time) {
-	if p.options.Rebalance <= 0 || p.live.Stats().Panic {
+	if p.Options().Rebalance <= 0 || p.live.Stats().Panic {
 		return nil, next
 	}
 	for _, b := range p.backends {
@@ -96,7 +96,7 @@ func (p *Pool) joined(now time.Time) (ready []*Backend, next time.Time) {
 		if since.IsZero() || since.Equal(b.balanced) || !p.live.Uses(b.live) {
 			continue
 		}
-		if full := since.Add(p.options.SlowStart); now.Before(full) {
+		if full := since.Add(p.Options().SlowStart); now.Before(full) {
 			next = control.Earlier(next, full)
 			continue
 		}

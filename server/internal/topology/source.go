@@ -2,7 +2,6 @@ package topology
 
 import (
 	"context"
-	"net/netip"
 	"slices"
 	"time"
 
@@ -24,9 +23,7 @@ type source struct {
 	refresh   func()              // starts a lookup at once; nil if not supported
 	cancel    context.CancelFunc  // nil if the source is stopped or is a provider
 	done      chan struct{}
-
-	published []upstream.Endpoint            // the backends in the last view
-	addrs     func() map[netip.AddrPort]bool // returns the addresses in published; nil before the first view
+	shown     *SourceView // as last published; nil if it has to be built again
 }
 
 // awaitsFirstLookup reports whether the source is running and has not finished a lookup, successful or not.
@@ -187,9 +184,9 @@ func (t *Topology) updateSource(p *Pool, s *source, u discovery.Update, now time
 
 // endDiscovery stops making clients wait once all sources have finished their first lookup.
 func (p *Pool) endDiscovery(now time.Time) {
-	if p.options.Discovering && !slices.ContainsFunc(p.sources, (*source).awaitsFirstLookup) {
-		p.options.Discovering = false
-		p.update(now)
+	if o := p.Options(); o.Discovering && !slices.ContainsFunc(p.sources, (*source).awaitsFirstLookup) {
+		o.Discovering = false
+		p.setOptions(o, now)
 	}
 }
 
@@ -299,7 +296,7 @@ func (t *Topology) updateSources(p *Pool, want *plan.Pool, listed []upstream.End
 func takeSource(sources *[]*source, p plan.Source, r *discovery.Resolver) *source {
 	for i, s := range *sources {
 		if (s.cancel != nil || s.plan.Provided != nil) && s.resolver == r && s.plan.SameQuery(p) {
-			if s.plan = p; !s.inherited {
+			if s.plan, s.shown = p, nil; !s.inherited {
 				s.result, s.previous, s.kept = p.WithOptions(s.result), p.WithOptions(s.previous), p.WithOptions(s.kept)
 			}
 			*sources = append((*sources)[:i:i], (*sources)[i+1:]...)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/discovery"
+	"github.com/weirlb/weir/health"
 	"github.com/weirlb/weir/server/internal/control"
 	"github.com/weirlb/weir/server/internal/parttest"
 	"github.com/weirlb/weir/server/internal/plan"
@@ -19,7 +20,7 @@ func TestRetainedHealthExpires(t *testing.T) {
 	now := time.Now()
 	k := upstream.Key{Service: "app", Addr: netip.MustParseAddrPort("10.0.0.1:1")}
 	m := &Backend{live: upstream.NewBackend("app", upstream.Endpoint{Addr: k.Addr})}
-	m.status.Health = upstream.Down
+	m.status = &health.Status{Health: upstream.Down}
 	topo.retainHealth(m, now)
 	topo.dropExpiredHealth(now.Add(retainedHealthTTL - time.Second))
 	if len(topo.retained) != 1 {

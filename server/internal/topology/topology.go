@@ -166,6 +166,7 @@ func (t *Topology) Open(o Options) (err error) {
 		MaxLinks: o.Limits.UpstreamConns, Others: t.engine.Relayed, Log: t.log, Challenge: o.ACME.HTTPChallengeResponse,
 		IsEntrypoint: t.engine.IsEntrypoint,
 	}), o.Admin)
+	t.views.http = t.http.view()
 	t.primaries.file = primariesFile{o.PrimariesFile, t.log}
 	t.primaries.restore(t.primaries.file.read())
 	return nil
@@ -190,6 +191,7 @@ func (t *Topology) Apply(to *plan.Plan, now time.Time) ([]plan.Step, error) {
 	to.KeepKernelFlows(t.plan)
 	t.plan = to
 	t.sortPools(steps)
+	t.views.http = t.http.view()
 	t.http3.update()
 	t.updateQUICServers()
 	for _, text := range to.Warnings {

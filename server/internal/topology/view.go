@@ -37,7 +37,7 @@ type View struct {
 	UDPServices       map[plan.ServiceKey]*l4.UDPService
 	Pools             map[plan.ServiceKey]*PoolView
 	Backends          []BackendView
-	Sources           []SourceView
+	Sources           []*SourceView
 	HTTP              HTTPView
 	HTTP3             HTTP3View
 }
@@ -45,7 +45,7 @@ type View struct {
 // PoolView is a pool with its last hold command.
 type PoolView struct {
 	*upstream.Pool
-	hold Hold
+	hold *Hold
 }
 
 // PoolStats holds the counters of a pool, and its hold.
@@ -58,7 +58,7 @@ type PoolStats struct {
 func (p *PoolView) Stats() PoolStats {
 	stats := PoolStats{PoolStats: p.Pool.Stats()}
 	if p.Held() && !p.hold.Until.IsZero() {
-		stats.Hold = &p.hold
+		stats.Hold = p.hold
 	}
 	return stats
 }
@@ -85,6 +85,7 @@ type viewPublisher struct {
 	current     atomic.Pointer[View]
 	config      ConfigState
 	publishedAt time.Time
+	http        HTTPView          // changes only when a plan is applied
 	removed     []plan.ServiceKey // the pools that were removed since the last view
 }
 
@@ -104,7 +105,7 @@ func (t *Topology) Publish() {
 		Services:    maps.Clone(t.services),
 		UDPServices: maps.Clone(t.udpServices),
 		Pools:       t.poolViews(),
-		HTTP:        t.http.view(),
+		HTTP:        t.views.http,
 		HTTP3:       t.http3.view(),
 
 		ACMEExpiries: t.tls.acmeExpiries,
@@ -122,8 +123,8 @@ func (t *Topology) Publish() {
 		v.Entrypoints[name] = new(*e)
 	}
 	const room = 16 // for what is new
-	v.Backends, v.Sources = make([]BackendView, 0, len(last.Backends)+room),
-		make([]SourceView, 0, len(last.Sources)+room)
+	v.Backends = make([]BackendView, 0, max(len(last.Backends), len(t.sorted))+room)
+	v.Sources = make([]*SourceView, 0, len(last.Sources)+room)
 	for _, p := range t.sorted {
 		for _, b := range p.backends {
 			v.Backends = append(v.Backends, BackendView{p.service, b.live, b.checker, false})
@@ -164,14 +165,23 @@ func (t *Topology) poolViews() map[plan.ServiceKey]*PoolView {
 	return all
 }
 
-func (s *source) view(pool plan.ServiceKey) SourceView {
-	found := s.endpoints()
-	if s.addrs == nil || len(found) != len(s.published) || len(found) > 0 && &found[0] != &s.published[0] {
-		s.published, s.addrs = found, sync.OnceValue(func() map[netip.AddrPort]bool { return plan.AddrSet(found) })
+// view returns the source for the next view. An unchanged source keeps its SourceView.
+func (s *source) view(pool plan.ServiceKey) *SourceView {
+	found, last := s.endpoints(), s.shown
+	same := last != nil && len(found) == len(last.Endpoints) && (len(found) == 0 || &found[0] == &last.Endpoints[0])
+	if same && last.Status == s.status && last.Kept == len(s.kept) {
+		return last
 	}
-	return SourceView{
-		pool, s.plan.Name(), s.plan.Resolver, s.status, found, len(s.kept), s.plan.Provided != nil, s.addrs,
+	s.shown = &SourceView{
+		Key: pool, Name: s.plan.Name(), Resolver: s.plan.Resolver, Status: s.status, Endpoints: found,
+		Kept: len(s.kept), Provided: s.plan.Provided != nil,
 	}
+	if same {
+		s.shown.Addrs = last.Addrs
+	} else {
+		s.shown.Addrs = sync.OnceValue(func() map[netip.AddrPort]bool { return plan.AddrSet(found) })
+	}
+	return s.shown
 }
 
 // SourceView is a discovery source in a view.
