@@ -21,7 +21,7 @@ const (
 // series holds past values of one object's counters, so that the rates and latencies of a window are a difference and
 // event loops only need to count. All series share their sampleTimes.
 type series struct {
-	past   [samples]*Totals // the values are immutable, and shared while the object is idle
+	past   *[samples]*Totals // the values are immutable, and shared while the object is idle; see store
 	latest *Totals
 	seen   int // the number of the last report that included the object
 
@@ -60,16 +60,30 @@ func (p points) rates() []admin.TrafficPoint {
 
 // newSeries returns a series that begins at t. What an object counted before it was first seen is not recent traffic.
 func newSeries(t Totals, now time.Time) *series {
-	s := &series{latest: &noTotals, since: now}
+	s := &series{past: noPast, latest: &noTotals, since: now}
 	s.update(t)
 	for i := range s.past {
-		s.past[i] = s.latest
+		s.store(i)
 	}
 	return s
 }
 
 // noTotals is shared by all objects that have counted nothing.
 var noTotals Totals
+
+// noPast is the past of all these objects. It is never written.
+var noPast = (*[samples]*Totals)(slices.Repeat([]*Totals{&noTotals}, samples))
+
+// store stores the latest values as a sample.
+func (s *series) store(sample int) {
+	if s.past[sample] == s.latest {
+		return
+	}
+	if s.past == noPast {
+		s.past = new(*noPast)
+	}
+	s.past[sample] = s.latest
+}
 
 func (s *series) update(t Totals) {
 	if *s.latest != t {

@@ -159,7 +159,7 @@ func (t *traffic) sample(now time.Time) {
 			s.points.add(p)
 		}
 		for _, i := range indexes {
-			s.past[i] = s.latest
+			s.store(i)
 		}
 	}
 	if total.took > 0 {
