@@ -160,6 +160,9 @@ type BackendOverride struct {
 // over one for the service.
 func (c *OperatorOrders) Order(service string, backend netip.AddrPort) BackendOverride {
 	var o BackendOverride
+	if len(c.latest) == 0 { // building the keys is expensive for thousands of backends
+		return o
+	}
 	for _, target := range []Target{{Service: service}, {Service: service, Backend: backend}} {
 		target = OperatorOrder{Target: target}.canonical().Target
 		if n := c.latest[target.key(Drain)]; n.On {

@@ -43,7 +43,11 @@ func WarnPolling(log *slog.Logger, files string) func(error) {
 }
 
 // SortedKeys returns the keys of a map in ascending order.
-func SortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }
+func SortedKeys[V any](m map[string]V) []string {
+	keys := slices.AppendSeq(slices.Grow([]string(nil), len(m)), maps.Keys(m))
+	slices.Sort(keys)
+	return keys
+}
 
 // Equal reports whether two values, usually parts of plans, are deeply equal.
 func Equal[T any](a, b T) bool { return reflect.DeepEqual(a, b) }
