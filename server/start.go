@@ -20,6 +20,7 @@ func (s *Server) start() error {
 	p, log := first.Plan, s.loop.Log
 	s.options.Log.set(p.Log)
 	s.overload.Open(int64(p.Start.MaxMemory), log)
+	defer s.reload.PaceStart(p)()
 	limits := system.ApplyLimits(p, log)
 	ln, err := s.upgrade.ListenAdmin(p.Start.Admin)
 	if err != nil {

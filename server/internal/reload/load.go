@@ -51,6 +51,7 @@ func (r *Reloader) load(origin string, confirmed bool) *Candidate {
 
 // loadFiles loads this node's files. A panic becomes an error.
 func (r *Reloader) loadFiles() (cfg *config.Config, err error) {
+	defer r.paceGC()()
 	err = panics.Catch(func() (err error) {
 		cfg, err = r.options.Load()
 		return err
@@ -69,6 +70,7 @@ func loadSnapshot(s history.Snapshot, own *config.Config) (cfg *config.Config, e
 
 // compileFiles compiles c.files, or the configuration with which an operator has overridden these files.
 func (r *Reloader) compileFiles(c *Candidate) (err error) {
+	defer r.paceGC()()
 	c.Config, c.results = c.files, r.options.Providers.Latest()
 	if ignored, snapshot := r.options.History.OverrideOf(c.files); ignored != nil && !c.Confirmed {
 		c.ignored = ignored
@@ -130,6 +132,7 @@ func (r *Reloader) LoadSnapshot(s history.Snapshot) (*Candidate, error) {
 	if local == nil {
 		return nil, errors.New("weir is starting")
 	}
+	defer r.paceGC()()
 	c := &Candidate{results: r.options.Providers.Latest(), Addresses: s.Addresses}
 	var err error
 	if c.Config, err = loadSnapshot(s, local); err == nil {

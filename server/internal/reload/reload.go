@@ -63,6 +63,7 @@ type Reloader struct {
 	compiled   *providers.Compilation // of the active configuration
 	clusterSum func() uint64          // returns the history.ClusterSum of the active configuration
 	unreported unreported
+	gc         gcPacer
 	generation uint64
 	reloads    admin.Reloads
 
@@ -214,7 +215,7 @@ func (r *Reloader) Reconcile(now time.Time) (next time.Time) {
 		r.postponed = false
 		r.Request("file change during an upgrade", false, nil)
 	}
-	return r.reportProvided(now)
+	return control.Earlier(r.reportProvided(now), r.releaseMemory(now))
 }
 
 // Reload loads the files again, and waits for the outcome. Any goroutine except the control goroutine may call it.
@@ -348,6 +349,9 @@ func (r *Reloader) apply(c *Candidate) error {
 		return err
 	}
 	r.reloads.Succeeded++
+	if _, patched := c.Plan.PatchScope(before); !patched && isLarge(c.Plan) {
+		defer func() { r.gc.schedule(time.Now()) }()
+	}
 	changes := plan.ChangesOf(before, c.Plan)
 	if c.Origin != originProvider {
 		r.flushProvided(time.Now())
