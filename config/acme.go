@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/netip"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 )
@@ -90,7 +91,7 @@ type TLSChallenge struct {
 // DNSChallenge changes TXT records by a provider, which environment variables configure.
 type DNSChallenge struct {
 	Provider    string         `yaml:"provider" need:"true" secret:"no" doc:"DNS provider that manages the TXT records: acme-dns, azuredns, cloudflare, digitalocean, exec, gandiv5, gcloud, hetzner, httpreq, ovh, rfc2136 or route53."`
-	Resolvers   []string       `yaml:"resolvers" secret:"no" doc:"DNS servers that weir uses to check the TXT records, as ip:port or ip. Default: the servers in /etc/resolv.conf."`
+	Resolvers   []string       `yaml:"resolvers" secret:"no" doc:"DNS servers that weir uses to check the TXT records, as host:port or host. Default: the servers in /etc/resolv.conf."`
 	Propagation DNSPropagation `yaml:"propagation" doc:"How weir checks that the TXT records have propagated before the CA validates them."`
 
 	DelayBeforeCheck        Duration `yaml:"delayBeforeCheck" min:"0s" doc:"Traefik's older name for propagation.delayBeforeChecks."`
@@ -111,12 +112,18 @@ type TLSDomain struct {
 	SANs []string `yaml:"sans" secret:"no" provider:"yes" doc:"Additional names of the same certificate (subject alternative names)."`
 }
 
-func (d TLSDomain) check(c *checker, at string) {
-	for _, name := range d.Names() {
+// check removes the names that no CA accepts. With Traefik's defaults, they are only warnings.
+func (d *TLSDomain) check(c *checker, at string) {
+	invalid := func(name string) bool {
 		if !isCertificateName(name) {
-			c.failf(at, "%q is not a name for a certificate", abbreviated(name))
+			c.tolerate(at, fmt.Sprintf("%q is not a name for a certificate", abbreviated(name)), "")
 		}
+		return !isCertificateName(name)
 	}
+	if d.Main != "" && invalid(d.Main) {
+		d.Main = ""
+	}
+	d.SANs = slices.DeleteFunc(d.SANs, invalid)
 }
 
 // Names returns all names of the certificate.
@@ -159,24 +166,23 @@ func checkCertificatesResolvers(c *checker) {
 		}
 		if d := a.DNSChallenge; d != nil {
 			for i, written := range d.Resolvers {
-				if _, wrong := parseNameserver(written, "udp"); wrong != nil {
+				if _, wrong := parseNameserver(written, "udp"); wrong != nil && nameserverByName(written) == "" {
 					c.fail(fmt.Sprintf("%s.dnsChallenge.resolvers[%d]", at, i), wrong.message, wrong.hint)
 				}
 			}
 		}
 	}
 	for _, t := range c.cfg.resolvedTLS() {
-		for i, d := range t.domains {
-			d.check(c, fmt.Sprintf("%s.domains[%d]", t.at, i))
+		for i := range t.domains {
+			t.domains[i].check(c, fmt.Sprintf("%s.domains[%d]", t.at, i))
 		}
 		checkResolverName(c, t.at+".certResolver", t.resolver)
 	}
 	for _, name := range sortedKeys(c.cfg.TLS.Stores) {
 		if g, at := c.cfg.TLS.Stores[name].DefaultGeneratedCert, "tls.stores."+name+".defaultGeneratedCert"; g != nil {
-			if len(g.Domain.Names()) == 0 {
+			if g.Domain.check(c, at+".domain"); len(g.Domain.Names()) == 0 {
 				c.fail(at+".domain", "has no name", "write main")
 			}
-			g.Domain.check(c, at+".domain")
 			checkResolverName(c, at+".resolver", &g.Resolver)
 		}
 	}
@@ -185,10 +191,24 @@ func checkCertificatesResolvers(c *checker) {
 // Servers returns the addresses of Resolvers with their ports.
 func (d *DNSChallenge) Servers() (servers []string) {
 	for _, written := range d.Resolvers {
-		addr, _ := parseNameserver(written, "udp") // checked before
-		servers = append(servers, addr.String())
+		if addr, wrong := parseNameserver(written, "udp"); wrong == nil {
+			servers = append(servers, addr.String())
+		} else {
+			servers = append(servers, nameserverByName(written))
+		}
 	}
 	return servers
+}
+
+// nameserverByName returns name:port for a DNS server that is given by its host name, or "" if it is not.
+func nameserverByName(written string) string {
+	if !strings.Contains(written, ":") {
+		written += ":53"
+	}
+	if server, wrong := parseServerAddress(written); wrong == nil && server.name != "" {
+		return server.String()
+	}
+	return ""
 }
 
 // proves reports whether there is a way to prove control of a name.
@@ -197,6 +217,11 @@ func (a *ACME) proves() bool {
 }
 
 func checkChallengeEntryPoint(c *checker, at string, name *string) {
+	if c.cfg.likeTraefik() && *name != "" && c.cfg.EntryPoints[strings.TrimSuffix(*name, "@file")] == nil {
+		c.warnf(at, hintForMissing(c, *name, entryPoints, c.cfg.EntryPoints),
+			"no %q in entryPoints: only entrypoints with HTTP routers respond to challenges", abbreviated(*name))
+		*name = ""
+	}
 	checkReference(c, at, name, "entryPoints", c.cfg.EntryPoints)
 	e := c.cfg.EntryPoints[*name]
 	if e == nil {

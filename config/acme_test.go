@@ -48,7 +48,7 @@ func TestCertificatesResolverProblems(t *testing.T) {
 		{challenge + ", onDemand: {}", "", "certificatesResolvers.le.acme.onDemand: allows no name"},
 		{challenge + ", onDemand: { url: 'ftp://a' }", "", `onDemand.url: "ftp://a" is not an http or https URL`},
 		{"dnsChallenge: {}", "", "certificatesResolvers.le.acme.dnsChallenge.provider: missing"},
-		{"dnsChallenge: { provider: exec, resolvers: [ ns.example ] }", "", `certificatesResolvers.le.acme.dnsChallenge.resolvers[0]: "ns.example" is neither ip:port nor ip`},
+		{"dnsChallenge: { provider: exec, resolvers: [ ns/example ] }", "", `certificatesResolvers.le.acme.dnsChallenge.resolvers[0]: "ns/example" is neither ip:port nor ip`},
 		{challenge, "certResolver: le, domains: [ { main: a.example, sans: [ '*.*.example' ] } ]", `http.routers.a.tls.domains[0]: "*.*.example" is not a name for a certificate`},
 	}
 	for _, tt := range tests {

@@ -53,9 +53,9 @@ func TestProviderProblems(t *testing.T) {
 	write(t, ".", "more.yml", "tls: {}\nproviders: { file: { directory: . } }\n")
 	tests := []struct{ name, providers, want string }{
 		{"missing", "file: { directory: none }", "x.yml:1:33: providers.file.directory: none: cannot be read: no such file or directory"},
-		{"no name", "file: { watch: true }", "x.yml:1:14: providers.file: names no file (write filename or directory)"},
+		{"no name", "file: { watch: true } }\ndefaults: weir #", "x.yml:1:14: providers.file: names no file (write filename or directory)"},
 		{"a slip", "file: { dir: a }", `x.yml:1:22: providers.file.dir: unknown key (did you mean "directory"?)`},
-		{"in a file that is named so", "file: { filename: more.yml }", "more.yml:2:14: providers.file: not supported by weir (only the files given at start can name further files)"},
+		{"in a file that is named so", "file: { filename: more.yml } }\ndefaults: weir #", "more.yml:2:14: providers.file: not supported by weir (only the files given at start can name further files)"},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {

@@ -155,7 +155,9 @@ func (c *Config) setOrigin(files *sources) {
 		if kept, ok := files.kept[s.file]; ok {
 			s.data = kept
 		}
-		c.texts = append(c.texts, Text{s.file, s.data})
+		if c.assembly == nil || !c.assembly.files.unrelated[s.file] {
+			c.texts = append(c.texts, Text{s.file, s.data})
+		}
 	}
 	var d digester
 	for _, s := range files.followed {

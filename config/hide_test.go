@@ -127,7 +127,7 @@ func TestProblemsDoNotQuoteSecrets(t *testing.T) {
 	}
 	cfg := mustParse(t, "x.yaml", "entryPoints: { web: { address: \":80\" } }\nproviders: { docker: {} }")
 	_, refused := cfg.With([]Provided{{Path: "http.middlewares.m@docker", From: "container a", Value: map[string]any{
-		"headers": map[string]any{"customrequestheaders": map[string]any{"X-Key": "4711\n"}},
+		"headers": map[string]any{"customrequestheaders": map[string]any{"X-Key": "4711\x01"}},
 	}}})
 	if len(refused) == 0 || strings.Contains(refused.Error(), "4711") {
 		t.Errorf("labels: %v", refused)

@@ -58,9 +58,9 @@ func (h *Headers) check(c *checker, at string) {
 	for i, text := range h.AccessControlAllowOriginListRegex {
 		c.regexp(fmt.Sprintf("%s.accessControlAllowOriginListRegex[%d]", at, i), text)
 	}
-	c.tokens(at+".accessControlAllowHeaders", h.AccessControlAllowHeaders, "a token")
-	c.tokens(at+".accessControlAllowMethods", h.AccessControlAllowMethods, "a token")
-	c.tokens(at+".accessControlExposeHeaders", h.AccessControlExposeHeaders, "a token")
+	checkHeaderList(c, at+".accessControlAllowHeaders", h.AccessControlAllowHeaders)
+	checkHeaderList(c, at+".accessControlAllowMethods", h.AccessControlAllowMethods)
+	checkHeaderList(c, at+".accessControlExposeHeaders", h.AccessControlExposeHeaders)
 	c.tokens(at+".hostsProxyHeaders", h.HostsProxyHeaders, "a token")
 	for i, origin := range h.AccessControlAllowOriginList {
 		checkHeaderValue(c, fmt.Sprintf("%s.accessControlAllowOriginList[%d]", at, i), origin)
@@ -71,6 +71,19 @@ func (h *Headers) check(c *checker, at string) {
 		{"permissionsPolicy", h.PermissionsPolicy}, {"publicKey", h.PublicKey}, {"referrerPolicy", h.ReferrerPolicy},
 	} {
 		checkHeaderValue(c, at+"."+v.key, v.value)
+	}
+}
+
+// checkHeaderList checks the tokens that weir joins to the value of a header. Traefik accepts any text, such as several
+// tokens with commas.
+func checkHeaderList(c *checker, at string, tokens []string) {
+	if !c.cfg.likeTraefik() {
+		c.tokens(at, tokens, "a token")
+		return
+	}
+	for i, token := range tokens {
+		tokens[i] = strings.TrimSpace(token)
+		checkHeaderValue(c, fmt.Sprintf("%s[%d]", at, i), tokens[i])
 	}
 }
 
@@ -126,7 +139,7 @@ type PassTLSClientCert struct {
 
 func (p *PassTLSClientCert) check(c *checker, at string) {
 	if !p.PEM && p.Info == nil {
-		c.fail(at, "sends nothing", "write pem: true or info")
+		c.tolerate(at, "sends nothing", "write pem: true or info")
 	}
 }
 

@@ -2,9 +2,9 @@ package config
 
 import (
 	"cmp"
+	"encoding/json"
 	"fmt"
-	"os"
-	"reflect"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -14,28 +14,125 @@ import (
 	"github.com/weirlb/weir/config/internal/tree"
 )
 
-// Import converts what Traefik starts with to a configuration file of weir: a file, or flags, or environment variables that begin with TRAEFIK_.
-// Traefik takes the first of these that exists, and so does Import. Comments at the top say what has another meaning. The error is a [Problems]
-// if parts of the text are not valid; it is returned nevertheless.
-func Import(file string, flags, environ []string) (text []byte, err error) {
-	var root *tree.Node
-	var problems Problems
-	switch variables := traefik.FlagsFromEnv(environ); {
-	case file != "":
-		data, err := os.ReadFile(file)
-		if err != nil {
-			return nil, err
+// TraefikStart is the static configuration that Traefik would start with: a file, or else flags, or else TRAEFIK_
+// environment variables.
+type TraefikStart struct {
+	File     string   // empty if there is no file
+	Warnings []string // about the arguments and variables that have no effect
+
+	settings []traefik.Setting // empty if there is a file
+}
+
+// IsTraefikFlag reports whether a command-line argument is a flag that Traefik has.
+func IsTraefikFlag(arg string) bool { return traefik.IsFlag(arg) }
+
+// FindTraefik finds the static configuration for Traefik's arguments and an environment, in the way that Traefik does.
+func FindTraefik(args, environ []string) *TraefikStart {
+	flags, named, rest := traefik.ReadFlags(args, traefikSchema())
+	variables := traefik.ReadVariables(environ)
+	s := &TraefikStart{File: traefik.FindFile(named, func(name string) string {
+		for _, v := range environ {
+			if value, ok := strings.CutPrefix(v, name+"="); ok {
+				return value
+			}
 		}
-		root, problems = tree.Parse(file, data, normalizeKeys)
-	case len(flags) > 0:
-		root, problems = traefik.ParseFlags(flags)
-		problems = append(problems, normalizeKeys(root)...)
-	case len(variables) > 0:
-		root, problems = traefik.ParseFlags(variables)
-		problems = append(problems, normalizeKeys(root)...)
-	default:
-		return nil, Problems{{File: "command line", Message: "names neither a file nor flags, and no variable begins with TRAEFIK_"}}
+		return ""
+	})}
+	warn := func(format string, args ...any) { s.Warnings = append(s.Warnings, fmt.Sprintf(format, args...)) }
+	if named != "" && filepath.Clean(named) != filepath.Clean(s.File) && !strings.Contains(named, "$") {
+		warn("--configFile is ignored, as in Traefik, because %s does not exist; check the path and the mount", named)
 	}
+	if len(rest) > 0 {
+		warn("the last %s of the command line are ignored, as in Traefik, because the first of them is not a flag; "+
+			"write values as --flag=value", plural(len(rest), "argument"))
+	}
+	ignored, reason := variables, "there are flags"
+	switch {
+	case s.File != "":
+		ignored, reason = slices.Concat(flags, variables), "weir reads "+s.File
+	case len(args) > 0:
+		s.settings = flags
+	default:
+		s.settings, ignored = variables, nil
+	}
+	for _, setting := range ignored {
+		warn("the %s is ignored, as in Traefik, because %s", setting.Source, reason)
+	}
+	return s
+}
+
+// IsEmpty reports whether there is neither a file nor a flag nor a variable.
+func (s *TraefikStart) IsEmpty() bool { return s.File == "" && len(s.settings) == 0 }
+
+// PingURL returns the URL of /ping, for Traefik's command healthcheck. It reads only the static configuration.
+func (s *TraefikStart) PingURL() (string, error) {
+	root, problems := s.tree()
+	if len(problems) > 0 {
+		return "", asError(problems)
+	}
+	traefik.Relax(root, traefikSchema(), nil)
+	return traefik.PingURL(root)
+}
+
+// tree parses the static configuration.
+func (s *TraefikStart) tree() (*tree.Node, Problems) {
+	if s.File == "" {
+		root, problems := traefik.BuildTree(s.settings, traefikSchema())
+		return root, append(problems, normalizeKeys(root)...)
+	}
+	data, err := readBounded(s.File)
+	if err != nil {
+		return nil, Problems{{File: s.File, Message: "cannot be read: " + reason(err)}}
+	}
+	return tree.Parse(s.File, data, normalizeSpellings)
+}
+
+// commandLine is the content of the first Text of a configuration that was loaded with Loader.Traefik. With that text,
+// the history and other nodes can load the configuration again.
+type commandLine struct {
+	File     string            `json:"file,omitempty"`
+	Settings []traefik.Setting `json:"settings,omitempty"`
+}
+
+// sources reads the files to start with. It also adds Traefik's flags or variables to docs.
+func (l Loader) sources(docs *documents) (*sources, Problems) {
+	if l.Traefik == nil {
+		return readSources(l.Paths)
+	}
+	data, _ := json.Marshal(commandLine{l.Traefik.File, l.Traefik.settings}) // strings always encode
+	root, problems := docs.parse(traefik.CommandLine, data)
+	if len(problems) > 0 {
+		return nil, problems
+	}
+	if docs.add(root); l.Traefik.File == "" {
+		return new(sources), nil
+	}
+	return readSources([]string{l.Traefik.File})
+}
+
+// Import converts Traefik's static configuration to a configuration file of weir. It uses the first of these that is
+// given: a file, flags, and environment variables that begin with TRAEFIK_. Comments at the top list the settings that
+// behave differently. If some settings are invalid, Import returns the text together with a [Problems].
+func Import(file string, flags, environ []string) (text []byte, err error) {
+	start := TraefikStart{File: file}
+	settings, named, rest := traefik.ReadFlags(flags, traefikSchema())
+	fail := func(message, hint string) ([]byte, error) {
+		return nil, Problems{{File: traefik.CommandLine, Message: message, Hint: hint}}
+	}
+	switch {
+	case file != "":
+	case named != "":
+		return fail("Traefik ignores all other flags if --configFile is set", "write weir migrate traefik "+named)
+	case len(rest) > 0:
+		return fail(fmt.Sprintf("%q is not a flag of Traefik", abbreviated(rest[0])), "write values as --flag=value")
+	case len(flags) > 0:
+		start.settings = settings
+	default:
+		if start.settings = traefik.ReadVariables(environ); start.IsEmpty() {
+			return fail("names neither a file nor flags, and no variable begins with TRAEFIK_", "")
+		}
+	}
+	root, problems := start.tree()
 	if len(problems) > 0 {
 		return nil, asError(problems)
 	}
@@ -43,15 +140,15 @@ func Import(file string, flags, environ []string) (text []byte, err error) {
 }
 
 func importTree(root *tree.Node) ([]byte, error) {
-	enabled(root, reflect.TypeFor[Config]())
+	relaxed := traefik.Relax(root, traefikSchema(), map[string]bool{root.Pos.File: true})
 	var files *tree.Node
 	if providers := root.Get("providers"); providers != nil {
-		enabled(providers, reflect.TypeFor[Providers]())
 		files = providers.Get("file")
 	}
 	pages := traefik.SavePages(root)
 	_, warnings, problems := takeProviders(root)
-	warnings = slices.Concat(warnings, traefik.Convert(root, true))
+	warnings = slices.Concat(relaxed, warnings, traefik.Convert(root, true))
+	traefik.ConvertLog(root)
 	traefik.ConvertAccessLog(root)
 	complete := root.Clone()
 	traefik.ConvertServersTransport(complete) // the file keeps the section, which is also for what providers find
@@ -78,35 +175,6 @@ func importTree(root *tree.Node) ([]byte, error) {
 func namesItself(n *tree.Node) bool {
 	name := n.Get("filename")
 	return name != nil && realPath(name.Value) == realPath(n.Pos.File)
-}
-
-// enabled replaces true, by which flags enable an object, by an empty object, and removes those that are false.
-func enabled(n *tree.Node, t reflect.Type) {
-	for t.Kind() == reflect.Pointer {
-		t = t.Elem()
-	}
-	switch {
-	case t.Kind() == reflect.Map && n.Kind == tree.Mapping:
-		for _, e := range n.Entries() {
-			enabled(e.Value, t.Elem())
-		}
-	case isObject(t) && n.Kind == tree.Mapping:
-		fields := keysOf(t)
-		for _, e := range slices.Clone(n.Entries()) {
-			f := fieldByKey(fields, e.Key)
-			if f == nil {
-				continue
-			}
-			if yes, isBool := e.Value.Bool(); isBool && f.typ.Kind() == reflect.Pointer && isObject(f.typ.Elem()) {
-				if !yes {
-					n.Drop(e.Key)
-					continue
-				}
-				*e.Value = tree.Node{Kind: tree.Mapping, Pos: e.Value.Pos}
-			}
-			enabled(e.Value, f.typ)
-		}
-	}
 }
 
 // yamlOfTree returns the tree as YAML.

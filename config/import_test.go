@@ -105,7 +105,7 @@ func TestImportProblems(t *testing.T) {
 		{[]string{"--"}, "is not a flag"},
 		{[]string{"--configfile=/etc/t.yml"}, "write weir migrate traefik /etc/t.yml"},
 		{[]string{"--log.level=INFO", "--log.level.x=1"}, "contradicts another flag"},
-		{[]string{"--tracing.capturedRequestHeaders[7]=a"}, "contradicts another flag"},
+		{[]string{"--entrypoints.web.address=:80", "--entrypoints.web.http.tls=maybe"}, "expected a map"},
 		{[]string{"--entrypoints.web.adress=:80"}, `unknown key (did you mean "address"?)`},
 	} {
 		_, err := Import("", tt.flags, nil)

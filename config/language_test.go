@@ -60,6 +60,9 @@ func documentWith(t *testing.T, shape string, value any) (document []byte, at st
 			value = map[string]any{step: value}
 		}
 	}
+	if strings.HasPrefix(shape, "providers") { // they would select Traefik's defaults, which accept more
+		value.(map[string]any)["defaults"] = "weir"
+	}
 	document, err := json.Marshal(value)
 	if err != nil {
 		t.Fatal(err)

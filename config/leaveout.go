@@ -23,6 +23,8 @@ type assembly struct {
 	override func(*Config, *decoder)
 	leftOut  map[string]omission // by the path of the object, such as http.routers.shop
 	missing  []Missing           // files that are left out
+	files    traefikFiles
+	relaxed  bool // relax has run
 }
 
 // omission is an object that is left out.
@@ -32,23 +34,30 @@ type omission struct {
 	unblockable bool       // it is a router of a provider, and its blocker has a problem, too
 }
 
-// assemble converts the tree of all files to a Config. With onError: skip, objects with a problem are left out.
+// skips reports whether objects with a problem are left out.
+func (a *assembly) skips() bool {
+	mode := a.root.Get("onError")
+	return !a.strict && mode != nil && strings.EqualFold(mode.Value, "skip")
+}
+
+// assemble converts the tree of all files to a Config. With onError: skip, objects with a problem are left out. With
+// Traefik's defaults, optional features with a problem are disabled.
 func (a assembly) assemble() (*Config, error) {
 	if a.installs {
 		a.warnings = slices.Concat(a.warnings, traefik.ChooseDefaults(a.root))
 	}
-	if mode := a.root.Get("onError"); a.strict || mode == nil || !strings.EqualFold(mode.Value, "skip") {
+	if a.relax(); !a.skips() && !traefik.Selected(a.root) {
 		cfg, problems := a.once(a.root, false)
 		return cfg, asError(problems)
 	}
 	for {
-		cfg, problems := a.once(a.root.Clone(), true)
+		cfg, problems := a.once(a.root.Clone(), a.skips())
 		if len(problems) == 0 {
 			cfg.assembly = &a
 			return cfg, nil
 		}
 		all := byPosition(problems) // not limited to maxProblems, because each round decodes the whole tree
-		if hideValues(all); !a.leaveOut(all) {
+		if hideValues(all); !a.disable(all) && !a.leaveOut(all) {
 			return nil, asError(problems)
 		}
 	}
@@ -61,7 +70,7 @@ func (c *Config) Without(err error) (without *Config, ok bool) {
 		return nil, false
 	}
 	a := *c.assembly
-	if !a.leaveOut(err) {
+	if !a.disable(err) && !a.leaveOut(err) {
 		return nil, false
 	}
 	without, err = a.assemble()
@@ -70,6 +79,7 @@ func (c *Config) Without(err error) (without *Config, ok bool) {
 	}
 	whole := *c // its other sections may be those of this node, and not of the files
 	whole.TCP, whole.UDP, whole.HTTP, whole.TLS, whole.certificates = without.TCP, without.UDP, without.HTTP, without.TLS, without.certificates
+	whole.CertificatesResolvers, whole.Tracing = without.CertificatesResolvers, without.Tracing
 	whole.origin, whole.warnings, whole.missing = without.origin, without.warnings, without.missing
 	whole.base, whole.assembly, whole.routersInteract = without.base, without.assembly, without.routersInteract
 	return &whole, true
@@ -78,7 +88,7 @@ func (c *Config) Without(err error) (without *Config, ok bool) {
 // leaveOut leaves out the objects with problems. It returns false if there is nothing left to leave out, or more than single objects is wrong.
 func (a *assembly) leaveOut(err error) (progress bool) {
 	var problems Problems
-	if !errors.As(err, &problems) {
+	if !errors.As(err, &problems) || !a.skips() {
 		return false
 	}
 	before := a.leftOut
@@ -199,7 +209,7 @@ func (a *assembly) once(root *tree.Node, skips bool) (*Config, Problems) {
 	traefik.ApplyDefaults(root)
 	return constructWith(root, warnings, func(cfg *Config, d *decoder) {
 		a.override(cfg, d)
-		cfg.missing = append(cfg.missing, missing...)
+		cfg.missing, cfg.texts = append(cfg.missing, missing...), slices.Clip(a.files.commandLine)
 		d.files, d.skips, d.internals, d.defaultRuleSyntax = a.root, skips, internals, syntax
 		maps.Copy(d.leftOut, leftOut)
 	})
@@ -230,6 +240,9 @@ var placeholders = map[string]any{
 // constructWith converts the merged tree of all files, without ignored keys, to a Config with
 // the warnings about them. override may change it before the final checks. The Config is nil if there are problems.
 func constructWith(root *tree.Node, warnings Problems, override func(*Config, *decoder)) (*Config, Problems) {
+	if traefik.Selected(root) {
+		warnings = slices.Concat(warnings, traefik.RelaxProvided(root, traefikSchema()))
+	}
 	traefik.ConvertLog(root)
 	traefik.ConvertAccessLog(root)
 	transport := traefik.ConvertServersTransport(root)

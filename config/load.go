@@ -31,6 +31,10 @@ type Loader struct {
 	// a full disk, or a program that rewrites the file in place, must not remove its routers. Previous may be nil.
 	Previous func(file string) []byte
 
+	// Traefik, if not nil, replaces Paths. The configuration then has Traefik's defaults, and its files have only the
+	// sections that Traefik would read.
+	Traefik *TraefikStart
+
 	skips bool // as if the configuration had onError: skip
 }
 
@@ -57,7 +61,7 @@ func (l Loader) Load() (*Config, error) {
 	if err := bindSettings(v, l.Flags); err != nil {
 		return nil, Problems{{File: "flags", Message: err.Error()}}
 	}
-	files, problems := readSources(l.Paths)
+	files, problems := l.sources(docs)
 	if len(problems) == 0 {
 		problems = docs.merge(v, files.all)
 	}
@@ -82,7 +86,7 @@ func (l Loader) Load() (*Config, error) {
 	}
 	cfg, err := assembly{
 		root: docs.root, installs: installs, strict: l.Strict, starts: l.Starts, warnings: warnings, missing: docs.missing,
-		override: func(cfg *Config, d *decoder) { d.override(cfg, v, l.Flags) },
+		override: func(cfg *Config, d *decoder) { d.override(cfg, v, l.Flags) }, files: docs.traefik,
 	}.assemble()
 	if err != nil {
 		return nil, err
@@ -106,6 +110,8 @@ type documents struct {
 	skips   bool              // leave out files with a syntax error if onError says so
 	broken  map[string][]byte // these files
 	missing []Missing         // for those that are left out
+
+	traefik traefikFiles
 }
 
 // merge parses files and merges them into the tree.
@@ -179,7 +185,7 @@ func (d *documents) Decode(data []byte, out map[string]any) error {
 	if d.provided && len(bytes.TrimSpace(data)) == 0 {
 		return nil
 	}
-	root, problems := tree.Parse(d.file, data, normalizeKeys)
+	root, problems := d.parse(d.file, data)
 	if len(problems) > 0 {
 		d.problems = append(d.problems, problems...)
 		if d.skips {

@@ -139,7 +139,7 @@ func TestWithCertificatesAndTLSOptions(t *testing.T) {
 		one("tls.options.mutual@kv", map[string]any{"clientAuth": map[string]any{"caFiles": []any{cert}}}),
 		one("tls.options.file@kv", map[string]any{"clientAuth": map[string]any{"caFiles": "/etc/passwd"}}),
 		one("tls.options.default@kv", map[string]any{"minVersion": "VersionTLS13"}),
-		one("tls.options.default@other", map[string]any{"minVersion": "none"}),
+		one("tls.options.default@other", map[string]any{"cipherSuites": "none"}),
 		one("tcp.routers.a@kv", map[string]any{"rule": "HostSNI(`a`)", "service": "s@kv", "tls": "true"}),
 		one("tcp.routers.b@kv", map[string]any{"rule": "HostSNI(`b`)", "service": "s@kv", "tls": map[string]any{"options": "mutual@kv"}}),
 		one("http.routers.a@kv", map[string]any{"rule": "Host(`a`)", "service": "s@kv"}),

@@ -40,7 +40,7 @@ func TestSwarmProviderIsChecked(t *testing.T) {
 		`swarm: { endpoint: "ssh://host" }`: "providers.swarm.endpoint: not the address",
 		`swarm: { refreshSeconds: 0 }`:      "providers.swarm.refreshSeconds: ",
 	} {
-		_, err := Parse("x.yaml", []byte("providers: { "+value+" }"))
+		_, err := Parse("x.yaml", []byte("defaults: weir\nproviders: { "+value+" }"))
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s gives %v, want %s", value, err, want)
 		}

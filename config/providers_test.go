@@ -16,7 +16,7 @@ func TestConsulCatalogProviderIsChecked(t *testing.T) {
 		`consulCatalog: { namespaces: [ a, b, a ] }`:                           "providers.consulCatalog.namespaces[2]: has a twice",
 		`consulCatalog: { prefix: "" }`:                                        "providers.consulCatalog.prefix: ",
 	} {
-		_, err := Parse("x.yaml", []byte("providers: { "+value+" }"))
+		_, err := Parse("x.yaml", []byte("defaults: weir\nproviders: { "+value+" }"))
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s gives %v, want %s", value, err, want)
 		}

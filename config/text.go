@@ -25,7 +25,7 @@ func LoadTexts(texts []Text) (*Config, error) {
 			empty = append(empty, Problem{File: t.File, Line: 1, Col: 1, Message: "the document is empty"})
 			continue
 		}
-		root, problems := tree.Parse(t.File, t.Data, normalizeKeys)
+		root, problems := docs.parse(t.File, t.Data)
 		if docs.problems = append(docs.problems, problems...); len(problems) == 0 {
 			docs.add(root)
 		}
@@ -44,7 +44,7 @@ func LoadTexts(texts []Text) (*Config, error) {
 	if len(problems) > 0 {
 		return nil, asError(problems)
 	}
-	cfg, err := assembly{root: docs.root, installs: installs, warnings: warnings, override: func(*Config, *decoder) {}}.assemble()
+	cfg, err := assembly{root: docs.root, installs: installs, warnings: warnings, files: docs.traefik, override: func(*Config, *decoder) {}}.assemble()
 	if err != nil {
 		return nil, err
 	}

@@ -40,7 +40,7 @@ func Watch(ctx context.Context, current *Config, load func() (*Config, error), o
 // WatchOrPoll is like Watch. It also calls polled, at most once, if the kernel provides no change
 // events, with the reason. Changes are then detected by polling every 30 seconds.
 func WatchOrPoll(ctx context.Context, current *Config, load func() (*Config, error), out func(*Config, error), polled func(error)) error {
-	if len(current.roots) == 0 {
+	if len(current.roots) == 0 && (current.assembly == nil || current.assembly.files.commandLine == nil) {
 		return errors.New("watch: the configuration was not loaded from files")
 	}
 	w := &watcher{

@@ -1,9 +1,10 @@
 // Package traefik rewrites a configuration tree from Traefik's dialect to weir's, and lists the Traefik keys that weir
 // ignores or rejects.
 //
-// The loader calls [ChooseDefaults], [EnabledInternals], [Convert], [ApplyDefaults], [ConvertLog], [ConvertAccessLog]
-// and [ConvertServersTransport], in this order, before it decodes the tree. A value that cannot be converted stays in
-// the tree, so that the decoder reports it. [ParseFlags], [FlagsFromEnv] and [SavePages] serve weir import.
+// The loader calls [ChooseDefaults], [Relax], [EnabledInternals], [Convert], [ApplyDefaults], [ConvertLog],
+// [ConvertAccessLog] and [ConvertServersTransport], in this order, before it decodes the tree. A value that cannot be
+// converted stays in the tree, so that the decoder reports it. [FindFile], [ReadFlags], [ReadVariables] and [BuildTree]
+// read the static configuration as Traefik does.
 package traefik
 
 import (

@@ -18,8 +18,7 @@ var weirSections = []string{"admin", "bgp", "cluster", "engine", "resolvers", "r
 // ChooseDefaults selects Traefik's defaults for a configuration with providers, unless it has the key defaults or a
 // section that only weir has.
 func ChooseDefaults(root *tree.Node) (warnings tree.Problems) {
-	if root.Get("defaults") != nil ||
-		slices.ContainsFunc(weirSections, func(key string) bool { return root.Get(key) != nil }) {
+	if root.Get("defaults") != nil || !WouldSelect(root) {
 		return nil
 	}
 	root.Put(tree.Entry{Key: "defaults", Value: &tree.Node{Kind: tree.Text, Value: Defaults}})
@@ -28,9 +27,20 @@ func ChooseDefaults(root *tree.Node) (warnings tree.Problems) {
 	return c.warnings
 }
 
+// WouldSelect reports whether a configuration with providers gets Traefik's defaults.
+func WouldSelect(root *tree.Node) bool {
+	if root.Get("defaults") != nil {
+		return Selected(root)
+	}
+	return !slices.ContainsFunc(weirSections, func(key string) bool { return root.Get(key) != nil })
+}
+
+// Selected reports whether the key defaults selects Traefik's defaults.
+func Selected(root *tree.Node) bool { return strings.EqualFold(textOf(root, "defaults"), Defaults) }
+
 // ApplyDefaults writes Traefik's defaults into the tree if the key defaults selects them.
 func ApplyDefaults(root *tree.Node) {
-	if defaults := root.Get("defaults"); defaults != nil && strings.EqualFold(defaults.Value, Defaults) {
+	if Selected(root) {
 		clientDefaults(root)
 		accessLogDefaults(root)
 		passiveCheckDefaults(root)

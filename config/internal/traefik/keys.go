@@ -39,6 +39,7 @@ var ignoredKeys = []struct{ shape, reason string }{
 	{"accessLog.fields.names", allFields},
 	{"accessLog.fields.queryParameters", "the log has paths without their queries"},
 	{"metrics.datadog", noPushedMetrics},
+	{"metrics.influxDB", noPushedMetrics},
 	{"metrics.influxDB2", noPushedMetrics},
 	{"metrics.otlp", noPushedMetrics},
 	{"metrics.statsD", noPushedMetrics},
@@ -54,6 +55,7 @@ var ignoredKeys = []struct{ shape, reason string }{
 	{"entryPoints.*.http2.maxDecoderHeaderTableSize", "the size of these tables is fixed"},
 	{"entryPoints.*.http2.maxEncoderHeaderTableSize", "the size of these tables is fixed"},
 	{"http.middlewares.*.forwardAuth.tls.caOptional", "certificates of clients do not matter here"},
+	{"providers.*.tls.caOptional", "certificates of clients do not matter here"},
 	{"http.middlewares.*.headers.featurePolicy", "browsers no longer read Feature-Policy: write permissionsPolicy"},
 	{"http.middlewares.*.stripPrefix.forceSlash=false", "a path is never empty"},
 }
@@ -127,9 +129,10 @@ func removeKeys(n *tree.Node, p tree.Path, shape []string, value string, taken f
 // empty. A shape that ends in "=value" means one value of a supported key.
 var Unsupported = map[string]string{
 	// Traefik's static configuration.
-	"core.defaultRuleSyntax": "use v2 or v3",
-	"providers.file":         "only the files given at start can name further files",
-	"tcpServersTransport":    "only its timeouts apply to all services: set serversTransport on each service",
+	"core.defaultRuleSyntax":     "use v2 or v3",
+	"providers.docker.swarmMode": "use providers.swarm, as in Traefik v3",
+	"providers.file":             "only the files given at start can name further files",
+	"tcpServersTransport":        "only its timeouts apply to all services: set serversTransport on each service",
 
 	"tcp.models":                         "",
 	"tcp.middlewares.*.plugin":           "",

@@ -42,7 +42,9 @@ func (c *converter) tcpServers() {
 		for _, e := range slices.Clone(parent.Entries()) {
 			switch {
 			case strings.EqualFold(e.Key, "dialTimeout"):
-				transports[name] = e.Value
+				if e.Value.Value != "0" && e.Value.Value != "0s" { // zero selects the default
+					transports[name] = e.Value
+				}
 			case strings.EqualFold(e.Key, "terminationDelay"):
 				c.warn(p.Key(e.Key), e.Pos, noEffect+"each direction of a connection is closed separately", "")
 			case strings.EqualFold(e.Key, "dialKeepAlive"):

@@ -19,12 +19,13 @@ const module = "github.com/weirlb/weir"
 // covers a whole tree, whose packages may import each other. A package that is not listed fails the test.
 var mayImport = map[string][]string{
 	".":                                 {},
-	"cmd/weir":                          {"config", "server", "admin", "cmd/weir/internal/demo", "cmd/weir/internal/localca", "cmd/weir/internal/proxy", "internal/provider/gateway", "internal/provider/kubernetes", "internal/reference", "internal/spelling"},
+	"cmd/weir":                          {"config", "server", "admin", "cmd/weir/internal/demo", "cmd/weir/internal/localca", "cmd/weir/internal/proxy", "cmd/weir/internal/toolbox", "internal/provider/gateway", "internal/provider/kubernetes", "internal/reference", "internal/spelling"},
 	"cmd/weir/internal/demo":            {"config", "server", "admin", "cmd/weir/internal/localca"},
 	"cmd/weir/internal/localca":         {},
 	"cmd/weir/internal/proxy":           {"config"},
+	"cmd/weir/internal/toolbox":         {},
 	"config":                            {"config/internal/traefik", "config/internal/tree", "internal/rule/expression", "internal/provider", "internal/rule", "internal/spelling", "internal/file/symlink"},
-	"config/internal/traefik":           {"config/internal/tree", "internal/rule"},
+	"config/internal/traefik":           {"config/internal/tree", "internal/provider", "internal/rule", "internal/spelling"},
 	"config/internal/tree":              {},
 	"server":                            {"admin", "config"},
 	"server/internal/parttest":          {"config", "internal/test/weirtest"},
