@@ -5,6 +5,7 @@ import (
 	"io"
 	"log/slog"
 	"os"
+	"path/filepath"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -51,6 +52,7 @@ func (o *logOutput) open(path string) (err error) {
 	var file *os.File
 	if path != "" {
 		const flags = os.O_WRONLY | os.O_CREATE | os.O_APPEND | syscall.O_NONBLOCK
+		_ = os.MkdirAll(filepath.Dir(path), 0o755) // OpenFile reports the consequence
 		if file, err = os.OpenFile(path, flags, 0o640); err != nil {
 			return err
 		}

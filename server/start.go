@@ -40,6 +40,10 @@ func (s *Server) start() error {
 		log.Info("using Traefik's defaults, because the configuration has providers",
 			"remedy", "set defaults: traefik to keep them, or defaults: weir")
 	}
+	if len(p.Entrypoints) == 0 && first.Config.Providers == nil {
+		log.Warn("weir serves nothing, because the configuration has no entryPoints", "remedy", "add entryPoints; "+
+			"for traefik.yml or TRAEFIK_ variables, use the image weir-traefik or start weir without arguments")
+	}
 	version := s.options.Build.Version
 	log.Info("serving", "version", version, "entrypoints", len(p.Entrypoints),
 		"services", len(p.Services)+len(p.HTTP.Services), "loops", limits.Loops, "max_connections", limits.Connections,

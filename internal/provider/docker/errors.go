@@ -101,6 +101,9 @@ func (c *client) connectionHint(err error) string {
 	case errors.Is(err, fs.ErrPermission):
 		return "add weir's user to the group that owns the socket; in a container, set group_add (or --group-add) " +
 			"to the ID that stat -c %g prints for the socket"
+	case errors.Is(err, fs.ErrNotExist):
+		return "check that it is running; in a container, mount its socket, as in " +
+			"-v /var/run/docker.sock:/var/run/docker.sock"
 	case unverified:
 		return "check tls.ca, or ca.pem in DOCKER_CERT_PATH"
 	case plaintext:

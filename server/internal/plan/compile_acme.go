@@ -79,7 +79,11 @@ func (c *compiler) certificatesResolver(name string, a *config.ACME) acme.Resolv
 		if known := acme.DNSProviders(); !slices.Contains(known, d.Provider) {
 			hint := "available: " + strings.Join(known, ", ") +
 				"; exec runs your own program, and go build -tags alldns adds lego's providers"
-			c.fail(at+".dnsChallenge.provider", fmt.Sprintf("unknown DNS provider %q", d.Provider), hint)
+			if message := fmt.Sprintf("unknown DNS provider %q", d.Provider); c.cfg.Defaults == "traefik" {
+				c.warn(at+": "+message+": stored certificates are served, but none is ordered or renewed", hint)
+			} else {
+				c.fail(at+".dnsChallenge.provider", message, hint)
+			}
 		}
 	}
 	return r
