@@ -21,8 +21,8 @@ func newMigrateTraefik() *cobra.Command {
 traefik.yml, Traefik's flags, or the environment variables that begin with TRAEFIK_. Comments at the
 top list the settings that behave differently; -o json omits them.
 
-weir can also read Traefik's files directly, including those with routers, services and middlewares.
-It does not support all of Traefik's settings: "weir check" lists those that need a change.
+The conversion is optional, because weir also starts with Traefik's files, flags and variables. It
+does not support all of Traefik's settings: "weir check" lists those that need a change.
 
 Exit codes: 0 converted, 1 some settings are invalid, 2 usage error.`,
 		Example: `  weir migrate traefik -- --entryPoints.web.address=:80 --providers.docker > weir.yaml
@@ -43,24 +43,13 @@ Exit codes: 0 converted, 1 some settings are invalid, 2 usage error.`,
 	return cmd
 }
 
-// traefikSections are the prefixes of the flags that Traefik has and "weir run" does not.
-var traefikSections = []string{
-	"accesslog", "api", "certificatesresolvers", "entrypoints", "experimental", "global", "metrics", "ping",
-	"providers", "serverstransport", "tracing",
-}
-
 // explainTraefikFlag adds a hint to the error about a flag that only Traefik has.
 func explainTraefikFlag(err error) error {
 	var unknown *pflag.NotExistError
-	if errors.As(err, &unknown) && isTraefikFlag(unknown.GetSpecifiedName()) {
-		return fmt.Errorf("%w: weir migrate traefik converts Traefik's flags to a file", err)
+	if errors.As(err, &unknown) && config.IsTraefikFlag("--"+unknown.GetSpecifiedName()) {
+		return fmt.Errorf("%w: Traefik's flags work only with run, check and config dump, and without a file", err)
 	}
 	return err
-}
-
-func isTraefikFlag(name string) bool {
-	section, _, _ := strings.Cut(strings.ToLower(name), ".")
-	return slices.Contains(traefikSections, section)
 }
 
 // withoutTraefikFlags removes Traefik's flags from the arguments of "weir run" if they include --configFile. Traefik
@@ -77,7 +66,7 @@ func withoutTraefikFlags(args []string) (rest, ignored []string) {
 	known, inFlag := newRun().Flags(), false
 	for _, arg := range args {
 		switch isFlag := strings.HasPrefix(arg, "-"); {
-		case isFlag && isTraefikFlag(name(arg)) && known.Lookup(name(arg)) == nil:
+		case config.IsTraefikFlag(arg) && !isConfigFile(arg) && known.Lookup(name(arg)) == nil:
 			ignored, inFlag = append(ignored, "--"+name(arg)), !strings.Contains(arg, "=")
 		case isFlag || !inFlag:
 			rest, inFlag = append(rest, arg), false

@@ -3,16 +3,19 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
 	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/weirlb/weir/admin"
+	"github.com/weirlb/weir/cmd/weir/internal/toolbox"
 )
 
 // Exit codes.
@@ -24,11 +27,13 @@ const (
 )
 
 func main() {
-	os.Exit(execute(os.Args[1:], os.Stdout, os.Stderr))
+	streams := toolbox.Streams{In: os.Stdin, Out: os.Stdout, Err: os.Stderr}
+	os.Exit(executeAs(filepath.Base(os.Args[0]), os.Args[1:], streams))
 }
 
 // execute runs a command line and returns the exit code.
 func execute(args []string, stdout, stderr io.Writer) int {
+	args, traefikArgs := splitTraefikArgs(args, stdout)
 	args, ignored := withoutTraefikFlags(args)
 	for _, flag := range ignored {
 		fmt.Fprintf(stderr, "weir: %s is ignored because --configFile is set, as in Traefik\n", flag)
@@ -37,7 +42,11 @@ func execute(args []string, stdout, stderr io.Writer) int {
 	root.SetArgs(args)
 	root.SetOut(stdout)
 	root.SetErr(stderr)
-	err := root.Execute()
+	return report(root.ExecuteContext(context.WithValue(context.Background(), traefikArgsKey{}, traefikArgs)), stderr)
+}
+
+// report prints the error of a command, which may be nil, and returns the exit code.
+func report(err error, stderr io.Writer) int {
 	if err == nil {
 		return exitOK
 	}
@@ -72,6 +81,8 @@ func newRoot() *cobra.Command {
 With -o json, commands print JSON. In a terminal, tables omit columns that do not fit, and use color
 unless NO_COLOR is set. In a pipe, tables have all columns, and call servers backends, like the JSON
 and the metrics.
+
+` + traefikHelp + `
 
 Exit codes: 0 success, 1 failure, 2 usage error, 3 the admin endpoint is unreachable.`,
 		Example: `  weir proxy --from app.localhost --to :3000

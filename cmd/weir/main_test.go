@@ -104,7 +104,7 @@ func TestCommandLinesAndExitCodes(t *testing.T) {
 		{"dump as JSON", []string{"config", "dump", ok, "-o", "json"}, exitOK, `"address": "127.0.0.1:1"`, ""},
 		{"--json switched off", []string{"version", "--json=false"}, exitOK, "weir ", ""},
 		{"unknown flag", []string{"run", "--frob"}, exitUsage, "", "unknown flag: --frob (see weir run --help)"},
-		{"a flag of Traefik", []string{"run", "--entryPoints.web.address=:80"}, exitUsage, "", "unknown flag: --entryPoints.web.address: weir migrate traefik converts Traefik's flags to a file"},
+		{"a flag of Traefik", []string{"run", ok, "--entryPoints.web.address=:80"}, exitUsage, "", "unknown flag: --entryPoints.web.address: Traefik's flags work only with"},
 		{"Traefik's name for -c", []string{"check", "--configFile=" + ok}, exitOK, "ok: 1 entrypoint,", ""},
 		{"unexpected argument", []string{"status", "x"}, exitUsage, "", `takes no arguments, got "x"`},
 		{"check of an argument", []string{"check", ok}, exitOK, "ok: 1 entrypoint,", ""},

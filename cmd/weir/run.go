@@ -127,7 +127,9 @@ func linkOldImageState(log *slog.Logger) {
 var defaultConfigPaths = []string{"/etc/weir/weir.yaml", "weir.yaml", "/etc/weir/weir.yml", "weir.yml"}
 
 var configPathsHelp = "The default configuration is the first of these files that exists:\n" +
-	strings.Join(defaultConfigPaths, ", ") + "."
+	strings.Join(defaultConfigPaths, ", ") + `.
+If there is none, weir uses Traefik's traefik.yml or TRAEFIK_ variables. Traefik's flags may replace
+the file; after --, all of them have Traefik's meaning, including --configFile.`
 
 var errNoConfig = errors.New("no configuration")
 
@@ -149,7 +151,15 @@ func configLoader(cmd *cobra.Command, args []string) (config.Loader, error) {
 	if len(named) > 0 && len(args) > 0 {
 		return config.Loader{}, usage(cmd, fmt.Errorf("unexpected argument %q: use either -c or arguments", args[0]))
 	}
+	if theirs, _ := cmd.Context().Value(traefikArgsKey{}).([]string); len(theirs) > 0 && len(named)+len(args) > 0 {
+		return config.Loader{}, usage(cmd, errors.New("use either a configuration file or Traefik's flags"))
+	}
 	paths, err := configPaths(append(named, args...), defaultConfigPaths)
+	if len(named)+len(args) == 0 {
+		if l, ok := traefikLoader(cmd, err != nil); ok {
+			return l, nil
+		}
+	}
 	if err != nil {
 		return config.Loader{}, usageError{err}
 	}
