@@ -59,11 +59,11 @@ dist: ## write packages, archives, images and checksums to dist/, for amd64 and 
 	rm -rf dist
 	go run ./packaging/dist -version '$(VERSION)' -commit '$(COMMIT)' -time '$(SOURCE_DATE_EPOCH)'
 
-image: ## build the container image for this machine, and load it as weir:latest; DOCKER=podman selects Podman
+image: ## build the container images for this machine, and load them as weir and weir-traefik; DOCKER=podman selects Podman
 	rm -rf bin/image
 	go run ./packaging/dist -version '$(VERSION)' -commit '$(COMMIT)' -time '$(SOURCE_DATE_EPOCH)' \
 		-formats image -arch "$$(go env GOHOSTARCH)" -out bin/image
-	$(DOCKER) load --input bin/image/weir-*.tar
+	set -e; for image in bin/image/weir-*.tar; do $(DOCKER) load --input "$$image"; done
 
 demo: build ## run weir with sample servers, traffic and a failure; needs nothing installed
 	bin/weir demo

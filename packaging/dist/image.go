@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -17,7 +18,8 @@ import (
 // imageUser is the user of the container. Kubernetes' runAsNonRoot needs a number.
 const imageUser = 65532
 
-// image writes a container image as a tar file that docker load, podman load, skopeo and ctr take.
+// image writes the container images as tar files that docker load, podman load, skopeo and ctr take: the hardened
+// image weir, and the image weir-traefik, which replaces Traefik's.
 func (t tree) image() error {
 	base, err := t.baseFiles()
 	if err != nil {
@@ -27,33 +29,70 @@ func (t tree) image() error {
 	if err != nil {
 		return err
 	}
-	l := imageLayout(filepath.Join(t.dir, "image"))
-	config := imageConfig{Created: t.time, Architecture: t.arch, OS: "linux", Config: t.runConfig(), RootFS: rootFS{Type: "layers"}}
-	manifest := imageManifest{SchemaVersion: 2, MediaType: manifestType}
-	// Two layers, because the first one changes rarely.
-	for _, files := range [][]imageFile{base, {{name: "usr/bin/weir", mode: 0o755, text: binary}}} {
+	// The binary has a layer of its own, because the other files change rarely.
+	var layers [3]imageLayer
+	for i, files := range [][]imageFile{{{name: "usr/bin/weir", mode: 0o755, text: binary}}, base, dropInFiles(base)} {
 		content, err := layerOf(files, t.time)
 		if err != nil {
 			return err
 		}
-		layer, err := l.put(layerType, compress(content))
+		layers[i] = imageLayer{digest(content), compress(content)}
+	}
+	if err := t.writeImage("weir", t.runConfig(), layers[1], layers[0]); err != nil {
+		return err
+	}
+	return t.writeImage("weir-traefik", t.dropInConfig(), layers[2], layers[0])
+}
+
+type imageLayer struct {
+	diffID     string // digest of the uncompressed layer
+	compressed []byte
+}
+
+func (t tree) writeImage(name string, run runConfig, layers ...imageLayer) (err error) {
+	l := imageLayout(filepath.Join(t.dir, "image", name))
+	config := imageConfig{Created: t.time, Architecture: t.arch, OS: "linux", Config: run, RootFS: rootFS{Type: "layers"}}
+	manifest := imageManifest{SchemaVersion: 2, MediaType: manifestType}
+	for _, layer := range layers {
+		blob, err := l.put(layerType, layer.compressed)
 		if err != nil {
 			return err
 		}
-		manifest.Layers = append(manifest.Layers, layer)
-		config.RootFS.DiffIDs = append(config.RootFS.DiffIDs, digest(content))
+		manifest.Layers = append(manifest.Layers, blob)
+		config.RootFS.DiffIDs = append(config.RootFS.DiffIDs, layer.diffID)
 		config.History = append(config.History, imageAction{t.time, "make dist"})
 	}
 	if manifest.Config, err = l.putJSON(configType, config); err != nil {
 		return err
 	}
 	tag := strings.NewReplacer("~", "-", "+", "-").Replace(t.pkg) // tags allow neither
-	if err := l.finish(manifest, "weir", tag); err != nil {
+	if err := l.finish(manifest, name, tag); err != nil {
 		return err
 	}
-	return writeFile(filepath.Join(t.out, fmt.Sprintf("weir-%s-image-%s.tar", t.pkg, t.arch)), func(w io.Writer) error {
+	return writeFile(filepath.Join(t.out, fmt.Sprintf("%s-%s-image-%s.tar", name, t.pkg, t.arch)), func(w io.Writer) error {
 		return tarDirectory(w, string(l), "", t.time)
 	})
+}
+
+// dropInConfig follows the conventions of Traefik's image. That image has no health check: the Docker provider would
+// ignore the labels of the proxy's own container until the check has passed.
+func (t tree) dropInConfig() runConfig {
+	c := t.runConfig()
+	c.User, c.Entrypoint, c.Cmd, c.Healthcheck = "", []string{"/entrypoint.sh"}, []string{"traefik"}, nil
+	c.Env = []string{"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "HOME=/root", "STATE_DIRECTORY=/var/lib/weir"}
+	c.ExposedPorts = map[string]struct{}{"80/tcp": {}}
+	c.Labels["org.opencontainers.image.title"] = "weir-traefik"
+	return c
+}
+
+// dropInFiles returns the base files of the image weir-traefik. The binary acts as the program that a link names.
+func dropInFiles(base []imageFile) []imageFile {
+	// Without weir.yaml, commands such as weir check find Traefik's configuration.
+	files := slices.DeleteFunc(slices.Clone(base), func(f imageFile) bool { return f.name == "etc/weir/weir.yaml" })
+	for _, name := range []string{"bin/grep", "bin/sh", "entrypoint.sh", "usr/bin/nc", "usr/bin/wget", "usr/local/bin/traefik"} {
+		files = append(files, imageFile{name: name, mode: 0o777, link: "/usr/bin/weir"})
+	}
+	return append(files, imageFile{name: "root/", mode: 0o700}, imageFile{name: "var/run/", mode: 0o755})
 }
 
 func (t tree) runConfig() runConfig {
@@ -73,8 +112,10 @@ func (t tree) runConfig() runConfig {
 			"org.opencontainers.image.licenses": "Apache-2.0",
 		},
 	}
-	c.Healthcheck.Test = []string{"CMD", "/usr/bin/weir", "health"}
-	c.Healthcheck.Interval, c.Healthcheck.Timeout, c.Healthcheck.StartPeriod, c.Healthcheck.Retries = 10*time.Second, 6*time.Second, 10*time.Second, 3
+	c.Healthcheck = &healthcheck{
+		Test:     []string{"CMD", "/usr/bin/weir", "health"},
+		Interval: 10 * time.Second, Timeout: 6 * time.Second, StartPeriod: 10 * time.Second, Retries: 3,
+	}
 	return c
 }
 
@@ -83,7 +124,8 @@ type imageFile struct {
 	name string
 	mode int64
 	text []byte
-	own  bool // belongs to imageUser
+	own  bool   // belongs to imageUser
+	link string // the target, if the file is a symbolic link
 }
 
 // baseFiles returns everything but the binary.
@@ -140,6 +182,9 @@ func layerOf(files []imageFile, at time.Time) ([]byte, error) {
 		h := &tar.Header{Name: f.name, Typeflag: tar.TypeReg, Mode: f.mode, Size: int64(len(f.text)), ModTime: at, Format: tar.FormatPAX}
 		if strings.HasSuffix(f.name, "/") {
 			h.Typeflag = tar.TypeDir
+		}
+		if f.link != "" {
+			h.Typeflag, h.Linkname = tar.TypeSymlink, f.link
 		}
 		if f.own {
 			h.Uid, h.Gid = imageUser, imageUser

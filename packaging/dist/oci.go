@@ -70,11 +70,13 @@ type runConfig struct {
 	Volumes      map[string]struct{}
 	Labels       map[string]string
 	StopSignal   string
-	Healthcheck  struct {
-		Test                           []string
-		Interval, Timeout, StartPeriod time.Duration
-		Retries                        int
-	}
+	Healthcheck  *healthcheck `json:",omitempty"`
+}
+
+type healthcheck struct {
+	Test                           []string
+	Interval, Timeout, StartPeriod time.Duration
+	Retries                        int
 }
 
 // imageLayout is a directory in the OCI image layout.

@@ -34,8 +34,8 @@ func TestReproducible(t *testing.T) {
 		sums[i] = string(text)
 		weirtest.Run(t, "sh", "-c", "cd "+dir+"/dist && sha256sum --check --strict SHA256SUMS")
 	}
-	if sums[0] != sums[1] || strings.Count(sums[0], "\n") != 9 {
-		t.Errorf("two runs differ, or do not write nine files:\n%s\n%s", sums[0], sums[1])
+	if sums[0] != sums[1] || strings.Count(sums[0], "\n") != 11 {
+		t.Errorf("two runs differ, or do not write eleven files:\n%s\n%s", sums[0], sums[1])
 	}
 }
 

@@ -80,7 +80,7 @@ docker() {
 // TestComposeTutorial types the Compose tutorial, whose files are those of examples/letsencrypt.
 func TestComposeTutorial(t *testing.T) {
 	t.Parallel()
-	image := file(t, firstRelease(t, "deb"), "*.tar")
+	image := file(t, firstRelease(t, "deb"), "weir-1*.tar")
 	script, want := tutorialScript(t, "docker-compose.md")
 	dir := t.TempDir()
 	writePebble(t, dir)
@@ -133,7 +133,7 @@ func writePebble(t *testing.T, dir string) {
 // TestKubernetesTutorial types the Kubernetes tutorial. The node already has the images, instead of a registry.
 func TestKubernetesTutorial(t *testing.T) {
 	t.Parallel()
-	image := file(t, firstRelease(t, "deb"), "*.tar")
+	image := file(t, firstRelease(t, "deb"), "weir-1*.tar")
 	script, want := tutorialScript(t, "kubernetes.md")
 	checkout, err := filepath.Abs("../../..")
 	if err != nil {
