@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"fmt"
 	"net"
 	"path/filepath"
@@ -11,10 +12,11 @@ import (
 // request. Failures also appear in weir's own log, see log.failures.
 type AccessLog struct {
 	Path    string            `yaml:"path" need:"true" secret:"no" doc:"Destination of the access log: stdout, stderr or the path of a file. SIGUSR1 reopens the file."`
-	Format  string            `yaml:"format" enum:"json|common" also:"genericclf=common" doc:"Record format. json writes one JSON object per line. common writes Traefik's common log format."`
+	Format  string            `yaml:"format" enum:"json|common|genericCLF" also:"clf=common" doc:"Record format. json writes one JSON object per line. common writes Traefik's common log format. genericCLF writes the Combined Log Format in Traefik's dialect, and is otherwise the same as common."`
+	Dialect string            `yaml:"dialect" enum:"weir|traefik" doc:"Whose field names and values the records have. traefik is for programs that read Traefik's access log, and also creates a missing directory. Default: the value of defaults."`
 	Syslog  *Syslog           `yaml:"syslog" doc:"Sends the records to a syslog server. Cannot be combined with path."`
 	Filters *AccessLogFilters `yaml:"filters" doc:"Logs a record only if it matches at least one of these filters."`
-	Fields  *AccessLogFields  `yaml:"fields" doc:"Optional fields to add to the records."`
+	Fields  *AccessLogFields  `yaml:"fields" doc:"Selects the fields and headers of the records."`
 
 	AddInternals bool `yaml:"addInternals" doc:"Also logs requests to built-in services, such as ping@internal. With Traefik's defaults, the default is false."`
 }
@@ -25,6 +27,9 @@ func (a *AccessLog) check(c *checker) {
 	if a == nil {
 		return
 	}
+	if a.Format == "genericCLF" && !c.cfg.LogsLikeTraefik() {
+		a.Format = "common"
+	}
 	if a.Syslog != nil {
 		if a.Path != "stdout" {
 			c.fail("accessLog.syslog", "and path are mutually exclusive", "remove one of them")
@@ -32,11 +37,37 @@ func (a *AccessLog) check(c *checker) {
 		a.Syslog.check(c)
 	}
 	if a.Fields != nil && a.Fields.Headers != nil {
-		if a.Format != "json" {
-			c.warn("accessLog.fields.headers", "has no effect: the format "+a.Format+" has no headers", "write format: json")
-		}
 		c.enumValues("accessLog.fields.headers.names", a.Fields.Headers.Names, []string{"drop", "keep", "redact"}, "value")
 	}
+	if f := a.Fields; f != nil {
+		checkFieldMode(c, "accessLog.fields.defaultMode", f.DefaultMode)
+		for name, mode := range sorted(f.Names) {
+			checkFieldMode(c, "accessLog.fields.names."+name, mode)
+		}
+		if q := f.QueryParameters; q != nil {
+			checkFieldMode(c, "accessLog.fields.queryParameters.defaultMode", q.DefaultMode)
+		}
+	}
+}
+
+// checkFieldMode only warns about an unknown mode, because Traefik ignores it.
+func checkFieldMode(c *checker, at, mode string) {
+	if mode != "" && !strings.EqualFold(mode, "keep") && !strings.EqualFold(mode, "drop") {
+		c.warnf(at, "write keep or drop", "%q has no effect", abbreviated(mode))
+	}
+}
+
+// LogsLikeTraefik reports whether the access log is in Traefik's dialect.
+func (c *Config) LogsLikeTraefik() bool {
+	return c.AccessLog != nil && cmp.Or(c.AccessLog.Dialect, c.Defaults) == "traefik"
+}
+
+// Observability excludes the requests of a router or an entrypoint from the access log or from metrics.
+type Observability struct {
+	AccessLogs     *bool  `yaml:"accessLogs" default:"true" provider:"yes" doc:"Writes the requests to the access log. A router inherits its entrypoint's setting."`
+	Metrics        *bool  `yaml:"metrics" default:"true" provider:"yes" doc:"Counts the requests in the metrics with Traefik's names. weir's own metrics always count them. A router inherits its entrypoint's setting."`
+	Tracing        *bool  `yaml:"tracing" default:"true" provider:"yes" doc:"Accepted for compatibility with Traefik, and has no effect. Tracing applies to all requests."`
+	TraceVerbosity string `yaml:"traceVerbosity" secret:"no" provider:"yes" doc:"Accepted for compatibility with Traefik, and has no effect."`
 }
 
 // Syslog is a syslog server.
@@ -75,6 +106,15 @@ type AccessLogFilters struct {
 // AccessLogFields selects optional fields of the access log.
 type AccessLogFields struct {
 	Headers *AccessLogHeaders `yaml:"headers" doc:"Request and response headers to log. The format common has only Referer and User-Agent."`
+
+	DefaultMode     string            `yaml:"defaultMode" secret:"no" doc:"Whether the fields that names does not list are logged: keep or drop. Default: keep."`
+	Names           map[string]string `yaml:"names" secret:"no" doc:"Mode for individual fields, by their name in the JSON format: keep or drop. Without StartUTC, the format common has local times."`
+	QueryParameters *AccessLogQuery   `yaml:"queryParameters" doc:"Whether request paths are logged with their query."`
+}
+
+// AccessLogQuery says whether queries are in the access log.
+type AccessLogQuery struct {
+	DefaultMode string `yaml:"defaultMode" secret:"no" doc:"keep logs the query, and drop omits it. Default: keep."`
 }
 
 // AccessLogHeaders says which headers are in the access log.

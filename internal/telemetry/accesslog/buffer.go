@@ -1,5 +1,7 @@
 package accesslog
 
+import "strings"
+
 // Sizes for passing lines from the loops to the writer goroutine.
 const (
 	chunkSize = 32 << 10 // a chunk of this many bytes is queued without waiting for a Flush
@@ -31,6 +33,9 @@ func (w *Writer) NewBuffer() *Buffer {
 // Enabled reports whether records are written. If not, a loop need not fill in a Record.
 func (b *Buffer) Enabled() bool { return b != nil && b.w.Format() != Off }
 
+// WantsForwardedFor reports whether Record.ForwardedFor is logged.
+func (b *Buffer) WantsForwardedFor() bool { return b != nil && b.w.settings.Load().traefik }
+
 // WantsHeaders reports whether any headers are logged.
 func (b *Buffer) WantsHeaders() bool { return b != nil && b.w.settings.Load().withHeaders }
 
@@ -40,7 +45,7 @@ func (b *Buffer) AppendHeader(dst []byte, from HeaderSource, name, value []byte)
 }
 
 // Append encodes r if the filter selects it. If the buffer and the writer's queue are full, r is dropped and counted.
-// Failures are also kept for Writer.Failures. Append sets r.Cause and r.Hint.
+// Failures are also kept for Writer.Failures. Append may modify r.
 func (b *Buffer) Append(r *Record) {
 	if b == nil {
 		return
@@ -50,14 +55,11 @@ func (b *Buffer) Append(r *Record) {
 		b.KeepFailure(r)
 	}
 	set := b.w.settings.Load()
-	var encode func([]byte, *Record) []byte
-	switch set.format {
-	case JSON:
-		encode = AppendJSON
-	case Common:
-		encode = AppendCommon
-	default:
+	if set.format == Off || r.Unlogged || set.traefik && set.isNoiseForTraefik(r) {
 		return
+	}
+	if set.traefik && r.Protocol == HTTP {
+		r.RequestCount = int(b.w.requests.Add(1))
 	}
 	if !set.filter.selects(r) {
 		return
@@ -72,10 +74,13 @@ func (b *Buffer) Append(r *Record) {
 	if r.failed() && r.Cause == "" {
 		r.explain()
 	}
-	b.current.lines = encode(b.current.lines, r)
-	if set.format == JSON && len(r.Headers) > 0 {
-		const end = "}\n"
-		b.current.lines = append(append(b.current.lines[:len(b.current.lines)-len(end)], r.Headers...), end...)
+	if set.fields.dropQuery {
+		r.Target, _, _ = strings.Cut(r.Target, "?")
+	}
+	if set.format == JSON {
+		b.current.lines = set.appendJSON(b.current.lines, r)
+	} else {
+		b.current.lines = set.appendCommon(b.current.lines, r)
 	}
 	b.current.records++
 	if len(b.current.lines) >= chunkSize {

@@ -22,8 +22,35 @@ const hexDigits = "0123456789abcdef"
 // AppendJSON appends r as a JSON object and a newline. It uses Traefik's keys where they exist, and omits keys without
 // a value. Durations are nanoseconds, or -1 for a phase that was not reached. A request has its own keys instead of
 // BytesIn and BytesOut, and a flow instead of the TLS, phase and retry keys. It allocates only to grow dst.
-func AppendJSON(dst []byte, r *Record) []byte {
-	dst = append(dst, `{"StartUTC":"`...)
+func AppendJSON(dst []byte, r *Record) []byte { return new(settings).appendJSON(dst, r) }
+
+// appendJSON appends r with its headers, in the dialect and with the fields of s.
+func (s *settings) appendJSON(dst []byte, r *Record) []byte {
+	start := len(dst)
+	switch {
+	case !s.traefik:
+		dst = appendMembers(dst, r, false)
+	case r.Protocol == HTTP:
+		dst = appendTraefikMembers(dst, r)
+	default:
+		dst = appendStartLocal(appendMembers(dst, r, true), r)
+	}
+	if dst = s.fields.filter(dst, start); s.traefik {
+		dst = appendLogEntry(dst, r)
+	} else if s.withHeaders {
+		dst = append(dst, r.Headers...)
+	}
+	if len(dst) == start {
+		return append(dst, "{}\n"...)
+	}
+	dst[start] = '{' // replaces the first comma
+	return append(dst, '}', '\n')
+}
+
+// appendMembers appends the JSON members of weir's dialect, each with a comma before it. If qualify is set, the names
+// of the router and the service end in their provider.
+func appendMembers(dst []byte, r *Record, qualify bool) []byte {
+	dst = append(dst, `,"StartUTC":"`...)
 	dst = appendStart(dst, r.Start)
 	dst = append(dst, `","Protocol":"`...)
 	dst = append(dst, r.Protocol.String()...)
@@ -31,8 +58,12 @@ func AppendJSON(dst []byte, r *Record) []byte {
 	dst = appendJSONName(dst, `,"entryPointName":`, r.Entrypoint)
 	dst = appendJSONClient(dst, r)
 	dst = appendJSONAddr(dst, `,"LocalAddr":`, r.Local)
-	dst = appendJSONName(dst, `,"RouterName":`, r.Router)
-	dst = appendJSONName(dst, `,"ServiceName":`, r.Service)
+	appendName := appendJSONName
+	if qualify {
+		appendName = appendJSONQualified
+	}
+	dst = appendName(dst, `,"RouterName":`, r.Router)
+	dst = appendName(dst, `,"ServiceName":`, r.Service)
 	dst = appendJSONAddr(dst, `,"ServiceAddr":`, r.Backend)
 	switch r.Protocol {
 	case UDP:
@@ -47,6 +78,11 @@ func AppendJSON(dst []byte, r *Record) []byte {
 		dst = appendJSONInt(dst, `,"BytesOut":`, r.Out)
 		dst = appendJSONPhases(dst, r)
 	}
+	return appendJSONEnd(dst, r)
+}
+
+// appendJSONEnd appends the members that say how r ended.
+func appendJSONEnd(dst []byte, r *Record) []byte {
 	who, where := r.Termination()
 	dst = append(dst, `,"EndedBy":"`...)
 	dst = append(dst, r.By.String()...)
@@ -60,23 +96,26 @@ func AppendJSON(dst []byte, r *Record) []byte {
 		dst = appendJSONName(dst, `,"Hint":`, r.Hint)
 	}
 	dst = append(dst, `,"TerminationState":"`...)
-	return append(dst, who, where, '"', '}', '\n')
+	return append(dst, who, where, '"')
 }
 
 func appendJSONTLS(dst []byte, r *Record) []byte {
 	dst = appendJSONName(dst, `,"TLSMode":`, r.TLS.String())
-	dst = appendJSONName(dst, `,"TLSVersion":`, versionName(r.TLSVersion))
-	dst = appendJSONName(dst, `,"TLSCipher":`, cipherName(r.TLSCipher))
+	dst = appendJSONName(dst, `,"TLSVersion":`, VersionName(r.TLSVersion))
+	dst = appendJSONName(dst, `,"TLSCipher":`, CipherName(r.TLSCipher))
 	dst = appendJSONName(dst, `,"SNI":`, clip(r.ServerName, maxClientString))
 	return appendJSONName(dst, `,"ALPN":`, clip(r.ALPN, maxClientString))
 }
 
 func appendJSONPhases(dst []byte, r *Record) []byte {
 	dst = appendJSONInt(dst, `,"Duration":`, int64(phase(r.Total)))
+	return appendJSONInt(appendJSONWaits(dst, r), `,"RetryAttempts":`, int64(r.Retries))
+}
+
+func appendJSONWaits(dst []byte, r *Record) []byte {
 	dst = appendJSONInt(dst, `,"RouteDuration":`, int64(phase(r.Route)))
 	dst = appendJSONInt(dst, `,"QueueDuration":`, int64(phase(r.Queue)))
-	dst = appendJSONInt(dst, `,"ConnectDuration":`, int64(phase(r.Connect)))
-	return appendJSONInt(dst, `,"RetryAttempts":`, int64(r.Retries))
+	return appendJSONInt(dst, `,"ConnectDuration":`, int64(phase(r.Connect)))
 }
 
 func appendJSONClient(dst []byte, r *Record) []byte {
@@ -125,12 +164,15 @@ func appendJSONInt(dst []byte, key string, n int64) []byte {
 // The four timers are milliseconds, or -1 for a phase that was not reached, and "-" is an unknown value. A field that
 // is not all visible ASCII is quoted and escaped, so each field keeps its position. The line of a failure ends
 // with one more field, see endCommonLine. It allocates only to grow dst.
-func AppendCommon(dst []byte, r *Record) []byte {
+func AppendCommon(dst []byte, r *Record) []byte { return new(settings).appendCommon(dst, r) }
+
+// appendCommon appends r in the dialect and with the fields of s, which only affect requests.
+func (s *settings) appendCommon(dst []byte, r *Record) []byte {
 	switch r.Protocol {
 	case UDP:
 		return appendCommonFlow(dst, r)
 	case HTTP:
-		return appendCommonRequest(dst, r)
+		return s.appendCommonRequest(dst, r)
 	}
 	dst = appendCommonPrefix(dst, r)
 	for i, d := range [...]time.Duration{r.Route, r.Queue, r.Connect, r.Total} {
@@ -198,7 +240,7 @@ func appendTLS(dst []byte, r *Record) []byte {
 		return append(dst, "passthrough"...)
 	case Terminated:
 		dst = append(dst, "TLS"...)
-		return append(dst, versionName(r.TLSVersion)...)
+		return append(dst, VersionName(r.TLSVersion)...)
 	}
 	return append(dst, '-')
 }
@@ -220,8 +262,8 @@ func appendMillis(dst []byte, d time.Duration) []byte {
 	return strconv.AppendInt(dst, d.Milliseconds(), 10)
 }
 
-// versionName returns the name of a TLS version as in Traefik's log.
-func versionName(v uint16) string {
+// VersionName returns the name of a TLS version as in Traefik's log.
+func VersionName(v uint16) string {
 	switch v {
 	case 0:
 		return ""
@@ -453,8 +495,8 @@ var ciphers = map[uint16]string{
 	tls.TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA256:         "TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA256",
 }
 
-// cipherName returns the name of a cipher suite as in Traefik's log: its constant in crypto/tls.
-func cipherName(id uint16) string {
+// CipherName returns the name of a cipher suite as in Traefik's log: its constant in crypto/tls.
+func CipherName(id uint16) string {
 	if id == 0 {
 		return ""
 	}

@@ -127,8 +127,8 @@ func TestNames(t *testing.T) {
 		{"weir", Weir.String(), "weir"}, {"client", Client.String(), "client"}, {"backend", Backend.String(), "backend"},
 		{"no TLS", NoTLS.String(), ""}, {"passthrough", Passthrough.String(), "passthrough"},
 		{"terminated", Terminated.String(), "terminated"},
-		{"unknown version", versionName(0x7f1c), "unknown"}, {"TLS 1.0", versionName(0x0301), "1.0"},
-		{"TLS 1.1", versionName(0x0302), "1.1"}, {"TLS 1.2", versionName(0x0303), "1.2"},
+		{"unknown version", VersionName(0x7f1c), "unknown"}, {"TLS 1.0", VersionName(0x0301), "1.0"},
+		{"TLS 1.1", VersionName(0x0302), "1.1"}, {"TLS 1.2", VersionName(0x0303), "1.2"},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {

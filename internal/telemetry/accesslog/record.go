@@ -111,6 +111,11 @@ type Record struct {
 	SpanID    [8]byte  // ID of weir's own span; in JSON only; zero if none
 	Detail    string   // more about Reason, such as "bad-length"; up to 255 bytes are written
 
+	Unlogged     bool   // the request's router or entrypoint excludes it from the log
+	Internal     bool   // weir itself has served the request; only Traefik's dialect uses it
+	ForwardedFor string // X-Forwarded-For from a trusted proxy; only Traefik's dialect uses it
+	BackendHost  string // name and port of the backend, if it has a name; only Traefik's dialect uses it
+
 	Headers []byte // from Buffer.AppendHeader
 
 	Status       int // sent to the client; zero if none

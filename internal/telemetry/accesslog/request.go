@@ -72,38 +72,73 @@ func appendJSONStatus(dst []byte, key string, status int) []byte {
 // total. "-" is an unknown value; a "-" from a client is escaped or quoted. Spaces are escaped except in referrer and
 // agent, which are "-" unless Headers selects them. Without these two, the line always splits at spaces into the same
 // 22 fields, which the cause of a failure follows.
-func appendCommonRequest(dst []byte, r *Record) []byte {
-	if r.Client.IsValid() {
-		dst = appendHost(dst, r.Client.Addr())
-	} else {
-		dst = append(dst, '-')
+//
+// In Traefik's dialect, the line ends after Nms, or after the agent if it is generic.
+func (s *settings) appendCommonRequest(dst []byte, r *Record) []byte {
+	f := &s.fields
+	if dst = s.appendCombined(dst, r); s.generic {
+		return append(dst, '\n')
 	}
-	dst = append(dst, " - "...)
-	dst = appendField(dst, clip(r.User, maxClientString))
-	dst = r.Start.UTC().AppendFormat(append(dst, ' '), "[02/Jan/2006:15:04:05 -0700]")
-	dst = appendWord(append(dst, ` "`...), clip(r.Method, maxToken))
-	dst = appendWord(append(dst, ' '), clip(r.Target, maxTarget))
-	dst = appendWord(append(dst, ' '), clip(r.Proto, maxToken))
-	dst = append(dst, `" `...)
-	if r.Status == 0 {
-		dst = append(dst, '-')
-	} else {
-		dst = strconv.AppendInt(dst, int64(r.Status), 10)
+	dst = appendNumber(append(dst, ' '), int64(r.RequestCount), f.keeps("RequestCount"))
+	router := f.text("RouterName", r.Router)
+	if dst = appendWord(append(dst, ` "`...), router); s.traefik {
+		dst = append(dst, ProviderSuffix(router)...)
 	}
-	dst = strconv.AppendInt(append(dst, ' '), r.ResponseSize, 10)
-	dst = appendRequestHeader(append(dst, ' '), r.Headers, "Referer")
-	dst = appendRequestHeader(append(dst, ' '), r.Headers, "User-Agent")
-	dst = strconv.AppendInt(append(dst, ' '), int64(r.RequestCount), 10)
-	dst = appendWord(append(dst, ` "`...), r.Router)
-	dst = append(dst, `" "`...)
-	if r.Backend.IsValid() {
+	switch dst = append(dst, `" "`...); {
+	case !r.Backend.IsValid() || !f.keeps("ServiceURL"):
+		dst = append(dst, '-')
+	case s.traefik:
+		dst = appendServerURL(dst, r)
+	default:
 		dst = appendURL(dst, r)
-	} else {
-		dst = append(dst, '-')
 	}
-	dst = appendMillis(append(dst, `" `...), r.Total)
-	dst = append(dst, "ms"...)
+	if dst = append(dst, `" `...); f.keeps("Duration") {
+		dst = append(appendMillis(dst, r.Total), "ms"...)
+	} else {
+		dst = append(dst, "0ms"...)
+	}
+	if s.traefik {
+		return append(dst, '\n')
+	}
 	return appendCommonEnd(dst, r)
+}
+
+// appendCombined appends the fields of the Combined Log Format, from the client to the agent. If StartUTC is dropped,
+// the start is in local time.
+func (s *settings) appendCombined(dst []byte, r *Record) []byte {
+	f := &s.fields
+	switch {
+	case !r.Client.IsValid() || !f.keeps("ClientHost"):
+		dst = append(dst, '-')
+	case s.traefik && r.ForwardedFor != "":
+		dst = appendHops(dst, r.ForwardedFor)
+	default:
+		dst = appendHost(dst, r.Client.Addr())
+	}
+	dst = appendField(append(dst, " - "...), f.text("ClientUsername", clip(r.User, maxClientString)))
+	start, proto := r.Start.UTC(), clip(r.Proto, maxToken)
+	if !f.keeps("StartUTC") {
+		start = start.Local()
+	}
+	if s.traefik {
+		proto = traefikProto(proto)
+	}
+	dst = start.AppendFormat(append(dst, ' '), "[02/Jan/2006:15:04:05 -0700]")
+	dst = appendWord(append(dst, ` "`...), f.text("RequestMethod", clip(r.Method, maxToken)))
+	dst = appendWord(append(dst, ' '), f.text("RequestPath", clip(r.Target, maxTarget)))
+	dst = appendWord(append(dst, ' '), f.text("RequestProtocol", proto))
+	dst = appendNumber(append(dst, `" `...), int64(r.Status), r.Status != 0 && f.keeps("DownstreamStatus"))
+	dst = appendNumber(append(dst, ' '), r.ResponseSize, f.keeps("DownstreamContentSize"))
+	dst = appendRequestHeader(append(dst, ' '), r.Headers, "Referer")
+	return appendRequestHeader(append(dst, ' '), r.Headers, "User-Agent")
+}
+
+// appendNumber appends n, or "-" if it is not known.
+func appendNumber(dst []byte, n int64, known bool) []byte {
+	if !known {
+		return append(dst, '-')
+	}
+	return strconv.AppendInt(dst, n, 10)
 }
 
 // appendCommonEnd appends the fields that are not in Traefik's format.

@@ -290,17 +290,17 @@ func TestSplitHost(t *testing.T) {
 func TestCipherNames(t *testing.T) {
 	all := append(tls.CipherSuites(), tls.InsecureCipherSuites()...)
 	for _, suite := range all {
-		if got := cipherName(suite.ID); got != suite.Name {
+		if got := CipherName(suite.ID); got != suite.Name {
 			t.Errorf("suite %#04x is %q, want %q", suite.ID, got, suite.Name)
 		}
 	}
 	if len(ciphers) != len(all) {
 		t.Errorf("%d suites have a name, crypto/tls has %d", len(ciphers), len(all))
 	}
-	if got := cipherName(0); got != "" {
+	if got := CipherName(0); got != "" {
 		t.Errorf("no suite is %q", got)
 	}
-	if got := cipherName(0xfefe); got != "unknown" {
+	if got := CipherName(0xfefe); got != "unknown" {
 		t.Errorf("a suite nobody knows is %q", got)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"io"
 	"reflect"
 	"sync/atomic"
+	"time"
 )
 
 // Format is how records are encoded.
@@ -26,6 +27,10 @@ type Options struct {
 	Syslog  Syslog
 	Filter  Filter
 	Headers Headers
+	Fields  Fields
+
+	Traefik bool // writes the records in Traefik's dialect, and creates a missing directory
+	Generic bool // ends the Common line of a request after the user agent; only with Traefik
 }
 
 // settings holds the options that the loops read.
@@ -34,6 +39,9 @@ type settings struct {
 	filter      Filter
 	headers     headerRules
 	withHeaders bool
+	fields      fieldRules
+	traefik     bool
+	generic     bool
 }
 
 // Stats counts records since the Writer was created.
@@ -59,6 +67,7 @@ type Writer struct {
 	written  atomic.Uint64
 	dropped  atomic.Uint64
 	errors   atomic.Uint64
+	requests atomic.Int64 // numbers the requests in Traefik's dialect
 
 	failures failures
 
@@ -122,7 +131,11 @@ func (w *Writer) Configure(o Options) error {
 	if o.Format == Common {
 		rules = rules.only("Referer", "User-Agent")
 	}
-	w.settings.Store(&settings{o.Format, o.Filter, rules, o.Format != Off && rules.logsAny()})
+	_, _ = time.Now().Zone() // reads the local time zone, which a loop must not wait for
+	w.settings.Store(&settings{
+		format: o.Format, filter: o.Filter, headers: rules, withHeaders: o.Format != Off && rules.logsAny(),
+		fields: newFieldRules(o.Fields), traefik: o.Traefik, generic: o.Traefik && o.Generic,
+	})
 	return nil
 }
 
@@ -142,6 +155,11 @@ func (w *Writer) switchSink(o Options) error {
 	if o.Syslog != (Syslog{}) {
 		w.replace(newSyslogSink(o.Syslog))
 		return nil
+	}
+	if o.Traefik {
+		if err := createLikeTraefik(o.Path); err != nil {
+			return fmt.Errorf("access log: %w", err)
+		}
 	}
 	s, err := w.openPath(o.Path)
 	if err != nil {
