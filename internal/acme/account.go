@@ -53,7 +53,11 @@ func (a *account) check() error {
 
 // newAccount returns an unregistered account with a new key.
 func newAccount(r *Resolver) (*account, error) {
-	key, err := newKey("EC256")
+	keyType := "EC256"
+	if r.TraefikFile != "" {
+		keyType = "RSA2048" // Traefik can only use an account with an RSA key
+	}
+	key, err := newKey(keyType)
 	return &account{Format: recordFormat, CA: r.CA, Email: r.Email, KeyID: r.EAB.KeyID, Key: key}, err
 }
 

@@ -36,6 +36,7 @@ const (
 	putFiles       = "put"
 	startChallenge = "challenge"
 	endChallenge   = "end-challenge"
+	renewNames     = "renew"
 )
 
 // call sends a request and returns the response.
@@ -97,6 +98,14 @@ func (c *clusterNode) handle(from string, request []byte) message {
 		c.addChallenges(m.Challenges)
 	case endChallenge:
 		c.removeChallenges(m.Challenges)
+	case renewNames:
+		err := errNoLeader
+		if c.isLeader() {
+			err = c.renewHere(m.Names)
+		}
+		if err != nil {
+			return message{Error: err.Error()}
+		}
 	default:
 		return message{Error: "unknown request " + strings.ToValidUTF8(m.Kind, "")}
 	}

@@ -32,6 +32,7 @@ func (j *job) dueAt() time.Time {
 func (s *scheduler) jobs(now time.Time) (all []job) {
 	s.mu.Lock()
 	resolvers, specs, postponed, resetAt := s.resolvers, s.specs, maps.Clone(s.postponed), s.backoffResetAt
+	renewals := maps.Clone(s.renewals)
 	s.mu.Unlock()
 	records := s.all()
 	covered := make(map[string]coverage) // by CA
@@ -61,7 +62,11 @@ func (s *scheduler) jobs(now time.Time) (all []job) {
 			// No order is needed while other certificates cover the names and are not due for renewal.
 			j.orderAt = covered[r.CA].renewAt(spec.Names)
 		}
-		if record != nil && record.FailedAt.Before(resetAt) {
+		requested := renewals[j.id].isOpen(record)
+		if requested || record != nil && record.leaf() != nil && (record.Order != nil || record.Failures > 0) {
+			j.orderAt = earliest(j.orderAt, now) // a renewal that was requested or has begun continues until it succeeds
+		}
+		if record != nil && (requested || record.FailedAt.Before(resetAt)) {
 			j.orderAt = latest(j.orderAt, record.retryAtAfterReload())
 		} else if record != nil {
 			j.orderAt = latest(j.orderAt, record.retryAt(settings[spec.Resolver]))
@@ -88,6 +93,13 @@ func latest(a, b time.Time) time.Time {
 	return a
 }
 
+func earliest(a, b time.Time) time.Time {
+	if b.Before(a) {
+		return b
+	}
+	return a
+}
+
 // fallbackAfterFailures is the number of failures after which a certificate is ordered without its failing names.
 const fallbackAfterFailures = 3
 
@@ -103,7 +115,7 @@ func fallbackSpecs(resolvers map[string]*Resolver, specs []Spec, records map[str
 		}
 		failed := func(name string) bool { return slices.Contains(r.FailedNames, name) }
 		if rest := slices.DeleteFunc(slices.Clone(spec.Names), failed); len(rest) > 0 {
-			fallbacks = append(fallbacks, Spec{spec.Resolver, rest})
+			fallbacks = append(fallbacks, Spec{spec.Resolver, rest, spec.Main})
 		}
 	}
 	return fallbacks
@@ -183,6 +195,7 @@ func (s *scheduler) obtain(ctx context.Context, j *job, resp *responseInfo) {
 	leaf := a.record.leaf()
 	log.Info("certificate received", "issuer", leaf.Issuer.String(), "expires", leaf.NotAfter.Format(time.RFC3339),
 		"renewal", a.record.renewAt().Format(time.RFC3339), "took", time.Since(start).Round(time.Millisecond).String())
+	s.exportTraefik() // before clients get the certificate, so that a restart cannot lose it
 	s.options.OnChange()
 	s.options.OnAttemptDone(j.Names, nil)
 }

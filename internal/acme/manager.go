@@ -213,6 +213,7 @@ type State struct {
 	File      string
 	NextOrder time.Time // time of the renewal or of the next attempt
 	Error     string    // why the last attempt failed, or why none can be made
+	FailedAt  time.Time // when the last attempt failed; zero if it did not
 }
 
 // States returns the state of every managed certificate, sorted by the time of its next order.
@@ -221,7 +222,7 @@ func (m *Manager) States() (all []State) {
 		for _, j := range s.jobs(time.Now()) {
 			state := State{Spec: j.Spec, File: filepath.Join(s.dir, j.id+recordSuffix), NextOrder: j.orderAt}
 			if r := s.record(j.id); r != nil {
-				state.Leaf, state.Error = r.leaf(), r.Error
+				state.Leaf, state.Error, state.FailedAt = r.leaf(), r.Error, r.FailedAt
 			}
 			state.Error = cmp.Or(s.storageProblem(), state.Error)
 			all = append(all, state)

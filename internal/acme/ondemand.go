@@ -211,7 +211,7 @@ func onDemandSpecs(resolvers map[string]*Resolver, records map[string]*Record) (
 		}
 		i := slices.IndexFunc(enabled, func(other *Resolver) bool { return other.CA == r.CA })
 		if _, known := specs[r.Names[0]]; i >= 0 || !known {
-			specs[r.Names[0]] = Spec{enabled[max(i, 0)].Name, r.Names}
+			specs[r.Names[0]] = Spec{Resolver: enabled[max(i, 0)].Name, Names: r.Names}
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(specs)) {

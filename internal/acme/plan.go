@@ -25,7 +25,7 @@ type Resolver struct {
 	Name        string
 	CA          string // URL of the ACME directory
 	Storage     string // directory for certificates and accounts
-	TraefikFile string `json:"Traefik"` // path of an acme.json to import; optional
+	TraefikFile string `json:"Traefik"` // path of an acme.json to import and to keep up to date; optional
 	Email       string
 	EAB         EAB
 
@@ -82,11 +82,16 @@ func (r *Resolver) MaxNames() int {
 type Spec struct {
 	Resolver string
 	Names    []string // lowercase and sorted
+	Main     string   // the name that the configuration lists first; only acme.json needs it, and it may be empty
 }
 
 // NewSpec returns a Spec with normalized names.
 func NewSpec(resolver string, names []string) Spec {
-	return Spec{resolver, normalizeNames(names)}
+	s := Spec{Resolver: resolver, Names: normalizeNames(names)}
+	if len(s.Names) > 1 {
+		s.Main = normalizeNames(names[:1])[0]
+	}
+	return s
 }
 
 // Consolidate reduces the certificates that routers need to those worth ordering. It drops names that are covered by a

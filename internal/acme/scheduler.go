@@ -26,6 +26,7 @@ type scheduler struct {
 	responder         *responder
 	updateThumbprints func() // called when an account key may be new
 	wake              wakeup
+	export            exportState
 
 	mu             sync.Mutex
 	resolvers      map[string]*Resolver
@@ -35,8 +36,11 @@ type scheduler struct {
 	busy           map[string]bool      // IDs of the records whose job is running
 	imported       map[string]bool      // pairs of resolver and file that importTraefik has read
 	postponed      map[string]time.Time // earliest start of the next job, by record ID
+	lockedByOther  bool                 // another process has held the lock for longer than an upgrade takes
 	storageErr     error                // why the directory cannot be locked; nil if it can
 	backoffResetAt time.Time            // earlier failures cause no backoff
+
+	renewals map[string]*renewalRequest // the latest request of an operator, by record ID
 }
 
 func newScheduler(dir string, m *Manager) *scheduler {
@@ -48,6 +52,7 @@ func newScheduler(dir string, m *Manager) *scheduler {
 		store: st, cluster: m.cluster, options: &m.options, responder: &m.responder, wake: make(wakeup, 1),
 		updateThumbprints: m.updateThumbprints, resolvers: make(map[string]*Resolver),
 		busy: make(map[string]bool), imported: make(map[string]bool), postponed: make(map[string]time.Time),
+		renewals: make(map[string]*renewalRequest),
 	}
 }
 
@@ -86,13 +91,14 @@ func (w wakeup) wait(ctx context.Context, timeout time.Duration) {
 func (s *scheduler) run(ctx context.Context) {
 	logged := ""
 	for try := 0; ; try++ {
-		unlock, ok, err := s.lock()
+		unlock, ok, err := s.lockStorage()
 		s.mu.Lock()
-		s.storageErr = err
+		s.storageErr, s.lockedByOther = err, !ok && err == nil && try >= lockAttempts
 		s.mu.Unlock()
 		if ok {
 			s.reload()
 			s.work(ctx)
+			s.exportTraefik() // what other nodes have sent since the last export
 			unlock()
 			return
 		}
@@ -133,6 +139,15 @@ func (s *scheduler) storageProblem() string {
 
 func (s *scheduler) reload() {
 	s.load()
+	if s.fileOnly.Load() { // the file has what the previous process has ordered
+		s.mu.Lock()
+		clear(s.imported)
+		resolvers := s.resolvers
+		s.mu.Unlock()
+		for _, r := range resolvers {
+			s.importTraefik(r)
+		}
+	}
 	s.updateThumbprints()
 	s.options.OnChange()
 }
@@ -167,14 +182,22 @@ func (s *scheduler) work(ctx context.Context) {
 	var running sync.WaitGroup
 	defer running.Wait()
 	slots := make(chan struct{}, maxJobs)
-	var prunedAt time.Time
+	var prunedAt, exportAt time.Time
 	for ctx.Err() == nil {
 		if time.Since(prunedAt) >= oneDay {
 			prunedAt = time.Now()
 			s.prune()
 		}
 		s.saveImports()
+		if !time.Now().Before(exportAt) {
+			if exportAt = (time.Time{}); !s.exportTraefik() {
+				exportAt = time.Now().Add(exportRetryInterval)
+			}
+		}
 		j, timeout := s.next(time.Now())
+		if !exportAt.IsZero() {
+			timeout = min(timeout, time.Until(exportAt))
+		}
 		if j == nil {
 			s.wake.wait(ctx, timeout)
 			continue

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -30,6 +31,7 @@ type store struct {
 
 	keys      func() Keys      // returns nil if files are not encrypted
 	replicate func(sharedFile) // sends a saved file to the other nodes
+	fileOnly  atomic.Bool      // the directory is not writable, so changes reach the disk only through acme.json
 
 	accountMu sync.Mutex // held while an account is created
 	writeMu   sync.Mutex // held while a file and its copy in memory change
@@ -221,6 +223,9 @@ func (s *store) putAccountLocked(a *account) error {
 
 // write encrypts data and replaces a file with it.
 func (s *store) write(name string, data []byte) error {
+	if s.fileOnly.Load() {
+		return nil
+	}
 	if err := os.MkdirAll(s.dir, 0o700); err != nil {
 		return err
 	}
@@ -278,24 +283,28 @@ func (s *store) lock() (unlock func(), ok bool, err error) {
 func (s *store) remove(id string) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	delete(s.records, id)
+	if delete(s.records, id); s.fileOnly.Load() {
+		return nil
+	}
 	return os.Remove(filepath.Join(s.dir, id+recordSuffix))
 }
 
 // putImported writes the records and accounts that were imported from Traefik.
 func (s *store) putImported() error {
+	s.writeMu.Lock() // otherwise an import could overwrite a newer record that is saved meanwhile
+	defer s.writeMu.Unlock()
 	s.mu.Lock()
 	records, accounts := maps.Clone(s.records), maps.Clone(s.accounts)
 	s.mu.Unlock()
 	var errs []error
 	for _, r := range records {
 		if r.imported {
-			errs = append(errs, s.put(r)) // the other nodes pull it
+			errs = append(errs, s.putLocked(r)) // the other nodes pull it
 		}
 	}
 	for _, a := range accounts {
 		if a.imported {
-			errs = append(errs, s.putAccount(a))
+			errs = append(errs, s.putAccountLocked(a))
 		}
 	}
 	return errors.Join(errs...)

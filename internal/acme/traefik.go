@@ -10,7 +10,6 @@ import (
 	"net/url"
 	"os"
 	"slices"
-	"strings"
 	"time"
 )
 
@@ -19,6 +18,9 @@ type traefikResolver struct {
 	Name         string `json:"-"` // empty for Traefik 1, which has only one resolver
 	Account      *traefikAccount
 	Certificates []json.RawMessage // parsed one by one, so that a corrupt certificate does not affect the others
+
+	CA       string                     `json:"weirCA"`       // see caMember
+	OtherCAs map[string]traefikResolver `json:"weirOtherCAs"` // see otherCAsMember
 }
 
 type traefikAccount struct {
@@ -28,7 +30,10 @@ type traefikAccount struct {
 	PrivateKey []byte // DER
 }
 
-type traefikCertificate struct{ Certificate, Key []byte } // PEM
+type traefikCertificate struct {
+	Certificate, Key []byte // PEM
+	OnDemand         bool   `json:"weirOnDemand,omitempty"`
+}
 
 // traefik15 is the file format of Traefik 1.5 and earlier.
 type traefik15 struct {
@@ -45,31 +50,38 @@ func parseTraefik(data []byte) ([]traefikResolver, error) {
 	if len(bytes.TrimSpace(data)) == 0 {
 		return nil, nil
 	}
-	var top map[string]json.RawMessage
+	var top jsonObject
 	if err := json.Unmarshal(data, &top); err != nil {
 		return nil, err
 	}
-	keys := slices.Sorted(maps.Keys(top))
-	has := func(key string) bool {
-		return slices.ContainsFunc(keys, func(k string) bool { return strings.EqualFold(k, key) })
-	}
 	switch {
-	case has("DomainsCertificate"):
+	case top[top.key("DomainsCertificate")] != nil:
 		return parseTraefik15(data)
-	case has("Certificates"):
+	case isTraefik1(top):
 		var only traefikResolver
 		err := json.Unmarshal(data, &only)
 		return []traefikResolver{only}, err
 	}
 	var all []traefikResolver
-	for _, name := range keys {
+	for _, name := range slices.Sorted(maps.Keys(top)) {
 		r := traefikResolver{Name: name}
 		if err := json.Unmarshal(top[name], &r); err != nil {
 			return nil, fmt.Errorf("%s: %w", name, err)
 		}
 		all = append(all, r)
+		for _, other := range r.OtherCAs {
+			other.Name = name
+			all = append(all, other)
+		}
 	}
 	return all, nil
+}
+
+// isTraefik1 reports whether a file has no sections by resolver. A resolver may be named "certificates", but then its
+// section is an object.
+func isTraefik1(top jsonObject) bool {
+	certificates := top[top.key("Certificates")]
+	return top[top.key("DomainsCertificate")] != nil || certificates != nil && certificates[0] != '{'
 }
 
 func parseTraefik15(data []byte) ([]traefikResolver, error) {
@@ -79,7 +91,7 @@ func parseTraefik15(data []byte) ([]traefikResolver, error) {
 	}
 	only := traefikResolver{Account: &f.traefikAccount}
 	for _, c := range f.DomainsCertificate.Certs {
-		text, err := json.Marshal(traefikCertificate{c.Certificate.Certificate, c.Certificate.PrivateKey})
+		text, err := json.Marshal(traefikCertificate{c.Certificate.Certificate, c.Certificate.PrivateKey, false})
 		if err != nil {
 			return nil, err
 		}
@@ -88,12 +100,17 @@ func parseTraefik15(data []byte) ([]traefikResolver, error) {
 	return []traefikResolver{only}, nil
 }
 
-// host returns the host of the account's CA, or "" if there is no account.
+// host returns the host of the section's CA, or "" if it is unknown.
 func (t *traefikResolver) host() string {
-	if t.Account == nil || t.Account.Registration == nil {
-		return ""
+	if t.CA != "" || t.Account == nil || t.Account.Registration == nil {
+		return hostOf(t.CA)
 	}
-	u, err := url.Parse(t.Account.Registration.URI)
+	return hostOf(t.Account.Registration.URI)
+}
+
+// hostOf returns the host and port of a URL, or "" if the URL is invalid.
+func hostOf(rawURL string) string {
+	u, err := url.Parse(rawURL)
 	if err != nil {
 		return ""
 	}
@@ -102,13 +119,9 @@ func (t *traefikResolver) host() string {
 
 // selectTraefikResolvers returns the sections to import for r: the one with its name, or else all that use its CA.
 func selectTraefikResolvers(all []traefikResolver, r *Resolver) (selected []traefikResolver) {
-	u, err := url.Parse(r.CA)
-	if err != nil {
-		return nil
-	}
 	named := slices.ContainsFunc(all, func(t traefikResolver) bool { return t.Name == r.Name })
 	for _, t := range all {
-		if host := t.host(); (t.Name == r.Name || !named) && (host == u.Host || host == "" && named) {
+		if host := t.host(); (t.Name == r.Name || !named) && (host == hostOf(r.CA) || host == "" && named) {
 			selected = append(selected, t)
 		}
 	}
@@ -125,7 +138,7 @@ func parseTraefikCertificate(text []byte, ca string) (*Record, error) {
 		return nil, errors.New("it has no certificate")
 	}
 	r := &Record{Format: recordFormat, CA: ca, Key: string(c.Key), Chain: string(c.Certificate), imported: true}
-	r.Names, r.Changed = certificateNames(leaves[0]), leaves[0].NotBefore
+	r.Names, r.Changed, r.OnDemand = certificateNames(leaves[0]), leaves[0].NotBefore, c.OnDemand
 	return r, r.check()
 }
 
@@ -144,7 +157,7 @@ func (a *traefikAccount) account(r *Resolver) (*account, error) {
 	return acct, err
 }
 
-// importTraefik imports a resolver's certificates and account from Traefik's file, once. It never writes to that file.
+// importTraefik imports a resolver's certificates and account from Traefik's file, once.
 func (s *scheduler) importTraefik(r *Resolver) {
 	key := r.Name + "\n" + r.TraefikFile
 	s.mu.Lock()
@@ -160,6 +173,11 @@ func (s *scheduler) importTraefik(r *Resolver) {
 		return
 	}
 	all, parseErr := parseTraefik(data)
+	if parseErr != nil {
+		if recovered, ok := s.recoveryCopy(); ok { // exportTraefik repairs the file
+			all, parseErr = parseTraefik(recovered)
+		}
+	}
 	if err := errors.Join(err, parseErr); err != nil {
 		log.Error("cannot read the file of Traefik's certificates; they are ordered again", "error", err)
 		return
@@ -193,11 +211,16 @@ func (s *scheduler) importTraefik(r *Resolver) {
 
 // importRecord adds a certificate, to be saved later, unless it has expired or a newer one exists.
 func (s *store) importRecord(r *Record) bool {
+	s.writeMu.Lock() // otherwise a concurrent save could replace the import in memory
+	defer s.writeMu.Unlock()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	old := s.records[r.id()]
 	if !time.Now().Before(r.leaf().NotAfter) || !r.newerThan(old) {
 		return false
+	}
+	if old != nil {
+		r.Issued = old.Issued + 1 // otherwise the other nodes would consider their older certificate the newer one
 	}
 	s.records[r.id()] = r
 	return true

@@ -10,6 +10,7 @@ import (
 	"crypto/x509"
 	"encoding/hex"
 	"encoding/pem"
+	"errors"
 	"fmt"
 	"net"
 	"net/http"
@@ -110,14 +111,42 @@ func (m *Manager) States() []admin.Certificate {
 	}
 	out := make([]admin.Certificate, 0, len(certs))
 	for _, cert := range certs {
-		leaf, sum := cert.Leaf, sha256.Sum256(cert.Leaf.Raw)
-		out = append(out, admin.Certificate{
-			Names: plan.CertificateNames(leaf), Issuer: leaf.Issuer.String(), Key: keyName(leaf),
-			NotBefore: leaf.NotBefore, NotAfter: leaf.NotAfter, Fingerprint: hex.EncodeToString(sum[:]),
-			File: files[string(leaf.Raw)], Default: slices.Contains(index.Fallback, cert), Routers: uses[cert],
-		})
+		c := describe(cert.Leaf)
+		c.File, c.Default, c.Routers = files[string(cert.Leaf.Raw)], slices.Contains(index.Fallback, cert), uses[cert]
+		out = append(out, c)
 	}
 	return addACMEStates(out, certs, m.acme.States())
+}
+
+func describe(leaf *x509.Certificate) admin.Certificate {
+	sum := sha256.Sum256(leaf.Raw)
+	return admin.Certificate{
+		Names: plan.CertificateNames(leaf), Issuer: leaf.Issuer.String(), Key: keyName(leaf),
+		NotBefore: leaf.NotBefore, NotAfter: leaf.NotAfter, Fingerprint: hex.EncodeToString(sum[:]),
+	}
+}
+
+// Renew starts to renew ACME certificates, and returns them as they were before. It is safe on any goroutine.
+func (m *Manager) Renew(ctx context.Context, want admin.RenewCertificates) ([]admin.Certificate, error) {
+	states, err := m.acme.Renew(ctx, want.Names)
+	if errors.Is(err, acme.ErrUnknownName) {
+		return nil, fmt.Errorf("%w: %v", admin.ErrNoSuch, err)
+	} else if err != nil {
+		return nil, err
+	}
+	out := make([]admin.Certificate, len(states))
+	for i, s := range states {
+		if s.Leaf != nil {
+			out[i] = describe(s.Leaf)
+		}
+		out[i].Names, out[i].File, out[i].Routers = s.Names, s.File, []admin.CertificateUse{}
+		addACMEState(&out[i], &s)
+	}
+	return out, nil
+}
+
+func addACMEState(c *admin.Certificate, s *acme.State) {
+	c.Resolver, c.NextOrder, c.Error, c.FailedAt = s.Resolver, &s.NextOrder, config.HideURLs(s.Error), s.FailedAt
 }
 
 // addACMEStates adds ACME's details to out, which describes certs, and prepends the certificates that are missing.
@@ -138,7 +167,7 @@ func addACMEStates(out []admin.Certificate, certs []*tls.Certificate, states []a
 			missing = append(missing, admin.Certificate{Names: s.Names, Routers: []admin.CertificateUse{}})
 			c = &missing[len(missing)-1]
 		}
-		c.Resolver, c.NextOrder, c.Error = s.Resolver, &s.NextOrder, config.HideURLs(s.Error)
+		addACMEState(c, &s)
 	}
 	return append(missing, out...)
 }
