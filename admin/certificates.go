@@ -24,6 +24,7 @@ type Certificate struct {
 	Resolver  string     `json:"resolver,omitempty"`  // in certificatesResolvers
 	NextOrder *time.Time `json:"nextOrder,omitempty"` // when it is renewed, or the next attempt begins
 	Error     string     `json:"error,omitempty"`     // of the last attempt
+	FailedAt  time.Time  `json:"failedAt,omitzero"`   // when the last attempt failed; zero if it did not
 }
 
 // CertificateUse is a router whose clients may get a certificate.
@@ -44,6 +45,38 @@ func (s *Server) certificates(w http.ResponseWriter, r *http.Request) {
 // Certificates fetches the certificates for clients, the next to expire first.
 func (c *Client) Certificates(ctx context.Context) ([]Certificate, error) {
 	return get[[]Certificate](ctx, c, "/api/v1/certificates")
+}
+
+// RenewCertificates is the body of a request to renew ACME certificates now. Exactly one field must be set.
+type RenewCertificates struct {
+	Names []string `json:"names,omitempty"` // selects the certificates that cover these names
+	All   bool     `json:"all,omitempty"`
+}
+
+func (s *Server) renewCertificates(w http.ResponseWriter, r *http.Request) {
+	var want RenewCertificates
+	switch err := decodeStrict(r.Body, &want); {
+	case err != nil:
+		replyError(w, http.StatusBadRequest, `the body must be {"names": [...]} or {"all": true}: `+err.Error())
+	case want.All == (len(want.Names) > 0):
+		replyError(w, http.StatusBadRequest, "set either names or all")
+	case s.o.RenewCertificates == nil:
+		replyError(w, http.StatusNotImplemented, "renewing certificates is not available")
+	default:
+		list, err := s.o.RenewCertificates(r.Context(), want)
+		if err != nil {
+			replyError(w, statusOf(err), err.Error())
+			return
+		}
+		replyJSON(w, http.StatusOK, notNil(list))
+	}
+}
+
+// RenewCertificates starts to renew ACME certificates, and returns them as they were before. It does not wait: a
+// renewal has ended when Certificates shows another Fingerprint or a later FailedAt.
+func (c *Client) RenewCertificates(ctx context.Context, want RenewCertificates) (list []Certificate, err error) {
+	err = c.do(ctx, http.MethodPost, "/api/v1/certificates/renew", want, &list)
+	return list, err
 }
 
 // certificateHeading has the column names for certificateRow.

@@ -320,6 +320,21 @@ paths:
           description: Success.
           content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/Certificate"}}}}
         "501": {$ref: "#/components/responses/Problem"}
+  /api/v1/certificates/renew:
+    post:
+      summary: Start to renew ACME certificates. A renewal has ended when the certificate has another fingerprint or a later failedAt.
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: "#/components/schemas/RenewCertificates"}}}
+      responses:
+        "200":
+          description: The selected certificates, as they were before the renewal.
+          content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/Certificate"}}}}
+        "400": {$ref: "#/components/responses/Problem"}
+        "403": {$ref: "#/components/responses/Problem"}
+        "404": {$ref: "#/components/responses/Problem"}
+        "500": {$ref: "#/components/responses/Problem"}
+        "501": {$ref: "#/components/responses/Problem"}
   /api/v1/cluster:
     get:
       summary: The cluster as seen by this node.
@@ -1311,6 +1326,13 @@ components:
         total: {type: integer}
         outcomes: {type: object, additionalProperties: {type: integer}, description: "by result of the last lookup"}
         held: {type: object, additionalProperties: {type: integer}, description: "number of these with held endpoints"}
+    RenewCertificates:
+      description: "Exactly one property must be set."
+      type: object
+      additionalProperties: false
+      properties:
+        names: {type: array, items: {type: string}, description: "selects the certificates that cover these names"}
+        all: {type: boolean}
     Certificate:
       description: "A certificate that weir presents to clients."
       type: object
@@ -1326,6 +1348,7 @@ components:
         default: {type: boolean, description: "for clients that ask for no name, or for one without a certificate"}
         routers: {type: array, items: {$ref: "#/components/schemas/CertificateUse"}, description: "routers for hosts of this certificate"}
         resolver: {type: string, description: "entry of certificatesResolvers; missing = weir does not get this certificate itself. One that is not here yet has no issuer, key and fingerprint, and times in the year 1"}
+        failedAt: {type: string, format: date-time, description: "when the last attempt failed"}
         nextOrder: {type: string, format: date-time, description: "when weir renews it, or tries again to get it"}
         error: {type: string, description: "of the last attempt to get it; missing = it succeeded"}
     CertificateUse:

@@ -12,6 +12,7 @@ import (
 // operations are the only commands that need less than rightConfigure. Before you add one, make sure that it cannot run code, change
 // the configuration or reveal a secret.
 var operations = []string{
+	"/api/v1/certificates/renew",
 	"/api/v1/sources/confirm", "/api/v1/primary", "/api/v1/connections/close", "/api/v1/drain", "/api/v1/undrain", "/api/v1/weight",
 	"/api/v1/hold", "/api/v1/release", "/api/v1/move", "/api/v1/log-level",
 }

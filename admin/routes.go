@@ -38,6 +38,7 @@ func (s *Server) routes() []route {
 		{"GET", "/api/v1/sources", rightRead, s.lists.passLists(s.sources)},
 		{"POST", "/api/v1/sources/confirm", rightOperate, s.confirmSources},
 		{"GET", "/api/v1/certificates", rightRead, s.certificates},
+		{"POST", "/api/v1/certificates/renew", rightOperate, s.renewCertificates},
 		{"GET", "/api/v1/traffic", rightRead, s.traffic},
 		{"GET", "/api/v1/traffic/services", rightRead, s.lists.passLists(s.trafficServices)},
 		{"GET", "/api/v1/traffic/backends", rightRead, s.lists.passLists(s.trafficBackends)},

@@ -24,6 +24,8 @@ type Options struct {
 	ConfigView func() (ConfigView, error)
 	// Certificates returns the certificates for clients, the next to expire first.
 	Certificates func() []Certificate
+	// RenewCertificates starts to renew certificates, and returns them as they were. Errors are as those of Commands.
+	RenewCertificates func(context.Context, RenewCertificates) ([]Certificate, error)
 	// Explain returns the routes that a request would take. An error says what is wrong with the question.
 	Explain func(Question) ([]Explanation, error)
 	// Reload reloads the configuration and returns when it is in effect, or an error. It may block.

@@ -397,7 +397,7 @@ func TestOpenAPIListsTheServedPaths(t *testing.T) {
 func TestOpenAPISchemasAreTheTypes(t *testing.T) {
 	types := []any{
 		Status{}, Reloads{}, LastReload{}, Loop{}, Connections{}, Flows{}, Memory{}, AccessLog{}, Spans{}, BackendCount{},
-		Entrypoint{}, Router{}, Service{}, Backend{}, HTTPStats{}, HTTP2Stats{}, HTTP3Stats{}, Histogram{}, UDPStats{}, BGPSession{}, BFDSession{}, Source{}, SourceCount{}, ConfirmSources{}, ConfirmedSources{}, Version{}, WhoAmI{}, Reloaded{}, LogLevel{}, Upgrade{}, Upgraded{}, OldProcess{},
+		Entrypoint{}, Router{}, Service{}, Backend{}, HTTPStats{}, HTTP2Stats{}, HTTP3Stats{}, Histogram{}, UDPStats{}, BGPSession{}, BFDSession{}, Source{}, SourceCount{}, RenewCertificates{}, ConfirmSources{}, ConfirmedSources{}, Version{}, WhoAmI{}, Reloaded{}, LogLevel{}, Upgrade{}, Upgraded{}, OldProcess{},
 		Cluster{}, ClusterSent{}, ClusterReceived{}, Member{}, VirtualAddress{}, Move{}, Table{}, TableGroup{}, NameConflict{}, ClusterStatus{},
 		ConfigRecord{}, Rollback{}, Apply{}, ConfigText{}, Applied{}, NodeResult{}, ConfigChanges{}, Drain{}, Weight{}, Steps{}, Ordered{}, StandingOrder{}, Held{}, HeldNode{}, HoldRequest{}, ReleaseRequest{}, Keys{}, KeyChange{}, Certificate{}, CertificateUse{},
 		SetPrimary{}, Explanation{}, Verdict{}, ExplainedService{}, ExplainedServer{},
