@@ -29,7 +29,8 @@ type metricsHandler struct {
 func newMetricsHandler(snapshot func() *snapshot, failed func(error)) *metricsHandler {
 	runtime := prometheus.NewRegistry()
 	runtime.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
-	return &metricsHandler{snapshot, families(), runtime, make(chan struct{}, maxScrapes), failed}
+	all := slices.Concat(traefikFamilies(), families())
+	return &metricsHandler{snapshot, all, runtime, make(chan struct{}, maxScrapes), failed}
 }
 
 // ServeHTTP responds in the format and encoding that the client prefers. ?name[]= selects metrics.

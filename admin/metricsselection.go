@@ -10,6 +10,8 @@ type MetricsSelection struct {
 	// NoIdle omits the series of routers, services and backends that have had no traffic, and of their outcomes that
 	// have not occurred. All omitted series have the value zero.
 	NoIdle bool
+
+	Traefik bool // adds the metrics with Traefik's names
 }
 
 // SetMetrics replaces the selection of metrics, from the next scrape on.
@@ -27,6 +29,9 @@ func (s *Server) snapshot() *snapshot {
 	}
 	if m.NoBackends {
 		parts &^= Backends
+	}
+	if m.Traefik {
+		parts |= TraefikPart
 	}
 	v := newSnapshot(s.state(parts))
 	if m.NoEntrypoints {

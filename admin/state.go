@@ -30,6 +30,9 @@ const (
 	AllParts = Routers | Services | Backends | Sources | InCluster
 )
 
+// TraefikPart is State.Traefik. Only /metrics needs it, so AllParts does not include it.
+const TraefikPart = InCluster << 1
+
 // Partial is an optional interface of a StateSource that can omit parts. With ten thousand services that saves much time.
 type Partial interface {
 	// StateOf is like State, but sets only these parts.
@@ -71,6 +74,8 @@ type State struct {
 
 	Compressions []Compression       // of compress middlewares; only for metrics
 	Expiries     []CertificateExpiry // of certificates; only for metrics
+
+	Traefik *TraefikMetrics `json:"-"` // nil unless TraefikPart was requested
 
 	OldProcesses []OldProcess // that were replaced by an upgrade and still have connections
 }

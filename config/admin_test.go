@@ -110,7 +110,10 @@ func TestParseAdminToken(t *testing.T) {
 }
 
 func TestMetricsLanguage(t *testing.T) {
-	all := PrometheusMetrics{true, true, true, true}
+	selection := func(entrypoints, routers, services, servers bool) PrometheusMetrics {
+		return PrometheusMetrics{entrypoints, routers, services, servers, nil, nil}
+	}
+	all := selection(true, true, true, true)
 	for _, tt := range []struct {
 		text     string
 		want     PrometheusMetrics
@@ -121,9 +124,9 @@ func TestMetricsLanguage(t *testing.T) {
 		{"metrics: { prometheus: {} }", all, 0},
 		{"metrics: { prometheus: true }", all, 0},
 		{"metrics:\n  prometheus:\n", all, 0},
-		{"metrics: { prometheus: { addServicesLabels: false } }", PrometheusMetrics{true, true, false, true}, 0},
-		{"metrics: { prometheus: { addRoutersLabels: \"false\", addserverslabels: false } }", PrometheusMetrics{true, false, true, false}, 0},
-		{"metrics: { prometheus: { entryPoint: metrics, manualRouting: true, buckets: [ 0.1, 0.3 ] } }", all, 2},
+		{"metrics: { prometheus: { addServicesLabels: false } }", selection(true, true, false, true), 0},
+		{"metrics: { prometheus: { addRoutersLabels: \"false\", addserverslabels: false } }", selection(true, false, true, false), 0},
+		{"metrics: { prometheus: { entryPoint: metrics, manualRouting: true } }", all, 0},
 	} {
 		t.Run(tt.text, func(t *testing.T) {
 			cfg := mustParse(t, "weir.yaml", tt.text)

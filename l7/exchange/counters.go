@@ -23,7 +23,8 @@ type share struct {
 	idle     atomic.Int64 // idle connections to a backend
 	dropped  atomic.Int64 // mirrored requests that were not sent
 	calls    atomic.Pointer[calls]
-	_        [64]byte // keeps the loops on separate cache lines
+	series   atomic.Pointer[seriesSet] // nil unless EntrypointOptions.Series selects the object
+	_        [64]byte                  // keeps the loops on separate cache lines
 }
 
 // calls counts gRPC calls by status; the first counter is for those without one. Most services have no calls.

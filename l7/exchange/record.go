@@ -25,6 +25,10 @@ type logEntry struct {
 	requestID   string
 	headers     []byte // encoded for the access log
 
+	observability Observability // of the router that has matched first
+	forwardedFor  []byte        // X-Forwarded-For as a trusted proxy has sent it, if the access log needs it
+	forwardedRead bool          // readForwardedFor has run
+
 	err        error               // the latest error
 	errReason  accesslog.Reason    // the reason that err explains; Unknown means any reason
 	middleware string              // the middleware that responded, if any
@@ -56,6 +60,30 @@ func (e *logEntry) cause() error {
 	return nil
 }
 
+// readForwardedFor keeps X-Forwarded-For for the access log. It must run before weir and middlewares change the header.
+func (e *logEntry) readForwardedFor(x *Exchange) {
+	if e.forwardedRead || x.set.trusted == nil || !x.worker.log.WantsForwardedFor() {
+		return
+	}
+	e.forwardedRead = true
+	if s := x.client.Stream; s == nil || !x.set.trusts(s.Remote().Addr().WithZone("")) {
+		return
+	}
+	const limit = 512 // more than is logged; the last addresses are the reliable ones
+	list := e.forwardedFor
+	for value := range x.request.head.Values("X-Forwarded-For") {
+		if len(list) > 0 {
+			list = append(list, ", "...)
+		}
+		list = append(list, value[max(len(value)-limit, 0):]...)
+		list = list[:copy(list, list[max(len(list)-limit, 0):])]
+	}
+	e.forwardedFor = list
+}
+
+// retries returns the number of attempts after the first.
+func (a *attempt) retries() int { return max(a.triedBefore+len(a.Tried)-1, 0) }
+
 // countRequest updates the counters of the entrypoint, the client, the router and the services.
 func (w *worker) countRequest(x *Exchange, took time.Duration) {
 	id := w.Loop.ID()
@@ -77,6 +105,9 @@ func (w *worker) countRequest(x *Exchange, took time.Duration) {
 	if x.router != nil {
 		x.router.Counters.share(id).add(status, took, in, out)
 	}
+	if x.set.Series != nil {
+		countSeries(x, status, took)
+	}
 	if x.attempt.service == nil {
 		return
 	}
@@ -95,6 +126,9 @@ func (a *attempt) updateCounters(status int, took time.Duration) {
 	s := a.service.counters.share(x.worker.Loop.ID())
 	x.rpc.count(s)
 	s.add(status, took, in, out)
+	if x.set.Series != nil {
+		countServiceSeries(x, s, status, took)
+	}
 	if n := len(a.Tried); n > 0 {
 		b := a.Tried[n-1]
 		if x.response.local {
@@ -150,9 +184,12 @@ func (e *logEntry) write(x *Exchange, now time.Time) {
 		Route:        e.routed, Queue: accesslog.NotReached, Connect: accesslog.NotReached,
 		FirstByte: accesslog.NotReached, Origin: accesslog.NotReached,
 		Total:   now.Sub(e.began),
-		Retries: max(x.attempt.triedBefore+len(x.attempt.Tried)-1, 0),
+		Retries: x.attempt.retries(),
 		Reused:  x.attempt.reused,
 	}
+	e.readForwardedFor(x) // for a request that ended before routing
+	r.ForwardedFor, r.Internal = view(e.forwardedFor), isInternal(x)
+	r.Unlogged = cmp.Or(e.observability.AccessLog, x.set.Observability.AccessLog) == Off
 	if e.replaced != nil && e.reason == accesslog.Done {
 		r.Err = e.replaced
 	}
@@ -175,7 +212,7 @@ func (e *logEntry) write(x *Exchange, now time.Time) {
 	}
 	if n := len(x.attempt.Tried); n > 0 {
 		r.Backend, r.Queue = x.attempt.Tried[n-1].Addr(), x.attempt.queueTime
-		r.OriginScheme = x.attempt.lb.Transport.Scheme()
+		r.OriginScheme, r.BackendHost = x.attempt.lb.Transport.Scheme(), x.attempt.Tried[n-1].Endpoint().Host
 	}
 	if !x.attempt.sentAt.IsZero() {
 		r.Connect = x.attempt.dialTime

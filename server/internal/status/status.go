@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/weirlb/weir/admin"
@@ -37,6 +38,7 @@ type Reader struct {
 	traffic           traffic
 	clients           clients
 	connections       connectionCache
+	reloadedAt        atomic.Pointer[time.Time] // the last successful load that a scrape has seen
 }
 
 // New returns a reader that takes no samples until Start is called.
@@ -102,6 +104,9 @@ func (r *Reader) Fill(out *admin.State, parts admin.Part, f admin.Filter) {
 			}
 			out.Backends = append(out.Backends, state)
 		}
+	}
+	if parts&admin.TraefikPart != 0 {
+		out.Traefik = r.traefikMetrics(v, out.Started)
 	}
 	for _, reporter := range r.reporters {
 		reporter.Report(out, v, parts)
