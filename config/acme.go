@@ -18,7 +18,7 @@ type CertificatesResolver struct {
 type ACME struct {
 	Email                string   `yaml:"email" secret:"no" doc:"Contact email address for the CA account."`
 	CAServer             string   `yaml:"caServer" secret:"url" doc:"URL of the CA's ACME directory."`
-	Storage              string   `yaml:"storage" secret:"no" doc:"Directory for certificates, private keys and accounts. If the path ends in .json, weir uses the path without .json as the directory, and imports Traefik's file of that name. Default: the directory certificates in $STATE_DIRECTORY, or else in /var/lib/weir for root, or else in $XDG_STATE_HOME/weir or ~/.local/state/weir."`
+	Storage              string   `yaml:"storage" secret:"no" doc:"Directory for certificates, private keys and accounts. If the path ends in .json, weir uses the path without .json as the directory, and imports and updates Traefik's file of that name. Default: the directory certificates in $STATE_DIRECTORY, or else in /var/lib/weir for root, or else in $XDG_STATE_HOME/weir or ~/.local/state/weir."`
 	KeyType              string   `yaml:"keyType" enum:"EC256|EC384|RSA2048|RSA3072|RSA4096|RSA8192" doc:"Type of the certificates' private keys. A change takes effect at the next renewal."`
 	Profile              string   `yaml:"profile" secret:"no" doc:"Certificate profile to request, such as shortlived. A change takes effect at the next renewal. Default: the CA's default profile."`
 	PreferredChain       string   `yaml:"preferredChain" secret:"no" doc:"Common name of the root issuer to prefer if the CA offers several certificate chains."`

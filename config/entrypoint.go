@@ -19,6 +19,8 @@ type EntryPoint struct {
 	HTTP3            *EntryPointHTTP3 `yaml:"http3" provider:"no" doc:"Also serves HTTP/3, on the UDP port with the same number. {} uses the defaults."`
 	UDP              *UDPSessions     `yaml:"udp" provider:"no" doc:"Limits of a UDP entrypoint. The only other keys that apply to a UDP entrypoint are address, forwarding, keepClientAddress, directServerReturn, conntrackEvents and transport.lifeCycle."`
 
+	Observability *Observability `yaml:"observability" provider:"no" doc:"Excludes HTTP requests from the access log or from metrics, unless their router includes them."`
+
 	AllowACMEByPass bool `yaml:"allowACMEByPass" provider:"no" doc:"Exempts paths below /.well-known/acme-challenge/ from http.redirections, so that a router can forward them to a server that obtains its own certificates."`
 
 	Forwarding        string `yaml:"forwarding" enum:"relay|kernel|auto" default:"\"relay\"" provider:"no" doc:"How traffic is forwarded. With relay, weir copies the data between client and server. With kernel, the Linux kernel forwards the packets, which uses less CPU time but allows only one TCP or UDP router that does not inspect the traffic. auto uses the kernel if no configured feature needs the relay; weir check prints the choice. HTTP routers without entryPoints do not use a kernel entrypoint."`

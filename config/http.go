@@ -48,6 +48,8 @@ type HTTPRouter struct {
 	ParentRefs  []string       `yaml:"parentRefs" secret:"no" provider:"yes" doc:"Names of parent routers. This router receives the requests that a parent matches, after the parent's middlewares, and applies its own rule to them."`
 	TLS         *HTTPRouterTLS `yaml:"tls" toggle:"bool" provider:"yes" doc:"Terminates TLS, so that the router accepts only HTTPS requests. {} uses the defaults."`
 
+	Observability *Observability `yaml:"observability" provider:"yes" doc:"Excludes the router's requests from the access log or from metrics."`
+
 	Below []string `yaml:",set"` // set by the loader: routers that have this one in parentRefs, sorted
 
 	DefaultOptions string `yaml:",set"` // set by the loader: name of tls.options for entrypoints that terminate TLS and name none; empty = default

@@ -199,7 +199,7 @@ func TestSettingsList(t *testing.T) {
 	}
 	want := []string{
 		"log.level WEIR_LOG_LEVEL", "log.format WEIR_LOG_FORMAT", "log.failures WEIR_LOG_FAILURES", "log.path WEIR_LOG_PATH",
-		"accessLog.path WEIR_ACCESSLOG_PATH", "accessLog.format WEIR_ACCESSLOG_FORMAT",
+		"accessLog.path WEIR_ACCESSLOG_PATH", "accessLog.format WEIR_ACCESSLOG_FORMAT", "accessLog.dialect WEIR_ACCESSLOG_DIALECT",
 		"accessLog.addInternals WEIR_ACCESSLOG_ADDINTERNALS",
 		"admin.address WEIR_ADMIN_ADDRESS", "admin.login WEIR_ADMIN_LOGIN", "admin.publicProbes WEIR_ADMIN_PUBLICPROBES",
 		"admin.publicMetrics WEIR_ADMIN_PUBLICMETRICS", "admin.auditLog WEIR_ADMIN_AUDITLOG",

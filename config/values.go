@@ -65,6 +65,9 @@ func ParseStatusRange(written string) (StatusRange, error) {
 		last = first
 	}
 	r := StatusRange{statusOf(first), statusOf(last)}
+	if end, err := strconv.Atoi(last); isRange && err == nil && end > 599 {
+		r.Last = 599 // ranges such as 400-600 are common in Traefik's configurations
+	}
 	if r.First == 0 || r.Last < r.First {
 		return StatusRange{}, fmt.Errorf("%q is neither a status from 100 to 599 nor a range of them", abbreviated(written))
 	}

@@ -40,8 +40,9 @@ func (s *Server) adminOptions(access admin.Access) admin.Options {
 			Records: s.options.history.List, Rollback: s.rollout.Rollback, Apply: s.rollout.Apply,
 		},
 
-		Explain:      s.status.Explain,
-		Certificates: s.certs.States,
+		Explain:           s.status.Explain,
+		Certificates:      s.certs.States,
+		RenewCertificates: s.certs.Renew,
 		Live: admin.Live{
 			Traffic: s.status.Traffic, Clients: s.status.Clients, Events: s.loop.Events.List,
 			Failures:    s.status.Failures,

@@ -91,6 +91,7 @@ func newCertificates() *cobra.Command {
 		Aliases: []string{"certs"},
 		Short:   "List the certificates that weir serves, by expiry date",
 	}
+	cmd.AddCommand(newCertificatesRenew())
 	return newView(cmd, func(ctx context.Context, c *admin.Client) ([]admin.Certificate, error) {
 		return c.Certificates(ctx)
 	})

@@ -322,8 +322,10 @@ func TestHelpExamples(t *testing.T) {
 			Rollback: func(context.Context, admin.Rollback) (*admin.Applied, error) { return new(admin.Applied), nil },
 			Apply:    func(context.Context, admin.Apply) (*admin.Applied, error) { return new(admin.Applied), nil },
 		},
-		ConfirmSources: func(admin.ConfirmSources) (int, error) { return 0, nil },
-		Addresses:      admin.Addresses{MoveAddress: func(context.Context, admin.Move) error { return nil }},
+		Certificates:      func() []admin.Certificate { return nil },
+		RenewCertificates: func(context.Context, admin.RenewCertificates) ([]admin.Certificate, error) { return nil, nil },
+		ConfirmSources:    func(admin.ConfirmSources) (int, error) { return 0, nil },
+		Addresses:         admin.Addresses{MoveAddress: func(context.Context, admin.Move) error { return nil }},
 	})
 	answer(t, "y\n") // for commands that need a confirmation
 	replace := strings.NewReplacer(

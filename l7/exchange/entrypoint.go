@@ -44,6 +44,9 @@ type EntrypointOptions struct {
 	Trusted []netip.Prefix // peers whose X-Forwarded-* and Forwarded fields are trusted
 
 	KeepForwardedFor bool // do not append the peer to X-Forwarded-For
+
+	Observability Observability  // for requests whose router does not set it
+	Series        *SeriesOptions // nil if requests are not counted by status, method and protocol
 }
 
 // DefaultAnswerTimeout was the default of AnswerTimeout.

@@ -81,7 +81,7 @@ func (x *Exchange) recycle() {
 	*x = Exchange{
 		gen: x.gen + 1, chain: chain{slots: x.chain.slots[:0], values: x.chain.values[:0]}, attempt: attempt{x: x},
 		request: request{head: x.request.head}, response: response{head: x.response.head},
-		log: logEntry{headers: x.log.headers[:0]},
+		log: logEntry{headers: x.log.headers[:0], forwardedFor: x.log.forwardedFor[:0]},
 	}
 	freelist.Push(&w.freeExchanges, x)
 }
@@ -125,6 +125,7 @@ func (x *Exchange) refusePath(err error) {
 // route finds the router and runs its middlewares.
 func (x *Exchange) route(sent sentPath) {
 	c := x.client
+	x.log.readForwardedFor(x)
 	x.request.setForwardedHeaders(x.set) // first, so that rules do not see spoofed headers
 	r := x.request.routeInput()
 	found, ok := x.set.Table.Match(r)
@@ -139,7 +140,7 @@ func (x *Exchange) route(sent sentPath) {
 		x.fail(404, accesslog.Weir, accesslog.NoRoute)
 		return
 	}
-	x.router = found.Value
+	x.router, x.log.observability = found.Value, found.Value.Observability
 	x.log.routed = x.log.phaseBegan.Sub(x.log.began) // routing takes no measurable time
 	if c.TLS != nil && !x.set.secures(r.Hostname(), x.router, c.TLS.Config, c.TLS.Options) {
 		x.misdirected()

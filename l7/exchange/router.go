@@ -24,6 +24,8 @@ type Router struct {
 	// IgnoresPath means that none of the middlewares rewrites the path or decides by it. Only then does
 	// EntrypointOptions.KeepPaths apply to a router with middlewares.
 	IgnoresPath bool
+
+	Observability Observability // also applies to the routers in Below
 }
 
 // Table routes the requests of an entrypoint.

@@ -14,7 +14,6 @@ var ignoredKeys = []struct{ shape, reason string }{
 	{"ping", "weir serves /livez and /readyz at the admin endpoint, see admin"},
 	{"metrics.prometheus.entryPoint", noMetricsEntryPoint},
 	{"metrics.prometheus.manualRouting", noMetricsEntryPoint},
-	{"metrics.prometheus.buckets", "weir's buckets are fixed"},
 	{"providers.kubernetesGateway.qps", "weir follows the API server and asks it rarely"},
 	{"providers.kubernetesGateway.burst", "weir follows the API server and asks it rarely"},
 	{"certificatesResolvers.*.tailscale", "weir gets certificates by ACME only"},
@@ -33,19 +32,15 @@ var ignoredKeys = []struct{ shape, reason string }{
 	{"log.otlp", noLogExport},
 	{"accessLog.otlp", noLogExport},
 	{"accessLog.dualOutput", noLogExport},
-	{"metrics.addInternals", noInternals},
 	{"tracing.addInternals", noInternals},
-	{"accessLog.fields.defaultMode", allFields},
-	{"accessLog.fields.names", allFields},
-	{"accessLog.fields.queryParameters", "the log has paths without their queries"},
 	{"metrics.datadog", noPushedMetrics},
 	{"metrics.influxDB", noPushedMetrics},
 	{"metrics.influxDB2", noPushedMetrics},
 	{"metrics.otlp", noPushedMetrics},
 	{"metrics.statsD", noPushedMetrics},
 	{"metrics.prometheus.headerLabels", "labels never have what a client sends"},
-	{"entryPoints.*.observability", observesAll},
-	{"http.routers.*.observability", observesAll},
+	{"entryPoints.*.observability.tracing=false", observesAll},
+	{"http.routers.*.observability.tracing=false", observesAll},
 	{"tcp.routers.*.observability", observesAll},
 	{"entryPoints.*.reusePort", "weir always listens with one socket for each event loop"},
 	{"entryPoints.*.forwardedHeaders.addXForwardedSchemeHeaders", "servers get X-Forwarded-Proto"},
@@ -67,9 +62,8 @@ const (
 	noRotation = "weir does not rotate its log: let logrotate do it, and send SIGUSR1"
 
 	noLogExport = "weir writes its logs to files, standard output, standard error and syslog"
-	noInternals = "weir's own responses are in its logs, metrics and traces in any case"
-	allFields   = "weir logs all fields; select headers with fields.headers"
-	observesAll = "logs, metrics and traces are for all routers; accessLog.filters selects records"
+	noInternals = "weir's own responses are always traced"
+	observesAll = "weir traces the requests of all routers, and logs and counts all TCP connections"
 	noNull      = "paths with %00 are always refused: only attacks use it"
 )
 

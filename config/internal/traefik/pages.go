@@ -2,6 +2,7 @@ package traefik
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/weirlb/weir/config/internal/tree"
@@ -148,13 +149,13 @@ func (c *converter) ping() {
 // metrics adds Traefik's router for /metrics. It adds none for a file that was written for weir, where the section
 // refers to the admin endpoint.
 func (c *converter) metrics() {
-	p := tree.Path{}.Key("metrics").Key("prometheus")
 	metrics := c.root.Get("metrics")
 	if metrics == nil || metrics.Get("prometheus") == nil || metrics.Get("prometheus").Kind != tree.Mapping {
 		return
 	}
 	prometheus := metrics.Get("prometheus")
-	prometheus.FixCase("entryPoint", "manualRouting")
+	prometheus.FixCase("entryPoint", "manualRouting", "buckets")
+	bucketsAsDurations(prometheus.Get("buckets"))
 	written := prometheus.Get("entryPoint")
 	if written == nil && (!c.static || c.root.Get("admin") != nil || prometheus.Get("addServersLabels") != nil) {
 		return
@@ -170,8 +171,21 @@ func (c *converter) metrics() {
 		c.addRouter("prometheus@internal", name, "Path(`/metrics`)", "2147483646", prometheus.Pos)
 	}
 	prometheus.Drop("entryPoint")
-	c.warn(p, prometheus.Pos,
-		"/metrics has the metrics of weir, whose names begin with weir_", "see docs/reference/metrics.md")
+}
+
+// bucketsAsDurations converts numbers of seconds, which may have a fraction, to durations. buckets may be nil.
+func bucketsAsDurations(buckets *tree.Node) {
+	if buckets == nil || buckets.Kind != tree.List && buckets.Kind != tree.Text {
+		return
+	}
+	var items []*tree.Node
+	for _, n := range buckets.Elements() {
+		if seconds, err := strconv.ParseFloat(n.Value, 64); err == nil {
+			n = &tree.Node{Kind: tree.Text, Pos: n.Pos, Value: strconv.FormatFloat(seconds, 'f', -1, 64) + "s"}
+		}
+		items = append(items, n)
+	}
+	*buckets = tree.Node{Kind: tree.List, Pos: buckets.Pos, Items: items}
 }
 
 // EnabledInternals reports for each optional built-in service whether the files enable it. It must run before Convert,

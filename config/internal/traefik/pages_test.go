@@ -82,10 +82,10 @@ func TestPagesOfTraefik(t *testing.T) {
 			":80 :9000", map[string]string{"api@internal": "PathPrefix(`/ops/api`) traefik"}, &config.AdminPages{Serves: "api", BasePath: "/ops"}, 1,
 		},
 		{"secure", "api:\nentryPoints: { web: { address: \":80\" } }", ":80", nil, nil, 0},
-		{"metrics and ping", "metrics: { prometheus: {} }\nping: {}\nproviders: { file: { directory: DIR } }", ":80 :8080", map[string]string{"ping@internal": "Path(`/ping`) traefik", "prometheus@internal": "Path(`/metrics`) traefik"}, nil, 2},
-		{"metrics elsewhere", "metrics: { prometheus: { entrypoint: web } }\nentryPoints: { web: { address: \":80\" } }", ":80", map[string]string{"prometheus@internal": "Path(`/metrics`) web"}, nil, 1},
+		{"metrics and ping", "metrics: { prometheus: {} }\nping: {}\nproviders: { file: { directory: DIR } }", ":80 :8080", map[string]string{"ping@internal": "Path(`/ping`) traefik", "prometheus@internal": "Path(`/metrics`) traefik"}, nil, 1},
+		{"metrics elsewhere", "metrics: { prometheus: { entrypoint: web } }\nentryPoints: { web: { address: \":80\" } }", ":80", map[string]string{"prometheus@internal": "Path(`/metrics`) web"}, nil, 0},
 		{"metrics of weir", "metrics: { prometheus: { addRoutersLabels: false } }\nentryPoints: { web: { address: \":80\" } }", ":80", nil, nil, 0},
-		{"metrics by a router", "metrics: { prometheus: { manualRouting: true } }\nproviders: { file: { directory: DIR } }", ":80", nil, nil, 2},
+		{"metrics by a router", "metrics: { prometheus: { manualRouting: true } }\nproviders: { file: { directory: DIR } }", ":80", nil, nil, 1},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			dir := t.TempDir()

@@ -34,7 +34,7 @@ type compiler struct {
 func Compile(custom *CustomMiddlewares, cfg *config.Config, files Files) (*Plan, error) {
 	p := &Plan{
 		Log:          Log{LogLevels[cfg.Log.Level], cfg.Log.Format, cfg.Log.Path, cfg.Log.Failures},
-		AccessLog:    accessLogOf(cfg.AccessLog),
+		AccessLog:    accessLogOf(cfg),
 		Metrics:      metricsOf(cfg.Metrics),
 		UpgradeDrain: time.Duration(cfg.Engine.UpgradeDrainTimeout),
 		BGP:          cfg.BGP,

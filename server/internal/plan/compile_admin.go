@@ -11,6 +11,7 @@ func metricsOf(m *config.Metrics) admin.MetricsSelection {
 	return admin.MetricsSelection{
 		NoEntrypoints: !s.AddEntryPointsLabels, NoRouters: !s.AddRoutersLabels,
 		NoServices: !s.AddServicesLabels, NoBackends: !s.AddServersLabels, NoIdle: m == nil || !m.IdleSeries,
+		Traefik: m.HasTraefikNames(),
 	}
 }
 

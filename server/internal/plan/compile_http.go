@@ -38,6 +38,7 @@ func (c *compiler) compileHTTP() {
 func (c *compiler) httpRouter(name string, r *config.HTTPRouter) HTTPRouter {
 	at := "http.routers." + name
 	p := HTTPRouter{Text: r.Rule, Rank: c.cfg.Providers.Rank(name), Service: r.Service}
+	p.Observability = observabilityOf(r.Observability)
 	p.Rule, p.Priority = c.rule(at, r.Rule, r.Priority)
 	if _, single := p.Rule.(rule.Match); p.Rule != nil && !single { // only several matchers can contradict each other
 		_, err := route.NewTable([]*route.Route[int]{{Name: name, Rule: p.Rule}})
@@ -52,6 +53,7 @@ var anyHost = rule.HostPattern{Kind: rule.Any, Name: "*"}
 func (c *compiler) httpEntrypoint(name string, p *Entrypoint, routers []string) *HTTPEntrypoint {
 	e := c.cfg.EntryPoints[name]
 	f := &HTTPEntrypoint{Options: httpEntrypointOptions(e), HostsFirst: c.cfg.PrefersHTTP()}
+	f.Options.Observability, f.Options.Series = observabilityOf(e.Observability), seriesOf(c.cfg)
 	hosts := make(map[rule.HostPattern]string) // keys in Plan.TLS
 	f.Routes = slices.Grow(f.Routes, len(routers))
 	var blockers []HTTPRoute // placeholders that reject the requests of invalid routers

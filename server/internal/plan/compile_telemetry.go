@@ -13,14 +13,16 @@ import (
 	"github.com/weirlb/weir/l7/exchange"
 )
 
-func accessLogOf(a *config.AccessLog) accesslog.Options {
+func accessLogOf(cfg *config.Config) accesslog.Options {
+	a := cfg.AccessLog
 	if a == nil {
 		return accesslog.Options{}
 	}
 	o := accesslog.Options{Format: accesslog.JSON, Path: a.Path, Filter: accesslog.Filter{OmitOwn: !a.AddInternals}}
-	if a.Format == "common" {
+	if a.Format != "json" {
 		o.Format = accesslog.Common
 	}
+	o.Traefik, o.Generic, o.Fields = cfg.LogsLikeTraefik(), a.Format == "genericCLF", accessLogFields(a.Fields)
 	if s := a.Syslog; s != nil {
 		o.Syslog = accesslog.Syslog{
 			Network: s.Protocol, Address: s.Address, Facility: accesslog.Facility(s.Facility), Tag: s.Tag,

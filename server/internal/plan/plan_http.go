@@ -24,6 +24,8 @@ type HTTPRouter struct {
 	Priority int
 	Rank     int    // breaks ties between equal priorities; lower ranks come first
 	Service  string // empty if a middleware responds to all requests, or if child routers choose the service
+
+	Observability exchange.Observability
 }
 
 // HTTPEntrypoint holds the HTTP settings of an entrypoint.

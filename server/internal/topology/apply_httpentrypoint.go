@@ -149,7 +149,7 @@ func (a *applier) httpRoutes(routes []plan.HTTPRoute) (all []*route.Route[*excha
 		p, http := a.to.HTTP.Routers[at.Router], &a.t.http
 		r := &exchange.Router{
 			Name: at.Router, Rule: rule.Hide(p.Text), Service: http.services[p.Service],
-			Counters: http.routers[at.Router], IgnoresPath: true,
+			Counters: http.routers[at.Router], IgnoresPath: true, Observability: p.Observability,
 		}
 		if a.to.TLS[at.TLSKey].RequiresClientCert() {
 			r.Demands = a.t.tls.tlsConfigs[at.TLSKey]
