@@ -61,7 +61,7 @@ func TestCommandsUnderTraefiksName(t *testing.T) {
 		{"version", exitOK, "Codename:     weir"},
 		{"traefik version", exitOK, "Version:"},
 		{"healthcheck", exitFailure, "ping is not enabled"},
-		{"healthcheck --ping --entrypoints.traefik.address=" + server.Listener.Addr().String(), exitOK, "OK: " + server.URL + "/ping"},
+		{"healthcheck --ping --entrypoints.traefik.address=" + strings.TrimPrefix(server.URL, "http://127.0.0.1"), exitOK, "OK: " + server.URL + "/ping"},
 		{"healthcheck --ping.entrypoint=web --entrypoints.web.address=" + failing.Listener.Addr().String(), exitFailure, "404"},
 		{"check --entrypoints.a.address=:1 --entrypoints.b.address=:2", exitOK, "ok: 2 entrypoints"},
 		{"--entrypoints.web.adress=:1", exitFailure, "flag --entrypoints.web.adress: entryPoints.web.adress: unknown key"},

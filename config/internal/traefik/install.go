@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"net"
 	"os"
 	"strings"
 
@@ -92,5 +93,8 @@ func PingURL(root *tree.Node) (string, error) {
 		return "", fmt.Errorf("ping.entryPoint: no %q in entryPoints", name)
 	}
 	address, _, _ := strings.Cut(textOf(root.Get("entryPoints").Get(name), "address"), "/")
+	if host, port, err := net.SplitHostPort(address); err == nil && (host == "" || host == "0.0.0.0" || host == "::") {
+		address = "127.0.0.1:" + port // an empty host is not valid in a request
+	}
 	return "http://" + address + "/ping", nil
 }

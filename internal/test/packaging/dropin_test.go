@@ -17,7 +17,7 @@ const dropInCompose = `
 x-proxy: &proxy
   image: weir-traefik
   volumes: [ "SOCKET:/var/run/docker.sock:ro" ]
-x-timing: &timing { interval: 1s, timeout: 1m, start_period: 5m }
+x-timing: &timing { interval: 1s, timeout: 1m, retries: 120 }
 services:
   flags:
     <<: *proxy
