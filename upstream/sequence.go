@@ -15,6 +15,9 @@ const maxSequence = 8192
 // them, and "earliest deadline first" finds it (Jackson 1955; the deadlines are those of proportional fairness, Baruah
 // et al. 1996).
 func sequence(weights []int) []int32 {
+	if len(weights) == 1 {
+		return []int32{0}
+	}
 	weights = reduce(weights)
 	sum := 0
 	for _, w := range weights {
