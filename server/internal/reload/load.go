@@ -51,6 +51,10 @@ func (r *Reloader) load(origin string, confirmed bool) *Candidate {
 
 // loadFiles loads this node's files. A panic becomes an error.
 func (r *Reloader) loadFiles() (cfg *config.Config, err error) {
+	if isLarge(r.topology.View().Plan) { // a changed file and a request often come together, and would double the peak
+		r.largeLoad.Lock()
+		defer r.largeLoad.Unlock()
+	}
 	defer r.paceGC()()
 	err = panics.Catch(func() (err error) {
 		cfg, err = r.options.Load()

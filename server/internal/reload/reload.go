@@ -55,6 +55,7 @@ type Reloader struct {
 	options           Options
 	custom            *plan.CustomMiddlewares
 	loadCount         atomic.Uint64          // how many loads have begun
+	largeLoad         sync.Mutex             // held while the files of a large configuration are loaded
 	tryFiles          func(*Candidate) error // see OnTrial
 	startOptions      plan.Start             // the settings that need a restart, as they were at the start
 
