@@ -35,7 +35,7 @@ func TestRelaxedValues(t *testing.T) {
 		{middleware, "rateLimit: { average: 0 }", "headers: {}", "limits nothing"},
 		{middleware, "redirectScheme: { scheme: https, port: '' }", "redirectScheme: { scheme: https }", ""},
 		{middleware, "replacePathRegex: { regex: '^/(a)', replacement: '/$1$2.x' }", "replacePathRegex: { regex: '^/(a)', replacement: '/${1}.x' }", `no group "2"`},
-		{middleware, "retry: { attempts: 3, status: [ 500-600 ] }", "retry: { attempts: 3, status: [ 500-599 ] }", ""},
+		{middleware, "retry: { attempts: 3, status: [ 100-600 ] }", "retry: { attempts: 3, status: [ 200-599 ] }", ""},
 		{middleware, "ipAllowList: { sourceRange: '10.0.0.1,', ipStrategy: { depth: 1, excludedIPs: 10.0.0.2 } }", "ipAllowList: { sourceRange: 10.0.0.1, ipStrategy: { depth: 1 } }", "no effect with depth"},
 		{balancer, "healthCheck: { path: health, port: 0, interval: 0 }, sticky: {}", "healthCheck: { path: /health }", "without cookie"},
 		{balancer, "sticky: { cookie: { name: 7, sameSite: none, path: '' } }", "sticky: { cookie: { name: '7' } }", "without secure"},

@@ -7,8 +7,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/moby/moby/api/types/events"
-
 	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
@@ -67,7 +65,7 @@ func init() {
 					}
 				}
 			})
-			d.Send(events.Message{Type: events.ServiceEventType, Action: events.ActionUpdate})
+			d.SendServiceUpdate()
 		}
 	}
 }

@@ -149,6 +149,11 @@ func (d *DockerAPI) AddSwarmService(name, ip string, labels map[string]string) {
 	})
 }
 
+// SendServiceUpdate sends the event for a changed Swarm service.
+func (d *DockerAPI) SendServiceUpdate() {
+	d.Send(events.Message{Type: events.ServiceEventType, Action: events.ActionUpdate})
+}
+
 // Send sends an event to the subscriptions whose filters match it.
 func (d *DockerAPI) Send(event events.Message) {
 	d.mu.Lock()
