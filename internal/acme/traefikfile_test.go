@@ -133,7 +133,8 @@ func TestProcessesThatShareOnlyTheTraefikFile(t *testing.T) {
 	if err != nil || syscall.Flock(int(lock.Fd()), syscall.LOCK_EX) != nil {
 		t.Fatal("cannot lock", err)
 	}
-	if second.exportTraefik() || second.exportTraefik() || s.has(own) || strings.Count(log.String(), "has locked it") != 1 {
+	exported, exportedAgain := second.exportTraefik(), second.exportTraefik()
+	if exported || exportedAgain || s.has(own) || strings.Count(log.String(), "has locked it") != 1 {
 		t.Errorf("the lock is ignored, or not logged once: %s", log)
 	}
 	lock.Close()
