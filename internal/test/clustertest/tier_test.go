@@ -20,7 +20,7 @@ import (
 const (
 	seedsInCI   = 32
 	seedsInSoak = 300
-	tiersAtOnce = 6
+	tiersAtOnce = 3 // more large clusters can saturate two cores, and then their health checks time out
 	stepsOfSeed = 4
 )
 
