@@ -24,7 +24,7 @@ type Options struct {
 	ConfigView func() (ConfigView, error)
 	// Certificates returns the certificates for clients, the next to expire first.
 	Certificates func() []Certificate
-	// RenewCertificates starts to renew certificates, and returns them as they were. Errors are as those of Commands.
+	// RenewCertificates starts renewals and returns the current certificates. It fails with the same errors as Commands.
 	RenewCertificates func(context.Context, RenewCertificates) ([]Certificate, error)
 	// Explain returns the routes that a request would take. An error says what is wrong with the question.
 	Explain func(Question) ([]Explanation, error)

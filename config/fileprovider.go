@@ -135,7 +135,7 @@ func (d *documents) parse(file string, data []byte) (root *tree.Node, problems P
 	case t.isDynamic(file):
 		return t.parseDynamic(file, data, d.root)
 	case t.commandLine != nil && file == t.static:
-		if !bytes.Contains(data, []byte("env")) { // its braces are those of defaultRule
+		if !bytes.Contains(data, []byte("env")) { // without env, any template syntax belongs to defaultRule
 			addTo(&t.literal, file, true)
 		}
 		root, problems = t.parseFirstDocument(file, data)

@@ -150,8 +150,8 @@ func TestDockerProvider(t *testing.T) {
 	}
 
 	// A conflict is no longer shown before the reload is active. The second path shows that it is.
-	docker.set(a.addr + " rule=PathPrefix(`/a`)||Path(`/mended`)")
-	r.eventually(func() bool { return get("/mended") == "a" && len(r.sourceStatus("container")) == 0 }, "the container is mended")
+	docker.set(a.addr + " rule=PathPrefix(`/a`)||Path(`/fixed`)")
+	r.eventually(func() bool { return get("/fixed") == "a" && len(r.sourceStatus("container")) == 0 }, "the corrected container is served")
 	r.waitForRun()
 	docker.stop()
 	failures := func() uint64 { return r.sourceStatus("docker")[0].Attempts["failed"] }

@@ -31,7 +31,7 @@ Renewals may count against the CA's rate limits.`,
 	}
 	addAdminFlags(cmd)
 	all := cmd.Flags().Bool("all", false, "renew all ACME certificates")
-	wait := cmd.Flags().Duration("wait", 5*time.Minute, "how long to wait for the result; 0 returns at once")
+	wait := cmd.Flags().Duration("wait", 5*time.Minute, "how long to wait for the result; 0 returns immediately")
 	cmd.RunE = func(cmd *cobra.Command, names []string) error {
 		if *all == (len(names) > 0) {
 			return usage(cmd, errors.New("give either names or --all"))
