@@ -122,7 +122,7 @@ type Duplicate struct {
 }
 
 // TakeDuplicates removes the objects from a file that merged, the tree of the earlier files, already has. It returns
-// those that differ. An object of the static configuration, which is in the file static, is replaced instead.
+// the ones that differ. An object of the static configuration, which is in the file static, is replaced instead.
 func TakeDuplicates(file, merged *tree.Node, static string) (all []Duplicate) {
 	for _, protocol := range file.Entries() {
 		if !tree.IsRouting(protocol.Key) || merged.Get(protocol.Key) == nil {

@@ -33,7 +33,7 @@ func FindFile(named string, getenv func(string) string) string {
 }
 
 // Install completes the static configuration of a weir that was started in Traefik's place. Unless the configuration
-// has defaults: weir, it gets Traefik's defaults, including those that would change an existing weir installation.
+// has defaults: weir, it gets Traefik's defaults, even the ones that would change an existing weir installation.
 func Install(root *tree.Node) tree.Problems {
 	c := &converter{root: root}
 	pos := tree.Position{File: root.Pos.File, Line: 1, Col: 1}
