@@ -5,9 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
-	"time"
 
 	"github.com/weirlb/weir/internal/provider/dynamic"
 )
@@ -18,68 +16,6 @@ import (
 // use that object's own definition: see variants.go.
 func Join(objects []Object, options Options) ([]Item, []Refusal) {
 	return (&Joiner{Options: options}).Join(objects)
-}
-
-// Joiner is a [Join] that caches unchanged objects. Results share their items, so callers must not modify them.
-type Joiner struct {
-	Options
-	objects map[string]*joinedObject // by name
-	paths   map[string]*joinedPath
-}
-
-type joinedObject struct {
-	object  Object
-	defined []*definition
-	refused []Refusal
-}
-
-// Join is like the function [Join]. If objects is nil, which means unknown, the results are nil too.
-func (j *Joiner) Join(objects []Object) ([]Item, []Refusal) {
-	if objects == nil {
-		return nil, nil
-	}
-	var refused []Refusal
-	byPath := make(map[string][]*definition, len(j.paths))
-	known := make(map[string]*joinedObject, len(objects))
-	for _, o := range slices.SortedFunc(slices.Values(objects), ByName) {
-		now := j.objects[o.Name]
-		if now == nil || !now.object.equal(&o) {
-			now = &joinedObject{object: o}
-			now.defined, now.refused = define(&now.object, j.Options)
-			link(now.defined)
-		}
-		known[o.Name] = now
-		refused = append(refused, now.refused...)
-		for _, d := range now.defined {
-			byPath[d.path] = append(byPath[d.path], d)
-		}
-	}
-	paths, conflicts := make(map[string]*joinedPath, len(byPath)), make(conflicts)
-	for path, defined := range byPath {
-		now := j.paths[path]
-		if now == nil || !slices.Equal(now.defined, defined) {
-			now = joinPath(path, defined)
-		}
-		if paths[path] = now; now.byObject != nil {
-			conflicts[path] = now
-		}
-		refused = append(refused, now.refused...)
-	}
-	variants := make([]*variant, 0, len(paths))
-	for _, p := range paths {
-		variants = append(variants, p.variants...)
-	}
-	slices.SortFunc(variants, func(a, b *variant) int { return cmp.Compare(a.item.Path, b.item.Path) })
-	items, claims := make([]Item, len(variants)), make([]claim, len(variants))
-	for i, v := range variants {
-		items[i], claims[i] = conflicts.resolve(v.item, v.sources), v.claim
-	}
-	refused = append(refused, demoteDuplicates(items, claims)...)
-	j.objects, j.paths = known, paths
-	slices.SortFunc(refused, func(a, b Refusal) int {
-		return cmp.Or(cmp.Compare(a.Path, b.Path), cmp.Compare(a.From, b.From), cmp.Compare(a.Reason, b.Reason))
-	})
-	return items, refused
 }
 
 // idle explains why a service currently has no server. o is its first object.
@@ -176,7 +112,7 @@ func (o *Object) project() string {
 // those projects. Keys look like http.services.web. Such containers get each other's requests, often unintentionally.
 func (j *Joiner) JoinedProjects() map[string][]string {
 	joined := make(map[string][]string)
-	for path, p := range j.paths {
+	for path, p := range j.irregular {
 		if kindOf(path) != "services" || len(p.defined) == 1 {
 			continue
 		}
@@ -195,84 +131,4 @@ func (j *Joiner) JoinedProjects() map[string][]string {
 		}
 	}
 	return joined
-}
-
-// claim describes the requests that a router matches. Of routers with equal claims, only one gets requests.
-type claim struct {
-	traffic  string    // protocol, entrypoints, TLS and rule; empty if the router has no rule
-	priority int       // from the label, or the default for the rule
-	since    time.Time // creation time of the oldest object that defines the router
-}
-
-// claimOf returns the claim of a router, or the zero claim for any other kind of object.
-func claimOf(path string, value any, defined []*definition) claim {
-	protocol, rest, _ := strings.Cut(path, ".")
-	if !strings.HasPrefix(rest, "routers.") {
-		return claim{}
-	}
-	var rule, entryPoints, priority, tls string
-	for key, v := range dynamic.AsTree(value) {
-		switch text, _ := v.(string); strings.ToLower(key) {
-		case "rule":
-			rule = strings.TrimSpace(text)
-		case "entrypoints":
-			entryPoints = fmt.Sprint(v)
-		case "priority":
-			priority = text
-		case "tls":
-			tls = "tls"
-		}
-	}
-	if rule == "" {
-		return claim{}
-	}
-	c := claim{traffic: strings.Join([]string{protocol, entryPoints, tls, rule}, "\n"), priority: len(rule)}
-	if rule == "HostSNI(`*`)" {
-		c.priority = -1
-	}
-	if n, err := strconv.Atoi(priority); err == nil && n != 0 {
-		c.priority = n
-	}
-	for _, d := range defined {
-		if c.since.IsZero() || d.object.Created.Before(c.since) {
-			c.since = d.object.Created
-		}
-	}
-	return c
-}
-
-// demoteDuplicates lowers the priority of each router that has the same claim as an older one, so that a new container
-// cannot take over the requests of another. It returns a refusal for each such router.
-func demoteDuplicates(items []Item, claims []claim) (refused []Refusal) {
-	rivals := make(map[string][]int) // indexes of the routers, by priority and traffic
-	for i, c := range claims {
-		if c.traffic != "" {
-			key := fmt.Sprint(c.priority, " ", c.traffic)
-			rivals[key] = append(rivals[key], i)
-		}
-	}
-	for _, all := range rivals {
-		slices.SortFunc(all, func(a, b int) int {
-			return cmp.Or(claims[a].since.Compare(claims[b].since), cmp.Compare(items[a].Path, items[b].Path))
-		})
-		winner := items[all[0]]
-		for n, i := range all[1:] {
-			items[i] = withPriority(items[i], claims[i].priority-n-1)
-			refused = append(refused, Refusal{Path: items[i].Path, From: items[i].From, Reason: fmt.Sprintf(
-				"%s of %s has the same rule and is older, so it gets the requests: change a rule or a priority",
-				winner.Path, winner.From)})
-		}
-	}
-	return refused
-}
-
-func withPriority(router Item, priority int) Item {
-	if priority == 0 { // zero would select the default, the length of the rule
-		priority = -1
-	}
-	value := maps.Clone(dynamic.AsTree(router.Value))
-	value.DeleteFold("priority")
-	value["priority"] = strconv.Itoa(priority)
-	router.Value = value.Plain()
-	return router
 }

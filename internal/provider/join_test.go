@@ -162,7 +162,7 @@ func TestJoinAgain(t *testing.T) {
 // Each time, one of many containers has changed.
 func BenchmarkJoin(b *testing.B) {
 	var objects []Object
-	for i := range 5000 {
+	for i := range 50_000 {
 		o := container(i, fmt.Sprintf("http.routers.app%d.rule=Host(`app%[1]d.example.com`); http.services.app%[1]d.loadbalancer.server.port=80", i))
 		o.Labels["com.docker.compose.project"] = "shop"
 		objects = append(objects, o)

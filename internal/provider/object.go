@@ -31,12 +31,13 @@ type Object struct {
 // ByName orders objects by name.
 func ByName(a, b Object) int { return cmp.Compare(a.Name, b.Name) }
 
-// equal reports whether two objects are equal. It is much faster than reflect.DeepEqual alone.
+// equal reports whether two objects are equal. It is much faster than reflect.DeepEqual.
 func (o *Object) equal(other *Object) bool {
-	a, b := *o, *other
-	a.Labels, a.Networks, a.Ports, b.Labels, b.Networks, b.Ports = nil, nil, nil, nil, nil, nil
-	return maps.Equal(o.Labels, other.Labels) && slices.Equal(o.Networks, other.Networks) &&
-		slices.Equal(o.Ports, other.Ports) && reflect.DeepEqual(a, b)
+	sharedLabels := reflect.ValueOf(o.Labels).UnsafePointer() == reflect.ValueOf(other.Labels).UnsafePointer()
+	return o.Name == other.Name && o.Base == other.Base && o.Ready == other.Ready && o.Waiting == other.Waiting &&
+		o.Remote == other.Remote && o.Self == other.Self && o.Created.Equal(other.Created) && o.Fault == other.Fault &&
+		(sharedLabels || maps.Equal(o.Labels, other.Labels)) &&
+		slices.Equal(o.Networks, other.Networks) && slices.Equal(o.Ports, other.Ports)
 }
 
 // Network is a network that an object is connected to.

@@ -31,7 +31,12 @@ type variant struct {
 	claim   claim
 	members []*definition
 	sources []*definition // the definitions of the item and of each alternative
+	stale   bool          // its path has been joined again
 }
+
+func (v *variant) isStale() bool { return v.stale }
+
+func byPath(a, b *variant) int { return cmp.Compare(a.item.Path, b.item.Path) }
 
 // maxAlternatives limits the definitions of a variant that are tried, so that the cost stays linear.
 const maxAlternatives = 4
