@@ -269,7 +269,7 @@ http:
 		{"errors without a limit", &FailoverErrors{Status: []StatusRange{{500, 599}}, MaxRequestBodyBytes: 1048576},
 			cfg.HTTP.Services["u"].Failover.Errors},
 		{"transport", &HTTPServersTransport{
-			MinVersion: "VersionTLS12", MaxIdleConnsPerHost: 200, MaxResponseHeaderBytes: 256 << 10, MaxResponseHeaders: 1000, MaxInterimResponses: 90, MaxStreamWindow: 16 << 20, ForwardingTimeouts: ForwardingTimeouts{
+			MinVersion: "VersionTLS12", MaxIdleConnsPerHost: 200, MaxResponseHeaderBytes: 256 << 10, MaxResponseHeaders: 1000, MaxInterimResponses: 90, MaxControlFrames: 100, MaxStreamWindow: 16 << 20, ForwardingTimeouts: ForwardingTimeouts{
 				IdleConnTimeout: Duration(90 * time.Second), ReadIdleTimeout: Duration(6 * time.Minute), PingTimeout: Duration(15 * time.Second),
 			},
 		}, cfg.HTTP.ServersTransports["t"]},

@@ -30,6 +30,7 @@ type HTTPServersTransport struct {
 	MaxResponseHeaders     int                `yaml:"maxResponseHeaders" min:"10" max:"4000" provider:"yes" doc:"Maximum number of headers in a response. The client gets 502 for a response with more."`
 	MaxInterimResponses    int                `yaml:"maxInterimResponses" min:"1" max:"1000" provider:"yes" doc:"Maximum number of 1xx responses to one request. The client gets 502 if the server sends more."`
 	MaxStreamWindow        int                `yaml:"maxStreamWindow" min:"65535" max:"268435456" provider:"yes" doc:"Size in bytes up to which the flow-control window of an HTTP/2 response grows. One response can reach at most this many bytes per round trip."`
+	MaxControlFrames       int                `yaml:"maxControlFramesPerSecond" min:"1" max:"1000000" provider:"yes" doc:"Number of frames without headers or data, such as PING, that an HTTP/2 server may send per second and connection, in addition to those that its traffic justifies."`
 	DisableHTTP2           bool               `yaml:"disableHTTP2" provider:"yes" doc:"Uses only HTTP/1.1 with https servers. By default, weir uses HTTP/2 if the TLS handshake negotiates it."`
 	ForwardingTimeouts     ForwardingTimeouts `yaml:"forwardingTimeouts" provider:"yes" doc:"Timeouts of connections and requests to servers."`
 	ProxyProtocol          *SendProxyProtocol `yaml:"proxyProtocol" toggle:"bool" provider:"yes" doc:"Sends a PROXY protocol header with the client address. Server connections are then not shared between clients."`
@@ -38,7 +39,7 @@ type HTTPServersTransport struct {
 func (t *HTTPServersTransport) setDefaults() {
 	*t = HTTPServersTransport{
 		MinVersion: "VersionTLS12", MaxIdleConnsPerHost: 200, MaxResponseHeaderBytes: 256 << 10, MaxResponseHeaders: 1000,
-		MaxInterimResponses: 90, MaxStreamWindow: 16 << 20,
+		MaxInterimResponses: 90, MaxControlFrames: 100, MaxStreamWindow: 16 << 20,
 	}
 }
 

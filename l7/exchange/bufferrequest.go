@@ -237,7 +237,7 @@ func (r *request) unchunk() {
 // unchunked removes the chunk framing of a valid body, in place.
 func unchunked(b []byte) []byte {
 	var body http1.Body
-	body.Begin(head.Framing{Kind: head.Chunked})
+	body.BeginChecked(head.Framing{Kind: head.Chunked})
 	size := 0
 	for rest := b; len(rest) > 0; {
 		n, piece, err := body.Next(rest)

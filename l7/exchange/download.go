@@ -118,6 +118,7 @@ func (x *Exchange) sendResponse(rest []byte) {
 	x.rpc.readHeadStatus(&x.response)
 	x.attempt.countServerError()
 	x.response.body.BeginResponse(x.response.head.Framing())
+	x.response.body.LimitTrailers(x.attempt.lb.Transport.ResponseLimits)
 	status := x.rpc.mappedStatus(&x.response)
 	if x.attempt.failOver(status, rest) || x.chain.onOutcome(x, x.response.clientStatus(status), rest) {
 		return

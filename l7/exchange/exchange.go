@@ -97,6 +97,7 @@ func (x *Exchange) start(at time.Time) {
 	x.request.charge()
 	x.request.head.Simplify()
 	x.request.body.Begin(x.request.head.Framing())
+	x.request.body.LimitTrailers(c.Settings.Limits)
 	x.request.awaitsContinue, x.request.maxBytes = x.request.head.ExpectContinue, x.set.MaxBody
 	if c.HTTP2() && head.IsGRPC(x.request.head.Value(head.ContentType)) {
 		x.enterCall()

@@ -183,6 +183,7 @@ func (m *mirrorCall) dropPiece(b []byte) (n int, err error) {
 			m.answered = true
 			m.backend.AddFirstByte(time.Since(m.sentAt))
 			m.resBody.BeginResponse(m.res.Framing())
+			m.resBody.LimitTrailers(m.lb.Transport.ResponseLimits)
 		} else if m.interims++; m.interims > cmp.Or(m.lb.Transport.MaxInterim, maxInterim) || status == 101 {
 			return n, http1.ErrTruncated
 		}

@@ -30,6 +30,16 @@ func (p *Body) BeginResponse(f head.Framing) {
 	p.chunked.response = true
 }
 
+// LimitTrailers derives the limits of the trailers from the limits of the message's head: see Limits.Trailers. Call it
+// after Begin or BeginResponse.
+func (p *Body) LimitTrailers(head Limits) { p.chunked.limits = head }
+
+// BeginChecked is Begin for a body that has already passed through another Body, whatever its limits were.
+func (p *Body) BeginChecked(f head.Framing) {
+	p.Begin(f)
+	p.LimitTrailers(Limits{Head: maxHead, Fields: maxFields})
+}
+
 // Done reports whether the body is complete. A body that ends with the connection is complete after End.
 func (p *Body) Done() bool { return p.kind == head.None }
 

@@ -6,14 +6,23 @@ import "github.com/weirlb/weir/l7/head"
 const (
 	MaxChunkLine     = 256     // bytes of a chunk-size line, without CRLF
 	MaxChunkExcess   = 8 << 10 // bytes of these lines in excess of 16 per chunk plus twice the chunk's data
-	MaxTrailer       = 8 << 10 // maximum size of a request's trailer section in bytes
-	MaxTrailerFields = 64      // trailer fields of a request
+	MaxTrailer       = 8 << 10 // bytes of a request's trailer section, unless Limits.Trailers allows more
+	MaxTrailerFields = 64      // trailer fields of a request, likewise
 	maxChunkDigits   = 16      // digits of a chunk size
 
 	// The trailers of a response may be larger, because gRPC servers put error details and stack traces there.
 	MaxResponseTrailer       = 60 << 10
 	MaxResponseTrailerFields = 1000
 )
+
+// Trailers returns the limits of a trailer section in a request or response whose head has the limits l. Trailers may
+// have a quarter of the head's size and as many fields, and at least what the constants allow.
+func (l Limits) Trailers(response bool) (bytes, fields int) {
+	if response {
+		return max(l.Head/4, MaxResponseTrailer), max(l.Fields, MaxResponseTrailerFields)
+	}
+	return max(l.Head/4, MaxTrailer), max(l.Fields, MaxTrailerFields)
+}
 
 // Piece is the kind of a range of body bytes.
 type Piece uint8
@@ -67,7 +76,8 @@ type Chunked struct {
 	named    uint8 // length of the name in name; maxName+1 if it is longer
 	line     uint16
 	fields   uint16
-	bytes    uint16 // bytes of the trailer section so far
+	bytes    uint32 // bytes of the trailer section so far
+	limits   Limits // of the message's head
 	left     int64  // bytes left of this chunk's data
 	excess   int64
 	err      error
@@ -289,11 +299,8 @@ func (c *Chunked) beginChunk() error {
 
 // stepTrailer processes a byte of the trailer section.
 func (c *Chunked) stepTrailer(b byte) error {
-	maxBytes, maxFields := uint16(MaxTrailer), uint16(MaxTrailerFields)
-	if c.response {
-		maxBytes, maxFields = MaxResponseTrailer, MaxResponseTrailerFields
-	}
-	if c.bytes++; c.bytes > maxBytes {
+	maxBytes, maxFields := c.limits.Trailers(c.response)
+	if c.bytes++; int(c.bytes) > maxBytes {
 		return ErrTrailerBytes
 	}
 	switch c.state {
@@ -303,7 +310,7 @@ func (c *Chunked) stepTrailer(b byte) error {
 			c.state = trailerEnd
 			return nil
 		case head.IsTokenByte(b):
-			if c.fields++; c.fields > maxFields {
+			if c.fields++; int(c.fields) > maxFields {
 				return ErrTrailerBytes
 			}
 			c.named = 0

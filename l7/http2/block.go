@@ -97,11 +97,11 @@ func (b *block) field(f hpack.HeaderField) {
 func (b *block) add(name, value string) error {
 	b.size += len(name) + len(value) + lineFraming
 	fields, bytes := b.limits.Fields, b.limits.Head
-	switch {
-	case b.trailer && b.response:
-		fields, bytes = http1.MaxResponseTrailerFields-extraEntries, http1.MaxResponseTrailer-len("\r\n")
-	case b.trailer:
-		fields, bytes = http1.MaxTrailerFields, http1.MaxTrailer
+	if b.trailer {
+		bytes, fields = b.limits.Trailers(b.response)
+	}
+	if b.trailer && b.response { // the section must also pass in its HTTP/1 form
+		fields, bytes = fields-extraEntries, bytes-len("\r\n")
 	}
 	switch {
 	case b.entries-b.crumbs > fields+extraEntries:

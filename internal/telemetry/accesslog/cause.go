@@ -277,6 +277,9 @@ var requestLimits = map[string]Cause{
 	"many-fields":       tooManyHeaders,
 	"h2-fields":         tooManyHeaders,
 	"server-head-limit": {"the request headers are too large for the HTTP/2 server", "raise the server's limit"},
+	"long-trailer": {
+		"the request trailers are too large or too many", "raise the entrypoint's http.maxHeaderBytes or http.maxHeaders",
+	},
 	"h2-resets": {
 		"the client opened too many streams that it cancelled at once, or that were invalid", raiseResets,
 	},
@@ -304,6 +307,13 @@ var detailCauses = map[detailKey]Cause{
 	},
 	{BadResponse, "long-response"}: {
 		"the response body is too large", "raise maxResponseBodyBytes in the buffering middleware",
+	},
+	{BadResponse, "long-trailer"}: {
+		"the server's response trailers are too large or too many",
+		"raise maxResponseHeaderBytes or maxResponseHeaders in the service's serversTransport",
+	},
+	{BackendAbort, "h2-flood"}: {
+		"the server sent too many control frames", "raise maxControlFramesPerSecond in the service's serversTransport",
 	},
 	{BadResponse, "long-head"}:            responseHeadersTooLarge,
 	{BadResponse, "long-field"}:           responseHeadersTooLarge,

@@ -29,6 +29,7 @@ type Transport struct {
 	PingAfter   time.Duration // how long a server with open requests may be silent before it is pinged; 0 = no pings
 	PingTimeout time.Duration // for the answer to a ping; 0 = none
 	MaxWindow   int           // size up to which the receive window of a response grows; 0 = http2.DefaultMaxWindow
+	FrameRate   int           // control frames per second that a server may send; 0 = http2.DefaultFrameRate
 
 	// Greeting appends what is sent first on a connection, such as a PROXY header that names the client; nil = nothing. Such a
 	// connection serves one request, as the next one may be another client's.

@@ -99,7 +99,7 @@ func (k *h2Conn) Connected(err error) {
 	k.conn.Stream.KeepAlive()
 	k.FlushSoon()
 	k.Core.StartClient(http2.Options{
-		Limits: k.transport.ResponseLimits, MaxStreams: maxStreams, Texts: &w.Texts,
+		Limits: k.transport.ResponseLimits, MaxStreams: maxStreams, FrameRate: k.transport.FrameRate, Texts: &w.Texts,
 		MaxWindow: k.transport.MaxWindow, Memory: h2io.Memory{Account: w.Loop.Memory()},
 	}, time.Now())
 	w.Loop.Arm(&k.timer, H2Tick, k)

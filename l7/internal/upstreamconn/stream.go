@@ -64,7 +64,7 @@ func (b *stream) sendHead(h *head.Head) {
 	k.FlushSoon()
 	k.served++
 	f := h.Framing()
-	b.body.Begin(f)
+	b.body.BeginChecked(f)
 	k.Core.SendRequest(&b.Stream, h, k.transport.Scheme(), !f.HasBody())
 }
 
@@ -204,7 +204,7 @@ func (b *stream) unframe(p []byte, room int) (n int) {
 			b.writer.Share -= m
 			room -= m
 		case piece == http1.Trailer:
-			b.trailers = append(b.trailers, p[n:n+m]...) // at most http1.MaxTrailer
+			b.trailers = append(b.trailers, p[n:n+m]...) // the entrypoint has limited the size
 		}
 		n += m
 	}

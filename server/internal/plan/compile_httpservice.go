@@ -93,4 +93,5 @@ type Transport struct {
 	MaxHeaderBytes  int // of a response
 	MaxHeaders      int // of a response
 	MaxInterim      int // 1xx responses to one request
+	FrameRate       int // HTTP/2 control frames per second
 }

@@ -96,6 +96,7 @@ func (c *compiler) httpPool(at string, l *config.HTTPLoadBalancer) (*Pool, *Bala
 		MaxHeaderBytes:  t.MaxResponseHeaderBytes,
 		MaxHeaders:      t.MaxResponseHeaders,
 		MaxInterim:      t.MaxInterimResponses,
+		FrameRate:       t.MaxControlFrames,
 	}
 	switch l.Scheme {
 	case "h2c":

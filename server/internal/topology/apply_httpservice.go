@@ -115,6 +115,7 @@ func (a *applier) transport(name string, p plan.Transport) *exchange.Transport {
 		PingTimeout:     p.PingTimeout,
 		MaxWindow:       p.MaxWindow,
 		MaxInterim:      p.MaxInterim,
+		FrameRate:       p.FrameRate,
 		ResponseLimits:  http1.Limits{Line: p.MaxHeaderBytes, Head: p.MaxHeaderBytes, Fields: p.MaxHeaders},
 	}
 	switch p.ProxyProtocol {
