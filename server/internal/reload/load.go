@@ -51,16 +51,22 @@ func (r *Reloader) load(origin string, confirmed bool) *Candidate {
 
 // loadFiles loads this node's files. A panic becomes an error.
 func (r *Reloader) loadFiles() (cfg *config.Config, err error) {
-	if isLarge(r.topology.View().Plan) { // a changed file and a request often come together, and would double the peak
-		r.largeLoad.Lock()
-		defer r.largeLoad.Unlock()
-	}
 	defer r.paceGC()()
 	err = panics.Catch(func() (err error) {
 		cfg, err = r.options.Load()
 		return err
 	})
 	return cfg, err
+}
+
+// lockIfLarge waits until no other reload of a large configuration is in progress. A changed file and a request often
+// come together, and would otherwise need memory for a third configuration. The control goroutine must not call it.
+func (r *Reloader) lockIfLarge() (unlock func()) {
+	if !isLarge(r.topology.View().Plan) {
+		return func() {}
+	}
+	r.largeLoad.Lock()
+	return r.largeLoad.Unlock
 }
 
 // loadSnapshot is like loadFiles for a snapshot, which takes the node-specific sections from own.
@@ -222,15 +228,17 @@ func (r *Reloader) CheckNextStart() error {
 func (r *Reloader) watch(ctx context.Context, files *config.Config) {
 	var number uint64 // of the last load; WatchOrPoll calls load and report on one goroutine
 	load := func() (*config.Config, error) {
+		defer r.lockIfLarge()()
 		number = r.loadCount.Add(1)
 		return r.loadFiles()
 	}
 	report := func(cfg *config.Config, err error) {
+		defer r.lockIfLarge()()
 		c := &Candidate{number: number, Origin: "file change", watched: true, files: cfg, err: err}
 		if err == nil {
 			c.err = r.compileFiles(c)
 		}
-		r.loop.Send(ctx, func() { r.handleLoad(c) })
+		r.loop.Do(ctx, func() { r.handleLoad(c) })
 	}
 	warn := control.WarnPolling(r.log, "configuration files")
 	for failures := 1; ; failures++ {

@@ -55,7 +55,7 @@ type Reloader struct {
 	options           Options
 	custom            *plan.CustomMiddlewares
 	loadCount         atomic.Uint64          // how many loads have begun
-	largeLoad         sync.Mutex             // held while the files of a large configuration are loaded
+	largeLoad         sync.Mutex             // see lockIfLarge
 	tryFiles          func(*Candidate) error // see OnTrial
 	startOptions      plan.Start             // the settings that need a restart, as they were at the start
 
@@ -251,6 +251,7 @@ func (r *Reloader) Request(origin string, confirmed bool, reply chan error) {
 		r.loading, r.waiting = true, append(r.waiting, reply)
 		r.options.Systemd.NotifyReloading()
 		r.loop.Go(func() {
+			defer r.lockIfLarge()()
 			c := r.load(origin, confirmed)
 			r.loop.Call(func() { r.handleLoad(c) })
 		})
