@@ -106,8 +106,11 @@ udp:
 
 // The target for one object is 10 ms. Nothing is cached, so the first request after a change takes as long.
 func BenchmarkAPI(b *testing.B) {
-	s := start(b, manyRouters(50000)).endpoint.Routed.Load()
-	for _, path := range append(requestsForOneObject, "/api/http/services?per_page=100", "/api/v1/config") {
+	text := strings.Replace(manyRouters(50000), "service: s1 }", "service: s1, middlewares: [m] }", 1) +
+		"  middlewares: { m: { addPrefix: { prefix: /a } } }\n"
+	s := start(b, text).endpoint.Routed.Load()
+	for _, path := range append(requestsForOneObject,
+		"/api/http/middlewares/m@file", "/api/http/services?per_page=100", "/api/v1/config") {
 		b.Run(strings.ReplaceAll(path[len("/api/"):], "/", "_"), func(b *testing.B) {
 			b.ReportAllocs()
 			for b.Loop() {

@@ -132,6 +132,9 @@ func changedServices(before, after *Results) (paths []string) {
 func (m *Manager) rerouted(latest *Results) map[string]bool {
 	all := make(map[string]bool)
 	for _, from := range []*Results{m.applied, m.compiling} {
+		if from == nil {
+			continue
+		}
 		objects, found := from.Objects(), make(map[string]bool)
 		var add func(o *config.Provided)
 		add = func(o *config.Provided) {

@@ -311,17 +311,20 @@ func TestProviderPanics(t *testing.T) {
 // BenchmarkChangedRoute measures the time from a provider's result, in which one route leads to a new service, until
 // that is active and published.
 func BenchmarkChangedRoute(b *testing.B) {
-	for _, n := range []int{1000, 50_000} {
-		b.Run(fmt.Sprint(n), func(b *testing.B) {
+	for _, tt := range []struct {
+		change, host string
+		n            int
+	}{{"service", "shop", 1000}, {"service", "shop", 50_000}, {"host", "blog", 50_000}} {
+		b.Run(fmt.Sprint(tt.n, "/", tt.change), func(b *testing.B) {
 			site := func(host, service string) []provider.Item {
 				router := fields{"entryPoints": "http", "rule": "Host(`" + host + ".test`)", "service": service + "@docker"}
 				return append(serviceItem("http", service, "127.0.0.1:1"), provider.Item{Path: "http.routers." + host + "@docker", Value: router})
 			}
 			var others []provider.Item
-			for i := range n {
+			for i := range tt.n {
 				others = append(others, site(fmt.Sprint("h", i), fmt.Sprint("s", i))...)
 			}
-			states := [][]provider.Item{slices.Concat(others, site("shop", "blue")), slices.Concat(others, site("shop", "green"))}
+			states := [][]provider.Item{slices.Concat(others, site("shop", "blue")), slices.Concat(others, site(tt.host, "green"))}
 			for _, items := range states {
 				slices.SortFunc(items, func(a, b provider.Item) int { return strings.Compare(a.Path, b.Path) })
 			}
