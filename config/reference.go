@@ -128,6 +128,15 @@ func (c *Config) Missing() []Missing {
 	return slices.DeleteFunc(slices.Clone(c.missing), func(m Missing) bool { return m.Message == "" })
 }
 
+// Awaited returns the path of the object that the provider has not defined, such as tcp.services.db@docker. It is empty
+// if Provider is empty.
+func (m *Missing) Awaited() string {
+	if m.Provider == "" {
+		return ""
+	}
+	return m.object
+}
+
 // Object returns the path of the object of the files that is left out, such as http.routers.shop. It is empty for a reference to a provider's object,
 // and for a whole file.
 func (m *Missing) Object() string {

@@ -65,6 +65,7 @@ func Compile(custom *CustomMiddlewares, cfg *config.Config, files Files) (*Plan,
 		return nil, c.problems
 	}
 	p.Missing = cfg.Missing()
+	isolatePlaceholders(p)
 	for _, w := range cfg.Warnings() {
 		p.Warnings = append(p.Warnings, w.Error())
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"maps"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -40,11 +41,11 @@ type rig struct {
 	addrs    map[string]string
 }
 
-func newRig(t testing.TB, items []provider.Item) *rig {
+func newRig(t testing.TB, items []provider.Item, sections ...string) *rig {
 	cfg := parttest.Parse(t, `
 entryPoints: { http: { address: "127.0.0.1:0" }, tcp: { address: "127.0.0.2:0" }, udp: { address: "127.0.0.1:0/udp" } }
 providers: { docker: {} }
-`)
+`+strings.Join(sections, "\n"))
 	r := &rig{t: t, output: new(parttest.Log), addrs: make(map[string]string)}
 	loop := control.NewLoop(slog.New(slog.NewTextHandler(r.output, nil)), false)
 	topo := topology.New(loop)
@@ -193,6 +194,29 @@ func serviceItem(protocol, name string, addrs ...string) []provider.Item {
 		}
 	}
 	return []provider.Item{{Path: protocol + ".services." + name + "@docker", Value: fields{"loadBalancer": fields{"servers": servers}}}}
+}
+
+// A router in the files gets a placeholder, which lacks the health check of the provider's service.
+func TestPlaceholderGetsNoServers(t *testing.T) {
+	t.Parallel()
+	valid := serviceItem("tcp", "db", startServers(t, "db")["tcp"])
+	balancer := maps.Clone(valid[0].Value.(fields)["loadBalancer"].(fields))
+	balancer["healthCheck"] = fields{"type": "postgres", "role": "primry"}
+	invalid := []provider.Item{{Path: valid[0].Path, Value: fields{"loadBalancer": balancer}}}
+	r := newRig(t, nil, "tcp: { routers: { db: { entryPoints: [tcp], rule: 'HostSNI(`*`)', service: db@docker } } }")
+	expect := func(when string, served bool) {
+		t.Helper()
+		if got := r.ask("tcp"); (got == "db") != served {
+			t.Errorf("%s, a client gets %q", when, got)
+		}
+	}
+	r.emit(valid)
+	expect("before the settings are active", false)
+	r.finishReload()
+	expect("with the settings", true)
+	r.emit(invalid)
+	r.finishReload()
+	expect("with an invalid role check", false)
 }
 
 // TestRouteChangesUnderLoad switches a route between two services, each of which exists only while the route uses it.
