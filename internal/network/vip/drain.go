@@ -43,6 +43,12 @@ func (e *Elector) maintainDrain(a *address, now time.Time) {
 	}
 }
 
+// drains reports whether this node serves the open connections of an address that another node owns.
+func (e *Elector) drains(ip netip.Addr) bool {
+	a := e.find(ip)
+	return a != nil && a.role == Standby && !a.drainStart.IsZero()
+}
+
 // EndDrains ends all drains and resets their connections.
 func (e *Elector) EndDrains() {
 	for _, a := range e.addrs {

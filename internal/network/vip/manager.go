@@ -452,7 +452,7 @@ func (m *Manager) execute(a Action, decided time.Time) {
 		if began.Sub(decided) > decisionTimeout {
 			return // the process was paused, so the elector must decide again
 		}
-		if a.Kind == Renew && !m.elector.Has(a.IP) && m.lostRules(a.Address) {
+		if a.Kind == Renew && m.elector.drains(a.IP) && m.lostRules(a.Address) {
 			return
 		}
 		failed := false
