@@ -102,3 +102,28 @@ func TestFirewallThatChanges(t *testing.T) {
 		return f.FirewallProblem(service.Name) == ""
 	}, "the probes use the address of a real client")
 }
+
+// Discovery finds the first servers after the first probes, and after the first rules.
+func TestLateServersAreProbedFirst(t *testing.T) {
+	t.Parallel()
+	s, a := newTier(t), tierFamilies[0]
+	serveEcho(t, s.balancer, a.virtual.String()) // the relay
+	service := a.service(Source)
+	service.Floating = false
+	empty := service
+	empty.Targets, empty.Nominal = nil, nil
+	f := s.load(empty)
+	defer s.balancer.Do(f.firewall.closeProber)
+	f.firewall.running = true
+	s.sh(s.balancer, hostChain("accept", "reject;"))
+	s.balancer.Do(func() {
+		f.firewall.round(time.Now())
+		f.Set([]Service{service})
+		f.step(time.Now())
+	})
+	echoes(t, s.client, "tcp", a.virtual.String(), 10)
+
+	s.sh(s.balancer, "nft flush ruleset")
+	s.balancer.Do(func() { f.firewall.round(time.Now()); f.step(time.Now()) })
+	s.connections(a, 1)
+}

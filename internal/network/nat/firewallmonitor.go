@@ -38,8 +38,8 @@ type firewallMonitor struct {
 	mu       sync.Mutex
 	running  bool
 	services []Service
-	since    time.Time // when the first services were set
-	probed   bool      // the first services have been probed
+	since    time.Time           // since when paths have been waiting for their first probe
+	probed   map[probedPath]bool // the paths that a round has included
 	blocked  map[probedPath]blockage
 
 	// Owned by the goroutine of run.
@@ -56,32 +56,64 @@ type probedPath struct {
 	family  int
 }
 
-// set replaces the services. New services are probed immediately.
+// pathsOf returns the paths from services to their servers, with repetitions.
+func pathsOf(all []Service) (paths []probedPath) {
+	for _, s := range all {
+		if s.Direct || len(s.Addrs) == 0 {
+			continue
+		}
+		for _, t := range s.Targets {
+			paths = append(paths, probedPath{s.Name, familyOf(t.Addr.Addr()).index()})
+		}
+		for _, addr := range s.Inactive {
+			paths = append(paths, probedPath{s.Name, familyOf(addr.Addr()).index()})
+		}
+	}
+	return paths
+}
+
+// set replaces the services. New paths are probed immediately, such as when discovery finds a service's first server.
 func (m *firewallMonitor) set(all []Service, now time.Time) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if !slices.EqualFunc(all, m.services, func(a, b Service) bool { return a.Name == b.Name }) {
 		wake(m.wake)
 	}
-	if m.services = all; m.since.IsZero() && len(all) > 0 {
-		m.since = now
+	if slices.ContainsFunc(pathsOf(all), m.unprobed) {
+		if !slices.ContainsFunc(pathsOf(m.services), m.unprobed) {
+			m.since = now
+		}
+		wake(m.wake)
 	}
+	m.services = all
 }
+
+// unprobed reports whether no round has included a path yet. The caller holds m.mu.
+func (m *firewallMonitor) unprobed(path probedPath) bool { return !m.probed[path] }
 
 // pending reports whether the first ruleset should still wait for probe results.
 func (m *firewallMonitor) pending(now time.Time) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return m.running && !m.probed && now.Sub(m.since) < firstProbeTimeout
+	return m.running && now.Sub(m.since) < firstProbeTimeout && slices.ContainsFunc(pathsOf(m.services), m.unprobed)
 }
 
-// apply sets Service.blocked.
-func (m *firewallMonitor) apply(all []Service) {
+// apply sets Service.blocked. A path that the loaded rules do not forward yet counts as blocked until it is probed.
+// loaded is nil before the first ruleset, which waits for the probes instead.
+func (m *firewallMonitor) apply(all, loaded []Service) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for i := range all {
 		for k := range families {
 			all[i].blocked[k] = m.blocked[probedPath{all[i].Name, k}].newFlows
+		}
+		for _, path := range pathsOf(all[i : i+1]) {
+			forwards := func(s Service) bool {
+				return s.Name == path.service && len(s.Targets) > 0 && !s.blocked[path.family]
+			}
+			if m.running && loaded != nil && m.unprobed(path) && !slices.ContainsFunc(loaded, forwards) {
+				all[i].blocked[path.family] = true
+			}
 		}
 	}
 }
@@ -135,7 +167,9 @@ func (m *firewallMonitor) round(now time.Time) {
 	}
 	maps.DeleteFunc(m.blocked, func(path probedPath, _ blockage) bool { return gone(path) })
 	maps.DeleteFunc(m.clients, func(path probedPath, _ netip.Addr) bool { return gone(path) })
-	first := !m.probed && len(m.services) > 0
+	maps.DeleteFunc(m.probed, func(path probedPath, _ bool) bool { return gone(path) })
+	paths := pathsOf(all)
+	first := slices.ContainsFunc(paths, m.unprobed)
 	m.mu.Unlock()
 	switch {
 	case len(all) == 0:
@@ -154,7 +188,9 @@ func (m *firewallMonitor) round(now time.Time) {
 	}
 	if first {
 		m.mu.Lock()
-		m.probed = true
+		for _, path := range paths {
+			m.probed[path] = true
+		}
 		m.mu.Unlock()
 		m.changed()
 	}

@@ -116,6 +116,7 @@ func New(table string, log *slog.Logger) *Forwarder {
 	f.firewall = firewallMonitor{
 		table: table, log: log, wake: make(chan struct{}, 1), changed: f.signal,
 		blocked: make(map[probedPath]blockage), clients: make(map[probedPath]netip.Addr),
+		probed: make(map[probedPath]bool),
 	}
 	f.SetHooks(Hooks{Broadcast: func([]byte) {}, Release: func([]RelayedFlow) {}, Notify: func(bool, string) {}})
 	return f
@@ -289,7 +290,7 @@ func (f *Forwarder) step(now time.Time) (wait time.Duration) {
 		}
 	}
 	probing := f.loaded == nil && f.firewall.pending(now) // meanwhile weir relays, or its predecessor's rules apply
-	f.firewall.apply(want)
+	f.firewall.apply(want, f.loaded)
 	if probing {
 		wait = min(wait, firstProbeTimeout)
 	} else if f.updateSources(want, now) || !equalServices(want, f.loaded) {
