@@ -1,15 +1,18 @@
 package head
 
-import "encoding/binary"
+import (
+	"encoding/binary"
+	"slices"
+)
 
 // Classes of bytes.
 const (
-	classToken      = 1 << iota // RFC 9110 section 5.6.2
-	classMethod                 // token characters without lower-case letters
-	classTarget                 // visible ASCII except #
-	classHost                   // a registered name without escapes and sub-delimiters
-	classHex                    // a hexadecimal digit
-	classUnderscore             // _
+	classToken  = 1 << iota // RFC 9110 section 5.6.2
+	classMethod             // token characters without lower-case letters
+	classTarget             // visible ASCII except #
+	classHost               // a registered name without escapes and sub-delimiters
+	classHex                // a hexadecimal digit
+	classSymbol             // token characters other than letters, digits and -
 )
 
 var classes = makeClasses() // read-only
@@ -22,6 +25,9 @@ func makeClasses() (t [256]uint8) {
 		upper := 'A' <= b && b <= 'Z'
 		if digit || lower || upper || contains("!#$%&'*+-.^_`|~", b) {
 			t[c] |= classToken
+			if !digit && !lower && !upper && b != '-' {
+				t[c] |= classSymbol
+			}
 			if !lower {
 				t[c] |= classMethod
 			}
@@ -36,7 +42,6 @@ func makeClasses() (t [256]uint8) {
 			t[c] |= classHex
 		}
 	}
-	t['_'] |= classUnderscore
 	return t
 }
 
@@ -61,15 +66,25 @@ func IsTokenByte(c byte) bool { return classes[c]&classToken != 0 }
 
 // TokenLen returns the length of the token at the start of b, and whether it contains an underscore.
 func TokenLen(b []byte) (n int, underscore bool) {
+	n, symbol := NameLen(b)
+	return n, symbol && slices.Contains(b[:n], '_')
+}
+
+// IsSymbol reports whether c is a token character other than a letter, a digit or a hyphen. Servers that convert field
+// names to variable names confuse these characters with a hyphen.
+func IsSymbol(c byte) bool { return classes[c]&classSymbol != 0 }
+
+// NameLen returns the length of the token at the start of b, and whether it contains a symbol: see IsSymbol.
+func NameLen(b []byte) (n int, symbol bool) {
 	var seen uint8
 	for i, c := range b {
 		class := classes[c]
 		if class&classToken == 0 {
-			return i, seen&classUnderscore != 0
+			return i, seen&classSymbol != 0
 		}
 		seen |= class
 	}
-	return len(b), seen&classUnderscore != 0
+	return len(b), seen&classSymbol != 0
 }
 
 // IsToken reports whether s is a token: one or more token characters and nothing else.

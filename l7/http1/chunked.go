@@ -343,9 +343,9 @@ func (c *Chunked) stepTrailer(b byte) error {
 	return ErrTrailer
 }
 
-// keepName stores the name of a trailer field, with _ replaced by -, up to maxName bytes.
+// keepName stores the name of a trailer field, with symbols replaced by -, up to maxName bytes.
 func (c *Chunked) keepName(b byte) {
-	if b == '_' {
+	if head.IsSymbol(b) {
 		b = '-'
 	}
 	if int(c.named) < maxName {

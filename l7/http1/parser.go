@@ -27,10 +27,12 @@ const (
 type Underscores uint8
 
 const (
-	DropLookalikes    Underscores = iota // drop names that equal a field weir knows, or one for which head.IsClaim is true, after replacing _ by -
+	DropLookalikes    Underscores = iota // drop names that equal a field weir knows, or one for which head.IsClaim is true, after replacing symbols by -
 	KeepUnderscores                      // forward all of them
 	DropUnderscores                      // drop all of them
 	RejectUnderscores                    // reject the request
+	DropAliases                          // drop all names with a symbol: see head.IsSymbol
+	RejectAliases                        // reject requests with such a name
 )
 
 // Parser parses the heads on one connection, one after the other. The zero value is ready to use with the default
@@ -190,7 +192,7 @@ func (p *Parser) field(b []byte, start, end int, h *head.Head, response bool) er
 		return ErrTooManyFields
 	}
 	line := b[start : end-2]
-	n, underscore := head.TokenLen(line)
+	n, symbol := head.NameLen(line)
 	switch {
 	case line[0] == ' ' || line[0] == '\t':
 		return ErrFold
@@ -207,7 +209,7 @@ func (p *Parser) field(b []byte, start, end int, h *head.Head, response bool) er
 	if !head.IsValue(line[from:to]) {
 		return ErrFieldValue
 	}
-	if underscore && !response {
+	if symbol && !response {
 		if drop, err := p.Underscores.Judge(line[:n]); drop || err != nil {
 			return err
 		}
@@ -221,14 +223,14 @@ func (p *Parser) field(b []byte, start, end int, h *head.Head, response bool) er
 	return nil
 }
 
-// Judge says what to do with a request field whose name contains an underscore.
+// Judge says what to do with a request field whose name contains a symbol: see head.IsSymbol.
 func (u Underscores) Judge(name []byte) (drop bool, err error) {
-	switch u {
-	case KeepUnderscores:
+	switch underscore := bytes.IndexByte(name, '_') >= 0; {
+	case u == KeepUnderscores:
 		return false, nil
-	case DropUnderscores:
+	case u == DropAliases, u == DropUnderscores && underscore:
 		return true, nil
-	case RejectUnderscores:
+	case u == RejectAliases, u == RejectUnderscores && underscore:
 		return false, ErrUnderscore
 	}
 	var buf [maxName]byte

@@ -53,11 +53,11 @@ func CleanTrailer(b []byte) []byte {
 	return b[:kept]
 }
 
-// withDashes copies up to maxName bytes of a name to buf, with _ replaced by -.
+// withDashes copies up to maxName bytes of a name to buf, with symbols replaced by -.
 func withDashes(buf *[maxName]byte, name []byte) []byte {
 	d := buf[:copy(buf[:], name)]
 	for i, c := range d {
-		if c == '_' {
+		if head.IsSymbol(c) {
 			d[i] = '-'
 		}
 	}

@@ -144,7 +144,7 @@ func (b *block) pseudo(name, value string) error {
 // receive it as HTTP/1.
 func (b *block) regular(name, value string) error {
 	b.regularSeen = true
-	underscore, err := checkName(name)
+	symbol, err := checkName(name)
 	if err != nil {
 		return err
 	}
@@ -165,7 +165,7 @@ func (b *block) regular(name, value string) error {
 	} else if drop, err := b.special(known, name, value); drop || err != nil {
 		return err
 	}
-	if underscore && !b.trailer && !b.response {
+	if symbol && !b.trailer && !b.response {
 		if drop, err := b.underscores.Judge([]byte(name)); drop || err != nil {
 			return err
 		}
@@ -230,7 +230,7 @@ func (b *block) done() {
 }
 
 // checkName accepts tokens without capital letters (RFC 9113 section 8.2.1).
-func checkName(name string) (underscore bool, err error) {
+func checkName(name string) (symbol bool, err error) {
 	if name == "" {
 		return false, http1.ErrFieldName
 	}
@@ -240,11 +240,11 @@ func checkName(name string) (underscore bool, err error) {
 			return false, ErrUppercase
 		case !head.IsTokenByte(c):
 			return false, http1.ErrFieldName
-		case c == '_':
-			underscore = true
+		case head.IsSymbol(c):
+			symbol = true
 		}
 	}
-	return underscore, nil
+	return symbol, nil
 }
 
 // isValue reports whether a value is valid in HTTP/1 without changes.

@@ -141,7 +141,7 @@ func httpEntrypointOptions(e *config.EntryPoint) exchange.EntrypointOptions {
 	t, h := e.Transport, e.HTTP
 	o := exchange.EntrypointOptions{
 		Limits:            http1.Limits{Line: h.MaxHeaderBytes, Head: h.MaxHeaderBytes, Fields: h.MaxHeaders},
-		Underscores:       underscores[h.UnderscoreHeaders],
+		Underscores:       cmp.Or(aliases[h.AliasHeaders], underscores[h.UnderscoreHeaders]),
 		Paths:             route.Normalizer{Refuse: refusedCharacters(h.EncodedCharacters)},
 		KeepPaths:         !h.SanitizePath,
 		TargetHost:        h.OtherHost == "ignore",
@@ -170,6 +170,8 @@ var underscores = map[string]http1.Underscores{
 	"droplookalikes": http1.DropLookalikes, "keep": http1.KeepUnderscores,
 	"delete": http1.DropUnderscores, "reject": http1.RejectUnderscores,
 }
+
+var aliases = map[string]http1.Underscores{"delete": http1.DropAliases, "reject": http1.RejectAliases}
 
 // redirectName returns the name of the router and the middleware that redirect. Names in files cannot contain an @.
 func redirectName(entrypoint string) string { return "redirect-" + entrypoint + "@weir" }
