@@ -18,6 +18,10 @@ func TestRelaxedValues(t *testing.T) {
 		return "certificatesResolvers: { le: { acme: { tlsChallenge: {}, " + text + " } } }"
 	}
 	options := func(text string) string { return "tls: { options: { default: { " + text + " } } }" }
+	withDocker := func(text string) string { return entry(text) + "\nproviders: { docker: {} }" }
+	router := func(text string) string {
+		return entry("") + "\nhttp: { services: { s: { reply: { status: 200 } } }, routers: { r: { service: s, " + text + " } } }"
+	}
 	whole := func(text string) string { return text }
 	for _, tt := range []struct {
 		in            func(string) string
@@ -41,6 +45,11 @@ func TestRelaxedValues(t *testing.T) {
 		{balancer, "sticky: { cookie: { name: 7, sameSite: none, path: '' } }", "sticky: { cookie: { name: '7' } }", "without secure"},
 		{entry, "http3: true, udp: { timeout: 1s }, transport: { respondingTimeouts: { readTimeout: 99999h } }", "http3: {}, transport: { respondingTimeouts: { readTimeout: 8784h } }", "does not end in /udp"},
 		{entry, "http: { redirections: { entryPoint: { to: gone } } }", "", "continues without entryPoints.web.http.redirections"},
+		{entry, "http: { redirections: { entryPoint: { to: ':443', scheme: websecure } } }", "http: { redirections: { entryPoint: { to: ':443' } } }", "weir uses https"},
+		{withDocker, "http: { middlewares: m }", "http: { middlewares: m@docker }", "expects it in Docker labels"},
+		{router, "rule: 'Host(`a`) || Host(`a:8443`)'", "rule: 'Host(`a`)', priority: 27", "matches no request"},
+		{whole, "accessLog: { filters: { statusCodes: 4xx } }", "accessLog: { filters: {} }", "such as 400-499"},
+		{whole, "accessLog: { fields: { headers: { names: { A: true } } } }", "accessLog: { fields: { headers: { names: { A: drop } } } }", "is not logged"},
 		{entry, "http: { middlewares: ~ }", "", "restricts nothing"},
 		{entry, "http: { tls: { domains: [ { main: '${DOMAIN}', sans: a.test } ] } }", "http: { tls: { domains: [ { sans: a.test } ] } }", "not a name for a certificate"},
 		{whole, "entryPoints: { web: { asDefault: true } }", "entryPoints: { web: { address: '127.0.0.1:0', asDefault: true } }", "has no address"},

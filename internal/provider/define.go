@@ -281,7 +281,7 @@ func (d *definer) server(protocol string, t *tree) (*dynamic.Server, error) {
 // schemeOf returns the scheme in the labels of a server, by default http.
 func schemeOf(t *tree) string {
 	scheme, _, _ := strings.Cut(t.text("url"), "://")
-	return cmp.Or(scheme, t.text("scheme"), "http")
+	return strings.ToLower(cmp.Or(scheme, t.text("scheme"), "http"))
 }
 
 // address returns the object's host and port, or "" if it has no address, such as while it stops.

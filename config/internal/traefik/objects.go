@@ -16,25 +16,27 @@ var objectRules map[string]func(*relaxer, *tree.Node)
 
 func init() { // the rules refer to objectRules indirectly
 	objectRules = map[string]func(*relaxer, *tree.Node){
-		"ACME":                 (*relaxer).acme,
-		"BasicAuth":            (*relaxer).basicAuth,
-		"Certificate":          (*relaxer).certificate,
-		"Config":               (*relaxer).root,
-		"Cookie":               (*relaxer).cookie,
-		"DockerProvider":       (*relaxer).docker,
-		"EntryPoint":           (*relaxer).entryPoint,
-		"Headers":              (*relaxer).headers,
-		"HealthCheck":          (*relaxer).healthCheck,
-		"HTTPLoadBalancer":     (*relaxer).sticky,
-		"HTTPMiddleware":       (*relaxer).middleware,
-		"HTTPRouter":           (*relaxer).router,
-		"HTTPServersTransport": (*relaxer).cipherSuites,
-		"HTTPWeighted":         (*relaxer).sticky,
-		"IPStrategy":           (*relaxer).ipStrategy,
-		"Log":                  (*relaxer).log,
-		"ReplacePathRegex":     (*relaxer).replacePathRegex,
-		"TCPRouter":            (*relaxer).router,
-		"TLSOptions":           (*relaxer).cipherSuites,
+		"AccessLog":             (*relaxer).accessLog,
+		"ACME":                  (*relaxer).acme,
+		"BasicAuth":             (*relaxer).basicAuth,
+		"Certificate":           (*relaxer).certificate,
+		"Config":                (*relaxer).root,
+		"Cookie":                (*relaxer).cookie,
+		"DockerProvider":        (*relaxer).docker,
+		"EntryPoint":            (*relaxer).entryPoint,
+		"EntryPointRedirection": (*relaxer).redirection,
+		"Headers":               (*relaxer).headers,
+		"HealthCheck":           (*relaxer).healthCheck,
+		"HTTPLoadBalancer":      (*relaxer).sticky,
+		"HTTPMiddleware":        (*relaxer).middleware,
+		"HTTPRouter":            (*relaxer).router,
+		"HTTPServersTransport":  (*relaxer).cipherSuites,
+		"HTTPWeighted":          (*relaxer).sticky,
+		"IPStrategy":            (*relaxer).ipStrategy,
+		"Log":                   (*relaxer).log,
+		"ReplacePathRegex":      (*relaxer).replacePathRegex,
+		"TCPRouter":             (*relaxer).router,
+		"TLSOptions":            (*relaxer).cipherSuites,
 	}
 }
 
@@ -57,8 +59,13 @@ func hasOnly(n *tree.Node, keys ...string) bool {
 		!slices.ContainsFunc(n.Entries(), func(e tree.Entry) bool { return !containsFold(keys, e.Key) })
 }
 
-// root removes tcpServersTransport.tls if its absence only makes weir verify more.
 func (r *relaxer) root(n *tree.Node) {
+	r.tcpServersTransport(n)
+	r.entryPointMiddlewares(n)
+}
+
+// tcpServersTransport removes its key tls if the absence only makes weir verify more.
+func (r *relaxer) tcpServersTransport(n *tree.Node) {
 	n.Each("tcpServersTransport.tls", func(transport *tree.Node, p tree.Path, e tree.Entry) {
 		if _, isBool := e.Value.Bool(); !isBool && !hasOnly(e.Value, "insecureSkipVerify") {
 			return
@@ -115,6 +122,31 @@ func (r *relaxer) entryPoint(n *tree.Node) {
 	}
 }
 
+// redirection replaces an unknown scheme. Without the redirection, the entrypoint would serve plaintext requests.
+func (r *relaxer) redirection(n *tree.Node) {
+	if !containsFold([]string{"http", "https"}, textOf(n, "scheme")) {
+		r.drop(n, "scheme", "is neither http nor https, so weir uses https")
+	}
+}
+
+var statusRange = regexp.MustCompile(`^\s*(\d+\s*(-\s*\d+\s*)?)?$`)
+
+// accessLog removes the filters and header modes that Traefik ignores.
+func (r *relaxer) accessLog(n *tree.Node) {
+	n.Each("filters.statusCodes", func(filters *tree.Node, at tree.Path, e tree.Entry) {
+		if slices.ContainsFunc(e.Value.Elements(), func(n *tree.Node) bool { return !statusRange.MatchString(n.Value) }) {
+			filters.Drop(e.Key)
+			r.warn(e.Pos, "has no effect, because it is not a list of codes and ranges such as 400-499", at.Text)
+		}
+	})
+	n.Each("fields.headers.names.*", func(_ *tree.Node, at tree.Path, e tree.Entry) {
+		if e.Value.Value != "" && !containsFold([]string{"keep", "drop", "redact"}, e.Value.Value) {
+			*e.Value = tree.Node{Kind: tree.Text, Pos: e.Value.Pos, Value: "drop"}
+			r.warn(e.Pos, "is none of keep, drop and redact, so the header is not logged", at.Text)
+		}
+	})
+}
+
 // acme removes an external account binding whose variables are unset.
 func (r *relaxer) acme(n *tree.Node) {
 	if eab := n.Get("eab"); hasOnly(eab, "kid", "hmacEncoded") && textOf(eab, "kid")+textOf(eab, "hmacEncoded") == "" {
@@ -126,6 +158,7 @@ func (r *relaxer) router(n *tree.Node) {
 	if strings.EqualFold(textOf(n, "ruleSyntax"), "default") {
 		n.Drop("ruleSyntax")
 	}
+	r.impossibleHosts(n)
 }
 
 // middleware replaces a middleware that does nothing in Traefik, and that is invalid in weir, by an empty one.

@@ -1,6 +1,7 @@
 package traefik
 
 import (
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -50,8 +51,20 @@ func (c *converter) api() {
 		c.addRouter("api@internal", pagesEntryPoint, "PathPrefix(`"+base+"/api`)", "2147483645", api.Pos)
 		if dashboard {
 			c.addRouter("dashboard@internal", pagesEntryPoint, "PathPrefix(`"+base+"/`)", "2147483644", api.Pos)
+			c.redirectToDashboard(base, api.Pos)
 		}
 	}
+}
+
+// redirectToDashboard makes the built-in router of the dashboard redirect its root permanently.
+func (c *converter) redirectToDashboard(base string, pos tree.Position) {
+	const name = "dashboard_redirect@internal"
+	c.addBuiltIn("middlewares", name, map[string]any{"redirectRegex": map[string]any{
+		"regex": "^(http://[^/]+" + regexp.QuoteMeta(base) + ")/$", "replacement": "${1}/dashboard/", "permanent": "true",
+	}}, pos)
+	c.root.Each("http.routers.dashboard@internal", func(_ *tree.Node, _ tree.Path, e tree.Entry) {
+		e.Value.PutText("middlewares", name, pos)
+	})
 }
 
 // enabledSection returns a section that can also be enabled by true or by an empty value. It returns nil if the section

@@ -122,7 +122,10 @@ func (w *Writer) Configure(o Options) error {
 	case o.Format == Off:
 		w.replace(nil)
 	case o.Path != w.current.Path || o.Syslog != w.current.Syslog || w.current.Format == Off:
-		if err := w.switchSink(o); err != nil {
+		if err := w.switchSink(o); err != nil && o.Traefik && w.current.Format == Off { // Traefik starts without its log
+			w.onError(fmt.Errorf("%w; weir continues without an access log", err))
+			return nil
+		} else if err != nil {
 			return err
 		}
 	}
