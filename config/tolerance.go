@@ -160,6 +160,9 @@ func (a *assembly) closeEntryPoint(p Problem) (found bool) {
 	return found
 }
 
+// HasTraefikDefaults reports whether the configuration selects Traefik's defaults, explicitly or not.
+func (c *Config) HasTraefikDefaults() bool { return c.likeTraefik() }
+
 // tolerate reports a problem that Traefik starts with. With Traefik's defaults, it is only a warning.
 func (c *checker) tolerate(at, message, hint string) {
 	if c.cfg.likeTraefik() {

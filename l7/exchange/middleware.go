@@ -24,6 +24,9 @@ const (
 type Middleware struct {
 	// Name is its name in the configuration.
 	Name string
+	// ForRouter, if not nil, returns the middleware that a router uses in place of this one. The server calls it on one
+	// goroutine, whenever it builds a route.
+	ForRouter func(router string) *Middleware
 	// Request is called before the request is sent to the service, and may edit it.
 	Request func(*Exchange) Action
 	// Response is called with the response's head before it is sent to the client, and may edit it. The response is a

@@ -16,6 +16,7 @@ type CircuitBreakerOptions struct {
 	FallbackDuration time.Duration // how long the breaker stays open
 	RecoveryDuration time.Duration // how long it then stays half-open, while the share of admitted requests grows
 	ResponseCode     int           // status of the response to rejected requests
+	PerRouter        bool          // each router has a circuit of its own
 }
 
 // CircuitBreaker returns a middleware that rejects requests for a while after the expression has matched the recent
@@ -27,7 +28,16 @@ func CircuitBreaker(name string, o CircuitBreakerOptions, loops int, log *slog.L
 	if err != nil {
 		return nil, err
 	}
-	c := newCircuit(condition, o, loops)
+	m := circuitBreaker(name, newCircuit(condition, o, loops), o.ResponseCode, log, now)
+	if o.PerRouter {
+		m.ForRouter = oncePerRouter(func(router string) *exchange.Middleware {
+			return circuitBreaker(name, newCircuit(condition, o, loops), o.ResponseCode, log.With("router", router), now)
+		})
+	}
+	return m, nil
+}
+
+func circuitBreaker(name string, c *circuit, rejectStatus int, log *slog.Logger, now time.Time) *exchange.Middleware {
 	report := func(changed *breakerPeriod) {
 		if changed != nil {
 			log.Warn("circuit breaker changed state", "middleware", name, "state", changed.state.String())
@@ -41,7 +51,7 @@ func CircuitBreaker(name string, o CircuitBreakerOptions, loops int, log *slog.L
 			if pass {
 				return exchange.Next
 			}
-			x.Reject(o.ResponseCode, accesslog.CircuitOpen)
+			x.Reject(rejectStatus, accesslog.CircuitOpen)
 			return exchange.Answered
 		},
 		Outcome: func(x *exchange.Exchange, status int) bool {
@@ -49,5 +59,5 @@ func CircuitBreaker(name string, o CircuitBreakerOptions, loops int, log *slog.L
 			report(c.record(x.Loop(), max(at.Sub(now), 0), status, x.Latency(at)))
 			return false
 		},
-	}, nil
+	}
 }

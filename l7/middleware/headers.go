@@ -35,6 +35,7 @@ type CORSOptions struct {
 	Expose        []string // response fields that scripts may read
 	MaxAge        int      // seconds that browsers may cache a preflight response; 0 = the field is not sent
 	Vary          bool     // always send Vary: Origin
+	KeepWildcard  bool     // send the origin * even with Credentials, so that browsers allow only requests without cookies
 }
 
 // SecurityHeaderOptions configure allowed hosts and security-related response headers.
@@ -223,7 +224,7 @@ func (h *headers) allowRequested(req, res *head.Head, what string, list []string
 // allowed returns the value of Access-Control-Allow-Origin for an origin, nil if it is not allowed.
 func (c *CORSOptions) allowed(origin []byte) []byte {
 	for _, o := range c.Origins {
-		if o == "*" && c.Credentials || string(origin) == o {
+		if o == "*" && c.Credentials && !c.KeepWildcard || string(origin) == o {
 			return origin
 		} else if o == "*" {
 			return []byte(o)

@@ -18,13 +18,12 @@ func ClusterInFlightReq(c *limit.Cluster, name string, amount int, by SourceCrit
 }
 
 func inFlightReq(name string, inFlight *limit.InFlight, by SourceCriterion) *exchange.Middleware {
-	source, key := newSource(by), inFlight.Key
-	return &exchange.Middleware{Name: name, Request: func(x *exchange.Exchange) exchange.Action {
-		if x.Enter(inFlight, source.key(x, key)) {
+	return limiter(name, by, inFlight.Key, func(x *exchange.Exchange, key limit.Key) exchange.Action {
+		if x.Enter(inFlight, key) {
 			return exchange.Next
 		}
 		x.SetDetail("in-flight")
 		x.Reject(429, accesslog.Limit)
 		return exchange.Answered
-	}}
+	})
 }

@@ -32,9 +32,8 @@ func ClusterRateLimit(c *limit.Cluster, name string, average, burst int, period 
 func clusterName(name string) string { return "http " + name }
 
 func rateLimit(name string, rate *limit.Rate, by SourceCriterion) *exchange.Middleware {
-	source, key := newSource(by), rate.Key
-	return &exchange.Middleware{Name: name, Request: func(x *exchange.Exchange) exchange.Action {
-		wait := rate.AdmitKey(source.key(x, key), x.Now())
+	return limiter(name, by, rate.Key, func(x *exchange.Exchange, key limit.Key) exchange.Action {
+		wait := rate.AdmitKey(key, x.Now())
 		if wait == 0 {
 			return exchange.Next
 		}
@@ -42,5 +41,5 @@ func rateLimit(name string, rate *limit.Rate, by SourceCriterion) *exchange.Midd
 			_ = h.Set("Retry-After", strconv.Itoa(int((wait+time.Second-1)/time.Second))) // cannot fail: name and value are valid
 		})
 		return exchange.Answered
-	}}
+	})
 }

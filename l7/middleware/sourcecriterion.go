@@ -11,6 +11,8 @@ type SourceCriterion struct {
 	Host   bool
 	Header string
 	IP     IPStrategy
+
+	PerRouter bool // count a client separately for each router
 }
 
 // source is a SourceCriterion prepared for use.

@@ -28,6 +28,8 @@ type HTTPMiddleware struct {
 	tls    *ClientTLS         // TLS settings for forwardAuth; nil means the defaults
 	custom *CustomMiddlewares // factories for plugin
 	admin  *admin.Routed      // set instead of config for the middleware that serves an admin service
+
+	traefik bool // it behaves as in Traefik where weir's own behavior differs
 }
 
 // MiddlewareEnv is what some middlewares need from the running server.
@@ -43,6 +45,7 @@ type MiddlewareEnv struct {
 // httpMiddleware reads the files of a middleware, and checks what package config cannot check.
 func (c *compiler) httpMiddleware(name string, m *config.HTTPMiddleware) HTTPMiddleware {
 	at, p := "http.middlewares."+name, HTTPMiddleware{config: *m}
+	p.traefik = c.cfg.HasTraefikDefaults() && ProviderOf(at) != "kubernetesingress" // annotations follow ingress-nginx
 	switch {
 	case m.BasicAuth != nil:
 		p.users = readUsers(c, at+".basicAuth", m.BasicAuth.Users, m.BasicAuth.UsersFile, middleware.NewBasicUsers)
@@ -71,7 +74,7 @@ func (p HTTPMiddleware) Build(name string, env MiddlewareEnv) (*exchange.Middlew
 	case c.Buffering != nil:
 		return middleware.Buffering(name, bufferingOptions(c.Buffering))
 	case c.CircuitBreaker != nil:
-		return circuitBreaker(name, c.CircuitBreaker, env)
+		return circuitBreaker(name, c.CircuitBreaker, p.traefik, env)
 	case c.Compress != nil:
 		return env.Encoders.Compress(name, compressOptions(c.Compress)), nil
 	case c.ContentType != nil && c.ContentType.AutoDetect:
@@ -88,9 +91,9 @@ func (p HTTPMiddleware) Build(name string, env MiddlewareEnv) (*exchange.Middlew
 	case c.GRPCWeb != nil:
 		return middleware.GRPCWeb(name, c.GRPCWeb.AllowOrigins), nil
 	case c.Headers != nil:
-		return headers(name, c.Headers)
+		return headers(name, c.Headers, p.traefik)
 	case c.InFlightReq != nil:
-		return inFlightReq(name, c.InFlightReq, env), nil
+		return inFlightReq(name, c.InFlightReq, p.traefik, env), nil
 	case c.IPAllowList != nil:
 		l := c.IPAllowList
 		return middleware.IPAllowListBy(name, l.SourceRange, l.RejectStatusCode, ipStrategyOf(l.IPStrategy)), nil
@@ -104,7 +107,7 @@ func (p HTTPMiddleware) Build(name string, env MiddlewareEnv) (*exchange.Middlew
 	case c.Plugin != nil:
 		return p.custom.build(name, c.Plugin)
 	case c.RateLimit != nil:
-		return rateLimit(name, c.RateLimit, env), nil
+		return rateLimit(name, c.RateLimit, p.traefik, env), nil
 	case c.RedirectRegex != nil:
 		r := c.RedirectRegex
 		status := middleware.RedirectSchemeOptions{Permanent: r.Permanent, Status: r.StatusCode, SameURL: r.SameURL}

@@ -15,6 +15,7 @@ import (
 
 // readUsers returns the lines of usersFile followed by the listed users. The last line for a user wins.
 func readUsers[T any](c *compiler, at string, listed []string, file string, parse func([]string) (T, error)) []string {
+	listed = skipInvalidUsers(c, at+".users", listed, parse)
 	if _, err := parse(listed); !c.ok(at+".users", err) {
 		return nil
 	}
@@ -22,11 +23,33 @@ func readUsers[T any](c *compiler, at string, listed []string, file string, pars
 		return listed
 	}
 	lines := strings.Split(strings.ReplaceAll(string(c.files[file]), "\r\n", "\n"), "\n")
+	lines = skipInvalidUsers(c, at+".usersFile", lines, parse)
 	if _, err := parse(lines); err != nil {
 		c.fail(at+".usersFile", fmt.Sprintf("%s: %v", file, err), "")
 		return nil
 	}
 	return slices.Concat(lines, listed)
+}
+
+// skipInvalidUsers applies Traefik's rule, if the configuration has Traefik's defaults: a user with an invalid hash
+// cannot log in, and the other users can.
+func skipInvalidUsers[T any](c *compiler, at string, lines []string, parse func([]string) (T, error)) []string {
+	if !c.cfg.HasTraefikDefaults() {
+		return lines
+	}
+	invalid := make(map[string]bool)
+	for i, line := range lines {
+		user, _, hasHash := strings.Cut(strings.TrimSpace(line), ":")
+		if _, err := parse(lines[i : i+1]); err != nil && hasHash {
+			invalid[user] = true
+			cause := strings.TrimPrefix(err.Error(), "line 1: ")
+			c.plan.Warnings = append(c.plan.Warnings, fmt.Sprintf("%s: the user in line %d cannot log in: %s", at, i+1, cause))
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(lines), func(line string) bool {
+		user, _, _ := strings.Cut(strings.TrimSpace(line), ":")
+		return invalid[user] // an earlier password of the user must not become valid again
+	})
 }
 
 func basicAuth(name string, b *config.BasicAuth, lines []string) (*exchange.Middleware, error) {

@@ -25,10 +25,11 @@ func bufferingOptions(b *config.Buffering) middleware.BufferingOptions {
 	return o
 }
 
-func circuitBreaker(name string, b *config.CircuitBreaker, env MiddlewareEnv) (*exchange.Middleware, error) {
+func circuitBreaker(name string, b *config.CircuitBreaker, perRouter bool, env MiddlewareEnv) (*exchange.Middleware, error) {
 	return middleware.CircuitBreaker(name, middleware.CircuitBreakerOptions{
 		Expression: b.Expression, CheckPeriod: time.Duration(b.CheckPeriod), ResponseCode: b.ResponseCode,
 		FallbackDuration: time.Duration(b.FallbackDuration), RecoveryDuration: time.Duration(b.RecoveryDuration),
+		PerRouter: perRouter,
 	}, env.Server.Loops(), env.Server.Log(), env.Now)
 }
 
@@ -50,7 +51,7 @@ func errorPages(name string, e *config.ErrorPages, env MiddlewareEnv) *exchange.
 	return middleware.ErrorPages(name, o)
 }
 
-func headers(name string, h *config.Headers) (*exchange.Middleware, error) {
+func headers(name string, h *config.Headers, keepWildcard bool) (*exchange.Middleware, error) {
 	o := middleware.HeadersOptions{
 		Request:     editsOf(h.CustomRequestHeaders),
 		Response:    editsOf(h.CustomResponseHeaders),
@@ -64,6 +65,8 @@ func headers(name string, h *config.Headers) (*exchange.Middleware, error) {
 			Expose:      h.AccessControlExposeHeaders,
 			MaxAge:      h.AccessControlMaxAge,
 			Vary:        h.AddVaryHeader,
+
+			KeepWildcard: keepWildcard,
 		},
 		Security: middleware.SecurityHeaderOptions{
 			AllowedHosts:     h.AllowedHosts,
@@ -92,19 +95,21 @@ func headers(name string, h *config.Headers) (*exchange.Middleware, error) {
 	})
 }
 
-func inFlightReq(name string, i *config.InFlightReq, env MiddlewareEnv) *exchange.Middleware {
+func inFlightReq(name string, i *config.InFlightReq, perRouter bool, env MiddlewareEnv) *exchange.Middleware {
 	source := sourceCriterionOf(i.SourceCriterion, middleware.SourceCriterion{Host: true})
 	if i.Scope == config.ScopeCluster {
 		return middleware.ClusterInFlightReq(env.Limits, name, i.Amount, source)
 	}
+	source.PerRouter = perRouter
 	return middleware.InFlightReq(name, i.Amount, source)
 }
 
-func rateLimit(name string, r *config.HTTPRateLimit, env MiddlewareEnv) *exchange.Middleware {
+func rateLimit(name string, r *config.HTTPRateLimit, perRouter bool, env MiddlewareEnv) *exchange.Middleware {
 	source, period := sourceCriterionOf(r.SourceCriterion, middleware.SourceCriterion{}), time.Duration(r.Period)
 	if r.Scope == config.ScopeCluster {
 		return middleware.ClusterRateLimit(env.Limits, name, r.Average, r.Burst, period, source, env.Now)
 	}
+	source.PerRouter = perRouter
 	return middleware.RateLimitBy(name, r.Average, r.Burst, period, source, env.Now)
 }
 

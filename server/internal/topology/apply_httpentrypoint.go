@@ -155,7 +155,11 @@ func (a *applier) httpRoutes(routes []plan.HTTPRoute) (all []*route.Route[*excha
 			r.Demands = a.t.tls.tlsConfigs[at.TLSKey]
 		}
 		for _, m := range at.Middlewares {
-			r.Middlewares = append(r.Middlewares, http.middlewares[m])
+			used := http.middlewares[m]
+			if used.ForRouter != nil {
+				used = used.ForRouter(at.Router)
+			}
+			r.Middlewares = append(r.Middlewares, used)
 			r.IgnoresPath = r.IgnoresPath && a.to.HTTP.Middlewares[m].IgnoresPath()
 		}
 		if len(at.Children) > 0 {
