@@ -29,6 +29,7 @@ func TestWildcardCertificate(t *testing.T) {
 	s := newOrderingSite(t, weirtest.PebbleOptions{})
 	t.Setenv("RFC2136_NAMESERVER", s.dns.Addr)
 	t.Setenv("RFC2136_TTL", "1")
+	t.Setenv("RFC2136_SEQUENCE_INTERVAL", "0")
 	s.challenge = fmt.Sprintf("dnsChallenge: { provider: rfc2136, resolvers: [ %q ], propagation: { disableANSChecks: true } }", s.dns.Addr)
 	config := strings.Replace(s.config(), "middlewares: [ users ], tls: { certResolver: le }", `tls: { certResolver: le, domains: [ { main: example.test, sans: [ "*.example.test" ] } ] }`, 1)
 	r := start(t, config)

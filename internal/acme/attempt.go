@@ -162,6 +162,7 @@ func (a *attempt) failureReason(ctx context.Context) error {
 // authorize presents the responses to all pending challenges, starts their validation, and waits for the result.
 func (a *attempt) authorize(ctx context.Context) error {
 	var ready []string
+	var pause time.Duration // before the next sequential challenge
 	used := make(map[*solver]bool)
 	for _, url := range a.order.Authorizations {
 		auth, err := a.getAuthorization(ctx, url)
@@ -176,10 +177,18 @@ func (a *attempt) authorize(ctx context.Context) error {
 		if s == nil {
 			return fmt.Errorf("the CA offers no challenge for %s that the resolver %s has", name, a.resolver.Name)
 		}
-		cleanUp, err := s.present(ctx, name, ch.Token+"."+a.thumbprint) // the key authorization
+		if s.sequential {
+			if valid, err := a.solveAlone(ctx, s, url, auth, ch, pause); err != nil {
+				return err
+			} else if !valid {
+				break // the order's status will show the failure
+			}
+			pause = s.pause
+			continue
+		}
+		cleanUp, err := a.present(ctx, s, auth, ch)
 		if err != nil {
-			err = fmt.Errorf("respond to the challenge for %s: %w", name, err)
-			return namesError{err, []string{challenge.GetTargetedDomain(auth)}}
+			return err
 		}
 		defer cleanUp()
 		used[s] = true
@@ -206,6 +215,48 @@ func (a *attempt) authorize(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// present makes the response to a challenge available until cleanUp is called.
+func (a *attempt) present(ctx context.Context, s *solver, auth lego.Authorization,
+	ch lego.Challenge) (cleanUp func(), err error) {
+	name, keyAuth := auth.Identifier.Value, ch.Token+"."+a.thumbprint
+	if cleanUp, err = s.present(ctx, name, keyAuth); err != nil {
+		err = fmt.Errorf("respond to the challenge for %s: %w", name, err)
+		return nil, namesError{err, []string{challenge.GetTargetedDomain(auth)}}
+	}
+	return cleanUp, nil
+}
+
+// solveAlone completes the authorization at url after a pause, and removes the response before it returns.
+func (a *attempt) solveAlone(ctx context.Context, s *solver, url string, auth lego.Authorization, ch lego.Challenge,
+	pause time.Duration) (valid bool, err error) {
+	if err := delay(pause)(ctx); err != nil {
+		return false, err
+	}
+	cleanUp, err := a.present(ctx, s, auth, ch)
+	if err != nil {
+		return false, err
+	}
+	defer cleanUp()
+	if err := s.wait(ctx); err != nil {
+		return false, err
+	}
+	if ch.Status == lego.StatusPending {
+		if err := a.startValidation(ctx, ch.URL); err != nil {
+			return false, fmt.Errorf("start the validation: %w", err)
+		}
+	}
+	for auth.Status == lego.StatusPending {
+		if err := a.waitBeforePoll(ctx); err != nil {
+			return false, err
+		}
+		if auth, err = a.getAuthorization(ctx, url); err != nil {
+			return false, fmt.Errorf("ask for an authorization: %w", err)
+		}
+	}
+	a.polls = 0
+	return auth.Status == lego.StatusValid, nil
 }
 
 // waitBeforePoll waits for the CA's Retry-After, up to a minute, or else backs off exponentially.

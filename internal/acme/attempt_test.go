@@ -57,7 +57,7 @@ func (s *saving) attempt(ca *fakeCA, kind *solver, replaces string) *attempt {
 }
 
 func silent(kind string) *solver {
-	return &solver{kind, func(context.Context, string, string) (func(), error) { return func() {}, nil }, delay(0)}
+	return &solver{challengeType: kind, present: func(context.Context, string, string) (func(), error) { return func() {}, nil }, wait: delay(0)}
 }
 
 func newSaving(names ...string) *saving {
@@ -206,10 +206,10 @@ func TestChallengesArePresented(t *testing.T) {
 		ca, s := newFakeCA(t), newSaving("a.example", "b.example")
 		present := make(map[string]string)
 		settled := 0
-		kind := &solver{http01, func(_ context.Context, name, answer string) (func(), error) {
+		kind := &solver{challengeType: http01, present: func(_ context.Context, name, answer string) (func(), error) {
 			present[name] = answer
 			return func() { delete(present, name) }, nil
-		}, func(context.Context) error {
+		}, wait: func(context.Context) error {
 			settled++
 			if len(present) != 2 || slices.Contains(ca.calls, "validate") {
 				t.Errorf("settled with %v after %v", present, ca.calls)
@@ -242,6 +242,24 @@ func TestPollingFollowsRetryAfter(t *testing.T) {
 		}
 		if want := []time.Duration{500 * time.Millisecond, time.Second, 3 * time.Second, time.Minute}; !slices.Equal(got, want) {
 			t.Errorf("pauses %v, want %v", got, want)
+		}
+	})
+}
+
+func TestSequentialChallenges(t *testing.T) {
+	weirtest.Bubble(t, func(t *testing.T) {
+		ca, s, began := newFakeCA(t), newSaving("a.example", "b.example"), time.Now()
+		kind := &solver{challengeType: dns01, wait: delay(0), sequential: true, pause: time.Minute}
+		kind.present = func(context.Context, string, string) (func(), error) {
+			ca.calls = append(ca.calls, "present")
+			return func() { ca.calls = append(ca.calls, "clean") }, nil
+		}
+		if err := s.attempt(ca, kind, "").run(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		const one = "authorization present validate authorization clean "
+		if calls := strings.Join(ca.calls, " "); !strings.Contains(calls, one+one) || time.Since(began).Round(time.Minute) != time.Minute {
+			t.Errorf("after %s: %s", time.Since(began), calls)
 		}
 	})
 }

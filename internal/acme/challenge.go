@@ -44,6 +44,10 @@ type solver struct {
 	present       presenter
 	// wait blocks until the CA can see all presented responses.
 	wait func(ctx context.Context) error
+
+	sequential  bool          // only one response can be presented at a time
+	pause       time.Duration // between two sequential challenges
+	timePerName time.Duration // extends attemptTimeout for each name of the order
 }
 
 type solvers []*solver
@@ -59,21 +63,35 @@ func (all solvers) choose(auth lego.Authorization) (*solver, lego.Challenge) {
 	return nil, lego.Challenge{}
 }
 
+// timeout returns how long an attempt may take for a number of names.
+func (all solvers) timeout(names int) time.Duration {
+	d := attemptTimeout
+	for _, s := range all {
+		d += time.Duration(names) * s.timePerName
+	}
+	return d
+}
+
 // newSolvers returns a resolver's solvers for one attempt, the preferred solver first.
-func (s *scheduler) newSolvers(r *Resolver) (all solvers, err error) {
-	local, network := s.responder.presenters(), s.options.Network
+func (s *scheduler) newSolvers(ctx context.Context, r *Resolver) (all solvers, err error) {
+	local := s.responder.presenters()
+	onAllNodes := func(kind string, c *Challenge) *solver {
+		return &solver{challengeType: kind, present: s.cluster.onAllNodes(kind, local[kind]), wait: delay(c.Delay)}
+	}
 	if r.TLSALPN != nil {
-		all = append(all, &solver{tlsALPN01, s.cluster.onAllNodes(tlsALPN01, local[tlsALPN01]), delay(r.TLSALPN.Delay)})
+		all = append(all, onAllNodes(tlsALPN01, r.TLSALPN))
 	}
 	if r.HTTP != nil {
-		all = append(all, &solver{http01, s.cluster.onAllNodes(http01, local[http01]), delay(r.HTTP.Delay)})
+		all = append(all, onAllNodes(http01, r.HTTP))
 	}
 	if r.DNS != nil {
-		d, err := dns.NewSolver(r.DNS, s.options.Env, dns.Network{Dial: network.Dial, Proxy: network.Proxy})
+		d, err := dns.NewSolver(ctx, r.DNS, s.options.Network.Dial)
 		if err != nil {
 			return nil, err
 		}
-		all = append(all, &solver{dns01, d.Present, d.Wait})
+		byDNS := &solver{challengeType: dns01, present: d.Present, wait: d.Wait, timePerName: d.TimePerName()}
+		byDNS.pause, byDNS.sequential = d.Sequential()
+		all = append(all, byDNS)
 	}
 	return all, nil
 }

@@ -213,7 +213,7 @@ func (c *client) getRenewalInfo(ctx context.Context, id string) (*lego.RenewalIn
 	return &info.RenewalInfo, nil
 }
 
-// Network provides connections to CAs, DNS servers and DNS providers.
+// Network provides connections to CAs, and to DNS servers for propagation checks.
 type Network struct {
 	Dial  func(ctx context.Context, network, address string) (net.Conn, error)
 	Proxy func(*http.Request) (*url.URL, error) // nil means no HTTP proxy

@@ -71,7 +71,7 @@ var simResolver = Resolver{Name: "le", CA: "https://ca.example/dir", KeyType: "E
 func (c *simCluster) start(name, dir string, names ...string) *simNode {
 	n := &simNode{name: name, cluster: c, log: new(lockedLog), done: make(chan struct{})}
 	n.Manager = New(Options{
-		Log: slog.New(slog.NewTextHandler(n.log, nil)), Env: emptyEnv, OnChange: func() {}, OnAttemptDone: func([]string, error) {},
+		Log: slog.New(slog.NewTextHandler(n.log, nil)), OnChange: func() {}, OnAttemptDone: func([]string, error) {},
 		issuer: func(*Resolver) issuer { return &simIssuer{n} },
 	})
 	n.Join(n)
@@ -535,7 +535,7 @@ func TestFilesFollowTheKeysOfTheCluster(t *testing.T) {
 	}
 	c := newSimCluster(t)
 	n := &simNode{name: "a", cluster: c, log: new(lockedLog), keys: plainKeys{id: "one"}}
-	n.Manager = New(Options{Log: slog.New(slog.NewTextHandler(n.log, nil)), Env: emptyEnv, OnChange: func() {}, OnAttemptDone: func([]string, error) {}})
+	n.Manager = New(Options{Log: slog.New(slog.NewTextHandler(n.log, nil)), OnChange: func() {}, OnAttemptDone: func([]string, error) {}})
 	n.Join(n)
 	file := dir + "/" + r.id() + recordSuffix
 	own := simResolver

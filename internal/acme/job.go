@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"maps"
+	"net/http"
 	"slices"
 	"strings"
 	"time"
@@ -124,19 +125,21 @@ func fallbackSpecs(resolvers map[string]*Resolver, specs []Spec, records map[str
 var errTimeout = errors.New("the CA has not finished in time; the next attempt resumes the order")
 
 func (s *scheduler) runJob(ctx context.Context, j *job) {
-	ctx, cancel := context.WithTimeoutCause(ctx, attemptTimeout, errTimeout)
-	defer cancel()
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	timeout := time.AfterFunc(attemptTimeout, func() { cancel(errTimeout) })
+	defer timeout.Stop()
 	leaderCtx, ok := s.cluster.leadership()
 	if !ok {
 		return
 	}
-	defer context.AfterFunc(leaderCtx, cancel)() // the next leader resumes the order
+	defer context.AfterFunc(leaderCtx, func() { cancel(nil) })() // the next leader resumes the order
 	ctx, resp := withResponseInfo(ctx)
 	if !j.checkAt.IsZero() && !j.checkAt.After(time.Now()) {
 		s.checkRenewalInfo(ctx, j, resp) // the result may move the renewal either way
 		return
 	}
-	s.obtain(ctx, j, resp)
+	s.obtain(ctx, j, resp, timeout)
 }
 
 // checkRenewalInfo asks the CA when to renew a certificate (RFC 9773).
@@ -162,8 +165,8 @@ func (s *scheduler) checkRenewalInfo(ctx context.Context, j *job, resp *response
 	}
 }
 
-// obtain makes one attempt to get a certificate, and reports the result.
-func (s *scheduler) obtain(ctx context.Context, j *job, resp *responseInfo) {
+// obtain makes one attempt to get a certificate, and reports the result. It extends the timeout for slow challenges.
+func (s *scheduler) obtain(ctx context.Context, j *job, resp *responseInfo, timeout *time.Timer) {
 	r := s.record(j.id)
 	justAllowed := r != nil && r.leaf() == nil // an on-demand name was checked when its record was created
 	if r == nil {
@@ -180,8 +183,9 @@ func (s *scheduler) obtain(ctx context.Context, j *job, resp *responseInfo) {
 	log.Info("ordering a certificate")
 	start := time.Now()
 	a := &attempt{resolver: j.resolver, record: r, replaces: s.replacedCertID(r), save: s.save}
-	err := s.prepare(a)
+	err := s.prepare(ctx, a)
 	if err == nil {
+		timeout.Reset(a.solvers.timeout(len(j.Names)))
 		err = a.run(ctx)
 	}
 	if err != nil {
@@ -201,7 +205,7 @@ func (s *scheduler) obtain(ctx context.Context, j *job, resp *responseInfo) {
 }
 
 // prepare sets an attempt's account and solvers. The account key must be saved before the CA sees it.
-func (s *scheduler) prepare(a *attempt) (err error) {
+func (s *scheduler) prepare(ctx context.Context, a *attempt) (err error) {
 	c := s.client(a.resolver)
 	acct, err := s.ensureAccount(a.resolver)
 	if err != nil {
@@ -210,7 +214,7 @@ func (s *scheduler) prepare(a *attempt) (err error) {
 	if a.thumbprint, err = thumbprintOf(acct); err != nil {
 		return err
 	}
-	if a.solvers, err = s.newSolvers(a.resolver); err != nil {
+	if a.solvers, err = s.newSolvers(ctx, a.resolver); err != nil {
 		return err
 	}
 	a.orderAPI = c
@@ -240,6 +244,9 @@ func (s *scheduler) recordFailure(r *Record, j *job, resp *responseInfo, err err
 	failures := r.Failures + 1
 	if resp.status == 0 || resp.status >= 500 { // the CA is at fault, and does not count this against its rate limits
 		failures = max(r.Failures, min(failures, 2))
+	}
+	if resp.status == http.StatusTooManyRequests && !retryAt.IsZero() { // a rate limit does not increase the backoff
+		failures = r.Failures
 	}
 	next := r.with(func(r *Record) {
 		r.Failures, r.FailedAt, r.RetryAt = failures, now, retryAt

@@ -27,7 +27,6 @@ import (
 type Options struct {
 	Log           *slog.Logger
 	Network       Network
-	Env           func(name string) string        // looks up the environment variables that configure DNS providers
 	OnChange      func()                          // called when certificates may have changed
 	OnAttemptDone func(names []string, err error) // called when an attempt to obtain a certificate succeeds or fails
 

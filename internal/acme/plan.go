@@ -57,8 +57,8 @@ type Challenge struct {
 // DNSChallenge configures the DNS-01 challenge.
 type DNSChallenge = dns.Challenge
 
-// DNSProviders returns the names of the DNS providers, sorted.
-func DNSProviders() []string { return dns.Providers() }
+// CheckDNSProvider returns an error, and how to fix it, unless this binary has the named DNS provider.
+func CheckDNSProvider(name string) (hint string, err error) { return dns.CheckProvider(name) }
 
 // settingsHash detects whether the resolver's settings have changed since a failure.
 func (r *Resolver) settingsHash() string {

@@ -1,6 +1,7 @@
 package acme
 
 import (
+	"cmp"
 	"crypto/x509"
 	"maps"
 	"math/rand/v2"
@@ -13,6 +14,7 @@ import (
 const (
 	shortLifetime = 10 * 24 * time.Hour // certificates with a shorter lifetime are renewed earlier
 	oneDay        = 24 * time.Hour
+	ariInterval   = 6 * time.Hour // between checks of the renewal information, if the CA sends no Retry-After
 )
 
 // renewAt returns when to renew the certificate: at the time that the CA suggests, or else after two thirds of its
@@ -74,7 +76,7 @@ func (r *Record) retryAtAfterReload() time.Time {
 
 // newRenewal picks a random time in the CA's suggested window. It keeps the old time if the window is unchanged.
 func newRenewal(id string, old *Renewal, info *lego.RenewalInfo, retryAfter time.Duration, now time.Time) *Renewal {
-	n := &Renewal{ID: id, NextCheck: now.Add(min(max(retryAfter, time.Minute), oneDay))}
+	n := &Renewal{ID: id, NextCheck: now.Add(min(max(cmp.Or(retryAfter, ariInterval), time.Minute), oneDay))}
 	if info == nil {
 		n.NextCheck = now.Add(oneDay / 2)
 		if old != nil && old.ID == id {

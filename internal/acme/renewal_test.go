@@ -84,7 +84,7 @@ func TestRenewalWindow(t *testing.T) {
 	if past := newRenewal("id", first, window(-oneDay, -time.Hour), 100*oneDay, now); past.At.After(now) || !past.NextCheck.Equal(now.Add(oneDay)) {
 		t.Errorf("revoked: %+v", past)
 	}
-	if wrong := newRenewal("id", nil, window(time.Hour, time.Hour), 0, now); !wrong.At.IsZero() || !wrong.NextCheck.Equal(now.Add(time.Minute)) {
+	if wrong := newRenewal("id", nil, window(time.Hour, time.Hour), 0, now); !wrong.At.IsZero() || !wrong.NextCheck.Equal(now.Add(6*time.Hour)) {
 		t.Errorf("an empty window: %+v", wrong)
 	}
 }

@@ -14,12 +14,10 @@ import (
 	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
-func emptyEnv(string) string { return "" }
-
 func newTestScheduler(t *testing.T, dir string) (*strings.Builder, *scheduler) {
 	t.Helper()
 	log := new(strings.Builder)
-	m := New(Options{Log: slog.New(slog.NewTextHandler(log, nil)), Network: Network{Dial: weirtest.DialLocalCA}, Env: emptyEnv, OnChange: func() {}, OnAttemptDone: func([]string, error) {}})
+	m := New(Options{Log: slog.New(slog.NewTextHandler(log, nil)), Network: Network{Dial: weirtest.DialLocalCA}, OnChange: func() {}, OnAttemptDone: func([]string, error) {}})
 	s := newScheduler(dir, m)
 	s.load()
 	return log, s
@@ -160,4 +158,19 @@ func mustKey(t *testing.T) string {
 		t.Fatal(err)
 	}
 	return key
+}
+
+func TestRateLimitsDoNotIncreaseTheBackoff(t *testing.T) {
+	_, s := newTestScheduler(t, t.TempDir())
+	r := &Resolver{Name: "le", CA: "https://ca.example/dir"}
+	s.configure(map[string]*Resolver{"le": r}, []Spec{spec("le: a.example")})
+	j := s.jobs(time.Now())[0]
+	record := &Record{Format: 1, CA: r.CA, Names: j.Names}
+	for range 5 {
+		s.recordFailure(record, &j, &responseInfo{status: 429, retryAfter: 5 * time.Second}, errors.New("too many new orders"))
+		record = s.record(j.id)
+		if wait := s.jobs(time.Now())[0].orderAt.Sub(record.FailedAt); wait != 5*time.Second {
+			t.Errorf("the next order is %s after the failure", wait)
+		}
+	}
 }

@@ -6,44 +6,54 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"net/http"
 	"os"
 	"strings"
 	"sync"
+
+	"github.com/go-acme/lego/v5/challenge"
+	"github.com/go-acme/lego/v5/challenge/dns01"
+	"github.com/go-acme/lego/v5/providers/dns/acmedns"
+	"github.com/nrdcg/goacmedns"
 
 	"github.com/weirlb/weir/internal/file/statefile"
 	"github.com/weirlb/weir/internal/file/textfile"
 )
 
-// acmeDNS uses an acme-dns server, which hosts only challenge records. Each domain delegates to it with a CNAME.
+// acmeDNS combines lego's client for acme-dns with weir's handling of the accounts file. lego's own provider can lose
+// accounts: it overwrites a file that it cannot parse, and the accounts that concurrent orders have added.
 type acmeDNS struct {
-	net  Network
-	base string // URL of the API
-	file string // stores the accounts by domain, in the same format as Traefik
+	client    *goacmedns.Client
+	file      string   // stores the accounts by domain, in the same format as Traefik
+	allowFrom []string // the networks that may use a new account; empty means all
 }
 
-// acmeDNSAccount holds the credentials for one subdomain on an acme-dns server.
-type acmeDNSAccount struct {
-	FullDomain string `json:"fulldomain"`
-	SubDomain  string `json:"subdomain"`
-	Username   string `json:"username"`
-	Password   string `json:"password"`
-	ServerURL  string `json:"server_url,omitempty"`
-}
-
-func openACMEDNS(env environment, c *dnsClient) (txtProvider, error) {
-	values, err := env.require("ACME_DNS_API_BASE", "ACME_DNS_STORAGE_PATH")
-	if err != nil {
-		return nil, err
+func openACMEDNS(context.Context) (_ challenge.Provider, err error) {
+	var env environment
+	if env.get("ACME_DNS_STORAGE_PATH") == "" && env.get("ACME_DNS_STORAGE_BASE_URL") != "" {
+		return acmedns.NewDNSProvider()
 	}
-	return &acmeDNS{c.net, strings.TrimSuffix(values[0], "/"), values[1]}, nil
+	base := strings.TrimSuffix(env.require("ACME_DNS_API_BASE"), "/")
+	p := &acmeDNS{file: env.require("ACME_DNS_STORAGE_PATH"), allowFrom: splitList(env.get("ACME_DNS_ALLOWLIST"))}
+	p.client, err = goacmedns.NewClient(base, goacmedns.WithHTTPClient(newHTTPClient()))
+	return p, errors.Join(env.err, err)
 }
+
+func (p *acmeDNS) Present(ctx context.Context, domain, _, keyAuth string) error {
+	a, err := p.account(ctx, domain)
+	if err != nil {
+		return err
+	}
+	return p.client.UpdateTXTRecord(ctx, a, dns01.GetChallengeInfo(ctx, domain, keyAuth).Value)
+}
+
+// CleanUp does nothing, because the server keeps only the last two records.
+func (p *acmeDNS) CleanUp(_ context.Context, _, _, _ string) error { return nil }
 
 // acmeDNSFileMu guards the accounts file, because concurrent orders each have their own provider.
 var acmeDNSFileMu sync.Mutex
 
-func (p *acmeDNS) accounts() (map[string]acmeDNSAccount, error) {
-	all := make(map[string]acmeDNSAccount)
+func (p *acmeDNS) accounts() (map[string]goacmedns.Account, error) {
+	all := make(map[string]goacmedns.Account)
 	data, err := os.ReadFile(p.file)
 	if errors.Is(err, fs.ErrNotExist) || err == nil && len(data) == 0 {
 		return all, nil
@@ -55,39 +65,25 @@ func (p *acmeDNS) accounts() (map[string]acmeDNSAccount, error) {
 }
 
 // account returns a domain's account. If there is none, it calls register and fails.
-func (p *acmeDNS) account(ctx context.Context, domain string) (acmeDNSAccount, error) {
+func (p *acmeDNS) account(ctx context.Context, domain string) (goacmedns.Account, error) {
 	acmeDNSFileMu.Lock()
 	defer acmeDNSFileMu.Unlock()
 	all, err := p.accounts()
 	if err != nil {
-		return acmeDNSAccount{}, err
+		return goacmedns.Account{}, err
 	}
 	if a, ok := all[domain]; ok {
 		return a, nil
 	}
-	return acmeDNSAccount{}, p.register(ctx, domain, all)
+	return goacmedns.Account{}, p.register(ctx, domain, all)
 }
 
-func (p *acmeDNS) add(ctx context.Context, r txtRecord) error {
-	a, err := p.account(ctx, r.domain)
+// register creates an account for a domain. It always returns an error, which asks the operator to create the CNAME.
+func (p *acmeDNS) register(ctx context.Context, domain string, all map[string]goacmedns.Account) error {
+	a, err := p.client.RegisterAccount(ctx, p.allowFrom)
 	if err != nil {
 		return err
 	}
-	header := http.Header{"X-Api-User": {a.Username}, "X-Api-Key": {a.Password}}
-	body := map[string]string{"subdomain": a.SubDomain, "txt": r.value}
-	return p.net.requestJSON(ctx, http.MethodPost, p.base+"/update", header, body, nil)
-}
-
-// remove does nothing, because the server keeps only the last two records.
-func (p *acmeDNS) remove(context.Context, txtRecord) error { return nil }
-
-// register creates an account for a domain. It always returns an error, which asks the operator to create the CNAME.
-func (p *acmeDNS) register(ctx context.Context, domain string, all map[string]acmeDNSAccount) error {
-	var a acmeDNSAccount
-	if err := p.net.requestJSON(ctx, http.MethodPost, p.base+"/register", http.Header{}, struct{}{}, &a); err != nil {
-		return err
-	}
-	a.ServerURL = p.base
 	all[domain] = a
 	data, err := json.MarshalIndent(all, "", "  ")
 	if err != nil {

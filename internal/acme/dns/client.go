@@ -6,26 +6,27 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"os"
 	"slices"
+	"strconv"
 	"time"
 
 	miekg "github.com/miekg/dns"
 )
 
-const (
-	dnsTimeout = 5 * time.Second // per query
-	maxCNAMEs  = 8
-)
+const dnsTimeout = 5 * time.Second // per query
 
-// dnsClient queries DNS servers. It also passes the network to the providers.
+// Dialer connects to a DNS server.
+type Dialer = func(ctx context.Context, network, address string) (net.Conn, error)
+
+// dnsClient queries DNS servers for the propagation checks.
 type dnsClient struct {
-	net          Network
-	servers      []string      // as host:port; tried in turn until one responds
-	pollInterval time.Duration // for the status of a provider's changes; zero means the provider's default
+	dial    Dialer
+	servers []string // as host:port; tried in turn until one responds
 }
 
 // newDNSClient returns a client for the given recursive resolvers, or for the system's resolvers if there are none.
-func newDNSClient(servers []string, network Network) (*dnsClient, error) {
+func newDNSClient(servers []string, dial Dialer) (*dnsClient, error) {
 	if len(servers) == 0 {
 		system, err := miekg.ClientConfigFromFile("/etc/resolv.conf")
 		if err != nil {
@@ -38,14 +39,17 @@ func newDNSClient(servers []string, network Network) (*dnsClient, error) {
 			servers = append(servers, net.JoinHostPort(ip, system.Port))
 		}
 	}
-	return &dnsClient{net: network, servers: servers}, nil
+	return &dnsClient{dial: dial, servers: servers}, nil
 }
 
 // exchange sends a message to a server over UDP, and again over TCP if the response is truncated.
-func (c *dnsClient) exchange(ctx context.Context, server string, m *miekg.Msg,
-	secrets map[string]string) (*miekg.Msg, error) {
-	for _, network := range [...]string{"udp", "tcp"} {
-		resp, err := c.exchangeOver(ctx, network, server, m, secrets)
+func (c *dnsClient) exchange(ctx context.Context, server string, m *miekg.Msg) (*miekg.Msg, error) {
+	networks := []string{"udp", "tcp"}
+	if only, _ := strconv.ParseBool(os.Getenv("LEGO_EXPERIMENTAL_DNS_TCP_ONLY")); only {
+		networks = networks[1:]
+	}
+	for _, network := range networks {
+		resp, err := c.exchangeOver(ctx, network, server, m)
 		if err != nil || !resp.Truncated {
 			return resp, err
 		}
@@ -53,17 +57,16 @@ func (c *dnsClient) exchange(ctx context.Context, server string, m *miekg.Msg,
 	return nil, fmt.Errorf("the response from %s is truncated", server)
 }
 
-func (c *dnsClient) exchangeOver(ctx context.Context, network, server string, m *miekg.Msg,
-	secrets map[string]string) (*miekg.Msg, error) {
+func (c *dnsClient) exchangeOver(ctx context.Context, network, server string, m *miekg.Msg) (*miekg.Msg, error) {
 	ctx, cancel := context.WithTimeout(ctx, dnsTimeout)
 	defer cancel()
-	conn, err := c.net.Dial(ctx, network, server)
+	conn, err := c.dial(ctx, network, server)
 	if err != nil {
 		return nil, err
 	}
 	defer conn.Close()
-	client := &miekg.Client{Net: network, Timeout: dnsTimeout, TsigSecret: secrets}
-	resp, _, err := client.ExchangeWithConnContext(ctx, m, &miekg.Conn{Conn: conn, TsigSecret: secrets})
+	client := &miekg.Client{Net: network, Timeout: dnsTimeout}
+	resp, _, err := client.ExchangeWithConnContext(ctx, m, &miekg.Conn{Conn: conn})
 	return resp, err
 }
 
@@ -85,7 +88,7 @@ func (c *dnsClient) queryServer(ctx context.Context, server, name string, qtype 
 	m := new(miekg.Msg)
 	m.SetQuestion(name, qtype)
 	m.SetEdns0(1232, false)
-	resp, err := c.exchange(ctx, server, m, nil)
+	resp, err := c.exchange(ctx, server, m)
 	if err != nil {
 		return nil, fmt.Errorf("ask %s for %s: %w", server, name, err)
 	}
@@ -93,25 +96,6 @@ func (c *dnsClient) queryServer(ctx context.Context, server, name string, qtype 
 		return nil, fmt.Errorf("%s returned %s for %s", server, miekg.RcodeToString[resp.Rcode], name)
 	}
 	return resp, nil
-}
-
-// resolveCNAME follows CNAME records, and returns the final name.
-func (c *dnsClient) resolveCNAME(ctx context.Context, name string) (string, error) {
-	for range maxCNAMEs {
-		resp, err := c.query(ctx, name, miekg.TypeCNAME)
-		if err != nil {
-			return "", err
-		}
-		i := slices.IndexFunc(resp.Answer, func(rr miekg.RR) bool {
-			_, ok := rr.(*miekg.CNAME)
-			return ok && sameName(rr.Header().Name, name)
-		})
-		if i < 0 {
-			return name, nil
-		}
-		name = miekg.CanonicalName(resp.Answer[i].(*miekg.CNAME).Target)
-	}
-	return "", fmt.Errorf("%s is an alias of too many others", name)
 }
 
 func sameName(a, b string) bool { return miekg.CanonicalName(a) == miekg.CanonicalName(b) }

@@ -4,36 +4,51 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
+	"net/url"
+	"os"
 	"os/exec"
 	"strings"
 	"time"
+
+	"github.com/go-acme/lego/v5/challenge"
+	"github.com/go-acme/lego/v5/challenge/dns01"
+	legoexec "github.com/go-acme/lego/v5/providers/dns/exec"
+	"github.com/go-acme/lego/v5/providers/dns/httpreq"
 )
 
 // execProvider runs a program that changes the records:
 //
 //	PROGRAM present|cleanup NAME VALUE
 //	PROGRAM present|cleanup -- DOMAIN TOKEN ANSWER   with EXEC_MODE=RAW
+//
+// It has the settings of lego's provider, but starts the program itself. lego would omit the program's output from the
+// error, and wait for every process that the program leaves running.
 type execProvider struct {
+	*legoexec.DNSProvider
 	program string
 	raw     bool
 }
 
-func openExec(env environment, _ *dnsClient) (txtProvider, error) {
-	values, err := env.require("EXEC_PATH")
-	if err != nil {
-		return nil, err
-	}
-	return execProvider{values[0], env("EXEC_MODE") == "RAW"}, nil
+func openExec(context.Context) (challenge.Provider, error) {
+	var env environment
+	program := env.require("EXEC_PATH")
+	p, err := legoexec.NewDNSProviderConfig(legoexec.NewDefaultConfig())
+	return execProvider{p, program, os.Getenv("EXEC_MODE") == "RAW"}, errors.Join(env.err, err)
 }
 
-func (p execProvider) add(ctx context.Context, r txtRecord) error    { return p.run(ctx, "present", r) }
-func (p execProvider) remove(ctx context.Context, r txtRecord) error { return p.run(ctx, "cleanup", r) }
+func (p execProvider) Present(ctx context.Context, domain, token, keyAuth string) error {
+	return p.run(ctx, "present", domain, token, keyAuth)
+}
 
-func (p execProvider) run(ctx context.Context, verb string, r txtRecord) error {
-	args := []string{verb, r.name, r.value}
-	if p.raw {
-		args = []string{verb, "--", r.domain, r.token, r.keyAuth}
+func (p execProvider) CleanUp(ctx context.Context, domain, token, keyAuth string) error {
+	return p.run(ctx, "cleanup", domain, token, keyAuth)
+}
+
+func (p execProvider) run(ctx context.Context, verb, domain, token, keyAuth string) error {
+	args := []string{verb, "--", domain, token, keyAuth}
+	if !p.raw {
+		info := dns01.GetChallengeInfo(ctx, domain, keyAuth)
+		args = []string{verb, info.EffectiveFQDN, info.Value}
 	}
 	cmd := exec.CommandContext(ctx, p.program, args...)
 	cmd.WaitDelay = time.Second // a leftover child process may keep the output open
@@ -46,37 +61,18 @@ func (p execProvider) run(ctx context.Context, verb string, r txtRecord) error {
 	return nil
 }
 
-// httpReq posts {"fqdn", "value"} to a webhook, or {"domain", "token", "keyAuth"} if HTTPREQ_MODE is RAW.
-type httpReq struct {
-	net            Network
-	endpoint       string
-	raw            bool
-	user, password string
-}
-
-func openHTTPReq(env environment, c *dnsClient) (txtProvider, error) {
-	values, err := env.require("HTTPREQ_ENDPOINT")
-	if err != nil {
-		return nil, err
+func openHTTPReq(context.Context) (_ challenge.Provider, err error) {
+	var env environment
+	c := httpreq.NewDefaultConfig()
+	if c.Endpoint, err = url.Parse(env.require("HTTPREQ_ENDPOINT")); err != nil {
+		return nil, errors.New("HTTPREQ_ENDPOINT is not a URL") // err may contain a password
 	}
-	p := &httpReq{net: c.net, endpoint: strings.TrimSuffix(values[0], "/"), raw: env("HTTPREQ_MODE") == "RAW"}
-	login, err := env.getAll("HTTPREQ_USERNAME", "HTTPREQ_PASSWORD")
-	p.user, p.password = login[0], login[1]
-	return p, err
-}
-
-func (p *httpReq) add(ctx context.Context, r txtRecord) error    { return p.post(ctx, "/present", r) }
-func (p *httpReq) remove(ctx context.Context, r txtRecord) error { return p.post(ctx, "/cleanup", r) }
-
-func (p *httpReq) post(ctx context.Context, path string, r txtRecord) error {
-	body := map[string]string{"fqdn": r.name, "value": r.value}
-	if p.raw {
-		body = map[string]string{"domain": r.domain, "token": r.token, "keyAuth": r.keyAuth}
+	c.Mode, c.Username, c.Password = env.get("HTTPREQ_MODE"), env.get("HTTPREQ_USERNAME"), env.get("HTTPREQ_PASSWORD")
+	if (c.Username == "") != (c.Password == "") { // lego would send neither
+		c.Endpoint.User = url.UserPassword(c.Username, c.Password)
 	}
-	header := make(http.Header)
-	if p.user != "" || p.password != "" {
-		auth := &http.Request{Header: header}
-		auth.SetBasicAuth(p.user, p.password)
+	if env.err != nil {
+		return nil, env.err
 	}
-	return p.net.requestJSON(ctx, http.MethodPost, p.endpoint+path, header, body, nil)
+	return httpreq.NewDNSProviderConfig(c)
 }

@@ -1,6 +1,16 @@
-//go:build !alldns
+//go:build !full && !alldns
 
 package dns
 
-// moreProviders is empty without the build tag alldns.
-var moreProviders map[string]factory
+// largeProviders names the providers of lego_full.go, which this build lacks.
+var largeProviders = map[string]factory{
+	"alidns":       nil,
+	"baiducloud":   nil,
+	"edgedns":      nil,
+	"edgeone":      nil,
+	"ibmcloud":     nil,
+	"infoblox":     nil,
+	"lightsail":    nil,
+	"tencentcloud": nil,
+	"vultr":        nil,
+}

@@ -37,7 +37,7 @@ func TestCloudflare(t *testing.T) {
 	defer api.Close()
 	t.Setenv("CLOUDFLARE_DNS_API_TOKEN", "secret")
 	t.Setenv("CLOUDFLARE_BASE_URL", api.URL)
-	s, err := NewSolver(&Challenge{Provider: "cloudflare", Resolvers: []string{dns.Addr}, SkipChecks: true}, env(), Network{Dial: weirtest.DialLocalCA})
+	s, err := NewSolver(t.Context(), &Challenge{Provider: "cloudflare", Resolvers: []string{dns.Addr}, SkipChecks: true}, weirtest.DialLocalCA)
 	if err != nil {
 		t.Fatal(err)
 	}

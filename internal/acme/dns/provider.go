@@ -1,127 +1,104 @@
 package dns
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
+	"os"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/go-acme/lego/v5/challenge"
-	legodns "github.com/go-acme/lego/v5/challenge/dns01"
-	"github.com/go-acme/lego/v5/providers/dns/cloudflare"
-	"github.com/go-acme/lego/v5/providers/dns/digitalocean"
-	"github.com/go-acme/lego/v5/providers/dns/gandiv5"
-	"github.com/go-acme/lego/v5/providers/dns/hetzner"
 
 	"github.com/weirlb/weir/internal/file/textfile"
+	"github.com/weirlb/weir/internal/spelling"
 )
 
-// environment looks up the variables that configure a DNS provider.
-type environment func(name string) string
+// factory creates a provider from the environment.
+type factory func(context.Context) (challenge.Provider, error)
 
-// get returns the value of a variable, or else the content of the file named by NAME_FILE.
-func (env environment) get(name string) (string, error) {
-	if value := env(name); value != "" {
-		return value, nil
-	}
-	file := env(name + "_FILE")
-	if file == "" {
-		return "", nil
-	}
-	text, err := textfile.Read(file, textfile.MaxSize)
-	if err != nil {
-		return "", fmt.Errorf("%s_FILE: %w", name, err)
-	}
-	return strings.TrimSpace(string(text)), nil
+func fromLego[P challenge.Provider](open func() (P, error)) factory {
+	return func(context.Context) (challenge.Provider, error) { return open() }
 }
 
-// getAll calls get for each name.
-func (env environment) getAll(names ...string) (values []string, err error) {
-	values = make([]string, len(names))
-	for i := 0; i < len(names) && err == nil; i++ {
-		values[i], err = env.get(names[i])
-	}
-	return values, err
+// adaptedProviders accept settings that lego alone would ignore or reject, such as files with a byte order mark.
+var adaptedProviders = map[string]factory{
+	"acmedns": openACMEDNS, "azuredns": openAzure, "dnsupdate": openDNSUpdate, "exec": openExec, "gcloud": openGoogle,
+	"httpreq": openHTTPReq, "ovh": openOVH, "route53": openRoute53,
 }
 
-// require is like getAll, but fails if a variable is not set.
-func (env environment) require(names ...string) (values []string, err error) {
-	values, err = env.getAll(names...)
-	if i := slices.Index(values, ""); err == nil && i >= 0 {
-		err = fmt.Errorf("the environment variable %s is missing", names[i])
-	}
-	return values, err
+// aliases maps the former names of providers to their current names.
+var aliases = map[string]string{
+	"acme-dns": "acmedns", "azure": "azuredns", "domainnameshop": "domeneshop", "fastdns": "edgedns",
+	"rfc2136": "dnsupdate", "webnames": "webnamesru",
 }
 
-// seconds parses a variable as a positive number of seconds, or returns the fallback.
-func (env environment) seconds(name string, fallback time.Duration) time.Duration {
-	if d, err := time.ParseDuration(env(name) + "s"); err == nil && d > 0 {
-		return d
-	}
-	return fallback
-}
+func currentName(name string) string { return cmp.Or(aliases[name], name) }
 
-// factory creates a provider.
-type factory struct {
-	prefix string // prefix of the provider's variables; empty if lego reads them
-	open   func(env environment, c *dnsClient) (txtProvider, error)
-}
-
-// factories returns the providers by name.
+// factories returns all providers by their current names. The factory is nil if only the full build has the provider.
 func factories() map[string]factory {
-	all := map[string]factory{
-		"acme-dns":     {"ACME_DNS", openACMEDNS},
-		"azuredns":     {"AZURE", openAzure},
-		"azure":        {"AZURE", openAzure}, // the former name of azuredns
-		"cloudflare":   openLego(cloudflare.NewDNSProvider),
-		"digitalocean": openLego(digitalocean.NewDNSProvider),
-		"exec":         {"EXEC", openExec},
-		"gandiv5":      openLego(gandiv5.NewDNSProvider),
-		"gcloud":       {"GCE", openGoogle},
-		"hetzner":      openLego(hetzner.NewDNSProvider),
-		"httpreq":      {"HTTPREQ", openHTTPReq},
-		"ovh":          {"OVH", openOVH},
-		"rfc2136":      {"RFC2136", openRFC2136},
-		"route53":      {"AWS", openRoute53},
-	}
-	maps.Copy(all, moreProviders)
+	all := maps.Clone(smallProviders)
+	maps.Copy(all, largeProviders)
+	maps.Copy(all, adaptedProviders)
 	return all
 }
 
-// Providers returns the names of the DNS providers, sorted.
-func Providers() []string { return slices.Sorted(maps.Keys(factories())) }
-
-// legoProvider adapts a lego provider, which derives the record from the domain and reads the environment itself.
-type legoProvider struct{ challenge.Provider }
-
-func (p legoProvider) add(ctx context.Context, r txtRecord) error {
-	return p.Present(ctx, r.domain, r.token, r.keyAuth)
-}
-
-func (p legoProvider) remove(ctx context.Context, r txtRecord) error {
-	return p.CleanUp(ctx, r.domain, r.token, r.keyAuth)
-}
-
-// timeout returns how long records may take to propagate.
-func (p legoProvider) timeout() time.Duration {
-	if t, ok := p.Provider.(challenge.ProviderTimeout); ok {
-		timeout, _ := t.Timeout()
-		return max(timeout, propagationTimeout)
-	}
-	return propagationTimeout
-}
-
-// openLego returns the factory for a lego provider. lego has one DNS client per process, so all lego providers find
-// zones through the resolvers of the provider that was opened last.
-func openLego[P challenge.Provider](open func() (P, error)) factory {
-	return factory{open: func(_ environment, c *dnsClient) (txtProvider, error) {
-		p, err := open()
-		if err != nil {
-			return nil, err
+// CheckProvider returns an error, and how to fix it, unless this binary has the named provider.
+func CheckProvider(name string) (hint string, err error) {
+	all := factories()
+	switch open, known := all[currentName(name)]; {
+	case !known:
+		hint = "the manual lists the providers of the default and the full build; exec runs your own program"
+		for _, other := range slices.Sorted(maps.Keys(all)) {
+			if spelling.IsMisspelling(name, other) {
+				hint = fmt.Sprintf("did you mean %q?", other)
+			}
 		}
-		legodns.SetDefaultClient(legodns.NewClient(&legodns.Options{RecursiveNameservers: c.servers}))
-		return legoProvider{p}, nil
-	}}
+		return hint, fmt.Errorf("unknown DNS provider %q", name)
+	case open == nil:
+		return "install the archive weir-full, or build weir with -tags full",
+			fmt.Errorf("the DNS provider %q is only in the full build of weir", name)
+	}
+	return "", nil
 }
+
+// environment reads the variables that configure a provider, and records the first error.
+type environment struct{ err error }
+
+// get returns the first variable that is set. The content of the file NAME_FILE is the default for NAME.
+func (e *environment) get(names ...string) string {
+	for _, name := range names {
+		if value := os.Getenv(name); value != "" {
+			return value
+		}
+		if value := e.file(name + "_FILE"); value != "" {
+			return value
+		}
+	}
+	return ""
+}
+
+// file returns the content of the file that a variable names, or "" if the variable is not set.
+func (e *environment) file(name string) string {
+	if os.Getenv(name) == "" {
+		return ""
+	}
+	text, err := textfile.Read(os.Getenv(name), textfile.MaxSize)
+	if err != nil && e.err == nil {
+		e.err = fmt.Errorf("%s: %w", name, err)
+	}
+	return strings.TrimSpace(string(text))
+}
+
+// require is like get, but records an error if no variable is set.
+func (e *environment) require(names ...string) string {
+	value := e.get(names...)
+	if value == "" && e.err == nil {
+		e.err = fmt.Errorf("the environment variable %s is missing", strings.Join(names, " or "))
+	}
+	return value
+}
+
+// splitList splits a comma-separated list.
+func splitList(text string) []string { return strings.Fields(strings.ReplaceAll(text, ",", " ")) }

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/nrdcg/goacmedns"
 )
 
 // releasedState holds files as release 2cc9f569 wrote them.
@@ -15,7 +16,7 @@ func TestReleasedACMEDNSAccounts(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := map[string]acmeDNSAccount{"example.org": {
+	want := map[string]goacmedns.Account{"example.org": {
 		FullDomain: "d4f1.auth.example.org", SubDomain: "d4f1", Username: "sample-user", Password: "sample-password", ServerURL: "http://127.0.0.1:9000",
 	}}
 	if diff := cmp.Diff(want, got); diff != "" {

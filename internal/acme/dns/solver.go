@@ -1,17 +1,18 @@
 // Package dns solves DNS-01 challenges (RFC 8555, section 8.4). A [Solver] creates TXT records through a DNS provider,
-// waits until they have propagated, and removes them. Providers have the same names and environment variables as in
-// Traefik.
+// waits until they have propagated, and removes them. The providers are those of lego, with the same names and
+// environment variables as in Traefik.
 package dns
 
 import (
+	"cmp"
 	"context"
-	"crypto/sha256"
-	"encoding/base64"
 	"fmt"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/go-acme/lego/v5/challenge"
+	"github.com/go-acme/lego/v5/challenge/dns01"
 	miekg "github.com/miekg/dns"
 
 	"github.com/weirlb/weir/internal/backoff"
@@ -19,7 +20,7 @@ import (
 
 // Challenge configures the DNS-01 challenge. Its JSON encoding must not change, because a hash of it is stored.
 type Challenge struct {
-	Provider  string        // one of Providers
+	Provider  string        // see CheckProvider
 	Resolvers []string      // recursive resolvers as ip:port; empty means the system's resolvers
 	Delay     time.Duration // wait before the first propagation check
 
@@ -29,7 +30,7 @@ type Challenge struct {
 
 const (
 	cleanUpTimeout     = time.Minute
-	checkInterval      = 2 * time.Second // between propagation checks
+	checkInterval      = 2 * time.Second // default time between propagation checks
 	propagationTimeout = 2 * time.Minute // default; a provider's variables can override it
 )
 
@@ -38,75 +39,118 @@ type txtRecord struct {
 	name  string // fully qualified
 	value string
 
-	domain, token, keyAuth string // for providers that derive the name and value themselves
-}
-
-// txtProvider adds and removes TXT records. It must keep other records, because a domain and its wildcard share a name.
-type txtProvider interface {
-	add(ctx context.Context, r txtRecord) error
-	remove(ctx context.Context, r txtRecord) error
+	domain, token, keyAuth string // providers derive the name and value from these
 }
 
 // Solver solves the DNS-01 challenges of one order. It is not safe for concurrent use.
 type Solver struct {
 	*Challenge
-	provider txtProvider
+	provider challenge.Provider
 	client   *dnsClient
 	timeout  time.Duration // limits the wait for propagation
+	interval time.Duration // between propagation checks
 	added    []txtRecord   // records that have not been cleaned up
 }
 
-// NewSolver opens the challenge's provider, which reads its variables with env.
-func NewSolver(challenge *Challenge, env func(name string) string, net Network) (*Solver, error) {
-	c, err := newDNSClient(challenge.Resolvers, net)
+// NewSolver opens the challenge's provider, which reads the environment. dial is used for the propagation checks.
+func NewSolver(ctx context.Context, c *Challenge, dial Dialer) (*Solver, error) {
+	if hint, err := CheckProvider(c.Provider); err != nil {
+		return nil, fmt.Errorf("%w: %s", err, hint)
+	}
+	client, err := newDNSClient(c.Resolvers, dial)
 	if err != nil {
 		return nil, err
 	}
-	p, ok := factories()[challenge.Provider]
-	if !ok {
-		return nil, fmt.Errorf("no DNS provider %q", challenge.Provider)
-	}
-	provider, err := p.open(env, c)
+	s := &Solver{Challenge: c, client: client, timeout: propagationTimeout, interval: checkInterval}
+	err = s.call(ctx, func(ctx context.Context) (err error) {
+		s.provider, err = factories()[currentName(c.Provider)](ctx)
+		return err
+	})
 	if err != nil {
-		return nil, fmt.Errorf("DNS provider %s: %w", challenge.Provider, err)
+		return nil, fmt.Errorf("DNS provider %s: %w", c.Provider, err)
 	}
-	timeout := environment(env).seconds(p.prefix+"_PROPAGATION_TIMEOUT", propagationTimeout)
-	if lego, ok := provider.(legoProvider); ok {
-		timeout = lego.timeout()
+	if p, ok := s.provider.(challenge.ProviderTimeout); ok {
+		timeout, interval := p.Timeout()
+		if timeout > 0 && timeout != dns01.DefaultPropagationTimeout { // weir's default is longer
+			s.timeout = timeout
+		}
+		s.interval = cmp.Or(interval, checkInterval)
 	}
-	return &Solver{Challenge: challenge, provider: provider, client: c, timeout: timeout}, nil
+	return s, nil
+}
+
+// Sequential reports whether each record must be cleaned up before the next is presented, and the pause in between.
+func (s *Solver) Sequential() (pause time.Duration, ok bool) {
+	if p, ok := s.provider.(interface{ Sequential() time.Duration }); ok {
+		return p.Sequential(), true
+	}
+	return 0, false
+}
+
+// TimePerName returns how long the challenge for one name may take.
+func (s *Solver) TimePerName() time.Duration {
+	pause, _ := s.Sequential()
+	return s.Delay + s.timeout + pause
 }
 
 // Present creates the TXT record for a domain's challenge. cleanUp removes it.
 func (s *Solver) Present(ctx context.Context, domain, keyAuth string) (cleanUp func(), err error) {
-	sum := sha256.Sum256([]byte(keyAuth))
 	token, _, _ := strings.Cut(keyAuth, ".")
-	r := txtRecord{value: base64.RawURLEncoding.EncodeToString(sum[:]), domain: domain, token: token, keyAuth: keyAuth}
-	if r.name, err = s.client.resolveCNAME(ctx, miekg.Fqdn("_acme-challenge."+domain)); err != nil {
+	release := useResolvers(s.client.servers)
+	info := dns01.GetChallengeInfo(ctx, domain, keyAuth)
+	release()
+	r := txtRecord{name: info.EffectiveFQDN, value: info.Value, domain: domain, token: token, keyAuth: keyAuth}
+	endTurn, err := s.awaitTurn(ctx, r)
+	if err != nil {
 		return nil, err
 	}
 	// An interrupted attempt may have left the record, and some providers refuse to add a duplicate.
-	if err := s.provider.add(ctx, r); err != nil && s.checkPropagation(ctx, r) != nil {
+	if err := s.change(ctx, r, s.provider.Present); err != nil && s.checkPropagation(ctx, r) != nil {
+		endTurn()
 		return nil, err
 	}
 	s.added = append(s.added, r)
 	return func() {
+		defer endTurn()
 		s.added = slices.DeleteFunc(s.added, func(other txtRecord) bool { return other == r })
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanUpTimeout)
 		defer cancel()
-		_ = s.provider.remove(ctx, r) // a leftover record is harmless
+		_ = s.change(ctx, r, s.provider.CleanUp) // a leftover record is harmless
 	}, nil
+}
+
+// These locks coordinate concurrent orders, such as those for a name and for its wildcard.
+var (
+	turns   locks // held while a record of a sequential provider exists
+	changes locks // held during a change, because many providers read and then replace all records of a name
+)
+
+// awaitTurn waits until a sequential provider can add a record without replacing that of another order.
+func (s *Solver) awaitTurn(ctx context.Context, r txtRecord) (end func(), err error) {
+	switch _, sequential := s.Sequential(); {
+	case !sequential:
+		return func() {}, nil
+	case currentName(s.Provider) == "dnsupdate": // replaces only records with the same name
+		return turns.lock(ctx, r.name)
+	}
+	return turns.lock(ctx, currentName(s.Provider))
+}
+
+// change calls the provider's method Present or CleanUp.
+func (s *Solver) change(ctx context.Context, r txtRecord,
+	method func(ctx context.Context, domain, token, keyAuth string) error) error {
+	unlock, err := changes.lock(ctx, r.name)
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	return s.call(ctx, func(ctx context.Context) error { return method(ctx, r.domain, r.token, r.keyAuth) })
 }
 
 // Wait blocks until all presented records have propagated.
 func (s *Solver) Wait(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, s.timeout+s.Delay)
 	defer cancel()
-	if p, ok := s.provider.(recordSetProvider); ok {
-		if err := p.waitForChanges(ctx); err != nil {
-			return err
-		}
-	}
 	if backoff.Sleep(ctx, s.Delay) != nil {
 		return context.Cause(ctx)
 	}
@@ -115,7 +159,7 @@ func (s *Solver) Wait(ctx context.Context) error {
 	}
 	for _, r := range s.added {
 		for err := s.checkPropagation(ctx, r); err != nil; err = s.checkPropagation(ctx, r) {
-			if backoff.Sleep(ctx, checkInterval) != nil {
+			if backoff.Sleep(ctx, s.interval) != nil {
 				return fmt.Errorf("the record of the challenge is not visible after %s: %w", s.timeout, err)
 			}
 		}

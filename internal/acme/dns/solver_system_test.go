@@ -36,33 +36,29 @@ ns2 AAAA 2001:db8::53
 _acme-challenge.www CNAME www.challenges
 `})
 	to := &onlyTo{addr: server.Addr, ask: make(map[string]bool)}
-	s, err := NewSolver(&Challenge{Provider: "rfc2136", Resolvers: []string{"192.0.2.1:53"}},
-		env("RFC2136_NAMESERVER", "192.0.2.2", "RFC2136_TTL", "1", "RFC2136_PROPAGATION_TIMEOUT", "10"), Network{Dial: to.dial})
+	setenv(t, "RFC2136_NAMESERVER", server.Addr, "RFC2136_TTL", "1")
+	s, err := NewSolver(t.Context(), &Challenge{Provider: "rfc2136", Resolvers: []string{server.Addr}}, to.dial)
 	if err != nil {
 		t.Fatal(err)
 	}
-	var remove []func()
-	for _, answer := range []string{"one.x", "two.x"} { // a name and its wildcard
-		r, err := s.Present(t.Context(), "www.example.test", answer)
-		if err != nil {
-			t.Fatal(err)
-		}
-		remove = append(remove, r)
+	remove, err := s.Present(t.Context(), "www.example.test", "one.x")
+	if err != nil {
+		t.Fatal(err)
 	}
 	if err := s.Wait(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if got := strings.Fields(server.Dig("TXT", "www.challenges.example.test")); len(got) != 2 {
+	if got := strings.Fields(server.Dig("TXT", "www.challenges.example.test")); len(got) != 1 {
 		t.Errorf("records %v", got)
 	}
-	remove[0]()
-	if got := strings.Fields(server.Dig("TXT", "www.challenges.example.test")); len(got) != 1 {
-		t.Errorf("after one was removed: %v", got)
+	remove()
+	if got := server.Dig("TXT", "www.challenges.example.test"); got != "" {
+		t.Errorf("after the removal: %v", got)
 	}
 	if err := s.Wait(t.Context()); err != nil {
 		t.Errorf("the removed record is still waited for: %v", err)
 	}
-	for _, want := range []string{"192.0.2.1:53", "192.0.2.2:53", "192.0.2.53:53", "[2001:db8::53]:53"} {
+	for _, want := range []string{server.Addr, "192.0.2.53:53", "[2001:db8::53]:53"} {
 		if !to.ask[want] {
 			t.Errorf("%s was not asked, only %v", want, to.ask)
 		}
@@ -72,13 +68,16 @@ _acme-challenge.www CNAME www.challenges
 // A record that a killed attempt has left does for the next one, although providers may refuse to add it again.
 func TestARecordThatIsThereIsUsed(t *testing.T) {
 	server := weirtest.Knot(t, weirtest.DNSZone{Origin: "example.test", Records: "_acme-challenge.www TXT wcixXGo1VqCC0tJg0eR3OLvvLw5NjGPlNmIZLUK2NIk"})
-	s, err := NewSolver(&Challenge{Provider: "exec", Resolvers: []string{server.Addr}, SkipAuthoritative: true}, env("EXEC_PATH", "/bin/false"), Network{Dial: weirtest.DialLocalCA})
+	t.Setenv("EXEC_PATH", "/bin/false")
+	s, err := NewSolver(t.Context(), &Challenge{Provider: "exec", Resolvers: []string{server.Addr}, SkipAuthoritative: true}, weirtest.DialLocalCA)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := s.Present(t.Context(), "www.example.test", "left.print"); err != nil {
-		t.Error(err)
+	remove, err := s.Present(t.Context(), "www.example.test", "left.print")
+	if err != nil {
+		t.Fatal(err)
 	}
+	remove()
 	if _, err := s.Present(t.Context(), "www.example.test", "other.print"); err == nil {
 		t.Error("a record that cannot be added counts as there")
 	}

@@ -14,7 +14,6 @@ import (
 	"fmt"
 	"net"
 	"net/http"
-	"os"
 	"slices"
 	"strings"
 	"time"
@@ -50,7 +49,7 @@ func New(
 		network = acme.Network{Dial: new(net.Dialer).DialContext, Proxy: http.ProxyFromEnvironment}
 	}
 	m.acme = acme.New(acme.Options{
-		Log: loop.Log, Network: network, Env: os.Getenv,
+		Log: loop.Log, Network: network,
 		OnChange: func() { loop.Call(t.TLS().Refresh) }, OnAttemptDone: m.addEvent,
 	})
 	n.Subscribe(node.Subscriber{Joined: func() { m.acme.Join(&m.peers) }, Update: m.handleUpdate})

@@ -6,11 +6,13 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
 	"github.com/weirlb/weir/config"
 	"github.com/weirlb/weir/internal/acme"
+	"github.com/weirlb/weir/internal/file/textfile"
 	"github.com/weirlb/weir/internal/rule"
 	"github.com/weirlb/weir/server/internal/control"
 )
@@ -58,6 +60,9 @@ func (c *compiler) certificatesResolver(name string, a *config.ACME) acme.Resolv
 			"weir stores one file per certificate; to import Traefik's storage file, its name must end in .json")
 	}
 	r.Roots = c.caFiles(at+".caCertificates", a.CACertificates)
+	if len(a.CACertificates) == 0 {
+		c.trustFromEnvironment(at, &r)
+	}
 	if a.EAB != nil {
 		r.EAB = acme.EAB{KeyID: a.EAB.KID, HMAC: a.EAB.HMACEncoded}
 	}
@@ -76,10 +81,8 @@ func (c *compiler) certificatesResolver(name string, a *config.ACME) acme.Resolv
 			Delay:      time.Duration(max(d.Propagation.DelayBeforeChecks, d.DelayBeforeCheck)),
 			SkipChecks: d.Propagation.DisableChecks || d.DisablePropagationCheck,
 		}
-		if known := acme.DNSProviders(); !slices.Contains(known, d.Provider) {
-			hint := "available: " + strings.Join(known, ", ") +
-				"; exec runs your own program, and go build -tags alldns adds lego's providers"
-			if message := fmt.Sprintf("unknown DNS provider %q", d.Provider); c.cfg.Defaults == "traefik" {
+		if hint, err := acme.CheckDNSProvider(d.Provider); err != nil {
+			if message := err.Error(); c.cfg.Defaults == "traefik" {
 				c.warn(at+": "+message+": stored certificates are served, but none is ordered or renewed", hint)
 			} else {
 				c.fail(at+".dnsChallenge.provider", message, hint)
@@ -87,6 +90,35 @@ func (c *compiler) certificatesResolver(name string, a *config.ACME) acme.Resolv
 		}
 	}
 	return r
+}
+
+// trustFromEnvironment applies lego's variables for a private CA.
+func (c *compiler) trustFromEnvironment(at string, r *acme.Resolver) {
+	const variable = "LEGO_CA_CERTIFICATES"
+	for _, file := range filepath.SplitList(os.Getenv(variable)) {
+		if pem := c.environmentPEM(at, variable, file); pem != "" {
+			r.Roots = append(r.Roots, pem+"\n"...)
+		}
+	}
+	system, _ := strconv.ParseBool(os.Getenv("LEGO_CA_SYSTEM_CERT_POOL"))
+	r.SystemRoots = r.SystemRoots || system
+	r.ServerName = cmp.Or(r.ServerName, os.Getenv("LEGO_CA_SERVER_NAME"))
+}
+
+// environmentPEM returns the content of a PEM file that an environment variable names, or "" after a warning.
+func (c *compiler) environmentPEM(at, variable, file string) string {
+	if file == "" {
+		return ""
+	}
+	text, err := textfile.Read(file, textfile.MaxSize)
+	if _, ok := config.PEM(string(text)); err == nil && !ok {
+		err = fmt.Errorf("%s is not in PEM format", file)
+	}
+	if err != nil {
+		c.warn(fmt.Sprintf("%s: cannot use %s: %v", at, variable, err), "correct the variable, or unset it")
+		return ""
+	}
+	return string(text)
 }
 
 // certificateRequest is the use of a certificate resolver by a router, or for the default certificate.
