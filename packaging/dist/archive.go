@@ -14,7 +14,7 @@ import (
 
 // archive writes the .tar.gz that is unpacked into /usr/local.
 func (t tree) archive() error {
-	top := fmt.Sprintf("weir-%s-linux-%s", t.pkg, t.arch)
+	top := fmt.Sprintf("%s-%s-linux-%s", t.name, t.pkg, t.arch)
 	unit, err := os.ReadFile(filepath.Join(t.dir, "packaging/weir.service"))
 	if err != nil {
 		return err

@@ -48,7 +48,7 @@ func (b *builder) close() error { return os.RemoveAll(filepath.Dir(b.host)) }
 // build compiles weir. Version control is not asked: it says other things in a clone, a worktree and an archive of the source.
 func (b *builder) build(arch, path string) error {
 	flags := fmt.Sprintf("-s -w -X main.version=%s -X main.commit=%s", b.version, b.commit)
-	cmd := exec.Command("go", "build", "-trimpath", "-buildvcs=false", "-ldflags", flags, "-o", path, "./cmd/weir")
+	cmd := exec.Command("go", "build", "-trimpath", "-buildvcs=false", "-tags", b.tags, "-ldflags", flags, "-o", path, "./cmd/weir")
 	cmd.Dir, cmd.Env = b.source, append(b.env, "GOARCH="+arch)
 	cmd.Stderr = os.Stderr
 	if err := cmd.Run(); err != nil {
@@ -99,9 +99,9 @@ func (b *builder) modules() ([]module, error) {
 	return all, nil
 }
 
-// moduleDirs returns the directories of all modules in the module cache.
+// moduleDirs returns the directories of the linked modules in the module cache.
 func (b *builder) moduleDirs() (map[string]string, error) {
-	out, err := b.goCommand("list", "-m", "-f", "{{.Path}}\t{{.Dir}}", "all")
+	out, err := b.goCommand("list", "-deps", "-buildvcs=false", "-tags", b.tags, "-f", "{{with .Module}}{{.Path}}\t{{.Dir}}{{end}}", "./cmd/weir")
 	if err != nil {
 		return nil, err
 	}

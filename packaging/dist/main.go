@@ -23,9 +23,12 @@ type release struct {
 	commit  string
 	time    time.Time // of the commit; the time of all files
 	formats []string
+	tags    string // build tags
+	name    string // of the archive and the SBOM
 }
 
-var allFormats = []string{"tar", "deb", "rpm", "image"}
+// allFormats includes "full", an archive whose binary has the large DNS providers too.
+var allFormats = []string{"tar", "deb", "rpm", "image", "full"}
 
 func main() {
 	if err := run(); err != nil {
@@ -36,7 +39,7 @@ func main() {
 
 func run() error {
 	syscall.Umask(0o022) // the modes of files in packages are those of the files that are made here
-	var r release
+	r := release{name: "weir"}
 	flag.StringVar(&r.source, "source", ".", "checkout of weir")
 	flag.StringVar(&r.out, "out", "dist", "directory to write to")
 	flag.StringVar(&r.version, "version", "", "version, from git describe")
@@ -55,10 +58,28 @@ func run() error {
 		}
 	}
 	r.pkg = packageVersion(r.version, r.time)
-	return r.write(strings.Split(*archs, ","))
+	for _, v := range r.variants() {
+		if err := v.write(strings.Split(*archs, ",")); err != nil {
+			return err
+		}
+	}
+	return r.writeSums()
 }
 
-// write writes all files.
+// variants returns a release for each binary that the formats need.
+func (r release) variants() (all []release) {
+	if slices.Contains(r.formats, "full") {
+		full := r
+		full.name, full.tags, full.formats = "weir-full", "full", []string{"tar"}
+		all = append(all, full)
+	}
+	if r.formats = slices.DeleteFunc(slices.Clone(r.formats), func(f string) bool { return f == "full" }); len(r.formats) > 0 {
+		all = append(all, r)
+	}
+	return all
+}
+
+// write writes the files of one variant.
 func (r release) write(archs []string) error {
 	if err := os.MkdirAll(r.out, 0o755); err != nil {
 		return err
@@ -93,10 +114,7 @@ func (r release) write(archs []string) error {
 			}
 		}
 	}
-	if err := r.writeSBOM(modules); err != nil {
-		return err
-	}
-	return r.writeSums()
+	return r.writeSBOM(modules)
 }
 
 // pack writes the tree in a format.

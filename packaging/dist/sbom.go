@@ -57,7 +57,7 @@ func (r release) writeSBOM(modules []module) error {
 		contains.DependsOn = append(contains.DependsOn, c.Ref)
 	}
 	b.DependsOn = []dependency{contains}
-	return writeFile(filepath.Join(r.out, "weir-"+r.pkg+".cdx.json"), func(w io.Writer) error {
+	return writeFile(filepath.Join(r.out, r.name+"-"+r.pkg+".cdx.json"), func(w io.Writer) error {
 		enc := json.NewEncoder(w)
 		enc.SetIndent("", "  ")
 		return enc.Encode(b)

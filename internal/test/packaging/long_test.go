@@ -34,8 +34,8 @@ func TestReproducible(t *testing.T) {
 		sums[i] = string(text)
 		weirtest.Run(t, "sh", "-c", "cd "+dir+"/dist && sha256sum --check --strict SHA256SUMS")
 	}
-	if sums[0] != sums[1] || strings.Count(sums[0], "\n") != 11 {
-		t.Errorf("two runs differ, or do not write eleven files:\n%s\n%s", sums[0], sums[1])
+	if sums[0] != sums[1] || strings.Count(sums[0], "\n") != 14 {
+		t.Errorf("two runs differ, or do not write 14 files:\n%s\n%s", sums[0], sums[1])
 	}
 }
 
@@ -56,23 +56,21 @@ func TestRPM(t *testing.T) {
 	testLifecycle(t, "/", packageManager{"rpm", []string{"rpm", "--upgrade", "--force", "--nodeps"}, []string{"rpm", "--erase", "weir"}})
 }
 
-// TestAllDNSProviders builds weir with the DNS providers that releases leave out, and starts one of them.
+// TestAllDNSProviders checks that the full archive has a DNS provider that the default binary lacks.
 func TestAllDNSProviders(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	binary, file := filepath.Join(dir, "weir"), filepath.Join(dir, "weir.yaml")
-	if out, err := exec.Command("go", "build", "-tags", "alldns", "-o", binary, "../../../cmd/weir").CombinedOutput(); err != nil {
-		t.Fatalf("go build: %v\n%s", err, out)
-	}
+	weirtest.Run(t, "tar", "-C", dir, "--strip-components=1", "-xf", file(t, dist(t, "v1.0.0", "full"), "weir-full-*.tar.gz"))
+	binary, file := filepath.Join(dir, "bin/weir"), filepath.Join(dir, "weir.yaml")
 	config := `
 entryPoints: { secure: { address: "127.0.0.1:0" } }
-certificatesResolvers: { le: { acme: { storage: "` + dir + `/certificates", dnsChallenge: { provider: duckdns } } } }
+certificatesResolvers: { le: { acme: { storage: "` + dir + `/certificates", dnsChallenge: { provider: alidns } } } }
 `
 	if err := os.WriteFile(file, []byte(config), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	weirtest.Run(t, binary, "check", "-c", file)
-	if out, err := exec.Command(weirtest.Binary(t), "check", "-c", file).CombinedOutput(); err == nil || !strings.Contains(string(out), "-tags alldns") {
+	if out, err := exec.Command(weirtest.Binary(t), "check", "-c", file).CombinedOutput(); err == nil || !strings.Contains(string(out), "weir-full") {
 		t.Errorf("a weir without it accepts it, or does not say how to get it: %v\n%s", err, out)
 	}
 }
