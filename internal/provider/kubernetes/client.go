@@ -1,6 +1,7 @@
 // Package kubernetes watches the objects of a Kubernetes cluster through its HTTP API, and writes their status.
 //
-// It avoids client-go's informers, which would double the size of the binary and use ten times the memory.
+// It uses client-go for kubeconfig files and authentication. It avoids client-go's informers and types, which would
+// make the binary much larger and use ten times the memory.
 package kubernetes
 
 import (
@@ -11,21 +12,17 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"net/url"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
-
-	"github.com/weirlb/weir/internal/httpclient"
 )
 
 const (
-	timeout  = 30 * time.Second // for requests other than lists and watches
-	maxPage  = 64 << 20         // bytes per page of a list
-	maxEvent = 16 << 20         // bytes per event; the API server accepts objects of 3 MiB
-
+	timeout   = 30 * time.Second // for requests other than lists and watches
+	maxObject = 16 << 20         // bytes per object or event; the API server accepts objects of 3 MiB
 )
 
 // StatusError is a response with a status other than 2xx.
@@ -53,62 +50,58 @@ func codeOf(err error) int {
 
 // Client sends requests to an API server. It is safe for concurrent use.
 type Client struct {
-	config            *Config
-	maxBackoff        time.Duration // maximum backoff
-	watchInterval     time.Duration // minimum time between the starts of two watches
-	releaseTimeout    time.Duration // for releasing a lease
-	maxPage, maxEvent int
+	config         *Config
+	maxBackoff     time.Duration // maximum backoff
+	watchInterval  time.Duration // minimum time between the starts of two watches
+	releaseTimeout time.Duration // for releasing a lease
+	pingInterval   time.Duration
+	maxObject      int
+	http2          atomic.Bool // the last response used HTTP/2
 
 	mu   sync.Mutex
-	http *http.Client // nil if the next request must reload the certificates and reconnect
+	conn *connection // nil if the next request must reload the credentials and reconnect
 }
 
 // New returns a client. It does not connect yet.
 func New(c *Config) *Client {
 	return &Client{
 		config: c, maxBackoff: maxBackoff, watchInterval: watchInterval, releaseTimeout: releaseTimeout,
-		maxPage: maxPage, maxEvent: maxEvent,
+		pingInterval: pingInterval, maxObject: maxObject,
 	}
 }
 
-// client returns the HTTP client. With HTTP/1.1, each watch has its own connection, which TCP keep-alive monitors.
-func (c *Client) client() (*http.Client, error) {
+// connect returns the current connection, or loads the credentials for a new one.
+func (c *Client) connect() (*connection, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.http != nil {
-		return c.http, nil
+	if c.conn != nil {
+		return c.conn, nil
 	}
-	config, err := c.config.tls()
-	if err != nil {
-		return nil, err
+	settings, err := c.config.load()
+	if err == nil {
+		c.conn, err = newConnection(settings, c.pingInterval)
 	}
-	keepAlive := net.KeepAliveConfig{Enable: true, Idle: 15 * time.Second, Interval: 15 * time.Second, Count: 3}
-	dialer := &net.Dialer{Timeout: 10 * time.Second, KeepAliveConfig: keepAlive}
-	c.http = httpclient.New(&http.Transport{
-		TLSClientConfig: config, DialContext: dialer.DialContext, Proxy: http.ProxyFromEnvironment,
-		MaxIdleConnsPerHost: 4,
-	})
-	return c.http, nil
+	return c.conn, err
 }
 
-// discard discards a failed client, unless it has been replaced already, so that the certificates are reloaded.
-func (c *Client) discard(failed *http.Client) {
+// discard discards a failed connection, unless it has been replaced already, so that the credentials are reloaded.
+func (c *Client) discard(failed *connection) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.http == failed && failed != nil {
-		failed.CloseIdleConnections()
-		c.http = nil
+	if c.conn == failed {
+		c.conn = nil
 	}
+	failed.transport.CloseIdleConnections()
 }
 
 // send returns the response to a request if its status is 2xx. The caller must close the body.
 func (c *Client) send(ctx context.Context, method, path string, query url.Values, contentType string,
 	body []byte) (*http.Response, error) {
-	client, err := c.client()
+	conn, err := c.connect()
 	if err != nil {
 		return nil, err
 	}
-	target := c.config.Server + path
+	target := conn.server + path
 	if len(query) > 0 {
 		target += "?" + query.Encode()
 	}
@@ -121,22 +114,17 @@ func (c *Client) send(ctx context.Context, method, path string, query url.Values
 	if contentType != "" {
 		req.Header.Set("Content-Type", contentType)
 	}
-	if c.config.token != nil {
-		token, err := c.config.token()
-		if err != nil {
-			return nil, err
-		}
-		if token != "" {
-			req.Header.Set("Authorization", "Bearer "+token)
-		}
-	}
-	resp, err := client.Do(req)
+	resp, err := conn.do(req)
 	if err != nil {
-		c.discard(client)
+		c.discard(conn)
 		if wrapped := new(url.Error); errors.As(err, &wrapped) {
 			err = wrapped.Err // without the URL
 		}
 		return nil, err
+	}
+	c.http2.Store(resp.ProtoMajor == 2)
+	if resp.StatusCode == http.StatusUnauthorized { // also the response to an expired client certificate
+		defer c.discard(conn)
 	}
 	if resp.StatusCode/100 != 2 {
 		defer resp.Body.Close()
@@ -173,10 +161,10 @@ func (c *Client) call(ctx context.Context, method, path, contentType string, sen
 	}
 	defer resp.Body.Close()
 	if into == nil {
-		_, err = io.Copy(io.Discard, io.LimitReader(resp.Body, maxEvent))
+		_, err = io.Copy(io.Discard, io.LimitReader(resp.Body, maxObject))
 		return err
 	}
-	return json.NewDecoder(io.LimitReader(resp.Body, maxEvent)).Decode(into)
+	return json.NewDecoder(io.LimitReader(resp.Body, maxObject)).Decode(into)
 }
 
 // Patch applies a JSON merge patch to the object at path. A list in the patch replaces the whole list.

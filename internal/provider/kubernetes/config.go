@@ -2,17 +2,16 @@ package kubernetes
 
 import (
 	"cmp"
-	"crypto/tls"
-	"crypto/x509"
-	"encoding/base64"
-	"errors"
 	"fmt"
 	"net"
 	"os"
 	"path/filepath"
 	"strings"
 
-	"go.yaml.in/yaml/v3"
+	_ "k8s.io/client-go/plugin/pkg/client/auth/oidc" // for auth-provider in a kubeconfig
+	"k8s.io/client-go/rest"
+	"k8s.io/client-go/tools/clientcmd"
+	"k8s.io/client-go/tools/clientcmd/api"
 
 	"github.com/weirlb/weir/internal/file/textfile"
 )
@@ -21,8 +20,8 @@ import (
 type Config struct {
 	Server    string // such as https://10.96.0.1:443
 	Namespace string // the namespace of this process; "default" if it is unknown
-	token     func() (string, error)
-	tls       func() (*tls.Config, error)
+	// load returns the current settings. It is called again after a failure, because credentials are renewed.
+	load func() (*rest.Config, error)
 }
 
 // account is the directory of a pod's service account.
@@ -38,180 +37,88 @@ func InCluster() (c *Config, ok bool) {
 }
 
 func inCluster(dir, address string) *Config {
-	namespace, _ := fileReader(filepath.Join(dir, "namespace"))() // if it is missing, "default" applies
-	return &Config{
-		Server: "https://" + address, Namespace: cmp.Or(namespace, "default"),
-		token: fileReader(filepath.Join(dir, "token")),
-		tls:   tlsSettings{file: filepath.Join(dir, "ca.crt")}.client,
-	}
-}
-
-// fileReader returns a function that rereads a file on each call, because tokens are rotated.
-func fileReader(name string) func() (string, error) {
-	return func() (string, error) {
-		text, err := textfile.Read(name, textfile.MaxSize)
-		return strings.TrimSpace(string(text)), err
-	}
+	namespace, _ := textfile.Read(filepath.Join(dir, "namespace"), textfile.MaxSize) // if missing, "default" applies
+	c := &Config{Namespace: strings.TrimSpace(string(namespace))}
+	return c.Override("https://"+address, filepath.Join(dir, "token"), filepath.Join(dir, "ca.crt"))
 }
 
 // Override returns a copy in which each non-empty argument replaces its setting. token may be an absolute file path.
 func (c *Config) Override(server, token, caFile string) *Config {
-	o := *c
-	o.Server, o.Namespace = cmp.Or(strings.TrimRight(server, "/"), c.Server), cmp.Or(c.Namespace, "default")
-	switch {
-	case strings.HasPrefix(token, "/"):
-		o.token = fileReader(token)
-	case token != "":
-		o.token = func() (string, error) { return token, nil }
+	o := &Config{Server: cmp.Or(strings.TrimRight(server, "/"), c.Server), Namespace: cmp.Or(c.Namespace, "default")}
+	o.load = func() (r *rest.Config, err error) {
+		if c.load == nil {
+			r = new(rest.Config)
+		} else if r, err = c.load(); err != nil {
+			return nil, err
+		}
+		r.Host = o.Server
+		switch {
+		case strings.HasPrefix(token, "/"):
+			r.BearerToken, r.BearerTokenFile = "", token
+		case token != "":
+			r.BearerToken, r.BearerTokenFile = token, ""
+		}
+		if caFile != "" {
+			r.CAData, r.CAFile = nil, caFile
+		}
+		return r, nil
 	}
-	if caFile != "" || c.tls == nil {
-		o.tls = tlsSettings{file: caFile}.client
-	}
-	return &o
+	return o
 }
 
-// tlsSettings holds the TLS settings for the API server: the trusted CAs and the client certificate.
-type tlsSettings struct {
-	file          string // CA file, used if data is empty; without either, the system's CAs apply
-	data          []byte
-	name          string // server name; empty means the host of the URL
-	insecure      bool
-	cert, certKey string // files of the client certificate, used if pair is empty
-	pair          [2][]byte
-}
-
-// client rereads the files on each call, because CAs and certificates are rotated.
-func (a tlsSettings) client() (*tls.Config, error) {
-	c := &tls.Config{ServerName: a.name, InsecureSkipVerify: a.insecure}
-	pem, err := dataOrFile(a.data, a.file)
+// FromFile returns the current context of a kubeconfig file, or of several that are separated by colons.
+func FromFile(names string) (*Config, error) {
+	rules := &clientcmd.ClientConfigLoadingRules{ExplicitPath: names}
+	if _, err := os.Stat(names); err != nil && strings.Contains(names, ":") {
+		rules = &clientcmd.ClientConfigLoadingRules{Precedence: filepath.SplitList(names)}
+	}
+	first, err := rules.Load()
 	if err != nil {
 		return nil, err
 	}
-	if len(pem) > 0 {
-		if c.RootCAs = x509.NewCertPool(); !c.RootCAs.AppendCertsFromPEM(pem) {
-			return nil, fmt.Errorf("%s holds no certificate of a CA", cmp.Or(a.file, "certificate-authority-data"))
+	name := first.CurrentContext // a later "kubectl config use-context" must not move weir to another cluster
+	context, cluster := findContext(first, name)
+	if cluster == nil {
+		return nil, fmt.Errorf("%s: the context %q names no server", names, name)
+	}
+	return &Config{
+		Server: strings.TrimRight(cluster.Server, "/"), Namespace: cmp.Or(context.Namespace, "default"),
+		load: func() (*rest.Config, error) { return loadContext(rules, name) },
+	}, nil
+}
+
+// findContext returns a context and its cluster, or nil unless both exist.
+func findContext(file *api.Config, name string) (*api.Context, *api.Cluster) {
+	if context := file.Contexts[name]; context != nil {
+		if cluster := file.Clusters[context.Cluster]; cluster != nil && cluster.Server != "" {
+			return context, cluster
 		}
 	}
-	cert, err := dataOrFile(a.pair[0], a.cert)
-	if err != nil || len(cert) == 0 {
-		return c, err
-	}
-	key, err := dataOrFile(a.pair[1], a.certKey)
+	return nil, nil
+}
+
+// loadContext reads the kubeconfig files and returns the settings of a context.
+func loadContext(rules *clientcmd.ClientConfigLoadingRules, name string) (*rest.Config, error) {
+	file, err := rules.Load()
 	if err != nil {
 		return nil, err
 	}
-	pair, err := tls.X509KeyPair(cert, key)
-	c.Certificates = []tls.Certificate{pair}
-	return c, err
-}
-
-// dataOrFile returns data if there is any, or else the content of file if one is named.
-func dataOrFile(data []byte, file string) ([]byte, error) {
-	if len(data) > 0 || file == "" {
-		return data, nil
+	_, cluster := findContext(file, name)
+	if cluster == nil {
+		return nil, fmt.Errorf("the kubeconfig no longer has a server for the context %q", name)
 	}
-	return textfile.Read(file, textfile.MaxSize)
-}
-
-// kubeconfig holds the fields of a kubeconfig file that weir uses.
-type kubeconfig struct {
-	Current  string `yaml:"current-context"`
-	Contexts []struct {
-		Name    string
-		Context struct{ Cluster, User, Namespace string }
+	server := strings.TrimRight(cluster.Server, "/")
+	cluster.Server = strings.Replace(server, "http://", "https://", 1) // client-go drops the credentials for http
+	if cluster.InsecureSkipTLSVerify {                                 // client-go rejects a CA in this case
+		cluster.CertificateAuthority, cluster.CertificateAuthorityData = "", nil
 	}
-	Clusters []struct {
-		Name    string
-		Cluster struct {
-			Server   string
-			CA       string `yaml:"certificate-authority"`
-			CAData   string `yaml:"certificate-authority-data"`
-			Name     string `yaml:"tls-server-name"`
-			Insecure bool   `yaml:"insecure-skip-tls-verify"`
-		}
-	}
-	Users []struct {
-		Name string
-		User struct {
-			Token     string
-			TokenFile string    `yaml:"tokenFile"`
-			Cert      string    `yaml:"client-certificate"`
-			CertData  string    `yaml:"client-certificate-data"`
-			Key       string    `yaml:"client-key"`
-			KeyData   string    `yaml:"client-key-data"`
-			Exec      yaml.Node `yaml:"exec"`
-		}
-	}
-}
-
-// FromFile returns the current context of a kubeconfig file.
-func FromFile(name string) (*Config, error) {
-	text, err := textfile.Read(name, textfile.MaxSize)
+	r, err := clientcmd.NewNonInteractiveClientConfig(*file, name, new(clientcmd.ConfigOverrides), rules).ClientConfig()
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("kubeconfig: %w", err)
 	}
-	var k kubeconfig
-	if err := yaml.Unmarshal(text, &k); err != nil {
-		return nil, fmt.Errorf("%s: %w", name, err)
+	r.Host = server
+	if r.ExecProvider != nil {
+		r.ExecProvider.StdinUnavailable = true
 	}
-	c, err := k.current(filepath.Dir(name))
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", name, err)
-	}
-	return c, nil
-}
-
-// current returns the current context. Relative paths are resolved against dir.
-func (k *kubeconfig) current(dir string) (*Config, error) {
-	file := func(name string) string {
-		if name == "" || filepath.IsAbs(name) {
-			return name
-		}
-		return filepath.Join(dir, name)
-	}
-	c := new(Config)
-	var cluster, user string
-	for _, x := range k.Contexts {
-		if x.Name == k.Current {
-			cluster, user, c.Namespace = x.Context.Cluster, x.Context.User, cmp.Or(x.Context.Namespace, "default")
-		}
-	}
-	var a tlsSettings
-	var err error
-	decoded := func(text string) []byte {
-		data, invalid := base64.StdEncoding.DecodeString(text)
-		err = cmp.Or(err, invalid)
-		return data
-	}
-	for _, x := range k.Clusters {
-		if x.Name == cluster {
-			c.Server = strings.TrimRight(x.Cluster.Server, "/")
-			a.file, a.data = file(x.Cluster.CA), decoded(x.Cluster.CAData)
-			a.name, a.insecure = x.Cluster.Name, x.Cluster.Insecure
-		}
-	}
-	if c.Server == "" {
-		return nil, fmt.Errorf("the context %q names no server", k.Current)
-	}
-	for _, x := range k.Users {
-		if x.Name != user {
-			continue
-		}
-		u := x.User
-		if u.Exec.Kind != 0 {
-			return nil, fmt.Errorf("the user %q logs in by a program, which weir does not start: use the token of a "+
-				"service account", user)
-		}
-		a.cert, a.certKey, a.pair = file(u.Cert), file(u.Key), [2][]byte{decoded(u.CertData), decoded(u.KeyData)}
-		if u.TokenFile != "" {
-			c.token = fileReader(file(u.TokenFile))
-		} else if u.Token != "" {
-			c.token = func() (string, error) { return u.Token, nil }
-		}
-	}
-	if err != nil {
-		return nil, errors.New("certificate data is not base64")
-	}
-	c.tls = a.client
-	return c, nil
+	return r, nil
 }

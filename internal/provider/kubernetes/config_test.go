@@ -1,36 +1,23 @@
 package kubernetes
 
 import (
+	"crypto/tls"
 	"encoding/base64"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
-func TestServiceAccount(t *testing.T) {
-	dir := t.TempDir()
-	ca := authorityText(t)
-	write(t, filepath.Join(dir, "namespace"), "edge")
-	write(t, filepath.Join(dir, "token"), "secret\n")
-	write(t, filepath.Join(dir, "ca.crt"), ca)
-	c := inCluster(dir, "10.96.0.1:443")
-	token, err := c.token()
-	config, wrong := c.tls()
-	if c.Server != "https://10.96.0.1:443" || c.Namespace != "edge" || token != "secret" || err != nil || wrong != nil || config.RootCAs == nil {
-		t.Errorf("got %+v, token %q, %v, %v", c, token, err, wrong)
-	}
-	if o := c.Override("http://127.0.0.1:8001/", "", ""); o.Server != "http://127.0.0.1:8001" || o.Namespace != "edge" {
-		t.Errorf("with another server: %+v", o)
-	}
-}
-
-// authorityText returns the certificate of a CA.
-func authorityText(t *testing.T) string {
+func read(t *testing.T, file string) string {
 	t.Helper()
-	text, err := os.ReadFile(weirtest.CA(t).File)
+	text, err := os.ReadFile(file)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -44,49 +31,123 @@ func write(t *testing.T, file, text string) {
 	}
 }
 
+// serveTLS starts a server with HTTP/2 and returns its address.
+func serveTLS(t *testing.T, ca *weirtest.Authority, h http.HandlerFunc) string {
+	s := httptest.NewUnstartedServer(h)
+	s.EnableHTTP2, s.TLS = true, &tls.Config{Certificates: []tls.Certificate{ca.Server("127.0.0.1").TLS}, ClientAuth: tls.RequestClientCert}
+	s.StartTLS()
+	t.Cleanup(s.Close)
+	return s.Listener.Addr().String()
+}
+
+// echoUser responds with the credentials of a request. Like an API server, it rejects an expired certificate with 401.
+func echoUser(w http.ResponseWriter, r *http.Request) {
+	user := strings.TrimPrefix(r.Header.Get("Authorization"), "Bearer ") + r.Header.Get("Impersonate-User")
+	if r.TLS != nil && len(r.TLS.PeerCertificates) > 0 {
+		user = r.TLS.PeerCertificates[0].Subject.CommonName
+	}
+	if user == "expired" {
+		w.WriteHeader(http.StatusUnauthorized)
+	}
+	fmt.Fprintf(w, "%q", user)
+}
+
+func whoAmI(t *testing.T, c *Client) (user string) {
+	if err := c.call(t.Context(), http.MethodGet, "/", "", nil, &user); err != nil {
+		return err.Error()
+	}
+	return user
+}
+
+func TestServiceAccount(t *testing.T) {
+	dir, ca := t.TempDir(), weirtest.CA(t)
+	write(t, filepath.Join(dir, "namespace"), "edge")
+	write(t, filepath.Join(dir, "token"), "secret\n")
+	write(t, filepath.Join(dir, "ca.crt"), read(t, ca.File))
+	c := inCluster(dir, serveTLS(t, ca, echoUser))
+	if got := whoAmI(t, New(c)); got != "secret" || c.Namespace != "edge" {
+		t.Errorf("got %+v, user %q", c, got)
+	}
+	if o := c.Override("http://127.0.0.1:8001/", "", ""); o.Server != "http://127.0.0.1:8001" || o.Namespace != "edge" {
+		t.Errorf("with another server: %+v", o)
+	}
+}
+
+// writeKubeconfig writes a cluster and a user to two files, and returns the list of these files.
+func writeKubeconfig(t *testing.T, dir, cluster, user string) string {
+	write(t, dir+"/a", "\ufeffcurrent-context: b\ncontexts: [{ name: b, context: { cluster: c, user: u, namespace: edge } }]\nclusters: [{ name: c, cluster: { "+cluster+" } }]")
+	write(t, dir+"/b", "users: [{ name: u, user: { "+user+" } }]")
+	return dir + "/a:" + dir + "/missing:" + dir + "/b"
+}
+
 func TestKubeconfig(t *testing.T) {
-	dir := t.TempDir()
-	ca := authorityText(t)
-	write(t, filepath.Join(dir, "ca.crt"), ca)
-	write(t, filepath.Join(dir, "token"), "from a file")
-	const text = `
-current-context: b
-contexts:
-- { name: a, context: { cluster: none, user: none } }
-- { name: b, context: { cluster: c, user: u, namespace: n } }
-clusters:
-- { name: c, cluster: { server: "https://k:6443/", CA } }
-users:
-- { name: u, user: { USER } }
-`
-	file := filepath.Join(dir, "config")
-	write(t, file, "current-context: none")
-	if _, err := FromFile(file); err == nil || !strings.Contains(err.Error(), `"none" names no server`) {
-		t.Errorf("an unknown context: %v", err)
-	}
-	for _, tt := range []struct{ name, ca, user, token, wrong string }{
-		{"files", "certificate-authority: ca.crt", "tokenFile: token", "from a file", ""},
-		{"data", "certificate-authority-data: " + base64.StdEncoding.EncodeToString([]byte(ca)), "token: x", "x", ""},
-		{"a program", "insecure-skip-tls-verify: true", "exec: { command: /bin/false }", "", "does not start"},
-		{"no base64", "certificate-authority-data: '?'", "token: x", "", "not base64"},
-		{"a key twice", "certificate-authority: ca.crt } }\ncurrent-context: z\nx: { y: {", "token: x", "", "mapping key"},
+	dir, ca := t.TempDir(), weirtest.CA(t)
+	write(t, dir+"/ca.crt", "\ufeff"+read(t, ca.File))
+	write(t, dir+"/token", "\ufefffrom-file\r\n")
+	write(t, dir+"/login", `echo '{"apiVersion":"client.authentication.k8s.io/v1","kind":"ExecCredential","status":{"token":"from-plugin"}}'`)
+	plain := httptest.NewServer(http.HandlerFunc(echoUser))
+	defer plain.Close()
+	server := "server: 'https://" + serveTLS(t, ca, echoUser) + "/', "
+	trusted := server + "certificate-authority: ca.crt"
+	for _, tt := range []struct{ cluster, user, want string }{
+		{trusted, "tokenFile: token", "from-file"},
+		{server + "certificate-authority-data: " + base64.StdEncoding.EncodeToString([]byte(read(t, ca.File))), "token: x", "x"},
+		{trusted + ", insecure-skip-tls-verify: true", "token: x, as: +other", "x+other"},
+		{trusted, "exec: { apiVersion: client.authentication.k8s.io/v1, interactiveMode: IfAvailable, command: sh, args: [" + dir + "/login] }", "from-plugin"},
+		{"server: '" + plain.URL + "'", "token: x", "x"},
+		{"server: 'http://127.0.0.1:1', proxy-url: '" + plain.URL + "'", "token: x", "x"},
 	} {
-		t.Run(tt.name, func(t *testing.T) {
-			write(t, file, strings.NewReplacer("CA", tt.ca, "USER", tt.user).Replace(text))
-			c, err := FromFile(file)
-			if tt.wrong != "" {
-				if err == nil || !strings.Contains(err.Error(), tt.wrong) {
-					t.Errorf("got %v", err)
-				}
-				return
-			}
-			if err != nil {
-				t.Fatal(err)
-			}
-			token, _ := c.token()
-			if config, err := c.tls(); err != nil || config.RootCAs == nil || c.Server != "https://k:6443" || c.Namespace != "n" || token != tt.token {
-				t.Errorf("got %+v, token %q, %v", c, token, err)
-			}
-		})
+		c, err := FromFile(writeKubeconfig(t, dir, tt.cluster, tt.user))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := whoAmI(t, New(c)); got != tt.want || c.Namespace != "edge" {
+			t.Errorf("%+v: got %q in %s", tt, got, c.Namespace)
+		}
 	}
+	for cluster, want := range map[string]string{"": `"b" names no server`, server + "certificate-authority-data: '?'": "base64"} {
+		if _, err := FromFile(writeKubeconfig(t, dir, cluster, "")); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: got %v, want %s", cluster, err, want)
+		}
+	}
+}
+
+func TestRenewedCertificate(t *testing.T) {
+	dir, ca := t.TempDir(), weirtest.CA(t)
+	cluster := "server: 'https://" + serveTLS(t, ca, echoUser) + "', certificate-authority: " + ca.File
+	issue := func(name string) string {
+		both := base64.StdEncoding.EncodeToString([]byte(read(t, ca.Client(name).BothFile)))
+		return writeKubeconfig(t, dir, cluster, "client-certificate-data: "+both+", client-key-data: "+both)
+	}
+	config, err := FromFile(issue("expired"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	c := New(config)
+	if got := whoAmI(t, c); !strings.Contains(got, "401") {
+		t.Errorf("before the renewal: %s", got)
+	}
+	issue("renewed")
+	if got := whoAmI(t, c); got != "renewed" {
+		t.Errorf("after the renewal: %s", got)
+	}
+}
+
+func TestStalledConnection(t *testing.T) {
+	t.Parallel()
+	k, _ := server(t)
+	ca, kind := weirtest.CA(t), widgets(false)
+	relay := weirtest.NewFaultProxy(t, serveTLS(t, ca, k.ServeHTTP))
+	defer relay.Flow()
+	c := New(new(Config).Override("https://"+relay.Addr, "", ca.File))
+	c.pingInterval = time.Second
+	until := follow(t, c, kind)
+	until("the list", shows(kind, ""))
+	k.Apply(manifest("one", "red"))
+	until("an event", shows(kind, "one=red"))
+	relay.Stall()
+	until("the stall", func(s *Snapshot) bool { return s.Err != nil && len(Objects[*widget](s, kind)) == 1 })
+	k.Apply(manifest("one", "green"))
+	relay.Flow()
+	until("the recovery", shows(kind, "one=green"))
 }

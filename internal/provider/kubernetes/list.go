@@ -11,11 +11,15 @@ import (
 	"net/url"
 	"strconv"
 	"time"
+
+	utilnet "k8s.io/apimachinery/pkg/util/net"
 )
 
 const (
 	pageSize    = 500              // objects per page, as in client-go
 	pageTimeout = 70 * time.Second // the API server gives up after a minute
+	shortWatch  = 30 * time.Second // without HTTP/2 pings, only the end of a watch shows that its connection works
+	watchGrace  = 10 * time.Second // a watch that ends this much too late has stalled
 )
 
 // errEnded reports that a watch has ended normally.
@@ -36,7 +40,10 @@ func (w *watcher) list(ctx context.Context, f *follower) error {
 		var revision string
 		if revision, err = w.pages(ctx, f, version, objects); err == nil {
 			f.revision = revision
-			w.update(func() { f.served, f.objects, f.missing, f.err = version, objects, false, nil })
+			w.update(func() {
+				f.served, f.objects, f.dropped, f.missing, f.err = version, objects, make(map[string]bool), false, nil
+				w.dropUnwanted(f)
+			})
 			return nil
 		}
 		if codeOf(err) != http.StatusNotFound {
@@ -82,7 +89,7 @@ func (w *watcher) page(ctx context.Context, f *follower, version string, query u
 		return "", "", err
 	}
 	defer resp.Body.Close()
-	body := &limitedReader{resp.Body, w.client.maxPage}
+	body := &limitedReader{resp.Body, w.client.maxObject}
 	d := json.NewDecoder(body)
 	var meta struct{ ResourceVersion, Continue string }
 	err = members(d, func(key string) error {
@@ -90,7 +97,10 @@ func (w *watcher) page(ctx context.Context, f *follower, version string, query u
 		case "metadata":
 			return d.Decode(&meta)
 		case "items":
-			return items(d, f.kind, objects)
+			return items(d, f.kind, func(o Object) {
+				objects[o.Meta().Key()] = o
+				body.left = w.client.maxObject
+			})
 		}
 		return d.Decode(new(json.RawMessage))
 	})
@@ -124,7 +134,7 @@ func members(d *json.Decoder, read func(key string) error) error {
 }
 
 // items decodes a JSON array object by object, so that its text is never in memory as a whole.
-func items(d *json.Decoder, k *Kind, objects map[string]Object) error {
+func items(d *json.Decoder, k *Kind, add func(Object)) error {
 	switch t, err := d.Token(); {
 	case err != nil || t == nil: // null is an empty list
 		return err
@@ -137,7 +147,7 @@ func items(d *json.Decoder, k *Kind, objects map[string]Object) error {
 			return err
 		}
 		o.Trim()
-		objects[o.Meta().Key()] = o
+		add(o)
 	}
 	_, err := d.Token()
 	return err
@@ -167,7 +177,10 @@ type event struct {
 // watch applies events until the watch ends. It returns errEnded if the next watch can start without backoff.
 func (w *watcher) watch(ctx context.Context, f *follower) error {
 	duration := 4*time.Minute + rand.N(4*time.Minute) // with jitter, and below load balancer timeouts
-	within, cancel := context.WithTimeout(ctx, duration+timeout)
+	if !w.client.http2.Load() {
+		duration = shortWatch
+	}
+	within, cancel := context.WithTimeout(ctx, duration+watchGrace)
 	defer cancel()
 	query := f.query()
 	query.Set("watch", "1")
@@ -186,11 +199,13 @@ func (w *watcher) watch(ctx context.Context, f *follower) error {
 	body := &limitedReader{resp.Body, 0}
 	for d := json.NewDecoder(body); ; {
 		var e event
-		body.left = w.client.maxEvent
+		body.left = w.client.maxObject
 		switch err := d.Decode(&e); {
 		case body.left <= 0, errors.As(err, new(*json.SyntaxError)):
 			f.revision = ""
 			return fmt.Errorf("%s: the watch has sent an event that is too long or not valid", path)
+		case err != nil && (within.Err() != nil || utilnet.IsHTTP2ConnectionLost(err)):
+			return fmt.Errorf("%s: the connection to the API server has stalled: %w", path, err)
 		case err != nil:
 			return errEnded
 		}
@@ -223,9 +238,9 @@ func (w *watcher) apply(f *follower, e event) error {
 	switch e.Type {
 	case "ADDED", "MODIFIED":
 		o.Trim()
-		w.update(func() { f.objects[o.Meta().Key()] = o })
+		w.store(f, o.Meta().Key(), o)
 	case "DELETED":
-		w.update(func() { delete(f.objects, o.Meta().Key()) })
+		w.store(f, o.Meta().Key(), nil)
 	}
 	return nil
 }

@@ -33,6 +33,7 @@ type Snapshot struct {
 	Denied   []error // errors for optional kinds that are forbidden
 	objects  map[*Kind][]Object
 	served   map[*Kind]string // the API version in use
+	watcher  *watcher
 }
 
 // Objects returns the objects of some kinds, each kind sorted by namespace and name. T is the type that New returns.
@@ -52,9 +53,10 @@ type follower struct {
 	namespace string
 	revision  string // resource version of objects; empty if they must be listed
 
-	// watcher.mu guards the following fields. Only the follower's goroutine writes them.
+	// watcher.mu guards the following fields. Only the follower's goroutine writes them, except for the maps' content.
 	served  string            // the API version that the server offers; empty if unknown
 	objects map[string]Object // by namespace and name; nil before the first list
+	dropped map[string]bool   // the keys of objects that exist, but are not retained
 	missing bool              // the kind is optional, and missing or forbidden
 	err     error             // the error of the last attempt
 }
@@ -64,6 +66,7 @@ type watcher struct {
 	followers []*follower
 	mu        sync.Mutex
 	changed   chan struct{} // signals that a report is due
+	retention retention
 }
 
 // Watch calls report with a snapshot after each change, until ctx ends. An empty list of namespaces means all.
@@ -99,7 +102,7 @@ func (c *Client) Watch(ctx context.Context, kinds []*Kind, namespaces []string, 
 func (w *watcher) snapshot() *Snapshot {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	s := &Snapshot{Complete: true, objects: make(map[*Kind][]Object), served: make(map[*Kind]string)}
+	s := &Snapshot{Complete: true, objects: make(map[*Kind][]Object), served: make(map[*Kind]string), watcher: w}
 	for _, f := range w.followers {
 		switch {
 		case f.missing && codeOf(f.err) == http.StatusForbidden:
@@ -129,6 +132,10 @@ func updateAndSignal(mu *sync.Mutex, change func(), changed chan<- struct{}) {
 	mu.Lock()
 	defer mu.Unlock()
 	change()
+	signal(changed)
+}
+
+func signal(changed chan<- struct{}) {
 	select {
 	case changed <- struct{}{}:
 	default:
@@ -233,6 +240,7 @@ type Kind struct {
 	Resource string   // such as httproutes
 	Optional bool     // the resource may be missing or forbidden
 	Global   bool     // the resource is cluster-scoped
+	OnDemand bool     // only the objects that [Snapshot.Retain] names stay in memory
 	Fields   string   // optional field selector, such as type=kubernetes.io/tls
 	Labels   string   // optional label selector
 	New      func() Object

@@ -172,6 +172,7 @@ func TestRequiredKind(t *testing.T) {
 
 func TestPages(t *testing.T) {
 	k, c := server(t)
+	c.maxObject = 1 << 10 // far less than a page
 	var all strings.Builder
 	for i := range 2*pageSize + 1 {
 		all.WriteString(manifest(fmt.Sprintf("w%04d", i), "red"))
@@ -213,7 +214,7 @@ func TestLongAnswers(t *testing.T) {
 	}))
 	defer s.Close()
 	c := New(new(Config).Override(s.URL, "", ""))
-	c.maxPage, c.maxEvent = 2<<20, 1<<20
+	c.maxObject = 1 << 20
 	w := &watcher{client: c, changed: make(chan struct{}, 1)}
 	f := &follower{kind: widgets(true), revision: "1", served: "v1"}
 	if err := w.watch(t.Context(), f); err == nil || !strings.Contains(err.Error(), "too long") || f.revision != "" {
