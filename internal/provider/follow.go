@@ -35,6 +35,7 @@ const (
 	maxGap     = 2 * time.Second
 	minBackoff = 500 * time.Millisecond
 	maxBackoff = 15 * time.Second
+	slowList   = 25 * time.Second // a longer list is reported as a failure until it ends
 
 	minLost   = 5               // fewer objects than this may plausibly stop together
 	lostGrace = 5 * time.Minute // how long lost objects stay in use
@@ -88,7 +89,9 @@ func (f *follower) follow(ctx context.Context, connect func() (System, error)) e
 	}
 	for {
 		began := time.Now()
+		stop := ReportSlow(ctx, slowList, func(err error) { f.emit(nil, err) })
 		objects, err := system.List(ctx)
+		stop()
 		if err != nil {
 			return err
 		}

@@ -17,10 +17,14 @@ import (
 type fakeSystem struct {
 	objects, lists, closed atomic.Int64
 	changed                chan error
+	slow                   atomic.Bool // the next list takes a minute
 }
 
 func (s *fakeSystem) List(context.Context) ([]Object, error) {
 	s.lists.Add(1)
+	if s.slow.Swap(false) {
+		time.Sleep(time.Minute)
+	}
 	if s.objects.Load() < 0 {
 		return nil, errors.New("broken")
 	}
@@ -111,5 +115,17 @@ func TestObjectsThatASystemHasLost(t *testing.T) {
 		expect("the system is away for ten minutes", -1, 10*time.Minute, "broken")
 		expect("it comes back empty", 0, time.Minute, "2: 2 of 2 instances are missing")
 		expect("it stays so", 0, lostGrace, "0")
+	})
+}
+
+func TestSlowListIsReported(t *testing.T) {
+	followed(t, Schedule{Every: 15 * time.Second}, func(s *fakeSystem, last func() string) {
+		last()
+		s.slow.Store(true)
+		for _, want := range []string{"no complete response", "0"} {
+			if time.Sleep(45 * time.Second); !strings.HasPrefix(last(), want) {
+				t.Errorf("got %q, want %q", last(), want)
+			}
+		}
 	})
 }

@@ -17,7 +17,8 @@ import (
 )
 
 const (
-	resyncInterval = time.Minute           // interval of full lists: a busy daemon drops events silently
+	resyncInterval = 30 * time.Second      // interval of full lists: a busy daemon drops events silently
+	slowList       = 10 * time.Second      // a longer list is reported as a failure until it ends
 	minGap         = 20 * time.Millisecond // minimum time between two lists
 	maxGap         = 2 * time.Second
 	settleTime     = time.Second // some events, such as pause, arrive before lists reflect them
@@ -39,7 +40,7 @@ func containerOf(event events.Message) string {
 	return event.Actor.ID
 }
 
-// Watch calls emit with all running containers: at once, after each change, and at least every minute, until ctx ends.
+// Watch calls emit with all running containers: at once, after each change, and at least every 30 s, until ctx ends.
 // While the daemon is unreachable, it calls emit with each error and retries.
 func Watch(ctx context.Context, o Options, emit func([]provider.Object, error)) {
 	failures := 0
@@ -47,7 +48,7 @@ func Watch(ctx context.Context, o Options, emit func([]provider.Object, error)) 
 		err := follow(ctx, o, func(all []provider.Object) {
 			failures = 0
 			emit(all, nil)
-		})
+		}, func(err error) { emit(nil, err) })
 		if err == nil || ctx.Err() != nil {
 			return
 		}
@@ -61,7 +62,7 @@ func Watch(ctx context.Context, o Options, emit func([]provider.Object, error)) 
 }
 
 // follow connects and emits lists until something fails. It subscribes before it lists, so that it misses no change.
-func follow(ctx context.Context, o Options, emit func([]provider.Object)) error {
+func follow(ctx context.Context, o Options, emit func([]provider.Object), slow func(error)) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	c, err := connect(ctx, o)
@@ -89,7 +90,9 @@ func follow(ctx context.Context, o Options, emit func([]provider.Object)) error 
 	var settled <-chan time.Time
 	for due := true; ; { // if due, even an unchanged list is emitted, to show that it is current
 		began := time.Now()
+		stop := provider.ReportSlow(ctx, slowList, slow)
 		list, err := c.list(ctx, ids...)
+		due = stop() || due
 		if err != nil {
 			return err
 		}

@@ -3,8 +3,10 @@ package store
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
+	"os"
 	"strings"
 	"time"
 
@@ -18,6 +20,7 @@ var ResyncInterval = 30 * time.Second
 
 const (
 	readTimeout = 30 * time.Second
+	slowRead    = 10 * time.Second // a longer read is reported as a failure until it ends
 	// DialTimeout is how long a server may take to accept a connection before the next one is tried.
 	DialTimeout = 5 * time.Second
 	debounce    = 200 * time.Millisecond // quiet time that ends a change: an object is written key by key
@@ -134,13 +137,31 @@ func (w *watcher) follow(ctx context.Context, endpoint string) error {
 			return err
 		}
 		// Spend at most a fifth of the time on reading.
-		if err != nil || backoff.Sleep(ctx, min(4*took, maxGap)) != nil || s.Wait(ctx) != nil {
+		if err != nil || backoff.Sleep(ctx, min(4*took, maxGap)) != nil || w.wait(ctx, s) != nil {
 			return nil
 		}
 		if w.retries = 0; !w.Polled {
 			_ = backoff.Sleep(ctx, firstDelay)
 		}
 	}
+}
+
+// wait waits for a change, and reports a stalled connection.
+func (w *watcher) wait(ctx context.Context, s System) error {
+	stop := w.reportSlow(ctx, ResyncInterval+slowRead)
+	err := s.Wait(ctx)
+	if !stop() && errors.Is(err, os.ErrDeadlineExceeded) {
+		w.emit(nil, nil, err)
+	}
+	return err
+}
+
+// reportSlow calls [provider.ReportSlow], except for a polled store, whose interval and timeout are configured.
+func (w *watcher) reportSlow(ctx context.Context, limit time.Duration) (stop func() bool) {
+	if w.Polled {
+		return func() bool { return false }
+	}
+	return provider.ReportSlow(ctx, limit, func(err error) { w.emit(nil, nil, err) })
 }
 
 // read emits the store's items. It first rereads a store that is being changed or has become empty. succeeded is set if
@@ -151,7 +172,9 @@ func (w *watcher) read(ctx context.Context, s System, succeeded bool) (took time
 	for prompt := true; ; {
 		asked := time.Now()
 		within, cancel := context.WithTimeout(ctx, readTimeout)
+		stop := w.reportSlow(ctx, slowRead)
 		now, err := s.Read(within)
+		stop()
 		cancel()
 		if err != nil {
 			return 0, err

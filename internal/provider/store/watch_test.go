@@ -23,6 +23,7 @@ type memory struct {
 	restart bool          // the one that waits breaks
 	changed chan struct{} // tells one Wait of a change
 	reads   int
+	stalled bool // Read blocks
 }
 
 // set changes the state, and tells of that if notify is set.
@@ -35,8 +36,13 @@ func (m *memory) set(notify bool, change func()) {
 	}
 }
 
-func (m *memory) Read(context.Context) (*Content, error) {
+func (m *memory) Read(ctx context.Context) (*Content, error) {
 	m.mu.Lock()
+	if m.stalled {
+		m.mu.Unlock()
+		<-ctx.Done()
+		return nil, ctx.Err()
+	}
 	defer m.mu.Unlock()
 	m.reads++
 	c := m.Content
@@ -314,5 +320,19 @@ func TestBrokenWait(t *testing.T) {
 				t.Fatalf("told %q", got)
 			}
 		}
+	})
+}
+
+func TestStalledConnection(t *testing.T) {
+	weirtest.Bubble(t, func(t *testing.T) {
+		m := &memory{Content: Content{Keys: routers("a")}}
+		told := follow(t, false, map[string]*memory{"m": m}, "m")
+		expect(t, told, "a")
+		m.set(false, func() { m.stalled = true })
+		if took := expect(t, told, "error: no complete response*"); took > 45*time.Second {
+			t.Errorf("the stall was reported after %s", took)
+		}
+		m.set(false, func() { m.stalled = false })
+		expect(t, told, "a")
 	})
 }
