@@ -35,6 +35,7 @@ type Source struct {
 	DNS    *DNSHost    `yaml:"dns" doc:"Discovers servers from the A and AAAA records of a host name."`
 	File   *FileSource `yaml:"file" doc:"Reads the servers from a file."`
 	HTTP   *HTTPSource `yaml:"http" doc:"Polls a URL for a list of servers."`
+	EC2    *EC2Source  `yaml:"ec2" doc:"Discovers running Amazon EC2 instances by their tags or their Auto Scaling group."`
 }
 
 func (s *Source) check(c *checker, at string) {
@@ -49,6 +50,9 @@ func (s *Source) check(c *checker, at string) {
 	}
 	if s.HTTP != nil {
 		s.HTTP.check(c, at+".http")
+	}
+	if s.EC2 != nil {
+		s.EC2.check(c, at+".ec2")
 	}
 }
 

@@ -117,9 +117,9 @@ func (p *ZooKeeperProvider) check(c *checker, at string) {
 
 // ConsulProvider reads the keys of Consul. The keys of its own are those of Traefik.
 type ConsulProvider struct {
-	Endpoints  []string     `yaml:"endpoints" secret:"url" doc:"Consul agents, as host:port or URL. weir tries them in order. Default: 127.0.0.1:8500."`
+	Endpoints  []string     `yaml:"endpoints" secret:"url" doc:"Consul agents, as host:port or URL. weir tries them in order. Default: the environment variable CONSUL_HTTP_ADDR, or else 127.0.0.1:8500."`
 	RootKey    string       `yaml:"rootKey" secret:"no" doc:"Common prefix of the configuration's keys."`
-	Token      string       `yaml:"token" secret:"all" doc:"ACL token with key_prefix read permission for rootKey."`
+	Token      string       `yaml:"token" secret:"all" doc:"ACL token with key_prefix read permission for rootKey. Default: the environment variable CONSUL_HTTP_TOKEN_FILE or CONSUL_HTTP_TOKEN."`
 	Namespaces []string     `yaml:"namespaces" secret:"no" doc:"Consul Enterprise namespaces. Each namespace is a separate provider, such as consul-team for the namespace team."`
 	TLS        *ProviderTLS `yaml:"tls" doc:"TLS settings for connections to Consul."`
 }

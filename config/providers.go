@@ -25,6 +25,7 @@ type Providers struct {
 	Consul            *ConsulProvider            `yaml:"consul" doc:"Reads a routing configuration from Consul's key-value store."`
 	ConsulCatalog     *ConsulCatalogProvider     `yaml:"consulCatalog" doc:"Reads routers and services from the tags of services in Consul's catalog."`
 	Nomad             *NomadProvider             `yaml:"nomad" doc:"Reads routers and services from the tags of services registered in Nomad."`
+	ECS               *ECSProvider               `yaml:"ecs" doc:"Reads routers and services from the Docker labels of Amazon ECS tasks."`
 	KubernetesGateway *KubernetesGatewayProvider `yaml:"kubernetesGateway" doc:"Serves the routes of the Kubernetes Gateway API."`
 	KubernetesIngress *KubernetesIngressProvider `yaml:"kubernetesIngress" doc:"Serves Kubernetes Ingress objects."`
 	KubernetesCRD     *KubernetesCRDProvider     `yaml:"kubernetesCRD" doc:"Serves Traefik's Kubernetes custom resources, such as IngressRoute."`
@@ -204,7 +205,7 @@ type ConsulCatalogProvider struct {
 	DefaultRule       string         `yaml:"defaultRule" secret:"rule" doc:"Template for the rule of HTTP routers that have no rule. Default: a Host matcher with the service's name."`
 	StrictChecks      []string       `yaml:"strictChecks" secret:"no" doc:"Health states in which an instance receives traffic: passing, warning, critical or maintenance. An instance has the worst state among its own checks and its node's checks. Default: passing and warning."`
 	Namespaces        []string       `yaml:"namespaces" secret:"no" doc:"Consul Enterprise namespaces. Object names include the namespace, as in shop@consulcatalog-NAMESPACE."`
-	Stale             bool           `yaml:"stale" doc:"Allows stale reads from servers other than the leader."`
+	Stale             bool           `yaml:"stale" doc:"Allows stale reads from servers other than the leader, even while there is no leader."`
 	RequireConsistent bool           `yaml:"requireConsistent" doc:"Requires consistent reads, which the leader confirms."`
 	Cache             bool           `yaml:"cache" doc:"Allows responses from the agent's cache."`
 	ConnectAware      bool           `yaml:"connectAware" doc:"Has no effect, because weir does not support Consul Connect. Instances that use Connect receive no traffic, so that no request bypasses their intentions."`
@@ -214,11 +215,11 @@ type ConsulCatalogProvider struct {
 
 // ConsulEndpoint is the HTTP API of an agent.
 type ConsulEndpoint struct {
-	Address    string        `yaml:"address" need:"true" secret:"url" doc:"Address of the Consul agent: host:port, or a URL such as https://consul.internal:8501 or unix:///run/consul.sock."`
-	Scheme     string        `yaml:"scheme" enum:"http|https" doc:"Scheme to use if address has none. Default: https if tls is set, otherwise http."`
+	Address    string        `yaml:"address" need:"true" secret:"url" doc:"Address of the Consul agent: host:port, or a URL such as https://consul.internal:8501 or unix:///run/consul.sock. The environment variable CONSUL_HTTP_ADDR replaces the default."`
+	Scheme     string        `yaml:"scheme" enum:"http|https" doc:"Scheme to use if address has none. Default: https if tls is set or CONSUL_HTTP_SSL is true, otherwise http."`
 	Datacenter string        `yaml:"datacenter" secret:"no" doc:"Datacenter to query. Default: the agent's datacenter."`
-	Token      string        `yaml:"token" secret:"all" doc:"ACL token with the permissions service:read and node:read. Default: the environment variable CONSUL_HTTP_TOKEN."`
-	WaitTime   Duration      `yaml:"endpointWaitTime" min:"0" max:"10m" doc:"Maximum time that a blocking query waits for a change. 0 means one minute."`
+	Token      string        `yaml:"token" secret:"all" doc:"ACL token with the permissions service:read and node:read. Default: the environment variable CONSUL_HTTP_TOKEN_FILE or CONSUL_HTTP_TOKEN."`
+	WaitTime   Duration      `yaml:"endpointWaitTime" min:"0" max:"10m" doc:"Maximum time that a blocking query waits for a change. 0 and values above 25 seconds mean 25 seconds."`
 	HTTPAuth   *ProviderAuth `yaml:"httpAuth" doc:"Credentials for HTTP basic authentication."`
 	TLS        *ProviderTLS  `yaml:"tls" doc:"TLS settings for connections to Consul."`
 }
@@ -282,7 +283,7 @@ type NomadEndpoint struct {
 	Address  string       `yaml:"address" secret:"url" doc:"Address of the Nomad agent, as a URL or host:port. Default: the environment variable NOMAD_ADDR, or else http://127.0.0.1:4646."`
 	Region   string       `yaml:"region" secret:"no" doc:"Region to query. Default: the environment variable NOMAD_REGION, or else the agent's region."`
 	Token    string       `yaml:"token" secret:"all" doc:"ACL token with the capability read-job. Default: the environment variable NOMAD_TOKEN."`
-	WaitTime Duration     `yaml:"endpointWaitTime" min:"0" max:"10m" doc:"Maximum time that a blocking query waits for a change. 0 means one minute."`
+	WaitTime Duration     `yaml:"endpointWaitTime" min:"0" max:"10m" doc:"Maximum time that a blocking query waits for a change. 0 and values above 25 seconds mean 25 seconds."`
 	TLS      *ProviderTLS `yaml:"tls" doc:"TLS settings for connections to Nomad. Default: the environment variables NOMAD_CACERT, NOMAD_CLIENT_CERT, NOMAD_CLIENT_KEY and NOMAD_SKIP_VERIFY."`
 }
 

@@ -49,6 +49,7 @@ func NewHTTP(o HTTPOptions) Provider {
 		o.Timeout = httpTimeout
 	}
 	p := &poller{options: o, minBackoff: httpMinBackoff, maxBackoff: httpMaxBackoff}
+	p.list = p.poll
 	p.url, p.urlError = parseSource(o.URL)
 	if p.url != nil {
 		p.known.source = "http " + fetch.Name(p.url)
@@ -72,8 +73,9 @@ func parseSource(raw string) (*url.URL, error) {
 type poller struct {
 	options                HTTPOptions
 	url                    *url.URL
-	urlError               error // set if the URL is invalid; url is then nil
-	fetcher                *fetch.Fetcher
+	urlError               error          // set if the URL is invalid; url is then nil
+	fetcher                *fetch.Fetcher // nil for NewPoller
+	list                   func(context.Context) ([]upstream.Endpoint, error)
 	minBackoff, maxBackoff time.Duration
 
 	known    lastGood
@@ -81,7 +83,9 @@ type poller struct {
 }
 
 func (p *poller) Run(ctx context.Context, out func(Update)) {
-	defer p.fetcher.Close()
+	if p.fetcher != nil {
+		defer p.fetcher.Close()
+	}
 	keepRunning(ctx, p.known.source, func() { p.run(ctx, out) }, func(err error) {
 		u, _ := p.known.update(nil, err, time.Now())
 		out(u)
@@ -103,7 +107,7 @@ func (p *poller) run(ctx context.Context, out func(Update)) {
 
 // ask polls once. If ctx has ended, the result must not be used.
 func (p *poller) ask(ctx context.Context) (u Update, news bool) {
-	endpoints, err := p.poll(ctx)
+	endpoints, err := p.list(ctx)
 	if err != nil {
 		p.failures++
 	} else {

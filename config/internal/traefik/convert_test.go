@@ -121,14 +121,14 @@ func TestHarmlessSettings(t *testing.T) {
 func TestInstallConfigurationWithoutEntryPoints(t *testing.T) {
 	dir := t.TempDir()
 	write(t, dir, "dynamic/a.yml", "http: { routers: { r: { rule: \"Path(`/`)\", service: ping@internal } } }\n")
-	cfg, err := config.Load(write(t, dir, "traefik.yml", "providers: { ecs: { region: x }, file: { directory: "+dir+"/dynamic } }\n"))
+	cfg, err := config.Load(write(t, dir, "traefik.yml", "providers: { knative: { endpoint: x }, file: { directory: "+dir+"/dynamic } }\n"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	if e := cfg.EntryPoints["http"]; len(cfg.EntryPoints) != 1 || e == nil || e.Address != ":80" {
 		t.Errorf("entrypoints: %+v", cfg.EntryPoints)
 	}
-	if w := cfg.Warnings().Error(); len(cfg.Warnings()) != 2 || !strings.Contains(w, "listens on :80") || !strings.Contains(w, "providers.ecs: not supported") {
+	if w := cfg.Warnings().Error(); len(cfg.Warnings()) != 2 || !strings.Contains(w, "listens on :80") || !strings.Contains(w, "providers.knative: not supported") {
 		t.Errorf("warnings: %s", w)
 	}
 }

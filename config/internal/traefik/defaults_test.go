@@ -90,7 +90,7 @@ http: { services: { s: { loadBalancer: { healthCheck: { path: /up }, servers: [ 
 
 // TestLongHeads starts with a limit that weir does not have.
 func TestLongHeads(t *testing.T) {
-	cfg, err := config.Load(write(t, t.TempDir(), "traefik.yml", "providers: { ecs: {} }\nentryPoints: { web: { address: \":80\", http: { maxHeaderBytes: 8000000 } } }\n"))
+	cfg, err := config.Load(write(t, t.TempDir(), "traefik.yml", "providers: { knative: {} }\nentryPoints: { web: { address: \":80\", http: { maxHeaderBytes: 8000000 } } }\n"))
 	if err != nil {
 		t.Fatal(err)
 	}

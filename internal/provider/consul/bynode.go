@@ -3,7 +3,6 @@ package consul
 import (
 	"context"
 	"errors"
-	"net/url"
 	"slices"
 
 	"github.com/weirlb/weir/internal/provider"
@@ -27,7 +26,7 @@ func (c *catalog) byNode(ctx context.Context, services []string) (map[string][]i
 		return nil, errByService
 	}
 	var nodes []node
-	if err := c.client.Get(ctx, "/v1/catalog/nodes", c.query, &nodes); err != nil {
+	if err := c.client.Get(ctx, "/v1/catalog/nodes", &nodes); err != nil {
 		return nil, err
 	}
 	if len(nodes) == 0 || len(nodes) >= len(services) {
@@ -43,7 +42,7 @@ func (c *catalog) byNode(ctx context.Context, services []string) (map[string][]i
 	}
 	// Read the checks last. Otherwise, a newly registered instance would have no checks and appear healthy.
 	var checks []check
-	if err := c.client.Get(ctx, "/v1/health/state/any", c.query, &checks); err != nil {
+	if err := c.client.Get(ctx, "/v1/health/state/any", &checks); err != nil {
 		return nil, err
 	}
 	byInstance := make(map[registrationID][]check)
@@ -93,7 +92,7 @@ func (c *catalog) onNode(ctx context.Context, name string) (all []instance, err 
 		Node     node
 		Services map[string]registration
 	}
-	err = c.client.Get(ctx, "/v1/catalog/node/"+url.PathEscape(name), c.query, &response)
+	err = c.client.Get(ctx, "/v1/catalog/node/"+name, &response)
 	if err != nil || response == nil { // null means that the node has just left
 		return nil, err
 	}

@@ -6,15 +6,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
-	"net/http"
-	"net/url"
 	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
 
 	"github.com/weirlb/weir/internal/provider"
+	"github.com/weirlb/weir/internal/provider/consul/agent"
 	"github.com/weirlb/weir/internal/provider/longpoll"
 )
 
@@ -48,25 +46,23 @@ func Follow(ctx context.Context, o Options, emit func([]provider.Object, error))
 
 type catalog struct {
 	Options
-	client *longpoll.Client
-	query  url.Values // sent with every request
+	client *agent.Client
 	parts  *provider.ServiceCache
 	seen   atomic.Int64           // instances in the last list, including unselected ones
 	checks map[registrationID]int // number of checks per instance in the last result of byNode
 }
 
 func (o Options) connect(parts *provider.ServiceCache) (provider.System, error) {
-	if o.Token != "" {
-		o.API.Headers = http.Header{"X-Consul-Token": {o.Token}}
-	}
-	client, err := longpoll.New(o.API)
+	client, err := agent.New(agent.Options{
+		API: o.API, Token: o.Token, Datacenter: o.Datacenter, Namespace: o.Namespace, Mode: o.Mode, Cached: o.Cached,
+	})
 	if err != nil {
 		return nil, err
 	}
-	flags := map[string]bool{o.Mode: o.Mode != "", "cached": o.Cached}
-	query := longpoll.Params(map[string]string{"dc": o.Datacenter, "ns": o.Namespace}, flags)
-	return &catalog{Options: o, client: client, query: query, parts: parts}, nil
+	o.Namespace = client.Namespace
+	return &catalog{Options: o, client: client, parts: parts}, nil
 }
+
 func (c *catalog) Close() { c.client.Close() }
 
 // Watch subscribes to changes of services and their health. Only polling finds changes of nodes.
@@ -74,9 +70,8 @@ func (c *catalog) Watch(ctx context.Context) (<-chan error, error) {
 	if !c.Options.Watch {
 		return nil, nil
 	}
-	failing := url.Values{"filter": {`Status != "passing"`}}
-	maps.Copy(failing, c.query)
-	services, checks := c.client.Query("/v1/catalog/services", c.query), c.client.Query("/v1/health/state/any", failing)
+	services := c.client.Query("/v1/catalog/services", "")
+	checks := c.client.Query("/v1/health/state/any", `Status != "passing"`)
 	checks.Compare = true // the index also grows when only the output of a check changes
 	return longpoll.Watch(ctx, services, checks)
 }
@@ -88,7 +83,7 @@ func (c *catalog) List(ctx context.Context) ([]provider.Object, error) {
 
 func (c *catalog) list(ctx context.Context) ([]provider.Object, error) {
 	var tags map[string][]string // by service
-	if err := c.client.Get(ctx, "/v1/catalog/services", c.query, &tags); err != nil {
+	if err := c.client.Get(ctx, "/v1/catalog/services", &tags); err != nil {
 		return nil, err
 	}
 	if len(tags) == 0 && c.Namespace == "" {
@@ -126,7 +121,7 @@ func (c *catalog) read(ctx context.Context, services []string) ([]provider.Objec
 }
 
 func (c *catalog) instances(ctx context.Context, service string) (list []instance, err error) {
-	err = c.client.Get(ctx, "/v1/health/service/"+url.PathEscape(service), c.query, &list)
+	err = c.client.Get(ctx, "/v1/health/service/"+service, &list)
 	if err != nil && !errors.Is(err, longpoll.ErrNotFound) {
 		return nil, err
 	}

@@ -13,7 +13,7 @@ import (
 	"net"
 	"net/http"
 	"net/url"
-	"strings"
+	"strconv"
 	"time"
 
 	"github.com/weirlb/weir/internal/httpclient"
@@ -22,15 +22,19 @@ import (
 // Options configure a [Client].
 type Options struct {
 	Address            string                      // http://HOST:PORT, https://HOST:PORT or unix:///PATH
-	Headers            http.Header                 // sent with every request, such as X-Consul-Token
+	Headers            http.Header                 // sent with every request, such as X-Nomad-Token
 	Username, Password string                      // optional, for basic authentication
 	TLS                func() (*tls.Config, error) // called for each new client; nil means the defaults
-	Wait               time.Duration               // maximum time that a Query blocks; zero means a minute
+	Wait               time.Duration               // maximum time that a Query blocks; zero means MaxWait
 	Pace               time.Duration               // minimum average time between requests; zero means a second
+	AllowNoLeader      bool                        // accept responses from servers that have no leader
 }
 
+// MaxWait is the longest Options.Wait with which a stalled connection is noticed within 45 seconds.
+const MaxWait = 25 * time.Second
+
 const (
-	defaultWait  = time.Minute
+	waitGrace    = 15 * time.Second // a blocking request that ends this much too late has stalled
 	timeout      = 30 * time.Second // for a request that does not block
 	maxResponse  = 64 << 20         // bytes
 	maxReason    = 200              // bytes of an error message
@@ -79,9 +83,10 @@ func Params(values map[string]string, flags map[string]bool) url.Values {
 
 // Client sends requests to one API. It is safe for concurrent use.
 type Client struct {
-	http    *http.Client
-	base    string
-	options Options
+	http      *http.Client
+	transport *http.Transport
+	base      string
+	options   Options
 }
 
 // New returns a client. It does not connect yet.
@@ -104,33 +109,41 @@ func New(o Options) (*Client, error) {
 			return new(net.Dialer).DialContext(ctx, "unix", u.Path)
 		}
 	}
-	c.options.Wait, c.options.Pace = cmp.Or(o.Wait, defaultWait), cmp.Or(o.Pace, defaultPace)
-	c.http = httpclient.New(transport)
+	c.options.Wait, c.options.Pace = cmp.Or(o.Wait, MaxWait), cmp.Or(o.Pace, defaultPace)
+	c.http, c.transport = httpclient.New(transport), transport
+	c.http.Transport = checkingTransport{transport}
 	return c, nil
 }
 
 // Close closes idle connections.
-func (c *Client) Close() { c.http.CloseIdleConnections() }
+func (c *Client) Close() { c.transport.CloseIdleConnections() }
+
+// HTTP returns the client and the base URL that a [Request] must use.
+func (c *Client) HTTP() (client *http.Client, base string) { return c.http, c.base }
+
+// Request sends one request with ctx, and decodes the response unless into is nil. If index is not zero, the request
+// blocks for at most wait, until the server's index is higher.
+type Request func(ctx context.Context, index uint64, wait time.Duration, into any) error
 
 // Get decodes the JSON at an escaped path into a pointer. If into is nil, it only checks the status.
 func (c *Client) Get(ctx context.Context, path string, query url.Values, into any) error {
-	_, err := c.get(ctx, path, query, timeout, into)
+	return c.Do(ctx, path, c.plainRequest(path, query), into)
+}
+
+// Do is like Get for a request that another library sends. The path is used in errors.
+func (c *Client) Do(ctx context.Context, path string, send Request, into any) error {
+	_, err := c.run(ctx, path, timeout, func(ctx context.Context) error { return send(ctx, 0, 0, into) })
 	return err
 }
 
-// get is like Get, and also returns the index header, if there is one.
-func (c *Client) get(ctx context.Context, path string, query url.Values, limit time.Duration,
-	into any) (index string, err error) {
-	within, cancel := context.WithTimeout(ctx, limit)
+// run calls send with a time limit, checks the response, and returns its index header, if there is one.
+func (c *Client) run(ctx context.Context, path string, limit time.Duration,
+	send func(context.Context) error) (index string, err error) {
+	r := &response{path: path, allowNoLeader: c.options.AllowNoLeader}
+	within, cancel := context.WithTimeout(context.WithValue(ctx, responseKey{}, r), limit)
 	defer cancel()
-	req, err := c.request(within, path, query)
-	if err != nil {
-		return "", err
-	}
-	resp, err := c.http.Do(req)
-	if err == nil {
-		defer resp.Body.Close()
-		index, err = read(resp, path, into)
+	if err = send(within); r.body != nil {
+		err = r.checkBody(err)
 	}
 	if err != nil && within.Err() != nil && ctx.Err() == nil {
 		return "", fmt.Errorf("no complete answer to %s within %s", path, limit)
@@ -138,7 +151,34 @@ func (c *Client) get(ctx context.Context, path string, query url.Values, limit t
 	if wrapped := new(url.Error); errors.As(err, &wrapped) {
 		err = wrapped.Err // without the URL
 	}
-	return index, err
+	return r.index, err
+}
+
+func (c *Client) plainRequest(path string, query url.Values) Request {
+	return func(ctx context.Context, index uint64, wait time.Duration, into any) error {
+		values := make(url.Values)
+		maps.Copy(values, query)
+		if index > 0 {
+			values.Set("index", strconv.FormatUint(index, 10))
+			values.Set("wait", wait.String())
+		}
+		req, err := c.request(ctx, path, values)
+		if err != nil {
+			return err
+		}
+		resp, err := c.http.Do(req)
+		if err != nil {
+			return err
+		}
+		defer resp.Body.Close()
+		if into != nil {
+			if err := json.NewDecoder(resp.Body).Decode(into); err != nil {
+				return err
+			}
+		}
+		_, err = io.Copy(io.Discard, resp.Body) // allows reuse of the connection
+		return err
+	}
 }
 
 func (c *Client) request(ctx context.Context, path string, query url.Values) (*http.Request, error) {
@@ -153,41 +193,8 @@ func (c *Client) request(ctx context.Context, path string, query url.Values) (*h
 	return req, nil
 }
 
-// read checks and decodes a response.
-func read(resp *http.Response, path string, into any) (index string, err error) {
-	index = cmp.Or(resp.Header.Get("X-Consul-Index"), resp.Header.Get("X-Nomad-Index"))
-	filtered := resp.Header.Get("X-Consul-Results-Filtered-By-ACLs") == "true"
-	switch {
-	case resp.StatusCode == http.StatusNotFound && index != "" && filtered:
-		return index, ErrFiltered
-	case resp.StatusCode == http.StatusNotFound && index != "":
-		return index, ErrNotFound
-	case resp.StatusCode != http.StatusOK:
-		reason, _ := io.ReadAll(io.LimitReader(resp.Body, maxReason))
-		return "", &StatusError{resp.StatusCode, path, strings.TrimSpace(string(reason))}
-	case cmp.Or(resp.Header.Get("X-Consul-KnownLeader"), resp.Header.Get("X-Nomad-KnownLeader")) == "false":
-		return "", errors.New("the servers have no leader, so their answer may be old")
-	}
-	body := &io.LimitedReader{R: resp.Body, N: maxResponse}
-	if into != nil {
-		err = json.NewDecoder(body).Decode(into)
-	}
-	if err == nil {
-		_, err = io.Copy(io.Discard, body) // allows reuse of the connection
-	}
-	switch {
-	case body.N == 0:
-		return "", fmt.Errorf("the answer to %s has more than %d MiB", path, maxResponse>>20)
-	case err != nil:
-		return "", fmt.Errorf("the answer to %s is not valid: %w", path, err)
-	case filtered && maxResponse-body.N <= maxEmptySize:
-		return index, ErrFiltered
-	}
-	return index, nil
-}
-
-// streamTimeout is the idle timeout of a stream. Nomad sends {} every few seconds.
-const streamTimeout = 2 * time.Minute
+// streamTimeout is the idle timeout of a stream. Nomad sends {} at least every 30 seconds.
+const streamTimeout = 40 * time.Second
 
 // Stream calls each for every JSON value of a streaming response. It returns the error that ends the stream.
 func (c *Client) Stream(ctx context.Context, path string, query url.Values, each func(json.RawMessage) error) error {

@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
 	"net/url"
 	"strconv"
 	"time"
@@ -31,7 +30,7 @@ type Query struct {
 
 	client      *Client
 	path        string
-	values      url.Values
+	send        Request
 	index       uint64    // of the last response; if zero, the next request does not block
 	advanced    bool      // the last response changed the index
 	nextAllowed time.Time // when the rate limit would allow the next request without a burst
@@ -40,7 +39,12 @@ type Query struct {
 
 // Query returns a query for an escaped path.
 func (c *Client) Query(path string, values url.Values) *Query {
-	return &Query{client: c, path: path, values: values}
+	return c.QueryWith(path, c.plainRequest(path, values))
+}
+
+// QueryWith returns a query whose requests another library sends. The path is used in errors.
+func (c *Client) QueryWith(path string, send Request) *Query {
+	return &Query{client: c, path: path, send: send}
 }
 
 // Index returns the index of the last response. If it is zero, the next request does not block.
@@ -52,18 +56,15 @@ func (q *Query) Next(ctx context.Context, into any) error {
 	if err := q.delay(ctx); err != nil {
 		return err
 	}
-	values, limit := make(url.Values), timeout
-	maps.Copy(values, q.values)
+	wait, limit := time.Duration(0), timeout
 	if q.index > 0 {
-		wait := q.client.options.Wait
-		if q.advanced {
+		if wait = q.client.options.Wait; q.advanced {
 			wait = min(wait, recheck)
 		}
-		values.Set("index", strconv.FormatUint(q.index, 10))
-		values.Set("wait", wait.String())
-		limit += wait + wait/16 // the server adds up to this much jitter
+		limit = wait + wait/16 + waitGrace // the server adds up to a sixteenth as jitter
 	}
-	text, err := q.client.get(ctx, q.path, values, limit, into)
+	send := func(ctx context.Context) error { return q.send(ctx, q.index, wait, into) }
+	text, err := q.client.run(ctx, q.path, limit, send)
 	if err != nil && !errors.Is(err, ErrNotFound) && !errors.Is(err, ErrFiltered) {
 		q.index = 0
 		return err

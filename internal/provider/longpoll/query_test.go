@@ -61,13 +61,14 @@ func TestIndexes(t *testing.T) {
 func TestRestartWithoutData(t *testing.T) {
 	weirtest.Bubble(t, func(t *testing.T) {
 		index := 1000
-		q := &Query{client: &Client{http: &http.Client{Transport: roundTrip(func(r *http.Request) string {
+		c := &Client{http: &http.Client{Transport: checkingTransport{roundTrip(func(r *http.Request) string {
 			asked, _ := strconv.Atoi(r.URL.Query().Get("index"))
 			if wait, err := time.ParseDuration(r.URL.Query().Get("wait")); err == nil && asked >= index {
 				time.Sleep(wait)
 			}
 			return strconv.Itoa(index)
-		})}, options: Options{Wait: time.Minute}}}
+		})}}, options: Options{Wait: time.Minute}}
+		q := c.Query("", nil)
 		if _, err := q.changed(t.Context()); err != nil {
 			t.Fatal(err)
 		}
@@ -164,7 +165,8 @@ func TestConnectionsAreUsedAgain(t *testing.T) {
 func TestSilentServer(t *testing.T) {
 	// If the request arrives before its timeout, the cleanup waits until it is cancelled.
 	c := client(t, func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })
-	if _, err := c.get(t.Context(), "/v1/x", nil, 20*time.Millisecond, nil); err == nil || !strings.Contains(err.Error(), "no complete answer to /v1/x within 20ms") {
+	send := func(ctx context.Context) error { return c.plainRequest("/v1/x", nil)(ctx, 0, 0, nil) }
+	if _, err := c.run(t.Context(), "/v1/x", 20*time.Millisecond, send); err == nil || !strings.Contains(err.Error(), "no complete answer to /v1/x within 20ms") {
 		t.Errorf("got %v", err)
 	}
 }

@@ -11,8 +11,9 @@ import (
 
 // EtcdOptions configures an etcd server. The zero value is a server without TLS and users.
 type EtcdOptions struct {
-	TLS  *Certificate // accept only TLS; clients need no certificate
-	Args []string     // further arguments of etcd
+	TLS    *Certificate // accept only TLS; clients need no certificate
+	Client *Certificate // for the readiness check, if Args require a client certificate
+	Args   []string     // further arguments of etcd
 }
 
 // EtcdServer is a running etcd server with a cluster of its own.
@@ -35,6 +36,9 @@ func Etcd(t testing.TB, o EtcdOptions) *EtcdServer {
 	args := []string{"--data-dir", e.Data, "--unsafe-no-fsync", "--bcrypt-cost", "4", "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer, "--initial-cluster", "default=" + peer}
 	args = append(args, o.Args...)
 	check := &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, DisableKeepAlives: true}}
+	if o.Client != nil {
+		check.Transport.(*http.Transport).TLSClientConfig.Certificates = []tls.Certificate{o.Client.TLS}
+	}
 	if o.TLS != nil {
 		e.url = "https://" + e.Addr
 		args = append(args, "--cert-file", o.TLS.CertFile, "--key-file", o.TLS.KeyFile)

@@ -2,11 +2,13 @@ package plan
 
 import (
 	"fmt"
+	"maps"
 	"strings"
 	"time"
 
 	"github.com/weirlb/weir/config"
 	"github.com/weirlb/weir/discovery"
+	"github.com/weirlb/weir/internal/aws/ec2"
 	"github.com/weirlb/weir/upstream"
 )
 
@@ -51,6 +53,11 @@ func (c *compiler) source(at string, s *config.Source) Source {
 			p.tls = &ClientTLS{serverName: t.ServerName, insecure: t.InsecureSkipVerify, rootCAs: roots}
 		}
 		return Source{http: p}
+	case s.EC2 != nil:
+		return Source{ec2: &ec2.Source{
+			Region: s.EC2.Region, Tags: maps.Clone(s.EC2.Tags), Group: s.EC2.AutoScalingGroup,
+			Address: s.EC2.Address, Port: uint16(s.EC2.Port), Interval: time.Duration(s.EC2.Interval),
+		}}
 	}
 	return Source{File: s.File.Path}
 }

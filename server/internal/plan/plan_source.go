@@ -10,16 +10,18 @@ import (
 
 	"github.com/weirlb/weir/config"
 	"github.com/weirlb/weir/discovery"
+	"github.com/weirlb/weir/internal/aws/ec2"
 	"github.com/weirlb/weir/server/internal/control"
 	"github.com/weirlb/weir/upstream"
 )
 
-// Source is a discovery source of a pool. Exactly one of its first five fields is set.
+// Source is a discovery source of a pool. Exactly one of its first six fields is set.
 type Source struct {
 	srv      *discovery.SRVOptions
 	Host     *HostSource
 	File     string
 	http     *httpSource
+	ec2      *ec2.Source
 	Provided *ProvidedService
 
 	Resolver string // key in Plan.Resolvers; only for srv and Host
@@ -55,6 +57,8 @@ func (p Source) Name() string {
 		}
 		public := url.URL{Scheme: u.Scheme, Host: u.Host, Path: u.Path} // the query may contain a secret
 		return "http " + public.String()
+	case p.ec2 != nil:
+		return p.ec2.Name()
 	case p.Provided != nil:
 		return p.Provided.Provider
 	}
@@ -94,6 +98,8 @@ func (p Source) NewProvider(r *discovery.Resolver, files *discovery.Watcher) (di
 		return discovery.NewHTTP(discovery.HTTPOptions{
 			URL: h.url, Interval: h.interval, Timeout: h.timeout, Headers: h.headers, TLS: NewClientTLS(h.tls),
 		}), nil
+	case p.ec2 != nil:
+		return p.ec2.NewProvider(), nil
 	}
 	return discovery.NewFile(discovery.FileOptions{Path: p.File, Watcher: files}), nil
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/weirlb/weir/config"
 	"github.com/weirlb/weir/internal/provider"
 	"github.com/weirlb/weir/internal/provider/consul"
+	"github.com/weirlb/weir/internal/provider/consul/agent"
 	"github.com/weirlb/weir/internal/provider/longpoll"
 	"github.com/weirlb/weir/internal/provider/nomad"
 )
@@ -61,9 +62,20 @@ func refreshInterval(watch bool, interval config.Duration) time.Duration {
 	return time.Duration(interval)
 }
 
-func consulCatalogPlans(c *config.ConsulCatalogProvider) []providerPlan {
+// waitTime returns how long a blocking query waits. A stalled connection is only noticed after that time.
+func waitTime(limit config.Duration) time.Duration {
+	return min(time.Duration(limit), longpoll.MaxWait)
+}
+
+func consulCatalogPlans(cfg *config.Config) []providerPlan {
+	c := cfg.Providers.ConsulCatalog
 	if c == nil {
 		return nil
+	}
+	const key = "providers.consulCatalog.endpoint.address"
+	if address := agent.AddressFromEnvironment(); address != "" && !cfg.Written(key) {
+		c = new(*c)
+		c.Endpoint.Address = address
 	}
 	labels := provider.Options{
 		HiddenByDefault: !c.ExposedByDefault,
@@ -79,11 +91,14 @@ func consulCatalogPlans(c *config.ConsulCatalogProvider) []providerPlan {
 func consulOptions(c *config.ConsulCatalogProvider, namespace string) consul.Options {
 	e := &c.Endpoint
 	o := consul.Options{
-		API:   longpoll.Options{Address: e.URL(), TLS: e.TLS.Client, Wait: time.Duration(e.WaitTime)},
-		Token: cmp.Or(e.Token, os.Getenv("CONSUL_HTTP_TOKEN")), Datacenter: e.Datacenter, Namespace: namespace,
+		API:   longpoll.Options{Address: e.URL(), TLS: providerTLS(e.TLS), Wait: waitTime(e.WaitTime)},
+		Token: e.Token, Datacenter: e.Datacenter, Namespace: namespace,
 		Tags: tagOptions("consulcatalog", c.Prefix, c.Constraints, c.ExposedByDefault), Healthy: c.StrictChecks,
 		Every: refreshInterval(c.Watch, c.RefreshInterval), Watch: c.Watch,
 		Cached: c.Cache, ConnectByDefault: c.ConnectByDefault,
+	}
+	if e.Scheme == "" {
+		o.API.Address = agent.URL(e.Address, e.TLS != nil)
 	}
 	if e.HTTPAuth != nil {
 		o.API.Username, o.API.Password = e.HTTPAuth.Username, e.HTTPAuth.Password
@@ -117,7 +132,7 @@ func nomadOptions(c *config.NomadProvider, namespace string) nomad.Options {
 	e := &c.Endpoint
 	address := cmp.Or(e.URL(), os.Getenv("NOMAD_ADDR"), "http://127.0.0.1:4646")
 	return nomad.Options{
-		API:   longpoll.Options{Address: address, TLS: nomadTLS(e.TLS), Wait: time.Duration(e.WaitTime)},
+		API:   longpoll.Options{Address: address, TLS: nomadTLS(e.TLS), Wait: waitTime(e.WaitTime)},
 		Token: cmp.Or(e.Token, os.Getenv("NOMAD_TOKEN")), Region: cmp.Or(e.Region, os.Getenv("NOMAD_REGION")),
 		Namespace: cmp.Or(namespace, os.Getenv("NOMAD_NAMESPACE")), Stale: c.Stale,
 		Tags:  tagOptions("nomad", c.Prefix, c.Constraints, c.ExposedByDefault),

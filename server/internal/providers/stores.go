@@ -10,6 +10,7 @@ import (
 
 	"github.com/weirlb/weir/config"
 	"github.com/weirlb/weir/internal/httpclient/fetch"
+	"github.com/weirlb/weir/internal/provider/consul/agent"
 	"github.com/weirlb/weir/internal/provider/store"
 	"github.com/weirlb/weir/internal/provider/store/consul"
 	"github.com/weirlb/weir/internal/provider/store/document"
@@ -46,9 +47,14 @@ func providerTLS(t *config.ProviderTLS) func() (*tls.Config, error) {
 	return t.Client
 }
 
-func (m *Manager) consulPlans(c *config.ConsulProvider) []providerPlan {
+func (m *Manager) consulPlans(cfg *config.Config) []providerPlan {
+	c := cfg.Providers.Consul
 	if c == nil {
 		return nil
+	}
+	if address := agent.AddressFromEnvironment(); address != "" && !cfg.Written("providers.consul.endpoints") {
+		c = new(*c)
+		c.Endpoints = []string{address}
 	}
 	return byNamespace("consul", c.Namespaces, func(name, namespace string) providerPlan {
 		o := consul.Options{Root: c.RootKey, Token: c.Token, Namespace: namespace, TLS: providerTLS(c.TLS)}
@@ -59,7 +65,7 @@ func (m *Manager) consulPlans(c *config.ConsulProvider) []providerPlan {
 
 func (m *Manager) etcdPlan(c *config.EtcdProvider) providerPlan {
 	o := etcd.Options{Root: c.RootKey, Username: c.Username, Password: c.Password, TLS: providerTLS(c.TLS)}
-	open := func(_ context.Context, endpoint string) (store.System, error) { return etcd.Open(endpoint, o) }
+	open := func(ctx context.Context, endpoint string) (store.System, error) { return etcd.Open(ctx, endpoint, o) }
 	return m.keyValuePlan("etcd", c, c.RootKey, c.Endpoints, open)
 }
 

@@ -6,10 +6,9 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
-	"net/http"
-	"net/url"
 	"strings"
 
+	"github.com/weirlb/weir/internal/provider/consul/agent"
 	"github.com/weirlb/weir/internal/provider/longpoll"
 	"github.com/weirlb/weir/internal/provider/store"
 )
@@ -19,44 +18,31 @@ type Options struct {
 	Root      string // the root key
 	Token     string
 	Namespace string                      // for Consul Enterprise; empty means the token's namespace
-	TLS       func() (*tls.Config, error) // nil means no TLS, unless the endpoint is an https URL
+	TLS       func() (*tls.Config, error) // nil means that the endpoint and the environment decide
 }
 
 type client struct {
 	root    string
-	path    string
-	values  url.Values
-	http    *longpoll.Client
+	agent   *agent.Client
 	changes *longpoll.Query
 	waited  *store.Content // the content that Wait has received; nil once Read has returned it
 	index   uint64         // index of the last response with keys; any change has a higher one
 }
 
-type pair struct {
-	Key   string
-	Value []byte
-}
-
 // Open returns a client for HOST:PORT or the URL of an agent. It does not connect yet.
 func Open(endpoint string, o Options) (store.System, error) {
-	options := longpoll.Options{Address: store.BaseURL(endpoint, o.TLS != nil), TLS: o.TLS, Wait: store.ResyncInterval}
-	if o.Token != "" {
-		options.Headers = http.Header{"X-Consul-Token": {o.Token}}
-	}
-	values := longpoll.Params(map[string]string{"ns": o.Namespace}, map[string]bool{"recurse": true})
-	c := &client{root: strings.Trim(o.Root, "/") + "/", path: "/v1/kv/", values: values}
-	for part := range strings.SplitSeq(strings.Trim(o.Root, "/"), "/") {
-		c.path += url.PathEscape(part) + "/"
-	}
-	var err error
-	if c.http, err = longpoll.New(options); err != nil {
+	a, err := agent.New(agent.Options{
+		API:   longpoll.Options{Address: endpoint, TLS: o.TLS, Wait: store.ResyncInterval},
+		Token: o.Token, Namespace: o.Namespace,
+	})
+	if err != nil {
 		return nil, err
 	}
-	c.changes = c.http.Query(c.path, c.values)
-	return c, nil
+	root := strings.Trim(o.Root, "/") + "/"
+	return &client{root: root, agent: a, changes: a.Keys(root)}, nil
 }
 
-func (c *client) Close() { c.http.Close() }
+func (c *client) Close() { c.agent.Close() }
 
 func (c *client) Read(ctx context.Context) (*store.Content, error) {
 	if c.waited == nil && c.changes.Index() == 0 {
@@ -68,22 +54,22 @@ func (c *client) Read(ctx context.Context) (*store.Content, error) {
 		c.waited = nil
 		return content, nil
 	}
-	var pairs []pair
-	now := c.http.Query(c.path, c.values)
+	var pairs agent.Pairs
+	now := c.agent.Keys(c.root)
 	err := now.Next(ctx, &pairs)
 	return c.content(pairs, now.Index(), err)
 }
 
 // Wait keeps the response for the next Read.
 func (c *client) Wait(ctx context.Context) error {
-	var pairs []pair
+	var pairs agent.Pairs
 	err := c.changes.Next(ctx, &pairs)
 	c.waited, err = c.content(pairs, c.changes.Index(), err)
 	return err
 }
 
 // content converts a response. A missing root key means empty content.
-func (c *client) content(pairs []pair, index uint64, err error) (*store.Content, error) {
+func (c *client) content(pairs agent.Pairs, index uint64, err error) (*store.Content, error) {
 	if err != nil && !errors.Is(err, longpoll.ErrNotFound) {
 		return nil, c.withHint(err)
 	}
@@ -96,6 +82,9 @@ func (c *client) content(pairs []pair, index uint64, err error) (*store.Content,
 	}
 	content := new(store.Content)
 	for _, p := range pairs {
+		if p == nil {
+			return nil, errors.New("the list of keys contains null")
+		}
 		if err := content.Put(strings.TrimPrefix(p.Key, c.root), string(p.Value)); err != nil {
 			return nil, err
 		}

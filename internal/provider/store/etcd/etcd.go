@@ -1,21 +1,24 @@
-// Package etcd reads keys from etcd through its JSON gateway, which requires version 3.4 or later.
+// Package etcd reads keys from etcd with its official client.
 package etcd
 
 import (
-	"bytes"
-	"cmp"
 	"context"
 	"crypto/tls"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
-	"net"
-	"net/http"
-	"net/url"
+	"os"
+	"slices"
 	"strings"
+	"time"
 
-	"github.com/weirlb/weir/internal/httpclient"
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	etcd "go.etcd.io/etcd/client/v3"
+	"go.uber.org/zap"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/backoff"
+	"google.golang.org/grpc/status"
+
+	"github.com/weirlb/weir/internal/panics"
 	"github.com/weirlb/weir/internal/provider/store"
 )
 
@@ -26,137 +29,73 @@ type Options struct {
 	TLS                func() (*tls.Config, error) // nil means no TLS, unless the endpoint is an https URL
 }
 
-const maxResponse = 256 << 20 // bytes of JSON, in which base64 makes keys and values a third longer
+const (
+	maxResponse  = 128 << 20        // bytes
+	pingInterval = 15 * time.Second // a connection gets a ping after this much silence, and as long to respond
+	loginTimeout = 15 * time.Second
+)
 
 // client is a connection to one member of the cluster.
 type client struct {
-	options  Options
-	http     *http.Client
-	base     string
-	token    string // valid until the server restarts or the user's permissions change
-	revision int64  // of the last Read
+	etcd     *etcd.Client
+	endpoint string
+	prefix   string
+	revision int64 // of the last Read
+
+	changed chan int64 // holds the revision of the latest change; nil while no watch runs
+	ended   chan error // receives the result of the watch
 }
 
-// prefix selects all keys below the root.
-type prefix struct {
-	Key      []byte `json:"key"`
-	RangeEnd []byte `json:"range_end"`
-}
-
-func (c *client) prefix() prefix {
-	return prefix{[]byte(c.options.Root + "/"), []byte(c.options.Root + "0")} // '0' is the byte after '/'
-}
-
-type header struct {
-	Revision int64 `json:"revision,string"`
-}
-
-// Open returns a client for HOST:PORT or the URL of a member. It does not connect yet.
-func Open(endpoint string, o Options) (store.System, error) {
-	transport := &http.Transport{
-		DialContext: (&net.Dialer{Timeout: store.DialTimeout}).DialContext, TLSHandshakeTimeout: store.DialTimeout,
-		IdleConnTimeout: 2 * store.ResyncInterval,
+// Open returns a client for HOST:PORT or the URL of a member, and logs in. The client lasts until ctx ends.
+func Open(ctx context.Context, endpoint string, o Options) (_ store.System, err error) {
+	c := &client{endpoint: store.BaseURL(endpoint, o.TLS != nil), prefix: strings.TrimRight(o.Root, "/") + "/"}
+	config := etcd.Config{
+		Context: ctx, Endpoints: []string{c.endpoint}, Username: o.Username, Password: o.Password, Logger: zap.NewNop(),
+		DialTimeout: loginTimeout, DialKeepAliveTime: pingInterval, DialKeepAliveTimeout: pingInterval,
+		MaxCallRecvMsgSize: maxResponse, MaxUnaryRetries: 2, // the second attempt has a renewed token
+		DialOptions: []grpc.DialOption{
+			grpc.WithNoProxy(), grpc.WithChainUnaryInterceptor(failFast),
+			grpc.WithConnectParams(grpc.ConnectParams{Backoff: backoff.DefaultConfig, MinConnectTimeout: store.DialTimeout}),
+		},
 	}
 	if o.TLS != nil {
-		tlsConfig, err := o.TLS()
-		if err != nil {
+		if config.TLS, err = o.TLS(); err != nil {
 			return nil, err
 		}
-		transport.TLSClientConfig = tlsConfig
 	}
-	o.Root = strings.TrimRight(o.Root, "/")
-	base := store.BaseURL(endpoint, o.TLS != nil)
-	return &client{options: o, http: httpclient.FollowingRedirects(transport), base: base}, nil
+	if c.etcd, err = etcd.New(config); err != nil {
+		return nil, c.describe(err)
+	}
+	return c, nil
 }
 
-func (c *client) login(ctx context.Context) error {
-	if c.options.Username == "" || c.token != "" {
-		return nil
-	}
-	var response struct{ Token string }
-	err := c.call(ctx, "auth/authenticate",
-		map[string]string{"name": c.options.Username, "password": c.options.Password}, &response)
-	if c.token = response.Token; err != nil && strings.Contains(err.Error(), "authentication is not enabled") {
-		return nil // the keys are readable without a token
-	}
-	return err
+// failFast makes a request return a connection's error instead of waiting, so that the next member is tried.
+func failFast(ctx context.Context, method string, request, response any, conn *grpc.ClientConn,
+	invoke grpc.UnaryInvoker, options ...grpc.CallOption) error {
+	return invoke(ctx, method, request, response, conn, append(slices.Clip(options), grpc.WaitForReady(false))...)
 }
 
-func (c *client) Close() { c.http.CloseIdleConnections() }
-
-// post sends a request and returns the response body, which the caller must close.
-func (c *client) post(ctx context.Context, path string, request any) (io.ReadCloser, error) {
-	body, err := json.Marshal(request)
-	if err != nil {
-		return nil, err
+// describe adds the endpoint to an error, and removes gRPC's prefix.
+func (c *client) describe(err error) error {
+	message := status.Convert(err).Message()
+	if strings.Contains(message, "keepalive ping failed") { // gRPC has no error value for this
+		return fmt.Errorf("%s: no response to a ping: %w", c.endpoint, os.ErrDeadlineExceeded)
 	}
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, c.base+"/v3/"+path, bytes.NewReader(body))
-	if err != nil {
-		return nil, err
-	}
-	req.Header.Set("Content-Type", "application/json")
-	if c.token != "" {
-		req.Header.Set("Authorization", c.token)
-	}
-	resp, err := c.http.Do(req)
-	if err != nil {
-		if wrapped, ok := errors.AsType[*url.Error](err); ok {
-			err = wrapped.Err
-		}
-		return nil, fmt.Errorf("%s: %w", c.base, err)
-	}
-	if resp.StatusCode != http.StatusOK {
-		defer resp.Body.Close()
-		return nil, fmt.Errorf("%s answers %s: %s", c.base, resp.Status, reason(resp))
-	}
-	return resp.Body, nil
+	return fmt.Errorf("%s: %s", c.endpoint, message)
 }
 
-// reason returns the server's reason for rejecting a request.
-func reason(resp *http.Response) string {
-	if resp.StatusCode == http.StatusNotFound {
-		return "its API has no JSON form: weir needs etcd 3.4 or later, without --enable-grpc-gateway=false"
-	}
-	text, _ := io.ReadAll(io.LimitReader(resp.Body, 1000))
-	var status struct{ Message, Error string }
-	if json.Unmarshal(text, &status) == nil {
-		return cmp.Or(status.Message, status.Error)
-	}
-	return strings.TrimSpace(string(text))
-}
-
-func (c *client) call(ctx context.Context, path string, request, response any) error {
-	body, err := c.post(ctx, path, request)
-	if err != nil {
-		return err
-	}
-	defer body.Close()
-	if err := json.NewDecoder(io.LimitReader(body, maxResponse)).Decode(response); err != nil {
-		return fmt.Errorf("%s: the answer is not valid: %w", c.base, err)
-	}
-	return nil
-}
+func (c *client) Close() { _ = c.etcd.Close() }
 
 func (c *client) Read(ctx context.Context) (*store.Content, error) {
-	if err := c.login(ctx); err != nil {
-		return nil, err
+	response, err := c.etcd.Get(ctx, c.prefix, etcd.WithPrefix())
+	if err != nil {
+		return nil, c.describe(err)
 	}
-	var response struct {
-		Header header
-		Kvs    []struct{ Key, Value []byte }
-	}
-	if err := c.call(ctx, "kv/range", c.prefix(), &response); err != nil {
-		return nil, err
-	}
-	if response.Header.Revision == 0 {
-		return nil, fmt.Errorf("%s: the answer is not that of etcd", c.base)
-	}
-	c.revision = response.Header.Revision
+	c.revision = response.Header.GetRevision()
 	content := new(store.Content)
 	for _, pair := range response.Kvs {
-		key := strings.TrimPrefix(string(pair.Key), c.options.Root+"/")
-		if err := content.Put(key, string(pair.Value)); err != nil {
-			return nil, fmt.Errorf("%s: %w", c.base, err)
+		if err := content.Put(strings.TrimPrefix(string(pair.Key), c.prefix), string(pair.Value)); err != nil {
+			return nil, c.describe(err)
 		}
 	}
 	return content, nil
@@ -164,44 +103,57 @@ func (c *client) Read(ctx context.Context) (*store.Content, error) {
 
 // Wait watches from the revision after the last Read, so it misses no change. It returns at once after a compaction.
 func (c *client) Wait(ctx context.Context) error {
-	within, cancel := context.WithTimeout(ctx, store.ResyncInterval)
-	defer cancel()
-	type create struct {
-		prefix
-		Start int64 `json:"start_revision,string"`
+	if c.changed == nil {
+		changed, ended, from := make(chan int64, 1), make(chan error, 1), c.revision+1
+		c.changed, c.ended = changed, ended
+		go panics.Guard(ctx, func() { ended <- c.watch(from, changed) })()
 	}
-	body, err := c.post(within, "watch", map[string]create{"create_request": {c.prefix(), c.revision + 1}})
-	if err == nil {
-		defer body.Close()
-		err = changed(json.NewDecoder(body))
+	for resync := time.After(store.ResyncInterval); ; {
+		select {
+		case revision := <-c.changed:
+			if revision > c.revision {
+				return nil
+			}
+		case err := <-c.ended:
+			if c.changed = nil; err != nil {
+				return c.describe(err)
+			}
+			return nil
+		case <-resync:
+			return nil
+		case <-ctx.Done():
+			return ctx.Err()
+		}
 	}
-	if within.Err() != nil {
-		return ctx.Err()
-	}
-	return err
 }
 
-// changed reads the responses of a watch until one reports a change.
-func changed(responses *json.Decoder) error {
+// watch keeps the revision of the latest change in changed. It returns nil if the revision from has been compacted. It
+// uses the plain stream, because the client's Watch hides connection failures.
+func (c *client) watch(from int64, changed chan int64) error {
+	ctx, cancel := context.WithCancel(etcd.WithRequireLeader(c.etcd.Ctx()))
+	defer cancel()
+	stream, err := pb.NewWatchClient(c.etcd.ActiveConnection()).Watch(ctx, grpc.MaxCallRecvMsgSize(maxResponse))
+	if err != nil {
+		return err
+	}
+	create := &pb.WatchRequest_CreateRequest{CreateRequest: &pb.WatchCreateRequest{
+		Key: []byte(c.prefix), RangeEnd: []byte(etcd.GetPrefixRangeEnd(c.prefix)), StartRevision: from,
+	}}
+	if err := stream.Send(&pb.WatchRequest{RequestUnion: create}); err != nil {
+		return err
+	}
 	for {
-		var response struct {
-			Result struct {
-				Events    []struct{}
-				Canceled  bool
-				Compacted string `json:"compact_revision"`
-				Reason    string `json:"cancel_reason"`
-			}
-			Error *struct{ Message string }
-		}
-		switch err := responses.Decode(&response); {
-		case err != nil:
+		switch response, err := stream.Recv(); {
+		case err != nil || response.CompactRevision != 0:
 			return err
-		case response.Error != nil:
-			return errors.New(response.Error.Message)
-		case len(response.Result.Events) > 0, response.Result.Compacted != "":
-			return nil
-		case response.Result.Canceled:
-			return errors.New(response.Result.Reason)
+		case response.Canceled:
+			return errors.New(response.CancelReason)
+		case len(response.Events) > 0:
+			select {
+			case <-changed:
+			default:
+			}
+			changed <- response.Header.GetRevision()
 		}
 	}
 }

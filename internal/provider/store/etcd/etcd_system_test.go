@@ -34,6 +34,8 @@ func TestRead(t *testing.T) {
 	}
 
 	// The server forgets the revision that the next wait begins at.
+	s = open(t, server.Addr, Options{Root: "traefik"})
+	storetest.Read(t, s)
 	server.Ctl("put", "other", "1")
 	server.Ctl("put", "other", "2")
 	server.Ctl("compact", strconv.FormatInt(s.(*client).revision+2, 10))
@@ -46,8 +48,11 @@ func TestRead(t *testing.T) {
 	if c, err := s.Read(t.Context()); err == nil {
 		t.Errorf("without a server: %+v", c)
 	}
+	if err := s.Wait(t.Context()); err == nil {
+		t.Error("the watch does not report the lost connection")
+	}
 	server.Start()
-	storetest.Read(t, s)
+	storetest.Read(t, open(t, server.Addr, Options{Root: "traefik"}))
 }
 
 func TestRights(t *testing.T) {
@@ -70,7 +75,11 @@ func TestRights(t *testing.T) {
 		{"no user", Options{Root: "traefik"}, "user name is empty"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			_, err := open(t, server.Addr, tt.options).Read(t.Context())
+			s, err := Open(t.Context(), server.Addr, tt.options)
+			if err == nil {
+				defer s.Close()
+				_, err = s.Read(t.Context())
+			}
 			if tt.want == "" && err != nil || tt.want != "" && (err == nil || !strings.Contains(err.Error(), tt.want)) {
 				t.Errorf("error %v, want %q", err, tt.want)
 			}
@@ -85,8 +94,8 @@ func TestRights(t *testing.T) {
 		defer close(ended)
 		store.Watch(ctx, store.Options{
 			Provider: "etcd", Root: "traefik", Endpoints: []string{server.Addr},
-			Open: func(_ context.Context, endpoint string) (store.System, error) {
-				return Open(endpoint, Options{Root: "traefik", Username: "weir", Password: "word"})
+			Open: func(ctx context.Context, endpoint string) (store.System, error) {
+				return Open(ctx, endpoint, Options{Root: "traefik", Username: "weir", Password: "word"})
 			},
 		}, func(items []provider.Item, _ []provider.Refusal, err error) {
 			told <- fmt.Sprint(len(items), " ", err)
@@ -113,6 +122,23 @@ func TestTLS(t *testing.T) {
 		c, err := open(t, server.Addr, Options{Root: "a", TLS: func() (*tls.Config, error) { return &tls.Config{RootCAs: trusted}, nil }}).Read(t.Context())
 		if good := err == nil && maps.Equal(c.Keys, map[string]string{"b": "c"}); good != (trusted == roots) {
 			t.Errorf("with %s: %+v, %v", name, c, err)
+		}
+	}
+}
+
+// The server's certificate is not valid for clients, and the common name of the client's certificate is the user.
+func TestClientCertificate(t *testing.T) {
+	ca := weirtest.CA(t)
+	root := ca.Client("root")
+	server := weirtest.Etcd(t, weirtest.EtcdOptions{TLS: ca.Server("127.0.0.1"), Client: root, Args: []string{"--client-cert-auth", "--trusted-ca-file", ca.File}})
+	for _, command := range []string{"put a/b c", "user add root:secret", "user grant-role root root", "auth enable"} {
+		server.Ctl(append([]string{"--cacert", ca.File, "--cert", root.CertFile, "--key", root.KeyFile}, strings.Fields(command)...)...)
+	}
+	for _, user := range []string{"root", "stranger"} {
+		config := &tls.Config{RootCAs: ca.Pool(), Certificates: []tls.Certificate{ca.Client(user).TLS}}
+		c, err := open(t, server.Addr, Options{Root: "a", TLS: func() (*tls.Config, error) { return config, nil }}).Read(t.Context())
+		if good := err == nil && c.Keys["b"] == "c"; good != (user == "root") {
+			t.Errorf("as %s: %+v, %v", user, c, err)
 		}
 	}
 }

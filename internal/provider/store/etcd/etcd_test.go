@@ -8,26 +8,30 @@ import (
 
 	"github.com/weirlb/weir/internal/provider/store"
 	"github.com/weirlb/weir/internal/provider/store/storetest"
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 func open(t *testing.T, endpoint string, o Options) store.System {
 	t.Helper()
-	s, err := Open(endpoint, o)
+	s, err := Open(t.Context(), endpoint, o)
 	return storetest.Opened(t, s, err)
 }
 
 // TestForeignAnswers checks that other servers are not taken for an empty etcd.
 func TestForeignAnswers(t *testing.T) {
-	for body, want := range map[string]string{"{}": "not that of etcd", "<html>": "not valid", `{"header":{"revision":"5"},"kvs":[{"key":"YQ==`: "not valid"} {
-		s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write([]byte(body)) }))
+	for _, handler := range []http.Handler{http.NotFoundHandler(), weirtest.Always(200, "{}"), http.RedirectHandler("/elsewhere", 307)} {
+		s := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if r.URL.Path == "/elsewhere" {
+				t.Error("a redirect was followed")
+			}
+			handler.ServeHTTP(w, r)
+		}))
+		s.Config.Protocols = new(http.Protocols)
+		s.Config.Protocols.SetUnencryptedHTTP2(true)
+		s.Start()
 		defer s.Close()
-		if _, err := open(t, s.URL, Options{Root: "traefik"}).Read(t.Context()); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s gives the error %v", body, err)
+		if _, err := open(t, s.URL, Options{Root: "traefik"}).Read(t.Context()); err == nil || !strings.Contains(err.Error(), s.URL) {
+			t.Errorf("got the error %v", err)
 		}
-	}
-	s := httptest.NewServer(http.NotFoundHandler())
-	defer s.Close()
-	if _, err := open(t, s.URL, Options{Root: "traefik"}).Read(t.Context()); err == nil || !strings.Contains(err.Error(), "etcd 3.4") {
-		t.Errorf("a server without the API gives the error %v", err)
 	}
 }

@@ -1,0 +1,70 @@
+package config
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"time"
+)
+
+// ECSProvider reads the Docker labels of tasks in Amazon ECS. The keys are those of Traefik.
+type ECSProvider struct {
+	Clusters             []string `yaml:"clusters" secret:"no" doc:"Names or ARNs of the ECS clusters to read. Default: the cluster named default."`
+	AutoDiscoverClusters bool     `yaml:"autoDiscoverClusters" doc:"Reads all clusters of the region, and ignores clusters."`
+	ExposedByDefault     bool     `yaml:"exposedByDefault" doc:"Also uses containers that do not have the label traefik.enable=true."`
+	Constraints          string   `yaml:"constraints" secret:"no" doc:"Expression that a container's labels must satisfy for weir to use the container."`
+	DefaultRule          string   `yaml:"defaultRule" secret:"rule" doc:"Template for the rule of HTTP routers that have no rule. Default: a Host matcher with the task's group and the container's name, such as service-shop-web."`
+	HealthyTasksOnly     bool     `yaml:"healthyTasksOnly" doc:"Sends traffic only to tasks whose health status is HEALTHY. Otherwise, tasks with the status UNKNOWN receive traffic too."`
+	ECSAnywhere          bool     `yaml:"ecsAnywhere" doc:"Also uses tasks on external instances, whose addresses weir reads from Systems Manager."`
+	RefreshSeconds       int      `yaml:"refreshSeconds" min:"1" max:"86400" doc:"Seconds between two reads of the tasks."`
+	Region               string   `yaml:"region" secret:"no" doc:"AWS region. Default: the region in the environment or the AWS profile, or else that of the EC2 instance."`
+	AccessKeyID          string   `yaml:"accessKeyID" secret:"all" doc:"ID of an AWS access key. Default: the credential chain of the AWS SDK, which includes task and instance roles."`
+	SecretAccessKey      string   `yaml:"secretAccessKey" secret:"all" doc:"Secret of the access key that accessKeyID names."`
+}
+
+func (p *ECSProvider) setDefaults() {
+	*p = ECSProvider{Clusters: []string{"default"}, ExposedByDefault: true, RefreshSeconds: 15}
+}
+
+func (p *ECSProvider) check(c *checker, at string) {
+	checkLabels(c, at, p.Constraints, p.DefaultRule)
+	checkRegion(c, at, p.Region)
+	if !p.AutoDiscoverClusters && (len(p.Clusters) == 0 || slices.Contains(p.Clusters, "")) {
+		c.fail(at+".clusters", "a cluster name is missing", "list the clusters, or set autoDiscoverClusters")
+	}
+	if (p.AccessKeyID == "") != (p.SecretAccessKey == "") {
+		c.fail(at, "accessKeyID and secretAccessKey must be set together", "set both, or neither to use a role")
+	}
+}
+
+// RuleOf returns the rule of a router that has none. name is the default name of the container's service.
+func (p *ECSProvider) RuleOf(name string, labels map[string]string) (string, error) {
+	return ruleOf(p.DefaultRule, name, name, labels)
+}
+
+// EC2Source gets servers from the running instances in Amazon EC2, all on one port.
+type EC2Source struct {
+	Tags             map[string]string `yaml:"tags" secret:"no" doc:"Tags that an instance must all have. Names and values are case-sensitive. In a value, * and ? are wildcards."`
+	AutoScalingGroup string            `yaml:"autoScalingGroup" secret:"no" doc:"Name of the Auto Scaling group that an instance must belong to."`
+	Port             int               `yaml:"port" need:"true" min:"1" max:"65535" doc:"Port of the discovered servers."`
+	Address          string            `yaml:"address" enum:"private|public|ipv6" doc:"Address of each instance to connect to. Instances without such an address are omitted."`
+	Region           string            `yaml:"region" secret:"no" doc:"AWS region. Default: the region in the environment or the AWS profile, or else that of the EC2 instance."`
+	Interval         Duration          `yaml:"interval" min:"1s" doc:"Time between requests for the instances."`
+}
+
+func (s *EC2Source) setDefaults() { s.Address, s.Interval = "private", Duration(15*time.Second) }
+
+func (s *EC2Source) check(c *checker, at string) {
+	checkRegion(c, at, s.Region)
+	if len(s.Tags) == 0 && s.AutoScalingGroup == "" {
+		c.fail(at, "would select every instance of the region", "set tags or autoScalingGroup")
+	}
+}
+
+var regionForm = regexp.MustCompile(`^[a-z0-9-]*$`)
+
+func checkRegion(c *checker, at, region string) {
+	if !regionForm.MatchString(region) {
+		c.fail(at+".region", fmt.Sprintf("%q is not an AWS region", abbreviated(region)), "write it like eu-west-1")
+	}
+}
