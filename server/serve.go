@@ -24,8 +24,16 @@ func Serve(from config.Loader, o Options) (err error) {
 	if o.supervisor, err = system.FindSupervisor(); err != nil {
 		return err
 	}
+	var others []*os.File
+	if o.sockets, others, err = system.FindSockets(); err != nil {
+		return err
+	}
 	if o.supervisor == nil && system.WantsSupervisor() {
-		return system.Supervise()
+		return system.Supervise(o.sockets, others)
+	}
+	for _, f := range others {
+		o.Log.Logger.Warn("a descriptor from systemd is not used, because it is not a TCP or UDP socket", "name", f.Name())
+		_ = f.Close()
 	}
 	if o.predecessor, err = upgrade.FindPredecessor(); err != nil {
 		return err

@@ -46,6 +46,7 @@ type Options struct {
 	dialCA      func(ctx context.Context, network, address string) (net.Conn, error)
 	restartable bool                 // the command line starts another server like this one
 	predecessor *upgrade.Predecessor // nil unless an upgrade started this process
+	sockets     system.Sockets       // from socket activation
 	supervisor  *system.Supervisor   // nil if this process is the main process of its service
 	historyFile string               // stores previous configurations; if empty, they are kept only in memory
 	history     *history.History     // if nil, New opens historyFile
@@ -87,7 +88,7 @@ func New(o Options) *Server {
 	loop := control.NewLoop(o.Log.Logger, o.predecessor != nil)
 	s := &Server{options: o, loop: loop}
 	s.readiness = newReadiness(s)
-	s.systemd = system.NewSystemd(loop, o.supervisor)
+	s.systemd = system.NewSystemd(loop, o.supervisor, o.sockets)
 	s.topology = topology.New(loop)
 	s.overload = overload.New(loop, s.topology)
 	s.node = node.New(loop, s.topology, o.Build.Version)

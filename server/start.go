@@ -63,6 +63,7 @@ func (s *Server) open(p *plan.Plan, limits system.Limits) error {
 	if err != nil {
 		return err
 	}
+	s.topology.UseSockets(s.systemd.Sockets(), p)
 	err = s.upgrade.Inherit()
 	if err == nil {
 		err = s.node.Join(p.Start.Cluster)

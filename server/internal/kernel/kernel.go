@@ -241,7 +241,9 @@ func keepsFlows(udp bool, b upstream.Status) bool {
 func matchAddrs(bound, configured []netip.AddrPort) []netip.AddrPort {
 	addrs := slices.Clone(bound)
 	for i := range addrs {
-		addrs[i] = netip.AddrPortFrom(configured[i].Addr(), addrs[i].Port())
+		if addrs[i].Addr().IsUnspecified() && len(bound) == len(configured) { // sockets from systemd may differ
+			addrs[i] = netip.AddrPortFrom(configured[i].Addr(), addrs[i].Port())
+		}
 	}
 	return addrs
 }

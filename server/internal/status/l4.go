@@ -62,10 +62,10 @@ func formatAddress(bound, configured []netip.AddrPort) string {
 	}
 	first, last := bound[0], bound[len(bound)-1]
 	text := first.String()
-	if !configured[0].Addr().IsValid() {
+	if !configured[0].Addr().IsValid() && first.Addr().IsUnspecified() {
 		text = fmt.Sprintf(":%d", first.Port())
 	}
-	if first != last {
+	if first.Port() != last.Port() {
 		text += fmt.Sprintf("-%d", last.Port())
 	}
 	return text

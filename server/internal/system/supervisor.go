@@ -14,8 +14,6 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/coreos/go-systemd/v22/activation"
-
 	"github.com/weirlb/weir/internal/network/vip"
 	"github.com/weirlb/weir/server/internal/handover"
 )
@@ -52,7 +50,8 @@ func WantsSupervisor() bool {
 }
 
 // Supervise runs this program as a child until systemd stops or restarts the service, or the serving process exits.
-func Supervise() error {
+// Its arguments are the results of FindSockets.
+func Supervise(sockets Sockets, others []*os.File) error {
 	signals := make(chan os.Signal, 8)
 	signal.Notify(signals, syscall.SIGTERM, syscall.SIGINT, syscall.SIGHUP, syscall.SIGUSR1, syscall.SIGUSR2,
 		syscall.SIGABRT)
@@ -66,14 +65,18 @@ func Supervise() error {
 		return err
 	}
 	defer read.Close()
-	stored := storedLinks()
+	stored := storedLinks(others)
 	cmd := SuccessorCommand(program)
 	(&Supervisor{os.Getpid(), write}).PassTo(cmd)
-	if len(stored) == 0 {
+	release, err := sockets.PassTo(cmd)
+	switch {
+	case err != nil:
+	case len(stored) == 0:
 		err = cmd.Start()
-	} else {
+	default:
 		err = stored[len(stored)-1].StartFor(cmd)
 	}
+	release()
 	_ = write.Close()
 	for _, l := range stored {
 		_ = l.Close()
@@ -215,8 +218,8 @@ func processList(groups string, exists func(path string) bool) string {
 
 // storedLinks returns the links in systemd's descriptor store, newest last. They lead to processes that are waiting to
 // be replaced.
-func storedLinks() (links []*handover.Link) {
-	for _, f := range activation.Files(true) {
+func storedLinks(files []*os.File) (links []*handover.Link) {
+	for _, f := range files {
 		if f.Name() != storeName {
 			_ = f.Close()
 		} else if l, err := handover.Attach(f); err == nil {

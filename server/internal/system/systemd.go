@@ -19,15 +19,19 @@ import (
 type Systemd struct {
 	loop       *control.Loop
 	supervisor *Supervisor
+	sockets    Sockets
 }
 
 // NewSystemd returns a notifier. supervisor is nil if this process is the main process of its service.
-func NewSystemd(loop *control.Loop, supervisor *Supervisor) *Systemd {
-	return &Systemd{loop: loop, supervisor: supervisor}
+func NewSystemd(loop *control.Loop, supervisor *Supervisor, sockets Sockets) *Systemd {
+	return &Systemd{loop: loop, supervisor: supervisor, sockets: sockets}
 }
 
 // Supervisor returns the supervisor of this process, or nil.
 func (s *Systemd) Supervisor() *Supervisor { return s.supervisor }
+
+// Sockets returns the sockets from socket activation.
+func (s *Systemd) Sockets() Sockets { return s.sockets }
 
 // NotifyReady reports that the startup or a reload is complete.
 func (s *Systemd) NotifyReady() { s.notify(daemon.SdNotifyReady) }

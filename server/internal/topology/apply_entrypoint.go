@@ -52,7 +52,10 @@ func (a *applier) makeTable(name string) (err error) {
 
 func (a *applier) bind(name string) (undo func(), err error) {
 	p, engine := a.to.Entrypoints[name], a.t.engine
-	addrs := a.t.inherited.addrs.of(name, p.Addrs)
+	addrs, err := a.t.inherited.addrsToBind(engine, name, p)
+	if err != nil {
+		return func() {}, err
+	}
 	bindTCP, bindUDP := engine.Bind, engine.BindUDP
 	if p.NonLocal {
 		bindTCP, bindUDP = engine.BindAbsent, engine.BindAbsentUDP

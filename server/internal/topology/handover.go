@@ -13,6 +13,7 @@ import (
 	"github.com/weirlb/weir/l4"
 	"github.com/weirlb/weir/server/internal/control"
 	"github.com/weirlb/weir/server/internal/plan"
+	"github.com/weirlb/weir/server/internal/system"
 	"github.com/weirlb/weir/upstream"
 )
 
@@ -249,6 +250,8 @@ type inheritance struct {
 	state inheritedState // cleared by Start
 	holds []holdState
 	addrs inheritedAddrs // nil after the takeover, or if there is no predecessor
+
+	sockets system.Sockets // from systemd; kept for reloads
 }
 
 // Export implements control.Part.

@@ -64,6 +64,11 @@ func (u *Upgrader) startSuccessor() (*successor, error) {
 	}
 	cmd := system.SuccessorCommand(program)
 	u.options.Systemd.Supervisor().PassTo(cmd)
+	release, err := u.options.Systemd.Sockets().PassTo(cmd)
+	defer release()
+	if err != nil {
+		return nil, err
+	}
 	s := &successor{program: program, exited: make(chan struct{})}
 	if s.link, err = handover.Start(cmd); err != nil {
 		return nil, fmt.Errorf("start %s: %w", program, err)
