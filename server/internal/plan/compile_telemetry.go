@@ -1,7 +1,6 @@
 package plan
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -9,6 +8,7 @@ import (
 
 	"github.com/weirlb/weir/config"
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
+	"github.com/weirlb/weir/internal/telemetry/otelenv"
 	"github.com/weirlb/weir/internal/telemetry/otlp"
 	"github.com/weirlb/weir/l7/exchange"
 )
@@ -65,8 +65,9 @@ type Exporter struct {
 
 // tracing compiles the tracing section. It returns nil if there is none.
 func (c *compiler) tracing() *Tracing {
-	t := c.cfg.Tracing
-	if t == nil {
+	t, env := c.cfg.Tracing, otelenv.Environment{Written: c.cfg.Written, Warn: c.warn}
+	env.ReadPEM = func(variable, file string) string { return c.environmentPEM("tracing", variable, file) }
+	if t == nil || env.Disabled() {
 		return nil
 	}
 	if !otlp.Included {
@@ -90,8 +91,12 @@ func (c *compiler) tracing() *Tracing {
 	} else {
 		o.Headers, o.URL = maps.Clone(t.OTLP.HTTP.Headers), t.OTLP.HTTP.Endpoint
 	}
+	env.Apply(o, &p.Requests.Rate)
 	at, tls := t.OTLP.TLSOf()
-	tls = cmp.Or(tls, new(config.OTLPTLS))
+	if tls == nil {
+		tls = new(config.OTLPTLS)
+		tls.CA, tls.Cert, tls.Key = env.TLS()
+	}
 	p.Exporter.TLS = c.calloutTLS(at, tls.CA, tls.Cert, tls.Key, tls.InsecureSkipVerify)
 	return p
 }
