@@ -1,6 +1,6 @@
 #!/bin/sh
 # Installs the programs that `make test-system` takes from conda-forge: Docker Compose, a Kubernetes node, Helm, Consul,
-# Nomad, and Traefik, whose responses are compared with those of weir.
+# Nomad, moto, which implements the APIs of AWS, and Traefik, whose responses are compared with those of weir.
 set -eu
 
 # install DIRECTORY PACKAGES... makes an environment with exactly these packages.
@@ -33,6 +33,7 @@ fi
 install /opt/weir-test-deps docker-compose=5.5.1 kubernetes-server=1.34.3 kubernetes-node=1.34.3 kubernetes-client=1.34.3 etcd=3.4.16 \
 	cni-plugins=1.3.0 coredns=1.8.4
 install /opt/weir-test-deps-registries consul=1.7.3 nomad=1.11.3
+install /opt/weir-test-deps-moto moto=5.1.22
 install /opt/weir-test-deps-helm kubernetes-helm=4.2.0
 install /opt/weir-test-deps-traefik traefik=3.7.1
 echo "container-deps: everything is installed"

@@ -46,6 +46,16 @@ var buildPebble = sync.OnceValues(func() (string, error) {
 	return path, nil
 })
 
+// BuildPebble returns the path of Pebble.
+func BuildPebble(t testing.TB) string {
+	t.Helper()
+	path, err := buildPebble()
+	if err != nil {
+		t.Fatalf("build Pebble: %v", err)
+	}
+	return path
+}
+
 // PebbleOptions configure a CA.
 type PebbleOptions struct {
 	DNS      string        // address of its name server, which must know all names of the test
@@ -65,10 +75,7 @@ type Pebble struct {
 // StartPebble starts a CA. It refuses blocked.test.
 func StartPebble(t testing.TB, o PebbleOptions) *Pebble {
 	t.Helper()
-	path, err := buildPebble()
-	if err != nil {
-		t.Fatalf("build Pebble: %v", err)
-	}
+	path := BuildPebble(t)
 	if o.Lifetime == 0 {
 		o.Lifetime = 90 * 24 * time.Hour
 	}
