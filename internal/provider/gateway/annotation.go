@@ -42,7 +42,7 @@ func refusal(n Note) provider.Refusal {
 
 // settings are the result of an Ingress's annotations.
 type settings struct {
-	passwords       map[string]*OpaqueSecret // nil if the Secrets are unknown
+	secrets         secretIndex
 	options         *Options
 	ingress         *Ingress
 	middlewares     []middleware
@@ -92,7 +92,7 @@ const (
 
 // readAnnotations applies the annotations of an Ingress and returns a note for each.
 func readAnnotations(t *translator, i *Ingress) (*settings, []Note) {
-	s := &settings{passwords: t.passwords, options: &t.Options, ingress: i, redirects: true}
+	s := &settings{secrets: t.secrets, options: &t.Options, ingress: i, redirects: true}
 	var notes []Note
 	var foreign []string
 	for _, name := range slices.Sorted(maps.Keys(i.Metadata.Annotations)) {
@@ -475,14 +475,14 @@ func authType(s *settings, value string) error {
 		at = s.ingress.Metadata.Namespace + "/" + at
 	}
 	namespace, _, _ := strings.Cut(at, "/")
-	if secret := s.passwords[at]; secret != nil && namespace == s.ingress.Metadata.Namespace {
+	if secret := s.secrets.opaque(at); secret != nil && namespace == s.ingress.Metadata.Namespace {
 		for line := range strings.Lines(string(secret.Data.Auth)) {
 			if line = strings.TrimSpace(line); line != "" {
 				auth.Users = append(auth.Users, line)
 			}
 		}
 	}
-	if len(auth.Users) == 0 && s.passwords != nil {
+	if len(auth.Users) == 0 && s.secrets.opaques != nil {
 		return fmt.Errorf("there is no Secret %s with users under the key auth", at)
 	}
 	s.use(orderAuth, m)

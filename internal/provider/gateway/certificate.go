@@ -109,7 +109,7 @@ func (t *translator) resolveClientCert(g *gateway) {
 	from := g.Metadata.Namespace
 	namespace := or(ref.Namespace, from)
 	at := namespace + "/" + ref.Name
-	s := t.secrets[at]
+	s := t.secrets.certificate(at)
 	switch {
 	case !ref.isCore("Secret"):
 		g.resolved.fail("InvalidClientCertificateRef", "%s is not a Secret", at)

@@ -162,7 +162,7 @@ func (s *Secret) keyPair() dynamic.KeyPair {
 	return dynamic.KeyPair{CertFile: string(s.Data.Certificate), KeyFile: string(s.Data.Key)}
 }
 
-// OpaqueSecret holds a Secret's CA certificates and htpasswd lines. Ingresses use Auth; Middlewares prefer Users.
+// OpaqueSecret holds a Secret's certificates and htpasswd lines. Ingresses use Auth; Middlewares prefer Users.
 type OpaqueSecret struct {
 	kubernetes.Base
 	Data struct {
@@ -170,7 +170,19 @@ type OpaqueSecret struct {
 		Users []byte `json:"users"`
 		CA    []byte `json:"ca.crt"`
 		TLSCA []byte `json:"tls.ca"`
+
+		Certificate []byte `json:"tls.crt"`
+		Key         []byte `json:"tls.key"`
 	} `json:"data"`
+
+	certificate *Secret // the same data as a TLS Secret
+}
+
+// Trim also makes the Secret usable for TLS.
+func (s *OpaqueSecret) Trim() {
+	s.Base.Trim()
+	s.certificate = &Secret{Base: s.Base, Type: tlsSecret}
+	s.certificate.Data.Certificate, s.certificate.Data.Key = s.Data.Certificate, s.Data.Key
 }
 
 // ConfigMap is a ConfigMap, of which only the CA certificate is kept.
@@ -212,7 +224,7 @@ func NewKinds(classes string) *Kinds {
 	k.sets = kindOf[ListenerSet](group, "listenersets", optional, "v1")
 	k.policies = kindOf[BackendTLSPolicy](group, "backendtlspolicies", optional, "v1", "v1alpha3")
 	k.namespaces = kindOf[Namespace]("", "namespaces", optional, "v1")
-	k.classes.Labels, k.classes.Global, k.namespaces.Global, k.passwords = classes, true, true, nil
+	k.classes.Labels, k.classes.Global, k.namespaces.Global = classes, true, true
 	return k
 }
 
@@ -249,6 +261,7 @@ func coreKinds() *Kinds {
 		configMaps: kindOf[ConfigMap]("", "configmaps", optional, "v1"),
 	}
 	k.secrets.Fields, k.passwords.Fields = "type="+tlsSecret, "type=Opaque" // Helm's Secrets would fill the memory
+	k.secrets.OnDemand, k.passwords.OnDemand = true, true
 	return k
 }
 

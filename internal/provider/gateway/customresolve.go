@@ -60,7 +60,7 @@ func (c *custom) middleware(spec dynamic.Tree) (err error) {
 
 // users returns the htpasswd lines in a Secret.
 func (c *custom) users(name string) (all []string, err error) {
-	if s := c.passwords[c.object.Metadata.Namespace+"/"+name]; s != nil {
+	if s := c.secrets.opaque(c.object.Metadata.Namespace + "/" + name); s != nil {
 		for line := range strings.Lines(cmp.Or(string(s.Data.Users), string(s.Data.Auth))) { // Traefik accepts any key
 			if line = strings.TrimSpace(line); line != "" && !strings.HasPrefix(line, "#") {
 				all = append(all, line)
@@ -77,10 +77,10 @@ func (c *custom) users(name string) (all []string, err error) {
 func (c *custom) ca(name string) (string, error) {
 	at := c.object.Metadata.Namespace + "/" + name
 	var texts [][]byte
-	if s := c.passwords[at]; s != nil {
+	if s := c.secrets.opaque(at); s != nil {
 		texts = append(texts, s.Data.TLSCA, s.Data.CA)
 	}
-	if s := c.secrets[at]; s != nil {
+	if s := c.secrets.certificate(at); s != nil {
 		texts = append(texts, s.Data.CA)
 	}
 	for _, text := range texts {
@@ -93,9 +93,9 @@ func (c *custom) ca(name string) (string, error) {
 
 // certificate returns a TLS Secret with a valid key pair.
 func (c *custom) certificate(name string) (*Secret, error) {
-	s := c.secrets[c.object.Metadata.Namespace+"/"+name]
+	s := c.secrets.certificate(c.object.Metadata.Namespace + "/" + name)
 	if s == nil || s.check() != nil {
-		return nil, fmt.Errorf("there is no Secret %s of the type %s with a certificate and its key", name, tlsSecret)
+		return nil, fmt.Errorf("there is no Secret %s of the type %s or Opaque with a certificate and its key", name, tlsSecret)
 	}
 	return s, nil
 }

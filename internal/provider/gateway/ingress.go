@@ -141,7 +141,7 @@ func TranslateIngresses(c *Cluster, class string, o Options) *Result {
 func Notes(c *Cluster) []Note {
 	x := &ingresses{translator: newTranslator(c, Options{}, IngressProvider)}
 	if c.Passwords == nil {
-		x.passwords = nil
+		x.secrets.opaques = nil
 	}
 	x.plan(c.Ingresses)
 	return x.notes

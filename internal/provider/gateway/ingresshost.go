@@ -172,10 +172,10 @@ func (i *ingress) claimHosts() {
 			c.hosts = append(c.hosts, hostName(name))
 		}
 		at := i.Metadata.Namespace + "/" + entry.SecretName
-		switch s := i.secrets[at]; {
+		switch s := i.secrets.certificate(at); {
 		case entry.SecretName == "": // the certificate is configured elsewhere
 		case s == nil:
-			i.note("tls", Invalid, "there is no Secret %s of the type %s", at, tlsSecret)
+			i.note("tls", Invalid, "there is no Secret %s of the type %s or Opaque", at, tlsSecret)
 		case s.check() != nil:
 			i.note("tls", Invalid, "the Secret %s holds no certificate and its key", at)
 		default:

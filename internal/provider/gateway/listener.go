@@ -312,14 +312,14 @@ func (t *translator) certificates(l *listener) {
 	for _, ref := range l.TLS.CertificateRefs {
 		namespace := or(ref.Namespace, from.Namespace)
 		at := namespace + "/" + ref.Name
-		s := t.secrets[at]
+		s := t.secrets.certificate(at)
 		switch {
 		case !ref.isCore("Secret"):
 			l.resolved.fail("InvalidCertificateRef", "%s is not a Secret", at)
 		case !t.permits(l.holder.kind, from.Namespace, "Secret", namespace, ref.Name):
 			l.resolved.fail("RefNotPermitted", noGrant, l.holder.kind, from.Namespace, "Secret", at)
 		case s == nil:
-			l.resolved.fail("InvalidCertificateRef", "there is no Secret %s of the type %s", at, tlsSecret)
+			l.resolved.fail("InvalidCertificateRef", "there is no Secret %s of the type %s or Opaque", at, tlsSecret)
 		case s.check() != nil:
 			l.resolved.fail("InvalidCertificateRef", "the Secret %s holds no certificate and its key: %s", at,
 				strings.TrimPrefix(s.check().Error(), "tls: "))

@@ -69,6 +69,7 @@ type Result struct {
 	Refused   []provider.Refusal    // ignored objects, with the reasons
 	Updates   []Update              // statuses that have changed
 	Addresses map[string]netip.Addr // addresses assigned to gateways
+	Secrets   map[string]bool       // the Secrets that the result depends on, by namespace and name
 
 	state *translator // see refreshState
 }
@@ -80,10 +81,9 @@ type translator struct {
 	provider   string              // the suffix of all names
 	services   map[string]*Service // by namespace and name
 	slices     map[string][]*EndpointSlice
-	secrets    map[string]*Secret
+	secrets    secretIndex
 	namespaces map[string]*Namespace
 	configMaps map[string]*ConfigMap
-	passwords  map[string]*OpaqueSecret
 	gateways   map[string]*gateway // the gateways that weir serves
 	sets       map[string]*listenerSet
 	zone       string             // the zone of this process; empty if unknown
@@ -134,7 +134,7 @@ func Translate(c *Cluster, o Options) *Result {
 func newTranslator(c *Cluster, o Options, name string) *translator {
 	t := &translator{
 		Cluster: c, Options: o, provider: name, items: make(map[string]provider.Item), taken: make(map[string]bool),
-		services: byName(c.Services), secrets: byName(c.Secrets), passwords: byName(c.Passwords),
+		services: byName(c.Services), secrets: newSecretIndex(c),
 		namespaces: byName(c.Namespaces), configMaps: byName(c.ConfigMaps),
 	}
 	t.readSlices()
@@ -158,7 +158,7 @@ func (t *translator) finish(r *Result) {
 		item.Value = dynamic.Encode(item.Value)
 		r.Items = append(r.Items, item)
 	}
-	r.Refused, r.state = t.refused, t.refreshState()
+	r.Refused, r.Secrets, r.state = t.refused, t.secrets.used, t.refreshState()
 }
 
 // add defines an object, unless its path is taken, and returns its full name. Several routes may need the same one.

@@ -281,12 +281,18 @@ func selected(list, object string) bool {
 	return ok && before+"/"+resource == list
 }
 
+// hasType applies a field selector that ends with the type of a Secret.
+func hasType(r *http.Request, object map[string]any) bool {
+	_, want, selects := strings.Cut(r.FormValue("fieldSelector"), "type=")
+	return !selects || object["type"] == want || object["type"] == nil && want == "Opaque"
+}
+
 func (k *Kubernetes) list(w http.ResponseWriter, r *http.Request) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	var paths []string
 	for path := range k.objects {
-		if selected(r.URL.Path, path) {
+		if selected(r.URL.Path, path) && hasType(r, k.objects[path]) {
 			paths = append(paths, path)
 		}
 	}
@@ -321,7 +327,7 @@ func (k *Kubernetes) watch(w http.ResponseWriter, r *http.Request) {
 			return
 		}
 		for _, e := range events {
-			if e.revision > from && (e.kind == "BOOKMARK" || selected(r.URL.Path, e.path)) {
+			if e.revision > from && (e.kind == "BOOKMARK" || selected(r.URL.Path, e.path) && hasType(r, e.object)) {
 				if send.Encode(map[string]any{"type": e.kind, "object": e.object}) != nil {
 					return
 				}

@@ -79,11 +79,14 @@ func (k *kubernetesProvider) watch(ctx context.Context, api *kubernetes.Config, 
 			}
 			return
 		}
-		cluster := kinds.Cluster(s)
-		if r = r.Refresh(cluster); r == nil {
-			options.Now = time.Now()
-			r = k.translate(cluster, options)
-			options.Previous = r.Addresses
+		// Only a translation shows which Secrets are used. It is repeated if some of them had to be fetched.
+		for again := true; again; again = s.Retain(ctx, r.Secrets) {
+			cluster := kinds.Cluster(s)
+			if r = r.Refresh(cluster); r == nil {
+				options.Now = time.Now()
+				r = k.translate(cluster, options)
+				options.Previous = r.Addresses
+			}
 		}
 		const from = "the API server"
 		refused := slices.Clone(r.Refused)
