@@ -44,7 +44,7 @@ providers:
 		t.Error(err)
 	}
 
-	file := write(t, t.TempDir(), "traefik.toml", "[entryPoints.web]\naddress = \":80\"\n[providers.file]\ndirectory = \"/etc/dynamic\"\n[providers.ecs]\nregion = \"x\"\n[experimental.fastProxy]\n")
+	file := write(t, t.TempDir(), "traefik.toml", "[entryPoints.web]\naddress = \":80\"\n[providers.file]\ndirectory = \"/etc/dynamic\"\n[providers.knative]\nendpoint = \"x\"\n[experimental.fastProxy]\n")
 	text, err = Import(file, nil, nil)
 	if err != nil {
 		t.Fatal(err)

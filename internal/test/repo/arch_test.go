@@ -53,11 +53,16 @@ var mayImport = map[string][]string{
 	"bench/...":                         {},
 	"internal/telemetry/accesslog":      {},
 	"internal/acme":                     {"internal/acme/dns"},
-	"internal/acme/dns":                 {},
+	"internal/acme/dns":                 {"internal/aws", "internal/spelling"},
+	"internal/aws":                      {},
+	"internal/aws/ec2":                  {"discovery", "internal/aws", "upstream"},
+	"internal/telemetry/otelenv":        {"internal/telemetry/otlp"},
+	"internal/provider/ecs":             {"internal/aws", "internal/provider"},
+	"internal/provider/consul/agent":    {"internal/provider/longpoll"},
 	"internal/network/bgp":              {},
 	"internal/telemetry/connlist":       {},
 	"internal/attempt":                  {"internal/telemetry/accesslog", "internal/eventloop", "upstream"},
-	"internal/provider/consul":          {"internal/provider/longpoll", "internal/provider"},
+	"internal/provider/consul":          {"internal/provider/consul/agent", "internal/provider/longpoll", "internal/provider"},
 	"internal/provider/docker":          {"internal/provider"},
 	"internal/eventloop":                {},
 	"internal/httpclient/fetch":         {},
@@ -80,7 +85,7 @@ var mayImport = map[string][]string{
 	"internal/telemetry/otlp":           {"internal/telemetry/span"},
 	"internal/telemetry/span":           {"internal/telemetry/trace"},
 	"internal/provider/store":           {"internal/provider", "internal/provider/dynamic"},
-	"internal/provider/store/consul":    {"internal/provider/longpoll", "internal/provider/store"},
+	"internal/provider/store/consul":    {"internal/provider/consul/agent", "internal/provider/longpoll", "internal/provider/store"},
 	"internal/provider/store/etcd":      {"internal/provider", "internal/provider/store"},
 	"internal/provider/store/redis":     {"internal/provider/store"},
 	"internal/provider/store/zookeeper": {"internal/provider/store"},
@@ -112,7 +117,7 @@ var serverParts = []struct{ name, imports string }{
 	{"packed", ""},
 	{"handover", ""},
 	{"plan", `admin cluster config discovery health upstream l4 l4/flow l4/peek l7/exchange l7/http1 l7/middleware l7/route
-		internal/acme internal/limit internal/network/vip internal/rule internal/telemetry/accesslog internal/telemetry/otlp`},
+		internal/acme internal/aws/ec2 internal/telemetry/otelenv internal/limit internal/network/vip internal/rule internal/telemetry/accesslog internal/telemetry/otlp`},
 	{"system", "config internal/eventloop internal/network/nat internal/network/transparent internal/network/vip"},
 	{"topology", `admin cluster discovery health sni upstream l4 l4/flow l4/peek l7/exchange l7/http1 l7/middleware l7/route
 		internal/acme internal/http3 internal/limit internal/quic internal/rule
@@ -123,7 +128,7 @@ var serverParts = []struct{ name, imports string }{
 		internal/provider/docker internal/provider/gateway internal/provider/inventory internal/provider/kubernetes
 		internal/provider/longpoll internal/provider/nomad internal/provider/store internal/provider/store/consul
 		internal/provider/store/document internal/provider/store/etcd internal/provider/store/redis
-		internal/provider/store/zookeeper`},
+		internal/provider/store/zookeeper internal/aws internal/provider/consul/agent internal/provider/ecs`},
 	{"certs", "admin cluster config internal/acme"},
 	{"kernel", "admin config l4 l4/flow upstream internal/network/nat internal/telemetry/accesslog internal/telemetry/connlist"},
 	{"announce", "admin cluster config upstream internal/eventloop internal/network/bgp internal/network/vip"},
@@ -197,14 +202,18 @@ var owners = map[string][]string{
 	"github.com/hashicorp/memberlist":   {"cluster", "internal/released"},
 	"github.com/moby/moby/...":          {"internal/provider/docker", "internal/test/weirtest"},
 	"github.com/docker/...":             {"internal/provider/docker"},
+	"github.com/aws/...":                {"internal/aws", "internal/acme/dns", "internal/provider/ecs"},
+	"github.com/hashicorp/consul/...":   {"internal/provider/consul/agent"},
+	"go.etcd.io/...":                    {"internal/provider/store/etcd"},
+	"k8s.io/...":                        {"internal/provider/kubernetes"},
 	"github.com/spf13/cobra":            {"cmd/weir"},
 	"github.com/prometheus/...":         {"admin"},
 	"github.com/quic-go/quic-go":        {"internal/http3", "bench/load", "bench/wan", "l4", "server", "internal/test/e2e"}, // the last three in tests
 	"github.com/quic-go/quic-go/...":    {"internal/http3", "bench/load", "bench/wan", "server", "internal/test/e2e"},
 	"github.com/klauspost/compress/...": {"l7/middleware", "l7/internal/l7test"},
 	"github.com/andybalholm/brotli":     {"l7/middleware", "l7/internal/l7test"},
-	"google.golang.org/grpc/...":        {"internal/telemetry/otlp", "l7/exchange", "l7/internal/l7test", "l7/middleware", "internal/test/e2e"},           // in tests
-	"go.opentelemetry.io/...":           {"internal/telemetry/otlp", "internal/telemetry/span", "l7/exchange", "l7/internal/l7test", "internal/test/e2e"}, // in tests
+	"google.golang.org/grpc/...":        {"internal/provider/store/etcd", "internal/telemetry/otlp", "l7/exchange", "l7/internal/l7test", "l7/middleware", "internal/test/e2e"}, // all but the first in tests
+	"go.opentelemetry.io/...":           {"internal/telemetry/otlp", "internal/telemetry/span", "l7/exchange", "l7/internal/l7test", "internal/test/e2e"},                       // in tests
 }
 
 // listed is a package in the output of go list.
