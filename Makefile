@@ -136,22 +136,22 @@ fuzz: ## run every fuzz target for FUZZTIME
 		done; \
 	done
 
-bench: build deps ## measure weir beside other balancers: prints ratios, writes JSON and HTML; BENCH_CADDY=1 adds Caddy
+bench: build deps ## compare CPU time, memory and latency with HAProxy, nginx, Traefik and Caddy; takes ten minutes
+	./scripts/bench-rivals.sh
 	go run ./bench $(BENCHFLAGS)
-	@if [ "$$(id -u)" != 0 ]; then echo 'forwarding is left out: it needs root'; else $(if $(BENCHFLAGS),true,go run ./bench forwarding); fi
 
-bench-forwarding: build deps ## only the family forwarding: the kernel beside rules by hand and relays; needs root and four minutes
+bench-forwarding: build deps ## compare kernel forwarding with handwritten rules and with relays; needs root and four minutes
 	go run ./bench forwarding
 
 bench-wan: build deps ## measure throughput over lines with delay and loss; needs root and about five minutes
 	go run ./bench wan $(WANFLAGS)
 
-bench-quick: build deps ## the same for a few scenarios of each family, within five minutes
-	go run ./bench -quick $(BENCHFLAGS)
+bench-quick: ## like bench, with seven rounds and only HAProxy and nginx
+	$(MAKE) bench BENCHFLAGS='-rounds 7 -rivals haproxy,nginx $(BENCHFLAGS)'
 
-docs-performance: ## write docs/reference/performance/cpu.md from RESULTS, a file of bench/results, and keep that for it
+docs-performance: ## write the performance page, its chart and the README's figures from RESULTS, a file of bench/results
 	@[ "$(RESULTS)" -ef $(PERFORMANCE) ] || cp "$(RESULTS)" $(PERFORMANCE)
-	go run ./bench report -markdown docs/reference/performance/cpu.md $(PERFORMANCE)
+	go run ./bench report $(PERFORMANCE)
 
 bench-cluster: build ## measure how soon the nodes of a cluster know what has died, and what that costs
 	go run ./bench cluster $(CLUSTERFLAGS)

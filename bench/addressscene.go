@@ -43,8 +43,8 @@ type addressScene struct {
 	ctx     context.Context
 	keeper  addressKeeper
 	options addressesOptions
-	hosts   testNetwork // namespaces
-	client  []string    // command that enters its namespace
+	holders []*tool  // keep the namespaces alive
+	client  []string // command that enters its namespace
 	watched sync.WaitGroup
 	end     context.CancelFunc
 
@@ -127,7 +127,7 @@ func (s *addressScene) begin(nodes int) error {
 func (s *addressScene) host(port, addr string) ([]string, error) {
 	holder, via, err := addToBridge(s.ctx, s.Dir, port, addr)
 	if holder != nil {
-		s.hosts.holders = append(s.hosts.holders, holder)
+		s.holders = append(s.holders, holder)
 	}
 	return via, err
 }
@@ -310,7 +310,10 @@ func (s *addressScene) close() {
 	}
 	s.end()
 	s.watched.Wait()
-	s.hosts.close()
+	for _, h := range s.holders {
+		h.stop()
+	}
+	s.holders = nil
 	for _, bridge := range []string{"br0", "br1"} {
 		_ = runLine(context.Background(), "", "ip", "link", "delete", bridge) // may not exist
 	}

@@ -19,8 +19,6 @@ import (
 	"text/template"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"github.com/weirlb/weir/bench/proc"
 )
 
@@ -28,7 +26,6 @@ import (
 type balancer struct {
 	name     string
 	binary   string             // path, or name in PATH or an sbin directory
-	module   string             // directory of the Go module to build binary from; empty = installed
 	version  []string           // arguments to print the version
 	file     string             // name of the configuration file
 	args     []string           // arguments to run it in the foreground; templates with a site
@@ -38,10 +35,7 @@ type balancer struct {
 	optional map[shape]optional // what some builds lack
 	extras   map[string]string  // further files that configurations use; templates with a site
 	ports    []string           // names of additional ports
-	// reloadBy is the signal that reloads the configuration. reloadable are the arguments that support this; nil = args.
-	reloadBy   unix.Signal
-	reloadable []string
-	ready      string // URL that returns 200 when it is ready, a template; empty = when it accepts connections
+	ready    string             // URL that returns 200 when it is ready, a template; empty = when it accepts connections
 }
 
 // site has the values for templates.
@@ -50,19 +44,20 @@ type site struct {
 	Listen    string    // address for clients
 	Admin     string    // address for the balancer's admin endpoint
 	Origins   [2]string // backends; most shapes use only the first
-	Backends  []string  // further addresses of the first backend, for shapes with many
 	Loops     int       // threads, workers or loops
 	Proxied   bool      // clients send a PROXY header
 	Names     [2]string // server names of the backends in the shape sni
 	Hosts     []string  // host names of the HTTP shapes
 	Paths     []string  // path prefixes, the same for each host
-	HTTP3     bool      // serve it as well
-	IdleConns int       // idle connections to the backend to keep, enough for all concurrent HTTP requests
-	Dir       string    // working directory
-	Config    string    // path of the configuration file
-	Program   string    // path of the balancer
-	MaxConn   int       // connection limit that NoFile allows
-	NoFile    int       // file descriptor limit
+	Shape     shape
+	Bulk      bool   // the responses are large
+	HTTP3     bool   // serve it as well
+	IdleConns int    // idle connections to the backend to keep, enough for all concurrent HTTP requests
+	Dir       string // working directory
+	Config    string // path of the configuration file
+	Program   string // path of the balancer
+	MaxConn   int    // connection limit that NoFile allows
+	NoFile    int    // file descriptor limit
 	certificate
 
 	Ports map[string]string // addresses of balancer.ports, by name
@@ -72,36 +67,21 @@ type site struct {
 const minIdleConns = 64
 
 // addScenario adds the values that a scenario needs.
-func (at *site) addScenario(sc scenario) error {
-	at.Loops, at.Proxied = max(1, sc.loops), sc.exchange.Proxy
-	var err error
-	if at.Backends, err = manyAddrs(at.Origins[0], sc.backends); err != nil {
-		return err
-	}
+func (at *site) addScenario(sc scenario) (err error) {
+	at.Shape, at.Loops, at.Proxied, at.Bulk = sc.shape, 1, sc.exchange.Proxy, sc.unit() == perGigabyte
 	if !sc.exchange.HTTP {
 		return nil
 	}
 	at.Hosts, at.Paths = sc.targets.HostNames(), sc.targets.PathPrefixes()
 	at.IdleConns = max(minIdleConns, sc.connections*sc.streams)
 	at.HTTP3 = sc.shape == shapeHTTP3
-	if sc.shape != shapeHTTPS && sc.shape != shapeHTTP2 && !at.HTTP3 {
-		return nil
+	switch {
+	case sc.rsa:
+		at.certificate, err = makeRSACertificate(at.Dir, at.Hosts[0])
+	case sc.shape.secure():
+		at.certificate, err = makeCertificate(at.Dir, at.Hosts[0])
 	}
-	at.certificate, err = makeCertificate(at.Dir, at.Hosts[0])
 	return err
-}
-
-// manyAddrs returns n loopback addresses with the port of addr.
-func manyAddrs(addr string, n int) ([]string, error) {
-	one, err := netip.ParseAddrPort(addr)
-	if err != nil || n == 0 {
-		return nil, err
-	}
-	all := make([]string, n)
-	for i := range all {
-		all[i] = netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 96, byte(i >> 8), byte(i)}), one.Port()).String()
-	}
-	return all, nil
 }
 
 // errMissing is returned for a program that is not installed.
@@ -118,28 +98,13 @@ func findBalancer(all []balancer, name string) (balancer, bool) {
 	return all[i], true
 }
 
-// locate returns the path of the program, which it builds first if necessary.
-func (b balancer) locate(ctx context.Context) (string, error) {
-	if b.module != "" {
-		if err := b.build(ctx); err != nil {
-			return "", err
-		}
-	}
-	return b.find()
-}
-
-// command returns the shell command that runs the program at path, for the results.
-func (b balancer) command(path string) string {
-	if here, err := os.Getwd(); err == nil {
-		if near, err := filepath.Rel(here, path); err == nil && filepath.IsLocal(near) {
-			path = near
-		}
-	}
-	args, err := renderAll(b.args, site{Listen: "127.0.0.1:0", Dir: ".", Config: b.file})
+// locate is find with an error that says how to get the program.
+func (b balancer) locate(context.Context) (string, error) {
+	path, err := b.find()
 	if err != nil {
-		return path // the arguments need values that are not known yet
+		return "", fmt.Errorf("%w: `make build` builds weir, and scripts/bench-rivals.sh installs its rivals", err)
 	}
-	return path + " " + strings.Join(args, " ")
+	return path, nil
 }
 
 // find returns the path of the program.
@@ -191,14 +156,6 @@ func (b balancer) without(sh shape) string {
 		return ""
 	}
 	return b.lacks[sh]
-}
-
-// outOf returns the reason why the balancer cannot run a scenario, or an empty string.
-func (b balancer) outOf(sc scenario) string {
-	if sc.reload > 0 && b.reloadBy == 0 {
-		return "its reload signal is not known"
-	}
-	return b.without(sc.shape)
 }
 
 // write writes the configuration for a shape, and the files that it uses, to the directory of the site, and sets at.Config.

@@ -1,9 +1,11 @@
 package main
 
 import (
+	"crypto"
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
+	"crypto/rsa"
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"encoding/pem"
@@ -15,7 +17,7 @@ import (
 	"time"
 )
 
-// certificate is the self-signed P-256 certificate of a balancer. The paths are empty for shapes without TLS.
+// certificate is the self-signed certificate of a balancer. The paths are empty for shapes without TLS.
 type certificate struct {
 	Cert   string // path of the certificate, PEM
 	Key    string // path of the key, PEM
@@ -23,14 +25,27 @@ type certificate struct {
 	der    []byte
 }
 
-// makeCertificate writes a certificate for a host name to dir.
+// makeCertificate writes a P-256 certificate for a host name to dir.
 func makeCertificate(dir, name string) (certificate, error) {
-	c := certificate{
-		Cert: filepath.Join(dir, "cert.pem"), Key: filepath.Join(dir, "key.pem"), Bundle: filepath.Join(dir, "bundle.pem"),
-	}
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
-		return c, fmt.Errorf("make a key: %w", err)
+		return certificate{}, fmt.Errorf("make a key: %w", err)
+	}
+	return writeCertificate(dir, name, key)
+}
+
+// makeRSACertificate is makeCertificate with an RSA key of 2048 bits.
+func makeRSACertificate(dir, name string) (certificate, error) {
+	key, err := rsa.GenerateKey(rand.Reader, 2048)
+	if err != nil {
+		return certificate{}, fmt.Errorf("make a key: %w", err)
+	}
+	return writeCertificate(dir, name, key)
+}
+
+func writeCertificate(dir, name string, key crypto.Signer) (_ certificate, err error) {
+	c := certificate{
+		Cert: filepath.Join(dir, "cert.pem"), Key: filepath.Join(dir, "key.pem"), Bundle: filepath.Join(dir, "bundle.pem"),
 	}
 	now := time.Now()
 	asked := &x509.Certificate{

@@ -24,8 +24,6 @@ type machine struct {
 	// CPUs of the balancer, and of load generator and backend; proc.Anywhere if there is only one.
 	BalancerCPU int `json:"balancerCPU"`
 	LoadCPU     int `json:"loadCPU"`
-	// CPUs of further clients, if any.
-	ClientCPUs []int `json:"clientCPUs,omitempty"`
 }
 
 // maxNoFile is the maximum descriptor limit of all programs, to leave some to other work on the machine.
@@ -59,7 +57,6 @@ func thisMachine() (machine, error) {
 	}
 	m.CPUs = cpus.Count()
 	m.BalancerCPU, m.LoadCPU = assign(&cpus)
-	m.ClientCPUs = spare(&cpus)
 	return m, nil
 }
 
@@ -75,17 +72,6 @@ func assign(cpus *unix.CPUSet) (balancer, load int) {
 		}
 	}
 	return first[0], first[1]
-}
-
-// spare returns the remaining CPUs.
-func spare(cpus *unix.CPUSet) []int {
-	var all []int
-	for cpu := 0; len(all) < cpus.Count(); cpu++ {
-		if cpus.IsSet(cpu) {
-			all = append(all, cpu)
-		}
-	}
-	return all[min(2, len(all)):]
 }
 
 // cpuModel returns the CPU model from /proc/cpuinfo, or an empty string.

@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"os/signal"
+	"path/filepath"
 	"slices"
 	"strings"
 	"syscall"
@@ -22,8 +23,6 @@ const (
 	clientTool   = "load-client"
 	streamsTool  = "load-streams"
 	requestsTool = "load-requests"
-	externalTool = "load-outside"
-	iperf3Tool   = "load-iperf3"
 	echoTool     = "load-echo"
 	flowsTool    = "load-flows"
 	holdTool     = "hold-namespace"
@@ -47,8 +46,7 @@ type options struct {
 	weir      string
 	rivals    []balancer
 	json      string // file for results; empty = none
-	clients   int
-	syscalls  bool
+	baseline  string // path of an earlier weir; empty = none
 	profiles  string // directory; empty = none
 	list      bool
 	command   string // command line, for the results
@@ -66,6 +64,13 @@ func main() {
 }
 
 func run(args []string, in io.Reader, out, errOut io.Writer) error {
+	if len(args) > 2 && strings.HasPrefix(args[0], "load-") {
+		m, err := newMeter(out, args[2:])
+		if err != nil {
+			return err
+		}
+		args, out = args[:2], m
+	}
 	if len(args) == 2 {
 		switch args[0] {
 		case serverTool:
@@ -76,10 +81,6 @@ func run(args []string, in io.Reader, out, errOut io.Writer) error {
 			return load.StreamsTool(args[1], in, out)
 		case requestsTool:
 			return load.RequestsTool(args[1], in, out)
-		case externalTool:
-			return load.ExternalTool(args[1], in, out)
-		case iperf3Tool:
-			return load.Iperf3ServerTool(args[1], in, out)
 		case echoTool:
 			return load.EchoTool(args[1], in, out)
 		case flowsTool:
@@ -161,39 +162,30 @@ func parse(args []string, errOut io.Writer) (options, error) {
 	o := options{command: commandLine(args)}
 	var names, rivals string
 	var described []string
-	var quick bool
 	flags := flag.NewFlagSet("bench", flag.ContinueOnError)
 	flags.SetOutput(errOut)
-	flags.StringVar(&names, "scenario", "all", "scenarios, series or families (tcp, udp, http, https, http2, http3) to run, comma-separated; see -list")
-	flags.IntVar(&o.rounds, "rounds", 3, "rounds of each scenario and balancer, 1 to 100")
-	flags.DurationVar(&o.duration, "duration", 3*time.Second, "time measured in each round, 100ms to 10m")
-	flags.BoolVar(&quick, "quick", false, "run a few scenarios of each family with rounds of one second, unless other flags say otherwise")
+	flags.StringVar(&names, "scenario", "all", "scenarios or families (tcp, udp, http, https, http2, http3) to run, comma-separated; see -list")
+	flags.IntVar(&o.rounds, "rounds", 21, "rounds of each scenario, 1 to 100")
+	flags.DurationVar(&o.duration, "duration", 100*time.Millisecond, "time measured for each balancer in a round, 20ms to 10m")
 	flags.StringVar(&o.weir, "weir", "bin/weir", "path of weir; empty = measure only the rivals")
-	flags.StringVar(&rivals, "rivals", defaultRivals(), "balancers to compare with, comma-separated: haproxy, nginx, caddy; "+caddyVariable+"=1 builds caddy")
+	flags.StringVar(&o.baseline, "baseline", "", "path of an earlier weir to compare with; it does not count as a rival")
+	flags.StringVar(&rivals, "rivals", defaultRivals()+",traefik,caddy", "balancers to compare with, comma-separated")
 	flags.Func("rival", "file that describes a further balancer to compare with; may be repeated", func(path string) error {
 		described = append(described, path)
 		return nil
 	})
-	flags.StringVar(&o.json, "json", usualResults, "file for all samples; the report is written next to it as .html; empty = write neither")
-	flags.IntVar(&o.clients, "clients", 1, "parallel load generator processes, 1 to 64; for machines with spare CPUs")
-	flags.BoolVar(&o.syscalls, "syscalls", true, "count system calls with strace, in a separate short round")
+	flags.StringVar(&o.json, "json", usualResults, "file for all samples; empty = none")
 	flags.StringVar(&o.profiles, "profiles", "", "directory for a CPU profile of weir in each scenario; requires weir built with -tags profiling")
 	flags.BoolVar(&o.list, "list", false, "list the scenarios and exit")
 	if err := readFlags(flags, args); err != nil {
 		return o, err
 	}
 	wrong := func(format string, a ...any) (options, error) { return o, misused(flags, format, a...) }
-	if quick {
-		applyQuick(flags, &names, &o)
-	}
 	if o.rounds < 1 || o.rounds > 100 {
 		return wrong("-rounds %d: use 1 to 100", o.rounds)
 	}
-	if o.duration < 100*time.Millisecond || o.duration > 10*time.Minute {
-		return wrong("-duration %v: use 100ms to 10m", o.duration)
-	}
-	if o.clients < 1 || o.clients > maxClients {
-		return wrong("-clients %d: use 1 to %d", o.clients, maxClients)
+	if o.duration < 20*time.Millisecond || o.duration > 10*time.Minute {
+		return wrong("-duration %v: use 20ms to 10m", o.duration)
 	}
 	var err error
 	if o.rivals, err = chooseRivals(split(rivals), described); err != nil {
@@ -209,21 +201,22 @@ func parse(args []string, errOut io.Writer) (options, error) {
 	return o, nil
 }
 
-// defaultRivals returns the default of -rivals.
-func defaultRivals() string {
-	if os.Getenv(caddyVariable) == "1" {
-		return "haproxy,nginx,caddy"
-	}
-	return "haproxy,nginx"
-}
+// defaultRivals returns the rivals that every comparison has by default.
+func defaultRivals() string { return "haproxy,nginx" }
+
+// pinnedRivals is where scripts/bench-rivals.sh installs the rivals. It takes precedence over PATH.
+const pinnedRivals = "/opt/weir-bench-rivals/bin"
 
 // chooseRivals returns the balancers to compare with, by name and by description file.
 func chooseRivals(names, described []string) ([]balancer, error) {
 	var chosen []balancer
 	for _, name := range names {
-		b, ok := findBalancer(append(rivalBalancers(), caddy(os.Getenv(caddyVariable) == "1")), name)
+		b, ok := findBalancer(append(rivalBalancers(), traefik(), caddy()), name)
 		if !ok {
 			return nil, fmt.Errorf("unknown rival %q; -rival takes a file that describes it", name)
+		}
+		if path, err := findProgram(filepath.Join(pinnedRivals, name)); err == nil {
+			b.binary = path
 		}
 		chosen = append(chosen, b)
 	}
@@ -234,7 +227,7 @@ func chooseRivals(names, described []string) ([]balancer, error) {
 		}
 		chosen = append(chosen, b)
 	}
-	seen := map[string]bool{"weir": true}
+	seen := map[string]bool{weirName: true, baselineName: true, directName: true}
 	for _, b := range chosen {
 		if seen[b.name] {
 			return nil, fmt.Errorf("two balancers are called %s: rename one, or remove it from -rivals", b.name)
@@ -247,9 +240,6 @@ func chooseRivals(names, described []string) ([]balancer, error) {
 // commandLine returns the shell command for this run.
 func commandLine(args []string) string {
 	line := "go run ./bench"
-	if os.Getenv(caddyVariable) == "1" {
-		line = caddyVariable + "=1 " + line
-	}
 	for _, arg := range args {
 		if arg == "" || strings.ContainsAny(arg, " '\"$*?\\") {
 			arg = "'" + strings.ReplaceAll(arg, "'", `'\''`) + "'"
@@ -259,7 +249,7 @@ func commandLine(args []string) string {
 	return line
 }
 
-// chooseScenarios returns the scenarios with the given names, series or families, in the order of all. unknown is a name
+// chooseScenarios returns the scenarios with the given names or families, in the order of all. unknown is a name
 // without a match.
 func chooseScenarios(all []scenario, names string) (chosen []scenario, unknown string) {
 	wanted := split(names)

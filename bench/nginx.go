@@ -1,7 +1,5 @@
 package main
 
-import "golang.org/x/sys/unix"
-
 // nginx returns nginx with the stream module, as packaged by Debian.
 func nginx() balancer {
 	return balancer{
@@ -11,9 +9,8 @@ func nginx() balancer {
 		file:     "nginx.conf",
 		args:     []string{"-p", "{{.Dir}}", "-e", "stderr", "-c", "{{.Config}}"},
 		check:    []string{"-p", "{{.Dir}}", "-e", "stderr", "-t", "-c", "{{.Config}}"},
-		lacks:    map[shape]string{shapeChain: noMiddlewares},
+		lacks:    map[shape]string{},
 		configs:  configsOf("nginx"),
 		optional: map[shape]optional{shapeHTTP3: {[]string{"-V"}, "http_v3_module", noHTTP3}},
-		reloadBy: unix.SIGHUP,
 	}
 }

@@ -14,19 +14,15 @@ import (
 // errNoProfile is returned if weir has no profiling endpoint.
 var errNoProfile = errors.New("weir has no profiling endpoint: build it with -tags profiling")
 
-// profiled runs a round and saves a CPU profile of weir as NAME.pprof in the profile directory; the last round replaces
-// earlier ones. Rivals and weir in the bare shape are not profiled.
-func (r *runner) profiled(ctx context.Context, b *roundSetup) (sample, error) {
-	if r.profiles == "" || b.e.Name != "weir" || b.sc.shape == b.sc.bare {
-		return r.play(ctx, b)
-	}
-	kept := make(chan error, 1)
+// profile saves a CPU profile of weir in dir, from a turn of its own.
+func profile(ctx context.Context, s *stage, in instance, dir string) error {
+	const duration = 3 * time.Second
+	saved := make(chan error, 1)
 	go func() {
-		path := filepath.Join(r.profiles, b.sc.name+".pprof")
-		kept <- saveProfile(ctx, "http://"+b.at.Admin, path, r.warm+r.duration)
+		saved <- saveProfile(ctx, "http://"+in.at.Admin, filepath.Join(dir, s.name+".pprof"), duration)
 	}()
-	s, err := r.play(ctx, b)
-	return s, errors.Join(err, <-kept)
+	_, err := s.turn(ctx, in, duration)
+	return errors.Join(err, <-saved)
 }
 
 // saveProfile records a CPU profile for the duration d, at least a second, and writes it to a file.

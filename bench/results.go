@@ -1,212 +1,192 @@
 package main
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
+	"math"
 	"os"
+	"path/filepath"
+	"regexp"
 	"slices"
-	"strings"
 	"time"
+)
 
-	"github.com/weirlb/weir/bench/load"
+// The names of the rows that are not rivals.
+const (
+	weirName     = "weir"
+	baselineName = "baseline" // an earlier weir
+	directName   = "direct"   // no balancer
 )
 
 // results is everything that a run found, as -json writes it.
 type results struct {
-	Date       time.Time  `json:"date"`
-	Command    string     `json:"command"` // that made the bench do it
-	Machine    machine    `json:"machine"`
-	Rounds     int        `json:"rounds"`
-	Seconds    float64    `json:"seconds"`              // measured in each round
-	Unfinished int        `json:"unfinished,omitempty"` // scenarios that an interrupt kept from being measured
-	Entrants   []*entrant `json:"balancers"`
-	Scenarios  []*outcome `json:"scenarios"`
+	Date      time.Time     `json:"date"`
+	Command   string        `json:"command"`
+	Machine   machine       `json:"machine"`
+	Rounds    int           `json:"rounds"`
+	Turn      time.Duration `json:"turnNanoseconds"`
+	Entrants  []*entrant    `json:"balancers"`
+	Scenarios []*outcome    `json:"scenarios"`
 }
 
 // entrant is a balancer in this run.
 type entrant struct {
 	Name    string `json:"name"`
-	Path    string `json:"-"`
 	Version string `json:"version,omitempty"`
-	Command string `json:"command,omitempty"` // that starts it
-	Missing string `json:"missing,omitempty"` // why it is not measured
-	Own     bool   `json:"own,omitempty"`     // it is weir, and the others are its rivals
+	Path    string `json:"-"`
 
 	balancer balancer
 }
 
-// own is the index of weir; -1 if it is not measured.
-func (r *results) own() int {
-	return slices.IndexFunc(r.Entrants, func(e *entrant) bool { return e.Own })
-}
-
-// label is the name with the version.
-func (e *entrant) label() string {
-	if e.Version == "" {
-		return e.Name
-	}
-	return e.Name + " " + e.Version
-}
-
-// outcome is what one scenario gave.
+// outcome is the result of a scenario.
 type outcome struct {
-	Name  string `json:"name"`
-	Title string `json:"title"`
-	Cost  string `json:"cost"` // unit of the cost; less is better
-	Rate  string `json:"rate"` // unit of the throughput
-	Goal  *goal  `json:"goal,omitempty"`
-	Rows  []*row `json:"rows"` // one for each entrant, in the same order
-
-	// A scenario that differs from others in one number alone is one point of
-	// their series; Series is its name, empty for one on its own.
-	Series string  `json:"series,omitempty"`
-	X      float64 `json:"x,omitempty"`     // the number
-	XName  string  `json:"xName,omitempty"` // what it counts, such as backends
-
-	Uncounted string `json:"uncounted,omitempty"` // why no system calls were counted
-
-	Datagrams  bool   `json:"datagrams,omitempty"`  // some may be lost
-	Impossible string `json:"impossible,omitempty"` // why it cannot be measured on this machine
+	Name    string  `json:"name"`
+	Title   string  `json:"title"`
+	Unit    unit    `json:"unit"`
+	Offered float64 `json:"offered,omitempty"` // exchanges per second, if the rate is fixed
+	Target  float64 `json:"target,omitempty"`
+	Rows    []*row  `json:"rows"` // of the balancers that support the scenario
 }
 
 // row is one balancer in one scenario.
 type row struct {
 	Balancer string   `json:"balancer"`
-	Samples  []sample `json:"samples,omitempty"` // one for each round
-	Failed   string   `json:"failed,omitempty"`  // why there are no more; its figures do not count then
-	Out      string   `json:"out,omitempty"`     // why it takes no part, which is no failure
-
-	// System calls for each unit, by name.
-	Syscalls map[string]float64 `json:"syscalls,omitempty"`
-
-	// The medians of the samples, and what they mean for weir.
-	Cost   float64 `json:"cost"`
-	Spread float64 `json:"spread"` // of the cost, as a share of it
-	Rate   float64 `json:"rate"`
-	Ratio  *ratio  `json:"ratio,omitempty"` // weir's cost over this rival's
-	Bare   *ratio  `json:"bare,omitempty"`  // weir's cost over its own in the bare shape
-	Best   bool    `json:"best,omitempty"`  // the rival with the lowest cost
+	Failed   string   `json:"failed,omitempty"`
+	Samples  []sample `json:"samples,omitempty"` // by round; none after a failure
 }
 
-// sample is one round of one balancer.
+// sample is one turn of one balancer. Latencies are microseconds.
 type sample struct {
-	Cost      float64       `json:"cost"`
-	Rate      float64       `json:"rate"`
-	Bare      float64       `json:"bare,omitempty"` // the cost in the bare shape, where there is one
-	CPU       time.Duration `json:"cpuNanoseconds"` // of the balancer's tree
-	RSS       int64         `json:"rssBytes"`       // of the balancer's tree at the end
-	Elapsed   time.Duration `json:"elapsedNanoseconds"`
-	Exchanges int           `json:"exchanges"`
-	Bytes     int64         `json:"bytes"`
-	P50       time.Duration `json:"p50Nanoseconds"`
-	P99       time.Duration `json:"p99Nanoseconds"`
-	P999      time.Duration `json:"p999Nanoseconds"`
-	Busy      float64       `json:"busy"`   // CPUs that the balancer kept busy
-	Load      float64       `json:"load"`   // the same of client and backend
-	Others    float64       `json:"others"` // the same of everything else on the machine
-	Errors    int           `json:"errors"`
-	LastError string        `json:"lastError,omitempty"`
-	Stalled   int           `json:"stalled"` // connections without an exchange
-
-	Latencies []load.Point `json:"latencies,omitempty"` // at rising quantiles
-	Offered   float64      `json:"offered,omitempty"`   // exchanges asked for in a second, where the client sets the pace
-
-	Unanswered int `json:"unanswered,omitempty"` // of those
-	// Of a scenario that says what a balancer adds to latencies: what it managed a second in a closed loop, and the latencies
-	// at the same rate without it.
-	Capacity float64      `json:"capacity,omitempty"`
-	Direct   []load.Point `json:"direct,omitempty"`
-
-	// Datagrams, where there are any.
-	Sent       int `json:"sent,omitempty"`
-	Lost       int `json:"lost,omitempty"`
-	Late       int `json:"late,omitempty"` // not lost, but taken for it at first
-	Reordered  int `json:"reordered,omitempty"`
-	Duplicated int `json:"duplicated,omitempty"`
+	Cost   float64 `json:"cost"`
+	Rate   float64 `json:"rate,omitempty"` // exchanges per second
+	P50    int64   `json:"p50,omitempty"`
+	P99    int64   `json:"p99,omitempty"`
+	P999   int64   `json:"p999,omitempty"`
+	Errors int     `json:"errors,omitempty"` // failed connections and lost datagrams
 }
 
-// of collects one figure of every sample.
-func of(samples []sample, figure func(sample) float64) []float64 {
-	all := make([]float64, len(samples))
-	for i, s := range samples {
-		all[i] = figure(s)
+func (r *row) record(s sample, err error) {
+	if r.Samples = append(r.Samples, s); err != nil {
+		r.Failed, r.Samples = err.Error(), nil
+	}
+}
+
+// values returns one figure of every sample.
+func (r *row) values(figure func(sample) float64) (all []float64) {
+	for _, s := range r.Samples {
+		all = append(all, figure(s))
 	}
 	return all
 }
 
-// bareCosts are those in the bare shape; of no length where there is none.
-func bareCosts(r *row) []float64 {
-	all := of(r.Samples, func(s sample) float64 { return s.Bare })
-	return slices.DeleteFunc(all, func(cost float64) bool { return cost == 0 })
+func (r *row) costs() []float64 { return r.values(func(s sample) float64 { return s.Cost }) }
+
+func isRival(name string) bool { return name != weirName && name != baselineName && name != directName }
+
+func (o *outcome) add(balancer string) *row {
+	r := &row{Balancer: balancer}
+	o.Rows = append(o.Rows, r)
+	return r
 }
 
-func costs(r *row) []float64 { return of(r.Samples, func(s sample) float64 { return s.Cost }) }
-
-// conclude fills in the medians, and compares the row of own, an index or -1,
-// with the others.
-func (o *outcome) conclude(own int) {
-	ranking := make([][]float64, len(o.Rows))
-	for i, r := range o.Rows {
-		if r.Failed != "" || len(r.Samples) == 0 {
-			continue
-		}
-		r.Cost, r.Spread = median(costs(r)), spread(costs(r))
-		r.Rate = median(of(r.Samples, func(s sample) float64 { return s.Rate }))
-		if i != own {
-			ranking[i] = costs(r)
-		}
-	}
-	if i := best(ranking); i >= 0 {
-		o.Rows[i].Best = true
-	}
-	if own < 0 || o.Rows[own].Failed != "" || len(o.Rows[own].Samples) == 0 {
-		return
-	}
-	if bare := bareCosts(o.Rows[own]); len(bare) > 0 {
-		r := compare(costs(o.Rows[own]), bare)
-		o.Rows[own].Bare = &r
-	}
-	for i, c := range ranking {
-		if len(c) > 0 {
-			r := compare(costs(o.Rows[own]), c)
-			o.Rows[i].Ratio = &r
-		}
-	}
-}
-
-// reached returns the figure of weir that the goal is about, and whether it is
-// good enough; 0 where it was not measured.
-func (o *outcome) reached(own int) (figure float64, met bool) {
-	if o.Goal == nil || own < 0 {
-		return 0, false
-	}
-	switch bare := o.Rows[own].Bare; {
-	case o.Goal.Of == "":
-		figure = o.Rows[own].Cost
-	case o.Goal.Of == itself && bare != nil:
-		figure = bare.Median
-	}
+// row returns the row of a balancer, or an empty one.
+func (o *outcome) row(balancer string) *row {
 	for _, r := range o.Rows {
-		if r.Ratio != nil && (o.Goal.Of == r.Balancer || o.Goal.Of == anyRival && r.Best) {
-			figure = r.Ratio.Median
+		if r.Balancer == balancer {
+			return r
 		}
 	}
-	return figure, figure > 0 && figure <= o.Goal.Most
+	return new(row)
 }
 
-// section is the part of a report that a scenario belongs to: its series or its
-// family.
-func (o *outcome) section() string {
-	if o.Series != "" {
-		return o.Series
+// overloaded reports whether a balancer did not sustain the fixed rate.
+func (o *outcome) overloaded(r *row) bool {
+	return median(r.values(func(s sample) float64 { return s.Rate })) < 0.9*o.Offered
+}
+
+// cheapest returns the rival with the lowest median cost, or an empty row.
+func (o *outcome) cheapest() *row {
+	best := new(row)
+	for _, r := range o.Rows {
+		if isRival(r.Balancer) && len(r.Samples) > 0 && !o.overloaded(r) &&
+			(len(best.Samples) == 0 || median(r.costs()) < median(best.costs())) {
+			best = r
+		}
 	}
-	return o.family()
+	return best
 }
 
-// family is the first word of a scenario's name.
-func (o *outcome) family() string {
-	family, _, _ := strings.Cut(o.Name, "-")
-	return family
+// distant reports whether a rival is far behind the cheapest one.
+func (o *outcome) distant(r *row) bool {
+	return isRival(r.Balancer) && compare(r.costs(), o.cheapest().costs()).Median > distantFactor
+}
+
+// ratioTo compares weir with another balancer.
+func (o *outcome) ratioTo(other *row) ratio {
+	if own := o.row(weirName); !o.overloaded(own) && !o.overloaded(other) {
+		return compare(own.costs(), other.costs())
+	}
+	return ratio{}
+}
+
+// score returns weir's ratio to the cheapest rival, rounded as it is shown, or 0.
+func (o *outcome) score() float64 { return math.Round(100*o.ratioTo(o.cheapest()).Median) / 100 }
+
+// added returns the median of what a balancer adds to a latency of the same round without a balancer.
+func (o *outcome) added(r *row, latency func(sample) int64) float64 {
+	direct := o.row(directName).Samples
+	var all []float64
+	for i := range min(len(r.Samples), len(direct)) {
+		all = append(all, float64(latency(r.Samples[i])-latency(direct[i])))
+	}
+	return median(all)
+}
+
+// failed reports whether a balancer could not be measured.
+func (r *results) failed() bool {
+	return slices.ContainsFunc(r.Scenarios, func(o *outcome) bool {
+		return slices.ContainsFunc(o.Rows, func(r *row) bool { return r.Failed != "" })
+	})
+}
+
+var indentedSample = regexp.MustCompile(`\{\s+"cost":[^}]*\}`)
+
+// write saves the results with one line for each sample.
+func (r *results) write(path string) error {
+	text, err := json.MarshalIndent(r, "", " ")
+	if err != nil {
+		return fmt.Errorf("results: %w", err)
+	}
+	text = indentedSample.ReplaceAllFunc(text, func(s []byte) []byte { return bytes.Join(bytes.Fields(s), nil) })
+	return writeWhole(path, append(text, '\n'))
+}
+
+func readResults(path string) (*results, error) {
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return nil, fmt.Errorf("results: %w", err)
+	}
+	var r results
+	if err := json.Unmarshal(text, &r); err != nil {
+		return nil, fmt.Errorf("results %s: %w", path, err)
+	}
+	if r.Turn == 0 || len(r.Scenarios) == 0 {
+		return nil, fmt.Errorf("%s has no results of `go run ./bench`", path)
+	}
+	return &r, nil
+}
+
+// prepare makes the directory that results will go to, before they have taken
+// their time.
+func prepare(pattern string) error {
+	if pattern == "" {
+		return nil
+	}
+	if err := os.MkdirAll(filepath.Dir(pattern), 0o755); err != nil {
+		return fmt.Errorf("results: %w", err)
+	}
+	return nil
 }
 
 // save writes results to a file, whole or not at all.

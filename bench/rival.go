@@ -108,7 +108,7 @@ func (f rivalFile) check() error {
 // checkLike returns an error if like is invalid, or if there are keys that it replaces.
 func (f rivalFile) checkLike() error {
 	if _, ok := findBalancer(knownBalancers(), f.Like); !ok {
-		return fmt.Errorf("like: %q: use weir, haproxy, nginx or caddy", f.Like)
+		return fmt.Errorf("like: %q: use weir, haproxy, nginx, traefik or caddy", f.Like)
 	}
 	if !reflect.DeepEqual(f, rivalFile{Name: f.Name, Binary: f.Binary, Like: f.Like}) {
 		return fmt.Errorf("like: everything but name and binary is that of %s: remove the other keys", f.Like)
@@ -117,7 +117,7 @@ func (f rivalFile) checkLike() error {
 }
 
 // knownBalancers returns the balancers that bench can run without a description.
-func knownBalancers() []balancer { return append(rivalBalancers(), weir(""), caddy(false)) }
+func knownBalancers() []balancer { return append(rivalBalancers(), weir(""), traefik(), caddy()) }
 
 // shapes returns the shapes of all scenarios, in order.
 func shapes() []shape {

@@ -49,8 +49,8 @@ func TestRivalLikeAnother(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if b.name != "newest-nginx" || b.binary != "../bin/nginx/bin/nginx" || b.reloadBy == 0 {
-		t.Errorf("read as %q at %q, reloads by signal %d", b.name, b.binary, b.reloadBy)
+	if b.name != "newest-nginx" || b.binary != "../bin/nginx/bin/nginx" {
+		t.Errorf("read as %q at %q", b.name, b.binary)
 	}
 	dir := t.TempDir()
 	b.binary = filepath.Join(dir, "bin/nginx")

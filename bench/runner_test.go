@@ -11,7 +11,6 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/weirlb/weir/bench/load"
-	"github.com/weirlb/weir/bench/proc"
 )
 
 func scenarioNamed(t *testing.T, name string) scenario {
@@ -49,40 +48,12 @@ func TestOrder(t *testing.T) {
 }
 
 func TestSampleOf(t *testing.T) {
-	at := func(balancer, client, backend, machine time.Duration) reading {
-		used := func(ms time.Duration) proc.Usage { return proc.Usage{CPU: ms * time.Millisecond, RSS: 7 << 20} }
-		return reading{used(balancer), used(client), used(backend), machine * time.Millisecond}
-	}
-	res := load.Result{Elapsed: 2 * time.Second, Exchanges: 100_000, Bytes: 4e9, P50: 1, P99: 2}
-	before, after := at(100, 200, 300, 5000), at(1100, 700, 800, 7600)
-	tests := []struct {
-		name       string
-		cost, rate float64
-	}{
-		{name: "tcp-keepalive", cost: 10, rate: 50_000}, // 1 s of CPU for 100,000
-		{name: "tcp-connect", cost: 10, rate: 50_000},
-		{name: "tcp-download", cost: 250, rate: 2}, // 1 s of CPU for 4 GB
-		{name: "http-keepalive", cost: 10, rate: 50_000},
-		{name: "http-upload", cost: 250, rate: 2},
-		{name: "https-handshake", cost: 10, rate: 50_000},
-		{name: "http2-few", cost: 10, rate: 50_000},
-		{name: "http2-download", cost: 250, rate: 2},
-		{name: "udp-oneway", cost: 10, rate: 50_000},
-	}
-	for _, tt := range tests {
-		t.Run(tt.name, func(t *testing.T) {
-			s := sampleOf(scenarioNamed(t, tt.name).unit, before, after, res)
-			if !near(s.Cost, tt.cost) || !near(s.Rate, tt.rate) {
-				t.Errorf("cost %v, rate %v, want %v and %v", s.Cost, s.Rate, tt.cost, tt.rate)
-			}
-			if !near(s.Busy, 0.5) || !near(s.Load, 0.5) || !near(s.Others, 0.3) || s.RSS != 7<<20 {
-				t.Errorf("busy %v, load %v, others %v, %d bytes", s.Busy, s.Load, s.Others, s.RSS)
-			}
-		})
-	}
-	idle := scenarioNamed(t, "tcp-idle").unit
-	if got := idle.costOf(measured{rss: 8 << 20, held: 4096}); !near(got, 2) {
-		t.Errorf("8 MiB for 4096 connections: %v KiB each", got)
+	res := load.Result{Elapsed: 2 * time.Second, Exchanges: 100_000, Bytes: 4e9, P50: time.Millisecond, Errors: 1, Lost: 2}
+	for name, cost := range map[string]float64{"tcp-keepalive": 10, "udp-dns": 10, "tcp-download": 250, "http3-download": 250} {
+		want := sample{Cost: cost, Rate: 50_000, P50: 1000, Errors: 3}
+		if got := sampleOf(scenarioNamed(t, name).unit(), time.Second, res); got != want {
+			t.Errorf("%s: %+v, want %+v", name, got, want)
+		}
 	}
 }
 
@@ -141,7 +112,7 @@ func TestChooseScenariosKeepsTheOrder(t *testing.T) {
 	if len(chosen) != 2 || chosen[0].name != "tcp-connect" || chosen[1].name != "tcp-idle" {
 		t.Errorf("chosen %d, first %s", len(chosen), chosen[0].name)
 	}
-	for names, want := range map[string]int{"all": len(scenarios()), "tcp,udp,http,https,http2,http3": len(scenarios()), "http2": 3, "https": 3, "https,https-resume": 3, "tcp-latency": 3, "http-flap,udp-latency-30": 3} {
+	for names, want := range map[string]int{"all": len(scenarios()), "tcp,udp,http,https,http2,http3": len(scenarios()), "http2": 2, "https,https-rsa": 5} {
 		if got, unknown := chooseScenarios(scenarios(), names); len(got) != want || unknown != "" {
 			t.Errorf("%s: %d of %d, want %d; unknown %q", names, len(got), len(scenarios()), want, unknown)
 		}

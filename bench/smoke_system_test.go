@@ -6,7 +6,6 @@ import (
 	"maps"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -18,7 +17,7 @@ import (
 
 // TestMain lets the test binary act as the load tools, which the runner starts from its own executable.
 func TestMain(m *testing.M) {
-	if len(os.Args) == 3 && slices.Contains([]string{serverTool, clientTool, echoTool, flowsTool}, os.Args[1]) {
+	if len(os.Args) >= 3 && slices.Contains([]string{serverTool, clientTool, echoTool, flowsTool}, os.Args[1]) {
 		main()
 		return
 	}
@@ -28,19 +27,14 @@ func TestMain(m *testing.M) {
 // installedBalancers returns weir, built from this tree, and the default rivals.
 func installedBalancers(t *testing.T) []*entrant {
 	t.Helper()
-	all, err := enter(t.Context(), options{weir: weirtest.Binary(t), rivals: rivalBalancers()}, t.Output())
+	all, err := enter(t.Context(), options{weir: weirtest.Binary(t), rivals: rivalBalancers()})
 	if err != nil {
 		t.Fatal(err)
-	}
-	for _, e := range all {
-		if e.Missing != "" {
-			t.Fatal(e.Missing)
-		}
 	}
 	return all
 }
 
-// TestSmoke runs a few scenarios with weir, HAProxy and nginx and writes the report. It does not check the measured values.
+// TestSmoke runs a few scenarios with weir, HAProxy and nginx. It does not check the measured values.
 func TestSmoke(t *testing.T) {
 	res := &results{Entrants: installedBalancers(t), Rounds: 1}
 	var chosen []scenario
@@ -49,34 +43,24 @@ func TestSmoke(t *testing.T) {
 		sc.connections = min(sc.connections, 4)
 		chosen = append(chosen, sc)
 	}
-	// Unlike measure, this runner pins no process and accepts a sample with any CPU time, so it works on a busy machine.
+	// Unlike measure, this runner pins no process, so it works on a busy machine.
 	r := &runner{
 		machine:  machine{BalancerCPU: proc.Anywhere, LoadCPU: proc.Anywhere, NoFile: 1000},
 		entrants: res.Entrants,
 		rounds:   res.Rounds,
-		steps:    len(chosen) * len(res.Entrants),
-		duration: 500 * time.Millisecond,
-		warm:     50 * time.Millisecond,
-		progress: t.Output(),
-		scratch:  t.TempDir(),
+		duration: 250 * time.Millisecond,
 	}
 	if err := r.all(t.Context(), chosen, res, t.Output()); err != nil {
 		t.Fatal(err)
 	}
 	for _, o := range res.Scenarios {
 		for _, row := range o.Rows {
-			if row.Balancer == "haproxy" && o.Datagrams {
-				continue // HAProxy does not support UDP.
-			}
 			if len(row.Samples) != 1 {
 				t.Errorf("%s, %s: %d samples, want 1; failure: %q", o.Name, row.Balancer, len(row.Samples), row.Failed)
-			} else if s := row.Samples[0]; s.Exchanges == 0 || s.Errors != 0 || s.RSS == 0 {
-				t.Errorf("%s, %s: sample %+v, want exchanges, memory use and no errors", o.Name, row.Balancer, s)
+			} else if s := row.Samples[0]; s.Rate == 0 || s.Errors != 0 || s.Cost == 0 {
+				t.Errorf("%s, %s: sample %+v, want exchanges, CPU time and no errors", o.Name, row.Balancer, s)
 			}
 		}
-	}
-	if err := res.publish(filepath.Join(t.TempDir(), "results.json"), t.Output()); err != nil {
-		t.Error(err)
 	}
 	if left, err := proc.Members(os.Getpid()); err != nil || len(left) != 1 {
 		t.Errorf("processes after the run: %v, %v; want only %d", left, err, os.Getpid())

@@ -1,259 +1,166 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
 	"strings"
-	"time"
+	"unicode/utf8"
 )
 
-// table is text in cells, with remarks below it.
-type table struct {
-	Cells [][]string // the first line is the header
-	Notes []string
+// tolerance is how far a ratio may be from 1 for two balancers to count as level.
+const tolerance = 0.03
+
+// displayName returns the name of a balancer as its makers spell it.
+func displayName(name string) string {
+	return cmp.Or(map[string]string{"haproxy": "HAProxy", "traefik": "Traefik", "caddy": "Caddy"}[name], name)
 }
 
-// scenarioTable shows one scenario, a line for each balancer.
-func scenarioTable(o *outcome, entrants []*entrant) string {
+// progressText has the costs of one scenario.
+func progressText(o *outcome) string {
+	var parts []string
+	for _, r := range o.Rows {
+		if r.Balancer != directName {
+			parts = append(parts, r.Balancer+" "+costCell(o, r))
+		}
+	}
+	return strings.Join(parts, ", ")
+}
+
+// summaryText has all results of a run, for a terminal.
+func summaryText(r *results) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "\n%s: %s\n", o.Name, o.Title)
-	if o.Impossible != "" {
-		fmt.Fprintf(&b, "  not possible here: %s\n", o.Impossible)
-		return b.String()
+	for _, t := range [][][]string{costTable(r.Scenarios, r.Entrants), latencyTable(r.Scenarios, r.Entrants), baselineTable(r.Scenarios)} {
+		if len(t) > 1 {
+			b.WriteString("\n" + columns(t))
+		}
 	}
-	t := tabulate(o, entrants)
-	b.WriteString(columns(t.Cells))
-	for _, n := range t.Notes {
-		fmt.Fprintf(&b, "  %s\n", n)
-	}
-	return b.String()
+	return b.String() + problems(r.Scenarios)
 }
 
-// tabulate puts a scenario that is possible into a table.
-func tabulate(o *outcome, entrants []*entrant) table {
-	t := table{Cells: [][]string{{
-		"", o.Cost, "spread", o.Rate, "p50 ms", "p99 ms", "p99.9 ms", "RSS MiB", "errors", "loss", "CPU", "load", "weir is",
-	}}}
-	for i, r := range o.Rows {
-		e := entrants[i]
-		if why := absence(e, r); why != "" {
-			t.Notes = append(t.Notes, e.Name+why)
+func namesOf(entrants []*entrant) (names []string) {
+	for _, e := range entrants {
+		names = append(names, displayName(e.Name))
+	}
+	return names
+}
+
+func costTable(outcomes []*outcome, entrants []*entrant) [][]string {
+	t := [][]string{slices.Concat([]string{"Work", "Unit"}, namesOf(entrants), []string{"Ratio", "Target"})}
+	for _, o := range outcomes {
+		line := []string{o.Title, string(o.Unit)}
+		for _, e := range entrants {
+			line = append(line, costCell(o, o.row(e.Name)))
+		}
+		t = append(t, append(line, o.ratioTo(o.cheapest()).String(), targetCell(o)))
+	}
+	return t
+}
+
+func latencyTable(outcomes []*outcome, entrants []*entrant) [][]string {
+	t := [][]string{append([]string{"Work", "Percentile", "Without a balancer"}, namesOf(entrants)...)}
+	percentiles := []struct {
+		name string
+		of   func(sample) int64
+	}{
+		{"p50", func(s sample) int64 { return s.P50 }},
+		{"p99", func(s sample) int64 { return s.P99 }},
+		{"p99.9", func(s sample) int64 { return s.P999 }},
+	}
+	for _, o := range outcomes {
+		if o.Offered == 0 {
 			continue
 		}
-		t.Cells = append(t.Cells, []string{
-			e.label(), figure(r.Cost), percent(r.Spread), thousands(r.Rate),
-			latency(r, func(s sample) time.Duration { return s.P50 }),
-			latency(r, func(s sample) time.Duration { return s.P99 }),
-			latency(r, func(s sample) time.Duration { return s.P999 }),
-			figure(resident(r)), strconv.Itoa(errorsOf(r)), loss(r),
-			share(r, func(s sample) float64 { return s.Busy }),
-			share(r, func(s sample) float64 { return s.Load }),
-			verdict(r),
-		})
-		if text := addition(r); text != "" {
-			t.Notes = append(t.Notes, text)
-		}
-		for round, s := range r.Samples {
-			if said := trouble(s); said != "" {
-				t.Notes = append(t.Notes, fmt.Sprintf("%s, round %d%s", e.Name, round+1, said))
+		for _, p := range percentiles {
+			direct := median(o.row(directName).values(func(s sample) float64 { return float64(p.of(s)) }))
+			line := []string{o.Title, p.name, fmt.Sprintf("%.0f", direct)}
+			for _, e := range entrants {
+				r := o.row(e.Name)
+				line = append(line, cmp.Or(absence(o, r), fmt.Sprintf("%+.0f", o.added(r, p.of))))
 			}
-		}
-	}
-	t.Notes = append(t.Notes, callsNotes(o)...)
-	if others := disturbance(o); others > quiet {
-		t.Notes = append(t.Notes, fmt.Sprintf("the machine was not quiet: other programs used %.1f CPUs; trust only differences well above the spread", others))
-	}
-	if !o.Datagrams {
-		const lossColumn = 9
-		for i := range t.Cells {
-			t.Cells[i] = slices.Delete(t.Cells[i], lossColumn, lossColumn+1)
+			t = append(t, line)
 		}
 	}
 	return t
 }
 
-// absence says why a balancer has no line in a table; "" if it has one.
-func absence(e *entrant, r *row) string {
+// baselineTable compares weir with an earlier weir: all costs, and p99.9 at fixed rates.
+func baselineTable(outcomes []*outcome) [][]string {
+	t := [][]string{{"Scenario", "Ratio to the baseline", ""}}
+	add := func(name string, r ratio) {
+		switch {
+		case r.Median > 1+tolerance && r.Low > 1:
+			t = append(t, []string{name, r.String(), "worse"})
+		case r.Median > 1+tolerance:
+			t = append(t, []string{name, r.String(), "worse, but the rounds disagree"})
+		case r.Median > 0:
+			t = append(t, []string{name, r.String(), ""})
+		}
+	}
+	tail := func(s sample) float64 { return float64(s.P999) }
+	for _, o := range outcomes {
+		base := o.row(baselineName)
+		if add(o.Name, o.ratioTo(base)); o.Offered > 0 {
+			add(o.Name+" p99.9", compare(o.row(weirName).values(tail), base.values(tail)))
+		}
+	}
+	return t
+}
+
+// problems lists the failures and errors of all balancers.
+func problems(outcomes []*outcome) string {
+	var b strings.Builder
+	for _, o := range outcomes {
+		for _, r := range o.Rows {
+			count := 0
+			for _, s := range r.Samples {
+				count += s.Errors
+			}
+			if r.Failed != "" {
+				fmt.Fprintf(&b, "- %s: %s failed: %s\n", o.Title, displayName(r.Balancer), r.Failed)
+			} else if count > 0 {
+				fmt.Fprintf(&b, "- %s: %s had %d failed exchanges.\n", o.Title, displayName(r.Balancer), count)
+			}
+		}
+	}
+	return b.String()
+}
+
+// absence says why a row has no figures, or returns "".
+func absence(o *outcome, r *row) string {
 	switch {
-	case e.Missing != "":
-		return " is missing: " + e.Missing
-	case r.Out != "":
-		return " is left out: " + r.Out
 	case r.Failed != "":
-		return " failed: " + r.Failed
+		return "failed"
+	case len(r.Samples) == 0:
+		return "-"
+	case o.overloaded(r):
+		return "overloaded"
 	}
 	return ""
 }
 
-// resident is the median of the memory of a balancer's tree at the end of a round, in MiB.
-func resident(r *row) float64 {
-	return median(of(r.Samples, func(s sample) float64 { return float64(s.RSS) / (1 << 20) }))
+func costCell(o *outcome, r *row) string { return cmp.Or(absence(o, r), figure(median(r.costs()))) }
+
+func targetCell(o *outcome) string {
+	switch score := o.score(); {
+	case o.Target == 0 || score == 0:
+		return "-"
+	case score <= o.Target:
+		return fmt.Sprintf("%.2f, met", o.Target)
+	}
+	return fmt.Sprintf("%.2f, missed", o.Target)
 }
 
-// errorsOf is how many connections failed, in all rounds together.
-func errorsOf(r *row) int {
-	n := 0
-	for _, s := range r.Samples {
-		n += s.Errors
-	}
-	return n
-}
-
-// quiet is how many CPUs the rest of the machine may use without a remark.
-const quiet = 0.2
-
-// disturbance is the median of what the rest of the machine used, in CPUs.
-func disturbance(o *outcome) float64 {
-	var all []float64
-	for _, r := range o.Rows {
-		all = append(all, of(r.Samples, func(s sample) float64 { return s.Others })...)
-	}
-	return median(all)
-}
-
-// summaryTable shows all scenarios, a line for each.
-func summaryTable(r *results) string {
-	return "\n" + summaryTitle(r) + "\n" + columns(summary(r))
-}
-
-// summaryTitle says what the summary is of.
-func summaryTitle(r *results) string {
-	title := "Medians of " + strconv.Itoa(r.Rounds) + " rounds; less is better, and a ratio below 1 is weir's win"
-	if r.Unfinished > 0 {
-		title += fmt.Sprintf("; interrupted before the last %d scenarios", r.Unfinished)
-	}
-	return title
-}
-
-// summary puts all scenarios into a table.
-func summary(r *results) [][]string {
-	header := []string{"", "unit"}
-	own := r.own()
-	for _, e := range r.Entrants {
-		header = append(header, e.label())
-	}
-	if own >= 0 {
-		for _, e := range r.Entrants {
-			if !e.Own {
-				header = append(header, "weir/"+e.Name)
-			}
-		}
-		header = append(header, "weir/best", "weir must")
-	}
-	cells := [][]string{header}
-	for _, o := range r.Scenarios {
-		cells = append(cells, summaryLine(o, r.Entrants, own))
-	}
-	return cells
-}
-
-func summaryLine(o *outcome, entrants []*entrant, own int) []string {
-	line := []string{o.Name, o.Cost}
-	var ratios []string
-	toBest := "-"
-	for i, r := range o.Rows {
-		switch {
-		case entrants[i].Missing != "":
-			line = append(line, "missing")
-		case r.Out != "" || o.Impossible != "":
-			line = append(line, "-")
-		case r.Failed != "":
-			line = append(line, "failed")
-		default:
-			line = append(line, figure(r.Cost))
-		}
-		if r.Bare != nil {
-			toBest = fmt.Sprintf("%.2f (%s)", r.Bare.Median, itself)
-		}
-		if entrants[i].Own {
-			continue
-		}
-		text := "-"
-		if r.Ratio != nil {
-			text = fmt.Sprintf("%.2f", r.Ratio.Median)
-			if r.Best {
-				toBest = text + " (" + r.Balancer + ")"
-			}
-		}
-		ratios = append(ratios, text)
-	}
-	if own < 0 {
-		return line
-	}
-	return append(append(line, ratios...), toBest, duty(o, own))
-}
-
-// duty says what weir must reach and whether it does; nothing where there is
-// no goal.
-func duty(o *outcome, own int) string {
-	if o.Goal == nil {
-		return ""
-	}
-	text := fmt.Sprintf("%.2f", o.Goal.Most)
-	if o.Goal.Of != "" {
-		text += " of " + o.Goal.Of
-	}
-	switch reached, met := o.reached(own); {
-	case reached == 0:
-		return text
-	case met:
-		return text + ": met"
-	default:
-		return text + ": missed"
-	}
-}
-
-// verdict says how weir compares with the rival of a row, or with itself.
-func verdict(r *row) string {
+func (r ratio) String() string {
 	switch {
-	case r.Bare != nil:
-		return fmt.Sprintf("%.2f of itself without (%.2f-%.2f)", r.Bare.Median, r.Bare.Low, r.Bare.High)
-	case r.Ratio == nil && r.Best:
-		return "(best)"
-	case r.Ratio == nil:
-		return ""
-	}
-	text := fmt.Sprintf("%.2f of it (%.2f-%.2f)", r.Ratio.Median, r.Ratio.Low, r.Ratio.High)
-	if r.Best {
-		text += ", the best"
-	}
-	return text
-}
-
-// latency shows the median of a latency in milliseconds, "-" where none was
-// taken.
-func latency(r *row, of1 func(sample) time.Duration) string {
-	ms := median(of(r.Samples, func(s sample) float64 { return of1(s).Seconds() * 1000 }))
-	if ms == 0 {
+	case r.Median == 0:
 		return "-"
+	case r.Low == r.High:
+		return fmt.Sprintf("%.2f", r.Median)
 	}
-	return figure(ms)
+	return fmt.Sprintf("%.2f (%.2f-%.2f)", r.Median, r.Low, r.High)
 }
-
-// share shows the median of a share of one CPU, "-" where none was taken.
-func share(r *row, of1 func(sample) float64) string {
-	v := median(of(r.Samples, of1))
-	if v == 0 {
-		return "-"
-	}
-	return fmt.Sprintf("%.0f%%", 100*v)
-}
-
-// loss shows the median of the share of datagrams that were lost, however
-// small, "-" where none was sent.
-func loss(r *row) string {
-	if median(of(r.Samples, func(s sample) float64 { return float64(s.Sent) })) == 0 {
-		return "-"
-	}
-	v := median(of(r.Samples, func(s sample) float64 { return over(float64(s.Lost), float64(s.Sent)) }))
-	if v > 0 && v < 0.0005 {
-		return "<0.1%"
-	}
-	return percent(v)
-}
-
-func percent(v float64) string { return fmt.Sprintf("%.1f%%", 100*v) }
 
 // figure shows a cost with three significant digits or more.
 func figure(v float64) string {
@@ -284,12 +191,12 @@ func thousands(v float64) string {
 }
 
 // columns aligns cells: the first column and the last to the left, those
-// between to the right. All cells are ASCII.
+// between to the right.
 func columns(table [][]string) string {
 	widths := make([]int, len(table[0]))
 	for _, line := range table {
 		for i, cell := range line {
-			widths[i] = max(widths[i], len(cell))
+			widths[i] = max(widths[i], utf8.RuneCountInString(cell))
 		}
 	}
 	var b strings.Builder

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 
 	"github.com/weirlb/weir/bench/load"
 	"github.com/weirlb/weir/bench/proc"
@@ -14,11 +15,12 @@ import (
 
 // tool is a running load generator or backend.
 type tool struct {
-	name   string
-	p      *proc.Process
-	input  *os.File // closing it ends the tool
-	events chan load.Event
-	log    string
+	name     string
+	p        *proc.Process
+	input    *os.File // closing it ends the tool
+	events   chan load.Event
+	log      string
+	finished bool
 }
 
 // job is the task of a tool.
@@ -34,6 +36,8 @@ type place struct {
 	cpu int
 	via []string // command that starts it in another namespace; empty = this one
 	own bool     // in a new network namespace, which requires privileges
+
+	metered []int // processes whose CPU time the events report
 }
 
 // startTool runs this program with a hidden command.
@@ -61,6 +65,9 @@ func startTool(j job, at place) (*tool, error) {
 	}
 	t := &tool{name: j.name, input: inW, events: make(chan load.Event, 4), log: filepath.Join(at.dir, at.log)}
 	line := slices.Concat(at.via, []string{self, j.name, string(text)})
+	for _, pid := range at.metered {
+		line = append(line, strconv.Itoa(pid))
+	}
 	t.p, err = proc.Start(proc.Command{
 		Path: line[0], Args: line[1:], CPU: at.cpu, Log: t.log, Input: inR, Output: outW, OwnNetwork: at.own,
 	})
@@ -105,8 +112,20 @@ func (t *tool) expect(ctx context.Context, kind string) (load.Event, error) {
 	}
 }
 
+// finish lets a tool that has done its work close its connections and exit.
+func (t *tool) finish(ctx context.Context) {
+	t.input.Close()
+	select {
+	case <-t.p.Done():
+		t.finished = true
+	case <-ctx.Done():
+	}
+}
+
 // stop stops the tool.
 func (t *tool) stop() {
 	t.input.Close()
-	t.p.Stop(stopGrace)
+	if !t.finished {
+		t.p.Stop(stopGrace)
+	}
 }

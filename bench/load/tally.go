@@ -1,6 +1,7 @@
 package load
 
 import (
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -76,6 +77,9 @@ const firstLimit = 20 * time.Second
 // measure measures for d after a warm-up, or until the first exchange. It calls measuring in between.
 func (t *tally) measure(stop *atomic.Bool, warm, d time.Duration, measuring func()) (Result, error) {
 	err := t.wait(stop, warm)
+	for limit := time.Now().Add(connectLimit); err == nil && !t.connected() && !stop.Load() && time.Now().Before(limit); {
+		err = t.wait(stop, time.Millisecond)
+	}
 	if err == nil {
 		measuring()
 		t.begin()
@@ -85,6 +89,16 @@ func (t *tally) measure(stop *atomic.Bool, warm, d time.Duration, measuring func
 		err = t.wait(stop, d/10)
 	}
 	return t.end(), err
+}
+
+// connectLimit is how long a warm-up is extended, so that the first handshakes do not count as the cost of requests.
+const connectLimit = 2 * time.Second
+
+// connected reports whether every slot has had an exchange, or there was an error.
+func (t *tally) connected() bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.res.Errors > 0 || !slices.Contains(t.slots, 0)
 }
 
 // empty reports whether there has been no exchange.

@@ -13,13 +13,15 @@ import (
 	"time"
 )
 
-// TLS configures a TLSClient. It uses TLS 1.3 with X25519, so that every balancer does the same cryptography.
+// TLS configures a TLSClient. It uses TLS 1.3 with one key exchange, so that every balancer does the same cryptography.
 type TLS struct {
 	Name        string // server name (SNI)
 	Certificate []byte // expected certificate, DER
 	// Resume makes each connection of a slot resume the session of the previous one (RFC 8446, 2.2). Otherwise every
 	// handshake is a full one.
 	Resume bool
+	// PostQuantum selects the key exchange X25519MLKEM768 instead of X25519.
+	PostQuantum bool
 }
 
 // TLSClient is a closed loop of HTTP exchanges over TLS connections, with a goroutine for each. A handshake costs the client
@@ -99,6 +101,9 @@ func (t *TLS) config(protocol string) *tls.Config {
 			}
 			return nil
 		},
+	}
+	if t.PostQuantum {
+		config.CurvePreferences = []tls.CurveID{tls.X25519MLKEM768}
 	}
 	if t.Resume {
 		config.ClientSessionCache = &session{}

@@ -24,6 +24,8 @@ type Event struct {
 	Addrs  []string `json:",omitempty"`
 	Result *Result  `json:",omitempty"`
 	Error  string   `json:",omitempty"`
+	// CPU is the balancer's CPU time since the previous event. The tools leave it to their caller.
+	CPU time.Duration `json:",omitempty"`
 }
 
 // holdLimit is how long a client with Hold may take to open its connections.

@@ -1,6 +1,8 @@
 package proc
 
 import (
+	"maps"
+	"slices"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -18,12 +20,17 @@ func NewClock() (*Clock, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &Clock{last: make(map[int]time.Duration, len(all))}
-	for pid := range all {
+	return ClockOf(slices.Collect(maps.Keys(all))), nil
+}
+
+// ClockOf returns a clock that starts now and measures only the given processes.
+func ClockOf(pids []int) *Clock {
+	c := &Clock{last: make(map[int]time.Duration, len(pids))}
+	for _, pid := range pids {
 		c.last[pid] = 0
 	}
 	c.Lap()
-	return c, nil
+	return c
 }
 
 // Lap returns the CPU time since the last call.

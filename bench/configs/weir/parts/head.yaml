@@ -1,4 +1,4 @@
-# One loop for one CPU, unless the scenario has more. Limits, timeouts and passive health checks have their
+# One loop for one CPU. Limits, timeouts and passive health checks have their
 # defaults; the access log and health checks are off by default.
 log: { level: warn }
 admin: { address: "{{.Admin}}" }

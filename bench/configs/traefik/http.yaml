@@ -1,0 +1,4 @@
+http:
+  routers:
+    all: { entryPoints: [bench], rule: "PathPrefix(`/`)", service: origin }
+{{template "origin" .}}

@@ -1,0 +1,2 @@
+  services:
+    origin: { loadBalancer: { servers: [ { url: "http://{{index .Origins 0}}" } ] } }

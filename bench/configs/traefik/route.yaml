@@ -1,0 +1,6 @@
+http:
+  routers:
+{{- range $h, $host := .Hosts}}{{range $p, $path := $.Paths}}
+    r{{$h}}-{{$p}}: { entryPoints: [bench], rule: "Host(`{{$host}}`) && PathPrefix(`{{$path}}`)", service: origin }
+{{- end}}{{end}}
+{{template "origin" .}}

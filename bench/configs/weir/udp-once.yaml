@@ -1,2 +1,0 @@
-{{template "udp" .}}
-    origin: { loadBalancer: { servers: [ { address: "{{index .Origins 0}}" } ], responses: 1 } }
