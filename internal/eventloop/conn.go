@@ -88,6 +88,7 @@ type flags struct {
 	corked        bool // out waits for the next write, see Cork
 	watchesWrites bool // the descriptor is registered for writing too
 	last          bool // WriteLast was called
+	queued        bool // a write is in the loop's writeBatch
 }
 
 // Open starts a connection on an accepted, non-blocking descriptor, which the connection owns from now on.
@@ -259,6 +260,7 @@ func (s *Conn) Close() {
 	if !s.open {
 		return
 	}
+	s.sendQueued()
 	s.open = false
 	s.gen++
 	s.loop.Disarm(&s.Timer)

@@ -3,7 +3,8 @@ package eventloop
 import "golang.org/x/sys/unix"
 
 // Write sends p and buffers what the socket does not accept, so it never writes short. The caller limits the buffer by not
-// writing while Buffered is above its own limit. An error means that the peer can no longer be reached.
+// writing while Buffered is above its own limit. An error means that the peer can no longer be reached. A small write
+// may be delayed until the end of the loop iteration. If it fails then, the handler is called and Failed returns the error.
 func (s *Conn) Write(p []byte) error {
 	if !s.open || s.writeClosed {
 		return ErrClosed
@@ -24,6 +25,7 @@ func (s *Conn) WriteLast(p []byte) error {
 // Cork delays p until the next write, to send both in one segment. Nothing may be buffered before. Uncork sends p if no
 // write follows.
 func (s *Conn) Cork(p []byte) {
+	s.sendQueued()
 	if s.open && s.writeErr == nil {
 		s.buffer(p)
 		s.corked = true
@@ -39,6 +41,7 @@ func (s *Conn) Uncork() {
 
 // send writes p to the descriptor and buffers what it does not accept.
 func (s *Conn) send(p []byte) error {
+	s.sendQueued()
 	if s.writeErr != nil {
 		return s.writeErr
 	}
@@ -49,6 +52,9 @@ func (s *Conn) send(p []byte) error {
 	}
 	n := 0
 	if len(s.out) == 0 && s.writable {
+		if s.queueWrite(p) {
+			return nil
+		}
 		var err error
 		if n, err = s.write(p); err != nil {
 			return err
@@ -152,13 +158,17 @@ func (s *Conn) releaseOut() {
 }
 
 // Buffered returns how many bytes Write has accepted and the socket has not.
-func (s *Conn) Buffered() int { return len(s.out) - int(s.outDone) }
+func (s *Conn) Buffered() int {
+	s.sendQueued()
+	return len(s.out) - int(s.outDone)
+}
 
 // Unsent returns how many bytes the peer has not acknowledged yet, including those in the kernel.
 func (s *Conn) Unsent() int {
 	if s.transport != nil {
 		return s.Buffered()
 	}
+	s.sendQueued()
 	queued, err := unix.IoctlGetInt(int(s.fd), unix.SIOCOUTQ)
 	if err != nil || !s.open || s.loop.addr.peerName(int(s.fd)) != nil { // the kernel goes on counting after a reset
 		return 0
@@ -168,7 +178,12 @@ func (s *Conn) Unsent() int {
 
 // HasRoom reports whether a write is likely to be sent at once: nothing is buffered and the socket accepts bytes. A caller
 // that copies bytes to this connection reads only while there is room; the handler is called when there is room again.
-func (s *Conn) HasRoom() bool { return s.writable && (len(s.out) == 0 || s.corked) }
+func (s *Conn) HasRoom() bool {
+	if s.queued && (s.eof || s.MayRead()) { // the caller may read an EOF next, and close because nothing is buffered
+		s.sendQueued()
+	}
+	return s.writable && (len(s.out) == 0 || s.corked)
+}
 
 // CloseWrite sends a FIN after everything written so far; reading stays possible. TLS sends close_notify before it.
 func (s *Conn) CloseWrite() error {
@@ -182,6 +197,7 @@ func (s *Conn) CloseWrite() error {
 		s.tls.closeWrite()
 	}
 	s.writeClosed = true
+	s.sendQueued()
 	s.Uncork()
 	if len(s.out) == 0 {
 		s.sendEnd()

@@ -117,7 +117,8 @@ func (f *Copier) fillPipe(limit int64) (int, error) {
 
 // drainPipe splices the pipe's content into the destination, and returns the pipe to the pool when it is empty.
 func (f *Copier) drainPipe() (int, error) {
-	if !f.dst.writable {
+	f.dst.sendQueued()
+	if !f.dst.writable || f.dst.writeErr != nil {
 		return 0, ErrAgain
 	}
 	f.dst.beforeWrite()

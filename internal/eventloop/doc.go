@@ -27,6 +27,8 @@
 // earlier in the same batch) therefore costs at most one system call that returns EAGAIN. To pause a peer, a loop does
 // not read from it: TCP flow control does the rest.
 //
+// Where the kernel permits io_uring, a loop uses it to batch small transfers. It still waits with epoll.
+//
 // All methods of Loop, Conn, Timer, Relay and Listener must be called on the loop's own goroutine, unless they say
 // otherwise. Loop.Post runs a function there and may be called from any goroutine.
 package eventloop

@@ -49,6 +49,8 @@ type Loop struct {
 	buffers     bufferPool
 	pipes       pipePool
 	timers      timers
+	ring        *ring // nil if io_uring is not available
+	writes      writeBatch
 	reclaimFD   func() bool // see SetFDReclaimer; may be nil
 	eventCount  int         // events in this iteration
 	batcher     *Batcher    // sends queued datagrams after each iteration; nil when the loop has no UDP sockets
@@ -89,6 +91,11 @@ func New(id int, limiter *HandshakeLimiter, log *slog.Logger) (*Loop, error) {
 	if err := l.open(); err != nil {
 		_ = poller.Close()
 		return nil, fmt.Errorf("loop %d: %w", id, err)
+	}
+	if l.ring, err = openRing(); err == nil {
+		l.writes = writeBatch{make([]ringOp, 0, ringEntries), make([]byte, 0, readBufferSize)}
+	} else if id == 0 {
+		log.Debug("event loops use plain system calls instead of io_uring", "reason", err)
 	}
 	return l, nil
 }
@@ -151,6 +158,9 @@ func (l *Loop) release() {
 	l.timers.close()
 	l.tasks.close()
 	l.pipes.close()
+	if l.ring != nil {
+		l.ring.close()
+	}
 	l.parking.close()
 	_ = l.poller.Close()
 	close(l.done)

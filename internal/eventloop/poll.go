@@ -31,7 +31,7 @@ func descriptorOf(p *netpoll.Poller) (int, error) {
 }
 
 // poll runs the loop until it is closed. Each iteration first does what the previous one has queued (poll hooks,
-// datagrams), then waits for events and dispatches them, timers last. In the first iteration that is what was queued before the loop
+// datagrams, writes), then waits for events and dispatches them, timers last. In the first iteration that is what was queued before the loop
 // ran.
 func (l *Loop) poll() error {
 	events := make([]unix.EpollEvent, pollEvents)
@@ -42,6 +42,7 @@ func (l *Loop) poll() error {
 		if l.batcher != nil {
 			l.flushDatagrams()
 		}
+		l.flushWrites()
 		if l.tasks.closing {
 			return nil
 		}

@@ -69,6 +69,7 @@ func (s *Conn) Quiet() time.Duration {
 	if !s.open || s.transport != nil {
 		return 0
 	}
+	s.sendQueued()
 	info, _ := tcpInfo(int(s.fd)) // zero after an error
 	quiet := time.Duration(min(info.Last_data_recv, info.Last_data_sent)) * time.Millisecond
 	return max(quiet-2*time.Duration(info.Rtt)*time.Microsecond, 0)
