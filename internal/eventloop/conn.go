@@ -68,6 +68,7 @@ type Conn struct {
 	gen          uint32 // incremented for each reuse of this object, to ignore events meant for an earlier connection
 	outDone      int32  // bytes of out that were written
 	remotePort   uint16
+	slot         uint8 // in the loop's prefetcher
 	flags
 }
 
@@ -156,6 +157,9 @@ func (s *Conn) closedByPeer() bool {
 
 // peek reports how many bytes, 0 or 1, can be read; 0 without an error means EOF.
 func (s *Conn) peek() (int, error) {
+	if slot := s.prefetched(); slot != nil {
+		return min(len(slot.unread), 1), slot.err
+	}
 	var b [1]byte
 	n, _, err := unix.Recvfrom(int(s.fd), b[:], unix.MSG_PEEK|unix.MSG_DONTWAIT)
 	return n, err
@@ -264,6 +268,7 @@ func (s *Conn) Close() {
 	s.open = false
 	s.gen++
 	s.loop.Disarm(&s.Timer)
+	s.releaseSlot()
 	s.releaseIn()
 	s.releaseOut()
 	s.loop.Memory().Charge(-connCost)

@@ -107,7 +107,7 @@ func (s *Conn) receiveRaw(p []byte) (int, error) {
 		return 0, s.noData()
 	}
 	for {
-		n, err := recv(int(s.fd), p)
+		n, err := s.recv(p)
 		switch {
 		case n > 0:
 			s.readable = n == len(p) || s.hangup
@@ -163,6 +163,9 @@ func (s *Conn) UnreadBytes() int {
 	queued, err := unix.IoctlGetInt(int(s.fd), unix.SIOCINQ)
 	if err != nil {
 		return len(s.in)
+	}
+	if slot := s.prefetched(); slot != nil {
+		queued += len(slot.unread)
 	}
 	return len(s.in) + queued
 }

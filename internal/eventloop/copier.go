@@ -49,7 +49,7 @@ func (f *Copier) Move(limit int64) (int, error) {
 		err := f.dst.Write(f.src.in[:n])
 		f.src.Consume(n)
 		return n, f.withoutDstError(err)
-	case f.fullReads >= bulkReads && limit >= spliceSmall && f.src.spliceable() && f.dst.spliceable():
+	case f.fullReads >= bulkReads && limit >= spliceSmall && f.src.spliceable() && f.dst.spliceable() && f.src.prefetched() == nil:
 		return f.fillPipe(limit)
 	}
 	return f.copyChunk(limit)

@@ -51,6 +51,7 @@ type Loop struct {
 	timers      timers
 	ring        *ring // nil if io_uring is not available
 	writes      writeBatch
+	reads       prefetcher
 	reclaimFD   func() bool // see SetFDReclaimer; may be nil
 	eventCount  int         // events in this iteration
 	batcher     *Batcher    // sends queued datagrams after each iteration; nil when the loop has no UDP sockets
@@ -93,6 +94,7 @@ func New(id int, limiter *HandshakeLimiter, log *slog.Logger) (*Loop, error) {
 		return nil, fmt.Errorf("loop %d: %w", id, err)
 	}
 	if l.ring, err = openRing(); err == nil {
+		l.reads.open()
 		l.writes = writeBatch{make([]ringOp, 0, ringEntries), make([]byte, 0, readBufferSize)}
 	} else if id == 0 {
 		log.Debug("event loops use plain system calls instead of io_uring", "reason", err)

@@ -3,6 +3,7 @@ package eventloop
 import (
 	"errors"
 	"reflect"
+	"slices"
 	"syscall"
 	"unsafe"
 
@@ -56,8 +57,11 @@ func (l *Loop) poll() error {
 		}
 		l.eventCount = n
 		due := l.timers.due(events[:n])
-		for i := range n {
-			l.dispatch(int(events[i].Fd), events[i].Events)
+		for group := range slices.Chunk(events[:n], ringEntries) {
+			l.prefetch(group)
+			for _, e := range group {
+				l.dispatch(int(e.Fd), e.Events)
+			}
 		}
 		if due > 0 {
 			l.timers.fire(due)
