@@ -220,7 +220,7 @@ func checkDownloadsOfHTTP3(t *testing.T, c *http.Client) {
 // checkLimits: heads and requests at once have limits.
 func (h *http3App) checkLimits(t *testing.T, c *http.Client) {
 	t.Helper()
-	for _, size := range []int{5000, 100_000} { // weir refuses the first, the library the second
+	for _, size := range []int{5000, 100_000} { // the parser refuses the first, the framing the second
 		req, _ := http.NewRequest("GET", "https://a.example/long", nil)
 		req.Header.Set("X-Long", strings.Repeat("x", size))
 		res, err := c.Do(req)

@@ -2,25 +2,13 @@ package http3
 
 import (
 	"io"
-	"net/http"
+	"net"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/weirlb/weir/internal/test/weirtest"
 )
-
-// late is a body that comes after a while.
-type late struct {
-	after time.Duration
-	io.Reader
-}
-
-func (l *late) Read(p []byte) (int, error) {
-	time.Sleep(l.after) // of virtual time
-	l.after = 0
-	return l.Reader.Read(p)
-}
 
 // TestBeginBody: a request whose head does not say whether it has a body has none if it ends soon, and is not held up for long if it does not.
 func TestBeginBody(t *testing.T) {
@@ -40,25 +28,25 @@ func TestBeginBody(t *testing.T) {
 		{method: "DELETE", content: "one", after: time.Hour, expect: true, more: true},
 	} {
 		weirtest.Bubble(t, func(t *testing.T) {
-			r, _ := http.NewRequest(tt.method, "https://a.example/", &late{tt.after, strings.NewReader(tt.content)})
-			r.ContentLength = -1
-			if tt.expect {
-				r.Header.Set("Expect", "100-continue")
-			}
+			client, stream := net.Pipe()
+			time.AfterFunc(tt.after, func() {
+				_, _ = io.WriteString(client, frame(frameData, tt.content))
+				client.Close()
+			})
+			h, b := requestHead{method: tt.method, expects: tt.expect, length: -1}, body{frames: frameReader{source: stream}}
 			began := time.Now()
-			ahead, more, err := beginBody(r, false)
+			more, err := b.begin(&h, stream.SetReadDeadline)
 			if took := time.Since(began); more != tt.more || err != nil || took != tt.takes {
 				t.Errorf("%+v: more %v, %v, after %v", tt, more, err, took)
 			}
 			if !more {
-				if length := r.Header.Get("Content-Length"); (length == "0") != (tt.method == "POST") {
-					t.Errorf("%+v: its length is %q", tt, length)
+				if raw := string(h.http1(more)); strings.Contains(raw, "Content-Length: 0") != (tt.method == "POST") {
+					t.Errorf("%+v: the headers are %q", tt, raw)
 				}
 				return
 			}
-			first := <-ahead
-			rest, _ := io.ReadAll(r.Body)
-			if got := string(first.content) + string(rest); got != tt.content {
+			_ = stream.SetReadDeadline(time.Time{})
+			if got, err := io.ReadAll(&b); string(got) != tt.content || err != nil {
 				t.Errorf("%+v: the body is %q", tt, got)
 			}
 		})

@@ -1,7 +1,9 @@
 package http3
 
 import (
+	"cmp"
 	"context"
+	"math"
 	"math/rand/v2"
 	"net"
 	"net/http"
@@ -11,7 +13,9 @@ import (
 
 	"github.com/quic-go/quic-go"
 	"github.com/quic-go/quic-go/http3"
+	"github.com/quic-go/quic-go/quicvarint"
 
+	"github.com/weirlb/weir/internal/panics"
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/l7/exchange"
 )
@@ -20,12 +24,14 @@ import (
 type conn struct {
 	listener *Listener
 	quic     *quic.Conn
-	http     *http3.Server // for this connection alone, so that it can end by itself
+	control  *quic.SendStream
 	client   *exchange.HTTP3Conn
-	requests atomic.Int64
-	active   atomic.Int64 // requests in progress
+	requests requestSet
 	retired  atomic.Bool
 	activity activity
+
+	headerBytes int         // as announced in the settings
+	prioritizes atomic.Bool // the client has sent a priority
 
 	serverName string
 	counted    quic.ConnectionStats // what Counters have; guarded by the listener's mutex
@@ -43,21 +49,78 @@ func (l *Listener) serve(qc *quic.Conn) {
 	set := l.options.Entrypoint.Settings()
 	h, state := handshakeOf(qc.Context()), qc.ConnectionState().TLS
 	h.over.Store(true)
-	c := &conn{listener: l, quic: qc, serverName: state.ServerName}
-	c.client = l.options.Entrypoint.OpenHTTP3(h.called, h.security, state)
-	c.http = &http3.Server{
-		Handler: c, MaxHeaderBytes: maxHeaderBytes(set.Limits.Head), IdleTimeout: set.KeepAliveTimeout, ReadHeaderTimeout: set.ReadTimeout, Logger: l.options.Log,
+	c := &conn{listener: l, quic: qc, serverName: state.ServerName, headerBytes: maxHeaderBytes(set.Limits.Head)}
+	c.requests.open, c.requests.idleSince = make(map[quic.StreamID]*request), time.Now()
+	if err := c.openControl(); err != nil {
+		c.fail(connError(http3.ErrCodeGeneralProtocolError)) // the client must permit this stream
 	}
+	c.client = l.options.Entrypoint.OpenHTTP3(h.called, h.security, state)
 	if age := shorter(set.KeepAliveTime, set.MaxAge); age > 0 {
 		defer time.AfterFunc(age-rand.N(age/5+1), func() { c.retire(goAwayAge) }).Stop()
 	}
 	l.add(c)
-	_ = c.http.ServeQUICConn(qc) // the error says how the client has ended it
+	go c.acceptUniStreams()
+	c.guard(func() { c.acceptRequests(set.KeepAliveTimeout) })
 	l.remove(c)
 	c.client.Close()
 }
 
-// maxHeaderBytes is the limit of the library, which counts 32 bytes more for each field than the parser that checks the head again.
+// guard calls f, and limits a panic in it to this connection.
+func (c *conn) guard(f func()) {
+	if panics.Call("QUIC connection", c.serverName, func() error { f(); return nil }) != nil {
+		c.end(accesslog.Internal)
+	}
+}
+
+// openControl sends the settings. They fit into the stream's buffer, so it does not block.
+func (c *conn) openControl() (err error) {
+	if c.control, err = c.quic.OpenUniStream(); err == nil {
+		_, err = c.control.Write(controlPreface(c.headerBytes))
+	}
+	return err
+}
+
+// acceptRequests serves requests until the connection has ended. It closes a connection that has had no request for
+// keepAlive, unless that is 0.
+func (c *conn) acceptRequests(keepAlive time.Duration) {
+	keepAlive = cmp.Or(keepAlive, math.MaxInt64)
+	for left := keepAlive; left > 0 && c.acceptFor(left); {
+		left = keepAlive - c.requests.idle()
+	}
+	c.close()
+}
+
+// acceptFor serves requests for a time, and reports whether the connection is still open.
+func (c *conn) acceptFor(d time.Duration) bool {
+	ctx, cancel := context.WithTimeout(context.Background(), d)
+	defer cancel()
+	for {
+		s, err := c.quic.AcceptStream(ctx)
+		if err != nil {
+			return err == ctx.Err()
+		}
+		q := newRequest(c, s)
+		if !c.requests.add(q) {
+			q.reset(http3.ErrCodeRequestRejected) // the client may repeat it on another connection
+			continue
+		}
+		c.activity.steps.Add(1)
+		most := c.listener.options.Entrypoint.Settings().KeepAliveRequests
+		if most > 0 && int64(s.StreamID()/streamIDStep)+1 >= int64(most) {
+			c.retire(goAwayAge)
+		}
+		q.receive()
+	}
+}
+
+// forget is called once at the end of each admitted request.
+func (c *conn) forget(q *request) {
+	if c.requests.remove(q) {
+		c.closeWhenIdle()
+	}
+}
+
+// maxHeaderBytes is the limit of a field section, which counts 32 bytes more for each field than the parser that checks the head again.
 func maxHeaderBytes(limit int) int {
 	if limit == 0 {
 		limit = http.DefaultMaxHeaderBytes
@@ -85,7 +148,9 @@ func addrPort(a net.Addr) netip.AddrPort {
 func (c *conn) retire(why GoAway) {
 	if !c.retired.Swap(true) {
 		c.listener.options.Counters.goAway(why)
-		go func() { _ = c.http.Shutdown(context.Background()) }() // it waits for the end of the connection
+		if id := c.requests.seal(); c.control != nil {
+			_, _ = c.control.Write(appendFrame(nil, frameGoAway, quicvarint.Append(nil, uint64(id)))) // fits into the buffer too
+		}
 		c.closeWhenIdle()
 	}
 }
@@ -95,7 +160,7 @@ func (c *conn) retire(why GoAway) {
 func (c *conn) closeWhenIdle() {
 	const least, most = 100 * time.Millisecond, 2 * time.Second
 	time.AfterFunc(min(max(4*c.quic.ConnectionStats().SmoothedRTT, least), most), func() {
-		if c.active.Load() == 0 {
+		if c.requests.count() == 0 {
 			c.close()
 		}
 	})
@@ -111,67 +176,8 @@ func (c *conn) close() {
 	_ = c.quic.CloseWithError(quic.ApplicationErrorCode(http3.ErrCodeNoError), "")
 }
 
-// ServeHTTP serves a request.
-func (c *conn) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	n := c.listener.options.Counters
-	n.requests.Add(1)
-	defer n.requestsOver.Add(1)
-	c.active.Add(1)
-	c.activity.steps.Add(1)
-	defer func() {
-		if c.active.Add(-1) == 0 && c.retired.Load() {
-			c.closeWhenIdle()
-		}
-	}()
-	set := c.listener.options.Entrypoint.Settings()
-	if n := c.requests.Add(1); set.KeepAliveRequests > 0 && n >= int64(set.KeepAliveRequests) {
-		c.retire(goAwayAge)
-	}
-	connects := r.Method == http.MethodConnect && r.Proto != "HTTP/3.0"
-	if connects && r.Proto != "websocket" {
-		w.WriteHeader(http.StatusNotImplemented)
-		return
-	}
-	rc := http.NewResponseController(w)
-	ahead, more, err := beginBody(r, connects)
-	if err != nil {
-		panic(http.ErrAbortHandler) // the client is gone
-	}
-	early := c.isEarly()
-	if early && r.Method != http.MethodGet {
-		early = !endsWithin(c.quic.HandshakeComplete(), waitForHandshake)
-	}
-	if early {
-		r.Header.Set("Early-Data", "1") // RFC 8470 section 5.1
-	}
-	raw, err := appendHead(make([]byte, 0, 1024), r, connects, more && !connects && r.ContentLength < 0)
-	if err != nil {
-		w.WriteHeader(http.StatusBadRequest)
-		return
-	}
-	q := newRequest(rc.SetWriteDeadline, &c.activity)
-	if q.stream, err = c.client.Serve(addrPort(c.quic.RemoteAddr()), raw, connects, early, q); err != nil {
-		w.WriteHeader(http.StatusServiceUnavailable)
-		return
-	}
-	q.uploads, q.client, q.unwatch = more && !connects, c.quic.Context(), context.AfterFunc(r.Context(), q.stream.Lost)
-	defer q.unwatch()
-	if more {
-		sent := make(chan struct{})
-		go func() {
-			defer close(sent)
-			q.sendBody(r, ahead)
-		}()
-		defer func() {
-			_ = rc.SetReadDeadline(time.Now()) // nobody wants the rest
-			<-sent
-		}()
-	}
-	if !q.respond(w, set.ReaderTimeout()) {
-		q.stream.Lost()             // if it is not the loop that has ended it
-		panic(http.ErrAbortHandler) // resets the stream
-	}
-}
+// fail closes the connection because the client has broken the protocol, unless it has ended already.
+func (c *conn) fail(code connError) { _ = c.quic.CloseWithError(quic.ApplicationErrorCode(code), "") }
 
 // waitForHandshake is how long an early request waits that may change something. After that it gets 425: to ask again costs the client a round trip,
 // and some show the 425 to people instead.

@@ -81,7 +81,7 @@ func (a *account) close() {
 // activity tells whether a connection is idle or stalled.
 type activity struct {
 	steps   atomic.Uint64 // requests that have begun, and waits that have ended
-	waiting atomic.Int64  // requests that hold body bytes and wait for their receiver
+	waiting atomic.Int64  // requests that wait for their headers, or hold body bytes and wait for their receiver
 
 	// Only the sweep uses these.
 	sweptSteps uint64
@@ -113,7 +113,7 @@ func (l *Listener) shed(ctx context.Context) {
 			continue
 		}
 		l.each(func(c *conn) {
-			switch idle, stalled := c.activity.sweep(c.active.Load()); {
+			switch idle, stalled := c.activity.sweep(c.requests.count()); {
 			case idle && !c.retired.Load():
 				budget.Count(memory.ClosedIdle)
 				c.retire(goAwayMemory)

@@ -1,15 +1,13 @@
 package http3
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"io"
-	"maps"
 	"net/http"
-	"os"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/quic-go/quic-go"
@@ -17,263 +15,177 @@ import (
 
 	"github.com/weirlb/weir/l7/exchange"
 	"github.com/weirlb/weir/l7/head"
+	"github.com/weirlb/weir/l7/http1"
 )
 
 const (
-	maxUnsent   = 64 << 10 // bytes of a response that wait for the client
 	maxUnread   = 64 << 10 // bytes of a request that wait for the server
 	pieceOfBody = 16 << 10
-	stallChecks = 4 // of whether the client reads, in each timeout
+
+	// firstReadWait is how long a stream without any bytes may delay the following requests of its connection. quic-go has
+	// no read that does not wait.
+	firstReadWait = 200 * time.Microsecond
 )
 
-// request is a request with its response. The event loop puts the response in, and the goroutine of the request takes it out.
+// request is a request with its response. This file has the direction from the client to the event loop.
 type request struct {
-	stream   exchange.HTTP3Stream
-	deadline func(time.Time) error // of writes to the client
-	unsent   atomic.Int64          // bytes of the response that wait for the client
-	activity *activity             // of the connection
-	client   context.Context       // of the connection
-	unwatch  func() bool           // stops to wait for the end of the request's context
+	conn *conn
+	quic *quic.Stream
+	body body
 
-	mutex    sync.Mutex
-	changed  sync.Cond
-	heads    []response
-	body     []byte
-	trailers []byte
-	finished bool
-	broken   bool
-	over     bool // the loop has no more to say
-	starved  bool // the loop waits for room
-	uploads  bool // more of the request's body may come
-	unread   int  // bytes of the request's body that the loop has and the server has not taken
+	mutex   sync.Mutex
+	changed sync.Cond
+	stream  exchange.HTTP3Stream
+	unwatch func() bool // stops waiting for the client to cancel the response
+	unread  int         // bytes of the request's body that the loop has and the server has not taken
+	response
 }
 
-// response is the head of a response.
-type response struct {
-	status   int
-	fields   http.Header
-	bodiless bool
-}
-
-func newRequest(deadline func(time.Time) error, a *activity) *request {
-	q := &request{deadline: deadline, activity: a}
+func newRequest(c *conn, s *quic.Stream) *request {
+	q := &request{conn: c, quic: s, body: body{frames: frameReader{source: s}, limit: c.headerBytes}}
 	q.changed.L = &q.mutex
 	return q
 }
 
-// Respond implements exchange.HTTP3Peer.
-func (q *request) Respond(h *head.Head, bodiless bool) {
-	r := response{h.Status(), make(http.Header, h.Count()+2), bodiless}
-	for name, value := range h.All() {
-		r.fields.Add(string(name), string(value))
-	}
-	q.change(func() { q.heads = append(q.heads, r) })
-}
+// buffers holds space for the first bytes of requests and responses.
+var buffers = sync.Pool{New: func() any { return new(buffer) }}
 
-// Write implements exchange.HTTP3Peer.
-func (q *request) Write(p []byte) (n int) {
-	q.change(func() {
-		n = min(maxUnsent-len(q.body), len(p))
-		q.body = append(q.body, p[:n]...)
-		q.starved = n < len(p)
-		q.unsent.Add(int64(n))
-	})
-	return n
-}
+type buffer [4 << 10]byte
 
-// Unsent implements exchange.HTTP3Peer.
-func (q *request) Unsent() int { return int(q.unsent.Load()) }
-
-// Consumed implements exchange.HTTP3Peer.
-func (q *request) Consumed(n int) { q.change(func() { q.unread -= n }) }
-
-// Finish implements exchange.HTTP3Peer.
-func (q *request) Finish(trailers []byte) {
-	q.change(func() { q.finished, q.trailers = true, append(q.trailers, trailers...) })
-}
-
-// Closed implements exchange.HTTP3Peer.
-func (q *request) Closed(broken bool) {
-	q.change(func() { q.over, q.broken = true, broken })
-	if broken {
-		_ = q.deadline(time.Now()) // ends a write that the client does not take
+// receive starts the request. It runs on the connection's goroutine, and continues on a new one unless the whole request
+// has arrived.
+func (q *request) receive() {
+	space, frames := buffers.Get().(*buffer), &q.body.frames
+	_ = q.quic.SetReadDeadline(time.Now().Add(firstReadWait))
+	n, _ := frames.readSource(space[:]) // the next read repeats an error
+	frames.buffered = bytes.Clone(space[:n])
+	buffers.Put(space)
+	if frames.ended && !q.conn.isEarly() {
+		q.start()
+	} else {
+		go q.conn.guard(q.start)
 	}
 }
 
-// change changes what the goroutines see, which look at it after Flush.
-func (q *request) change(do func()) {
-	q.mutex.Lock()
-	do()
-	q.mutex.Unlock()
-}
-
-// Flush implements exchange.HTTP3Peer.
-func (q *request) Flush() { q.changed.Broadcast() }
-
-// respond sends the response until its end. It reports whether it is complete.
-func (q *request) respond(w http.ResponseWriter, patience time.Duration) bool {
-	var body []byte
-	var out io.Writer = w
-	var own *ownStream           // out, if the request may last longer than the response
-	final, begun := false, false // the head of the response itself, not only informational ones, and a part of its body are written
-	for {
-		q.mutex.Lock()
-		for len(q.heads) == 0 && len(q.body) == 0 && !q.finished && !q.over {
-			q.changed.Wait()
-		}
-		heads, finished, broken, starved := q.heads, q.finished, q.broken || q.over && !q.finished, q.starved
-		uploads := q.uploads && !q.over
-		body, q.body = q.body, body[:0]
-		q.heads, q.starved = nil, false
-		q.mutex.Unlock()
-
-		if broken {
-			own.abort()
-			return false
-		}
-		if starved {
-			q.stream.Resume()
-		}
-		for _, h := range heads {
-			writeHead(w, h)
-			final = h.status >= 200
-		}
-		if uploads && !begun && (finished || len(body) > 0) {
-			own = takeStream(w)
-			out = own
-		}
-		if len(body) > 0 {
-			begun = true
-			if !q.write(out, body, patience) {
-				own.abort()
-				return false
-			}
-		}
-		if finished {
-			q.allow(patience) // for what the library still has
-		}
-		switch {
-		case finished && own != nil:
-			return q.endFirst(own)
-		case finished:
-			addTrailers(w.Header(), q.trailers)
-			return true
-		}
-		if f, ok := w.(http.Flusher); ok && final && own == nil { // before the head, the library would make up a response
-			f.Flush()
-		}
+func (q *request) start() {
+	var h requestHead
+	hasBody, err := q.readHead(&h)
+	if err == nil {
+		err = q.serve(&h, hasBody)
+	} else if _, ok := err.(*head.Error); ok {
+		err = q.refuse(err)
+	}
+	switch {
+	case err != nil:
+		q.abort(err)
+		q.conn.forget(q)
+	case hasBody:
+		go q.conn.guard(q.upload)
 	}
 }
 
-// write writes a part of the body. It gives up when the client has taken nothing of it for as long as patience; 0 = never.
-func (q *request) write(w io.Writer, p []byte, patience time.Duration) bool {
-	q.activity.beginWait()
-	defer q.activity.endWait()
-	for idle := 0; idle <= stallChecks && q.allow(patience/stallChecks); idle++ {
-		n, err := w.Write(p)
-		q.unsent.Add(-int64(n))
-		switch p = p[n:]; {
-		case err == nil:
-			return true
-		case !errors.Is(err, os.ErrDeadlineExceeded):
-			return false
-		case n > 0:
-			idle = 0
-		}
+func (q *request) readHead(h *requestHead) (hasBody bool, err error) {
+	if c := q.conn; !q.body.frames.ended {
+		c.activity.beginWait()
+		defer c.activity.endWait()
+		_ = q.quic.SetReadDeadline(deadline(c.listener.options.Entrypoint.Settings().ReadTimeout))
 	}
-	return false
+	if err := h.read(&q.body.frames, q.conn.headerBytes); err != nil {
+		return false, err
+	}
+	return q.body.begin(h, q.quic.SetReadDeadline)
 }
 
-// allow lets writes take some time; 0 = any. It returns false after Closed has ended them.
-func (q *request) allow(d time.Duration) bool {
+// deadline returns the end of a timeout, of which 0 means none.
+func deadline(timeout time.Duration) time.Time {
+	if timeout <= 0 {
+		return time.Time{}
+	}
+	return time.Now().Add(timeout)
+}
+
+// serve passes the request to the event loop.
+func (q *request) serve(h *requestHead, hasBody bool) error {
+	c := q.conn
+	early := c.isEarly()
+	if early && h.method != http.MethodGet {
+		early = !endsWithin(c.quic.HandshakeComplete(), waitForHandshake)
+	}
+	h.early = h.early || early
+	c.prioritize(q.quic, h.priority)
+	raw := h.http1(hasBody)
+
+	q.mutex.Lock() // the loop may respond before Serve returns
+	defer q.mutex.Unlock()
+	return q.posted(c.client.Serve(addrPort(c.quic.RemoteAddr()), raw, h.connects(), early, q))
+}
+
+// refuse lets the event loop send and log the error response for invalid headers.
+func (q *request) refuse(why error) error {
 	q.mutex.Lock()
 	defer q.mutex.Unlock()
-	if d > 0 && !q.broken {
-		_ = q.deadline(time.Now().Add(d))
-	}
-	return !q.broken
+	return q.posted(q.conn.client.Refuse(addrPort(q.conn.quic.RemoteAddr()), why, q))
 }
 
-// endFirst ends the response, and returns when the server has ended the request or does not read it any more.
-func (q *request) endFirst(s *ownStream) bool {
-	q.unwatch() // the request's context ends with the response
-	defer context.AfterFunc(q.client, q.stream.Lost)()
-	if s.end(q.trailers) != nil {
-		s.abort()
-		return false
+// posted records the result of passing the request to the event loop. The mutex is held.
+func (q *request) posted(s exchange.HTTP3Stream, err error) error {
+	if err != nil {
+		return streamError(http3.ErrCodeRequestRejected) // the loop has ended
 	}
-	q.mutex.Lock()
-	for !q.over {
-		q.changed.Wait()
-	}
-	q.mutex.Unlock()
-	s.CancelRead(quic.StreamErrorCode(http3.ErrCodeNoError)) // what nobody has read
-	return true
+	q.conn.listener.options.Counters.requests.Add(1)
+	q.stream, q.unwatch = s, context.AfterFunc(q.quic.Context(), s.Lost)
+	return nil
 }
 
-func writeHead(w http.ResponseWriter, h response) {
-	fields := w.Header()
-	clear(fields) // of an earlier, informational head
-	maps.Copy(fields, h.fields)
-	for _, name := range []string{"Date", "Content-Type"} { // the library would make them up
-		if _, has := fields[name]; !has {
-			fields[name] = nil
-		}
-	}
-	if announced, has := fields["Trailer"]; has { // the library would drop fields of these names from the head
-		delete(fields, "Trailer")
-		fields["trailer"] = announced
-	}
-	w.WriteHeader(h.status)
-	if f, ok := w.(http.Flusher); ok && h.bodiless && h.status >= 200 {
-		f.Flush() // otherwise the library adds a length of 0
+// abort resets the stream, or closes the connection, after an error in reading the request.
+func (q *request) abort(err error) {
+	switch err := err.(type) {
+	case connError:
+		q.conn.fail(err)
+	case streamError:
+		q.reset(http3.ErrCode(err))
+	default:
+		q.reset(http3.ErrCodeRequestIncomplete)
 	}
 }
 
-// addTrailers adds trailers, which are lines, in the form that net/http has for those that were not announced.
-func addTrailers(fields http.Header, lines []byte) {
-	for line := range strings.SplitSeq(string(lines), "\r\n") {
-		if name, value, ok := strings.Cut(line, ":"); ok {
-			fields.Add(http.TrailerPrefix+name, strings.TrimSpace(value))
-		}
-	}
+func (q *request) reset(code http3.ErrCode) {
+	q.quic.CancelRead(quic.StreamErrorCode(code))
+	q.quic.CancelWrite(quic.StreamErrorCode(code))
 }
 
-// sendBody passes on the body of a request, which begins with what was read ahead, if anything.
-func (q *request) sendBody(r *http.Request, ahead <-chan piece) {
-	defer q.change(func() { q.uploads = false })
-	buffer := make([]byte, pieceOfBody)
-	n, err := 0, error(nil)
-	if ahead != nil {
-		first := <-ahead
-		n, err = copy(buffer, first.content), first.err
+// upload passes the request's body to the event loop.
+func (q *request) upload() {
+	_ = q.quic.SetReadDeadline(time.Time{}) // the loop has the timeouts from here on
+	size := int64(pieceOfBody)
+	if q.body.left > 0 {
+		size = min(size, q.body.left)
 	}
-	for {
-		end := err == io.EOF && len(r.Trailer) == 0
-		if (n > 0 || end) && !q.awaitRoom(n) {
-			return
-		}
-		if n > 0 || end {
-			q.stream.Content(buffer[:n], end)
-		}
+	for piece := make([]byte, size); ; {
+		n, err := q.body.Read(piece)
 		switch {
-		case end:
-			return
+		case !q.awaitRoom(n):
+		case err == nil:
+			q.stream.Content(piece[:n], false)
+			continue
 		case err == io.EOF:
-			q.stream.Trailers(trailerLines(r.Trailer))
-			return
-		case err != nil:
+			q.stream.Trailers(q.body.trailers)
+		case err == errTooLarge: // a stand-in, which the loop treats like any trailers above its limit
+			q.stream.Trailers(appendLine(nil, "x", strings.Repeat("x", http1.MaxTrailer)))
+		default:
+			if _, canceled := errors.AsType[*quic.StreamError](err); !canceled { // otherwise a complete response stays valid
+				q.abort(err)
+			}
 			q.stream.Lost()
-			return
 		}
-		n, err = r.Body.Read(buffer)
+		return
 	}
 }
 
 // awaitRoom waits until the loop may get n more bytes. It returns false if it wants none.
 func (q *request) awaitRoom(n int) bool {
-	q.activity.beginWait()
-	defer q.activity.endWait()
+	q.conn.activity.beginWait()
+	defer q.conn.activity.endWait()
 	q.mutex.Lock()
 	defer q.mutex.Unlock()
 	for q.unread > 0 && q.unread+n > maxUnread && !q.over {
@@ -283,42 +195,9 @@ func (q *request) awaitRoom(n int) bool {
 	return !q.over
 }
 
-func trailerLines(fields http.Header) (lines []byte) {
-	for name, values := range fields {
-		for _, value := range values {
-			lines = append(append(append(append(lines, name...), ": "...), value...), "\r\n"...)
-		}
-	}
-	return lines
-}
-
-var errMalformed = errors.New("http3: no such request in HTTP/1.1")
-
-// appendHead appends the head of a request as HTTP/1.1 has it. The library has checked names and values. chunked says that a body of unknown
-// length follows.
-func appendHead(b []byte, r *http.Request, connects, chunked bool) ([]byte, error) {
-	method, target := r.Method, r.RequestURI
-	if connects { // RFC 9220; RFC 6455 section 4.1 is how HTTP/1.1 does it
-		method = http.MethodGet
-	}
-	if strings.ContainsAny(target+r.Host, " \t\r\n") {
-		return b, errMalformed
-	}
-	b = append(append(append(append(b, method...), ' '), target...), " HTTP/1.1\r\nHost: "...)
-	b = append(append(b, r.Host...), "\r\n"...)
-	for name, values := range r.Header {
-		if name == "Host" {
-			continue
-		}
-		for _, value := range values {
-			b = append(append(append(append(b, name...), ": "...), value...), "\r\n"...)
-		}
-	}
-	if connects {
-		b = append(b, "Connection: Upgrade\r\nUpgrade: websocket\r\n"...)
-	}
-	if chunked {
-		b = append(b, "Transfer-Encoding: chunked\r\n"...)
-	}
-	return append(b, "\r\n"...), nil
+// Consumed implements exchange.HTTP3Peer.
+func (q *request) Consumed(n int) {
+	q.mutex.Lock()
+	defer q.mutex.Unlock()
+	q.unread -= n
 }

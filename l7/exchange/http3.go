@@ -109,6 +109,12 @@ func (c *HTTP3Conn) Serve(remote netip.AddrPort, head []byte, connects, early bo
 	return s, c.worker.Loop.Post(func() { c.conn.Serve(s.stream, remote, head, connects, early, peer) })
 }
 
+// Refuse is Serve for a request whose headers cannot be converted. It responds with the status of why, a *head.Error.
+func (c *HTTP3Conn) Refuse(remote netip.AddrPort, why error, peer HTTP3Peer) (HTTP3Stream, error) {
+	s := HTTP3Stream{c.worker, new(downstreamconn.H3Stream)}
+	return s, c.worker.Loop.Post(func() { c.conn.Refuse(s.stream, remote, why, peer) })
+}
+
 // Content passes on a part of the request's body, and its end.
 func (s HTTP3Stream) Content(p []byte, end bool) {
 	_ = s.worker.Loop.Call(func() { s.stream.Content(p, end) }) // fails only when the loop has ended

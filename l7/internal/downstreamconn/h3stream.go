@@ -76,15 +76,8 @@ type H3Stream struct {
 // Serve starts a request on l, which must be new. raw is its head as HTTP/1.1 has it, which the parser checks; a CONNECT for another protocol is the GET that asks
 // for an upgrade. early says that somebody may repeat what the client has sent before.
 func (s *H3Conn) Serve(l *H3Stream, remote netip.AddrPort, raw []byte, connects, early bool, peer H3Peer) {
-	w, now := s.conns, time.Now()
-	c := w.newConn()
-	l.h3conn, l.conn, l.peer, l.connects = s, c, peer, connects
-	s.Settings = s.entrypoint.Settings()
-	s.Count++
-	c.Info, c.virtual, c.Stream, c.state, c.CloseAfter = s.Info, l, &l.stream, Busy, true
-	l.stream.OpenVirtual(w.Loop, remote, l, c)
-	c.newRequest(now)
-	w.Loop.Arm(&c.Stream.Timer, c.Settings.Tick, c)
+	l.connects = connects
+	c, now := s.open(l, remote, peer)
 	_, err := c.request.Parser().Request(raw, c.head)
 	c.head.SetVersion(head.HTTP3)
 	l.inlet.Chunked = c.head.Framing().Kind == head.Chunked
@@ -95,6 +88,26 @@ func (s *H3Conn) Serve(l *H3Stream, remote netip.AddrPort, raw []byte, connects,
 		err = errTooEarly
 	}
 	c.serve(err, now)
+}
+
+// Refuse is Serve for a request without a usable head.
+func (s *H3Conn) Refuse(l *H3Stream, remote netip.AddrPort, why error, peer H3Peer) {
+	c, now := s.open(l, remote, peer)
+	c.head.SetVersion(head.HTTP3)
+	c.serve(why, now)
+}
+
+func (s *H3Conn) open(l *H3Stream, remote netip.AddrPort, peer H3Peer) (*Conn, time.Time) {
+	w, now := s.conns, time.Now()
+	c := w.newConn()
+	l.h3conn, l.conn, l.peer = s, c, peer
+	s.Settings = s.entrypoint.Settings()
+	s.Count++
+	c.Info, c.virtual, c.Stream, c.state, c.CloseAfter = s.Info, l, &l.stream, Busy, true
+	l.stream.OpenVirtual(w.Loop, remote, l, c)
+	c.newRequest(now)
+	w.Loop.Arm(&c.Stream.Timer, c.Settings.Tick, c)
+	return c, now
 }
 
 // errTooEarly asks the client to send the request again after its handshake (RFC 8470 section 5.2).

@@ -2,12 +2,15 @@ package http3
 
 import (
 	"os"
+	"sync/atomic"
 	"testing"
 	"time"
 )
 
 // slow is a client that takes some bytes in each while, for a number of times.
 type slow struct{ bytes, times int }
+
+func (s *slow) SetWriteDeadline(time.Time) error { return nil }
 
 func (s *slow) Write(p []byte) (int, error) {
 	if s.times--; s.times < 0 {
@@ -23,12 +26,12 @@ func (s *slow) Write(p []byte) (int, error) {
 func TestSlowClients(t *testing.T) {
 	for _, tt := range []struct {
 		client slow
-		left   int
+		left   int64
 	}{{slow{10, 1000}, 0}, {slow{10, 50}, 500}, {slow{0, 1000}, 1000}} {
-		q := newRequest(func(time.Time) error { return nil }, new(activity))
-		q.Write(make([]byte, 1000))
-		if complete := q.write(&tt.client, q.body, time.Minute); complete != (tt.left == 0) || q.Unsent() != tt.left {
-			t.Errorf("%+v: complete %v, %d bytes are left", tt, complete, q.Unsent())
+		var unsent atomic.Int64
+		unsent.Store(1000)
+		if complete := writePatiently(&tt.client, make([]byte, 1000), time.Minute, &unsent); complete != (tt.left == 0) || unsent.Load() != tt.left {
+			t.Errorf("%+v: complete %v, %d bytes are left", tt, complete, unsent.Load())
 		}
 	}
 }

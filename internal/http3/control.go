@@ -1,0 +1,119 @@
+package http3
+
+import (
+	"cmp"
+	"context"
+	"sync/atomic"
+
+	"github.com/quic-go/quic-go"
+	"github.com/quic-go/quic-go/http3"
+	"github.com/quic-go/quic-go/quicvarint"
+)
+
+// Types of unidirectional streams (RFC 9114 section 6.2, RFC 9204 section 4.2).
+const (
+	streamControl = iota
+	streamPush
+	streamEncoder
+	streamDecoder
+)
+
+// Settings (RFC 9114 section 7.2.4.1, RFC 9220 section 3).
+const (
+	settingFieldSectionSize = 0x6
+	settingExtendedConnect  = 0x8
+)
+
+const maxControlFrame = 8 << 10
+
+// controlPreface returns the first bytes of weir's control stream.
+func controlPreface(headerBytes int) []byte {
+	settings := quicvarint.Append([]byte{settingExtendedConnect, 1, settingFieldSectionSize}, uint64(headerBytes))
+	return appendFrame([]byte{streamControl}, frameSettings, settings)
+}
+
+// acceptUniStreams serves the client's unidirectional streams, of which QUIC admits controlStreams at a time.
+func (c *conn) acceptUniStreams() {
+	var opened [streamDecoder + 1]atomic.Bool
+	for {
+		s, err := c.quic.AcceptUniStream(context.Background())
+		if err != nil {
+			return
+		}
+		go c.guard(func() {
+			// The QPACK streams stay open and unread. They carry nothing that matters without a dynamic table.
+			switch kind, err := quicvarint.Read(quicvarint.NewReader(s)); {
+			case err != nil || kind > streamDecoder:
+				s.CancelRead(quic.StreamErrorCode(http3.ErrCodeStreamCreationError))
+			case kind == streamPush || opened[kind].Swap(true):
+				c.fail(connError(http3.ErrCodeStreamCreationError))
+			case kind == streamControl:
+				err := readControl(&frameReader{source: s}, c.reprioritize)
+				code, _ := err.(connError)
+				c.fail(cmp.Or(code, connError(http3.ErrCodeClosedCriticalStream)))
+			}
+		})
+	}
+}
+
+// readControl reads the client's control stream until it ends or breaks the protocol.
+func readControl(r *frameReader, reprioritize func(quic.StreamID, string)) error {
+	for first := true; ; first = false {
+		if err := r.next(); err != nil {
+			return err
+		}
+		if first && r.kind != frameSettings {
+			return connError(http3.ErrCodeMissingSettings)
+		}
+		payload, err := r.payload(maxControlFrame)
+		switch {
+		case err == errTooLarge:
+			err = connError(http3.ErrCodeExcessiveLoad)
+		case err != nil:
+		case first:
+			err = checkSettings(payload)
+		default:
+			err = handleControlFrame(r.kind, payload, reprioritize)
+		}
+		if err != nil {
+			return err
+		}
+	}
+}
+
+// checkSettings validates the client's settings. None of them changes what weir sends.
+func checkSettings(payload []byte) error {
+	seen := map[uint64]bool{0: true, 2: true, 3: true, 4: true, 5: true} // those of HTTP/2 are forbidden
+	for len(payload) > 0 {
+		id, _, rest, ok := cutPair(payload)
+		if !ok {
+			return errBadFrame
+		}
+		if seen[id] {
+			return connError(http3.ErrCodeSettingsError)
+		}
+		seen[id], payload = true, rest
+	}
+	return nil
+}
+
+func handleControlFrame(kind uint64, payload []byte, reprioritize func(quic.StreamID, string)) error {
+	id, n, err := quicvarint.Parse(payload)
+	switch kind {
+	case frameGoAway, frameMaxPushID: // both limit pushes, which weir does not send
+		if err != nil || n < len(payload) {
+			return errBadFrame
+		}
+	case frameRequestPriority, framePushPriority, frameCancelPush:
+		if err != nil {
+			return errBadFrame
+		}
+		if kind != frameRequestPriority || id%streamIDStep != 0 {
+			return connError(http3.ErrCodeIDError)
+		}
+		reprioritize(quic.StreamID(id), string(payload[n:]))
+	default:
+		return errUnexpectedFrame
+	}
+	return nil
+}

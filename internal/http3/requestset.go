@@ -1,0 +1,71 @@
+package http3
+
+import (
+	"sync"
+	"time"
+
+	"github.com/quic-go/quic-go"
+)
+
+// streamIDStep is the difference between the stream IDs of successive requests.
+const streamIDStep = 4
+
+// requestSet has the requests of a connection that are in flight. It is safe for concurrent use.
+type requestSet struct {
+	mutex     sync.Mutex
+	open      map[quic.StreamID]*request
+	next      quic.StreamID // after the last admitted request
+	sealed    bool
+	idleSince time.Time
+}
+
+// add admits a request unless the set is sealed.
+func (s *requestSet) add(q *request) bool {
+	s.mutex.Lock()
+	defer s.mutex.Unlock()
+	if id := q.quic.StreamID(); !s.sealed {
+		s.open[id], s.next = q, id+streamIDStep
+	}
+	return !s.sealed
+}
+
+// remove reports whether q was the last request of a sealed set.
+func (s *requestSet) remove(q *request) (drained bool) {
+	s.mutex.Lock()
+	defer s.mutex.Unlock()
+	if delete(s.open, q.quic.StreamID()); len(s.open) > 0 {
+		return false
+	}
+	s.idleSince = time.Now()
+	return s.sealed
+}
+
+// seal refuses further requests, and returns the first stream ID that is affected.
+func (s *requestSet) seal() quic.StreamID {
+	s.mutex.Lock()
+	defer s.mutex.Unlock()
+	s.sealed = true
+	return s.next
+}
+
+func (s *requestSet) find(id quic.StreamID) *request {
+	s.mutex.Lock()
+	defer s.mutex.Unlock()
+	return s.open[id]
+}
+
+func (s *requestSet) count() int64 {
+	s.mutex.Lock()
+	defer s.mutex.Unlock()
+	return int64(len(s.open))
+}
+
+// idle returns how long the set has been empty.
+func (s *requestSet) idle() time.Duration {
+	s.mutex.Lock()
+	defer s.mutex.Unlock()
+	if len(s.open) > 0 {
+		return 0
+	}
+	return time.Since(s.idleSince)
+}
