@@ -2,7 +2,6 @@ package l4
 
 import (
 	"crypto/tls"
-	"net"
 
 	"github.com/weirlb/weir/internal/rule"
 )
@@ -28,6 +27,3 @@ type Route struct {
 	Service     *Service
 	Postgres    bool // the service is known to consist of PostgreSQL servers
 }
-
-// newTLSConn returns the server side of a TLS connection that weir terminates.
-func (r *Route) newTLSConn(conn net.Conn) *tls.Conn { return tls.Server(conn, r.Config) }

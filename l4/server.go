@@ -28,6 +28,10 @@ type Options struct {
 	// Validation returns the TLS settings for a CA that checks a server name by acme-tls/1 (RFC 8737). nil means that weir has not
 	// asked for that, so the routing table decides. It is called on loops; nil = weir never asks.
 	Validation func(serverName []byte) *tls.Config
+
+	// InlineHandshakes computes TLS handshakes with clients on the event loops, which saves CPU time. A callback of a
+	// tls.Config must then call the method LeaveLoop() of ClientHelloInfo.Conn before it blocks or selects an RSA key.
+	InlineHandshakes bool
 }
 
 // Server handles the TCP and UDP connections of the process on a fixed number of event loops.
@@ -69,6 +73,9 @@ func NewServer(o Options) (*Server, error) {
 			return nil, err
 		}
 		loop.SetMemoryBudget(budget)
+		if o.InlineHandshakes {
+			loop.InlineHandshakes()
+		}
 		w := &worker{server: s, loop: loop, log: o.AccessLog.NewBuffer(), busiest: limit.NewBusiest()}
 		s.workers = append(s.workers, w)
 		s.running.Go(func() {

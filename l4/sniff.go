@@ -303,7 +303,7 @@ func (c *downstreamConn) startTLS() {
 	c.phase, c.tls, c.routeTime = handshaking, accesslog.Terminated, accesslog.NotReached
 	c.firstBytesChecked = false // the first bytes inside TLS are still to be inspected
 	c.setDeadline(c.settings.SniffTimeout)
-	if err := c.client.StartTLS(c.route.newTLSConn, c); err != nil {
+	if err := c.client.AcceptTLS(c.route.Config, c); err != nil {
 		c.fail(accesslog.Weir, accesslog.Limit, err)
 	}
 }

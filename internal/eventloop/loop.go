@@ -55,6 +55,7 @@ type Loop struct {
 	reclaimFD   func() bool // see SetFDReclaimer; may be nil
 	eventCount  int         // events in this iteration
 	batcher     *Batcher    // sends queued datagrams after each iteration; nil when the loop has no UDP sockets
+	handshakes  handshakeQueue
 	pollHooks   []PollHook
 	spareHooks  []PollHook    // memory for the next pollHooks
 	peerTimeout time.Duration // peerTimeout, shorter in tests

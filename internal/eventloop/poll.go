@@ -31,12 +31,15 @@ func descriptorOf(p *netpoll.Poller) (int, error) {
 	return int(fd.Int()), nil
 }
 
-// poll runs the loop until it is closed. Each iteration first does what the previous one has queued (poll hooks,
+// poll runs the loop until it is closed. Each iteration first does what the previous one has queued (handshakes, poll hooks,
 // datagrams, writes), then waits for events and dispatches them, timers last. In the first iteration that is what was queued before the loop
 // ran.
 func (l *Loop) poll() error {
 	events := make([]unix.EpollEvent, pollEvents)
 	for {
+		if len(l.handshakes.ready) > 0 {
+			l.runHandshakes()
+		}
 		if len(l.pollHooks) > 0 {
 			l.runPollHooks()
 		}
@@ -78,6 +81,10 @@ func (l *Loop) flushDatagrams() {
 // work but occupies a processor; after that it releases the processor, and returns nothing when there are events.
 func (l *Loop) wait(events []unix.EpollEvent) (int, syscall.Errno) {
 	first, size := uintptr(unsafe.Pointer(&events[0])), uintptr(len(events))
+	if len(l.handshakes.ready) > 0 { // there is work left, so do not wait
+		n, _, err := syscall.RawSyscall6(unix.SYS_EPOLL_PWAIT, uintptr(l.epoll), first, size, 0, 0, 0)
+		return int(n), err
+	}
 	n, _, err := syscall.RawSyscall6(unix.SYS_EPOLL_PWAIT, uintptr(l.epoll), first, size, firstWaitMillis, 0, 0)
 	if n != 0 || err != 0 {
 		return int(n), err

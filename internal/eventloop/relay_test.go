@@ -70,7 +70,7 @@ func (p *proxy) Accept(_ *Listener, fd int, from netip.AddrPort) {
 		c.dial()
 		return
 	}
-	if err := c.a.StartTLS(func(under net.Conn) *tls.Conn { return tls.Server(under, p.server) }, c); err != nil {
+	if err := c.a.AcceptTLS(p.server, c); err != nil {
 		c.over(End{Err: err})
 	}
 }

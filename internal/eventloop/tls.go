@@ -64,8 +64,8 @@ type HandshakeHandler interface {
 	HandshakeDone(s *Conn, err error)
 }
 
-// tlsState runs crypto/tls without blocking the loop. The handshake, which blocks and takes CPU time, runs on its own
-// goroutine and exchanges bytes with the loop through inbox and outbox. Afterwards the loop uses the tls.Conn itself: where
+// tlsState runs crypto/tls without blocking the loop. The handshake, which blocks, runs on its own goroutine or as a
+// coroutine, and exchanges bytes with the loop through inbox and outbox. Afterwards the loop uses the tls.Conn itself: where
 // a read would block, it returns a timeout, which crypto/tls documents as recoverable; writes are never short.
 type tlsState struct {
 	s      *Conn // used by the loop only: the object may be reused before the handshake's goroutine has ended
@@ -73,7 +73,8 @@ type tlsState struct {
 	local  net.Addr // address to which the client has connected
 	remote net.Addr
 	conn   *tls.Conn
-	more   bool // a read may return bytes, from the descriptor or from inside conn
+	inline *coroutine // nil unless the handshake runs on the loop
+	more   bool       // a read may return bytes, from the descriptor or from inside conn
 
 	handshaking    bool // bytes go through inbox and outbox; used by the loop only
 	tcpEOF         bool // the peer closed the TCP connection; crypto/tls reads that far only if there was no close_notify
@@ -94,6 +95,15 @@ type tlsState struct {
 // client, over the given connection. Until h is called, reads return ErrAgain and writes ErrHandshaking. There is no
 // timeout: the caller sets a timer and calls Close.
 func (s *Conn) StartTLS(conn func(net.Conn) *tls.Conn, h HandshakeHandler) error {
+	t, err := s.beginTLS(conn)
+	if err == nil {
+		t.onReadable()
+		go t.handshake(h, t.runHandshake)
+	}
+	return err
+}
+
+func (s *Conn) beginTLS(conn func(net.Conn) *tls.Conn) (*tlsState, error) {
 	t := &tlsState{
 		s:           s,
 		loop:        s.loop,
@@ -104,36 +114,36 @@ func (s *Conn) StartTLS(conn func(net.Conn) *tls.Conn, h HandshakeHandler) error
 	}
 	t.conn = conn(t)
 	if !s.loop.limiter.admit() {
-		return ErrHandshakes
+		return nil, ErrHandshakes
 	}
 	t.inbox = append(t.inbox, s.in...)
 	s.releaseIn()
 	s.tls = t
 	s.loop.Memory().Charge(t.cost())
-	t.onReadable()
-	go t.handshake(s.gen, h)
-	return nil
+	return t, nil
 }
 
-// handshake runs on its own goroutine and uses the connection only in tasks posted to the loop.
-func (t *tlsState) handshake(gen uint32, h HandshakeHandler) {
-	err := t.runHandshake()
-	_ = t.loop.Post(func() { // fails only if the loop has ended, and the connection with it
-		if t.s.gen == gen && t.s.open {
-			t.finishHandshake(err)
-			h.HandshakeDone(t.s, err)
-		}
-	})
+// handshake waits for its turn and calls run. It has its own goroutine, and uses the connection only in tasks posted to
+// the loop.
+func (t *tlsState) handshake(h HandshakeHandler, run func() error) {
+	t.loop.limiter.acquire()
+	err := run()
+	t.loop.limiter.release()
+	_ = t.loop.Post(func() { t.report(err, h) }) // fails only if the loop has ended, and the connection with it
 }
 
-// runHandshake waits for its turn and runs the handshake. A panic, for example in a callback of the tls.Config, fails this
-// handshake only.
+// report ends the handshake and calls h, unless the connection was closed meanwhile.
+func (t *tlsState) report(err error, h HandshakeHandler) {
+	if t.s.tls == t {
+		t.finishHandshake(err)
+		h.HandshakeDone(t.s, err)
+	}
+}
+
+// runHandshake runs the handshake. A panic, for example in a callback of the tls.Config, fails this handshake only.
 func (t *tlsState) runHandshake() (err error) {
-	g := t.loop.limiter
-	g.acquire()
 	defer func() {
-		g.release()
-		g.pending.Add(-1)
+		t.loop.limiter.pending.Add(-1)
 		if cause := recover(); cause != nil {
 			t.loop.panicked(cause)
 			err = ErrPanicked
@@ -180,6 +190,10 @@ func (t *tlsState) refill() {
 }
 
 func (t *tlsState) signal() {
+	if t.inline != nil {
+		t.loop.handshakes.add(t)
+		return
+	}
 	select {
 	case t.arrival <- struct{}{}:
 	default:
@@ -324,6 +338,10 @@ func (t *tlsState) readInbox(p []byte) (int, error) {
 		if full {
 			_ = t.loop.Post(t.refill) // fails only if the loop has ended
 		}
+		if t.inline != nil {
+			t.inline.suspend(false)
+			continue
+		}
 		t.loop.limiter.release()
 		<-t.arrival
 		t.loop.limiter.acquire()
@@ -352,7 +370,7 @@ func (t *tlsState) writeOutbox(p []byte) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.outbox = append(t.outbox, p...)
-	if t.posted {
+	if t.posted || t.inline != nil {
 		return
 	}
 	t.posted = true

@@ -2,7 +2,6 @@ package downstreamconn
 
 import (
 	"crypto/tls"
-	"net"
 	"time"
 
 	"github.com/weirlb/weir/internal/eventloop"
@@ -70,7 +69,7 @@ func (w *Conns) Open(e *Entrypoint, s *eventloop.Conn, config *tls.Config, optio
 	}
 	c.state, c.TLS = Securing, &TLSInfo{Config: config, Options: options}
 	w.Loop.Arm(&c.Stream.Timer, c.Settings.HandshakeTimeout, c)
-	if err := s.StartTLS(func(n net.Conn) *tls.Conn { return tls.Server(n, config) }, c); err != nil {
+	if err := s.AcceptTLS(config, c); err != nil {
 		c.refused(accesslog.Limit, err)
 	}
 }

@@ -2,6 +2,9 @@ package plan
 
 import (
 	"cmp"
+	"crypto/ecdsa"
+	"crypto/ed25519"
+	"crypto/elliptic"
 	"crypto/sha256"
 	"crypto/tls"
 	"fmt"
@@ -105,7 +108,11 @@ func NewTLSConfig(p TLS, store *atomic.Pointer[CertificateIndex]) *tls.Config {
 		SessionTicketsDisabled: p.noTickets,
 		GetCertificate: func(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
 			// For a nil certificate, crypto/tls sends the alert unrecognized_name (RFC 6066, section 3).
-			return store.Load().find(hello, p.strict), nil
+			cert := store.Load().find(hello, p.strict)
+			if cert != nil && !signsQuickly(cert) {
+				leaveLoop(hello)
+			}
+			return cert, nil
 		},
 	}
 	p.configureALPN(c)
@@ -113,6 +120,24 @@ func NewTLSConfig(p TLS, store *atomic.Pointer[CertificateIndex]) *tls.Config {
 		c.VerifyConnection = revokedBy(p.revoked).verify
 	}
 	return c
+}
+
+// signsQuickly reports whether a signature takes only tens of microseconds.
+func signsQuickly(cert *tls.Certificate) bool {
+	switch key := cert.PrivateKey.(type) {
+	case *ecdsa.PrivateKey:
+		return key.Curve == elliptic.P256()
+	case ed25519.PrivateKey:
+		return true
+	}
+	return false
+}
+
+// leaveLoop moves a handshake off its event loop. See l4.Options.InlineHandshakes.
+func leaveLoop(hello *tls.ClientHelloInfo) {
+	if c, ok := hello.Conn.(interface{ LeaveLoop() }); ok {
+		c.LeaveLoop()
+	}
 }
 
 // TicketScope returns the hash from which the session ticket keys of these settings are derived, and false if tickets
