@@ -31,13 +31,14 @@ type meter struct {
 	sockets     int64    // of the last sample
 }
 
-// measure adjusts the budget to the current state of the process.
-func (m *meter) measure(b *memory.Budget) {
+// measure adjusts the budget to the current state of the process, which it returns.
+func (m *meter) measure(b *memory.Budget) sample {
 	s := sampleRuntime()
 	if m.limit.group.stat != "" {
 		s.sockets, s.neighbors = sampleCgroup(readFields(m.limit.group.stat), readFields("/proc/self/status"))
 	}
 	b.Adjust(m.update(s, b.Charged(), b.Level()))
+	return s
 }
 
 // update returns the arguments for Budget.Adjust.

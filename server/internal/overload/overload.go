@@ -4,6 +4,7 @@ package overload
 
 import (
 	"log/slog"
+	"os"
 	"runtime/debug"
 	"sync/atomic"
 	"time"
@@ -47,6 +48,7 @@ type Manager struct {
 
 	// Owned by the goroutine of run.
 	meter          meter
+	floor          heapFloor
 	reporter       reporter
 	runtimeLimit   int64     // as last set
 	congestedSince time.Time // zero unless the room is filled to memory.CongestedPercent
@@ -65,6 +67,7 @@ func New(loop *control.Loop, t *topology.Topology) *Manager {
 func (m *Manager) Open(configured int64, log *slog.Logger) {
 	m.limit = findLimit("/", configured, environmentLimit())
 	m.meter.limit = m.limit
+	m.floor.disabled = os.Getenv("GOGC") != ""
 	m.setRuntimeLimit(m.limit.bytes) // nothing is measured while the first plan is applied
 	if m.limit.source != hostMemory {
 		log.Info("memory is limited", "bytes", m.limit.bytes, "source", m.limit.source)
@@ -107,7 +110,7 @@ func (m *Manager) run(budget *memory.Budget) {
 		case <-m.wake:
 		case <-timer.C:
 		}
-		m.meter.measure(budget)
+		m.floor.update(m.meter.measure(budget), budget, time.Now())
 		m.setRuntimeLimit(m.meter.rest)
 		m.reporter.update(budget, m.limit, time.Now())
 		m.shed(budget)
