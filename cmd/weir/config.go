@@ -49,6 +49,7 @@ type checkResult struct {
 	Problems config.Problems `json:"problems"`
 	Warnings config.Problems `json:"warnings"`
 
+	Hints      []string                  `json:"hints,omitempty"`
 	Host       []server.HostFinding      `json:"host,omitempty"`       // only with --host
 	Forwarding []config.ForwardingChoice `json:"forwarding,omitempty"` // for entrypoints with forwarding: auto
 }
@@ -66,6 +67,9 @@ func check(cmd *cobra.Command, l config.Loader, host bool) error {
 	}
 	if cfg != nil {
 		r.Warnings, r.Forwarding = append(r.Warnings, cfg.Warnings()...), cfg.ForwardingChoices()
+	}
+	if r.OK {
+		r.Hints = keyHints(cfg)
 	}
 	if host && r.OK {
 		r.Host = server.CheckHost(cfg)
@@ -88,6 +92,9 @@ func printCheck(cmd *cobra.Command, r checkResult, cfg *config.Config) {
 	}
 	for _, p := range r.Warnings {
 		fmt.Fprintln(errs, "warning:", p)
+	}
+	for _, hint := range r.Hints {
+		fmt.Fprintln(errs, "hint:", hint)
 	}
 	for _, f := range r.Host {
 		fmt.Fprintf(errs, "host: %s (%s)\n", f.Text, f.Mend)
