@@ -247,7 +247,11 @@ func appendTLS(dst []byte, r *Record) []byte {
 
 // appendStart writes t in UTC with nine decimals, so that lines sort as text.
 func appendStart(dst []byte, t time.Time) []byte {
-	return t.UTC().AppendFormat(dst, "2006-01-02T15:04:05.000000000Z")
+	dst = t.UTC().AppendFormat(dst, time.RFC3339) // several times faster than a layout with decimals
+	point := len(dst) - len("Z")
+	dst = strconv.AppendInt(dst[:point], 1e9+int64(t.Nanosecond()), 10) // the leading 1 keeps the zeros
+	dst[point] = '.'
+	return append(dst, 'Z')
 }
 
 // phase returns d, or -1 if the phase was not reached.
@@ -386,6 +390,9 @@ func appendHex(dst []byte, c byte) []byte {
 // non-ASCII characters, so that the log cannot send control sequences to a terminal. Invalid UTF-8 becomes U+FFFD.
 func appendJSONString(dst []byte, s string) []byte {
 	dst = append(dst, '"')
+	if allPlain(s) {
+		return append(append(dst, s...), '"')
+	}
 	for i := 0; i < len(s); {
 		c := s[i]
 		switch {
