@@ -7,19 +7,23 @@ import (
 )
 
 const (
-	bulkReads   = 3        // full reads in a row before a copier uses splice
-	spliceChunk = 1 << 20  // limit of one splice; the pipe's size is the actual one
-	spliceSmall = 16 << 10 // below this, copying is cheaper than splicing
+	bulkReads    = 3                  // large reads in a row before a copier uses splice
+	largeRead    = readBufferSize / 2 // the kernel delivers at most a little less than readBufferSize at once
+	spliceChunk  = 1 << 20            // limit of one splice; the pipe's size is the actual one
+	spliceSmall  = 16 << 10           // below this, copying is cheaper than splicing
+	smallSplices = 16                 // small splices in a row before a copier copies again; bulk transfers have single ones
+	spliceSaving = 4                  // a spliced byte costs about this many times less than a copied one
 )
 
 // Copier moves bytes from one connection to another on the same loop. It copies them through the loop's shared buffer, or
-// splices them when reads were full several times in a row and both connections are plaintext. Its owner calls Move and
+// splices them when reads were large several times in a row and both connections are plaintext. Its owner calls Move and
 // Close. Its zero value is ready for Open.
 type Copier struct {
-	src, dst  *Conn
-	pipe      *pipe // holds bytes between src and dst; nil while copying
-	fullReads uint8 // full reads in a row
-	uncorks   bool  // the owner calls Uncork on dst when it stops to call Move
+	src, dst   *Conn
+	pipe       *pipe // holds bytes between src and dst; nil while copying
+	largeReads uint8 // large reads in a row
+	small      uint8 // small splices in a row
+	uncorks    bool  // the owner calls Uncork on dst when it stops to call Move
 }
 
 // Open prepares f to copy from src to dst.
@@ -49,10 +53,22 @@ func (f *Copier) Move(limit int64) (int, error) {
 		err := f.dst.Write(f.src.in[:n])
 		f.src.Consume(n)
 		return n, f.withoutDstError(err)
-	case f.fullReads >= bulkReads && limit >= spliceSmall && f.src.spliceable() && f.dst.spliceable() && f.src.prefetched() == nil:
+	case f.splices() && limit >= spliceSmall && f.src.prefetched() == nil:
 		return f.fillPipe(limit)
 	}
 	return f.copyChunk(limit)
+}
+
+func (f *Copier) splices() bool {
+	return f.largeReads >= bulkReads && f.src.spliceable() && f.dst.spliceable()
+}
+
+// Cost returns how much of the Budget the n bytes of the last Move have used.
+func (f *Copier) Cost(n int) int {
+	if f.splices() {
+		return n / spliceSaving
+	}
+	return n
 }
 
 // spliceable reports whether bytes can bypass user space, which takes a plain socket.
@@ -73,10 +89,10 @@ func (f *Copier) copyChunk(limit int64) (int, error) {
 	if n == 0 {
 		return 0, err
 	}
-	if n == len(buf) {
-		f.fullReads++
+	if n >= min(largeRead, len(buf)) {
+		f.largeReads++
 	} else {
-		f.fullReads = 0
+		f.largeReads = 0
 	}
 	if f.uncorks && n <= smallBuffer && f.src.endFollows() && f.dst.spliceable() {
 		f.dst.Cork(buf[:n]) // the FIN that passes on the end goes out in the same segment
@@ -92,14 +108,16 @@ func (f *Copier) fillPipe(limit int64) (int, error) {
 	}
 	p := f.src.loop.pipes.get()
 	if p == nil {
-		f.fullReads = 0 // no descriptors left: continue copying
+		f.largeReads = 0 // no descriptors left: continue copying
 		return 0, nil
 	}
 	n, err := p.fill(int(f.src.fd), int(min(spliceChunk, limit)))
 	if n > 0 {
 		f.pipe = p
-		if n < spliceSmall {
-			f.fullReads = 0 // too few bytes for splicing
+		if f.small++; n >= spliceSmall {
+			f.small = 0
+		} else if f.small == smallSplices {
+			f.largeReads, f.small = 0, 0
 		}
 		return f.drainPipe()
 	}

@@ -47,7 +47,7 @@ func (f *copyTest) Ready(*Conn) {
 			return
 		}
 		if f.bulky {
-			f.fullReads = bulkReads
+			f.largeReads = bulkReads
 		}
 		n, err := f.Move(f.limit)
 		f.moved += int64(n)
@@ -133,7 +133,7 @@ func TestCopierSplices(t *testing.T) {
 	l := startLoop(t, nil)
 	const size = 24 << 20
 	f := newThrough(t, l, size)
-	on(t, l, func() { f.fullReads = bulkReads }) // TestRelaySplicesBulk tests the switch from copying
+	on(t, l, func() { f.largeReads = bulkReads }) // TestRelaySplicesBulk tests the switch from copying
 	data := pattern(size, 2)
 	go func() { _, _ = f.from.Write(data) }()
 	got := make([]byte, size)
@@ -449,4 +449,30 @@ func TestReadAfterAFailedWrite(t *testing.T) {
 			t.Errorf("behind them: %v", err)
 		}
 	})
+}
+
+// A sender that is slower than the loop never fills the read buffer, and its transfer has small pieces in between.
+func TestCopierKeepsSplicing(t *testing.T) {
+	l := startLoop(t, nil)
+	conns, peers := acceptedMany(t, l, 2)
+	var f Copier
+	f.Open(conns[0], conns[1])
+	splicesAfter := func(times, size int) bool {
+		for p := make([]byte, size); times > 0; times-- {
+			_, _ = peers[0].Write(p)
+			for !ask(t, l, func() bool { return f.src.readable && f.src.UnreadBytes() == size }) {
+			}
+			for left := size; left > 0; {
+				left -= ask(t, l, func() int { n, _ := f.Move(spliceChunk); return n })
+			}
+			if _, err := io.ReadFull(peers[1], p); err != nil {
+				t.Fatal(err)
+			}
+		}
+		return ask(t, l, f.splices)
+	}
+	got := [...]bool{splicesAfter(bulkReads, largeRead), splicesAfter(smallSplices-1, 1), splicesAfter(1, 1)}
+	if got != [...]bool{true, true, false} {
+		t.Errorf("splicing after large reads, some small ones, and one more: %v", got)
+	}
 }

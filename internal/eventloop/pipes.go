@@ -1,16 +1,28 @@
 package eventloop
 
-import "golang.org/x/sys/unix"
+import (
+	"sync/atomic"
+
+	"golang.org/x/sys/unix"
+)
 
 const (
 	pipeSize  = 256 << 10 // requested; the kernel grants less to a user with many pipes
 	pipesKept = 16        // idle pipes that a loop keeps; each takes two descriptors
+
+	// A large pipe needs fewer splices. Together they take at most half of what the kernel grants a user by default
+	// (fs.pipe-user-pages-soft).
+	largePipeSize = 1 << 20
+	maxLargePipes = 32
 )
+
+var largePipes atomic.Int32 // open in this process
 
 // pipe moves bytes between two sockets inside the kernel (splice(2)).
 type pipe struct {
-	r, w int
-	held int // bytes in the pipe
+	r, w  int
+	held  int // bytes in the pipe
+	large bool
 }
 
 // pipePool holds a loop's idle pipes. A relay uses one only while it has bytes in it.
@@ -33,8 +45,17 @@ func (p *pipePool) get() *pipe {
 		(&pipe{r: fds[0], w: fds[1]}).close()
 		return nil
 	}
-	_, _ = unix.FcntlInt(uintptr(fds[0]), unix.F_SETPIPE_SZ, pipeSize) // a smaller pipe works too
-	return &pipe{r: fds[0], w: fds[1]}
+	pp := &pipe{r: fds[0], w: fds[1]}
+	if pp.large = largePipes.Add(1) <= maxLargePipes && pp.resize(largePipeSize); !pp.large {
+		largePipes.Add(-1)
+		pp.resize(pipeSize) // a smaller pipe works too
+	}
+	return pp
+}
+
+func (pp *pipe) resize(size int) bool {
+	_, err := unix.FcntlInt(uintptr(pp.r), unix.F_SETPIPE_SZ, size)
+	return err == nil
 }
 
 // put returns a pipe to the pool. It closes one that is not empty or exceeds the pool's size.
@@ -54,6 +75,9 @@ func (p *pipePool) close() {
 }
 
 func (pp *pipe) close() {
+	if pp.large {
+		largePipes.Add(-1)
+	}
 	_ = unix.Close(pp.r)
 	_ = unix.Close(pp.w)
 }
@@ -70,14 +94,4 @@ func (pp *pipe) drain(fd int) (int, error) {
 	moved, err := splice(pp.r, fd, pp.held)
 	pp.held -= moved
 	return moved, err
-}
-
-func splice(from, to, n int) (int, error) {
-	for {
-		moved, err := unix.Splice(from, nil, to, nil, n, unix.SPLICE_F_MOVE|unix.SPLICE_F_NONBLOCK)
-		if err == unix.EINTR {
-			continue
-		}
-		return max(int(moved), 0), err
-	}
 }

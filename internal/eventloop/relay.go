@@ -213,7 +213,7 @@ func (r *Relay) pump(h *half) bool {
 		n, err := r.move(h)
 		if n > 0 {
 			h.moved += int64(n)
-			budget -= n
+			budget -= h.Cost(n)
 			r.active = true
 		}
 		switch {

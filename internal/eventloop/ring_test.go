@@ -94,7 +94,7 @@ func TestBatchedWriteComesFirst(t *testing.T) {
 			"splice": func(s *Conn) {
 				awaitSocket(src, unix.POLLIN)
 				src.readable = true
-				_, _ = (&Copier{src: src, dst: s, fullReads: bulkReads}).Move(spliceSmall)
+				_, _ = (&Copier{src: src, dst: s, largeReads: bulkReads}).Move(spliceSmall)
 			},
 		} {
 			s, peer := accepted(t, l, nil)

@@ -30,6 +30,19 @@ func send(fd int, p []byte, flags uintptr) (int, error) {
 	return int(n), nil
 }
 
+// splice moves at most n bytes between a socket and a pipe.
+func splice(from, to, n int) (int, error) {
+	for {
+		moved, _, errno := syscall.RawSyscall6(syscall.SYS_SPLICE, uintptr(from), 0, uintptr(to), 0, uintptr(n), unix.SPLICE_F_MOVE|unix.SPLICE_F_NONBLOCK)
+		if errno == 0 {
+			return int(moved), nil
+		}
+		if errno != syscall.EINTR {
+			return 0, errno
+		}
+	}
+}
+
 // acceptQueueLen returns how many connections wait in the accept queue of a listening TCP socket, or 0 if the kernel does
 // not tell.
 func acceptQueueLen(fd int) int {

@@ -151,7 +151,7 @@ func (r *request) copyTo(dst *eventloop.Conn) error {
 		}
 		n, err := r.copyPiece(dst)
 		if n > 0 {
-			budget -= n
+			budget -= r.copier.Cost(n)
 			r.bytes += int64(n)
 			r.client.Progress()
 			r.awaitsContinue = false
