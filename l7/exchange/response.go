@@ -135,7 +135,7 @@ func (r *response) copyFrom(l *upstreamconn.Conn) error {
 		}
 		n, err := r.copyPiece(l)
 		if n > 0 {
-			budget -= n
+			budget -= r.copier.Cost(n)
 			c.Progress()
 		}
 		switch {

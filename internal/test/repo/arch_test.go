@@ -67,7 +67,7 @@ var mayImport = map[string][]string{
 	"internal/eventloop":                {},
 	"internal/httpclient/fetch":         {},
 	"internal/eventloop/freelist":       {},
-	"internal/http3":                    {"internal/telemetry/accesslog", "internal/telemetry/connlist", "l7/exchange", "l7/head", "l7/http2"},
+	"internal/http3":                    {"internal/telemetry/accesslog", "internal/telemetry/connlist", "l7/exchange", "l7/head", "l7/http1", "l7/http2"},
 	"internal/provider/inventory":       {"internal/provider"},
 	"internal/limit":                    {},
 	"internal/provider/gateway":         {"internal/provider/dynamic", "internal/provider/kubernetes", "internal/provider", "internal/rule", "internal/spelling"},

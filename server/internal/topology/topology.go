@@ -151,7 +151,7 @@ func (t *Topology) Open(o Options) (err error) {
 	t.accessLog = accesslog.New(func(err error) { t.log.Error("cannot write access log", "error", err) })
 	t.engine, err = l4.NewServer(l4.Options{
 		Loops: o.Limits.Loops, MaxConnections: o.Limits.Connections, MaxFlows: o.Limits.Flows, AccessLog: t.accessLog,
-		Log: t.log, Validation: o.ACME.TLSChallengeConfig,
+		Log: t.log, Validation: o.ACME.TLSChallengeConfig, InlineHandshakes: true,
 	})
 	if err != nil {
 		return errors.Join(err, t.accessLog.Close(context.Background()))
