@@ -286,7 +286,7 @@ func (a *attempt) backendUnresponsive() {
 		a.tryNextBackend(accesslog.BackendDown, time.Now())
 	case x.phase == waiting && !x.response.sniffing:
 		a.fail(504, accesslog.Backend, accesslog.BackendDown)
-	case x.phase == waiting, x.phase == collecting, x.phase == answering:
+	case x.phase == waiting, x.phase == collecting, x.phase == wrapped, x.phase == answering:
 		s := newStall(x)
 		x.worker.Loop.Arm(&s.timer, x.worker.patience, s)
 	}

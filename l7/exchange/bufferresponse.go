@@ -67,7 +67,11 @@ func streams(h *head.Head) bool {
 	if v, _ := h.Get("X-Accel-Buffering"); head.EqualFold(v, "no") {
 		return true
 	}
-	media := head.MediaType(h.Value(head.ContentType))
+	return IsStreamType(head.MediaType(h.Value(head.ContentType)))
+}
+
+// IsStreamType reports whether responses of a media type are streams, which must not be buffered.
+func IsStreamType(media []byte) bool {
 	for _, t := range [...]string{
 		"text/event-stream", "application/x-ndjson", "application/ndjson", "application/jsonl",
 		"application/x-jsonlines", "application/stream+json", "application/json-seq", "multipart/x-mixed-replace",

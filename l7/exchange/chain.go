@@ -15,6 +15,7 @@ type chain struct {
 	suspended bool              // a middleware has returned Wait
 	slots     []limitSlot       // released when the exchange ends
 	values    []middlewareValue // stored by SetValue
+	calls     *handlerCall      // the call of the last net/http middleware, or nil; see Wrap
 }
 
 // onRequest calls the remaining Request hooks and reports whether all of them returned Next.
@@ -116,7 +117,11 @@ func (c *chain) onResponse(x *Exchange) bool {
 	if x.router == nil {
 		return true
 	}
-	for _, m := range slices.Backward(x.router.Middlewares[:c.next]) {
+	first := 0
+	if call := c.receiver(); call != nil {
+		first = call.index // the earlier hooks see what the handler makes of the response
+	}
+	for _, m := range slices.Backward(x.router.Middlewares[first:c.next]) {
 		if m.Response != nil && !x.worker.guard(func() { m.Response(x) }) {
 			c.next = 0
 			c.panicked(x)
@@ -124,6 +129,14 @@ func (c *chain) onResponse(x *Exchange) bool {
 		}
 	}
 	return true
+}
+
+// receiver returns the net/http middleware that gets the current response, or nil if the client gets it.
+func (c *chain) receiver() *handlerCall {
+	if c.calls == nil {
+		return nil
+	}
+	return c.calls.receiver(c.next)
 }
 
 // limitSlot is a slot of an in-flight limit.

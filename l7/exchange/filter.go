@@ -31,7 +31,7 @@ const (
 // of the HTTP/2 stream or the HTTP/1.0 connection. It returns false, and never calls f, if there is no body, or only
 // weir's own. Filters run only as fast as the client reads, one read ahead; bodies without filters are not copied.
 func (x *Exchange) Filter(f Filter) bool {
-	if x.response.local || x.phase != waiting && x.phase != collecting || !x.response.head.Framing().HasBody() ||
+	if x.response.local || x.phase < waiting || x.phase > wrapped || !x.response.head.Framing().HasBody() ||
 		x.request.isHead() || x.response.filters.n == len(x.response.filters.of) {
 		return false
 	}

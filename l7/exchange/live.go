@@ -36,8 +36,9 @@ func (s *Server) BusyClients() []limit.Client {
 // phaseNames are the phases as operators see them.
 var phaseNames = [...]string{
 	routing: "routing", choosing: "choosing", pausing: "pausing", queueing: "queued", connecting: "connecting",
-	waiting: "waiting", collecting: "buffering", answering: "responding", trailing: "receiving", switched: "upgraded",
-	over: "ended",
+	waiting: "waiting", collecting: "buffering", wrapped: "responding", answering: "responding", trailing: "receiving",
+	switched: "upgraded",
+	over:     "ended",
 }
 
 // live describes the request. Its texts are only valid until the request ends.

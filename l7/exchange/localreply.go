@@ -93,6 +93,11 @@ const servedMethods = "GET, HEAD, POST, PUT, PATCH, DELETE, OPTIONS, TRACE"
 
 // write makes and sends a response.
 func (x *Exchange) write(status int, edit func(*head.Head), body string) {
+	if x.phase == wrapped { // handlers cannot get a second response
+		x.chain.calls.cancelFrom(0)
+	} else if x.chain.calls.deciding() {
+		x.chain.calls.cancel()
+	}
 	h := &x.response.head
 	h.Reset()
 	_ = h.SetStatus(status, http.StatusText(status)) // cannot fail
@@ -116,6 +121,10 @@ func (x *Exchange) write(status int, edit func(*head.Head), body string) {
 	}
 	x.entrypoint.http3.announce(x.client, h)
 	if !x.chain.onResponse(x) {
+		return
+	}
+	if call := x.chain.receiver(); call != nil {
+		call.deliver(bodyPiece{[]byte(body), true}, nil)
 		return
 	}
 	x.response.setStatus(&x.log)

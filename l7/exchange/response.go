@@ -184,6 +184,9 @@ func (x *Exchange) BodyLength() (n int64, known bool) {
 		n, ok := head.ParseLength(x.response.head.Value(head.ContentLength))
 		return n, ok
 	}
+	if x.phase == wrapped { // the body is not the server's
+		return 0, false
+	}
 	body := x.response.body // a copy, so that the original is not advanced
 	_, err := body.Scan(x.response.unparsed)
 	return body.Content(), err == nil && body.Done()

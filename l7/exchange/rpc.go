@@ -165,8 +165,8 @@ func (g *grpcCall) makeError(res *response, status int, reason accesslog.Reason)
 // endWithTrailers ends a call whose response has begun by sending error trailers, and reports whether it could.
 func (x *Exchange) endWithTrailers(by accesslog.Side, reason accesslog.Reason) bool {
 	c := x.client
-	if !x.rpc.active || x.rpc.grpcWeb || x.phase != answering || !x.response.unchunked || !c.HTTP2() ||
-		c.Stream == nil || c.Stream.Failed() != nil {
+	if !x.rpc.active || x.rpc.grpcWeb || x.phase != answering && x.phase != wrapped || !x.response.unchunked ||
+		!c.HTTP2() || c.Stream == nil || c.Stream.Failed() != nil {
 		return false
 	}
 	x.log.by, x.log.reason = by, reason

@@ -41,6 +41,17 @@ func (x *Exchange) switchProtocols(rest []byte) {
 	if x.chain.onOutcome(x, 101, nil) || !x.chain.onResponse(x) {
 		return
 	}
+	if call := x.chain.receiver(); call != nil {
+		call.deliver(bodyPiece{last: true}, nil)
+		l.Stream.Unread(rest)
+		return
+	}
+	x.startTunnel(rest)
+}
+
+// startTunnel sends the response head and begins to relay. rest is the server's data after the head.
+func (x *Exchange) startTunnel(rest []byte) {
+	c, l := x.client, x.attempt.conn
 	x.attempt.setStickyCookies()
 	x.log.addHeaders(x.worker.log, accesslog.DownstreamHeader, &x.response.head)
 	x.trace.capture(&x.response.head)

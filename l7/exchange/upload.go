@@ -54,7 +54,7 @@ func (x *Exchange) send() {
 
 // upload forwards as much of the request body as possible.
 func (x *Exchange) upload() {
-	if x.request.body.Done() || x.phase < waiting || x.phase >= switched {
+	if x.request.body.Done() || x.phase < waiting || x.phase >= switched || x.attempt.conn == nil {
 		return
 	}
 	dst := &x.attempt.conn.Stream

@@ -53,7 +53,7 @@ func (h *Head) Upgrade() []byte {
 // unless the body is Chunked and forwarded in that coding.
 func (h *Head) StripHop() {
 	if h.present.has(Connection) && (h.repeated.has(Connection) || !IsPlainOption(h.Value(Connection))) {
-		h.dropNominated()
+		h.DropNominated()
 	}
 	deleted := hopFields & h.present
 	if h.framing.Kind == Chunked {
@@ -93,7 +93,8 @@ func IsPlainOption(value []byte) bool {
 	return EqualFold(value, "keep-alive") || EqualFold(value, "close")
 }
 
-func (h *Head) dropNominated() {
+// DropNominated is the part of StripHop that deletes the fields that Connection names.
+func (h *Head) DropNominated() {
 	n := 0
 	for value := range h.Values("Connection") {
 		for option := range List(value) {
