@@ -3,8 +3,6 @@ package middleware
 import (
 	"net/netip"
 
-	"github.com/gaissmai/bart"
-
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/l7/exchange"
 )
@@ -23,10 +21,7 @@ func IPAllowListBy(name string, ranges []netip.Prefix, rejectStatus int, by IPSt
 
 // ipList returns a middleware that admits only listed clients if allow is true, else only clients that are not listed.
 func ipList(name string, ranges []netip.Prefix, rejectStatus int, by IPStrategy, allow bool) *exchange.Middleware {
-	listed := new(bart.Lite)
-	for _, p := range ranges {
-		listed.Insert(p)
-	}
+	listed := networkSet(ranges)
 	if rejectStatus == 0 {
 		rejectStatus = 403
 	}
