@@ -259,12 +259,18 @@ func (c *Config) accessFiles() []NamedFile {
 			}
 		}
 	}
-	for name, middleware := range sorted(c.http().Middlewares) {
+	middlewareFiles("http", c.http().Middlewares, add)
+	middlewareFiles("tcp", c.TCP.Middlewares, add)
+	middlewareFiles("udp", c.udp().Middlewares, add)
+	return all
+}
+
+func middlewareFiles[M any](protocol string, middlewares map[string]M, add func(at, file string)) {
+	for name, middleware := range sorted(middlewares) {
 		for key, m := range members[interface{ files(at string) []NamedFile }](middleware) {
-			for _, f := range m.files("http.middlewares." + name + "." + key) {
+			for _, f := range m.files(protocol + ".middlewares." + name + "." + key) {
 				add(f.At, f.File)
 			}
 		}
 	}
-	return all
 }

@@ -79,3 +79,28 @@ func checkMediaTypes(c *checker, at string, list []string) {
 		list[i] = media
 	}
 }
+
+// RewriteBody rewrites response bodies.
+type RewriteBody struct {
+	Rewrites         []BodyRewrite `yaml:"rewrites" need:"true" provider:"yes" doc:"Replacements, which are applied in order."`
+	ContentTypes     []string      `yaml:"contentTypes" secret:"no" provider:"yes" doc:"Media types to rewrite. Default: all types."`
+	Methods          []string      `yaml:"methods" secret:"no" provider:"yes" doc:"Request methods whose responses are rewritten. Default: all methods."`
+	MaxBodyBytes     int           `yaml:"maxBodyBytes" min:"1024" max:"67108864" provider:"yes" doc:"Maximum size of a body to rewrite. Larger bodies pass unchanged."`
+	KeepLastModified bool          `yaml:"keepLastModified" provider:"yes" doc:"Keeps the Last-Modified header of rewritten responses."`
+}
+
+// BodyRewrite replaces the matches of a regular expression.
+type BodyRewrite struct {
+	Regex       string `yaml:"regex" need:"true" secret:"no" provider:"yes" doc:"Regular expression to search for."`
+	Replacement string `yaml:"replacement" secret:"all" provider:"yes" doc:"Text that replaces each match. $1 stands for the first group."`
+}
+
+func (r *RewriteBody) setDefaults() { r.MaxBodyBytes = 16 << 20 }
+
+func (r *RewriteBody) check(c *checker, at string) {
+	for i, rewrite := range r.Rewrites {
+		c.regexp(fmt.Sprintf("%s.rewrites[%d].regex", at, i), rewrite.Regex)
+	}
+	checkMediaTypes(c, at+".contentTypes", r.ContentTypes)
+	c.tokens(at+".methods", r.Methods, "a method")
+}

@@ -161,3 +161,19 @@ func groupsIn(replacement string) (names []string) {
 	}
 	return names
 }
+
+// BlockPath rejects requests by their path.
+type BlockPath struct {
+	Regex            []string `yaml:"regex" need:"true" secret:"no" provider:"yes" doc:"Regular expressions for the paths to reject."`
+	RejectStatusCode int      `yaml:"rejectStatusCode" min:"200" max:"599" provider:"yes" doc:"Status code for rejected requests."`
+}
+
+func (b *BlockPath) setDefaults() { b.RejectStatusCode = 403 }
+
+func (b *BlockPath) check(c *checker, at string) { checkPatterns(c, at+".regex", b.Regex) }
+
+func checkPatterns(c *checker, at string, patterns []string) {
+	for i, pattern := range patterns {
+		c.regexp(fmt.Sprintf("%s[%d]", at, i), pattern)
+	}
+}

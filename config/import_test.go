@@ -37,7 +37,7 @@ providers:
 		t.Fatal(err)
 	}
 	comments, body := cutComments(string(text))
-	if body != want || !strings.Contains(comments, "# experimental: ") {
+	if body != want || !strings.Contains(comments, "# experimental.fastproxy: ") {
 		t.Errorf("%s\nwant\n%s", text, want)
 	}
 	if _, err := Parse("weir.yaml", text); err != nil {

@@ -102,6 +102,9 @@ type TCPMiddleware struct {
 	IPAllowList  *IPAllowList  `yaml:"ipAllowList" provider:"yes" restricts:"yes" doc:"Accepts only connections from the listed client addresses."`
 	InFlightConn *InFlightConn `yaml:"inFlightConn" provider:"yes" doc:"Limits the number of open connections per client address."`
 	RateLimit    *RateLimit    `yaml:"rateLimit" provider:"yes" doc:"Limits the rate of new connections per client address."`
+
+	CrowdSec *ConnCrowdSec `yaml:"crowdSec" restricts:"yes" provider:"yes" doc:"Rejects connections from clients that CrowdSec has banned."`
+	GeoBlock *ConnGeoBlock `yaml:"geoBlock" restricts:"yes" provider:"yes" doc:"Allows or rejects connections by the client's country."`
 }
 
 // IPAllowList accepts only clients from the listed networks.

@@ -150,6 +150,9 @@ type UDPMiddleware struct {
 	IPAllowList          *IPAllowList          `yaml:"ipAllowList" provider:"yes" restricts:"yes" doc:"Accepts only datagrams from the listed client addresses."`
 	RateLimit            *RateLimit            `yaml:"rateLimit" provider:"yes" doc:"Limits the rate of datagrams per client address."`
 	MaxSessionsPerSource *MaxSessionsPerSource `yaml:"maxSessionsPerSource" provider:"yes" doc:"Limits the number of flows per client address. Cannot be used for services with affinity none."`
+
+	CrowdSec *ConnCrowdSec `yaml:"crowdSec" restricts:"yes" provider:"yes" doc:"Rejects datagrams from clients that CrowdSec has banned."`
+	GeoBlock *ConnGeoBlock `yaml:"geoBlock" restricts:"yes" provider:"yes" doc:"Allows or rejects datagrams by the client's country."`
 }
 
 // MaxSessionsPerSource limits the flows of each client address.

@@ -37,6 +37,7 @@ func Convert(root *tree.Node, static bool) tree.Problems {
 	c.roundTripTimeouts()
 	c.semicolons()
 	c.sharedRateLimits()
+	c.plugins()
 	return append(c.warnings, removeIgnored(root)...)
 }
 

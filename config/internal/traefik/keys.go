@@ -22,10 +22,6 @@ var ignoredKeys = []struct{ shape, reason string }{
 	{"log.maxAge", noRotation},
 	{"log.compress", noRotation},
 	{"log.noColor", "the log has no colours"},
-	{
-		"experimental", "weir has no such features; middlewares of your own are compiled in, see " +
-			"docs/development/writing-middleware.md",
-	},
 	{"hostResolver", "rules match the host name of the request, not that of which it is an alias"},
 	{"ocsp", "weir staples no OCSP responses"},
 	{"spiffe", "weir has no SPIFFE identity"},

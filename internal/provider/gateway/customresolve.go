@@ -42,6 +42,9 @@ func (c *custom) middleware(spec dynamic.Tree) (err error) {
 			return err
 		}
 	}
+	if _, err := c.pluginSecrets(spec["plugin"]); err != nil {
+		return err
+	}
 	tls := spec.Child("forwardAuth").Child("tls")
 	if name := dynamic.Take[string](tls, "caSecret"); name != "" {
 		if tls["ca"], err = c.ca(name); err != nil {
