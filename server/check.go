@@ -1,8 +1,12 @@
 package server
 
 import (
+	"context"
+	"net/http"
+
 	"github.com/weirlb/weir/config"
 	"github.com/weirlb/weir/server/internal/plan"
+	"github.com/weirlb/weir/server/internal/plugins"
 	"github.com/weirlb/weir/server/internal/system"
 )
 
@@ -14,6 +18,19 @@ import (
 // It is called to check a configuration and again to apply it, so it must not start goroutines, open anything or keep
 // state. Its error is shown to the author of the configuration, and should name the option and what is wrong with it.
 type MiddlewareFactory = plan.MiddlewareFactory
+
+// RegisterPlugin makes a Traefik Go plugin available under its module path, given its functions CreateConfig and New.
+// Call it from an init function; "weir build" generates such a call. New runs once for each middleware, also when a
+// configuration is only checked. Its context ends some time after the middleware was changed or removed.
+func RegisterPlugin[C any, H http.Handler](module string, createConfig func() *C,
+	newHandler func(ctx context.Context, next http.Handler, config *C, name string) (H, error)) {
+	plugins.Register(module, plugins.GoPlugin{
+		CreateConfig: func() any { return createConfig() },
+		New: func(ctx context.Context, next http.Handler, config any, name string) (http.Handler, error) {
+			return newHandler(ctx, next, config.(*C), name)
+		},
+	})
+}
 
 // Check is CheckWith without custom middlewares.
 func Check(cfg *config.Config) error { return plan.Check(nil, cfg) }

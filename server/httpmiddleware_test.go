@@ -158,6 +158,12 @@ func TestEveryMiddlewareIsMade(t *testing.T) {
 		`{ passTLSClientCert: { pem: true, info: { subject: { commonName: true }, issuer: {} } } }`: 200,
 		`{ plugin: { say: { say: hello } } }`:                                                       299,
 		`{ rateLimit: { average: 1, sourceCriterion: { requestHost: true } } }`:                     200,
+		`{ blockPath: { regex: [ ^/$ ] } }`:                                                         403,
+		`{ crowdSec: { url: "http://` + weirtest.Refused(t) + `", key: k } }`:                       403,
+		`{ geoBlock: { sourceHeader: X-Country, allowedCountries: [ DE ] } }`:                       403,
+		`{ realIP: { header: X-Client } }`:                                                          200,
+		`{ rewriteBody: { rewrites: [ { regex: a } ] } }`:                                           200,
+		`{ rewriteHeaders: { response: [ { header: Location, regex: a } ] } }`:                      200,
 		`{ requestID: {} }`: 200,
 	} {
 		r.mustReload(withMiddleware(text, a.addr))

@@ -94,3 +94,25 @@ func TestFiltersOfBackends(t *testing.T) {
 		t.Errorf("services, each with the header it has got: %v", got)
 	}
 }
+
+// A plugin's options may refer to Secrets, but only in their own namespace.
+func TestKubernetesPluginSecrets(t *testing.T) {
+	a, api := serveHTTP(t, "a"), weirtest.StartKubernetes(t)
+	api.Apply(podManifest(a.addr) + "{ apiVersion: v1, kind: Service, metadata: { name: web, namespace: shop }, spec: { ports: [ { port: 80 } ] } }")
+	for _, namespace := range []string{"shop", "bank"} {
+		api.Apply(fmt.Sprintf(`
+{ apiVersion: v1, kind: Secret, metadata: { name: %[1]s, namespace: %[1]s }, type: Opaque, data: { path: %[2]s } }
+---
+{ apiVersion: traefik.io/v1alpha1, kind: Middleware, metadata: { name: %[1]s, namespace: shop }, spec: { plugin: { block: { regex: [ "urn:k8s:secret:%[1]s:path" ] } } } }
+---
+{ apiVersion: traefik.io/v1alpha1, kind: IngressRoute, metadata: { name: %[1]s, namespace: shop }, spec: { routes: [ { match: 'PathPrefix("/%[1]s")', middlewares: [ { name: %[1]s } ], services: [ { name: web, port: 80 } ] } ] } }
+`, namespace, base64.StdEncoding.EncodeToString([]byte("hidden"))))
+	}
+	r := start(t, fmt.Sprintf("entryPoints: { web: { address: '127.0.0.1:0' } }\nproviders: { kubernetesCRD: { endpoint: %q } }\n"+
+		"experimental: { plugins: { block: { moduleName: github.com/traefik/plugin-blockpath } } }\n", api.URL))
+	for path, want := range map[string]string{"/shop": "a", "/shop/hidden": "403", "/bank": "503"} {
+		if got := r.get(path); got != want {
+			t.Errorf("%s: got %s, want %s", path, got, want)
+		}
+	}
+}

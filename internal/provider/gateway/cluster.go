@@ -165,15 +165,7 @@ func (s *Secret) keyPair() dynamic.KeyPair {
 // OpaqueSecret holds a Secret's certificates and htpasswd lines. Ingresses use Auth; Middlewares prefer Users.
 type OpaqueSecret struct {
 	kubernetes.Base
-	Data struct {
-		Auth  []byte `json:"auth"`
-		Users []byte `json:"users"`
-		CA    []byte `json:"ca.crt"`
-		TLSCA []byte `json:"tls.ca"`
-
-		Certificate []byte `json:"tls.crt"`
-		Key         []byte `json:"tls.key"`
-	} `json:"data"`
+	Data OpaqueData `json:"data"`
 
 	certificate *Secret // the same data as a TLS Secret
 }

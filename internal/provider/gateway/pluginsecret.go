@@ -9,7 +9,7 @@ import (
 	"github.com/weirlb/weir/internal/provider/dynamic"
 )
 
-// maxPluginSecret limits the values that are kept for plugins, because weir watches all opaque Secrets.
+// maxPluginSecret limits the values that are kept for plugins.
 const maxPluginSecret = 4096
 
 // OpaqueData is the data of an OpaqueSecret.
@@ -19,6 +19,9 @@ type OpaqueData struct {
 	CA    []byte `json:"ca.crt"`
 	TLSCA []byte `json:"tls.ca"`
 
+	Certificate []byte `json:"tls.crt"`
+	Key         []byte `json:"tls.key"`
+
 	short map[string][]byte // the values that plugins can refer to
 }
 
@@ -27,6 +30,7 @@ func (d *OpaqueData) UnmarshalJSON(text []byte) error {
 	var all map[string][]byte
 	err := json.Unmarshal(text, &all)
 	*d = OpaqueData{Auth: all["auth"], Users: all["users"], CA: all["ca.crt"], TLSCA: all["tls.ca"], short: all}
+	d.Certificate, d.Key = all["tls.crt"], all["tls.key"]
 	maps.DeleteFunc(all, func(_ string, value []byte) bool { return len(value) > maxPluginSecret })
 	return err
 }
@@ -37,7 +41,7 @@ func (c *custom) pluginSecrets(value any) (_ any, err error) {
 	case string:
 		if reference, ok := strings.CutPrefix(v, "urn:k8s:secret:"); ok {
 			name, key, _ := strings.Cut(reference, ":")
-			if s := c.passwords[c.object.Metadata.Namespace+"/"+name]; s != nil && len(s.Data.short[key]) > 0 {
+			if s := c.secrets.opaque(c.object.Metadata.Namespace + "/" + name); s != nil && len(s.Data.short[key]) > 0 {
 				return string(s.Data.short[key]), nil
 			}
 			return nil, fmt.Errorf("there is no Secret %s of the type Opaque with 1 to %d bytes under the key %s",

@@ -130,7 +130,7 @@ func readAndCompile(middlewares map[string]MiddlewareFactory, cfg *config.Config
 	if err != nil {
 		return nil, err
 	}
-	return Compile(&CustomMiddlewares{middlewares}, cfg, files)
+	return Compile(&CustomMiddlewares{Factories: middlewares}, cfg, files)
 }
 
 // Files holds the contents of certificate, key, CA and secret files, by path.

@@ -9,12 +9,13 @@ import (
 	"github.com/weirlb/weir/internal/limit"
 	"github.com/weirlb/weir/l4"
 	"github.com/weirlb/weir/server/internal/control"
+	"github.com/weirlb/weir/server/internal/plugins"
 )
 
 // compileTCP compiles the tcp section.
 func (c *compiler) compileTCP() {
 	for name, m := range c.cfg.TCP.Middlewares {
-		c.plan.Middlewares[TCP.Key(name)] = tcpMiddlewareOf(m)
+		c.plan.Middlewares[TCP.Key(name)] = c.connPlugin("tcp.middlewares."+name, tcpMiddlewareOf(m), m.CrowdSec, m.GeoBlock)
 	}
 	for _, name := range control.SortedKeys(c.cfg.TCP.Services) {
 		s := c.cfg.TCP.Services[name]
@@ -52,8 +53,9 @@ func compositeService(w *config.Weighted, f *config.Failover) (p Service) {
 	return p
 }
 
-// Middleware is a middleware for TCP connections or UDP flows. One of allow, inFlight and rate is set.
+// Middleware is a middleware for TCP connections or UDP flows. One of allow, inFlight, rate and plugin is set.
 type Middleware struct {
+	plugin   *plugins.Middleware
 	allow    []netip.Prefix
 	inFlight int
 	rate     *rate
@@ -100,6 +102,8 @@ func NewMiddleware(key MiddlewareKey, p Middleware, c *limit.Cluster, now time.T
 		name = key.String()
 	}
 	switch {
+	case p.plugin != nil:
+		return p.plugin.Conn
 	case p.rate != nil && p.cluster:
 		return l4.NewClusterRateLimit(c, name, p.rate.average, p.rate.burst, p.rate.period, now)
 	case p.rate != nil:

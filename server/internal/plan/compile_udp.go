@@ -16,7 +16,7 @@ import (
 // compileUDP compiles the udp section.
 func (c *compiler) compileUDP() {
 	for name, m := range c.udp.Middlewares {
-		c.plan.Middlewares[UDP.Key(name)] = udpMiddlewareOf(m)
+		c.plan.Middlewares[UDP.Key(name)] = c.connPlugin("udp.middlewares."+name, udpMiddlewareOf(m), m.CrowdSec, m.GeoBlock)
 	}
 	for _, name := range control.SortedKeys(c.udp.Services) {
 		s := c.udp.Services[name]

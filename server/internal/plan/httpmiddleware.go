@@ -16,6 +16,7 @@ import (
 	"github.com/weirlb/weir/l7/exchange"
 	"github.com/weirlb/weir/l7/middleware"
 	"github.com/weirlb/weir/server/internal/control"
+	"github.com/weirlb/weir/server/internal/plugins"
 )
 
 // HTTPMiddleware is the configuration of an HTTP middleware, together with the contents of its files. A reload rebuilds
@@ -23,11 +24,12 @@ import (
 // has not defined yet.
 type HTTPMiddleware struct {
 	config config.HTTPMiddleware
-	users  []string           // user list for basicAuth or digestAuth
-	keys   []jwtKey           // keys for jwt
-	tls    *ClientTLS         // TLS settings for forwardAuth; nil means the defaults
-	custom *CustomMiddlewares // factories for plugin
-	admin  *admin.Routed      // set instead of config for the middleware that serves an admin service
+	users  []string            // user list for basicAuth or digestAuth
+	keys   []jwtKey            // keys for jwt
+	tls    *ClientTLS          // TLS settings for forwardAuth; nil means the defaults
+	custom *CustomMiddlewares  // factories for plugin
+	plugin *plugins.Middleware // set if package plugins creates the middleware
+	admin  *admin.Routed       // set instead of config for the middleware that serves an admin service
 
 	traefik bool // it behaves as in Traefik where weir's own behavior differs
 }
@@ -56,9 +58,14 @@ func (c *compiler) httpMiddleware(name string, m *config.HTTPMiddleware) HTTPMid
 		p.tls = c.calloutTLS(at+".forwardAuth.tls", t.CA, t.Cert, t.Key, t.InsecureSkipVerify)
 	case m.JWT != nil:
 		p.keys = c.jwtKeys(at+".jwt", m.JWT)
-	case m.Plugin != nil:
+	case m.Plugin != nil && !c.isDeclared(control.SortedKeys(m.Plugin)[0]):
 		p.custom = c.custom
 		c.checkPlugin(at, m.Plugin)
+	default:
+		var err error
+		if p.plugin, err = c.plugins(name).HTTP(m); c.ok(at, err) && p.plugin != nil && p.plugin.Warning != "" {
+			c.warn(at+": "+p.plugin.Warning, "check their spelling")
+		}
 	}
 	return p
 }
@@ -67,6 +74,8 @@ func (c *compiler) httpMiddleware(name string, m *config.HTTPMiddleware) HTTPMid
 // except chain, whose members are listed in each route.
 func (p HTTPMiddleware) Build(name string, env MiddlewareEnv) (*exchange.Middleware, error) {
 	switch c := p.config; {
+	case p.plugin != nil:
+		return p.plugin.HTTP, nil
 	case c.AddPrefix != nil:
 		return middleware.AddPrefix(name, c.AddPrefix.Prefix), nil
 	case c.BasicAuth != nil:
@@ -177,7 +186,15 @@ func adminPagesName(service string) string { return "service-" + service + "@wei
 type MiddlewareFactory func(name string, options json.RawMessage) (*exchange.Middleware, error)
 
 // CustomMiddlewares holds the factories by kind. Plans compare its address, so a server must always use the same value.
-type CustomMiddlewares struct{ Factories map[string]MiddlewareFactory }
+type CustomMiddlewares struct {
+	Factories map[string]MiddlewareFactory
+	cache     plugins.Cache
+}
+
+// isDeclared reports whether a kind of plugin comes from the section experimental. A factory takes precedence.
+func (c *compiler) isDeclared(kind string) bool {
+	return c.custom.Factories[kind] == nil && c.cfg.Experimental.Plugin(kind) != nil
+}
 
 var (
 	errUnknownKind  = errors.New("unknown plugin middleware")
@@ -193,7 +210,7 @@ func (c *compiler) checkPlugin(at string, plugin map[string]config.RawOptions) {
 		return
 	case !errors.Is(err, errUnknownKind):
 	case len(c.custom.Factories) == 0:
-		hint = "this binary has no plugin middlewares; see docs/development/writing-middleware.md"
+		hint = "declare its moduleName in experimental.plugins; unless it is built in, run: weir build --with MODULE"
 	default:
 		hint = "available: " + strings.Join(control.SortedKeys(c.custom.Factories), ", ")
 	}

@@ -82,7 +82,7 @@ func TestCustomMiddlewareErrors(t *testing.T) {
 		{`{ plugin: { say: { say: nothing } } }`, at + "say: factory returned no middleware", testMiddlewares},
 		{`{ plugin: { say: { say: panic } } }`, at + "say: panic: at the disco", testMiddlewares},
 		{`{ plugin: { sya: {} } }`, at + "sya: unknown plugin middleware (available: say)", testMiddlewares},
-		{`{ plugin: { say: {} } }`, at + "say: unknown plugin middleware (this binary has no plugin middlewares; see docs/development/writing-middleware.md)", nil},
+		{`{ plugin: { say: {} } }`, at + "say: unknown plugin middleware (declare its moduleName in experimental.plugins; unless it is built in, run: weir build --with MODULE)", nil},
 	} {
 		cfg, err := config.Parse("weir.yaml", []byte(withMiddleware(tt.text, "127.0.0.1:1")))
 		if err != nil {

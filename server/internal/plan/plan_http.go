@@ -53,6 +53,8 @@ func (m HTTPMiddleware) IgnoresPath() bool {
 		c.RateLimit != nil || c.InFlightReq != nil || c.CircuitBreaker != nil || c.Retry != nil || c.Timeout != nil ||
 		c.Headers != nil || c.RequestID != nil || c.PassTLSClientCert != nil || c.ContentType != nil ||
 		c.Compress != nil || c.Buffering != nil || c.GRPCWeb != nil || c.RedirectScheme != nil ||
+		c.RealIP != nil || c.RewriteHeaders != nil || c.CrowdSec != nil ||
+		c.GeoBlock != nil || // it checks every reading of an excluded path
 		c.Errors != nil && c.Errors.Query != "" // without a query, the path goes to another service
 }
 

@@ -76,6 +76,7 @@ func (a *applier) run(steps []plan.Step) error {
 			undo = append(undo, undoStep)
 		}
 	}
+	a.t.plugins.Activate(a.t.loop, a.to.Plugins())
 	for _, b := range a.removed { // left by removed discovery sources
 		a.t.drains.drain(b, a.now)
 	}

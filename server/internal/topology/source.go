@@ -365,7 +365,7 @@ func (t *Topology) Pending() (waiting []string) {
 			waiting = append(waiting, "service "+p.service.Name+": waiting for discovery ("+s.plan.Name()+")")
 		}
 	}
-	return waiting
+	return append(waiting, t.plugins.Pending()...)
 }
 
 // sources yields all sources with their pools, sorted by pool.

@@ -32,6 +32,7 @@ import (
 	"github.com/weirlb/weir/l7/exchange"
 	"github.com/weirlb/weir/server/internal/control"
 	"github.com/weirlb/weir/server/internal/plan"
+	"github.com/weirlb/weir/server/internal/plugins"
 	"github.com/weirlb/weir/server/internal/system"
 	"github.com/weirlb/weir/upstream"
 )
@@ -53,6 +54,7 @@ type Topology struct {
 
 	plan        *plan.Plan
 	middlewares map[plan.MiddlewareKey]l4.Middleware
+	plugins     plugins.Runner
 	limits      *limit.Cluster // counts for cluster-wide limits
 	pools       map[plan.ServiceKey]*Pool
 	sorted      []*Pool // the values of pools in the order of their keys; updated at the end of Apply

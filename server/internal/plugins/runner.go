@@ -1,0 +1,58 @@
+package plugins
+
+import (
+	"context"
+
+	"github.com/weirlb/weir/internal/plugin/crowdsec"
+	"github.com/weirlb/weir/server/internal/control"
+)
+
+// Runner runs the background work of the active middlewares. It belongs to the control goroutine. The zero value is
+// ready to use.
+type Runner struct{ polls map[*crowdsec.Stream]poll }
+
+type poll struct {
+	schedule crowdsec.Schedule
+	stop     context.CancelFunc
+}
+
+// Activate starts the work of the given middlewares, and stops all other work.
+func (r *Runner) Activate(loop *control.Loop, active []*Middleware) {
+	wanted := make(map[*crowdsec.Stream]poll)
+	for _, m := range active {
+		if m.wasm != nil {
+			m.wasm.SetLog(loop.Log)
+		}
+		if s := m.schedule; m.stream != nil {
+			if other, shared := wanted[m.stream]; shared {
+				s.Interval, s.Timeout = min(s.Interval, other.schedule.Interval), max(s.Timeout, other.schedule.Timeout)
+			}
+			wanted[m.stream] = poll{schedule: s}
+		}
+	}
+	for stream, p := range r.polls {
+		if wanted[stream].schedule == p.schedule {
+			wanted[stream] = p
+		} else {
+			p.stop()
+		}
+	}
+	for stream, p := range wanted {
+		if p.stop == nil {
+			ctx, stop := context.WithCancel(loop.Context())
+			wanted[stream] = poll{p.schedule, stop}
+			loop.Go(func() { stream.Run(ctx, p.schedule, loop.Log, loop.Wake) })
+		}
+	}
+	r.polls = wanted
+}
+
+// Pending describes what the middlewares need before weir is ready.
+func (r *Runner) Pending() []string {
+	for stream := range r.polls {
+		if stream.Starting() {
+			return []string{"waiting for CrowdSec's decisions"}
+		}
+	}
+	return nil
+}
