@@ -151,8 +151,8 @@ func (x *Exchange) sendResponse(rest []byte) {
 	x.download()
 }
 
-// finishHead runs the Response hooks and prepares the head for the client. It returns false if the exchange has ended.
-// rest is the part of the body received so far.
+// finishHead runs the Response hooks and prepares the head for the client. It returns false if the exchange has ended,
+// or a net/http middleware has taken the response. rest is the part of the body received so far.
 func (x *Exchange) finishHead(rest []byte) bool {
 	x.worker.date(&x.response.head, x.response.headAt)
 	x.response.unparsed, x.response.preview = rest, x.response.sniffed(rest)
@@ -162,13 +162,24 @@ func (x *Exchange) finishHead(rest []byte) bool {
 	if !responded {
 		return false
 	}
+	if call := x.chain.receiver(); call != nil {
+		call.deliverFromServer(rest)
+		return false
+	}
+	x.prepareHead()
+	return true
+}
+
+// prepareHead records the final response head and frames it for the client.
+func (x *Exchange) prepareHead() {
 	x.response.setStatus(&x.log)
 	x.response.setLength()
-	x.attempt.setStickyCookies()
+	if !x.response.local {
+		x.attempt.setStickyCookies()
+	}
 	x.log.addHeaders(x.worker.log, accesslog.DownstreamHeader, &x.response.head)
 	x.trace.capture(&x.response.head)
 	x.response.frame(&x.request)
-	return true
 }
 
 // download forwards as much of the response body as possible, and completes the exchange at its end.

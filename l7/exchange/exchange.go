@@ -22,6 +22,7 @@ const (
 	connecting              // connecting to a backend
 	waiting                 // waiting for the response head
 	collecting              // buffering the response
+	wrapped                 // net/http middlewares are passing the response on
 	answering               // sending the response
 	trailing                // the response is sent; the server is still reading the request
 	switched                // relaying another protocol
@@ -201,12 +202,13 @@ func (x *Exchange) serve() {
 func (x *Exchange) clientReady() {
 	if x.request.buffering {
 		x.readBufferedRequest()
-		if x.phase == routing && !x.request.buffering {
+		if x.phase == routing && !x.request.buffering && !x.chain.calls.deciding() {
 			x.chain.suspended = false
 			x.run()
 		}
 	}
 	x.upload()
+	x.chain.calls.wake()
 	switch x.phase {
 	case answering:
 		x.download()
@@ -226,6 +228,8 @@ func (x *Exchange) backendReady() {
 		x.readResponseHead()
 	case collecting:
 		x.readBufferedResponse()
+	case wrapped:
+		x.chain.calls.wake()
 	case answering:
 		x.download()
 	case trailing:
@@ -322,6 +326,7 @@ func (x *Exchange) close() {
 	x.phase = over
 	x.worker.Loop.Disarm(&x.deadline)
 	x.chain.releaseSlots()
+	x.chain.calls.cancelFrom(0)
 	x.response.dropFilters()
 	now := time.Now()
 	x.worker.countRequest(x, now.Sub(x.log.began))

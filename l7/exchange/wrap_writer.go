@@ -152,7 +152,11 @@ func (w *handlerWriter) start(x *Exchange, p bodyPiece) error {
 		return nil
 	}
 	x.phase, x.chain.outcomes, x.response.local, c.state = wrapped, 0, x.response.local || own, callResponding
-	if !x.chain.onResponse(x) {
+	if x.response.sniff && untyped(&x.response.head) {
+		x.response.preview = p.content[:min(len(p.content), sniffBytes)]
+	}
+	responded := x.chain.onResponse(x)
+	if x.response.preview = nil; !responded {
 		return nil
 	}
 	switch w.receiver = x.chain.receiver(); {

@@ -218,7 +218,7 @@ func TestWrapRespondsEarly(t *testing.T) {
 func TestWrapWithErrorPages(t *testing.T) {
 	b := serverWith(t, Backend(t, http.NotFound))
 	pages := middleware.ErrorPages("pages", middleware.ErrorPagesOptions{
-		Statuses: Statuses{{First: 404, Last: 404}},
+		Statuses: statusSet(404),
 		Service:  b.Service("pages", Backend(t, func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "page") })),
 	})
 	for i, chain := range [][]*Middleware{{upper(), pages}, {upper(), pages, transparent()}, {upper(), pages, wrap(http.NotFound)}} {
@@ -253,6 +253,21 @@ func TestRewriteBodyLimits(t *testing.T) {
 			}
 		}
 	}
+}
+
+func TestRewriteBodyPassesStreams(t *testing.T) {
+	for _, media := range []string{"application/grpc", "application/grpc-web+proto", "text/event-stream"} {
+		backend := Serve(t, RespondWith("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\nContent-Type: "+media+"\r\n\r\n"+Chunk("first")))
+		c := serverWith(t, backend, middleware.RewriteBody("rewrite", middleware.RewriteBodyOptions{MaxBody: 1024})).Dial()
+		Send(t, c, "GET / HTTP/1.1\r\nHost: a\r\n\r\n")
+		ReadUntil(t, c, Chunk("first"))
+		c.Close()
+	}
+}
+
+func TestWrapInsideContentType(t *testing.T) {
+	backend := Serve(t, RespondWith("HTTP/1.1 200 OK\r\nContent-Length: 6\r\n\r\n<html>"))
+	Has(t, serverWith(t, backend, middleware.ContentType("type"), transparent()).Exchange("GET / HTTP/1.0\r\n\r\n"), "text/html")
 }
 
 func BenchmarkWrap(b *testing.B) {
