@@ -32,6 +32,9 @@ type Module struct {
 
 // Compile compiles a guest. maxMemory limits the memory of each instance, in bytes.
 func Compile(code []byte, maxMemory int) (m *Module, err error) {
+	if code, err = limitTables(code); err != nil {
+		return nil, err
+	}
 	ctx := context.Background()
 	config := wazero.NewRuntimeConfig().WithMemoryLimitPages(uint32(maxMemory / pageSize)).WithCloseOnContextDone(true)
 	m = &Module{runtime: wazero.NewRuntimeWithConfig(ctx, config)}
