@@ -86,7 +86,10 @@ func (b *bouncer) client(x *exchange.Exchange) netip.Addr {
 	if addr.IsValid() && (b.proxies.Contains(peer) || x.Trusts(peer)) {
 		return addr
 	}
-	return forwardedClient(x, b.proxies.Contains)
+	if addr = forwardedClient(x, b.proxies.Contains); !b.proxies.Contains(addr) {
+		return addr
+	}
+	return forwardedClient(x, x.Trusts) // with 0.0.0.0/0, the first address would be the client's own claim
 }
 
 // local returns what is known about a client without waiting.
