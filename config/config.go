@@ -32,7 +32,7 @@ type Config struct {
 	OnError     string                 `yaml:"onError" enum:"refuse|skip" doc:"Effect of an error in a router, service, middleware or entry of tls.options. refuse rejects the whole configuration. skip disables only the broken object; a broken router that may restrict access refuses its requests. Default: refuse, or skip with providers.file, as in Traefik."`
 
 	CertificatesResolvers map[string]*CertificatesResolver `yaml:"certificatesResolvers" doc:"Certificate resolvers, which obtain certificates automatically, by name."`
-	Experimental          *Experimental                    `yaml:"experimental" doc:"Declares plugins, as in Traefik."`
+	Experimental          *Experimental                    `yaml:"experimental" toggle:"null" doc:"Declares plugins, as in Traefik."`
 
 	origin   *origin
 	warnings Problems // see Warnings

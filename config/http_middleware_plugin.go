@@ -12,8 +12,8 @@ import (
 
 // Experimental is Traefik's section for plugins.
 type Experimental struct {
-	Plugins      map[string]*Plugin `yaml:"plugins" secret:"no" doc:"Plugins by the name that middlewares use. weir never downloads a plugin."`
-	LocalPlugins map[string]*Plugin `yaml:"localPlugins" secret:"no" doc:"More plugins by name. weir treats both lists alike."`
+	Plugins      map[string]*Plugin `yaml:"plugins" doc:"Plugins by the name that middlewares use. weir never downloads a plugin."`
+	LocalPlugins map[string]*Plugin `yaml:"localPlugins" doc:"More plugins by name. weir treats both lists alike."`
 }
 
 // Plugin returns the plugin with a name, or nil. Flags and variables lose the letter case of names, so it matters only

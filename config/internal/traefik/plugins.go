@@ -59,10 +59,16 @@ func (c *converter) plugins() {
 	})
 }
 
+// experiments are the other keys that the section experimental has in Traefik v2 and v3.
+var experiments = []string{
+	"abortOnPluginFailure", "devPlugin", "fastProxy", "http3", "hub", "knative", "kubernetesGateway",
+	"kubernetesIngressNGINX", "otlpLogs", "pilot",
+}
+
 // dropExperiments removes the keys of the section experimental that weir has no use for.
 func (c *converter) dropExperiments() {
 	c.root.Each("experimental.*", func(section *tree.Node, p tree.Path, e tree.Entry) {
-		if e.Key != "plugins" && e.Key != "localPlugins" {
+		if containsFold(experiments, e.Key) {
 			c.warn(p, e.Pos, "has no effect: weir has no such feature", "")
 			section.Drop(e.Key)
 		}
@@ -70,12 +76,8 @@ func (c *converter) dropExperiments() {
 	for _, shape := range []string{"experimental.*.*.hash", "experimental.*.*.settings.useUnsafe"} {
 		c.root.Each(shape, func(parent *tree.Node, _ tree.Path, e tree.Entry) { parent.Drop(e.Key) })
 	}
-	for _, shape := range []string{"experimental.*.*.settings", "experimental.*.*", "experimental.*", "experimental"} {
-		c.root.Each(shape, func(parent *tree.Node, _ tree.Path, e tree.Entry) {
-			if len(e.Value.Entries()) == 0 {
-				parent.Drop(e.Key)
-			}
-		})
+	if n := c.root.Get("experimental"); n != nil && n.Kind == tree.Mapping && len(n.Entries()) == 0 {
+		c.root.Drop("experimental")
 	}
 }
 
