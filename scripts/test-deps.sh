@@ -56,6 +56,7 @@ conntrack	conntrack
 strace	strace
 procps	ps
 prometheus	promtool
+libsqlite3-0	/usr/lib/*/libsqlite3.so.0
 gcc	gcc
 libc6-dev	/usr/include/stdio.h
 groff-base	groff
@@ -113,28 +114,32 @@ restore_services() {
 zookeeper='libzookeeper-java libslf4j-java libdropwizard-metrics-java libsnappy-java'
 jars=/opt/weir-test-deps-zookeeper
 
-unpack_zookeeper() {
-	[ ! -e "$jars" ] || return 0
+# Installing CrowdSec's package would register this machine with CrowdSec's central API.
+crowdsec=/opt/weir-test-deps-crowdsec
+
+# unpack DIRECTORY PACKAGES extracts packages without running their scripts.
+unpack() {
+	[ ! -e "$1" ] || return 0
 	debs=$(mktemp -d)
 	# Unquoted: a list of package names.
 	# shellcheck disable=SC2086
-	(cd "$debs" && apt-get -o APT::Sandbox::User=root download -qq $zookeeper)
+	(cd "$debs" && apt-get -o APT::Sandbox::User=root download -qq $2)
 	mkdir "$debs/files"
 	for deb in "$debs"/*.deb; do
 		dpkg-deb -x "$deb" "$debs/files"
 	done
-	mv "$debs/files" "$jars"
+	mv "$debs/files" "$1"
 	rm -r "$debs"
 }
 
 packages=$(missing | tr '\n' ' ')
 packages=${packages% }
-if [ -z "$packages" ] && [ -e "$jars" ]; then
+if [ -z "$packages" ] && [ -e "$jars" ] && [ -e "$crowdsec" ]; then
 	echo "test-deps: everything is installed"
 	exit 0
 fi
 if [ "$(id -u)" -ne 0 ] || ! command -v apt-get >/dev/null 2>&1; then
-	echo "test-deps: missing: ${packages:-ZooKeeper in $jars}" >&2
+	echo "test-deps: missing: ${packages:-ZooKeeper in $jars or CrowdSec in $crowdsec}" >&2
 	echo "test-deps: run as root on Debian: apt-get install --no-install-recommends $packages" >&2
 	exit 1
 fi
@@ -143,11 +148,14 @@ fi
 exec 9>/run/lock/weir-test-deps
 flock 9
 
-echo "test-deps: installing: ${packages:-ZooKeeper}"
+echo "test-deps: installing: ${packages:-ZooKeeper, CrowdSec}"
 forbid_services
 export DEBIAN_FRONTEND=noninteractive
 apt-get update -qq
-unpack_zookeeper &
+{
+	unpack "$jars" "$zookeeper"
+	unpack "$crowdsec" crowdsec
+} &
 # Unquoted: a list of package names.
 # shellcheck disable=SC2086
 apt-get -o DPkg::Lock::Timeout=300 install -y -qq --no-install-recommends $packages
@@ -158,4 +166,4 @@ if [ -n "$left" ]; then
 	echo "test-deps: still missing after the installation: $left" >&2
 	exit 1
 fi
-echo "test-deps: installed: ${packages:-ZooKeeper}"
+echo "test-deps: installed: ${packages:-ZooKeeper, CrowdSec}"
