@@ -232,6 +232,9 @@ func TestManualAnswers(t *testing.T) {
 		for _, m := range regexp.MustCompile(`(?:SetDetail\(|Deny\(|sendChallenge\(x, challenge, |tokenError\{\d+, |failure := |return )"([a-z]+-[a-z0-9-]+)"`).FindAllStringSubmatch(string(source), -1) {
 			inSource[m[1]] = true
 		}
+		for _, m := range regexp.MustCompile(`(?:g\.reject\(x, |detail, reason :?= )"([a-z-]+)"`).FindAllStringSubmatch(string(source), -1) {
+			inSource[m[1]] = true
+		}
 	}
 	if diff := cmp.Diff(slices.Sorted(maps.Keys(inSource)), slices.Sorted(maps.Keys(documented))); diff != "" {
 		t.Errorf("reasons differ (-source +docs):\n%s", diff)
