@@ -2,7 +2,6 @@ package main
 
 import (
 	"errors"
-	"fmt"
 
 	"github.com/spf13/cobra"
 
@@ -26,6 +25,7 @@ The new binary has only the plugins that --with names. They run with all of weir
 		"`module` of a plugin, optionally with @VERSION or =DIRECTORY; may be repeated")
 	cmd.Flags().StringVar(&o.Source, "source", "", "`directory` with weir's source")
 	cmd.Flags().StringVar(&o.Output, "binary", "weir", "`path` of the new binary")
+	addOutputFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if len(*with) == 0 {
 			return usage(cmd, errors.New("name a plugin with --with MODULE"))
@@ -41,8 +41,8 @@ The new binary has only the plugins that --with names. They run with all of weir
 		if err := builder.Build(cmd.Context(), o); err != nil {
 			return err
 		}
-		fmt.Fprintf(cmd.OutOrStdout(), "built %s with %s\n", o.Output, count(len(o.Plugins), "plugin"))
-		return nil
+		result := map[string]any{"binary": o.Output, "plugins": *with}
+		return printResult(cmd, result, "built %s with %s\n", o.Output, count(len(o.Plugins), "plugin"))
 	}
 	return cmd
 }

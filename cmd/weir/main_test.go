@@ -225,7 +225,7 @@ func TestCommands(t *testing.T) {
 	}
 	want := map[bool][]string{
 		false: {
-			"certificates", "check", "cluster", "config", "connections", "demo", "discovery", "drain", "entrypoints", "errors", "events",
+			"build", "certificates", "check", "cluster", "config", "connections", "demo", "discovery", "drain", "entrypoints", "errors", "events",
 			"explain",
 			"health", "hold", "log-level", "middlewares", "migrate", "overrides", "primary", "proxy", "release", "reload", "routers", "run",
 			"servers", "services", "status", "top", "trust", "undrain", "upgrade", "version", "weight",
@@ -358,7 +358,7 @@ func TestHelpExamples(t *testing.T) {
 				continue
 			}
 			switch example.Name() {
-			case "run", "proxy", "demo", "server", "ingress", "trust": // they serve until a signal, need a cluster, or change the host: only the command line is checked
+			case "run", "proxy", "demo", "server", "ingress", "trust", "build": // they serve until a signal, need a cluster, or change the host: only the command line is checked
 				if err := errors.Join(example.ParseFlags(rest), example.ValidateArgs(example.Flags().Args())); err != nil {
 					t.Errorf("%s: %v", line, err)
 				}

@@ -88,6 +88,9 @@ func (b *builder) findSource() (err error) {
 		b.Source, err = filepath.Abs(b.Source)
 		return err
 	}
+	if b.Version == "(devel)" || b.Version == "unknown" || strings.HasSuffix(b.Version, "dirty") {
+		return fmt.Errorf("the version %s of weir cannot be downloaded; name a checkout with --source", b.Version)
+	}
 	var module struct{ Dir, Error string }
 	out, err := b.run("mod", "download", "-json", weirModule+"@"+b.Version)
 	if err = cmp.Or(err, json.Unmarshal(out, &module)); err != nil {
