@@ -171,7 +171,7 @@ func (q *request) upload() {
 		case err == io.EOF:
 			q.stream.Trailers(q.body.trailers)
 		case err == errTooLarge: // a stand-in, which the loop treats like any trailers above its limit
-			q.stream.Trailers(appendLine(nil, "x", strings.Repeat("x", http1.MaxTrailer)))
+			q.stream.Trailers(appendLine(nil, "x", strings.Repeat("x", max(q.body.limit, http1.MaxTrailer))))
 		default:
 			if _, canceled := errors.AsType[*quic.StreamError](err); !canceled { // otherwise a complete response stays valid
 				q.abort(err)

@@ -62,7 +62,7 @@ func (r *response) appendFiltered(out, rest []byte) ([]byte, int, error) {
 			r.unflushed = true
 		case piece == http1.Trailer:
 			t := r.trailers()
-			*t = append(*t, rest[n:n+m]...) // at most http1.MaxResponseTrailer
+			*t = append(*t, rest[n:n+m]...) // the parser limits their size
 		}
 		n += m
 		if err != nil {

@@ -19,8 +19,12 @@ const module = "github.com/weirlb/weir"
 // covers a whole tree, whose packages may import each other. A package that is not listed fails the test.
 var mayImport = map[string][]string{
 	".":                                 {},
-	"cmd/weir":                          {"config", "server", "admin", "cmd/weir/internal/demo", "cmd/weir/internal/localca", "cmd/weir/internal/proxy", "cmd/weir/internal/toolbox", "internal/provider/gateway", "internal/provider/kubernetes", "internal/reference", "internal/spelling"},
+	"cmd/weir":                          {"config", "server", "admin", "cmd/weir/internal/builder", "cmd/weir/internal/demo", "cmd/weir/internal/localca", "cmd/weir/internal/proxy", "cmd/weir/internal/toolbox", "internal/provider/gateway", "internal/provider/kubernetes", "internal/reference", "internal/spelling"},
 	"cmd/weir/internal/demo":            {"config", "server", "admin", "cmd/weir/internal/localca"},
+	"cmd/weir/internal/builder":         {},
+	"internal/plugin/crowdsec":          {},
+	"internal/plugin/geoip":             {},
+	"internal/plugin/wasm":              {"l7/exchange"},
 	"cmd/weir/internal/localca":         {},
 	"cmd/weir/internal/proxy":           {"config"},
 	"cmd/weir/internal/toolbox":         {},
@@ -38,7 +42,7 @@ var mayImport = map[string][]string{
 	"l7/internal/h2io":                  {"internal/eventloop", "l7/http2"},
 	"l7/internal/l7test":                {"internal/eventloop", "internal/telemetry/span", "internal/telemetry/trace", "internal/test/weirtest", "l7/http2", "upstream"},
 	"l7/internal/upstreamconn":          {"internal/eventloop", "internal/eventloop/freelist", "l7/head", "l7/http1", "l7/http2", "l7/internal/h2io", "upstream"},
-	"l7/middleware":                     {"internal/telemetry/accesslog", "internal/rule/expression", "internal/limit", "l7/exchange", "l7/grpcweb", "l7/head", "l7/route"},
+	"l7/middleware":                     {"internal/telemetry/accesslog", "internal/rule/expression", "internal/limit", "internal/plugin/crowdsec", "internal/plugin/geoip", "l7/exchange", "l7/grpcweb", "l7/head", "l7/route"},
 	"l7/grpcweb":                        {"l7/head"},
 	"l7/head":                           {},
 	"l7/http1":                          {"l7/head"},
@@ -116,6 +120,8 @@ var serverParts = []struct{ name, imports string }{
 	{"control", "admin config"},
 	{"packed", ""},
 	{"handover", ""},
+	{"plugins", `config l4 l7/exchange l7/middleware internal/plugin/crowdsec internal/plugin/geoip internal/plugin/wasm
+		internal/telemetry/accesslog`},
 	{"plan", `admin cluster config discovery health upstream l4 l4/flow l4/peek l7/exchange l7/http1 l7/middleware l7/route
 		internal/acme internal/aws/ec2 internal/telemetry/otelenv internal/limit internal/network/vip internal/rule internal/telemetry/accesslog internal/telemetry/otlp`},
 	{"system", "config internal/eventloop internal/network/nat internal/network/transparent internal/network/vip"},
@@ -193,6 +199,8 @@ var owners = map[string][]string{
 	"golang.org/x/sys/...":              {"internal/eventloop", "internal/network/nat", "internal/network/transparent", "internal/test/weirtest", "bench/..."},
 	"github.com/vishvananda/netlink":    {"internal/network/nat", "internal/network/transparent", "internal/network/vip"},
 	"github.com/mdlayher/...":           {"internal/network/vip"},
+	"github.com/tetratelabs/wazero/...": {"internal/plugin/wasm"},
+	"github.com/oschwald/...":           {"internal/plugin/geoip"},
 	"github.com/miekg/dns":              {"discovery", "internal/acme/dns"},
 	"github.com/google/nftables/...":    {"internal/network/nat", "internal/network/vip"},
 	"github.com/google/nftables":        {"internal/network/nat", "internal/network/vip"},
