@@ -5,6 +5,7 @@ package packaging_test
 import (
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -12,62 +13,84 @@ import (
 	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
-// dropInCompose has a proxy in each of the three ways to configure Traefik, with the usual health checks.
-const dropInCompose = `
-x-proxy: &proxy
-  image: weir-traefik
-  volumes: [ "SOCKET:/var/run/docker.sock:ro" ]
-x-timing: &timing { interval: 1s, timeout: 1m, retries: 120 }
-services:
-  flags:
-    <<: *proxy
-    command: [ --entrypoints.web.address=:80, --providers.docker, --providers.docker.exposedbydefault=false, --ping, --log ]
-    healthcheck: { <<: *timing, test: [ CMD, traefik, healthcheck, --ping ] }
-    ports: [ "8001:80" ]
-  file:
-    <<: *proxy
-    volumes: [ "SOCKET:/var/run/docker.sock:ro", "./traefik.yml:/traefik.yml:ro" ]
-    healthcheck: { <<: *timing, test: "wget -qO- http://localhost:8080/ping | grep -q OK && traefik healthcheck || exit 1" }
-    ports: [ "8002:80" ]
-  variables:
-    <<: *proxy
-    environment: { TRAEFIK_PROVIDERS_DOCKER_EXPOSEDBYDEFAULT: "false", TRAEFIK_PING: "true" }
-    read_only: true
-    healthcheck: { <<: *timing, test: [ CMD, wget, --spider, "http://127.0.0.1:8080/ping" ] }
-    ports: [ "8003:80" ]
-  site:
-    image: nginx:stable
-    labels: { traefik.enable: "true", traefik.http.routers.site.rule: "PathPrefix(` + "`/`" + `)", traefik.http.services.site.loadbalancer.server.port: "80" }
-`
+// dropInStyles are the proxies in testdata/dropin, one for each way to configure Traefik, with their HTTPS ports.
+var dropInStyles = map[string]string{"flags": "8001", "file": "8002", "variables": "8003"}
 
-// TestDropInImage runs a Compose file that was written for Traefik, with only the image changed.
+// traefikImage imports an image with Traefik's binary. Like the official image, it has a shell with wget.
+const traefikImage = `set -e
+mkdir -p "$0/bin" && cd "$0"
+cp -L /opt/weir-test-deps-traefik/bin/traefik "$(command -v busybox)" bin/
+for name in sh wget grep; do ln -s busybox bin/$name; done
+cp -L --parents /lib*/ld-linux*.so.? . # the binary is position-independent
+tar -c . | docker import --change 'ENTRYPOINT ["traefik"]' - traefik`
+
+// TestDropInImage runs a Compose file that was written for Traefik, with only the image changed. It then changes the
+// image back, and expects Traefik to serve the certificates that weir has renewed.
 func TestDropInImage(t *testing.T) {
 	t.Parallel()
 	image := file(t, firstRelease(t, "deb"), "weir-traefik-*.tar")
-	dir, h := t.TempDir(), containertest.Docker(t)
-	for name, text := range map[string]string{
-		"compose.yaml": strings.ReplaceAll(dropInCompose, "SOCKET", strings.TrimPrefix(socketOf(h), "unix://")),
-		"traefik.yml":  "entryPoints: { web: { address: ':80' } }\nproviders: { docker: { exposedByDefault: false } }\nping: {}\n",
-	} {
-		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
+	dir, h := dropInProject(t), containertest.Docker(t)
 	h.Run("docker", "load", "--input", image)
 	h.Run("docker", "load", "--input", h.Image("nginx:stable", "hello from the site", "80"))
+	h.Run("sh", "-c", traefikImage, t.TempDir())
+	proxy := "weir-traefik"
 	compose := func(args ...string) string {
 		t.Helper()
-		return h.Run("docker-compose", append([]string{"--project-directory", dir}, args...)...)
+		socket := strings.TrimPrefix(socketOf(h), "unix://")
+		return h.Run("env", append([]string{"IMAGE=" + proxy, "SOCKET=" + socket, "docker-compose", "--project-directory", dir}, args...)...)
 	}
+
 	compose("up", "--detach", "--wait")
-	for _, port := range []string{"8001", "8002", "8003"} {
-		weirtest.Eventually(t, soon, func() bool {
-			got, _ := h.TryRun("curl", "-sS", "http://127.0.0.1:"+port+"/")
-			return got == "hello from the site"
-		}, "the site is served on port "+port)
-	}
-	if got := compose("exec", "-T", "file", "weir", "check"); !strings.Contains(got, "ok: 2 entrypoints") {
+	if got := compose("exec", "-T", "file", "weir", "check"); !strings.Contains(got, "ok: 3 entrypoints") {
 		t.Errorf("weir check does not find Traefik's file: %s", got)
 	}
+	renewed := make(map[string]string)
+	for style := range dropInStyles {
+		first := awaitCertificate(t, h, style, "")
+		compose("exec", "-T", style, "weir", "certificates", "renew", "--all")
+		renewed[style] = awaitCertificate(t, h, style, first)
+	}
+
+	proxy = "traefik"
+	compose("up", "--detach", "--wait")
+	for style, want := range renewed {
+		if version := compose("exec", "-T", style, "traefik", "version"); strings.Contains(version, "weir") {
+			t.Fatalf("%s: the image has not changed: %s", style, version)
+		}
+		if got := awaitCertificate(t, h, style, ""); got != want {
+			t.Errorf("%s: Traefik serves certificate %s, want %s", style, got, want)
+		}
+	}
 	compose("down", "--timeout", "1")
+}
+
+// dropInProject returns a directory with the Compose project and its CA.
+func dropInProject(t *testing.T) string {
+	t.Helper()
+	dir := t.TempDir()
+	writePebble(t, dir, "0.0.0.0")
+	if err := os.CopyFS(dir, os.DirFS("testdata/dropin")); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(filepath.Join(dir, "acme.json"), nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return dir
+}
+
+var pebbleSerial = regexp.MustCompile(`(?s)^hello from the site.*?Issuer:[^\n]*Pebble.*?Serial Number:(\w+)`)
+
+// awaitCertificate waits until a proxy serves its site with a certificate from Pebble, and returns the serial number.
+// It ignores the certificate with the serial number old.
+func awaitCertificate(t *testing.T, h *containertest.Host, style, old string) (serial string) {
+	t.Helper()
+	site := style + ".example.com:" + dropInStyles[style]
+	weirtest.Eventually(t, soon, func() bool {
+		got, _ := h.TryRun("curl", "-sk", "--noproxy", "*", "--write-out", "%{certs}", "--resolve", site+":127.0.0.1", "https://"+site)
+		if match := pebbleSerial.FindStringSubmatch(got); match != nil {
+			serial = match[1]
+		}
+		return serial != "" && serial != old
+	}, site+" is served with a certificate from the CA")
+	return serial
 }

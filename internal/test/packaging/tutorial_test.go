@@ -83,7 +83,7 @@ func TestComposeTutorial(t *testing.T) {
 	image := file(t, firstRelease(t, "deb"), "weir-1*.tar")
 	script, want := tutorialScript(t, "docker-compose.md")
 	dir := t.TempDir()
-	writePebble(t, dir)
+	writePebble(t, dir, "127.0.0.1")
 	openToAll(t, dir)
 	h := containertest.Docker(t)
 	h.Run("docker", "load", "--input", h.Image("nginx:stable", want, "80"))
@@ -110,7 +110,7 @@ func TestComposeTutorial(t *testing.T) {
 }
 
 // writePebble writes Pebble and its configuration to a directory that a container mounts as /test.
-func writePebble(t *testing.T, dir string) {
+func writePebble(t *testing.T, dir, listenIP string) {
 	t.Helper()
 	build := exec.Command("go", "build", "-C", "../../../tools/pebble", "-o", dir+"/pebble", "github.com/letsencrypt/pebble/v2/cmd/pebble")
 	build.Env = append(os.Environ(), "GOTOOLCHAIN=auto", "CGO_ENABLED=0")
@@ -118,11 +118,11 @@ func writePebble(t *testing.T, dir string) {
 		t.Fatalf("build Pebble: %v\n%s", err, out)
 	}
 	ca := weirtest.CA(t)
-	cert := ca.Server("127.0.0.1")
+	cert := ca.Server("127.0.0.1", "pebble")
 	for name, from := range map[string]string{"ca.pem": ca.File, "pebble.crt": cert.CertFile, "pebble.key": cert.KeyFile} {
 		weirtest.Run(t, "install", "-m", "644", from, filepath.Join(dir, name))
 	}
-	const config = `{"pebble": {"listenAddress": "127.0.0.1:14000", "certificate": "/test/pebble.crt", "privateKey": "/test/pebble.key",
+	config := `{"pebble": {"listenAddress": "` + listenIP + `:14000", "certificate": "/test/pebble.crt", "privateKey": "/test/pebble.key",
 		"httpPort": 80, "tlsPort": 443, "keyAlgorithm": "ecdsa", "retryAfter": {"authz": 1, "order": 1},
 		"profiles": {"default": {"description": "the only one", "validityPeriod": 7776000}}}}`
 	if err := os.WriteFile(dir+"/pebble.json", []byte(config), 0o644); err != nil {
