@@ -59,16 +59,10 @@ func (c *converter) plugins() {
 	})
 }
 
-// experiments are the other keys that the section experimental has in Traefik v2 and v3.
-var experiments = []string{
-	"abortOnPluginFailure", "devPlugin", "fastProxy", "http3", "hub", "knative", "kubernetesGateway",
-	"kubernetesIngressNGINX", "otlpLogs", "pilot",
-}
-
 // dropExperiments removes the keys of the section experimental that weir has no use for.
 func (c *converter) dropExperiments() {
 	c.root.Each("experimental.*", func(section *tree.Node, p tree.Path, e tree.Entry) {
-		if containsFold(experiments, e.Key) {
+		if e.Key != "plugins" && e.Key != "localPlugins" {
 			c.warn(p, e.Pos, "has no effect: weir has no such feature", "")
 			section.Drop(e.Key)
 		}
