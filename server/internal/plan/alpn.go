@@ -3,8 +3,6 @@ package plan
 import (
 	"crypto/tls"
 	"slices"
-
-	"github.com/weirlb/weir/internal/rule"
 )
 
 // alpnChoice says how to respond to a client's ALPN protocols (RFC 7301).
@@ -18,35 +16,6 @@ const (
 
 // httpALPN are the ALPN protocols of HTTPS, in order of preference.
 var httpALPN = []string{"h2", "http/1.1"}
-
-// requiredALPN returns the protocols of which a client must offer one for the rule to match, or nil if the rule can
-// match without ALPN. Only these may be negotiated for a rule. Otherwise a client that offers another protocol would be
-// refused (RFC 7301, section 3.2) although the rule matches.
-func requiredALPN(e rule.Expr) []string {
-	switch e := e.(type) {
-	case rule.Match:
-		if e.Name == "ALPN" {
-			return slices.Clone(e.Args)
-		}
-	case rule.And:
-		for _, term := range e {
-			if protocols := requiredALPN(term); len(protocols) > 0 {
-				return protocols
-			}
-		}
-	case rule.Or:
-		var union []string
-		for _, term := range e {
-			protocols := requiredALPN(term)
-			if len(protocols) == 0 {
-				return nil
-			}
-			union = append(union, protocols...)
-		}
-		return union
-	}
-	return nil
-}
 
 // clientChoiceALPN lists protocols that clients speak from the first byte with or without ALPN. Some of these clients
 // insist on an ALPN response, which changes nothing for the server. The list omits h2 and radius/1.1, which the server

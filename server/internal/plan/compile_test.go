@@ -118,7 +118,7 @@ func TestRequiredALPN(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if diff := cmp.Diff(tt.want, requiredALPN(e)); diff != "" {
+			if diff := cmp.Diff(tt.want, rule.RequiredALPN(e)); diff != "" {
 				t.Errorf("-want +got:\n%s", diff)
 			}
 		})

@@ -56,7 +56,7 @@ func (c *compiler) routerTLS(name string, expr rule.Expr) string {
 	key := cmp.Or(name, "default")
 	p := c.tlsOptions(key)
 	if len(p.protocols) == 0 {
-		if p.protocols = requiredALPN(expr); len(p.protocols) > 0 {
+		if p.protocols = rule.RequiredALPN(expr); len(p.protocols) > 0 {
 			key += " with ALPN " + strings.Join(p.protocols, ", ")
 		} else {
 			p.alpn = alpnClientChoice
