@@ -19,7 +19,7 @@ func open(t *testing.T, endpoint string, o Options) store.System {
 
 // TestForeignAnswers checks that other servers are not taken for an empty etcd.
 func TestForeignAnswers(t *testing.T) {
-	for _, handler := range []http.Handler{http.NotFoundHandler(), weirtest.Always(200, "{}"), http.RedirectHandler("/elsewhere", 307)} {
+	for _, handler := range []http.Handler{http.NotFoundHandler(), weirtest.Always(200, "{}"), http.RedirectHandler("/elsewhere", http.StatusTemporaryRedirect)} {
 		s := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if r.URL.Path == "/elsewhere" {
 				t.Error("a redirect was followed")
