@@ -102,6 +102,7 @@ func (u userHeaders) admit(x *exchange.Exchange, user string) exchange.Action {
 	if u.field == "" {
 		return exchange.Next
 	}
+	dropLookalikes(x.Head(), u.field)
 	if err := x.Head().Set(u.field, user); err != nil { // forwarding without it would let the client's own value through
 		x.SetDetail("long-head")
 		x.Reject(431, accesslog.BadRequest)

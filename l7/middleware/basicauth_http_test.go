@@ -61,7 +61,7 @@ func TestBasicAuth(t *testing.T) {
 		{name: "another scheme", m: plain, request: "Authorization: Bearer dGVzdDp0ZXN0\r\n", status: 401},
 		{name: "too long", m: plain, request: basic("test:" + strings.Repeat("x", 2000)), status: 401},
 		{name: "two", m: plain, request: basic("test:test") + basic("test:test"), status: 401},
-		{name: "the server is told", m: telling, request: basic("test:test") + "X-User: root\r\nX-User: admin\r\n", want: []string{`X-User=["test"]`}, wantNot: []string{"Authorization"}},
+		{name: "the server is told", m: telling, request: basic("test:test") + "X-User: root\r\nX-User: admin\r\nX_User: root\r\n", want: []string{`X-User=["test"]`}, wantNot: []string{"Authorization", "root"}},
 		{name: "nobody says so himself", m: telling, request: "X-User: root\r\n", status: 401},
 		{name: "no users", m: []*Middleware{middleware.BasicAuth("auth", middleware.BasicAuthOptions{Users: users(t), Realm: "r"})}, request: basic("a:"), status: 401},
 	})

@@ -280,12 +280,16 @@ func (a *forwardAuth) admit(x *exchange.Exchange, v authResponse) bool {
 		}
 	}
 	for _, name := range a.ResponseHeaders {
+		dropLookalikes(h, name)
+	}
+	for _, name := range a.ResponseHeaders {
 		replace(name, v.header.Values(name))
 	}
 	if p := a.ResponsePattern; p != nil {
 		var sent []string
 		for name := range h.All() {
-			if n := http.CanonicalHeaderKey(string(name)); p.MatchString(n) && !hopByHop[n] && n != "Host" {
+			n := http.CanonicalHeaderKey(string(name))
+			if (p.MatchString(n) || p.MatchString(http.CanonicalHeaderKey(foldHeader(n)))) && !hopByHop[n] && n != "Host" {
 				sent = append(sent, n)
 			}
 		}

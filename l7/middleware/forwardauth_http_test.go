@@ -81,9 +81,9 @@ func TestForwardAuth(t *testing.T) {
 	}, []tableCase{
 		{name: "passes", m: forwardAuth(options{Address: yes}), request: "X-User: me\r\n", want: []string{`X-User=["me"]`, "session=server", "own=server"}, wantNot: []string{"=auth"}},
 		{name: "passes, with what it says", m: forwardAuth(options{Address: yes, ResponseHeaders: []string{"x-user", "X-Group", "X-None"}, UserField: "X-User"}),
-			request: "X-User: root\r\nX-None: me\r\n", want: []string{`X-User=["ada"]`, `X-Group=["a" "b"]`}, wantNot: []string{"X-None", "root", "X-Auth-Level"}, record: []string{`"ClientUsername":"ada"`}},
+			request: "X-User: root\r\nx_user: root\r\nX.None: root\r\nX-None: me\r\n", want: []string{`X-User=["ada"]`, `X-Group=["a" "b"]`}, wantNot: []string{"X-None", "root", "X-Auth-Level"}, record: []string{`"ClientUsername":"ada"`}},
 		{name: "passes, by a pattern", m: forwardAuth(options{Address: yes, ResponsePattern: regexp.MustCompile("^X-Auth-")}),
-			request: "X-Auth-Level: 9\r\nx-auth-lie: 1\r\n", want: []string{`X-Auth-Level=["7"]`}, wantNot: []string{"Lie", `"9"`, "X-Group"}},
+			request: "X-Auth-Level: 9\r\nx-auth-lie: 1\r\nx_auth_level: 9\r\n", want: []string{`X-Auth-Level=["7"]`}, wantNot: []string{"Lie", `"9"`, "X-Group"}},
 		{name: "passes, with cookies", m: forwardAuth(options{Address: yes, Cookies: []string{"session", "none"}}),
 			want: []string{"Set-Cookie: session=auth\r\n", "Set-Cookie: own=server\r\n"}, wantNot: []string{"session=server", "other"}},
 

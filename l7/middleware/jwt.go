@@ -201,6 +201,9 @@ func (j *jwtAuth) admit(x *exchange.Exchange, c claims) exchange.Action {
 		err = h.Delete(j.Header)
 	}
 	for _, f := range j.Forward {
+		dropLookalikes(h, f.Name)
+	}
+	for _, f := range j.Forward {
 		text, ok := claimText(c.find(f.Value))
 		if !ok || h.Set(f.Name, text) == head.ErrValue { // the claim may contain bytes that a field cannot
 			err = errors.Join(err, h.Delete(f.Name))

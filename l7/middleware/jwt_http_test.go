@@ -110,7 +110,7 @@ func TestJWT(t *testing.T) {
 		{name: "another claim", m: with(func(o *middleware.JWTOptions) { o.Required = []middleware.FieldEdit{{Name: "groups", Value: "b"}} }), request: hs(map[string]any{"groups": "a,b"}),
 			status: 403, want: []string{`Bearer error="insufficient_scope"`}, record: []string{`"wrong-claim"`}},
 
-		{name: "the server is told", m: telling, request: "X-None: root\r\nX-User: root\r\n" + hs(map[string]any{"groups": []string{"a", "b"}, "a": map[string]any{"b": 1.5}}),
+		{name: "the server is told", m: telling, request: "X-None: root\r\nX-User: root\r\nX_User: root\r\n" + hs(map[string]any{"groups": []string{"a", "b"}, "a": map[string]any{"b": 1.5}}),
 			want: []string{`X-Groups=["a,b"]`, `X-Level=["1.5"]`, `X-User=["ada"]`}, wantNot: []string{"X-None", "root", "sent on"}},
 		{name: "what cannot be told", m: telling, request: "X-User: root\r\nX-Groups: root\r\n" + hs(map[string]any{"sub": "a\r\nX-Evil: 1", "groups": []string{"a", "b,c"}}),
 			wantNot: []string{"X-User", "X-Groups", "Evil"}},
