@@ -78,8 +78,11 @@ func TestEveryObjectRefusesUnknownKeys(t *testing.T) {
 	for _, p := range all {
 		t.Run(p.typ.Name()+" at "+p.shape, func(t *testing.T) {
 			document, at := documentWith(t, p.shape, map[string]any{"bogusKey": 1})
-			_, err := Parse("x.json", document)
+			c, err := Parse("x.json", document)
 			want := tree.JoinPath(at, "bogusKey") + ": unknown key"
+			if at == "experimental" && err == nil { // released versions accept any key here, with a warning
+				err, want = c.warnings, "experimental.bogusKey: has no effect"
+			}
 			if err == nil || !strings.Contains(err.Error(), want) {
 				t.Errorf("%s\ngives\n%v\nwant a line with %q", document, err, want)
 			}
