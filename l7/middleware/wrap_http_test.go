@@ -208,7 +208,7 @@ func TestWrapRespondsEarly(t *testing.T) {
 	b := serverWith(t, backend, upper(), wrap(func(w http.ResponseWriter, r *http.Request) {
 		go NextHandler().ServeHTTP(httptest.NewRecorder(), r)
 		<-arrived
-		http.Error(w, "late", 503)
+		http.Error(w, "late", http.StatusServiceUnavailable)
 	}), transparent())
 	if status, body := b.Get("/"); status != 503 || body != "LATE\n" {
 		t.Errorf("got %d %q", status, body)
