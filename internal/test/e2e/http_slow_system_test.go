@@ -35,7 +35,7 @@ func TestSlowHTTP(t *testing.T) {
 			_, _ = io.WriteString(w, "served")
 		}
 	})
-	w := weirtest.Weir(t, site(", transport: { respondingTimeouts: { readTimeout: 2s } }", "", app))
+	w := weirtest.WeirWithoutBallast(t, site(", transport: { respondingTimeouts: { readTimeout: 2s } }", "", app))
 	addr := addressOf(t, w, "web")
 	live := func() float64 {
 		least := math.Inf(1)

@@ -45,7 +45,7 @@ func TestSilentCrowd(t *testing.T) {
 	const timeouts = `weir_entrypoint_rejected_total{entrypoint="db",reason="sniff_timeout"}`
 	ca := weirtest.CA(t)
 	orders := namedPostgres(t, "orders", ca.Server("orders.db.test"))
-	w := weirtest.Weir(t, fmt.Sprintf(`
+	w := weirtest.WeirWithoutBallast(t, fmt.Sprintf(`
 engine: { loops: 2 }
 entryPoints: { db: { address: "127.0.0.1:0", transport: { sniffTimeout: 40s } } }
 tcp:

@@ -11,7 +11,7 @@ import (
 )
 
 // TestBuildWithoutTracing checks that weir built with the tag refuses the section with a clear error. Neither build links
-// OpenTelemetry's SDK or grpc-go. Prometheus always links the protobuf runtime, and Docker's client OpenTelemetry's API.
+// OpenTelemetry's SDK, and the exporter does not use grpc-go, which etcd's client links.
 func TestBuildWithoutTracing(t *testing.T) {
 	t.Parallel()
 	for _, tags := range []string{"", "notracing"} {
@@ -25,12 +25,15 @@ func TestBuildWithoutTracing(t *testing.T) {
 		}
 		for _, module := range []string{
 			"go.opentelemetry.io/otel/sdk", "go.opentelemetry.io/otel/exporters", "go.opentelemetry.io/proto",
-			"google.golang.org/grpc", "google.golang.org/genproto", "github.com/grpc-ecosystem/",
 		} {
 			if strings.Contains(deps, module) {
 				t.Errorf("tags %q: %s is linked", tags, module)
 			}
 		}
+	}
+	exporter, err := exec.Command("go", "list", "-deps", "github.com/weirlb/weir/internal/telemetry/otlp").Output()
+	if err != nil || strings.Contains(string(exporter), "google.golang.org/grpc") {
+		t.Errorf("the exporter must not depend on grpc-go: %v\n%s", err, exporter)
 	}
 	binary := filepath.Join(t.TempDir(), "weir")
 	// With the tag profiling, too, most is compiled already: the tests of the bench build that.

@@ -162,6 +162,13 @@ func WeirWithFiles(t testing.TB, files int, config string, flags ...string) *Wei
 	return startWeir(t, http.DefaultClient, limited, config, flags...)
 }
 
+// WeirWithoutBallast is Weir for tests that measure the heap. It sets GOGC to its default, because weir otherwise adds a
+// ballast to the heap while the test's own requests cause frequent collections.
+func WeirWithoutBallast(t testing.TB, config string) *WeirProcess {
+	t.Helper()
+	return startWeir(t, http.DefaultClient, []string{Tool(t, "env"), "GOGC=100", Binary(t)}, config)
+}
+
 // startWeir starts weir with a command, to which it adds the arguments. client is used for the admin endpoint.
 func startWeir(t testing.TB, client *http.Client, command []string, config string, flags ...string) *WeirProcess {
 	t.Helper()
