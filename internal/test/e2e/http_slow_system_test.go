@@ -35,7 +35,9 @@ func TestSlowHTTP(t *testing.T) {
 			_, _ = io.WriteString(w, "served")
 		}
 	})
-	w := weirtest.WeirWithoutBallast(t, site(", transport: { respondingTimeouts: { readTimeout: 2s } }", "", app))
+	config := site(", transport: { respondingTimeouts: { readTimeout: 2s } }", "", app)
+	// Each event loop keeps about 8 MiB of buffers for reuse, which must not count as a leak.
+	w := weirtest.WeirWithoutBallast(t, "engine: { loops: 1 }\n"+config)
 	addr := addressOf(t, w, "web")
 	live := func() float64 {
 		least := math.Inf(1)
