@@ -54,7 +54,7 @@ func conclusions(r *results) string {
 	wins, level, losses := verdicts(ranked(r.Scenarios, false))
 	smaller, same, larger := verdicts(ranked(r.Scenarios, true))
 	text := wrap("", fmt.Sprintf("weir needs the least CPU time in %d of %d workloads, compared with %s. Each figure is "+
-		"weir's cost divided by that of the cheapest rival for that workload, so lower is better.",
+		"weir's cost divided by the cheapest rival's cost for that workload, so lower is better.",
 		len(wins), len(wins)+len(level)+len(losses), versions(rivals))) + "\n"
 	list := func(label string, items []string) {
 		if len(items) > 0 {

@@ -61,7 +61,7 @@ func TestReport(t *testing.T) {
 	}
 }
 
-// The published figures are those of the committed results.
+// The published figures must match the committed results.
 func TestPerformancePage(t *testing.T) {
 	files, err := documents("..", "results/performance.json")
 	if err != nil {

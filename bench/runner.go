@@ -41,7 +41,7 @@ type runner struct {
 	profiles string        // directory for CPU profiles of weir; empty = none
 }
 
-// measure runs the scenarios and writes the results. After an interrupt, it writes those of the completed scenarios.
+// measure runs the scenarios and writes the results. After an interrupt, it reports only the completed scenarios.
 func measure(ctx context.Context, o options, out, progress io.Writer) error {
 	m, err := thisMachine()
 	if err != nil {

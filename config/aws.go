@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// ECSProvider reads the Docker labels of tasks in Amazon ECS. The keys are those of Traefik.
+// ECSProvider reads the Docker labels of tasks in Amazon ECS. It uses Traefik's keys.
 type ECSProvider struct {
 	Clusters             []string `yaml:"clusters" secret:"no" doc:"Names or ARNs of the ECS clusters to read. Default: the cluster named default."`
 	AutoDiscoverClusters bool     `yaml:"autoDiscoverClusters" doc:"Reads all clusters of the region, and ignores clusters."`
@@ -17,7 +17,7 @@ type ECSProvider struct {
 	HealthyTasksOnly     bool     `yaml:"healthyTasksOnly" doc:"Sends traffic only to tasks whose health status is HEALTHY. Otherwise, tasks with the status UNKNOWN receive traffic too."`
 	ECSAnywhere          bool     `yaml:"ecsAnywhere" doc:"Also uses tasks on external instances, whose addresses weir reads from Systems Manager."`
 	RefreshSeconds       int      `yaml:"refreshSeconds" min:"1" max:"86400" doc:"Seconds between two reads of the tasks."`
-	Region               string   `yaml:"region" secret:"no" doc:"AWS region. Default: the region in the environment or the AWS profile, or else that of the EC2 instance."`
+	Region               string   `yaml:"region" secret:"no" doc:"AWS region. Default: the region in the environment or the AWS profile, or else the EC2 instance's region."`
 	AccessKeyID          string   `yaml:"accessKeyID" secret:"all" doc:"ID of an AWS access key. Default: the credential chain of the AWS SDK, which includes task and instance roles."`
 	SecretAccessKey      string   `yaml:"secretAccessKey" secret:"all" doc:"Secret of the access key that accessKeyID names."`
 }
@@ -48,7 +48,7 @@ type EC2Source struct {
 	AutoScalingGroup string            `yaml:"autoScalingGroup" secret:"no" doc:"Name of the Auto Scaling group that an instance must belong to."`
 	Port             int               `yaml:"port" need:"true" min:"1" max:"65535" doc:"Port of the discovered servers."`
 	Address          string            `yaml:"address" enum:"private|public|ipv6" doc:"Address of each instance to connect to. Instances without such an address are omitted."`
-	Region           string            `yaml:"region" secret:"no" doc:"AWS region. Default: the region in the environment or the AWS profile, or else that of the EC2 instance."`
+	Region           string            `yaml:"region" secret:"no" doc:"AWS region. Default: the region in the environment or the AWS profile, or else the EC2 instance's region."`
 	Interval         Duration          `yaml:"interval" min:"1s" doc:"Time between requests for the instances."`
 }
 

@@ -83,7 +83,7 @@ func readControl(r *frameReader, reprioritize func(quic.StreamID, string)) error
 
 // checkSettings validates the client's settings. None of them changes what weir sends.
 func checkSettings(payload []byte) error {
-	seen := map[uint64]bool{0: true, 2: true, 3: true, 4: true, 5: true} // those of HTTP/2 are forbidden
+	seen := map[uint64]bool{0: true, 2: true, 3: true, 4: true, 5: true} // HTTP/2 setting IDs are forbidden
 	for len(payload) > 0 {
 		id, _, rest, ok := cutPair(payload)
 		if !ok {

@@ -204,7 +204,7 @@ import (
 	"github.com/go-acme/lego/v5/providers/dns/zonomi"
 )
 
-// smallProviders are those of lego's providers that add less than 300 kB each to the binary.
+// smallProviders are the lego providers that each add less than an estimated 300 kB to the binary.
 var smallProviders = map[string]factory{
 	"abion":            fromLego(abion.NewDNSProvider),
 	"active24":         fromLego(active24.NewDNSProvider),

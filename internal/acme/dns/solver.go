@@ -1,5 +1,5 @@
 // Package dns solves DNS-01 challenges (RFC 8555, section 8.4). A [Solver] creates TXT records through a DNS provider,
-// waits until they have propagated, and removes them. The providers are those of lego, with the same names and
+// waits until they have propagated, and removes them. It uses lego's providers, with the same names and
 // environment variables as in Traefik.
 package dns
 
@@ -125,7 +125,7 @@ var (
 	changes locks // held during a change, because many providers read and then replace all records of a name
 )
 
-// awaitTurn waits until a sequential provider can add a record without replacing that of another order.
+// awaitTurn waits until a sequential provider can add a record without replacing another order's record.
 func (s *Solver) awaitTurn(ctx context.Context, r txtRecord) (end func(), err error) {
 	switch _, sequential := s.Sequential(); {
 	case !sequential:
