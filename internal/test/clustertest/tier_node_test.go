@@ -214,7 +214,7 @@ func (c *tier) unsettled() (guarantee, problem string) {
 		return oneOwner, fmt.Sprintf("the owners are %v", owners)
 	}
 	c.versions = []int{first.Version}
-	return "", ""
+	return c.features.unsettled()
 }
 
 // logs returns the log lines of all nodes. Lines without a time, as of a panic, get that of the previous line.

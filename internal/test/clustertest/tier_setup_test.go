@@ -27,6 +27,8 @@ type setup struct {
 	wildcard   bool   // entrypoints listen on all addresses
 	witness    bool   // the clients' gateway is a witness
 	firewall   string // none, allows or blocks forwarding
+
+	featureNames []string
 }
 
 // realDatabases take turns in every eighth seed.
@@ -63,7 +65,7 @@ func (s setup) String() string {
 			words = append(words, option.name)
 		}
 	}
-	return strings.Join(words, ", ")
+	return strings.Join(append(words, s.featureNames...), ", ")
 }
 
 // relays reports whether the configuration chooses the relay. auto does so for the services of a provider.
@@ -132,6 +134,7 @@ func (c *tier) config(n *node, version int) object {
 			"peers": []object{{"address": c.site.router, "as": 64500, "bfd": object{}}},
 		}
 	}
+	c.features.configureNode(n, cfg)
 	return cfg
 }
 
@@ -162,13 +165,14 @@ func (c *tier) loadBalancer(s *service, version int) object {
 	lb := object{"strategy": c.strategy, "healthCheck": check}
 	if c.source == "dns" {
 		lb["discovery"] = object{"dns": object{"name": "servers.test", "port": s.servers[0].addr.Port()}}
-		return object{"loadBalancer": lb}
+	} else {
+		var servers []object
+		for _, server := range s.servers {
+			servers = append(servers, object{"address": server.addr})
+		}
+		lb["servers"] = servers
 	}
-	var servers []object
-	for _, server := range s.servers {
-		servers = append(servers, object{"address": server.addr})
-	}
-	lb["servers"] = servers
+	c.features.configureService(s, lb)
 	return object{"loadBalancer": lb}
 }
 

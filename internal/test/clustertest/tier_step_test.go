@@ -53,7 +53,7 @@ func (c *tier) drawStep(r *rand.Rand) *step {
 	s := &step{seeds: []uint64{r.Uint64(), r.Uint64()}, delay: time.Duration(r.IntN(2500)) * time.Millisecond}
 	draw := func(allowed func(*event) bool) {
 		var pool []*event
-		for _, e := range slices.Concat(nodeFaults, serverFaults, plannedChanges) {
+		for _, e := range slices.Concat(nodeFaults, serverFaults, plannedChanges, c.features.events()) {
 			if allowed(e) && (e.possible == nil || e.possible(c)) {
 				pool = append(pool, slices.Repeat([]*event{e}, e.weight)...)
 			}

@@ -27,8 +27,9 @@ const (
 // TestTier checks the guarantees of a highly available tier while features and events are combined. Each seed draws a setup and a
 // sequence of events. Clients run throughout, and the checker reads their history.
 //
-// Three environment variables help to investigate: WEIR_TIER_SEEDS and WEIR_TIER_PARALLEL set how many seeds run in total and at
-// once, and WEIR_TIER_BINARY names another build of weir. The test checks times, so `make test-tier` runs it alone.
+// Environment variables help to investigate: WEIR_TIER_SEEDS and WEIR_TIER_PARALLEL set how many seeds run in total and
+// at once, WEIR_TIER_BINARY names another build of weir, and WEIR_TIER_FEATURES lists the optional features to use. The
+// test checks times, so `make test-tier` runs it alone.
 func TestTier(t *testing.T) {
 	seeds := seedsInCI
 	if weirtest.Soak() {
@@ -66,6 +67,7 @@ type tier struct {
 	*history
 	binary, dir string
 
+	features features
 	site     *site
 	nodes    []*node
 	app      *service
@@ -85,8 +87,10 @@ func runTier(t *testing.T, binary string, seed uint64) {
 	}
 	t.Cleanup(func() { _ = os.RemoveAll(dir) })
 	c := &tier{T: t, setup: drawSetup(seed, r), history: newHistory(), binary: binary, dir: dir, lastVersion: 1, versions: []int{1}}
+	c.drawFeatures(seed)
 	c.buildSite()
 	c.startServers()
+	c.features.start()
 	c.startDiscovery()
 	c.startNodes()
 	defer c.report(seed)
@@ -117,6 +121,7 @@ func (c *tier) services() []*service {
 // report fails the test if the history has a violation, and then prints the timeline.
 func (c *tier) report(seed uint64) {
 	c.checkPanics()
+	c.features.check()
 	violations := c.check(c.T)
 	if len(violations) == 0 && !c.Failed() {
 		c.Logf("%v: %s", c.setup, c.summary())
