@@ -221,6 +221,8 @@ func (t *flowTable) reason(e *flowEntry, f *flow, now time.Time) EndReason {
 		return Finished
 	case f.state == closed && f.status&statusAssured != 0:
 		return Reset
+	case f.state == closed && f.in.Packets > 1 && f.out.Packets == 0:
+		return Abandoned // the client sent the reset, as it does if the server still has its port in TIME_WAIT
 	case f.state == closed:
 		return Refused
 	case f.state == synReceived:

@@ -56,6 +56,10 @@ func TestFlowTable(t *testing.T) {
 			l.handle(eventNew, with(synSent, 0, 0, 0), at)
 			l.handle(eventDestroy, with(closed, 0, 100, 100), at)
 		}, []string{"begin false", "end 1", "pass 100 100", record + " 0s 100 100"}},
+		{"a handshake that the client resets", func(l *flowTable) {
+			l.handle(eventNew, with(synSent, 0, 0, 0), at)
+			l.handle(eventDestroy, with(closed, 0, 200, 0), at)
+		}, []string{"begin false", "end 3", "pass 200 0", record + " 0s 200 0"}},
 		{"one that is reset", func(l *flowTable) {
 			l.handle(eventNew, with(synSent, 0, 0, 0), at)
 			l.handle(eventUpdate, with(closed, statusSeenReply|statusAssured, 0, 0), at)

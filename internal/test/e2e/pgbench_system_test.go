@@ -104,6 +104,9 @@ func (b *bench) check(t *testing.T, what string) {
 func TestPgbench(t *testing.T) {
 	t.Parallel()
 	s := newLAN(t, 1)
+	// The kernel and the relay can reuse each other's source ports. With TIME_WAIT, the client would then reset its first
+	// handshake and repeat it, which the access log shows.
+	weirtest.Run(s.servers[0].T(t), "sysctl", "-qw", "net.ipv4.tcp_max_tw_buckets=0")
 	a := weirtest.Postgres(s.servers[0].T(t), weirtest.PostgresOptions{})
 	b := weirtest.Postgres(s.servers[0].T(t), weirtest.PostgresOptions{})
 	for _, p := range []*weirtest.PostgresServer{a, b} {
