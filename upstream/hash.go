@@ -14,11 +14,12 @@ const (
 	SourceIP     HashKey = "sourceIP"
 	SourceIPPort HashKey = "sourceIPPort"
 	SNI          HashKey = "sni"
+	Payload      HashKey = "payload" // bytes of a datagram; KeyOf treats it as SourceIP
 )
 
 // Valid reports whether the key exists. The empty string means SourceIP.
 func (k HashKey) Valid() bool {
-	return k == "" || k == SourceIP || k == SourceIPPort || k == SNI
+	return k == "" || k == SourceIP || k == SourceIPPort || k == SNI || k == Payload
 }
 
 // KeyOf returns the key of a connection for Pool.Acquire. It is equal on all nodes and architectures. An IPv4 client
@@ -37,6 +38,17 @@ func KeyOf[S ~string | ~[]byte](k HashKey, client netip.AddrPort, sni S) uint64 
 	}
 	binary.BigEndian.PutUint16(buf[16:], client.Port())
 	return xxhash.Sum64(buf[:])
+}
+
+// PayloadRange selects the bytes of a datagram for the key Payload. The zero value selects nothing.
+type PayloadRange struct{ Offset, Length int }
+
+// KeyOf returns the key of a datagram, or 0 if the datagram is too short or the range is empty.
+func (r PayloadRange) KeyOf(datagram []byte) uint64 {
+	if r.Length == 0 || len(datagram) < r.Offset+r.Length {
+		return 0
+	}
+	return xxhash.Sum64(datagram[r.Offset:][:r.Length])
 }
 
 // nameKey hashes a host name in lower case. Names have at most 255 bytes (RFC 1035, section 2.3.4); the rest of longer

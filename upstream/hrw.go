@@ -10,12 +10,14 @@ import (
 // best score wins. If that backend is excluded, the next best wins. Removing a backend moves only its own keys.
 type hrw struct {
 	set     []WeightedBackend
-	uniform bool // all weights are equal
+	hashes  []uint64 // of the backends in set
+	uniform bool     // all weights are equal
 }
 
 func newHRW(set []WeightedBackend, _ *atomic.Uint64) Balancer {
 	h := &hrw{set: set, uniform: true}
 	for _, s := range set {
+		h.hashes = append(h.hashes, s.Backend.hash)
 		h.uniform = h.uniform && s.Weight == set[0].Weight
 	}
 	return h
@@ -29,7 +31,7 @@ func (h *hrw) Pick(key uint64, skip ExcludedBackends) *Backend {
 	earliest, highest := math.Inf(1), uint64(0)
 	for i := range h.set {
 		s := &h.set[i]
-		u := mix(key ^ s.Backend.hash)
+		u := mix(key ^ h.hashes[i])
 		if h.uniform {
 			if best != nil && u <= highest || skip.Has(s.Backend) {
 				continue

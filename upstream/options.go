@@ -12,6 +12,13 @@ type Options struct {
 	HashKey  HashKey  // what Maglev and HRW hash; "" = SourceIP
 	Passive  PassiveOptions
 
+	// IgnorePort makes Maglev and HRW ignore the ports of the backends, so that pools with the same hosts and weights
+	// send a key to the same host.
+	IgnorePort bool
+	// Stick, if not nil, remembers the backend of each HashKey. The strategy then chooses only for new clients, and for
+	// clients whose backend is gone, down, ejected or draining. The value must be comparable.
+	Stick StickTable
+
 	// SlowStart is how long a backend that came back, or was added to a running pool, takes to get from 10 % to its
 	// full weight. 0 = full weight immediately. Maglev and HRW ignore it: all nodes must balance alike, and they may
 	// see a backend at different times.
@@ -51,6 +58,9 @@ type Options struct {
 
 	TFTP bool // UDP: backends answer each request for a file from another port, to which the client's further datagrams go
 }
+
+// UsesKey reports whether Pool.Acquire needs the key of a connection.
+func (o *Options) UsesKey() bool { return o.Strategy.Hashes() || o.Stick != nil }
 
 // pins reports whether a client that comes back gets the same backend, because the strategy hashes what identifies it.
 func (o *Options) pins() bool { return o.Strategy.Hashes() && o.HashKey != SourceIPPort }

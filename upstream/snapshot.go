@@ -1,7 +1,9 @@
 package upstream
 
 import (
+	"maps"
 	"math/rand/v2"
+	"net/netip"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -14,6 +16,9 @@ type snapshot struct {
 	all     []*Backend // as passed to Update
 	byHash  []*Backend // sorted by hash, for find
 	former  []*Backend // returned by Former
+
+	hashAddrs  map[netip.AddrPort]netip.AddrPort // returned by HashAddrs
+	stickIndex stickIndex                        // nil without Options.Stick
 
 	selection
 	weighted []WeightedBackend // backends in use with their effective weights
@@ -55,6 +60,12 @@ func buildSnapshot(old *snapshot, o Options, backends []*Backend, now time.Time,
 	if s.byHash = old.byHash; !slices.Equal(old.all, s.all) {
 		s.byHash = sortedByHash(s.all)
 	}
+	if o.IgnorePort && o.Strategy.Hashes() {
+		s.hashAddrs = withoutPorts(s.all)
+	}
+	if o.Stick != nil {
+		s.stickIndex = newStickIndex(s.all)
+	}
 	s.former = formerOf(old, s.all)
 	next := s.awaitFirstChecks(old.awaitingSince, now)
 	if s.held = now.Before(o.HeldUntil); s.held {
@@ -74,10 +85,11 @@ func buildSnapshot(old *snapshot, o Options, backends []*Backend, now time.Time,
 	if o.Strategy.Hashes() {
 		sortByAddr(s.weighted) // the order matters for the fallback among full backends, which must be equal on all nodes
 	}
-	if old.balancer != nil && old.options.Strategy == o.Strategy && slices.Equal(old.weighted, s.weighted) {
+	if old.balancer != nil && old.options.Strategy == o.Strategy && slices.Equal(old.weighted, s.weighted) &&
+		maps.Equal(old.hashAddrs, s.hashAddrs) {
 		s.balancer = old.balancer
 	} else {
-		s.balancer = NewBalancer(o.Strategy, s.weighted, cursor)
+		s.balancer = s.newBalancer(cursor)
 	}
 	return s, next
 }
@@ -169,6 +181,14 @@ func (s *snapshot) uses(b *Backend) bool {
 
 // acquire picks a backend that was not tried and counts a connection on it.
 func (s *snapshot) acquire(key uint64, tried []*Backend) (*Backend, error) {
+	if s.stickIndex != nil && len(s.weighted) > 0 {
+		return s.acquireSticky(key, tried)
+	}
+	return s.balance(key, tried)
+}
+
+// balance is acquire by the strategy alone.
+func (s *snapshot) balance(key uint64, tried []*Backend) (*Backend, error) {
 	var skip ExcludedBackends
 	room := true
 	for _, b := range tried {

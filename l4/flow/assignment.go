@@ -25,16 +25,30 @@ type Assignment struct {
 // address, and its port if configured, so all nodes of a cluster pick the same backend.
 func Choose(c upstream.Chooser, client netip.AddrPort, tried []*upstream.Backend, now time.Time) (
 	*upstream.Pool, *upstream.Backend, error) {
+	return ChooseFor(c, client, 0, tried, now)
+}
+
+// ChooseFor is like Choose, but also supports keys from the payload.
+func ChooseFor(c upstream.Chooser, client netip.AddrPort, payloadKey uint64, tried []*upstream.Backend,
+	now time.Time) (*upstream.Pool, *upstream.Backend, error) {
 	pool, _ := c.Choose(upstream.KeyOf(upstream.SourceIP, client, ""))
 	if pool == nil {
 		return nil, nil, upstream.ErrNoBackend
 	}
 	key := uint64(0)
-	if o := pool.Options(); o.Strategy.Hashes() {
-		key = upstream.KeyOf(o.HashKey, client, "")
+	if o := pool.Options(); o.UsesKey() {
+		key = BalancingKey(o.HashKey, client, payloadKey)
 	}
 	b, err := pool.Acquire(key, tried, now)
 	return pool, b, err
+}
+
+// BalancingKey returns the key of a datagram for upstream.Pool.Acquire.
+func BalancingKey(kind upstream.HashKey, client netip.AddrPort, payloadKey uint64) uint64 {
+	if kind == upstream.Payload && payloadKey != 0 {
+		return payloadKey
+	}
+	return upstream.KeyOf(kind, client, "")
 }
 
 // dropReasonOf returns why a datagram is dropped if Pick returned err.

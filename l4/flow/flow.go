@@ -12,8 +12,9 @@ const maxTried = 3
 // Flow is the exchange of datagrams between one client and a backend. The Table owns it until the action End, then the
 // caller until Free.
 type Flow struct {
-	Key    Key // read only
-	Socket any // set and used by the caller only
+	Key        Key    // read only
+	PayloadKey uint64 // read only; 0 = none
+	Socket     any    // set and used by the caller only
 
 	route      *Route
 	admission  Admission  // that admitted the flow; nil = none

@@ -17,6 +17,7 @@ type Snapshot struct {
 	BackendReplied    bool
 	ClientSentTo      bool
 	Validated         bool
+	PayloadKey        uint64 `json:",omitzero"`
 }
 
 // Each calls do for every flow that has a backend, the longest idle first. do must not change the table.
@@ -29,6 +30,7 @@ func (t *Table) Each(do func(*Flow, Snapshot)) {
 			Key: f.Key, Backend: f.assignment.Backend.Key(), Start: t.epoch.Add(f.start), LastActive: t.epoch.Add(f.lastActive),
 			In: f.in, Out: f.out, ExpectedReplies: f.expectedReplies, Moves: f.moves,
 			BackendReplied: f.backendReplied, ClientSentTo: f.clientSentTo, Validated: f.validated,
+			PayloadKey: f.PayloadKey,
 		})
 	}
 }
@@ -41,12 +43,13 @@ func (t *Table) Restore(s Snapshot, a Assignment, now time.Time) *Flow {
 
 // RestoreOn is Restore for a table with Routes.
 func (t *Table) RestoreOn(r *Route, s Snapshot, a Assignment, now time.Time) *Flow {
-	h := s.Key.hash(t.index.seed)
+	h := t.hashOf(&s.Key, s.PayloadKey)
 	if t.index.find(&s.Key, h) != nil || t.options.admit(s.Key.Client.Addr(), r.Gate, now) != NotDropped {
 		return nil
 	}
 	f := t.newFlow()
 	f.Key, f.hash, f.route, f.admission, f.optionsSet = s.Key, h, r, r.Gate, t.optionsSet
+	f.PayloadKey = s.PayloadKey
 	f.start, f.lastActive = s.Start.Sub(t.epoch), min(s.LastActive.Sub(t.epoch), t.tick(now))
 	f.assign(a, f.lastActive)
 	f.setRoute(t.generation)

@@ -1,6 +1,7 @@
 package flow
 
 import (
+	"hash/maphash"
 	"time"
 
 	"github.com/weirlb/weir/upstream"
@@ -64,8 +65,22 @@ func (t *Table) tick(now time.Time) time.Duration {
 
 // FromClient appends the actions for a datagram of n bytes from a client to dst.
 func (t *Table) FromClient(key Key, n int, now time.Time, dst []Action) []Action {
-	at := t.tick(now)
+	return t.FromClientWithPayloadKey(key, 0, n, now, dst)
+}
+
+// hashOf returns the hash of a flow. The index compares hashes, so each payload key has its own flow.
+func (t *Table) hashOf(key *Key, payloadKey uint64) uint64 {
 	h := key.hash(t.index.seed)
+	if payloadKey != 0 {
+		h ^= maphash.Comparable(t.index.seed, payloadKey)
+	}
+	return h
+}
+
+// FromClientWithPayloadKey is like FromClient for a datagram with a key from upstream.PayloadRange.KeyOf.
+func (t *Table) FromClientWithPayloadKey(key Key, payloadKey uint64, n int, now time.Time, dst []Action) []Action {
+	at := t.tick(now)
+	h := t.hashOf(&key, payloadKey)
 	f := t.index.find(&key, h)
 	if f == nil {
 		var why DropReason
@@ -75,6 +90,7 @@ func (t *Table) FromClient(key Key, n int, now time.Time, dst []Action) []Action
 			}
 			return t.drop(why, nil, dst)
 		}
+		f.PayloadKey = payloadKey
 		dst = append(dst, Action{Kind: Open, Flow: f})
 	} else {
 		if dst = t.recheck(f, now, dst); f.reason != Live {
