@@ -228,3 +228,28 @@ func TestInheritedDescriptorIsChecked(t *testing.T) {
 		t.Error(fmt.Errorf("without the variable: %v, %w", link, err))
 	}
 }
+
+// After Shutdown, a message has either arrived or failed for its sender.
+func TestShutdown(t *testing.T) {
+	ours, file, err := Pair()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer ours.Close()
+	theirs, err := Attach(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer theirs.Close()
+	early := theirs.Send("early", nil)
+	ours.Shutdown()
+	if late := theirs.Send("late", nil); early != nil || late == nil {
+		t.Errorf("Send returned %v before the shutdown, and %v after it", early, late)
+	}
+	if m, err := ours.Receive(time.Time{}); err != nil || m.Kind != "early" {
+		t.Errorf("got %v, %v", m, err)
+	}
+	if m, err := ours.Receive(time.Time{}); !errors.Is(err, io.EOF) {
+		t.Errorf("got %v, %v, want EOF", m, err)
+	}
+}

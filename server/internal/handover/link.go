@@ -86,6 +86,12 @@ func (l *Link) Detach() (*os.File, error) {
 // Close ends the connection. The other process receives io.EOF.
 func (l *Link) Close() error { return l.conn.Close() }
 
+// Shutdown makes current and future calls of Send fail in both processes. Receive returns the messages that were sent
+// before, and then io.EOF. It is safe on any goroutine.
+func (l *Link) Shutdown() {
+	_, _ = l.conn.CloseRead(), l.conn.CloseWrite() // these fail only on a closed connection
+}
+
 // ErrInterrupted is returned by Receive after Interrupt.
 var ErrInterrupted = errors.New("handover: interrupted")
 
