@@ -20,6 +20,7 @@ var (
 	errFromWeir  = errors.New("weir itself opened this connection")
 	errForwarded = errors.New("the kernel forwarded this connection from another address")
 	errClosed    = errors.New("the client has closed its socket, so its owner is unknown")
+	errExited    = errors.New("the process that opened this connection has exited, so its owner is unknown")
 	errNoSocket  = errors.New("this connection comes from a local address, but no local socket belongs to it")
 )
 
@@ -50,7 +51,9 @@ func withPeer(ctx context.Context, conn net.Conn) context.Context {
 		p.conn, _ = c.SyscallConn() // fails only for a nil connection
 	}
 	if c, ok := conn.(*net.UnixConn); ok {
-		p.cred, p.refused = peerCredentials(c)
+		if p.cred, p.refused = peerCredentials(c); p.refused == nil {
+			p.refused = checkOpener(p.cred)
+		}
 		p.known = p.refused != nil
 	}
 	return context.WithValue(ctx, peerKey{}, p)

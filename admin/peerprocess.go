@@ -35,12 +35,14 @@ func checkSocket(s socket) error {
 	if !couldBeOwn && len(marks) == 0 || inOtherProgram(s, marks) {
 		return nil
 	}
-	if couldBeOwn && hasSocket(s.inode) {
-		return errFromWeir
-	}
-	for _, m := range marks {
-		if err := m.checkSocket(s.inode); err != nil {
-			return err
+	for range 2 { // an upgrade can move the socket to a process that the first pass has already searched
+		if couldBeOwn && hasSocket(s.inode) {
+			return errFromWeir
+		}
+		for _, m := range marks {
+			if err := m.checkSocket(s.inode); err != nil {
+				return err
+			}
 		}
 	}
 	// No weir has the socket now. That proves that none had it only if it is still open.
@@ -74,6 +76,16 @@ func checkProcess(client *syscall.Ucred) error {
 		}
 	}
 	return nil
+}
+
+// checkOpener is checkProcess for a connection that has just been accepted. The first request would be too late, because
+// an upgrade can move the connection to another weir process while its credentials keep naming the old process.
+func checkOpener(client *syscall.Ucred) error {
+	err := checkProcess(client)
+	if err == nil && client.Pid > 0 && syscall.Kill(int(client.Pid), 0) == syscall.ESRCH {
+		return errExited
+	}
+	return err
 }
 
 // lastClient is the process in which inOtherProgram last found a socket.
