@@ -133,7 +133,7 @@ func families() []family {
 				}
 			}},
 		},
-		httpFamilies(), http2Families(), http3Families(), udpFamilies(), sourceFamilies(), clusterFamilies(), bgpFamilies(), compressionFamilies(), certificateFamilies(),
+		httpFamilies(), http2Families(), http3Families(), udpFamilies(), sourceFamilies(), clusterFamilies(), bgpFamilies(), compressionFamilies(), stickTableFamilies(), certificateFamilies(),
 	)
 	slices.SortFunc(all, func(a, b family) int { return cmp.Compare(a.name, b.name) })
 	return all

@@ -42,6 +42,7 @@ func (s *State) AddCounters(old *State) {
 	addAll(s.Backends, old.Backends, func(b *Backend) [3]string { return [3]string{b.Protocol, b.Service, b.Address} })
 	addAll(s.Sources, old.Sources, func(v *Source) [3]string { return [3]string{v.Protocol, v.Service, v.title()} })
 	addAll(s.Compressions, old.Compressions, func(c *Compression) [3]string { return [3]string{c.Middleware} })
+	addAll(s.StickTables, old.StickTables, func(t *StickTable) [3]string { return [3]string{t.Name} })
 	addValue(reflect.ValueOf(&s.Ended).Elem(), reflect.ValueOf(old.Ended))
 	addValue(reflect.ValueOf(&s.AccessLog).Elem(), reflect.ValueOf(old.AccessLog))
 	addValue(reflect.ValueOf(&s.Spans).Elem(), reflect.ValueOf(old.Spans))

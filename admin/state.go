@@ -73,6 +73,7 @@ type State struct {
 	TotalRouters, TotalServices int
 
 	Compressions []Compression       // of compress middlewares; only for metrics
+	StickTables  []StickTable        // only for metrics
 	Expiries     []CertificateExpiry // of certificates; only for metrics
 
 	Traefik *TraefikMetrics `json:"-"` // nil unless TraefikPart was requested

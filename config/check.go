@@ -49,6 +49,7 @@ func validate(cfg *Config, d *decoder) {
 	checkCertificatesResolvers(c)
 	cfg.TLS.check(c)
 	checkResolvers(c)
+	checkStickTables(c)
 	cfg.Cluster.check(c)
 	cfg.BGP.check(c)
 	cfg.Providers.check(c)

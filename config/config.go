@@ -23,6 +23,7 @@ type Config struct {
 	HTTP        *HTTP                  `yaml:"http" doc:"Routing of HTTP requests."`
 	TLS         TLS                    `yaml:"tls" doc:"Certificates and TLS options."`
 	Resolvers   map[string]*Resolver   `yaml:"resolvers" doc:"DNS resolvers for service discovery, by name. Sources that name no resolver use the resolver default. If that is not defined, it uses the servers in /etc/resolv.conf."`
+	StickTables map[string]*StickTable `yaml:"stickTables" doc:"Tables that remember the server of each client, by name. Services that name the same table send a client to the same host. The nodes of a cluster share their tables."`
 	Providers   *Providers             `yaml:"providers" doc:"External systems that define routers and services, such as Docker, Kubernetes and Consul."`
 	Cluster     *Cluster               `yaml:"cluster" doc:"Makes this process a node of a weir cluster."`
 	BGP         *BGP                   `yaml:"bgp" doc:"Announces IP addresses over BGP while this node is ready."`
@@ -81,6 +82,7 @@ type Engine struct {
 
 	MaxMemoryBytes int `yaml:"maxMemoryBytes" min:"0" doc:"Memory limit of the process, at least 32 MiB. weir sheds load as traffic approaches the lowest of this limit, GOMEMLIMIT, the limit of its cgroup and the memory of the host. 0 means no limit of its own. A change requires a restart."`
 
+	UpgradeConnections  string   `yaml:"upgradeConnections" enum:"move|drain" default:"\"move\"" doc:"What weir upgrade does with relayed TCP connections that are plaintext or use TLS passthrough. move passes them to the new process. drain leaves them in the old process, like all other connections."`
 	UpgradeDrainTimeout Duration `yaml:"upgradeDrainTimeout" min:"0s" doc:"How long connections may stay open in the old process after weir upgrade. 0 means no limit."`
 }
 

@@ -8,7 +8,9 @@ import (
 // LoadBalancer is a TCP service that has servers.
 type LoadBalancer struct {
 	Strategy           string              `yaml:"strategy" enum:"wrr|leastconn|p2c|maglev|hrw|random" provider:"yes" doc:"Load-balancing algorithm."`
-	HashKey            string              `yaml:"hashKey" enum:"sourceIP|sourceIPPort|sni" provider:"yes" doc:"Value to hash for the strategies maglev and hrw."`
+	HashKey            string              `yaml:"hashKey" enum:"sourceIP|sourceIPPort|sni" provider:"yes" doc:"Value that identifies a client for stickTable and for the strategies maglev and hrw."`
+	HashServerPort     *bool               `yaml:"hashServerPort" provider:"yes" doc:"Whether maglev and hrw identify a server by its port as well as its IP address. With false, services with the same hosts send a client to the same host. Default: true, or false for services that hash sourceIP and list the same IP address with different ports."`
+	StickTable         string              `yaml:"stickTable" secret:"no" provider:"yes" doc:"Name of an entry of stickTables. A known client returns to its server, and the strategy chooses for new clients."`
 	Servers            []Server            `yaml:"servers" provider:"yes" doc:"Static list of the service's servers."`
 	KeepPort           bool                `yaml:"keepPort" provider:"no" doc:"Connects to the port that the client connected to, which suits entrypoints with a port range. The port in the server's address is then used only for health checks."`
 	Discovery          Discovery           `yaml:"discovery" lone:"true" provider:"no" doc:"Source, or list of sources, that discovers servers at run time. Discovered servers are used in addition to servers."`
@@ -38,6 +40,7 @@ func (l *LoadBalancer) check(c *checker, at string) {
 		l.HealthCheck.check(c, at+".healthCheck", "TCP")
 		l.checkRole(c, at)
 	}
+	checkStickTable(c, at, &l.StickTable, l.Rebalance)
 	l.OnDemand.check(c, at, l.HoldFor, l.Queue)
 	ref := &l.ServersTransport
 	checkReference(c, at+".serversTransport", &ref.Name, "tcp.serversTransports", c.cfg.TCP.ServersTransports)

@@ -14,7 +14,10 @@ import (
 // to another one.
 type UDPLoadBalancer struct {
 	Strategy           string                 `yaml:"strategy" enum:"wrr|leastconn|p2c|maglev|hrw|random" provider:"yes" doc:"Load-balancing algorithm."`
-	HashKey            string                 `yaml:"hashKey" enum:"sourceIP|sourceIPPort" provider:"yes" doc:"Value to hash for the strategies maglev and hrw."`
+	HashKey            string                 `yaml:"hashKey" enum:"sourceIP|sourceIPPort|payload" provider:"yes" doc:"Value that identifies a client for stickTable and for the strategies maglev and hrw."`
+	HashPayload        *PayloadRange          `yaml:"hashPayload" provider:"yes" doc:"Bytes of each datagram that form the key for hashKey: payload. Shorter datagrams use sourceIP."`
+	HashServerPort     *bool                  `yaml:"hashServerPort" provider:"yes" doc:"Whether maglev and hrw identify a server by its port as well as its IP address. With false, services with the same hosts send a client to the same host. Default: true, or false for services that hash sourceIP and list the same IP address with different ports."`
+	StickTable         string                 `yaml:"stickTable" secret:"no" provider:"yes" doc:"Name of an entry of stickTables. A known client returns to its server, and the strategy chooses for new clients."`
 	Affinity           string                 `yaml:"affinity" enum:"source|none" provider:"no" doc:"With source, all datagrams of a client form one flow, which stays on its server. With none, each datagram is balanced separately, over sockets that all clients share."`
 	Protocol           string                 `yaml:"protocol" enum:"auto|dns|oneWay|tftp" default:"\"auto\"" provider:"no" doc:"Application protocol. With tftp, weir follows servers that respond from a different port. The other values require affinity none: dns expects a response to each query, oneWay expects none (syslog, statsd), and auto treats DNS queries like dns and everything else like oneWay."`
 	QueryTimeout       Duration               `yaml:"queryTimeout" min:"1ms" default:"\"5s\"" provider:"no" doc:"How long a query waits for its response. Requires affinity none, and cannot be used with protocol oneWay."`
@@ -52,6 +55,8 @@ func (l *UDPLoadBalancer) check(c *checker, at string) {
 	checkReference(c, at+".serversTransport", &ref.Name, "udp.serversTransports", c.cfg.UDP.ServersTransports)
 	ref.Inline.check(c, at+".serversTransport")
 	l.checkAffinity(c, at)
+	l.checkPayloadKey(c, at)
+	checkStickTable(c, at, &l.StickTable, 0)
 	if l.Affinity == "none" { // otherwise Protocol and QueryTimeout have no default
 		if l.Protocol = cmp.Or(l.Protocol, "auto"); l.Protocol != "oneWay" {
 			l.QueryTimeout = cmp.Or(l.QueryTimeout, Duration(5*time.Second))
@@ -98,7 +103,9 @@ func (l *UDPLoadBalancer) servesDNS() bool {
 	return len(l.Servers) > 0 && !slices.ContainsFunc(l.Servers, other)
 }
 
-func (l *UDPLoadBalancer) mode() udpMode { return udpMode{l.Affinity, l.Protocol, l.QueryTimeout} }
+func (l *UDPLoadBalancer) mode() udpMode {
+	return udpMode{l.Affinity, l.Protocol, l.QueryTimeout, *cmp.Or(l.HashPayload, &PayloadRange{})}
+}
 
 // QUICLB has the settings of draft-ietf-quic-load-balancers that servers and load balancers share.
 type QUICLB struct {
@@ -140,6 +147,7 @@ func (q *QUICLB) checkServerIDs(c *checker, at string, l *UDPLoadBalancer) {
 type udpMode struct {
 	affinity, protocol string
 	queryTimeout       Duration
+	payload            PayloadRange
 }
 
 func (m udpMode) String() string {
@@ -149,6 +157,9 @@ func (m udpMode) String() string {
 	}
 	if m.queryTimeout > 0 {
 		words = append(words, "queryTimeout "+m.queryTimeout.String())
+	}
+	if p := m.payload; p.Length > 0 {
+		words = append(words, fmt.Sprintf("hashPayload of %d bytes at %d", p.Length, p.Offset))
 	}
 	return strings.Join(words, ", ")
 }
@@ -210,6 +221,7 @@ func (u *UDP) checkModes(c *checker, next map[string][]checkedRef) map[string]st
 	for _, name := range sortedKeys(services) {
 		visit(name)
 	}
+	u.checkPayloadRules(c, leaders)
 	return leaders
 }
 

@@ -39,9 +39,9 @@ func (c *downstreamConn) pick(now time.Time) {
 	}
 }
 
-// key returns what the strategy of a pool with these options hashes.
+// key returns the key of the connection for a pool with these options.
 func (c *downstreamConn) key(o upstream.Options) uint64 {
-	if !o.Strategy.Hashes() {
+	if !o.UsesKey() {
 		return 0
 	}
 	return upstream.KeyOf(o.HashKey, c.source(), c.serverName())
@@ -272,12 +272,17 @@ func (c *downstreamConn) startRelay() {
 	c.relayAll()
 }
 
-// relayAll copies what comes from now on.
-func (c *downstreamConn) relayAll() {
+// enterRelaying sets the phase, and its deadline.
+func (c *downstreamConn) enterRelaying() {
 	c.phase = relaying
 	if limit := c.settings.MaxAge; limit > 0 {
 		c.setDeadline(max(eventloop.SpreadAge(limit, c.start)-time.Since(c.start), 0))
 	}
+}
+
+// relayAll copies what comes from now on.
+func (c *downstreamConn) relayAll() {
+	c.enterRelaying()
 	if c.firstBytesChecked {
 		c.relay.Start(&c.client, &c.server, c.settings.IdleTimeout, c)
 		return
@@ -296,7 +301,7 @@ func (c *downstreamConn) Relayed(_ *eventloop.Relay, end eventloop.End) {
 		c.end(by, accesslog.IdleTimeout)
 	case errors.Is(end.Err, eventloop.ErrStopped):
 		c.end(by, c.stopReason)
-	case errors.Is(end.Err, eventloop.ErrPanicked):
+	case end.By == eventloop.Neither: // a panic, or a failure of this host
 		c.fail(by, accesslog.Internal, end.Err)
 	case end.Both && c.tls == accesslog.Passthrough && errors.Is(end.Err, syscall.ECONNRESET):
 		// Both have closed, and one of them before it had read the other's close_notify. With PostgreSQL this is common.

@@ -10,6 +10,7 @@ import (
 // read. The padding keeps two loops off one cache line.
 type counters struct {
 	opened  atomic.Int64
+	adopted atomic.Int64 // open connections from other processes, minus the connections passed on
 	in, out atomic.Int64
 	retries atomic.Int64
 	ended   [accesslog.NumReasons]atomic.Int64
@@ -39,7 +40,7 @@ func sum(shares []counters) Stats {
 		}
 		n := c.opened.Load() // after ended: Active is never negative
 		s.Opened += n
-		s.Active += n
+		s.Active += n + c.adopted.Load()
 		s.BytesIn += c.in.Load()
 		s.BytesOut += c.out.Load()
 		s.Retries += c.retries.Load()

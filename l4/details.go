@@ -16,6 +16,7 @@ type details struct {
 
 	err       error            // the latest error, for the access log
 	errReason accesslog.Reason // the reason that err explains
+	declined  bool             // another process did not take the connection; see ConnSender
 
 	hop hop // the connection to the backend, if that is an entrypoint of this process; otherwise zero
 }

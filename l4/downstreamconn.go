@@ -25,6 +25,7 @@ const (
 	connecting                    // to a backend
 	awaitingSSLReply              // waiting for a PostgreSQL backend's answer to the SSLRequest
 	relaying
+	moving     // paused on its way to another process; see ConnSender
 	handedOver // a Handler owns the connection
 	ended      // closed; no event may use it any more
 )
@@ -171,12 +172,15 @@ func (c *downstreamConn) Closed(s *eventloop.Conn) {
 
 // stop ends the connection for a reason outside of it, such as a drain or a shutdown.
 func (c *downstreamConn) stop(reason accesslog.Reason) {
-	if c.phase == relaying {
+	switch c.phase {
+	case relaying:
 		c.stopReason = reason
 		c.relay.Stop(eventloop.ErrStopped, true) // Relayed then ends the connection
-		return
+	case moving:
+		c.stopReason = reason // takes effect if the connection stays in this process
+	default:
+		c.end(accesslog.Weir, reason)
 	}
-	c.end(accesslog.Weir, reason)
 }
 
 // backendRemoved is called when the connection's backend is closed. It retries on another backend if nothing from the
@@ -230,12 +234,17 @@ func (c *downstreamConn) end(by accesslog.Side, reason accesslog.Reason) {
 	}
 	c.removeHop()
 	c.closeConns(reason, last)
+	c.worker.busiest.Add(limit.Client{Addr: c.source().Addr(), Connections: 1})
+	c.release()
+}
+
+// release frees the slots and limits of a connection whose sockets are closed, and recycles c.
+func (c *downstreamConn) release() {
 	c.leaveMySQL()
 	if c.upstreamState != nil && c.Backend != nil {
 		c.Pool.Release(c.Backend)
 	}
 	c.leaveMiddlewares()
-	c.worker.busiest.Add(limit.Client{Addr: c.source().Addr(), Connections: 1})
 	c.settings.entrypoint.release()
 	c.worker.recycleConn(c)
 }

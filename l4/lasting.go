@@ -121,6 +121,9 @@ func (l *lastingConn) endConn(reason accesslog.Reason, late bool) (done bool) {
 	if c.phase != relaying {
 		return false // still connecting, perhaps to another backend soon
 	}
+	if reason == accesslog.Shutdown && !late && isProtected(c) {
+		return false
+	}
 	moved := c.moved()
 	quiet := moved == l.moved && c.relay.Settled()
 	if l.moved = moved; !quiet && !late {

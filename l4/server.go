@@ -50,6 +50,8 @@ type Server struct {
 		rate *limit.Rate
 	}
 
+	protectsPortable atomic.Bool // see ConnSender.Protect
+
 	// Used only by the owner of the topology.
 	ports, udpPorts map[uint16]int // number of sockets of this server by port
 	inherited       inheritedByProtocol

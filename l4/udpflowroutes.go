@@ -52,7 +52,7 @@ func (r *flowRoutes) newRoute(set *udpSettings, route *UDPRoute) *flow.Route {
 		if known := r.chosen.known; known != nil && len(tried) == 0 && known.pool.AcquireBackend(known.backend, now) == nil {
 			return route.Service.assignment(loop, known.pool, known.backend), nil
 		}
-		return route.Service.pick(loop, key.Client, tried, now)
+		return route.Service.pick(r.listener, key, tried, now)
 	}
 	if a := set.admissions[route.Name]; a != nil {
 		f.Gate = a

@@ -38,7 +38,7 @@ func (f *flowForwarder) options(set *udpSettings) flow.Options {
 func udpRouteOf(fl *flow.Flow) *UDPRoute { return fl.Route().Owner.(*UDPRoute) }
 
 func (f *flowForwarder) forward(key flow.Key, p []byte, now time.Time) {
-	actions := f.table.FromClient(key, len(p), now, f.actions)
+	actions := f.table.FromClientWithPayloadKey(key, f.listener.payloadKey, len(p), now, f.actions)
 	if len(actions) == 1 && actions[0].Kind == flow.Undecided {
 		f.decide(key, p, now)
 		return

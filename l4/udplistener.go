@@ -38,6 +38,7 @@ type udpListener struct {
 	current    forwarder      // nil = no route
 	retired    []forwarder    // forwarders whose flows are being ended
 	endReason  flow.EndReason // reason for ending them
+	payloadKey uint64         // of the datagram that is being forwarded
 	timer      eventloop.Timer
 	timerDue   time.Time // when the timer expires
 	closed     bool      // the sockets are closed
@@ -62,6 +63,9 @@ func (i *udpListenSocket) Received(_ *eventloop.UDPConn, batch []eventloop.Datag
 		if why := d.check(g, now); why != flow.NotDropped {
 			d.counters.Dropped(why)
 			continue
+		}
+		if d.payloadKey = 0; d.settings.route.Payload.Length > 0 {
+			d.payloadKey = d.settings.route.Payload.KeyOf(g.Bytes)
 		}
 		d.current.forward(flow.Key{Client: g.From, Local: netip.AddrPortFrom(g.Local, port)}, g.Bytes, now)
 	}
@@ -132,7 +136,7 @@ func (d *udpListener) flowOptions(set *udpSettings) flow.Options {
 }
 
 func (d *udpListener) pick(key flow.Key, tried []*upstream.Backend, now time.Time) (flow.Assignment, error) {
-	return d.settings.route.Service.pick(d.worker.loop.ID(), key.Client, tried, now)
+	return d.settings.route.Service.pick(d, key, tried, now)
 }
 
 // arm sets the timer for the next expiry.

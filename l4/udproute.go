@@ -7,6 +7,7 @@ import (
 
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/l4/flow"
+	"github.com/weirlb/weir/upstream"
 )
 
 // UDPRoute sends the datagrams of an entrypoint to a service. It is built from the configuration and never changes.
@@ -14,7 +15,8 @@ type UDPRoute struct {
 	Name        string
 	Middlewares []Middleware // a RateLimit applies to each datagram, the others to new flows
 	Service     *UDPService
-	Shared      *SharedSockets // nil = a flow for each client
+	Shared      *SharedSockets        // nil = a flow for each client
+	Payload     upstream.PayloadRange // for pools with the key upstream.Payload; ignored in routes with rules
 
 	byRule *udpTable // chooses among other routes; all else is empty then
 }

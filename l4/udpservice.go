@@ -1,7 +1,6 @@
 package l4
 
 import (
-	"net/netip"
 	"sync/atomic"
 	"time"
 
@@ -40,13 +39,13 @@ func (v *UDPService) SetChooser(c upstream.Chooser) { v.chooser.Store(&c) }
 // Stats returns the service's counters. Safe from any goroutine.
 func (v *UDPService) Stats() flow.Stats { return flow.Sum(v.loopCounters...) }
 
-// pick chooses a backend for a client. It is called on the given loop.
-func (v *UDPService) pick(loop int, client netip.AddrPort, tried []*upstream.Backend, now time.Time) (flow.Assignment, error) {
-	pool, b, err := flow.Choose(*v.chooser.Load(), client, tried, now)
+// pick chooses a backend for the datagram that d is forwarding.
+func (v *UDPService) pick(d *udpListener, key flow.Key, tried []*upstream.Backend, now time.Time) (flow.Assignment, error) {
+	pool, b, err := flow.ChooseFor(*v.chooser.Load(), key.Client, d.payloadKey, tried, now)
 	if err != nil {
 		return flow.Assignment{}, err
 	}
-	return v.assignment(loop, pool, b), nil
+	return v.assignment(d.worker.loop.ID(), pool, b), nil
 }
 
 // assignment returns the assignment to a backend on which the caller has taken a slot.

@@ -25,6 +25,7 @@ import (
 	"github.com/weirlb/weir/server/internal/rollout"
 	"github.com/weirlb/weir/server/internal/shutdown"
 	"github.com/weirlb/weir/server/internal/status"
+	"github.com/weirlb/weir/server/internal/sticks"
 	"github.com/weirlb/weir/server/internal/system"
 	"github.com/weirlb/weir/server/internal/topology"
 	"github.com/weirlb/weir/server/internal/upgrade"
@@ -113,7 +114,7 @@ func New(o Options) *Server {
 	})
 	s.parts = []control.Part{
 		s.readiness, s.topology, s.overload, s.node, s.providers, s.certs, s.operator, s.announce, s.kernel, s.status,
-		s.reload, s.rollout, s.stop, s.upgrade,
+		sticks.New(loop, s.topology, s.node), s.reload, s.rollout, s.stop, s.upgrade,
 	}
 	s.status.SetReporters(control.Select[status.Reporter](s.parts))
 	s.upgrade.SetParts(s.parts)

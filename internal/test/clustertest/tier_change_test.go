@@ -12,7 +12,7 @@ import (
 )
 
 var plannedChanges = []*event{
-	{"upgrade", processChange, 10, nil, func(a *action) { a.upgrade(a.admin) }},
+	{"upgrade", processChange, 10, nil, func(a *action) { a.upgrade(a.admin); a.awaitOneProcess(a.admin) }},
 	{"upgrade of all nodes", processChange, 4, several, upgradeAll},
 	{"firewall reload", processChange, 3, nil, reloadFirewalls},
 	{"move", addressChange, 5, func(c *tier) bool { return c.size > 1 && !c.bgp }, move},
@@ -43,6 +43,7 @@ func upgradeAll(a *action) {
 			a.upgrade(n)
 		}
 	}
+	a.awaitOneProcess(a.nodes...)
 }
 
 // reloadFirewalls flushes the rule sets. That ends the connections that a former owner still serves after a move.

@@ -114,6 +114,22 @@ func TestAdminRefusesTheReplacedProcess(t *testing.T) {
 	wantResponse(t, adminRequest(t, conn, "GET", "/api/v1/status"), " 403 ", fromWeir)
 }
 
+// The process that opened the connection has exited when the request arrives.
+func TestAdminRefusesAMovedConnection(t *testing.T) {
+	t.Parallel()
+	for _, admin := range []string{weirtest.FreeAddr(t), "unix:" + filepath.Join(t.TempDir(), "s")} {
+		config := writeYAML(t, relayTo(weirtest.Refused(t), "")+fmt.Sprintf("admin: { address: %q }", admin))
+		weirtest.Start(t, weirtest.Binary(t), []string{"run", "-c", config}, func() bool {
+			return weir(t, "health", "--admin", admin).code == 0
+		})
+		w := weirtest.WeirToUpgrade(t, relayTo(strings.Replace(admin, "unix:", "unix://", 1), ""))
+		conn := dial(t, addressOf(t, w.WeirProcess, "tcp"))
+		ask(t, conn, "GET /livez HTTP/1.1\r\nHost: localhost\r\n\r")
+		upgradeCompletely(t, w)
+		wantResponse(t, adminRequest(t, conn, "GET", "/api/v1/status"), " 403 ", fromWeir)
+	}
+}
+
 const featuresAtAdmin = `
 admin: { address: "ADMIN" }
 entryPoints: { web: { address: "127.0.0.1:0" } }

@@ -39,7 +39,7 @@ func addressOf(t *testing.T, w *weirtest.WeirProcess, entrypoint string) string 
 type backend struct {
 	Service, Address, Health string
 	Active                   int
-	Connections              int
+	Connections, BytesIn     int
 	Checks, CheckFailures    int
 	Draining                 bool
 	EjectedUntil             time.Time // zero: not ejected

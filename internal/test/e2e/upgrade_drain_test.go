@@ -19,7 +19,7 @@ func TestSIGUSR2Upgrades(t *testing.T) {
 	t.Parallel()
 	log := filepath.Join(t.TempDir(), "access.log")
 	echo := weirtest.Serve(t, weirtest.Echo)
-	w := weirtest.WeirToUpgrade(t, fmt.Sprintf(relay, "accessLog: { path: "+log+" }", "", echo.Addr))
+	w := weirtest.WeirToUpgrade(t, fmt.Sprintf(relay, drainOnUpgrade+"\naccessLog: { path: "+log+" }", "", echo.Addr))
 	addr, first := addressOf(t, w.WeirProcess, "in"), w.Serving()
 	conn := dial(t, addr)
 	ask(t, conn, "before")
@@ -55,7 +55,7 @@ func hasOpen(pid int, path string) bool {
 func TestOldConnectionsEndAfterDrainTimeout(t *testing.T) {
 	t.Parallel()
 	echo := weirtest.Serve(t, weirtest.Echo)
-	w := weirtest.WeirToUpgrade(t, fmt.Sprintf(relay, "engine: { upgradeDrainTimeout: 300ms }", "", echo.Addr))
+	w := weirtest.WeirToUpgrade(t, fmt.Sprintf(relay, "engine: { upgradeConnections: drain, upgradeDrainTimeout: 300ms }", "", echo.Addr))
 	conn := dial(t, addressOf(t, w.WeirProcess, "in"))
 	ask(t, conn, "before")
 	upgradeWeir(t, w, "--probation", "0s")

@@ -167,7 +167,7 @@ func TestAdminSocketSurvivesUpgrade(t *testing.T) {
 func TestOldProcesses(t *testing.T) {
 	t.Parallel()
 	echo := weirtest.Serve(t, weirtest.Echo)
-	w := weirtest.WeirToUpgrade(t, fmt.Sprintf(relay, "", "", echo.Addr))
+	w := weirtest.WeirToUpgrade(t, fmt.Sprintf(relay, drainOnUpgrade, "", echo.Addr))
 	addr := addressOf(t, w.WeirProcess, "in")
 	pids, conns := []int{w.Serving()}, []*net.TCPConn{dial(t, addr)}
 	ask(t, conns[0], "first")

@@ -113,7 +113,8 @@ func TestSupervisor(t *testing.T) {
 	t.Parallel()
 	m := newMachine(t, "/")
 	m.serve("7000")
-	m.installUnit(echoConfig, "TimeoutStopSec=60", "TimeoutStopSec=3")
+	// With drain, the connection stays in the first process, which must outlive the crash of a later process.
+	m.installUnit(echoConfig+"engine: { upgradeConnections: drain }\n", "TimeoutStopSec=60", "TimeoutStopSec=3")
 
 	// A lasting connection outlives a restart that follows an upgrade at once.
 	lasting := m.dial("80")

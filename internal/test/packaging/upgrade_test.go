@@ -41,7 +41,7 @@ func TestUpgradeUnderSystemd(t *testing.T) {
 
 	lasting := m.dial("80")
 	lasting.echo("before the stop")
-	m.run(program, "upgrade", "--probation", "0s")
+	m.run(program, "upgrade") // the connection stays in the old process during the probation
 	lasting.echo("in the old process")
 	stopped := make(chan struct{})
 	go func() {

@@ -73,6 +73,7 @@ var mayImport = map[string][]string{
 	"internal/eventloop/freelist":       {},
 	"internal/http3":                    {"internal/telemetry/accesslog", "internal/telemetry/connlist", "l7/exchange", "l7/head", "l7/http1", "l7/http2"},
 	"internal/provider/inventory":       {"internal/provider"},
+	"internal/stick":                    {},
 	"internal/limit":                    {},
 	"internal/provider/gateway":         {"internal/provider/dynamic", "internal/provider/kubernetes", "internal/provider", "internal/rule", "internal/spelling"},
 	"internal/provider/kubernetes":      {},
@@ -123,13 +124,14 @@ var serverParts = []struct{ name, imports string }{
 	{"plugins", `config l4 l7/exchange l7/middleware internal/plugin/crowdsec internal/plugin/geoip internal/plugin/wasm
 		internal/telemetry/accesslog`},
 	{"plan", `admin cluster config discovery health upstream l4 l4/flow l4/peek l7/exchange l7/http1 l7/middleware l7/route
-		internal/acme internal/aws/ec2 internal/telemetry/otelenv internal/limit internal/network/vip internal/rule internal/telemetry/accesslog internal/telemetry/otlp`},
+		internal/acme internal/aws/ec2 internal/telemetry/otelenv internal/limit internal/network/vip internal/rule internal/stick internal/telemetry/accesslog internal/telemetry/otlp`},
 	{"system", "config internal/eventloop internal/network/nat internal/network/transparent internal/network/vip"},
 	{"topology", `admin cluster discovery health sni upstream l4 l4/flow l4/peek l7/exchange l7/http1 l7/middleware l7/route
-		internal/acme internal/http3 internal/limit internal/quic internal/rule
+		internal/acme internal/http3 internal/limit internal/quic internal/rule internal/stick
 		internal/telemetry/accesslog internal/telemetry/otlp internal/telemetry/span`},
 	{"overload", "admin internal/eventloop"},
 	{"node", "admin cluster discovery health upstream internal/limit"},
+	{"sticks", "admin cluster l4 internal/stick"},
 	{"providers", `admin cluster config discovery upstream internal/httpclient/fetch internal/provider internal/provider/consul
 		internal/provider/docker internal/provider/gateway internal/provider/inventory internal/provider/kubernetes
 		internal/provider/longpoll internal/provider/nomad internal/provider/store internal/provider/store/consul

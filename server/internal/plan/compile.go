@@ -37,6 +37,7 @@ func Compile(custom *CustomMiddlewares, cfg *config.Config, files Files) (*Plan,
 		AccessLog:    accessLogOf(cfg),
 		Metrics:      metricsOf(cfg.Metrics),
 		UpgradeDrain: time.Duration(cfg.Engine.UpgradeDrainTimeout),
+		UpgradeMoves: cfg.Engine.UpgradeConnections != "drain",
 		BGP:          cfg.BGP,
 		TLS:          make(map[string]TLS),
 		Resolvers:    make(map[string]discovery.ResolverOptions),
@@ -51,6 +52,7 @@ func Compile(custom *CustomMiddlewares, cfg *config.Config, files Files) (*Plan,
 	c.udp, c.http = cmp.Or(cfg.UDP, &config.UDP{}), cmp.Or(cfg.HTTP, &config.HTTP{})
 	c.compileTCP()
 	c.compileUDP()
+	c.compileAffinity()
 	p.Entrypoints = compileEach(cfg.EntryPoints, c.entrypoint)
 	c.compileHTTP()
 	c.compileCertificates()

@@ -11,6 +11,7 @@ import (
 	"github.com/weirlb/weir/l4"
 	"github.com/weirlb/weir/l4/flow"
 	"github.com/weirlb/weir/server/internal/control"
+	"github.com/weirlb/weir/upstream"
 )
 
 // compileUDP compiles the udp section.
@@ -42,6 +43,9 @@ func (c *compiler) udpRouter(name string, r *config.UDPRouter) UDPRouter {
 		// Package config has checked that all load balancers agree, except those that a provider has not defined yet.
 		if affinity == "" && l.Affinity == "none" {
 			p.Shared = &l4.SharedSockets{Protocol: protocols[l.Protocol], QueryTimeout: time.Duration(l.QueryTimeout)}
+		}
+		if l.HashPayload != nil {
+			p.Payload = upstream.PayloadRange(*l.HashPayload)
 		}
 		affinity = cmp.Or(affinity, l.Affinity)
 		p.QUICLB = append(p.QUICLB, quicLBOf(key, l)...)

@@ -18,6 +18,7 @@ import (
 	"github.com/weirlb/weir/internal/acme"
 	"github.com/weirlb/weir/internal/network/vip"
 	"github.com/weirlb/weir/internal/rule"
+	"github.com/weirlb/weir/internal/stick"
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/l4"
 	"github.com/weirlb/weir/upstream"
@@ -32,6 +33,8 @@ type Plan struct {
 	Access       AdminAccess // to the admin endpoint
 	Metrics      admin.MetricsSelection
 	UpgradeDrain time.Duration // how long connections may drain after an upgrade; zero means no limit
+	UpgradeMoves bool          // an upgrade moves relayed connections to the new process
+	StickTables  map[string]stick.Options
 	Entrypoints  map[string]Entrypoint
 	Routers      map[string]Router
 	Middlewares  map[MiddlewareKey]Middleware
@@ -121,6 +124,8 @@ type Pool struct {
 	Check     *HealthCheck        // nil if there is no active health check
 	OnDemand  OnDemand            // zero if servers are not started on demand
 	TLS       *ClientTLS          // TLS to the servers of a TCP service; nil means plaintext
+
+	StickTable string // a key of Plan.StickTables, or empty
 }
 
 // HealthCheck is an active health check.

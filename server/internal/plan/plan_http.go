@@ -8,6 +8,7 @@ import (
 	"github.com/weirlb/weir/internal/rule"
 	"github.com/weirlb/weir/l4"
 	"github.com/weirlb/weir/l7/exchange"
+	"github.com/weirlb/weir/upstream"
 )
 
 // HTTPSection is the http section of the configuration.
@@ -165,8 +166,9 @@ type UDPRouter struct {
 	Service     ServiceKey
 	Middlewares []string
 	Shared      *l4.SharedSockets // nil if each client has its own flow
-	Text        string            // the rule as written; may be empty
-	Rule        rule.Expr         // HostSNI(`*`) if Text is empty
+	Payload     upstream.PayloadRange
+	Text        string    // the rule as written; may be empty
+	Rule        rule.Expr // HostSNI(`*`) if Text is empty
 	Priority    int
 	QUICLB      []QUICLB // for all load balancers that the service leads to
 }

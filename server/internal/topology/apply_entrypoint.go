@@ -151,7 +151,7 @@ func (a *applier) udpEntrypointRoute(routers []string) (*l4.UDPRoute, error) {
 
 func (a *applier) udpRoute(router string) *l4.UDPRoute {
 	p := a.to.UDPRouters[router]
-	r := &l4.UDPRoute{Name: router, Service: a.t.udpServices[p.Service], Shared: p.Shared}
+	r := &l4.UDPRoute{Name: router, Service: a.t.udpServices[p.Service], Shared: p.Shared, Payload: p.Payload}
 	for _, m := range p.Middlewares {
 		r.Middlewares = append(r.Middlewares, a.t.middlewares[plan.UDP.Key(m)])
 	}

@@ -312,6 +312,16 @@ func (d *Drainer) startTimedDrains(pool plan.ServiceKey, now time.Time) {
 	}
 }
 
+// Reschedule extends the operators' timed drains to the connections that have come from another process.
+func (d *Drainer) Reschedule(now time.Time) {
+	for _, pool := range plan.SortedKeys(d.timedDrains) {
+		if pool.Protocol == plan.TCP && d.topology.pools[pool] != nil {
+			d.timedDrains[pool].until = nil
+			d.startTimedDrains(pool, now)
+		}
+	}
+}
+
 // endTimedDrains closes the connections that remain after their deadline.
 func (d *Drainer) endTimedDrains(now time.Time) {
 	for pool, e := range d.timedDrains {

@@ -202,6 +202,9 @@ func (t *Topology) fill(p *Pool, want *plan.Pool, endpoints []upstream.Endpoint,
 		}
 	}
 	o := upstreamOptions(want, p.service)
+	if table := t.sticks.Get(want.StickTable); table != nil {
+		o.Stick = table
+	}
 	o.HeldUntil, o.Discovering = p.lastHold.Until, len(backends) == 0 && p.awaitsDiscovery(want)
 	p.set(o, backends, now)
 	if renamed {

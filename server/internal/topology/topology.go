@@ -26,6 +26,7 @@ import (
 	"github.com/weirlb/weir/internal/acme"
 	"github.com/weirlb/weir/internal/http3"
 	"github.com/weirlb/weir/internal/limit"
+	"github.com/weirlb/weir/internal/stick"
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/internal/telemetry/span"
 	"github.com/weirlb/weir/l4"
@@ -56,6 +57,7 @@ type Topology struct {
 	middlewares map[plan.MiddlewareKey]l4.Middleware
 	plugins     plugins.Runner
 	limits      *limit.Cluster // counts for cluster-wide limits
+	sticks      *stick.Tables
 	pools       map[plan.ServiceKey]*Pool
 	sorted      []*Pool // the values of pools in the order of their keys; updated at the end of Apply
 	discovers   bool    // a pool has a source other than a provider
@@ -117,7 +119,8 @@ type ClusterDelegate interface {
 // New returns an empty topology, whose event loops Open starts.
 func New(loop *control.Loop) *Topology {
 	t := &Topology{
-		loop: loop, log: loop.Log,
+		sticks: stick.NewTables(time.Now()),
+		loop:   loop, log: loop.Log,
 		resolvers:   make(map[string]*discovery.Resolver),
 		files:       &discovery.Watcher{Failed: control.WarnPolling(loop.Log, "discovery files")},
 		plan:        &plan.Plan{},
@@ -186,6 +189,8 @@ func (t *Topology) Start() {
 // Apply activates a plan and returns the steps that it ran. On error the topology is unchanged.
 func (t *Topology) Apply(to *plan.Plan, now time.Time) ([]plan.Step, error) {
 	steps := plan.Diff(t.plan, to)
+	t.sticks.Add(to.StickTables, now)
+	defer func() { t.sticks.Set(t.plan.StickTables) }() // after a failure, that is still the old plan
 	if err := newApplier(t, to, steps, now).run(steps); err != nil {
 		return nil, err
 	}
@@ -293,6 +298,9 @@ func (t *Topology) Engine() *l4.Server { return t.engine }
 
 // AccessLog returns the access log.
 func (t *Topology) AccessLog() *accesslog.Writer { return t.accessLog }
+
+// StickTables returns the stick tables. It is safe on any goroutine.
+func (t *Topology) StickTables() *stick.Tables { return t.sticks }
 
 // Limits returns the counters of cluster-wide limits. It is safe on any goroutine.
 func (t *Topology) Limits() *limit.Cluster { return t.limits }

@@ -197,7 +197,9 @@ func (u *Upgrader) handlePredecessor(m *handover.Message, err error) {
 		select {
 		case <-p.reported:
 		default:
-			close(p.reported)
+			if err != nil || m.Kind == messageReport {
+				close(p.reported)
+			}
 		}
 	case err != nil:
 		u.log.Error("the old process has exited or aborted the upgrade", "error", err)

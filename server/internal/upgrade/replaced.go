@@ -86,6 +86,10 @@ func (u *Upgrader) handleReport(r *replacedProcess, m *handover.Message, err err
 		u.publishReplaced()
 		return
 	}
+	if m.Kind == messageConnections {
+		acceptConnections(u.loop, u.topology, m, u.predecessor.probation != nil)
+		return
+	}
 	defer m.CloseFiles()
 	var latest report
 	if m.Kind != messageReport || m.Decode(&latest) != nil {

@@ -33,8 +33,8 @@ import (
 //  3. The old process stops receiving datagrams, and sends its UDP flows and latest state (take over). The new process
 //     begins to serve (serving), and the old process stops accepting.
 //  4. During the probation, the old process keeps its sockets. If the new process dies, the old process serves again.
-//  5. The new process ends the probation (settled). The old process closes its sockets, and exits when its last
-//     connection has ended.
+//  5. The new process ends the probation (settled). The old process closes its sockets, moves its relayed
+//     connections to the new process (see connections.go), and exits when it has no connection left.
 //
 // Until step 3, the old process serves as usual.
 
@@ -286,6 +286,9 @@ func (u *Upgrader) BeginDrain() {
 	_ = s.admin.Close()
 	for _, e := range u.handedOver(s) {
 		e.Release()
+	}
+	if u.topology.Plan().UpgradeMoves {
+		moveConnections(u.loop, u.topology.Engine(), s)
 	}
 	u.options.Shutdown.BeginReplaced()
 	u.log.Info("replaced; waiting for open connections", "pid", s.pid, "connections", u.topology.OpenConnections())
