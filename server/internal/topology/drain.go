@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/weirlb/weir/cluster"
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/l4"
 	"github.com/weirlb/weir/l7/exchange"
@@ -314,11 +315,17 @@ func (d *Drainer) startTimedDrains(pool plan.ServiceKey, now time.Time) {
 
 // Reschedule extends the operators' timed drains to the connections that have come from another process.
 func (d *Drainer) Reschedule(now time.Time) {
-	for _, pool := range plan.SortedKeys(d.timedDrains) {
-		if pool.Protocol == plan.TCP && d.topology.pools[pool] != nil {
-			d.timedDrains[pool].until = nil
-			d.startTimedDrains(pool, now)
+	if !slices.ContainsFunc(d.topology.overrides.All(), func(o cluster.OperatorOrder) bool { return o.Within > 0 }) {
+		return
+	}
+	for pool := range d.topology.pools {
+		if pool.Protocol == plan.HTTP {
+			continue
 		}
+		if old := d.timedDrains[pool]; old != nil {
+			old.until = nil
+		}
+		d.startTimedDrains(pool, now)
 	}
 }
 

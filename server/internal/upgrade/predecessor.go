@@ -238,6 +238,7 @@ func (u *Upgrader) takeOver(m *handover.Message) error {
 		e.Resume()
 	}
 	u.loop.SetRole(control.Active)
+	u.topology.Drains().Reschedule(time.Now())
 	p := u.predecessor
 	p.process = &replacedProcess{p.link, report{Process: admin.OldProcess{PID: p.pid}}}
 	u.replaced = append(u.replaced, p.process)
