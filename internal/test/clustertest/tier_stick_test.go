@@ -63,7 +63,14 @@ func checkSameServer(c *tier) {
 
 // reasonsToMove returns the steps in which a server is unusable for some node, or in which the only table is lost.
 func reasonsToMove(c *tier, entries []entry) (reasons []*window) {
-	causes := []string{"server crash", "server hang", "drain", "cut off from the servers", "isolation", "has stalled"}
+	const down = "backend is down"
+	for _, e := range c.logs() { // for example, the first checks after a power failure can time out
+		if strings.Contains(e.text, down) && !strings.Contains(e.text, "service:db") {
+			entries = append(entries, e)
+		}
+	}
+	slices.SortStableFunc(entries, func(a, b entry) int { return a.at.Compare(b.at) })
+	causes := []string{down, "server crash", "server hang", "drain", "cut off from the servers", "has stalled"}
 	for _, e := range c.features.events() {
 		if e.class == serverFault {
 			causes = append(causes, e.name)
