@@ -120,7 +120,7 @@ func (b *blocking) canBlockOn(entryPoint string, e rule.Expr, tls bool) bool {
 // needsTLS reports whether a TCP rule looks at the ClientHello.
 func needsTLS(e rule.Expr) bool {
 	for m := range rule.Matches(e) {
-		if m.Name != "ClientIP" && (m.Name != "HostSNI" || m.Args[0] != "*") {
+		if m.Name != "ClientIP" && !m.ReadsPostgres() && (m.Name != "HostSNI" || m.Args[0] != "*") {
 			return true
 		}
 	}

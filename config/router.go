@@ -73,7 +73,7 @@ func (c *checker) addBlocker(protocol string, r routerView) {
 	case "tcp":
 		blocker := &TCPRouter{Rule: r.rule, Priority: r.priority, EntryPoints: r.entryPoints, Service: unavailable}
 		if r.tls {
-			blocker.TLS = &RouterTLS{Passthrough: true}
+			blocker.TLS = &RouterTLS{Passthrough: !readsPostgres(r.rule)}
 		}
 		addTo(&c.cfg.TCP.Routers, r.name, blocker)
 	case "udp":
@@ -235,7 +235,7 @@ func (c *checker) rule(at, written string, family rule.Family, tls bool) {
 		return
 	}
 	for m := range rule.Matches(expr) {
-		if m.Name == "ClientIP" || m.Name == "HostSNI" && len(m.Args) == 1 && m.Args[0] == "*" {
+		if m.Name == "ClientIP" || m.ReadsPostgres() || m.Name == "HostSNI" && len(m.Args) == 1 && m.Args[0] == "*" {
 			continue
 		}
 		reportRuleError(c, at, &rule.Error{
@@ -246,6 +246,15 @@ func (c *checker) rule(at, written string, family rule.Family, tls bool) {
 		return
 	}
 }
+
+// readsPostgres reports whether a rule can be parsed and reads PostgreSQL's startup message.
+func readsPostgres(written string) bool {
+	expr, err := rule.Parse(written)
+	return err == nil && rule.ReadsPostgres(expr)
+}
+
+// postgresMatcher finds such matchers in a rule that may have errors.
+var postgresMatcher = regexp.MustCompile(`(?i)postgres\w*\s*\(`)
 
 // inBraces is how arguments had expressions in Traefik v2, such as {id:[0-9]+}.
 var inBraces = regexp.MustCompile(`\{[A-Za-z_]\w*(:[^}]*)?\}`)

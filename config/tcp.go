@@ -45,7 +45,7 @@ func (t *TCP) check(c *checker) {
 // EntryPoints is never empty, and names have no "@file" suffix.
 type TCPRouter struct {
 	EntryPoints []string   `yaml:"entryPoints" secret:"no" provider:"yes" doc:"Entrypoints that the router uses. Default: the entrypoints with asDefault, or else all TCP entrypoints."`
-	Rule        string     `yaml:"rule" need:"true" secret:"rule" provider:"yes" doc:"Rule that selects the router's connections. It combines the matchers HostSNI, HostSNIRegexp, ClientIP and ALPN with &&, ||, ! and parentheses."`
+	Rule        string     `yaml:"rule" need:"true" secret:"rule" provider:"yes" doc:"Rule that selects the router's connections. It combines the matchers HostSNI, HostSNIRegexp, ClientIP, ALPN, PostgresDatabase and PostgresUser with &&, ||, ! and parentheses."`
 	RuleSyntax  string     `yaml:"ruleSyntax" enum:"v3" provider:"yes" doc:"Version of the rule syntax. v2 is also accepted, and weir converts such rules to v3."`
 	Priority    int        `yaml:"priority" provider:"yes" doc:"Routers with a higher priority are tried first. 0 means that the priority is the length of the rule."`
 	Middlewares []string   `yaml:"middlewares" secret:"no" provider:"yes" doc:"Names of TCP middlewares, in the order in which they run."`
@@ -63,6 +63,10 @@ func (r *TCPRouter) check(c *checker, at string) {
 	}
 	r.checkStartTLS(c, at)
 	r.TLS.checkPassthrough(c, at)
+	if r.TLS != nil && r.TLS.Passthrough && readsPostgres(r.Rule) {
+		c.fail(at+".tls.passthrough", "hides the user and the database, which the rule needs",
+			"remove passthrough, so that weir terminates TLS")
+	}
 }
 
 // checkStartTLS checks that a router fits the protocols of its entrypoints.
@@ -71,6 +75,8 @@ func (r *TCPRouter) checkStartTLS(c *checker, at string) {
 		e := c.cfg.EntryPoints[name]
 		switch {
 		case e == nil || e.Protocol == "":
+		case readsPostgres(r.Rule):
+			c.failf(at+".rule", "matches only PostgreSQL, but entryPoints.%s has protocol: %s", name, e.Protocol)
 		case r.TLS == nil:
 			c.failf(at+".tls", "missing: with protocol: %s, all connections of entryPoints.%s use TLS", e.Protocol, name)
 		case e.Protocol == "rdp" && !r.TLS.Passthrough:

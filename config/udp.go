@@ -138,6 +138,9 @@ func (r *UDPRouter) check(c *checker, at string) {
 	c.routerEntryPoints(at, &r.EntryPoints, "udp")
 	if r.Rule != "" {
 		c.rule(at+".rule", r.Rule, rule.TCP, true)
+		if readsPostgres(r.Rule) {
+			c.fail(at+".rule", "matches only PostgreSQL, which does not use UDP", "use a TCP router")
+		}
 	} else if r.Priority != 0 {
 		c.fail(at+".priority", "has no effect without a rule", "the router gets what no other one of its entrypoints matches; remove the key")
 	}

@@ -67,11 +67,11 @@ func (c *downstreamConn) forwardCancel(request []byte) bool {
 
 // cancelTargets returns the servers on which the client may have a session: those of the service that gets its
 // connections without TLS, and those of the PostgreSQL services that it can reach by server name. If the request came
-// over TLS that weir terminated, the route is already known. denied reports that a middleware refuses the client on at
-// least one of the routes.
+// over TLS that weir terminated, the route may already be known. denied reports that a middleware refuses the client
+// on at least one of the routes.
 func (c *downstreamConn) cancelTargets() (targets []cancelTarget, denied bool) {
 	routes := []*Route{c.route}
-	if c.tls != accesslog.Terminated {
+	if c.tls != accesslog.Terminated || c.route == nil {
 		routes = c.settings.table.cancelRoutes(c.source().Addr())
 	}
 	for _, r := range routes {
@@ -93,11 +93,16 @@ func (c *downstreamConn) cancelTargets() (targets []cancelTarget, denied bool) {
 // cancelRoutes returns the routes on which the client may have PostgreSQL sessions.
 func (t *Table) cancelRoutes(client netip.Addr) []*Route {
 	var routes []*Route
-	if r := t.plainRoute(client); r != nil {
-		routes = append(routes, r)
+	for _, m := range t.plain {
+		if m.residual != nil && !m.residual(&t.emptyHello, clientInfo{addr: client}) {
+			continue
+		}
+		if routes = append(routes, m.Route); !t.postgres.needsStartup(m.Route) {
+			break // it gets all remaining sessions
+		}
 	}
 	for _, r := range t.routes {
-		if r.TLS != NoTLS && r.speaksPostgres() && canMatch(r.Rule, client) {
+		if r.TLS != NoTLS && (t.postgres.has(r) || r.speaksPostgres()) && canMatch(r.Rule, client) {
 			routes = append(routes, r)
 		}
 	}
@@ -169,7 +174,7 @@ func possibleResults(e rule.Expr, client netip.Addr) (hold, fail bool) {
 		return fail, hold
 	case rule.Match:
 		if e.Name == "ClientIP" {
-			hold = matchClientIP(e.Args[0])(nil, client)
+			hold = matchClientIP(e.Args[0])(nil, clientInfo{addr: client})
 			return hold, !hold
 		}
 	}

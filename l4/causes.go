@@ -17,6 +17,10 @@ var (
 		"add its address to the entrypoint's proxyProtocol.trustedIPs")
 	errNoStartTLS = cause("the client did not ask for TLS", "enable STARTTLS in the client")
 	errNotTLS     = cause("the client sent plaintext after it had asked for TLS", "")
+	errNoStartup  = cause("the client sent no PostgreSQL startup message, which a router's rule needs",
+		"use another entrypoint for other protocols")
+	errOtherTLS = cause("the router for this user and database has other TLS settings than the handshake used",
+		"use the same tls settings and ALPN matchers in all routers for this host name")
 
 	errTLSRefused   = cause("the server refused to use TLS", "enable TLS on the server")
 	errSSLReply     = cause("the server did not respond to the SSLRequest like PostgreSQL", "check the server's port")

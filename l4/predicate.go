@@ -9,34 +9,47 @@ import (
 )
 
 // predicate evaluates the part of a rule that remains after the lookup by server name.
-type predicate func(hello *sni.Hello, client netip.Addr) bool
+type predicate func(hello *sni.Hello, client clientInfo) bool
 
-// compile turns a checked expression into a predicate; nil stays nil.
-func compile(e rule.Expr) predicate {
+// clientInfo is what rules can match apart from the ClientHello.
+type clientInfo struct {
+	addr           netip.Addr
+	user, database string // from PostgreSQL's startup message; user is empty until that has been read
+}
+
+// compile turns a checked expression into a predicate; nil stays nil. Until PostgreSQL's startup message has been read,
+// the predicate is true if some message could make it true.
+func compile(e rule.Expr) predicate { return compileAssuming(e, true) }
+
+// compileAssuming is like compile. unknown is the result of matchers that lack the startup message.
+func compileAssuming(e rule.Expr, unknown bool) predicate {
 	switch e := e.(type) {
 	case rule.And:
-		return all(compileEach(e))
+		return all(compileEach(e, unknown))
 	case rule.Or:
-		return anyOf(compileEach(e))
+		return anyOf(compileEach(e, unknown))
 	case rule.Not:
-		p := compile(e.Operand)
-		return func(hello *sni.Hello, client netip.Addr) bool { return !p(hello, client) }
+		p := compileAssuming(e.Operand, !unknown)
+		return func(hello *sni.Hello, client clientInfo) bool { return !p(hello, client) }
 	case rule.Match:
+		if e.ReadsPostgres() {
+			return matchPostgres(e, unknown)
+		}
 		return matchers[e.Name](e.Args[0])
 	}
 	return nil
 }
 
-func compileEach(terms []rule.Expr) []predicate {
+func compileEach(terms []rule.Expr, unknown bool) []predicate {
 	var ps []predicate
 	for _, t := range terms {
-		ps = append(ps, compile(t))
+		ps = append(ps, compileAssuming(t, unknown))
 	}
 	return ps
 }
 
 func all(ps []predicate) predicate {
-	return func(hello *sni.Hello, client netip.Addr) bool {
+	return func(hello *sni.Hello, client clientInfo) bool {
 		for _, p := range ps {
 			if !p(hello, client) {
 				return false
@@ -47,7 +60,7 @@ func all(ps []predicate) predicate {
 }
 
 func anyOf(ps []predicate) predicate {
-	return func(hello *sni.Hello, client netip.Addr) bool {
+	return func(hello *sni.Hello, client clientInfo) bool {
 		for _, p := range ps {
 			if p(hello, client) {
 				return true
@@ -71,7 +84,7 @@ func matchHost(arg string) predicate {
 	if err != nil {
 		return never
 	}
-	return func(hello *sni.Hello, _ netip.Addr) bool { return pattern.Matches(view(hello.ServerName)) }
+	return func(hello *sni.Hello, _ clientInfo) bool { return pattern.Matches(view(hello.ServerName)) }
 }
 
 func matchHostRegexp(arg string) predicate {
@@ -79,11 +92,11 @@ func matchHostRegexp(arg string) predicate {
 	if err != nil {
 		return never
 	}
-	return func(hello *sni.Hello, _ netip.Addr) bool { return re.Match(hello.ServerName) }
+	return func(hello *sni.Hello, _ clientInfo) bool { return re.Match(hello.ServerName) }
 }
 
 func matchALPN(arg string) predicate {
-	return func(hello *sni.Hello, _ netip.Addr) bool { return hello.HasALPN(arg) }
+	return func(hello *sni.Hello, _ clientInfo) bool { return hello.HasALPN(arg) }
 }
 
 func matchClientIP(arg string) predicate {
@@ -92,8 +105,21 @@ func matchClientIP(arg string) predicate {
 		return never
 	}
 	// A netip.Prefix contains no address with a zone.
-	return func(_ *sni.Hello, client netip.Addr) bool { return prefix.Contains(client.WithZone("")) }
+	return func(_ *sni.Hello, client clientInfo) bool { return prefix.Contains(client.addr.WithZone("")) }
+}
+
+func matchPostgres(m rule.Match, unknown bool) predicate {
+	name, byUser := m.Args[0], m.Name == "PostgresUser"
+	return func(_ *sni.Hello, client clientInfo) bool {
+		switch {
+		case client.user == "":
+			return unknown
+		case byUser:
+			return client.user == name
+		}
+		return client.database == name
+	}
 }
 
 // never replaces a matcher with an invalid argument, which rule.Check refuses anyway.
-func never(*sni.Hello, netip.Addr) bool { return false }
+func never(*sni.Hello, clientInfo) bool { return false }

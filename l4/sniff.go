@@ -2,6 +2,7 @@ package l4
 
 import (
 	"bytes"
+	"crypto/tls"
 	"errors"
 	"io"
 	"slices"
@@ -58,6 +59,9 @@ func (c *downstreamConn) inspect(held []byte) (done bool) {
 	if c.route != nil {
 		return c.inspectMySQLLogin(held)
 	}
+	if c.tls == accesslog.Terminated {
+		return c.readStartup(held)
+	}
 	if c.settings.StartTLS != 0 && !c.encryptionAnswered {
 		if done := c.answerCommands(); done || !c.encryptionAnswered {
 			return done
@@ -74,7 +78,8 @@ func (c *downstreamConn) inspect(held []byte) (done bool) {
 	switch {
 	case kind == peek.PostgresCancel && !c.postgres:
 		return c.readCancel(held)
-	case (kind == peek.PostgresSSL || kind == peek.PostgresGSS) && !c.settings.table.acceptsTLS && c.encryptsForClients():
+	case (kind == peek.PostgresSSL || kind == peek.PostgresGSS) && !c.settings.table.acceptsTLS &&
+		(c.awaitsStartup() || c.encryptsForClients()):
 		return c.answerPostgres(held, kind, postgresNo)
 	case !c.settings.table.sniffs:
 	case kind == peek.TLS:
@@ -90,6 +95,8 @@ func (c *downstreamConn) inspect(held []byte) (done bool) {
 		return c.answerPostgres(held, kind, postgresYes)
 	case kind == peek.PostgresGSS && c.settings.table.acceptsTLS:
 		return c.answerPostgres(held, kind, postgresNo)
+	case kind == peek.PostgresStart && c.awaitsStartup():
+		return c.readStartup(held)
 	}
 	c.routePlain() // also requests for encryption if no route uses TLS: the backend answers them
 	return true
@@ -178,6 +185,8 @@ func (c *downstreamConn) readHello(held []byte) (done bool) {
 	switch {
 	case handler != nil:
 		c.serve(handler)
+	case c.settings.table.postgres.needsStartup(route):
+		c.terminateUnrouted(route, held)
 	case route != nil:
 		c.useRoute(route)
 	default:
@@ -214,7 +223,8 @@ func (c *downstreamConn) encryptsForClients() bool {
 // clientClosed handles a client that closed its side before it was routed. It may have sent its complete request, and a
 // server may still answer, so a plaintext route gets the connection if there is one.
 func (c *downstreamConn) clientClosed() {
-	if c.phase == sniffing && !c.encryptionAnswered && c.settings.StartTLS == 0 && c.settings.table.plainRoute(c.source().Addr()) != nil {
+	if c.phase == sniffing && !c.encryptionAnswered && c.settings.StartTLS == 0 && !c.awaitsStartup() &&
+		c.settings.table.plainRoute(c.source().Addr()) != nil {
 		c.routePlain()
 		return
 	}
@@ -225,7 +235,8 @@ func (c *downstreamConn) clientClosed() {
 // speak first, so it goes to the plaintext route if there is one.
 func (c *downstreamConn) sniffTimedOut() {
 	asked := c.phase == readingProxy && c.settings.Proxy.Require || c.encryptionAnswered || c.settings.StartTLS != 0
-	if len(c.client.Peeked()) == 0 && !asked && c.settings.table.plainRoute(c.source().Addr()) != nil {
+	if len(c.client.Peeked()) == 0 && !asked && !c.awaitsStartup() &&
+		c.settings.table.plainRoute(c.source().Addr()) != nil {
 		c.routePlain()
 		return
 	}
@@ -241,22 +252,35 @@ func (c *downstreamConn) needsFirstBytes() bool {
 		return true
 	}
 	if r := table.plainRoute(c.source().Addr()); r != nil {
-		return r.Postgres
+		return r.Postgres || table.postgres.needsStartup(r)
 	}
 	return table.http != nil
 }
 
 // routePlain routes a plaintext connection.
 func (c *downstreamConn) routePlain() {
-	if route := c.settings.table.plainRoute(c.source().Addr()); route != nil {
+	t, lacksStartup := c.settings.table, c.awaitsStartup()
+	switch route := t.plainRoute(c.source().Addr()); {
+	case route != nil && !lacksStartup:
 		c.useRoute(route)
-		return
+	case t.http != nil && c.tls != accesslog.Terminated:
+		c.serve(t.http)
+	case lacksStartup:
+		c.fail(accesslog.Weir, accesslog.NoRoute, errNoStartup)
+	default:
+		c.end(accesslog.Weir, accesslog.NoRoute)
 	}
-	if h := c.settings.table.http; h != nil {
-		c.serve(h)
-		return
+}
+
+// refuseIfOverloaded ends the connection if weir is short of memory, and reports whether it did.
+func (c *downstreamConn) refuseIfOverloaded() bool {
+	budget := c.worker.loop.Memory()
+	if budget.Level() != memory.Refuse {
+		return false
 	}
-	c.end(accesslog.Weir, accesslog.NoRoute)
+	budget.Count(memory.Refused)
+	c.fail(accesslog.Weir, accesslog.Limit, errOverloaded)
+	return true
 }
 
 // useRoute applies the route's middlewares, terminates TLS if the route says so, and connects to the service.
@@ -266,9 +290,7 @@ func (c *downstreamConn) useRoute(r *Route) {
 	c.route, c.routeTime = r, now.Sub(c.start)
 	c.phaseStart = c.routeTime
 	c.serviceCounters().opened.Add(1)
-	if budget := c.worker.loop.Memory(); budget.Level() == memory.Refuse {
-		budget.Count(memory.Refused)
-		c.fail(accesslog.Weir, accesslog.Limit, errOverloaded)
+	if c.refuseIfOverloaded() {
 		return
 	}
 	for _, m := range r.Middlewares {
@@ -280,8 +302,8 @@ func (c *downstreamConn) useRoute(r *Route) {
 		}
 		c.admitted++
 	}
-	if r.TLS == Terminate {
-		c.startTLS()
+	if r.TLS == Terminate && c.tls != accesslog.Terminated {
+		c.startTLS(r.Config)
 		return
 	}
 	c.pick(now)
@@ -298,12 +320,12 @@ func (c *downstreamConn) leaveMiddlewares() {
 	}
 }
 
-// startTLS starts the TLS handshake with the client. It has its own deadline, because the route is already decided.
-func (c *downstreamConn) startTLS() {
+// startTLS starts the TLS handshake with the client. It has its own deadline.
+func (c *downstreamConn) startTLS(config *tls.Config) {
 	c.phase, c.tls, c.routeTime = handshaking, accesslog.Terminated, accesslog.NotReached
 	c.firstBytesChecked = false // the first bytes inside TLS are still to be inspected
 	c.setDeadline(c.settings.SniffTimeout)
-	if err := c.client.AcceptTLS(c.route.Config, c); err != nil {
+	if err := c.client.AcceptTLS(config, c); err != nil {
 		c.fail(accesslog.Weir, accesslog.Limit, err)
 	}
 }
@@ -326,7 +348,7 @@ func (c *downstreamConn) HandshakeDone(s *eventloop.Conn, err error) {
 	}
 	now := time.Now()
 	c.routeTime = now.Sub(c.start)
-	if c.settings.StartTLS == peek.MySQL {
+	if c.settings.StartTLS == peek.MySQL || c.route == nil {
 		c.phase = sniffing
 		c.setDeadline(c.settings.SniffTimeout)
 		c.sniff()

@@ -27,6 +27,7 @@ type Table struct {
 	sniffs      bool                 // the route depends on the first bytes
 	acceptsTLS  bool                 // there is a route or handler for TLS
 	emptyHello  sni.Hello            // ClientHello for the rules of plaintext connections; kept here to avoid an allocation
+	postgres    postgresRoutes
 }
 
 // HostHandler serves the TLS connections of HTTP routers.
@@ -68,7 +69,8 @@ func NewTable(routes []*Route, http Handler, https HostHandler) (*Table, error) 
 			return nil, fmt.Errorf("router %s: %w", r.Name, err)
 		}
 	}
-	t.named = b.Build()
+	t.named, t.postgres = b.Build(), findPostgresRoutes(routes)
+	t.sniffs = t.sniffs || len(t.postgres) > 0
 	return t, nil
 }
 
@@ -124,6 +126,10 @@ var kinds = map[rule.HostKind]sni.Kind{
 // catch-all TLS routes, then routes without TLS. The last match every connection, so adding a TLS route to an
 // entrypoint does not take other TLS connections away from them.
 func (t *Table) tlsRoute(hello *sni.Hello, client netip.Addr) (*Route, Handler) {
+	return t.tlsRouteFor(hello, clientInfo{addr: client})
+}
+
+func (t *Table) tlsRouteFor(hello *sni.Hello, client clientInfo) (*Route, Handler) {
 	if t.prefers == nil || !t.prefers(hello.ServerName) {
 		if r := t.selecting(hello, client); r != nil {
 			return r, nil
@@ -137,7 +143,7 @@ func (t *Table) tlsRoute(hello *sni.Hello, client netip.Addr) (*Route, Handler) 
 	if m := first(t.any, hello, client); m != nil {
 		return m.Route, nil
 	}
-	if r := t.plainRoute(client); r != nil {
+	if r := t.plainRoute(client.addr); r != nil && !t.postgres.needsStartup(r) { // TLS would hide the startup message
 		return r, nil
 	}
 	if u, ok := t.https.(UnnamedHandler); ok {
@@ -148,7 +154,7 @@ func (t *Table) tlsRoute(hello *sni.Hello, client netip.Addr) (*Route, Handler) 
 
 // selecting returns the first TLS route that selects the connection by its server name or, if https is a PreferredHandler, by anything else. It is nil
 // if there is none.
-func (t *Table) selecting(hello *sni.Hello, client netip.Addr) *Route {
+func (t *Table) selecting(hello *sni.Hello, client clientInfo) *Route {
 	var best *Route
 	consider := func(m *match) {
 		if m != nil && (best == nil || compareRoutes(m.Route, best) < 0) {
@@ -175,7 +181,7 @@ func (t *Table) Claims() func(serverName []byte) bool {
 			return false
 		}
 		for matches := range t.named.Lookup(serverName) {
-			if first(matches, &sni.Hello{ServerName: serverName}, netip.Addr{}) != nil {
+			if first(matches, &sni.Hello{ServerName: serverName}, clientInfo{}) != nil {
 				return true
 			}
 		}
@@ -185,6 +191,10 @@ func (t *Table) Claims() func(serverName []byte) bool {
 
 // plainRoute returns the route of a plaintext connection, or nil.
 func (t *Table) plainRoute(client netip.Addr) *Route {
+	return t.plainRouteFor(clientInfo{addr: client})
+}
+
+func (t *Table) plainRouteFor(client clientInfo) *Route {
 	if m := first(t.plain, &t.emptyHello, client); m != nil {
 		return m.Route
 	}
@@ -192,7 +202,7 @@ func (t *Table) plainRoute(client netip.Addr) *Route {
 }
 
 // first returns the first match whose rule is true. Matches are sorted by priority.
-func first(matches []*match, hello *sni.Hello, client netip.Addr) *match {
+func first(matches []*match, hello *sni.Hello, client clientInfo) *match {
 	for _, m := range matches {
 		if m.residual == nil || m.residual(hello, client) {
 			return m

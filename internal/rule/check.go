@@ -61,7 +61,9 @@ func siblingHint(name string, f Family) string {
 	case f == HTTP && name == "HostSNIRegexp":
 		return "did you mean HostRegexp?"
 	case f == TCP:
-		return "TCP routers know HostSNI, HostSNIRegexp, ALPN and ClientIP"
+		return "TCP routers know HostSNI, HostSNIRegexp, ALPN, ClientIP, PostgresDatabase and PostgresUser"
+	case Match{Name: name}.ReadsPostgres():
+		return "use a TCP router"
 	}
 	return "a TLS connection's protocol is not visible to an HTTP router"
 }

@@ -31,7 +31,7 @@ func TestCheck(t *testing.T) {
 		{"http regexp in tcp", TCP, "HostRegexp(`a`)", []string{"HostRegexp is not a matcher of TCP routers (did you mean HostSNIRegexp?)"}},
 		{
 			"path in tcp", TCP, "Path(`/`)",
-			[]string{"Path is not a matcher of TCP routers (TCP routers know HostSNI, HostSNIRegexp, ALPN and ClientIP)"},
+			[]string{"Path is not a matcher of TCP routers (TCP routers know HostSNI, HostSNIRegexp, ALPN, ClientIP, PostgresDatabase and PostgresUser)"},
 		},
 		{"sni in http", HTTP, "HostSNI(`a`)", []string{"HostSNI is not a matcher of HTTP routers (did you mean Host?)"}},
 		{
@@ -99,7 +99,7 @@ func TestCheck(t *testing.T) {
 			"several at once", TCP, "HostSNI(``) || (ALPN(``) && !Path(`/`))",
 			[]string{
 				"HostSNI: host name is empty", "ALPN: a protocol name has 1 to 255 bytes",
-				"Path is not a matcher of TCP routers (TCP routers know HostSNI, HostSNIRegexp, ALPN and ClientIP)",
+				"Path is not a matcher of TCP routers (TCP routers know HostSNI, HostSNIRegexp, ALPN, ClientIP, PostgresDatabase and PostgresUser)",
 			},
 		},
 	} {

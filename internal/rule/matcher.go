@@ -37,6 +37,8 @@ var matchers = []matcher{
 	{"HostSNI", TCP, 1, 1, "HostSNI(`db.example.com`)", checkHostSNI},
 	{"HostSNIRegexp", TCP, 1, 1, "HostSNIRegexp(`^db-[0-9]+\\.example\\.com$`)", checkHostRegexp},
 	{"ALPN", TCP, 1, 1, "ALPN(`h2`)", checkALPN},
+	{"PostgresDatabase", TCP, 1, 1, "PostgresDatabase(`orders`)", checkPostgresName},
+	{"PostgresUser", TCP, 1, 1, "PostgresUser(`reports`)", checkPostgresName},
 	{"ClientIP", TCP | HTTP, 1, 1, "ClientIP(`10.0.0.0/8`)", checkClientIP},
 	{"Host", HTTP, 1, 1, "Host(`www.example.com`)", checkHost},
 	{"HostRegexp", HTTP, 1, 1, "HostRegexp(`^[a-z]+\\.example\\.com$`)", checkHostRegexp},

@@ -38,7 +38,12 @@ func PostgresUnavailable(b []byte) (bool, error) {
 }
 
 // PostgresNotNow is the reply to a login that no server takes: error 57P03, after which clients may try again. Read only.
-var PostgresNotNow = func() []byte {
-	body := "SFATAL\x00VFATAL\x00C57P03\x00Mno server takes connections at the moment\x00\x00"
+var PostgresNotNow = postgresFatal("57P03", "no server takes connections at the moment")
+
+// PostgresNoRoute is the reply to a login that matches no router. Read only.
+var PostgresNoRoute = postgresFatal("28000", "no route for this user and database")
+
+func postgresFatal(code, message string) []byte {
+	body := "SFATAL\x00VFATAL\x00C" + code + "\x00M" + message + "\x00\x00"
 	return append(binary.BigEndian.AppendUint32([]byte{'E'}, uint32(4+len(body))), body...)
-}()
+}

@@ -1,0 +1,123 @@
+package l4
+
+import (
+	"bytes"
+	"crypto/tls"
+	"errors"
+	"slices"
+
+	"github.com/weirlb/weir/internal/rule"
+	"github.com/weirlb/weir/internal/telemetry/accesslog"
+	"github.com/weirlb/weir/l4/peek"
+	"github.com/weirlb/weir/sni"
+)
+
+// Routing by PostgreSQL's user and database takes two lookups. The first finds the best route that could match. If that
+// route's rule reads the startup message, weir waits for the message and looks again. A client that sends anything else
+// reaches no TCP route, because it could still log in through a broader route and avoid the middlewares.
+
+// postgresRoutes maps the routes whose rules read the startup message to true. It maps the TLS routes that get their
+// remaining sessions to false.
+type postgresRoutes map[*Route]bool
+
+func (p postgresRoutes) needsStartup(r *Route) bool { return len(p) > 0 && p[r] }
+
+func (p postgresRoutes) has(r *Route) bool {
+	_, ok := p[r]
+	return ok
+}
+
+func findPostgresRoutes(routes []*Route) postgresRoutes {
+	found, hosts := make(postgresRoutes), make(map[*tls.Config][]rule.HostPattern)
+	for _, r := range routes {
+		if rule.ReadsPostgres(r.Rule) {
+			found[r], hosts[r.Config] = true, append(hosts[r.Config], hostPatterns(r)...)
+		}
+	}
+	for _, r := range routes {
+		if r.TLS != Terminate || found[r] || len(hosts[r.Config]) == 0 {
+			continue
+		}
+		for _, p := range hostPatterns(r) {
+			// A route for any host comes after all routes with host names, so it leaves them no sessions.
+			overlaps := func(q rule.HostPattern) bool { return p.Covers(q) || q.Kind != rule.Any && q.Covers(p) }
+			if slices.ContainsFunc(hosts[r.Config], overlaps) {
+				found[r] = false
+			}
+		}
+	}
+	return found
+}
+
+func hostPatterns(r *Route) []rule.HostPattern {
+	if names, any := rule.Hosts(r.Rule); !any {
+		return names
+	}
+	return []rule.HostPattern{{Kind: rule.Any, Name: "*"}}
+}
+
+// unroutedTLS is the TLS handshake of a connection whose route depends on the startup message.
+type unroutedTLS struct {
+	hello  sni.Hello
+	config *tls.Config
+}
+
+// terminateUnrouted terminates TLS with the settings of the best route that could match. held is the ClientHello.
+func (c *downstreamConn) terminateUnrouted(r *Route, held []byte) {
+	if r.TLS != Terminate {
+		c.fail(accesslog.Weir, accesslog.NoRoute, errNoStartup)
+		return
+	}
+	if c.refuseIfOverloaded() {
+		return
+	}
+	hello, _ := sni.Parse(bytes.Clone(held)) // it has been parsed before, but the handshake reuses its buffer
+	c.ownDetails().unrouted = &unroutedTLS{hello, r.Config}
+	c.startTLS(r.Config)
+}
+
+// awaitsStartup reports whether the route of a connection that has no route yet depends on the startup message.
+func (c *downstreamConn) awaitsStartup() bool {
+	t := c.settings.table
+	return len(t.postgres) > 0 &&
+		(c.tls == accesslog.Terminated || t.postgres.needsStartup(t.plainRoute(c.source().Addr())))
+}
+
+// readStartup routes by PostgreSQL's startup message.
+func (c *downstreamConn) readStartup(held []byte) (done bool) {
+	if kind, _ := peek.Classify(held); kind == peek.PostgresCancel {
+		return c.readCancel(held)
+	}
+	user, database, err := peek.PostgresStartup(held)
+	if errors.Is(err, peek.ErrShort) {
+		return false
+	}
+	if err != nil {
+		c.fail(accesslog.Client, accesslog.MalformedPostgres, err)
+		return true
+	}
+	route, err := c.startupRoute(clientInfo{c.source().Addr(), view(user), view(database)})
+	if route == nil {
+		_ = c.client.Write(peek.PostgresNoRoute) // best effort
+		c.fail(accesslog.Weir, accesslog.NoRoute, err)
+		return true
+	}
+	c.firstBytesChecked = true
+	route.Service.hasPostgres()
+	c.useRoute(route)
+	return true
+}
+
+// startupRoute does the second lookup. It returns nil if there is no usable route, possibly with a cause.
+func (c *downstreamConn) startupRoute(client clientInfo) (*Route, error) {
+	if c.tls != accesslog.Terminated {
+		return c.settings.table.plainRouteFor(client), nil
+	}
+	handshake := c.details.unrouted
+	c.details.unrouted = nil
+	route, _ := c.settings.table.tlsRouteFor(&handshake.hello, client)
+	if route != nil && (route.TLS != Terminate || route.Config != handshake.config) {
+		return nil, errOtherTLS // the route may require a client certificate
+	}
+	return route, nil
+}
